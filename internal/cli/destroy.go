@@ -176,29 +176,11 @@ func checkDestroy(r *repo.Repository, keys []stack.Key, command string) error {
 		}
 		return err.WithHint("%s", hint)
 	}
-	if err := checkStatesUnshared(r.Graph, keys, r.Keys()); err != nil {
-		return err
+	if err := rollout.CheckStatesUnshared(r.Graph, keys, r.Keys()); err != nil {
+		return err.WithHint("give each stack its own workspace or backend key; to destroy the shared state, use assize plan --destroy KEY and assize apply KEY for one of them")
 	}
 	if err := r.CheckExcludedDependents(keys); err != nil {
 		return err.WithHint("remove the exclude block and name the unit too; if it has no resources, list it under stacks.exclude")
-	}
-	return nil
-}
-
-// checkStatesUnshared refuses to destroy a state that also belongs to a stack outside keys.
-func checkStatesUnshared(g stack.Graph, keys, all []stack.Key) error {
-	destroyed := map[stack.State]stack.Key{}
-	for _, k := range keys {
-		if s, _ := g.Stack(k); s.State.ID != "" {
-			destroyed[s.State] = k
-		}
-	}
-	for _, k := range all {
-		s, _ := g.Stack(k)
-		if other, shared := destroyed[s.State]; shared && !slices.Contains(keys, k) {
-			return problem.New(api.Conflict, "%s shares its state with %s, whose resources would be destroyed too", other, k).
-				WithHint("give each stack its own workspace or backend key, or name both")
-		}
 	}
 	return nil
 }
@@ -215,7 +197,7 @@ func dependentsWarning(ctx context.Context, cfg repo.Config, key stack.Key, flag
 	}
 	// The job warns about instances of the same directory.
 	elsewhere := slices.DeleteFunc(r.Keys(), func(k stack.Key) bool { return k.Path == key.Path })
-	if err := checkStatesUnshared(r.Graph, []stack.Key{key}, elsewhere); err != nil {
+	if err := rollout.CheckStatesUnshared(r.Graph, []stack.Key{key}, elsewhere); err != nil {
 		return err.Error()
 	}
 	if _, listed := r.Graph.Stack(key); !listed && key.Instance != "" { // a workspace that is not an instance

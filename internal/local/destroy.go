@@ -123,6 +123,26 @@ func (r *Rollout) checkDependentsDestroyed(k stack.Key) error {
 	return nil
 }
 
+// checkStatesUnshared refuses a destroy if a stack outside it has come to use one of the remaining states.
+func (r *Rollout) checkStatesUnshared() error {
+	if !r.record.isDestroy() {
+		return nil
+	}
+	var pending, outside []stack.Key
+	for _, k := range r.Repository.Keys() {
+		switch result := r.record.findResult(k); {
+		case result.Status == "":
+			outside = append(outside, k)
+		case rollout.Unfinished(result):
+			pending = append(pending, k)
+		}
+	}
+	if err := rollout.CheckStatesUnshared(r.Repository.Graph, pending, outside); err != nil {
+		return err.WithHint("give each stack its own workspace or backend key, then apply again; to drop the destroy, plan another rollout")
+	}
+	return nil
+}
+
 // checkStillDestroyed refuses a finished stack of a destroy that has resources again, if one of
 // its dependencies is still to be destroyed.
 func (r *Rollout) checkStillDestroyed(ctx context.Context, j *Job, last api.StackResult) error {
@@ -171,6 +191,9 @@ func (j *Job) checkDestroyAlone(ctx context.Context) error {
 	r := Rollout{Driver: j.driver, Repository: repository, record: j.record}
 	if kept, _ := r.findOrdinaryPlan(); kept != "" {
 		return abandonedDestroyError(kept)
+	}
+	if err := r.checkStatesUnshared(); err != nil {
+		return err
 	}
 	if err := rollout.CheckPredecessors(repository.Graph, &j.record.state, j.Key); err != nil {
 		return err

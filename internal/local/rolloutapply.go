@@ -132,6 +132,9 @@ func PlannedAgain(root string, r api.Rollout) (keys []stack.Key) {
 // read first, so that one stack's apply cannot edit them for the next
 // (docs/guides/rollouts.md#applying).
 func (r *Rollout) Apply(ctx context.Context, keys []stack.Key, o ApplyOptions) (api.Rollout, error) {
+	if err := r.checkStatesUnshared(); err != nil {
+		return api.Rollout{}, err
+	}
 	kind, start := api.RolloutApply, r.readSavedPlans(keys, o)
 	if r.record.isDestroy() {
 		kind = api.RolloutDestroy

@@ -78,5 +78,22 @@ func CheckDestroy(g stack.Graph, keys []stack.Key) (dependents []string, err *pr
 	return dependents, problem.New(api.Conflict, "%s would lose a dependency", strings.Join(dependents, ", "))
 }
 
+// CheckStatesUnshared refuses to destroy a state that also belongs to a stack of all outside keys.
+func CheckStatesUnshared(g stack.Graph, keys, all []stack.Key) *problem.Error {
+	destroyed := map[stack.State]stack.Key{}
+	for _, k := range keys {
+		if s, _ := g.Stack(k); s.State.ID != "" {
+			destroyed[s.State] = k
+		}
+	}
+	for _, k := range all {
+		s, _ := g.Stack(k)
+		if other, shared := destroyed[s.State]; shared && !slices.Contains(keys, k) {
+			return problem.New(api.Conflict, "%s shares its state with %s, whose resources would be destroyed too", other, k)
+		}
+	}
+	return nil
+}
+
 // Timestamp formats the time of an [api.RolloutEvent].
 func Timestamp(t time.Time) string { return t.UTC().Format("2006-01-02T15:04:05.000Z") }
