@@ -12,11 +12,12 @@ import (
 
 const exitHelp = `Exit codes:
   0  success
-  1  error; for policy check, test and replay: the policy failed
+  1  error, including a held lock of the state backend
+     policy check, test and replay: the policy failed
   2  policy check, test and replay: evaluation was not possible
      drift: a stack has drifted
      with --detailed-exitcode: there are changes
-  3  refused: stale plan, lock, missing permission or confirmation
+  3  refused: stale plan, a lock of Assize, missing permission or confirmation
   5  a policy denies the plan or cannot be used
   6  invalid specification
 

@@ -34,7 +34,7 @@ func (c *Checkout) Base(ctx context.Context, ref string, event Event) (Base, err
 		return Base{"the commit before the push", []string{event.Before}}, nil
 	case event.First:
 		return Base{}, problem.New(api.Invalid, "the push created the branch %s, so there is no base to compare with", event.DefaultBranch).
-			WithHint("name a base with --base, or name the stacks")
+			WithHint("use --all, name a base with --base, or name the stacks")
 	}
 	branch, err := c.defaultBranch(ctx, event)
 	if err != nil {
