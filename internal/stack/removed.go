@@ -1,6 +1,7 @@
 package stack
 
 import (
+	"cmp"
 	"fmt"
 	"path"
 	"slices"
@@ -147,35 +148,42 @@ func (r Rename) movedDir(dir string) string {
 	return ""
 }
 
-// RemovalWarnings returns advice for each removed stack in a checkout.
-func RemovalWarnings(removed []api.RemovedStack) []string {
+// describeRemovals returns advice for each removed stack in a checkout.
+func (s *search) describeRemovals(removed []api.RemovedStack, former []Stack) []string {
 	var out []string
 	for _, r := range removed {
-		if r.RenamedTo != "" {
-			out = append(out, fmt.Sprintf("stack %s has moved to %s: if its state address depends on the directory, "+
-				"move the state too, or its resources will be created again", r.Key, r.RenamedTo))
-			continue
+		switch {
+		case r.RenamedTo != "":
+			const unknownAddress = "if its state address depends on the directory, move the state too, or its resources will be created again"
+			out = append(out, fmt.Sprintf("stack %s has moved to %s: %s", r.Key, r.RenamedTo, cmp.Or(s.describeStateMove(r, former), unknownAddress)))
+		case r.StateUsedBy != "":
+			out = append(out, fmt.Sprintf("%s, but %s uses its state: do not destroy it", deletionPrefix(r), r.StateUsedBy))
+		default: // a state address is not always known
+			out = append(out, fmt.Sprintf("%s, but its resources still exist: unless another stack uses its state, "+
+				"check out the base and run assize destroy %s, or move the resources to another stack", deletionPrefix(r), formerKeys(r, former)))
 		}
-		if r.StateUsedBy != "" {
-			out = append(out, fmt.Sprintf("stack %s was removed from the repository, but %s uses its state: do not destroy it", r.Key, r.StateUsedBy))
-			continue
-		}
-		// A state address is not always known.
-		out = append(out, fmt.Sprintf("stack %s was removed from the repository, but its resources still exist: unless another stack uses its state, "+
-			"check out the base and run assize destroy %s, or move the resources to another stack", r.Key, r.Key))
 	}
 	return out
 }
 
-// describeRemovals is [RemovalWarnings], with the state addresses of a moved stack if they are known.
-func (s *search) describeRemovals(removed []api.RemovedStack, former []Stack) []string {
-	out := RemovalWarnings(removed)
-	for i, r := range removed {
-		if advice := s.describeStateMove(r, former); advice != "" {
-			out[i] = fmt.Sprintf("stack %s has moved to %s: %s", r.Key, r.RenamedTo, advice)
+func deletionPrefix(r api.RemovedStack) string {
+	return "stack " + r.Key + " was removed from the repository"
+}
+
+// IsDeletionWarning reports whether warning is the advice for a stack of removed that has not moved.
+func IsDeletionWarning(warning string, removed []api.RemovedStack) bool {
+	return slices.ContainsFunc(removed, func(r api.RemovedStack) bool { return strings.HasPrefix(warning, deletionPrefix(r)) })
+}
+
+// formerKeys returns the arguments that name a removed stack at the base, where a directory may have had instances.
+func formerKeys(r api.RemovedStack, former []Stack) string {
+	var keys []string
+	for _, old := range former {
+		if old.Key.Path == r.Key {
+			keys = append(keys, old.Key.String())
 		}
 	}
-	return out
+	return cmp.Or(strings.Join(sortedTexts(keys), " "), r.Key)
 }
 
 // describeStateMove returns "" unless the stack has a known address in a backend, before and after.

@@ -113,8 +113,7 @@ func (r *selector) findAffected(ctx context.Context) error {
 			WithHint("break the cycle with depends_on or ignore_inferred in .assize.yaml")
 	}
 	// The comment has its own advice for a deleted stack.
-	deleted := stack.RemovalWarnings(slices.DeleteFunc(slices.Clone(a.Removed), func(s api.RemovedStack) bool { return s.RenamedTo != "" }))
-	r.out.Warnings = slices.DeleteFunc(a.Warnings, func(warning string) bool { return slices.Contains(deleted, warning) })
+	r.out.Warnings = slices.DeleteFunc(a.Warnings, func(warning string) bool { return stack.IsDeletionWarning(warning, a.Removed) })
 	r.out.Removed = a.Removed
 	r.forgetSharedLocalStates()
 	for _, s := range a.Stacks {
