@@ -3,6 +3,7 @@ package local
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/assize-iac/assize/api"
@@ -11,6 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/unitrun"
 )
 
 // These guards keep a planned destroy from running out of order, or after the user has
@@ -158,6 +160,12 @@ func (r *Rollout) checkStillDestroyed(ctx context.Context, j *Job, last api.Stac
 		return err
 	}
 	state, err := j.Stack.State(ctx)
+	// A dependency whose destroy failed halfway has lost outputs. Without them Terragrunt can
+	// neither read the unit's state nor apply it again.
+	if failure, ok := errors.AsType[*unitrun.Failure](err); ok && failure.LacksOutputs() {
+		j.warn("its state was not checked again after its destroy, because a dependency has lost its outputs")
+		return nil
+	}
 	if err != nil {
 		return err
 	}

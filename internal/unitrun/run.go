@@ -287,6 +287,9 @@ type Failure struct {
 func (f *Failure) Error() string { return f.Err.Error() }
 func (f *Failure) Unwrap() error { return f.Err }
 
+// LacksOutputs reports whether Terragrunt failed because a dependency has no outputs.
+func (f *Failure) LacksOutputs() bool { return strings.Contains(f.Output, "but detected no outputs") }
+
 func (r *Run) explainFailure(err error) error {
 	if err == nil {
 		return nil
