@@ -254,7 +254,7 @@ func formatValue(s api.Setting) string {
 	case s.Enforcement != "":
 		return text + " (" + string(s.Enforcement) + ")"
 	case text == "" && s.Key == "tool":
-		return "tofu if installed, otherwise terraform"
+		return "the state's tool, otherwise tofu, otherwise terraform"
 	case text == "":
 		return "-"
 	}
