@@ -65,6 +65,9 @@ func runDestroy(ctx context.Context, g *globals, c stackSelection, o destroyOpti
 	if err := c.validate(); err != nil {
 		return err
 	}
+	if err := c.refuseRelativeKeys(); err != nil {
+		return err
+	}
 	if c.quiet && !o.yes && !o.plan.json {
 		return problem.New(api.Invalid, "--quiet requires --yes, because it hides the plans to confirm").WithHint("omit --quiet, or skip confirmation with --yes")
 	}

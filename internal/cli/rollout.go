@@ -47,6 +47,7 @@ func (g *globals) withRollout(ctx context.Context, c stackSelection, json bool, 
 	if err != nil {
 		return &command.Exit{Code: command.ExitPolicy, Err: err}
 	}
+	g.printWarnings(relativeKeyWarning(cfg, c.dir, c.args))
 	if c.deployed {
 		c.includeDeployed(cfg)
 	}

@@ -103,6 +103,7 @@ func (w stackRef) openJob(g *globals, mode settings.Mode) (*local.Job, error) {
 	if w.key != "" {
 		args = []string{w.key}
 	}
+	g.printWarnings(relativeKeyWarning(cfg, w.dir, args))
 	key, err := stackKey(cfg, w.dir, args)
 	if err != nil {
 		return nil, err
