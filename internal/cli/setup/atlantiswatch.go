@@ -25,7 +25,7 @@ func (d *draft) convertAutoplan(p *project) {
 		glob, inside := resolvePath(escapeGlob(p.Dir), strings.TrimLeft(pattern, "/"))
 		switch {
 		case strings.HasPrefix(pattern, "!"):
-			d.unconverted.add("when_modified exclusions do not apply; stacks.ignore ignores files for all stacks", p.key)
+			d.unconverted.add("when_modified exclusions do not apply; narrow the watch patterns, or ignore unwatched files for all stacks with stacks.ignore", p.key)
 		case !inside || !doublestar.ValidatePattern(glob):
 			d.unconverted.add(fmt.Sprintf("when_modified pattern %q is invalid or leaves the repository", pattern), p.key)
 		case glob == ".":
