@@ -26,7 +26,7 @@ func (o *checkOptions) registerConftest(cmd *cobra.Command) {
 func (o *checkOptions) applyConftest(g *globals) error {
 	p := &o.policies
 	if p.Explicit() {
-		return g.ApplyConftestRego(o.dir, p, slices.Concat(p.Any, p.Rego))
+		return o.applyConftestToNamed(g)
 	}
 	if cfg, ok, err := repo.FindConfig(o.dir); err != nil || ok && cfg.Listed() > 0 {
 		return err
@@ -36,19 +36,39 @@ func (o *checkOptions) applyConftest(g *globals) error {
 		return err
 	}
 	p.Rego = c.Policy
-	setDefault := func(flag string, field *bool, value bool) {
-		if !o.given(flag) {
-			*field = value
-		}
-	}
-	setDefault("combine", &p.Combine, c.Combine)
-	setDefault("fail-on-warn", &o.failOnWarn, c.FailOnWarn)
-	setDefault("no-fail", &o.noFail, c.NoFail)
-	setDefault("no-color", &o.noColor, c.NoColor)
+	o.setDefault("combine", &p.Combine, c.Combine)
+	o.setDefault("fail-on-warn", &o.failOnWarn, c.FailOnWarn)
+	o.setDefault("no-fail", &o.noFail, c.NoFail)
+	o.setDefault("no-color", &o.noColor, c.NoColor)
 	if !o.given("format") {
 		o.output = cmp.Or(o.output, c.Output)
 	}
 	return nil
+}
+
+// applyConftestToNamed uses the settings without which named policies could pass by mistake.
+func (o *checkOptions) applyConftestToNamed(g *globals) error {
+	p := &o.policies
+	if !repo.ConftestApplies(o.dir, slices.Concat(p.Any, p.Rego)) {
+		return nil
+	}
+	c, err := g.ReadConftest(o.dir, p)
+	if c == nil {
+		return err
+	}
+	o.setDefault("combine", &p.Combine, c.Combine)
+	o.setDefault("fail-on-warn", &o.failOnWarn, c.FailOnWarn)
+	if c.NoFail && !o.given("no-fail") {
+		g.printWarnings(repo.ConftestName + ": no-fail does not apply to a policy that a flag names; pass --no-fail")
+	}
+	return nil
+}
+
+// setDefault sets a flag's field unless the flag was given.
+func (o *checkOptions) setDefault(flag string, field *bool, value bool) {
+	if !o.given(flag) {
+		*field = value
+	}
 }
 
 // reportFormat returns the format that --format or --output selects.
