@@ -335,11 +335,18 @@ func (c stepConverter) expandVariables(text string) (expanded string, known bool
 func (c stepConverter) setEnv(name, value string) {
 	var probe layer
 	probe.setEnv(name, value, c.mode)
-	if settings.IsSecret(name) {
+	_, invalid := settings.ParseDirectory(repo.DirectoryConfigName, []byte(encodeYAML(probe)))
+	isPlanInput := strings.HasPrefix(name, "TF_VAR_") || name == "TF_CLI_ARGS_plan"
+	switch {
+	case settings.IsSecret(name):
 		c.skipStep(name + " looks like a secret; pass it in the environment")
-	} else if _, err := settings.ParseDirectory(repo.DirectoryConfigName, []byte(encodeYAML(probe))); err != nil {
-		c.skipStep(errorReason(err))
-	} else {
+	case invalid != nil:
+		c.skipStep(errorReason(invalid))
+	case !isPlanInput:
 		c.project.settings.setEnv(name, value, c.mode)
+	case c.mode == settings.Plan: // a dependent stack is planned again with the apply's environment
+		c.project.settings.setEnv(name, value, settings.Plan, settings.Apply)
+	case c.project.settings.Env[name][settings.Plan] != literal(value):
+		c.skipStep("the plan stage lacks this value of " + name + ", and the apply uses the saved plan")
 	}
 }
