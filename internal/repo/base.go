@@ -127,7 +127,7 @@ func (c *comparison) compareSettings(base fs.FS, old Config) error {
 		}
 	}
 	if len(dropped) > 0 {
-		c.warnings = append(c.warnings, fmt.Sprintf("%s no longer selects %s; their resources still exist", ConfigName, abbreviateNames(dropped)))
+		c.warnings = append(c.warnings, fmt.Sprintf("%s no longer selects %s; their resources may still exist", ConfigName, abbreviateNames(dropped)))
 	}
 	return nil
 }

@@ -159,7 +159,7 @@ func (s *search) describeRemovals(removed []api.RemovedStack, former []Stack) []
 		case r.StateUsedBy != "":
 			out = append(out, fmt.Sprintf("%s, but %s uses its state: do not destroy it", deletionPrefix(r), r.StateUsedBy))
 		default: // a state address is not always known
-			out = append(out, fmt.Sprintf("%s, but its resources still exist: unless another stack uses its state, "+
+			out = append(out, fmt.Sprintf("%s, but its resources may still exist: unless another stack uses its state, "+
 				"check out the base and run assize destroy %s, or move the resources to another stack", deletionPrefix(r), formerKeys(r, former)))
 		}
 	}

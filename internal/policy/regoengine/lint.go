@@ -59,7 +59,7 @@ func fileAccess(c *ast.Compiler) (err error) {
 			case err != nil:
 			case r.HasPrefix(fileInfo):
 				err = evaluationError("data.conftest.file is not available (%s)", formatPosition(r[0].Location)).
-					WithHint("a verdict cannot depend on the plan's location; pass the value with --data")
+					WithHint("a verdict cannot depend on the plan's location; change the policy to read another key of data, and pass that with --data")
 			case (name == parseFileName || name == parseCombined) && !policy.IsRegoTest(file):
 				err = evaluationError("%s is not allowed (%s)", name, formatPosition(r[0].Location)).
 					WithHint("only tests can read files; pass the file with --data")
