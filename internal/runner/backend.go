@@ -106,18 +106,13 @@ func (s *Stack) recordLocalBackend() error {
 	return WriteFile(record, []byte(defaultLocalRecord))
 }
 
-// instanceCommand returns the start of a shell command that runs the tool on this instance's state, from any directory.
-func (s *Stack) instanceCommand() string {
-	return fmt.Sprintf("TF_DATA_DIR=%s %s -chdir=%s", problem.ShellWord(s.Session.DataDir()), s.Session.Tool.Name, problem.ShellWord(s.Session.Dir))
-}
-
 // UnlockCommand returns the shell command that releases a lock of this instance's state.
 // id is "" if it is not known. The result is "" for a local state, whose lock ends with its holder.
 func (s *Stack) UnlockCommand(id string) string {
 	if kind, _, _ := s.recordedBackend(); kind == "local" {
 		return ""
 	}
-	return s.instanceCommand() + " force-unlock " + cmp.Or(id, "LOCK_ID")
+	return s.Session.CommandWithDirs() + " force-unlock " + cmp.Or(id, "LOCK_ID")
 }
 
 // checkStateIsDurable refuses to keep the state of a specification in its private directory, which may be

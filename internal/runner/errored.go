@@ -95,7 +95,7 @@ func (s *Stack) refuseErrored() error {
 func (s *Stack) pushHint(files []string) string {
 	if s.sharesDirectory() {
 		return fmt.Sprintf("before anything else: see which instance's resources are in %s; for those of %s, run `%s state push FILE`, and remove the file once it has worked",
-			strings.Join(files, " and "), s.keyString(), s.instanceCommand())
+			strings.Join(files, " and "), s.keyString(), s.Session.CommandWithDirs())
 	}
 	file := "that file"
 	if s.unit != nil { // it is in Terragrunt's cache

@@ -211,12 +211,26 @@ func (s *Session) init(ctx context.Context, quiet bool, flags ...string) error {
 		err = cache.storePackages(ctx, s.providerLocks())
 	}
 	if e, ok := errors.AsType[*problem.Error](err); ok && migrationPrompt().Match(diagnostics.held.Bytes()) {
-		e.Hint = "Assize does not migrate state: run " + s.UserCommand() + ` init -migrate-state yourself, or for workspaces with backend "local", ` +
-			"remove that block and .assize/instances/*/terraform, and list the directory in stacks.include"
+		e.Hint = "Assize does not migrate state: run " + s.migrateCommand() + ` yourself, or for workspaces with backend "local", ` +
+			"remove that block and the stack's .assize/instances/*/terraform, and list the directory in stacks.include"
 	} else if ok && bytes.Contains(diagnostics.held.Bytes(), []byte("Backend configuration changed")) {
-		e.Hint = "add --reconfigure to use the new backend as it is, or move the state with " + s.UserCommand() + " init -migrate-state"
+		e.Hint = "add --reconfigure to use the new backend as it is, or move the state with " + s.migrateCommand()
 	}
 	return err
+}
+
+// migrateCommand returns the command that moves the state to a changed backend. The former backend
+// is recorded in the data directory, and an instance has its own.
+func (s *Session) migrateCommand() string {
+	if s.Wrapper == "" && s.Tool.Getenv("TF_DATA_DIR") != "" {
+		return s.CommandWithDirs() + " init -migrate-state"
+	}
+	return s.UserCommand() + " init -migrate-state"
+}
+
+// CommandWithDirs returns the start of a shell command that runs the tool on this session's state, from any directory.
+func (s *Session) CommandWithDirs() string {
+	return fmt.Sprintf("TF_DATA_DIR=%s %s -chdir=%s", problem.ShellWord(s.DataDir()), s.Tool.Name, problem.ShellWord(s.Dir))
 }
 
 var migrationPrompt = lazy.Regexp(`asking for state migration action|ask approval for state migration`)
