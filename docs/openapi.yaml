@@ -8460,7 +8460,7 @@ components:
             $ref: '#/components/schemas/Refusal'
           type: array
         removed:
-          description: deleted stacks, whose resources may still exist
+          description: deleted stacks, whose resources still exist
           items:
             $ref: '#/components/schemas/RemovedStack'
           type: array
