@@ -3,6 +3,7 @@
 package translate_test
 
 import (
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -102,6 +103,51 @@ func TestCUERealPlans(t *testing.T) {
 		for path, p := range plans {
 			if diff := cmp.Diff(deniedAddresses(src, p), deniedAddresses(cue, p)); diff != "" {
 				t.Errorf("%s by %s (-rules +cue):\n%s", path, text, diff)
+			}
+		}
+	}
+}
+
+// TestCUEEdges evaluates one value in every state by every operator.
+func TestCUEEdges(t *testing.T) {
+	t.Parallel()
+	states := []struct{ name, after, unknown string }{
+		{"missing", `{"a":{}}`, `{}`}, {"null", `{"a":{"v":null}}`, `{}`}, {"unknown", `{"a":{}}`, `{"a":{"v":true}}`},
+		{"no parent", `{}`, `{}`}, {"null parent", `{"a":null}`, `{}`}, {"unknown parent", `{}`, `{"a":true}`}, {"unknown object", `{}`, `true`}, {"no values", `null`, `{}`},
+		{"text parent", `{"a":"x"}`, `{}`}, {"number parent", `{"a":5}`, `{}`}, {"list parent", `{"a":[{"v":5}]}`, `{}`},
+		{"text", `{"a":{"v":"abc"}}`, `{}`}, {"digits", `{"a":{"v":"5"}}`, `{}`}, {"empty text", `{"a":{"v":""}}`, `{}`},
+		{"5", `{"a":{"v":5}}`, `{}`}, {"5.0", `{"a":{"v":5.0}}`, `{}`}, {"-5", `{"a":{"v":-5}}`, `{}`}, {"5.5", `{"a":{"v":5.5}}`, `{}`},
+		{"big", `{"a":{"v":9007199254740993}}`, `{}`}, {"exact", `{"a":{"v":0.1000000000000000000000000000000000000000001}}`, `{}`},
+		{"true", `{"a":{"v":true}}`, `{}`}, {"false", `{"a":{"v":false}}`, `{}`},
+		{"empty list", `{"a":{"v":[]}}`, `{}`}, {"list", `{"a":{"v":[5,"abc"]}}`, `{}`}, {"partly unknown list", `{"a":{"v":[5,null]}}`, `{"a":{"v":[false,true]}}`},
+		{"nulls", `{"a":{"v":[null]}}`, `{}`}, {"empty object", `{"a":{"v":{}}}`, `{}`}, {"object", `{"a":{"v":{"k":5}}}`, `{}`}, {"partly unknown object", `{"a":{"v":{"k":5}}}`, `{"a":{"v":{"l":true}}}`},
+		{"objects", `{"a":{"v":[{"k":5},{"k":6}]}}`, `{}`}, {"one without", `{"a":{"v":[{"k":5},{}]}}`, `{}`}, {"map of objects", `{"a":{"v":{"x":{"k":5},"y":{"k":null}}}}`, `{}`},
+	}
+	operators := []string{
+		`"op":"exists"`, `"op":"absent"`, `"op":"eq","value":5`, `"op":"eq","value":"abc"`, `"op":"eq","value":true`, `"op":"eq","value":[5,"abc"]`, `"op":"eq","value":[]`,
+		`"op":"ne","value":5`, `"op":"ne","value":"abc"`, `"op":"ne","value":false`, `"op":"in","value":[5,"abc",true]`, `"op":"in","value":[[5,"abc"],-5]`,
+		`"op":"not_in","value":[5,-5,"abc","",true,false]`, `"op":"matches","value":"b"`, `"op":"not_matches","value":"^a"`,
+		`"op":"lt","value":5`, `"op":"lte","value":5`, `"op":"gt","value":-5`, `"op":"gte","value":9007199254740993`, `"op":"gt","value":0.1`, `"op":"lte","value":0.1`, `"op":"lt","value":-5`,
+	}
+	var changes []string
+	for _, s := range states {
+		changes = append(changes, fmt.Sprintf(`{"address":"t.x[\"%s\"]","mode":"managed","type":"t","name":"x","change":{"actions":["create"],"after":%s,"after_unknown":%s}}`, s.name, s.after, s.unknown))
+	}
+	p := decodePlan(t, `{"format_version":"1.2","resource_changes":[`+strings.Join(changes, ",")+"]}")
+	for _, path := range []string{"a.v", "a.v[0]", "a.v[1].k", "a.v[*]", "a.v[*].k", "a[*].v", "a", "[*][*]"} {
+		for _, operator := range operators {
+			for _, unknown := range []string{"", `,"unknown":"allow"`} {
+				rule := fmt.Sprintf(`{"id":"r","level":"deny","message":"m","path":%q,%s%s}`, path, operator, unknown)
+				src := policySource(api.Rules, "rules.json", "["+rule+"]")
+				cue, err := asCUE(src)
+				if unknown != "" && strings.Contains(path, "[*]") {
+					continue // refused, see TestCUERefuses
+				}
+				if err != nil {
+					t.Errorf("%s: %v", rule, err)
+				} else if diff := cmp.Diff(deniedAddresses(src, p), deniedAddresses(cue, p)); diff != "" {
+					t.Errorf("%s (-rules +cue):\n%s", rule, diff)
+				}
 			}
 		}
 	}
