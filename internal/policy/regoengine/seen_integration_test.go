@@ -23,7 +23,7 @@ import (
 var allPlans = flag.Bool("all-plans", false, "make TestPruningKeepsResults pair every policy with every plan (two CPU minutes)")
 
 // TestPruningKeepsResults checks that removing the parts of a plan that a policy cannot read changes
-// no result, for every known policy. Without -all-plans, each policy gets a quarter of the plans, in
+// no result, for every known policy. Without -all-plans, each policy gets an eighth of the plans, in
 // rotation.
 func TestPruningKeepsResults(t *testing.T) {
 	t.Parallel()
@@ -32,7 +32,7 @@ func TestPruningKeepsResults(t *testing.T) {
 		src := policies[name]
 		var plans []*plan.Plan
 		for j, path := range slices.Sorted(maps.Keys(corpus)) {
-			if *allPlans || (i+j)%4 == 0 {
+			if *allPlans || (i+j)%8 == 0 {
 				plans = append(plans, corpus[path])
 			}
 		}

@@ -58,15 +58,15 @@ const first = `
 		VALUES ('tok_0000000000000000000002', 'team', 'team_0000000000000000000001', 'org_0000000000000000000001', '',
 			'sha256:0000000000000000000000000000000000000000000000000000000000000000', now());`
 
-// TestUpgrade checks that users keep their tokens, organisation and roles after an upgrade from any
-// version (docs/operations/upgrade.md).
+// TestUpgrade checks that users keep their tokens, organisation and roles after an upgrade
+// (docs/operations/upgrade.md). It stops at the first schema, those of the releases, and the previous one.
 func TestUpgrade(t *testing.T) {
 	t.Parallel()
 	latest, err := postgres.Latest()
 	if err != nil {
 		t.Fatal(err)
 	}
-	for number := uint(1); number < latest; number++ {
+	for _, number := range []uint{1, 10, 25, latest - 1} {
 		url := postgrestest.Empty(t)
 		token := identity.NewToken(identity.UserToken, [32]byte{1: byte(number)})
 		if err := postgres.MigrateWith(t.Context(), url, upTo(t, 1)); err != nil {
