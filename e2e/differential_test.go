@@ -61,9 +61,14 @@ func sampleConfigurations(shuffled []*configuration) []*configuration {
 	return append(general[:sampleSize], shuffled[host])
 }
 
-// sampleSource returns nil if every configuration runs, or if -run selects among them.
+// isSampled is false if every subtest runs, or if -run selects among them.
+func isSampled() bool {
+	return os.Getenv("CONFORMANCE") != "all" && !strings.Contains(flag.Lookup("test.run").Value.String(), "/")
+}
+
+// sampleSource returns nil unless the run is sampled.
 func sampleSource(t *testing.T) *rand.Rand {
-	if os.Getenv("CONFORMANCE") == "all" || strings.Contains(flag.Lookup("test.run").Value.String(), "/") {
+	if !isSampled() {
 		return nil
 	}
 	seed, err := strconv.ParseUint(cmp.Or(os.Getenv("SEED"), "1"), 10, 64)

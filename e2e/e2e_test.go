@@ -35,7 +35,14 @@ var (
 )
 
 // TestAWS is slow: the tool hashes and starts a 1.3 GB provider. Prefer TestProviders.
-func TestAWS(t *testing.T) { runScripts(t, "aws", tofu, terraform) }
+// A sampled run uses only Terraform, because the other tests of that provider use OpenTofu.
+func TestAWS(t *testing.T) {
+	tools := []tool{terraform}
+	if !isSampled() {
+		tools = append(tools, tofu)
+	}
+	runScripts(t, "aws", tools...)
+}
 
 // TestProviders uses the random, null and local providers.
 func TestProviders(t *testing.T) { runScripts(t, "providers", tofu, oldTofu, terraform) }
