@@ -91,26 +91,28 @@ tools: go-version ## build the pinned tools that demo, test and check run
 	@tools/build $(RUN_TOOLS) $(TEST_TOOLS) staticcheck
 	@tools/mirror
 
-# Certificates for provider connections are half the cost of a small plan. make e2e keeps them.
+# Certificates for provider connections are half the cost of a small plan. Most of make e2e keeps them.
 FAST_TOOLS := GOGC=400 TF_DISABLE_PLUGIN_TLS=1
 SEEDS := SEED=$${SEED:-1} RAPID_SEED=$${RAPID_SEED:-1} RAPID_CHECKS=$${RAPID_CHECKS:-30}
 INTEGRATION := $(SEEDS) $(FAST_TOOLS) .bin/gotest -tags integration -vet=off -timeout 40m
 
-# The scenarios take a third of the tests' time, so make test leaves them to make scenarios.
+# The scenarios take half of the tests' time, so make test leaves them to make scenarios.
 SCENARIO_PACKAGE := internal/server/pullrequest
 SCENARIO_TESTS := ^Test(Clients|ClientRuns|(Server|Run|Disk)?Chaos)$$
+SCENARIO_SCRIPTS := ^TestScenarioScript$$
 
 # Packages start in the order given, and cmd/assize would otherwise end the run alone.
 test: go-version ## build the test tools and run the fast and integration tests; a skipped test fails
 	@tools/build $(RUN_TOOLS) $(TEST_TOOLS)
 	@tools/mirror
-	$(INTEGRATION) -p 3 -parallel 3 -skip '$(SCENARIO_TESTS)' ./cmd/assize $$(go list -tags integration ./... | grep -v '/$(SCENARIO_PACKAGE)$$')
+	$(INTEGRATION) -p 3 -parallel 3 -skip '$(SCENARIO_TESTS)|$(SCENARIO_SCRIPTS)' ./cmd/assize $$(go list -tags integration ./... | grep -v '/$(SCENARIO_PACKAGE)$$')
 
-scenarios: go-version ## run the long integration tests: pull requests, the tools as clients of a server, and a few rounds of chaos
+scenarios: go-version ## run the long integration tests: pull requests, the tools and scripts as clients of a server, and a few rounds of chaos
 	@tools/build $(RUN_TOOLS) $(TEST_TOOLS)
 	@tools/mirror
 	$(INTEGRATION) -parallel 6 ./$(SCENARIO_PACKAGE)
 	$(INTEGRATION) -parallel 6 -run '$(SCENARIO_TESTS)' ./cmd/assize
+	$(INTEGRATION) -parallel 4 -run '$(SCENARIO_SCRIPTS)' ./cmd/assize
 
 race: go-version ## run the tests of the concurrent packages with the race detector; needs a C compiler
 	@tools/build $(RUN_TOOLS) $(TEST_TOOLS)
@@ -158,12 +160,12 @@ chaos: go-version ## kill applies and the server at random, ROUNDS (200) times e
 	.bin/gotest -tags integration -run '^TestPruningKeepsResults$$' ./internal/policy/regoengine -all-plans
 
 conformance: build ## run the go-tfe tests (docs/reference/conformance.md) and compare every configuration with the bare tools (docs/concepts/differences.md); needs micromamba
-	@tools/install providers tofu-1.9 terraform-1.15 terragrunt-1.0
+	@tools/install providers moto tofu-1.9 terraform-1.15 terragrunt-1.0
 	@tools/build $(RUN_TOOLS) $(TEST_TOOLS)
 	@tools/mirror
 	CONFORMANCE=all .bin/gotest -tags integration -count=1 -parallel 6 -run '^TestConformance' ./internal/server/tfc
 	CONFORMANCE=all .bin/gotest -tags integration -count=1 -timeout 30m -run '^TestClient(s|Runs)$$' ./cmd/assize
-	CONFORMANCE=all .bin/gotest -tags integration,e2e -count=1 -vet=off -parallel 6 -timeout 60m -run '^TestDifferen' ./e2e
+	CONFORMANCE=all .bin/gotest -tags integration,e2e -count=1 -vet=off -parallel 6 -timeout 60m -run '^Test(Differen|AWS$$)' ./e2e
 
 check: fmt vet staticcheck lint-js test scenarios ## linters and tests; CI also runs cross and e2e
 

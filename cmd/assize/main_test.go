@@ -68,22 +68,64 @@ func isToolFree(script string) bool {
 	})
 }
 
-// TestScript runs the command-line scripts. Each is a session that a user could type, with the real
-// tools.
+// longScripts are the scenarios that start no server.
+var longScripts = []string{"estate", "spec_estate"}
+
+// A scriptKind decides which tests run a script.
+type scriptKind int
+
+const (
+	toolFreeScript scriptKind = iota
+	integrationScript
+	scenarioScript
+)
+
+// findScripts returns the paths of the scripts of some kinds.
+func findScripts(t *testing.T, kinds ...scriptKind) []string {
+	t.Helper()
+	paths, err := filepath.Glob(filepath.Join("testdata", "script", "*.txtar"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return slices.DeleteFunc(paths, func(path string) bool { return !slices.Contains(kinds, classifyScript(t, path)) })
+}
+
+func classifyScript(t *testing.T, path string) scriptKind {
+	t.Helper()
+	text, err := os.ReadFile(path)
+	if err != nil {
+		t.Fatal(err)
+	}
+	name := strings.TrimSuffix(filepath.Base(path), ".txtar")
+	switch {
+	case isToolFree(name):
+		return toolFreeScript
+	case slices.Contains(longScripts, name), strings.Contains(string(text), "\nserver start "):
+		return scenarioScript
+	default:
+		return integrationScript
+	}
+}
+
+// TestScript runs the command-line scripts, except the scenarios. Each is a session that a user
+// could type, with the real tools.
 func TestScript(t *testing.T) {
 	t.Parallel()
-	data, errData := filepath.Abs(filepath.Join("..", "..", "testdata"))
-	scripts, errScripts := filepath.Glob(filepath.Join("testdata", "script", "*.txtar"))
-	if err := errors.Join(errData, errScripts); err != nil {
+	kinds := []scriptKind{toolFreeScript}
+	if tooltest.Enabled {
+		kinds = append(kinds, integrationScript)
+	}
+	runScripts(t, findScripts(t, kinds...))
+}
+
+func runScripts(t *testing.T, scripts []string) {
+	data, err := filepath.Abs(filepath.Join("..", "..", "testdata"))
+	if err != nil {
 		t.Fatal(err)
 	}
 	var tools string
 	if tooltest.Enabled {
 		tools = filepath.Dir(tooltest.Path(t, "tofu"))
-	} else {
-		scripts = slices.DeleteFunc(scripts, func(path string) bool {
-			return !isToolFree(strings.TrimSuffix(filepath.Base(path), ".txtar"))
-		})
 	}
 	testscript.Run(t, testscript.Params{
 		Files:               scripts,
