@@ -165,7 +165,8 @@ conformance: build ## run the go-tfe tests (docs/reference/conformance.md) and c
 	@tools/mirror
 	CONFORMANCE=all .bin/gotest -tags integration -count=1 -parallel 6 -run '^TestConformance' ./internal/server/tfc
 	CONFORMANCE=all .bin/gotest -tags integration -count=1 -timeout 30m -run '^TestClient(s|Runs)$$' ./cmd/assize
-	CONFORMANCE=all .bin/gotest -tags integration,e2e -count=1 -vet=off -parallel 6 -timeout 60m -run '^Test(Differen|AWS$$)' ./e2e
+	CONFORMANCE=all .bin/gotest -tags integration,e2e -count=1 -vet=off -parallel 6 -timeout 60m -run '^TestDifferen' ./e2e
+	CONFORMANCE=all .bin/gotest -tags integration,e2e -count=1 -vet=off -timeout 20m -run '^TestAWS$$' ./e2e
 
 check: fmt vet staticcheck lint-js test scenarios ## linters and tests; CI also runs cross and e2e
 
