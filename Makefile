@@ -96,7 +96,7 @@ FAST_TOOLS := GOGC=400 TF_DISABLE_PLUGIN_TLS=1
 SEEDS := SEED=$${SEED:-1} RAPID_SEED=$${RAPID_SEED:-1} RAPID_CHECKS=$${RAPID_CHECKS:-30}
 INTEGRATION := $(SEEDS) $(FAST_TOOLS) .bin/gotest -tags integration -vet=off -timeout 40m
 
-# The scenarios take half of the tests' time, so make test leaves them to make scenarios.
+# The scenarios take two fifths of the tests' time, so make test leaves them to make scenarios.
 SCENARIO_PACKAGE := internal/server/pullrequest
 SCENARIO_TESTS := ^Test(Clients|ClientRuns|(Server|Run|Disk)?Chaos)$$
 SCENARIO_SCRIPTS := ^TestScenarioScript$$
