@@ -210,17 +210,7 @@ func TestPublishedDefinition(t *testing.T) {
 	if err := def.Err(); err != nil {
 		t.Fatal(err)
 	}
-	plans := 0
-	for _, path := range append(mustGlob(t, "../../../testdata/plans/*.json"), mustGlob(t, "../../../testdata/cue/*.json")...) {
-		raw, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		p, err := plan.Decode(raw)
-		if err != nil {
-			continue // a state, an errored plan
-		}
-		plans++
+	for path, p := range RealPlans(t, "plans", "cue") {
 		x, err := cuejson.Extract("plan", p.DocumentJSON(plan.Labels{}))
 		if err != nil {
 			t.Fatal(err)
@@ -233,9 +223,6 @@ func TestPublishedDefinition(t *testing.T) {
 		if err := def.Unify(typo).Validate(); err == nil || !strings.Contains(err.Error(), "summary.destory: field not allowed") {
 			t.Errorf("%s: a misspelt field is allowed: %v", path, err)
 		}
-	}
-	if plans < 10 {
-		t.Errorf("only %d plans were checked", plans)
 	}
 }
 
@@ -286,6 +273,30 @@ func newRule(t *testing.T, text string) Rule {
 		t.Fatal(err)
 	}
 	return rules[0]
+}
+
+// RealPlans returns the plans in some directories of the shared test data, by path.
+// It is exported for the external tests.
+func RealPlans(t *testing.T, dirs ...string) map[string]*plan.Plan {
+	t.Helper()
+	plans := map[string]*plan.Plan{}
+	for _, dir := range dirs {
+		for _, path := range mustGlob(t, "../../../testdata/"+dir+"/*.json") {
+			raw, err := os.ReadFile(path)
+			if err != nil {
+				t.Fatal(err)
+			}
+			p, err := plan.Decode(raw)
+			if err != nil {
+				continue // a state, an errored plan
+			}
+			plans[path] = p
+		}
+	}
+	if len(plans) < 10 {
+		t.Fatalf("only %d plans were found", len(plans))
+	}
+	return plans
 }
 
 func mustGlob(t *testing.T, pattern string) []string {

@@ -3,29 +3,17 @@
 package cueengine_test
 
 import (
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/policy/cueengine"
 )
 
 // TestRealPlans evaluates the manual's policies on real plans, and checks that no canary leaks.
 func TestRealPlans(t *testing.T) {
 	t.Parallel()
-	evaluated := 0
-	for _, path := range globFiles(t, "../../../testdata/plans/*.json") {
-		raw, err := os.ReadFile(path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		p, err := plan.Decode(raw)
-		if err != nil {
-			continue // a state, an errored plan
-		}
-		evaluated++
+	for path, p := range cueengine.RealPlans(t, "plans") {
 		for _, text := range append(leaks, "summary: destroy: 0", `changes: [...{action: !="delete"}]`, `changes: [...{type: string, if type == "terraform_data" {after: input: "x"}}]`) {
 			v := evaluatePolicy(policySource("p.cue", text), p)
 			if v.Outcome == api.Errored && !strings.HasPrefix(v.Error, "policy p.cue cannot be used") {
@@ -38,16 +26,4 @@ func TestRealPlans(t *testing.T) {
 			}
 		}
 	}
-	if evaluated < 10 {
-		t.Errorf("only %d plans were evaluated", evaluated)
-	}
-}
-
-func globFiles(t *testing.T, pattern string) []string {
-	t.Helper()
-	paths, err := filepath.Glob(pattern)
-	if err != nil || len(paths) == 0 {
-		t.Fatalf("nothing at %s: %v", pattern, err)
-	}
-	return paths
 }
