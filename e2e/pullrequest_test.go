@@ -153,8 +153,10 @@ func newJourney(t *testing.T) *journey {
 		return nil
 	}))
 	j.files[".assize/hooks/post-apply.sh"] = j.readFile("../examples/estate/.assize/hooks/post-apply.sh")
-	// The journeys are about the forge, and these settings make their many small plans cheaper.
-	j.files["assize.yaml"] = strings.Replace(j.files["assize.yaml"], "\nenv:\n", "\nenv:\n  GOGC: '400'\n  TF_DISABLE_PLUGIN_TLS: '1'\n", 1)
+	if !*demo { // a person may copy the demo's settings
+		// The journeys are about the forge, and these settings make their many small plans cheaper.
+		j.files["assize.yaml"] = strings.Replace(j.files["assize.yaml"], "\nenv:\n", "\nenv:\n  GOGC: '400'\n  TF_DISABLE_PLUGIN_TLS: '1'\n", 1)
+	}
 	j.files["assize.yaml"] += "\napply: { require_approvals: 1, allowed_teams: [teahouse/shop] }\ndrift: { open_issue: true }\n"
 	return j
 }
