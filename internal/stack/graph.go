@@ -24,6 +24,7 @@ type Graph struct {
 	byPath   map[string][]int // directory: its stacks
 	needs    [][]need         // by node: its dependencies
 	neededBy [][]int          // by node: its dependents
+	users    map[State][]int  // state: the stacks that are known to use it
 	modules  modules
 
 	components [][]int        // strongly connected, each after all that it depends on
@@ -209,7 +210,7 @@ const none = -1
 func newBuilder(s Scanned) (*builder, error) {
 	b := &builder{states: map[State][]int{}, excluded: s.Excluded}
 	b.warnings, b.cycles, b.unordered = slices.Clone(s.Notes), map[int]string{}, map[int][]int{}
-	b.possible = map[int][]int{}
+	b.possible, b.users = map[int][]int{}, b.states
 	for _, text := range s.Warnings {
 		b.warnings = append(b.warnings, Warning{Text: text})
 	}
