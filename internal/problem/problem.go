@@ -1,10 +1,12 @@
 // Package problem defines errors with a code, a message that is safe to show, and a
-// hint. Policy findings and gate refusals have their own types.
+// hint, and the typed form of refusals, warnings and next steps. Policy findings have their own type.
 package problem
 
 import (
 	"errors"
 	"fmt"
+	"slices"
+	"strings"
 
 	"github.com/assize-iac/assize/api"
 )
@@ -16,6 +18,9 @@ type Error struct {
 	Message string
 	Hint    string // the next step for the user; may be empty
 	Cause   error  // unwrapped by errors.Is and errors.As; not shown
+
+	// Actions are the alternatives that Hint words, if it was set with [Error.WithAction].
+	Actions []Action
 }
 
 // New returns an Error with a formatted message.
@@ -26,7 +31,34 @@ func New(code api.Code, format string, args ...any) *Error {
 
 // WithHint returns e with a hint for the next step.
 func (e *Error) WithHint(format string, args ...any) *Error {
-	e.Hint = fmt.Sprintf(format, args...)
+	e.Hint, e.Actions = fmt.Sprintf(format, args...), nil
+	return e
+}
+
+// WithAction returns e with alternative next steps, and with those as its hint.
+func (e *Error) WithAction(alternatives ...Action) *Error {
+	var hints []string
+	for _, a := range alternatives {
+		hints = append(hints, a.String())
+	}
+
+	e.Hint, e.Actions = strings.Join(hints, "; or "), alternatives
+	return e
+}
+
+// WithHintOf returns e with the hint and the actions of err.
+func (e *Error) WithHintOf(err error) *Error {
+	e.Hint, e.Actions = Hint(err), Actions(err)
+	return e
+}
+
+// AppendHint returns e with text after its hint. It keeps the actions.
+func (e *Error) AppendHint(text string) *Error {
+	e.Hint += text
+	if n := len(e.Actions); n > 0 {
+		e.Actions = slices.Clone(e.Actions)
+		e.Actions[n-1].After += text
+	}
 	return e
 }
 
@@ -51,6 +83,15 @@ func Hint(err error) string {
 		return e.Hint
 	}
 	return ""
+}
+
+// Actions returns the actions of the first Error in err's tree.
+func Actions(err error) []Action {
+	var e *Error
+	if errors.As(err, &e) {
+		return e.Actions
+	}
+	return nil
 }
 
 // Count formats a number with a singular or plural noun, for messages.
