@@ -54,6 +54,11 @@ type Binding struct {
 	Modules     map[string]string `json:"modules,omitempty"`   // of remote module packages, by module key
 	Generated   []string          `json:"generated,omitempty"` // files that planning wrote into those packages
 
+	// Watched are the paths that providers and programs are given, and those of the watch setting.
+	// Inputs has their files too, except those that Git ignores or that match a glob of Written.
+	Watched []FileRead `json:"watched,omitempty"`
+	Written []string   `json:"written,omitempty"` // by plans and applies; relative to the stack
+
 	// Values describes each declared variable that was set, by name. It is nil in the
 	// warrants of earlier releases, where Variables covers whole files and all of TF_VAR_*.
 	Values map[string]BoundVariable `json:"values,omitzero"`
