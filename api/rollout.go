@@ -26,6 +26,9 @@ type Rollout struct {
 	Incomplete bool `json:"incomplete,omitempty"`
 	// Discarded is true for a destroy that failed to plan, or was denied or declined. It has no stacks.
 	Discarded bool `json:"discarded,omitempty"`
+	// FailedPreviews maps each stack whose preview failed, was denied or could not start to the stacks
+	// whose planned outputs it reads. Those are applied only by name.
+	FailedPreviews map[string][]string `json:"failed_previews,omitempty"`
 }
 
 // A RolloutKind is the operation that a rollout performs on its stacks.

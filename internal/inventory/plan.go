@@ -183,33 +183,3 @@ func StateOfPlan(p *plan.Plan, a *Apply) (State, error) {
 	maps.Copy(s.objects, unmoved)
 	return s, nil
 }
-
-// A Takeover is an import or a destroy, which affects every stack that manages the object.
-type Takeover struct {
-	Address string // not masked
-	Action  string // import, destroy or replace
-	Object  string // see [Resource.Object]
-}
-
-// Takeovers returns the changes of p that import or destroy an identifiable cloud object.
-func Takeovers(p *plan.Plan) []Takeover {
-	var all []Takeover
-	for i := range p.Changes {
-		c := &p.Changes[i]
-		if c.Mode != "managed" || !c.Has("delete") && c.Importing == nil {
-			continue
-		}
-		before, _ := c.Before.(map[string]any)
-		r := Resource{Type: c.Type}
-		r.ID, _ = before["id"].(string)
-		r.ARN, _ = before["arn"].(string)
-		if key := r.Object(); key != "" {
-			t := Takeover{c.Address, "import", key}
-			if c.Has("delete") {
-				t.Action = actionOf(c)
-			}
-			all = append(all, t)
-		}
-	}
-	return all
-}

@@ -12,21 +12,36 @@ import (
 // State reads the current state, in a directory that is ready for the tool.
 func (s *Stack) State(ctx context.Context) (*document.State, error) {
 	defer s.StopUnit()
-	if err := s.StartUnit(ctx, []string{"state", "pull"}); err != nil {
+	if err := s.openState(ctx); err != nil {
 		return nil, err
 	}
-	if err := s.SetVariables(); err != nil {
+	return s.readState(ctx)
+}
+
+// PullState returns the state file, with its secrets. It is empty if the stack has none.
+func (s *Stack) PullState(ctx context.Context) ([]byte, error) {
+	defer s.StopUnit()
+	if err := s.openState(ctx); err != nil {
 		return nil, err
+	}
+	_, raw, err := s.Session.Pull(ctx)
+	return raw, err
+}
+
+// openState prepares the directory for commands that read the state.
+func (s *Stack) openState(ctx context.Context) error {
+	if err := s.StartUnit(ctx, []string{"state", "pull"}); err != nil {
+		return err
+	}
+	if err := s.SetVariables(); err != nil {
+		return err
 	}
 	s.maskSecrets()
 	s.forgetInit() // the state may need providers that the configuration does not
 	if err := s.initialiseDirectory(ctx, false); err != nil {
-		return nil, err
+		return err
 	}
-	if err := s.ContinueUnit(); err != nil { // a hook may select the workspace
-		return nil, err
-	}
-	return s.readState(ctx)
+	return s.ContinueUnit() // a hook may select the workspace
 }
 
 // readState reads the state through the tool. The tool shows it without a serial, so the serial is

@@ -26,6 +26,7 @@ type Layer struct {
 	Aliases        []Text // not at the root
 	DependsOn      []Text // not at the root
 	IgnoreInferred []Text // not at the root
+	SharesWith     []Text // not at the root
 }
 
 // A Directory is a directory's parsed .assize.yaml.
@@ -46,7 +47,7 @@ type Override struct {
 func layerKeys(more ...string) []string {
 	return append([]string{
 		"environment", "workspace", "backend_config", "var_files", "env", "plan_output", "plan", "apply", "depends_on", "ignore_inferred", "watch", "tool_options",
-		"aliases",
+		"aliases", "shares_with",
 	}, more...)
 }
 
@@ -110,6 +111,7 @@ func (r *reader) readLayer() Layer {
 		Aliases:        r.readTexts("aliases", wrongAlias),
 		DependsOn:      r.readTexts("depends_on", wrongKey),
 		IgnoreInferred: r.readTexts("ignore_inferred", wrongKey),
+		SharesWith:     r.readTexts("shares_with", wrongKey),
 	}
 	apply := r.childReader("apply", layerApplyKeys()...)
 	layer.AllowedTeams, layer.Requirements = apply.readTexts("allowed_teams", nil), r.readRequirements(apply)

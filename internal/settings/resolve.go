@@ -49,6 +49,7 @@ func Resolve(root *Root, dir string, d *Directory, instance, varFile string) (Ef
 	r.resolveLists(root, varFile)
 	for _, layer := range r.layers {
 		r.e.Aliases = append(r.e.Aliases, r.renderList("aliases", layer.Aliases, wrongAlias)...)
+		r.e.SharesWith = append(r.e.SharesWith, r.renderList("shares_with", layer.SharesWith, wrongKey)...)
 	}
 	r.resolveWatch()
 	r.toolOptions()

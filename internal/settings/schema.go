@@ -182,6 +182,7 @@ var meanings = map[string]string{
 	"aliases":                           "Names that select the stack with `-p` in a pull request comment, such as its Atlantis project name. Server only.",
 	"depends_on":                        "Stacks that this one depends on: `path`, `path:instance` or `owner/repo//path:instance`.",
 	"ignore_inferred":                   "Stacks whose state this one reads without depending on them.",
+	"shares_with":                       "Stacks that have the same state or objects as this one, which may still change and destroy them.",
 	"instances":                         "Instances of this directory: a list of names, or an object of overrides by name.",
 	"workspace":                         "OpenTofu or Terraform workspace to select.",
 	"environment":                       "Deployment environment name. Defaults to the instance name, or `default`.",

@@ -35,7 +35,8 @@ type Effective struct {
 	Aliases        []string // for -p in comments
 	DependsOn      []string
 	IgnoreInferred []string
-	PlanOutput     string // full or summary
+	SharesWith     []string // keys or directories
+	PlanOutput     string   // full or summary
 	AllowedTeams   []string
 	Requirements   Requirements
 	Terragrunt     UnitSettings

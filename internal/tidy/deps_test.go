@@ -114,7 +114,7 @@ var imports = []struct {
 	{"internal/spec/convert/native", "api problem spec/schema"},
 	{"internal/spec/convert", "api problem spec/convert/native spec/naming spec/schema"},
 	{"internal/runner", "api check check/checkspec diagnostic diagnostic/ansi filelock gate identity lazy plan plan/mark plan/planfile plan/planjson plan/secret problem redact remote/toolchain remote/toolchain/selection repo/git repo/scan repo/terragrunt repo/usage rootmodule run settings spec spec/convert stack state state/document state/statediff tofu unitrun"},
-	{"internal/local", "api check/checkspec diagnostic gate identity plan plan/compare policy policy/input policy/set preview problem repo repo/scan rollout rootmodule run runner settings spec stack tofu unitrun"},
+	{"internal/local", "api check/checkspec diagnostic gate identity inventory plan plan/compare policy policy/input policy/set preview problem repo repo/scan rollout rootmodule run runner settings spec stack tofu unitrun"},
 
 	// Clients. The server decodes requests with the same httpbind that encodes them.
 	{"internal/httpbind", "api problem strict"},

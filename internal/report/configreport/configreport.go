@@ -49,6 +49,7 @@ func List(root *settings.Root, policySets []settings.PolicySet, e settings.Effec
 	l.addList("aliases", e.Aliases)
 	l.addList("depends_on", e.DependsOn)
 	l.addList("ignore_inferred", e.IgnoreInferred)
+	l.addList("shares_with", e.SharesWith)
 	l.addValue("plan_output", e.PlanOutput)
 	l.listRoot(root)
 	for _, policySet := range policySets {

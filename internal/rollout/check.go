@@ -1,0 +1,178 @@
+package rollout
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// StackFacts describe one stack to [Check], whether or not it belongs to the rollout.
+type StackFacts struct {
+	Key       string
+	DependsOn []string // directly
+
+	// Applies is true if the apply being checked would run the stack's plan, or make one.
+	Applies bool
+	Named   bool        // by its key, and not by a pattern or by default
+	Changes api.Summary // of that plan
+
+	StateSharers []string // the other stacks that have its state
+	SharesWith   []string // the setting
+
+	// Objects have the same key in every stack.
+	Destroys map[string]string // the objects that its plan destroys or replaces, with their addresses
+	Keeps    []string          // those that its plan imports or keeps; without a plan, those of its state
+
+	// FailedPreview lists the stacks against whose planned outputs it has no acceptable preview.
+	FailedPreview []string
+
+	DestroysAll      bool
+	IgnoreDependents bool
+	Empty            bool // its state is known to hold nothing
+	Unready          bool // the gate is known to refuse its plan, or it has none
+}
+
+// Check returns the reasons against starting or continuing an apply, by stack
+// (docs/guides/rollouts.md#the-rollout-check). Every driver calls it after planning, and again before
+// the first change. A stack that others mention and stacks omits counts as in use and unchanged.
+func Check(stacks []StackFacts) []Violation {
+	c := checker{stacks: stacks, byKey: make(map[string]StackFacts, len(stacks))}
+	for _, s := range stacks {
+		c.byKey[s.Key] = s
+	}
+
+	violations := slices.Concat(c.checkStates(), c.checkObjects(), c.checkReaders(), c.checkDependents(), c.checkReadiness())
+	for i, v := range violations {
+		violations[i].Others, violations[i].Addresses = sortedSet(v.Others), sortedSet(v.Addresses)
+	}
+	slices.SortStableFunc(violations, func(a, b Violation) int { return cmp.Compare(a.Stack, b.Stack) })
+	return violations
+}
+
+type checker struct {
+	stacks []StackFacts
+	byKey  map[string]StackFacts
+}
+
+func sortedSet(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
+
+// AltersObjects reports whether a plan updates, replaces, destroys, moves or forgets an existing object.
+func AltersObjects(s api.Summary) bool { return s.Update+s.Replace+s.Destroy+s.Move+s.Forget > 0 }
+
+func (s StackFacts) writesState() bool {
+	return s.Applies && (AltersObjects(s.Changes) || s.Changes.Create+s.Changes.Import > 0)
+}
+
+func (s StackFacts) sharesWith(other string) bool {
+	return slices.ContainsFunc(s.SharesWith, func(entry string) bool { return stack.Selects(entry, other) })
+}
+
+// checkStates also refuses two plans that only add to one state: the first apply makes the second stale.
+func (c checker) checkStates() (violations []Violation) {
+	for _, s := range c.stacks {
+		if !s.writesState() {
+			continue
+		}
+
+		var others []string
+		for _, other := range s.StateSharers {
+			if (AltersObjects(s.Changes) || c.byKey[other].writesState()) && !s.sharesWith(other) {
+				others = append(others, other)
+			}
+		}
+		if len(others) > 0 {
+			violations = append(violations, Violation{Code: SharedState, Stack: s.Key, Others: others})
+		}
+	}
+	return violations
+}
+
+func (c checker) checkObjects() (violations []Violation) {
+	keepers := map[string][]string{} // of the destroyed objects only
+	for _, s := range c.stacks {
+		for object := range s.Destroys {
+			keepers[object] = nil
+		}
+	}
+	for _, s := range c.stacks {
+		for _, object := range s.Keeps {
+			if known, destroyed := keepers[object]; destroyed {
+				keepers[object] = append(known, s.Key)
+			}
+		}
+	}
+
+	for _, s := range c.stacks {
+		if !s.Applies {
+			continue
+		}
+
+		v := Violation{Code: SharedObject, Stack: s.Key}
+		for object, address := range s.Destroys {
+			for _, other := range keepers[object] {
+				// A shared state is the better explanation.
+				if other != s.Key && !s.sharesWith(other) && !slices.Contains(s.StateSharers, other) {
+					v.Others, v.Addresses = append(v.Others, other), append(v.Addresses, address)
+				}
+			}
+		}
+		if len(v.Others) > 0 {
+			violations = append(violations, v)
+		}
+	}
+	return violations
+}
+
+func (c checker) checkReaders() (violations []Violation) {
+	readers := map[string][]string{}
+	for _, s := range c.stacks {
+		for _, upstream := range s.FailedPreview {
+			readers[upstream] = append(readers[upstream], s.Key)
+		}
+	}
+
+	for _, s := range c.stacks {
+		if s.Applies && !s.Named && len(readers[s.Key]) > 0 {
+			violations = append(violations, Violation{Code: BrokenReader, Stack: s.Key, Others: readers[s.Key]})
+		}
+	}
+	return violations
+}
+
+// checkDependents follows only direct dependencies: a dependent is either refused here, destroyed
+// and checked in turn, or empty and of no use to its own dependents.
+func (c checker) checkDependents() (violations []Violation) {
+	remaining := map[string][]string{}
+	for _, s := range c.stacks {
+		if s.Empty || s.Applies && s.DestroysAll {
+			continue
+		}
+		for _, dependency := range s.DependsOn {
+			remaining[dependency] = append(remaining[dependency], s.Key)
+		}
+	}
+
+	for _, s := range c.stacks {
+		if s.Applies && s.DestroysAll && !s.IgnoreDependents && len(remaining[s.Key]) > 0 {
+			violations = append(violations, Violation{Code: RemainingDependent, Stack: s.Key, Others: remaining[s.Key]})
+		}
+	}
+	return violations
+}
+
+// checkReadiness applies only to destroys. Elsewhere a refused stack blocks just its dependents, and a
+// new plan continues the rollout with nothing lost.
+func (c checker) checkReadiness() (violations []Violation) {
+	if !slices.ContainsFunc(c.stacks, func(s StackFacts) bool { return s.Applies && s.DestroysAll }) {
+		return nil
+	}
+
+	for _, s := range c.stacks {
+		if s.Applies && s.Unready {
+			violations = append(violations, Violation{Code: UnreadyDestroy, Stack: s.Key})
+		}
+	}
+	return violations
+}

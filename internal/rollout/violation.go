@@ -1,0 +1,58 @@
+package rollout
+
+import (
+	"fmt"
+	"path"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// The rules of [Check].
+const (
+	SharedState        problem.NoticeCode = "shared_state"
+	SharedObject       problem.NoticeCode = "shared_object"
+	BrokenReader       problem.NoticeCode = "broken_reader"
+	RemainingDependent problem.NoticeCode = "remaining_dependent"
+	UnreadyDestroy     problem.NoticeCode = "unready_destroy"
+)
+
+// A Violation is a reason why a stack's plan must not be applied, and with it the whole rollout.
+type Violation struct {
+	Code      problem.NoticeCode
+	Stack     string
+	Others    []string // the stacks that it would harm, sorted
+	Addresses []string // in Stack, of shared objects
+}
+
+// namesMax is the number of stacks or addresses that a violation's text lists.
+const namesMax = 5
+
+// Message describes the harm.
+func (v Violation) Message() string {
+	others := stack.Abbreviate(v.Others, namesMax)
+	switch v.Code {
+	case SharedState:
+		return fmt.Sprintf("%s shares its state with %s, whose resources it would change or destroy", v.Stack, others)
+	case SharedObject:
+		return fmt.Sprintf("%s would destroy %s, which %s imports or keeps", v.Stack, stack.Abbreviate(v.Addresses, namesMax), others)
+	case BrokenReader:
+		return fmt.Sprintf("%s changes its outputs, and the preview of %s with them did not pass", v.Stack, others)
+	case RemainingDependent:
+		return fmt.Sprintf("%s would lose a dependency if %s were destroyed", others, v.Stack)
+	}
+	return fmt.Sprintf("the destroy cannot finish, because %s has no plan that may be applied", v.Stack)
+}
+
+// SharingHint returns the fix for a shared state or object, and the setting that allows it. The
+// other violations are resolved with commands, which differ between drivers.
+func (v Violation) SharingHint() string {
+	fix := "give each stack its own backend key, address or workspace"
+	if v.Code == SharedObject {
+		fix = "keep each object in one stack, and release it from the other with a removed block that has destroy = false"
+	}
+
+	dir, _, _ := strings.Cut(v.Stack, ":")
+	return fmt.Sprintf("%s; if this is intended, add shares_with: [%s] to %s", fix, stack.Abbreviate(v.Others, namesMax), path.Join(dir, ".assize.yaml"))
+}
