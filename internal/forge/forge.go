@@ -45,6 +45,8 @@ var ErrNotFound = errors.New("not found on the forge")
 // A Client accesses one repository. Lists are complete: it follows pagination. It also
 // paces writes, and returns an error instead of waiting long for a rate limit.
 type Client interface {
+	// Kind returns [GitHub] or [Gitea].
+	Kind() string
 	// Remote returns the current default branch and read-only Git credentials.
 	Remote(ctx context.Context) (Remote, error)
 

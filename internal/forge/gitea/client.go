@@ -23,6 +23,8 @@ type client struct {
 
 func (h *host) Client(r forge.Repository) forge.Client { return client{h, r} }
 
+func (client) Kind() string { return forge.Gitea }
+
 func (c client) repositoryPath(format string, args ...any) string {
 	return "/repos/" + c.repository.Name + fmt.Sprintf(format, args...)
 }

@@ -49,7 +49,7 @@ func (c client) MergeStatus(ctx context.Context, pr forge.PullRequest) (status f
 			status.Require(pattern, func(i int) bool { return forge.MatchCheck(pattern, status.Checks[i].Name) })
 		}
 	}
-	if status.Unmet, err = c.unmetReviewRules(ctx, pr.Number, rule); err != nil || !rule.BlockOnOutdated {
+	if status.Unmet, err = c.unmetReviewRules(ctx, pr.Number, rule); err != nil || !rule.BlockOnOutdated || pr.Merged {
 		return status, err
 	}
 	var current struct {

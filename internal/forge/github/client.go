@@ -37,6 +37,9 @@ func (c *Client) scopedClient(p gh.InstallationPermissions) *gh.Client {
 	return c.app.installationClient(c.repository.Installation, c.tokenOptions(p))
 }
 
+// Kind implements [forge.Client].
+func (*Client) Kind() string { return forge.GitHub }
+
 // Remote implements [forge.Client].
 func (c *Client) Remote(ctx context.Context) (forge.Remote, error) {
 	r, _, err := c.rest.Repositories.Get(ctx, c.owner, c.name)

@@ -1,7 +1,6 @@
 package github
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -48,7 +47,7 @@ func (c *Client) MergeStatus(ctx context.Context, pr forge.PullRequest) (forge.M
 	for i, app := range apps { // a check run does not say which required workflow or scan it belongs to
 		status.Checks[i].Required = status.Checks[i].Required || rules.allRuns && app != 0
 	}
-	if status.Unmet, err = c.unmetReviewRules(ctx, client, pr.Number, rules); err != nil {
+	if status.Unmet, err = c.unmetReviewRules(ctx, client, pr.Number, rules); err != nil || pr.Merged {
 		return status, err
 	}
 	explained := len(status.Unmet) > 0 || slices.ContainsFunc(status.Checks, func(k forge.CheckResult) bool { return k.Required && k.State != forge.Success })
@@ -69,15 +68,12 @@ func (c *Client) readChecks(ctx context.Context, client *gh.Client, commit strin
 	if err != nil {
 		return status, nil, err
 	}
-	// A workflow that runs again leaves its earlier runs behind, in another suite.
-	slices.SortFunc(runs, func(a, b *gh.CheckRun) int { return cmp.Compare(b.GetID(), a.GetID()) })
-	seen := map[requiredCheck]bool{}
+	if runs, err = c.currentRuns(ctx, commit, runs); err != nil {
+		return status, nil, err
+	}
 	for _, run := range runs {
-		id := requiredCheck{name: run.GetName(), app: run.GetApp().GetID()}
-		if !seen[id] {
-			seen[id], apps = true, append(apps, id.app)
-			status.Checks = append(status.Checks, forge.CheckResult{Name: id.name, State: checkState(run.GetConclusion())})
-		}
+		apps = append(apps, run.GetApp().GetID())
+		status.Checks = append(status.Checks, forge.CheckResult{Name: run.GetName(), State: checkState(run.GetConclusion())})
 	}
 	statuses, err := listAll(func(o gh.ListOptions) ([]*gh.RepoStatus, *gh.Response, error) {
 		page, res, err := client.Repositories.GetCombinedStatus(ctx, c.owner, c.name, commit, &o)

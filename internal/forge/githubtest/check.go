@@ -18,6 +18,7 @@ type Check struct {
 	app          int64 // 0 for a commit status
 	name, commit string
 	url          string
+	job          Job
 }
 
 // Check returns the latest check run of that name on a commit.
@@ -26,10 +27,9 @@ func (r *Repository) Check(commit, name string) Check {
 	return r.latestCheck(commit, name)
 }
 
-// ReportCheck adds a check run of another App, such as GitHub Actions.
+// ReportCheck adds a check run, in a new run of the same workflow.
 func (r *Repository) ReportCheck(commit, name, state string) {
-	defer r.server.lock()()
-	r.checks = append(r.checks, &Check{id: r.server.newID(), app: AppID + 1, name: name, commit: commit, State: state})
+	r.ReportJob(Job{Workflow: 1, Event: "pull_request"}, commit, name, state)
 }
 
 // ReportStatus sets a commit status.
@@ -55,7 +55,7 @@ func (r *Repository) latestCheck(commit, name string) Check {
 }
 
 func (k Check) document() object {
-	out := object{"id": k.id, "name": k.name, "app": object{"id": k.app}, "status": "in_progress", "details_url": k.url}
+	out := object{"id": k.id, "name": k.name, "app": object{"id": k.app}, "check_suite": object{"id": k.job.Run}, "status": "in_progress", "details_url": k.url}
 	if k.State != "pending" {
 		out["status"], out["conclusion"] = "completed", k.State
 	}
@@ -87,12 +87,13 @@ func (k *Check) saveFields(c *Call, status int) (int, any) {
 }
 
 func (s *Server) checkRoutes() {
+	s.jobRoutes()
 	s.Handle("GET /repos/{owner}/{repo}/commits/{ref}/check-runs", "checks:read", func(c *Call) (int, any) {
 		var found []object
 		seen, wanted := map[string]bool{}, c.URL.Query().Get("check_name")
 		for _, k := range slices.Backward(c.Repository.checks) {
 			if k.app != 0 && k.commit == c.PathValue("ref") && (wanted == "" || k.name == wanted) && !seen[k.name] {
-				seen[k.name] = k.app == AppID // each run of another App is in a suite of its own
+				seen[k.name] = k.app == AppID // the earlier runs of jobs stay listed
 				found = append(found, k.document())
 			}
 		}
