@@ -92,6 +92,10 @@ type StackResult struct {
 	SkipReason string `json:"skip_reason,omitempty"` // unchanged: why the stack was not planned
 	Workspace  string `json:"workspace,omitempty"`   // of the rollout's plan, if the user and not the settings selected it
 
+	NeedsOverride bool     `json:"needs_override,omitempty"` // its saved plan can be applied after an override
+	RepeatOptions []string `json:"repeat_options,omitempty"` // after a failed apply: the options that a new plan must repeat
+	Cause         string   `json:"cause,omitempty"`          // the earlier error that left it without a plan
+
 	Version  int           `json:"version,omitempty"` // in the record: the [Rollout.Version] that its apply produced
 	Log      string        `json:"log,omitempty"`     // its output log, relative to the root
 	Behind   *Behind       `json:"behind,omitempty"`

@@ -6711,6 +6711,9 @@ components:
         address:
           description: of the resource
           type: string
+        code:
+          description: unit_skipped or unit_failed, for those two reports about a Terragrunt unit
+          type: string
         detail:
           description: 'may have several lines; omitted with plan_output: summary'
           type: string

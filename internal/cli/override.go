@@ -284,19 +284,19 @@ func (o applyOptions) explainOverrides(err error) error {
 
 // missingOverrides returns the refusals that policy findings do not explain, with ready-to-run
 // commands as hints.
-func missingOverrides(refusals []api.Refusal, o applyOptions) []api.Refusal {
-	var missing []api.Refusal
+func missingOverrides(refusals []problem.Notice, o applyOptions) []problem.Notice {
+	var missing []problem.Notice
 	for _, r := range refusals {
 		if r.What != "override" {
 			continue
 		}
 		switch {
-		case r.Hint == "assize override":
-			r.Hint = overrideCommandLine(o.file, o.at)
-		case r.Hint == "assize apply" && o.policies.Explicit():
-			r.Hint = applyCommandLine(o.file, o.at, o.override...)
-		case r.Hint == "assize apply": // planned with the assize.yaml policies, which have since changed
-			r.Hint = "list it in " + repo.ConfigName + " again, or run assize plan"
+		case r.Action.Verb == problem.Override:
+			r = r.WithHint(overrideCommandLine(o.file, o.at))
+		case r.Action.Verb == problem.Apply && o.policies.Explicit():
+			r = r.WithHint(applyCommandLine(o.file, o.at, o.override...))
+		case r.Action.Verb == problem.Apply: // planned with the assize.yaml policies, which have since changed
+			r = r.WithAction(problem.Plan.Action().Between("list it in "+repo.ConfigName+" again, or run ", ""))
 		}
 		missing = append(missing, r)
 	}

@@ -56,8 +56,9 @@ type Review struct {
 }
 
 // Held returns the refusal for [Review.Held].
-func Held() api.Refusal {
-	return newRefusal("approval", "the run belongs to a rollout", "apply it from its pull request, or without one from its rollout")
+func Held() problem.Notice {
+	return problem.Notice{Code: HeldByRollout, What: "approval", Message: "the run belongs to a rollout",
+		Hint: "apply it from its pull request, or without one from its rollout"}
 }
 
 // CompositionDigest returns the digest of a warrant's policy results, or "".
@@ -100,15 +101,15 @@ func (r Review) Count(w api.Warrant) (approvers int, confirmed bool) {
 	return len(counted), confirmed
 }
 
-func (r Review) approvalRefusals(w api.Warrant) []api.Refusal {
-	hint := "assize run approve " + w.Run
+func (r Review) approvalRefusals(w api.Warrant) []problem.Notice {
+	hint := problem.ApproveRun.For(w.Run)
 	switch n, confirmed := r.Count(w); {
 	case n < r.Rule.Required:
-		return []api.Refusal{newRefusal("approval", fmt.Sprintf("the run needs %s and has %d", problem.Count(r.Rule.Required, "approval", "approvals"), n), hint)}
+		return []problem.Notice{newRefusal("approval", fmt.Sprintf("the run needs %s and has %d", problem.Count(r.Rule.Required, "approval", "approvals"), n), hint)}
 	case r.Held:
-		return []api.Refusal{Held()}
+		return []problem.Notice{Held()}
 	case !confirmed:
-		return []api.Refusal{newRefusal("approval", "the run is not confirmed", hint)}
+		return []problem.Notice{newRefusal("approval", "the run is not confirmed", hint)}
 	}
 	return nil
 }

@@ -10,44 +10,45 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/policy"
+	"github.com/assize-iac/assize/internal/problem"
 )
 
 // Compare lists the plan's inputs that have changed. It leaves out Document and Outputs, known only
 // once the plan may be shown, and the fields that are never compared: the commit and the caller's
 // labels.
-func Compare(was, now api.Binding) []api.Refusal {
+func Compare(was, now api.Binding) []problem.Notice {
 	refusals := append(CompareWithoutTool(was, now), CompareConfiguration(was, now)...)
 	if now.Tool.Name == was.Tool.Name && hasChanged(was.Tool.Version, now.Tool.Version) {
 		refusals = append(refusals, newRefusal("tool",
-			fmt.Sprintf("the plan was made with %s %s, but the current tool is %s", was.Tool.Name, was.Tool.Version, orNone(now.Tool.Version)), replanHint))
+			fmt.Sprintf("the plan was made with %s %s, but the current tool is %s", was.Tool.Name, was.Tool.Version, orNone(now.Tool.Version)), replan()))
 	}
 	// Two backends may hold copies of one state, so its lineage and serial do
 	// not tell them apart.
 	if hasChanged(was.Backend, now.Backend) {
 		refusals = append(refusals, newRefusal("backend",
-			"the backend has changed since the plan was made: its settings or environment variables differ", replanHint))
+			"the backend has changed since the plan was made: its settings or environment variables differ", replan()))
 	}
 	if changed := describeDifferences(was.Modules, now.Modules); changed != "" {
-		refusals = append(refusals, newRefusal("module", "a remote module's content has changed since the plan was made: "+changed, replanHint))
+		refusals = append(refusals, newRefusal("module", "a remote module's content has changed since the plan was made: "+changed, replan()))
 	}
 	if was.State == now.State && was.StateDigest != now.StateDigest {
 		refusals = append(refusals, newRefusal("state",
-			fmt.Sprintf("the state's content has changed since the plan was made, although its serial is still %d; it may have been rolled back", now.State.Serial), replanHint))
+			fmt.Sprintf("the state's content has changed since the plan was made, although its serial is still %d; it may have been rolled back", now.State.Serial), replan()))
 	}
 	return append(refusals, compareState(was.State, now.State)...)
 }
 
 // CompareOutputs refuses a plan if an upstream output that it uses has changed.
-func CompareOutputs(was, now map[string]string) []api.Refusal {
+func CompareOutputs(was, now map[string]string) []problem.Notice {
 	if changed := describeDifferences(was, now); changed != "" {
-		return []api.Refusal{newRefusal("upstream", "an upstream output has changed since the plan was made: "+changed, replanHint)}
+		return []problem.Notice{newRefusal("upstream", "an upstream output has changed since the plan was made: "+changed, replan())}
 	}
 	return nil
 }
 
 // CompareConfiguration is the part of [Compare] that is valid only after init, which finds the local
 // modules.
-func CompareConfiguration(was, now api.Binding) []api.Refusal {
+func CompareConfiguration(was, now api.Binding) []problem.Notice {
 	if !hasChanged(was.Configuration, now.Configuration) {
 		return nil
 	}
@@ -55,7 +56,7 @@ func CompareConfiguration(was, now api.Binding) []api.Refusal {
 	if which := describeChangedFiles(was.Files, now.Files); which != "" {
 		message += ": " + which
 	}
-	return []api.Refusal{newRefusal("configuration", message, replanHint)}
+	return []problem.Notice{newRefusal("configuration", message, replan())}
 }
 
 // describeChangedFiles names the first changed files, or returns "" if they are unknown. The overall digest
@@ -99,55 +100,55 @@ func describeDifferences(was, now map[string]string) string {
 const touchedMax = 3
 
 // CompareWithoutTool returns the part of [Compare] that does not run the tool: it compares files and the environment.
-func CompareWithoutTool(was, now api.Binding) []api.Refusal {
-	var refusals []api.Refusal
-	add := func(what, message, hint string) { refusals = append(refusals, newRefusal(what, message, hint)) }
+func CompareWithoutTool(was, now api.Binding) []problem.Notice {
+	var refusals []problem.Notice
+	add := func(what, message string, next problem.Action) {
+		refusals = append(refusals, newRefusal(what, message, next))
+	}
 	if hasChanged(was.Plan, now.Plan) {
-		add("plan", "the plan file does not match its warrant", replanHint)
+		add("plan", "the plan file does not match its warrant", replan())
 	}
 	refusals = append(refusals, compareTool(was.Tool, now.Tool)...)
 	refusals = append(refusals, CompareUnit(was.Unit, now.Unit)...)
 	if was.LockFile != now.LockFile {
-		add("lock_file", "the lock file .terraform.lock.hcl "+describeChange(was.LockFile, now.LockFile)+" since the plan was made", replanHint)
+		add("lock_file", "the lock file .terraform.lock.hcl "+describeChange(was.LockFile, now.LockFile)+" since the plan was made", replan())
 	}
 	if hasChanged(was.Variables, now.Variables) {
 		which := cmp.Or(describeDifferences(valueDigests(was), valueDigests(now)), "a variable file or TF_VAR_* differs")
 		add("variables", "the variables have changed since the plan was made: "+which, variablesHint(was, now))
 	}
-	for _, r := range CompareFiles(was, now) {
-		add(r.What, r.Message, r.Hint)
-	}
+	refusals = append(refusals, CompareFiles(was, now)...)
 	if hasChanged(was.Settings, now.Settings) {
-		add("settings", "the settings of the stack in assize.yaml or .assize.yaml have changed since the plan was made", replanHint)
+		add("settings", "the settings of the stack in assize.yaml or .assize.yaml have changed since the plan was made", replan())
 	}
 	if hasChanged(was.Workspace, now.Workspace) {
 		add("workspace", fmt.Sprintf("the workspace is %q, and the plan was made in %q", now.Workspace, was.Workspace),
-			fmt.Sprintf("select the workspace %s (TF_WORKSPACE=%s), or run assize plan", was.Workspace, was.Workspace))
+			replan().Between(fmt.Sprintf("select the workspace %s (TF_WORKSPACE=%s), or run ", was.Workspace, was.Workspace), ""))
 	}
 	return append(refusals, compareProvenance(was.Provenance, now.Provenance)...)
 }
 
 // variablesHint names the file of a variable that has lost its value. A job may have generated it.
 // Planning again does not help if only the apply gets a value.
-func variablesHint(was, now api.Binding) string {
+func variablesHint(was, now api.Binding) problem.Action {
 	for _, name := range slices.Sorted(maps.Keys(was.Values)) {
 		if _, set := now.Values[name]; !set && was.Values[name].File != "" {
-			return fmt.Sprintf("restore %q as it was for the plan, or run assize plan", was.Values[name].File)
+			return replan().Between(fmt.Sprintf("restore %q as it was for the plan, or run ", was.Values[name].File), "")
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(now.Values)) {
 		v, planned := now.Values[name], was.Values[name]
 		if now.Unit != nil && v.Digest != planned.Digest && v.File != "" && v.File != planned.File {
-			return `if a hook or extra_arguments give the apply a variable file, add "plan" to their commands; then run assize plan with the variables of the apply`
+			return replan().Between(`if a hook or extra_arguments give the apply a variable file, add "plan" to their commands; then run `, " with the variables of the apply")
 		}
 		if now.Unit != nil && v.Digest != "" && planned.Source == "" && v.Source == api.FromEnvironment {
-			return "if extra_arguments set TF_VAR_" + name + ` only for the apply, add "plan" to their commands; then run assize plan`
+			return replan().Between("if extra_arguments set TF_VAR_"+name+` only for the apply, add "plan" to their commands; then run `, "")
 		}
 		if v.Digest != planned.Digest && (v.Source == api.FromArgument || v.File != "" && v.File != planned.File) {
-			return "give both commands the same variables: repeat the plan's --var, or run assize plan with those of the apply's flags and TF_CLI_ARGS_apply"
+			return replan().Between("give both commands the same variables: repeat the plan's --var, or run ", " with those of the apply's flags and TF_CLI_ARGS_apply")
 		}
 	}
-	return replanHint
+	return replan()
 }
 
 // valueDigests returns the digests of a binding's variables, without the ephemeral ones.
@@ -163,7 +164,7 @@ func valueDigests(b api.Binding) map[string]string {
 
 // Unsafe reports whether a refusal forbids even starting the tool, because the binary, providers,
 // backend or workspace would differ (docs/concepts/warrant.md#apply-steps).
-func Unsafe(refusals []api.Refusal) bool {
+func Unsafe(refusals []problem.Notice) bool {
 	for _, r := range refusals {
 		switch r.What {
 		case "warrant", "plan", "tool", "lock_file", "settings", "workspace", "unit":
@@ -174,16 +175,16 @@ func Unsafe(refusals []api.Refusal) bool {
 }
 
 // compareTool gives at most one refusal: if the program differs, a different version is redundant.
-func compareTool(was, now api.Tool) []api.Refusal {
+func compareTool(was, now api.Tool) []problem.Notice {
 	switch {
 	case hasChanged(was.Name, now.Name):
-		return []api.Refusal{newRefusal("tool",
+		return []problem.Notice{newRefusal("tool",
 			fmt.Sprintf("the plan was made with %s %s, but the current tool is %s", was.Name, was.Version, orNone(now.Name)),
-			fmt.Sprintf("set ASSIZE_TOOL=%s, or run assize plan", was.Name))}
+			replan().Between(fmt.Sprintf("set ASSIZE_TOOL=%s, or run ", was.Name), ""))}
 	case hasChanged(was.Digest, now.Digest):
-		return []api.Refusal{newRefusal("tool",
+		return []problem.Notice{newRefusal("tool",
 			fmt.Sprintf("%s has a different checksum than when the plan was made (sha256:%s, now sha256:%s)",
-				was.Name, policy.Short(was.Digest), policy.Short(now.Digest)), replanHint)}
+				was.Name, policy.Short(was.Digest), policy.Short(now.Digest)), replan())}
 	}
 	return nil
 }
@@ -191,10 +192,10 @@ func compareTool(was, now api.Tool) []api.Refusal {
 // compareProvenance lists the provenance fields that differ at apply time. Policies saw them, so
 // the evaluation is invalid for another provenance, even with the same changes
 // (docs/concepts/warrant.md#bound-inputs). Metadata values are not shown.
-func compareProvenance(was, now api.Provenance) []api.Refusal {
-	var refusals []api.Refusal
+func compareProvenance(was, now api.Provenance) []problem.Notice {
+	var refusals []problem.Notice
 	add := func(message string) {
-		refusals = append(refusals, newRefusal("provenance", message, "omit the flag to use the value in the warrant, or run assize plan"))
+		refusals = append(refusals, newRefusal("provenance", message, replan().Between("omit the flag to use the value in the warrant, or run ", "")))
 	}
 	for _, c := range []struct{ what, was, now string }{
 		{"kind", string(was.Kind), string(now.Kind)},
@@ -221,21 +222,21 @@ func deref(text *string) string {
 }
 
 // compareState quotes the lineage, which is arbitrary text from the state.
-func compareState(was, now api.State) []api.Refusal {
+func compareState(was, now api.State) []problem.Notice {
 	const what = "state"
 	switch {
 	case was == now:
 		return nil
 	case was.Lineage == "":
-		return []api.Refusal{newRefusal(what, "a state has been created since the plan was made", replanHint)}
+		return []problem.Notice{newRefusal(what, "a state has been created since the plan was made", replan())}
 	case now.Lineage == "":
-		return []api.Refusal{newRefusal(what, "the state has been deleted since the plan was made", replanHint)}
+		return []problem.Notice{newRefusal(what, "the state has been deleted since the plan was made", replan())}
 	case was.Lineage != now.Lineage:
-		return []api.Refusal{newRefusal(what, fmt.Sprintf("the state has been replaced: lineage %q, now %q", was.Lineage, now.Lineage), replanHint)}
+		return []problem.Notice{newRefusal(what, fmt.Sprintf("the state has been replaced: lineage %q, now %q", was.Lineage, now.Lineage), replan())}
 	case was.Serial > now.Serial:
-		return []api.Refusal{newRefusal(what, fmt.Sprintf("the state has been rolled back: serial %d, now %d", was.Serial, now.Serial), replanHint)}
+		return []problem.Notice{newRefusal(what, fmt.Sprintf("the state has been rolled back: serial %d, now %d", was.Serial, now.Serial), replan())}
 	}
-	return []api.Refusal{newRefusal(what, fmt.Sprintf("the state has changed: serial %d, now %d", was.Serial, now.Serial), replanHint)}
+	return []problem.Notice{newRefusal(what, fmt.Sprintf("the state has changed: serial %d, now %d", was.Serial, now.Serial), replan())}
 }
 
 // hasChanged reports whether a required value has changed. An unknown value on either side counts as a
@@ -260,9 +261,9 @@ func orNone(text string) string {
 }
 
 // CompareFiles compares the files that the configuration reads.
-func CompareFiles(was, now api.Binding) []api.Refusal {
+func CompareFiles(was, now api.Binding) []problem.Notice {
 	if changed := describeDifferences(was.Inputs, now.Inputs); changed != "" {
-		return []api.Refusal{newRefusal("file", "a file that the configuration reads has changed since the plan was made: "+changed, replanHint)}
+		return []problem.Notice{newRefusal("file", "a file that the configuration reads has changed since the plan was made: "+changed, replan())}
 	}
 	return nil
 }

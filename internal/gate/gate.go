@@ -10,6 +10,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/policy"
+	"github.com/assize-iac/assize/internal/problem"
 )
 
 // Facts is everything a decision depends on.
@@ -33,7 +34,7 @@ type Facts struct {
 type Decision struct {
 	allowed   bool
 	warrant   api.Warrant
-	refusals  []api.Refusal
+	refusals  []problem.Notice
 	overrides []api.Override
 }
 
@@ -44,9 +45,9 @@ func (d Decision) Allowed() bool { return d.allowed && len(d.refusals) == 0 }
 func (d Decision) Warrant() api.Warrant { return d.warrant }
 
 // Refusals lists every reason to refuse the apply. It is non-empty unless the apply is allowed.
-func (d Decision) Refusals() []api.Refusal {
+func (d Decision) Refusals() []problem.Notice {
 	if !d.allowed && len(d.refusals) == 0 {
-		return []api.Refusal{newRefusal("warrant", "the gate made no decision", replanHint)}
+		return []problem.Notice{newRefusal("warrant", "the gate made no decision", replan())}
 	}
 	return d.refusals
 }
@@ -65,21 +66,30 @@ func (d Decision) Violation() bool {
 	return !d.Allowed()
 }
 
-const replanHint = "assize plan"
+// The codes of the refusals that callers tell apart.
+const (
+	HeldByRollout   problem.NoticeCode = "held_by_rollout"
+	OverrideMissing problem.NoticeCode = "override_missing" // its subject is a [PolicyID]
+)
+
+// PolicyID identifies the policy or check of a verdict among those of a run.
+func PolicyID(v api.Verdict) string { return string(v.Engine) + " " + v.Path }
+
+func replan() problem.Action { return problem.Plan.Action() }
 
 // Decide evaluates all facts and collects every reason to refuse the apply, in the documented order.
 func Decide(f Facts) Decision {
-	var refusals []api.Refusal
+	var refusals []problem.Notice
 	if err := verifyChecksum(f.Warrant); err != nil {
-		refusals = append(refusals, newRefusal("warrant", err.Error(), replanHint))
+		refusals = append(refusals, newRefusal("warrant", err.Error(), replan()))
 	}
 	if up := f.Warrant.Upstream; len(up) > 0 { // a preview rests on outputs that do not exist yet
 		refusals = append(refusals, newRefusal("upstream",
-			"the plan is conditional on the planned outputs of "+strings.Join(up, " and "), replanHint))
+			"the plan is conditional on the planned outputs of "+strings.Join(up, " and "), replan()))
 	}
 	refusals = slices.Concat(refusals, CheckFormat(f.Warrant), Compare(f.Warrant.Binding, f.Now), CompareOutputs(f.Warrant.Binding.Outputs, f.Now.Outputs))
 	if was := f.Warrant.Binding.Document; was == "" || was != f.Now.Document {
-		refusals = append(refusals, newRefusal("document", "the plan's JSON does not match its warrant", replanHint))
+		refusals = append(refusals, newRefusal("document", "the plan's JSON does not match its warrant", replan()))
 	}
 	reasons, overrides := verdictRefusals(f)
 	refusals = append(refusals, reasons...)
@@ -92,10 +102,10 @@ func Decide(f Facts) Decision {
 // verdictRefusals returns the refusals that the verdicts cause, and the overrides used. Having no policies
 // is not a refusal: only those that the applier names are enforced
 // (docs/concepts/warrant.md#apply-steps).
-func verdictRefusals(f Facts) (refusals []api.Refusal, overrides []api.Override) {
+func verdictRefusals(f Facts) (refusals []problem.Notice, overrides []api.Override) {
 	if f.Policies != len(f.Verdicts) {
 		refusals = append(refusals, newRefusal("policy",
-			fmt.Sprintf("%d policies were selected but %d evaluated", f.Policies, len(f.Verdicts)), "assize apply"))
+			fmt.Sprintf("%d policies were selected but %d evaluated", f.Policies, len(f.Verdicts)), problem.Apply.Action()))
 	}
 	for i, v := range f.Verdicts {
 		if r, ok := verdictRefusal(v, f.Now.Document); ok {
@@ -115,8 +125,8 @@ func verdictRefusals(f Facts) (refusals []api.Refusal, overrides []api.Override)
 // policies, or others of the same name, must not take the place of an override
 // (docs/concepts/warrant.md#overrides). Such a policy comes from assize.yaml, whose policies apply
 // when none is named.
-func omittedPolicyRefusals(f Facts) []api.Refusal {
-	var refusals []api.Refusal
+func omittedPolicyRefusals(f Facts) []problem.Notice {
+	var refusals []problem.Notice
 	for _, r := range Soft(f.Warrant) {
 		evaluated := slices.ContainsFunc(f.Verdicts, func(v api.Verdict) bool { return v.Path == r.Policy && v.Engine == r.Engine })
 		elsewhere := hasChanged(f.Warrant.Place, f.StackDir)
@@ -127,34 +137,34 @@ func omittedPolicyRefusals(f Facts) []api.Refusal {
 		if evaluated {
 			message += ": a different file with that name was"
 		}
-		refusals = append(refusals, newRefusal("override", message, "assize apply"))
+		refusals = append(refusals, newRefusal("override", message, problem.Apply.Action()))
 	}
 	return refusals
 }
 
 // verdictRefusal returns the refusal for one verdict, except for a soft failure. It checks the input
 // digest first, since a pass for another plan is worthless.
-func verdictRefusal(v api.Verdict, document string) (api.Refusal, bool) {
+func verdictRefusal(v api.Verdict, document string) (problem.Notice, bool) {
 	if v.Input != document || document == "" {
-		return newRefusal("policy", "the "+policyLabel(v)+" evaluated a different plan", replanHint), true
+		return newRefusal("policy", "the "+policyLabel(v)+" evaluated a different plan", replan()), true
 	}
 	switch policy.Stand(v) {
 	case api.StandsPassed, api.StandsSoftFailed: // overrides are checked separately
-		return api.Refusal{}, false
+		return problem.Notice{}, false
 	case api.StandsHardFailed:
-		return newRefusal("policy", "the plan violates the "+policyLabel(v), "change the configuration and run assize plan"), true
+		return newRefusal("policy", "the plan violates the "+policyLabel(v), replan().Between("change the configuration and run ", "")), true
 	}
 	why := v.Error
 	if why == "" {
 		why = "it returned no outcome"
 	}
-	return newRefusal("policy", fmt.Sprintf("the %s could not be evaluated: %s", policyLabel(v), why), v.Hint), true
+	return problem.Notice{What: "policy", Message: fmt.Sprintf("the %s could not be evaluated: %s", policyLabel(v), why), Hint: v.Hint}, true
 }
 
 func policyLabel(v api.Verdict) string {
 	return fmt.Sprintf("%s %s (sha256:%s)", v.Engine.Noun(), v.Path, policy.Short(v.Digest))
 }
 
-func newRefusal(what, message, hint string) api.Refusal {
-	return api.Refusal{What: what, Message: message, Hint: hint}
+func newRefusal(what, message string, next problem.Action) problem.Notice {
+	return problem.Notice{What: what, Message: message}.WithAction(next)
 }

@@ -23,8 +23,6 @@ const (
 	actorMax         = 200
 )
 
-const overrideIt = "assize override"
-
 // A Grant is a user's permission for soft failures to pass.
 type Grant struct {
 	Results       []string // digests of the results to override; empty means all that need it
@@ -133,7 +131,7 @@ func overridesChecksum(doc api.Overrides) (string, error) {
 }
 
 func noOverride(format string, args ...any) *problem.Error {
-	return problem.New(api.Invalid, "invalid override file: "+format, args...).WithHint(overrideIt)
+	return problem.New(api.Invalid, "invalid override file: "+format, args...).WithAction(problem.Override.Action())
 }
 
 // matchesJSON reports whether data encodes exactly v.
@@ -149,11 +147,11 @@ func matchesJSON(data []byte, v any) bool {
 
 // findOverride finds the override for a soft-failed verdict, or returns refusals
 // (docs/concepts/warrant.md#overrides).
-func (f Facts) findOverride(i int) (api.Override, []api.Refusal) {
+func (f Facts) findOverride(i int) (api.Override, []problem.Notice) {
 	v := f.Verdicts[i]
 	digest, err := ResultDigest(v)
 	if err != nil {
-		return api.Override{}, []api.Refusal{newRefusal("policy", err.Error(), replanHint)}
+		return api.Override{}, []problem.Notice{newRefusal("policy", err.Error(), replan())}
 	}
 	if c := f.Warrant.Composition; f.Review != nil && c != nil && i < len(c.Results) {
 		digest = c.Results[i].Digest // a stored warrant has no findings to hash
@@ -172,18 +170,20 @@ func (f Facts) findOverride(i int) (api.Override, []api.Refusal) {
 			why = "the existing one " + unfit
 		}
 	}
-	return api.Override{}, []api.Refusal{newRefusal("override", fmt.Sprintf("the %s needs an override: %s", policyLabel(v), why), f.overrideHint(r))}
+	missing := newRefusal("override", fmt.Sprintf("the %s needs an override: %s", policyLabel(v), why), f.overrideHint(r))
+	missing.Code, missing.Subject = OverrideMissing, PolicyID(v)
+	return api.Override{}, []problem.Notice{missing}
 }
 
 // overrideHint returns the hint for a result without an override: override it if it is in the warrant,
 // and otherwise replan first.
-func (f Facts) overrideHint(r api.Result) string {
+func (f Facts) overrideHint(r api.Result) problem.Action {
 	for _, recorded := range Soft(f.Warrant) {
 		if recorded == r {
-			return overrideIt
+			return problem.Override.Action()
 		}
 	}
-	return replanHint
+	return replan()
 }
 
 // bindingMismatch names the part of a result that an override does not match, or returns "".

@@ -85,11 +85,11 @@ func decodeStrict(data []byte, v any) error {
 const oldestFormat = 3
 
 // CheckFormat refuses to apply under an older warrant, which binds fewer inputs.
-func CheckFormat(w api.Warrant) []api.Refusal {
+func CheckFormat(w api.Warrant) []problem.Notice {
 	if w.Format != oldestFormat {
 		return nil
 	}
-	return []api.Refusal{newRefusal("warrant", "the plan was made by an earlier release, which did not record its files, modules and upstream outputs", replanHint)}
+	return []problem.Notice{newRefusal("warrant", "the plan was made by an earlier release, which did not record its files, modules and upstream outputs", replan())}
 }
 
 // verifyChecksum rejects a warrant that does not match its checksum.

@@ -146,7 +146,7 @@ func (j *Job) applyPlan(ctx context.Context, o ApplyOptions) (result api.Applied
 	}
 	defer a.saved.Close()
 	if a.current, err = run.Resume(a.saved.Warrant); err != nil {
-		return result, run.Refuse([]api.Refusal{{What: "warrant", Message: err.Error(), Hint: problem.Hint(err)}})
+		return result, run.Refuse([]problem.Notice{{What: "warrant", Message: err.Error(), Hint: problem.Hint(err)}})
 	}
 	w := a.current.Warrant
 	if o.warrantChecksum != "" && w.Seal != o.warrantChecksum {

@@ -19,6 +19,9 @@ type Notice struct {
 	Message string     `json:"message"`
 	Hint    string     `json:"hint"`
 	Action  Action     `json:"action,omitzero"`
+
+	Subject string `json:"subject,omitempty"` // the pattern, directory or policy that it is about
+	Summary string `json:"summary,omitempty"` // Message without the list of stacks or the command that ends it
 }
 
 // WithAction returns n with a next step, and with that as its hint.
@@ -59,4 +62,17 @@ func Messages(notices []Notice) []string {
 // HasNotice reports whether one of the notices has the code.
 func HasNotice(notices []Notice, code NoticeCode) bool {
 	return slices.ContainsFunc(notices, func(n Notice) bool { return n.Code == code })
+}
+
+// Retract removes the notices that match, and their messages from the warnings that they are stored beside.
+func Retract(warnings []string, notices []Notice, match func(Notice) bool) (keptWarnings []string, kept []Notice) {
+	retracted := map[string]bool{}
+	for _, n := range notices {
+		if match(n) {
+			retracted[n.Message] = true
+		} else {
+			kept = append(kept, n)
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(warnings), func(w string) bool { return retracted[w] }), kept
 }

@@ -48,7 +48,8 @@ func (r *Repository) Affected(ctx context.Context, ref string) (api.Affected, er
 	}
 	r.changed, r.paths = c.CountedPaths(), changes.Paths
 	leftOut, err := r.leftOutChanges()
-	a.Warnings = append(a.Warnings, slices.Concat(warnings, leftOut, r.unplannedChanges(changes.Paths), r.opaqueReads(a))...)
+	r.Notices = slices.Concat(r.Graph.RemovalNotices(a.Removed, c.Former), r.leftOutByScan(), leftOut)
+	a.Warnings = append(a.Warnings, slices.Concat(warnings, problem.Messages(leftOut), r.unplannedChanges(changes.Paths), r.opaqueReads(a))...)
 	for _, s := range a.Removed {
 		if from, err := stack.ParseKey(s.Key); err == nil && s.RenamedTo != "" {
 			a.Warnings = r.Config.NoteLostPolicies(a.Warnings, from.Path, s.RenamedTo)

@@ -124,10 +124,14 @@ func (f Freshness) Warning(key string) string {
 }
 
 // Refusals returns the reason against applying a stack, if it must be up to date.
-func (f Freshness) Refusals(key string) []api.Refusal {
+func (f Freshness) Refusals(key string) []problem.Notice {
 	message := f.Warning(key)
 	if !f.Required || message == "" {
 		return nil
 	}
-	return []api.Refusal{{What: "branch", Message: message, Hint: cmp.Or(problem.Hint(f.Err), "merge or rebase onto the base branch, then run assize plan")}}
+	refusal := problem.Notice{What: "branch", Message: message, Hint: problem.Hint(f.Err)}
+	if refusal.Hint == "" {
+		refusal = refusal.WithAction(problem.Plan.Action().Between("merge or rebase onto the base branch, then run ", ""))
+	}
+	return []problem.Notice{refusal}
 }

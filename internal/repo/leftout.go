@@ -5,6 +5,7 @@ import (
 	"path"
 	"slices"
 
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -29,8 +30,21 @@ func (c Config) leftOut(found scan.Result, dirs []string) (withBackend, locked m
 	return found.LeftOut(files, o, dirs), found.LockedLeftOut(files, o, dirs), nil
 }
 
+// LeftOut is the code of the warning that a directory, its subject, looks like a stack but is none.
+const LeftOut problem.NoticeCode = "left_out"
+
+// leftOutByScan returns the warnings of that kind that the scan has given.
+func (r *Repository) leftOutByScan() (warnings []problem.Notice) {
+	for _, w := range r.Scan.Notes {
+		if w.Cause == stack.LeftOut {
+			warnings = append(warnings, problem.Notice{Code: LeftOut, Subject: w.Dir, Message: w.Text})
+		}
+	}
+	return warnings
+}
+
 // leftOutChanges warns about changed directories with a backend or lock file that the scan did not read.
-func (r *Repository) leftOutChanges() (warnings []string, err error) {
+func (r *Repository) leftOutChanges() (warnings []problem.Notice, err error) {
 	dirs := map[string]bool{}
 	for _, name := range r.changed {
 		for dir := path.Dir(name); !dirs[dir]; dir = path.Dir(dir) {
@@ -47,10 +61,10 @@ func (r *Repository) leftOutChanges() (warnings []string, err error) {
 	}
 	reasons, locked, err := r.Config.leftOut(r.Scan, slices.Collect(maps.Keys(dirs)))
 	for _, dir := range slices.Sorted(maps.Keys(reasons)) {
-		warnings = append(warnings, scan.LeftOutWarning(dir, reasons[dir]))
+		warnings = append(warnings, problem.Notice{Code: LeftOut, Subject: dir, Message: scan.LeftOutWarning(dir, reasons[dir])})
 	}
 	for _, dir := range slices.Sorted(maps.Keys(locked)) {
-		warnings = append(warnings, scan.LockedLeftOutWarning(dir, locked[dir]))
+		warnings = append(warnings, problem.Notice{Code: LeftOut, Subject: dir, Message: scan.LockedLeftOutWarning(dir, locked[dir])})
 	}
 	return warnings, err
 }

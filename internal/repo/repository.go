@@ -22,8 +22,9 @@ type Repository struct {
 	Config   Config
 	Scan     scan.Result
 	Graph    stack.Graph
-	Base     git.Base // set by [Repository.Affected]
-	Warnings []string // from selecting stacks; the graph has its own
+	Base     git.Base         // set by [Repository.Affected]
+	Warnings []string         // from selecting stacks; the graph has its own
+	Notices  []problem.Notice // the typed form of the warnings about removed stacks and left-out directories
 
 	// PatternErr is set by [Load] if a policy or exception misses the stacks below a folder.
 	PatternErr error

@@ -4,9 +4,9 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/diagnostic"
+	"github.com/assize-iac/assize/internal/problem"
 )
 
 // Destroys reports whether the stack's plan is a destroy plan.
@@ -17,7 +17,7 @@ func (m *Member) Targeted() bool { return m.Operation != nil && len(m.Operation.
 
 // operationBlockers returns the reasons why the commit would not describe the
 // infrastructure even after its plans were applied. They block the merge, not the apply.
-func (r *Remote) operationBlockers() []api.Refusal {
+func (r *Remote) operationBlockers() []problem.Notice {
 	if r.Kind == v1.RolloutPush || len(r.Unapplied()) > 0 && !r.Rules.OnMerge {
 		return nil
 	}
@@ -48,7 +48,7 @@ func (r *Remote) staleLockAdvice() string {
 }
 
 // operationRefusals treats an operation's requester as one of the change's authors.
-func (r *Remote) operationRefusals(login string, selected []string) []api.Refusal {
+func (r *Remote) operationRefusals(login string, selected []string) []problem.Notice {
 	var out refusals
 	out.addForStacks(r.matchingKeys(func(m *Member) bool {
 		return r.Rules.FourEyes && m.Operation != nil && m.Operation.HasRequester(login) && slices.Contains(selected, m.Key)
@@ -120,7 +120,7 @@ func (r *Remote) CommitOf(m *Member) string {
 }
 
 // overrideHint names the comment that can lift one of a run's blockers, if there is one.
-func overrideHint(b api.Refusal) string {
+func overrideHint(b problem.Notice) string {
 	if b.What != "override" {
 		return ""
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/check"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -60,8 +61,17 @@ type Remote struct {
 	Selected []string `json:"selected"`
 	Applies  int      `json:"applies"` // completed ones
 	// Stale means that a new rollout replaces this one once its applies have ended.
-	Stale   bool          `json:"stale"`
-	Reviews []api.Refusal `json:"reviews"` // the gate's second layer, as last read
+	Stale   bool             `json:"stale"`
+	Reviews []problem.Notice `json:"reviews"` // the gate's second layer, as last read
+
+	// These replace the fields of Rollout, whose JSON they extend.
+	Blockers []problem.Notice `json:"blockers"`
+	Refusals []problem.Notice `json:"refusals,omitempty"`
+
+	// Notices are the typed form of those Warnings that code looks for, or that report on a stack's plan.
+	Notices []problem.Notice `json:"notices,omitempty"`
+	// Typed is false in a record that a release without notices has stored; see [Remote.DecodeLegacy].
+	Typed bool `json:"typed,omitempty"`
 }
 
 // Rules are the settings of the default branch that govern a rollout.
@@ -128,16 +138,25 @@ type Member struct {
 	SummaryOnly bool         `json:"summary_only"`
 	Requires    Requirements `json:"requires,omitzero"`
 
-	Plans       int           `json:"plans"`                // runs started
-	Events      int           `json:"events"`               // of Run, when it was last read
-	RunBlockers []api.Refusal `json:"run_blockers"`         // such as a missing override
-	NewOutputs  bool          `json:"new_outputs"`          // dependents must be previewed
-	Incomplete  bool          `json:"incomplete,omitempty"` // options leave changes out of its plan
-	Replanned   bool          `json:"replanned"`
-	Reviewed    string        `json:"reviewed"`   // the run that a replan is compared with
-	PlannedAt   int           `json:"planned_at"` // Applies when Run was created
-	AppliedAt   int           `json:"applied_at"` // Applies after its own apply
-	Unlocks     int           `json:"unlocks"`    // of the stack, when the rollout was created
+	Plans  int `json:"plans"`  // runs started
+	Events int `json:"events"` // of Run, when it was last read
+
+	// These replace the fields of Rollout, whose JSON they extend.
+	Blockers []problem.Notice `json:"blockers"`
+	Refusals []problem.Notice `json:"refusals,omitempty"`
+
+	// Notices are the typed form of those Warnings that code looks for, or that report on a stack's plan.
+	Notices []problem.Notice `json:"notices,omitempty"`
+	// Typed is false in a record that a release without notices has stored; see [Remote.DecodeLegacy].
+	Typed       bool             `json:"typed,omitempty"`
+	RunBlockers []problem.Notice `json:"run_blockers"`         // such as a missing override
+	NewOutputs  bool             `json:"new_outputs"`          // dependents must be previewed
+	Incomplete  bool             `json:"incomplete,omitempty"` // options leave changes out of its plan
+	Replanned   bool             `json:"replanned"`
+	Reviewed    string           `json:"reviewed"`   // the run that a replan is compared with
+	PlannedAt   int              `json:"planned_at"` // Applies when Run was created
+	AppliedAt   int              `json:"applied_at"` // Applies after its own apply
+	Unlocks     int              `json:"unlocks"`    // of the stack, when the rollout was created
 
 	Overridden []string  `json:"overridden,omitempty"` // policies whose soft failures are waived
 	PlanRead   time.Time `json:"plan_read,omitzero"`   // the forge cannot have shown its plan earlier
@@ -161,6 +180,7 @@ func (m *Member) hasFailed() bool {
 // Document returns the public part of r.
 func (r *Remote) Document() v1.Rollout {
 	doc := r.Rollout
+	doc.Blockers, doc.Refusals = problem.Refusals(r.Blockers), problem.Refusals(r.Refusals)
 	for _, m := range r.Members {
 		s := m.RolloutStack
 		s.Operation = withoutImportIDs(s.Operation)
@@ -246,7 +266,7 @@ func (r *Remote) Rebase(next *Remote) {
 		members[i].SharesState, members[i].Added = members[i].SharesState || m.SharesState, members[i].Added || m.Added
 	}
 	if r.Links != next.Links { // they determine the merge's effect
-		r.Links, r.Warnings = next.Links, next.Warnings
+		r.Links, r.Warnings, r.Notices = next.Links, next.Warnings, next.Notices
 	}
 }
 

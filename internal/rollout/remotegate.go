@@ -7,6 +7,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
@@ -19,25 +20,43 @@ const (
 	LayerLock      = "lock"
 )
 
-type refusals []api.Refusal
+type refusals []problem.Notice
 
+// add adds a refusal that reports on no stack, so every reader of the rollout sees it.
 func (all *refusals) add(layer, hint, format string, args ...any) {
-	*all = append(*all, api.Refusal{What: layer, Message: fmt.Sprintf(format, args...), Hint: hint})
+	*all = append(*all, problem.Notice{What: layer, Message: fmt.Sprintf(format, args...), Hint: hint})
 }
 
 // addForStacks adds one refusal for any number of stacks.
 func (all *refusals) addForStacks(keys []string, layer, message, hint string) {
 	if len(keys) > 0 {
-		all.add(layer, hint, "%s: %s", message, stack.Abbreviate(keys, 5))
+		*all = append(*all, listStacks(problem.Notice{What: layer, Summary: message, Hint: hint}, keys))
 	}
 }
 
+// listStacks returns n for the stacks, with a message that names them after its summary.
+func listStacks(n problem.Notice, keys []string) problem.Notice {
+	n.Stacks, n.Message = keys, n.Summary+": "+stack.Abbreviate(keys, 5)
+	return n
+}
+
+// runRefusal returns a blocker of a stack's run as one of its rollout.
+func runRefusal(key string, b problem.Notice) problem.Notice {
+	summary := key + ": " + b.Message
+	return problem.Notice{What: LayerCheck, Stacks: []string{key}, Summary: summary, Message: summary + "; run: " + b.Hint,
+		Hint: overrideHint(b), Action: b.Action}
+}
+
+func failedCheck(c v1.NamedCheck) problem.Notice {
+	return problem.Notice{What: LayerCheck, Stacks: []string{c.Key}, Message: "check " + c.Name + " failed for " + c.Key}
+}
+
 // StackRefusals are the last three layers, which need no facts from the forge.
-func (r *Remote) StackRefusals() []api.Refusal { return r.StackRefusalsFor(r.Selected) }
+func (r *Remote) StackRefusals() []problem.Notice { return r.StackRefusalsFor(r.Selected) }
 
 // StackRefusalsFor is [Remote.StackRefusals] for an apply of the selected stacks, which
 // only they and their dependencies can block.
-func (r *Remote) StackRefusalsFor(selected []string) []api.Refusal {
+func (r *Remote) StackRefusalsFor(selected []string) []problem.Notice {
 	needed := r.Needed(selected)
 	return slices.Concat(r.planRefusals(needed), r.checkRefusals(needed), r.lockRefusals(needed))
 }
@@ -73,12 +92,12 @@ func (r *Remote) checkRefusals(needed []*Member) (out refusals) {
 		"a policy or check has an error", "resolve the error and plan again; no exception or override lifts it")
 	for _, m := range needed {
 		for _, b := range m.RunBlockers {
-			out.add(LayerCheck, overrideHint(b), "%s: %s; run: %s", m.Key, b.Message, b.Hint)
+			out = append(out, runRefusal(m.Key, b))
 		}
 	}
 	for _, c := range r.Checks {
 		if c.Status == "fail" && slices.Contains(needed, r.Member(c.Key)) {
-			out.add(LayerCheck, "", "check %s failed for %s", c.Name, c.Key)
+			out = append(out, failedCheck(c))
 		}
 	}
 	return out
@@ -112,7 +131,7 @@ func (r *Remote) Lockable(selected []string) []*Member {
 }
 
 // StartRefusals returns the further reasons against starting an apply of the selected stacks.
-func (r *Remote) StartRefusals(selected []string) []api.Refusal {
+func (r *Remote) StartRefusals(selected []string) []problem.Notice {
 	var out refusals
 	if r.Status == v1.RolloutApplying {
 		out.add(LayerLock, "wait for it to end", "an apply of %s is in progress", r.subjectName())

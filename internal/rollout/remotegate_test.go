@@ -8,6 +8,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/run"
 )
 
@@ -42,7 +43,7 @@ func TestStackBlocksOnlyAppliesThatNeedIt(t *testing.T) {
 		"check: policy denies":            status(api.StackRefused),
 		"plan: the branch is behind":      func(_ *Remote, m *Member) { m.Behind = true },
 		"lock: locked by #7":              func(_ *Remote, m *Member) { m.LockedBy = 7 },
-		"needs an override":               func(_ *Remote, m *Member) { m.RunBlockers = []api.Refusal{{Message: "needs an override"}} },
+		"needs an override":               func(_ *Remote, m *Member) { m.RunBlockers = []problem.Notice{{Message: "needs an override"}} },
 		"the configuration has errors in": func(_ *Remote, m *Member) { m.Status, m.Unreadable = api.StackFailed, true },
 		"check cost failed": func(r *Remote, m *Member) {
 			r.Checks = []v1.NamedCheck{{Key: m.Key, Name: "cost", Status: "fail"}}
@@ -131,7 +132,7 @@ func TestVerdictAndChecks(t *testing.T) {
 			m.Status = s
 		}
 	}
-	unapproved := []api.Refusal{{What: LayerReview, Message: "unapproved"}}
+	unapproved := []problem.Notice{{What: LayerReview, Message: "unapproved"}}
 	for _, tc := range []struct {
 		verdict     string
 		plan, apply forge.CheckState

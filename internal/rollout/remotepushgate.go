@@ -6,6 +6,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/problem"
 )
 
 // A MergedReview holds the review data that a merged pull request contributes to the gate of the
@@ -24,7 +25,7 @@ const catchUpHint = "open a pull request, comment `assize plan STACK` and apply 
 
 // PushRefusals returns the requester and review layers for an apply of the default branch. Without a
 // requester, it returns the refusals that apply to every requester.
-func (r *Remote) PushRefusals(people People, requester *PushRequest, selected []string, merged []MergedReview) []api.Refusal {
+func (r *Remote) PushRefusals(people People, requester *PushRequest, selected []string, merged []MergedReview) []problem.Notice {
 	left := r.matchingKeys(func(m *Member) bool {
 		return slices.Contains(selected, m.Key) && !m.Is(api.StackUnchanged, api.StackApplied)
 	})
@@ -43,36 +44,37 @@ func (r *Remote) PushRefusals(people People, requester *PushRequest, selected []
 		needsPullRequest := review.Status == nil && len(part.matchingKeys(part.needsStatus)) == len(part.Members)
 		for _, refusal := range slices.Concat(part.pushRequesterRefusals(people, requester), part.pushReviewRefusals(people, requester, review),
 			part.pushStatusRefusals(review.Status)) {
-			if needsPullRequest && refusal.Hint == r.approveHint() {
-				refusal.Hint = catchUpHint
+			if needsPullRequest && refusal.Action.Verb == problem.ApproveRollout {
+				refusal = refusal.WithHint(catchUpHint)
 			}
-			if !slices.Contains(out, refusal) {
+			if !slices.Contains(problem.Refusals(out), refusal.Refusal()) {
 				out = append(out, refusal)
 			}
 		}
 		for _, c := range review.Checks {
 			if c.Status == "fail" && part.Member(c.Key) != nil {
-				out.add(LayerCheck, "report it again for the merged pull request", "check %s failed for %s", c.Name, c.Key)
+				out = append(out, failedCheck(c).WithHint("report it again for the merged pull request"))
 			}
 		}
 	}
 	return out
 }
 
-func (r *Remote) pushRequesterRefusals(people People, requester *PushRequest) []api.Refusal {
+func (r *Remote) pushRequesterRefusals(people People, requester *PushRequest) []problem.Notice {
 	var out refusals
 	switch {
 	case requester == nil:
 	case requester.Login != "":
 		out = r.RequesterRefusals(people, requester.Login, r.Keys())
 		if r.Rules.FourEyes && r.PullRequest.Author == "" {
-			out.addForStacks(r.Keys(), LayerRequester, "apply.four_eyes cannot tell who changed", r.approveHint())
+			unknown := problem.Notice{What: LayerRequester, Summary: "apply.four_eyes cannot tell who changed"}
+			out = append(out, listStacks(unknown, r.Keys()).WithAction(r.approveAction()))
 		}
 	default: // a user of the server has no login on the forge, and may be the author
 		out.addForStacks(r.matchingKeys(func(m *Member) bool { return len(m.Teams) > 0 }), LayerRequester, "apply.allowed_teams names teams on the forge for",
 			"comment `assize apply` on the merged pull request, or "+catchUpHint)
 		if r.Rules.FourEyes && len(r.serverApprovers(requester)) == 0 {
-			out.add(LayerRequester, r.approveHint(), "apply.four_eyes needs the approval of another user")
+			out = append(out, problem.Notice{What: LayerRequester, Message: "apply.four_eyes needs the approval of another user"}.WithAction(r.approveAction()))
 		}
 	}
 	return out
@@ -80,7 +82,7 @@ func (r *Remote) pushRequesterRefusals(people People, requester *PushRequest) []
 
 // pushReviewRefusals accepts enough approvals on the forge or enough on the server. They are
 // not added up, because one person can have both accounts.
-func (r *Remote) pushReviewRefusals(people People, requester *PushRequest, review MergedReview) []api.Refusal {
+func (r *Remote) pushReviewRefusals(people People, requester *PushRequest, review MergedReview) []problem.Notice {
 	reviewable := forge.PullRequest{Open: true, Base: r.EnvBranch.Name}
 	onForge := r.ReviewRefusals(people, reviewable, "", review.Approvers)
 	approvers := r.serverApprovers(requester)
@@ -93,9 +95,9 @@ func (r *Remote) pushReviewRefusals(people People, requester *PushRequest, revie
 		out = onServer
 	}
 	for i := range out {
-		out[i].Hint = r.approveHint()
+		out[i] = out[i].WithAction(r.approveAction())
 		if r.Rules.CodeOwners { // users of the server own no code
-			out[i].Hint = catchUpHint
+			out[i] = out[i].WithHint(catchUpHint)
 		}
 	}
 	return out
@@ -130,8 +132,8 @@ func (r *Remote) serverApprovers(requester *PushRequest) (names []string) {
 	return names
 }
 
-func (r *Remote) approveHint() string {
-	return "have other users run `assize rollout approve " + r.ID + "`, then run `assize rollout apply` with a user token"
+func (r *Remote) approveAction() problem.Action {
+	return problem.ApproveRollout.For(r.ID).Between("have other users run `", "`, then run `assize rollout apply` with a user token")
 }
 
 // unprivilegedPeople is a [People] in which no user has write access or belongs to a team.

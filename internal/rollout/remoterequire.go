@@ -9,6 +9,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
@@ -103,7 +104,7 @@ func isOwnCheck(name string) bool {
 
 // MergeStatusRefusals applies apply.require_checks and apply.require_mergeable of the
 // selected stacks, or of all if selected is nil.
-func (r *Remote) MergeStatusRefusals(status forge.MergeStatus, selected []string) []api.Refusal {
+func (r *Remote) MergeStatusRefusals(status forge.MergeStatus, selected []string) []problem.Notice {
 	var patterns []string
 	protected := false
 	for _, m := range r.Members {
@@ -140,15 +141,15 @@ func (r *Remote) MergeStatusRefusals(status forge.MergeStatus, selected []string
 	for _, c := range others.Checks[reported:] {
 		unreported = append(unreported, c.Name)
 	}
-	unreported = append(unreported, missing...)
+	unreported = append(unreported, missing.names...)
 	if len(unreported) > 0 {
 		hint = "nothing has reported " + stack.Abbreviate(unreported, 3) + " yet: wait if its job is queued, and otherwise start it or correct apply.require_checks"
 	}
-	if len(missing) > 0 {
+	if len(missing.names) > 0 {
 		hint += "; only `assize rollout check --name NAME` reports assize/NAME"
 	}
-	out.addForStacks(slices.Concat(byState[forge.Failure], failed), LayerReview, "required checks failed", "fix them, or run them again")
-	out.addForStacks(slices.Concat(byState[forge.Pending], missing), LayerReview, checksUnfinished, hint)
+	out.addForChecks(byState[forge.Failure], failed, problem.Notice{Summary: "required checks failed", Hint: "fix them, or run them again"})
+	out.addForChecks(byState[forge.Pending], missing, problem.Notice{Code: ChecksPending, Summary: "required checks have not finished", Hint: hint})
 	for _, rule := range status.Unmet {
 		if protected {
 			out.add(LayerReview, "meet that rule on the forge", "branch protection requires %s", rule)
@@ -161,7 +162,21 @@ func (m *Member) selectedBy(selected []string) bool {
 	return !m.Linked && (selected == nil || slices.Contains(selected, m.Key))
 }
 
-const checksUnfinished = "required checks have not finished"
+// unmetChecks are named checks, with the keys of their stacks.
+type unmetChecks struct{ names, keys []string }
+
+func (u *unmetChecks) add(pattern, key string) {
+	u.names = append(u.names, pattern+" for "+key)
+	u.keys = slices.Compact(append(u.keys, key))
+}
+
+// addForChecks adds n for any number of checks.
+func (all *refusals) addForChecks(onForge []string, named unmetChecks, n problem.Notice) {
+	if names := slices.Concat(onForge, named.names); len(names) > 0 {
+		n.What, n.Stacks, n.Message = LayerReview, named.keys, n.Summary+": "+stack.Abbreviate(names, 5)
+		*all = append(*all, n)
+	}
+}
 
 const namedCheckPrefix = "assize/"
 
@@ -172,7 +187,7 @@ func isNamedCheck(pattern string) bool {
 
 // unmetNamedChecks names the required named checks that a changed stack has failed or lacks. The
 // forge's check of that name proves nothing: it covers all stacks, and anyone with write access can set it.
-func (r *Remote) unmetNamedChecks(selected []string) (failed, missing []string) {
+func (r *Remote) unmetNamedChecks(selected []string) (failed, missing unmetChecks) {
 	byStack := map[string][]v1.NamedCheck{}
 	for _, c := range r.Checks {
 		byStack[c.Key] = append(byStack[c.Key], c)
@@ -187,9 +202,9 @@ func (r *Remote) unmetNamedChecks(selected []string) (failed, missing []string) 
 			}
 			matches := slices.DeleteFunc(slices.Clone(byStack[m.Key]), func(c v1.NamedCheck) bool { return !forge.MatchCheck(pattern, namedCheckPrefix+c.Name) })
 			if len(matches) == 0 {
-				missing = append(missing, pattern+" for "+m.Key)
+				missing.add(pattern, m.Key)
 			} else if slices.ContainsFunc(matches, func(c v1.NamedCheck) bool { return c.Status == "fail" }) {
-				failed = append(failed, pattern+" for "+m.Key)
+				failed.add(pattern, m.Key)
 			}
 		}
 	}
@@ -198,8 +213,8 @@ func (r *Remote) unmetNamedChecks(selected []string) (failed, missing []string) 
 
 // ChecksWait returns how long an apply of the selected stacks may wait instead of being refused:
 // their longest apply.wait_for_checks if only unfinished checks refuse it, and otherwise 0.
-func (r *Remote) ChecksWait(selected []string, refusals []api.Refusal) (wait time.Duration) {
-	if len(refusals) != 1 || !strings.HasPrefix(refusals[0].Message, checksUnfinished) {
+func (r *Remote) ChecksWait(selected []string, refusals []problem.Notice) (wait time.Duration) {
+	if len(refusals) != 1 || refusals[0].Code != ChecksPending {
 		return 0
 	}
 	for _, m := range r.Members {

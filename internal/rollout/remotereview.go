@@ -30,7 +30,7 @@ func (r *Remote) explainPushers() string {
 }
 
 // RequesterRefusals is the first layer: login must be allowed to apply the selected stacks.
-func (r *Remote) RequesterRefusals(people People, login string, selected []string) []api.Refusal {
+func (r *Remote) RequesterRefusals(people People, login string, selected []string) []problem.Notice {
 	var out refusals
 	if login == "" || !people.CanPush(login) {
 		out.add(LayerRequester, "ask a maintainer to apply", "%q has no write access", login)
@@ -65,12 +65,12 @@ func Approvers(people People, pr forge.PullRequest, reviews []forge.Review) (log
 
 // ReviewRefusals is the second layer. With on_merge, branch protection enforces it
 // through the assize/apply check, because a merged pull request cannot be reviewed.
-func (r *Remote) ReviewRefusals(people People, pr forge.PullRequest, defaultBranch string, approvers []string) []api.Refusal {
+func (r *Remote) ReviewRefusals(people People, pr forge.PullRequest, defaultBranch string, approvers []string) []problem.Notice {
 	return r.ReviewRefusalsFor(people, pr, defaultBranch, approvers, nil)
 }
 
 // ReviewRefusalsFor is [Remote.ReviewRefusals] for an apply of the selected stacks.
-func (r *Remote) ReviewRefusalsFor(people People, pr forge.PullRequest, defaultBranch string, approvers, selected []string) []api.Refusal {
+func (r *Remote) ReviewRefusalsFor(people People, pr forge.PullRequest, defaultBranch string, approvers, selected []string) []problem.Notice {
 	var out refusals
 	keys := func(match func(*Member) bool) []string {
 		return r.matchingKeys(func(m *Member) bool { return m.selectedBy(selected) && match(m) })
@@ -123,7 +123,7 @@ func (r *Remote) ReviewRefusalsFor(people People, pr forge.PullRequest, defaultB
 
 // approvalRefusals compares the approvals with the highest count of the selected stacks.
 // For a pull request, it names those stacks unless all have that count.
-func (r *Remote) approvalRefusals(have int, selected []string) []api.Refusal {
+func (r *Remote) approvalRefusals(have int, selected []string) []problem.Notice {
 	byCount, most, untouched := map[int][]string{}, 0, r.untouchedStacks(selected)
 	for _, m := range r.Members {
 		count := r.Rules.Approvals
@@ -140,7 +140,6 @@ func (r *Remote) approvalRefusals(have int, selected []string) []api.Refusal {
 	if have >= most {
 		return nil
 	}
-	var out refusals
 	message := fmt.Sprintf("these plans need %s and have %d", problem.Count(most, "approval", "approvals"), have)
 	if len(byCount) > 1 || len(byCount) == 1 && r.Kind == v1.RolloutPush {
 		message += ": " + stack.Abbreviate(byCount[most], 5)
@@ -148,8 +147,7 @@ func (r *Remote) approvalRefusals(have int, selected []string) []api.Refusal {
 	if len(r.Voided) > 0 {
 		message += "; the plans or operations have changed since the approval by " + stack.Abbreviate(r.Voided, 5)
 	}
-	out.add(LayerReview, "request a review"+r.explainPushers(), "%s", message)
-	return out
+	return []problem.Notice{{Code: ApprovalsMissing, What: LayerReview, Message: message, Hint: "request a review" + r.explainPushers()}}
 }
 
 // untouchedStacks returns the stacks whose approvals an apply of the other selected ones does

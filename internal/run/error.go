@@ -2,6 +2,7 @@ package run
 
 import (
 	"errors"
+	"slices"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
@@ -10,8 +11,8 @@ import (
 
 // A PolicyError reports that policies block a plan or cannot be used.
 type PolicyError struct {
-	Err      error         // nil if the verdicts explain it
-	Refusals []api.Refusal // the gate's reasons, at an apply
+	Err      error            // nil if the verdicts explain it
+	Refusals []problem.Notice // the gate's reasons, at an apply
 }
 
 func (e *PolicyError) Error() string {
@@ -25,7 +26,7 @@ func (e *PolicyError) Unwrap() error { return e.Err }
 
 // A RefusedError carries the gate's reasons against an apply.
 type RefusedError struct {
-	Refusals []api.Refusal
+	Refusals []problem.Notice
 	err      error
 }
 
@@ -34,23 +35,31 @@ func (e *RefusedError) Error() string { return e.err.Error() }
 func (e *RefusedError) Unwrap() error { return e.err }
 
 // Refuse returns a [RefusedError] with every reason and hint, or nil if there are none.
-func Refuse(refusals []api.Refusal) error {
+func Refuse(refusals []problem.Notice) error {
 	if len(refusals) == 0 {
 		return nil
 	}
-	var messages, hints []string
+	var actions []problem.Action
 	for _, r := range refusals {
-		messages = append(messages, r.Message)
-		if r.Hint != "" && !strings.Contains(strings.Join(hints, "\n"), r.Hint) {
-			hints = append(hints, r.Hint)
+		next := r.Action
+		if next.Verb == "" {
+			next.Before = r.Hint
+		}
+		repeats := func(earlier problem.Action) bool {
+			return next.String() == earlier.String() || next.String() == earlier.Command()
+		}
+		if r.Hint != "" && !slices.ContainsFunc(actions, repeats) {
+			actions = append(actions, next)
 		}
 	}
+
+	messages := problem.Messages(refusals)
 	separator := " "
 	if len(messages) > 1 {
 		separator = "\n  "
 	}
 	err := problem.New(api.Stale, "the apply is refused:%s%s", separator, strings.Join(messages, separator))
-	return &RefusedError{refusals, err.WithHint("%s", strings.Join(hints, "; or "))}
+	return &RefusedError{refusals, err.WithAction(actions...)}
 }
 
 // NewResult returns the result of an apply that has not started.
@@ -61,9 +70,9 @@ func NewResult() api.Applied {
 // RecordError sets the outcome and refusals of an apply that ended with err.
 func RecordError(result *api.Applied, err error) {
 	if violation, ok := errors.AsType[*PolicyError](err); ok {
-		result.Outcome, result.Refusals = api.ApplyViolated, append(result.Refusals, violation.Refusals...)
+		result.Outcome, result.Refusals = api.ApplyViolated, append(result.Refusals, problem.Refusals(violation.Refusals)...)
 	} else if refused, ok := errors.AsType[*RefusedError](err); ok {
-		result.Outcome, result.Refusals = api.ApplyRefused, refused.Refusals
+		result.Outcome, result.Refusals = api.ApplyRefused, problem.Refusals(refused.Refusals)
 	} else if problem.Code(err) == api.Conflict && result.Outcome != api.ApplyDone {
 		result.Outcome = api.ApplyRefused
 	}

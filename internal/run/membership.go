@@ -4,8 +4,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/gate"
+	"github.com/assize-iac/assize/internal/problem"
 )
 
 // A Membership ties a run to a rollout, which alone can release its apply.
@@ -96,6 +96,6 @@ func (r *Remote) Abandon(by Actor, reason string) {
 }
 
 // ReleaseBlockers returns the blockers that would remain after [Remote.Release].
-func (r *Remote) ReleaseBlockers(now Conditions, at time.Time) []api.Refusal {
-	return slices.DeleteFunc(r.Blockers(now, at), func(b api.Refusal) bool { return b == gate.Held() })
+func (r *Remote) ReleaseBlockers(now Conditions, at time.Time) []problem.Notice {
+	return slices.DeleteFunc(r.Blockers(now, at), func(b problem.Notice) bool { return b.Code == gate.HeldByRollout })
 }

@@ -44,7 +44,7 @@ func CompareKnownOutputs(reviewed, replanned api.Binding) error {
 	maps.DeleteFunc(known, func(name, _ string) bool { return reviewed.Outputs[name] == "" })
 	refusals := gate.CompareOutputs(reviewed.Outputs, known)
 	for i := range refusals {
-		refusals[i].Hint = "review the new plan; assize apply applies it"
+		refusals[i] = refusals[i].WithHint("review the new plan; assize apply applies it")
 	}
 	return Refuse(refusals)
 }

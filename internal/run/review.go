@@ -39,25 +39,26 @@ func (r *Remote) Facts(now Conditions, at time.Time) gate.Facts {
 }
 
 // ForbiddenDestroy is the blocker of a destroy that the stack's settings have disallowed since its plan.
-func ForbiddenDestroy() api.Refusal {
-	return api.Refusal{What: "destroy", Message: "the stack no longer allows destroy plans", Hint: "assize stack set STACK --allow-destroy"}
+func ForbiddenDestroy() problem.Notice {
+	return problem.Notice{What: "destroy", Message: "the stack no longer allows destroy plans"}.
+		WithAction(problem.SetStack.For("STACK", "--allow-destroy"))
 }
 
 // Blockers returns the gate's reasons against a run that is in review.
-func (r *Remote) Blockers(now Conditions, at time.Time) []api.Refusal {
+func (r *Remote) Blockers(now Conditions, at time.Time) []problem.Notice {
 	if !r.Stage.Reviewable() {
 		return nil
 	}
 	if r.Request.Destroy && now.DestroyForbidden {
-		return []api.Refusal{ForbiddenDestroy()}
+		return []problem.Notice{ForbiddenDestroy()}
 	}
 	refusals := gate.Decide(r.Facts(now, at)).Refusals()
 	for i, refusal := range refusals {
 		if refusal.What == "override" {
-			refusals[i].Hint = "assize run override " + r.ID + " --justification TEXT"
+			refusals[i] = refusal.WithAction(problem.OverrideRun.For(r.ID, "--justification", "TEXT"))
 		} else if refusal.What != "approval" {
-			refusals[i].Hint = "start a new run"
-		} else if now.Rule.Required == 0 && refusal != gate.Held() {
+			refusals[i] = refusal.WithHint("start a new run")
+		} else if now.Rule.Required == 0 && refusal.Code != gate.HeldByRollout {
 			refusals[i].Message += r.explainHeldTrigger()
 		}
 	}

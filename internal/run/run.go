@@ -166,7 +166,8 @@ func (r *Run) EndApply(result error) error {
 // Authorize returns an error unless d allows the plan file with the given digest.
 func Authorize(d gate.Decision, planDigest string) error {
 	if d.Allowed() && d.Warrant().Binding.Plan != planDigest {
-		return Refuse([]api.Refusal{{What: "plan", Message: "the gate decision is for a different plan file", Hint: "assize plan"}})
+		refusal := problem.Notice{What: "plan", Message: "the gate decision is for a different plan file"}
+		return Refuse([]problem.Notice{refusal.WithAction(problem.Plan.Action())})
 	}
 	return Refuse(d.Refusals())
 }

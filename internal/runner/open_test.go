@@ -104,7 +104,7 @@ func (o *opened) planAndSave(options runner.Options) *runner.Planned {
 }
 
 // applySaved applies the saved plan, and returns the inputs that changed since was.
-func (o *opened) applySaved(was api.Binding) []api.Refusal {
+func (o *opened) applySaved(was api.Binding) []problem.Notice {
 	o.t.Helper()
 	ctx := context.Background()
 	saved, err := o.Take("")

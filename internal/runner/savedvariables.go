@@ -224,7 +224,7 @@ func (s *Stack) requireEphemeral(b api.Binding, hookFollows bool) error {
 	if b.Values[names[0]].Hook {
 		hint = "set TF_VAR_" + names[0] + " in the pre-apply hook, as pre-plan does"
 	}
-	return run.Refuse([]api.Refusal{{
+	return run.Refuse([]problem.Notice{{
 		What: "variables", Message: "a plan does not store ephemeral variables, and these have no value now: " + strings.Join(names, ", "),
 		Hint: hint,
 	}})

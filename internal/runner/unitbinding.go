@@ -13,6 +13,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/gate"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
 	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/run"
@@ -125,14 +126,14 @@ func (s *Stack) compareUnitOutputs(planned api.Binding) error {
 
 // hooksMayRestore reports whether a unit differs from its plan only in what before hooks write or
 // select. In a new checkout, those of the plan have not run.
-func (s *Stack) hooksMayRestore(planned api.Binding, refusals []api.Refusal) bool {
+func (s *Stack) hooksMayRestore(planned api.Binding, refusals []problem.Notice) bool {
 	if s.unit == nil || s.unit.run == nil || s.unit.atCommand || len(refusals) == 0 || !s.unit.scanned.HasHooks() {
 		return false
 	}
 	lacksFile := slices.ContainsFunc(slices.Collect(maps.Values(planned.Values)), func(v api.BoundVariable) bool {
 		return v.File != "" && !pathExists(s.resolvePath(v.File))
 	})
-	return !slices.ContainsFunc(refusals, func(r api.Refusal) bool {
+	return !slices.ContainsFunc(refusals, func(r problem.Notice) bool {
 		return !slices.Contains([]string{"configuration", "file", "workspace"}, r.What) && (r.What != "variables" || !lacksFile)
 	})
 }
@@ -143,7 +144,7 @@ func (s *Stack) runHooksFirst(ctx context.Context, planned, query api.Binding) e
 		return nil
 	}
 	now, err := s.HashInputs(query)
-	if err != nil || gate.Unsafe(slices.DeleteFunc(gate.CompareWithoutTool(planned, now), func(r api.Refusal) bool { return r.What == "workspace" })) {
+	if err != nil || gate.Unsafe(slices.DeleteFunc(gate.CompareWithoutTool(planned, now), func(r problem.Notice) bool { return r.What == "workspace" })) {
 		return err
 	}
 	if s.Prepare(ctx) != nil { // the verification reports it

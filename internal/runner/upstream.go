@@ -16,9 +16,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/repo/usage"
 	"github.com/assize-iac/assize/internal/run"
@@ -89,10 +89,9 @@ func (s *Stack) VerifyUpstream(ctx context.Context, v *Saved, p *plan.Plan) (map
 	for _, r := range reads {
 		addresses = append(addresses, p.RedactAddress(r.Address))
 	}
-	return nil, run.Refuse([]api.Refusal{{
-		What: "upstream", Message: fmt.Sprintf("cannot verify the outputs of %s: %v", strings.Join(addresses, ", "), err),
-		Hint: "give the apply read access to the upstream states, or run assize plan",
-	}})
+	refusal := problem.Notice{What: "upstream", Message: fmt.Sprintf("cannot verify the outputs of %s: %v", strings.Join(addresses, ", "), err)}.
+		WithAction(problem.Plan.Action().Between("give the apply read access to the upstream states, or run ", ""))
+	return nil, run.Refuse([]problem.Notice{refusal})
 }
 
 // readDirectly reads the states with a generated configuration, which needs no init and

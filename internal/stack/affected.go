@@ -62,7 +62,7 @@ func Affected(g Graph, c Changes) (api.Affected, error) {
 		}
 	}
 	relevant := g.Warnings(keys, c.CountedPaths())
-	out.Warnings = sortedTexts(slices.Concat(s.describeRemovals(removed, c.Former), groupWarnings(orphans), relevant))
+	out.Warnings = sortedTexts(slices.Concat(problem.Messages(g.RemovalNotices(removed, c.Former)), groupWarnings(orphans), relevant))
 	return out, nil
 }
 

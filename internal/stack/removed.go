@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
 )
 
 // removedStacks lists the stacks that are gone, and marks the stacks that still declare a dependency on
@@ -148,31 +149,30 @@ func (r Rename) movedDir(dir string) string {
 	return ""
 }
 
-// describeRemovals returns advice for each removed stack in a checkout.
-func (s *search) describeRemovals(removed []api.RemovedStack, former []Stack) []string {
-	var out []string
+// The codes of the warnings about a removed stack, whose key is their subject.
+const (
+	Moved   problem.NoticeCode = "stack_moved"
+	Deleted problem.NoticeCode = "stack_deleted"
+)
+
+// RemovalNotices returns advice for each removed stack in a checkout.
+func (g Graph) RemovalNotices(removed []api.RemovedStack, former []Stack) (notices []problem.Notice) {
 	for _, r := range removed {
+		n := problem.Notice{Code: Deleted, Subject: r.Key}
 		switch {
 		case r.RenamedTo != "":
 			const unknownAddress = "if its state address depends on the directory, move the state too, or its resources will be created again"
-			out = append(out, fmt.Sprintf("stack %s has moved to %s: %s", r.Key, r.RenamedTo, cmp.Or(s.describeStateMove(r, former), unknownAddress)))
+			n.Code = Moved
+			n.Message = fmt.Sprintf("stack %s has moved to %s: %s", r.Key, r.RenamedTo, cmp.Or(g.describeStateMove(r, former), unknownAddress))
 		case r.StateUsedBy != "":
-			out = append(out, fmt.Sprintf("%s, but %s uses its state: do not destroy it", deletionPrefix(r), r.StateUsedBy))
+			n.Message = fmt.Sprintf("stack %s was removed from the repository, but %s uses its state: do not destroy it", r.Key, r.StateUsedBy)
 		default: // a state address is not always known
-			out = append(out, fmt.Sprintf("%s, but its resources may still exist: unless another stack uses its state, "+
-				"check out the base and run assize destroy %s, or move the resources to another stack", deletionPrefix(r), formerKeys(r, former)))
+			n.Message = fmt.Sprintf("stack %s was removed from the repository, but its resources may still exist: unless another stack uses its state, "+
+				"check out the base and run assize destroy %s, or move the resources to another stack", r.Key, formerKeys(r, former))
 		}
+		notices = append(notices, n)
 	}
-	return out
-}
-
-func deletionPrefix(r api.RemovedStack) string {
-	return "stack " + r.Key + " was removed from the repository"
-}
-
-// IsDeletionWarning reports whether warning is the advice for a stack of removed that has not moved.
-func IsDeletionWarning(warning string, removed []api.RemovedStack) bool {
-	return slices.ContainsFunc(removed, func(r api.RemovedStack) bool { return strings.HasPrefix(warning, deletionPrefix(r)) })
+	return notices
 }
 
 // formerKeys returns the arguments that name a removed stack at the base, where a directory may have had instances.
@@ -187,14 +187,14 @@ func formerKeys(r api.RemovedStack, former []Stack) string {
 }
 
 // describeStateMove returns "" unless the stack has a known address in a backend, before and after.
-func (s *search) describeStateMove(r api.RemovedStack, former []Stack) string {
+func (g Graph) describeStateMove(r api.RemovedStack, former []Stack) string {
 	var moves []string
 	found := false
 	for _, old := range former {
 		if old.Key.Path != r.Key && old.Key.String() != r.Key {
 			continue
 		}
-		moved, _ := s.g.Stack(Key{Path: r.RenamedTo, Instance: old.Key.Instance})
+		moved, _ := g.Stack(Key{Path: r.RenamedTo, Instance: old.Key.Instance})
 		was, now := old.State, moved.State
 		if was.ID == "" || now.ID == "" || was.Type == "local" || now.Type == "local" {
 			return ""

@@ -29,13 +29,19 @@ func (c *Control) QueueReconcile(ctx context.Context, repository string, h forge
 func (c *Control) RolloutURL(id string) string { return c.runs.URL + "/rollouts/" + id }
 
 // Rollout returns one rollout, without the stacks that the caller may not see.
-func (c *Control) Rollout(ctx context.Context, who identity.Principal, id string) (doc v1.Rollout, err error) {
+func (c *Control) Rollout(ctx context.Context, who identity.Principal, id string) (v1.Rollout, error) {
+	shown, err := c.ShownRollout(ctx, who, id)
+	return shown.Document, err
+}
+
+// ShownRollout is [Control.Rollout] with the typed form of its refusals.
+func (c *Control) ShownRollout(ctx context.Context, who identity.Principal, id string) (shown rollout.Shown, err error) {
 	err = c.View(ctx, func(v *postgres.View) error {
-		doc, err = v.RolloutDocument(ctx, who, id)
+		shown, err = v.RolloutDocument(ctx, who, id)
 		return err
 	})
-	group.FillTexts(&doc)
-	return doc, err
+	group.FillTexts(&shown.Document)
+	return shown, err
 }
 
 // Rollouts lists rollouts, newest first and without their stacks.

@@ -46,7 +46,7 @@ func (s *server) runDocument(r *postgres.Run) v1.Run {
 	doc := v1.Run{ID: r.ID, URL: s.control.RunURL(r), Stack: r.Stack.ID, StackName: r.Stack.Name, Status: string(r.Stage), Final: r.Stage.Final(),
 		Kind: r.Provenance.Kind, Operation: r.Request.Operation(), Source: string(r.Request.Source), Message: r.Request.Message,
 		Commit: r.Request.Commit, Targets: r.Request.Targets, Exclude: r.Request.Exclude, Creator: principalDocument(r.Creator), Created: r.Time("created"), Tool: r.Tool, Error: r.QuotedError(),
-		PlanDigest: r.Warrant.Binding.Plan, HasChanges: r.HasChanges, Drifted: r.Drifted, Policy: r.Composition, Blockers: r.Blockers(r.Now, time.Now()),
+		PlanDigest: r.Warrant.Binding.Plan, HasChanges: r.HasChanges, Drifted: r.Drifted, Policy: r.Composition, Blockers: problem.Refusals(r.Blockers(r.Now, time.Now())),
 		StateBefore: r.Before.ID, StateAfter: r.After.ID, EmergencyState: r.Quarantined, AgentPool: r.AgentPool, Waiting: r.Waiting,
 		Diagnostics: r.Diagnostics(nil), DiagnosticsOmitted: r.Report.Omitted, Apply: r.Report.Apply, Timings: r.Report.Timings}
 	if r.Warrant.Binding.Document != "" {

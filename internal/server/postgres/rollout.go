@@ -3,6 +3,8 @@ package postgres
 import (
 	"context"
 	"errors"
+	"maps"
+	"slices"
 	"strings"
 	"time"
 
@@ -31,6 +33,7 @@ func (v *View) Rollout(ctx context.Context, who identity.Principal, id string) (
 	if err := v.tx.QueryRow(ctx, sqlRollout, pgx.NamedArgs{"id": id}).Scan(r, &r.Members, &r.Number); err != nil {
 		return nil, forge.Repository{}, err
 	}
+	r.DecodeLegacy()
 	repository, err := v.Repository(ctx, who, r.Repository)
 	if err != nil {
 		return nil, forge.Repository{}, err
@@ -60,26 +63,30 @@ const sqlFindRollouts = `
 
 // Rollouts returns the rollouts that the caller may see, newest first and without their stacks.
 func (v *View) Rollouts(ctx context.Context, who identity.Principal, q RolloutQuery) ([]v1.Rollout, error) {
-	ids := []string{q.Repository}
-	var visible []forge.Repository
+	visible := make([]forge.Repository, 1)
 	var err error
 	if q.Repository != "" {
-		_, err = v.Repository(ctx, who, q.Repository)
+		visible[0], err = v.Repository(ctx, who, q.Repository)
 	} else {
 		visible, err = v.Repositories(ctx, who, q.Organisation)
 	}
 	if err != nil {
 		return nil, err
 	}
+	byID := map[string]forge.Repository{}
 	for _, repository := range visible {
-		ids = append(ids, repository.ID)
+		byID[repository.ID] = repository
 	}
-	rows, err := v.tx.Query(ctx, sqlFindRollouts, pgx.NamedArgs{"repositories": ids, "before": q.Before, "status": q.Status, "kind": q.Kind,
+	rows, err := v.tx.Query(ctx, sqlFindRollouts, pgx.NamedArgs{"repositories": slices.Collect(maps.Keys(byID)), "before": q.Before, "status": q.Status, "kind": q.Kind,
 		"statuses": nilIfEmpty(q.Statuses), "commit": q.Commit, "pull_request": q.PullRequest, "from": nullTime(q.From), "to": nullTime(q.To), "limit": q.Limit})
 	if err != nil {
 		return nil, err
 	}
-	return pgx.CollectRows(rows, pgx.RowTo[v1.Rollout])
+	found, err := pgx.CollectRows(rows, pgx.RowToAddrOf[rollout.Remote])
+	if err != nil {
+		return nil, err
+	}
+	return v.listedDocuments(ctx, who, byID, found)
 }
 
 const sqlRepositoryGraph = `

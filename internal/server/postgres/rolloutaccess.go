@@ -58,16 +58,52 @@ func (v *View) deniedKeys(ctx context.Context, who identity.Principal, needs ide
 }
 
 // RolloutDocument returns a rollout without the stacks whose runs who may not read.
-func (v *View) RolloutDocument(ctx context.Context, who identity.Principal, id string) (v1.Rollout, error) {
+func (v *View) RolloutDocument(ctx context.Context, who identity.Principal, id string) (rollout.Shown, error) {
 	r, repository, err := v.Rollout(ctx, who, id)
 	if err != nil {
-		return v1.Rollout{}, err
+		return rollout.Shown{}, err
 	}
 	hidden, err := v.deniedKeys(ctx, who, identity.RunRead, repository, r)
 	if err != nil {
-		return v1.Rollout{}, err
+		return rollout.Shown{}, err
 	}
-	return rollout.HideStacks(r.Document(), hidden), nil
+	return r.HideStacks(hidden), nil
+}
+
+const sqlMemberStacks = `
+	SELECT jsonb_agg(jsonb_build_object('key', m->'key', 'stack', m->'stack'))
+	FROM rollouts, jsonb_array_elements(nullif(members, 'null')) m WHERE id = @id`
+
+// listedDocuments is [View.RolloutDocument] for rollouts that were read without their members. Their
+// blockers, checks and cost still report on stacks.
+func (v *View) listedDocuments(ctx context.Context, who identity.Principal, repositories map[string]forge.Repository, found []*rollout.Remote) (_ []v1.Rollout, err error) {
+	var grants []identity.Grant
+	if who.Kind != identity.Server {
+		if grants, err = v.grantsOf(ctx, who); err != nil {
+			return nil, err
+		}
+	}
+
+	docs := make([]v1.Rollout, len(found))
+	for i, r := range found {
+		repository := repositories[r.Repository]
+		if who.Kind == identity.Server || identity.Allowed(grants, identity.RunRead, identity.Scope{Organisation: repository.Organisation}) {
+			docs[i] = r.Document()
+			continue
+		}
+
+		if err := v.tx.QueryRow(ctx, sqlMemberStacks, pgx.NamedArgs{"id": r.ID}).Scan(&r.Members); err != nil {
+			return nil, err
+		}
+		hidden, err := v.deniedKeys(ctx, who, identity.RunRead, repository, r)
+		if err != nil {
+			return nil, err
+		}
+		r.DecodeLegacy()
+		r.Members = nil
+		docs[i] = r.HideStacks(hidden).Document
+	}
+	return docs, nil
 }
 
 // permitMembers requires the permission of c on each stack that the patterns select, or on all

@@ -53,6 +53,9 @@ const sqlSaveRollout = `
 
 // SaveProgress stores a subject and its rollout, if the lease still holds.
 func (s *Store) SaveProgress(ctx context.Context, repository forge.Repository, subject Subject, p Progress) error {
+	if p.Rollout != nil {
+		p.Rollout.Typed = true
+	}
 	record, err := json.Marshal(p.Rollout)
 	if err != nil {
 		return err

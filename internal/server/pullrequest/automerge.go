@@ -50,37 +50,37 @@ func (p *pass) autoMerge(ctx context.Context) error {
 	m.Attempts++
 	p.scheduleAfter(time.Until(m.Next))
 	// The forge may need a moment to notice the check, so only a repeated refusal is reported.
-	reasons := shortDigest(refusals)
+	reasons := shortDigest(problem.Refusals(refusals))
 	if len(refusals) > 0 && reasons == m.Refused && reasons != m.Reported {
 		m.Reported = reasons
-		p.queueReply("**Applied, but not merged.** Assize keeps trying until the next push; you can also merge it yourself.\n\n" + report.GateRefusals(refusals))
+		p.queueReply("**Applied, but not merged.** Assize keeps trying until the next push; you can also merge it yourself.\n\n" + report.GateRefusals(problem.Refusals(refusals)))
 	}
 	m.Refused = reasons
 	return errors.Join(p.publishReplies(ctx), p.saveSubject(ctx))
 }
 
 // tryMerge merges the pull request, or returns the reasons against it.
-func (p *pass) tryMerge(ctx context.Context) ([]api.Refusal, error) {
+func (p *pass) tryMerge(ctx context.Context) ([]problem.Notice, error) {
 	r := p.rollout
 	if len(r.Reviews) > 0 {
 		return r.Reviews, nil
 	}
 	for _, s := range r.Removed {
 		if s.StateUsedBy != "" {
-			return []api.Refusal{{What: rollout.LayerPlan, Message: s.StateUsedBy + " uses the state of the deleted stack " + s.Key, Hint: "check that this is intended, then merge"}}, nil
+			return []problem.Notice{{What: rollout.LayerPlan, Message: s.StateUsedBy + " uses the state of the deleted stack " + s.Key, Hint: "check that this is intended, then merge"}}, nil
 		}
 		if s.RenamedTo == "" {
-			return []api.Refusal{{What: rollout.LayerPlan, Message: "the resources of the deleted stack " + s.Key + " still exist", Hint: "destroy them first, or merge to leave them behind"}}, nil
+			return []problem.Notice{{What: rollout.LayerPlan, Message: "the resources of the deleted stack " + s.Key + " still exist", Hint: "destroy them first, or merge to leave them behind"}}, nil
 		}
 	}
 	for _, m := range r.Members {
 		if m.LeavesState {
-			return []api.Refusal{{What: rollout.LayerPlan, Message: "the former state of " + m.Key + " may still have resources", Hint: "check that they were moved, then merge"}}, nil
+			return []problem.Notice{{What: rollout.LayerPlan, Message: "the former state of " + m.Key + " may still have resources", Hint: "check that they were moved, then merge"}}, nil
 		}
 	}
 	err := p.client.Merge(ctx, p.PullRequest.Number, r.Head, r.Rules.AutoMerge)
 	if err != nil && problem.Code(err) == api.Refused {
-		return []api.Refusal{{What: "merge", Message: err.Error(), Hint: problem.Hint(err)}}, nil
+		return []problem.Notice{{What: "merge", Message: err.Error(), Hint: problem.Hint(err)}}, nil
 	}
 	return nil, err
 }

@@ -4,11 +4,12 @@ import (
 	"context"
 	"maps"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/vcs"
@@ -55,10 +56,6 @@ func (c claims) coversStack(key string, state stack.State) bool {
 	return c.hasDirectory(dir) || slices.Contains(c.Names, strings.ToLower(workspaceName(c.Host, state)))
 }
 
-func claimedWarning(dir string) string {
-	return dir + " is not planned: it belongs to a linked stack whose settings exclude this change; see assize repo links"
-}
-
 // dropClaimed deselects the stacks that belong to linked ones.
 func (r *selector) dropClaimed() {
 	for _, key := range slices.Sorted(maps.Keys(r.via)) {
@@ -68,8 +65,9 @@ func (r *selector) dropClaimed() {
 			continue
 		}
 		delete(r.via, key)
-		if r.Open && !slices.Contains(r.out.Warnings, claimedWarning(k.Path)) {
-			r.out.Warnings = append(r.out.Warnings, claimedWarning(k.Path))
+		if r.Open {
+			r.out.warn(problem.Notice{Code: rollout.Claimed, Subject: k.Path,
+				Message: k.Path + " is not planned: it belongs to a linked stack whose settings exclude this change; see assize repo links"})
 		}
 	}
 }
@@ -98,9 +96,7 @@ func (r *selector) ignoreClaimed() *repo.Repository {
 func (r *selector) dropClaimedResults() {
 	maps.DeleteFunc(r.out.States, r.Claims.coversStack)
 	r.out.Removed = slices.DeleteFunc(r.out.Removed, func(s api.RemovedStack) bool { return r.Claims.coversStack(s.Key, stack.State{}) })
-	for _, dir := range r.Claims.Directories {
-		r.out.Warnings = slices.DeleteFunc(r.out.Warnings, func(w string) bool {
-			return strings.HasPrefix(w, "stack "+dir+" ") || strings.HasPrefix(w, dir+" has a ") || strings.HasPrefix(w, strconv.Quote(dir)+" has a ")
-		})
-	}
+	r.out.Warnings, r.out.Notices = problem.Retract(r.out.Warnings, r.out.Notices, func(n problem.Notice) bool {
+		return (n.Code == stack.Moved || n.Code == repo.LeftOut) && r.Claims.coversStack(n.Subject, stack.State{})
+	})
 }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report"
 )
 
@@ -30,7 +31,7 @@ func (p *pass) forceUnlockCommand(ctx context.Context, c command) error {
 	}
 	switch {
 	case len(refusals) > 0:
-		p.refuseCommand(c, "only someone who may apply the stack can release its lock.\n\n"+report.GateRefusals(refusals))
+		p.refuseCommand(c, "only someone who may apply the stack can release its lock.\n\n"+report.GateRefusals(problem.Refusals(refusals)))
 	case m.Linked:
 		p.refuseCommand(c, "the server holds the state of a linked stack. Release its lock with "+report.Code("assize stack unlock "+m.StackName+" --force")+".")
 	case m.MovedFrom != "":

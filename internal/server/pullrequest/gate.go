@@ -5,9 +5,9 @@ import (
 	"slices"
 	"time"
 
-	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout"
 )
@@ -68,7 +68,7 @@ func (p *pass) evaluateGate(ctx context.Context, reviews []forge.Review, applies
 	}
 	p.releasePlans()
 	r.Reviews = p.reviewRefusals(users, nil)
-	var refusals []api.Refusal
+	var refusals []problem.Notice
 	if r.Selected != nil {
 		refusals = slices.Concat(r.RequesterRefusals(users, r.AppliedBy, r.Selected), p.reviewRefusals(users, r.Selected), r.StackRefusals())
 	}
@@ -101,10 +101,10 @@ func (p *pass) awaitMergeable(ctx context.Context) {
 }
 
 // haltApply stops the apply in progress if there is a reason.
-func (p *pass) haltApply(refusals []api.Refusal) {
+func (p *pass) haltApply(refusals []problem.Notice) {
 	if len(refusals) > 0 && p.rollout.Selected != nil {
 		p.rollout.Selected = nil
-		p.queueReply("**Apply stopped.**\n\n" + report.GateRefusals(refusals))
+		p.queueReply("**Apply stopped.**\n\n" + report.GateRefusals(problem.Refusals(refusals)))
 	}
 }
 
@@ -125,17 +125,17 @@ func (p *pass) applyCommand(ctx context.Context, users *people, c command) error
 		p.queueReply("There is nothing to apply.")
 		return nil
 	}
-	var refusals []api.Refusal
+	var refusals []problem.Notice
 	if pr.Open && pr.Mergeable == nil {
-		refusals = append(refusals, api.Refusal{What: rollout.LayerReview, Message: "the forge has not checked for conflicts yet", Hint: "comment again"})
+		refusals = append(refusals, problem.Notice{What: rollout.LayerReview, Message: "the forge has not checked for conflicts yet", Hint: "comment again"})
 	}
 	if slices.ContainsFunc(r.Held(), func(key string) bool { return slices.Contains(selected, key) }) {
-		refusals = append(refusals, api.Refusal{What: rollout.LayerPlan, Message: "planning waits for an approval or for `assize plan`", Hint: "follow the next step in Assize's comment"})
+		refusals = append(refusals, problem.Notice{What: rollout.LayerPlan, Message: "planning waits for an approval or for `assize plan`", Hint: "follow the next step in Assize's comment"})
 	}
 	if p.Diverged {
-		refusals = append(refusals, api.Refusal{What: rollout.LayerPlan, Message: "a plan has changed since the comment", Hint: "review the difference"})
+		refusals = append(refusals, problem.Notice{What: rollout.LayerPlan, Message: "a plan has changed since the comment", Hint: "review the difference"})
 	} else if c.predatesPlans(selected) {
-		refusals = append(refusals, api.Refusal{What: rollout.LayerPlan, Message: "the comment was written before the plans were ready", Hint: "review them, then comment again"})
+		refusals = append(refusals, problem.Notice{What: rollout.LayerPlan, Message: "the comment was written before the plans were ready", Hint: "review them, then comment again"})
 	}
 	if p.waitForChecks(c, selected, p.applyRefusals(users, c.login, selected, refusals)) {
 		return users.err
@@ -156,30 +156,30 @@ func (p *pass) applyMerge(ctx context.Context, users *people) error {
 		p.MergeApply = false
 		return nil
 	}
-	var refusals []api.Refusal
+	var refusals []problem.Notice
 	if p.Approved == "" || slices.ContainsFunc(r.Members, func(m *rollout.Member) bool { return m.SinceApproval != "" }) {
-		refusals = []api.Refusal{{What: rollout.LayerPlan, Message: "these plans differ from those before the merge", Hint: "review them, then comment `assize apply`"}}
+		refusals = []problem.Notice{{What: rollout.LayerPlan, Message: "these plans differ from those before the merge", Hint: "review them, then comment `assize apply`"}}
 	}
 	raced, err := p.startApply(ctx, users, p.PullRequest.MergedBy, r.OwnKeys(), refusals)
 	p.MergeApply = raced || err != nil
 	return err
 }
 
-func (p *pass) applyRefusals(users *people, login string, selected []string, more []api.Refusal) []api.Refusal {
+func (p *pass) applyRefusals(users *people, login string, selected []string, more []problem.Notice) []problem.Notice {
 	r := p.rollout
 	return slices.Concat(r.RequesterRefusals(users, login, selected), p.reviewRefusals(users, selected), more, r.StartRefusals(selected), r.StackRefusalsFor(selected))
 }
 
 // startApply evaluates all five gate layers and takes the locks. raced means that another pull request got them
 // first.
-func (p *pass) startApply(ctx context.Context, users *people, login string, selected []string, more []api.Refusal) (raced bool, err error) {
+func (p *pass) startApply(ctx context.Context, users *people, login string, selected []string, more []problem.Notice) (raced bool, err error) {
 	r := p.rollout
 	refusals := p.applyRefusals(users, login, selected, more)
 	if users.err != nil {
 		return false, users.err
 	}
 	if len(refusals) > 0 {
-		p.queueReply("**Apply refused.**\n\n" + report.GateRefusals(refusals))
+		p.queueReply("**Apply refused.**\n\n" + report.GateRefusals(problem.Refusals(refusals)))
 		return false, nil
 	}
 	if locked, err := p.Store.LockStacks(ctx, p.repository, p.subject, r, selected); err != nil || !locked {

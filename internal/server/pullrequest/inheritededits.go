@@ -8,6 +8,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout"
 )
@@ -89,8 +90,8 @@ func (p *pass) inheritEdits(ctx context.Context, r *rollout.Remote) error {
 		}
 		own = mergeStateEdits(own, mergeStateEdits(inherited, own)) // its own import of an address wins
 		m.Operation, m.InheritedEdits = &own, digest
-		r.Warnings = append(r.Warnings, "the plan of "+m.Key+" includes the imports and state removals that a merged pull request left unapplied; "+
-			"to plan without them, comment: assize reset "+m.Key)
+		r.Warn(problem.Notice{Stacks: []string{m.Key}, Message: "the plan of " + m.Key + " includes the imports and state removals that a merged pull request left unapplied; " +
+			"to plan without them, comment: assize reset " + m.Key})
 	}
 	return err
 }

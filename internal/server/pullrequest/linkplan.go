@@ -67,7 +67,7 @@ func (p *pass) selectLinks(ctx context.Context, r *rollout.Remote) (selected []p
 		if !requested && known && !l.Spec.Triggers(vcs.Stack, changed) {
 			continue
 		}
-		r.Warnings = slices.DeleteFunc(r.Warnings, func(w string) bool { return w == claimedWarning(l.Spec.Directory) })
+		r.Retract(rollout.Claimed, l.Spec.Directory)
 		if obstacle := l.Obstacle(); obstacle != "" {
 			r.Warnings = append(r.Warnings, l.Name+" is not planned: "+obstacle)
 			continue
@@ -118,7 +118,7 @@ func (p *pass) isRequested(r *rollout.Remote, l postgres.VCSLink) (requested boo
 	for _, pattern := range p.Requested {
 		if pattern == l.Name || matchesStack(pattern, linkKey(l)) {
 			requested = true
-			r.Warnings = slices.DeleteFunc(r.Warnings, func(w string) bool { return w == "no stack matches "+pattern })
+			r.Retract(rollout.NoMatch, pattern)
 		}
 	}
 	return requested

@@ -3,11 +3,11 @@ package pullrequest
 import (
 	"cmp"
 	"context"
-	"slices"
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/run"
 )
 
@@ -41,9 +41,8 @@ func (p *pass) expirePasses(ctx context.Context) (ended bool, err error) {
 		if m == nil || !m.HasPlan() {
 			continue
 		}
-		warning := "the plan of " + m.Key + " has changed since its named checks passed; report them again"
 		if m.Run == earlier.Run {
-			r.Warnings = slices.DeleteFunc(r.Warnings, func(w string) bool { return w == warning })
+			r.Retract(rollout.PassesExpired, m.Key)
 			continue
 		}
 		within := earlier.Run == ""
@@ -62,9 +61,8 @@ func (p *pass) expirePasses(ctx context.Context) (ended bool, err error) {
 			return false, err
 		}
 		ended = true
-		if !slices.Contains(r.Warnings, warning) {
-			r.Warnings = append(r.Warnings, warning)
-		}
+		r.Warn(problem.Notice{Code: rollout.PassesExpired, Subject: m.Key, Stacks: []string{m.Key},
+			Message: "the plan of " + m.Key + " has changed since its named checks passed; report them again"})
 	}
 	return ended, nil
 }

@@ -67,17 +67,19 @@ func (p *pass) observePlan(ctx context.Context, m *rollout.Member, x *postgres.R
 	}
 	if m.Difference, m.Review.Difference, err = p.compareWithReviewed(ctx, m, m.Reviewed, planned, false); m.Difference != "" {
 		p.Diverged = true
-		p.haltApply([]api.Refusal{unreviewedPlan(m)})
+		p.haltApply([]problem.Notice{unreviewedPlan(m)})
 	}
 	return err
 }
 
 // unreviewedPlan explains why a stack's new plan stops the apply.
-func unreviewedPlan(m *rollout.Member) api.Refusal {
+func unreviewedPlan(m *rollout.Member) problem.Notice {
 	if m.WasDeferred {
-		return api.Refusal{What: rollout.LayerPlan, Message: "the deferred stack " + m.Key + " now has a plan", Hint: "review it; earlier approvals no longer count"}
+		return problem.Notice{What: rollout.LayerPlan, Stacks: []string{m.Key},
+			Message: "the deferred stack " + m.Key + " now has a plan", Hint: "review it; earlier approvals no longer count"}
 	}
-	return api.Refusal{What: rollout.LayerPlan, Message: "the plan of " + m.Key + " exceeds its preview", Hint: "review the difference; earlier approvals no longer count"}
+	return problem.Notice{What: rollout.LayerPlan, Stacks: []string{m.Key},
+		Message: "the plan of " + m.Key + " exceeds its preview", Hint: "review the difference; earlier approvals no longer count"}
 }
 
 // storeReview replaces a stack's changes, findings and plan text.

@@ -32,7 +32,7 @@ func (p *pass) planCommand(c command) {
 	}
 	// A misspelt name is reported only until the next command.
 	requested := slices.DeleteFunc(slices.Clone(p.Requested), func(pattern string) bool {
-		return p.rollout != nil && slices.Contains(p.rollout.Warnings, "no stack matches "+pattern)
+		return p.rollout != nil && p.rollout.Warns(rollout.NoMatch, pattern)
 	})
 	requested = append(requested, c.Stacks...)
 	if !p.checkRequested(c, requested) {

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strings"
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/server/control"
@@ -49,8 +49,8 @@ func warnOfRepeats(r *rollout.Remote, m *rollout.Member, unknown []string, remed
 		return m.Operation == nil || !slices.Contains(m.Operation.Replace, address)
 	})
 	if len(repeated) > 0 {
-		r.Warnings = append(r.Warnings, "the plan of "+m.Key+" repeats -replace for "+stack.Abbreviate(repeated, 10)+
-			", which a failed apply may have replaced already; to plan without it, "+remedy)
+		r.Warn(problem.Notice{Stacks: []string{m.Key}, Message: "the plan of " + m.Key + " repeats -replace for " + stack.Abbreviate(repeated, 10) +
+			", which a failed apply may have replaced already; to plan without it, " + remedy})
 	}
 }
 
@@ -86,7 +86,7 @@ func (p *pass) withdrawImpossible(r *rollout.Remote) (withdrawn bool) {
 			p.queueReply("**Withdrew** " + report.Operation(o.Operation) + " for " + report.Code(key) + ": " + reason + "." + advice)
 			withdrawn = true
 		} else if !present {
-			r.Warnings = slices.DeleteFunc(r.Warnings, func(w string) bool { return w == "no stack matches "+key })
+			r.Retract(rollout.NoMatch, key)
 		}
 	}
 	return withdrawn
@@ -163,7 +163,7 @@ func (p *pass) dropRemovalNotes(r *rollout.Remote) {
 		if len(keys) == 0 || slices.ContainsFunc(keys, func(key string) bool { return !p.Operations[key].DestroysAll() }) {
 			return false
 		}
-		r.Warnings = slices.DeleteFunc(r.Warnings, func(w string) bool { return strings.HasPrefix(w, "stack "+s.Key+" ") })
+		r.Retract(stack.Moved, s.Key)
 		return true
 	})
 }

@@ -61,10 +61,10 @@ func (p *pass) approvePush(request *rollout.PushRequest) {
 	r.Refusals = nil
 	switch {
 	case r.Stale || r.Busy() || p.Diverged:
-		r.Refusals = []api.Refusal{{What: rollout.LayerPlan, Message: "the plans have changed", Hint: "review them again"}}
+		r.Refusals = []problem.Notice{{What: rollout.LayerPlan, Message: "the plans have changed", Hint: "review them again"}}
 	case slices.ContainsFunc(r.Approvers, func(a v1.Approver) bool { return a.ID == request.User.ID }):
 	case len(r.Approvers) >= approversMax:
-		r.Refusals = []api.Refusal{{What: rollout.LayerReview, Message: "a rollout can have at most 100 approvals"}}
+		r.Refusals = []problem.Notice{{What: rollout.LayerReview, Message: "a rollout can have at most 100 approvals"}}
 	default:
 		r.Approvers = append(r.Approvers, request.User)
 	}
@@ -86,13 +86,13 @@ func (p *pass) applyPush(ctx context.Context, users *people, c rollout.Command, 
 	}
 	switch {
 	case len(unknown) > 0:
-		refusals = []api.Refusal{{What: rollout.LayerPlan, Message: "no planned stack matches " + unknown[0], Hint: "use a key of the rollout"}}
+		refusals = []problem.Notice{{What: rollout.LayerPlan, Message: "no planned stack matches " + unknown[0], Hint: "use a key of the rollout"}}
 	case c.Push.Login != "" && hasOperation(r, selected):
-		refusals = []api.Refusal{{What: rollout.LayerRequester, Message: "the plans include a replace or destroy that was requested on the server", Hint: "apply it on the rollout's page"}}
+		refusals = []problem.Notice{{What: rollout.LayerRequester, Message: "the plans include a replace or destroy that was requested on the server", Hint: "apply it on the rollout's page"}}
 	case p.Diverged:
-		refusals = append(refusals, api.Refusal{What: rollout.LayerPlan, Message: "a plan has changed since the request", Hint: "review the difference"})
+		refusals = append(refusals, problem.Notice{What: rollout.LayerPlan, Message: "a plan has changed since the request", Hint: "review the difference"})
 	case len(refusals) == 0 && !slices.ContainsFunc(r.Unapplied(), func(key string) bool { return slices.Contains(selected, key) }):
-		refusals = []api.Refusal{{What: rollout.LayerPlan, Message: "there is nothing to apply"}}
+		refusals = []problem.Notice{{What: rollout.LayerPlan, Message: "there is nothing to apply"}}
 	case len(refusals) == 0:
 		locked, err := p.Store.LockStacks(ctx, p.repository, p.subject, r, selected)
 		if err != nil {
@@ -100,13 +100,13 @@ func (p *pass) applyPush(ctx context.Context, users *people, c rollout.Command, 
 		}
 		if !locked {
 			p.scheduleAfter(time.Second)
-			refusals = []api.Refusal{{What: rollout.LayerLock, Message: "a pull request has just locked these stacks", Hint: "they are planned again on release"}}
+			refusals = []problem.Notice{{What: rollout.LayerLock, Message: "a pull request has just locked these stacks", Hint: "they are planned again on release"}}
 		}
 	}
 	r.Requests++
 	r.Refusals = refusals
 	if len(refusals) > 0 {
-		p.queueReply("**Apply refused.**\n\n" + report.GateRefusals(refusals))
+		p.queueReply("**Apply refused.**\n\n" + report.GateRefusals(problem.Refusals(refusals)))
 		return nil
 	}
 	r.Selected, r.AppliedBy, s.Requester = selected, cmp.Or(c.Push.Login, c.Push.User.Name), c.Push

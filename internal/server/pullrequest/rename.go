@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
@@ -66,7 +65,7 @@ func (p *pass) previewRenames(ctx context.Context, r *rollout.Remote, renamed ma
 		if left || !slices.ContainsFunc(withState, func(key string) bool { return matchesStack(s.Key, key) }) {
 			return false
 		}
-		r.Warnings = slices.DeleteFunc(r.Warnings, func(w string) bool { return strings.HasPrefix(w, "stack "+s.Key+" ") })
+		r.Retract(stack.Moved, s.Key)
 		return true
 	})
 	return stacks, err

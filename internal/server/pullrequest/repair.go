@@ -48,7 +48,7 @@ func (p *pass) acceptRepair(r *rollout.Remote, found scanResult, broken error) e
 	if found.NoRepair != "" {
 		return needsRepair(broken, "; this one "+found.NoRepair)
 	}
-	r.Repair, r.Members, r.Removed = true, nil, nil
+	r.Repair, r.Members, r.Removed, r.Notices = true, nil, nil, nil
 	r.Warnings = []string{"this repairs an error " + p.describeMessage(broken),
 		"no stack is planned for a repair; if it changes a stack's settings, plan that stack after the merge"}
 	return nil

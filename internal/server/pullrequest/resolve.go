@@ -92,7 +92,7 @@ func (p *pass) buildRollout(ctx context.Context, m *mirror, s selection, r *roll
 	}
 	found, err := p.scanRepository(ctx, m, q)
 	r.Warnings, r.Removed, r.Members = append(found.Warnings, hookWarnings(hooks, head.Dir())...), found.Removed, found.Members
-	r.Replaced = found.Replaced
+	r.Notices, r.Replaced = found.Notices, found.Replaced
 	r.Diagnostics, r.DiagnosticsOmitted = found.Report.Diagnostics, found.Report.Omitted
 	if found.Graph != nil {
 		if saveErr := p.Store.SaveCommitGraph(ctx, p.repository.ID, s.Commit, *found.Graph); saveErr != nil {

@@ -51,18 +51,18 @@ func (p *pass) readReviewFacts(ctx context.Context, users *people, reviews []for
 }
 
 // reviewRefusals is the review layer for the selected stacks, or for all if selected is nil.
-func (p *pass) reviewRefusals(users *people, selected []string) []api.Refusal {
+func (p *pass) reviewRefusals(users *people, selected []string) []problem.Notice {
 	r, facts := p.rollout, p.review
 	refusals := p.requireSecretsApproval(r.ReviewRefusalsFor(users, p.PullRequest, p.DefaultBranch, facts.approvers, selected))
 	if facts.status != nil {
 		refusals = append(refusals, r.MergeStatusRefusals(*facts.status, selected)...)
 	}
 	if facts.unknownPushers != nil {
-		refusals = append(refusals, api.Refusal{What: rollout.LayerReview,
+		refusals = append(refusals, problem.Notice{What: rollout.LayerReview,
 			Message: "apply.four_eyes cannot tell who pushed: " + facts.unknownPushers.Error(), Hint: "check that the forge lets Assize read the repository's activity"})
 	}
 	if facts.unread != nil {
-		refusals = append(refusals, api.Refusal{What: rollout.LayerReview,
+		refusals = append(refusals, problem.Notice{What: rollout.LayerReview,
 			Message: "cannot read the checks and branch protection: " + facts.unread.Error(), Hint: problem.Hint(facts.unread)})
 	}
 	return refusals

@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/json"
 	"hash/crc32"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -52,6 +53,7 @@ type scanRequest struct {
 type scanResult struct {
 	Graph    *api.Graph
 	Warnings []string
+	Notices  []problem.Notice // as in [rollout.Remote]
 	Removed  []api.RemovedStack
 	Replaced []string // as in [rollout.Remote]
 	Members  []*rollout.Member
@@ -112,6 +114,13 @@ func Scan() confine.Handler {
 		r.dropClaimedResults()
 		response, err := json.Marshal(r.out)
 		return response, err == nil
+	}
+}
+
+// warn adds a warning, unless there is one with the same code and subject.
+func (s *scanResult) warn(n problem.Notice) {
+	if !slices.ContainsFunc(s.Notices, func(other problem.Notice) bool { return other.Code == n.Code && other.Subject == n.Subject }) {
+		s.Warnings, s.Notices = append(s.Warnings, n.Message), append(s.Notices, n)
 	}
 }
 

@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/stack"
@@ -58,15 +58,14 @@ func (p *pass) releaseSecrets() {
 
 // requireSecretsApproval adds to the review layer. Without it, a pull request that needs no
 // approval could get the apply-only variables.
-func (p *pass) requireSecretsApproval(refusals []api.Refusal) []api.Refusal {
-	const hint = "request a review"
+func (p *pass) requireSecretsApproval(refusals []problem.Notice) []problem.Notice {
 	if !p.repository.WithholdsSecrets || p.PullRequest.Merged || len(p.review.approvers) > 0 ||
-		slices.ContainsFunc(refusals, func(r api.Refusal) bool { return r.Hint == hint }) {
+		problem.HasNotice(refusals, rollout.ApprovalsMissing) {
 		return refusals
 	}
 	message := "this repository withholds secrets until the pull request is approved"
 	if p.VoidReviews > 0 || p.Diverged {
 		message += ", and earlier approvals no longer count because a plan has changed"
 	}
-	return append(refusals, api.Refusal{What: rollout.LayerReview, Message: message, Hint: hint})
+	return append(refusals, problem.Notice{What: rollout.LayerReview, Message: message, Hint: "request a review"})
 }

@@ -113,7 +113,7 @@ func (r *selector) findAffected(ctx context.Context) error {
 			WithHint("break the cycle with depends_on or ignore_inferred in .assize.yaml")
 	}
 	// The comment has its own advice for a deleted stack.
-	r.out.Warnings = slices.DeleteFunc(a.Warnings, func(warning string) bool { return stack.IsDeletionWarning(warning, a.Removed) })
+	r.out.Warnings, r.out.Notices = problem.Retract(a.Warnings, r.head.Notices, func(n problem.Notice) bool { return n.Code == stack.Deleted })
 	r.out.Removed = a.Removed
 	r.forgetSharedLocalStates()
 	for _, s := range a.Stacks {
@@ -132,7 +132,7 @@ func (r *selector) selectStacks() ([]stack.Key, error) {
 			}
 		}
 		if !found {
-			r.out.Warnings = append(r.out.Warnings, "no stack matches "+pattern)
+			r.out.warn(problem.Notice{Code: rollout.NoMatch, Subject: pattern, Message: "no stack matches " + pattern})
 		}
 	}
 	r.dropClaimed()

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout"
 )
@@ -59,7 +59,7 @@ func (p *pass) endWait(c command) bool {
 }
 
 // waitForChecks stores c as the waiting apply if its refusals allow that, and reports whether it did.
-func (p *pass) waitForChecks(c command, selected []string, refusals []api.Refusal) bool {
+func (p *pass) waitForChecks(c command, selected []string, refusals []problem.Notice) bool {
 	wait := p.rollout.ChecksWait(selected, refusals)
 	if wait == 0 {
 		return false

@@ -1,6 +1,7 @@
 package web
 
 import (
+	"cmp"
 	"regexp"
 	"slices"
 	"strings"
@@ -8,6 +9,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/problem"
 )
 
 // A pageHint replaces the hints that name a command with the page that does the same.
@@ -67,21 +69,20 @@ func (v view) Hint(hint string) link {
 }
 
 // rewordRefusals replaces the commands in a rollout's blockers with the buttons that do the same.
-func rewordRefusals(x v1.Rollout, refusals []api.Refusal) []api.Refusal {
-	reworded := slices.Clone(refusals)
-	for i := range reworded {
+func rewordRefusals(x v1.Rollout, refusals []problem.Notice) []api.Refusal {
+	reworded := problem.Refusals(refusals)
+	for i, n := range refusals {
 		r := &reworded[i]
-		message, command, found := strings.Cut(r.Message, "; run: ")
-		switch {
-		case found && strings.HasPrefix(command, "assize run approve") && x.Kind == v1.RolloutPush:
-			r.Message, r.Hint = message, "an eligible user can choose Approve here, or on the stack’s run"
-		case found && strings.HasPrefix(command, "assize run approve"):
-			r.Message, r.Hint = message, "open the stack’s run below and approve it"
-		case found && strings.HasPrefix(command, "assize run override"):
-			r.Message, r.Hint = message, "open the stack’s run below to override it"
-		case found && strings.HasSuffix(command, "--allow-destroy"):
-			r.Message, r.Hint = message, "turn on “Allow destroy plans” in the stack’s Settings, or start a normal run of it"
-		case strings.Contains(r.Hint, "assize rollout approve"):
+		switch verb := n.Action.Verb; {
+		case verb == problem.ApproveRun && x.Kind == v1.RolloutPush:
+			r.Message, r.Hint = cmp.Or(n.Summary, n.Message), "an eligible user can choose Approve here, or on the stack’s run"
+		case verb == problem.ApproveRun:
+			r.Message, r.Hint = cmp.Or(n.Summary, n.Message), "open the stack’s run below and approve it"
+		case verb == problem.OverrideRun:
+			r.Message, r.Hint = cmp.Or(n.Summary, n.Message), "open the stack’s run below to override it"
+		case verb == problem.SetStack && slices.Contains(n.Action.Flags, "--allow-destroy"):
+			r.Message, r.Hint = cmp.Or(n.Summary, n.Message), "turn on “Allow destroy plans” in the stack’s Settings, or start a normal run of it"
+		case verb == problem.ApproveRollout:
 			r.Hint = "other users can choose Approve here; then choose Apply"
 		}
 	}

@@ -114,15 +114,16 @@ func (rolloutView) StartsOpen(s group.Section, e group.Entry) bool {
 }
 
 func (s *server) showRollout(r *request) error {
-	x, err := s.control.Rollout(r.ctx, r.who, r.PathValue("rollout"))
+	shown, err := s.control.ShownRollout(r.ctx, r.who, r.PathValue("rollout"))
 	if err != nil {
 		return err
 	}
+	x := shown.Document
 	p, err := s.repositoryPage(r, x.Repository, rolloutPicture(x))
 	if err != nil {
 		return err
 	}
-	x.Blockers, x.Refusals = rewordRefusals(x, x.Blockers), rewordRefusals(x, x.Refusals)
+	x.Blockers, x.Refusals = rewordRefusals(x, shown.Blockers), rewordRefusals(x, shown.Refusals)
 	v := rolloutView{repositoryPage: p, Rollout: x, Report: group.Rollout(x), Waves: map[int][]v1.RolloutStack{}}
 	for _, k := range x.Stacks {
 		if k.Status == api.StackFailed || k.Status == api.StackRefused || k.Status == v1.StackUncertain {

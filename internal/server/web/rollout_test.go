@@ -11,6 +11,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/control"
@@ -42,12 +43,12 @@ func (f *fixture) addRollout() (string, string) {
 		Status: v1.RolloutPlanned, Verdict: "2 stacks to apply", Commit: "fedcba9876543210", Created: time.Now(),
 		PullRequest: &v1.PullRequest{Number: 7, Title: markup, Author: "author", URL: repository.URL + "/pull/7"},
 		Checks:      []v1.NamedCheck{{Name: "lint", Status: "warn", Details: markup}},
-		Blockers:    []api.Refusal{{Message: "needs an approval", Hint: "request a review"}},
 	}, Archive: "sha256:" + strings.Repeat("0", 64), Members: []*rollout.Member{
 		{RolloutStack: v1.RolloutStack{Key: "infra/vpc", Status: api.StackPlanned, Reasons: []api.Reason{api.ReasonChanged}, Summary: &api.Summary{Destroy: 1},
 			Changes: []v1.PlannedChange{{Address: "aws_vpc.main", Action: "delete"}}}},
 		{RolloutStack: v1.RolloutStack{Key: markup, Wave: 1, Status: api.StackRefused, Reasons: []api.Reason{api.ReasonReadsState}, After: []string{"infra/vpc"}, Findings: []string{"DENY " + markup}}},
 	}}
+	x.Blockers = []problem.Notice{{Message: "needs an approval", Hint: "request a review"}}
 	f.must(f.store.QueueReconcile(ctx, repository.ID, forge.Hint{PullRequest: 7}))
 	subject := f.claimSubject(v1.RolloutPullRequest)
 	f.must(f.store.SaveProgress(ctx, repository, subject, postgres.Progress{Rollout: x}))

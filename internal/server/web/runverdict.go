@@ -58,15 +58,15 @@ func (s *server) runVerdict(r *request, x *postgres.Run, results []policyResult)
 	refusals := x.Blockers(x.Now, time.Now())
 	for _, refusal := range refusals {
 		b := runBlocker{Title: toSentence(refusal.Message), Remedy: toSentence(refusal.Hint) + "."}
-		i := slices.IndexFunc(results, func(p policyResult) bool { return strings.Contains(refusal.Message, p.Engine.Noun()+" "+p.Path+" (") })
+		i := slices.IndexFunc(results, func(p policyResult) bool { return gate.PolicyID(p.Verdict) == refusal.Subject })
 		switch {
-		case refusal.What == "override" && i >= 0:
+		case refusal.Code == gate.OverrideMissing && i >= 0:
 			b = policyBlocker(x, results[i])
-		case refusal == run.ForbiddenDestroy():
+		case refusal.What == run.ForbiddenDestroy().What:
 			b.Remedy = "Turn on “Allow destroy plans” in the stack’s Settings, or start a normal run."
-		case refusal == gate.Held() && !inPullRequest(x):
+		case refusal.Code == gate.HeldByRollout && !inPullRequest(x):
 			b = runBlocker{Title: "This plan is applied from its rollout", Remedy: "Open the rollout to approve and apply it."}
-		case refusal == gate.Held():
+		case refusal.Code == gate.HeldByRollout:
 			b = runBlocker{Title: "This plan is applied from its pull request", Remedy: "The rollout shows the reviews and checks that it still needs."}
 		case refusal.What == "approval":
 			b.Remedy = describeApprovers(x.Now.Rule, teams)
