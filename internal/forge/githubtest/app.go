@@ -38,6 +38,13 @@ func PrivateKey() string {
 	return string(pem.EncodeToMemory(&pem.Block{Type: "RSA PRIVATE KEY", Bytes: x509.MarshalPKCS1PrivateKey(appKey())}))
 }
 
+func (s *Server) publicKey() *rsa.PublicKey {
+	if s.restoredKey != nil {
+		return s.restoredKey
+	}
+	return &appKey().PublicKey
+}
+
 // grantedPermissions returns the permissions that docs/guides/forges.md asks for.
 func grantedPermissions() object {
 	return object{"actions": "write", "checks": "write", "contents": "write", "issues": "write", "members": "read", "merge_queues": "read", "metadata": "read", "pull_requests": "write", "statuses": "read"}
@@ -62,7 +69,7 @@ func (t token) coversRepository(r *Repository) bool {
 // authorizeCall returns status 0 if the call may proceed.
 func (s *Server) authorizeCall(c *Call, needs string) (int, any) {
 	shown := strings.TrimPrefix(c.Header.Get("Authorization"), "Bearer ")
-	if needs == "" || needs == "jwt" && validJWT(shown) {
+	if needs == "" || needs == "jwt" && s.validJWT(shown) {
 		return 0, nil
 	}
 	if c.token = s.tokens[shown]; c.token.installation == 0 || needs == "jwt" {
@@ -79,9 +86,9 @@ func (s *Server) authorizeCall(c *Call, needs string) (int, any) {
 	return 0, nil
 }
 
-func validJWT(shown string) bool {
+func (s *Server) validJWT(shown string) bool {
 	var claims jwt.RegisteredClaims
-	_, err := jwt.ParseWithClaims(shown, &claims, func(*jwt.Token) (any, error) { return &appKey().PublicKey, nil },
+	_, err := jwt.ParseWithClaims(shown, &claims, func(*jwt.Token) (any, error) { return s.publicKey(), nil },
 		jwt.WithValidMethods([]string{"RS256"}), jwt.WithIssuer(strconv.Itoa(AppID)), jwt.WithExpirationRequired(), jwt.WithIssuedAt())
 	return err == nil && claims.IssuedAt != nil && time.Until(claims.ExpiresAt.Time) <= 10*time.Minute
 }

@@ -6,6 +6,7 @@ package githubtest
 import (
 	"bytes"
 	"crypto/rand"
+	"crypto/rsa"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
@@ -34,7 +35,8 @@ type Server struct {
 	Mux       *http.ServeMux
 
 	t             T
-	secret        string // of webhooks and the OAuth client
+	secret        string         // of webhooks and the OAuth client
+	restoredKey   *rsa.PublicKey // see [Restore]
 	mu            sync.Mutex
 	lastID        int64
 	repositories  []*Repository

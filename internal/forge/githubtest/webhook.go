@@ -33,9 +33,7 @@ type hooks struct {
 // Connect adds the App to an organisation on an Assize server, directs webhooks there
 // and connects a repository.
 func (s *Server) Connect(c *client.Client, webhooks *http.Client, server, organisation, name, executor string) (r v1.Repository) {
-	s.mu.Lock()
-	s.hooks.client, s.hooks.url = webhooks, server+"/webhooks/github"
-	s.mu.Unlock()
+	s.SendWebhooks(webhooks, server)
 	err := c.Ask(context.Background(), s.Forge(organisation), &v1.Forge{})
 	if err == nil {
 		err = c.Ask(context.Background(), v1.ConnectRepository{Organisation: organisation, Forge: s.Forge("").Name, Name: name, Executor: executor}, &r)
@@ -44,6 +42,12 @@ func (s *Server) Connect(c *client.Client, webhooks *http.Client, server, organi
 		s.t.Fatalf("cannot connect %s: %v", name, err)
 	}
 	return r
+}
+
+// SendWebhooks directs later webhooks to an Assize server.
+func (s *Server) SendWebhooks(webhooks *http.Client, server string) {
+	defer s.lock()()
+	s.hooks.client, s.hooks.url = webhooks, server+"/webhooks/github"
 }
 
 // Forge returns the request that adds the App. Its name is unique, so fakes can share a server.
