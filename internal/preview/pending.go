@@ -30,7 +30,7 @@ type PendingStack struct {
 func (p Pending) Add(s stack.Stack, planned *plan.Plan, prior api.State) {
 	changed := slices.ContainsFunc(planned.Outputs, func(o plan.Output) bool { return o.Action != plan.NoOp })
 	if (s.State != (stack.State{}) || s.Unit != "") && (changed || prior.Lineage == "") {
-		p[s.Key.String()] = PendingStack{s.State, planned.OutputsAfter()}
+		p[s.Key.String()] = PendingStack{s.State.Address(), planned.OutputsAfter()}
 	}
 }
 

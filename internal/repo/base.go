@@ -180,6 +180,7 @@ func (c *comparison) addFormerStates(base fs.FS, old Config) error {
 		dirs = append(dirs, key.Path)
 	}
 	o := old.atBase()
+	o.Machine, o.External = old.machine(), old.External // so that an unchanged stack has the same state
 	o.Instances = func(dir string) ([]settings.Effective, []string, error) {
 		d, matched, err := old.directoryIn(base, dir)
 		if err != nil {

@@ -2,6 +2,7 @@ package repo
 
 import (
 	"cmp"
+	"os"
 	"path"
 	"slices"
 	"strings"
@@ -26,7 +27,7 @@ func (c Config) Stacks(repo string) (scan.Result, error) {
 	}
 	cache := scan.OpenCache(c.Root)
 	r, err := scan.Scan(files, scan.Options{
-		Rules: c.scanRules(), Repo: repo, Tool: c.Settings.Tool.Value, Instances: c.scannedSettings, External: c.External, Cache: cache,
+		Rules: c.scanRules(), Repo: repo, Tool: c.Settings.Tool.Value, Instances: c.instanceSettings, External: c.External, Machine: c.machine(), Cache: cache,
 	})
 	if err == nil && len(r.Stacks) >= keptMin {
 		var saving sync.WaitGroup
@@ -42,6 +43,14 @@ func (c Config) Stacks(repo string) (scan.Result, error) {
 	}
 	r.Warnings = append(r.Warnings, c.Unconverted(slices.Compact(dirs))...)
 	return r, err
+}
+
+// machine returns the inputs that the tool gets from this process, or nil if it runs elsewhere.
+func (c Config) machine() *scan.Machine {
+	if !c.local {
+		return nil
+	}
+	return &scan.Machine{Root: c.Root, Getenv: os.Getenv, BackendConfig: settings.ExtraBackendConfig(os.Getenv)}
 }
 
 // isInside reports whether dir is root or in it.

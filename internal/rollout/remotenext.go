@@ -206,6 +206,6 @@ func (r *Remote) Settle() {
 // stacks go one at a time, so the later plan is refused as stale even without a state lock.
 func (r *Remote) sharesState(m *Member, starting []*Member) bool {
 	return m.State.ID != "" && slices.ContainsFunc(r.Members, func(other *Member) bool {
-		return other != m && other.State == m.State && (other.isRunning() || slices.Contains(starting, other))
+		return other != m && other.State.Address() == m.State.Address() && (other.isRunning() || slices.Contains(starting, other))
 	})
 }

@@ -36,9 +36,9 @@ func (s *Stack) initialiseDirectory(ctx context.Context, locked bool) (err error
 		return err
 	}
 	defer unlock()
-	restore := s.keepSelection()
+	target, restore := s.currentTarget(), s.keepSelection()
 	defer func() { err = cmp.Or(err, restore()) }()
-	session, workspace := s.Session, s.selectedWorkspace()
+	session, workspace := s.Session, s.configuredTarget(s.mode).Enforced()
 	session.Terse = session.Terse || s.providersFetched()
 	if workspace != "" { // the tools do not select a workspace while the variable is set
 		session.Tool.Env = append(slices.Clone(session.Tool.Env), workspaceVariable+"=")
@@ -46,8 +46,7 @@ func (s *Stack) initialiseDirectory(ctx context.Context, locked bool) (err error
 	if err := s.lendLock(session.Dir); err != nil {
 		return err
 	}
-	// Only the settings select a workspace in an instance's own data directory.
-	if workspace == "" && s.settings.Instance != "" && isInside(s.homeDir(), realPath(s.Session.DataDir())) {
+	if workspace == "" && s.ownsDataDir() {
 		if err := s.unselectWorkspace(); err != nil {
 			return err
 		}
@@ -65,6 +64,9 @@ func (s *Stack) initialiseDirectory(ctx context.Context, locked bool) (err error
 	if err == nil && workspace != "" && workspace != "default" {
 		s.createdWorkspace, err = session.Select(ctx, workspace, !locked)
 	}
+	if err == nil {
+		err = s.checkWorkspace(target)
+	}
 	if err == nil && !current {
 		s.markInitialised(flags)
 	}
@@ -77,7 +79,7 @@ var aboutWorkspace = lazy.Regexp(`(?i)\s(TF_)?workspaces?\b[^/]`)
 // initInWorkspace runs init in the configured workspace, whose state may need providers that the
 // configuration no longer has. If the workspace does not exist yet, it uses the default one.
 func (s *Stack) initInWorkspace(ctx context.Context, session tofu.Session, flags []string, locked bool) error {
-	workspace := s.selectedWorkspace()
+	workspace := s.configuredTarget(s.mode).Enforced()
 	if workspace == "" || workspace == "default" {
 		return s.runInit(ctx, session, flags, locked)
 	}
@@ -163,7 +165,7 @@ func (s *Stack) lockInit(ctx context.Context) (unlock func(), err error) {
 // unselectWorkspace reselects the default workspace. A previously selected one may have been deleted, which
 // would make init prompt for input. HCP Terraform has no default workspace.
 func (s *Stack) unselectWorkspace() error {
-	if kind, _, err := s.recordedBackend(); err == nil && (kind == "cloud" || kind == "remote") {
+	if s.backendSelects() {
 		return nil
 	}
 	path := s.selectionFile()

@@ -68,23 +68,11 @@ func Open(o Setup) (*Stack, error) {
 }
 
 // workspaceVariable is the tools' own variable, which overrides the selected workspace.
-const workspaceVariable = "TF_WORKSPACE"
+const workspaceVariable = stack.WorkspaceVariable
 
 // keyString returns the stack's key.
 func (s *Stack) keyString() string {
 	return stack.Key{Path: cmp.Or(s.settings.Path, "."), Instance: s.settings.Instance}.String()
-}
-
-// selectedWorkspace returns the workspace that the settings select, or "" if they leave it to the
-// user. A backend that the settings configure may have been left on another one.
-func (s *Stack) selectedWorkspace() string {
-	if s.settings.Workspace != "" {
-		return s.settings.Workspace
-	}
-	if _, own := s.settings.Env[workspaceVariable]; len(s.settings.BackendConfig) == 0 || own {
-		return ""
-	}
-	return "default"
 }
 
 // environFor returns the environment of the tool and of the hooks in a mode: the process's own, then
@@ -102,14 +90,11 @@ func (s *Stack) environFor(mode settings.Mode) []string {
 		env = append(env, s.applyVars...)
 	}
 	env = append(env, "ASSIZE_STACK="+s.keyString(), "ASSIZE_STACK_PATH="+cmp.Or(e.Path, "."), "ASSIZE_INSTANCE="+e.Instance)
+	target := s.configuredTarget(mode)
 	if e.Instance != "" {
-		data := filepath.Join(s.homeDir(), "terraform")
-		if users := (tofu.Tool{Env: env}).Getenv("TF_DATA_DIR"); users != "" {
-			data = s.resolvePath(filepath.Join(users, e.Instance))
-		}
-		env = append(env, "TF_DATA_DIR="+data)
+		env = append(env, stack.DataDirVariable+"="+s.resolvePath(target.DataDir))
 	}
-	if name := s.selectedWorkspace(); name != "" {
+	if name := target.Enforced(); name != "" {
 		env = append(env, workspaceVariable+"="+name)
 	}
 	if s.unit != nil {

@@ -247,7 +247,7 @@ func (s *Stack) UnitReads() (dir string, reading scan.Reading, err error) {
 	if dir, err = filepath.Rel(s.root, s.Session.Dir); err != nil {
 		return "", reading, err
 	}
-	e := settings.Effective{Path: filepath.ToSlash(dir), Workspace: s.settings.Workspace, VarFiles: s.VarFiles(), Env: map[string]settings.PerMode{}}
+	e := settings.Effective{Path: filepath.ToSlash(dir), Workspace: s.currentTarget().Named(), VarFiles: s.VarFiles(), Env: s.addressEnv()}
 	unknown := s.UnknownInputs()
 	for name, value := range s.Session.Tool.Variables() {
 		if unknown[strings.TrimPrefix(name, rootmodule.EnvPrefix)].Unknown == nil {

@@ -237,11 +237,7 @@ func (e *Effective) Override(getenv func(string) string) error {
 	if e.ProviderHost != "" && !slices.Contains(providerHostModes, e.ProviderHost) {
 		return problem.New(api.Invalid, "invalid ASSIZE_PROVIDER_HOST %q: must be auto, on or off", e.ProviderHost)
 	}
-	for _, entry := range strings.Split(getenv("ASSIZE_BACKEND_CONFIG"), ",") {
-		if entry = strings.TrimSpace(entry); entry != "" {
-			e.ExtraBackendConfig = append(e.ExtraBackendConfig, entry)
-		}
-	}
+	e.ExtraBackendConfig = append(e.ExtraBackendConfig, ExtraBackendConfig(getenv)...)
 	return nil
 }
 

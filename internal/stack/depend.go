@@ -1,6 +1,7 @@
 package stack
 
 import (
+	"cmp"
 	"slices"
 	"strings"
 
@@ -110,7 +111,7 @@ func (b *builder) addEdge(from, to int, kind api.EdgeKind) bool {
 // shareStates warns of stacks that would overwrite each other's state
 // (docs/concepts/stacks.md#dependencies).
 func (b *builder) shareStates() {
-	for state, in := range b.states {
+	for state, in := range b.users {
 		if len(in) > 1 {
 			for _, i := range in {
 				b.addWarning(sharedState, i, "several stacks share the state %s %s: %s", state.Type, state.ID, b.formatNodes(in))
@@ -126,7 +127,7 @@ func (b *builder) addReadEdges(i int) {
 		b.loose = append(b.loose, looseRead{from: i, patterns: addressesOf(r.Patterns...), fallback: r.Fallback, block: r.Block, through: r.Through})
 	}
 	for _, state := range sortedStates(b.stacks[i].Reads) {
-		owners, through := b.states[state.canonical()], b.stacks[i].Through[state]
+		owners, through := b.findReadOwners(state), b.stacks[i].Through[state]
 		if len(owners) == 0 {
 			b.loose = append(b.loose, looseRead{from: i, patterns: addressesOf(state), state: state, through: through})
 		}
@@ -141,7 +142,7 @@ func (b *builder) addReadEdges(i int) {
 				}
 			case b.addEdge(i, to, api.ReadsState):
 				b.edges = append(b.edges, api.Edge{From: b.keys[i], To: b.keys[to], Kind: api.ReadsState,
-					Inferred: true, State: state.toRef(), Through: through})
+					Inferred: true, State: cmp.Or(b.stacks[to].Declared, state).toRef(), Through: through})
 			}
 		}
 	}

@@ -18,14 +18,15 @@ import (
 // numbers is in ascending order, and so everything derived from the graph is the same whatever
 // order it was scanned in.
 type Graph struct {
-	stacks   []Stack          // a stack's index is its number
-	keys     []string         // of every node
-	byKey    map[string]int   // every node
-	byPath   map[string][]int // directory: its stacks
-	needs    [][]need         // by node: its dependencies
-	neededBy [][]int          // by node: its dependents
-	users    map[State][]int  // state: the stacks that are known to use it
-	modules  modules
+	stacks      []Stack          // a stack's index is its number
+	keys        []string         // of every node
+	byKey       map[string]int   // every node
+	byPath      map[string][]int // directory: its stacks
+	needs       [][]need         // by node: its dependencies
+	neededBy    [][]int          // by node: its dependents
+	users       map[State][]int  // state: the stacks that are known to use it
+	initialised map[State][]int  // likewise, by [Stack.Initialised]
+	modules     modules
 
 	components [][]int        // strongly connected, each after all that it depends on
 	cycles     map[int]string // node: a cycle that it is on
@@ -197,7 +198,8 @@ func (g Graph) formatNodes(nodes []int) string {
 // A builder holds a graph under construction.
 type builder struct {
 	Graph
-	states   map[State][]int // the stacks that keep their state there
+	states   map[State][]int // address: the stacks that keep their state there
+	listed   map[State][]int // likewise, by [Stack.Declared]
 	declared []int           // node: the last stack that declared it depends on it, or none
 	inferred []int           // node: the last stack that was found to read its state, or none
 	edges    []api.Edge
@@ -208,9 +210,9 @@ type builder struct {
 const none = -1
 
 func newBuilder(s Scanned) (*builder, error) {
-	b := &builder{states: map[State][]int{}, excluded: s.Excluded}
+	b := &builder{states: map[State][]int{}, listed: map[State][]int{}, excluded: s.Excluded}
 	b.warnings, b.cycles, b.unordered = slices.Clone(s.Notes), map[int]string{}, map[int][]int{}
-	b.possible, b.users = map[int][]int{}, b.states
+	b.possible, b.users, b.initialised = map[int][]int{}, map[State][]int{}, map[State][]int{}
 	for _, text := range s.Warnings {
 		b.warnings = append(b.warnings, Warning{Text: text})
 	}
@@ -237,10 +239,7 @@ func newBuilder(s Scanned) (*builder, error) {
 		st := s.Stacks[keys[key]]
 		b.stacks[i], b.byKey[key] = st, i
 		b.byPath[st.Key.Path] = append(b.byPath[st.Key.Path], i)
-		if st.State != (State{}) {
-			state := st.State.canonical()
-			b.states[state] = append(b.states[state], i)
-		}
+		b.indexState(i)
 	}
 	return b, nil
 }

@@ -192,7 +192,7 @@ func (g Graph) HasLooseReads() bool { return len(g.loose) > 0 }
 func (s *search) includeOrphanedReaders(former []Stack) (warnings []Warning) {
 	former = slices.DeleteFunc(slices.Clone(former), func(was Stack) bool {
 		now, ok := s.g.Stack(was.Key)
-		return ok && now.State == was.State && slices.Equal(now.StatePatterns, was.StatePatterns)
+		return ok && now.State.Address() == was.State.Address() && slices.Equal(now.StatePatterns, was.StatePatterns)
 	})
 	index := indexAddresses(former)
 	for _, r := range s.g.loose {

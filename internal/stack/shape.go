@@ -37,7 +37,7 @@ func (b *builder) describeGraph() {
 func (s Stack) toAPI(key string) api.Stack {
 	return api.Stack{
 		Key: key, Path: s.Key.Path, Instance: s.Key.Instance, Workspace: s.Workspace, Environment: s.Environment,
-		Tool: s.Tool, ToolVersion: s.ToolVersion, State: s.State.toRef(), WatchPaths: s.watchPaths(), WatchGlobs: slices.Clone(s.WatchGlobs),
+		Tool: s.Tool, ToolVersion: s.ToolVersion, State: cmp.Or(s.Declared, s.State).toRef(), WatchPaths: s.watchPaths(), WatchGlobs: slices.Clone(s.WatchGlobs),
 		TreeHash: s.TreeHash, Position: s.Position, Terragrunt: s.Unit != "",
 	}
 }

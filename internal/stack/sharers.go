@@ -1,5 +1,7 @@
 package stack
 
+import "slices"
+
 // StateSharers returns the other stacks that are known to use k's state, sorted.
 func (g Graph) StateSharers(k Key) []Key {
 	s, _ := g.Stack(k)
@@ -9,11 +11,42 @@ func (g Graph) StateSharers(k Key) []Key {
 // StateUsers returns the stacks other than except that are known to use a state, sorted.
 // Unlike [Graph.StateSharers], it also serves a state that only a plan revealed.
 func (g Graph) StateUsers(state State, except Key) []Key {
+	users := g.users[state.canonical()]
+	if scanned, _ := g.Stack(except); scanned.State != state {
+		users = slices.Concat(users, g.initialised[state.canonical()])
+		if scanned.State.Address() == state.Address() { // the scan knew only part of the store, as it did for a copy
+			users = append(users, g.users[scanned.State.canonical()]...)
+		}
+		users = sortedSet(users)
+	}
+
 	var keys []Key
-	for _, i := range g.users[state.canonical()] {
+	for _, i := range users {
 		if key := g.stacks[i].Key; key != except {
 			keys = append(keys, key)
 		}
 	}
 	return keys
+}
+
+func (b *builder) indexState(i int) {
+	add := func(index map[State][]int, state State) {
+		if state = state.canonical(); state != (State{}) {
+			index[state] = append(index[state], i)
+		}
+	}
+	s := b.stacks[i]
+	add(b.users, s.State)
+	add(b.states, s.State.Address())
+	add(b.initialised, s.Initialised)
+	add(b.listed, s.Declared)
+}
+
+// findReadOwners returns the stacks whose state a read names. A reader may get the variables
+// that complete the address from a source that the scan cannot see.
+func (b *builder) findReadOwners(read State) []int {
+	if owners := b.states[read.canonical()]; owners != nil {
+		return owners
+	}
+	return b.listed[read.canonical()]
 }

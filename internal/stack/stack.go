@@ -11,6 +11,8 @@ type Stack struct {
 	Tool        string // tofu or terraform
 	ToolVersion string
 	State       State    // its state's location; zero if unknown
+	Declared    State    // the address that the repository's files alone give, if the environment changes it
+	Initialised State    // that of the last init in its directory, if the configuration names another
 	WatchPaths  []string // files outside its directory that it reads: sorted, relative to the root
 	Unit        string   // the Terragrunt configuration of a unit, which may be generated; "" for any other stack
 	TreeHash    string   // "sha256:..." of all its inputs
@@ -63,7 +65,15 @@ const (
 type State struct {
 	Type string // s3, gcs, azurerm, local, http, pg, consul, kubernetes, remote
 	ID   string // unique within the type, such as bucket/key; paths are relative to the root
+
+	// Store is a digest that tells apart states with one ID, such as those at two S3 endpoints. It
+	// is unique to a stack whose store cannot be determined, and "" in a read.
+	Store string `json:",omitempty"`
 }
+
+// Address returns the state without its store. Reads are matched by address, as are a stack's
+// states at two commits, because one store can be reached in several ways.
+func (s State) Address() State { return State{Type: s.Type, ID: s.ID} }
 
 // Scanned holds a scan's results, in any order.
 type Scanned struct {

@@ -12,12 +12,12 @@ func (s *search) readStateFiles(c Changes) {
 	c.Ignore = func(name string) bool { return !IsStateFile(name) }
 	for _, name := range c.CountedPaths() {
 		state := State{Type: "local", ID: name}
-		owned := slices.ContainsFunc(s.g.stacks, func(st Stack) bool { return st.State == state })
+		owned := slices.ContainsFunc(s.g.stacks, func(st Stack) bool { return st.State.Address() == state })
 		for i, st := range s.g.stacks {
 			switch {
-			case st.State == state && c.Committed:
+			case st.State.Address() == state && c.Committed:
 				s.include(i, api.ReasonChanged, name)
-			case st.State == state:
+			case st.State.Address() == state:
 			case slices.Contains(st.Inputs, name), !owned && slices.Contains(st.Reads, state):
 				s.include(i, api.ReasonWatchPath, name)
 			}

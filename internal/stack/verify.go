@@ -23,8 +23,8 @@ type Dependency struct {
 func CheckEdges(g Graph, planned map[Key]Observed) (missing, refuted []Dependency) {
 	states, owners := make([]State, len(g.stacks)), map[State][]int{}
 	for i, s := range g.stacks {
-		if states[i] = planned[s.Key].State; states[i] == (State{}) {
-			states[i] = s.State
+		if states[i] = planned[s.Key].State.Address(); states[i] == (State{}) {
+			states[i] = s.State.Address()
 		}
 		owners[states[i].canonical()] = append(owners[states[i].canonical()], i)
 	}

@@ -105,7 +105,7 @@ var imports = []struct {
 	// The run pipeline.
 	{"internal/providerrpc", "api problem"},
 	{"internal/providerhost", "atomicfile filelock lazy providerrpc"},
-	{"internal/tofu", "api diagnostic diagnostic/ansi filelock lazy problem providerhost providerrpc redact"},
+	{"internal/tofu", "api diagnostic diagnostic/ansi filelock lazy problem providerhost providerrpc redact stack"},
 	{"internal/remote/toolchain", "api filelock lazy problem providerhost remote/toolchain/selection textfile tofu"},
 	{"internal/unitrun", "api diagnostic/ansi filelock lazy plan plan/mark plan/secret problem remote/toolchain/selection repo/scan/partial repo/terragrunt rootmodule tofu"},
 	{"internal/preview", "api lazy plan problem providerrpc repo/scan stack tofu unitrun"},

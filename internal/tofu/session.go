@@ -19,6 +19,7 @@ import (
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/redact"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 // A Session runs one tool in one directory. Its methods run one at a time.
@@ -72,29 +73,24 @@ func (s *Session) UserCommand() string { return cmp.Or(s.Wrapper, s.Tool.Name) }
 
 // DataDir returns the directory in which the tool stores modules and the selected workspace.
 func (s *Session) DataDir() string {
-	name := s.Tool.Getenv("TF_DATA_DIR")
-	if name == "" {
-		name = ".terraform"
-	}
+	name := stack.ResolveTarget(stack.TargetFacts{Process: s.Tool.Getenv}).DataDir
 	if filepath.IsAbs(name) {
 		return name
 	}
 	return filepath.Join(s.Dir, name)
 }
 
-// Workspace returns the selected workspace, determined in the same way as by the tool.
-func (s *Session) Workspace() (string, error) {
-	if name := s.Tool.Getenv("TF_WORKSPACE"); name != "" {
-		return name, nil
-	}
-	data, err := os.ReadFile(filepath.Join(s.DataDir(), "environment"))
+// Workspace returns the workspace that the tool uses with the session's environment.
+func (s *Session) Workspace() (_ string, err error) {
+	target := stack.ResolveTarget(stack.TargetFacts{Process: s.Tool.Getenv, Selection: func(string) string {
+		var data []byte
+		data, err = os.ReadFile(filepath.Join(s.DataDir(), stack.SelectionFile))
+		return strings.TrimSpace(string(data))
+	}})
 	if err != nil && !errors.Is(err, os.ErrNotExist) {
 		return "", problem.New(api.Unavailable, "the workspace cannot be read: %w", err)
 	}
-	if name := strings.TrimSpace(string(data)); name != "" {
-		return name, nil
-	}
-	return "default", nil
+	return target.Workspace, nil
 }
 
 // Version returns the tool's version. It rejects a program that does not respond like either tool.

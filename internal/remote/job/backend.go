@@ -39,7 +39,7 @@ func (j *job) attachState() error {
 	}
 	switch named, _ := j.stack.ServerStack(workspace); {
 	case kind == "local":
-		j.local.path = j.inTree(scan.StateOf(kind, config, workspace, j.dir).ID)
+		j.local.path = j.inTree(scan.StateOf(kind, config, workspace, j.dir, j.session.Tool.Getenv).ID)
 		j.local.before, err = j.fetchState(j.local.path, j.Stack)
 	case kind == "http" || !strings.EqualFold(named.Host, j.server.url.Host):
 		j.result.OwnBackend = true

@@ -1,7 +1,6 @@
 package job
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -95,7 +94,7 @@ func (j *job) selectCheckWorkspace() error {
 		if err != nil {
 			return err
 		}
-		name = cmp.Or(own.Workspace, own.EnvFor(settings.Mode(j.Repository.Mode))["TF_WORKSPACE"])
+		name = stack.ResolveTarget(own.TargetFacts(settings.Mode(j.Repository.Mode))).Named()
 	}
 	if name != "" {
 		j.session.Tool.Env = append(j.session.Tool.Env, "TF_WORKSPACE="+name)

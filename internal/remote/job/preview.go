@@ -53,9 +53,7 @@ func (j *job) stateReads() (scan.Reading, error) {
 		_, reading, err := j.stack.UnitReads()
 		return reading, err
 	}
-	effective := j.settings
-	effective.Path = j.dir
-	return scan.Reads(j.tree.FS(), effective, j.Tool.Name)
+	return scan.Reads(j.tree.FS(), j.stack.ScanSettings(j.dir), j.Tool.Name)
 }
 
 // planPreview plans against the planned outputs of upstream stacks (docs/concepts/preview.md).

@@ -279,6 +279,9 @@ func readLocation(n *node) Location {
 	w := Location{Values: map[string]Value{}}
 	for _, key := range n.fieldKeys() {
 		c := n.childNode(key)
+		if key == "endpoints" && slices.Contains(c.fieldKeys(), "s3") {
+			w.Values["endpoints.s3"] = nodeValue(c.childNode("s3"))
+		}
 		if key != "workspaces" {
 			w.Values[key] = nodeValue(c)
 			continue

@@ -24,6 +24,7 @@ func (s scope) stateAddress(r *read) (stack.State, []stack.State) {
 		p, workspaces = newLocation(kind), partial.Strings(s.Eval(r.workspace))
 		p.overlayObject(s.Eval(r.config))
 	}
+	p = p.withEnvironment(s.run.getenv)
 	if state := p.stateOf(workspaces[0], s.run.dir); len(workspaces) == 1 && state != (stack.State{}) {
 		return state, nil
 	}
@@ -87,7 +88,7 @@ func (s scope) addFallbacks(reads []stack.PartialRead) {
 
 // locateState sets the state of a stack, or patterns for it (docs/concepts/scan.md#state-addresses).
 func (p location) locateState(st *stack.Stack, workspace, dir string) {
-	st.State, st.StatePatterns = p.stateOf(workspace, dir), nil
+	st.State, st.StatePatterns = p.storedState(workspace, dir), nil
 	if st.State == (stack.State{}) {
 		st.StatePatterns = p.statePatterns([]string{workspace}, dir)
 	}
@@ -98,7 +99,7 @@ func (p location) locateState(st *stack.Stack, workspace, dir string) {
 
 // overlayObject adds the config argument of terraform_remote_state.
 func (p location) overlayObject(config cty.Value) {
-	for _, name := range identifying {
+	for _, name := range locating {
 		if !config.Type().IsObjectType() || config.Type().HasAttribute(name) {
 			p.setValue(name, partial.Attr(config, name))
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/hashicorp/hcl/v2"
 	"github.com/zclconf/go-cty/cty"
 
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/repo/scan/partial"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -20,6 +21,7 @@ import (
 // A location is a state's location, from a backend block, its partial configuration or the config of
 // terraform_remote_state.
 type location struct {
+	backend string              // as declared
 	kind    string              // s3, local, ...; cloud is remote
 	values  map[string]string   // by attribute; those of workspaces as workspaces.name
 	unknown map[string][]string // not completely known: the strings, with holes, that it may be
@@ -32,20 +34,21 @@ var identifying = []string{
 	"table_name", "workspace_dir", "workspace_key_prefix",
 }
 
-// identifyingSchema is the HCL schema of the identifying attributes.
+// identifyingSchema is the HCL schema of the attributes of a location.
 var identifyingSchema = func() *hcl.BodySchema {
 	schema := &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "workspaces"}}}
-	for _, name := range identifying {
+	for _, name := range locating {
 		schema.Attributes = append(schema.Attributes, hcl.AttributeSchema{Name: name})
 	}
 	return schema
 }()
 
-func newLocation(kind string) location {
-	if kind == "cloud" {
+func newLocation(backend string) location {
+	kind := backend
+	if backend == "cloud" || backend == tfeProvider {
 		kind = "remote" // another name for the same backend
 	}
-	return location{kind: kind, values: map[string]string{}, unknown: map[string][]string{}}
+	return location{backend: backend, kind: kind, values: map[string]string{}, unknown: map[string][]string{}}
 }
 
 func (p location) setAttribute(name, text string, ok bool) {
@@ -97,7 +100,30 @@ func (p location) overlayBody(all locationFields, s scope) {
 	}
 }
 
+// setOption applies -backend-config=NAME=TEXT, where the text of a collection is an expression.
+func (p location) setOption(name, text string) {
+	if name == "endpoints" || name == "config_paths" {
+		p.setValue(name, parseValue(text))
+	} else {
+		p.setAttribute(name, text, true)
+	}
+}
+
 func (p location) setValue(name string, v cty.Value) {
+	switch {
+	case name == "endpoints":
+		name = "endpoints.s3"
+		if !v.IsNull() {
+			v = partial.Attr(v, "s3")
+		}
+	case name == "config_paths" && !v.IsNull():
+		var files []string
+		for _, file := range partial.Elements(v) {
+			files = append(files, partial.Strings(file.Value)...)
+		}
+		v = cty.StringVal(strings.Join(files, ":"))
+	}
+
 	options := partial.Strings(v)
 	for i, text := range options {
 		if p.kind != "local" || !strings.HasPrefix(text, virtualRoot+"/") {
@@ -233,7 +259,7 @@ var layouts = map[string]func(i *identity, workspace, dir string) string{
 	},
 	"pg": func(i *identity, workspace, _ string) string {
 		schema := i.valueOr("schema_name", "terraform_remote_state")
-		return databaseAddress(i.valueOr("conn_str", "")) + "/" + schema + "." + i.valueOr("table_name", "states") + "/" + workspace
+		return i.databaseAddress() + "/" + schema + "." + i.valueOr("table_name", "states") + "/" + workspace
 	},
 	"consul": func(i *identity, workspace, _ string) string {
 		key := i.requiredValue("path")
@@ -243,7 +269,7 @@ var layouts = map[string]func(i *identity, workspace, dir string) string{
 		return sanitizeURL(i.valueOr("address", "")) + "/" + i.valueOr("datacenter", "") + "/" + key
 	},
 	"kubernetes": func(i *identity, workspace, _ string) string {
-		cluster := i.valueOr("config_context", i.valueOr("host", ""))
+		cluster := i.valueOr("config_context", sanitizeURL(i.valueOr("host", "")))
 		return cluster + "/" + i.valueOr("namespace", "default") + "/tfstate-" + workspace + "-" + i.requiredValue("secret_suffix")
 	},
 	"remote": func(i *identity, workspace, _ string) string {
@@ -261,9 +287,16 @@ var layouts = map[string]func(i *identity, workspace, dir string) string{
 // sanitizeURL returns a URL without credentials. Query values may be credentials too, so they are
 // replaced by a digest.
 func sanitizeURL(text string) string {
+	if strings.Contains(text, "/p/") {
+		text = preAuthenticated().ReplaceAllString(text, "/p/-$1")
+	}
+
 	u, err := url.Parse(text)
-	if err != nil || u.Host == "" && u.User == nil && u.RawQuery == "" {
+	if err != nil || u.Host == "" && u.User == nil {
 		base, query, ok := strings.Cut(text, "?")
+		if strings.Contains(query, "@") { // either side of it may be the secret
+			return shortDigest(text)
+		}
 		if at := strings.LastIndex(base, "@"); at >= 0 {
 			base = base[at+1:]
 		}
@@ -279,29 +312,8 @@ func sanitizeURL(text string) string {
 	return u.String()
 }
 
-// databaseAddress returns the host and name of a PostgreSQL connection string in either of
-// its forms, without the rest, which holds the password.
-func databaseAddress(conn string) string {
-	host, port, name := "", "5432", ""
-	if u, err := url.Parse(conn); err == nil && strings.Contains(conn, "://") {
-		host, name = u.Hostname(), strings.Trim(u.Path, "/")
-		if u.Port() != "" {
-			port = u.Port()
-		}
-	} else {
-		for _, field := range strings.Fields(conn) {
-			switch key, value, _ := strings.Cut(field, "="); key {
-			case "host":
-				host = strings.Trim(value, "'")
-			case "port":
-				port = strings.Trim(value, "'")
-			case "dbname":
-				name = strings.Trim(value, "'")
-			}
-		}
-	}
-	return host + ":" + port + "/" + name
-}
+// preAuthenticated matches the token in the path of an OCI Object Storage URL.
+var preAuthenticated = lazy.Regexp(`/p/[^/]+(/n/[^/]+/b/[^/]+/o/)`)
 
 func shortDigest(text string) string {
 	sum := sha256.Sum256([]byte(text))

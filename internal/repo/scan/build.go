@@ -132,7 +132,8 @@ func (s *scanner) buildInstance(dir string, e settings.Effective, b *stackBuild)
 	d := s.readAs(dir, tool)
 	b.problems = append(b.problems, d.problems...)
 	b.warnings = append(b.warnings, d.warnings...)
-	workspace := selectedWorkspace(e)
+	e.Path = dir
+	t := s.resolveTarget(e)
 	st := stack.Stack{
 		Key:       stack.Key{Path: dir, Instance: e.Instance},
 		Workspace: e.Workspace, Environment: e.Environment, Tool: tool, ToolVersion: e.ToolVersion,
@@ -145,13 +146,14 @@ func (s *scanner) buildInstance(dir string, e settings.Effective, b *stackBuild)
 	configs, overlays := s.backendConfig(e, b, dir)
 	files = append(files, configs...)
 	given := s.assignVariables(d, e)
-	own := s.evaluateStack(d, tool, cmp.Or(workspace, "default"), given)
+	own := s.evaluateStack(d, tool, t.Workspace, given)
 	if p, ok := d.stateLocation(own, overlays); ok {
-		p.locateState(&st, workspace, dir)
+		s.locateTarget(&st, p, t, t.Named())
 		b.vague = b.vague || p.kind == "local" && st.State == (stack.State{})
 	}
 	if p, ok := d.specStateLocation(overlays); ok {
-		p.locateState(&st, workspace, path.Join(dir, specWorkDir))
+		t.runDir = path.Join(dir, specWorkDir)
+		s.locateTarget(&st, p, t, t.Named())
 		b.vague = b.vague || p.kind == "local" && st.State == (stack.State{})
 	}
 	files = append(files, s.varFiles(e, b, dir)...)
@@ -188,10 +190,10 @@ func (s *scanner) buildInstance(dir string, e settings.Effective, b *stackBuild)
 			b.addWarnings(stack.UnknownFile, quotePath(d.spec.fileReaders[0])+": cannot determine which files the specification reads; list them under watch")
 		}
 	}
-	st.Reads = sortedStates(append(st.Reads, s.readsOf(d, st.Key, b)...))
+	st.Reads = sortedStates(append(st.Reads, s.readsOf(d, st.Key, t.getenv, b)...))
 	st.WatchPaths = s.watchedFiles(d, modules, files)
 	// An unconfigured workspace may be selected outside Assize, so paths must not assume the default.
-	s.watchInputs(&st, func() scope { return s.evaluateStack(d, tool, workspace, given) }, given, e, b)
+	s.watchInputs(&st, func() scope { return s.evaluateStack(d, tool, t.Named(), given) }, given, e, b)
 	s.addTerraformInputs(&st, e, modules, b)
 	b.addWarnings(stack.InvalidVarFile, given.warnings...)
 	st.TreeHash = treeHash(e, tool, files)

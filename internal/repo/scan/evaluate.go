@@ -10,7 +10,6 @@ import (
 	"github.com/zclconf/go-cty/cty"
 
 	"github.com/assize-iac/assize/internal/repo/scan/partial"
-	"github.com/assize-iac/assize/internal/settings"
 )
 
 // An evaluation is one pass over a stack and its modules (docs/concepts/scan.md#expressions).
@@ -20,7 +19,8 @@ type evaluation struct {
 	dir       string // where the tool runs
 	workspace string // "" is unknown
 	files     *fileAccess
-	sensitive bool // evaluate sensitive variables too
+	getenv    func(name string) string // the tool's environment; may be nil
+	sensitive bool                     // evaluate sensitive variables too
 
 	// variable returns the value of a root variable with the given declaration.
 	variable func(name string, declaration map[string]hcl.Expression) cty.Value
@@ -30,7 +30,7 @@ type evaluation struct {
 
 // evaluateStack starts an evaluation of the stack in d.
 func (s *scanner) evaluateStack(d *directory, tool, workspace string, given *assignment) scope {
-	run := &evaluation{dir: d.path, workspace: workspace, variable: given.rootValue}
+	run := &evaluation{dir: d.path, workspace: workspace, variable: given.rootValue, getenv: given.getenv}
 	run.files = &fileAccess{tree: s.tree, root: virtualRoot, home: "/" + machinePath + "home", run: run}
 	run.module = func(_ string, call *moduleCall) *directory {
 		if call.target == "" {
@@ -39,14 +39,6 @@ func (s *scanner) evaluateStack(d *directory, tool, workspace string, given *ass
 		return s.readAs(call.target, tool)
 	}
 	return newScope(&frame{run: run, d: d})
-}
-
-// selectedWorkspace returns the workspace that the settings select, or "".
-func selectedWorkspace(e settings.Effective) string {
-	if name := e.Env["TF_WORKSPACE"].Plan; name != nil {
-		return cmp.Or(e.Workspace, *name)
-	}
-	return e.Workspace
 }
 
 // A frame is one instance of a module, or the root module.

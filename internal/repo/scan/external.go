@@ -20,6 +20,8 @@ type External struct {
 	Files     []string // likewise, for other options that name a file
 	Unknown   bool     // any variable may be set
 	Defaults  bool     // any variable that the repository leaves at its default may be set
+
+	options []option // of the command line
 }
 
 // AddEnvironment adds the inputs of an environment variable. root is the absolute path
@@ -39,6 +41,7 @@ func (x *External) AddOptions(root string, options []string) {
 	for _, text := range options {
 		name, value, _ := strings.Cut(strings.TrimLeft(text, "-"), "=")
 		x.addOption(root, option{name, value})
+		x.options = append(x.options, option{name, value})
 	}
 }
 

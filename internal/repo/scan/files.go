@@ -38,11 +38,10 @@ func (s *scanner) backendConfig(e settings.Effective, b *stackBuild, dir string)
 	})
 	for _, entry := range append(fromOptions, e.BackendConfig...) {
 		if name, value, ok := strings.Cut(entry, "="); ok {
-			overlays = append(overlays, func(p location) { p.setAttribute(name, value, true) })
+			overlays = append(overlays, func(p location) { p.setOption(name, value) })
 			continue
 		}
-		once, _ := s.configs.LoadOrStore(entry, sync.OnceValue(func() config { return s.readConfig(entry) }))
-		c := once.(func() config)()
+		c := s.cachedConfig(entry)
 		if c.err != nil {
 			b.problems = append(b.problems, problem.New(api.Invalid, "%s: backend_config: %w", quotePath(dir), c.err))
 			continue
@@ -51,6 +50,11 @@ func (s *scanner) backendConfig(e settings.Effective, b *stackBuild, dir string)
 		overlays = append(overlays, func(p location) { p.overlayBody(c.fields, new(directory).constantScope()) })
 	}
 	return files, overlays
+}
+
+func (s *scanner) cachedConfig(entry string) config {
+	once, _ := s.configs.LoadOrStore(entry, sync.OnceValue(func() config { return s.readConfig(entry) }))
+	return once.(func() config)()
 }
 
 func (s *scanner) readConfig(entry string) config {

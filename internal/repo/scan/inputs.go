@@ -13,8 +13,6 @@ import (
 	"github.com/hashicorp/hcl/v2"
 	"github.com/zclconf/go-cty/cty"
 	ctyjson "github.com/zclconf/go-cty/cty/json"
-
-	"github.com/assize-iac/assize/internal/stack"
 )
 
 // InputOptions describe an initialized stack at plan time.
@@ -140,13 +138,4 @@ func fromJSON(v any) cty.Value {
 		return cty.DynamicVal
 	}
 	return out.Value
-}
-
-// StateOf names the state of a fully resolved backend or terraform_remote_state
-// configuration as the graph does. dir is the directory where the tool runs,
-// relative to the root. The result is zero if the state cannot be named.
-func StateOf(backend string, config map[string]any, workspace, dir string) stack.State {
-	p := newLocation(backend)
-	p.overlayObject(fromJSON(config))
-	return p.stateOf(workspace, dir)
 }

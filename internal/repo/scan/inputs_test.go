@@ -65,7 +65,7 @@ func TestStateOf(t *testing.T) {
 	} {
 		var config map[string]any
 		must(t, json.Unmarshal([]byte(c.config), &config))
-		if got := scan.StateOf(c.backend, config, c.workspace, "app"); got.ID != c.want {
+		if got := scan.StateOf(c.backend, config, c.workspace, "app", nil); got.ID != c.want {
 			t.Errorf("%v: got %q", c, got.ID)
 		}
 	}

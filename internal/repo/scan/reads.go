@@ -1,7 +1,6 @@
 package scan
 
 import (
-	"cmp"
 	"io/fs"
 	"slices"
 	"strings"
@@ -48,7 +47,7 @@ func Reads(files fs.FS, e settings.Effective, tool string) (Reading, error) {
 	s := &scanner{Options: Options{Tool: tool}, tree: &tree{files: files, verbatim: true}, read: map[reading]*directory{}}
 	d := s.readOnce(e.Path)
 	r, modules := Reading{}, append([]*directory{d}, s.reachedFresh(d)...)
-	states := s.evaluateStack(d, tool, cmp.Or(selectedWorkspace(e), "default"), s.assignVariables(d, e)).statesByBlock()
+	states := s.evaluateStack(d, tool, s.resolveTarget(e).Workspace, s.assignVariables(d, e)).statesByBlock()
 	for _, m := range modules {
 		if len(m.problems) > 0 {
 			return Reading{}, m.problems[0]

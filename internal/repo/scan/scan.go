@@ -44,6 +44,7 @@ type Options struct {
 	Instances func(dir string) (all []settings.Effective, warnings []string, err error)
 
 	External External
+	Machine  *Machine // nil unless the tool will run here
 
 	Cache *Cache // results of earlier scans; may be nil
 }
@@ -160,6 +161,9 @@ type scanner struct {
 	versions  sync.Map // version files by parent directory
 	hookOnce  sync.Once
 	hookFiles []string
+
+	selectOnce  sync.Once
+	hookSelects bool // the pre-plan hook may select a workspace
 }
 
 // A reading identifies a directory and the tool for which it is parsed.

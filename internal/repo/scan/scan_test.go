@@ -166,7 +166,7 @@ func formatResult(t *testing.T, files fs.FS, o scan.Options) string {
 			writeStateLine(&b, "reads", read)
 		}
 		for _, read := range s.PartialReads {
-			fmt.Fprintf(&b, "  may read %s (%s)\n", strings.NewReplacer(stack.Wildcard, "*", stack.WorkspaceWildcard, "*").Replace(fmt.Sprint(read.Patterns)), read.Block)
+			fmt.Fprintf(&b, "  may read %s (%s)\n", strings.NewReplacer(stack.Wildcard, "*", stack.WorkspaceWildcard, "*", " }", "}").Replace(fmt.Sprint(read.Patterns)), read.Block)
 		}
 		for _, name := range append(s.Inputs, s.WatchGlobs...) {
 			fmt.Fprintf(&b, "  input %s\n", name)

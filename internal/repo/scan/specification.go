@@ -163,13 +163,13 @@ func (p location) addSpecFields(w estate.Location) {
 }
 
 // readsOf returns the states that a specification reads.
-func (s *scanner) readsOf(d *directory, key stack.Key, b *stackBuild) (all []stack.State) {
+func (s *scanner) readsOf(d *directory, key stack.Key, getenv func(string) string, b *stackBuild) (all []stack.State) {
 	if d.spec == nil {
 		return nil
 	}
 	dir := path.Join(d.path, specWorkDir)
 	for _, r := range d.spec.Reads {
-		state := readBy(r, dir)
+		state := readBy(r, dir, getenv)
 		if state == (stack.State{}) {
 			b.addWarnings(stack.UnknownState, fmt.Sprintf("%s: %s: cannot determine which state it reads; declare depends_on", r.At, quotePath(r.Path)))
 			continue
@@ -185,7 +185,7 @@ func (s *scanner) readsOf(d *directory, key stack.Key, b *stackBuild) (all []sta
 }
 
 // readBy returns the state that a data source of a specification reads.
-func readBy(r estate.Read, dir string) stack.State {
+func readBy(r estate.Read, dir string, getenv func(string) string) stack.State {
 	workspace := "default"
 	if r.Workspace != nil {
 		workspace = r.Workspace.Text
@@ -200,9 +200,9 @@ func readBy(r estate.Read, dir string) stack.State {
 	p.addSpecFields(r.Config)
 	if r.Kind == "tfe_outputs" {
 		p.setAttribute("workspaces.name", workspace, r.Workspace != nil)
-		workspace = ""
+		p.backend, workspace = tfeProvider, ""
 	}
-	return p.stateOf(workspace, dir)
+	return p.withEnvironment(getenv).stateOf(workspace, dir)
 }
 
 // watchedBy returns a specification's inputs outside its directory: the paths that may be its CUE

@@ -8,7 +8,6 @@ import (
 	"sync"
 
 	"github.com/bmatcuk/doublestar/v4"
-	"github.com/zclconf/go-cty/cty"
 
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/repo/scan/partial"
@@ -303,12 +302,11 @@ func (s *scanner) evaluateRoots(u *unit, st *stack.Stack, b *stackBuild, home *d
 }
 
 func (s *scanner) evaluateUnit(u *unit, d *directory, given *assignment) scope {
-	workspace, _ := partial.Text(u.selectedWorkspace())
+	targets, workspace := s.unitTargets(u), ""
+	if len(targets) == 1 && !strings.Contains(targets[0].Workspace, partial.Hole) {
+		workspace = targets[0].Workspace
+	}
 	sc := s.evaluateStack(d, cmp.Or(u.settings.Tool, s.Tool), workspace, given)
-	sc.run.files.root = s.loader.Root()
+	sc.run.files.root, sc.run.getenv = s.loader.Root(), targets[0].getenv
 	return sc
-}
-
-func (u *unit) selectedWorkspace() cty.Value {
-	return partial.OrDefault(u.Evaluated.Workspace, cty.StringVal(cmp.Or(selectedWorkspace(u.settings), "default")))
 }

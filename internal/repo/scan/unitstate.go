@@ -34,11 +34,15 @@ func (s *scanner) locateUnitState(u *unit, st *stack.Stack, b *stackBuild, roots
 	if name, ok := strings.CutPrefix(p.values["path"], s.loader.Root()+"/"); ok {
 		p.values["path"] = virtualRoot + "/" + name
 	}
-	workspaces, dir := partial.Strings(u.selectedWorkspace()), u.workingCopy()
-	if len(workspaces) == 1 {
-		p.locateState(st, workspaces[0], dir)
+	var workspaces []string
+	targets := s.unitTargets(u)
+	for _, t := range targets {
+		workspaces = append(workspaces, t.Workspace)
+	}
+	if t := targets[0]; len(targets) == 1 {
+		s.locateTarget(st, p, t, t.Workspace)
 	} else {
-		st.StatePatterns = p.statePatterns(workspaces, dir)
+		st.StatePatterns = p.withEnvironment(t.getenv).statePatterns(workspaces, t.runDir)
 	}
 	if p.kind != "local" {
 		return
@@ -49,13 +53,39 @@ func (s *scanner) locateUnitState(u *unit, st *stack.Stack, b *stackBuild, roots
 	}
 	b.vague = st.State == (stack.State{})
 	if !slices.ContainsFunc(states, elsewhere) {
-		st.State, st.StatePatterns = stack.State{}, nil
+		st.State, st.Declared, st.StatePatterns = stack.State{}, stack.State{}, nil
 		hint := `add a remote_state block with a remote backend, or with an absolute path such as "${get_terragrunt_dir()}/terraform.tfstate", and move any existing state there`
-		if len(workspaces) > 0 && !slices.Contains(workspaces, "default") && !slices.Contains(workspaces, "") {
+		if len(workspaces) > 0 && !slices.Contains(workspaces, "default") {
 			hint = `a workspace ignores the local backend's path: use a remote backend, or an absolute workspace_dir such as "${get_terragrunt_dir()}/terraform.tfstate.d", and move any existing state there`
 		}
 		b.problems = append(b.problems, terragrunt.Problem(at, quotePath(u.Dir)+" keeps its state in "+terragrunt.CacheDir+", where it is lost with the cache", hint))
 	}
+}
+
+// unitTargets returns a target for each workspace that a unit may have. Its name may have holes.
+func (s *scanner) unitTargets(u *unit) (all []target) {
+	facts := s.targetFacts(u.settings)
+	facts.Selection = nil // the data directory is in Terragrunt's cache
+	t := target{settings: u.settings, runDir: u.workingCopy()}
+	t.hooked = slices.ContainsFunc(u.Evaluated.Commands, func(c terragrunt.Command) bool {
+		return selectsWorkspace().MatchString(strings.Join(c.Words, " "))
+	})
+	t.getenv = func(name string) string {
+		if v, set := u.Evaluated.Env[name]; set && !strings.HasPrefix(name, argsVariable) { // those are in BackendArgs
+			return strings.Join(partial.Strings(v), partial.Hole)
+		}
+		return facts.Getenv(name)
+	}
+
+	names := []string{""}
+	if v, set := u.Evaluated.Env[stack.WorkspaceVariable]; set {
+		names = partial.Strings(v)
+	}
+	for _, facts.UnitWorkspace = range names {
+		t.Target = stack.ResolveTarget(facts)
+		all = append(all, t)
+	}
+	return all
 }
 
 // workingCopy returns a directory as deep as the one in which Terragrunt runs the tool.

@@ -30,7 +30,7 @@ func (b *stackBuild) recordLocalStates(by stack.Key, at string, states ...stack.
 func (s *scanner) unownedStateWarnings(built []stackBuild, r Result) (warnings []stack.Warning) {
 	kept := map[stack.State]bool{}
 	for _, st := range r.Stacks {
-		kept[st.State] = true
+		kept[st.State.Address()] = true
 	}
 	vague := func(b stackBuild) bool { return b.vague }
 	if len(r.Broken) > 0 || slices.ContainsFunc(built, vague) {

@@ -62,8 +62,9 @@ func literalValue(expr hcl.Expression) cty.Value {
 // An assignment holds the variable values for a plan of one stack (docs/concepts/scan.md#variables).
 type assignment struct {
 	env      map[string]settings.PerMode
-	read     func() []varFile // in the order in which the tool merges them
-	inputs   cty.Value        // of a Terragrunt unit, which rank below all other values; null otherwise
+	getenv   func(name string) string // for the addresses of states
+	read     func() []varFile         // in the order in which the tool merges them
+	inputs   cty.Value                // of a Terragrunt unit, which rank below all other values; null otherwise
 	warnings []string
 
 	usedDefault bool // a variable had its default
@@ -74,7 +75,7 @@ type assignment struct {
 // assignVariables returns the variable values of the stack in d. Var files are read only when a value is
 // needed.
 func (s *scanner) assignVariables(d *directory, e settings.Effective) *assignment {
-	a := &assignment{env: e.Env, inputs: cty.NullVal(cty.DynamicPseudoType)}
+	a := &assignment{env: e.Env, getenv: s.targetFacts(e).Getenv, inputs: cty.NullVal(cty.DynamicPseudoType)}
 	a.read = sync.OnceValue(func() (files []varFile) {
 		add := func(name string) {
 			f := s.varFile(path.Join(d.path, name))

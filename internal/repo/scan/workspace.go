@@ -77,7 +77,7 @@ func (s scope) createdWorkspaces() (all []Workspace) {
 				if !known {
 					continue
 				}
-				p := instance.hcpWorkspace(block.attrs["organization"], block.attrs["name"])
+				p := instance.hcpWorkspace(block.attrs["organization"], block.attrs["name"]).withEnvironment(s.run.getenv)
 				all = append(all, Workspace{Directory: path.Join(".", dir), Name: p.values["workspaces.name"], states: p.statePatterns([]string{""}, "")})
 			}
 		}
@@ -87,7 +87,7 @@ func (s scope) createdWorkspaces() (all []Workspace) {
 
 // hcpWorkspace returns the location of a workspace for the tfe provider of this scope.
 func (s scope) hcpWorkspace(organization, name hcl.Expression) location {
-	p := newLocation("remote")
+	p := newLocation(tfeProvider)
 	p.overlayBody(locationFields{attrs: s.d.cloud}, s)
 	for outer := s.caller; outer != nil && len(p.values) == 0; outer = outer.caller { // providers are inherited
 		p.overlayBody(locationFields{attrs: outer.d.cloud}, *outer)

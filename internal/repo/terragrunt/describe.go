@@ -17,7 +17,7 @@ import (
 func (e *evaluation) describeUnit(generated *mount) {
 	u := e.unit
 	u.Config, u.Inputs, u.Blocks = e.configIn(u.Dir), map[string][]Ref{}, map[string][]Ref{}
-	u.Evaluated.Inputs, u.Evaluated.RemoteState, u.Evaluated.Workspace = unknown, null, null
+	u.Evaluated.Inputs, u.Evaluated.RemoteState, u.Evaluated.Env = unknown, null, map[string]cty.Value{}
 	u.Evaluated.StateAt = startOf(e.realPath(u.Config))
 	if generated != nil && !e.canRead(generated) {
 		e.describeUnread(generated)
@@ -245,8 +245,8 @@ func (c *config) describeArguments() {
 			if variable, ok := strings.CutPrefix(name, "TF_VAR_"); ok {
 				v.Overridden[variable] = append(v.Overridden[variable], partial.Strings(item.Value)...)
 				deciding = append(deciding, name+"="+strings.Join(partial.Strings(item.Value), " "))
-			} else if name == "TF_WORKSPACE" {
-				v.Workspace = item.Value
+			} else {
+				v.Env[name] = item.Value
 			}
 		}
 		commands := listStrings(attributeOf(block.value, "commands"))

@@ -76,9 +76,9 @@ type Unit struct {
 // unit's module needs. Absolute paths in them start with [Loader.Root].
 type Evaluated struct {
 	Inputs      cty.Value
-	RemoteState cty.Value // null if the unit has none
-	StateAt     hcl.Range // of remote_state, or else the start of the configuration
-	Workspace   cty.Value // TF_WORKSPACE of extra_arguments, or null
+	RemoteState cty.Value            // null if the unit has none
+	StateAt     hcl.Range            // of remote_state, or else the start of the configuration
+	Env         map[string]cty.Value // env_vars of extra_arguments, other than inputs
 	Generate    []GeneratedFile
 	VarFiles    []string            // of extra_arguments, in order
 	Overridden  map[string][]string // the texts that extra_arguments may give to variables, with -var or env_vars

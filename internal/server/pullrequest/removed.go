@@ -23,7 +23,7 @@ func (r *selector) addReplacedStacks() {
 		if !affected || unreadable || slices.ContainsFunc(r.out.Removed, func(s api.RemovedStack) bool { return s.Key == key }) {
 			continue
 		}
-		if old.State.ID != "" && slices.ContainsFunc(r.head.Scan.Stacks, func(s stack.Stack) bool { return s.State == old.State }) {
+		if old.State.ID != "" && slices.ContainsFunc(r.head.Scan.Stacks, func(s stack.Stack) bool { return s.State.Address() == old.State.Address() }) {
 			continue
 		}
 		r.out.Removed = append(r.out.Removed, api.RemovedStack{Key: key})

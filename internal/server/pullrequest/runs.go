@@ -165,7 +165,7 @@ func (p *pass) plannedOutputs(ctx context.Context, m *rollout.Member, cache prev
 			if err != nil {
 				return nil, err
 			}
-			cache[key] = preview.PendingStack{State: upstream.State, Outputs: planned.OutputsAfter()}
+			cache[key] = preview.PendingStack{State: upstream.State.Address(), Outputs: planned.OutputsAfter()}
 		}
 		pending[key] = cache[key]
 	}

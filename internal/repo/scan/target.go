@@ -1,0 +1,162 @@
+package scan
+
+import (
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// A target holds everything besides the backend block that decides a stack's state.
+type target struct {
+	stack.Target
+	settings settings.Effective
+	getenv   func(name string) string
+	runDir   string // where the tool runs
+	hooked   bool   // a Terragrunt hook may select a workspace
+}
+
+// targetFacts returns the facts for a plan of the stack with those settings.
+func (s *scanner) targetFacts(e settings.Effective) stack.TargetFacts {
+	facts := e.TargetFacts(settings.Plan)
+	if m := s.Machine; m != nil {
+		facts.Process = m.Getenv
+		facts.Selection = func(dataDir string) string { return m.readSelection(e.Path, dataDir) }
+	}
+	return facts
+}
+
+func (s *scanner) resolveTarget(e settings.Effective) target {
+	facts := s.targetFacts(e)
+	return target{Target: stack.ResolveTarget(facts), settings: e, getenv: facts.Getenv, runDir: e.Path}
+}
+
+// StateOf names the state of a fully resolved backend or terraform_remote_state
+// configuration as the graph does. dir is the directory where the tool runs,
+// relative to the root, and getenv its environment. The result is zero if the state cannot be named.
+func StateOf(backend string, config map[string]any, workspace, dir string, getenv func(string) string) stack.State {
+	return configuredLocation(backend, config).withEnvironment(getenv).storedState(workspace, dir)
+}
+
+func configuredLocation(backend string, config map[string]any) location {
+	p := newLocation(backend)
+	p.overlayObject(fromJSON(config))
+	return p
+}
+
+// storedState is [location.stateOf] with the store.
+func (p location) storedState(workspace, dir string) stack.State {
+	state := p.stateOf(workspace, dir)
+	if state != (stack.State{}) {
+		state.Store = storeDigest(p.storeParts(dir)...)
+	}
+	return state
+}
+
+// locateTarget sets the state of a stack, given the location that the repository's files declare.
+// workspace is t's, or "" if the stack may also have workspaces that no setting lists.
+func (s *scanner) locateTarget(st *stack.Stack, declared location, t target, workspace string) {
+	p := declared.clone()
+	entries, reconfigures := s.initEntries(t)
+	certain := s.overlayEntries(p, entries) && !s.selectsLate(t)
+
+	var recorded stack.State
+	if len(entries) == 0 && !reconfigures {
+		recorded = s.completeFromRecord(p, t)
+	}
+	p = p.withEnvironment(t.getenv)
+	p.locateState(st, workspace, t.runDir)
+
+	if listed := declared.stateOf(t.Workspace, t.runDir); listed != st.State.Address() {
+		st.Declared = listed
+	}
+	switch {
+	case st.State == (stack.State{}):
+	case !certain, s.Machine == nil && p.lacksService(t.runDir): // a server has variables for each stack
+		st.State.Store = storeDigest("unknown", st.Key.String())
+	case recorded != (stack.State{}) && recorded != st.State:
+		// Either init overrode the block, or the block was edited since. Another stack
+		// certainly has the same state only if both addresses agree.
+		st.State.Store, st.Initialised = storeDigest(st.State.Store, recorded.ID, recorded.Store), recorded
+	}
+}
+
+// initEntries returns the -backend-config values of init in their order, with files absolute or from the root.
+func (s *scanner) initEntries(t target) (entries []string, reconfigures bool) {
+	options := slices.Concat(parseOptions(new(t.getenv(argsVariable+"_init"))), parseOptions(new(t.getenv(argsVariable))), s.External.options)
+	for _, o := range options {
+		switch {
+		case o.name == "reconfigure":
+			reconfigures = o.value != "false"
+		case o.name != "backend-config":
+		case o.namesFile() && !filepath.IsAbs(o.value):
+			entries = append(entries, path.Join(t.settings.Path, o.value))
+		default:
+			entries = append(entries, o.value)
+		}
+	}
+
+	entries = append(entries, t.settings.BackendConfig...)
+	if s.Machine != nil {
+		entries = append(entries, s.Machine.BackendConfig...)
+	}
+	return entries, reconfigures
+}
+
+// overlayEntries applies backend_config entries, and reports whether it could read them all.
+// A hook may generate a file.
+func (s *scanner) overlayEntries(p location, entries []string) (complete bool) {
+	complete = true
+	for _, entry := range entries {
+		if name, value, isPair := strings.Cut(entry, "="); isPair {
+			p.setOption(name, value)
+			continue
+		}
+
+		c := s.cachedConfig(entry)
+		if c.err != nil && s.Machine != nil {
+			c = s.Machine.readConfig(entry)
+		}
+		p.overlayBody(c.fields, new(directory).constantScope())
+		complete = complete && c.err == nil
+	}
+	return complete
+}
+
+// completeFromRecord adds the attributes of an earlier init, which one without -backend-config
+// keeps. It returns the state of that init, if there was one.
+func (s *scanner) completeFromRecord(p location, t target) stack.State {
+	ownsDataDir := t.DataDir != "" && !filepath.IsAbs(t.DataDir) && t.runDir == t.settings.Path
+	if s.Machine == nil || !ownsDataDir {
+		return stack.State{}
+	}
+	record, ok := s.Machine.readBackend(t.runDir, t.DataDir)
+	if !ok || record.backend != p.backend || p.backend == "cloud" { // a cloud block takes no -backend-config
+		return stack.State{}
+	}
+
+	for name, text := range record.values {
+		if p.attributeText(name) == "" {
+			p.setAttribute(name, text, true)
+		}
+	}
+	if len(p.unknown) > 0 { // the addresses cannot be compared
+		return stack.State{}
+	}
+	return record.withEnvironment(t.getenv).storedState(t.Workspace, t.runDir)
+}
+
+var selectsWorkspace = lazy.Regexp(`\bworkspace\s+(select|new)\b`)
+
+// selectsLate reports whether a hook may choose a workspace that the scan does not know.
+func (s *scanner) selectsLate(t target) bool {
+	s.selectOnce.Do(func() {
+		hook, _, _ := s.tree.readFile(prePlanHook) // the runner reports an unreadable one
+		s.hookSelects = len(hook) > 0 && selectsWorkspace().Match(commentLine().ReplaceAll(hook, nil))
+	})
+	return t.ChosenBy == stack.ByDefault && (t.hooked || s.hookSelects)
+}
