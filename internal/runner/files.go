@@ -31,7 +31,7 @@ const maxInputFiles = 100_000
 // bindFiles records the files that the plan's configuration reads
 // (docs/concepts/warrant.md#files-read-by-the-configuration). It runs after the plan, because paths can depend on variables.
 func (s *Stack) bindFiles(p *Planned, started time.Time) error {
-	inputs, err := s.fileInputs(p)
+	inputs, watched, err := s.fileInputs(p)
 	if err != nil {
 		return err
 	}
@@ -55,36 +55,46 @@ func (s *Stack) bindFiles(p *Planned, started time.Time) error {
 			}
 		}
 	}
-	p.Binding.Reads = slices.SortedFunc(maps.Keys(reads), func(a, b api.FileRead) int {
+	p.Binding.Reads = sortedReads(reads)
+	return s.bindWatched(p, watched, started)
+}
+
+func sortedReads(reads map[api.FileRead]bool) []api.FileRead {
+	return slices.SortedFunc(maps.Keys(reads), func(a, b api.FileRead) int {
 		return cmp.Or(cmp.Compare(a.Path, b.Path), cmp.Compare(a.Pattern, b.Pattern))
 	})
-	return nil
 }
 
 // scanInputs returns the files that the configuration reads, and the directories of its modules.
 func (s *Stack) scanInputs(workspace string, variables map[string]any) (inputs []scan.FileInput, dirs map[string]string, err error) {
+	o, err := s.inputOptions(workspace, variables)
+	if err == nil {
+		inputs, err = scan.FileInputs(o)
+	}
+	return inputs, o.Modules, err
+}
+
+func (s *Stack) inputOptions(workspace string, variables map[string]any) (scan.InputOptions, error) {
 	modules, err := s.installedModules()
 	if err != nil {
-		return nil, nil, err
+		return scan.InputOptions{}, err
 	}
-	dirs = map[string]string{}
+	dirs := map[string]string{}
 	for _, m := range modules {
 		dirs[m.Key] = s.resolvePath(m.Dir)
 	}
-	inputs, err = scan.FileInputs(scan.InputOptions{
-		Dir: s.Session.Dir, Tool: s.Session.Tool.Name, Workspace: workspace, Variables: variables, Modules: dirs,
-	})
-	return inputs, dirs, err
+	return scan.InputOptions{Dir: s.Session.Dir, Tool: s.Session.Tool.Name, Workspace: workspace, Variables: variables, Modules: dirs}, nil
 }
 
-func (s *Stack) fileInputs(p *Planned) ([]scan.FileInput, error) {
-	inputs, dirs, err := s.scanInputs(p.Binding.Workspace, p.Plan.Variables)
-	if dirs == nil {
-		return nil, err
+func (s *Stack) fileInputs(p *Planned) ([]scan.FileInput, scan.Watched, error) {
+	o, err := s.inputOptions(p.Binding.Workspace, p.Plan.Variables)
+	if err != nil {
+		return nil, scan.Watched{}, err
 	}
+	inputs, watched, err := scan.AllInputs(o)
 	if err != nil { // the tool accepted syntax that the scanner does not know
 		p.Warnings = append(p.Warnings, "cannot find the files that the configuration reads, so the plan is bound to its module directories: "+err.Error())
-		for _, dir := range dirs {
+		for _, dir := range o.Modules {
 			inputs = append(inputs, scan.FileInput{Path: realPath(dir), Pattern: "**", Guessed: true, Position: dir})
 		}
 	}
@@ -93,7 +103,7 @@ func (s *Stack) fileInputs(p *Planned) ([]scan.FileInput, error) {
 			inputs[i].Path = realPath(s.Dir())
 		}
 	}
-	return inputs, nil
+	return inputs, watched, nil
 }
 
 // candidateFiles lists the files that a computed path may name. Untracked files are left
@@ -117,9 +127,9 @@ func candidateFiles(in scan.FileInput, started time.Time) ([]string, error) {
 	}), nil
 }
 
-// hashFiles returns a salted digest of each regular file that b's reads match now.
+// hashFiles returns a salted digest of each regular file that b's reads and watched paths match now.
 func (s *Stack) hashFiles(b api.Binding) (digests map[string]string, err error) {
-	if len(b.Reads) == 0 {
+	if len(b.Reads)+len(b.Watched) == 0 {
 		return nil, nil
 	}
 	digests = map[string]string{}
@@ -135,31 +145,42 @@ func (s *Stack) hashFiles(b api.Binding) (digests map[string]string, err error) 
 			if digests[name] != "" {
 				continue
 			}
-			digest, err := fileDigest(s.inputPath(name))
-			switch {
-			case errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ENOTDIR), errors.Is(err, errIrregular):
-			case err != nil && !errors.Is(err, fs.ErrPermission): // the tool cannot read it either
+			if err := addDigest(digests, name, s.inputPath(name), b.Salt); err != nil {
 				return nil, err
-			default:
-				digests[strings.ToValidUTF8(name, "?")] = hashValue(b.Salt, digest)
 			}
 		}
 		if len(digests) > maxInputFiles {
 			return nil, tooManyFiles(read.Path)
 		}
 	}
-	return digests, nil
+	return digests, s.hashWatched(b, digests, s.FirstApply)
+}
+
+// addDigest adds the salted digest of a file, if it is a regular one.
+func addDigest(digests map[string]string, name, file, salt string) error {
+	digest, err := fileDigest(file)
+	switch {
+	case errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ENOTDIR), errors.Is(err, errIrregular):
+	case err != nil && !errors.Is(err, fs.ErrPermission): // the tool cannot read it either
+		return err
+	default:
+		digests[strings.ToValidUTF8(name, "?")] = hashValue(salt, digest)
+	}
+	return nil
 }
 
 // refuseEditedFiles rejects a plan if a bound file was written while it ran, because the
-// tool may have read other content. Archives and ignored files count as its products.
+// tool may have read other content. Archives, ignored files and watched ones count as its products.
 func (s *Stack) refuseEditedFiles(b api.Binding, started time.Time) error {
 	for _, name := range slices.Sorted(maps.Keys(b.Inputs)) {
 		file := s.inputPath(name)
 		if filepath.IsAbs(name) || !modifiedSince(file, started) || slices.Contains([]string{".zip", ".gz", ".tgz"}, path.Ext(name)) {
 			continue
 		}
-		if !git.Ignored(context.Background(), file) {
+		isRead := func(r api.FileRead) bool {
+			return doublestar.MatchUnvalidated(path.Join(quotePath(r.Path), r.Pattern), name)
+		}
+		if slices.ContainsFunc(b.Reads, isRead) && !git.Ignored(context.Background(), file) {
 			return changedDuringPlan(strconv.Quote(name)).WithHint("run assize plan again; if planning generates this file, add it to .gitignore")
 		}
 	}
@@ -202,7 +223,7 @@ func isWorkingFile(dir, name string) bool {
 		doublestar.MatchUnvalidated("{*.tfstate,*.tfstate.*,*.warrant.json,.terragrunt-*,"+lockFileName+"}", path.Base(name)) {
 		return true
 	}
-	_, err := os.Lstat(filepath.Join(dir, strings.TrimSuffix(name, ".override.json")+".warrant.json"))
+	_, err := os.Lstat(filepath.Join(dir, strings.TrimSuffix(strings.TrimSuffix(name, ".override.json"), ".checks.json")+".warrant.json"))
 	return err == nil
 }
 

@@ -10,6 +10,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/lazy"
@@ -41,7 +42,7 @@ type Setup struct {
 // called before the tool can run (docs/guides/configuration.md#running-the-tool).
 func Open(o Setup) (*Stack, error) {
 	e := o.Settings
-	s := &Stack{root: o.Root, settings: e, mode: o.Mode, digests: o.Digests}
+	s := &Stack{root: o.Root, settings: e, mode: o.Mode, digests: o.Digests, opened: time.Now()}
 	s.Session.Defaults, s.Session.Options = defaultOptions(e, o.Mode), o.Options
 	environ, withheld := withholdCheckSecrets(o.Environ, o.CheckSecrets)
 	s.process, s.ownSecrets = tofu.StripSecrets(environ)

@@ -38,6 +38,11 @@ type Stack struct {
 	// report. It is called only for a plan that reads a state, and may be nil.
 	SensitiveReads func() []string
 
+	// Written returns globs, from the root, of the files that the repository's stacks write.
+	// It is called only for a plan with watched paths. It and FirstApply may be nil.
+	Written    func() []string
+	FirstApply *FirstApply
+
 	Revision *Revision // for hooks; nil asks the checkout
 
 	hookEnv      []string              // the variables that hooks have set
@@ -58,6 +63,7 @@ type Stack struct {
 	root      string                   // of assize.yaml or the checkout; "" for a directory as it is
 	settings  settings.Effective
 	mode      settings.Mode
+	opened    time.Time
 	digests   *tofu.Digests
 	process   []string // the environment that this process has; nil where the mode makes no difference
 

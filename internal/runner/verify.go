@@ -56,6 +56,7 @@ func (s *Stack) PreApply(ctx context.Context, v *Saved, p *plan.Plan, d gate.Dec
 	if err := run.Authorize(d, v.Digest); err != nil {
 		return err
 	}
+	s.FirstApply.begin()
 	w := d.Warrant()
 	if err := s.Hook(ctx, "pre-apply", HookRun{RunID: w.Run, PlanJSON: p.Raw, PlanFile: v.copy}); err != nil {
 		return err

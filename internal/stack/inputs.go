@@ -122,3 +122,11 @@ func (s *search) readBelow(dir, changed string) {
 		}
 	}
 }
+
+// Written returns globs of the files that plans and applies of the graph's stacks write.
+func (g Graph) Written() (globs []string) {
+	for _, s := range g.stacks {
+		globs = append(globs, s.Written...)
+	}
+	return globs
+}

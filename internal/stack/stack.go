@@ -32,6 +32,7 @@ type Stack struct {
 	WatchGlobs    []string         // likewise, as doublestar patterns
 	Implied       []string         // like Inputs, but not listed as watched: hooks, and version files that would apply if they existed
 	Mentioned     []string         // paths that providers, remote modules or programs are given; Markdown and README files there count, ignored or not
+	Written       []string         // globs of the files that its resources and commands write
 	OpaqueRead    string           // position of a script or request with unknown inputs; "" if watch is set
 }
 

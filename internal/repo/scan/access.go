@@ -32,6 +32,8 @@ type fileAccess struct {
 	inputs    map[input]bool
 	anchors   map[string]bool // results of abspath for relative paths
 	mentioned []mention
+	written   []string    // globs in the tree
+	inCommand bool        // a command is being searched
 	opaque    []hcl.Range // commands and requests that may read any file
 	scripts   [][2]string // already searched: path and working directory
 }
@@ -45,8 +47,13 @@ type input struct {
 
 // A mention is a path in the tree that an argument names.
 type mention struct {
-	name string
-	kind siteKind
+	name      string
+	kind      siteKind
+	byCommand bool
+}
+
+func (a *fileAccess) addMention(name string, kind siteKind) {
+	a.mentioned = append(a.mentioned, mention{name, kind, a.inCommand})
 }
 
 // moduleFiles implements [partial.Files] for the module in dir.
@@ -218,7 +225,7 @@ func (a *fileAccess) recordMentions(text string, kind siteKind) {
 		}
 		name, ok := a.inTree(word)
 		if ok && (strings.Contains(word, "../") || path.IsAbs(word)) && name != "." && !strings.HasPrefix(a.run.dir+"/", name+"/") {
-			a.mentioned = append(a.mentioned, mention{name, kind})
+			a.addMention(name, kind)
 		}
 	}
 }
@@ -235,6 +242,6 @@ func (a *fileAccess) mentionNearby(word string, whole bool) {
 	}
 	name, ok := a.inTree(word)
 	if ok && (name == a.run.dir && whole || name != a.run.dir && (a.run.dir == "." || strings.HasPrefix(name, a.run.dir+"/"))) {
-		a.mentioned = append(a.mentioned, mention{name, nearbySite})
+		a.addMention(name, nearbySite)
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/repo/scan/partial"
+	"github.com/assize-iac/assize/internal/repo/terragrunt"
 )
 
 // This file finds what scripts, remote modules and HTTP requests read
@@ -76,11 +77,43 @@ func (s scope) visitCommand(at site, command cty.Value) {
 		dirs = partial.Strings(s.Eval(at.workDir))
 	}
 	for _, text := range deepStrings(command) {
-		a.recordMentions(text, mentionSite)
-		for _, dir := range dirs {
-			a.searchScript(text, path.Clean(dir), path.Clean(dir), a.root == "")
+		a.searchCommand(text, dirs...)
+	}
+}
+
+// searchCommand records the paths in the text of a command that runs in one of dirs.
+func (a *fileAccess) searchCommand(text string, dirs ...string) {
+	a.inCommand = true
+	a.recordMentions(text, mentionSite)
+	for _, dir := range dirs {
+		a.searchScript(text, path.Clean(dir), path.Clean(dir), a.root == "")
+	}
+	a.inCommand = false
+}
+
+// visitUnit records the paths that a unit's hooks, run_cmd calls and inputs name. root is the
+// absolute path that the unit was loaded with.
+func (a *fileAccess) visitUnit(u *terragrunt.Unit, root string) {
+	for _, command := range u.Evaluated.Commands {
+		a.run.dir, _ = a.inTree(path.Join(root, command.Dir))
+		for _, word := range command.Words {
+			a.searchCommand(word, ".")
 		}
 	}
+
+	a.run.dir, _ = a.inTree(path.Join(root, u.Dir))
+	kind := passedSite
+	if u.Source.Module == "" {
+		kind = mentionSite
+	}
+	for _, text := range partial.DeepStrings(u.Evaluated.Inputs) {
+		if strings.Contains(text, virtualRoot) || strings.Contains(text, root) {
+			a.recordMentions(text, kind)
+		}
+	}
+
+	// A directory above the unit is a working directory, whichever one the command starts in.
+	a.mentioned = slices.DeleteFunc(a.mentioned, func(m mention) bool { return strings.HasPrefix(a.run.dir+"/", m.name+"/") })
 }
 
 // pathWord matches a word with a slash or a dot.
@@ -89,6 +122,7 @@ var pathWord = lazy.Regexp(`[\pL\d_$@+\x01-]*[./][\pL\d_$@+./\x01-]*`)
 // searchScript records the existing paths in text, and searches those that are scripts.
 // With bare, every word may be a path.
 func (a *fileAccess) searchScript(text, workDir, scriptDir string, bare bool) {
+	a.recordRedirections(text, workDir)
 	words := findWords(text, bare)
 	for _, word := range slices.Sorted(maps.Keys(words)) {
 		spans := words[word]
@@ -132,9 +166,8 @@ func (a *fileAccess) followPath(abs, workDir string, use func() Use) {
 		text, _ = a.Read(abs)
 	}
 	isScript := strings.HasPrefix(text, "#!") || slices.Contains(scriptExtensions, path.Ext(name))
-	if a.root != "" {
-		a.mentioned = append(a.mentioned, mention{name, mentionSite})
-	} else if info.Mode().IsRegular() {
+	a.addMention(name, mentionSite)
+	if a.root == "" && info.Mode().IsRegular() {
 		a.recordInput(input{FileInput: FileInput{Path: abs, Mentioned: true, Use: use(), Script: isScript || info.Mode()&0o111 != 0}})
 	}
 	key := [2]string{name, workDir}
@@ -159,7 +192,7 @@ func (a *fileAccess) recordRequest(url string, at hcl.Range) {
 			a.opaque = append(a.opaque, at)
 			return
 		case path.Ext(rest) != "" && strings.Contains(rest, "/"), a.isFile(a.root + "/" + rest):
-			a.mentioned = append(a.mentioned, mention{path.Clean(rest), mentionSite})
+			a.addMention(path.Clean(rest), mentionSite)
 			return
 		}
 	}

@@ -38,11 +38,17 @@ type FileInput struct {
 // FileInputs returns the files that a stack and its modules read, sorted. For a
 // wholly unknown path it returns the directories of the stack and the calling module.
 func FileInputs(o InputOptions) ([]FileInput, error) {
+	files, _, err := AllInputs(o)
+	return files, err
+}
+
+// AllInputs returns [FileInputs], and the paths that the stack reads indirectly.
+func AllInputs(o InputOptions) (all []FileInput, watched Watched, err error) {
 	t := &tree{files: hostFS{}, verbatim: true}
 	l := moduleLoader{tree: t, options: o, loaded: map[string]*directory{}}
 	root := l.loadDirectory(o.Dir)
 	if l.err != nil {
-		return nil, l.err
+		return nil, watched, l.err
 	}
 	run := &evaluation{dir: root.path, workspace: cmp.Or(o.Workspace, "default"), sensitive: true, module: l.loadModule}
 	home, _ := os.UserHomeDir() // without one, the tool rejects ~
@@ -60,7 +66,7 @@ func FileInputs(o InputOptions) ([]FileInput, error) {
 		return fromJSON(v)
 	}
 	newScope(&frame{run: run, d: root}).visitSites()
-	var all []FileInput
+	watched.addMentions(run.files)
 	for in := range run.files.inputs {
 		in.Path, in.Position = hostPath(in.Path), relativeSource(root.path, in.Position)
 		all = append(all, in.FileInput)
@@ -68,7 +74,7 @@ func FileInputs(o InputOptions) ([]FileInput, error) {
 	slices.SortFunc(all, func(a, b FileInput) int {
 		return cmp.Or(cmp.Compare(a.Path, b.Path), cmp.Compare(a.Pattern, b.Pattern), cmp.Compare(a.Position, b.Position))
 	})
-	return slices.Compact(all), l.err
+	return slices.Compact(all), watched, l.err
 }
 
 // LocalModules returns the directories that the configuration in dir calls by relative

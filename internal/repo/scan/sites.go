@@ -125,6 +125,7 @@ func (f siteFinder) searchBody(body hcl.Body, repeats []*repetition) {
 		}
 		switch {
 		case kind == fileSite || kind == directorySite || kind == uploadSite || kind == commandSite || kind == urlSite:
+		case kind == outputSite && (name == "filename" || name == "output_path"):
 		case name == "provisioner" && bytes.Contains(text, []byte(`"local-exec"`)): // in JSON
 			kind = commandSite
 		case partial.MayReadFiles(text):
@@ -194,11 +195,11 @@ func (s scope) visitSite(at site, repeats []*repetition) {
 		}
 		return
 	}
-	if at.kind == callSite || at.kind == commandSite || at.kind == urlSite {
+	if at.kind == callSite || at.kind == commandSite || at.kind == urlSite || at.kind == outputSite {
 		s.Visit(at.expr)
 	}
-	// Only the graph uses mentions and URLs.
-	if at.kind == callSite || s.run.files.root == "" && !slices.Contains([]siteKind{fileSite, directorySite, uploadSite, commandSite}, at.kind) {
+	// A request reads a published copy of a file, so it does not bind a plan.
+	if at.kind == callSite || at.kind == urlSite && s.run.files.root == "" {
 		return
 	}
 	switch v := s.Eval(at.expr); at.kind {
@@ -213,6 +214,10 @@ func (s scope) visitSite(at site, repeats []*repetition) {
 	case mentionSite, passedSite:
 		for _, text := range deepStrings(v) {
 			s.run.files.recordMentions(text, at.kind)
+		}
+	case outputSite:
+		for _, name := range partial.Strings(v) {
+			s.run.files.recordWritten(name)
 		}
 	case commandSite:
 		s.visitCommand(at, v)

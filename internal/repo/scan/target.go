@@ -71,6 +71,10 @@ func (s *scanner) locateTarget(st *stack.Stack, declared location, t target, wor
 	p = p.withEnvironment(t.getenv)
 	p.locateState(st, workspace, t.runDir)
 
+	if id := st.State.ID; p.kind == "local" && id != "" && !stack.IsStateFile(id) && !path.IsAbs(id) {
+		lock := path.Join(path.Dir(id), "."+path.Base(id)+".lock.info")
+		st.Written = append(st.Written, settings.QuoteGlob(id), settings.QuoteGlob(id+".backup"), settings.QuoteGlob(lock))
+	}
 	if listed := declared.stateOf(t.Workspace, t.runDir); listed != st.State.Address() {
 		st.Declared = listed
 	}

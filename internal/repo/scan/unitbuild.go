@@ -212,14 +212,9 @@ func (s *scanner) watchUnit(u *unit, st *stack.Stack, b *stackBuild) {
 
 // watchCommands adds the paths that hooks, run_cmd and inputs name (docs/concepts/scan.md#indirect-reads).
 func (s *scanner) watchCommands(u *unit, w watcher) {
-	run := &evaluation{}
-	files := &fileAccess{tree: s.tree, root: s.loader.Root(), home: "/" + machinePath + "home", run: run}
+	files := &fileAccess{tree: s.tree, root: s.loader.Root(), home: "/" + machinePath + "home", run: &evaluation{}}
+	files.visitUnit(u.Unit, files.root)
 	for _, command := range u.Evaluated.Commands {
-		run.dir = command.Dir
-		for _, word := range command.Words {
-			files.recordMentions(word, mentionSite)
-			files.searchScript(word, ".", ".", false)
-		}
 		if !command.IsHook {
 			files.mentioned = append(files.mentioned, s.readsAbove(command.Scripts, u.Dir)...)
 		}
@@ -227,18 +222,7 @@ func (s *scanner) watchCommands(u *unit, w watcher) {
 			w.st.OpaqueRead = formatPosition(command.At)
 		}
 	}
-	run.dir = u.Dir
-	kind := passedSite
-	if u.Source.Module == "" {
-		kind = mentionSite
-	}
-	for _, text := range partial.DeepStrings(u.Evaluated.Inputs) {
-		if strings.Contains(text, virtualRoot) {
-			files.recordMentions(text, kind)
-		}
-	}
-	// A directory above the unit is a working directory, whichever one the command starts in.
-	s.watchMentions(w, slices.DeleteFunc(files.mentioned, func(m mention) bool { return strings.HasPrefix(u.Dir+"/", m.name+"/") }))
+	s.watchMentions(w, files)
 }
 
 // readsAbove returns the files in and above a unit that scripts name. A script of run_cmd
@@ -269,7 +253,7 @@ func (s *scanner) namedIn(script, dir string) (all []mention) {
 	}))
 	for _, entry := range s.entries[dir] {
 		if _, named := slices.BinarySearch(known.(func() []string)(), entry.Name()); named && !entry.IsDir() {
-			all = append(all, mention{path.Join(dir, entry.Name()), mentionSite})
+			all = append(all, mention{path.Join(dir, entry.Name()), mentionSite, true})
 		}
 	}
 	return all

@@ -35,7 +35,7 @@ func (s *scanner) watchInputs(st *stack.Stack, evaluate func() scope, given *ass
 	}
 	s.watchImplied(w)
 	for _, p := range passes {
-		s.watchMentions(w, p.files.mentioned)
+		s.watchMentions(w, p.files)
 	}
 	st.WatchPaths, st.WatchGlobs, st.Mentioned = sortedSet(st.WatchPaths), sortedSet(st.WatchGlobs), sortedSet(st.Mentioned)
 	st.Inputs = slices.DeleteFunc(sortedSet(st.Inputs), func(name string) bool { return matchesAnyGlob(st.WatchGlobs, name) })
@@ -94,10 +94,11 @@ func (w watcher) addReads(p inputPass, b *stackBuild) {
 }
 
 // watchMentions adds the paths that arguments name (docs/concepts/scan.md#indirect-reads).
-func (s *scanner) watchMentions(w watcher, mentions []mention) {
-	for _, m := range mentions {
+func (s *scanner) watchMentions(w watcher, files *fileAccess) {
+	w.st.Written = sortedSet(append(w.st.Written, files.written...))
+	for _, m := range files.mentioned {
 		real, via, err := s.resolveLinks(m.name)
-		if err != nil || stack.IsStateFile(real) || m.kind == passedSite && w.explainsPath(m.name) {
+		if err != nil || stack.IsStateFile(real) || !w.isIndirectRead(m) {
 			continue
 		}
 		w.st.Mentioned = append(w.st.Mentioned, real)
@@ -138,6 +139,11 @@ func (w watcher) addPath(name, pattern string) {
 			w.addPath(link, "**/"+path.Base(pattern))
 		}
 	}
+}
+
+// isIndirectRead reports whether a mentioned path affects the stack and binds its plan.
+func (w watcher) isIndirectRead(m mention) bool {
+	return !stack.IsStateFile(m.name) && (m.kind != passedSite || !w.explainsPath(m.name))
 }
 
 // explainsPath reports whether a path in a local or variable has a known use: it leads
