@@ -177,14 +177,18 @@ func (s *Stack) refuseEditedFiles(b api.Binding, started time.Time) error {
 		if filepath.IsAbs(name) || !modifiedSince(file, started) || slices.Contains([]string{".zip", ".gz", ".tgz"}, path.Ext(name)) {
 			continue
 		}
-		isRead := func(r api.FileRead) bool {
-			return doublestar.MatchUnvalidated(path.Join(quotePath(r.Path), r.Pattern), name)
-		}
-		if slices.ContainsFunc(b.Reads, isRead) && !git.Ignored(context.Background(), file) {
+		if readsDirectly(b, name) && !git.Ignored(context.Background(), file) {
 			return changedDuringPlan(strconv.Quote(name)).WithHint("run assize plan again; if planning generates this file, add it to .gitignore")
 		}
 	}
 	return nil
+}
+
+// readsDirectly reports whether the configuration reads a file of b's inputs, which is otherwise only watched.
+func readsDirectly(b api.Binding, name string) bool {
+	return slices.ContainsFunc(b.Reads, func(r api.FileRead) bool {
+		return doublestar.MatchUnvalidated(path.Join(quotePath(r.Path), r.Pattern), name)
+	})
 }
 
 // globFiles returns the sorted regular files below dir that match pattern.

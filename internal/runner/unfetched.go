@@ -73,7 +73,7 @@ func (u unfetched) checkPlan(p *Planned) error {
 		return err
 	}
 	warnings := p.Warnings
-	inputs, err := s.fileInputs(p)
+	inputs, _, err := s.fileInputs(p)
 	p.Warnings = warnings
 	if err != nil { // binding the plan has added the same ones
 		return err
@@ -83,12 +83,14 @@ func (u unfetched) checkPlan(p *Planned) error {
 			return u.missingSubmodule("reads files in", submodule)
 		}
 	}
-	read := map[string]bool{}
+	names := map[string][]string{}
 	for name := range p.Binding.Inputs {
-		read[realPath(s.inputPath(name))] = true
+		file := realPath(s.inputPath(name))
+		names[file] = append(names[file], name)
 	}
 	for _, file := range u.Pointers {
-		if read[file] || namesFile(p.Plan.Raw, filepath.Base(file)) {
+		isRead := slices.ContainsFunc(names[file], func(name string) bool { return readsDirectly(p.Binding, name) })
+		if isRead || namesFile(p.Plan.Raw, filepath.Base(file)) {
 			return problem.New(api.Invalid, "%s uses %q, which is a Git LFS pointer instead of the file's content", s.keyString(), u.relativePath(file)).
 				WithHint("run: git lfs install; git lfs pull; git submodule foreach --recursive git lfs pull; with actions/checkout, set lfs: true")
 		}

@@ -197,11 +197,11 @@ func (s *Stack) ObservedStates(p *Planned) (o stack.Observed) {
 	dir, _ := filepath.Rel(s.root, s.Session.Dir) // both are absolute
 	dir = filepath.ToSlash(dir)
 	if kind, config, err := s.recordedBackend(); err == nil {
-		o.State = s.fromRoot(scan.StateOf(kind, config, p.Binding.Workspace, dir))
+		o.State = s.fromRoot(scan.StateOf(kind, config, p.Binding.Workspace, dir, s.Session.Tool.Getenv))
 	}
 	o.Incomplete = len(p.Binding.Flags) > 0
 	for _, r := range p.reads {
-		if state := scan.StateOf(r.Backend, r.Config, r.Workspace, dir); state != (stack.State{}) && r.Backend != "" {
+		if state := scan.StateOf(r.Backend, r.Config, r.Workspace, dir, s.Session.Tool.Getenv).Address(); state != (stack.State{}) && r.Backend != "" {
 			o.Reads = append(o.Reads, s.fromRoot(state))
 		} else {
 			o.Incomplete = true

@@ -9,7 +9,7 @@ import (
 )
 
 func statePatterns(id string) []State {
-	return []State{{"s3", strings.NewReplacer("*", Wildcard, "%", WorkspaceWildcard).Replace(id)}}
+	return []State{{Type: "s3", ID: strings.NewReplacer("*", Wildcard, "%", WorkspaceWildcard).Replace(id)}}
 }
 
 func (s Stack) readingLike(id string) Stack {

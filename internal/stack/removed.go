@@ -50,7 +50,7 @@ func (s *search) findStateUser(removed Key, former []Stack) string {
 			continue
 		}
 		for _, now := range s.g.stacks {
-			if now.State == old.State {
+			if now.State.Address() == old.State.Address() {
 				return now.Key.String()
 			}
 		}
@@ -195,7 +195,7 @@ func (g Graph) describeStateMove(r api.RemovedStack, former []Stack) string {
 			continue
 		}
 		moved, _ := g.Stack(Key{Path: r.RenamedTo, Instance: old.Key.Instance})
-		was, now := old.State, moved.State
+		was, now := old.State.Address(), moved.State.Address()
 		if was.ID == "" || now.ID == "" || was.Type == "local" || now.Type == "local" {
 			return ""
 		}

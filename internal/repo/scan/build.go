@@ -147,15 +147,7 @@ func (s *scanner) buildInstance(dir string, e settings.Effective, b *stackBuild)
 	files = append(files, configs...)
 	given := s.assignVariables(d, e)
 	own := s.evaluateStack(d, tool, t.Workspace, given)
-	if p, ok := d.stateLocation(own, overlays); ok {
-		s.locateTarget(&st, p, t, t.Named())
-		b.vague = b.vague || p.kind == "local" && st.State == (stack.State{})
-	}
-	if p, ok := d.specStateLocation(overlays); ok {
-		t.runDir = path.Join(dir, specWorkDir)
-		s.locateTarget(&st, p, t, t.Named())
-		b.vague = b.vague || p.kind == "local" && st.State == (stack.State{})
-	}
+	s.locateInstance(&st, own, overlays, t, b)
 	files = append(files, s.varFiles(e, b, dir)...)
 
 	// The states that it reads, directly and through its modules.
@@ -198,6 +190,19 @@ func (s *scanner) buildInstance(dir string, e settings.Effective, b *stackBuild)
 	b.addWarnings(stack.InvalidVarFile, given.warnings...)
 	st.TreeHash = treeHash(e, tool, files)
 	b.stacks = append(b.stacks, st)
+}
+
+// locateInstance sets the state of a stack from its backend block or specification.
+func (s *scanner) locateInstance(st *stack.Stack, own scope, overlays []func(location), t target, b *stackBuild) {
+	if p, ok := own.d.stateLocation(own, overlays); ok {
+		s.locateTarget(st, p, t, t.Named())
+		b.vague = b.vague || p.kind == "local" && st.State == (stack.State{})
+	}
+	if p, ok := own.d.specStateLocation(overlays); ok {
+		t.runDir = path.Join(own.d.path, specWorkDir)
+		s.locateTarget(st, p, t, t.Named())
+		b.vague = b.vague || p.kind == "local" && st.State == (stack.State{})
+	}
 }
 
 // readAs returns the directory as tool reads it. Only a directory with files of both

@@ -22,7 +22,7 @@ func (r *selector) renamedFrom(s stack.Stack) string {
 	for _, old := range r.former.Scan.Stacks {
 		_, remains := r.head.Graph.Stack(old.Key)
 		moved := old.Key.Instance == s.Key.Instance && slices.Contains(r.out.Removed, api.RemovedStack{Key: old.Key.Path, RenamedTo: s.Key.Path})
-		if !remains && old.State.Type == "local" && (moved || old.State == s.State) {
+		if !remains && old.State.Type == "local" && (moved || old.State.Address() == s.State.Address()) {
 			return old.Key.String()
 		}
 	}
@@ -36,7 +36,7 @@ func (r *selector) noteMove(m *rollout.Member, s stack.Stack) {
 		r.out.Warnings = r.head.Config.NoteLostPolicies(r.out.Warnings, from.Path, s.Key.Path)
 	}
 	old, _ := r.former.Graph.Stack(s.Key)
-	if was, now := old.State, s.State; was != now && was.ID != "" && now.ID != "" && (was.Type != "local" || now.Type != "local") {
+	if was, now := old.State.Address(), s.State.Address(); was != now && was.ID != "" && now.ID != "" && (was.Type != "local" || now.Type != "local") {
 		m.LeavesState = true
 		r.out.Warnings = append(r.out.Warnings, fmt.Sprintf("the state of %s changes from %s %s to %s %s, and is not migrated: "+
 			"copy it before the apply, or its resources will be created again", s.Key, was.Type, was.ID, now.Type, now.ID))

@@ -186,9 +186,9 @@ func (r *selector) checkNames(keys []stack.Key) error {
 
 // formerKey returns the other stack that has a stack's state on the default branch, or "".
 func (r *selector) formerKey(s stack.Stack) string {
-	if own, _ := r.former.Graph.Stack(s.Key); own.State != s.State && s.State != (stack.State{}) {
+	if own, _ := r.former.Graph.Stack(s.Key); own.State.Address() != s.State.Address() && s.State != (stack.State{}) {
 		for _, other := range slices.Concat(r.former.Scan.Stacks, r.base.Scan.Stacks, r.head.StandIns()) {
-			if other.State == s.State && other.Key != s.Key {
+			if other.State.Address() == s.State.Address() && other.Key != s.Key {
 				return other.Key.String()
 			}
 		}
@@ -203,7 +203,7 @@ func (r *selector) addMembers(keys []stack.Key) {
 	g := r.head.Graph
 	edges, states := map[string][]api.Edge{}, map[string]stack.State{}
 	for _, s := range r.head.Scan.Stacks {
-		states[s.Key.String()] = s.State
+		states[s.Key.String()] = s.State.Address()
 	}
 	for _, e := range g.Shape().Edges {
 		if _, own := states[e.To]; own && e.Kind != api.UsesModule {
