@@ -53,14 +53,21 @@ changes: [...{
 // startAssistant starts an assistant with one policy.
 func startAssistant(t *testing.T) *assistant {
 	t.Helper()
+	a := startAssistantWith(t, "no-delete.cue", noDelete)
+	a.write("estate.cue", agentSpecification)
+	return a
+}
+
+// startAssistantWith starts an assistant in an empty directory, under the given policy file.
+func startAssistantWith(t *testing.T, name, policy string) *assistant {
+	t.Helper()
 	bin := assizePath(t)
 	tools, err := filepath.Abs(filepath.Join("..", "..", ".bin"))
 	if err != nil {
 		t.Fatal(err)
 	}
-	a := &assistant{t: t, program: bin, dir: t.TempDir(), policy: filepath.Join(t.TempDir(), "no-delete.cue"), temp: t.TempDir()}
-	a.write("estate.cue", agentSpecification)
-	if err := os.WriteFile(a.policy, []byte(noDelete), 0o600); err != nil {
+	a := &assistant{t: t, program: bin, dir: t.TempDir(), policy: filepath.Join(t.TempDir(), name), temp: t.TempDir()}
+	if err := os.WriteFile(a.policy, []byte(policy), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	a.environ = append(os.Environ(), "PATH="+tools+string(os.PathListSeparator)+os.Getenv("PATH"),

@@ -28,6 +28,9 @@ func (o *checkOptions) applyConftest(g *globals) error {
 	if p.Explicit() {
 		return o.applyConftestToNamed(g)
 	}
+	if len(p.Added) > 0 { // its namespaces and no-fail would weaken them
+		return nil
+	}
 	if cfg, ok, err := repo.FindConfig(o.dir); err != nil || ok && cfg.Listed() > 0 {
 		return err
 	}
@@ -49,7 +52,7 @@ func (o *checkOptions) applyConftest(g *globals) error {
 // applyConftestToNamed uses the settings without which named policies could pass by mistake.
 func (o *checkOptions) applyConftestToNamed(g *globals) error {
 	p := &o.policies
-	if !repo.ConftestApplies(o.dir, slices.Concat(p.Any, p.Rego)) {
+	if !repo.ConftestApplies(o.dir, slices.Concat(p.Any, p.Rego, p.Added)) {
 		return nil
 	}
 	c, err := g.ReadConftest(o.dir, p)

@@ -17,9 +17,10 @@ import (
 const mcpHelp = `Run a Model Context Protocol server on standard input and output. An AI assistant can
 use it to plan stacks, apply saved plans, query state and test policies.
 
-Every plan is checked against the --policy files, which are loaded once at startup.
-The assistant cannot change them through the server. An assistant with shell access
-can still run assize without them; see docs/guides/mcp.md.
+Every plan is checked against the policies and checks of assize.yaml, and also against
+the --policy files, which are loaded once at startup. The assistant cannot change those
+files through the server. An assistant with shell access can still run assize without
+them; see docs/guides/mcp.md.
 
 Exits with code 5 if a policy is missing or unusable, or the server fails.`
 
@@ -56,6 +57,6 @@ func newMCPCmd(g *globals) *cobra.Command {
 		},
 	}
 	cmd.Flags().StringVarP(&dir, "chdir", "C", ".", "work in `DIR`")
-	cmd.Flags().StringArrayVar(&policies, "policy", nil, "check every plan against the policy at `ABSOLUTE_PATH` (repeatable)")
+	cmd.Flags().StringArrayVar(&policies, "policy", nil, "also check every plan against the policy at `ABSOLUTE_PATH` (repeatable)")
 	return cmd
 }

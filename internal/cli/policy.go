@@ -42,5 +42,5 @@ func (g *globals) loadPolicies(dir string, flags command.PolicyFlags) (set.Set, 
 
 // evaluationFlagNames returns the names of the flags that select the stack and the policies.
 func evaluationFlagNames() []string {
-	return []string{"chdir", "policy", "rules", "rego", "cue", "namespace", "all-namespaces", "data", "input-shape", "facts", "builtin-errors", "exceptions"}
+	return []string{"chdir", "policy", "add-policy", "rules", "rego", "cue", "namespace", "all-namespaces", "data", "input-shape", "facts", "builtin-errors", "exceptions"}
 }

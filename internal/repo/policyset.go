@@ -23,6 +23,7 @@ type PolicyOptions struct {
 
 	Rules, Rego, CUE, Any []string
 	Exceptions            []string
+	Added                 []string // evaluated in addition to the others, or to those in assize.yaml
 
 	Namespaces, Data []string
 	AllNamespaces    bool
@@ -32,7 +33,7 @@ type PolicyOptions struct {
 	Combine          bool
 }
 
-// Explicit reports whether o names a policy.
+// Explicit reports whether o names a policy that replaces those in assize.yaml.
 func (o PolicyOptions) Explicit() bool { return len(o.Any)+len(o.Rules)+len(o.Rego)+len(o.CUE) > 0 }
 
 // LoadPolicies reads the policies and exceptions for the stack in dir. An
@@ -51,14 +52,20 @@ func LoadPolicies(dir string, o PolicyOptions) (set.Set, error) {
 	if s.Warnings, err = CheckPatterns(lintExplicitPatterns(dir, s.Exceptions)); err != nil {
 		return s, err
 	}
+	named := s.Exceptions
 	if o.Explicit() {
-		s.Policies, err = o.readPolicies(base, s.Exceptions)
+		s.Policies, err = o.readPolicies(base, named)
 	} else {
 		err = loadConfigured(dir, &s)
 	}
 	if err != nil {
 		return s, err
 	}
+	added, err := o.readAdded(base, named)
+	if err != nil {
+		return s, err
+	}
+	s.Policies = append(s.Policies, added...)
 	for i, p := range s.Policies {
 		if p.Err != nil {
 			continue
@@ -89,6 +96,18 @@ func (o PolicyOptions) readPolicies(dir string, exceptions []except.File) (out [
 		}
 	}
 	return out, nil
+}
+
+// addedOrigin keeps added Rego from being compiled together with a repository's, which could weaken it.
+const addedOrigin = -1
+
+// readAdded reads the added policies. The exceptions of an assize.yaml do not apply to them.
+func (o PolicyOptions) readAdded(dir string, exceptions []except.File) ([]set.Policy, error) {
+	added, err := PolicyOptions{Any: o.Added, Exceptions: o.Exceptions}.readPolicies(dir, exceptions)
+	for i := range added {
+		added[i].Origin = addedOrigin
+	}
+	return added, err
 }
 
 // loadConfigured adds the policies from assize.yaml that apply to the stack in dir.

@@ -20,6 +20,7 @@ func (f *PolicyFlags) AddFlags(cmd *cobra.Command) {
 	flags.StringArrayVar(&f.Rules, "rules", nil, "rules, JSON or YAML: `FILE` or directory (repeatable)")
 	flags.StringArrayVar(&f.Rego, "rego", nil, "Rego, by conftest's convention or the decision contract: `FILE` or directory (repeatable)")
 	flags.StringArrayVar(&f.CUE, "cue", nil, "CUE: `FILE` or directory (repeatable)")
+	flags.StringArrayVar(&f.Added, "add-policy", nil, "policy `FILE`, directory or bundle to evaluate in addition to those of assize.yaml (repeatable)")
 	f.AddRegoFlags(cmd)
 	f.AddExceptionFlags(cmd)
 }

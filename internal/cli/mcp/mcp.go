@@ -1,6 +1,6 @@
 // Package mcp is a Model Context Protocol server that lets AI assistants plan and apply
-// under policies fixed at startup. Each tool call runs one assize command in a child
-// process. Arguments are validated so that they cannot be read as flags (docs/guides/mcp.md).
+// under the repository's policies and others that are fixed at startup. Each tool call runs one assize command in a
+// child process. Arguments are validated so that they cannot be read as flags (docs/guides/mcp.md).
 package mcp
 
 import (
@@ -59,8 +59,9 @@ func serveTransport(ctx context.Context, o Options, over mcp.Transport) error {
 // serverInstructions returns the initial instructions for the AI assistant.
 func serverInstructions(p *pinned) string {
 	text := "Plans and applies infrastructure. Call plan, review the result, then call apply. Only saved plans can be applied. " +
-		"Every plan is checked against the policies below; a plan that violates one is not saved. " +
-		"The policies were loaded at startup, and no tool can change them."
+		"Every plan is checked against the repository's policies and checks, and against the policies below. A denied plan is not saved. " +
+		"A soft-mandatory failure needs a person to run assize override. " +
+		"The policies below were loaded at startup, and no tool can change them."
 	for _, file := range p.files {
 		text += "\n- " + file.name + " (" + file.digest + ")"
 	}

@@ -117,11 +117,11 @@ func (p *pinned) copyPaths() []string {
 	return all
 }
 
-// policyFlags returns the flags that make a command use the copies.
+// policyFlags returns the flags that make a command evaluate the copies besides the repository's policies.
 func (p *pinned) policyFlags() []string {
 	var all []string
 	for _, file := range p.files {
-		all = append(all, "--policy", file.copy)
+		all = append(all, "--add-policy", file.copy)
 	}
 	return all
 }

@@ -56,17 +56,17 @@ func (s *server) registerTools(m *mcp.Server) {
 	addTool(m, &mcp.Tool{Name: "check", Annotations: reads,
 		Description: "Validate a CUE specification against its provider schemas without planning."}, s.handleCheck)
 	addTool(m, &mcp.Tool{Name: "plan", Annotations: &mcp.ToolAnnotations{DestructiveHint: &no},
-		Description: "Plan one stack, check the plan against this server's policies, and save it. A plan that violates a policy is not saved (exit code 5)."}, s.handlePlan)
+		Description: "Plan one stack, check the plan against the repository's and this server's policies, and save it. Exit code 5 means that it is denied, or needs a person's override."}, s.handlePlan)
 	addTool(m, &mcp.Tool{Name: "show_plan", Annotations: reads,
 		Description: "Show the changes and policy findings of a saved plan."}, s.showPlan)
 	addTool(m, &mcp.Tool{Name: "apply", Annotations: &mcp.ToolAnnotations{},
-		Description: "Apply a saved plan after checking it against this server's policies again. A stale plan is refused (exit code 3)."}, s.handleApply)
+		Description: "Apply a saved plan after checking it against the repository's and this server's policies again. A stale plan is refused (exit code 3)."}, s.handleApply)
 	addTool(m, &mcp.Tool{Name: "state_query", Annotations: reads,
 		Description: "Evaluate a CUE expression over a stack's state. Sensitive values are masked."}, s.handleQuery)
 	addTool(m, &mcp.Tool{Name: "graph", Annotations: reads,
 		Description: "Show the repository's stacks and their dependencies."}, s.handleGraph)
 	addTool(m, &mcp.Tool{Name: "policy_check", Annotations: reads,
-		Description: "Check a saved plan against this server's policies without applying it."}, s.policyCheck)
+		Description: "Check a saved plan against the repository's and this server's policies without applying it. The repository's checks run only in plan and apply."}, s.policyCheck)
 	addTool(m, &mcp.Tool{Name: "policy_test", Annotations: reads,
 		Description: "Run the policy tests in a directory of the repository."}, s.policyTest)
 }
