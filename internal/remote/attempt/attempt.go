@@ -81,6 +81,8 @@ type Session struct {
 	Digest     string `json:"digest"`             // of the session token, which user code must not see
 	ToolDigest string `json:"tool_digest"`        // of the token for state and private modules
 	Extracts   bool   `json:"extracts,omitempty"` // the runner accepts Manifest.Extract
+
+	GrantVariables bool `json:"grant_variables,omitempty"` // the runner accepts Grant.Variables
 }
 
 // A Manifest describes an attempt. In the policy phase it has no variables or secrets.
@@ -105,6 +107,9 @@ type Manifest struct {
 	Check *checkspec.Spec `json:"check,omitempty"`
 	// ChecksFollow is set in the plan phase of a run that has checks after the plan.
 	ChecksFollow bool `json:"checks_follow,omitempty"`
+
+	// GrantHasVariables is set in the apply phase of a run that has apply-only variables.
+	GrantHasVariables bool `json:"grant_has_variables,omitempty"`
 
 	// LiveRun is another run that may hold the lock which Request.ForceUnlock names.
 	LiveRun string `json:"live_run,omitempty"`
@@ -142,7 +147,7 @@ type Inputs struct {
 	Salt      string     `json:"salt"` // keeps the snapshot's digest from revealing a short secret
 	Variables []Variable `json:"variables"`
 	SSHKey    string     `json:"ssh_key"`
-	// ApplyVariables are never in a manifest; see [Inputs.ForPhase].
+	// ApplyVariables are never in a manifest; they come with the [Grant].
 	ApplyVariables []Variable `json:"apply_variables,omitempty"`
 	// Upstream is a preview.Pending, for a plan-only run of a repository stack.
 	Upstream json.RawMessage `json:"upstream,omitempty"`
@@ -174,7 +179,8 @@ type Heartbeat struct {
 // A Grant lets one attempt start the apply. The runner puts its own observations into
 // Facts.Now and asks the gate again.
 type Grant struct {
-	Facts gate.Facts `json:"facts"`
+	Facts     gate.Facts `json:"facts"`
+	Variables []Variable `json:"variables,omitempty"` // the apply-only ones
 }
 
 // A Result ends an attempt.

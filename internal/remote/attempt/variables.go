@@ -4,20 +4,22 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/internal/check"
-	"github.com/assize-iac/assize/internal/run"
 )
 
 // GitCredentialsVariable holds URLs with a user and password, for Git modules
 // (docs/concepts/execution.md#private-git-modules). It is not passed on to the tool.
 const GitCredentialsVariable = "ASSIZE_GIT_CREDENTIALS"
 
-// ForPhase returns the inputs that a phase's runner gets. An apply also gets the values that
-// its own replace, to redact them; of two variables with one name, the later wins.
-func (i Inputs) ForPhase(phase run.Phase) Inputs {
-	if phase == run.PhaseApply {
-		i.Variables = i.allVariables()
-	}
+// ForManifest returns the inputs that a plan gets, and an apply before its grant.
+func (i Inputs) ForManifest() Inputs {
 	i.ApplyVariables, i.Changed, i.Ignores = nil, nil, check.Ignores{}
+	return i
+}
+
+// WithGranted adds the variables of a [Grant]. The values that they replace stay, to be
+// redacted; of two variables with one name, the later wins.
+func (i Inputs) WithGranted(variables []Variable) Inputs {
+	i.Variables = slices.Concat(i.Variables, variables)
 	return i
 }
 

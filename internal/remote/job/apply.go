@@ -40,46 +40,67 @@ func (j *job) restoreWorkspace(ctx context.Context) error {
 	return j.verifyUnit()
 }
 
-func (j *job) applyPhase(ctx context.Context) error {
+// prepareApply restores the workspace and verifies the plan against it. document is the plan's JSON.
+func (j *job) prepareApply(ctx context.Context, document []byte) (*runner.Saved, error) {
 	if err := j.prepareWorkspace(func() error { return j.restoreWorkspace(ctx) }); err != nil {
-		return err
+		return nil, err
 	}
 	if err := j.configureHost(); err != nil {
-		return err
-	}
-	document, err := j.downloadFile(run.FilePlanJSON)
-	if err != nil {
-		return err
+		return nil, err
 	}
 	if err := j.configureApply(document); err != nil {
-		return err
+		return nil, err
 	}
-	j.explainEphemeralVariables()
-	j.explainApplyOnlyVariables()
 	if err := j.verifyState(ctx); err != nil {
-		return err
+		return nil, err
 	}
+
 	remote := runner.RemotePlan{File: j.planFile(), Document: document, Flags: j.Request.Flags(), Arguments: j.lockArguments()}
 	if j.Repository != nil {
 		remote.Mode = j.Repository.Mode
 	}
 	saved, err := j.stack.TakeRemote(ctx, remote)
+	if err == nil && ctx.Err() != nil {
+		saved.Close()
+		return nil, ctx.Err()
+	}
+	return saved, err
+}
+
+func (j *job) applyPhase(ctx context.Context) error {
+	document, err := j.downloadFile(run.FilePlanJSON)
+	if err != nil {
+		return err
+	}
+	saved, err := j.prepareApply(ctx, document)
 	if err != nil {
 		return err
 	}
 	defer saved.Close()
-	if ctx.Err() != nil {
-		return ctx.Err()
-	}
+
 	var grant attempt.Grant
 	if err := j.server.callAPI(attempt.GrantRoute, struct{}{}, &grant); err != nil {
 		return err
 	}
-	j.granted = true
-	defer func() { j.result.Untouched = saved.Untouched() }()
-	if err := j.installApplyCredentials(ctx); err != nil {
+	j.granted, j.result.Untouched = true, true
+
+	if j.GrantHasVariables { // the new workspace gets the apply's credentials too
+		if saved, err = j.prepareWithVariables(ctx, grant.Variables, document); err != nil {
+			return err
+		}
+		defer saved.Close()
+	} else if err := j.installApplyCredentials(ctx); err != nil {
 		return err
 	}
+	return j.applyGranted(ctx, saved, grant, document)
+}
+
+// applyGranted runs the apply and its hooks.
+func (j *job) applyGranted(ctx context.Context, saved *runner.Saved, grant attempt.Grant, document []byte) error {
+	defer func() { j.result.Untouched = saved.Untouched() }()
+	j.explainEphemeralVariables()
+	j.explainApplyOnlyVariables()
+
 	now := &grant.Facts.Now // all of these were verified above
 	now.Plan, now.Tool, now.Configuration, now.LockFile = saved.Digest, j.Tool, j.Files[run.FileConfiguration], j.Files[run.FileDependencies]
 	decision := gate.Decide(grant.Facts)
@@ -94,7 +115,7 @@ func (j *job) applyPhase(ctx context.Context) error {
 			return err
 		}
 	}
-	err = j.runApply(ctx, saved, decision)
+	err := j.runApply(ctx, saved, decision)
 	j.recordApply(ctx, saved, document, err)
 	j.stack.FinishUnit(ctx, err)
 	if err != nil {

@@ -66,7 +66,7 @@ func connectServer(boot attempt.Bootstrap) (c *client, m attempt.Manifest, err e
 	}
 	session, tool := mint.RunToken(), mint.RunToken()
 	err = c.callAPI(attempt.SessionRoute, attempt.Session{Protocol: attempt.Protocol, Version: executable.Build(), Digest: session.Digest(), ToolDigest: tool.Digest(),
-		Extracts: providerhost.Supported && boot.ProviderHost != hostOff}, &m)
+		Extracts: providerhost.Supported && boot.ProviderHost != hostOff, GrantVariables: true}, &m)
 	c.token, c.toolToken, c.deadline = session.Reveal(), tool.Reveal(), m.Deadline.Add(attempt.KillDelay)
 	return c, m, err
 }

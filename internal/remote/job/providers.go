@@ -96,6 +96,9 @@ func (j *job) fetchProvider(digest string) (string, error) {
 		return dir, nil
 	}
 	dir := filepath.Join(j.work, digest)
+	if resolved, err := filepath.EvalSymlinks(dir); err == nil && j.verified[resolved] == digest {
+		return dir, nil
+	}
 	unpack := func(r io.Reader) error { return archive.UnpackProvider(r, digest, dir) }
 	return dir, j.server.doWithRetry(request{route: attempt.ProviderDownloadRoute, name: digest, receive: unpack})
 }

@@ -40,7 +40,7 @@ func (j *job) openRepository() error {
 	j.printWarnings(warnings...)
 	maps.DeleteFunc(j.settings.Env, func(name string, _ settings.PerMode) bool { return j.ignoresVariable(name) })
 	mode := settings.Mode(j.Repository.Mode)
-	if j.Phase == run.PhaseApply {
+	if j.Phase == run.PhaseApply && !j.awaitsVariables() {
 		mode = settings.Apply
 	}
 	opened, err := runner.Open(runner.Setup{Root: j.tree.Name(), Settings: j.settings, Mode: mode, Environ: j.session.Tool.Env, Private: j.privatePath()})

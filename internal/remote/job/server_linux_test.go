@@ -71,6 +71,7 @@ type fakeServer struct {
 	boot      attempt.Bootstrap
 	sandboxes *sandbox.Local
 	job       *Host // executes the phases instead of a sandbox
+	applyOnly []attempt.Variable
 
 	mu       sync.Mutex
 	stored   map[string][]byte // files, providers, and states by stack
@@ -153,6 +154,7 @@ func (s *fakeServer) serveRunner(mux *http.ServeMux) {
 		attempt.ResultRoute: func(_ http.ResponseWriter, r *http.Request) { json.NewDecoder(r.Body).Decode(&s.result) },
 		attempt.SessionRoute: func(w http.ResponseWriter, _ *http.Request) {
 			m := s.Manifest
+			m.GrantHasVariables = m.Phase == run.PhaseApply && len(s.applyOnly) > 0
 			if m.Phase == run.PhasePolicy {
 				m.Inputs = attempt.Inputs{}
 			}
@@ -177,7 +179,7 @@ func (s *fakeServer) serveRunner(mux *http.ServeMux) {
 			if err != nil {
 				s.t.Error(err)
 			}
-			json.NewEncoder(w).Encode(attempt.Grant{Facts: gate.Facts{Warrant: warrant, Now: b, StackDir: "."}})
+			json.NewEncoder(w).Encode(attempt.Grant{Facts: gate.Facts{Warrant: warrant, Now: b, StackDir: "."}, Variables: s.applyOnly})
 		},
 	} {
 		mux.Handle(route, handler)

@@ -47,6 +47,23 @@ func TestUnitSeesAClone(t *testing.T) {
 	s.expectPhase(run.PhaseApply, run.OutcomeSucceeded, "1 added")
 }
 
+// Terragrunt runs the unit's commands before the grant too.
+func TestUnitGetsApplyOnlyVariables(t *testing.T) {
+	s := newUnitServer(t, `locals { seen = run_cmd("sh", "-c", "echo key=$KEY. >&2") }
+inputs = { value = get_env("VALUE", "a") }`)
+	s.applyOnly = []attempt.Variable{applyOnlyEnv("KEY", "granted"), applyOnlyEnv("VALUE", "unplanned")}
+	s.runPlanPhases()
+
+	s.fault = refuseGrant
+	assertLacks(t, s.expectPhase(run.PhaseApply, run.OutcomeFailed, "key=."), "key=granted.")
+
+	s.fault = nil
+	s.expectPhase(run.PhaseApply, run.OutcomeFailed, "key=granted.", "changed")
+
+	s.applyOnly = s.applyOnly[:1]
+	s.expectPhase(run.PhaseApply, run.OutcomeSucceeded, "key=granted.", "1 added")
+}
+
 func TestUnitCannotReadHistory(t *testing.T) {
 	s := newUnitServer(t, `inputs = { value = run_cmd("sh", "-c", "git describe || echo none") }`)
 	s.expectPhase(run.PhasePlan, run.OutcomeFailed, "a run_cmd calls git describe")

@@ -56,7 +56,7 @@ func (j *job) nameTree() error {
 	if name == "." || !filepath.IsLocal(name) {
 		return errors.New("a Terragrunt unit runs in a directory with its repository's name, which is unknown; connect the repository, and start a new run")
 	}
-	former, dir := j.tree.Name(), filepath.Join(j.work, "checkout", name)
+	former, dir := j.tree.Name(), filepath.Join(j.work, checkoutDir, name)
 	if err := os.Mkdir(filepath.Dir(dir), 0o755); err != nil {
 		return err
 	}

@@ -27,6 +27,13 @@ const (
 	erroredFile = "errored.tfstate"
 )
 
+// Directories in the runner's own.
+const (
+	configDir   = "config"
+	checkoutDir = "checkout" // see [job.nameTree]
+	privateDir  = "private"
+)
+
 const platform = runtime.GOOS + "_" + runtime.GOARCH
 
 type object = map[string]any
@@ -49,7 +56,7 @@ func (j *job) prepareWorkspace(populate func() error) (err error) {
 		}
 		verified <- err
 	}()
-	j.session.Tool, j.session.Dir, j.session.Terse = tool, filepath.Join(j.work, "config"), true
+	j.session.Tool, j.session.Dir, j.session.Terse = tool, filepath.Join(j.work, configDir), true
 	j.session.Release = j.Tool.Version
 	if err := os.Mkdir(j.session.Dir, 0o755); err != nil {
 		return err
@@ -70,7 +77,7 @@ func (j *job) prepareWorkspace(populate func() error) (err error) {
 // privatePath returns a path among the runner's own files. They are outside the
 // configuration, where fileset and archive_file would find them.
 func (j *job) privatePath(name ...string) string {
-	return filepath.Join(append([]string{j.work, "private"}, name...)...)
+	return filepath.Join(append([]string{j.work, privateDir}, name...)...)
 }
 
 func (j *job) planFile() string { return j.privatePath("run.tfplan") }

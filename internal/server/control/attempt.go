@@ -77,7 +77,7 @@ func (c *Control) OpenSession(ctx context.Context, bootstrap identity.Token, s a
 	if a.Phase == run.PhaseCheck {
 		err = c.describeCheck(ctx, r, &m)
 	} else if a.Phase != run.PhasePolicy {
-		m.Inputs, err = c.toolInputs(ctx, r, a.Phase)
+		err = c.describeInputs(ctx, a, r, s, &m)
 	} else if s.Extracts && r.HostUse != "" && c.runs.ProviderHost != "off" {
 		m.Extract, err = c.store.AssignExtraction(ctx, a)
 	}
@@ -166,14 +166,24 @@ func (c *Control) GrantApply(ctx context.Context, a postgres.Attempt) (attempt.G
 	if a.Phase != run.PhaseApply {
 		return attempt.Grant{}, problem.New(api.Forbidden, "the %s phase cannot apply", a.Phase)
 	}
-	r, err := c.store.GrantApply(ctx, a)
+
+	r, err := c.store.AttemptRun(ctx, a)
+	if err != nil {
+		return attempt.Grant{}, err
+	}
+	inputs, err := c.runInputs(ctx, r) // first, so that a failure does not use up the grant
+	if err != nil {
+		return attempt.Grant{}, err
+	}
+
+	r, err = c.store.GrantApply(ctx, a)
 	if err != nil {
 		return attempt.Grant{}, err
 	}
 	if r.Granted == nil {
 		return attempt.Grant{}, problem.New(api.Refused, "the apply is refused; the run's status is now %s", r.Stage)
 	}
-	return attempt.Grant{Facts: r.Facts(r.Now, time.Time{})}, nil
+	return attempt.Grant{Facts: r.Facts(r.Now, time.Time{}), Variables: inputs.ApplyVariables}, nil
 }
 
 // EndAttempt records a runner's result. After the last attempt before the review it evaluates the policies

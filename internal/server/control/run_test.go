@@ -76,7 +76,7 @@ type session struct {
 }
 
 func (s session) request() attempt.Session {
-	return attempt.Session{Protocol: attempt.Protocol, Digest: s.token.Digest(), ToolDigest: s.tool.Digest(), Extracts: true}
+	return attempt.Session{Protocol: attempt.Protocol, Digest: s.token.Digest(), ToolDigest: s.tool.Digest(), Extracts: true, GrantVariables: true}
 }
 
 // claimAttempt opens the next attempt, which must be of phase; "" expects none.

@@ -47,7 +47,7 @@ func (c *Control) readCheck(ctx context.Context, r *postgres.Run, p run.Policy) 
 
 // toolInputs returns the inputs of a plan or an apply. The secrets of checks are
 // left out, because the configuration's code could read them.
-func (c *Control) toolInputs(ctx context.Context, r *postgres.Run, phase run.Phase) (attempt.Inputs, error) {
+func (c *Control) toolInputs(ctx context.Context, r *postgres.Run) (attempt.Inputs, error) {
 	inputs, err := c.runInputs(ctx, r)
 	if err != nil {
 		return attempt.Inputs{}, err
@@ -69,7 +69,7 @@ func (c *Control) toolInputs(ctx context.Context, r *postgres.Run, phase run.Pha
 		withheld = append(withheld, spec.Secrets...)
 	}
 	inputs.Variables = slices.DeleteFunc(inputs.Variables, func(v attempt.Variable) bool { return isSecret(v) && slices.Contains(withheld, v.Key) })
-	return inputs.ForPhase(phase), nil
+	return inputs, nil
 }
 
 // endStep ends a successful attempt of the policy or check phase. The run's last one also

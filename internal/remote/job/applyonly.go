@@ -1,0 +1,45 @@
+package job
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/assize-iac/assize/internal/remote/attempt"
+	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/tofu"
+)
+
+// awaitsVariables reports whether the apply still lacks its apply-only variables. Until then it uses
+// the plan's settings too, because those of the apply may name an identity that needs them.
+func (j *job) awaitsVariables() bool { return j.GrantHasVariables && !j.granted }
+
+// prepareWithVariables repeats [job.prepareApply] with the grant's variables. Adding them to the
+// prepared session would not do: they can change the options, the backend and Terragrunt's
+// inputs, which must all be verified again (docs/guides/secrets.md#apply-only-variables).
+func (j *job) prepareWithVariables(ctx context.Context, variables []attempt.Variable, document []byte) (*runner.Saved, error) {
+	if err := j.discardWorkspace(); err != nil {
+		return nil, fmt.Errorf("cannot clear the working directory for the apply-only variables: %w", err)
+	}
+
+	j.Inputs = j.Inputs.WithGranted(variables)
+	j.addSecrets(nil)
+	fmt.Fprintln(j.log, "The apply is granted. Preparing it again with the apply-only variables...")
+	return j.prepareApply(ctx, document)
+}
+
+// discardWorkspace undoes [job.prepareApply], but keeps the downloaded tool and providers.
+func (j *job) discardWorkspace() error {
+	j.stack.StopUnit()
+	*j.stack = runner.Stack{Session: tofu.Session{Stopwatch: j.session.Stopwatch, Recorder: j.session.Recorder, Kill: j.session.Kill}}
+	j.module, j.edited, j.local, j.unit = nil, nil, localState{}, unitRecord{}
+	j.result.OwnBackend = false
+
+	for _, dir := range []string{configDir, checkoutDir, privateDir} {
+		if err := os.RemoveAll(filepath.Join(j.work, dir)); err != nil {
+			return err
+		}
+	}
+	return nil
+}

@@ -1,0 +1,35 @@
+package control
+
+import (
+	"context"
+
+	"github.com/assize-iac/assize/internal/remote/attempt"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+// describeInputs gives the manifest of a plan or an apply its inputs. Apply-only variables leave
+// the server only through [Control.GrantApply].
+func (c *Control) describeInputs(ctx context.Context, a postgres.Attempt, r *postgres.Run, s attempt.Session, m *attempt.Manifest) error {
+	inputs, err := c.toolInputs(ctx, r)
+	if err != nil {
+		return err
+	}
+
+	m.Inputs = inputs.ForManifest()
+	if a.Phase != run.PhaseApply || len(inputs.ApplyVariables) == 0 {
+		return nil
+	}
+	if s.GrantVariables {
+		m.GrantHasVariables = true
+		return nil
+	}
+
+	// An older runner reads variables only from the manifest, so its grant is decided now.
+	grant, err := c.GrantApply(ctx, a)
+	if err != nil {
+		return err
+	}
+	m.Inputs = m.Inputs.WithGranted(grant.Variables)
+	return nil
+}
