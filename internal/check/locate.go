@@ -31,16 +31,6 @@ func (r Report) Locate(dir string, read func(path string) ([]byte, bool)) Report
 	return r
 }
 
-// The ends of the messages of results whose file is not known.
-const (
-	ambiguousNote  = " (the report's path fits several files)"
-	unanchoredNote = " (the command changes its directory, so the report's path may start elsewhere)"
-)
-
-func (r Result) hasUnknownFile() bool {
-	return !r.Located && (strings.Contains(r.Message, ambiguousNote) || strings.Contains(r.Message, unanchoredNote))
-}
-
 type locator struct {
 	dir    string
 	origin Origin
@@ -64,7 +54,8 @@ func (l *locator) locateResult(r *Result) {
 	if len(files) > 1 {
 		files = slices.DeleteFunc(files, func(s *source) bool { return !s.matchesResult(*r) })
 		if len(files) != 1 {
-			r.Message += ambiguousNote
+			r.UnknownFile = true
+			r.Message += " (the report's path fits several files)"
 			return
 		}
 	}
@@ -79,7 +70,8 @@ func (l *locator) locateResult(r *Result) {
 		return
 	case path.IsAbs(r.File):
 	case !certain && !quoted:
-		r.Message += unanchoredNote
+		r.UnknownFile = true
+		r.Message += " (the command changes its directory, so the report's path may start elsewhere)"
 		return
 	case !r.Exact && !quoted:
 		r.Relative = r.File

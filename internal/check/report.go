@@ -103,6 +103,8 @@ type Result struct {
 
 	Unverified bool   `json:"unverified,omitempty"` // File is only the best guess
 	Relative   string `json:"relative,omitempty"`   // the reported path, if nothing confirms where it starts
+
+	UnknownFile bool `json:"unknown_file,omitempty"` // several files fit, or the path may start anywhere
 }
 
 // A Severity is a level of SARIF.

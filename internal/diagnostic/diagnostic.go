@@ -20,6 +20,12 @@ const (
 	StepApply = "apply"
 )
 
+// The codes of diagnostics.
+const (
+	UnitSkipped = "unit_skipped" // a Terragrunt unit's exclude block applies
+	UnitFailed  = "unit_failed"  // Terragrunt itself has failed, and the summary quotes it
+)
+
 // AppliedBut starts the error of a step that follows a complete apply.
 const AppliedBut = "the plan was applied, but "
 

@@ -88,7 +88,7 @@ type Plan struct {
 func Describe(r *run.Remote, at Location) (Statement, error) {
 	if !r.Stage.Final() {
 		return Statement{}, problem.New(api.Conflict, "run %s has no evidence until it ends: its status is %s", r.ID, r.Stage).
-			WithHint("assize run show %s", r.ID)
+			WithAction(problem.ShowRun.For(r.ID))
 	}
 	p := Predicate{
 		Location: at, Run: r.ID, Status: r.Stage, Operation: r.Request.Operation(), Creator: r.Creator,

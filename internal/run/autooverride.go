@@ -17,7 +17,7 @@ func (r *Remote) CheckToolOverride() error {
 		for _, p := range r.Policies {
 			if p.Name == soft.Policy && p.Kind != PolicyPublished {
 				return problem.New(api.Refused, "the mandatory policy %s cannot be overridden by -auto-approve or the remote backend", p.Name).
-					WithHint("assize run override %s --justification TEXT", r.ID)
+					WithAction(problem.OverrideRun.For(r.ID, "--justification", "TEXT"))
 			}
 		}
 	}

@@ -62,7 +62,7 @@ func (r *Remote) backendLockAdvice() string {
 // ForceCancel gives up on a plan or apply that ignores [Remote.Cancel]. The driver kills it.
 func (r *Remote) ForceCancel(by Actor, comment string) error {
 	if !r.CancelRequested() {
-		return problem.New(api.Conflict, "cannot force-cancel run %s before it is canceled", r.ID).WithHint("assize run cancel %s", r.ID)
+		return problem.New(api.Conflict, "cannot force-cancel run %s before it is canceled", r.ID).WithAction(problem.CancelRun.For(r.ID))
 	}
 	if err := cmp.Or(r.requireStage("force-cancel", StagePlanning, StageApplying), ValidateText("comment", comment)); err != nil {
 		return err

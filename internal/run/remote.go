@@ -273,5 +273,5 @@ func (r *Remote) requireStage(verb string, stages ...Stage) error {
 	if r.Stage.In(stages...) {
 		return nil
 	}
-	return problem.New(api.Conflict, "cannot %s run %s: its status is %s", verb, r.ID, r.Stage).WithHint("assize run show %s", r.ID)
+	return problem.New(api.Conflict, "cannot %s run %s: its status is %s", verb, r.ID, r.Stage).WithAction(problem.ShowRun.For(r.ID))
 }

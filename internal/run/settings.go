@@ -53,14 +53,14 @@ func (s Settings) Directory() string { return path.Clean(strings.TrimLeft(s.Work
 func (s Settings) Admit(q Request) error {
 	switch {
 	case q.Destroy && !s.AllowDestroyPlan:
-		return problem.New(api.Invalid, "the stack does not allow destroy plans").WithHint("assize stack set STACK --allow-destroy")
+		return problem.New(api.Invalid, "the stack does not allow destroy plans").WithAction(problem.SetStack.For("STACK", "--allow-destroy"))
 	case len(q.Replace) > 0 && (q.Destroy || q.RefreshOnly):
 		return problem.New(api.Invalid, "a destroy or refresh-only run cannot replace resources").WithHint("use the normal planning mode, or name nothing to replace")
 	case q.PlanOnly && q.Commit != "" && !s.SpeculativeEnabled:
-		return problem.New(api.Invalid, "the stack does not allow speculative plans of commits").WithHint("assize stack set STACK --speculative-plans")
+		return problem.New(api.Invalid, "the stack does not allow speculative plans of commits").WithAction(problem.SetStack.For("STACK", "--speculative-plans"))
 	case strings.HasPrefix(s.Directory()+"/", "../"):
 		return problem.New(api.Invalid, "the working directory %q is outside the configuration", s.WorkingDirectory).
-			WithHint("assize stack set STACK --working-directory DIR")
+			WithAction(problem.SetStack.For("STACK", "--working-directory", "DIR"))
 	}
 	return q.Validate()
 }
@@ -117,7 +117,7 @@ func ValidateExecution(mode, pool string) error {
 	case mode != "" && mode != ModeLocal && mode != ModeRemote && mode != ModeAgent:
 		return problem.New(api.Invalid, "invalid execution mode %.40q: must be local, remote or agent", mode)
 	case mode == ModeAgent && pool == "":
-		return problem.New(api.Invalid, "an agent pool must be specified when using 'agent' execution mode").WithHint("assize stack set STACK --agent-pool POOL")
+		return problem.New(api.Invalid, "an agent pool must be specified when using 'agent' execution mode").WithAction(problem.SetStack.For("STACK", "--agent-pool", "POOL"))
 	case mode != ModeAgent && pool != "":
 		return problem.New(api.Invalid, "an agent pool must not be specified unless using 'agent' execution mode")
 	}

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/diagnostic"
 )
 
 // The texts about a Terragrunt unit that turns out to be excluded when it is planned.
@@ -15,5 +16,5 @@ const (
 // IsSkipped reports whether the run has skipped its unit instead of planning it.
 func (r *Remote) IsSkipped() bool {
 	return r.Stage == StageFinished && !r.HasChanges &&
-		slices.ContainsFunc(r.Report.Diagnostics, func(d api.Diagnostic) bool { return d.Summary == SkipWarning })
+		slices.ContainsFunc(r.Report.Diagnostics, func(d api.Diagnostic) bool { return diagnostic.Code(d) == diagnostic.UnitSkipped })
 }

@@ -30,11 +30,13 @@ func (s *Stack) diagnoseFailure(failure *unitrun.Failure) api.Diagnostic {
 	if r := s.Session.Recorder; r != nil {
 		output = r.Secrets().Text(output)
 	}
+	code := ""
 	if len(failure.Hooks) == 0 {
+		code = diagnostic.UnitFailed
 		output = unitrun.DropConsequences(strings.ReplaceAll(output, s.root+"/", ""))
 		summary, output = strings.TrimSuffix("Terragrunt failed: "+unitrun.FindCause(output), ": "), unitrun.TrimCause(output)
 	}
-	return api.Diagnostic{Severity: api.SeverityError, Step: diagnostic.StepInit, Summary: summary, Detail: output}
+	return api.Diagnostic{Code: code, Severity: api.SeverityError, Step: diagnostic.StepInit, Summary: summary, Detail: output}
 }
 
 // describeFailure names the hooks that have failed, without an article.

@@ -29,9 +29,11 @@ func (j *job) recordApply(ctx context.Context, saved *runner.Saved, document []b
 }
 
 // reportWarning adds a warning to the log and to the report, which pull requests show.
-func (j *job) reportWarning(summary, detail string) {
+func (j *job) reportWarning(summary, detail string) { j.reportCodedWarning("", summary, detail) }
+
+func (j *job) reportCodedWarning(code, summary, detail string) {
 	j.printWarnings(summary + ". " + detail)
-	warning := api.Diagnostic{Severity: "warning", Step: "plan", Summary: summary, Detail: j.secrets.Text(detail)}
+	warning := api.Diagnostic{Code: code, Severity: "warning", Step: "plan", Summary: summary, Detail: j.secrets.Text(detail)}
 	j.result.Report.Diagnostics = append(j.result.Report.Diagnostics, warning)
 }
 

@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/remote/attempt/archive"
 	"github.com/assize-iac/assize/internal/repo/scan"
@@ -126,7 +127,7 @@ func (j *job) warnOfUnit() {
 
 // skipUnit gives an excluded unit the plan of an empty configuration, so that its rollout goes on.
 func (j *job) skipUnit(ctx context.Context, reason error) error {
-	j.reportWarning(run.SkipWarning, reason.Error())
+	j.reportCodedWarning(diagnostic.UnitSkipped, run.SkipWarning, reason.Error())
 	j.result.ExtraSteps = true
 	session := tofu.Session{Tool: j.session.Tool, Release: j.session.Release, Dir: j.privatePath("empty"), Out: io.Discard, Err: j.log}
 	session.Tool.Env = []string{"CHECKPOINT_DISABLE=1"} // without the stack's options, workspace and encryption

@@ -30,7 +30,7 @@ func (c *Control) findProfile(ctx context.Context, who identity.Principal, in v1
 			return p, err
 		}
 	}
-	return workload.Profile{}, cmp.Or(err, error(problem.New(api.NotFound, "credential profile %.90q not found", in.Profile).WithHint("assize credential list")))
+	return workload.Profile{}, cmp.Or(err, error(problem.New(api.NotFound, "credential profile %.90q not found", in.Profile).WithAction(problem.ListCredentials.Action())))
 }
 
 // CredentialProfiles lists the profiles of the named organisation.

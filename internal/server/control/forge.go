@@ -188,9 +188,9 @@ func (c *Control) namedForge(ctx context.Context, who identity.Principal, organi
 	case len(all) == 0:
 		return OpenForge{}, problem.New(api.NotFound, "the organisation has no forge").WithHint("open %s/setup, or run: assize forge add --help", c.runs.URL)
 	case name == "":
-		return OpenForge{}, problem.New(api.Invalid, "the organisation has several forges").WithHint("choose one with --forge; see: assize forge list")
+		return OpenForge{}, problem.New(api.Invalid, "the organisation has several forges").WithAction(problem.ListForges.Action().Between("choose one with --forge; see: ", ""))
 	}
-	return OpenForge{}, problem.New(api.NotFound, "forge %.100q not found", name).WithHint("run: assize forge list")
+	return OpenForge{}, problem.New(api.NotFound, "forge %.100q not found", name).WithAction(problem.ListForges.Action().Between("run: ", ""))
 }
 
 // DeleteForge deletes a forge and its credentials.

@@ -183,7 +183,7 @@ func reserveModuleVersion(ctx context.Context, u *postgres.Update, who identity.
 		return version, err
 	case version.Digest != "":
 		return version, problem.New(api.Conflict, "version %s of module %s/%s already exists", number, at.Name, at.Provider).
-			WithHint("publish a new version, or first run assize module delete %s/%s %s", at.Name, at.Provider, number)
+			WithAction(problem.DeleteModule.For(at.Name+"/"+at.Provider, number).Between("publish a new version, or first run ", ""))
 	case version.Created.IsZero():
 		version.ID = cmp.Or(id, version.ID)
 		return u.CreateResource(ctx, who, version)
@@ -201,7 +201,7 @@ func (c *Control) DeleteModule(ctx context.Context, who identity.Principal, at v
 		case err != nil:
 			return err
 		case module.Created.IsZero():
-			return problem.New(api.NotFound, "module %s/%s not found", at.Name, at.Provider).WithHint("assize module list")
+			return problem.New(api.NotFound, "module %s/%s not found", at.Name, at.Provider).WithAction(problem.ListModules.Action())
 		case number == "":
 			return u.DeleteResource(ctx, who, postgres.Module, module.ID)
 		}
@@ -210,7 +210,7 @@ func (c *Control) DeleteModule(ctx context.Context, who identity.Principal, at v
 			return err
 		}
 		if version.Created.IsZero() {
-			return problem.New(api.NotFound, "module %s/%s has no version %.128q", at.Name, at.Provider, number).WithHint("assize module list")
+			return problem.New(api.NotFound, "module %s/%s has no version %.128q", at.Name, at.Provider, number).WithAction(problem.ListModules.Action())
 		}
 		return u.DeleteResource(ctx, who, postgres.ModuleVersion, version.ID)
 	})

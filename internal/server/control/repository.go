@@ -23,7 +23,8 @@ func (c *Control) ForgeClient(ctx context.Context, r forge.Repository) (forge.Cl
 		return nil, err
 	}
 	if len(found) == 0 || r.Inaccessible {
-		return nil, problem.New(api.Refused, "the forge no longer gives access to %s", r.Name).WithHint("restore the access, then run: assize repo connect OWNER/NAME")
+		return nil, problem.New(api.Refused, "the forge no longer gives access to %s", r.Name).
+			WithAction(problem.ConnectRepo.For("OWNER/NAME").Between("restore the access, then run: ", ""))
 	}
 	return found[0].Host.Client(r), nil
 }

@@ -235,7 +235,7 @@ func (c *Control) ForceExecuteRun(ctx context.Context, who identity.Principal, i
 		case !r.NeedsLock():
 			return nil
 		case r.Granted != nil:
-			return problem.New(api.Conflict, "run %s has started to apply", r.ID).WithHint("assize run show %s", r.ID)
+			return problem.New(api.Conflict, "run %s has started to apply", r.ID).WithAction(problem.ShowRun.For(r.ID))
 		case r.Stage.Reviewable() || r.Stage == run.StageQueued:
 			return r.Discard(by, comment)
 		}

@@ -102,7 +102,7 @@ func (c *Control) AddStack(ctx context.Context, u *postgres.Update, who identity
 	}
 	created, err := u.CreateStack(ctx, who, s)
 	if err == nil && created.Organisation != s.Organisation {
-		return created, problem.New(api.NotFound, "the project belongs to another organisation").WithHint("assize project list")
+		return created, problem.New(api.NotFound, "the project belongs to another organisation").WithAction(problem.ListProjects.Action())
 	}
 	return created, err
 }

@@ -53,7 +53,7 @@ func (c *Control) ChangeVariables(ctx context.Context, who identity.Principal, o
 		}
 		x.HCL, x.Sensitive, x.Missing = wanted.HCL, x.Sensitive || wanted.Sensitive, false
 		if x.Value, err = c.encryptValue(ctx, x.ID, wanted.Value); err != nil {
-			return nil, problem.New(problem.Code(err), "variable %.100q: %w", x.Key, err).WithHint("%s", problem.Hint(err))
+			return nil, problem.New(problem.Code(err), "variable %.100q: %w", x.Key, err).WithHintOf(err)
 		}
 		set = append(set, x)
 	}

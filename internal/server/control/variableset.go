@@ -52,7 +52,7 @@ func (c *Control) CreateVariableSet(ctx context.Context, who identity.Principal,
 	return updateResult(ctx, c, func(u *postgres.Update) (postgres.VariableSet, error) {
 		created, err := u.CreateVariableSet(ctx, who, s)
 		if err == nil && created.Organisation != s.Organisation {
-			return created, problem.New(api.NotFound, "the project belongs to another organisation").WithHint("assize project list")
+			return created, problem.New(api.NotFound, "the project belongs to another organisation").WithAction(problem.ListProjects.Action())
 		}
 		return created, err
 	})

@@ -158,7 +158,7 @@ func extractDirectory(commit []byte, dir string) ([]byte, error) {
 		}
 	}
 	if !found {
-		return nil, problem.New(api.Invalid, "the commit has no directory %q", dir).WithHint("correct it with: assize repo link --directory")
+		return nil, problem.New(api.Invalid, "the commit has no directory %q", dir).WithAction(problem.LinkRepo.Action("--directory").Between("correct it with: ", ""))
 	}
 	err = errors.Join(to.Close(), compressed.Close())
 	return out.Bytes(), err

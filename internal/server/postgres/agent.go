@@ -19,7 +19,7 @@ const sqlAuthenticateAgent = `
 func (s *Store) AuthenticateAgent(ctx context.Context, token identity.Token) (pool, id string, err error) {
 	err = s.pool.QueryRow(ctx, sqlAuthenticateAgent, cachedArgs{"digest": token.Digest()}).Scan(&pool, &id)
 	if errors.Is(err, pgx.ErrNoRows) {
-		return "", "", problem.New(api.Unauthenticated, "invalid or revoked agent token").WithHint("assize agent token create POOL")
+		return "", "", problem.New(api.Unauthenticated, "invalid or revoked agent token").WithAction(problem.CreateAgentToken.For("POOL"))
 	}
 	return pool, id, translateError(err)
 }

@@ -35,7 +35,7 @@ func (p AgentPool) Admit(s Stack) error {
 	case p.Organisation != s.Organisation:
 		return notFound()
 	case slices.Contains(p.Excluded, s.ID) || !p.ForAll && !slices.Contains(p.Allowed, s.ID) && !slices.Contains(p.AllowedProjects, s.Project):
-		return problem.New(api.Invalid, "agent pool %s does not allow stack %s", p.Name, s.Name).WithHint("change its scope with: assize agent pool set")
+		return problem.New(api.Invalid, "agent pool %s does not allow stack %s", p.Name, s.Name).WithAction(problem.SetAgentPool.Action().Between("change its scope with: ", ""))
 	}
 	return nil
 }

@@ -119,7 +119,7 @@ func (u *Update) DeleteConnection(ctx context.Context, who identity.Principal, c
 		}
 		tag, err := u.tx.Exec(ctx, sqlDeleteConnection, pgx.NamedArgs{"id": c.ID, "organisation": c.Organisation})
 		if err == nil && tag.RowsAffected() == 0 {
-			return problem.New(api.Conflict, "forge %s still has connected repositories", c.Name).WithHint("run: assize repo disconnect OWNER/NAME")
+			return problem.New(api.Conflict, "forge %s still has connected repositories", c.Name).WithAction(problem.DisconnectRepo.For("OWNER/NAME").Between("run: ", ""))
 		}
 		return err
 	})

@@ -125,7 +125,7 @@ func (v *View) refuseCall(c call, sees bool) error {
 		return notFound()
 	}
 	return problem.New(api.Forbidden, "permission denied for %s: requires %s", c.action, c.needs).
-		WithHint("ask an organisation owner for the %s role or a higher one (assize grant give)", cmp.Or(c.needs.LeastRole(), identity.Owner))
+		WithAction(problem.GiveGrant.Action().Between("ask an organisation owner for the "+string(cmp.Or(c.needs.LeastRole(), identity.Owner))+" role or a higher one (", ")"))
 }
 
 func notFound() *problem.Error {

@@ -230,10 +230,10 @@ func lockedBy(l *Lock) *problem.Error {
 		period += ", reserved until " + l.Expires.Format(time.RFC3339)
 	}
 	p := problem.New(api.Locked, "the stack %s %q since %s%s", lockedByPhrase(l.Holder.Kind), l.Holder.Name, period, reasonSuffix(l.Reason)).
-		WithHint("wait, or contact the lock holder; to break the lock, use assize stack unlock --force or tofu force-unlock")
+		WithAction(problem.UnlockStack.Action("--force").Between("wait, or contact the lock holder; to break the lock, use ", " or tofu force-unlock"))
 	if l.Holder.Kind == identity.Runner {
 		id := l.Holder.ID
-		p = p.WithHint("a run's lock cannot be broken; wait, or use assize run cancel %s, or assize run recover %s if it is uncertain", id, id)
+		p = p.WithAction(problem.RecoverRun.For(id).Between("a run's lock cannot be broken; wait, or use assize run cancel "+id+", or ", " if it is uncertain"))
 	}
 	p.Cause = &Held{Lock: *l}
 	return p

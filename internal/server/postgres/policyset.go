@@ -97,7 +97,7 @@ func (u *Update) DeletePolicySet(ctx context.Context, who identity.Principal, ke
 			}
 			tag, err := u.tx.Exec(ctx, sqlDeletePolicySet, pgx.NamedArgs{"id": id})
 			if err == nil && tag.RowsAffected() == 0 {
-				return problem.New(api.Conflict, "policy set %s is still attached", c.detail["name"]).WithHint("detach it first; see assize policy attachments")
+				return problem.New(api.Conflict, "policy set %s is still attached", c.detail["name"]).WithAction(problem.ListAttachments.Action().Between("detach it first; see ", ""))
 			}
 			return err
 		})

@@ -27,7 +27,7 @@ func (u *Update) snapshotPolicies(ctx context.Context, s Stack, runID string) ([
 		// Attaching refuses this, but a stack can move to another project afterwards.
 		if slices.ContainsFunc(all, func(q run.Policy) bool { return q.Set == p.Set && q.Attachment != p.Attachment }) {
 			return nil, problem.New(api.Conflict, "policy set %s is attached to both stack %s and its project", p.SetName, s.Name).
-				WithHint("assize policy detach %s --stack %s", p.SetName, s.Name)
+				WithAction(problem.DetachPolicy.For(p.SetName, "--stack", s.Name))
 		}
 		if p.Kind == run.PolicyPublished {
 			u.addReference(runID, KindPolicyBundle, s.Organisation, p.Digest)

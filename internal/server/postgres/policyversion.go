@@ -24,7 +24,7 @@ func (p PolicyVersion) RequirePublished() error {
 	if p.Status == v1.PolicyPublished {
 		return nil
 	}
-	return problem.New(api.Conflict, "%s@%d is not published: its status is %s", p.SetName, p.Number, p.Status).WithHint("assize policy list %s", p.SetName)
+	return problem.New(api.Conflict, "%s@%d is not published: its status is %s", p.SetName, p.Number, p.Status).WithAction(problem.ListPolicies.For(p.SetName))
 }
 
 // BuildPolicy is the job that builds a pending version.

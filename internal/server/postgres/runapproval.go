@@ -109,7 +109,7 @@ func (u *Update) SetApprovalRule(ctx context.Context, who identity.Principal, st
 		}
 		tag, err := u.tx.Exec(ctx, sqlSetApprovalRule, pgx.NamedArgs{"stack": stack, "rule": json.RawMessage(text), "teams": rule.Teams, "organisation": s.Organisation})
 		if err == nil && tag.RowsAffected() == 0 {
-			return problem.New(api.Invalid, "invalid approval rule: a team is not in the stack's organisation").WithHint("assize team list")
+			return problem.New(api.Invalid, "invalid approval rule: a team is not in the stack's organisation").WithAction(problem.ListTeams.Action())
 		}
 		return err
 	})

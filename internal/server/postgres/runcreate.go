@@ -216,11 +216,12 @@ func (u *Update) admitRun(ctx context.Context, s Stack) (pool string, err error)
 		return "", err
 	case mode != run.ModeRemote && mode != run.ModeAgent:
 		return "", problem.New(api.Invalid, "stack %s has execution mode %s; the server only runs stacks in remote or agent mode", s.Name, mode).
-			WithHint("assize stack set %s --execution-mode remote", s.Name)
+			WithAction(problem.SetStack.For(s.Name, "--execution-mode", "remote"))
 	case mode == run.ModeAgent && pool == "":
-		return "", problem.New(api.Invalid, "stack %s is not allowed to use its agent pool", s.Name).WithHint("change the pool's scope with: assize agent pool set")
+		return "", problem.New(api.Invalid, "stack %s is not allowed to use its agent pool", s.Name).
+			WithAction(problem.SetAgentPool.Action().Between("change the pool's scope with: ", ""))
 	case active >= activeRunsMax:
-		return "", problem.New(api.Conflict, "stack %s has reached its limit of %d unfinished runs", s.Name, activeRunsMax).WithHint("assize run list %s", s.Name)
+		return "", problem.New(api.Conflict, "stack %s has reached its limit of %d unfinished runs", s.Name, activeRunsMax).WithAction(problem.ListRuns.For(s.Name))
 	}
 	return pool, u.checkLaunch(ctx, s, run.PhasePlan)
 }
@@ -262,7 +263,8 @@ func (u *Update) selectConfiguration(ctx context.Context, s Stack, q *run.Reques
 		return "", "", link.missingCommit()
 	}
 	if errors.Is(err, pgx.ErrNoRows) || err == nil && archive == "" {
-		err = problem.New(api.Invalid, "the run's configuration version has not been uploaded to stack %s", s.Name).WithHint("run tofu apply, or pass --archive to assize run start")
+		err = problem.New(api.Invalid, "the run's configuration version has not been uploaded to stack %s", s.Name).
+			WithAction(problem.StartRun.Action().Between("run tofu apply, or pass --archive to ", ""))
 	}
 	q.PlanOnly = q.PlanOnly || speculative
 	return archive, uploader, err

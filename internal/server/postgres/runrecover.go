@@ -36,7 +36,7 @@ func (u *Update) requireRecovered(ctx context.Context, stack string) error {
 	if err := u.tx.QueryRow(ctx, sqlUncertainRun, pgx.NamedArgs{"stack": stack}).Scan(&id); err != nil || id == "" {
 		return err
 	}
-	return problem.New(api.Conflict, "an earlier apply of the stack was interrupted").WithHint("run: assize run recover %s", id)
+	return problem.New(api.Conflict, "an earlier apply of the stack was interrupted").WithAction(problem.RecoverRun.For(id).Between("run: ", ""))
 }
 
 // RecoverRun ends an uncertain run and releases its lock.
@@ -51,7 +51,7 @@ func (u *Update) RecoverRun(ctx context.Context, who identity.Principal, id stri
 		case alive:
 			return problem.New(api.Conflict, "the sandbox of run %s is still running", id).WithHint("wait for it to stop, then try again")
 		case x.State != r.Now.State.ID:
-			return problem.New(api.Stale, "the current state version is %q, not %q", r.Now.State.ID, x.State).WithHint("assize run recover %s", id)
+			return problem.New(api.Stale, "the current state version is %q, not %q", r.Now.State.ID, x.State).WithAction(problem.RecoverRun.For(id))
 		}
 		r.After = r.Now.State
 		if x.Import == nil {

@@ -3,7 +3,6 @@ package tfc
 import (
 	"encoding/json"
 	"errors"
-	"strings"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/identity"
@@ -98,7 +97,8 @@ func lockWorkspace(r *request) (apiResponse, error) {
 // a failed write, the cloud and remote backends exit without unlocking.
 func (r *request) unlockIfRefused(stack string, err error) error {
 	_, refused := errors.AsType[*state.Refused](err)
-	if refused && !strings.Contains(problem.Hint(err), inlineMarker) || err != nil && problem.Code(err) == api.Forbidden {
+	_, repeats := errors.AsType[inlineRequest](err)
+	if refused && !repeats || err != nil && problem.Code(err) == api.Forbidden {
 		return errors.Join(err, r.control.UnlockSession(r.Context(), r.who, stack))
 	}
 	return err

@@ -80,6 +80,10 @@ func (r *request) requestInline(stack string, rejection error) error {
 		return rejection
 	}
 	marked := *p
-	marked.Hint += inlineMarker
-	return &marked
+	return inlineRequest{marked.AppendHint(inlineMarker)}
 }
+
+// An inlineRequest is a rejection after which the tool repeats its write.
+type inlineRequest struct{ error }
+
+func (e inlineRequest) Unwrap() error { return e.error }

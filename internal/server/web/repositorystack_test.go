@@ -3,6 +3,7 @@
 package web
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -41,6 +42,13 @@ func TestMovedStackFollowsItsProject(t *testing.T) {
 	bob.get(path).expectHas(200, "public = 1", "Apply 1 stack", "Not shown").expectAbsent("private = 1", "x.a")
 	if doc, err := f.Rollout(ctx, bob.who, id); err != nil || len(doc.Diffs) != 1 {
 		t.Errorf("got the diffs %v, %v", doc.Diffs, err)
+	}
+	f.execSQL(`UPDATE rollouts SET record = (record - 'typed') || '{"checks": [{"key": "infra/vpc", "name": "pci-scan", "status": "fail"}],
+		"blockers": [{"what": "check", "message": "check pci-scan failed for infra/vpc"}]}'`)
+	f.owner.get(path).expectHas(200, "pci-scan failed")
+	bob.get(path).expectHas(200, "that you cannot see is blocked").expectAbsent("pci-scan")
+	if listed, err := f.Rollouts(ctx, bob.who, postgres.RolloutQuery{Repository: repository, Limit: 1}); err != nil || len(listed) != 1 || strings.Contains(fmt.Sprint(listed), "pci-scan") {
+		t.Errorf("got the list %v, %v", listed, err)
 	}
 	if g, err := f.RepositoryGraph(ctx, bob.who, repository, ""); err != nil || len(g.Stacks) > 0 {
 		t.Errorf("got the stacks %v, %v", g.Stacks, err)
