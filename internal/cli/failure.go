@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -9,12 +10,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
+	"github.com/assize-iac/assize/internal/run"
 )
 
 // This file reports the failures that belong to no stack's result to GitHub Actions
@@ -30,7 +31,7 @@ func (g *globals) reportFailure(cmd *cobra.Command, err error) {
 		return
 	}
 	title := cmd.CommandPath() + " failed"
-	if report.FailureAfterApply(api.StackFailed, err.Error()) != "" {
+	if _, applied := errors.AsType[*run.AfterApplyError](err); applied {
 		title = "The plan was applied, but a later step failed"
 	}
 	if err.Error() != "" {

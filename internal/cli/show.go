@@ -75,7 +75,7 @@ func (g *globals) showSaved(ctx context.Context, j *local.Job, o reportshow.Opti
 		for _, r := range refused.Refusals {
 			reasons = append(reasons, r.Message)
 		}
-		err = problem.New(api.Stale, "the saved plan is out of date: %s", strings.Join(reasons, "; ")).WithHint("%s", problem.Hint(err))
+		err = problem.New(api.Stale, "the saved plan is out of date: %s", strings.Join(reasons, "; ")).WithHintOf(err)
 	}
 	if err != nil {
 		return completeReplanHint(quoteAll(j.Key.String()), err)

@@ -73,7 +73,7 @@ func Override(w api.Warrant, g Grant, now time.Time) (api.Overrides, error) {
 // selectSoftResults returns the soft results of these digests, or all of them.
 func selectSoftResults(soft []api.Result, digests []string) ([]api.Result, error) {
 	if len(soft) == 0 {
-		return nil, problem.New(api.Refused, "the plan needs no override: no soft-mandatory policy failed").WithHint("assize apply")
+		return nil, problem.New(api.Refused, "the plan needs no override: no soft-mandatory policy failed").WithAction(problem.Apply.Action())
 	}
 	if len(digests) == 0 {
 		return soft, nil

@@ -169,5 +169,5 @@ func warrantDigest(w api.Warrant) (string, error) {
 }
 
 func damagedError(format string, args ...any) *problem.Error {
-	return problem.New(api.Stale, format, args...).WithHint("assize plan makes a new plan and its warrant")
+	return problem.New(api.Stale, format, args...).WithAction(problem.Plan.Action().Between("", " makes a new plan and its warrant"))
 }

@@ -57,7 +57,7 @@ func LastRollout(root string) (api.Rollout, error) {
 	data, err := runner.ReadPrivate(root, recordName)
 	if errors.Is(err, fs.ErrNotExist) {
 		err = problem.New(api.NotFound, "no rollout has been planned in this repository").
-			WithHint("assize plan; a stack that was planned alone must be named, as in assize apply KEY")
+			WithAction(problem.Plan.Action().Between("", "; a stack that was planned alone must be named, as in assize apply KEY"))
 	}
 	if err != nil {
 		return api.Rollout{}, err

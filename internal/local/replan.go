@@ -116,7 +116,7 @@ func (j *Job) reviewedPlan(ctx context.Context, step rollout.Step) (*plan.Plan, 
 	}
 	p, err := j.Stack.Read(ctx, saved, r.Warrant.Binding)
 	if err == nil && p.Digest != r.Warrant.Binding.Document {
-		err = problem.New(api.Stale, "the plan's JSON does not match its warrant").WithHint("assize plan")
+		err = problem.New(api.Stale, "the plan's JSON does not match its warrant").WithAction(problem.Plan.Action())
 	}
 	return p, r.Warrant.Binding, err
 }
@@ -138,7 +138,7 @@ func (j *Job) savedPreview() (*plan.Plan, api.Warrant, error) {
 	}
 	p, err := plan.Decode(raw)
 	if err != nil || p.Digest != r.Warrant.Binding.Document {
-		return nil, r.Warrant, problem.New(api.Stale, "the conditional plan does not match its warrant").WithHint("assize plan")
+		return nil, r.Warrant, problem.New(api.Stale, "the conditional plan does not match its warrant").WithAction(problem.Plan.Action())
 	}
 	return p.WithSensitiveReads(j.Stack.SensitiveReads), r.Warrant, nil
 }

@@ -3,12 +3,12 @@ package report
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 	"unicode/utf8"
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
@@ -167,16 +167,15 @@ func StackStatusName(s v1.RolloutStack) string {
 	if s.Status == api.StackUnchanged && s.SkipReason != "" {
 		return string(api.StackSkipped)
 	}
-	return cmp.Or(FailureAfterApply(s.Status, s.Error), StatusName(s.Status))
+	return cmp.Or(FailureAfterApply(s.Status, s.Apply, s.Diagnostics), StatusName(s.Status))
 }
 
 // FailureAfterApply returns the status of a stack that failed after its plan was applied, or "".
-func FailureAfterApply(s api.StackStatus, reason string) string {
-	rest, applied := strings.CutPrefix(reason, diagnostic.AppliedBut)
+func FailureAfterApply(s api.StackStatus, apply *api.ApplyResult, diagnostics []api.Diagnostic) string {
 	switch {
-	case s != api.StackFailed || !applied:
+	case s != api.StackFailed || apply == nil || !apply.Complete:
 		return ""
-	case strings.HasPrefix(rest, "the hook "), strings.HasPrefix(rest, "the Terragrunt hook"):
+	case slices.ContainsFunc(diagnostics, func(d api.Diagnostic) bool { return d.Severity == api.SeverityError && d.Step == "post-apply" }):
 		return "applied, hook failed"
 	}
 	return "applied, then failed"

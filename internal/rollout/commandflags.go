@@ -176,7 +176,7 @@ func (c *Command) setFlag(name, value string) error {
 		return nil
 	}
 	if *single != "" || value == "" {
-		return problem.New(api.Invalid, "the flag -%s takes exactly one value", name).WithHint("name several stacks as arguments, such as: assize plan app db")
+		return problem.New(api.Invalid, "the flag -%s takes exactly one value", name).WithAction(problem.Plan.Action().Between("name several stacks as arguments, such as: ", " app db"))
 	}
 	*single = value
 	return nil

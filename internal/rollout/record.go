@@ -20,7 +20,7 @@ func Decode(data []byte) (api.Rollout, error) {
 	dec.DisallowUnknownFields()
 	if err := dec.Decode(&r); err != nil || r.Format != api.RolloutFormat {
 		return r, problem.New(api.Stale, "the record of the last rollout cannot be read: it was damaged, or another version wrote it").
-			WithHint("assize plan makes a new one")
+			WithAction(problem.Plan.Action().Between("", " makes a new one"))
 	}
 	for i := range r.Stacks { // older records have no versions
 		assignVersion(&r, &r.Stacks[i])

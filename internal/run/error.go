@@ -24,6 +24,13 @@ func (e *PolicyError) Error() string {
 
 func (e *PolicyError) Unwrap() error { return e.Err }
 
+// An AfterApplyError is the failure of a step that follows a complete apply.
+type AfterApplyError struct{ Err error }
+
+func (e *AfterApplyError) Error() string { return e.Err.Error() }
+
+func (e *AfterApplyError) Unwrap() error { return e.Err }
+
 // A RefusedError carries the gate's reasons against an apply.
 type RefusedError struct {
 	Refusals []problem.Notice

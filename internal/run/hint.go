@@ -1,4 +1,33 @@
 package run
 
-// RepeatOptions precedes, at the end of a failed apply's hint, the options that a new plan must repeat.
+import (
+	"errors"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+// An optionsError ends the use of a plan whose options only the command line gave.
+type optionsError struct {
+	error
+	options []string
+}
+
+func (e optionsError) Unwrap() error { return e.error }
+
+// WithRepeatOptions extends the advice to plan again with the options that a new plan must repeat.
+func WithRepeatOptions(err *problem.Error, options []string) error {
+	if len(options) == 0 {
+		return err
+	}
+	return optionsError{err.AppendHint(RepeatOptions + strings.Join(options, ", ")), options}
+}
+
+// OptionsToRepeat returns the options that [WithRepeatOptions] has added to err.
+func OptionsToRepeat(err error) []string {
+	e, _ := errors.AsType[optionsError](err)
+	return e.options
+}
+
+// RepeatOptions precedes them in the hint.
 const RepeatOptions = "; repeat its "

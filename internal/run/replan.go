@@ -20,7 +20,7 @@ import (
 func CompareVariables(reviewed, replanned *plan.Plan, perMode func(name string) bool) error {
 	for _, name := range slices.Sorted(maps.Keys(reviewed.Variables)) {
 		if !perMode(name) && !reflect.DeepEqual(reviewed.Variables[name], replanned.Variables[name]) {
-			return problem.New(api.Stale, "the variable %s has a different value than in the reviewed plan", name).WithHint("assize plan")
+			return problem.New(api.Stale, "the variable %s has a different value than in the reviewed plan", name).WithAction(problem.Plan.Action())
 		}
 	}
 	return nil

@@ -75,7 +75,7 @@ func (r Run) Next() Phase {
 
 func (r Run) expectPhase(phase Phase) error {
 	if r.Next() != phase {
-		return problem.New(api.Conflict, "run %s is %s and cannot enter the %s phase", r.Warrant.Run, r.Status, phase).WithHint("assize plan")
+		return problem.New(api.Conflict, "run %s is %s and cannot enter the %s phase", r.Warrant.Run, r.Status, phase).WithAction(problem.Plan.Action())
 	}
 	return nil
 }

@@ -179,11 +179,11 @@ func applyEndedError(err error, was api.State, after *api.State) *problem.Error 
 	default:
 		known = fmt.Sprintf("the state has changed from serial %d to %d: part of the plan may have been applied", was.Serial, after.Serial)
 	}
-	hint := "assize plan shows the remaining changes; the saved plan cannot be applied again"
+	next := problem.Plan.Action().Between("", " shows the remaining changes; the saved plan cannot be applied again")
 	if errors.Is(err, tofu.ErrLockLeft) {
-		hint += "; " + problem.Hint(err)
+		next.After += "; " + problem.Hint(err)
 	}
-	return problem.New(api.Unavailable, "%w; %s", err, known).WithHint("%s", hint)
+	return problem.New(api.Unavailable, "%w; %s", err, known).WithAction(next)
 }
 
 // formatSerial formats the serial, omitting it if there is no state so that 0 is not misread.

@@ -55,7 +55,7 @@ func FlagsOf(b api.Binding) (plan.Flags, error) {
 			f.Replace = append(f.Replace, value)
 		default:
 			return plan.Flags{}, problem.New(api.Stale, "the warrant names a flag that this version does not know: %s", name).
-				WithHint("assize plan")
+				WithAction(problem.Plan.Action())
 		}
 	}
 	return f, nil

@@ -16,6 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/redact"
+	"github.com/assize-iac/assize/internal/run"
 )
 
 // A HookRun holds a hook's inputs besides the tool's environment.
@@ -87,7 +88,10 @@ func (s *Stack) PostApply(ctx context.Context, runID string, v *Saved, planJSON 
 	unitErr := s.lateHookError(diagnostic.AppliedBut, "fix the hook, then plan and apply again: a unit's hooks also run without changes")
 	// The apply succeeded, so the hook runs even if the unit's hook failed.
 	hookErr := s.runPostApply(ctx, HookRun{RunID: runID, PlanJSON: planJSON, PlanFile: v.copy})
-	return cmp.Or(unitErr, hookErr)
+	if err := cmp.Or(unitErr, hookErr); err != nil {
+		return &run.AfterApplyError{Err: err}
+	}
+	return nil
 }
 
 func (s *Stack) runPostApply(ctx context.Context, h HookRun) error {

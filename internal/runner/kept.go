@@ -38,7 +38,7 @@ func (s *Stack) Kept() (raw, warrant []byte, err error) {
 	path := s.evaluatedPlanFile()
 	f, err := openRegular(path)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil, problem.New(api.NotFound, "there is no conditional plan: %s does not exist", path).WithHint("assize plan")
+		return nil, nil, problem.New(api.NotFound, "there is no conditional plan: %s does not exist", path).WithAction(problem.Plan.Action())
 	}
 	if err != nil {
 		return nil, nil, readError(path, err)
@@ -46,7 +46,7 @@ func (s *Stack) Kept() (raw, warrant []byte, err error) {
 	defer f.Close()
 	var j evaluatedPlan
 	if err := json.NewDecoder(io.LimitReader(f, evaluatedPlanMax)).Decode(&j); err != nil || len(j.Plan) == 0 || len(j.Warrant) == 0 {
-		return nil, nil, problem.New(api.Stale, "%s is not a valid conditional plan", path).WithHint("assize plan") // the content may be a secret
+		return nil, nil, problem.New(api.Stale, "%s is not a valid conditional plan", path).WithAction(problem.Plan.Action()) // the content may be a secret
 	}
 	return j.Plan, j.Warrant, nil
 }

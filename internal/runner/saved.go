@@ -187,11 +187,11 @@ func (s *Stack) Take(file string) (*Saved, error) {
 	info, err := os.Stat(v.plan)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return nil, problem.New(api.NotFound, "there is no saved plan: %s does not exist", v.plan).WithHint("assize plan")
+		return nil, problem.New(api.NotFound, "there is no saved plan: %s does not exist", v.plan).WithAction(problem.Plan.Action())
 	case err != nil:
 		return nil, readError(v.plan, err)
 	case !info.Mode().IsRegular():
-		return nil, problem.New(api.Invalid, "%s is not a plan file", v.plan).WithHint("assize plan")
+		return nil, problem.New(api.Invalid, "%s is not a plan file", v.plan).WithAction(problem.Plan.Action())
 	}
 	if err := planfile.CheckSize(v.plan, info.Size()); err != nil {
 		return nil, err
@@ -215,7 +215,7 @@ func readWarrant(path string) ([]byte, error) {
 	f, err := openRegular(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, problem.New(api.Stale, "the saved plan has no warrant: %s does not exist", path).
-			WithHint("assize plan creates a new plan and its warrant")
+			WithAction(problem.Plan.Action().Between("", " creates a new plan and its warrant"))
 	}
 	if err != nil {
 		return nil, readError(path, err)
@@ -226,7 +226,7 @@ func readWarrant(path string) ([]byte, error) {
 		return nil, readError(path, err)
 	}
 	if len(data) > warrantMax {
-		return nil, problem.New(api.Stale, "%s is too large for a warrant: the limit is 64 MiB", path).WithHint("assize plan")
+		return nil, problem.New(api.Stale, "%s is too large for a warrant: the limit is 64 MiB", path).WithAction(problem.Plan.Action())
 	}
 	return data, nil
 }
@@ -263,7 +263,7 @@ func (v *Saved) Claim() error {
 	claimed := v.warrant + "." + rand.Text()
 	err := filelock.Rename(v.warrant, claimed)
 	if errors.Is(err, fs.ErrNotExist) {
-		return problem.New(api.Conflict, "the saved plan has been applied or removed meanwhile: %s is gone", v.warrant).WithHint("assize plan")
+		return problem.New(api.Conflict, "the saved plan has been applied or removed meanwhile: %s is gone", v.warrant).WithAction(problem.Plan.Action())
 	}
 	if err != nil {
 		return problem.New(api.Unavailable, "the saved plan cannot be marked as used; nothing was applied: %w", writeError(v.warrant, err)).
@@ -271,12 +271,12 @@ func (v *Saved) Claim() error {
 	}
 	data, err := readWarrant(claimed)
 	if err != nil { // the error names an internal temporary file
-		err = problem.New(problem.Code(err), "%s", strings.ReplaceAll(err.Error(), claimed, v.warrant)).WithHint("assize plan")
+		err = problem.New(problem.Code(err), "%s", strings.ReplaceAll(err.Error(), claimed, v.warrant)).WithAction(problem.Plan.Action())
 	}
 	if err == nil && !bytes.Equal(data, v.Warrant) {
 		// The stack was replanned: restore that warrant, unless a newer one exists.
 		_ = os.Link(claimed, v.warrant)
-		err = problem.New(api.Conflict, "another plan was saved meanwhile").WithHint("assize apply")
+		err = problem.New(api.Conflict, "another plan was saved meanwhile").WithAction(problem.Apply.Action())
 	}
 	_ = os.Remove(claimed)
 	if err != nil {

@@ -83,10 +83,7 @@ func (s *Stack) addOptionsHint(err *problem.Error, b api.Binding) error {
 		}
 	}
 	flags = append(slices.Compact(slices.Sorted(slices.Values(flags))), s.scopeOptions(b)...)
-	if len(flags) == 0 {
-		return err
-	}
-	return err.WithHint("%s", err.Hint+run.RepeatOptions+strings.Join(flags, ", "))
+	return run.WithRepeatOptions(err, flags)
 }
 
 // scopeOptions returns the options and the variable without which a new plan would cover other resources.
@@ -240,7 +237,7 @@ func (s *Stack) explainEncrypted(err error) error {
 		return err
 	}
 	hint := "the plan is encrypted, so pass the variables of its key and backend again with --var or TF_VAR_; without a value: " + strings.Join(missing, ", ")
-	return &problem.Error{Code: problem.Code(err), Message: err.Error(), Hint: cmp.Or(problem.Hint(err), hint), Cause: err}
+	return &problem.Error{Code: problem.Code(err), Message: err.Error(), Hint: cmp.Or(problem.Hint(err), hint), Actions: problem.Actions(err), Cause: err}
 }
 
 // Defer returns the options with which a stack is planned later.

@@ -52,8 +52,7 @@ func hasResources(ctx context.Context, session *tofu.Session) bool {
 	return err != nil || len(raw) > 0 && json.Unmarshal(raw, &state) != nil || len(state.Resources) > 0
 }
 
-// explainDestroyMock adapts the refusal of a mock to a destroy, which previews no dependency.
+// explainDestroyMock adds the reason why a destroy cannot use a mock.
 func explainDestroyMock(err error, reason string) error {
-	hint := strings.Replace(problem.Hint(err), " first, or plan it in the same command", " again to restore its outputs, then destroy both", 1)
-	return problem.New(api.Conflict, "%w, and %s", err, reason).WithHint("%s", hint)
+	return problem.New(api.Conflict, "%w, and %s", err, reason).WithHintOf(err)
 }

@@ -198,6 +198,9 @@ func (u *Unit) allowsMocks(d terragrunt.Dependency) bool {
 func (u *Unit) mockError(d terragrunt.Dependency, name string, outputs map[string]Output) error {
 	_, exists := outputs[name]
 	reason, next := d.Dir+" has no such output", "apply "+d.Dir+" first, or plan it in the same command"
+	if slices.Contains(u.commands, "destroy") { // which previews no dependency
+		next = "apply " + d.Dir + " again to restore its outputs, then destroy both"
+	}
 	switch {
 	case d.Enabled == terragrunt.No:
 		reason, next = "the dependency is disabled", "enable it"

@@ -170,7 +170,7 @@ func (r *row) activityText() string {
 	if r.displayStatus() == atWork {
 		return displayLine(r.phase)
 	}
-	if status := report.FailureAfterApply(r.Status, r.Error); status != "" {
+	if status := report.FailureAfterApply(r.Status, r.Apply, r.Diagnostics); status != "" {
 		return status
 	}
 	return displayLine(string(r.displayStatus()))

@@ -2,7 +2,9 @@ package postgres
 
 import (
 	"context"
+	"maps"
 	"slices"
+	"strings"
 
 	"github.com/jackc/pgx/v5"
 
@@ -67,7 +69,41 @@ func (v *View) RolloutDocument(ctx context.Context, who identity.Principal, id s
 	if err != nil {
 		return rollout.Shown{}, err
 	}
+	if err := v.hideReplayedPlans(ctx, who, repository, r.PolicyChange); err != nil {
+		return rollout.Shown{}, err
+	}
 	return r.HideStacks(hidden), nil
+}
+
+const sqlStacksOfKeys = `
+	SELECT jsonb_object_agg(key, stack) FROM repository_stacks WHERE repository = @repository AND key = ANY (@keys)`
+
+// hideReplayedPlans removes the findings of changed policies in plans that who may not read. Their
+// stacks need not be members of the rollout.
+func (v *View) hideReplayedPlans(ctx context.Context, who identity.Principal, repository forge.Repository, change *v1.PolicyChange) error {
+	if change == nil || len(change.Plans) == 0 {
+		return nil
+	}
+
+	var keys []string
+	for _, p := range change.Plans {
+		keys = append(keys, p.Key)
+	}
+	var ids map[string]string
+	if err := v.tx.QueryRow(ctx, sqlStacksOfKeys, pgx.NamedArgs{"repository": repository.ID, "keys": keys}).Scan(&ids); err != nil {
+		return err
+	}
+	denied, err := v.deniedStacks(ctx, who, identity.RunRead, repository, slices.Collect(maps.Values(ids)))
+	if err != nil {
+		return err
+	}
+
+	change.Plans = slices.DeleteFunc(change.Plans, func(p v1.PolicyChangePlan) bool { return denied[ids[p.Key]] })
+	if hidden := len(keys) - len(change.Plans); hidden > 0 {
+		change.Replayed -= hidden
+		change.Note = strings.TrimSpace(change.Note + " The plans of stacks that you cannot see are not shown.")
+	}
+	return nil
 }
 
 const sqlMemberStacks = `
@@ -99,6 +135,10 @@ func (v *View) listedDocuments(ctx context.Context, who identity.Principal, repo
 		if err != nil {
 			return nil, err
 		}
+		if err := v.hideReplayedPlans(ctx, who, repository, r.PolicyChange); err != nil {
+			return nil, err
+		}
+
 		r.DecodeLegacy()
 		r.Members = nil
 		docs[i] = r.HideStacks(hidden).Document

@@ -60,7 +60,7 @@ func explainFailure(c *forge.Check, m *rollout.Member) {
 	if len(m.Diagnostics) > 0 && m.Diagnostics[0].Severity == api.SeverityError {
 		c.Title = errorTitle("Failed", m.Diagnostics[0])
 	}
-	if report.FailureAfterApply(m.Status, m.Error) != "" {
+	if report.FailureAfterApply(m.Status, m.Apply, m.Diagnostics) != "" {
 		c.Title = "Applied, but a later step failed"
 	}
 	if lines := report.ResultLines(m.Diagnostics, m.DiagnosticsOmitted, m.Apply); len(lines) > 0 {

@@ -44,10 +44,11 @@ func TestMovedStackFollowsItsProject(t *testing.T) {
 		t.Errorf("got the diffs %v, %v", doc.Diffs, err)
 	}
 	f.execSQL(`UPDATE rollouts SET record = (record - 'typed') || '{"checks": [{"key": "infra/vpc", "name": "pci-scan", "status": "fail"}],
+		"policy_change": {"replayed": 1, "plans": [{"key": "infra/vpc", "added": ["DENY pci-scan"]}]},
 		"blockers": [{"what": "check", "message": "check pci-scan failed for infra/vpc"}]}'`)
 	f.owner.get(path).expectHas(200, "pci-scan failed")
 	bob.get(path).expectHas(200, "that you cannot see is blocked").expectAbsent("pci-scan")
-	if listed, err := f.Rollouts(ctx, bob.who, postgres.RolloutQuery{Repository: repository, Limit: 1}); err != nil || len(listed) != 1 || strings.Contains(fmt.Sprint(listed), "pci-scan") {
+	if listed, err := f.Rollouts(ctx, bob.who, postgres.RolloutQuery{Repository: repository, Limit: 1}); err != nil || len(listed) != 1 || strings.Contains(fmt.Sprint(listed, listed[0].PolicyChange), "pci-scan") {
 		t.Errorf("got the list %v, %v", listed, err)
 	}
 	if g, err := f.RepositoryGraph(ctx, bob.who, repository, ""); err != nil || len(g.Stacks) > 0 {
