@@ -70,7 +70,7 @@ var imports = []struct {
 	{"internal/report/review", "api lazy plan plan/compare plan/mark plan/planjson plan/secret redact report/page"},
 	{"internal/report/review/reviewtest", "plan"},
 	{"internal/report/show", "plan plan/compare report/page report/review"},
-	{"internal/report", "api api/v1 diagnostic lazy policy report/page"},
+	{"internal/report", "api api/v1 lazy policy report/page"},
 	{"internal/report/board", "api diagnostic/ansi report report/page"},
 	{"internal/report/graph", "api report/page"},
 	{"internal/report/configreport", "api report/page settings stack"},

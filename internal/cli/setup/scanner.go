@@ -115,21 +115,22 @@ func (c stepConverter) convertScanners(script string) bool {
 		}
 	}
 	for _, call := range calls {
-		kept, obstacle := c.keptArguments(call)
-		if obstacle == "" {
-			obstacle = cmp.Or(c.findObstacle(kept), c.findContextObstacle(kept))
+		kept, argument := c.keptArguments(call)
+		found := obstacle{text: argument}
+		if argument == "" {
+			found = cmp.Or(c.findObstacle(kept), c.findContextObstacle(kept))
 		}
 		if mayWriteFiles(call.program + " " + strings.Join(call.args, " ")) {
 			c.project.context.writer = c.line
 		}
 		if call.printsOnly() {
 			c.skipStep(call.program + " only prints its version or help here, which needs no check")
-		} else if slices.Contains(severityOptions, obstacle) {
-			c.skipStep(call.program + " is not converted, because " + obstacle + " has no effect on a report; add it under checks, and disable the rules that must not block or give them exceptions")
-		} else if obstacle != "" {
-			c.skipStep(call.program + " is not converted because of " + obstacle + "; convert it by hand: " + adviseOn(call, obstacle))
+		} else if slices.Contains(severityOptions, found.text) {
+			c.skipStep(call.program + " is not converted, because " + found.text + " has no effect on a report; add it under checks, and disable the rules that must not block or give them exceptions")
+		} else if found.text != "" {
+			c.skipStep(call.program + " is not converted because of " + found.text + "; convert it by hand: " + adviseOn(call, found))
 		} else if !c.convertScanner(kept) {
-			c.skipStep("the arguments of " + call.program + " are not converted; convert it by hand: " + adviseOn(call, ""))
+			c.skipStep("the arguments of " + call.program + " are not converted; convert it by hand: " + adviseOn(call, obstacle{}))
 		} else if c.scansSavedPlan(kept) && !c.convertScanner(kept.withPlanTarget()) {
 			c.skipStep("checkov also scans the plan's JSON here; convert it by hand: add a check with -f " + planJSON)
 		}

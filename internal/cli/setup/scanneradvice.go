@@ -8,22 +8,29 @@ import (
 
 const generatedFilesAdvice = "generate code in .assize/hooks/pre-plan.sh, and commit a scanner's configuration and rules, which no hook can supply"
 
+// An obstacle keeps a scanner call from being converted.
+type obstacle struct {
+	text string // an argument, or a description
+
+	ignoresFailure, savedPlan, generatedFiles bool // the causes that have their own advice
+}
+
 // adviseOn returns migration advice for a scanner call that could not be converted.
-func adviseOn(call scannerCall, obstacle string) string {
+func adviseOn(call scannerCall, o obstacle) string {
 	switch {
 	case call.program == "conftest":
 		return "list its rules under policies if they test the plan, and otherwise add it under checks"
 	case call.program == "infracost" && len(call.args) > 0 && (call.args[0] == "comment" || call.args[0] == "output"):
 		return adviseOnCostComment(strings.Join(call.args, " "))
-	case strings.HasPrefix(obstacle, "force in "), strings.HasPrefix(obstacle, "soft-fail in "):
+	case o.ignoresFailure:
 		return "add it under checks with enforcement: advisory, because that setting has no effect on a report"
-	case strings.HasPrefix(obstacle, "the plan's JSON"):
+	case o.savedPlan:
 		return "add it under checks, and another check with -f " + planJSON
-	case strings.HasPrefix(obstacle, "the files that"):
+	case o.generatedFiles:
 		return "add it under checks; " + generatedFilesAdvice
-	case obstacle == "--fix":
+	case o.text == "--fix":
 		return "add it under checks without that option, because a check must not change files"
-	case namesSecret(obstacle):
+	case namesSecret(o.text):
 		return "add it under checks, and list the variable that holds the key under secrets"
 	}
 	return "add it under checks"

@@ -73,13 +73,13 @@ func joinLines(script string) string {
 }
 
 // findContextObstacle describes the effect of an earlier step that a check would lack.
-func (c stepConverter) findContextObstacle(call scannerCall) string {
+func (c stepConverter) findContextObstacle(call scannerCall) obstacle {
 	context := c.project.context
 	if context.writer != 0 {
-		return fmt.Sprintf("the files that the step at line %d may write", context.writer)
+		return obstacle{text: fmt.Sprintf("the files that the step at line %d may write", context.writer), generatedFiles: true}
 	}
 	if context.multienv != 0 {
-		return fmt.Sprintf("the variables that the step at line %d computes", context.multienv)
+		return obstacle{text: fmt.Sprintf("the variables that the step at line %d computes", context.multienv)}
 	}
 	var lost []string
 	for name, isKnown := range context.variables {
@@ -89,12 +89,12 @@ func (c stepConverter) findContextObstacle(call scannerCall) string {
 		}
 	}
 	if len(lost) > 0 {
-		return "the value of " + slices.Min(lost)
+		return obstacle{text: "the value of " + slices.Min(lost)}
 	}
 	if c.scansSavedPlan(call) && !c.canScanPlanApart(call) {
-		return "the plan's JSON, which an earlier step saves in a directory that it scans"
+		return obstacle{text: "the plan's JSON, which an earlier step saves in a directory that it scans", savedPlan: true}
 	}
-	return ""
+	return obstacle{}
 }
 
 // scansSavedPlan reports whether checkov may find the plan's JSON in a directory. A check's JSON is elsewhere.

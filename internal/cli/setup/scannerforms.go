@@ -44,33 +44,33 @@ func (call scannerCall) printsOnly() bool {
 }
 
 // findObstacle describes the part of a call, or of its configuration, that a conversion would not reproduce.
-func (c stepConverter) findObstacle(call scannerCall) string {
+func (c stepConverter) findObstacle(call scannerCall) obstacle {
 	if call.program != "conftest" { // convertConftestCall has its own list
-		if obstacle := call.findUnknownArgument(); obstacle != "" {
-			return obstacle
+		if text := call.findUnknownArgument(); text != "" {
+			return obstacle{text: text}
 		}
 	}
 	if call.program == "checkov" {
-		if obstacle := c.findCheckovObstacle(call); obstacle != "" {
-			return obstacle
+		if text := c.findCheckovObstacle(call); text != "" {
+			return obstacle{text: text}
 		}
 	}
 	if slices.Contains(call.args, "--init") {
-		return ""
+		return obstacle{}
 	}
 	files, _ := c.listConfigFiles(call)
 	for _, name := range files {
 		resolved, inside := resolvePath(c.project.Dir, name)
 		if call.program == "conftest" { // it may change the rules, data, namespaces and exit code
-			return "the settings in " + resolved
+			return obstacle{text: "the settings in " + resolved}
 		}
 		if text, err := c.readFile(resolved); inside && err == nil { // noteIgnoredFailure names the others
 			if setting := findLostSetting(call.program, text); setting != "" {
-				return setting + " in " + resolved
+				return obstacle{text: setting + " in " + resolved, ignoresFailure: setting == "force" || setting == "soft-fail"}
 			}
 		}
 	}
-	return ""
+	return obstacle{}
 }
 
 func (call scannerCall) findUnknownArgument() string {
