@@ -25,7 +25,8 @@ const applyHelp = `Apply the plans saved by assize plan, without a confirmation 
 checked against policy again and can be applied once.
 
 In a stack's directory, applies that stack's plan. Elsewhere, applies or resumes the
-last rollout. A failed stack blocks only its dependents.
+last rollout. A failed stack blocks only its dependents. If another stack was planned
+since, and the rollout destroys or replaces anything, it asks which is meant.
 
 After its dependencies are applied, a stack is planned again. If the new plan
 differs, or the stack was deferred, it stops for review; run assize apply again to
@@ -71,22 +72,16 @@ func newApplyCmd(g *globals) *cobra.Command {
 			if fileOf(c.dir, args) {
 				c.args = args[1:]
 			}
+			g.selection = c
 			if !c.isSingleStack() {
 				return applyMany(cmd, g, c, o)
 			}
-			defer g.printWarnings(c.unappliedWarning(cmd.Context()))
-			o.quiet = c.quiet
 			o.at, o.file = savedPlan(c.dir, args)
-			if key, ok := o.mustReplan(g); ok {
-				c.args = []string{key} // replan and compare, as in a rollout
-				return applyMany(cmd, g, c, o)
-			}
-			o.replanFlags = hintFlags(cmd, o.at, o.file)
-			o.command = applyCommandLine(o.file, o.at.withoutDir(), o.override...) + repeatFlags(cmd, everyName())
-			return runApply(cmd.Context(), g, o)
+			return applyOne(cmd, g, c, o)
 		},
 	}
 	c.addFlags(cmd)
+	c.addDependentsFlag(cmd)
 	cmd.Flags().BoolVar(&c.all, "all", false, "apply the whole last rollout, even from a stack's directory")
 	o.policies.AddFlags(cmd)
 	o.from.addFlags(cmd)
@@ -97,17 +92,47 @@ func newApplyCmd(g *globals) *cobra.Command {
 	return cmd
 }
 
-// mustReplan reports whether assize.yaml requires a replan before the apply, and for which stack
-// (docs/guides/rollouts.md#applying).
-func (o applyOptions) mustReplan(g *globals) (key string, ok bool) {
+// applyOne applies the stack o.at.
+func applyOne(cmd *cobra.Command, g *globals, c stackSelection, o applyOptions) error {
+	j := o.openQuietly(g)
+	if j != nil && o.at.key == "" && o.file == "" {
+		if a, found := j.FindAmbiguity(); found {
+			newest, err := g.chooseApply(cmd.Context(), a, multiStackDir(c.dir, j.Config.Root), quoteAll(j.Key.String()))
+			if err != nil {
+				return err
+			}
+			if newest {
+				return applyNewest(cmd, g, c, o, a)
+			}
+		}
+	}
+
+	defer g.printWarnings(c.unappliedWarning(cmd.Context()))
+	o.quiet = c.quiet
+	if j != nil && o.file == "" && !j.Config.Settings.Apply.FromPlan.Value {
+		c.args = []string{j.Key.String()} // replan and compare, as in a rollout (docs/guides/rollouts.md#applying)
+		return applyMany(cmd, g, c, o)
+	}
+
+	o.replanFlags = hintFlags(cmd, o.at, o.file)
+	o.command = applyCommandLine(o.file, o.at.withoutDir(), o.override...) + repeatFlags(cmd, everyName())
+	return runApply(cmd.Context(), g, o)
+}
+
+// applyNewest continues as if the user had named the stack of the newest plan.
+func applyNewest(cmd *cobra.Command, g *globals, c stackSelection, o applyOptions, a local.Ambiguity) error {
+	c.args = []string{a.Newest}
+	g.selection, o.at = c, c.singleStack()
+	return applyOne(cmd, g, c, o)
+}
+
+// openQuietly returns the stack to apply, or nil. The apply itself reports warnings and errors.
+func (o applyOptions) openQuietly(g *globals) *local.Job {
 	quiet, shared := *g, *g.Globals
 	quiet.Globals = &shared
-	quiet.Err = io.Discard // the apply itself reports any errors
-	j, err := o.at.openJob(&quiet, settings.Apply)
-	if err != nil {
-		return "", false
-	}
-	return j.Key.String(), o.file == "" && !j.Config.Settings.Apply.FromPlan.Value
+	quiet.Err = io.Discard
+	j, _ := o.at.openJob(&quiet, settings.Apply)
+	return j
 }
 
 // runApply applies the plan of one stack. JSON output covers every outcome, so that scripts need not
@@ -152,7 +177,8 @@ func applyMany(cmd *cobra.Command, g *globals, c stackSelection, o applyOptions)
 		return err
 	}
 	c.destroys = lastRolloutDestroys
-	return g.withRollout(cmd.Context(), c, o.json, func(ctx context.Context, r *rolloutCommand) error {
+	var instead *local.Ambiguity
+	err := g.withRollout(cmd.Context(), c, o.json, func(ctx context.Context, r *rolloutCommand) error {
 		if err := r.lockForPolicies(o.policies); err != nil {
 			return err
 		}
@@ -160,7 +186,21 @@ func applyMany(cmd *cobra.Command, g *globals, c stackSelection, o applyOptions)
 		if err != nil {
 			return err
 		}
+
+		if a, found := r.FindAmbiguity(keys); found && len(c.args) == 0 && !c.all {
+			newest, err := g.chooseApply(ctx, a, c.dir, " --all")
+			if newest {
+				instead = &a
+			}
+			if newest || err != nil {
+				return err
+			}
+		}
+
 		if len(c.args) == 0 {
+			if err := r.NoteChosen(); err != nil {
+				return err
+			}
 			for _, k := range r.PlannedSince() {
 				report.Problem(g.Err, "warning", fmt.Sprintf("%s has a saved plan that is not part of the last rollout; run assize apply%s", k, stackRef{c.dir, k.String()}.commandArgs()))
 			}
@@ -178,6 +218,10 @@ func applyMany(cmd *cobra.Command, g *globals, c stackSelection, o applyOptions)
 		}
 		return r.applyStacks(ctx, keys, o)
 	})
+	if instead != nil { // after the record is released
+		return applyNewest(cmd, g, c, o, *instead)
+	}
+	return err
 }
 
 func (r *rolloutCommand) applyStacks(ctx context.Context, keys []stack.Key, o applyOptions) error {

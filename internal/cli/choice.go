@@ -31,6 +31,8 @@ type stackSelection struct {
 	deployed bool                   // also consider a directory that only its local state makes a stack
 	destroys func(root string) bool // reports whether the command destroys; may be nil
 	quiet    bool                   // show tool and policy output only for failed or refused stacks
+
+	ignoreDependents bool
 }
 
 func (c *stackSelection) addFlags(cmd *cobra.Command) {
@@ -38,6 +40,20 @@ func (c *stackSelection) addFlags(cmd *cobra.Command) {
 	flags.StringVarP(&c.dir, "chdir", "C", ".", "run in `DIR`; relative paths start there")
 	flags.IntVar(&c.parallel, "parallel", machine.Parallelism(), "run up to `N` stacks at a time")
 	flags.BoolVar(&c.quiet, "quiet", false, "show tool and policy output only for failed or refused stacks")
+}
+
+func (c *stackSelection) addDependentsFlag(cmd *cobra.Command) {
+	cmd.Flags().BoolVar(&c.ignoreDependents, "ignore-dependents", false, "allow the destroy of a stack that other stacks still depend on")
+}
+
+// namedKeys returns the arguments that are keys.
+func (c stackSelection) namedKeys() (keys []stack.Key) {
+	for _, arg := range c.args {
+		if k, err := stack.ParseKey(arg); err == nil && !stack.IsPattern(arg) {
+			keys = append(keys, k)
+		}
+	}
+	return keys
 }
 
 // affectedFlags adds the flags that select stacks without naming them.

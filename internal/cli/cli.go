@@ -26,8 +26,9 @@ type Globals = command.Globals
 type globals struct {
 	*Globals
 
-	tool    tofu.Options      // from the command line, in its order
-	answers map[string]string // to prompts, by stack and variable
+	tool      tofu.Options      // from the command line, in its order
+	selection stackSelection    // of a plan, apply or destroy, as the user gave it
+	answers   map[string]string // to prompts, by stack and variable
 
 	annotated bool // failures have their own annotations in GitHub Actions
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -20,8 +19,8 @@ const destroyHelp = `Plan the destruction of stacks, check the plans against pol
 and destroy dependents before their dependencies. If any plan fails or is denied,
 nothing is destroyed. To review in between, use assize plan --destroy and assize apply.
 
-Exit codes: 3 if a dependent stack is not included or confirmation is declined, 5 if
-a policy denies a plan.`
+Exit codes: 3 if a dependent that has resources is not included, or confirmation is
+declined, 5 if a policy denies a plan.`
 
 type destroyOptions struct {
 	plan planOptions
@@ -44,10 +43,12 @@ func newDestroyCmd(g *globals) *cobra.Command {
 					return err
 				}
 			}
+			g.selection = c
 			return runDestroy(cmd.Context(), g, c, o)
 		},
 	}
 	c.addFlags(cmd)
+	c.addDependentsFlag(cmd)
 	o.plan.policies.AddFlags(cmd)
 	o.plan.from.addFlags(cmd)
 	flags := cmd.Flags()
@@ -80,6 +81,15 @@ func (r *rolloutCommand) destroyStacks(ctx context.Context, o destroyOptions) er
 		return err
 	}
 	keys, err := r.choice.toDestroy(r.Repository)
+	if err != nil {
+		return err
+	}
+	if r.choice.all {
+		keys = r.selectUnits(keys)
+	}
+
+	o.plan.flags.Destroy, r.Driver.Destroy = true, true
+	err = r.checkDestroy(ctx, keys)
 	if scope := scopeArgs(o.plan.flags); problem.Code(err) == api.Conflict && scope != "" && len(keys) == 1 { // naming the dependents would destroy them whole
 		return problem.New(problem.Code(err), "%w", err).
 			WithHint("if they do not need these resources: assize plan --destroy%s%s, then assize apply%[1]s", quoteAll(keys[0].String()), scope)
@@ -87,18 +97,11 @@ func (r *rolloutCommand) destroyStacks(ctx context.Context, o destroyOptions) er
 	if err != nil {
 		return err
 	}
-	if r.choice.all {
-		keys = r.selectUnits(keys)
-	}
-	if err := r.Repository.CheckUnreadableDependents(keys); err != nil {
-		return err
-	}
 	r.warnRootOnly("not destroyed", "assize destroy --all")
 	if !o.yes && !g.CanPrompt() {
 		return problem.New(api.Invalid, "cannot ask for confirmation: standard input is not a terminal").
 			WithHint("--yes, or in two steps: assize plan --destroy, then assize apply")
 	}
-	o.plan.flags.Destroy, r.Driver.Destroy = true, true
 	r.continues = true
 	planned, err := r.planStacks(ctx, keys, o.plan)
 	r.continues = false
@@ -133,7 +136,7 @@ func (r *rolloutCommand) destroyStacks(ctx context.Context, o destroyOptions) er
 
 // discardPlans removes the plans of a destroy that will not run, and describes the outcome.
 func (r *rolloutCommand) discardPlans(keys []stack.Key) (outcome string, err error) {
-	remaining, err := r.Discard(keys)
+	remaining, err := r.AbandonDestroy(keys)
 	r.g.printWarnings(remaining...)
 	switch {
 	case err != nil:
@@ -155,7 +158,7 @@ func scopeArgs(f plan.Flags) (args string) {
 	return args
 }
 
-// toDestroy returns the stacks to destroy, which must include their dependents.
+// toDestroy returns the stacks to destroy.
 func (c stackSelection) toDestroy(r *repo.Repository) ([]stack.Key, error) {
 	if c.all {
 		return r.Keys(), nil
@@ -167,55 +170,19 @@ func (c stackSelection) toDestroy(r *repo.Repository) ([]stack.Key, error) {
 	if len(keys) == 0 {
 		return nil, problem.New(api.Invalid, "no stack was named").WithHint("assize stacks lists them; --all selects every stack")
 	}
-	return keys, checkDestroy(r, keys, "assize destroy")
+	return keys, nil
 }
 
-// checkDestroy refuses to leave dependents behind, and suggests the full command.
-func checkDestroy(r *repo.Repository, keys []stack.Key, command string) error {
-	if dependents, err := rollout.CheckDestroy(r.Graph, keys); err != nil {
-		hint := "name them too: " + command + quoteAll(append(keyNames(keys), dependents...)...)
-		if len(keys) == 1 { // the graph cannot tell whether the dependents still exist
-			hint += fmt.Sprintf("; if they are destroyed or no longer use it: assize plan --destroy%s, then assize apply%[1]s", quoteAll(keys[0].String()))
-		}
-		return err.WithHint("%s", hint)
+// checkDestroy refuses a destroy before it is planned. With --all, the only stacks left out are units
+// that Terragrunt skips too.
+func (r *rolloutCommand) checkDestroy(ctx context.Context, keys []stack.Key) error {
+	if err := r.CheckDestroy(ctx, keys); err != nil || r.choice.all || r.choice.ignoreDependents {
+		return err
 	}
-	if err := rollout.CheckStatesUnshared(r.Graph, keys, r.Keys()); err != nil {
-		return err.WithHint("give each stack its own workspace or backend key; to destroy the shared state, use assize plan --destroy KEY and assize apply KEY for one of them")
-	}
-	if err := r.CheckExcludedDependents(keys); err != nil {
-		return err.WithHint("remove the exclude block and name the unit too; if it has no resources, list it under stacks.exclude")
+	if err := r.Repository.CheckExcludedDependents(keys); err != nil {
+		return err.WithHint("remove the exclude block and name the unit too; if it has no resources, add --ignore-dependents")
 	}
 	return nil
-}
-
-// dependentsWarning names the other stacks that a destroy plan of one stack would harm, or returns "".
-// It is no refusal, because they may have been destroyed one by one.
-func dependentsWarning(ctx context.Context, cfg repo.Config, key stack.Key, flags plan.Flags) string {
-	r, err := repo.Load(ctx, cfg)
-	if err == nil {
-		err = r.CheckUnreadableDependents([]stack.Key{key})
-	}
-	if err != nil {
-		return fmt.Sprintf("cannot tell which stacks depend on %s; assize graph shows why", key)
-	}
-	// The job warns about instances of the same directory.
-	elsewhere := slices.DeleteFunc(r.Keys(), func(k stack.Key) bool { return k.Path == key.Path })
-	if err := rollout.CheckStatesUnshared(r.Graph, []stack.Key{key}, elsewhere); err != nil {
-		return err.Error()
-	}
-	if _, listed := r.Graph.Stack(key); !listed && key.Instance != "" { // a workspace that is not an instance
-		if dependents, lost := rollout.CheckDestroy(r.Graph, []stack.Key{{Path: key.Path}}); lost != nil {
-			return fmt.Sprintf("check that no workspace of %s still reads %s", stack.Abbreviate(dependents, 5), key)
-		}
-	}
-	dependents, lost := rollout.CheckDestroy(r.Graph, []stack.Key{key})
-	if lost == nil {
-		return ""
-	}
-	if scopeArgs(flags) != "" {
-		return fmt.Sprintf("check that %s can do without the destroyed resources", stack.Abbreviate(dependents, 5))
-	}
-	return fmt.Sprintf("%v; unless already destroyed, name them too: assize plan --destroy%s", lost, quoteAll(append([]string{key.String()}, dependents...)...))
 }
 
 func keyNames(keys []stack.Key) []string {

@@ -21,7 +21,7 @@ import (
 
 func (g *globals) newDriver() *local.Driver {
 	return &local.Driver{Engines: g.Engines, Now: g.Now, Environ: os.Environ(), Options: g.tool, ExitCode: command.ExitCode,
-		Tools: tofu.Digests{Persistent: true}}
+		Tools: tofu.Digests{Persistent: true}, Named: g.selection.namedKeys(), OneStack: g.selection.isSingleStack(), IgnoreDependents: g.selection.ignoreDependents}
 }
 
 // A jobPrinter prints a job's events to the streams that its tool writes to.

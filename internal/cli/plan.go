@@ -76,6 +76,15 @@ func newPlanCmd(g *globals) *cobra.Command {
 			o.apply = repeatFlags(cmd, append(evaluationFlagNames(), forgottenNames()...))
 			c.args, o.policies.BaseDir, o.reserve = args, c.dir, reserve.NewReserver(g.Globals)
 			g.passDisabledFlags(cmd, "destroy", "refresh-only")
+			if c.ignoreDependents {
+				o.apply += " --ignore-dependents"
+			}
+			if o.flags.Destroy {
+				if err := c.refuseRelativeKeys(); err != nil {
+					return err
+				}
+			}
+			g.selection = c
 			if !c.isSingleStack() {
 				return planMany(cmd, g, c, o)
 			}
@@ -86,6 +95,7 @@ func newPlanCmd(g *globals) *cobra.Command {
 		},
 	}
 	c.addFlags(cmd)
+	c.addDependentsFlag(cmd)
 	c.affectedFlags(cmd)
 	o.policies.AddFlags(cmd)
 	o.from.addFlags(cmd)
@@ -135,8 +145,8 @@ func runPlan(ctx context.Context, g *globals, o planOptions) error {
 		return asExitCode(err)
 	}
 	g.warnJobServerState(ctx, j)
-	if o.flags.Destroy {
-		defer g.printWarnings(dependentsWarning(ctx, j.Config, j.Key, o.flags))
+	if r.Refusal != nil {
+		return r.Refusal
 	}
 	file := o.at.fromHere(j, cmp.Or(o.out, j.Stack.DefaultFile()))
 	if err != nil {
@@ -160,9 +170,6 @@ func planMany(cmd *cobra.Command, g *globals, c stackSelection, o planOptions) e
 			return err
 		}
 		keys, err := c.toPlan(ctx, r.Repository)
-		if err == nil && o.flags.Destroy && !c.all {
-			err = checkDestroy(r.Repository, keys, "assize plan --destroy")
-		}
 		if err != nil {
 			return err
 		}
@@ -170,7 +177,7 @@ func planMany(cmd *cobra.Command, g *globals, c stackSelection, o planOptions) e
 			keys = r.selectUnits(keys)
 		}
 		if o.flags.Destroy {
-			if err := r.Repository.CheckUnreadableDependents(keys); err != nil {
+			if err := r.checkDestroy(ctx, keys); err != nil {
 				return err
 			}
 		}

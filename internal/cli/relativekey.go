@@ -5,6 +5,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
@@ -48,3 +49,31 @@ func (c stackSelection) refuseRelativeKeys() error {
 	}
 	return nil
 }
+
+// refuseRelativePatterns does the same for patterns. One that starts with a directory's name and
+// matches nothing from the working directory has only one reading.
+func (c stackSelection) refuseRelativePatterns(r *repo.Repository) error {
+	here, err := r.Config.RelativeDir(c.dir)
+	if err != nil || here == "." {
+		return nil
+	}
+
+	for _, arg := range c.args {
+		if !stack.IsPattern(arg) {
+			continue
+		}
+
+		relative := globEscaper.Replace(here) + "/" + arg
+		fromRoot, _ := r.Select([]string{arg}) // the command reports its errors
+		fromHere, _ := r.Select([]string{relative})
+		isAnchored := !strings.ContainsAny(arg[:1], "*?[")
+		if len(fromRoot) == 0 || slices.Equal(fromRoot, fromHere) || len(fromHere) == 0 && isAnchored {
+			continue
+		}
+		return problem.New(api.Invalid, "%q starts at the repository's root, not at the working directory, and selects %s", arg, stack.Abbreviate(keyNames(fromRoot), 5)).
+			WithHint("for the stacks in %s, use %s; for those above, run the command at the root", here, problem.ShellWord(relative))
+	}
+	return nil
+}
+
+var globEscaper = strings.NewReplacer("*", `\*`, "?", `\?`, "[", `\[`, "{", `\{`)

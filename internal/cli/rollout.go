@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"sync"
 
 	"github.com/spf13/cobra"
 
@@ -30,8 +31,9 @@ type rolloutCommand struct {
 	interrupted context.Context // ends with the first, for prompts
 	hints       applyOptions    // for the commands that hints suggest
 
-	board *board // nil unless stacks are running
-	kind  api.RolloutKind
+	board  *board // nil unless stacks are running
+	kind   api.RolloutKind
+	prompt sync.Mutex // held during a prompt without a board
 
 	planning  bool // an apply plans only some stacks again, so their changes are no overview
 	continues bool // an apply follows the plan, so errors of the scan are reported after that
@@ -59,6 +61,11 @@ func (g *globals) withRollout(ctx context.Context, c stackSelection, json bool, 
 	if err != nil {
 		return err
 	}
+	if cfg.Destroying {
+		if err := c.refuseRelativePatterns(repository); err != nil {
+			return err
+		}
+	}
 	r := &rolloutCommand{g: g, choice: c, json: json, force: force, interrupted: ctx}
 	r.Rollout = local.Rollout{Driver: g.newDriver(), Repository: repository, BaseRef: c.base, Parallel: c.parallel, Observer: r}
 	defer r.Close()
@@ -85,7 +92,7 @@ func (r *rolloutCommand) Attach(j *local.Job, output io.Writer) {
 	session := &j.Stack.Session
 	session.Out, session.Err = output, output
 	session.Plain, session.Terse, session.Force = r.g.isColorless(r.g.Out), true, r.force
-	j.Stack.Prompt = r.g.variablePrompter(r.interrupted, j, r.board.pauseOutput)
+	j.Stack.Prompt = r.g.variablePrompter(r.interrupted, j, r.pauseOutput)
 	j.Emit = (&jobPrinter{job: j, look: r.g.ReportOptions()}).printEvent
 	if r.choice.quiet && !r.json {
 		r.notes.watchJob(j)
@@ -93,6 +100,15 @@ func (r *rolloutCommand) Attach(j *local.Job, output io.Writer) {
 	if r.printsOverview() || summaryPath() != "" {
 		r.overview.watchJob(j, r.planning)
 	}
+}
+
+// pauseOutput gives a prompt the terminal. The check of a destroy can prompt before there is a board.
+func (r *rolloutCommand) pauseOutput() (resume func()) {
+	if r.board != nil {
+		return r.board.pauseOutput()
+	}
+	r.prompt.Lock()
+	return r.prompt.Unlock
 }
 
 func (r *rolloutCommand) printsOverview() bool {

@@ -75,7 +75,7 @@ func (g *globals) showStatus(dir string, json bool) (api.Rollout, error) {
 	if json {
 		err = page.JSON(g.Out, r)
 	} else {
-		err = g.printStatus(r, multiStackDir(dir, cfg.Root), busy)
+		err = g.printStatus(r, multiStackDir(dir, cfg.Root), local.PlannedOutside(cfg.Root, r), busy)
 	}
 	if err != nil {
 		return r, problem.New(api.Internal, "the result could not be written: %w", err)
@@ -99,7 +99,7 @@ func multiStackDir(dir, root string) string {
 	return here
 }
 
-func (g *globals) printStatus(r api.Rollout, dir string, busy bool) error {
+func (g *globals) printStatus(r api.Rollout, dir, plannedOutside string, busy bool) error {
 	o := drawing.Options{Options: g.PageOptions()}
 	if err := drawing.Record(g.Out, r, o); err != nil {
 		return err
@@ -112,7 +112,7 @@ func (g *globals) printStatus(r api.Rollout, dir string, busy bool) error {
 	if err := drawing.Closing(g.Out, advised, o); err != nil || busy {
 		return err
 	}
-	_, err := fmt.Fprintln(g.Out, nextStepHint(r, dir))
+	_, err := fmt.Fprintln(g.Out, nextStepHint(r, dir, plannedOutside))
 	return err
 }
 
@@ -134,7 +134,7 @@ func printStackHint(r *api.StackResult, kind api.RolloutKind, dir string) {
 const incompleteRollout = "stacks may be missing, because the plan could not read every directory; correct the errors and plan again"
 
 // nextStepHint returns the next command for the rollout as a whole.
-func nextStepHint(r api.Rollout, dir string) string {
+func nextStepHint(r api.Rollout, dir, plannedOutside string) string {
 	ready := func(s api.StackResult) bool {
 		return s.Status == api.StackPlanned || s.Status == api.StackConditional || s.Status == api.StackDeferred
 	}
@@ -144,6 +144,8 @@ func nextStepHint(r api.Rollout, dir string) string {
 	apply, plan := "assize apply", "assize plan"
 	if holdsConfiguration(dir) { // the root is a stack
 		apply, plan = apply+" --all", plan+" --affected"
+	} else if plannedOutside != "" {
+		apply += " --all"
 	}
 	switch {
 	case r.Discarded:
@@ -152,6 +154,8 @@ func nextStepHint(r api.Rollout, dir string) string {
 		return "These stacks have finished, but " + incompleteRollout + "."
 	case !slices.ContainsFunc(r.Stacks, rollout.Unfinished):
 		return "There is nothing left to do."
+	case local.HeldByReaders(r) != "":
+		return "Next: " + page.Visible(local.HeldByReaders(r))
 	case slices.ContainsFunc(r.Stacks, ready) && slices.ContainsFunc(r.Stacks, stopped):
 		return "Next: follow the hints, then " + apply + inDir(dir)
 	case slices.ContainsFunc(r.Stacks, ready):

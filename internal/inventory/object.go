@@ -56,7 +56,8 @@ func objectKey(kind string, id, arn any) string {
 
 // Objects sorts the identifiable cloud objects of a plan by their fate. Each is named by [Resource.Object].
 type Objects struct {
-	Kept      []string          `json:"kept,omitempty"`      // includes imports
+	Kept      []string          `json:"kept,omitempty"`
+	Imported  []string          `json:"imported,omitempty"`
 	Forgotten []string          `json:"forgotten,omitempty"` // they leave the state and still exist
 	Destroyed map[string]string `json:"destroyed,omitempty"` // to masked addresses; includes replacements
 }
@@ -72,6 +73,8 @@ func ObjectsOfPlan(p *plan.Plan) Objects {
 			objects.Destroyed[key] = p.RedactAddress(c.Address)
 		case c.Has("delete") || c.Has("forget"):
 			objects.Forgotten = append(objects.Forgotten, key)
+		case c.Importing != nil:
+			objects.Imported = append(objects.Imported, key)
 		default:
 			objects.Kept = append(objects.Kept, key)
 		}

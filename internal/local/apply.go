@@ -19,6 +19,7 @@ import (
 	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/settings"
 )
 
 // ApplyOptions configure an apply.
@@ -128,6 +129,23 @@ type attempt struct {
 	plan    *plan.Plan
 	current run.Run
 	result  *api.Applied
+
+	forecast bool // it ends with the gate's decision, before any hook of the apply
+}
+
+// forecastGate returns the error with which the gate would now refuse the saved plan.
+func (j *Job) forecastGate(ctx context.Context, o ApplyOptions) (err error) {
+	a := attempt{Job: j, options: o, result: new(run.NewResult()), forecast: true}
+	if a.saved, err = j.Stack.Take(""); err != nil {
+		return err
+	}
+	defer a.saved.Close()
+
+	if a.current, err = run.Resume(a.saved.Warrant); err != nil {
+		return err
+	}
+	_, err = a.decideApply(ctx)
+	return err
 }
 
 // applyPlan returns the only path to the tool's apply command (docs/concepts/warrant.md#apply-steps).
@@ -170,7 +188,7 @@ func (a *attempt) decideApply(ctx context.Context) (refused gate.Decision, err e
 		return refused, err
 	}
 	var facts gate.Facts
-	if facts.Now, err = a.verifyWarrant(ctx, a.current.Warrant, a.saved.Digest, recordedProvenance(source.From), a.saved.Variables(), true); err != nil {
+	if facts.Now, err = a.verifyWarrant(ctx, a.current.Warrant, a.saved.Digest, recordedProvenance(source.From), a.saved.Variables(), !a.forecast); err != nil {
 		return refused, err
 	}
 	if err := o.Provenance.validate(source); err != nil {
@@ -207,8 +225,13 @@ func (a *attempt) decideApply(ctx context.Context) (refused gate.Decision, err e
 		return refused, problem.New(api.Unavailable, "interrupted; nothing was applied")
 	case decision.Violation():
 		return refused, cmp.Or(a.Emit(Evaluated{a.result.Policies, a.result.Overrides, run.PhaseApply}), err)
-	case err != nil:
+	case err != nil || a.forecast:
 		return refused, err
+	}
+	if a.standalone {
+		if err := a.checkAlone(ctx, a.current.Warrant, p, settings.Apply); err != nil {
+			return refused, err
+		}
 	}
 	if err := a.Stack.PreApply(ctx, a.saved, p, decision); err != nil {
 		return refused, err

@@ -3,7 +3,6 @@ package local
 import (
 	"cmp"
 	"context"
-	"errors"
 	"slices"
 
 	"github.com/assize-iac/assize/api"
@@ -12,11 +11,10 @@ import (
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
-	"github.com/assize-iac/assize/internal/unitrun"
 )
 
-// These guards keep a planned destroy from running out of order, or after the user has
-// abandoned it (docs/guides/rollouts.md#destroying).
+// These guards keep a planned destroy from running after the user has abandoned it, or in
+// the wrong workspace (docs/guides/rollouts.md#destroying).
 
 // savedWarrant returns the warrant of a stack's saved plan.
 func (r *Rollout) savedWarrant(k stack.Key) (api.Warrant, error) {
@@ -37,7 +35,7 @@ func (r *Rollout) pendingDestroys() []stack.Key {
 	}
 	return slices.DeleteFunc(r.Repository.Keys(), func(k stack.Key) bool {
 		result := rollout.Find(&last, k)
-		if result.Run == "" || !r.hasPlanFile(k) {
+		if result.Run == "" || !hasPlanFile(r.Repository.Config.Root, k) {
 			return true
 		}
 		w, err := r.savedWarrant(k)
@@ -93,88 +91,6 @@ func (r *Rollout) checkOneWorkspace(keys []stack.Key) error {
 	return nil
 }
 
-// incompleteDestroyError keeps a destroy from starting when it is known that it cannot finish.
-func incompleteDestroyError(unready stack.Key) error {
-	return problem.New(api.Conflict, "the destroy cannot finish, because %s has no plan that may be applied", unready).
-		WithHint("override that plan or run assize plan --destroy %s; or name the stacks to destroy without it", problem.ShellWord(unready.String()))
-}
-
-// checkDependentsDestroyed refuses a stack of a destroy until its dependents are recorded as finished.
-func (r *Rollout) checkDependentsDestroyed(k stack.Key) error {
-	if !r.record.isDestroy() {
-		return nil
-	}
-	var outside []stack.Key
-	for _, dependent := range r.Repository.Graph.Dependents(k) {
-		switch result := r.record.findResult(dependent); {
-		case result.Status == "":
-			outside = append(outside, dependent)
-		case rollout.Unfinished(result):
-			return problem.New(api.Conflict, "%s depends on it, and has not been destroyed", dependent).
-				WithHint("assize apply --all destroys the stacks in order")
-		}
-	}
-	if len(outside) == 0 || r.record.findResult(k).Status == "" {
-		return nil
-	}
-	// The plan included every dependent, except for units that Terragrunt skips.
-	if added, _ := r.Repository.WithoutSkipped(outside); len(added) > 0 {
-		return problem.New(api.Conflict, "%s has become a dependent since the destroy was planned", added[0]).
-			WithHint("plan the whole destroy again, and include %s", added[0])
-	}
-	return nil
-}
-
-// checkStatesUnshared refuses a destroy if a stack outside it has come to use one of the remaining states.
-func (r *Rollout) checkStatesUnshared() error {
-	if !r.record.isDestroy() {
-		return nil
-	}
-	var pending, outside []stack.Key
-	for _, k := range r.Repository.Keys() {
-		switch result := r.record.findResult(k); {
-		case result.Status == "":
-			outside = append(outside, k)
-		case rollout.Unfinished(result):
-			pending = append(pending, k)
-		}
-	}
-	if err := rollout.CheckStatesUnshared(r.Repository.Graph, pending, outside); err != nil {
-		return err.WithHint("give each stack its own workspace or backend key, then apply again; to drop the destroy, plan another rollout")
-	}
-	return nil
-}
-
-// checkStillDestroyed refuses a finished stack of a destroy that has resources again, if one of
-// its dependencies is still to be destroyed.
-func (r *Rollout) checkStillDestroyed(ctx context.Context, j *Job, last api.StackResult) error {
-	isPending := func(k stack.Key) bool {
-		result := r.record.findResult(k)
-		return result.Status != "" && rollout.Unfinished(result)
-	}
-	if !r.record.isDestroy() || last.Run == "" || !slices.ContainsFunc(r.Repository.Graph.Dependencies(j.Key), isPending) {
-		return nil
-	}
-	j.Stack.Session.Terse = true
-	if err := j.Stack.ResolveTool(ctx); err != nil {
-		return err
-	}
-	state, err := j.Stack.State(ctx)
-	// A dependency whose destroy failed halfway has lost outputs. Without them Terragrunt can
-	// neither read the unit's state nor apply it again.
-	if failure, ok := errors.AsType[*unitrun.Failure](err); ok && failure.LacksOutputs() {
-		j.warn("its state was not checked again after its destroy, because a dependency has lost its outputs")
-		return nil
-	}
-	if err != nil {
-		return err
-	}
-	if slices.ContainsFunc(state.Document.Resources, func(resource api.Held) bool { return resource.Mode != "data" }) {
-		return problem.New(api.Stale, "it counts as destroyed, but its state has resources").WithHint("assize plan")
-	}
-	return nil
-}
-
 // refuseUnrecordedApply returns lockErr if the job's stack is part of a destroy, whose guards
 // need a record of every apply.
 func (j *Job) refuseUnrecordedApply(lockErr error) error {
@@ -188,7 +104,7 @@ func (j *Job) refuseUnrecordedApply(lockErr error) error {
 	return nil
 }
 
-// checkDestroyAlone applies the guards of the last rollout to one of its destroy plans that is applied alone.
+// checkDestroyAlone refuses a plan of the last rollout that is applied alone, if the destroy was abandoned.
 func (j *Job) checkDestroyAlone(ctx context.Context) error {
 	cfg := j.Config
 	cfg.Destroying = true
@@ -200,13 +116,7 @@ func (j *Job) checkDestroyAlone(ctx context.Context) error {
 	if kept, _ := r.findOrdinaryPlan(); kept != "" {
 		return abandonedDestroyError(kept)
 	}
-	if err := r.checkStatesUnshared(); err != nil {
-		return err
-	}
-	if err := rollout.CheckPredecessors(repository.Graph, &j.record.state, j.Key); err != nil {
-		return err
-	}
-	return r.checkDependentsDestroyed(j.Key)
+	return nil
 }
 
 // warnOfRemoteDestroy warns that a new plan does not withdraw a destroy plan that a server made.

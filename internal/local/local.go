@@ -41,6 +41,11 @@ type Driver struct {
 	ExitCode func(error) int // for [api.StackResult.Exit]
 	Tools    tofu.Digests
 
+	// For the rollout check.
+	Named            []stack.Key // by key on the command line
+	OneStack         bool        // the command selects a single stack, by key or by directory
+	IgnoreDependents bool
+
 	graph lazyGraph
 }
 
@@ -69,11 +74,15 @@ type Job struct {
 
 // Open resolves a stack's settings. It runs nothing and writes nothing.
 func (d *Driver) Open(cfg repo.Config, key stack.Key, mode settings.Mode) (*Job, error) {
+	return d.openWith(cfg, key, mode, d.Options)
+}
+
+func (d *Driver) openWith(cfg repo.Config, key stack.Key, mode settings.Mode, options tofu.Options) (*Job, error) {
 	effective, warnings, err := cfg.Effective(key)
 	if err != nil {
 		return nil, err
 	}
-	s, err := runner.Open(runner.Setup{Root: cfg.Root, Settings: effective, Mode: mode, Environ: d.Environ, Options: d.Options, Destroy: d.Destroy, Digests: &d.Tools,
+	s, err := runner.Open(runner.Setup{Root: cfg.Root, Settings: effective, Mode: mode, Environ: d.Environ, Options: options, Destroy: d.Destroy, Digests: &d.Tools,
 		CheckSecrets: cfg.CheckSecrets(), HostProviders: true})
 	if err != nil {
 		return nil, err
@@ -125,28 +134,10 @@ func (j *Job) runAlone(ctx context.Context, work func() error) error {
 	for _, warning := range warnings {
 		j.warn(warning)
 	}
-	j.warn(j.sharedStateWarning())
 	if err == nil {
 		_, err = j.runLogged(work)
 	}
 	return err
-}
-
-// sharedStateWarning names another instance of the directory with the job's state, or returns "".
-// A stack without instances is not worth a scan of the repository.
-func (j *Job) sharedStateWarning() string {
-	if j.Key.Instance == "" {
-		return ""
-	}
-	graph := j.driver.graph.get(j.Config)
-	own, _ := graph.Stack(j.Key)
-	for _, key := range graph.In(j.Key.Path) {
-		if other, _ := graph.Stack(key); key != j.Key && own.State.ID != "" && other.State == own.State {
-			return fmt.Sprintf("%s shares its state with %s, so each apply changes the other's resources; "+
-				"give every instance its own workspace or backend_config", j.Key, key)
-		}
-	}
-	return ""
 }
 
 // runLogged runs work with an output log, and returns the log's path from the root. The error
@@ -156,10 +147,7 @@ func (j *Job) runLogged(work func() error) (string, error) {
 	err := work()
 	j.Stack.StopUnit()
 	file, failed := log.Close(err)
-	j.report = j.Stack.Report()
-	if j.settings.PlanOutput == "summary" && slices.Contains(j.driver.Environ, "GITHUB_ACTIONS=true") {
-		j.report = j.report.WithoutValues() // it becomes annotations and a job summary
-	}
+	j.report = j.publishedReport()
 	if err == nil { // such as the errors of a deferred preview
 		j.report = j.report.WithoutErrors()
 	} else if quote := j.report.Quote(); quote != "" && !errors.Is(err, tofu.ErrInterrupted) {
@@ -170,6 +158,14 @@ func (j *Job) runLogged(work func() error) (string, error) {
 		j.warn("cannot write the output log: " + failed.Error())
 	}
 	return filepath.ToSlash(strings.TrimPrefix(file, j.Config.Root+string(filepath.Separator))), err
+}
+
+// publishedReport returns the diagnostics so far, as a result may show them.
+func (j *Job) publishedReport() diagnostic.Report {
+	if j.settings.PlanOutput == "summary" && slices.Contains(j.driver.Environ, "GITHUB_ACTIONS=true") {
+		return j.Stack.Report().WithoutValues() // it becomes annotations and a job summary
+	}
+	return j.Stack.Report()
 }
 
 // addUnlockHint extends the hint of an instance's lock conflict. In the stack's directory, the tool

@@ -15,6 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/spec"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -49,6 +50,9 @@ type PlanResult struct {
 	UpdatesState bool // without Changes; see [runner.Planned]
 	OnlyHooks    bool // likewise
 
+	// Refusal is set if the rollout check refuses the saved plan of a single stack.
+	Refusal error
+
 	states stack.Observed
 }
 
@@ -61,7 +65,12 @@ func (p PlanResult) NeedsApply() bool { return p.Changes || p.UpdatesState || p.
 // [run.PolicyError].
 func (j *Job) Plan(ctx context.Context, o PlanOptions) (r PlanResult, err error) {
 	err = j.runAlone(ctx, func() error {
-		r, err = j.planStack(ctx, o)
+		if err := j.noteNewest(o); err != nil {
+			return err
+		}
+		if r, err = j.planStack(ctx, o); r.Saved {
+			r.Refusal = j.checkAlone(ctx, r.Warrant, r.Plan, settings.Plan)
+		}
 		return err
 	})
 	switch {
@@ -94,6 +103,8 @@ func (j *Job) recordReplan(p PlanResult, denial error) {
 	if denial != nil {
 		after.Hint += " " + problem.ShellWord(before.Stack) + " --justification TEXT; then assize apply"
 		after = j.driver.concludeStack(after, denial)
+	} else if p.Refusal != nil {
+		after = j.driver.concludeStack(after, p.Refusal)
 	}
 	if err := record.putResult(after); err != nil {
 		j.warn("assize status will not show this plan: " + err.Error())
@@ -171,13 +182,7 @@ func (j *Job) planStack(ctx context.Context, o PlanOptions) (r PlanResult, err e
 	if err := r.RecordVerdicts(policies.StackPath, verdicts); err != nil {
 		return r, err
 	}
-	if err = j.Stack.PostPlan(ctx, r.Warrant.Run, planned); err == nil && o.verify != nil {
-		err = o.verify(planned)
-	}
-	if err == nil {
-		err = j.Stack.FinishPlan(planned.File())
-	}
-	if err != nil {
+	if err := j.finishPlan(ctx, r, planned, o); err != nil {
 		return r, notSaved(err)
 	}
 	if err := j.savePlan(r.Run, planned, results, o.File); err != nil {
@@ -188,6 +193,22 @@ func (j *Job) planStack(ctx context.Context, o PlanOptions) (r PlanResult, err e
 		return r, &run.PolicyError{}
 	}
 	return r, nil
+}
+
+// finishPlan takes the last steps that can keep a plan from being saved.
+func (j *Job) finishPlan(ctx context.Context, r PlanResult, planned *runner.Planned, o PlanOptions) error {
+	if err := j.Stack.PostPlan(ctx, r.Warrant.Run, planned); err != nil {
+		return err
+	}
+	if o.verify != nil {
+		if err := o.verify(planned); err != nil {
+			return err
+		}
+	}
+	if err := j.Stack.FinishPlan(planned.File()); err != nil {
+		return err
+	}
+	return j.saveFootprint(r)
 }
 
 // prePlan warns of misnamed hooks and runs the pre-plan hook.

@@ -76,7 +76,10 @@ type task struct {
 	keys []stack.Key
 	work func(context.Context, *Job) (api.StackResult, error)
 	// review, if set, amends the results once every stack has finished.
-	review func([]api.StackResult)
+	review func([]api.StackResult) error
+	// forecast, if set, makes the task an apply, which is checked before it starts. It returns the
+	// error that a stack is certain to end with, and changes nothing.
+	forecast func(context.Context, *Job) error
 
 	freshness repo.Freshness
 }
@@ -94,18 +97,15 @@ func (r *Rollout) executeTask(ctx context.Context, t task) (api.Rollout, error) 
 	if err := r.prepareDirectories(t); err != nil {
 		return out, err
 	}
-	watch := func(e api.RolloutEvent) {
-		if e.Rollout != nil {
-			begun := out
-			begun.Stacks, begun.Counts = e.Rollout.Stacks, e.Rollout.Counts
-			e.Rollout = &begun
+	if t.forecast != nil {
+		if refused, err := r.checkApply(ctx, t); err != nil {
+			return out, err
+		} else if refused != nil {
+			return *refused, nil
 		}
-		r.Observer.Progress(e)
 	}
-	s := scheduler{
-		Schedule: rollout.NewSchedule(r.Repository.Graph, t.kind, t.keys),
-		parallel: r.Parallel, watch: watch, now: r.Driver.Now, planning: t.mode == settings.Plan,
-	}
+
+	s := r.newScheduler(t, out)
 	var states sync.Map
 	out.Stacks = s.run(ctx, func(ctx context.Context, k stack.Key, phase func(string)) api.StackResult {
 		if err := s.Cyclic[k]; err != nil {
@@ -120,14 +120,33 @@ func (r *Rollout) executeTask(ctx context.Context, t task) (api.Rollout, error) 
 		}
 		return r.storeResult(t.kind, r.executeStack(ctx, t, k, phase))
 	})
+
+	var reviewErr error
 	if t.review != nil {
-		t.review(out.Stacks)
+		reviewErr = t.review(out.Stacks)
+		out.FailedPreviews = r.record.state.FailedPreviews
 	}
 	out.Counts, out.Cost = rollout.Count(out.Stacks), rollout.TotalCost(out.Stacks)
 	if r.record == nil {
 		return out, nil
 	}
-	return out, r.record.update(func(all *api.Rollout) { rollout.Merge(all, out.Stacks...) })
+	return out, errors.Join(reviewErr, r.record.update(func(all *api.Rollout) { rollout.Merge(all, out.Stacks...) }))
+}
+
+// newScheduler returns a scheduler that reports to the observer as the rollout out.
+func (r *Rollout) newScheduler(t task, out api.Rollout) *scheduler {
+	watch := func(e api.RolloutEvent) {
+		if e.Rollout != nil {
+			begun := out
+			begun.Stacks, begun.Counts = e.Rollout.Stacks, e.Rollout.Counts
+			e.Rollout = &begun
+		}
+		r.Observer.Progress(e)
+	}
+	return &scheduler{
+		Schedule: rollout.NewSchedule(r.Repository.Graph, t.kind, t.keys),
+		parallel: r.Parallel, watch: watch, now: r.Driver.Now, planning: t.mode == settings.Plan,
+	}
 }
 
 // prepareDirectories relocates the private directories that any of the stacks would read, before the
@@ -163,10 +182,11 @@ func undeclaredVariable(name string) error {
 	return problem.New(api.Invalid, "--var sets %.100q, which is not a declared variable", name).WithHint("check its spelling")
 }
 
-func (r *Rollout) executeStack(ctx context.Context, t task, k stack.Key, phase func(string)) api.StackResult {
+// openJob opens a stack of a task, and connects it to the record and the observer.
+func (r *Rollout) openJob(t task, k stack.Key, phase func(string)) (*Job, error) {
 	j, err := r.Driver.Open(r.Repository.Config, k, t.mode)
 	if err != nil {
-		return r.Driver.concludeStack(api.StackResult{Stack: k.String()}, err)
+		return nil, err
 	}
 	j.record, j.freshness, j.shared = r.record, t.freshness, r.Repository.Scan.Warnings
 	j.Stack.DropUndeclared() // they are for other stacks
@@ -177,13 +197,27 @@ func (r *Rollout) executeStack(ctx context.Context, t task, k stack.Key, phase f
 		}
 	}
 	r.Observer.Attach(j, &j.output)
+	return j, nil
+}
+
+func (r *Rollout) executeStack(ctx context.Context, t task, k stack.Key, phase func(string)) api.StackResult {
+	j, err := r.openJob(t, k, phase)
+	if err != nil {
+		return r.Driver.concludeStack(api.StackResult{Stack: k.String()}, err)
+	}
+
 	var result api.StackResult
 	log, err := j.runLogged(func() (err error) {
 		result, err = t.work(ctx, j)
 		return err
 	})
-	result.Stack, result.Warnings = k.String(), j.Warnings
-	result.Log, result.Behind = cmp.Or(log, result.Log), j.freshness.Behind[k.String()]
+	result.Stack, result.Log = k.String(), cmp.Or(log, result.Log)
+	return r.concludeJob(j, result, err)
+}
+
+// concludeJob completes a job's result, and hands it to the observer.
+func (r *Rollout) concludeJob(j *Job, result api.StackResult, err error) api.StackResult {
+	result.Warnings, result.Behind = j.Warnings, j.freshness.Behind[result.Stack]
 	err = r.Observer.Explain(j, &result, err)
 	result = r.Driver.concludeStack(result, err)
 	report := j.report.Limit(reportBytes)

@@ -12,7 +12,6 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -63,7 +62,7 @@ func (r *Rollout) PlannedSince() []stack.Key {
 		included[result.Stack] = true
 	}
 	keys := slices.DeleteFunc(r.Repository.Keys(), func(k stack.Key) bool {
-		info, err := os.Stat(r.planFile(k))
+		info, err := os.Stat(defaultPlanFile(r.Repository.Config.Root, k))
 		return included[k.String()] || err != nil || !info.ModTime().After(since)
 	})
 	for _, k := range PlannedAgain(r.Repository.Config.Root, r.record.state) {
@@ -81,7 +80,7 @@ func Unapplied(r *repo.Repository) (inRollout, alone []stack.Key) {
 	for _, k := range r.Keys() {
 		if result := rollout.Find(&last, k); result.Status != "" && rollout.Unfinished(result) {
 			inRollout = append(inRollout, k)
-		} else if info, err := os.Stat(runner.PlanFile(filepath.Join(r.Config.Root, k.Path), k.Instance)); err == nil && !unchangedSince(result, info) {
+		} else if info, err := os.Stat(defaultPlanFile(r.Config.Root, k)); err == nil && !unchangedSince(result, info) {
 			alone = append(alone, k)
 		}
 	}
@@ -121,7 +120,7 @@ func PlannedAgain(root string, r api.Rollout) (keys []stack.Key) {
 		if err != nil || rollout.Unfinished(result) {
 			continue
 		}
-		if info, err := os.Stat(runner.PlanFile(filepath.Join(root, k.Path), k.Instance)); err == nil && !unchangedSince(result, info) {
+		if info, err := os.Stat(defaultPlanFile(root, k)); err == nil && !unchangedSince(result, info) {
 			keys = append(keys, k)
 		}
 	}
@@ -132,10 +131,7 @@ func PlannedAgain(root string, r api.Rollout) (keys []stack.Key) {
 // read first, so that one stack's apply cannot edit them for the next
 // (docs/guides/rollouts.md#applying).
 func (r *Rollout) Apply(ctx context.Context, keys []stack.Key, o ApplyOptions) (api.Rollout, error) {
-	if err := r.checkStatesUnshared(); err != nil {
-		return api.Rollout{}, err
-	}
-	kind, start := api.RolloutApply, r.readSavedPlans(keys, o)
+	kind, start := api.RolloutApply, r.readSavedPlans(keys)
 	if r.record.isDestroy() {
 		kind = api.RolloutDestroy
 		var replanned []stack.Key
@@ -151,7 +147,16 @@ func (r *Rollout) Apply(ctx context.Context, keys []stack.Key, o ApplyOptions) (
 		policies, err := repo.LoadPolicies(filepath.Join(r.Repository.Config.Root, filepath.FromSlash(k.Path)), o.Policies)
 		snapshots[k] = &policySnapshot{policies, err}
 	}
-	return r.executeTask(ctx, task{kind: kind, mode: settings.Apply, keys: keys, work: func(ctx context.Context, j *Job) (api.StackResult, error) {
+
+	forecast := func(ctx context.Context, j *Job) error {
+		j.snapshot = snapshots[j.Key]
+		step, _, err := r.chooseStep(j, stack.Graph{}, start) // the stacks before it are examined too
+		if err != nil || step != rollout.ApplySaved && step != rollout.ReplanSaved {
+			return err
+		}
+		return j.forecastGate(ctx, o)
+	}
+	return r.executeTask(ctx, task{kind: kind, mode: settings.Apply, keys: keys, forecast: forecast, work: func(ctx context.Context, j *Job) (api.StackResult, error) {
 		j.snapshot, j.Stack.SkipFinalState = snapshots[j.Key], true
 		before := r.record.findResult(j.Key)
 		result, err := r.applyStack(ctx, j, o, start)
@@ -163,33 +168,26 @@ func (r *Rollout) Apply(ctx context.Context, keys []stack.Key, o ApplyOptions) (
 // An applyStart describes the saved plans when an apply began.
 type applyStart struct {
 	checksums map[stack.Key]string // of the warrants
-	unready   []stack.Key          // unfinished stacks that lack a plan or an override
 	// kept is a stack of a destroy with a newer ordinary plan. The user may have abandoned the
 	// destroy, so no stack starts.
 	kept string
 }
 
-func (r *Rollout) readSavedPlans(keys []stack.Key, o ApplyOptions) applyStart {
+func (r *Rollout) readSavedPlans(keys []stack.Key) applyStart {
 	start := applyStart{checksums: map[stack.Key]string{}}
 	for _, k := range keys {
-		ready := false
-		if j, err := r.Driver.Open(r.Repository.Config, k, settings.Apply); err == nil {
-			if saved, err := j.SavedRun(""); err == nil {
-				start.checksums[k], ready = saved.Warrant.Seal, j.hasOverrides(saved, o)
-			}
-		}
-		if last := r.record.findResult(k); !ready && rollout.Unfinished(last) && last.Deferred == nil {
-			start.unready = append(start.unready, k)
+		if w, err := r.savedWarrant(k); err == nil {
+			start.checksums[k] = w.Seal
 		}
 	}
 	return start
 }
 
-// applyStack takes the stack's next step.
-func (r *Rollout) applyStack(ctx context.Context, j *Job, o ApplyOptions, start applyStart) (api.StackResult, error) {
+// chooseStep returns the stack's next step, and the warrant of its saved plan, if any.
+func (r *Rollout) chooseStep(j *Job, g stack.Graph, start applyStart) (rollout.Step, *api.Warrant, error) {
 	last := r.record.findResult(j.Key)
 	if now, _ := j.Stack.ExternalWorkspace(); last.Workspace != "" && last.Workspace != now && rollout.Unfinished(last) {
-		return last, problem.New(api.Stale, "the workspace is %q, and the rollout was planned in %q", cmp.Or(now, "default"), last.Workspace).
+		return rollout.Skip, nil, problem.New(api.Stale, "the workspace is %q, and the rollout was planned in %q", cmp.Or(now, "default"), last.Workspace).
 			WithHint("apply again with TF_WORKSPACE=%s", problem.ShellWord(last.Workspace))
 	}
 	var warrant *api.Warrant
@@ -200,31 +198,41 @@ func (r *Rollout) applyStack(ctx context.Context, j *Job, o ApplyOptions, start 
 	case unreadable == nil && !r.leavesOut(last, saved.Warrant):
 		warrant = &saved.Warrant
 	}
-	step, err := r.record.nextStep(r.Repository.Graph, j.Key, warrant, !j.Config.Settings.Apply.FromPlan.Value)
+	step, err := r.record.nextStep(g, j.Key, warrant, !j.Config.Settings.Apply.FromPlan.Value)
 	switch {
 	case err == nil && step == rollout.Skip && last.Status == api.StackUnchanged:
-		return last, r.checkStillDestroyed(ctx, j, last)
 	case err != nil || unreadable != nil:
-		return last, cmp.Or(unreadable, err)
+		err = cmp.Or(unreadable, err)
 	case step == rollout.Skip:
-		last.Summary = nil // applied earlier; this command changes nothing
-		return last, r.checkStillDestroyed(ctx, j, last)
 	case start.kept != "":
-		return last, abandonedDestroyError(start.kept)
-	case r.record.isDestroy() && len(start.unready) > 0 && !slices.Contains(start.unready, j.Key):
-		return last, incompleteDestroyError(start.unready[0])
+		err = abandonedDestroyError(start.kept)
 	case warrant != nil && warrant.Seal != start.checksums[j.Key]:
-		return last, problem.New(api.Conflict, "it was planned again after this apply started").WithHint("review that plan, then assize apply")
-	case step == rollout.PlanDeferred:
-		return j.planDeferred(ctx, last, o)
+		err = problem.New(api.Conflict, "it was planned again after this apply started").WithHint("review that plan, then assize apply")
 	}
-	if err := r.checkDependentsDestroyed(j.Key); err != nil {
+	return step, warrant, err
+}
+
+// applyStack takes the stack's next step.
+func (r *Rollout) applyStack(ctx context.Context, j *Job, o ApplyOptions, start applyStart) (api.StackResult, error) {
+	last := r.record.findResult(j.Key)
+	step, warrant, err := r.chooseStep(j, r.Repository.Graph, start)
+	if err != nil {
 		return last, err
 	}
-	if step == rollout.ApplySaved {
+
+	switch step {
+	case rollout.Skip:
+		if last.Status != api.StackUnchanged {
+			last.Summary = nil // applied earlier; this command changes nothing
+		}
+		return last, nil
+	case rollout.PlanDeferred:
+		return j.planDeferred(ctx, last, o)
+	case rollout.ApplySaved:
 		o.warrantChecksum = warrant.Seal
 		return j.applyRecorded(ctx, last, o)
 	}
+
 	reviewed, binding, err := j.reviewedPlan(ctx, step)
 	if err != nil {
 		return last, err

@@ -7,14 +7,12 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
-	"os"
 	"path"
 	"path/filepath"
 	"slices"
 	"sync"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/preview"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
@@ -23,7 +21,6 @@ import (
 	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
-	"github.com/assize-iac/assize/internal/tofu"
 	"github.com/assize-iac/assize/internal/unitrun"
 )
 
@@ -58,7 +55,7 @@ func (r *Rollout) Plan(ctx context.Context, keys []stack.Key, o PlanOptions) (ap
 	}
 	p := &planner{
 		options: o, keys: keys, files: files, stacks: r.Repository.Graph, owners: map[stack.State]stack.Key{}, pending: preview.Pending{},
-		changed: map[string]bool{}, deferred: map[string]bool{}, observed: map[stack.Key]stack.Observed{},
+		changed: map[string]bool{}, altered: map[string]bool{}, deferred: map[string]bool{}, observed: map[stack.Key]stack.Observed{},
 	}
 	for _, k := range keys {
 		if s, ok := p.stacks.Stack(k); ok && s.State != (stack.State{}) {
@@ -71,49 +68,12 @@ func (r *Rollout) Plan(ctx context.Context, keys []stack.Key, o PlanOptions) (ap
 		}
 		defer p.provider.Close()
 	}
-	return r.executeTask(ctx, task{kind: kind, mode: settings.Plan, keys: keys, work: p.planInWorkspace, review: func(results []api.StackResult) { r.checkEdges(p.observed, p.pending, results) }})
-}
-
-// Discard removes the stacks' saved plans and empties the record. It returns warnings about
-// the plans that remain on a server.
-func (r *Rollout) Discard(keys []stack.Key) (warnings []string, err error) {
-	warnings, err = r.voidPlans(keys)
-	if err != nil {
-		return warnings, err
+	review := func(results []api.StackResult) error {
+		r.checkEdges(p.observed, p.pending, results)
+		p.noteUnpreviewed(r.record, results)
+		return r.checkPlanned(ctx, keys, results)
 	}
-	return warnings, r.record.update(func(all *api.Rollout) {
-		*all = r.newRecord(all.Kind)
-		all.Discarded = true
-	})
-}
-
-// voidPlans removes as many saved plans as it can, and returns the first failure. The warnings
-// are about plans that remain on a server.
-func (r *Rollout) voidPlans(keys []stack.Key) (warnings []string, failure error) {
-	for _, k := range keys {
-		j, err := r.Driver.Open(r.Repository.Config, k, settings.Plan)
-		if err == nil {
-			if id := j.Stack.CloudRun(""); id != "" {
-				warnings = append(warnings, k.String()+": "+remoteRunWarning(id))
-			}
-			_, err = j.Stack.Void("")
-		}
-		if err != nil && failure == nil && r.hasPlanFile(k) {
-			failure = problem.New(problem.Code(err), "cannot remove the saved plan of %s: %w", k, err).
-				WithHint("remove %s, or correct the cause", r.planFile(k))
-		}
-	}
-	return warnings, failure
-}
-
-func (r *Rollout) planFile(k stack.Key) string {
-	return runner.PlanFile(filepath.Join(r.Repository.Config.Root, k.Path), k.Instance)
-}
-
-// hasPlanFile reports whether a stack may have a saved plan.
-func (r *Rollout) hasPlanFile(k stack.Key) bool {
-	_, err := os.Lstat(r.planFile(k))
-	return !errors.Is(err, fs.ErrNotExist)
+	return r.executeTask(ctx, task{kind: kind, mode: settings.Plan, keys: keys, work: p.planInWorkspace, review: review})
 }
 
 // A planner plans each stack against the planned outputs of earlier ones (docs/concepts/preview.md).
@@ -128,6 +88,7 @@ type planner struct {
 	mu       sync.Mutex
 	pending  preview.Pending
 	changed  map[string]bool // by stack key
+	altered  map[string]bool // see [rollout.AltersOutputs]
 	deferred map[string]bool
 	observed map[stack.Key]stack.Observed
 }
@@ -161,26 +122,20 @@ func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error
 	if errors.Is(err, unitrun.ErrExcluded) {
 		return skippedResult(), nil
 	}
-	if deferred, ok := errors.AsType[*unitrun.DeferError](err); ok {
-		j.output.Reset() // it stays in the log
-		j.warn(deferred.Error())
-		return p.deferStack(j, pending.Keys())
-	}
-	if errors.Is(err, runner.ErrRemotePreview) {
-		j.output.Reset()
-		j.report = diagnostic.Report{} // the tool's refusal was provoked, and is not the user's error
-		j.warn("deferred because " + runner.ErrRemotePreview.Error())
-		return p.deferStack(j, pending.Keys())
-	}
-	if err != nil && planned.Plan == nil {
-		if reason := pending.DeferralReason(tofu.Errors(j.output.String())); reason != "" && ctx.Err() == nil {
+	if err != nil && planned.Plan == nil && ctx.Err() == nil {
+		if upstream, reason := p.findDeferral(j, pending, err); reason != "" {
 			j.output.Reset() // the tool's advice does not apply; it stays in the log
 			j.warn(reason)
-			return p.deferStack(j, pending.Keys())
+			return p.deferStack(j, upstream)
+		}
+		if p.hasNothingToDestroy(ctx, j, err) {
+			j.output.Reset()
+			return api.StackResult{Status: api.StackUnchanged, SkipReason: "its state is empty"}, nil
 		}
 		err = pending.Annotate(err, j.output.String())
 	}
 	if err != nil && !planned.Saved {
+		j.record.noteFailedPreview(j.Key, pending.Keys())
 		return planned.stackResult(), err
 	}
 	p.mu.Lock()
@@ -188,44 +143,10 @@ func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error
 	p.observed[j.Key] = planned.states
 	if planned.Changes && p.provider != nil {
 		s, _ := p.stacks.Stack(j.Key)
-		p.changed[j.Key.String()] = true
+		p.changed[j.Key.String()], p.altered[j.Key.String()] = true, rollout.AltersOutputs(planned.Plan)
 		p.pending.Add(s, planned.Plan, planned.Warrant.Binding.State)
 	}
 	return planned.stackResult(), err // of a plan that needs an override
-}
-
-// deferStack postpones a stack's plan until the upstream stacks are applied.
-func (p *planner) deferStack(j *Job, upstream []string) (api.StackResult, error) {
-	source, err := p.options.resolveSource(j.Stack.Dir())
-	if err != nil {
-		return api.StackResult{}, err
-	}
-	options, err := j.Stack.Defer(p.options.Flags)
-	if err != nil {
-		return api.StackResult{}, err
-	}
-	options.Provenance = recordedProvenance(source.From)
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	p.deferred[j.Key.String()], p.changed[j.Key.String()] = true, true
-	return api.StackResult{Status: api.StackDeferred, Upstream: upstream, Deferred: &options}, nil
-}
-
-// deferredInputs returns the deferred stacks whose state a stack reads.
-func (p *planner) deferredInputs(j *Job, reading scan.Reading) (upstream []string) {
-	dependencies := p.stacks.Dependencies(j.Key)
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	upstream = slices.DeleteFunc(unitUpstreams(j), func(key string) bool { return !p.deferred[key] })
-	for _, r := range reading.Reads {
-		for _, state := range r.States {
-			if owner, ok := p.owners[state]; ok && p.deferred[owner.String()] && slices.Contains(dependencies, owner) {
-				upstream = append(upstream, owner.String())
-			}
-		}
-	}
-	slices.Sort(upstream)
-	return slices.Compact(upstream)
 }
 
 // stateReads returns the tool's directory, relative to the root, and the states that the

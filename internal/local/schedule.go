@@ -26,6 +26,12 @@ type scheduler struct {
 // A stackFunc runs one stack and reports each phase that it enters.
 type stackFunc func(ctx context.Context, k stack.Key, phase func(string)) api.StackResult
 
+// unordered makes s start every stack, whatever the results of the others.
+func (s *scheduler) unordered() *scheduler {
+	s.Blocks = func(stack.Key) []stack.Key { return nil }
+	return s
+}
+
 // run returns one result per stack, by wave and key (docs/guides/rollouts.md#order-and-status).
 // After an interrupt it starts nothing, but waits for running stacks.
 func (s *scheduler) run(ctx context.Context, work stackFunc) []api.StackResult {

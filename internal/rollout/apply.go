@@ -72,7 +72,7 @@ func CheckReplacement(last api.StackResult, saved api.Warrant) error {
 	case last.Workspace != "" && last.Workspace != saved.Binding.Workspace:
 		return problem.New(api.Stale, "its saved plan is for the workspace %q, but the rollout is for %q", saved.Binding.Workspace, last.Workspace).
 			WithHint("assize plan, with TF_WORKSPACE=%s", problem.ShellWord(last.Workspace))
-	case isPartial(saved):
+	case IsPartial(saved):
 		return problem.New(api.Stale, "its saved plan is targeted or refresh-only, so it cannot replace the rollout's plan").
 			WithHint("assize plan, without those options; or name the stack to apply this plan alone")
 	}
@@ -82,7 +82,7 @@ func CheckReplacement(last api.StackResult, saved api.Warrant) error {
 // StandsApart reports whether a later plan of a finished stack is of a kind that an ordinary
 // rollout applies only if the stack is named.
 func StandsApart(r *api.Rollout, last api.StackResult, saved api.Warrant) bool {
-	return r.Kind != api.RolloutDestroy && !Unfinished(last) && saved.Run != last.Run && (isPartial(saved) || Destroys(saved))
+	return r.Kind != api.RolloutDestroy && !Unfinished(last) && saved.Run != last.Run && (IsPartial(saved) || Destroys(saved))
 }
 
 func allFinished(r *api.Rollout, keys []string) bool {
@@ -107,8 +107,8 @@ func CheckPredecessors(g stack.Graph, r *api.Rollout, k stack.Key) error {
 // Destroys reports whether a warrant is for a destroy plan.
 func Destroys(w api.Warrant) bool { return slices.Contains(w.Binding.Flags, "-destroy") }
 
-// isPartial reports whether a warrant's plan may leave some of a stack's changes out.
-func isPartial(w api.Warrant) bool {
+// IsPartial reports whether a warrant's plan may leave some of a stack's changes out.
+func IsPartial(w api.Warrant) bool {
 	return slices.ContainsFunc(w.Binding.Flags, func(flag string) bool {
 		return strings.HasPrefix(flag, "-target") || strings.HasPrefix(flag, "-exclude") || flag == "-refresh-only"
 	})

@@ -1,9 +1,6 @@
 package rollout
 
 import (
-	"slices"
-	"strings"
-
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/run"
@@ -35,30 +32,7 @@ func (m *Member) ownProgress(before progress) progress {
 func (r *Remote) mayDefer(m *Member, x *run.Remote) bool {
 	neverApplied := r.Kind == v1.RolloutDrift || r.Kind == v1.RolloutUpstream
 	firstPlan := m.Is(v1.StackPlanning, api.StackDeferred) && !m.Replanned
-	return !neverApplied && firstPlan && len(m.After) > 0 && x.Stage == run.StageFailed && !slices.ContainsFunc(x.Report.Diagnostics, isStaticError)
-}
-
-// isStaticError recognises the tools' errors about the configuration's own text, which no
-// apply can correct.
-func isStaticError(d api.Diagnostic) bool {
-	if cause, ok := strings.CutPrefix(d.Summary, "Terragrunt failed: "); ok && d.Severity == api.SeverityError {
-		return isStaticUnitError(cause, d.Detail)
-	}
-	return d.Severity == api.SeverityError && slices.Contains([]string{
-		"Call to unknown function", "Invalid data source", "Invalid reference", "Invalid resource type", "Missing required argument",
-		"No value for required variable", "Reference to undeclared input variable", "Reference to undeclared local value",
-		"Reference to undeclared module", "Reference to undeclared resource", "Unsupported argument", "Unsupported block type",
-	}, d.Summary)
-}
-
-// isStaticUnitError recognises Terragrunt's errors about a source, or an expression that reads
-// nothing from the cloud. The runner defers those that an unknown output can cause.
-func isStaticUnitError(cause, detail string) bool {
-	mentions := func(text string) bool { return strings.Contains(cause+detail, text) }
-	if slices.ContainsFunc([]string{"resolving dependency ", `function "run_cmd"`, `function "sops_`, `function "get_aws_`}, mentions) {
-		return false
-	}
-	return strings.Contains(cause, ".hcl:") || mentions("downloading source url ")
+	return !neverApplied && firstPlan && len(m.After) > 0 && x.Stage == run.StageFailed && Failure{Errors: x.Report.Errors()}.Deferrable()
 }
 
 // decideFailure defers or fails a stack whose plan failed, as soon as the plans of its

@@ -6,11 +6,9 @@ import (
 	"cmp"
 	"maps"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
@@ -64,35 +62,6 @@ func (s Schedule) Results(status api.StackStatus) []api.StackResult {
 
 func sortedKeys(keys []stack.Key) []stack.Key {
 	return slices.SortedFunc(slices.Values(keys), func(a, b stack.Key) int { return cmp.Compare(a.String(), b.String()) })
-}
-
-// CheckDestroy refuses to destroy stacks whose dependents would remain, and returns
-// those dependents.
-func CheckDestroy(g stack.Graph, keys []stack.Key) (dependents []string, err *problem.Error) {
-	for _, k := range g.Dependents(keys...) {
-		dependents = append(dependents, k.String())
-	}
-	if len(dependents) == 0 {
-		return nil, nil
-	}
-	return dependents, problem.New(api.Conflict, "%s would lose a dependency", strings.Join(dependents, ", "))
-}
-
-// CheckStatesUnshared refuses to destroy a state that also belongs to a stack of all outside keys.
-func CheckStatesUnshared(g stack.Graph, keys, all []stack.Key) *problem.Error {
-	destroyed := map[stack.State]stack.Key{}
-	for _, k := range keys {
-		if s, _ := g.Stack(k); s.State.ID != "" {
-			destroyed[s.State] = k
-		}
-	}
-	for _, k := range all {
-		s, _ := g.Stack(k)
-		if other, shared := destroyed[s.State]; shared && !slices.Contains(keys, k) {
-			return problem.New(api.Conflict, "%s shares its state with %s, whose resources would be destroyed too", other, k)
-		}
-	}
-	return nil
 }
 
 // Timestamp formats the time of an [api.RolloutEvent].

@@ -58,7 +58,7 @@ var imports = []struct {
 	{"internal/policy/suite", "api lazy plan policy problem"},
 	{"internal/forge", ""},
 	{"internal/vcs", "api lazy problem"},
-	{"internal/rollout", "api api/v1 check diagnostic forge policy problem run stack strict"},
+	{"internal/rollout", "api api/v1 check diagnostic forge lazy plan policy problem run stack strict"},
 	{"internal/settings/template", "lazy stack strict"},
 	{"internal/settings", "api lazy problem settings/template stack strict"},
 	{"internal/state/document", "api plan/planjson plan/secret problem spec/naming"},
@@ -176,7 +176,7 @@ var imports = []struct {
 	{"internal/forge/githubtest", "api/client api/v1"},
 	{"tools/moto", ""},
 	{"internal/cli/migrate/migratetest", ""},
-	{"tools/bench", "api api/client api/v1 check cli/migrate cli/migrate/migratetest forge forge/githubtest identity identity/mint inventory plan policy remote/attempt remote/executor report report/comment report/group report/review run server/postgres tools/moto"},
+	{"tools/bench", "api api/client api/v1 check cli/migrate cli/migrate/migratetest forge forge/githubtest identity identity/mint inventory plan policy remote/attempt remote/executor report report/comment report/group report/review rollout run server/postgres tools/moto"},
 }
 
 // impurePackages access the machine, or compose packages that do. All others must use no I/O, clock or

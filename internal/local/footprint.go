@@ -1,0 +1,73 @@
+package local
+
+import (
+	"encoding/json"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/inventory"
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+const footprintName = "footprint.json"
+
+// A footprint records the state and the objects of a stack's newest plan, without any value. It
+// outlives the plan, so that the rollout check knows which other states are worth reading.
+type footprint struct {
+	Stack   string      `json:"stack"` // a copied directory has another stack's file
+	Run     string      `json:"run"`
+	Rollout string      `json:"rollout,omitempty"`
+	State   stack.State `json:"state,omitzero"`
+	Lineage string      `json:"lineage,omitempty"`
+
+	inventory.Objects
+	DeletedFrom []string `json:"deleted_from,omitempty"` // as in [rootmodule.Declared.Blocks]
+}
+
+func newFootprint(k stack.Key, w api.Warrant, p *plan.Plan) footprint {
+	f := footprint{Stack: k.String(), Run: w.Run, Rollout: w.Binding.Rollout, Lineage: w.Binding.State.Lineage, Objects: inventory.ObjectsOfPlan(p)}
+	for i := range p.Changes {
+		if c := &p.Changes[i]; c.Mode == "managed" && c.Action == plan.Delete {
+			f.DeletedFrom = append(f.DeletedFrom, rootBlock(c.Address))
+		}
+	}
+	f.DeletedFrom = slices.Compact(f.DeletedFrom)
+	return f
+}
+
+// rootBlock returns the first two names of an address.
+func rootBlock(address string) string {
+	address, _, _ = strings.Cut(address, "[")
+	names := strings.Split(address, ".")
+	return strings.Join(names[:min(2, len(names))], ".")
+}
+
+func footprintFile(root string, k stack.Key) string {
+	return filepath.Join(filepath.Dir(defaultPlanFile(root, k)), footprintName)
+}
+
+func defaultPlanFile(root string, k stack.Key) string {
+	return runner.PlanFile(filepath.Join(root, k.Path), k.Instance)
+}
+
+func (j *Job) saveFootprint(r PlanResult) error {
+	f := newFootprint(j.Key, r.Warrant, r.Plan)
+	f.State = r.states.State
+	data, _ := json.Marshal(f) // it has only plain values
+	return runner.WriteFile(footprintFile(j.Config.Root, j.Key), data)
+}
+
+// readFootprint returns the zero value if the stack has no usable footprint.
+func readFootprint(root string, k stack.Key) (f footprint) {
+	dir := filepath.Join(root, k.Path)
+	name, _ := filepath.Rel(runner.PrivateDir(dir), footprintFile(root, k))
+	data, err := runner.ReadPrivate(dir, name)
+	if err != nil || json.Unmarshal(data, &f) != nil || f.Stack != k.String() {
+		return footprint{}
+	}
+	return f
+}

@@ -1,0 +1,161 @@
+package local
+
+import (
+	"context"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/inventory"
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/rootmodule"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// This file finds the states and objects that stacks have in common.
+
+func (s *survey) addStateSharers() {
+	graph := s.repository.Graph
+	unscanned := map[stack.State][]*surveyedStack{} // whose state only a plan has revealed
+	for _, st := range s.stacks {
+		if scanned, _ := graph.Stack(st.key); scanned.State == (stack.State{}) {
+			state := s.footprintOf(st).State
+			unscanned[state] = append(unscanned[state], st)
+		}
+	}
+	delete(unscanned, stack.State{})
+
+	for _, st := range s.stacks {
+		if !st.Applies {
+			continue
+		}
+
+		own := s.footprintOf(st)
+		for _, k := range s.scannedSharers(st) {
+			st.StateSharers = append(st.StateSharers, k.String())
+		}
+		for _, other := range unscanned[own.State] {
+			if other != st && own.hasStateOf(other.footprint) {
+				st.StateSharers = append(st.StateSharers, other.Key)
+			}
+		}
+	}
+}
+
+func (f *footprint) hasStateOf(other *footprint) bool {
+	return f.State != (stack.State{}) && f.State == other.State && (other.Lineage == "" || other.Lineage == f.Lineage)
+}
+
+// scannedSharers returns the stacks to which the graph gives the state that a stack's plan used.
+func (s *survey) scannedSharers(st *surveyedStack) []stack.Key {
+	graph, own := s.repository.Graph, s.footprintOf(st)
+	scanned, listed := graph.Stack(st.key)
+	sharers := graph.StateSharers(st.key)
+	if own.State != (stack.State{}) && own.State != scanned.State {
+		sharers = graph.StateUsers(own.State, st.key)
+	}
+	if !listed { // PATH:WORKSPACE is another name for PATH with that workspace selected
+		sharers = slices.DeleteFunc(sharers, func(k stack.Key) bool { return k.Path == st.key.Path })
+	}
+	if !s.alone || len(sharers) == 0 {
+		return sharers
+	}
+
+	// A CI job for each stack may set its own address, such as TF_HTTP_ADDRESS. The other stacks then
+	// only seem to have that address, so some evidence is needed.
+	committed, err := s.repository.GraphWithoutEnvironment()
+	if err != nil {
+		return sharers
+	}
+	return slices.DeleteFunc(sharers, func(k stack.Key) bool {
+		with, _ := graph.Stack(k)
+		without, _ := committed.Stack(k)
+		certain := without.NamesState(with.State) || st.workspace != "" && slices.Contains(committed.StateSharers(k), st.key)
+		return !certain && !own.hasStateOf(s.footprintOf(s.findStack(k))) && !s.deletesBlockOf(st, k)
+	})
+}
+
+// deletesBlockOf reports whether a stack's plan deletes a resource that only the other stack declares.
+func (s *survey) deletesBlockOf(st *surveyedStack, other stack.Key) bool {
+	if len(st.footprint.DeletedFrom) == 0 {
+		return false
+	}
+	own, others := s.readDeclared(st.key).Blocks, s.readDeclared(other).Blocks
+	return slices.ContainsFunc(st.footprint.DeletedFrom, func(block string) bool { return others[block] && !own[block] })
+}
+
+func (s *survey) readDeclared(k stack.Key) rootmodule.Declared {
+	return rootmodule.ReadDeclared(filepath.Join(s.repository.Config.Root, k.Path))
+}
+
+// addKeptObjects looks in every stack for the objects that the apply would destroy.
+func (s *survey) addKeptObjects(ctx context.Context) {
+	destroyed := map[string]string{}
+	for _, st := range s.stacks {
+		maps.Copy(destroyed, st.Destroys)
+	}
+	if len(destroyed) == 0 {
+		return
+	}
+
+	for _, st := range s.stacks {
+		f := s.footprintOf(st)
+		if st.complete {
+			st.Keeps = slices.Concat(f.Kept, f.Imported)
+			continue
+		}
+
+		st.Keeps = s.storedObjects(ctx, st, destroyed)
+		switch {
+		case st.isPending() && f.Rollout == s.last.ID, hasPlanFile(s.repository.Config.Root, st.key):
+			st.Keeps = slices.DeleteFunc(st.Keeps, func(object string) bool { return slices.Contains(f.Forgotten, object) })
+			st.Keeps = append(st.Keeps, f.Imported...)
+		case st.isPending() && s.last.Kind != api.RolloutDestroy:
+			st.Keeps = append(st.Keeps, possibleImports(s.readDeclared(st.key).Imports, destroyed)...)
+		}
+	}
+}
+
+// storedObjects returns the objects in a stack's state. Reading a remote state takes seconds and
+// credentials, so that happens only if the stack's last plan had an object that another one destroys.
+func (s *survey) storedObjects(ctx context.Context, st *surveyedStack, destroyed map[string]string) []string {
+	if scanned, _ := s.repository.Graph.Stack(st.key); scanned.State.Type == "local" {
+		if data, err := repo.ReadFile(s.repository.Config.Root, scanned.State.ID); err == nil {
+			if contents, err := inventory.ReadContents(data); err == nil {
+				return contents.Objects
+			}
+		}
+	}
+
+	f := st.footprint
+	known := slices.AppendSeq(slices.Concat(f.Kept, f.Imported, f.Forgotten), maps.Keys(f.Destroyed))
+	if !slices.ContainsFunc(known, func(object string) bool { return destroyed[object] != "" && st.Destroys[object] == "" }) {
+		return nil
+	}
+
+	j, err := s.openSilently(st.key)
+	if err != nil {
+		return known
+	}
+	contents, err := j.readContents(ctx)
+	if err != nil {
+		return known
+	}
+	return contents.Objects
+}
+
+// possibleImports returns the destroyed objects that the import blocks of a stack without a plan may
+// name. If a block's ID does not identify an object, every object of its type counts.
+func possibleImports(imports []rootmodule.Import, destroyed map[string]string) (objects []string) {
+	for _, i := range imports {
+		named := inventory.Resource{Type: i.Type, ID: i.ID}.Object()
+		for object, address := range destroyed {
+			if object == named || named == "" && strings.Contains("."+address, "."+i.Type+".") {
+				objects = append(objects, object)
+			}
+		}
+	}
+	return objects
+}

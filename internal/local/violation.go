@@ -1,0 +1,125 @@
+package local
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// explain returns violations as one error with the commands of a checkout, or nil if there are none.
+func (s *survey) explain(violations []rollout.Violation) error {
+	if len(violations) == 0 {
+		return nil
+	}
+
+	var messages, hints []string
+	for _, v := range violations {
+		message, hint := v.Message(), v.SharingHint()
+		switch v.Code {
+		case rollout.BrokenReader:
+			hint = previewHint(s.last, []string{v.Stack})
+		case rollout.RemainingDependent:
+			message, hint = message+s.describeUnread(v.Others), s.dependentsHint(v)
+		}
+
+		messages = append(messages, message)
+		if !slices.Contains(hints, hint) {
+			hints = append(hints, hint)
+		}
+	}
+	return problem.New(api.Conflict, "%s", strings.Join(messages, "; ")).WithHint("%s", strings.Join(hints, "; also, "))
+}
+
+// explainByStack is [survey.explain] for each stack. An unready stack has an error of its own.
+func (s *survey) explainByStack(violations []rollout.Violation) map[string]error {
+	grouped := map[string][]rollout.Violation{}
+	for _, v := range violations {
+		grouped[v.Stack] = append(grouped[v.Stack], v)
+	}
+
+	errs := map[string]error{}
+	for key, own := range grouped {
+		if errs[key] = s.stacks[key].refusal; errs[key] == nil {
+			errs[key] = s.explain(own)
+		}
+	}
+	return errs
+}
+
+func (s *survey) describeUnread(dependents []string) string {
+	for _, key := range dependents {
+		if err := s.stacks[key].stateErr; err != nil {
+			return " (cannot tell whether " + key + " is empty: " + err.Error() + ")"
+		}
+	}
+	return ""
+}
+
+func (s *survey) dependentsHint(v rollout.Violation) string {
+	const wayOn = "; to keep them without the dependency, add --ignore-dependents"
+	isUnplanned := func(key string) bool { return !s.stacks[key].isPending() }
+	if s.last.Kind == api.RolloutDestroy && !isUnplanned(v.Stack) && !slices.ContainsFunc(v.Others, isUnplanned) {
+		return "assize apply --all destroys the dependents first" + wayOn
+	}
+
+	var destroyed []stack.Key
+	var names []string
+	for _, facts := range s.listFacts() {
+		if facts.Applies && facts.DestroysAll {
+			destroyed, names = append(destroyed, s.stacks[facts.Key].key), append(names, facts.Key)
+		}
+	}
+	for _, k := range s.repository.Graph.Dependents(destroyed...) {
+		if !s.findStack(k).Empty {
+			names = append(names, k.String())
+		}
+	}
+
+	command := "assize plan --destroy"
+	if s.driver.Destroy {
+		command = "assize destroy"
+	}
+	return "name the dependents too: " + command + shellWords(names) + wayOn
+}
+
+// hintKeysMax is the number of stacks above which a hint describes a plan command instead of giving it.
+const hintKeysMax = 10
+
+// previewHint says how to go on after a failed preview. Only a new rollout previews again.
+func previewHint(r api.Rollout, upstreams []string) string {
+	command := "the same plan command"
+	if len(r.Stacks) <= hintKeysMax {
+		command = "assize plan"
+		for _, result := range r.Stacks {
+			command += shellWords([]string{result.Stack})
+		}
+	}
+	return "correct the failed preview, and plan the stacks together again with " + command + "; to change the outputs regardless: assize apply" + shellWords(upstreams)
+}
+
+// HeldByReaders returns the next step for a rollout that failed previews keep from being applied, or "".
+func HeldByReaders(r api.Rollout) string {
+	upstreams := slices.Concat(slices.Collect(maps.Values(r.FailedPreviews))...)
+	var held []string
+	for _, result := range r.Stacks {
+		if rollout.Unfinished(result) && slices.Contains(upstreams, result.Stack) {
+			held = append(held, result.Stack)
+		}
+	}
+	if len(held) == 0 {
+		return ""
+	}
+	return previewHint(r, held)
+}
+
+func shellWords(words []string) (line string) {
+	for _, word := range words {
+		line += " " + problem.ShellWord(word)
+	}
+	return line
+}

@@ -1,0 +1,66 @@
+package rollout
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/diagnostic"
+	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/plan"
+)
+
+// A Failure is a plan that failed while a dependency had unapplied changes.
+type Failure struct {
+	Errors    []api.Diagnostic
+	Previewed bool // it read planned outputs
+	Altered   bool // their plans change or remove an existing output
+}
+
+// Deferrable reports whether the dependency's apply could correct the failure
+// (docs/concepts/preview.md#deferred-stacks). If outputs are altered, they may be the cause, and
+// deferring would let the apply break the reader. Then only failed lookups count.
+func (f Failure) Deferrable() bool {
+	return !slices.ContainsFunc(f.Errors, func(d api.Diagnostic) bool {
+		missingOutput := f.Previewed && d.Summary == "Unsupported attribute"
+		return isStaticError(d) || diagnostic.IsLockConflict(d) || missingOutput || f.Altered && !isLookupError(d)
+	})
+}
+
+// isLookupError recognises an error that a provider returned for a data source.
+func isLookupError(d api.Diagnostic) bool {
+	names := strings.Split(instanceKeys().ReplaceAllString(d.Address, ""), ".")
+	return len(names)%2 == 1 && len(names) >= 3 && names[len(names)-3] == "data"
+}
+
+var instanceKeys = lazy.Regexp(`\[("(\\.|[^"\\])*"|\d+)\]`)
+
+// isStaticError recognises the tools' errors about the configuration's own text, which no
+// apply can correct.
+func isStaticError(d api.Diagnostic) bool {
+	if cause, ok := strings.CutPrefix(d.Summary, "Terragrunt failed: "); ok {
+		return isStaticUnitError(cause, d.Detail)
+	}
+	unknownAttribute := strings.HasPrefix(d.Detail, "This object has no argument, nested block, or exported attribute")
+	return unknownAttribute || slices.Contains([]string{
+		"Backend configuration changed", "Failed to query available provider packages", "Inconsistent dependency lock file", "Unreadable module directory",
+		"Call to unknown function", "Invalid data source", "Invalid reference", "Invalid resource type", "Missing required argument",
+		"No value for required variable", "Reference to undeclared input variable", "Reference to undeclared local value",
+		"Reference to undeclared module", "Reference to undeclared resource", "Unsupported argument", "Unsupported block type",
+	}, d.Summary)
+}
+
+// isStaticUnitError recognises Terragrunt's errors about a source, or an expression that reads
+// nothing from the cloud. The runner defers those that an unknown output can cause.
+func isStaticUnitError(cause, detail string) bool {
+	mentions := func(text string) bool { return strings.Contains(cause+detail, text) }
+	if slices.ContainsFunc([]string{"resolving dependency ", `function "run_cmd"`, `function "sops_`, `function "get_aws_`}, mentions) {
+		return false
+	}
+	return strings.Contains(cause, ".hcl:") || mentions("downloading source url ")
+}
+
+// AltersOutputs reports whether a plan changes or removes an output that exists.
+func AltersOutputs(p *plan.Plan) bool {
+	return slices.ContainsFunc(p.Outputs, func(o plan.Output) bool { return o.Action != plan.NoOp && o.Action != plan.Create })
+}
