@@ -139,7 +139,7 @@ func (o applyOptions) openQuietly(g *globals) *local.Job {
 // parse messages.
 func runApply(ctx context.Context, g *globals, o applyOptions) error {
 	result, err := applyAlone(ctx, g, o)
-	err = completeReplanHint(o.replanFlags, err)
+	err = renderReplan(o.replanFlags, err)
 	if !o.json {
 		return err
 	}
@@ -168,7 +168,7 @@ func applyAlone(ctx context.Context, g *globals, o applyOptions) (api.Applied, e
 	result, err := j.Apply(ctx, o.toLocal())
 	summarize(err)
 	printer.releaseOutput(err)
-	return result, asExitCode(o.explainOverrides(completeCommandHint("assize apply", o.command, err)))
+	return result, asExitCode(o.explainOverrides(renderAction(problem.Apply, o.command, err)))
 }
 
 // applyMany applies the last rollout, or the named stacks of it.

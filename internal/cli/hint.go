@@ -10,32 +10,31 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// completeReplanHint completes a replan hint so that the command works from the current directory, with the
-// same stack and policies. flags come from [hintFlags].
-func completeReplanHint(flags string, err error) error {
-	const command = "assize plan"
-	var e *problem.Error
-	if flags == "" || !errors.As(err, &e) {
+// renderAction words the actions of err that have the verb and no arguments as command, which works
+// from the current directory with the same stack and policies.
+func renderAction(verb problem.Verb, command string, err error) error {
+	e, ok := errors.AsType[*problem.Error](err)
+	if !ok || len(e.Actions) == 0 || command == verb.Action().Command() {
 		return err
 	}
-	if strings.Contains(e.Hint, command+" --") { // already complete
-		return err
+
+	actions := slices.Clone(e.Actions)
+	for i, a := range actions {
+		switch {
+		case a.Verb != verb || a.Target != "" || len(a.Flags) > 0:
+		case len(actions) == 1 && a.Before+a.After == "":
+			actions[i] = problem.Action{Before: command}
+		default: // the prose around it is not to be typed
+			actions[i] = problem.Action{Before: a.Before + "`" + command + "`" + a.After}
+		}
 	}
-	full := command + flags
-	if strings.TrimSpace(strings.Replace(e.Hint, command, "", 1)) != "" {
-		full = "`" + full + "`" // prose follows, which is not to be typed
-	}
-	e.Hint = strings.ReplaceAll(strings.ReplaceAll(e.Hint, "`"+command+"`", command), command, full)
+	e.WithAction(actions...)
 	return err
 }
 
-// completeCommandHint completes a hint that is command and nothing else.
-func completeCommandHint(command, full string, err error) error {
-	var e *problem.Error
-	if errors.As(err, &e) && e.Hint == command {
-		e.Hint = full
-	}
-	return err
+// renderReplan is [renderAction] for a new plan. args come from [hintFlags].
+func renderReplan(args string, err error) error {
+	return renderAction(problem.Plan, "assize plan"+args, err)
 }
 
 // everyName returns the names of all stack, policy and provenance flags.

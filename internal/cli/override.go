@@ -58,7 +58,7 @@ func newOverrideCmd(g *globals) *cobra.Command {
 				return overrideMany(cmd, g, stackSelection{dir: dir, args: args, parallel: 1}, o)
 			}
 			o.at, o.file = savedPlan(dir, args)
-			return completeReplanHint(hintFlags(cmd, o.at, o.file), completeCommandHint("assize apply", applyCommandLine(o.file, o.at), runOverride(g, o)))
+			return renderReplan(hintFlags(cmd, o.at, o.file), renderAction(problem.Apply, applyCommandLine(o.file, o.at), runOverride(g, o)))
 		},
 	}
 	flags := cmd.Flags()
@@ -150,7 +150,7 @@ func overrideMany(cmd *cobra.Command, g *globals, c stackSelection, o overrideOp
 			continue
 		}
 		if err != nil {
-			return completeCommandHint("assize apply", "assize apply"+inDir(c.dir), completeReplanHint(o.at.commandArgs(), err))
+			return renderAction(problem.Apply, "assize apply"+inDir(c.dir), renderReplan(o.at.commandArgs(), err))
 		}
 		if needed {
 			done++
@@ -279,7 +279,7 @@ func (o applyOptions) explainOverrides(err error) error {
 	if violation, ok := errors.AsType[*run.PolicyError](err); ok && violation.Err == nil {
 		violation.Err = run.Refuse(missingOverrides(violation.Refusals, o))
 	}
-	return completeCommandHint("assize override", overrideCommandLine(o.file, o.at), err)
+	return renderAction(problem.Override, overrideCommandLine(o.file, o.at), err)
 }
 
 // missingOverrides returns the refusals that policy findings do not explain, with ready-to-run

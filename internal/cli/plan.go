@@ -91,7 +91,7 @@ func newPlanCmd(g *globals) *cobra.Command {
 			defer g.printWarnings(c.unplannedWarnings(cmd.Context(), o.flags.Destroy)...)
 			o.quiet = c.quiet
 			o.at = c.singleStack()
-			return completeReplanHint(hintFlags(cmd, o.at, o.out), runPlan(cmd.Context(), g, o))
+			return renderReplan(hintFlags(cmd, o.at, o.out), runPlan(cmd.Context(), g, o))
 		},
 	}
 	c.addFlags(cmd)

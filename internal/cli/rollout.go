@@ -118,7 +118,7 @@ func (r *rolloutCommand) printsOverview() bool {
 func (r *rolloutCommand) Explain(j *local.Job, result *api.StackResult, err error) error {
 	o := r.hints
 	o.at = stackRef{r.choice.dir, j.Key.String()}
-	if result.Hint == "assize override" {
+	if result.NeedsOverride {
 		result.Hint = overrideCommandLine("", o.at) + "; then assize apply"
 		if r.continues { // assize destroy discards its plans
 			result.Hint = "to override it, plan the same stacks with assize plan --destroy; then " + result.Hint
@@ -128,7 +128,7 @@ func (r *rolloutCommand) Explain(j *local.Job, result *api.StackResult, err erro
 	if r.kind == api.RolloutDestroy {
 		flags = " --destroy" + flags
 	}
-	return completeReplanHint(flags, o.explainOverrides(err))
+	return renderReplan(flags, o.explainOverrides(err))
 }
 
 func (r *rolloutCommand) Done(result api.StackResult, output []byte) {

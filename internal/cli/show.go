@@ -78,7 +78,7 @@ func (g *globals) showSaved(ctx context.Context, j *local.Job, o reportshow.Opti
 		err = problem.New(api.Stale, "the saved plan is out of date: %s", strings.Join(reasons, "; ")).WithHintOf(err)
 	}
 	if err != nil {
-		return completeReplanHint(quoteAll(j.Key.String()), err)
+		return renderReplan(quoteAll(j.Key.String()), err)
 	}
 	if raw {
 		_, err = g.Out.Write(page.Disarm(text))

@@ -13,15 +13,20 @@ import (
 func TestHintsCanBeTypedAsShown(t *testing.T) {
 	t.Parallel()
 	const flags = " -C 'my stack' --policy p --out x"
-	for _, tc := range []struct{ flags, hint, want string }{
-		{"", "assize plan", "assize plan"},
-		{flags, "assize plan", "assize plan" + flags},
-		{flags, "assize plan, once", "`assize plan" + flags + "`, once"},
-		{flags, "run `assize plan` again", "run `assize plan" + flags + "` again"},
-		{flags, "run assize plan --destroy a", "run assize plan --destroy a"},
-		{flags, "tofu init", "tofu init"},
+	plan := problem.Plan.Action()
+	for _, tc := range []struct {
+		flags string
+		next  problem.Action
+		want  string
+	}{
+		{"", plan, "assize plan"},
+		{flags, plan, "assize plan" + flags},
+		{flags, plan.Between("", ", once"), "`assize plan" + flags + "`, once"},
+		{flags, plan.Between("run ", " again"), "run `assize plan" + flags + "` again"},
+		{flags, problem.Plan.Action("--destroy", "a").Between("run ", ""), "run assize plan --destroy a"},
+		{flags, problem.Action{Before: "see the output of assize plan"}, "see the output of assize plan"},
 	} {
-		err := completeReplanHint(tc.flags, problem.New(api.Stale, "stale").WithHint("%s", tc.hint))
+		err := renderReplan(tc.flags, problem.New(api.Stale, "stale").WithAction(tc.next))
 		if got := problem.Hint(err); got != tc.want {
 			t.Errorf("got %s, want %s", got, tc.want)
 		}

@@ -94,7 +94,7 @@ func (j *Job) applyAlone(ctx context.Context, o ApplyOptions) (api.Applied, erro
 		after = j.driver.concludeStack(after, err)
 	case o.File != "" || unrelated || rollout.Destroys(saved.Warrant) != j.record.isDestroy():
 		// Only a complete saved plan in the rollout's direction stands in for the rollout's own (docs/guides/rollouts.md#resuming).
-		after = j.driver.concludeStack(after, problem.New(api.Stale, "a plan from outside the rollout was applied").WithHint("assize plan"))
+		after = j.driver.concludeStack(after, problem.New(api.Stale, "a plan from outside the rollout was applied").WithAction(problem.Plan.Action()))
 	default:
 		after.Status, after.Warrant, after.Run = api.StackApplied, result.Warrant, result.Run
 	}
@@ -164,11 +164,15 @@ func (j *Job) applyPlan(ctx context.Context, o ApplyOptions) (result api.Applied
 	}
 	defer a.saved.Close()
 	if a.current, err = run.Resume(a.saved.Warrant); err != nil {
-		return result, run.Refuse([]problem.Notice{{What: "warrant", Message: err.Error(), Hint: problem.Hint(err)}})
+		refusal := problem.Notice{What: "warrant", Message: err.Error(), Hint: problem.Hint(err)}
+		if actions := problem.Actions(err); len(actions) == 1 {
+			refusal.Action = actions[0]
+		}
+		return result, run.Refuse([]problem.Notice{refusal})
 	}
 	w := a.current.Warrant
 	if o.warrantChecksum != "" && w.Seal != o.warrantChecksum {
-		return result, problem.New(api.Conflict, "another plan was saved meanwhile").WithHint("assize apply")
+		return result, problem.New(api.Conflict, "another plan was saved meanwhile").WithAction(problem.Apply.Action())
 	}
 	result.Warrant, result.Run, result.Summary = w.Seal, w.Run, w.Summary
 	decision, err := a.decideApply(ctx)

@@ -181,9 +181,9 @@ func (j *Job) addUnlockHint(err error) {
 		return
 	}
 	if e.Hint != "" {
-		e.Hint += "; "
+		e.AppendHint("; ")
 	}
-	e.Hint += "if the lock's holder has ended, release it with: " + unlock
+	e.AppendHint("if the lock's holder has ended, release it with: " + unlock)
 }
 
 // A policySnapshot is the result of [repo.LoadPolicies].
@@ -239,7 +239,7 @@ func (j *Job) SavedRun(file string) (run.Run, error) {
 func resumeRun(saved *runner.Saved) (run.Run, error) {
 	r, err := run.Resume(saved.Warrant)
 	if err == nil && r.Warrant.Binding.Plan != saved.Digest {
-		err = problem.New(api.Stale, "the plan file does not match its warrant").WithHint("assize plan")
+		err = problem.New(api.Stale, "the plan file does not match its warrant").WithAction(problem.Plan.Action())
 	}
 	return r, err
 }

@@ -70,6 +70,7 @@ func (j *Job) recordOverride(r run.Run, expires time.Time) {
 	if result.Status != api.StackRefused || result.Run != r.Warrant.Run {
 		return
 	}
+	result.NeedsOverride = false
 	result.Hint = "it is overridden until " + expires.UTC().Format(time.RFC3339) + "; assize apply"
 	if err := record.putResult(result); err != nil {
 		j.warn("assize status will not show this override: " + err.Error())

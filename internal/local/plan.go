@@ -274,7 +274,7 @@ func notSaved(err error) error {
 	if _, ok := errors.AsType[*spec.Error](err); ok {
 		return err
 	}
-	return &problem.Error{Code: problem.Code(err), Message: err.Error() + "; no plan file was written", Hint: problem.Hint(err), Cause: err}
+	return &problem.Error{Code: problem.Code(err), Message: err.Error() + "; no plan file was written", Hint: problem.Hint(err), Actions: problem.Actions(err), Cause: err}
 }
 
 // stackResult returns the plan's entry in a rollout record.
@@ -299,7 +299,7 @@ func (p PlanResult) stackResult() api.StackResult {
 	case p.Status == run.Conditional: // a preview cannot be overridden (docs/guides/rollouts.md#planning)
 		r.Hint = "assize apply plans it again after " + strings.Join(r.Upstream, " and ") + ", and keeps that plan for an override"
 	default:
-		r.Hint = "assize override"
+		r.NeedsOverride, r.Hint = true, "assize override"
 	}
 	return r
 }

@@ -39,7 +39,7 @@ func (r *Rollout) Resume(patterns []string) (keys []stack.Key, err error) {
 			return nil, err
 		}
 		if _, ok := r.Repository.Graph.Stack(k); !ok {
-			return nil, problem.New(api.Stale, "%s was planned but is no longer a stack", k).WithHint("assize plan")
+			return nil, problem.New(api.Stale, "%s was planned but is no longer a stack", k).WithAction(problem.Plan.Action())
 		}
 		keys = append(keys, k)
 	}

@@ -59,7 +59,7 @@ func checkSaved(r *api.Rollout, last api.StackResult, saved api.Warrant) error {
 		return NoPlan(last)
 	case saved.Run != last.Run && saved.Binding.Mode == "apply":
 		return problem.New(api.Stale, "its replan was interrupted before it was compared with the reviewed plan").
-			WithHint("assize plan")
+			WithAction(problem.Plan.Action())
 	}
 	return nil
 }
@@ -71,10 +71,10 @@ func CheckReplacement(last api.StackResult, saved api.Warrant) error {
 		return nil
 	case last.Workspace != "" && last.Workspace != saved.Binding.Workspace:
 		return problem.New(api.Stale, "its saved plan is for the workspace %q, but the rollout is for %q", saved.Binding.Workspace, last.Workspace).
-			WithHint("assize plan, with TF_WORKSPACE=%s", problem.ShellWord(last.Workspace))
+			WithAction(problem.Plan.Action().Between("", ", with TF_WORKSPACE="+problem.ShellWord(last.Workspace)))
 	case IsPartial(saved):
 		return problem.New(api.Stale, "its saved plan is targeted or refresh-only, so it cannot replace the rollout's plan").
-			WithHint("assize plan, without those options; or name the stack to apply this plan alone")
+			WithAction(problem.Plan.Action().Between("", ", without those options; or name the stack to apply this plan alone"))
 	}
 	return nil
 }
@@ -119,9 +119,9 @@ func IsPartial(w api.Warrant) bool {
 func checkDirection(r *api.Rollout, w api.Warrant) error {
 	switch destroy := r.Kind == api.RolloutDestroy; {
 	case Destroys(w) && !destroy:
-		return problem.New(api.Stale, "its saved plan is a destroy plan, but the rollout is not a destroy").WithHint("assize plan")
+		return problem.New(api.Stale, "its saved plan is a destroy plan, but the rollout is not a destroy").WithAction(problem.Plan.Action())
 	case !Destroys(w) && destroy:
-		return problem.New(api.Stale, "its saved plan is not a destroy plan, but the rollout is a destroy").WithHint("assize plan")
+		return problem.New(api.Stale, "its saved plan is not a destroy plan, but the rollout is a destroy").WithAction(problem.Plan.Action())
 	}
 	return nil
 }
@@ -138,12 +138,17 @@ func upstreamVersion(g stack.Graph, r *api.Rollout, k stack.Key) (version int) {
 	return version
 }
 
+// An earlierError is the recorded error that has left a stack without a plan.
+type earlierError string
+
+func (e earlierError) Error() string { return string(e) }
+
 // NoPlan returns the reason why a recorded stack has no plan to apply.
 func NoPlan(last api.StackResult) error {
 	switch {
 	case last.Status == api.StackApplying:
 		return problem.New(api.Unavailable, "its apply started (%s), but the outcome is unknown; it may still be running", last.Run).
-			WithHint("assize plan")
+			WithAction(problem.Plan.Action())
 	case last.Deferred != nil:
 		return problem.New(api.Stale, "it is deferred until after the apply of %s", strings.Join(last.Upstream, " and ")).
 			WithHint("assize apply, without naming stacks")
@@ -151,17 +156,12 @@ func NoPlan(last api.StackResult) error {
 		return problem.New(api.Stale, "its plan is conditional on upstream stacks that have not been applied").
 			WithHint("assize apply, without naming stacks")
 	case last.Status != "" && !last.Status.Good():
-		const none = "it has no plan: "
-		why := cmp.Or(strings.TrimPrefix(last.Error, none), "planning was interrupted")
+		cause, next := cmp.Or(last.Cause, last.Error, "planning was interrupted"), problem.Plan.Action()
 		if last.Via != "" {
-			return problem.New(api.Conflict, none+"%s blocked it", last.Via).
-				WithHint("assize plan; to plan all blocked stacks at once, repeat the rollout's plan command")
+			cause, next.After = last.Via+" blocked it", "; to plan all blocked stacks at once, repeat the rollout's plan command"
 		}
-		hint := "assize plan"
-		if _, options, ok := strings.Cut(last.Hint, run.RepeatOptions); ok {
-			hint += run.RepeatOptions + options
-		}
-		return problem.New(api.Conflict, none+"%s", why).WithHint("%s", hint)
+		err := problem.New(api.Conflict, "it has no plan: %w", earlierError(cause)).WithAction(next)
+		return run.WithRepeatOptions(err, last.RepeatOptions)
 	}
-	return problem.New(api.NotFound, "it has no saved plan").WithHint("assize plan")
+	return problem.New(api.NotFound, "it has no saved plan").WithAction(problem.Plan.Action())
 }

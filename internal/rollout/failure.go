@@ -38,8 +38,8 @@ var instanceKeys = lazy.Regexp(`\[("(\\.|[^"\\])*"|\d+)\]`)
 // isStaticError recognises the tools' errors about the configuration's own text, which no
 // apply can correct.
 func isStaticError(d api.Diagnostic) bool {
-	if cause, ok := strings.CutPrefix(d.Summary, "Terragrunt failed: "); ok {
-		return isStaticUnitError(cause, d.Detail)
+	if diagnostic.Code(d) == diagnostic.UnitFailed {
+		return isStaticUnitError(d.Summary, d.Detail)
 	}
 	unknownAttribute := strings.HasPrefix(d.Detail, "This object has no argument, nested block, or exported attribute")
 	return unknownAttribute || slices.Contains([]string{

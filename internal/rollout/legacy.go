@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
 )
 
@@ -77,4 +78,14 @@ func (r *Remote) keysIn(text string) []string {
 		return strings.Contains(text, m.Key) &&
 			slices.ContainsFunc([]string{" ", ", ", ": ", "; "}, func(end string) bool { return strings.Contains(text, " "+m.Key+end) })
 	})
+}
+
+// decodeLegacyResult completes a stack's result in a checkout's record.
+func decodeLegacyResult(r *api.StackResult) {
+	if cause, ok := strings.CutPrefix(r.Error, "it has no plan: "); ok && r.Cause == "" {
+		r.Cause = cause
+	}
+	if _, options, ok := strings.Cut(r.Hint, "; repeat its "); ok && r.RepeatOptions == nil {
+		r.RepeatOptions = strings.Split(options, ", ")
+	}
 }

@@ -4,12 +4,14 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
+	"errors"
 	"slices"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
@@ -24,6 +26,7 @@ func Decode(data []byte) (api.Rollout, error) {
 	}
 	for i := range r.Stacks { // older records have no versions
 		assignVersion(&r, &r.Stacks[i])
+		decodeLegacyResult(&r.Stacks[i])
 	}
 	return r, nil
 }
@@ -85,12 +88,17 @@ func Unfinished(r api.StackResult) bool {
 // Applying returns the result to record before an apply starts.
 func Applying(r api.StackResult, at string) api.StackResult {
 	r.Status, r.At, r.Error, r.Hint, r.Exit, r.Version = api.StackApplying, at, "", "", 0, 0
-	r.Deferred = nil
+	r.Deferred, r.NeedsOverride, r.Cause, r.RepeatOptions = nil, false, "", nil
 	return r
 }
 
 // Conclude completes a result with the error and exit code that its run ended with.
 func Conclude(r api.StackResult, err error, code int) api.StackResult {
+	cause, _ := errors.AsType[earlierError](err)
+	r.Cause, r.RepeatOptions = string(cause), run.OptionsToRepeat(err)
+	_, denied := errors.AsType[*run.PolicyError](err)
+	r.NeedsOverride = r.NeedsOverride && denied
+
 	if err == nil {
 		r.Error, r.Hint = "", ""
 		return r

@@ -20,7 +20,7 @@ func WithRepeatOptions(err *problem.Error, options []string) error {
 	if len(options) == 0 {
 		return err
 	}
-	return optionsError{err.AppendHint(RepeatOptions + strings.Join(options, ", ")), options}
+	return optionsError{err.AppendHint("; repeat its " + strings.Join(options, ", ")), options}
 }
 
 // OptionsToRepeat returns the options that [WithRepeatOptions] has added to err.
@@ -28,6 +28,3 @@ func OptionsToRepeat(err error) []string {
 	e, _ := errors.AsType[optionsError](err)
 	return e.options
 }
-
-// RepeatOptions precedes them in the hint.
-const RepeatOptions = "; repeat its "

@@ -178,7 +178,7 @@ func (s *Stack) refuseEditedFiles(b api.Binding, started time.Time) error {
 			continue
 		}
 		if readsDirectly(b, name) && !git.Ignored(context.Background(), file) {
-			return changedDuringPlan(strconv.Quote(name)).WithHint("run assize plan again; if planning generates this file, add it to .gitignore")
+			return changedDuringPlan(strconv.Quote(name)).WithAction(problem.Plan.Action().Between("run ", " again; if planning generates this file, add it to .gitignore"))
 		}
 	}
 	return nil

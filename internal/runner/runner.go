@@ -372,7 +372,7 @@ func checkInputsUnchanged(before, after api.Binding) error {
 }
 
 func changedDuringPlan(input string) *problem.Error {
-	return problem.New(api.Stale, "%s changed while the plan was being made", input).WithHint("assize plan, once nothing else writes here")
+	return problem.New(api.Stale, "%s changed while the plan was being made", input).WithAction(problem.Plan.Action().Between("", ", once nothing else writes here"))
 }
 
 // reportStep updates the progress line, if any.

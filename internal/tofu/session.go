@@ -207,6 +207,7 @@ func (s *Session) init(ctx context.Context, quiet bool, flags ...string) error {
 		err = cache.storePackages(ctx, s.providerLocks())
 	}
 	if e, ok := errors.AsType[*problem.Error](err); ok && migrationPrompt().Match(diagnostics.held.Bytes()) {
+		e.Cause = errors.Join(e.Cause, ErrMigration)
 		e.Hint = "Assize does not migrate state: run " + s.migrateCommand() + ` yourself, or for workspaces with backend "local", ` +
 			"remove that block and the stack's .assize/instances/*/terraform, and list the directory in stacks.include"
 	} else if ok && bytes.Contains(diagnostics.held.Bytes(), []byte("Backend configuration changed")) {
@@ -309,3 +310,6 @@ func (s *Session) Apply(ctx context.Context, file string, flags ...string) (err 
 	_, err = s.run(ctx, c)
 	return err
 }
+
+// ErrMigration marks the failure of an init that asked whether to migrate a state.
+var ErrMigration = errors.New("init wants to migrate a state")

@@ -15,6 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/tofu"
 )
 
 // A localState is the file of a local backend, which the server stores between runs.
@@ -102,7 +103,7 @@ func (j *job) storeLocalState() error {
 // initRepository initialises a repository stack and records the state that the plan starts from.
 func (j *job) initRepository(ctx context.Context) error {
 	if err := j.stack.Init(ctx); err != nil {
-		if e, ok := errors.AsType[*problem.Error](err); ok && strings.HasPrefix(e.Hint, "Assize does not migrate state") {
+		if e, ok := errors.AsType[*problem.Error](err); ok && errors.Is(err, tofu.ErrMigration) {
 			e.Hint = `init wants to migrate a committed state file: for local state, remove the backend "local" block and list the directory in stacks.include; ` +
 				"for another backend, migrate the state in a clone and remove the file from Git"
 		}
