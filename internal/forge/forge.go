@@ -109,6 +109,7 @@ type PullRequest struct {
 	Mergeable   *bool // false for a conflict; nil while the forge is computing it
 	Merged      bool
 	MergedBy    string
+	MergedAt    time.Time
 	MergeCommit string
 	Updated     time.Time
 }

@@ -115,6 +115,9 @@ type Member struct {
 	Added        bool `json:"added,omitempty"`         // the base branch has no stack with its key
 	LeavesState  bool `json:"leaves_state,omitempty"`  // the change gives it another state, and the former one is not migrated
 
+	// Takeover names the existing server stack that the repository may not use yet, so it has no run.
+	Takeover string `json:"takeover,omitempty"`
+
 	// Why it is refused.
 	OnlyChecks  bool `json:"only_checks,omitempty"` // no policy blocks it
 	OnlySoft    bool `json:"only_soft,omitempty"`   // a linked stack whose run after the merge can be overridden
@@ -248,6 +251,7 @@ func (r *Remote) Busy() bool { return r.Status == v1.RolloutPlanning || r.Status
 func (r *Remote) Rebase(next *Remote) {
 	same := func(a, b *Member) bool {
 		return a.Key == b.Key && a.Linked == b.Linked && (!a.Linked || a.Stack == b.Stack) &&
+			a.Takeover == b.Takeover &&
 			a.Unreadable == b.Unreadable && a.MovedFrom == b.MovedFrom && a.Environment == b.Environment && a.SummaryOnly == b.SummaryOnly && reflect.DeepEqual(a.Policies, b.Policies)
 	}
 	members := r.Members

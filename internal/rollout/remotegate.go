@@ -70,7 +70,12 @@ func (r *Remote) planRefusals(needed []*Member) (out refusals) {
 	}
 	out.addForStacks(keysOf(needed, func(m *Member) bool { return m.Unreadable }), LayerPlan, "the configuration has errors in",
 		"correct them, or list a directory that is no stack under `stacks.exclude` in `assize.yaml`")
-	out.addForStacks(keysOf(needed, func(m *Member) bool { return m.Is(api.StackFailed, v1.StackUncertain) && !m.Unreadable }), LayerPlan, "the last run failed", "plan again")
+	out.addForStacks(keysOf(needed, func(m *Member) bool { return m.Takeover != "" }), LayerPlan, "the repository may not take over the existing stack of",
+		"ask a maintainer of that stack to run `assize repo takeover allow`, or list the directory under `stacks.exclude` in `assize.yaml`")
+	out.addForStacks(keysOf(needed, func(m *Member) bool {
+		return m.Is(api.StackFailed, v1.StackUncertain) && !m.Unreadable && m.Takeover == ""
+	}),
+		LayerPlan, "the last run failed", "plan again")
 	out.addForStacks(keysOf(needed, func(m *Member) bool { return m.Behind }), LayerPlan, "the branch is behind its base for", "merge or rebase onto "+cmp.Or(r.EnvBranch.Name, "the default branch"))
 	if len(r.Unapplied()) > 0 { // requirements and locks go by key, so a move blocks every stack
 		out.addForStacks(r.matchingKeys(func(m *Member) bool { return m.MovedFrom != "" }), LayerPlan, "another stack of the default branch has the state of",
@@ -126,7 +131,7 @@ func (r *Remote) lockRefusals(needed []*Member) (out refusals) {
 func (r *Remote) Lockable(selected []string) []*Member {
 	needed := r.Needed(selected)
 	return slices.DeleteFunc(r.ownMembers(), func(m *Member) bool {
-		return (m.LockedBy != 0 || m.Unreadable) && !slices.Contains(needed, m)
+		return (m.LockedBy != 0 || m.Unreadable || m.Takeover != "") && !slices.Contains(needed, m)
 	})
 }
 

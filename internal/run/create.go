@@ -64,7 +64,7 @@ func Create(c Creation) (Remote, error) {
 	}
 	// The server does not vouch for an unreviewed upload.
 	r.CreatorMayApply = c.MayApply || c.By.Kind == identity.Server && c.Uploader == ""
-	r.AutoApply = r.CreatorMayApply && s.AutoApplies(q)
+	r.AutoApply = r.CreatorMayApply && s.AutoApplies(q) && !q.AfterRestore
 	r.Authors = append(r.Authors, c.Uploader)
 	r.Files[FileConfiguration] = c.Archive
 	r.Tool = api.Tool{Name: s.Tool, Version: cmp.Or(q.ToolVersion, s.TerraformVersion)}

@@ -48,6 +48,9 @@ type Request struct {
 	Targets         []string `json:"targets,omitempty"`
 	Replace         []string `json:"replace,omitempty"`
 
+	// AfterRestore means that a lost server may have applied this request, so it needs a new confirmation.
+	AfterRestore bool `json:"after_restore,omitempty"`
+
 	// Only rollouts set these; see [Request.WithOperation].
 	Imports     []api.Import `json:"imports,omitempty"`
 	Remove      []string     `json:"remove,omitempty"`

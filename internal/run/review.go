@@ -58,6 +58,8 @@ func (r *Remote) Blockers(now Conditions, at time.Time) []problem.Notice {
 			refusals[i] = refusal.WithAction(problem.OverrideRun.For(r.ID, "--justification", "TEXT"))
 		} else if refusal.What != "approval" {
 			refusals[i] = refusal.WithHint("start a new run")
+		} else if r.Request.AfterRestore && refusal.Code != gate.HeldByRollout {
+			refusals[i].Message += "; the server was restored from a backup and may already have applied these changes, so first check that the state is current"
 		} else if now.Rule.Required == 0 && refusal.Code != gate.HeldByRollout {
 			refusals[i].Message += r.explainHeldTrigger()
 		}

@@ -130,6 +130,9 @@ type Progress struct {
 	Pending *PendingRun `json:"pending,omitempty"` // of a stack
 	Error   string      `json:"error,omitempty"`   // why the repository could not be read
 	Skipped string      `json:"skipped,omitempty"` // why the last change started no run or made no version
+
+	// Restored is set until the link has caught up after a restore. The lost server may have applied those changes.
+	Restored bool `json:"restored,omitempty"`
 }
 
 // A PendingRun is a run that a push has asked for, and that has not been created yet.

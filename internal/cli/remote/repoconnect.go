@@ -16,7 +16,7 @@ import (
 
 func newRepoCmd(g *globals) *cobra.Command {
 	return command.NewGroup("repo", "Connect repositories for pull request automation", newRepoConnectCmd(g), newRepoListCmd(g), newRepoDisconnectCmd(g),
-		newRepoAllowCmd(g), newRepoDisallowCmd(g), newRepoAllowedCmd(g), newRepoLinkCmd(g), newRepoUnlinkCmd(g), newRepoLinksCmd(g))
+		newRepoAllowCmd(g), newRepoDisallowCmd(g), newRepoAllowedCmd(g), newRepoLinkCmd(g), newRepoUnlinkCmd(g), newRepoLinksCmd(g), newRepoTakeoverCmd(g))
 }
 
 const repoConnectHelp = `A plan runs the pull request's code. Choose when that code gets secrets:
@@ -60,7 +60,9 @@ func newRepoConnectCmd(g *globals) *cobra.Command {
 			if strings.HasPrefix(r.Address(), "http://") {
 				report.Problem(g.Err, "warning", "pull request plans need HTTPS, and fail unless this server has TLS or an https:// --public-url")
 			}
-			return printResult(g, r, out, "Connected %s. Require the checks assize/plan and assize/apply on its default branch.\n"+explainSecrets(out)+r.explainLinks(ctx, out.Name), out.Name)
+			return printResult(g, r, out, "Connected %s. Require the checks assize/plan and assize/apply on its default branch.\n"+
+				"It takes over an existing stack only if that stack's maintainer allows it; see: assize repo takeover list\n"+
+				explainSecrets(out)+r.explainLinks(ctx, out.Name), out.Name)
 		},
 	})
 	cmd.Flags().StringVar(&at.project, "project", "", "`PROJECT` for its stacks (default: the default project)")

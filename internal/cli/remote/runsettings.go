@@ -161,14 +161,3 @@ func newRunPauseCmd(g *globals) *cobra.Command {
 	cmd.Flags().StringVar(&l.Reason, "reason", "", "show `TEXT` to users whose run is refused")
 	return cmd
 }
-
-func newRunResumeCmd(g *globals) *cobra.Command {
-	return g.newCommand(commandSpec{use: "resume", short: "Undo \"assize run pause\"", args: cobra.NoArgs, site: true, example: "  assize run resume",
-		do: func(ctx context.Context, r *connection, _ []string) error {
-			var l v1.LaunchControls
-			if err := r.Ask(ctx, v1.SetLaunchControls{}, &l); err != nil {
-				return err
-			}
-			return printResult(g, r, l, "Resumed.")
-		}})
-}

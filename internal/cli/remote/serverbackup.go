@@ -39,7 +39,10 @@ func newServerRestoreCmd(g *globals) *cobra.Command {
 with that server's settings and the original encryption keys.
 
 The database must be empty. The artifact store must be empty, or the original
-one if the original database is no longer used. See docs/operations/backup.md.`,
+one if the original database is no longer used.
+
+The restored server applies nothing and writes to no forge until
+"assize run resume". See docs/operations/backup.md.`,
 		Example: `  assize server restore /backups/monday --data /srv/restored --artifact-key-file artifacts.key`,
 		Args:    command.RequireOneArg("backup location", "assize server restore /backups/monday"),
 	}, "Restored", daemon.Maintenance.Restore)

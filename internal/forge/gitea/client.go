@@ -52,6 +52,7 @@ type pullRequest struct {
 		Repo            repository
 	}
 	MergedBy    user      `json:"merged_by"`
+	MergedAt    time.Time `json:"merged_at"`
 	MergeCommit string    `json:"merge_commit_sha"`
 	Updated     time.Time `json:"updated_at"`
 }
@@ -61,7 +62,7 @@ func (c client) convertPullRequest(p pullRequest) forge.PullRequest {
 	fork := p.Head.Repo.ID != c.repository.RemoteID || p.Head.Label == ""
 	return forge.PullRequest{Number: p.Number, Title: p.Title, URL: fmt.Sprintf("%s/pulls/%d", c.repository.URL, p.Number), Author: p.User.Login,
 		Head: p.Head.SHA, Branch: p.Head.Label, Base: p.Base.Ref, Open: p.State == "open", Draft: p.Draft, Fork: fork, Mergeable: &p.Mergeable,
-		Merged: p.Merged, MergedBy: p.MergedBy.Login, MergeCommit: p.MergeCommit, Updated: p.Updated}
+		Merged: p.Merged, MergedBy: p.MergedBy.Login, MergedAt: p.MergedAt, MergeCommit: p.MergeCommit, Updated: p.Updated}
 }
 
 // PullRequest rereads an apparent conflict: Gitea reports one while it is still checking.

@@ -72,6 +72,7 @@ func (c *Client) convertPullRequest(p *gh.PullRequest) forge.PullRequest {
 	}
 	if out.Merged { // until then, merge_commit_sha is a test merge
 		out.MergedBy, out.MergeCommit = p.GetMergedBy().GetLogin(), p.GetMergeCommitSHA()
+		out.MergedAt = p.GetMergedAt().Time
 	}
 	return out
 }

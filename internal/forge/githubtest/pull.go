@@ -19,6 +19,7 @@ type Issue struct {
 	base                  string
 	threads               []object
 	mergedBy, mergeCommit string
+	mergedAt              time.Time
 	mergeMethod           string
 	queued                string // commit of its merge group
 	mergeable             *bool
@@ -106,6 +107,7 @@ func (r *Repository) mergePull(p *Issue, by, method string) error {
 		return err
 	}
 	p.Closed, p.mergeable, p.mergedBy, p.mergeCommit = true, nil, by, r.mergeCommit(p.base, p.head)
+	p.mergedAt = time.Now()
 	p.mergeMethod = method
 	if method == "squash" || method == "rebase" {
 		p.mergeCommit = r.runGit("commit-tree", "-m", p.Title, "-p", p.base, p.mergeCommit+"^{tree}")

@@ -34,7 +34,7 @@ func (in Installation) Restore(ctx context.Context, from *artifact.Store) (*Repo
 	if err := in.checkReport(r, "the backup is damaged, and the database was not restored"); err != nil {
 		return r, err
 	}
-	warnings, err := postgres.Restore(ctx, in.Database, m.Database, func(table postgres.Table) (io.ReadCloser, error) {
+	warnings, err := postgres.Restore(ctx, in.Database, m.Database, m.Snapshot, func(table postgres.Table) (io.ReadCloser, error) {
 		return from.Open(ctx, artifact.Name{Kind: kindBackup, Owner: ownerTable, Digest: table.Digest})
 	})
 	if err != nil {

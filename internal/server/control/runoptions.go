@@ -1,10 +1,12 @@
 package control
 
 import (
+	"context"
 	"cmp"
 	"net/http"
 	"strings"
 
+	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
@@ -21,6 +23,9 @@ type RunOptions struct {
 	Forges               *Forges
 	Observe              func(postgres.Attempt) // called when a sandbox has stopped
 	CheckStorage         func() error           // fails while the server's disk is too full to start an attempt
+
+	// ChangedRepositories compares all repositories, or those with a name, with their forges.
+	ChangedRepositories func(ctx context.Context, name string) ([]v1.RestoredRepository, error)
 }
 
 // StorageLow reports whether attempts must wait for disk space on the server.

@@ -15,7 +15,7 @@ import (
 // triggerRun starts the run of a run trigger. While runs are paused the job is retried.
 func (c *Control) triggerRun(ctx context.Context, job postgres.TriggerRun) error {
 	_, err := c.CreateRun(ctx, postgres.Server(), job.Stack, NewRun{Key: "trigger/" + job.Source,
-		Request: run.Request{Source: run.FromTrigger, Message: "Triggered by " + job.Source}})
+		Request: run.Request{Source: run.FromTrigger, Message: "Triggered by " + job.Source, AfterRestore: job.AfterRestore}})
 	if err == nil || Retryable(err) || problem.Code(err) == api.Refused {
 		return err
 	}

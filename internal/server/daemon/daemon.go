@@ -82,6 +82,11 @@ func (s *Server) openStores(ctx context.Context) error {
 	if err := postgres.Migrate(ctx, url); err != nil {
 		return err
 	}
+	if id := s.settings.RestoreID; id != "" {
+		if err := postgres.PauseRestored(ctx, url, id); err != nil {
+			return err
+		}
+	}
 	if err := s.settings.ensureKey(); err != nil {
 		return err
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/forge/forgehttp"
 	"github.com/assize-iac/assize/internal/forge/gitea"
 	"github.com/assize-iac/assize/internal/forge/github"
 	"github.com/assize-iac/assize/internal/remote/executor"
@@ -30,7 +31,7 @@ func (s *Server) startForges(ctx context.Context, outbound http.RoundTripper) *c
 		}
 	})
 	return &control.Forges{New: func(c forge.Connection, secrets forge.Credentials) (forge.Host, error) {
-		transport := promhttp.InstrumentRoundTripperDuration(took, promhttp.RoundTripperFunc(func(r *http.Request) (*http.Response, error) {
+		measured := promhttp.InstrumentRoundTripperDuration(took, promhttp.RoundTripperFunc(func(r *http.Request) (*http.Response, error) {
 			res, err := outbound.RoundTrip(r)
 			if err == nil && c.Sealed != nil { // a connection that is never stored gets no series
 				if n, err := strconv.Atoi(res.Header.Get("X-RateLimit-Remaining")); err == nil {
@@ -39,6 +40,7 @@ func (s *Server) startForges(ctx context.Context, outbound http.RoundTripper) *c
 			}
 			return res, err
 		}))
+		transport := forgehttp.WriteGuard{Next: measured, URL: c.URL, Check: s.store.CheckResumed}
 		if c.Kind == forge.Gitea {
 			return gitea.New(c, secrets, transport), nil
 		}

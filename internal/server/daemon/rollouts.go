@@ -6,14 +6,23 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/pullrequest"
 )
 
-// startRollouts starts the pull request engine, until ctx ends.
-func (s *Server) startRollouts(ctx context.Context, outbound http.RoundTripper) {
+func (s *Server) newRolloutEngine(outbound http.RoundTripper) *pullrequest.Engine {
 	o := s.settings.Runs
-	e := &pullrequest.Engine{Control: s.control, Store: s.store, Outbound: outbound, Policies: o.Engines, Log: s.log, Metrics: s.metrics.registry,
+	return &pullrequest.Engine{Control: s.control, Store: s.store, Outbound: outbound, Policies: o.Engines, Log: s.log, Metrics: s.metrics.registry,
 		Dir: filepath.Join(s.settings.Data, "runs", "mirrors"), Host: strings.TrimPrefix(s.URL(), "https://"), Poll: o.Poll}
+}
+
+// startRollouts starts the pull request engine, until ctx ends.
+func (s *Server) startRollouts(ctx context.Context, e *pullrequest.Engine) {
+	if err := s.store.CheckResumed(ctx); err != nil {
+		s.log.Warn(err.Error(), "hint", problem.Hint(err))
+	}
+
+	o := s.settings.Runs
 	s.working.Go(func() { e.Run(ctx) })
 	s.repeatTask(ctx, "maintain rollouts", o.Poll, func(ctx context.Context) error { return e.Maintain(ctx, o.RolloutRetention) })
 }

@@ -23,8 +23,10 @@ func (s *Server) startRuns(ctx context.Context) error {
 	}
 	stopping := make(chan struct{})
 	s.http.RegisterOnShutdown(sync.OnceFunc(func() { close(stopping) }))
+	rollouts := s.newRolloutEngine(allow)
 	s.control.ConfigureRuns(control.RunOptions{URL: s.URL(), Engines: o.Engines, DefaultExecutionMode: o.DefaultMode, Stopping: stopping, Outbound: allow,
-		ProviderHost: o.ProviderHost, Observe: s.observeRuns(), CheckStorage: s.checkStorage, Forges: s.startForges(ctx, allow)})
+		ProviderHost: o.ProviderHost, Observe: s.observeRuns(), CheckStorage: s.checkStorage, Forges: s.startForges(ctx, allow),
+		ChangedRepositories: rollouts.ChangedRepositories})
 	changes, err := s.store.TakeModeChanges(ctx)
 	if err != nil {
 		return err
@@ -39,7 +41,7 @@ func (s *Server) startRuns(ctx context.Context) error {
 	s.startExecutor(ctx, e)
 	s.watchStorage(ctx)
 	s.repeatTask(ctx, "prune agents", 10*time.Minute, s.store.PruneAgents)
-	s.startRollouts(ctx, allow)
+	s.startRollouts(ctx, rollouts)
 	s.startActions(ctx)
 	s.repeatTask(ctx, "reconcile runs", time.Second, s.runReconciler())
 	s.repeatTask(ctx, "start drift runs", min(o.DriftInterval/10, time.Minute), func(ctx context.Context) error { return s.control.StartDriftRuns(ctx, o.DriftInterval) })

@@ -26,6 +26,8 @@ func (s *Settings) Check() error {
 	switch {
 	case s.LogFormat != "text" && s.LogFormat != "json":
 		return problem.New(api.Invalid, "invalid --log-format %q: must be text or json", s.LogFormat).WithHint("--log-format text, or --log-format json")
+	case len(s.RestoreID) > 200:
+		return problem.New(api.Invalid, "invalid --restore-id: must be at most 200 bytes").WithHint("use the date and time of the restore")
 	case s.Drain < 0 || s.Grace < 0:
 		return problem.New(api.Invalid, "invalid --drain %s or --grace %s: both must be 0 or greater", s.Drain, s.Grace).WithHint("--drain 10s --grace 60s")
 	case s.MetricsToken != "" && len(s.MetricsToken) < 16:

@@ -16,6 +16,7 @@ func (s *server) runSettings() []endpoint {
 		newEndpoint("Change a stack's run settings or approval rule", identity.StackAdmin, s.changeRunSettings),
 		newEndpoint("Get the launch controls", identity.SiteAdmin, s.showLaunchControls),
 		newEndpoint("Pause or resume runs", identity.SiteAdmin, s.setLaunchControls),
+		newEndpoint("List the changes since a restored server's backup", identity.SiteAdmin, s.control.RestoreStatus),
 	}
 }
 

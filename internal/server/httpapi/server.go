@@ -45,6 +45,7 @@ func (s *server) allEndpoints() []endpoint {
 		s.rolloutEndpoints(),
 		s.evidenceEndpoints(),
 		s.runSettings(),
+		s.takeoverEndpoints(),
 		s.linkEndpoints(),
 		s.policySets(),
 		s.credentialEndpoints(),

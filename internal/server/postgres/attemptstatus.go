@@ -38,17 +38,21 @@ const sqlQueuedAttempt = `
 			AND (SELECT true FROM agent_tokens WHERE pool = a.queue LIMIT 1) IS NOT NULL,
 		EXISTS (SELECT FROM agents WHERE pool = a.queue AND status = 'draining' AND seen_at > now() - interval '1 minute' AND a.placement IN ('', placement)),
 		coalesce((SELECT run FROM run_attempts s WHERE status = 'running' AND queue = a.queue AND stack = a.stack AND canceled
-			AND (SELECT rollout IS NOT NULL AND stage <> 'uncertain' FROM runs WHERE id = s.run) LIMIT 1), '')
+			AND (SELECT rollout IS NOT NULL AND stage <> 'uncertain' FROM runs WHERE id = s.run) LIMIT 1), ''),
+		(phase = 'apply' OR queue = 'actions') AND restore_paused()
 	FROM (SELECT * FROM run_attempts WHERE run = @run OFFSET 0) a WHERE status = 'queued'`
 
-// explainWait says why no executor can take a run's queued attempt, or returns "".
+// explainWait says why no executor can take a run's queued attempt, or returns "". It sets r.AwaitsResume.
 func (v *View) explainWait(ctx context.Context, r *Run) (string, error) {
 	var pool, placement, stopping string
-	var late, allowed, online, draining bool
-	switch err := v.tx.QueryRow(ctx, sqlQueuedAttempt, pgx.NamedArgs{"run": r.ID}).Scan(&pool, &placement, &late, &allowed, &online, &draining, &stopping); {
+	var late, allowed, online, draining, restored bool
+	switch err := v.tx.QueryRow(ctx, sqlQueuedAttempt, pgx.NamedArgs{"run": r.ID}).Scan(&pool, &placement, &late, &allowed, &online, &draining, &stopping, &restored); {
 	case errors.Is(err, pgx.ErrNoRows):
 	case err != nil:
 		return "", err
+	case restored:
+		r.AwaitsResume = true
+		return RestoredNotice, nil
 	case stopping != "":
 		return "run " + stopping + " of this stack is still stopping", nil
 	case pool == "" && late && placement != "":

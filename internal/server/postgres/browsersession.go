@@ -24,6 +24,7 @@ type BrowserSession struct {
 	Organisations   []Organisation
 	Grants          []identity.Grant
 	Created, Active time.Time
+	RestorePaused   bool // every page says so
 }
 
 const sqlInsertBrowserSession = `
@@ -82,7 +83,7 @@ func (s *Store) RedeemSignInLink(ctx context.Context, link, digest string, life 
 }
 
 const sqlBrowserSession = `
-	SELECT u.id, u.name, s.token_id IS NULL, s.created_at, s.active_at
+	SELECT u.id, u.name, s.token_id IS NULL, s.created_at, s.active_at, restore_paused()
 	FROM browser_sessions s JOIN users u ON u.id = s.user_id LEFT JOIN tokens t ON t.id = s.token_id
 	WHERE s.digest = @digest AND NOT s.link AND least(s.expires_at, t.expires_at) > @at AND u.disabled_at IS NULL`
 
@@ -90,7 +91,7 @@ const sqlBrowserSession = `
 func (s *Store) BrowserSession(ctx context.Context, digest string) (b BrowserSession, err error) {
 	b.Who.Kind = identity.Person
 	err = s.View(ctx, func(v *View) error {
-		err := v.tx.QueryRow(ctx, sqlBrowserSession, pgx.NamedArgs{"digest": digest, "at": v.at}).Scan(&b.Who.ID, &b.Who.Name, &b.Who.SSO, &b.Created, &b.Active)
+		err := v.tx.QueryRow(ctx, sqlBrowserSession, pgx.NamedArgs{"digest": digest, "at": v.at}).Scan(&b.Who.ID, &b.Who.Name, &b.Who.SSO, &b.Created, &b.Active, &b.RestorePaused)
 		if err != nil {
 			return err
 		}

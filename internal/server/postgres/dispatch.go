@@ -43,7 +43,7 @@ const sqlCreateDispatch = `
 			coalesce(CASE WHEN mode = 'apply' THEN nullif(record #>> '{rollout,environment}', '') END, 'default') AS environment
 		FROM run_attempts a JOIN runs r ON r.id = a.run,
 			LATERAL (SELECT CASE WHEN phase = 'apply' THEN 'apply' ELSE record #>> '{rollout,mode}' END AS mode) m
-		WHERE status = 'queued' AND dispatch IS NULL AND queue = 'actions'
+		WHERE status = 'queued' AND dispatch IS NULL AND queue = 'actions' AND NOT restore_paused()
 			AND NOT launch_blocked(a.organisation, a.stack, phase)
 			AND (phase = 'apply' OR a.created_at < now() - interval '1 minute' OR phase <> 'policy'
 				AND (SELECT outcome FROM run_attempts WHERE run = a.run AND id <> a.id ORDER BY created_at DESC LIMIT 1) IS DISTINCT FROM 'succeeded')
@@ -68,7 +68,7 @@ func (s *Store) CreateDispatches(ctx context.Context) (err error) {
 
 const sqlLeaseDispatches = `
 	UPDATE dispatches SET due_at = now() + make_interval(secs => @lease) WHERE id IN (
-		SELECT id FROM dispatches WHERE due_at <= now() AND id IN (SELECT dispatch FROM run_attempts WHERE status <> 'ended' AND run IS NOT NULL)
+		SELECT id FROM dispatches WHERE due_at <= now() AND NOT restore_paused() AND id IN (SELECT dispatch FROM run_attempts WHERE status <> 'ended' AND run IS NOT NULL)
 		ORDER BY due_at LIMIT 8 FOR NO KEY UPDATE SKIP LOCKED)
 	RETURNING id, repository, commit, mode, wave, environment, ref, sent, coalesce(workflow_run, 0), created_at`
 

@@ -44,12 +44,18 @@ func TestCallerWithoutRole(t *testing.T) {
 		_, err := u.StackByFormerName(t.Context(), stranger, w.org.Organisation, "former")
 		return err
 	}
+	calls["Takeovers"] = func(u *postgres.Update) error {
+		_, err := u.Takeovers(t.Context(), stranger, w.org.Organisation)
+		return err
+	}
+	calls["AllowTakeover"] = func(u *postgres.Update) error { return u.AllowTakeover(t.Context(), stranger, w.stack.ID, "a/b") }
+	calls["DenyTakeover"] = func(u *postgres.Update) error { return u.DenyTakeover(t.Context(), stranger, w.stack.ID, "a/b") }
 	before := auditEntries(t, store, w.owner, w.org.Organisation)
 	// These authenticate, touch only the caller's own data, or belong to no organisation.
 	// See TestSiteAdministration and TestUsersEditOnlyThemselves.
 	free := []string{"AuthenticateUpload", "Uploader", "Organisations", "Projects", "Stacks", "StacksAfter", "OwnGrants", "HeldRoles", "Administrators", "Register", "CreateOrganisation", "Tx",
 		"SetSiteAdmin", "User", "ChangeUser", "ConfirmEmail", "PutLoginCode",
-		"Users", "DisableUser", "EnableUser", "MaxTokenLifetime", "SetMaxTokenLifetime", "TokensCreatedBy", "CurrentRuns", "LaunchControls", "SetLaunchControls"}
+		"Users", "DisableUser", "EnableUser", "MaxTokenLifetime", "SetMaxTokenLifetime", "TokensCreatedBy", "CurrentRuns", "LaunchControls", "SetLaunchControls", "RestoreStatus"}
 	// These need a repository, and have their own tests with strangers.
 	free = slices.AppendSeq(free, maps.Keys(forgeCalls(t.Context(), stranger, forge.Repository{})))
 	free = slices.AppendSeq(free, maps.Keys(rolloutCalls(t.Context(), stranger, &rollout.Remote{})))

@@ -119,8 +119,14 @@ const sqlClearVersion = `
 const sqlSetVersion = `
 	INSERT INTO schema_migrations (version, dirty) VALUES (@version, false)`
 
+// A migrationTarget is a pool, or a transaction within which each migration gets a savepoint.
+type migrationTarget interface {
+	Begin(context.Context) (pgx.Tx, error)
+	QueryRow(context.Context, string, ...any) pgx.Row
+}
+
 // applyMigrations applies the missing migrations, each in one transaction with its version number.
-func applyMigrations(ctx context.Context, pool *pgxpool.Pool, files fs.FS, target uint) error {
+func applyMigrations(ctx context.Context, db migrationTarget, files fs.FS, target uint) error {
 	all, err := migrationNumbers(files)
 	if err != nil {
 		return err
@@ -129,7 +135,7 @@ func applyMigrations(ctx context.Context, pool *pgxpool.Pool, files fs.FS, targe
 	if err != nil {
 		return err
 	}
-	have, err := schemaVersion(ctx, pool)
+	have, err := schemaVersion(ctx, db)
 	if err != nil {
 		return migrationError("check", err)
 	}
@@ -144,7 +150,7 @@ func applyMigrations(ctx context.Context, pool *pgxpool.Pool, files fs.FS, targe
 		if err != nil {
 			return err
 		}
-		if err := pgx.BeginFunc(ctx, pool, func(tx pgx.Tx) error { return applyMigration(ctx, tx, version, string(text)) }); err != nil {
+		if err := pgx.BeginFunc(ctx, db, func(tx pgx.Tx) error { return applyMigration(ctx, tx, version, string(text)) }); err != nil {
 			return migrationError(fmt.Sprint(version), err)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"slices"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 
@@ -77,15 +78,9 @@ const sqlLoadStatements = `
 const sqlSetSequence = `
 	SELECT setval(to_regclass(@name), @value)`
 
-// Commits with the data, so that a replica that starts at once cannot repeat an apply.
-const sqlPauseRestoredRuns = `
-	INSERT INTO launch_controls (singleton, pause_runs, pause_applies, only_stacks, suspended, reason)
-	SELECT true, true, true, '{}', '{}', 'restored from a backup' WHERE EXISTS (SELECT FROM runs WHERE ended_at IS NULL)
-	ON CONFLICT (singleton) DO UPDATE SET pause_runs = true, pause_applies = true, reason = excluded.reason`
-
-// Restore creates the dump's schema, loads its tables in one transaction and migrates to this
-// build's schema. Call [CheckRestore] first. It returns warnings for the operator.
-func Restore(ctx context.Context, url string, dump Dump, open func(Table) (io.ReadCloser, error)) (warnings []string, err error) {
+// Restore creates the dump's schema, and then loads, migrates and pauses the data in one transaction,
+// so that no replica can start on it unpaused. Call [CheckRestore] first. It returns warnings for the operator.
+func Restore(ctx context.Context, url string, dump Dump, taken time.Time, open func(Table) (io.ReadCloser, error)) (warnings []string, err error) {
 	if err := migrateTo(ctx, url, dump.Schema, dump.QueueSchema); err != nil {
 		return nil, err
 	}
@@ -110,19 +105,18 @@ func Restore(ctx context.Context, url string, dump Dump, open func(Table) (io.Re
 				warnings = append(warnings, fmt.Sprintf("table %q is not part of Assize and was not restored", table.Name))
 			}
 		}
-		if err := loadDump(ctx, tx, dump, open); err != nil || !hasTable(existing, "launch_controls") {
+		if err := loadDump(ctx, tx, dump, open); err != nil {
 			return err
 		}
-		tag, err := tx.Exec(ctx, sqlPauseRestoredRuns)
-		if tag.RowsAffected() > 0 {
-			warnings = append(warnings, "runs are paused, because unfinished ones may have been applied since the backup; review them, then run: assize run resume")
+		if err := applyMigrations(ctx, tx, migrations, 0); err != nil {
+			return err
 		}
-		return err
+		return pauseRestored(ctx, tx, "", &taken)
 	})
 	if err != nil {
 		return nil, err
 	}
-	return warnings, Migrate(ctx, url)
+	return append(warnings, RestoredNotice), Migrate(ctx, url)
 }
 
 func loadDump(ctx context.Context, tx pgx.Tx, dump Dump, open func(Table) (io.ReadCloser, error)) error {

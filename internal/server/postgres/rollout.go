@@ -163,9 +163,10 @@ func (u *Update) CommandRollout(ctx context.Context, who identity.Principal, id 
 		case err != nil:
 			return err
 		}
-		u.tx.queueStatement(sqlHintSubject, hintArgs(repository.ID, subject, command))
-		u.notifyListeners(SubjectsTopic)
-		return requireMembers(r, command.Stacks...)
+		if err := requireMembers(r, command.Stacks...); err != nil {
+			return err
+		}
+		return u.queueCommands(ctx, repository.ID, subject, command)
 	})
 }
 
@@ -193,8 +194,6 @@ func (u *Update) StartDrift(ctx context.Context, who identity.Principal, id stri
 		return err
 	}
 	return u.guardRollout(ctx, rolloutCall(who, "rollout:drift", identity.RunPlan, repository, id), func() error {
-		u.tx.queueStatement(sqlHintSubject, hintArgs(id, v1.RolloutDrift, rollout.Command{Verb: "plan", By: u.starter(who)}))
-		u.notifyListeners(SubjectsTopic)
-		return nil
+		return u.queueCommands(ctx, id, v1.RolloutDrift, rollout.Command{Verb: "plan", By: u.starter(who)})
 	})
 }

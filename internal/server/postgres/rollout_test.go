@@ -100,6 +100,7 @@ func TestRolloutPermissions(t *testing.T) {
 		})
 	}
 	errBefore := apply(user, "1")
+	allowTakeover(t, store, w, repository)
 	_, err := store.EnsureRepositoryStacks(ctx, repository, map[string]string{"net": w.stack.Name})
 	applyErr := apply(w.owner, "2")
 	if err := cmp.Or(errBefore, err, applyErr); err != nil {

@@ -60,9 +60,7 @@ func (u *Update) CommandPush(ctx context.Context, who identity.Principal, id str
 		if who.Kind != identity.Person {
 			command.Push.User.ID = ""
 		}
-		u.tx.queueStatement(sqlHintSubject, hintArgs(repository.ID, subject, command))
-		u.notifyListeners(SubjectsTopic)
-		return nil
+		return u.queueCommands(ctx, repository.ID, subject, command)
 	})
 }
 

@@ -57,10 +57,8 @@ func (u *Update) RequestStackPlan(ctx context.Context, who identity.Principal, s
 			return err
 		}
 		// The first command sets the baseline for detecting pushes, in case there has been none yet.
-		u.tx.queueStatement(sqlHintSubject, hintArgs(source.Repository.ID, v1.RolloutPush, rollout.Command{Push: &rollout.PushRequest{Since: tip}},
-			rollout.Command{Verb: rollout.VerbPlan, Stacks: []string{source.Key}, By: u.starter(who), Push: &rollout.PushRequest{Operation: &o}}))
-		u.notifyListeners(SubjectsTopic)
-		return nil
+		return u.queueCommands(ctx, source.Repository.ID, v1.RolloutPush, rollout.Command{Push: &rollout.PushRequest{Since: tip}},
+			rollout.Command{Verb: rollout.VerbPlan, Stacks: []string{source.Key}, By: u.starter(who), Push: &rollout.PushRequest{Operation: &o}})
 	})
 	return source.Repository.ID, previous, err
 }

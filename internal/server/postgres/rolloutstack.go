@@ -49,23 +49,35 @@ func repositoryStackName(repository, key string) string {
 }
 
 const sqlAddRepositoryStacks = `
-	INSERT INTO stacks (id, organisation, project, name, settings, created_at, updated_at)
+	WITH created AS (INSERT INTO stacks (id, organisation, project, name, settings, created_at, updated_at)
 	SELECT id, @organisation, @project, name, (
 		SELECT CASE coalesce(nullif(p.settings->>'default-execution-mode', ''), o.settings->>'default-execution-mode')
 			WHEN 'agent' THEN '{}' ELSE '{"execution-mode": "remote"}' END::jsonb
 		FROM projects p JOIN organisations o ON o.id = p.organisation WHERE p.id = @project), @at, @at
 	FROM unnest(@ids::text[], @names::text[]) n (id, name)
-	ORDER BY name ON CONFLICT DO NOTHING`
+	ORDER BY name ON CONFLICT DO NOTHING RETURNING id)
+	INSERT INTO takeovers SELECT id, repository_origin(@repository), @repository, '', 'created' FROM created`
 
+// A repository finds its stacks with generated names again, even after a reconnection. One that
+// it has created under a chosen name and then dropped may have been put to other use.
 const sqlLinkRepositoryStacks = `
-	INSERT INTO repository_stacks (repository, key, stack)
-	SELECT @repository, n.key, s.id FROM unnest(@keys::text[], @names::text[]) n (key, name),
-		LATERAL (SELECT id, project FROM stacks WHERE organisation = @organisation AND lower(name) = lower(n.name) LIMIT 1) s
-	WHERE s.project = @project ORDER BY n.key ON CONFLICT DO NOTHING`
+	WITH named AS (
+		SELECT n.key, s.id, EXISTS (SELECT FROM takeovers t WHERE t.stack = s.id AND t.origin = repository_origin(@repository) AND t.status <> 'requested'
+			AND (n.generated OR t.repository = @repository AND (t.status = 'allowed'
+				OR NOT EXISTS (SELECT FROM state_versions WHERE stack = s.id) AND NOT EXISTS (SELECT FROM configurations WHERE stack = s.id)))) AS permitted
+		FROM unnest(@keys::text[], @names::text[], @generated::boolean[]) n (key, name, generated),
+			LATERAL (SELECT id, project FROM stacks WHERE organisation = @organisation AND lower(name) = lower(n.name) LIMIT 1) s
+		WHERE s.project = @project AND NOT EXISTS (SELECT FROM repository_stacks WHERE stack = s.id)),
+	requested AS (
+		INSERT INTO takeovers SELECT id, repository_origin(@repository), @repository, min(key), 'requested' FROM named WHERE NOT permitted GROUP BY id ORDER BY id
+		ON CONFLICT (stack, origin) DO UPDATE SET repository = excluded.repository, key = excluded.key, status = excluded.status),
+	linked AS (
+		INSERT INTO repository_stacks (repository, key, stack) SELECT @repository, key, id FROM named WHERE permitted ORDER BY key ON CONFLICT DO NOTHING RETURNING key)
+	SELECT array(SELECT key FROM linked ORDER BY key)`
 
 // EnsureRepositoryStacks links each key to the stack that wanted names, or to one with a
-// generated name, and returns all of the repository's. It creates missing stacks. A key
-// stays absent if its stack belongs to another project or key.
+// generated name, and returns all of the repository's. It creates missing stacks. A key stays absent
+// if its stack belongs to another project or key, or needs [Update.AllowTakeover], which it requests.
 func (s *Store) EnsureRepositoryStacks(ctx context.Context, repository forge.Repository, wanted map[string]string) (map[string]RepositoryStack, error) {
 	known, err := s.RepositoryStacks(ctx, repository.ID)
 	keys := slices.DeleteFunc(slices.Sorted(maps.Keys(wanted)), func(key string) bool {
@@ -75,16 +87,22 @@ func (s *Store) EnsureRepositoryStacks(ctx context.Context, repository forge.Rep
 		return known, err
 	}
 	var ids, names []string
+	var generated []bool
 	for _, key := range keys {
+		generated = append(generated, wanted[key] == "")
 		ids, names = append(ids, newID(identity.StackID)), append(names, cmp.Or(wanted[key], repositoryStackName(repository.Name, key)))
 	}
 	err = s.inRepository(ctx, repository, func(u *Update) error {
 		args := pgx.NamedArgs{"repository": repository.ID, "organisation": repository.Organisation, "project": repository.Project,
-			"ids": ids, "names": names, "keys": keys, "at": u.at}
+			"ids": ids, "names": names, "keys": keys, "generated": generated, "at": u.at}
 		u.tx.queueStatement(sqlAddRepositoryStacks, args)
-		u.tx.queueStatement(sqlLinkRepositoryStacks, args)
-		u.auditStacks("repository:add_stacks", repository, "", keys)
-		return nil
+
+		var linked []string
+		err := u.tx.QueryRow(ctx, sqlLinkRepositoryStacks, args).Scan(&linked)
+		if len(linked) > 0 {
+			u.auditStacks("repository:add_stacks", repository, "", linked)
+		}
+		return err
 	})
 	if err != nil {
 		return nil, err
@@ -92,9 +110,13 @@ func (s *Store) EnsureRepositoryStacks(ctx context.Context, repository forge.Rep
 	return s.RepositoryStacks(ctx, repository.ID)
 }
 
+// A stack that only changes its key stays the repository's.
 const sqlUnlinkRepositoryStacks = `
-	DELETE FROM repository_stacks l USING stacks s, jsonb_each_text(@wanted) w
-	WHERE l.repository = @repository AND s.id = l.stack AND locked_by = 0 AND w.value <> '' AND (l.key = w.key) <> (lower(s.name) = lower(w.value))`
+	WITH unlinked AS (DELETE FROM repository_stacks l USING stacks s, jsonb_each_text(@wanted) w
+		WHERE l.repository = @repository AND s.id = l.stack AND locked_by = 0 AND w.value <> '' AND (l.key = w.key) <> (lower(s.name) = lower(w.value))
+		RETURNING s.id, s.name)
+	UPDATE takeovers SET status = 'allowed', repository = @repository FROM unlinked u
+	WHERE stack = u.id AND origin = repository_origin(@repository) AND lower(u.name) IN (SELECT lower(value) FROM jsonb_each_text(@wanted))`
 
 // UnlinkRepositoryStacks removes the links that contradict the default branch's stack names.
 func (s *Store) UnlinkRepositoryStacks(ctx context.Context, repository string, wanted map[string]string) error {

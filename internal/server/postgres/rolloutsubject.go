@@ -28,6 +28,7 @@ type Subject struct {
 	Hinted     bool
 	Lease      string
 	Failures   int
+	Resumed    *time.Time // when the pause after the last restore ended
 }
 
 // ErrLeaseLost means that another replica has taken over a subject.
@@ -72,6 +73,17 @@ func (s *Store) QueueSubject(ctx context.Context, repository, name string, comma
 	return translateError(err)
 }
 
+// queueCommands refuses a user's commands while no subject is reconciled: they would take effect much later.
+func (u *Update) queueCommands(ctx context.Context, repository, subject string, commands ...rollout.Command) error {
+	if err := u.checkResumed(ctx); err != nil {
+		return err
+	}
+
+	u.tx.queueStatement(sqlHintSubject, hintArgs(repository, subject, commands...))
+	u.notifyListeners(SubjectsTopic)
+	return nil
+}
+
 // A subject that waits to retry keeps its backoff. During the retry the event must be
 // recorded, because that pass may succeed without having seen it.
 const sqlWakeRollout = `
@@ -106,11 +118,12 @@ func (s *Store) AddRepositorySubjects(ctx context.Context) error {
 const sqlClaimSubject = `
 	UPDATE rollout_subjects s SET lease = @lease, leased_until = now() + make_interval(secs => @seconds), due_at = NULL, hinted = false
 	FROM (SELECT repository, name, hinted OR lease IS NOT NULL AS hinted FROM rollout_subjects
-		WHERE coalesce(leased_until, due_at) <= now() ORDER BY coalesce(leased_until, due_at) LIMIT 1 FOR UPDATE SKIP LOCKED) due
+		WHERE coalesce(leased_until, due_at) <= now() AND NOT restore_paused() ORDER BY coalesce(leased_until, due_at) LIMIT 1 FOR UPDATE SKIP LOCKED) due
 	WHERE s.repository = due.repository AND s.name = due.name
-	RETURNING s.repository, s.name, record, rollout, commands, due.hinted, lease, failures`
+	RETURNING s.repository, s.name, record, rollout, commands, due.hinted, lease, failures, (SELECT resumed_at FROM launch_controls)`
 
-// ClaimSubject leases a subject that is due or abandoned. Lease is "" if there is none.
+// ClaimSubject leases a subject that is due or abandoned. Lease is "" if there is none, and
+// during the pause after a restore.
 func (s *Store) ClaimSubject(ctx context.Context, lease time.Duration) (Subject, error) {
 	found, err := queryRows(ctx, s, sqlClaimSubject, pgx.NamedArgs{"lease": newID(""), "seconds": lease.Seconds()}, pgx.RowToStructByPos[Subject])
 	if err != nil || len(found) == 0 {

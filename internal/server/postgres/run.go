@@ -20,6 +20,7 @@ type Run struct {
 	Organisation Organisation
 	Now          run.Conditions // zero once the run is final
 	Waiting      string         // why no executor can take the run, or ""
+	AwaitsResume bool           // that reason is the pause after a restore
 
 	PullRequestTitle string // only in lists, for a reader of its repository
 

@@ -24,8 +24,10 @@ type LaunchControls struct {
 	Reason       string
 }
 
+// A client that writes back what it has read must not resume a restored server.
 const sqlLaunchControls = `
-	SELECT pause_runs, pause_applies, only_stacks, suspended, reason FROM launch_controls`
+	SELECT pause_runs, pause_applies OR restored, only_stacks, suspended,
+		CASE WHEN restored AND reason = '' THEN 'restored from a backup' ELSE reason END FROM launch_controls`
 
 // LaunchControls returns the controls to a site administrator.
 func (v *View) LaunchControls(ctx context.Context, who identity.Principal) (l LaunchControls, err error) {
@@ -45,7 +47,7 @@ const sqlSetLaunchControls = `
 		AND NOT EXISTS (SELECT FROM unnest(@suspended) x WHERE NOT EXISTS (SELECT FROM organisations WHERE id = x))
 	ON CONFLICT (singleton) DO UPDATE SET pause_runs = @runs, pause_applies = @applies, only_stacks = @stacks, suspended = @suspended, reason = @reason`
 
-// SetLaunchControls replaces the controls.
+// SetLaunchControls replaces the controls. Clearing them all also ends the pause after a restore.
 func (u *Update) SetLaunchControls(ctx context.Context, who identity.Principal, l LaunchControls) error {
 	c := call{who: who, action: "run:launch_controls", detail: map[string]string{"pause_runs": strconv.FormatBool(l.PauseRuns),
 		"pause_applies": strconv.FormatBool(l.PauseApplies), "only_stacks": strings.Join(l.OnlyStacks, ","), "suspended": strings.Join(l.Suspended, ","), "reason": l.Reason}}
@@ -59,7 +61,10 @@ func (u *Update) SetLaunchControls(ctx context.Context, who identity.Principal, 
 		if err == nil && tag.RowsAffected() == 0 {
 			return problem.New(api.Invalid, "invalid launch controls: unknown stack or organisation ID")
 		}
-		return err
+		if err != nil || l.PauseRuns || l.PauseApplies || len(l.OnlyStacks)+len(l.Suspended) > 0 {
+			return err
+		}
+		return u.resumeRestored(ctx, who)
 	})
 }
 

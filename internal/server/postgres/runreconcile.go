@@ -59,7 +59,10 @@ func (s *Store) AbandonSilentAttempts(ctx context.Context, silence time.Duration
 }
 
 // TriggerRun is the job that starts a run of Stack after the run Source was applied.
-type TriggerRun struct{ Stack, Source string }
+type TriggerRun struct {
+	Stack, Source string
+	AfterRestore  bool `json:",omitempty"` // the job comes from a backup
+}
 
 // Kind identifies the job.
 func (TriggerRun) Kind() string { return "run_trigger" }
@@ -76,7 +79,7 @@ func (u *Update) queueFollowUps(ctx context.Context, r *Run) error {
 		err = u.tx.QueryRow(ctx, sqlTriggeredStacks, pgx.NamedArgs{"stack": r.Stack.ID}).Scan(&stacks)
 	}
 	for i := 0; err == nil && i < len(stacks); i++ {
-		err = u.enqueueJob(ctx, TriggerRun{stacks[i], r.ID}, time.Time{})
+		err = u.enqueueJob(ctx, TriggerRun{Stack: stacks[i], Source: r.ID}, time.Time{})
 	}
 	return err
 }

@@ -490,6 +490,10 @@ TABLE launch_controls
   only_stacks text[] NOT NULL
   suspended text[] NOT NULL
   reason text NOT NULL
+  restored boolean NOT NULL DEFAULT false
+  backup_at timestamp with time zone
+  resumed_at timestamp with time zone
+  restore_ids text[] NOT NULL DEFAULT '{}'::text[]
   CONSTRAINT launch_controls_pkey PRIMARY KEY (singleton)
   CONSTRAINT launch_controls_singleton_check CHECK (singleton)
 TABLE login_codes
@@ -1078,6 +1082,17 @@ TABLE tags
   CONSTRAINT tags_key_check CHECK (((length(key) >= 1) AND (length(key) <= 128)))
   CONSTRAINT tags_organisation_fkey FOREIGN KEY (organisation) REFERENCES organisations(id) ON DELETE CASCADE
   CONSTRAINT tags_pkey PRIMARY KEY (id)
+TABLE takeovers
+  stack text NOT NULL
+  origin text NOT NULL
+  repository text
+  key text NOT NULL
+  status text NOT NULL
+  CONSTRAINT takeovers_pkey PRIMARY KEY (stack, origin)
+  CONSTRAINT takeovers_repository_fkey FOREIGN KEY (repository) REFERENCES repositories(id) ON DELETE SET NULL
+  CONSTRAINT takeovers_stack_fkey FOREIGN KEY (stack) REFERENCES stacks(id) ON DELETE CASCADE
+  CONSTRAINT takeovers_status_check CHECK ((status = ANY (ARRAY['requested'::text, 'allowed'::text, 'created'::text])))
+  CREATE INDEX takeovers_by_repository ON public.takeovers USING btree (repository, status)
 TABLE team_memberships
   organisation text NOT NULL
   team_id text NOT NULL
@@ -1353,7 +1368,7 @@ CREATE OR REPLACE FUNCTION public.launch_blocked(organisation text, stack text, 
  LANGUAGE sql
  STABLE
 AS $function$
-	SELECT EXISTS (SELECT FROM launch_controls WHERE pause_runs AND phase = 'plan' OR pause_applies AND phase = 'apply'
+	SELECT EXISTS (SELECT FROM launch_controls WHERE pause_runs AND phase = 'plan' OR (pause_applies OR restored) AND phase = 'apply'
 		OR organisation = ANY (suspended) OR cardinality(only_stacks) > 0 AND stack <> ALL (only_stacks))
 $function$
 
@@ -1364,6 +1379,22 @@ AS $function$
 BEGIN
 	RAISE EXCEPTION 'a built policy version cannot be changed';
 END $function$
+
+CREATE OR REPLACE FUNCTION public.repository_origin(repository text)
+ RETURNS text
+ LANGUAGE sql
+ STABLE
+AS $function$
+	SELECT c.url || '#' || r.remote_id FROM repositories r JOIN forge_connections c ON c.id = r.connection WHERE r.id = repository
+$function$
+
+CREATE OR REPLACE FUNCTION public.restore_paused()
+ RETURNS boolean
+ LANGUAGE sql
+ STABLE
+AS $function$
+	SELECT EXISTS (SELECT FROM launch_controls WHERE restored)
+$function$
 
 CREATE OR REPLACE FUNCTION public.rollout_release()
  RETURNS trigger

@@ -26,7 +26,8 @@ func (p *pass) reconcileRepository(ctx context.Context) error {
 	var broken error
 	if scanned, err := p.Store.GraphCommit(ctx, p.repository.ID); err != nil {
 		return err
-	} else if scanned != p.tip {
+	} else if scanned != p.tip || len(p.subject.Commands) > 0 { // a command follows an allowed takeover
+		p.progress.Consumed = len(p.subject.Commands)
 		if broken = p.withMirror(ctx, func(m *mirror) error { return p.scanDefaultBranch(ctx, m) }); broken != nil && control.Retryable(broken) {
 			return broken
 		}

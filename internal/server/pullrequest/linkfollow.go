@@ -149,11 +149,11 @@ func (f *follower) recordOutcome(ctx context.Context, l *postgres.VCSLink, faile
 		return nil
 	}
 	next := l.Progress
-	next.Error = ""
+	next.Error, next.Restored = "", next.Restored && failed != nil
 	if failed != nil {
 		next.Error = fmt.Sprintf("%.1000s", control.Describe(failed))
 	}
-	if next.Error != l.Progress.Error {
+	if next.Error != l.Progress.Error || next.Restored != l.Progress.Restored {
 		if tip := f.refs.Commits[f.branchRef(l)]; failed != nil && l.Progress.Commit != "" && l.Progress.Commit != tip && followsBranch(l) {
 			f.noteLinkedRun(tip, l, linkedRun{Error: next.Error})
 		}
@@ -321,7 +321,7 @@ func (f *follower) startPendingRun(ctx context.Context, l *postgres.VCSLink) err
 	}
 	x, err := f.Control.CreateRun(ctx, postgres.Server(), l.Target, control.NewRun{Key: "push/" + next.Pending.Configuration,
 		Request: run.Request{Source: run.FromPush, Configuration: next.Pending.Configuration, Commit: next.Stored, Repository: f.repository.ID,
-			Message: fmt.Sprintf("Push to %s of %s", next.Pending.Ref, f.repository.Name)}})
+			Message: fmt.Sprintf("Push to %s of %s", next.Pending.Ref, f.repository.Name), AfterRestore: next.Restored}})
 	switch {
 	case err == nil:
 		f.noteLinkedRun(next.Stored, l, linkedRun{ID: x.ID, URL: f.Control.RunURL(x)})

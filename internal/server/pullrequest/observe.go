@@ -57,7 +57,10 @@ func (p *pass) observeRollout(ctx context.Context) (err error) {
 	if applying && r.Selected == nil && (p.PullRequest.Open || p.MergeApply) {
 		p.observeLocks() // a release during the apply counts now
 	}
-	return err
+	if err != nil {
+		return err
+	}
+	return p.observeTakeovers(ctx)
 }
 
 func (p *pass) observeRun(ctx context.Context, m *rollout.Member) error {

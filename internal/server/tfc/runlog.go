@@ -41,6 +41,7 @@ var logViews = map[string]struct {
 	"plan":          {run.PhasePlan, startOfText},
 	"apply":         {run.PhaseApply, startOfText + skipped},
 	"apply-waiting": {run.PhaseApply, startOfText + skipped + "Waiting for approval. Send the run's URL above to a reviewer.\n\n"},
+	"apply-paused":  {run.PhaseApply, startOfText + skipped + "Waiting: " + postgres.RestoredNotice + ".\n\n"},
 	"plan-agent":    {run.PhasePlan, startOfText + agentWait},
 	"apply-agent":   {run.PhaseApply, startOfText + skipped + agentWait},
 }
@@ -51,7 +52,9 @@ func (r *request) logURL(x *postgres.Run, phase run.Phase) (string, error) {
 		view = "apply-waiting"
 	}
 	queued := phase == run.PhasePlan && x.Stage == run.StagePlanQueued || phase == run.PhaseApply && x.Stage == run.StageApplyQueued
-	if queued && x.AgentPool != "" && x.Waiting != "" && r.cliName() != "" {
+	if queued && phase == run.PhaseApply && x.AwaitsResume && r.cliName() != "" {
+		view = "apply-paused"
+	} else if queued && x.AgentPool != "" && x.Waiting != "" && r.cliName() != "" {
 		view += "-agent"
 	}
 	if format := r.logFormat(x, phase); format != formatText {

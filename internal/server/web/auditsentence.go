@@ -75,6 +75,8 @@ var auditPhrases = map[string]string{
 	"run:token_issued":          "issue a cloud token for a run of stack {in}",
 	"run_trigger:create":        "make stack {source} trigger stack {in}",
 	"run_trigger:delete":        "stop stack {source} from triggering stack {in}",
+	"stack:allow_takeover":      "allow repository {repository} to take over stack {name}",
+	"stack:deny_takeover":       "deny repository {repository} the use of stack {name}",
 	"stack:approval_rule":       "change the approval rule of stack {name}",
 	"stack:share":               "save the state sharing of stack {name}",
 	"stack:tag":                 "change the tags of stack {name}",

@@ -98,10 +98,15 @@ func (s *server) showRepository(r *request) error {
 	if err != nil {
 		return err
 	}
+	takeovers, err := s.repositoryTakeovers(r, p.Repo.Name)
+	if err != nil {
+		return err
+	}
 	return r.renderPage("repository", r.subpage("Repositories", p.Repo.Name, struct {
 		repositoryPage
 		v1.RepositoryGraph
-	}{p, g}))
+		Takeovers []v1.Takeover
+	}{p, g, takeovers}))
 }
 
 func (s *server) startDrift(r *request) error {

@@ -23,6 +23,8 @@ func (s *server) stackSettingsRoutes() []route {
 		postRoute(stackRoute+"/settings", s.onStack(s.saveStackSettings), show),
 		postRoute(stackRoute+"/details", s.onStack(s.saveStackDetails), show),
 		postRoute(stackRoute+"/link", s.onStack(s.saveStackLink), show),
+		postRoute(stackRoute+"/takeover/allow", s.onStack(s.allowTakeover), show),
+		postRoute(stackRoute+"/takeover/deny", s.onStack(s.denyTakeover), show),
 		postRoute(stackRoute+"/lock", s.onStack(s.lockStack), show),
 		postRoute(stackRoute+"/unlock", s.onStack(s.unlockStack), show),
 		postRoute(stackRoute+"/delete", s.onStack(s.deleteStack), show),

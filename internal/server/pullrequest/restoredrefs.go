@@ -1,0 +1,177 @@
+package pullrequest
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo/git"
+	"github.com/assize-iac/assize/internal/server/control"
+	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/vcs"
+)
+
+const compareTimeout = 20 * time.Second
+
+// ChangedRepositories compares the stored refs of all repositories, or of those with a name, with
+// their forges. No subject is reconciled after a restore, so until the resume they are the backup's.
+func (e *Engine) ChangedRepositories(ctx context.Context, name string) ([]v1.RestoredRepository, error) {
+	followed, err := e.Store.FollowedRepositories(ctx, name)
+	if err != nil {
+		return nil, err
+	}
+	if name != "" && len(followed) == 0 {
+		return nil, problem.New(api.NotFound, "repository %.200q is not connected", name).WithHint("run: assize repo list")
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, compareTimeout)
+	defer cancel()
+
+	all, slots := make([]v1.RestoredRepository, len(followed)), make(chan struct{}, workers)
+	var readers sync.WaitGroup
+	for i, f := range followed {
+		slots <- struct{}{}
+		readers.Go(func() {
+			defer func() { <-slots }()
+			refs, err := (&pass{Engine: e}).readChangedRefs(ctx, f)
+			all[i] = v1.RestoredRepository{Organisation: f.Organisation, Name: f.Name, Refs: refs}
+			if err != nil {
+				all[i].Error = control.Describe(err)
+			}
+		})
+	}
+	readers.Wait()
+
+	return slices.DeleteFunc(all, func(r v1.RestoredRepository) bool { return len(r.Refs) == 0 && r.Error == "" }), nil
+}
+
+// readChangedRefs may return some changes together with an error.
+func (p *pass) readChangedRefs(ctx context.Context, f postgres.FollowedRepository) (_ []v1.ChangedRef, err error) {
+	if err := json.Unmarshal(f.Record, &p.record); err != nil {
+		return nil, err
+	}
+	if p.repository, err = control.Read(ctx, p.Control, postgres.Server(), (*postgres.View).Repository, f.ID); err != nil {
+		return nil, err
+	}
+	if p.client, err = p.Control.ForgeClient(ctx, p.repository); err != nil {
+		return nil, err
+	}
+	links, err := p.readLinks(ctx)
+	if err != nil {
+		return nil, err
+	}
+
+	var c refChanges
+	err = p.withRemote(ctx, func(m *mirror, address, branch string) (err error) {
+		c.defaultBranch = branch
+		c.now, err = m.ListRefs(ctx, address)
+		return err
+	})
+	if err != nil {
+		return nil, err
+	}
+
+	c.addRef("refs/heads/"+c.defaultBranch, p.Tip)
+	for branch, tip := range p.BranchTips {
+		c.addRef("refs/heads/"+branch, tip)
+	}
+	for _, l := range links {
+		if err := c.addLink(l); err != nil {
+			return c.sorted(), err
+		}
+	}
+
+	known, errKnown := p.Store.KnownPullRequests(ctx, f.ID)
+	open, err := p.client.OpenPullRequests(ctx)
+	if err = cmp.Or(errKnown, err); err == nil {
+		c.addPullRequests(known, open)
+	}
+	return c.sorted(), err
+}
+
+// refChanges collects the differences between stored refs and a forge's.
+type refChanges struct {
+	defaultBranch string
+	now           git.Refs
+	found         []v1.ChangedRef
+}
+
+func (c *refChanges) sorted() []v1.ChangedRef {
+	slices.SortStableFunc(c.found, func(a, b v1.ChangedRef) int { return cmp.Compare(a.Ref, b.Ref) })
+	return c.found
+}
+
+// addRef notes a ref that is no longer at before. That is "" if it did not exist.
+func (c *refChanges) addRef(ref, before string, links ...string) {
+	change := v1.ChangedRef{Ref: ref, Change: "moved", Before: before, After: c.now.Commits[ref], Links: links}
+	switch {
+	case change.After == before:
+		return
+	case change.After == "":
+		change.Change = "deleted"
+	case before == "":
+		change.Change = "new"
+	}
+
+	if i := slices.IndexFunc(c.found, func(r v1.ChangedRef) bool { return r.Ref == ref && r.Before == before }); i >= 0 {
+		c.found[i].Links = append(c.found[i].Links, links...)
+	} else {
+		c.found = append(c.found, change)
+	}
+}
+
+// addLink notes a link's branch or its new tags. A link never acts on a tag that it has seen.
+func (c *refChanges) addLink(l postgres.VCSLink) (err error) {
+	var tags []string
+	switch {
+	case l.Obstacle() != "":
+	case l.Kind() == vcs.Module:
+		tags = slices.DeleteFunc(slices.Clone(c.now.Tags), func(tag string) bool { return l.Spec.Version(tag) == "" })
+	case l.Spec.TagsRegex != "":
+		if tags, err = l.Spec.MatchTags(c.now.Tags); err != nil {
+			return err
+		}
+	default:
+		c.addRef("refs/heads/"+cmp.Or(l.Spec.Branch, c.defaultBranch), l.Progress.Commit, l.Name)
+	}
+
+	fresh, err := unseenTags(&l, tags)
+	for _, tag := range fresh {
+		c.addRef("refs/tags/"+tag, "", l.Name)
+	}
+	return err
+}
+
+// addPullRequests includes those that were only updated, because a comment can have applied them.
+func (c *refChanges) addPullRequests(known, open []forge.PullRequest) {
+	add := func(number int, change, before, after string) {
+		c.found = append(c.found, v1.ChangedRef{Ref: fmt.Sprintf("refs/pull/%d/head", number), Change: change, Before: before, After: after})
+	}
+	closed := map[int]forge.PullRequest{}
+	for _, pr := range known {
+		closed[pr.Number] = pr
+	}
+
+	for _, pr := range open {
+		switch was, existed := closed[pr.Number]; {
+		case !existed:
+			add(pr.Number, "new", "", pr.Head)
+		case was.Head != pr.Head:
+			add(pr.Number, "moved", was.Head, pr.Head)
+		case !was.Updated.Equal(pr.Updated):
+			add(pr.Number, "updated", was.Head, pr.Head)
+		}
+		delete(closed, pr.Number)
+	}
+	for number, was := range closed {
+		add(number, "closed", was.Head, "")
+	}
+}

@@ -1,0 +1,51 @@
+package pullrequest
+
+import (
+	"context"
+	"fmt"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/rollout"
+)
+
+// failTakeovers fails, without a run, the members that name a stack which the repository may
+// not use (docs/guides/forges.md#existing-stacks). The other members go on.
+func (p *pass) failTakeovers(ctx context.Context, r *rollout.Remote, wanted map[string]string) error {
+	missing := map[string]string{}
+	for _, m := range r.Members {
+		if p.stacks[m.Key].Stack == "" && !m.Unreadable {
+			missing[m.Key] = wanted[m.Key]
+		}
+	}
+	if len(missing) == 0 {
+		return nil
+	}
+
+	withheld, err := p.Store.WithheldStacks(ctx, p.repository, missing)
+	for _, m := range r.Members {
+		if m.Takeover = withheld[m.Key]; m.Takeover != "" {
+			m.Status = api.StackFailed
+			m.Error = fmt.Sprintf("it would take over the existing stack %[2]s, so it was not planned; "+
+				"a maintainer of that stack can allow this on its page, or with: assize repo takeover allow %[1]s %[2]s", p.repository.Name, m.Takeover)
+		}
+	}
+	return err
+}
+
+// observeTakeovers has the rollout planned again once a takeover that it waits for is allowed.
+// An apply of its other stacks may finish first.
+func (p *pass) observeTakeovers(ctx context.Context) error {
+	var names []string
+	for _, m := range p.rollout.Members {
+		if m.Takeover != "" {
+			names = append(names, m.Takeover)
+		}
+	}
+	if len(names) == 0 || p.rollout.Selected != nil {
+		return nil
+	}
+
+	allowed, err := p.Store.AnyTakeoverAllowed(ctx, p.repository.ID, names)
+	p.rollout.Stale = p.rollout.Stale || allowed
+	return err
+}
