@@ -74,8 +74,8 @@ func TestProduction(t *testing.T) {
 	next := d.kmsKey(aws)
 	d.setenv("ASSIZE_ARTIFACTS=s3://restored", "ASSIZE_ARTIFACT_KEY="+next+key)
 	d.newDatabase()
-	if out := d.run(*assize, "server", "restore", "s3://backups/first"); !strings.Contains(out, "runs are paused") {
-		t.Errorf("the restore ignored an unfinished run:\n%s", out)
+	if out := d.run(*assize, "server", "restore", "s3://backups/first"); !strings.Contains(out, "assize run resume") {
+		t.Errorf("the restore did not pause the server:\n%s", out)
 	}
 	d.run(*assize, "server", "rotate")
 	d.setenv("ASSIZE_ARTIFACT_KEY=" + next)
@@ -88,8 +88,8 @@ func TestProduction(t *testing.T) {
 		t.Error("the large state changed")
 	}
 	d.run(*assize, "run", "discard", unconfirmed.ID)
-	if out, err := d.newCommand(t.Context(), *assize, "run", "start", "tofu", "--detach").CombinedOutput(); !strings.Contains(string(out), "restored from a backup") {
-		t.Errorf("runs are not paused: %s, %v", out, err)
+	if out := d.run(*assize, "run", "resume", "--dry-run"); !strings.Contains(out, "are paused") {
+		t.Errorf("applies are not paused: %s", out)
 	}
 	d.run(*assize, "run", "resume")
 	d.applyWithBothTools("third", `input  = "second"`)

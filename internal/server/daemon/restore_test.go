@@ -47,7 +47,7 @@ func queryText(t *testing.T, database, sql string) (text string) {
 
 const everythingStored = `SELECT string_agg(line, E'\n' ORDER BY line) FROM (
 	SELECT query_to_xml(format('SELECT t::text FROM %I t ORDER BY 1', tablename), true, true, '')::text
-		FROM pg_tables WHERE schemaname = 'public' AND tablename !~ '^(river_|Operator)'
+		FROM pg_tables WHERE schemaname = 'public' AND tablename !~ '^(river_|Operator|launch_controls)'
 	UNION ALL SELECT concat(conname, pg_get_constraintdef(oid)) FROM pg_constraint WHERE contype = 'f'
 	UNION ALL SELECT concat(tgname, tgenabled) FROM pg_trigger WHERE NOT tgisinternal
 	UNION ALL SELECT concat(sequencename, last_value) FROM pg_sequences WHERE sequencename !~ '^(river_|Operator)') s (line)`
@@ -117,6 +117,22 @@ func TestRestore(t *testing.T) {
 	s := daemontest.Start(t, daemontest.Options{Settings: func(s *daemon.Settings) { *s = target.Settings; s.NewAdminToken = true }})
 	if got := (writer{t, s.Client(t), s.URL, s.Token}).currentSerial(); got != 2 {
 		t.Errorf("restored serial %d, want 2", got)
+	}
+	if queryText(t, target.Settings.Database, `SELECT restore_paused()::text`) != "true" {
+		t.Error("the restored server is not paused")
+	}
+}
+
+func TestRestoreIDPausesOnce(t *testing.T) {
+	t.Parallel()
+	settings := newSettings(t, postgrestest.URL(t), artifact.NewKey())
+	for _, start := range []struct{ id, paused string }{{"", "false"}, {"a", "true"}, {"b", "true"}, {"a", "false"}} {
+		settings.RestoreID = start.id
+		wantError(t, startAndStop(t, settings), "")
+		if got := queryText(t, settings.Database, `SELECT restore_paused()::text`); got != start.paused {
+			t.Errorf("--restore-id %q: paused is %s", start.id, got)
+		}
+		queryText(t, settings.Database, `UPDATE launch_controls SET restored = false`)
 	}
 }
 
