@@ -17,6 +17,7 @@ import (
 const (
 	VerbPlan        = "plan"
 	VerbApply       = "apply"
+	VerbApprove     = "approve"
 	VerbUnlock      = "unlock"
 	VerbDestroy     = "destroy"
 	VerbImport      = "import"
@@ -115,7 +116,7 @@ func parseLine(line, name string) (Command, error) {
 }
 
 func parseVerb(word string) (string, error) {
-	known := []string{"plan", "apply", "unlock", "destroy", "import", "state", "reset", "override", "force-unlock", "help"}
+	known := []string{"plan", "apply", "approve", "unlock", "destroy", "import", "state", "reset", "override", "force-unlock", "help"}
 	switch word = strings.ToLower(word); word {
 	case "-h", "-help", "--help":
 		return VerbHelp, nil
@@ -181,6 +182,8 @@ func cleanStackName(name string) string {
 
 func (c *Command) validate() error {
 	switch named := c.Project != (Project{}); {
+	case c.Verb == VerbApprove && (named || len(c.Stacks) > 0):
+		return problem.New(api.Invalid, "an approval covers all plans, so it names no stacks").WithHint("comment: assize approve")
 	case named && len(c.Stacks) > 0:
 		return problem.New(api.Invalid, "a command names its stacks either as arguments or with -d, -p and -w")
 	case c.Project.Name != "" && c.Project.Directory+c.Project.Workspace != "":

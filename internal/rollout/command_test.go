@@ -87,6 +87,7 @@ func TestInvalidCommandsAreExplained(t *testing.T) {
 		"assize force-unlock a 'x y'":                       "invalid lock ID",
 		"assize override a":                                 "needs a reason",
 		"assize override --reason r --for 25h":              "between 1m and 24h",
+		"assize approve dns":                                "names no stacks",
 		"assize approve_policies":                           "assize override --reason",
 		"assize plan " + strings.Repeat("a", 10_000):        "at most 10000 bytes",
 		"assize plan" + strings.Repeat(" -target=x.y", 101): "at most 100 addresses",

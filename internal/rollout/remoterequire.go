@@ -94,12 +94,13 @@ func (r *Remote) NeedsMergeStatus() bool {
 	return slices.ContainsFunc(r.Members, func(m *Member) bool { return r.needsProtection(m) || len(m.Requires.Checks) > 0 })
 }
 
-// needsProtection is false with on_merge, where the forge enforces its rules before the apply.
+// needsProtection is false with on_merge, where the forge enforces its rules before the apply, and
+// [Remote.BypassRefusals] checks that it has.
 func (r *Remote) needsProtection(m *Member) bool { return m.Requires.Mergeable && !r.Rules.OnMerge }
 
 // isOwnCheck reports whether a check follows the rollout, so that the gate must not wait for it.
 func isOwnCheck(name string) bool {
-	return name == "assize/plan" || name == "assize/apply" || strings.HasPrefix(name, "assize/plan: ")
+	return name == PlanCheck || name == ApplyCheck || strings.HasPrefix(name, StackCheckPrefix)
 }
 
 // MergeStatusRefusals applies apply.require_checks and apply.require_mergeable of the

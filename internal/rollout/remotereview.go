@@ -63,8 +63,7 @@ func Approvers(people People, pr forge.PullRequest, reviews []forge.Review) (log
 	return logins
 }
 
-// ReviewRefusals is the second layer. With on_merge, branch protection enforces it
-// through the assize/apply check, because a merged pull request cannot be reviewed.
+// ReviewRefusals is the second layer.
 func (r *Remote) ReviewRefusals(people People, pr forge.PullRequest, defaultBranch string, approvers []string) []problem.Notice {
 	return r.ReviewRefusalsFor(people, pr, defaultBranch, approvers, nil)
 }
@@ -80,8 +79,7 @@ func (r *Remote) ReviewRefusalsFor(people People, pr forge.PullRequest, defaultB
 	switch base := r.BaseBranch(defaultBranch); {
 	case pr.Base != base:
 		out.add(LayerReview, "change its base branch", "the pull request does not target %s", base)
-	case pr.Merged && r.Rules.OnMerge:
-		return out
+	case pr.Merged && r.Rules.OnMerge: // it still needs its approvals
 	case !pr.Open:
 		out.add(LayerReview, "open a pull request", "the pull request is closed")
 	case pr.Draft:
@@ -96,12 +94,16 @@ func (r *Remote) ReviewRefusalsFor(people People, pr forge.PullRequest, defaultB
 		})
 	}
 	if r.Rules.CodeOwners {
+		correctLine := "correct it on the default branch"
+		if pr.Merged { // its requirements are those at the merge
+			correctLine += ", then " + catchUpHint
+		}
 		var lines []string
 		for _, m := range r.Members {
 			if line := m.Requires.InvalidLine; line != "" && !slices.Contains(lines, line) {
 				lines = append(lines, line)
 				out.addForStacks(keys(func(m *Member) bool { return m.Requires.InvalidLine == line }), LayerReview,
-					line+" is invalid, so the owners are unknown for", "correct that line on the default branch")
+					line+" is invalid, so the owners are unknown for", correctLine)
 			}
 		}
 		out.addForStacks(keys(func(m *Member) bool { return len(m.Owners) == 0 && m.Requires.InvalidLine == "" }), LayerReview,
@@ -116,7 +118,7 @@ func (r *Remote) ReviewRefusalsFor(people People, pr forge.PullRequest, defaultB
 			return lacks
 		})
 		missing = slices.Compact(slices.Sorted(slices.Values(missing)))
-		out.addForStacks(unapproved, LayerReview, "a code owner must approve", "request a review from "+stack.Abbreviate(missing, 5)+r.explainPushers())
+		out.addForStacks(unapproved, LayerReview, "a code owner must approve", r.ownerReviewHint(stack.Abbreviate(missing, 5)))
 	}
 	return out
 }
@@ -126,10 +128,7 @@ func (r *Remote) ReviewRefusalsFor(people People, pr forge.PullRequest, defaultB
 func (r *Remote) approvalRefusals(have int, selected []string) []problem.Notice {
 	byCount, most, untouched := map[int][]string{}, 0, r.untouchedStacks(selected)
 	for _, m := range r.Members {
-		count := r.Rules.Approvals
-		if m.Requires.Approvals != nil {
-			count = *m.Requires.Approvals
-		}
+		count := r.RequiredApprovals(m)
 		if m.selectedBy(selected) && !untouched[m.Key] {
 			byCount[count], most = append(byCount[count], m.Key), max(most, count)
 		}
@@ -147,7 +146,7 @@ func (r *Remote) approvalRefusals(have int, selected []string) []problem.Notice 
 	if len(r.Voided) > 0 {
 		message += "; the plans or operations have changed since the approval by " + stack.Abbreviate(r.Voided, 5)
 	}
-	return []problem.Notice{{Code: ApprovalsMissing, What: LayerReview, Message: message, Hint: "request a review" + r.explainPushers()}}
+	return []problem.Notice{{Code: ApprovalsMissing, What: LayerReview, Message: message, Hint: r.ReviewHint()}}
 }
 
 // untouchedStacks returns the stacks whose approvals an apply of the other selected ones does

@@ -170,6 +170,8 @@ func (r *Remote) applyVerdict() (verdict, next string) {
 		return "Not ready to merge", "Resolve the blockers below."
 	case r.onlyOutdated():
 		return r.outdatedVerdict(apply)
+	case len(r.Blockers) > 0 && r.isMerged():
+		return "Merged with changes in " + countStacks(todo) + ", not ready to apply", "Resolve the blockers below, then " + apply
 	case len(r.Blockers) > 0:
 		return "Changes in " + countStacks(todo) + ", not ready to apply", "Resolve the blockers below, then " + apply
 	case len(todo) > 0:

@@ -12,11 +12,20 @@ import (
 	"github.com/assize-iac/assize/internal/rollout"
 )
 
+// namedCheckArgs adds the arguments that select a rollout's named checks.
+func namedCheckArgs(r *rollout.Remote, more pgx.NamedArgs) pgx.NamedArgs {
+	more["repository"], more["commit"], more["pull_request"] = r.Repository, r.Head, 0
+	if r.PullRequest != nil {
+		more["pull_request"] = r.PullRequest.Number
+	}
+	return more
+}
+
 const sqlSetNamedCheck = `
-	INSERT INTO named_checks (repository, commit, key, name, status, summary, url, details, run)
-	SELECT @repository, @commit, @key, @name, @status, @summary, @url, @details, @run
+	INSERT INTO named_checks (repository, commit, pull_request, key, name, status, summary, url, details, run)
+	SELECT @repository, @commit, @pull_request, @key, @name, @status, @summary, @url, @details, @run
 	WHERE (SELECT count(DISTINCT name) FROM named_checks WHERE repository = @repository AND commit = @commit AND name <> @name) < 20
-	ON CONFLICT (repository, commit, key, name)
+	ON CONFLICT (repository, commit, pull_request, key, name)
 	DO UPDATE SET status = excluded.status, summary = excluded.summary, url = excluded.url, details = excluded.details, run = excluded.run`
 
 // SetNamedCheck records a check for a rollout's head. It needs run:apply because it can
@@ -35,8 +44,8 @@ func (u *Update) SetNamedCheck(ctx context.Context, who identity.Principal, id s
 		if err := u.permitMembers(ctx, c, repository, r, check.Key); err != nil {
 			return err
 		}
-		args := pgx.NamedArgs{"repository": repository.ID, "commit": r.Head, "key": check.Key, "keys": []string{check.Key}, "name": check.Name,
-			"status": check.Status, "summary": check.Summary, "url": check.URL, "details": check.Details, "run": ""}
+		args := namedCheckArgs(r, pgx.NamedArgs{"key": check.Key, "keys": []string{check.Key}, "name": check.Name,
+			"status": check.Status, "summary": check.Summary, "url": check.URL, "details": check.Details, "run": ""})
 		if m := r.Member(check.Key); m.HasPlan() {
 			args["run"] = m.Run
 		}
@@ -52,11 +61,24 @@ func (u *Update) SetNamedCheck(ctx context.Context, who identity.Principal, id s
 
 const sqlNamedChecks = `
 	SELECT key, name, status, summary, url, CASE WHEN row_number() OVER (ORDER BY details = '', status <> 'fail', name, key) <= 50 THEN details ELSE '' END
-	FROM named_checks WHERE repository = @repository AND commit = @commit ORDER BY name, key`
+	FROM (SELECT DISTINCT ON (name, key) * FROM named_checks
+		WHERE repository = @repository AND commit = @commit AND (pull_request = @pull_request OR status = 'fail')
+		ORDER BY name, key, pull_request <> @pull_request, pull_request) c
+	ORDER BY name, key`
 
-// NamedChecks returns the named checks of a rollout's head.
+// NamedChecks returns the named checks of a rollout's head. A pass counts only for the pull request
+// that it was reported for, and a failure for every one that has no result of its own.
 func (s *Store) NamedChecks(ctx context.Context, r *rollout.Remote) ([]v1.NamedCheck, error) {
-	return queryRows(ctx, s, sqlNamedChecks, pgx.NamedArgs{"repository": r.Repository, "commit": r.Head}, pgx.RowToStructByPos[v1.NamedCheck])
+	return queryRows(ctx, s, sqlNamedChecks, namedCheckArgs(r, pgx.NamedArgs{}), pgx.RowToStructByPos[v1.NamedCheck])
+}
+
+const sqlCommitCheckNames = `
+	SELECT unnest(ARRAY['apply', 'plan'] || ARRAY(SELECT DISTINCT name FROM named_checks WHERE repository = @repository AND commit = @commit))
+	WHERE EXISTS (SELECT FROM rollouts WHERE repository = @repository AND record->>'head' = @commit AND record->>'kind' IN ('pull_request', 'merge_group'))`
+
+// CommitCheckNames returns the checks that rollouts may have passed on a commit, without the prefix "assize/".
+func (s *Store) CommitCheckNames(ctx context.Context, repository, commit string) ([]string, error) {
+	return queryRows(ctx, s, sqlCommitCheckNames, pgx.NamedArgs{"repository": repository, "commit": commit}, pgx.RowTo[string])
 }
 
 // A PassedPlan is a plan for which named checks were reported without a failure.
@@ -66,27 +88,29 @@ type PassedPlan struct {
 }
 
 const sqlPassedPlans = `
-	SELECT DISTINCT key, run FROM named_checks WHERE repository = @repository AND commit = @commit AND status <> 'fail' ORDER BY key, run`
+	SELECT DISTINCT key, run FROM named_checks WHERE repository = @repository AND commit = @commit AND pull_request = @pull_request AND status <> 'fail' ORDER BY key, run`
 
 // PassedPlans returns the passed plans of a rollout's head.
 func (s *Store) PassedPlans(ctx context.Context, r *rollout.Remote) ([]PassedPlan, error) {
-	return queryRows(ctx, s, sqlPassedPlans, pgx.NamedArgs{"repository": r.Repository, "commit": r.Head}, pgx.RowToStructByPos[PassedPlan])
+	return queryRows(ctx, s, sqlPassedPlans, namedCheckArgs(r, pgx.NamedArgs{}), pgx.RowToStructByPos[PassedPlan])
 }
 
 const sqlMovePasses = `
-	UPDATE named_checks SET run = @to WHERE repository = @repository AND commit = @commit AND key = @key AND run = @run AND status <> 'fail'`
+	UPDATE named_checks SET run = @to WHERE repository = @repository AND commit = @commit AND pull_request = @pull_request
+		AND key = @key AND run = @run AND status <> 'fail'`
 
 // MovePasses makes the checks that a plan has passed count for the plan of another run.
 func (s *Store) MovePasses(ctx context.Context, r *rollout.Remote, from PassedPlan, to string) error {
-	_, err := s.pool.Exec(ctx, sqlMovePasses, pgx.NamedArgs{"repository": r.Repository, "commit": r.Head, "key": from.Key, "run": from.Run, "to": to})
+	_, err := s.pool.Exec(ctx, sqlMovePasses, namedCheckArgs(r, pgx.NamedArgs{"key": from.Key, "run": from.Run, "to": to}))
 	return translateError(err)
 }
 
 const sqlDeletePasses = `
-	DELETE FROM named_checks WHERE repository = @repository AND commit = @commit AND key = @key AND run = @run AND status <> 'fail'`
+	DELETE FROM named_checks WHERE repository = @repository AND commit = @commit AND pull_request = @pull_request
+		AND key = @key AND run = @run AND status <> 'fail'`
 
 // DeletePasses deletes the checks that a plan has passed.
 func (s *Store) DeletePasses(ctx context.Context, r *rollout.Remote, of PassedPlan) error {
-	_, err := s.pool.Exec(ctx, sqlDeletePasses, pgx.NamedArgs{"repository": r.Repository, "commit": r.Head, "key": of.Key, "run": of.Run})
+	_, err := s.pool.Exec(ctx, sqlDeletePasses, namedCheckArgs(r, pgx.NamedArgs{"key": of.Key, "run": of.Run}))
 	return translateError(err)
 }

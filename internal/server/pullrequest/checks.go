@@ -10,23 +10,16 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
+	"github.com/assize-iac/assize/internal/rollout"
 )
 
-const planCheck = "assize/plan"
-
-func (p *pass) publishChecks(ctx context.Context) (err error) {
+func (p *pass) publishChecks(ctx context.Context) error {
 	r := p.rollout
 	if r.Stale && !p.PullRequest.Open {
 		return nil
 	}
-	if p.PullRequest.Fork { // checks belong to a commit, and anyone can fork one
-		open, err := p.Store.KnownPullRequests(ctx, r.Repository)
-		if err != nil || slices.ContainsFunc(open, func(pr forge.PullRequest) bool { return !pr.Fork && pr.Head == r.Head }) {
-			return err
-		}
-	}
 	plan, apply := r.CheckStates()
-	checks := []forge.Check{{Name: planCheck, State: plan, Title: r.Verdict}, {Name: "assize/apply", State: apply, Title: r.Verdict}}
+	checks := []forge.Check{{Name: rollout.PlanCheck, State: plan, Title: r.Verdict}, {Name: rollout.ApplyCheck, State: apply, Title: r.Verdict}}
 	if plan == forge.Success {
 		checks[0].Title = "Planned " + page.Plural(len(r.Members), "stack")
 	} else if len(r.Diagnostics) > 0 {
@@ -36,9 +29,31 @@ func (p *pass) publishChecks(ctx context.Context) (err error) {
 		checks[0].Summary = report.RolloutHeading(r.Rollout)
 		annotateCheck(&checks[0], r)
 	}
-	checks = slices.Concat(checks, namedChecks(r.Checks), p.stackChecks())
+	return p.writeChecks(ctx, slices.Concat(checks, namedChecks(r.ReportedChecks()), p.stackChecks()))
+}
+
+// writeChecks writes the checks that have changed, as the commit's other pull requests allow.
+func (p *pass) writeChecks(ctx context.Context, checks []forge.Check) (err error) {
+	r, pr := p.rollout, p.PullRequest
+	dependsOnSiblings := func(c forge.Check) bool {
+		return checkDigest(r.ID, c) != p.Published.Checks[c.Name] && (c.State == forge.Success || pr.Fork || !pr.Open)
+	}
+	var siblings []rollout.Sibling
+	var yield bool
+	if slices.ContainsFunc(checks, dependsOnSiblings) {
+		if siblings, yield, err = p.readSiblings(ctx); yield {
+			return nil
+		} else if err != nil { // only a pass can do harm
+			checks = slices.DeleteFunc(checks, dependsOnSiblings)
+		}
+	}
+
 	written := map[string]string{}
-	for _, c := range checks {
+	for _, own := range checks {
+		c := rollout.ShareCheck(own, siblings)
+		if c.State != own.State {
+			p.scheduleAfter(p.Poll) // a sibling that is closed before it is read announces nothing
+		}
 		if written[c.Name] = checkDigest(r.ID, c); written[c.Name] == p.Published.Checks[c.Name] {
 			continue
 		}
@@ -53,14 +68,14 @@ func (p *pass) publishChecks(ctx context.Context) (err error) {
 
 // checkDigest identifies a check's content. The heading in the summary of assize/plan follows the
 // verdict, which is no reason to write it again.
-func checkDigest(rollout string, c forge.Check) string {
-	if c.Name == planCheck {
+func checkDigest(rolloutID string, c forge.Check) string {
+	if c.Name == rollout.PlanCheck {
 		c.Summary = ""
 	}
 	if len(c.Annotations) > 0 {
-		return shortDigest(rollout, c.State, c.Title, c.Annotations)
+		return shortDigest(rolloutID, c.State, c.Title, c.Annotations)
 	}
-	return shortDigest(rollout, c.State, c.Title, c.Summary)
+	return shortDigest(rolloutID, c.State, c.Title, c.Summary)
 }
 
 // namedChecks returns one check per name. all is sorted by name.
@@ -94,7 +109,7 @@ func (p *pass) stackChecks() (checks []forge.Check) {
 		}
 	}
 	for _, key := range s.Stacks {
-		c := forge.Check{Name: "assize/plan: " + page.Clip(page.Visible(key), 200), State: forge.Failure, Title: "Failed"}
+		c := forge.Check{Name: rollout.StackCheckPrefix + page.Clip(page.Visible(key), 200), State: forge.Failure, Title: "Failed"}
 		m := r.Member(key)
 		switch {
 		case r.Error != "":

@@ -49,7 +49,9 @@ func (p *pass) readCommands(ctx context.Context, lastRead time.Time) (commands [
 		return accepted
 	}
 	for _, c := range p.subject.Commands {
-		if c.RerunBy == "" || authorise(c, forge.Comment{Author: c.RerunBy, Created: time.Now()}) {
+		if c.Verb == verbRewriteChecks {
+			p.Published.Checks = nil
+		} else if c.RerunBy == "" || authorise(c, forge.Comment{Author: c.RerunBy, Created: time.Now()}) {
 			commands = append(commands, command{Command: c})
 		}
 	}
@@ -184,6 +186,8 @@ func (p *pass) runCommand(ctx context.Context, c command) error {
 	switch r := p.rollout; {
 	case r != nil && r.Status == v1.RolloutApplying:
 		p.refuseCommand(c, "an apply is in progress. Wait for it to end.")
+	case c.Verb == rollout.VerbApprove:
+		p.approveCommand(c)
 	case c.Verb == rollout.VerbUnlock:
 		return p.unlockCommand(ctx, c)
 	case len(c.Stacks) > requestedMax:

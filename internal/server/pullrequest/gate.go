@@ -19,7 +19,7 @@ func (p *pass) readReviews(ctx context.Context) ([]forge.Review, error) {
 		return nil, err
 	}
 	if p.Diverged {
-		p.VoidReviews = len(reviews)
+		p.VoidReviews, p.Consent.Approvers = len(reviews), nil
 	}
 	users := p.newPeople(ctx)
 	if p.rollout != nil && !p.hasNoPlans() {
@@ -39,6 +39,7 @@ func (p *pass) readReviews(ctx context.Context) ([]forge.Review, error) {
 		}
 	}
 	void, valid := reviews[:min(p.VoidReviews, len(reviews))], reviews[min(p.VoidReviews, len(reviews)):]
+	valid = slices.Concat(valid, p.Consent.Reviews(p.PullRequest.Head))
 	p.voided = slices.DeleteFunc(rollout.Approvers(users, p.PullRequest, p.withoutRequesters(void)), func(login string) bool {
 		return slices.ContainsFunc(valid, func(later forge.Review) bool { return later.Author == login })
 	})
@@ -167,7 +168,8 @@ func (p *pass) applyMerge(ctx context.Context, users *people) error {
 
 func (p *pass) applyRefusals(users *people, login string, selected []string, more []problem.Notice) []problem.Notice {
 	r := p.rollout
-	return slices.Concat(r.RequesterRefusals(users, login, selected), p.reviewRefusals(users, selected), more, r.StartRefusals(selected), r.StackRefusalsFor(selected))
+	return slices.Concat(r.RequesterRefusals(users, login, selected), r.SelfApprovalRefusals(users, p.Consent, login, p.review.approvers, selected),
+		p.reviewRefusals(users, selected), more, r.StartRefusals(selected), r.StackRefusalsFor(selected))
 }
 
 // startApply evaluates all five gate layers and takes the locks. raced means that another pull request got them

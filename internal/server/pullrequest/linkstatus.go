@@ -47,7 +47,7 @@ func (p *pass) noteLinkedRun(commit string, l *postgres.VCSLink, x linkedRun) {
 }
 
 // publishLinkedPushes writes one status for all runs of a commit, and forgets the commit
-// once they have ended.
+// once they have succeeded. A failure stays, or the runs of another branch with that commit would hide it.
 func (p *pass) publishLinkedPushes(ctx context.Context) error {
 	var ids []string
 	for _, push := range p.Linked.Pushes {
@@ -63,7 +63,7 @@ func (p *pass) publishLinkedPushes(ctx context.Context) error {
 		return err
 	}
 	p.Linked.Pushes = slices.DeleteFunc(p.Linked.Pushes, func(push *linkedPush) bool {
-		check, ended := push.describeStatus(stages)
+		check := push.describeStatus(stages)
 		if written := shortDigest(check.State, check.Title); written != push.Status {
 			if failed := p.client.SetCheck(ctx, push.Commit, check); p.worthRetrying(failed) {
 				err = cmp.Or(err, failed)
@@ -71,13 +71,13 @@ func (p *pass) publishLinkedPushes(ctx context.Context) error {
 			}
 			push.Status = written
 		}
-		return ended
+		return check.State == forge.Success
 	})
 	return err
 }
 
 // describeStatus returns the commit status, which links to the run that most needs attention.
-func (push *linkedPush) describeStatus(stages map[string]run.Stage) (c forge.Check, ended bool) {
+func (push *linkedPush) describeStatus(stages map[string]run.Stage) (c forge.Check) {
 	const failed, waiting, running, succeeded = "did not succeed", "to confirm", "in progress", "succeeded"
 	urls, rows := map[string][]string{}, []string{}
 	for _, name := range slices.Sorted(maps.Keys(push.Runs)) {
@@ -103,7 +103,7 @@ func (push *linkedPush) describeStatus(stages map[string]run.Stage) (c forge.Che
 			counts, c.URL = append(counts, page.Plural(n, "run")+" "+outcome), cmp.Or(c.URL, urls[outcome][0])
 		}
 	}
-	ended = len(urls[waiting])+len(urls[running]) == 0
+	ended := len(urls[waiting])+len(urls[running]) == 0
 	switch {
 	case len(urls[failed]) > 0:
 		c.State = forge.Failure
@@ -114,5 +114,5 @@ func (push *linkedPush) describeStatus(stages map[string]run.Stage) (c forge.Che
 	}
 	rows, _ = limitItems(rows, listedRunsMax)
 	c.Name, c.Title, c.Summary = runsCheck, strings.Join(counts, ", "), strings.Join(rows, "\n")
-	return c, ended
+	return c
 }

@@ -48,6 +48,8 @@ type record struct {
 	MergeApply  bool   `json:"merge_apply,omitempty"` // the merge's apply waits for plans or locks
 	Propagated  int    `json:"propagated,omitempty"`  // applies that other repositories know of
 
+	Consent rollout.MergeConsent `json:"consent,omitzero"`
+
 	ChecksBlock bool          `json:"checks_block,omitempty"` // the gate waits for other checks, which must be polled
 	Waiting     *waitingApply `json:"waiting,omitempty"`
 	Merge       pendingMerge  `json:"merge,omitzero"`

@@ -30,6 +30,10 @@ type published struct {
 
 	Commit string   `json:"commit,omitempty"`
 	Stacks []string `json:"stacks,omitempty"` // keys that have their own check on Commit
+
+	// What the pull requests with the same commit were last told.
+	Announced     string `json:"announced,omitempty"` // digest of the results
+	AnnouncedHead string `json:"announced_head,omitempty"`
 }
 
 func shortDigest(parts ...any) string {
@@ -49,7 +53,7 @@ func (p *pass) publishToForge(ctx context.Context) (err error) {
 		err = p.publishPush(ctx)
 	case r == nil:
 	case r.Kind == v1.RolloutPullRequest:
-		err = errors.Join(p.publishComment(ctx), p.publishChecks(ctx))
+		err = errors.Join(p.publishComment(ctx), p.publishChecks(ctx), p.announceResults(ctx))
 	case r.Kind == v1.RolloutMergeGroup:
 		err = p.publishChecks(ctx)
 	case r.Kind == v1.RolloutDrift && !r.Busy():

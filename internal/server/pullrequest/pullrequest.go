@@ -23,7 +23,7 @@ const attemptsMax = 5
 
 func (p *pass) reconcilePullRequest(ctx context.Context, argument string) error {
 	defer func() {
-		if p.PullRequest.Open || p.MergeApply {
+		if p.PullRequest.Open || p.MergeApply || p.Waiting != nil {
 			p.scheduleAfter(p.rereadInterval())
 		}
 	}()
@@ -36,6 +36,12 @@ func (p *pass) reconcilePullRequest(ctx context.Context, argument string) error 
 		p.PullRequest.Open = false
 		return p.close(ctx)
 	} else if err != nil {
+		return err
+	}
+	if p.PullRequest.Merged { // later pushes to its branch are not part of it
+		pr.Head = p.PullRequest.Head
+	}
+	if err := p.resetInheritedChecks(ctx, pr); err != nil {
 		return err
 	}
 	lastRead := p.Read
@@ -92,9 +98,7 @@ func (p *pass) syncRollout(ctx context.Context, commands []command) error {
 			return err
 		}
 		p.MergeSeen, p.MergeApply = true, r == nil || r.Error != "" || r.Rules.OnMerge
-		if r == nil || len(r.Held()) == 0 { // merging accepts only the plans that exist
-			p.markApproved()
-		}
+		p.acceptMergedPlans()
 	}
 	if !pr.Open && !p.MergeApply && (!pr.Merged || r == nil || !r.Rules.OnMerge || r.Status == v1.RolloutClosed) {
 		p.Waiting = nil
@@ -210,6 +214,9 @@ func (p *pass) refreshRollout(ctx context.Context) error {
 	if pr.Merged && (!next.Rules.OnMerge || !p.hasApplyBase()) {
 		return p.close(ctx)
 	}
+	if pr.Merged {
+		p.Consent.Enforce(next)
+	}
 	if current {
 		r.Rebase(next)
 		if !r.Stale {
@@ -256,16 +263,29 @@ func (p *pass) resolvePullRequest(ctx context.Context) (_ *rollout.Remote, err e
 	if err != nil {
 		return nil, err
 	}
+	return p.resolveMerge(ctx, s, r)
+}
+
+// resolveMerge resolves a merged pull request. last is its rollout for the same base branch, or nil.
+func (p *pass) resolveMerge(ctx context.Context, s selection, last *rollout.Remote) (*rollout.Remote, error) {
 	next, err := p.resolveRollout(ctx, s)
-	if err == nil {
-		next = p.refuseMissedRename(next)
+	if err != nil {
+		return nil, err
 	}
-	switch {
-	case err != nil || next.Error != "" || !next.Rules.OnMerge:
+	if next = p.refuseMissedRename(next); !next.Rules.OnMerge {
+		return next, nil
+	}
+	if err := p.noteMergeRequirements(ctx, s, last, next); err != nil || next.Error != "" {
 		return next, err
-	case !p.MergeApply || r == nil:
+	}
+
+	behind := slices.ContainsFunc(next.Members, func(m *rollout.Member) bool { return m.Behind })
+	if behind {
+		p.noteOtherCommits(last)
+	}
+	if !p.MergeApply || last == nil {
 		s.Trusted = p.tip
-	case !slices.ContainsFunc(next.Members, func(m *rollout.Member) bool { return m.Behind }):
+	} else if !behind {
 		return next, nil
 	}
 	// A merged branch cannot catch up and may have been reverted, so plan its base branch.

@@ -147,13 +147,15 @@ func TestApplyOnMerge(t *testing.T) {
 	a.awaitComment("Applied 2")
 	b.expectReply("differ from those before the merge")
 	w.expectApplied("net=n2", "app=a1n2")
-	b.postComment("bob", "assize apply")
+	b.postComment("bob", "assize approve", "Approved")
+	b.postComment("ann", "assize apply")
 	b.awaitComment("Applied 1")
 	w.expectApplied("net=n2", "app=a1n2", "app=a2n2")
 
 	behind := w.openPull("behind", setDNS("d2"))
 	w.Commit("main", files{"dns/other.tf": "# newer\n"})
 	behind.awaitComment("behind its base")
+	w.Review(behind.number, "bob", "APPROVED")
 	w.must(w.Merge(behind.number, "bob"))
 	behind.head = ""
 	behind.awaitComment("Applied 1")
@@ -164,7 +166,7 @@ func TestApplyOnMerge(t *testing.T) {
 
 	a.head = w.Commit("main", setNet("n1")) // reverts a
 	a.postComment("ann", "assize plan")
-	a.awaitComment("Ready", `"n2" → "n1"`)
+	a.awaitComment("have 0", `"n2" → "n1"`)
 }
 
 func TestDeletedStackAmongManyFiles(t *testing.T) {

@@ -45,7 +45,8 @@ type pushRecord struct {
 // A pendingStack has changed on the default branch, and is not known to be applied.
 type pendingStack struct {
 	After       []string      `json:"after,omitempty"`
-	Owners      [][]string    `json:"owners,omitempty"` // of its changed files
+	Owners      [][]string    `json:"owners,omitempty"`    // of its changed files
+	Approvals   int           `json:"approvals,omitempty"` // that a merge needed, and may itself have lowered
 	RenamedFrom string        `json:"renamed_from,omitempty"`
 	Source      *mergedSource `json:"source,omitempty"`
 
@@ -166,6 +167,12 @@ func mergeLists(a, b []string) []string {
 	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
 }
 
-func mergeOwners(a, b [][]string) [][]string {
-	return slices.CompactFunc(slices.SortedFunc(slices.Values(slices.Concat(a, b)), slices.Compare), slices.Equal)
+// addRequirements gives the stacks of a rollout the requirements of their pending changes.
+func (s *pushRecord) addRequirements(r *rollout.Remote) {
+	for _, m := range r.Members {
+		if pending := s.Pending[m.Key]; pending != nil {
+			m.Owners = rollout.CombineOwners(m.Owners, pending.Owners)
+			m.Requires.Approvals = new(max(r.RequiredApprovals(m), pending.Approvals))
+		}
+	}
 }

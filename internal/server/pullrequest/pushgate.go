@@ -41,7 +41,7 @@ func (p *pass) evaluatePushGate(ctx context.Context, requests []rollout.Command)
 		p.redirectReplies(s.Requester)
 	}
 	for _, c := range requests {
-		if c.Verb == "approve" {
+		if c.Verb == rollout.VerbApprove {
 			p.approvePush(c.Push)
 		} else if err := p.applyPush(ctx, users, c, merged); err != nil {
 			return err
@@ -162,7 +162,8 @@ func (p *pass) readMergedReview(ctx context.Context, users *people, source *merg
 	if err != nil {
 		return rollout.MergedReview{}, err
 	}
-	checks, err := p.Store.NamedChecks(ctx, &rollout.Remote{Rollout: v1.Rollout{Repository: p.repository.ID}, Head: source.Head})
+	reviewed := v1.Rollout{Repository: p.repository.ID, PullRequest: &v1.PullRequest{Number: source.PullRequest}}
+	checks, err := p.Store.NamedChecks(ctx, &rollout.Remote{Rollout: reviewed, Head: source.Head})
 	if err != nil {
 		return rollout.MergedReview{}, err
 	}

@@ -66,6 +66,10 @@ func (c contributor) describeSource(m *rollout.Member) *mergedSource {
 // subject, which plans what the merge left unapplied.
 func (p *pass) handleClosedCommands(ctx context.Context, commands []command) error {
 	for _, c := range commands {
+		if c.Verb == rollout.VerbApprove && p.mergedSubject() != "" {
+			p.refuseCommand(c, "this pull request does not apply on merge. To approve the plans of its base branch, run `assize rollout approve ROLLOUT`.")
+			continue
+		}
 		plain := (c.Verb == rollout.VerbPlan || c.Verb == rollout.VerbApply) && !c.Operation.HasOptions()
 		if p.mergedSubject() == "" || c.login == "" || !plain {
 			p.queueReply(p.describeClosed())
@@ -252,6 +256,7 @@ func (p *pass) addMerge(ctx context.Context, c contributor) error {
 	}
 	for _, key := range keys {
 		pending := p.addPending(key)
+		pending.Approvals = max(pending.Approvals, c.Consent.Stacks[key].Approvals)
 		before := digestEdits(&pending.Edits)
 		if before == c.DeclinedEdits[key] { // or an import whose resource it deletes would fail every plan
 			pending.Edits = api.Operation{}

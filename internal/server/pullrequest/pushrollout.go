@@ -74,11 +74,7 @@ func (p *pass) resolvePush(ctx context.Context, commit string, keys []string) (*
 	if err != nil {
 		return nil, err
 	}
-	for _, m := range next.Members {
-		if pending := p.Push.Pending[m.Key]; pending != nil {
-			m.Owners = mergeOwners(m.Owners, pending.Owners)
-		}
-	}
+	p.Push.addRequirements(next)
 	return next, p.addRequestedOperations(ctx, next)
 }
 

@@ -31,7 +31,7 @@ func (p *pass) followTip(ctx context.Context) error {
 	}
 	for _, m := range found.Members {
 		pending := p.addPending(m.Key)
-		pending.After, pending.Owners = mergeLists(pending.After, m.After), mergeOwners(pending.Owners, m.Owners)
+		pending.After, pending.Owners = mergeLists(pending.After, m.After), rollout.CombineOwners(pending.Owners, m.Owners)
 		if from := found.Renamed[m.Key]; from != "" {
 			pending.RenamedFrom = from
 		}

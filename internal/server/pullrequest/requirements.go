@@ -37,10 +37,7 @@ func rulesOf(s *settings.Root) rollout.Rules {
 // addRequirements sets each stack's requirements from the default branch.
 func (r *selector) addRequirements() error {
 	r.addSensitiveReads()
-	var owners codeOwners
-	if r.base.Config.Settings.Apply.RequireCodeownerReview.Value {
-		owners = readCodeOwners(r.base.Config.Root)
-	}
+	owners := r.readCodeOwners()
 	for _, m := range r.out.Members {
 		k, errKey := stack.ParseKey(m.Key)
 		trusted, errBase := r.base.Config.Declared(k)

@@ -40,7 +40,7 @@ func (p *pass) resolveRollout(ctx context.Context, s selection) (*rollout.Remote
 	if err != nil && ctx.Err() == nil && !control.Retryable(err) {
 		r.Members, r.Error, err = nil, p.describeFault(err), nil
 	} else if err == nil {
-		if err := p.addPendingOwners(ctx, r); err != nil {
+		if err := p.addPendingRequirements(ctx, r); err != nil {
 			return r, err
 		}
 		r.Dropped, err = p.droppedSinceApproval(ctx, r)

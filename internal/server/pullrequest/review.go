@@ -34,7 +34,7 @@ func (p *pass) readReviewFacts(ctx context.Context, users *people, reviews []for
 	r.Pushers, p.Pushers, r.Voided = pushers, mergeLists(p.Pushers, pushers), p.voided
 	facts := &reviewFacts{approvers: rollout.Approvers(users, pr, withoutReviewsBy(pushers, reviews)), unknownPushers: err}
 	p.ChecksBlock = false
-	if pr.Open && r.NeedsMergeStatus() && len(r.Unapplied()) > 0 && (applying || !r.Busy()) {
+	if (r.NeedsMergeStatus() || r.ChecksBypass(nil)) && len(r.Unapplied()) > 0 && (applying || !r.Busy()) {
 		status, err := p.client.MergeStatus(ctx, pr)
 		switch {
 		case err == nil:
@@ -56,6 +56,7 @@ func (p *pass) reviewRefusals(users *people, selected []string) []problem.Notice
 	refusals := p.requireSecretsApproval(r.ReviewRefusalsFor(users, p.PullRequest, p.DefaultBranch, facts.approvers, selected))
 	if facts.status != nil {
 		refusals = append(refusals, r.MergeStatusRefusals(*facts.status, selected)...)
+		refusals = append(refusals, r.BypassRefusals(*facts.status, p.Consent, facts.approvers, selected)...)
 	}
 	if facts.unknownPushers != nil {
 		refusals = append(refusals, problem.Notice{What: rollout.LayerReview,

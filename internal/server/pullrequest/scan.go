@@ -35,6 +35,7 @@ const scanHint = "reproduce it with assize graph, and list generated directories
 type scanRequest struct {
 	selection
 	Repository       string // owner/name
+	Forge            string // its kind
 	BaseDir, HeadDir string // work trees at Trusted and Commit
 	BranchDir        string // work tree at EnvBranch.Base, if any
 	DefaultBranch    string
@@ -140,6 +141,7 @@ func (p *pass) scanRepository(ctx context.Context, m *mirror, q scanRequest) (_ 
 	if q.Claims, err = p.readClaims(ctx); err != nil {
 		return scanResult{}, err
 	}
+	q.Forge = p.client.Kind()
 	q.Repository, q.BaseDir, q.BaseVersion = p.repository.Name, m.baseDir, m.baseVersion
 	return p.scanners[crc32.ChecksumIEEE([]byte(p.repository.ID))%scannersMax].scanInChild(ctx, scanTask, q)
 }

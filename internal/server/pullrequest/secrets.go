@@ -59,7 +59,7 @@ func (p *pass) releaseSecrets() {
 // requireSecretsApproval adds to the review layer. Without it, a pull request that needs no
 // approval could get the apply-only variables.
 func (p *pass) requireSecretsApproval(refusals []problem.Notice) []problem.Notice {
-	if !p.repository.WithholdsSecrets || p.PullRequest.Merged || len(p.review.approvers) > 0 ||
+	if !p.repository.WithholdsSecrets || len(p.review.approvers) > 0 ||
 		problem.HasNotice(refusals, rollout.ApprovalsMissing) {
 		return refusals
 	}
@@ -67,5 +67,5 @@ func (p *pass) requireSecretsApproval(refusals []problem.Notice) []problem.Notic
 	if p.VoidReviews > 0 || p.Diverged {
 		message += ", and earlier approvals no longer count because a plan has changed"
 	}
-	return append(refusals, problem.Notice{What: rollout.LayerReview, Message: message, Hint: "request a review"})
+	return append(refusals, problem.Notice{What: rollout.LayerReview, Message: message, Hint: p.rollout.ReviewHint()})
 }

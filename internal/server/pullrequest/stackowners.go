@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -11,14 +12,31 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/forge/codeowners"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
+// readCodeOwners returns the default branch's owners if the gate needs them, and warns of all that it cannot use.
+func (r *selector) readCodeOwners() codeowners.File {
+	if !r.base.Config.Settings.Apply.RequireCodeownerReview.Value || len(r.out.Members) == 0 || r.Drift {
+		return codeowners.File{}
+	}
+
+	owners := codeowners.Read(os.DirFS(r.base.Config.Root), r.Forge)
+	if len(owners.Invalid) > 0 {
+		r.out.Warnings = append(r.out.Warnings, "invalid code owners, to be corrected on the default branch: "+stack.Abbreviate(owners.Invalid, 10))
+	}
+	for _, name := range owners.Ignored {
+		r.out.Warnings = append(r.out.Warnings, name+" is not read; keep all code owners in "+cmp.Or(owners.Name, ".github/CODEOWNERS"))
+	}
+	return owners
+}
+
 // ownersOf returns the owners of the file that defines a stack and of its changed files,
 // and the position of an invalid line that may cover one of those files.
-func (r *selector) ownersOf(rules codeOwners, k stack.Key) (lists [][]string, invalid string) {
-	if len(rules) == 0 {
+func (r *selector) ownersOf(owners codeowners.File, k stack.Key) (lists [][]string, invalid string) {
+	if owners.Name == "" {
 		return nil, ""
 	}
 	s, _ := r.head.Graph.Stack(k)
@@ -33,14 +51,7 @@ func (r *selector) ownersOf(rules codeOwners, k stack.Key) (lists [][]string, in
 			files = append(files, moduleFiles()...)
 		}
 	}
-	for _, file := range files {
-		rule := rules.matchFile(file)
-		invalid = cmp.Or(invalid, rule.invalid)
-		if rule.owners != nil && !slices.ContainsFunc(lists, func(other []string) bool { return slices.Equal(rule.owners, other) }) {
-			lists = append(lists, rule.owners)
-		}
-	}
-	return lists, invalid
+	return owners.Owners(files...)
 }
 
 // changedModuleFiles returns the changed files of the local modules that a stack calls, directly or not.
@@ -61,10 +72,10 @@ func (r *selector) changedModuleFiles(k stack.Key) []string {
 	})
 }
 
-// addPendingOwners adds the owners of the base branch's unapplied changes, which a pull
+// addPendingRequirements adds the owners and approvals of the base branch's unapplied changes, which a pull
 // request would apply along with its own.
-func (p *pass) addPendingOwners(ctx context.Context, r *rollout.Remote) error {
-	if p.kind != v1.RolloutPullRequest || !r.Rules.CodeOwners {
+func (p *pass) addPendingRequirements(ctx context.Context, r *rollout.Remote) error {
+	if p.kind != v1.RolloutPullRequest || len(r.Members) == 0 {
 		return nil
 	}
 	records, err := p.Store.SubjectRecords(ctx, p.repository.ID, pushSubject(r.EnvBranch.Name))
@@ -75,10 +86,6 @@ func (p *pass) addPendingOwners(ctx context.Context, r *rollout.Remote) error {
 	if err := json.Unmarshal(records[0], &branch); err != nil {
 		return err
 	}
-	for _, m := range r.Members {
-		if pending := branch.Push.Pending[m.Key]; pending != nil {
-			m.Owners = mergeOwners(m.Owners, pending.Owners)
-		}
-	}
+	branch.Push.addRequirements(r)
 	return nil
 }

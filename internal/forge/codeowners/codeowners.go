@@ -1,0 +1,133 @@
+// Package codeowners finds the owners of a file as each forge defines them
+// (docs/reference/pull-request-settings.md#code-owners). It knows nothing of stacks or approvals.
+package codeowners
+
+import (
+	"cmp"
+	"fmt"
+	"io/fs"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/forge"
+)
+
+const (
+	bytesMax   = 3_000_000 // GitHub ignores a larger file
+	githubFile = ".github/CODEOWNERS"
+	giteaFile  = ".gitea/CODEOWNERS"
+)
+
+// A File is a repository's CODEOWNERS. The zero value defines no owners.
+type File struct {
+	Name    string
+	Ignored []string // further files, which are not read
+	Invalid []string // positions of the lines that cannot be parsed
+
+	lastMatch  []rule // in GitHub's syntax
+	everyMatch []rule // in Gitea's
+}
+
+// A rule is one line.
+type rule struct {
+	covers func(file string) bool
+	owners []string // logins, org/team or email addresses
+	// invalid is the position of a line that cannot be parsed. The forges skip such a line,
+	// which would let the owners of a broader one approve in its place.
+	invalid string
+}
+
+// Read returns the first CODEOWNERS of a repository on a kind of forge. Gitea itself does not
+// look in .github, but repositories there rely on Assize doing so.
+func Read(tree fs.FS, kind string) (f File) {
+	var size int64
+	for _, name := range []string{githubFile, "CODEOWNERS", "docs/CODEOWNERS", giteaFile} {
+		switch info, err := fs.Stat(tree, name); {
+		case err != nil:
+		case f.Name != "" || name == giteaFile && kind != forge.Gitea:
+			f.Ignored = append(f.Ignored, name)
+		default:
+			f.Name, size = name, info.Size()
+		}
+	}
+	if f.Name == "" {
+		return f
+	}
+	if size > bytesMax {
+		return f.invalidate("over 3 MB")
+	}
+
+	text, err := fs.ReadFile(tree, f.Name)
+	if err != nil {
+		return f.invalidate("unreadable")
+	}
+	for i, line := range strings.Split(strings.TrimPrefix(string(text), "\ufeff"), "\n") {
+		if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
+			f.addLine(kind, line, fmt.Sprintf("%s:%d", f.Name, i+1))
+		}
+	}
+	return f
+}
+
+// invalidate makes the owners of every file unknown.
+func (f File) invalidate(reason string) File {
+	f.addRule(&f.everyMatch, rule{covers: matchGlobs("**"), invalid: f.Name + " (" + reason + ")"})
+	return f
+}
+
+// addLine chooses a line's syntax. In the places that both forges use, a repository on Gitea
+// can have either, so a line that makes sense in both gets both meanings.
+func (f *File) addLine(kind, line, position string) {
+	if f.Name == giteaFile {
+		f.addRule(&f.everyMatch, parseGiteaLine(line, position))
+		return
+	}
+
+	github := parseGitHubLine(line, position)
+	if kind == forge.Gitea && f.Name != githubFile {
+		gitea := parseGiteaLine(line, position)
+		if hasExpression(line) || github.invalid != "" && gitea.invalid == "" {
+			f.addRule(&f.everyMatch, gitea)
+			if github.invalid != "" {
+				return
+			}
+		}
+	}
+	f.addRule(&f.lastMatch, github)
+}
+
+func (f *File) addRule(rules *[]rule, r rule) {
+	*rules = append(*rules, r)
+	if r.invalid != "" {
+		f.Invalid = append(f.Invalid, r.invalid)
+	}
+}
+
+// Owners returns the lists of which one owner each must approve a change to the files, and the
+// position of an invalid line that may cover one of them.
+func (f File) Owners(files ...string) (lists [][]string, invalid string) {
+	for _, file := range files {
+		for _, r := range f.matchRules(file) {
+			invalid = cmp.Or(invalid, r.invalid)
+			if r.owners != nil && !slices.ContainsFunc(lists, func(other []string) bool { return slices.Equal(r.owners, other) }) {
+				lists = append(lists, r.owners)
+			}
+		}
+	}
+	return lists, invalid
+}
+
+func (f File) matchRules(file string) (matched []rule) {
+	for _, r := range slices.Backward(f.lastMatch) {
+		if r.covers(file) {
+			matched = append(matched, r)
+			break
+		}
+	}
+	for _, r := range f.everyMatch {
+		if r.covers(file) {
+			matched = append(matched, r)
+		}
+	}
+	return matched
+}

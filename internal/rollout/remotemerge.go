@@ -1,0 +1,177 @@
+package rollout
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+const approveMergeHint = "have a reviewer comment `assize approve` here, then comment `assize apply`"
+
+// A MergeConsent follows a pull request that applies on merge through its rollouts after the merge
+// (docs/guides/pull-requests.md#applying-on-merge). Those no longer see which files it changed, and
+// may read settings that it wrote, so the requirements at the merge are kept here.
+type MergeConsent struct {
+	CodeOwners bool                         `json:"code_owners,omitempty"`
+	FourEyes   bool                         `json:"four_eyes,omitempty"`
+	Stacks     map[string]MergeRequirements `json:"stacks,omitzero"` // by key; nil until a merge is recorded
+
+	// Approvers have commented assize approve, because a merged pull request takes no reviews.
+	Approvers []string `json:"approvers,omitempty"`
+	// Mixed means that the plans may include changes from other commits, whose authors are unknown.
+	Mixed bool `json:"mixed,omitempty"`
+}
+
+// MergeRequirements are the review requirements of one stack at a merge.
+type MergeRequirements struct {
+	Approvals   int        `json:"approvals,omitempty"`
+	Mergeable   bool       `json:"mergeable,omitempty"`
+	Checks      []string   `json:"checks,omitempty"`
+	Owners      [][]string `json:"owners,omitempty"`
+	InvalidLine string     `json:"invalid_line,omitempty"`
+}
+
+// strictest combines q with the requirements that a rollout has for a stack.
+func (q MergeRequirements) strictest(r *Remote, m *Member) MergeRequirements {
+	return MergeRequirements{
+		Approvals:   max(q.Approvals, r.RequiredApprovals(m)),
+		Mergeable:   q.Mergeable || m.Requires.Mergeable,
+		Checks:      slices.Compact(slices.Sorted(slices.Values(slices.Concat(q.Checks, m.Requires.Checks)))),
+		Owners:      CombineOwners(q.Owners, m.Owners),
+		InvalidLine: cmp.Or(q.InvalidLine, m.Requires.InvalidLine),
+	}
+}
+
+// CombineOwners returns the sorted union of two sets of [Member.Owners].
+func CombineOwners(a, b [][]string) [][]string {
+	return slices.CompactFunc(slices.SortedFunc(slices.Values(slices.Concat(a, b)), slices.Compare), slices.Equal)
+}
+
+// RequiredApprovals returns the number of approvals that a stack needs.
+func (r *Remote) RequiredApprovals(m *Member) int {
+	if m.Requires.Approvals != nil {
+		return *m.Requires.Approvals
+	}
+	return r.Rules.Approvals
+}
+
+// Require adds the review requirements of a rollout.
+func (c *MergeConsent) Require(r *Remote) {
+	c.CodeOwners, c.FourEyes = c.CodeOwners || r.Rules.CodeOwners, c.FourEyes || r.Rules.FourEyes
+	if c.Stacks == nil {
+		c.Stacks = map[string]MergeRequirements{}
+	}
+	for _, m := range r.ownMembers() {
+		c.Stacks[m.Key] = c.Stacks[m.Key].strictest(r, m)
+	}
+}
+
+// Enforce raises the requirements of a later rollout to those at the merge.
+func (c *MergeConsent) Enforce(r *Remote) {
+	r.Rules.CodeOwners, r.Rules.FourEyes = r.Rules.CodeOwners || c.CodeOwners, r.Rules.FourEyes || c.FourEyes
+	for _, m := range r.ownMembers() {
+		q := c.Stacks[m.Key].strictest(r, m)
+		m.Requires.Approvals, m.Requires.Mergeable, m.Requires.Checks = &q.Approvals, q.Mergeable, q.Checks
+		m.Owners, m.Requires.InvalidLine = q.Owners, q.InvalidLine
+	}
+}
+
+// Reviews returns the approvals by comment as reviews of the head, so that the same rules count both.
+func (c *MergeConsent) Reviews(head string) (reviews []forge.Review) {
+	for _, login := range c.Approvers {
+		reviews = append(reviews, forge.Review{Author: login, Commit: head, State: forge.Approved})
+	}
+	return reviews
+}
+
+func (r *Remote) isMerged() bool { return r.PullRequest != nil && r.PullRequest.Merged }
+
+// ReviewHint returns the step that gets a pull request an approval.
+func (r *Remote) ReviewHint() string {
+	if r.isMerged() {
+		return approveMergeHint
+	}
+	return "request a review" + r.explainPushers()
+}
+
+// ownerReviewHint is [Remote.ReviewHint] for the approval of code owners.
+func (r *Remote) ownerReviewHint(owners string) string {
+	if r.isMerged() {
+		return "have " + owners + " comment `assize approve` here, then comment `assize apply`"
+	}
+	return "request a review from " + owners + r.explainPushers()
+}
+
+// ApproveRefusals returns the reason why a user with write access cannot approve r by comment, if any.
+func (r *Remote) ApproveRefusals(login string) []problem.Notice {
+	const askOthers = "ask someone else to approve"
+	isLogin := func(other string) bool { return strings.EqualFold(other, login) }
+
+	var out refusals
+	switch {
+	case !r.isMerged():
+		out.add(LayerReview, "approve it with a review on the forge", "the pull request is not merged")
+	case isLogin(r.PullRequest.Author):
+		out.add(LayerReview, askOthers, "you cannot approve your own pull request")
+	case r.Rules.FourEyes && slices.ContainsFunc(r.Pushers, isLogin):
+		out.add(LayerReview, askOthers, "apply.four_eyes ignores the approvals of those who pushed")
+	case slices.ContainsFunc(r.Members, func(m *Member) bool { return m.Operation != nil && m.Operation.HasRequester(login) }):
+		out.add(LayerReview, askOthers, "you cannot approve your own operation")
+	case r.Stale || r.Busy():
+		out.add(LayerPlan, "review them when they are, then comment again", "the plans are not ready")
+	case len(r.Unapplied()) == 0:
+		out.add(LayerPlan, "", "no plan is waiting to be applied")
+	}
+	return out
+}
+
+// SelfApprovalRefusals refuses an apply that needs its requester's own approval of changes with unknown
+// authors. Otherwise a user could approve their own push on another user's merged pull request.
+func (r *Remote) SelfApprovalRefusals(people People, c MergeConsent, login string, approvers, selected []string) []problem.Notice {
+	namedLater := slices.ContainsFunc(selected, func(key string) bool { _, merged := c.Stacks[key]; return !merged })
+	if !slices.Contains(c.Approvers, login) || !c.Mixed && !namedLater {
+		return nil
+	}
+
+	suffice := func(logins []string) bool {
+		return len(r.ReviewRefusalsFor(people, forge.PullRequest{Open: true, Base: r.EnvBranch.Name}, "", logins, selected)) == 0
+	}
+	others := slices.DeleteFunc(slices.Clone(approvers), func(other string) bool { return other == login })
+
+	var out refusals
+	if suffice(approvers) && !suffice(others) {
+		out.add(LayerRequester, "ask someone else to apply or approve, or "+catchUpHint,
+			"these plans may include changes from other commits, so one user cannot both approve and apply them")
+	}
+	return out
+}
+
+// ChecksBypass reports whether apply.require_mergeable applies to the merge of the selected stacks.
+func (r *Remote) ChecksBypass(selected []string) bool {
+	return r.isMerged() && slices.ContainsFunc(r.Members, func(m *Member) bool { return m.selectedBy(selected) && m.Requires.Mergeable })
+}
+
+// BypassRefusals applies apply.require_mergeable to a merge that went around branch protection. The
+// forge's rules can no longer be met, so an approval by comment takes their place.
+func (r *Remote) BypassRefusals(status forge.MergeStatus, c MergeConsent, approvers, selected []string) []problem.Notice {
+	if !r.ChecksBypass(selected) || slices.ContainsFunc(c.Approvers, func(login string) bool { return slices.Contains(approvers, login) }) {
+		return nil
+	}
+
+	var out refusals
+	for _, rule := range status.Unmet {
+		out.add(LayerReview, approveMergeHint, "branch protection requires %s", rule)
+	}
+	var unmet []string
+	for _, check := range status.Checks {
+		// After the merge, Assize's checks of the commit may be those of a push or another pull request.
+		if check.Required && check.State != forge.Success && !strings.HasPrefix(check.Name, namedCheckPrefix) {
+			unmet = append(unmet, check.Name)
+		}
+	}
+	out.addForChecks(unmet, unmetChecks{}, problem.Notice{Summary: "branch protection requires checks that have not passed", Hint: approveMergeHint})
+	return out
+}

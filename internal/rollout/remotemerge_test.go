@@ -1,0 +1,117 @@
+package rollout
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+// allWriters is a [People] without teams.
+type allWriters struct{ unprivilegedPeople }
+
+func (allWriters) CanPush(string) bool { return true }
+
+// mergedRollout is ann's, and needs one approval.
+func mergedRollout() *Remote {
+	r := plannedRollout()
+	r.Rules.OnMerge, r.Rules.Approvals, r.PullRequest = true, 1, &v1.PullRequest{Author: "ann", Merged: true}
+	return r
+}
+
+// expectNotice expects no notices if want is "".
+func expectNotice(t *testing.T, name string, got []problem.Notice, want string) {
+	t.Helper()
+	if (want == "") != (len(got) == 0) || !strings.Contains(fmt.Sprint(problem.Refusals(got)), want) {
+		t.Errorf("%s: got %v, want %q", name, got, want)
+	}
+}
+
+func TestReviewAfterTheMerge(t *testing.T) {
+	pr := forge.PullRequest{Author: "ann", Head: "head", Base: "main", Merged: true, Mergeable: new(false)}
+	approved := forge.Review{Author: "bob", Commit: "head", State: forge.Approved}
+	for name, tc := range map[string]struct {
+		review                forge.Review
+		comments, owner, want string
+	}{
+		"approved":                {review: approved},
+		"unapproved":              {want: "have 0 have a reviewer comment `assize approve`"},
+		"dismissed":               {review: forge.Review{Author: "bob", Commit: "head", State: forge.Dismissed}, want: "have 0"},
+		"of an older commit":      {review: forge.Review{Author: "bob", Commit: "old", State: forge.Approved}, want: "have 0"},
+		"by comment":              {comments: "bob"},
+		"by the author's comment": {comments: "Ann", want: "have 0"},
+		"not by the owner":        {review: approved, owner: "eve", want: "have eve comment `assize approve`"},
+		"by the owner's comment":  {comments: "eve", owner: "eve"},
+	} {
+		atMerge, c := mergedRollout(), MergeConsent{Approvers: strings.Fields(tc.comments)}
+		atMerge.Rules.CodeOwners, atMerge.Member("dns").Owners = tc.owner != "", [][]string{{tc.owner}}
+		c.Require(atMerge)
+
+		lowered := mergedRollout()
+		lowered.Rules.Approvals = 0
+		c.Enforce(lowered)
+
+		approvers := Approvers(allWriters{}, pr, append([]forge.Review{tc.review}, c.Reviews(pr.Head)...))
+		for _, r := range []*Remote{atMerge, lowered} {
+			expectNotice(t, name, r.ReviewRefusalsFor(allWriters{}, pr, "main", approvers, []string{"dns"}), tc.want)
+		}
+	}
+}
+
+func TestApproveRefusals(t *testing.T) {
+	for want, change := range map[string]func(*Remote){
+		"":                      func(*Remote) {},
+		"not merged":            func(r *Remote) { r.PullRequest.Merged = false },
+		"your own pull request": func(r *Remote) { r.PullRequest.Author = "Bob" },
+		"those who pushed":      func(r *Remote) { r.Rules.FourEyes, r.Pushers = true, []string{"bob"} },
+		"your own operation":    func(r *Remote) { r.Member("dns").Operation = &api.Operation{RequestedBy: []string{"bob"}} },
+		"not ready":             func(r *Remote) { r.Stale = true },
+		"no plan is waiting":    func(r *Remote) { r.Members = nil },
+	} {
+		r := mergedRollout()
+		change(r)
+		expectNotice(t, want, r.ApproveRefusals("bob"), want)
+	}
+}
+
+func TestSelfApprovalRefusals(t *testing.T) {
+	const refused = "both approve and apply"
+	for name, tc := range map[string]struct {
+		mixed                bool
+		approvers, key, want string
+	}{
+		"only the merged change": {false, "bob", "dns", ""},
+		"with other commits":     {true, "bob", "dns", refused},
+		"a stack named later":    {false, "bob", "net", refused},
+		"another approver":       {true, "eve", "dns", ""},
+		"a spare approval":       {true, "bob eve", "dns", ""},
+	} {
+		c := MergeConsent{Mixed: tc.mixed, Approvers: strings.Fields(tc.approvers), Stacks: map[string]MergeRequirements{"dns": {}}}
+		expectNotice(t, name, mergedRollout().SelfApprovalRefusals(allWriters{}, c, "bob", c.Approvers, []string{tc.key}), tc.want)
+	}
+}
+
+func TestBypassRefusals(t *testing.T) {
+	unreviewed := forge.MergeStatus{Unmet: []string{"more reviews"}}
+	pending := func(name string) forge.MergeStatus {
+		return forge.MergeStatus{Checks: []forge.CheckResult{{Name: name, State: forge.Pending, Required: true}}}
+	}
+	for name, tc := range map[string]struct {
+		status              forge.MergeStatus
+		comments, key, want string
+	}{
+		"missing reviews": {unreviewed, "", "dns", "requires more reviews"},
+		"missing check":   {pending("build"), "", "dns", "not passed: build"},
+		"own check":       {pending(ApplyCheck), "", "dns", ""},
+		"approved since":  {unreviewed, "bob", "dns", ""},
+		"another stack":   {unreviewed, "", "net", ""},
+	} {
+		r, c := mergedRollout(), MergeConsent{Approvers: strings.Fields(tc.comments)}
+		r.Member("dns").Requires.Mergeable = true
+		expectNotice(t, name, r.BypassRefusals(tc.status, c, []string{"bob"}, []string{tc.key}), tc.want)
+	}
+}
