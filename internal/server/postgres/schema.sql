@@ -544,7 +544,8 @@ TABLE named_checks
   url text NOT NULL
   details text NOT NULL DEFAULT ''::text
   run text NOT NULL DEFAULT ''::text
-  CONSTRAINT named_checks_pkey PRIMARY KEY (repository, commit, key, name)
+  pull_request bigint NOT NULL DEFAULT 0
+  CONSTRAINT named_checks_pkey PRIMARY KEY (repository, commit, pull_request, key, name)
   CONSTRAINT named_checks_repository_fkey FOREIGN KEY (repository) REFERENCES repositories(id) ON DELETE CASCADE
   CONSTRAINT named_checks_status_check CHECK ((status = ANY (ARRAY['pass'::text, 'warn'::text, 'fail'::text])))
 TABLE notification_responses
@@ -718,6 +719,7 @@ TABLE rollouts
   pull_request_title text GENERATED (record #>> '{pull_request,title}'::text[])
   CONSTRAINT rollouts_pkey PRIMARY KEY (id)
   CONSTRAINT rollouts_repository_fkey FOREIGN KEY (repository) REFERENCES repositories(id) ON DELETE CASCADE
+  CREATE INDEX rollouts_by_head ON public.rollouts USING btree (repository, ((record ->> 'head'::text)))
   CREATE INDEX rollouts_by_repository ON public.rollouts USING btree (repository, number)
   CREATE INDEX rollouts_open ON public.rollouts USING btree (repository) WHERE (touches <> '{}'::text[])
   CREATE TRIGGER rollout_release AFTER DELETE ON public.rollouts FOR EACH ROW EXECUTE FUNCTION rollout_release()
