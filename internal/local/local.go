@@ -46,7 +46,8 @@ type Driver struct {
 	OneStack         bool        // the command selects a single stack, by key or by directory
 	IgnoreDependents bool
 
-	graph lazyGraph
+	graph      lazyGraph
+	firstApply runner.FirstApply
 }
 
 // A Job is one stack, opened for planning, applying or drift detection.
@@ -92,6 +93,7 @@ func (d *Driver) openWith(cfg repo.Config, key stack.Key, mode settings.Mode, op
 	key.Instance = effective.Instance
 	j := &Job{Config: cfg, Key: key, Stack: s, Warnings: warnings, Emit: func(Event) error { return nil }, driver: d, settings: effective}
 	s.SensitiveReads = sync.OnceValue(j.sensitiveReads)
+	s.Written, s.FirstApply = func() []string { return d.graph.get(cfg).Written() }, &d.firstApply
 	return j, nil
 }
 

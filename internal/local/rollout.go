@@ -114,7 +114,7 @@ func (r *Rollout) executeTask(ctx context.Context, t task) (api.Rollout, error) 
 		// Stacks that share a state go one at a time. They would collide on its lock, and in an
 		// apply the later plan must be refused as stale.
 		if found, _ := r.Repository.Graph.Stack(k); found.State.ID != "" {
-			stateLock, _ := states.LoadOrStore(found.State, new(sync.Mutex))
+			stateLock, _ := states.LoadOrStore(found.State.Address(), new(sync.Mutex))
 			stateLock.(*sync.Mutex).Lock()
 			defer stateLock.(*sync.Mutex).Unlock()
 		}

@@ -59,7 +59,7 @@ func (r *Rollout) Plan(ctx context.Context, keys []stack.Key, o PlanOptions) (ap
 	}
 	for _, k := range keys {
 		if s, ok := p.stacks.Stack(k); ok && s.State != (stack.State{}) {
-			p.owners[s.State] = k
+			p.owners[s.State.Address()] = k
 		}
 	}
 	if !o.Flags.Destroy {
@@ -161,11 +161,7 @@ func (p *planner) stateReads(ctx context.Context, j *Job) (dir string, reading s
 	if dir, err = filepath.Rel(j.Config.Root, j.Stack.Session.Dir); err != nil {
 		return "", reading, err
 	}
-	effective := j.settings
-	effective.Path = filepath.ToSlash(dir)
-	if workspace, _ := j.Stack.ExternalWorkspace(); workspace != "" {
-		effective.Workspace = workspace
-	}
+	effective := j.Stack.ScanSettings(dir)
 	if reading, err = scan.Reads(p.files, effective, j.Stack.Session.Tool.Name); err != nil || !j.Stack.Specified() {
 		return effective.Path, reading, err
 	}
