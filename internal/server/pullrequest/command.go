@@ -67,6 +67,8 @@ func (p *pass) readCommands(ctx context.Context, lastRead time.Time) (commands [
 		case !ok && isNew && !old:
 			p.replyToAtlantis(comment.Body)
 		case !ok || old && !isNew:
+		case isNew && p.predatesResume(comment.Created):
+			p.queueReply(restoredCommandReply)
 		case old:
 			p.queueReply("**Command ignored:** the server first read it after more than 24 hours. Comment again if you still want it.")
 		case comment.Edited:

@@ -21,6 +21,8 @@ import (
 type record struct {
 	DefaultBranch string `json:"default_branch,omitempty"`
 
+	Resumed time.Time `json:"resumed,omitzero"` // after the last restore that the subject has seen
+
 	PullRequest forge.PullRequest `json:"pull_request,omitzero"`
 	EnvBase     string            `json:"env_base,omitempty"` // its base, if that is an environment branch
 	Read        time.Time         `json:"read,omitzero"`
@@ -122,6 +124,7 @@ func (p *pass) reconcileSubject(ctx context.Context) error {
 	if p.kind == postgres.LinksSubject {
 		return p.reconcileLinks(ctx)
 	}
+	p.dropRestoredRequests()
 	if err := p.observeRollout(ctx); err != nil {
 		return err
 	}

@@ -181,13 +181,16 @@ func (p *pass) linkStacks(ctx context.Context, r *rollout.Remote, found scanResu
 	if p.stacks, err = p.Store.EnsureRepositoryStacks(ctx, p.repository, wanted); err != nil {
 		return err
 	}
+	if err := p.failTakeovers(ctx, r, wanted); err != nil {
+		return err
+	}
 	stacks, err := p.previewRenames(ctx, r, found.Renamed)
 	if err != nil {
 		return err
 	}
 	for _, m := range r.Members {
 		linked := cmp.Or(stacks[m.Key], stacks[m.MovedFrom])
-		if linked.Stack == "" && !m.Unreadable {
+		if linked.Stack == "" && !m.Unreadable && m.Takeover == "" {
 			return problem.New(api.Conflict, "the server stack %s for %s has an invalid name, or belongs to another project or directory", wanted[m.Key], m.Key).
 				WithHint("move it to the repository's project, or name another workspace")
 		}
