@@ -57,6 +57,10 @@ type Remote struct {
 	// KeepOpen means that no apply has asked for the merge of apply.auto_merge.
 	KeepOpen bool `json:"keep_open,omitempty"`
 
+	// Keepers has the objects that the plans destroy and other states hold, as last read. It is by key, or by ID
+	// for a stack outside the repository.
+	Keepers map[string][]string `json:"keepers,omitempty"`
+
 	// Selected are the keys of the apply in progress, or nil.
 	Selected []string `json:"selected"`
 	Applies  int      `json:"applies"` // completed ones
@@ -117,6 +121,8 @@ type Member struct {
 
 	// Takeover names the existing server stack that the repository may not use yet, so it has no run.
 	Takeover string `json:"takeover,omitempty"`
+
+	Ties Ties `json:"ties,omitzero"`
 
 	// Why it is refused.
 	OnlyChecks  bool `json:"only_checks,omitempty"` // no policy blocks it
@@ -267,6 +273,7 @@ func (r *Remote) Rebase(next *Remote) {
 	for i, m := range next.Members {
 		members[i].Behind, members[i].Teams, members[i].Owners = m.Behind, m.Teams, m.Owners
 		members[i].Requires = m.Requires
+		members[i].Ties.SharesWith, members[i].Ties.StateSharers = m.Ties.SharesWith, m.Ties.StateSharers
 		members[i].SharesState, members[i].Added = members[i].SharesState || m.SharesState, members[i].Added || m.Added
 	}
 	if r.Links != next.Links { // they determine the merge's effect

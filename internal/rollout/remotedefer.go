@@ -4,6 +4,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/run"
+	"slices"
 )
 
 // progress sums up how far some stacks have come.
@@ -32,7 +33,11 @@ func (m *Member) ownProgress(before progress) progress {
 func (r *Remote) mayDefer(m *Member, x *run.Remote) bool {
 	neverApplied := r.Kind == v1.RolloutDrift || r.Kind == v1.RolloutUpstream
 	firstPlan := m.Is(v1.StackPlanning, api.StackDeferred) && !m.Replanned
-	return !neverApplied && firstPlan && len(m.After) > 0 && x.Stage == run.StageFailed && Failure{Errors: x.Report.Errors()}.Deferrable()
+
+	upstreams := r.previewedUpstreams(m)
+	failure := Failure{Errors: x.Report.Errors(), Previewed: len(upstreams) > 0,
+		Altered: slices.ContainsFunc(upstreams, func(upstream *Member) bool { return upstream.Ties.AltersOutputs })}
+	return !neverApplied && firstPlan && len(m.After) > 0 && x.Stage == run.StageFailed && failure.Deferrable()
 }
 
 // decideFailure defers or fails a stack whose plan failed, as soon as the plans of its

@@ -58,7 +58,7 @@ func (r *Remote) StackRefusals() []problem.Notice { return r.StackRefusalsFor(r.
 // only they and their dependencies can block.
 func (r *Remote) StackRefusalsFor(selected []string) []problem.Notice {
 	needed := r.Needed(selected)
-	return slices.Concat(r.planRefusals(needed), r.checkRefusals(needed), r.lockRefusals(needed))
+	return slices.Concat(r.planRefusals(needed), r.ViolationRefusals(selected), r.checkRefusals(needed), r.lockRefusals(needed))
 }
 
 func (r *Remote) planRefusals(needed []*Member) (out refusals) {

@@ -190,7 +190,7 @@ func (r *Remote) Settle() {
 	r.Cost = r.totalCost()
 	r.Blockers = nil
 	if r.Appliable() && !r.Stale && !r.Busy() {
-		r.Blockers = slices.Concat(r.StackRefusals(), r.operationBlockers())
+		r.Blockers = slices.Concat(r.StackRefusals(), r.ReaderRefusals(r.OwnKeys(), nil), r.operationBlockers())
 		if len(r.Unapplied()) > 0 || r.Repair || r.proposesPolicies() {
 			r.Blockers = slices.Concat(r.Reviews, r.Blockers)
 		}

@@ -61,17 +61,21 @@ func (r *Remote) Blockers(now Conditions, at time.Time) []problem.Notice {
 		} else if r.Request.AfterRestore && refusal.Code != gate.HeldByRollout {
 			refusals[i].Message += "; the server was restored from a backup and may already have applied these changes, so first check that the state is current"
 		} else if now.Rule.Required == 0 && refusal.Code != gate.HeldByRollout {
-			refusals[i].Message += r.explainHeldTrigger()
+			refusals[i].Message += r.explainHold()
 		}
 	}
 	return refusals
 }
 
-// explainHeldTrigger returns a clause that says why a triggered run needs confirmation
+const heldForSharedObjects = "auto-apply does not cover a plan that destroys an object of another stack"
+
+// explainHold returns a clause that says why a run needs confirmation
 // whatever the stack's setting, or "".
-func (r *Remote) explainHeldTrigger() string {
+func (r *Remote) explainHold() string {
 	const held = "; auto-apply does not cover this triggered run, because "
 	switch q := r.Request; {
+	case r.AutoApply && r.Shared.Destroys:
+		return "; " + heldForSharedObjects
 	case q.Source != FromTrigger || r.AutoApply:
 	case q.AutoApply != nil && !*q.AutoApply:
 		return held + "it could destroy what a failed or targeted apply of other files, or the link's earlier source, created"
@@ -82,7 +86,7 @@ func (r *Remote) explainHeldTrigger() string {
 }
 
 func (r *Remote) beginReview(by Actor, now Conditions, url string) {
-	if r.AutoApply {
+	if r.AutoApply && !r.Shared.Destroys {
 		a := r.newApproval(Actor{r.Creator, by.At})
 		a.Automatic = true
 		r.Approvals = append(r.Approvals, a)
@@ -94,6 +98,8 @@ func (r *Remote) beginReview(by Actor, now Conditions, url string) {
 	r.LogEnds[PhasePlan] = ""
 	if n := now.Rule.Required; n > 0 {
 		r.LogEnds[PhasePlan] = fmt.Sprintf("\nThis run needs %s before it applies:\n  %s\n  assize run approve %s\n", problem.Count(n, "approval", "approvals"), url, r.ID)
+	} else if r.AutoApply && r.Shared.Destroys {
+		r.LogEnds[PhasePlan] = fmt.Sprintf("\nThis run needs confirmation, because %s:\n  %s\n  assize run approve %s\n", heldForSharedObjects, url, r.ID)
 	}
 }
 

@@ -18,6 +18,8 @@ const sharedMax = 20
 type SharedObjects struct {
 	Listed []SharedObject `json:"listed,omitempty"`
 	Count  int            `json:"count"`
+
+	Destroys bool `json:"destroys,omitempty"` // any of them, so that the run is not applied automatically
 }
 
 // A SharedObject is one of the [SharedObjects].
@@ -30,6 +32,7 @@ type SharedObject struct {
 // Add records an object.
 func (s *SharedObjects) Add(o SharedObject) {
 	s.Count++
+	s.Destroys = s.Destroys || o.Action != "import"
 	if len(s.Listed) < sharedMax {
 		o.Stacks = o.Stacks[:min(len(o.Stacks), sharedMax)]
 		s.Listed = append(s.Listed, o)

@@ -21,7 +21,7 @@ func (c *Control) findSharedObjects(ctx context.Context, r *postgres.Run, p *pla
 	for _, t := range takeovers {
 		objects = append(objects, t.Object)
 	}
-	managers, err := c.store.ObjectManagers(ctx, r.Stack, objects)
+	managers, err := c.store.ObjectManagers(ctx, r.Organisation.ID, r.Stack.ID, objects)
 	if err != nil || len(managers) == 0 {
 		return shared, err
 	}

@@ -145,12 +145,12 @@ const sqlObjectManagers = `
 	GROUP BY r.object`
 
 // ObjectManagers returns the IDs of the organisation's other stacks that manage each of the objects.
-func (s *Store) ObjectManagers(ctx context.Context, own Stack, objects []string) (map[string][]string, error) {
+func (s *Store) ObjectManagers(ctx context.Context, organisation, except string, objects []string) (map[string][]string, error) {
 	type row struct {
 		Object string
 		Stacks []string
 	}
-	args := pgx.NamedArgs{"stack": own.ID, "organisation": own.Organisation, "objects": objects}
+	args := pgx.NamedArgs{"stack": except, "organisation": organisation, "objects": objects}
 	rows, err := queryRows(ctx, s, sqlObjectManagers, args, pgx.RowToStructByPos[row])
 	managers := map[string][]string{}
 	for _, r := range rows {

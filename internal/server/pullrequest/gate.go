@@ -126,7 +126,7 @@ func (p *pass) applyCommand(ctx context.Context, users *people, c command) error
 		p.queueReply("There is nothing to apply.")
 		return nil
 	}
-	var refusals []problem.Notice
+	refusals := r.ReaderRefusals(selected, c.Stacks)
 	if pr.Open && pr.Mergeable == nil {
 		refusals = append(refusals, problem.Notice{What: rollout.LayerReview, Message: "the forge has not checked for conflicts yet", Hint: "comment again"})
 	}

@@ -47,6 +47,9 @@ func (p *pass) observeRollout(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+	if err := p.observeTies(ctx); err != nil {
+		return err
+	}
 	err = p.observeNamedChecks(ctx)
 	if !r.Stale {
 		p.haltApply(r.StackRefusals())

@@ -61,7 +61,7 @@ func (p *pass) observePlan(ctx context.Context, m *rollout.Member, x *postgres.R
 		prior.Lineage = "external"
 	}
 	pending.Add(stack.Stack{State: m.State, Unit: m.Unit}, planned.Plan, prior)
-	m.NewOutputs = len(pending) > 0
+	m.NewOutputs, m.Ties.AltersOutputs = len(pending) > 0, rollout.AltersOutputs(planned.Plan)
 	if !m.Replanned && !m.WasDeferred {
 		return nil
 	}

@@ -80,7 +80,7 @@ func TestDestroyWithTofu(t *testing.T) {
 	p.postComment("ann", "assize apply")
 	p.awaitComment("Applied 2")
 	p.postComment("ann", "assize destroy net", "Planning")
-	p.awaitComment("Not planned", "app depends on net")
+	p.awaitComment("Not planned", "app would lose a dependency")
 	p.pushChanges(files{"app": ""})
 	p.postComment("ann", "assize destroy app", "Planning")
 	p.assertLacks(p.awaitComment("Ready to apply 2", "Destroys every resource", "The stack is deleted", "| 1 | `app`", "| 2 | `net`"), "not destroyed", "no stack matches")

@@ -6,12 +6,10 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/api"
-	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/server/control"
-	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
@@ -40,7 +38,7 @@ func (p *pass) resolveWithOperations(ctx context.Context) (*rollout.Remote, erro
 		return r, nil
 	}
 	r.OrderDestroys()
-	return r, p.checkDependents(ctx, r)
+	return r, p.checkDestroys(ctx, r)
 }
 
 // warnOfRepeats names the replacements of a stack that a failed apply may have made already.
@@ -128,21 +126,14 @@ func (p *pass) addDeletedStacks(ctx context.Context, r *rollout.Remote) error {
 		failRollout(r, "cannot plan the destroy of "+deleted[0]+" from the base commit: "+base.Error+"; to withdraw it, comment: assize reset "+deleted[0])
 		return nil
 	}
+	changed := slices.Clone(r.Members)
 	for _, key := range deleted {
 		m := base.Member(key)
 		if m == nil {
 			failRollout(r, "the base commit has no stack "+key+"; comment: assize reset "+key)
 			return nil
 		}
-		sharesState := func(other *rollout.Member) bool {
-			// The server keeps a state for each instance of a directory with the local backend.
-			isSibling := stateFile(m.State) != "" && slices.Contains(deleted, other.Key) && other.Stack != m.Stack
-			return m.State.ID != "" && other.State == m.State && !isSibling
-		}
-		if i := slices.IndexFunc(r.Members, sharesState); i >= 0 {
-			failRollout(r, "destroying "+key+" would destroy the resources of "+r.Members[i].Key+", which has the same state; comment: assize reset "+key)
-			return nil
-		}
+		updateSharers(m, changed)
 		m.Archive, m.Behind = base.Archive, false // after the merge, the default branch is ahead by this deletion
 		for _, kept := range r.Members {
 			if was := base.Member(kept.Key); was != nil && was != kept && slices.Contains(was.After, key) {
@@ -168,47 +159,6 @@ func (p *pass) dropRemovalNotes(r *rollout.Remote) {
 	})
 }
 
-// checkDependents fails a rollout that destroys a stack which another one still needs. Only
-// the base commit knows the dependents of a deleted stack; those that have changed pass,
-// because they are applied first.
-func (p *pass) checkDependents(ctx context.Context, r *rollout.Remote) error {
-	graphs := map[string]api.Graph{}
-	for _, m := range r.Members {
-		if m.Operation == nil || !m.Operation.DestroysAll() {
-			continue
-		}
-		commit, deleted := r.CommitOf(m), m.Operation.BaseCommit != ""
-		if _, read := graphs[commit]; !read {
-			found, err := p.Control.RepositoryGraph(ctx, postgres.Server(), p.repository.ID, commit)
-			if err != nil {
-				return err
-			}
-			graphs[commit] = found.Graph
-		}
-		if other := findStateSharer(r, m, graphs[commit]); other != "" {
-			advice := "comment: assize reset " + m.Key
-			if p.kind == v1.RolloutPush {
-				advice = "start a normal run of " + m.Key
-			}
-			failRollout(r, "destroying "+m.Key+" would destroy the resources of "+other+", which has the same state; give each stack its own, or "+advice)
-			return nil
-		}
-		for _, e := range graphs[commit].Edges {
-			dependent := r.Member(e.From)
-			if e.To != m.Key || e.From == m.Key || e.Kind == api.UsesModule || dependent != nil && (deleted || dependent.Destroys() && !dependent.Targeted()) {
-				continue
-			}
-			advice := "comment one of: assize destroy " + e.From + ", assize reset " + m.Key
-			if p.kind == v1.RolloutPush {
-				advice = "start a destroy of " + e.From + " too, or a normal run of " + m.Key
-			}
-			failRollout(r, e.From+" depends on "+m.Key+", which would be destroyed; remove the dependency, or "+advice)
-			return nil
-		}
-	}
-	return nil
-}
-
 func failRollout(r *rollout.Remote, reason string) { r.Members, r.Error = nil, reason }
 
 // applyOperation makes a new run carry out its stack's operation, for the users who asked for its plan.
@@ -225,27 +175,4 @@ func applyOperation(n *control.NewRun, m *rollout.Member) {
 	if o.BaseCommit != "" {
 		n.Commit, n.Rollout.Archive = o.BaseCommit, m.Archive
 	}
-}
-
-// findStateSharer returns the key of a stack that has m's state and is not destroyed with it, or "".
-func findStateSharer(r *rollout.Remote, m *rollout.Member, g api.Graph) string {
-	key, _ := stack.ParseKey(m.Key)
-	for _, s := range g.Stacks {
-		if s.Key == m.Key || s.State == nil || s.State.ID == "" || (stack.State{Type: s.State.Type, ID: s.State.ID}) != m.State {
-			continue
-		}
-		// The server keeps a state for each instance of a directory with the local backend.
-		if stateFile(m.State) != "" && s.Path == key.Path {
-			continue
-		}
-		// The graph of a deleted stack is the base commit's, where a changed stack may have had another state.
-		other := r.Member(s.Key)
-		if other == nil {
-			return s.Key
-		}
-		if destroyed := other.Destroys() && !other.Targeted(); !destroyed && other.State == m.State {
-			return s.Key
-		}
-	}
-	return ""
 }

@@ -80,7 +80,7 @@ func (p *pass) applyPush(ctx context.Context, users *people, c rollout.Command, 
 		keys = slices.DeleteFunc(keys, func(key string) bool { return !slices.Contains(n.Keys, key) })
 	}
 	selected, unknown := chooseKeys(keys, c.Stacks)
-	refusals := slices.Concat(r.PushRefusals(users, c.Push, selected, merged), r.StartRefusals(selected), r.StackRefusalsFor(selected))
+	refusals := slices.Concat(r.PushRefusals(users, c.Push, selected, merged), r.StartRefusals(selected), r.StackRefusalsFor(selected), r.ReaderRefusals(selected, c.Stacks))
 	if users.err != nil {
 		return users.err
 	}

@@ -88,7 +88,7 @@ func (p *pass) addRequestedOperations(ctx context.Context, r *rollout.Remote) er
 		return nil
 	}
 	r.OrderDestroys()
-	return p.checkDependents(ctx, r)
+	return p.checkDestroys(ctx, r)
 }
 
 // hasOperation reports whether one of the stacks is planned with a replace or destroy.

@@ -107,8 +107,8 @@ func TestRequestedPlansOfTheDefaultBranch(t *testing.T) {
 		t.Errorf("the destroy: %+v", got)
 	}
 	w.must(w.requestPlan(admin, "net", destroy))
-	if r := w.pushRollouts()[0]; !strings.Contains(r.Error, "app depends on net") {
-		t.Errorf("the destroy of a dependency: %+v", r)
+	if r := w.pushRollouts()[0]; r.Error != "" {
+		t.Errorf("a dependent that was never applied blocks the destroy: %+v", r)
 	}
 	w.must(w.requestPlan(carl, "net", api.Operation{}))
 	w.awaitPushRollout(tip, forge.Pending, "Unapplied changes in 1 stack")

@@ -49,6 +49,7 @@ func (r *selector) addRequirements() error {
 		}
 		m.Tool, m.Environment, m.Teams = api.Tool{Name: own.Tool, Version: own.ToolVersion}, trusted.Environment, trusted.AllowedTeams
 		m.SummaryOnly = trusted.PlanOutput == "summary" || own.PlanOutput == "summary"
+		m.Ties.SharesWith = trusted.SharesWith
 		m.Behind = slices.Contains(r.behind, k)
 		m.NewOptions = r.Diff && mixesOptionChanges(trusted, own, r.via[m.Key])
 		q := trusted.Requirements

@@ -69,6 +69,7 @@ func (r *selector) scanHead(ctx context.Context) (err error) {
 		return nil
 	}
 	r.addMembers(keys)
+	r.addTies()
 	if !r.Diff || r.out.ChangesPolicies { // otherwise the commit is only behind
 		r.extendPolicies(keys)
 		r.extendChecks(keys)

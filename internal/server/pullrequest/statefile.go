@@ -20,15 +20,20 @@ func stateFile(s stack.State) string {
 	return s.ID
 }
 
+func (r *selector) hasCommittedState(s stack.State) bool {
+	name := stateFile(s)
+	if !filepath.IsLocal(name) {
+		return false
+	}
+	info, err := os.Lstat(filepath.Join(r.head.Config.Root, name))
+	return err == nil && info.Size() > 0
+}
+
 // noteCommittedStates warns about local states in Git, which the server never updates.
 func (r *selector) noteCommittedStates() {
 	var files []string
 	for _, m := range r.out.Members {
-		name := stateFile(m.State)
-		if !filepath.IsLocal(name) {
-			continue
-		}
-		if info, err := os.Lstat(filepath.Join(r.head.Config.Root, name)); err == nil && info.Size() > 0 {
+		if name := stateFile(m.State); r.hasCommittedState(m.State) {
 			files, m.CommitsState = append(files, name), r.Open && r.head.Changed(name)
 		}
 	}

@@ -1,0 +1,149 @@
+package rollout
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// Ties are a member's relations to other stacks, for [Check].
+type Ties struct {
+	StateSharers []string    `json:"state_sharers,omitempty"`
+	SharesWith   []string    `json:"shares_with,omitempty"` // from the default branch
+	Dependents   []Dependent `json:"dependents,omitempty"`
+
+	AltersOutputs bool `json:"alters_outputs,omitempty"`
+
+	// The objects that enter or leave its state with the plan of ObjectsRun.
+	ObjectsRun string            `json:"objects_run,omitempty"`
+	Destroyed  map[string]string `json:"destroyed,omitempty"`
+	Imported   []string          `json:"imported,omitempty"`
+	Forgotten  []string          `json:"forgotten,omitempty"`
+}
+
+// A Dependent is a stack that depends directly on a member.
+type Dependent struct {
+	Key        string `json:"key"`
+	OnlyServer bool   `json:"only_server,omitempty"` // it can have a state nowhere else
+	Empty      bool   `json:"empty,omitempty"`       // as last read; only for a destroy
+}
+
+// DestroysAll reports whether the stack's plan destroys all of it.
+func (m *Member) DestroysAll() bool { return m.Destroys() && !m.Targeted() }
+
+// listFacts describes an apply of the selected stacks, or of all if that is nil.
+func (r *Remote) listFacts(selected []string) []StackFacts {
+	facts := map[string]*StackFacts{}
+	find := func(key string) *StackFacts {
+		if facts[key] == nil {
+			facts[key] = &StackFacts{Key: key, Keeps: r.Keepers[key]}
+		}
+		return facts[key]
+	}
+	for key := range r.Keepers {
+		find(key)
+	}
+
+	for _, m := range r.Members {
+		m.describe(find(m.Key), selected == nil || slices.Contains(selected, m.Key))
+		if !m.DestroysAll() {
+			continue
+		}
+
+		for _, d := range m.Ties.Dependents {
+			// The dependents of a deleted stack are the base commit's. A changed one is applied first.
+			member := r.Member(d.Key)
+			if member == nil || m.Operation.BaseCommit == "" && !member.DestroysAll() {
+				f := find(d.Key)
+				f.DependsOn, f.Empty = append(f.DependsOn, m.Key), d.Empty && member == nil
+			}
+		}
+	}
+
+	var all []StackFacts
+	for _, key := range slices.Sorted(maps.Keys(facts)) {
+		all = append(all, *facts[key])
+	}
+	return all
+}
+
+// describe fills in the facts that come from the member itself.
+func (m *Member) describe(f *StackFacts, selected bool) {
+	unplannedDestroy := m.DestroysAll() && m.Is(v1.StackPending)
+	f.Applies = selected && !m.Linked && (m.HasPlan() || unplannedDestroy)
+	f.StateSharers, f.SharesWith, f.Destroys, f.DestroysAll = m.Ties.StateSharers, m.Ties.SharesWith, m.Ties.Destroyed, m.DestroysAll()
+	if unplannedDestroy {
+		f.Changes.Destroy = 1
+	} else if m.Summary != nil {
+		f.Changes = *m.Summary
+	}
+
+	leaves := func(object string) bool {
+		return m.Ties.Destroyed[object] != "" || slices.Contains(m.Ties.Forgotten, object)
+	}
+	f.Keeps = append(slices.DeleteFunc(slices.Clone(f.Keeps), leaves), m.Ties.Imported...)
+}
+
+// ViolationRefusals returns the violations of an apply of the selected stacks, except for broken readers.
+func (r *Remote) ViolationRefusals(selected []string) (out []problem.Notice) {
+	for _, v := range Check(r.listFacts(selected)) {
+		out = append(out, r.wordViolation(v))
+	}
+	return out
+}
+
+// ReaderRefusals returns the broken readers. Whether they refuse an apply depends on the arguments of
+// its request, so they are checked when it starts.
+func (r *Remote) ReaderRefusals(selected, arguments []string) (out []problem.Notice) {
+	facts := make([]StackFacts, len(r.Members))
+	for i, m := range r.Members {
+		names := func(argument string) bool { return !stack.IsPattern(argument) && stack.Selects(argument, m.Key) }
+		facts[i] = StackFacts{Key: m.Key, Applies: m.HasPlan() && slices.Contains(selected, m.Key), Named: slices.ContainsFunc(arguments, names)}
+		for _, upstream := range r.previewedUpstreams(m) {
+			// A selected reader that is still being planned has a refusal of its own.
+			unstarted := m.Is(api.StackBlocked) || m.Is(v1.StackPending, v1.StackPlanning) && !slices.Contains(selected, m.Key)
+			if m.Is(api.StackFailed, api.StackRefused) && !m.OnlySoft || unstarted && upstream.Ties.AltersOutputs {
+				facts[i].FailedPreview = append(facts[i].FailedPreview, upstream.Key)
+			}
+		}
+	}
+
+	for _, v := range Check(facts) {
+		out = append(out, r.wordViolation(v))
+	}
+	return out
+}
+
+// previewedUpstreams returns the members whose planned outputs m reads.
+func (r *Remote) previewedUpstreams(m *Member) (upstreams []*Member) {
+	for _, key := range m.Reads {
+		if upstream := r.Member(key); upstream != nil && upstream.NewOutputs && !upstream.Is(api.StackApplied, api.StackUnchanged) {
+			upstreams = append(upstreams, upstream)
+		}
+	}
+	return upstreams
+}
+
+func (r *Remote) wordViolation(v Violation) problem.Notice {
+	others := stack.Abbreviate(v.Others, namesMax)
+	withdraw, destroyToo, applyByName := "comment: assize reset "+v.Stack, "comment: assize destroy "+v.Others[0], "comment: assize apply "+v.Stack
+	if r.Kind == v1.RolloutPush {
+		withdraw, destroyToo, applyByName = "start a normal run of "+v.Stack, "start a destroy of "+others, "apply only "+v.Stack+", by name"
+	}
+
+	hint := v.SharingHint() + " on the default branch"
+	switch v.Code {
+	case BrokenReader:
+		hint = "correct " + others + " or keep the outputs; to change them regardless, " + applyByName
+	case RemainingDependent:
+		hint = "remove the dependency or list it under ignore_inferred, or " + destroyToo
+	}
+	if r.Member(v.Stack).Destroys() {
+		hint += "; to withdraw the destroy, " + withdraw
+	}
+	return problem.Notice{Code: v.Code, What: LayerPlan, Stacks: append([]string{v.Stack}, v.Others...), Message: v.Message(), Hint: hint}
+}

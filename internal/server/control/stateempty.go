@@ -1,0 +1,23 @@
+package control
+
+import (
+	"context"
+
+	"github.com/assize-iac/assize/internal/inventory"
+	"github.com/assize-iac/assize/internal/run"
+)
+
+// StateIsEmpty reports whether a stack is known to have no resources, and whether the server has seen
+// any state of it. A state in the stack's own backend counts as its last run saw it.
+func (c *Control) StateIsEmpty(ctx context.Context, stack string) (empty, seen bool, err error) {
+	from, err := c.store.IndexSources(ctx, stack)
+	if err != nil || from.State == nil && from.OwnBackend == nil && from.Applied == nil {
+		return false, false, err
+	}
+	if last := from.Applied; last != nil && last.Stage != run.StageApplied { // it may be creating some, or have lost track
+		return false, true, nil
+	}
+
+	index, err := c.buildIndex(ctx, stack, from, inventory.Filter{})
+	return err == nil && index.Observed.ID != "" && index.Gap == "" && len(index.Resources) == 0, true, err
+}

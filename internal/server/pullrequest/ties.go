@@ -1,0 +1,197 @@
+package pullrequest
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/inventory"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// This file gathers the facts of the rollout check (docs/guides/rollouts.md#the-rollout-check).
+
+// addTies gives each member its dependents, and the stacks that have its state.
+func (r *selector) addTies() {
+	g, members := r.head.Graph, map[string]*rollout.Member{}
+	for _, m := range r.out.Members {
+		members[m.Key] = m
+		k, _ := stack.ParseKey(m.Key)
+		for _, other := range g.StateSharers(k) {
+			// The server keeps a state for each instance of a directory with the local backend.
+			if stateFile(m.State) == "" || other.Path != k.Path {
+				m.Ties.StateSharers = append(m.Ties.StateSharers, other.String())
+			}
+		}
+	}
+
+	for _, e := range g.Shape().Edges {
+		if m := members[e.To]; m != nil && e.From != e.To && e.Kind != api.UsesModule {
+			s, _ := g.Find(e.From)
+			onlyServer := stateFile(s.State) != "" && !r.hasCommittedState(s.State) && !r.Claims.coversStack(e.From, s.State)
+			m.Ties.Dependents = append(m.Ties.Dependents, rollout.Dependent{Key: e.From, OnlyServer: onlyServer})
+		}
+	}
+}
+
+// updateSharers corrects the ties of a deleted stack, which are the base commit's, for the stacks that
+// the change has added or given another state.
+func updateSharers(deleted *rollout.Member, changed []*rollout.Member) {
+	for _, other := range changed {
+		sharers := slices.DeleteFunc(deleted.Ties.StateSharers, func(key string) bool { return key == other.Key })
+		if deleted.State.ID != "" && other.State.Address() == deleted.State.Address() {
+			sharers = append(sharers, other.Key)
+		}
+		deleted.Ties.StateSharers = sharers
+	}
+}
+
+// checkDestroys fails a rollout whose destroys are refused whatever their plans.
+func (p *pass) checkDestroys(ctx context.Context, r *rollout.Remote) error {
+	if err := p.observeDependents(ctx, r); err != nil {
+		return err
+	}
+	if refusals := r.ViolationRefusals(nil); len(refusals) > 0 {
+		failRollout(r, refusals[0].Message+"; "+refusals[0].Hint)
+	}
+	return nil
+}
+
+// observeTies reads the facts that can change between a plan and its apply.
+func (p *pass) observeTies(ctx context.Context) error {
+	r := p.rollout
+	if !r.Appliable() || r.Stale {
+		return nil
+	}
+
+	var destroyed []string
+	for _, m := range r.Members {
+		if err := p.observeObjects(ctx, m); err != nil {
+			return err
+		}
+		if m.HasPlan() {
+			destroyed = slices.AppendSeq(destroyed, maps.Keys(m.Ties.Destroyed))
+		}
+	}
+
+	if err := p.observeKeepers(ctx, destroyed); err != nil {
+		return err
+	}
+	return p.observeDependents(ctx, r)
+}
+
+func (p *pass) observeDependents(ctx context.Context, r *rollout.Remote) error {
+	for _, m := range r.Members {
+		if !m.DestroysAll() || m.Is(api.StackApplied, api.StackUnchanged) {
+			continue
+		}
+
+		for i := range m.Ties.Dependents {
+			d := &m.Ties.Dependents[i]
+			d.Empty = d.OnlyServer
+			if id := p.stacks[d.Key].Stack; id != "" && r.Member(d.Key) == nil {
+				empty, seen, err := p.Control.StateIsEmpty(ctx, id)
+				if err != nil {
+					return err
+				}
+				d.Empty = empty || !seen && d.OnlyServer
+			}
+		}
+	}
+	return nil
+}
+
+// observeObjects reads a new plan again only if objects enter or leave its state.
+func (p *pass) observeObjects(ctx context.Context, m *rollout.Member) error {
+	t := &m.Ties
+	if t.ObjectsRun == m.Run || m.Summary == nil || !m.HasPlan() && !m.Is(api.StackRefused, api.StackUnchanged) {
+		return nil
+	}
+
+	var objects inventory.Objects
+	if m.Summary.Destroy+m.Summary.Import+m.Summary.Forget > 0 {
+		release, err := p.Control.Heavy(ctx)
+		if err != nil {
+			return err
+		}
+		defer release()
+
+		if planned, err := p.readPlan(ctx, m.Run); err == nil {
+			objects = inventory.ObjectsOfPlan(planned.Plan)
+		} else if problem.Code(err) != api.NotFound { // an expired plan cannot be applied
+			return err
+		}
+	}
+
+	if m.SummaryOnly { // instance keys are values
+		for object, address := range objects.Destroyed {
+			objects.Destroyed[object], _, _ = strings.Cut(address, "[")
+		}
+	}
+	t.ObjectsRun, t.Destroyed, t.Imported, t.Forgotten = m.Run, objects.Destroyed, objects.Imported, objects.Forgotten
+	return nil
+}
+
+// observeKeepers looks the objects up in the Explorer's index.
+func (p *pass) observeKeepers(ctx context.Context, objects []string) error {
+	r := p.rollout
+	if len(objects) == 0 {
+		r.Keepers = nil
+		return nil
+	}
+
+	managers, err := p.Store.ObjectManagers(ctx, p.repository.Organisation, "", objects)
+	if err != nil {
+		return err
+	}
+	keys, err := p.keysByStack(ctx)
+	if err != nil {
+		return err
+	}
+
+	r.Keepers = map[string][]string{}
+	for _, object := range slices.Sorted(maps.Keys(managers)) {
+		for _, id := range managers[object] {
+			key, own := keys[id]
+			if !own { // the repository's readers may have no right to its name
+				key = id
+			}
+			if m := r.Member(key); key != "" && (m == nil || m.Ties.Destroyed[object] == "") {
+				r.Keepers[key] = append(r.Keepers[key], object)
+			}
+		}
+	}
+	return nil
+}
+
+// keysByStack maps the IDs of the repository's stacks to their keys, or to "" for those that were
+// renamed or deleted. The index still has their last objects.
+func (p *pass) keysByStack(ctx context.Context) (map[string]string, error) {
+	present := map[string]bool{}
+	for _, commit := range []string{p.rollout.Commit, ""} { // a branch lacks the newest stacks of the default one
+		found, err := p.Control.RepositoryGraph(ctx, postgres.Server(), p.repository.ID, commit)
+		if err != nil && problem.Code(err) != api.NotFound {
+			return nil, err
+		}
+		for _, s := range found.Graph.Stacks {
+			present[s.Key] = true
+		}
+	}
+
+	keys := map[string]string{}
+	for key, s := range p.stacks {
+		keys[s.Stack] = ""
+		if present[key] || s.Applied { // by a pull request that adds it
+			keys[s.Stack] = key
+		}
+	}
+	for _, m := range p.rollout.Members {
+		keys[m.Stack] = m.Key
+	}
+	return keys, nil
+}
