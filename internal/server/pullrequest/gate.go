@@ -161,6 +161,9 @@ func (p *pass) applyMerge(ctx context.Context, users *people) error {
 	if p.Approved == "" || slices.ContainsFunc(r.Members, func(m *rollout.Member) bool { return m.SinceApproval != "" }) {
 		refusals = []problem.Notice{{What: rollout.LayerPlan, Message: "these plans differ from those before the merge", Hint: "review them, then comment `assize apply`"}}
 	}
+	if p.predatesResume(p.PullRequest.MergedAt) {
+		refusals = append(refusals, restoredRefusal())
+	}
 	raced, err := p.startApply(ctx, users, p.PullRequest.MergedBy, r.OwnKeys(), refusals)
 	p.MergeApply = raced || err != nil
 	return err
