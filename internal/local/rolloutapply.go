@@ -12,6 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -80,17 +81,19 @@ func Unapplied(r *repo.Repository) (inRollout, alone []stack.Key) {
 	for _, k := range r.Keys() {
 		if result := rollout.Find(&last, k); result.Status != "" && rollout.Unfinished(result) {
 			inRollout = append(inRollout, k)
-		} else if info, err := os.Stat(defaultPlanFile(r.Config.Root, k)); err == nil && !unchangedSince(result, info) {
+		} else if hasSeparatePlan(r.Config.Root, k, result) {
 			alone = append(alone, k)
 		}
 	}
 	return inRollout, alone
 }
 
-// unchangedSince reports whether a rollout found no changes and the saved plan is not newer.
-func unchangedSince(result api.StackResult, saved os.FileInfo) bool {
-	at, err := time.Parse(time.RFC3339, result.At) // in whole seconds
-	return result.Status == api.StackUnchanged && err == nil && saved.ModTime().Before(at.Add(time.Second))
+// hasSeparatePlan reports whether a stack has a saved plan, other than one in which the rollout found no changes.
+func hasSeparatePlan(root string, k stack.Key, result api.StackResult) bool {
+	if !hasPlanFile(root, k) {
+		return false
+	}
+	return result.Status != api.StackUnchanged || runner.SavedRunID(filepath.Join(root, k.Path), k.Instance) != result.Run
 }
 
 // Unfinished reports whether a stack has work left, including a plan that was made
@@ -120,7 +123,7 @@ func PlannedAgain(root string, r api.Rollout) (keys []stack.Key) {
 		if err != nil || rollout.Unfinished(result) {
 			continue
 		}
-		if info, err := os.Stat(defaultPlanFile(root, k)); err == nil && !unchangedSince(result, info) {
+		if hasSeparatePlan(root, k, result) {
 			keys = append(keys, k)
 		}
 	}

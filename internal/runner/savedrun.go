@@ -1,0 +1,17 @@
+package runner
+
+import (
+	"encoding/json"
+	"path/filepath"
+)
+
+// SavedRunID returns the run that the warrant beside [PlanFile] names, or "". It verifies nothing,
+// so it serves only to list plans.
+func SavedRunID(dir, instance string) string {
+	var warrant struct{ Run string }
+	data, err := readRegular(filepath.Join(filepath.Dir(PlanFile(dir, instance)), "plan.warrant.json"))
+	if err != nil || json.Unmarshal(data, &warrant) != nil {
+		return ""
+	}
+	return warrant.Run
+}
