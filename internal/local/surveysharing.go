@@ -116,6 +116,32 @@ func (s *survey) addKeptObjects(ctx context.Context) {
 			st.Keeps = append(st.Keeps, possibleImports(s.readDeclared(st.key).Imports, destroyed)...)
 		}
 	}
+	s.addDeclaredImports()
+}
+
+// addDeclaredImports adds the objects that import blocks name by a constant ID. A block may be newer
+// than its stack's plan, or the stack may not have been planned at all.
+func (s *survey) addDeclaredImports() {
+	type destruction struct{ dir, object string }
+	destroyed, inDestroy := map[destruction]bool{}, false
+	for _, st := range s.stacks {
+		inDestroy = inDestroy || st.DestroysAll && st.isPending() && s.last.Kind == api.RolloutDestroy
+		for object := range st.Destroys {
+			destroyed[destruction{st.key.Path, object}] = true
+		}
+	}
+
+	for _, st := range s.stacks {
+		if st.DestroysAll || inDestroy && st.result.Status != "" {
+			continue
+		}
+		for _, i := range rootmodule.ReadImports(filepath.Join(s.repository.Config.Root, st.key.Path)) {
+			// Instances share a directory's blocks, which often remain after the import.
+			if object := (inventory.Resource{Type: i.Type, ID: i.ID}).Object(); object != "" && !destroyed[destruction{st.key.Path, object}] {
+				st.Keeps = append(st.Keeps, object)
+			}
+		}
+	}
 }
 
 // storedObjects returns the objects in a stack's state. Reading a remote state takes seconds and

@@ -1,6 +1,7 @@
 package rootmodule
 
 import (
+	"bytes"
 	"os"
 	"path/filepath"
 
@@ -30,11 +31,21 @@ var (
 )
 
 // ReadDeclared reads the module in dir. It skips the files that it cannot read, which the tool reports.
-func ReadDeclared(dir string) Declared {
+func ReadDeclared(dir string) Declared { return readDeclaredWith(dir, "") }
+
+// ReadImports returns only the module's import blocks, and so parses few files.
+func ReadImports(dir string) []Import { return readDeclaredWith(dir, "import").Imports }
+
+// readDeclaredWith reads the files that contain word.
+func readDeclaredWith(dir, word string) Declared {
 	d := Declared{Blocks: map[string]bool{}}
 	entries, _ := os.ReadDir(dir)
 	for _, name := range scan.ConfigurationFiles(entries, "tofu") { // which reads both tools' files
 		data, _ := readFile(filepath.Join(dir, name))
+		if !bytes.Contains(data, []byte(word)) {
+			continue
+		}
+
 		body, _ := scan.Parse(data, name)
 		for _, block := range findBlocks(body, declaredSchema) {
 			switch block.Type {
