@@ -21,6 +21,7 @@ FUZZTIME ?= 10s
 ROUNDS ?= 200
 REMOTE_RUNS ?= 1000
 DISK_ROUNDS ?= 20
+HISTORIES ?= 400
 SEED ?= $(shell date +%s)
 RUNS ?= 3
 ONLY ?=
@@ -152,12 +153,13 @@ e2e-k8s: build ## test the chart and the executor on a one-node Kubernetes; skip
 	cd e2e; ../tools/kubernetes-node "$$work/image.tar" "$$work/test" -test.v -test.timeout 15m -test.run '^TestKubernetes$$'
 
 # The chaos tests run together, because the disk test mostly waits.
-chaos: go-version ## kill applies and the server at random, ROUNDS (200) times each, disrupt REMOTE_RUNS (1000) remote runs and fill a disk DISK_ROUNDS (20) times; SEED repeats a run (about 30 minutes)
+chaos: go-version ## kill applies and the server at random, ROUNDS (200) times each, disrupt REMOTE_RUNS (1000) remote runs, fill a disk DISK_ROUNDS (20) times and check HISTORIES (400) of a checkout; SEED repeats a run (about 40 minutes)
 	@tools/build $(RUN_TOOLS) $(TEST_TOOLS)
 	@tools/mirror
 	ROUNDS=$(ROUNDS) REMOTE_RUNS=$(REMOTE_RUNS) DISK_ROUNDS=$(DISK_ROUNDS) SEED=$(SEED) $(FAST_TOOLS) \
 	.bin/gotest -tags integration -count=1 -vet=off -parallel 5 -timeout 90m -run '^Test(Server|Run|Disk)?Chaos$$' ./cmd/assize
 	.bin/gotest -tags integration -run '^TestPruningKeepsResults$$' ./internal/policy/regoengine -all-plans
+	SEED=$(SEED) GOGC=400 .bin/gotest -tags integration -count=1 -vet=off -timeout 60m ./internal/local/modeltest -histories $(HISTORIES)
 
 conformance: build ## run the go-tfe tests (docs/reference/conformance.md) and compare every configuration with the bare tools (docs/concepts/differences.md); needs micromamba
 	@tools/install providers moto tofu-1.9 terraform-1.15 terragrunt-1.0

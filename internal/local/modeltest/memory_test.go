@@ -1,0 +1,92 @@
+//go:build integration && unix
+
+package modeltest
+
+import "slices"
+
+// A memory holds the facts that earlier commands have shown to the user.
+type memory struct {
+	rollout  []string         // the stacks of the pending rollout
+	shown    map[string]*plan // the newest plan of each stack, unless it was discarded
+	left     map[string]bool  // stacks whose planned work is not done
+	separate map[string]bool  // stacks whose work no rollout asked for
+	broken   map[edge]bool    // previews of the pending rollout that planned outputs broke
+	newest   *command         // the last one that planned
+	outside  string           // its stack, if that is not in the rollout and the user has not chosen the rollout since
+	previous *command         // the last step, if it was a command
+}
+
+// An edge is a stack's read of a state.
+type edge struct{ reader, state string }
+
+func (w *world) inRollout(key string) bool { return slices.Contains(w.rollout, key) }
+
+func (w *world) remember(c *command) {
+	switch {
+	case c.verb == "discard" && c.exit == 0:
+		w.rememberDiscard(c)
+	case c.makesPlans() && (c.newRollout || c.alone && (len(c.plans) > 0 || c.toolFailed)):
+		w.rememberPlanning(c)
+	case c.verb == "apply" && c.all:
+		w.outside = ""
+	case c.verb == "apply" && c.named && !c.alone && (c.newRollout || len(w.rollout) > 0): // the stacks join the rollout
+		if c.newRollout {
+			w.outside = ""
+		}
+		w.rollout = w.stacksWhere(func(key string) bool { return w.inRollout(key) || c.selects(key) })
+	}
+
+	for key, p := range c.plans {
+		w.shown[key], w.left[key] = p, p.hasChanges()
+	}
+	for _, p := range c.applied {
+		w.left[p.stack] = false
+	}
+}
+
+func (w *world) rememberPlanning(c *command) {
+	w.newest, w.outside = c, ""
+	if c.alone && !w.inRollout(c.selected[0]) {
+		w.outside = c.selected[0]
+	}
+	if !c.alone {
+		w.rollout, w.broken = c.selected, c.broken
+	}
+
+	for _, key := range c.selected {
+		delete(w.shown, key)
+		w.separate[key] = c.alone && (w.separate[key] || !w.left[key])
+		w.left[key] = !w.separate[key] // even a failed plan withdraws an earlier separate one
+	}
+}
+
+func (w *world) rememberDiscard(c *command) {
+	for _, key := range c.selected {
+		if p := w.shown[key]; p != nil && (c.named || c.all || !p.madeBy.alone) {
+			delete(w.shown, key)
+		}
+		delete(w.left, key)
+	}
+
+	if !c.named {
+		w.rollout, w.broken = nil, nil
+	}
+}
+
+// notePreview records the upstreams whose planned outputs break a preview.
+func (w *world) notePreview(p *plan) {
+	for state, planned := range p.previewed {
+		if w.breaks(edge{p.stack, state}, planned) && w.faults[p.stack] == "" {
+			w.running.broken[edge{p.stack, state}] = true
+		}
+	}
+}
+
+// breaks reports whether a reader has an allowed plan with a state's current outputs, but none with the planned ones.
+func (w *world) breaks(e edge, planned outputs) bool {
+	passes := func(previewed map[string]outputs) bool {
+		p := &plan{config: w.stacks[e.reader], previewed: previewed}
+		return w.computePlan(p) == nil && !w.denies(p)
+	}
+	return passes(nil) && !passes(map[string]outputs{e.state: planned})
+}

@@ -1,0 +1,107 @@
+//go:build integration && unix
+
+package modeltest
+
+import (
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// This file checks the outcome of a command: it tells the truth, and refuses only for a reason.
+
+const exitRefused = 3
+
+func (w *world) checkCommand(c *command) {
+	if c.applies() && c.exit == 0 {
+		w.checkNothingLeft(c)
+	}
+	if c.exit != 0 && !c.toolFailed && slices.ContainsFunc(c.applied, func(p *plan) bool { return p.destroy }) {
+		w.violate("order: destroy refused halfway", "%s was destroyed, and then the command stopped without a failure of the tool", c.applied[0].stack)
+	}
+	if c.exit == exitRefused && !strings.Contains(c.output, "hint:") {
+		w.violate("progress: no next step", "a refusal has no hint")
+	}
+
+	switch {
+	case !w.isHarmless(c):
+	case c.exit != 0:
+		w.violate("progress: harmless "+c.verb+" refused", "it exited with %d", c.exit)
+	case c.applies():
+		w.checkDeployed(c.selected)
+	}
+
+	for _, id := range sortedKeys(w.objects) {
+		if !w.released[id] && !slices.ContainsFunc(w.order, func(key string) bool { return w.holds(key, id) }) {
+			w.violate("ownership: lost object", "%s is in no state", id)
+		}
+	}
+}
+
+func (w *world) checkNothingLeft(c *command) {
+	for _, key := range c.selected {
+		if w.left[key] && !regexp.MustCompile(`warning: .*assize apply `+key).MatchString(c.output) {
+			w.violate("truth: work left", "the command succeeded, and does not say that %s is not applied", key)
+		}
+	}
+}
+
+// checkDeployed checks that planning the stacks again would find nothing to do.
+func (w *world) checkDeployed(keys []string) {
+	for _, key := range keys {
+		p := &plan{config: w.stacks[key], destroy: w.newest.destroy}
+		if err := w.computePlan(p); err != nil || p.hasChanges() {
+			w.violate("truth: not deployed", "the command succeeded, but %s still plans %+v (error: %v)", key, p.changes, err)
+		}
+	}
+}
+
+// isSensible reports whether a command is a clear request in a checkout without mistakes.
+// An apply must directly follow its plan.
+func (w *world) isSensible(c *command) bool {
+	if len(c.selected) == 0 || w.nextCorrection() != nil {
+		return false
+	}
+
+	switch last := w.previous; {
+	case c.verb == "apply":
+		return last != nil && last.verb == "plan" && w.isHarmless(last) && last.alone == c.alone && slices.Equal(last.selected, c.selected)
+	case c.destroy:
+		looksRelative := len(c.fromHere) > 0 || slices.ContainsFunc(c.names, func(name string) bool { return name[0] == '*' })
+		return (!looksRelative || slices.Equal(c.fromHere, c.selected)) && !w.leavesDependent(c, c.selected)
+	}
+	return c.verb == "plan"
+}
+
+// leavesDependent reports whether a destroy leaves out a deployed stack that depends on one of keys.
+func (w *world) leavesDependent(c *command, keys []string) bool {
+	return slices.ContainsFunc(keys, func(key string) bool {
+		return !c.selects(key) && len(w.states[key].objects)+len(w.states[key].outputs) > 0 || w.leavesDependent(c, w.readers(key))
+	})
+}
+
+// isHarmless reports whether a sensible command also met no failure or denial.
+func (w *world) isHarmless(c *command) bool {
+	for _, p := range c.plans {
+		if w.denies(p) {
+			return false
+		}
+	}
+	return c.sensible && !c.toolFailed
+}
+
+// checkConvergence ends the faults and corrects the mistakes. One plan and one apply must then
+// deploy everything, whatever earlier commands have left behind.
+func (w *world) checkConvergence() {
+	clear(w.faults)
+	w.policy, w.dir = "none", "."
+	for edit := w.nextCorrection(); edit != nil; edit = w.nextCorrection() {
+		w.edit(edit[0], edit[1], edit[2:])
+	}
+
+	if w.runCommand("plan", "--all").exit != 0 || w.runCommand("apply").exit != 0 {
+		w.violate("progress: no convergence", "a command failed after every mistake was corrected")
+		return
+	}
+	w.checkDeployed(w.order)
+}
