@@ -144,7 +144,7 @@ func (r *Remote) Approve(by Actor, now Conditions, planDigest, comment string) e
 		return err
 	}
 	if planDigest != "" && planDigest != r.Warrant.Binding.Plan {
-		return problem.New(api.Stale, "run %s has a different plan digest", r.ID).WithHint("assize run show %s", r.ID)
+		return problem.New(api.Stale, "run %s has a different plan digest", r.ID).WithAction(problem.ShowRun.For(r.ID))
 	}
 	if why := r.Review(now).Ineligible(by.Principal); why != "" {
 		return problem.New(api.Refused, "cannot approve run %s: %s", r.ID, why).WithHint("ask an eligible reviewer to approve it")
@@ -187,7 +187,7 @@ func (r *Remote) OverrideFromCLI(by Actor, now Conditions) error {
 		for _, soft := range r.SoftFailures() {
 			if slices.ContainsFunc(r.Policies, func(p Policy) bool { return p.Name == soft.Policy && p.ForbidAutoOverride }) {
 				return problem.New(api.Refused, "the policy %s forbids automatic overrides", soft.Policy).
-					WithHint("assize run override %s --justification TEXT", r.ID)
+					WithAction(problem.OverrideRun.For(r.ID, "--justification", "TEXT"))
 			}
 		}
 	}
@@ -199,7 +199,7 @@ func (r *Remote) overridePolicies(action string, by Actor, now Conditions, g gat
 		return err
 	}
 	if len(r.SoftFailures()) == 0 {
-		return problem.New(api.Refused, "run %s needs no override", r.ID).WithHint("assize run approve %s", r.ID)
+		return problem.New(api.Refused, "run %s needs no override", r.ID).WithAction(problem.ApproveRun.For(r.ID))
 	}
 	g.Actor = fmt.Sprintf("%.150s (%s)", cmp.Or(by.Name, by.ID), by.ID)
 	overridden, err := gate.Override(r.Warrant, g, by.At)

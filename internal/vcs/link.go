@@ -131,9 +131,16 @@ type Progress struct {
 	Error   string      `json:"error,omitempty"`   // why the repository could not be read
 	Skipped string      `json:"skipped,omitempty"` // why the last change started no run or made no version
 
+	// The summaries and actions of Error and Skipped, if they have any.
+	ErrorRemedy problem.Notice `json:"error_remedy,omitzero"`
+	SkipRemedy  problem.Notice `json:"skip_remedy,omitzero"`
+
 	// Restored is set until the link has caught up after a restore. The lost server may have applied those changes.
 	Restored bool `json:"restored,omitempty"`
 }
+
+// Skip sets the reason why the last change has had no effect.
+func (p *Progress) Skip(reason string) { p.Skipped, p.SkipRemedy = reason, problem.Notice{} }
 
 // A PendingRun is a run that a push has asked for, and that has not been created yet.
 type PendingRun struct {

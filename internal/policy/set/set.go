@@ -130,7 +130,7 @@ func FileError(kind, path string, err error) error {
 	if !strings.HasPrefix(text, path+":") { // also the start of a source position
 		text = path + ": " + strings.TrimPrefix(text, path+" ")
 	}
-	return &problem.Error{Code: problem.Code(err), Message: kind + " " + text, Hint: problem.Hint(err), Cause: err}
+	return &problem.Error{Code: problem.Code(err), Message: kind + " " + text, Hint: problem.Hint(err), Actions: problem.Actions(err), Cause: err}
 }
 
 // Evaluate checks every plan against every policy. Results are in argument order.

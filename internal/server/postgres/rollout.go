@@ -159,7 +159,7 @@ func (u *Update) CommandRollout(ctx context.Context, who identity.Principal, id 
 		var subject string
 		switch err := u.tx.QueryRow(ctx, sqlSubjectOfRollout, pgx.NamedArgs{"rollout": id}).Scan(&subject); {
 		case errors.Is(err, pgx.ErrNoRows) || r.Retired() || r.Status == v1.RolloutApplying || r.PullRequest != nil && r.PullRequest.Merged && !r.Rules.OnMerge && r.Error == "":
-			return problem.New(api.Conflict, "cannot %s rollout %s: it is applying, closed or no longer the latest", command.Verb, id).WithHint("assize rollout list")
+			return problem.New(api.Conflict, "cannot %s rollout %s: it is applying, closed or no longer the latest", command.Verb, id).WithAction(problem.ListRollouts.Action())
 		case err != nil:
 			return err
 		}

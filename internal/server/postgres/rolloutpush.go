@@ -40,13 +40,13 @@ func (u *Update) CommandPush(ctx context.Context, who identity.Principal, id str
 		switch {
 		case r.Kind != v1.RolloutPush:
 			return problem.New(api.Invalid, "cannot %s rollout %s: its kind is %s, not push", command.Verb, id, r.Kind).
-				WithHint("review and apply a pull request on the forge; for the default branch, see assize rollout list --kind push")
+				WithAction(problem.ListRollouts.Action("--kind", "push").Between("review and apply a pull request on the forge; for the default branch, see ", ""))
 		case errors.Is(err, pgx.ErrNoRows) || r.Retired() || r.Stale:
-			return problem.New(api.Conflict, "cannot %s rollout %s: it is no longer the latest", command.Verb, id).WithHint("assize rollout list --kind push")
+			return problem.New(api.Conflict, "cannot %s rollout %s: it is no longer the latest", command.Verb, id).WithAction(problem.ListRollouts.Action("--kind", "push"))
 		case err != nil:
 			return err
 		case r.Busy():
-			return problem.New(api.Conflict, "cannot %s rollout %s while it is %s", command.Verb, id, r.Status).WithHint("wait for it: assize rollout show %s", id)
+			return problem.New(api.Conflict, "cannot %s rollout %s while it is %s", command.Verb, id, r.Status).WithAction(problem.ShowRollout.For(id).Between("wait for it: ", ""))
 		case command.Verb == "approve" && who.Kind != identity.Person:
 			return problem.New(api.Forbidden, "only a user can approve a rollout").WithHint("use a user token")
 		}

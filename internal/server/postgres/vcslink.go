@@ -54,27 +54,47 @@ func linkKind(id string) vcs.Kind {
 const publishedSetID = "pls_"
 
 // Obstacle explains why the link has no effect, or returns "".
-func (l VCSLink) Obstacle() string {
+func (l VCSLink) Obstacle() string { return l.obstacleNotice().Message }
+
+func (l VCSLink) obstacleNotice() problem.Notice {
+	advise := func(summary string, a problem.Action) problem.Notice {
+		return problem.Notice{Summary: summary, Message: summary + "run: " + a.Command(), Action: a}
+	}
+
 	repository := l.Spec.Repository
-	activate := "assize repo link " + repository + " --" + string(l.Kind()) + " " + l.Name
+	activate := problem.LinkRepo.For(repository, "--"+string(l.Kind()), l.Name)
 	switch {
 	case l.Inactive:
-		return "an earlier release stored this vcs-repo; to activate it, run: " + activate
+		return advise("an earlier release stored this vcs-repo; to activate it, ", activate)
 	case l.Repository == "" && l.Restricted:
-		return repository + " is not connected to a project that the link's author could read; have a reader of its project run: " + activate
+		return advise(repository+" is not connected to a project that the link's author could read; have a reader of its project ", activate)
 	case l.Repository == "":
-		return repository + " is not connected; run: assize repo connect " + repository
+		return advise(repository+" is not connected; ", problem.ConnectRepo.For(repository))
 	case l.Rival != "":
-		return "the repository already applies this directory as its stack " + l.Rival +
-			"; merge any pull request that holds that stack, move its state here, and list the directory in stacks.exclude"
+		return problem.Notice{Message: "the repository already applies this directory as its stack " + l.Rival +
+			"; merge any pull request that holds that stack, move its state here, and list the directory in stacks.exclude"}
 	case l.Mode == run.ModeLocal:
-		return "the execution mode is local; run: assize stack set " + l.Name + " --execution-mode remote"
+		return advise("the execution mode is local; ", problem.SetStack.For(l.Name, "--execution-mode", "remote"))
 	}
-	return ""
+	return problem.Notice{}
 }
 
 // Problem explains why the link or the last change of its repository has had no effect, or returns "".
-func (l VCSLink) Problem() string { return cmp.Or(l.Obstacle(), l.Progress.Error, l.Progress.Skipped) }
+func (l VCSLink) Problem() string { return l.Notice().Message }
+
+// Notice is the typed form of [VCSLink.Problem].
+func (l VCSLink) Notice() problem.Notice {
+	if n := l.obstacleNotice(); n.Message != "" {
+		return n
+	}
+
+	n := l.Progress.SkipRemedy
+	if l.Progress.Error != "" {
+		n = l.Progress.ErrorRemedy
+	}
+	n.Message = cmp.Or(l.Progress.Error, l.Progress.Skipped)
+	return n
+}
 
 // A stack of the repository is a rival while a pull request holds it, or if it has been in
 // use and the default branch still has it.

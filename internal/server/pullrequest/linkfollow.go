@@ -153,6 +153,11 @@ func (f *follower) recordOutcome(ctx context.Context, l *postgres.VCSLink, faile
 	if failed != nil {
 		next.Error = fmt.Sprintf("%.1000s", control.Describe(failed))
 	}
+	next.ErrorRemedy = problem.Notice{}
+	if p, ok := errors.AsType[*problem.Error](failed); ok && len(p.Actions) > 0 {
+		next.ErrorRemedy = problem.Notice{Summary: fmt.Sprintf("%.1000s; ", p.Message), Action: p.Actions[0]}
+	}
+
 	if next.Error != l.Progress.Error || next.Restored != l.Progress.Restored {
 		if tip := f.refs.Commits[f.branchRef(l)]; failed != nil && l.Progress.Commit != "" && l.Progress.Commit != tip && followsBranch(l) {
 			f.noteLinkedRun(tip, l, linkedRun{Error: next.Error})
@@ -178,7 +183,7 @@ func (f *follower) followBranch(ctx context.Context, l *postgres.VCSLink) error 
 	ref, next := f.branchRef(l), l.Progress
 	switch f.refs.Commits[ref] {
 	case "":
-		return problem.New(api.NotFound, "%s has no branch %q", f.repository.Name, shortRef(ref)).WithHint("push it, or choose another with: assize repo link --branch")
+		return problem.New(api.NotFound, "%s has no branch %q", f.repository.Name, shortRef(ref)).WithAction(problem.LinkRepo.Action("--branch").Between("push it, or choose another with: ", ""))
 	case next.Commit:
 		return nil
 	}
@@ -287,7 +292,7 @@ func (f *follower) publishVersion(ctx context.Context, l *postgres.VCSLink, tag 
 		return err
 	}
 	// An old tag may lack the directory, and must not block the others.
-	next.Skipped = fmt.Sprintf("tag %s was not published: %.1000s", tag, control.Describe(err))
+	next.Skip(fmt.Sprintf("tag %s was not published: %.1000s", tag, control.Describe(err)))
 	return f.Store.SaveLinkProgress(ctx, l, next)
 }
 
@@ -297,9 +302,11 @@ func (f *follower) storeCommit(ctx context.Context, l *postgres.VCSLink, next vc
 	if err != nil {
 		return err
 	}
-	next.Commit, next.Stored, next.Skipped, next.Pending = commit, commit, "", nil
+	next.Commit, next.Stored, next.Pending = commit, commit, nil
+	next.Skip("")
 	if l.Kind() == vcs.Stack && !control.HasDirectory(archive, l.Spec.Directory) {
-		next.Skipped = fmt.Sprintf("commit %.8s has no directory %q; push it, or correct it with: assize repo link --directory", commit, l.Spec.Directory)
+		remedy := problem.Notice{Summary: fmt.Sprintf("commit %.8s has no directory %q; ", commit, l.Spec.Directory), Action: problem.LinkRepo.Action("--directory")}
+		next.Skipped, next.SkipRemedy = remedy.Summary+"push it, or correct it with: "+remedy.Action.Command(), remedy
 	}
 	switch {
 	case l.Kind() == vcs.PolicySet:
@@ -307,7 +314,7 @@ func (f *follower) storeCommit(ctx context.Context, l *postgres.VCSLink, next vc
 	case pushed && l.TakesRuns:
 		next.Pending = &vcs.PendingRun{Ref: shortRef(ref)}
 	case pushed:
-		next.Skipped = fmt.Sprintf("commit %.8s started no run, because queue-all-runs is false; start the first one with: assize run start %s", commit, l.Name)
+		next.Skip(fmt.Sprintf("commit %.8s started no run, because queue-all-runs is false; start the first one with: assize run start %s", commit, l.Name))
 	}
 	return f.Control.StoreLinkedConfiguration(ctx, l, next, archive)
 }
@@ -329,7 +336,7 @@ func (f *follower) startPendingRun(ctx context.Context, l *postgres.VCSLink) err
 		return err
 	default:
 		f.noteLinkedRun(next.Stored, l, linkedRun{Error: control.Describe(err)})
-		next.Skipped = fmt.Sprintf("commit %.8s started no run: %.1000s; then run: assize run start %s", next.Stored, control.Describe(err), l.Name)
+		next.Skip(fmt.Sprintf("commit %.8s started no run: %.1000s; then run: assize run start %s", next.Stored, control.Describe(err), l.Name))
 	}
 	next.Pending = nil
 	return f.Store.SaveLinkProgress(ctx, l, next)

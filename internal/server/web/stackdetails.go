@@ -154,7 +154,7 @@ func (s *server) saveStackLink(r *request, k stackPage) error {
 		notice += " The branch is not checked yet: reload this page to see whether the server found it."
 	}
 	if edit != nil && saved.Obstacle() != "" {
-		notice = "The link is saved, but has no effect yet: " + rewordLinkProblem(saved.Obstacle())
+		notice = "The link is saved, but has no effect yet: " + rewordLinkProblem(saved.Notice())
 	}
 	return k.finishForm(err, "/settings", notice)
 }

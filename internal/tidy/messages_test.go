@@ -1,0 +1,77 @@
+package tidy
+
+import (
+	"go/ast"
+	"go/parser"
+	"go/token"
+	"go/types"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// messageReaders are the files and directories below internal/ that may search the text of a message.
+var messageReaders = []string{
+	// They decode what older releases have stored or sent.
+	"check/legacy.go", "rollout/legacy.go",
+
+	// The messages are those of other programs, libraries or users.
+	"check/changed.go", "cli/cli.go", "cli/quietnotes.go", "forge/github/", "plan/planjson/refuse.go", "policy/regoengine/",
+	"remote/executor/kubernetes/wait.go", "server/dispatch/token.go", "server/policyset/hcp.go",
+
+	// The words are a protocol: the canary's mark on its runs, and the phrase that Terraform's client looks for.
+	"cli/canary/upload.go", "cli/remote/lock.go",
+
+	// They only lay out a message, or test it.
+	"cli/failure.go", "run/report.go", "server/daemon/data.go", "remote/executor/executortest/",
+}
+
+var (
+	messageText = regexp.MustCompile(`\.(Message|Hint|Error|Error\(\)|Verdict|NextStep)$|^problem\.Hint\(.*\)$|^(hint|warning)$`)
+	textSearch  = regexp.MustCompile(`^strings\.(Contains|HasPrefix|HasSuffix|Cut|CutPrefix|CutSuffix|Index|LastIndex)$|\.(MatchString|FindString\w*)$`)
+)
+
+// TestMessagesAreNotParsed keeps decisions independent of wording. It goes by names, so it finds
+// only the usual forms.
+func TestMessagesAreNotParsed(t *testing.T) {
+	err := walkGoFiles(func(path string) error {
+		_, name, internal := strings.Cut(filepath.ToSlash(path), "internal/")
+		allowed := slices.ContainsFunc(messageReaders, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
+		if !internal || allowed || strings.HasSuffix(name, "_test.go") {
+			return nil
+		}
+
+		fset := token.NewFileSet()
+		f, err := parser.ParseFile(fset, path, nil, parser.SkipObjectResolution)
+		if err != nil {
+			return err
+		}
+		for n := range ast.Preorder(f) {
+			if readsMessage(n) {
+				t.Errorf("%s: depends on the wording of a message; use a typed error, or the code or action of a problem.Notice", fset.Position(n.Pos()))
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func readsMessage(n ast.Node) bool {
+	switch n := n.(type) {
+	case *ast.BinaryExpr:
+		text, ok := n.Y.(*ast.BasicLit)
+		return ok && (n.Op == token.EQL || n.Op == token.NEQ) && strings.Contains(text.Value, " ") && messageText.MatchString(types.ExprString(n.X))
+	case *ast.CallExpr:
+		if len(n.Args) == 0 {
+			return false
+		}
+		called, subject := types.ExprString(n.Fun), types.ExprString(n.Args[0])
+		return textSearch.MatchString(called) && messageText.MatchString(subject) ||
+			(called == "slices.DeleteFunc" || called == "slices.ContainsFunc") && strings.HasSuffix(subject, ".Warnings")
+	}
+	return false
+}
