@@ -149,7 +149,7 @@ func TestPullRequestsWithOneCommit(t *testing.T) {
 }
 
 func TestNamedCheckPassesOnePullRequest(t *testing.T) {
-	w := newWorld(t, files{"assize.yaml": "apply: {require_checks: [assize/cost]}\n"})
+	w := newWorld(t, files{"assize.yaml": "apply: {require_checks: [assize/cost]}\n"}, enablePolling)
 	pass := func(p *pull) {
 		w.must(w.sendRequest(v1.SetRolloutCheck{Rollout: p.latestRollout().ID, Key: "dns", Name: "cost", Status: "pass"}))
 		p.awaitComment("Ready")
