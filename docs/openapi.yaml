@@ -2625,6 +2625,43 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Get a stack by name or key
+  /v1/organisations/{organisation}/takeovers:
+    get:
+      description: Needs the permission stack:read.
+      operationId: listTakeovers
+      parameters:
+        - description: name of the organisation
+          in: path
+          name: organisation
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: next value from the previous page; omit for the first page
+          in: query
+          name: cursor
+          required: false
+          schema:
+            maxLength: 500
+            type: string
+        - description: page size, 50 by default
+          in: query
+          name: limit
+          required: false
+          schema:
+            maximum: 500
+            minimum: 0
+            type: integer
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/TakeoverPage'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: List the existing stacks that repositories ask to take over
   /v1/organisations/{organisation}/teams:
     get:
       description: Needs the permission organisation:read.
@@ -3528,6 +3565,28 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Set and delete variables of a repository
+  /v1/restore:
+    get:
+      description: Needs the permission site:admin.
+      operationId: showRestore
+      parameters:
+        - description: compare only this OWNER/NAME
+          in: query
+          name: repository
+          required: false
+          schema:
+            maxLength: 255
+            type: string
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Restore'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: List the changes since a restored server's backup
   /v1/rollouts:
     get:
       description: Needs the permission run:read.
@@ -5257,6 +5316,62 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Get the current state version's metadata
+  /v1/stacks/{stack}/takeover:
+    delete:
+      description: Needs the permission stack:admin.
+      operationId: denyTakeover
+      parameters:
+        - description: id of the stack
+          in: path
+          name: stack
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: OWNER/NAME
+          in: query
+          name: repository
+          required: false
+          schema:
+            maxLength: 255
+            type: string
+      responses:
+        "204":
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Dismiss a repository's request for a stack, or take the stack back
+    put:
+      description: Needs the permission stack:admin.
+      operationId: allowTakeover
+      parameters:
+        - description: id of the stack
+          in: path
+          name: stack
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                repository:
+                  description: OWNER/NAME
+                  maxLength: 255
+                  type: string
+              required:
+                - repository
+              type: object
+        required: true
+      responses:
+        "204":
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Allow a repository to plan and apply a stack
   /v1/stacks/{stack}/variables:
     get:
       description: Needs the permission variable:read.
@@ -6482,6 +6597,30 @@ components:
             type: integer
           description: changes beyond the limit, by kind; the run has all
           type: object
+      type: object
+    ChangedRef:
+      additionalProperties: false
+      properties:
+        after:
+          description: commit on the forge
+          type: string
+        before:
+          description: commit in the backup
+          type: string
+        change:
+          description: new, moved or deleted; a pull request can also be updated or closed
+          type: string
+        links:
+          description: names of the stacks, policy sets and modules that follow it
+          items:
+            type: string
+          type: array
+        ref:
+          description: refs/heads/NAME, refs/tags/NAME or refs/pull/NUMBER/head
+          type: string
+      required:
+        - change
+        - ref
       type: object
     ChangedVariables:
       additionalProperties: false
@@ -8364,6 +8503,63 @@ components:
       required:
         - items
       type: object
+    Restore:
+      additionalProperties: false
+      properties:
+        backup_time:
+          description: unknown after a restore with other tools
+          format: date-time
+          type: string
+        paused:
+          description: the server applies nothing and writes to no forge until the launch controls are cleared; otherwise the lists are empty
+          type: boolean
+        repositories:
+          description: those that have changed or could not be read
+          items:
+            $ref: '#/components/schemas/RestoredRepository'
+          type: array
+        runs:
+          description: the oldest 1,000 unfinished runs that hold or wait for a stack's lock
+          items:
+            $ref: '#/components/schemas/RestoredRun'
+          type: array
+      required:
+        - paused
+      type: object
+    RestoredRepository:
+      additionalProperties: false
+      properties:
+        error:
+          description: why the list may be incomplete
+          type: string
+        name:
+          type: string
+        organisation:
+          description: name
+          type: string
+        refs:
+          items:
+            $ref: '#/components/schemas/ChangedRef'
+          type: array
+      required:
+        - name
+        - organisation
+      type: object
+    RestoredRun:
+      additionalProperties: false
+      properties:
+        id:
+          type: string
+        stack:
+          description: ORGANISATION/NAME
+          type: string
+        status:
+          type: string
+      required:
+        - id
+        - stack
+        - status
+      type: object
     Result:
       additionalProperties: false
       properties:
@@ -9226,6 +9422,39 @@ components:
         - read
         - replace
         - update
+      type: object
+    Takeover:
+      additionalProperties: false
+      properties:
+        key:
+          description: the repository's stack that last named it, on the default branch or in a pull request
+          type: string
+        repository:
+          description: OWNER/NAME
+          type: string
+        stack:
+          description: id
+          type: string
+        stack_name:
+          type: string
+      required:
+        - key
+        - repository
+        - stack
+        - stack_name
+      type: object
+    TakeoverPage:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/Takeover'
+          type: array
+        next:
+          description: cursor for the next page; omitted on the last page
+          type: string
+      required:
+        - items
       type: object
     Team:
       additionalProperties: false
