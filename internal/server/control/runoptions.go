@@ -1,8 +1,8 @@
 package control
 
 import (
-	"context"
 	"cmp"
+	"context"
 	"net/http"
 	"strings"
 
