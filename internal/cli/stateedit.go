@@ -160,6 +160,9 @@ func (e *stateEdit) run(ctx context.Context, g *globals, prepare func(*document.
 	}
 	var now *api.State
 	err = j.Audit(e.logEntry(), e.labels, func() (err error) {
+		if err := j.NoteStateEdit(); err != nil {
+			return err
+		}
 		now, err = e.stack.Edit(ctx, change)
 		return err
 	})

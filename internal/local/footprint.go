@@ -23,6 +23,7 @@ type footprint struct {
 	Rollout string      `json:"rollout,omitempty"`
 	State   stack.State `json:"state,omitzero"`
 	Lineage string      `json:"lineage,omitempty"`
+	Edited  bool        `json:"edited,omitempty"` // the state was edited since, as by an import
 
 	inventory.Objects
 	DeletedFrom []string `json:"deleted_from,omitempty"` // as in [rootmodule.Declared.Blocks]
@@ -57,6 +58,17 @@ func defaultPlanFile(root string, k stack.Key) string {
 func (j *Job) saveFootprint(r PlanResult) error {
 	f := newFootprint(j.Key, r.Warrant, r.Plan)
 	f.State = r.states.State
+	return j.writeFootprint(f)
+}
+
+// NoteStateEdit precedes a change to the stack's state that has no plan.
+func (j *Job) NoteStateEdit() error {
+	f := readFootprint(j.Config.Root, j.Key)
+	f.Stack, f.Edited = j.Key.String(), true
+	return j.writeFootprint(f)
+}
+
+func (j *Job) writeFootprint(f footprint) error {
 	data, _ := json.Marshal(f) // it has only plain values
 	return runner.WriteFile(footprintFile(j.Config.Root, j.Key), data)
 }

@@ -5,11 +5,11 @@ import (
 	"maps"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/inventory"
 	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -113,7 +113,7 @@ func (s *survey) addKeptObjects(ctx context.Context) {
 			st.Keeps = slices.DeleteFunc(st.Keeps, func(object string) bool { return slices.Contains(f.Forgotten, object) })
 			st.Keeps = append(st.Keeps, f.Imported...)
 		case st.isPending() && s.last.Kind != api.RolloutDestroy:
-			st.Keeps = append(st.Keeps, possibleImports(s.readDeclared(st.key).Imports, destroyed)...)
+			st.MayImport = s.readImports(st.key)
 		}
 	}
 	s.addDeclaredImports()
@@ -135,17 +135,18 @@ func (s *survey) addDeclaredImports() {
 		if st.DestroysAll || inDestroy && st.result.Status != "" {
 			continue
 		}
-		for _, i := range rootmodule.ReadImports(filepath.Join(s.repository.Config.Root, st.key.Path)) {
+		for _, i := range s.readImports(st.key) {
 			// Instances share a directory's blocks, which often remain after the import.
-			if object := (inventory.Resource{Type: i.Type, ID: i.ID}).Object(); object != "" && !destroyed[destruction{st.key.Path, object}] {
-				st.Keeps = append(st.Keeps, object)
+			if i.Object != "" && !destroyed[destruction{st.key.Path, i.Object}] {
+				st.Keeps = append(st.Keeps, i.Object)
 			}
 		}
 	}
 }
 
 // storedObjects returns the objects in a stack's state. Reading a remote state takes seconds and
-// credentials, so that happens only if the stack's last plan had an object that another one destroys.
+// credentials, so that happens only if the stack's last plan had an object that another one destroys,
+// or may have missed it.
 func (s *survey) storedObjects(ctx context.Context, st *surveyedStack, destroyed map[string]string) []string {
 	if scanned, _ := s.repository.Graph.Stack(st.key); scanned.State.Type == "local" {
 		if data, err := repo.ReadFile(s.repository.Config.Root, scanned.State.ID); err == nil {
@@ -157,7 +158,7 @@ func (s *survey) storedObjects(ctx context.Context, st *surveyedStack, destroyed
 
 	f := st.footprint
 	known := slices.AppendSeq(slices.Concat(f.Kept, f.Imported, f.Forgotten), maps.Keys(f.Destroyed))
-	if !slices.ContainsFunc(known, func(object string) bool { return destroyed[object] != "" && st.Destroys[object] == "" }) {
+	if !f.Edited && !slices.ContainsFunc(known, func(object string) bool { return destroyed[object] != "" && st.Destroys[object] == "" }) {
 		return nil
 	}
 
@@ -172,16 +173,9 @@ func (s *survey) storedObjects(ctx context.Context, st *surveyedStack, destroyed
 	return contents.Objects
 }
 
-// possibleImports returns the destroyed objects that the import blocks of a stack without a plan may
-// name. If a block's ID does not identify an object, every object of its type counts.
-func possibleImports(imports []rootmodule.Import, destroyed map[string]string) (objects []string) {
-	for _, i := range imports {
-		named := inventory.Resource{Type: i.Type, ID: i.ID}.Object()
-		for object, address := range destroyed {
-			if object == named || named == "" && strings.Contains("."+address, "."+i.Type+".") {
-				objects = append(objects, object)
-			}
-		}
+func (s *survey) readImports(k stack.Key) (imports []rollout.Import) {
+	for _, i := range rootmodule.ReadImports(filepath.Join(s.repository.Config.Root, k.Path)) {
+		imports = append(imports, rollout.Import{Type: i.Type, Object: inventory.Resource{Type: i.Type, ID: i.ID}.Object()})
 	}
-	return objects
+	return imports
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
@@ -17,7 +18,8 @@ func (s *survey) explain(violations []rollout.Violation) error {
 		return nil
 	}
 
-	var messages, hints []string
+	var notices []problem.Notice
+	var hints []string
 	for _, v := range violations {
 		message, hint := v.Message(), v.SharingHint()
 		switch v.Code {
@@ -27,12 +29,13 @@ func (s *survey) explain(violations []rollout.Violation) error {
 			message, hint = message+s.describeUnread(v.Others), s.dependentsHint(v)
 		}
 
-		messages = append(messages, message)
+		notices = append(notices, problem.Notice{Code: v.Code, What: "rollout", Message: message, Hint: hint})
 		if !slices.Contains(hints, hint) {
 			hints = append(hints, hint)
 		}
 	}
-	return problem.New(api.Conflict, "%s", strings.Join(messages, "; ")).WithHint("%s", strings.Join(hints, "; also, "))
+	err := problem.New(api.Conflict, "%s", strings.Join(problem.Messages(notices), "; ")).WithHint("%s", strings.Join(hints, "; also, "))
+	return run.RefuseAs(err, notices)
 }
 
 // explainByStack is [survey.explain] for each stack. An unready stack has an error of its own.

@@ -22,8 +22,9 @@ type StackFacts struct {
 	SharesWith   []string // the setting
 
 	// Objects have the same key in every stack.
-	Destroys map[string]string // the objects that its plan destroys or replaces, with their addresses
-	Keeps    []string          // those that its plan imports or keeps; without a plan, those of its state
+	Destroys  map[string]string // the objects that its plan destroys or replaces, with their addresses
+	Keeps     []string          // those that its plan imports or keeps; without a plan, those of its state
+	MayImport []Import          // if it belongs to the rollout and has no plan
 
 	// FailedPreview lists the stacks against whose planned outputs it has no acceptable preview.
 	FailedPreview []string
@@ -32,6 +33,12 @@ type StackFacts struct {
 	IgnoreDependents bool
 	Empty            bool // its state is known to hold nothing
 	Unready          bool // the gate is known to refuse its plan, or it has none
+}
+
+// An Import is an import block that no plan has resolved.
+type Import struct {
+	Type   string `json:"type"`
+	Object string `json:"object,omitempty"` // "" if its ID does not identify one; any object of the type then counts
 }
 
 // Check returns the reasons against starting or continuing an apply, by stack
@@ -89,21 +96,35 @@ func (c checker) checkStates() (violations []Violation) {
 	return violations
 }
 
-func (c checker) checkObjects() (violations []Violation) {
-	keepers := map[string][]string{} // of the destroyed objects only
+// findKeepers returns the stacks that keep each of the destroyed objects, and those that may import any
+// object of a type.
+func (c checker) findKeepers() (byObject, byType map[string][]string) {
+	byObject, byType = map[string][]string{}, map[string][]string{}
 	for _, s := range c.stacks {
 		for object := range s.Destroys {
-			keepers[object] = nil
-		}
-	}
-	for _, s := range c.stacks {
-		for _, object := range s.Keeps {
-			if known, destroyed := keepers[object]; destroyed {
-				keepers[object] = append(known, s.Key)
-			}
+			byObject[object] = nil
 		}
 	}
 
+	for _, s := range c.stacks {
+		for _, object := range s.Keeps {
+			if known, destroyed := byObject[object]; destroyed {
+				byObject[object] = append(known, s.Key)
+			}
+		}
+		for _, i := range s.MayImport {
+			if i.Object == "" {
+				byType[i.Type] = append(byType[i.Type], s.Key)
+			} else {
+				byObject[i.Object] = append(byObject[i.Object], s.Key)
+			}
+		}
+	}
+	return byObject, byType
+}
+
+func (c checker) checkObjects() (violations []Violation) {
+	byObject, byType := c.findKeepers()
 	for _, s := range c.stacks {
 		if !s.Applies {
 			continue
@@ -111,7 +132,13 @@ func (c checker) checkObjects() (violations []Violation) {
 
 		v := Violation{Code: SharedObject, Stack: s.Key}
 		for object, address := range s.Destroys {
-			for _, other := range keepers[object] {
+			keepers := byObject[object]
+			if len(byType) > 0 {
+				_, kind := parseAddress(address)
+				keepers = slices.Concat(keepers, byType[kind])
+			}
+
+			for _, other := range keepers {
 				// A shared state is the better explanation.
 				if other != s.Key && !s.sharesWith(other) && !slices.Contains(s.StateSharers, other) {
 					v.Others, v.Addresses = append(v.Others, other), append(v.Addresses, address)

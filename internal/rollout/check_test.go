@@ -52,6 +52,10 @@ func TestCheck(t *testing.T) {
 			"shared_object a [b]", func(s stacks) { s[0].Keeps, s[1].Keeps = topic, nil }},
 		{"declared by the keeper, or by the destroyer", edit(moving, func(s stacks) { s[1].SharesWith = a }),
 			"shared_object a [b]", func(s stacks) { s[0].SharesWith = b }},
+		{"unplanned import of the object, or of another", edit(moving, func(s stacks) { s[1] = StackFacts{Key: "b", MayImport: []Import{{"aws_sns_topic", "topic"}}} }),
+			"shared_object a [b]", func(s stacks) { s[1].MayImport = []Import{{"aws_sns_topic", "other"}} }},
+		{"unknown import of its type, or of another", edit(moving, func(s stacks) { s[1] = StackFacts{Key: "b", MayImport: []Import{{Type: "aws_sns_topic"}}} }),
+			"shared_object a [b]", func(s stacks) { s[1].MayImport = []Import{{Type: "aws_sqs_queue"}} }},
 
 		{"upstream by default, or by name", breaking, "broken_reader a [b]", func(s stacks) { s[0].Named = true }},
 		{"upstream pending, or applied", breaking, "broken_reader a [b]", func(s stacks) { s[0].Applies = false }},

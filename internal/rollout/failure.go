@@ -29,9 +29,21 @@ func (f Failure) Deferrable() bool {
 
 // isLookupError recognises an error that a provider returned for a data source.
 func isLookupError(d api.Diagnostic) bool {
-	names := strings.Split(instanceKeys().ReplaceAllString(d.Address, ""), ".")
-	return len(names)%2 == 1 && len(names) >= 3 && names[len(names)-3] == "data"
+	isData, _ := parseAddress(d.Address)
+	return isData
 }
+
+// parseAddress returns the mode and the type of a resource.
+func parseAddress(address string) (isData bool, kind string) {
+	names := strings.Split(WithoutKeys(address), ".")
+	if len(names) < 2 {
+		return false, ""
+	}
+	return len(names)%2 == 1 && names[len(names)-3] == "data", names[len(names)-2]
+}
+
+// WithoutKeys removes the instance keys from an address.
+func WithoutKeys(address string) string { return instanceKeys().ReplaceAllString(address, "") }
 
 var instanceKeys = lazy.Regexp(`\[("(\\.|[^"\\])*"|\d+)\]`)
 

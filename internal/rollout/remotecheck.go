@@ -15,6 +15,7 @@ type Ties struct {
 	StateSharers []string    `json:"state_sharers,omitempty"`
 	SharesWith   []string    `json:"shares_with,omitempty"` // from the default branch
 	Dependents   []Dependent `json:"dependents,omitempty"`
+	ImportBlocks []Import    `json:"import_blocks,omitempty"`
 
 	AltersOutputs bool `json:"alters_outputs,omitempty"`
 
@@ -80,6 +81,10 @@ func (m *Member) describe(f *StackFacts, selected bool) {
 		f.Changes.Destroy = 1
 	} else if m.Summary != nil {
 		f.Changes = *m.Summary
+	}
+
+	if m.Summary == nil && !m.Destroys() {
+		f.MayImport = m.Ties.ImportBlocks
 	}
 
 	leaves := func(object string) bool {

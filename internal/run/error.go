@@ -69,6 +69,9 @@ func Refuse(refusals []problem.Notice) error {
 	return &RefusedError{refusals, err.WithAction(actions...)}
 }
 
+// RefuseAs returns a [RefusedError] that err words.
+func RefuseAs(err error, refusals []problem.Notice) error { return &RefusedError{refusals, err} }
+
 // NewResult returns the result of an apply that has not started.
 func NewResult() api.Applied {
 	return api.Applied{Outcome: api.ApplyFailed, Refusals: []api.Refusal{}, Policies: []api.Verdict{}, Findings: []api.Finding{}, Overrides: []api.Override{}}

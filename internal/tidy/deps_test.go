@@ -156,7 +156,7 @@ var imports = []struct {
 	{"internal/server/backup", "api problem server/artifact server/control server/postgres server/sealed server/unsupported"},
 	{"internal/server/dispatch", "api api/v1 executable forge problem remote/attempt report report/comment report/group report/review run server/control server/postgres"},
 	{"internal/server/httpapi", "api api/v1 forge forge/forgehttp gate httpbind identity problem remote/attempt remote/workload run server/artifact server/control server/dispatch server/postgres state vcs"},
-	{"internal/server/pullrequest", "api api/v1 check confine diagnostic forge forge/codeowners forge/forgehttp forge/lfs forge/source identity plan policy preview problem repo repo/git report report/comment report/group report/page report/review rollout rootmodule run server/control server/policyset server/postgres settings stack vcs"},
+	{"internal/server/pullrequest", "api api/v1 check confine diagnostic forge forge/codeowners forge/forgehttp forge/lfs forge/source identity inventory plan policy preview problem repo repo/git report report/comment report/group report/page report/review rollout rootmodule run server/control server/policyset server/postgres settings stack vcs"},
 	{"internal/server/signin", "api identity lazy problem server/control server/postgres"},
 	{"internal/server/tfc", "api api/v1 diagnostic/ansi forge gate identity lazy problem remote/attempt report/page run server/control server/notify server/postgres server/unsupported state vcs"},
 	{"internal/server/web", "api api/v1 forge forge/github gate identity inventory lazy problem report report/graph report/group report/review run server/control server/notify server/postgres state state/statediff vcs"},

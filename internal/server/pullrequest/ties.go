@@ -3,25 +3,29 @@ package pullrequest
 import (
 	"context"
 	"maps"
+	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/inventory"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
 // This file gathers the facts of the rollout check (docs/guides/rollouts.md#the-rollout-check).
 
-// addTies gives each member its dependents, and the stacks that have its state.
+// addTies gives each member its import blocks, its dependents, and the stacks that have its state.
 func (r *selector) addTies() {
 	g, members := r.head.Graph, map[string]*rollout.Member{}
 	for _, m := range r.out.Members {
 		members[m.Key] = m
 		k, _ := stack.ParseKey(m.Key)
+		for _, i := range rootmodule.ReadImports(filepath.Join(r.head.Config.Root, k.Path)) {
+			m.Ties.ImportBlocks = append(m.Ties.ImportBlocks, rollout.Import{Type: i.Type, Object: inventory.Resource{Type: i.Type, ID: i.ID}.Object()})
+		}
 		for _, other := range g.StateSharers(k) {
 			// The server keeps a state for each instance of a directory with the local backend.
 			if stateFile(m.State) == "" || other.Path != k.Path {
@@ -130,7 +134,7 @@ func (p *pass) observeObjects(ctx context.Context, m *rollout.Member) error {
 
 	if m.SummaryOnly { // instance keys are values
 		for object, address := range objects.Destroyed {
-			objects.Destroyed[object], _, _ = strings.Cut(address, "[")
+			objects.Destroyed[object] = rollout.WithoutKeys(address)
 		}
 	}
 	t.ObjectsRun, t.Destroyed, t.Imported, t.Forgotten = m.Run, objects.Destroyed, objects.Imported, objects.Forgotten
