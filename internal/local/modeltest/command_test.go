@@ -96,10 +96,10 @@ func (w *world) runCommand(args ...string) *command {
 	c := w.parseCommand(args)
 	c.sensible = w.isSensible(c)
 
-	before := w.rolloutID()
+	before := w.readRecord().ID
 	w.running = c
 	c.output, c.exit = w.execute(args)
-	c.newRollout = w.rolloutID() != before
+	c.newRollout = w.readRecord().ID != before
 	fmt.Fprintf(&w.transcript, "%s$ assize %s\n%sexit %d\n\n", w.dir, strings.Join(args, " "), c.output, c.exit)
 
 	w.remember(c)
@@ -129,12 +129,18 @@ func (w *world) execute(args []string) (output string, exit int) {
 	return out.String() + errs.String(), exit
 }
 
-// rolloutID is the only fact that the model takes from Assize's records. It tells whether a
-// refused plan has replaced the pending rollout.
-func (w *world) rolloutID() string {
-	var record struct{ ID string }
+// A record holds the only facts that the model takes from Assize's files. They tell whether a
+// refused command got far enough to replace or extend the pending rollout.
+type record struct {
+	ID     string
+	Stacks []member
+}
+
+type member struct{ Stack string }
+
+func (w *world) readRecord() (r record) {
 	if content, err := os.ReadFile(filepath.Join(w.root, ".assize", "rollout.json")); err == nil {
-		must(json.Unmarshal(content, &record))
+		must(json.Unmarshal(content, &r))
 	}
-	return record.ID
+	return r
 }

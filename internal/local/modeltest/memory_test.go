@@ -29,11 +29,14 @@ func (w *world) remember(c *command) {
 		w.rememberPlanning(c)
 	case c.verb == "apply" && c.all:
 		w.outside = ""
-	case c.verb == "apply" && c.named && !c.alone && (c.newRollout || len(w.rollout) > 0): // the stacks join the rollout
+	case c.verb == "apply" && c.named && !c.alone: // the stacks join the rollout
 		if c.newRollout {
 			w.outside = ""
 		}
-		w.rollout = w.stacksWhere(func(key string) bool { return w.inRollout(key) || c.selects(key) })
+		members := w.readRecord().Stacks
+		w.rollout = w.stacksWhere(func(key string) bool {
+			return w.inRollout(key) || c.selects(key) && slices.Contains(members, member{key})
+		})
 	}
 
 	for key, p := range c.plans {

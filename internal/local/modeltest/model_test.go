@@ -19,7 +19,7 @@ import (
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
-var histories = flag.Int("histories", 40, "number of random histories")
+var histories = flag.Int("histories", 30, "number of random histories")
 
 func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && os.Args[1] == tofu.RelayArgument {

@@ -83,11 +83,20 @@ func (w *world) leavesDependent(c *command, keys []string) bool {
 // isHarmless reports whether a sensible command also met no failure or denial.
 func (w *world) isHarmless(c *command) bool {
 	for _, p := range c.plans {
-		if w.denies(p) {
+		if w.denies(p) || w.destroysUnreleased(p) {
 			return false
 		}
 	}
 	return c.sensible && !c.toolFailed
+}
+
+// destroysUnreleased reports whether p destroys an object that is still in the state of a stack
+// whose removed block was not planned with it.
+func (w *world) destroysUnreleased(p *plan) bool {
+	others := w.stacksWhere(func(key string) bool { return !p.madeBy.selects(key) })
+	return slices.ContainsFunc(p.changes, func(ch change) bool {
+		return ch.destroys() && slices.ContainsFunc(others, func(key string) bool { return w.holds(key, ch.before.id) })
+	})
 }
 
 // checkConvergence ends the faults and corrects the mistakes. One plan and one apply must then
