@@ -99,7 +99,6 @@ func (j *job) applyPhase(ctx context.Context) error {
 func (j *job) applyGranted(ctx context.Context, saved *runner.Saved, grant attempt.Grant, document []byte) error {
 	defer func() { j.result.Untouched = saved.Untouched() }()
 	j.explainEphemeralVariables()
-	j.explainApplyOnlyVariables()
 
 	now := &grant.Facts.Now // all of these were verified above
 	now.Plan, now.Tool, now.Configuration, now.LockFile = saved.Digest, j.Tool, j.Files[run.FileConfiguration], j.Files[run.FileDependencies]

@@ -5,8 +5,10 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/assize-iac/assize/internal/remote/attempt"
+	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/tofu"
 )
@@ -19,6 +21,7 @@ func (j *job) awaitsVariables() bool { return j.GrantHasVariables && !j.granted 
 // prepared session would not do: they can change the options, the backend and Terragrunt's
 // inputs, which must all be verified again (docs/guides/secrets.md#apply-only-variables).
 func (j *job) prepareWithVariables(ctx context.Context, variables []attempt.Variable, document []byte) (*runner.Saved, error) {
+	variables = j.dropPlannedVariables(variables)
 	if err := j.discardWorkspace(); err != nil {
 		return nil, fmt.Errorf("cannot clear the working directory for the apply-only variables: %w", err)
 	}
@@ -27,6 +30,21 @@ func (j *job) prepareWithVariables(ctx context.Context, variables []attempt.Vari
 	j.addSecrets(nil)
 	fmt.Fprintln(j.log, "The apply is granted. Preparing it again with the apply-only variables...")
 	return j.prepareApply(ctx, document)
+}
+
+// dropPlannedVariables removes the input variables that are not ephemeral, with a warning.
+// OpenTofu would let them replace a default that the plan was made with.
+func (j *job) dropPlannedVariables(variables []attempt.Variable) (kept []attempt.Variable) {
+	module := j.stack.Module()
+	for _, v := range variables {
+		name, prefixed := strings.CutPrefix(v.Key, rootmodule.EnvPrefix)
+		if declared, ok := module.Variables[name]; ok && v.Env == prefixed && !declared.Ephemeral {
+			j.reportWarning("The apply uses the plan's value of "+name, "To give an input variable an apply-only value, declare it with ephemeral = true.")
+			continue
+		}
+		kept = append(kept, v)
+	}
+	return kept
 }
 
 // discardWorkspace undoes [job.prepareApply], but keeps the downloaded tool and providers.

@@ -5,6 +5,7 @@ package job
 import (
 	"io"
 	"net/http"
+	"os"
 	"path/filepath"
 	"testing"
 
@@ -24,7 +25,7 @@ func refuseGrant(r *http.Request) int {
 }
 
 func TestApplyOnlyVariables(t *testing.T) {
-	t.Parallel()
+	t.Setenv("TF_CLI_CONFIG_FILE", os.DevNull) // a CI job uses its own
 	const main = `
 variable "token" {
   ephemeral = true
@@ -50,6 +51,7 @@ resource "terraform_data" "a" {
 				{Key: "KEY", Value: "canary-writing", Env: true, Sensitive: true, ApplyOnly: true},
 				{Key: "token", Value: "granted", ApplyOnly: true},
 				{Key: "stored", Value: "changed", ApplyOnly: true},
+				applyOnlyEnv("TF_VAR_stored", "changed"),
 				applyOnlyEnv("OWNER", "variable"),
 			}
 

@@ -57,20 +57,6 @@ func (j *job) explainEphemeralVariables() {
 	}
 }
 
-// explainApplyOnlyVariables warns of those that cannot take effect: the tools let an apply
-// change only ephemeral input variables.
-func (j *job) explainApplyOnlyVariables() {
-	for _, v := range j.Inputs.Variables {
-		name, prefixed := strings.CutPrefix(v.Key, rootmodule.EnvPrefix)
-		if !v.ApplyOnly || v.Env != prefixed {
-			continue
-		}
-		if declared, ok := j.stack.Module().Variables[name]; ok && !declared.Ephemeral {
-			j.reportWarning("The apply uses the plan's value of "+name, "To give an input variable an apply-only value, declare it with ephemeral = true.")
-		}
-	}
-}
-
 // configureApply sets the variables of the apply phase. document is the plan's JSON.
 func (j *job) configureApply(document []byte) error {
 	base, err := j.installVariables()
