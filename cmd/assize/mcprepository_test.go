@@ -81,7 +81,7 @@ func TestRepositoryCannotWeakenAssistantPolicy(t *testing.T) {
 	a.writeResource("r", "huge")
 	a.runAsPerson("plan")
 
-	a.write("own.rego", "package main\n\nwarn contains \"own\" if input.missing\n\nexception contains [\"huge\"] if true\n")
+	a.write("own.rego", "package main\n\nwarn contains \"own\" if count(input.resource_changes) > 1\n\nexception contains [\"huge\"] if true\n")
 	a.write("conftest.toml", "policy = \"own.rego\"\nno-fail = true\n")
 	a.expectTool("policy_check", 1, "the server forbids huge")
 
