@@ -127,7 +127,7 @@ e2e: build ## test with the real AWS provider on moto, OpenTofu 1.9 and 1.12, Te
 	@tools/mirror
 	SEED=$(SEED) .bin/gotest -tags integration,e2e -count=1 -vet=off -parallel 4 -timeout 30m ./e2e
 	.bin/gotest -tags integration,e2e -count=1 -run 'Pooler|PgBouncer' ./internal/server/postgres
-	.bin/gotest -tags integration,e2e -count=1 -run 'AgainstTerragrunt|TestUnit' ./internal/repo/terragrunt ./internal/remote/job
+	.bin/gotest -tags integration,e2e -count=1 -run 'AgainstTerragrunt|TestUnit' ./internal/repo/terragrunt ./internal/remote/job ./internal/compat
 	.bin/gotest -tags integration,e2e -count=1 -run PublishedClients ./internal/remote/executor/daytona
 	.bin/e2e/actionlint .github/workflows/*.yml
 	demo/run.sh >/dev/null

@@ -17,10 +17,14 @@ import (
 var (
 	source = flag.String("source", "../..", "the source tree to build and test")
 	record = flag.String("record", "", "first record the fixtures of -source as the release `NAME`")
+	built  = flag.String("binary", "", "the absolute `PATH` of an existing build of -source")
 )
 
 // firstRelease has no remote runs or backups, and its saved plans cannot be applied.
 const firstRelease = "8b3c132"
+
+// secondRelease has no links, checks, Terragrunt units or Explorer.
+const secondRelease = "a8da9d8"
 
 // binary is the assize built from -source.
 var binary string
@@ -35,6 +39,10 @@ func TestMain(m *testing.M) {
 }
 
 func buildAndRun(m *testing.M) (int, error) {
+	if binary = *built; binary != "" {
+		return m.Run(), nil
+	}
+
 	dir, err := os.MkdirTemp("", "assize-compat-")
 	if err != nil {
 		return 1, err

@@ -15,7 +15,6 @@ import (
 	"regexp"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/assize-iac/assize/internal/forge/githubtest"
 	"github.com/assize-iac/assize/internal/server/postgres/postgrestest"
@@ -60,21 +59,19 @@ func (s *session) run(name string) string { return s.readFile(name + ".run") }
 // awaitStatus repeats a command until its JSON object or list of them has the status.
 func (s *session) awaitStatus(line, status string) {
 	s.t.Helper()
-	for deadline := time.Now().Add(5 * time.Minute); ; time.Sleep(500 * time.Millisecond) {
+	s.waitUntil("status "+status+" from assize "+line, func() (any, bool) {
 		out := s.runAssize(line + " --json")
 		for _, document := range decodeAll(s.t, out) {
 			for _, item := range asList(document) {
 				if objectAt(item)["status"] == status {
-					return
+					return out, true
 				} else if objectAt(item)["final"] == true {
 					s.t.Fatalf("assize %s: want status %s:\n%s", line, status, out)
 				}
 			}
 		}
-		if time.Now().After(deadline) {
-			s.t.Fatalf("assize %s: timed out waiting for status %s:\n%s", line, status, out)
-		}
-	}
+		return out, false
+	})
 }
 
 func (s *session) awaitRun(name, status string) {
@@ -106,16 +103,22 @@ func recordRuns(t *testing.T, release string) {
 	stop()
 
 	s.runAssize("server backup backup")
+	s.packServer(database, filepath.Join(release, "runs.zip"))
+}
+
+// packServer archives a stopped server's database together with the session's directory.
+func (s *session) packServer(database, archive string) {
 	s.dumpDatabase(database)
+
 	// A CA expires, and the rest is cache.
 	entries, err := os.ReadDir(filepath.Join(s.dir, "data"))
-	must(t, err)
+	must(s.t, err)
 	for _, entry := range entries {
 		if entry.Name() != "artifacts" && entry.Name() != "admin-token" {
-			must(t, os.RemoveAll(filepath.Join(s.dir, "data", entry.Name())))
+			must(s.t, os.RemoveAll(filepath.Join(s.dir, "data", entry.Name())))
 		}
 	}
-	s.packDirectory(filepath.Join(release, "runs.zip"))
+	s.packDirectory(archive)
 }
 
 func recordFinishedRuns(s *session) {
@@ -172,18 +175,21 @@ func recordAgent(s *session) {
 
 // recordRepository leaves a connected repository with a planned pull request.
 func recordRepository(s *session, github *githubtest.Server) {
-	const backend = "terraform {\n  backend \"local\" {}\n}\n"
 	repository := github.Repository("acme/infra")
 	repository.SetRole("ann", "write")
-	repository.Commit("main", map[string]string{"assize.yaml": "tool: tofu\n", "dns/main.tf": backend + resourceWith("one")})
+	repository.Commit("main", map[string]string{"assize.yaml": "tool: tofu\n", "dns/main.tf": localBackend + resourceWith("one")})
+	s.connectRepository(github)
+	repository.Commit("change", map[string]string{"dns/main.tf": localBackend + resourceWith("two")})
+	repository.Open("ann", "change")
+	s.awaitStatus("rollout list acme/infra", "planned")
+}
+
+func (s *session) connectRepository(github *githubtest.Server) {
 	keys := s.t.TempDir()
 	writeFile(s.t, filepath.Join(keys, "app.pem"), githubtest.PrivateKey())
 	s.writeFile("webhook-secret", github.Forge("").WebhookSecret)
 	s.runAssize(fmt.Sprint("forge add github --url ", github.URL, " --app-id ", githubtest.AppID, " --private-key-file ", keys, "/app.pem --webhook-secret-file webhook-secret"))
 	s.runAssize("repo connect acme/infra")
-	repository.Commit("change", map[string]string{"dns/main.tf": backend + resourceWith("two")})
-	repository.Open("ann", "change")
-	s.awaitStatus("rollout list acme/infra", "planned")
 }
 
 var (
@@ -192,14 +198,19 @@ var (
 	wording = regexp.MustCompile(`^[^=]*(\.hint|\.next_step|\.verdict|\.setup|\.blockers\[\d+\]\.message) = "`)
 )
 
+// addServerValues records the values of a response, without ports and wording.
+func (f facts) addServerValues(t *testing.T, name, text string) {
+	if strings.Contains(text, secretValue) {
+		t.Errorf("%s reveals a sensitive variable", name)
+	}
+
+	f.addValues(t, name, loopbackHost.ReplaceAllString(text, "HOST"))
+	maps.DeleteFunc(f, func(fact string, _ bool) bool { return wording.MatchString(fact) })
+}
+
 func runValues(s *session) facts {
 	f := facts{}
-	add := func(name, text string) {
-		if strings.Contains(text, secretValue) {
-			s.t.Errorf("%s reveals a sensitive variable", name)
-		}
-		f.addValues(s.t, name, loopbackHost.ReplaceAllString(text, "HOST"))
-	}
+	add := func(name, text string) { f.addServerValues(s.t, name, text) }
 	for _, line := range []string{
 		"stack show net", "stack show edge", "variable list net", "policy list base", "policy attachments", "agent pool list", "credential show prod",
 		"signing-key list", "forge list", "repo list", "rollout show acme/infra#1",
@@ -215,7 +226,6 @@ func runValues(s *session) facts {
 	var envelope struct{ Payload []byte }
 	must(s.t, json.Unmarshal([]byte(s.runAssize("run evidence "+s.run("applied"))), &envelope))
 	add("evidence", string(envelope.Payload))
-	maps.DeleteFunc(f, func(fact string, _ bool) bool { return wording.MatchString(fact) })
 	return f
 }
 

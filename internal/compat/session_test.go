@@ -15,6 +15,7 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 )
 
 // A session runs commands in a temporary directory with a clean environment.
@@ -70,6 +71,36 @@ func (s *session) expectOutput(code int, line, want string) {
 	if out, errs := s.exec(code, binary, strings.Fields(line)...); !strings.Contains(out+errs, want) {
 		s.t.Errorf("assize %s: output lacks %q:\n%s%s", line, want, out, errs)
 	}
+}
+
+// expectFile requires a text in a file.
+func (s *session) expectFile(name, want string) {
+	s.t.Helper()
+	if text := s.readFile(name); !strings.Contains(text, want) {
+		s.t.Errorf("%s lacks %q:\n%s", name, want, text)
+	}
+}
+
+func (s *session) waitUntil(what string, check func() (got any, done bool)) {
+	s.t.Helper()
+	for deadline := time.Now().Add(5 * time.Minute); ; time.Sleep(300 * time.Millisecond) {
+		got, done := check()
+		if done {
+			return
+		}
+		if time.Now().After(deadline) {
+			s.t.Fatalf("timed out waiting for %s:\n%+v", what, got)
+		}
+	}
+}
+
+// awaitOutput repeats an assize command line until it prints a text.
+func (s *session) awaitOutput(line, want string) {
+	s.t.Helper()
+	s.waitUntil(want+" from assize "+line, func() (any, bool) {
+		out := s.runAssize(line)
+		return out, strings.Contains(out, want)
+	})
 }
 
 // startServer starts a server on a database and the directory data, and logs in as its administrator.

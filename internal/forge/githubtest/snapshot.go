@@ -19,7 +19,7 @@ type snapshot struct {
 type savedRepository struct {
 	ID     int64
 	Name   string
-	Git    []byte // a stream for git fast-import
+	Git    []byte // a stream for git fast-import, without its last line break
 	Roles  map[string]string
 	Issues []savedIssue
 	Checks []savedCheck
@@ -99,7 +99,7 @@ func Restore(t T, data []byte) (*Server, []*Repository) {
 
 func (r *Repository) restore(saved savedRepository) {
 	r.ID, r.roles = saved.ID, saved.Roles
-	if _, err := r.tryGit(bytes.NewReader(saved.Git), "fast-import", "--quiet"); err != nil {
+	if _, err := r.tryGit(bytes.NewReader(append(saved.Git, '\n')), "fast-import", "--quiet"); err != nil {
 		r.server.t.Fatalf("%v", err)
 	}
 
