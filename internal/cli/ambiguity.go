@@ -15,8 +15,13 @@ import (
 // chooseApply asks whether an apply without arguments means the newest plan or the last rollout, which
 // rolloutArgs select (docs/guides/rollouts.md#which-plans-are-applied). Without an answer it refuses.
 func (g *globals) chooseApply(ctx context.Context, a local.Ambiguity, dir, rolloutArgs string) (newest bool, err error) {
-	situation := fmt.Sprintf("the newest plan is of %s, but the last rollout is still pending, and would destroy or replace %s in %s",
-		a.Newest, problem.Count(a.Objects, "object", "objects"), stack.Abbreviate(a.Destroying, 10))
+	latest := "the newest plan is of " + a.Newest
+	if a.Newest == "" {
+		latest = "the newest plan command did not finish"
+	}
+
+	situation := fmt.Sprintf("%s, but the last rollout is still pending, and would destroy or replace %s in %s",
+		latest, problem.Count(a.Objects, "object", "objects"), stack.Abbreviate(a.Destroying, 10))
 	question := `Enter "rollout" to apply the rollout`
 	hint := "for the rollout: assize apply" + rolloutArgs + inDir(dir) + "; to drop it: assize discard" + inDir(dir)
 	if a.Saved {

@@ -17,6 +17,7 @@ import (
 	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo"
 	drawing "github.com/assize-iac/assize/internal/report/board"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/rollout"
@@ -76,6 +77,11 @@ func newPlanCmd(g *globals) *cobra.Command {
 			o.apply = repeatFlags(cmd, append(evaluationFlagNames(), forgottenNames()...))
 			c.args, o.policies.BaseDir, o.reserve = args, c.dir, reserve.NewReserver(g.Globals)
 			g.passDisabledFlags(cmd, "destroy", "refresh-only")
+			if cfg, err := repo.Settings(c.dir); err == nil { // the plan reports the error
+				if err := local.NotePlanCommand(cfg.Root); err != nil {
+					return err
+				}
+			}
 			if c.ignoreDependents {
 				o.apply += " --ignore-dependents"
 			}

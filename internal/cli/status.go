@@ -99,7 +99,7 @@ func multiStackDir(dir, root string) string {
 	return here
 }
 
-func (g *globals) printStatus(r api.Rollout, dir, plannedOutside string, busy bool) error {
+func (g *globals) printStatus(r api.Rollout, dir string, plannedOutside, busy bool) error {
 	o := drawing.Options{Options: g.PageOptions()}
 	if err := drawing.Record(g.Out, r, o); err != nil {
 		return err
@@ -134,7 +134,7 @@ func printStackHint(r *api.StackResult, kind api.RolloutKind, dir string) {
 const incompleteRollout = "stacks may be missing, because the plan could not read every directory; correct the errors and plan again"
 
 // nextStepHint returns the next command for the rollout as a whole.
-func nextStepHint(r api.Rollout, dir, plannedOutside string) string {
+func nextStepHint(r api.Rollout, dir string, plannedOutside bool) string {
 	ready := func(s api.StackResult) bool {
 		return s.Status == api.StackPlanned || s.Status == api.StackConditional || s.Status == api.StackDeferred
 	}
@@ -144,7 +144,7 @@ func nextStepHint(r api.Rollout, dir, plannedOutside string) string {
 	apply, plan := "assize apply", "assize plan"
 	if holdsConfiguration(dir) { // the root is a stack
 		apply, plan = apply+" --all", plan+" --affected"
-	} else if plannedOutside != "" {
+	} else if plannedOutside {
 		apply += " --all"
 	}
 	switch {

@@ -162,6 +162,7 @@ func TestEveryFieldIsCompared(t *testing.T) {
 	t.Parallel()
 	not := map[string]bool{"Mode": true, "Salt": true, "VarFiles": true, "Files": true, "Flags": true, "Commit": true,
 		"Reads": true, "Generated": true, "Rollout": true, "RolloutVersion": true, "Values": true, "Options": true, // Variables is the digest of Values
+		"Watched": true, "Written": true, // like Reads, they select the files of Inputs
 		"Checks": true, // the verdicts decide
 		"Unit":   true} // nil in this binding; see TestCompareUnit
 	for i := range reflect.TypeFor[api.Binding]().NumField() {

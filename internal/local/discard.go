@@ -4,11 +4,13 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"path/filepath"
 	"slices"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -42,7 +44,18 @@ func (r *Rollout) DiscardPending() (Discarded, error) {
 }
 
 // DiscardAll removes the last rollout and the saved plan of every stack.
-func (r *Rollout) DiscardAll() (Discarded, error) { return r.discardRecord(r.Repository.Keys()) }
+func (r *Rollout) DiscardAll() (Discarded, error) {
+	keys := r.Repository.Keys()
+	for _, dir := range r.Repository.Keys() {
+		if dir.Instance != "" {
+			continue
+		}
+		for _, workspace := range runner.PlannedInstances(filepath.Join(r.Repository.Config.Root, dir.Path)) { // as PATH:WORKSPACE
+			keys = append(keys, stack.Key{Path: dir.Path, Instance: workspace})
+		}
+	}
+	return r.discardRecord(keys)
+}
 
 // discardRecord removes the record last, because it guards any plans that remain.
 func (r *Rollout) discardRecord(keys []stack.Key) (Discarded, error) {

@@ -3,8 +3,6 @@ package local
 import (
 	"encoding/json"
 	"path/filepath"
-	"slices"
-	"strings"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/inventory"
@@ -26,25 +24,10 @@ type footprint struct {
 	Edited  bool        `json:"edited,omitempty"` // the state was edited since, as by an import
 
 	inventory.Objects
-	DeletedFrom []string `json:"deleted_from,omitempty"` // as in [rootmodule.Declared.Blocks]
 }
 
 func newFootprint(k stack.Key, w api.Warrant, p *plan.Plan) footprint {
-	f := footprint{Stack: k.String(), Run: w.Run, Rollout: w.Binding.Rollout, Lineage: w.Binding.State.Lineage, Objects: inventory.ObjectsOfPlan(p)}
-	for i := range p.Changes {
-		if c := &p.Changes[i]; c.Mode == "managed" && c.Action == plan.Delete {
-			f.DeletedFrom = append(f.DeletedFrom, rootBlock(c.Address))
-		}
-	}
-	f.DeletedFrom = slices.Compact(f.DeletedFrom)
-	return f
-}
-
-// rootBlock returns the first two names of an address.
-func rootBlock(address string) string {
-	address, _, _ = strings.Cut(address, "[")
-	names := strings.Split(address, ".")
-	return strings.Join(names[:min(2, len(names))], ".")
+	return footprint{Stack: k.String(), Run: w.Run, Rollout: w.Binding.Rollout, Lineage: w.Binding.State.Lineage, Objects: inventory.ObjectsOfPlan(p)}
 }
 
 func footprintFile(root string, k stack.Key) string {

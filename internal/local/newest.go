@@ -18,7 +18,9 @@ const newestName = "newest.json"
 // that plan failed or has been applied: an apply without arguments is then as likely a slip.
 type newestPlan struct {
 	Rollout string `json:"rollout"`
-	Outside string `json:"outside,omitempty"` // the stack's key; "" if the user has returned to the rollout
+	Outside bool   `json:"outside,omitempty"` // false once the user has returned to the rollout
+	Stack   string `json:"stack,omitempty"`   // "" if the command ended before it had selected any
+	Saved   bool   `json:"saved,omitempty"`   // as the stack's default plan
 }
 
 func writeNewest(root string, n newestPlan) error {
@@ -27,25 +29,33 @@ func writeNewest(root string, n newestPlan) error {
 }
 
 // readNewest reports false if nothing was recorded since the rollout began.
-func readNewest(root string, last api.Rollout) (outside string, ok bool) {
-	var n newestPlan
+func readNewest(root string, last api.Rollout) (n newestPlan, ok bool) {
 	data, err := runner.ReadPrivate(root, newestName)
 	if err != nil || json.Unmarshal(data, &n) != nil || n.Rollout != last.ID {
-		return "", false
+		return newestPlan{}, false
 	}
-	return n.Outside, true
+	return n, true
 }
 
-// PlannedOutside returns the stack of the newest plan if that is not part of the rollout's work, or "".
-func PlannedOutside(root string, last api.Rollout) string {
-	outside, _ := readNewest(root, last)
-	return outside
+// PlannedOutside reports whether the newest plan is not part of the rollout's work.
+func PlannedOutside(root string, last api.Rollout) bool {
+	n, _ := readNewest(root, last)
+	return n.Outside
 }
 
-// noteNewest runs before a plan of one stack.
-func (j *Job) noteNewest(o PlanOptions) error {
-	last, err := LastRollout(j.Config.Root)
+// NotePlanCommand runs before a plan command selects its stacks, in case it gets no further.
+func NotePlanCommand(root string) error {
+	last, err := LastRollout(root)
 	if err != nil { // an apply without arguments fails too
+		return nil
+	}
+	return writeNewest(root, newestPlan{Rollout: last.ID, Outside: true})
+}
+
+// noteNewest runs after a plan of one stack, before the record has its result.
+func (j *Job) noteNewest(o PlanOptions, r PlanResult) error {
+	last, err := LastRollout(j.Config.Root)
+	if err != nil {
 		return nil
 	}
 
@@ -53,31 +63,28 @@ func (j *Job) noteNewest(o PlanOptions) error {
 	isPartial := len(o.Flags.Targets)+len(o.Flags.Exclude) > 0 || o.Flags.RefreshOnly
 	hasWork := result.Status != "" && (rollout.Unfinished(result) || destroying)
 
-	n := newestPlan{Rollout: last.ID}
-	if !hasWork || o.File != "" || isPartial || o.Flags.Destroy != destroying {
-		n.Outside = j.Key.String()
-	}
-	return writeNewest(j.Config.Root, n)
+	return writeNewest(j.Config.Root, newestPlan{Rollout: last.ID, Stack: j.Key.String(), Saved: r.Saved && o.File == "",
+		Outside: !hasWork || o.File != "" || isPartial || o.Flags.Destroy != destroying})
 }
 
 // An Ambiguity keeps an apply without arguments from starting: the newest plan is of one stack, and
 // older plans that it would apply destroy or replace objects.
 type Ambiguity struct {
-	Newest     string
+	Newest     string   // "" if its command failed early
 	Saved      bool     // Newest has a plan to apply
 	Destroying []string // stacks
 	Objects    int
 }
 
 func (a *Ambiguity) add(k stack.Key, s api.Summary) {
-	if s.Destroy+s.Replace > 0 && k.String() != a.Newest {
+	if s.Destroy+s.Replace > 0 && (k.String() != a.Newest || !a.Saved) {
 		a.Destroying, a.Objects = append(a.Destroying, k.String()), a.Objects+max(s.Destroy, s.Replace)
 	}
 }
 
-func newAmbiguity(root, newest string) Ambiguity {
-	k, err := stack.ParseKey(newest)
-	return Ambiguity{Newest: newest, Saved: err == nil && hasPlanFile(root, k)}
+func newAmbiguity(root string, newest newestPlan) Ambiguity {
+	k, err := stack.ParseKey(newest.Stack)
+	return Ambiguity{Newest: newest.Stack, Saved: newest.Saved && err == nil && hasPlanFile(root, k)}
 }
 
 // FindAmbiguity examines an apply of the resumed rollout (docs/guides/rollouts.md#which-plans-are-applied).
@@ -86,10 +93,10 @@ func (r *Rollout) FindAmbiguity(keys []stack.Key) (_ Ambiguity, found bool) {
 	newest, recorded := readNewest(root, r.record.state)
 	if !recorded { // earlier releases left only the plans
 		for _, k := range r.PlannedSince() {
-			newest = k.String()
+			newest = newestPlan{Outside: true, Stack: k.String(), Saved: true}
 		}
 	}
-	if newest == "" {
+	if !newest.Outside {
 		return Ambiguity{}, false
 	}
 
@@ -106,8 +113,9 @@ func (r *Rollout) FindAmbiguity(keys []stack.Key) (_ Ambiguity, found bool) {
 // FindAmbiguity examines an apply in the stack's directory, whose plan may be the last rollout's.
 func (j *Job) FindAmbiguity() (_ Ambiguity, found bool) {
 	last, _ := LastRollout(j.Config.Root) // without one, nothing is pending
-	a := newAmbiguity(j.Config.Root, PlannedOutside(j.Config.Root, last))
-	if a.Newest == "" {
+	newest, _ := readNewest(j.Config.Root, last)
+	a := newAmbiguity(j.Config.Root, newest)
+	if !newest.Outside {
 		return a, false
 	}
 
@@ -120,7 +128,7 @@ func (j *Job) FindAmbiguity() (_ Ambiguity, found bool) {
 // NoteChosen records that the user has asked for the resumed rollout, so that it can be resumed again.
 func (r *Rollout) NoteChosen() error {
 	root := r.Repository.Config.Root
-	if PlannedOutside(root, r.record.state) == "" {
+	if !PlannedOutside(root, r.record.state) {
 		return nil
 	}
 	return writeNewest(root, newestPlan{Rollout: r.record.state.ID})

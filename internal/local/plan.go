@@ -65,14 +65,14 @@ func (p PlanResult) NeedsApply() bool { return p.Changes || p.UpdatesState || p.
 // [run.PolicyError].
 func (j *Job) Plan(ctx context.Context, o PlanOptions) (r PlanResult, err error) {
 	err = j.runAlone(ctx, func() error {
-		if err := j.noteNewest(o); err != nil {
-			return err
-		}
 		if r, err = j.planStack(ctx, o); r.Saved {
 			r.Refusal = j.checkAlone(ctx, r.Warrant, r.Plan, settings.Plan)
 		}
 		return err
 	})
+	if failed := j.noteNewest(o, r); failed != nil {
+		j.warn("cannot record this as the newest plan: " + failed.Error())
+	}
 	switch {
 	case o.File != "":
 	case r.Saved:

@@ -208,6 +208,7 @@ func (j *Job) checkAlone(ctx context.Context, w api.Warrant, p *plan.Plan, mode 
 	}
 	st.setPlan(w, f)
 	st.DestroysAll = st.DestroysAll && affectsDependents(p, w.Summary)
+	s.addWorkspaceDependents(j.Key)
 	s.alone = st.result.Run != w.Run
 	if last.Kind == api.RolloutDestroy && st.isPending() {
 		s.ignoreSkippedUnits()

@@ -13,6 +13,7 @@ import (
 	"sync"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/preview"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
@@ -54,7 +55,7 @@ func (r *Rollout) Plan(ctx context.Context, keys []stack.Key, o PlanOptions) (ap
 		return started, err
 	}
 	p := &planner{
-		options: o, keys: keys, files: files, stacks: r.Repository.Graph, owners: map[stack.State]stack.Key{}, pending: preview.Pending{},
+		options: o, keys: keys, left: r.Repository.LeftStates, files: files, stacks: r.Repository.Graph, owners: map[stack.State]stack.Key{}, pending: preview.Pending{},
 		changed: map[string]bool{}, altered: map[string]bool{}, deferred: map[string]bool{}, observed: map[stack.Key]stack.Observed{},
 	}
 	for _, k := range keys {
@@ -82,6 +83,7 @@ type planner struct {
 	options  PlanOptions
 	files    fs.FS
 	stacks   stack.Graph
+	left     map[stack.Key]stack.State // by renamed stacks
 	owners   map[stack.State]stack.Key // of the rollout's states
 	provider *preview.Provider         // nil in a destroy, where upstream stacks go last
 
@@ -106,6 +108,7 @@ func (p *planner) planInWorkspace(ctx context.Context, j *Job) (api.StackResult,
 
 func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error) {
 	o := p.options
+	o.verify = func(planned *runner.Planned) error { return p.checkStateMoved(j.Key, planned.Plan) }
 	dir, reading, err := p.stateReads(ctx, j)
 	if err != nil {
 		return api.StackResult{}, err
@@ -147,6 +150,17 @@ func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error
 		p.pending.Add(s, planned.Plan, planned.Warrant.Binding.State)
 	}
 	return planned.stackResult(), err // of a plan that needs an override
+}
+
+// checkStateMoved refuses a renamed stack that would create all its resources a second time.
+func (p *planner) checkStateMoved(k stack.Key, planned *plan.Plan) error {
+	was, left := p.left[k]
+	exists := func(c plan.Change) bool { return c.Mode == "managed" && c.Before != nil }
+	if !left || planned.Summary().Create == 0 || slices.ContainsFunc(planned.Changes, exists) {
+		return nil
+	}
+	return problem.New(api.Conflict, "it was renamed, and would start from an empty state instead of %s %s", was.Type, was.ID).
+		WithHint("move the state, or keep its address; to create new resources: assize plan %s", problem.ShellWord(k.String()))
 }
 
 // stateReads returns the tool's directory, relative to the root, and the states that the

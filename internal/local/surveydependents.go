@@ -42,6 +42,21 @@ func (s *survey) ignoreSkippedUnits() {
 	}
 }
 
+// addWorkspaceDependents gives PATH:WORKSPACE, which the graph lacks, the same workspace of each
+// dependent of PATH.
+func (s *survey) addWorkspaceDependents(k stack.Key) {
+	if _, listed := s.repository.Graph.Stack(k); listed || k.Instance == "" {
+		return
+	}
+
+	for _, dependent := range s.repository.Keys() {
+		if slices.Contains(s.findStack(dependent).DependsOn, k.Path) && (dependent.Instance == "" || dependent.Instance == k.Instance) {
+			twin := s.findStack(stack.Key{Path: dependent.Path, Instance: k.Instance})
+			twin.DependsOn = append(twin.DependsOn, k.String())
+		}
+	}
+}
+
 // addEmptyDependents reads the states of the dependents that would refuse a destroy.
 func (s *survey) addEmptyDependents(ctx context.Context) {
 	inUse := 0

@@ -56,6 +56,9 @@ func (s *survey) scannedSharers(st *surveyedStack) []stack.Key {
 	if own.State != (stack.State{}) && own.State != scanned.State {
 		sharers = graph.StateUsers(own.State, st.key)
 	}
+	if st.DestroysAll && (own.State == (stack.State{}) || own.State.Address() == scanned.State.Address()) {
+		sharers = append(sharers, graph.PossibleSharers(st.key)...)
+	}
 	if !listed { // PATH:WORKSPACE is another name for PATH with that workspace selected
 		sharers = slices.DeleteFunc(sharers, func(k stack.Key) bool { return k.Path == st.key.Path })
 	}
@@ -64,7 +67,7 @@ func (s *survey) scannedSharers(st *surveyedStack) []stack.Key {
 	}
 
 	// A CI job for each stack may set its own address, such as TF_HTTP_ADDRESS. The other stacks then
-	// only seem to have that address, so some evidence is needed.
+	// only seem to have that address, and their last plans decide. Without one, nothing may be destroyed.
 	committed, err := s.repository.GraphWithoutEnvironment()
 	if err != nil {
 		return sharers
@@ -73,21 +76,11 @@ func (s *survey) scannedSharers(st *surveyedStack) []stack.Key {
 		with, _ := graph.Stack(k)
 		without, _ := committed.Stack(k)
 		certain := without.NamesState(with.State) || st.workspace != "" && slices.Contains(committed.StateSharers(k), st.key)
-		return !certain && !own.hasStateOf(s.footprintOf(s.findStack(k))) && !s.deletesBlockOf(st, k)
+		if other := s.footprintOf(s.findStack(k)); other.State != (stack.State{}) {
+			return !certain && other.State.Address() != with.State.Address()
+		}
+		return !certain && st.Changes.Destroy == 0
 	})
-}
-
-// deletesBlockOf reports whether a stack's plan deletes a resource that only the other stack declares.
-func (s *survey) deletesBlockOf(st *surveyedStack, other stack.Key) bool {
-	if len(st.footprint.DeletedFrom) == 0 {
-		return false
-	}
-	own, others := s.readDeclared(st.key).Blocks, s.readDeclared(other).Blocks
-	return slices.ContainsFunc(st.footprint.DeletedFrom, func(block string) bool { return others[block] && !own[block] })
-}
-
-func (s *survey) readDeclared(k stack.Key) rootmodule.Declared {
-	return rootmodule.ReadDeclared(filepath.Join(s.repository.Config.Root, k.Path))
 }
 
 // addKeptObjects looks in every stack for the objects that the apply would destroy.

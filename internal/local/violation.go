@@ -70,6 +70,10 @@ func (s *survey) dependentsHint(v rollout.Violation) string {
 		return "assize apply --all destroys the dependents first" + wayOn
 	}
 
+	if _, listed := s.repository.Graph.Stack(s.stacks[v.Stack].key); !listed { // no rollout can name it
+		return "first destroy each of them, with assize plan --destroy KEY and assize apply KEY" + wayOn
+	}
+
 	var destroyed []stack.Key
 	var names []string
 	for _, facts := range s.listFacts() {

@@ -48,6 +48,7 @@ func (r *Repository) Affected(ctx context.Context, ref string) (api.Affected, er
 	}
 	r.changed, r.paths = c.CountedPaths(), changes.Paths
 	leftOut, err := r.leftOutChanges()
+	r.LeftStates = r.Graph.StatesLeftBehind(a.Removed, c.Former)
 	r.Notices = slices.Concat(r.Graph.RemovalNotices(a.Removed, c.Former), r.leftOutByScan(), leftOut)
 	a.Warnings = append(a.Warnings, slices.Concat(warnings, problem.Messages(leftOut), r.unplannedChanges(changes.Paths), r.opaqueReads(a))...)
 	for _, s := range a.Removed {

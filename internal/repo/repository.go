@@ -26,6 +26,9 @@ type Repository struct {
 	Warnings []string         // from selecting stacks; the graph has its own
 	Notices  []problem.Notice // the typed form of the warnings about removed stacks and left-out directories
 
+	// LeftStates is set by [Repository.Affected]; see [stack.Graph.StatesLeftBehind].
+	LeftStates map[stack.Key]stack.State
+
 	// PatternErr is set by [Load] if a policy or exception misses the stacks below a folder.
 	PatternErr error
 

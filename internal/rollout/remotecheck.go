@@ -12,10 +12,11 @@ import (
 
 // Ties are a member's relations to other stacks, for [Check].
 type Ties struct {
-	StateSharers []string    `json:"state_sharers,omitempty"`
-	SharesWith   []string    `json:"shares_with,omitempty"` // from the default branch
-	Dependents   []Dependent `json:"dependents,omitempty"`
-	ImportBlocks []Import    `json:"import_blocks,omitempty"`
+	StateSharers    []string    `json:"state_sharers,omitempty"`
+	PossibleSharers []string    `json:"possible_sharers,omitempty"` // they count for a destroy
+	SharesWith      []string    `json:"shares_with,omitempty"`      // from the default branch
+	Dependents      []Dependent `json:"dependents,omitempty"`
+	ImportBlocks    []Import    `json:"import_blocks,omitempty"`
 
 	AltersOutputs bool `json:"alters_outputs,omitempty"`
 
@@ -77,6 +78,9 @@ func (m *Member) describe(f *StackFacts, selected bool) {
 	unplannedDestroy := m.DestroysAll() && m.Is(v1.StackPending)
 	f.Applies = selected && !m.Linked && (m.HasPlan() || unplannedDestroy)
 	f.StateSharers, f.SharesWith, f.Destroys, f.DestroysAll = m.Ties.StateSharers, m.Ties.SharesWith, m.Ties.Destroyed, m.DestroysAll()
+	if f.DestroysAll {
+		f.StateSharers = slices.Concat(f.StateSharers, m.Ties.PossibleSharers)
+	}
 	if unplannedDestroy {
 		f.Changes.Destroy = 1
 	} else if m.Summary != nil {

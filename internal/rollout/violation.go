@@ -48,9 +48,9 @@ func (v Violation) Message() string {
 // SharingHint returns the fix for a shared state or object, and the setting that allows it. The
 // other violations are resolved with commands, which differ between drivers.
 func (v Violation) SharingHint() string {
-	fix := "give each stack its own backend key, address or workspace"
+	fix := "give each stack its own backend key, address or workspace in its files or settings, and plan both again"
 	if v.Code == SharedObject {
-		fix = "keep each object in one stack, and release it from the other with a removed block that has destroy = false"
+		fix = "keep each object in one stack: give the other a removed block with destroy = false, and plan both again"
 	}
 
 	dir, _, _ := strings.Cut(v.Stack, ":")

@@ -159,7 +159,7 @@ func (s *Stack) checkCloudTool(planFile, output, workspace string) error {
 		requirement, fix = s.tool.choice.Reason+" asks for "+selection.Product(tool), "--tool "+tool+" --tool-version "+versionSetting(pin)
 	case pin.Text == "" || banner[1] != selection.Product(tool) || (selection.Candidate{Requirements: []selection.Requirement{pin}}).Allows(banner[2]):
 		return nil
-	case pin.Kind == selection.FromVersionFile && strings.Contains(output, ", which overrides "): // the server saw the file
+	case pin.Kind == selection.FromVersionFile && strings.Contains(output, ", "+selection.OverridesMarker): // the server saw the file
 		return nil
 	default:
 		requirement, fix = pin.Source+" asks for "+pin.Text, "--tool-version "+versionSetting(pin)

@@ -45,6 +45,17 @@ func PlanFile(dir, instance string) string {
 	return filepath.Join(PrivateDir(dir), planName)
 }
 
+// PlannedInstances returns the instances of the stack in dir that have a default plan file.
+func PlannedInstances(dir string) (names []string) {
+	entries, _ := os.ReadDir(filepath.Join(PrivateDir(dir), instancesName)) // most stacks have none
+	for _, entry := range entries {
+		if pathExists(PlanFile(dir, entry.Name())) {
+			names = append(names, entry.Name())
+		}
+	}
+	return names
+}
+
 // Files returns the two files of a saved plan; file is relative to the stack, "" for the default.
 func (s *Stack) Files(file string) (plan, warrant string) {
 	if plan = filepath.Join(s.homeDir(), planName); file == "" || s.displayPath(file) == plan {

@@ -24,6 +24,7 @@ type Graph struct {
 	byPath      map[string][]int // directory: its stacks
 	needs       [][]need         // by node: its dependencies
 	neededBy    [][]int          // by node: its dependents
+	states      map[State][]int  // address: the stacks that keep their state there
 	users       map[State][]int  // state: the stacks that are known to use it
 	initialised map[State][]int  // likewise, by [Stack.Initialised]
 	modules     modules
@@ -198,7 +199,6 @@ func (g Graph) formatNodes(nodes []int) string {
 // A builder holds a graph under construction.
 type builder struct {
 	Graph
-	states   map[State][]int // address: the stacks that keep their state there
 	listed   map[State][]int // likewise, by [Stack.Declared]
 	declared []int           // node: the last stack that declared it depends on it, or none
 	inferred []int           // node: the last stack that was found to read its state, or none
@@ -210,8 +210,9 @@ type builder struct {
 const none = -1
 
 func newBuilder(s Scanned) (*builder, error) {
-	b := &builder{states: map[State][]int{}, listed: map[State][]int{}, excluded: s.Excluded}
+	b := &builder{listed: map[State][]int{}, excluded: s.Excluded}
 	b.warnings, b.cycles, b.unordered = slices.Clone(s.Notes), map[int]string{}, map[int][]int{}
+	b.states = map[State][]int{}
 	b.possible, b.users, b.initialised = map[int][]int{}, map[State][]int{}, map[State][]int{}
 	for _, text := range s.Warnings {
 		b.warnings = append(b.warnings, Warning{Text: text})

@@ -196,7 +196,7 @@ func (g Graph) describeStateMove(r api.RemovedStack, former []Stack) string {
 		}
 		moved, _ := g.Stack(Key{Path: r.RenamedTo, Instance: old.Key.Instance})
 		was, now := old.State.Address(), moved.State.Address()
-		if was.ID == "" || now.ID == "" || was.Type == "local" || now.Type == "local" {
+		if !was.isInBackend() || !now.isInBackend() {
 			return ""
 		}
 		found = true
@@ -212,3 +212,22 @@ func (g Graph) describeStateMove(r api.RemovedStack, former []Stack) string {
 	}
 	return "move the state too, " + Abbreviate(moves, 3) + ", or its resources will be created again"
 }
+
+// StatesLeftBehind maps each renamed stack whose address in a backend has changed to its former one.
+func (g Graph) StatesLeftBehind(removed []api.RemovedStack, former []Stack) map[Key]State {
+	left := map[Key]State{}
+	for _, r := range removed {
+		for _, old := range former {
+			if r.RenamedTo == "" || old.Key.Path != r.Key && old.Key.String() != r.Key {
+				continue
+			}
+			moved, _ := g.Stack(Key{Path: r.RenamedTo, Instance: old.Key.Instance})
+			if was, now := old.State.Address(), moved.State.Address(); was.isInBackend() && now.isInBackend() && was != now {
+				left[moved.Key] = was
+			}
+		}
+	}
+	return left
+}
+
+func (s State) isInBackend() bool { return s.ID != "" && s.Type != "local" }

@@ -1,6 +1,9 @@
 package stack
 
-import "slices"
+import (
+	"slices"
+	"strings"
+)
 
 // StateSharers returns the other stacks that are known to use k's state, sorted.
 func (g Graph) StateSharers(k Key) []Key {
@@ -27,6 +30,28 @@ func (g Graph) StateUsers(state State, except Key) []Key {
 		}
 	}
 	return keys
+}
+
+const unknownStorePrefix = "unknown:"
+
+// UnknownStore returns the [State.Store] of a stack whose store cannot be determined.
+func UnknownStore(k Key) string { return unknownStorePrefix + k.String() }
+
+// PossibleSharers returns the other stacks that have k's address, where either store is unknown.
+func (g Graph) PossibleSharers(k Key) (keys []Key) {
+	isUnknown := func(s Stack) bool { return strings.HasPrefix(s.State.Store, unknownStorePrefix) }
+	s, _ := g.Stack(k)
+	for _, i := range g.states[s.State.Address().canonical()] {
+		if other := g.stacks[i]; other.Key != k && (isUnknown(s) || isUnknown(other)) {
+			keys = append(keys, other.Key)
+		}
+	}
+	return keys
+}
+
+// NamesState reports whether the known parts of the stack's address single out a state.
+func (s Stack) NamesState(state State) bool {
+	return anyPair(s.stateAddresses(), addressesOf(state), likelyMatch)
 }
 
 func (b *builder) indexState(i int) {

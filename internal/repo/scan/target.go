@@ -81,7 +81,7 @@ func (s *scanner) locateTarget(st *stack.Stack, declared location, t target, wor
 	switch {
 	case st.State == (stack.State{}):
 	case !certain, s.Machine == nil && p.lacksService(t.runDir): // a server has variables for each stack
-		st.State.Store = storeDigest("unknown", st.Key.String())
+		st.State.Store = stack.UnknownStore(st.Key)
 	case recorded != (stack.State{}) && recorded != st.State:
 		// Either init overrode the block, or the block was edited since. Another stack
 		// certainly has the same state only if both addresses agree.

@@ -26,12 +26,7 @@ func (r *selector) addTies() {
 		for _, i := range rootmodule.ReadImports(filepath.Join(r.head.Config.Root, k.Path)) {
 			m.Ties.ImportBlocks = append(m.Ties.ImportBlocks, rollout.Import{Type: i.Type, Object: inventory.Resource{Type: i.Type, ID: i.ID}.Object()})
 		}
-		for _, other := range g.StateSharers(k) {
-			// The server keeps a state for each instance of a directory with the local backend.
-			if stateFile(m.State) == "" || other.Path != k.Path {
-				m.Ties.StateSharers = append(m.Ties.StateSharers, other.String())
-			}
-		}
+		m.Ties.StateSharers, m.Ties.PossibleSharers = sharersOnServer(m, k, g.StateSharers(k)), sharersOnServer(m, k, g.PossibleSharers(k))
 	}
 
 	for _, e := range g.Shape().Edges {
@@ -43,9 +38,21 @@ func (r *selector) addTies() {
 	}
 }
 
+// sharersOnServer omits the other instances of a directory with the local backend, because the server
+// keeps a state for each.
+func sharersOnServer(m *rollout.Member, k stack.Key, sharers []stack.Key) (keys []string) {
+	for _, other := range sharers {
+		if stateFile(m.State) == "" || other.Path != k.Path {
+			keys = append(keys, other.String())
+		}
+	}
+	return keys
+}
+
 // updateSharers corrects the ties of a deleted stack, which are the base commit's, for the stacks that
 // the change has added or given another state.
 func updateSharers(deleted *rollout.Member, changed []*rollout.Member) {
+	deleted.Ties.StateSharers, deleted.Ties.PossibleSharers = slices.Concat(deleted.Ties.StateSharers, deleted.Ties.PossibleSharers), nil
 	for _, other := range changed {
 		sharers := slices.DeleteFunc(deleted.Ties.StateSharers, func(key string) bool { return key == other.Key })
 		if deleted.State.ID != "" && other.State.Address() == deleted.State.Address() {
@@ -95,19 +102,29 @@ func (p *pass) observeDependents(ctx context.Context, r *rollout.Remote) error {
 			continue
 		}
 
-		for i := range m.Ties.Dependents {
-			d := &m.Ties.Dependents[i]
-			d.Empty = d.OnlyServer
-			if id := p.stacks[d.Key].Stack; id != "" && r.Member(d.Key) == nil {
-				empty, seen, err := p.Control.StateIsEmpty(ctx, id)
-				if err != nil {
-					return err
-				}
-				d.Empty = empty || !seen && d.OnlyServer
+		for i, d := range m.Ties.Dependents {
+			if r.Member(d.Key) != nil { // its plan decides
+				continue
 			}
+			empty, err := p.isEmpty(ctx, d)
+			if err != nil {
+				return err
+			}
+			m.Ties.Dependents[i].Empty = empty
 		}
 	}
 	return nil
+}
+
+func (p *pass) isEmpty(ctx context.Context, d rollout.Dependent) (bool, error) {
+	if id := p.stacks[d.Key].Stack; id != "" {
+		empty, seen, err := p.Control.StateIsEmpty(ctx, id)
+		return empty || !seen && d.OnlyServer, err
+	}
+
+	// Its state may be in a stack that the repository has not been allowed to take over.
+	withheld, err := p.Store.WithheldStacks(ctx, p.repository, map[string]string{d.Key: ""})
+	return d.OnlyServer && len(withheld) == 0, err
 }
 
 // observeObjects reads a new plan again only if objects enter or leave its state.

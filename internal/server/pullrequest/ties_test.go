@@ -12,7 +12,7 @@ import (
 
 const localBackend = "terraform {\n  backend \"local\" {}\n}\n"
 
-func newTofuWorld(t *testing.T) *world {
+func newUnreviewedTofuWorld(t *testing.T) *world {
 	return newWorld(t, files{"assize.yaml": "tool: tofu\n"}, func(s *daemon.Settings) { s.Runs.Capacity = 2 })
 }
 
@@ -33,7 +33,7 @@ func TestSharedStateIsRefused(t *testing.T) {
 }
 
 func TestRemovedOutputHoldsItsStack(t *testing.T) {
-	p := newTofuWorld(t).openPull("change", setNet("n2"))
+	p := newUnreviewedTofuWorld(t).openPull("change", setNet("n2"))
 	p.awaitComment("Ready")
 	p.postComment("ann", "assize apply")
 	p.awaitComment("Applied 2")
@@ -53,7 +53,7 @@ import {
   id = "arn:aws:sns:us-east-1:123456789012:orders"
 }
 `
-	w := newTofuWorld(t)
+	w := newUnreviewedTofuWorld(t)
 	p := w.openPull("change", files{"old/main.tf": localBackend + orders})
 	p.awaitComment("Ready")
 	p.postComment("ann", "assize apply")

@@ -33,6 +33,10 @@ type Claim struct {
 	Source string `json:"source,omitempty"`
 }
 
+// OverridesMarker precedes an overridden version file in a run's log. The tool relays nothing but that
+// log to a checkout, so these words are a protocol between releases and must not change.
+const OverridesMarker = "which overrides "
+
 // Input is everything that can select a stack's tool. All fields are optional.
 type Input struct {
 	Files Files
@@ -164,7 +168,7 @@ func (c Choice) Explain(tool string) string {
 		}
 	}
 	if c.Overridden != "" && c.Candidates[0].Tool == tool {
-		parts = append(parts, "which overrides "+c.Overridden)
+		parts = append(parts, OverridesMarker+c.Overridden)
 	}
 	return strings.Join(parts, ", ")
 }
