@@ -122,6 +122,8 @@ type Member struct {
 	// Takeover names the existing server stack that the repository may not use yet, so it has no run.
 	Takeover string `json:"takeover,omitempty"`
 
+	LowersApprovals bool `json:"lowers_approvals,omitempty"` // the change's own settings require fewer
+
 	Ties Ties `json:"ties,omitzero"`
 
 	// Why it is refused.

@@ -165,3 +165,20 @@ func TestNamedCheckPassesOnePullRequest(t *testing.T) {
 	second.awaitCheck("assize/cost", forge.Pending, "")
 	pass(second)
 }
+
+func TestPushKeepsTheApprovalsThatItLowers(t *testing.T) {
+	w := newWorld(t, files{"assize.yaml": oneApproval})
+	tip := w.Commit("main", files{"assize.yaml": policies, "dns/main.tf": stackFile("d2", "")})
+	w.awaitPushRollout(tip, forge.Pending, "Unapplied")
+	if blockers := w.pushRollouts()[0].Blockers; len(blockers) != 1 || blockers[0].What != "review" {
+		t.Errorf("got the blockers %+v, want the missing approval", blockers)
+	}
+}
+
+func TestMergeBeforeTheFirstPlan(t *testing.T) {
+	w := newWorld(t, files{"assize.yaml": policies + "apply: {mode: on_merge, require_approvals: 1}\n"})
+	p := w.openPull("change", setDNS("d2"))
+	w.must(w.Merge(p.number, "bob"))
+	p.expectReply("Apply refused", "have 0")
+	w.expectApplied()
+}

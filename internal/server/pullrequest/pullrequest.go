@@ -99,6 +99,9 @@ func (p *pass) syncRollout(ctx context.Context, commands []command) error {
 		}
 		p.MergeSeen, p.MergeApply = true, r == nil || r.Error != "" || r.Rules.OnMerge
 		p.acceptMergedPlans()
+		if p.comparedWithOwnMerge() {
+			r.Stale = true
+		}
 	}
 	if !pr.Open && !p.MergeApply && (!pr.Merged || r == nil || !r.Rules.OnMerge || r.Status == v1.RolloutClosed) {
 		p.Waiting = nil
@@ -134,6 +137,13 @@ func (p *pass) syncRollout(ctx context.Context, commands []command) error {
 	return p.evaluateGate(ctx, reviews, applies)
 }
 
+// comparedWithOwnMerge reports whether the rollout took the pull request's merge for its base, and so
+// found no change. A forge updates the branch before it marks the pull request as merged.
+func (p *pass) comparedWithOwnMerge() bool {
+	r, merge := p.rollout, p.PullRequest.MergeCommit
+	return p.MergeApply && r != nil && merge != "" && len(r.Members) == 0 && cmp.Or(r.EnvBranch.Base, r.BaseCommit) == merge
+}
+
 func (p *pass) unscannedFork() bool {
 	return p.PullRequest.Fork && !p.PullRequest.Merged && p.ForkScanned != p.PullRequest.Head
 }
@@ -158,7 +168,7 @@ func (p *pass) fetchPullRequest(ctx context.Context, applies []command) (err err
 		return err
 	}
 	p.EnvBase = p.envBranch.Name
-	if r == nil || p.hasCurrentTips() {
+	if pr.Merged || r != nil && p.hasCurrentTips() {
 		return nil
 	}
 	// The new tip may be this pull request's own merge, which must not supply its settings.
@@ -236,7 +246,7 @@ func (p *pass) resolvePullRequest(ctx context.Context) (_ *rollout.Remote, err e
 	pr, r := p.PullRequest, p.rollout
 	// A stack that an earlier commit applied is planned even if the change was reverted.
 	s := selection{Commit: pr.Head, Trusted: p.tip, Diff: true, Named: slices.Concat(p.Requested, p.appliedStacks()), Fork: pr.Fork && !pr.Merged, EnvBranch: p.envBranch}
-	if r != nil && r.EnvBranch.Name != p.envBranch.Name { // it planned the stacks of another branch
+	if r != nil && r.EnvBranch.Name != p.envBranch.Name || p.comparedWithOwnMerge() { // it planned the wrong stacks
 		r = nil
 	}
 	switch {

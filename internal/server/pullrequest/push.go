@@ -46,7 +46,7 @@ type pushRecord struct {
 type pendingStack struct {
 	After       []string      `json:"after,omitempty"`
 	Owners      [][]string    `json:"owners,omitempty"`    // of its changed files
-	Approvals   int           `json:"approvals,omitempty"` // that a merge needed, and may itself have lowered
+	Approvals   int           `json:"approvals,omitempty"` // that a change needed, and may itself have lowered
 	RenamedFrom string        `json:"renamed_from,omitempty"`
 	Source      *mergedSource `json:"source,omitempty"`
 

@@ -32,6 +32,9 @@ func (p *pass) followTip(ctx context.Context) error {
 	for _, m := range found.Members {
 		pending := p.addPending(m.Key)
 		pending.After, pending.Owners = mergeLists(pending.After, m.After), rollout.CombineOwners(pending.Owners, m.Owners)
+		if m.LowersApprovals { // the server may never have seen its pull request
+			pending.Approvals = max(pending.Approvals, *m.Requires.Approvals)
+		}
 		if from := found.Renamed[m.Key]; from != "" {
 			pending.RenamedFrom = from
 		}

@@ -53,6 +53,7 @@ func (r *selector) addRequirements() error {
 		m.Behind = slices.Contains(r.behind, k)
 		m.NewOptions = r.Diff && mixesOptionChanges(trusted, own, r.via[m.Key])
 		q := trusted.Requirements
+		m.LowersApprovals = own.Requirements.Approvals.Value < q.Approvals.Value
 		m.Requires = rollout.Requirements{Approvals: &q.Approvals.Value, Mergeable: q.Mergeable.Value, Checks: q.Checks.Value, ChecksWait: q.ChecksWait.Value,
 			PlanApproval: q.PlanApproval.Value, PlanComment: q.PlanComment.Value, Branch: r.envBranchOf(m.Key)}
 		m.Owners, m.Requires.InvalidLine = r.ownersOf(owners, k)
