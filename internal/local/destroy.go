@@ -65,7 +65,7 @@ func (r *Rollout) findOrdinaryPlan() (ordinary string, replanned []stack.Key) {
 
 func abandonedDestroyError(kept string) error {
 	return problem.New(api.Stale, "the last rollout is a destroy, but %s has since been planned without --destroy", kept).
-		WithHint("to continue the destroy, first run assize plan --destroy %s; to drop it, plan another rollout", kept)
+		WithHint("to continue the destroy, first run assize plan --destroy %s; to drop it, run assize discard", kept)
 }
 
 // checkOneWorkspace refuses a destroy whose directories have selected different workspaces. A

@@ -2,13 +2,16 @@ package local
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -144,12 +147,16 @@ func (r *Rollout) checkApply(ctx context.Context, t task) (*api.Rollout, error) 
 	first := slices.Min(slices.Collect(maps.Keys(errs)))
 	out := r.record.state
 	out.Kind = t.kind
-	out.Stacks = r.newScheduler(t, out).unordered().run(ctx, func(_ context.Context, k stack.Key, _ func(string)) api.StackResult {
+	scheduler := r.newScheduler(t, out).unordered()
+	scheduler.parallel = 1 // reports in order
+	out.Stacks = scheduler.run(ctx, func(_ context.Context, k stack.Key, _ func(string)) api.StackResult {
 		st := s.findStack(k)
 		result := api.StackResult{Stack: st.Key, Status: st.result.Status, Run: st.result.Run, Warrant: st.result.Warrant, SkipReason: st.result.SkipReason}
 		switch err := errs[st.Key]; {
 		case err != nil && st.job != nil:
-			return r.concludeJob(st.job, result, err)
+			if result = r.concludeJob(st.job, result, err); lacksOnlyOverrides(err) {
+				result.Exit = r.Driver.ExitCode(problem.New(api.Refused, "the destroy cannot finish"))
+			}
 		case err != nil:
 			return r.Driver.concludeStack(result, err)
 		case slices.Contains(pending, k):
@@ -159,6 +166,12 @@ func (r *Rollout) checkApply(ctx context.Context, t task) (*api.Rollout, error) 
 	})
 	out.Counts = rollout.Count(out.Stacks)
 	return &out, nil
+}
+
+// lacksOnlyOverrides distinguishes a destroy that is not ready from one that a policy denies.
+func lacksOnlyOverrides(err error) bool {
+	denial, ok := errors.AsType[*run.PolicyError](err)
+	return ok && len(denial.Refusals) > 0 && !slices.ContainsFunc(denial.Refusals, func(n problem.Notice) bool { return n.What != "override" })
 }
 
 // addUnready asks the gate about every stack of a destroy.

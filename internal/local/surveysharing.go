@@ -141,6 +141,11 @@ func (s *survey) addDeclaredImports() {
 // credentials, so that happens only if the stack's last plan had an object that another one destroys,
 // or may have missed it.
 func (s *survey) storedObjects(ctx context.Context, st *surveyedStack, destroyed map[string]string) []string {
+	destroys := func(k stack.Key) bool { return len(s.findStack(k).Destroys) > 0 }
+	if slices.ContainsFunc(s.repository.Graph.StateSharers(st.key), destroys) { // it would read that stack's own state
+		return nil
+	}
+
 	if scanned, _ := s.repository.Graph.Stack(st.key); scanned.State.Type == "local" {
 		if data, err := repo.ReadFile(s.repository.Config.Root, scanned.State.ID); err == nil {
 			if contents, err := inventory.ReadContents(data); err == nil {

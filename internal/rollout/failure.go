@@ -22,8 +22,9 @@ type Failure struct {
 // deferring would let the apply break the reader. Then only failed lookups count.
 func (f Failure) Deferrable() bool {
 	return !slices.ContainsFunc(f.Errors, func(d api.Diagnostic) bool {
-		missingOutput := f.Previewed && d.Summary == "Unsupported attribute"
-		return isStaticError(d) || diagnostic.IsLockConflict(d) || missingOutput || f.Altered && !isLookupError(d)
+		// A preview has every output's name, and drivers defer an unknown count before they ask here.
+		certain := f.Previewed && slices.Contains([]string{"Unsupported attribute", "Invalid count argument", "Invalid for_each argument"}, d.Summary)
+		return isStaticError(d) || diagnostic.IsLockConflict(d) || certain || f.Altered && !isLookupError(d)
 	})
 }
 
