@@ -158,7 +158,7 @@ func TestDestroySparesAnotherStackWithTheSameState(t *testing.T) {
 	p := w.openPull("edit", files{"dns/main.tf": shared + "# an edit\n"})
 	p.awaitChecks(forge.Success, forge.Success)
 	p.postComment("ann", "assize destroy dns", "Planning")
-	p.awaitComment("would destroy the resources of twin", "assize reset dns")
+	p.awaitComment("dns shares its state with twin", "assize reset dns")
 }
 
 func TestMergeAppliesTheDestroyOfADeletedStack(t *testing.T) {
