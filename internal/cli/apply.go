@@ -82,6 +82,8 @@ func newApplyCmd(g *globals) *cobra.Command {
 	}
 	c.addFlags(cmd)
 	c.addDependentsFlag(cmd)
+	cmd.Flags().BoolVar(&c.unnamed, "unnamed", false, "for assize mcp, whose every request has a key: do not take that for naming the stack")
+	cmd.Flag("unnamed").Hidden = true
 	cmd.Flags().BoolVar(&c.all, "all", false, "apply the whole last rollout, even from a stack's directory")
 	o.policies.AddFlags(cmd)
 	o.from.addFlags(cmd)

@@ -33,6 +33,7 @@ type stackSelection struct {
 	quiet    bool                   // show tool and policy output only for failed or refused stacks
 
 	ignoreDependents bool
+	unnamed          bool // the arguments only locate stacks, and lift no refusal
 }
 
 func (c *stackSelection) addFlags(cmd *cobra.Command) {
@@ -49,7 +50,7 @@ func (c *stackSelection) addDependentsFlag(cmd *cobra.Command) {
 // namedKeys returns the arguments that are keys.
 func (c stackSelection) namedKeys() (keys []stack.Key) {
 	for _, arg := range c.args {
-		if k, err := stack.ParseKey(arg); err == nil && !stack.IsPattern(arg) {
+		if k, err := stack.ParseKey(arg); err == nil && !stack.IsPattern(arg) && !c.unnamed {
 			keys = append(keys, k)
 		}
 	}

@@ -100,7 +100,7 @@ func (r *rolloutCommand) destroyStacks(ctx context.Context, o destroyOptions) er
 	r.warnRootOnly("not destroyed", "assize destroy --all")
 	if !o.yes && !g.CanPrompt() {
 		return problem.New(api.Invalid, "cannot ask for confirmation: standard input is not a terminal").
-			WithHint("--yes, or in two steps: assize plan --destroy, then assize apply")
+			WithHint("--yes, or in two steps: assize plan --destroy%s, then assize apply%[1]s", quoteAll(r.choice.args...))
 	}
 	r.continues = true
 	planned, err := r.planStacks(ctx, keys, o.plan)

@@ -150,7 +150,7 @@ func NoPlan(last api.StackResult) error {
 		return problem.New(api.Unavailable, "its apply started (%s), but the outcome is unknown; it may still be running", last.Run).
 			WithAction(problem.Plan.Action())
 	case last.Deferred != nil:
-		return problem.New(api.Stale, "it is deferred until after the apply of %s", strings.Join(last.Upstream, " and ")).
+		return problem.New(api.Stale, "it was deferred until after the apply of %s, and has no plan", strings.Join(last.Upstream, " and ")).
 			WithHint("assize apply, without naming stacks")
 	case len(last.Upstream) > 0:
 		return problem.New(api.Stale, "its plan is conditional on upstream stacks that have not been applied").

@@ -139,7 +139,7 @@ func (s *server) handleApply(ctx context.Context, req *mcp.CallToolRequest, in P
 	if err := cmp.Or(at.checkExists(), s.policies.verifyCopies()); err != nil {
 		return nil, Outcome{}, err
 	}
-	args := append([]string{"apply"}, s.policies.policyFlags()...)
+	args := append([]string{"apply", "--unnamed"}, s.policies.policyFlags()...)
 	if in.Name != "" {
 		args = append(args, at.file)
 	}
