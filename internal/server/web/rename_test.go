@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/control"
@@ -20,6 +21,10 @@ func TestEveryStackFormHasItsID(t *testing.T) {
 	f := newFixture(t)
 	ids := f.seedPages()
 	attachment := f.owner.submitForm(network+"/policies/attach", "version", ids["version"], "enforcement", "advisory").findSubmatch(`detach=(\w+)`)
+	repository := forge.Repository{ID: ids["repository"], Organisation: f.org.ID, Project: f.org.Project, Name: "acme/infra"}
+	_, err := f.store.EnsureRepositoryStacks(t.Context(), repository, map[string]string{"wanted": f.stack.Name}) // asks for a takeover
+	f.must(err)
+
 	var pages strings.Builder
 	for _, path := range []string{"", "/settings", "/sharing", "/quarantine", "/policies?detach=" + attachment, "/states/" + ids["state"] + "?from=current",
 		"/variables", "/variables/" + ids["variable"], "/notifications", "/notifications/" + ids["notification"]} {
