@@ -11,7 +11,9 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-const footprintName = "footprint.json"
+// footprintName has no extension. The file is there during the next plan, where a fileset of
+// **/*.json would list it.
+const footprintName = "footprint"
 
 // A footprint records the state and the objects of a stack's newest plan, without any value. It
 // outlives the plan, so that the rollout check knows which other states are worth reading.
