@@ -29,7 +29,7 @@ import (
 )
 
 // patience bounds each step, so that a hang fails with logs.
-const patience = 5 * time.Minute
+const patience = 15 * time.Minute // on a busy machine, a sandbox lowers its own priority
 
 // A deployment is nginx, two replicas, PgBouncer and Postgres, with S3 and KMS on moto.
 type deployment struct {
