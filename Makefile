@@ -123,7 +123,7 @@ race: go-version ## run the tests of the concurrent packages with the race detec
 
 e2e: build ## test with the real AWS provider on moto, OpenTofu 1.9 and 1.12, Terraform 1.15, nginx, PgBouncer, Gitea and Chromium; needs micromamba and Node.js
 	@tools/install providers moto nginx pgbouncer tofu-1.9 terraform-1.15 terragrunt-1.0 act actionlint docker-compose gitea tflint checkov github-openapi chromium node_modules
-	@tools/build $(RUN_TOOLS) gotest postgres
+	@tools/build $(RUN_TOOLS) gotest postgres terraform-provider-time
 	@tools/mirror
 	SEED=$(SEED) .bin/gotest -tags integration,e2e -count=1 -vet=off -parallel 4 -timeout 30m ./e2e
 	.bin/gotest -tags integration,e2e -count=1 -run 'Pooler|PgBouncer' ./internal/server/postgres
