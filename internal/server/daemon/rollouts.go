@@ -7,13 +7,16 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/server/commits"
 	"github.com/assize-iac/assize/internal/server/pullrequest"
 )
 
 func (s *Server) newRolloutEngine(outbound http.RoundTripper) *pullrequest.Engine {
 	o := s.settings.Runs
-	return &pullrequest.Engine{Control: s.control, Store: s.store, Outbound: outbound, Policies: o.Engines, Log: s.log, Metrics: s.metrics.registry,
-		Dir: filepath.Join(s.settings.Data, "runs", "mirrors"), Host: strings.TrimPrefix(s.URL(), "https://"), Poll: o.Poll}
+	mirrors := &commits.Mirrors{Control: s.control, Store: s.store, Outbound: outbound, Policies: o.Engines, Log: s.log,
+		Dir: filepath.Join(s.settings.Data, "runs", "mirrors")}
+	return &pullrequest.Engine{Control: s.control, Store: s.store, Mirrors: mirrors, System: pullrequest.RealSystem(), Log: s.log,
+		Metrics: pullrequest.RegisterMetrics(s.metrics.registry, s.store), Host: strings.TrimPrefix(s.URL(), "https://"), Poll: o.Poll}
 }
 
 // startRollouts starts the pull request engine, until ctx ends.

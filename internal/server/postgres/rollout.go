@@ -27,13 +27,36 @@ func rolloutCall(who identity.Principal, action string, needs identity.Permissio
 const sqlRollout = `
 	SELECT record, members, number FROM rollouts WHERE id = @id`
 
-// Rollout returns a rollout and its repository.
-func (v *View) Rollout(ctx context.Context, who identity.Principal, id string) (*rollout.Remote, forge.Repository, error) {
+func scanRollout(row pgx.Row) (*rollout.Remote, error) {
 	r := &rollout.Remote{}
-	if err := v.tx.QueryRow(ctx, sqlRollout, pgx.NamedArgs{"id": id}).Scan(r, &r.Members, &r.Number); err != nil {
-		return nil, forge.Repository{}, err
+	if err := row.Scan(r, &r.Members, &r.Number); err != nil {
+		return nil, err
 	}
 	r.DecodeLegacy()
+	return r, nil
+}
+
+// StoredRollout returns a rollout for the server's own use.
+func (s *Store) StoredRollout(ctx context.Context, id string) (*rollout.Remote, error) {
+	r, err := scanRollout(s.pool.QueryRow(ctx, sqlRollout, pgx.NamedArgs{"id": id}))
+	return r, translateError(err)
+}
+
+// ConnectedRepository returns a repository for the server's own use.
+func (s *Store) ConnectedRepository(ctx context.Context, id string) (repository forge.Repository, err error) {
+	err = s.Lookup(ctx, func(v *View) (err error) {
+		repository, err = v.Repository(ctx, Server(), id)
+		return err
+	})
+	return repository, err
+}
+
+// Rollout returns a rollout and its repository.
+func (v *View) Rollout(ctx context.Context, who identity.Principal, id string) (*rollout.Remote, forge.Repository, error) {
+	r, err := scanRollout(v.tx.QueryRow(ctx, sqlRollout, pgx.NamedArgs{"id": id}))
+	if err != nil {
+		return nil, forge.Repository{}, err
+	}
 	repository, err := v.Repository(ctx, who, r.Repository)
 	if err != nil {
 		return nil, forge.Repository{}, err

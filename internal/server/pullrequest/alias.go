@@ -2,7 +2,6 @@ package pullrequest
 
 import (
 	"context"
-	"slices"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
@@ -16,21 +15,7 @@ func (p *pass) findAlias(ctx context.Context, alias string) (string, error) {
 	if _, err := p.fetchRefs(ctx); err != nil {
 		return "", err
 	}
-	var found []string
-	err := p.withMirror(ctx, func(m *mirror) error {
-		if _, err := p.checkoutTrusted(ctx, m, selection{Trusted: p.tip, Diff: true}); err != nil {
-			return err
-		}
-		found = slices.DeleteFunc(p.knownKeys(), func(key string) bool {
-			k, err := stack.ParseKey(key)
-			if err != nil {
-				return true
-			}
-			declared, err := m.base.Declared(k)
-			return err != nil || !slices.Contains(declared.Aliases, alias)
-		})
-		return nil
-	})
+	found, err := p.source.FindAlias(ctx, p.tip, alias, p.knownKeys())
 	switch {
 	case err != nil && (ctx.Err() != nil || control.Retryable(err)):
 		return "", err

@@ -39,18 +39,18 @@ func (p *pass) autoMerge(ctx context.Context) error {
 	}
 	m := &p.Merge
 	if p.review == nil { // this pass has not read the forge; one that is due will
-		p.scheduleAfter(time.Until(m.Next))
+		p.scheduleAfter(m.Next.Sub(p.System.Now()))
 		return nil
 	}
 	refusals, err := p.tryMerge(ctx)
 	if err != nil {
 		return err
 	}
-	m.Next = time.Now().Add(min(time.Second<<min(m.Attempts, 16), rereadPolls*p.Poll))
+	m.Next = p.System.Now().Add(min(time.Second<<min(m.Attempts, 16), rereadPolls*p.Poll))
 	m.Attempts++
-	p.scheduleAfter(time.Until(m.Next))
+	p.scheduleAfter(m.Next.Sub(p.System.Now()))
 	// The forge may need a moment to notice the check, so only a repeated refusal is reported.
-	reasons := shortDigest(problem.Refusals(refusals))
+	reasons := rollout.ShortDigest(problem.Refusals(refusals))
 	if len(refusals) > 0 && reasons == m.Refused && reasons != m.Reported {
 		m.Reported = reasons
 		p.queueReply("**Applied, but not merged.** Assize keeps trying until the next push; you can also merge it yourself.\n\n" + report.GateRefusals(problem.Refusals(refusals)))

@@ -7,7 +7,6 @@ import (
 	"maps"
 	"slices"
 	"strings"
-	"time"
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
@@ -28,7 +27,7 @@ func (p *pass) reconcileRepository(ctx context.Context) error {
 		return err
 	} else if scanned != p.tip || len(p.subject.Commands) > 0 { // a command follows an allowed takeover
 		p.progress.Consumed = len(p.subject.Commands)
-		if broken = p.withMirror(ctx, func(m *mirror) error { return p.scanDefaultBranch(ctx, m) }); broken != nil && control.Retryable(broken) {
+		if broken = p.scanDefaultBranch(ctx); broken != nil && control.Retryable(broken) {
 			return broken
 		}
 	}
@@ -38,7 +37,7 @@ func (p *pass) reconcileRepository(ctx context.Context) error {
 	if err := p.announcePush(ctx); err != nil {
 		return err
 	}
-	if now := time.Now(); !p.NextDrift.IsZero() && !now.Before(p.NextDrift) {
+	if now := p.System.Now(); !p.NextDrift.IsZero() && !now.Before(p.NextDrift) {
 		if err := p.Store.QueueSubject(ctx, p.repository.ID, v1.RolloutDrift, rollout.Command{Verb: "plan"}); err != nil {
 			return err
 		}
@@ -52,41 +51,33 @@ func (p *pass) reconcileRepository(ctx context.Context) error {
 	return cmp.Or(broken, unannounced)
 }
 
-func (p *pass) scanDefaultBranch(ctx context.Context, m *mirror) error {
-	if err := p.checkoutBase(ctx, m, p.tip); err != nil {
-		return err
-	}
-	base, err := p.scanRepository(ctx, m, scanRequest{selection: selection{Trusted: p.tip}})
+func (p *pass) scanDefaultBranch(ctx context.Context) error {
+	claims, err := p.readClaims(ctx)
 	if err != nil {
 		return err
 	}
-	if schedule := m.base.Settings.Drift.Schedule.Value; schedule != p.Schedule {
-		p.Schedule, p.NextDrift = schedule, settings.NextDrift(schedule, time.Now())
+	branch, err := p.source.ScanBranch(ctx, p.tip, claims)
+	if err != nil {
+		return err
 	}
-	wanted := p.workspaceNames(base.States)
-	if m.baseMissing != nil { // the graph is incomplete, so the next pass scans again
+	if branch.DriftSchedule != p.Schedule {
+		p.Schedule, p.NextDrift = branch.DriftSchedule, settings.NextDrift(branch.DriftSchedule, p.System.Now())
+	}
+
+	wanted := p.workspaceNames(branch.States)
+	if branch.Missing != nil { // the next pass scans again
 		_, err = p.Store.EnsureRepositoryStacks(ctx, p.repository, wanted)
-		return cmp.Or(err, m.baseMissing)
+		return cmp.Or(err, branch.Missing)
 	}
 	if err := p.Store.UnlinkRepositoryStacks(ctx, p.repository.ID, wanted); err != nil {
 		return err
 	}
 	_, err = p.Store.EnsureRepositoryStacks(ctx, p.repository, wanted)
-	warmErr := p.warmHead(ctx, m)
 	saveErr := p.saveSubject(ctx)
-	if err := cmp.Or(err, warmErr, saveErr); err != nil {
+	if err := cmp.Or(err, saveErr); err != nil {
 		return err
 	}
-	return p.Store.SaveGraph(ctx, p.repository.ID, p.tip, *base.Graph)
-}
-
-// warmHead checks out the default branch, so that the next pull request writes few files.
-func (p *pass) warmHead(ctx context.Context, m *mirror) error {
-	snapshot, _, err := p.fetchSnapshot(ctx, m, p.tip)
-	if err == nil {
-		_, err = m.Checkout(ctx, "head", snapshot)
-	}
-	return err
+	return p.Store.SaveGraph(ctx, p.repository.ID, p.tip, branch.Graph)
 }
 
 // pollPullRequests schedules those that differ from what was last read, or all of them
@@ -106,8 +97,8 @@ func (p *pass) pollPullRequests(ctx context.Context) error {
 			return k.Number == pr.Number && k.Head == pr.Head && k.Updated.Equal(pr.Updated)
 		})
 	}
-	for number, yes := range changed {
-		if yes {
+	for _, number := range slices.Sorted(maps.Keys(changed)) {
+		if changed[number] {
 			hintErr := p.Store.QueueReconcile(ctx, p.repository.ID, forge.Hint{PullRequest: number})
 			err = cmp.Or(err, hintErr)
 		}
@@ -123,11 +114,7 @@ func (p *pass) pollPullRequests(ctx context.Context) error {
 // pollMergeQueue schedules new merge groups. The forge must confirm each one: its checks
 // pass without an apply, so a branch that merely has the right name must not get them.
 func (p *pass) pollMergeQueue(ctx context.Context, queue forge.MergeQueue) error {
-	var branches map[string]string
-	err := p.withRemote(ctx, func(m *mirror, address, branch string) (err error) {
-		branches, err = m.Branches(ctx, address, "gh-readonly-queue/"+branch)
-		return err
-	})
+	branches, err := p.source.MergeGroups(ctx)
 	if err != nil || len(branches) == 0 || maps.Equal(branches, p.MergeGroups) {
 		return err
 	}
@@ -166,11 +153,11 @@ func (p *pass) reconcileBranch(ctx context.Context, ref string) error {
 	} else if !wanted {
 		return nil
 	}
-	commits, err := p.fetchRefs(ctx, refs...)
-	if err != nil || !wanted && r.Commit == commits[0] {
+	fetched, err := p.fetchRefs(ctx, refs...)
+	if err != nil || !wanted && r.Commit == fetched[0] {
 		return err
 	}
-	s := selection{Commit: commits[0], Trusted: p.tip, Diff: refs != nil, Named: p.Requested}
+	s := rollout.Selection{Commit: fetched[0], Trusted: p.tip, Diff: refs != nil, Named: p.Requested}
 	if p.kind == v1.RolloutDrift {
 		s.Named = []string{"**"}
 	}

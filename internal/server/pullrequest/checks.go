@@ -73,9 +73,9 @@ func checkDigest(rolloutID string, c forge.Check) string {
 		c.Summary = ""
 	}
 	if len(c.Annotations) > 0 {
-		return shortDigest(rolloutID, c.State, c.Title, c.Annotations)
+		return rollout.ShortDigest(rolloutID, c.State, c.Title, c.Annotations)
 	}
-	return shortDigest(rolloutID, c.State, c.Title, c.Summary)
+	return rollout.ShortDigest(rolloutID, c.State, c.Title, c.Summary)
 }
 
 // namedChecks returns one check per name. all is sorted by name.

@@ -2,26 +2,16 @@ package pullrequest
 
 import (
 	"context"
-	"maps"
+	"errors"
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/repo"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/server/commits"
+	"github.com/assize-iac/assize/internal/server/linkfollow"
 	"github.com/assize-iac/assize/internal/server/postgres"
-	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/vcs"
 )
-
-// claims are the directories and states that linked stacks take from a repository's own stacks, so that no
-// directory and no state has two identities (docs/guides/vcs.md#directories-of-linked-stacks).
-type claims struct {
-	Directories []string
-	Names       []string // of the linked stacks, in lower case
-	Host        string   // of this server
-}
 
 // readLinks returns the repository's links. A pass reads them once.
 func (p *pass) readLinks(ctx context.Context) (_ []postgres.VCSLink, err error) {
@@ -37,8 +27,8 @@ func (p *pass) linkedStacks() []postgres.VCSLink {
 	return slices.DeleteFunc(slices.Clone(p.links), func(l postgres.VCSLink) bool { return l.Kind() != vcs.Stack })
 }
 
-func (p *pass) readClaims(ctx context.Context) (claims, error) {
-	c := claims{Host: p.Host}
+func (p *pass) readClaims(ctx context.Context) (commits.Claims, error) {
+	c := commits.Claims{Host: p.Host}
 	_, err := p.readLinks(ctx)
 	for _, l := range p.linkedStacks() {
 		if l.Rival == "" {
@@ -48,55 +38,57 @@ func (p *pass) readClaims(ctx context.Context) (claims, error) {
 	return c, err
 }
 
-func (c claims) hasDirectory(dir string) bool { return slices.Contains(c.Directories, dir) }
-
-// coversStack reports whether a stack is in a claimed directory or has a linked stack's state.
-func (c claims) coversStack(key string, state stack.State) bool {
-	dir, _, _ := strings.Cut(key, ":")
-	return c.hasDirectory(dir) || slices.Contains(c.Names, strings.ToLower(workspaceName(c.Host, state)))
-}
-
-// dropClaimed deselects the stacks that belong to linked ones.
-func (r *selector) dropClaimed() {
-	for _, key := range slices.Sorted(maps.Keys(r.via)) {
-		k, _ := stack.ParseKey(key) // keys from the scan are valid
-		s, _ := r.head.Graph.Stack(k)
-		if !r.Claims.coversStack(key, s.State) {
-			continue
-		}
-		delete(r.via, key)
-		if r.Open {
-			r.out.warn(problem.Notice{Code: rollout.Claimed, Subject: k.Path,
-				Message: k.Path + " is not planned: it belongs to a linked stack whose settings exclude this change; see assize repo links"})
+// reconcileLinks starts the runs and publishes the versions that pushes ask for (docs/guides/vcs.md).
+func (p *pass) reconcileLinks(ctx context.Context) (err error) {
+	s := &p.Linked
+	f := linkfollow.Follower{Record: s, Store: p.Store, Control: p.Control, Repository: p.repository, Source: p.source, Now: p.System.Now()}
+	if p.subject.Hinted || !s.Next.IsZero() && !f.Now.Before(s.Next) {
+		if err = p.settleClaims(ctx); err == nil {
+			err = f.FollowLinks(ctx, p.links, p.Poll)
 		}
 	}
-}
+	if !s.Next.IsZero() {
+		p.scheduleAfter(s.Next.Sub(p.System.Now()))
+	}
 
-// ignoreClaimed keeps the comparison from treating a claimed directory as a stack that was
-// hidden or forgotten: it needs no backend. It returns the base to compare with.
-func (r *selector) ignoreClaimed() *repo.Repository {
-	if len(r.Claims.Directories) == 0 {
-		return r.base
-	}
-	r.head.Scan.Stateless = slices.DeleteFunc(r.head.Scan.Stateless, r.Claims.hasDirectory)
-	for dir, callers := range r.head.Scan.StatelessCallers {
-		r.head.Scan.StatelessCallers[dir] = slices.DeleteFunc(slices.Clone(callers), r.Claims.hasDirectory)
-	}
-	base, root := *r.base, *r.base.Config.Settings
-	root.Stacks.Exclude = slices.Clone(root.Stacks.Exclude)
-	literal := strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`, "{", `\{`)
-	for _, dir := range r.Claims.Directories {
-		root.Stacks.Exclude = append(root.Stacks.Exclude, literal.Replace(dir))
-	}
-	base.Config.Settings = &root
-	return &base
-}
-
-// dropClaimedResults removes what a scan says about linked stacks as if they were the repository's.
-func (r *selector) dropClaimedResults() {
-	maps.DeleteFunc(r.out.States, r.Claims.coversStack)
-	r.out.Removed = slices.DeleteFunc(r.out.Removed, func(s api.RemovedStack) bool { return r.Claims.coversStack(s.Key, stack.State{}) })
-	r.out.Warnings, r.out.Notices = problem.Retract(r.out.Warnings, r.out.Notices, func(n problem.Notice) bool {
-		return (n.Code == stack.Moved || n.Code == repo.LeftOut) && r.Claims.coversStack(n.Subject, stack.State{})
+	unpublished := f.PublishPushes(ctx, func(commit string, c forge.Check) error {
+		if err := p.client.SetCheck(ctx, commit, c); p.worthRetrying(err) {
+			return err
+		}
+		return nil
 	})
+	return errors.Join(err, unpublished, p.saveSubject(ctx))
+}
+
+// settleClaims takes the linked stacks' directories from the repository's own stacks, and
+// has the open pull requests planned accordingly.
+func (p *pass) settleClaims(ctx context.Context) error {
+	if _, err := p.readLinks(ctx); err != nil {
+		return err
+	}
+	var stacks, directories []string
+	for _, l := range p.linkedStacks() {
+		if l.Rival == "" {
+			stacks, directories = append(stacks, l.Target), append(directories, l.Spec.Directory)
+		}
+	}
+	if len(stacks) > 0 {
+		if err := p.Store.ReleaseToLinks(ctx, p.repository, stacks, directories); err != nil {
+			return err
+		}
+	}
+	if p.linksDigest() == p.Linked.Digest {
+		return nil
+	}
+	open, err := p.Store.KnownPullRequests(ctx, p.repository.ID)
+	if err != nil {
+		return err
+	}
+	for _, pr := range open {
+		if err := p.Store.QueueReconcile(ctx, p.repository.ID, forge.Hint{PullRequest: pr.Number}); err != nil {
+			return err
+		}
+	}
+	p.Linked.Digest = p.linksDigest()
+	return nil
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 const (
@@ -44,14 +45,14 @@ func (p *pass) readCommands(ctx context.Context, lastRead time.Time) (commands [
 	users := p.newPeople(ctx)
 	authorise := func(c rollout.Command, from forge.Comment) bool {
 		accepted := p.admitCommand(users, from)
-		p.metrics.commands.WithLabelValues(c.Verb, strconv.FormatBool(accepted)).Inc()
+		p.Metrics.commands.WithLabelValues(c.Verb, strconv.FormatBool(accepted)).Inc()
 		p.progress.Commands = append(p.progress.Commands, postgres.AuditedCommand{Command: c, Login: from.Author, Accepted: accepted})
 		return accepted
 	}
 	for _, c := range p.subject.Commands {
 		if c.Verb == verbRewriteChecks {
 			p.Published.Checks = nil
-		} else if c.RerunBy == "" || authorise(c, forge.Comment{Author: c.RerunBy, Created: time.Now()}) {
+		} else if c.RerunBy == "" || authorise(c, forge.Comment{Author: c.RerunBy, Created: p.System.Now()}) {
 			commands = append(commands, command{Command: c})
 		}
 	}
@@ -63,7 +64,7 @@ func (p *pass) readCommands(ctx context.Context, lastRead time.Time) (commands [
 		}
 		p.LastComment = max(p.LastComment, comment.ID)
 		c, ok := rollout.ParseCommand(comment.Body)
-		switch old := time.Since(comment.Created) > commandAgeMax; {
+		switch old := p.System.Now().Sub(comment.Created) > commandAgeMax; {
 		case !ok && isNew && !old:
 			p.replyToAtlantis(comment.Body)
 		case !ok || old && !isNew:
@@ -276,9 +277,9 @@ func (p *pass) projectKey(ctx context.Context, project rollout.Project) (string,
 // patterns that match nothing.
 func chooseKeys(keys, patterns []string) (chosen, unknown []string) {
 	unknown = slices.DeleteFunc(slices.Clone(patterns), func(pattern string) bool {
-		return slices.ContainsFunc(keys, func(key string) bool { return matchesStack(pattern, key) })
+		return slices.ContainsFunc(keys, func(key string) bool { return stack.Selects(pattern, key) })
 	})
 	return slices.DeleteFunc(keys, func(key string) bool {
-		return len(patterns) > 0 && !slices.ContainsFunc(patterns, func(pattern string) bool { return matchesStack(pattern, key) })
+		return len(patterns) > 0 && !slices.ContainsFunc(patterns, func(pattern string) bool { return stack.Selects(pattern, key) })
 	}), unknown
 }

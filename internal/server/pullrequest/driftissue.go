@@ -10,6 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
+	"github.com/assize-iac/assize/internal/rollout"
 )
 
 const (
@@ -76,11 +77,11 @@ func (p *pass) publishIssues(ctx context.Context) error {
 
 func (p *pass) issueUpdates() []issueUpdate {
 	r := p.rollout
-	updates := []issueUpdate{{key: wholeCheck, changes: shortDigest(r.Error),
+	updates := []issueUpdate{{key: wholeCheck, changes: rollout.ShortDigest(r.Error),
 		Issue: forge.Issue{Title: "Drift check failed", Body: report.DriftCheckIssue(r.Rollout), Closed: r.Error == ""}}}
 	for _, m := range r.Members {
 		name := report.Code(page.Clip(m.Key, 150))
-		u := issueUpdate{key: m.Key, changes: shortDigest(m.Changes),
+		u := issueUpdate{key: m.Key, changes: rollout.ShortDigest(m.Changes),
 			Issue: forge.Issue{Title: "Drift in " + name, Body: report.DriftIssue(r.Rollout, m.RolloutStack), Closed: m.Is(api.StackUnchanged)}}
 		if m.Is(api.StackFailed) {
 			u.Title, u.changes = "Drift check failed for "+name, checkFailed

@@ -8,34 +8,24 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"net/http"
 	"runtime/debug"
-	"sync"
 	"time"
 
-	"github.com/prometheus/client_golang/prometheus"
-
-	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
 // An Engine is one replica's share of the work. Set the exported fields, then call Run.
 type Engine struct {
-	Control  *control.Control
-	Store    *postgres.Store
-	Outbound http.RoundTripper // for Git
-	Policies []policy.Engine
-	Log      *slog.Logger
-	Metrics  prometheus.Registerer
+	Control Control
+	Store   Store
+	Mirrors Mirrors
+	System  System
+	Log     *slog.Logger
+	Metrics *Metrics
 
-	Dir  string        // for mirrors
 	Host string        // of this server, as a cloud block names it
 	Poll time.Duration // between searches for lost events
-
-	mirrors  sync.Map // by repository ID
-	scanners [scannersMax]scanner
-	metrics  metrics
 }
 
 const (
@@ -46,7 +36,6 @@ const (
 
 // Run reconciles subjects until ctx ends.
 func (e *Engine) Run(ctx context.Context) {
-	e.registerMetrics()
 	wake, stop := e.Store.Listen(postgres.SubjectsTopic)
 	defer stop()
 	busy, done := 0, make(chan struct{})
@@ -75,9 +64,7 @@ func (e *Engine) Run(ctx context.Context) {
 	for ; busy > 0; busy-- {
 		<-done
 	}
-	for i := range e.scanners {
-		e.scanners[i].close()
-	}
+	e.Mirrors.Close()
 }
 
 // workOnSubject reconciles a subject under its lease, and schedules the next time.
@@ -96,20 +83,31 @@ func (e *Engine) workOnSubject(running context.Context, s postgres.Subject) {
 			}
 		}
 	}()
-	p, started := &pass{Engine: e, subject: s}, time.Now()
+	started := time.Now()
 	failure, result := "", "ok"
-	if err := withRecovery(func() error { return p.reconcileSubject(ctx) }); err != nil {
-		failure, result, p.next = control.Describe(err), "error", min(time.Second<<min(s.Failures, 8), 4*e.Poll)
-		if running.Err() == nil {
-			e.Log.Warn("cannot reconcile rollouts", "repository", p.repository.Name, "subject", s.Name, "error", err, "cause", errors.Unwrap(err))
-		}
+	next, err := e.Reconcile(ctx, s)
+	if err != nil {
+		failure, result = control.Describe(err), "error"
 	}
-	e.metrics.passes.WithLabelValues(result).Observe(time.Since(started).Seconds())
+	e.Metrics.passes.WithLabelValues(result).Observe(time.Since(started).Seconds())
+
 	release, stop := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 	defer stop()
-	if err := e.Store.ReleaseSubject(release, s, p.next, failure); err != nil {
+	if err := e.Store.ReleaseSubject(release, s, next, failure); err != nil {
 		e.Log.Warn("cannot release rollout work; its lease will expire", "error", err)
 	}
+}
+
+// Reconcile makes one pass over a leased subject. It returns the time until the next one, or 0 to wait for an event.
+func (e *Engine) Reconcile(ctx context.Context, s postgres.Subject) (next time.Duration, err error) {
+	p := &pass{Engine: e, subject: s}
+	if err = withRecovery(func() error { return p.reconcileSubject(ctx) }); err == nil {
+		return p.next, nil
+	}
+	if !errors.Is(ctx.Err(), context.Canceled) {
+		e.Log.Warn("cannot reconcile rollouts", "repository", p.repository.Name, "subject", s.Name, "error", err, "cause", errors.Unwrap(err))
+	}
+	return min(time.Second<<min(s.Failures, 8), 4*e.Poll), err
 }
 
 // withRecovery keeps one bad commit from crashing every replica in turn.
@@ -128,5 +126,5 @@ func (e *Engine) Maintain(ctx context.Context, retention time.Duration) (err err
 	if retention > 0 {
 		err = e.Store.ExpireRollouts(ctx, retention)
 	}
-	return errors.Join(err, e.Store.AddRepositorySubjects(ctx), e.Store.AbandonOrphanedRuns(ctx), e.deleteMirrors(ctx))
+	return errors.Join(err, e.Store.AddRepositorySubjects(ctx), e.Store.AbandonOrphanedRuns(ctx), e.Mirrors.Prune(ctx))
 }

@@ -3,16 +3,12 @@ package pullrequest
 import (
 	"cmp"
 	"context"
-	"maps"
 	"path"
 	"slices"
 	"strings"
 
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/repo"
-	"github.com/assize-iac/assize/internal/repo/git"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/stack"
 )
 
 // fetchEnvBranch returns the environment branch of that name, or the zero value if the
@@ -25,19 +21,16 @@ func (p *pass) fetchEnvBranch(ctx context.Context, name string) (b rollout.EnvBr
 	if err != nil || !slices.Contains(rules.Branches, name) {
 		return b, err
 	}
-	err = p.withRemote(ctx, func(m *mirror, address, _ string) error {
-		commits, err := m.Fetch(ctx, address, "refs/heads/"+name)
-		if err == nil {
-			b = rollout.EnvBranch{Name: name, Tip: commits[0], Base: commits[0]}
-		}
-		return err
-	})
-	return b, err
+	tip, err := p.source.FetchRef(ctx, "refs/heads/"+name)
+	if err != nil {
+		return b, err
+	}
+	return rollout.EnvBranch{Name: name, Tip: tip, Base: tip}, nil
 }
 
 // selectEnvBranch directs the selection of a merge group or a drift check to its
 // environment branch. It reports false if there is nothing left to plan.
-func (p *pass) selectEnvBranch(ctx context.Context, s *selection, ref string) (ok bool, err error) {
+func (p *pass) selectEnvBranch(ctx context.Context, s *rollout.Selection, ref string) (ok bool, err error) {
 	switch {
 	case p.kind == v1.RolloutMergeGroup:
 		s.EnvBranch, err = p.fetchEnvBranch(ctx, path.Dir(strings.TrimPrefix(ref, "refs/heads/gh-readonly-queue/")))
@@ -73,39 +66,6 @@ func (p *pass) startBranchDrift(ctx context.Context) error {
 	return nil
 }
 
-// checkoutEnvBranch returns a work tree of the commit that a change to an environment
-// branch is compared with, or "" for the default branch.
-func (p *pass) checkoutEnvBranch(ctx context.Context, m *mirror, b rollout.EnvBranch) (dir string, _ error) {
-	if b.Name == "" || p.kind == v1.RolloutDrift {
-		return "", nil
-	}
-	snapshot, _, err := p.fetchSnapshot(ctx, m, b.Base)
-	if err != nil {
-		return "", err
-	}
-	checkout, err := m.Checkout(ctx, "branch", snapshot)
-	if err != nil {
-		return "", err
-	}
-	return checkout.Dir(), nil
-}
-
-// openFormer returns the stacks as they are deployed before the change. If an environment
-// branch cannot be read, the default branch stands in, so that a pull request can repair it.
-func (r *selector) openFormer() *repo.Repository {
-	if r.BranchDir != "" {
-		if former, err := repo.OpenCheckout(git.MirrorCheckout(r.BranchDir), r.Repository, repo.External{}); err == nil {
-			return former
-		}
-	}
-	return r.base
-}
-
-// envBranchOf returns the first environment branch that lists a stack, or "".
-func (r *selector) envBranchOf(key string) string {
-	return rulesOf(r.base.Config.Settings).BranchOf(key, r.DefaultBranch)
-}
-
 // otherBranchOf returns the branch that a stack is applied from, or "" if that is the rollout's.
 func (p *pass) otherBranchOf(r *rollout.Remote, key string) string {
 	if r == nil || len(r.Rules.BranchStacks) == 0 { // rollouts of older releases lack the patterns
@@ -115,28 +75,4 @@ func (p *pass) otherBranchOf(r *rollout.Remote, key string) string {
 		return cmp.Or(branch, p.DefaultBranch)
 	}
 	return ""
-}
-
-// dropOtherBranches deselects the stacks that are applied from another branch.
-func (r *selector) dropOtherBranches() {
-	dropped := map[string][]string{}
-	for _, key := range slices.Sorted(maps.Keys(r.via)) {
-		if branch := r.envBranchOf(key); branch != r.EnvBranch.Name {
-			dropped[branch] = append(dropped[branch], key)
-			delete(r.via, key)
-		}
-	}
-	for _, branch := range slices.Sorted(maps.Keys(dropped)) {
-		if !r.Drift {
-			r.out.Warnings = append(r.out.Warnings, "not planned here, but in pull requests into "+cmp.Or(branch, r.DefaultBranch)+": "+stack.Abbreviate(dropped[branch], 10))
-		}
-	}
-	keys := r.head.Keys()
-	for _, b := range r.base.Config.Settings.Branches {
-		for _, pattern := range b.Stacks {
-			if b.Name == r.EnvBranch.Name && !slices.ContainsFunc(keys, func(k stack.Key) bool { return matchesStack(pattern, k.String()) }) {
-				r.out.Warnings = append(r.out.Warnings, "no stack matches "+pattern+" of branches."+b.Name)
-			}
-		}
-	}
 }

@@ -94,7 +94,7 @@ func (p *pass) evaluateGate(ctx context.Context, reviews []forge.Review, applies
 // awaitMergeable gives the forge three seconds to look for conflicts.
 func (p *pass) awaitMergeable(ctx context.Context) {
 	for i := 0; i < 3 && p.PullRequest.Open && p.PullRequest.Mergeable == nil; i++ {
-		time.Sleep(time.Second)
+		p.System.Sleep(time.Second)
 		if pr, err := p.client.PullRequest(ctx, p.PullRequest.Number); err == nil && pr.Head == p.PullRequest.Head {
 			p.PullRequest.Mergeable = pr.Mergeable
 		}

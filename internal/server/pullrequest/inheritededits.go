@@ -70,7 +70,7 @@ func digestEdits(o *api.Operation) string {
 		return ""
 	}
 	imports := slices.SortedFunc(slices.Values(o.Imports), func(a, b api.Import) int { return cmp.Compare(a.Address, b.Address) })
-	return shortDigest(mergeLists(o.Remove, nil), imports)
+	return rollout.ShortDigest(rollout.Union(o.Remove, nil), imports)
 }
 
 // inheritEdits adds the unapplied edits to the operations of a new rollout.

@@ -7,7 +7,6 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/server/control"
@@ -26,7 +25,7 @@ func (p *pass) linksDigest() string {
 	if parts == nil {
 		return ""
 	}
-	return shortDigest(p.PullRequest.Base, parts)
+	return rollout.ShortDigest(p.PullRequest.Base, parts)
 }
 
 func linkKey(l postgres.VCSLink) string {
@@ -42,10 +41,10 @@ func (p *pass) addLinkedStacks(ctx context.Context, r *rollout.Remote) error {
 	}
 	links, err := p.selectLinks(ctx, r)
 	if err == nil && len(links) > 0 {
-		err = p.withMirror(ctx, func(m *mirror) error { return p.addLinkedMembers(ctx, m, r, links) })
+		err = p.addLinkedMembers(ctx, r, links)
 	}
 	if err != nil && ctx.Err() == nil && !control.Retryable(err) {
-		failRollout(r, p.describeFault(err))
+		failRollout(r, p.source.DescribeFault(err))
 		return nil
 	}
 	return err
@@ -116,7 +115,7 @@ func mergeNote(l postgres.VCSLink, triggered bool) string {
 // warning about that name.
 func (p *pass) isRequested(r *rollout.Remote, l postgres.VCSLink) (requested bool) {
 	for _, pattern := range p.Requested {
-		if pattern == l.Name || matchesStack(pattern, linkKey(l)) {
+		if pattern == l.Name || stack.Selects(pattern, linkKey(l)) {
 			requested = true
 			r.Retract(rollout.NoMatch, pattern)
 		}
@@ -136,41 +135,37 @@ func (p *pass) readPullRequestPaths(ctx context.Context) (changed []string, know
 		}
 		base = commits[0]
 	}
-	err = p.withMirror(ctx, func(m *mirror) error {
-		fork, err := m.MergeBase(ctx, base, pr.Head)
-		if err == nil {
-			changed, err = m.ChangedPaths(ctx, fork, pr.Head)
-		}
-		known = err == nil
-		return ctx.Err()
-	})
-	return changed, known, err
+	fork, err := p.source.MergeBase(ctx, base, pr.Head)
+	if err == nil {
+		changed, err = p.source.ChangedPaths(ctx, fork, pr.Head)
+	}
+	return changed, err == nil, ctx.Err()
 }
 
-func (p *pass) addLinkedMembers(ctx context.Context, m *mirror, r *rollout.Remote, links []postgres.VCSLink) error {
-	switch count := len(r.Members) + len(links); {
-	case p.PullRequest.Fork:
-		return problem.New(api.Refused, forkMessage).WithHint("review it and push it to a branch of this repository")
-	case count > stacksMax:
-		return problem.New(api.TooLarge, "%d stacks are affected; the limit is %d", count, stacksMax).WithHint("split the change")
-	}
-	if err := p.checkoutBase(ctx, m, r.BaseCommit); err != nil {
+func (p *pass) addLinkedMembers(ctx context.Context, r *rollout.Remote, links []postgres.VCSLink) error {
+	if err := rollout.CheckPlannable(len(r.Members)+len(links), p.PullRequest.Fork); err != nil {
 		return err
 	}
-	bare := "" // the archive without submodules
+	var directories []string
 	for _, l := range links {
-		// These settings protect secrets from the pull request, whichever stack plans it.
-		trusted, err := m.base.Declared(stack.Key{Path: l.Spec.Directory})
-		if err != nil {
-			return onDefaultBranch(err)
-		}
+		directories = append(directories, l.Spec.Directory)
+	}
+	// These settings protect secrets from the pull request, whichever stack plans it.
+	declared, err := p.source.Settings(ctx, r.BaseCommit, directories...)
+	if err != nil {
+		return err
+	}
+
+	bare := "" // the archive without submodules
+	for i, l := range links {
+		trusted := declared[i]
 		archive := ""
 		if l.Spec.SkipSubmodules {
-			if err := p.storeArchiveOnce(ctx, m, r.Commit, l.Spec, &bare); err != nil {
+			if err := p.storeArchiveOnce(ctx, r.Commit, l.Spec, &bare); err != nil {
 				return err
 			}
 			archive = bare
-		} else if err := p.storeArchiveOnce(ctx, m, r.Commit, l.Spec, &r.Archive); err != nil {
+		} else if err := p.storeArchiveOnce(ctx, r.Commit, l.Spec, &r.Archive); err != nil {
 			return err
 		}
 		r.Members = append(r.Members, &rollout.Member{Archive: archive, SummaryOnly: trusted.PlanOutput == "summary",
@@ -183,27 +178,15 @@ func (p *pass) addLinkedMembers(ctx context.Context, m *mirror, r *rollout.Remot
 }
 
 // storeArchiveOnce stores a link's files at a commit and sets digest, unless that is set.
-func (p *pass) storeArchiveOnce(ctx context.Context, m *mirror, commit string, l vcs.Link, digest *string) error {
+func (p *pass) storeArchiveOnce(ctx context.Context, commit string, l vcs.Link, digest *string) error {
 	if *digest != "" {
 		return nil
 	}
-	data, err := p.archiveCommit(ctx, m, commit, l)
+	data, err := p.source.Archive(ctx, commit, l.SkipSubmodules)
 	if err == nil {
 		*digest, err = p.Control.StoreRolloutInput(ctx, p.repository.Organisation, postgres.KindRunInput, data)
 	}
 	return err
-}
-
-func (p *pass) archiveCommit(ctx context.Context, m *mirror, commit string, l vcs.Link) ([]byte, error) {
-	take := m.Snapshot
-	if l.SkipSubmodules {
-		take = m.SnapshotWithoutSubmodules
-	}
-	snapshot, missing, err := p.snapshotWith(ctx, take, commit)
-	if err := cmp.Or(err, missing); err != nil {
-		return nil, err
-	}
-	return snapshot.Archive(ctx)
 }
 
 // refuseLinkedApply rejects an apply command that selects nothing but linked stacks. Write access to the
@@ -213,7 +196,7 @@ func (p *pass) refuseLinkedApply(c command) (refused bool) {
 	own, _ := chooseKeys(r.OwnKeys(), c.Stacks)
 	var linked []string
 	for _, m := range r.Members {
-		named := slices.ContainsFunc(c.Stacks, func(pattern string) bool { return pattern == m.StackName || matchesStack(pattern, m.Key) })
+		named := slices.ContainsFunc(c.Stacks, func(pattern string) bool { return pattern == m.StackName || stack.Selects(pattern, m.Key) })
 		if m.Linked && (named || len(c.Stacks) == 0) {
 			linked = append(linked, m.Key)
 		}

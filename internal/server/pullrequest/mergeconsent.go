@@ -21,7 +21,7 @@ func (p *pass) acceptMergedPlans() {
 
 // noteMergeRequirements records what the merge has to meet. last is the pull request's rollout for
 // the same base branch, or nil, and next has been resolved from s.
-func (p *pass) noteMergeRequirements(ctx context.Context, s selection, last, next *rollout.Remote) error {
+func (p *pass) noteMergeRequirements(ctx context.Context, s rollout.Selection, last, next *rollout.Remote) error {
 	if last != nil && last.Head == p.PullRequest.Head && p.Consent.Stacks == nil {
 		p.Consent.Require(last)
 	}
@@ -34,16 +34,13 @@ func (p *pass) noteMergeRequirements(ctx context.Context, s selection, last, nex
 
 	// The default branch may have raised them since the pull request was last read.
 	settings := p.tip
-	err := p.withMirror(ctx, func(m *mirror) error {
-		if parent, err := m.Parent(ctx, cmp.Or(p.PullRequest.MergeCommit, p.PullRequest.Head)); err == nil && s.EnvBranch.Name == "" {
-			settings = parent
-		}
-		return ctx.Err()
-	})
-	if err != nil || settings == s.Trusted {
+	if parent, err := p.source.Parent(ctx, cmp.Or(p.PullRequest.MergeCommit, p.PullRequest.Head)); err == nil && s.EnvBranch.Name == "" {
+		settings = parent
+	}
+	if err := ctx.Err(); err != nil || settings == s.Trusted {
 		return err
 	}
-	raised, err := p.resolveRollout(ctx, selection{Commit: s.Commit, Trusted: settings, Named: next.Keys(), EnvBranch: s.EnvBranch})
+	raised, err := p.resolveRollout(ctx, rollout.Selection{Commit: s.Commit, Trusted: settings, Named: next.Keys(), EnvBranch: s.EnvBranch})
 	if err == nil {
 		p.Consent.Require(raised)
 	}
@@ -78,7 +75,7 @@ func (p *pass) approveCommand(c command) {
 	if p.Consent.Stacks == nil && r.Commit == r.Head { // an older release handled the merge
 		p.Consent.Require(r)
 	}
-	p.Consent.Approvers = mergeLists(p.Consent.Approvers, []string{c.login})
+	p.Consent.Approvers = rollout.Union(p.Consent.Approvers, []string{c.login})
 	p.markApproved()
 	p.queueReply("**Approved** by " + report.Code(c.login) + ". Once the plans have no blockers, comment `assize apply`.")
 }

@@ -7,13 +7,15 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-type metrics struct {
+// Metrics count the work of an [Engine].
+type Metrics struct {
 	rollouts, commands *prometheus.CounterVec
 	passes             *prometheus.HistogramVec
 }
 
-func (e *Engine) registerMetrics() {
-	e.metrics = metrics{
+// RegisterMetrics returns the metrics of an engine with that store.
+func RegisterMetrics(registry prometheus.Registerer, store Store) *Metrics {
+	m := &Metrics{
 		prometheus.NewCounterVec(prometheus.CounterOpts{Name: "assize_rollouts_total", Help: "Statuses that rollouts have entered."}, []string{"kind", "status"}),
 		prometheus.NewCounterVec(prometheus.CounterOpts{Name: "assize_commands_total", Help: "Commands in pull request comments."}, []string{"verb", "accepted"}),
 		prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "assize_reconcile_seconds", Help: "Time to reconcile a pull request or repository."}, []string{"result"}),
@@ -23,10 +25,10 @@ func (e *Engine) registerMetrics() {
 		prometheus.NewDesc("assize_drifted_stacks", "Repository stacks whose last drift check found changes.", nil, nil),
 		prometheus.NewDesc("assize_reconcile_queue", "Reconciliations that wait for a replica.", nil, nil),
 	}
-	e.Metrics.MustRegister(e.metrics.rollouts, e.metrics.commands, e.metrics.passes, prometheus.CollectorFunc(func(out chan<- prometheus.Metric) {
+	registry.MustRegister(m.rollouts, m.commands, m.passes, prometheus.CollectorFunc(func(out chan<- prometheus.Metric) {
 		ctx, cancel := context.WithTimeout(context.Background(), 5*time.Second)
 		defer cancel()
-		locked, drifted, due, err := e.Store.RolloutGauges(ctx)
+		locked, drifted, due, err := store.RolloutGauges(ctx)
 		for i, n := range []int{locked, drifted, due} {
 			if err != nil {
 				out <- prometheus.NewInvalidMetric(gauges[i], err)
@@ -35,4 +37,5 @@ func (e *Engine) registerMetrics() {
 			}
 		}
 	}))
+	return m
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
@@ -75,11 +74,11 @@ func (p *pass) observeRun(ctx context.Context, m *rollout.Member) error {
 		if err := p.observePlan(ctx, m, x); err != nil {
 			return err
 		}
-		m.PlanRead = time.Now()
+		m.PlanRead = p.System.Now()
 		p.newPlans = append(p.newPlans, m.Key)
 	}
-	m.RunBlockers = x.ReleaseBlockers(x.Now, time.Now())
-	m.Overridden = x.OverriddenPolicies(x.Now, time.Now())
+	m.RunBlockers = x.ReleaseBlockers(x.Now, p.System.Now())
+	m.Overridden = x.OverriddenPolicies(x.Now, p.System.Now())
 	report.MarkOverridden(m.Findings, m.Overridden)
 	p.rollout.Observe(m, &x.Remote)
 	return nil

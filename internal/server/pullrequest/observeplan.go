@@ -85,8 +85,8 @@ func unreviewedPlan(m *rollout.Member) problem.Notice {
 // storeReview replaces a stack's changes, findings and plan text.
 func (p *pass) storeReview(ctx context.Context, m *rollout.Member, planned control.ForgePlan, verdicts []api.Verdict) (err error) {
 	r := p.rollout
-	m.Changes, m.ChangesOmitted = limitItems(p.changesOf(planned.Plan), changesMax)
-	m.Findings, m.FindingsOmitted = limitItems(report.FindingLines(verdicts), max(findingsMin, findingsMax/len(r.Members)))
+	m.Changes, m.ChangesOmitted = rollout.Limit(p.changesOf(planned.Plan), changesMax)
+	m.Findings, m.FindingsOmitted = rollout.Limit(report.FindingLines(verdicts), max(findingsMin, findingsMax/len(r.Members)))
 	r.SetCost(m, verdicts)
 	if m.Review == nil {
 		m.Review = &v1.StackReview{}
@@ -112,11 +112,6 @@ func (p *pass) storeReview(ctx context.Context, m *rollout.Member, planned contr
 		return err
 	}
 	return nil // without the text, the comment links to it
-}
-
-// limitItems returns at most limit elements and the number of the others.
-func limitItems[T any](all []T, limit int) ([]T, int) {
-	return all[:min(len(all), limit)], max(0, len(all)-limit)
 }
 
 // trimDiffs keeps the stored diffs within their limits.

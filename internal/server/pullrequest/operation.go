@@ -12,6 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 // A pendingOperation applies to every plan of a stack until it is applied or withdrawn
@@ -63,7 +64,7 @@ func (p *pass) isOnlyRequested(pattern string) bool {
 		return !slices.Contains(kept, pattern)
 	}
 	return slices.ContainsFunc(r.Members, func(m *rollout.Member) bool {
-		return matchesStack(pattern, m.Key) && !slices.Contains(kept, m.Key) && slices.Equal(m.Reasons, []api.Reason{api.ReasonRequested})
+		return stack.Selects(pattern, m.Key) && !slices.Contains(kept, m.Key) && slices.Equal(m.Reasons, []api.Reason{api.ReasonRequested})
 	})
 }
 
@@ -187,7 +188,7 @@ func (p *pass) narrowOperation(c command, keys []string) ([]string, error) {
 			if c.Operation.Destroy && slices.Contains(r.Replaced, name) {
 				return key == name
 			}
-			return matchesStack(name, key)
+			return stack.Selects(name, key)
 		})
 	})
 	if len(meant) == 0 {
@@ -234,9 +235,9 @@ func mergeStateEdits(o, add api.Operation) api.Operation {
 		others := slices.DeleteFunc(slices.Clone(o.Imports), func(earlier api.Import) bool { return earlier.Address == i.Address })
 		o.Imports = append(others, i)
 	}
-	o.Remove = mergeLists(o.Remove, add.Remove)
+	o.Remove = rollout.Union(o.Remove, add.Remove)
 	if len(add.RequestedBy) > 0 {
-		o.RequestedBy = mergeLists(o.RequestedBy, add.RequestedBy)
+		o.RequestedBy = rollout.Union(o.RequestedBy, add.RequestedBy)
 	}
 	return o
 }
@@ -272,7 +273,7 @@ func (p *pass) completeOperations() {
 	for _, m := range r.Members {
 		if o, pending := p.Operations[m.Key]; pending && m.Partial != nil && !m.OperationDone {
 			m.OperationDone = true
-			o.Operation, o.Unknown = m.Partial.Deduct(o.Operation), mergeLists(o.Unknown, m.Partial.Unknown)
+			o.Operation, o.Unknown = m.Partial.Deduct(o.Operation), rollout.Union(o.Unknown, m.Partial.Unknown)
 			p.setOperation(m.Key, o)
 		}
 		if m.Operation == nil || !m.Is(api.StackApplied) {

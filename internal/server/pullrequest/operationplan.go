@@ -106,7 +106,7 @@ func (p *pass) unappliedDestroys() []string {
 }
 
 // requiredKeys returns the applied stacks that a commit must still contain.
-func (p *pass) requiredKeys(s selection) []string {
+func (p *pass) requiredKeys(s rollout.Selection) []string {
 	return slices.DeleteFunc(p.appliedStacks(), func(key string) bool { return s.OfDeleted || p.Operations[key].Destroy })
 }
 
@@ -117,7 +117,7 @@ func (p *pass) addDeletedStacks(ctx context.Context, r *rollout.Remote) error {
 		return nil
 	}
 	// The other stacks are named too, to learn their order.
-	base, err := p.resolveRollout(ctx, selection{Commit: p.Operations[deleted[0]].BaseCommit, Trusted: r.BaseCommit, Named: slices.Concat(deleted, r.Keys()),
+	base, err := p.resolveRollout(ctx, rollout.Selection{Commit: p.Operations[deleted[0]].BaseCommit, Trusted: r.BaseCommit, Named: slices.Concat(deleted, r.Keys()),
 		Fork: p.PullRequest.Fork && !p.PullRequest.Merged, EnvBranch: r.EnvBranch, OfDeleted: true})
 	if err != nil {
 		return err
@@ -175,4 +175,9 @@ func applyOperation(n *control.NewRun, m *rollout.Member) {
 	if o.BaseCommit != "" {
 		n.Commit, n.Rollout.Archive = o.BaseCommit, m.Archive
 	}
+}
+
+// coversRemoved reports whether a key is a removed stack, or an instance of a removed directory.
+func coversRemoved(r *rollout.Remote, gone api.RemovedStack, key string) bool {
+	return key == gone.Key || stack.Selects(gone.Key, key) && !slices.Contains(r.Replaced, gone.Key)
 }

@@ -92,7 +92,7 @@ func (p *pass) softFailures(ctx context.Context, keys []string, policy string) (
 
 // overrideAll stops at the first stack that the caller may not override, and reports both parts.
 func (p *pass) overrideAll(ctx context.Context, c command, who identity.Principal, failures []softFailure) error {
-	expires := time.Now().Add(cmp.Or(c.Override.Lifetime, overrideLifetime))
+	expires := p.System.Now().Add(cmp.Or(c.Override.Lifetime, overrideLifetime))
 	var done, policies []string
 	var refusal string
 	for _, f := range failures {

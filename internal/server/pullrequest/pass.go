@@ -3,9 +3,7 @@ package pullrequest
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
 	"encoding/json"
-	"fmt"
 	"strings"
 	"time"
 
@@ -14,6 +12,8 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/server/commits"
+	"github.com/assize-iac/assize/internal/server/linkfollow"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
@@ -59,8 +59,8 @@ type record struct {
 	Published published  `json:"published,omitzero"`
 	Starter   *run.Actor `json:"starter,omitempty"` // the user who asked for the next rollout
 
-	Push   pushRecord  `json:"push,omitzero"`   // of the default branch's subject
-	Linked linksRecord `json:"linked,omitzero"` // of the links' subject
+	Push   pushRecord        `json:"push,omitzero"`   // of the default branch's subject
+	Linked linkfollow.Record `json:"linked,omitzero"` // of the links' subject
 
 	// Of the repository itself.
 	Tip       string    `json:"tip,omitempty"`
@@ -81,6 +81,7 @@ type pass struct {
 	kind       string
 	repository forge.Repository
 	client     forge.Client
+	source     commits.Source
 	rollout    *rollout.Remote // nil before the first one
 	approved   *rollout.Remote // loaded on demand
 	stacks     map[string]postgres.RepositoryStack
@@ -101,22 +102,31 @@ type pass struct {
 	next     time.Duration     // until the next pass; 0 waits for an event
 }
 
-func (p *pass) reconcileSubject(ctx context.Context) error {
-	err := p.Store.View(ctx, func(v *postgres.View) (err error) {
-		if p.subject.Rollout == "" {
-			p.repository, err = v.Repository(ctx, postgres.Server(), p.subject.Repository)
-		} else if p.rollout, p.repository, err = v.Rollout(ctx, postgres.Server(), p.subject.Rollout); err == nil {
-			p.counted = p.rollout.Status
-		}
-		unmarshalErr := json.Unmarshal(p.subject.Record, &p.record)
-		return cmp.Or(err, unmarshalErr)
-	})
-	if err != nil {
+func (p *pass) openRepository(ctx context.Context, id string) (err error) {
+	if p.repository, err = p.Store.ConnectedRepository(ctx, id); err != nil {
 		return err
 	}
 	if p.client, err = p.Control.ForgeClient(ctx, p.repository); err != nil {
 		return err
 	}
+	p.source = p.Mirrors.Open(p.repository, p.client, p.subject.Failures)
+	return nil
+}
+
+func (p *pass) reconcileSubject(ctx context.Context) (err error) {
+	if err := json.Unmarshal(p.subject.Record, &p.record); err != nil {
+		return err
+	}
+	if err := p.openRepository(ctx, p.subject.Repository); err != nil {
+		return err
+	}
+	if p.subject.Rollout != "" {
+		if p.rollout, err = p.Store.StoredRollout(ctx, p.subject.Rollout); err != nil {
+			return err
+		}
+		p.counted = p.rollout.Status
+	}
+
 	var argument string
 	if p.kind, argument, _ = strings.Cut(p.subject.Name, "/"); p.kind == "" {
 		return p.reconcileRepository(ctx)
@@ -175,7 +185,7 @@ func (p *pass) saveSubject(ctx context.Context) (err error) {
 		return nil
 	}
 	p.subject.Rollout, p.counted = r.ID, r.Status
-	p.metrics.rollouts.WithLabelValues(r.Kind, r.Status).Inc()
+	p.Metrics.rollouts.WithLabelValues(r.Kind, r.Status).Inc()
 	if r.Status == v1.RolloutPlanning || !r.Appliable() {
 		return nil
 	}
@@ -226,9 +236,7 @@ func (p *pass) retireRollout(ctx context.Context, status string) (ended bool, er
 
 // beginRollout makes r the subject's rollout.
 func (p *pass) beginRollout(ctx context.Context, r *rollout.Remote) error {
-	var id [16]byte
-	_, _ = rand.Read(id[:]) // never fails
-	r.ID, r.Kind, r.Created = fmt.Sprintf("rollout_%x", id), p.kind, time.Now().UTC()
+	r.ID, r.Kind, r.Created = p.System.NewRolloutID(), p.kind, p.System.Now().UTC()
 	r.Repository, r.RepositoryName, r.URL = p.repository.ID, p.repository.Name, p.Control.RolloutURL(r.ID)
 	for _, m := range r.Members {
 		m.Unlocks, m.Starters = p.stacks[m.Key].Unlocks, p.startersOf(m)

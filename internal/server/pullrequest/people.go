@@ -66,13 +66,7 @@ func (p *pass) readRules(ctx context.Context) (rules rollout.Rules, _ error) {
 			return rules, err
 		}
 	}
-	err := p.withMirror(ctx, func(m *mirror) error {
-		if _, err := p.checkoutTrusted(ctx, m, selection{Trusted: p.tip, Diff: true}); err != nil {
-			return err
-		}
-		rules = rulesOf(m.base.Settings)
-		return nil
-	})
+	rules, err := p.source.Rules(ctx, p.tip)
 	if err != nil && (ctx.Err() != nil || control.Retryable(err)) {
 		return rules, err
 	}

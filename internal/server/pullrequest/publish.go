@@ -2,9 +2,7 @@ package pullrequest
 
 import (
 	"context"
-	"crypto/sha256"
 	"errors"
-	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -13,6 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/comment"
+	"github.com/assize-iac/assize/internal/rollout"
 )
 
 // published records what the forge shows, so that only changes are written.
@@ -34,10 +33,6 @@ type published struct {
 	// What the pull requests with the same commit were last told.
 	Announced     string `json:"announced,omitempty"` // digest of the results
 	AnnouncedHead string `json:"announced_head,omitempty"`
-}
-
-func shortDigest(parts ...any) string {
-	return fmt.Sprintf("%.12x", sha256.Sum256(fmt.Appendln(nil, parts...)))
 }
 
 func (p *pass) queueReply(text string) {
@@ -77,7 +72,7 @@ func (p *pass) publishReplies(ctx context.Context) error {
 // publishComment writes a new verdict at once. It writes progress at growing intervals:
 // about 25 times in an hour.
 func (p *pass) publishComment(ctx context.Context) (err error) {
-	r, s, now := p.rollout, &p.Published, time.Now()
+	r, s, now := p.rollout, &p.Published, p.System.Now()
 	if s.Comment == 0 && (r.Retired() || r.Error == "" && r.PolicyChange == nil && len(r.Members)+len(r.Removed)+len(r.Warnings) == 0) {
 		return nil
 	}
@@ -88,7 +83,7 @@ func (p *pass) publishComment(ctx context.Context) (err error) {
 	body := p.ownerMarker() + strings.TrimPrefix(comment.PullRequest(r.Document()), report.StickyMarker)
 	if s.Comment == 0 {
 		s.Comment, err = p.client.CreateComment(ctx, p.PullRequest.Number, body)
-	} else if shortDigest(body) != s.Body {
+	} else if rollout.ShortDigest(body) != s.Body {
 		err = p.client.EditComment(ctx, s.Comment, body)
 	} else {
 		return nil
@@ -96,7 +91,7 @@ func (p *pass) publishComment(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
-	s.Body, s.At = shortDigest(body), now
+	s.Body, s.At = rollout.ShortDigest(body), now
 	if s.Headline != r.ID+r.Verdict {
 		s.Headline, s.Since = r.ID+r.Verdict, now
 	}

@@ -21,6 +21,8 @@ const rereadPolls = 15
 // attemptsMax ends the retries for something that the forge says does not exist.
 const attemptsMax = 5
 
+const forkHint = "review it and push it to a branch of this repository; if it affects no stack, comment: assize plan"
+
 func (p *pass) reconcilePullRequest(ctx context.Context, argument string) error {
 	defer func() {
 		if p.PullRequest.Open || p.MergeApply || p.Waiting != nil {
@@ -45,7 +47,7 @@ func (p *pass) reconcilePullRequest(ctx context.Context, argument string) error 
 		return err
 	}
 	lastRead := p.Read
-	p.PullRequest, p.Read = pr, time.Now()
+	p.PullRequest, p.Read = pr, p.System.Now()
 	p.describePullRequest()
 	// Comments are read after the head and before its plans start. An apply that was
 	// meant for an earlier commit is therefore refused.
@@ -70,10 +72,10 @@ func (p *pass) rereadInterval() time.Duration {
 // needsForge is false for mere progress of plans, which would use up the rate limit.
 func (p *pass) needsForge() bool {
 	r := p.rollout
-	if r == nil || r.Stale || p.subject.Hinted || p.Diverged || time.Since(p.Read) >= p.rereadInterval() {
+	if r == nil || r.Stale || p.subject.Hinted || p.Diverged || p.System.Now().Sub(p.Read) >= p.rereadInterval() {
 		return true
 	}
-	if p.awaitsMerge() && !time.Now().Before(p.Merge.Next) {
+	if p.awaitsMerge() && !p.System.Now().Before(p.Merge.Next) {
 		return true
 	}
 	if !r.Busy() && p.counted != r.Status { // the verdict needs current reviews and conflicts
@@ -245,39 +247,36 @@ func (p *pass) refreshRollout(ctx context.Context) error {
 func (p *pass) resolvePullRequest(ctx context.Context) (_ *rollout.Remote, err error) {
 	pr, r := p.PullRequest, p.rollout
 	// A stack that an earlier commit applied is planned even if the change was reverted.
-	s := selection{Commit: pr.Head, Trusted: p.tip, Diff: true, Named: slices.Concat(p.Requested, p.appliedStacks()), Fork: pr.Fork && !pr.Merged, EnvBranch: p.envBranch}
+	s := rollout.Selection{Commit: pr.Head, Trusted: p.tip, Diff: true, Named: slices.Concat(p.Requested, p.appliedStacks()), Fork: pr.Fork && !pr.Merged, EnvBranch: p.envBranch}
 	if r != nil && r.EnvBranch.Name != p.envBranch.Name || p.comparedWithOwnMerge() { // it planned the wrong stacks
 		r = nil
 	}
 	switch {
 	case p.unscannedFork():
-		return &rollout.Remote{Tip: p.tip, EnvBranch: p.envBranch, Rollout: v1.Rollout{Commit: pr.Head, BaseCommit: p.tip, Error: forkMessage + "; " + forkHint}}, nil
+		return &rollout.Remote{Tip: p.tip, EnvBranch: p.envBranch, Rollout: v1.Rollout{Commit: pr.Head, BaseCommit: p.tip, Error: rollout.ForkMessage + "; " + forkHint}}, nil
 	case !pr.Merged || !p.hasApplyBase():
 		return p.resolveRollout(ctx, s)
 	case r == nil:
-		err = p.withMirror(ctx, func(m *mirror) error {
-			parent, err := m.Parent(ctx, cmp.Or(pr.MergeCommit, pr.Head))
-			if s.EnvBranch.Name != "" {
-				s.EnvBranch.Base = parent
-			} else {
-				s.Trusted = parent
-			}
-			return err
-		})
+		parent, err := p.source.Parent(ctx, cmp.Or(pr.MergeCommit, pr.Head))
+		if err != nil {
+			return nil, err
+		}
+		if s.EnvBranch.Name != "" {
+			s.EnvBranch.Base = parent
+		} else {
+			s.Trusted = parent
+		}
 	case r.Head != pr.Head || r.Error != "" || r.Repair:
 		s.Trusted, s.EnvBranch.Base = r.BaseCommit, r.EnvBranch.Base
 	default:
-		s = selection{Commit: r.Commit, Trusted: r.BaseCommit, Named: append(r.OwnKeys(), p.Requested...), EnvBranch: p.envBranch}
+		s = rollout.Selection{Commit: r.Commit, Trusted: r.BaseCommit, Named: append(r.OwnKeys(), p.Requested...), EnvBranch: p.envBranch}
 		s.EnvBranch.Base = r.EnvBranch.Base
-	}
-	if err != nil {
-		return nil, err
 	}
 	return p.resolveMerge(ctx, s, r)
 }
 
 // resolveMerge resolves a merged pull request. last is its rollout for the same base branch, or nil.
-func (p *pass) resolveMerge(ctx context.Context, s selection, last *rollout.Remote) (*rollout.Remote, error) {
+func (p *pass) resolveMerge(ctx context.Context, s rollout.Selection, last *rollout.Remote) (*rollout.Remote, error) {
 	next, err := p.resolveRollout(ctx, s)
 	if err != nil {
 		return nil, err
@@ -299,7 +298,7 @@ func (p *pass) resolveMerge(ctx context.Context, s selection, last *rollout.Remo
 		return next, nil
 	}
 	// A merged branch cannot catch up and may have been reverted, so plan its base branch.
-	return p.resolveRollout(ctx, selection{Commit: cmp.Or(p.envBranch.Tip, p.tip), Trusted: s.Trusted, Named: next.Keys(), EnvBranch: s.EnvBranch})
+	return p.resolveRollout(ctx, rollout.Selection{Commit: cmp.Or(p.envBranch.Tip, p.tip), Trusted: s.Trusted, Named: next.Keys(), EnvBranch: s.EnvBranch})
 }
 
 // close ends the rollout and releases the locks.

@@ -2,7 +2,6 @@ package pullrequest
 
 import (
 	"context"
-	"slices"
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
@@ -160,11 +159,6 @@ func (p *pass) addPending(key string) *pendingStack {
 		}
 	}
 	return s.Pending[key]
-}
-
-// mergeLists returns the sorted union of two lists.
-func mergeLists(a, b []string) []string {
-	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
 }
 
 // addRequirements gives the stacks of a rollout the requirements of their pending changes.

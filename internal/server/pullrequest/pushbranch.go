@@ -41,11 +41,8 @@ func (p *pass) announceEnvPushes(ctx context.Context) error {
 	}
 	var tips map[string]string
 	if len(names) > 0 {
-		err := p.withRemote(ctx, func(m *mirror, address, _ string) (err error) {
-			tips, err = m.Tips(ctx, address, names)
-			return err
-		})
-		if err != nil {
+		var err error
+		if tips, err = p.source.Tips(ctx, names); err != nil {
 			return err
 		}
 	}
@@ -101,11 +98,11 @@ func (p *pass) followSettings(ctx context.Context) error {
 }
 
 // selectChanges selects the stacks of the subject's branch that commit has changed since an ancestor.
-func (p *pass) selectChanges(from, commit string) selection {
+func (p *pass) selectChanges(from, commit string) rollout.Selection {
 	if p.envBranch.Name == "" {
-		return selection{Commit: commit, Trusted: from, Diff: true}
+		return rollout.Selection{Commit: commit, Trusted: from, Diff: true}
 	}
-	return selection{Commit: commit, Trusted: p.tip, Diff: true, EnvBranch: rollout.EnvBranch{Name: p.envBranch.Name, Tip: commit, Base: from}}
+	return rollout.Selection{Commit: commit, Trusted: p.tip, Diff: true, EnvBranch: rollout.EnvBranch{Name: p.envBranch.Name, Tip: commit, Base: from}}
 }
 
 // mergedSubject returns the subject that plans what the pull request's merge has left unapplied,

@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/rollout"
 )
 
 // readPushers returns the users, other than the author, who have pushed to a pull request, if apply.four_eyes
@@ -18,7 +19,7 @@ func (p *pass) readPushers(ctx context.Context, pr forge.PullRequest, known []st
 	if err != nil {
 		return nil, err
 	}
-	return slices.DeleteFunc(mergeLists(known, logins), func(login string) bool { return login == "" || strings.EqualFold(login, pr.Author) }), nil
+	return slices.DeleteFunc(rollout.Union(known, logins), func(login string) bool { return login == "" || strings.EqualFold(login, pr.Author) }), nil
 }
 
 // withoutReviewsBy drops the reviews of some users.

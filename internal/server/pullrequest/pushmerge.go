@@ -15,7 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/server/control"
-	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 const closedReply = "This pull request is closed. Open another one to plan or apply."
@@ -57,7 +57,7 @@ func (c contributor) describeSource(m *rollout.Member) *mergedSource {
 		s.VoidReviews = math.MaxInt32
 	}
 	for _, o := range c.Operations {
-		s.Requesters = mergeLists(s.Requesters, o.RequestedBy)
+		s.Requesters = rollout.Union(s.Requesters, o.RequestedBy)
 	}
 	return s
 }
@@ -222,10 +222,7 @@ func (p *pass) findContributors(ctx context.Context) (found []contributor, settl
 }
 
 func (p *pass) readRolloutOrEmpty(ctx context.Context, id string) (r *rollout.Remote, err error) {
-	err = p.Store.View(ctx, func(v *postgres.View) (err error) {
-		r, _, err = v.Rollout(ctx, postgres.Server(), id)
-		return err
-	})
+	r, err = p.Store.StoredRollout(ctx, id)
 	if err != nil && problem.Code(err) == api.NotFound {
 		return &rollout.Remote{}, nil
 	}
@@ -246,7 +243,7 @@ func (p *pass) addMerge(ctx context.Context, c contributor) error {
 			return err
 		}
 		for _, m := range found.Members {
-			keys = mergeLists(keys, []string{m.Key})
+			keys = rollout.Union(keys, []string{m.Key})
 		}
 	}
 	for key, o := range c.Operations {
@@ -269,11 +266,11 @@ func (p *pass) addMerge(ctx context.Context, c contributor) error {
 			p.rollout.Stale = true
 		}
 	}
-	s.Merges, _ = limitItems(append([]int{pr.Number}, s.Merges...), commitsMax)
+	s.Merges, _ = rollout.Limit(append([]int{pr.Number}, s.Merges...), commitsMax)
 	s.Removed = slices.DeleteFunc(s.Removed, func(gone api.RemovedStack) bool { // its comment has reported them
 		return c.rollout.Head == pr.Head && (gone.RenamedTo != "" || slices.Contains(c.rollout.Removed, gone) ||
 			slices.ContainsFunc(keys, func(key string) bool {
-				return matchesStack(gone.Key, key) && slices.Contains(c.rollout.Finished(), key)
+				return stack.Selects(gone.Key, key) && slices.Contains(c.rollout.Finished(), key)
 			}))
 	})
 	takesCommands := c.rollout.Rules.OnMerge && !c.rollout.Retired()
@@ -309,15 +306,10 @@ func (p *pass) unchangedSince(ctx context.Context, r *rollout.Remote) ([]*rollou
 // ensureCommit fetches the head of a rollout's pull request if the mirror lacks it, as
 // another replica's does after a squash.
 func (p *pass) ensureCommit(ctx context.Context, r *rollout.Remote) error {
-	absent := p.withMirror(ctx, func(m *mirror) error {
-		_, err := m.SameFiles(ctx, r.Commit, p.pushedTip())
-		return err
-	})
+	_, absent := p.source.SameFiles(ctx, r.Commit, p.pushedTip())
 	if absent == nil || p.subject.Failures >= attemptsMax {
 		return nil
 	}
-	return p.withRemote(ctx, func(m *mirror, address, _ string) error {
-		_, err := m.Fetch(ctx, address, fmt.Sprintf("refs/pull/%d/head", r.PullRequest.Number))
-		return err
-	})
+	_, err := p.source.FetchRef(ctx, fmt.Sprintf("refs/pull/%d/head", r.PullRequest.Number))
+	return err
 }

@@ -73,7 +73,7 @@ func (p *pass) publishPushStatus(ctx context.Context) error {
 	s, r := &p.Push, p.rollout
 	c := forge.Check{Name: "assize/apply: " + page.Clip(page.Visible(p.pushedBranch()), 200), State: r.PushState(), Title: r.Verdict,
 		Summary: report.RolloutHeading(r.Rollout), URL: r.URL}
-	written := shortDigest(s.Tip, checkDigest(r.ID, c))
+	written := rollout.ShortDigest(s.Tip, checkDigest(r.ID, c))
 	if written == s.Status || c.State == forge.Success && s.Due {
 		return nil
 	}
@@ -123,11 +123,11 @@ func (p *pass) writeNotice(ctx context.Context, number int, n *notice, left []st
 	body += "\n" + plans
 	if n.Comment == 0 {
 		n.Comment, err = p.client.CreateComment(ctx, number, body)
-	} else if shortDigest(body) != n.Body {
+	} else if rollout.ShortDigest(body) != n.Body {
 		err = p.client.EditComment(ctx, n.Comment, body)
 	}
 	if err == nil {
-		n.Body = shortDigest(body)
+		n.Body = rollout.ShortDigest(body)
 	}
 	return err
 }

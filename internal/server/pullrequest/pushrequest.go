@@ -45,7 +45,7 @@ func (p *pass) completeRequests() {
 		switch pending := p.Push.Pending[m.Key]; {
 		case pending == nil:
 		case m.Partial != nil:
-			pending.Operation, pending.Unknown = m.Partial.Deduct(pending.Operation), mergeLists(pending.Unknown, m.Partial.Unknown)
+			pending.Operation, pending.Unknown = m.Partial.Deduct(pending.Operation), rollout.Union(pending.Unknown, m.Partial.Unknown)
 		default:
 			pending.Operation.Replace = nil
 		}

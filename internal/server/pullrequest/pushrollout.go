@@ -70,7 +70,7 @@ func (p *pass) plansExactly(keys []string) bool {
 
 // resolvePush returns a rollout of some stacks under the settings and policies of the tip.
 func (p *pass) resolvePush(ctx context.Context, commit string, keys []string) (*rollout.Remote, error) {
-	next, err := p.resolveRollout(ctx, selection{Commit: commit, Trusted: p.tip, Named: keys, EnvBranch: p.envBranch})
+	next, err := p.resolveRollout(ctx, rollout.Selection{Commit: commit, Trusted: p.tip, Named: keys, EnvBranch: p.envBranch})
 	if err != nil {
 		return nil, err
 	}

@@ -8,6 +8,7 @@ import (
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/server/commits"
 	"github.com/assize-iac/assize/internal/server/control"
 )
 
@@ -19,19 +20,19 @@ func (p *pass) followTip(ctx context.Context) error {
 		if ctx.Err() != nil || control.Retryable(err) {
 			return err
 		}
-		unreadable := p.withMirror(ctx, func(m *mirror) error { return p.checkoutBase(ctx, m, p.tip) })
+		_, unreadable := p.source.Settings(ctx, p.tip)
 		if unreadable != nil || len(found.Report.Diagnostics) > 0 {
 			return p.reportUnreadableTip(ctx, unreadable != nil)
 		}
 		s.Warning = fmt.Sprintf("every stack is planned, because the changes since commit %.8s could not be determined", s.Scanned)
-		found = scanResult{Members: []*rollout.Member{{RolloutStack: v1.RolloutStack{Key: allStacks}}}}
+		found = commits.Result{Members: []*rollout.Member{{RolloutStack: v1.RolloutStack{Key: allStacks}}}}
 	}
 	if err := p.noteCommits(ctx); err != nil {
 		return err
 	}
 	for _, m := range found.Members {
 		pending := p.addPending(m.Key)
-		pending.After, pending.Owners = mergeLists(pending.After, m.After), rollout.CombineOwners(pending.Owners, m.Owners)
+		pending.After, pending.Owners = rollout.Union(pending.After, m.After), rollout.CombineOwners(pending.Owners, m.Owners)
 		if m.LowersApprovals { // the server may never have seen its pull request
 			pending.Approvals = max(pending.Approvals, *m.Requires.Approvals)
 		}
@@ -54,11 +55,9 @@ func (p *pass) noteCommits(ctx context.Context) error {
 	if len(s.Pending) == 0 && !s.Due {
 		s.Commits, s.Merges = nil, nil
 	}
-	return p.withMirror(ctx, func(m *mirror) error {
-		commits, err := m.CommitsSince(ctx, s.Scanned, p.pushedTip(), commitsMax)
-		s.Commits, _ = limitItems(append(commits, s.Commits...), commitsMax)
-		return err
-	})
+	added, err := p.source.CommitsSince(ctx, s.Scanned, p.pushedTip(), commitsMax)
+	s.Commits, _ = rollout.Limit(append(added, s.Commits...), commitsMax)
+	return err
 }
 
 // rebasePush keeps the plans and approvals of a rollout whose stacks the new tip leaves alone.
@@ -87,14 +86,10 @@ func (p *pass) rebasePush(ctx context.Context) error {
 // reportUnreadableTip starts a failed rollout. The next tip is compared with the last readable
 // one, so no change is missed.
 func (p *pass) reportUnreadableTip(ctx context.Context, brokenDefault bool) error {
-	var head string
-	err := p.withMirror(ctx, func(m *mirror) (err error) {
-		head, err = m.Graft(ctx, p.pushedTip(), p.Push.Scanned)
-		return err
-	})
+	head, err := p.source.Graft(ctx, p.pushedTip(), p.Push.Scanned)
 	chosen := p.selectChanges(p.Push.Scanned, head)
 	if err != nil || brokenDefault && p.envBranch.Name != "" {
-		chosen = selection{Commit: p.pushedTip(), Trusted: p.tip, EnvBranch: p.envBranch}
+		chosen = rollout.Selection{Commit: p.pushedTip(), Trusted: p.tip, EnvBranch: p.envBranch}
 	}
 	next, err := p.resolveRollout(ctx, chosen)
 	if err != nil {
@@ -113,41 +108,17 @@ func (p *pass) reportUnreadableTip(ctx context.Context, brokenDefault bool) erro
 }
 
 // compareCommits returns the stacks that are affected by the difference between two commits.
-func (p *pass) compareCommits(ctx context.Context, from, to string) (found scanResult, err error) {
-	external, err := p.externalInputs(ctx)
+func (p *pass) compareCommits(ctx context.Context, from, to string) (found commits.Result, err error) {
+	if same, err := p.source.SameFiles(ctx, from, to); same || err != nil {
+		return found, err
+	}
+	commit, err := p.source.Graft(ctx, to, from)
 	if err != nil {
 		return found, err
 	}
-	err = p.withMirror(ctx, func(m *mirror) error {
-		if same, err := m.SameFiles(ctx, from, to); same || err != nil {
-			return err
-		}
-		commit, err := m.Graft(ctx, to, from)
-		if err != nil {
-			return err
-		}
-		chosen := p.selectChanges(from, commit)
-		if err := p.checkoutBase(ctx, m, chosen.Trusted); err != nil {
-			return err
-		}
-		branchDir, err := p.checkoutEnvBranch(ctx, m, chosen.EnvBranch)
-		if err != nil {
-			return err
-		}
-		snapshot, _, err := p.fetchSnapshot(ctx, m, commit) // the rollout reports what is missing
-		if err != nil {
-			return err
-		}
-		head, err := m.Checkout(ctx, "head", snapshot)
-		if err != nil {
-			return err
-		}
-		found, err = p.scanRepository(ctx, m, scanRequest{selection: chosen, BranchDir: branchDir,
-			HeadDir: head.Dir(), Skipped: snapshot.Skipped, External: external, Tip: commit, DefaultBranch: p.DefaultBranch})
-		if err == nil && found.BaseError != nil {
-			return found.BaseError
-		}
-		return err
-	})
-	return found, err
+	claims, err := p.readClaims(ctx)
+	if err != nil {
+		return found, err
+	}
+	return p.source.Compare(ctx, p.selectChanges(from, commit), p.DefaultBranch, claims)
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo/git"
 	"github.com/assize-iac/assize/internal/server/control"
+	"github.com/assize-iac/assize/internal/server/linkfollow"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/vcs"
 )
@@ -58,10 +59,7 @@ func (p *pass) readChangedRefs(ctx context.Context, f postgres.FollowedRepositor
 	if err := json.Unmarshal(f.Record, &p.record); err != nil {
 		return nil, err
 	}
-	if p.repository, err = control.Read(ctx, p.Control, postgres.Server(), (*postgres.View).Repository, f.ID); err != nil {
-		return nil, err
-	}
-	if p.client, err = p.Control.ForgeClient(ctx, p.repository); err != nil {
+	if err := p.openRepository(ctx, f.ID); err != nil {
 		return nil, err
 	}
 	links, err := p.readLinks(ctx)
@@ -70,11 +68,7 @@ func (p *pass) readChangedRefs(ctx context.Context, f postgres.FollowedRepositor
 	}
 
 	var c refChanges
-	err = p.withRemote(ctx, func(m *mirror, address, branch string) (err error) {
-		c.defaultBranch = branch
-		c.now, err = m.ListRefs(ctx, address)
-		return err
-	})
+	c.defaultBranch, c.now, err = p.source.ListRefs(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -143,7 +137,7 @@ func (c *refChanges) addLink(l postgres.VCSLink) (err error) {
 		c.addRef("refs/heads/"+cmp.Or(l.Spec.Branch, c.defaultBranch), l.Progress.Commit, l.Name)
 	}
 
-	fresh, err := unseenTags(&l, tags)
+	fresh, err := linkfollow.UnseenTags(&l, tags)
 	for _, tag := range fresh {
 		c.addRef("refs/tags/"+tag, "", l.Name)
 	}

@@ -31,7 +31,7 @@ func (p *pass) readReviewFacts(ctx context.Context, users *people, reviews []for
 	if err != nil && !errors.Is(err, forge.ErrNotFound) && problem.Code(err) != api.Refused {
 		return err
 	}
-	r.Pushers, p.Pushers, r.Voided = pushers, mergeLists(p.Pushers, pushers), p.voided
+	r.Pushers, p.Pushers, r.Voided = pushers, rollout.Union(p.Pushers, pushers), p.voided
 	facts := &reviewFacts{approvers: rollout.Approvers(users, pr, withoutReviewsBy(pushers, reviews)), unknownPushers: err}
 	p.ChecksBlock = false
 	if (r.NeedsMergeStatus() || r.ChecksBypass(nil)) && len(r.Unapplied()) > 0 && (applying || !r.Busy()) {
@@ -39,7 +39,7 @@ func (p *pass) readReviewFacts(ctx context.Context, users *people, reviews []for
 		switch {
 		case err == nil:
 			facts.status = &status
-			p.ChecksBlock = len(r.MergeStatusRefusals(status, nil)) > 0 && time.Since(pr.Updated) < checksPollTime
+			p.ChecksBlock = len(r.MergeStatusRefusals(status, nil)) > 0 && p.System.Now().Sub(pr.Updated) < checksPollTime
 		case problem.Code(err) == api.Refused:
 			facts.unread = err
 		default:

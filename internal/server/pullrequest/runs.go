@@ -15,6 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/server/commits"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/stack"
@@ -109,7 +110,7 @@ func (p *pass) startRun(ctx context.Context, m *rollout.Member, outputs preview.
 		Request: run.Request{Source: run.FromRollout, Commit: r.Commit, Repository: r.Repository, Message: r.Title()},
 		Rollout: &postgres.RolloutInputs{Archive: cmp.Or(m.Archive, r.Archive), Directory: k.Path, Tool: m.Tool, Policies: m.Policies, Membership: run.Membership{
 			ID: r.ID, Key: m.Key, Mode: "plan", Executor: p.repository.Executor, Environment: m.Environment, Wave: m.Wave,
-			PullRequest: p.PullRequest.Number, Branch: r.Branch, StateFile: stateFile(m.State), Upstream: m.Upstream, SensitiveReads: m.SensitiveReads,
+			PullRequest: p.PullRequest.Number, Branch: r.Branch, StateFile: rollout.StateFile(m.State), Upstream: m.Upstream, SensitiveReads: m.SensitiveReads,
 			FormerInputs: m.FormerInputs, CheckSecrets: m.CheckSecrets, ShowValues: !m.SummaryOnly}}}
 	switch {
 	case replan:
@@ -140,7 +141,11 @@ func (p *pass) startRun(ctx context.Context, m *rollout.Member, outputs preview.
 	m.Run, m.RunURL, m.Status, m.Events, m.RunBlockers = x.ID, p.Control.RunURL(x), v1.StackPlanning, 0, nil
 	m.Diagnostics, m.DiagnosticsOmitted, m.Apply, m.SkipReason = nil, 0, nil, ""
 	m.Cost, m.Sections = nil, nil
-	p.warnOfIgnores(x.Policies)
+	for _, warning := range commits.RunWarnings(r, x.Policies) {
+		if !slices.Contains(r.Warnings, warning) {
+			r.Warnings = append(r.Warnings, warning)
+		}
+	}
 	if x.NeedsAttempt() == "" {
 		p.scheduleAfter(1) // an earlier pass created it
 	}

@@ -8,7 +8,6 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/server/control"
-	"github.com/assize-iac/assize/internal/stack"
 )
 
 // withholdsSecrets reports whether the rollout's commit must not get sensitive variables yet
@@ -38,12 +37,6 @@ func (p *pass) withholdOtherStates(ctx context.Context, m *rollout.Member) error
 		return control.ErrSecretsWithheld
 	}
 	return err
-}
-
-// readsOtherState reports whether a stack reads a state, or has a dependency that lets it.
-func readsOtherState(g stack.Graph, k stack.Key) bool {
-	s, found := g.Stack(k)
-	return found && (len(s.Reads) > 0 || len(g.Dependencies(k)) > 0)
 }
 
 // releaseSecrets ends the wait of stacks whose repository no longer withholds secrets.

@@ -83,7 +83,7 @@ func (p *pass) resetInheritedChecks(ctx context.Context, pr forge.PullRequest) e
 func (p *pass) announceResults(ctx context.Context) error {
 	r, pr, s := p.rollout, p.PullRequest, &p.Published
 	plan, apply := r.CheckStates()
-	results := shortDigest(r.ID, pr.Open, pr.Head, pr.Base, plan, apply, r.Checks)
+	results := rollout.ShortDigest(r.ID, pr.Open, pr.Head, pr.Base, plan, apply, r.Checks)
 	if results == s.Announced {
 		return nil
 	}

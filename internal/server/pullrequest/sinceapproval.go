@@ -13,10 +13,7 @@ import (
 
 // readApproved returns the last approved rollout, or nil if it is no longer stored.
 func (p *pass) readApproved(ctx context.Context) (approved *rollout.Remote, err error) {
-	err = p.Store.View(ctx, func(v *postgres.View) (err error) {
-		approved, _, err = v.Rollout(ctx, postgres.Server(), p.Approved)
-		return err
-	})
+	approved, err = p.Store.StoredRollout(ctx, p.Approved)
 	if err != nil && problem.Code(err) == api.NotFound {
 		return nil, nil
 	}

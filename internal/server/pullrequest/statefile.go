@@ -3,51 +3,17 @@ package pullrequest
 import (
 	"cmp"
 	"context"
-	"os"
-	"path/filepath"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/stack"
 )
-
-// stateFile returns the path of a local backend's state, or "".
-func stateFile(s stack.State) string {
-	if s.Type != "local" {
-		return ""
-	}
-	return s.ID
-}
-
-func (r *selector) hasCommittedState(s stack.State) bool {
-	name := stateFile(s)
-	if !filepath.IsLocal(name) {
-		return false
-	}
-	info, err := os.Lstat(filepath.Join(r.head.Config.Root, name))
-	return err == nil && info.Size() > 0
-}
-
-// noteCommittedStates warns about local states in Git, which the server never updates.
-func (r *selector) noteCommittedStates() {
-	var files []string
-	for _, m := range r.out.Members {
-		if name := stateFile(m.State); r.hasCommittedState(m.State) {
-			files, m.CommitsState = append(files, name), r.Open && r.head.Changed(name)
-		}
-	}
-	if len(files) > 0 {
-		r.out.Warnings = append(r.out.Warnings, "committed state is used only until the stack's first apply here, and is never updated: "+
-			stack.Abbreviate(files, 10)+"; after that apply, remove it from Git and read the state with assize state pull")
-	}
-}
 
 // checkStateFile refuses a stack whose workspace or backend path no longer names the local
 // state that the server holds for its key. The tool would start from an empty state.
 // It also refuses a change to a committed state that the server's has replaced.
 func (p *pass) checkStateFile(ctx context.Context, m *rollout.Member) error {
-	wanted := stateFile(m.State)
+	wanted := rollout.StateFile(m.State)
 	if wanted == "" {
 		return nil
 	}

@@ -3,51 +3,16 @@ package pullrequest
 import (
 	"context"
 	"maps"
-	"path/filepath"
 	"slices"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/inventory"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/server/postgres"
-	"github.com/assize-iac/assize/internal/stack"
 )
 
 // This file gathers the facts of the rollout check (docs/guides/rollouts.md#the-rollout-check).
-
-// addTies gives each member its import blocks, its dependents, and the stacks that have its state.
-func (r *selector) addTies() {
-	g, members := r.head.Graph, map[string]*rollout.Member{}
-	for _, m := range r.out.Members {
-		members[m.Key] = m
-		k, _ := stack.ParseKey(m.Key)
-		for _, i := range rootmodule.ReadImports(filepath.Join(r.head.Config.Root, k.Path)) {
-			m.Ties.ImportBlocks = append(m.Ties.ImportBlocks, rollout.Import{Type: i.Type, Object: inventory.Resource{Type: i.Type, ID: i.ID}.Object()})
-		}
-		m.Ties.StateSharers, m.Ties.PossibleSharers = sharersOnServer(m, k, g.StateSharers(k)), sharersOnServer(m, k, g.PossibleSharers(k))
-	}
-
-	for _, e := range g.Shape().Edges {
-		if m := members[e.To]; m != nil && e.From != e.To && e.Kind != api.UsesModule {
-			s, _ := g.Find(e.From)
-			onlyServer := stateFile(s.State) != "" && !r.hasCommittedState(s.State) && !r.Claims.coversStack(e.From, s.State)
-			m.Ties.Dependents = append(m.Ties.Dependents, rollout.Dependent{Key: e.From, OnlyServer: onlyServer})
-		}
-	}
-}
-
-// sharersOnServer omits the other instances of a directory with the local backend, because the server
-// keeps a state for each.
-func sharersOnServer(m *rollout.Member, k stack.Key, sharers []stack.Key) (keys []string) {
-	for _, other := range sharers {
-		if stateFile(m.State) == "" || other.Path != k.Path {
-			keys = append(keys, other.String())
-		}
-	}
-	return keys
-}
 
 // updateSharers corrects the ties of a deleted stack, which are the base commit's, for the stacks that
 // the change has added or given another state.

@@ -24,7 +24,7 @@ func (p *pass) plansDigest() string {
 	for _, m := range p.rollout.Members {
 		runs = append(runs, m.Run)
 	}
-	return shortDigest(p.rollout.ID, runs)
+	return rollout.ShortDigest(p.rollout.ID, runs)
 }
 
 // resumeWaitingApply returns the applies to evaluate. A waiting one goes through the whole gate
@@ -50,7 +50,7 @@ func (p *pass) endWait(c command) bool {
 		return false
 	case w.Plans != p.plansDigest() || p.rollout.Stale:
 		p.queueReply("**Apply cancelled:** the plans changed while it was waiting for checks. Review them, then comment `assize apply`.")
-	case time.Now().After(w.Until):
+	case p.System.Now().After(w.Until):
 		p.queueReply("**Apply refused:** the time limit for required checks has passed (`apply.wait_for_checks`). Comment `assize apply` to wait again.")
 	default:
 		return false
@@ -66,7 +66,7 @@ func (p *pass) waitForChecks(c command, selected []string, refusals []problem.No
 	}
 	p.Waiting = c.resumed
 	if p.Waiting == nil {
-		p.Waiting = &waitingApply{Login: c.login, Stacks: c.Stacks, KeepOpen: c.KeepOpen, Plans: p.plansDigest(), Until: time.Now().Add(wait)}
+		p.Waiting = &waitingApply{Login: c.login, Stacks: c.Stacks, KeepOpen: c.KeepOpen, Plans: p.plansDigest(), Until: p.System.Now().Add(wait)}
 		p.queueReply("**Apply waiting** until " + p.Waiting.Until.UTC().Format("15:04 MST") + ": " + report.Code(refusals[0].Message) +
 			". It starts when they pass. A push or another command cancels it.")
 	}

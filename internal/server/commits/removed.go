@@ -1,4 +1,4 @@
-package pullrequest
+package commits
 
 import (
 	"cmp"
@@ -6,7 +6,6 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
@@ -80,9 +79,4 @@ func (r *selector) removedKeys(gone api.RemovedStack) (keys []string) {
 		return []string{gone.Key}
 	}
 	return keys
-}
-
-// coversRemoved reports whether a key is a removed stack, or an instance of a removed directory.
-func coversRemoved(r *rollout.Remote, gone api.RemovedStack, key string) bool {
-	return key == gone.Key || matchesStack(gone.Key, key) && !slices.Contains(r.Replaced, gone.Key)
 }

@@ -1,4 +1,4 @@
-package pullrequest
+package commits
 
 import (
 	"cmp"
@@ -17,16 +17,10 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-const (
-	stacksMax   = 2000 // in one rollout
-	forkMessage = "pull requests from forks are not planned, because a plan runs their code with credentials"
-	forkHint    = "review it and push it to a branch of this repository; if it affects no stack, comment: assize plan"
-)
-
 // A selector chooses and describes the stacks of a rollout, in the scan process.
 type selector struct {
 	scanRequest
-	out        scanResult
+	out        Result
 	base, head *repo.Repository
 	former     *repo.Repository // base, or the environment branch
 	behind     []stack.Key
@@ -125,10 +119,10 @@ func (r *selector) findAffected(ctx context.Context) error {
 
 func (r *selector) selectStacks() ([]stack.Key, error) {
 	keys := r.head.Keys()
-	for _, pattern := range mergeLists(r.Named, nil) {
+	for _, pattern := range rollout.Union(r.Named, nil) {
 		found := false
 		for _, k := range keys {
-			if key := k.String(); matchesStack(pattern, key) {
+			if key := k.String(); stack.Selects(pattern, key) {
 				found, r.via[key] = true, append(r.via[key], api.Via{Reason: api.ReasonRequested})
 			}
 		}
@@ -142,15 +136,10 @@ func (r *selector) selectStacks() ([]stack.Key, error) {
 		return r.via[k.String()] == nil || slices.Contains(r.Skip, k.String())
 	})
 	cycles := r.head.Graph.Blocked(keys...)
-	switch i := slices.IndexFunc(keys, func(k stack.Key) bool { return cycles[k] != nil }); {
-	case i >= 0:
+	if i := slices.IndexFunc(keys, func(k stack.Key) bool { return cycles[k] != nil }); i >= 0 {
 		return nil, cycles[keys[i]]
-	case r.Fork && len(keys) > 0:
-		return nil, problem.New(api.Refused, forkMessage).WithHint("review it and push it to a branch of this repository")
-	case len(keys) > stacksMax:
-		return nil, problem.New(api.TooLarge, "%d stacks are affected; the limit is %d", len(keys), stacksMax).WithHint("split the change")
 	}
-	return keys, nil
+	return keys, rollout.CheckPlannable(len(keys), r.Fork)
 }
 
 // checkAbsent refuses an open pull request that affects a stack which it does not have.
@@ -165,9 +154,7 @@ func (r *selector) checkAbsent() error {
 	}
 	for _, key := range r.Applied {
 		if r.via[key] == nil {
-			return problem.New(api.Conflict, "this pull request applied %s, but no longer contains it", key).
-				WithHint("restore it (to remove its resources, then comment assize destroy %s, apply, and delete it again), "+
-					"or leave its resources behind with the comment: assize unlock %s", key, key)
+			return rollout.AbsentAppliedStack(key)
 		}
 	}
 	return nil
@@ -197,9 +184,6 @@ func (r *selector) formerKey(s stack.Stack) string {
 	return ""
 }
 
-// matchesStack reports whether a key, a directory or a glob selects a stack.
-func matchesStack(pattern, key string) bool { return stack.Selects(pattern, key) }
-
 func (r *selector) addMembers(keys []stack.Key) {
 	g := r.head.Graph
 	edges, states := map[string][]api.Edge{}, map[string]stack.State{}
@@ -227,7 +211,7 @@ func (r *selector) addMembers(keys []stack.Key) {
 				r.describeMove(m, s)
 			}
 			former, existed := r.former.Graph.Stack(k)
-			m.StateFile, m.Added = stateFile(former.State), !existed
+			m.StateFile, m.Added = rollout.StateFile(former.State), !existed
 			m.Reasons = slices.DeleteFunc(api.Reasons(), func(reason api.Reason) bool {
 				return !slices.ContainsFunc(r.via[m.Key], func(v api.Via) bool { return v.Reason == reason })
 			})
@@ -240,7 +224,7 @@ func (r *selector) addMembers(keys []stack.Key) {
 					reads, depends = true, true
 				}
 				if key != m.Key && (reads || depends) {
-					r.out.Upstream[m.Key] = append(r.out.Upstream[m.Key], keyedState{key, state})
+					r.out.Upstream[m.Key] = append(r.out.Upstream[m.Key], KeyedState{key, state})
 				}
 				if reads && depends {
 					m.Reads = append(m.Reads, key)

@@ -1,4 +1,4 @@
-package pullrequest
+package commits
 
 import (
 	"context"
@@ -33,7 +33,7 @@ const scanHint = "reproduce it with assize graph, and list generated directories
 
 // A scanRequest without HeadDir asks only for the graph and states of the base.
 type scanRequest struct {
-	selection
+	rollout.Selection
 	Repository       string // owner/name
 	Forge            string // its kind
 	BaseDir, HeadDir string // work trees at Trusted and Commit
@@ -42,7 +42,7 @@ type scanRequest struct {
 	BaseVersion      int           // changes when BaseDir is written
 	Skipped          []string      // submodules and LFS files that HeadDir lacks on purpose
 	External         repo.External // what the server's variables give to plans
-	Claims           claims
+	Claims           Claims
 	Tip              string
 	Open             bool     // it is for an open pull request
 	Drift            bool     // it is for a drift check, which needs no order and no policies
@@ -50,8 +50,8 @@ type scanRequest struct {
 	Repair           bool     // BaseDir has older settings than Trusted, so no stack may be planned
 }
 
-// A scanResult holds what was found before any Error. Most maps are by stack key.
-type scanResult struct {
+// A Result holds what was found before any Error. Most maps are by stack key.
+type Result struct {
 	Graph    *api.Graph
 	Warnings []string
 	Notices  []problem.Notice // as in [rollout.Remote]
@@ -59,7 +59,7 @@ type scanResult struct {
 	Replaced []string // as in [rollout.Remote]
 	Members  []*rollout.Member
 	States   map[string]stack.State // of the keys that need a stack on the server
-	Upstream map[string][]keyedState
+	Upstream map[string][]KeyedState
 	Renamed  map[string]string // former keys of stacks with local state
 	Widened  map[string]string // policy patterns of the default branch, with their correction
 	Extended map[int][]string  // further patterns, by index of the default branch's policy
@@ -74,7 +74,8 @@ type scanResult struct {
 	BaseError       *problem.Error // the default branch's settings of a member cannot be read
 }
 
-type keyedState struct {
+// A KeyedState is the state of the stack with a key.
+type KeyedState struct {
 	Key   string
 	State stack.State
 }
@@ -104,7 +105,7 @@ func Scan() confine.Handler {
 	}
 	return func(request, _ []byte) ([]byte, bool) {
 		r := &selector{via: map[string][]api.Via{},
-			out: scanResult{States: map[string]stack.State{}, Upstream: map[string][]keyedState{}, Renamed: map[string]string{}, Widened: map[string]string{},
+			out: Result{States: map[string]stack.State{}, Upstream: map[string][]KeyedState{}, Renamed: map[string]string{}, Widened: map[string]string{},
 				Extended: map[int][]string{}, ExtendedChecks: map[string][]string{}}}
 		if confine.Decode(request, &r.scanRequest) != nil {
 			return nil, false
@@ -119,7 +120,7 @@ func Scan() confine.Handler {
 }
 
 // warn adds a warning, unless there is one with the same code and subject.
-func (s *scanResult) warn(n problem.Notice) {
+func (s *Result) warn(n problem.Notice) {
 	if !slices.ContainsFunc(s.Notices, func(other problem.Notice) bool { return other.Code == n.Code && other.Subject == n.Subject }) {
 		s.Warnings, s.Notices = append(s.Warnings, n.Message), append(s.Notices, n)
 	}
@@ -137,16 +138,13 @@ type scanner struct {
 }
 
 // scanRepository always uses the same scanner for a repository, to find its base cached.
-func (p *pass) scanRepository(ctx context.Context, m *mirror, q scanRequest) (_ scanResult, err error) {
-	if q.Claims, err = p.readClaims(ctx); err != nil {
-		return scanResult{}, err
-	}
-	q.Forge = p.client.Kind()
-	q.Repository, q.BaseDir, q.BaseVersion = p.repository.Name, m.baseDir, m.baseVersion
-	return p.scanners[crc32.ChecksumIEEE([]byte(p.repository.ID))%scannersMax].scanInChild(ctx, scanTask, q)
+func (rd *reader) scanRepository(ctx context.Context, m *mirror, q scanRequest) (Result, error) {
+	q.Forge = rd.client.Kind()
+	q.Repository, q.BaseDir, q.BaseVersion = rd.repository.Name, m.baseDir, m.baseVersion
+	return rd.scanners[crc32.ChecksumIEEE([]byte(rd.repository.ID))%scannersMax].scanInChild(ctx, scanTask, q)
 }
 
-func (s *scanner) scanInChild(ctx context.Context, task confine.Task, q scanRequest) (found scanResult, err error) {
+func (s *scanner) scanInChild(ctx context.Context, task confine.Task, q scanRequest) (found Result, err error) {
 	s.Lock()
 	defer s.Unlock()
 	if s.process == nil || s.process.Ended() {

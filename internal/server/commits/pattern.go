@@ -1,4 +1,4 @@
-package pullrequest
+package commits
 
 import (
 	"reflect"
@@ -92,7 +92,7 @@ func sameDefinition(a, b settings.Check) bool {
 
 // widenPolicies returns a copy of cfg whose policies and checks also have the fixed form of each
 // pattern, and the stacks that the commit adds to them.
-func widenPolicies(cfg repo.Config, found scanResult) repo.Config {
+func widenPolicies(cfg repo.Config, found Result) repo.Config {
 	if cfg.Settings == nil { // the default branch is broken
 		return cfg
 	}

@@ -1,4 +1,4 @@
-package pullrequest
+package commits
 
 import (
 	"cmp"
@@ -22,7 +22,7 @@ const (
 
 // changedCode returns what a selection changes, for checks. If that is unknown or too much,
 // every result counts and no ignore comment does.
-func (m *mirror) changedCode(ctx context.Context, s selection) (map[string][]check.Lines, check.Ignores) {
+func (m *mirror) changedCode(ctx context.Context, s rollout.Selection) (map[string][]check.Lines, check.Ignores) {
 	if !s.Diff { // the commit is merged, so only what its plans change is new
 		return map[string][]check.Lines{}, check.Ignores{}
 	}
@@ -89,29 +89,6 @@ func checkWarnings(base repo.Config, r *rollout.Remote) []string {
 	return append(base.CheckFileWarnings(slices.Collect(maps.Keys(r.Changed)), keys), r.Ignores.Warnings()...)
 }
 
-// warnOfIgnores names the comments that have no effect on a run's checks, and the files that may
-// steer those of policy sets, which are only known once the run exists.
-func (p *pass) warnOfIgnores(policies []run.Policy) {
-	if !slices.ContainsFunc(policies, run.Policy.IsCheck) {
-		return
-	}
-	warnings := p.rollout.Ignores.Warnings()
-	if p.rollout.Ignores.Unknown {
-		warnings = append(warnings, unlistedChanges)
-	} else if slices.ContainsFunc(policies, func(each run.Policy) bool { return each.IsCheck() && each.SetName != repo.ConfigName }) {
-		changed := slices.Collect(maps.Keys(p.rollout.Changed))
-		if p.rollout.Hooks != "" { // those of the default branch
-			changed = repo.DropHooks(changed)
-		}
-		warnings = append(warnings, repo.SetCheckWarnings(changed)...)
-	}
-	for _, warning := range warnings {
-		if !slices.Contains(p.rollout.Warnings, warning) {
-			p.rollout.Warnings = append(p.rollout.Warnings, warning)
-		}
-	}
-}
-
 // readDirectories returns the files that keep accepts in the directories of some files, in both commits.
 func (m *mirror) readDirectories(ctx context.Context, base, head string, files []string, keep func(string) bool) (before, after map[string][]byte, err error) {
 	var dirs []string
@@ -126,4 +103,23 @@ func (m *mirror) readDirectories(ctx context.Context, base, head string, files [
 	}
 	after, err = m.ReadFiles(ctx, head, dirs, keep, changedBytesMax)
 	return before, after, err
+}
+
+// RunWarnings names the comments that have no effect on a run's checks, and the files that may
+// steer those of policy sets, which are only known once the run exists.
+func RunWarnings(r *rollout.Remote, policies []run.Policy) []string {
+	if !slices.ContainsFunc(policies, run.Policy.IsCheck) {
+		return nil
+	}
+	warnings := r.Ignores.Warnings()
+	if r.Ignores.Unknown {
+		warnings = append(warnings, unlistedChanges)
+	} else if slices.ContainsFunc(policies, func(each run.Policy) bool { return each.IsCheck() && each.SetName != repo.ConfigName }) {
+		changed := slices.Collect(maps.Keys(r.Changed))
+		if r.Hooks != "" { // those of the default branch
+			changed = repo.DropHooks(changed)
+		}
+		warnings = append(warnings, repo.SetCheckWarnings(changed)...)
+	}
+	return warnings
 }

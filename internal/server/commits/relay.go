@@ -1,4 +1,4 @@
-package pullrequest
+package commits
 
 import (
 	"context"
@@ -24,7 +24,7 @@ type relay struct {
 }
 
 // startRelay returns a relay whose requests end with ctx.
-func (e *Engine) startRelay(ctx context.Context, remote forge.Remote) (*relay, error) {
+func (all *Mirrors) startRelay(ctx context.Context, remote forge.Remote) (*relay, error) {
 	target, err := url.Parse(remote.URL)
 	if err != nil {
 		return nil, err
@@ -36,8 +36,8 @@ func (e *Engine) startRelay(ctx context.Context, remote forge.Remote) (*relay, e
 	secret := "/" + rand.Text()
 	r := &relay{address: "http://" + listener.Addr().String() + secret}
 	proxy := &httputil.ReverseProxy{
-		Transport: e.Outbound,
-		ErrorLog:  slog.NewLogLogger(e.Log.Handler(), slog.LevelWarn),
+		Transport: all.Outbound,
+		ErrorLog:  slog.NewLogLogger(all.Log.Handler(), slog.LevelWarn),
 		Rewrite: func(request *httputil.ProxyRequest) {
 			request.SetURL(target)
 			if remote.Authorization != "" {
@@ -52,7 +52,7 @@ func (e *Engine) startRelay(ctx context.Context, remote forge.Remote) (*relay, e
 			return nil
 		},
 		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, err error) {
-			e.Log.Warn("cannot reach a Git server", "url", remote.URL, "error", err)
+			all.Log.Warn("cannot reach a Git server", "url", remote.URL, "error", err)
 			r.failure.Store(new(forgehttp.Unreachable(target.Host, err)))
 			w.WriteHeader(http.StatusBadGateway)
 		},

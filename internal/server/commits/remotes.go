@@ -1,4 +1,4 @@
-package pullrequest
+package commits
 
 import (
 	"context"
@@ -25,7 +25,7 @@ const (
 
 // remotes implements [git.Remotes] with a repository's allow list and its organisation's forges.
 type remotes struct {
-	pass    *pass
+	reader  *reader
 	allowed []string
 	forges  []control.OpenForge
 	urls    source.Forges
@@ -34,25 +34,25 @@ type remotes struct {
 
 // fetchSnapshot fetches the submodules and LFS files of a commit. missing explains an
 // incomplete snapshot.
-func (p *pass) fetchSnapshot(ctx context.Context, m *mirror, commit string) (s *git.Snapshot, missing, err error) {
-	return p.snapshotWith(ctx, m.Snapshot, commit)
+func (rd *reader) fetchSnapshot(ctx context.Context, m *mirror, commit string) (s *git.Snapshot, missing, err error) {
+	return rd.snapshotWith(ctx, m.Snapshot, commit)
 }
 
 type snapshotFunc func(ctx context.Context, url, commit string, remotes git.Remotes) (*git.Snapshot, error)
 
-func (p *pass) snapshotWith(ctx context.Context, take snapshotFunc, commit string) (s *git.Snapshot, missing, err error) {
-	r := &remotes{pass: p}
-	err = p.Store.View(ctx, func(v *postgres.View) (err error) {
-		r.allowed, err = v.RepositorySources(ctx, postgres.Server(), p.repository.ID)
+func (rd *reader) snapshotWith(ctx context.Context, take snapshotFunc, commit string) (s *git.Snapshot, missing, err error) {
+	r := &remotes{reader: rd}
+	err = rd.Store.View(ctx, func(v *postgres.View) (err error) {
+		r.allowed, err = v.RepositorySources(ctx, postgres.Server(), rd.repository.ID)
 		return err
 	})
 	if err != nil {
 		return nil, nil, err
 	}
-	if r.forges, r.urls, err = p.Control.RepositoryForges(ctx, p.repository); err != nil {
+	if r.forges, r.urls, err = rd.Control.RepositoryForges(ctx, rd.repository); err != nil {
 		return nil, nil, err
 	}
-	if s, err = take(ctx, p.repository.URL+".git", commit, r); err != nil || len(s.Missing) == 0 {
+	if s, err = take(ctx, rd.repository.URL+".git", commit, r); err != nil || len(s.Missing) == 0 {
 		return s, nil, err
 	}
 	return s, r.explainError(s.Missing), nil
@@ -62,10 +62,10 @@ func (p *pass) snapshotWith(ctx context.Context, take snapshotFunc, commit strin
 func (r *remotes) explainError(missing []error) error {
 	if i := slices.IndexFunc(missing, func(err error) bool { return problem.Code(err) == api.Forbidden }); i >= 0 {
 		return problem.New(api.Refused, "%w", missing[i]).
-			WithHint("an organisation administrator can allow it with: assize repo allow %s %s", r.pass.repository.Name, strings.Join(r.refused, " "))
+			WithHint("an organisation administrator can allow it with: assize repo allow %s %s", r.reader.repository.Name, strings.Join(r.refused, " "))
 	}
 	err := missing[0]
-	if control.Retryable(err) && r.pass.subject.Failures >= fetchRetries {
+	if control.Retryable(err) && r.reader.failures >= fetchRetries {
 		return problem.New(api.Refused, "%s", control.Describe(err))
 	}
 	return err
@@ -73,19 +73,19 @@ func (r *remotes) explainError(missing []error) error {
 
 func (r *remotes) Resolve(parent, reference string) (string, error) {
 	url, err := r.urls.Resolve(parent, reference)
-	if err != nil || source.Same(url, r.pass.repository.URL) || source.Allowed(r.allowed, url) {
+	if err != nil || source.Same(url, r.reader.repository.URL) || source.Allowed(r.allowed, url) {
 		return url, err
 	}
 	name := r.urls.Name(url)
 	if !slices.Contains(r.refused, name) {
 		r.refused = append(r.refused, name)
 	}
-	return "", problem.New(api.Forbidden, "%s is not allowed to read %s", r.pass.repository.Name, name)
+	return "", problem.New(api.Forbidden, "%s is not allowed to read %s", r.reader.repository.Name, name)
 }
 
 func (r *remotes) remoteFor(ctx context.Context, url string) (forge.Remote, error) {
-	if source.Same(url, r.pass.repository.URL) {
-		return r.pass.client.Remote(ctx)
+	if source.Same(url, r.reader.repository.URL) {
+		return r.reader.client.Remote(ctx)
 	}
 	return control.SourceRemote(ctx, r.forges, url)
 }
@@ -97,7 +97,7 @@ func (r *remotes) Fetch(ctx context.Context, url string, fetch func(address stri
 	}
 	ctx, cancel := context.WithTimeout(ctx, submoduleTimeout)
 	defer cancel()
-	relay, err := r.pass.startRelay(ctx, remote)
+	relay, err := r.reader.startRelay(ctx, remote)
 	if err != nil {
 		return err
 	}
@@ -110,7 +110,7 @@ func (r *remotes) Fetch(ctx context.Context, url string, fetch func(address stri
 }
 
 func (r *remotes) Download(ctx context.Context, endpoint string, sizes map[string]int64, save func(string, io.Reader) error) error {
-	client := lfs.Client{Transport: r.pass.Outbound, Endpoint: endpoint}
+	client := lfs.Client{Transport: r.reader.Outbound, Endpoint: endpoint}
 	if repository, ok := strings.CutSuffix(endpoint, "/info/lfs"); ok {
 		remote, err := r.remoteFor(ctx, repository)
 		if err != nil {

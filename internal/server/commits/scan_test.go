@@ -1,6 +1,6 @@
 //go:build integration
 
-package pullrequest
+package commits
 
 import (
 	"os"
@@ -8,8 +8,16 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/assize-iac/assize/internal/confine"
 	"github.com/assize-iac/assize/internal/server/control"
 )
+
+func TestMain(m *testing.M) {
+	if len(os.Args) > 1 && os.Args[1] == confine.Argument {
+		os.Exit(confine.Child(map[string]confine.Work{ScanWork: Scan}))
+	}
+	m.Run()
+}
 
 func TestScanMemoryLimit(t *testing.T) {
 	t.Parallel()
@@ -17,7 +25,7 @@ func TestScanMemoryLimit(t *testing.T) {
 	defer s.close()
 	task := scanTask
 	task.Limits.Memory = 64 << 20
-	scan := func(elements int) (scanResult, error) {
+	scan := func(elements int) (Result, error) {
 		dir := t.TempDir()
 		text := "terraform {\n backend \"local\" {\n path = [" + strings.Repeat(`"a",`, elements) + "][0]\n}\n}\n"
 		if err := os.WriteFile(filepath.Join(dir, "main.tf"), []byte(text), 0o600); err != nil {

@@ -1,9 +1,7 @@
-package pullrequest
+package commits
 
 import (
 	"cmp"
-	"context"
-	"encoding/json"
 	"os"
 	"path/filepath"
 	"slices"
@@ -11,9 +9,7 @@ import (
 	"sync"
 
 	"github.com/assize-iac/assize/api"
-	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge/codeowners"
-	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
@@ -70,22 +66,4 @@ func (r *selector) changedModuleFiles(k stack.Key) []string {
 			return used[m.Key] && strings.HasPrefix(name, m.Key+"/")
 		})
 	})
-}
-
-// addPendingRequirements adds the owners and approvals of the base branch's unapplied changes, which a pull
-// request would apply along with its own.
-func (p *pass) addPendingRequirements(ctx context.Context, r *rollout.Remote) error {
-	if p.kind != v1.RolloutPullRequest || len(r.Members) == 0 {
-		return nil
-	}
-	records, err := p.Store.SubjectRecords(ctx, p.repository.ID, pushSubject(r.EnvBranch.Name))
-	if err != nil || len(records) == 0 {
-		return err
-	}
-	var branch record
-	if err := json.Unmarshal(records[0], &branch); err != nil {
-		return err
-	}
-	branch.Push.addRequirements(r)
-	return nil
 }

@@ -1,4 +1,4 @@
-package pullrequest
+package commits
 
 import (
 	"context"
@@ -12,7 +12,6 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/repo/git"
-	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
 // A mirror has two work trees: base for the default branch, and head for what is planned.
@@ -28,13 +27,13 @@ type mirror struct {
 	baseVersion int // counts checkouts
 }
 
-func (p *pass) withMirror(ctx context.Context, fn func(*mirror) error) error {
-	stored, _ := p.mirrors.LoadOrStore(p.repository.ID, &mirror{})
+func (rd *reader) withMirror(ctx context.Context, fn func(*mirror) error) error {
+	stored, _ := rd.mirrors.LoadOrStore(rd.repository.ID, &mirror{})
 	m := stored.(*mirror)
 	m.Lock()
 	defer m.Unlock()
 	if m.Mirror == nil {
-		opened, err := git.OpenMirror(ctx, filepath.Join(p.Dir, p.repository.ID))
+		opened, err := git.OpenMirror(ctx, filepath.Join(rd.Dir, rd.repository.ID))
 		if err != nil {
 			return err
 		}
@@ -44,13 +43,13 @@ func (p *pass) withMirror(ctx context.Context, fn func(*mirror) error) error {
 }
 
 // checkoutBase puts a commit into the base work tree and reads its settings.
-func (p *pass) checkoutBase(ctx context.Context, m *mirror, commit string) error {
+func (rd *reader) checkoutBase(ctx context.Context, m *mirror, commit string) error {
 	if m.baseCommit == commit && m.baseMissing == nil {
 		return nil
 	}
 	m.baseCommit = ""
 	m.baseVersion++
-	snapshot, missing, err := p.fetchSnapshot(ctx, m, commit)
+	snapshot, missing, err := rd.fetchSnapshot(ctx, m, commit)
 	if err != nil {
 		return onDefaultBranch(err)
 	}
@@ -74,44 +73,30 @@ func onDefaultBranch(err error) error {
 }
 
 // withRemote calls fn with the address and default branch of the repository on its forge.
-func (p *pass) withRemote(ctx context.Context, fn func(m *mirror, address, branch string) error) error {
-	remote, err := p.client.Remote(ctx)
+func (rd *reader) withRemote(ctx context.Context, fn func(m *mirror, address, branch string) error) error {
+	remote, err := rd.client.Remote(ctx)
 	if err != nil {
 		return err
 	}
-	relay, err := p.startRelay(ctx, remote)
+	relay, err := rd.startRelay(ctx, remote)
 	if err != nil {
 		return err
 	}
 	defer relay.stop()
-	if err := p.withMirror(ctx, func(m *mirror) error { return fn(m, relay.address, remote.DefaultBranch) }); err != nil {
+	if err := rd.withMirror(ctx, func(m *mirror) error { return fn(m, relay.address, remote.DefaultBranch) }); err != nil {
 		return problem.New(api.Unavailable, "%s", strings.ReplaceAll(err.Error(), relay.address, remote.URL))
 	}
 	return nil
 }
 
-// fetchRefs sets the default branch and its tip, and returns the commits of further refs.
-func (p *pass) fetchRefs(ctx context.Context, refs ...string) (commits []string, err error) {
-	err = p.withRemote(ctx, func(m *mirror, address, branch string) error {
-		if commits, err = m.Fetch(ctx, address, append(refs, "refs/heads/"+branch)...); err == nil {
-			p.DefaultBranch, p.tip = branch, commits[len(refs)]
-		}
-		return err
-	})
-	return commits, err
-}
-
-// deleteMirrors removes the copies of disconnected repositories.
-func (e *Engine) deleteMirrors(ctx context.Context) (err error) {
-	entries, _ := os.ReadDir(e.Dir) // absent until the first fetch
+// Prune removes the copies of disconnected repositories.
+func (all *Mirrors) Prune(ctx context.Context) (err error) {
+	entries, _ := os.ReadDir(all.Dir) // absent until the first fetch
 	for _, entry := range entries {
-		gone := e.Store.View(ctx, func(v *postgres.View) error {
-			_, err := v.Repository(ctx, postgres.Server(), entry.Name())
-			return err
-		})
+		_, gone := all.Store.ConnectedRepository(ctx, entry.Name())
 		if gone != nil && problem.Code(gone) == api.NotFound {
-			e.mirrors.Delete(entry.Name())
-			err = errors.Join(err, os.RemoveAll(filepath.Join(e.Dir, entry.Name())))
+			all.mirrors.Delete(entry.Name())
+			err = errors.Join(err, os.RemoveAll(filepath.Join(all.Dir, entry.Name())))
 		}
 	}
 	return err

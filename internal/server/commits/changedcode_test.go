@@ -1,6 +1,6 @@
 //go:build unix
 
-package pullrequest
+package commits
 
 import (
 	"fmt"

@@ -1,4 +1,4 @@
-package pullrequest
+package commits
 
 import (
 	"cmp"
@@ -66,7 +66,7 @@ func (r *selector) addRequirements() error {
 	return nil
 }
 
-func (p *pass) addPolicies(ctx context.Context, r *rollout.Remote, base repo.Config) error {
+func (rd *reader) addPolicies(ctx context.Context, r *rollout.Remote, base repo.Config) error {
 	bundles := map[string][]run.Policy{}
 	for _, m := range r.Members {
 		k, err := stack.ParseKey(m.Key)
@@ -74,7 +74,7 @@ func (p *pass) addPolicies(ctx context.Context, r *rollout.Remote, base repo.Con
 			return err
 		}
 		m.CheckSecrets = base.CheckSecrets()
-		if m.Policies, err = p.policiesOf(ctx, base, k, bundles); err != nil {
+		if m.Policies, err = rd.policiesOf(ctx, base, k, bundles); err != nil {
 			return onDefaultBranch(err)
 		}
 	}
@@ -82,18 +82,18 @@ func (p *pass) addPolicies(ctx context.Context, r *rollout.Remote, base repo.Con
 }
 
 // policiesOf stores one bundle for all stacks that have the same policies.
-func (p *pass) policiesOf(ctx context.Context, base repo.Config, k stack.Key, bundles map[string][]run.Policy) ([]run.Policy, error) {
+func (rd *reader) policiesOf(ctx context.Context, base repo.Config, k stack.Key, bundles map[string][]run.Policy) ([]run.Policy, error) {
 	base.Settings = base.Settings.WithChecksOf(k)
 	policySet := base.Settings.PolicySet("", k.Path)
 	id := fmt.Sprint(policySet.Policies, policySet.Checks)
-	if len(policySet.Policies)+len(policySet.Checks) == 0 || p.kind == v1.RolloutDrift || bundles[id] != nil {
+	if len(policySet.Policies)+len(policySet.Checks) == 0 || rd.request.Kind == v1.RolloutDrift || bundles[id] != nil {
 		return bundles[id], nil
 	}
-	bundle, policies, err := policyset.FromRepository(ctx, p.Policies, base, k.Path)
+	bundle, policies, err := policyset.FromRepository(ctx, rd.Policies, base, k.Path)
 	if err != nil {
 		return nil, err
 	}
-	digest, err := p.Control.StoreRolloutInput(ctx, p.repository.Organisation, postgres.KindPolicyBundle, bundle)
+	digest, err := rd.Control.StoreRolloutInput(ctx, rd.repository.Organisation, postgres.KindPolicyBundle, bundle)
 	for i := range policies {
 		policies[i].Digest, policies[i].Version = digest, digest
 	}

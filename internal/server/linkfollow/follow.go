@@ -1,4 +1,6 @@
-package pullrequest
+// Package linkfollow starts the runs and publishes the versions that pushes to a repository ask of
+// its linked stacks, policy sets and modules (docs/guides/vcs.md).
+package linkfollow
 
 import (
 	"cmp"
@@ -11,9 +13,11 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo/git"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/server/commits"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/vcs"
@@ -24,44 +28,57 @@ const (
 	versionsPerPass = 20     // of one module, so that its history does not hold up runs
 )
 
-// A linksRecord is the stored state of the subject for a repository's links.
-type linksRecord struct {
+// A Record is the stored state of the subject for a repository's links.
+type Record struct {
 	Digest string        `json:"digest,omitempty"` // that the open pull requests have been told of
 	Next   time.Time     `json:"next,omitzero"`    // when to read the refs again; zero without links
 	Pushes []*linkedPush `json:"pushes,omitempty"` // whose commit status can still change
 }
 
-// reconcileLinks starts the runs and publishes the versions that pushes ask for (docs/guides/vcs.md).
-func (p *pass) reconcileLinks(ctx context.Context) (err error) {
-	s := &p.Linked
-	if p.subject.Hinted || !s.Next.IsZero() && !time.Now().Before(s.Next) {
-		err = p.followLinks(ctx)
-	}
-	if !s.Next.IsZero() {
-		p.scheduleAfter(time.Until(s.Next))
-	}
-	return errors.Join(err, p.publishLinkedPushes(ctx), p.saveSubject(ctx))
+// Store is the part of [postgres.Store] that links need.
+type Store interface {
+	SaveLinkProgress(ctx context.Context, l *postgres.VCSLink, next vcs.Progress) error
+	ModuleVersionNames(ctx context.Context, module string) ([]string, error)
+	RunStages(ctx context.Context, ids []string) (map[string]run.Stage, error)
 }
 
-func (p *pass) followLinks(ctx context.Context) error {
-	links, err := p.readLinks(ctx)
-	if err != nil {
-		return err
-	}
-	if err := p.settleClaims(ctx); err != nil {
-		return err
-	}
+// Control is the part of [control.Control] that links need.
+type Control interface {
+	CreateRun(ctx context.Context, who identity.Principal, stack string, n control.NewRun) (*postgres.Run, error)
+	RunURL(r *postgres.Run) string
+	StoreLinkedConfiguration(ctx context.Context, l *postgres.VCSLink, next vcs.Progress, commit []byte) error
+	PublishLinkedVersion(ctx context.Context, l *postgres.VCSLink, next vcs.Progress, name string, commit []byte) error
+}
+
+// A Follower brings links up to date with one reading of a repository's refs.
+type Follower struct {
+	*Record
+	Store      Store
+	Control    Control
+	Repository forge.Repository
+	Source     commits.Source
+	Now        time.Time
+
+	defaultBranch string
+	refs          git.Refs
+
+	// Most links share their commits.
+	fetched  map[string]string      // commits by ref
+	changes  map[[2]string][]string // paths by pair of commits
+	archived map[bool]commitArchive // the last one, by SkipSubmodules
+}
+
+// FollowLinks acts on the changed refs, and sets the time to read them again.
+func (f *Follower) FollowLinks(ctx context.Context, links []postgres.VCSLink, poll time.Duration) (err error) {
 	if len(links) == 0 {
-		p.Linked.Next = time.Time{}
+		f.Next = time.Time{}
 		return nil
 	}
-	p.Linked.Next = time.Now().Add(p.Poll)
-	f := follower{pass: p, fetched: map[string]string{}, changes: map[[2]string][]string{}, archived: map[bool]commitArchive{}}
-	unreachable := p.withRemote(ctx, func(m *mirror, address, branch string) (err error) {
-		p.DefaultBranch = branch
-		f.refs, err = m.ListRefs(ctx, address)
-		return err
-	})
+	f.Next = f.Now.Add(poll)
+	f.fetched, f.changes, f.archived = map[string]string{}, map[[2]string][]string{}, map[bool]commitArchive{}
+
+	var unreachable error
+	f.defaultBranch, f.refs, unreachable = f.Source.ListRefs(ctx)
 	for i := range links {
 		failed := unreachable
 		if failed == nil {
@@ -74,54 +91,13 @@ func (p *pass) followLinks(ctx context.Context) error {
 	return err
 }
 
-// settleClaims takes the linked stacks' directories from the repository's own stacks, and
-// has the open pull requests planned accordingly.
-func (p *pass) settleClaims(ctx context.Context) error {
-	var stacks, directories []string
-	for _, l := range p.linkedStacks() {
-		if l.Rival == "" {
-			stacks, directories = append(stacks, l.Target), append(directories, l.Spec.Directory)
-		}
-	}
-	if len(stacks) > 0 {
-		if err := p.Store.ReleaseToLinks(ctx, p.repository, stacks, directories); err != nil {
-			return err
-		}
-	}
-	if p.linksDigest() == p.Linked.Digest {
-		return nil
-	}
-	open, err := p.Store.KnownPullRequests(ctx, p.repository.ID)
-	if err != nil {
-		return err
-	}
-	for _, pr := range open {
-		if err := p.Store.QueueReconcile(ctx, p.repository.ID, forge.Hint{PullRequest: pr.Number}); err != nil {
-			return err
-		}
-	}
-	p.Linked.Digest = p.linksDigest()
-	return nil
-}
-
-// A follower brings links up to date with one reading of a repository's refs.
-type follower struct {
-	*pass
-	refs git.Refs
-
-	// Most links share their commits.
-	fetched  map[string]string      // commits by ref
-	changes  map[[2]string][]string // paths by pair of commits
-	archived map[bool]commitArchive // the last one, by SkipSubmodules
-}
-
 type commitArchive struct {
 	commit  string
 	data    []byte
 	failure error
 }
 
-func (f *follower) followLink(ctx context.Context, l *postgres.VCSLink) error {
+func (f *Follower) followLink(ctx context.Context, l *postgres.VCSLink) error {
 	switch {
 	case l.Obstacle() != "" && l.Progress.Commit == "":
 		return nil
@@ -143,9 +119,9 @@ func (f *follower) followLink(ctx context.Context, l *postgres.VCSLink) error {
 
 // recordOutcome stores why a link could not be followed, and returns only an error that
 // calls for an early retry.
-func (f *follower) recordOutcome(ctx context.Context, l *postgres.VCSLink, failed error) error {
+func (f *Follower) recordOutcome(ctx context.Context, l *postgres.VCSLink, failed error) error {
 	if errors.Is(failed, postgres.ErrLinkChanged) {
-		f.Linked.Next = time.Now()
+		f.Next = f.Now
 		return nil
 	}
 	next := l.Progress
@@ -174,16 +150,16 @@ func (f *follower) recordOutcome(ctx context.Context, l *postgres.VCSLink, faile
 
 func followsBranch(l *postgres.VCSLink) bool { return l.Kind() == vcs.Stack && l.Spec.TagsRegex == "" }
 
-func (f *follower) branchRef(l *postgres.VCSLink) string {
-	return "refs/heads/" + cmp.Or(l.Spec.Branch, f.DefaultBranch)
+func (f *Follower) branchRef(l *postgres.VCSLink) string {
+	return "refs/heads/" + cmp.Or(l.Spec.Branch, f.defaultBranch)
 }
 
 // followBranch takes a new tip. The first one that a link sees is no push, so it starts no run.
-func (f *follower) followBranch(ctx context.Context, l *postgres.VCSLink) error {
+func (f *Follower) followBranch(ctx context.Context, l *postgres.VCSLink) error {
 	ref, next := f.branchRef(l), l.Progress
 	switch f.refs.Commits[ref] {
 	case "":
-		return problem.New(api.NotFound, "%s has no branch %q", f.repository.Name, shortRef(ref)).WithAction(problem.LinkRepo.Action("--branch").Between("push it, or choose another with: ", ""))
+		return problem.New(api.NotFound, "%s has no branch %q", f.Repository.Name, shortRef(ref)).WithAction(problem.LinkRepo.Action("--branch").Between("push it, or choose another with: ", ""))
 	case next.Commit:
 		return nil
 	}
@@ -200,30 +176,25 @@ func (f *follower) followBranch(ctx context.Context, l *postgres.VCSLink) error 
 }
 
 // pushTriggers is true in doubt, as after a force push that has dropped the last commit.
-func (f *follower) pushTriggers(ctx context.Context, l *postgres.VCSLink, tip string) bool {
+func (f *Follower) pushTriggers(ctx context.Context, l *postgres.VCSLink, tip string) bool {
 	pair := [2]string{l.Progress.Commit, tip}
 	if _, known := f.changes[pair]; !known {
-		err := f.withMirror(ctx, func(m *mirror) error {
-			changed, err := m.ChangedPaths(ctx, pair[0], pair[1])
-			if err == nil {
-				f.changes[pair] = changed
-			}
-			return err
-		})
+		changed, err := f.Source.ChangedPaths(ctx, pair[0], pair[1])
 		if err != nil {
 			return true
 		}
+		f.changes[pair] = changed
 	}
 	return pair[0] != tip && l.Spec.Triggers(l.Kind(), f.changes[pair])
 }
 
 // followTags runs the highest of a stack's new tags. Those that precede the link start no run.
-func (f *follower) followTags(ctx context.Context, l *postgres.VCSLink) error {
+func (f *Follower) followTags(ctx context.Context, l *postgres.VCSLink) error {
 	tags, err := l.Spec.MatchTags(f.refs.Tags)
 	if err != nil {
 		return err
 	}
-	fresh, err := unseenTags(l, tags)
+	fresh, err := UnseenTags(l, tags)
 	next, first := l.Progress, l.Progress.Commit == ""
 	switch {
 	case err != nil:
@@ -240,7 +211,8 @@ func (f *follower) followTags(ctx context.Context, l *postgres.VCSLink) error {
 	return nil
 }
 
-func unseenTags(l *postgres.VCSLink, tags []string) ([]string, error) {
+// UnseenTags returns those of the tags that a link has not handled.
+func UnseenTags(l *postgres.VCSLink, tags []string) ([]string, error) {
 	if len(tags) > tagsMax {
 		return nil, problem.New(api.TooLarge, "%d tags match; the limit is %d", len(tags), tagsMax).WithHint("delete old tags")
 	}
@@ -252,17 +224,17 @@ func unseenTags(l *postgres.VCSLink, tags []string) ([]string, error) {
 }
 
 // followVersions publishes a module's new tags, the highest first. A version never changes.
-func (f *follower) followVersions(ctx context.Context, l *postgres.VCSLink) error {
+func (f *Follower) followVersions(ctx context.Context, l *postgres.VCSLink) error {
 	tags := slices.DeleteFunc(slices.Clone(f.refs.Tags), func(tag string) bool { return l.Spec.Version(tag) == "" })
 	if len(tags)+len(l.Progress.Tags) == 0 {
-		return problem.New(api.NotFound, "%s has no version tag", f.repository.Name).WithHint("push a tag such as %sv1.0.0", l.Spec.TagPrefix)
+		return problem.New(api.NotFound, "%s has no version tag", f.Repository.Name).WithHint("push a tag such as %sv1.0.0", l.Spec.TagPrefix)
 	}
-	fresh, err := unseenTags(l, tags)
+	fresh, err := UnseenTags(l, tags)
 	if err != nil || len(fresh) == 0 {
 		return err
 	}
 	if len(fresh) > versionsPerPass {
-		fresh, f.Linked.Next = fresh[len(fresh)-versionsPerPass:], time.Now()
+		fresh, f.Next = fresh[len(fresh)-versionsPerPass:], f.Now
 	}
 	for _, tag := range slices.Backward(fresh) {
 		if err := f.publishVersion(ctx, l, tag); err != nil {
@@ -272,7 +244,7 @@ func (f *follower) followVersions(ctx context.Context, l *postgres.VCSLink) erro
 	return nil
 }
 
-func (f *follower) publishVersion(ctx context.Context, l *postgres.VCSLink, tag string) error {
+func (f *Follower) publishVersion(ctx context.Context, l *postgres.VCSLink, tag string) error {
 	version, next := l.Spec.Version(tag), l.Progress
 	next.Tags = append(slices.Clone(next.Tags), tag)
 	existing, err := f.Store.ModuleVersionNames(ctx, l.Target)
@@ -297,7 +269,7 @@ func (f *follower) publishVersion(ctx context.Context, l *postgres.VCSLink, tag 
 }
 
 // storeCommit makes a ref's commit the stack's configuration or the policy set's next version.
-func (f *follower) storeCommit(ctx context.Context, l *postgres.VCSLink, next vcs.Progress, ref string, pushed bool) error {
+func (f *Follower) storeCommit(ctx context.Context, l *postgres.VCSLink, next vcs.Progress, ref string, pushed bool) error {
 	commit, archive, err := f.archiveRef(ctx, l.Spec, ref)
 	if err != nil {
 		return err
@@ -321,14 +293,14 @@ func (f *follower) storeCommit(ctx context.Context, l *postgres.VCSLink, next vc
 
 // startPendingRun tries again while runs are paused. Any other refusal is final, so that
 // nothing is applied long after its push.
-func (f *follower) startPendingRun(ctx context.Context, l *postgres.VCSLink) error {
+func (f *Follower) startPendingRun(ctx context.Context, l *postgres.VCSLink) error {
 	next := l.Progress
 	if next.Pending == nil {
 		return nil
 	}
 	x, err := f.Control.CreateRun(ctx, postgres.Server(), l.Target, control.NewRun{Key: "push/" + next.Pending.Configuration,
-		Request: run.Request{Source: run.FromPush, Configuration: next.Pending.Configuration, Commit: next.Stored, Repository: f.repository.ID,
-			Message: fmt.Sprintf("Push to %s of %s", next.Pending.Ref, f.repository.Name), AfterRestore: next.Restored}})
+		Request: run.Request{Source: run.FromPush, Configuration: next.Pending.Configuration, Commit: next.Stored, Repository: f.Repository.ID,
+			Message: fmt.Sprintf("Push to %s of %s", next.Pending.Ref, f.Repository.Name), AfterRestore: next.Restored}})
 	switch {
 	case err == nil:
 		f.noteLinkedRun(next.Stored, l, linkedRun{ID: x.ID, URL: f.Control.RunURL(x)})
@@ -347,31 +319,23 @@ func shortRef(ref string) string {
 }
 
 // fetchRef returns the commit of a branch or tag, which the mirror then has.
-func (f *follower) fetchRef(ctx context.Context, ref string) (string, error) {
+func (f *Follower) fetchRef(ctx context.Context, ref string) (string, error) {
 	if commit := f.fetched[ref]; commit != "" {
 		return commit, nil
 	}
-	err := f.withRemote(ctx, func(m *mirror, address, _ string) error {
-		objects, err := m.Fetch(ctx, address, ref)
-		if err == nil {
-			f.fetched[ref], err = m.Peel(ctx, objects[0])
-		}
-		return err
-	})
-	return f.fetched[ref], err
+	commit, err := f.Source.FetchRef(ctx, ref)
+	f.fetched[ref] = commit
+	return commit, err
 }
 
-func (f *follower) archiveRef(ctx context.Context, l vcs.Link, ref string) (commit string, archive []byte, err error) {
+func (f *Follower) archiveRef(ctx context.Context, l vcs.Link, ref string) (commit string, archive []byte, err error) {
 	if commit, err = f.fetchRef(ctx, ref); err != nil {
 		return "", nil, err
 	}
 	last := f.archived[l.SkipSubmodules]
 	if commit != last.commit {
 		last = commitArchive{commit: commit}
-		last.failure = f.withMirror(ctx, func(m *mirror) (err error) {
-			last.data, err = f.archiveCommit(ctx, m, commit, l)
-			return err
-		})
+		last.data, last.failure = f.Source.Archive(ctx, commit, l.SkipSubmodules)
 		f.archived[l.SkipSubmodules] = last
 	}
 	return commit, last.data, last.failure

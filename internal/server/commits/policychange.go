@@ -1,4 +1,4 @@
-package pullrequest
+package commits
 
 import (
 	"cmp"
@@ -30,8 +30,8 @@ const (
 
 // checkPolicyChange compiles and tests the policies of the work tree in headDir, and
 // replays recent plans. The engines confine policy code to child processes.
-func (p *pass) checkPolicyChange(ctx context.Context, r *rollout.Remote, base repo.Config, headDir string, g api.Graph) error {
-	if last := p.rollout; last != nil && !last.Stale && !last.Retired() && last.Commit == r.Commit && last.PolicyChange != nil {
+func (rd *reader) checkPolicyChange(ctx context.Context, r *rollout.Remote, base repo.Config, headDir string, g api.Graph) error {
+	if last := rd.request.Last; last != nil && !last.Stale && !last.Retired() && last.Commit == r.Commit && last.PolicyChange != nil {
 		r.PolicyChange = last.PolicyChange // only the default branch has moved
 		return nil
 	}
@@ -47,7 +47,7 @@ func (p *pass) checkPolicyChange(ctx context.Context, r *rollout.Remote, base re
 	}
 	bounded, cancel := context.WithTimeout(ctx, policyCheckTime)
 	defer cancel()
-	checked, err := policyset.CheckRepository(bounded, p.Policies, head, dirs)
+	checked, err := policyset.CheckRepository(bounded, rd.Policies, head, dirs)
 	r.PolicyChange = &v1.PolicyChange{Policies: checked.Policies, Tests: checked.Tests}
 	switch {
 	case ctx.Err() != nil:
@@ -55,13 +55,13 @@ func (p *pass) checkPolicyChange(ctx context.Context, r *rollout.Remote, base re
 	case bounded.Err() != nil:
 		r.PolicyChange.Error = fmt.Sprintf("compiling and testing the policies took more than %v", policyCheckTime)
 	case err != nil:
-		r.PolicyChange.Error = fmt.Sprintf("%.4000s", p.describeFault(err))
-	case p.PullRequest.Fork:
+		r.PolicyChange.Error = fmt.Sprintf("%.4000s", rd.DescribeFault(err))
+	case rd.request.PullRequest.Fork:
 		r.PolicyChange.Note = "Policies from a fork do not get to read recent plans."
-	case p.repository.WithholdsSecrets: // a verdict can reveal a value of a plan
+	case rd.repository.WithholdsSecrets: // a verdict can reveal a value of a plan
 		r.PolicyChange.Note = "Recent plans were not evaluated, because this repository withholds secrets from unreviewed code."
-	case p.kind == v1.RolloutPullRequest:
-		replay := policyReplay{pass: p, out: r.PolicyChange, base: base, head: head,
+	case rd.request.Kind == v1.RolloutPullRequest:
+		replay := policyReplay{reader: rd, out: r.PolicyChange, base: base, head: head,
 			present: map[string][]run.Policy{}, proposed: map[string][]run.Policy{}}
 		return replay.replayRecent(ctx)
 	}
@@ -70,10 +70,10 @@ func (p *pass) checkPolicyChange(ctx context.Context, r *rollout.Remote, base re
 
 // A policyReplay evaluates recent plans with the policies of both branches.
 type policyReplay struct {
-	*pass
+	*reader
 	out               *v1.PolicyChange
 	base, head        repo.Config
-	present, proposed map[string][]run.Policy // caches of [pass.policiesOf]
+	present, proposed map[string][]run.Policy // caches of [reader.policiesOf]
 }
 
 // replayRecent covers the newest plans of the stacks whose policies change. It informs
@@ -150,7 +150,7 @@ func (p policyReplay) replayPlan(ctx context.Context, plan postgres.RecentPlan) 
 }
 
 func findingSubjects(findings []api.Finding) (subjects []string, omitted int) {
-	findings, omitted = limitItems(findings, replayedFindingsMax)
+	findings, omitted = rollout.Limit(findings, replayedFindingsMax)
 	for _, f := range findings {
 		subjects = append(subjects, report.FindingSubject(f))
 	}

@@ -1,4 +1,4 @@
-package pullrequest
+package linkfollow
 
 import (
 	"cmp"
@@ -10,6 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
+	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
@@ -34,23 +35,22 @@ type linkedRun struct {
 	Error string `json:"error,omitempty"`
 }
 
-func (p *pass) noteLinkedRun(commit string, l *postgres.VCSLink, x linkedRun) {
-	s := &p.Linked
-	i := slices.IndexFunc(s.Pushes, func(push *linkedPush) bool { return push.Commit == commit })
+func (f *Follower) noteLinkedRun(commit string, l *postgres.VCSLink, x linkedRun) {
+	i := slices.IndexFunc(f.Pushes, func(push *linkedPush) bool { return push.Commit == commit })
 	switch {
 	case commit == "":
 	case i >= 0:
-		s.Pushes[i].Runs[l.Name] = x
+		f.Pushes[i].Runs[l.Name] = x
 	default:
-		s.Pushes, _ = limitItems(slices.Insert(s.Pushes, 0, &linkedPush{Commit: commit, Runs: map[string]linkedRun{l.Name: x}}), linkedPushesMax)
+		f.Pushes, _ = rollout.Limit(slices.Insert(f.Pushes, 0, &linkedPush{Commit: commit, Runs: map[string]linkedRun{l.Name: x}}), linkedPushesMax)
 	}
 }
 
-// publishLinkedPushes writes one status for all runs of a commit, and forgets the commit
+// PublishPushes writes one status for all runs of a commit, and forgets the commit
 // once they have succeeded. A failure stays, or the runs of another branch with that commit would hide it.
-func (p *pass) publishLinkedPushes(ctx context.Context) error {
+func (f *Follower) PublishPushes(ctx context.Context, write func(commit string, c forge.Check) error) error {
 	var ids []string
-	for _, push := range p.Linked.Pushes {
+	for _, push := range f.Pushes {
 		for _, x := range push.Runs {
 			ids = append(ids, x.ID)
 		}
@@ -58,14 +58,14 @@ func (p *pass) publishLinkedPushes(ctx context.Context) error {
 	if len(ids) == 0 {
 		return nil
 	}
-	stages, err := p.Store.RunStages(ctx, ids)
+	stages, err := f.Store.RunStages(ctx, ids)
 	if err != nil {
 		return err
 	}
-	p.Linked.Pushes = slices.DeleteFunc(p.Linked.Pushes, func(push *linkedPush) bool {
+	f.Pushes = slices.DeleteFunc(f.Pushes, func(push *linkedPush) bool {
 		check := push.describeStatus(stages)
-		if written := shortDigest(check.State, check.Title); written != push.Status {
-			if failed := p.client.SetCheck(ctx, push.Commit, check); p.worthRetrying(failed) {
+		if written := rollout.ShortDigest(check.State, check.Title); written != push.Status {
+			if failed := write(push.Commit, check); failed != nil {
 				err = cmp.Or(err, failed)
 				return false
 			}
@@ -112,7 +112,7 @@ func (push *linkedPush) describeStatus(stages map[string]run.Stage) (c forge.Che
 	default:
 		c.State = forge.Pending
 	}
-	rows, _ = limitItems(rows, listedRunsMax)
+	rows, _ = rollout.Limit(rows, listedRunsMax)
 	c.Name, c.Title, c.Summary = runsCheck, strings.Join(counts, ", "), strings.Join(rows, "\n")
 	return c
 }

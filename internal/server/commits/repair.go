@@ -1,4 +1,4 @@
-package pullrequest
+package commits
 
 import (
 	"context"
@@ -22,10 +22,10 @@ type brokenSettings struct {
 
 func (b brokenSettings) Unwrap() error { return b.error }
 
-// checkoutTrusted is [pass.checkoutBase] for a selection that may repair assize.yaml. If
+// checkoutTrusted is [reader.checkoutBase] for a selection that may repair assize.yaml. If
 // that file is broken, it returns the reason, and the last readable version governs.
-func (p *pass) checkoutTrusted(ctx context.Context, m *mirror, s selection) (broken, err error) {
-	err = p.checkoutBase(ctx, m, s.Trusted)
+func (rd *reader) checkoutTrusted(ctx context.Context, m *mirror, s rollout.Selection) (broken, err error) {
+	err = rd.checkoutBase(ctx, m, s.Trusted)
 	unreadable, ok := errors.AsType[brokenSettings](err)
 	if !ok || !s.Diff {
 		return nil, err
@@ -38,7 +38,7 @@ func (p *pass) checkoutTrusted(ctx context.Context, m *mirror, s selection) (bro
 // acceptRepair lets a change pass although the default branch's settings or policies are
 // broken, if it corrects them and does nothing else. Without them no plan could be checked,
 // so it gets none (docs/guides/pull-requests.md#repairing-the-default-branch).
-func (p *pass) acceptRepair(r *rollout.Remote, found scanResult, broken error) error {
+func (rd *reader) acceptRepair(r *rollout.Remote, found Result, broken error) error {
 	if !found.ChangesGate {
 		return needsRepair(broken, "")
 	}
@@ -49,7 +49,7 @@ func (p *pass) acceptRepair(r *rollout.Remote, found scanResult, broken error) e
 		return needsRepair(broken, "; this one "+found.NoRepair)
 	}
 	r.Repair, r.Members, r.Removed, r.Notices = true, nil, nil, nil
-	r.Warnings = []string{"this repairs an error " + p.describeMessage(broken),
+	r.Warnings = []string{"this repairs an error " + rd.describeMessage(broken),
 		"no stack is planned for a repair; if it changes a stack's settings, plan that stack after the merge"}
 	return nil
 }

@@ -1,0 +1,52 @@
+package rollout
+
+import (
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// StacksMax is the number of stacks that a rollout on a server can have.
+const StacksMax = 2000
+
+// ForkMessage explains why a fork's rollout has no plans.
+const ForkMessage = "pull requests from forks are not planned, because a plan runs their code with credentials"
+
+// A Selection says which stacks of which commit to plan.
+type Selection struct {
+	Commit  string
+	Trusted string   // the commit that supplies settings and policies
+	Diff    bool     // select the stacks that differ from trusted
+	Named   []string // further keys or patterns
+	Fork    bool     // refuse to plan anything
+
+	OfDeleted bool // Commit is the base, for the stacks that the pull request deletes
+
+	EnvBranch EnvBranch // selects its stacks, and is compared instead of Trusted
+}
+
+// CheckPlannable refuses to plan a fork's stacks, or too many.
+func CheckPlannable(stacks int, fork bool) error {
+	switch {
+	case fork && stacks > 0:
+		return problem.New(api.Refused, ForkMessage).WithHint("review it and push it to a branch of this repository")
+	case stacks > StacksMax:
+		return problem.New(api.TooLarge, "%d stacks are affected; the limit is %d", stacks, StacksMax).WithHint("split the change")
+	}
+	return nil
+}
+
+// StateFile returns the path of a local backend's state, or "".
+func StateFile(s stack.State) string {
+	if s.Type != "local" {
+		return ""
+	}
+	return s.ID
+}
+
+// AbsentAppliedStack is the error of a pull request that has applied a stack and no longer has it.
+func AbsentAppliedStack(key string) error {
+	return problem.New(api.Conflict, "this pull request applied %s, but no longer contains it", key).
+		WithHint("restore it (to remove its resources, then comment assize destroy %s, apply, and delete it again), "+
+			"or leave its resources behind with the comment: assize unlock %s", key, key)
+}

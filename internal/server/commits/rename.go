@@ -1,0 +1,39 @@
+package commits
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// renamedFrom returns the former key of a new stack with local state, or "".
+func (r *selector) renamedFrom(s stack.Stack) string {
+	if _, existed := r.former.Graph.Stack(s.Key); existed || s.State.Type != "local" {
+		return ""
+	}
+	for _, old := range r.former.Scan.Stacks {
+		_, remains := r.head.Graph.Stack(old.Key)
+		moved := old.Key.Instance == s.Key.Instance && slices.Contains(r.out.Removed, api.RemovedStack{Key: old.Key.Path, RenamedTo: s.Key.Path})
+		if !remains && old.State.Type == "local" && (moved || old.State.Address() == s.State.Address()) {
+			return old.Key.String()
+		}
+	}
+	return ""
+}
+
+// noteMove warns about what a stack leaves behind: its former state, or the policies of
+// the key whose state it takes over. Local state has its own checks.
+func (r *selector) noteMove(m *rollout.Member, s stack.Stack) {
+	if from, err := stack.ParseKey(m.MovedFrom); err == nil && m.MovedFrom != "" { // Git may not see a rename
+		r.out.Warnings = r.head.Config.NoteLostPolicies(r.out.Warnings, from.Path, s.Key.Path)
+	}
+	old, _ := r.former.Graph.Stack(s.Key)
+	if was, now := old.State.Address(), s.State.Address(); was != now && was.ID != "" && now.ID != "" && (was.Type != "local" || now.Type != "local") {
+		m.LeavesState = true
+		r.out.Warnings = append(r.out.Warnings, fmt.Sprintf("the state of %s changes from %s %s to %s %s, and is not migrated: "+
+			"copy it before the apply, or its resources will be created again", s.Key, was.Type, was.ID, now.Type, now.ID))
+	}
+}

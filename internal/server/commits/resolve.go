@@ -1,0 +1,157 @@
+package commits
+
+import (
+	"cmp"
+	"context"
+	"path/filepath"
+	"strings"
+	"sync"
+
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/repo/git"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/server/control"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+// A Request asks for the rollout of a selection.
+type Request struct {
+	rollout.Selection
+	Kind               string // of the rollout
+	DefaultBranch, Tip string
+	PullRequest        forge.PullRequest
+	Applied, Skip      []string // keys that must exist, and keys to leave out
+	Claims             Claims
+	Last               *rollout.Remote // may be nil; its archive and policy results are reused
+
+	// Link gives the members their stacks on the server.
+	Link func(*rollout.Remote, Result) error
+}
+
+func (rd *reader) Resolve(ctx context.Context, request Request, r *rollout.Remote) error {
+	rd.request = request
+	return rd.withMirror(ctx, func(m *mirror) error { return rd.buildRollout(ctx, m, request.Selection, r) })
+}
+
+func (rd *reader) DescribeFault(err error) string {
+	return strings.TrimSuffix(rd.describeMessage(err)+"; "+problem.Hint(err), "; ")
+}
+
+// describeMessage returns an error's message without the paths of the work trees.
+func (rd *reader) describeMessage(err error) string {
+	trees := filepath.Join(rd.Dir, rd.repository.ID, "trees")
+	return strings.NewReplacer(trees+"/head/", "", trees+"/base/", "").Replace(err.Error())
+}
+
+// buildRollout fills in r from the two work trees of a locked mirror.
+func (rd *reader) buildRollout(ctx context.Context, m *mirror, s rollout.Selection, r *rollout.Remote) error {
+	broken, err := rd.checkoutTrusted(ctx, m, s)
+	if err != nil {
+		return err
+	}
+	r.Rules = rulesOf(m.base.Settings)
+	snapshot, missing, err := rd.fetchSnapshot(ctx, m, s.Commit)
+	if err := cmp.Or(err, missing); err != nil {
+		return err
+	}
+	head, err := m.Checkout(ctx, "head", snapshot)
+	if err != nil {
+		return err
+	}
+	hooks, brokenHooks := m.trustedHooks()
+	archive := rd.startArchive(ctx, r, snapshot, hooks)
+	q := scanRequest{Selection: s, HeadDir: head.Dir(), Skipped: snapshot.Skipped, Tip: cmp.Or(s.EnvBranch.Tip, rd.request.Tip), DefaultBranch: rd.request.DefaultBranch,
+		Open: rd.request.PullRequest.Open, Drift: rd.request.Kind == v1.RolloutDrift, Applied: rd.request.Applied, Skip: rd.request.Skip, Claims: rd.request.Claims, Repair: broken != nil}
+	if q.BranchDir, err = rd.checkoutEnvBranch(ctx, m, s.EnvBranch); err != nil {
+		return err
+	}
+	if q.External, err = rd.externalInputs(ctx); err != nil {
+		return err
+	}
+	found, err := rd.scanRepository(ctx, m, q)
+	r.Warnings, r.Removed, r.Members = append(found.Warnings, hookWarnings(hooks, head.Dir())...), found.Removed, found.Members
+	r.Notices, r.Replaced = found.Notices, found.Replaced
+	r.Diagnostics, r.DiagnosticsOmitted = found.Report.Diagnostics, found.Report.Omitted
+	if found.Graph != nil {
+		if saveErr := rd.Store.SaveCommitGraph(ctx, rd.repository.ID, s.Commit, *found.Graph); saveErr != nil {
+			err = saveErr
+		}
+	}
+	switch {
+	case err != nil && broken != nil && strings.HasSuffix(rd.describeMessage(broken), rd.describeMessage(err)):
+		return needsRepair(broken, "") // the branch has the default branch's file
+	case err != nil:
+		return err
+	case found.BaseError != nil:
+		broken = found.BaseError
+	case len(r.Members) > 0 && brokenHooks != nil:
+		return brokenHooks
+	case len(r.Members) > 0:
+		r.Changed, r.Ignores = m.changedCode(ctx, s)
+		if broken, err = rd.prepareRuns(ctx, m, r, found, archive); err != nil {
+			return err
+		}
+	}
+	if broken != nil {
+		if err := rd.acceptRepair(r, found, broken); err != nil {
+			return err
+		}
+	}
+	if !found.ChangesPolicies {
+		return nil
+	}
+	return rd.checkPolicyChange(ctx, r, m.base, head.Dir(), *found.Graph)
+}
+
+// startArchive returns the function that makes the commit's archive, and calls it in the
+// background unless the last rollout has the same one.
+func (rd *reader) startArchive(ctx context.Context, r *rollout.Remote, snapshot *git.Snapshot, hooks *git.Overlay) func() ([]byte, error) {
+	if hooks != nil {
+		r.Hooks = rollout.ShortDigest(hooks.Entries)
+	}
+	archive := sync.OnceValues(func() ([]byte, error) { return snapshot.ArchiveWith(ctx, hooks) })
+	if last := rd.request.Last; last != nil && last.Commit == r.Commit && last.FullArchive && last.Hooks == r.Hooks {
+		r.Archive = last.Archive
+	} else {
+		go archive() // during the scan
+	}
+	return archive
+}
+
+// prepareRuns gives the members their stacks, policies and archive. broken explains a
+// policy of the default branch that cannot be used.
+func (rd *reader) prepareRuns(ctx context.Context, m *mirror, r *rollout.Remote, found Result, archive func() ([]byte, error)) (broken, err error) {
+	trusted := widenPolicies(m.base, found)
+	r.Warnings = append(r.Warnings, checkWarnings(trusted, r)...)
+	if m.baseMissing != nil && len(m.base.Settings.Policies)+len(m.base.Settings.Checks) > 0 { // some of them may be missing
+		return nil, m.baseMissing
+	}
+	if err := rd.request.Link(r, found); err != nil {
+		return nil, err
+	}
+	err = rd.addPolicies(ctx, r, trusted)
+	if err != nil && !control.Retryable(err) {
+		return err, nil
+	}
+	if err != nil || r.Archive != "" {
+		return nil, err
+	}
+	data, err := archive()
+	if err == nil {
+		r.Archive, err = rd.Control.StoreRolloutInput(ctx, rd.repository.Organisation, postgres.KindRunInput, data)
+	}
+	return nil, err
+}
+
+// externalInputs returns the input variables that the server may set. The scan gets no values.
+func (rd *reader) externalInputs(ctx context.Context) (x repo.External, err error) {
+	names, err := rd.Store.RepositoryVariableNames(ctx, rd.repository.Organisation, rd.repository.ID)
+	for _, name := range names {
+		x.AddEnvironment("", name, "")
+		x.Unknown = x.Unknown || name == "TF_CLI_ARGS" || name == "TF_CLI_ARGS_plan"
+	}
+	return x, err
+}

@@ -1,0 +1,90 @@
+// Package commits reads the commits of connected repositories. It keeps their Git mirrors, scans
+// them in a confined process, and resolves a selection to a rollout's stacks, requirements and policies.
+package commits
+
+import (
+	"context"
+	"log/slog"
+	"net/http"
+	"sync"
+
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/policy"
+	"github.com/assize-iac/assize/internal/repo/git"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/server/control"
+	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/settings"
+)
+
+// A Source reads one repository. It is not safe for concurrent use.
+type Source interface {
+	// Fetch returns the commits of full refs, followed by the default branch's.
+	Fetch(ctx context.Context, refs ...string) (defaultBranch string, commits []string, err error)
+	// FetchRef returns the commit of one full ref, which may be a tag.
+	FetchRef(ctx context.Context, ref string) (string, error)
+	// MergeGroups returns the commits of the merge queue's branches, by full ref.
+	MergeGroups(ctx context.Context) (map[string]string, error)
+
+	// These are as in [git.Mirror].
+	ListRefs(ctx context.Context) (defaultBranch string, refs git.Refs, err error)
+	Tips(ctx context.Context, branches []string) (map[string]string, error)
+	Parent(ctx context.Context, commit string) (string, error)
+	MergeBase(ctx context.Context, a, b string) (string, error)
+	SameFiles(ctx context.Context, a, b string) (bool, error)
+	Graft(ctx context.Context, commit, parent string) (string, error)
+	ChangedPaths(ctx context.Context, from, to string) ([]string, error)
+	CommitsSince(ctx context.Context, from, to string, limit int) ([]string, error)
+	Archive(ctx context.Context, commit string, skipSubmodules bool) ([]byte, error)
+
+	// Rules returns those of the last assize.yaml up to a commit that can be read.
+	Rules(ctx context.Context, commit string) (rollout.Rules, error)
+	// FindAlias returns those of the keys that have an alias.
+	FindAlias(ctx context.Context, commit, alias string, keys []string) ([]string, error)
+	// Settings returns the settings of each directory. It fails if the commit's assize.yaml is broken.
+	Settings(ctx context.Context, commit string, directories ...string) ([]settings.Effective, error)
+
+	// ScanBranch scans a commit of the default branch.
+	ScanBranch(ctx context.Context, commit string, claims Claims) (Branch, error)
+	// Compare returns the stacks of a selection without preparing their runs.
+	Compare(ctx context.Context, s rollout.Selection, defaultBranch string, claims Claims) (Result, error)
+	// Resolve fills in a new rollout, as far as it gets before an error.
+	Resolve(ctx context.Context, request Request, r *rollout.Remote) error
+	// DescribeFault returns an error and its hint for the commit's author.
+	DescribeFault(err error) string
+}
+
+// Mirrors are one replica's copies of the connected repositories. Set the exported fields before use.
+type Mirrors struct {
+	Control  *control.Control
+	Store    *postgres.Store
+	Outbound http.RoundTripper // for Git
+	Policies []policy.Engine
+	Log      *slog.Logger
+	Dir      string
+
+	mirrors  sync.Map // by repository ID
+	scanners [scannersMax]scanner
+}
+
+// A reader implements [Source] with a mirror.
+type reader struct {
+	*Mirrors
+	repository forge.Repository
+	client     forge.Client
+	failures   int
+	request    Request // that is being resolved
+}
+
+// Open returns the source of a repository. failures counts the caller's failed attempts, after
+// enough of which a submodule that cannot be fetched is a fault of its commit.
+func (all *Mirrors) Open(repository forge.Repository, client forge.Client, failures int) Source {
+	return &reader{Mirrors: all, repository: repository, client: client, failures: failures}
+}
+
+// Close ends the scan processes.
+func (all *Mirrors) Close() {
+	for i := range all.scanners {
+		all.scanners[i].close()
+	}
+}

@@ -1,0 +1,32 @@
+package commits
+
+import (
+	"os"
+	"path/filepath"
+
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+func (r *selector) hasCommittedState(s stack.State) bool {
+	name := rollout.StateFile(s)
+	if !filepath.IsLocal(name) {
+		return false
+	}
+	info, err := os.Lstat(filepath.Join(r.head.Config.Root, name))
+	return err == nil && info.Size() > 0
+}
+
+// noteCommittedStates warns about local states in Git, which the server never updates.
+func (r *selector) noteCommittedStates() {
+	var files []string
+	for _, m := range r.out.Members {
+		if name := rollout.StateFile(m.State); r.hasCommittedState(m.State) {
+			files, m.CommitsState = append(files, name), r.Open && r.head.Changed(name)
+		}
+	}
+	if len(files) > 0 {
+		r.out.Warnings = append(r.out.Warnings, "committed state is used only until the stack's first apply here, and is never updated: "+
+			stack.Abbreviate(files, 10)+"; after that apply, remove it from Git and read the state with assize state pull")
+	}
+}
