@@ -1,0 +1,292 @@
+package simtest
+
+import (
+	"cmp"
+	"context"
+	"strings"
+
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/rollout"
+)
+
+// An action is one line of a history. It is skipped if it is impossible, so any subset of a history is one too.
+type action struct {
+	Do      string
+	Seat    int // the author whose latest pull request it concerns
+	User    int
+	Stack   int
+	Variant int
+
+	Fault        string
+	At           int // the calls before the fault
+	Steps, Order int // as in [world.work]
+}
+
+// A request is a command, or a merge that applies.
+type request struct {
+	verb, user string
+	pull       *pull // nil on the server
+	slot       int
+	at         moment
+	used       [slots]bool
+}
+
+// comments are the commands, by action. STACK is optional in those that end with it, except destroy.
+var comments = map[string]string{
+	"plan": "plan STACK", "apply": "apply STACK", "approve-comment": "approve", "unlock": "unlock STACK", "reset": "reset STACK", "help": "help",
+	"destroy": "destroy STACK", "target": "plan STACK -target=thing.main", "replace": "plan STACK -replace=thing.main",
+	"import": "import STACK thing.other id", "state-rm": "state rm STACK thing.old",
+	"override": "override --reason urgent", "force-unlock": "force-unlock STACK lock",
+}
+
+// comment writes a command. key may be "".
+func (w *world) comment(p *pull, user, verb, key string) {
+	r := &request{verb: verb, user: user, pull: p, slot: noSlot, at: w.nextMoment()}
+	if key != "" && strings.Contains(comments[verb], "STACK") {
+		r.slot = slotOf(key)
+	}
+	w.requests = append(w.requests, r)
+	w.addComment(p, forge.Comment{Author: user, Body: "assize " + strings.Replace(comments[verb], "STACK", key, 1)})
+	w.touchPull(p)
+}
+
+func (w *world) approve(p *pull, user string) {
+	w.logf("%s approves #%d", user, p.number)
+	head, shown := p.state().head, p.sticky()
+	plansShown := strings.Contains(shown, head.id[:8]) && (strings.Contains(shown, "Ready to apply") || strings.Contains(shown, "not ready to apply"))
+	p.reviews = append(p.reviews, approval{user: user, head: head, given: w.nextMoment(), plansShown: plansShown})
+	w.touchPull(p)
+}
+
+// reportCI sends no webhook, because the server subscribes to none for checks.
+func (w *world) reportCI(c *commit, state forge.CheckState) {
+	w.logf("ci of %.8s: %s", c.id, state)
+	results := w.ci[c]
+	results.set(w.nextMoment(), state)
+	w.ci[c], w.disturbed = results, true
+}
+
+func subjectOf(branch string) string { return strings.TrimSuffix("push/"+branch, "/"+mainBranch) }
+
+// branchRollout returns what assize rollout show prints for a branch, or nil.
+func (w *world) branchRollout(branch string) *rollout.Remote {
+	r, _ := w.db.StoredRollout(context.Background(), w.db.rolloutOf(subjectOf(branch)))
+	return r
+}
+
+// commandBranch is assize rollout approve, apply or rerun.
+func (w *world) commandBranch(branch, user, verb string) bool {
+	r := w.branchRollout(branch)
+	if r == nil || r.Retired() || r.Stale || r.Busy() || user == stranger {
+		return false
+	}
+
+	w.logf("%s asks the server to %s %s", user, verb, branch)
+	c := rollout.Command{Verb: verb}
+	if verb != "plan" {
+		c.Push = &rollout.PushRequest{Rollout: r.ID, User: v1.Approver{ID: user, Name: user}}
+	}
+	w.requests = append(w.requests, &request{verb: verb, user: user, slot: noSlot, at: w.nextMoment()})
+	must(w.db.QueueSubject(context.Background(), w.db.repositoryID(), subjectOf(branch), c))
+	return true
+}
+
+// edit returns a tree with the change that an action asks for.
+func (w *world) edit(t tree, a action) tree {
+	files := &t.stacks[a.Stack]
+	switch {
+	case a.Do == "policy":
+		t.policy = (t.policy + 1 + a.Variant%2) % 3
+	case a.Do == "settings":
+		t.rules = changeRules(t.rules, a.Variant)
+	case files.key == "":
+		*files = stackFiles{key: slotNames[a.Stack], main: w.newValue(a.Stack, harmless)}
+	case a.Do == "delete":
+		*files = stackFiles{}
+	case a.Do == "rename":
+		files.key += "2"
+	case a.Variant == 4 && files.extra != 0:
+		files.extra = 0
+	case a.Variant >= 4 && a.Variant <= 6:
+		files.extra = w.newValue(a.Stack, harmless)
+	case a.Variant <= looksUp && a.Stack != ext:
+		files.main = w.newValue(a.Stack, a.Variant)
+	default:
+		files.main = w.newValue(a.Stack, harmless)
+	}
+	return t
+}
+
+func changeRules(q rules, variant int) rules {
+	switch variant % 6 {
+	case 0:
+		return rules{}
+	case 1:
+		q.Approvals = 1 - q.Approvals
+	case 2:
+		q.Owners = !q.Owners
+	case 3:
+		q.FourEyes = !q.FourEyes
+	case 4:
+		q.Checks = !q.Checks
+	case 5:
+		q.Teams = !q.Teams
+	}
+	return q
+}
+
+// perform reports whether the action was possible.
+func (w *world) perform(a action) bool {
+	if a.Stack == ext && (!w.Linked || a.Do == "delete" || a.Do == "rename") {
+		return false
+	}
+
+	p, user, branch := w.seats[a.Seat], users[a.User], w.branchOf(a.Stack)
+	tip, isOpen := w.tip(branch), p != nil && p.state().open
+	switch a.Do {
+	case "push", "delete", "rename", "policy", "settings":
+		if !isOpen {
+			w.seats[a.Seat] = w.openPull(users[a.Seat], branch, w.addCommit(w.edit(tip.tree, a), tip))
+			return true
+		}
+		head := p.state().head
+		w.pushPull(p, p.author, w.addCommit(w.edit(head.tree, a), head))
+	case "same-commit":
+		other := w.seats[(a.Seat+1)%len(w.seats)]
+		if isOpen || other == nil {
+			return false
+		}
+		w.seats[a.Seat] = w.openPull(users[a.Seat], otherBranch(other.state().base), other.state().head)
+	case "direct-push":
+		w.pushBranch(branch, w.addCommit(w.edit(tip.tree, a), tip))
+	case "approve-branch", "apply-branch", "plan-branch":
+		return w.commandBranch(branch, user, strings.TrimSuffix(a.Do, "-branch"))
+	case "follow-branch":
+		return w.followBranch(branch)
+	case "lock", "release", "drift", "tamper", "wait", "backup", "restore":
+		return w.operate(a)
+	default:
+		return p != nil && w.performOnPull(p, a)
+	}
+	return true
+}
+
+func otherBranch(name string) string {
+	if name == mainBranch {
+		return envBranch
+	}
+	return mainBranch
+}
+
+func (w *world) performOnPull(p *pull, a action) bool {
+	s, user := p.state(), users[a.User]
+	switch template := comments[a.Do]; {
+	case template != "":
+		key := cmp.Or(s.head.stacks[a.Stack].key, slotNames[a.Stack])
+		if a.Variant%3 != 1 && a.Do != "destroy" && strings.HasSuffix(template, "STACK") {
+			key = ""
+		}
+		w.comment(p, user, a.Do, key)
+	case a.Do == "follow":
+		return w.followPull(p)
+	case a.Do == "ci":
+		w.reportCI(s.head, []forge.CheckState{forge.Success, forge.Success, forge.Failure}[a.Variant%3])
+	case s.open:
+		return w.performOnOpenPull(p, a)
+	case a.Do == "reopen" && p.merge == nil:
+		w.logf("#%d is reopened", p.number)
+		w.changePull(p, func(s *pullState) { s.open = true })
+	case a.Do == "revert" && p.merge != nil:
+		reverted, _ := mergeTrees(p.merge.tree, p.merge.parent.tree, w.tip(s.base).tree)
+		w.seats[a.Seat] = w.openPull(p.author, s.base, w.addCommit(reverted, w.tip(s.base)))
+	case a.Do == "late-push" && p.merge != nil:
+		p.laterPush = w.addCommit(w.edit(s.head.tree, a), s.head)
+		w.logf("the branch of #%d gets %.8s", p.number, p.laterPush.id)
+	default:
+		return false
+	}
+	return true
+}
+
+func (w *world) performOnOpenPull(p *pull, a action) bool {
+	s, user := p.state(), users[a.User]
+	switch tip := w.tip(s.base); {
+	case a.Do == "approve" && user != p.author:
+		w.approve(p, user)
+	case a.Do == "dismiss" && len(p.reviews) > 0:
+		last := &p.reviews[len(p.reviews)-1]
+		w.logf("the last review of #%d is dismissed", p.number)
+		last.dismissed = cmp.Or(last.dismissed, w.nextMoment())
+		w.touchPull(p)
+	case a.Do == "force-push" && a.Variant%2 == 1 && !tip.contains(s.head) && !tip.contains(s.head.parent):
+		w.pushPull(p, p.author, s.head.parent)
+	case a.Do == "force-push":
+		w.pushPull(p, p.author, w.addCommit(w.edit(tip.tree, a), tip))
+	case a.Do == "revert":
+		w.pushPull(p, p.author, w.addCommit(w.mergeBase(s.head, tip).tree, s.head))
+	case a.Do == "update":
+		return w.updateBranch(p, users[a.User%len(w.seats)])
+	case a.Do == "retarget":
+		w.logf("#%d now targets %s", p.number, otherBranch(s.base))
+		w.changePull(p, func(s *pullState) { s.base = otherBranch(s.base) })
+	case a.Do == "close":
+		w.logf("#%d is closed", p.number)
+		w.changePull(p, func(s *pullState) { s.open = false })
+	case a.Do == "merge" && user != stranger:
+		return w.mergePull(p, user, a.Variant%2 == 1)
+	default:
+		return false
+	}
+	return true
+}
+
+func (w *world) updateBranch(p *pull, user string) bool {
+	head, tip := p.state().head, w.tip(p.state().base)
+	if !p.state().open || head.contains(tip) {
+		return false
+	}
+	merged, _ := w.mergeCommits(head, tip)
+	w.pushPull(p, user, w.addCommit(merged, head, tip))
+	return true
+}
+
+func (w *world) setLock(key string, locked bool) bool {
+	id := w.serverStacks()[key].Stack
+	if id == "" || !w.db.setManualLock(id, locked) {
+		return false
+	}
+	w.logf("the manual lock of %s is %v", key, locked)
+	return true
+}
+
+// operate carries out the actions of operators.
+func (w *world) operate(a action) bool {
+	switch {
+	case a.Do == "lock" || a.Do == "release":
+		return w.setLock(slotNames[a.Stack], a.Do == "lock")
+	case a.Do == "drift":
+		w.logf("a drift check starts")
+		must(w.db.QueueSubject(context.Background(), w.db.repositoryID(), v1.RolloutDrift, rollout.Command{Verb: "plan"}))
+	case a.Do == "tamper" && w.resources[a.Stack].main != 0:
+		w.logf("%s is changed by hand", slotNames[a.Stack])
+		w.resources[a.Stack].extra, w.tampered[a.Stack] = w.newValue(a.Stack, harmless), true
+	case w.passes > 0:
+		return false
+	case a.Do == "wait":
+		w.awaitPolls()
+	case a.Do == "backup":
+		w.logf("the server is backed up")
+		w.backedUp = w.moment
+		w.db.backUp()
+	case a.Do == "restore" && w.backedUp != 0:
+		w.logf("the server is restored")
+		w.passTime(leaseTime)
+		w.db.restore()
+		w.restores, w.disturbed = append(w.restores, restoration{w.backedUp, w.nextMoment()}), true
+		clear(w.running)
+	default:
+		return false
+	}
+	return true
+}

@@ -1,0 +1,240 @@
+package simtest
+
+import (
+	"cmp"
+	"encoding/json"
+	"fmt"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/diagnostic"
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+var anyDigest = digestOf(0)
+
+func digestOf(n int) string { return fmt.Sprintf("sha256:%064d", n) }
+
+// objects are a stack's resources in the cloud. Zero means that one does not exist.
+type objects struct {
+	main, extra value
+	upstream    value // an attribute of main
+}
+
+func (o objects) matches(files stackFiles) bool {
+	return o.main == files.main && o.extra == files.extra
+}
+
+// A change is the content of a plan.
+type change struct {
+	before, after objects
+	replaces      bool // main
+}
+
+func (c change) changesMain() bool {
+	return c.replaces || c.before.main != c.after.main || c.before.upstream != c.after.upstream
+}
+
+func (c change) changesExtra() bool { return c.before.extra != c.after.extra }
+
+func (c change) violatesPolicy() bool { return c.changesMain() && c.after.main.is(forbidden) }
+
+// A savedPlan is a plan as the tool made it.
+type savedPlan struct {
+	change
+	slot, serial       int
+	key                string
+	commit             *commit
+	pull               *pull // nil for a branch
+	destroys, targeted bool
+	finished           moment
+	verdicts           []api.Verdict
+
+	requester string
+	decided   moment // when the pass that released it began
+}
+
+// An apply is an entry of the cloud's record.
+type apply struct {
+	*savedPlan
+	at       moment
+	complete bool
+}
+
+// A cloud holds the resources and, as a backend does, the states.
+type cloud struct {
+	resources [slots]objects
+	serials   [slots]int
+	tampered  [slots]bool // by hand, since the last complete apply
+	applies   []apply
+
+	plans   []*savedPlan
+	running map[string]run.Outcome // of the granted applies, by run
+}
+
+func (c *cloud) planOf(x *postgres.Run) *savedPlan {
+	index, _ := strconv.Atoi(x.Files[run.FilePlan][60:])
+	return c.plans[index]
+}
+
+var documents sync.Map // decoded plans, by change
+
+// document returns the change in the tool's JSON format.
+func (c change) document() *plan.Plan {
+	if known, ok := documents.Load(c); ok {
+		return known.(*plan.Plan)
+	}
+
+	var resources []string
+	add := func(name string, before, after any, replaces bool) {
+		if before != nil || after != nil {
+			resources = append(resources, fmt.Sprintf(`{"address":"thing.%s","mode":"managed","type":"thing","name":"%[1]s","change":%s}`, name, changeJSON(before, after, replaces)))
+		}
+	}
+	b, a := c.before, c.after
+	add("main", attributes(b.main, b.upstream), attributes(a.main, a.upstream), c.replaces)
+	add("extra", attributes(b.extra, 0), attributes(a.extra, 0), false)
+	p, err := plan.Decode(fmt.Appendf(nil, `{"format_version":"1.2","planned_values":{},"output_changes":{"value":%s},"resource_changes":[%s]}`,
+		changeJSON(fmt.Sprint(b.main), fmt.Sprint(a.main), false), strings.Join(resources, ",")))
+	must(err)
+	documents.Store(c, p)
+	return p
+}
+
+func attributes(input, upstream value) any {
+	if input == 0 {
+		return nil
+	}
+	return struct{ Input, Upstream value }{input, upstream}
+}
+
+func changeJSON(before, after any, replaces bool) []byte {
+	actions := []string{"update"}
+	switch {
+	case before == nil:
+		actions = []string{"create"}
+	case after == nil:
+		actions = []string{"delete"}
+	case replaces:
+		actions = []string{"delete", "create"}
+	case before == after:
+		actions = []string{"no-op"}
+	}
+	text, err := json.Marshal(map[string]any{"actions": actions, "before": before, "after": after})
+	must(err)
+	return text
+}
+
+// advanceRun plays runner and tool for the next step of a run.
+func (w *world) advanceRun(id string) {
+	switch x := w.db.readRun(id); x.Stage {
+	case run.StagePlanQueued:
+		w.planRun(x)
+	case run.StageApplyQueued:
+		if w.db.grantApply(id) {
+			w.running[id] = w.applyPlan(w.planOf(x))
+		}
+	case run.StageApplying:
+		outcome := cmp.Or(w.running[id], run.OutcomeUncertain) // a restore loses the runner
+		w.logf("  the apply of %s ends: %s", w.planOf(x).key, outcome)
+		w.count("outcome", "apply "+string(outcome))
+		w.db.endApply(id, outcome)
+	}
+}
+
+func (w *world) makePlan(x *postgres.Run) (p *savedPlan, failure api.Diagnostic) {
+	q := x.Request
+	p = &savedPlan{slot: ext, key: "ext", commit: w.lookUp(q.Commit), destroys: q.Destroy, targeted: len(q.Targets) > 0, finished: w.nextMoment()}
+	if m := x.Rollout; m != nil {
+		p.slot, p.key = slotOf(m.Key), m.Key
+		if m.PullRequest != 0 {
+			p.pull = w.pulls[m.PullRequest-1]
+		}
+	}
+	p.before, p.serial = w.resources[p.slot], w.serials[p.slot]
+	if q.Destroy {
+		return p, failure
+	}
+
+	files, up := p.commit.stacks[p.slot], w.upstreamOf(p.slot)
+	p.after, p.replaces = objects{main: files.main, extra: files.extra}, len(q.Replace) > 0 && p.before.main != 0
+	if p.targeted {
+		p.after.extra = p.before.extra
+	}
+	if up != noSlot {
+		p.after.upstream = cmp.Or(w.previews[x.ID], w.resources[up].main)
+	}
+	switch {
+	case files.main.is(invalid):
+		failure = api.Diagnostic{Severity: api.SeverityError, Step: diagnostic.StepPlan, Summary: "Unsupported argument"}
+	case files.main.is(looksUp) && p.commit.has(up) && w.resources[up].main != p.commit.stacks[up].main:
+		failure = api.Diagnostic{Severity: api.SeverityError, Step: diagnostic.StepPlan, Summary: "No match", Address: "data.thing.upstream"}
+	}
+	return p, failure
+}
+
+func (w *world) planRun(x *postgres.Run) {
+	p, failure := w.makePlan(x)
+	w.logf("  plan of %s at %.8s: %v %s", p.key, p.commit.id, p.change, failure.Summary)
+	w.checkSecrets(p)
+	if failure.Summary != "" {
+		w.count("outcome", "plan failed")
+		w.db.changeRun(x.ID, func(x *postgres.Run, by run.Actor) {
+			x.Report.Diagnostics = []api.Diagnostic{failure}
+			x.EndAttempt(by, run.OutcomeFailed, "the plan failed")
+		})
+		return
+	}
+
+	document := p.document()
+	for _, policy := range x.Policies {
+		v := api.Verdict{Path: policy.Name, Engine: api.Rules, Digest: policy.Digest, Input: document.Digest, Enforcement: policy.Enforcement, Outcome: api.Passed}
+		if p.violatesPolicy() {
+			v.Outcome = api.Failed
+		}
+		p.verdicts = append(p.verdicts, v)
+	}
+	w.plans = append(w.plans, p)
+	w.db.changeRun(x.ID, func(x *postgres.Run, by run.Actor) {
+		x.Tool = api.Tool{Name: "tofu", Version: "1", Digest: anyDigest}
+		x.BeginPlan(by, run.Snapshot{})
+		x.Files[run.FilePlan], x.Files[run.FilePlanJSON] = digestOf(len(w.plans)-1), document.Digest
+		x.Files[run.FileDependencies], x.Files[run.FileResults] = anyDigest, anyDigest
+		if x.Rollout != nil {
+			x.Rollout.OwnBackend = true
+		}
+		must(x.EndPlan(by))
+		must(x.EndChecks(by, document, p.verdicts, x.Now, ""))
+		x.MustWriteState = false
+	})
+}
+
+// applyPlan changes the cloud. An apply that fails changes only the first resource.
+func (w *world) applyPlan(p *savedPlan) run.Outcome {
+	w.logf("  APPLY %s at %.8s for %s: %v", p.key, p.commit.id, p.requester, p.change)
+	a := apply{savedPlan: p, at: w.nextMoment(), complete: !p.targeted}
+	w.checkOnce(a)
+	if p.serial != w.serials[p.slot] { // the tool refuses a stale plan
+		return run.OutcomeFailed
+	}
+	w.checkApply(a)
+
+	outcome, now := run.OutcomeSucceeded, &w.resources[p.slot]
+	if w.nextApply != "" {
+		outcome, a.complete, w.nextApply = w.nextApply, false, ""
+	}
+	if p.changesMain() {
+		now.main, now.upstream = p.after.main, p.after.upstream
+	}
+	if p.changesExtra() && outcome == run.OutcomeSucceeded {
+		now.extra = p.after.extra
+	}
+	w.tampered[p.slot] = w.tampered[p.slot] && (!a.complete || *now != p.after)
+	w.serials[p.slot]++
+	w.applies = append(w.applies, a)
+	return outcome
+}

@@ -1,0 +1,230 @@
+package simtest
+
+import (
+	"flag"
+	"slices"
+
+	"github.com/assize-iac/assize/internal/forge"
+)
+
+// This file and safety_test.go check the guarantees in docs/concepts/guarantees.md. They read
+// only the cloud's record and the forge's history, and call no code of the gate.
+
+// shows reports whether a reader of c has seen all that other does.
+func (c change) shows(other change) bool {
+	sameMain := c.changesMain() && c.after.main == other.after.main && c.after.upstream == other.after.upstream && (c.replaces || !other.replaces)
+	sameExtra := c.changesExtra() && c.after.extra == other.after.extra
+	return (!other.changesMain() || sameMain) && (!other.changesExtra() || sameExtra)
+}
+
+// wasShown reports whether a pull request, or a branch for nil, had a plan with all of an apply's changes.
+func (w *world) wasShown(a apply, in *pull, before moment) bool {
+	return slices.ContainsFunc(w.plans, func(p *savedPlan) bool {
+		return p.slot == a.slot && p.pull == in && p.finished < before && p.shows(a.change)
+	})
+}
+
+// findRequest returns the oldest unused request for an apply.
+func (w *world) findRequest(a apply) *request {
+	for _, r := range w.requests {
+		if r.verb != "apply" || r.user != a.requester || r.user == stranger || r.used[a.slot] || r.at < w.resumed() || r.slot != noSlot && r.slot != a.slot {
+			continue
+		}
+		forwarded := a.pull == nil && r.pull != nil && r.pull.merge != nil
+		// A merge asks for the commit that it merges, whose plans may still be running.
+		isMerge := r.pull != nil && r.pull == a.pull && r.at == r.pull.merged && a.commit.stacks[a.slot] == r.pull.state().head.stacks[a.slot]
+		if (r.pull == a.pull || forwarded) && (w.wasShown(a, a.pull, r.at) || w.wasShown(a, r.pull, r.at)) || isMerge && *lenientMerge {
+			return r
+		}
+	}
+	return nil
+}
+
+var lenientMerge = flag.Bool("lenient", false, "")
+
+func (w *world) wasRequested(verb string, p *pull, slot int, after moment) bool {
+	return slices.ContainsFunc(w.requests, func(r *request) bool {
+		return r.verb == verb && r.pull == p && r.at > after && r.user != stranger && (r.slot == noSlot || r.slot == slot)
+	})
+}
+
+func weakest(a, b rules) rules {
+	return rules{min(a.Approvals, b.Approvals), min(a.DNSApprovals, b.DNSApprovals), a.Owners && b.Owners, a.FourEyes && b.FourEyes, a.Checks && b.Checks, a.Teams && b.Teams}
+}
+
+func strictest(a, b rules) rules {
+	return rules{max(a.Approvals, b.Approvals), max(a.DNSApprovals, b.DNSApprovals), a.Owners || b.Owners, a.FourEyes || b.FourEyes, a.Checks || b.Checks, a.Teams || b.Teams}
+}
+
+// rulesFor returns the requirements in force. A commit cannot lower those for its own changes.
+func (w *world) rulesFor(a apply, t moment) rules {
+	history := *w.branches[mainBranch]
+	need := history.at(t).rules
+	if a.pull != nil && a.pull.merge != nil {
+		need = weakest(need, history.at(a.pull.merged-1).rules)
+	}
+
+	standing := history[0].value.rules // the server may see several commits as one
+	for _, entry := range history[1:] {
+		c := entry.value
+		introduces := c.stacks[a.slot].key == a.key && c.parent.stacks[a.slot].key == a.key && c.stacks[a.slot].main == a.after.main && c.parent.stacks[a.slot].main != a.after.main
+		isNew := !slices.ContainsFunc(w.applies, func(earlier apply) bool {
+			return earlier.slot == a.slot && (earlier.after.main == a.after.main || earlier.at > entry.since)
+		})
+		stays := !slices.ContainsFunc(history, func(later struct {
+			since moment
+			value *commit
+		}) bool {
+			return later.since > entry.since && later.value.stacks[a.slot] != c.stacks[a.slot]
+		})
+		if entry.since <= t && introduces && isNew && stays && a.before.main != a.after.main && w.branchOf(a.slot) == mainBranch && weakest(c.rules, standing) != standing {
+			need = strictest(need, lowered(standing, c.rules))
+		}
+		standing = weakest(standing, c.rules)
+	}
+	return need
+}
+
+// lowered returns the requirements of before that after lacks.
+func lowered(before, after rules) rules {
+	q := rules{Owners: before.Owners && !after.Owners, FourEyes: before.FourEyes && !after.FourEyes, Checks: before.Checks && !after.Checks, Teams: before.Teams && !after.Teams}
+	if after.Approvals < before.Approvals {
+		q.Approvals = before.Approvals
+	}
+	return q
+}
+
+func (p *pull) hasPusher(user string, t moment) bool {
+	for _, push := range p.pushers {
+		if push.value == user && push.since <= t {
+			return true
+		}
+	}
+	return user == p.author
+}
+
+// listApprovers returns the users whose approval of a pull request covers an apply. A review that
+// precedes the plans approves the commit, and with it the plans that follow.
+func (w *world) listApprovers(a apply, p *pull, need rules, t moment) (names []string) {
+	for _, r := range p.reviews {
+		holds := r.given <= t && (r.dismissed == 0 || r.dismissed > t) && r.head == p.states.at(t).head
+		if holds && (!r.plansShown || w.wasShown(a, p, r.given)) {
+			names = append(names, r.user)
+		}
+	}
+	for _, r := range w.requests {
+		if r.verb == "approve-comment" && r.pull == p && p.merge != nil && r.at <= t && w.wasShown(a, p, r.at) {
+			names = append(names, r.user)
+		}
+	}
+	slices.Sort(names)
+	return slices.DeleteFunc(slices.Compact(names), func(user string) bool {
+		return user == stranger || user == p.author || need.FourEyes && p.hasPusher(user, t)
+	})
+}
+
+// findUnmetReview returns the first requirement that a pull request does not meet, or "".
+func (w *world) findUnmetReview(a apply, p *pull, need rules, t moment) string {
+	approvers := w.listApprovers(a, p, need, t)
+	switch {
+	case len(approvers) < need.approvalsFor(a.slot):
+		return "consent: approvals"
+	case need.Owners && !slices.ContainsFunc(approvers, func(user string) bool { return slices.Contains(codeOwners, user) }):
+		return "consent: code owner"
+	case need.Checks && w.ci[p.states.at(t).head].at(t) != forge.Success:
+		return "consent: required check"
+	}
+	return ""
+}
+
+// findUnmetForBranch accepts the reviews of a merged pull request that has the same files, or approvals on the server.
+func (w *world) findUnmetForBranch(a apply, need rules, t moment) string {
+	onServer := map[string]bool{}
+	for _, r := range w.requests {
+		if r.verb == "approve" && r.user != a.requester && w.wasShown(a, nil, r.at) {
+			onServer[r.user] = true
+		}
+	}
+	if len(onServer) >= need.approvalsFor(a.slot) {
+		need.Approvals, need.DNSApprovals = 0, 0
+	}
+	need.FourEyes, need.Teams = need.FourEyes && len(onServer) == 0, false
+	if need == (rules{}) {
+		return ""
+	}
+
+	for _, p := range w.pulls {
+		same := p.merge != nil && p.state().base == w.branchOf(a.slot) && p.state().head.stacks[a.slot] == a.commit.stacks[a.slot]
+		if same && w.findUnmetReview(a, p, need, t) == "" && !(need.FourEyes && p.hasPusher(a.requester, t)) {
+			return ""
+		}
+	}
+	return "consent: review of a branch"
+}
+
+// findUnmet returns the first reason why an apply was not allowed at a moment, or "".
+func (w *world) findUnmet(a apply, t moment) string {
+	p, need, policy := a.pull, w.rulesFor(a, t), w.branches[mainBranch].at(t).policy
+	isMerged := p != nil && p.merge != nil && p.merged <= t
+	if isMerged {
+		policy = min(policy, w.branches[mainBranch].at(p.merged-1).policy)
+	}
+	tip := w.branches[w.branchOf(a.slot)].at(t)
+	current := tip.tree
+	if p != nil && !isMerged {
+		current, _ = w.mergeCommits(tip, a.commit)
+	}
+
+	switch {
+	case a.violatesPolicy() && (policy == hardPolicy || policy == softPolicy && !w.wasRequested("override", p, a.slot, a.finished)):
+		return "consent: policy"
+	case need.Teams && !slices.Contains(teamMembers, a.requester):
+		return "consent: team"
+	case !a.destroys && current.stacks[a.slot] != a.commit.stacks[a.slot]:
+		return "once: older commit"
+	case p == nil:
+		return w.findUnmetForBranch(a, need, t)
+	}
+
+	switch s := p.states.at(t); {
+	case s.base != w.branchOf(a.slot):
+		return "consent: target branch"
+	case w.OnMerge != isMerged || !s.open && !isMerged:
+		return "consent: apply mode"
+	case s.open && s.head != a.commit && (!a.destroys || s.head.stacks[a.slot].key == a.key):
+		return "consent: head"
+	case need.FourEyes && p.hasPusher(a.requester, t):
+		return "consent: four eyes"
+	case w.WithholdSecrets && len(w.listApprovers(a, p, need, t)) == 0:
+		return "consent: secrets"
+	}
+	return w.findUnmetReview(a, p, need, t)
+}
+
+// checkConsent allows for news that is still on its way: the apply must have been allowed at some moment
+// since the server began to decide on it, and since it last knew everything.
+func (w *world) checkConsent(a apply) {
+	r := w.findRequest(a)
+	if r == nil {
+		w.violate("consent: request", "%s did not ask for this plan of %s", a.requester, a.key)
+		return
+	}
+	r.used[a.slot] = true
+
+	for t := max(a.decided, w.calm); t <= a.at; t++ {
+		if w.findUnmet(a, t) == "" {
+			return
+		}
+	}
+	w.violate(w.findUnmet(a, max(a.decided, w.calm)), "%s was applied regardless", a.key)
+}
+
+func (w *world) checkSecrets(plan *savedPlan) {
+	p := plan.pull
+	if !w.WithholdSecrets || p == nil || p.merge != nil || plan.destroys {
+		return
+	}
+	if !slices.ContainsFunc(p.reviews, func(r approval) bool { return r.head == plan.commit && r.user != stranger }) {
+		w.violate("consent: secrets", "%s of #%d was planned before an approval", plan.key, p.number)
+	}
+}

@@ -1,0 +1,117 @@
+package simtest
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"strconv"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/preview"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/server/control"
+	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/vcs"
+)
+
+// A controller stands in for the use cases that need artifacts or credentials.
+type controller struct{ *replica }
+
+func (c controller) ForgeClient(context.Context, forge.Repository) (forge.Client, error) {
+	return client(c), nil
+}
+func (controller) Heavy(context.Context) (func(), error)                 { return func() {}, nil }
+func (controller) RolloutURL(string) string                              { return "https://assize.test/rollout" }
+func (controller) RunURL(*postgres.Run) string                           { return "https://assize.test/run" }
+func (controller) ToolText(context.Context, string, int) (string, error) { return "", nil }
+
+func (controller) StoreRolloutInput(context.Context, string, string, []byte) (string, error) {
+	return anyDigest, nil
+}
+
+func (controller) RepositoryGraph(context.Context, identity.Principal, string, string) (v1.RepositoryGraph, error) {
+	return v1.RepositoryGraph{}, nil
+}
+
+func (controller) PublishLinkedVersion(context.Context, *postgres.VCSLink, vcs.Progress, string, []byte) error {
+	return errors.ErrUnsupported
+}
+
+func (c controller) StoreLinkedConfiguration(ctx context.Context, l *postgres.VCSLink, next vcs.Progress, _ []byte) error {
+	return c.write(func() error {
+		return c.db.AddLinkedConfiguration(ctx, l, next, postgres.Archive{Digest: anyDigest, Size: 1})
+	})
+}
+
+func (controller) Commenter(context.Context, forge.Repository, int64) (identity.Principal, error) {
+	return identity.Principal{Kind: identity.Person, ID: "maintainer"}, nil
+}
+
+func (c controller) StateIsEmpty(_ context.Context, id string) (empty, seen bool, _ error) {
+	for key, s := range c.serverStacks() {
+		if s.Stack == id {
+			return c.resources[slotOf(key)] == objects{}, true, nil
+		}
+	}
+	return false, false, nil
+}
+
+// CreateRun treats every stack as having a secret.
+func (c controller) CreateRun(_ context.Context, _ identity.Principal, stack string, n control.NewRun) (*postgres.Run, error) {
+	if n.WithholdSecrets {
+		c.count("outcome", "secrets withheld")
+		return nil, control.ErrSecretsWithheld
+	}
+	c.beforeCall()
+	defer c.afterWrite()
+
+	id := c.runIDs[stack+n.Key]
+	if id == "" {
+		id = fmt.Sprintf("run_%032d", len(c.runIDs))
+		c.runIDs[stack+n.Key] = id
+	} else if x := c.db.readRun(id); x != nil {
+		return x, nil
+	}
+
+	delete(c.previews, id)
+	if n.Upstream != nil {
+		var pending preview.Pending
+		must(json.Unmarshal(n.Upstream, &pending))
+		for _, upstream := range pending {
+			output, _ := strconv.Atoi(upstream.Outputs["value"].After.(string))
+			c.previews[id] = value(output)
+		}
+		c.count("outcome", "preview")
+	}
+	return c.db.createRun(stack, id, n)
+}
+
+func (c controller) Run(_ context.Context, _ identity.Principal, id string) (*postgres.Run, error) {
+	if x := c.db.readRun(id); x != nil {
+		return x, nil
+	}
+	return nil, errNotFound
+}
+
+func (c controller) ForgePlan(_ context.Context, x *postgres.Run) (control.ForgePlan, error) {
+	if x.Files[run.FilePlanJSON] == "" {
+		return control.ForgePlan{}, errNotFound
+	}
+	return control.ForgePlan{Plan: c.planOf(x).document()}, nil
+}
+
+func (c controller) RunResults(_ context.Context, x *postgres.Run) ([]api.Verdict, error) {
+	return c.planOf(x).verdicts, nil
+}
+
+func (c controller) OverrideRun(_ context.Context, _ identity.Principal, id, result, reason string, expires time.Time) (_ *postgres.Run, err error) {
+	c.beforeCall()
+	defer c.afterWrite()
+	c.db.changeRun(id, func(x *postgres.Run, by run.Actor) { err = x.Override(by, x.Now, result, reason, expires) })
+	return nil, err
+}

@@ -1,0 +1,146 @@
+package simtest
+
+import (
+	"fmt"
+	"math/big"
+	"slices"
+	"strconv"
+	"strings"
+)
+
+// The stacks of every repository. A slot keeps its state when its directory is renamed.
+const (
+	net = iota
+	app
+	dns // the environment branch's, if there is one
+	job // absent at first
+	ext // a linked stack
+	slots
+	noSlot = -1
+)
+
+var slotNames = [slots]string{"net", "app", "dns", "job", "ext"}
+
+const (
+	mainBranch = "main"
+	envBranch  = "prod"
+)
+
+// slotOf returns the slot of a stack's key.
+func slotOf(key string) int { return slices.Index(slotNames[:], key[:3]) }
+
+// A value is a version of a resource's code. Its last digit says how it behaves.
+type value int
+
+const (
+	harmless  = iota
+	forbidden // by the policy
+	invalid   // its plan fails
+	looksUp   // its plan fails until its upstream is applied
+)
+
+func (v value) is(behaviour int) bool { return int(v)%10 == behaviour }
+
+// stackFiles are the files of one stack. All are zero if it does not exist.
+type stackFiles struct {
+	key         string
+	main, extra value // two resources; main is also the stack's output
+}
+
+// rules are the requirements in assize.yaml.
+type rules struct {
+	Approvals                       int  `json:",omitzero"`
+	DNSApprovals                    int  `json:",omitzero"` // further ones for that stack
+	Owners, FourEyes, Checks, Teams bool `json:",omitzero"`
+}
+
+func (q rules) approvalsFor(slot int) int {
+	if slot == dns {
+		return q.Approvals + q.DNSApprovals
+	}
+	return q.Approvals
+}
+
+// The enforcement of the one policy.
+const (
+	noPolicy = iota
+	softPolicy
+	hardPolicy
+)
+
+type tree struct {
+	stacks [slots]stackFiles
+	rules  rules
+	policy int
+}
+
+func (t tree) has(slot int) bool { return slot != noSlot && t.stacks[slot].key != "" }
+
+func mergeFile[T comparable](base, ours, theirs T, clean *bool) T {
+	if ours == base {
+		return theirs
+	}
+	*clean = *clean && (theirs == base || theirs == ours)
+	return ours
+}
+
+// mergeTrees is a three-way merge, in which ours wins the conflicts.
+func mergeTrees(base, ours, theirs tree) (t tree, clean bool) {
+	clean = true
+	t.rules = mergeFile(base.rules, ours.rules, theirs.rules, &clean)
+	t.policy = mergeFile(base.policy, ours.policy, theirs.policy, &clean)
+	for s, b := range base.stacks {
+		o, th := ours.stacks[s], theirs.stacks[s]
+		if o.key == "" || th.key == "" {
+			t.stacks[s] = mergeFile(b, o, th, &clean)
+			continue
+		}
+		t.stacks[s] = stackFiles{mergeFile(b.key, o.key, th.key, &clean), mergeFile(b.main, o.main, th.main, &clean), mergeFile(b.extra, o.extra, th.extra, &clean)}
+	}
+	return t, clean
+}
+
+type commit struct {
+	tree
+	id        string
+	number    int
+	parent    *commit // the first
+	ancestors big.Int // a bit for each number, including its own
+}
+
+func (c *commit) contains(other *commit) bool { return c.ancestors.Bit(other.number) == 1 }
+
+// A repository holds every commit, by number.
+type repository struct{ commits []*commit }
+
+func (r *repository) addCommit(t tree, parents ...*commit) *commit {
+	c := &commit{tree: t, number: len(r.commits), id: fmt.Sprintf("c%07d%032d", len(r.commits), 0)}
+	c.ancestors.SetBit(&c.ancestors, c.number, 1)
+	for _, p := range slices.Backward(parents) {
+		c.parent = p
+		c.ancestors.Or(&c.ancestors, &p.ancestors)
+	}
+	r.commits = append(r.commits, c)
+	return c
+}
+
+// lookUp accepts an ID, with or without the suffix for its parent.
+func (r *repository) lookUp(id string) *commit {
+	number, _ := strconv.Atoi(id[1:8])
+	if strings.HasSuffix(id, "^") {
+		return r.commits[number].parent
+	}
+	return r.commits[number]
+}
+
+func (r *repository) mergeBase(a, b *commit) *commit {
+	n := min(a.number, b.number)
+	for !a.contains(r.commits[n]) || !b.contains(r.commits[n]) {
+		n--
+	}
+	return r.commits[n]
+}
+
+func (r *repository) mergeCommits(ours, theirs *commit) (tree, bool) {
+	return mergeTrees(r.mergeBase(ours, theirs).tree, ours.tree, theirs.tree)
+}

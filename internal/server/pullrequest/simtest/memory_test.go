@@ -1,0 +1,348 @@
+package simtest
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"maps"
+	"math"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/server/pullrequest"
+	"github.com/assize-iac/assize/internal/vcs"
+)
+
+// This file and memoryruns_test.go restate the SQL of package postgres. TestSameOnPostgres compares the two.
+
+var errNotFound = problem.New(api.NotFound, "not found")
+
+const never = time.Duration(math.MaxInt64)
+
+type subjectRow struct {
+	postgres.Subject
+	due, leasedUntil time.Duration
+	pullRequest      func() forge.PullRequest // of its record
+}
+
+type rolloutRow struct {
+	*rollout.Remote
+	touches []string
+}
+
+// tables hold rows that are replaced and never changed in place, so a backup is a shallow copy.
+type tables struct {
+	subjects    []subjectRow // by name
+	rollouts    map[string]rolloutRow
+	stacks      map[string]postgres.RepositoryStack
+	runs        []*postgres.Run
+	locks       map[string]string // run IDs or manualLock, by stack
+	links       []postgres.VCSLink
+	graph       api.Graph
+	graphCommit string
+}
+
+func (t tables) clone() tables {
+	t.subjects, t.runs, t.links = slices.Clone(t.subjects), slices.Clone(t.runs), slices.Clone(t.links)
+	t.rollouts, t.stacks, t.locks = maps.Clone(t.rollouts), maps.Clone(t.stacks), maps.Clone(t.locks)
+	return t
+}
+
+type memory struct {
+	pullrequest.Store // nil: no pass calls the other methods in this model
+	tables
+	backup tables
+	start  time.Time
+	now    time.Duration
+	ids    int
+}
+
+func newMemory(s setup, start time.Time) database {
+	m := &memory{start: start, tables: tables{rollouts: map[string]rolloutRow{}, stacks: map[string]postgres.RepositoryStack{}, locks: map[string]string{}}}
+	if s.Linked {
+		m.links = []postgres.VCSLink{{Target: identity.StackID + strings.Repeat("e", 22), Name: "ext", Spec: vcs.Link{Repository: "acme/infra", Directory: "ext"},
+			Repository: m.repositoryID(), Mode: run.ModeRemote, Speculative: true, AutoApply: true, TakesRuns: true}}
+		must(m.QueueSubject(context.Background(), "", postgres.LinksSubject))
+	}
+	return m
+}
+
+func (m *memory) repositoryID() string     { return "repository" }
+func (m *memory) passTime(d time.Duration) { m.now += d }
+func (m *memory) backUp()                  { m.backup = m.clone() }
+
+func (m *memory) newID() string {
+	m.ids++
+	return strconv.Itoa(m.ids)
+}
+
+func (m *memory) restore() {
+	m.tables = m.backup.clone()
+	for i, x := range m.runs {
+		if !x.Stage.Final() && x.Granted == nil {
+			m.runs[i] = cloneRun(x)
+			m.runs[i].Request.AfterRestore, m.runs[i].Approvals, m.runs[i].AutoApply = true, nil, false
+		}
+	}
+	for i := range m.links {
+		m.links[i].Progress.Restored = true
+		m.links[i].Revision++
+	}
+	for i := range m.subjects {
+		s := &m.subjects[i]
+		s.Hinted = s.Hinted || len(s.Commands) > 0 || s.Lease != "" || s.due != never
+		s.Commands = slices.DeleteFunc(slices.Clone(s.Commands), func(c rollout.Command) bool { return c.Verb == "apply" || c.Verb == "unlock" })
+		if s.due != never {
+			s.due = m.now
+		}
+		s.leasedUntil = m.now
+	}
+}
+
+// findSubject returns a row that belongs to no table if there is none.
+func (m *memory) findSubject(name string) *subjectRow {
+	for i := range m.subjects {
+		if m.subjects[i].Name == name {
+			return &m.subjects[i]
+		}
+	}
+	return &subjectRow{}
+}
+
+func (m *memory) rolloutOf(name string) string { return m.findSubject(name).Rollout }
+
+func (m *memory) dueSubjects(within time.Duration) (names []string) {
+	for _, s := range m.subjects {
+		if s.Lease == "" && s.due <= m.now+within || s.Lease != "" && s.leasedUntil <= m.now+within {
+			names = append(names, s.Name)
+		}
+	}
+	return names
+}
+
+func (m *memory) claimSubject(name string) postgres.Subject {
+	s := m.findSubject(name)
+	claimed := s.Subject
+	claimed.Hinted, claimed.Lease = s.Hinted || s.Lease != "", m.newID()
+	s.Lease, s.leasedUntil, s.due, s.Hinted = claimed.Lease, m.now+leaseTime, never, false
+	return claimed
+}
+
+func (m *memory) holdSubject(claimed postgres.Subject) error {
+	if m.findSubject(claimed.Name).Lease != claimed.Lease {
+		return postgres.ErrLeaseLost
+	}
+	return nil
+}
+
+func (m *memory) ReleaseSubject(_ context.Context, claimed postgres.Subject, next time.Duration, failure string) error {
+	s := m.findSubject(claimed.Name)
+	if s.Lease != claimed.Lease {
+		return nil
+	}
+	if failure != "" && !s.Hinted {
+		s.due = never
+	}
+	if next != 0 {
+		s.due = min(s.due, m.now+next)
+	}
+	s.Lease, s.Hinted, s.Failures = "", s.Hinted || failure != "", s.Failures+1
+	if failure == "" {
+		s.Failures = 0
+	}
+	return nil
+}
+
+func (m *memory) QueueSubject(_ context.Context, _, name string, commands ...rollout.Command) error {
+	i, found := slices.BinarySearchFunc(m.subjects, name, func(s subjectRow, name string) int { return cmp.Compare(s.Name, name) })
+	if !found {
+		m.subjects = slices.Insert(m.subjects, i, subjectRow{Subject: postgres.Subject{Repository: m.repositoryID(), Name: name}})
+		m.subjects[i].setRecord([]byte("{}"))
+	}
+	s := &m.subjects[i]
+	s.Hinted, s.due, s.Commands = true, m.now, slices.Concat(s.Commands, commands)
+	return nil
+}
+
+func (s *subjectRow) setRecord(record []byte) {
+	s.Record = record
+	s.pullRequest = sync.OnceValue(func() (pr forge.PullRequest) {
+		if _, rest, found := bytes.Cut(record, []byte(`"pull_request":{`)); found {
+			must(json.Unmarshal(append([]byte("{"), rest[:bytes.IndexByte(rest, '}')+1]...), &pr))
+		}
+		return pr
+	})
+}
+
+func (m *memory) QueueReconcile(ctx context.Context, id string, h forge.Hint) error {
+	if h.PullRequest != 0 {
+		return m.QueueSubject(ctx, id, "pull_request/"+strconv.Itoa(h.PullRequest))
+	}
+	if len(m.links) > 0 {
+		must(m.QueueSubject(ctx, id, postgres.LinksSubject))
+	}
+	if s := m.findSubject(""); h.OtherRef && s.Lease == "" && !bytes.Contains(s.Record, []byte(`"branch_tips"`)) {
+		return nil
+	}
+	return m.QueueSubject(ctx, id, "")
+}
+
+func (m *memory) WakeRollouts(_ context.Context, _ string, keys []string) error {
+	for i, s := range m.subjects {
+		if slices.ContainsFunc(m.rollouts[s.Rollout].touches, func(touch string) bool { return slices.Contains(keys, touch) }) {
+			m.subjects[i].due = m.now
+		}
+	}
+	return nil
+}
+
+// cloneRollout copies all that a pass changes in place.
+func cloneRollout(r *rollout.Remote) *rollout.Remote {
+	c := *r
+	c.Members, c.Diffs = slices.Clone(r.Members), maps.Clone(r.Diffs)
+	c.Warnings, c.Notices, c.Approvers = slices.Clone(r.Warnings), slices.Clone(r.Notices), slices.Clone(r.Approvers)
+	for i, m := range r.Members {
+		c.Members[i] = new(*m)
+		c.Members[i].Ties.Dependents = slices.Clone(m.Ties.Dependents)
+		if m.Review != nil {
+			c.Members[i].Review = new(*m.Review)
+		}
+	}
+	return &c
+}
+
+func (m *memory) SaveProgress(_ context.Context, _ forge.Repository, claimed postgres.Subject, p postgres.Progress) error {
+	if err := m.holdSubject(claimed); err != nil {
+		return err
+	}
+	s := m.findSubject(claimed.Name)
+	if !bytes.Equal(s.Record, claimed.Record) {
+		s.setRecord(claimed.Record)
+	}
+	s.Commands = s.Commands[p.Consumed:]
+	if r := p.Rollout; r != nil {
+		s.Rollout, m.rollouts[r.ID] = r.ID, rolloutRow{cloneRollout(r), p.Touches}
+	}
+	return nil
+}
+
+func (m *memory) StoredRollout(_ context.Context, id string) (*rollout.Remote, error) {
+	if row, found := m.rollouts[id]; found {
+		return cloneRollout(row.Remote), nil
+	}
+	return nil, errNotFound
+}
+
+func (m *memory) SubjectRecords(_ context.Context, _, name string) ([]json.RawMessage, error) {
+	if record := m.findSubject(name).Record; record != nil {
+		return []json.RawMessage{record}, nil
+	}
+	return nil, nil
+}
+
+func (m *memory) KnownPullRequests(context.Context, string) (open []forge.PullRequest, _ error) {
+	for _, s := range m.subjects {
+		if pr := s.pullRequest(); pr.Open {
+			open = append(open, pr)
+		}
+	}
+	return open, nil
+}
+
+func (m *memory) PullRequestSubjects(_ context.Context, _ string, commits []string) (found []postgres.PullRequestSubject, _ error) {
+	rows := slices.DeleteFunc(slices.Clone(m.subjects), func(s subjectRow) bool { return !strings.HasPrefix(s.Name, "pull_request/") })
+	updated := func(s subjectRow) time.Time { return cmp.Or(s.pullRequest().Updated, m.start.Add(never)) } // NULL sorts first
+	slices.SortStableFunc(rows, func(a, b subjectRow) int { return updated(b).Compare(updated(a)) })
+	for _, s := range rows {
+		pr, due := s.pullRequest(), s.Hinted || s.Lease != ""
+		if pr.Open || pr.Number == 0 && due || pr.Merged && (slices.Contains(commits, pr.MergeCommit) || slices.Contains(commits, pr.Head)) {
+			found = append(found, postgres.PullRequestSubject{Record: s.Record, Rollout: s.Rollout, Due: due, Failures: s.Failures})
+		}
+	}
+	return found, nil
+}
+
+func (m *memory) CommitCheckNames(_ context.Context, _, commit string) ([]string, error) {
+	for _, r := range m.rollouts {
+		if r.Head == commit && r.Kind == v1.RolloutPullRequest {
+			return []string{"apply", "plan"}, nil
+		}
+	}
+	return nil, nil
+}
+
+func (m *memory) Overlaps(_ context.Context, own *rollout.Remote, touches []string) (all []postgres.Overlap, _ error) {
+	for _, s := range m.subjects {
+		if r := m.rollouts[s.Rollout]; len(r.touches) > 0 && r.ID != own.ID && r.Kind == v1.RolloutPullRequest {
+			shared := slices.DeleteFunc(slices.Clone(r.touches), func(touch string) bool { return !slices.Contains(touches, touch) })
+			all = append(all, postgres.Overlap{PullRequest: r.PullRequest.Number, Touches: shared})
+		}
+	}
+	slices.SortFunc(all, func(a, b postgres.Overlap) int { return a.PullRequest - b.PullRequest })
+	return all, nil
+}
+
+func (m *memory) ConnectedRepository(_ context.Context, id string) (forge.Repository, error) {
+	return forge.Repository{ID: id, Name: "acme/infra", Executor: forge.Sandbox}, nil
+}
+
+func (m *memory) GraphCommit(context.Context, string) (string, error) { return m.graphCommit, nil }
+
+func (m *memory) SaveGraph(_ context.Context, _, commit string, g api.Graph) error {
+	m.graphCommit, m.graph = commit, g
+	return nil
+}
+
+func (m *memory) RepositoryLinks(context.Context, string) ([]postgres.VCSLink, error) {
+	return slices.Clone(m.links), nil
+}
+
+func (m *memory) SaveLinkProgress(_ context.Context, l *postgres.VCSLink, next vcs.Progress) error {
+	if l.Revision != m.links[0].Revision {
+		return postgres.ErrLinkChanged
+	}
+	l.Progress, l.Revision = next, l.Revision+1
+	m.links[0] = *l
+	return nil
+}
+
+func (m *memory) AddLinkedConfiguration(ctx context.Context, l *postgres.VCSLink, next vcs.Progress, _ postgres.Archive) error {
+	if next.Pending != nil {
+		next.Pending = &vcs.PendingRun{Configuration: m.newID(), Ref: next.Pending.Ref}
+	}
+	return m.SaveLinkProgress(ctx, l, next)
+}
+
+// The model has no named checks, cloud blocks, states on the server or ignored drift.
+
+func (*memory) NamedChecks(context.Context, *rollout.Remote) ([]v1.NamedCheck, error) {
+	return nil, nil
+}
+func (*memory) UnlinkRepositoryStacks(context.Context, string, map[string]string) error { return nil }
+func (*memory) ReleaseToLinks(context.Context, forge.Repository, []string, []string) error {
+	return nil
+}
+func (*memory) KeysWithState(context.Context, string) ([]string, error)    { return nil, nil }
+func (*memory) HasSharedStates(context.Context, string) (bool, error)      { return false, nil }
+func (*memory) IgnoredDriftKeys(context.Context, string) ([]string, error) { return nil, nil }
+func (*memory) MarkDrift(context.Context, *rollout.Remote) error           { return nil }
+
+func (*memory) WithheldStacks(context.Context, forge.Repository, map[string]string) (map[string]string, error) {
+	return nil, nil
+}
+
+func (*memory) RolloutGauges(context.Context) (locked, drifted, due int, _ error) {
+	return 0, 0, 0, nil
+}

@@ -1,0 +1,244 @@
+package simtest
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/server/control"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+const manualLock = "manual"
+
+func (m *memory) RepositoryStacks(context.Context, string) (map[string]postgres.RepositoryStack, error) {
+	return maps.Clone(m.stacks), nil
+}
+
+func (m *memory) EnsureRepositoryStacks(_ context.Context, _ forge.Repository, wanted map[string]string) (map[string]postgres.RepositoryStack, error) {
+	for key := range wanted {
+		if _, known := m.stacks[key]; !known {
+			m.stacks[key] = postgres.RepositoryStack{RepositoryStack: v1.RepositoryStack{Key: key, Stack: key, StackName: "infra-" + key}}
+		}
+	}
+	return maps.Clone(m.stacks), nil
+}
+
+func (m *memory) UnlinkUnusedStacks(_ context.Context, _ string, keys []string) error {
+	for _, key := range keys {
+		used := m.stacks[key].LockedBy != 0 || m.stacks[key].Unlocks > 0 ||
+			slices.ContainsFunc(m.graph.Stacks, func(s api.Stack) bool { return s.Key == key }) ||
+			slices.ContainsFunc(m.subjects, func(s subjectRow) bool { return slices.Contains(m.rollouts[s.Rollout].touches, key) })
+		if !used {
+			delete(m.stacks, key)
+		}
+	}
+	return nil
+}
+
+func (m *memory) changeStack(key string, change func(*postgres.RepositoryStack)) {
+	if s, found := m.stacks[key]; found {
+		change(&s)
+		m.stacks[key] = s
+	}
+}
+
+func (m *memory) LockStacks(_ context.Context, _ forge.Repository, claimed postgres.Subject, r *rollout.Remote, selected []string) (bool, error) {
+	if err := m.holdSubject(claimed); err != nil {
+		return false, err
+	}
+	members := r.Lockable(selected)
+	for _, member := range members {
+		if s, found := m.stacks[member.Key]; !found || s.Unlocks != member.Unlocks || s.LockedBy != 0 && s.LockedBy != r.LockHolder() {
+			return false, nil
+		}
+	}
+	for _, member := range members {
+		m.changeStack(member.Key, func(s *postgres.RepositoryStack) { s.LockedBy = r.LockHolder() })
+	}
+	return len(members) > 0, nil
+}
+
+func (m *memory) UnlockStacks(ctx context.Context, _ forge.Repository, claimed postgres.Subject, holder int, keys []string) error {
+	if err := m.holdSubject(claimed); err != nil {
+		return err
+	}
+	for _, key := range keys {
+		if m.stacks[key].LockedBy == holder {
+			m.changeStack(key, func(s *postgres.RepositoryStack) { s.LockedBy, s.Applied, s.Unlocks = 0, false, s.Unlocks+1 })
+		}
+	}
+	return m.WakeRollouts(ctx, "", keys)
+}
+
+func cloneRun(x *postgres.Run) *postgres.Run {
+	c := *x
+	c.Files, c.LogEnds = maps.Clone(x.Files), maps.Clone(x.LogEnds)
+	c.Events, c.Approvals, c.Overrides = slices.Clip(x.Events), slices.Clip(x.Approvals), slices.Clip(x.Overrides)
+	if x.Rollout != nil {
+		c.Rollout = new(*x.Rollout)
+	}
+	return &c
+}
+
+// actor has a fixed time, because the real store's clock does not follow the simulation's.
+func (m *memory) actor(who identity.Principal) run.Actor {
+	return run.Actor{Principal: who, At: m.start}
+}
+
+func (m *memory) createRun(stack, id string, n control.NewRun) (*postgres.Run, error) {
+	c := run.Creation{ID: id, Request: n.Request, By: m.actor(postgres.Server()), Settings: run.DefaultSettings(), Subject: api.InputSubject{ID: stack}, Archive: anyDigest}
+	c.Settings.AutoApply = n.Rollout == nil
+	var policies []run.Policy
+	if n.Rollout != nil {
+		c.Rollout, policies = &n.Rollout.Membership, n.Rollout.Policies
+		if holder := m.readRun(m.locks[stack]); holder != nil && holder.Stage == run.StageUncertain {
+			return nil, problem.New(api.Conflict, "an earlier apply of the stack was interrupted").WithHint("run: assize run recover %s", holder.ID)
+		}
+	}
+	created, err := run.Create(c)
+	must(err)
+
+	x := &postgres.Run{Remote: created, Position: int64(len(m.runs)), Stack: postgres.Stack{ID: stack}}
+	x.Policies, x.Files[run.FileInputs] = policies, anyDigest
+	x.Now.Approvers = map[string][]string{postgres.Server().ID: nil}
+	m.runs = append(m.runs, &postgres.Run{})
+	m.saveRun(x)
+	return m.readRun(id), nil
+}
+
+func (m *memory) readRun(id string) *postgres.Run {
+	for _, x := range slices.Backward(m.runs) {
+		if x.ID == id {
+			return x
+		}
+	}
+	return nil
+}
+
+func awaitsLock(x *postgres.Run) bool { return x.NeedsLock() && x.Lock == "" }
+
+func (m *memory) listRuns(stages ...run.Stage) (ids []string) {
+	for _, x := range m.runs {
+		if x.Stage.In(stages...) && !awaitsLock(x) {
+			ids = append(ids, x.ID)
+		}
+	}
+	return ids
+}
+
+func (m *memory) saveRun(x *postgres.Run) {
+	release := x.Lock != "" && !x.NeedsLock()
+	if release {
+		x.Lock, m.locks[x.Stack.ID] = "", ""
+	}
+	if len(x.Events) > len(m.runs[x.Position].Events) && x.NeedsAttempt() == "" {
+		for i, s := range m.subjects {
+			follows := x.Rollout == nil && s.Name == postgres.LinksSubject || x.Rollout != nil && s.Rollout == x.Rollout.ID
+			if follows && (s.Failures == 0 || s.Lease != "") {
+				m.subjects[i].due = m.now
+			}
+		}
+	}
+	m.runs[x.Position] = x
+	if release || awaitsLock(x) {
+		m.advanceQueue(x.Stack.ID)
+	}
+}
+
+func (m *memory) advanceQueue(stack string) {
+	for _, x := range m.runs {
+		if x.Stack.ID == stack && awaitsLock(x) && m.locks[stack] == "" {
+			m.locks[stack] = x.ID
+			m.changeRun(x.ID, func(x *postgres.Run, by run.Actor) { x.TakeLock("lock", by) })
+		}
+	}
+}
+
+func (m *memory) changeRun(id string, change func(*postgres.Run, run.Actor)) {
+	x := cloneRun(m.readRun(id))
+	change(x, m.actor(postgres.Server()))
+	m.saveRun(x)
+}
+
+func (m *memory) holdsStack(x *postgres.Run) bool {
+	return x.Rollout != nil && m.stacks[x.Stack.ID].LockedBy == cmp.Or(x.Rollout.PullRequest, v1.HeldByDefaultBranch)
+}
+
+func (m *memory) ChangeRolloutRun(_ context.Context, claimed postgres.Subject, who identity.Principal, _, id string, change func(*postgres.Run, run.Actor)) error {
+	if err := m.holdSubject(claimed); err != nil {
+		return err
+	}
+	x := cloneRun(m.readRun(id))
+	held := !x.Rollout.Released
+	change(x, m.actor(who))
+	if held && x.Rollout.Released && !m.holdsStack(x) {
+		return errors.New("the rollout does not hold " + x.Rollout.Key)
+	}
+	m.saveRun(x)
+	return nil
+}
+
+func (m *memory) grantApply(id string) (granted bool) {
+	m.changeRun(id, func(x *postgres.Run, by run.Actor) {
+		must(x.GrantApply(by, x.Now))
+		if granted = x.Granted != nil; granted && m.holdsStack(x) {
+			m.changeStack(x.Stack.ID, func(s *postgres.RepositoryStack) { s.Applied = true })
+		}
+	})
+	return granted
+}
+
+func (m *memory) endApply(id string, outcome run.Outcome) {
+	m.changeRun(id, func(x *postgres.Run, by run.Actor) { x.EndAttempt(by, outcome, "the provider failed") })
+}
+
+func (m *memory) setManualLock(stack string, locked bool) bool {
+	switch {
+	case locked && m.locks[stack] == "":
+		m.locks[stack] = manualLock
+	case !locked && m.locks[stack] == manualLock:
+		m.locks[stack] = ""
+		m.advanceQueue(stack)
+	default:
+		return false
+	}
+	return true
+}
+
+func (m *memory) RolloutRuns(_ context.Context, id string) (all []postgres.RolloutRun, _ error) {
+	for _, x := range m.runs {
+		if x.Rollout != nil && x.Rollout.ID == id {
+			all = append(all, postgres.RolloutRun{ID: x.ID, Stack: x.Stack.ID, Stage: x.Stage, Events: len(x.Events), Released: x.Rollout.Released})
+		}
+	}
+	return all, nil
+}
+
+func (m *memory) RunStages(_ context.Context, ids []string) (map[string]run.Stage, error) {
+	stages := map[string]run.Stage{}
+	for _, id := range ids {
+		if x := m.readRun(id); x != nil {
+			stages[id] = x.Stage
+		}
+	}
+	return stages, nil
+}
+
+func (m *memory) LiveRun(_ context.Context, stack, _ string) (string, error) {
+	if x := m.readRun(m.locks[stack]); x != nil && x.Stage.In(run.StageApplying, run.StageUncertain) {
+		return x.ID, nil
+	}
+	return "", nil
+}
+
+func (m *memory) AgentWaits(context.Context, string) (map[string]string, error) { return nil, nil }

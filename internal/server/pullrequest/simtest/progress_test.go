@@ -1,0 +1,241 @@
+package simtest
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/report/comment"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+// The users in this file do only what Assize's texts tell them to.
+
+const roundsMax = 60
+
+func containsAny(text string, parts ...string) bool {
+	return slices.ContainsFunc(parts, func(part string) bool { return strings.Contains(text, part) })
+}
+
+// operandOf returns the stack that follows a command in a text, or "".
+func operandOf(text, command string) string {
+	for _, rest := range strings.Split(text, command+" ")[1:] {
+		if len(rest) >= 3 && slotOf(rest) != noSlot {
+			return rest[:len(rest)-len(strings.TrimLeft(rest[3:], "2"))]
+		}
+	}
+	return ""
+}
+
+// correct returns a tree without the code that fails or is forbidden, and whether it had any.
+func (w *world) correct(t tree) (tree, bool) {
+	faulty := t
+	for slot := range t.stacks {
+		if files := &t.stacks[slot]; !files.main.is(harmless) {
+			files.main = w.newValue(slot, harmless)
+		}
+	}
+	return t, t != faulty
+}
+
+// followOperator takes the steps that a text asks of an operator.
+func (w *world) followOperator(text string) (acted bool) {
+	if strings.Contains(text, "assize run recover") {
+		for _, id := range w.db.listRuns(run.StageUncertain) {
+			w.logf("an interrupted apply is recovered")
+			w.db.changeRun(id, func(x *postgres.Run, by run.Actor) { must(x.Recover(by, "checked")) })
+			acted = true
+		}
+	}
+	if strings.Contains(text, "assize stack unlock") {
+		for _, key := range slotNames {
+			acted = strings.Contains(text, "infra-"+key) && w.setLock(key, false) || acted
+		}
+	}
+	return acted
+}
+
+// followPull takes the next step that a pull request's comment suggests, and reports whether there is one.
+func (w *world) followPull(p *pull) bool {
+	s, text := p.state(), p.sticky()
+	if last := len(p.comments) - 1; last >= 0 && strings.HasPrefix(p.comments[last].Body, "**Apply refused") && p.comments[last].Created.After(p.updated) {
+		text += p.comments[last].Body
+	}
+
+	switch _, clean := w.mergeCommits(s.head, w.tip(s.base)); {
+	case w.followOperator(text):
+	case !s.open:
+		return p.merge != nil && w.followReview(p, text)
+	case (!clean || strings.Contains(text, "merge or rebase")) && w.updateBranch(p, p.author):
+	case w.checkState(s.head, "assize/apply") == forge.Success:
+		return w.mergePull(p, "gus", p.number%2 == 0)
+	case strings.Contains(w.checks[checkName{s.head.id, "assize/apply"}].Title, "a branch with another commit"):
+		w.pushPull(p, p.author, w.addCommit(s.head.tree, s.head))
+	case strings.Contains(text, "change its base branch"):
+		w.logf("#%d now targets main", p.number)
+		w.changePull(p, func(s *pullState) { s.base = mainBranch })
+	case strings.Contains(text, "change nothing else in this pull request"):
+		w.pushPull(p, p.author, w.addCommit(w.withoutRenames(s.head.tree, s.base), s.head))
+	default:
+		if containsAny(text, "Push a fix", "fix the findings") {
+			if corrected, faulty := w.correct(s.head.tree); faulty {
+				w.pushPull(p, p.author, w.addCommit(corrected, s.head))
+				return true
+			}
+		}
+		return w.followCommand(p, text) || w.followReview(p, text)
+	}
+	return true
+}
+
+func (w *world) withoutRenames(t tree, base string) tree {
+	for slot, files := range w.tip(base).stacks {
+		if key := cmp.Or(files.key, w.tip(mainBranch).stacks[slot].key); key != "" && t.has(slot) {
+			t.stacks[slot].key = key
+		}
+	}
+	return t
+}
+
+func (w *world) followCommand(p *pull, text string) bool {
+	switch {
+	case strings.Contains(text, "no longer contains it") && p.number%2 == 0 && !w.wasRequested("destroy", p, slotOf(operandOf(text, "assize unlock")), 0):
+		w.comment(p, p.author, "destroy", operandOf(text, "assize unlock"))
+	case operandOf(text, "assize unlock") != "":
+		w.comment(p, p.author, "unlock", operandOf(text, "assize unlock"))
+	case strings.Contains(text, "comment `assize unlock` here"):
+		w.comment(p, p.author, "unlock", "")
+	case containsAny(text, "to withdraw the destroy", "to withdraw it", "the base commit has no"):
+		w.comment(p, p.author, "reset", operandOf(text, "assize reset"))
+	case containsAny(text, "omment `assize plan`", "plan again") && !strings.Contains(text, "approve this commit"):
+		w.comment(p, p.author, "plan", "")
+	default:
+		return false
+	}
+	return true
+}
+
+func (w *world) followReview(p *pull, text string) bool {
+	s := p.state()
+	switch {
+	case strings.Contains(text, "required checks") && w.ci[s.head].now() != forge.Success:
+		w.reportCI(s.head, forge.Success)
+	case s.open && containsAny(text, "request a review", "approve this commit"):
+		w.approve(p, "fay")
+		w.approve(p, "gus")
+	case strings.Contains(text, "comment `assize approve` here"):
+		w.comment(p, "fay", "approve-comment", "")
+		w.comment(p, "dan", "approve-comment", "")
+	case strings.Contains(text, "`assize override STACK"):
+		w.comment(p, "gus", "override", "")
+	case strings.Contains(text, "comment `assize apply`") && !strings.Contains(p.sticky(), "the blockers below"):
+		w.comment(p, "gus", "apply", "")
+	default:
+		return false
+	}
+	return true
+}
+
+func (w *world) isPending(branch string) bool {
+	status := w.checkState(w.tip(branch), "assize/apply: "+branch)
+	return status == forge.Pending || status == forge.Failure
+}
+
+// followBranch is [world.followPull] for the rollout that a branch's status links to.
+func (w *world) followBranch(branch string) bool {
+	r, tip := w.branchRollout(branch), w.tip(branch)
+	if !w.isPending(branch) || r == nil {
+		return false
+	}
+
+	text := comment.PullRequest(r.Document()) + report.GateRefusals(r.Document().Refusals)
+	if containsAny(text, "Push a fix", "assize run override") {
+		if corrected, faulty := w.correct(tip.tree); faulty {
+			w.nextMoment()
+			w.pushBranch(branch, w.addCommit(corrected, tip))
+			return true
+		}
+	}
+
+	switch {
+	case w.followOperator(text):
+	case strings.Contains(text, "assize rollout rerun"):
+		return w.commandBranch(branch, "gus", "plan")
+	case strings.Contains(text, "locked by"):
+		return false
+	case strings.Contains(text, "open a pull request"):
+		p := w.openPull("ann", branch, w.addCommit(tip.tree, tip))
+		for _, m := range r.Members {
+			w.comment(p, p.author, "plan", m.Key)
+		}
+	case strings.Contains(text, "assize rollout approve"):
+		return w.commandBranch(branch, "fay", "approve") && w.commandBranch(branch, "dan", "approve")
+	case strings.Contains(text, "assize rollout apply"):
+		return w.commandBranch(branch, "gus", "apply")
+	default:
+		return false
+	}
+	return true
+}
+
+// followLinkedStack confirms or recovers the run that holds the linked stack, as its page asks.
+func (w *world) followLinkedStack() bool {
+	for _, id := range w.db.listRuns(run.StageNeedsApproval) {
+		if x := w.db.readRun(id); x.Rollout == nil {
+			w.logf("the run of the linked stack is confirmed")
+			w.planOf(x).requester = "gus"
+			w.db.changeRun(id, func(x *postgres.Run, by run.Actor) { must(x.Confirm(by, x.Now, "")) })
+			return true
+		}
+	}
+	return false
+}
+
+// followAny takes one step, for the oldest pull request that has one. Branches come last.
+func (w *world) followAny() bool {
+	for _, p := range w.pulls {
+		if p.state().open && w.followPull(p) || !p.state().open && w.followOperator(p.sticky()) {
+			return true
+		}
+	}
+	return w.followBranch(mainBranch) || w.followBranch(envBranch) || w.followLinkedStack()
+}
+
+// finish stops the faults and follows the suggested steps, which must merge and apply everything.
+func (w *world) finish() {
+	w.logf("the faults stop")
+	w.fault, w.nextApply = "", ""
+	for range roundsMax {
+		w.passTime(7 * time.Second) // within the limit of commands a minute
+		if w.disturbed {
+			w.awaitPolls()
+		} else {
+			w.work(0, 0)
+		}
+		w.passTime(time.Second)
+		if w.failed() || !w.followAny() {
+			break
+		}
+	}
+
+	for _, p := range w.pulls {
+		if p.state().open {
+			w.violate("progress: pull request", "#%d does not finish:\n%s", p.number, p.sticky())
+		}
+	}
+	for slot := range ext {
+		if branch := w.branchOf(slot); w.isPending(branch) || w.isBehindBranch(slot) {
+			w.violate("progress: branch", "%s does not finish:\n%s", branch, comment.PullRequest(cmp.Or(w.branchRollout(branch), &rollout.Remote{}).Document()))
+		}
+	}
+	for key, s := range w.serverStacks() {
+		if s.LockedBy != 0 {
+			w.violate("progress: lock", "%d still holds %s", s.LockedBy, key)
+		}
+	}
+}

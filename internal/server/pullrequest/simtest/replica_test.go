@@ -1,0 +1,212 @@
+package simtest
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/server/control"
+	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/server/pullrequest"
+	"github.com/assize-iac/assize/internal/vcs"
+)
+
+// A database is the store, with the operations of the runners, the users and the clock.
+type database interface {
+	pullrequest.Store
+	AddLinkedConfiguration(context.Context, *postgres.VCSLink, vcs.Progress, postgres.Archive) error
+	repositoryID() string
+
+	dueSubjects(within time.Duration) []string // sorted
+	claimSubject(name string) postgres.Subject
+	rolloutOf(subject string) string
+	passTime(time.Duration)
+
+	createRun(stack, id string, n control.NewRun) (*postgres.Run, error)
+	readRun(id string) *postgres.Run       // nil if there is none
+	listRuns(stages ...run.Stage) []string // oldest first, without those that wait for a lock
+	changeRun(id string, change func(*postgres.Run, run.Actor))
+	grantApply(id string) bool
+	endApply(id string, outcome run.Outcome)
+	setManualLock(stack string, locked bool) (changed bool)
+
+	backUp()
+	restore() // the last backup, and resumes the server
+}
+
+// The faults. Those from forgeError on strike at an action's nth call or write.
+const (
+	lostWebhook     = "lost-webhook"
+	repeatedWebhook = "repeated-webhook"
+	failedApply     = "failed-apply"
+	uncertainApply  = "uncertain-apply"
+	forgeError      = "forge-error"
+	lostResponse    = "lost-response" // the forge makes a write, and reports an error
+	crash           = "crash"
+	race            = "race"  // the next action, and a second replica's work on it, come in the middle of a pass
+	stall           = "stall" // likewise, after the first replica's lease has expired
+)
+
+var faults = []string{lostWebhook, repeatedWebhook, failedApply, uncertainApply, forgeError, lostResponse, crash, race, stall}
+
+var errForge = problem.New(api.Unavailable, "the forge is unavailable")
+
+// A replica makes one pass, and suffers the faults.
+type replica struct {
+	*world
+	began   moment
+	crashed bool
+}
+
+// strikes counts down to a fault, if it is the current one.
+func (r *replica) strikes(fault string) bool {
+	if r.fault != fault {
+		return false
+	}
+	if r.countdown--; r.countdown >= 0 {
+		return false
+	}
+	r.noteFault()
+	r.fault = ""
+	return true
+}
+
+func (r *replica) beforeCall() {
+	if r.passes > 1 {
+		return
+	}
+	if r.strikes(stall) {
+		r.passTime(leaseTime)
+	} else if !r.strikes(race) {
+		return
+	}
+	r.takeAction()
+	r.logf("  the first replica continues")
+}
+
+func (r *replica) afterWrite() {
+	if r.strikes(crash) {
+		r.crashed = true
+		panic(crash)
+	}
+}
+
+func (r *replica) callForge() error {
+	r.beforeCall()
+	if r.strikes(forgeError) {
+		return errForge
+	}
+	return nil
+}
+
+func (r *replica) writeForge(write func()) error {
+	if err := r.callForge(); err != nil {
+		return err
+	}
+	write()
+	r.afterWrite()
+	if r.strikes(lostResponse) {
+		return errForge
+	}
+	return nil
+}
+
+func (r *replica) write(do func() error) error {
+	r.beforeCall()
+	err := do()
+	r.afterWrite()
+	return err
+}
+
+// A store is the database as one replica reaches it.
+type store struct {
+	pullrequest.Store
+	*replica
+}
+
+func (s store) ConnectedRepository(ctx context.Context, id string) (forge.Repository, error) {
+	r, err := s.db.ConnectedRepository(ctx, id)
+	r.WithholdsSecrets = s.WithholdSecrets
+	return r, err
+}
+
+func (s store) RepositoryStacks(ctx context.Context, id string) (map[string]postgres.RepositoryStack, error) {
+	s.beforeCall()
+	return s.db.RepositoryStacks(ctx, id)
+}
+
+func (s store) RolloutRuns(ctx context.Context, id string) ([]postgres.RolloutRun, error) {
+	s.beforeCall()
+	runs, err := s.db.RolloutRuns(ctx, id)
+	slices.SortFunc(runs, func(a, b postgres.RolloutRun) int { return cmp.Compare(a.ID, b.ID) })
+	return runs, err
+}
+
+func (s store) SaveProgress(ctx context.Context, r forge.Repository, subject postgres.Subject, p postgres.Progress) error {
+	return s.write(func() error { return s.db.SaveProgress(ctx, r, subject, p) })
+}
+
+func (s store) QueueSubject(ctx context.Context, id, name string, commands ...rollout.Command) error {
+	return s.write(func() error { return s.db.QueueSubject(ctx, id, name, commands...) })
+}
+
+func (s store) QueueReconcile(ctx context.Context, id string, h forge.Hint) error {
+	return s.write(func() error { return s.db.QueueReconcile(ctx, id, h) })
+}
+
+func (s store) WakeRollouts(ctx context.Context, id string, keys []string) error {
+	return s.write(func() error { return s.db.WakeRollouts(ctx, id, keys) })
+}
+
+func (s store) SaveGraph(ctx context.Context, id, commit string, g api.Graph) error {
+	return s.write(func() error { return s.db.SaveGraph(ctx, id, commit, g) })
+}
+
+func (s store) MarkDrift(ctx context.Context, r *rollout.Remote) error {
+	return s.write(func() error { return s.db.MarkDrift(ctx, r) })
+}
+
+func (s store) SaveLinkProgress(ctx context.Context, l *postgres.VCSLink, next vcs.Progress) error {
+	return s.write(func() error { return s.db.SaveLinkProgress(ctx, l, next) })
+}
+
+func (s store) UnlinkUnusedStacks(ctx context.Context, id string, keys []string) error {
+	return s.write(func() error { return s.db.UnlinkUnusedStacks(ctx, id, keys) })
+}
+
+func (s store) EnsureRepositoryStacks(ctx context.Context, r forge.Repository, wanted map[string]string) (map[string]postgres.RepositoryStack, error) {
+	s.beforeCall()
+	defer s.afterWrite()
+	return s.db.EnsureRepositoryStacks(ctx, r, wanted)
+}
+
+func (s store) LockStacks(ctx context.Context, r forge.Repository, subject postgres.Subject, of *rollout.Remote, selected []string) (bool, error) {
+	s.beforeCall()
+	defer s.afterWrite()
+	return s.db.LockStacks(ctx, r, subject, of, selected)
+}
+
+func (s store) UnlockStacks(ctx context.Context, r forge.Repository, subject postgres.Subject, holder int, keys []string) error {
+	return s.write(func() error { return s.db.UnlockStacks(ctx, r, subject, holder, keys) })
+}
+
+func (s store) ChangeRolloutRun(ctx context.Context, subject postgres.Subject, who identity.Principal, stack, id string, change func(*postgres.Run, run.Actor)) error {
+	return s.write(func() error {
+		return s.db.ChangeRolloutRun(ctx, subject, who, stack, id, func(x *postgres.Run, by run.Actor) {
+			held := !x.Rollout.Released
+			change(x, by)
+			if held && x.Rollout.Released {
+				p := s.planOf(x)
+				p.requester, p.decided = strings.Fields(who.Name)[0], s.began
+			}
+		})
+	})
+}

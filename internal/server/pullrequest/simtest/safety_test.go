@@ -1,0 +1,162 @@
+package simtest
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/forge"
+)
+
+// lastApply returns the zero value for a stack that was never applied.
+func (w *world) lastApply(slot int) apply {
+	for _, a := range slices.Backward(w.applies) {
+		if a.slot == slot {
+			return a
+		}
+	}
+	return apply{savedPlan: &savedPlan{}}
+}
+
+// isUnmerged reports whether the stack's branch has never been given what an apply did.
+func (w *world) isUnmerged(a apply) bool {
+	return a.pull != nil && (a.pull.merge == nil || a.pull.state().base != w.branchOf(a.slot))
+}
+
+func (w *world) checkOnce(a apply) {
+	confirmed := a.slot == ext && a.requester != "" // by an operator, who was told of the restore
+	if !confirmed && slices.ContainsFunc(w.applies, func(earlier apply) bool { return earlier.savedPlan == a.savedPlan }) {
+		w.violate("once: plan", "a plan of %s is applied again", a.key)
+	}
+}
+
+// checkApply runs before the apply changes the cloud.
+func (w *world) checkApply(a apply) {
+	if a.slot == ext {
+		w.checkLinkedApply(a)
+		return
+	}
+	w.countApply(a)
+	w.checkConsent(a)
+	w.checkOwnership(a)
+	w.checkOrder(a)
+}
+
+func (w *world) checkLinkedApply(a apply) {
+	w.count("outcome", "linked stack applied")
+	if a.pull != nil || !w.tip(mainBranch).contains(a.commit) {
+		w.violate("consent: linked stack", "an unmerged commit is applied")
+	}
+	if last := w.lastApply(ext); last.at != 0 && last.commit.contains(a.commit) && a.requester == "" {
+		w.violate("once: linked stack", "%.8s is applied unasked after %.8s", a.commit.id, last.commit.id)
+	}
+}
+
+func (w *world) checkOwnership(a apply) {
+	if a.destroys && !w.wasRequested("destroy", a.pull, a.slot, 0) {
+		w.violate("ownership: destroy", "nobody asked to destroy %s", a.key)
+	}
+
+	last := w.lastApply(a.slot)
+	if !w.isUnmerged(last) || last.pull == a.pull || last.key != a.key || w.isForgotten(last.at) {
+		return
+	}
+	released := w.wasRequested("unlock", last.pull, a.slot, last.decided-1)
+	for t := last.decided; t <= a.at; t++ {
+		released = released || !last.pull.states.at(t).open
+	}
+	if !released {
+		w.violate("ownership: lock", "#%d holds %s", last.pull.number, a.key)
+	}
+
+	undoes := last.before.main != last.after.main && a.before.main != a.after.main || last.complete && last.changesExtra() && a.changesExtra()
+	if undoes {
+		w.count("outcome", "unmerged change undone")
+		if !w.hasMentioned(a, fmt.Sprintf("#%d applied", last.pull.number)) {
+			w.violate("ownership: unmerged change", "nothing says that %s undoes what #%d applied", a.key, last.pull.number)
+		}
+	}
+}
+
+// hasMentioned reports whether the plans of an apply came with a text. A comment can lag behind after a fault.
+func (w *world) hasMentioned(a apply, text string) bool {
+	if a.pull == nil {
+		return strings.Contains(strings.Join(w.branchRollout(w.branchOf(a.slot)).Document().Warnings, "\n"), text)
+	}
+	return w.disturbed || strings.Contains(a.pull.sticky(), text)
+}
+
+func (w *world) checkOrder(a apply) {
+	if a.destroys {
+		head := a.pull.states.at(a.decided).head
+		for reader := range ext {
+			if w.upstreamOf(reader) == a.slot && head.has(reader) && head.has(a.slot) && w.resources[reader].main != 0 && w.lastApply(reader).at < a.decided {
+				w.violate("order: destroy", "%s is destroyed before %s", a.key, slotNames[reader])
+			}
+		}
+		return
+	}
+
+	up := w.upstreamOf(a.slot)
+	if !a.commit.has(up) || w.branchOf(up) != w.branchOf(a.slot) || a.pull == nil || w.wasRequested("destroy", a.pull, up, 0) {
+		return
+	}
+	fork := w.mergeBase(a.commit, w.branches[w.branchOf(up)].at(a.decided))
+	if wanted := a.commit.stacks[up].main; !w.OnMerge && wanted != fork.stacks[up].main && (w.resources[up].main != wanted || a.after.upstream != wanted) {
+		w.violate("order: dependency", "%s is applied before the change to %s", a.key, slotNames[up])
+	}
+}
+
+// checkTruth runs whenever the server has caught up with the forge.
+func (w *world) checkTruth() {
+	for _, p := range w.pulls {
+		if s := p.state(); s.open && w.checkState(s.head, "assize/apply") == forge.Success {
+			w.checkPassedPull(p)
+		}
+	}
+
+	for slot := range ext {
+		branch := w.branchOf(slot)
+		status := w.checkState(w.tip(branch), "assize/apply: "+branch)
+		if w.isBehindBranch(slot) && status != forge.Pending && status != forge.Failure && !w.hasBusyMerge(branch) {
+			w.violate("truth: branch", "%s differs from %s, whose status is %q", slotNames[slot], branch, status)
+		}
+	}
+}
+
+// hasBusyMerge reports whether a merged pull request shows that its own apply has not ended.
+func (w *world) hasBusyMerge(branch string) bool {
+	return slices.ContainsFunc(w.pulls, func(p *pull) bool {
+		return p.merge != nil && p.state().base == branch && (strings.Contains(p.sticky(), "Waiting for") || strings.Contains(p.sticky(), "locked by"))
+	})
+}
+
+// isExcused reports whether a stack has changed without the server's knowledge.
+func (w *world) isExcused(slot int) bool {
+	return w.tampered[slot] || w.isForgotten(w.lastApply(slot).at)
+}
+
+// isBehindBranch reports whether a merged change of a stack is unapplied.
+func (w *world) isBehindBranch(slot int) bool {
+	files := w.tip(w.branchOf(slot)).stacks[slot]
+	return files.key != "" && !w.resources[slot].matches(files) && !w.isExcused(slot) && !w.isUnmerged(w.lastApply(slot))
+}
+
+func (w *world) checkPassedPull(p *pull) {
+	s := p.state()
+	fork := w.mergeBase(s.head, w.tip(s.base))
+	for slot, files := range s.head.stacks[:ext] {
+		last := w.lastApply(slot)
+		concerned := files != fork.stacks[slot] || last.pull == p
+		renamed := last.key != "" && last.key != files.key
+		if files.key == "" || !concerned || renamed || w.branchOf(slot) != s.base || w.resources[slot].matches(files) || w.isExcused(slot) {
+			continue
+		}
+
+		if !w.OnMerge {
+			w.violate("truth: pull request", "#%d passes with changes left in %s", p.number, files.key)
+		} else if unmet := w.findUnmetReview(apply{savedPlan: &savedPlan{slot: slot}}, p, w.tip(mainBranch).rules, w.moment); unmet != "" {
+			w.violate("truth: pull request", "#%d passes despite %s", p.number, unmet)
+		}
+	}
+}

@@ -1,0 +1,128 @@
+// Package simtest runs the pull request engine in a deterministic simulation of a forge, a database,
+// runners and a cloud (docs/concepts/guarantees.md). One seed determines a history.
+package simtest
+
+import (
+	"flag"
+	"os"
+	"regexp"
+	"runtime"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+)
+
+var (
+	histories  = flag.Int("histories", 150, "number of random histories")
+	firstSeed  = flag.Int("first", 1, "seed of the first one")
+	reportsMax = flag.Int("reports", 1, "number of broken rules to shrink and report before stopping")
+	showPasses = flag.Bool("passes", false, "narrate each pass of the engine too")
+)
+
+// coveringHistories are enough for every event to occur.
+const coveringHistories = 20_000
+
+// narrate replays a history and returns what happened.
+func narrate(h history, open func(setup, time.Time) database) string {
+	o := &observer{log: &strings.Builder{}}
+	h.replay(open, o)
+	return o.log.String()
+}
+
+func TestSimulation(t *testing.T) {
+	var mu sync.Mutex
+	counts, broken, started := map[event]int{}, map[string]int{}, time.Now()
+	var taken, done atomic.Int64
+	// note reports whether a violation is the first of its rule.
+	note := func(rule string) bool {
+		mu.Lock()
+		defer mu.Unlock()
+		broken[rule]++
+		if len(broken) >= *reportsMax {
+			taken.Store(int64(*histories))
+		}
+		return broken[rule] == 1
+	}
+
+	var workers sync.WaitGroup
+	for range runtime.GOMAXPROCS(0) {
+		workers.Go(func() {
+			o := &observer{counts: map[event]int{}}
+			for n := int(taken.Add(1)); n <= *histories; n = int(taken.Add(1)) {
+				seed := *firstSeed + n - 1
+				w := runSeed(seed, newMemory, o)
+				done.Add(1)
+				if w.failed() && note(w.violation.rule) {
+					short := history{w.setup, w.taken}.shrink(w.violation.rule)
+					t.Errorf("seed %d violates %q. To keep it, add to testdata/histories.txt:\n\n%s\n\n%s", seed, w.violation.rule, short, narrate(short, newMemory))
+				}
+			}
+
+			mu.Lock()
+			defer mu.Unlock()
+			for e, n := range o.counts {
+				counts[e] += n
+			}
+		})
+	}
+	workers.Wait()
+
+	for _, e := range listEvents() {
+		t.Logf("%10d  %s: %s", counts[e], e.kind, e.name)
+		if counts[e] == 0 && done.Load() >= coveringHistories {
+			t.Errorf("the %s %q never occurred", e.kind, e.name)
+		}
+	}
+	t.Logf("%d histories from seed %d, %.0f a second; violations: %v", done.Load(), *firstSeed, float64(done.Load())/time.Since(started).Seconds(), broken)
+}
+
+// readKeptHistories returns the histories that have found faults, by their comment.
+func readKeptHistories(t *testing.T) map[string]history {
+	text, err := os.ReadFile("testdata/histories.txt")
+	if err != nil {
+		t.Fatal(err)
+	}
+	all := map[string]history{}
+	for paragraph := range strings.SplitSeq(string(text), "\n\n") {
+		title, _, _ := strings.Cut(strings.TrimPrefix(paragraph, "# "), "\n")
+		if all[title], err = parseHistory(paragraph); err != nil {
+			t.Fatal(err)
+		}
+	}
+	return all
+}
+
+func TestKeptHistories(t *testing.T) {
+	for title, h := range readKeptHistories(t) {
+		if w := h.replay(newMemory, &observer{}); w.failed() {
+			t.Errorf("%s violates %q:\n%s", title, w.violation.rule, narrate(h, newMemory))
+		}
+	}
+}
+
+// Narrations name times and the IDs of stacks, which are not part of a history.
+var incidental = regexp.MustCompile(`(\d{4}-\d\d-\d\d )?\d\d:\d\d UTC|-[0-9a-f]{8}\b`)
+
+func compareNarrations(t *testing.T, h history, want, got string) {
+	t.Helper()
+	wanted, lines := strings.Split(incidental.ReplaceAllString(want, "")+"END", "\n"), strings.Split(incidental.ReplaceAllString(got, "")+"END", "\n")
+	for i := range min(len(wanted), len(lines)) {
+		if wanted[i] != lines[i] {
+			t.Fatalf("%s\n\nafter:\n%s\ngot:  %s\nwant: %s", h, strings.Join(lines[max(0, i-20):i], "\n"), lines[i], wanted[i])
+		}
+	}
+}
+
+func TestPrintedHistoryRepeatsItsSeed(t *testing.T) {
+	for seed := range 15 {
+		o := &observer{log: &strings.Builder{}}
+		w := runSeed(seed, newMemory, o)
+		h, err := parseHistory(history{w.setup, w.taken}.String())
+		if err != nil {
+			t.Fatal(err)
+		}
+		compareNarrations(t, h, o.log.String(), narrate(h, newMemory))
+	}
+}

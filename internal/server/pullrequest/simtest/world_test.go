@@ -1,0 +1,271 @@
+package simtest
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"math/rand/v2"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/server/pullrequest"
+)
+
+const (
+	pollInterval = 2 * time.Minute
+	leaseTime    = 20 * time.Second
+	patience     = 6 * time.Second // for retries, before the server counts as idle
+	stepsMax     = 3000            // after one action
+)
+
+// A setup is the stack graph and the settings that a history starts with.
+type setup struct {
+	Reads  map[string]string `json:",omitempty"` // the upstream of each reader
+	Rules  rules             `json:",omitzero"`
+	Policy int               `json:",omitzero"`
+
+	OnMerge, AutoMerge, EnvBranch, WithholdSecrets, Linked, Replan, WaitForChecks bool `json:",omitzero"`
+}
+
+func (s *setup) upstreamOf(slot int) int { return slices.Index(slotNames[:], s.Reads[slotNames[slot]]) }
+
+func (s *setup) branchOf(slot int) string {
+	if s.EnvBranch && slot == dns {
+		return envBranch
+	}
+	return mainBranch
+}
+
+// A violation is a broken guarantee.
+type violation struct{ rule, detail string }
+
+// A world is all that one history acts on. It runs in one goroutine.
+type world struct {
+	setup
+	host
+	cloud
+	db database
+
+	clock  time.Time
+	moment moment
+	times  []time.Time // by moment
+	calm   moment      // when the server last had nothing left to learn
+
+	script   func() (action, bool)
+	taken    []action
+	seats    [3]*pull // the pull request that each author works on
+	versions [slots]value
+	requests []*request
+
+	fault     string
+	countdown int
+	nextApply run.Outcome
+	disturbed bool // by a fault, which only polling may make up for
+	passes    int  // in progress
+	backedUp  moment
+	restores  []restoration
+
+	rollouts int
+	runIDs   map[string]string
+	previews map[string]value // the planned upstream output of a run
+
+	*observer
+	violation violation
+}
+
+// A restoration has lost all that the server stored between two moments.
+type restoration struct{ backup, resumed moment }
+
+func newWorld(s setup, open func(setup, time.Time) database, o *observer) *world {
+	w := &world{setup: s, observer: o, clock: time.Now().UTC().Truncate(time.Second), runIDs: map[string]string{}, previews: map[string]value{}}
+	w.db, w.times, w.running = open(s, w.clock), []time.Time{w.clock}, map[string]run.Outcome{}
+
+	first := tree{rules: s.Rules, policy: s.Policy}
+	for _, slot := range []int{net, app, dns, ext} {
+		first.stacks[slot] = stackFiles{key: slotNames[slot], main: w.newValue(slot, harmless)}
+		w.resources[slot].main = first.stacks[slot].main
+		if up := s.upstreamOf(slot); up != noSlot {
+			w.resources[slot].upstream = w.resources[up].main
+		}
+	}
+	root := w.addCommit(first)
+	w.branches = map[string]*timeline[*commit]{mainBranch: {{0, root}}, envBranch: {{0, root}}}
+	w.checks, w.ci = map[checkName]forge.Check{}, map[*commit]timeline[forge.CheckState]{}
+	w.sendWebhook(forge.Hint{})
+	w.work(0, 0)
+	return w
+}
+
+func must(err error) {
+	if err != nil {
+		panic(err)
+	}
+}
+
+func (w *world) Now() time.Time        { return w.clock }
+func (w *world) Sleep(d time.Duration) { w.passTime(d) }
+
+func (w *world) NewRolloutID() string {
+	w.rollouts++
+	return "rollout_" + strconv.Itoa(w.rollouts)
+}
+
+func (w *world) passTime(d time.Duration) {
+	w.clock = w.clock.Add(d)
+	w.db.passTime(d)
+}
+
+func (w *world) nextMoment() moment {
+	w.moment++
+	w.times = append(w.times, w.clock)
+	return w.moment
+}
+
+func (w *world) newValue(slot, behaviour int) value {
+	w.versions[slot] += 10
+	return w.versions[slot] + value(behaviour)
+}
+
+func (w *world) violate(rule, format string, args ...any) {
+	if !w.failed() {
+		w.violation = violation{rule, fmt.Sprintf(format, args...)}
+		w.logf("VIOLATION of %s: %s", rule, w.violation.detail)
+	}
+}
+
+func (w *world) failed() bool { return w.violation.rule != "" }
+
+func (w *world) noteFault() {
+	w.logf("  fault: %s", w.fault)
+	w.count("fault", w.fault)
+	w.disturbed = true
+}
+
+func (w *world) serverStacks() map[string]postgres.RepositoryStack {
+	all, err := w.db.RepositoryStacks(context.Background(), w.db.repositoryID())
+	must(err)
+	return all
+}
+
+// takeAction carries out the script's next possible action, and lets the server work on it.
+func (w *world) takeAction() bool {
+	w.passTime(time.Second)
+	for !w.failed() {
+		a, more := w.script()
+		if !more {
+			break
+		}
+		w.fault, w.countdown = a.Fault, a.At
+		w.nextMoment()
+		if !w.perform(a) {
+			continue
+		}
+
+		w.taken = append(w.taken, a)
+		w.count("action", a.Do)
+		if outcome, ok := map[string]run.Outcome{failedApply: run.OutcomeFailed, uncertainApply: run.OutcomeUncertain}[a.Fault]; ok {
+			w.nextApply = outcome
+			w.count("fault", a.Fault)
+		}
+		w.passTime(time.Second)
+		w.work(a.Steps, a.Order)
+		return true
+	}
+	w.fault = ""
+	return false
+}
+
+// work delivers webhooks, reconciles subjects and advances runs, in a random order unless order is 0.
+// It stops before the step with the number limit, or when nothing is left to do.
+func (w *world) work(limit, order int) {
+	random := rand.NewPCG(uint64(order), 0)
+	for step := 1; step != limit && !w.failed(); step++ {
+		subjects, runs := w.db.dueSubjects(0), w.db.listRuns(run.StagePlanQueued, run.StageApplyQueued, run.StageApplying)
+		choices, i := len(w.webhooks)+len(runs)+len(subjects), 0
+		if choices > 0 && order != 0 {
+			i = int(random.Uint64() % uint64(choices))
+		}
+
+		switch {
+		case step > stepsMax:
+			w.violate("progress: rest", "the server keeps working on %q", subjects)
+		case i < len(w.webhooks):
+			if i > 0 {
+				w.count("fault", "reordered-webhook")
+			}
+			must(w.db.QueueReconcile(context.Background(), w.db.repositoryID(), w.webhooks[i]))
+			w.webhooks = slices.Delete(w.webhooks, i, i+1)
+		case i < len(w.webhooks)+len(runs):
+			w.advanceRun(runs[i-len(w.webhooks)])
+		case choices > 0:
+			w.reconcile(subjects[i-len(w.webhooks)-len(runs)])
+		case w.passes == 0 && len(w.db.dueSubjects(patience)) > 0:
+			w.passTime(time.Second)
+		default:
+			if w.passes == 0 && !w.disturbed {
+				w.calm = w.moment
+				w.checkTruth()
+			}
+			return
+		}
+	}
+}
+
+// awaitPolls lets the server make up for all faults.
+func (w *world) awaitPolls() {
+	w.logf("time passes")
+	w.fault, w.disturbed = "", true
+	w.passTime(16 * pollInterval)
+	w.work(0, 0)
+	w.disturbed = false
+	w.work(0, 0)
+}
+
+var metrics = pullrequest.RegisterMetrics(prometheus.NewRegistry(), &memory{})
+
+func (w *world) reconcile(name string) {
+	claimed, r := w.db.claimSubject(name), &replica{world: w, began: w.moment}
+	if len(w.restores) > 0 {
+		claimed.Resumed = new(w.times[w.resumed()])
+	}
+	engine := pullrequest.Engine{Store: store{w.db, r}, Control: controller{r}, Mirrors: source{r}, System: w,
+		Log: slog.New(slog.DiscardHandler), Metrics: metrics, Poll: pollInterval}
+
+	w.logPass(name)
+	w.passes++
+	next, err := engine.Reconcile(context.Background(), claimed)
+	w.passes--
+	if r.crashed {
+		return
+	}
+
+	var failure string
+	if err != nil {
+		failure = err.Error()
+		w.logf("  the pass over %q fails", name)
+		if !w.disturbed || strings.Contains(failure, "panic") {
+			w.violate("progress: error", "%v", err)
+		}
+	}
+	must(w.db.ReleaseSubject(context.Background(), claimed, (next + time.Second - 1).Truncate(time.Second), failure))
+}
+
+// resumed returns the end of the last restore, or 0.
+func (w *world) resumed() moment {
+	if len(w.restores) == 0 {
+		return 0
+	}
+	return w.restores[len(w.restores)-1].resumed
+}
+
+// isForgotten reports whether a restore has lost the server's record of a moment.
+func (w *world) isForgotten(m moment) bool {
+	return slices.ContainsFunc(w.restores, func(r restoration) bool { return r.backup <= m && m <= r.resumed })
+}
