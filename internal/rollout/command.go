@@ -205,3 +205,10 @@ func (c Command) Arguments() map[string]string {
 	maps.DeleteFunc(arguments, func(_, value string) bool { return value == "" })
 	return arguments
 }
+
+// An AuditedCommand is a comment command with its outcome.
+type AuditedCommand struct {
+	Command
+	Login    string
+	Accepted bool
+}

@@ -1,7 +1,6 @@
 package rollout
 
 import (
-	"reflect"
 	"slices"
 	"time"
 
@@ -65,8 +64,9 @@ type Remote struct {
 	Selected []string `json:"selected"`
 	Applies  int      `json:"applies"` // completed ones
 	// Stale means that a new rollout replaces this one once its applies have ended.
-	Stale   bool             `json:"stale"`
-	Reviews []problem.Notice `json:"reviews"` // the gate's second layer, as last read
+	Stale      bool             `json:"stale"`
+	StaleCause string           `json:"stale_cause,omitempty"`
+	Reviews    []problem.Notice `json:"reviews"` // the gate's second layer, as last read
 
 	// These replace the fields of Rollout, whose JSON they extend.
 	Blockers []problem.Notice `json:"blockers"`
@@ -152,14 +152,6 @@ type Member struct {
 	Plans  int `json:"plans"`  // runs started
 	Events int `json:"events"` // of Run, when it was last read
 
-	// These replace the fields of Rollout, whose JSON they extend.
-	Blockers []problem.Notice `json:"blockers"`
-	Refusals []problem.Notice `json:"refusals,omitempty"`
-
-	// Notices are the typed form of those Warnings that code looks for, or that report on a stack's plan.
-	Notices []problem.Notice `json:"notices,omitempty"`
-	// Typed is false in a record that a release without notices has stored; see [Remote.DecodeLegacy].
-	Typed       bool             `json:"typed,omitempty"`
 	RunBlockers []problem.Notice `json:"run_blockers"`         // such as a missing override
 	NewOutputs  bool             `json:"new_outputs"`          // dependents must be previewed
 	Incomplete  bool             `json:"incomplete,omitempty"` // options leave changes out of its plan
@@ -181,6 +173,9 @@ func (m *Member) Is(statuses ...api.StackStatus) bool { return slices.Contains(s
 
 // HasPlan reports whether the stack's run has a plan or a preview that awaits its apply.
 func (m *Member) HasPlan() bool { return m.Is(api.StackPlanned, api.StackConditional) }
+
+// FollowsApply reports whether the stack's run was started by an apply, or has waited for one.
+func (m *Member) FollowsApply() bool { return m.Replanned || m.WasDeferred }
 
 func (m *Member) isRunning() bool { return m.Is(v1.StackPlanning, api.StackApplying) }
 
@@ -253,35 +248,6 @@ func (r *Remote) Retired() bool {
 
 // Busy reports whether the rollout has work in progress.
 func (r *Remote) Busy() bool { return r.Status == v1.RolloutPlanning || r.Status == v1.RolloutApplying }
-
-// Rebase takes over the gate settings of next, a newer resolution of the same change. It
-// marks r stale if its plans or policy results no longer hold.
-func (r *Remote) Rebase(next *Remote) {
-	same := func(a, b *Member) bool {
-		return a.Key == b.Key && a.Linked == b.Linked && (!a.Linked || a.Stack == b.Stack) &&
-			a.Takeover == b.Takeover &&
-			a.Unreadable == b.Unreadable && a.MovedFrom == b.MovedFrom && a.Environment == b.Environment && a.SummaryOnly == b.SummaryOnly && reflect.DeepEqual(a.Policies, b.Policies)
-	}
-	members := r.Members
-	if r.PullRequest != nil && r.PullRequest.Merged { // next has no speculative plans
-		members = r.ownMembers()
-	}
-	if r.Commit != next.Commit || r.EnvBranch.Name != next.EnvBranch.Name || r.Error != next.Error || r.Repair != next.Repair || r.Hooks != next.Hooks ||
-		!slices.EqualFunc(members, next.Members, same) {
-		r.Stale = true
-		return
-	}
-	r.Tip, r.BaseCommit, r.Rules, r.EnvBranch = next.Tip, next.BaseCommit, next.Rules, next.EnvBranch
-	for i, m := range next.Members {
-		members[i].Behind, members[i].Teams, members[i].Owners = m.Behind, m.Teams, m.Owners
-		members[i].Requires = m.Requires
-		members[i].Ties.SharesWith, members[i].Ties.StateSharers = m.Ties.SharesWith, m.Ties.StateSharers
-		members[i].SharesState, members[i].Added = members[i].SharesState || m.SharesState, members[i].Added || m.Added
-	}
-	if r.Links != next.Links { // they determine the merge's effect
-		r.Links, r.Warnings, r.Notices = next.Links, next.Warnings, next.Notices
-	}
-}
 
 // A rollout is one stored document, so its stacks share the room for diagnostics and apply results.
 const (

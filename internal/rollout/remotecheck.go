@@ -156,3 +156,10 @@ func (r *Remote) wordViolation(v Violation) problem.Notice {
 	}
 	return problem.Notice{Code: v.Code, What: LayerPlan, Stacks: append([]string{v.Stack}, v.Others...), Message: v.Message(), Hint: hint}
 }
+
+// FailImpossibleDestroys fails a new rollout whose destroys are refused whatever their plans.
+func (r *Remote) FailImpossibleDestroys() {
+	if refusals := r.ViolationRefusals(nil); len(refusals) > 0 {
+		r.Fail(refusals[0].Message + "; " + refusals[0].Hint)
+	}
+}

@@ -66,7 +66,7 @@ func (r *Remote) planRefusals(needed []*Member) (out refusals) {
 		out.add(LayerPlan, "", "%s", r.Error)
 	}
 	if r.Stale {
-		out.add(LayerPlan, "wait for the new plans", "the plans are out of date")
+		out.add(LayerPlan, "wait for the new plans", "the plans are out of date, because %s", cmp.Or(r.StaleCause, "their inputs have changed"))
 	}
 	out.addForStacks(keysOf(needed, func(m *Member) bool { return m.Unreadable }), LayerPlan, "the configuration has errors in",
 		"correct them, or list a directory that is no stack under `stacks.exclude` in `assize.yaml`")

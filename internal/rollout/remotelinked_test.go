@@ -40,7 +40,7 @@ func TestMergeKeepsPlansBesideLinkedStacks(t *testing.T) {
 	for _, merged := range []bool{false, true} {
 		r, next := withLinkedStack(api.StackPlanned), withLinkedStack(api.StackPlanned)
 		r.PullRequest.Merged, next.Members = merged, next.Members[:1]
-		r.Rebase(next)
+		r.Stale = !r.Rebase(next)
 		if r.Stale == merged {
 			t.Errorf("merged %t: stale %t", merged, r.Stale)
 		}

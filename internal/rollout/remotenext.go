@@ -209,3 +209,20 @@ func (r *Remote) sharesState(m *Member, starting []*Member) bool {
 		return other != m && other.State.Address() == m.State.Address() && (other.isRunning() || slices.Contains(starting, other))
 	})
 }
+
+// IsReplan reports whether a stack's next plan is part of an apply.
+func (r *Remote) IsReplan(m *Member) bool { return !m.Is(v1.StackPending) && r.Selected != nil }
+
+// StartPlan gives a stack a new run.
+func (r *Remote) StartPlan(m *Member, id, url string) {
+	m.Reviewed, m.Replanned, m.WasDeferred = m.Run, r.IsReplan(m), m.Is(api.StackDeferred)
+	if m.WasDeferred {
+		m.Reviewed = ""
+	}
+	m.PlannedAt, m.Plans = r.Applies, m.Plans+1
+
+	m.Run, m.RunURL, m.Status = id, url, v1.StackPlanning
+	m.Events, m.RunBlockers, m.Error = 0, nil, ""
+	m.Diagnostics, m.DiagnosticsOmitted, m.Apply, m.SkipReason = nil, 0, nil, ""
+	m.Cost, m.Sections = nil, nil
+}

@@ -50,3 +50,6 @@ func AbsentAppliedStack(key string) error {
 		WithHint("restore it (to remove its resources, then comment assize destroy %s, apply, and delete it again), "+
 			"or leave its resources behind with the comment: assize unlock %s", key, key)
 }
+
+// Fail leaves a new rollout without stacks.
+func (r *Remote) Fail(reason string) { r.Members, r.Error = nil, reason }

@@ -134,7 +134,7 @@ func (v *View) RepositoryGraph(ctx context.Context, who identity.Principal, repo
 	if err != nil {
 		return g, err
 	}
-	all, err := pgx.CollectRows(rows, pgx.RowToStructByPos[RepositoryStack])
+	all, err := pgx.CollectRows(rows, pgx.RowToStructByPos[rollout.ServerStack])
 	if err != nil {
 		return g, err
 	}

@@ -24,19 +24,12 @@ func ForgeUser(login string) identity.Principal {
 	return who
 }
 
-// An AuditedCommand is a comment command with its outcome.
-type AuditedCommand struct {
-	rollout.Command
-	Login    string
-	Accepted bool
-}
-
 // Progress is the result of reconciling a subject. It is saved atomically.
 type Progress struct {
 	Rollout  *rollout.Remote // may be nil
 	Touches  []string        // for [Store.WakeRollouts] and [Store.Overlaps]
 	Consumed int             // of the subject's commands
-	Commands []AuditedCommand
+	Commands []rollout.AuditedCommand
 }
 
 const sqlSaveSubject = `
@@ -100,20 +93,12 @@ func (u *Update) referRollout(organisation string, r *rollout.Remote) {
 	}
 }
 
-// A RolloutRun is the progress of one run in a rollout.
-type RolloutRun struct {
-	ID, Stack string
-	Stage     run.Stage
-	Events    int
-	Released  bool
-}
-
 const sqlRolloutRuns = `
 	SELECT id, stack, stage, jsonb_array_length(record->'events'), record @> '{"rollout": {"released": true}}' FROM runs WHERE rollout = @rollout`
 
 // RolloutRuns returns all runs of a rollout, including any that it has not recorded yet.
-func (s *Store) RolloutRuns(ctx context.Context, id string) ([]RolloutRun, error) {
-	return queryRows(ctx, s, sqlRolloutRuns, pgx.NamedArgs{"rollout": id}, pgx.RowToStructByPos[RolloutRun])
+func (s *Store) RolloutRuns(ctx context.Context, id string) ([]rollout.RunProgress, error) {
+	return queryRows(ctx, s, sqlRolloutRuns, pgx.NamedArgs{"rollout": id}, pgx.RowToStructByPos[rollout.RunProgress])
 }
 
 // sqlMarkApplied runs with the grant of an apply: one that is only queued can be taken back.

@@ -15,26 +15,18 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/assize-iac/assize/api"
-	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/rollout"
 )
 
-// A RepositoryStack is a stack of a repository with its pull request lock.
-type RepositoryStack struct {
-	v1.RepositoryStack
-	Applied bool // by the lock's holder
-	Unlocks int
-}
-
 const sqlRepositoryStacks = `
 	SELECT key, stack, name, locked_by, drifted, applied, unlocks FROM repository_stacks JOIN stacks ON id = stack WHERE repository = @repository ORDER BY key`
 
 // RepositoryStacks returns a repository's stacks by key.
-func (s *Store) RepositoryStacks(ctx context.Context, repository string) (map[string]RepositoryStack, error) {
-	all, err := queryRows(ctx, s, sqlRepositoryStacks, pgx.NamedArgs{"repository": repository}, pgx.RowToStructByPos[RepositoryStack])
-	byKey := make(map[string]RepositoryStack, len(all))
+func (s *Store) RepositoryStacks(ctx context.Context, repository string) (map[string]rollout.ServerStack, error) {
+	all, err := queryRows(ctx, s, sqlRepositoryStacks, pgx.NamedArgs{"repository": repository}, pgx.RowToStructByPos[rollout.ServerStack])
+	byKey := make(map[string]rollout.ServerStack, len(all))
 	for _, k := range all {
 		byKey[k.Key] = k
 	}
@@ -78,7 +70,7 @@ const sqlLinkRepositoryStacks = `
 // EnsureRepositoryStacks links each key to the stack that wanted names, or to one with a
 // generated name, and returns all of the repository's. It creates missing stacks. A key stays absent
 // if its stack belongs to another project or key, or needs [Update.AllowTakeover], which it requests.
-func (s *Store) EnsureRepositoryStacks(ctx context.Context, repository forge.Repository, wanted map[string]string) (map[string]RepositoryStack, error) {
+func (s *Store) EnsureRepositoryStacks(ctx context.Context, repository forge.Repository, wanted map[string]string) (map[string]rollout.ServerStack, error) {
 	known, err := s.RepositoryStacks(ctx, repository.ID)
 	keys := slices.DeleteFunc(slices.Sorted(maps.Keys(wanted)), func(key string) bool {
 		return known[key].Stack != "" || wanted[key] != "" && identity.StackName().Check(wanted[key]) != nil

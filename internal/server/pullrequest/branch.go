@@ -18,15 +18,15 @@ import (
 // reconcileRepository follows the default branch, makes up for lost events and starts
 // scheduled drift checks.
 func (p *pass) reconcileRepository(ctx context.Context) error {
-	p.scheduleAfter(p.Poll)
+	p.ScheduleAfter(p.Poll)
 	if _, err := p.fetchRefs(ctx); err != nil {
 		return errors.Join(err, p.pollPullRequests(ctx))
 	}
 	var broken error
-	if scanned, err := p.Store.GraphCommit(ctx, p.repository.ID); err != nil {
+	if scanned, err := p.Store.GraphCommit(ctx, p.Repository.ID); err != nil {
 		return err
-	} else if scanned != p.tip || len(p.subject.Commands) > 0 { // a command follows an allowed takeover
-		p.progress.Consumed = len(p.subject.Commands)
+	} else if scanned != p.FetchedTip || len(p.Commands) > 0 { // a command follows an allowed takeover
+		p.Consumed = len(p.Commands)
 		if broken = p.scanDefaultBranch(ctx); broken != nil && control.Retryable(broken) {
 			return broken
 		}
@@ -37,13 +37,13 @@ func (p *pass) reconcileRepository(ctx context.Context) error {
 	if err := p.announcePush(ctx); err != nil {
 		return err
 	}
-	if now := p.System.Now(); !p.NextDrift.IsZero() && !now.Before(p.NextDrift) {
-		if err := p.Store.QueueSubject(ctx, p.repository.ID, v1.RolloutDrift, rollout.Command{Verb: "plan"}); err != nil {
+	if now := p.Now; !p.NextDrift.IsZero() && !now.Before(p.NextDrift) {
+		if err := p.Store.QueueSubject(ctx, p.Repository.ID, v1.RolloutDrift, rollout.Command{Verb: "plan"}); err != nil {
 			return err
 		}
 		p.NextDrift = settings.NextDrift(p.Schedule, now)
 	}
-	p.Tip = p.tip
+	p.Tip = p.FetchedTip
 	unannounced := p.announceEnvPushes(ctx)
 	if err := p.saveSubject(ctx); err != nil {
 		return err
@@ -56,39 +56,39 @@ func (p *pass) scanDefaultBranch(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	branch, err := p.source.ScanBranch(ctx, p.tip, claims)
+	branch, err := p.source.ScanBranch(ctx, p.FetchedTip, claims)
 	if err != nil {
 		return err
 	}
 	if branch.DriftSchedule != p.Schedule {
-		p.Schedule, p.NextDrift = branch.DriftSchedule, settings.NextDrift(branch.DriftSchedule, p.System.Now())
+		p.Schedule, p.NextDrift = branch.DriftSchedule, settings.NextDrift(branch.DriftSchedule, p.Now)
 	}
 
-	wanted := p.workspaceNames(branch.States)
+	wanted := p.engine.workspaceNames(branch.States)
 	if branch.Missing != nil { // the next pass scans again
-		_, err = p.Store.EnsureRepositoryStacks(ctx, p.repository, wanted)
+		_, err = p.Store.EnsureRepositoryStacks(ctx, p.Repository, wanted)
 		return cmp.Or(err, branch.Missing)
 	}
-	if err := p.Store.UnlinkRepositoryStacks(ctx, p.repository.ID, wanted); err != nil {
+	if err := p.Store.UnlinkRepositoryStacks(ctx, p.Repository.ID, wanted); err != nil {
 		return err
 	}
-	_, err = p.Store.EnsureRepositoryStacks(ctx, p.repository, wanted)
+	_, err = p.Store.EnsureRepositoryStacks(ctx, p.Repository, wanted)
 	saveErr := p.saveSubject(ctx)
 	if err := cmp.Or(err, saveErr); err != nil {
 		return err
 	}
-	return p.Store.SaveGraph(ctx, p.repository.ID, p.tip, branch.Graph)
+	return p.Store.SaveGraph(ctx, p.Repository.ID, p.FetchedTip, branch.Graph)
 }
 
 // pollPullRequests schedules those that differ from what was last read, or all of them
 // if the default branch has moved.
 func (p *pass) pollPullRequests(ctx context.Context) error {
-	known, errKnown := p.Store.KnownPullRequests(ctx, p.repository.ID)
+	known, errKnown := p.Store.KnownPullRequests(ctx, p.Repository.ID)
 	open, err := p.client.OpenPullRequests(ctx)
 	if err := cmp.Or(errKnown, err); err != nil {
 		return err
 	}
-	moved, changed := p.tip != "" && p.tip != p.Tip, map[int]bool{}
+	moved, changed := p.FetchedTip != "" && p.FetchedTip != p.Tip, map[int]bool{}
 	for _, pr := range known {
 		changed[pr.Number] = true
 	}
@@ -99,13 +99,13 @@ func (p *pass) pollPullRequests(ctx context.Context) error {
 	}
 	for _, number := range slices.Sorted(maps.Keys(changed)) {
 		if changed[number] {
-			hintErr := p.Store.QueueReconcile(ctx, p.repository.ID, forge.Hint{PullRequest: number})
+			hintErr := p.Store.QueueReconcile(ctx, p.Repository.ID, forge.Hint{PullRequest: number})
 			err = cmp.Or(err, hintErr)
 		}
 	}
-	if queue, ok := p.client.(forge.MergeQueue); ok && len(open) > 0 && p.tip != "" {
+	if queue, ok := p.client.(forge.MergeQueue); ok && len(open) > 0 && p.FetchedTip != "" {
 		if err := p.pollMergeQueue(ctx, queue); err != nil && ctx.Err() == nil { // must not hold up drift checks
-			p.Log.Warn("cannot poll the merge queue", "repository", p.repository.Name, "error", err)
+			p.engine.Log.Warn("cannot poll the merge queue", "repository", p.Repository.Name, "error", err)
 		}
 	}
 	return err
@@ -122,7 +122,7 @@ func (p *pass) pollMergeQueue(ctx context.Context, queue forge.MergeQueue) error
 	maps.DeleteFunc(branches, func(_, commit string) bool { return !slices.Contains(queued, commit) })
 	for ref, commit := range branches {
 		if p.MergeGroups[ref] != commit {
-			hintErr := p.Store.QueueReconcile(ctx, p.repository.ID, forge.Hint{MergeGroup: ref})
+			hintErr := p.Store.QueueReconcile(ctx, p.Repository.ID, forge.Hint{MergeGroup: ref})
 			err = cmp.Or(err, hintErr)
 		}
 	}
@@ -135,18 +135,18 @@ func (p *pass) pollMergeQueue(ctx context.Context, queue forge.MergeQueue) error
 // reconcileBranch starts the rollouts that only plan: those of a merge group's ref, and
 // of the default branch. For drift, ref can name an environment branch instead.
 func (p *pass) reconcileBranch(ctx context.Context, ref string) error {
-	r, requested := p.rollout, false
-	for _, c := range p.subject.Commands {
+	r, requested := p.Rollout, false
+	for _, c := range p.Commands {
 		if c.Verb == "plan" {
 			requested, p.Requested = true, append(p.Requested, c.Stacks...)
 		}
 	}
-	p.progress.Consumed = len(p.subject.Commands)
-	wanted := r == nil || r.Stale || requested && (p.kind != v1.RolloutDrift || !r.Busy())
+	p.Consumed = len(p.Commands)
+	wanted := r == nil || r.Stale || requested && (p.Kind != v1.RolloutDrift || !r.Busy())
 	var refs []string
-	if p.kind == v1.RolloutMergeGroup {
+	if p.Kind == v1.RolloutMergeGroup {
 		// The branch is deleted when its pull request leaves the queue.
-		if !p.subject.Hinted || p.subject.Failures >= attemptsMax || !strings.HasPrefix(ref, "refs/heads/") {
+		if !p.Hinted || !p.MayRetry() || !strings.HasPrefix(ref, "refs/heads/") {
 			return nil
 		}
 		refs = []string{ref}
@@ -157,8 +157,8 @@ func (p *pass) reconcileBranch(ctx context.Context, ref string) error {
 	if err != nil || !wanted && r.Commit == fetched[0] {
 		return err
 	}
-	s := rollout.Selection{Commit: fetched[0], Trusted: p.tip, Diff: refs != nil, Named: p.Requested}
-	if p.kind == v1.RolloutDrift {
+	s := rollout.Selection{Commit: fetched[0], Trusted: p.FetchedTip, Diff: refs != nil, Named: p.Requested}
+	if p.Kind == v1.RolloutDrift {
 		s.Named = []string{"**"}
 	}
 	if ok, err := p.selectEnvBranch(ctx, &s, ref); !ok || err != nil {
@@ -179,11 +179,11 @@ func (p *pass) reconcileBranch(ctx context.Context, ref string) error {
 
 // propagateToDependents plans the dependents of newly applied stacks in other repositories.
 func (p *pass) propagateToDependents(ctx context.Context) error {
-	r := p.rollout
+	r := p.Rollout
 	if !r.Rules.CrossRepo || p.Propagated == r.Applies {
 		return nil
 	}
-	dependents, err := p.Store.Dependents(ctx, p.repository, slices.DeleteFunc(r.Keys(), func(key string) bool { return r.Member(key).AppliedAt <= p.Propagated }))
+	dependents, err := p.Store.Dependents(ctx, p.Repository, slices.DeleteFunc(r.Keys(), func(key string) bool { return r.Member(key).AppliedAt <= p.Propagated }))
 	for _, d := range dependents {
 		hintErr := p.Store.QueueSubject(ctx, d.Repository, v1.RolloutUpstream+"/"+r.ID, rollout.Command{Verb: "plan", Stacks: d.Keys})
 		err = cmp.Or(err, hintErr)

@@ -4,39 +4,24 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"strconv"
 
-	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/report"
-	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/flow"
 )
 
-func (p *pass) publishChecks(ctx context.Context) error {
-	r := p.rollout
-	if r.Stale && !p.PullRequest.Open {
+// publishChecks writes the checks that have changed, as the commit's other pull requests allow.
+func (p *pass) publishChecks(ctx context.Context) (err error) {
+	checks := p.ListChecks()
+	if checks == nil {
 		return nil
 	}
-	plan, apply := r.CheckStates()
-	checks := []forge.Check{{Name: rollout.PlanCheck, State: plan, Title: r.Verdict}, {Name: rollout.ApplyCheck, State: apply, Title: r.Verdict}}
-	if plan == forge.Success {
-		checks[0].Title = "Planned " + page.Plural(len(r.Members), "stack")
-	} else if len(r.Diagnostics) > 0 {
-		checks[0].Title = errorTitle(r.Verdict, r.Diagnostics[0])
-	}
-	if plan != forge.Pending { // assize/apply can stay pending, and then shows no annotations
-		checks[0].Summary = report.RolloutHeading(r.Rollout)
-		annotateCheck(&checks[0], r)
-	}
-	return p.writeChecks(ctx, slices.Concat(checks, namedChecks(r.ReportedChecks()), p.stackChecks()))
-}
-
-// writeChecks writes the checks that have changed, as the commit's other pull requests allow.
-func (p *pass) writeChecks(ctx context.Context, checks []forge.Check) (err error) {
-	r, pr := p.rollout, p.PullRequest
+	r, pr := p.Rollout, p.PullRequest
 	dependsOnSiblings := func(c forge.Check) bool {
-		return checkDigest(r.ID, c) != p.Published.Checks[c.Name] && (c.State == forge.Success || pr.Fork || !pr.Open)
+		return flow.CheckDigest(r.ID, c) != p.Published.Checks[c.Name] && (c.State == forge.Success || pr.Fork || !pr.Open)
 	}
 	var siblings []rollout.Sibling
 	var yield bool
@@ -52,9 +37,9 @@ func (p *pass) writeChecks(ctx context.Context, checks []forge.Check) (err error
 	for _, own := range checks {
 		c := rollout.ShareCheck(own, siblings)
 		if c.State != own.State {
-			p.scheduleAfter(p.Poll) // a sibling that is closed before it is read announces nothing
+			p.ScheduleAfter(p.Poll) // a sibling that is closed before it is read announces nothing
 		}
-		if written[c.Name] = checkDigest(r.ID, c); written[c.Name] == p.Published.Checks[c.Name] {
+		if written[c.Name] = flow.CheckDigest(r.ID, c); written[c.Name] == p.Published.Checks[c.Name] {
 			continue
 		}
 		c.URL, c.Summary = cmp.Or(c.URL, r.URL), cmp.Or(c.Summary, report.RolloutHeading(r.Rollout))
@@ -66,72 +51,95 @@ func (p *pass) writeChecks(ctx context.Context, checks []forge.Check) (err error
 	return err
 }
 
-// checkDigest identifies a check's content. The heading in the summary of assize/plan follows the
-// verdict, which is no reason to write it again.
-func checkDigest(rolloutID string, c forge.Check) string {
-	if c.Name == rollout.PlanCheck {
-		c.Summary = ""
+// readSiblings asks the forge, because the server may not have heard of a new pull request yet.
+// yield is as in [rollout.SelectSiblings].
+func (p *pass) readSiblings(ctx context.Context) (siblings []rollout.Sibling, yield bool, err error) {
+	open, err := p.client.OpenPullRequests(ctx)
+	if err != nil {
+		return nil, false, err
 	}
-	if len(c.Annotations) > 0 {
-		return rollout.ShortDigest(rolloutID, c.State, c.Title, c.Annotations)
+	others, yield := rollout.SelectSiblings(p.PullRequest, p.Rollout.Head, open)
+	for _, pr := range others {
+		r, err := p.readCurrentRollout(ctx, pr)
+		if err != nil {
+			return nil, false, err
+		}
+		siblings = append(siblings, rollout.Sibling{Number: pr.Number, Rollout: r})
 	}
-	return rollout.ShortDigest(rolloutID, c.State, c.Title, c.Summary)
+	return siblings, yield, nil
 }
 
-// namedChecks returns one check per name. all is sorted by name.
-func namedChecks(all []v1.NamedCheck) (checks []forge.Check) {
-	for len(all) > 0 {
-		n := slices.IndexFunc(all, func(c v1.NamedCheck) bool { return c.Name != all[0].Name })
-		if n < 0 {
-			n = len(all)
-		}
-		c := forge.Check{Name: "assize/" + all[0].Name, State: forge.Success, Title: "No reported stack failed", Summary: report.CheckDetails(all[:n])}
-		if slices.ContainsFunc(all[:n], func(c v1.NamedCheck) bool { return c.Status == "fail" }) {
-			c.State, c.Title = forge.Failure, "A stack failed"
-		}
-		checks, all = append(checks, c), all[n:]
+// readCurrentRollout returns the rollout for an open pull request's head and base, or nil.
+func (p *pass) readCurrentRollout(ctx context.Context, pr forge.PullRequest) (*rollout.Remote, error) {
+	all, err := p.readPullRequests(ctx, nil)
+	if err != nil {
+		return nil, err
 	}
-	return checks
+	for _, stored := range all {
+		if stored.PullRequest.Number != pr.Number || stored.PullRequest.Base != pr.Base {
+			continue
+		}
+		if r, err := p.readRolloutOrEmpty(ctx, stored.RolloutID); err != nil || r.Head == pr.Head {
+			return r, err
+		}
+	}
+	return nil, nil
 }
 
-const stackChecksMax = 10 // per commit; one for every stack would use up the rate limit
+// resetInheritedChecks makes the checks pending when a pull request is opened, reopened, retargeted or
+// pushed onto a commit that already has some. It precedes the scan, which takes time and can fail.
+func (p *pass) resetInheritedChecks(ctx context.Context, pr forge.PullRequest) error {
+	if last := p.PullRequest; !pr.Open || pr.Fork || last.Open && last.Head == pr.Head && last.Base == pr.Base {
+		return nil
+	}
+	names, err := p.Store.CommitCheckNames(ctx, p.Repository.ID, pr.Head)
+	if err != nil || len(names) == 0 {
+		return err
+	}
 
-// stackChecks names the stacks that have failed. A check cannot be deleted, so it keeps
-// following its stack when the commit is planned again.
-func (p *pass) stackChecks() (checks []forge.Check) {
-	r, s := p.rollout, &p.Published
-	if s.Commit != r.Head {
-		s.Commit, s.Stacks = r.Head, nil
+	p.Published.Checks = nil
+	if err := p.saveSubject(ctx); err != nil {
+		return err
 	}
-	for _, key := range r.Keys(api.StackFailed, api.StackRefused, v1.StackUncertain) {
-		if len(s.Stacks) < stackChecksMax && !slices.Contains(s.Stacks, key) {
-			s.Stacks = append(s.Stacks, key)
+	for _, name := range names {
+		c := forge.Check{Name: "assize/" + name, State: forge.Pending, Title: "No result yet for #" + strconv.Itoa(pr.Number),
+			Summary: "The earlier results of this commit do not count for this pull request."}
+		if err := p.client.SetCheck(ctx, pr.Head, c); err != nil {
+			return err
 		}
 	}
-	for _, key := range s.Stacks {
-		c := forge.Check{Name: rollout.StackCheckPrefix + page.Clip(page.Visible(key), 200), State: forge.Failure, Title: "Failed"}
-		m := r.Member(key)
-		switch {
-		case r.Error != "":
-		case m == nil:
-			c.State, c.Title = forge.Success, "No longer affected"
-		case m.Is(v1.StackPending, v1.StackPlanning):
-			c.State, c.Title = forge.Pending, "Planning"
-		case m.Status.Good() || m.Is(api.StackApplying):
-			c.State, c.Title = forge.Success, "Planned"
-		case m.Is(api.StackRefused) && m.Unevaluated:
-			c.Title = "A policy or check has an error"
-		case m.Is(api.StackRefused) && m.OnlyChecks:
-			c.Title = "Denied by a check"
-		case m.Is(api.StackRefused):
-			c.Title = "Denied by policy"
-		default:
-			explainFailure(&c, m)
-		}
-		if m != nil {
-			c.URL = m.RunURL
-		}
-		checks = append(checks, c)
+	return p.wakeSiblings(ctx, pr.Number, pr.Head)
+}
+
+// announceResults has the siblings write their checks again once this pull request's results have
+// changed, or it has left their commit. That also corrects a write that raced with its own.
+func (p *pass) announceResults(ctx context.Context) error {
+	r, pr, s := p.Rollout, p.PullRequest, &p.Published
+	plan, apply := r.CheckStates()
+	results := rollout.ShortDigest(r.ID, pr.Open, pr.Head, pr.Base, plan, apply, r.Checks)
+	if results == s.Announced {
+		return nil
 	}
-	return checks
+	if err := p.wakeSiblings(ctx, pr.Number, r.Head, s.AnnouncedHead); err != nil {
+		return err
+	}
+	s.Announced, s.AnnouncedHead = results, r.Head
+	return nil
+}
+
+func (p *pass) wakeSiblings(ctx context.Context, own int, heads ...string) error {
+	known, err := p.Store.KnownPullRequests(ctx, p.Repository.ID)
+	if err != nil {
+		return err
+	}
+	for _, pr := range known {
+		if pr.Number == own || !slices.Contains(heads, pr.Head) {
+			continue
+		}
+		subject := v1.RolloutPullRequest + "/" + strconv.Itoa(pr.Number)
+		if err := p.Store.QueueSubject(ctx, p.Repository.ID, subject, rollout.Command{Verb: flow.VerbRewriteChecks}); err != nil {
+			return err
+		}
+	}
+	return nil
 }

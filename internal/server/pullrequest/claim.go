@@ -16,7 +16,7 @@ import (
 // readLinks returns the repository's links. A pass reads them once.
 func (p *pass) readLinks(ctx context.Context) (_ []postgres.VCSLink, err error) {
 	if !p.linksRead {
-		p.links, err = p.Store.RepositoryLinks(ctx, p.repository.ID)
+		p.links, err = p.Store.RepositoryLinks(ctx, p.Repository.ID)
 		p.linksRead = err == nil
 	}
 	return p.links, err
@@ -28,7 +28,7 @@ func (p *pass) linkedStacks() []postgres.VCSLink {
 }
 
 func (p *pass) readClaims(ctx context.Context) (commits.Claims, error) {
-	c := commits.Claims{Host: p.Host}
+	c := commits.Claims{Host: p.engine.Host}
 	_, err := p.readLinks(ctx)
 	for _, l := range p.linkedStacks() {
 		if l.Rival == "" {
@@ -40,15 +40,15 @@ func (p *pass) readClaims(ctx context.Context) (commits.Claims, error) {
 
 // reconcileLinks starts the runs and publishes the versions that pushes ask for (docs/guides/vcs.md).
 func (p *pass) reconcileLinks(ctx context.Context) (err error) {
-	s := &p.Linked
-	f := linkfollow.Follower{Record: s, Store: p.Store, Control: p.Control, Repository: p.repository, Source: p.source, Now: p.System.Now()}
-	if p.subject.Hinted || !s.Next.IsZero() && !f.Now.Before(s.Next) {
+	s := &p.linked
+	f := linkfollow.Follower{Record: s, Store: p.Store, Control: p.Control, Repository: p.Repository, Source: p.source, Now: p.Now}
+	if p.Hinted || !s.Next.IsZero() && !f.Now.Before(s.Next) {
 		if err = p.settleClaims(ctx); err == nil {
 			err = f.FollowLinks(ctx, p.links, p.Poll)
 		}
 	}
 	if !s.Next.IsZero() {
-		p.scheduleAfter(s.Next.Sub(p.System.Now()))
+		p.ScheduleAfter(s.Next.Sub(p.Now))
 	}
 
 	unpublished := f.PublishPushes(ctx, func(commit string, c forge.Check) error {
@@ -73,22 +73,22 @@ func (p *pass) settleClaims(ctx context.Context) error {
 		}
 	}
 	if len(stacks) > 0 {
-		if err := p.Store.ReleaseToLinks(ctx, p.repository, stacks, directories); err != nil {
+		if err := p.Store.ReleaseToLinks(ctx, p.Repository, stacks, directories); err != nil {
 			return err
 		}
 	}
-	if p.linksDigest() == p.Linked.Digest {
+	if p.linksDigest() == p.linked.Digest {
 		return nil
 	}
-	open, err := p.Store.KnownPullRequests(ctx, p.repository.ID)
+	open, err := p.Store.KnownPullRequests(ctx, p.Repository.ID)
 	if err != nil {
 		return err
 	}
 	for _, pr := range open {
-		if err := p.Store.QueueReconcile(ctx, p.repository.ID, forge.Hint{PullRequest: pr.Number}); err != nil {
+		if err := p.Store.QueueReconcile(ctx, p.Repository.ID, forge.Hint{PullRequest: pr.Number}); err != nil {
 			return err
 		}
 	}
-	p.Linked.Digest = p.linksDigest()
+	p.linked.Digest = p.linksDigest()
 	return nil
 }

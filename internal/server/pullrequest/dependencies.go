@@ -48,8 +48,8 @@ type subjectStore interface {
 }
 
 type stackStore interface {
-	RepositoryStacks(ctx context.Context, repository string) (map[string]postgres.RepositoryStack, error)
-	EnsureRepositoryStacks(ctx context.Context, repository forge.Repository, wanted map[string]string) (map[string]postgres.RepositoryStack, error)
+	RepositoryStacks(ctx context.Context, repository string) (map[string]rollout.ServerStack, error)
+	EnsureRepositoryStacks(ctx context.Context, repository forge.Repository, wanted map[string]string) (map[string]rollout.ServerStack, error)
 	UnlinkRepositoryStacks(ctx context.Context, repository string, wanted map[string]string) error
 	UnlinkUnusedStacks(ctx context.Context, repository string, keys []string) error
 	RenameRepositoryStack(ctx context.Context, repository forge.Repository, subject postgres.Subject, from, to string) (renamed bool, err error)
@@ -73,7 +73,7 @@ type rolloutStore interface {
 	ExpireRollouts(ctx context.Context, retention time.Duration) error
 	RolloutGauges(ctx context.Context) (locked, drifted, due int, err error)
 
-	RolloutRuns(ctx context.Context, id string) ([]postgres.RolloutRun, error)
+	RolloutRuns(ctx context.Context, id string) ([]rollout.RunProgress, error)
 	ChangeRolloutRun(ctx context.Context, subject postgres.Subject, who identity.Principal, stack, id string, change func(*postgres.Run, run.Actor)) error
 	AgentWaits(ctx context.Context, rollout string) (map[string]string, error)
 	LiveRun(ctx context.Context, stack, except string) (string, error)

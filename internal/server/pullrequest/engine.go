@@ -1,6 +1,7 @@
 // Package pullrequest drives the rollouts of connected repositories (docs/guides/pull-requests.md).
 // Events only schedule a reconciliation, which rereads the forge and the database and is
-// safe to repeat. Package rollout makes the decisions.
+// safe to repeat. Package flow makes the decisions; this one gathers their facts, saves their state
+// and executes their effects.
 package pullrequest
 
 import (
@@ -100,12 +101,12 @@ func (e *Engine) workOnSubject(running context.Context, s postgres.Subject) {
 
 // Reconcile makes one pass over a leased subject. It returns the time until the next one, or 0 to wait for an event.
 func (e *Engine) Reconcile(ctx context.Context, s postgres.Subject) (next time.Duration, err error) {
-	p := &pass{Engine: e, subject: s}
+	p := e.newPass(s)
 	if err = withRecovery(func() error { return p.reconcileSubject(ctx) }); err == nil {
-		return p.next, nil
+		return p.Next, nil
 	}
 	if !errors.Is(ctx.Err(), context.Canceled) {
-		e.Log.Warn("cannot reconcile rollouts", "repository", p.repository.Name, "subject", s.Name, "error", err, "cause", errors.Unwrap(err))
+		e.Log.Warn("cannot reconcile rollouts", "repository", p.Repository.Name, "subject", s.Name, "error", err, "cause", errors.Unwrap(err))
 	}
 	return min(time.Second<<min(s.Failures, 8), 4*e.Poll), err
 }

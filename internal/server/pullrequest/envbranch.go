@@ -1,7 +1,6 @@
 package pullrequest
 
 import (
-	"cmp"
 	"context"
 	"path"
 	"slices"
@@ -32,15 +31,15 @@ func (p *pass) fetchEnvBranch(ctx context.Context, name string) (b rollout.EnvBr
 // environment branch. It reports false if there is nothing left to plan.
 func (p *pass) selectEnvBranch(ctx context.Context, s *rollout.Selection, ref string) (ok bool, err error) {
 	switch {
-	case p.kind == v1.RolloutMergeGroup:
+	case p.Kind == v1.RolloutMergeGroup:
 		s.EnvBranch, err = p.fetchEnvBranch(ctx, path.Dir(strings.TrimPrefix(ref, "refs/heads/gh-readonly-queue/")))
-	case p.kind == v1.RolloutDrift && ref == "":
+	case p.Kind == v1.RolloutDrift && ref == "":
 		err = p.startBranchDrift(ctx)
-	case p.kind == v1.RolloutDrift:
+	case p.Kind == v1.RolloutDrift:
 		s.EnvBranch, err = p.fetchEnvBranch(ctx, ref)
 		s.Commit = s.EnvBranch.Tip
-		if err != nil && p.subject.Failures >= attemptsMax { // the branch may not exist yet
-			p.Log.Warn("cannot check a branch for drift", "repository", p.repository.Name, "branch", ref, "error", err)
+		if err != nil && !p.MayRetry() { // the branch may not exist yet
+			p.engine.Log.Warn("cannot check a branch for drift", "repository", p.Repository.Name, "branch", ref, "error", err)
 			return false, nil
 		}
 		return s.Commit != "", err
@@ -59,20 +58,9 @@ func (p *pass) startBranchDrift(ctx context.Context) error {
 		if name == p.DefaultBranch {
 			continue
 		}
-		if err := p.Store.QueueSubject(ctx, p.repository.ID, v1.RolloutDrift+"/"+name, rollout.Command{Verb: "plan"}); err != nil {
+		if err := p.Store.QueueSubject(ctx, p.Repository.ID, v1.RolloutDrift+"/"+name, rollout.Command{Verb: "plan"}); err != nil {
 			return err
 		}
 	}
 	return nil
-}
-
-// otherBranchOf returns the branch that a stack is applied from, or "" if that is the rollout's.
-func (p *pass) otherBranchOf(r *rollout.Remote, key string) string {
-	if r == nil || len(r.Rules.BranchStacks) == 0 { // rollouts of older releases lack the patterns
-		return ""
-	}
-	if branch := r.Rules.BranchOf(key, p.DefaultBranch); branch != r.EnvBranch.Name {
-		return cmp.Or(branch, p.DefaultBranch)
-	}
-	return ""
 }

@@ -7,7 +7,6 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
@@ -44,7 +43,7 @@ func (p *pass) addLinkedStacks(ctx context.Context, r *rollout.Remote) error {
 		err = p.addLinkedMembers(ctx, r, links)
 	}
 	if err != nil && ctx.Err() == nil && !control.Retryable(err) {
-		failRollout(r, p.source.DescribeFault(err))
+		r.Fail(p.source.DescribeFault(err))
 		return nil
 	}
 	return err
@@ -127,8 +126,8 @@ func (p *pass) isRequested(r *rollout.Remote, l postgres.VCSLink) (requested boo
 // known, as with unrelated histories, every link is triggered.
 func (p *pass) readPullRequestPaths(ctx context.Context) (changed []string, known bool, err error) {
 	pr := p.PullRequest
-	base := cmp.Or(p.envBranch.Tip, p.tip)
-	if !p.hasApplyBase() {
+	base := cmp.Or(p.EnvBranch.Tip, p.FetchedTip)
+	if !p.HasApplyBase() {
 		commits, err := p.fetchRefs(ctx, "refs/heads/"+pr.Base)
 		if err != nil {
 			return nil, false, err
@@ -184,26 +183,7 @@ func (p *pass) storeArchiveOnce(ctx context.Context, commit string, l vcs.Link, 
 	}
 	data, err := p.source.Archive(ctx, commit, l.SkipSubmodules)
 	if err == nil {
-		*digest, err = p.Control.StoreRolloutInput(ctx, p.repository.Organisation, postgres.KindRunInput, data)
+		*digest, err = p.Control.StoreRolloutInput(ctx, p.Repository.Organisation, postgres.KindRunInput, data)
 	}
 	return err
-}
-
-// refuseLinkedApply rejects an apply command that selects nothing but linked stacks. Write access to the
-// repository does not grant permission to apply those.
-func (p *pass) refuseLinkedApply(c command) (refused bool) {
-	r := p.rollout
-	own, _ := chooseKeys(r.OwnKeys(), c.Stacks)
-	var linked []string
-	for _, m := range r.Members {
-		named := slices.ContainsFunc(c.Stacks, func(pattern string) bool { return pattern == m.StackName || stack.Selects(pattern, m.Key) })
-		if m.Linked && (named || len(c.Stacks) == 0) {
-			linked = append(linked, m.Key)
-		}
-	}
-	if len(own) > 0 || len(linked) == 0 {
-		return false
-	}
-	p.queueReply("**Apply refused:** linked stacks run after the merge: " + report.StackList(linked) + ".")
-	return true
 }

@@ -13,7 +13,7 @@ import (
 
 // observeNamedChecks reads the head's named checks, without the passes that a changed plan has ended.
 func (p *pass) observeNamedChecks(ctx context.Context) (err error) {
-	r := p.rollout
+	r := p.Rollout
 	if r.Checks, err = p.Store.NamedChecks(ctx, r); err != nil {
 		return err
 	}
@@ -31,7 +31,7 @@ func (p *pass) observeNamedChecks(ctx context.Context) (err error) {
 // expirePasses deletes the passes of each stack whose plan exceeds the one that they were
 // reported for, as happens to approvals. It reports whether it deleted any.
 func (p *pass) expirePasses(ctx context.Context) (ended bool, err error) {
-	r := p.rollout
+	r := p.Rollout
 	passed, err := p.Store.PassedPlans(ctx, r)
 	if err != nil {
 		return false, err

@@ -45,46 +45,42 @@ func (p *pass) observePlan(ctx context.Context, m *rollout.Member, x *postgres.R
 	if err := p.storeReview(ctx, m, planned, verdicts); err != nil {
 		return err
 	}
-	if m.Linked { // no approval on the forge covers its apply
-		return nil
-	}
-	if !m.Replanned && !m.WasDeferred {
-		if err := p.compareWithApproval(ctx, m, planned, x); err != nil {
-			return err
+
+	if x.HasChanges && !m.Linked {
+		prior, pending := x.Before.State, preview.Pending{}
+		if x.OwnBackend() && slices.ContainsFunc(planned.Changes, func(c plan.Change) bool { return c.Before != nil }) {
+			prior.Lineage = "external"
 		}
+		pending.Add(stack.Stack{State: m.State, Unit: m.Unit}, planned.Plan, prior)
+		m.NewOutputs, m.Ties.AltersOutputs = len(pending) > 0, rollout.AltersOutputs(planned.Plan)
 	}
-	if !x.HasChanges {
+
+	approved, err := p.readApproved(ctx)
+	if err != nil {
+		return err
+	}
+	comparison := p.SelectComparison(m, &x.Remote, approved)
+	if comparison == nil {
 		return nil
 	}
-	prior, pending := x.Before.State, preview.Pending{}
-	if x.OwnBackend() && slices.ContainsFunc(planned.Changes, func(c plan.Change) bool { return c.Before != nil }) {
-		prior.Lineage = "external"
-	}
-	pending.Add(stack.Stack{State: m.State, Unit: m.Unit}, planned.Plan, prior)
-	m.NewOutputs, m.Ties.AltersOutputs = len(pending) > 0, rollout.AltersOutputs(planned.Plan)
-	if !m.Replanned && !m.WasDeferred {
-		return nil
-	}
-	if m.Difference, m.Review.Difference, err = p.compareWithReviewed(ctx, m, m.Reviewed, planned, false); m.Difference != "" {
-		p.Diverged = true
-		p.haltApply([]problem.Notice{unreviewedPlan(m)})
+	reason, changes, err := p.compareWithReviewed(ctx, m, comparison.Run, planned, comparison.Edited)
+	if err == nil {
+		p.ObserveComparison(m, approved, reason, changes)
 	}
 	return err
 }
 
-// unreviewedPlan explains why a stack's new plan stops the apply.
-func unreviewedPlan(m *rollout.Member) problem.Notice {
-	if m.WasDeferred {
-		return problem.Notice{What: rollout.LayerPlan, Stacks: []string{m.Key},
-			Message: "the deferred stack " + m.Key + " now has a plan", Hint: "review it; earlier approvals no longer count"}
+// readApproved returns the last approved rollout, which is empty if there is none.
+func (p *pass) readApproved(ctx context.Context) (_ *rollout.Remote, err error) {
+	if p.approved == nil || p.approved.ID != p.Approved {
+		p.approved, err = p.readRolloutOrEmpty(ctx, p.Approved)
 	}
-	return problem.Notice{What: rollout.LayerPlan, Stacks: []string{m.Key},
-		Message: "the plan of " + m.Key + " exceeds its preview", Hint: "review the difference; earlier approvals no longer count"}
+	return p.approved, err
 }
 
 // storeReview replaces a stack's changes, findings and plan text.
 func (p *pass) storeReview(ctx context.Context, m *rollout.Member, planned control.ForgePlan, verdicts []api.Verdict) (err error) {
-	r := p.rollout
+	r := p.Rollout
 	m.Changes, m.ChangesOmitted = rollout.Limit(p.changesOf(planned.Plan), changesMax)
 	m.Findings, m.FindingsOmitted = rollout.Limit(report.FindingLines(verdicts), max(findingsMin, findingsMax/len(r.Members)))
 	r.SetCost(m, verdicts)
@@ -117,17 +113,17 @@ func (p *pass) storeReview(ctx context.Context, m *rollout.Member, planned contr
 // trimDiffs keeps the stored diffs within their limits.
 func (p *pass) trimDiffs() {
 	var reviews []*v1.StackReview
-	for _, m := range p.rollout.Members {
+	for _, m := range p.Rollout.Members {
 		reviews = append(reviews, m.Review)
 	}
-	group.Diffs(p.rollout.Diffs).Trim(reviews)
+	group.Diffs(p.Rollout.Diffs).Trim(reviews)
 }
 
 func (p *pass) changesOf(planned *plan.Plan) (changes []v1.PlannedChange) {
 	add := func(address, action string) {
 		changes = append(changes, v1.PlannedChange{Address: page.Clip(page.Visible(address), 300), Action: action})
 	}
-	if p.kind == v1.RolloutDrift {
+	if p.Kind == v1.RolloutDrift {
 		for _, d := range planned.Drift() {
 			add(d.Address, d.Action+" ("+string(d.Cause)+")")
 		}
@@ -162,13 +158,13 @@ func (p *pass) compareWithReviewed(ctx context.Context, m *rollout.Member, revie
 	}
 	if edited {
 		if items := planned.Differences(reviewed); len(items) > 0 {
-			return "the new plan differs from the reviewed plan", group.Diffs(p.rollout.Diffs).Add(items, m.SummaryOnly), nil
+			return "the new plan differs from the reviewed plan", group.Diffs(p.Rollout.Diffs).Add(items, m.SummaryOnly), nil
 		}
 		return "", changes, nil
 	}
 	_, differs := run.CompareReplan(reviewed.Plan, planned.Plan)
 	if differs != nil {
-		changes = group.Diffs(p.rollout.Diffs).Add(planned.Since(reviewed), m.SummaryOnly)
+		changes = group.Diffs(p.Rollout.Diffs).Add(planned.Since(reviewed), m.SummaryOnly)
 	} else if m.Replanned { // unknown values in the preview could hide this
 		differs = cmp.Or(run.CompareStateReads(reviewed.Plan, planned.Plan, reviewed.UnusedOutputs),
 			run.CompareVariables(reviewed.Plan, planned.Plan, func(name string) bool { return slices.Contains(m.PerMode, name) }))

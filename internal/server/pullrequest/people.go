@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/server/control"
 )
 
 // people caches user lookups on the forge, and records the first error.
@@ -32,6 +31,8 @@ func (p *pass) newPeople(ctx context.Context) *people {
 	}}
 }
 
+func (u *people) Err() error { return u.err }
+
 func (u *people) CanPush(login string) bool { return u.InTeam("", login) }
 
 func (u *people) InTeam(team, login string) bool {
@@ -50,7 +51,7 @@ func (p *pass) trustsBot(ctx context.Context, login string) (_ bool, err error) 
 		return false, nil
 	}
 	var rules rollout.Rules
-	if r := p.rollout; r != nil && (r.Error == "" || !p.PullRequest.Open) {
+	if r := p.Rollout; r != nil && (r.Error == "" || !p.PullRequest.Open) {
 		rules = r.Rules
 	} else if p.PullRequest.Open {
 		rules, err = p.readRules(ctx)
@@ -61,13 +62,13 @@ func (p *pass) trustsBot(ctx context.Context, login string) (_ bool, err error) 
 // readRules returns the rules of the default branch, for decisions that precede a rollout.
 // If no version of its settings can be read, there are none; the rollout will say why.
 func (p *pass) readRules(ctx context.Context) (rules rollout.Rules, _ error) {
-	if p.tip == "" {
+	if p.FetchedTip == "" {
 		if _, err := p.fetchRefs(ctx); err != nil {
 			return rules, err
 		}
 	}
-	rules, err := p.source.Rules(ctx, p.tip)
-	if err != nil && (ctx.Err() != nil || control.Retryable(err)) {
+	rules, err := p.source.Rules(ctx, p.FetchedTip)
+	if isTemporary(ctx, err) {
 		return rules, err
 	}
 	return rules, nil

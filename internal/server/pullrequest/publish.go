@@ -3,48 +3,17 @@ package pullrequest
 import (
 	"context"
 	"errors"
-	"slices"
-	"strings"
-	"time"
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
-	"github.com/assize-iac/assize/internal/report"
-	"github.com/assize-iac/assize/internal/report/comment"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/forge/forgehttp"
 )
-
-// published records what the forge shows, so that only changes are written.
-type published struct {
-	Replies []string `json:"replies,omitempty"` // not sent yet
-
-	Comment  int64     `json:"comment,omitempty"`
-	Body     string    `json:"body,omitempty"` // digest
-	At       time.Time `json:"at,omitzero"`
-	Headline string    `json:"headline,omitempty"`
-	Since    time.Time `json:"since,omitzero"` // of the headline
-
-	Checks map[string]string `json:"checks,omitempty"` // digests by name
-	Issues map[string]issue  `json:"issues,omitempty"` // open ones, by stack key
-
-	Commit string   `json:"commit,omitempty"`
-	Stacks []string `json:"stacks,omitempty"` // keys that have their own check on Commit
-
-	// What the pull requests with the same commit were last told.
-	Announced     string `json:"announced,omitempty"` // digest of the results
-	AnnouncedHead string `json:"announced_head,omitempty"`
-}
-
-func (p *pass) queueReply(text string) {
-	if replies := p.Published.Replies; len(replies) < 20 && !slices.Contains(replies, text) {
-		p.Published.Replies = append(replies, text)
-	}
-}
 
 // publishToForge updates the forge, and saves whatever succeeded.
 func (p *pass) publishToForge(ctx context.Context) (err error) {
-	switch r := p.rollout; {
-	case p.kind == v1.RolloutPush:
+	p.readClock()
+	switch r := p.Rollout; {
+	case p.Kind == v1.RolloutPush:
 		err = p.publishPush(ctx)
 	case r == nil:
 	case r.Kind == v1.RolloutPullRequest:
@@ -54,7 +23,7 @@ func (p *pass) publishToForge(ctx context.Context) (err error) {
 	case r.Kind == v1.RolloutDrift && !r.Busy():
 		err = p.publishDrift(ctx)
 	}
-	if err = errors.Join(err, p.announceMerge(ctx), p.publishReplies(ctx)); errors.Is(err, forge.ErrNotFound) && p.subject.Failures >= attemptsMax {
+	if err = errors.Join(err, p.announceMerge(ctx), p.publishReplies(ctx)); errors.Is(err, forge.ErrNotFound) && !p.MayRetry() {
 		err = nil
 	}
 	return errors.Join(err, p.saveSubject(ctx))
@@ -69,31 +38,88 @@ func (p *pass) publishReplies(ctx context.Context) error {
 	return nil
 }
 
-// publishComment writes a new verdict at once. It writes progress at growing intervals:
-// about 25 times in an hour.
-func (p *pass) publishComment(ctx context.Context) (err error) {
-	r, s, now := p.rollout, &p.Published, p.System.Now()
-	if s.Comment == 0 && (r.Retired() || r.Error == "" && r.PolicyChange == nil && len(r.Members)+len(r.Removed)+len(r.Warnings) == 0) {
+func (p *pass) publishComment(ctx context.Context) error {
+	body := p.RenderComment()
+	if body == "" {
 		return nil
 	}
-	if wait := max(5*time.Second, s.At.Sub(s.Since)/3) - now.Sub(s.At); r.Busy() && s.Headline == r.ID+r.Verdict && wait > 0 {
-		p.scheduleAfter(wait)
+	err := p.writeComment(ctx, p.PullRequest.Number, &p.Published.Comment, body)
+	if err == nil {
+		p.ObserveComment(body)
+	}
+	return err
+}
+
+// writeComment edits a comment, or creates it and sets its ID.
+func (p *pass) writeComment(ctx context.Context, number int, id *int64, body string) (err error) {
+	if *id != 0 {
+		return p.client.EditComment(ctx, *id, body)
+	}
+	*id, err = p.client.CreateComment(ctx, number, body)
+	return err
+}
+
+func (p *pass) announceMerge(ctx context.Context) error {
+	if !p.HandsOver() {
 		return nil
 	}
-	body := p.ownerMarker() + strings.TrimPrefix(comment.PullRequest(r.Document()), report.StickyMarker)
-	if s.Comment == 0 {
-		s.Comment, err = p.client.CreateComment(ctx, p.PullRequest.Number, body)
-	} else if rollout.ShortDigest(body) != s.Body {
-		err = p.client.EditComment(ctx, s.Comment, body)
-	} else {
-		return nil
+	return p.Store.QueueSubject(ctx, p.Repository.ID, p.MergedSubject())
+}
+
+// publishPush writes the branch's commit status, and the comments on merged pull requests.
+func (p *pass) publishPush(ctx context.Context) (err error) {
+	s := &p.Push
+	p.RedirectReplies(s.Requester)
+	if status, due := p.RenderPushStatus(); due {
+		if err = p.client.SetCheck(ctx, s.Tip, status); err == nil {
+			p.ObservePushStatus(status)
+		}
 	}
+	for _, n := range p.RenderNotices() {
+		failed := p.writeComment(ctx, n.PullRequest, &n.Comment, n.Body)
+		if p.worthRetrying(failed) {
+			err = errors.Join(err, failed)
+			break
+		}
+		p.ObserveNotice(n, failed == nil)
+	}
+
+	for ; len(s.Replies) > 0; s.Replies = s.Replies[1:] {
+		if _, failed := p.client.CreateComment(ctx, s.Replies[0].PullRequest, s.Replies[0].Text); p.worthRetrying(failed) {
+			return errors.Join(err, failed)
+		}
+	}
+	return err
+}
+
+// worthRetrying is false for a comment that keeps failing, as on a locked conversation.
+func (p *pass) worthRetrying(err error) bool {
+	return forgehttp.IgnoreNotFound(err) != nil && p.MayRetry()
+}
+
+// publishDrift records a finished drift check, and keeps one issue open for each stack that
+// has drifted or could not be checked.
+func (p *pass) publishDrift(ctx context.Context) error {
+	var marked error
+	if p.Rollout.Error == "" {
+		marked = p.Store.MarkDrift(ctx, p.Rollout)
+	}
+	return errors.Join(marked, p.publishIssues(ctx))
+}
+
+func (p *pass) publishIssues(ctx context.Context) error {
+	ignored, err := p.Store.IgnoredDriftKeys(ctx, p.Repository.ID)
 	if err != nil {
 		return err
 	}
-	s.Body, s.At = rollout.ShortDigest(body), now
-	if s.Headline != r.ID+r.Verdict {
-		s.Headline, s.Since = r.ID+r.Verdict, now
+	for _, u := range p.SelectIssueUpdates(ignored) {
+		u.Number, err = p.client.SaveIssue(ctx, u.Issue)
+		if gone := errors.Is(err, forge.ErrNotFound); gone || err == nil {
+			p.ObserveIssue(u, gone)
+		}
+		if err := errors.Join(err, p.saveSubject(ctx)); err != nil {
+			return err
+		}
 	}
 	return nil
 }

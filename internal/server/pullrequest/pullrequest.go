@@ -5,36 +5,24 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strconv"
-	"time"
 
+	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
-	"github.com/assize-iac/assize/internal/report"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/rollout/flow"
 )
 
-// Not every event changes a pull request's update time, so it is also read every so many polls.
-const rereadPolls = 15
-
-// attemptsMax ends the retries for something that the forge says does not exist.
-const attemptsMax = 5
-
-const forkHint = "review it and push it to a branch of this repository; if it affects no stack, comment: assize plan"
-
 func (p *pass) reconcilePullRequest(ctx context.Context, argument string) error {
-	defer func() {
-		if p.PullRequest.Open || p.MergeApply || p.Waiting != nil {
-			p.scheduleAfter(p.rereadInterval())
-		}
-	}()
-	if !p.needsForge() {
+	defer p.ScheduleReread()
+	if !p.NeedsForge() {
 		return nil
 	}
+
 	number, _ := strconv.Atoi(argument)
 	pr, err := p.client.PullRequest(ctx, number)
-	if errors.Is(err, forge.ErrNotFound) && p.subject.Failures >= attemptsMax {
+	if errors.Is(err, forge.ErrNotFound) && !p.MayRetry() {
 		p.PullRequest.Open = false
 		return p.close(ctx)
 	} else if err != nil {
@@ -46,131 +34,89 @@ func (p *pass) reconcilePullRequest(ctx context.Context, argument string) error 
 	if err := p.resetInheritedChecks(ctx, pr); err != nil {
 		return err
 	}
-	lastRead := p.Read
-	p.PullRequest, p.Read = pr, p.System.Now()
-	p.describePullRequest()
+	p.readClock()
+	lastRead := p.ObservePullRequest(pr)
+
 	// Comments are read after the head and before its plans start. An apply that was
 	// meant for an earlier commit is therefore refused.
-	commands, err := p.readCommands(ctx, lastRead)
+	commands, err := p.fetchCommands(ctx, lastRead)
 	if err != nil {
 		return err
 	}
-	if err = p.syncRollout(ctx, commands); err != nil && ctx.Err() == nil && slices.ContainsFunc(commands, func(c command) bool { return c.Verb == "apply" }) {
-		p.queueReply("**Apply refused:** the forge or the server could not be read, so the gate was not evaluated. Comment again later.")
+	if err = p.syncRollout(ctx, commands); err != nil && ctx.Err() == nil && p.RefuseUnevaluated(commands) {
 		return errors.Join(err, p.saveSubject(ctx), p.publishReplies(ctx), p.saveSubject(ctx))
 	}
 	return err
 }
 
-func (p *pass) rereadInterval() time.Duration {
-	if p.ChecksBlock || p.Waiting != nil {
-		return p.Poll
-	}
-	return rereadPolls * p.Poll
-}
-
-// needsForge is false for mere progress of plans, which would use up the rate limit.
-func (p *pass) needsForge() bool {
-	r := p.rollout
-	if r == nil || r.Stale || p.subject.Hinted || p.Diverged || p.System.Now().Sub(p.Read) >= p.rereadInterval() {
-		return true
-	}
-	if p.awaitsMerge() && !p.System.Now().Before(p.Merge.Next) {
-		return true
-	}
-	if !r.Busy() && p.counted != r.Status { // the verdict needs current reviews and conflicts
-		return true
-	}
-	replan, apply := r.NextApplies()
-	return len(replan)+len(apply) > 0 || p.MergeApply && !r.Busy()
-}
-
-func (p *pass) describePullRequest() {
-	if p.rollout != nil {
-		pr := p.PullRequest
-		p.rollout.PullRequest = &v1.PullRequest{Number: pr.Number, Title: pr.Title, URL: pr.URL, Author: pr.Author, Merged: pr.Merged}
-	}
-}
-
 // syncRollout brings the rollout up to date with the forge, and evaluates the gate.
-func (p *pass) syncRollout(ctx context.Context, commands []command) error {
-	pr, r := p.PullRequest, p.rollout
-	if pr.Merged && !p.MergeSeen {
+func (p *pass) syncRollout(ctx context.Context, commands []flow.Command) error {
+	if p.IsNewlyMerged() {
 		if err := p.completeRenames(ctx); err != nil {
 			return err
 		}
-		p.MergeSeen, p.MergeApply = true, r == nil || r.Error != "" || r.Rules.OnMerge
-		p.acceptMergedPlans()
-		if p.comparedWithOwnMerge() {
-			r.Stale = true
-		}
+		p.ObserveMerge()
 	}
-	if !pr.Open && !p.MergeApply && (!pr.Merged || r == nil || !r.Rules.OnMerge || r.Status == v1.RolloutClosed) {
-		p.Waiting = nil
-		if err := p.handleClosedCommands(ctx, commands); err != nil {
-			return err
+	if err := p.findAliases(ctx, commands); err != nil {
+		return err
+	}
+	if p.HasEnded() {
+		if forwarded := p.ForwardCommands(commands); len(forwarded) > 0 {
+			if err := p.Store.QueueSubject(ctx, p.Repository.ID, p.MergedSubject(), forwarded...); err != nil {
+				return err
+			}
 		}
 		return p.close(ctx)
 	}
+
 	applies, err := p.runCommands(ctx, commands)
-	if err == nil && len(applies) > 0 {
-		err = p.refreshBlockers(ctx)
-	}
 	if err != nil {
 		return err
 	}
-	applies = p.resumeWaitingApply(commands, applies)
-	reviews, err := p.readReviews(ctx)
+	applies = p.ResumeWaitingApply(commands, applies)
+	reviews, err := p.client.Reviews(ctx, p.PullRequest.Number)
 	if err != nil {
 		return err
 	}
-	if _, err := p.readLinks(ctx); err != nil {
+	if err := p.ObserveReviews(reviews, p.newPeople(ctx)); err != nil {
 		return err
 	}
+
 	if err := p.fetchPullRequest(ctx, applies); err != nil {
 		return err
 	}
-	// After the merge, a rollout changes only when someone asks for it.
-	if pr.Open || p.MergeApply || r.Stale || len(applies) > 0 && !r.Busy() {
-		if err := p.refreshRollout(ctx); err != nil || p.rollout == nil || p.rollout.Retired() {
+	if p.FollowsCommits(applies) {
+		if err := p.refreshRollout(ctx); err != nil || p.Rollout == nil || p.Rollout.Retired() {
 			return err
 		}
 	}
 	return p.evaluateGate(ctx, reviews, applies)
 }
 
-// comparedWithOwnMerge reports whether the rollout took the pull request's merge for its base, and so
-// found no change. A forge updates the branch before it marks the pull request as merged.
-func (p *pass) comparedWithOwnMerge() bool {
-	r, merge := p.rollout, p.PullRequest.MergeCommit
-	return p.MergeApply && r != nil && merge != "" && len(r.Members) == 0 && cmp.Or(r.EnvBranch.Base, r.BaseCommit) == merge
-}
+func (p *pass) fetchPullRequest(ctx context.Context, applies []flow.Command) (err error) {
+	if _, err := p.readLinks(ctx); err != nil {
+		return err
+	}
+	p.Links = p.linksDigest()
 
-func (p *pass) unscannedFork() bool {
-	return p.PullRequest.Fork && !p.PullRequest.Merged && p.ForkScanned != p.PullRequest.Head
-}
-
-func (p *pass) fetchPullRequest(ctx context.Context, applies []command) (err error) {
-	// For display, the tip that the repository's own pass saw is recent enough.
-	pr, r := p.PullRequest, p.rollout
-	if r != nil && !r.Stale && r.Head == pr.Head && r.Selected == nil && len(applies) == 0 && pr.Open && pr.Base == p.DefaultBranch &&
-		r.EnvBranch.Name == "" && !p.awaitsMerge() && r.Links == p.linksDigest() {
-		if p.tip, err = p.Store.GraphCommit(ctx, p.repository.ID); err != nil || p.tip == r.Tip {
+	pr, r := p.PullRequest, p.Rollout
+	if p.OnlyDisplays(applies) { // the tip that the repository's own pass saw is recent enough
+		if p.FetchedTip, err = p.Store.GraphCommit(ctx, p.Repository.ID); err != nil || p.FetchedTip == r.Tip {
 			return err
 		}
 	}
 	var refs []string
-	if !p.unscannedFork() {
+	if !p.UnscannedFork() {
 		refs = []string{fmt.Sprintf("refs/pull/%d/head", p.PullRequest.Number)}
 	}
 	if _, err := p.fetchRefs(ctx, refs...); err != nil {
 		return err
 	}
-	if p.envBranch, err = p.fetchEnvBranch(ctx, pr.Base); err != nil {
+	if p.EnvBranch, err = p.fetchEnvBranch(ctx, pr.Base); err != nil {
 		return err
 	}
-	p.EnvBase = p.envBranch.Name
-	if pr.Merged || r != nil && p.hasCurrentTips() {
+	p.EnvBase = p.EnvBranch.Name
+	if pr.Merged || r != nil && p.HasCurrentTips() {
 		return nil
 	}
 	// The new tip may be this pull request's own merge, which must not supply its settings.
@@ -181,29 +127,16 @@ func (p *pass) fetchPullRequest(ctx context.Context, applies []command) (err err
 	return err
 }
 
-// hasCurrentTips reports whether the rollout has seen the fetched base and default branches.
-func (p *pass) hasCurrentTips() bool {
-	r := p.rollout
-	return r.Tip == p.tip && r.EnvBranch.Name == p.envBranch.Name && r.EnvBranch.Tip == p.envBranch.Tip
-}
-
-// hasApplyBase reports whether stacks are applied from the pull request's base branch.
-func (p *pass) hasApplyBase() bool {
-	return p.PullRequest.Base == cmp.Or(p.envBranch.Name, p.DefaultBranch)
-}
-
 // refreshRollout supersedes the rollout if its head, stacks or policies have changed.
 func (p *pass) refreshRollout(ctx context.Context) error {
-	pr, r := p.PullRequest, p.rollout
-	p.observeLocks()
-	if err := p.observeEdits(ctx); err != nil {
+	if err := p.readBaseBranch(ctx); err != nil {
 		return err
 	}
-	current := r != nil && !r.Stale && r.Head == pr.Head
-	if current && p.hasCurrentTips() && r.Links == p.linksDigest() && (pr.Open || p.hasApplyBase()) {
+	freshness := p.CheckFreshness()
+	switch freshness {
+	case flow.Current:
 		return nil
-	}
-	if !current {
+	case flow.Outdated: // its runs stop before the scan, which takes time and can fail
 		if ended, err := p.retireRollout(ctx, v1.RolloutSuperseded); !ended || err != nil {
 			return err
 		}
@@ -211,111 +144,55 @@ func (p *pass) refreshRollout(ctx context.Context) error {
 			return err
 		}
 	}
+
 	next, err := p.resolveWithOperations(ctx)
 	if err != nil {
 		return err
 	}
-	if err := p.inheritEdits(ctx, next); err != nil {
-		return err
-	}
-	p.noteEarlierApplies(next)
 	if err := p.addLinkedStacks(ctx, next); err != nil {
 		return err
 	}
 	p.noteUselessBots(next)
-	if pr.Merged && (!next.Rules.OnMerge || !p.hasApplyBase()) {
+
+	switch p.DecideTransition(next, freshness) {
+	case flow.Keep:
+		return nil
+	case flow.Close:
 		return p.close(ctx)
 	}
-	if pr.Merged {
-		p.Consent.Enforce(next)
+	if ended, err := p.retireRollout(ctx, v1.RolloutSuperseded); !ended || err != nil {
+		return err
 	}
-	if current {
-		r.Rebase(next)
-		if !r.Stale {
-			return nil
-		}
-		if ended, err := p.retireRollout(ctx, v1.RolloutSuperseded); !ended || err != nil {
-			return err
-		}
-	}
-	if err := p.unlockStacks(ctx, slices.DeleteFunc(p.heldStacks(), func(key string) bool { return p.stacks[key].Applied })); err != nil {
+	if err := p.unlockStacks(ctx, p.UnappliedLocks()); err != nil {
 		return err
 	}
 	return p.beginRollout(ctx, next)
 }
 
-func (p *pass) resolvePullRequest(ctx context.Context) (_ *rollout.Remote, err error) {
-	pr, r := p.PullRequest, p.rollout
-	// A stack that an earlier commit applied is planned even if the change was reverted.
-	s := rollout.Selection{Commit: pr.Head, Trusted: p.tip, Diff: true, Named: slices.Concat(p.Requested, p.appliedStacks()), Fork: pr.Fork && !pr.Merged, EnvBranch: p.envBranch}
-	if r != nil && r.EnvBranch.Name != p.envBranch.Name || p.comparedWithOwnMerge() { // it planned the wrong stacks
-		r = nil
-	}
-	switch {
-	case p.unscannedFork():
-		return &rollout.Remote{Tip: p.tip, EnvBranch: p.envBranch, Rollout: v1.Rollout{Commit: pr.Head, BaseCommit: p.tip, Error: rollout.ForkMessage + "; " + forkHint}}, nil
-	case !pr.Merged || !p.hasApplyBase():
-		return p.resolveRollout(ctx, s)
-	case r == nil:
-		parent, err := p.source.Parent(ctx, cmp.Or(pr.MergeCommit, pr.Head))
-		if err != nil {
-			return nil, err
-		}
-		if s.EnvBranch.Name != "" {
-			s.EnvBranch.Base = parent
-		} else {
-			s.Trusted = parent
-		}
-	case r.Head != pr.Head || r.Error != "" || r.Repair:
-		s.Trusted, s.EnvBranch.Base = r.BaseCommit, r.EnvBranch.Base
-	default:
-		s = rollout.Selection{Commit: r.Commit, Trusted: r.BaseCommit, Named: append(r.OwnKeys(), p.Requested...), EnvBranch: p.envBranch}
-		s.EnvBranch.Base = r.EnvBranch.Base
-	}
-	return p.resolveMerge(ctx, s, r)
-}
-
-// resolveMerge resolves a merged pull request. last is its rollout for the same base branch, or nil.
-func (p *pass) resolveMerge(ctx context.Context, s rollout.Selection, last *rollout.Remote) (*rollout.Remote, error) {
-	next, err := p.resolveRollout(ctx, s)
-	if err != nil {
-		return nil, err
-	}
-	if next = p.refuseMissedRename(next); !next.Rules.OnMerge {
-		return next, nil
-	}
-	if err := p.noteMergeRequirements(ctx, s, last, next); err != nil || next.Error != "" {
-		return next, err
-	}
-
-	behind := slices.ContainsFunc(next.Members, func(m *rollout.Member) bool { return m.Behind })
-	if behind {
-		p.noteOtherCommits(last)
-	}
-	if !p.MergeApply || last == nil {
-		s.Trusted = p.tip
-	} else if !behind {
-		return next, nil
-	}
-	// A merged branch cannot catch up and may have been reverted, so plan its base branch.
-	return p.resolveRollout(ctx, rollout.Selection{Commit: cmp.Or(p.envBranch.Tip, p.tip), Trusted: s.Trusted, Named: next.Keys(), EnvBranch: s.EnvBranch})
-}
-
 // close ends the rollout and releases the locks.
 func (p *pass) close(ctx context.Context) error {
-	p.MergeApply, p.Merge = false, pendingMerge{}
-	left := p.unappliedDestroys()
-	p.describePullRequest()
+	undestroyed := p.BeginClose()
 	if ended, err := p.retireRollout(ctx, v1.RolloutClosed); !ended || err != nil {
 		return err
 	}
-	if len(left) > 0 {
-		p.queueReply("**Merged without destroying** " + report.StackList(left) + ", whose resources still exist. " + destroyDeletedAdvice)
-	}
-	if applied := p.appliedStacks(); len(applied) > 0 && !p.PullRequest.Merged {
-		p.queueReply("**Closed after applying** " + report.StackList(applied) + ". The locks are released, and the next apply of these stacks may revert the changes.")
-	}
-	unlockErr := p.unlockStacks(ctx, p.heldStacks())
+	unlockErr := p.unlockStacks(ctx, p.FinishClose(undestroyed))
 	dropErr := p.dropLinks(ctx)
 	return cmp.Or(unlockErr, dropErr)
+}
+
+// autoMerge runs after the checks are published, because branch protection waits for assize/apply.
+func (p *pass) autoMerge(ctx context.Context) error {
+	due, refusals := p.DecideMerge()
+	if !due {
+		return nil
+	}
+	if r := p.Rollout; len(refusals) == 0 {
+		if err := p.client.Merge(ctx, p.PullRequest.Number, r.Head, r.Rules.AutoMerge); problem.Code(err) == api.Refused {
+			refusals = []problem.Notice{{What: "merge", Message: err.Error(), Hint: problem.Hint(err)}}
+		} else if err != nil {
+			return err
+		}
+	}
+	p.ObserveMergeAttempt(refusals)
+	return errors.Join(p.publishReplies(ctx), p.saveSubject(ctx))
 }

@@ -2,171 +2,165 @@ package pullrequest
 
 import (
 	"context"
+	"errors"
 
-	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/rollout/flow"
+	"github.com/assize-iac/assize/internal/server/commits"
 )
-
-const (
-	commitsMax = 500 // in which merged pull requests are looked for
-	allStacks  = "**"
-)
-
-// A pushRecord tracks changes on the default branch, or an environment branch, that may not be applied yet.
-type pushRecord struct {
-	Tip     string                   `json:"tip,omitempty"`
-	Scanned string                   `json:"scanned,omitempty"` // the last tip that could be read
-	Pending map[string]*pendingStack `json:"pending,omitempty"` // by key
-	Due     bool                     `json:"due,omitempty"`     // Pending may differ from the rollout
-
-	reviews []rollout.MergedReview // as read by this pass; not stored
-
-	// For the next rollout.
-	Removed   []api.RemovedStack `json:"removed,omitempty"`
-	Warning   string             `json:"warning,omitempty"`
-	Requested bool               `json:"requested,omitempty"` // a user waits for it, even if it is empty
-
-	// Since nothing was pending.
-	Commits []string `json:"commits,omitempty"`
-	Merges  []int    `json:"merges,omitempty"` // pull requests whose stacks have been added
-
-	Within    map[string]bool      `json:"within,omitempty"`    // by key: the plan stays within its merged pull request's
-	Requester *rollout.PushRequest `json:"requester,omitempty"` // of the last apply
-
-	Status    string          `json:"status,omitempty"`    // digest of the commit status
-	Unsettled bool            `json:"unsettled,omitempty"` // it is not a success
-	Notices   map[int]*notice `json:"notices,omitempty"`   // by merged pull request
-	Replies   []pushReply     `json:"replies,omitempty"`   // not sent yet
-}
-
-// A pendingStack has changed on the default branch, and is not known to be applied.
-type pendingStack struct {
-	After       []string      `json:"after,omitempty"`
-	Owners      [][]string    `json:"owners,omitempty"`    // of its changed files
-	Approvals   int           `json:"approvals,omitempty"` // that a change needed, and may itself have lowered
-	RenamedFrom string        `json:"renamed_from,omitempty"`
-	Source      *mergedSource `json:"source,omitempty"`
-
-	Requested bool          `json:"requested,omitempty"` // by a user, so no pull request stands in for it
-	By        *run.Actor    `json:"by,omitempty"`        // that user
-	Operation api.Operation `json:"operation,omitzero"`
-	// Unknown are its replacements that a failed apply may have made.
-	Unknown []string `json:"unknown,omitempty"`
-
-	// Edits are the imports and state removals that merged pull requests have left unapplied.
-	// Without them, the plan would create or destroy those resources.
-	Edits api.Operation `json:"edits,omitzero"`
-}
-
-// announcePush tells the default branch's subject of a new tip. The first tip that the server
-// sees is no push, so connecting a repository plans none of its history.
-func (p *pass) announcePush(ctx context.Context) error {
-	if p.Tip == "" || p.Tip == p.tip {
-		return nil
-	}
-	return p.Store.QueueSubject(ctx, p.repository.ID, v1.RolloutPush, rollout.Command{Push: &rollout.PushRequest{Since: p.Tip}})
-}
 
 // reconcilePush keeps one rollout for the stacks that a branch has changed and no pull request
 // has applied. envBranch is "" for the default branch.
-func (p *pass) reconcilePush(ctx context.Context, envBranch string) error {
-	s := &p.Push
-	p.redirectReplies(s.Requester)
-	p.completeRequests()
-	if r := p.rollout; r != nil && !r.Stale {
-		for _, key := range r.Finished() {
-			delete(s.Pending, key)
-		}
-	}
-	requests := p.readPushCommands()
-	if s.Scanned == "" || !p.pushNeedsForge() {
+func (p *pass) reconcilePush(ctx context.Context, envBranch string) (err error) {
+	requests, needsForge := p.ObservePush()
+	if !needsForge {
 		return nil
 	}
 	if found, err := p.fetchPushedBranch(ctx, envBranch); !found {
 		return err
 	}
-	if err := p.followSettings(ctx); err != nil {
+
+	if newTip, newSettings := p.ObserveTips(); newTip {
+		err = p.followTip(ctx)
+	} else if newSettings {
+		err = p.followSettings(ctx)
+	}
+	if err != nil {
 		return err
 	}
-	s.Due = s.Due || p.subject.Hinted
-	if p.pushedTip() != s.Tip {
-		p.withdrawRequests()
-		if err := p.followTip(ctx); err != nil {
-			return err
-		}
-	}
-	requests = p.addRequestedStacks(requests)
+	requests = p.AddRequestedStacks(requests)
 	if err := p.refreshPush(ctx); err != nil {
 		return err
 	}
 	return p.evaluatePushGate(ctx, requests)
 }
 
-// pushNeedsForge is false for mere progress of plans.
-func (p *pass) pushNeedsForge() bool {
-	r := p.rollout
-	if p.subject.Hinted || len(p.subject.Commands) > 0 || p.Push.Due || p.Diverged {
-		return true
+// followTip adds the stacks that have changed since the last tip.
+func (p *pass) followTip(ctx context.Context) error {
+	found, err := p.compareCommits(ctx, p.Push.Scanned, p.PushedTip())
+	changes := flow.TipChanges{Members: found.Members, Renamed: found.Renamed, Removed: found.Removed}
+	if isTemporary(ctx, err) {
+		return err
+	} else if err != nil {
+		if _, unreadable := p.source.Settings(ctx, p.FetchedTip); unreadable != nil || len(found.Report.Diagnostics) > 0 {
+			return p.reportUnreadableTip(ctx, unreadable != nil)
+		}
+		changes = flow.TipChanges{Unknown: true}
 	}
-	if r == nil {
-		return false
+
+	if changes.Commits, err = p.source.CommitsSince(ctx, p.Push.Scanned, p.PushedTip(), flow.CommitsMax); err != nil {
+		return err
 	}
-	replan, apply := r.NextApplies()
-	return r.Stale || !r.Busy() && p.counted != r.Status || len(replan)+len(apply) > 0
+	p.AddTipChanges(changes)
+	return p.followSettings(ctx)
 }
 
-// readPushCommands consumes the commands, and returns those for the gate.
-func (p *pass) readPushCommands() (requests []rollout.Command) {
-	s, r := &p.Push, p.rollout
-	for _, c := range p.subject.Commands {
-		switch {
-		case c.Push != nil && c.Push.Since != "":
-			if s.Scanned == "" {
-				s.Tip, s.Scanned = c.Push.Since, c.Push.Since
-			}
-		case c.Push != nil && c.Push.Operation != nil:
-			requests = append(requests, c)
-		case c.Push != nil && c.Push.PullRequest != 0 && (r == nil || s.Notices[c.Push.PullRequest] == nil):
-			p.queueReply(closedReply)
-		case c.Verb == rollout.VerbPlan && r != nil && r.Status == v1.RolloutApplying:
-			p.queueReply("**Command refused:** an apply is in progress. Wait for it to end.")
-		case c.Verb == rollout.VerbPlan && r != nil:
-			for _, key := range r.Keys() {
-				p.addPending(key)
-			}
-			r.Stale, s.Tip = true, s.Scanned // a tip that could not be read is read again
-		case c.Push != nil:
-			requests = append(requests, c)
-		}
-		p.redirectReplies(c.Push)
+// followSettings gives the rollout the default branch's new settings and policies.
+func (p *pass) followSettings(ctx context.Context) error {
+	if !p.NeedsRebase() {
+		return nil
 	}
-	p.progress.Consumed = len(p.subject.Commands)
-	return requests
+	next, err := p.resolvePush(ctx, p.Rollout.Commit, p.Rollout.Keys())
+	if err == nil {
+		p.RebasePush(next)
+	}
+	return err
 }
 
-// addPending returns the pending stack with a key, which it adds if necessary.
-func (p *pass) addPending(key string) *pendingStack {
-	s := &p.Push
-	if s.Pending == nil {
-		s.Pending = map[string]*pendingStack{}
+// refreshPush replaces the rollout if it does not hold exactly the pending stacks.
+func (p *pass) refreshPush(ctx context.Context) error {
+	if !p.IsTipReadable() {
+		return nil
 	}
-	if s.Pending[key] == nil {
-		s.Pending[key] = &pendingStack{}
-		if r := p.rollout; r != nil && r.Member(key) != nil {
-			r.Stale = true // or its earlier result would finish the stack
+	if r := p.Rollout; r != nil && r.Stale {
+		if ended, err := p.retirePush(ctx); !ended || err != nil {
+			return err
 		}
 	}
-	return s.Pending[key]
+	if !p.IsPushDue() {
+		return nil
+	}
+	if settled, err := p.readMerges(ctx); !settled || err != nil {
+		return err
+	}
+
+	keys, needed := p.SelectPending()
+	if !needed {
+		return nil
+	}
+	next, err := p.resolvePush(ctx, p.PushedTip(), keys)
+	if err != nil || !p.AcceptsPush(next) {
+		return err
+	}
+	if ended, err := p.retirePush(ctx); !ended || err != nil {
+		return err
+	}
+
+	withState, err := p.Store.KeysWithState(ctx, p.Repository.ID)
+	if err != nil {
+		return err
+	}
+	p.CompletePush(next, withState)
+	return p.beginRollout(ctx, next)
 }
 
-// addRequirements gives the stacks of a rollout the requirements of their pending changes.
-func (s *pushRecord) addRequirements(r *rollout.Remote) {
-	for _, m := range r.Members {
-		if pending := s.Pending[m.Key]; pending != nil {
-			m.Owners = rollout.CombineOwners(m.Owners, pending.Owners)
-			m.Requires.Approvals = new(max(r.RequiredApprovals(m), pending.Approvals))
-		}
+// retirePush ends the current rollout and releases its locks, unless one of its applies is running.
+func (p *pass) retirePush(ctx context.Context) (ended bool, err error) {
+	ended, err = p.retireRollout(ctx, v1.RolloutSuperseded)
+	p.RedirectReplies(p.Push.Requester)
+	if !ended || err != nil {
+		return false, err
 	}
+	return true, p.unlockStacks(ctx, p.HeldStacks())
+}
+
+// resolvePush returns a rollout of some stacks under the settings and policies of the tip.
+func (p *pass) resolvePush(ctx context.Context, commit string, keys []string) (*rollout.Remote, error) {
+	next, err := p.resolveRollout(ctx, rollout.Selection{Commit: commit, Trusted: p.FetchedTip, Named: keys, EnvBranch: p.EnvBranch})
+	if err != nil {
+		return nil, err
+	}
+	p.AddRequestedOperations(next)
+	return next, p.checkDestroys(ctx, next)
+}
+
+// reportUnreadableTip starts a failed rollout. The next tip is compared with the last readable
+// one, so no change is missed.
+func (p *pass) reportUnreadableTip(ctx context.Context, brokenDefault bool) error {
+	head, err := p.source.Graft(ctx, p.PushedTip(), p.Push.Scanned)
+	chosen := p.SelectChanges(p.Push.Scanned, head)
+	if err != nil || brokenDefault && p.EnvBranch.Name != "" {
+		chosen = rollout.Selection{Commit: p.PushedTip(), Trusted: p.FetchedTip, EnvBranch: p.EnvBranch}
+	}
+	next, err := p.resolveRollout(ctx, chosen)
+	if err != nil {
+		return err
+	}
+	if next.Error == "" {
+		return errors.New("the branch could not be read at first")
+	}
+	if ended, err := p.retirePush(ctx); !ended || err != nil {
+		p.Push.Due = true
+		return err
+	}
+	tip := p.PushedTip()
+	next.Commit, next.Head, next.EnvBranch, p.Push.Tip = tip, tip, p.EnvBranch, tip
+	return p.beginRollout(ctx, next)
+}
+
+// compareCommits returns the stacks that are affected by the difference between two commits.
+func (p *pass) compareCommits(ctx context.Context, from, to string) (found commits.Result, err error) {
+	if same, err := p.source.SameFiles(ctx, from, to); same || err != nil {
+		return found, err
+	}
+	commit, err := p.source.Graft(ctx, to, from)
+	if err != nil {
+		return found, err
+	}
+	claims, err := p.readClaims(ctx)
+	if err != nil {
+		return found, err
+	}
+	return p.source.Compare(ctx, p.SelectChanges(from, commit), p.DefaultBranch, claims)
 }

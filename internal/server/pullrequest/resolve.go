@@ -1,17 +1,15 @@
 package pullrequest
 
 import (
-	"cmp"
 	"context"
-	"encoding/json"
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/flow"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/commits"
-	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
@@ -21,45 +19,58 @@ func (p *pass) resolveRollout(ctx context.Context, s rollout.Selection) (*rollou
 	if err != nil {
 		return nil, err
 	}
-	request := commits.Request{Selection: s, Kind: p.kind, DefaultBranch: p.DefaultBranch, Tip: p.tip, PullRequest: p.PullRequest,
-		Applied: p.requiredKeys(s), Claims: claims, Last: p.rollout,
+	request := commits.Request{Selection: s, Kind: p.Kind, DefaultBranch: p.DefaultBranch, Tip: p.FetchedTip, PullRequest: p.PullRequest,
+		Applied: p.RequiredKeys(s), Claims: claims, Last: p.Rollout,
 		Link: func(r *rollout.Remote, found commits.Result) error { return p.linkStacks(ctx, r, found) }}
-	for key, linked := range p.stacks {
+	for key, linked := range p.Stacks {
 		// A stack that a pull request has applied is expected to differ from the default branch.
-		if p.kind == v1.RolloutDrift && linked.LockedBy != 0 {
+		if p.Kind == v1.RolloutDrift && linked.LockedBy != 0 {
 			request.Skip = append(request.Skip, key)
 		}
 	}
 
-	r := &rollout.Remote{Head: s.Commit, Tip: p.tip, EnvBranch: s.EnvBranch, FullArchive: true}
+	r := &rollout.Remote{Head: s.Commit, Tip: p.FetchedTip, EnvBranch: s.EnvBranch, FullArchive: true}
 	r.Commit, r.BaseCommit = s.Commit, s.Trusted
 	err = p.source.Resolve(ctx, request, r)
-	if err != nil && ctx.Err() == nil && !control.Retryable(err) {
-		r.Members, r.Error, err = nil, p.source.DescribeFault(err), nil
-	} else if err == nil {
-		if err := p.addPendingRequirements(ctx, r); err != nil {
-			return r, err
-		}
-		r.Dropped, err = p.droppedSinceApproval(ctx, r)
+	if isTemporary(ctx, err) {
+		return nil, err
+	} else if err != nil {
+		r.Fail(p.source.DescribeFault(err))
+		return r, nil
 	}
-	return r, err
+
+	approved, err := p.readApproved(ctx)
+	if err != nil {
+		return nil, err
+	}
+	r.Dropped = flow.ListDropped(approved, r)
+	p.AddPendingRequirements(r)
+	return r, nil
 }
 
 // linkStacks gives the members and their dependencies stacks on the server.
 func (p *pass) linkStacks(ctx context.Context, r *rollout.Remote, found commits.Result) (err error) {
-	wanted := p.workspaceNames(found.States)
-	if p.stacks, err = p.Store.EnsureRepositoryStacks(ctx, p.repository, wanted); err != nil {
+	wanted := p.engine.workspaceNames(found.States)
+	if p.Stacks, err = p.Store.EnsureRepositoryStacks(ctx, p.Repository, wanted); err != nil {
 		return err
 	}
 	if err := p.failTakeovers(ctx, r, wanted); err != nil {
 		return err
 	}
-	stacks, err := p.previewRenames(ctx, r, found.Renamed)
-	if err != nil {
-		return err
+	stacks := p.Stacks
+	if len(found.Renamed) > 0 {
+		withState, err := p.Store.KeysWithState(ctx, p.Repository.ID)
+		if err != nil {
+			return err
+		}
+		stacks = p.PreviewRenames(r, found.Renamed, withState)
 	}
+
 	for _, m := range r.Members {
-		linked := cmp.Or(stacks[m.Key], stacks[m.MovedFrom])
+		linked, known := stacks[m.Key]
+		if !known {
+			linked = stacks[m.MovedFrom]
+		}
 		if linked.Stack == "" && !m.Unreadable && m.Takeover == "" {
 			return problem.New(api.Conflict, "the server stack %s for %s has an invalid name, or belongs to another project or directory", wanted[m.Key], m.Key).
 				WithHint("move it to the repository's project, or name another workspace")
@@ -85,29 +96,11 @@ func (e *Engine) workspaceNames(states map[string]stack.State) map[string]string
 	return names
 }
 
-// addPendingRequirements adds the owners and approvals of the base branch's unapplied changes, which a pull
-// request would apply along with its own.
-func (p *pass) addPendingRequirements(ctx context.Context, r *rollout.Remote) error {
-	if p.kind != v1.RolloutPullRequest || len(r.Members) == 0 {
-		return nil
-	}
-	records, err := p.Store.SubjectRecords(ctx, p.repository.ID, pushSubject(r.EnvBranch.Name))
-	if err != nil || len(records) == 0 {
-		return err
-	}
-	var branch record
-	if err := json.Unmarshal(records[0], &branch); err != nil {
-		return err
-	}
-	branch.Push.addRequirements(r)
-	return nil
-}
-
 // fetchRefs sets the default branch and its tip, and returns the commits of further refs.
 func (p *pass) fetchRefs(ctx context.Context, refs ...string) ([]string, error) {
 	branch, fetched, err := p.source.Fetch(ctx, refs...)
 	if err == nil {
-		p.DefaultBranch, p.tip = branch, fetched[len(refs)]
+		p.DefaultBranch, p.FetchedTip = branch, fetched[len(refs)]
 	}
 	return fetched, err
 }

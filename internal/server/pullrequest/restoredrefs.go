@@ -42,7 +42,7 @@ func (e *Engine) ChangedRepositories(ctx context.Context, name string) ([]v1.Res
 		slots <- struct{}{}
 		readers.Go(func() {
 			defer func() { <-slots }()
-			refs, err := (&pass{Engine: e}).readChangedRefs(ctx, f)
+			refs, err := e.newPass(postgres.Subject{}).readChangedRefs(ctx, f)
 			all[i] = v1.RestoredRepository{Organisation: f.Organisation, Name: f.Name, Refs: refs}
 			if err != nil {
 				all[i].Error = control.Describe(err)
@@ -56,7 +56,7 @@ func (e *Engine) ChangedRepositories(ctx context.Context, name string) ([]v1.Res
 
 // readChangedRefs may return some changes together with an error.
 func (p *pass) readChangedRefs(ctx context.Context, f postgres.FollowedRepository) (_ []v1.ChangedRef, err error) {
-	if err := json.Unmarshal(f.Record, &p.record); err != nil {
+	if err := json.Unmarshal(f.Record, &p.Record); err != nil {
 		return nil, err
 	}
 	if err := p.openRepository(ctx, f.ID); err != nil {

@@ -11,9 +11,11 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/preview"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/flow"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/commits"
 	"github.com/assize-iac/assize/internal/server/control"
@@ -24,13 +26,11 @@ import (
 // advanceRuns starts and stops runs. It acts only on what has been saved, and every action
 // can be repeated after a crash.
 func (p *pass) advanceRuns(ctx context.Context) error {
-	r := p.rollout
+	r := p.Rollout
 	if r == nil || r.Retired() {
 		return p.saveSubject(ctx)
 	}
-	p.releaseSecrets()
-	p.haltApply(r.StackRefusals())
-	replan, apply := r.NextApplies()
+	replan, apply := p.SelectApplies()
 	if len(replan)+len(apply) > 0 {
 		if err := p.saveSubject(ctx); err != nil {
 			return err
@@ -38,10 +38,7 @@ func (p *pass) advanceRuns(ctx context.Context) error {
 	}
 	for _, m := range apply {
 		err := p.Store.ChangeRolloutRun(ctx, p.subject, p.applyRequester(), m.Stack, m.Run, func(x *postgres.Run, by run.Actor) {
-			if x.Stage.Reviewable() {
-				p.recordReview(x.Rollout)
-			}
-			x.Release(by, x.Now)
+			p.ReleaseRun(&x.Remote, by, x.Now)
 		})
 		if err != nil {
 			return err
@@ -61,15 +58,12 @@ func (p *pass) advanceRuns(ctx context.Context) error {
 		return err
 	}
 	if err := p.stopRuns(ctx); err != nil || r.Busy() {
-		p.scheduleAfter(p.Poll) // a deleted stack's runs end without an event
+		p.ScheduleAfter(p.Poll) // a deleted stack's runs end without an event
 		return err
 	}
-	if p.PullRequest.Merged || p.kind == v1.RolloutPush {
-		unlockErr := p.unlockStacks(ctx, p.heldStacks())
-		propagateErr := p.propagateToDependents(ctx)
-		return cmp.Or(unlockErr, propagateErr)
-	}
-	return p.propagateToDependents(ctx)
+	unlockErr := p.unlockStacks(ctx, p.FinishedLocks())
+	propagateErr := p.propagateToDependents(ctx)
+	return cmp.Or(unlockErr, propagateErr)
 }
 
 func (p *pass) startRuns(ctx context.Context, members []*rollout.Member) error {
@@ -77,7 +71,6 @@ func (p *pass) startRuns(ctx context.Context, members []*rollout.Member) error {
 	for _, m := range members {
 		switch err := p.startRun(ctx, m, outputs); {
 		case err == nil:
-			m.Error = ""
 		case errors.Is(err, control.ErrSecretsWithheld) && m.Is(v1.StackPending):
 			m.Error, m.Requires.Secrets = "", true
 		case problem.Code(err) == api.Refused: // runs are paused; a later pass tries again
@@ -86,7 +79,7 @@ func (p *pass) startRuns(ctx context.Context, members []*rollout.Member) error {
 			return err
 		default:
 			m.Status, m.Error, m.Run = api.StackFailed, control.Describe(err), ""
-			p.scheduleAfter(1) // its dependents are now blocked
+			p.ScheduleAfter(1) // its dependents are now blocked
 		}
 	}
 	return nil
@@ -94,26 +87,22 @@ func (p *pass) startRuns(ctx context.Context, members []*rollout.Member) error {
 
 // startRun plans a stack for the first time, after a deferral, or again during an apply.
 func (p *pass) startRun(ctx context.Context, m *rollout.Member, outputs preview.Pending) error {
-	r, deferred := p.rollout, m.Is(api.StackDeferred)
-	replan := !m.Is(v1.StackPending) && r.Selected != nil
+	r, deferred := p.Rollout, m.Is(api.StackDeferred)
 	k, err := stack.ParseKey(m.Key)
 	if err != nil {
 		return err
 	}
-	if err := p.checkStateFile(ctx, m); err != nil {
-		return err
-	}
-	if err := p.withholdOtherStates(ctx, m); err != nil {
+	if err := p.checkStates(ctx, m); err != nil {
 		return err
 	}
 	n := control.NewRun{Key: fmt.Sprintf("%s/%d", r.ID, m.Plans), Changed: r.Changed, Ignores: r.Ignores,
 		Request: run.Request{Source: run.FromRollout, Commit: r.Commit, Repository: r.Repository, Message: r.Title()},
 		Rollout: &postgres.RolloutInputs{Archive: cmp.Or(m.Archive, r.Archive), Directory: k.Path, Tool: m.Tool, Policies: m.Policies, Membership: run.Membership{
-			ID: r.ID, Key: m.Key, Mode: "plan", Executor: p.repository.Executor, Environment: m.Environment, Wave: m.Wave,
+			ID: r.ID, Key: m.Key, Mode: "plan", Executor: p.Repository.Executor, Environment: m.Environment, Wave: m.Wave,
 			PullRequest: p.PullRequest.Number, Branch: r.Branch, StateFile: rollout.StateFile(m.State), Upstream: m.Upstream, SensitiveReads: m.SensitiveReads,
 			FormerInputs: m.FormerInputs, CheckSecrets: m.CheckSecrets, ShowValues: !m.SummaryOnly}}}
 	switch {
-	case replan:
+	case r.IsReplan(m):
 		n.Rollout.Mode = "apply"
 	case r.Kind == v1.RolloutDrift:
 		n.Rollout.Mode, n.Source = "drift", run.FromDrift
@@ -128,26 +117,19 @@ func (p *pass) startRun(ctx context.Context, m *rollout.Member, outputs preview.
 	}
 	n.SavePlan = r.Appliable() && n.Upstream == nil && !m.Linked
 	n.PlanOnly = !n.SavePlan
-	n.WithholdSecrets = p.withholdsSecrets()
+	n.WithholdSecrets = p.WithholdsSecrets()
 	x, err := p.Control.CreateRun(ctx, postgres.Server(), m.Stack, n)
 	if err != nil {
 		return err
 	}
-	m.Reviewed, m.Replanned, m.PlannedAt, m.Plans = m.Run, replan, r.Applies, m.Plans+1
-	m.WasDeferred = deferred
-	if deferred {
-		m.Reviewed = ""
-	}
-	m.Run, m.RunURL, m.Status, m.Events, m.RunBlockers = x.ID, p.Control.RunURL(x), v1.StackPlanning, 0, nil
-	m.Diagnostics, m.DiagnosticsOmitted, m.Apply, m.SkipReason = nil, 0, nil, ""
-	m.Cost, m.Sections = nil, nil
+	r.StartPlan(m, x.ID, p.Control.RunURL(x))
 	for _, warning := range commits.RunWarnings(r, x.Policies) {
 		if !slices.Contains(r.Warnings, warning) {
 			r.Warnings = append(r.Warnings, warning)
 		}
 	}
 	if x.NeedsAttempt() == "" {
-		p.scheduleAfter(1) // an earlier pass created it
+		p.ScheduleAfter(1) // an earlier pass created it
 	}
 	return nil
 }
@@ -156,7 +138,7 @@ func (p *pass) startRun(ctx context.Context, m *rollout.Member, outputs preview.
 func (p *pass) plannedOutputs(ctx context.Context, m *rollout.Member, cache preview.Pending) (json.RawMessage, error) {
 	pending := preview.Pending{}
 	for _, key := range m.Reads {
-		upstream := p.rollout.Member(key)
+		upstream := p.Rollout.Member(key)
 		if upstream == nil || !upstream.NewOutputs || upstream.Is(api.StackApplied, api.StackUnchanged) {
 			continue
 		}
@@ -180,25 +162,71 @@ func (p *pass) plannedOutputs(ctx context.Context, m *rollout.Member, cache prev
 	return json.Marshal(pending)
 }
 
-// stopRuns ends the runs that the rollout no longer needs, and takes back the queued
-// applies of one that has stopped. The grant of an apply wins or loses atomically.
+// stopRuns races with the grant of an apply, which wins or loses atomically.
 func (p *pass) stopRuns(ctx context.Context) error {
-	r, current := p.rollout, map[string]bool{}
-	for _, m := range r.Members {
-		current[m.Run] = !r.Stale
+	runs, err := p.Store.RolloutRuns(ctx, p.Rollout.ID)
+	if err != nil {
+		return err
 	}
-	runs, err := p.Store.RolloutRuns(ctx, r.ID)
-	runs = slices.DeleteFunc(runs, func(x postgres.RolloutRun) bool {
-		return x.Stage.Final() || x.Stage.In(run.StageApplying, run.StageUncertain) || current[x.ID] && (!x.Released || r.Selected != nil)
-	})
-	for i := 0; err == nil && i < len(runs); i++ {
-		err = p.Store.ChangeRolloutRun(ctx, p.subject, postgres.Server(), runs[i].Stack, runs[i].ID, func(x *postgres.Run, by run.Actor) {
-			if current[x.ID] {
+	for _, stop := range p.SelectStops(runs) {
+		err := p.Store.ChangeRolloutRun(ctx, p.subject, postgres.Server(), stop.Stack, stop.ID, func(x *postgres.Run, by run.Actor) {
+			if stop.KeepPlan {
 				x.Hold(by, x.Now)
 			} else {
 				x.Abandon(by, "replaced by a newer plan, or its pull request was closed")
 			}
 		})
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// applyRequester returns the principal under which the apply in progress is audited.
+func (p *pass) applyRequester() identity.Principal {
+	who := postgres.ForgeUser(p.Rollout.AppliedBy)
+	if request := p.Push.Requester; request != nil && request.Login == "" {
+		who.Name = request.User.Name + " (" + cmp.Or(p.Rollout.EnvBranch.Name, "default") + " branch)"
+	}
+	return who
+}
+
+// applyOperation makes a new run carry out its stack's operation, for the users who asked for its plan.
+func applyOperation(n *control.NewRun, m *rollout.Member) {
+	n.Rollout.Starters = m.Starters
+	if m.Operation == nil {
+		return
+	}
+	o := *m.Operation
+	if m.Plans > 0 {
+		o.ForceUnlock = ""
+	}
+	n.Request = n.Request.WithOperation(o)
+	if o.BaseCommit != "" {
+		n.Commit, n.Rollout.Archive = o.BaseCommit, m.Archive
+	}
+}
+
+// checkStates returns the reason why a stack's state, or another one, forbids its plan.
+func (p *pass) checkStates(ctx context.Context, m *rollout.Member) error {
+	if rollout.StateFile(m.State) != "" {
+		held, written, err := p.Store.LocalStateFile(ctx, m.Stack, m.Key)
+		if err := cmp.Or(err, flow.CheckStateFile(m, held, written)); err != nil {
+			return err
+		}
+	}
+	if !p.WithholdsSecrets() {
+		return nil
+	}
+
+	var withState []string
+	shared, err := p.Store.HasSharedStates(ctx, m.Stack)
+	if err == nil && m.Added {
+		withState, err = p.Store.KeysWithState(ctx, p.Repository.ID)
+	}
+	if err == nil && p.MayReadOtherState(m, shared, slices.Contains(withState, m.Key)) {
+		return control.ErrSecretsWithheld
 	}
 	return err
 }

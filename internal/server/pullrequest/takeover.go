@@ -13,7 +13,7 @@ import (
 func (p *pass) failTakeovers(ctx context.Context, r *rollout.Remote, wanted map[string]string) error {
 	missing := map[string]string{}
 	for _, m := range r.Members {
-		if p.stacks[m.Key].Stack == "" && !m.Unreadable {
+		if p.Stacks[m.Key].Stack == "" && !m.Unreadable {
 			missing[m.Key] = wanted[m.Key]
 		}
 	}
@@ -21,31 +21,27 @@ func (p *pass) failTakeovers(ctx context.Context, r *rollout.Remote, wanted map[
 		return nil
 	}
 
-	withheld, err := p.Store.WithheldStacks(ctx, p.repository, missing)
+	withheld, err := p.Store.WithheldStacks(ctx, p.Repository, missing)
 	for _, m := range r.Members {
 		if m.Takeover = withheld[m.Key]; m.Takeover != "" {
 			m.Status = api.StackFailed
 			m.Error = fmt.Sprintf("it would take over the existing stack %[2]s, so it was not planned; "+
-				"a maintainer of that stack can allow this on its page, or with: assize repo takeover allow %[1]s %[2]s", p.repository.Name, m.Takeover)
+				"a maintainer of that stack can allow this on its page, or with: assize repo takeover allow %[1]s %[2]s", p.Repository.Name, m.Takeover)
 		}
 	}
 	return err
 }
 
-// observeTakeovers has the rollout planned again once a takeover that it waits for is allowed.
-// An apply of its other stacks may finish first.
-func (p *pass) observeTakeovers(ctx context.Context) error {
+// readTakeovers looks for those that the rollout waits for.
+func (p *pass) readTakeovers(ctx context.Context) (err error) {
 	var names []string
-	for _, m := range p.rollout.Members {
+	for _, m := range p.Rollout.Members {
 		if m.Takeover != "" {
 			names = append(names, m.Takeover)
 		}
 	}
-	if len(names) == 0 || p.rollout.Selected != nil {
-		return nil
+	if len(names) > 0 {
+		p.TakeoverAllowed, err = p.Store.AnyTakeoverAllowed(ctx, p.Repository.ID, names)
 	}
-
-	allowed, err := p.Store.AnyTakeoverAllowed(ctx, p.repository.ID, names)
-	p.rollout.Stale = p.rollout.Stale || allowed
 	return err
 }

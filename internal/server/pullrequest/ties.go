@@ -14,33 +14,22 @@ import (
 
 // This file gathers the facts of the rollout check (docs/guides/rollouts.md#the-rollout-check).
 
-// updateSharers corrects the ties of a deleted stack, which are the base commit's, for the stacks that
-// the change has added or given another state.
-func updateSharers(deleted *rollout.Member, changed []*rollout.Member) {
-	deleted.Ties.StateSharers, deleted.Ties.PossibleSharers = slices.Concat(deleted.Ties.StateSharers, deleted.Ties.PossibleSharers), nil
-	for _, other := range changed {
-		sharers := slices.DeleteFunc(deleted.Ties.StateSharers, func(key string) bool { return key == other.Key })
-		if deleted.State.ID != "" && other.State.Address() == deleted.State.Address() {
-			sharers = append(sharers, other.Key)
-		}
-		deleted.Ties.StateSharers = sharers
-	}
-}
-
-// checkDestroys fails a rollout whose destroys are refused whatever their plans.
+// checkDestroys orders a new rollout's destroys, if it has any.
 func (p *pass) checkDestroys(ctx context.Context, r *rollout.Remote) error {
+	if !slices.ContainsFunc(r.Members, (*rollout.Member).Destroys) {
+		return nil
+	}
 	if err := p.observeDependents(ctx, r); err != nil {
 		return err
 	}
-	if refusals := r.ViolationRefusals(nil); len(refusals) > 0 {
-		failRollout(r, refusals[0].Message+"; "+refusals[0].Hint)
-	}
+	r.OrderDestroys()
+	r.FailImpossibleDestroys()
 	return nil
 }
 
 // observeTies reads the facts that can change between a plan and its apply.
 func (p *pass) observeTies(ctx context.Context) error {
-	r := p.rollout
+	r := p.Rollout
 	if !r.Appliable() || r.Stale {
 		return nil
 	}
@@ -82,13 +71,13 @@ func (p *pass) observeDependents(ctx context.Context, r *rollout.Remote) error {
 }
 
 func (p *pass) isEmpty(ctx context.Context, d rollout.Dependent) (bool, error) {
-	if id := p.stacks[d.Key].Stack; id != "" {
+	if id := p.Stacks[d.Key].Stack; id != "" {
 		empty, seen, err := p.Control.StateIsEmpty(ctx, id)
 		return empty || !seen && d.OnlyServer, err
 	}
 
 	// Its state may be in a stack that the repository has not been allowed to take over.
-	withheld, err := p.Store.WithheldStacks(ctx, p.repository, map[string]string{d.Key: ""})
+	withheld, err := p.Store.WithheldStacks(ctx, p.Repository, map[string]string{d.Key: ""})
 	return d.OnlyServer && len(withheld) == 0, err
 }
 
@@ -125,13 +114,13 @@ func (p *pass) observeObjects(ctx context.Context, m *rollout.Member) error {
 
 // observeKeepers looks the objects up in the Explorer's index.
 func (p *pass) observeKeepers(ctx context.Context, objects []string) error {
-	r := p.rollout
+	r := p.Rollout
 	if len(objects) == 0 {
 		r.Keepers = nil
 		return nil
 	}
 
-	managers, err := p.Store.ObjectManagers(ctx, p.repository.Organisation, "", objects)
+	managers, err := p.Store.ObjectManagers(ctx, p.Repository.Organisation, "", objects)
 	if err != nil {
 		return err
 	}
@@ -159,8 +148,8 @@ func (p *pass) observeKeepers(ctx context.Context, objects []string) error {
 // renamed or deleted. The index still has their last objects.
 func (p *pass) keysByStack(ctx context.Context) (map[string]string, error) {
 	present := map[string]bool{}
-	for _, commit := range []string{p.rollout.Commit, ""} { // a branch lacks the newest stacks of the default one
-		found, err := p.Control.RepositoryGraph(ctx, postgres.Server(), p.repository.ID, commit)
+	for _, commit := range []string{p.Rollout.Commit, ""} { // a branch lacks the newest stacks of the default one
+		found, err := p.Control.RepositoryGraph(ctx, postgres.Server(), p.Repository.ID, commit)
 		if err != nil && problem.Code(err) != api.NotFound {
 			return nil, err
 		}
@@ -170,13 +159,13 @@ func (p *pass) keysByStack(ctx context.Context) (map[string]string, error) {
 	}
 
 	keys := map[string]string{}
-	for key, s := range p.stacks {
+	for key, s := range p.Stacks {
 		keys[s.Stack] = ""
 		if present[key] || s.Applied { // by a pull request that adds it
 			keys[s.Stack] = key
 		}
 	}
-	for _, m := range p.rollout.Members {
+	for _, m := range p.Rollout.Members {
 		keys[m.Stack] = m.Key
 	}
 	return keys, nil

@@ -46,7 +46,7 @@ type rolloutRow struct {
 type tables struct {
 	subjects    []subjectRow // by name
 	rollouts    map[string]rolloutRow
-	stacks      map[string]postgres.RepositoryStack
+	stacks      map[string]rollout.ServerStack
 	runs        []*postgres.Run
 	locks       map[string]string // run IDs or manualLock, by stack
 	links       []postgres.VCSLink
@@ -70,7 +70,7 @@ type memory struct {
 }
 
 func newMemory(s setup, start time.Time) database {
-	m := &memory{start: start, tables: tables{rollouts: map[string]rolloutRow{}, stacks: map[string]postgres.RepositoryStack{}, locks: map[string]string{}}}
+	m := &memory{start: start, tables: tables{rollouts: map[string]rolloutRow{}, stacks: map[string]rollout.ServerStack{}, locks: map[string]string{}}}
 	if s.Linked {
 		m.links = []postgres.VCSLink{{Target: identity.StackID + strings.Repeat("e", 22), Name: "ext", Spec: vcs.Link{Repository: "acme/infra", Directory: "ext"},
 			Repository: m.repositoryID(), Mode: run.ModeRemote, Speculative: true, AutoApply: true, TakesRuns: true}}

@@ -20,14 +20,14 @@ import (
 
 const manualLock = "manual"
 
-func (m *memory) RepositoryStacks(context.Context, string) (map[string]postgres.RepositoryStack, error) {
+func (m *memory) RepositoryStacks(context.Context, string) (map[string]rollout.ServerStack, error) {
 	return maps.Clone(m.stacks), nil
 }
 
-func (m *memory) EnsureRepositoryStacks(_ context.Context, _ forge.Repository, wanted map[string]string) (map[string]postgres.RepositoryStack, error) {
+func (m *memory) EnsureRepositoryStacks(_ context.Context, _ forge.Repository, wanted map[string]string) (map[string]rollout.ServerStack, error) {
 	for key := range wanted {
 		if _, known := m.stacks[key]; !known {
-			m.stacks[key] = postgres.RepositoryStack{RepositoryStack: v1.RepositoryStack{Key: key, Stack: key, StackName: "infra-" + key}}
+			m.stacks[key] = rollout.ServerStack{RepositoryStack: v1.RepositoryStack{Key: key, Stack: key, StackName: "infra-" + key}}
 		}
 	}
 	return maps.Clone(m.stacks), nil
@@ -45,7 +45,7 @@ func (m *memory) UnlinkUnusedStacks(_ context.Context, _ string, keys []string) 
 	return nil
 }
 
-func (m *memory) changeStack(key string, change func(*postgres.RepositoryStack)) {
+func (m *memory) changeStack(key string, change func(*rollout.ServerStack)) {
 	if s, found := m.stacks[key]; found {
 		change(&s)
 		m.stacks[key] = s
@@ -63,7 +63,7 @@ func (m *memory) LockStacks(_ context.Context, _ forge.Repository, claimed postg
 		}
 	}
 	for _, member := range members {
-		m.changeStack(member.Key, func(s *postgres.RepositoryStack) { s.LockedBy = r.LockHolder() })
+		m.changeStack(member.Key, func(s *rollout.ServerStack) { s.LockedBy = r.LockHolder() })
 	}
 	return len(members) > 0, nil
 }
@@ -74,7 +74,7 @@ func (m *memory) UnlockStacks(ctx context.Context, _ forge.Repository, claimed p
 	}
 	for _, key := range keys {
 		if m.stacks[key].LockedBy == holder {
-			m.changeStack(key, func(s *postgres.RepositoryStack) { s.LockedBy, s.Applied, s.Unlocks = 0, false, s.Unlocks+1 })
+			m.changeStack(key, func(s *rollout.ServerStack) { s.LockedBy, s.Applied, s.Unlocks = 0, false, s.Unlocks+1 })
 		}
 	}
 	return m.WakeRollouts(ctx, "", keys)
@@ -192,7 +192,7 @@ func (m *memory) grantApply(id string) (granted bool) {
 	m.changeRun(id, func(x *postgres.Run, by run.Actor) {
 		must(x.GrantApply(by, x.Now))
 		if granted = x.Granted != nil; granted && m.holdsStack(x) {
-			m.changeStack(x.Stack.ID, func(s *postgres.RepositoryStack) { s.Applied = true })
+			m.changeStack(x.Stack.ID, func(s *rollout.ServerStack) { s.Applied = true })
 		}
 	})
 	return granted
@@ -215,10 +215,10 @@ func (m *memory) setManualLock(stack string, locked bool) bool {
 	return true
 }
 
-func (m *memory) RolloutRuns(_ context.Context, id string) (all []postgres.RolloutRun, _ error) {
+func (m *memory) RolloutRuns(_ context.Context, id string) (all []rollout.RunProgress, _ error) {
 	for _, x := range m.runs {
 		if x.Rollout != nil && x.Rollout.ID == id {
-			all = append(all, postgres.RolloutRun{ID: x.ID, Stack: x.Stack.ID, Stage: x.Stage, Events: len(x.Events), Released: x.Rollout.Released})
+			all = append(all, rollout.RunProgress{ID: x.ID, Stack: x.Stack.ID, Stage: x.Stage, Events: len(x.Events), Released: x.Rollout.Released})
 		}
 	}
 	return all, nil

@@ -138,15 +138,15 @@ func (s store) ConnectedRepository(ctx context.Context, id string) (forge.Reposi
 	return r, err
 }
 
-func (s store) RepositoryStacks(ctx context.Context, id string) (map[string]postgres.RepositoryStack, error) {
+func (s store) RepositoryStacks(ctx context.Context, id string) (map[string]rollout.ServerStack, error) {
 	s.beforeCall()
 	return s.db.RepositoryStacks(ctx, id)
 }
 
-func (s store) RolloutRuns(ctx context.Context, id string) ([]postgres.RolloutRun, error) {
+func (s store) RolloutRuns(ctx context.Context, id string) ([]rollout.RunProgress, error) {
 	s.beforeCall()
 	runs, err := s.db.RolloutRuns(ctx, id)
-	slices.SortFunc(runs, func(a, b postgres.RolloutRun) int { return cmp.Compare(a.ID, b.ID) })
+	slices.SortFunc(runs, func(a, b rollout.RunProgress) int { return cmp.Compare(a.ID, b.ID) })
 	return runs, err
 }
 
@@ -182,7 +182,7 @@ func (s store) UnlinkUnusedStacks(ctx context.Context, id string, keys []string)
 	return s.write(func() error { return s.db.UnlinkUnusedStacks(ctx, id, keys) })
 }
 
-func (s store) EnsureRepositoryStacks(ctx context.Context, r forge.Repository, wanted map[string]string) (map[string]postgres.RepositoryStack, error) {
+func (s store) EnsureRepositoryStacks(ctx context.Context, r forge.Repository, wanted map[string]string) (map[string]rollout.ServerStack, error) {
 	s.beforeCall()
 	defer s.afterWrite()
 	return s.db.EnsureRepositoryStacks(ctx, r, wanted)

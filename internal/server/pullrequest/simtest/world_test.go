@@ -13,8 +13,8 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/run"
-	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/server/pullrequest"
 )
 
@@ -148,7 +148,7 @@ func (w *world) noteFault() {
 	w.disturbed = true
 }
 
-func (w *world) serverStacks() map[string]postgres.RepositoryStack {
+func (w *world) serverStacks() map[string]rollout.ServerStack {
 	all, err := w.db.RepositoryStacks(context.Background(), w.db.repositoryID())
 	must(err)
 	return all

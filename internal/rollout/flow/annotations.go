@@ -1,0 +1,70 @@
+package flow
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/report/page"
+	"github.com/assize-iac/assize/internal/rollout"
+)
+
+const checkTitleMax = 140 // characters
+
+// annotateCheck gives a check the diagnostics of a rollout, errors first. Stacks that share a
+// module repeat them, so each appears once.
+func annotateCheck(c *forge.Check, r *rollout.Remote) {
+	all := slices.Clone(r.Diagnostics)
+	for _, m := range r.Members {
+		all = append(all, m.Diagnostics...)
+	}
+	seen, left := map[forge.Annotation]bool{}, 0
+	for _, severity := range []string{api.SeverityError, api.SeverityWarning} {
+		for _, d := range all {
+			if d.Severity != severity || !report.InRepository(d) {
+				continue
+			}
+			a := forge.Annotation{File: d.File, Line: d.Line, Error: severity == api.SeverityError,
+				Title: page.Clip(page.Visible(d.Summary), 200), Message: page.Clip(report.AnnotationText(d), 10_000)}
+			if seen[a] {
+				continue
+			}
+			seen[a] = true
+			if len(c.Annotations) < forge.AnnotationsMax {
+				c.Annotations = append(c.Annotations, a)
+			} else {
+				left++
+			}
+		}
+	}
+	if left > 0 {
+		c.Summary += fmt.Sprintf("\n\nNot annotated: %s. See the rollout's page.", page.Plural(left, "more diagnostic"))
+	}
+}
+
+// errorTitle returns the title of a check that quotes an error.
+func errorTitle(outcome string, d api.Diagnostic) string {
+	where := ""
+	if d.File != "" {
+		where = page.Clip(page.Visible(fmt.Sprintf("%s:%d", d.File, d.Line)), checkTitleMax/2) + ": "
+	}
+	return page.Clip(outcome+": "+where+page.Visible(d.Summary), checkTitleMax)
+}
+
+// explainFailure puts a stack's first error in the title of its check, which is all that
+// Gitea shows, and all of them in the summary.
+func explainFailure(c *forge.Check, m *rollout.Member) {
+	if len(m.Diagnostics) > 0 && m.Diagnostics[0].Severity == api.SeverityError {
+		c.Title = errorTitle("Failed", m.Diagnostics[0])
+	}
+	if report.FailureAfterApply(m.Status, m.Apply, m.Diagnostics) != "" {
+		c.Title = "Applied, but a later step failed"
+	}
+	if lines := report.ResultLines(m.Diagnostics, m.DiagnosticsOmitted, m.Apply); len(lines) > 0 {
+		// No text can end an indented code block.
+		c.Summary = page.Clip("    "+page.Visible(m.Error)+"\n\n    "+strings.Join(lines, "\n    "), 16_000)
+	}
+}

@@ -1,0 +1,77 @@
+package flow
+
+import (
+	"time"
+
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/rollout"
+)
+
+// A pendingMerge is the merge that an apply has asked for with apply.auto_merge.
+type pendingMerge struct {
+	Head     string    `json:"head"` // that was applied
+	Attempts int       `json:"attempts,omitempty"`
+	Next     time.Time `json:"next,omitzero"`
+	Refused  string    `json:"refused,omitempty"`  // digest of the last attempt's reasons
+	Reported string    `json:"reported,omitempty"` // digest of those in the last reply
+}
+
+// awaitsMerge reports whether the head is completely applied and should now be merged.
+func (st *State) awaitsMerge() bool {
+	r, pr := st.Rollout, st.PullRequest
+	if r == nil || r.Rules.AutoMerge == "" || !pr.Open || r.Head != pr.Head || st.Merge.Head != pr.Head {
+		return false
+	}
+	_, apply := r.CheckStates()
+	return apply == forge.Success
+}
+
+// DecideMerge reports whether an attempt to merge is due, and returns the reasons against it.
+func (st *State) DecideMerge() (due bool, refusals []problem.Notice) {
+	if !st.awaitsMerge() {
+		return false, nil
+	}
+	if st.review == nil { // this pass has not read the forge; one that is due will
+		st.ScheduleAfter(st.Merge.Next.Sub(st.Now))
+		return false, nil
+	}
+	return true, st.mergeRefusals()
+}
+
+func (st *State) mergeRefusals() []problem.Notice {
+	r := st.Rollout
+	if len(r.Reviews) > 0 {
+		return r.Reviews
+	}
+	for _, s := range r.Removed {
+		if s.StateUsedBy != "" {
+			return []problem.Notice{{What: rollout.LayerPlan, Message: s.StateUsedBy + " uses the state of the deleted stack " + s.Key, Hint: "check that this is intended, then merge"}}
+		}
+		if s.RenamedTo == "" {
+			return []problem.Notice{{What: rollout.LayerPlan, Message: "the resources of the deleted stack " + s.Key + " still exist", Hint: "destroy them first, or merge to leave them behind"}}
+		}
+	}
+	for _, m := range r.Members {
+		if m.LeavesState {
+			return []problem.Notice{{What: rollout.LayerPlan, Message: "the former state of " + m.Key + " may still have resources", Hint: "check that they were moved, then merge"}}
+		}
+	}
+	return nil
+}
+
+// ObserveMergeAttempt schedules another one, because no webhook announces that a merge has become possible.
+func (st *State) ObserveMergeAttempt(refusals []problem.Notice) {
+	m := &st.Merge
+	m.Next = st.Now.Add(min(time.Second<<min(m.Attempts, 16), rereadPolls*st.Poll))
+	m.Attempts++
+	st.ScheduleAfter(m.Next.Sub(st.Now))
+	// The forge may need a moment to notice the check, so only a repeated refusal is reported.
+	reasons := rollout.ShortDigest(problem.Refusals(refusals))
+	if len(refusals) > 0 && reasons == m.Refused && reasons != m.Reported {
+		m.Reported = reasons
+		st.queueReply("**Applied, but not merged.** Assize keeps trying until the next push; you can also merge it yourself.\n\n" + report.GateRefusals(problem.Refusals(refusals)))
+	}
+	m.Refused = reasons
+}

@@ -1,0 +1,105 @@
+package flow
+
+import (
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/report/page"
+	"github.com/assize-iac/assize/internal/rollout"
+)
+
+// ListChecks returns the checks of the rollout's head, or nil if they must stay as they are.
+func (st *State) ListChecks() []forge.Check {
+	r := st.Rollout
+	if r.Stale && !st.PullRequest.Open {
+		return nil
+	}
+	plan, apply := r.CheckStates()
+	checks := []forge.Check{{Name: rollout.PlanCheck, State: plan, Title: r.Verdict}, {Name: rollout.ApplyCheck, State: apply, Title: r.Verdict}}
+	if plan == forge.Success {
+		checks[0].Title = "Planned " + page.Plural(len(r.Members), "stack")
+	} else if len(r.Diagnostics) > 0 {
+		checks[0].Title = errorTitle(r.Verdict, r.Diagnostics[0])
+	}
+	if plan != forge.Pending { // assize/apply can stay pending, and then shows no annotations
+		checks[0].Summary = report.RolloutHeading(r.Rollout)
+		annotateCheck(&checks[0], r)
+	}
+	return slices.Concat(checks, namedChecks(r.ReportedChecks()), st.stackChecks())
+}
+
+// CheckDigest identifies a check's content. The heading in the summary of assize/plan follows the
+// verdict, which is no reason to write it again.
+func CheckDigest(rolloutID string, c forge.Check) string {
+	if c.Name == rollout.PlanCheck {
+		c.Summary = ""
+	}
+	if len(c.Annotations) > 0 {
+		return rollout.ShortDigest(rolloutID, c.State, c.Title, c.Annotations)
+	}
+	return rollout.ShortDigest(rolloutID, c.State, c.Title, c.Summary)
+}
+
+// namedChecks returns one check per name. all is sorted by name.
+func namedChecks(all []v1.NamedCheck) (checks []forge.Check) {
+	for len(all) > 0 {
+		n := slices.IndexFunc(all, func(c v1.NamedCheck) bool { return c.Name != all[0].Name })
+		if n < 0 {
+			n = len(all)
+		}
+		c := forge.Check{Name: "assize/" + all[0].Name, State: forge.Success, Title: "No reported stack failed", Summary: report.CheckDetails(all[:n])}
+		if slices.ContainsFunc(all[:n], func(c v1.NamedCheck) bool { return c.Status == "fail" }) {
+			c.State, c.Title = forge.Failure, "A stack failed"
+		}
+		checks, all = append(checks, c), all[n:]
+	}
+	return checks
+}
+
+const stackChecksMax = 10 // per commit; one for every stack would use up the rate limit
+
+// stackChecks names the stacks that have failed. A check cannot be deleted, so it keeps
+// following its stack when the commit is planned again.
+func (st *State) stackChecks() (checks []forge.Check) {
+	r, s := st.Rollout, &st.Published
+	if s.Commit != r.Head {
+		s.Commit, s.Stacks = r.Head, nil
+	}
+	for _, key := range r.Keys(api.StackFailed, api.StackRefused, v1.StackUncertain) {
+		if len(s.Stacks) < stackChecksMax && !slices.Contains(s.Stacks, key) {
+			s.Stacks = append(s.Stacks, key)
+		}
+	}
+	for _, key := range s.Stacks {
+		c := forge.Check{Name: rollout.StackCheckPrefix + page.Clip(page.Visible(key), 200), State: forge.Failure, Title: "Failed"}
+		m := r.Member(key)
+		switch {
+		case r.Error != "":
+		case m == nil:
+			c.State, c.Title = forge.Success, "No longer affected"
+		case m.Is(v1.StackPending, v1.StackPlanning):
+			c.State, c.Title = forge.Pending, "Planning"
+		case m.Status.Good() || m.Is(api.StackApplying):
+			c.State, c.Title = forge.Success, "Planned"
+		case m.Is(api.StackRefused) && m.Unevaluated:
+			c.Title = "A policy or check has an error"
+		case m.Is(api.StackRefused) && m.OnlyChecks:
+			c.Title = "Denied by a check"
+		case m.Is(api.StackRefused):
+			c.Title = "Denied by policy"
+		default:
+			explainFailure(&c, m)
+		}
+		if m != nil {
+			c.URL = m.RunURL
+		}
+		checks = append(checks, c)
+	}
+	return checks
+}
+
+// VerbRewriteChecks tells a pull request that a sibling has changed, and may have overwritten its checks.
+const VerbRewriteChecks = "rewrite_checks"

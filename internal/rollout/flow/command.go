@@ -1,0 +1,165 @@
+package flow
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// A CommandEffect is what a command asks of the driver. At most one field is set.
+type CommandEffect struct {
+	Apply       *Command // for [State.DecideApply], once the gate has its facts
+	Unlock      *Unlock
+	Override    []*rollout.Member // whose runs go to [State.SelectOverrides]
+	ForceUnlock *rollout.Member   // whose live run goes to [State.DecideForceUnlock]
+}
+
+// An Unlock releases stacks.
+type Unlock struct{ Keys, applied []string }
+
+// RunCommand carries out a command as far as it can without the driver.
+func (st *State) RunCommand(c Command) (e CommandEffect) {
+	switch r := st.Rollout; {
+	case c.Verb == rollout.VerbHelp:
+		st.queueReply(helpText(c.Err))
+	case !st.resolveProject(&c):
+	case c.Verb == rollout.VerbApply:
+		e.Apply = &c
+	case r != nil && r.Status == v1.RolloutApplying:
+		st.refuseCommand(c, "an apply is in progress. Wait for it to end.")
+	case c.Verb == rollout.VerbApprove:
+		st.approveCommand(c)
+	case c.Verb == rollout.VerbUnlock:
+		e.Unlock = &Unlock{}
+		e.Unlock.Keys, _ = chooseKeys(st.HeldStacks(), c.Stacks)
+		e.Unlock.applied, _ = chooseKeys(st.appliedStacks(), c.Stacks)
+	case len(c.Stacks) > requestedMax:
+		st.refuseCommand(c, "name at most 100 stacks, or use a glob.")
+	case c.Verb == rollout.VerbOverride:
+		e.Override = st.overrideCommand(c)
+	case c.Verb == rollout.VerbForceUnlock:
+		e.ForceUnlock = st.forceUnlockCommand(c)
+	case c.Verb == rollout.VerbReset:
+		st.resetCommand(c)
+	case c.Operation.HasOptions() || c.Operation.EditsState():
+		st.operationCommand(c)
+	default:
+		st.planCommand(c)
+	}
+	return e
+}
+
+// RefuseUnevaluated answers the applies of a pass that has failed, and reports whether it had any.
+// Trying them again could apply long after they were asked for.
+func (st *State) RefuseUnevaluated(commands []Command) bool {
+	if !slices.ContainsFunc(commands, func(c Command) bool { return c.Verb == rollout.VerbApply }) {
+		return false
+	}
+	st.queueReply("**Apply refused:** the forge or the server could not be read, so the gate was not evaluated. Comment again later.")
+	return true
+}
+
+// auditOf returns a comment's unsaved audit entry. For other commands, changes to the result are lost.
+func (st *State) auditOf(c Command) *rollout.AuditedCommand {
+	if c.login == "" || c.audit >= len(st.Audit) {
+		return &rollout.AuditedCommand{}
+	}
+	return &st.Audit[c.audit]
+}
+
+// refuseCommand replies to a command that has no effect, and audits it as forbidden. reason is Markdown.
+func (st *State) refuseCommand(c Command, reason string) {
+	st.auditOf(c).Accepted = false
+	st.queueReply("**Command refused:** " + reason)
+}
+
+// explainError returns an error and its hint in Markdown. Both can quote a comment.
+func explainError(err error) string {
+	text := report.Code(err.Error())
+	if hint := problem.Hint(err); hint != "" {
+		text += " → " + report.Code(hint)
+	}
+	return text
+}
+
+// ConfirmUnlock replies to an unlock command once its stacks are released.
+func (st *State) ConfirmUnlock(u *Unlock) {
+	keys, applied := u.Keys, u.applied
+	reply := "Unlocked " + report.StackList(keys) + "."
+	if len(applied) > 0 && !st.PullRequest.Merged { // without the lock, closing gives no such warning
+		reply += " **This pull request has applied** " + report.StackList(applied) + ". Unless it is merged first, the next apply of these stacks may revert the changes."
+	}
+	st.queueReply(reply)
+	if r := st.Rollout; r != nil && r.Error != "" {
+		st.outdate(requested) // the lock may have been the cause
+	}
+}
+
+// requestReplan makes this pass start a new rollout, as a maintainer has asked for.
+func (st *State) requestReplan() {
+	st.ForkScanned = st.PullRequest.Head
+	st.outdate(requested)
+}
+
+// KnownKeys returns the stacks of the default branch and of all planned pull requests.
+func (st *State) KnownKeys() []string { return slices.Sorted(maps.Keys(st.Stacks)) }
+
+// projectKey looks for -w alone among the planned stacks, because every directory may have that workspace.
+func (st *State) projectKey(c Command) (string, error) {
+	switch project := c.Project; {
+	case len(c.Aliased) > 1:
+		return "", problem.New(api.Invalid, "-p %s matches several stacks: %s", project.Name, stack.Abbreviate(c.Aliased, 10)).WithHint("name them by key instead")
+	case len(c.Aliased) == 1:
+		return c.Aliased[0], nil
+	case project.Name+project.Directory == "" && st.Rollout != nil && len(st.Rollout.Members) > 0:
+		return project.Key(st.Rollout.Keys())
+	}
+	return c.Project.Key(st.KnownKeys())
+}
+
+// resolveProject replaces the flags of Atlantis with a key, or refuses the command.
+func (st *State) resolveProject(c *Command) bool {
+	if c.Project == (rollout.Project{}) {
+		return true
+	}
+	key, err := st.projectKey(*c)
+	if err != nil {
+		st.refuseCommand(*c, explainError(err))
+		return false
+	}
+	c.Stacks = []string{key}
+	st.auditOf(*c).Stacks = c.Stacks
+	return true
+}
+
+// chooseKeys returns the keys that match a pattern, or all of them if there is none, and the
+// patterns that match nothing.
+func chooseKeys(keys, patterns []string) (chosen, unknown []string) {
+	unknown = slices.DeleteFunc(slices.Clone(patterns), func(pattern string) bool {
+		return slices.ContainsFunc(keys, func(key string) bool { return stack.Selects(pattern, key) })
+	})
+	return slices.DeleteFunc(keys, func(key string) bool {
+		return len(patterns) > 0 && !slices.ContainsFunc(patterns, func(pattern string) bool { return stack.Selects(pattern, key) })
+	}), unknown
+}
+
+// currentStacks returns the planned stacks that a command names. It refuses the command if
+// there is no such stack, or if the plans are about to be replaced.
+func (st *State) currentStacks(c Command) (keys []string, ok bool) {
+	r := st.Rollout
+	if r == nil || r.Stale || r.Retired() || r.Head != st.PullRequest.Head {
+		st.refuseCommand(c, "the plans are out of date. Comment again when the new ones are ready.")
+		return nil, false
+	}
+	keys, unknown := chooseKeys(r.Keys(), c.Stacks)
+	if len(unknown) > 0 {
+		st.refuseCommand(c, "no planned stack matches "+report.StackList(unknown)+". To add a stack, comment `assize plan STACK`.")
+	}
+	return keys, len(unknown) == 0
+}

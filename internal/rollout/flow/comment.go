@@ -1,0 +1,136 @@
+package flow
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/rollout"
+)
+
+const (
+	commandsPerMinute = 10
+	commandAgeMax     = 24 * time.Hour
+	deniedRepliesMax  = 10 // per pull request
+	editRepliesMax    = 10 // per pull request
+	requestedMax      = 100
+)
+
+// A Command is a permitted request of a comment or the API.
+type Command struct {
+	rollout.Command
+	Account int64    // the forge's ID of login
+	Aliased []string // set by the driver: the keys whose alias on the default branch is Project.Name
+
+	login   string        // "" unless it is a comment
+	audit   int           // for a comment, its index in the pass's audited commands
+	unseen  []string      // stacks whose plans are newer than the comment
+	resumed *waitingApply // set if an earlier pass read it
+}
+
+// ReadCommands consumes the new commands, and returns the permitted ones.
+func (st *State) ReadCommands(comments []forge.Comment, users People, lastRead time.Time) (commands []Command) {
+	authorise := func(c rollout.Command, from forge.Comment) bool {
+		accepted := st.admitCommand(users, from)
+		st.Audit = append(st.Audit, rollout.AuditedCommand{Command: c, Login: from.Author, Accepted: accepted})
+		return accepted
+	}
+	for _, c := range st.Commands {
+		if c.Verb == VerbRewriteChecks {
+			st.Published.Checks = nil
+		} else if c.RerunBy == "" || authorise(c, forge.Comment{Author: c.RerunBy, Created: st.Now}) {
+			commands = append(commands, Command{Command: c})
+		}
+	}
+	st.Consumed, st.Published.Comment = len(st.Commands), findSticky(comments, st.Published.Comment, st.ownerMarker())
+	for _, comment := range comments {
+		isNew := comment.ID > st.LastComment
+		if !isNew && !comment.Edited {
+			continue
+		}
+		st.LastComment = max(st.LastComment, comment.ID)
+		c, ok := rollout.ParseCommand(comment.Body)
+		switch old := st.Now.Sub(comment.Created) > commandAgeMax; {
+		case !ok && isNew && !old:
+			st.replyToAtlantis(comment.Body)
+		case !ok || old && !isNew:
+		case isNew && st.predatesResume(comment.Created):
+			st.queueReply(restoredCommandReply)
+		case old:
+			st.queueReply("**Command ignored:** the server first read it after more than 24 hours. Comment again if you still want it.")
+		case comment.Edited:
+			st.replyToEdit(comment.ID)
+		case authorise(c, comment):
+			commands = append(commands, Command{
+				Command: c, login: comment.Author, Account: comment.AuthorID, audit: len(st.Audit) - 1,
+				unseen: st.plannedAfter(comment, lastRead),
+			})
+			if c.Verb == rollout.VerbPlan || c.Verb == rollout.VerbApply {
+				st.Accepted = append(st.Accepted, comment.ID)
+			}
+			if rollout.HasLaterCommand(comment.Body) {
+				st.queueReply("**Further commands ignored:** only a comment's first line is a command. Write one comment for each.")
+			}
+		}
+	}
+	return commands
+}
+
+// plannedAfter returns the stacks whose plans the author of a new comment cannot have seen.
+// The forge's clock may differ and has whole seconds, so it decides only for plans that an
+// earlier pass found since the comments were last read.
+func (st *State) plannedAfter(comment forge.Comment, lastRead time.Time) (keys []string) {
+	if st.Rollout == nil {
+		return nil
+	}
+	for _, m := range st.Rollout.Members {
+		later := m.PlanRead.After(lastRead) && m.PlanRead.Truncate(time.Second).After(comment.Created)
+		if m.HasPlan() && (later || slices.Contains(st.newPlans, m.Key)) {
+			keys = append(keys, m.Key)
+		}
+	}
+	return keys
+}
+
+// predatesPlans reports whether the comment is older than the plan of one of the stacks.
+func (c Command) predatesPlans(keys []string) bool {
+	return slices.ContainsFunc(c.unseen, func(key string) bool { return slices.Contains(keys, key) })
+}
+
+// replyToEdit replies once that edited comments are not run as commands, because other users can edit them.
+func (st *State) replyToEdit(id int64) {
+	if len(st.Edited) < editRepliesMax && !slices.Contains(st.Edited, id) {
+		st.Edited = append(st.Edited, id)
+		st.queueReply("**Edit ignored:** an edited comment is never a command. Write a new one.")
+	}
+}
+
+// replyToAtlantis points to Assize's commands only once, because Atlantis may still be running too.
+func (st *State) replyToAtlantis(body string) {
+	words := strings.Fields(strings.ToLower(body))
+	if st.AtlantisAnswered || len(words) < 2 || words[0] != "atlantis" || !slices.Contains([]string{"plan", "apply", "unlock", "import", "state", "help"}, words[1]) {
+		return
+	}
+	st.AtlantisAnswered = true
+	st.queueReply("**Command ignored:** it is addressed to Atlantis. To address Assize, start the comment with " + report.Code("assize "+words[1]) + ".")
+}
+
+// admitCommand checks the permission first, so that strangers cannot use up the rate limit.
+func (st *State) admitCommand(users People, c forge.Comment) bool {
+	switch {
+	case users.CanPush(c.Author):
+		st.Recent = append(slices.DeleteFunc(st.Recent, func(t time.Time) bool { return c.Created.Sub(t) >= time.Minute }), c.Created)
+		if len(st.Recent) == commandsPerMinute+1 {
+			st.queueReply("**Command refused:** a pull request accepts 10 commands a minute. Further ones are ignored until it has had fewer.")
+		}
+		return len(st.Recent) <= commandsPerMinute
+	case users.Err() != nil:
+		st.queueReply("**Command refused:** the forge did not confirm your permissions. Comment again later.")
+	case len(st.Denied) < deniedRepliesMax:
+		st.Denied = append(st.Denied, c.Author)
+		st.queueReply("**Command refused:** " + report.Code(c.Author) + " has no write access to this repository.")
+	}
+	return false
+}

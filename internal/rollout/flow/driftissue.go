@@ -1,0 +1,83 @@
+package flow
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/report/page"
+	"github.com/assize-iac/assize/internal/rollout"
+)
+
+const (
+	issuesPerPoll = 5  // leaves most of the hourly limit to pull requests
+	wholeCheck    = "" // the key of the issue about a check that planned no stack
+	checkFailed   = "failed"
+)
+
+type issue struct {
+	Number  int    `json:"number"`
+	Changes string `json:"changes"` // digest, or checkFailed
+}
+
+// An IssueUpdate is the desired content of the issue with a key.
+type IssueUpdate struct {
+	forge.Issue
+	key, changes string
+}
+
+func (st *State) issueUpdates() []IssueUpdate {
+	r := st.Rollout
+	updates := []IssueUpdate{{key: wholeCheck, changes: rollout.ShortDigest(r.Error),
+		Issue: forge.Issue{Title: "Drift check failed", Body: report.DriftCheckIssue(r.Rollout), Closed: r.Error == ""}}}
+	for _, m := range r.Members {
+		name := report.Code(page.Clip(m.Key, 150))
+		u := IssueUpdate{key: m.Key, changes: rollout.ShortDigest(m.Changes),
+			Issue: forge.Issue{Title: "Drift in " + name, Body: report.DriftIssue(r.Rollout, m.RolloutStack), Closed: m.Is(api.StackUnchanged)}}
+		if m.Is(api.StackFailed) {
+			u.Title, u.changes = "Drift check failed for "+name, checkFailed
+		}
+		if m.Is(api.StackUnchanged, api.StackDrifted, api.StackFailed) {
+			updates = append(updates, u)
+		}
+	}
+	for _, key := range slices.Sorted(maps.Keys(st.Published.Issues)) {
+		gone := r.Error == "" && r.Member(key) == nil && st.Stacks[key].LockedBy == 0
+		if gone && st.Published.Issues[key].Changes == checkFailed {
+			name := report.Code(page.Clip(key, 150))
+			updates = append(updates, IssueUpdate{key: key,
+				Issue: forge.Issue{Title: "Drift check failed for " + name, Body: name + " is no longer a stack.\n", Closed: true}})
+		}
+	}
+	return updates
+}
+
+// SelectIssueUpdates returns the issues to write now. ignored are the keys whose drift is to be ignored.
+func (st *State) SelectIssueUpdates(ignored []string) (updates []IssueUpdate) {
+	for _, u := range st.issueUpdates() {
+		known := st.Published.Issues[u.key]
+		switch u.Number = known.Number; {
+		case u.Closed && known.Number == 0:
+		case !u.Closed && (!st.Rollout.Rules.DriftIssues || known.Changes == u.changes):
+		case !u.Closed && u.changes != checkFailed && slices.Contains(ignored, u.key):
+		case len(updates) == issuesPerPoll:
+			st.ScheduleAfter(st.Poll)
+		default:
+			updates = append(updates, u)
+		}
+	}
+	return updates
+}
+
+// ObserveIssue notes that an issue has been written, or is gone from the forge.
+func (st *State) ObserveIssue(u IssueUpdate, gone bool) {
+	if st.Published.Issues == nil {
+		st.Published.Issues = map[string]issue{}
+	}
+	st.Published.Issues[u.key] = issue{u.Number, u.changes}
+	if gone || u.Closed {
+		delete(st.Published.Issues, u.key)
+	}
+}

@@ -1,0 +1,175 @@
+package flow
+
+import (
+	"slices"
+	"time"
+
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// An Apply has passed the gate. The driver tries to lock its stacks, and then calls [State.StartApply].
+type Apply struct {
+	Selected []string
+
+	requester string
+	keepOpen  bool
+	ofMerge   bool
+	request   *rollout.PushRequest // for a branch
+}
+
+// CheckGate evaluates the review layer, and the whole gate for an apply in progress. It returns
+// the merge's apply when that is due.
+func (st *State) CheckGate(facts ReviewFacts, users People) (*Apply, error) {
+	r := st.Rollout
+	st.observeReviewFacts(facts, users)
+	st.releasePlans()
+	r.Reviews = st.reviewRefusals(users, nil)
+	var refusals []problem.Notice
+	if r.Selected != nil {
+		refusals = slices.Concat(r.RequesterRefusals(users, r.AppliedBy, r.Selected), st.reviewRefusals(users, r.Selected), r.StackRefusals())
+	}
+	if users.Err() != nil {
+		return nil, users.Err()
+	}
+	st.haltApply(refusals)
+
+	if !st.MergeApply || r.Busy() || r.Stale || slices.ContainsFunc(r.Members, func(m *rollout.Member) bool { return m.LockedBy != 0 }) {
+		return nil, nil
+	}
+	a, err := st.decideMergeApply(users)
+	st.MergeApply = a != nil || err != nil
+	return a, err
+}
+
+// haltApply stops the apply in progress if there is a reason.
+func (st *State) haltApply(refusals []problem.Notice) {
+	if len(refusals) > 0 && st.Rollout.Selected != nil {
+		st.Rollout.Selected = nil
+		st.queueReply("**Apply stopped.**\n\n" + report.GateRefusals(problem.Refusals(refusals)))
+	}
+}
+
+// DecideApply answers an apply command. It returns nil unless the gate allows it.
+func (st *State) DecideApply(c Command, users People) (*Apply, error) {
+	if st.endWait(c) || st.refuseLinkedApply(c) {
+		return nil, nil
+	}
+	r, pr := st.Rollout, st.PullRequest
+	selected, unknown := chooseKeys(r.OwnKeys(), c.Stacks)
+	switch {
+	case r.Rules.OnMerge && !pr.Merged:
+		st.queueReply("**Apply refused:** this repository applies on merge (`apply.mode: on_merge`).")
+		return nil, nil
+	case len(unknown) > 0:
+		st.queueReply("**Apply refused:** no planned stack matches " + report.StackList(unknown) + ".")
+		return nil, nil
+	case !r.Busy() && len(r.StackRefusals()) == 0 && len(r.Unapplied()) == 0:
+		st.queueReply("There is nothing to apply.")
+		return nil, nil
+	}
+	refusals := r.ReaderRefusals(selected, c.Stacks)
+	if pr.Open && pr.Mergeable == nil {
+		refusals = append(refusals, problem.Notice{What: rollout.LayerReview, Message: "the forge has not checked for conflicts yet", Hint: "comment again"})
+	}
+	if slices.ContainsFunc(r.Held(), func(key string) bool { return slices.Contains(selected, key) }) {
+		refusals = append(refusals, problem.Notice{What: rollout.LayerPlan, Message: "planning waits for an approval or for `assize plan`", Hint: "follow the next step in Assize's comment"})
+	}
+	if st.Diverged {
+		refusals = append(refusals, problem.Notice{What: rollout.LayerPlan, Message: "a plan has changed since the comment", Hint: "review the difference"})
+	} else if c.predatesPlans(selected) {
+		refusals = append(refusals, problem.Notice{What: rollout.LayerPlan, Message: "the comment was written before the plans were ready", Hint: "review them, then comment again"})
+	}
+
+	refusals = st.applyRefusals(users, c.login, selected, refusals)
+	if users.Err() != nil || st.waitForChecks(c, selected, refusals) {
+		return nil, users.Err()
+	}
+	if c.KeepOpen {
+		st.Merge = pendingMerge{}
+	}
+	return st.admitApply(&Apply{Selected: selected, requester: c.login, keepOpen: c.KeepOpen}, refusals), nil
+}
+
+func (st *State) decideMergeApply(users People) (*Apply, error) {
+	r := st.Rollout
+	if len(r.StackRefusals())+len(r.Unapplied()) == 0 {
+		return nil, nil
+	}
+
+	var refusals []problem.Notice
+	if st.Approved == "" || slices.ContainsFunc(r.Members, func(m *rollout.Member) bool { return m.SinceApproval != "" }) {
+		refusals = []problem.Notice{{What: rollout.LayerPlan, Message: "these plans differ from those before the merge", Hint: "review them, then comment `assize apply`"}}
+	}
+	if st.predatesResume(st.PullRequest.MergedAt) {
+		refusals = append(refusals, restoredRefusal())
+	}
+
+	a := &Apply{Selected: r.OwnKeys(), requester: st.PullRequest.MergedBy, ofMerge: true}
+	if refusals = st.applyRefusals(users, a.requester, a.Selected, refusals); users.Err() != nil {
+		return nil, users.Err()
+	}
+	return st.admitApply(a, refusals), nil
+}
+
+// applyRefusals evaluates all five layers of the gate.
+func (st *State) applyRefusals(users People, login string, selected []string, more []problem.Notice) []problem.Notice {
+	r := st.Rollout
+	return slices.Concat(r.RequesterRefusals(users, login, selected), r.SelfApprovalRefusals(users, st.Consent, login, st.review.approvers, selected),
+		st.reviewRefusals(users, selected), more, r.StartRefusals(selected), r.StackRefusalsFor(selected))
+}
+
+// admitApply returns a, or answers with the refusals and returns nil.
+func (st *State) admitApply(a *Apply, refusals []problem.Notice) *Apply {
+	if a.request != nil {
+		st.Rollout.Refusals = refusals
+		defer st.RedirectReplies(a.request)
+	}
+	if len(refusals) == 0 {
+		return a
+	}
+	st.queueReply("**Apply refused.**\n\n" + report.GateRefusals(problem.Refusals(refusals)))
+	return nil
+}
+
+// StartApply starts an apply, unless another subject has got its locks first. A merge then tries again.
+func (st *State) StartApply(a *Apply, locked bool) {
+	r := st.Rollout
+	if !locked {
+		st.ScheduleAfter(time.Second)
+		if !a.ofMerge {
+			st.admitApply(a, []problem.Notice{{What: rollout.LayerLock, Message: "another pull request has just locked these stacks", Hint: "they are planned again on release"}})
+		}
+		return
+	}
+
+	r.Selected, r.AppliedBy = a.Selected, a.requester
+	st.MergeApply = st.MergeApply && !a.ofMerge
+	if a.request != nil {
+		st.Push.Requester = a.request
+	} else if r.Rules.AutoMerge != "" && !a.keepOpen {
+		st.Merge = pendingMerge{Head: r.Head}
+	}
+	r.Settle()
+}
+
+// refuseLinkedApply rejects an apply command that selects nothing but linked stacks. Write access to the
+// repository does not grant permission to apply those.
+func (st *State) refuseLinkedApply(c Command) (refused bool) {
+	r := st.Rollout
+	own, _ := chooseKeys(r.OwnKeys(), c.Stacks)
+	var linked []string
+	for _, m := range r.Members {
+		named := slices.ContainsFunc(c.Stacks, func(pattern string) bool { return pattern == m.StackName || stack.Selects(pattern, m.Key) })
+		if m.Linked && (named || len(c.Stacks) == 0) {
+			linked = append(linked, m.Key)
+		}
+	}
+	if len(own) > 0 || len(linked) == 0 {
+		return false
+	}
+	st.queueReply("**Apply refused:** linked stacks run after the merge: " + report.StackList(linked) + ".")
+	return true
+}

@@ -1,0 +1,95 @@
+package flow
+
+import (
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/run"
+)
+
+// AdoptRollout makes r the subject's rollout.
+func (st *State) AdoptRollout(r *rollout.Remote, id, url string) {
+	r.ID, r.URL, r.Kind, r.Created = id, url, st.Kind, st.Now.UTC()
+	r.Repository, r.RepositoryName = st.Repository.ID, st.Repository.Name
+	r.Branch, r.EnvironmentBranch = st.branchOf(r), r.EnvBranch.Name
+	for _, m := range r.Members {
+		m.Unlocks, m.Starters = st.Stacks[m.Key].Unlocks, st.startersOf(m)
+	}
+
+	st.Rollout, st.SavedStatus, st.Propagated = r, "", 0
+	st.ForceUnlocks, st.Starter, st.TakeoverAllowed = nil, nil, false
+	if st.Kind == v1.RolloutPullRequest {
+		r.Head = st.PullRequest.Head
+		st.describePullRequest()
+	}
+}
+
+// StopRollout keeps the rollout from starting more runs. It reports false if there is none to end.
+func (st *State) StopRollout(status string) bool {
+	r := st.Rollout
+	if r == nil || r.Retired() {
+		return false
+	}
+	if r.Selected != nil && len(r.Unapplied()) > 0 {
+		st.queueReply("**Apply stopped:** the rollout was " + status + ". Running applies finish, and no others start.")
+	}
+	r.Selected = nil
+	st.outdate(replaced)
+	return true
+}
+
+// EndRollout follows [State.StopRollout]. It reports false while an apply is running, because
+// interrupting that could lose state.
+func (st *State) EndRollout(status string) bool {
+	r := st.Rollout
+	if len(r.Keys(api.StackApplying)) > 0 {
+		return false
+	}
+
+	if r.Status != v1.RolloutApplied && (r.Busy() || r.Appliable()) {
+		r.Status = status
+	}
+	for _, m := range r.Members {
+		m.Waiting = ""
+		if m.Is(v1.StackPending, v1.StackPlanning) {
+			m.Status = api.StackSkipped
+		}
+	}
+	return true
+}
+
+// branchOf returns the branch that a rollout's commit was read from.
+func (st *State) branchOf(r *rollout.Remote) string {
+	switch {
+	case st.Kind == v1.RolloutMergeGroup:
+		return strings.TrimPrefix(st.Subject, v1.RolloutMergeGroup+"/refs/heads/")
+	case st.Kind == v1.RolloutPullRequest && r.Commit == st.PullRequest.Head:
+		return st.PullRequest.Branch
+	}
+	return r.BaseBranch(st.DefaultBranch)
+}
+
+// NoteStarter remembers who asked for the next rollout, which may begin in a later pass.
+func (st *State) NoteStarter() {
+	if st.Rollout != nil && st.Rollout.Status == v1.RolloutApplying {
+		return // the request is refused
+	}
+	for _, c := range st.Commands {
+		if c.By != nil && c.Push == nil {
+			st.Starter = c.By
+		}
+	}
+}
+
+// startersOf returns the users who asked for a stack's plan, the latest one last.
+func (st *State) startersOf(m *rollout.Member) (all []run.Actor) {
+	if pending := st.Push.Pending[m.Key]; pending != nil && pending.Requested && pending.By != nil {
+		all = append(all, *pending.By)
+	}
+	if st.Starter != nil {
+		all = append(all, *st.Starter)
+	}
+	return all
+}

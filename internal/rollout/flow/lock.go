@@ -1,0 +1,76 @@
+package flow
+
+import (
+	"slices"
+
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// LockHolder returns the number under which the subject locks stacks.
+func (st *State) LockHolder() int {
+	if st.Kind == v1.RolloutPush {
+		return v1.HeldByDefaultBranch
+	}
+	return st.PullRequest.Number
+}
+
+// mayApply reports whether the subject may still take locks.
+func (st *State) mayApply() bool {
+	return st.PullRequest.Open || st.MergeApply || len(st.Push.Pending) > 0
+}
+
+// HeldStacks returns the keys of the stacks that the pull request has locked.
+func (st *State) HeldStacks() (keys []string) {
+	for key, s := range st.Stacks {
+		if st.Kind == v1.RolloutPush && (st.Rollout == nil || st.Rollout.Member(key) == nil) {
+			continue // all branches lock under one number
+		}
+		if s.LockedBy != 0 && s.LockedBy == st.LockHolder() {
+			keys = append(keys, key)
+		}
+	}
+	slices.Sort(keys)
+	return keys
+}
+
+// appliedStacks returns the held stacks whose infrastructure it may have changed.
+func (st *State) appliedStacks() []string {
+	return slices.DeleteFunc(st.HeldStacks(), func(key string) bool { return !st.Stacks[key].Applied })
+}
+
+// noteEarlierApplies tells a new rollout what the pull request has applied, which its plans no longer show.
+func (st *State) noteEarlierApplies(r *rollout.Remote) {
+	if r.AppliedBefore = st.appliedStacks(); len(r.AppliedBefore) > 0 {
+		r.Warnings = append(r.Warnings, "this pull request has already applied changes to "+stack.Abbreviate(r.AppliedBefore, 10)+"; these plans show only what is left")
+	}
+}
+
+// UnappliedLocks returns the held stacks that a new rollout has no claim to.
+func (st *State) UnappliedLocks() []string {
+	return slices.DeleteFunc(st.HeldStacks(), func(key string) bool { return st.Stacks[key].Applied })
+}
+
+// FinishedLocks returns the held stacks that no merge has to be awaited for.
+func (st *State) FinishedLocks() []string {
+	if st.Rollout.Busy() || !st.PullRequest.Merged && st.Kind != v1.RolloutPush {
+		return nil
+	}
+	return st.HeldStacks()
+}
+
+// ObserveUnlock notes that the subject has released stacks.
+func (st *State) ObserveUnlock(keys []string) {
+	for _, key := range keys {
+		s := st.Stacks[key]
+		if s.Applied && st.Kind == v1.RolloutPullRequest && !st.PullRequest.Merged { // a later revert must still be planned
+			st.setRequested(append(st.Requested, key))
+		}
+		s.LockedBy, s.Applied, s.Unlocks = 0, false, s.Unlocks+1
+		st.Stacks[key] = s
+		if st.Rollout != nil && st.Rollout.Member(key) != nil {
+			st.Rollout.Member(key).Unlocks = s.Unlocks // its own plans still hold
+		}
+	}
+}

@@ -1,0 +1,55 @@
+package flow
+
+import (
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/rollout"
+)
+
+const closedReply = "This pull request is closed. Open another one to plan or apply."
+
+// ForwardCommands answers the commands of an ended pull request. It returns those for its base
+// branch's subject, which plans what the merge left unapplied.
+func (st *State) ForwardCommands(commands []Command) (forwarded []rollout.Command) {
+	for _, c := range commands {
+		if c.Verb == rollout.VerbApprove && st.MergedSubject() != "" {
+			st.refuseCommand(c, "this pull request does not apply on merge. To approve the plans of its base branch, run `assize rollout approve ROLLOUT`.")
+			continue
+		}
+		plain := (c.Verb == rollout.VerbPlan || c.Verb == rollout.VerbApply) && !c.Operation.HasOptions()
+		if st.MergedSubject() == "" || c.login == "" || !plain {
+			st.queueReply(st.describeClosed())
+			continue
+		}
+		if st.resolveProject(&c) {
+			c.Push = &rollout.PushRequest{PullRequest: st.PullRequest.Number, Login: c.login}
+			forwarded = append(forwarded, c.Command)
+		}
+	}
+	return forwarded
+}
+
+func (st *State) describeClosed() string {
+	if st.MergedSubject() != "" {
+		return "This pull request is closed. Only a plain `assize plan` or `assize apply` works here, for what the merge left unapplied. For anything else, open another one."
+	}
+	return closedReply
+}
+
+// MergedSubject returns the subject that plans what the pull request's merge has left unapplied,
+// or "". In doubt it is the default branch's: a pull request that was never planned does not know that name.
+func (st *State) MergedSubject() string {
+	switch pr := st.PullRequest; {
+	case !pr.Merged:
+		return ""
+	case st.DefaultBranch == "" || pr.Base == st.DefaultBranch:
+		return v1.RolloutPush
+	case pr.Base == st.EnvBase || st.Rollout != nil && pr.Base == st.Rollout.EnvBranch.Name:
+		return PushSubject(pr.Base)
+	}
+	return ""
+}
+
+// HandsOver reports whether a merged pull request has nothing left to do, so that its base branch's subject can go on.
+func (st *State) HandsOver() bool {
+	return st.MergedSubject() != "" && !st.MergeApply && (st.Rollout == nil || !st.Rollout.Busy())
+}

@@ -1,0 +1,300 @@
+package flow
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// A pendingOperation applies to every plan of a stack until it is applied or withdrawn
+// (docs/reference/comment-commands.md#operations).
+type pendingOperation struct {
+	api.Operation
+	Destroyed bool `json:"destroyed,omitempty"` // the whole stack has been
+
+	Unknown []string `json:"unknown,omitempty"` // as in [run.PartialOperation]
+}
+
+// planCommand adds the named stacks and plans them without options. Without names it does
+// that for all stacks, and drops those that were named earlier.
+func (st *State) planCommand(c Command) {
+	if c.login == "" { // a button repeats the plans as they are
+		st.requestReplan()
+		return
+	}
+	// A misspelt name is reported only until the next command.
+	requested := slices.DeleteFunc(slices.Clone(st.Requested), func(pattern string) bool {
+		return st.Rollout != nil && st.Rollout.Warns(rollout.NoMatch, pattern)
+	})
+	requested = append(requested, c.Stacks...)
+	if !st.checkRequested(c, requested) {
+		return
+	}
+	notes := st.dropOptions(c.Stacks)
+	if len(c.Stacks) == 0 {
+		dropped := slices.DeleteFunc(slices.Clone(requested), func(pattern string) bool { return !st.isOnlyRequested(pattern) })
+		if len(dropped) > 0 {
+			notes = append(notes, "Planning without the stacks that were only named: "+report.StackList(dropped)+". Name them again to keep them.")
+		}
+		requested = nil
+	}
+	st.setRequested(requested)
+	if r := st.Rollout; len(notes) == 0 && len(st.Requested) == 0 && r != nil && len(r.Members) == 0 && st.Published.Comment == 0 {
+		notes = append(notes, "Looking for affected stacks again. To plan a stack that this pull request does not affect, name it: `assize plan STACK`.")
+	}
+	if len(notes) > 0 {
+		st.queueReply(strings.Join(notes, "\n\n"))
+	}
+	st.requestReplan()
+}
+
+// isOnlyRequested reports whether a name is the only reason to plan one of the stacks.
+func (st *State) isOnlyRequested(pattern string) bool {
+	r, kept := st.Rollout, slices.Concat(st.operationKeys(), st.appliedStacks())
+	if r == nil || r.Stale || r.Error != "" {
+		return !slices.Contains(kept, pattern)
+	}
+	return slices.ContainsFunc(r.Members, func(m *rollout.Member) bool {
+		return stack.Selects(pattern, m.Key) && !slices.Contains(kept, m.Key) && slices.Equal(m.Reasons, []api.Reason{api.ReasonRequested})
+	})
+}
+
+// checkRequested refuses a command that would leave too many names.
+func (st *State) checkRequested(c Command, requested []string) bool {
+	if len(slices.Compact(slices.Sorted(slices.Values(requested)))) <= requestedMax {
+		return true
+	}
+	st.refuseCommand(c, "a pull request can name at most 100 stacks. Plan a glob instead, or comment `assize reset`.")
+	return false
+}
+
+// setRequested stores the names to plan, which always include the stacks with operations.
+func (st *State) setRequested(names []string) {
+	st.Requested = slices.Compact(slices.Sorted(slices.Values(slices.Concat(names, st.operationKeys()))))
+}
+
+func (st *State) operationKeys() []string { return slices.Sorted(maps.Keys(st.Operations)) }
+
+// dropOptions removes -target, -replace and -destroy from the matching stacks, and returns notes for the reply. A
+// deleted stack can only have a destroy plan.
+func (st *State) dropOptions(patterns []string) (notes []string) {
+	keys, _ := chooseKeys(st.operationKeys(), patterns)
+	var dropped []string
+	for _, key := range keys {
+		o := st.Operations[key]
+		if !o.HasOptions() || o.BaseCommit != "" && o.DestroysAll() {
+			continue
+		}
+		o.Targets, o.Replace, o.Destroy, o.Destroyed = nil, nil, false, false
+		st.setOperation(key, o)
+		dropped = append(dropped, key)
+	}
+	if len(dropped) == 0 {
+		return nil
+	}
+	st.voidApprovals()
+	return []string{"Planning " + report.StackList(dropped) + " without the earlier options. Earlier approvals no longer count."}
+}
+
+func (st *State) setOperation(key string, o pendingOperation) {
+	if st.Operations == nil {
+		st.Operations = map[string]pendingOperation{}
+	}
+	st.Operations[key] = o
+	if len(o.Parts()) == 0 {
+		delete(st.Operations, key)
+	}
+}
+
+// operationCommand adds a command's options, import or removals to the stacks that it names.
+func (st *State) operationCommand(c Command) {
+	// A directory such as example.com reads like an address.
+	if remove := c.Operation.Remove; len(c.Stacks) == 0 && len(remove) > 1 && slices.Contains(st.KnownKeys(), remove[0]) {
+		c.Stacks, c.Operation.Remove = remove[:1], remove[1:]
+	}
+	keys, err := st.operationStacks(c)
+	if err != nil {
+		st.refuseCommand(c, explainError(err))
+		return
+	}
+	changed := map[string]pendingOperation{}
+	for _, key := range keys {
+		changed[key] = addOperation(st.Operations[key], c)
+		if err := run.ValidateOperation(changed[key].Operation); err != nil {
+			st.refuseCommand(c, explainError(err)+" To withdraw the earlier operations, comment "+report.Code("assize reset "+key)+".")
+			return
+		}
+	}
+	if !st.checkRequested(c, slices.Concat(st.Requested, keys)) {
+		return
+	}
+	for key, o := range changed {
+		st.setOperation(key, o)
+	}
+	st.auditOf(c).Stacks = keys
+	st.setRequested(st.Requested)
+	st.voidApprovals()
+	st.requestReplan()
+	st.queueReply("Planning " + report.StackList(keys) + " with " + report.Operation(c.Operation) +
+		". Nothing changes until the plan is applied, and earlier approvals no longer count. To withdraw it, comment `assize reset`.")
+}
+
+// operationStacks returns the keys that an operation is for. Its patterns are matched only
+// now, so that a later push cannot extend a destroy.
+func (st *State) operationStacks(c Command) ([]string, error) {
+	r := st.Rollout
+	switch {
+	case st.PullRequest.Merged:
+		return nil, problem.New(api.Refused, "nobody can review an operation on a merged pull request").WithHint("open another one")
+	case r != nil && r.Rules.OnMerge && len(c.Operation.Targets) > 0:
+		return nil, problem.New(api.Refused, "with apply.mode: on_merge, -target would leave merged changes unapplied").WithHint("split the pull request instead")
+	}
+	keys, err := st.namedStacks(c)
+	if err == nil {
+		keys, err = st.narrowOperation(c, keys)
+	}
+	if err == nil && len(keys) > 1 && len(c.Operation.Imports) > 0 {
+		return nil, problem.New(api.Invalid, "an import is for one stack, but %d match", len(keys)).WithHint("name one by its key, such as %s", keys[0])
+	}
+	return keys, err
+}
+
+// narrowOperation drops the keys that a name matches without meaning them: the stacks of
+// other branches, and the instances that replace a removed stack with the directory's key.
+func (st *State) narrowOperation(c Command, keys []string) ([]string, error) {
+	r := st.Rollout
+	if r == nil || len(c.Stacks) == 0 {
+		return keys, nil
+	}
+	own := slices.DeleteFunc(slices.Clone(keys), func(key string) bool { return st.otherBranchOf(r, key) != "" })
+	if len(own) == 0 {
+		branch := st.otherBranchOf(r, keys[0])
+		return nil, problem.New(api.Refused, "%s is applied from the branch %s", keys[0], branch).WithHint("comment on a pull request into %s", branch)
+	}
+	meant := slices.DeleteFunc(own, func(key string) bool {
+		return !slices.ContainsFunc(c.Stacks, func(name string) bool {
+			if c.Operation.Destroy && slices.Contains(r.Replaced, name) {
+				return key == name
+			}
+			return stack.Selects(name, key)
+		})
+	})
+	if len(meant) == 0 {
+		return nil, problem.New(api.NotFound, "the server has no state of the removed stack %.200q", c.Stacks[0]).WithHint("to destroy an instance, name it by its key")
+	}
+	return meant, nil
+}
+
+// namedStacks returns the keys that a command names, or else the only planned stack.
+func (st *State) namedStacks(c Command) ([]string, error) {
+	if len(c.Stacks) == 0 {
+		if r := st.Rollout; r != nil && len(r.Members) == 1 && r.Head == st.PullRequest.Head {
+			return r.Keys(), nil
+		}
+		return nil, problem.New(api.Invalid, "the command names no stack, and the pull request does not plan exactly one").WithHint("add the stack's key; see assize help")
+	}
+	keys, unknown := chooseKeys(st.KnownKeys(), c.Stacks)
+	if len(unknown) > 0 {
+		return nil, problem.New(api.NotFound, "no stack matches %.200q", unknown[0]).WithHint("check the key; a new stack is known once it has been planned")
+	}
+	return keys, nil
+}
+
+// addOperation returns o with a command's parts. Options replace the earlier ones, as on a
+// command line. Imports and removals add up.
+func addOperation(o pendingOperation, c Command) pendingOperation {
+	add := c.Operation
+	if add.HasOptions() {
+		o.Targets, o.Replace, o.Destroy, o.Destroyed = add.Targets, add.Replace, add.Destroy, false
+		if !o.EditsState() {
+			o.RequestedBy = nil
+		}
+	}
+	o.Operation = mergeStateEdits(o.Operation, add)
+	if !o.HasRequester(c.login) {
+		o.RequestedBy = append(slices.Clone(o.RequestedBy), c.login)
+	}
+	return o
+}
+
+// mergeStateEdits returns o with the imports and removals of add, and with their requesters.
+func mergeStateEdits(o, add api.Operation) api.Operation {
+	for _, i := range add.Imports {
+		others := slices.DeleteFunc(slices.Clone(o.Imports), func(earlier api.Import) bool { return earlier.Address == i.Address })
+		o.Imports = append(others, i)
+	}
+	o.Remove = rollout.Union(o.Remove, add.Remove)
+	if len(add.RequestedBy) > 0 {
+		o.RequestedBy = rollout.Union(o.RequestedBy, add.RequestedBy)
+	}
+	return o
+}
+
+// resetCommand withdraws the operations and names that match.
+func (st *State) resetCommand(c Command) {
+	if st.declineEdits(c.Stacks) {
+		return
+	}
+	keys, _ := chooseKeys(st.operationKeys(), c.Stacks)
+	names, _ := chooseKeys(slices.Clone(st.Requested), c.Stacks)
+	if len(names)+len(keys) == 0 {
+		st.queueReply("There is nothing to withdraw. The named stacks are: " + report.StackList(st.Requested) + ".")
+		return
+	}
+	for _, key := range keys {
+		delete(st.Operations, key)
+		st.voidApprovals()
+	}
+	st.setRequested(slices.DeleteFunc(st.Requested, func(name string) bool { return slices.Contains(names, name) }))
+	st.requestReplan()
+	st.queueReply("Withdrew the requests for " + report.StackList(names) + ". Planning again.")
+}
+
+// CompleteOperations forgets what has been applied, so that the next plan does not replace
+// a resource again. After a targeted apply, it asks for the plan of everything else.
+func (st *State) CompleteOperations() {
+	r := st.Rollout
+	if r == nil || r.Retired() {
+		return
+	}
+	var targeted []string
+	for _, m := range r.Members {
+		if o, pending := st.Operations[m.Key]; pending && m.Partial != nil && !m.OperationDone {
+			m.OperationDone = true
+			o.Operation, o.Unknown = m.Partial.Deduct(o.Operation), rollout.Union(o.Unknown, m.Partial.Unknown)
+			st.setOperation(m.Key, o)
+		}
+		if m.Operation == nil || !m.Is(api.StackApplied) {
+			continue
+		}
+		if m.Targeted() {
+			targeted = append(targeted, m.Key)
+		}
+		o, pending := st.Operations[m.Key]
+		if m.OperationDone || !pending {
+			continue
+		}
+		m.OperationDone = true
+		switch {
+		case o.DestroysAll():
+			o.Destroyed = true
+		case m.Targeted(): // which may have left out imports and removals; they are safe to repeat
+			o.Targets, o.Replace, o.Destroy, o.Unknown = nil, nil, false, nil
+		default:
+			o = pendingOperation{}
+		}
+		st.setOperation(m.Key, o)
+	}
+	if len(targeted) > 0 && !r.Stale && !r.Busy() && r.Status != v1.RolloutFailed && st.PullRequest.Open {
+		st.outdate(targetsApplied)
+		st.queueReply("**Applied the targets in** " + report.StackList(targeted) + ". Planning again without `-target`, to show what is left.")
+	}
+}

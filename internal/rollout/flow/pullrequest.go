@@ -1,0 +1,152 @@
+package flow
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/rollout"
+)
+
+// Not every event changes a pull request's update time, so it is also read every so many polls.
+const rereadPolls = 15
+
+func (st *State) rereadInterval() time.Duration {
+	if st.ChecksBlock || st.Waiting != nil {
+		return st.Poll
+	}
+	return rereadPolls * st.Poll
+}
+
+// NeedsForge is false for mere progress of plans, which would use up the rate limit.
+func (st *State) NeedsForge() bool {
+	r := st.Rollout
+	if r == nil || r.Stale || st.Hinted || st.Diverged || st.Now.Sub(st.Read) >= st.rereadInterval() {
+		return true
+	}
+	if st.awaitsMerge() && !st.Now.Before(st.Merge.Next) {
+		return true
+	}
+	if !r.Busy() && st.SavedStatus != r.Status { // the verdict needs current reviews and conflicts
+		return true
+	}
+	replan, apply := r.NextApplies()
+	return len(replan)+len(apply) > 0 || st.MergeApply && !r.Busy()
+}
+
+func (st *State) describePullRequest() {
+	if st.Rollout != nil {
+		pr := st.PullRequest
+		st.Rollout.PullRequest = &v1.PullRequest{Number: pr.Number, Title: pr.Title, URL: pr.URL, Author: pr.Author, Merged: pr.Merged}
+	}
+}
+
+func (st *State) UnscannedFork() bool {
+	return st.PullRequest.Fork && !st.PullRequest.Merged && st.ForkScanned != st.PullRequest.Head
+}
+
+// HasApplyBase reports whether stacks are applied from the pull request's base branch.
+func (st *State) HasApplyBase() bool {
+	return st.PullRequest.Base == cmp.Or(st.EnvBranch.Name, st.DefaultBranch)
+}
+
+// ScheduleReread keeps reading a pull request for as long as it can lead to an apply.
+func (st *State) ScheduleReread() {
+	if st.PullRequest.Open || st.MergeApply || st.Waiting != nil {
+		st.ScheduleAfter(st.rereadInterval())
+	}
+}
+
+// ObservePullRequest takes the forge's view, and returns the time of the last one.
+func (st *State) ObservePullRequest(pr forge.PullRequest) (lastRead time.Time) {
+	lastRead = st.Read
+	st.PullRequest, st.Read = pr, st.Now
+	st.describePullRequest()
+	return lastRead
+}
+
+// IsNewlyMerged reports whether [State.ObserveMerge] is due.
+func (st *State) IsNewlyMerged() bool { return st.PullRequest.Merged && !st.MergeSeen }
+
+// ObserveMerge asks for the merge's apply, unless the repository is known to apply before it.
+func (st *State) ObserveMerge() {
+	r := st.Rollout
+	st.MergeSeen, st.MergeApply = true, r == nil || r.Error != "" || r.Rules.OnMerge
+	st.acceptMergedPlans()
+	if st.comparedWithOwnMerge() {
+		st.outdate(baseChanged)
+	}
+}
+
+// HasEnded reports whether the pull request can no longer plan or apply.
+func (st *State) HasEnded() bool {
+	pr, r := st.PullRequest, st.Rollout
+	takesCommands := pr.Merged && r != nil && r.Rules.OnMerge && r.Status != v1.RolloutClosed
+	return !pr.Open && !st.MergeApply && !takesCommands
+}
+
+// OnlyDisplays reports whether the pass can neither plan, apply nor merge if the default branch is unchanged.
+func (st *State) OnlyDisplays(applies []Command) bool {
+	pr, r := st.PullRequest, st.Rollout
+	return r != nil && !r.Stale && r.Head == pr.Head && r.Selected == nil && len(applies) == 0 && pr.Open && pr.Base == st.DefaultBranch &&
+		r.EnvBranch.Name == "" && !st.awaitsMerge() && r.Links == st.Links
+}
+
+// FollowsCommits reports whether the rollout must be kept up to date. After the merge, it changes only when someone asks for it.
+func (st *State) FollowsCommits(applies []Command) bool {
+	return st.PullRequest.Open || st.MergeApply || st.Rollout.Stale || len(applies) > 0 && !st.Rollout.Busy()
+}
+
+// A Transition is what becomes of a pull request's rollout.
+type Transition int
+
+// The transitions.
+const (
+	Keep Transition = iota
+	Supersede
+	Close
+)
+
+// DecideTransition completes next, a new resolution of the pull request, and compares it with the rollout.
+func (st *State) DecideTransition(next *rollout.Remote, f Freshness) Transition {
+	st.inheritEdits(next)
+	st.noteEarlierApplies(next)
+	if st.PullRequest.Merged {
+		if !next.Rules.OnMerge || !st.HasApplyBase() {
+			return Close
+		}
+		st.Consent.Enforce(next)
+	}
+	if f != Outdated && st.rebase(next) {
+		return Keep
+	}
+	return Supersede
+}
+
+// BeginClose drops the waiting requests, and returns the deleted stacks whose planned destroy a merge has skipped.
+func (st *State) BeginClose() (undestroyed []string) {
+	st.MergeApply, st.Merge, st.Waiting = false, pendingMerge{}, nil
+	st.describePullRequest()
+	r := st.Rollout
+	if r == nil || r.Retired() || !st.PullRequest.Merged {
+		return nil
+	}
+	return slices.DeleteFunc(r.Unapplied(), func(key string) bool {
+		m := r.Member(key)
+		return !m.Destroys() || m.Operation.BaseCommit == ""
+	})
+}
+
+// FinishClose says what the ended rollout leaves behind, and returns the stacks to unlock.
+func (st *State) FinishClose(undestroyed []string) []string {
+	if len(undestroyed) > 0 {
+		st.queueReply("**Merged without destroying** " + report.StackList(undestroyed) + ", whose resources still exist. " + destroyDeletedAdvice)
+	}
+	if applied := st.appliedStacks(); len(applied) > 0 && !st.PullRequest.Merged {
+		st.queueReply("**Closed after applying** " + report.StackList(applied) + ". The locks are released, and the next apply of these stacks may revert the changes.")
+	}
+	return st.HeldStacks()
+}

@@ -1,0 +1,160 @@
+package flow
+
+import (
+	"cmp"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/run"
+)
+
+const (
+	CommitsMax = 500 // in which merged pull requests are looked for
+	allStacks  = "**"
+)
+
+// A pushRecord tracks changes on the default branch, or an environment branch, that may not be applied yet.
+type pushRecord struct {
+	Tip     string                   `json:"tip,omitempty"`
+	Scanned string                   `json:"scanned,omitempty"` // the last tip that could be read
+	Pending map[string]*pendingStack `json:"pending,omitempty"` // by key
+	Due     bool                     `json:"due,omitempty"`     // Pending may differ from the rollout
+
+	reviews []rollout.MergedReview // as read by this pass; not stored
+
+	// For the next rollout.
+	Removed   []api.RemovedStack `json:"removed,omitempty"`
+	Warning   string             `json:"warning,omitempty"`
+	Requested bool               `json:"requested,omitempty"` // a user waits for it, even if it is empty
+
+	// Since nothing was pending.
+	Commits []string `json:"commits,omitempty"`
+	Merges  []int    `json:"merges,omitempty"` // pull requests whose stacks have been added
+
+	Within    map[string]bool      `json:"within,omitempty"`    // by key: the plan stays within its merged pull request's
+	Requester *rollout.PushRequest `json:"requester,omitempty"` // of the last apply
+
+	Status    string          `json:"status,omitempty"`    // digest of the commit status
+	Unsettled bool            `json:"unsettled,omitempty"` // it is not a success
+	Notices   map[int]*notice `json:"notices,omitempty"`   // by merged pull request
+	Replies   []pushReply     `json:"replies,omitempty"`   // not sent yet
+}
+
+// A pendingStack has changed on the default branch, and is not known to be applied.
+type pendingStack struct {
+	After       []string      `json:"after,omitempty"`
+	Owners      [][]string    `json:"owners,omitempty"`    // of its changed files
+	Approvals   int           `json:"approvals,omitempty"` // that a change needed, and may itself have lowered
+	RenamedFrom string        `json:"renamed_from,omitempty"`
+	Source      *mergedSource `json:"source,omitempty"`
+
+	Requested bool          `json:"requested,omitempty"` // by a user, so no pull request stands in for it
+	By        *run.Actor    `json:"by,omitempty"`        // that user
+	Operation api.Operation `json:"operation,omitzero"`
+	// Unknown are its replacements that a failed apply may have made.
+	Unknown []string `json:"unknown,omitempty"`
+
+	// Edits are the imports and state removals that merged pull requests have left unapplied.
+	// Without them, the plan would create or destroy those resources.
+	Edits api.Operation `json:"edits,omitzero"`
+}
+
+// pushNeedsForge is false for mere progress of plans.
+func (st *State) pushNeedsForge() bool {
+	r := st.Rollout
+	if st.Hinted || len(st.Commands) > 0 || st.Push.Due || st.Diverged {
+		return true
+	}
+	if r == nil {
+		return false
+	}
+	replan, apply := r.NextApplies()
+	return r.Stale || !r.Busy() && st.SavedStatus != r.Status || len(replan)+len(apply) > 0
+}
+
+// readPushCommands consumes the commands, and returns those for the gate.
+func (st *State) readPushCommands() (requests []rollout.Command) {
+	s, r := &st.Push, st.Rollout
+	for _, c := range st.Commands {
+		switch {
+		case c.Push != nil && c.Push.Since != "":
+			if s.Scanned == "" {
+				s.Tip, s.Scanned = c.Push.Since, c.Push.Since
+			}
+		case c.Push != nil && c.Push.Operation != nil:
+			requests = append(requests, c)
+		case c.Push != nil && c.Push.PullRequest != 0 && (r == nil || s.Notices[c.Push.PullRequest] == nil):
+			st.queueReply(closedReply)
+		case c.Verb == rollout.VerbPlan && r != nil && r.Status == v1.RolloutApplying:
+			st.queueReply("**Command refused:** an apply is in progress. Wait for it to end.")
+		case c.Verb == rollout.VerbPlan && r != nil:
+			for _, key := range r.Keys() {
+				st.addPending(key)
+			}
+			st.outdate(requested)
+			s.Tip = s.Scanned // a tip that could not be read is read again
+		case c.Push != nil:
+			requests = append(requests, c)
+		}
+		st.RedirectReplies(c.Push)
+	}
+	st.Consumed = len(st.Commands)
+	return requests
+}
+
+// addPending returns the pending stack with a key, which it adds if necessary.
+func (st *State) addPending(key string) *pendingStack {
+	s := &st.Push
+	if s.Pending == nil {
+		s.Pending = map[string]*pendingStack{}
+	}
+	if s.Pending[key] == nil {
+		s.Pending[key] = &pendingStack{}
+		st.outdateStack(key, baseChanged) // or its earlier result would finish the stack
+	}
+	return s.Pending[key]
+}
+
+// ObservePush forgets the finished stacks and consumes the commands. It returns those for the gate.
+func (st *State) ObservePush() (requests []rollout.Command, needsForge bool) {
+	s := &st.Push
+	st.RedirectReplies(s.Requester)
+	st.completeRequests()
+	if r := st.Rollout; r != nil && !r.Stale {
+		for _, key := range r.Finished() {
+			delete(s.Pending, key)
+		}
+	}
+	requests = st.readPushCommands()
+	return requests, s.Scanned != "" && st.pushNeedsForge()
+}
+
+// AddPendingRequirements gives the stacks of a new rollout the requirements of their branch's unapplied changes.
+func (st *State) AddPendingRequirements(r *rollout.Remote) {
+	for _, m := range r.Members {
+		if pending := cmp.Or(st.Push.Pending[m.Key], st.basePending[m.Key]); pending != nil {
+			m.Owners = rollout.CombineOwners(m.Owners, pending.Owners)
+			m.Requires.Approvals = new(max(r.RequiredApprovals(m), pending.Approvals))
+		}
+	}
+}
+
+// PushSubject names the subject that follows an environment branch, or the default branch for "".
+func PushSubject(envBranch string) string {
+	if envBranch == "" {
+		return v1.RolloutPush
+	}
+	return v1.RolloutPush + "/" + envBranch
+}
+
+// pushedBranch returns the name of the branch that a push subject follows.
+func (st *State) pushedBranch() string {
+	if st.Rollout != nil && st.Rollout.EnvBranch.Name != "" {
+		return st.Rollout.EnvBranch.Name
+	}
+	return cmp.Or(st.EnvBranch.Name, st.DefaultBranch)
+}
+
+// PushedTip returns that branch's fetched commit.
+func (st *State) PushedTip() string { return cmp.Or(st.EnvBranch.Tip, st.FetchedTip) }

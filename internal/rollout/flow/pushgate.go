@@ -1,0 +1,154 @@
+package flow
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/rollout"
+)
+
+// PushFacts are what the gate of a branch needs to know of its merged pull requests.
+type PushFacts struct {
+	Reviews map[int]ReviewFacts     // for each of [State.ListSources]
+	Checks  map[int][]v1.NamedCheck // likewise
+	Within  map[string]bool         // by key, for each [State.SourceRunToCompare]: the stack's plan stays within that run's
+}
+
+// sourceOf returns the merged pull request that has reviewed a stack, or nil.
+func (st *State) sourceOf(m *rollout.Member) *mergedSource {
+	if pending := st.Push.Pending[m.Key]; pending != nil && !st.Rollout.Stale {
+		return pending.Source
+	}
+	return nil
+}
+
+// ListSources returns the merged pull requests whose reviews can count for the branch.
+func (st *State) ListSources() (all []forge.PullRequest) {
+	for _, m := range st.Rollout.Members {
+		s := st.sourceOf(m)
+		if s != nil && !slices.ContainsFunc(all, func(pr forge.PullRequest) bool { return pr.Number == s.PullRequest }) {
+			all = append(all, forge.PullRequest{Number: s.PullRequest, Author: s.Author, Head: s.Head, Base: st.pushedBranch()})
+		}
+	}
+	return all
+}
+
+// SourceRunToCompare returns the reviewed run that a stack's plan has yet to be compared with.
+func (st *State) SourceRunToCompare(m *rollout.Member) (id string, needed bool) {
+	source := st.sourceOf(m)
+	if _, compared := st.Push.Within[m.Key]; compared || source == nil || !m.HasPlan() || !source.hasOperationOf(m.Operation) {
+		return "", false
+	}
+	return source.Run, true
+}
+
+// CheckPushGate evaluates the gate for a branch's apply in progress.
+func (st *State) CheckPushGate(facts PushFacts, users People) {
+	s, r := &st.Push, st.Rollout
+	maps.Copy(facts.Within, s.Within)
+	s.Within = facts.Within
+	if st.Diverged {
+		r.Approvers = nil
+		for _, key := range r.Keys() {
+			s.Within[key] = false
+		}
+	}
+
+	s.reviews = st.listMergedReviews(facts, users)
+	if r.Selected != nil {
+		r.Refusals = slices.Concat(r.PushRefusals(users, s.Requester, r.Selected, s.reviews), r.StackRefusals())
+		st.haltApply(r.Refusals)
+		st.RedirectReplies(s.Requester)
+	}
+}
+
+// SettlePushGate follows the requests of a pass.
+func (st *State) SettlePushGate(users People) {
+	r := st.Rollout
+	r.Reviews = r.PushRefusals(users, nil, r.Keys(), st.Push.reviews)
+	st.SettleApprovals()
+}
+
+// DecidePushRequest answers an approval or an apply of a branch, and returns nil unless the gate allows
+// an apply. A comment applies its own pull request's stacks.
+func (st *State) DecidePushRequest(c rollout.Command, users People) *Apply {
+	if c.Verb == rollout.VerbApprove {
+		st.approvePush(c.Push)
+		return nil
+	}
+
+	s, r, keys := &st.Push, st.Rollout, st.Rollout.Keys()
+	if c.Push.Login == "" && c.Push.Rollout != r.ID {
+		return nil // the user sees that theirs is superseded
+	}
+	if n := s.Notices[c.Push.PullRequest]; n != nil && len(c.Stacks) == 0 {
+		keys = slices.DeleteFunc(keys, func(key string) bool { return !slices.Contains(n.Keys, key) })
+	}
+	selected, unknown := chooseKeys(keys, c.Stacks)
+	refusals := slices.Concat(r.PushRefusals(users, c.Push, selected, s.reviews), r.StartRefusals(selected), r.StackRefusalsFor(selected), r.ReaderRefusals(selected, c.Stacks))
+	if users.Err() != nil {
+		return nil
+	}
+	switch {
+	case len(unknown) > 0:
+		refusals = []problem.Notice{{What: rollout.LayerPlan, Message: "no planned stack matches " + unknown[0], Hint: "use a key of the rollout"}}
+	case c.Push.Login != "" && hasOperation(r, selected):
+		refusals = []problem.Notice{{What: rollout.LayerRequester, Message: "the plans include a replace or destroy that was requested on the server", Hint: "apply it on the rollout's page"}}
+	case st.Diverged:
+		refusals = append(refusals, problem.Notice{What: rollout.LayerPlan, Message: "a plan has changed since the request", Hint: "review the difference"})
+	case len(refusals) == 0 && !slices.ContainsFunc(r.Unapplied(), func(key string) bool { return slices.Contains(selected, key) }):
+		refusals = []problem.Notice{{What: rollout.LayerPlan, Message: "there is nothing to apply"}}
+	}
+	r.Requests++
+	return st.admitApply(&Apply{Selected: selected, requester: cmp.Or(c.Push.Login, c.Push.User.Name), request: c.Push}, refusals)
+}
+
+// listMergedReviews has two entries for each source: for the stacks within its plans, and for those beyond them.
+func (st *State) listMergedReviews(facts PushFacts, users People) (all []rollout.MergedReview) {
+	index := map[int]int{}
+	for _, m := range st.Rollout.Members {
+		source := st.sourceOf(m)
+		if source == nil {
+			continue
+		}
+		if _, listed := index[source.PullRequest]; !listed {
+			read := facts.Reviews[source.PullRequest]
+			review := rollout.MergedReview{Author: source.Author, Pushers: st.listPushers(source.Author, source.Pushers, read.Pushers),
+				Checks: facts.Checks[source.PullRequest], Status: read.Status}
+			review.Approvers = listApprovers(users, forge.PullRequest{Author: source.Author, Head: source.Head},
+				reviewsAfter(source.VoidReviews, read.Reviews), slices.Concat(review.Pushers, source.Requesters))
+
+			index[source.PullRequest] = len(all)
+			unapproved := review
+			unapproved.Approvers, unapproved.Voided = nil, review.Approvers
+			failures := slices.DeleteFunc(slices.Clone(review.Checks), func(c v1.NamedCheck) bool { return c.Status != "fail" })
+			unapproved.Checks = append(failures, st.Rollout.Checks...) // its passes were about another plan
+			all = append(all, review, unapproved)
+		}
+
+		i := index[source.PullRequest]
+		if !st.staysWithin(m) {
+			i++
+		}
+		all[i].Keys = append(all[i].Keys, m.Key)
+	}
+	return all
+}
+
+// staysWithin reports whether the reviewers of a merged pull request saw all of a stack's
+// changes. A plan during the apply is compared with this one in turn.
+func (st *State) staysWithin(m *rollout.Member) bool {
+	if within, compared := st.Push.Within[m.Key]; compared {
+		return within
+	}
+	if m.Is(api.StackUnchanged) {
+		st.Push.Within[m.Key] = true
+		return true
+	}
+	return m.Is(api.StackDeferred) || m.WasDeferred && m.Is(v1.StackPlanning) // its first plan stops the apply if it has changes
+}

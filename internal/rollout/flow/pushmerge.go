@@ -1,0 +1,204 @@
+package flow
+
+import (
+	"maps"
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// A mergedSource is the merged pull request that has a pending stack exactly as the tip does.
+type mergedSource struct {
+	PullRequest int    `json:"pull_request"`
+	Author      string `json:"author"`
+	Head        string `json:"head"`
+	Run         string `json:"run,omitempty"` // its plan of the stack
+	VoidReviews int    `json:"void_reviews,omitempty"`
+
+	Pushers    []string `json:"pushers,omitempty"`
+	Requesters []string `json:"requesters,omitempty"` // of its operations
+
+	// Of that plan.
+	Edits   string `json:"edits,omitempty"`   // digest of the imports and state removals
+	Deletes bool   `json:"deletes,omitempty"` // it had -replace or -destroy, which a merge does not carry over
+}
+
+// hasOperationOf reports whether the reviewed plan is of the same kind as one with o. The
+// effect of -target shows when the plans are compared.
+func (s *mergedSource) hasOperationOf(o *api.Operation) bool {
+	return !s.Deletes && s.Edits == digestEdits(o)
+}
+
+// A Contributor is a pull request that may have applied pending stacks.
+type Contributor struct {
+	*Record
+	RolloutID string
+	Due       bool // a pass is running, or an event waits for one
+	Failures  int
+
+	// The driver adds these for [State.DeductPullRequests].
+	Rollout *rollout.Remote // empty if it has none
+	Merged  []string        // the keys that its merge commit affects, if [State.IsUnplannedMerge]
+	Same    []string        // the keys of its rollout that are the same at the tip
+}
+
+// describeSource returns what the default branch's gate needs to know of the review of m.
+func (c Contributor) describeSource(m *rollout.Member) *mergedSource {
+	pr := c.PullRequest
+	s := &mergedSource{PullRequest: pr.Number, Author: pr.Author, Head: pr.Head, Run: m.Run, VoidReviews: c.countVoid(), Pushers: c.Pushers,
+		Edits: digestEdits(m.Operation), Deletes: m.Destroys() || m.Operation != nil && len(m.Operation.Replace) > 0}
+	s.Requesters = c.listRequesters()
+	return s
+}
+
+// FindUnread returns a pull request that may have been merged without the server having read that yet, or nil.
+func (st *State) FindUnread(all []Contributor, open []forge.PullRequest) *Contributor {
+	for i, c := range all {
+		pr := c.PullRequest
+		unread := pr.Number == 0 || pr.Open && !slices.ContainsFunc(open, func(other forge.PullRequest) bool { return other.Number == pr.Number })
+		if c.Failures < attemptsMax && (unread || pr.Merged && c.Due) {
+			st.ScheduleAfter(time.Second)
+			return &all[i]
+		}
+	}
+	return nil
+}
+
+// SelectContributors keeps the branch's merged pull requests, and the open ones that hold a
+// pending stack: the forge may report a push before its merge.
+func (st *State) SelectContributors(all []Contributor) []Contributor {
+	holders := map[int]bool{}
+	for key := range st.Push.Pending {
+		holders[st.Stacks[key].LockedBy] = true
+	}
+	return slices.DeleteFunc(all, func(c Contributor) bool {
+		return c.PullRequest.Base != st.pushedBranch() || !c.PullRequest.Merged && !holders[c.PullRequest.Number]
+	})
+}
+
+// AwaitsMerges reports whether a merge is still being planned or applied.
+func (st *State) AwaitsMerges(contributors []Contributor) bool {
+	for _, c := range contributors {
+		if c.Failures < attemptsMax && c.PullRequest.Merged && (c.MergeApply || c.Rollout.Busy()) {
+			st.ScheduleAfter(st.Poll) // in case it fails; otherwise it announces its end
+			return true
+		}
+	}
+	return false
+}
+
+func (st *State) isNewMerge(c Contributor) bool {
+	return c.PullRequest.Merged && !slices.Contains(st.Push.Merges, c.PullRequest.Number)
+}
+
+// IsUnplannedMerge reports whether a new merge's stacks must be read from its commit.
+func (st *State) IsUnplannedMerge(c Contributor) bool {
+	return st.isNewMerge(c) && (c.Rollout.Head != c.PullRequest.Head || c.Rollout.Error != "")
+}
+
+// HasPending reports whether one of a rollout's stacks is pending.
+func (st *State) HasPending(r *rollout.Remote) bool {
+	return slices.ContainsFunc(r.Members, func(m *rollout.Member) bool { return st.Push.Pending[m.Key] != nil })
+}
+
+// DeductPullRequests drops the pending stacks that pull requests have applied, and finds the reviews of the others.
+func (st *State) DeductPullRequests(contributors []Contributor) {
+	s, applied, sources := &st.Push, map[string]bool{}, map[string]*mergedSource{}
+	for _, c := range contributors {
+		pr, finished := c.PullRequest, c.Rollout.Finished()
+		for _, m := range c.Rollout.Members {
+			if s.Pending[m.Key] == nil || !slices.Contains(c.Same, m.Key) {
+				continue
+			}
+			if pr.Merged && c.Rollout.Commit == pr.Head {
+				found, edits := c.describeSource(m), &s.Pending[m.Key].Edits
+				if first := sources[m.Key]; first == nil || !first.hasOperationOf(edits) && found.hasOperationOf(edits) {
+					sources[m.Key] = found
+				}
+			}
+			if o := m.Operation; o != nil && (o.Destroy || len(o.Targets)+len(o.Remove) > 0) {
+				continue // its apply does not make the stack match the commit
+			}
+			held := st.Stacks[m.Key]
+			lastHolder := held.Unlocks == m.Unlocks && (held.LockedBy == 0 || held.LockedBy == pr.Number)
+			applied[m.Key] = applied[m.Key] || lastHolder && slices.Contains(finished, m.Key)
+		}
+	}
+	for key, pending := range s.Pending {
+		if pending.Requested {
+			delete(applied, key)
+		}
+		if pending.Operation.HasOptions() { // no pull request has reviewed it
+			continue
+		}
+		if old, found := pending.Source, sources[key]; old == nil || found == nil || !reflect.DeepEqual(old, found) {
+			pending.Source = found
+			delete(s.Within, key)
+		}
+	}
+	s.dropApplied(applied)
+}
+
+// dropApplied keeps an applied stack pending while one of its dependencies is.
+func (s *pushRecord) dropApplied(applied map[string]bool) {
+	for _, n := range s.Notices {
+		n.Keys = slices.DeleteFunc(n.Keys, func(key string) bool { return applied[key] && n.Comment == 0 })
+	}
+	for changed := true; changed; {
+		changed = false
+		for key, pending := range s.Pending {
+			if applied[key] && slices.ContainsFunc(pending.After, func(up string) bool { return s.Pending[up] != nil && !applied[up] }) {
+				applied[key], changed = false, true
+			}
+		}
+	}
+	maps.DeleteFunc(s.Pending, func(key string, _ *pendingStack) bool { return applied[key] })
+}
+
+// AddMerge adds the stacks of a newly merged pull request. They include those that it only
+// named, or applied and then reverted.
+func (st *State) AddMerge(c Contributor) {
+	if !st.isNewMerge(c) {
+		return
+	}
+	s, pr, keys := &st.Push, c.PullRequest, rollout.Union(c.Rollout.OwnKeys(), c.Merged)
+	for key, o := range c.Operations {
+		if o.EditsState() && !slices.Contains(keys, key) { // the merge came before its plan
+			keys = append(keys, key)
+		}
+	}
+	for _, key := range keys {
+		pending := st.addPending(key)
+		pending.Approvals = max(pending.Approvals, c.Consent.Stacks[key].Approvals)
+		before := digestEdits(&pending.Edits)
+		if before == c.DeclinedEdits[key] { // or an import whose resource it deletes would fail every plan
+			pending.Edits = api.Operation{}
+		}
+		o := c.Operations[key]
+		if o.EditsState() {
+			pending.Edits = mergeStateEdits(pending.Edits, o.Operation)
+		}
+		if o.EditsState() || before != digestEdits(&pending.Edits) {
+			st.outdateStack(key, editsLeft)
+		}
+	}
+	s.Merges, _ = rollout.Limit(append([]int{pr.Number}, s.Merges...), CommitsMax)
+	s.Removed = slices.DeleteFunc(s.Removed, func(gone api.RemovedStack) bool { // its comment has reported them
+		return c.Rollout.Head == pr.Head && (gone.RenamedTo != "" || slices.Contains(c.Rollout.Removed, gone) ||
+			slices.ContainsFunc(keys, func(key string) bool {
+				return stack.Selects(gone.Key, key) && slices.Contains(c.Rollout.Finished(), key)
+			}))
+	})
+	takesCommands := c.Rollout.Rules.OnMerge && !c.Rollout.Retired()
+	if len(keys) > 0 && !takesCommands {
+		if s.Notices == nil {
+			s.Notices = map[int]*notice{}
+		}
+		s.Notices[pr.Number] = &notice{Keys: keys}
+	}
+}

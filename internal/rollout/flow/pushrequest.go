@@ -1,0 +1,89 @@
+package flow
+
+import (
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/rollout"
+)
+
+// AddRequestedStacks marks as pending the stacks that users have asked to plan, and returns the other requests. A
+// request replaces the stack's earlier operation.
+func (st *State) AddRequestedStacks(requests []rollout.Command) (others []rollout.Command) {
+	s, r := &st.Push, st.Rollout
+	for _, c := range requests {
+		switch {
+		case c.Push.Operation == nil:
+			others = append(others, c)
+		case r != nil && r.Status == v1.RolloutApplying:
+			r.Warnings = append(r.Warnings, c.Stacks[0]+" was not planned as requested, because this apply had started")
+		default:
+			pending := st.addPending(c.Stacks[0])
+			pending.Requested, pending.Operation, pending.Source = true, *c.Push.Operation, nil
+			pending.By, pending.Unknown = c.By, nil
+			s.Due, s.Requested = true, true
+			st.outdate(requested)
+		}
+	}
+	return others
+}
+
+// completeRequests forgets the replacements that are applied, so that no later plan repeats them.
+func (st *State) completeRequests() {
+	if st.Rollout == nil {
+		return
+	}
+	for _, m := range st.Rollout.Members {
+		if m.Operation == nil || m.OperationDone || !m.Is(api.StackApplied) && m.Partial == nil {
+			continue
+		}
+		m.OperationDone = true
+		switch pending := st.Push.Pending[m.Key]; {
+		case pending == nil:
+		case m.Partial != nil:
+			pending.Operation, pending.Unknown = m.Partial.Deduct(pending.Operation), rollout.Union(pending.Unknown, m.Partial.Unknown)
+		default:
+			pending.Operation.Replace = nil
+		}
+	}
+}
+
+// withdrawRequests ends the replacements and destroys when the branch changes. Otherwise they
+// would become part of the rollout of a later push, whose author does not expect them.
+func (st *State) withdrawRequests() {
+	for key, pending := range st.Push.Pending {
+		pending.Requested = false
+		if !pending.Operation.HasOptions() {
+			continue
+		}
+		pending.Operation = api.Operation{}
+		st.Push.Warning = "a push has withdrawn the request to replace or destroy resources of " + key
+		st.outdate(baseChanged)
+	}
+}
+
+// AddRequestedOperations gives the members of a default branch's rollout their operations.
+func (st *State) AddRequestedOperations(r *rollout.Remote) {
+	for _, m := range r.Members {
+		pending := st.Push.Pending[m.Key]
+		if pending == nil {
+			continue
+		}
+		o := pending.Operation
+		if !o.Destroy {
+			o = mergeStateEdits(o, pending.Edits)
+		}
+		if len(o.Parts()) > 0 {
+			m.Operation = &o
+		}
+		warnOfRepeats(r, m, pending.Unknown, "start a new plan of the stack")
+	}
+}
+
+// hasOperation reports whether one of the stacks is planned with a replace or destroy.
+func hasOperation(r *rollout.Remote, keys []string) bool {
+	return slices.ContainsFunc(r.Members, func(m *rollout.Member) bool {
+		return m.Operation != nil && m.Operation.HasOptions() && slices.Contains(keys, m.Key)
+	})
+}

@@ -1,0 +1,84 @@
+package flow
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/rollout"
+)
+
+// IsTipReadable reports whether the fetched tip has been compared. If not, it stays unreadable until the next push.
+func (st *State) IsTipReadable() bool {
+	s := &st.Push
+	if s.Scanned != st.PushedTip() {
+		s.Due = s.Tip != st.PushedTip()
+		return false
+	}
+	s.Due = s.Due || st.Rollout != nil && st.Rollout.Stale
+	return true
+}
+
+// IsPushDue reports whether the pending stacks must be worked out again. Further ones wait for an apply.
+func (st *State) IsPushDue() bool {
+	return st.Push.Due && (st.Rollout == nil || st.Rollout.Status != v1.RolloutApplying)
+}
+
+// isQuiet reports whether nobody would miss a rollout without stacks.
+func (st *State) isQuiet() bool {
+	s, r := &st.Push, st.Rollout
+	return len(s.Removed) == 0 && !s.Requested && !s.Unsettled && (r == nil || r.Retired() || len(r.Unfinished()) == 0)
+}
+
+// SelectPending returns the pending stacks, and whether they need a new rollout.
+func (st *State) SelectPending() (keys []string, needed bool) {
+	s := &st.Push
+	keys = slices.Sorted(maps.Keys(s.Pending))
+	if len(s.Removed) == 0 && st.plansExactly(keys) || st.isQuiet() && len(keys) == 0 {
+		s.Due = false
+	}
+	return keys, s.Due
+}
+
+// plansExactly reports whether the current rollout is that of the tip and of these stacks.
+func (st *State) plansExactly(keys []string) bool {
+	r := st.Rollout
+	if r == nil || r.Stale || !st.HasCurrentTips() {
+		return false
+	}
+	return r.Error != "" && len(keys) > 0 || r.Error == "" && slices.Equal(keys, slices.Sorted(slices.Values(r.Unfinished())))
+}
+
+// AcceptsPush reports whether next should replace the rollout. It need not if the pending stacks no longer exist.
+func (st *State) AcceptsPush(next *rollout.Remote) bool {
+	if st.isQuiet() && next.Error == "" && len(next.Members) == 0 {
+		st.Push.Pending, st.Push.Due = nil, false
+	}
+	return st.Push.Due
+}
+
+// CompletePush hands the pending stacks to their new rollout. withState are the keys whose state the server holds.
+func (st *State) CompletePush(next *rollout.Remote, withState []string) {
+	s := &st.Push
+	if next.Error == "" { // some pending stacks may no longer exist
+		pending := map[string]*pendingStack{}
+		for _, m := range next.Members {
+			pending[m.Key] = &pendingStack{}
+			if known := s.Pending[m.Key]; known != nil {
+				pending[m.Key] = known
+			}
+			// From an empty state, the apply would create every resource again.
+			if from := pending[m.Key].RenamedFrom; slices.Contains(withState, from) && !slices.Contains(withState, m.Key) {
+				m.Status, m.Error = api.StackFailed, "the state of "+from+" was not moved to this stack; copy it with assize state pull and assize state push"
+			}
+		}
+		s.Pending = pending
+	}
+	if s.Warning != "" {
+		next.Warnings = append(next.Warnings, s.Warning)
+	}
+	next.Removed, s.Requested = s.Removed, false
+	s.Removed, s.Warning, s.Within, s.Due = nil, "", nil, false
+	st.SettleApprovals()
+}

@@ -1,0 +1,88 @@
+package flow
+
+import (
+	"cmp"
+	"fmt"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/rollout"
+)
+
+// SelectChanges selects the stacks of the subject's branch that commit has changed since an ancestor.
+func (st *State) SelectChanges(from, commit string) rollout.Selection {
+	if st.EnvBranch.Name == "" {
+		return rollout.Selection{Commit: commit, Trusted: from, Diff: true}
+	}
+	return rollout.Selection{Commit: commit, Trusted: st.FetchedTip, Diff: true, EnvBranch: rollout.EnvBranch{Name: st.EnvBranch.Name, Tip: commit, Base: from}}
+}
+
+// ObserveTips reports whether the fetched tip must be compared with the last one, or whether only an
+// environment branch's settings and policies may have changed.
+func (st *State) ObserveTips() (newTip, newSettings bool) {
+	s, r := &st.Push, st.Rollout
+	newSettings = r != nil && st.EnvBranch.Name != "" && r.Tip != st.FetchedTip
+	if newSettings { // the default branch may have been the reason that the tip could not be read
+		s.Tip = s.Scanned
+	}
+	s.Due = s.Due || st.Hinted
+	if newTip = st.PushedTip() != s.Tip; newTip {
+		st.withdrawRequests()
+	}
+	return newTip, newSettings
+}
+
+// TipChanges are the differences between the last readable tip and the fetched one.
+type TipChanges struct {
+	Unknown bool     // so every stack counts
+	Commits []string // newest first
+	Members []*rollout.Member
+	Renamed map[string]string // former keys
+	Removed []api.RemovedStack
+}
+
+// AddTipChanges makes the changed stacks pending.
+func (st *State) AddTipChanges(found TipChanges) {
+	s := &st.Push
+	if found.Unknown {
+		s.Warning = fmt.Sprintf("every stack is planned, because the changes since commit %.8s could not be determined", s.Scanned)
+		found.Members = []*rollout.Member{{RolloutStack: v1.RolloutStack{Key: allStacks}}}
+	}
+	if len(s.Pending) == 0 && !s.Due {
+		s.Commits, s.Merges = nil, nil
+	}
+	s.Commits, _ = rollout.Limit(append(found.Commits, s.Commits...), CommitsMax)
+
+	for _, m := range found.Members {
+		pending := st.addPending(m.Key)
+		pending.After, pending.Owners = rollout.Union(pending.After, m.After), rollout.CombineOwners(pending.Owners, m.Owners)
+		if m.LowersApprovals { // the server may never have seen its pull request
+			pending.Approvals = max(pending.Approvals, *m.Requires.Approvals)
+		}
+		if from := found.Renamed[m.Key]; from != "" {
+			pending.RenamedFrom = from
+		}
+		if former := s.Pending[cmp.Or(pending.RenamedFrom, m.MovedFrom)]; former != nil {
+			pending.Edits = mergeStateEdits(pending.Edits, former.Edits)
+		}
+		st.outdateStack(m.Key, baseChanged)
+	}
+	s.Tip, s.Scanned, s.Due, s.Removed = st.PushedTip(), st.PushedTip(), true, append(s.Removed, found.Removed...)
+}
+
+// NeedsRebase reports whether the rollout has plans and approvals that may survive a new tip.
+func (st *State) NeedsRebase() bool {
+	r := st.Rollout
+	if r != nil && r.Error != "" {
+		st.outdate(baseChanged)
+	}
+	return r != nil && !r.Stale && len(r.Unfinished()) > 0
+}
+
+// RebasePush takes next, the rollout's own stacks and commit under the new settings.
+func (st *State) RebasePush(next *rollout.Remote) {
+	for _, m := range next.Members {
+		m.Behind = false // the comparison of the tips has found no change to it
+	}
+	st.rebase(next)
+}

@@ -1,0 +1,91 @@
+package flow
+
+import (
+	"time"
+
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/run"
+)
+
+// A Record is the state that a subject stores across its rollouts. Its parts are embedded, so the JSON is flat.
+type Record struct {
+	DefaultBranch string    `json:"default_branch,omitempty"`
+	Resumed       time.Time `json:"resumed,omitzero"`     // after the last restore that the subject has seen
+	Propagated    int       `json:"propagated,omitempty"` // applies that other repositories know of
+
+	pullRequestRecord
+	commentRecord
+	requestRecord
+	Approvals
+	repositoryRecord
+
+	Push      pushRecord `json:"push,omitzero"`
+	Published published  `json:"published,omitzero"`
+}
+
+type pullRequestRecord struct {
+	PullRequest forge.PullRequest `json:"pull_request,omitzero"`
+	EnvBase     string            `json:"env_base,omitempty"` // its base, if that is an environment branch
+	Read        time.Time         `json:"read,omitzero"`
+	Pushers     []string          `json:"pushers,omitempty"` // besides the author; read only with apply.four_eyes
+
+	ChecksBlock bool          `json:"checks_block,omitempty"` // the gate waits for other checks, which must be polled
+	Waiting     *waitingApply `json:"waiting,omitempty"`
+
+	Merge      pendingMerge `json:"merge,omitzero"`
+	MergeSeen  bool         `json:"merge_seen,omitempty"`
+	MergeApply bool         `json:"merge_apply,omitempty"` // the merge's apply waits for plans or locks
+}
+
+// A commentRecord tells which comments have been answered.
+type commentRecord struct {
+	LastComment      int64       `json:"last_comment,omitempty"`
+	Edited           []int64     `json:"edited,omitempty"` // comments whose edit has been answered
+	Recent           []time.Time `json:"recent,omitempty"` // of commands
+	Denied           []string    `json:"denied,omitempty"` // a login for each reply about missing access
+	AtlantisAnswered bool        `json:"atlantis_answered,omitempty"`
+}
+
+// A requestRecord holds what commands have asked of the next plans.
+type requestRecord struct {
+	Requested   []string   `json:"requested,omitempty"`    // stacks that plan commands added
+	ForkScanned string     `json:"fork_scanned,omitempty"` // the head that a maintainer asked to plan
+	Starter     *run.Actor `json:"starter,omitempty"`      // the user who asked for the next rollout
+
+	Operations    map[string]pendingOperation `json:"operations,omitempty"`     // by stack key
+	ForceUnlocks  map[string]string           `json:"force_unlocks,omitempty"`  // lock IDs for the next rollout, by stack key
+	DeclinedEdits map[string]string           `json:"declined_edits,omitempty"` // digests of the [unappliedEdits] to plan without, by stack key
+}
+
+// A repositoryRecord belongs to the subject that polls the repository itself.
+type repositoryRecord struct {
+	Tip       string    `json:"tip,omitempty"`
+	Schedule  string    `json:"schedule,omitempty"`
+	NextDrift time.Time `json:"next_drift,omitzero"`
+
+	BranchTips map[string]string `json:"branch_tips,omitempty"` // of the environment branches; "" if one does not exist
+	BranchesAt string            `json:"branches_at,omitempty"` // the tip that lists them
+
+	MergeGroups map[string]string `json:"merge_groups,omitempty"` // commits that polling has scheduled, by ref
+}
+
+// published records what the forge shows, so that only changes are written.
+type published struct {
+	Replies []string `json:"replies,omitempty"` // not sent yet
+
+	Comment  int64     `json:"comment,omitempty"`
+	Body     string    `json:"body,omitempty"` // digest
+	At       time.Time `json:"at,omitzero"`
+	Headline string    `json:"headline,omitempty"`
+	Since    time.Time `json:"since,omitzero"` // of the headline
+
+	Checks map[string]string `json:"checks,omitempty"` // digests by name
+	Issues map[string]issue  `json:"issues,omitempty"` // open ones, by stack key
+
+	Commit string   `json:"commit,omitempty"`
+	Stacks []string `json:"stacks,omitempty"` // keys that have their own check on Commit
+
+	// What the pull requests with the same commit were last told.
+	Announced     string `json:"announced,omitempty"` // digest of the results
+	AnnouncedHead string `json:"announced_head,omitempty"`
+}

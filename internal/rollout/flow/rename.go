@@ -1,0 +1,81 @@
+package flow
+
+import (
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// PreviewRenames returns the server stacks by key as they will be after the merge: a
+// renamed key without state takes over the stack of its former key.
+func (st *State) PreviewRenames(r *rollout.Remote, renamed map[string]string, withState []string) map[string]rollout.ServerStack {
+	stacks := maps.Clone(st.Stacks)
+	for _, m := range r.Members {
+		from := renamed[m.Key]
+		if stacks[from].Stack == "" || !slices.Contains(withState, from) || slices.Contains(withState, m.Key) {
+			continue
+		}
+		m.MovedFrom, stacks[m.Key] = from, stacks[from]
+		delete(stacks, from)
+		r.Warnings = append(r.Warnings, fmt.Sprintf("%s takes over the state of %s when this is merged", m.Key, from))
+	}
+	r.Removed = slices.DeleteFunc(r.Removed, func(s api.RemovedStack) bool {
+		left := slices.ContainsFunc(withState, func(key string) bool { return stack.Selects(s.Key, key) && stacks[key].Stack != "" })
+		if left || !slices.ContainsFunc(withState, func(key string) bool { return stack.Selects(s.Key, key) }) {
+			return false
+		}
+		r.Retract(stack.Moved, s.Key)
+		return true
+	})
+	return stacks
+}
+
+// SelectRenames returns the stacks of a merged pull request that now take over the state of their former key.
+func (st *State) SelectRenames() (renamed []*rollout.Member) {
+	r := st.Rollout
+	if r == nil || st.PullRequest.Base != r.BaseBranch(st.DefaultBranch) {
+		return nil
+	}
+	for _, m := range r.Members {
+		switch {
+		case !st.awaitsRename(m):
+		case r.Head != st.PullRequest.Head || m.HasPlan() || m.Is(api.StackRefused): // changes suggest that the state is another stack's
+			st.ReportUnmoved(m)
+		default:
+			renamed = append(renamed, m)
+		}
+	}
+	return renamed
+}
+
+// ReportUnmoved says that a stack has not got the state of its former key.
+func (st *State) ReportUnmoved(m *rollout.Member) {
+	st.queueReply("**The state of " + report.Code(m.MovedFrom) + " was not moved:** the merged commit was not planned, its plan had changes, or " + report.Code(m.Key) +
+		" has its own state. Copy it with `assize state pull` and `assize state push`.")
+}
+
+// awaitsRename reports whether a member's state still belongs to its former key.
+func (st *State) awaitsRename(m *rollout.Member) bool {
+	return m.State.Type == "local" && m.Stack != "" && m.Stack == st.Stacks[m.MovedFrom].Stack
+}
+
+// RefuseMissedRename fails the rollout of a rename that was merged before it was planned.
+// Applying the new key from an empty state would create every resource again.
+func (st *State) RefuseMissedRename(r *rollout.Remote) *rollout.Remote {
+	i := slices.IndexFunc(r.Members, st.awaitsRename)
+	if i < 0 {
+		return r
+	}
+	message := fmt.Sprintf("the state of %s was not moved to %s, because the merged commit had no plan without changes; copy it with assize state pull and assize state push",
+		r.Members[i].MovedFrom, r.Members[i].Key)
+	if !r.Rules.OnMerge { // no rollout will show the error
+		st.queueReply("**Rename incomplete:** " + report.Code(message))
+	}
+	return &rollout.Remote{Tip: r.Tip, EnvBranch: r.EnvBranch, Rules: r.Rules, Rollout: v1.Rollout{Commit: r.Commit, BaseCommit: r.BaseCommit, Error: message}}
+}

@@ -1,0 +1,71 @@
+package flow
+
+import (
+	"time"
+
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/rollout"
+)
+
+// ReviewFacts are the forge's facts for the gate's review layer.
+type ReviewFacts struct {
+	Reviews      []forge.Review
+	Pushers      []string           // only with apply.four_eyes
+	PushersError error              // why the forge withholds them
+	Status       *forge.MergeStatus // nil if the gate does not depend on it now
+	StatusError  error              // likewise
+}
+
+type reviewFacts struct {
+	ReviewFacts
+	approvers []string
+}
+
+// NeedsMergeStatus reports whether the gate depends on [ReviewFacts].Status now.
+func (st *State) NeedsMergeStatus(applies []Command) bool {
+	r := st.Rollout
+	return (r.NeedsMergeStatus() || r.ChecksBypass(nil)) && len(r.Unapplied()) > 0 && (len(applies) > 0 || r.Selected != nil || !r.Busy())
+}
+
+func (st *State) observeReviewFacts(facts ReviewFacts, users People) {
+	r, pr := st.Rollout, st.PullRequest
+	r.Pushers = st.listPushers(pr.Author, st.Pushers, facts.Pushers)
+	st.Pushers = rollout.Union(st.Pushers, r.Pushers)
+	st.review = &reviewFacts{ReviewFacts: facts}
+	st.review.approvers, r.Voided = st.countApprovals(facts.Reviews, users)
+	st.ChecksBlock = facts.Status != nil && len(r.MergeStatusRefusals(*facts.Status, nil)) > 0 && st.Now.Sub(pr.Updated) < checksPollTime
+}
+
+// checksPollTime is how long after a pull request's last change its other checks are read
+// at every poll. No webhook reports them.
+const checksPollTime = time.Hour
+
+// reviewRefusals is the review layer for the selected stacks, or for all if selected is nil.
+func (st *State) reviewRefusals(users People, selected []string) []problem.Notice {
+	r, facts := st.Rollout, st.review
+	refusals := st.requireSecretsApproval(r.ReviewRefusalsFor(users, st.PullRequest, st.DefaultBranch, facts.approvers, selected))
+	if facts.Status != nil {
+		refusals = append(refusals, r.MergeStatusRefusals(*facts.Status, selected)...)
+		refusals = append(refusals, r.BypassRefusals(*facts.Status, st.Consent, facts.approvers, selected)...)
+	}
+	if facts.PushersError != nil {
+		refusals = append(refusals, problem.Notice{What: rollout.LayerReview,
+			Message: "apply.four_eyes cannot tell who pushed: " + facts.PushersError.Error(), Hint: "check that the forge lets Assize read the repository's activity"})
+	}
+	if facts.StatusError != nil {
+		refusals = append(refusals, problem.Notice{What: rollout.LayerReview,
+			Message: "cannot read the checks and branch protection: " + facts.StatusError.Error(), Hint: problem.Hint(facts.StatusError)})
+	}
+	return refusals
+}
+
+// releasePlans lets the plans start that wait for an approval or a comment. Merged code
+// needs neither.
+func (st *State) releasePlans() {
+	r, pr := st.Rollout, st.PullRequest
+	if r.Head == pr.Head {
+		r.PlanApproved = r.PlanApproved || pr.Merged || len(st.review.approvers) > 0
+		r.PlanRequested = r.PlanRequested || pr.Merged || st.ForkScanned == pr.Head
+	}
+}

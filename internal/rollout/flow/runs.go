@@ -1,0 +1,106 @@
+package flow
+
+import (
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/run"
+)
+
+// SelectChangedRuns returns the stacks whose runs must be read again.
+func (st *State) SelectChangedRuns(runs []rollout.RunProgress) (changed []*rollout.Member) {
+	r, events := st.Rollout, map[string]int{}
+	for _, x := range runs {
+		events[x.ID] = x.Events
+	}
+	if st.mayApply() {
+		st.checkBasis()
+	}
+
+	for _, m := range r.Members {
+		// Without an event, an override can expire and the stack's settings can disallow a destroy.
+		mayExpire := len(m.RunBlockers) > 0 || m.Is(api.StackPlanned) && len(m.Overridden) > 0
+		switch n := events[m.Run]; {
+		case m.Run == "" || r.Stale && !m.Is(api.StackApplying):
+		case n == 0:
+			m.Status, m.Error = api.StackFailed, "the stack was deleted on the server"
+		case n != m.Events, st.Hinted && mayExpire, m.Is(api.StackPlanned) && m.Destroys():
+			changed = append(changed, m)
+		}
+	}
+	return changed
+}
+
+// HasNewPlan reports whether a stack's run has a plan that the rollout lacks.
+func HasNewPlan(m *rollout.Member, x *run.Remote) bool {
+	return m.Is(v1.StackPlanning) && x.Files[run.FileResults] != "" && !x.Expired
+}
+
+// ObserveRun updates a stack from its run.
+func (st *State) ObserveRun(m *rollout.Member, x *run.Remote, conditions run.Conditions) {
+	if HasNewPlan(m, x) {
+		m.PlanRead, st.newPlans = st.Now, append(st.newPlans, m.Key)
+	}
+	m.RunBlockers, m.Overridden = x.ReleaseBlockers(conditions, st.Now), x.OverriddenPolicies(conditions, st.Now)
+	report.MarkOverridden(m.Findings, m.Overridden)
+	st.Rollout.Observe(m, x)
+}
+
+// SettleRuns draws the consequences of the observed runs, locks and named checks.
+func (st *State) SettleRuns() {
+	r := st.Rollout
+	if r.Selected != nil && !r.Stale {
+		st.haltApply(r.StackRefusals())
+	}
+	r.NextPlans() // blocked and deferred stacks count as planned
+	r.Settle()
+
+	if r.Selected != nil {
+		return
+	}
+	if st.PullRequest.Open || st.MergeApply {
+		st.checkBasis() // a release during an apply counts now
+	}
+	if st.TakeoverAllowed {
+		st.outdate(takenOver)
+	}
+}
+
+// SelectApplies returns the stacks of the apply in progress that must now be planned again, or applied.
+func (st *State) SelectApplies() (replan, apply []*rollout.Member) {
+	st.releaseSecrets()
+	if st.Rollout.Selected != nil {
+		st.haltApply(st.Rollout.StackRefusals())
+	}
+	return st.Rollout.NextApplies()
+}
+
+// ReleaseRun lets a run apply.
+func (st *State) ReleaseRun(x *run.Remote, by run.Actor, conditions run.Conditions) {
+	if x.Stage.Reviewable() {
+		st.recordReview(x.Rollout)
+	}
+	x.Release(by, conditions)
+}
+
+// A Stop ends a run that the rollout no longer needs, or takes back the queued apply of one that has stopped.
+type Stop struct {
+	rollout.RunProgress
+	KeepPlan bool
+}
+
+// SelectStops returns the runs to stop.
+func (st *State) SelectStops(runs []rollout.RunProgress) (stops []Stop) {
+	r, current := st.Rollout, map[string]bool{}
+	for _, m := range r.Members {
+		current[m.Run] = !r.Stale
+	}
+	for _, x := range runs {
+		unstoppable := x.Stage.Final() || x.Stage.In(run.StageApplying, run.StageUncertain)
+		if !unstoppable && (!current[x.ID] || x.Released && r.Selected == nil) {
+			stops = append(stops, Stop{x, current[x.ID]})
+		}
+	}
+	return stops
+}

@@ -1,0 +1,99 @@
+package flow
+
+import (
+	"cmp"
+	"slices"
+
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/rollout"
+)
+
+const forkHint = "review it and push it to a branch of this repository; if it affects no stack, comment: assize plan"
+
+// RefuseFork returns the failed rollout of a fork that no maintainer has asked to scan.
+func (st *State) RefuseFork() *rollout.Remote {
+	return &rollout.Remote{Tip: st.FetchedTip, EnvBranch: st.EnvBranch, Rollout: v1.Rollout{Commit: st.PullRequest.Head, BaseCommit: st.FetchedTip, Error: rollout.ForkMessage + "; " + forkHint}}
+}
+
+// IsMergedIntoApplyBase reports whether the pull request's stacks are now those of its base branch.
+func (st *State) IsMergedIntoApplyBase() bool { return st.PullRequest.Merged && st.HasApplyBase() }
+
+// LastRollout returns the pull request's rollout, or nil if that has planned the wrong stacks.
+func (st *State) LastRollout() *rollout.Remote {
+	if r := st.Rollout; r != nil && r.EnvBranch.Name == st.EnvBranch.Name && !st.comparedWithOwnMerge() {
+		return r
+	}
+	return nil
+}
+
+// SelectHead selects the stacks of a pull request before its merge.
+func (st *State) SelectHead() rollout.Selection {
+	pr := st.PullRequest
+	// A stack that an earlier commit applied is planned even if the change was reverted.
+	return rollout.Selection{Commit: pr.Head, Trusted: st.FetchedTip, Diff: true, Named: slices.Concat(st.Requested, st.appliedStacks()), Fork: pr.Fork && !pr.Merged, EnvBranch: st.EnvBranch}
+}
+
+// SelectMerged selects them afterwards. parent is the base branch's commit before the merge.
+func (st *State) SelectMerged(parent string) rollout.Selection {
+	s := st.SelectHead()
+	switch r := st.LastRollout(); {
+	case r == nil && s.EnvBranch.Name != "":
+		s.EnvBranch.Base = parent
+	case r == nil:
+		s.Trusted = parent
+	case r.Head != s.Commit || r.Error != "" || r.Repair:
+		s.Trusted, s.EnvBranch.Base = r.BaseCommit, r.EnvBranch.Base
+	default:
+		s = rollout.Selection{Commit: r.Commit, Trusted: r.BaseCommit, Named: append(r.OwnKeys(), st.Requested...), EnvBranch: st.EnvBranch}
+		s.EnvBranch.Base = r.EnvBranch.Base
+	}
+	return s
+}
+
+// NoteMergeRequirements records what the merge has to meet. next has been resolved from s. If the default
+// branch may have raised the requirements since the pull request was last read, it selects those too.
+func (st *State) NoteMergeRequirements(s rollout.Selection, next *rollout.Remote, parent string) (raised rollout.Selection, needed bool) {
+	last := st.LastRollout()
+	if last != nil && last.Head == st.PullRequest.Head && st.Consent.Stacks == nil {
+		st.Consent.Require(last)
+	}
+	if s.Diff { // no earlier rollout had its changed files
+		st.Consent.Require(next)
+	}
+
+	raised = rollout.Selection{Commit: s.Commit, Trusted: st.FetchedTip, Named: next.Keys(), EnvBranch: s.EnvBranch}
+	if parent != "" && s.EnvBranch.Name == "" {
+		raised.Trusted = parent
+	}
+	return raised, st.MergeApply && raised.Trusted != s.Trusted
+}
+
+// SelectBaseBranch selects the stacks of next at the tip, unless the merged commit's own plans hold.
+// A merged branch cannot catch up, and may have been reverted.
+func (st *State) SelectBaseBranch(s rollout.Selection, next *rollout.Remote) (_ rollout.Selection, needed bool) {
+	if next.Error != "" {
+		return s, false
+	}
+	last := st.LastRollout()
+	behind := slices.ContainsFunc(next.Members, func(m *rollout.Member) bool { return m.Behind })
+	if behind {
+		st.noteOtherCommits(last)
+	}
+	if !st.MergeApply || last == nil {
+		s.Trusted = st.FetchedTip
+	} else if !behind {
+		return s, false
+	}
+	return rollout.Selection{Commit: st.PushedTip(), Trusted: s.Trusted, Named: next.Keys(), EnvBranch: s.EnvBranch}, true
+}
+
+// otherBranchOf returns the branch that a stack is applied from, or "" if that is the rollout's.
+func (st *State) otherBranchOf(r *rollout.Remote, key string) string {
+	if r == nil || len(r.Rules.BranchStacks) == 0 { // rollouts of older releases lack the patterns
+		return ""
+	}
+	if branch := r.Rules.BranchOf(key, st.DefaultBranch); branch != r.EnvBranch.Name {
+		return cmp.Or(branch, st.DefaultBranch)
+	}
+	return ""
+}

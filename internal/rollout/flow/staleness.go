@@ -1,0 +1,110 @@
+package flow
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/rollout"
+)
+
+// This file decides when plans are stale: if what they were made from has changed, or new ones are requested.
+
+// A cause completes "the plans are out of date, because".
+type cause string
+
+const (
+	requested      cause = "new ones were requested"
+	replaced       cause = "the pull request or its branch has changed"
+	released       cause = "another pull request or branch has held one of the stacks"
+	editsLeft      cause = "a merge has left imports or state removals unapplied"
+	takenOver      cause = "a takeover was allowed"
+	baseChanged    cause = "the base branch has changed their stacks, settings or policies"
+	targetsApplied cause = "the targets were applied"
+)
+
+func (st *State) outdate(why cause) {
+	if r := st.Rollout; r != nil && !r.Stale {
+		r.Stale, r.StaleCause = true, string(why)
+	}
+}
+
+// outdateStack is [State.outdate] if the rollout has that stack.
+func (st *State) outdateStack(key string, why cause) {
+	if r := st.Rollout; r != nil && (key == allStacks || r.Member(key) != nil) {
+		st.outdate(why)
+	}
+}
+
+// checkBasis compares each plan with the server's facts. An apply in progress holds the stacks
+// that it needs, so it may finish first.
+func (st *State) checkBasis() {
+	r := st.Rollout
+	if r == nil {
+		return
+	}
+
+	for _, m := range r.Members {
+		if m.Linked {
+			continue
+		}
+		s := st.Stacks[m.Key]
+		if m.LockedBy = s.LockedBy; s.LockedBy == st.LockHolder() {
+			m.LockedBy = 0
+		}
+
+		relinked := s.Stack != m.Stack && m.MovedFrom == ""
+		wasHeld := m.LockedBy == 0 && !m.Unreadable && (s.Unlocks != m.Unlocks || relinked)
+		switch _, edits := st.editsToInherit(m); {
+		case wasHeld && (r.Selected == nil || slices.Contains(r.Needed(r.Selected), m)):
+			st.outdate(released)
+		case edits != "" && edits != m.InheritedEdits && !m.Is(api.StackApplied) && r.Status != v1.RolloutApplying:
+			st.outdate(editsLeft)
+		}
+	}
+}
+
+// rebase compares the plans with a newer resolution of the same change. If they still hold, the
+// rollout takes over its requirements.
+func (st *State) rebase(next *rollout.Remote) (holds bool) {
+	if holds = st.Rollout.Rebase(next); !holds {
+		st.outdate(baseChanged)
+	}
+	return holds
+}
+
+// Freshness says how far a pull request's rollout can be trusted.
+type Freshness int
+
+// The degrees of freshness.
+const (
+	Current     Freshness = iota
+	Unconfirmed           // its base has changed, so the commit must be resolved again
+	Outdated
+)
+
+// CheckFreshness compares the rollout with the fetched commits.
+func (st *State) CheckFreshness() Freshness {
+	st.checkBasis()
+	switch pr, r := st.PullRequest, st.Rollout; {
+	case r == nil || r.Stale || r.Head != pr.Head:
+		return Outdated
+	case st.HasCurrentTips() && r.Links == st.Links && (pr.Open || st.HasApplyBase()):
+		return Current
+	}
+	return Unconfirmed
+}
+
+// HasCurrentTips reports whether the rollout has seen the fetched base and default branches.
+func (st *State) HasCurrentTips() bool {
+	r := st.Rollout
+	return r.Tip == st.FetchedTip && r.EnvBranch.Name == st.EnvBranch.Name && r.EnvBranch.Tip == st.EnvBranch.Tip
+}
+
+// comparedWithOwnMerge reports whether the rollout took the pull request's merge for its base, and so
+// found no change. A forge updates the branch before it marks the pull request as merged.
+func (st *State) comparedWithOwnMerge() bool {
+	r, merge := st.Rollout, st.PullRequest.MergeCommit
+	return st.MergeApply && r != nil && merge != "" && len(r.Members) == 0 && cmp.Or(r.EnvBranch.Base, r.BaseCommit) == merge
+}

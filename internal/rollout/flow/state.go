@@ -1,0 +1,100 @@
+// Package flow decides what a server does for a subject: a pull request, a branch, a merge group or
+// a drift check. A decision is a method of [State]. It takes facts, changes the state and returns
+// effects; it does no I/O and reads no clock. Package pullrequest is the driver (docs/architecture.md#decisions-about-pull-requests).
+package flow
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/rollout"
+)
+
+// A State is one subject during one pass.
+type State struct {
+	Record
+	Rollout *rollout.Remote // nil before the first one
+
+	Facts
+	Effects
+
+	// What earlier decisions of the pass have derived.
+	review      *reviewFacts
+	edits       unappliedEdits
+	basePending map[string]*pendingStack // of a pull request's base branch
+	newPlans    []string                 // stacks whose plans this pass is the first to read
+}
+
+// Facts are those that many decisions need. The driver sets them as it reads them.
+type Facts struct {
+	Subject    string // its name
+	Kind       string // of its rollouts
+	Repository forge.Repository
+	Now        time.Time
+	Poll       time.Duration // between searches for lost events
+
+	Commands    []rollout.Command // from the API and other subjects
+	Hinted      bool              // an event has announced a change on the forge
+	Failures    int               // of the last passes
+	SavedStatus string            // of the rollout
+
+	Stacks          map[string]rollout.ServerStack // by key
+	TakeoverAllowed bool                           // for a stack that the rollout waits for
+	Links           string                         // digest of the linked stacks
+	FetchedTip      string                         // of the default branch
+	EnvBranch       rollout.EnvBranch              // the pull request's base, or a push's branch
+}
+
+// Effects are those that any decision can have. Replies are stored in the [Record] until they are sent.
+type Effects struct {
+	Consumed int // of the commands
+	Audit    []rollout.AuditedCommand
+	Accepted []int64       // comments to acknowledge
+	Next     time.Duration // until the next pass; 0 waits for an event
+}
+
+// People looks up users. Once Err is set, decisions that have used it return that error.
+type People interface {
+	rollout.People
+	Err() error
+}
+
+// attemptsMax ends the retries for something that the forge says does not exist.
+const attemptsMax = 5
+
+// MayRetry reports whether the subject should try again after such a failure.
+func (st *State) MayRetry() bool { return st.Failures < attemptsMax }
+
+// ScheduleAfter schedules another pass within d.
+func (st *State) ScheduleAfter(d time.Duration) {
+	st.Next = min(cmp.Or(st.Next, d), max(d, time.Millisecond))
+}
+
+func (st *State) queueReply(text string) {
+	if replies := st.Published.Replies; len(replies) < 20 && !slices.Contains(replies, text) {
+		st.Published.Replies = append(replies, text)
+	}
+}
+
+// Settle derives the rollout's status and verdict before it is saved.
+func (st *State) Settle() {
+	if r := st.Rollout; r != nil {
+		r.KeepOpen = r.Rules.AutoMerge != "" && st.Merge.Head != r.Head
+		r.Settle()
+	}
+}
+
+// ListTouches lists the stacks and resources of a pull request that may still be applied.
+func (st *State) ListTouches() (all []string) {
+	if r := st.Rollout; r != nil && !r.Stale && !r.Retired() && st.mayApply() {
+		for _, m := range r.Members {
+			all = append(all, m.Key)
+			for _, c := range m.Changes {
+				all = append(all, m.Key+"\n"+c.Address)
+			}
+		}
+	}
+	return all
+}

@@ -1,0 +1,27 @@
+package flow
+
+import (
+	"cmp"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/rollout"
+)
+
+// CheckStateFile refuses a stack whose workspace or backend path no longer names the local
+// state that the server holds for its key. The tool would start from an empty state.
+// It also refuses a change to a committed state that the server's has replaced.
+// held means that the server has a state, and written is the file that a run wrote it from, if any.
+func CheckStateFile(m *rollout.Member, held bool, written string) error {
+	wanted := rollout.StateFile(m.State)
+	if held && m.CommitsState {
+		return problem.New(api.Conflict, "this pull request changes %s, but the server holds the state of %s and would ignore that file", wanted, m.Key).
+			WithHint("remove the file from Git; if it is newer than the server's state, first upload it with assize state push")
+	}
+	// No run has written an imported state, so the default branch names its file.
+	if written = cmp.Or(written, m.StateFile); !held || written == "" || written == wanted {
+		return nil
+	}
+	return problem.New(api.Conflict, "the local state of %s would change from %s to %s, but the server holds one state for each stack", m.Key, written, wanted).
+		WithHint("restore the workspace and the backend's path, or give the new state a new instance name; to keep the resources, copy the state to that instance with assize state pull and assize state push")
+}

@@ -1,0 +1,62 @@
+package flow
+
+import (
+	"strings"
+	"time"
+
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/report/comment"
+	"github.com/assize-iac/assize/internal/rollout"
+)
+
+// Servers can share a repository and a bot account, as during a migration. The second line
+// of a sticky comment therefore says whose it is.
+const ownerPrefix = report.StickyMarker + "\n<!-- assize:owner "
+
+func (st *State) ownerMarker() string {
+	return ownerPrefix + rollout.ShortDigest(st.Repository.ID) + " -->"
+}
+
+// findSticky returns the ID of the comment to keep up to date, or 0. Without the known one, it takes
+// the newest that is not another server's: a pass may have ended before it stored the ID.
+func findSticky(comments []forge.Comment, known int64, marker string) (id int64) {
+	for _, c := range comments {
+		switch {
+		case !c.Own || !strings.HasPrefix(c.Body, report.StickyMarker):
+		case strings.HasPrefix(c.Body, ownerPrefix) && !strings.HasPrefix(c.Body, marker):
+		case c.ID == known:
+			return known
+		default:
+			id = c.ID
+		}
+	}
+	return id
+}
+
+// RenderComment returns the sticky comment if it must be written, or "". A new verdict is written
+// at once, and progress at growing intervals: about 25 times in an hour.
+func (st *State) RenderComment() string {
+	r, s, now := st.Rollout, &st.Published, st.Now
+	if s.Comment == 0 && (r.Retired() || r.Error == "" && r.PolicyChange == nil && len(r.Members)+len(r.Removed)+len(r.Warnings) == 0) {
+		return ""
+	}
+	if wait := max(5*time.Second, s.At.Sub(s.Since)/3) - now.Sub(s.At); r.Busy() && s.Headline == r.ID+r.Verdict && wait > 0 {
+		st.ScheduleAfter(wait)
+		return ""
+	}
+	body := st.ownerMarker() + strings.TrimPrefix(comment.PullRequest(r.Document()), report.StickyMarker)
+	if s.Comment != 0 && rollout.ShortDigest(body) == s.Body {
+		return ""
+	}
+	return body
+}
+
+// ObserveComment notes that the sticky comment has been written.
+func (st *State) ObserveComment(body string) {
+	r, s, now := st.Rollout, &st.Published, st.Now
+	s.Body, s.At = rollout.ShortDigest(body), now
+	if s.Headline != r.ID+r.Verdict {
+		s.Headline, s.Since = r.ID+r.Verdict, now
+	}
+}

@@ -1,0 +1,21 @@
+package rollout
+
+import (
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/run"
+)
+
+// A ServerStack is a stack of a repository with its pull request lock.
+type ServerStack struct {
+	v1.RepositoryStack
+	Applied bool // by the lock's holder
+	Unlocks int
+}
+
+// A RunProgress is the progress of one run in a rollout.
+type RunProgress struct {
+	ID, Stack string
+	Stage     run.Stage
+	Events    int
+	Released  bool
+}

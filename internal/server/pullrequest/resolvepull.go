@@ -1,0 +1,112 @@
+package pullrequest
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/flow"
+)
+
+// resolveWithOperations returns the pull request's next rollout, in which stacks have
+// their operations and the deleted ones that are to be destroyed are members.
+func (p *pass) resolveWithOperations(ctx context.Context) (*rollout.Remote, error) {
+	r, err := p.resolvePullRequest(ctx)
+	if err != nil || r.Error != "" || r.Repair || len(p.Operations)+len(p.ForceUnlocks) == 0 {
+		return r, err
+	}
+	if p.WithdrawImpossible(r) {
+		return p.resolveWithOperations(ctx)
+	}
+
+	for _, s := range p.SelectDeleted(r) {
+		base, err := p.resolveRollout(ctx, s)
+		if err != nil {
+			return nil, err
+		}
+		if p.AddDeletedStacks(r, base); r.Error != "" {
+			return r, nil
+		}
+	}
+	p.AddOperations(r)
+	return r, p.checkDestroys(ctx, r)
+}
+
+func (p *pass) resolvePullRequest(ctx context.Context) (*rollout.Remote, error) {
+	switch {
+	case p.UnscannedFork():
+		return p.RefuseFork(), nil
+	case !p.IsMergedIntoApplyBase():
+		return p.resolveRollout(ctx, p.SelectHead())
+	}
+
+	parent, err := p.source.Parent(ctx, cmp.Or(p.PullRequest.MergeCommit, p.PullRequest.Head))
+	if err != nil && (ctx.Err() != nil || p.LastRollout() == nil) {
+		return nil, err
+	}
+	s := p.SelectMerged(parent)
+	next, err := p.resolveRollout(ctx, s)
+	if err != nil {
+		return nil, err
+	}
+	if next = p.RefuseMissedRename(next); !next.Rules.OnMerge {
+		return next, nil
+	}
+
+	if atMerge, needed := p.NoteMergeRequirements(s, next, parent); needed {
+		raised, err := p.resolveRollout(ctx, atMerge)
+		if err != nil {
+			return nil, err
+		}
+		p.Consent.Require(raised)
+	}
+	if atTip, needed := p.SelectBaseBranch(s, next); needed {
+		return p.resolveRollout(ctx, atTip)
+	}
+	return next, nil
+}
+
+// readBaseBranch reads what the pull request's base branch has pending.
+func (p *pass) readBaseBranch(ctx context.Context) error {
+	records, err := p.Store.SubjectRecords(ctx, p.Repository.ID, flow.PushSubject(p.EnvBranch.Name))
+	if err != nil {
+		return err
+	}
+	var branch flow.Record
+	for _, stored := range records {
+		if err := json.Unmarshal(stored, &branch); err != nil {
+			return err
+		}
+	}
+
+	others, err := p.readPullRequests(ctx, append(branch.Push.Commits, p.PushedTip()))
+	if err == nil {
+		p.ObserveBaseBranch(&branch, others)
+	}
+	return err
+}
+
+// readPullRequests returns those that are open, unread, or merged as one of the commits, without their rollouts.
+func (p *pass) readPullRequests(ctx context.Context, commits []string) ([]flow.Contributor, error) {
+	subjects, err := p.Store.PullRequestSubjects(ctx, p.Repository.ID, commits)
+	all := make([]flow.Contributor, len(subjects))
+	for i, s := range subjects {
+		all[i] = flow.Contributor{Record: &flow.Record{}, RolloutID: s.Rollout, Due: s.Due, Failures: s.Failures}
+		if err := json.Unmarshal(s.Record, all[i].Record); err != nil {
+			return nil, err
+		}
+	}
+	return all, err
+}
+
+func (p *pass) readRolloutOrEmpty(ctx context.Context, id string) (*rollout.Remote, error) {
+	if id != "" {
+		if r, err := p.Store.StoredRollout(ctx, id); problem.Code(err) != api.NotFound {
+			return r, err
+		}
+	}
+	return &rollout.Remote{}, nil
+}

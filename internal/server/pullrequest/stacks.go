@@ -1,0 +1,55 @@
+package pullrequest
+
+import (
+	"context"
+
+	"github.com/assize-iac/assize/internal/rollout/flow"
+)
+
+// dropLinks frees the server stacks that only a retired rollout had a directory for.
+func (p *pass) dropLinks(ctx context.Context) error {
+	if p.Rollout == nil || p.PullRequest.Merged {
+		return nil
+	}
+	return p.Store.UnlinkUnusedStacks(ctx, p.Repository.ID, p.Rollout.Keys())
+}
+
+func (p *pass) unlockStacks(ctx context.Context, keys []string) error {
+	if len(keys) == 0 {
+		return nil
+	}
+	if err := p.Store.UnlockStacks(ctx, p.Repository, p.subject, p.LockHolder(), keys); err != nil {
+		return err
+	}
+	p.ObserveUnlock(keys)
+	return nil
+}
+
+// lockAndApply takes the locks for an apply that the gate has allowed, if there is one.
+func (p *pass) lockAndApply(ctx context.Context, a *flow.Apply) error {
+	if a == nil {
+		return nil
+	}
+	locked, err := p.Store.LockStacks(ctx, p.Repository, p.subject, p.Rollout, a.Selected)
+	if err == nil {
+		p.StartApply(a, locked)
+	}
+	return err
+}
+
+func (p *pass) readStacks(ctx context.Context) (err error) {
+	p.Stacks, err = p.Store.RepositoryStacks(ctx, p.Repository.ID)
+	return err
+}
+
+// completeRenames gives the renamed stacks of a merged pull request their states.
+func (p *pass) completeRenames(ctx context.Context) error {
+	for _, m := range p.SelectRenames() {
+		if moved, err := p.Store.RenameRepositoryStack(ctx, p.Repository, p.subject, m.MovedFrom, m.Key); err != nil {
+			return err
+		} else if !moved {
+			p.ReportUnmoved(m)
+		}
+	}
+	return p.readStacks(ctx)
+}
