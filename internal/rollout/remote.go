@@ -44,9 +44,13 @@ type Remote struct {
 	// Replaced are the removed stacks whose keys now name a directory of instances.
 	Replaced []string `json:"replaced,omitempty"`
 
+	// Skipped are the stacks that a drift check leaves out, because pull requests hold them.
+	Skipped []string `json:"skipped,omitempty"`
 	// AppliedBefore are the stacks that earlier rollouts of the pull request have applied.
 	AppliedBefore []string `json:"applied_before,omitempty"`
 
+	// Recorded means that a reply has listed what it applied.
+	Recorded bool `json:"recorded,omitempty"`
 	// Pushers count as authors of the pull request under apply.four_eyes.
 	Pushers []string `json:"pushers,omitempty"`
 
@@ -122,7 +126,7 @@ type Member struct {
 	// Takeover names the existing server stack that the repository may not use yet, so it has no run.
 	Takeover string `json:"takeover,omitempty"`
 
-	LowersApprovals bool `json:"lowers_approvals,omitempty"` // the change's own settings require fewer
+	Lowers Floor `json:"lowers,omitzero"` // what the change's own settings no longer require
 
 	Ties Ties `json:"ties,omitzero"`
 
@@ -161,11 +165,15 @@ type Member struct {
 	AppliedAt   int              `json:"applied_at"` // Applies after its own apply
 	Unlocks     int              `json:"unlocks"`    // of the stack, when the rollout was created
 
+	Wait   *problem.Notice `json:"wait,omitempty"`   // see [Member.SetWait]
+	Undoes []int           `json:"undoes,omitempty"` // pull requests whose unmerged applies its plan changes
+
 	Overridden []string  `json:"overridden,omitempty"` // policies whose soft failures are waived
 	PlanRead   time.Time `json:"plan_read,omitzero"`   // the forge cannot have shown its plan earlier
 
-	Undecided   bool `json:"undecided,omitempty"`    // its plan failed; it counts as planning until it is failed or deferred
-	WasDeferred bool `json:"was_deferred,omitempty"` // Run is its first plan since, which no approval covers
+	PartlyApplied bool `json:"partly_applied,omitempty"` // its apply failed after it may have made changes
+	Undecided     bool `json:"undecided,omitempty"`      // its plan failed; it counts as planning until it is failed or deferred
+	WasDeferred   bool `json:"was_deferred,omitempty"`   // Run is its first plan since, which no approval covers
 }
 
 // Is reports whether the stack has one of the statuses.
@@ -268,11 +276,12 @@ func (r *Remote) Observe(m *Member, x *run.Remote) {
 	soft := x.Stage == run.StageDenied && x.PolicyStatus() == api.StandsSoftFailed
 	reason, report := x.Published(m.SummaryOnly, ReportBytes(len(r.Members)))
 	m.Events, m.Error = len(x.Events), reason
-	m.Incomplete = len(x.Request.Targets)+len(x.Request.Exclude) > 0 || x.Request.RefreshOnly || x.Request.Destroy && !m.Destroys()
+	m.Incomplete = x.Request.IsPartial() || x.Request.Destroy && !m.Destroys()
 	m.Diagnostics, m.DiagnosticsOmitted, m.Apply = report.Diagnostics, report.Omitted, report.Apply
 	m.Sections, m.SkipReason = report.Sections, ""
-	if m.Operation != nil {
-		m.Partial = x.PartialOperation()
+	partial := x.PartialOperation()
+	if m.PartlyApplied = partial != nil; m.Operation != nil {
+		m.Partial = partial
 	}
 	if x.IsSkipped() {
 		m.SkipReason = run.SkipReason

@@ -6,6 +6,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -137,7 +138,22 @@ func (r *Remote) previewedUpstreams(m *Member) (upstreams []*Member) {
 	return upstreams
 }
 
-func (r *Remote) wordViolation(v Violation) problem.Notice {
+var plainKey = lazy.Regexp(`^[\w./:-]+$`)
+
+// hintKey returns a key as it may appear in a hint, which comments show as Markdown.
+func hintKey(key string) string {
+	if plainKey().MatchString(key) {
+		return key
+	}
+	return "STACK"
+}
+
+func (r *Remote) wordViolation(found Violation) problem.Notice {
+	v := Violation{Code: found.Code, Stack: hintKey(found.Stack)}
+	for _, key := range found.Others {
+		v.Others = append(v.Others, hintKey(key))
+	}
+
 	others := stack.Abbreviate(v.Others, namesMax)
 	withdraw, destroyToo, applyByName := "comment: assize reset "+v.Stack, "comment: assize destroy "+v.Others[0], "comment: assize apply "+v.Stack
 	if r.Kind == v1.RolloutPush {
@@ -151,10 +167,10 @@ func (r *Remote) wordViolation(v Violation) problem.Notice {
 	case RemainingDependent:
 		hint = "remove the dependency or list it under ignore_inferred, or " + destroyToo
 	}
-	if r.Member(v.Stack).Destroys() {
+	if r.Member(found.Stack).Destroys() {
 		hint += "; to withdraw the destroy, " + withdraw
 	}
-	return problem.Notice{Code: v.Code, What: LayerPlan, Stacks: append([]string{v.Stack}, v.Others...), Message: v.Message(), Hint: hint}
+	return problem.Notice{Code: v.Code, What: LayerPlan, Stacks: append([]string{found.Stack}, found.Others...), Message: found.Message(), Hint: hint}
 }
 
 // FailImpossibleDestroys fails a new rollout whose destroys are refused whatever their plans.

@@ -120,8 +120,11 @@ func (r *Remote) lockRefusals(needed []*Member) (out refusals) {
 		if n == v1.HeldByDefaultBranch && r.EnvBranch.Name != "" {
 			name = "the branch " + r.EnvBranch.Name
 		}
-		out.addForStacks(keysOf(needed, func(m *Member) bool { return m.LockedBy == n }), LayerLock, "locked by "+name,
-			r.subjectName()+" is queued, and is planned again when "+name+" releases them")
+		hint := r.subjectName() + " is queued, and is planned again when " + name + " releases them"
+		if n != v1.HeldByDefaultBranch {
+			hint += ": merge or close it, or comment `assize unlock` there"
+		}
+		out.addForStacks(keysOf(needed, func(m *Member) bool { return m.LockedBy == n }), LayerLock, "locked by "+name, hint)
 	}
 	return out
 }

@@ -1,7 +1,6 @@
 package rollout
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -15,9 +14,7 @@ const approveMergeHint = "have a reviewer comment `assize approve` here, then co
 // (docs/guides/pull-requests.md#applying-on-merge). Those no longer see which files it changed, and
 // may read settings that it wrote, so the requirements at the merge are kept here.
 type MergeConsent struct {
-	CodeOwners bool                         `json:"code_owners,omitempty"`
-	FourEyes   bool                         `json:"four_eyes,omitempty"`
-	Stacks     map[string]MergeRequirements `json:"stacks,omitzero"` // by key; nil until a merge is recorded
+	Stacks map[string]Floor `json:"stacks,omitzero"` // by key; nil until a merge is recorded
 
 	// Approvers have commented assize approve, because a merged pull request takes no reviews.
 	Approvers []string `json:"approvers,omitempty"`
@@ -25,57 +22,20 @@ type MergeConsent struct {
 	Mixed bool `json:"mixed,omitempty"`
 }
 
-// MergeRequirements are the review requirements of one stack at a merge.
-type MergeRequirements struct {
-	Approvals   int        `json:"approvals,omitempty"`
-	Mergeable   bool       `json:"mergeable,omitempty"`
-	Checks      []string   `json:"checks,omitempty"`
-	Owners      [][]string `json:"owners,omitempty"`
-	InvalidLine string     `json:"invalid_line,omitempty"`
-}
-
-// strictest combines q with the requirements that a rollout has for a stack.
-func (q MergeRequirements) strictest(r *Remote, m *Member) MergeRequirements {
-	return MergeRequirements{
-		Approvals:   max(q.Approvals, r.RequiredApprovals(m)),
-		Mergeable:   q.Mergeable || m.Requires.Mergeable,
-		Checks:      slices.Compact(slices.Sorted(slices.Values(slices.Concat(q.Checks, m.Requires.Checks)))),
-		Owners:      CombineOwners(q.Owners, m.Owners),
-		InvalidLine: cmp.Or(q.InvalidLine, m.Requires.InvalidLine),
-	}
-}
-
-// CombineOwners returns the sorted union of two sets of [Member.Owners].
-func CombineOwners(a, b [][]string) [][]string {
-	return slices.CompactFunc(slices.SortedFunc(slices.Values(slices.Concat(a, b)), slices.Compare), slices.Equal)
-}
-
-// RequiredApprovals returns the number of approvals that a stack needs.
-func (r *Remote) RequiredApprovals(m *Member) int {
-	if m.Requires.Approvals != nil {
-		return *m.Requires.Approvals
-	}
-	return r.Rules.Approvals
-}
-
 // Require adds the review requirements of a rollout.
 func (c *MergeConsent) Require(r *Remote) {
-	c.CodeOwners, c.FourEyes = c.CodeOwners || r.Rules.CodeOwners, c.FourEyes || r.Rules.FourEyes
 	if c.Stacks == nil {
-		c.Stacks = map[string]MergeRequirements{}
+		c.Stacks = map[string]Floor{}
 	}
 	for _, m := range r.ownMembers() {
-		c.Stacks[m.Key] = c.Stacks[m.Key].strictest(r, m)
+		c.Stacks[m.Key] = c.Stacks[m.Key].Strictest(r.FloorOf(m))
 	}
 }
 
 // Enforce raises the requirements of a later rollout to those at the merge.
 func (c *MergeConsent) Enforce(r *Remote) {
-	r.Rules.CodeOwners, r.Rules.FourEyes = r.Rules.CodeOwners || c.CodeOwners, r.Rules.FourEyes || c.FourEyes
 	for _, m := range r.ownMembers() {
-		q := c.Stacks[m.Key].strictest(r, m)
-		m.Requires.Approvals, m.Requires.Mergeable, m.Requires.Checks = &q.Approvals, q.Mergeable, q.Checks
-		m.Owners, m.Requires.InvalidLine = q.Owners, q.InvalidLine
+		r.Raise(m, c.Stacks[m.Key])
 	}
 }
 

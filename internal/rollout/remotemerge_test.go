@@ -90,7 +90,7 @@ func TestSelfApprovalRefusals(t *testing.T) {
 		"another approver":       {true, "eve", "dns", ""},
 		"a spare approval":       {true, "bob eve", "dns", ""},
 	} {
-		c := MergeConsent{Mixed: tc.mixed, Approvers: strings.Fields(tc.approvers), Stacks: map[string]MergeRequirements{"dns": {}}}
+		c := MergeConsent{Mixed: tc.mixed, Approvers: strings.Fields(tc.approvers), Stacks: map[string]Floor{"dns": {}}}
 		expectNotice(t, name, mergedRollout().SelfApprovalRefusals(allWriters{}, c, "bob", c.Approvers, []string{tc.key}), tc.want)
 	}
 }

@@ -188,18 +188,14 @@ func (r *Remote) Settle() {
 		r.Status = v1.RolloutPlanned
 	}
 	r.Cost = r.totalCost()
-	r.Blockers = nil
+	r.Blockers = r.listWaits()
 	if r.Appliable() && !r.Stale && !r.Busy() {
 		r.Blockers = slices.Concat(r.StackRefusals(), r.ReaderRefusals(r.OwnKeys(), nil), r.operationBlockers())
 		if len(r.Unapplied()) > 0 || r.Repair || r.proposesPolicies() {
 			r.Blockers = slices.Concat(r.Reviews, r.Blockers)
 		}
 	}
-	if r.Kind == v1.RolloutPush {
-		r.Verdict, r.NextStep = r.pushVerdict()
-	} else {
-		r.Verdict, r.NextStep = r.summaryText()
-	}
+	r.Verdict, r.NextStep = r.decideVerdict()
 }
 
 // sharesState reports whether a running or starting stack has the same state as m. Such

@@ -10,6 +10,8 @@ import (
 const (
 	ApprovalsMissing problem.NoticeCode = "approvals_missing"
 	ChecksPending    problem.NoticeCode = "checks_pending"
+	StackLocked      problem.NoticeCode = "stack_locked"
+	RunsPaused       problem.NoticeCode = "runs_paused"
 )
 
 // The codes of warnings.
@@ -17,6 +19,7 @@ const (
 	NoMatch       problem.NoticeCode = "no_match"       // its subject is a requested pattern
 	Claimed       problem.NoticeCode = "claimed"        // its subject is the directory of a linked stack
 	PassesExpired problem.NoticeCode = "passes_expired" // its subject is a stack's key
+	UndoesApply   problem.NoticeCode = "undoes_apply"   // likewise
 )
 
 // Warn adds a warning, unless r has one with the same code and subject.

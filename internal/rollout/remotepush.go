@@ -77,31 +77,3 @@ func (r *Remote) PushState() forge.CheckState {
 	}
 	return forge.Success
 }
-
-// pushVerdict is [Remote.summaryText] for the default branch, which has no comment to reply to.
-func (r *Remote) pushVerdict() (verdict, next string) {
-	apply, rerun := "run `assize rollout apply "+r.ID+"`.", "run `assize rollout rerun "+r.ID+"`."
-	verdict, _ = r.summaryText()
-	todo := r.Unapplied()
-	switch {
-	case r.Retired() || r.Busy():
-		return verdict, ""
-	case len(r.Keys(v1.StackUncertain)) > 0:
-		return verdict, "Run `assize run recover` for it, then " + rerun
-	case r.Status == v1.RolloutFailed:
-		return verdict, "Push a fix, or " + rerun + r.staleLockAdvice()
-	case slices.ContainsFunc(r.Members, func(m *Member) bool { return m.Difference != "" && m.Is(api.StackPlanned) }):
-		return "Stopped: a plan exceeds its preview", "Review the difference, then " + apply
-	case r.onlyOutdated():
-		return r.outdatedVerdict(apply)
-	case len(todo) > 0 && len(r.Blockers) > 0:
-		return "Unapplied changes in " + countStacks(todo), "Resolve the blockers below, then " + apply
-	case len(todo) > 0:
-		return "Unapplied changes in " + countStacks(todo), "Review the plans, then " + apply
-	case r.Status == v1.RolloutApplied:
-		return "Applied " + countStacks(r.Keys(api.StackApplied)), ""
-	case len(r.Removed) > 0:
-		return "Nothing to apply; removed stacks keep their resources", ""
-	}
-	return "Nothing to apply", ""
-}

@@ -96,7 +96,7 @@ func (r *Remote) pushReviewRefusals(people People, requester *PushRequest, revie
 	}
 	for i := range out {
 		out[i] = out[i].WithAction(r.approveAction())
-		if r.Rules.CodeOwners { // users of the server own no code
+		if slices.ContainsFunc(r.Members, r.needsOwner) { // users of the server own no code
 			out[i] = out[i].WithHint(catchUpHint)
 		}
 	}

@@ -21,6 +21,7 @@ type Requirements struct {
 	PlanApproval bool     `json:"plan_approval,omitempty"`
 	PlanComment  bool     `json:"plan_comment,omitempty"`
 	Branch       string   `json:"branch,omitempty"`       // the environment branch; "" for the default one
+	CodeOwner    bool     `json:"code_owner,omitempty"`   // even if [Rules] no longer ask for one
 	InvalidLine  string   `json:"invalid_line,omitempty"` // FILE:LINE of CODEOWNERS that may cover the stack
 
 	ChecksWait time.Duration `json:"checks_wait,omitempty"` // of an apply, for unfinished checks
@@ -94,9 +95,11 @@ func (r *Remote) NeedsMergeStatus() bool {
 	return slices.ContainsFunc(r.Members, func(m *Member) bool { return r.needsProtection(m) || len(m.Requires.Checks) > 0 })
 }
 
-// needsProtection is false with on_merge, where the forge enforces its rules before the apply, and
-// [Remote.BypassRefusals] checks that it has.
-func (r *Remote) needsProtection(m *Member) bool { return m.Requires.Mergeable && !r.Rules.OnMerge }
+// needsProtection is false for a pull request with on_merge, where the forge enforces its rules before
+// the apply, and [Remote.BypassRefusals] checks that it has.
+func (r *Remote) needsProtection(m *Member) bool {
+	return m.Requires.Mergeable && (!r.Rules.OnMerge || r.Kind == v1.RolloutPush)
+}
 
 // isOwnCheck reports whether a check follows the rollout, so that the gate must not wait for it.
 func isOwnCheck(name string) bool {

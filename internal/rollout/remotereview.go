@@ -88,38 +88,44 @@ func (r *Remote) ReviewRefusalsFor(people People, pr forge.PullRequest, defaultB
 		out.add(LayerReview, "resolve any conflicts", "the pull request has conflicts, or is still being checked for them")
 	}
 	out = append(out, r.approvalRefusals(len(approvers), selected)...)
+	return append(out, r.ownerRefusals(people, pr, approvers, selected)...)
+}
+
+func (r *Remote) ownerRefusals(people People, pr forge.PullRequest, approvers, selected []string) (out refusals) {
+	keys := func(match func(*Member) bool) []string {
+		return r.matchingKeys(func(m *Member) bool { return r.needsOwner(m) && m.selectedBy(selected) && match(m) })
+	}
 	approved := func(owner string) bool {
 		return slices.ContainsFunc(approvers, func(login string) bool {
 			return strings.EqualFold(owner, login) || strings.Contains(owner, "/") && people.InTeam(owner, login)
 		})
 	}
-	if r.Rules.CodeOwners {
-		correctLine := "correct it on the default branch"
-		if pr.Merged { // its requirements are those at the merge
-			correctLine += ", then " + catchUpHint
-		}
-		var lines []string
-		for _, m := range r.Members {
-			if line := m.Requires.InvalidLine; line != "" && !slices.Contains(lines, line) {
-				lines = append(lines, line)
-				out.addForStacks(keys(func(m *Member) bool { return m.Requires.InvalidLine == line }), LayerReview,
-					line+" is invalid, so the owners are unknown for", correctLine)
-			}
-		}
-		out.addForStacks(keys(func(m *Member) bool { return len(m.Owners) == 0 && m.Requires.InvalidLine == "" }), LayerReview,
-			"no code owner is defined for", "add one to CODEOWNERS on the default branch")
-		var missing []string
-		unapproved := keys(func(m *Member) (lacks bool) {
-			for _, owners := range m.Owners {
-				if !slices.ContainsFunc(owners, approved) {
-					missing, lacks = append(missing, strings.Join(owners, " or ")), true
-				}
-			}
-			return lacks
-		})
-		missing = slices.Compact(slices.Sorted(slices.Values(missing)))
-		out.addForStacks(unapproved, LayerReview, "a code owner must approve", r.ownerReviewHint(stack.Abbreviate(missing, 5)))
+
+	correctLine := "correct it on the default branch"
+	if pr.Merged { // its requirements are those at the merge
+		correctLine += ", then " + catchUpHint
 	}
+	var lines []string
+	for _, m := range r.Members {
+		if line := m.Requires.InvalidLine; line != "" && !slices.Contains(lines, line) {
+			lines = append(lines, line)
+			out.addForStacks(keys(func(m *Member) bool { return m.Requires.InvalidLine == line }), LayerReview,
+				line+" is invalid, so the owners are unknown for", correctLine)
+		}
+	}
+	out.addForStacks(keys(func(m *Member) bool { return len(m.Owners) == 0 && m.Requires.InvalidLine == "" }), LayerReview,
+		"no code owner is defined for", "add one to CODEOWNERS on the default branch")
+	var missing []string
+	unapproved := keys(func(m *Member) (lacks bool) {
+		for _, owners := range m.Owners {
+			if !slices.ContainsFunc(owners, approved) {
+				missing, lacks = append(missing, strings.Join(owners, " or ")), true
+			}
+		}
+		return lacks
+	})
+	missing = slices.Compact(slices.Sorted(slices.Values(missing)))
+	out.addForStacks(unapproved, LayerReview, "a code owner must approve", r.ownerReviewHint(stack.Abbreviate(missing, 5)))
 	return out
 }
 

@@ -10,6 +10,9 @@ type ServerStack struct {
 	v1.RepositoryStack
 	Applied bool // by the lock's holder
 	Unlocks int
+
+	// Unmerged is by pull request. It outlasts the lock, until the merge or another complete apply.
+	Unmerged map[int]run.UnmergedApply
 }
 
 // A RunProgress is the progress of one run in a rollout.

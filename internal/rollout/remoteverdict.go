@@ -1,6 +1,7 @@
 package rollout
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -8,6 +9,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 func countStacks(keys []string) string { return problem.Count(len(keys), "stack", "stacks") }
@@ -20,64 +22,97 @@ func (r *Remote) Title() string {
 	return fmt.Sprintf("Rollout of %s (%s)", r.RepositoryName, r.Kind)
 }
 
-// summaryText summarises the rollout in words that contain no user text.
-func (r *Remote) summaryText() (verdict, next string) {
-	retry := "Push a fix, or comment `assize plan` to try again."
-	if r.Kind != v1.RolloutPullRequest {
-		retry = ""
+// commands are the ways in which the readers of a verdict ask for plans and applies. A rollout that
+// is never applied has none.
+type commands struct{ plan, apply string }
+
+func (r *Remote) listCommands() commands {
+	switch r.Kind {
+	case v1.RolloutPush:
+		return commands{"run `assize rollout rerun " + r.ID + "`", "run `assize rollout apply " + r.ID + "`"}
+	case v1.RolloutPullRequest:
+		c := commands{"comment `assize plan`", "comment `assize apply`"}
+		if open := !r.isMerged() && !r.Stale; open && r.Rules.OnMerge {
+			c.apply = "merge to apply them"
+		} else if open && r.Rules.AutoMerge != "" {
+			c.apply += " to apply and merge"
+		}
+		return c
 	}
-	switch denied := r.Keys(api.StackRefused); {
+	return commands{}
+}
+
+// decideVerdict summarises a rollout of any kind, in words that contain no user text.
+func (r *Remote) decideVerdict() (verdict, next string) {
+	switch {
 	case r.Status == v1.RolloutSuperseded:
 		return "Superseded", ""
-	case r.Status == v1.RolloutClosed && r.PullRequest != nil && r.PullRequest.Merged:
+	case r.Status == v1.RolloutClosed && r.isMerged():
 		return "Merged", ""
 	case r.Status == v1.RolloutClosed:
 		return "Closed", ""
-	case r.Busy() && slices.ContainsFunc(r.Members, func(m *Member) bool { return m.Waiting != "" }):
+	case r.Busy():
+		return r.busyVerdict()
+	case r.Status == v1.RolloutFailed:
+		verdict, next = r.failureVerdict()
+		if !r.Appliable() {
+			next = ""
+		}
+		return verdict, next
+	case r.Kind == v1.RolloutDrift:
+		return countStacks(r.Keys(api.StackDrifted)) + " drifted", ""
+	case len(r.Members) == 0 || r.Appliable() && len(r.Unapplied()) == 0:
+		return r.finishedVerdict()
+	case !r.Appliable():
+		return "Changes in " + countStacks(r.Unapplied()), ""
+	}
+	return r.applyVerdict()
+}
+
+func (r *Remote) busyVerdict() (verdict, next string) {
+	switch {
+	case problem.HasNotice(r.Blockers, StackLocked):
+		return "Waiting for a lock", "It continues when the lock below is released."
+	case problem.HasNotice(r.Blockers, RunsPaused):
+		return "Waiting for the server's operator", "It continues when runs are resumed."
+	case slices.ContainsFunc(r.Members, func(m *Member) bool { return m.Waiting != "" }):
 		return "Waiting for an agent", "Check the agent pool; the notes below give the reason."
 	case r.onlyWaits():
 		return r.holdVerdict()
 	case r.Status == v1.RolloutPlanning:
 		return "Planning " + countStacks(r.Keys()), ""
-	case r.Status == v1.RolloutApplying && r.Selected == nil:
+	case r.Selected == nil:
 		return "Stopping after the running applies", ""
-	case r.Status == v1.RolloutApplying:
-		return "Applying " + countStacks(r.Selected), ""
-	case len(r.Diagnostics) > 0 && retry != "":
+	}
+	return "Applying " + countStacks(r.Selected), ""
+}
+
+func (r *Remote) failureVerdict() (verdict, next string) {
+	plan := r.listCommands().plan
+	retry := "Push a fix, or " + plan + " to try again."
+	if r.isMerged() {
+		retry = "Open a pull request with a fix, or " + plan + " to try again."
+	}
+
+	switch denied := r.Keys(api.StackRefused); {
+	case r.Error != "" && r.Kind == v1.RolloutPush:
+		return "Not planned", retry
+	case len(r.Diagnostics) > 0:
 		return "Not planned", "Push a fix for the errors below."
-	case r.Error != "" && retry != "":
-		return "Not planned", "Resolve the blockers below."
 	case r.Error != "":
-		return "Not planned", ""
+		return "Not planned", "Resolve the blockers below."
 	case len(r.Keys(v1.StackUncertain)) > 0:
-		return "An apply was interrupted", "Run `assize run recover` for it, then comment `assize plan`."
+		return "An apply was interrupted", "Run `assize run recover` for it, then " + plan + "."
 	case len(denied) > 0 && len(denied) == len(r.matchingKeys(func(m *Member) bool { return m.Is(api.StackRefused) && m.OnlyChecks })):
 		return "Checks deny " + countStacks(denied), retry + r.linkedOverrideAdvice() + r.namedApplyAdvice()
 	case len(denied) > 0:
 		return "Policy denies " + countStacks(denied), retry + r.linkedOverrideAdvice() + r.namedApplyAdvice()
 	case r.breaksPolicies():
 		return "The changed policies fail", retry
-	case r.Status == v1.RolloutFailed && r.failedAfterApplying():
-		if retry != "" {
-			retry = " Then comment `assize plan` to continue."
-		}
-		return "Applied " + countStacks(r.Keys(api.StackApplied, api.StackFailed)) + ", but a later step failed", "Follow the hint in the error." + retry
-	case r.Status == v1.RolloutFailed:
-		return countStacks(r.Keys(api.StackFailed)) + " failed", retry + r.staleLockAdvice() + r.namedApplyAdvice()
-	case r.Kind == v1.RolloutDrift:
-		return countStacks(r.Keys(api.StackDrifted)) + " drifted", ""
-	case r.Repair && r.Kind == v1.RolloutPullRequest && len(r.Blockers) > 0:
-		return "Repairs the default branch, not ready to merge", "Resolve the blockers below."
-	case r.Repair && r.Kind == v1.RolloutPullRequest && !r.PullRequest.Merged:
-		return "Repairs the default branch", "Merge this pull request."
-	case len(r.Members) == 0 && r.proposesPolicies() && len(r.Blockers) > 0:
-		return "Changes settings or policies, not ready to merge", "Resolve the blockers below."
-	case len(r.Members) == 0:
-		return "No stacks to plan", ""
-	case r.Kind != v1.RolloutPullRequest:
-		return "Changes in " + countStacks(r.Unapplied()), ""
+	case r.failedAfterApplying():
+		return "Applied " + countStacks(r.Keys(api.StackApplied, api.StackFailed)) + ", but a later step failed", "Follow the hint in the error. Then " + plan + " to continue."
 	}
-	return r.applyVerdict()
+	return countStacks(r.Keys(api.StackFailed)) + " failed", retry + r.staleLockAdvice() + r.namedApplyAdvice()
 }
 
 // failedAfterApplying reports whether stacks have failed, but only after a complete apply, as in a post-apply hook.
@@ -143,45 +178,83 @@ func (r *Remote) outdatedVerdict(apply string) (verdict, next string) {
 	return verdict, next + apply
 }
 
+// applyVerdict is for a rollout with stacks left to apply.
 func (r *Remote) applyVerdict() (verdict, next string) {
-	apply, merge, todo := "comment `assize apply`.", "Merge this pull request.", r.Unapplied()
-	if r.PullRequest.Merged || r.Stale {
-		merge = ""
-	} else if r.Rules.OnMerge {
-		apply = "merge to apply them."
-	} else if r.Rules.AutoMerge != "" {
-		apply = "comment `assize apply` to apply and merge."
-		if r.Status == v1.RolloutApplied && r.KeepOpen {
-			merge = "Merge this pull request yourself: Assize leaves it open."
-		} else if r.Status == v1.RolloutApplied && len(r.Reviews) > 0 {
-			merge = "Assize merges this pull request only when it meets the review requirements of all its stacks. You can also merge it yourself."
-		} else if r.Status == v1.RolloutApplied {
-			merge = "Assize merges this pull request. You can also merge it yourself."
-		}
+	apply, todo := r.listCommands().apply+"."+r.deferralAdvice()+r.undoAdvice(), countStacks(r.Unapplied())
+	next = "Review the plans, then " + apply
+	if len(r.Blockers) > 0 {
+		next = "Resolve the blockers below, then " + apply
 	}
-	stopped := r.matchingKeys(func(m *Member) bool { return m.Difference != "" && m.Is(api.StackPlanned) })
-	apply += r.deferralAdvice()
-	switch {
+
+	switch stopped := r.matchingKeys(func(m *Member) bool { return m.Difference != "" && m.Is(api.StackPlanned) }); {
 	case len(stopped) > 0 && r.Member(stopped[0]).WasDeferred:
 		return "Stopped: a deferred stack needs a review", "Review its plan, then " + apply
 	case len(stopped) > 0:
 		return "Stopped: a plan exceeds its preview", "Review the difference, then " + apply
-	case len(r.Blockers) > 0 && len(todo) == 0:
-		return "Not ready to merge", "Resolve the blockers below."
 	case r.onlyOutdated():
 		return r.outdatedVerdict(apply)
-	case len(r.Blockers) > 0 && r.isMerged():
-		return "Merged with changes in " + countStacks(todo) + ", not ready to apply", "Resolve the blockers below, then " + apply
-	case len(r.Blockers) > 0:
-		return "Changes in " + countStacks(todo) + ", not ready to apply", "Resolve the blockers below, then " + apply
-	case len(todo) > 0:
-		return "Ready to apply " + countStacks(todo), "Review the plans, then " + apply
-	case r.Status == v1.RolloutApplied:
-		return "Applied " + countStacks(r.Keys(api.StackApplied)) + r.describeEarlierApplies(), merge
-	case r.linkedVerdict() != "":
-		return r.linkedVerdict(), merge
+	case r.Kind == v1.RolloutPush:
+		return "Unapplied changes in " + todo, next
+	case len(r.Blockers) == 0:
+		return "Ready to apply " + todo, next
+	case r.isMerged():
+		return "Merged with changes in " + todo + ", not ready to apply", next
 	}
-	return "No changes", merge
+	return "Changes in " + todo + ", not ready to apply", next
+}
+
+// finishedVerdict is for a rollout with nothing left to apply.
+func (r *Remote) finishedVerdict() (verdict, next string) {
+	const resolve = "Resolve the blockers below."
+	switch blocked := r.Kind == v1.RolloutPullRequest && len(r.Blockers) > 0; {
+	case blocked && r.Repair:
+		return "Repairs the default branch, not ready to merge", resolve
+	case blocked && len(r.Members) == 0:
+		return "Changes settings or policies, not ready to merge", resolve
+	case blocked:
+		return "Not ready to merge", resolve
+	case r.Status == v1.RolloutApplied:
+		return "Applied " + countStacks(r.Keys(api.StackApplied)) + r.describeEarlierApplies(), r.mergeAdvice()
+	case r.Kind == v1.RolloutPush && len(r.Removed) > 0:
+		return "Nothing to apply; removed stacks keep their resources", ""
+	case r.Kind == v1.RolloutPush:
+		return "Nothing to apply", ""
+	case r.Repair && r.mergeAdvice() != "":
+		return "Repairs the default branch", r.mergeAdvice()
+	case len(r.Members) == 0:
+		return "No stacks to plan", ""
+	}
+	return cmp.Or(r.linkedVerdict(), "No changes"), r.mergeAdvice()
+}
+
+func (r *Remote) mergeAdvice() string {
+	switch {
+	case r.Kind != v1.RolloutPullRequest || r.isMerged() || r.Stale:
+		return ""
+	case r.Rules.OnMerge || r.Rules.AutoMerge == "" || r.Status != v1.RolloutApplied:
+		return "Merge this pull request."
+	case r.KeepOpen:
+		return "Merge this pull request yourself: Assize leaves it open."
+	case len(r.Reviews) > 0:
+		return "Assize merges this pull request only when it meets the review requirements of all its stacks. You can also merge it yourself."
+	}
+	return "Assize merges this pull request. You can also merge it yourself."
+}
+
+// undoAdvice names the pull requests whose unmerged changes an apply would undo.
+func (r *Remote) undoAdvice() string {
+	var names []string
+	for _, m := range r.Members {
+		for _, number := range m.Undoes {
+			if m.HasPlan() {
+				names = Union(names, []string{HolderName(number)})
+			}
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return " The plans undo or change what " + stack.Abbreviate(names, namesMax) + " applied without being merged."
 }
 
 // describeEarlierApplies counts the stacks that have no changes because the pull request has applied them.

@@ -48,7 +48,17 @@ type Membership struct {
 	Reviewers []string `json:"reviewers,omitempty"` // who had approved the pull request or the rollout
 	Merged    int      `json:"merged,omitempty"`    // the pull request whose merge the default branch applies
 
+	// For an open pull request: its record on the stack once the apply is granted, and until then.
+	Unmerged       *UnmergedApply `json:"unmerged,omitempty"`
+	UnmergedBefore *UnmergedApply `json:"unmerged_before,omitempty"`
+
 	UnusedOutputs []string `json:"unused_outputs,omitempty"` // for [CompareStateReads]
+}
+
+// An UnmergedApply is what a pull request has applied to a stack before its merge.
+type UnmergedApply struct {
+	Commit    string   `json:"commit"`             // the last one
+	Addresses []string `json:"addresses,omitzero"` // nil if they are unknown or too many
 }
 
 // An Upstream is a dependency of a repository's stack.

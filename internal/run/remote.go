@@ -202,7 +202,7 @@ func (r *Remote) TakeLock(id string, by Actor) {
 
 // Accepted reports whether unattended runs may reuse this run's configuration.
 func (r *Remote) Accepted() bool {
-	if q := r.Request; q.RefreshOnly || q.Destroy || len(q.Targets)+len(q.Exclude) > 0 {
+	if q := r.Request; q.Destroy || q.IsPartial() {
 		return false // the plan did not show all that the configuration does
 	}
 	return r.Stage == StageApplied && r.Rollout == nil || r.Stage == StageFinished && !r.Request.PlanOnly && !r.Request.SavePlan && r.CreatorMayApply

@@ -145,3 +145,6 @@ func (q Request) Operation() string {
 	}
 	return "plan_and_apply"
 }
+
+// IsPartial reports whether the options leave changes of the configuration out of the plan.
+func (q Request) IsPartial() bool { return q.RefreshOnly || len(q.Targets)+len(q.Exclude) > 0 }

@@ -35,20 +35,20 @@ func (st *State) issueUpdates() []IssueUpdate {
 	for _, m := range r.Members {
 		name := report.Code(page.Clip(m.Key, 150))
 		u := IssueUpdate{key: m.Key, changes: rollout.ShortDigest(m.Changes),
-			Issue: forge.Issue{Title: "Drift in " + name, Body: report.DriftIssue(r.Rollout, m.RolloutStack), Closed: m.Is(api.StackUnchanged)}}
+			Issue: forge.Issue{Body: report.DriftIssue(r.Rollout, m.RolloutStack), Closed: m.Is(api.StackUnchanged)}}
 		if m.Is(api.StackFailed) {
-			u.Title, u.changes = "Drift check failed for "+name, checkFailed
+			u.changes = checkFailed
 		}
+		u.Title = issueTitle(name, u.changes)
 		if m.Is(api.StackUnchanged, api.StackDrifted, api.StackFailed) {
 			updates = append(updates, u)
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(st.Published.Issues)) {
-		gone := r.Error == "" && r.Member(key) == nil && st.Stacks[key].LockedBy == 0
-		if gone && st.Published.Issues[key].Changes == checkFailed {
+		if key != wholeCheck && r.Error == "" && r.Member(key) == nil && !slices.Contains(r.Skipped, key) && st.Stacks[key].LockedBy == 0 {
 			name := report.Code(page.Clip(key, 150))
 			updates = append(updates, IssueUpdate{key: key,
-				Issue: forge.Issue{Title: "Drift check failed for " + name, Body: name + " is no longer a stack.\n", Closed: true}})
+				Issue: forge.Issue{Title: issueTitle(name, st.Published.Issues[key].Changes), Body: name + " is no longer a stack of this branch.\n", Closed: true}})
 		}
 	}
 	return updates
@@ -80,4 +80,11 @@ func (st *State) ObserveIssue(u IssueUpdate, gone bool) {
 	if gone || u.Closed {
 		delete(st.Published.Issues, u.key)
 	}
+}
+
+func issueTitle(name, changes string) string {
+	if changes == checkFailed {
+		return "Drift check failed for " + name
+	}
+	return "Drift in " + name
 }

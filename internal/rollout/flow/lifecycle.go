@@ -48,11 +48,14 @@ func (st *State) EndRollout(status string) bool {
 		return false
 	}
 
+	if status == v1.RolloutSuperseded {
+		st.recordApplies()
+	}
 	if r.Status != v1.RolloutApplied && (r.Busy() || r.Appliable()) {
 		r.Status = status
 	}
 	for _, m := range r.Members {
-		m.Waiting = ""
+		m.SetWait(rollout.Wait{})
 		if m.Is(v1.StackPending, v1.StackPlanning) {
 			m.Status = api.StackSkipped
 		}

@@ -4,8 +4,6 @@ import (
 	"slices"
 
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/stack"
 )
 
 // LockHolder returns the number under which the subject locks stacks.
@@ -40,13 +38,6 @@ func (st *State) appliedStacks() []string {
 	return slices.DeleteFunc(st.HeldStacks(), func(key string) bool { return !st.Stacks[key].Applied })
 }
 
-// noteEarlierApplies tells a new rollout what the pull request has applied, which its plans no longer show.
-func (st *State) noteEarlierApplies(r *rollout.Remote) {
-	if r.AppliedBefore = st.appliedStacks(); len(r.AppliedBefore) > 0 {
-		r.Warnings = append(r.Warnings, "this pull request has already applied changes to "+stack.Abbreviate(r.AppliedBefore, 10)+"; these plans show only what is left")
-	}
-}
-
 // UnappliedLocks returns the held stacks that a new rollout has no claim to.
 func (st *State) UnappliedLocks() []string {
 	return slices.DeleteFunc(st.HeldStacks(), func(key string) bool { return st.Stacks[key].Applied })
@@ -64,9 +55,6 @@ func (st *State) FinishedLocks() []string {
 func (st *State) ObserveUnlock(keys []string) {
 	for _, key := range keys {
 		s := st.Stacks[key]
-		if s.Applied && st.Kind == v1.RolloutPullRequest && !st.PullRequest.Merged { // a later revert must still be planned
-			st.setRequested(append(st.Requested, key))
-		}
 		s.LockedBy, s.Applied, s.Unlocks = 0, false, s.Unlocks+1
 		st.Stacks[key] = s
 		if st.Rollout != nil && st.Rollout.Member(key) != nil {

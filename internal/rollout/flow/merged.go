@@ -1,6 +1,8 @@
 package flow
 
 import (
+	"cmp"
+
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout"
 )
@@ -49,7 +51,9 @@ func (st *State) MergedSubject() string {
 	return ""
 }
 
-// HandsOver reports whether a merged pull request has nothing left to do, so that its base branch's subject can go on.
+// HandsOver reports whether a merged pull request has news for its base branch's subject: it has
+// nothing left to do, or must wait.
 func (st *State) HandsOver() bool {
-	return st.MergedSubject() != "" && !st.MergeApply && (st.Rollout == nil || !st.Rollout.Busy())
+	r := cmp.Or(st.Rollout, &rollout.Remote{})
+	return st.MergedSubject() != "" && (!st.MergeApply && !r.Busy() || r.Waits())
 }

@@ -58,7 +58,7 @@ func (st *State) planCommand(c Command) {
 
 // isOnlyRequested reports whether a name is the only reason to plan one of the stacks.
 func (st *State) isOnlyRequested(pattern string) bool {
-	r, kept := st.Rollout, slices.Concat(st.operationKeys(), st.appliedStacks())
+	r, kept := st.Rollout, slices.Concat(st.operationKeys(), st.ownApplies())
 	if r == nil || r.Stale || r.Error != "" {
 		return !slices.Contains(kept, pattern)
 	}

@@ -54,6 +54,9 @@ func (st *State) WithdrawImpossible(r *rollout.Remote) (withdrawn bool) {
 			o.BaseCommit = cmp.Or(r.EnvBranch.Base, r.BaseCommit)
 			st.Operations[key] = o
 		case o.Destroyed: // this pull request added the stack too, so no commit is left to plan
+		case o.Destroy && st.Stacks[key].Unmerged[st.PullRequest.Number].Commit != "": // only its own earlier commit has the stack
+			o.BaseCommit = st.Stacks[key].Unmerged[st.PullRequest.Number].Commit
+			st.Operations[key] = o
 		default:
 			reason = "this pull request does not have it"
 			if o.Destroy {

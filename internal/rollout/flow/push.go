@@ -35,6 +35,8 @@ type pushRecord struct {
 	Within    map[string]bool      `json:"within,omitempty"`    // by key: the plan stays within its merged pull request's
 	Requester *rollout.PushRequest `json:"requester,omitempty"` // of the last apply
 
+	WaitsFor int `json:"waits_for,omitempty"` // a merged pull request whose own apply waits
+
 	Status    string          `json:"status,omitempty"`    // digest of the commit status
 	Unsettled bool            `json:"unsettled,omitempty"` // it is not a success
 	Notices   map[int]*notice `json:"notices,omitempty"`   // by merged pull request
@@ -43,9 +45,9 @@ type pushRecord struct {
 
 // A pendingStack has changed on the default branch, and is not known to be applied.
 type pendingStack struct {
+	rollout.Floor // the owners of its changed files, and the requirements that those changes have lowered
+
 	After       []string      `json:"after,omitempty"`
-	Owners      [][]string    `json:"owners,omitempty"`    // of its changed files
-	Approvals   int           `json:"approvals,omitempty"` // that a change needed, and may itself have lowered
 	RenamedFrom string        `json:"renamed_from,omitempty"`
 	Source      *mergedSource `json:"source,omitempty"`
 
@@ -134,8 +136,7 @@ func (st *State) ObservePush() (requests []rollout.Command, needsForge bool) {
 func (st *State) AddPendingRequirements(r *rollout.Remote) {
 	for _, m := range r.Members {
 		if pending := cmp.Or(st.Push.Pending[m.Key], st.basePending[m.Key]); pending != nil {
-			m.Owners = rollout.CombineOwners(m.Owners, pending.Owners)
-			m.Requires.Approvals = new(max(r.RequiredApprovals(m), pending.Approvals))
+			r.Raise(m, pending.Floor)
 		}
 	}
 }

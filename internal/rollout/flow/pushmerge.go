@@ -82,14 +82,19 @@ func (st *State) SelectContributors(all []Contributor) []Contributor {
 }
 
 // AwaitsMerges reports whether a merge is still being planned or applied.
-func (st *State) AwaitsMerges(contributors []Contributor) bool {
+func (st *State) AwaitsMerges(contributors []Contributor) (awaits bool) {
+	st.Push.WaitsFor = 0
 	for _, c := range contributors {
-		if c.Failures < attemptsMax && c.PullRequest.Merged && (c.MergeApply || c.Rollout.Busy()) {
-			st.ScheduleAfter(st.Poll) // in case it fails; otherwise it announces its end
-			return true
+		if c.Failures >= attemptsMax || !c.PullRequest.Merged || !c.MergeApply && !c.Rollout.Busy() {
+			continue
+		}
+		awaits = true
+		st.ScheduleAfter(st.Poll) // in case it fails; otherwise it announces its end
+		if c.Rollout.Waits() {
+			st.Push.WaitsFor = c.PullRequest.Number
 		}
 	}
-	return false
+	return awaits
 }
 
 func (st *State) isNewMerge(c Contributor) bool {

@@ -51,10 +51,15 @@ func (st *State) showsTip() bool {
 // own: the commit may also be the head of a pull request, which a passing assize/apply would let merge.
 func (st *State) RenderPushStatus() (c forge.Check, due bool) {
 	s, r := &st.Push, st.Rollout
-	if !st.showsTip() {
+	switch {
+	case s.Due && s.WaitsFor != 0:
+		title := "Waiting for the apply of " + rollout.HolderName(s.WaitsFor)
+		c = forge.Check{State: forge.Pending, Title: title, Summary: title + ", whose comment gives the cause."}
+	case st.showsTip():
+		c = forge.Check{State: r.PushState(), Title: r.Verdict, Summary: report.RolloutHeading(r.Rollout), URL: r.URL}
+	default:
 		return c, false
 	}
-	c = forge.Check{State: r.PushState(), Title: r.Verdict, Summary: report.RolloutHeading(r.Rollout), URL: r.URL}
 	c.Name = rollout.ApplyCheck + ": " + page.Clip(page.Visible(st.pushedBranch()), 200)
 	return c, st.digestStatus(c) != s.Status && (c.State != forge.Success || !s.Due)
 }

@@ -3,10 +3,12 @@ package flow
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 // SelectChanges selects the stacks of the subject's branch that commit has changed since an ancestor.
@@ -55,10 +57,12 @@ func (st *State) AddTipChanges(found TipChanges) {
 
 	for _, m := range found.Members {
 		pending := st.addPending(m.Key)
-		pending.After, pending.Owners = rollout.Union(pending.After, m.After), rollout.CombineOwners(pending.Owners, m.Owners)
-		if m.LowersApprovals { // the server may never have seen its pull request
-			pending.Approvals = max(pending.Approvals, *m.Requires.Approvals)
+		floor := m.Lowers
+		if slices.Equal(m.Reasons, []api.Reason{api.ReasonSettings}) { // or a retired check or team would block older changes for ever
+			floor = rollout.Floor{Approvals: floor.Approvals}
 		}
+		floor.Owners = m.Owners
+		pending.After, pending.Floor = rollout.Union(pending.After, m.After), pending.Strictest(floor)
 		if from := found.Renamed[m.Key]; from != "" {
 			pending.RenamedFrom = from
 		}
@@ -66,6 +70,13 @@ func (st *State) AddTipChanges(found TipChanges) {
 			pending.Edits = mergeStateEdits(pending.Edits, former.Edits)
 		}
 		st.outdateStack(m.Key, baseChanged)
+	}
+	for _, gone := range found.Removed { // or the older commit's plan could still be applied
+		for key := range s.Pending {
+			if stack.Selects(gone.Key, key) {
+				st.outdateStack(key, baseChanged)
+			}
+		}
 	}
 	s.Tip, s.Scanned, s.Due, s.Removed = st.PushedTip(), st.PushedTip(), true, append(s.Removed, found.Removed...)
 }

@@ -53,6 +53,7 @@ func (st *State) SettleRuns() {
 	if r.Selected != nil && !r.Stale {
 		st.haltApply(r.StackRefusals())
 	}
+	st.noteUndoneApplies()
 	r.NextPlans() // blocked and deferred stacks count as planned
 	r.Settle()
 
@@ -80,6 +81,7 @@ func (st *State) SelectApplies() (replan, apply []*rollout.Member) {
 func (st *State) ReleaseRun(x *run.Remote, by run.Actor, conditions run.Conditions) {
 	if x.Stage.Reviewable() {
 		st.recordReview(x.Rollout)
+		st.recordUnmerged(x)
 	}
 	x.Release(by, conditions)
 }

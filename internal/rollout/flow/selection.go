@@ -30,7 +30,7 @@ func (st *State) LastRollout() *rollout.Remote {
 func (st *State) SelectHead() rollout.Selection {
 	pr := st.PullRequest
 	// A stack that an earlier commit applied is planned even if the change was reverted.
-	return rollout.Selection{Commit: pr.Head, Trusted: st.FetchedTip, Diff: true, Named: slices.Concat(st.Requested, st.appliedStacks()), Fork: pr.Fork && !pr.Merged, EnvBranch: st.EnvBranch}
+	return rollout.Selection{Commit: pr.Head, Trusted: st.FetchedTip, Diff: true, Named: slices.Concat(st.Requested, st.ownApplies()), Fork: pr.Fork && !pr.Merged, EnvBranch: st.EnvBranch}
 }
 
 // SelectMerged selects them afterwards. parent is the base branch's commit before the merge.

@@ -34,6 +34,12 @@ func rulesOf(s *settings.Root) rollout.Rules {
 	return rules
 }
 
+func floorOf(root *settings.Root, e settings.Effective) rollout.Floor {
+	q := e.Requirements
+	return rollout.Floor{Approvals: q.Approvals.Value, Mergeable: q.Mergeable.Value, Checks: q.Checks.Value, Teams: e.AllowedTeams,
+		FourEyes: root.Apply.FourEyes.Value, CodeOwner: root.Apply.RequireCodeownerReview.Value}
+}
+
 // addRequirements sets each stack's requirements from the default branch.
 func (r *selector) addRequirements() error {
 	r.addSensitiveReads()
@@ -53,7 +59,9 @@ func (r *selector) addRequirements() error {
 		m.Behind = slices.Contains(r.behind, k)
 		m.NewOptions = r.Diff && mixesOptionChanges(trusted, own, r.via[m.Key])
 		q := trusted.Requirements
-		m.LowersApprovals = own.Requirements.Approvals.Value < q.Approvals.Value
+		if r.Diff && r.EnvBranch.Name == "" {
+			m.Lowers = floorOf(r.base.Config.Settings, trusted).LoweredBy(floorOf(r.head.Config.Settings, own))
+		}
 		m.Requires = rollout.Requirements{Approvals: &q.Approvals.Value, Mergeable: q.Mergeable.Value, Checks: q.Checks.Value, ChecksWait: q.ChecksWait.Value,
 			PlanApproval: q.PlanApproval.Value, PlanComment: q.PlanComment.Value, Branch: r.envBranchOf(m.Key)}
 		m.Owners, m.Requires.InvalidLine = r.ownersOf(owners, k)

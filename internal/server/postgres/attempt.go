@@ -205,8 +205,8 @@ func (s *Store) GrantApply(ctx context.Context, a Attempt) (*Run, error) {
 		err = r.GrantApply(by, r.Now)
 		if r.Granted != nil {
 			u.tx.queueStatement(sqlRecordGrant, pgx.NamedArgs{"id": a.ID})
-			if m := r.Rollout; m != nil && err == nil {
-				err = u.tx.QueryRow(ctx, sqlMarkApplied, pgx.NamedArgs{"stack": a.Stack, "holder": lockHolderOf(m)}).Scan(&m.FirstApply, &m.WasDrifted)
+			if r.Rollout != nil && err == nil {
+				err = u.markApplied(ctx, r)
 			}
 		}
 		return err
@@ -226,8 +226,8 @@ func (s *Store) EndAttempt(ctx context.Context, a Attempt, outcome run.Outcome, 
 			}
 		}
 		r.EndAttempt(by, outcome, reason)
-		if m := r.Rollout; m != nil && r.Granted != nil && r.ChangedNothing() {
-			u.tx.queueStatement(sqlUnmarkApplied, pgx.NamedArgs{"stack": a.Stack, "holder": lockHolderOf(m), "first": m.FirstApply, "drifted": m.WasDrifted})
+		if r.Rollout != nil && r.Granted != nil {
+			u.settleApplied(r)
 		}
 		return nil
 	})

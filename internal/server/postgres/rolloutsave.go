@@ -101,17 +101,6 @@ func (s *Store) RolloutRuns(ctx context.Context, id string) ([]rollout.RunProgre
 	return queryRows(ctx, s, sqlRolloutRuns, pgx.NamedArgs{"rollout": id}, pgx.RowToStructByPos[rollout.RunProgress])
 }
 
-// sqlMarkApplied runs with the grant of an apply: one that is only queued can be taken back.
-const sqlMarkApplied = `
-	WITH was AS (SELECT applied, drifted FROM repository_stacks WHERE stack = @stack AND locked_by = @holder AND locked_by <> 0 FOR UPDATE),
-	marked AS (UPDATE repository_stacks SET applied = true, drifted = false
-		WHERE stack = @stack AND locked_by = @holder AND EXISTS (SELECT FROM was))
-	SELECT coalesce(NOT bool_or(applied), false), coalesce(bool_or(drifted), false) FROM was`
-
-// sqlUnmarkApplied undoes that after an apply that changed nothing.
-const sqlUnmarkApplied = `
-	UPDATE repository_stacks SET applied = applied AND NOT @first, drifted = drifted OR @drifted WHERE stack = @stack AND locked_by = @holder`
-
 const sqlHoldsStack = `
 	SELECT FROM repository_stacks WHERE stack = @stack AND locked_by = @holder AND locked_by <> 0 FOR UPDATE`
 

@@ -21,7 +21,7 @@ import (
 )
 
 const sqlRepositoryStacks = `
-	SELECT key, stack, name, locked_by, drifted, applied, unlocks FROM repository_stacks JOIN stacks ON id = stack WHERE repository = @repository ORDER BY key`
+	SELECT key, stack, name, locked_by, drifted, applied, unlocks, unmerged FROM repository_stacks JOIN stacks ON id = stack WHERE repository = @repository ORDER BY key`
 
 // RepositoryStacks returns a repository's stacks by key.
 func (s *Store) RepositoryStacks(ctx context.Context, repository string) (map[string]rollout.ServerStack, error) {

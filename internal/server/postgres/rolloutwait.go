@@ -1,10 +1,12 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/run"
 )
 
@@ -14,19 +16,50 @@ const sqlRunsQueuedForAgents = `
 		AND (SELECT true FROM run_attempts WHERE run = r.id AND status = 'queued' LIMIT 1) ORDER BY r.position LIMIT 50`
 
 // AgentWaits says why no agent takes the runs of a rollout, by run ID.
-func (s *Store) AgentWaits(ctx context.Context, rollout string) (map[string]string, error) {
-	ids, err := queryRows(ctx, s, sqlRunsQueuedForAgents, pgx.NamedArgs{"rollout": rollout}, pgx.RowTo[string])
-	if err != nil || len(ids) == 0 {
+const sqlBlockedRuns = `
+	SELECT r.id, l.holder_name, coalesce(l.reason, ''), coalesce((SELECT stage FROM runs WHERE id = l.holder_id), ''),
+		(SELECT reason FROM launch_controls WHERE launch_blocked(r.organisation, r.stack, CASE r.stage WHEN 'plan_queued' THEN 'plan' ELSE 'apply' END))
+	FROM runs r LEFT JOIN LATERAL (
+		SELECT holder_id, holder_name, reason FROM state_locks WHERE stack = r.stack AND r.waiting
+		UNION ALL SELECT holder_id, holder_name, reason FROM stack_reservations WHERE stack = r.stack AND r.waiting AND expires_at > now() LIMIT 1) l ON true
+	WHERE r.rollout = @rollout AND r.stage IN ('plan_queued', 'apply_queued')`
+
+type blockedRun struct {
+	ID          string
+	Holder      *string
+	Reason      string
+	HolderStage run.Stage
+	Pause       *string // its reason
+}
+
+// RunWaits says why the runs of a rollout do not go on, by run ID.
+func (s *Store) RunWaits(ctx context.Context, id string) (map[string]rollout.Wait, error) {
+	args, waits := pgx.NamedArgs{"rollout": id}, map[string]rollout.Wait{}
+	blocked, err := queryRows(ctx, s, sqlBlockedRuns, args, pgx.RowToStructByPos[blockedRun])
+	if err != nil {
 		return nil, err
 	}
-	reasons := map[string]string{}
-	err = s.Lookup(ctx, func(v *View) (err error) {
-		for _, id := range ids {
-			if reasons[id], err = v.explainWait(ctx, &Run{Remote: run.Remote{ID: id}}); err != nil {
+	for _, b := range blocked {
+		if b.Holder != nil {
+			waits[b.ID] = rollout.Wait{Lock: &rollout.StackLock{Holder: *b.Holder, Reason: b.Reason, Run: b.HolderStage}}
+		} else if b.Pause != nil {
+			waits[b.ID] = rollout.Wait{Pause: pausedMessage + reasonSuffix(*b.Pause)}
+		}
+	}
+
+	queued, err := queryRows(ctx, s, sqlRunsQueuedForAgents, args, pgx.RowTo[string])
+	if err != nil || len(queued) == 0 {
+		return waits, err
+	}
+	err = s.Lookup(ctx, func(v *View) error {
+		for _, id := range queued {
+			reason, err := v.explainWait(ctx, &Run{Remote: run.Remote{ID: id}})
+			if err != nil {
 				return err
 			}
+			waits[id] = cmp.Or(waits[id], rollout.Wait{Agent: reason})
 		}
 		return nil
 	})
-	return reasons, err
+	return waits, err
 }

@@ -77,9 +77,11 @@ func (v *View) checkLaunch(ctx context.Context, s Stack, phase run.Phase) error 
 	if errors.Is(err, pgx.ErrNoRows) {
 		return nil
 	}
-	paused := problem.New(api.Refused, "the server's operator has paused runs%s", reasonSuffix(reason)).WithHint("try again after: assize run resume")
+	paused := problem.New(api.Refused, pausedMessage+"%s", reasonSuffix(reason)).WithHint("try again after: assize run resume")
 	return cmp.Or(err, error(withCause(paused, ErrRunsPaused)))
 }
+
+const pausedMessage = "the server's operator has paused runs"
 
 // ErrRunsPaused is the cause of a refusal by the launch controls.
 var ErrRunsPaused = errors.New("runs are paused")

@@ -687,6 +687,7 @@ TABLE repository_stacks
   applied boolean NOT NULL DEFAULT false
   unlocks integer NOT NULL DEFAULT 0
   drifted boolean NOT NULL DEFAULT false
+  unmerged jsonb NOT NULL DEFAULT '{}'::jsonb
   CONSTRAINT repository_stacks_pkey PRIMARY KEY (repository, key)
   CONSTRAINT repository_stacks_repository_fkey FOREIGN KEY (repository) REFERENCES repositories(id) ON DELETE CASCADE
   CONSTRAINT repository_stacks_stack_fkey FOREIGN KEY (stack) REFERENCES stacks(id) ON DELETE CASCADE

@@ -58,6 +58,7 @@ type stackStore interface {
 
 	LockStacks(ctx context.Context, repository forge.Repository, subject postgres.Subject, r *rollout.Remote, selected []string) (locked bool, err error)
 	UnlockStacks(ctx context.Context, repository forge.Repository, subject postgres.Subject, holder int, keys []string) error
+	ForgetApplies(ctx context.Context, repository, key string, pulls []int) error
 
 	KeysWithState(ctx context.Context, repository string) ([]string, error)
 	HasSharedStates(ctx context.Context, stack string) (bool, error)
@@ -75,7 +76,7 @@ type rolloutStore interface {
 
 	RolloutRuns(ctx context.Context, id string) ([]rollout.RunProgress, error)
 	ChangeRolloutRun(ctx context.Context, subject postgres.Subject, who identity.Principal, stack, id string, change func(*postgres.Run, run.Actor)) error
-	AgentWaits(ctx context.Context, rollout string) (map[string]string, error)
+	RunWaits(ctx context.Context, id string) (map[string]rollout.Wait, error)
 	LiveRun(ctx context.Context, stack, except string) (string, error)
 	AbandonOrphanedRuns(ctx context.Context) error
 

@@ -60,14 +60,18 @@ func (p *pass) readRuns(ctx context.Context, members ...*rollout.Member) error {
 	return nil
 }
 
-// observeWaits records why no agent takes a stack's run.
-func (p *pass) observeWaits(ctx context.Context) (err error) {
-	var reasons map[string]string
+// observeWaits records why runs do not go on.
+func (p *pass) observeWaits(ctx context.Context, paused map[string]error) (err error) {
+	var waits map[string]rollout.Wait
 	if len(p.Rollout.Keys(v1.StackPlanning, api.StackApplying)) > 0 {
-		reasons, err = p.Store.AgentWaits(ctx, p.Rollout.ID)
+		waits, err = p.Store.RunWaits(ctx, p.Rollout.ID)
 	}
 	for _, m := range p.Rollout.Members {
-		m.Waiting = reasons[m.Run]
+		if refusal := paused[m.Key]; refusal != nil {
+			m.SetWait(rollout.Wait{Pause: refusal.Error()})
+		} else {
+			m.SetWait(waits[m.Run])
+		}
 	}
 	return err
 }

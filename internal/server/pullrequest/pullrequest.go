@@ -175,7 +175,7 @@ func (p *pass) close(ctx context.Context) error {
 	if ended, err := p.retireRollout(ctx, v1.RolloutClosed); !ended || err != nil {
 		return err
 	}
-	unlockErr := p.unlockStacks(ctx, p.FinishClose(undestroyed))
+	unlockErr := p.releaseStacks(ctx, p.FinishClose(undestroyed))
 	dropErr := p.dropLinks(ctx)
 	return cmp.Or(unlockErr, dropErr)
 }

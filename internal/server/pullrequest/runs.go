@@ -13,7 +13,6 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/preview"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/flow"
 	"github.com/assize-iac/assize/internal/run"
@@ -45,10 +44,11 @@ func (p *pass) advanceRuns(ctx context.Context) error {
 		}
 		m.Status, m.Events = api.StackApplying, 0
 	}
-	if err := p.startRuns(ctx, slices.Concat(replan, r.NextPlans())); err != nil {
+	paused, err := p.startRuns(ctx, slices.Concat(replan, r.NextPlans()))
+	if err != nil {
 		return err
 	}
-	if err := p.observeWaits(ctx); err != nil {
+	if err := p.observeWaits(ctx, paused); err != nil {
 		return err
 	}
 	if err := p.observeOverlaps(ctx); err != nil {
@@ -61,28 +61,30 @@ func (p *pass) advanceRuns(ctx context.Context) error {
 		p.ScheduleAfter(p.Poll) // a deleted stack's runs end without an event
 		return err
 	}
-	unlockErr := p.unlockStacks(ctx, p.FinishedLocks())
+	unlockErr := p.releaseStacks(ctx, p.FinishedLocks())
 	propagateErr := p.propagateToDependents(ctx)
 	return cmp.Or(unlockErr, propagateErr)
 }
 
-func (p *pass) startRuns(ctx context.Context, members []*rollout.Member) error {
+// startRuns returns the refusals of the stacks whose runs are paused, by key. A later pass tries them again.
+func (p *pass) startRuns(ctx context.Context, members []*rollout.Member) (map[string]error, error) {
+	paused := map[string]error{}
 	outputs := preview.Pending{} // shared, because many stacks read the same few
 	for _, m := range members {
 		switch err := p.startRun(ctx, m, outputs); {
 		case err == nil:
 		case errors.Is(err, control.ErrSecretsWithheld) && m.Is(v1.StackPending):
 			m.Error, m.Requires.Secrets = "", true
-		case problem.Code(err) == api.Refused: // runs are paused; a later pass tries again
-			m.Error = control.Describe(err)
+		case errors.Is(err, postgres.ErrRunsPaused):
+			m.Error, paused[m.Key] = control.Describe(err), err
 		case control.Retryable(err):
-			return err
+			return nil, err
 		default:
 			m.Status, m.Error, m.Run = api.StackFailed, control.Describe(err), ""
 			p.ScheduleAfter(1) // its dependents are now blocked
 		}
 	}
-	return nil
+	return paused, nil
 }
 
 // startRun plans a stack for the first time, after a deferral, or again during an apply.

@@ -53,3 +53,13 @@ func (p *pass) completeRenames(ctx context.Context) error {
 	}
 	return p.readStacks(ctx)
 }
+
+// releaseStacks unlocks the stacks of a subject that has finished with them.
+func (p *pass) releaseStacks(ctx context.Context, keys []string) error {
+	for key, pulls := range p.SelectMergedApplies() {
+		if err := p.Store.ForgetApplies(ctx, p.Repository.ID, key, pulls); err != nil {
+			return err
+		}
+	}
+	return p.unlockStacks(ctx, keys)
+}

@@ -69,6 +69,16 @@ func Empty(t testing.TB) string {
 	return cloneDatabase(t, "template1")
 }
 
+// Copy returns the URL of a copy of a database from [URL], which must have no connections.
+func Copy(t testing.TB, address string) string {
+	t.Helper()
+	config, err := pgx.ParseConfig(address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return cloneDatabase(t, config.Database)
+}
+
 // cloneDatabase copies a template database, and drops the copy when the test ends.
 func cloneDatabase(t testing.TB, template string) string {
 	t.Helper()

@@ -70,10 +70,14 @@ func (c controller) CreateRun(_ context.Context, _ identity.Principal, stack str
 	c.beforeCall()
 	defer c.afterWrite()
 
-	id := c.runIDs[stack+n.Key]
+	key := n.Key
+	if n.Rollout != nil {
+		key += n.Rollout.Key
+	}
+	id := c.runIDs[key]
 	if id == "" {
 		id = fmt.Sprintf("run_%032d", len(c.runIDs))
-		c.runIDs[stack+n.Key] = id
+		c.runIDs[key] = id
 	} else if x := c.db.readRun(id); x != nil {
 		return x, nil
 	}

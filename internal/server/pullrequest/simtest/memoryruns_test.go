@@ -18,7 +18,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
-const manualLock = "manual"
+const manualLock = "operator"
 
 func (m *memory) RepositoryStacks(context.Context, string) (map[string]rollout.ServerStack, error) {
 	return maps.Clone(m.stacks), nil
@@ -47,6 +47,7 @@ func (m *memory) UnlinkUnusedStacks(_ context.Context, _ string, keys []string) 
 
 func (m *memory) changeStack(key string, change func(*rollout.ServerStack)) {
 	if s, found := m.stacks[key]; found {
+		s.Unmerged = maps.Collect(maps.All(s.Unmerged))
 		change(&s)
 		m.stacks[key] = s
 	}
@@ -194,12 +195,27 @@ func (m *memory) grantApply(id string) (granted bool) {
 		if granted = x.Granted != nil; granted && m.holdsStack(x) {
 			m.changeStack(x.Stack.ID, func(s *rollout.ServerStack) { s.Applied = true })
 		}
+		if granted {
+			m.setUnmerged(x, false)
+		}
 	})
 	return granted
 }
 
 func (m *memory) endApply(id string, outcome run.Outcome) {
 	m.changeRun(id, func(x *postgres.Run, by run.Actor) { x.EndAttempt(by, outcome, "the provider failed") })
+	if x := m.readRun(id); x.Stage == run.StageApplied && len(x.Request.Targets) == 0 {
+		m.setUnmerged(x, true)
+	}
+}
+
+func (m *memory) setUnmerged(x *postgres.Run, alone bool) {
+	m.changeStack(x.Stack.ID, func(s *rollout.ServerStack) {
+		maps.DeleteFunc(s.Unmerged, func(number int, _ run.UnmergedApply) bool { return alone || number == x.Rollout.PullRequest })
+		if own := x.Rollout.Unmerged; own != nil {
+			s.Unmerged[x.Rollout.PullRequest] = *own
+		}
+	})
 }
 
 func (m *memory) setManualLock(stack string, locked bool) bool {
@@ -241,4 +257,24 @@ func (m *memory) LiveRun(_ context.Context, stack, _ string) (string, error) {
 	return "", nil
 }
 
-func (m *memory) AgentWaits(context.Context, string) (map[string]string, error) { return nil, nil }
+func (m *memory) RunWaits(context.Context, string) (map[string]rollout.Wait, error) {
+	waits := map[string]rollout.Wait{}
+	for _, x := range m.runs {
+		if !awaitsLock(x) {
+			continue
+		}
+		lock := &rollout.StackLock{Holder: m.locks[x.Stack.ID]}
+		if holder := m.readRun(lock.Holder); holder != nil {
+			lock.Run = holder.Stage
+		}
+		waits[x.ID] = rollout.Wait{Lock: lock}
+	}
+	return waits, nil
+}
+
+func (m *memory) ForgetApplies(_ context.Context, _, key string, pulls []int) error {
+	m.changeStack(key, func(s *rollout.ServerStack) {
+		maps.DeleteFunc(s.Unmerged, func(number int, _ run.UnmergedApply) bool { return slices.Contains(pulls, number) })
+	})
+	return nil
+}

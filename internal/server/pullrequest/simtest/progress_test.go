@@ -2,6 +2,7 @@ package simtest
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -108,8 +109,6 @@ func (w *world) followCommand(p *pull, text string) bool {
 		w.comment(p, p.author, "destroy", operandOf(text, "assize unlock"))
 	case operandOf(text, "assize unlock") != "":
 		w.comment(p, p.author, "unlock", operandOf(text, "assize unlock"))
-	case strings.Contains(text, "comment `assize unlock` here"):
-		w.comment(p, p.author, "unlock", "")
 	case containsAny(text, "to withdraw the destroy", "to withdraw it", "the base commit has no"):
 		w.comment(p, p.author, "reset", operandOf(text, "assize reset"))
 	case containsAny(text, "omment `assize plan`", "plan again") && !strings.Contains(text, "approve this commit"):
@@ -203,7 +202,19 @@ func (w *world) followAny() bool {
 			return true
 		}
 	}
-	return w.followBranch(mainBranch) || w.followBranch(envBranch) || w.followLinkedStack()
+	return w.followBranch(mainBranch) || w.followBranch(envBranch) || w.followLinkedStack() || w.breakDeadlock()
+}
+
+// breakDeadlock is the last resort of pull requests that wait for each other.
+func (w *world) breakDeadlock() bool {
+	for _, holder := range w.pulls {
+		advice := fmt.Sprintf("#%d releases them: merge or close it, or comment `assize unlock` there", holder.number)
+		if holder.state().open && slices.ContainsFunc(w.pulls, func(p *pull) bool { return p.state().open && strings.Contains(p.sticky(), advice) }) {
+			w.comment(holder, holder.author, "unlock", "")
+			return true
+		}
+	}
+	return false
 }
 
 // finish stops the faults and follows the suggested steps, which must merge and apply everything.

@@ -118,17 +118,10 @@ func (w *world) checkTruth() {
 	for slot := range ext {
 		branch := w.branchOf(slot)
 		status := w.checkState(w.tip(branch), "assize/apply: "+branch)
-		if w.isBehindBranch(slot) && status != forge.Pending && status != forge.Failure && !w.hasBusyMerge(branch) {
+		if w.isBehindBranch(slot) && status != forge.Pending && status != forge.Failure {
 			w.violate("truth: branch", "%s differs from %s, whose status is %q", slotNames[slot], branch, status)
 		}
 	}
-}
-
-// hasBusyMerge reports whether a merged pull request shows that its own apply has not ended.
-func (w *world) hasBusyMerge(branch string) bool {
-	return slices.ContainsFunc(w.pulls, func(p *pull) bool {
-		return p.merge != nil && p.state().base == branch && (strings.Contains(p.sticky(), "Waiting for") || strings.Contains(p.sticky(), "locked by"))
-	})
 }
 
 // isExcused reports whether a stack has changed without the server's knowledge.

@@ -219,20 +219,13 @@ func (s source) newMember(q commits.Request, slot int, reasons []api.Reason) *ro
 	caughtUp, _ := s.mergeCommits(tip, head)
 	m.Behind = caughtUp.stacks[slot] != head.stacks[slot] || caughtUp.rules != head.rules
 
-	need := trusted.rules
-	m.Requires = rollout.Requirements{Approvals: new(need.approvalsFor(slot)), Branch: q.EnvBranch.Name}
-	m.LowersApprovals = head.rules.approvalsFor(slot) < need.approvalsFor(slot)
-	if need.Checks {
-		m.Requires.Checks = []string{"ci"}
+	need := floorOf(trusted.rules, slot)
+	m.Requires, m.Owners, m.Teams = rollout.Requirements{Approvals: &need.Approvals, Checks: need.Checks, Branch: q.EnvBranch.Name}, need.Owners, need.Teams
+	if q.Diff && q.EnvBranch.Name == "" {
+		m.Lowers = need.LoweredBy(floorOf(head.rules, slot))
 	}
 	if s.WaitForChecks {
 		m.Requires.ChecksWait = time.Hour
-	}
-	if need.Owners {
-		m.Owners = [][]string{codeOwners}
-	}
-	if need.Teams {
-		m.Teams = []string{"platform"}
 	}
 	if trusted.policy != noPolicy && q.Kind != v1.RolloutDrift {
 		m.Policies = []run.Policy{{Name: "rules.yaml", Digest: anyDigest, Enforcement: api.SoftMandatory}}
@@ -262,4 +255,18 @@ func (s source) addMember(found *commits.Result, head *commit, members [slots]*r
 			m.Ties.Dependents = append(m.Ties.Dependents, rollout.Dependent{Key: head.stacks[reader].key})
 		}
 	}
+}
+
+func floorOf(q rules, slot int) rollout.Floor {
+	f := rollout.Floor{Approvals: q.approvalsFor(slot), FourEyes: q.FourEyes, CodeOwner: q.Owners}
+	if q.Checks {
+		f.Checks = []string{"ci"}
+	}
+	if q.Owners {
+		f.Owners = [][]string{codeOwners}
+	}
+	if q.Teams {
+		f.Teams = []string{"platform"}
+	}
+	return f
 }

@@ -1,0 +1,164 @@
+package flow
+
+import (
+	"cmp"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/report/page"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// This file follows what pull requests have applied without being merged (docs/guides/pull-requests.md#unmerged-applies).
+
+const (
+	unmergedAddressesMax = 200 // of one pull request and stack
+	recordedStacksMax    = 50
+)
+
+// recordUnmerged has the grant of an open pull request's apply leave a record on its stack.
+func (st *State) recordUnmerged(x *run.Remote) {
+	if !st.PullRequest.Open {
+		return
+	}
+
+	m := st.Rollout.Member(x.Rollout.Key)
+	before, repeated := st.Stacks[m.Key].Unmerged[st.PullRequest.Number]
+	addresses := rollout.Union(before.Addresses, listAddresses(m))
+	if m.ChangesOmitted > 0 || len(addresses) > unmergedAddressesMax || repeated && before.Addresses == nil {
+		addresses = nil
+	} else if addresses == nil {
+		addresses = []string{}
+	}
+	x.Rollout.Unmerged = &run.UnmergedApply{Commit: x.Request.Commit, Addresses: addresses}
+	if repeated {
+		x.Rollout.UnmergedBefore = &before
+	}
+}
+
+func listAddresses(m *rollout.Member) (addresses []string) {
+	for _, c := range m.Changes {
+		addresses = append(addresses, c.Address)
+	}
+	return addresses
+}
+
+// ownApplies returns the stacks that still have changes of the pull request, whether or not it holds them.
+func (st *State) ownApplies() []string {
+	keys := st.appliedStacks()
+	for key, s := range st.Stacks {
+		if _, applied := s.Unmerged[st.PullRequest.Number]; applied {
+			keys = append(keys, key)
+		}
+	}
+	return rollout.Union(keys, nil)
+}
+
+// noteEarlierApplies tells a new rollout what the pull request has applied, which its plans no longer show.
+func (st *State) noteEarlierApplies(r *rollout.Remote) {
+	if r.AppliedBefore = st.ownApplies(); len(r.AppliedBefore) > 0 {
+		r.Warnings = append(r.Warnings, "this pull request has already applied changes to "+stack.Abbreviate(r.AppliedBefore, 10)+"; these plans show only what is left")
+	}
+	for _, key := range r.AppliedBefore {
+		r.Retract(rollout.NoMatch, key)
+	}
+}
+
+// noteUndoneApplies warns of each plan that touches a resource which another pull request has applied and not merged.
+func (st *State) noteUndoneApplies() {
+	r := st.Rollout
+	for _, m := range r.Members {
+		unmerged := st.Stacks[cmp.Or(m.MovedFrom, m.Key)].Unmerged
+		if len(unmerged)+len(m.Undoes) == 0 || !m.HasPlan() && !m.Is(api.StackUnchanged, api.StackRefused, api.StackDrifted) {
+			continue
+		}
+
+		m.Undoes = nil
+		var parts []string
+		for _, number := range slices.Sorted(maps.Keys(unmerged)) {
+			applied := unmerged[number].Addresses
+			touched := slices.DeleteFunc(listAddresses(m), func(address string) bool { return applied != nil && !slices.Contains(applied, address) })
+			if number == st.PullRequest.Number || len(touched)+m.ChangesOmitted == 0 {
+				continue
+			}
+			part := fmt.Sprintf("what #%d applied without being merged", number)
+			if applied != nil && len(touched) > 0 && !m.SummaryOnly {
+				part += " (" + stack.Abbreviate(touched, 5) + ")"
+			}
+			m.Undoes, parts = append(m.Undoes, number), append(parts, part)
+		}
+
+		r.Retract(rollout.UndoesApply, m.Key)
+		if len(parts) > 0 {
+			r.Warn(problem.Notice{Code: rollout.UndoesApply, Subject: m.Key, Stacks: []string{m.Key},
+				Message: "the plan of " + m.Key + " undoes or changes " + strings.Join(parts, " and ") + "; to keep that, merge it first"})
+		}
+	}
+}
+
+// SelectMergedApplies returns, by key, the pull requests whose applies a stack's branch now accounts
+// for: a merged one's own, and all others once the stack matches a merged commit.
+func (st *State) SelectMergedApplies() map[string][]int {
+	r, pr, merged := st.Rollout, st.PullRequest, map[string][]int{}
+	if r == nil || r.Busy() || !pr.Merged && st.Kind != v1.RolloutPush {
+		return nil
+	}
+
+	for key, s := range st.Stacks {
+		if len(s.Unmerged) == 0 || pr.Merged && pr.Base != cmp.Or(r.Rules.BranchOf(key, st.DefaultBranch), st.DefaultBranch) {
+			continue
+		}
+		m := r.Member(key)
+		matches := slices.Contains(r.Finished(), key) && !m.Incomplete && (!pr.Merged || r.Head == pr.Head) &&
+			s.Unlocks == m.Unlocks && (s.LockedBy == 0 || s.LockedBy == st.LockHolder())
+		for number := range s.Unmerged {
+			if matches || number == pr.Number {
+				merged[key] = append(merged[key], number)
+			}
+		}
+	}
+	return merged
+}
+
+// recordApplies keeps what a pull request's rollout has applied in the thread, before the next one takes over the comment.
+func (st *State) recordApplies() {
+	r := st.Rollout
+	if r.Recorded || st.Kind != v1.RolloutPullRequest {
+		return
+	}
+
+	var items []string
+	for _, m := range r.Members {
+		if m.Is(api.StackApplied) || m.PartlyApplied {
+			items = append(items, describeApply(m))
+		}
+	}
+	if len(items) == 0 {
+		return
+	}
+	items, more := rollout.Limit(items, recordedStacksMax)
+	if more > 0 {
+		items = append(items, "- and "+page.Plural(more, "more stack"))
+	}
+	r.Recorded = true
+	st.queueReply(fmt.Sprintf("**Record of the apply** of commit `%.8s` by %s ([plans and logs](%s)):\n\n%s", r.Commit, report.Code(r.AppliedBy), r.URL, strings.Join(items, "\n")))
+}
+
+func describeApply(m *rollout.Member) string {
+	item := "- " + report.Code(page.Clip(m.Key, 200)) + ": "
+	switch s := cmp.Or(m.Summary, &api.Summary{}); {
+	case m.Is(api.StackApplied) || m.Apply != nil && m.Apply.Complete:
+		return item + "[applied](" + m.RunURL + ") the plan: " + page.Tally(*s)
+	case m.Apply == nil || m.Is(v1.StackUncertain):
+		return item + "[did not finish](" + m.RunURL + "), and may have changed resources"
+	}
+	return item + "[failed](" + m.RunURL + "): " + report.Code(page.Clip(strings.Join(strings.Fields(strings.Join(report.ApplyLines(*m.Apply), "; ")), " "), 600))
+}

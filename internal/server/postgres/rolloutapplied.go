@@ -1,0 +1,56 @@
+package postgres
+
+import (
+	"context"
+	"encoding/json"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/assize-iac/assize/internal/run"
+)
+
+const sqlSetUnmerged = `
+	UPDATE repository_stacks SET unmerged = jsonb_strip_nulls(CASE WHEN @alone THEN '{}' ELSE unmerged END || @own::jsonb) WHERE stack = @stack`
+
+// setUnmerged replaces the record of a run's pull request on its stack, or removes it for nil. alone removes the others.
+func (u *Update) setUnmerged(r *Run, own *run.UnmergedApply, alone bool) {
+	text, _ := json.Marshal(map[int]*run.UnmergedApply{r.Rollout.PullRequest: own}) // only strings
+	u.tx.queueStatement(sqlSetUnmerged, pgx.NamedArgs{"stack": r.Stack.ID, "own": withoutNUL(text), "alone": alone})
+}
+
+const sqlMarkApplied = `
+	WITH was AS (SELECT applied, drifted FROM repository_stacks WHERE stack = @stack AND locked_by = @holder AND locked_by <> 0 FOR UPDATE),
+	marked AS (UPDATE repository_stacks SET applied = true, drifted = false
+		WHERE stack = @stack AND locked_by = @holder AND EXISTS (SELECT FROM was))
+	SELECT coalesce(NOT bool_or(applied), false), coalesce(bool_or(drifted), false) FROM was`
+
+// sqlUnmarkApplied undoes that after an apply that changed nothing.
+const sqlUnmarkApplied = `
+	UPDATE repository_stacks SET applied = applied AND NOT @first, drifted = drifted OR @drifted WHERE stack = @stack AND locked_by = @holder`
+
+// markApplied runs with the grant of a rollout's apply: one that is only queued can be taken back.
+func (u *Update) markApplied(ctx context.Context, r *Run) error {
+	m := r.Rollout
+	u.setUnmerged(r, m.Unmerged, false)
+	return u.tx.QueryRow(ctx, sqlMarkApplied, pgx.NamedArgs{"stack": r.Stack.ID, "holder": lockHolderOf(m)}).Scan(&m.FirstApply, &m.WasDrifted)
+}
+
+// settleApplied follows the end of that apply. A complete one leaves nothing of other pull requests.
+func (u *Update) settleApplied(r *Run) {
+	switch m := r.Rollout; {
+	case r.ChangedNothing():
+		u.tx.queueStatement(sqlUnmarkApplied, pgx.NamedArgs{"stack": r.Stack.ID, "holder": lockHolderOf(m), "first": m.FirstApply, "drifted": m.WasDrifted})
+		u.setUnmerged(r, m.UnmergedBefore, false)
+	case r.Stage == run.StageApplied && !r.Request.IsPartial():
+		u.setUnmerged(r, m.Unmerged, true)
+	}
+}
+
+const sqlForgetApplies = `
+	UPDATE repository_stacks SET unmerged = unmerged - @pulls::int[]::text[] WHERE repository = @repository AND key = @key`
+
+// ForgetApplies removes pull requests from a stack's unmerged applies.
+func (s *Store) ForgetApplies(ctx context.Context, repository, key string, pulls []int) error {
+	_, err := s.pool.Exec(ctx, sqlForgetApplies, pgx.NamedArgs{"repository": repository, "key": key, "pulls": pulls})
+	return translateError(err)
+}
