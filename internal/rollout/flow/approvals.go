@@ -25,6 +25,7 @@ type Approvals struct {
 	VoidReviews int    `json:"void_reviews,omitempty"` // the first n predate a plan that exceeded its preview
 	Diverged    bool   `json:"diverged,omitempty"`     // VoidReviews must be updated
 
+	Shown   string               `json:"shown,omitempty"` // the last rollout whose plans were complete before the merge
 	Consent rollout.MergeConsent `json:"consent,omitzero"`
 }
 
@@ -123,6 +124,13 @@ func (st *State) markApproved() {
 func (st *State) hasNoPlans() bool {
 	r := st.Rollout
 	return len(r.Held()) > 0 && !slices.ContainsFunc(r.Members, func(m *rollout.Member) bool { return m.Run != "" })
+}
+
+// noteShownPlans relies on the last pass having read the forge when the plans ended.
+func (st *State) noteShownPlans() {
+	if !st.MergeSeen && (st.SavedStatus == v1.RolloutPlanned || st.SavedStatus == v1.RolloutFailed) {
+		st.Shown = st.Rollout.ID
+	}
 }
 
 // acceptMergedPlans makes the current plans those that the merge's apply must stay within. Plans that

@@ -100,6 +100,3 @@ func (st *State) stackChecks() (checks []forge.Check) {
 	}
 	return checks
 }
-
-// VerbRewriteChecks tells a pull request that a sibling has changed, and may have overwritten its checks.
-const VerbRewriteChecks = "rewrite_checks"

@@ -38,9 +38,7 @@ func (st *State) ReadCommands(comments []forge.Comment, users People, lastRead t
 		return accepted
 	}
 	for _, c := range st.Commands {
-		if c.Verb == VerbRewriteChecks {
-			st.Published.Checks = nil
-		} else if c.RerunBy == "" || authorise(c, forge.Comment{Author: c.RerunBy, Created: st.Now}) {
+		if c.Verb != VerbRewrite && (c.RerunBy == "" || authorise(c, forge.Comment{Author: c.RerunBy, Created: st.Now})) {
 			commands = append(commands, Command{Command: c})
 		}
 	}

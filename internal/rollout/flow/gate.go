@@ -36,12 +36,18 @@ func (st *State) CheckGate(facts ReviewFacts, users People) (*Apply, error) {
 	}
 	st.haltApply(refusals)
 
-	if !st.MergeApply || r.Busy() || r.Stale || slices.ContainsFunc(r.Members, func(m *rollout.Member) bool { return m.LockedBy != 0 }) {
+	if !st.IsMergeApplyDue() {
 		return nil, nil
 	}
 	a, err := st.decideMergeApply(users)
 	st.MergeApply = a != nil || err != nil
 	return a, err
+}
+
+// IsMergeApplyDue reports whether the merge's apply has its plans, and waits for no lock.
+func (st *State) IsMergeApplyDue() bool {
+	r := st.Rollout
+	return st.MergeApply && !r.Busy() && !r.Stale && !slices.ContainsFunc(r.Members, func(m *rollout.Member) bool { return m.LockedBy != 0 })
 }
 
 // haltApply stops the apply in progress if there is a reason.
@@ -100,8 +106,11 @@ func (st *State) decideMergeApply(users People) (*Apply, error) {
 	}
 
 	var refusals []problem.Notice
-	if st.Approved == "" || slices.ContainsFunc(r.Members, func(m *rollout.Member) bool { return m.SinceApproval != "" }) {
+	if st.Approved == "" || st.review.ExceedsShown || slices.ContainsFunc(r.Members, func(m *rollout.Member) bool { return m.SinceApproval != "" }) {
 		refusals = []problem.Notice{{What: rollout.LayerPlan, Message: "these plans differ from those before the merge", Hint: "review them, then comment `assize apply`"}}
+	}
+	if st.Shown == "" && len(refusals) > 0 {
+		refusals[0].Message += ", when no plans were ready"
 	}
 	if st.predatesResume(st.PullRequest.MergedAt) {
 		refusals = append(refusals, restoredRefusal())

@@ -62,6 +62,7 @@ func (st *State) ScheduleReread() {
 
 // ObservePullRequest takes the forge's view, and returns the time of the last one.
 func (st *State) ObservePullRequest(pr forge.PullRequest) (lastRead time.Time) {
+	st.noteShownPlans()
 	lastRead = st.Read
 	st.PullRequest, st.Read = pr, st.Now
 	st.describePullRequest()

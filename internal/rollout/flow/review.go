@@ -15,6 +15,8 @@ type ReviewFacts struct {
 	PushersError error              // why the forge withholds them
 	Status       *forge.MergeStatus // nil if the gate does not depend on it now
 	StatusError  error              // likewise
+
+	ExceedsShown bool // for a merge whose apply is due: a plan goes beyond those of [Approvals].Shown
 }
 
 type reviewFacts struct {

@@ -21,6 +21,7 @@ const (
 	editsLeft      cause = "a merge has left imports or state removals unapplied"
 	takenOver      cause = "a takeover was allowed"
 	baseChanged    cause = "the base branch has changed their stacks, settings or policies"
+	restored       cause = "the server was restored from a backup"
 	targetsApplied cause = "the targets were applied"
 )
 

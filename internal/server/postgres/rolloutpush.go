@@ -70,10 +70,12 @@ type PullRequestSubject struct {
 	Rollout  string
 	Due      bool // a pass is running, or an event waits for one
 	Failures int
+	Merged   bool
 }
 
 const sqlPullRequestSubjects = `
-	SELECT record, rollout, hinted OR lease IS NOT NULL, failures FROM rollout_subjects, LATERAL (SELECT record->'pull_request' AS pr) p
+	SELECT record, rollout, hinted OR lease IS NOT NULL, failures, pr @> '{"Merged": true}' IS TRUE
+	FROM rollout_subjects, LATERAL (SELECT record->'pull_request' AS pr) p
 	WHERE repository = @repository AND starts_with(name, 'pull_request/') AND (
 		pr @> '{"Open": true}' OR pr IS NULL AND (hinted OR lease IS NOT NULL)
 		OR pr @> '{"Merged": true}' AND (pr->>'MergeCommit' = ANY (@commits) OR pr->>'Head' = ANY (@commits)))

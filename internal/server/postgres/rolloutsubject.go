@@ -29,6 +29,7 @@ type Subject struct {
 	Lease      string
 	Failures   int
 	Resumed    *time.Time // when the pause after the last restore ended
+	Abandoned  bool       // the last lease expired
 }
 
 // ErrLeaseLost means that another replica has taken over a subject.
@@ -117,10 +118,10 @@ func (s *Store) AddRepositorySubjects(ctx context.Context) error {
 
 const sqlClaimSubject = `
 	UPDATE rollout_subjects s SET lease = @lease, leased_until = now() + make_interval(secs => @seconds), due_at = NULL, hinted = false
-	FROM (SELECT repository, name, hinted OR lease IS NOT NULL AS hinted FROM rollout_subjects
+	FROM (SELECT repository, name, hinted OR lease IS NOT NULL AS hinted, lease IS NOT NULL AS abandoned FROM rollout_subjects
 		WHERE coalesce(leased_until, due_at) <= now() AND NOT restore_paused() ORDER BY coalesce(leased_until, due_at) LIMIT 1 FOR UPDATE SKIP LOCKED) due
 	WHERE s.repository = due.repository AND s.name = due.name
-	RETURNING s.repository, s.name, record, rollout, commands, due.hinted, lease, failures, (SELECT resumed_at FROM launch_controls)`
+	RETURNING s.repository, s.name, record, rollout, commands, due.hinted, lease, failures, (SELECT resumed_at FROM launch_controls), abandoned`
 
 // ClaimSubject leases a subject that is due or abandoned. Lease is "" if there is none, and
 // during the pause after a restore.

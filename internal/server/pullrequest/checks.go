@@ -137,7 +137,7 @@ func (p *pass) wakeSiblings(ctx context.Context, own int, heads ...string) error
 			continue
 		}
 		subject := v1.RolloutPullRequest + "/" + strconv.Itoa(pr.Number)
-		if err := p.Store.QueueSubject(ctx, p.Repository.ID, subject, rollout.Command{Verb: flow.VerbRewriteChecks}); err != nil {
+		if err := p.Store.QueueSubject(ctx, p.Repository.ID, subject, rollout.Command{Verb: flow.VerbRewrite}); err != nil {
 			return err
 		}
 	}

@@ -12,6 +12,8 @@ import (
 	"runtime/debug"
 	"time"
 
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/flow"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
@@ -72,6 +74,8 @@ func (e *Engine) Run(ctx context.Context) {
 func (e *Engine) workOnSubject(running context.Context, s postgres.Subject) {
 	ctx, cancel := context.WithTimeout(running, passTimeout)
 	defer cancel()
+	ctx, loseLease := context.WithCancelCause(ctx)
+	defer loseLease(nil)
 	go func() {
 		for {
 			select {
@@ -80,7 +84,7 @@ func (e *Engine) workOnSubject(running context.Context, s postgres.Subject) {
 			case <-time.After(leaseTime / 4):
 			}
 			if errors.Is(e.Store.RenewSubject(ctx, s, leaseTime), postgres.ErrLeaseLost) {
-				cancel()
+				loseLease(postgres.ErrLeaseLost)
 			}
 		}
 	}()
@@ -105,7 +109,13 @@ func (e *Engine) Reconcile(ctx context.Context, s postgres.Subject) (next time.D
 	if err = withRecovery(func() error { return p.reconcileSubject(ctx) }); err == nil {
 		return p.Next, nil
 	}
-	if !errors.Is(ctx.Err(), context.Canceled) {
+
+	if p.Rollout != nil && errors.Is(errors.Join(err, context.Cause(ctx)), postgres.ErrLeaseLost) { // the lease does not fence the forge
+		late, stop := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
+		defer stop()
+		err = errors.Join(err, e.Store.QueueSubject(late, s.Repository, s.Name, rollout.Command{Verb: flow.VerbRewrite}))
+	}
+	if !errors.Is(context.Cause(ctx), context.Canceled) {
 		e.Log.Warn("cannot reconcile rollouts", "repository", p.Repository.Name, "subject", s.Name, "error", err, "cause", errors.Unwrap(err))
 	}
 	return min(time.Second<<min(s.Failures, 8), 4*e.Poll), err

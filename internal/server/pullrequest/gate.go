@@ -20,6 +20,9 @@ func (p *pass) evaluateGate(ctx context.Context, reviews []forge.Review, applies
 		p.awaitMergeable(ctx)
 	}
 	facts, err := p.readReviewFacts(ctx, p.PullRequest, reviews, p.NeedsMergeStatus(applies))
+	if err == nil && p.IsMergeApplyDue() && p.Shown != p.Rollout.ID {
+		facts.ExceedsShown, err = p.exceedsShownPlans(ctx)
+	}
 	if err != nil {
 		return err
 	}
@@ -38,6 +41,22 @@ func (p *pass) evaluateGate(ctx context.Context, reviews []forge.Review, applies
 	}
 	p.SettleApprovals()
 	return nil
+}
+
+func (p *pass) exceedsShownPlans(ctx context.Context) (bool, error) {
+	shown, err := p.readRolloutOrEmpty(ctx, p.Shown)
+	if err != nil {
+		return true, err
+	}
+	for _, m := range p.Rollout.Members {
+		if !m.HasPlan() || m.Linked {
+			continue
+		}
+		if within, err := p.isPlanWithin(ctx, cmp.Or(shown.Member(m.Key), &rollout.Member{}).Run, m.Run); !within {
+			return true, err
+		}
+	}
+	return false, nil
 }
 
 // awaitMergeable gives the forge three seconds to look for conflicts.

@@ -85,7 +85,7 @@ func (p *pass) reconcileSubject(ctx context.Context) (err error) {
 	if p.Kind == postgres.LinksSubject {
 		return p.reconcileLinks(ctx)
 	}
-	p.DropRestoredRequests(p.subject.Resumed)
+	p.Recover(p.subject.Resumed, p.subject.Abandoned)
 	if err := p.observeRollout(ctx); err != nil {
 		return err
 	}

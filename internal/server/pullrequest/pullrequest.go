@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"strconv"
 
 	"github.com/assize-iac/assize/api"
@@ -13,6 +12,8 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout/flow"
 )
+
+func pullRef(number int) string { return "refs/pull/" + strconv.Itoa(number) + "/head" }
 
 func (p *pass) reconcilePullRequest(ctx context.Context, argument string) error {
 	defer p.ScheduleReread()
@@ -28,8 +29,13 @@ func (p *pass) reconcilePullRequest(ctx context.Context, argument string) error 
 	} else if err != nil {
 		return err
 	}
-	if p.PullRequest.Merged { // later pushes to its branch are not part of it
+	// Later pushes to its branch are not part of a merge, although Gitea reports them as the head.
+	if p.PullRequest.Merged {
 		pr.Head = p.PullRequest.Head
+	} else if pr.Merged && pr.Head != p.PullRequest.Head {
+		if pr.Head, err = p.source.FetchRef(ctx, pullRef(number)); err != nil {
+			return err
+		}
 	}
 	if err := p.resetInheritedChecks(ctx, pr); err != nil {
 		return err
@@ -107,7 +113,7 @@ func (p *pass) fetchPullRequest(ctx context.Context, applies []flow.Command) (er
 	}
 	var refs []string
 	if !p.UnscannedFork() {
-		refs = []string{fmt.Sprintf("refs/pull/%d/head", p.PullRequest.Number)}
+		refs = []string{pullRef(p.PullRequest.Number)}
 	}
 	if _, err := p.fetchRefs(ctx, refs...); err != nil {
 		return err

@@ -2,7 +2,6 @@ package pullrequest
 
 import (
 	"context"
-	"fmt"
 	"slices"
 
 	"github.com/assize-iac/assize/internal/forge"
@@ -89,6 +88,6 @@ func (p *pass) ensureCommit(ctx context.Context, r *rollout.Remote) error {
 	if absent == nil || !p.MayRetry() {
 		return nil
 	}
-	_, err := p.source.FetchRef(ctx, fmt.Sprintf("refs/pull/%d/head", r.PullRequest.Number))
+	_, err := p.source.FetchRef(ctx, pullRef(r.PullRequest.Number))
 	return err
 }

@@ -4,11 +4,13 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
+	"slices"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/flow"
+	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
 // resolveWithOperations returns the pull request's next rollout, in which stacks have
@@ -82,7 +84,11 @@ func (p *pass) readBaseBranch(ctx context.Context) error {
 		}
 	}
 
-	others, err := p.readPullRequests(ctx, append(branch.Push.Commits, p.PushedTip()))
+	subjects, err := p.Store.PullRequestSubjects(ctx, p.Repository.ID, append(branch.Push.Commits, p.PushedTip()))
+	if err != nil {
+		return err
+	}
+	others, err := decodePullRequests(slices.DeleteFunc(subjects, func(s postgres.PullRequestSubject) bool { return !s.Merged }))
 	if err == nil {
 		p.ObserveBaseBranch(&branch, others)
 	}
@@ -92,6 +98,13 @@ func (p *pass) readBaseBranch(ctx context.Context) error {
 // readPullRequests returns those that are open, unread, or merged as one of the commits, without their rollouts.
 func (p *pass) readPullRequests(ctx context.Context, commits []string) ([]flow.Contributor, error) {
 	subjects, err := p.Store.PullRequestSubjects(ctx, p.Repository.ID, commits)
+	if err != nil {
+		return nil, err
+	}
+	return decodePullRequests(subjects)
+}
+
+func decodePullRequests(subjects []postgres.PullRequestSubject) ([]flow.Contributor, error) {
 	all := make([]flow.Contributor, len(subjects))
 	for i, s := range subjects {
 		all[i] = flow.Contributor{Record: &flow.Record{}, RolloutID: s.Rollout, Due: s.Due, Failures: s.Failures}
@@ -99,7 +112,7 @@ func (p *pass) readPullRequests(ctx context.Context, commits []string) ([]flow.C
 			return nil, err
 		}
 	}
-	return all, err
+	return all, nil
 }
 
 func (p *pass) readRolloutOrEmpty(ctx context.Context, id string) (*rollout.Remote, error) {

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -147,7 +146,7 @@ func (c *refChanges) addLink(l postgres.VCSLink) (err error) {
 // addPullRequests includes those that were only updated, because a comment can have applied them.
 func (c *refChanges) addPullRequests(known, open []forge.PullRequest) {
 	add := func(number int, change, before, after string) {
-		c.found = append(c.found, v1.ChangedRef{Ref: fmt.Sprintf("refs/pull/%d/head", number), Change: change, Before: before, After: after})
+		c.found = append(c.found, v1.ChangedRef{Ref: pullRef(number), Change: change, Before: before, After: after})
 	}
 	closed := map[int]forge.PullRequest{}
 	for _, pr := range known {

@@ -61,8 +61,8 @@ type savedPlan struct {
 // An apply is an entry of the cloud's record.
 type apply struct {
 	*savedPlan
-	at       moment
-	complete bool
+	requested, at moment
+	complete      bool
 }
 
 // A cloud holds the resources and, as a backend does, the states.

@@ -1,7 +1,6 @@
 package simtest
 
 import (
-	"flag"
 	"slices"
 
 	"github.com/assize-iac/assize/internal/forge"
@@ -31,16 +30,12 @@ func (w *world) findRequest(a apply) *request {
 			continue
 		}
 		forwarded := a.pull == nil && r.pull != nil && r.pull.merge != nil
-		// A merge asks for the commit that it merges, whose plans may still be running.
-		isMerge := r.pull != nil && r.pull == a.pull && r.at == r.pull.merged && a.commit.stacks[a.slot] == r.pull.state().head.stacks[a.slot]
-		if (r.pull == a.pull || forwarded) && (w.wasShown(a, a.pull, r.at) || w.wasShown(a, r.pull, r.at)) || isMerge && *lenientMerge {
+		if (r.pull == a.pull || forwarded) && (w.wasShown(a, a.pull, r.at) || w.wasShown(a, r.pull, r.at)) {
 			return r
 		}
 	}
 	return nil
 }
-
-var lenientMerge = flag.Bool("lenient", false, "")
 
 func (w *world) wasRequested(verb string, p *pull, slot int, after moment) bool {
 	return slices.ContainsFunc(w.requests, func(r *request) bool {
@@ -104,11 +99,11 @@ func (p *pull) hasPusher(user string, t moment) bool {
 }
 
 // listApprovers returns the users whose approval of a pull request covers an apply. A review that
-// precedes the plans approves the commit, and with it the plans that follow.
+// precedes the plans approves the commit, and with it the plans that follow. An apply without a time stands for any.
 func (w *world) listApprovers(a apply, p *pull, need rules, t moment) (names []string) {
 	for _, r := range p.reviews {
 		holds := r.given <= t && (r.dismissed == 0 || r.dismissed > t) && r.head == p.states.at(t).head
-		if holds && (!r.plansShown || w.wasShown(a, p, r.given)) {
+		if holds && (!r.plansShown || a.at == 0 || w.wasShown(a, p, r.given)) {
 			names = append(names, r.user)
 		}
 	}
@@ -173,6 +168,8 @@ func (w *world) findUnmet(a apply, t moment) string {
 	current := tip.tree
 	if p != nil && !isMerged {
 		current, _ = w.mergeCommits(tip, a.commit)
+	} else if isMerged && current.stacks[a.slot] != a.commit.stacks[a.slot] { // merges are applied in turn
+		current = w.branches[w.branchOf(a.slot)].at(a.requested).tree
 	}
 
 	switch {
@@ -180,6 +177,8 @@ func (w *world) findUnmet(a apply, t moment) string {
 		return "consent: policy"
 	case need.Teams && !slices.Contains(teamMembers, a.requester):
 		return "consent: team"
+	case !a.destroys && w.undoesNewerCommit(a):
+		return "once: newer commit undone"
 	case !a.destroys && current.stacks[a.slot] != a.commit.stacks[a.slot]:
 		return "once: older commit"
 	case p == nil:
@@ -209,7 +208,7 @@ func (w *world) checkConsent(a apply) {
 		w.violate("consent: request", "%s did not ask for this plan of %s", a.requester, a.key)
 		return
 	}
-	r.used[a.slot] = true
+	r.used[a.slot], a.requested = true, r.at
 
 	for t := max(a.decided, w.calm); t <= a.at; t++ {
 		if w.findUnmet(a, t) == "" {

@@ -22,12 +22,12 @@ type history struct {
 
 // weights are the relative frequencies of the actions. Following the suggested step takes a history deep.
 var weights = map[string]int{
-	"push": 24, "force-push": 4, "update": 4, "delete": 3, "rename": 2, "policy": 2, "settings": 3, "revert": 4, "same-commit": 3, "late-push": 4,
-	"retarget": 2, "approve": 16, "dismiss": 6, "ci": 3, "merge": 10, "close": 4, "reopen": 10, "direct-push": 3, "follow": 60,
+	"push": 14, "force-push": 4, "update": 12, "delete": 3, "rename": 2, "policy": 2, "settings": 2, "revert": 4, "same-commit": 6, "late-push": 4,
+	"retarget": 2, "approve": 16, "dismiss": 6, "ci": 3, "merge": 10, "close": 4, "reopen": 25, "direct-push": 3, "follow": 70,
 	"plan": 4, "apply": 16, "approve-comment": 3, "unlock": 3, "reset": 1, "help": 1, "destroy": 4, "target": 1, "replace": 1,
 	"import": 1, "state-rm": 1, "override": 2, "force-unlock": 1,
 	"approve-branch": 4, "apply-branch": 5, "plan-branch": 1, "follow-branch": 8,
-	"lock": 1, "release": 4, "drift": 1, "tamper": 2, "wait": 3, "backup": 2, "restore": 3,
+	"lock": 1, "release": 10, "drift": 1, "tamper": 2, "wait": 3, "backup": 2, "restore": 6,
 }
 
 var actionNames = slices.Sorted(maps.Keys(weights))
@@ -47,7 +47,7 @@ func generateSetup(r *rand.Rand) setup {
 }
 
 // runSeed generates a history while it runs it, so that each of its actions is possible. Every
-// history leaves out some kinds of action, which makes combinations of the others more likely.
+// history leaves out some actions, stacks and faults, which makes combinations of the others more likely.
 func runSeed(seed int, open func(setup, time.Time) database, o *observer) *world {
 	r := rand.New(rand.NewPCG(uint64(seed), 1))
 	w := newWorld(generateSetup(r), open, o)
@@ -57,15 +57,16 @@ func runSeed(seed int, open func(setup, time.Time) database, o *observer) *world
 			choices = append(choices, slices.Repeat([]string{name}, weights[name])...)
 		}
 	}
-	seats, faultRate, hasteRate := 1+r.IntN(len(w.seats)), r.IntN(4), r.IntN(6)
+	seats, faultRate, hasteRate := 1+r.IntN(len(w.seats)), r.IntN(7), r.IntN(8)
+	stacks, kinds := r.Perm(slots)[:2+r.IntN(3)], r.Perm(len(faults))[:1+r.IntN(5)]
 
 	w.script = func() (action, bool) {
-		a := action{Do: choices[r.IntN(len(choices))], Seat: r.IntN(seats), User: r.IntN(len(users)), Stack: r.IntN(slots), Variant: r.IntN(18), Order: r.IntN(100)}
+		a := action{Do: choices[r.IntN(len(choices))], Seat: r.IntN(seats), User: r.IntN(len(users)), Stack: stacks[r.IntN(len(stacks))], Variant: r.IntN(18), Order: r.IntN(100)}
 		if comments[a.Do] != "" && (users[a.User] == "fay" || users[a.User] == "gus") { // they stay free to approve
 			a.User -= 3
 		}
 		if r.IntN(10) < faultRate {
-			a.Fault, a.At = faults[r.IntN(len(faults))], r.IntN(1+r.IntN(40))
+			a.Fault, a.At = faults[kinds[r.IntN(len(kinds))]], r.IntN(1+r.IntN(32))
 		}
 		if r.IntN(10) < hasteRate {
 			a.Steps = 1 + r.IntN(1+r.IntN(12))

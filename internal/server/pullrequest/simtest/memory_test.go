@@ -136,6 +136,7 @@ func (m *memory) claimSubject(name string) postgres.Subject {
 	s := m.findSubject(name)
 	claimed := s.Subject
 	claimed.Hinted, claimed.Lease = s.Hinted || s.Lease != "", m.newID()
+	claimed.Abandoned = s.Lease != ""
 	s.Lease, s.leasedUntil, s.due, s.Hinted = claimed.Lease, m.now+leaseTime, never, false
 	return claimed
 }
@@ -268,7 +269,7 @@ func (m *memory) PullRequestSubjects(_ context.Context, _ string, commits []stri
 	for _, s := range rows {
 		pr, due := s.pullRequest(), s.Hinted || s.Lease != ""
 		if pr.Open || pr.Number == 0 && due || pr.Merged && (slices.Contains(commits, pr.MergeCommit) || slices.Contains(commits, pr.Head)) {
-			found = append(found, postgres.PullRequestSubject{Record: s.Record, Rollout: s.Rollout, Due: due, Failures: s.Failures})
+			found = append(found, postgres.PullRequestSubject{Record: s.Record, Rollout: s.Rollout, Due: due, Failures: s.Failures, Merged: pr.Merged})
 		}
 	}
 	return found, nil

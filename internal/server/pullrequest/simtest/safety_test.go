@@ -30,6 +30,14 @@ func (w *world) checkOnce(a apply) {
 	}
 }
 
+// undoesNewerCommit reports whether a merged commit is applied over a later merge or push.
+func (w *world) undoesNewerCommit(a apply) bool {
+	last, files := w.lastApply(a.slot), w.tip(w.branchOf(a.slot)).stacks[a.slot]
+	settled := last.at != 0 && (last.pull == nil || !w.isUnmerged(last) && last.pull.merged < a.decided)
+	return settled && (a.pull == nil || w.OnMerge) && last.commit.stacks[a.slot] == files && a.commit.stacks[a.slot] != files &&
+		w.branches[w.branchOf(a.slot)].at(last.at) == w.tip(w.branchOf(a.slot))
+}
+
 // checkApply runs before the apply changes the cloud.
 func (w *world) checkApply(a apply) {
 	if a.slot == ext {
@@ -70,6 +78,9 @@ func (w *world) checkOwnership(a apply) {
 	}
 
 	undoes := last.before.main != last.after.main && a.before.main != a.after.main || last.complete && last.changesExtra() && a.changesExtra()
+	for t := last.at; t <= a.at; t++ { // another commit may have brought the same change
+		undoes = undoes && !a.before.matches(w.branches[w.branchOf(a.slot)].at(t).stacks[a.slot])
+	}
 	if undoes {
 		w.count("outcome", "unmerged change undone")
 		if !w.hasMentioned(a, fmt.Sprintf("#%d applied", last.pull.number)) {

@@ -239,6 +239,7 @@ func (w *world) reconcile(name string) {
 		Log: slog.New(slog.DiscardHandler), Metrics: metrics, Poll: pollInterval}
 
 	w.logPass(name)
+	w.count("outcome", "pass")
 	w.passes++
 	next, err := engine.Reconcile(context.Background(), claimed)
 	w.passes--

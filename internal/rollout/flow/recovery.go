@@ -1,11 +1,32 @@
 package flow
 
 import (
+	"slices"
 	"time"
 
+	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
 )
+
+// VerbRewrite tells a subject that something else may have overwritten its checks or comments: a
+// pull request with the same commit, or a replica that had lost its lease.
+const VerbRewrite = "rewrite"
+
+// Recover makes up for a restore, and for a pass that may have written to the forge without saving that.
+func (st *State) Recover(resumed *time.Time, abandoned bool) {
+	st.dropRestoredRequests(resumed)
+	if abandoned || st.Failures > 0 || slices.ContainsFunc(st.Commands, func(c rollout.Command) bool { return c.Verb == VerbRewrite }) {
+		st.forgetPublished()
+	}
+}
+
+func (st *State) forgetPublished() {
+	st.Published.Body, st.Published.Checks = "", nil
+	if st.Kind == v1.RolloutPush {
+		st.Push.Status, st.Push.Unsettled = "", true
+	}
+}
 
 const restoredCommandReply = "**Commands ignored:** the server was restored from a backup, and may already have carried out " +
 	"those from before it was resumed. Comment `assize plan`, review the plans, and repeat the commands that you still want."
@@ -15,9 +36,9 @@ func restoredRefusal() problem.Notice {
 		Hint: "check that the states are current, review the plans, then comment `assize apply` or apply on the rollout's page"}
 }
 
-// DropRestoredRequests ends the applies and merges that the backup had under way. It acts in a
+// dropRestoredRequests ends the applies and merges that the backup had under way. It acts in a
 // subject's first pass after each restore.
-func (st *State) DropRestoredRequests(resumed *time.Time) {
+func (st *State) dropRestoredRequests(resumed *time.Time) {
 	if resumed == nil || st.Resumed.Equal(*resumed) {
 		return
 	}
@@ -34,8 +55,10 @@ func (st *State) DropRestoredRequests(resumed *time.Time) {
 	}
 	st.Waiting, st.Merge = nil, pendingMerge{}
 
-	// The forge shows the lost server's results.
-	st.Published.Body, st.Published.Checks = "", nil
+	if r := st.Rollout; r != nil && r.Appliable() && len(r.Unfinished()) > 0 {
+		st.outdate(restored)
+	}
+	st.forgetPublished()
 }
 
 // predatesResume reports whether a lost server may have acted on an event. A forge's times have whole seconds.
