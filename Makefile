@@ -7,7 +7,7 @@ SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
-.PHONY: help build image e2e-k8s cross snapshot e2e-install demo-all tools demo demo-ui screenshot demo-pr test scenarios race e2e e2e-fargate docs chaos conformance check fmt vet staticcheck lint-js bench microbench fuzz clean go-version
+.PHONY: help build image e2e-k8s cross snapshot e2e-install demo-all tools demo demo-ui screenshot demo-pr test scenarios race e2e e2e-fargate docs chaos simulate simulate-check conformance check fmt vet staticcheck lint-js bench microbench fuzz clean go-version
 
 # One set of flags for build, vet and test: with different flags Go compiles every dependency again,
 # and OPA and CUE take minutes. The caller's own settings must not change what is built.
@@ -22,6 +22,7 @@ ROUNDS ?= 200
 REMOTE_RUNS ?= 1000
 DISK_ROUNDS ?= 20
 HISTORIES ?= 400
+SIMULATED ?= 20000
 SEED ?= $(shell date +%s)
 RUNS ?= 3
 ONLY ?=
@@ -160,6 +161,15 @@ chaos: go-version ## kill applies and the server at random, ROUNDS (200) times e
 	.bin/gotest -tags integration -count=1 -vet=off -parallel 5 -timeout 90m -run '^Test(Server|Run|Disk)?Chaos$$' ./cmd/assize
 	.bin/gotest -tags integration -run '^TestPruningKeepsResults$$' ./internal/policy/regoengine -all-plans
 	SEED=$(SEED) GOGC=400 .bin/gotest -tags integration -count=1 -vet=off -timeout 60m ./internal/local/modeltest -histories $(HISTORIES)
+
+SIMULATION := GOGC=800 go test -v -count=1 -vet=off -timeout 0 ./$(SCENARIO_PACKAGE)/simtest
+
+simulate: go-version ## check SIMULATED (20000) histories of pull requests, with the seeds from SEED on (about 10 minutes)
+	$(SIMULATION) -run '^TestSimulation$$' -first $(SEED) -histories $(SIMULATED)
+
+simulate-check: go-version ## require the simulation to find injected faults, and to agree with PostgreSQL (about 15 minutes)
+	@tools/build postgres
+	$(SIMULATION) -tags integration -run '^Test(InjectedFaults|SameOnPostgres)$$' -inject -histories $(SIMULATED) -first $(SEED) -sample 100
 
 conformance: build ## run the go-tfe tests (docs/reference/conformance.md) and compare every configuration with the bare tools (docs/concepts/differences.md); needs micromamba
 	@tools/install providers moto tofu-1.9 terraform-1.15 terragrunt-1.0

@@ -156,14 +156,15 @@ type Member struct {
 	Plans  int `json:"plans"`  // runs started
 	Events int `json:"events"` // of Run, when it was last read
 
-	RunBlockers []problem.Notice `json:"run_blockers"`         // such as a missing override
-	NewOutputs  bool             `json:"new_outputs"`          // dependents must be previewed
-	Incomplete  bool             `json:"incomplete,omitempty"` // options leave changes out of its plan
-	Replanned   bool             `json:"replanned"`
-	Reviewed    string           `json:"reviewed"`   // the run that a replan is compared with
-	PlannedAt   int              `json:"planned_at"` // Applies when Run was created
-	AppliedAt   int              `json:"applied_at"` // Applies after its own apply
-	Unlocks     int              `json:"unlocks"`    // of the stack, when the rollout was created
+	RunBlockers   []problem.Notice `json:"run_blockers"`         // such as a missing override
+	NewOutputs    bool             `json:"new_outputs"`          // dependents must be previewed
+	Incomplete    bool             `json:"incomplete,omitempty"` // options leave changes out of its plan
+	Replanned     bool             `json:"replanned"`
+	Reviewed      string           `json:"reviewed"`                 // the run that a replan is compared with
+	PlannedAt     int              `json:"planned_at"`               // Applies when Run was created
+	AppliedAt     int              `json:"applied_at"`               // Applies after its own apply
+	Unlocks       int              `json:"unlocks"`                  // of the stack, when the rollout was created
+	FormerUnlocks int              `json:"former_unlocks,omitempty"` // likewise, of MovedFrom
 
 	Wait   *problem.Notice `json:"wait,omitempty"`   // see [Member.SetWait]
 	Undoes []int           `json:"undoes,omitempty"` // pull requests whose unmerged applies its plan changes

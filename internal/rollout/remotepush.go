@@ -3,6 +3,7 @@ package rollout
 import (
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
@@ -21,8 +22,21 @@ type PushRequest struct {
 	Operation *api.Operation `json:"operation,omitempty"`
 
 	// From a comment on a merged pull request.
-	PullRequest int    `json:"pull_request,omitempty"`
-	Login       string `json:"login,omitempty"`
+	PullRequest int         `json:"pull_request,omitempty"`
+	Login       string      `json:"login,omitempty"`
+	Written     CommentTime `json:"written,omitzero"`
+}
+
+// A CommentTime says when a comment was written.
+type CommentTime struct {
+	Created time.Time `json:"created"` // by the forge's clock
+	After   time.Time `json:"after"`   // by the server's: when it last read the comments without this one
+}
+
+// Predates reports whether the comment's author cannot have seen a stack's plan. The forge's clock
+// may differ and has whole seconds, so it decides only if the server's cannot.
+func (t CommentTime) Predates(m *Member) bool {
+	return m.PlanRead.After(t.After) && m.PlanRead.Truncate(time.Second).After(t.Created)
 }
 
 // Appliable reports whether rollouts of r's kind can be applied.

@@ -156,12 +156,15 @@ var imports = []struct {
 	{"internal/server/backup", "api problem server/artifact server/control server/postgres server/sealed server/unsupported"},
 	{"internal/server/dispatch", "api api/v1 executable forge problem remote/attempt report report/comment report/group report/review run server/control server/postgres"},
 	{"internal/server/httpapi", "api api/v1 forge forge/forgehttp gate httpbind identity problem remote/attempt remote/workload run server/artifact server/control server/dispatch server/postgres state vcs"},
-	{"internal/server/pullrequest", "api api/v1 check confine diagnostic forge forge/codeowners forge/forgehttp forge/lfs forge/source identity inventory plan policy preview problem repo repo/git report report/comment report/group report/page report/review rollout rootmodule run server/control server/policyset server/postgres settings stack vcs"},
+	{"internal/rollout/flow", "api api/v1 forge problem report report/comment report/page rollout run stack"},
+	{"internal/server/commits", "api api/v1 check confine diagnostic forge forge/codeowners forge/forgehttp forge/lfs forge/source inventory policy problem repo repo/git repo/scan report rollout rootmodule run server/control server/policyset server/postgres settings stack"},
+	{"internal/server/linkfollow", "api forge identity problem repo/git report report/page rollout run server/commits server/control server/postgres vcs"},
+	{"internal/server/pullrequest", "api api/v1 forge forge/forgehttp identity inventory plan preview problem repo/git report report/comment report/group report/page report/review rollout rollout/flow run server/commits server/control server/linkfollow server/postgres settings stack vcs"},
 	{"internal/server/signin", "api identity lazy problem server/control server/postgres"},
 	{"internal/server/tfc", "api api/v1 diagnostic/ansi forge gate identity lazy problem remote/attempt report/page run server/control server/notify server/postgres server/unsupported state vcs"},
 	{"internal/server/web", "api api/v1 forge forge/github gate identity inventory lazy problem report report/graph report/group report/review run server/control server/notify server/postgres state state/statediff vcs"},
 	{"internal/server/webhook", "api api/v1 forge problem rollout server/control server/postgres"},
-	{"internal/server/daemon", "api api/client atomicfile executable filelock forge forge/forgehttp forge/gitea forge/github identity kms lazy loopback machine policy problem providerhost remote/attempt remote/egress remote/executor remote/executor/daytona remote/executor/kubernetes remote/sandbox remote/toolchain run s3 server/artifact server/backup server/control server/dispatch server/federation server/httpapi server/notify server/postgres server/postgres/cluster server/pullrequest server/signin server/tfc server/web server/webhook"},
+	{"internal/server/daemon", "api api/client atomicfile executable filelock forge forge/forgehttp forge/gitea forge/github identity kms lazy loopback machine policy problem providerhost remote/attempt remote/egress remote/executor remote/executor/daytona remote/executor/kubernetes remote/sandbox remote/toolchain run s3 server/artifact server/backup server/commits server/control server/dispatch server/federation server/httpapi server/notify server/postgres server/postgres/cluster server/pullrequest server/signin server/tfc server/web server/webhook"},
 
 	// Entry points.
 	{"internal/cli/migrate", "api api/client api/v1 cli/origin httpbind identity lazy problem remote/attempt remote/attempt/archive server/unsupported state textfile"},
@@ -170,7 +173,7 @@ var imports = []struct {
 	{"internal/cli/command", "api api/client api/v1 cli/credentials diagnostic/ansi identity policy problem repo report report/page run spec textfile tofu"},
 	{"internal/cli/remote", "api api/client api/v1 atomicfile cli/canary cli/command cli/credentials cli/migrate cli/origin diagnostic/ansi executable httpbind identity kms lazy local policy policy/suite problem remote/attempt/archive remote/executor/daytona remote/job report report/comment report/group report/page run runner server/artifact server/backup server/daemon server/policyset stack state vcs"},
 	{"internal/cli", "api api/client api/v1 cli/command cli/credentials cli/doctor cli/mcp cli/remote cli/setup diagnostic evidence identity lazy local machine plan plan/compare plan/planfile policy policy/bundle policy/except policy/input policy/mutate policy/rules policy/set policy/suite policy/translate problem providerhost redact remote/actions remote/attempt remote/toolchain remote/toolchain/selection repo repo/scan report report/board report/comment report/configreport report/graph report/group report/page report/review report/show report/testreport rollout rootmodule run runner server/daemon settings spec stack state/document strict tofu"},
-	{"cmd/assize", "*"},
+	{"cmd/assize", "cli confine policy policy/cueengine policy/pool policy/regotest policy/rules providerhost remote/attempt remote/egress remote/job remote/sandbox server/commits spec tofu unitrun"},
 	{"tools/mangen", "cli"},
 
 	// Benchmarks and test fixtures.
@@ -228,6 +231,8 @@ var impurePackages = []string{
 	"internal/server/notify",
 	"internal/server/federation",
 	"internal/server/federation/federationtest",
+	"internal/server/commits",
+	"internal/server/linkfollow",
 	"internal/server/pullrequest",
 	"internal/server/webhook",
 	"internal/server/web",

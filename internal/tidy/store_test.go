@@ -15,6 +15,7 @@ var storeHolders = []string{
 	"tools/bench",
 	"internal/cli/doctor",
 	"internal/server/backup",
+	"internal/server/commits",
 	"internal/server/control",
 	"internal/server/daemon",
 	"internal/server/dispatch",

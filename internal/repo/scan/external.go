@@ -21,6 +21,9 @@ type External struct {
 	Unknown   bool     // any variable may be set
 	Defaults  bool     // any variable that the repository leaves at its default may be set
 
+	// Env has, by stack key, the server's variables that can be part of a state's address.
+	Env map[string]map[string]string
+
 	options []option // of the command line
 }
 

@@ -27,6 +27,9 @@ func (s *scanner) targetFacts(e settings.Effective) stack.TargetFacts {
 		facts.Process = m.Getenv
 		facts.Selection = func(dataDir string) string { return m.readSelection(e.Path, dataDir) }
 	}
+	if env := s.External.Env[stack.Key{Path: e.Path, Instance: e.Instance}.String()]; env != nil {
+		facts.Process = func(name string) string { return env[name] }
+	}
 	return facts
 }
 

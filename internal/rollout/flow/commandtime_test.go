@@ -7,7 +7,6 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout"
 )
 
@@ -30,7 +29,7 @@ func TestPlannedAfter(t *testing.T) {
 	} {
 		st := stateWithPlan(time.UnixMilli(100_500))
 		st.newPlans = c.newPlans
-		got := st.plannedAfter(forge.Comment{Created: time.Unix(c.written, 0)}, time.Unix(c.lastRead, 0))
+		got := st.plannedAfter(rollout.CommentTime{Created: time.Unix(c.written, 0), After: time.Unix(c.lastRead, 0)})
 		if (len(got) > 0) != c.want {
 			t.Errorf("%s: got %q, want dns: %t", c.name, got, c.want)
 		}

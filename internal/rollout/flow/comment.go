@@ -24,8 +24,9 @@ type Command struct {
 	Account int64    // the forge's ID of login
 	Aliased []string // set by the driver: the keys whose alias on the default branch is Project.Name
 
-	login   string        // "" unless it is a comment
-	audit   int           // for a comment, its index in the pass's audited commands
+	login   string // "" unless it is a comment
+	audit   int    // for a comment, its index in the pass's audited commands
+	written rollout.CommentTime
 	unseen  []string      // stacks whose plans are newer than the comment
 	resumed *waitingApply // set if an earlier pass read it
 }
@@ -61,9 +62,10 @@ func (st *State) ReadCommands(comments []forge.Comment, users People, lastRead t
 		case comment.Edited:
 			st.replyToEdit(comment.ID)
 		case authorise(c, comment):
+			written := rollout.CommentTime{Created: comment.Created, After: lastRead}
 			commands = append(commands, Command{
 				Command: c, login: comment.Author, Account: comment.AuthorID, audit: len(st.Audit) - 1,
-				unseen: st.plannedAfter(comment, lastRead),
+				written: written, unseen: st.plannedAfter(written),
 			})
 			if c.Verb == rollout.VerbPlan || c.Verb == rollout.VerbApply {
 				st.Accepted = append(st.Accepted, comment.ID)
@@ -77,15 +79,12 @@ func (st *State) ReadCommands(comments []forge.Comment, users People, lastRead t
 }
 
 // plannedAfter returns the stacks whose plans the author of a new comment cannot have seen.
-// The forge's clock may differ and has whole seconds, so it decides only for plans that an
-// earlier pass found since the comments were last read.
-func (st *State) plannedAfter(comment forge.Comment, lastRead time.Time) (keys []string) {
+func (st *State) plannedAfter(written rollout.CommentTime) (keys []string) {
 	if st.Rollout == nil {
 		return nil
 	}
 	for _, m := range st.Rollout.Members {
-		later := m.PlanRead.After(lastRead) && m.PlanRead.Truncate(time.Second).After(comment.Created)
-		if m.HasPlan() && (later || slices.Contains(st.newPlans, m.Key)) {
+		if m.HasPlan() && (written.Predates(m) || slices.Contains(st.newPlans, m.Key)) {
 			keys = append(keys, m.Key)
 		}
 	}

@@ -86,7 +86,7 @@ func (st *State) DecideApply(c Command, users People) (*Apply, error) {
 	if st.Diverged {
 		refusals = append(refusals, problem.Notice{What: rollout.LayerPlan, Message: "a plan has changed since the comment", Hint: "review the difference"})
 	} else if c.predatesPlans(selected) {
-		refusals = append(refusals, problem.Notice{What: rollout.LayerPlan, Message: "the comment was written before the plans were ready", Hint: "review them, then comment again"})
+		refusals = append(refusals, earlyComment())
 	}
 
 	refusals = st.applyRefusals(users, c.login, selected, refusals)
@@ -97,6 +97,10 @@ func (st *State) DecideApply(c Command, users People) (*Apply, error) {
 		st.Merge = pendingMerge{}
 	}
 	return st.admitApply(&Apply{Selected: selected, requester: c.login, keepOpen: c.KeepOpen}, refusals), nil
+}
+
+func earlyComment() problem.Notice {
+	return problem.Notice{What: rollout.LayerPlan, Message: "the comment was written before the plans were ready", Hint: "review them, then comment again"}
 }
 
 func (st *State) decideMergeApply(users People) (*Apply, error) {

@@ -16,6 +16,7 @@ func (st *State) AdoptRollout(r *rollout.Remote, id, url string) {
 	r.Branch, r.EnvironmentBranch = st.branchOf(r), r.EnvBranch.Name
 	for _, m := range r.Members {
 		m.Unlocks, m.Starters = st.Stacks[m.Key].Unlocks, st.startersOf(m)
+		m.FormerUnlocks = st.Stacks[m.MovedFrom].Unlocks
 	}
 
 	st.Rollout, st.SavedStatus, st.Propagated = r, "", 0

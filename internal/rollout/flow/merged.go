@@ -23,7 +23,7 @@ func (st *State) ForwardCommands(commands []Command) (forwarded []rollout.Comman
 			continue
 		}
 		if st.resolveProject(&c) {
-			c.Push = &rollout.PushRequest{PullRequest: st.PullRequest.Number, Login: c.login}
+			c.Push = &rollout.PushRequest{PullRequest: st.PullRequest.Number, Login: c.login, Written: c.written}
 			forwarded = append(forwarded, c.Command)
 		}
 	}

@@ -101,6 +101,8 @@ func (st *State) DecidePushRequest(c rollout.Command, users People) *Apply {
 		refusals = []problem.Notice{{What: rollout.LayerRequester, Message: "the plans include a replace or destroy that was requested on the server", Hint: "apply it on the rollout's page"}}
 	case st.Diverged:
 		refusals = append(refusals, problem.Notice{What: rollout.LayerPlan, Message: "a plan has changed since the request", Hint: "review the difference"})
+	case c.Push.Login != "" && (Command{unseen: st.plannedAfter(c.Push.Written)}).predatesPlans(selected):
+		refusals = append(refusals, earlyComment())
 	case len(refusals) == 0 && !slices.ContainsFunc(r.Unapplied(), func(key string) bool { return slices.Contains(selected, key) }):
 		refusals = []problem.Notice{{What: rollout.LayerPlan, Message: "there is nothing to apply"}}
 	}

@@ -50,13 +50,16 @@ func (st *State) checkBasis() {
 		if m.Linked {
 			continue
 		}
-		s := st.Stacks[m.Key]
+		s, unlocks := st.Stacks[m.Key], m.Unlocks
+		if m.MovedFrom != "" && st.PullRequest.Open { // until the merge, others lock its state under that key
+			s, unlocks = st.Stacks[m.MovedFrom], m.FormerUnlocks
+		}
 		if m.LockedBy = s.LockedBy; s.LockedBy == st.LockHolder() {
 			m.LockedBy = 0
 		}
 
 		relinked := s.Stack != m.Stack && m.MovedFrom == ""
-		wasHeld := m.LockedBy == 0 && !m.Unreadable && (s.Unlocks != m.Unlocks || relinked)
+		wasHeld := m.LockedBy == 0 && !m.Unreadable && (s.Unlocks != unlocks || relinked)
 		switch _, edits := st.editsToInherit(m); {
 		case wasHeld && (r.Selected == nil || slices.Contains(r.Needed(r.Selected), m)):
 			st.outdate(released)

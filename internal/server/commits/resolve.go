@@ -94,6 +94,9 @@ func (rd *reader) buildRollout(ctx context.Context, m *mirror, s rollout.Selecti
 		if broken, err = rd.prepareRuns(ctx, m, r, found, archive); err != nil {
 			return err
 		}
+		if err := rd.addSharersByVariables(ctx, m, q, r, found.Unlocated); err != nil {
+			return err
+		}
 	}
 	if broken != nil {
 		if err := rd.acceptRepair(r, found, broken); err != nil {

@@ -52,19 +52,20 @@ type scanRequest struct {
 
 // A Result holds what was found before any Error. Most maps are by stack key.
 type Result struct {
-	Graph    *api.Graph
-	Warnings []string
-	Notices  []problem.Notice // as in [rollout.Remote]
-	Removed  []api.RemovedStack
-	Replaced []string // as in [rollout.Remote]
-	Members  []*rollout.Member
-	States   map[string]stack.State // of the keys that need a stack on the server
-	Upstream map[string][]KeyedState
-	Renamed  map[string]string // former keys of stacks with local state
-	Widened  map[string]string // policy patterns of the default branch, with their correction
-	Extended map[int][]string  // further patterns, by index of the default branch's policy
-	Report   diagnostic.Report // the problems of an incomplete scan
-	Error    *problem.Error
+	Graph     *api.Graph
+	Warnings  []string
+	Notices   []problem.Notice // as in [rollout.Remote]
+	Removed   []api.RemovedStack
+	Replaced  []string // as in [rollout.Remote]
+	Members   []*rollout.Member
+	States    map[string]stack.State // of the keys that need a stack on the server
+	Upstream  map[string][]KeyedState
+	Unlocated []string          // all stacks whose state the repository's files do not identify
+	Renamed   map[string]string // former keys of stacks with local state
+	Widened   map[string]string // policy patterns of the default branch, with their correction
+	Extended  map[int][]string  // further patterns, by index of the default branch's policy
+	Report    diagnostic.Report // the problems of an incomplete scan
+	Error     *problem.Error
 
 	ExtendedChecks map[string][]string // further patterns, by name of the default branch's check
 

@@ -22,6 +22,11 @@ func (r *selector) addTies() {
 		m.Ties.StateSharers, m.Ties.PossibleSharers = sharersOnServer(m, k, g.StateSharers(k)), sharersOnServer(m, k, g.PossibleSharers(k))
 	}
 
+	for _, s := range r.head.Scan.Stacks {
+		if s.State.ID == "" || s.State.Store == stack.UnknownStore(s.Key) {
+			r.out.Unlocated = append(r.out.Unlocated, s.Key.String())
+		}
+	}
 	for _, e := range g.Shape().Edges {
 		if m := members[e.To]; m != nil && e.From != e.To && e.Kind != api.UsesModule {
 			s, _ := g.Find(e.From)

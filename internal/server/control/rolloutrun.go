@@ -88,3 +88,15 @@ func (c *Control) ToolText(ctx context.Context, id string, limit int) (string, e
 	}
 	return "", nil
 }
+
+// StackEnvironment returns those of the named environment variables that a repository stack's plans get.
+func (c *Control) StackEnvironment(ctx context.Context, stack string, names []string) (map[string]string, error) {
+	inputs, err := c.collectInputs(ctx, postgres.Server(), stack, NewRun{})
+	env := map[string]string{}
+	for _, v := range inputs.Variables {
+		if v.Env && slices.Contains(names, v.Key) {
+			env[v.Key] = v.Value
+		}
+	}
+	return env, err
+}

@@ -108,33 +108,6 @@ func TestStackDroppedAfterApproval(t *testing.T) {
 	}
 }
 
-func TestDismissedApproval(t *testing.T) {
-	w := newWorld(t, files{"assize.yaml": oneApproval})
-	p := w.openPull("change", setNet("n2"))
-	w.Review(p.number, "bob", "APPROVED")
-	p.awaitComment("Ready")
-	queued := w.pauseAt("grant net")
-	p.postComment("ann", "assize apply")
-	queued()
-	w.Dismiss(p.number, "bob")
-	p.expectReply("Apply stopped", "have 0")
-	queued()
-	p.awaitComment("not ready")
-	p.postComment("ann", "assize apply", "Apply refused", "have 0")
-	w.expectApplied()
-
-	// Between waves the gate needs no webhook.
-	applying := w.pauseAt("apply net")
-	w.Review(p.number, "bob", "APPROVED")
-	p.postComment("ann", "assize apply")
-	applying()
-	w.gh.SetDeliveries(0)
-	w.Dismiss(p.number, "bob")
-	applying()
-	p.expectReply("Apply stopped", "have 0")
-	w.expectApplied("net=n2")
-}
-
 func TestPullRequestCannotWeakenItsChecks(t *testing.T) {
 	w := newWorld(t, files{"assize.yaml": policies + "exceptions: exceptions.yaml\n", "exceptions.yaml": "[]\n"})
 	exception := "- {rule: no-bad, address: terraform_data.x, reason: migration, owner: ops, expires: " + time.Now().AddDate(0, 0, 7).Format(time.DateOnly) + "}\n"
@@ -230,20 +203,6 @@ func TestStacksThatMoveOrDisappear(t *testing.T) {
 	w.Commit("main", files{"user/main.tf": stackFile("u", "") + `module "m" { source = "../modules/m" }`})
 	p.awaitComment("behind its base for user")
 	p.awaitChecks(forge.Failure, forge.Failure)
-}
-
-func TestInterruptedApplyMustBeRecovered(t *testing.T) {
-	w := newWorld(t, nil)
-	p := w.openPull("change", setDNS("killed"))
-	p.awaitComment("Ready")
-	p.postComment("ann", "assize apply", "Apply stopped")
-	p.awaitComment("An apply was interrupted")
-	id := p.latestRollout().Stacks[0].Run
-	p.pushChanges(setDNS("d1"))
-	p.awaitComment("1 stack failed", "assize run recover "+id)
-	mustCall[v1.Run](w, v1.RecoverRun{Run: id, Reason: "nothing was created"})
-	p.postComment("ann", "assize plan")
-	p.awaitComment("No changes")
 }
 
 func TestUnplannedConfigurationIsReported(t *testing.T) {

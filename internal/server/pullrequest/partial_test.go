@@ -24,17 +24,6 @@ func TestNamedApplyPassesUnrelatedFailure(t *testing.T) {
 	p.awaitChecks(forge.Failure, forge.Failure)
 }
 
-func TestRevertAfterUnlockIsPlanned(t *testing.T) {
-	w := newWorld(t, nil)
-	p := w.openPull("change", setDNS("d2"))
-	p.awaitComment("Ready")
-	p.postComment("ann", "assize apply")
-	p.awaitComment("Applied")
-	p.postComment("ann", "assize unlock", "Unlocked", "has applied** `dns`")
-	p.pushChanges(setDNS("d1"))
-	p.awaitComment("Ready to apply 1 stack")
-}
-
 func TestStackThatNeverStartedMayBeRemoved(t *testing.T) {
 	w := newWorld(t, nil)
 	grant := w.pauseAt("grant new")

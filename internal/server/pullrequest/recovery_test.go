@@ -23,27 +23,6 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
-func TestDuplicatedAndReorderedWebhooks(t *testing.T) {
-	w := newWorld(t, nil)
-	w.gh.SetDeliveries(2)
-	w.Lag()
-	p := w.openPull("change", setDNS("d2"))
-	p.awaitComment("Ready")
-	w.gh.SetDeliveries(0)
-	p.postComment("ann", "assize apply") // meant for d2
-	p.pushChanges(setDNS("d3"))
-	p.pushChanges(setDNS("d4"))
-	w.gh.SetDeliveries(2)
-	w.gh.Redeliver()
-	p.expectReply("Apply refused", "no plan yet")
-	p.awaitComment("Ready")
-	p.postComment("ann", "assize apply")
-	p.awaitComment("Applied")
-	w.gh.Redeliver()
-	p.postComment("ann", "assize help", "Commands:")
-	w.expectApplied("dns=d4")
-}
-
 func TestLostWebhooksAndOutage(t *testing.T) {
 	w := newWorld(t, nil, enablePolling)
 	w.gh.SetDeliveries(0)

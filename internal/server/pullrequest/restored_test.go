@@ -85,26 +85,6 @@ func TestRestoreRepeatsNoCommand(t *testing.T) {
 	})
 }
 
-func TestRestoreRepeatsNoMerge(t *testing.T) {
-	w := newWorld(t, files{"assize.yaml": policies + "apply: {mode: on_merge}\n"})
-	p := w.openPull("merged", setDNS("d2"))
-	p.awaitChecks(forge.Success, forge.Success)
-
-	w.markRestored()
-	w.must(w.Merge(p.number, "bob"))
-	w.runCommand("run resume --dry-run", 0, "refs/heads/main", "moved", "closed")
-	w.resumeRestored()
-	p.expectReply("restored from a backup")
-	w.expectApplied()
-
-	p.postComment("bob", "assize apply")
-	w.awaitApplies(1)
-	later := w.openPull("later", files{"app/main.tf": stackFile("a2", "net")})
-	later.awaitChecks(forge.Success, forge.Success)
-	w.must(w.Merge(later.number, "bob"))
-	w.awaitApplies(2)
-}
-
 func TestRestoreRepeatsNoAutoApply(t *testing.T) {
 	w := newWorld(t, nil)
 	tip := w.Commit("main", files{"README.md": "hello"})

@@ -4,6 +4,7 @@ package pullrequest_test
 
 import (
 	"fmt"
+	"strings"
 	"testing"
 
 	"github.com/assize-iac/assize/internal/forge"
@@ -30,6 +31,26 @@ func TestSharedStateIsRefused(t *testing.T) {
 	w.Commit("main", declared)
 	p.forcePush(files{"a/main.tf": shared("a2")})
 	p.awaitComment("Ready")
+}
+
+func TestStateSharedThroughVariables(t *testing.T) {
+	for _, c := range []struct{ backend, variable, address string }{
+		{"http", "TF_HTTP_ADDRESS", "http://127.0.0.1:1/private"},
+		{"pg", "PG_CONN_STR", "postgres://127.0.0.1:1/private"},
+	} {
+		t.Run(c.backend, func(t *testing.T) {
+			code := strings.Replace(stackFile("a1", ""), "local", c.backend, 1)
+			w := newWorld(t, files{"a/main.tf": code})
+			set := "variable set --repository acme/infra --env " + c.variable + "=" + c.address
+			w.runAssize(set)
+			p := w.openPull("copy", files{"b/main.tf": code})
+			p.assertLacks(p.awaitComment("not ready", "b shares its state with a"), "private")
+
+			w.runAssize(set + "2 --stacks b")
+			p.postComment("ann", "assize plan")
+			p.awaitComment("Ready")
+		})
+	}
 }
 
 func TestRemovedOutputHoldsItsStack(t *testing.T) {

@@ -194,12 +194,14 @@ func (p *pull) forcePush(changes files) {
 	p.Reset(p.branch, p.head)
 }
 
-// readComments returns the sticky comments and the replies.
+const applyRecord = "**Record of the apply**"
+
+// readComments returns the sticky comments and the replies, without the records of applies.
 func (p *pull) readComments() (sticky, replies []string) {
 	for _, c := range p.Comments(p.number) {
 		if strings.HasPrefix(c.Body, report.StickyMarker) {
 			sticky = append(sticky, c.Body)
-		} else if c.Author == githubtest.Bot {
+		} else if c.Author == githubtest.Bot && !strings.HasPrefix(c.Body, applyRecord) {
 			replies = append(replies, c.Body)
 		}
 	}

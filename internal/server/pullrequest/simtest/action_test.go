@@ -277,12 +277,13 @@ func (w *world) operate(a action) bool {
 		w.awaitPolls()
 	case a.Do == "backup":
 		w.logf("the server is backed up")
-		w.backedUp = w.moment
+		w.backedUp, w.linkedState = w.moment, w.resources[ext]
 		w.db.backUp()
 	case a.Do == "restore" && w.backedUp != 0:
 		w.logf("the server is restored")
 		w.passTime(leaseTime)
 		w.db.restore()
+		w.resources[ext] = w.linkedState
 		w.restores, w.disturbed = append(w.restores, restoration{w.backedUp, w.nextMoment()}), true
 		clear(w.running)
 	default:

@@ -207,6 +207,7 @@ func (w *world) planRun(x *postgres.Run) {
 		if x.Rollout != nil {
 			x.Rollout.OwnBackend = true
 		}
+		x.Now.Approvers = map[string][]string{by.ID: nil} // as the store reads them once there is a plan
 		must(x.EndPlan(by))
 		must(x.EndChecks(by, document, p.verdicts, x.Now, ""))
 		x.MustWriteState = false

@@ -111,7 +111,6 @@ func (m *memory) createRun(stack, id string, n control.NewRun) (*postgres.Run, e
 
 	x := &postgres.Run{Remote: created, Position: int64(len(m.runs)), Stack: postgres.Stack{ID: stack}}
 	x.Policies, x.Files[run.FileInputs] = policies, anyDigest
-	x.Now.Approvers = map[string][]string{postgres.Server().ID: nil}
 	m.runs = append(m.runs, &postgres.Run{})
 	m.saveRun(x)
 	return m.readRun(id), nil

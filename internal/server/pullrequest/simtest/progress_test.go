@@ -73,6 +73,9 @@ func (w *world) followPull(p *pull) bool {
 	case !s.open:
 		return p.merge != nil && w.followReview(p, text)
 	case (!clean || strings.Contains(text, "merge or rebase")) && w.updateBranch(p, p.author):
+	case strings.Contains(text, "rebase onto the default branch") && !s.head.contains(w.tip(mainBranch)):
+		merged, _ := w.mergeCommits(s.head, w.tip(mainBranch))
+		w.pushPull(p, p.author, w.addCommit(merged, s.head, w.tip(mainBranch)))
 	case w.checkState(s.head, "assize/apply") == forge.Success:
 		return w.mergePull(p, "gus", p.number%2 == 0)
 	case strings.Contains(w.checks[checkName{s.head.id, "assize/apply"}].Title, "a branch with another commit"):

@@ -140,10 +140,17 @@ func (w *world) isExcused(slot int) bool {
 	return w.tampered[slot] || w.isForgotten(w.lastApply(slot).at)
 }
 
+// wasRenamedUnderLock reports whether a stack's branch has got a new key for it since a pull request
+// applied it. Locks go by key, and only a failing check holds back that merge.
+func (w *world) wasRenamedUnderLock(slot int) bool {
+	last := w.lastApply(slot)
+	return last.pull != nil && last.key != w.tip(w.branchOf(slot)).stacks[slot].key
+}
+
 // isBehindBranch reports whether a merged change of a stack is unapplied.
 func (w *world) isBehindBranch(slot int) bool {
 	files := w.tip(w.branchOf(slot)).stacks[slot]
-	return files.key != "" && !w.resources[slot].matches(files) && !w.isExcused(slot) && !w.isUnmerged(w.lastApply(slot))
+	return files.key != "" && !w.resources[slot].matches(files) && !w.wasRenamedUnderLock(slot) && !w.isExcused(slot) && !w.isUnmerged(w.lastApply(slot))
 }
 
 func (w *world) checkPassedPull(p *pull) {
@@ -152,7 +159,7 @@ func (w *world) checkPassedPull(p *pull) {
 	for slot, files := range s.head.stacks[:ext] {
 		last := w.lastApply(slot)
 		concerned := files != fork.stacks[slot] || last.pull == p
-		renamed := last.key != "" && last.key != files.key
+		renamed := last.key != files.key && w.wasRenamedUnderLock(slot)
 		if files.key == "" || !concerned || renamed || w.branchOf(slot) != s.base || w.resources[slot].matches(files) || w.isExcused(slot) {
 			continue
 		}

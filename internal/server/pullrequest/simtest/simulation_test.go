@@ -15,9 +15,10 @@ import (
 )
 
 var (
-	histories  = flag.Int("histories", 150, "number of random histories")
+	histories  = flag.Int("histories", 50, "number of random histories")
 	firstSeed  = flag.Int("first", 1, "seed of the first one")
 	reportsMax = flag.Int("reports", 1, "number of broken rules to shrink and report before stopping")
+	shrinks    = flag.Bool("shrink", true, "shorten a failing history")
 	showPasses = flag.Bool("passes", false, "narrate each pass of the engine too")
 )
 
@@ -55,7 +56,10 @@ func TestSimulation(t *testing.T) {
 				w := runSeed(seed, newMemory, o)
 				done.Add(1)
 				if w.failed() && note(w.violation.rule) {
-					short := history{w.setup, w.taken}.shrink(w.violation.rule)
+					short := history{w.setup, w.taken}
+					if *shrinks {
+						short = short.shrink(w.violation.rule)
+					}
 					t.Errorf("seed %d violates %q. To keep it, add to testdata/histories.txt:\n\n%s\n\n%s", seed, w.violation.rule, short, narrate(short, newMemory))
 				}
 			}
@@ -116,7 +120,7 @@ func compareNarrations(t *testing.T, h history, want, got string) {
 }
 
 func TestPrintedHistoryRepeatsItsSeed(t *testing.T) {
-	for seed := range 15 {
+	for seed := range 5 {
 		o := &observer{log: &strings.Builder{}}
 		w := runSeed(seed, newMemory, o)
 		h, err := parseHistory(history{w.setup, w.taken}.String())

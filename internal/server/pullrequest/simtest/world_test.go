@@ -64,13 +64,14 @@ type world struct {
 	versions [slots]value
 	requests []*request
 
-	fault     string
-	countdown int
-	nextApply run.Outcome
-	disturbed bool // by a fault, which only polling may make up for
-	passes    int  // in progress
-	backedUp  moment
-	restores  []restoration
+	fault       string
+	countdown   int
+	nextApply   run.Outcome
+	disturbed   bool // by a fault, which only polling may make up for
+	passes      int  // in progress
+	backedUp    moment
+	linkedState objects // in the backup: the server holds that state
+	restores    []restoration
 
 	rollouts int
 	runIDs   map[string]string

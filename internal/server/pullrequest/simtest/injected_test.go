@@ -1,0 +1,101 @@
+package simtest
+
+import (
+	"cmp"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"regexp"
+	"strconv"
+	"strings"
+	"testing"
+)
+
+var inject = flag.Bool("inject", false, "build the simulation with known faults, and require it to find each")
+
+// injectedFaults are edits to files, relative to package rollout. FAULT is true while the fault is on.
+var injectedFaults = []struct{ name, file, old, new string }{
+	{"one pull request passes another's check", "remoteshared.go", "c.State != forge.Success {", "FAULT || c.State != forge.Success {"},
+	{"no review at the merge", "remotereview.go", "case pr.Merged && r.Rules.OnMerge:", "case FAULT && pr.Merged: return nil; case pr.Merged && r.Rules.OnMerge:"},
+	{"a restore repeats applies", "flow/recovery.go", "resumed == nil ||", "FAULT || resumed == nil ||"},
+	{"a restore repeats a linked stack's apply", "../server/linkfollow/follow.go", "AfterRestore: next.Restored", "AfterRestore: next.Restored && !FAULT"},
+	{"an approval outlives a push", "remotereview.go", "review.Commit == pr.Head", "(FAULT || review.Commit == pr.Head)"},
+	{"a dismissed review counts", "remotereview.go", "review.State == forge.Approved", "(FAULT || review.State == forge.Approved)"},
+	{"a stranger's review counts", "remotereview.go", "people.CanPush(review.Author)", "(FAULT || people.CanPush(review.Author))"},
+	{"a stack's own number of approvals is ignored", "remotefloor.go", "m.Requires.Approvals != nil", "m.Requires.Approvals != nil && !FAULT"},
+	{"anyone counts as a code owner", "remotereview.go", "strings.EqualFold(owner, login)", "FAULT || strings.EqualFold(owner, login)"},
+	{"teams are ignored", "remotereview.go", "len(m.Teams) > 0", "len(m.Teams) > 0 && !FAULT"},
+	{"the author passes four eyes", "remotereview.go", "strings.EqualFold(login, r.PullRequest.Author)", "strings.EqualFold(login, r.PullRequest.Author) && !FAULT"},
+	{"an unfinished check passes", "remoterequire.go", "if c.Required {", "if c.Required && !(FAULT && c.State == forge.Pending) {"},
+	{"the base branch is ignored", "remotereview.go", "pr.Base != base", "pr.Base != base && !FAULT"},
+	{"a branch that is behind is applied", "remotegate.go", "return m.Behind", "return m.Behind && !FAULT"},
+	{"a comment applies before the merge", "flow/gate.go", "r.Rules.OnMerge && !pr.Merged", "r.Rules.OnMerge && !pr.Merged && !FAULT"},
+	{"secrets are not withheld", "flow/secrets.go", "return st.Repository.WithholdsSecrets", "return !FAULT && st.Repository.WithholdsSecrets"},
+	{"a plan beyond its preview is applied", "flow/comparison.go", "reason, changes; reason != \"\"", "reason, changes; reason != \"\" && !FAULT"},
+	{"approvals survive a different plan", "flow/approvals.go", "st.Diverged = true", "st.Diverged = !FAULT"},
+	{"a comment applies later plans", "flow/comment.go", "if m.HasPlan() &&", "if !FAULT && m.HasPlan() &&"},
+	{"plans survive another holder", "flow/staleness.go", "case wasHeld &&", "case !FAULT && wasHeld &&"},
+	{"a push releases the locks of applied stacks", "flow/lock.go", "return st.Stacks[key].Applied", "return st.Stacks[key].Applied && !FAULT"},
+	{"closing keeps the locks", "flow/pullrequest.go", "return st.HeldStacks()", "if FAULT { return nil }; return st.HeldStacks()"},
+	{"a reverted apply is not planned", "flow/applied.go", "keys := st.appliedStacks()", "if FAULT { return nil }; keys := st.appliedStacks()"},
+	{"an undone apply is not named", "flow/runs.go", "st.noteUndoneApplies()", "if !FAULT { st.noteUndoneApplies() }"},
+	{"a dependent does not wait", "queue.go", "ok && q.entries[j].wave", "ok && !FAULT && q.entries[j].wave"},
+	{"a destroy ignores its dependents", "remotecheck.go", "if !m.DestroysAll() {", "if FAULT || !m.DestroysAll() {"},
+	{"the check passes before the apply", "remoteverdict.go", "&& !mergeApplies", "&& !mergeApplies && !FAULT"},
+	{"any merge counts as applied", "flow/pushmerge.go", "lastHolder && slices", "FAULT || lastHolder && slices"},
+	{"a branch needs no approvals", "remotepushgate.go", "len(onForge) == 0 ||", "FAULT || len(onForge) == 0 ||"},
+	{"a wait for a lock is not named", "remotewait.go", "if l == nil {", "if FAULT || l == nil {"},
+}
+
+// writeOverlay returns the file for go test -overlay. One build has all faults, and a variable selects one.
+func writeOverlay(t *testing.T) string {
+	sources := map[string]string{}
+	for _, f := range injectedFaults {
+		name, err := filepath.Abs("../../../rollout/" + f.file)
+		must(err)
+		text, err := os.ReadFile(name)
+		must(err)
+		if n := strings.Count(string(text), f.old); n != 1 {
+			t.Errorf("%s: %s has %q %d times, want once", f.name, f.file, f.old, n)
+		}
+
+		sources[name] = strings.Replace(cmp.Or(sources[name], string(text)), f.old, strings.ReplaceAll(f.new, "FAULT", fmt.Sprintf("(injected == %q)", f.name)), 1)
+		dir := filepath.Dir(name)
+		sources[filepath.Join(dir, "injected.go")] = "package " + filepath.Base(dir) + `; import "os"; var injected = os.Getenv("INJECTED")`
+	}
+
+	dir, replace := t.TempDir(), map[string]string{}
+	for name, text := range sources {
+		replace[name] = filepath.Join(dir, strconv.Itoa(len(replace)))
+		must(os.WriteFile(replace[name], []byte(text), 0o600))
+	}
+	overlay, err := json.Marshal(map[string]any{"Replace": replace})
+	must(err)
+	must(os.WriteFile(filepath.Join(dir, "overlay.json"), overlay, 0o600))
+	return filepath.Join(dir, "overlay.json")
+}
+
+// TestInjectedFaults checks that the edits still fit the code and, with -inject, that random histories find them.
+func TestInjectedFaults(t *testing.T) {
+	overlay, binary := writeOverlay(t), filepath.Join(t.TempDir(), "simtest")
+	if !*inject || t.Failed() {
+		return
+	}
+	if out, err := exec.CommandContext(t.Context(), "go", "test", "-c", "-vet=off", "-overlay", overlay, "-o", binary).CombinedOutput(); err != nil {
+		t.Fatalf("%v\n%s", err, out)
+	}
+
+	finding := regexp.MustCompile(`seed \d+ violates "[^"]+"`)
+	for _, f := range injectedFaults {
+		simulation := exec.CommandContext(t.Context(), binary, "-test.run=TestSimulation", "-shrink=false", "-histories", strconv.Itoa(*histories))
+		simulation.Env = append(os.Environ(), "INJECTED="+f.name)
+		if out, _ := simulation.Output(); finding.Match(out) { // a finding fails that run
+			t.Logf("%s: %s", f.name, finding.Find(out))
+		} else {
+			t.Errorf("%s: not found in %d histories", f.name, *histories)
+		}
+	}
+}
