@@ -109,6 +109,10 @@ func (r *Remote) ViolationRefusals(selected []string) (out []problem.Notice) {
 // ReaderRefusals returns the broken readers. Whether they refuse an apply depends on the arguments of
 // its request, so they are checked when it starts.
 func (r *Remote) ReaderRefusals(selected, arguments []string) (out []problem.Notice) {
+	if !slices.ContainsFunc(r.Members, func(m *Member) bool { return len(r.previewedUpstreams(m)) > 0 }) {
+		return nil
+	}
+
 	facts := make([]StackFacts, len(r.Members))
 	for i, m := range r.Members {
 		names := func(argument string) bool { return !stack.IsPattern(argument) && stack.Selects(argument, m.Key) }

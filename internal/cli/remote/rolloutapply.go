@@ -3,6 +3,7 @@ package remote
 import (
 	"context"
 	"fmt"
+	"io"
 	"slices"
 	"strings"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/httpbind"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/report/page"
 )
 
 const (
@@ -35,7 +37,7 @@ func newRolloutApplyCmd(g *globals) *cobra.Command {
 			if x.Status == v1.RolloutApplying && !r.JSON {
 				fmt.Fprintf(g.Out, "%s: %s\n", x.Verdict, x.URL)
 			}
-			if x, err = r.awaitRollout(ctx, x.ID, func(x v1.Rollout) bool { return x.Status != v1.RolloutApplying }); err != nil {
+			if x, err = r.awaitApply(ctx, g.Err, x.ID); err != nil {
 				return err
 			}
 			if err := applyOutcome(x, keys); err != nil {
@@ -81,6 +83,31 @@ func (r *connection) sendRolloutRequest(ctx context.Context, arg string, request
 			WithHint("follow it with: assize rollout show %s", id)
 	}
 	return after, err
+}
+
+// awaitApply returns the rollout once its apply has ended, and meanwhile prints each new reason why it waits.
+func (r *connection) awaitApply(ctx context.Context, out io.Writer, id string) (v1.Rollout, error) {
+	printed := map[string]bool{"": true}
+	return r.awaitRollout(ctx, id, func(x v1.Rollout) bool {
+		if x.Status != v1.RolloutApplying {
+			return true
+		}
+
+		var reasons []string
+		for _, b := range x.Blockers {
+			reasons = append(reasons, b.Message+"; "+b.Hint)
+		}
+		for _, s := range x.Stacks {
+			reasons = append(reasons, s.Waiting)
+		}
+		for _, reason := range reasons {
+			if !printed[reason] {
+				printed[reason] = true
+				fmt.Fprintln(out, "assize: waiting:", page.Visible(reason))
+			}
+		}
+		return false
+	})
 }
 
 func (r *connection) awaitRollout(ctx context.Context, id string, done func(v1.Rollout) bool) (v1.Rollout, error) {

@@ -44,6 +44,7 @@ func (st *State) describePullRequest() {
 	}
 }
 
+// UnscannedFork reports whether the head is a fork's, and no maintainer has asked to scan it.
 func (st *State) UnscannedFork() bool {
 	return st.PullRequest.Fork && !st.PullRequest.Merged && st.ForkScanned != st.PullRequest.Head
 }

@@ -171,7 +171,10 @@ func (st *State) AddMerge(c Contributor) {
 	if !st.isNewMerge(c) {
 		return
 	}
-	s, pr, keys := &st.Push, c.PullRequest, rollout.Union(c.Rollout.OwnKeys(), c.Merged)
+	s, pr, keys := &st.Push, c.PullRequest, c.Rollout.OwnKeys()
+	if len(c.Merged) > 0 {
+		keys = rollout.Union(keys, c.Merged)
+	}
 	for key, o := range c.Operations {
 		if o.EditsState() && !slices.Contains(keys, key) { // the merge came before its plan
 			keys = append(keys, key)

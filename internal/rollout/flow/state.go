@@ -91,6 +91,9 @@ func (st *State) ListTouches() (all []string) {
 	if r := st.Rollout; r != nil && !r.Stale && !r.Retired() && st.mayApply() {
 		for _, m := range r.Members {
 			all = append(all, m.Key)
+			if m.MovedFrom != "" {
+				all = append(all, m.MovedFrom)
+			}
 			for _, c := range m.Changes {
 				all = append(all, m.Key+"\n"+c.Address)
 			}

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/server/control"
@@ -24,8 +25,14 @@ func (rd *reader) addSharersByVariables(ctx context.Context, m *mirror, q scanRe
 
 	found, err := rd.scanRepository(ctx, m, q)
 	for _, located := range found.Members {
-		if member := r.Member(located.Key); member != nil {
-			member.Ties.StateSharers = rollout.Union(member.Ties.StateSharers, located.Ties.StateSharers)
+		member := r.Member(located.Key)
+		if member == nil {
+			continue
+		}
+		member.Ties.StateSharers = rollout.Union(member.Ties.StateSharers, located.Ties.StateSharers)
+		// In the files alone, all stacks with an empty pg or kubernetes backend have one address.
+		if from := member.MovedFrom; q.External.Env[from] != nil && !slices.Contains(member.Ties.StateSharers, from) {
+			member.MovedFrom = located.MovedFrom
 		}
 	}
 	return err
@@ -39,17 +46,17 @@ func (rd *reader) readAddressVariables(ctx context.Context, keys []string) (map[
 	}
 
 	all, salt := map[string]map[string]string{}, rand.Text()
-	names := append(scan.AddressVariables(), stack.WorkspaceVariable)
+	names := slices.Concat(scan.AddressVariables(), []string{stack.WorkspaceVariable}, initOptions)
 	for _, key := range keys {
 		// A stack whose variables cannot be used has no runs either.
-		env, err := rd.Control.StackEnvironment(ctx, stacks[key].Stack, append(names, initOptions...))
+		env, err := rd.Control.StackEnvironment(ctx, stacks[key].Stack, names)
 		if err != nil && control.Retryable(err) {
 			return nil, err
 		}
 		options := env[initOptions[0]] + env[initOptions[1]]
 		maps.DeleteFunc(env, func(name, value string) bool { return value == "" || slices.Contains(initOptions, name) })
 		for name, value := range env {
-			env[name] = digestPrefixes[name] + rollout.ShortDigest(salt, value, options)
+			env[name] = digestPrefixes[name] + rollout.ShortDigest(salt, credentials().ReplaceAllString(value, ""), options)
 			all[key] = env
 		}
 	}
@@ -61,3 +68,6 @@ var initOptions = []string{"TF_CLI_ARGS", "TF_CLI_ARGS_init"}
 
 // digestPrefixes give a digest the syntax that the scan expects of a variable.
 var digestPrefixes = map[string]string{"TF_HTTP_ADDRESS": "https://", "PG_CONN_STR": "host="}
+
+// credentials matches the parts of a URL or connection string that do not select a state.
+var credentials = lazy.Regexp(`[^/]*@|[ ?&]?\b(user|password|ssl\w*)=[^ &]*`)

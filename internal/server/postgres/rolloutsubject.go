@@ -98,11 +98,11 @@ func (u *Update) wakeRollout(id string) {
 const sqlWakeOverlapping = `
 	UPDATE rollout_subjects SET due_at = least(due_at, now()) WHERE repository = @repository AND name IN (
 		SELECT s.name FROM rollouts r JOIN rollout_subjects s ON s.rollout = r.id
-		WHERE r.repository = @repository AND touches <> '{}' AND touches && @keys ORDER BY 1 FOR UPDATE OF s)`
+		WHERE r.repository = @repository AND touches <> '{}' AND touches && @keys AND r.id IS DISTINCT FROM @except ORDER BY 1 FOR UPDATE OF s)`
 
-// WakeRollouts schedules the unfinished pull requests that affect one of the stacks.
-func (s *Store) WakeRollouts(ctx context.Context, repository string, keys []string) error {
-	_, err := s.pool.Exec(ctx, sqlWakeOverlapping, pgx.NamedArgs{"repository": repository, "keys": keys})
+// WakeRollouts schedules the other unfinished rollouts that affect one of r's stacks.
+func (s *Store) WakeRollouts(ctx context.Context, r *rollout.Remote) error {
+	_, err := s.pool.Exec(ctx, sqlWakeOverlapping, pgx.NamedArgs{"repository": r.Repository, "keys": r.Keys(), "except": r.ID})
 	s.Notify(ctx, SubjectsTopic)
 	return translateError(err)
 }

@@ -39,7 +39,7 @@ type subjectStore interface {
 
 	QueueReconcile(ctx context.Context, repository string, h forge.Hint) error
 	QueueSubject(ctx context.Context, repository, name string, commands ...rollout.Command) error
-	WakeRollouts(ctx context.Context, repository string, keys []string) error
+	WakeRollouts(ctx context.Context, r *rollout.Remote) error
 	AddRepositorySubjects(ctx context.Context) error
 
 	SubjectRecords(ctx context.Context, repository, name string) ([]json.RawMessage, error)

@@ -78,8 +78,7 @@ func (p *pass) observeWaits(ctx context.Context, paused map[string]error) (err e
 
 // observeOverlaps names the other pull requests that change the same resources.
 func (p *pass) observeOverlaps(ctx context.Context) error {
-	p.Rollout.Settle()
-	if p.Rollout.Busy() {
+	if p.Rollout.Selected != nil || len(p.Rollout.Keys(v1.StackPending, v1.StackPlanning, api.StackApplying)) > 0 {
 		return nil
 	}
 	overlaps, err := p.Store.Overlaps(ctx, p.Rollout, p.ListTouches())

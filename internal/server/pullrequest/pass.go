@@ -132,7 +132,7 @@ func (p *pass) saveSubject(ctx context.Context) (err error) {
 	if r.Status == v1.RolloutPlanning || !r.Appliable() {
 		return nil
 	}
-	return p.Store.WakeRollouts(ctx, r.Repository, r.Keys()) // their overlaps and locks have changed
+	return p.Store.WakeRollouts(ctx, r) // their overlaps and locks have changed
 }
 
 // retireRollout ends the current rollout, unless one of its applies is running.

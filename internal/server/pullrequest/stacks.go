@@ -2,6 +2,8 @@ package pullrequest
 
 import (
 	"context"
+	"maps"
+	"slices"
 
 	"github.com/assize-iac/assize/internal/rollout/flow"
 )
@@ -31,6 +33,9 @@ func (p *pass) lockAndApply(ctx context.Context, a *flow.Apply) error {
 		return nil
 	}
 	locked, err := p.Store.LockStacks(ctx, p.Repository, p.subject, p.Rollout, a.Selected)
+	if locked && err == nil { // the apply may end, and unlock, in this pass
+		err = p.readStacks(ctx)
+	}
 	if err == nil {
 		p.StartApply(a, locked)
 	}
@@ -56,8 +61,9 @@ func (p *pass) completeRenames(ctx context.Context) error {
 
 // releaseStacks unlocks the stacks of a subject that has finished with them.
 func (p *pass) releaseStacks(ctx context.Context, keys []string) error {
-	for key, pulls := range p.SelectMergedApplies() {
-		if err := p.Store.ForgetApplies(ctx, p.Repository.ID, key, pulls); err != nil {
+	merged := p.SelectMergedApplies()
+	for _, key := range slices.Sorted(maps.Keys(merged)) {
+		if err := p.Store.ForgetApplies(ctx, p.Repository.ID, key, merged[key]); err != nil {
 			return err
 		}
 	}

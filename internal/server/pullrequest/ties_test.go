@@ -34,6 +34,7 @@ func TestSharedStateIsRefused(t *testing.T) {
 }
 
 func TestStateSharedThroughVariables(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct{ backend, variable, address string }{
 		{"http", "TF_HTTP_ADDRESS", "http://127.0.0.1:1/private"},
 		{"pg", "PG_CONN_STR", "postgres://127.0.0.1:1/private"},
@@ -45,6 +46,10 @@ func TestStateSharedThroughVariables(t *testing.T) {
 			w.runAssize(set)
 			p := w.openPull("copy", files{"b/main.tf": code})
 			p.assertLacks(p.awaitComment("not ready", "b shares its state with a"), "private")
+
+			w.runAssize(strings.Replace(set, "//", "//other:login@", 1) + " --stacks b")
+			p.pushChanges(files{"b/other.tf": "# new plans"})
+			p.awaitComment("not ready", "b shares its state with a")
 
 			w.runAssize(set + "2 --stacks b")
 			p.postComment("ann", "assize plan")

@@ -88,14 +88,20 @@ func TestInjectedFaults(t *testing.T) {
 		t.Fatalf("%v\n%s", err, out)
 	}
 
-	finding := regexp.MustCompile(`seed \d+ violates "[^"]+"`)
+	finding := regexp.MustCompile(`seed (\d+) violates "[^"]+"`)
 	for _, f := range injectedFaults {
 		simulation := exec.CommandContext(t.Context(), binary, "-test.run=TestSimulation", "-shrink=false", "-histories", strconv.Itoa(*histories))
 		simulation.Env = append(os.Environ(), "INJECTED="+f.name)
-		if out, _ := simulation.Output(); finding.Match(out) { // a finding fails that run
-			t.Logf("%s: %s", f.name, finding.Find(out))
-		} else {
+		out, _ := simulation.Output() // a finding fails that run
+		found := finding.FindStringSubmatch(string(out))
+		if found == nil {
 			t.Errorf("%s: not found in %d histories", f.name, *histories)
+			continue
+		}
+
+		t.Logf("%s: %s", f.name, found[0])
+		if seed, _ := strconv.Atoi(found[1]); runSeed(seed, newMemory, &observer{}).failed() {
+			t.Errorf("%s: seed %d fails without the fault too", f.name, seed)
 		}
 	}
 }

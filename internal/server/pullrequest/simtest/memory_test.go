@@ -200,13 +200,17 @@ func (m *memory) QueueReconcile(ctx context.Context, id string, h forge.Hint) er
 	return m.QueueSubject(ctx, id, "")
 }
 
-func (m *memory) WakeRollouts(_ context.Context, _ string, keys []string) error {
+func (m *memory) WakeRollouts(_ context.Context, r *rollout.Remote) error {
+	m.wakeOverlapping(r.Keys(), r.ID)
+	return nil
+}
+
+func (m *memory) wakeOverlapping(keys []string, except string) {
 	for i, s := range m.subjects {
-		if slices.ContainsFunc(m.rollouts[s.Rollout].touches, func(touch string) bool { return slices.Contains(keys, touch) }) {
+		if s.Rollout != except && slices.ContainsFunc(m.rollouts[s.Rollout].touches, func(touch string) bool { return slices.Contains(keys, touch) }) {
 			m.subjects[i].due = m.now
 		}
 	}
-	return nil
 }
 
 // cloneRollout copies all that a pass changes in place.

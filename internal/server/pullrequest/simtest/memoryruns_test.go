@@ -69,7 +69,7 @@ func (m *memory) LockStacks(_ context.Context, _ forge.Repository, claimed postg
 	return len(members) > 0, nil
 }
 
-func (m *memory) UnlockStacks(ctx context.Context, _ forge.Repository, claimed postgres.Subject, holder int, keys []string) error {
+func (m *memory) UnlockStacks(_ context.Context, _ forge.Repository, claimed postgres.Subject, holder int, keys []string) error {
 	if err := m.holdSubject(claimed); err != nil {
 		return err
 	}
@@ -78,7 +78,8 @@ func (m *memory) UnlockStacks(ctx context.Context, _ forge.Repository, claimed p
 			m.changeStack(key, func(s *rollout.ServerStack) { s.LockedBy, s.Applied, s.Unlocks = 0, false, s.Unlocks+1 })
 		}
 	}
-	return m.WakeRollouts(ctx, "", keys)
+	m.wakeOverlapping(keys, "")
+	return nil
 }
 
 func cloneRun(x *postgres.Run) *postgres.Run {

@@ -162,8 +162,12 @@ func (s store) QueueReconcile(ctx context.Context, id string, h forge.Hint) erro
 	return s.write(func() error { return s.db.QueueReconcile(ctx, id, h) })
 }
 
-func (s store) WakeRollouts(ctx context.Context, id string, keys []string) error {
-	return s.write(func() error { return s.db.WakeRollouts(ctx, id, keys) })
+func (s store) WakeRollouts(ctx context.Context, r *rollout.Remote) error {
+	return s.write(func() error { return s.db.WakeRollouts(ctx, r) })
+}
+
+func (s store) ForgetApplies(ctx context.Context, id, key string, pulls []int) error {
+	return s.write(func() error { return s.db.ForgetApplies(ctx, id, key, pulls) })
 }
 
 func (s store) SaveGraph(ctx context.Context, id, commit string, g api.Graph) error {
