@@ -7,7 +7,7 @@ type Restore struct {
 	Paused       bool                 `json:"paused" doc:"the server applies nothing and writes to no forge until the launch controls are cleared; otherwise the lists are empty"`
 	BackupTime   time.Time            `json:"backup_time,omitzero" doc:"unknown after a restore with other tools"`
 	Repositories []RestoredRepository `json:"repositories,omitempty" doc:"those that have changed or could not be read"`
-	Runs         []RestoredRun        `json:"runs,omitempty" doc:"the oldest 1,000 unfinished runs that hold or wait for a stack's lock"`
+	Runs         []RestoredRun        `json:"runs,omitempty" doc:"the oldest 1,000 unfinished runs that hold or wait for a stack's lock, or plan a branch's unapplied changes"`
 }
 
 // A RestoredRepository compares a repository with the backup.

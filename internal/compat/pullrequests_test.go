@@ -13,6 +13,7 @@ import (
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge/githubtest"
+	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/server/postgres/postgrestest"
 )
 
@@ -182,6 +183,7 @@ func verifyPullRequests(t *testing.T, release string) {
 	s.awaitIndex()
 	pullRequestValues(s).verify(t, filepath.Join(release, "pullrequests.txt"))
 
+	expectUnmergedApply(s, database)
 	refuseDeniedPull(s)
 	applyApprovedPull(s)
 	finishHalfAppliedPull(s)
@@ -241,5 +243,18 @@ func finishHalfAppliedPull(s forgeSession) {
 
 	if n := s.countComments(halfAppliedPull, summaryMarker); n != 1 {
 		s.t.Errorf("the pull request has %d summary comments, want only the released one", n)
+	}
+}
+
+// expectUnmergedApply checks that the migration has recorded the half-applied pull request on its stack.
+func expectUnmergedApply(s forgeSession, database string) {
+	store, err := postgres.Open(s.t.Context(), database)
+	must(s.t, err)
+	defer store.Close()
+	r := s.rollout(halfAppliedPull)
+	stacks, err := store.RepositoryStacks(s.t.Context(), r.Repository)
+	must(s.t, err)
+	if got := stacks["net"].Unmerged[halfAppliedPull]; got.Commit != r.Commit || !got.Added || len(stacks["app"].Unmerged) > 0 {
+		s.t.Errorf("got %+v, want only net to be added and applied at %s", stacks, r.Commit)
 	}
 }

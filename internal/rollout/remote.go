@@ -308,6 +308,8 @@ func (r *Remote) Observe(m *Member, x *run.Remote) {
 	case x.Stage == run.StageDenied:
 		m.Status, m.OnlyChecks, m.Unevaluated = api.StackRefused, onlyChecksBlock(x.Composition), x.PolicyStatus() == api.StandsErrored
 		m.OnlySoft = soft
+	case x.Stage == run.StageDiscarded && r.Stale && x.Abandoned != "":
+		m.Status, m.Error = api.StackSkipped, "its apply was withdrawn"
 	case x.Stage == run.StageDiscarded && m.LockedBy != 0: // the holder changed the state; its release replans
 		m.Status, m.Error = api.StackPlanned, ""
 	case x.Rollout.Deferred:

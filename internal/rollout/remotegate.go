@@ -121,7 +121,7 @@ func (r *Remote) lockRefusals(needed []*Member) (out refusals) {
 			name = "the branch " + r.EnvBranch.Name
 		}
 		hint := r.subjectName() + " is queued, and is planned again when " + name + " releases them"
-		if n != v1.HeldByDefaultBranch {
+		if n != v1.HeldByDefaultBranch && !r.Rules.OnMerge { // the others hold them only for an apply
 			hint += ": merge or close it, or comment `assize unlock` there"
 		}
 		out.addForStacks(keysOf(needed, func(m *Member) bool { return m.LockedBy == n }), LayerLock, "locked by "+name, hint)

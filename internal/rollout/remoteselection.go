@@ -47,7 +47,8 @@ func StateFile(s stack.State) string {
 // AbsentAppliedStack is the error of a pull request that has applied a stack and no longer has it.
 func AbsentAppliedStack(key string) error {
 	return problem.New(api.Conflict, "this pull request applied %s, but no longer contains it", key).
-		WithHint("restore it, or remove its resources with the comment: assize destroy %[1]s; to leave them behind, comment: assize unlock %[1]s", key)
+		WithHint("if this pull request added it, remove its resources with the comment: assize destroy %[1]s; "+
+			"if it was renamed, or to leave them behind, comment: assize unlock %[1]s", key)
 }
 
 // Fail leaves a new rollout without stacks.

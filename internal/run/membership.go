@@ -59,6 +59,7 @@ type Membership struct {
 type UnmergedApply struct {
 	Commit    string   `json:"commit"`             // the last one
 	Addresses []string `json:"addresses,omitzero"` // nil if they are unknown or too many
+	Added     bool     `json:"added,omitempty"`    // the stack was the pull request's own at each of them
 }
 
 // An Upstream is a dependency of a repository's stack.

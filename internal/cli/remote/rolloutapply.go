@@ -144,7 +144,8 @@ func applyOutcome(x v1.Rollout, keys []string) error {
 	left := slices.DeleteFunc(slices.Clone(x.Stacks), func(s v1.RolloutStack) bool {
 		return len(keys) > 0 && !slices.Contains(keys, s.Key) || s.Status == api.StackApplied || s.Status == api.StackUnchanged
 	})
-	if len(left) == 0 && x.Error == "" && len(x.Refusals) == 0 {
+	ignored := x.Status == v1.RolloutSuperseded && x.AppliedBy == ""
+	if len(left) == 0 && !ignored && x.Error == "" && len(x.Refusals) == 0 {
 		return nil
 	}
 	failed := slices.ContainsFunc(left, func(s v1.RolloutStack) bool { return s.Status == api.StackFailed || s.Status == v1.StackUncertain })
@@ -154,6 +155,10 @@ func applyOutcome(x v1.Rollout, keys []string) error {
 	code := command.ExitRefused
 	if failed {
 		code = command.ExitError
+	}
+	if refused := gateRefusal(x); refused != nil && x.AppliedBy == "" { // a plan has failed, not an apply
+		return &command.Exit{Code: code, Err: problem.New(api.Refused, "not every stack was applied: %s; %w", x.Verdict, refused).
+			WithHint("correct it, or name the stacks that do not depend on it: assize rollout apply %s KEY...", x.ID)}
 	}
 	return &command.Exit{Code: code, Err: problem.New(api.Refused, "not every stack was applied: %s", x.Verdict).WithHint("assize rollout show %s", x.ID)}
 }

@@ -98,7 +98,7 @@ func (g *globals) printRestore(r *connection, restore v1.Restore) error {
 	}
 
 	if len(restore.Runs) > 0 {
-		fmt.Fprintln(g.Out, "\nThese runs lock their stacks. To push a state, first end them with assize run cancel or, if uncertain, assize run recover:")
+		fmt.Fprintln(g.Out, "\nThese runs may have been applied since. To push a state, first end those that lock it with assize run cancel or, if uncertain, assize run recover:")
 		if err := printTable(g, r, restore.Runs, "RUN,STACK,STATUS", func(x v1.RestoredRun) []string { return []string{x.ID, x.Stack, x.Status} }); err != nil {
 			return err
 		}

@@ -38,7 +38,7 @@ func (st *State) recordUnmerged(x *run.Remote) {
 	} else if addresses == nil {
 		addresses = []string{}
 	}
-	x.Rollout.Unmerged = &run.UnmergedApply{Commit: x.Request.Commit, Addresses: addresses}
+	x.Rollout.Unmerged = &run.UnmergedApply{Commit: x.Request.Commit, Addresses: addresses, Added: m.Added && (before.Added || !repeated)}
 	if repeated {
 		x.Rollout.UnmergedBefore = &before
 	}
@@ -99,9 +99,15 @@ func (st *State) noteUndoneApplies() {
 		r.Retract(rollout.UndoesApply, m.Key)
 		if len(parts) > 0 {
 			r.Warn(problem.Notice{Code: rollout.UndoesApply, Subject: m.Key, Stacks: []string{m.Key},
-				Message: "the plan of " + m.Key + " undoes or changes " + strings.Join(parts, " and ") + "; to keep that, merge it first"})
+				Message: "the plan of " + m.Key + " undoes or changes " + strings.Join(parts, " and ") + "; to keep that, first bring those changes to the base branch"})
 		}
 	}
+}
+
+// isMergedFor reports whether the pull request has been merged into the branch that a stack is applied from.
+func (st *State) isMergedFor(key string) bool {
+	branch := cmp.Or(st.Rollout, &rollout.Remote{}).Rules.BranchOf(key, st.DefaultBranch)
+	return st.PullRequest.Merged && st.PullRequest.Base == cmp.Or(branch, st.DefaultBranch)
 }
 
 // SelectMergedApplies returns, by key, the pull requests whose applies a stack's branch now accounts
@@ -113,7 +119,7 @@ func (st *State) SelectMergedApplies() map[string][]int {
 	}
 
 	for key, s := range st.Stacks {
-		if len(s.Unmerged) == 0 || pr.Merged && pr.Base != cmp.Or(r.Rules.BranchOf(key, st.DefaultBranch), st.DefaultBranch) {
+		if len(s.Unmerged) == 0 || pr.Merged && !st.isMergedFor(key) {
 			continue
 		}
 		m := r.Member(key)

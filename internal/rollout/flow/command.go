@@ -31,6 +31,8 @@ func (st *State) RunCommand(c Command) (e CommandEffect) {
 	case !st.resolveProject(&c):
 	case c.Verb == rollout.VerbApply:
 		e.Apply = &c
+	case r != nil && r.Status == v1.RolloutApplying && len(r.Blockers) > 0:
+		st.refuseCommand(c, "an apply is in progress, and waits.\n\n"+report.GateRefusals(problem.Refusals(r.Blockers)))
 	case r != nil && r.Status == v1.RolloutApplying:
 		st.refuseCommand(c, "an apply is in progress. Wait for it to end.")
 	case c.Verb == rollout.VerbApprove:

@@ -21,6 +21,10 @@ func (st *State) ObserveBaseBranch(branch *Record, others []Contributor) {
 		st.edits[key] = pending.Edits
 	}
 
+	if st.Rollout != nil { // it may have been resolved before the branch's subject had read the tip
+		st.AddPendingRequirements(st.Rollout)
+	}
+
 	// The branch's subject takes over a merge only later, such as after its own apply.
 	for _, other := range others {
 		pr := other.PullRequest

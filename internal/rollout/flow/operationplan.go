@@ -40,6 +40,7 @@ func (st *State) WithdrawImpossible(r *rollout.Remote) (withdrawn bool) {
 	for _, key := range st.operationKeys() {
 		o, present := st.Operations[key], r.Member(key) != nil
 		removed := slices.ContainsFunc(r.Removed, func(s api.RemovedStack) bool { return coversRemoved(r, s, key) })
+		own := st.Stacks[key].Unmerged[st.PullRequest.Number]
 		var reason, advice string
 		switch {
 		case present && o.BaseCommit != "":
@@ -54,8 +55,8 @@ func (st *State) WithdrawImpossible(r *rollout.Remote) (withdrawn bool) {
 			o.BaseCommit = cmp.Or(r.EnvBranch.Base, r.BaseCommit)
 			st.Operations[key] = o
 		case o.Destroyed: // this pull request added the stack too, so no commit is left to plan
-		case o.Destroy && st.Stacks[key].Unmerged[st.PullRequest.Number].Commit != "": // only its own earlier commit has the stack
-			o.BaseCommit = st.Stacks[key].Unmerged[st.PullRequest.Number].Commit
+		case o.Destroy && own.Added && own.Commit != "": // only its own earlier commit has the stack
+			o.BaseCommit = own.Commit
 			st.Operations[key] = o
 		default:
 			reason = "this pull request does not have it"

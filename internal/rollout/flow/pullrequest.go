@@ -147,8 +147,12 @@ func (st *State) FinishClose(undestroyed []string) []string {
 	if len(undestroyed) > 0 {
 		st.queueReply("**Merged without destroying** " + report.StackList(undestroyed) + ", whose resources still exist. " + destroyDeletedAdvice)
 	}
-	if applied := st.appliedStacks(); len(applied) > 0 && !st.PullRequest.Merged {
-		st.queueReply("**Closed after applying** " + report.StackList(applied) + ". The locks are released, and the next apply of these stacks may revert the changes.")
+	if applied := slices.DeleteFunc(st.appliedStacks(), st.isMergedFor); len(applied) > 0 {
+		how := "Closed"
+		if st.PullRequest.Merged {
+			how = "Merged into another branch"
+		}
+		st.queueReply("**" + how + " after applying** " + report.StackList(applied) + ". The locks are released, and the next apply of these stacks may revert the changes.")
 	}
 	return st.HeldStacks()
 }

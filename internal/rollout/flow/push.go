@@ -132,12 +132,18 @@ func (st *State) ObservePush() (requests []rollout.Command, needsForge bool) {
 	return requests, s.Scanned != "" && st.pushNeedsForge()
 }
 
-// AddPendingRequirements gives the stacks of a new rollout the requirements of their branch's unapplied changes.
+// pendingOf returns what the subject's branch, or a pull request's base, has pending for a stack. It may be empty.
+func (st *State) pendingOf(key string) *pendingStack {
+	return cmp.Or(st.Push.Pending[key], st.basePending[key], &pendingStack{})
+}
+
+// AddPendingRequirements gives the stacks of a rollout the requirements of their branch's unapplied changes.
 func (st *State) AddPendingRequirements(r *rollout.Remote) {
+	if len(st.Push.Pending)+len(st.basePending) == 0 {
+		return
+	}
 	for _, m := range r.Members {
-		if pending := cmp.Or(st.Push.Pending[m.Key], st.basePending[m.Key]); pending != nil {
-			r.Raise(m, pending.Floor)
-		}
+		r.Raise(m, st.pendingOf(m.Key).Strictest(st.pendingOf(formerKey(m, r.Removed)).Floor))
 	}
 }
 

@@ -4,7 +4,6 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout"
 )
@@ -58,8 +57,8 @@ func (st *State) AcceptsPush(next *rollout.Remote) bool {
 	return st.Push.Due
 }
 
-// CompletePush hands the pending stacks to their new rollout. withState are the keys whose state the server holds.
-func (st *State) CompletePush(next *rollout.Remote, withState []string) {
+// CompletePush hands the pending stacks to their new rollout.
+func (st *State) CompletePush(next *rollout.Remote) {
 	s := &st.Push
 	if next.Error == "" { // some pending stacks may no longer exist
 		pending := map[string]*pendingStack{}
@@ -67,10 +66,6 @@ func (st *State) CompletePush(next *rollout.Remote, withState []string) {
 			pending[m.Key] = &pendingStack{}
 			if known := s.Pending[m.Key]; known != nil {
 				pending[m.Key] = known
-			}
-			// From an empty state, the apply would create every resource again.
-			if from := pending[m.Key].RenamedFrom; slices.Contains(withState, from) && !slices.Contains(withState, m.Key) {
-				m.Status, m.Error = api.StackFailed, "the state of "+from+" was not moved to this stack; copy it with assize state pull and assize state push"
 			}
 		}
 		s.Pending = pending

@@ -66,8 +66,8 @@ func (st *State) AddTipChanges(found TipChanges) {
 		if from := found.Renamed[m.Key]; from != "" {
 			pending.RenamedFrom = from
 		}
-		if former := s.Pending[cmp.Or(pending.RenamedFrom, m.MovedFrom)]; former != nil {
-			pending.Edits = mergeStateEdits(pending.Edits, former.Edits)
+		if former := s.Pending[cmp.Or(pending.RenamedFrom, formerKey(m, found.Removed))]; former != nil {
+			pending.Edits, pending.Floor = mergeStateEdits(pending.Edits, former.Edits), former.Strictest(pending.Floor)
 		}
 		st.outdateStack(m.Key, baseChanged)
 	}

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
@@ -78,4 +79,30 @@ func (st *State) RefuseMissedRename(r *rollout.Remote) *rollout.Remote {
 		st.queueReply("**Rename incomplete:** " + report.Code(message))
 	}
 	return &rollout.Remote{Tip: r.Tip, EnvBranch: r.EnvBranch, Rules: r.Rules, Rollout: v1.Rollout{Commit: r.Commit, BaseCommit: r.BaseCommit, Error: message}}
+}
+
+// HasPendingRename reports whether one of a rollout's stacks has been renamed on its branch, and not applied since.
+func (st *State) HasPendingRename(r *rollout.Remote) bool {
+	return slices.ContainsFunc(r.Members, func(m *rollout.Member) bool { return st.pendingOf(m.Key).RenamedFrom != "" })
+}
+
+// FailUnmovedStacks fails those that have not got their state, because an apply would create every
+// resource again. withState are the keys whose state the server holds.
+func (st *State) FailUnmovedStacks(r *rollout.Remote, withState []string) {
+	for _, m := range r.Members {
+		if from := st.pendingOf(m.Key).RenamedFrom; slices.Contains(withState, from) && !slices.Contains(withState, m.Key) {
+			m.Status, m.Error = api.StackFailed, "the state of "+from+" was not moved to this stack; copy it with assize state pull and assize state push"
+		}
+	}
+}
+
+// formerKey returns the key that a stack had before a change, or "" if the change keeps it.
+func formerKey(m *rollout.Member, removed []api.RemovedStack) string {
+	directory, _, _ := strings.Cut(m.Key, ":")
+	for _, gone := range removed {
+		if gone.RenamedTo == directory && m.MovedFrom == "" {
+			return gone.Key + strings.TrimPrefix(m.Key, directory)
+		}
+	}
+	return m.MovedFrom
 }

@@ -3,8 +3,9 @@ package commits
 import (
 	"context"
 	"crypto/rand"
-	"maps"
 	"slices"
+	"strconv"
+	"strings"
 
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/repo/scan"
@@ -53,21 +54,42 @@ func (rd *reader) readAddressVariables(ctx context.Context, keys []string) (map[
 		if err != nil && control.Retryable(err) {
 			return nil, err
 		}
-		options := env[initOptions[0]] + env[initOptions[1]]
-		maps.DeleteFunc(env, func(name, value string) bool { return value == "" || slices.Contains(initOptions, name) })
 		for name, value := range env {
-			env[name] = digestPrefixes[name] + rollout.ShortDigest(salt, credentials().ReplaceAllString(value, ""), options)
-			all[key] = env
+			if env[name] = digestVariable(salt, name, value); env[name] != "" {
+				all[key] = env
+			}
 		}
 	}
 	return all, nil
 }
 
-// initOptions can override any part of an address, so stacks that differ in them never count as sharers.
-var initOptions = []string{"TF_CLI_ARGS", "TF_CLI_ARGS_init"}
+// digestVariable keeps only as much of a value as the scan needs to compare it.
+func digestVariable(salt, name, value string) string {
+	digest := func(name, value string) string {
+		return digestPrefixes[name] + rollout.ShortDigest(salt, credentials().ReplaceAllString(value, ""))
+	}
+	if value != "" && !slices.Contains(initOptions, name) {
+		return digest(name, value)
+	}
 
-// digestPrefixes give a digest the syntax that the scan expects of a variable.
-var digestPrefixes = map[string]string{"TF_HTTP_ADDRESS": "https://", "PG_CONN_STR": "host="}
+	var options []string
+	for _, match := range backendConfig().FindAllStringSubmatch(value, -1) {
+		entry := strings.NewReplacer(`"`, "", "'", "").Replace(match[1])
+		if attribute, text, assigns := strings.Cut(entry, "="); assigns { // otherwise it names a file
+			entry = attribute + "=" + digest(attribute, text)
+		}
+		options = append(options, "-backend-config="+strconv.Quote(entry))
+	}
+	return strings.Join(options, " ")
+}
+
+var (
+	initOptions   = []string{"TF_CLI_ARGS", "TF_CLI_ARGS_init"}
+	backendConfig = lazy.Regexp(`-backend-config[= ]+("[^"]*"|'[^']*'|\S+)`)
+)
+
+// digestPrefixes give a digest the syntax that the scan expects of a variable or attribute.
+var digestPrefixes = map[string]string{"TF_HTTP_ADDRESS": "https://", "PG_CONN_STR": "host=", "address": "https://", "conn_str": "host="}
 
 // credentials matches the parts of a URL or connection string that do not select a state.
 var credentials = lazy.Regexp(`[^/]*@|[ ?&]?\b(user|password|ssl\w*)=[^ &]*`)

@@ -95,11 +95,13 @@ func (s *Store) CheckResumed(ctx context.Context) error {
 	return s.Lookup(ctx, func(v *View) error { return v.checkResumed(ctx) })
 }
 
+// A branch's plans stand for the merged changes that a comment or the API may have applied since.
 const sqlRestoreStatus = `
 	SELECT backup_at, array(
 		SELECT jsonb_build_object('id', r.id, 'stack', o.name || '/' || s.name, 'status', r.stage)
 		FROM runs r JOIN stacks s ON s.id = r.stack JOIN organisations o ON o.id = r.organisation
-		WHERE r.ended_at IS NULL AND (r.waiting OR r.record->>'lock' <> '') ORDER BY r.position LIMIT 1000)
+		WHERE r.ended_at IS NULL AND (r.waiting OR r.record->>'lock' <> '' OR r.rollout IS NOT NULL AND r.operation = 'save_plan' AND NOT r.record->'rollout' ? 'pull_request')
+		ORDER BY r.position LIMIT 1000)
 	FROM launch_controls WHERE restored`
 
 // RestoreStatus returns the pause and its runs to a site administrator, without the repositories.

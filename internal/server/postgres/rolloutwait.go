@@ -63,3 +63,13 @@ func (s *Store) RunWaits(ctx context.Context, id string) (map[string]rollout.Wai
 	})
 	return waits, err
 }
+
+// explainLockWait names the lock that a released run waits for, or returns "".
+func (v *View) explainLockWait(ctx context.Context, r *Run) (string, error) {
+	l, err := v.readLock(ctx, r.Stack.ID)
+	if l == nil {
+		return "", err
+	}
+	held := lockedBy(l)
+	return held.Message + "; " + held.Hint, nil
+}

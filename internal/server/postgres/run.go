@@ -92,6 +92,8 @@ func (v *View) loadRuns(ctx context.Context, who identity.Principal, ids ...stri
 		}
 		if err == nil && who.Kind != identity.Server && r.NeedsAttempt() != "" {
 			r.Waiting, err = v.explainWait(ctx, r)
+		} else if err == nil && who.Kind != identity.Server && r.Rollout != nil && r.Stage == run.StageApplyQueued {
+			r.Waiting, err = v.explainLockWait(ctx, r)
 		}
 	}
 	return runs, err

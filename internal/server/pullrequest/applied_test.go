@@ -65,6 +65,7 @@ func TestWaitsAreNamed(t *testing.T) {
 	w.runAssize("stack lock " + name + " --reason maintenance")
 	p.postComment("ann", "assize apply")
 	p.awaitComment("Waiting for a lock", "dns is locked by", "maintenance", "assize stack unlock "+name)
+	w.runAssize("run show "+p.latestRollout().Stacks[0].Run, "maintenance")
 
 	w.runAssize("run pause --reason incident")
 	w.runAssize("stack unlock " + name)

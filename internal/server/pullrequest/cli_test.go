@@ -49,7 +49,7 @@ func TestRolloutCommands(t *testing.T) {
 
 	w.must(w.sendRequest(v1.SetLaunchControls{LaunchControls: v1.LaunchControls{PauseRuns: true, Reason: "freeze"}}))
 	assize("rollout rerun "+first.ID, "queued")
-	p.awaitComment("Planning 1 stack", "freeze")
+	p.awaitComment("Waiting for the server's operator", "freeze")
 	assize("rollout rerun "+first.ID, "error", "no longer the latest")
 	assize("rollout drift acme/infra", "queued")
 

@@ -97,11 +97,7 @@ func (p *pass) refreshPush(ctx context.Context) error {
 		return err
 	}
 
-	withState, err := p.Store.KeysWithState(ctx, p.Repository.ID)
-	if err != nil {
-		return err
-	}
-	p.CompletePush(next, withState)
+	p.CompletePush(next)
 	return p.beginRollout(ctx, next)
 }
 

@@ -67,3 +67,21 @@ func TestRenamedInstanceIsNotOfferedForDestroy(t *testing.T) {
 		t.Errorf("the comment offers a destroy:\n%s", body)
 	}
 }
+
+func TestRenameUnderALockDestroysNothing(t *testing.T) {
+	w := newUnreviewedTofuWorld(t)
+	holder := w.openPull("holder", setDNS("d2"))
+	holder.awaitComment("Ready")
+	holder.postComment("ann", "assize apply")
+	holder.awaitComment("Applied")
+	rename := w.openPull("rename", files{"dns": "", "zone/main.tf": stackFile("d1", "")})
+	rename.awaitComment("not ready", "locked by #1")
+	w.awaitPushRollout(rename.mergeAndGetCommit(), forge.Failure, "failed")
+
+	holder.forcePush(files{"zone/main.tf": stackFile("d2", "")})
+	holder.awaitComment("no longer contains it")
+	holder.postComment("ann", "assize destroy dns", "Planning")
+	holder.expectReply("Withdrew")
+	holder.postComment("ann", "assize unlock dns", "Unlocked")
+	holder.awaitComment("1 stack failed", "the state of dns was not moved")
+}

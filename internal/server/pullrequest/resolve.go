@@ -45,7 +45,12 @@ func (p *pass) resolveRollout(ctx context.Context, s rollout.Selection) (*rollou
 	}
 	r.Dropped = flow.ListDropped(approved, r)
 	p.AddPendingRequirements(r)
-	return r, nil
+	if !p.HasPendingRename(r) {
+		return r, nil
+	}
+	withState, err := p.Store.KeysWithState(ctx, p.Repository.ID)
+	p.FailUnmovedStacks(r, withState)
+	return r, err
 }
 
 // linkStacks gives the members and their dependencies stacks on the server.

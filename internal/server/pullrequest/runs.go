@@ -76,7 +76,7 @@ func (p *pass) startRuns(ctx context.Context, members []*rollout.Member) (map[st
 		case errors.Is(err, control.ErrSecretsWithheld) && m.Is(v1.StackPending):
 			m.Error, m.Requires.Secrets = "", true
 		case errors.Is(err, postgres.ErrRunsPaused):
-			m.Error, paused[m.Key] = control.Describe(err), err
+			m.Error, paused[m.Key] = "", err
 		case control.Retryable(err):
 			return nil, err
 		default:

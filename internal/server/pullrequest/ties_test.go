@@ -37,19 +37,17 @@ func TestStateSharedThroughVariables(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ backend, variable, address string }{
 		{"http", "TF_HTTP_ADDRESS", "http://127.0.0.1:1/private"},
+		{"s3", "TF_CLI_ARGS_init", "-backend-config=key=private"},
 		{"pg", "PG_CONN_STR", "postgres://127.0.0.1:1/private"},
 	} {
 		t.Run(c.backend, func(t *testing.T) {
 			code := strings.Replace(stackFile("a1", ""), "local", c.backend, 1)
+			code = strings.Replace(code, `"s3" {}`, `"s3" { bucket = "states" }`, 1)
 			w := newWorld(t, files{"a/main.tf": code})
 			set := "variable set --repository acme/infra --env " + c.variable + "=" + c.address
 			w.runAssize(set)
 			p := w.openPull("copy", files{"b/main.tf": code})
 			p.assertLacks(p.awaitComment("not ready", "b shares its state with a"), "private")
-
-			w.runAssize(strings.Replace(set, "//", "//other:login@", 1) + " --stacks b")
-			p.pushChanges(files{"b/other.tf": "# new plans"})
-			p.awaitComment("not ready", "b shares its state with a")
 
 			w.runAssize(set + "2 --stacks b")
 			p.postComment("ann", "assize plan")

@@ -62,22 +62,27 @@ func (w *world) rulesFor(a apply, t moment) rules {
 	standing := history[0].value.rules // the server may see several commits as one
 	for _, entry := range history[1:] {
 		c := entry.value
-		introduces := c.stacks[a.slot].key == a.key && c.parent.stacks[a.slot].key == a.key && c.stacks[a.slot].main == a.after.main && c.parent.stacks[a.slot].main != a.after.main
-		isNew := !slices.ContainsFunc(w.applies, func(earlier apply) bool {
-			return earlier.slot == a.slot && (earlier.after.main == a.after.main || earlier.at > entry.since)
-		})
-		stays := !slices.ContainsFunc(history, func(later struct {
-			since moment
-			value *commit
-		}) bool {
-			return later.since > entry.since && later.value.stacks[a.slot] != c.stacks[a.slot]
-		})
-		if entry.since <= t && introduces && isNew && stays && a.before.main != a.after.main && w.branchOf(a.slot) == mainBranch && weakest(c.rules, standing) != standing {
+		if entry.since <= t && w.appliesChangeOf(a, c, entry.since) {
 			need = strictest(need, lowered(standing, c.rules))
 		}
 		standing = weakest(standing, c.rules)
 	}
 	return need
+}
+
+// appliesChangeOf reports whether an apply is the first of a change that a commit of the default
+// branch made at a moment, and that has only been renamed since.
+func (w *world) appliesChangeOf(a apply, c *commit, pushed moment) bool {
+	v := a.after.main
+	for _, later := range *w.branches[mainBranch] {
+		if later.since >= pushed && later.value.stacks[a.slot].main != v {
+			return false
+		}
+	}
+	repeats := slices.ContainsFunc(w.applies, func(earlier apply) bool {
+		return earlier.slot == a.slot && (earlier.after.main == v || earlier.at > pushed)
+	})
+	return w.branchOf(a.slot) == mainBranch && !a.destroys && a.before.main != v && c.parent.stacks[a.slot].main != v && !repeats
 }
 
 // lowered returns the requirements of before that after lacks.
