@@ -8519,7 +8519,7 @@ components:
             $ref: '#/components/schemas/RestoredRepository'
           type: array
         runs:
-          description: the oldest 1,000 unfinished runs that hold or wait for a stack's lock
+          description: the oldest 1,000 unfinished runs that hold or wait for a stack's lock, or plan a branch's unapplied changes
           items:
             $ref: '#/components/schemas/RestoredRun'
           type: array

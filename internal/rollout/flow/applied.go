@@ -21,7 +21,7 @@ import (
 
 const (
 	unmergedAddressesMax = 200 // of one pull request and stack
-	recordedStacksMax    = 50
+	recordedStacksMax    = 30
 )
 
 // recordUnmerged has the grant of an open pull request's apply leave a record on its stack.
@@ -166,5 +166,17 @@ func describeApply(m *rollout.Member) string {
 	case m.Apply == nil || m.Is(v1.StackUncertain):
 		return item + "[did not finish](" + m.RunURL + "), and may have changed resources"
 	}
-	return item + "[failed](" + m.RunURL + "): " + report.Code(page.Clip(strings.Join(strings.Fields(strings.Join(report.ApplyLines(*m.Apply), "; ")), " "), 600))
+	return item + "[failed](" + m.RunURL + ")" + describeAddresses("done", m.Apply.Done) + describeAddresses("failed", m.Apply.Failed) +
+		describeAddresses("not started", m.Apply.NotStarted)
+}
+
+func describeAddresses(outcome string, l api.AddressList) string {
+	if l.Count == 0 {
+		return ""
+	}
+	text := fmt.Sprintf("; %d %s", l.Count, outcome)
+	if len(l.Addresses) > 0 {
+		text += ": " + report.Code(page.Clip(strings.Join(l.Addresses, ", "), 200))
+	}
+	return text
 }

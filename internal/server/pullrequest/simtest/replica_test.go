@@ -62,8 +62,9 @@ var errForge = problem.New(api.Unavailable, "the forge is unavailable")
 // A replica makes one pass, and suffers the faults.
 type replica struct {
 	*world
-	began   moment
-	crashed bool
+	began     moment
+	crashed   bool
+	overtaken bool // by a second replica; it then does not crash too
 }
 
 // strikes counts down to a fault, if it is the current one.
@@ -89,11 +90,12 @@ func (r *replica) beforeCall() {
 		return
 	}
 	r.takeAction()
+	r.overtaken = true
 	r.logf("  the first replica continues")
 }
 
 func (r *replica) afterWrite() {
-	if r.strikes(crash) {
+	if !r.overtaken && r.strikes(crash) {
 		r.crashed = true
 		panic(crash)
 	}
