@@ -78,7 +78,10 @@ func (r *Remote) planRefusals(needed []*Member) (out refusals) {
 		LayerPlan, "the last run failed", "plan again")
 	out.addForStacks(keysOf(needed, func(m *Member) bool { return m.Behind }), LayerPlan, "the branch is behind its base for", "merge or rebase onto "+cmp.Or(r.EnvBranch.Name, "the default branch"))
 	if len(r.Unapplied()) > 0 { // requirements and locks go by key, so a move blocks every stack
-		out.addForStacks(r.matchingKeys(func(m *Member) bool { return m.MovedFrom != "" }), LayerPlan, "another stack of the default branch has the state of",
+		const taken = "another stack of the default branch has the state of"
+		out.addForStacks(r.matchingKeys(func(m *Member) bool { return m.MovedFrom != "" && m.Destroys() }), LayerPlan, taken,
+			"to withdraw the destroy, comment `assize reset`")
+		out.addForStacks(r.matchingKeys(func(m *Member) bool { return m.MovedFrom != "" && !m.Destroys() }), LayerPlan, taken,
 			"give it its own state; to move it, change nothing else in this pull request, and first apply the former key's unapplied changes, "+
 				"imports and state removals, and give the new key the variables that the former one gets from `--stacks` patterns; to replace it, add the new stack before you remove the old one")
 	}

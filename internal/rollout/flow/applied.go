@@ -110,6 +110,12 @@ func (st *State) isMergedFor(key string) bool {
 	return st.PullRequest.Merged && st.PullRequest.Base == cmp.Or(branch, st.DefaultBranch)
 }
 
+// departsFromCommit reports whether a stack's operation leaves it different from its configuration.
+func departsFromCommit(m *rollout.Member) bool {
+	o := m.Operation
+	return o != nil && (o.Destroy || len(o.Targets)+len(o.Remove) > 0)
+}
+
 // SelectMergedApplies returns, by key, the pull requests whose applies a stack's branch now accounts
 // for: a merged one's own, and all others once the stack matches a merged commit.
 func (st *State) SelectMergedApplies() map[string][]int {
@@ -123,7 +129,7 @@ func (st *State) SelectMergedApplies() map[string][]int {
 			continue
 		}
 		m := r.Member(key)
-		matches := slices.Contains(r.Finished(), key) && !m.Incomplete && (!pr.Merged || r.Head == pr.Head) &&
+		matches := slices.Contains(r.Finished(), key) && !m.Incomplete && (!departsFromCommit(m) || m.Operation.BaseCommit != "") && (!pr.Merged || r.Head == pr.Head) &&
 			s.Unlocks == m.Unlocks && (s.LockedBy == 0 || s.LockedBy == st.LockHolder())
 		for number := range s.Unmerged {
 			if matches || number == pr.Number {

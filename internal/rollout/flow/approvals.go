@@ -24,6 +24,7 @@ type Approvals struct {
 	SeenReviews int    `json:"seen_reviews,omitempty"` // the first n have been considered for Approved
 	VoidReviews int    `json:"void_reviews,omitempty"` // the first n predate a plan that exceeded its preview
 	Diverged    bool   `json:"diverged,omitempty"`     // VoidReviews must be updated
+	Replanning  bool   `json:"replanning,omitempty"`   // likewise, until the plans after a divergence are complete
 
 	Shown   string               `json:"shown,omitempty"` // the last rollout whose plans were complete before the merge
 	Consent rollout.MergeConsent `json:"consent,omitzero"`
@@ -33,11 +34,14 @@ type Approvals struct {
 func (st *State) voidApprovals() { st.Diverged = true }
 
 // SettleApprovals ends a divergence, once the requests that may predate it are refused.
-func (st *State) SettleApprovals() { st.Diverged = false }
+func (st *State) SettleApprovals() {
+	st.Replanning = (st.Replanning || st.Diverged) && st.PullRequest.Open && st.Rollout.Status == v1.RolloutPlanning && len(st.Rollout.Held()) == 0
+	st.Diverged = false
+}
 
 // countVoid returns the number of reviews that no longer count. After a divergence it is unknown.
 func (a Approvals) countVoid() int {
-	if a.Diverged {
+	if a.Diverged || a.Replanning {
 		return allReviews
 	}
 	return a.VoidReviews
@@ -64,8 +68,13 @@ func (r *Record) listRequesters() (logins []string) {
 
 // ObserveReviews notes which plans were approved. It must precede a change of the rollout.
 func (st *State) ObserveReviews(reviews []forge.Review, users People) error {
-	if st.Diverged {
+	if st.Diverged || st.Replanning && len(st.Rollout.Held()) == 0 {
 		st.VoidReviews, st.Consent.Approvers = len(reviews), nil
+	}
+	for i, review := range reviews {
+		if i >= st.SeenReviews && st.predatesResume(review.Submitted) { // its plans may be lost
+			st.VoidReviews = max(st.VoidReviews, i+1)
+		}
 	}
 
 	switch r, pr := st.Rollout, st.PullRequest; {
@@ -75,6 +84,7 @@ func (st *State) ObserveReviews(reviews []forge.Review, users People) error {
 		planned.Head = r.Head
 		if len(listApprovers(users, planned, reviewsAfter(st.SeenReviews, reviews), nil)) > 0 {
 			st.markApproved()
+			st.voidEarlierCommits(reviews)
 		}
 		if r.Head == pr.Head && users.Err() == nil {
 			st.SeenReviews = len(reviews)
@@ -83,9 +93,17 @@ func (st *State) ObserveReviews(reviews []forge.Review, users People) error {
 		// The plans that this approval releases must not void it by differing from earlier ones.
 		if len(listApprovers(users, pr, reviewsAfter(max(st.SeenReviews, st.VoidReviews), reviews), st.listRequesters())) > 0 {
 			st.Approved = ""
+			st.voidEarlierCommits(reviews)
 		}
 	}
 	return users.Err()
+}
+
+// voidEarlierCommits ends the reviews before the first one of the rollout's head. If a force push brought
+// their commit back, its new plans would no longer be compared with those that they approved.
+func (st *State) voidEarlierCommits(reviews []forge.Review) {
+	first := slices.IndexFunc(reviewsAfter(st.VoidReviews, reviews), func(review forge.Review) bool { return review.Commit == st.Rollout.Head })
+	st.VoidReviews += max(first, 0)
 }
 
 // countApprovals returns the users whose approval of the head counts, and those whose approval is void.
@@ -134,9 +152,9 @@ func (st *State) noteShownPlans() {
 }
 
 // acceptMergedPlans makes the current plans those that the merge's apply must stay within. Plans that
-// are still running must be compared with the approved ones instead, or the merge would stretch an approval.
+// are unfinished, or of another commit, must not replace the approved ones, or the merge would stretch an approval.
 func (st *State) acceptMergedPlans() {
-	if r := st.Rollout; r != nil && len(r.Held()) == 0 && (st.Approved == "" || !r.Busy()) {
+	if r := st.Rollout; r != nil && len(r.Held()) == 0 && (st.Approved == "" || !r.Busy() && r.Head == st.PullRequest.Head) {
 		st.markApproved()
 	}
 }
@@ -153,7 +171,7 @@ func (st *State) noteOtherCommits(last *rollout.Remote) {
 // approveCommand approves the plans of a merged pull request.
 func (st *State) approveCommand(c Command) {
 	r := st.Rollout
-	if r == nil || st.PullRequest.Merged && (st.Diverged || len(c.unseen) > 0) {
+	if r == nil || st.PullRequest.Merged && (st.Diverged || len(c.unseen) > 0 || r.Head != st.PullRequest.Head) {
 		st.refuseCommand(c, "the comment was written before the plans were ready. Review them, then comment again.")
 		return
 	}

@@ -43,7 +43,8 @@ func (st *State) ReadCommands(comments []forge.Comment, users People, lastRead t
 			commands = append(commands, Command{Command: c})
 		}
 	}
-	st.Consumed, st.Published.Comment = len(st.Commands), findSticky(comments, st.Published.Comment, st.ownerMarker())
+	st.Consumed = len(st.Commands)
+	st.observeSticky(comments)
 	for _, comment := range comments {
 		isNew := comment.ID > st.LastComment
 		if !isNew && !comment.Edited {

@@ -143,8 +143,12 @@ func (st *State) admitApply(a *Apply, refusals []problem.Notice) *Apply {
 	if len(refusals) == 0 {
 		return a
 	}
-	st.queueReply("**Apply refused.**\n\n" + report.GateRefusals(problem.Refusals(refusals)))
+	st.refuseApply(refusals)
 	return nil
+}
+
+func (st *State) refuseApply(refusals []problem.Notice) {
+	st.queueReply("**Apply refused.**\n\n" + report.GateRefusals(problem.Refusals(refusals)))
 }
 
 // StartApply starts an apply, unless another subject has got its locks first. A merge then tries again.

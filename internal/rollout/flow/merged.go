@@ -57,3 +57,21 @@ func (st *State) HandsOver() bool {
 	r := cmp.Or(st.Rollout, &rollout.Remote{})
 	return st.MergedSubject() != "" && (!st.MergeApply && !r.Busy() || r.Waits())
 }
+
+// verbRecheck makes stacks pending on a branch again.
+const verbRecheck = "recheck"
+
+// SelectRechecks returns the commands for the base branch's subject that precede the release of stacks.
+// It may have found them up to date before the merged pull request's operation was applied.
+func (st *State) SelectRechecks(released []string) (commands []rollout.Command) {
+	r := st.Rollout
+	if r == nil || !r.Rules.OnMerge || st.MergedSubject() == "" {
+		return nil
+	}
+	for _, key := range released {
+		if m := r.Member(key); m != nil && departsFromCommit(m) && m.Operation.BaseCommit == "" {
+			commands = append(commands, rollout.Command{Verb: verbRecheck, Stacks: []string{key}})
+		}
+	}
+	return commands
+}

@@ -15,7 +15,7 @@ import (
 const rereadPolls = 15
 
 func (st *State) rereadInterval() time.Duration {
-	if st.ChecksBlock || st.Waiting != nil {
+	if r := st.Rollout; st.ChecksBlock || st.Waiting != nil || r != nil && r.Selected != nil && r.Waits() {
 		return st.Poll
 	}
 	return rereadPolls * st.Poll
@@ -30,7 +30,7 @@ func (st *State) NeedsForge() bool {
 	if st.awaitsMerge() && !st.Now.Before(st.Merge.Next) {
 		return true
 	}
-	if !r.Busy() && st.SavedStatus != r.Status { // the verdict needs current reviews and conflicts
+	if !r.Busy() && (st.SavedStatus != r.Status || st.Replanning) { // the verdict needs current reviews and conflicts
 		return true
 	}
 	replan, apply := r.NextApplies()
@@ -77,6 +77,7 @@ func (st *State) IsNewlyMerged() bool { return st.PullRequest.Merged && !st.Merg
 func (st *State) ObserveMerge() {
 	r := st.Rollout
 	st.MergeSeen, st.MergeApply = true, r == nil || r.Error != "" || r.Rules.OnMerge
+	st.AppliedAtMerge = st.ownApplies()
 	st.acceptMergedPlans()
 	if st.comparedWithOwnMerge() {
 		st.outdate(baseChanged)

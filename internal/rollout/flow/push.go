@@ -84,6 +84,9 @@ func (st *State) readPushCommands() (requests []rollout.Command) {
 			if s.Scanned == "" {
 				s.Tip, s.Scanned = c.Push.Since, c.Push.Since
 			}
+		case c.Verb == verbRecheck:
+			st.addPending(c.Stacks[0])
+			s.Due = true
 		case c.Push != nil && c.Push.Operation != nil:
 			requests = append(requests, c)
 		case c.Push != nil && c.Push.PullRequest != 0 && (r == nil || s.Notices[c.Push.PullRequest] == nil):

@@ -126,8 +126,8 @@ func (st *State) DeductPullRequests(contributors []Contributor) {
 					sources[m.Key] = found
 				}
 			}
-			if o := m.Operation; o != nil && (o.Destroy || len(o.Targets)+len(o.Remove) > 0) {
-				continue // its apply does not make the stack match the commit
+			if departsFromCommit(m) {
+				continue
 			}
 			held := st.Stacks[m.Key]
 			lastHolder := held.Unlocks == m.Unlocks && (held.LockedBy == 0 || held.LockedBy == pr.Number)
@@ -172,8 +172,8 @@ func (st *State) AddMerge(c Contributor) {
 		return
 	}
 	s, pr, keys := &st.Push, c.PullRequest, c.Rollout.OwnKeys()
-	if len(c.Merged) > 0 {
-		keys = rollout.Union(keys, c.Merged)
+	if st.IsUnplannedMerge(c) {
+		keys = rollout.Union(keys, slices.Concat(c.Merged, c.AppliedAtMerge))
 	}
 	for key, o := range c.Operations {
 		if o.EditsState() && !slices.Contains(keys, key) { // the merge came before its plan

@@ -3,6 +3,7 @@ package flow
 import (
 	"cmp"
 	"fmt"
+	"reflect"
 	"slices"
 
 	"github.com/assize-iac/assize/api"
@@ -57,12 +58,7 @@ func (st *State) AddTipChanges(found TipChanges) {
 
 	for _, m := range found.Members {
 		pending := st.addPending(m.Key)
-		floor := m.Lowers
-		if slices.Equal(m.Reasons, []api.Reason{api.ReasonSettings}) { // or a retired check or team would block older changes for ever
-			floor = rollout.Floor{Approvals: floor.Approvals}
-		}
-		floor.Owners = m.Owners
-		pending.After, pending.Floor = rollout.Union(pending.After, m.After), pending.Strictest(floor)
+		pending.After, pending.Floor = rollout.Union(pending.After, m.After), pending.Strictest(floorOfChange(m))
 		if from := found.Renamed[m.Key]; from != "" {
 			pending.RenamedFrom = from
 		}
@@ -79,6 +75,26 @@ func (st *State) AddTipChanges(found TipChanges) {
 		}
 	}
 	s.Tip, s.Scanned, s.Due, s.Removed = st.PushedTip(), st.PushedTip(), true, append(s.Removed, found.Removed...)
+}
+
+// floorOfChange returns the requirements that stay with a branch's change of a stack until it is applied.
+func floorOfChange(m *rollout.Member) rollout.Floor {
+	floor := m.Lowers
+	if slices.Equal(m.Reasons, []api.Reason{api.ReasonSettings}) { // or a retired check or team would block older changes for ever
+		floor = rollout.Floor{Approvals: floor.Approvals}
+	}
+	floor.Owners = m.Owners
+	return floor
+}
+
+// AddUnreadChanges completes a pull request's copy of its base branch's record, if the changes that
+// the branch's subject has yet to read have lowered a requirement.
+func (r *Record) AddUnreadChanges(found TipChanges) {
+	if slices.ContainsFunc(found.Members, func(m *rollout.Member) bool { return !reflect.ValueOf(m.Lowers).IsZero() }) {
+		branch := State{Record: *r}
+		branch.AddTipChanges(found)
+		r.Push.Pending = branch.Push.Pending
+	}
 }
 
 // NeedsRebase reports whether the rollout has plans and approvals that may survive a new tip.

@@ -35,6 +35,8 @@ type pullRequestRecord struct {
 	Merge      pendingMerge `json:"merge,omitzero"`
 	MergeSeen  bool         `json:"merge_seen,omitempty"`
 	MergeApply bool         `json:"merge_apply,omitempty"` // the merge's apply waits for plans or locks
+
+	AppliedAtMerge []string `json:"applied_at_merge,omitempty"` // keys, which its last rollout may lack
 }
 
 // A commentRecord tells which comments have been answered.
@@ -60,6 +62,7 @@ type requestRecord struct {
 // A repositoryRecord belongs to the subject that polls the repository itself.
 type repositoryRecord struct {
 	Tip       string    `json:"tip,omitempty"`
+	FirstTip  string    `json:"first_tip,omitempty"` // from which the default branch's subject starts
 	Schedule  string    `json:"schedule,omitempty"`
 	NextDrift time.Time `json:"next_drift,omitzero"`
 

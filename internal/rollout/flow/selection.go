@@ -2,9 +2,11 @@ package flow
 
 import (
 	"cmp"
+	"reflect"
 	"slices"
 
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
 )
 
@@ -68,6 +70,30 @@ func (st *State) NoteMergeRequirements(s rollout.Selection, next *rollout.Remote
 	return raised, st.MergeApply && raised.Trusted != s.Trusted
 }
 
+// ObserveMergeParent takes the resolution of that selection. Its policies do not simply replace those
+// of next: after a rebase, the merge's parent is one of the pull request's own commits.
+func (st *State) ObserveMergeParent(next, raised *rollout.Remote) {
+	st.Consent.Require(raised)
+	for _, m := range raised.Members {
+		if planned := next.Member(m.Key); planned != nil && len(m.Policies) > 0 && !reflect.DeepEqual(planned.Policies, m.Policies) {
+			st.MergeApply = false
+			st.refuseApply([]problem.Notice{{What: rollout.LayerCheck, Message: "the policies changed between the plans and the merge",
+				Hint: "review the new plans, then comment `assize apply`"}})
+			return
+		}
+	}
+}
+
+// MayKeepCommit reports whether a merged pull request keeps its plans if their stacks are the same at the tip.
+func (st *State) MayKeepCommit(next *rollout.Remote) bool {
+	last := st.LastRollout()
+	return last != nil && !last.Stale && last.Commit == next.Commit && !isBehind(next)
+}
+
+func isBehind(r *rollout.Remote) bool {
+	return slices.ContainsFunc(r.Members, func(m *rollout.Member) bool { return m.Behind })
+}
+
 // SelectBaseBranch selects the stacks of next at the tip, unless the merged commit's own plans hold.
 // A merged branch cannot catch up, and may have been reverted.
 func (st *State) SelectBaseBranch(s rollout.Selection, next *rollout.Remote) (_ rollout.Selection, needed bool) {
@@ -75,7 +101,7 @@ func (st *State) SelectBaseBranch(s rollout.Selection, next *rollout.Remote) (_ 
 		return s, false
 	}
 	last := st.LastRollout()
-	behind := slices.ContainsFunc(next.Members, func(m *rollout.Member) bool { return m.Behind })
+	behind := isBehind(next)
 	if behind {
 		st.noteOtherCommits(last)
 	}

@@ -94,6 +94,8 @@ func (st *State) CheckFreshness() Freshness {
 	switch pr, r := st.PullRequest, st.Rollout; {
 	case r == nil || r.Stale || r.Head != pr.Head:
 		return Outdated
+	case pr.Merged && !st.MergeApply && st.PushedTip() != pr.MergeCommit && (st.PushedTip() != r.Commit || st.FetchedTip != r.BaseCommit):
+		return Unconfirmed // the merge's own apply disregards later commits, such as a revert
 	case st.HasCurrentTips() && r.Links == st.Links && (pr.Open || st.HasApplyBase()):
 		return Current
 	}

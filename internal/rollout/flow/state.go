@@ -49,10 +49,11 @@ type Facts struct {
 
 // Effects are those that any decision can have. Replies are stored in the [Record] until they are sent.
 type Effects struct {
-	Consumed int // of the commands
-	Audit    []rollout.AuditedCommand
-	Accepted []int64       // comments to acknowledge
-	Next     time.Duration // until the next pass; 0 waits for an event
+	Consumed   int // of the commands
+	Audit      []rollout.AuditedCommand
+	Accepted   []int64       // comments to acknowledge
+	Duplicates []int64       // sticky comments to overwrite with [DuplicateComment]
+	Next       time.Duration // until the next pass; 0 waits for an event
 }
 
 // People looks up users. Once Err is set, decisions that have used it return that error.

@@ -34,6 +34,19 @@ func findSticky(comments []forge.Comment, known int64, marker string) (id int64)
 	return id
 }
 
+// DuplicateComment replaces a second sticky comment, which a replica can create after it has lost its lease.
+const DuplicateComment = "This comment is no longer updated. Another comment of Assize has the current plans."
+
+func (st *State) observeSticky(comments []forge.Comment) {
+	marker := st.ownerMarker()
+	st.Published.Comment = findSticky(comments, st.Published.Comment, marker)
+	for _, c := range comments {
+		if c.Own && c.ID != st.Published.Comment && strings.HasPrefix(c.Body, marker) {
+			st.Duplicates = append(st.Duplicates, c.ID)
+		}
+	}
+}
+
 // RenderComment returns the sticky comment if it must be written, or "". A new verdict is written
 // at once, and progress at growing intervals: about 25 times in an hour.
 func (st *State) RenderComment() string {

@@ -43,7 +43,7 @@ func (p *pass) reconcileRepository(ctx context.Context) error {
 		}
 		p.NextDrift = settings.NextDrift(p.Schedule, now)
 	}
-	p.Tip = p.FetchedTip
+	p.Tip, p.FirstTip = p.FetchedTip, cmp.Or(p.FirstTip, p.Tip, p.FetchedTip)
 	unannounced := p.announceEnvPushes(ctx)
 	if err := p.saveSubject(ctx); err != nil {
 		return err

@@ -7,6 +7,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/forge/forgehttp"
+	"github.com/assize-iac/assize/internal/rollout/flow"
 )
 
 // publishToForge updates the forge, and saves whatever succeeded.
@@ -17,7 +18,7 @@ func (p *pass) publishToForge(ctx context.Context) (err error) {
 		err = p.publishPush(ctx)
 	case r == nil:
 	case r.Kind == v1.RolloutPullRequest:
-		err = errors.Join(p.publishComment(ctx), p.publishChecks(ctx), p.announceResults(ctx))
+		err = errors.Join(p.publishComment(ctx), p.publishChecks(ctx), p.announceResults(ctx), p.clearDuplicates(ctx))
 	case r.Kind == v1.RolloutMergeGroup:
 		err = p.publishChecks(ctx)
 	case r.Kind == v1.RolloutDrift && !r.Busy():
@@ -48,6 +49,15 @@ func (p *pass) publishComment(ctx context.Context) error {
 		p.ObserveComment(body)
 	}
 	return err
+}
+
+func (p *pass) clearDuplicates(ctx context.Context) error {
+	for _, id := range p.Duplicates {
+		if err := p.client.EditComment(ctx, id, flow.DuplicateComment); p.worthRetrying(err) {
+			return err
+		}
+	}
+	return nil
 }
 
 // writeComment edits a comment, or creates it and sets its ID.

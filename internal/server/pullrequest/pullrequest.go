@@ -92,6 +92,9 @@ func (p *pass) syncRollout(ctx context.Context, commands []flow.Command) error {
 		return err
 	}
 	if p.FollowsCommits(applies) {
+		if err := p.readBaseBranch(ctx, len(applies) > 0 || p.MergeApply); err != nil {
+			return err
+		}
 		if err := p.refreshRollout(ctx); err != nil || p.Rollout == nil || p.Rollout.Retired() {
 			return err
 		}
@@ -135,9 +138,6 @@ func (p *pass) fetchPullRequest(ctx context.Context, applies []flow.Command) (er
 
 // refreshRollout supersedes the rollout if its head, stacks or policies have changed.
 func (p *pass) refreshRollout(ctx context.Context) error {
-	if err := p.readBaseBranch(ctx); err != nil {
-		return err
-	}
 	freshness := p.CheckFreshness()
 	switch freshness {
 	case flow.Current:

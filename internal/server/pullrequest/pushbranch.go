@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/flow"
 )
@@ -37,9 +38,25 @@ func (p *pass) announceEnvPushes(ctx context.Context) error {
 		if err := p.Store.QueueSubject(ctx, p.Repository.ID, flow.PushSubject(name), rollout.Command{Push: &rollout.PushRequest{Since: last}}); err != nil {
 			return err
 		}
+		if last != tips[name] {
+			if err := p.wakePullRequests(ctx, name); err != nil {
+				return err
+			}
+		}
 	}
 	p.BranchTips, p.BranchesAt = tips, p.FetchedTip
 	return nil
+}
+
+// wakePullRequests schedules the open ones into a branch.
+func (p *pass) wakePullRequests(ctx context.Context, base string) error {
+	open, err := p.client.OpenPullRequests(ctx)
+	for _, pr := range open {
+		if pr.Base == base && err == nil {
+			err = p.Store.QueueReconcile(ctx, p.Repository.ID, forge.Hint{PullRequest: pr.Number})
+		}
+	}
+	return err
 }
 
 // fetchPushedBranch fetches the default branch and the subject's environment branch, if it has

@@ -4,9 +4,11 @@ import (
 	"context"
 	"slices"
 
+	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/flow"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 // readMerges tells the branch's subject what its pull requests have applied or left behind. It
@@ -78,7 +80,9 @@ func (p *pass) unchangedSince(ctx context.Context, r *rollout.Remote) ([]string,
 		return nil, nil // in doubt, they are planned
 	}
 	changed := rollout.Remote{Members: found.Members}
-	return slices.DeleteFunc(r.Keys(), func(key string) bool { return changed.Member(key) != nil }), nil
+	return slices.DeleteFunc(r.Keys(), func(key string) bool {
+		return changed.Member(key) != nil || slices.ContainsFunc(found.Removed, func(gone api.RemovedStack) bool { return stack.Selects(gone.Key, key) })
+	}), nil
 }
 
 // ensureCommit fetches the head of a rollout's pull request if the mirror lacks it, as

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"encoding/json"
-	"slices"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
@@ -63,36 +62,23 @@ func (p *pass) resolvePullRequest(ctx context.Context) (*rollout.Remote, error) 
 		if err != nil {
 			return nil, err
 		}
-		p.Consent.Require(raised)
+		p.ObserveMergeParent(next, raised)
 	}
-	if atTip, needed := p.SelectBaseBranch(s, next); needed {
-		return p.resolveRollout(ctx, atTip)
-	}
-	return next, nil
-}
 
-// readBaseBranch reads what the pull request's base branch has pending.
-func (p *pass) readBaseBranch(ctx context.Context) error {
-	records, err := p.Store.SubjectRecords(ctx, p.Repository.ID, flow.PushSubject(p.EnvBranch.Name))
-	if err != nil {
-		return err
+	atTip, needed := p.SelectBaseBranch(s, next)
+	if !needed {
+		return next, nil
 	}
-	var branch flow.Record
-	for _, stored := range records {
-		if err := json.Unmarshal(stored, &branch); err != nil {
-			return err
+	if p.MayKeepCommit(next) {
+		same, err := p.unchangedSince(ctx, p.Rollout)
+		if err != nil {
+			return nil, err
+		}
+		if len(same) == len(p.Rollout.Members) {
+			atTip.Commit = next.Commit
 		}
 	}
-
-	subjects, err := p.Store.PullRequestSubjects(ctx, p.Repository.ID, append(branch.Push.Commits, p.PushedTip()))
-	if err != nil {
-		return err
-	}
-	others, err := decodePullRequests(slices.DeleteFunc(subjects, func(s postgres.PullRequestSubject) bool { return !s.Merged }))
-	if err == nil {
-		p.ObserveBaseBranch(&branch, others)
-	}
-	return err
+	return p.resolveRollout(ctx, atTip)
 }
 
 // readPullRequests returns those that are open, unread, or merged as one of the commits, without their rollouts.

@@ -61,6 +61,11 @@ func (p *pass) completeRenames(ctx context.Context) error {
 
 // releaseStacks unlocks the stacks of a subject that has finished with them.
 func (p *pass) releaseStacks(ctx context.Context, keys []string) error {
+	if rechecks := p.SelectRechecks(keys); len(rechecks) > 0 {
+		if err := p.Store.QueueSubject(ctx, p.Repository.ID, p.MergedSubject(), rechecks...); err != nil {
+			return err
+		}
+	}
 	merged := p.SelectMergedApplies()
 	for _, key := range slices.Sorted(maps.Keys(merged)) {
 		if err := p.Store.ForgetApplies(ctx, p.Repository.ID, key, merged[key]); err != nil {

@@ -174,7 +174,7 @@ func (w *world) findUnmet(a apply, t moment) string {
 	if p != nil && !isMerged {
 		current, _ = w.mergeCommits(tip, a.commit)
 	} else if isMerged && current.stacks[a.slot] != a.commit.stacks[a.slot] { // merges are applied in turn
-		current = w.branches[w.branchOf(a.slot)].at(a.requested).tree
+		current = w.branches[w.branchOf(a.slot)].at(max(a.requested, p.merged)).tree
 	}
 
 	switch {

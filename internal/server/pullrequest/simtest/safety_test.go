@@ -81,7 +81,7 @@ func (w *world) checkOwnership(a apply) {
 	for t := last.at; t <= a.at; t++ { // another commit may have brought the same change
 		undoes = undoes && !a.before.matches(w.branches[w.branchOf(a.slot)].at(t).stacks[a.slot])
 	}
-	if undoes {
+	if undoes && !w.tampered[a.slot] {
 		w.count("outcome", "unmerged change undone")
 		if !w.hasMentioned(a, fmt.Sprintf("#%d applied", last.pull.number)) {
 			w.violate("ownership: unmerged change", "nothing says that %s undoes what #%d applied", a.key, last.pull.number)

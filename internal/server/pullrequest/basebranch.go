@@ -1,0 +1,66 @@
+package pullrequest
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"slices"
+
+	"github.com/assize-iac/assize/internal/rollout/flow"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+// readBaseBranch reads what the pull request's base branch has pending.
+func (p *pass) readBaseBranch(ctx context.Context, forApply bool) error {
+	branch, err := p.readRecord(ctx, flow.PushSubject(p.EnvBranch.Name))
+	if err == nil && forApply && p.EnvBranch.Name == "" && branch.Push.Scanned != p.FetchedTip {
+		err = p.readNewCommits(ctx, branch)
+	}
+	if err != nil {
+		return err
+	}
+
+	subjects, err := p.Store.PullRequestSubjects(ctx, p.Repository.ID, append(branch.Push.Commits, p.PushedTip()))
+	if err != nil {
+		return err
+	}
+	others, err := decodePullRequests(slices.DeleteFunc(subjects, func(s postgres.PullRequestSubject) bool { return !s.Merged }))
+	if err == nil {
+		p.ObserveBaseBranch(branch, others)
+	}
+	return err
+}
+
+// readRecord returns another subject's record, which may be empty.
+func (p *pass) readRecord(ctx context.Context, subject string) (*flow.Record, error) {
+	record := &flow.Record{}
+	stored, err := p.Store.SubjectRecords(ctx, p.Repository.ID, subject)
+	if err == nil && len(stored) > 0 {
+		err = json.Unmarshal(stored[0], record)
+	}
+	return record, err
+}
+
+// readNewCommits makes up for a default branch's subject that lags behind, as after a lost webhook.
+func (p *pass) readNewCommits(ctx context.Context, branch *flow.Record) error {
+	repository, err := p.readRecord(ctx, "")
+	if err != nil {
+		return err
+	}
+	from, to := cmp.Or(branch.Push.Scanned, repository.FirstTip, repository.Tip), p.FetchedTip
+	if p.PullRequest.Merged && to == p.PullRequest.MergeCommit { // its own requirements are known
+		if to, err = p.source.Parent(ctx, to); err != nil {
+			return err
+		}
+	}
+	if from == "" || from == to {
+		return nil
+	}
+
+	found, err := p.compareCommits(ctx, from, to)
+	if isTemporary(ctx, err) {
+		return err
+	}
+	branch.AddUnreadChanges(flow.TipChanges{Members: found.Members, Renamed: found.Renamed, Removed: found.Removed})
+	return nil
+}
