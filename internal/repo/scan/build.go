@@ -147,7 +147,13 @@ func (s *scanner) buildInstance(dir string, e settings.Effective, b *stackBuild)
 	files = append(files, configs...)
 	given := s.assignVariables(d, e)
 	own := s.evaluateStack(d, tool, t.Workspace, given)
-	s.locateInstance(&st, own, overlays, t, b)
+	backend := own
+	if inputs := s.External.Inputs[st.Key.String()]; len(inputs) > 0 {
+		served := *given
+		served.server = inputs
+		backend = s.evaluateStack(d, tool, t.Workspace, &served)
+	}
+	s.locateInstance(&st, backend, overlays, t, b)
 	files = append(files, s.varFiles(e, b, dir)...)
 
 	// The states that it reads, directly and through its modules.

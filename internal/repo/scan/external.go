@@ -23,8 +23,17 @@ type External struct {
 
 	// Env has, by stack key, the server's variables that can be part of a state's address.
 	Env map[string]map[string]string
+	// Inputs has, likewise, its input variables. They count only for that address.
+	Inputs map[string]map[string]Input
 
 	options []option // of the command line
+}
+
+// An Input is the value that a server gives to an input variable.
+type Input struct {
+	Text string
+	HCL  bool
+	Env  bool // from TF_VAR_name, which ranks below the repository's values
 }
 
 // AddEnvironment adds the inputs of an environment variable. root is the absolute path

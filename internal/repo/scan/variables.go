@@ -65,6 +65,7 @@ type assignment struct {
 	getenv   func(name string) string // for the addresses of states
 	read     func() []varFile         // in the order in which the tool merges them
 	inputs   cty.Value                // of a Terragrunt unit, which rank below all other values; null otherwise
+	server   map[string]Input
 	warnings []string
 
 	usedDefault bool // a variable had its default
@@ -181,6 +182,13 @@ func takesText(attrs map[string]hcl.Expression) bool {
 
 // rootValue returns the last assignment of a root variable, or its default.
 func (a *assignment) rootValue(name string, attrs map[string]hcl.Expression) cty.Value {
+	served, isServed := a.server[name]
+	if served.HCL {
+		return parseValue(served.Text)
+	} else if isServed && !served.Env {
+		return cty.StringVal(served.Text)
+	}
+
 	for _, f := range slices.Backward(a.read()) {
 		if expr := f.values[name]; expr != nil {
 			return literalValue(expr)
@@ -194,6 +202,8 @@ func (a *assignment) rootValue(name string, attrs map[string]hcl.Expression) cty
 		input = partial.Attr(input, name)
 	}
 	switch set := a.env["TF_VAR_"+name].For(settings.Plan); {
+	case set == nil && isServed:
+		return fromText(served.Text, attrs)
 	case set == nil && !input.IsNull():
 		return partial.OrDefault(input, literalValue(attrs["default"]))
 	case set == nil && (a.noDefaults || attrs["default"] == nil):

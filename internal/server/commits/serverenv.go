@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/server/control"
@@ -16,11 +17,11 @@ import (
 
 // addSharersByVariables finds the stacks that the server's variables give a member's state, as with one
 // TF_HTTP_ADDRESS for a stack and its copy. It repeats the scan q, because a new stack has variables only once it is linked.
-func (rd *reader) addSharersByVariables(ctx context.Context, m *mirror, q scanRequest, r *rollout.Remote, unlocated []string) (err error) {
-	if q.Drift || len(unlocated) < 2 || !slices.ContainsFunc(unlocated, func(key string) bool { return r.Member(key) != nil }) {
+func (rd *reader) addSharersByVariables(ctx context.Context, m *mirror, q scanRequest, r *rollout.Remote, unlocated []string) error {
+	if q.Drift || !slices.ContainsFunc(unlocated, func(key string) bool { return r.Member(key) != nil }) {
 		return nil
 	}
-	if q.External.Env, err = rd.readAddressVariables(ctx, unlocated); err != nil || len(q.External.Env) < 2 {
+	if err := rd.readAddressVariables(ctx, unlocated, &q.External); err != nil || len(q.External.Env) < 2 && len(q.External.Inputs) == 0 {
 		return err
 	}
 
@@ -39,28 +40,54 @@ func (rd *reader) addSharersByVariables(ctx context.Context, m *mirror, q scanRe
 	return err
 }
 
-// readAddressVariables returns salted digests instead of values, because the scan evaluates unreviewed code.
-func (rd *reader) readAddressVariables(ctx context.Context, keys []string) (map[string]map[string]string, error) {
+// inputBytesMax is the longest input variable that the scan evaluates. It compares longer ones by digest.
+const inputBytesMax = 4 << 10
+
+// readAddressVariables gives x salted digests instead of possible secrets, because the scan evaluates unreviewed code.
+func (rd *reader) readAddressVariables(ctx context.Context, keys []string, x *scan.External) error {
 	stacks, err := rd.Store.RepositoryStacks(ctx, rd.repository.ID)
 	if err != nil {
-		return nil, err
+		return err
 	}
 
-	all, salt := map[string]map[string]string{}, rand.Text()
-	names := slices.Concat(scan.AddressVariables(), []string{stack.WorkspaceVariable}, initOptions)
+	x.Env, x.Inputs = map[string]map[string]string{}, map[string]map[string]scan.Input{}
+	salt, names := rand.Text(), slices.Concat(scan.AddressVariables(), []string{stack.WorkspaceVariable}, initOptions)
 	for _, key := range keys {
 		// A stack whose variables cannot be used has no runs either.
-		env, err := rd.Control.StackEnvironment(ctx, stacks[key].Stack, names)
+		variables, err := rd.Control.PlanVariables(ctx, stacks[key].Stack)
 		if err != nil && control.Retryable(err) {
-			return nil, err
+			return err
 		}
-		for name, value := range env {
-			if env[name] = digestVariable(salt, name, value); env[name] != "" {
-				all[key] = env
+
+		env := map[string]string{}
+		for _, v := range variables {
+			if !v.Env || !slices.Contains(names, v.Key) {
+				continue
+			}
+			if env[v.Key] = digestVariable(salt, v.Key, v.Value); env[v.Key] != "" {
+				x.Env[key] = env
 			}
 		}
+		if inputs := selectInputs(salt, variables); len(inputs) > 0 {
+			x.Inputs[key] = inputs
+		}
 	}
-	return all, nil
+	return nil
+}
+
+func selectInputs(salt string, variables []attempt.Variable) map[string]scan.Input {
+	inputs := map[string]scan.Input{}
+	for _, v := range variables {
+		name, prefixed := strings.CutPrefix(v.Key, "TF_VAR_")
+		if _, set := inputs[name]; v.Env != prefixed || v.Env && set || v.ApplyOnly {
+			continue
+		}
+		if v.Sensitive || len(v.Value) > inputBytesMax {
+			v.Value, v.HCL = rollout.ShortDigest(salt, v.Value), false
+		}
+		inputs[name] = scan.Input{Text: v.Value, HCL: v.HCL, Env: v.Env}
+	}
+	return inputs
 }
 
 // digestVariable keeps only as much of a value as the scan needs to compare it.

@@ -3,6 +3,8 @@ package commits
 import (
 	"strings"
 	"testing"
+
+	"github.com/assize-iac/assize/internal/remote/attempt"
 )
 
 func TestDigestVariable(t *testing.T) {
@@ -22,5 +24,15 @@ func TestDigestVariable(t *testing.T) {
 		if a == "" || (a == b) != c.same || strings.Contains(a, "secret") {
 			t.Errorf("%s: %q became %q, and %q became %q", c.name, c.a, a, c.b, b)
 		}
+	}
+}
+
+func TestSelectInputs(t *testing.T) {
+	got := selectInputs("salt", []attempt.Variable{
+		{Key: "a", Value: "input"}, {Key: "TF_VAR_a", Value: "env", Env: true}, {Key: "PATH", Env: true},
+		{Key: "b", Value: `"secret"`, HCL: true, Sensitive: true},
+	})
+	if b := got["b"]; len(got) != 2 || got["a"].Text != "input" || b.HCL || b.Text == "" || strings.Contains(b.Text, "secret") {
+		t.Errorf("got %+v", got)
 	}
 }

@@ -6,6 +6,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/report/comment"
 	"github.com/assize-iac/assize/internal/report/review"
 	"github.com/assize-iac/assize/internal/run"
@@ -89,14 +90,8 @@ func (c *Control) ToolText(ctx context.Context, id string, limit int) (string, e
 	return "", nil
 }
 
-// StackEnvironment returns those of the named environment variables that a repository stack's plans get.
-func (c *Control) StackEnvironment(ctx context.Context, stack string, names []string) (map[string]string, error) {
+// PlanVariables returns the variables that a repository stack's runs get.
+func (c *Control) PlanVariables(ctx context.Context, stack string) ([]attempt.Variable, error) {
 	inputs, err := c.collectInputs(ctx, postgres.Server(), stack, NewRun{})
-	env := map[string]string{}
-	for _, v := range inputs.Variables {
-		if v.Env && slices.Contains(names, v.Key) {
-			env[v.Key] = v.Value
-		}
-	}
-	return env, err
+	return inputs.Variables, err
 }

@@ -35,16 +35,17 @@ func TestSharedStateIsRefused(t *testing.T) {
 
 func TestStateSharedThroughVariables(t *testing.T) {
 	t.Parallel()
-	for _, c := range []struct{ backend, variable, address string }{
-		{"http", "TF_HTTP_ADDRESS", "http://127.0.0.1:1/private"},
-		{"s3", "TF_CLI_ARGS_init", "-backend-config=key=private"},
-		{"pg", "PG_CONN_STR", "postgres://127.0.0.1:1/private"},
+	for _, c := range []struct{ name, backend, variable string }{
+		{"http", `"http" {}`, "--env TF_HTTP_ADDRESS=http://127.0.0.1:1/private"},
+		{"options", `"s3" { bucket = "states" }`, "--env TF_CLI_ARGS_init=-backend-config=key=private"},
+		{"pg", `"pg" {}`, "--env PG_CONN_STR=postgres://127.0.0.1:1/private"},
+		{"input", `"http" { address = "http://127.0.0.1:1/${var.k}" }`, "k=private"},
+		{"TF_VAR", `"http" { address = var.k }`, "--env TF_VAR_k=http://127.0.0.1:1/private"},
 	} {
-		t.Run(c.backend, func(t *testing.T) {
-			code := strings.Replace(stackFile("a1", ""), "local", c.backend, 1)
-			code = strings.Replace(code, `"s3" {}`, `"s3" { bucket = "states" }`, 1)
+		t.Run(c.name, func(t *testing.T) {
+			code := strings.Replace(stackFile("a1", ""), `"local" {}`, c.backend, 1) + "\nvariable \"k\" {}\n"
 			w := newWorld(t, files{"a/main.tf": code})
-			set := "variable set --repository acme/infra --env " + c.variable + "=" + c.address
+			set := "variable set --repository acme/infra " + c.variable
 			w.runAssize(set)
 			p := w.openPull("copy", files{"b/main.tf": code})
 			p.assertLacks(p.awaitComment("not ready", "b shares its state with a"), "private")
