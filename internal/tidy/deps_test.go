@@ -157,7 +157,7 @@ var imports = []struct {
 	{"internal/server/dispatch", "api api/v1 executable forge problem remote/attempt report report/comment report/group report/review run server/control server/postgres"},
 	{"internal/server/httpapi", "api api/v1 forge forge/forgehttp gate httpbind identity problem remote/attempt remote/workload run server/artifact server/control server/dispatch server/postgres state vcs"},
 	{"internal/rollout/flow", "api api/v1 forge problem report report/comment report/page rollout run stack"},
-	{"internal/server/commits", "api api/v1 check confine diagnostic forge forge/codeowners forge/forgehttp forge/lfs forge/source inventory lazy policy problem repo repo/git repo/scan report rollout rootmodule run server/control server/policyset server/postgres settings stack"},
+	{"internal/server/commits", "api api/v1 check confine diagnostic forge forge/codeowners forge/forgehttp forge/lfs forge/source inventory lazy policy problem remote/attempt repo repo/git repo/scan report rollout rootmodule run server/control server/policyset server/postgres settings stack"},
 	{"internal/server/linkfollow", "api forge identity problem repo/git report report/page rollout run server/commits server/control server/postgres vcs"},
 	{"internal/server/pullrequest", "api api/v1 forge forge/forgehttp identity inventory plan preview problem repo/git report report/comment report/group report/page report/review rollout rollout/flow run server/commits server/control server/linkfollow server/postgres settings stack vcs"},
 	{"internal/server/signin", "api identity lazy problem server/control server/postgres"},

@@ -25,6 +25,7 @@ type Approvals struct {
 	VoidReviews int    `json:"void_reviews,omitempty"` // the first n predate a plan that exceeded its preview
 	Diverged    bool   `json:"diverged,omitempty"`     // VoidReviews must be updated
 	Replanning  bool   `json:"replanning,omitempty"`   // likewise, until the plans after a divergence are complete
+	LostPlans   bool   `json:"lost_plans,omitempty"`   // new reviews may be of plans that a restore has lost
 
 	Shown   string               `json:"shown,omitempty"` // the last rollout whose plans were complete before the merge
 	Consent rollout.MergeConsent `json:"consent,omitzero"`
@@ -33,9 +34,13 @@ type Approvals struct {
 // voidApprovals makes the reviews so far stop counting, as after a plan that has diverged.
 func (st *State) voidApprovals() { st.Diverged = true }
 
+// doubtNewReviews follows a restore.
+func (st *State) doubtNewReviews() { st.LostPlans = st.Kind == v1.RolloutPullRequest }
+
 // SettleApprovals ends a divergence, once the requests that may predate it are refused.
 func (st *State) SettleApprovals() {
-	st.Replanning = (st.Replanning || st.Diverged) && st.PullRequest.Open && st.Rollout.Status == v1.RolloutPlanning && len(st.Rollout.Held()) == 0
+	planning := st.PullRequest.Open && st.Rollout.Status == v1.RolloutPlanning && len(st.Rollout.Held()) == 0
+	st.Replanning, st.LostPlans = planning && (st.Replanning || st.Diverged), planning && st.LostPlans
 	st.Diverged = false
 }
 
@@ -71,10 +76,9 @@ func (st *State) ObserveReviews(reviews []forge.Review, users People) error {
 	if st.Diverged || st.Replanning && len(st.Rollout.Held()) == 0 {
 		st.VoidReviews, st.Consent.Approvers = len(reviews), nil
 	}
-	for i, review := range reviews {
-		if i >= st.SeenReviews && st.predatesResume(review.Submitted) { // its plans may be lost
-			st.VoidReviews = max(st.VoidReviews, i+1)
-		}
+	st.LostPlans = st.LostPlans && st.Published.Comment != 0
+	if st.LostPlans && len(reviews) > st.SeenReviews {
+		st.VoidReviews = max(st.VoidReviews, len(reviews))
 	}
 
 	switch r, pr := st.Rollout, st.PullRequest; {

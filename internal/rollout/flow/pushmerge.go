@@ -114,6 +114,7 @@ func (st *State) HasPending(r *rollout.Remote) bool {
 // DeductPullRequests drops the pending stacks that pull requests have applied, and finds the reviews of the others.
 func (st *State) DeductPullRequests(contributors []Contributor) {
 	s, applied, sources := &st.Push, map[string]bool{}, map[string]*mergedSource{}
+	moved := map[string]bool{} // what its key applied earlier says nothing about its state now
 	for _, c := range contributors {
 		pr, finished := c.PullRequest, c.Rollout.Finished()
 		for _, m := range c.Rollout.Members {
@@ -129,13 +130,14 @@ func (st *State) DeductPullRequests(contributors []Contributor) {
 			if departsFromCommit(m) {
 				continue
 			}
+			moved[m.Key] = moved[m.Key] || m.MovedFrom != "" && !slices.Contains(finished, m.Key)
 			held := st.Stacks[m.Key]
 			lastHolder := held.Unlocks == m.Unlocks && (held.LockedBy == 0 || held.LockedBy == pr.Number)
 			applied[m.Key] = applied[m.Key] || lastHolder && slices.Contains(finished, m.Key)
 		}
 	}
 	for key, pending := range s.Pending {
-		if pending.Requested {
+		if pending.Requested || moved[key] {
 			delete(applied, key)
 		}
 		if pending.Operation.HasOptions() { // no pull request has reviewed it

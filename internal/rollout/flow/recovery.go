@@ -43,6 +43,7 @@ func (st *State) dropRestoredRequests(resumed *time.Time) {
 		return
 	}
 	st.Resumed = *resumed
+	st.doubtNewReviews()
 
 	if st.Rollout != nil {
 		st.haltApply([]problem.Notice{restoredRefusal()})

@@ -58,9 +58,10 @@ func PauseRestored(ctx context.Context, url, id string) error {
 const sqlResumeRestored = `
 	UPDATE launch_controls SET restored = false, resumed_at = now() WHERE restored`
 
-// Every open pull request and followed branch has a due time, which may be far off.
+// Every open pull request and followed branch has a due time, which may be far off. A branch at rest
+// has none, but the lost server may have changed its status.
 const sqlWakeRestored = `
-	UPDATE rollout_subjects SET due_at = now() WHERE due_at > now()`
+	UPDATE rollout_subjects SET due_at = now() WHERE due_at > now() OR split_part(name, '/', 1) = 'push'`
 
 // resumeRestored ends the pause, if there is one. The caller has checked the permission.
 func (u *Update) resumeRestored(ctx context.Context, who identity.Principal) error {

@@ -104,7 +104,7 @@ func (m *memory) restore() {
 		s := &m.subjects[i]
 		s.Hinted = s.Hinted || len(s.Commands) > 0 || s.Lease != "" || s.due != never
 		s.Commands = slices.DeleteFunc(slices.Clone(s.Commands), func(c rollout.Command) bool { return c.Verb == "apply" || c.Verb == "unlock" })
-		if s.due != never {
+		if s.due != never || strings.HasPrefix(s.Name, v1.RolloutPush) {
 			s.due = m.now
 		}
 		s.leasedUntil = m.now
