@@ -3,6 +3,7 @@
 package pullrequest_test
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -29,7 +30,8 @@ func TestEnvironmentBranchIsNeverSilentlyUnapplied(t *testing.T) {
 	status(tip, forge.Failure, "Policy denies 1 stack")
 	w.Commit("main", files{"assize.yaml": liveBranch + strings.TrimPrefix(oneApproval, policies)})
 	status(tip, forge.Pending, "Unapplied changes in 1 stack")
-	if r := mustCall[v1.Rollout](w, v1.ShowRollout{Rollout: w.pushRollouts()[0].ID}); len(r.Blockers) != 1 || !strings.Contains(r.Blockers[0].Message, "need 1 approval") {
+	live := slices.DeleteFunc(w.pushRollouts(), func(r v1.Rollout) bool { return r.Commit != tip }) // the default branch has one too
+	if r := mustCall[v1.Rollout](w, v1.ShowRollout{Rollout: live[0].ID}); len(r.Blockers) != 1 || !strings.Contains(r.Blockers[0].Message, "need 1 approval") {
 		t.Errorf("got the blockers %+v", r.Blockers)
 	}
 	status(w.Commit("live", setDNS("d1")), forge.Success, "Nothing to apply")
