@@ -183,7 +183,7 @@ func (s *server) unreachableError(err error) error {
 		err = inner.Err // without the address
 	}
 	return problem.New(api.Unavailable, "%s cannot be reached: %w", s.host, err).
-		WithHint("for a private CA, set SSL_CERT_FILE to its certificate file")
+		WithHint("for a private CA, set SSL_CERT_FILE to its certificate file; on macOS, trust it in the keychain")
 }
 
 // responseError omits the server's response from the error.
