@@ -165,7 +165,7 @@ func (c *compiler) configureProviders(structs []entity) error {
 			return c.src.unknownImport(p.source)
 		}
 		p.local = c.localName(p.source)
-		if name := strings.TrimPrefix(p.path, "$"); name != packageName(p.source) {
+		if name := strings.TrimPrefix(p.path, "$"); name != strings.TrimSuffix(PackageName(p.source), "_") {
 			p.alias = naming.Tool(name)
 		}
 		sources[p.source] = true

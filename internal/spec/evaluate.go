@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"runtime"
 	"slices"
+	"strconv"
 	"strings"
 
 	"cuelang.org/go/cue"
@@ -65,6 +66,9 @@ func (s *source) loadInstance(packages map[string][]byte, rewrite func(*ast.File
 	return load.Instances([]string{"."}, &load.Config{Dir: loaderPath(s.Dir), Package: Package, Overlay: overlay, Registry: noRegistry{}, Env: []string{},
 		ParseFile: func(name string, src any, c parser.Config) (*ast.File, error) {
 			f, err := parser.ParseFile(virtualPath(name), src, c)
+			if err == nil {
+				s.qualifyImports(f)
+			}
 			if err != nil || rewrite == nil || s.isGenerated(name) {
 				return f, err
 			}
@@ -107,7 +111,7 @@ func (s *source) isGenerated(name string) bool {
 func (s *source) providerPackages(tools Toolbox, as schema.Package) (map[string][]byte, error) {
 	files := map[string][]byte{}
 	for source := range s.imports {
-		as.Name, as.Source = packageName(source), source
+		as.Name, as.Source = PackageName(source), source
 		if source == Functions {
 			functions := tools.Functions
 			if as.Wanted != nil {
@@ -165,9 +169,24 @@ func (s *source) unknownImport(source string) error {
 	return p.WithHint("run: assize spec init")
 }
 
-// packageName returns a provider's package name: the last element of its address, as a CUE
-// identifier.
-func packageName(source string) string { return strings.ReplaceAll(path.Base(source), "-", "_") }
+// PackageName returns a provider's package name: the last element of its address, as a CUE identifier.
+func PackageName(source string) string {
+	name := strings.ReplaceAll(path.Base(source), "-", "_")
+	if token.Lookup(name).IsKeyword() {
+		return name + "_"
+	}
+	return name
+}
+
+// qualifyImports adds the package name to the import of a provider whose own name is a keyword.
+func (s *source) qualifyImports(f *ast.File) {
+	for spec := range f.ImportSpecs() {
+		source, _ := strconv.Unquote(spec.Path.Value) // the loader reports an invalid one
+		if _, isProvider := s.imports[source]; isProvider && token.Lookup(path.Base(source)).IsKeyword() {
+			spec.Path.Value = strconv.Quote(source + ":" + PackageName(source))
+		}
+	}
+}
 
 // noRegistry has no modules: a specification is evaluated without a network.
 type noRegistry struct{}

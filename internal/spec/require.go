@@ -39,7 +39,7 @@ type Required struct {
 func (s *source) providerRequirements() (Required, error) {
 	stubs := map[string][]byte{}
 	for source := range s.imports {
-		stubs[packageFile(source)] = []byte(schema.Stub(packageName(source), source))
+		stubs[packageFile(source)] = []byte(schema.Stub(PackageName(source), source))
 	}
 	instance := s.loadInstance(stubs, nil)
 	if instance.Err != nil {

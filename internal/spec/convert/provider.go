@@ -7,6 +7,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/assize-iac/assize/internal/spec"
 	"github.com/assize-iac/assize/internal/spec/convert/native"
 	"github.com/assize-iac/assize/internal/spec/schema"
 )
@@ -21,8 +22,8 @@ type provider struct {
 	at     scope // whose references its expressions have
 }
 
-// packageName returns a provider's CUE package name (docs/guides/spec.md#providers).
-func packageName(source string) string { return strings.ReplaceAll(path.Base(source), "-", "_") }
+// defaultName returns the name of a provider's default configuration (docs/guides/spec.md#providers).
+func defaultName(source string) string { return strings.TrimSuffix(spec.PackageName(source), "_") }
 
 // collectProviders finds the configurations that the items are built from.
 func (c *converter) collectProviders() {
@@ -40,16 +41,16 @@ func (c *converter) collectProviders() {
 	packages, fields := map[string]string{}, map[string]bool{}
 	for _, p := range c.providers {
 		if packages[p.source] == "" {
-			name := packageName(p.source)
+			name := spec.PackageName(p.source)
 			for c.isNameTaken(name) || slices.Contains(slices.Collect(maps.Values(packages)), name) {
 				name += "_"
 			}
 			packages[p.source] = name
 		}
 		p.pkg = packages[p.source]
-		p.name = "$" + strings.ReplaceAll(cmp.Or(p.config.Alias, packageName(p.source)), "-", "_")
+		p.name = "$" + strings.ReplaceAll(cmp.Or(p.config.Alias, defaultName(p.source)), "-", "_")
 		if fields[p.name] {
-			p.name = "$" + packageName(p.source) + "_" + strings.TrimPrefix(p.name, "$")
+			p.name = "$" + defaultName(p.source) + "_" + strings.TrimPrefix(p.name, "$")
 		}
 		fields[p.name] = true
 	}

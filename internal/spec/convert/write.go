@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/assize-iac/assize/internal/spec"
 	"github.com/assize-iac/assize/internal/spec/convert/native"
 )
 
@@ -32,7 +33,7 @@ func (c *converter) renderSpecification() string {
 func (c *converter) renderImports() string {
 	lines := map[string]bool{}
 	for _, p := range c.providers {
-		switch name := packageName(p.source); {
+		switch name := spec.PackageName(p.source); {
 		case p.pkg != name:
 			lines[p.pkg+" "+cueQuoted(p.source+":"+name)] = true
 		case strings.HasSuffix(p.source, "/"+name):
