@@ -16,7 +16,7 @@ import (
 
 const affectedHelp = `List the affected stacks by wave, with the reason for each. Committed, uncommitted
 and untracked changes all count. The default base comes from the GitHub Actions
-event, or is the merge base with origin's default branch.
+event, or is the merge base with origin's default branch. STACK and --skip narrow the list.
 
 In GitHub Actions, the command also writes a step summary and the JSON outputs
 matrix, waves, affected and count.
@@ -27,14 +27,14 @@ Exits with 1 if the scan is incomplete or a cycle blocks an affected stack. With
 func newAffectedCmd(g *globals) *cobra.Command {
 	var dir, format, base string
 	var detailed bool
+	var c stackSelection
 	cmd := &cobra.Command{
-		Use:   "affected",
+		Use:   "affected [STACK...]",
 		Short: "List the stacks that a change affects",
 		Long:  affectedHelp,
 		Example: `  assize affected
   assize affected --base main --format json`,
-		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
+		RunE: func(cmd *cobra.Command, args []string) error {
 			write := graph.Affected
 			switch format {
 			case "text":
@@ -51,6 +51,9 @@ func newAffectedCmd(g *globals) *cobra.Command {
 				return e.PatternErr
 			}
 			a, err := e.Affected(cmd.Context(), base)
+			if err == nil {
+				a, err = e.NarrowAffected(a, args, c.skip)
+			}
 			if err != nil {
 				return err
 			}
@@ -74,6 +77,7 @@ func newAffectedCmd(g *globals) *cobra.Command {
 			return nil
 		},
 	}
+	c.addSkipFlag(cmd)
 	flags := cmd.Flags()
 	flags.StringVarP(&dir, "chdir", "C", ".", "run in `DIR`, which determines the assize.yaml to use")
 	flags.StringVar(&format, "format", "text", "output format: text or json")

@@ -123,7 +123,7 @@ func applyOne(cmd *cobra.Command, g *globals, c stackSelection, o applyOptions) 
 
 // applyNewest continues as if the user had named the stack of the newest plan.
 func applyNewest(cmd *cobra.Command, g *globals, c stackSelection, o applyOptions, a local.Ambiguity) error {
-	c.args = []string{a.Newest}
+	c.args, c.skip = []string{a.Newest}, nil
 	g.selection, o.at = c, c.singleStack()
 	return applyOne(cmd, g, c, o)
 }
@@ -189,8 +189,16 @@ func applyMany(cmd *cobra.Command, g *globals, c stackSelection, o applyOptions)
 			return err
 		}
 
+		if len(c.skip) > 0 {
+			if keys, err = g.narrow(c, r.Repository, keys); err != nil {
+				return err
+			}
+			if !slices.ContainsFunc(keys, r.Unfinished) {
+				return r.finishEmpty("The selection leaves nothing to apply.")
+			}
+		}
 		if a, found := r.FindAmbiguity(keys); found && len(c.args) == 0 && !c.all {
-			newest, err := g.chooseApply(ctx, a, c.dir, " --all")
+			newest, err := g.chooseApply(ctx, a, c.dir, " --all"+c.commandArgs())
 			if newest {
 				instead = &a
 			}

@@ -33,12 +33,13 @@ assize.yaml lists for the current directory apply, or else those of conftest.tom
 Exit codes: 0 passed, 1 denied, 2 could not be evaluated.`
 
 type checkOptions struct {
-	policies   command.PolicyFlags
-	from       provenanceFlags
-	dir        string
-	show       []string
-	format     string
-	failOnWarn bool
+	policies       command.PolicyFlags
+	from           provenanceFlags
+	dir            string
+	show           []string
+	format         string
+	failOnWarn     bool
+	json, markdown bool
 
 	output          string
 	noColor, noFail bool
@@ -65,6 +66,8 @@ func newPolicyCheckCmd(g *globals) *cobra.Command {
 	cmd.Flags().StringVarP(&o.dir, "chdir", "C", ".", "resolve policies and assize.yaml in `DIR`")
 	cmd.Flags().StringArrayVar(&o.show, "show", nil, "check the binary `PLANFILE` by running the tool's show -json (repeatable)")
 	cmd.Flags().StringVar(&o.format, "format", "text", "output format: "+formatNames(report.Formats()))
+	cmd.Flags().BoolVar(&o.json, "json", false, "same as --format json")
+	cmd.Flags().BoolVar(&o.markdown, "markdown", false, "same as --format markdown")
 	cmd.Flags().BoolVar(&o.failOnWarn, "fail-on-warn", false, "exit 1 when there are warnings")
 	return cmd
 }

@@ -24,6 +24,7 @@ import (
 type stackSelection struct {
 	dir      string   // -C
 	args     []string // keys of stacks, and patterns of keys
+	skip     []string // likewise
 	all      bool
 	base     string
 	changed  bool // --affected
@@ -41,10 +42,27 @@ func (c *stackSelection) addFlags(cmd *cobra.Command) {
 	flags.StringVarP(&c.dir, "chdir", "C", ".", "run in `DIR`; relative paths start there")
 	flags.IntVar(&c.parallel, "parallel", machine.Parallelism(), "run up to `N` stacks at a time")
 	flags.BoolVar(&c.quiet, "quiet", false, "show tool and policy output only for failed or refused stacks")
+	c.addSkipFlag(cmd)
+}
+
+func (c *stackSelection) addSkipFlag(cmd *cobra.Command) {
+	cmd.Flags().StringArrayVar(&c.skip, "skip", nil, "leave out the stacks that match `PATTERN` (repeatable)")
 }
 
 func (c *stackSelection) addDependentsFlag(cmd *cobra.Command) {
 	cmd.Flags().BoolVar(&c.ignoreDependents, "ignore-dependents", false, "allow the destroy of a stack that other stacks still depend on")
+}
+
+// commandArgs returns the quoted arguments that repeat the selection.
+func (c stackSelection) commandArgs() string {
+	args := quoteAll(c.args...)
+	if c.all {
+		args += " --all"
+	}
+	for _, pattern := range c.skip {
+		args += formatFlag("--skip", pattern)
+	}
+	return args
 }
 
 // namedKeys returns the arguments that are keys.
@@ -68,7 +86,7 @@ func (c *stackSelection) affectedFlags(cmd *cobra.Command) {
 // The rest of the repository is then not scanned.
 func (c stackSelection) isSingleStack() bool {
 	switch {
-	case c.all || c.changed || c.base != "" || len(c.args) > 1:
+	case c.all || c.changed || c.base != "" || len(c.args) > 1 || len(c.skip) > 0:
 		return false
 	case len(c.args) == 1:
 		return c.args[0] != "" && !stack.IsPattern(c.args[0])
@@ -112,20 +130,16 @@ func (c stackSelection) singleStack() stackRef {
 
 // validate rejects conflicting options.
 func (c stackSelection) validate() error {
-	if slices.Contains(c.args, "") { // a variable of a script that is not set, which must not mean the stack here
+	if slices.Contains(c.args, "") || slices.Contains(c.skip, "") { // a variable of a script that is not set, which must not mean the stack here
 		return problem.New(api.Invalid, "a stack argument is empty").WithHint("leave the argument out, or name a stack: assize stacks lists them")
 	}
-	if c.changed && (len(c.args) > 0 || c.all) {
-		return problem.New(api.Invalid, "--affected cannot be combined with stack arguments or --all").WithHint("give their keys, or --all, or --affected")
+	if c.all && (len(c.args) > 0 || c.changed || c.base != "") {
+		return problem.New(api.Invalid, "--all cannot be combined with stack arguments, --affected or --base").WithHint("leave out --all, or narrow it with --skip")
 	}
-	named := 0
-	for _, is := range []bool{len(c.args) > 0, c.all, c.base != ""} {
-		if is {
-			named++
+	if len(c.skip) > 0 {
+		if c.skip = nil; c.isSingleStack() {
+			return problem.New(api.Invalid, "--skip needs a selection of several stacks").WithHint("add a pattern, such as ':*' for this directory's instances, or --all")
 		}
-	}
-	if named > 1 {
-		return problem.New(api.Invalid, "stack arguments, --all and --base cannot be combined").WithHint("give their keys, or --all, or --base REF")
 	}
 	if c.parallel < 1 {
 		return problem.New(api.Invalid, "invalid --parallel %d: must be 1 or greater", c.parallel)
@@ -133,7 +147,7 @@ func (c stackSelection) validate() error {
 	return nil
 }
 
-// toPlan returns all stacks, the named ones, or the affected ones.
+// toPlan returns all stacks, the named ones, or the affected ones. [globals.narrow] follows it.
 func (c stackSelection) toPlan(ctx context.Context, r *repo.Repository) ([]stack.Key, error) {
 	switch {
 	case c.all:
@@ -141,7 +155,7 @@ func (c stackSelection) toPlan(ctx context.Context, r *repo.Repository) ([]stack
 			r.Warnings = append(r.Warnings, "another "+repo.ConfigName+" governs "+root+": its stacks are not included")
 		}
 		return r.Keys(), nil
-	case len(c.args) > 0:
+	case len(c.args) > 0 && !c.filtersAffected():
 		return r.Select(c.args)
 	}
 	return r.AffectedKeys(ctx, c.base)

@@ -36,6 +36,7 @@ type globals struct {
 // Run executes one command line and returns the exit code. It is the only
 // place that prints an error.
 func Run(ctx context.Context, shared *Globals, args []string) int {
+	restoreOuterEnviron()
 	g := &globals{Globals: shared}
 	root := newRootCmd(g)
 	root.SetArgs(expandSingleDashes(root, args))
@@ -91,11 +92,12 @@ against policy (rules, Rego or CUE), and applies exactly that plan in dependency
 	root.Flags().BoolVar(&version, "version", false, "print the version")
 	root.SetFlagErrorFunc(func(cmd *cobra.Command, err error) error {
 		if strings.Contains(err.Error(), "generate-config-out") {
-			return problem.New(api.Invalid, "%w", err).WithHint("generate the file with tofu or terraform plan -generate-config-out=FILE, review it, then run assize plan")
+			return problem.New(api.Invalid, "%w", err).WithHint("generate the file with assize exec -- plan -generate-config-out=FILE, review it, then run assize plan")
 		}
 		return problem.New(api.Invalid, "%w", err).WithHint("see `%s --help`", cmd.CommandPath())
 	})
 	addCommands(root, g)
+	root.SetUsageTemplate(strings.Replace(root.UsageTemplate(), ".LocalFlags.FlagUsages", "describeFlags .", 1))
 	refuseOnWindows(root)
 	return root
 }

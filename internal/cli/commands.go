@@ -20,10 +20,10 @@ func addCommands(root *cobra.Command, g *globals) {
 			root.AddCommand(cmd)
 		}
 	}
-	add("Workflow", newInitCmd(g), withRunID(g, newPlanCmd(g)), withRunID(g, newApplyCmd(g)), newDiscardCmd(g), newDestroyCmd(g), withRunID(g, newDriftCmd(g)), withJSONFlag(newStatusCmd(g)))
+	add("Workflow", newInitCmd(g), withRunID(g, newPlanCmd(g)), withRunID(g, newApplyCmd(g)), newDiscardCmd(g), newDestroyCmd(g), withRunID(g, newDriftCmd(g)), withJSONFlag(newStatusCmd(g)), newExecCmd(g))
 	add("Repository", withJSONFlag(newStacksCmd(g)), newGraphCmd(g), withJSONFlag(newAffectedCmd(g)), newConfigCmd(g), newSpecCmd(g))
 	add("Policy and Review", newPolicyCmd(g), newOverrideCmd(g), newShowCmd(g), newDiffCmd(g), newVerifyCmd(g))
-	add("State", newStateCmd(g), newImportCmd(g), newLogCmd(g))
+	add("State", newStateCmd(g), newOutputCmd(g), newImportCmd(g), newLogCmd(g))
 	add("Server", remote.NewServerCommands(g.Globals)...)
 	add("GitHub Actions", newResolveCmd(g), newJobCheckCmd(g), remote.NewUnlockCommand(g.Globals))
 	add("Access", remote.NewAccessCommands(g.Globals)...)
@@ -31,16 +31,16 @@ func addCommands(root *cobra.Command, g *globals) {
 	root.SetGlobalNormalizationFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 		return pflag.NormalizedName(strings.ReplaceAll(name, "organization", "organisation"))
 	})
-	addCompletion(root)
+	addStackArguments(root)
 }
 
-// addCompletion completes stack keys for commands that take a stack of the repository.
-func addCompletion(cmd *cobra.Command) {
+// addStackArguments completes and expands keys for commands that take a stack of the repository.
+func addStackArguments(cmd *cobra.Command) {
 	if strings.Contains(cmd.Use, "STACK") && cmd.Flags().Lookup("chdir") != nil {
-		cmd.ValidArgsFunction = completeStacks
+		cmd.ValidArgsFunction, cmd.PreRunE = completeStacks, expandInstances
 	}
 	for _, child := range cmd.Commands() {
-		addCompletion(child)
+		addStackArguments(child)
 	}
 }
 

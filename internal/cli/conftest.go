@@ -77,6 +77,12 @@ func (o *checkOptions) setDefault(flag string, field *bool, value bool) {
 // reportFormat returns the format that --format or --output selects.
 func (o *checkOptions) reportFormat() (report.Format, error) {
 	switch {
+	case o.json && o.markdown, (o.json || o.markdown) && (o.given("format") || o.given("output")):
+		return report.Format{}, problem.New(api.Invalid, "more than one format was chosen").WithHint("use one of --json, --markdown, --format and --output")
+	case o.json:
+		return formatNamed("--format", "json", report.Formats())
+	case o.markdown:
+		return formatNamed("--format", "markdown", report.Formats())
 	case o.output == "":
 		return formatNamed("--format", o.format, report.Formats())
 	case o.given("format"):

@@ -87,6 +87,9 @@ func (r *rolloutCommand) destroyStacks(ctx context.Context, o destroyOptions) er
 	if r.choice.all {
 		keys = r.selectUnits(keys)
 	}
+	if keys, err = g.narrow(r.choice, r.Repository, keys); err != nil {
+		return err
+	}
 
 	o.plan.flags.Destroy, r.Driver.Destroy = true, true
 	err = r.checkDestroy(ctx, keys)
@@ -100,7 +103,7 @@ func (r *rolloutCommand) destroyStacks(ctx context.Context, o destroyOptions) er
 	r.warnRootOnly("not destroyed", "assize destroy --all")
 	if !o.yes && !g.CanPrompt() {
 		return problem.New(api.Invalid, "cannot ask for confirmation: standard input is not a terminal").
-			WithHint("--yes, or in two steps: assize plan --destroy%s, then assize apply%[1]s", quoteAll(r.choice.args...))
+			WithHint("--yes, or in two steps: assize plan --destroy%s, then assize apply%[1]s", r.choice.commandArgs())
 	}
 	r.continues = true
 	planned, err := r.planStacks(ctx, keys, o.plan)

@@ -50,6 +50,12 @@ func runDrift(ctx context.Context, g *globals, c stackSelection, json bool) erro
 		if len(keys) == 0 {
 			return r.finishEmpty(noStacksFound)
 		}
+		if keys, err = g.narrow(c, r.Repository, keys); err != nil {
+			return err
+		}
+		if len(keys) == 0 {
+			return r.finishEmpty("Every stack was skipped; there is nothing to check.")
+		}
 		defer r.warnRootOnly("not checked", "assize drift --all")
 		result, err := r.Drift(ctx, keys)
 		if err := r.finishRollout(result, err); err != nil || result.Counts.Drifted == 0 {

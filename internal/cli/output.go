@@ -1,44 +1,234 @@
 package cli
 
 import (
-	"errors"
-	"io/fs"
+	"bytes"
+	"context"
+	"encoding/json"
+	"fmt"
+	"io"
+	"maps"
 	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"golang.org/x/sync/errgroup"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/cli/command"
+	"github.com/assize-iac/assize/internal/local"
+	"github.com/assize-iac/assize/internal/machine"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/report/page"
+	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/strict"
+	"github.com/assize-iac/assize/internal/tofu"
 )
 
-// This file writes the output file named by -o.
+const outputHelp = `Print the outputs in the states of stacks, or only the output NAME.
 
-// checkReplaceable refuses to overwrite the command's input, or any file except an earlier output of the
-// same command, so that a typo destroys nothing irreplaceable (docs/guides/bundle.md#building). An
-// empty file may be replaced.
-func checkReplaceable(path, input, kind string, ours func([]byte) bool) error {
-	info, err := os.Stat(path)
-	if errors.Is(err, fs.ErrNotExist) {
+Sensitive values are printed only with --show-sensitive, or for a NAME with --raw or
+--json. For one stack, --json has the tool's format. For several, or a pattern, it is
+an object with that for each key.
+
+An argument is NAME unless it is a pattern, a key or a stack's directory.`
+
+// An outputValue has the fields of the tool's output -json, and of a state file.
+type outputValue struct {
+	Sensitive bool            `json:"sensitive"`
+	Type      json.RawMessage `json:"type,omitempty"`
+	Value     json.RawMessage `json:"value,omitempty"`
+}
+
+type stackOutputs map[string]outputValue
+
+type outputOptions struct {
+	name                     string
+	json, raw, showSensitive bool
+}
+
+func newOutputCmd(g *globals) *cobra.Command {
+	c := stackSelection{parallel: machine.Parallelism()}
+	var o outputOptions
+	cmd := &cobra.Command{
+		Use:   "output [NAME] [STACK...]",
+		Short: "Print the outputs of stacks",
+		Long:  outputHelp,
+		Example: `  assize output network:dev
+  assize output --raw vpc_id network:dev
+  assize output --json '**:prod'`,
+		RunE: func(cmd *cobra.Command, args []string) error {
+			if c.args = args; o.name == "" {
+				o.name, c.args = takeOutputName(c.dir, args)
+			}
+			if o.raw && (o.name == "" || !c.isSingleStack()) {
+				return problem.New(api.Invalid, "--raw needs one output of one stack").WithHint("assize output --raw --name NAME STACK, or use --json")
+			}
+			return g.printOutputs(cmd.Context(), c, o)
+		},
+	}
+	flags := cmd.Flags()
+	flags.StringVarP(&c.dir, "chdir", "C", ".", "run in `DIR`; relative paths start there")
+	flags.StringVar(&o.name, "name", "", "the output's `NAME`, if a stack has that name too")
+	flags.BoolVar(&o.json, "json", false, "print JSON")
+	flags.BoolVar(&o.raw, "raw", false, "print a string, number or Boolean without quotes or a newline")
+	flags.BoolVar(&o.showSensitive, "show-sensitive", false, "do not mask sensitive values")
+	cmd.MarkFlagsMutuallyExclusive("json", "raw")
+	c.affectedFlags(cmd)
+	c.addSkipFlag(cmd)
+	g.addToolFlags(cmd, "var", "var-file", "backend-config", "reconfigure", "no-color")
+	return cmd
+}
+
+func takeOutputName(dir string, args []string) (name string, stacks []string) {
+	cfg, _ := repo.Settings(dir) // opening a stack reports the error
+	for i, arg := range args {
+		full := filepath.Join(cfg.Root, arg)
+		info, err := os.Stat(full)
+		if arg != "" && !strings.ContainsAny(arg, `./\:`) && !stack.IsPattern(arg) && (err != nil || !info.IsDir() || !holdsConfiguration(full)) {
+			return arg, slices.Concat(args[:i], args[i+1:])
+		}
+	}
+	return "", args
+}
+
+// printOutputs prints nothing unless it has all of them, so that no script goes on with a part.
+func (g *globals) printOutputs(ctx context.Context, c stackSelection, o outputOptions) error {
+	ctx, force, stop := command.WatchInterrupts(ctx)
+	defer stop()
+	jobs, err := g.openSelected(ctx, c)
+	if err != nil {
+		return err
+	}
+
+	found, logs := make([]stackOutputs, len(jobs)), make([]bytes.Buffer, len(jobs))
+	var group errgroup.Group
+	group.SetLimit(c.parallel)
+	for i, j := range jobs {
+		session := &j.Stack.Session
+		session.Out, session.Err, session.Terse, session.Plain, session.Force = &logs[i], &logs[i], true, g.isColorless(g.Err), force
+		group.Go(func() (err error) {
+			if found[i], err = g.readOutputs(ctx, j); err != nil {
+				return fmt.Errorf("%s: %w", j.Key, err)
+			}
+			return nil
+		})
+	}
+	err = group.Wait()
+
+	all := map[string]stackOutputs{}
+	for i, j := range jobs {
+		printStackOutput(g.Err, j.Key.String(), logs[i].Bytes())
+		all[j.Key.String()] = found[i]
+	}
+	if err != nil {
+		return err
+	}
+	if err := o.selectValues(all); err != nil {
+		return err
+	}
+	return o.write(g.Out, all, c.isSingleStack())
+}
+
+func (g *globals) readOutputs(ctx context.Context, j *local.Job) (stackOutputs, error) {
+	defer j.Stack.StopUnit()
+	if err := j.Stack.PrepareCommand(ctx, tofu.CommandLine{Subcommand: "output"}, true); err != nil {
+		return nil, err
+	}
+	if kind, _, err := j.Stack.Backend(); err == nil && kind == "local" {
+		if outputs, err := g.readServerOutputs(ctx, j); outputs != nil || err != nil {
+			return outputs, err
+		}
+	}
+
+	text, err := j.Stack.Session.ReadOutputs(ctx)
+	if err != nil {
+		return nil, err
+	}
+	outputs := stackOutputs{}
+	if json.Unmarshal(text, &outputs) != nil { // its error may quote a secret
+		return nil, problem.New(api.Unavailable, "the tool's outputs are not JSON").WithHint("check with: assize exec%s -- output -json", quoteAll(j.Key.String()))
+	}
+	return outputs, nil
+}
+
+// selectValues keeps the named output and the stacks that have it, and masks values.
+func (o outputOptions) selectValues(all map[string]stackOutputs) error {
+	keys, reveal := slices.Sorted(maps.Keys(all)), o.showSensitive || o.name != "" && (o.raw || o.json)
+	var others []string
+	for key, outputs := range all {
+		for name, v := range outputs {
+			if o.name != "" && name != o.name {
+				others = append(others, name)
+				delete(outputs, name)
+			} else if v.Sensitive && !reveal { // an object's type has its keys
+				outputs[name] = outputValue{Sensitive: true}
+			}
+		}
+		if o.name != "" && len(outputs) == 0 {
+			delete(all, key)
+		}
+	}
+	if len(all) > 0 || len(keys) == 0 {
 		return nil
 	}
-	if err != nil {
-		return command.WrapWriteError(path, err)
+	slices.Sort(others)
+	return problem.New(api.NotFound, "no output %q in %s%s", o.name, stack.Abbreviate(keys, 5), strict.Near(o.name, others)).
+		WithHint("a new output exists only after an apply, and a null one is not stored")
+}
+
+func (o outputOptions) write(w io.Writer, all map[string]stackOutputs, single bool) error {
+	documents := map[string]any{}
+	var text strings.Builder
+	for _, key := range slices.Sorted(maps.Keys(all)) {
+		outputs := all[key]
+		if documents[key] = outputs; o.name != "" {
+			documents[key] = outputs[o.name].Value
+		}
+		switch {
+		case o.raw:
+			return writeRaw(w, o.name, outputs[o.name].Value)
+		case o.json && single:
+			return page.JSON(w, documents[key])
+		case !single:
+			fmt.Fprintf(&text, "── %s ──\n", page.Visible(key))
+		}
+		outputs.describe(&text)
 	}
-	if from, err := os.Stat(input); err == nil && os.SameFile(info, from) {
-		return problem.New(api.Invalid, "-o %s: would overwrite the policy itself", path).WithHint("name another file with -o")
+	if o.json {
+		return page.JSON(w, documents)
 	}
-	if info.IsDir() {
-		return problem.New(api.Invalid, "-o %s: is a directory", path).WithHint("name a file in it")
+	_, err := io.WriteString(w, text.String())
+	return err
+}
+
+func (outputs stackOutputs) describe(text *strings.Builder) {
+	if len(outputs) == 0 {
+		text.WriteString("The state has no outputs.\n")
 	}
-	if !info.Mode().IsRegular() {
-		return nil // a pipe or device, which stores nothing
+	for _, name := range slices.Sorted(maps.Keys(outputs)) {
+		var value bytes.Buffer
+		if outputs[name].Value == nil {
+			value.WriteString("(sensitive)")
+		} else {
+			_ = json.Indent(&value, outputs[name].Value, "", "  ") // it has been decoded
+		}
+		for line := range strings.SplitSeq(name+" = "+value.String(), "\n") {
+			text.WriteString(page.Visible(line) + "\n")
+		}
 	}
-	data, err := os.ReadFile(path)
-	if err != nil {
-		return command.WrapWriteError(path, err)
+}
+
+func writeRaw(w io.Writer, name string, value json.RawMessage) error {
+	text := string(value) // a number keeps all its digits
+	if text == "" || text == "null" || text[0] == '[' || text[0] == '{' {
+		return problem.New(api.Invalid, "the output %s is not a string, number or Boolean", name).WithHint("use --json")
 	}
-	if len(data) > 0 && !ours(data) {
-		return problem.New(api.Invalid, "%s already exists and is not a %s; it was not overwritten", path, kind).
-			WithHint("name another file with -o, or remove that one")
+	if text[0] == '"' {
+		_ = json.Unmarshal(value, &text) // it has been decoded
 	}
-	return nil
+	_, err := io.WriteString(w, text)
+	return err
 }

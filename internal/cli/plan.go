@@ -31,7 +31,8 @@ its inputs. A new plan replaces the saved one.
 
 In a stack's directory, plans that stack. Elsewhere, or with --affected, plans the
 stacks affected by changes since the default branch, in dependency order. STACK is
-path or path:instance from the directory of assize.yaml, or a glob.
+path or path:instance from the directory of assize.yaml, or a glob. In a stack,
+:instance is enough. With --base or --affected, STACK narrows the affected stacks.
 
 A stack that reads the outputs of a changing stack is previewed against the planned
 outputs (conditional), or postponed if its for_each or count needs them (deferred).
@@ -70,6 +71,7 @@ func newPlanCmd(g *globals) *cobra.Command {
 		Short: "Plan stacks and check the plans against policy",
 		Long:  planHelp,
 		Example: `  assize plan --base main
+  assize plan --base main '**:dev' --skip infra/dns
   assize plan infra/network:prod 'infra/dns*'
   assize plan -C infra/prod --var-file prod.tfvars --policy policy/no-delete.cue
   assize plan -C infra/prod --json --out review.tfplan >document.json`,
@@ -175,12 +177,9 @@ func planMany(cmd *cobra.Command, g *globals, c stackSelection, o planOptions) e
 		if err := r.lockForPolicies(o.policies); err != nil {
 			return err
 		}
-		keys, err := c.toPlan(ctx, r.Repository)
+		keys, err := r.selectToPlan(ctx, o.flags.Destroy)
 		if err != nil {
 			return err
-		}
-		if len(c.args) == 0 && (c.all || !o.flags.Destroy) {
-			keys = r.selectUnits(keys)
 		}
 		if o.flags.Destroy {
 			if err := r.checkDestroy(ctx, keys); err != nil {
@@ -215,6 +214,8 @@ func (r *rolloutCommand) planStacks(ctx context.Context, keys []stack.Key, o pla
 		return planned, r.finishEmpty("Nothing was planned, and the scan is incomplete.")
 	case len(r.Repository.Keys()) == 0:
 		return planned, r.finishEmpty(noStacksFound)
+	case len(r.choice.skip) > 0 || r.choice.filtersAffected():
+		return planned, r.finishEmpty("The selection leaves no stack; there is nothing to plan.")
 	case r.choice.all:
 		return planned, r.finishEmpty("Every stack was skipped; there is nothing to plan.")
 	}

@@ -48,7 +48,7 @@ func TestCommandReference(t *testing.T) {
 		}
 		fmt.Fprintf(&b, "\n## %s\n\n```text\n%s\n\nUsage:\n  %s\n\nExamples:\n%s\n", cmd.CommandPath(), strings.TrimSpace(cmp.Or(cmd.Long, cmd.Short)), cmd.UseLine(), cmd.Example)
 		if cmd.HasAvailableLocalFlags() {
-			b.WriteString("\nFlags:\n" + cmd.LocalFlags().FlagUsages())
+			b.WriteString("\nFlags:\n" + describeFlags(cmd))
 		}
 		b.WriteString("```\n")
 		for _, child := range cmd.Commands() {

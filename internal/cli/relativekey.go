@@ -44,7 +44,7 @@ func (c stackSelection) refuseRelativeKeys() error {
 	if err != nil {
 		return nil // the command reports it
 	}
-	if warning := relativeKeyWarning(cfg, c.dir, c.args); warning != "" {
+	if warning := relativeKeyWarning(cfg, c.dir, slices.Concat(c.args, c.skip)); warning != "" {
 		return problem.New(api.Invalid, "%s", warning).WithHint("from the repository's root, every key is unambiguous")
 	}
 	return nil

@@ -21,14 +21,14 @@ If a file is invalid, the command lists the other stacks and exits with 1.`
 
 func newStacksCmd(g *globals) *cobra.Command {
 	var dir, format string
+	var c stackSelection
 	cmd := &cobra.Command{
-		Use:   "stacks",
+		Use:   "stacks [STACK...]",
 		Short: "List the stacks of the repository",
 		Long:  stacksHelp,
 		Example: `  assize stacks
   assize stacks --format json`,
-		Args: cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
+		RunE: func(cmd *cobra.Command, args []string) error {
 			if format != "text" && format != "json" {
 				return problem.New(api.Invalid, "invalid --format %s", format).WithHint("use text or json")
 			}
@@ -40,14 +40,20 @@ func newStacksCmd(g *globals) *cobra.Command {
 			if e.PatternErr != nil { // the list helps to correct it
 				report.Problem(g.Err, "warning", e.PatternErr.Error())
 			}
-			if format == "json" {
-				return g.finishScan(e, page.JSON(g.Out, e.Stacks()))
+			keeps, err := e.Filter(args, c.skip)
+			if err != nil {
+				return err
 			}
-			return g.finishScan(e, graph.Stacks(g.Out, e.Stacks(), e.Scan.Stateless, g.PageOptions()))
+			stacks := slices.DeleteFunc(e.Stacks(), func(s api.Stack) bool { return !keeps(s.Key) })
+			if format == "json" {
+				return g.finishScan(e, page.JSON(g.Out, stacks))
+			}
+			return g.finishScan(e, graph.Stacks(g.Out, stacks, e.Scan.Stateless, g.PageOptions()))
 		},
 	}
 	cmd.Flags().StringVarP(&dir, "chdir", "C", ".", "run in `DIR`, which determines the assize.yaml to use")
 	cmd.Flags().StringVar(&format, "format", "text", "output format: text or json")
+	c.addSkipFlag(cmd)
 	return cmd
 }
 

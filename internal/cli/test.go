@@ -21,10 +21,11 @@ import (
 )
 
 const testHelp = `Test policies against plans with expected findings, and run their Rego tests.
+Without POLICY, tests those in assize.yaml.
 
 The fixtures for policy/limits.cue are in policy/limits_test: NAME.json is a plan,
 and NAME.want lists its findings, such as "deny RULE ADDRESS". A policy needs one
-plan that is denied and one that passes. See docs/guides/testing.md.
+plan that is denied and one that passes, or Rego tests. See docs/guides/testing.md.
 
 Exit codes: 0 passed, 1 failed or untested, 2 could not be tested.`
 
@@ -39,12 +40,14 @@ type testOptions struct {
 	coverage bool
 	mutate   bool
 	mutants  int
+
+	configured map[string]policy.Source // by path, with their options in assize.yaml
 }
 
 func newPolicyTestCmd(g *globals) *cobra.Command {
 	var o testOptions
 	cmd := &cobra.Command{
-		Use:   "test POLICY...",
+		Use:   "test [POLICY...]",
 		Short: "Test policies against plans with expected findings",
 		Long:  testHelp,
 		Example: `  assize policy test policy/limits.cue
@@ -79,8 +82,14 @@ func unknownFlags(cmd *cobra.Command) {
 }
 
 func runTest(g *globals, o testOptions, paths []string) error {
-	err := o.validate(paths)
+	var err error
+	if len(paths) == 0 {
+		paths, err = o.readConfigured()
+	}
 	if err == nil {
+		err = o.validate(paths)
+	}
+	if err == nil && o.configured == nil {
 		err = g.ApplyConftestRego(o.dir, &o.policies, paths)
 	}
 	if err != nil {
@@ -115,7 +124,7 @@ func (o *testOptions) validate(paths []string) error {
 	case !slices.Contains([]string{"text", "json", "junit"}, o.format):
 		return problem.New(api.Invalid, "invalid --format %s", o.format).WithHint("use one of text, json, junit")
 	case len(paths) == 0:
-		return problem.New(api.Invalid, "no policy was named: nothing was tested").WithHint("assize policy test policy/rules.json")
+		return problem.New(api.Invalid, "no policy was named, and assize.yaml lists none: nothing was tested").WithHint("assize policy test policy/rules.json")
 	case o.mutants < 1:
 		return problem.New(api.Invalid, "invalid --max-mutants %d: must be 1 or greater", o.mutants).WithHint("leave out --mutate instead")
 	case o.plans != "" && len(paths) > 1:
@@ -197,7 +206,9 @@ func (g *globals) testPolicy(o testOptions, path string, how testMode) api.Teste
 // readTestedPolicy reads a policy with its Rego tests and their mock files.
 func (g *globals) readTestedPolicy(o testOptions, path string, how testMode) (t testedPolicy, err error) {
 	t = testedPolicy{engines: g.Engines, exceptions: how.exceptions}
-	if t.src, err = repo.ReadPolicy(o.dir, path); err != nil {
+	if src, listed := o.configured[path]; listed {
+		t.src = src
+	} else if t.src, err = repo.ReadPolicy(o.dir, path); err != nil {
 		return t, err
 	}
 	if t.src, err = t.src.WithRego(how.rego); err != nil {
@@ -241,10 +252,11 @@ func (t *testedPolicy) run(o testOptions, path string, out *api.TestedPolicy) er
 		return err
 	}
 	out.Tests = append(out.Tests, tests...)
-	switch len(read) {
-	case 0:
+	switch {
+	case len(read) == 0 && len(tests) > 0 && !o.mutate: // as in conftest verify
+	case len(read) == 0:
 		out.Untested = []string{fmt.Sprintf("no plan in %s: add one that is denied and one that passes", dir)}
-	case len(t.fixtures): // otherwise other errors must be fixed first
+	case len(read) == len(t.fixtures): // otherwise other errors must be fixed first
 		out.Untested = suite.Unproved(t.expectations(), t.onlyWarns(verdicts))
 	}
 	return nil

@@ -71,3 +71,23 @@ func mergeTestedPolicies(members []testedPolicy) testedPolicy {
 	merged.src.Mocks = mocks
 	return merged
 }
+
+// readConfigured returns the paths of the policies in assize.yaml, and makes its directory the base of all paths.
+func (o *testOptions) readConfigured() (paths []string, _ error) {
+	cfg, err := repo.Settings(o.dir)
+	if err != nil {
+		return nil, err
+	}
+	o.dir, o.configured = cfg.Root, map[string]policy.Source{}
+	for _, p := range cfg.Settings.Policies {
+		if slices.Contains(paths, p.Path) {
+			continue
+		}
+		src, err := cfg.PolicyWithoutExceptions(p)
+		if err != nil {
+			return nil, err
+		}
+		paths, o.configured[p.Path] = append(paths, p.Path), src
+	}
+	return paths, nil
+}

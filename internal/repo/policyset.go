@@ -13,6 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/policy/except"
 	"github.com/assize-iac/assize/internal/policy/set"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
@@ -156,6 +157,12 @@ func (c Config) AddPolicies(s *set.Set) error {
 		}
 	}
 	return nil
+}
+
+// PolicyWithoutExceptions is [Config.Policy] without the exceptions file, which may be in the policy's directory.
+func (c Config) PolicyWithoutExceptions(p settings.Policy) (policy.Source, error) {
+	src, err := c.Policy(p)
+	return withoutFiles(src, c.Root, c.Settings.Exceptions.Value), err
 }
 
 // withoutFiles removes exception files from a policy directory that contains them.

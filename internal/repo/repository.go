@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"os"
-	"slices"
 	"strings"
 	"sync"
 
@@ -117,52 +116,6 @@ func (r *Repository) Keys() []stack.Key {
 		keys = append(keys, stack.Key{Path: s.Path, Instance: s.Instance})
 	}
 	return keys
-}
-
-// Select returns the stacks that match any of the keys or patterns, sorted.
-func (r *Repository) Select(args []string) ([]stack.Key, error) {
-	var keys []stack.Key
-	for _, arg := range args {
-		found, err := r.findStacks(arg)
-		if err != nil {
-			return nil, err
-		}
-		keys = append(keys, found...)
-	}
-	return distinctKeys(keys), nil
-}
-
-func distinctKeys(keys []stack.Key) []stack.Key {
-	slices.SortFunc(keys, func(a, b stack.Key) int { return cmp.Compare(a.String(), b.String()) })
-	return slices.Compact(keys)
-}
-
-// findStacks returns the stacks that match one key or pattern.
-func (r *Repository) findStacks(arg string) ([]stack.Key, error) {
-	if !stack.IsPattern(arg) {
-		s, err := r.Graph.Find(arg)
-		if err != nil {
-			err = cmp.Or(r.ExplainLeftOut(arg), err)
-		}
-		return []stack.Key{s.Key}, err
-	}
-	var keys []stack.Key
-	for _, k := range r.Keys() {
-		ok, err := stack.KeyMatches(arg, k.String())
-		if err != nil {
-			return nil, err
-		}
-		if ok {
-			keys = append(keys, k)
-		}
-	}
-	if len(keys) == 0 {
-		if err := r.ExplainLeftOut(arg); err != nil {
-			return nil, err
-		}
-		return nil, problem.New(api.NotFound, "no stack matches %q", arg).WithHint("list the stacks with assize stacks; patterns start at the root, without ./, and ** crosses directories, so '**:prod' matches every prod instance")
-	}
-	return keys, nil
 }
 
 // Effective returns the settings of a stack, including environment variable overrides.

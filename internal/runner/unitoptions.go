@@ -41,11 +41,7 @@ func (s *Stack) adoptCall(call *unitrun.Call) error {
 		return nil
 	}
 	name := "TF_CLI_ARGS_" + command
-	value := s.Session.Tool.Getenv(name)
-	for _, option := range options {
-		value += " '" + strings.ReplaceAll(option, "'", `'\''`) + "'"
-	}
-	s.setUnitEnv(name + "=" + value)
+	s.setUnitEnv(name + "=" + s.Session.Tool.Getenv(name) + " " + options.Quote())
 	return nil
 }
 

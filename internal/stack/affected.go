@@ -128,7 +128,9 @@ func (s *search) includeChanged(paths []string) {
 	for _, p := range paths {
 		for _, dir := range stackDirs.ownersOf(p) {
 			for _, i := range s.g.byPath[dir] {
-				s.include(i, api.ReasonChanged, p)
+				if !s.g.isOtherInstancesFile(i, p) {
+					s.include(i, api.ReasonChanged, p)
+				}
 			}
 		}
 		for _, dir := range moduleDirs.ownersOf(p) {

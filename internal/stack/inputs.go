@@ -90,6 +90,17 @@ func (s *search) readInputs(c Changes) {
 	}
 }
 
+// isOtherInstancesFile reports whether a file in a stack's directory is given only to its other instances.
+// [search.readInputs] still finds a configuration that reads it.
+func (g Graph) isOtherInstancesFile(i int, name string) bool {
+	st := g.stacks[i]
+	if len(st.InstanceFiles) == 0 || slices.Contains(st.InstanceFiles, name) {
+		return false
+	}
+	mentioned := slices.ContainsFunc(st.Mentioned, func(dir string) bool { return dir == "." || strings.HasPrefix(name+"/", dir+"/") })
+	return !mentioned && slices.ContainsFunc(g.byPath[st.Key.Path], func(other int) bool { return slices.Contains(g.stacks[other].InstanceFiles, name) })
+}
+
 // watchPaths returns the watched paths and the inputs outside the stack's directory.
 func (s Stack) watchPaths() []string {
 	all := slices.Clone(s.WatchPaths)

@@ -33,6 +33,7 @@ type Stack struct {
 	Implied       []string         // like Inputs, but not listed as watched: hooks, and version files that would apply if they existed
 	Mentioned     []string         // paths that providers, remote modules or programs are given; Markdown and README files there count, ignored or not
 	Written       []string         // globs of the files that its resources and commands write
+	InstanceFiles []string         // the variable and backend files of an instance; nil if it may read those of others
 	OpaqueRead    string           // position of a script or request with unknown inputs; "" if watch is set
 }
 

@@ -20,12 +20,16 @@ var variablesSince = map[string]map[string]release{
 		"plan": {}, "import": {}, "apply": {1, 11},
 		"init": {1, 8}, "show": {1, 8}, "providers schema": {1, 8}, "workspace select": {1, 8},
 		"providers": {1, 8}, "state pull": {1, 8}, "state mv": {1, 8}, "state rm": {1, 8}, "state push": {1, 8},
-		"force-unlock": {1, 8},
+		"force-unlock": {1, 8}, "console": {}, "test": {1, 6}, "validate": {1, 8}, "output": {1, 8}, "graph": {1, 8}, "get": {1, 8},
+		"providers lock": {1, 8}, "providers mirror": {1, 8}, "state list": {1, 8}, "state show": {1, 8},
+		"state replace-provider": {1, 8}, "taint": {1, 8}, "untaint": {1, 8}, "workspace list": {1, 8},
 	},
 	"terraform": {
 		"plan": {}, "import": {}, "apply": {1, 10},
 		"init": {1, 15}, "show": {1, 15}, "providers schema": {1, 15},
 		"providers": {1, 15}, "state pull": {1, 15}, "state mv": {1, 15}, "state rm": {1, 15},
+		"console": {}, "test": {1, 6}, "validate": {1, 15}, "graph": {1, 15}, "get": {1, 15}, "modules": {1, 15},
+		"providers lock": {1, 15}, "providers mirror": {1, 15}, "state replace-provider": {1, 15}, "taint": {1, 15},
 	},
 }
 

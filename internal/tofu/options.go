@@ -99,7 +99,7 @@ var alternatives = map[string]string{
 	"-migrate-state":       "run init with it yourself, once",
 	"-force-copy":          "run init with it yourself, once",
 	"-from-module":         "run init with it yourself, once",
-	"-generate-config-out": "run plan with it yourself, and commit the generated file",
+	"-generate-config-out": "run assize exec -- plan with it, and commit the generated file",
 }
 
 const argsVariable = "TF_CLI_ARGS"
@@ -109,7 +109,7 @@ const argsVariable = "TF_CLI_ARGS"
 func (t Tool) EnvironmentOptions(commands ...string) (all Options, err error) {
 	var names []string
 	for _, command := range commands {
-		names = append(names, argsVariable+"_"+strings.ReplaceAll(command, " ", "_"))
+		names = append(names, argsVariableOf(command))
 	}
 	for _, name := range append(names, argsVariable) {
 		words, err := shellwords.Parse(t.Getenv(name))
@@ -194,6 +194,15 @@ func (o option) formatValue(name, value string) (canonical, wrong string) {
 func optionName(option string) string {
 	name, _, _ := strings.Cut(option, "=")
 	return name
+}
+
+// Quote returns the options as a value of TF_CLI_ARGS.
+func (o Options) Quote() string {
+	var words []string
+	for _, option := range o {
+		words = append(words, "'"+strings.ReplaceAll(option, "'", `'\''`)+"'")
+	}
+	return strings.Join(words, " ")
 }
 
 // Of returns the options of one kind.

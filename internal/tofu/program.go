@@ -71,6 +71,15 @@ func (s *Session) Outputs(ctx context.Context, flags []string) ([]byte, error) {
 	return skipWarnings(out.held.Bytes()), nil
 }
 
+// ReadOutputs is [Session.Outputs] with the session's variables, which a backend may need.
+func (s *Session) ReadOutputs(ctx context.Context) ([]byte, error) {
+	args, err := s.commandArguments(ctx, "output", "-json")
+	if err != nil {
+		return nil, err
+	}
+	return s.Outputs(ctx, args[1:])
+}
+
 // unverifiedPackages returns the locked providers, for a command that starts none of them.
 func (s *Session) unverifiedPackages() (packages []providerhost.Package) {
 	for _, lock := range s.providerLocks() {

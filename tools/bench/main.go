@@ -52,6 +52,7 @@ func main() {
 		{"monorepos", "Monorepos", flag.String("estates", "500,5000", "numbers of stacks of monorepos"), 100, benchScan},
 		{"units", "Terragrunt units", flag.String("units", "1500", "numbers of Terragrunt units"), 100, measureUnits},
 		{"rollout-check", "Rollout check", flag.String("rollout-check", "2000", "numbers of stacks to check, of 100 objects each"), 2, measureRolloutCheck},
+		{"exec", "Commands in a stack", flag.String("exec", "500", "numbers of stacks around the one that assize exec runs in"), 100, measureExec},
 		{"specifications", "Specifications", flag.String("specifications", "100,1000", "numbers of resources of specifications"), 1, benchSpecification},
 		{"states", "States on the server", flag.String("states", "10,10000", "sizes of states, in kilobytes"), 1,
 			func(dir, bin string, n, runs int) (string, error) {

@@ -154,7 +154,8 @@ func (s *scanner) buildInstance(dir string, e settings.Effective, b *stackBuild)
 		backend = s.evaluateStack(d, tool, t.Workspace, &served)
 	}
 	s.locateInstance(&st, backend, overlays, t, b)
-	files = append(files, s.varFiles(e, b, dir)...)
+	varFiles := s.varFiles(e, b, dir)
+	files = append(files, varFiles...)
 
 	// The states that it reads, directly and through its modules.
 	modules := s.reachedModules(d, tool)
@@ -194,6 +195,7 @@ func (s *scanner) buildInstance(dir string, e settings.Effective, b *stackBuild)
 	s.watchInputs(&st, func() scope { return s.evaluateStack(d, tool, t.Named(), given) }, given, e, b)
 	s.addTerraformInputs(&st, e, modules, b)
 	b.addWarnings(stack.InvalidVarFile, given.warnings...)
+	s.noteInstanceFiles(&st, d, slices.Concat(configs, varFiles), b)
 	st.TreeHash = treeHash(e, tool, files)
 	b.stacks = append(b.stacks, st)
 }

@@ -41,6 +41,18 @@ func (s *scanner) watchInputs(st *stack.Stack, evaluate func() scope, given *ass
 	st.Inputs = slices.DeleteFunc(sortedSet(st.Inputs), func(name string) bool { return matchesAnyGlob(st.WatchGlobs, name) })
 }
 
+// noteInstanceFiles lists the files that the settings give to an instance, if the scan knows all its reads.
+func (s *scanner) noteInstanceFiles(st *stack.Stack, d *directory, given []file, b *stackBuild) {
+	unknown := slices.ContainsFunc(b.warnings, func(w stack.Warning) bool { return w.Cause == stack.UnknownFile })
+	if st.Key.Instance == "" || unknown || st.OpaqueRead != "" || s.External.Unknown {
+		return
+	}
+	automatic := slices.DeleteFunc(slices.Clone(d.extra), func(f file) bool { return len(autoVarFiles([]file{f})) == 0 })
+	for _, f := range slices.Concat(given, automatic) {
+		st.InstanceFiles = append(append(st.InstanceFiles, f.name), f.also...)
+	}
+}
+
 // An inputPass holds the reads of a stack for one choice of variable values.
 type inputPass struct {
 	files       *fileAccess

@@ -1,0 +1,65 @@
+package cli
+
+import (
+	"slices"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+)
+
+// groupedFlagsMin is the number of flags from which a command that plans or applies lists them in groups.
+const groupedFlagsMin = 30
+
+// flagGroups follow the common flags, which are all others.
+var flagGroups = []struct {
+	title string
+	names []string
+}{
+	{"Tool", []string{"backend-config", "compact-warnings", "concise", "exclude", "exclude-file", "input", "lock", "lock-timeout", "no-color",
+		"parallelism", "reconfigure", "refresh", "refresh-only", "target-file", "upgrade"}},
+	{"Policy", []string{"add-policy", "all-namespaces", "bound", "builtin-errors", "cue", "data", "exceptions", "facts", "input-shape",
+		"namespace", "policy", "rego", "rules", "secret-env"}},
+	{"Provenance", []string{"actor", "commit", "kind", "metadata", "reason", "repository", "stack-id", "trace-id", "working-directory"}},
+	{"Other", []string{"auto-approve", "ignore-dependents", "reserve", "run-id", "show-sensitive"}},
+}
+
+func init() { cobra.AddTemplateFunc("describeFlags", describeFlags) }
+
+// describeFlags returns the part of a command's help that follows "Flags:".
+func describeFlags(cmd *cobra.Command) string {
+	var flags []*pflag.Flag
+	cmd.LocalFlags().VisitAll(func(f *pflag.Flag) { flags = append(flags, f) })
+	if len(flags) < groupedFlagsMin || cmd.Flag("var-file") == nil {
+		return formatFlags(flags)
+	}
+
+	var groups string
+	for _, group := range flagGroups {
+		var members []*pflag.Flag
+		for _, name := range group.names {
+			if i := slices.Index(flags, cmd.Flag(name)); i >= 0 {
+				members = append(members, flags[i])
+				flags = slices.Delete(flags, i, i+1)
+			}
+		}
+		if len(members) > 0 {
+			groups += "\n" + group.title + " Flags:\n" + formatFlags(members)
+		}
+	}
+	return formatFlags(flags) + groups
+}
+
+// A plainSwitch hides the method for which pflag prints [=true|false] after a Boolean flag.
+type plainSwitch struct{ pflag.Value }
+
+func formatFlags(flags []*pflag.Flag) string {
+	var set pflag.FlagSet
+	for _, f := range flags {
+		shown := *f
+		if f.Value.Type() == "bool" {
+			shown.Value = plainSwitch{f.Value}
+		}
+		set.AddFlag(&shown)
+	}
+	return set.FlagUsages()
+}

@@ -1,0 +1,131 @@
+package cli
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/local"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// filtersAffected reports whether the arguments only choose among the affected stacks.
+func (c stackSelection) filtersAffected() bool { return len(c.args) > 0 && (c.changed || c.base != "") }
+
+// narrow applies --skip and such arguments. It names the stacks that they leave out, so that
+// a success is not taken for that of the whole change.
+func (g *globals) narrow(c stackSelection, r *repo.Repository, keys []stack.Key) ([]stack.Key, error) {
+	var only []string
+	if c.filtersAffected() {
+		only = c.args
+	}
+	kept, left, err := r.Narrow(keys, only, c.skip)
+	if len(left) > 0 {
+		report.Problem(g.Err, "note", "left out: "+stack.Abbreviate(keyNames(left), 20))
+	}
+	return kept, err
+}
+
+// openSelected opens the stacks of a command that is no rollout, in dependency order.
+func (g *globals) openSelected(ctx context.Context, c stackSelection) (jobs []*local.Job, _ error) {
+	if err := c.validate(); err != nil {
+		return nil, err
+	}
+	if c.isSingleStack() {
+		j, err := c.singleStack().openJob(g, settings.Plan)
+		return []*local.Job{j}, err
+	}
+	if len(c.args) == 0 && !c.all && !c.changed && c.base == "" {
+		return nil, problem.New(api.Invalid, "no stack was named").WithHint("assize stacks lists them; --all or --affected selects several")
+	}
+
+	err := g.withRollout(ctx, c, false, func(ctx context.Context, r *rolloutCommand) error {
+		keys, err := r.selectToPlan(ctx, false)
+		if err != nil {
+			return err
+		}
+		if len(keys) == 0 {
+			report.Problem(g.Err, "note", "no stack is selected")
+		}
+		ordered := slices.Concat(stack.Waves(r.Repository.Graph, keys)...)
+		if len(ordered) < len(keys) { // a cycle leaves no order
+			ordered = keys
+		}
+		for _, k := range ordered {
+			j, err := r.Driver.Open(r.Repository.Config, k, settings.Plan)
+			if err != nil {
+				return err
+			}
+			j.Stack.DropUndeclared()
+			jobs = append(jobs, j)
+		}
+		return g.finishScan(r.Repository, nil)
+	})
+	return jobs, err
+}
+
+func (r *rolloutCommand) selectToPlan(ctx context.Context, destroy bool) ([]stack.Key, error) {
+	c := r.choice
+	keys, err := c.toPlan(ctx, r.Repository)
+	if err != nil {
+		return nil, err
+	}
+	if (len(c.args) == 0 || c.filtersAffected()) && (c.all || !destroy) {
+		keys = r.selectUnits(keys)
+	}
+	return r.g.narrow(c, r.Repository, keys)
+}
+
+// expandInstances replaces each stack argument :NAME with the key of that instance in the working directory.
+func expandInstances(cmd *cobra.Command, args []string) error {
+	switch {
+	case cmd.Name() == "exec":
+		args = args[:max(cmd.ArgsLenAtDash(), 0)]
+	case cmd.Name() == "import": // an ID can start with a colon
+		args = args[min(2, len(args)):]
+	}
+	dir := cmd.Flag("chdir").Value.String()
+	if err := expandInPlace(dir, args); err != nil || cmd.Flag("skip") == nil {
+		return err
+	}
+
+	flag := cmd.Flag("skip").Value.(pflag.SliceValue)
+	skip := flag.GetSlice()
+	if err := expandInPlace(dir, skip); err != nil {
+		return err
+	}
+	return flag.Replace(skip)
+}
+
+func expandInPlace(dir string, args []string) error {
+	for i, arg := range args {
+		if !strings.HasPrefix(arg, ":") {
+			continue
+		}
+		if !holdsConfiguration(dir) {
+			return problem.New(api.Invalid, "%q names an instance of the working directory, which is not a stack", arg).
+				WithHint("for that instance of every stack, use%s", quoteAll("**"+arg))
+		}
+		cfg, err := repo.Settings(dir)
+		if err != nil {
+			return nil // the command reports it
+		}
+		here, err := cfg.RelativeDir(dir)
+		if err != nil {
+			return err
+		}
+		if stack.IsPattern(arg) {
+			here = globEscaper.Replace(here)
+		}
+		args[i] = here + arg
+	}
+	return nil
+}

@@ -1,0 +1,105 @@
+package runner
+
+import (
+	"context"
+	"os/exec"
+	"path/filepath"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/tofu"
+)
+
+// PrepareCommand readies the stack for a user's command. The caller must call [Stack.StopUnit].
+func (s *Stack) PrepareCommand(ctx context.Context, c tofu.CommandLine, initialise bool) error {
+	if err := s.PrePlan(ctx, ""); err != nil { // the hook may supply credentials or the backend
+		return err
+	}
+	if err := s.enterForCommand(ctx, c, initialise && c.NeedsInit()); err != nil {
+		return err
+	}
+	if named, own := c.ToolName(), s.Session.Tool.Name; named != "" && named != own {
+		return problem.New(api.Invalid, "%s uses %s, not %s", s.keyString(), own, named).WithHint("leave out the program's name, as in: -- %s", c.Subcommand)
+	}
+	return nil
+}
+
+func (s *Stack) enterForCommand(ctx context.Context, c tofu.CommandLine, initialise bool) error {
+	if !c.NeedsInit() && c.Subcommand != "init" {
+		return nil
+	}
+	unitCommand := []string{"state", "pull"}
+	if slices.Contains([]string{"console", "import", "plan", "test"}, c.Subcommand) { // for its extra_arguments
+		unitCommand = []string{"plan"}
+	}
+	if err := s.StartUnit(ctx, unitCommand); err != nil {
+		return err
+	}
+	if err := s.SetVariables(); err != nil {
+		return err
+	}
+	s.maskSecrets()
+	if !initialise {
+		return s.lendLock(s.Session.Dir)
+	}
+
+	if _, err := s.initialiseForPlan(ctx); err != nil {
+		return err
+	}
+	if err := s.ContinueUnit(); err != nil {
+		return err
+	}
+	if err := s.SetVariables(); err != nil || s.tool.choice.Reason != "" {
+		return err
+	}
+
+	// Nothing names a tool, and the wrong one would rewrite the state's providers.
+	snapshot, err := s.Session.Snapshot(ctx)
+	if err != nil {
+		return err
+	}
+	if changed, err := s.followState(ctx, snapshot); !changed || err != nil {
+		return err
+	}
+	return s.enterForCommand(ctx, c, initialise)
+}
+
+// RunCommand follows [Stack.PrepareCommand]. It passes the command to run, which connects and executes it.
+func (s *Stack) RunCommand(ctx context.Context, c tofu.CommandLine, run func(*exec.Cmd) error) error {
+	flags, err := s.initFlags()
+	if err != nil {
+		return err
+	}
+	if slices.Contains(c.Args, "-migrate-state") || slices.Contains(c.Args, "-force-copy") {
+		flags = tofu.Options(flags).Without("-reconfigure")
+	}
+	env, err := s.Session.UserEnviron(ctx, flags)
+	if err != nil {
+		return err
+	}
+
+	private, err := s.newPrivate()
+	if err != nil {
+		return err
+	}
+	defer private.close()
+	search, err := s.Session.Tool.OnPath(filepath.Join(private.path, "bin"))
+	if err != nil {
+		return writeError(private.path, err)
+	}
+	if c.Program == c.ToolName() {
+		c.Program = s.Session.Tool.Path
+	}
+	cmd := exec.Command(c.Program, c.Args...)
+	cmd.Dir, cmd.Env = s.Session.Dir, append(env, search, "PWD="+s.Session.Dir)
+
+	// A unit or specification keeps its lock file outside the tool's directory.
+	lockFile := s.resolvePath(lockFileName)
+	before, _ := fileDigest(lockFile) // "" if it is absent
+	err = run(cmd)
+	if after, _ := fileDigest(lockFile); err == nil && after != before && s.Dir() != s.Session.Dir {
+		return copyOver(lockFile, filepath.Join(s.Dir(), lockFileName))
+	}
+	return err
+}
