@@ -190,7 +190,7 @@ func applyMany(cmd *cobra.Command, g *globals, c stackSelection, o applyOptions)
 		}
 
 		if len(c.skip) > 0 {
-			if keys, err = g.narrow(c, r.Repository, keys); err != nil {
+			if keys, err = r.narrowApply(keys); err != nil {
 				return err
 			}
 			if !slices.ContainsFunc(keys, r.Unfinished) {

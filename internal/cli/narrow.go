@@ -34,6 +34,22 @@ func (g *globals) narrow(c stackSelection, r *repo.Repository, keys []stack.Key)
 	return kept, err
 }
 
+// narrowApply refuses to skip a stack whose unapplied changes must precede those of another.
+func (r *rolloutCommand) narrowApply(keys []stack.Key) ([]stack.Key, error) {
+	kept, err := r.g.narrow(r.choice, r.Repository, keys)
+	if err != nil || r.Repository.Config.Destroying { // the rollout check guards the order of a destroy
+		return kept, err
+	}
+	unfinished := slices.DeleteFunc(slices.Clone(kept), func(k stack.Key) bool { return !r.Unfinished(k) })
+	for _, k := range r.Repository.Graph.Dependencies(unfinished...) {
+		if slices.Contains(keys, k) && r.Unfinished(k) {
+			return nil, problem.New(api.Conflict, "%s is skipped, but must be applied before the stacks that depend on it", k).
+				WithHint("skip its dependents too, or apply them by name")
+		}
+	}
+	return kept, nil
+}
+
 // openSelected opens the stacks of a command that is no rollout, in dependency order.
 func (g *globals) openSelected(ctx context.Context, c stackSelection) (jobs []*local.Job, _ error) {
 	if err := c.validate(); err != nil {

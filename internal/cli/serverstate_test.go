@@ -9,19 +9,25 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/internal/cli/command"
+	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-func TestWarnServerState(t *testing.T) {
+func TestServerState(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.Header().Set("Content-Type", "application/json")
 		if _, key, ok := strings.Cut(r.URL.Path, "/acme/infra//"); ok {
 			fmt.Fprintf(w, `{"id": %q}`, key)
+		} else if r.URL.Path == "/v1/state-versions/held/state" {
+			fmt.Fprint(w, `{"outputs": {"id": {"value": 7, "type": "number", "sensitive": true}}}`)
 		} else if strings.Contains(r.URL.Path, "/held/") {
-			fmt.Fprint(w, "{}")
+			fmt.Fprint(w, `{"id": "held", "outputs": 1}`)
+		} else if strings.Contains(r.URL.Path, "/private/") {
+			w.WriteHeader(http.StatusForbidden)
 		} else {
-			http.NotFound(w, r)
+			w.WriteHeader(http.StatusNotFound)
+			fmt.Fprint(w, `{"code": "not_found", "message": "no state"}`)
 		}
 	}))
 	defer server.Close()
@@ -40,5 +46,18 @@ func TestWarnServerState(t *testing.T) {
 	g.warnServerState(t.Context(), repo.Config{Root: dir}, stack.Key{Path: "empty"}, stack.Key{Path: "held"})
 	if want := "holds the state of acme/infra//held, but"; !strings.Contains(out.String(), want) {
 		t.Errorf("got %q, want %q", out.String(), want)
+	}
+
+	read := func(key string) (stackOutputs, error) {
+		return g.readServerOutputs(t.Context(), &local.Job{Config: repo.Config{Root: dir}, Key: stack.Key{Path: key}})
+	}
+	if got, err := read("held"); err != nil || string(got["id"].Value) != "7" || !got["id"].Sensitive {
+		t.Errorf("a held state: got %v, %v", got, err)
+	}
+	if got, err := read("empty"); got != nil || err != nil {
+		t.Errorf("no state: got %v, %v", got, err)
+	}
+	if _, err := read("private"); err == nil {
+		t.Error("a refusal counts as no state")
 	}
 }

@@ -157,3 +157,18 @@ func updateWant(t *testing.T, a *txtar.Archive, file, want string) {
 		t.Fatal(err)
 	}
 }
+
+func TestProviderNamedAfterKeyword(t *testing.T) {
+	tools := []byte(strings.ReplaceAll(string(recordedTools(t)), "hashicorp/random", "hashicorp/null"))
+	const source = "registry.opentofu.org/hashicorp/null"
+	for line, name := range map[string]string{`nl "` + source + `"`: "nl", `"` + source + `"`: "null_", `"` + source + `:null_"`: "null_"} {
+		dir := t.TempDir()
+		text := "package estate\nimport " + line + "\n$null: " + name + ".#Provider\npet: $null.#Resource.random_pet\n"
+		if err := os.WriteFile(filepath.Join(dir, "main.cue"), []byte(text), 0o644); err != nil {
+			t.Fatal(err)
+		}
+		if got := compileOutcome(dir, tools); !strings.HasPrefix(got, "Success! 1 resources") || strings.Contains(got, "alias") {
+			t.Errorf("import %s: %s", line, got)
+		}
+	}
+}

@@ -315,7 +315,7 @@ var homes = map[string]string{
 	"github.com/tink-crypto/":               "internal/server/artifact",
 	"github.com/aws/":                       "internal/kms internal/s3",
 	"github.com/modelcontextprotocol/":      "internal/cli/mcp",
-	"os/exec":                               "internal/cli/doctor internal/cli/mcp internal/confine internal/forge/githubtest internal/providerhost internal/providerhost/providerhosttest internal/remote/executor/daytona/daytonatest internal/remote/job internal/remote/sandbox internal/remote/toolchain internal/repo/git internal/runner internal/server/postgres/cluster internal/tofu tools/bench tools/moto",
+	"os/exec":                               "internal/cli internal/cli/doctor internal/cli/mcp internal/confine internal/forge/githubtest internal/providerhost internal/providerhost/providerhosttest internal/remote/executor/daytona/daytonatest internal/remote/job internal/remote/sandbox internal/remote/toolchain internal/repo/git internal/runner internal/server/postgres/cluster internal/tofu tools/bench tools/moto",
 	"google.golang.org/protobuf/":           "internal/preview internal/providerhost internal/providerhost/providerhosttest internal/providerrpc internal/rootmodule",
 	"github.com/mattn/go-shellwords":        "internal/cli/setup internal/repo/scan internal/tofu",
 	"log":                                   "",

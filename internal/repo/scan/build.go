@@ -147,13 +147,7 @@ func (s *scanner) buildInstance(dir string, e settings.Effective, b *stackBuild)
 	files = append(files, configs...)
 	given := s.assignVariables(d, e)
 	own := s.evaluateStack(d, tool, t.Workspace, given)
-	backend := own
-	if inputs := s.External.Inputs[st.Key.String()]; len(inputs) > 0 {
-		served := *given
-		served.server = inputs
-		backend = s.evaluateStack(d, tool, t.Workspace, &served)
-	}
-	s.locateInstance(&st, backend, overlays, t, b)
+	s.locateInstance(&st, s.withServerInputs(own, st, given), overlays, t, b)
 	varFiles := s.varFiles(e, b, dir)
 	files = append(files, varFiles...)
 

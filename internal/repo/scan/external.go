@@ -120,3 +120,12 @@ func (s *scanner) setExternally(files *fileAccess, variable string) bool {
 		return !files.isFile(file) || s.varFile(name).wrong != "" || s.varFile(name).values[variable] != nil
 	})
 }
+
+// withServerInputs returns the scope in which a stack's backend is evaluated.
+func (s *scanner) withServerInputs(own scope, st stack.Stack, given *assignment) scope {
+	served := *given
+	if served.server = s.External.Inputs[st.Key.String()]; len(served.server) == 0 {
+		return own
+	}
+	return s.evaluateStack(own.d, st.Tool, own.run.workspace, &served)
+}
