@@ -96,7 +96,7 @@ var imports = []struct {
 	{"internal/repo/scan/skim", ""},
 	{"internal/repo/terragrunt", "api lazy problem repo/scan/partial"},
 	{"internal/repo/scan", "api atomicfile lazy problem remote/toolchain/selection repo/estate repo/scan/partial repo/scan/skim repo/terragrunt settings stack"},
-	{"internal/repo", "api atomicfile check check/checkspec lazy plan/planfile policy policy/bundle policy/except policy/set problem repo/git repo/scan repo/terragrunt settings stack"},
+	{"internal/repo", "api atomicfile check check/checkspec lazy plan/planfile policy policy/bundle policy/except policy/set problem repo/git repo/scan repo/terragrunt settings stack strict"},
 	{"internal/repo/usage", ""},
 	{"internal/rootmodule", "api plan/secret repo/scan"},
 	{"internal/cli/setup/starter", ""},
@@ -112,7 +112,7 @@ var imports = []struct {
 	{"internal/spec/schema", "api problem"},
 	{"internal/spec", "api confine lazy problem spec/naming spec/schema"},
 	{"internal/spec/convert/native", "api problem spec/schema"},
-	{"internal/spec/convert", "api problem spec/convert/native spec/naming spec/schema"},
+	{"internal/spec/convert", "api problem spec spec/convert/native spec/naming spec/schema"},
 	{"internal/runner", "api check check/checkspec diagnostic diagnostic/ansi filelock gate identity lazy plan plan/mark plan/planfile plan/planjson plan/secret problem redact remote/toolchain remote/toolchain/selection repo/git repo/scan repo/terragrunt repo/usage rootmodule run settings spec spec/convert stack state state/document state/statediff tofu unitrun"},
 	{"internal/local", "api check/checkspec diagnostic gate identity inventory plan plan/compare policy policy/input policy/set preview problem repo repo/scan rollout rootmodule run runner settings spec stack tofu unitrun"},
 
