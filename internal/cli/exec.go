@@ -59,7 +59,7 @@ func newExecCmd(g *globals) *cobra.Command {
 	cmd.Flags().BoolVar(&noInit, "no-init", false, "do not initialise the stack, as after your own init -backend=false")
 	c.affectedFlags(cmd)
 	c.addSkipFlag(cmd)
-	g.addToolFlags(cmd, "var", "var-file", "backend-config", "reconfigure")
+	g.addToolFlags(cmd, "var", "var-file", "reconfigure")
 	return cmd
 }
 
@@ -101,8 +101,7 @@ func (g *globals) execIn(ctx context.Context, j *local.Job, line tofu.CommandLin
 		return err
 	}
 
-	resume := printer.progress.Pause()
-	defer resume()
+	printer.progress.StartStep("")
 	g.warnJobServerState(ctx, j)
 	return j.Stack.RunCommand(ctx, line, g.runInForeground)
 }

@@ -78,7 +78,7 @@ func newOutputCmd(g *globals) *cobra.Command {
 	cmd.MarkFlagsMutuallyExclusive("json", "raw")
 	c.affectedFlags(cmd)
 	c.addSkipFlag(cmd)
-	g.addToolFlags(cmd, "var", "var-file", "backend-config", "reconfigure", "no-color")
+	g.addToolFlags(cmd, "var", "var-file", "reconfigure", "no-color")
 	return cmd
 }
 
@@ -176,7 +176,7 @@ func (o outputOptions) selectValues(all map[string]stackOutputs) error {
 	}
 	slices.Sort(others)
 	return problem.New(api.NotFound, "no output %q in %s%s", o.name, stack.Abbreviate(keys, 5), strict.Near(o.name, others)).
-		WithHint("a new output exists only after an apply, and a null one is not stored")
+		WithHint("a new output exists only after an apply, and a null one is not stored; if the stack was applied, check its backend with assize config")
 }
 
 func (o outputOptions) write(w io.Writer, all map[string]stackOutputs, single bool) error {

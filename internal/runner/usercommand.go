@@ -5,9 +5,11 @@ import (
 	"os/exec"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
@@ -32,6 +34,8 @@ func (s *Stack) enterForCommand(ctx context.Context, c tofu.CommandLine, initial
 	unitCommand := []string{"state", "pull"}
 	if slices.Contains([]string{"console", "import", "plan", "test"}, c.Subcommand) { // for its extra_arguments
 		unitCommand = []string{"plan"}
+	} else if c.Subcommand == "validate" { // for its mocks
+		unitCommand = []string{"validate"}
 	}
 	if err := s.StartUnit(ctx, unitCommand); err != nil {
 		return err
@@ -67,14 +71,10 @@ func (s *Stack) enterForCommand(ctx context.Context, c tofu.CommandLine, initial
 
 // RunCommand follows [Stack.PrepareCommand]. It passes the command to run, which connects and executes it.
 func (s *Stack) RunCommand(ctx context.Context, c tofu.CommandLine, run func(*exec.Cmd) error) error {
-	flags, err := s.initFlags()
-	if err != nil {
+	if err := s.checkGeneratedFile(c); err != nil {
 		return err
 	}
-	if slices.Contains(c.Args, "-migrate-state") || slices.Contains(c.Args, "-force-copy") {
-		flags = tofu.Options(flags).Without("-reconfigure")
-	}
-	env, err := s.Session.UserEnviron(ctx, flags)
+	env, err := s.userEnviron(ctx, c)
 	if err != nil {
 		return err
 	}
@@ -102,4 +102,44 @@ func (s *Stack) RunCommand(ctx context.Context, c tofu.CommandLine, run func(*ex
 		return copyOver(lockFile, filepath.Join(s.Dir(), lockFileName))
 	}
 	return err
+}
+
+// userEnviron keeps the stack's backend from following a script into another stack's directory.
+func (s *Stack) userEnviron(ctx context.Context, c tofu.CommandLine) (env []string, err error) {
+	var flags tofu.Options
+	if c.Subcommand == "init" {
+		if flags, err = s.initFlags(); err != nil {
+			return nil, err
+		}
+	}
+	if slices.Contains(c.Args, "-migrate-state") || slices.Contains(c.Args, "-force-copy") {
+		flags = flags.Without("-reconfigure")
+	}
+	if env, err = s.Session.UserEnviron(ctx, flags); err != nil {
+		return nil, err
+	}
+
+	data := s.relativePath(s.Session.DataDir())
+	if !filepath.IsLocal(data) && c.Subcommand == "" {
+		return nil, problem.New(api.Conflict, "the data directory of %s is outside it, so a script could use its state in any directory", s.keyString()).
+			WithHint("run the script directly, with assize exec for each command of the tool")
+	}
+	if s.Session.Tool.Getenv(stack.DataDirVariable) != "" && filepath.IsLocal(data) {
+		env = append(env, stack.DataDirVariable+"="+data)
+	}
+	return env, nil
+}
+
+// checkGeneratedFile keeps new configuration out of a working copy, where it would be applied but never committed.
+func (s *Stack) checkGeneratedFile(c tofu.CommandLine) error {
+	for i, word := range c.Args {
+		name, file, hasValue := strings.Cut(strings.TrimLeft(word, "-"), "=")
+		if !hasValue && i+1 < len(c.Args) {
+			file = c.Args[i+1]
+		}
+		if name == "generate-config-out" && s.Dir() != s.Session.Dir && !filepath.IsAbs(file) {
+			return problem.New(api.Invalid, "%s would be written to a working copy of %s", file, s.keyString()).WithHint("give -generate-config-out an absolute path")
+		}
+	}
+	return nil
 }

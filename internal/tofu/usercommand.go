@@ -43,6 +43,9 @@ func ParseCommandLine(words []string) (CommandLine, error) {
 		return c, problem.New(api.Refused, "the tool's %s would bypass the policies and the saved plan", c.Subcommand).
 			WithHint("run assize plan, with --destroy or --refresh-only if needed, then assize apply")
 	}
+	if slices.ContainsFunc(c.Args, func(word string) bool { return strings.HasPrefix(word, "-chdir=") }) {
+		return c, problem.New(api.Invalid, "-chdir would give another directory this stack's settings").WithHint("name that stack before --")
+	}
 	return c, nil
 }
 
