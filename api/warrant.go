@@ -83,6 +83,8 @@ type BoundUnit struct {
 	Unknown    []string          `json:"unknown,omitempty"` // inputs that are unknown in a preview, and so not bound
 
 	FormerInputs []string `json:"former_inputs,omitempty"` // inputs whose former values are masked; "*" is all of them
+
+	Volatile []string `json:"volatile,omitempty"` // inputs that differ on each evaluation, and keep the plan's value
 }
 
 // A BoundVariable is an input variable that a plan was created with.

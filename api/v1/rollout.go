@@ -51,6 +51,7 @@ type Rollout struct {
 	AppliedBy         string       `json:"applied_by,omitempty" doc:"forge login, or for the kind push also a name on the server"`
 	Error             string       `json:"error,omitempty" doc:"why no stack could be planned"`
 	Warnings          []string     `json:"warnings,omitempty"`
+	Risks             []string     `json:"risks,omitempty" doc:"those of the warnings that report a risk of loss"`
 
 	Diagnostics        []api.Diagnostic `json:"diagnostics,omitempty" doc:"the errors in the configuration that caused error; empty in lists"`
 	DiagnosticsOmitted int              `json:"diagnostics_omitted,omitempty" doc:"beyond the limit; assize stacks prints all"`
@@ -125,12 +126,15 @@ type RolloutStack struct {
 
 	SkipReason string `json:"skip_reason,omitempty" doc:"why an unchanged stack was not planned"`
 
+	Skip *StackSkip `json:"skip,omitempty" doc:"set if the pull request leaves it unapplied"`
+
 	Linked  bool   `json:"linked,omitempty" doc:"a linked stack, which the rollout only plans; see docs/guides/vcs.md"`
 	Waiting string `json:"waiting,omitempty" doc:"why no agent takes its run"`
 
 	Operation *api.Operation `json:"operation,omitempty" doc:"what comments have asked of its plan"`
 
 	Summary       *api.Summary    `json:"summary,omitempty"`
+	OutputChanges int             `json:"output_changes,omitempty" doc:"outputs that the plan adds, changes or removes"`
 	Changes       []PlannedChange `json:"changes,omitempty" doc:"at most 200, destructive ones first"`
 	Findings      []string        `json:"findings,omitempty" doc:"denials first"`
 	Plan          string          `json:"plan,omitempty" doc:"shortened text; omitted with plan_output: summary"`
@@ -152,6 +156,13 @@ type RolloutStack struct {
 	Behind   bool  `json:"behind,omitempty" doc:"the default branch has newer changes to the stack"`
 	LockedBy int   `json:"locked_by,omitempty" doc:"another pull request that holds the stack; -1 is an apply of the default branch"`
 	Overlaps []int `json:"overlaps,omitempty" doc:"other open pull requests that change the same resources"`
+}
+
+// A StackSkip is the request to merge a pull request without applying one of its stacks.
+type StackSkip struct {
+	By     string `json:"by" doc:"login on the forge"`
+	Reason string `json:"reason"`
+	Via    string `json:"via,omitempty" doc:"key of the skipped stack that it depends on"`
 }
 
 // A PlannedChange is one resource that a plan changes, or that has drifted.

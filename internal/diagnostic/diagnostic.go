@@ -24,6 +24,7 @@ const (
 const (
 	UnitSkipped = "unit_skipped" // a Terragrunt unit's exclude block applies
 	UnitFailed  = "unit_failed"  // Terragrunt itself has failed, and the summary quotes it
+	InputFailed = "input_failed"
 )
 
 // AppliedBut starts the error of a step that follows a complete apply.

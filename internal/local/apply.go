@@ -75,6 +75,11 @@ func (j *Job) applyAlone(ctx context.Context, o ApplyOptions) (api.Applied, erro
 			return run.NewResult(), err
 		}
 	}
+	if saved.Warrant.Run == before.Run && before.Wave > 0 {
+		if err := rollout.CheckOrder(j.driver.graph.get(j.Config), &j.record.state, j.Key); err != nil {
+			return run.NewResult(), err
+		}
+	}
 	j.warnOfPendingDependencies(before)
 	unrelated := rollout.CheckReplacement(before, saved.Warrant) != nil
 	after := before
@@ -257,6 +262,9 @@ func (j *Job) verifyWarrant(ctx context.Context, w api.Warrant, planDigest strin
 		return api.Binding{}, err
 	}
 	if err := j.Stack.ResumeUnit(ctx, w.Binding, apply); err != nil {
+		return api.Binding{}, err
+	}
+	if err := j.Stack.ReadInputs(ctx, nil, w.Binding.Values); err != nil {
 		return api.Binding{}, err
 	}
 	if err := j.Stack.RestoreVariables(w.Binding, stored); err != nil {

@@ -65,7 +65,7 @@ func (p *planner) hasNothingToDestroy(ctx context.Context, j *Job, err error) bo
 	if !p.options.Flags.Destroy || !slices.ContainsFunc(p.stacks.Dependencies(j.Key), isSelected) {
 		return false
 	}
-	if len(j.failureReport(err).Errors()) == 0 || j.Stack.LockWasHeld() { // the holder may be creating resources
+	if len(j.failureReport(err).Errors()) == 0 && !errors.Is(err, runner.ErrNoOutput) || j.Stack.LockWasHeld() { // the holder may be creating resources
 		return false
 	}
 
@@ -81,7 +81,8 @@ func (p *planner) unpreviewed(k stack.Key) (upstream []string) {
 	read := p.pending.ReadBy(p.scannedReads(k))
 	for _, dependency := range p.stacks.Dependencies(k) {
 		key := dependency.String()
-		if _, reads := read[key]; p.altered[key] && (reads || reader.Unit != "" && slices.Contains(reader.DependsOn, key)) {
+		passed := slices.Contains(p.stacks.InputSources(k), key) || reader.Unit != "" && slices.Contains(reader.DependsOn, dependency.Path)
+		if _, reads := read[key]; p.altered[key] && (reads || passed) {
 			upstream = append(upstream, key)
 		}
 	}
@@ -133,7 +134,7 @@ func (p *planner) deferredInputs(j *Job, reading scan.Reading) (upstream []strin
 	dependencies := p.stacks.Dependencies(j.Key)
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	upstream = slices.DeleteFunc(unitUpstreams(j), func(key string) bool { return !p.deferred[key] })
+	upstream = slices.DeleteFunc(p.passedUpstreams(j), func(key string) bool { return !p.deferred[key] })
 	for _, r := range reading.Reads {
 		for _, state := range r.States {
 			if owner, ok := p.owners[state]; ok && p.deferred[owner.String()] && slices.Contains(dependencies, owner) {

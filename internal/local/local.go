@@ -92,6 +92,7 @@ func (d *Driver) openWith(cfg repo.Config, key stack.Key, mode settings.Mode, op
 	s.Session.Stopwatch = diagnostic.NewStopwatch(d.Now)
 	key.Instance = effective.Instance
 	j := &Job{Config: cfg, Key: key, Stack: s, Warnings: warnings, Emit: func(Event) error { return nil }, driver: d, settings: effective}
+	s.Upstreams.Settings = func(in stack.Input) (settings.Effective, error) { return cfg.InputSource(key, in) }
 	s.SensitiveReads = sync.OnceValue(j.sensitiveReads)
 	s.Written, s.FirstApply = func() []string { return d.graph.get(cfg).Written() }, &d.firstApply
 	return j, nil

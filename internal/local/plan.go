@@ -33,7 +33,7 @@ type PlanOptions struct {
 	deferred *api.DeferredPlan                 // likewise
 	verify   func(*runner.Planned) error       // the last check before the plan is saved
 	upstream []string                          // for a preview: the stacks whose planned outputs it reads
-	outputs  map[string]map[string]plan.Output // for the preview of a unit
+	outputs  map[string]map[string]plan.Output // likewise, for inputs
 	overlay  func(into string) (*runner.Overlay, error)
 }
 
@@ -287,6 +287,7 @@ func (p PlanResult) stackResult() api.StackResult {
 		r.Warrant, r.Run, r.Upstream = p.Warrant.Seal, p.Warrant.Run, p.Warrant.Upstream
 	}
 	r.Summary, r.Drifted = new(p.Warrant.Summary), len(p.Plan.OutsideChanges())
+	r.OutputChanges = rollout.CountOutputChanges(p.Plan)
 	rollout.AddVerdicts(&r, p.Warrant.Verdicts)
 	switch {
 	case p.Status == run.Conditional:

@@ -134,6 +134,9 @@ func PlannedAgain(root string, r api.Rollout) (keys []stack.Key) {
 // read first, so that one stack's apply cannot edit them for the next
 // (docs/guides/rollouts.md#applying).
 func (r *Rollout) Apply(ctx context.Context, keys []stack.Key, o ApplyOptions) (api.Rollout, error) {
+	if err := rollout.CheckOrder(r.Repository.Graph, &r.record.state, keys...); err != nil {
+		return api.Rollout{}, err
+	}
 	kind, start := api.RolloutApply, r.readSavedPlans(keys)
 	if r.record.isDestroy() {
 		kind = api.RolloutDestroy
@@ -250,7 +253,7 @@ func (j *Job) applyRecorded(ctx context.Context, last api.StackResult, o ApplyOp
 		return last, err
 	}
 	applied, err := j.applyPlan(ctx, o)
-	r := api.StackResult{Status: api.StackApplied, Summary: &applied.Summary, Warrant: applied.Warrant, Run: applied.Run}
+	r := api.StackResult{Status: api.StackApplied, Summary: &applied.Summary, Warrant: applied.Warrant, Run: applied.Run, OutputChanges: last.OutputChanges}
 	rollout.AddVerdicts(&r, applied.Policies)
 	return r, err
 }

@@ -34,6 +34,9 @@ func (r *Rollout) Plan(ctx context.Context, keys []stack.Key, o PlanOptions) (ap
 		kind = api.RolloutDestroy
 	}
 	started := r.newRecord(kind)
+	if err := r.Repository.CheckReferences(keys); err != nil {
+		return started, err
+	}
 	if o.Flags.Destroy {
 		if err := r.checkOneWorkspace(keys); err != nil {
 			return started, err
@@ -209,7 +212,7 @@ func (p *planner) pendingInputs(j *Job, reading scan.Reading) preview.Pending {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	pending, dependencies := p.pending.ReadBy(reading), p.stacks.Dependencies(j.Key)
-	upstreams := unitUpstreams(j)
+	upstreams := p.passedUpstreams(j)
 	maps.Copy(pending, p.pending.Of(upstreams))
 	// Any other stack has been planned by now only by chance.
 	maps.DeleteFunc(pending, func(key string, _ preview.PendingStack) bool {
@@ -235,8 +238,8 @@ func (p *planner) overlayFunc(j *Job, m preview.Mirroring) func(string) (*runner
 			if m.Path, m.Reading, err = j.Stack.UnitReads(); err != nil {
 				return nil, err
 			}
-			m.Inputs = j.Stack.UnknownInputs()
 		}
+		m.Inputs = j.Stack.UnknownInputs()
 		m.Root, m.Into, m.Tool, m.DataDir = j.Config.Root, into, tool.Name, j.Stack.Session.DataDir()
 		dir, warnings, err := preview.Mirror(m)
 		j.Warnings = append(j.Warnings, warnings...)

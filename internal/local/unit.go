@@ -15,16 +15,22 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// unitUpstreams returns the keys of the units whose outputs a Terragrunt unit reads.
-func unitUpstreams(j *Job) []string {
+// passedUpstreams returns the keys of the stacks whose outputs Assize or Terragrunt passes to a stack.
+func (p *planner) passedUpstreams(j *Job) (keys []string) {
 	if !j.Stack.IsUnit() {
-		return nil
+		return p.stacks.InputSources(j.Key)
 	}
 	unit, err := j.Stack.Unit()
 	if err != nil { // the plan reports it
 		return nil
 	}
-	return unit.Upstreams()
+
+	for _, dir := range unit.Upstreams() {
+		if k, ok := p.stacks.Resolve(j.Key, dir); ok {
+			keys = append(keys, k.String())
+		}
+	}
+	return keys
 }
 
 // skippedResult returns the result of a unit that Terragrunt excludes. Its dependents go on.
@@ -47,8 +53,8 @@ func (j *Job) noteFormerInputs(ctx context.Context, o PlanOptions) {
 // the graph does not place before it (docs/guides/terragrunt.md#unknown-values).
 func (p *planner) checkUnitOrder(j *Job) error {
 	dependencies := p.stacks.Dependencies(j.Key)
-	for _, dir := range unitUpstreams(j) {
-		upstream := stack.Key{Path: dir}
+	for _, key := range p.passedUpstreams(j) {
+		upstream, _ := stack.ParseKey(key)
 		if upstream != j.Key && slices.Contains(p.keys, upstream) && !slices.Contains(dependencies, upstream) {
 			return problem.New(api.Invalid, "%s depends on %s in this environment, but the graph has no such dependency", j.Key, upstream).
 				WithHint("set the variable that selects it under env, or add depends_on: [%s] to %s", upstream, path.Join(j.Key.Path, repo.DirectoryConfigName))
@@ -68,12 +74,9 @@ func (p *planner) scannedReads(k stack.Key) scan.Reading {
 	return scan.Reading{Reads: []scan.Read{{States: states}}}
 }
 
-// plannedOutputs returns the planned outputs of all that a unit depends on, because Terragrunt
+// plannedOutputs returns the planned outputs of all that a stack depends on, because Terragrunt
 // may evaluate an upstream in order to read it.
 func (p *planner) plannedOutputs(j *Job) map[string]map[string]plan.Output {
-	if !j.Stack.IsUnit() {
-		return nil
-	}
 	var keys []string
 	for _, k := range p.stacks.Dependencies(j.Key) {
 		keys = append(keys, k.String())

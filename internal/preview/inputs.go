@@ -21,7 +21,7 @@ import (
 	"github.com/assize-iac/assize/internal/unitrun"
 )
 
-// The tools accept no unknown value for a root variable. In the mirror of a Terragrunt unit,
+// The tools accept no unknown value for a root variable. In the mirror,
 // references to such a variable lead to a local value instead.
 
 const (

@@ -36,7 +36,7 @@ type Mirroring struct {
 	DataDir   string // absolute: the stack's initialised data directory; pass it to the tool as TF_DATA_DIR
 	Reading   scan.Reading
 	Upstreams Upstreams
-	Inputs    map[string]unitrun.UnknownInput // of a Terragrunt unit
+	Inputs    map[string]unitrun.UnknownInput
 }
 
 // Mirror makes a tree of links that looks like the root, in which the stack reads the given outputs

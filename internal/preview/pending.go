@@ -29,7 +29,7 @@ type PendingStack struct {
 // stack's first state.
 func (p Pending) Add(s stack.Stack, planned *plan.Plan, prior api.State) {
 	changed := slices.ContainsFunc(planned.Outputs, func(o plan.Output) bool { return o.Action != plan.NoOp })
-	if (s.State != (stack.State{}) || s.Unit != "") && (changed || prior.Lineage == "") {
+	if changed || prior.Lineage == "" {
 		p[s.Key.String()] = PendingStack{s.State.Address(), planned.OutputsAfter()}
 	}
 }
@@ -60,7 +60,7 @@ func (p Pending) Upstreams() Upstreams {
 	for _, s := range p {
 		out[s.State] = s.Outputs
 	}
-	delete(out, stack.State{}) // of units whose state is not known
+	delete(out, stack.State{}) // of stacks whose state is not known
 	return out
 }
 

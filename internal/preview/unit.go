@@ -15,7 +15,7 @@ func (p Pending) Of(keys []string) Pending {
 	return part
 }
 
-// ByKey returns the outputs by stack key, which for a unit is its directory.
+// ByKey returns the outputs by stack key.
 func (p Pending) ByKey() map[string]map[string]plan.Output {
 	outputs := map[string]map[string]plan.Output{}
 	for key, s := range p {

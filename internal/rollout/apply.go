@@ -104,6 +104,29 @@ func CheckPredecessors(g stack.Graph, r *api.Rollout, k stack.Key) error {
 	return nil
 }
 
+// CheckOrder refuses an apply of part of a rollout that would overtake a stack which only after puts first.
+func CheckOrder(g stack.Graph, r *api.Rollout, keys ...stack.Key) error {
+	left := map[string]bool{}
+	for _, s := range r.Stacks {
+		if Unfinished(s) {
+			left[s.Stack] = true
+		}
+	}
+	keys = slices.DeleteFunc(slices.Clone(keys), func(k stack.Key) bool { return !left[k.String()] })
+
+	earlier, dependencies := g.Ordered().Dependencies(keys...), g.Dependencies(keys...)
+	if r.Kind == api.RolloutDestroy {
+		earlier, dependencies = g.Ordered().Dependents(keys...), g.Dependents(keys...)
+	}
+	for _, k := range earlier {
+		if left[k.String()] && !slices.Contains(dependencies, k) {
+			return problem.New(api.Refused, "an after setting puts %s first, and the rollout has not applied it", k).
+				WithHint("apply it first, or plan again with --skip %s", problem.ShellWord(k.String()))
+		}
+	}
+	return nil
+}
+
 // Destroys reports whether a warrant is for a destroy plan.
 func Destroys(w api.Warrant) bool { return slices.Contains(w.Binding.Flags, "-destroy") }
 

@@ -18,6 +18,7 @@ const (
 	VerbPlan        = "plan"
 	VerbApply       = "apply"
 	VerbApprove     = "approve"
+	VerbSkip        = "skip"
 	VerbUnlock      = "unlock"
 	VerbDestroy     = "destroy"
 	VerbImport      = "import"
@@ -28,7 +29,11 @@ const (
 	VerbHelp        = "help"
 )
 
-const commandMax = 10_000 // bytes
+// Limits in bytes.
+const (
+	commandMax    = 10_000
+	skipReasonMax = 300 // each skipped stack stores it
+)
 
 // A Command is a request from a pull request comment or the API. Only comments have the
 // fields that are not stored.
@@ -41,6 +46,7 @@ type Command struct {
 	By   *run.Actor   `json:"by,omitempty"` // the user of the server who asked for a plan
 
 	Project   Project       `json:"-"`
+	Except    []string      `json:"-"` // of --skip
 	Operation api.Operation `json:"-"`
 	Override  Override      `json:"-"`
 	KeepOpen  bool          `json:"-"` // despite apply.auto_merge
@@ -116,7 +122,7 @@ func parseLine(line, name string) (Command, error) {
 }
 
 func parseVerb(word string) (string, error) {
-	known := []string{"plan", "apply", "approve", "unlock", "destroy", "import", "state", "reset", "override", "force-unlock", "help"}
+	known := []string{"plan", "apply", "approve", "skip", "unlock", "destroy", "import", "state", "reset", "override", "force-unlock", "help"}
 	switch word = strings.ToLower(word); word {
 	case "-h", "-help", "--help":
 		return VerbHelp, nil
@@ -190,6 +196,10 @@ func (c *Command) validate() error {
 		return problem.New(api.Invalid, "-p cannot be combined with -d or -w")
 	case c.Operation.Destroy && !named && len(c.Stacks) == 0:
 		return problem.New(api.Invalid, "a destroy must name its stacks").WithHint("comment: assize destroy STACK")
+	case c.Verb == VerbSkip && (!named && len(c.Stacks) == 0 || strings.TrimSpace(c.Override.Reason) == "" || len(c.Override.Reason) > skipReasonMax):
+		return problem.New(api.Invalid, "a skip needs its stacks, and a reason of at most %d bytes", skipReasonMax).WithHint(`comment: assize skip STACK --reason "TEXT"`)
+	case c.Verb == VerbPlan && len(c.Except) > 0 && len(c.Stacks) == 0:
+		return problem.New(api.Invalid, "every affected stack is planned").WithHint(`to merge without applying one, comment: assize skip STACK --reason "TEXT"`)
 	case c.Verb == VerbOverride && strings.TrimSpace(c.Override.Reason) == "":
 		return problem.New(api.Invalid, "an override needs a reason").WithHint(`comment: assize override STACK --reason "TEXT"`)
 	}

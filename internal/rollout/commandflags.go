@@ -66,7 +66,8 @@ var commandFlags = map[string][]string{
 	"replace":             {VerbPlan},
 	"destroy":             {VerbPlan},
 	"auto-merge-disabled": {VerbApply},
-	"reason":              {VerbOverride}, "justification": {VerbOverride}, "policy": {VerbOverride}, "for": {VerbOverride},
+	"skip":                {VerbPlan, VerbApply, VerbDestroy, VerbUnlock, VerbOverride, VerbSkip},
+	"reason":              {VerbOverride, VerbSkip}, "justification": {VerbOverride}, "policy": {VerbOverride}, "for": {VerbOverride},
 }
 
 // flagAlternatives maps flags of the tools and of Atlantis to their Assize equivalents.
@@ -142,6 +143,8 @@ func (c *Command) setFlag(name, value string) error {
 	}
 	var single *string
 	switch name {
+	case "skip":
+		c.Except = append(c.Except, cleanStackName(value))
 	case "target":
 		c.Operation.Targets = append(c.Operation.Targets, value)
 	case "replace":

@@ -55,7 +55,7 @@ func isStaticError(d api.Diagnostic) bool {
 		return isStaticUnitError(d.Summary, d.Detail)
 	}
 	unknownAttribute := strings.HasPrefix(d.Detail, "This object has no argument, nested block, or exported attribute")
-	return unknownAttribute || slices.Contains([]string{
+	return unknownAttribute || d.Code == diagnostic.InputFailed || slices.Contains([]string{
 		"Backend configuration changed", "Failed to query available provider packages", "Inconsistent dependency lock file", "Unreadable module directory",
 		"Call to unknown function", "Invalid data source", "Invalid reference", "Invalid resource type", "Missing required argument",
 		"No value for required variable", "Reference to undeclared input variable", "Reference to undeclared local value",

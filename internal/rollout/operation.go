@@ -62,6 +62,7 @@ func (r *Remote) operationRefusals(login string, selected []string) []problem.No
 func (r *Remote) OrderDestroys() {
 	type edge struct{ dependent, dependency *Member }
 	var first, second []edge
+	follows := map[string][]string{}
 	for _, m := range r.Members {
 		var kept []string
 		for _, key := range m.After {
@@ -75,7 +76,7 @@ func (r *Remote) OrderDestroys() {
 				kept = append(kept, key)
 			}
 		}
-		m.After = kept
+		m.After, m.Follows, follows[m.Key] = kept, nil, m.Follows
 		m.Reads = slices.DeleteFunc(m.Reads, func(key string) bool { return m.Destroys() || r.Member(key) != nil && r.Member(key).Destroys() })
 	}
 	for _, e := range slices.Concat(first, second) {
@@ -83,6 +84,8 @@ func (r *Remote) OrderDestroys() {
 			e.dependency.After = append(e.dependency.After, e.dependent.Key)
 		}
 	}
+	r.reverseDestroyedOrder(follows)
+
 	waves := map[string]int{}
 	for _, m := range r.Members {
 		slices.Sort(m.After)
@@ -91,12 +94,28 @@ func (r *Remote) OrderDestroys() {
 	slices.SortFunc(r.Members, func(a, b *Member) int { return cmp.Or(cmp.Compare(a.Wave, b.Wave), cmp.Compare(a.Key, b.Key)) })
 }
 
+// reverseDestroyedOrder adds the order of after settings where no dependency opposes it. Between
+// two destroyed stacks it is reversed.
+func (r *Remote) reverseDestroyedOrder(follows map[string][]string) {
+	for _, m := range r.Members {
+		for _, key := range follows[m.Key] {
+			earlier, later := r.Member(key), m
+			if earlier != nil && earlier.Destroys() && later.Destroys() {
+				earlier, later = later, earlier
+			}
+			if earlier != nil && !r.waitsFor(earlier, later.Key, map[string]bool{}) {
+				later.Follows = append(later.Follows, earlier.Key)
+			}
+		}
+	}
+}
+
 func (r *Remote) waitsFor(m *Member, key string, seen map[string]bool) bool {
 	if seen[m.Key] {
 		return false
 	}
 	seen[m.Key] = true
-	return m.Key == key || slices.ContainsFunc(m.After, func(next string) bool { return r.waitsFor(r.Member(next), key, seen) })
+	return m.Key == key || slices.ContainsFunc(m.predecessors(), func(next string) bool { return r.waitsFor(r.Member(next), key, seen) })
 }
 
 func (r *Remote) waveOf(m *Member, known map[string]int) int {
@@ -104,7 +123,7 @@ func (r *Remote) waveOf(m *Member, known map[string]int) int {
 	if ok {
 		return wave
 	}
-	for _, key := range m.After {
+	for _, key := range m.predecessors() {
 		wave = max(wave, r.waveOf(r.Member(key), known)+1)
 	}
 	known[m.Key] = wave

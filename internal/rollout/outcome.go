@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/plan"
 )
 
 // Exit codes of a whole rollout (docs/reference/exit-codes.md).
@@ -99,4 +100,14 @@ func counterFor(c *api.RolloutCounts, s api.StackStatus) *int {
 		return &c.Skipped
 	}
 	return nil
+}
+
+// CountOutputChanges counts the outputs that a plan adds, changes or removes.
+func CountOutputChanges(p *plan.Plan) (n int) {
+	for _, o := range p.Outputs {
+		if o.Action != plan.NoOp {
+			n++
+		}
+	}
+	return n
 }

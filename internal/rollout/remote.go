@@ -107,10 +107,11 @@ type Member struct {
 	// From the commit.
 	Tool     api.Tool       `json:"tool"`
 	State    stack.State    `json:"state"`
-	Upstream []run.Upstream `json:"upstream"`       // affected or not
-	Unit     string         `json:"unit,omitempty"` // see [stack.Stack.Unit]
-	Reads    []string       `json:"reads"`          // keys of the stacks whose state it reads
-	PerMode  []string       `json:"per_mode"`       // variables that may differ between plan and apply
+	Upstream []run.Upstream `json:"upstream"`          // affected or not
+	Unit     string         `json:"unit,omitempty"`    // see [stack.Stack.Unit]
+	Reads    []string       `json:"reads"`             // keys of the stacks whose state it reads
+	Follows  []string       `json:"follows,omitempty"` // keys of the nearest stacks that only after settings put first
+	PerMode  []string       `json:"per_mode"`          // variables that may differ between plan and apply
 
 	SensitiveReads []string `json:"sensitive_reads,omitempty"` // as in [run.Membership]
 	CheckSecrets   []string `json:"check_secrets,omitempty"`   // likewise
@@ -176,6 +177,9 @@ type Member struct {
 	Undecided     bool `json:"undecided,omitempty"`      // its plan failed; it counts as planning until it is failed or deferred
 	WasDeferred   bool `json:"was_deferred,omitempty"`   // Run is its first plan since, which no approval covers
 }
+
+// predecessors returns the keys of the nearest stacks that are applied before it.
+func (m *Member) predecessors() []string { return append(slices.Clip(m.After), m.Follows...) }
 
 // Is reports whether the stack has one of the statuses.
 func (m *Member) Is(statuses ...api.StackStatus) bool { return slices.Contains(statuses, m.Status) }

@@ -77,7 +77,7 @@ func (r *Remote) listFacts(selected []string) []StackFacts {
 // describe fills in the facts that come from the member itself.
 func (m *Member) describe(f *StackFacts, selected bool) {
 	unplannedDestroy := m.DestroysAll() && m.Is(v1.StackPending)
-	f.Applies = selected && !m.Linked && (m.HasPlan() || unplannedDestroy)
+	f.Applies = selected && !m.Linked && !m.IsSkipped() && (m.HasPlan() || unplannedDestroy)
 	f.StateSharers, f.SharesWith, f.Destroys, f.DestroysAll = m.Ties.StateSharers, m.Ties.SharesWith, m.Ties.Destroyed, m.DestroysAll()
 	if f.DestroysAll {
 		f.StateSharers = slices.Concat(f.StateSharers, m.Ties.PossibleSharers)
@@ -93,7 +93,7 @@ func (m *Member) describe(f *StackFacts, selected bool) {
 	}
 
 	leaves := func(object string) bool {
-		return m.Ties.Destroyed[object] != "" || slices.Contains(m.Ties.Forgotten, object)
+		return !m.IsSkipped() && (m.Ties.Destroyed[object] != "" || slices.Contains(m.Ties.Forgotten, object))
 	}
 	f.Keeps = append(slices.DeleteFunc(slices.Clone(f.Keeps), leaves), m.Ties.Imported...)
 }

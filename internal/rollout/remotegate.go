@@ -136,7 +136,7 @@ func (r *Remote) lockRefusals(needed []*Member) (out refusals) {
 // needs, and all others that no other pull request holds.
 func (r *Remote) Lockable(selected []string) []*Member {
 	needed := r.Needed(selected)
-	return slices.DeleteFunc(r.ownMembers(), func(m *Member) bool {
+	return slices.DeleteFunc(r.Needed(nil), func(m *Member) bool {
 		return (m.LockedBy != 0 || m.Unreadable || m.Takeover != "") && !slices.Contains(needed, m)
 	})
 }
@@ -153,19 +153,24 @@ func (r *Remote) StartRefusals(selected []string) []problem.Notice {
 		LayerPlan, fmt.Sprintf("commit %.8s has no plan yet for", r.Commit), "review the plans when they are ready")
 	// An unchanged dependency counts too if an apply before it may change its plan.
 	changing := map[string]bool{}
-	out.addForStacks(keysOf(needed, func(m *Member) bool {
+	first := keysOf(needed, func(m *Member) bool {
 		changing[m.Key] = steps[m.Key] != Skip || slices.ContainsFunc(m.After, func(key string) bool { return changing[key] })
 		return changing[m.Key] && !slices.Contains(selected, m.Key)
-	}), LayerPlan, "dependencies must be applied first", "name them too")
+	})
+	message := "dependencies must be applied first"
+	if slices.ContainsFunc(needed, func(m *Member) bool { return len(m.Follows) > 0 }) {
+		message = "dependencies and the stacks of after settings must be applied first"
+	}
+	out.addForStacks(first, LayerPlan, message, "name them too")
 	return out
 }
 
-// dependenciesOf returns the keys of the stacks that the selected ones depend on, directly or not.
+// dependenciesOf returns the keys of the stacks that the selected ones depend on or follow, directly or not.
 func (r *Remote) dependenciesOf(selected []string) map[string]bool {
 	needed := map[string]bool{}
 	for _, m := range slices.Backward(r.Members) {
 		if needed[m.Key] || slices.Contains(selected, m.Key) {
-			for _, key := range m.After {
+			for _, key := range m.predecessors() {
 				needed[key] = true
 			}
 		}

@@ -28,7 +28,7 @@ func (r *Remote) NextPlans() (ready []*Member) {
 			ready = append(ready, m)
 		}
 		// An apply in progress plans its deferred stacks itself.
-		if m.Is(api.StackDeferred) && before.isDone() && r.Selected == nil {
+		if m.Is(api.StackDeferred) && before.isDone() && r.Selected == nil && !m.IsSkipped() {
 			ready = append(ready, m)
 		}
 		upstream[m.Key] = before.add(m.ownProgress(before))
@@ -82,16 +82,20 @@ func (r *Remote) applySteps() map[string]Step {
 		}
 		latest[m.Key] = max(upstream, m.AppliedAt)
 		steps[m.Key] = stepFacts{plan: m.planKind(), outdated: upstream > m.PlannedAt, replan: r.Rules.Replan && !m.Replanned}.nextStep()
-		if m.Linked {
+		if m.Linked || m.IsSkipped() {
 			steps[m.Key] = Skip
 		}
 	}
 	return steps
 }
 
-// Needed returns the stacks that an apply of the selected ones depends on: those and
-// their dependencies. A nil selection needs all stacks.
+// Needed returns the stacks that an apply of the selected ones depends on: those and their
+// predecessors, unless they are skipped. A nil selection needs all stacks.
 func (r *Remote) Needed(selected []string) []*Member {
+	return slices.DeleteFunc(r.withPredecessors(selected), (*Member).IsSkipped)
+}
+
+func (r *Remote) withPredecessors(selected []string) []*Member {
 	if selected == nil {
 		return r.ownMembers()
 	}
@@ -109,7 +113,7 @@ func applySchedule(members []*Member) Schedule {
 	for _, m := range members {
 		k := stack.Key{Path: m.Key}
 		s.Waves = append(s.Waves, []stack.Key{k})
-		for _, key := range m.After {
+		for _, key := range m.predecessors() {
 			dependents[stack.Key{Path: key}] = append(dependents[stack.Key{Path: key}], k)
 		}
 	}
@@ -122,10 +126,13 @@ func (r *Remote) dueStacks(steps map[string]Step) (due []*Member, running int) {
 	if r.Selected == nil {
 		return nil, 0
 	}
-	needed := r.Needed(r.Selected)
+	needed := r.withPredecessors(r.Selected) // a skipped stack still passes the order on
 	queue, byKey := NewQueue(applySchedule(needed)), map[string]*Member{}
 	for _, m := range needed {
 		byKey[m.Key] = m
+		if m.IsSkipped() {
+			continue
+		}
 		if m.isRunning() {
 			running++
 		} else if m.hasFailed() {
@@ -134,6 +141,8 @@ func (r *Remote) dueStacks(steps map[string]Step) (due []*Member, running int) {
 	}
 	for action, ok := queue.Next(); ok && !action.Skip && !r.Stale; action, ok = queue.Next() {
 		switch m := byKey[action.Stack.Path]; {
+		case m.IsSkipped():
+			queue.Finish(action.Stack, api.StackUnchanged)
 		case !m.Status.Good(): // its dependents wait
 		case steps[m.Key] != Skip && slices.Contains(r.Selected, m.Key):
 			due = append(due, m)
@@ -178,9 +187,9 @@ func (r *Remote) Settle() {
 	case r.Retired():
 	case r.Selected != nil || len(r.Keys(api.StackApplying)) > 0:
 		r.Status = v1.RolloutApplying
-	case len(r.Keys(v1.StackPending, v1.StackPlanning)) > 0:
+	case len(r.activeKeys(v1.StackPending, v1.StackPlanning)) > 0:
 		r.Status = v1.RolloutPlanning
-	case r.Error != "" || r.breaksPolicies() || slices.ContainsFunc(r.Members, (*Member).hasFailed):
+	case r.Error != "" || r.breaksPolicies() || slices.ContainsFunc(r.Members, func(m *Member) bool { return m.hasFailed() && !m.IsSkipped() }):
 		r.Status = v1.RolloutFailed
 	case r.Applies > 0 && len(r.Unapplied()) == 0:
 		r.Status = v1.RolloutApplied
@@ -190,12 +199,15 @@ func (r *Remote) Settle() {
 	r.Cost = r.totalCost()
 	r.Blockers = r.listWaits()
 	if r.Appliable() && !r.Stale && !r.Busy() {
-		r.Blockers = slices.Concat(r.StackRefusals(), r.ReaderRefusals(r.OwnKeys(), nil), r.operationBlockers())
-		if len(r.Unapplied()) > 0 || r.Repair || r.proposesPolicies() {
+		r.Blockers = slices.Concat(r.StackRefusals(), r.ReaderRefusals(r.ApplicableKeys(), nil), r.operationBlockers(), r.skipBlockers())
+		if len(r.Unapplied())+len(r.SkippedKeys()) > 0 || r.Repair || r.proposesPolicies() {
 			r.Blockers = slices.Concat(r.Reviews, r.Blockers)
 		}
 	}
 	r.Verdict, r.NextStep = r.decideVerdict()
+	if skipped := r.SkippedKeys(); len(skipped) > 0 {
+		r.Verdict += "; " + countStacks(skipped) + " skipped"
+	}
 }
 
 // sharesState reports whether a running or starting stack has the same state as m. Such

@@ -70,7 +70,7 @@ func (r *Remote) Finished() []string {
 	unapplied, finished := r.Unapplied(), map[string]bool{}
 	return r.matchingKeys(func(m *Member) bool {
 		waits := slices.ContainsFunc(m.After, func(key string) bool { return !finished[key] })
-		finished[m.Key] = m.Is(api.StackApplied, api.StackUnchanged) && !waits && !slices.Contains(unapplied, m.Key)
+		finished[m.Key] = m.Is(api.StackApplied, api.StackUnchanged) && !m.IsSkipped() && !waits && !slices.Contains(unapplied, m.Key)
 		return finished[m.Key]
 	})
 }

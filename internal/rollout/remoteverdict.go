@@ -97,14 +97,14 @@ func (r *Remote) failureVerdict() (verdict, next string) {
 		retry = "Open a pull request with a fix, or " + plan + " to try again."
 	}
 
-	switch denied := r.Keys(api.StackRefused); {
+	switch denied := r.activeKeys(api.StackRefused); {
 	case r.Error != "" && r.Kind == v1.RolloutPush:
 		return "Not planned", retry
 	case len(r.Diagnostics) > 0:
 		return "Not planned", "Push a fix for the errors below."
 	case r.Error != "":
 		return "Not planned", "Resolve the blockers below."
-	case len(r.Keys(v1.StackUncertain)) > 0:
+	case len(r.activeKeys(v1.StackUncertain)) > 0:
 		return "An apply was interrupted", "Run `assize run recover` for it, then " + plan + "."
 	case len(denied) > 0 && len(denied) == len(r.matchingKeys(func(m *Member) bool { return m.Is(api.StackRefused) && m.OnlyChecks })):
 		return "Checks deny " + countStacks(denied), retry + r.linkedOverrideAdvice() + r.namedApplyAdvice()
@@ -115,13 +115,13 @@ func (r *Remote) failureVerdict() (verdict, next string) {
 	case r.failedAfterApplying():
 		return "Applied " + countStacks(r.Keys(api.StackApplied, api.StackFailed)) + ", but a later step failed", "Follow the hint in the error. Then " + plan + " to continue."
 	}
-	return countStacks(r.Keys(api.StackFailed)) + " failed", retry + r.staleLockAdvice() + r.namedApplyAdvice()
+	return countStacks(r.activeKeys(api.StackFailed)) + " failed", retry + r.staleLockAdvice() + r.namedApplyAdvice()
 }
 
 // failedAfterApplying reports whether stacks have failed, but only after a complete apply, as in a post-apply hook.
 func (r *Remote) failedAfterApplying() bool {
 	applied := r.matchingKeys(func(m *Member) bool { return m.Is(api.StackFailed) && m.Apply != nil && m.Apply.Complete })
-	return len(applied) > 0 && len(applied) == len(r.Keys(api.StackFailed))
+	return len(applied) > 0 && len(applied) == len(r.activeKeys(api.StackFailed))
 }
 
 // onlyChecksBlock reports whether every mandatory result that did not pass is that of a check.
@@ -148,7 +148,7 @@ func (r *Remote) namedApplyAdvice() string {
 	}
 	steps, blocked := r.applySteps(), map[string]bool{}
 	for _, m := range r.Members {
-		blocked[m.Key] = m.hasFailed() || slices.ContainsFunc(m.After, func(key string) bool { return blocked[key] })
+		blocked[m.Key] = m.hasFailed() && !m.IsSkipped() || slices.ContainsFunc(m.predecessors(), func(key string) bool { return blocked[key] })
 		if !blocked[m.Key] && steps[m.Key] != Skip {
 			return " Stacks that do not depend on a failed one can be applied by name: `assize apply STACK`."
 		}
@@ -158,7 +158,7 @@ func (r *Remote) namedApplyAdvice() string {
 
 // deferralAdvice explains that more than one apply is needed.
 func (r *Remote) deferralAdvice() string {
-	deferred := r.Keys(api.StackDeferred)
+	deferred := r.activeKeys(api.StackDeferred)
 	if len(deferred) == 0 {
 		return ""
 	}
@@ -189,7 +189,7 @@ func (r *Remote) applyVerdict() (verdict, next string) {
 		next = "Resolve the blockers below, then " + apply
 	}
 
-	switch stopped := r.matchingKeys(func(m *Member) bool { return m.Difference != "" && m.Is(api.StackPlanned) }); {
+	switch stopped := r.matchingKeys(func(m *Member) bool { return m.Difference != "" && m.Is(api.StackPlanned) && !m.IsSkipped() }); {
 	case len(stopped) > 0 && r.Member(stopped[0]).WasDeferred:
 		return "Stopped: a deferred stack needs a review", "Review its plan, then " + apply
 	case len(stopped) > 0:
@@ -226,6 +226,8 @@ func (r *Remote) finishedVerdict() (verdict, next string) {
 		return "Repairs the default branch", r.mergeAdvice()
 	case len(r.Members) == 0:
 		return "No stacks to plan", ""
+	case len(r.SkippedKeys()) > 0:
+		return "Nothing to apply", r.mergeAdvice()
 	}
 	return cmp.Or(r.linkedVerdict(), "No changes"), r.mergeAdvice()
 }

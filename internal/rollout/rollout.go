@@ -37,6 +37,8 @@ type Schedule struct {
 func NewSchedule(g stack.Graph, kind api.RolloutKind, keys []stack.Key) Schedule {
 	if kind == api.RolloutDrift {
 		g = g.IgnoringCycles()
+	} else if kind != api.RolloutPlan { // a plan waits only for its dependencies
+		g = g.Ordered()
 	}
 	s := Schedule{Waves: stack.Waves(g, keys), Blocks: func(k stack.Key) []stack.Key { return g.Dependents(k) }, Cyclic: g.Blocked(keys...)}
 	if len(s.Cyclic) > 0 { // they fail in a wave of their own

@@ -5,6 +5,8 @@ import (
 	"encoding/json"
 	"fmt"
 	"io/fs"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -13,11 +15,16 @@ import (
 	"github.com/hashicorp/hcl/v2/hclwrite"
 	"github.com/zclconf/go-cty/cty"
 
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/repo/scan"
 )
 
 // stateBlocks are the blocks inside a terraform block that say where the state is.
 var stateBlocks = []string{"backend", "cloud", "state_store"}
+
+var stateSchema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{
+	{Type: "backend", LabelNames: []string{"type"}}, {Type: "cloud"}, {Type: "state_store", LabelNames: []string{"type"}},
+}}
 
 // UseCloud returns the new content of the files to change so that the module in dir keeps
 // its state in a cloud workspace, on the host that TF_CLOUD_HOSTNAME names. It edits
@@ -56,9 +63,6 @@ func HasEmptyLocalBackend(dir fs.FS, tool string) bool {
 	if err != nil {
 		return false
 	}
-	schema := &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{
-		{Type: "backend", LabelNames: []string{"type"}}, {Type: "cloud"}, {Type: "state_store", LabelNames: []string{"type"}},
-	}}
 	var blocks []*hcl.Block
 	for _, name := range scan.ConfigurationFiles(entries, tool) {
 		data, err := fs.ReadFile(dir, name)
@@ -70,7 +74,7 @@ func HasEmptyLocalBackend(dir fs.FS, tool string) bool {
 			return false
 		}
 		for _, terraform := range findBlocks(body, &hcl.BodySchema{Blocks: fileSchema.Blocks[:1]}) {
-			blocks = append(blocks, findBlocks(terraform.Body, schema)...)
+			blocks = append(blocks, findBlocks(terraform.Body, stateSchema)...)
 		}
 	}
 	if len(blocks) != 1 || blocks[0].Type != "backend" || blocks[0].Labels[0] != "local" {
@@ -78,6 +82,39 @@ func HasEmptyLocalBackend(dir fs.FS, tool string) bool {
 	}
 	arguments, diags := blocks[0].Body.JustAttributes()
 	return len(arguments) == 0 && !diags.HasErrors()
+}
+
+// StateConfiguration returns a file with nothing but the block that says where the module in dir keeps
+// its state. The file is nil if the block could mean another state in another directory.
+func StateConfiguration(dir, tool string) (name string, content []byte, declared bool) {
+	entries, _ := os.ReadDir(dir)
+	for _, file := range scan.ConfigurationFiles(entries, tool) { // overrides come last
+		data, _ := readFile(filepath.Join(dir, file)) // the tool reports an unreadable one
+		body, _ := scan.Parse(data, file)
+		for _, terraform := range findBlocks(body, &hcl.BodySchema{Blocks: fileSchema.Blocks[:1]}) {
+			for _, block := range findBlocks(terraform.Body, stateSchema) {
+				name, content = isolateStateBlock(block, data)
+			}
+		}
+	}
+
+	if referenceInBackend().Match(content) {
+		content = nil
+	}
+	return name, content, name != ""
+}
+
+var referenceInBackend = lazy.Regexp(`[\s({=,\[](var|local|path)\.`)
+
+func isolateStateBlock(block *hcl.Block, source []byte) (name string, content []byte) {
+	text := hcl.RangeBetween(block.DefRange, bodyEnd(block.Body)).SliceBytes(source)
+	if _, native := block.Body.(*hclsyntax.Body); native {
+		return "main.tf", fmt.Appendf(nil, "terraform {\n%s\n}\n", text)
+	}
+	for _, key := range slices.Concat(block.Labels, []string{block.Type, "terraform"}) {
+		text = fmt.Appendf(nil, "{%q: %s}", key, text)
+	}
+	return "main.tf.json", text
 }
 
 // removeStateBlocks leaves a file with invalid syntax as it is, for the tool to report.

@@ -30,3 +30,23 @@ func SensitiveOutputs(dir string) (names []string) {
 	}
 	return names
 }
+
+// DeclaredOutputs returns the names of the outputs of the module in dir, or nil if its files do not tell.
+func DeclaredOutputs(dir string) (names []string) {
+	entries, _ := os.ReadDir(dir)
+	for _, name := range scan.ConfigurationFiles(entries, "tofu") {
+		data, err := readFile(filepath.Join(dir, name))
+		body, diags := scan.Parse(data, name)
+		if err != nil || diags.HasErrors() {
+			return nil
+		}
+
+		if names == nil {
+			names = []string{}
+		}
+		for _, block := range findBlocks(body, outputSchema) {
+			names = append(names, block.Labels[0])
+		}
+	}
+	return names
+}

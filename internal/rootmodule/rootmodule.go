@@ -40,7 +40,7 @@ type Module struct {
 type Variable struct {
 	Name, Description string
 
-	Required, Sensitive, Ephemeral, Const bool
+	Required, Sensitive, Ephemeral, Const, Typed bool
 
 	fallback cty.Value // the default, or null
 	parsed   bool      // -var and TF_VAR_ values are expressions, not strings
@@ -121,6 +121,7 @@ func parseVariable(name string, attrs hcl.Attributes) Variable {
 		v.Description = strings.TrimSpace(text.AsString())
 	}
 	if kind := attrs["type"]; kind != nil {
+		v.Typed = true
 		v.parsed = !slices.Contains([]string{"string", "number", "bool"}, hcl.ExprAsKeyword(kind.Expr))
 	}
 	return v

@@ -66,6 +66,7 @@ type UnmergedApply struct {
 type Upstream struct {
 	ID   string `json:"id"`
 	Name string `json:"name"`
+	Key  string `json:"key,omitempty"`
 	Path string `json:"path,omitempty"` // of its state file, with the local backend
 }
 

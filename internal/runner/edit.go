@@ -94,6 +94,9 @@ func (s *Stack) Forget(addresses ...string) Edit {
 func (s *Stack) Import(address, id string) Edit {
 	return func(ctx context.Context) error {
 		return s.importIntoUnit(ctx, func() error {
+			if err := s.ReadInputs(ctx, nil, nil); err != nil {
+				return err
+			}
 			if err := s.collectVariables(); err != nil {
 				return err
 			}

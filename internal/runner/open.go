@@ -101,7 +101,7 @@ func (s *Stack) environFor(mode settings.Mode) []string {
 	if s.unit != nil {
 		env = append(env, s.unit.env...)
 	}
-	return append(env, s.restoredVars...)
+	return slices.Concat(env, s.inputs.environ(), s.restoredVars)
 }
 
 // asPlanned returns the tool with the environment of the plan's mode. An apply compares those values,
@@ -157,8 +157,9 @@ func (s *Stack) settingsDigest(salt string) (string, error) {
 		Path, Instance, Workspace string
 		BackendConfig, VarFiles   []string
 		Env                       map[string]settings.PerMode
-		Scope                     []string `json:",omitempty"`
-	}{e.Path, e.Instance, e.Workspace, e.BackendConfig, e.VarFiles, e.Env, tofu.Options(e.ToolOptions).Of(tofu.Scope)})
+		Scope                     []string      `json:",omitempty"`
+		Inputs                    []stack.Input `json:",omitempty"`
+	}{e.Path, e.Instance, e.Workspace, e.BackendConfig, e.VarFiles, e.Env, tofu.Options(e.ToolOptions).Of(tofu.Scope), e.Inputs})
 	if err != nil {
 		return "", problem.New(api.Internal, "cannot encode the settings: %w", err)
 	}

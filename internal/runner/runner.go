@@ -53,7 +53,9 @@ type Stack struct {
 	appliedStateRead bool     // redactors has the state after the apply
 	appliedSecrets   []string // of that state and the plan, for a hook's output
 
-	Remote RemoteUnit
+	Remote    RemoteUnit
+	Upstreams Upstreams
+	inputs    inputValues
 
 	unit      *unit                    // nil unless the stack is a Terragrunt unit
 	specified string                   // its directory, if that holds a specification; the tool then runs elsewhere
@@ -98,7 +100,7 @@ type Options struct {
 	// closed. Such a plan is conditional: it previews the plan after another stack's apply, and is
 	// never applied itself.
 	Overlay func(into string) (*Overlay, error)
-	// Upstream has, for the preview of a unit, the planned outputs by stack key.
+	// Upstream has, for a preview, the planned outputs by stack key.
 	Upstream map[string]map[string]plan.Output
 }
 
@@ -249,9 +251,13 @@ func (s *Stack) configurePlan(ctx context.Context, o Options) (flags plan.Flags,
 	if err := s.refuseErrored(); err != nil {
 		return flags, err
 	}
-	switch {
-	case o.Verified != nil:
+	if o.Verified != nil {
 		return s.repeatedFlags(o.Flags)
+	}
+	if err := s.ReadInputs(ctx, o.Upstream, nil); err != nil {
+		return flags, err
+	}
+	switch {
 	case o.Deferred != nil:
 		if flags, err = s.repeatedFlags(o.Flags); err == nil {
 			err = s.resumeVariables(o.Deferred)

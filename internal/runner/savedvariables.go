@@ -252,10 +252,11 @@ func (s *Stack) Defer(given plan.Flags) (d api.DeferredPlan, err error) {
 	values := s.Module().Resolve(s.Session.Tool.Variables(), s.Session.Variables)
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		_, configured := s.settings.Env[rootmodule.EnvPrefix+name]
+		_, isInput := s.inputs.texts[name]
 		switch source := values[name].Source; {
 		case source == api.FromArgument:
 			d.Vars = append(d.Vars, name)
-		case source == api.FromEnvironment && !configured:
+		case source == api.FromEnvironment && !configured && !isInput:
 			d.EnvVars = append(d.EnvVars, name)
 		}
 	}

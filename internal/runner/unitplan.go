@@ -118,6 +118,9 @@ func (s *Stack) InitUnit(ctx context.Context) error {
 // errors block says, and refused if a mock would take effect.
 func (s *Stack) RunPlan(ctx context.Context, session *tofu.Session, file string, args []string) (changes bool, err error) {
 	defer func() { err = s.explainProtected(err, args) }()
+	if err := s.checkInputs(); err != nil {
+		return false, err
+	}
 	if s.unit == nil {
 		return session.Plan(ctx, file, args)
 	}
@@ -223,10 +226,10 @@ func (s *Stack) UnitWarnings() (warnings []UnitWarning) {
 // nullInputsFile is where Terragrunt writes the inputs that are null.
 const nullInputsFile = ".terragrunt-null-vars.auto.tfvars.json"
 
-// UnknownInputs returns the variables of a previewed unit whose values depend on unknown outputs.
+// UnknownInputs returns the variables of a previewed stack whose values depend on unknown outputs.
 func (s *Stack) UnknownInputs() map[string]unitrun.UnknownInput {
 	if s.unit == nil || s.unit.forecast == nil {
-		return nil
+		return s.inputs.unknown
 	}
 	m, env := s.Module(), s.Session.Tool.Variables()
 	values, inputs := m.Resolve(env, s.Session.Variables), map[string]unitrun.UnknownInput{}

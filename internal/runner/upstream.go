@@ -30,14 +30,14 @@ import (
 // refers to. Outputs that are unknown in a preview are left out.
 func (s *Stack) hashOutputs(reads []plan.StateRead, salt string) (map[string]string, error) {
 	if len(reads) == 0 {
-		return s.unitOutputs(salt), nil
+		return s.passedOutputs(salt), nil
 	}
 	sources, err := s.Sources()
 	if err != nil {
 		return nil, err
 	}
 	index, digests := usage.New(sources), map[string]string{}
-	maps.Copy(digests, s.unitOutputs(salt))
+	maps.Copy(digests, s.passedOutputs(salt))
 	for _, r := range reads {
 		used := usedOutputs(index, r)
 		for name, value := range r.Outputs {
@@ -65,7 +65,7 @@ func (s *Stack) VerifyUpstream(ctx context.Context, v *Saved, p *plan.Plan) (map
 	reads, err := plan.StateReads(p.Raw)
 	reads = slices.DeleteFunc(reads, func(r plan.StateRead) bool { return r.Outputs == nil })
 	if err != nil || len(reads) == 0 {
-		return s.unitOutputs(planned.Salt), err
+		return s.passedOutputs(planned.Salt), err
 	}
 	s.reportStep("reading upstream outputs")
 	var digests map[string]string
@@ -196,9 +196,7 @@ func planReads(ctx context.Context, session tofu.Session, v *Saved, args []strin
 func (s *Stack) ObservedStates(p *Planned) (o stack.Observed) {
 	dir, _ := filepath.Rel(s.root, s.Session.Dir) // both are absolute
 	dir = filepath.ToSlash(dir)
-	if kind, config, err := s.recordedBackend(); err == nil {
-		o.State = s.fromRoot(scan.StateOf(kind, config, p.Binding.Workspace, dir, s.Session.Tool.Getenv))
-	}
+	o.State = s.initialisedState()
 	o.Incomplete = len(p.Binding.Flags) > 0
 	for _, r := range p.reads {
 		if state := scan.StateOf(r.Backend, r.Config, r.Workspace, dir, s.Session.Tool.Getenv).Address(); state != (stack.State{}) && r.Backend != "" {

@@ -18,11 +18,28 @@ func (s *Stack) PrepareCommand(ctx context.Context, c tofu.CommandLine, initiali
 	if err := s.PrePlan(ctx, ""); err != nil { // the hook may supply credentials or the backend
 		return err
 	}
+	if err := s.readCommandInputs(ctx, c); err != nil {
+		return err
+	}
 	if err := s.enterForCommand(ctx, c, initialise && c.NeedsInit()); err != nil {
 		return err
 	}
 	if named, own := c.ToolName(), s.Session.Tool.Name; named != "" && named != own {
 		return problem.New(api.Invalid, "%s uses %s, not %s", s.keyString(), own, named).WithHint("leave out the program's name, as in: -- %s", c.Subcommand)
+	}
+	return nil
+}
+
+// readCommandInputs reads the inputs for the commands that evaluate variables. Tests and scripts
+// may have values of their own, so they run without.
+func (s *Stack) readCommandInputs(ctx context.Context, c tofu.CommandLine) error {
+	switch c.Subcommand {
+	case "console", "import", "plan":
+		return s.ReadInputs(ctx, nil, nil)
+	case "test", "":
+		if err := s.ReadInputs(ctx, nil, nil); err != nil {
+			s.Session.Print([]byte("assize: warning: the command runs without inputs: " + err.Error() + "\n"))
+		}
 	}
 	return nil
 }

@@ -174,6 +174,9 @@ func (s *Stack) hashVariables(b api.Binding) (digest string, bound map[string]ap
 	bound, digests := map[string]api.BoundVariable{}, map[string]string{}
 	env := s.asPlanned(b).Variables()
 	for name, value := range m.Resolve(env, s.Session.Variables) {
+		if _, isInput := s.inputs.texts[name]; isInput && value.Source == api.FromEnvironment {
+			continue // bound as an upstream output
+		}
 		v := api.BoundVariable{Source: value.Source, File: s.relativePath(value.File)}
 		key := rootmodule.EnvPrefix + name
 		v.Hook = value.Source == api.FromEnvironment && slices.Contains(s.hookEnv, key+"="+env[key])

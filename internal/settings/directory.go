@@ -23,10 +23,12 @@ type Layer struct {
 	PlanOutput     Text
 	AllowedTeams   []Text
 	Requirements   Requirements
-	Aliases        []Text // not at the root
-	DependsOn      []Text // not at the root
-	IgnoreInferred []Text // not at the root
-	SharesWith     []Text // not at the root
+	Aliases        []Text           // not at the root
+	DependsOn      []Text           // not at the root
+	IgnoreInferred []Text           // not at the root
+	SharesWith     []Text           // not at the root
+	After          []Text           // not at the root
+	Inputs         map[string]Input // not at the root
 }
 
 // A Directory is a directory's parsed .assize.yaml.
@@ -47,7 +49,7 @@ type Override struct {
 func layerKeys(more ...string) []string {
 	return append([]string{
 		"environment", "workspace", "backend_config", "var_files", "env", "plan_output", "plan", "apply", "depends_on", "ignore_inferred", "watch", "tool_options",
-		"aliases", "shares_with",
+		"aliases", "shares_with", "after", "inputs",
 	}, more...)
 }
 
@@ -112,6 +114,8 @@ func (r *reader) readLayer() Layer {
 		DependsOn:      r.readTexts("depends_on", wrongKey),
 		IgnoreInferred: r.readTexts("ignore_inferred", wrongKey),
 		SharesWith:     r.readTexts("shares_with", wrongKey),
+		After:          r.readTexts("after", wrongSelection),
+		Inputs:         r.readInputs(),
 	}
 	apply := r.childReader("apply", layerApplyKeys()...)
 	layer.AllowedTeams, layer.Requirements = apply.readTexts("allowed_teams", nil), r.readRequirements(apply)

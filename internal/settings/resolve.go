@@ -51,6 +51,7 @@ func Resolve(root *Root, dir string, d *Directory, instance, varFile string) (Ef
 		r.e.Aliases = append(r.e.Aliases, r.renderList("aliases", layer.Aliases, wrongAlias)...)
 		r.e.SharesWith = append(r.e.SharesWith, r.renderList("shares_with", layer.SharesWith, wrongKey)...)
 	}
+	r.resolveReferences()
 	r.resolveWatch()
 	r.toolOptions()
 	r.resolveEnv()

@@ -8,6 +8,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/settings/template"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 // A Mode is the operation that the tool runs for.
@@ -36,7 +37,9 @@ type Effective struct {
 	DependsOn      []string
 	IgnoreInferred []string
 	SharesWith     []string // keys or directories
-	PlanOutput     string   // full or summary
+	After          []stack.Reference
+	Inputs         []stack.Input // by variable
+	PlanOutput     string        // full or summary
 	AllowedTeams   []string
 	Requirements   Requirements
 	Terragrunt     UnitSettings

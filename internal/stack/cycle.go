@@ -31,7 +31,7 @@ func (g Graph) Blocked(selected ...Key) map[Key]error {
 // IgnoringCycles returns the graph for work that needs no order, such as a drift
 // check: the stacks of a cycle share a wave and block nothing.
 func (g Graph) IgnoringCycles() Graph {
-	g.cycles = nil
+	g.cycles, g.ordered = nil, nil
 	return g
 }
 
@@ -50,6 +50,7 @@ func (g Graph) CycleWarnings() []string {
 
 // blockedNodes returns the cycle that blocks each node, given the selected nodes.
 func (g Graph) blockedNodes(in []bool) map[int]string {
+	g = g.Ordered()
 	if len(g.cycles) == 0 {
 		return nil
 	}
@@ -97,10 +98,16 @@ func (b *builder) arrangeComponents() {
 		if len(path) == 1 {
 			effect = "makes a stack depend on itself"
 		}
+		position, hint := "", cycleHint
+		for j, from := range path {
+			if at := b.positions[[2]int{from, path[(j+1)%len(path)]}]; at != "" {
+				position, hint = at, "remove one link, such as that at "+at
+			}
+		}
 		for _, member := range path {
 			if b.cycles[member] == "" {
-				b.cycles[member] = cycle
-				b.addWarning(dependencyCycle, member, "%s %s; %s", cycle, effect, cycleHint)
+				b.cycles[member], b.cycleAt[member] = cycle, position
+				b.addWarning(dependencyCycle, member, "%s %s; %s", cycle, effect, hint)
 			}
 		}
 	}

@@ -39,22 +39,15 @@ func (b *builder) addDeclaredEdges(i int) {
 	}
 }
 
-// resolveKey finds the stack in this repository that k names in from's dependencies. A bare directory
-// means its instance with from's instance name, or the stack with exactly that key, or its only
-// stack.
+// resolveKey finds the stack in this repository that k names in from's dependencies.
 func (g Graph) resolveKey(from, k Key) (int, bool) {
 	in := g.byPath[k.Path]
-	called := func(instance string) int {
-		return slices.IndexFunc(in, func(i int) bool { return g.stacks[i].Key.Instance == instance })
+	instances := make([]string, len(in))
+	for j, i := range in {
+		instances[j] = g.stacks[i].Key.Instance
 	}
-	at := called(k.Instance)
-	if k.Instance == "" {
-		if same := called(from.Instance); same >= 0 {
-			at = same
-		} else if at < 0 && len(in) == 1 {
-			at = 0
-		}
-	}
+
+	at := PickInstance(from, k, instances)
 	if k.Repo != "" || at < 0 {
 		return none, false
 	}

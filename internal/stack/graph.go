@@ -32,6 +32,11 @@ type Graph struct {
 	components [][]int        // strongly connected, each after all that it depends on
 	cycles     map[int]string // node: a cycle that it is on
 
+	ordered  *Graph         // nil without an after setting
+	follows  map[int][]int  // node: the stacks of its after setting
+	cycleAt  map[int]string // node: the position of a reference on its cycle
+	dangling map[Key][]Reference
+
 	loose     []looseRead
 	unordered map[int][]int // node: probable readers whose edge would close a cycle
 	possible  map[int][]int // node: readers that a change affects although they have no edge
@@ -58,11 +63,13 @@ func Build(s Scanned) (Graph, error) {
 	b.shareStates()
 	for i := range b.stacks {
 		b.addDeclaredEdges(i)
+		b.addReferences(i)
 		b.addReadEdges(i)
 	}
 	b.addProbable()
 	b.connectEdges()
 	b.arrangeComponents()
+	b.buildOrder()
 	b.describeGraph()
 	return b.Graph, nil
 }
@@ -204,13 +211,17 @@ type builder struct {
 	inferred []int           // node: the last stack that was found to read its state, or none
 	edges    []api.Edge
 	excluded map[string]string // as in [Scanned]
+
+	positions map[[2]int]string // edge: the reference that makes it
+	matches   map[string][]int  // pattern: its stacks
 }
 
 // none is the index that means no stack.
 const none = -1
 
 func newBuilder(s Scanned) (*builder, error) {
-	b := &builder{listed: map[State][]int{}, excluded: s.Excluded}
+	b := &builder{listed: map[State][]int{}, excluded: s.Excluded, positions: map[[2]int]string{}, matches: map[string][]int{}}
+	b.follows, b.cycleAt, b.dangling = map[int][]int{}, map[int]string{}, map[Key][]Reference{}
 	b.warnings, b.cycles, b.unordered = slices.Clone(s.Notes), map[int]string{}, map[int][]int{}
 	b.states = map[State][]int{}
 	b.possible, b.users, b.initialised = map[int][]int{}, map[State][]int{}, map[State][]int{}

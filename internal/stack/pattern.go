@@ -59,3 +59,15 @@ func Selects(pattern, key string) bool {
 	ok, _ := KeyMatches(pattern, key)
 	return ok
 }
+
+// ExactPattern returns a pattern that matches one key.
+func ExactPattern(key string) string {
+	var pattern strings.Builder
+	for _, r := range key {
+		if strings.ContainsRune(`\*?[]{},`, r) {
+			pattern.WriteByte('\\')
+		}
+		pattern.WriteRune(r)
+	}
+	return "{" + pattern.String() + "}"
+}

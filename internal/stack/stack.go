@@ -23,6 +23,9 @@ type Stack struct {
 	Reads     []State // through terraform_remote_state or tfe_outputs
 	Position  string  // file:line of the declaration that makes it a stack
 
+	OutputInputs []Input // by variable
+	After        []Reference
+
 	MayDependOn   []string // directories of stacks, one of which it depends on; they affect it and give no order
 	StatePatterns []State  // wildcard patterns for its other possible states
 	PartialReads  []PartialRead

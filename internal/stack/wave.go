@@ -39,6 +39,7 @@ func AllWaves(g Graph) [][]string {
 // counting only included stacks. A path through an excluded stack still orders the others, since
 // its resources link them. The stacks of a cycle count as one.
 func (g Graph) waveNumbers(in []bool) []int {
+	g = g.Ordered()
 	wave := make([]int, len(g.keys))
 	after := make([]int, len(g.keys)) // the first wave for the node's dependents
 	for _, component := range g.components {

@@ -3,6 +3,7 @@ package tofu
 import (
 	"context"
 	"errors"
+	"io"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -53,6 +54,24 @@ func (s *Session) InitForOutputs(ctx context.Context, flags []string) error {
 		_ = os.Remove(filepath.Join(s.DataDir(), "plugin_path")) // left by -plugin-dir
 	}
 	return s.init(ctx, true, flags...)
+}
+
+// InitBackend records the backend in a new data directory, and downloads nothing. The tool may fail
+// after that, for want of modules and providers. output is set only with an error.
+func (s *Session) InitBackend(ctx context.Context, flags []string) (output []byte, err error) {
+	at := *s
+	at.Withheld = []string{"-backend-config", "-upgrade", "-lockfile", "-plugin-dir", "-get"}
+	args, err := at.commandArguments(ctx, "init", append([]string{"-input=false", "-get=false", "-lockfile=readonly", "-plugin-dir=" + s.DataDir()}, flags...)...)
+	if err != nil {
+		return nil, err
+	}
+
+	var printed buffer
+	_, err = s.executeCall(ctx, call{args: args, out: io.Discard, err: &printed, quick: true})
+	if ctx.Err() == nil && pathExists(filepath.Join(s.DataDir(), "terraform.tfstate")) {
+		return nil, nil
+	}
+	return printed.held.Bytes(), err
 }
 
 func lacksOnlyProviders(output string) bool {

@@ -76,6 +76,11 @@ func (u *Unit) forecastOutput(dir, name string, planned plan.Output) Output {
 	return output
 }
 
+// WithPlaceholders returns the value of a planned output, with a placeholder for each unknown part.
+func WithPlaceholders(planned plan.Output) any {
+	return fillUnknown(planned.After, planned.AfterUnknown, planned.Before)
+}
+
 // fillUnknown replaces the unknown parts of a value with those of a sample.
 func fillUnknown(value, unknown, sample any) any {
 	switch marks := unknown.(type) {

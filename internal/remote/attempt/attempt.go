@@ -131,6 +131,8 @@ type Repository struct {
 	// LocalStates names the server stack for each local state file that the stack reads,
 	// by its path in the commit.
 	LocalStates map[string]string `json:"local_states,omitempty"`
+	// LocalStacks names the same server stacks by key.
+	LocalStacks map[string]string `json:"local_stacks,omitempty"`
 	// SensitiveReads names the outputs that the stack's dependencies declare sensitive.
 	SensitiveReads []string `json:"sensitive_reads,omitempty"`
 	// FormerInputs names the inputs of a unit that earlier commits gave a sensitive output.

@@ -48,6 +48,9 @@ func (j *job) prepareApply(ctx context.Context, document []byte) (*runner.Saved,
 	if err := j.configureHost(); err != nil {
 		return nil, err
 	}
+	if err := j.verifyInputs(ctx); err != nil {
+		return nil, err
+	}
 	if err := j.configureApply(document); err != nil {
 		return nil, err
 	}

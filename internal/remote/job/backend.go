@@ -64,11 +64,7 @@ func (j *job) fetchState(file, stack string) (state fileBuffer, err error) {
 	if !filepath.IsLocal(file) {
 		return nil, errors.New("a local state file is outside the repository; use a relative path or another backend")
 	}
-	err = j.server.doWithRetry(request{route: "GET /state/", name: j.Organisation + "/" + stack, token: j.server.toolToken, receive: func(r io.Reader) error {
-		state = nil
-		_, err := io.Copy(&state, r)
-		return err
-	}})
+	state, err = j.downloadState(stack)
 	if err == nil {
 		err = j.tree.MkdirAll(path.Dir(file), 0o755)
 	}
@@ -79,6 +75,15 @@ func (j *job) fetchState(file, stack string) (state fileBuffer, err error) {
 		return nil, fmt.Errorf("cannot fetch the state of stack %s: %w", stack, err)
 	}
 	return state, nil
+}
+
+func (j *job) downloadState(stack string) (state fileBuffer, err error) {
+	err = j.server.doWithRetry(request{route: "GET /state/", name: j.Organisation + "/" + stack, token: j.server.toolToken, receive: func(r io.Reader) error {
+		state = nil
+		_, err := io.Copy(&state, r)
+		return err
+	}})
+	return state, err
 }
 
 // storeLocalState saves the file that an apply wrote, or else quarantines it.

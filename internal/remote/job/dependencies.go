@@ -21,7 +21,7 @@ const (
 )
 
 func (j *job) removeRecords() {
-	for _, name := range []string{providersFile, stateFile, planKeyFile, unitFile, sensitiveFile, sourceFile} {
+	for _, name := range []string{providersFile, stateFile, planKeyFile, unitFile, sensitiveFile, sourceFile, inputsFile} {
 		_ = j.module.Remove(name) // most runs lack some
 	}
 }
@@ -57,7 +57,7 @@ func (j *job) saveDependencies() error {
 	if _, err := j.module.Lstat(lockFile); err == nil { // may link out of the directory
 		names = append(names, lockFile)
 	}
-	for _, top := range []string{backendFile, dataDir + "/environment", stateFile, planKeyFile, unitFile, sensitiveFile, sourceFile, modulesDir} {
+	for _, top := range []string{backendFile, dataDir + "/environment", stateFile, planKeyFile, unitFile, sensitiveFile, sourceFile, inputsFile, modulesDir} {
 		err := fs.WalkDir(j.module.FS(), top, func(name string, entry fs.DirEntry, err error) error {
 			if err != nil {
 				return err
@@ -111,7 +111,7 @@ func (j *job) restorePlan(keep func(name string) bool) (providers []provider, er
 	if err := j.readJSON(providersFile, &providers); err != nil {
 		return nil, err
 	}
-	for name, value := range map[string]any{stateFile: &j.plannedState, planKeyFile: &j.planKey, sensitiveFile: &j.unit.sensitive} {
+	for name, value := range map[string]any{stateFile: &j.plannedState, planKeyFile: &j.planKey, sensitiveFile: &j.unit.sensitive, inputsFile: &j.plannedInputs} {
 		if err := j.readJSON(name, value); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, err
 		}

@@ -15,6 +15,7 @@ import (
 	"time"
 	"unicode"
 
+	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/secret"
@@ -71,7 +72,8 @@ type job struct {
 	local    localState
 	unit     unitRecord // in the apply of a Terragrunt unit
 
-	plannedState string // the digest of an own backend's state when the plan was made
+	plannedState  string      // the digest of an own backend's state when the plan was made
+	plannedInputs api.Binding // of inputsFile
 
 	redacted []string // secrets besides the run's inputs
 

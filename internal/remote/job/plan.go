@@ -46,6 +46,9 @@ func (j *job) planPhase(ctx context.Context) error {
 	if err := j.addStateEdits(); err != nil {
 		return err
 	}
+	if err := j.readInputs(ctx); err != nil {
+		return err
+	}
 	if err := j.configurePlan(ctx); err != nil {
 		return err
 	}

@@ -77,7 +77,7 @@ func (j *job) planPreview(ctx context.Context, pending preview.Pending, flags []
 	var diagnostics fileBuffer
 	session.Dir, session.Err = dir, &diagnostics
 	changes, err = j.stack.RunPlan(ctx, &session, j.planFile(), flags)
-	if !j.stack.IsUnit() {
+	if !j.stack.IsUnit() && len(j.settings.Inputs) == 0 {
 		pending = pending.ReadBy(reading)
 	}
 	if reason := pending.DeferralReason(tofu.Errors(string(diagnostics))); err != nil && reason != "" {

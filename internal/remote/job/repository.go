@@ -7,7 +7,6 @@ import (
 	"path/filepath"
 
 	"github.com/assize-iac/assize/internal/repo"
-	"github.com/assize-iac/assize/internal/repo/terragrunt"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/settings"
@@ -25,7 +24,8 @@ func (j *job) openRepository() error {
 		return err
 	}
 	config, err := repo.Settings(j.tree.Name())
-	if err == nil && config.Settings.Terragrunt.Enabled.Value && terragrunt.IsUnit(j.tree.FS(), key.Path) {
+	withUnits := err == nil && usesUnits(config, key)
+	if withUnits {
 		if err = j.nameTree(); err == nil {
 			config, err = repo.Settings(j.tree.Name())
 		}
@@ -60,8 +60,11 @@ func (j *job) openRepository() error {
 	j.stack.SetFormerInputs(j.Repository.FormerInputs)
 	j.keepPublicRoots()
 	j.addSecrets(opened.Secrets())
-	if err := j.offerTerragrunt(); err != nil {
-		return err
+	j.offerUpstreams(config, key)
+	if withUnits {
+		if err := j.offerTerragrunt(); err != nil {
+			return err
+		}
 	}
 	return j.tree.MkdirAll(j.dir, 0o700)
 }

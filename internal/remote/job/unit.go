@@ -48,9 +48,6 @@ type unitRecord struct {
 
 // offerTerragrunt tells a unit where the executor's Terragrunt and the mirror are.
 func (j *job) offerTerragrunt() error {
-	if !j.stack.IsUnit() {
-		return nil
-	}
 	j.stack.Remote = runner.RemoteUnit{Reserved: attempt.IsReservedEnv}
 	if err := j.offerGit(); err != nil {
 		return err

@@ -162,6 +162,9 @@ func treeHash(e settings.Effective, tool string, files []file) string {
 	slices.Sort(lines)
 	h := sha256.New()
 	fmt.Fprintf(h, "assize tree 1\n%q %q %q %q %q\n", tool, e.ToolVersion, e.Workspace, e.BackendConfig, e.VarFiles)
+	for _, in := range e.Inputs {
+		fmt.Fprintf(h, "input %q %q %q %t\n", in.Variable, in.Stack, in.Output, in.Optional)
+	}
 	for _, line := range slices.Compact(lines) {
 		io.WriteString(h, line+"\n")
 	}

@@ -57,7 +57,7 @@ func (s *scanner) buildUnit(u *unit) stackBuild {
 	st := stack.Stack{
 		Key: stack.Key{Path: u.Dir}, Unit: u.Config, Position: quotePath(u.Config) + ":1",
 		Environment: e.Environment, Tool: tool, ToolVersion: e.ToolVersion,
-		DependsOn: slices.Clone(e.DependsOn), Ignore: e.IgnoreInferred,
+		DependsOn: slices.Clone(e.DependsOn), Ignore: e.IgnoreInferred, OutputInputs: e.Inputs, After: e.After,
 	}
 	home := s.read[reading{u.overlayDir(), s.Tool}]
 	if home == nil {

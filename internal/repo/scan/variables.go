@@ -15,6 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/repo/scan/partial"
 	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 // A variable is a variable's declaration. Few are ever needed, so their blocks are not decoded in
@@ -65,6 +66,7 @@ type assignment struct {
 	getenv   func(name string) string // for the addresses of states
 	read     func() []varFile         // in the order in which the tool merges them
 	inputs   cty.Value                // of a Terragrunt unit, which rank below all other values; null otherwise
+	outputs  []stack.Input
 	server   map[string]Input
 	warnings []string
 
@@ -76,7 +78,7 @@ type assignment struct {
 // assignVariables returns the variable values of the stack in d. Var files are read only when a value is
 // needed.
 func (s *scanner) assignVariables(d *directory, e settings.Effective) *assignment {
-	a := &assignment{env: e.Env, getenv: s.targetFacts(e).Getenv, inputs: cty.NullVal(cty.DynamicPseudoType)}
+	a := &assignment{env: e.Env, outputs: e.Inputs, getenv: s.targetFacts(e).Getenv, inputs: cty.NullVal(cty.DynamicPseudoType)}
 	a.read = sync.OnceValue(func() (files []varFile) {
 		add := func(name string) {
 			f := s.varFile(path.Join(d.path, name))
@@ -182,6 +184,9 @@ func takesText(attrs map[string]hcl.Expression) bool {
 
 // rootValue returns the last assignment of a root variable, or its default.
 func (a *assignment) rootValue(name string, attrs map[string]hcl.Expression) cty.Value {
+	if slices.ContainsFunc(a.outputs, func(in stack.Input) bool { return in.Variable == name }) {
+		return cty.DynamicVal
+	}
 	served, isServed := a.server[name]
 	if served.HCL {
 		return parseValue(served.Text)

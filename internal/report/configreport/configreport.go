@@ -48,6 +48,7 @@ func List(root *settings.Root, policySets []settings.PolicySet, e settings.Effec
 	l.listEnv()
 	l.addList("aliases", e.Aliases)
 	l.addList("depends_on", e.DependsOn)
+	l.listReferences()
 	l.addList("ignore_inferred", e.IgnoreInferred)
 	l.addList("shares_with", e.SharesWith)
 	l.addValue("plan_output", e.PlanOutput)
@@ -66,6 +67,19 @@ type lister struct {
 	e       settings.Effective
 	secrets []string
 	out     []api.Setting
+}
+
+func (l *lister) listReferences() {
+	for _, ref := range l.e.After {
+		l.addSetting("after", ref.Stack, ref.Position)
+	}
+	for _, in := range l.e.Inputs {
+		text := "output " + in.Output + " of " + in.Stack
+		if in.Optional {
+			text += ", optional"
+		}
+		l.addSetting("inputs", in.Variable+" from "+text, in.Position)
+	}
 }
 
 func (l *lister) listRoot(root *settings.Root) {

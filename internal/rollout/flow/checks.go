@@ -80,6 +80,8 @@ func (st *State) stackChecks() (checks []forge.Check) {
 		case r.Error != "":
 		case m == nil:
 			c.State, c.Title = forge.Success, "No longer affected"
+		case m.IsSkipped():
+			c.State, c.Title = forge.Success, "Skipped"
 		case m.Is(v1.StackPending, v1.StackPlanning):
 			c.State, c.Title = forge.Pending, "Planning"
 		case m.Status.Good() || m.Is(api.StackApplying):

@@ -15,6 +15,7 @@ import (
 // A CommandEffect is what a command asks of the driver. At most one field is set.
 type CommandEffect struct {
 	Apply       *Command // for [State.DecideApply], once the gate has its facts
+	Skip        *Command // for [State.DecideSkip]
 	Unlock      *Unlock
 	Override    []*rollout.Member // whose runs go to [State.SelectOverrides]
 	ForceUnlock *rollout.Member   // whose live run goes to [State.DecideForceUnlock]
@@ -28,7 +29,7 @@ func (st *State) RunCommand(c Command) (e CommandEffect) {
 	switch r := st.Rollout; {
 	case c.Verb == rollout.VerbHelp:
 		st.queueReply(helpText(c.Err))
-	case !st.resolveProject(&c):
+	case !st.resolveProject(&c), !st.resolveExclusions(&c):
 	case c.Verb == rollout.VerbApply:
 		e.Apply = &c
 	case r != nil && r.Status == v1.RolloutApplying && len(r.Blockers) > 0:
@@ -43,6 +44,8 @@ func (st *State) RunCommand(c Command) (e CommandEffect) {
 		e.Unlock.applied, _ = chooseKeys(st.appliedStacks(), c.Stacks)
 	case len(c.Stacks) > requestedMax:
 		st.refuseCommand(c, "name at most 100 stacks, or use a glob.")
+	case c.Verb == rollout.VerbSkip:
+		e.Skip = &c
 	case c.Verb == rollout.VerbOverride:
 		e.Override = st.overrideCommand(c)
 	case c.Verb == rollout.VerbForceUnlock:

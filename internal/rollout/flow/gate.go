@@ -47,7 +47,7 @@ func (st *State) CheckGate(facts ReviewFacts, users People) (*Apply, error) {
 // IsMergeApplyDue reports whether the merge's apply has its plans, and waits for no lock.
 func (st *State) IsMergeApplyDue() bool {
 	r := st.Rollout
-	return st.MergeApply && !r.Busy() && !r.Stale && !slices.ContainsFunc(r.Members, func(m *rollout.Member) bool { return m.LockedBy != 0 })
+	return st.MergeApply && !r.Busy() && !r.Stale && !slices.ContainsFunc(r.Needed(nil), func(m *rollout.Member) bool { return m.LockedBy != 0 })
 }
 
 // haltApply stops the apply in progress if there is a reason.
@@ -64,13 +64,15 @@ func (st *State) DecideApply(c Command, users People) (*Apply, error) {
 		return nil, nil
 	}
 	r, pr := st.Rollout, st.PullRequest
-	selected, unknown := chooseKeys(r.OwnKeys(), c.Stacks)
+	selected, unknown := chooseKeys(r.ApplicableKeys(), c.Stacks)
 	switch {
 	case r.Rules.OnMerge && !pr.Merged:
 		st.queueReply("**Apply refused:** this repository applies on merge (`apply.mode: on_merge`).")
 		return nil, nil
+	case st.refuseSkippedApply(unknown):
+		return nil, nil
 	case len(unknown) > 0:
-		st.queueReply("**Apply refused:** no planned stack matches " + report.StackList(unknown) + ".")
+		st.queueReply("**Apply refused:** no planned stack matches " + report.StackList(unknown) + suggestKey(unknown[0], r.OwnKeys()) + ".")
 		return nil, nil
 	case !r.Busy() && len(r.StackRefusals()) == 0 && len(r.Unapplied()) == 0:
 		st.queueReply("There is nothing to apply.")
@@ -110,7 +112,7 @@ func (st *State) decideMergeApply(users People) (*Apply, error) {
 	}
 
 	var refusals []problem.Notice
-	if st.Approved == "" || st.review.ExceedsShown || slices.ContainsFunc(r.Members, func(m *rollout.Member) bool { return m.SinceApproval != "" }) {
+	if st.Approved == "" || st.review.ExceedsShown || slices.ContainsFunc(r.Needed(nil), func(m *rollout.Member) bool { return m.SinceApproval != "" }) {
 		refusals = []problem.Notice{{What: rollout.LayerPlan, Message: "these plans differ from those before the merge", Hint: "review them, then comment `assize apply`"}}
 	}
 	if st.Shown == "" && len(refusals) > 0 {
@@ -120,7 +122,7 @@ func (st *State) decideMergeApply(users People) (*Apply, error) {
 		refusals = append(refusals, restoredRefusal())
 	}
 
-	a := &Apply{Selected: r.OwnKeys(), requester: st.PullRequest.MergedBy, ofMerge: true}
+	a := &Apply{Selected: r.ApplicableKeys(), requester: st.PullRequest.MergedBy, ofMerge: true}
 	if refusals = st.applyRefusals(users, a.requester, a.Selected, refusals); users.Err() != nil {
 		return nil, users.Err()
 	}

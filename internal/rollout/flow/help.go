@@ -4,7 +4,7 @@ import "strings"
 
 // In these texts, ' stands for a backtick.
 const (
-	shortUsage = "Commands: 'plan', 'apply', 'approve', 'unlock', 'destroy', 'import', 'state rm', 'reset', 'override' and 'force-unlock'. " +
+	shortUsage = "Commands: 'plan', 'apply', 'approve', 'skip', 'unlock', 'destroy', 'import', 'state rm', 'reset', 'override' and 'force-unlock'. " +
 		"Comment 'assize help' for details."
 
 	fullUsage = `Commands:
@@ -14,17 +14,18 @@ const (
 | 'assize plan [STACK...]' | Plans again, and adds the named stacks |
 | 'assize apply [STACK...]' | Applies all plans, or the named ones |
 | 'assize approve' | Approves the plans after the merge, with 'apply.mode: on_merge' |
+| 'assize skip STACK... --reason "TEXT"' | Leaves stacks unapplied; they stay pending after the merge |
 | 'assize unlock [STACK...]' | Releases the locks of this pull request |
 | 'assize plan STACK -target=ADDRESS' | Plans only part of a stack |
 | 'assize plan STACK -replace=ADDRESS' | Plans to replace a resource |
 | 'assize destroy STACK...' | Plans to destroy stacks, also deleted ones |
 | 'assize import STACK ADDRESS ID' | Plans an import |
 | 'assize state rm STACK ADDRESS...' | Plans to remove resources from the state without destroying them |
-| 'assize reset [STACK...]' | Withdraws named stacks and operations |
+| 'assize reset [STACK...]' | Withdraws named stacks, operations and skips |
 | 'assize override [STACK...] --reason "TEXT"' | Waives soft-mandatory policy failures |
 | 'assize force-unlock STACK LOCK_ID' | Releases a stale lock of the state backend |
 
-'STACK' is a key, a directory or a glob. '-d DIR', '-w WORKSPACE' and '-p PROJECT' select one stack, as in Atlantis.
+'STACK' is a key, a directory or a glob, and '--skip STACK' leaves stacks out of one command. '-d DIR', '-w WORKSPACE' and '-p PROJECT' select one stack, as in Atlantis.
 A command is the first line of a new comment.`
 )
 

@@ -23,6 +23,7 @@ func (st *State) AdoptRollout(r *rollout.Remote, id, url string) {
 	st.ForceUnlocks, st.Starter, st.TakeoverAllowed = nil, nil, false
 	if st.Kind == v1.RolloutPullRequest {
 		r.Head = st.PullRequest.Head
+		r.SetSkips(st.Skips)
 		st.describePullRequest()
 	}
 }

@@ -22,7 +22,7 @@ func (st *State) ForwardCommands(commands []Command) (forwarded []rollout.Comman
 			st.queueReply(st.describeClosed())
 			continue
 		}
-		if st.resolveProject(&c) {
+		if st.resolveProject(&c) && st.resolveExclusions(&c) {
 			c.Push = &rollout.PushRequest{PullRequest: st.PullRequest.Number, Login: c.login, Written: c.written}
 			forwarded = append(forwarded, c.Command)
 		}

@@ -240,13 +240,16 @@ func mergeStateEdits(o, add api.Operation) api.Operation {
 
 // resetCommand withdraws the operations and names that match.
 func (st *State) resetCommand(c Command) {
-	if st.declineEdits(c.Stacks) {
+	unskipped := st.withdrawSkips(c.Stacks)
+	if !unskipped && st.declineEdits(c.Stacks) {
 		return
 	}
 	keys, _ := chooseKeys(st.operationKeys(), c.Stacks)
 	names, _ := chooseKeys(slices.Clone(st.Requested), c.Stacks)
 	if len(names)+len(keys) == 0 {
-		st.queueReply("There is nothing to withdraw. The named stacks are: " + report.StackList(st.Requested) + ".")
+		if !unskipped {
+			st.queueReply("There is nothing to withdraw. The named stacks are: " + report.StackList(st.Requested) + ".")
+		}
 		return
 	}
 	for _, key := range keys {

@@ -137,7 +137,7 @@ func (st *State) BeginClose() (undestroyed []string) {
 	if r == nil || r.Retired() || !st.PullRequest.Merged {
 		return nil
 	}
-	return slices.DeleteFunc(r.Unapplied(), func(key string) bool {
+	return slices.DeleteFunc(append(r.Unapplied(), r.SkippedKeys()...), func(key string) bool {
 		m := r.Member(key)
 		return !m.Destroys() || m.Operation.BaseCommit == ""
 	})

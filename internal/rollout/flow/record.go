@@ -3,6 +3,7 @@ package flow
 import (
 	"time"
 
+	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/run"
 )
@@ -55,6 +56,7 @@ type requestRecord struct {
 	Starter     *run.Actor `json:"starter,omitempty"`      // the user who asked for the next rollout
 
 	Operations    map[string]pendingOperation `json:"operations,omitempty"`     // by stack key
+	Skips         map[string]v1.StackSkip     `json:"skips,omitempty"`          // by stack key
 	ForceUnlocks  map[string]string           `json:"force_unlocks,omitempty"`  // lock IDs for the next rollout, by stack key
 	DeclinedEdits map[string]string           `json:"declined_edits,omitempty"` // digests of the [unappliedEdits] to plan without, by stack key
 }

@@ -104,6 +104,9 @@ func (r *selector) findAffected(ctx context.Context) error {
 	}
 	a.Blocked = slices.DeleteFunc(a.Blocked, func(s api.BlockedStack) bool { return r.Claims.coversStack(s.Key, stack.State{}) }) // nothing orders them
 	if len(a.Blocked) > 0 && !r.Repair {
+		if err := r.head.Graph.CheckDeclaredCycles(r.head.Keys()); err != nil {
+			return err
+		}
 		return problem.New(api.Invalid, "%s: %s", a.Blocked[0].Key, a.Blocked[0].Reason).
 			WithHint("break the cycle with depends_on or ignore_inferred in .assize.yaml")
 	}
@@ -135,6 +138,11 @@ func (r *selector) selectStacks() ([]stack.Key, error) {
 	keys = slices.DeleteFunc(keys, func(k stack.Key) bool {
 		return r.via[k.String()] == nil || slices.Contains(r.Skip, k.String())
 	})
+	if !r.Drift && !r.OfDeleted {
+		if err := r.head.CheckReferences(keys); err != nil {
+			return nil, err
+		}
+	}
 	cycles := r.head.Graph.Blocked(keys...)
 	if i := slices.IndexFunc(keys, func(k stack.Key) bool { return cycles[k] != nil }); i >= 0 {
 		return nil, cycles[keys[i]]
@@ -216,11 +224,11 @@ func (r *selector) addMembers(keys []stack.Key) {
 				return !slices.ContainsFunc(r.via[m.Key], func(v api.Via) bool { return v.Reason == reason })
 			})
 			m.SharesState = readsOtherState(g, k) || readsOtherState(r.former.Graph, k)
-			upstreamUnits := unitDependencies(g, s)
+			passed := passedUpstreams(g, s)
 			for key, state := range states {
 				reads := state != stack.State{} && slices.Contains(s.Reads, state)
 				depends := slices.ContainsFunc(edges[m.Key], func(e api.Edge) bool { return e.To == key })
-				if upstreamUnits[key] {
+				if passed[key] {
 					reads, depends = true, true
 				}
 				if key != m.Key && (reads || depends) {
@@ -233,15 +241,32 @@ func (r *selector) addMembers(keys []stack.Key) {
 			r.out.Members = append(r.out.Members, m)
 		}
 	}
+	r.addOrder(edges)
 }
 
-// unitDependencies returns the units whose outputs Terragrunt may read for a stack. It can
-// evaluate an upstream in order to read it, so indirect ones count.
-func unitDependencies(g stack.Graph, s stack.Stack) map[string]bool {
-	if s.Unit == "" {
-		return nil
+// addOrder gives each member the stacks that only after settings put before it. It extends edges.
+func (r *selector) addOrder(edges map[string][]api.Edge) {
+	for _, k := range r.head.Keys() {
+		for _, earlier := range r.head.Graph.Follows(k) {
+			edges[k.String()] = append(edges[k.String()], api.Edge{To: earlier})
+		}
 	}
+	for _, m := range r.out.Members {
+		m.Follows = slices.DeleteFunc(r.nearestDependencies(edges, m.Key), func(key string) bool { return slices.Contains(m.After, key) })
+	}
+}
+
+// passedUpstreams returns the stacks whose outputs may become the variables of a stack. Terragrunt can
+// evaluate an upstream in order to read it, so indirect ones count for a unit.
+func passedUpstreams(g stack.Graph, s stack.Stack) map[string]bool {
 	keys := map[string]bool{}
+	for _, key := range g.InputSources(s.Key) {
+		keys[key] = true
+	}
+	if s.Unit == "" {
+		return keys
+	}
+
 	for _, k := range g.Dependencies(s.Key) {
 		other, _ := g.Stack(k)
 		keys[k.String()] = other.Unit != ""

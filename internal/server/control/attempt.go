@@ -59,13 +59,7 @@ func (c *Control) OpenSession(ctx context.Context, bootstrap identity.Token, s a
 	m.ToolChoice, m.ProviderHost, m.HostUse = r.ToolChoice, c.runs.ProviderHost, r.HostUse
 	maps.DeleteFunc(m.Files, func(f run.File, _ string) bool { return !slices.Contains(inputs, f) })
 	if r.OfRepositoryStack() {
-		m.Repository = &attempt.Repository{Key: r.Rollout.Key, Mode: r.Rollout.Mode, Branch: r.Rollout.Branch, LocalStates: map[string]string{}}
-		m.Repository.SensitiveReads, m.Repository.FormerInputs = r.Rollout.SensitiveReads, r.Rollout.FormerInputs
-		for _, u := range r.Rollout.Upstream {
-			if u.Path != "" {
-				m.Repository.LocalStates[u.Path] = u.Name
-			}
-		}
+		m.Repository = describeMembership(r.Rollout)
 	}
 	if m.Repository != nil && (a.Phase == run.PhasePlan || a.Phase == run.PhaseApply) {
 		if err := c.describeModuleAccess(ctx, r, m.Repository); err != nil {
@@ -272,4 +266,18 @@ func Describe(err error) string {
 // RunAttempts returns a run's attempts, oldest first.
 func (c *Control) RunAttempts(ctx context.Context, who identity.Principal, id string) ([]v1.Attempt, error) {
 	return Read(ctx, c, who, (*postgres.View).RunAttempts, id)
+}
+
+func describeMembership(m *run.Membership) *attempt.Repository {
+	r := &attempt.Repository{Key: m.Key, Mode: m.Mode, Branch: m.Branch, SensitiveReads: m.SensitiveReads, FormerInputs: m.FormerInputs,
+		LocalStates: map[string]string{}, LocalStacks: map[string]string{}}
+	for _, u := range m.Upstream {
+		if u.Path != "" {
+			r.LocalStacks[u.Key] = u.Name
+		}
+		if u.Path != "" && u.Path != m.StateFile { // a new instance must not start from another one's state
+			r.LocalStates[u.Path] = u.Name
+		}
+	}
+	return r
 }

@@ -50,6 +50,8 @@ func (p *pass) runCommands(ctx context.Context, commands []flow.Command) (applie
 		switch e := p.RunCommand(c); {
 		case e.Apply != nil:
 			applies = append(applies, *e.Apply)
+		case e.Skip != nil:
+			err = p.DecideSkip(*e.Skip, p.newPeople(ctx))
 		case e.Unlock != nil:
 			if err = p.unlockStacks(ctx, e.Unlock.Keys); err == nil {
 				p.ConfirmUnlock(e.Unlock)

@@ -49,7 +49,7 @@ func (p *pass) exceedsShownPlans(ctx context.Context) (bool, error) {
 		return true, err
 	}
 	for _, m := range p.Rollout.Members {
-		if !m.HasPlan() || m.Linked {
+		if !m.HasPlan() || m.Linked || m.IsSkipped() {
 			continue
 		}
 		if within, err := p.isPlanWithin(ctx, cmp.Or(shown.Member(m.Key), &rollout.Member{}).Run, m.Run); !within {

@@ -42,6 +42,7 @@ func (p *pass) observePlan(ctx context.Context, m *rollout.Member, x *postgres.R
 		return err
 	}
 	m.Summary, m.Plan, m.Difference = &x.Warrant.Summary, "", ""
+	m.OutputChanges = rollout.CountOutputChanges(planned.Plan)
 	if err := p.storeReview(ctx, m, planned, verdicts); err != nil {
 		return err
 	}
@@ -51,7 +52,7 @@ func (p *pass) observePlan(ctx context.Context, m *rollout.Member, x *postgres.R
 		if x.OwnBackend() && slices.ContainsFunc(planned.Changes, func(c plan.Change) bool { return c.Before != nil }) {
 			prior.Lineage = "external"
 		}
-		pending.Add(stack.Stack{State: m.State, Unit: m.Unit}, planned.Plan, prior)
+		pending.Add(stack.Stack{State: m.State}, planned.Plan, prior)
 		m.NewOutputs, m.Ties.AltersOutputs = len(pending) > 0, rollout.AltersOutputs(planned.Plan)
 	}
 

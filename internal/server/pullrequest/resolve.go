@@ -82,7 +82,7 @@ func (p *pass) linkStacks(ctx context.Context, r *rollout.Remote, found commits.
 		}
 		m.Stack, m.StackName = linked.Stack, linked.StackName
 		for _, up := range found.Upstream[m.Key] {
-			u := run.Upstream{ID: stacks[up.Key].Stack, Name: stacks[up.Key].StackName}
+			u := run.Upstream{ID: stacks[up.Key].Stack, Name: stacks[up.Key].StackName, Key: up.Key}
 			if up.State.Type == "local" && u.ID != "" {
 				u.Path = up.State.ID
 			}

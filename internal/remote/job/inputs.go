@@ -1,0 +1,94 @@
+package job
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/diagnostic"
+	"github.com/assize-iac/assize/internal/gate"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/remote/attempt"
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// inputsFile is the entry of the dependency bundle that binds the stack's inputs.
+const inputsFile = dataDir + "/assize-inputs.json"
+
+// offerUpstreams gives the stack access to those that its inputs name.
+func (j *job) offerUpstreams(config repo.Config, key stack.Key) {
+	j.stack.Upstreams.StoredOutputs = j.fetchOutputs
+	j.stack.Upstreams.Settings = func(in stack.Input) (settings.Effective, error) {
+		source, err := config.InputSource(key, in)
+		maps.DeleteFunc(source.Env, func(name string, _ settings.PerMode) bool { return attempt.IsReservedEnv(name) })
+		return source, err
+	}
+}
+
+// fetchOutputs returns the outputs in a local state that the server stores. Otherwise, and if the
+// state is encrypted, the tool has to read them.
+func (j *job) fetchOutputs(key string) ([]byte, error) {
+	name := j.Repository.LocalStacks[key]
+	if name == "" {
+		return nil, nil
+	}
+	data, err := j.downloadState(name)
+	if err != nil || len(data) == 0 {
+		return nil, err
+	}
+
+	var state struct{ Outputs json.RawMessage }
+	if json.Unmarshal(data, &state) != nil || state.Outputs == nil {
+		return nil, j.fetchUpstreamStates()
+	}
+	return state.Outputs, nil
+}
+
+// readInputs sets the inputs of a plan, and records them for its apply.
+func (j *job) readInputs(ctx context.Context) error {
+	if len(j.settings.Inputs) == 0 {
+		return nil
+	}
+	pending, err := j.pendingOutputs()
+	if err != nil {
+		return err
+	}
+	if err := j.stack.ReadInputs(ctx, pending.ByKey(), nil); err != nil {
+		return cmp.Or(ctx.Err(), j.reportInputError(err))
+	}
+
+	salt := rand.Text()
+	return j.writeJSON(inputsFile, api.Binding{Salt: salt, Outputs: j.stack.InputDigests(salt)})
+}
+
+// reportInputError adds a diagnostic, which keeps the rollout from deferring the stack.
+func (j *job) reportInputError(err error) error {
+	j.result.Report.Diagnostics = append(j.result.Report.Diagnostics,
+		api.Diagnostic{Code: diagnostic.InputFailed, Severity: api.SeverityError, Step: diagnostic.StepPlan, Summary: j.secrets.Text(err.Error()), Detail: problem.Hint(err)})
+	return errors.New("cannot set the stack's inputs")
+}
+
+// verifyInputs refuses a plan whose inputs have other values now.
+func (j *job) verifyInputs(ctx context.Context) error {
+	if err := j.stack.ReadInputs(ctx, nil, nil); err != nil {
+		return err
+	}
+	return run.Refuse(gate.CompareOutputs(j.plannedInputs.Outputs, j.stack.InputDigests(j.plannedInputs.Salt)))
+}
+
+// usesUnits reports whether Terragrunt runs a stack, or one that its inputs name.
+func usesUnits(config repo.Config, key stack.Key) bool {
+	e, _ := config.Declared(key) // opening the stack reports the error
+	return config.IsUnit(key.Path) || slices.ContainsFunc(e.Inputs, func(in stack.Input) bool {
+		source, _ := stack.ParseKey(in.Stack)
+		return config.IsUnit(source.Path)
+	})
+}

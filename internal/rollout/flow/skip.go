@@ -1,0 +1,122 @@
+package flow
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/strict"
+)
+
+// DecideSkip answers a skip command. Its author must be allowed to apply every stack that it holds back.
+// Outdated plans are no reason to refuse it, or a merge could apply the stack meanwhile.
+func (st *State) DecideSkip(c Command, users People) error {
+	r := cmp.Or(st.Rollout, &rollout.Remote{})
+	keys, unknown := chooseKeys(r.OwnKeys(), c.Stacks)
+	if len(unknown) > 0 {
+		st.refuseCommand(c, "no planned stack matches "+report.StackList(unknown)+suggestKey(unknown[0], r.OwnKeys())+".")
+		return nil
+	}
+	keys = slices.DeleteFunc(keys, func(key string) bool { return r.Member(key).Is(api.StackApplied) })
+	if len(keys) == 0 {
+		st.refuseCommand(c, "those stacks are already applied.")
+		return nil
+	}
+
+	held := r.WithDependents(keys)
+	refusals := append(r.RequesterRefusals(users, c.login, held), r.SkipRefusals(held, "finish that first, or move it to another pull request")...)
+	if users.Err() != nil {
+		return users.Err()
+	}
+	if len(refusals) > 0 {
+		st.refuseCommand(c, "nothing is skipped.\n\n"+report.GateRefusals(problem.Refusals(refusals)))
+		return nil
+	}
+
+	if st.Skips == nil {
+		st.Skips = map[string]v1.StackSkip{}
+	}
+	for _, key := range keys {
+		st.Skips[key] = v1.StackSkip{By: c.login, Reason: c.Override.Reason}
+	}
+	r.SetSkips(st.Skips)
+	r.Settle()
+	st.auditOf(c).Stacks = held
+	st.queueReply("**Skipped** " + report.StackList(held) + ". After the merge, the changes stay pending on the base branch. To withdraw this, comment " +
+		report.Code("assize reset "+strings.Join(c.Stacks, " ")) + ".")
+	return nil
+}
+
+// withdrawSkips reports whether any skip matched.
+func (st *State) withdrawSkips(patterns []string) bool {
+	keys, _ := chooseKeys(slices.Sorted(maps.Keys(st.Skips)), patterns)
+	for _, key := range keys {
+		delete(st.Skips, key)
+	}
+	if len(keys) == 0 {
+		return false
+	}
+
+	st.MergeApply = st.MergeApply && !st.PullRequest.Merged // the merge did not ask for these stacks
+	st.requestReplan()
+	st.queueReply("No longer skipping " + report.StackList(keys) + ". Planning again.")
+	return true
+}
+
+// refuseSkippedApply rejects an apply command with a name that selects only skipped stacks.
+func (st *State) refuseSkippedApply(unknown []string) bool {
+	named, _ := chooseKeys(st.Rollout.SkippedKeys(), unknown)
+	if len(unknown) == 0 || len(named) == 0 {
+		return false
+	}
+	cause := cmp.Or(st.Rollout.Member(named[0]).Skip.Via, named[0])
+	st.queueReply("**Apply refused:** this pull request skips " + report.StackList(named) + ". To withdraw that, comment " + report.Code("assize reset "+cause) + ".")
+	return true
+}
+
+// resolveExclusions replaces a command's --skip with the stacks that remain, or refuses the command.
+func (st *State) resolveExclusions(c *Command) bool {
+	if len(c.Except) == 0 {
+		return true
+	}
+	candidates := cmp.Or(st.Rollout, &rollout.Remote{}).ApplicableKeys()
+	if c.Verb == rollout.VerbPlan || c.Verb == rollout.VerbDestroy {
+		candidates = st.KnownKeys()
+	} else if c.Verb == rollout.VerbUnlock {
+		candidates = st.HeldStacks()
+	} else if st.HasEnded() && st.Rollout != nil {
+		candidates = st.Rollout.Unfinished()
+	}
+
+	keys, unknown := chooseKeys(candidates, c.Stacks)
+	left, misspelt := chooseKeys(st.KnownKeys(), c.Except)
+	if unknown = append(unknown, misspelt...); len(unknown) > 0 {
+		st.refuseCommand(*c, "no stack matches "+report.StackList(unknown)+suggestKey(unknown[0], st.KnownKeys())+".")
+		return false
+	}
+	if keys = slices.DeleteFunc(keys, func(key string) bool { return slices.Contains(left, key) }); len(keys) == 0 {
+		st.refuseCommand(*c, "the selection leaves no stack.")
+		return false
+	}
+
+	st.auditOf(*c).Stacks = slices.Clone(keys)
+	for i, key := range keys {
+		if c.Verb == rollout.VerbApply && !slices.Contains(c.Stacks, key) { // a plain key would accept its broken readers
+			keys[i] = stack.ExactPattern(key)
+		}
+	}
+	c.Stacks = keys
+	return true
+}
+
+// suggestKey returns a remark in Markdown about the key that is nearest to a misspelt one, or "".
+func suggestKey(name string, keys []string) string {
+	return strings.TrimRight(" "+report.Prose(strict.Near(name, keys)), " ")
+}
