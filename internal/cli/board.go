@@ -42,8 +42,9 @@ func (g *globals) newBoard(json bool) *board {
 	o := g.ReportOptions()
 	b := &board{out: g.Out, err: g.Err, json: json, now: g.Now, done: make(chan struct{})}
 	b.look = drawing.Options{
-		Options:  page.Options{Color: o.Color, Width: o.Width},
-		Annotate: inActions(),
+		Options:     page.Options{Color: o.Color, Width: o.Width},
+		Annotate:    inActions(),
+		AfterOutput: !inActions(),
 	}
 	if tty, ok := g.Out.(*os.File); ok && !json && command.WritesToTerminal(g.Err) && command.IsTerminal(tty) && os.Getenv("TERM") != "dumb" {
 		b.screen = &screen{w: tty, size: func() (int, int) { return command.TerminalSize(tty) }}
@@ -149,9 +150,9 @@ func (b *board) printLines(lines []byte) error {
 	return err
 }
 
-// close erases the table and prints the result of every stack. It returns the first error from
+// close erases the table and prints the totals, the stacks, the diffs and the failures. It returns the first error from
 // writing results.
-func (b *board) close(r api.Rollout) error {
+func (b *board) close(r api.Rollout, diffs []byte) error {
 	close(b.done)
 	b.alive.Wait()
 	b.mu.Lock()
@@ -168,8 +169,13 @@ func (b *board) close(r api.Rollout) error {
 	if b.screen != nil {
 		b.recordWriteError(b.screen.drawText(""))
 		b.look.Width, _ = b.screen.availableLines()
+	}
+	b.recordWriteError(drawing.Totals(b.out, r, b.look, b.screen == nil))
+	if b.screen != nil {
 		b.recordWriteError(b.known.Table(b.out, b.now(), b.look))
 	}
+	_, err := b.out.Write(diffs)
+	b.recordWriteError(err)
 	b.recordWriteError(drawing.Closing(b.out, r, b.look))
 	return b.failure
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/cli/mcp"
+	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/runner"
@@ -43,6 +44,7 @@ func newMCPCmd(g *globals) *cobra.Command {
 				return problem.New(api.Invalid, "%w", err)
 			}
 			err = mcp.Serve(cmd.Context(), mcp.Options{Program: program, Dir: at, Policies: policies, Version: g.Version, PrivateDir: runner.PrivateDir,
+				LastRollout: func() (string, error) { return findRolloutID(at) },
 				Usable: func(paths []string) error {
 					policies, err := g.loadPolicies(at, command.PolicyFlags{PolicyOptions: repo.PolicyOptions{Any: paths}})
 					if err != nil {
@@ -59,4 +61,16 @@ func newMCPCmd(g *globals) *cobra.Command {
 	cmd.Flags().StringVarP(&dir, "chdir", "C", ".", "work in `DIR`")
 	cmd.Flags().StringArrayVar(&policies, "policy", nil, "also check every plan against the policy at `ABSOLUTE_PATH` (repeatable)")
 	return cmd
+}
+
+func findRolloutID(dir string) (string, error) {
+	cfg, err := repo.Settings(dir)
+	if err != nil {
+		return "", err
+	}
+	if rel, _ := cfg.RelativeDir(dir); rel != "." {
+		return "", problem.New(api.Refused, "a rollout could include stacks outside the server's working directory").WithHint("ask the server's operator to start it in %s", cfg.Root)
+	}
+	last, _ := local.LastRollout(cfg.Root) // a new plan replaces an unreadable one
+	return last.ID, nil
 }

@@ -274,6 +274,9 @@ func planConclusion(m local.PlanResult, file string, o planOptions) string {
 			message = fmt.Sprintf("passed %d of %s; advisory failures do not block", passed, problem.Count(n, "policy", "policies"))
 		}
 	}
+	if m.Overridden {
+		message = "its soft-mandatory failures are overridden"
+	}
 	if o.quiet && m.Changes { // the tool's own summary is hidden
 		message += ".\nChanges: " + drawing.ChangeCounts(m.Warrant.Summary)
 	}

@@ -145,11 +145,12 @@ func (r *rolloutCommand) finishRollout(result api.Rollout, err error) error {
 	}
 	if r.board != nil {
 		r.g.annotated = !r.json // by the board
+		var diffs bytes.Buffer
 		if r.printsOverview() {
-			err = errors.Join(err, r.overview.printChanges(r.board.lineWriter(), r.g.PageOptions(), result.Stacks, r.choice.dir))
+			err = errors.Join(err, r.overview.printChanges(&diffs, r.g.PageOptions(), result.Stacks, r.choice.dir))
 		}
 		r.notes.flush(r.board.lineWriter())
-		err = errors.Join(err, r.board.close(result), writeJobSummary(result), r.overview.writeJobSummary(result.Stacks, r.choice.quiet))
+		err = errors.Join(err, r.board.close(result, diffs.Bytes()), writeJobSummary(result), r.overview.writeJobSummary(result.Stacks, r.choice.quiet))
 		r.board, r.planning, r.overview = nil, false, overview{}
 	}
 	if err != nil {
@@ -157,7 +158,11 @@ func (r *rolloutCommand) finishRollout(result api.Rollout, err error) error {
 	}
 	keys := slices.DeleteFunc(r.Repository.Keys(), func(k stack.Key) bool { return rollout.Find(&result, k).Status == "" })
 	for _, warning := range r.Repository.WarningsFor(keys...) {
-		report.Problem(r.g.Err, "warning", warning)
+		if slices.Contains(rollout.ListRisks(r.Repository.Notices), warning) {
+			report.Problem(r.g.Err, "CAUTION", warning)
+		} else {
+			report.Problem(r.g.Err, "warning", warning)
+		}
 	}
 	if !r.continues {
 		if err := r.g.finishScan(r.Repository, nil); err != nil {

@@ -20,6 +20,7 @@ func printVerdicts(out, why io.Writer, verdicts []api.Verdict, granted []api.Ove
 	var rest []api.Verdict
 	var against bytes.Buffer
 	for _, v := range verdicts {
+		v = report.WithoutIdleNotes(v)
 		var err error
 		_, passes := findOverride(v, granted)
 		switch {

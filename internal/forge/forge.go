@@ -5,6 +5,7 @@ package forge
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 )
 
@@ -122,13 +123,21 @@ const (
 	Approved         ReviewState = "approved"
 	ChangesRequested ReviewState = "changes_requested"
 	Dismissed        ReviewState = "dismissed"
+	Commented        ReviewState = "commented" // no decision
 )
 
-// A Review is one reviewer's decision about one commit.
+// Decisions returns the reviews that are more than comments. Stored counts of reviews refer to these.
+func Decisions(reviews []Review) []Review {
+	return slices.DeleteFunc(slices.Clone(reviews), func(r Review) bool { return r.State == Commented })
+}
+
+// A Review is one reviewer's decision or comment about one commit.
 type Review struct {
 	Author, Commit string
 	State          ReviewState
 	Submitted      time.Time
+	ID             int64
+	Body           string
 }
 
 // A Comment is a comment on a pull request. IDs increase with time.

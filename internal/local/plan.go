@@ -28,9 +28,10 @@ type PlanOptions struct {
 	File       string   // where to save the plan; "" for the default
 	Reserve    Reserver // nil to take no reservation
 
-	known    *api.Provenance                   // of an earlier plan that this one replaces
-	verified *api.Binding                      // see [runner.Options]
-	deferred *api.DeferredPlan                 // likewise
+	known    *api.Provenance   // of an earlier plan that this one replaces
+	verified *api.Binding      // see [runner.Options]
+	deferred *api.DeferredPlan // likewise
+	earlier  *earlierPlan
 	verify   func(*runner.Planned) error       // the last check before the plan is saved
 	upstream []string                          // for a preview: the stacks whose planned outputs it reads
 	outputs  map[string]map[string]plan.Output // likewise, for inputs
@@ -43,6 +44,7 @@ type PlanResult struct {
 	Plan        *plan.Plan
 	Changes     bool // the tool has something to apply
 	Saved       bool
+	Overridden  bool   // the overrides of the earlier plan cover its soft failures
 	Voided      bool   // an earlier saved plan was removed
 	EmptyReason string // why no policy applied, if none did
 	CloudRun    bool   // a server made the plan, under its own policies
@@ -65,9 +67,14 @@ func (p PlanResult) NeedsApply() bool { return p.Changes || p.UpdatesState || p.
 // [run.PolicyError].
 func (j *Job) Plan(ctx context.Context, o PlanOptions) (r PlanResult, err error) {
 	err = j.runAlone(ctx, func() error {
+		o.earlier = j.holdPlan(o.File)
+		defer o.earlier.close()
 		if r, err = j.planStack(ctx, o); r.Saved {
 			r.Refusal = j.checkAlone(ctx, r.Warrant, r.Plan, settings.Plan)
+			return err
 		}
+		restored, err := j.restoreAfterLock(o, err)
+		r.Voided = r.Voided && !restored
 		return err
 	})
 	if failed := j.noteNewest(o, r); failed != nil {
@@ -189,7 +196,8 @@ func (j *Job) planStack(ctx context.Context, o PlanOptions) (r PlanResult, err e
 		return r, err
 	}
 	r.Saved = true
-	if len(r.SoftFailures()) > 0 {
+	r.Overridden = len(r.SoftFailures()) > 0 && j.inheritOverrides(r, verdicts, o)
+	if len(r.SoftFailures()) > 0 && !r.Overridden {
 		return r, &run.PolicyError{}
 	}
 	return r, nil
@@ -296,7 +304,7 @@ func (p PlanResult) stackResult() api.StackResult {
 		r.Status, r.OnlyHooks = api.StackPlanned, p.OnlyHooks
 	}
 	switch {
-	case !p.Saved || len(p.SoftFailures()) == 0:
+	case !p.Saved || len(p.SoftFailures()) == 0 || p.Overridden:
 	case p.Status == run.Conditional: // a preview cannot be overridden (docs/guides/rollouts.md#planning)
 		r.Hint = "assize apply plans it again after " + strings.Join(r.Upstream, " and ") + ", and keeps that plan for an override"
 	default:

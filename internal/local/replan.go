@@ -3,6 +3,7 @@ package local
 import (
 	"cmp"
 	"context"
+	"slices"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
@@ -25,11 +26,16 @@ func (j *Job) replanStack(ctx context.Context, reviewed *plan.Plan, inputs api.B
 		return j.record.findResult(j.Key), err
 	}
 	// Unknown values in the reviewed plan would hide an edit (docs/guides/rollouts.md#applying).
+	mayDiffer := func(name string) bool {
+		return j.setPerMode(name) || inputs.Unit != nil && slices.Contains(inputs.Unit.Volatile, name)
+	}
 	options.verify = func(p *runner.Planned) error {
-		return cmp.Or(j.Stack.Recheck(inputs, p.Binding), run.CompareVariables(reviewed, p.Plan, j.setPerMode))
+		return cmp.Or(j.Stack.Recheck(inputs, p.Binding), run.CompareVariables(reviewed, p.Plan, mayDiffer))
 	}
 	options.verified = &inputs
-	backup, err := j.Stack.BackUpPlan()
+	options.earlier = j.holdPlan("")
+	defer options.earlier.close()
+	backup, err := j.Stack.BackUpPlan("")
 	if err != nil {
 		return j.record.findResult(j.Key), err
 	}

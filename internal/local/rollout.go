@@ -206,6 +206,9 @@ func (r *Rollout) executeStack(ctx context.Context, t task, k stack.Key, phase f
 		return r.Driver.concludeStack(api.StackResult{Stack: k.String()}, err)
 	}
 
+	if j.Stack.IsUnit() {
+		defer r.Driver.turns.take(k.Instance)()
+	}
 	var result api.StackResult
 	log, err := j.runLogged(func() (err error) {
 		result, err = t.work(ctx, j)

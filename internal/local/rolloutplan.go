@@ -43,6 +43,8 @@ func (r *Rollout) Plan(ctx context.Context, keys []stack.Key, o PlanOptions) (ap
 		}
 	}
 	started.Incomplete = len(r.Repository.Scan.Problems) > 0
+	earlier, release := r.holdPlans(keys)
+	defer release()
 	warnings, err := r.voidPlans(r.pendingDestroys())
 	r.Repository.Warnings = append(r.Repository.Warnings, warnings...)
 	if err != nil { // the old record must stay, to guard the plans that remain
@@ -58,7 +60,7 @@ func (r *Rollout) Plan(ctx context.Context, keys []stack.Key, o PlanOptions) (ap
 		return started, err
 	}
 	p := &planner{
-		options: o, keys: keys, left: r.Repository.LeftStates, files: files, stacks: r.Repository.Graph, owners: map[stack.State]stack.Key{}, pending: preview.Pending{},
+		options: o, earlier: earlier, keys: keys, left: r.Repository.LeftStates, files: files, stacks: r.Repository.Graph, owners: map[stack.State]stack.Key{}, pending: preview.Pending{},
 		changed: map[string]bool{}, altered: map[string]bool{}, deferred: map[string]bool{}, observed: map[stack.Key]stack.Observed{},
 	}
 	for _, k := range keys {
@@ -84,6 +86,7 @@ func (r *Rollout) Plan(ctx context.Context, keys []stack.Key, o PlanOptions) (ap
 type planner struct {
 	keys     []stack.Key // of the rollout
 	options  PlanOptions
+	earlier  map[stack.Key]*earlierPlan
 	files    fs.FS
 	stacks   stack.Graph
 	left     map[stack.Key]stack.State // by renamed stacks
@@ -111,6 +114,7 @@ func (p *planner) planInWorkspace(ctx context.Context, j *Job) (api.StackResult,
 
 func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error) {
 	o := p.options
+	o.earlier = p.earlier[j.Key]
 	o.verify = func(planned *runner.Planned) error { return p.checkStateMoved(j.Key, planned.Plan) }
 	dir, reading, err := p.stateReads(ctx, j)
 	if err != nil {
@@ -138,7 +142,7 @@ func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error
 			j.output.Reset()
 			return api.StackResult{Status: api.StackUnchanged, SkipReason: "its state is empty"}, nil
 		}
-		err = pending.Annotate(err, j.output.String())
+		_, err = j.restoreAfterLock(o, pending.Annotate(err, j.output.String()))
 	}
 	if err != nil && !planned.Saved {
 		j.record.noteFailedPreview(j.Key, pending.Keys())

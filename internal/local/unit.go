@@ -5,6 +5,7 @@ import (
 	"path"
 	"slices"
 	"strconv"
+	"sync"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
@@ -84,4 +85,36 @@ func (p *planner) plannedOutputs(j *Job) map[string]map[string]plan.Output {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	return p.pending.Of(keys).ByKey()
+}
+
+// instanceTurns lets the units of one instance run at a time. The instances share Terragrunt's caches,
+// and a job uses its working directory for longer than Terragrunt locks it.
+type instanceTurns struct {
+	mu      sync.Mutex
+	current string
+	running int
+	idle    chan struct{} // closed when none is running
+}
+
+func (t *instanceTurns) take(instance string) (release func()) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for t.running > 0 && t.current != instance {
+		idle := t.idle
+		t.mu.Unlock()
+		<-idle
+		t.mu.Lock()
+	}
+
+	if t.running == 0 {
+		t.current, t.idle = instance, make(chan struct{})
+	}
+	t.running++
+	return func() {
+		t.mu.Lock()
+		defer t.mu.Unlock()
+		if t.running--; t.running == 0 {
+			close(t.idle)
+		}
+	}
 }

@@ -1,6 +1,7 @@
 package repo
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"os"
@@ -22,7 +23,7 @@ import (
 func (r *Repository) WithoutSkipped(keys []stack.Key) (kept []stack.Key, warnings []string) {
 	reasons, skipped := r.skippedUnits(), map[string]string{}
 	for _, k := range keys {
-		if reason := reasons[k.Path]; reason != "" {
+		if reason := cmp.Or(reasons[k], reasons[stack.Key{Path: k.Path}]); reason != "" {
 			skipped[k.String()] = reason
 		} else {
 			kept = append(kept, k)
@@ -31,18 +32,29 @@ func (r *Repository) WithoutSkipped(keys []stack.Key) (kept []stack.Key, warning
 	return kept, groupWarnings(skipped, ": skipped, because ")
 }
 
-// skippedUnits returns the reasons by directory.
-func (r *Repository) skippedUnits() map[string]string {
+// skippedUnits returns the reasons by key. A directory's key stands for all its instances.
+func (r *Repository) skippedUnits() map[stack.Key]string {
 	options := r.Config.UnitOptions()
 	options.Env = os.LookupEnv
-	loader, reasons := terragrunt.NewLoader(os.DirFS(r.Config.Root), options), map[string]string{}
-	skip := func(dir, reason string) {
-		if reasons[dir] == "" {
-			reasons[dir] = reason
+	loader, reasons := terragrunt.NewLoader(os.DirFS(r.Config.Root), options), map[stack.Key]string{}
+
+	var guarded []stack.Key
+	for dir, unit := range r.Scan.Units.Guarded {
+		for instance := range unit.Env {
+			guarded = append(guarded, stack.Key{Path: dir, Instance: instance})
 		}
 	}
-	for _, dir := range slices.Sorted(maps.Keys(r.Scan.Units.Guarded)) {
-		u, problems := loader.Load(dir, r.Scan.Units.Guarded[dir].Env)
+	for _, from := range distinctKeys(guarded) {
+		skip := func(dir, reason string) {
+			k, found := r.Graph.Resolve(from, dir)
+			if !found {
+				k.Path = dir
+			}
+			reasons[k] = cmp.Or(reasons[k], reason)
+		}
+
+		dir := from.Path
+		u, problems := loader.Load(dir, r.Scan.Units.Guarded[dir].Env[from.Instance])
 		if len(problems) > 0 { // its plan reports them
 			continue
 		}

@@ -118,7 +118,7 @@ func (c *comment) writeSection(heading string, room int, items []string) {
 // refusalItems trusts the hints, which the pull request gate writes without user text.
 func refusalItems(refusals []api.Refusal) (items []string) {
 	for _, r := range refusals {
-		items = append(items, strings.TrimSuffix("- **"+r.What+":** "+Code(r.Message)+" → "+r.Hint, " → "))
+		items = append(items, strings.TrimSuffix("- **"+r.What+":** "+Prose(r.Message)+" → "+r.Hint, " → "))
 	}
 	return items
 }
@@ -130,10 +130,13 @@ func GateRefusals(refusals []api.Refusal) string {
 	return strings.TrimSpace(c.String())
 }
 
-// RolloutHeading returns a rollout's verdict, next step and blockers in Markdown.
+// RolloutHeading returns a rollout's verdict, totals, next step and blockers in Markdown.
 func RolloutHeading(r v1.Rollout) string {
 	var c comment
 	fmt.Fprintf(&c, "### Assize: %s\n\n", r.Verdict)
+	for _, line := range RolloutTotals(r) {
+		fmt.Fprintf(&c, "**%s**\n\n", line)
+	}
 	if r.NextStep != "" {
 		fmt.Fprintf(&c, "**Next:** %s\n\n", r.NextStep)
 	}
@@ -141,6 +144,27 @@ func RolloutHeading(r v1.Rollout) string {
 	c.writeSection("#### Operations", 5000, operationItems(r.Stacks))
 	c.writeSection("#### Blockers", 5000, refusalItems(r.Blockers))
 	return c.String()
+}
+
+// RolloutTotals returns a line for the changes that were made, and one for those that are left.
+func RolloutTotals(r v1.Rollout) (lines []string) {
+	var done, left page.Totals
+	for _, s := range r.Stacks {
+		switch {
+		case s.Status == api.StackApplied:
+			done.Add(s.Summary, s.OutputChanges)
+		case s.Skip == nil && slices.Contains([]api.StackStatus{api.StackPlanned, api.StackConditional, api.StackRefused, api.StackApplying}, s.Status):
+			left.Add(s.Summary, s.OutputChanges)
+		}
+	}
+
+	if done.Stacks > 0 {
+		lines = append(lines, "Done in "+page.Plural(done.Stacks, "stack")+": "+done.Describe(true))
+	}
+	if left.Stacks > 0 {
+		lines = append(lines, "Total in "+page.Plural(left.Stacks, "stack")+": "+left.Describe(false))
+	}
+	return lines
 }
 
 // addBlock adds an indented code block, which no content can close.
@@ -164,8 +188,11 @@ func StatusName(s api.StackStatus) string {
 
 // StackStatusName is [StatusName] for a stack, which may have been skipped.
 func StackStatusName(s v1.RolloutStack) string {
-	if s.Status == api.StackUnchanged && s.SkipReason != "" {
+	if s.Status == api.StackUnchanged && s.SkipReason != "" || s.Skip != nil {
 		return string(api.StackSkipped)
+	}
+	if s.Status == api.StackApplied && s.Operation != nil && s.Operation.DestroysAll() {
+		return "destroyed"
 	}
 	return cmp.Or(FailureAfterApply(s.Status, s.Apply, s.Diagnostics), StatusName(s.Status))
 }
@@ -186,7 +213,7 @@ func DriftCheckIssue(r v1.Rollout) string {
 	if r.Error == "" {
 		return fmt.Sprintf("The [drift check](%s) of commit `%.8s` works again.\n", r.URL, r.Commit)
 	}
-	return fmt.Sprintf("The [drift check](%s) of commit `%.8s` planned no stack, so any drift is unknown:\n\n%s\n", r.URL, r.Commit, Code(page.Clip(r.Error, 2000)))
+	return fmt.Sprintf("The [drift check](%s) of commit `%.8s` planned no stack, so any drift is unknown:\n\n%s\n", r.URL, r.Commit, Prose(page.Clip(r.Error, 2000)))
 }
 
 // DriftIssue returns the body of the issue about a stack. It contains no values.

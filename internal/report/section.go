@@ -94,41 +94,31 @@ const maxIdleNotes = 3
 // briefNotes returns a verdict's notes, condensed for display. In a large rule set most rules select
 // nothing, and a line for each would bury the other notes.
 func briefNotes(v api.Verdict) []string {
-	idle := map[string]bool{}
-	for _, r := range v.Rules {
-		idle[policy.IdleNote(r.Rule)] = r.Matched == 0
-	}
-	others := slices.DeleteFunc(slices.Clone(v.Notes), func(note string) bool { return idle[note] })
+	others := WithoutIdleNotes(v).Notes
 	if n := len(v.Notes) - len(others); n > maxIdleNotes {
 		return append(others, fmt.Sprintf("%d of %d rules looked at nothing in this plan", n, len(v.Rules)))
 	}
 	return v.Notes
 }
 
-// CoverageNotes returns the notes on what policies left unchecked, for output that omits
-// their verdicts. A policy's idle rules share one line, which has no count so that
-// stacks can be grouped by it.
+// WithoutIdleNotes drops the notes about rules that selected nothing. They help a policy's author,
+// but whoever plans a change cannot act on them.
+func WithoutIdleNotes(v api.Verdict) api.Verdict {
+	idle := map[string]bool{}
+	for _, r := range v.Rules {
+		idle[policy.IdleNote(r.Rule)] = r.Matched == 0
+	}
+	v.Notes = slices.DeleteFunc(slices.Clone(v.Notes), func(note string) bool { return idle[note] })
+	return v
+}
+
+// CoverageNotes returns the notes on what policies left unchecked, for output that omits their verdicts.
 func CoverageNotes(verdicts []api.Verdict) (lines []string) {
 	for _, v := range verdicts {
-		var idle []string
-		notes := slices.DeleteFunc(slices.Clone(v.Notes), func(note string) bool { return strings.HasPrefix(note, "strict Rego: ") })
-		for _, r := range v.Rules {
-			if i := slices.Index(notes, policy.IdleNote(r.Rule)); i >= 0 {
-				idle, notes = append(idle, r.Rule), slices.Delete(notes, i, i+1)
+		for _, note := range WithoutIdleNotes(v).Notes {
+			if !strings.HasPrefix(note, "strict Rego: ") {
+				lines = append(lines, strings.TrimPrefix(v.Path, "./")+": "+note)
 			}
-		}
-		switch {
-		case len(idle) == 1:
-			notes = append(notes, policy.IdleNote(idle[0]))
-		case len(idle) > 1 && len(idle) == len(v.Rules):
-			notes = append(notes, "all rules looked at nothing in this plan")
-		case len(idle) > maxIdleNotes:
-			notes = append(notes, "several rules looked at nothing in this plan")
-		case len(idle) > 1:
-			notes = append(notes, "rules "+strings.Join(idle, ", ")+" looked at nothing in this plan")
-		}
-		for _, note := range notes {
-			lines = append(lines, strings.TrimPrefix(v.Path, "./")+": "+note)
 		}
 	}
 	return lines

@@ -199,6 +199,7 @@ func (m *Member) hasFailed() bool {
 // Document returns the public part of r.
 func (r *Remote) Document() v1.Rollout {
 	doc := r.Rollout
+	doc.Risks = ListRisks(r.Notices)
 	doc.Blockers, doc.Refusals = problem.Refusals(r.Blockers), problem.Refusals(r.Refusals)
 	for _, m := range r.Members {
 		s := m.RolloutStack

@@ -27,6 +27,7 @@ func (r *Remote) HideStacks(keys []string) Shown {
 	doc.Diffs, doc.Cost = usedDiffs(doc), nil
 
 	doc.Warnings, _ = problem.Retract(r.Warnings, r.Notices, func(n problem.Notice) bool { return slices.ContainsFunc(n.Stacks, isHidden) })
+	doc.Risks = slices.DeleteFunc(doc.Risks, func(risk string) bool { return !slices.Contains(doc.Warnings, risk) })
 	doc.Warnings = append(doc.Warnings,
 		"Not shown, because you have no role in its project: "+problem.Count(len(keys), "stack", "stacks")+". Your apply covers only the stacks that are shown.")
 

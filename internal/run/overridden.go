@@ -3,6 +3,7 @@ package run
 import (
 	"time"
 
+	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/gate"
 )
 
@@ -15,4 +16,19 @@ func (r *Remote) OverriddenPolicies(now Conditions, at time.Time) (policies []st
 		policies = append(policies, o.Policy)
 	}
 	return policies
+}
+
+// InheritOverrides takes over those of an earlier run, whose plan has the same changes and was never applied.
+func (r *Remote) InheritOverrides(by Actor, now Conditions, earlier *Remote, verdicts []api.Verdict) {
+	if r.Stage != StageNeedsOverride || len(r.Overrides) > 0 || earlier.Stage != StageDiscarded && !earlier.Stage.Reviewable() {
+		return
+	}
+	carried, err := gate.CarryOverrides(earlier.Overrides, earlier.Warrant, r.Warrant, verdicts, by.At)
+	if err != nil || len(carried.Overrides) == 0 { // the run still asks for one
+		return
+	}
+
+	r.recordEvent("overridden", by, "kept from "+earlier.ID+", which has the same changes and findings")
+	r.Overrides = carried.Overrides
+	r.decideStage(by, now)
 }

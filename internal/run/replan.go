@@ -37,6 +37,9 @@ func CompareReplan(reviewed, replanned *plan.Plan) (compare.Result, error) {
 		WithHint("review the difference; assize apply continues with the new plan")
 }
 
+// HasSameChanges reports whether policies see no difference between two plans.
+func HasSameChanges(a, b *plan.Plan) bool { return compare.Plans(a, b).Equal }
+
 // CompareKnownOutputs stops a replan if an upstream output that the reviewed plan knew
 // has changed. An unknown value elsewhere in an expression can hide that from the diff.
 func CompareKnownOutputs(reviewed, replanned api.Binding) error {

@@ -15,6 +15,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/tofu"
 )
@@ -145,6 +146,15 @@ func (s *Stack) storeRendered(p *Planned) {
 	if mac := renderedMAC(p.Binding.Plan, p.Binding, p.Plan.Raw); mac != nil {
 		_ = WriteFile(filepath.Join(s.homeDir(), renderedName), slices.Concat(mac, []byte("\n"), p.Plan.Raw))
 	}
+}
+
+// CachedPlan returns a saved plan without running the tool, or nil.
+func (s *Stack) CachedPlan(v *Saved, b api.Binding) *plan.Plan {
+	p, err := plan.Decode(s.loadRendered(v, b))
+	if err != nil || p.Digest != b.Document {
+		return nil
+	}
+	return p
 }
 
 // loadRendered returns the cached JSON of a saved plan, or nil.

@@ -46,6 +46,9 @@ func (s *Stack) hashConfiguration() (digest string, files map[string]string, err
 		fmt.Fprintf(h, "%q %d\n", dir, len(names))
 		for _, name := range names {
 			path, one := filepath.Join(dir, name), sha256.New()
+			if s.isVolatileFile(path) {
+				continue
+			}
 			if err := s.hashFile(io.MultiWriter(h, one), path); err != nil {
 				return "", nil, err
 			}

@@ -92,7 +92,7 @@ func (s *Stack) environFor(mode settings.Mode) []string {
 	}
 	env = append(env, "ASSIZE_STACK="+s.keyString(), "ASSIZE_STACK_PATH="+cmp.Or(e.Path, "."), "ASSIZE_INSTANCE="+e.Instance)
 	target := s.configuredTarget(mode)
-	if e.Instance != "" {
+	if e.Instance != "" && s.unit == nil { // the instances of a unit have their own working directories
 		env = append(env, stack.DataDirVariable+"="+s.resolvePath(target.DataDir))
 	}
 	if name := target.Enforced(); name != "" {

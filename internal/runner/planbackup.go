@@ -8,7 +8,9 @@ import (
 	"slices"
 	"strconv"
 
+	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/diagnostic"
+	"github.com/assize-iac/assize/internal/plan"
 )
 
 // A PlanBackup holds links to the files of a saved or conditional plan, so that the plan can be
@@ -30,14 +32,14 @@ func newPlanBackup(private *privateDir, plan string, companions []string, warran
 	return b
 }
 
-// BackUpPlan backs up the stack's default plan before it is replaced. The caller closes the result.
-func (s *Stack) BackUpPlan() (*PlanBackup, error) {
+// BackUpPlan backs up the plan in file before it is replaced. The caller closes the result.
+func (s *Stack) BackUpPlan(file string) (*PlanBackup, error) {
 	private, err := s.newPrivate()
 	if err != nil {
 		return nil, err
 	}
-	plan, warrant := s.Files("")
-	return newPlanBackup(private, plan, s.companionFiles(""), warrant), nil
+	plan, warrant := s.Files(file)
+	return newPlanBackup(private, plan, s.companionFiles(file), warrant), nil
 }
 
 // Close removes the links.
@@ -68,4 +70,11 @@ func (b *PlanBackup) Restore() (restored bool) {
 func (s *Stack) LockWasHeld() bool {
 	r := s.Session.Recorder
 	return r != nil && r.Progress.Empty() && slices.ContainsFunc(r.Report.Errors(), diagnostic.IsLockConflict)
+}
+
+// Repeats reports whether the session's last plan had the scope, workspace and variables of an earlier one.
+func (s *Stack) Repeats(earlier api.Binding, given plan.Flags) bool {
+	flags, errFlags := s.PlanFlags(given)
+	now, errInputs := s.HashInputs(earlier)
+	return errFlags == nil && errInputs == nil && slices.Equal(Arguments(flags), earlier.Flags) && now.Variables == earlier.Variables && now.Workspace == earlier.Workspace
 }

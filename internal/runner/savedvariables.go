@@ -31,6 +31,7 @@ func PlanVariables(p *plan.Plan) rootmodule.Values { return rootmodule.JSONValue
 // is not given again is taken from stored, which is nil until an encrypted plan is readable.
 func (s *Stack) RestoreVariables(b api.Binding, stored rootmodule.Values) error {
 	defer s.maskSecrets()
+	s.PinVolatile(stored)
 	given, err := s.reuseVarFiles(b.VarFiles)
 	if err != nil {
 		return err
@@ -145,6 +146,7 @@ func (s *Stack) applyVariables(ofPlan tofu.Options) (tofu.Options, error) {
 // file and come last, because variable files that a hook generated are not stored.
 // TF_CLI_ARGS_apply may change only ephemeral variables.
 func (s *Stack) SetRemoteVariables(stored rootmodule.Values, file string, base ...string) error {
+	s.PinVolatile(stored)
 	if err := s.setVariables(base); err != nil {
 		return err
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/remote/toolchain"
 	"github.com/assize-iac/assize/internal/remote/toolchain/selection"
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
+	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/tofu"
 	"github.com/assize-iac/assize/internal/unitrun"
 )
@@ -44,6 +45,9 @@ type unit struct {
 	forecast  *unitrun.Forecast // nil outside a preview
 	ofApply   tofu.Options      // the variables and scope that extra_arguments give to the apply
 	planCopy  string            // where extra_arguments ask for the plan file, for a hook
+
+	volatile terragrunt.Volatile
+	pinned   rootmodule.Values // see [Stack.PinVolatile]
 
 	printed     toolOutput       // of the paused call, if Terragrunt may match it
 	lateFailure *unitrun.Failure // see [Stack.FinishUnit]
@@ -180,6 +184,9 @@ func (s *Stack) StartUnit(ctx context.Context, command []string) error {
 		}
 	}
 	options := unitrun.Options{Program: u.program.Path, Command: command, Version: s.Session.Release, Reserved: s.Remote.Reserved, Print: s.printTerragrunt}
+	if s.Remote.Reserved == nil {
+		options.Instance = s.settings.Instance
+	}
 	if u.forecast != nil {
 		options.Planned = u.forecast.Outputs
 	}
@@ -268,6 +275,10 @@ func (s *Stack) enterCall(call *unitrun.Call) error {
 	if err := s.adoptCall(call); err != nil {
 		return err
 	}
+	if !u.atCommand {
+		u.volatile = u.scanned.VolatileParts()
+	}
+	s.restoreVolatile()
 	u.expected = nil
 	if slices.Contains(u.command, "-destroy") || u.command[0] == "destroy" {
 		u.expected = u.run.ExpectedOutputs()

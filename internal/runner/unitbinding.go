@@ -30,7 +30,8 @@ func (s *Stack) unitOrigin() *api.BoundUnit {
 		return nil
 	}
 	u := s.unit.scanned
-	bound := &api.BoundUnit{Files: map[string]string{}, Unknown: slices.Sorted(maps.Keys(s.UnknownInputs())), FormerInputs: s.unit.formerInputs}
+	bound := &api.BoundUnit{Files: map[string]string{}, Unknown: slices.Sorted(maps.Keys(s.UnknownInputs())), FormerInputs: s.unit.formerInputs,
+		Volatile: s.unit.volatile.Inputs}
 	named := slices.DeleteFunc(slices.Clone(u.Files), func(name string) bool {
 		return !filepath.IsLocal(name) || name == "." || strings.HasPrefix(u.Dir+"/", name+"/")
 	})
@@ -55,7 +56,7 @@ func (s *Stack) hashUnit(b api.Binding) (*api.BoundUnit, error) {
 	if err != nil {
 		return nil, err
 	}
-	now := &api.BoundUnit{Files: map[string]string{}, Unknown: b.Unit.Unknown, FormerInputs: b.Unit.FormerInputs}
+	now := &api.BoundUnit{Files: map[string]string{}, Unknown: b.Unit.Unknown, FormerInputs: b.Unit.FormerInputs, Volatile: b.Unit.Volatile}
 	if now.Terragrunt, err = s.unit.program.Digest(); err != nil {
 		return nil, err
 	}
@@ -160,7 +161,9 @@ func (s *Stack) runHooksFirst(ctx context.Context, planned, query api.Binding) e
 func (s *Stack) BindRemoteUnit(salt string) (b api.Binding, err error) {
 	b = api.Binding{Salt: salt, Outputs: s.unitOutputs(salt), Values: map[string]api.BoundVariable{}, Unit: &api.BoundUnit{}}
 	for name, value := range s.unitInputs() {
-		b.Values[name] = api.BoundVariable{Digest: hashValue(salt, name, value)}
+		if !slices.Contains(s.unit.volatile.Inputs, name) {
+			b.Values[name] = api.BoundVariable{Digest: hashValue(salt, name, value)}
+		}
 	}
 	if b.Unit.Terragrunt, err = s.unit.program.Digest(); err != nil {
 		return b, err

@@ -28,9 +28,16 @@ func (s *Stack) PreviewUnit(planned map[string]map[string]plan.Output) error {
 	if s.unit == nil || len(planned) == 0 {
 		return nil
 	}
+	byDir := map[string]map[string]plan.Output{}
+	for key, outputs := range planned {
+		if dir, instance, _ := strings.Cut(key, ":"); instance == "" || instance == s.settings.Instance {
+			byDir[dir] = outputs
+		}
+	}
+
 	u, err := s.Unit()
 	if err == nil {
-		s.unit.forecast, err = u.Forecast(planned)
+		s.unit.forecast, err = u.Forecast(byDir)
 	}
 	return err
 }

@@ -191,7 +191,9 @@ func (s *Stack) hashVariables(b api.Binding) (digest string, bound map[string]ap
 		}
 	}
 	if b.Unit != nil {
-		maps.DeleteFunc(bound, func(name string, _ api.BoundVariable) bool { return slices.Contains(b.Unit.Unknown, name) })
+		maps.DeleteFunc(bound, func(name string, v api.BoundVariable) bool {
+			return slices.Contains(b.Unit.Unknown, name) || slices.Contains(b.Unit.Volatile, name) && v.Source == api.FromEnvironment
+		})
 	}
 	for name, v := range bound {
 		if v.Digest != "" {

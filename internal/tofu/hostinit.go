@@ -43,7 +43,14 @@ func (s *Session) initWithHost(ctx context.Context, c call) (int, error) {
 	if err != nil || bytes.Contains(output.held.Bytes(), []byte("lock file not updated")) || !s.installHosted(ctx, packages) {
 		return s.executeCall(ctx, c)
 	}
-	_, _ = output.held.WriteTo(c.out)
+
+	// From 1.16, Terraform warns of the variable that only this attempt has.
+	switch text := output.held.String(); {
+	case !strings.Contains(text, "Unmanaged providers are in effect"):
+		_, _ = io.WriteString(c.out, text)
+	case strings.Count(text, "Warning: ") > 1:
+		return s.executeCall(ctx, c)
+	}
 	return 0, nil
 }
 

@@ -10,7 +10,9 @@ import (
 	"slices"
 	"sync"
 
+	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/filelock"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
 	"github.com/assize-iac/assize/internal/tofu"
 )
@@ -114,6 +116,10 @@ func (u *Unit) findLockModes(dirs []string) map[string]filelock.Mode {
 // lockDirs takes locks in an order that is the same in every process.
 func (r *Run) lockDirs(ctx context.Context, modes map[string]filelock.Mode) error {
 	for _, dir := range slices.Sorted(maps.Keys(modes)) {
+		shared := r.sharesCache(dir)
+		if shared {
+			modes[dir] = filelock.Exclusive
+		}
 		unlock, err := tofu.LockAs(ctx, r.unit.absolutePath(dir), modes[dir])
 		switch {
 		case ctx.Err() != nil && err != nil:
@@ -123,6 +129,13 @@ func (r *Run) lockDirs(ctx context.Context, modes map[string]filelock.Mode) erro
 			r.untilEnd = append(r.untilEnd, unlock)
 		default:
 			r.untilPause = append(r.untilPause, unlock)
+		}
+
+		if !shared {
+			continue
+		}
+		if err := r.occupyCache(dir); err != nil {
+			return problem.New(api.Unavailable, "cannot prepare the cache of %s: %w", dir, err).WithHint("remove its %s", terragrunt.CacheDir)
 		}
 	}
 	return nil
@@ -135,7 +148,7 @@ func (r *Run) hideProviders() {
 		switch {
 		case err != nil || !entry.IsDir():
 			return nil
-		case entry.Name() == ".git":
+		case entry.Name() == ".git", entry.Name() == parkedDir:
 			return fs.SkipDir
 		case entry.Name() != ".terraform":
 			return nil

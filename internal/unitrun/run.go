@@ -30,10 +30,11 @@ const (
 
 // Options configure a [Run].
 type Options struct {
-	Program string   // Terragrunt
-	Command []string // the tool's command, which selects hooks and extra_arguments
-	Version string   // of the tool
-	Planned Outputs  // replace the current outputs of upstreams; may be nil
+	Program  string   // Terragrunt
+	Command  []string // the tool's command, which selects hooks and extra_arguments
+	Version  string   // of the tool
+	Instance string   // whose turn it is in the caches; "" for none, or if no other can use them
+	Planned  Outputs  // replace the current outputs of upstreams; may be nil
 
 	// Reserved reports the environment variables that the configuration may not set. It may be nil.
 	Reserved func(name string) bool

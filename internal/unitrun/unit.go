@@ -47,7 +47,29 @@ func Load(dir string, o terragrunt.Options) (*Unit, error) {
 	for _, name := range append(slices.Clone(u.Includes), config) {
 		u.bodies = append(u.bodies, parseBody(files, name))
 	}
+	if u.Generated != nil && u.Generated.Autoinclude != nil {
+		u.bodies = append(u.bodies, parseBlock(files, *u.Generated.Autoinclude))
+	}
 	return u, nil
+}
+
+// parseBlock returns the body of the block that starts at a position, or nil.
+func parseBlock(files fs.FS, at hcl.Range) (body *hclsyntax.Body) {
+	if file := parseBody(files, at.Filename); file != nil {
+		if block := file.InnermostBlockAtPos(at.Start); block != nil {
+			body, _ = block.Body.(*hclsyntax.Body)
+		}
+	}
+	return body
+}
+
+// VolatileParts is that field of the unit once Terragrunt has generated it.
+func (u *Unit) VolatileParts() terragrunt.Volatile {
+	loaded, err := u.reload()
+	if err != nil { // then every difference is refused
+		return terragrunt.Volatile{}
+	}
+	return loaded.Volatile
 }
 
 func parseBody(files fs.FS, name string) *hclsyntax.Body {

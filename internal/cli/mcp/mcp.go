@@ -22,6 +22,9 @@ type Options struct {
 	// PrivateDir returns where Assize keeps its files for a stack's directory.
 	PrivateDir func(dir string) string
 
+	// LastRollout returns the ID of the current rollout, or "". It fails if a rollout could leave Dir.
+	LastRollout func() (string, error)
+
 	// Usable rejects unusable policies before an AI assistant relies on them. It receives the
 	// copies that all evaluations use.
 	Usable func(paths []string) error
@@ -34,6 +37,7 @@ type server struct {
 	// working serialises plans and applies: an assistant may call tools concurrently, and a plan must not
 	// change during an apply.
 	working sync.Mutex
+	rollout string // the ID of the one that it has planned
 }
 
 // Serve serves an AI assistant on standard input and output until it disconnects.
@@ -58,7 +62,7 @@ func serveTransport(ctx context.Context, o Options, over mcp.Transport) error {
 
 // serverInstructions returns the initial instructions for the AI assistant.
 func serverInstructions(p *pinned) string {
-	text := "Plans and applies infrastructure. Call plan, review the result, then call apply. Only saved plans can be applied. " +
+	text := "Plans and applies infrastructure. Call plan, review the result, then call apply; for several stacks, plan_rollout and apply_rollout. Only saved plans can be applied. " +
 		"Every plan is checked against the repository's policies and checks, and against the policies below. A denied plan is not saved. " +
 		"A soft-mandatory failure needs a person to run assize override. " +
 		"The policies below were loaded at startup, and no tool can change them."

@@ -61,6 +61,10 @@ func (s *server) registerTools(m *mcp.Server) {
 		Description: "Show the changes and policy findings of a saved plan."}, s.showPlan)
 	addTool(m, &mcp.Tool{Name: "apply", Annotations: &mcp.ToolAnnotations{},
 		Description: "Apply a saved plan after checking it against the repository's and this server's policies again. A stale plan is refused (exit code 3)."}, s.handleApply)
+	addTool(m, &mcp.Tool{Name: "plan_rollout", Annotations: &mcp.ToolAnnotations{DestructiveHint: &no},
+		Description: "Plan several stacks in dependency order, each against the planned outputs of the others, and check the plans as plan does."}, s.planRollout)
+	addTool(m, &mcp.Tool{Name: "apply_rollout", Annotations: &mcp.ToolAnnotations{},
+		Description: "Apply or resume the rollout of the last plan_rollout. It stops with exit code 3 at a new plan that needs a review."}, s.applyRollout)
 	addTool(m, &mcp.Tool{Name: "state_query", Annotations: reads,
 		Description: "Evaluate a CUE expression over a stack's state. Sensitive values are masked."}, s.handleQuery)
 	addTool(m, &mcp.Tool{Name: "graph", Annotations: reads,

@@ -92,17 +92,19 @@ func (c client) Reviews(ctx context.Context, number int) (all []forge.Review, _ 
 	found, err := listAll[struct {
 		User      user
 		State     string
+		ID        int64
+		Body      string
 		Dismissed bool
 		Commit    string    `json:"commit_id"`
 		Submitted time.Time `json:"submitted_at"`
 	}](ctx, c.host, c.repositoryPath("/pulls/%d/reviews?", number))
 	for _, r := range found {
-		state, ok := map[string]forge.ReviewState{"APPROVED": forge.Approved, "REQUEST_CHANGES": forge.ChangesRequested}[r.State]
-		if r.Dismissed { // it keeps its state
+		state, ok := map[string]forge.ReviewState{"APPROVED": forge.Approved, "REQUEST_CHANGES": forge.ChangesRequested, "COMMENT": forge.Commented}[r.State]
+		if r.Dismissed && state != forge.Commented { // it keeps its state
 			state = forge.Dismissed
 		}
 		if ok {
-			all = append(all, forge.Review{Author: r.User.Login, Commit: r.Commit, State: state, Submitted: r.Submitted})
+			all = append(all, forge.Review{Author: r.User.Login, Commit: r.Commit, State: state, Submitted: r.Submitted, ID: r.ID, Body: r.Body})
 		}
 	}
 	return all, err

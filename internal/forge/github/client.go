@@ -95,8 +95,9 @@ func (c *Client) Reviews(ctx context.Context, number int) (all []forge.Review, _
 	})
 	for _, r := range found {
 		switch state := forge.ReviewState(strings.ToLower(r.GetState())); state {
-		case forge.Approved, forge.ChangesRequested, forge.Dismissed:
-			all = append(all, forge.Review{Author: r.GetUser().GetLogin(), Commit: r.GetCommitID(), State: state, Submitted: r.GetSubmittedAt().Time})
+		case forge.Approved, forge.ChangesRequested, forge.Dismissed, forge.Commented:
+			all = append(all, forge.Review{Author: r.GetUser().GetLogin(), Commit: r.GetCommitID(), State: state, Submitted: r.GetSubmittedAt().Time,
+				ID: r.GetID(), Body: r.GetBody()})
 		}
 	}
 	return all, err

@@ -153,6 +153,8 @@ type Inputs struct {
 	ApplyVariables []Variable `json:"apply_variables,omitempty"`
 	// Upstream is a preview.Pending, for a plan-only run of a repository stack.
 	Upstream json.RawMessage `json:"upstream,omitempty"`
+	// Reviewed has the variables of the plan that the replan of a Terragrunt unit is compared with.
+	Reviewed map[string]json.RawMessage `json:"reviewed,omitempty"`
 	// Changed is the code that the run's pull request changes, as in [check.Subject]. It is never in a manifest.
 	Changed map[string][]check.Lines `json:"changed,omitzero"`
 	// Ignores are the scanners' comments that the pull request adds. Only a check's manifest has them.

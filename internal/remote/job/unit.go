@@ -20,6 +20,7 @@ import (
 	"github.com/assize-iac/assize/internal/remote/attempt/archive"
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
+	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/tofu"
@@ -97,6 +98,12 @@ func (j *job) enterUnit(ctx context.Context) (written []string, err error) {
 	if err := j.stack.PreviewUnit(pending.ByKey()); err != nil {
 		return nil, err
 	}
+	reviewed := map[string]any{}
+	for name, value := range j.Inputs.Reviewed {
+		reviewed[name] = value
+	}
+	j.stack.PinVolatile(rootmodule.JSONValues(reviewed))
+
 	flags, err := j.stack.PlanFlags(j.Request.Flags())
 	if err != nil {
 		return nil, err

@@ -74,7 +74,8 @@ func (j *job) nameTree() error {
 // offerGit puts [gitScript] on the PATH.
 func (j *job) offerGit() error {
 	dir, search := j.privatePath("git-bin"), j.session.Tool.Getenv("PATH")
-	if err := os.MkdirAll(dir, 0o700); err != nil {
+	// From 1.1.5, Terragrunt finds the root by this entry instead of asking Git, which ignores an empty one.
+	if err := errors.Join(os.MkdirAll(dir, 0o700), j.tree.MkdirAll(".git", 0o755)); err != nil {
 		return err
 	}
 	j.session.Tool.Env = append(j.session.Tool.Env, "PATH="+dir+string(filepath.ListSeparator)+search)

@@ -39,7 +39,7 @@ func (j *job) checkApplicable(ctx context.Context) error {
 		return err
 	}
 	gitUsers, writesFiles := inspectResources(sources)
-	if _, err := j.tree.Stat(".git"); err == nil {
+	if _, err := j.tree.Stat(".git"); err == nil && j.Repository == nil {
 		gitUsers = nil
 	}
 	writesFiles = writesFiles && j.Repository != nil

@@ -49,13 +49,24 @@ func (s *scanner) readGenerated(u *unit) {
 	}
 }
 
-// buildUnit makes the stack of a unit.
+// buildUnit makes the stacks of a unit, one for each instance.
 func (s *scanner) buildUnit(u *unit) stackBuild {
-	b := stackBuild{modules: map[string]bool{}, problems: slices.Clone(u.problems)}
+	b := stackBuild{modules: map[string]bool{}}
+	for _, name := range u.excludedInstances {
+		b.addWarnings(stack.Widened, quotePath(u.Dir)+":"+name+" is not a stack: "+reasonExclude)
+	}
+	for _, instance := range u.instances() {
+		s.buildUnitInstance(instance, &b)
+	}
+	return b
+}
+
+func (s *scanner) buildUnitInstance(u *unit, b *stackBuild) {
+	b.problems = append(b.problems, u.problems...)
 	e := u.settings
 	tool := cmp.Or(e.Tool, s.Tool)
 	st := stack.Stack{
-		Key: stack.Key{Path: u.Dir}, Unit: u.Config, Position: quotePath(u.Config) + ":1",
+		Key: stack.Key{Path: u.Dir, Instance: e.Instance}, Workspace: e.Workspace, Unit: u.Config, Position: quotePath(u.Config) + ":1",
 		Environment: e.Environment, Tool: tool, ToolVersion: e.ToolVersion,
 		DependsOn: slices.Clone(e.DependsOn), Ignore: e.IgnoreInferred, OutputInputs: e.Inputs, After: e.After,
 	}
@@ -66,7 +77,7 @@ func (s *scanner) buildUnit(u *unit) stackBuild {
 		home = s.readAs(u.overlayDir(), tool)
 	}
 	b.problems, b.warnings = append(b.problems, home.problems...), append(b.warnings, home.warnings...)
-	roots := s.addRootCalls(u, &st, &b, tool)
+	roots := s.addRootCalls(u, &st, b, tool)
 	modules := slices.Clone(roots)
 	for _, d := range slices.Concat([]*directory{home}, u.generated) {
 		st.Calls = append(st.Calls, d.known...)
@@ -74,7 +85,7 @@ func (s *scanner) buildUnit(u *unit) stackBuild {
 			roots = append(roots, d)
 		}
 	}
-	files := slices.Concat(home.files, home.extra, s.varFiles(e, &b, u.Dir))
+	files := slices.Concat(home.files, home.extra, s.varFiles(e, b, u.Dir))
 	for _, d := range roots {
 		modules = append(modules, s.reachedModules(d, tool)...)
 		files = append(files, d.extra...)
@@ -87,20 +98,19 @@ func (s *scanner) buildUnit(u *unit) stackBuild {
 			st.Calls = append(st.Calls, m.known...)
 		}
 	}
-	configs, overlays := s.backendConfig(e, &b, u.Dir)
+	configs, overlays := s.backendConfig(e, b, u.Dir)
 	files = append(files, configs...)
 	st.WatchPaths = slices.Concat(s.watchedFiles(newDirectory(u.Dir), modules, files), u.through, home.through)
-	s.locateUnitState(u, &st, &b, roots, overlays)
-	s.addUnitDependencies(u, &st)
-	s.watchUnit(u, &st, &b)
-	s.evaluateRoots(u, &st, &b, home, roots)
+	s.locateUnitState(u, &st, b, roots, overlays)
+	s.addUnitDependencies(u, &st, b)
+	s.watchUnit(u, &st, b)
+	s.evaluateRoots(u, &st, b, home, roots)
 	st.Implied = append(st.Implied, u.Absent...)
 	for _, name := range u.Files {
 		files = append(files, s.unitFiles.fileWithDigest(name))
 	}
 	st.TreeHash = treeHash(e, tool, files)
 	b.stacks = append(b.stacks, st)
-	return b
 }
 
 // addRootCalls adds the unit's source as module calls, and returns the local modules.
@@ -138,7 +148,7 @@ func unitSource(address string) stack.Call {
 }
 
 // addUnitDependencies adds an edge for each upstream that is known, or one of a known few.
-func (s *scanner) addUnitDependencies(u *unit, st *stack.Stack) {
+func (s *scanner) addUnitDependencies(u *unit, st *stack.Stack, b *stackBuild) {
 	for _, d := range u.Dependencies {
 		if d.Enabled == terragrunt.No {
 			continue
@@ -152,6 +162,8 @@ func (s *scanner) addUnitDependencies(u *unit, st *stack.Stack) {
 			case dir == "" || dir == u.Dir:
 			case !isStack && s.generates[dir] != nil:
 				st.DependsOn = append(st.DependsOn, s.generates[dir]...)
+			case isStack && s.units[dir] != nil && s.units[dir].settings.Instance != "":
+				st.DependsOn = append(st.DependsOn, u.chooseInstances(d, s.units[dir], b)...)
 			case isStack || dir == d.Dir && d.Enabled == terragrunt.Yes:
 				st.DependsOn = append(st.DependsOn, dir)
 			default: // creating or deleting it would matter
@@ -193,6 +205,10 @@ func (s *scanner) watchUnit(u *unit, st *stack.Stack, b *stackBuild) {
 	for _, unknown := range u.Unknowns {
 		text := unknown.Position + ": " + unknown.Subject
 		switch {
+		case unknown.Unsupported && listed:
+			b.addWarnings(stack.Widened, text+" is unknown to this release of Assize; list what it reads under watch and depends_on")
+		case unknown.Unsupported:
+			b.addWarnings(stack.Widened, text+" is unknown to this release of Assize, so every change affects the unit; correct it, or list what it reads under watch and depends_on")
 		case unknown.Outside:
 			b.addWarnings(stack.OutsideFile, text+" leads outside the root, so its changes are not detected; move the file or assize.yaml")
 		case unknown.Glob == "":

@@ -14,7 +14,19 @@ import (
 
 // A GuardedUnit is a unit whose configuration may keep it out of terragrunt run --all.
 type GuardedUnit struct {
-	Env map[string]string // that its settings give it
+	Env map[string]map[string]string // that its settings give it, by instance
+}
+
+func (u *unit) isGuarded() bool {
+	return u.Exclusion.If != terragrunt.No || u.PreventDestroy != terragrunt.No
+}
+
+func (u *unit) guard() GuardedUnit {
+	g := GuardedUnit{Env: map[string]map[string]string{}}
+	for _, instance := range u.instances() {
+		g.Env[instance.settings.Instance] = withInstanceVariables(instance.settings, instance.settings.EnvFor(settings.Plan))
+	}
+	return g
 }
 
 // exclusionReason returns why a unit's own configuration keeps it from being a stack, or "".
@@ -61,7 +73,7 @@ func (s *scanner) excludeDependencies(units []*unit) {
 		for _, dir := range u.DirectUpstreams() {
 			if other := s.units[dir]; other != nil && other.isStack {
 				other.isStack = false
-				s.summary.Guarded[dir] = GuardedUnit{Env: other.settings.EnvFor(settings.Plan)}
+				s.summary.Guarded[dir] = other.guard()
 				s.summary.LeftOut[dir] = LeftOutUnit{Reason: "exclude_dependencies of " + quotePath(u.Dir) + " excludes it", Excluded: true, By: u.Config,
 					Files: sortedSet(slices.Concat(other.Files, u.Files)), Upstreams: other.DirectUpstreams()}
 			}

@@ -50,6 +50,9 @@ type unit struct {
 	problems []*problem.Error
 	isStack  bool
 
+	others            []*unit // its further instances
+	excludedInstances []string
+
 	roots     []string     // the local modules that it may use as its root, without links
 	through   []string     // links on the way to them
 	generated []*directory // the generated files that matter to the graph
@@ -110,7 +113,10 @@ func (s *scanner) loadUnits(only []string) {
 	for _, u := range loaded {
 		if !s.isShared(u, includers[u.Config], read[u.Config]) {
 			s.admitUnit(u)
-			s.locateRoots(u)
+			for _, instance := range u.instances() {
+				instance.isStack = u.isStack
+				s.locateRoots(instance)
+			}
 		}
 	}
 	s.excludeDependencies(loaded)
@@ -151,30 +157,6 @@ func (s *scanner) expandStackFiles() (dirs []string) {
 	return dirs
 }
 
-func (s *scanner) loadUnit(dir string) *unit {
-	u := &unit{settings: settings.Effective{Path: dir}}
-	var own stackBuild
-	if s.Instances != nil {
-		switch all, _, err := s.Instances(dir); {
-		case err != nil:
-			own.addProblem(dir, err)
-		case len(all) != 1 || all[0].Instance != "":
-			own.addProblem(dir, problem.New(api.Invalid, "%s: a Terragrunt unit cannot have instances or a workspace", quotePath(path.Join(dir, settingsName))).
-				WithHint("remove them, and give each environment a unit of its own"))
-		default:
-			u.settings = all[0]
-		}
-	}
-	if u.Unit, u.problems = s.loader.Load(dir, fixedEnvironment(u.settings)); u.Unit == nil {
-		return nil
-	}
-	u.problems = append(u.problems, own.problems...)
-	if u.Generated != nil { // Terragrunt generates all units of a file or none
-		u.problems = append(u.problems, s.stackFault[path.Dir(u.Generated.StackFile)]...)
-	}
-	return u
-}
-
 // fixedEnvironment returns the variables that the settings give the same value in every mode.
 func fixedEnvironment(e settings.Effective) map[string]string {
 	env := e.EnvFor(settings.Plan)
@@ -184,7 +166,7 @@ func fixedEnvironment(e settings.Effective) map[string]string {
 			return other == nil || *other != value
 		})
 	}
-	return env
+	return withInstanceVariables(e, env)
 }
 
 // isShared reports whether a terragrunt.hcl only serves the units that include or read it.
@@ -238,8 +220,8 @@ func (s *scanner) admitUnit(u *unit) {
 	case !included && u.Generated == nil && u.Source.Text == "" && u.Incomplete == "" && !s.hasCode(u) && !slices.ContainsFunc(u.Evaluated.Generate, declares):
 		out.Reason = reasonNoCode
 	}
-	if (out.Reason == "" || out.Excluded) && (filter != "" || u.Exclusion.If != terragrunt.No || u.PreventDestroy != terragrunt.No) {
-		s.summary.Guarded[u.Dir] = GuardedUnit{Env: u.settings.EnvFor(settings.Plan)}
+	if (out.Reason == "" || out.Excluded) && (filter != "" || slices.ContainsFunc(u.instances(), (*unit).isGuarded)) {
+		s.summary.Guarded[u.Dir] = u.guard()
 	}
 	if u.isStack = out.Reason == ""; !u.isStack {
 		s.summary.LeftOut[u.Dir] = out
@@ -304,9 +286,11 @@ func (s *scanner) unitModules() (dirs []string) {
 		if _, walked := s.dirs[u.overlayDir()]; len(s.dirs[u.overlayDir()]) > 0 || !walked && u.overlayDir() != u.Dir {
 			dirs = append(dirs, u.overlayDir())
 		}
-		dirs = append(dirs, u.roots...)
-		for _, d := range u.generated {
-			dirs = append(dirs, d.calledModules()...)
+		for _, instance := range u.instances() {
+			dirs = append(dirs, instance.roots...)
+			for _, d := range instance.generated {
+				dirs = append(dirs, d.calledModules()...)
+			}
 		}
 	}
 	return sortedSet(dirs)

@@ -51,7 +51,7 @@ func (s *scanner) locateUnitState(u *unit, st *stack.Stack, b *stackBuild, roots
 	elsewhere := func(state stack.State) bool {
 		return state.ID != "" && !strings.Contains("/"+state.ID, "/"+terragrunt.CacheDir+"/")
 	}
-	b.vague = st.State == (stack.State{})
+	b.vague = b.vague || st.State == (stack.State{})
 	if !slices.ContainsFunc(states, elsewhere) {
 		st.State, st.Declared, st.StatePatterns = stack.State{}, stack.State{}, nil
 		hint := `add a remote_state block with a remote backend, or with an absolute path such as "${get_terragrunt_dir()}/terraform.tfstate", and move any existing state there`

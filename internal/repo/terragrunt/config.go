@@ -32,6 +32,7 @@ type evaluation struct {
 	configs    map[string]*config // results of read_terragrunt_config, by path
 	notFound   string             // the last name that find_in_parent_folders did not find
 	tracing    bool               // expressions are evaluated again for their references, and record nothing
+	mayVary    bool               // as in [file], for any of its files
 	traceDepth int
 	guessing   bool // a guessed config is being evaluated
 }
@@ -48,6 +49,11 @@ type config struct {
 	included bool      // its include blocks have been evaluated
 	values   cty.Value // null without a values file
 	guessed  bool      // it is read only as one of the files that an unknown path may name
+
+	blocks     map[string][]block   // by kind; see [config.listBlocks]
+	components map[string]cty.Value // of a stack file: the variables unit and stack
+	auto       *config              // the autoinclude block that overrides it, or nil
+	origin     *mount               // of an autoinclude block
 
 	locals, sections map[string]cty.Value
 	whole            cty.Value
@@ -68,6 +74,7 @@ func (e *evaluation) newConfig(name string, values cty.Value) *config {
 		locals: map[string]cty.Value{}, sections: map[string]cty.Value{}}
 	c.owner = c
 	e.unit.Files = append(e.unit.Files, c.file.name)
+	e.mayVary = e.mayVary || c.file.mayVary
 	c.loadValues()
 	return c
 }
@@ -80,6 +87,9 @@ func (e *evaluation) openConfig(name string, values cty.Value) *config {
 		c.addInclude(label, block)
 	}
 	c.included = true
+	if name == e.unit.Config {
+		c.addAutoinclude()
+	}
 	for _, in := range c.includes {
 		in.evaluateAll()
 	}
@@ -87,7 +97,12 @@ func (e *evaluation) openConfig(name string, values cty.Value) *config {
 	return c
 }
 
-func (c *config) dir() string { return path.Dir(c.owner.path) }
+func (c *config) dir() string {
+	if c.origin != nil { // its functions are those of the stack file
+		return path.Dir(c.path)
+	}
+	return path.Dir(c.owner.path)
+}
 
 // loadValues replaces the inherited values by those of the file's own directory.
 func (c *config) loadValues() {
@@ -176,6 +191,10 @@ func (c *config) evalLocal(name string) cty.Value { return c.evalOnce(c.locals, 
 
 // evalSection returns null for one that the file lacks.
 func (c *config) evalSection(name string) cty.Value {
+	_, isObject := c.file.sections[name].(*hclsyntax.ObjectConsExpr)
+	if isObject && (name == "dependency" || name == "unit" || name == "stack") {
+		return c.evalBlocks(name)
+	}
 	return c.evalOnce(c.sections, c.file.sections, name)
 }
 
@@ -201,6 +220,9 @@ func (c *config) allLocals() cty.Value {
 
 // Resolve implements [partial.Resolver].
 func (c *config) Resolve(names []string) (cty.Value, int) {
+	if c.origin != nil && names[0] != "dependency" {
+		return c.origin.resolve(names[0]), 1
+	}
 	switch names[0] {
 	case "local":
 		if len(names) > 1 && c.file.locals[names[1]] != nil {
@@ -214,6 +236,8 @@ func (c *config) Resolve(names []string) (cty.Value, int) {
 		return c.values, 1
 	case "dependency":
 		return c.dependencyValue(), 1
+	case "unit", "stack":
+		return c.componentPaths(names[0]), 1
 	case "include":
 		return c.exposedIncludes(), 1
 	case "feature":
@@ -265,6 +289,9 @@ func (c *config) configValue() cty.Value {
 // mergedLayers returns the config and the includes that are merged into it, strongest first.
 func (c *config) mergedLayers() []*include {
 	all := []*include{{config: c}}
+	if c.auto != nil {
+		all = []*include{{config: c.auto}, {config: c}}
+	}
 	for _, in := range slices.Backward(c.includes) {
 		if in.strategy != "no_merge" {
 			all = append(all, in)

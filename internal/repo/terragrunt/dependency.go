@@ -12,12 +12,23 @@ import (
 	"github.com/assize-iac/assize/internal/repo/scan/partial"
 )
 
-// dependencyLabels returns the labels of the config's dependency blocks after merging.
-func (c *config) dependencyLabels() (labels []string) {
+// dependencyBlocks returns the dependency blocks of all of the config's layers.
+func (c *config) dependencyBlocks() (all []block) {
 	for _, layer := range c.mergedLayers() {
-		for label := range objectMembers(layer.file.sections["dependency"]) {
-			labels = append(labels, label)
-		}
+		all = append(all, layer.listBlocks("dependency")...)
+	}
+	return all
+}
+
+// visibleDependencies returns the blocks that the config's expressions can refer to.
+func (c *config) visibleDependencies() []block {
+	return append(c.dependencyBlocks(), c.owner.dependencyBlocks()...)
+}
+
+// dependencyLabels returns the names of the config's dependency blocks after merging.
+func (c *config) dependencyLabels() (labels []string) {
+	for _, b := range c.dependencyBlocks() {
+		labels = append(labels, b.name())
 	}
 	return sortedSet(labels)
 }
@@ -94,9 +105,11 @@ func (c *config) exposesInclude(label string) bool {
 
 func (c *config) describeDependency(label string) Dependency {
 	var layers []*include
-	replaced := false
+	replaced, unlisted := false, false
 	for _, layer := range c.mergedLayers() {
-		if findMember(layer.file.sections["dependency"], label) != nil && (!replaced || layer.strategy == "deep") {
+		blocks := layer.listBlocks("dependency")
+		if i := slices.IndexFunc(blocks, func(b block) bool { return b.name() == label }); i >= 0 && (!replaced || layer.strategy == "deep") {
+			unlisted = unlisted || blocks[i].unknownKeys
 			layers, replaced = append(layers, layer), replaced || !layer.maybe
 		}
 	}
@@ -104,9 +117,12 @@ func (c *config) describeDependency(label string) Dependency {
 		v, _ := strongestMember(layers, "dependency", label, name)
 		return v
 	}
-	at := layers[0].file.rangeOf("dependency", label, "config_path")
+	at := layers[0].file.rangeOf("dependency", labelOf(label), "config_path")
 	d := Dependency{Name: c.dependencyName(label), Enabled: truthOf(get("enabled"), Yes), SkipOutputs: truthOf(get("skip_outputs"), No), At: at, Position: formatPosition(at)}
 	d.MergeStrategy = mergeStrategies[0]
+	if unlisted && d.Enabled == Yes {
+		d.Enabled = Maybe
+	}
 	if (!replaced || c.guessed) && d.Enabled == Yes {
 		d.Enabled, d.Optional = Maybe, true
 	}

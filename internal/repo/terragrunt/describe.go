@@ -25,7 +25,12 @@ func (e *evaluation) describeUnit(generated *mount) {
 	}
 	c := e.openConfig(u.Config, null)
 	e.top = c
-	e.refuseAutoinclude("terragrunt.autoinclude.hcl")
+	if c.auto == nil {
+		e.refuseAutoinclude(AutoincludeName)
+	}
+	for _, layer := range c.mergedLayers() {
+		layer.noteUnsupported(unitSchema)
+	}
 	for _, in := range c.includes {
 		u.Includes = append(u.Includes, in.file.name)
 	}
@@ -57,7 +62,7 @@ func (e *evaluation) describeUnit(generated *mount) {
 		e.noteUnread(Unread{Position: at})
 		e.addUnknown(Unknown{Position: at, Subject: "a configuration beyond the evaluation limit", Glob: Everything})
 	}
-	if len(u.Dependencies) > 0 || u.Incomplete != "" {
+	if len(u.Dependencies) > 0 || u.Incomplete != "" || e.mayVary {
 		c.traceUnit()
 	}
 }

@@ -232,6 +232,9 @@ func (c *config) traceCall(s partial.Scope, e *hclsyntax.FunctionCallExpr) *flow
 		return c.unionFlows(append(c.traceAll(s, e.Args[2:]), c.traceIndex(s, e.Args[0], e.Args[1]))...)
 	}
 	args := c.traceAll(s, e.Args)
+	if ref, varies := volatileFunctions[e.Name]; varies {
+		args = append(args, &flow{refs: []Ref{ref}})
+	}
 	switch {
 	case e.Name == "read_terragrunt_config":
 		flows := []*flow{blendFlows(args...)}
@@ -315,13 +318,29 @@ func (c *config) traceLocals() *flow {
 
 // traceDependency returns the flow of dependency.LABEL.
 func (c *config) traceDependency(label string) *flow {
-	return withField("outputs", &flow{outputs: []string{c.dependencyName(label)}})
+	outputsOf := func(name string) *flow { return withField("outputs", &flow{outputs: []string{c.dependencyName(name)}}) }
+	var copies []*flow
+	for _, b := range c.visibleDependencies() {
+		if b.label == label && b.unknownKeys {
+			copies = append(copies, blendFlows(outputsOf(label)))
+		} else if b.label == label && b.expanded {
+			copies = append(copies, withField(b.key, outputsOf(b.name())))
+		}
+	}
+
+	expands := func(layer *include) bool {
+		return findMember(findMember(layer.file.sections["dependency"], label), "expansion") != nil
+	}
+	if len(copies) > 0 || slices.ContainsFunc(c.mergedLayers(), expands) {
+		return c.unionFlows(copies...)
+	}
+	return outputsOf(label)
 }
 
 func (c *config) traceDependencies() *flow {
 	var flows []*flow
-	for _, label := range slices.Concat(c.dependencyLabels(), c.owner.dependencyLabels()) {
-		flows = append(flows, withField(label, c.traceDependency(label)))
+	for _, b := range slices.CompactFunc(c.visibleDependencies(), func(a, b block) bool { return a.label == b.label }) {
+		flows = append(flows, withField(b.label, c.traceDependency(b.label)))
 	}
 	return c.unionFlows(flows...)
 }
@@ -344,6 +363,8 @@ func (c *config) traceConfig() *flow {
 // traceUnit fills in the references of the unit's inputs and blocks.
 func (c *config) traceUnit() {
 	c.tracing = true
+	defer func() { c.tracing = false }()
+	defer c.separateVolatile()
 	u, overridden := c.unit, map[string]bool{}
 	for _, layer := range c.mergedLayers() {
 		if inputs := layer.traceSection("inputs"); inputs != nil {

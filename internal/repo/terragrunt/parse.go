@@ -25,6 +25,7 @@ type file struct {
 	sections    map[string]hclsyntax.Expression
 	locals      map[string]hclsyntax.Expression
 	needsValues bool
+	mayVary     bool // it may call one of the volatileFunctions
 	problems    []*problem.Error
 }
 
@@ -49,6 +50,7 @@ func (l *Loader) parseFile(name string) *file {
 		}
 		maps.Insert(f.locals, objectMembers(f.sections["locals"]))
 		delete(f.sections, "locals")
+		f.mayVary = mentionsVolatile(data)
 		f.needsValues = bytes.Contains(data, []byte("values")) && requiresValues(root)
 		return f
 	})

@@ -35,14 +35,12 @@ func (c *config) dependencyValue() cty.Value {
 	if !c.budget.Previews {
 		return unknown
 	}
-	blocks := map[string]cty.Value{}
-	for _, label := range slices.Concat(c.dependencyLabels(), c.owner.dependencyLabels()) {
-		blocks[label] = unknown
-		if outputs, planned := c.outputs[c.dependencyName(label)]; planned {
-			blocks[label] = partial.Merge(unknown, cty.ObjectVal(map[string]cty.Value{"outputs": outputs}))
+	return nestBlocks(c.visibleDependencies(), func(b block) cty.Value {
+		if outputs, planned := c.outputs[c.dependencyName(b.name())]; planned {
+			return partial.Merge(unknown, cty.ObjectVal(map[string]cty.Value{"outputs": outputs}))
 		}
-	}
-	return cty.ObjectVal(blocks)
+		return unknown
+	})
 }
 
 // mergePendingInputs is [config.mergedInputs] for a preview, which must follow a deep merge.

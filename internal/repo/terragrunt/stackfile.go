@@ -49,6 +49,7 @@ type mount struct {
 	source   string // with holes
 	template string // "" unless the source is one local directory
 	values   cty.Value
+	auto     *autoinclude // may be nil
 	at       hcl.Range
 }
 
@@ -111,13 +112,14 @@ func (l *Loader) expandStack(f *StackFile, dir string, parent *mount) {
 	e.refuseAutoinclude("terragrunt.autoinclude.stack.hcl")
 	x := &expansion{outermost: f, parent: parent, mounts: map[string]*mount{}, reads: e.unit}
 	c.describeDependencies()
+	c.noteUnsupported(stackSchema)
 	if len(e.unit.Dependencies) > 0 {
 		x.outputsAt = e.unit.Dependencies[0].Position
 	}
 	var nested []*mount
 	for _, kind := range []string{"unit", "stack"} {
-		for label := range objectMembers(c.file.sections[kind]) {
-			switch m := c.describeBlock(x, kind, label); {
+		for _, b := range c.listBlocks(kind) {
+			switch m := c.describeBlock(x, kind, b); {
 			case m == nil:
 			case kind == "unit":
 				f.mounts[m.dir] = m
@@ -143,9 +145,14 @@ func (e *evaluation) refuseAutoinclude(base string) {
 	}
 }
 
-// describeBlock adds a unit or stack block to x. It returns nil for an invalid one.
-func (c *config) describeBlock(x *expansion, kind, label string) *mount {
-	block, at := attributeOf(c.evalSection(kind), label), c.file.rangeOf(kind, label, "source")
+// describeBlock adds a unit or stack block to x. It returns nil for an invalid or disabled one.
+func (c *config) describeBlock(x *expansion, kind string, b block) *mount {
+	label := b.label
+	block, at := attributeOf(c.evalSection(kind), b.name()), c.file.rangeOf(kind, label, "source")
+	enabled := truthOf(attributeOf(block, "enabled"), Yes)
+	if enabled == No {
+		return nil
+	}
 	x.outermost.blocks++
 	if x.outermost.blocks > blocksMax {
 		if x.outermost.blocks == blocksMax+1 {
@@ -153,15 +160,13 @@ func (c *config) describeBlock(x *expansion, kind, label string) *mount {
 		}
 		return nil
 	}
-	below, known := partial.Text(attributeOf(block, "path"))
-	inPlace := truthOf(attributeOf(block, "no_dot_terragrunt_stack"), No)
-	m := &mount{in: x, dir: path.Join(c.dir(), StackDir, below), values: attributeOf(block, "values"), at: at}
-	if inPlace == Yes {
-		m.dir = path.Join(c.dir(), below)
-	}
+	dir, below, known := c.locateBlock(b)
+	m := &mount{in: x, dir: dir, values: attributeOf(block, "values"), auto: c.readAutoinclude(b), at: at}
 	subject, pathAt := fmt.Sprintf("%s %q", kind, label), c.file.rangeOf(kind, label, "path")
 	switch {
-	case !known || inPlace == Maybe:
+	case b.unknownKeys || enabled == Maybe:
+		c.addProblem(c.file.rangeOf(kind, label), "enabled or the expansion of "+subject+" depends on a command, a secret or the environment", "make it a constant, because it decides which stacks exist")
+	case !known:
 		c.addProblem(pathAt, "the path of "+subject+" is missing, or depends on a command, a secret or the environment", "make it a constant, because it is the key of a stack")
 	case !fs.ValidPath(path.Clean(below)) || m.dir == c.dir():
 		c.addProblem(pathAt, "the path of "+subject+" must be below the stack file's directory", "correct path")
@@ -169,14 +174,31 @@ func (c *config) describeBlock(x *expansion, kind, label string) *mount {
 		c.addProblem(pathAt, subject+" has the path of another block", "give each block its own path")
 	case attributeOf(block, "source").IsNull():
 		c.addProblem(at, subject+" has no source", "set source")
-	case findMember(findMember(c.file.sections[kind], label), "autoinclude") != nil:
-		c.addProblem(c.file.rangeOf(kind, label, "autoinclude"), "autoinclude blocks are not supported", "pass the dependency's path in values, and declare it in the unit")
+	case m.auto != nil && kind == "stack":
+		c.addProblem(m.auto.at, "autoinclude blocks are not supported in stack blocks", "move its units into the nested stack's file, with enabled")
 	default:
 		c.locateTemplate(m, attributeOf(block, "source"))
 		x.mounts[m.dir] = m
 		return m
 	}
 	return nil
+}
+
+// locateBlock returns the directory that a unit or stack block generates, and its path as written.
+func (c *config) locateBlock(b block) (dir, below string, known bool) {
+	get := func(name string) cty.Value {
+		if expr := findMember(b.expr, name); expr != nil {
+			return b.scope.Eval(expr)
+		}
+		return null
+	}
+
+	below, known = partial.Text(get("path"))
+	inPlace := truthOf(get("no_dot_terragrunt_stack"), No)
+	if inPlace == Yes {
+		return path.Join(c.dir(), below), below, known
+	}
+	return path.Join(c.dir(), StackDir, below), below, known && inPlace == No
 }
 
 func (c *config) locateTemplate(m *mount, source cty.Value) {
@@ -226,6 +248,9 @@ func (e *evaluation) enterGenerated(m *mount) {
 	e.view = m.in
 	u := e.unit
 	u.Generated = &Generated{StackFile: m.in.outermost.name, Template: m.template, Source: showHoles(m.source), Position: formatPosition(m.at)}
+	if m.auto != nil {
+		u.Generated.Autoinclude = &m.auto.at
+	}
 	for block := m; block != nil; block = block.in.parent {
 		reads := block.in.reads
 		u.Files, u.Globs, u.Absent = append(u.Files, reads.Files...), append(u.Globs, reads.Globs...), append(u.Absent, reads.Absent...)
@@ -257,8 +282,38 @@ func (e *evaluation) describeUnread(m *mount) {
 		}
 	}
 	for _, text := range partial.DeepStrings(m.values) {
-		if dir, inside := e.resolvePath(u.Dir, text); inside && strings.Contains(text, "/") && m.in.outermost.mounts[dir] != nil && dir != u.Dir {
-			u.Dependencies = append(u.Dependencies, Dependency{Dir: dir, Enabled: Maybe, SkipOutputs: Maybe, Position: formatPosition(m.at), At: m.at})
+		e.describeValue(m, text)
+	}
+
+	if m.auto != nil {
+		c := &config{evaluation: e, file: &file{}, path: u.Config}
+		c.owner = c
+		c.addAutoinclude()
+		c.describeDependencies()
+		c.traceUnit()
+		for _, text := range partial.DeepStrings(c.mergedInputs()) {
+			e.describeValue(m, text)
+		}
+	}
+}
+
+// describeValue takes a path that is passed to an unread unit for a dependency or a read.
+func (e *evaluation) describeValue(m *mount, text string) {
+	u := e.unit
+	name, inside := e.resolvePath(u.Dir, text)
+	switch {
+	case !strings.Contains(text, "/"):
+	case inside && (name == "." || strings.HasPrefix(u.Dir+"/", name+"/")): // a working directory
+	case inside && m.in.outermost.mounts[name] != nil:
+		u.Dependencies = append(u.Dependencies, Dependency{Dir: name, Enabled: Maybe, SkipOutputs: Maybe, Position: formatPosition(m.at), At: m.at})
+	case strings.HasPrefix(text, e.root+"/"), inside && strings.HasPrefix(text, "../") && !IsGenerated(name):
+		e.recordRead(u.Dir, text, m.at, "a path in values")
+	default: // the unit may join it to either directory
+		for _, base := range []string{".", path.Dir(m.in.outermost.name)} {
+			name, inside := e.resolvePath(base, text)
+			if inside && name != "." && !strings.HasPrefix(u.Dir+"/", name+"/") && e.statPath(name) != missing {
+				u.Files = append(u.Files, name)
+			}
 		}
 	}
 }

@@ -58,6 +58,8 @@ type Unit struct {
 	// Only entries with references are present.
 	Blocks map[string][]Ref
 
+	Volatile Volatile `json:",omitzero"`
+
 	Binary            string // terraform_binary; "" if unset or unknown
 	BinaryUnknown     bool   `json:",omitempty"`
 	VersionConstraint string // terragrunt_version_constraint; "" if unset or unknown
@@ -130,6 +132,8 @@ type Generated struct {
 	Template  string // the local directory that is copied; "" if the source is remote
 	Source    string // of the unit block, with * for unknown parts
 	Position  string // of that block
+
+	Autoinclude *hcl.Range `json:",omitempty"` // of its autoinclude block
 }
 
 // A Truth is a condition that the scan may be unable to evaluate.
@@ -177,6 +181,8 @@ type Unknown struct {
 	Subject  string // such as "terraform.source" or "the path of a file"
 	Glob     string // the files or directories that it may mean; "" if all possibilities are listed
 	Outside  bool   // the path is known, and outside the root
+
+	Unsupported bool `json:",omitempty"` // the subject is a block or attribute that the scan does not know
 }
 
 // Options are the optional inputs of an evaluation.

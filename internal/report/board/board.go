@@ -17,8 +17,9 @@ import (
 // Options describe the display's capabilities. The zero value suits a file.
 type Options struct {
 	page.Options
-	Height   int  // maximum table lines, at least 3; 0 for no limit
-	Annotate bool // the lines are read by a runner of GitHub Actions
+	Height      int  // maximum table lines, at least 3; 0 for no limit
+	Annotate    bool // the lines are read by a runner of GitHub Actions
+	AfterOutput bool // the output of each failed stack is above, and not folded
 }
 
 // A Board is a rollout's state, built from its events. The zero value has no stacks.
@@ -35,6 +36,7 @@ type row struct {
 	api.StackResult        // without a status until it has ended
 	phase           string // the current activity; "" before the first
 	since           time.Time
+	destroying      bool
 }
 
 // Add records the next event.
@@ -42,7 +44,7 @@ func (b *Board) Add(e api.RolloutEvent) {
 	at, _ := time.Parse(time.RFC3339Nano, e.Time) // our own timestamp; an error only affects the displayed time
 	switch i, ok := b.at[e.Stack]; {
 	case e.Event == "begin" && e.Rollout != nil:
-		b.beginRollout(e.Rollout.Stacks, at)
+		b.beginRollout(*e.Rollout, at)
 	case !ok:
 	case e.Event == "phase":
 		if b.rows[i].phase == "" {
@@ -56,8 +58,8 @@ func (b *Board) Add(e api.RolloutEvent) {
 	}
 }
 
-func (b *Board) beginRollout(stacks []api.StackResult, at time.Time) {
-	*b = Board{rows: rowsOf(stacks), at: map[string]int{}, announced: map[int]bool{}, began: at}
+func (b *Board) beginRollout(rollout api.Rollout, at time.Time) {
+	*b = Board{rows: rowsOf(rollout), at: map[string]int{}, announced: map[int]bool{}, began: at}
 	for i, r := range b.rows {
 		b.at[r.Stack] = i
 		for len(b.waves) <= r.Wave {
@@ -68,10 +70,10 @@ func (b *Board) beginRollout(stacks []api.StackResult, at time.Time) {
 }
 
 // rowsOf sorts stacks by wave and key.
-func rowsOf(stacks []api.StackResult) []*row {
-	rows := make([]*row, len(stacks))
-	for i, s := range stacks {
-		rows[i] = &row{StackResult: s}
+func rowsOf(rollout api.Rollout) []*row {
+	rows := make([]*row, len(rollout.Stacks))
+	for i, s := range rollout.Stacks {
+		rows[i] = &row{StackResult: s, destroying: rollout.Kind == api.RolloutDestroy}
 	}
 	slices.SortStableFunc(rows, func(a, b *row) int {
 		return cmp.Or(cmp.Compare(a.Wave, b.Wave), cmp.Compare(a.Stack, b.Stack))
@@ -84,6 +86,8 @@ func (r *row) displayStatus() api.StackStatus {
 	switch {
 	case r.SkipReason != "":
 		return api.StackSkipped
+	case r.Status == api.StackApplied && r.destroying:
+		return destroyed
 	case r.Status != "":
 		return r.Status
 	case r.phase != "":
@@ -92,10 +96,11 @@ func (r *row) displayStatus() api.StackStatus {
 	return waiting
 }
 
-// Stacks that have not ended.
+// The statuses that are only displayed.
 const (
-	atWork  api.StackStatus = "running"
-	waiting api.StackStatus = "waiting"
+	destroyed api.StackStatus = "destroyed"
+	atWork    api.StackStatus = "running"
+	waiting   api.StackStatus = "waiting"
 )
 
 // A look is the display style of a state.
@@ -118,7 +123,7 @@ const (
 // allStates lists the stack statuses in the order in which they are counted.
 func allStates() []api.StackStatus {
 	return []api.StackStatus{
-		api.StackUnchanged, api.StackPlanned, api.StackConditional, api.StackDeferred, api.StackApplied, api.StackDrifted,
+		api.StackUnchanged, api.StackPlanned, api.StackConditional, api.StackDeferred, api.StackApplied, destroyed, api.StackDrifted,
 		api.StackApplying, api.StackRefused, api.StackFailed, api.StackBlocked, api.StackSkipped, atWork, waiting,
 	}
 }
@@ -128,7 +133,7 @@ func lookOf(s api.StackStatus) look {
 	switch s {
 	case api.StackUnchanged:
 		return look{well, page.Dim}
-	case api.StackPlanned, api.StackConditional, api.StackApplied:
+	case api.StackPlanned, api.StackConditional, api.StackApplied, destroyed:
 		return look{well, page.Green}
 	case api.StackDrifted, api.StackDeferred:
 		return look{well, page.Yellow}
@@ -184,6 +189,9 @@ func (r *row) changesText() string {
 	}
 	if r.OnlyHooks {
 		return "only hooks"
+	}
+	if *s == (api.Summary{Read: s.Read}) && r.OutputChanges > 0 {
+		return page.Plural(r.OutputChanges, "output change")
 	}
 	return ChangeCounts(*s)
 }

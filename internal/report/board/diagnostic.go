@@ -9,10 +9,10 @@ import (
 )
 
 // writeFailure writes the errors of a stack and how far its apply got.
-func (r *row) writeFailure(p *page.Page) {
+func (r *row) writeFailure(p *page.Page, afterOutput bool) {
 	var errors []api.Diagnostic
 	for _, d := range r.Diagnostics {
-		if d.Severity == api.SeverityError {
+		if d.Severity == api.SeverityError && !afterOutput {
 			errors = append(errors, d)
 		}
 	}
@@ -24,7 +24,7 @@ func (r *row) writeFailure(p *page.Page) {
 // writeOutputs writes the outputs that successful applies changed.
 func writeOutputs(p *page.Page, rows []*row) {
 	for _, r := range rows {
-		if !r.Status.Good() || r.Apply == nil {
+		if !r.Status.Good() || r.Apply == nil || r.destroying {
 			continue
 		}
 		if lines := report.ApplyLines(*r.Apply); len(lines) > 0 {

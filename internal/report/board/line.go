@@ -96,7 +96,7 @@ func (r *row) failureText() string {
 // Closing writes a rollout's final summary: the warnings, each unsuccessful stack with its reason
 // (except skipped ones), and a line of counts (docs/guides/rollouts.md#output).
 func Closing(w io.Writer, rollout api.Rollout, o Options) error {
-	p, rows := page.New(o.Options), rowsOf(rollout.Stacks)
+	p, rows := page.New(o.Options), rowsOf(rollout)
 	for _, r := range rows {
 		if len(r.Drift) > 0 {
 			p.Line(0, p.Paint(page.Bold, "drift in "+displayLine(r.Stack)+":"))
@@ -125,7 +125,7 @@ func Closing(w io.Writer, rollout api.Rollout, o Options) error {
 		}
 		p.Line(0, r.resultLine(p))
 		r.explainFailure(p)
-		r.writeFailure(p)
+		r.writeFailure(p, o.AfterOutput)
 	}
 	text := page.Plural(len(rows), "stack")
 	if len(rows) > 0 {

@@ -20,8 +20,11 @@ const (
 // the items that need attention (docs/guides/rollouts.md#output).
 func Summary(w io.Writer, rollout api.Rollout) error {
 	var b strings.Builder
-	rows := rowsOf(rollout.Stacks)
+	rows := rowsOf(rollout)
 	fmt.Fprintf(&b, "### assize %s: %s\n\n", rollout.Kind, tallyRows(rows))
+	for _, line := range listTotals(rollout) {
+		fmt.Fprintf(&b, "**%s**\n\n", line)
+	}
 	var lines, wrong []string
 	for _, r := range rows {
 		details := strings.TrimSpace(r.findingsText() + " " + r.reasonText())

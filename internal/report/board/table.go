@@ -69,7 +69,7 @@ func Record(w io.Writer, rollout api.Rollout, o Options) error {
 	when := slices.Index(titles[:], "time")
 	head[when] = "when"
 	lines := []cells{{text: head, color: page.Plain}}
-	for _, r := range rowsOf(rollout.Stacks) {
+	for _, r := range rowsOf(rollout) {
 		line := r.tableCells(time.Time{})
 		line.text[when] = displayLine(r.At)
 		lines = append(lines, line)

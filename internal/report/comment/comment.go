@@ -3,6 +3,7 @@
 package comment
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -30,12 +31,17 @@ const (
 // PullRequest returns the sticky comment of a pull request.
 func PullRequest(r v1.Rollout) string {
 	l := newLayout(group.Rollout(r))
-	l.notes.Lines, l.table.Lines = rolloutNotes(r), stackRows(r.Stacks)
+	l.risks.Lines, l.notes.Lines, l.table.Lines = rolloutRisks(r), rolloutNotes(r), stackRows(r.Stacks)
 	l.addPlans(r.Stacks)
 	heading := report.StickyMarker + "\n" + report.RolloutHeading(r) + report.PolicyChange(r.PolicyChange)
 	return l.fitWithin(PullRequestMax, func() string {
 		m := &markdown{layout: l, elsewhere: "[the rollout's page](" + r.URL + ")"}
 		m.WriteString(heading)
+		if len(l.risks.Lines) > 0 {
+			m.writeParagraph("> [!CAUTION]\n> %s", strings.Join(l.risks.Visible(), "\n> "))
+			m.writeRemainder(l.risks, "warning")
+		}
+		m.stackTable()
 		for _, p := range l.Parts() {
 			m.writePart(p)
 		}
@@ -43,7 +49,6 @@ func PullRequest(r v1.Rollout) string {
 			m.writeParagraph("#### Notes\n\n%s", strings.Join(l.notes.Visible(), "\n"))
 			m.writeRemainder(l.notes, "note")
 		}
-		m.stackTable()
 		m.toolPlans(r.Stacks)
 		return m.String()
 	})
@@ -129,15 +134,21 @@ func stackRows(stacks []v1.RolloutStack) (rows []string) {
 			status = "[" + status + "](" + s.RunURL + ")"
 		}
 		if s.Summary != nil && s.SkipReason == "" {
-			changes = page.Tally(*s.Summary)
-			if *s.Summary == (api.Summary{}) && s.Status != api.StackUnchanged {
-				changes = "no resource changes"
-			}
+			changes = describeChanges(s)
 		}
 		// A pipe ends a table cell even inside a code span.
 		rows = append(rows, fmt.Sprintf("| %d | %s | %s | %s |", s.Wave+1, report.Code(strings.ReplaceAll(s.Key, "|", `\x7c`)), status, changes))
 	}
 	return rows
+}
+
+func describeChanges(s v1.RolloutStack) string {
+	var own page.Totals
+	own.Add(s.Summary, s.OutputChanges)
+	if s.Status == api.StackUnchanged {
+		return "no changes"
+	}
+	return cmp.Or(own.Describe(s.Status == api.StackApplied), "no resource changes")
 }
 
 func destroyAdvice(r v1.Rollout, s api.RemovedStack) string {
@@ -159,16 +170,39 @@ func waitingNotes(stacks []v1.RolloutStack) (items []string) {
 		}
 	}
 	for _, reason := range slices.Sorted(maps.Keys(keys)) {
-		items = append(items, "- Waiting for an agent: "+report.StackList(keys[reason])+". "+report.Code(reason))
+		items = append(items, "- Waiting for an agent: "+report.StackList(keys[reason])+". "+report.Prose(reason))
+	}
+	return items
+}
+
+// skipNotes has one item for each reason why stacks are skipped.
+func skipNotes(stacks []v1.RolloutStack) (items []string) {
+	keys := map[string][]string{}
+	for _, s := range stacks {
+		if s.Skip != nil {
+			why := report.Code(s.Skip.By) + ", and pending after the merge: " + report.Prose(s.Skip.Reason)
+			keys[why] = append(keys[why], s.Key)
+		}
+	}
+	for _, why := range slices.Sorted(maps.Keys(keys)) {
+		items = append(items, "- "+report.StackList(keys[why])+" skipped by "+why)
+	}
+	return items
+}
+
+// rolloutRisks lists the ways in which the change may lose resources, or lose track of them.
+func rolloutRisks(r v1.Rollout) (items []string) {
+	for _, s := range r.Removed {
+		items = append(items, "- "+report.Code(s.Key)+" is removed from the repository. **Its resources are not destroyed.**"+destroyAdvice(r, s))
+	}
+	for _, risk := range r.Risks {
+		items = append(items, "- "+report.Prose(risk))
 	}
 	return items
 }
 
 func rolloutNotes(r v1.Rollout) []string {
-	items := waitingNotes(r.Stacks)
-	for _, s := range r.Removed {
-		items = append(items, "- "+report.Code(s.Key)+" is removed from the repository. **Its resources are not destroyed.**"+destroyAdvice(r, s))
-	}
+	items := append(skipNotes(r.Stacks), waitingNotes(r.Stacks)...)
 	keys := map[int][]string{}
 	for _, s := range r.Stacks {
 		for _, n := range s.Overlaps {
@@ -179,7 +213,9 @@ func rolloutNotes(r v1.Rollout) []string {
 		items = append(items, fmt.Sprintf("- #%d changes the same resources in %s.", n, report.StackList(keys[n])))
 	}
 	for _, w := range r.Warnings {
-		items = append(items, "- "+report.Code(w))
+		if !slices.Contains(r.Risks, w) {
+			items = append(items, "- "+report.Prose(w))
+		}
 	}
 	for _, c := range r.Checks {
 		item := "- Check " + report.Code(strings.TrimSpace(c.Name+": "+c.Status+" "+c.Summary)) + " for " + report.Code(c.Key)

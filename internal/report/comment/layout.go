@@ -20,8 +20,8 @@ type layout struct {
 	*group.Report
 	parts map[*group.Part][]*section
 
-	notes, table *budget.List
-	plans        []*budget.List // the tool's own text, by stack
+	risks, notes, table *budget.List
+	plans               []*budget.List // the tool's own text, by stack
 }
 
 type section struct {
@@ -39,7 +39,7 @@ type entry struct {
 }
 
 func newLayout(g *group.Report) *layout {
-	l := &layout{Report: g, parts: map[*group.Part][]*section{}, notes: &budget.List{}, table: &budget.List{}}
+	l := &layout{Report: g, parts: map[*group.Part][]*section{}, risks: &budget.List{Overhead: 20}, notes: &budget.List{}, table: &budget.List{}}
 	for _, p := range g.Parts() {
 		for _, s := range p.Sections {
 			l.parts[p] = append(l.parts[p], newSection(s))
@@ -146,8 +146,8 @@ func (l *layout) spendingOrder() []budget.Step {
 	errors, partial := l.collectTopic(nil, &l.Errors), l.collectTopic(failed, &l.Results)
 	destroys, since := l.collectTopic(nil, &l.Destroys), l.collectTopic(nil, &l.Differences, &l.SinceApproval)
 	findings, warnings := l.collectTopic(nil, &l.Checks, &l.Findings), l.collectTopic(nil, &l.Warnings, &l.PolicyNotes)
-	updates, creations := l.collectTopic(func(e *entry) bool { return !creation(e) }, &l.Changes), l.collectTopic(creation, &l.Changes)
-	results, notes, table := l.collectTopic(nil, &l.Results), []*budget.List{l.notes}, []*budget.List{l.table}
+	updates, creations := l.collectTopic(func(e *entry) bool { return !creation(e) }, &l.Changes, &l.Drift), l.collectTopic(creation, &l.Changes)
+	results, notes, table := l.collectTopic(nil, &l.Results), []*budget.List{l.risks, l.notes}, []*budget.List{l.table}
 	extras := l.collectTopic(nil, &l.Cost, &l.Hooks)
 	return []budget.Step{
 		// Each urgent topic gets a share before any takes the rest.

@@ -81,7 +81,7 @@ func (m *markdown) writeSection(p *group.Part, s *section) {
 	if m.IsProse(p) {
 		m.WriteString("\n")
 		for _, e := range shown {
-			m.WriteString("- " + report.Code(e.head.Lines[0]) + "\n")
+			m.WriteString("- " + report.Prose(e.head.Lines[0]) + "\n")
 		}
 	} else {
 		m.writeEntries(shown)

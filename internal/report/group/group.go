@@ -16,12 +16,12 @@ import (
 
 // A Report is the grouped content of a rollout.
 type Report struct {
-	Errors, Results, Destroys, Differences, SinceApproval, Checks, Findings, Cost, Hooks, Changes, Warnings, PolicyNotes Part
+	Errors, Results, Destroys, Differences, SinceApproval, Checks, Findings, Cost, Hooks, Changes, Drift, Warnings, PolicyNotes Part
 }
 
 // Parts returns the parts in display order.
 func (r *Report) Parts() []*Part {
-	return []*Part{&r.Errors, &r.Results, &r.Destroys, &r.Differences, &r.SinceApproval, &r.Checks, &r.Findings, &r.Cost, &r.Hooks, &r.Changes, &r.Warnings, &r.PolicyNotes}
+	return []*Part{&r.Errors, &r.Results, &r.Destroys, &r.Differences, &r.SinceApproval, &r.Checks, &r.Findings, &r.Cost, &r.Hooks, &r.Changes, &r.Drift, &r.Warnings, &r.PolicyNotes}
 }
 
 // IsProse reports whether a part has sentences, which a code block would not wrap.
@@ -123,6 +123,7 @@ func Rollout(r v1.Rollout) *Report {
 		Cost:          Part{Title: costTitle(r.Cost), Noun: "estimate"},
 		Hooks:         Part{Title: "Notes from hooks", Noun: "note"},
 		Changes:       Part{Title: "Changes", Noun: "change"},
+		Drift:         Part{Title: "Changed outside the tool", Noun: "change"},
 		Warnings:      Part{Title: "Warnings", Noun: "warning"},
 		PolicyNotes:   Part{Title: "Policy notes", Noun: "note"},
 	}
@@ -163,6 +164,9 @@ func (r *Report) partFor(kinds []string) *Part {
 		return &r.Destroys
 	case FailedCheck:
 		return &r.Checks
+	}
+	if mainKind(kinds) == "drift" {
+		return &r.Drift
 	}
 	return &r.Changes
 }

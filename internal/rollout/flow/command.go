@@ -86,9 +86,9 @@ func (st *State) refuseCommand(c Command, reason string) {
 
 // explainError returns an error and its hint in Markdown. Both can quote a comment.
 func explainError(err error) string {
-	text := report.Code(err.Error())
+	text := report.Prose(err.Error())
 	if hint := problem.Hint(err); hint != "" {
-		text += " → " + report.Code(hint)
+		text += " → " + report.Prose(hint)
 	}
 	return text
 }

@@ -105,6 +105,19 @@ func (st *State) replyToEdit(id int64) {
 	}
 }
 
+// AnswerReviews replies once to each review that starts with a command. It does not run them: a review
+// may have been drafted before the plans, and the forges do not say whether another user has edited it.
+func (st *State) AnswerReviews(reviews []forge.Review) {
+	for _, review := range reviews {
+		c, ok := rollout.ParseCommand(review.Body)
+		if !ok || c.Err != nil || st.Now.Sub(review.Submitted) > commandAgeMax || len(st.Reviewed) >= editRepliesMax || slices.Contains(st.Reviewed, review.ID) {
+			continue
+		}
+		st.Reviewed = append(st.Reviewed, review.ID)
+		st.queueReply("**Command ignored:** " + report.Code(review.Author) + " wrote it in a review. Write it as a comment on the pull request. The review itself counts.")
+	}
+}
+
 // replyToAtlantis points to Assize's commands only once, because Atlantis may still be running too.
 func (st *State) replyToAtlantis(body string) {
 	words := strings.Fields(strings.ToLower(body))

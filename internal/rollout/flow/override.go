@@ -94,9 +94,17 @@ func (st *State) ReportOverrides(c Command, all []Override, n int, failure error
 	slices.Sort(policies)
 	text := "**Overridden** by " + report.Code(c.login) + " until " + all[0].Expires.UTC().Format("2006-01-02 15:04 MST") + ": " +
 		report.Code(page.Clip(strings.Join(slices.Compact(policies), ", "), 500)) + " in " + report.StackList(done) +
-		". Reason: " + report.Code(c.Override.Reason) + ". A new plan needs a new override."
+		". Reason: " + report.Prose(c.Override.Reason) + ". A plan with other changes or findings needs a new override."
 	if refusal != "" {
 		text += "\n\n**Stopped:** " + refusal
 	}
 	st.queueReply(text)
+}
+
+// SelectOverriddenRun returns the earlier run whose overrides a new plan may inherit, or "".
+func (st *State) SelectOverriddenRun(m *rollout.Member, x *run.Remote) string {
+	if x.Stage != run.StageNeedsOverride || len(x.Overrides) > 0 {
+		return ""
+	}
+	return st.Overridden[m.Key]
 }

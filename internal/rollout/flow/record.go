@@ -43,9 +43,10 @@ type pullRequestRecord struct {
 // A commentRecord tells which comments have been answered.
 type commentRecord struct {
 	LastComment      int64       `json:"last_comment,omitempty"`
-	Edited           []int64     `json:"edited,omitempty"` // comments whose edit has been answered
-	Recent           []time.Time `json:"recent,omitempty"` // of commands
-	Denied           []string    `json:"denied,omitempty"` // a login for each reply about missing access
+	Edited           []int64     `json:"edited,omitempty"`   // comments whose edit has been answered
+	Reviewed         []int64     `json:"reviewed,omitempty"` // reviews whose command has been answered
+	Recent           []time.Time `json:"recent,omitempty"`   // of commands
+	Denied           []string    `json:"denied,omitempty"`   // a login for each reply about missing access
 	AtlantisAnswered bool        `json:"atlantis_answered,omitempty"`
 }
 
@@ -57,6 +58,7 @@ type requestRecord struct {
 
 	Operations    map[string]pendingOperation `json:"operations,omitempty"`     // by stack key
 	Skips         map[string]v1.StackSkip     `json:"skips,omitempty"`          // by stack key
+	Overridden    map[string]string           `json:"overridden,omitempty"`     // the last run with an override, by stack key
 	ForceUnlocks  map[string]string           `json:"force_unlocks,omitempty"`  // lock IDs for the next rollout, by stack key
 	DeclinedEdits map[string]string           `json:"declined_edits,omitempty"` // digests of the [unappliedEdits] to plan without, by stack key
 }

@@ -76,7 +76,7 @@ func (st *State) RefuseMissedRename(r *rollout.Remote) *rollout.Remote {
 	message := fmt.Sprintf("the state of %s was not moved to %s, because the merged commit had no plan without changes; copy it with assize state pull and assize state push",
 		r.Members[i].MovedFrom, r.Members[i].Key)
 	if !r.Rules.OnMerge { // no rollout will show the error
-		st.queueReply("**Rename incomplete:** " + report.Code(message))
+		st.queueReply("**Rename incomplete:** " + report.Prose(message))
 	}
 	return &rollout.Remote{Tip: r.Tip, EnvBranch: r.EnvBranch, Rules: r.Rules, Rollout: v1.Rollout{Commit: r.Commit, BaseCommit: r.BaseCommit, Error: message}}
 }

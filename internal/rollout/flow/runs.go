@@ -44,6 +44,12 @@ func (st *State) ObserveRun(m *rollout.Member, x *run.Remote, conditions run.Con
 	}
 	m.RunBlockers, m.Overridden = x.ReleaseBlockers(conditions, st.Now), x.OverriddenPolicies(conditions, st.Now)
 	report.MarkOverridden(m.Findings, m.Overridden)
+	if len(x.Overrides) > 0 {
+		if st.Overridden == nil {
+			st.Overridden = map[string]string{}
+		}
+		st.Overridden[m.Key] = x.ID
+	}
 	st.Rollout.Observe(m, x)
 }
 

@@ -67,7 +67,7 @@ func (st *State) waitForChecks(c Command, selected []string, refusals []problem.
 	st.Waiting = c.resumed
 	if st.Waiting == nil {
 		st.Waiting = &waitingApply{Login: c.login, Stacks: c.Stacks, KeepOpen: c.KeepOpen, Plans: st.plansDigest(), Until: st.Now.Add(wait)}
-		st.queueReply("**Apply waiting** until " + st.Waiting.Until.UTC().Format("15:04 MST") + ": " + report.Code(refusals[0].Message) +
+		st.queueReply("**Apply waiting** until " + st.Waiting.Until.UTC().Format("15:04 MST") + ": " + report.Prose(refusals[0].Message) +
 			". It starts when they pass. A push or another command cancels it.")
 	}
 	return true

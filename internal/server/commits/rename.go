@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -33,7 +34,7 @@ func (r *selector) noteMove(m *rollout.Member, s stack.Stack) {
 	old, _ := r.former.Graph.Stack(s.Key)
 	if was, now := old.State.Address(), s.State.Address(); was != now && was.ID != "" && now.ID != "" && (was.Type != "local" || now.Type != "local") {
 		m.LeavesState = true
-		r.out.Warnings = append(r.out.Warnings, fmt.Sprintf("the state of %s changes from %s %s to %s %s, and is not migrated: "+
-			"copy it before the apply, or its resources will be created again", s.Key, was.Type, was.ID, now.Type, now.ID))
+		r.out.warn(problem.Notice{Code: rollout.LeavesState, Subject: m.Key, Message: fmt.Sprintf("the state of %s changes from %s %s to %s %s, and is not migrated: "+
+			"copy it before the apply, or its resources will be created again", s.Key, was.Type, was.ID, now.Type, now.ID)})
 	}
 }

@@ -2,9 +2,12 @@ package commits
 
 import (
 	"context"
+	"path"
 	"path/filepath"
 	"slices"
+	"strings"
 
+	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -38,11 +41,12 @@ func (r *selector) addFormerInputs(ctx context.Context) {
 	var dirs []string
 	for _, m := range r.out.Members {
 		if m.Unit != "" {
-			dirs = append(dirs, m.Key) // a unit has no instances
+			dirs = append(dirs, path.Dir(m.Unit))
 		}
 	}
-	inputs := r.head.FormerSecretInputs(ctx, dirs)
+	inputs := r.head.FormerSecretInputs(ctx, rollout.Union(dirs, nil))
 	for _, m := range r.out.Members {
-		m.FormerInputs = inputs[m.Key]
+		dir, _, _ := strings.Cut(m.Key, ":")
+		m.FormerInputs = inputs[dir]
 	}
 }

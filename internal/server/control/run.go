@@ -28,9 +28,10 @@ type NewRun struct {
 
 	// Only for the server's own rollouts.
 	Rollout  *postgres.RolloutInputs
-	Upstream json.RawMessage          // as in [attempt.Inputs]
-	Changed  map[string][]check.Lines // likewise
-	Ignores  check.Ignores            // likewise
+	Upstream json.RawMessage            // as in [attempt.Inputs]
+	Reviewed map[string]json.RawMessage // likewise
+	Changed  map[string][]check.Lines   // likewise
+	Ignores  check.Ignores              // likewise
 	// WithholdSecrets refuses a run whose plan would get a secret, with [ErrSecretsWithheld].
 	WithholdSecrets bool
 }
@@ -47,6 +48,7 @@ func (c *Control) CreateRun(ctx context.Context, who identity.Principal, stack s
 		return nil, ErrSecretsWithheld
 	}
 	inputs.Upstream, inputs.Changed, inputs.Ignores = n.Upstream, n.Changed, n.Ignores
+	inputs.Reviewed = n.Reviewed
 	if _, inputs.Credentials, err = c.stackProfiles(ctx, stack, inputs); err != nil {
 		return nil, err
 	}

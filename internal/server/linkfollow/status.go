@@ -92,7 +92,7 @@ func (push *linkedPush) describeStatus(stages map[string]run.Stage) (c forge.Che
 		}
 		urls[outcome] = append(urls[outcome], x.URL)
 		if x.Error != "" {
-			rows = append(rows, "- "+report.Code(name)+": "+report.Code(page.Clip(x.Error, 500)))
+			rows = append(rows, "- "+report.Code(name)+": "+report.Prose(page.Clip(x.Error, 500)))
 		} else {
 			rows = append(rows, "- "+report.Code(name)+": ["+outcome+"]("+x.URL+")")
 		}

@@ -47,6 +47,9 @@ func (p *pass) observePlan(ctx context.Context, m *rollout.Member, x *postgres.R
 		return err
 	}
 
+	if err := p.inheritOverrides(ctx, m, x, planned, verdicts); err != nil && problem.Code(err) != api.NotFound {
+		return err
+	}
 	if x.HasChanges && !m.Linked {
 		prior, pending := x.Before.State, preview.Pending{}
 		if x.OwnBackend() && slices.ContainsFunc(planned.Changes, func(c plan.Change) bool { return c.Before != nil }) {
@@ -69,6 +72,27 @@ func (p *pass) observePlan(ctx context.Context, m *rollout.Member, x *postgres.R
 		p.ObserveComparison(m, approved, reason, changes)
 	}
 	return err
+}
+
+// inheritOverrides updates x if an overridden plan of its stack had the same changes.
+func (p *pass) inheritOverrides(ctx context.Context, m *rollout.Member, x *postgres.Run, planned control.ForgePlan, verdicts []api.Verdict) error {
+	id := p.SelectOverriddenRun(m, &x.Remote)
+	if id == "" {
+		return nil
+	}
+	earlier, err := p.Control.Run(ctx, postgres.Server(), id)
+	if err != nil {
+		return err
+	}
+	overridden, err := p.Control.ForgePlan(ctx, earlier)
+	if err != nil || !run.HasSameChanges(overridden.Plan, planned.Plan) {
+		return err
+	}
+
+	return p.Store.ChangeRolloutRun(ctx, p.subject, postgres.Server(), m.Stack, m.Run, func(stored *postgres.Run, by run.Actor) {
+		stored.InheritOverrides(by, stored.Now, &earlier.Remote, verdicts)
+		x.Remote = stored.Remote
+	})
 }
 
 // readApproved returns the last approved rollout, which is empty if there is none.

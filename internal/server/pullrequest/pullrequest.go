@@ -84,6 +84,8 @@ func (p *pass) syncRollout(ctx context.Context, commands []flow.Command) error {
 	if err != nil {
 		return err
 	}
+	p.AnswerReviews(reviews)
+	reviews = forge.Decisions(reviews)
 	if err := p.ObserveReviews(reviews, p.newPeople(ctx)); err != nil {
 		return err
 	}

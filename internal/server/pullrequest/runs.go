@@ -13,6 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/preview"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/flow"
 	"github.com/assize-iac/assize/internal/run"
@@ -106,6 +107,9 @@ func (p *pass) startRun(ctx context.Context, m *rollout.Member, outputs preview.
 	switch {
 	case r.IsReplan(m):
 		n.Rollout.Mode = "apply"
+		if n.Reviewed, err = p.reviewedVariables(ctx, m); err != nil {
+			return err
+		}
 	case r.Kind == v1.RolloutDrift:
 		n.Rollout.Mode, n.Source = "drift", run.FromDrift
 	case !deferred:
@@ -162,6 +166,30 @@ func (p *pass) plannedOutputs(ctx context.Context, m *rollout.Member, cache prev
 		return nil, nil
 	}
 	return json.Marshal(pending)
+}
+
+// reviewedVariables returns those of a unit's current plan, some of which its replan keeps.
+func (p *pass) reviewedVariables(ctx context.Context, m *rollout.Member) (map[string]json.RawMessage, error) {
+	if m.Unit == "" || m.Is(api.StackDeferred) {
+		return nil, nil
+	}
+	release, err := p.Control.Heavy(ctx)
+	if err != nil {
+		return nil, err
+	}
+	defer release()
+
+	reviewed, err := p.readPlan(ctx, m.Run)
+	if err != nil && problem.Code(err) == api.NotFound { // the comparison reports it
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	values := map[string]json.RawMessage{}
+	for name, value := range reviewed.Variables {
+		values[name], _ = json.Marshal(value) // decoded JSON always encodes
+	}
+	return values, nil
 }
 
 // stopRuns races with the grant of an apply, which wins or loses atomically.

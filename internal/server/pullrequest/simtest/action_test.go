@@ -38,6 +38,7 @@ var comments = map[string]string{
 	"destroy": "destroy STACK", "target": "plan STACK -target=thing.main", "replace": "plan STACK -replace=thing.main",
 	"import": "import STACK thing.other id", "state-rm": "state rm STACK thing.old",
 	"override": "override --reason urgent", "force-unlock": "force-unlock STACK lock",
+	"skip": "skip STACK --reason later", "apply-except": "apply --skip=STACK --",
 }
 
 // comment writes a command. key may be "".
@@ -45,6 +46,10 @@ func (w *world) comment(p *pull, user, verb, key string) {
 	r := &request{verb: verb, user: user, pull: p, slot: noSlot, at: w.nextMoment()}
 	if key != "" && strings.Contains(comments[verb], "STACK") {
 		r.slot = slotOf(key)
+	}
+	if verb == "apply-except" {
+		r.used[r.slot] = key == p.state().head.stacks[r.slot].key && p.merge == nil
+		r.verb, r.slot = "apply", noSlot
 	}
 	w.requests = append(w.requests, r)
 	w.addComment(p, forge.Comment{Author: user, Body: "assize " + strings.Replace(comments[verb], "STACK", key, 1)})

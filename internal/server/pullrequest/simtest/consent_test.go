@@ -2,6 +2,7 @@ package simtest
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/assize-iac/assize/internal/forge"
 )
@@ -41,6 +42,40 @@ func (w *world) wasRequested(verb string, p *pull, slot int, after moment) bool 
 	return slices.ContainsFunc(w.requests, func(r *request) bool {
 		return r.verb == verb && r.pull == p && r.at > after && r.user != stranger && (r.slot == noSlot || r.slot == slot)
 	})
+}
+
+// wasOverridden reports whether an override followed a plan with the same changes, since the pull request last applied the stack.
+func (w *world) wasOverridden(a apply) bool {
+	return slices.ContainsFunc(w.plans, func(p *savedPlan) bool {
+		used := slices.ContainsFunc(w.applies, func(earlier apply) bool {
+			return earlier.slot == a.slot && earlier.pull == a.pull && earlier.at > p.finished && !w.isForgotten(earlier.at)
+		})
+		return p.slot == a.slot && p.pull == a.pull && p.change == a.change && !used && w.wasRequested("override", a.pull, a.slot, p.finished)
+	})
+}
+
+// isSkipped reports whether the replies on a pull request have promised to leave a stack unapplied.
+func (w *world) isSkipped(p *pull, key string) (skipped bool) {
+	for _, c := range p.comments {
+		promise, _, _ := strings.Cut(c.Body, " After the merge")
+		switch {
+		case strings.HasPrefix(promise, "**Skipped** `"+key+"`"):
+			skipped = true
+		case strings.HasPrefix(c.Body, "assize reset"): // its reply may overtake that of a skip
+			return false
+		}
+	}
+	return skipped && len(w.restores) == 0
+}
+
+// maySkip reports whether a user has asked to skip a stack, or one that it is tied to.
+func (w *world) maySkip(p *pull, slot int) bool {
+	for up := slot; up != noSlot; up = w.upstreamOf(up) {
+		if w.wasRequested("skip", p, up, 0) {
+			return true
+		}
+	}
+	return false
 }
 
 func weakest(a, b rules) rules {
@@ -178,7 +213,7 @@ func (w *world) findUnmet(a apply, t moment) string {
 	}
 
 	switch {
-	case a.violatesPolicy() && (policy == hardPolicy || policy == softPolicy && !w.wasRequested("override", p, a.slot, a.finished)):
+	case a.violatesPolicy() && (policy == hardPolicy || policy == softPolicy && !w.wasOverridden(a)):
 		return "consent: policy"
 	case need.Teams && !slices.Contains(teamMembers, a.requester):
 		return "consent: team"

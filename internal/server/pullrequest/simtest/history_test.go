@@ -24,8 +24,8 @@ type history struct {
 var weights = map[string]int{
 	"push": 14, "force-push": 4, "update": 12, "delete": 3, "rename": 2, "policy": 2, "settings": 2, "revert": 4, "same-commit": 6, "late-push": 4,
 	"retarget": 2, "approve": 16, "dismiss": 6, "ci": 3, "merge": 10, "close": 4, "reopen": 25, "direct-push": 3, "follow": 70,
-	"plan": 4, "apply": 16, "approve-comment": 3, "unlock": 3, "reset": 1, "help": 1, "destroy": 4, "target": 1, "replace": 1,
-	"import": 1, "state-rm": 1, "override": 2, "force-unlock": 1,
+	"plan": 4, "apply": 16, "approve-comment": 3, "unlock": 3, "reset": 2, "help": 1, "destroy": 4, "target": 1, "replace": 1,
+	"import": 1, "state-rm": 1, "override": 2, "force-unlock": 1, "skip": 6, "apply-except": 3,
 	"approve-branch": 4, "apply-branch": 5, "plan-branch": 1, "follow-branch": 8,
 	"lock": 1, "release": 10, "drift": 1, "tamper": 2, "wait": 3, "backup": 2, "restore": 6,
 }
@@ -34,13 +34,15 @@ var actionNames = slices.Sorted(maps.Keys(weights))
 
 func generateSetup(r *rand.Rand) setup {
 	oneIn := func(n int) bool { return r.IntN(n) == 0 }
-	s := setup{Reads: map[string]string{}, Policy: r.IntN(3), OnMerge: oneIn(2), EnvBranch: oneIn(3), WithholdSecrets: oneIn(6),
+	s := setup{Reads: map[string]string{}, After: map[string]string{}, Policy: r.IntN(3), OnMerge: oneIn(2), EnvBranch: oneIn(3), WithholdSecrets: oneIn(6),
 		Linked: oneIn(5), Replan: oneIn(8), WaitForChecks: oneIn(2),
 		Rules: rules{Approvals: r.IntN(2), DNSApprovals: r.IntN(2), Owners: oneIn(5), FourEyes: oneIn(4), Checks: oneIn(5), Teams: oneIn(6)}}
 	s.AutoMerge = !s.OnMerge && oneIn(3)
 	for slot := app; slot < ext; slot++ {
 		if oneIn(2) {
 			s.Reads[slotNames[slot]] = slotNames[r.IntN(slot)]
+		} else if oneIn(2) {
+			s.After[slotNames[slot]] = slotNames[r.IntN(slot)]
 		}
 	}
 	return s

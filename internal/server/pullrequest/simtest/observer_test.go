@@ -26,13 +26,14 @@ var refusals = []string{
 	"has no plan yet", "before the plans were ready", "the last run failed", "dependencies must be applied first", "no planned stack matches",
 	"policy denies", "assize run override", "locked by #", "locked by the", "in progress",
 	"exceeds its preview", "the deferred stack", "differ from those before the merge", "would lose a dependency", "changes its outputs",
+	"this pull request skips", "rules out skipping", "after settings must be applied first",
 	"has the state of", "restored from a backup", "linked stacks run after the merge", "cannot approve your own", "the gate was not evaluated",
 }
 
 var outcomes = []string{
 	"applied before the merge", "applied after the merge", "applied from a branch", "linked stack applied", "destroyed", "deleted stack destroyed",
 	"applied with an override", "apply succeeded", "apply failed", "apply uncertain", "plan failed", "preview", "secrets withheld",
-	"merged automatically", "drift issue", "unmerged change undone", "pass",
+	"merged automatically", "drift issue", "unmerged change undone", "pass", "promoted", "passed with a skip",
 }
 
 func listEvents() (all []event) {
@@ -55,6 +56,7 @@ func (o *observer) countReply(body string) {
 	if strings.Contains(body, "###") { // a report of plans
 		return
 	}
+	body = strings.ReplaceAll(body, "`", "")
 	for _, phrase := range refusals {
 		if strings.Contains(body, phrase) {
 			o.count("refusal", phrase)

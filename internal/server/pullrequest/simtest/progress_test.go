@@ -112,6 +112,8 @@ func (w *world) followCommand(p *pull, text string) bool {
 		w.comment(p, p.author, "destroy", operandOf(text, "assize unlock"))
 	case operandOf(text, "assize unlock") != "":
 		w.comment(p, p.author, "unlock", operandOf(text, "assize unlock"))
+	case strings.Contains(text, "to withdraw the skip"):
+		w.comment(p, p.author, "reset", "")
 	case containsAny(text, "to withdraw the destroy", "to withdraw it", "the base commit has no"):
 		w.comment(p, p.author, "reset", operandOf(text, "assize reset"))
 	case containsAny(text, "omment `assize plan`", "plan again") && !strings.Contains(text, "approve this commit"):

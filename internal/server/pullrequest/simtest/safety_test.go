@@ -48,6 +48,7 @@ func (w *world) checkApply(a apply) {
 	w.checkConsent(a)
 	w.checkOwnership(a)
 	w.checkOrder(a)
+	w.checkPromotion(a)
 }
 
 func (w *world) checkLinkedApply(a apply) {
@@ -94,7 +95,7 @@ func (w *world) hasMentioned(a apply, text string) bool {
 	if a.pull == nil {
 		return strings.Contains(strings.Join(w.branchRollout(w.branchOf(a.slot)).Document().Warnings, "\n"), text)
 	}
-	return w.disturbed || strings.Contains(a.pull.sticky(), text)
+	return w.disturbed || strings.Contains(strings.ReplaceAll(a.pull.sticky(), "`", ""), text)
 }
 
 func (w *world) checkOrder(a apply) {
@@ -115,6 +116,28 @@ func (w *world) checkOrder(a apply) {
 	fork := w.mergeBase(a.commit, w.branches[w.branchOf(up)].at(a.decided))
 	if wanted := a.commit.stacks[up].main; !w.OnMerge && wanted != fork.stacks[up].main && (w.resources[up].main != wanted || a.after.upstream != wanted) {
 		w.violate("order: dependency", "%s is applied before the change to %s", a.key, slotNames[up])
+	}
+}
+
+// checkPromotion checks skips, and the order of after settings.
+func (w *world) checkPromotion(a apply) {
+	if a.pull == nil {
+		return
+	}
+	if w.isSkipped(a.pull, a.key) {
+		w.violate("consent: skip", "%s is applied although it is skipped", a.key)
+	}
+
+	leader := w.leaderOf(a.slot)
+	if !a.commit.has(leader) || w.OnMerge || a.destroys || w.branchOf(leader) != w.branchOf(a.slot) || w.maySkip(a.pull, leader) || w.wasRequested("destroy", a.pull, leader, 0) {
+		return
+	}
+	fork := w.mergeBase(a.commit, w.branches[w.branchOf(leader)].at(a.decided))
+	if wanted := a.commit.stacks[leader].main; wanted != fork.stacks[leader].main {
+		w.count("outcome", "promoted")
+		if w.resources[leader].main != wanted {
+			w.violate("order: after", "%s is applied before %s", a.key, slotNames[leader])
+		}
 	}
 }
 
@@ -164,7 +187,11 @@ func (w *world) checkPassedPull(p *pull) {
 			continue
 		}
 
-		if !w.OnMerge {
+		skipped := w.maySkip(p, slot) && strings.Contains(p.sticky(), " skipped by ")
+		if skipped {
+			w.count("outcome", "passed with a skip")
+		}
+		if !w.OnMerge && !skipped {
 			w.violate("truth: pull request", "#%d passes with changes left in %s", p.number, files.key)
 		} else if unmet := w.findUnmetReview(apply{savedPlan: &savedPlan{slot: slot}}, p, w.tip(mainBranch).rules, w.moment); unmet != "" {
 			w.violate("truth: pull request", "#%d passes despite %s", p.number, unmet)

@@ -250,6 +250,14 @@ func (s source) addMember(found *commits.Result, head *commit, members [slots]*r
 			m.After, m.Wave = []string{nearest.Key}, nearest.Wave+1
 		}
 	}
+	for up := max(s.upstreamOf(slot), s.leaderOf(slot)); head.has(up); up = max(s.upstreamOf(up), s.leaderOf(up)) {
+		if nearest := members[up]; nearest != nil && !slices.Contains(m.After, nearest.Key) {
+			m.Follows, m.Wave = append(m.Follows, nearest.Key), max(m.Wave, nearest.Wave+1)
+		}
+		if members[up] != nil {
+			break
+		}
+	}
 	for reader := range ext {
 		if s.upstreamOf(reader) == slot && head.has(reader) {
 			m.Ties.Dependents = append(m.Ties.Dependents, rollout.Dependent{Key: head.stacks[reader].key})

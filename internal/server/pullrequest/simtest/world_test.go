@@ -28,6 +28,7 @@ const (
 // A setup is the stack graph and the settings that a history starts with.
 type setup struct {
 	Reads  map[string]string `json:",omitempty"` // the upstream of each reader
+	After  map[string]string `json:",omitempty"` // the stack that each one follows
 	Rules  rules             `json:",omitzero"`
 	Policy int               `json:",omitzero"`
 
@@ -35,6 +36,8 @@ type setup struct {
 }
 
 func (s *setup) upstreamOf(slot int) int { return slices.Index(slotNames[:], s.Reads[slotNames[slot]]) }
+
+func (s *setup) leaderOf(slot int) int { return slices.Index(slotNames[:], s.After[slotNames[slot]]) }
 
 func (s *setup) branchOf(slot int) string {
 	if s.EnvBranch && slot == dns {

@@ -1,0 +1,75 @@
+package mcp
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/modelcontextprotocol/go-sdk/mcp"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+// selectionMax bounds the keys and patterns of one call.
+const selectionMax = 1000
+
+// A Selection chooses the stacks of a rollout.
+type Selection struct {
+	Stacks []string `json:"stacks,omitempty" jsonschema:"keys or patterns, such as **:dev; ** selects all. Omit to plan the stacks that the changes affect"`
+	Base   string   `json:"base,omitempty" jsonschema:"a Git revision; only the stacks affected since it are planned"`
+	Skip   []string `json:"skip,omitempty" jsonschema:"keys or patterns to leave out"`
+}
+
+func (in Selection) arguments() (args []string, _ error) {
+	words := slices.Concat(in.Stacks, in.Skip, []string{cmp.Or(in.Base, "HEAD")})
+	if len(in.Stacks)+len(in.Skip) > selectionMax {
+		return nil, problem.New(api.TooLarge, "a call can name at most %d stacks", selectionMax).WithHint("use a pattern")
+	}
+
+	if in.Base != "" {
+		args = append(args, "--base", in.Base)
+	} else if len(in.Stacks) == 0 {
+		args = append(args, "--affected")
+	}
+	for _, pattern := range in.Skip {
+		args = append(args, "--skip", pattern)
+	}
+	if len(args) == 0 && len(in.Stacks) == 1 { // a single key would make no rollout
+		args = append(args, in.Stacks[0])
+	}
+	return append(args, in.Stacks...), checkArguments(words...)
+}
+
+func (s *server) planRollout(ctx context.Context, req *mcp.CallToolRequest, in Selection) (*mcp.CallToolResult, Outcome, error) {
+	s.working.Lock()
+	defer s.working.Unlock()
+	s.rollout = ""
+
+	args, errArguments := in.arguments()
+	before, errRecord := s.options.LastRollout()
+	if err := cmp.Or(errArguments, errRecord, s.policies.verifyCopies()); err != nil {
+		return nil, Outcome{}, err
+	}
+	o, err := s.runCommand(ctx, req, s.options.Dir, slices.Concat([]string{"plan"}, s.policies.policyFlags(), args)...)
+	if after, _ := s.options.LastRollout(); after != before {
+		s.rollout = after
+	}
+	return nil, o, err
+}
+
+// applyRollout never applies a rollout that the assistant has not seen, such as a person's destroy.
+func (s *server) applyRollout(ctx context.Context, req *mcp.CallToolRequest, _ struct{}) (*mcp.CallToolResult, Outcome, error) {
+	s.working.Lock()
+	defer s.working.Unlock()
+
+	last, err := s.options.LastRollout()
+	if err := cmp.Or(err, s.policies.verifyCopies()); err != nil {
+		return nil, Outcome{}, err
+	}
+	if last == "" || last != s.rollout {
+		return nil, Outcome{}, problem.New(api.Stale, "the last call of plan_rollout did not make the current rollout").WithHint("call plan_rollout, and review its result")
+	}
+	o, err := s.runCommand(ctx, req, s.options.Dir, append([]string{"apply", "--all"}, s.policies.policyFlags()...)...)
+	return nil, o, err
+}

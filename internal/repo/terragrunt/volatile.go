@@ -1,0 +1,83 @@
+package terragrunt
+
+import (
+	"bytes"
+	"maps"
+	"path"
+	"slices"
+
+	"github.com/zclconf/go-cty/cty"
+
+	"github.com/assize-iac/assize/internal/repo/scan/partial"
+)
+
+// Volatile names the parts of a unit that can differ on each evaluation (docs/guides/terragrunt-runs.md#applying).
+type Volatile struct {
+	Inputs []string // sorted
+	// Stamps are those that vary only with the time or by chance, so that a replan can keep them too.
+	Stamps []string
+	Files  []string // generated configuration that varies in that way
+}
+
+// A flow follows the results of these functions like the outputs of a dependency.
+var (
+	stampRef   = Ref{Dependency: "\x00stamp"}
+	outsideRef = Ref{Dependency: "\x00outside"}
+
+	volatileFunctions = map[string]Ref{
+		"timestamp": stampRef, "uuid": stampRef, "bcrypt": stampRef,
+		"run_cmd": outsideRef, "get_aws_caller_identity_arn": outsideRef, "get_aws_caller_identity_user_id": outsideRef,
+	}
+)
+
+func isVolatile(ref Ref) bool { return ref == stampRef || ref == outsideRef }
+
+func mentionsVolatile(text []byte) bool {
+	for name := range volatileFunctions {
+		if bytes.Contains(text, []byte(name)) {
+			return true
+		}
+	}
+	return false
+}
+
+// separateVolatile moves the traces of those functions out of the unit's references.
+func (c *config) separateVolatile() {
+	u := c.unit
+	onlyStamp := func(refs []Ref) bool { return slices.Equal(refs, []Ref{stampRef}) }
+	for _, name := range slices.Sorted(maps.Keys(u.Inputs)) {
+		refs := u.Inputs[name]
+		if slices.ContainsFunc(refs, isVolatile) || slices.Contains(u.AnyInput, stampRef) {
+			u.Volatile.Inputs = append(u.Volatile.Inputs, name)
+		}
+		if onlyStamp(sortRefs(slices.Concat(refs, u.AnyInput))) {
+			u.Volatile.Stamps = append(u.Volatile.Stamps, name)
+		}
+		u.Inputs[name] = withoutVolatile(refs)
+	}
+
+	for _, layer := range c.mergedLayers() {
+		for label := range objectMembers(layer.file.sections["generate"]) {
+			name, _ := partial.Text(attributeOf(attributeOf(layer.evalSection("generate"), label), "path"))
+			if slices.Contains(c.fieldFlow(layer.traceSection("generate"), cty.StringVal(label)).allRefs(), stampRef) {
+				u.Volatile.Files = append(u.Volatile.Files, path.Clean(name))
+			}
+		}
+	}
+
+	u.AnyInput = withoutVolatile(u.AnyInput)
+	for name, refs := range u.Blocks {
+		if u.Blocks[name] = withoutVolatile(refs); u.Blocks[name] == nil {
+			delete(u.Blocks, name)
+		}
+	}
+}
+
+func withoutVolatile(refs []Ref) (kept []Ref) {
+	for _, ref := range refs {
+		if !isVolatile(ref) {
+			kept = append(kept, ref)
+		}
+	}
+	return kept
+}
