@@ -25,7 +25,7 @@ func TestAdoptTerragrunt(t *testing.T) {
 	j.check(err)
 	t.Cleanup(cloud.Stop)
 	j.check(cloud.CreateBucket("assize-example-state"))
-	g := j.connectTerragruntExample(cloud)
+	g := j.connectExample("terragrunt", cloud)
 
 	page := j.readFile("../docs/guides/adopt-terragrunt.md")
 	before, after, _ := strings.Cut(page, "Open a pull request from")
@@ -42,8 +42,8 @@ func TestAdoptTerragrunt(t *testing.T) {
 	}
 }
 
-// connectTerragruntExample sets up the guide's prerequisites, with the example's clone in estate.
-func (j *journey) connectTerragruntExample(cloud *moto.Server) *giteaServer {
+// connectExample sets up the guide's prerequisites, with the example's clone in estate.
+func (j *journey) connectExample(name string, cloud *moto.Server) *giteaServer {
 	providers, forgeAddress := installedPath(j.t, "../.bin/e2e/providers"), j.freeAddress()
 	j.check(os.Symlink(installedPath(j.t, terragruntProgram), filepath.Join(j.dir, "bin", "terragrunt")))
 	j.t.Cleanup(func() { j.check(daemontest.DeleteSandboxes(filepath.Dir(j.ca))) })
@@ -58,7 +58,7 @@ func (j *journey) connectTerragruntExample(cloud *moto.Server) *giteaServer {
 		"TF_CLI_CONFIG_FILE="+filepath.Join(providers, "tofurc"), "CHECKPOINT_DISABLE=1", "GOGC=400")
 
 	j.writeFile(".gitconfig", "[user]\nname = author\nemail = author@example.test\n")
-	j.check(os.CopyFS(filepath.Join(j.dir, "estate"), os.DirFS("../examples/terragrunt")))
+	j.check(os.CopyFS(filepath.Join(j.dir, "estate"), os.DirFS("../examples/"+name)))
 	j.run("/bin/bash", "-ec", `cd estate; git init -qb main; git add -A; git commit -qm Add; git remote add origin "$0"; git push -q origin main; pwd >../cwd`, g.remoteURL("author"))
 	j.run(*assize, "forge", "add", "gitea", "--url", g.url, "--token-file", j.writeFile("token", g.botToken+"\n"))
 	j.run(*assize, "repo", "connect", repositoryName)

@@ -24,7 +24,6 @@ import (
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/strict"
-	"github.com/assize-iac/assize/internal/tofu"
 )
 
 const outputHelp = `Print the outputs in the states of stacks, or only the output NAME.
@@ -134,7 +133,16 @@ func (g *globals) printOutputs(ctx context.Context, c stackSelection, o outputOp
 
 func (g *globals) readOutputs(ctx context.Context, j *local.Job) (stackOutputs, error) {
 	defer j.Stack.StopUnit()
-	if err := j.Stack.PrepareCommand(ctx, tofu.CommandLine{Subcommand: "output"}, true); err != nil {
+	scratch, err := os.MkdirTemp("", "assize-output-")
+	if err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(scratch)
+
+	if err := j.Stack.PrePlan(ctx, ""); err != nil { // the hook may supply credentials or the backend
+		return nil, err
+	}
+	if err := j.Stack.AttachState(ctx, scratch); err != nil {
 		return nil, err
 	}
 	if kind, _, err := j.Stack.Backend(); err == nil && kind == "local" {
@@ -204,6 +212,9 @@ func (o outputOptions) write(w io.Writer, all map[string]stackOutputs, single bo
 	return err
 }
 
+// htmlEscapes undoes those that the tools add to JSON.
+var htmlEscapes = strings.NewReplacer(`\\`, `\\`, `\u003c`, "<", `\u003e`, ">", `\u0026`, "&")
+
 func (outputs stackOutputs) describe(text *strings.Builder) {
 	if len(outputs) == 0 {
 		text.WriteString("The state has no outputs.\n")
@@ -215,7 +226,7 @@ func (outputs stackOutputs) describe(text *strings.Builder) {
 		} else {
 			_ = json.Indent(&value, outputs[name].Value, "", "  ") // it has been decoded
 		}
-		for line := range strings.SplitSeq(name+" = "+value.String(), "\n") {
+		for line := range strings.SplitSeq(name+" = "+htmlEscapes.Replace(value.String()), "\n") {
 			text.WriteString(page.Visible(line) + "\n")
 		}
 	}

@@ -29,7 +29,7 @@ func (r *Rollout) Resume(patterns []string) (keys []stack.Key, err error) {
 	}
 	if len(patterns) > 0 {
 		r.named = true
-		return r.Repository.Select(patterns)
+		return r.selectPlanned(patterns)
 	}
 	if r.record.state.Discarded {
 		return nil, problem.New(api.Stale, "the last rollout is a destroy that was discarded, and it replaced any earlier rollout").WithHint("plan the earlier rollout again, or the destroy with --destroy")
@@ -45,6 +45,36 @@ func (r *Rollout) Resume(patterns []string) (keys []stack.Key, err error) {
 		keys = append(keys, k)
 	}
 	return keys, nil
+}
+
+// selectPlanned resolves patterns. A pattern may also match stacks that the change does not affect,
+// so it selects those that were planned, if any were.
+func (r *Rollout) selectPlanned(patterns []string) ([]stack.Key, error) {
+	selected := map[stack.Key]bool{}
+	for _, pattern := range patterns {
+		matched, err := r.Repository.Select([]string{pattern})
+		if err != nil {
+			return nil, err
+		}
+
+		some := slices.ContainsFunc(matched, r.wasPlanned)
+		for _, k := range matched {
+			selected[k] = selected[k] || !some || r.wasPlanned(k) || !r.needsPlan(k)
+		}
+	}
+
+	keys, err := r.Repository.Select(patterns)
+	return slices.DeleteFunc(keys, func(k stack.Key) bool { return !selected[k] }), err
+}
+
+func (r *Rollout) wasPlanned(k stack.Key) bool {
+	return r.record.findResult(k).Status != "" || hasPlanFile(r.Repository.Config.Root, k)
+}
+
+// needsPlan reports whether a stack is applied only from a saved plan.
+func (r *Rollout) needsPlan(k stack.Key) bool {
+	j, err := r.Driver.Open(r.Repository.Config, k, settings.Apply)
+	return err == nil && j.Config.Settings.Apply.FromPlan.Value
 }
 
 // Incomplete reports whether the resumed rollout may lack stacks that could not be read.

@@ -63,12 +63,7 @@ func (s *Stack) readWithTool(ctx context.Context, source settings.Effective) ([]
 	}
 	defer up.StopUnit()
 
-	if up.unit != nil {
-		err = up.openState(ctx)
-	} else {
-		err = up.attachBackend(ctx, private.path)
-	}
-	if err != nil {
+	if err := up.AttachState(ctx, private.path); err != nil {
 		return nil, err
 	}
 	s.inputs.states[up.keyString()] = up.initialisedState()
@@ -109,18 +104,23 @@ func (s *Stack) openUpstream(ctx context.Context, source settings.Effective) (*S
 	return up, up.Compile(ctx)
 }
 
-// attachBackend lets the tool read the state. It writes only to the directory scratch, because
-// the stack may be running, and it needs neither modules nor providers.
-func (s *Stack) attachBackend(ctx context.Context, scratch string) error {
+// AttachState lets the tool read the outputs. Unless the stack is a unit, it needs neither modules nor
+// providers, and writes only to the directory scratch, because the stack may be running.
+func (s *Stack) AttachState(ctx context.Context, scratch string) error {
+	if s.unit != nil {
+		return s.openState(ctx)
+	}
+
 	flags, errFlags := s.backendFlags()
 	workspace, errWorkspace := s.Session.Workspace()
-	if err := cmp.Or(errFlags, errWorkspace, s.setVariables(nil)); err != nil {
+	if err := cmp.Or(errFlags, errWorkspace, s.checkImpliedWorkspace(), s.setVariables(nil)); err != nil {
 		return err
 	}
 	s.Session.Variables = s.withoutAbsentFiles(s.Session.Variables)
+	s.maskSecrets()
 
 	name, content, declared := rootmodule.StateConfiguration(s.Session.Dir, s.Session.Tool.Name)
-	if !declared || len(flags) == 0 && pathExists(filepath.Join(s.Session.DataDir(), "terraform.tfstate")) {
+	if !declared || len(flags) == 0 && !s.Session.Options.Enabled("-reconfigure", false) && pathExists(filepath.Join(s.Session.DataDir(), "terraform.tfstate")) {
 		return nil
 	}
 

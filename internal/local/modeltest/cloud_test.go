@@ -55,6 +55,7 @@ type plan struct {
 	prior     state              // refreshed
 	read      map[string]outputs // by state
 	previewed map[string]outputs // the planned outputs among them
+	passed    map[string]outputs // as variables
 	changes   []change
 	outputs   outputs
 
@@ -119,6 +120,8 @@ func (c *cloud) readStates(p *plan) error {
 	p.read = map[string]outputs{}
 	for _, name := range p.config.reads() {
 		switch planned, previewed := p.previewed[name]; {
+		case p.passed != nil:
+			p.read[name] = p.passed[name]
 		case previewed:
 			p.read[name] = planned
 		case c.states[name].serial > 0:

@@ -44,14 +44,15 @@ type config struct {
 	resources map[string]resource
 	outputs   map[string]expression
 	forgotten map[string]bool // by removed blocks
+	inputs    bool            // it reads outputs through the inputs setting
 }
 
 func newConfig(state string) *config {
-	return &config{state, map[string]resource{}, map[string]expression{}, map[string]bool{}}
+	return &config{state, map[string]resource{}, map[string]expression{}, map[string]bool{}, false}
 }
 
 func (c *config) clone() *config {
-	return &config{c.state, maps.Clone(c.resources), maps.Clone(c.outputs), maps.Clone(c.forgotten)}
+	return &config{c.state, maps.Clone(c.resources), maps.Clone(c.outputs), maps.Clone(c.forgotten), c.inputs}
 }
 
 // reads returns the states that the configuration reads.
@@ -82,11 +83,19 @@ func (c *config) String() string {
 	fmt.Fprintf(&b, "  required_providers {\n    cloud = { source = %q }\n  }\n}\n", provider)
 
 	for _, state := range c.reads() {
+		if c.inputs {
+			break
+		}
 		fmt.Fprintf(&b, "data \"terraform_remote_state\" %q {\n  backend = \"local\"\n  config = { path = %q }\n}\n", label(state), statePath(state))
 	}
 	for _, name := range sortedKeys(c.resources) {
 		r := c.resources[name]
-		fmt.Fprintf(&b, "resource %q %q {\n  value = %s\n  generation = %d\n}\n", resourceType, name, r.value, r.generation)
+		value := r.value.String()
+		if c.inputs && r.value.state != "" {
+			fmt.Fprintf(&b, "variable %q { type = string } # %s of %s\n", name, r.value.output, r.value.state)
+			value = "var." + name
+		}
+		fmt.Fprintf(&b, "resource %q %q {\n  value = %s\n  generation = %d\n}\n", resourceType, name, value, r.generation)
 		if r.importID != "" {
 			fmt.Fprintf(&b, "import {\n  to = %s.%s\n  id = %q\n}\n", resourceType, name, r.importID)
 		}
@@ -98,6 +107,17 @@ func (c *config) String() string {
 		fmt.Fprintf(&b, "output %q { value = %s }\n", name, c.outputs[name])
 	}
 	return b.String()
+}
+
+// settings returns the stack's .assize.yaml.
+func (c *config) settings() string {
+	var entries []string
+	for _, name := range sortedKeys(c.resources) {
+		if e := c.resources[name].value; c.inputs && e.state != "" {
+			entries = append(entries, fmt.Sprintf("%s: {stack: %s, output: %s}", name, e.state, e.output))
+		}
+	}
+	return "inputs: {" + strings.Join(entries, ", ") + "}\n"
 }
 
 func label(state string) string { return strings.ReplaceAll(state, "/", "_") }

@@ -44,6 +44,8 @@ func (w *world) edit(verb, key string, args []string) {
 		delete(c.outputs, args[0])
 	case "copy": // STACK DESTINATION
 		w.addStack(args[0], c.clone())
+	case "inputs": // STACK
+		c.inputs = true
 	case "own-state": // STACK
 		c.state = key
 	default:

@@ -50,7 +50,9 @@ func shownStateJSON(s state) string {
 func planJSON(p *plan) string {
 	prior, planned, changes := []document{}, []document{}, []document{}
 	for _, state := range sortedKeys(p.read) {
-		prior = append(prior, readJSON(label(state), statePath(state), p.read[state]))
+		if !p.config.inputs {
+			prior = append(prior, readJSON(label(state), statePath(state), p.read[state]))
+		}
 	}
 	for _, ch := range p.changes {
 		changes = append(changes, resourceJSON(ch.name, "change", changeJSON(ch)))

@@ -26,6 +26,11 @@ func (u *user) work() {
 		u.edits = append(u.edits, u.pick("set", "read", "replace", "remove", "move", "output", "output-id", "remove-output", "copy", "policy"))
 	}
 
+	for _, key := range u.order {
+		if u.chance(35) {
+			u.do("inputs", key)
+		}
+	}
 	for range roundsPerHistory {
 		u.playRound()
 	}

@@ -18,8 +18,9 @@ import (
 
 // A call is one run of the tool.
 type call struct {
-	dir  string
-	args []string
+	dir       string
+	variables string // the TF_VAR_ entries, separated by spaces
+	args      []string
 }
 
 // stack returns the key of the stack, which also ends the path of a preview's directory.
@@ -44,7 +45,7 @@ func (w *world) serveTool(listener net.Listener) {
 
 		if request, err := bufio.NewReader(conn).ReadString('\n'); err == nil {
 			fields := strings.Split(strings.TrimSuffix(request, "\n"), "\x00")
-			output, exit, err := w.runTool(call{fields[0], fields[1:]})
+			output, exit, err := w.runTool(call{fields[0], fields[1], fields[2:]})
 			if err != nil {
 				w.running.toolFailed = true
 				output, exit = err.Error(), 1
@@ -63,7 +64,12 @@ func (w *world) runTool(c call) (output string, exit int, err error) {
 	switch c.args[0] {
 	case "version":
 		return encode(document{"terraform_version": toolVersion}), 0, nil
+	case "output":
+		return encode(outputsJSON(w.states[w.stacks[c.stack()].state].outputs)), 0, nil
 	case "init":
+		if w.stacks[c.stack()] == nil { // only the backend, for reading outputs
+			return "", 0, nil
+		}
 		backend := document{"type": "local", "config": document{"path": statePath(w.stacks[c.stack()].state), "workspace_dir": nil}}
 		writeFile(filepath.Join(c.dir, ".terraform", "terraform.tfstate"), encode(document{"version": 3, "backend": backend}))
 		return "", 0, nil
@@ -91,6 +97,12 @@ func (w *world) toolPlan(c call) (exit int, err error) {
 	p := &plan{
 		stack: c.stack(), config: w.stacks[c.stack()].clone(), madeBy: w.running,
 		destroy: slices.Contains(c.args, "-destroy"), previewed: previewedOutputs(c.dir),
+	}
+	if p.config.inputs {
+		p.passed = passedOutputs(c, p.config)
+		if strings.Contains(c.dir, "/mirror/") {
+			p.previewed = p.passed
+		}
 	}
 	w.notePreview(p)
 	if err := w.computePlan(p); err != nil {
@@ -158,6 +170,23 @@ func previewedOutputs(dir string) map[string]outputs {
 			}
 		}
 		all[stateOfLabel(block[1])] = values
+	}
+	return all
+}
+
+// passedOutputs returns the values that the tool's variables have, by state.
+func passedOutputs(c call, of *config) map[string]outputs {
+	all, code := map[string]outputs{}, readFile(filepath.Join(c.dir, "main.tf"))
+	for entry := range strings.FieldsSeq(c.variables) {
+		name, value, _ := strings.Cut(strings.TrimPrefix(entry, "TF_VAR_"), "=")
+		if !strings.Contains(code, "var."+name) { // a preview has replaced it
+			value = unknown
+		}
+		e := of.resources[name].value
+		if all[e.state] == nil {
+			all[e.state] = outputs{}
+		}
+		all[e.state][e.output] = value
 	}
 	return all
 }

@@ -107,6 +107,7 @@ func (w *world) writeCheckout() {
 	w.updateFile("rules.yaml", fmt.Sprintf("- {id: %s, level: deny, message: not allowed, %s}\n", w.policy, policyRules[w.policy]))
 	for key, c := range w.stacks {
 		w.updateFile(key+"/main.tf", c.String())
+		w.updateFile(key+"/.assize.yaml", c.settings())
 		w.updateFile(key+"/.terraform.lock.hcl", fmt.Sprintf("provider %q {\n  version = \"1.0.0\"\n}\n", provider))
 	}
 }

@@ -27,7 +27,7 @@ type reviewFacts struct {
 // NeedsMergeStatus reports whether the gate depends on [ReviewFacts].Status now.
 func (st *State) NeedsMergeStatus(applies []Command) bool {
 	r := st.Rollout
-	return (r.NeedsMergeStatus() || r.ChecksBypass(nil)) && (r.Selected != nil || len(r.Unapplied()) > 0 && (len(applies) > 0 || !r.Busy()))
+	return (r.NeedsMergeStatus() || r.ChecksBypass(nil)) && (r.Selected != nil || len(r.Unapplied())+len(r.SkippedKeys()) > 0 && (len(applies) > 0 || !r.Busy()))
 }
 
 func (st *State) observeReviewFacts(facts ReviewFacts, users People) {

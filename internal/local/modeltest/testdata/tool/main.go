@@ -23,7 +23,7 @@ func main() {
 	os.Exit(exit)
 }
 
-// forward sends the directory and the arguments. The reply is an exit code, then the output.
+// forward sends the directory, the variables and the arguments. The reply is an exit code, then the output.
 func forward() ([]byte, error) {
 	dir, err := syscall.Getwd()
 	if err != nil {
@@ -38,8 +38,15 @@ func forward() ([]byte, error) {
 		return nil, err
 	}
 
+	var variables []string
+	for _, entry := range os.Environ() {
+		if strings.HasPrefix(entry, "TF_VAR_") {
+			variables = append(variables, entry)
+		}
+	}
+
 	conn := os.NewFile(uintptr(fd), "socket")
-	if _, err := conn.WriteString(dir + "\x00" + strings.Join(os.Args[1:], "\x00") + "\n"); err != nil {
+	if _, err := conn.WriteString(dir + "\x00" + strings.Join(variables, " ") + "\x00" + strings.Join(os.Args[1:], "\x00") + "\n"); err != nil {
 		return nil, err
 	}
 	return io.ReadAll(conn)

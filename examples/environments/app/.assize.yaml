@@ -1,0 +1,8 @@
+backend_config: [backend.hcl, "key={{ .Path }}/{{ .Instance }}.tfstate"]
+inputs:
+  vpc_id: {stack: network, output: id}
+  zones: {stack: network}
+instances:
+  dev:
+  staging: {after: ["**:dev"]}
+  prod: {after: ["**:staging"]}

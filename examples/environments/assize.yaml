@@ -1,0 +1,3 @@
+tool: tofu
+env:
+  TF_VAR_environment: "{{ .Instance }}"

@@ -1,0 +1,1 @@
+bucket = "assize-example-state"

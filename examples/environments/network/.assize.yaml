@@ -1,0 +1,5 @@
+backend_config: [backend.hcl, "key={{ .Path }}/{{ .Instance }}.tfstate"]
+instances:
+  dev:
+  staging: {after: ["**:dev"]}
+  prod: {after: ["**:staging"]}

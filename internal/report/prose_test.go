@@ -1,0 +1,17 @@
+package report
+
+import "testing"
+
+func TestProse(t *testing.T) {
+	for text, want := range map[string]string{
+		"the plan's 2 changes (both small) wait.":  "the plan's 2 changes (both small) wait.",
+		"ask @team about #12, see www.example.com": "ask `@team` about `#12`, see `www.example.com`",
+		"1. **a** <b> [c](d) :x: GH-1":             "`1. **a** <b> [c](d) :x: GH-1`",
+		"run assize plan app; then\n/merge":        "run `assize plan app`; `then\\n/merge`",
+		"a ` b":                                    "a `` ` `` b",
+	} {
+		if got := Prose(text); got != want {
+			t.Errorf("Prose(%q) = %q, want %q", text, got, want)
+		}
+	}
+}
