@@ -8671,6 +8671,11 @@ components:
         requests:
           description: 'kind push: applies and approvals that the gate has answered'
           type: integer
+        risks:
+          description: those of the warnings that report a risk of loss
+          items:
+            type: string
+          type: array
         stacks:
           description: by wave and key; empty in lists
           items:
@@ -8778,6 +8783,9 @@ components:
         operation:
           $ref: '#/components/schemas/Operation'
           description: what comments have asked of its plan
+        output_changes:
+          description: outputs that the plan adds, changes or removes
+          type: integer
         overlaps:
           description: other open pull requests that change the same resources
           items:
@@ -8805,6 +8813,9 @@ components:
         since_approval:
           description: how the plan differs from the last approved one
           type: string
+        skip:
+          $ref: '#/components/schemas/StackSkip'
+          description: set if the pull request leaves it unapplied
         skip_reason:
           description: why an unchanged stack was not planned
           type: string
@@ -9282,6 +9293,21 @@ components:
           type: string
       required:
         - changes
+      type: object
+    StackSkip:
+      additionalProperties: false
+      properties:
+        by:
+          description: login on the forge
+          type: string
+        reason:
+          type: string
+        via:
+          description: key of the skipped stack that it depends on
+          type: string
+      required:
+        - by
+        - reason
       type: object
     StateRef:
       additionalProperties: false

@@ -64,7 +64,7 @@ func TestBoardLines(t *testing.T) {
 			}
 			other.Write([]byte("another\nhalf"))
 			one.Write([]byte("gins\n"))
-			if failed := b.close(end); failed != nil {
+			if failed := b.close(end, nil); failed != nil {
 				t.Fatal(failed)
 			}
 			want := "wave 1 of 2: 2 stacks\nnetwork:dev  planned  +3 ~0 -0  1.2s  1 warning\nnetwork:prod  failed  2.0s\n" + tt.want +
@@ -88,7 +88,7 @@ func TestBoardJSON(t *testing.T) {
 		b.showEvent(e)
 	}
 	b.lineWriter().Write([]byte("text\n"))
-	if err := b.close(end); err != nil {
+	if err := b.close(end, nil); err != nil {
 		t.Fatal(err)
 	}
 	want := append(append(begin, rest...), api.RolloutEvent{Time: "2026-11-30T10:00:12.000Z", Event: "rollout", Rollout: &end})
@@ -118,7 +118,7 @@ func TestBoardCannotWrite(t *testing.T) {
 		b := (&globals{Globals: &Globals{Out: closedPipe{}, Err: closedPipe{}, Now: boardClock}}).newBoard(json)
 		begin, _, end := boardEvents()
 		b.showEvent(begin[0])
-		if err := b.close(end); !errors.Is(err, os.ErrClosed) {
+		if err := b.close(end, nil); !errors.Is(err, os.ErrClosed) {
 			t.Errorf("json %v: close returned %v", json, err)
 		}
 	}
@@ -159,7 +159,7 @@ func TestBoardOnTerminal(t *testing.T) {
 	for _, e := range rest {
 		b.showEvent(e)
 	}
-	if err := b.close(end); err != nil {
+	if err := b.close(end, nil); err != nil {
 		t.Fatal(err)
 	}
 	term.awaitSuffix(t, "hal\n"+
@@ -178,7 +178,7 @@ func TestNoTableOnDumbTerminal(t *testing.T) {
 	term, tty := openTerminal(t, 80, 12)
 	b := (&globals{Globals: &Globals{Out: tty, Err: tty, Now: boardClock}}).newBoard(false)
 	_, _, end := boardEvents()
-	if err := b.close(end); err != nil {
+	if err := b.close(end, nil); err != nil {
 		t.Fatal(err)
 	}
 	term.awaitShows(t, boardClosing)

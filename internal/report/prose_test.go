@@ -7,7 +7,7 @@ func TestProse(t *testing.T) {
 		"the plan's 2 changes (both small) wait.":  "the plan's 2 changes (both small) wait.",
 		"ask @team about #12, see www.example.com": "ask `@team` about `#12`, see `www.example.com`",
 		"1. **a** <b> [c](d) :x: GH-1":             "`1. **a** <b> [c](d) :x: GH-1`",
-		"run assize plan app; then\n/merge":        "run `assize plan app`; `then\\n/merge`",
+		"run assize plan app; then go\n/merge":     "run `assize plan app`; then `go\\n/merge`",
 		"a ` b":                                    "a `` ` `` b",
 	} {
 		if got := Prose(text); got != want {

@@ -71,7 +71,7 @@ var imports = []struct {
 	{"internal/report/review/reviewtest", "plan"},
 	{"internal/report/show", "plan plan/compare report/page report/review"},
 	{"internal/report", "api api/v1 lazy policy report/page"},
-	{"internal/report/board", "api diagnostic/ansi report report/page"},
+	{"internal/report/board", "api api/v1 diagnostic/ansi report report/page"},
 	{"internal/report/graph", "api report/page"},
 	{"internal/report/configreport", "api report/page settings stack"},
 	{"internal/report/budget", ""},
@@ -96,9 +96,9 @@ var imports = []struct {
 	{"internal/repo/scan/skim", ""},
 	{"internal/repo/terragrunt", "api lazy problem repo/scan/partial"},
 	{"internal/repo/scan", "api atomicfile lazy problem remote/toolchain/selection repo/estate repo/scan/partial repo/scan/skim repo/terragrunt settings stack"},
-	{"internal/repo", "api atomicfile check check/checkspec lazy plan/planfile policy policy/bundle policy/except policy/set problem repo/git repo/scan repo/terragrunt settings stack strict"},
+	{"internal/repo", "api atomicfile check check/checkspec lazy plan/planfile policy policy/bundle policy/except policy/set problem repo/git repo/scan repo/terragrunt rootmodule settings stack strict"},
 	{"internal/repo/usage", ""},
-	{"internal/rootmodule", "api plan/secret repo/scan"},
+	{"internal/rootmodule", "api lazy plan/secret repo/scan"},
 	{"internal/cli/setup/starter", ""},
 	{"internal/cli/setup", "api cli/setup/starter lazy problem remote/toolchain/selection repo repo/scan repo/terragrunt rollout settings stack"},
 
@@ -113,7 +113,7 @@ var imports = []struct {
 	{"internal/spec", "api confine lazy problem spec/naming spec/schema"},
 	{"internal/spec/convert/native", "api problem spec/schema"},
 	{"internal/spec/convert", "api problem spec spec/convert/native spec/naming spec/schema"},
-	{"internal/runner", "api check check/checkspec diagnostic diagnostic/ansi filelock gate identity lazy plan plan/mark plan/planfile plan/planjson plan/secret problem redact remote/toolchain remote/toolchain/selection repo/git repo/scan repo/terragrunt repo/usage rootmodule run settings spec spec/convert stack state state/document state/statediff tofu unitrun"},
+	{"internal/runner", "api check check/checkspec diagnostic diagnostic/ansi filelock gate identity lazy plan plan/mark plan/planfile plan/planjson plan/secret problem redact remote/toolchain remote/toolchain/selection repo/git repo/scan repo/terragrunt repo/usage rootmodule run settings spec spec/convert stack state state/document state/statediff strict tofu unitrun"},
 	{"internal/local", "api check/checkspec diagnostic gate identity inventory plan plan/compare policy policy/input policy/set preview problem repo repo/scan rollout rootmodule run runner settings spec stack tofu unitrun"},
 
 	// Clients. The server decodes requests with the same httpbind that encodes them.
@@ -156,7 +156,7 @@ var imports = []struct {
 	{"internal/server/backup", "api problem server/artifact server/control server/postgres server/sealed server/unsupported"},
 	{"internal/server/dispatch", "api api/v1 executable forge problem remote/attempt report report/comment report/group report/review run server/control server/postgres"},
 	{"internal/server/httpapi", "api api/v1 forge forge/forgehttp gate httpbind identity problem remote/attempt remote/workload run server/artifact server/control server/dispatch server/postgres state vcs"},
-	{"internal/rollout/flow", "api api/v1 forge problem report report/comment report/page rollout run stack"},
+	{"internal/rollout/flow", "api api/v1 forge problem report report/comment report/page rollout run stack strict"},
 	{"internal/server/commits", "api api/v1 check confine diagnostic forge forge/codeowners forge/forgehttp forge/lfs forge/source inventory lazy policy problem remote/attempt repo repo/git repo/scan report rollout rootmodule run server/control server/policyset server/postgres settings stack"},
 	{"internal/server/linkfollow", "api forge identity problem repo/git report report/page rollout run server/commits server/control server/postgres vcs"},
 	{"internal/server/pullrequest", "api api/v1 forge forge/forgehttp identity inventory plan preview problem repo/git report report/comment report/group report/page report/review rollout rollout/flow run server/commits server/control server/linkfollow server/postgres settings stack vcs"},

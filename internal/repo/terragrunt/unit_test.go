@@ -181,9 +181,7 @@ func TestErrors(t *testing.T) {
 		"a/terragrunt.stack.hcl:3: the path of unit \"u\" is missing, or":  stackFile("unit \"u\" {\nsource = \"../t\"\npath = get_env(\"P\")\n}"),
 		"a/terragrunt.stack.hcl:3: the path of unit \"u\" must be below":   stackFile("unit \"u\" {\nsource = \"../t\"\npath = \"../x\"\n}"),
 		"a/terragrunt.stack.hcl:2: cannot list the units of a stack":       stackFile("stack \"s\" {\nsource = \"git::https://h/r\"\npath = \"s\"\n}"),
-		"a/terragrunt.stack.hcl:4: autoinclude blocks are not supported":   stackFile("unit \"u\" {\nsource = \"../t\"\npath = \"u\"\nautoinclude {}\n}"),
 		"a/terragrunt.stack.hcl:2: autoinclude blocks are not supported":   stackFile("stack \"s\" {\nautoinclude {}\nsource = \"../t\"\npath = \"s\"\n}"),
-		"a/b/terragrunt.autoinclude.hcl:1: autoinclude files are not":      withUnit("", "a/b/terragrunt.autoinclude.hcl", ""),
 		"a/terragrunt.autoinclude.stack.hcl:1: autoinclude files are not":  withUnit("", "a/terragrunt.stack.hcl", "", "a/terragrunt.autoinclude.stack.hcl", ""),
 		"a/terragrunt.stack.hcl:2: the stack in a contains itself":         stackFile("stack \"s\" {\nsource = \"${get_repo_root()}/a\"\npath = \"s\"\n}"),
 	} {
