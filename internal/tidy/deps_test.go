@@ -96,9 +96,9 @@ var imports = []struct {
 	{"internal/repo/scan/skim", ""},
 	{"internal/repo/terragrunt", "api lazy problem repo/scan/partial"},
 	{"internal/repo/scan", "api atomicfile lazy problem remote/toolchain/selection repo/estate repo/scan/partial repo/scan/skim repo/terragrunt settings stack"},
+	{"internal/rootmodule", "api lazy plan/secret repo/scan"},
 	{"internal/repo", "api atomicfile check check/checkspec lazy plan/planfile policy policy/bundle policy/except policy/set problem repo/git repo/scan repo/terragrunt rootmodule settings stack strict"},
 	{"internal/repo/usage", ""},
-	{"internal/rootmodule", "api lazy plan/secret repo/scan"},
 	{"internal/cli/setup/starter", ""},
 	{"internal/cli/setup", "api cli/setup/starter lazy problem remote/toolchain/selection repo repo/scan repo/terragrunt rollout settings stack"},
 
