@@ -38,7 +38,7 @@ type deployment struct {
 	env       []string
 	host      string    // of nginx
 	addresses [2]string // of the replicas
-	kill      [2]func()
+	stop      [2]func(os.Signal)
 	client    *http.Client
 	token     string // of the administrator
 }
@@ -85,28 +85,35 @@ func (d *deployment) run(program string, args ...string) string {
 
 // start runs a program until the test ends or kill is called.
 func (d *deployment) start(program string, args ...string) (kill func()) {
+	stop := d.startProcess(program, args...)
+	return func() { stop(os.Kill) }
+}
+
+// startProcess is start with a choice of the signal that ends the program.
+func (d *deployment) startProcess(program string, args ...string) (stop func(os.Signal)) {
 	ctx, cancel := context.WithCancel(d.t.Context())
-	cmd := d.newCommand(ctx, program, args...)
+	cmd := d.newCommand(d.t.Context(), program, args...)
 	var log bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &log, &log
 	d.check(cmd.Start())
 	var running sync.WaitGroup
 	running.Go(func() {
-		if err := cmd.Wait(); ctx.Err() == nil {
+		if err := cmd.Wait(); ctx.Err() == nil && d.t.Context().Err() == nil {
 			d.t.Errorf("%s exited: %v", program, err)
 		}
 	})
-	kill = func() {
-		cancel() // sends SIGKILL
+	stop = func(signal os.Signal) {
+		cancel()
+		_ = cmd.Process.Signal(signal) // it may have ended
 		running.Wait()
 	}
 	d.t.Cleanup(func() {
-		kill()
+		stop(os.Kill)
 		if d.t.Failed() {
 			d.t.Logf("%s:\n%s", program, log.Bytes()[max(0, log.Len()-3000):])
 		}
 	})
-	return kill
+	return stop
 }
 
 func (d *deployment) await(what string, done func() bool) {
@@ -168,14 +175,11 @@ pool_mode = transaction
 }
 
 // startReplicas starts two replicas at once, and nginx in front of them.
-func (d *deployment) startReplicas() {
+func (d *deployment) startReplicas(program string) {
 	d.host, d.addresses = d.freeAddress(), [2]string{d.freeAddress(), d.freeAddress()}
 	d.startNginx()
 	for i := range d.addresses {
-		data := filepath.Join(d.dir, fmt.Sprint("replica", i))
-		d.t.Cleanup(func() { d.check(daemontest.DeleteSandboxes(data)) })
-		d.kill[i] = d.start(*assize, "server", "--data", data, "--tool-mirror", "https://"+d.host, "--listen", d.addresses[i],
-			"--insecure-http", "--trusted-proxies", "127.0.0.1", "--public-url", "https://"+d.host)
+		d.startReplica(i, program)
 	}
 	for _, address := range append(d.addresses[:], d.host) {
 		d.awaitListener(address)
@@ -186,6 +190,13 @@ func (d *deployment) startReplicas() {
 	}
 	d.token = strings.TrimSpace(d.readFile(tokens[0]))
 	d.setenv("ASSIZE_SERVER_URL=https://"+d.host, "ASSIZE_API_KEY="+d.token, "TF_CLOUD_HOSTNAME="+d.host, "TF_TOKEN_"+d.host+"="+d.token)
+}
+
+func (d *deployment) startReplica(i int, program string) {
+	data := filepath.Join(d.dir, fmt.Sprint("replica", i))
+	d.t.Cleanup(func() { d.check(daemontest.DeleteSandboxes(data)) })
+	d.stop[i] = d.startProcess(program, "server", "--data", data, "--tool-mirror", "https://"+d.host, "--listen", d.addresses[i],
+		"--insecure-http", "--trusted-proxies", "127.0.0.1", "--public-url", "https://"+d.host)
 }
 
 // startNginx runs the documented configuration, changing only addresses and paths.

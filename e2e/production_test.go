@@ -39,7 +39,7 @@ func TestProduction(t *testing.T) {
 	key := d.kmsKey(aws)
 	d.setenv("ASSIZE_ARTIFACTS=s3://live/assize", "ASSIZE_ARTIFACT_KEY="+key)
 	d.newDatabase()
-	d.startReplicas()
+	d.startReplicas(*assize)
 	d.checkProxy()
 
 	// OpenTofu runs on the replicas, and Terraform on the client.
@@ -50,7 +50,7 @@ func TestProduction(t *testing.T) {
 
 	writers := []*stateWriter{d.startWriter("one"), d.startWriter("two")}
 	d.awaitWrites(writers)
-	d.kill[0]()
+	d.stop[0](os.Kill)
 	d.awaitWrites(writers)
 	for _, w := range writers {
 		w.stop()
@@ -68,7 +68,7 @@ func TestProduction(t *testing.T) {
 	beforeBackup := busy.acknowledged.Load()
 	d.run(*assize, "server", "backup", "s3://backups/first")
 	busy.stop()
-	d.kill[1]()
+	d.stop[1](os.Kill)
 
 	// Restore elsewhere, and move to another KMS key.
 	next := d.kmsKey(aws)
@@ -79,7 +79,7 @@ func TestProduction(t *testing.T) {
 	}
 	d.run(*assize, "server", "rotate")
 	d.setenv("ASSIZE_ARTIFACT_KEY=" + next)
-	d.startReplicas()
+	d.startReplicas(*assize)
 	for _, w := range writers {
 		d.checkVersions(w.stack, w.acknowledged.Load())
 	}

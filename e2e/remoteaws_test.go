@@ -42,7 +42,7 @@ func TestRemoteAWS(t *testing.T) {
 	d.setenv("HOME="+d.dir, "ASSIZE_ARTIFACTS="+t.TempDir(), "ASSIZE_ARTIFACT_KEY="+d.run(*assize, "server", "keygen"),
 		"ASSIZE_PROVIDER_MIRROR="+installedPath(t, "../.bin/e2e/providers"), "ASSIZE_ALLOW_NETWORK="+endpoint+","+sts.Listener.Addr().String(), "ASSIZE_AWS_STS_URL="+sts.URL)
 	d.newDatabase()
-	d.startReplicas()
+	d.startReplicas(*assize)
 	profile := d.addProfile(cloud)
 
 	d.check(os.CopyFS(filepath.Join(d.dir, "repo"), os.DirFS("../examples/aws")))

@@ -71,6 +71,7 @@ type Repository struct {
 	Executor     string `json:"executor" doc:"sandbox or actions"`
 	Inaccessible bool   `json:"inaccessible" doc:"the last sync did not find it on the forge"`
 	Secrets      string `json:"secrets" doc:"when plans of pull requests get sensitive variables: always or after-approval"`
+	PlanOnly     bool   `json:"plan_only,omitempty" doc:"pull requests are planned, and nothing is locked or applied"`
 }
 
 // The values of [Repository.Secrets].
@@ -88,6 +89,7 @@ type ConnectRepository struct {
 	Project      string `json:"project,omitempty" doc:"ID of a project; the default project if omitted"`
 	Executor     string `json:"executor,omitempty" doc:"sandbox (the default) or actions"`
 	Secrets      string `json:"secrets,omitempty" doc:"always (the default) or after-approval; if omitted, a connected repository keeps its value"`
+	PlanOnly     *bool  `json:"plan_only,omitempty" doc:"true only plans a new repository, and false turns its applies on; if omitted, it keeps its value"`
 }
 
 // Route returns the method and path.

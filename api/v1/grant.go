@@ -2,10 +2,11 @@ package v1
 
 // A Grant is a role held at a scope and everything below it.
 type Grant struct {
-	Role        string   `json:"role" doc:"reader, state-reader, planner, applier, maintainer or owner"`
+	Role        string   `json:"role" doc:"reader, state-reader, planner, applier, maintainer or owner, or custom; permissions says what the grant gives"`
 	Holder      Holder   `json:"holder"`
 	Place       Place    `json:"place"`
 	Permissions []string `json:"permissions" doc:"permissions that the role grants in this scope and below"`
+	Differences string   `json:"differences,omitempty" doc:"permissions that the grant adds to its role or lacks, such as +variable:read -state:lock"`
 }
 
 // A Holder is the principal that holds a role.
@@ -37,7 +38,7 @@ func (ListGrants) Route() string { return "GET /v1/organisations/{organisation}/
 // GiveGrant grants a user or team a role at exactly one scope, replacing any role held there.
 type GiveGrant struct {
 	Organisation string `path:"organisation" json:"-" doc:"name of the organisation"`
-	Role         string `json:"role" doc:"reader, state-reader, planner, applier, maintainer or owner"`
+	Role         string `json:"role" doc:"reader, state-reader, planner, applier, maintainer or owner, optionally with more permissions, as in applier+variable:write"`
 	Holder       string `json:"holder" doc:"id of a user or a team"`
 	Project      string `json:"project,omitempty" doc:"id of a project of the organisation"`
 	Stack        string `json:"stack,omitempty" doc:"id of a stack in the organisation"`

@@ -140,3 +140,11 @@ type ImportQuarantined struct {
 
 // Route returns the request's method and path pattern.
 func (ImportQuarantined) Route() string { return "POST /v1/quarantine/{quarantined}/import" }
+
+// DeleteStateVersion deletes an earlier version for good.
+type DeleteStateVersion struct {
+	Version string `path:"version" json:"-" doc:"id of the version"`
+}
+
+// Route returns the method and path.
+func (DeleteStateVersion) Route() string { return "DELETE /v1/state-versions/{version}" }

@@ -5,7 +5,7 @@ import "time"
 // A Token is a token's metadata, without the secret.
 type Token struct {
 	ID          string    `json:"id"`
-	Kind        string    `json:"kind" doc:"user, team or organisation"`
+	Kind        string    `json:"kind" doc:"user, team or organisation; agent among the tokens of a creator"`
 	Owner       string    `json:"owner" doc:"id of the user, team or organisation"`
 	Description string    `json:"description"`
 	Created     time.Time `json:"created"`

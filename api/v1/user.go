@@ -20,7 +20,7 @@ func (ListUsers) Route() string { return "GET /v1/users" }
 // DisableUser blocks a user's sign-in and revokes their tokens.
 type DisableUser struct {
 	User          string `path:"user" json:"-" doc:"id of the user"`
-	RevokeCreated bool   `json:"revoke_created,omitempty" doc:"also revoke the tokens that the user created for teams, organisations and other users"`
+	RevokeCreated bool   `json:"revoke_created,omitempty" doc:"also revoke the tokens that the user created for teams, organisations, agent pools and other users"`
 }
 
 // Route returns the request's method and path.

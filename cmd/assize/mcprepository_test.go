@@ -91,3 +91,19 @@ func TestRepositoryCannotWeakenAssistantPolicy(t *testing.T) {
 	a.expectTool("apply", 5, "the server forbids huge")
 	a.expectTool("plan", 5, "the server forbids huge")
 }
+
+func TestAssistantAppliesOnlyItsOwnRollout(t *testing.T) {
+	t.Parallel()
+	a := startAssistantWith(t, "rules.yaml", forbidInput("bad"))
+	all := map[string]any{"stacks": []string{"**"}}
+	a.write("main.tf", "terraform {\n  backend \"local\" {}\n}\n"+`resource "terraform_data" "a" {}`)
+
+	a.callTool("plan_rollout", all)
+	a.runAsPerson("plan", "--all")
+	if got := fmt.Sprint(a.callTool("apply_rollout", nil)); !strings.Contains(got, "did not make the current rollout") {
+		t.Fatalf("applying a person's rollout: %s", got)
+	}
+
+	a.callTool("plan_rollout", all)
+	a.expectTool("apply_rollout", 0, "1 applied")
+}

@@ -40,6 +40,8 @@ func boardEvents() (begin, rest []api.RolloutEvent, end api.Rollout) {
 	return begin, rest, api.Rollout{Format: api.RolloutFormat, Kind: api.RolloutPlan, Stacks: stacks}
 }
 
+const boardTotals = "Total in 1 stack: 3 to create\n  network:dev: 3 to create\n"
+
 const boardClosing = `network:prod  failed  2.0s
   error: tofu init failed
   hint: try again
@@ -68,7 +70,7 @@ func TestBoardLines(t *testing.T) {
 				t.Fatal(failed)
 			}
 			want := "wave 1 of 2: 2 stacks\nnetwork:dev  planned  +3 ~0 -0  1.2s  1 warning\nnetwork:prod  failed  2.0s\n" + tt.want +
-				"wave 2 of 2: 1 stack\ndns:prod  blocked  waits for network:prod\nanother\none begins\nhalf\n" + boardClosing
+				"wave 2 of 2: 1 stack\ndns:prod  blocked  waits for network:prod\nanother\none begins\nhalf\n" + boardTotals + boardClosing
 			if diff := cmp.Diff(want, out.String()); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
@@ -163,7 +165,7 @@ func TestBoardOnTerminal(t *testing.T) {
 		t.Fatal(err)
 	}
 	term.awaitSuffix(t, "hal\n"+
-		"wave  stack         status   time  changes   findings\n"+
+		"Total in 1 stack: 3 to create\nwave  stack         status   time  changes   findings\n"+
 		"   1  network:dev   planned  1.2s  +3 ~0 -0  1 warning\n"+
 		"   1  network:prod  failed   2.0s            tofu init fail…\n"+
 		"   2  dns:prod      blocked                  waits for netw…\n"+
@@ -181,7 +183,7 @@ func TestNoTableOnDumbTerminal(t *testing.T) {
 	if err := b.close(end, nil); err != nil {
 		t.Fatal(err)
 	}
-	term.awaitShows(t, boardClosing)
+	term.awaitShows(t, boardTotals+boardClosing)
 	if bytes.Contains(term.raw.Bytes(), []byte("\x1b")) {
 		t.Errorf("it writes %q", &term.raw)
 	}

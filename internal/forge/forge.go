@@ -23,6 +23,7 @@ type Repository struct {
 	Inaccessible bool   // the last sync did not find it
 
 	WithholdsSecrets bool // from pull requests that are not approved
+	PlanOnly         bool // on trial beside another tool, which applies
 }
 
 // The executors of a repository's stacks.

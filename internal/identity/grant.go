@@ -1,35 +1,87 @@
 package identity
 
-import "slices"
+import (
+	"slices"
+	"strings"
 
-// A Grant is a role held at a scope and everything below it.
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+// A Grant is a set of permissions held at a scope and everything below it.
 type Grant struct {
 	Role  Role  `json:"role"`
 	Scope Scope `json:"scope"`
+	// Exact, unless empty, replaces the permissions of the role, which then only names the grant.
+	Exact Set `json:"-"`
+}
+
+// ParseGrant reads a role and any further permissions, such as applier+variable:write.
+func ParseGrant(text string, at Scope) (Grant, error) {
+	name, more, hasMore := strings.Cut(text, "+")
+	g := Grant{Role: Role(name), Scope: at}
+	if !hasMore {
+		return g, nil
+	}
+
+	g.Exact = g.Permissions()
+	for name := range strings.SplitSeq(more, "+") {
+		added := SetOf(Permission(name)).At(at.Level())
+		if added == 0 {
+			return g, problem.New(api.Invalid, "%.100q is not a permission in this scope", name).WithHint("see docs/operations/identity.md#roles-and-permissions")
+		}
+		g.Exact |= added
+	}
+	return g, nil
+}
+
+// Permissions returns what g allows at its scope and below.
+func (g Grant) Permissions() Set {
+	if g.Exact != 0 {
+		return g.Exact.At(g.Scope.Level())
+	}
+	return setWhere(g.Role.hasPermission).At(g.Scope.Level())
+}
+
+// Differences lists the permissions that g adds to its role and those that it lacks, such as
+// "+variable:read -state:lock".
+func (g Grant) Differences() string {
+	own, named := g.Permissions(), Grant{Role: g.Role, Scope: g.Scope}.Permissions()
+	return strings.TrimSpace(own.Without(named).Join(" +") + named.Without(own).Join(" -"))
+}
+
+// heldAt returns the permissions that grants give at s.
+func heldAt(grants []Grant, s Scope) (held Set) {
+	for _, g := range grants {
+		if g.Scope.Contains(s) {
+			held |= g.Permissions()
+		}
+	}
+	return held.At(s.Level())
 }
 
 // Allowed reports whether these grants permit p at s. A role holds where it was granted and below,
 // and never above or beside it. An unknown permission, role or scope is never allowed, nor is a
 // permission that does not apply at that level (docs/operations/identity.md#scopes-and-grants).
-func Allowed(grants []Grant, p Permission, s Scope) bool {
-	i := slices.IndexFunc(permissions, func(m Meaning) bool { return m.Permission == p })
-	if i < 0 {
-		return false
-	}
-	wanted := permissions[i]
-	return s.Level() <= wanted.Deepest && slices.ContainsFunc(grants, func(g Grant) bool {
-		return g.Role.hasPermission(wanted) && g.Scope.Contains(s)
-	})
-}
+func Allowed(grants []Grant, p Permission, s Scope) bool { return heldAt(grants, s).Has(p) }
 
 // MayGrant reports whether the holder of own may grant or revoke g. The holder must administer the
 // scope, and cannot grant more than they have there
 // (docs/operations/identity.md#scopes-and-grants).
 func MayGrant(own []Grant, g Grant) bool {
-	admin := map[Level]Permission{Organisation: OrganisationAdmin, Project: ProjectAdmin, Stack: StackAdmin}
-	return Allowed(own, admin[g.Scope.Level()], g.Scope) && slices.ContainsFunc(own, func(h Grant) bool {
-		return h.Role.atLeast(g.Role) && h.Scope.Contains(g.Scope)
-	})
+	held := heldAt(own, g.Scope)
+	return (g.Role.Grantable() || g.Exact != 0) && held.Has(ToGrant(g.Scope.Level())) && g.Permissions().Without(held) == 0
+}
+
+// ToGrant returns the permission to change the grants at a level.
+func ToGrant(at Level) Permission {
+	switch at {
+	case Stack:
+		return StackAdmin
+	case Project:
+		return ProjectAdmin
+	}
+	return OrganisationGrant
 }
 
 // Sees reports whether these grants allow knowing that s exists. Other callers get a not-found
@@ -48,6 +100,6 @@ func Sees(grants []Grant, s Scope) bool {
 // only the organisation's name.
 func Member(grants []Grant, organisation string) bool {
 	return slices.ContainsFunc(grants, func(g Grant) bool {
-		return (g.Role.Grantable() || internalRoles[g.Role] != nil) && Scope{Organisation: organisation}.Contains(g.Scope)
+		return (g.Exact != 0 || g.Role.Grantable() || internalRoles[g.Role] != nil) && Scope{Organisation: organisation}.Contains(g.Scope)
 	})
 }

@@ -26,27 +26,27 @@ func TestAllowed(t *testing.T) {
 		at     Scope
 		want   bool
 	}{
-		"at the stack itself":          {[]Grant{{Applier, prod}}, StateWrite, prod, true},
-		"below the project":            {[]Grant{{Applier, shop}}, StateWrite, prod, true},
-		"below the organisation":       {[]Grant{{Applier, acme}}, StateWrite, prod, true},
-		"all stacks at once":           {[]Grant{{Applier, acme}}, StateWrite, acme, true},
-		"the better of two":            {[]Grant{{Reader, acme}, {Applier, prod}}, StateWrite, prod, true},
-		"on a sibling stack":           {[]Grant{{Owner, dev}}, StateRead, prod, false},
-		"above it":                     {[]Grant{{Owner, prod}}, StateRead, shop, false},
-		"in another project":           {[]Grant{{Owner, other}}, StateRead, prod, false},
-		"in another organisation":      {[]Grant{{Owner, rival}}, StateRead, prod, false},
-		"too little":                   {[]Grant{{Planner, prod}}, StateWrite, prod, false},
-		"a reader sees no secret":      {[]Grant{{Reader, prod}}, StateRead, prod, false},
+		"at the stack itself":          {[]Grant{{Role: Applier, Scope: prod}}, StateWrite, prod, true},
+		"below the project":            {[]Grant{{Role: Applier, Scope: shop}}, StateWrite, prod, true},
+		"below the organisation":       {[]Grant{{Role: Applier, Scope: acme}}, StateWrite, prod, true},
+		"all stacks at once":           {[]Grant{{Role: Applier, Scope: acme}}, StateWrite, acme, true},
+		"the better of two":            {[]Grant{{Role: Reader, Scope: acme}, {Role: Applier, Scope: prod}}, StateWrite, prod, true},
+		"on a sibling stack":           {[]Grant{{Role: Owner, Scope: dev}}, StateRead, prod, false},
+		"above it":                     {[]Grant{{Role: Owner, Scope: prod}}, StateRead, shop, false},
+		"in another project":           {[]Grant{{Role: Owner, Scope: other}}, StateRead, prod, false},
+		"in another organisation":      {[]Grant{{Role: Owner, Scope: rival}}, StateRead, prod, false},
+		"too little":                   {[]Grant{{Role: Planner, Scope: prod}}, StateWrite, prod, false},
+		"a reader sees no secret":      {[]Grant{{Role: Reader, Scope: prod}}, StateRead, prod, false},
 		"no grant":                     {nil, StackRead, prod, false},
-		"an unknown word":              {[]Grant{{Owner, acme}}, "state:everything", prod, false},
-		"the empty word":               {[]Grant{{Owner, acme}}, "", prod, false},
-		"an unknown role":              {[]Grant{{"root", acme}}, StackRead, prod, false},
-		"the empty scope is requested": {[]Grant{{Owner, acme}}, StackRead, Scope{}, false},
-		"the empty scope is granted":   {[]Grant{{Owner, Scope{}}}, StackRead, prod, false},
-		"a stack without its project":  {[]Grant{{Owner, acme}}, StackRead, Scope{Organisation: acme.Organisation, Stack: prod.Stack}, false},
-		"an id in the wrong place":     {[]Grant{{Owner, acme}}, StackRead, Scope{Organisation: acme.Organisation, Project: prod.Stack}, false},
-		"a stack has no teams":         {[]Grant{{Owner, acme}}, TeamAdmin, prod, false},
-		"an organisation has":          {[]Grant{{Owner, acme}}, TeamAdmin, acme, true},
+		"an unknown word":              {[]Grant{{Role: Owner, Scope: acme}}, "state:everything", prod, false},
+		"the empty word":               {[]Grant{{Role: Owner, Scope: acme}}, "", prod, false},
+		"an unknown role":              {[]Grant{{Role: "root", Scope: acme}}, StackRead, prod, false},
+		"the empty scope is requested": {[]Grant{{Role: Owner, Scope: acme}}, StackRead, Scope{}, false},
+		"the empty scope is granted":   {[]Grant{{Role: Owner, Scope: Scope{}}}, StackRead, prod, false},
+		"a stack without its project":  {[]Grant{{Role: Owner, Scope: acme}}, StackRead, Scope{Organisation: acme.Organisation, Stack: prod.Stack}, false},
+		"an id in the wrong place":     {[]Grant{{Role: Owner, Scope: acme}}, StackRead, Scope{Organisation: acme.Organisation, Project: prod.Stack}, false},
+		"a stack has no teams":         {[]Grant{{Role: Owner, Scope: acme}}, TeamAdmin, prod, false},
+		"an organisation has":          {[]Grant{{Role: Owner, Scope: acme}}, TeamAdmin, acme, true},
 	} {
 		if got := Allowed(c.grants, c.may, c.at); got != c.want {
 			t.Errorf("%s: %v", name, got)
@@ -60,15 +60,15 @@ func TestMayGrant(t *testing.T) {
 		give Grant
 		want bool
 	}{
-		"an owner makes an owner":               {Grant{Owner, acme}, Grant{Owner, acme}, true},
-		"a maintainer makes one of the project": {Grant{Maintainer, acme}, Grant{Maintainer, shop}, true},
-		"but not of the organisation":           {Grant{Maintainer, acme}, Grant{Reader, acme}, false},
-		"nor an owner of anything":              {Grant{Maintainer, acme}, Grant{Owner, prod}, false},
-		"one of a stack lets others see it":     {Grant{Maintainer, prod}, Grant{Reader, prod}, true},
-		"but no other stack":                    {Grant{Maintainer, prod}, Grant{Reader, dev}, false},
-		"an applier cannot grant roles":         {Grant{Applier, acme}, Grant{Reader, prod}, false},
-		"an unknown role":                       {Grant{Owner, acme}, Grant{"root", prod}, false},
-		"no place":                              {Grant{Owner, acme}, Grant{Reader, Scope{}}, false},
+		"an owner makes an owner":               {Grant{Role: Owner, Scope: acme}, Grant{Role: Owner, Scope: acme}, true},
+		"a maintainer makes one of the project": {Grant{Role: Maintainer, Scope: acme}, Grant{Role: Maintainer, Scope: shop}, true},
+		"but not of the organisation":           {Grant{Role: Maintainer, Scope: acme}, Grant{Role: Reader, Scope: acme}, false},
+		"nor an owner of anything":              {Grant{Role: Maintainer, Scope: acme}, Grant{Role: Owner, Scope: prod}, false},
+		"one of a stack lets others see it":     {Grant{Role: Maintainer, Scope: prod}, Grant{Role: Reader, Scope: prod}, true},
+		"but no other stack":                    {Grant{Role: Maintainer, Scope: prod}, Grant{Role: Reader, Scope: dev}, false},
+		"an applier cannot grant roles":         {Grant{Role: Applier, Scope: acme}, Grant{Role: Reader, Scope: prod}, false},
+		"an unknown role":                       {Grant{Role: Owner, Scope: acme}, Grant{Role: "root", Scope: prod}, false},
+		"no place":                              {Grant{Role: Owner, Scope: acme}, Grant{Role: Reader, Scope: Scope{}}, false},
 	} {
 		if got := MayGrant([]Grant{c.own}, c.give); got != c.want {
 			t.Errorf("%s: %v", name, got)
@@ -77,7 +77,7 @@ func TestMayGrant(t *testing.T) {
 }
 
 func TestMember(t *testing.T) {
-	grants := []Grant{{Reader, prod}, {"root", rival}}
+	grants := []Grant{{Role: Reader, Scope: prod}, {Role: "root", Scope: rival}}
 	if !Member(grants, acme.Organisation) || Member(grants, rival.Organisation) || Member(grants, "") || Member(nil, acme.Organisation) {
 		t.Error("membership is wrong")
 	}
@@ -95,7 +95,7 @@ func genScopes() *rapid.Generator[Scope] {
 
 func someGrants() *rapid.Generator[[]Grant] {
 	return rapid.SliceOfN(rapid.Custom(func(t *rapid.T) Grant {
-		return Grant{rapid.SampledFrom(append(Roles(), "", "root")).Draw(t, "role"), genScopes().Draw(t, "scope")}
+		return Grant{Role: rapid.SampledFrom(append(Roles(), "", "root")).Draw(t, "role"), Scope: genScopes().Draw(t, "scope")}
 	}), 0, 4)
 }
 

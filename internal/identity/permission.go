@@ -33,6 +33,24 @@ const (
 	TeamAdmin          Permission = "team:admin"
 	TokenAdmin         Permission = "token:admin"
 	AuditRead          Permission = "audit:read"
+	StateEdit          Permission = "state:edit"
+	StackCreate        Permission = "stack:create"
+	StackCreateDefault Permission = "stack:create_default"
+	StackMove          Permission = "stack:move"
+	StackDelete        Permission = "stack:delete"
+	ProjectReadGrants  Permission = "project:read_grants"
+	ProjectUpdate      Permission = "project:update"
+	ProjectDelete      Permission = "project:delete"
+	VariableSetRead    Permission = "variable_set:read"
+	VariableSetWrite   Permission = "variable_set:write"
+	SSHKeyRead         Permission = "ssh_key:read"
+	SSHKeyAdmin        Permission = "ssh_key:admin"
+	ForgeAdmin         Permission = "forge:admin"
+	ModuleAdmin        Permission = "module:admin"
+	AgentPoolAdmin     Permission = "agent_pool:admin"
+	MemberAdmin        Permission = "member:admin"
+	TeamSecret         Permission = "team:secret"
+	OrganisationGrant  Permission = "organisation:grant"
 )
 
 // SiteAdmin is the site administrators' permission. It belongs to no organisation, so it has no
@@ -52,6 +70,9 @@ const (
 	Owner       Role = "owner"
 )
 
+// Custom names a grant whose permissions include no whole role.
+const Custom Role = "custom"
+
 var roles = []Role{Reader, StateReader, Planner, Applier, Maintainer, Owner}
 
 // Internal roles are outside the ladder. The server derives them; they cannot be granted.
@@ -60,6 +81,7 @@ const (
 	RunApplyRole    Role = "run-apply"    // the same, while applying
 	RunConsumerRole Role = "run-consumer" // on stacks that share their state with the run's stack
 	RunModulesRole  Role = "run-modules"  // on the run's organisation
+	MemberRole      Role = "member"       // of every member and team token on their organisation
 )
 
 var internalRoles = map[Role][]Permission{
@@ -67,6 +89,7 @@ var internalRoles = map[Role][]Permission{
 	RunApplyRole:    {StackRead, StateOutputs, StateRead, StateWrite},
 	RunConsumerRole: {StackRead, StateOutputs, StateRead},
 	RunModulesRole:  {ModuleRead},
+	MemberRole:      {ModuleRead},
 }
 
 // Grantable reports whether r can be granted to a user, team or token.
@@ -83,13 +106,16 @@ type Meaning struct {
 	Lets       string // description of the permitted actions
 }
 
-var permissions = []Meaning{
+// New permissions go last: the API lists them in this order.
+var permissions = slices.Concat(basicPermissions, finerPermissions)
+
+var basicPermissions = []Meaning{
 	{OrganisationRead, Organisation, Reader, "view the organisation, teams and members"},
-	{OrganisationAdmin, Organisation, Owner, "manage the organisation, members and grants"},
+	{OrganisationAdmin, Organisation, Owner, "manage the organisation, its repositories and cloud credentials"},
 	{ProjectRead, Project, Reader, "view a project"},
-	{ProjectAdmin, Project, Maintainer, "manage a project and its grants"},
+	{ProjectAdmin, Project, Maintainer, "manage a project's grants; on the organisation, create projects"},
 	{StackRead, Stack, Reader, "view a stack, its lock and state metadata"},
-	{StackAdmin, Stack, Maintainer, "manage a stack and its grants"},
+	{StackAdmin, Stack, Maintainer, "manage a stack's settings and grants"},
 	{StateOutputs, Stack, Reader, "read non-sensitive outputs"},
 	{StateRead, Stack, StateReader, "download state, including secrets"},
 	{StateLock, Stack, Planner, "acquire and release your own lock"},
@@ -103,14 +129,35 @@ var permissions = []Meaning{
 	{PolicyRead, Stack, Reader, "read policies and their results"},
 	{PolicyAdmin, Stack, Owner, "manage policies"},
 	{PolicyOverrideSoft, Stack, Maintainer, "override a soft failure, once"},
-	{TeamAdmin, Organisation, Owner, "manage teams and their members"},
-	{TokenAdmin, Organisation, Owner, "manage team and organisation tokens"},
+	{TeamAdmin, Organisation, Owner, "manage teams and their tokens"},
+	{TokenAdmin, Organisation, Owner, "manage organisation tokens"},
 	{AuditRead, Organisation, Owner, "read and export the audit log"},
-	// New permissions go last: the API lists them in this order.
 	{RunRead, Stack, Reader, "view runs and their logs"},
 	{RunPlan, Stack, Planner, "start and comment on runs; cancel or discard your own"},
 	{RunApply, Stack, Applier, "approve, discard and cancel runs"},
 	{ModuleRead, Organisation, Reader, "download private registry modules"},
+}
+
+// finerPermissions separate what custom access can give singly. They do not decide the name of a role.
+var finerPermissions = []Meaning{
+	{StateEdit, Stack, Maintainer, "write state outside a run on a stack that runs remotely"},
+	{StackCreate, Project, Maintainer, "create stacks"},
+	{StackCreateDefault, Organisation, Maintainer, "create stacks in the default project"},
+	{StackMove, Stack, Maintainer, "move a stack out of or into a project"},
+	{StackDelete, Stack, Maintainer, "delete a stack"},
+	{ProjectReadGrants, Project, Reader, "view a project's grants"},
+	{ProjectUpdate, Project, Maintainer, "rename and tag a project"},
+	{ProjectDelete, Project, Maintainer, "delete a project"},
+	{VariableSetRead, Project, Planner, "read variable sets, except sensitive values"},
+	{VariableSetWrite, Project, Maintainer, "manage variable sets"},
+	{SSHKeyRead, Organisation, Planner, "list SSH keys"},
+	{SSHKeyAdmin, Organisation, Maintainer, "manage SSH keys"},
+	{ForgeAdmin, Organisation, Owner, "manage forges and OAuth clients"},
+	{ModuleAdmin, Organisation, Owner, "publish and delete modules"},
+	{AgentPoolAdmin, Organisation, Owner, "manage agent pools and their tokens"},
+	{MemberAdmin, Organisation, Owner, "invite and remove members, and change teams' members"},
+	{TeamSecret, Organisation, Owner, "also change secret teams"},
+	{OrganisationGrant, Organisation, Owner, "manage grants on the organisation"},
 }
 
 // Permissions returns the table of all permissions, which docs/operations/identity.md repeats. A
@@ -136,17 +183,6 @@ func (r Role) Permissions() []Permission {
 	return set
 }
 
-// At returns r's permissions when granted at a level: those that apply there or below.
-func (r Role) At(level Level) []Permission {
-	var set []Permission
-	for _, m := range permissions {
-		if level != Nowhere && m.Deepest >= level && r.hasPermission(m) {
-			set = append(set, m.Permission)
-		}
-	}
-	return set
-}
-
 func (r Role) hasPermission(m Meaning) bool {
 	return r.atLeast(m.Least) || slices.Contains(internalRoles[r], m.Permission)
 }
@@ -157,16 +193,15 @@ func (r Role) atLeast(least Role) bool {
 	return i >= 0 && slices.Index(roles, r) >= i
 }
 
-// Within returns the highest role whose permissions at this level are all in set, or "" if there is
-// none. Custom access therefore never exceeds the listed permissions
-// (docs/operations/identity.md#terraform-cloud-team-access).
+// Within returns the highest role whose basic permissions at this level are all in set, or "" if
+// there is none. It names custom access.
 func Within(set []Permission, at Level) Role {
 	if at == Nowhere {
 		return ""
 	}
 	var greatest Role
 	for _, r := range roles {
-		for _, m := range permissions {
+		for _, m := range basicPermissions {
 			if m.Deepest >= at && r.hasPermission(m) && !slices.Contains(set, m.Permission) {
 				return greatest
 			}

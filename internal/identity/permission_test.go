@@ -96,8 +96,8 @@ func TestGreatestRoleWithinPermissions(t *testing.T) {
 func TestInternalRoles(t *testing.T) {
 	org := Scope{Organisation: NewID(OrganisationID, [16]byte{1})}
 	for role, set := range internalRoles {
-		grant := Grant{role, org}
-		if role.Grantable() || MayGrant([]Grant{{Owner, org}}, grant) {
+		grant := Grant{Role: role, Scope: org}
+		if role.Grantable() || MayGrant([]Grant{{Role: Owner, Scope: org}}, grant) {
 			t.Errorf("%s can be granted", role)
 		}
 		if !Sees([]Grant{grant}, org) {

@@ -311,8 +311,12 @@ func (a *attempt) executeApply(ctx context.Context, decision gate.Decision) erro
 // explainMissingPlan improves the error for an apply without a saved plan.
 func (j *Job) explainMissingPlan(err error, o ApplyOptions) error {
 	if _, w, missing := j.savedPreview(); missing == nil && o.File == "" {
+		command := "assize apply"
+		if j.Key.Instance != "" { // the rollout may hold other environments too
+			command += " '**:" + j.Key.Instance + "'"
+		}
 		return problem.New(api.Stale, "the plan is conditional on the planned outputs of %s", strings.Join(w.Upstream, " and ")).
-			WithHint("assize apply at the root, which replans it after the upstream apply")
+			WithHint("%s at the root, which replans it after the upstream apply", command)
 	}
 	if j.record != nil && o.File == "" {
 		if last := j.record.findResult(j.Key); last.Deferred != nil {

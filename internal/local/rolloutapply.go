@@ -48,7 +48,7 @@ func (r *Rollout) Resume(patterns []string) (keys []stack.Key, err error) {
 }
 
 // selectPlanned resolves patterns. A pattern may also match stacks that the change does not affect,
-// so it selects those that were planned, if any were.
+// so it selects those that were planned, if any has work left.
 func (r *Rollout) selectPlanned(patterns []string) ([]stack.Key, error) {
 	selected := map[stack.Key]bool{}
 	for _, pattern := range patterns {
@@ -57,7 +57,7 @@ func (r *Rollout) selectPlanned(patterns []string) ([]stack.Key, error) {
 			return nil, err
 		}
 
-		some := slices.ContainsFunc(matched, r.wasPlanned)
+		some := slices.ContainsFunc(matched, func(k stack.Key) bool { return r.wasPlanned(k) && r.Unfinished(k) })
 		for _, k := range matched {
 			selected[k] = selected[k] || !some || r.wasPlanned(k) || !r.needsPlan(k)
 		}

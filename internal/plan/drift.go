@@ -20,8 +20,14 @@ func (p *Plan) OutsideChanges() (out []api.Drift) {
 	}
 	planned, holders := map[string]*Change{}, map[string][]*Change{}
 	for i := range p.Changes {
-		c := &p.Changes[i]
-		planned[c.Address] = c
+		planned[p.Changes[i].Address] = &p.Changes[i]
+	}
+	resources := p.Changes
+	if len(resources) == 0 { // as in a refresh-only plan
+		resources = p.listRefreshed()
+	}
+	for i := range resources {
+		c := &resources[i]
 		for value := range scalarSet(c.Before) {
 			holders[value] = append(holders[value], c)
 		}
@@ -32,7 +38,7 @@ func (p *Plan) OutsideChanges() (out []api.Drift) {
 		reverted := changedPaths(planned[c.Address])
 		for _, at := range changedPaths(c) {
 			managed := slices.ContainsFunc(reverted, func(r Path) bool { return r[0] == at[0] })
-			if (managed || !sideEffect(c, at[0].Key, holders)) && !isDefaultTagEdit(c, at[0].Key) {
+			if (managed || !sideEffect(c, at[0].Key, holders, planned[c.Address] != nil)) && !isDefaultTagEdit(c, at[0].Key) {
 				d.Attributes = append(d.Attributes, p.Redact(at.String()))
 			}
 		}
@@ -41,6 +47,17 @@ func (p *Plan) OutsideChanges() (out []api.Drift) {
 		}
 	}
 	return out
+}
+
+// listRefreshed returns the managed resources of the refreshed state, with their values in Before.
+func (p *Plan) listRefreshed() (all []Change) {
+	prior, _, _ := decodeResources(p.Raw) // without them, attachments count as drift
+	for _, r := range prior {
+		if r.Mode == "managed" {
+			all = append(all, Change{Address: r.Address, Type: r.Type, Before: decodeObject(r.Values)})
+		}
+	}
+	return all
 }
 
 // isDefaultTagEdit recognises a refresh after an edit of the AWS provider's default_tags, which
@@ -175,8 +192,8 @@ func embeddedJSON(v any) map[string]any {
 
 // sideEffect reports whether an attribute only mirrors other resources of the stack, as
 // a security group lists the rules that are attached to it. holders lists the resources
-// by the values that they contain.
-func sideEffect(c *Change, name string, holders map[string][]*Change) bool {
+// by the values that they contain. compared says that the plan has compared c with its configuration.
+func sideEffect(c *Change, name string, holders map[string][]*Change, compared bool) bool {
 	var attached []*Change
 	for _, key := range []string{"id", "arn", "name"} {
 		id, _ := objectField(c.After, key).(string)
@@ -195,6 +212,14 @@ func sideEffect(c *Change, name string, holders map[string][]*Change) bool {
 		elements = []any{after}
 	}
 	previous, _ := objectField(c.Before, name).([]any)
+	isGone := func(old any) bool {
+		return !slices.ContainsFunc(elements, func(element any) bool { return isEquivalent(old, element) })
+	}
+	if !compared && slices.ContainsFunc(previous, isGone) {
+		// The resource itself may configure what is gone, unless attachments explain all the rest.
+		return len(elements) > 0 && !slices.ContainsFunc(elements, func(element any) bool { return !mirrorsAttached(element, name, attached) })
+	}
+
 	for _, element := range elements {
 		existed := slices.ContainsFunc(previous, func(old any) bool { return isEquivalent(old, element) })
 		if !existed && !mirrorsAttached(element, name, attached) {

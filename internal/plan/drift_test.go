@@ -57,3 +57,28 @@ func TestDrift(t *testing.T) {
 		}
 	}
 }
+
+// A refresh-only plan lists the stack's other resources only in its prior state.
+func TestAttachmentsInRefreshOnlyPlan(t *testing.T) {
+	const own, other = `{"port":443}`, `{"port":22}`
+	for name, c := range map[string]struct {
+		stored, actual string
+		drifted        bool
+	}{
+		"own rule":            {"", own, false},
+		"edited own rule":     {other, own, false},
+		"added by hand":       {"", own + "," + other, true},
+		"inline rule deleted": {other + `,{"port":80}`, other, true},
+		"last rule deleted":   {other, "", true},
+	} {
+		p, err := plan.Decode(fmt.Appendf(nil, `{"format_version":"1.2","planned_values":{},
+			"prior_state":{"values":{"root_module":{"child_modules":[{"resources":[{"address":"module.m.rule.a","mode":"managed","values":{"group":"g","port":443}}]}]}}},
+			"resource_drift":[{"address":"a.b","change":{"actions":["update"],"before":{"id":"g","in":[%s]},"after":{"id":"g","in":[%s]}}}]}`, c.stored, c.actual))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := p.OutsideChanges(); (len(got) > 0) != c.drifted {
+			t.Errorf("%s: got %v", name, got)
+		}
+	}
+}

@@ -44,11 +44,8 @@ type stateModule struct {
 	Children  []stateModule `json:"child_modules"`
 }
 
-// StateReads returns the state-reading data sources in a plan's JSON, by address.
-func StateReads(raw []byte) ([]StateRead, error) {
-	if !bytes.Contains(raw, []byte(`"terraform_remote_state"`)) && !bytes.Contains(raw, []byte(`"tfe_outputs"`)) {
-		return nil, nil
-	}
+// decodeResources returns the resources of a plan's prior state, and its changes.
+func decodeResources(raw []byte) (prior, changes []stateResource, _ error) {
 	var doc struct {
 		Prior struct {
 			Values struct {
@@ -58,14 +55,25 @@ func StateReads(raw []byte) ([]StateRead, error) {
 		Changes []stateResource `json:"resource_changes"`
 	}
 	if json.Unmarshal(raw, &doc) != nil {
-		return nil, problem.New(api.Invalid, "invalid prior_state in the plan")
+		return nil, nil, problem.New(api.Invalid, "invalid prior_state in the plan")
 	}
-	var resources []stateResource
 	for queue := []stateModule{doc.Prior.Values.Root}; len(queue) > 0; queue = append(queue[1:], queue[0].Children...) {
-		resources = append(resources, queue[0].Resources...)
+		prior = append(prior, queue[0].Resources...)
+	}
+	return prior, doc.Changes, nil
+}
+
+// StateReads returns the state-reading data sources in a plan's JSON, by address.
+func StateReads(raw []byte) ([]StateRead, error) {
+	if !bytes.Contains(raw, []byte(`"terraform_remote_state"`)) && !bytes.Contains(raw, []byte(`"tfe_outputs"`)) {
+		return nil, nil
+	}
+	resources, changes, err := decodeResources(raw)
+	if err != nil {
+		return nil, err
 	}
 	reads := map[string]StateRead{}
-	for _, r := range append(resources, doc.Changes...) { // a pending read replaces the prior value
+	for _, r := range append(resources, changes...) { // a pending read replaces the prior value
 		if r.Mode == "data" && (r.Type == "terraform_remote_state" || r.Type == "tfe_outputs") {
 			if read, ok := r.stateRead(); ok {
 				reads[r.Address] = read

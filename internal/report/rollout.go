@@ -216,7 +216,7 @@ func DriftCheckIssue(r v1.Rollout) string {
 	return fmt.Sprintf("The [drift check](%s) of commit `%.8s` planned no stack, so any drift is unknown:\n\n%s\n", r.URL, r.Commit, Prose(page.Clip(r.Error, 2000)))
 }
 
-// DriftIssue returns the body of the issue about a stack. It contains no values.
+// DriftIssue returns the text of the issue about a stack, which precedes the diff.
 func DriftIssue(r v1.Rollout, s v1.RolloutStack) string {
 	if s.Status == api.StackFailed {
 		return fmt.Sprintf("%s could not be checked at commit `%.8s`, so its drift is unknown. See [the error](%s), then run %s.\n",

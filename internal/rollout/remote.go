@@ -80,6 +80,8 @@ type Remote struct {
 	Notices []problem.Notice `json:"notices,omitempty"`
 	// Typed is false in a record that a release without notices has stored; see [Remote.DecodeLegacy].
 	Typed bool `json:"typed,omitempty"`
+
+	PlanOnly bool `json:"plan_only,omitempty"` // its repository was on trial
 }
 
 // Rules are the settings of the default branch that govern a rollout.

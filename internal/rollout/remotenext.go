@@ -200,11 +200,14 @@ func (r *Remote) Settle() {
 	r.Blockers = r.listWaits()
 	if r.Appliable() && !r.Stale && !r.Busy() {
 		r.Blockers = slices.Concat(r.StackRefusals(), r.ReaderRefusals(r.ApplicableKeys(), nil), r.operationBlockers(), r.skipBlockers())
-		if len(r.Unapplied())+len(r.SkippedKeys()) > 0 || r.Repair || r.proposesPolicies() {
+		if len(r.Unapplied()) > 0 || len(r.SkippedKeys()) > 0 && !r.isMerged() || r.Repair || r.proposesPolicies() {
 			r.Blockers = slices.Concat(r.Reviews, r.Blockers)
 		}
 	}
 	r.Verdict, r.NextStep = r.decideVerdict()
+	if r.PlanOnly && r.Kind == v1.RolloutPullRequest && !r.Busy() {
+		r.NextStep = "Assize only plans this repository. Apply and merge as usual."
+	}
 	if skipped := r.SkippedKeys(); len(skipped) > 0 {
 		r.Verdict += "; " + countStacks(skipped) + " skipped"
 	}

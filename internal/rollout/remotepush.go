@@ -39,8 +39,10 @@ func (t CommentTime) Predates(m *Member) bool {
 	return m.PlanRead.After(t.After) && m.PlanRead.Truncate(time.Second).After(t.Created)
 }
 
-// Appliable reports whether rollouts of r's kind can be applied.
-func (r *Remote) Appliable() bool { return r.Kind == v1.RolloutPullRequest || r.Kind == v1.RolloutPush }
+// Appliable reports whether r can ever be applied.
+func (r *Remote) Appliable() bool {
+	return !r.PlanOnly && (r.Kind == v1.RolloutPullRequest || r.Kind == v1.RolloutPush)
+}
 
 // LockHolder returns the number under which the rollout locks its stacks.
 func (r *Remote) LockHolder() int {

@@ -67,3 +67,11 @@ func (r *Remote) SkipRefusals(keys []string, hint string) []problem.Notice {
 func (r *Remote) skipBlockers() []problem.Notice {
 	return r.SkipRefusals(r.SkippedKeys(), "to withdraw the skip, comment `assize reset`")
 }
+
+// ResumeAdvice says how to apply the skipped stacks, if there are any.
+func (r *Remote) ResumeAdvice() string {
+	if len(r.SkippedKeys()) == 0 {
+		return ""
+	}
+	return "To apply the skipped stacks, comment `assize reset`, review their plans, then comment `assize apply`."
+}

@@ -234,8 +234,10 @@ func (r *Remote) finishedVerdict() (verdict, next string) {
 
 func (r *Remote) mergeAdvice() string {
 	switch {
-	case r.Kind != v1.RolloutPullRequest || r.isMerged() || r.Stale:
+	case r.Kind != v1.RolloutPullRequest || r.Stale || r.isMerged() && !r.Rules.OnMerge:
 		return ""
+	case r.isMerged():
+		return r.ResumeAdvice()
 	case r.Rules.OnMerge || r.Rules.AutoMerge == "" || r.Status != v1.RolloutApplied:
 		return "Merge this pull request."
 	case r.KeepOpen:

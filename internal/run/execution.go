@@ -120,6 +120,9 @@ func (r *Remote) recordPlanSummary(p *plan.Plan) {
 	if r.Request.Source == FromDrift && p.OnlyReads() {
 		r.HasChanges = false
 	}
+	if r.Rollout != nil && r.Rollout.RecordsDrift && r.Drifted > 0 && !r.HasChanges {
+		r.UpdatesState = true
+	}
 	// Updates, replacements and the repair of drift can leave the state as it was.
 	r.MustWriteState = len(p.Drifted) == 0 && !r.OwnBackend() && slices.ContainsFunc(p.Changes, func(c plan.Change) bool {
 		return c.Mode == "managed" && (c.Action == plan.Create || c.Action == plan.Delete)

@@ -39,10 +39,11 @@ type Membership struct {
 	FirstApply bool `json:"first_apply,omitempty"` // of the holder of its lock
 	WasDrifted bool `json:"was_drifted,omitempty"`
 
-	ShowValues bool `json:"show_values,omitempty"` // false with plan_output: summary
-	Released   bool `json:"released,omitempty"`
-	Deferred   bool `json:"deferred,omitempty"`    // the preview needs values that are still unknown
-	OwnBackend bool `json:"own_backend,omitempty"` // the server does not hold the state
+	RecordsDrift bool `json:"records_drift,omitempty"` // outside changes are reason enough for an apply
+	ShowValues   bool `json:"show_values,omitempty"`   // false with plan_output: summary
+	Released     bool `json:"released,omitempty"`
+	Deferred     bool `json:"deferred,omitempty"`    // the preview needs values that are still unknown
+	OwnBackend   bool `json:"own_backend,omitempty"` // the server does not hold the state
 
 	// Set when the apply is released.
 	Reviewers []string `json:"reviewers,omitempty"` // who had approved the pull request or the rollout

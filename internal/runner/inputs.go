@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -12,6 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/mark"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo/terragrunt"
 	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
@@ -39,6 +41,7 @@ type inputValues struct {
 	texts   map[string]string // by variable
 	unknown map[string]unitrun.UnknownInput
 	states  map[string]stack.State // that the tool has read, by key
+	secrets []string               // of the state, which holds the earlier values
 }
 
 func (v inputValues) environ() (env []string) {
@@ -57,7 +60,7 @@ func (s *Stack) ReadInputs(ctx context.Context, planned map[string]map[string]pl
 	s.reportStep("reading upstream outputs")
 	earlier := s.inputs.environ()
 	s.Session.Tool.Env = slices.DeleteFunc(slices.Clone(s.Session.Tool.Environ()), func(entry string) bool { return slices.Contains(earlier, entry) })
-	s.inputs = inputValues{map[string]string{}, map[string]unitrun.UnknownInput{}, map[string]stack.State{}}
+	s.inputs = inputValues{texts: map[string]string{}, unknown: map[string]unitrun.UnknownInput{}, states: map[string]stack.State{}}
 
 	m, outputs := s.Module(), map[string]map[string]plan.Output{}
 	maps.Copy(outputs, planned)
@@ -109,11 +112,37 @@ func (s *Stack) readInput(ctx context.Context, m *rootmodule.Module, in stack.In
 	switch {
 	case exists:
 		return s.setInput(m, m.Variables[in.Variable], output)
-	case in.Optional:
+	case in.Optional && s.mayDeclare(source.Path, in.Output):
 		return nil
+	case in.Optional:
+		return problem.New(api.Invalid, "%s declares no output %q", key, in.Output).WithHint("declare it there, or change the input")
 	}
 	return problem.New(api.NotFound, "%s %w %q%s", key, ErrNoOutput, in.Output, strict.Near(in.Output, slices.Sorted(maps.Keys(known[key])))).
 		WithHint("apply %s first, or plan both together; for an output that can be null, set optional: true", key)
+}
+
+// mayDeclare reports whether the stack in dir may have an output. A unit's code can be elsewhere.
+func (s *Stack) mayDeclare(dir, output string) bool {
+	dir = filepath.Join(s.root, dir)
+	names := rootmodule.DeclaredOutputs(dir)
+	return names == nil || slices.Contains(names, output) || pathExists(filepath.Join(dir, terragrunt.ConfigName))
+}
+
+// maskFormerInputs keeps the earlier values of sensitive inputs out of the tool's text, which shows
+// their unmarked copies.
+func (s *Stack) maskFormerInputs(ctx context.Context, session *tofu.Session) error {
+	if !slices.ContainsFunc(s.settings.Inputs, func(in stack.Input) bool { return s.Module().Variables[in.Variable].Sensitive }) {
+		return nil
+	}
+
+	contents, err := s.readStateContents(ctx)
+	if err != nil {
+		return err
+	}
+	s.inputs.secrets = contents.SecretTexts()
+	s.maskSecrets()
+	session.Secrets = s.Session.Secrets
+	return nil
 }
 
 // setInput refuses a declaration that would lose the output's type or sensitivity.

@@ -119,7 +119,7 @@ func (s *Stack) asPlanned(b api.Binding) tofu.Tool {
 // variables, env settings of every mode, backend settings and -var options with
 // secret-like names (docs/concepts/warrant.md#secrets).
 func (s *Stack) Secrets() []string {
-	values := slices.AppendSeq(slices.Concat(s.ownSecrets, s.unitSecrets()), maps.Values(s.Session.Tool.Matching(holdsSecret)))
+	values := slices.AppendSeq(slices.Concat(s.ownSecrets, s.inputs.secrets, s.unitSecrets()), maps.Values(s.Session.Tool.Matching(holdsSecret)))
 	for name, v := range s.settings.Env {
 		for _, value := range []*string{v.Plan, v.Apply, v.Drift} {
 			if value != nil && holdsSecret(name) {

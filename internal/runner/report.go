@@ -81,17 +81,21 @@ func (s *Stack) RedactWithoutPlan(ctx context.Context, file string, show func(co
 
 // stateRedactor removes the secrets of the current state. It fails if the format is unknown.
 func (s *Stack) stateRedactor(ctx context.Context) (func(string) string, error) {
+	contents, err := s.readStateContents(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return contents.Redactor(), nil
+}
+
+func (s *Stack) readStateContents(ctx context.Context) (*statediff.Contents, error) {
 	quiet := *s // before init, the failure is expected
 	quiet.Session.Recorder, quiet.Session.Err = nil, io.Discard
 	state, raw, err := quiet.stateAfter(ctx)
 	if err != nil || *state == (api.State{}) { // then no plan or hook has read one either
 		raw = nil
 	}
-	contents, err := statediff.Read(raw)
-	if err != nil {
-		return nil, err
-	}
-	return contents.Redactor(), nil
+	return statediff.Read(raw)
 }
 
 // redactPartialPlan removes the secrets that a failed plan had read, and withholds the messages

@@ -125,7 +125,7 @@ func (s *Stack) InitUnit(ctx context.Context) error {
 // errors block says, and refused if a mock would take effect.
 func (s *Stack) RunPlan(ctx context.Context, session *tofu.Session, file string, args []string) (changes bool, err error) {
 	defer func() { err = s.explainProtected(err, args) }()
-	if err := s.checkInputs(); err != nil {
+	if err := cmp.Or(s.checkInputs(), s.maskFormerInputs(ctx, session)); err != nil {
 		return false, err
 	}
 	if s.unit == nil {

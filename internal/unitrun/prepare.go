@@ -86,6 +86,10 @@ func (r *Run) generateUnits(ctx context.Context) error {
 			return r.explainFailure(err)
 		}
 	}
+
+	if g := r.unit.Generated; g != nil && g.Autoinclude != nil && !isSigned(r.unit.absolutePath(path.Join(r.unit.Dir, terragrunt.AutoincludeName)), autoincludeSignature) {
+		return problem.New(api.Invalid, "%s: this Terragrunt ignores the unit's autoinclude block", g.Position).WithHint("use Terragrunt 1.1 or later")
+	}
 	return nil
 }
 

@@ -204,7 +204,7 @@ type saved struct{ dir, file, warrant string }
 // checkExists returns an error if the plan was not saved.
 func (at saved) checkExists() error {
 	if _, err := os.Lstat(at.warrant); err != nil {
-		return problem.New(api.NotFound, "saved plan not found").WithHint("call the plan tool first")
+		return problem.New(api.NotFound, "saved plan not found").WithHint("call the plan tool first; the preview of a dependent stack is in the result of plan_rollout")
 	}
 	return nil
 }

@@ -39,7 +39,9 @@ func (p *pass) copyAccess(ctx context.Context, scope, owner, id string, access [
 			stored.Attributes["access"] = levelOf(scope, stored)
 		}
 		p.compareRoles(&o, a, stored, highestRole(scope, a))
-		p.noteRoleDifference(name, scope, o.Text("access"))
+		if a.Text(attributeRole) == string(identity.Applier) && a.Text("access") != o.Text("access") {
+			p.recordOmission(kindAccess, name, "the applier role becomes custom access, which can ALSO write state outside a run; to restore it, use assize grant give")
+		}
 		p.ensureObject(ctx, o, stored)
 	}
 	if !p.isListed(kindAccess, owner) || !p.isListed(kindTeam, p.source.ID) {
@@ -60,14 +62,15 @@ func workFlags(scope string, a origin.Resource) origin.Resource {
 	return a
 }
 
-// levelOf returns "custom" for a level whose flags allow less than its name. Assize shows a reader in that way.
+// levelOf returns "custom" for a level whose flags allow less than its name. Assize shows its roles in that way.
 func levelOf(scope string, a origin.Resource) string {
 	level, flags := a.Text("access"), workFlags(scope, a)
 	runs, state := flags.Text("runs"), flags.Text("state-versions")
 	switch {
 	case state == "none" || state == "read-outputs",
-		level != "read" && (runs == "read" || flags.Text("variables") == "none"),
-		level != "read" && level != "plan" && (runs == "plan" || state == "read"):
+		flags.Text("variables") == "none",
+		level != "read" && runs == "read",
+		level != "read" && level != "plan" && (runs == "plan" || state == "read" || flags.Text("variables") == "read"):
 		return customLevel
 	}
 	return level
@@ -107,17 +110,17 @@ func highestRole(scope string, a origin.Resource) identity.Role {
 	return identity.Maintainer
 }
 
-// organisationRole returns the role that a team's flags become (docs/operations/identity.md#terraform-cloud-team-access).
+// organisationRole returns the role that names a team's flags (docs/operations/identity.md#terraform-cloud-team-access).
 func organisationRole(team origin.Resource) identity.Role {
 	has := origin.Resource{Attributes: team.Object("organization-access")}.Flag
 	switch {
-	case !has("read-projects") && !has("manage-projects"):
-	case has("manage-workspaces") && has("manage-projects") && has("manage-policy-overrides"):
+	case !has("read-projects") && !has("manage-projects") && !has("manage-agent-pools"):
+	case has("manage-projects") && has("manage-policy-overrides"):
 		return identity.Maintainer
-	case has("manage-workspaces"):
+	case has("manage-workspaces") || has("manage-projects"):
 		return identity.Applier
-	case has("read-workspaces"):
-		return identity.Reader
+	case has("read-workspaces") || has("manage-agent-pools"):
+		return identity.StateReader
 	}
 	return ""
 }
@@ -138,26 +141,4 @@ func (p *pass) compareRoles(o *object, source, stored origin.Resource, limit ide
 		o.different = append(o.different, "role")
 	}
 	return rank(have) > rank(limit)
-}
-
-// roleDifferences say how each level of access differs from the role that it becomes, by scope and level.
-var roleDifferences = map[string]string{
-	"workspace read":   "read access becomes the state-reader role, which cannot read variables",
-	"workspace plan":   "plan access becomes the planner role, which can ALSO lock the stack",
-	"workspace write":  "write access becomes the applier role, which cannot change variables",
-	"workspace admin":  "admin access becomes the maintainer role, which can ALSO override overridable policies",
-	"project read":     "read access becomes the state-reader role, which cannot read variables",
-	"project write":    "write access becomes the applier role, which cannot change variables",
-	"project maintain": "maintain access becomes the applier role, which cannot change variables or manage stacks",
-	"project admin":    "admin access becomes the maintainer role, which can ALSO override overridable policies",
-}
-
-// noteRoleDifference lists access that allows more or less at the destination.
-func (p *pass) noteRoleDifference(name, scope, level string) {
-	switch reason := roleDifferences[scope+" "+level]; {
-	case level == customLevel:
-		p.recordOmission(kindAccess, name, "custom access becomes the highest role within it, which may allow less; see assize grant list")
-	case reason != "" && !p.source.Assize:
-		p.recordOmission(kindAccess, name, reason)
-	}
 }

@@ -52,9 +52,11 @@ func (p *pass) copyApprovalRule(ctx context.Context, w *container, stack string)
 		}
 		return p.destination.Ask(ctx, v1.ChangeRunSettings{Stack: stack, RunSettings: v1.RunSettings{Approvals: &rule}}, nil)
 	}
+	key := p.journalKey(kindApproval, stack)
 	if isEmptyRule(have.Approvals) {
-		return p.applyChange(kindApproval, w.Name(), created, write)
+		return p.createPart(key, stack, kindApproval, w.Name(), write)
 	}
+	p.remember(key, stack)
 	var different []string
 	if rule.Required != have.Approvals.Required {
 		different = append(different, "approvals")

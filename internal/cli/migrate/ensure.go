@@ -34,8 +34,20 @@ type object struct {
 var ownAttributes = []string{attributePending, attributeMissing}
 
 // ensureObject creates an object, or compares it with the existing one, which has no ID if there is
-// none. It returns the destination's object, and false after a failure that it has reported.
+// none. It returns the destination's object, and false after a failure that it has reported or if
+// the object stays removed.
 func (p *pass) ensureObject(ctx context.Context, o object, existing origin.Resource) (origin.Resource, bool) {
+	key := p.objectKey(o)
+	if id := p.journal.stored[key]; existing.ID == "" && p.labels[id] != "" {
+		p.recordOmission(o.kind, o.name, "it has been renamed here, so it is no longer compared")
+		p.withLock(func() { p.ids[o.sourceID], p.gone[o.sourceID] = id, true })
+		return existing, false
+	}
+	if existing.ID == "" && p.staysRemoved(key, o.kind, o.name) {
+		p.withLock(func() { p.gone[o.sourceID] = true })
+		return existing, false
+	}
+
 	p.noteIneffective(o.kind, o.name, o.Type, o.Attributes)
 	var err error
 	if existing.ID == "" {
@@ -45,6 +57,7 @@ func (p *pass) ensureObject(ctx context.Context, o object, existing origin.Resou
 	}
 	if existing.ID != "" && o.sourceID != "" {
 		p.withLock(func() { p.ids[o.sourceID] = existing.ID })
+		p.remember(key, existing.ID)
 	}
 	return existing, p.checkError(o.kind, o.name, err)
 }
@@ -148,7 +161,7 @@ func (p *pass) writeObject(ctx context.Context, method, path string, o object, r
 	stored, warnings, err := p.destination.writeResource(ctx, method, path, r)
 	for _, warning := range warnings {
 		switch o.kind {
-		case kindTeam, kindAccess: // only the server knows which permissions its roles lack
+		case kindTeam, kindAccess: // the server knows which flags have no effect
 			p.recordOmission(o.kind, o.name, strings.TrimPrefix(warning, o.Type+": "))
 		case kindTrigger:
 			p.addWarning(warning)
@@ -216,6 +229,7 @@ func (p *pass) listChildren(ctx context.Context, parent, path string) ([]origin.
 // A link is a to-many relationship at the destination.
 type link struct {
 	kind, owner string   // for the report
+	path        string   // identifies it in the journal
 	have        []string // destination IDs
 	want        []string // source IDs
 	add, remove func(ids []string) error
@@ -235,6 +249,8 @@ func (p *pass) copyLink(l link) bool {
 			p.recordOmission(l.kind, name, reasonTargetMissing)
 		case slices.Contains(l.have, id):
 			p.recordResult(l.kind, name, unchanged)
+			p.remember(p.journalKey(l.kind, l.path, id), id)
+		case p.staysRemoved(p.journalKey(l.kind, l.path, id), l.kind, name):
 		case l.withhold != "":
 			p.recordOmission(l.kind, name, l.withhold)
 		default:
@@ -244,8 +260,9 @@ func (p *pass) copyLink(l link) bool {
 	if len(ids) > 0 && !p.dryRun && !p.checkError(l.kind, l.owner, l.add(ids)) {
 		return false
 	}
-	for _, name := range names {
+	for i, name := range names {
 		p.recordResult(l.kind, name, created)
+		p.remember(p.journalKey(l.kind, l.path, ids[i]), ids[i])
 	}
 	if !l.hidden {
 		p.pruneLink(l)
@@ -253,7 +270,7 @@ func (p *pass) copyLink(l link) bool {
 	return true
 }
 
-const reasonTargetMissing = "it refers to an object that has not been copied"
+const reasonTargetMissing = "it refers to an object that has not been copied, or was removed here"
 
 // uncopiedError returns the error for an object whose dependency was not copied.
 func uncopiedError(kind, name string) error {
@@ -266,6 +283,7 @@ func (p *pass) copyRelationship(ctx context.Context, path, kind string, l link) 
 		_, err := p.destination.sendDocument(ctx, method, path, resourceIdentifiers(kind, ids), nil)
 		return err
 	}
+	l.path = path
 	l.add = func(ids []string) error { return send(http.MethodPost, ids) }
 	l.remove = func(ids []string) error { return send(http.MethodDelete, ids) }
 	return p.copyLink(l)

@@ -1,6 +1,9 @@
 package migrate
 
-import "context"
+import (
+	"context"
+	"slices"
+)
 
 // A stack is on hold while its copy lacks something that a run depends on. Every pass
 // decides that anew, so a repetition can hold a stack that was released.
@@ -61,4 +64,19 @@ func (d Destination) Release(ctx context.Context, stack string) error {
 
 func (d Destination) setPending(ctx context.Context, stack string, pending bool) error {
 	return d.patchResource(ctx, joinPath("workspaces", stack), "workspaces", map[string]any{attributePending: pending})
+}
+
+// holdForProviderSets holds the new stacks that would plan with other provider settings than at the source.
+func (p *pass) holdForProviderSets(context.Context) error {
+	for _, set := range p.providerSets {
+		p.recordOmission(kindProviderSet, set.Name(), "provider sets are not supported; add the provider block to its no-code workspaces, then run assize migrate release")
+		for _, w := range p.copiedWorkspaces() {
+			_, applies := reachOf(set, w.Resource)
+			noCode := w.Text("source-module-id") != "" || w.Text("source") == "tfe-module"
+			if applies && (noCode || slices.Contains(set.Many("workspaces"), w.ID)) && p.isOnHold(w) {
+				p.held[w.ID] = true
+			}
+		}
+	}
+	return nil
 }

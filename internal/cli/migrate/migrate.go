@@ -1,11 +1,12 @@
 // Package migrate copies an organisation from a server with the Terraform Cloud API to an
 // Assize server (docs/guides/move-from-terraform-cloud.md).
 //
-// It keeps no journal. Each pass compares the source with the destination and adds what is
-// missing, so the same code plans, copies, resumes and repeats.
+// Each pass compares the source with the destination and adds what is missing and was never
+// copied, so the same code plans, copies, resumes and repeats.
 package migrate
 
 import (
+	"cmp"
 	"context"
 	"maps"
 	"net/url"
@@ -26,6 +27,7 @@ type Options struct {
 	History     int               // earlier state versions per workspace
 	PolicySets  map[string]string // directories by policy set name, for those that cannot be downloaded
 	SourceLacks []string          // Features whose lists may be hidden
+	Restore     []string          // names of removed copies to create again, or "all"
 	LockSource  bool
 	Overwrite   bool // replace what differs at the destination, other than state
 	Prune       bool // remove what only the destination has in a copied object
@@ -42,6 +44,7 @@ type Migration struct {
 	source      *origin.Organisation
 	destination Destination
 	snapshot
+	journal journal
 
 	plannedHolds map[string]bool // IDs of the workspaces whose released stacks the last plan would hold
 }
@@ -70,6 +73,9 @@ func Read(ctx context.Context, source *origin.Organisation, to Destination, o Op
 		return nil, err
 	}
 	m := &Migration{Options: o, source: source, destination: to}
+	if err := m.readJournal(ctx); err != nil {
+		return nil, err
+	}
 	return m, m.readSource(ctx)
 }
 
@@ -92,6 +98,7 @@ type pass struct {
 	held    map[string]bool       // IDs of source workspaces and policies that lack something a run depends on
 	pending map[string]bool       // IDs of source workspaces whose existing stacks this pass has put on hold
 	copies  map[string]*container // workspaces and variable sets as the pass leaves them at the destination, by source ID
+	gone    map[string]bool       // IDs of source objects whose copies stay removed
 	holdAll bool
 	outages int
 	labels  map[string]string // names, by destination ID
@@ -105,15 +112,20 @@ func (m *Migration) runPass(ctx context.Context, dryRun bool) (*Report, error) {
 	ctx, abort := context.WithCancelCause(ctx)
 	defer abort(nil)
 	p := &pass{Migration: m, dryRun: dryRun, abort: abort, ids: map[string]string{}, created: map[string]bool{}, held: map[string]bool{},
-		pending: map[string]bool{}, copies: map[string]*container{},
+		pending: map[string]bool{}, gone: map[string]bool{}, copies: map[string]*container{},
 		labels: map[string]string{}, stacks: map[string]origin.Resource{}, connected: map[string]bool{}, report: newReport(m, dryRun)}
+	m.journal.changes = map[string]string{}
+
 	// Each step refers only to objects of earlier ones. Stacks can run after the last.
 	for _, step := range []func(context.Context) error{
 		p.matchStacks, p.holdPlanned, p.findRepositories, p.copyAgentPools, p.copyProjects, p.copyTeams, p.copyProjectAccess, p.findLegacySets,
 		p.copyWorkspaces, p.copyPoolScopes, p.copyVariableSets, p.copyPolicies, p.copyPolicySets, p.copyModules, p.findSSHKeys,
-		p.linkWorkspaces, p.releaseWorkspaces,
+		p.holdForProviderSets, p.linkWorkspaces, p.releaseWorkspaces,
 	} {
 		err := step(ctx)
+		if !dryRun {
+			err = cmp.Or(err, m.SaveJournal(ctx))
+		}
 		if ctx.Err() != nil {
 			return nil, stopCause(ctx)
 		}

@@ -66,10 +66,13 @@ func (p *pass) copyModules(ctx context.Context) error {
 	forEach(ctx, p.Options, "copying module versions", versions, func(v version) {
 		name := moduleName(v.module) + " " + v.number
 		write := func() error { return p.copyModuleVersion(ctx, v.module, v.number, v.status) }
+		id := p.idOf(v.module.ID)
+		key := p.journalKey(kindModuleVersion, id, v.number)
 		if v.status != "ok" {
-			p.checkError(kindModuleVersion, name, p.applyChange(kindModuleVersion, name, created, write))
+			p.checkError(kindModuleVersion, name, p.createPart(key, id, kindModuleVersion, name, write))
 			return
 		}
+		p.remember(key, id)
 		different, err := p.compareModuleVersion(ctx, v.module, v.number)
 		if err == nil {
 			err = p.replaceIfAllowed(kindModuleVersion, name, different, write)

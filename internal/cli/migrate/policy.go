@@ -3,6 +3,7 @@ package migrate
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"io"
 	"io/fs"
 	"net/http"
@@ -16,7 +17,17 @@ import (
 	"github.com/assize-iac/assize/internal/remote/attempt/archive"
 )
 
-const reasonSentinel = "Sentinel is not supported, so it is NOT enforced; rewrite it as rules, Rego or CUE"
+// explainLanguage says why a policy or set that is not OPA's is left out.
+func explainLanguage(r origin.Resource) string {
+	language := fmt.Sprintf("the policy kind %.40q", r.Text("kind"))
+	switch r.Text("kind") {
+	case "", "sentinel":
+		language = "Sentinel"
+	case "tfpolicy":
+		language = "Terraform policy"
+	}
+	return language + " is not supported, so it is NOT enforced; rewrite it as rules, Rego or CUE"
+}
 
 func isOPA(r origin.Resource) bool { return r.Text("kind") == "opa" }
 
@@ -27,7 +38,7 @@ func (p *pass) copyPolicies(ctx context.Context) error {
 	}
 	for _, policy := range p.policies {
 		if !isOPA(policy) {
-			p.recordOmission(kindPolicy, policy.Name(), reasonSentinel)
+			p.recordOmission(kindPolicy, policy.Name(), explainLanguage(policy))
 			continue
 		}
 		attributes := pickAttributes(policy.Attributes, "name", "description", "kind", "query", "enforcement-level")
@@ -91,8 +102,8 @@ func (p *pass) copyPolicySets(ctx context.Context) error {
 	}
 	for _, set := range p.policySets {
 		if !isOPA(set) {
-			p.recordOmission(kindPolicySet, set.Name(), reasonSentinel)
-		} else if !p.copyPolicySet(ctx, set, takeMatch(&existing, matchName(set.Name()))) {
+			p.recordOmission(kindPolicySet, set.Name(), explainLanguage(set))
+		} else if !p.copyPolicySet(ctx, set, takeMatch(&existing, matchName(set.Name()))) && !p.isRemoved(set.ID) {
 			p.holdScope(set)
 		}
 	}
@@ -113,6 +124,9 @@ func (p *pass) copyPolicySet(ctx context.Context, set, existing origin.Resource)
 		p.recordOmission(kindPolicySet, o.name, "tag selectors are not supported, so it is NOT enforced on the workspaces that only they select")
 	}
 	for _, id := range set.Many("policies") {
+		if p.isRemoved(id) {
+			continue
+		}
 		if p.idOf(id) == "" {
 			ok = p.checkError(kindPolicySet, o.name, uncopiedError(kindPolicy, p.nameOf(id)))
 		}

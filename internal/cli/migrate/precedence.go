@@ -193,7 +193,7 @@ func (p *pass) checkPrecedence() {
 				continue
 			}
 			was, is := slices.MinFunc(all, compareAtSource), slices.MinFunc(copied[key], compareAtDestination)
-			if is.standsFor(was) {
+			if is.standsFor(was) || p.isRemoved(was.variable.ID) {
 				continue
 			}
 			hint := "copy again with --overwrite --prune, or give the stack the source's value with assize variable set"

@@ -54,7 +54,7 @@ func (p *pass) copyPoolScopes(ctx context.Context) error {
 				have = ids
 				return nil
 			}
-			p.copyLink(link{kind: kindAttachment, owner: "agent pool " + pool.Name() + " " + relation, have: have, want: pool.Many(relation),
+			p.copyLink(link{kind: kindAttachment, path: id + "/" + relation, owner: "agent pool " + pool.Name() + " " + relation, have: have, want: pool.Many(relation),
 				add: func(ids []string) error { return set(slices.Concat(have, ids)) },
 				remove: func(ids []string) error {
 					return set(slices.DeleteFunc(slices.Clone(have), func(id string) bool { return slices.Contains(ids, id) }))
@@ -74,7 +74,7 @@ func (p *pass) copyProjects(ctx context.Context) error {
 		attributes := pickAttributes(project.Attributes, "name", "description")
 		ownMode := project.Object("setting-overwrites")["default-execution-mode"] == true
 		switch mode, pool := project.Text("default-execution-mode"), project.One("default-agent-pool").ID; {
-		case !ownMode:
+		case !ownMode, p.isRemoved(pool):
 		case mode != "agent":
 			attributes["default-execution-mode"] = mode
 		case p.idOf(pool) == "":
@@ -117,9 +117,13 @@ func (p *pass) copyTags(ctx context.Context, collection, owner, id string, tags 
 			_, err := p.destination.sendDocument(ctx, http.MethodPatch, path, []origin.Resource{binding}, nil)
 			return err
 		}
-		switch value, exists := have[key]; {
+		value, exists := have[key]
+		if exists {
+			p.remember(p.journalKey(kindTag, id, key), id)
+		}
+		switch {
 		case !exists:
-			err = p.applyChange(kindTag, name, created, write)
+			err = p.createPart(p.journalKey(kindTag, id, key), id, kindTag, name, write)
 		case !p.isListed(kindTag, owner): // only the key is known
 		case value != tags[key]:
 			err = p.replaceIfAllowed(kindTag, name, []string{"value"}, write)
@@ -141,6 +145,7 @@ func (p *pass) pruneTags(ctx context.Context, collection, owner, id string, have
 			continue
 		}
 		p.pruneSurplus(kindTag, owner+": "+key, func() error {
+			p.remember(p.journalKey(kindTag, id, key), "")
 			path := joinPath(collection, id, "relationships", "tag-bindings")
 			bindings, err := p.destination.listResources(ctx, path)
 			if err != nil {

@@ -35,6 +35,7 @@ const (
 	kindConnection    = "VCS connection"
 	kindApproval      = "approval rule"
 	kindSSHKey        = "SSH key"
+	kindProviderSet   = "provider set"
 	kindHold          = "hold on runs"
 	kindRelease       = "release for runs"
 )
@@ -142,4 +143,9 @@ func (r *Report) sortEntries() {
 	slices.Sort(r.Warnings)
 	r.Warnings = slices.Compact(r.Warnings)
 	slices.Sort(r.Held)
+}
+
+// NeedsNames reports whether a plan lists each new object of the kind, since it gives somebody access.
+func (o Objects) NeedsNames() bool {
+	return slices.Contains([]string{kindMember, kindTeamMember, kindAccess, kindSharing}, o.Kind)
 }

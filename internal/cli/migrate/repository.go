@@ -73,11 +73,14 @@ func (p *pass) copyRepository(ctx context.Context, f follower) bool {
 		}
 		return err
 	}
+	id := p.idOf(f.source.ID)
+	key := p.journalKey(kindRepository, id, repository)
 	if repositoryOf(f.stored) != "" {
+		p.remember(key, id)
 		clearRemoved(attributes, f.stored.Attributes, f.settings...)
 		return p.checkError(kindRepository, f.name, p.replaceIfAllowed(kindRepository, f.name, differingAttributes(attributes, f.stored), write))
 	}
-	return p.checkError(kindRepository, f.name, p.applyChange(kindRepository, f.name, created, write))
+	return p.checkError(kindRepository, f.name, p.createPart(key, id, kindRepository, f.name, write))
 }
 
 func (p *pass) copyWorkspaceRepository(ctx context.Context, w *container, stack string) {

@@ -19,11 +19,12 @@ import (
 
 // A snapshot is read once, because the source's rate limit decides how long a migration takes.
 type snapshot struct {
-	pools, teams, members, sshKeys, policies, policySets, modules []origin.Resource
+	pools, teams, members, sshKeys, policies, policySets, providerSets, modules []origin.Resource
 
 	projects     []*container
 	workspaces   []*container // the selected ones
 	variableSets []*container
+	entitlements map[string]any
 	incomplete   bool // one of the organisation's lists has failed
 
 	names  map[string]string // of all workspaces, projects, teams, pools and policies, by ID
@@ -60,6 +61,7 @@ func (m *Migration) readSource(ctx context.Context) error {
 		return err
 	}
 	r := &reader{Migration: m}
+	r.readEntitlements(ctx)
 	r.readOrganisation(ctx)
 	r.noteUnsupported(ctx)
 	if r.err != nil {
@@ -203,6 +205,7 @@ func (r *reader) noteUnsupported(ctx context.Context) {
 			r.addOmission(each.kind, name, each.reason)
 		}
 	}
+	r.providerSets = r.listUncopied(ctx, kindProviderSet, r.source.ID, joinPath("organizations", r.source.ID, "provider-sets"))
 	r.addOmission(kindOrganisation, r.source.ID, "its settings, single sign-on, API tokens, team notifications, run history and audit trail are never copied")
 	for _, setting := range unsupported.Find("organizations", r.source.Attributes) {
 		r.addOmission(kindOrganisation, r.source.ID, strings.TrimPrefix(setting.String(), "organizations: "))

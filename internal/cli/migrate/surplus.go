@@ -9,8 +9,8 @@ import (
 	"github.com/assize-iac/assize/internal/cli/origin"
 )
 
-// A surplus is something that only the destination has. Without a journal, a removal at the
-// source looks like an addition at the destination, so nothing is removed unless asked.
+// A surplus is something that only the destination has. The team may rely on it, so nothing is
+// removed unless asked.
 const (
 	reasonPrunable  = "--prune removes it"
 	reasonKept      = "it is never removed; if the source has deleted it, delete it here too"
@@ -73,7 +73,10 @@ func (p *pass) pruneLink(l link) {
 		case !anyTarget && !p.isCopy(id):
 			p.noteSurplus(l.kind, name, reasonOwnTarget)
 		default:
-			p.pruneSurplus(l.kind, name, func() error { return l.remove([]string{id}) })
+			p.pruneSurplus(l.kind, name, func() error {
+				p.remember(p.journalKey(l.kind, l.path, id), "")
+				return l.remove([]string{id})
+			})
 		}
 	}
 }
@@ -140,7 +143,9 @@ func (p *pass) noteUnmatched(kind string, rest []origin.Resource) {
 		return
 	}
 	for _, r := range rest {
-		p.noteSurplus(kind, p.labelOf(r.ID), cmp.Or(reasonsInEffect[kind], reasonKept))
+		if !p.isCopy(r.ID) {
+			p.noteSurplus(kind, p.labelOf(r.ID), cmp.Or(reasonsInEffect[kind], reasonKept))
+		}
 	}
 }
 

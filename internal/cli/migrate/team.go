@@ -50,7 +50,7 @@ func (p *pass) copyTeams(ctx context.Context) error {
 		}
 		var members []string
 		for _, member := range p.members {
-			if slices.Contains(member.Many("teams"), team.ID) {
+			if slices.Contains(member.Many("teams"), team.ID) && member.Text("status") != "inactive" {
 				members = append(members, member.ID)
 			}
 		}
@@ -91,6 +91,10 @@ func (p *pass) copyMembers(ctx context.Context) error {
 			continue
 		}
 		p.names[member.ID] = email
+		if member.Text("status") == "inactive" {
+			p.recordOmission(kindMember, email, "the membership is inactive at the source")
+			continue
+		}
 		o := object{kind: kindMember, name: email, sourceID: member.ID, collection: collection,
 			Resource: origin.Resource{Type: "organization-memberships"}, initial: map[string]any{"email": email}}
 		p.ensureObject(ctx, o, takeMatch(&existing, func(r origin.Resource) bool { return strings.EqualFold(r.Text("email"), email) }))

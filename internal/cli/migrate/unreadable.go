@@ -12,7 +12,7 @@ import (
 )
 
 // A source returns 403 or 404 both for a feature that it lacks and for a list that the token may not
-// read. Only the user can tell which, so such a list fails, and holds the stacks in its scope, unless
+// read. Such a list fails, and holds the stacks in its scope, unless the source's plan excludes it or
 // Options.SourceLacks names its feature. Either way, nothing is pruned because of it.
 
 // Features are the values of Options.SourceLacks.
@@ -53,6 +53,16 @@ type reader struct {
 	unknown bool // a list was hidden, and the user has not accepted that
 }
 
+var entitlementsByFeature = map[string]string{"teams": "teams", "team-access": "teams", "agent-pools": "agents",
+	"modules": "private-module-registry", "policies": "policy-enforcement"}
+
+func (r *reader) readEntitlements(ctx context.Context) {
+	set, err := r.source.Get(ctx, joinPath("organizations", r.source.ID, "entitlement-set"))
+	if !isHidden(err) {
+		r.entitlements, r.err = set.Attributes, err
+	}
+}
+
 // listKind returns the objects of a kind in an owner, and records if they are hidden.
 func (r *reader) listKind(ctx context.Context, kind, owner, path string) origin.Page {
 	return r.listFeature(ctx, featuresByKind[kind], kind, owner, path)
@@ -68,7 +78,9 @@ func (r *reader) listFeature(ctx context.Context, feature, kind, owner, path str
 		return page
 	}
 	o := Omission{Kind: kind, Name: "all of " + owner, Reason: "the source does not list them, and --source-lacks accepts that"}
-	if !slices.Contains(r.SourceLacks, feature) {
+	if r.entitlements[entitlementsByFeature[feature]] == false {
+		o.Reason = "the source's plan does not include them"
+	} else if !slices.Contains(r.SourceLacks, feature) {
 		o.Reason, o.Failed, r.unknown = describeError(unreadableError(feature, err)), true, true
 	} else if feature == "policies" {
 		o.Reason += "; any that it has are NOT enforced"

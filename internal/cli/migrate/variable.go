@@ -26,6 +26,9 @@ func (p *pass) copyVariables(ctx context.Context, from *container, id, path stri
 		key, category := v.Text("key"), v.Text("category")
 		stored := takeMatch(&existing, func(r origin.Resource) bool { return r.Text("key") == key && r.Text("category") == category })
 		missing, ok := p.copyVariable(ctx, from.Name()+": "+key, path, v, stored)
+		if p.isRemoved(v.ID) {
+			continue
+		}
 		complete = complete && ok
 		if stored.ID == "" || p.Overwrite {
 			stored = v
@@ -143,7 +146,7 @@ func (p *pass) copyVariableSets(ctx context.Context) error {
 	}
 	complete := true
 	for _, set := range p.variableSets {
-		if !p.copyVariableSet(ctx, set, &existing) {
+		if !p.copyVariableSet(ctx, set, &existing) && !p.isRemoved(set.ID) {
 			complete = false
 			p.holdScope(set.Resource)
 		}
@@ -186,7 +189,10 @@ func (p *pass) copyVariableSet(ctx context.Context, set *container, existing *[]
 	if parent := parentProject(set.Resource); parent != "" {
 		owner.Project = p.nameOf(parent)
 		project := p.idOf(parent)
-		if project == "" {
+		if project == "" && p.isRemoved(parent) {
+			p.recordOmission(o.kind, o.name, reasonTargetMissing)
+			return true
+		} else if project == "" {
 			return p.checkError(o.kind, o.name, uncopiedError(kindProject, p.nameOf(parent)))
 		}
 		o.Relationships = map[string]origin.Relationship{"parent": origin.RelationTo("projects", project)}
@@ -222,19 +228,28 @@ func (p *pass) findSSHKeys(ctx context.Context) error {
 	}
 	for _, key := range p.sshKeys {
 		stored := takeMatch(&existing, matchName(key.Name()))
+		if entry := p.journalKey(kindSSHKey, key.ID, key.Name()); stored.ID != "" {
+			p.remember(entry, stored.ID)
+		} else if p.staysRemoved(entry, kindSSHKey, key.Name()) {
+			continue
+		}
+
 		secret := Secret{SSHKey: key.Name()}
 		for _, w := range p.copiedWorkspaces() {
 			assigned := p.stacks[w.ID].One("ssh-key").ID
-			if w.One("ssh-key").ID != key.ID || assigned != "" && assigned == stored.ID {
+			if w.One("ssh-key").ID != key.ID {
 				continue
 			}
+			entry := p.journalKey(kindAttachment, p.idOf(w.ID), stored.ID)
 			name := "SSH key " + key.Name() + ": " + w.Name()
 			assign := func() error { return p.destination.assignSSHKey(ctx, p.idOf(w.ID), stored.ID) }
 			switch {
 			case stored.ID == "":
 				secret.Stacks = append(secret.Stacks, w.Name())
+			case assigned == stored.ID:
+				p.remember(entry, stored.ID)
 			case assigned == "":
-				p.checkError(kindAttachment, name, p.applyChange(kindAttachment, name, created, assign))
+				p.checkError(kindAttachment, name, p.createPart(entry, stored.ID, kindAttachment, name, assign))
 			default:
 				p.checkError(kindAttachment, name, p.replaceIfAllowed(kindAttachment, name, []string{"ssh-key"}, assign))
 			}

@@ -98,6 +98,13 @@ func (p *pass) copySettings(ctx context.Context, w *container) (origin.Resource,
 		return origin.Resource{}, p.checkError(kindWorkspace, w.Name(), problem.New(api.Conflict, "a stack with this name exists, and was not migrated from this workspace").
 			WithHint("rename the stack with assize stack update --name, or copy into the stack with --overwrite"))
 	}
+	if existing.ID == "" && p.staysRemoved(p.journalKey(kindWorkspace, w.ID), kindWorkspace, w.Name()) {
+		return existing, false
+	}
+	movedAway := func(sourceID string) bool {
+		return existing.ID != "" && p.isRemoved(sourceID) && p.idOf(sourceID) == ""
+	}
+
 	attributes := pickAttributes(w.Attributes, workspaceSettings...)
 	attributes[attributeOrigin] = p.originOf(w.ID)
 	if repositoryOf(w.Resource) == "" { // otherwise they follow with the repository
@@ -109,8 +116,9 @@ func (p *pass) copySettings(ctx context.Context, w *container) (origin.Resource,
 	if p.source.Flag("assessments-enforced") {
 		attributes["assessments-enabled"] = true
 	}
-	if w.Text("execution-mode") == "agent" {
-		pool := w.One("agent-pool").ID
+	if pool := w.One("agent-pool").ID; movedAway(pool) {
+		delete(attributes, "execution-mode")
+	} else if w.Text("execution-mode") == "agent" {
 		if p.idOf(pool) == "" {
 			return origin.Resource{}, p.checkError(kindWorkspace, w.Name(), uncopiedError(kindAgentPool, p.nameOf(pool)))
 		}
@@ -119,7 +127,7 @@ func (p *pass) copySettings(ctx context.Context, w *container) (origin.Resource,
 	o := object{kind: kindWorkspace, name: w.Name(), sourceID: w.ID, collection: p.destination.organisationPath("workspaces"), members: "workspaces",
 		optional: []string{"description", "working-directory", "source-name", "source-url", "auto-apply-run-trigger", "project-remote-state"},
 		Resource: origin.Resource{Type: "workspaces", Attributes: attributes}, initial: map[string]any{attributePending: true}}
-	if project := w.One("project").ID; project != "" {
+	if project := w.One("project").ID; project != "" && !movedAway(project) {
 		// In the default project, other teams, variables and policies would apply to it.
 		if p.idOf(project) == "" {
 			return origin.Resource{}, p.checkError(kindWorkspace, w.Name(), uncopiedError(kindProject, p.nameOf(project)))

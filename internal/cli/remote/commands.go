@@ -48,7 +48,7 @@ func NewPolicyCommands(shared *command.Globals) []*cobra.Command {
 func NewStateCommands(shared *command.Globals) []*cobra.Command {
 	g := &globals{shared}
 	return []*cobra.Command{
-		newStatePullCmd(g), newStatePushCmd(g), newStateVersionsCmd(g), newStateRollbackCmd(g),
+		newStatePullCmd(g), newStatePushCmd(g), newStateVersionsCmd(g), newStateRollbackCmd(g), newStateDeleteVersionCmd(g),
 		newStateImportCmd(g), newStateQuarantineCmd(g), newStateDeletedCmd(g),
 	}
 }

@@ -2,7 +2,7 @@ package remote
 
 import (
 	"context"
-	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -67,6 +67,9 @@ func formatScope(p v1.Place) string {
 	return page.Visible(p.Organisation.Name)
 }
 
+// formatRole returns a grant's role, with the permissions that it adds or lacks.
+func formatRole(g v1.Grant) string { return strings.TrimSpace(g.Role + " " + g.Differences) }
+
 // formatHolder returns the display name of a role's holder.
 func formatHolder(h v1.Holder) string {
 	if h.Kind == "user" {
@@ -94,7 +97,7 @@ docs/operations/identity.md for each role's permissions.`,
 				return err
 			}
 			return printTable(g, r, all, "ROLE,WHO,WHERE,ID", func(g v1.Grant) []string {
-				return []string{g.Role, formatHolder(g.Holder), formatScope(g.Place), g.Holder.ID}
+				return []string{formatRole(g), formatHolder(g.Holder), formatScope(g.Place), g.Holder.ID}
 			})
 		},
 	})
@@ -104,7 +107,8 @@ docs/operations/identity.md for each role's permissions.`,
 
 const givingHelp = `ROLE is reader, state-reader, planner, applier, maintainer or owner. Each role
 includes the previous role's permissions. GRANTEE is a team name, a member's
-name or email address, or a team or user ID.
+name or email address, or a team or user ID. To add single permissions, write
+ROLE as applier+variable:write.
 
 Set the scope with --stack, --project or --everywhere. You cannot grant or
 revoke a role higher than your own in that scope.`
@@ -114,7 +118,8 @@ func newRoleCommand(g *globals, a commandSpec, example string, do func(ctx conte
 	var at grantScope
 	a.args = requireTwoArgs("a role", "a user or a team", example)
 	a.do = func(ctx context.Context, r *connection, args []string) error {
-		if !slices.Contains(identity.Roles(), identity.Role(args[0])) {
+		name, _, _ := strings.Cut(args[0], "+")
+		if role := identity.Role(name); !role.Grantable() && role != identity.Custom {
 			return problem.New(api.Invalid, "invalid role %s: must be reader, state-reader, planner, applier, maintainer or owner", page.Visible(args[0])).
 				WithHint("the role is the first argument: %s", example)
 		}
@@ -149,7 +154,7 @@ func newGrantGiveCmd(g *globals) *cobra.Command {
 		if err := r.Ask(ctx, in, &given); err != nil {
 			return err
 		}
-		return printResult(g, r, given, "Granted %s the %s role on %s.", to.name, given.Role, formatScope(given.Place))
+		return printResult(g, r, given, "Granted %s the %s role on %s.", to.name, formatRole(given), formatScope(given.Place))
 	})
 }
 

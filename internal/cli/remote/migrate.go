@@ -29,6 +29,7 @@ with a list of what it did not copy, and a template for the sensitive values.
 
 Run it again to resume, or to copy what is new. It lists every difference that
 it keeps, deletes only with --prune, and changes the source only with --lock-source.
+What you have removed from an earlier copy stays removed.
 It exits 1 if an object fails, a list cannot be read, or a stack is left on hold.`
 
 const (
@@ -60,6 +61,7 @@ func newMigrateCmd(g *globals) *cobra.Command {
 	flags.BoolVar(&o.LockSource, "lock-source", false, "lock each workspace before copying its state, and leave it locked")
 	flags.BoolVar(&o.Overwrite, "overwrite", false, "replace settings and values that differ, and copy into existing stacks of the same name")
 	flags.BoolVar(&o.Prune, "prune", false, "remove the variables, access, attachments and other parts of copied objects that the source lacks")
+	flags.StringArrayVar(&o.Restore, "restore", nil, "copy the removed object `NAME` again, or all; repeatable")
 	flags.StringVar(&o.history, "history", "0", "also copy up to `N` earlier state versions of each workspace, or all")
 	flags.StringArrayVar(&o.Workspaces, "workspace", nil, "copy only the workspaces that match `PATTERN`; repeatable")
 	flags.StringArrayVar(&o.policySets, "policy-set", nil, "take the files of a versioned OPA policy set from a directory, as `NAME=DIR`; repeatable")
@@ -124,6 +126,8 @@ func (g *globals) runMigrate(ctx context.Context, r *connection, address string,
 		if err != nil {
 			return err
 		}
+	} else if err := m.SaveJournal(ctx); err != nil {
+		return err
 	}
 	report.DryRun = false // a plan without changes is also the result
 	template := ""

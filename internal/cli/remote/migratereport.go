@@ -24,6 +24,13 @@ func addMigrationTable(p *page.Page, r *migrate.Report, server string) {
 		p.Line(2, fmt.Sprintf(row, o.Kind, len(o.Created), len(o.Updated), o.Unchanged))
 	}
 	for _, o := range r.Objects {
+		if r.DryRun && len(o.Created) > 0 && o.NeedsNames() {
+			p.Line(0, "")
+			p.Line(0, "To create, "+o.Kind+":")
+			for _, name := range o.Created {
+				p.Line(2, page.Visible(name))
+			}
+		}
 		if r.DryRun && len(o.Updated) > 0 {
 			p.Line(0, "")
 			p.Line(0, "To update, "+o.Kind+":")

@@ -44,6 +44,7 @@ func newRepoConnectCmd(g *globals) *cobra.Command {
 	const example = "assize repo connect acme/infra"
 	var in v1.ConnectRepository
 	var at grantScope
+	var planOnly, apply bool
 	cmd := g.newCommand(commandSpec{
 		use: "connect OWNER/NAME", short: "Plan and apply a repository's pull requests", args: command.RequireOneArg("repository", example),
 		long:    repoConnectHelp,
@@ -53,12 +54,19 @@ func newRepoConnectCmd(g *globals) *cobra.Command {
 				return err
 			}
 			in.Name = args[0]
+			if planOnly || apply {
+				in.PlanOnly = &planOnly
+			}
 			var out v1.Repository
 			if err := r.Ask(ctx, in, &out); err != nil {
 				return err
 			}
 			if strings.HasPrefix(r.Address(), "http://") {
 				report.Problem(g.Err, "warning", "pull request plans need HTTPS, and fail unless this server has TLS or an https:// --public-url")
+			}
+			if out.PlanOnly {
+				return printResult(g, r, out, "Connected %s for plans only: it takes no lock, fails no check and never applies.\n"+
+					"To turn applies on, stop the other tool and run: assize repo connect %[1]s --apply\n"+explainSecrets(out), out.Name)
 			}
 			return printResult(g, r, out, "Connected %s. Require the checks assize/plan and assize/apply on its default branch.\n"+
 				"It takes over an existing stack only if that stack's maintainer allows it; see: assize repo takeover list\n"+
@@ -69,6 +77,9 @@ func newRepoConnectCmd(g *globals) *cobra.Command {
 	cmd.Flags().StringVar(&in.Forge, "forge", "", "`NAME` of the forge, if there are several")
 	cmd.Flags().StringVar(&in.Executor, "executor", "", "`EXECUTOR` of its stacks: sandbox (default) or actions")
 	cmd.Flags().StringVar(&in.Secrets, "secrets", "", "`WHEN` plans get sensitive variables: always (default) or after-approval")
+	cmd.Flags().BoolVar(&planOnly, "plan-only", false, "only plan and comment, for a trial beside another tool")
+	cmd.Flags().BoolVar(&apply, "apply", false, "end the trial, and turn applies on")
+	cmd.MarkFlagsMutuallyExclusive("plan-only", "apply")
 	return cmd
 }
 
@@ -106,6 +117,8 @@ func newRepoListCmd(g *globals) *cobra.Command {
 				status := "connected"
 				if c.Inaccessible {
 					status = "inaccessible"
+				} else if c.PlanOnly {
+					status = "plan-only"
 				}
 				return []string{c.Name, status, c.Executor, c.URL, c.ID, c.Secrets}
 			})

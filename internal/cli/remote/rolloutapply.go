@@ -113,7 +113,7 @@ func (r *connection) awaitApply(ctx context.Context, out io.Writer, id string) (
 func (r *connection) awaitRollout(ctx context.Context, id string, done func(v1.Rollout) bool) (v1.Rollout, error) {
 	for {
 		var x v1.Rollout
-		if err := r.Ask(ctx, v1.ShowRollout{Rollout: id}, &x); err != nil || done(x) {
+		if err := r.pollServer(ctx, v1.ShowRollout{Rollout: id}, &x); err != nil || done(x) {
 			return x, err
 		}
 		select {

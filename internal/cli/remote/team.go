@@ -82,7 +82,7 @@ func newTeamShowCmd(g *globals) *cobra.Command {
 			mine := 0
 			for _, g := range grants {
 				if g.Holder.ID == t.ID {
-					p.Line(2, []string{"roles    ", "         "}[min(mine, 1)]+g.Role+" of "+formatScope(g.Place))
+					p.Line(2, []string{"roles    ", "         "}[min(mine, 1)]+formatRole(g)+" of "+formatScope(g.Place))
 					mine++
 				}
 			}

@@ -53,7 +53,7 @@ func (g *globals) printWhoami(r *connection, me v1.Caller) error {
 		if g.Holder.ID != me.ID {
 			through = formatHolder(g.Holder)
 		}
-		return []string{g.Role, formatScope(g.Place), through}
+		return []string{formatRole(g), formatScope(g.Place), through}
 	})
 }
 

@@ -2,9 +2,12 @@ package github
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"net/http"
+	"net/url"
 	"strings"
+	"time"
 
 	gh "github.com/google/go-github/v93/github"
 
@@ -14,15 +17,48 @@ import (
 
 // Merge implements [forge.Client].
 func (c *Client) Merge(ctx context.Context, number int, head, method string) error {
-	client, err := c.optionalAPI(ctx, gh.InstallationPermissions{Contents: new("write"), PullRequests: new("write")}, "write access to Contents")
+	// A change to a workflow needs that permission, which an installation may lack.
+	wanted := gh.InstallationPermissions{Contents: new("write"), PullRequests: new("write"), Workflows: new("write")}
+	client, err := c.optionalAPI(ctx, wanted, "write access to Workflows")
+	if err != nil && problem.Code(err) == api.Refused {
+		wanted.Workflows = nil
+		client, err = c.optionalAPI(ctx, wanted, "write access to Contents")
+	}
 	if err != nil {
 		return err
 	}
+
 	_, _, err = client.PullRequests.Merge(ctx, c.owner, c.name, number, "", &gh.PullRequestOptions{SHA: head, MergeMethod: method})
-	if e, ok := errors.AsType[*gh.ErrorResponse](err); ok && e.Response.StatusCode < http.StatusInternalServerError {
-		return problem.New(api.Refused, "GitHub refused the merge: %.300s", e.Message)
+	refusal, refused := errors.AsType[*gh.ErrorResponse](err)
+	if !refused || refusal.Response.StatusCode >= http.StatusInternalServerError {
+		return describeError(err)
 	}
-	return describeError(err)
+	if refusal.Response.StatusCode == http.StatusForbidden && c.mergeStacked(ctx, client, number, head, method) {
+		return nil
+	}
+	return problem.New(api.Refused, "GitHub refused the merge: %.300s", refusal.Message)
+}
+
+// mergeStacked merges the lowest pull request of one of GitHub's stacks, which only the asynchronous
+// endpoint does. For a higher one, it would also merge those below.
+func (c *Client) mergeStacked(ctx context.Context, client *gh.Client, number int, head, method string) (merged bool) {
+	pr, _, err := client.PullRequests.Get(ctx, c.owner, c.name, number)
+	if err != nil || pr.GetStack().GetPosition() != 1 && pr.GetBase().GetRef() != pr.GetBase().GetRepo().GetDefaultBranch() {
+		return false
+	}
+
+	request := gh.PullRequestMergeAsyncRequest{SHA: &head, MergeMethod: &method, MergeAction: new("direct_merge")}
+	result, _, err := client.PullRequests.MergeAsync(ctx, c.owner, c.name, number, request)
+	if accepted, ok := errors.AsType[*gh.AcceptedError](err); ok {
+		err = json.Unmarshal(accepted.Raw, &result)
+	}
+
+	id := result.GetDetails().GetUUID()
+	for try := 0; err == nil && result.GetStatus() == "pending" && try < 8; try++ {
+		time.Sleep(time.Duration(try) * 500 * time.Millisecond)
+		result, _, err = client.PullRequests.GetMergeAsyncResult(ctx, c.owner, c.name, number, url.PathEscape(id))
+	}
+	return result.GetStatus() == "merged"
 }
 
 // optionalAPI is [Client.scopedClient] for a permission that older Apps lack. GitHub refuses the

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"maps"
+	"slices"
 
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/remote/attempt/archive"
@@ -127,6 +128,7 @@ func trimSchemas(schemas, document []byte) ([]byte, error) {
 	var plan struct {
 		Changes []struct{ Type string } `json:"resource_changes"`
 		Drift   []struct{ Type string } `json:"resource_drift"`
+		Actions []struct{ Type string } `json:"action_invocations"`
 	}
 	var all struct {
 		Version   string `json:"format_version"`
@@ -136,6 +138,7 @@ func trimSchemas(schemas, document []byte) ([]byte, error) {
 			Data      map[string]json.RawMessage `json:"data_source_schemas,omitempty"`
 			Ephemeral map[string]json.RawMessage `json:"ephemeral_resource_schemas,omitempty"`
 			Identity  map[string]json.RawMessage `json:"resource_identity_schemas,omitempty"`
+			Actions   map[string]json.RawMessage `json:"action_schemas,omitempty"`
 		} `json:"provider_schemas"`
 	}
 	if err := json.Unmarshal(document, &plan); err != nil {
@@ -145,11 +148,11 @@ func trimSchemas(schemas, document []byte) ([]byte, error) {
 		return nil, err
 	}
 	used := map[string]bool{}
-	for _, change := range append(plan.Changes, plan.Drift...) {
+	for _, change := range slices.Concat(plan.Changes, plan.Drift, plan.Actions) {
 		used[change.Type] = true
 	}
 	for _, p := range all.Providers {
-		for _, types := range []map[string]json.RawMessage{p.Resources, p.Data, p.Ephemeral, p.Identity} {
+		for _, types := range []map[string]json.RawMessage{p.Resources, p.Data, p.Ephemeral, p.Identity, p.Actions} {
 			maps.DeleteFunc(types, func(name string, _ json.RawMessage) bool { return !used[name] })
 		}
 	}

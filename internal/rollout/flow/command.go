@@ -29,7 +29,7 @@ func (st *State) RunCommand(c Command) (e CommandEffect) {
 	switch r := st.Rollout; {
 	case c.Verb == rollout.VerbHelp:
 		st.queueReply(helpText(c.Err))
-	case !st.resolveProject(&c), !st.resolveExclusions(&c):
+	case st.refuseInTrial(c), !st.resolveProject(&c), !st.resolveExclusions(&c):
 	case c.Verb == rollout.VerbApply:
 		e.Apply = &c
 	case r != nil && r.Status == v1.RolloutApplying && len(r.Blockers) > 0:

@@ -5,8 +5,10 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/report/comment"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/rollout"
 )
@@ -65,10 +67,21 @@ func (st *State) SelectIssueUpdates(ignored []string) (updates []IssueUpdate) {
 		case len(updates) == issuesPerPoll:
 			st.ScheduleAfter(st.Poll)
 		default:
+			u.Body += st.renderDriftDiff(u)
 			updates = append(updates, u)
 		}
 	}
 	return updates
+}
+
+func (st *State) renderDriftDiff(u IssueUpdate) string {
+	r := st.Rollout.Document()
+	r.Stacks = slices.DeleteFunc(r.Stacks, func(s v1.RolloutStack) bool { return s.Key != u.key || s.Status != api.StackDrifted })
+	room := comment.PullRequestMax - len(u.Body)
+	if len(r.Stacks) == 0 || room < 4000 {
+		return ""
+	}
+	return "\n" + comment.JobSummary(r, "[the run]("+r.Stacks[0].RunURL+")", room)
 }
 
 // ObserveIssue notes that an issue has been written, or is gone from the forge.

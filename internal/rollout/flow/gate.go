@@ -2,6 +2,7 @@ package flow
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/assize-iac/assize/internal/problem"
@@ -75,7 +76,7 @@ func (st *State) DecideApply(c Command, users People) (*Apply, error) {
 		st.queueReply("**Apply refused:** no planned stack matches " + report.StackList(unknown) + suggestKey(unknown[0], r.OwnKeys()) + ".")
 		return nil, nil
 	case !r.Busy() && len(r.StackRefusals()) == 0 && len(r.Unapplied()) == 0:
-		st.queueReply("There is nothing to apply.")
+		st.queueReply(strings.TrimSpace("There is nothing to apply. " + r.ResumeAdvice()))
 		return nil, nil
 	}
 	refusals := r.ReaderRefusals(selected, c.Stacks)

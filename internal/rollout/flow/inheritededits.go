@@ -21,6 +21,15 @@ func (st *State) ObserveBaseBranch(branch *Record, others []Contributor) {
 		st.edits[key] = pending.Edits
 	}
 
+	st.baseSkips = map[string]int{}
+	for _, other := range others {
+		for key := range other.Skips {
+			if branch.Push.Pending[key] != nil && other.PullRequest.Number != st.PullRequest.Number {
+				st.baseSkips[key] = max(st.baseSkips[key], other.PullRequest.Number)
+			}
+		}
+	}
+
 	if st.Rollout != nil { // it may have been resolved before the branch's subject had read the tip
 		st.AddPendingRequirements(st.Rollout)
 	}

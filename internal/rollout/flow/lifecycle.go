@@ -13,6 +13,7 @@ import (
 func (st *State) AdoptRollout(r *rollout.Remote, id, url string) {
 	r.ID, r.URL, r.Kind, r.Created = id, url, st.Kind, st.Now.UTC()
 	r.Repository, r.RepositoryName = st.Repository.ID, st.Repository.Name
+	r.PlanOnly = st.Repository.PlanOnly
 	r.Branch, r.EnvironmentBranch = st.branchOf(r), r.EnvBranch.Name
 	for _, m := range r.Members {
 		m.Unlocks, m.Starters = st.Stacks[m.Key].Unlocks, st.startersOf(m)

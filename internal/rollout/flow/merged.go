@@ -13,6 +13,9 @@ const closedReply = "This pull request is closed. Open another one to plan or ap
 // branch's subject, which plans what the merge left unapplied.
 func (st *State) ForwardCommands(commands []Command) (forwarded []rollout.Command) {
 	for _, c := range commands {
+		if st.refuseInTrial(c) {
+			continue
+		}
 		if c.Verb == rollout.VerbApprove && st.MergedSubject() != "" {
 			st.refuseCommand(c, "this pull request does not apply on merge. To approve the plans of its base branch, run `assize rollout approve ROLLOUT`.")
 			continue

@@ -56,9 +56,17 @@ func (st *State) HasApplyBase() bool {
 
 // ScheduleReread keeps reading a pull request for as long as it can lead to an apply.
 func (st *State) ScheduleReread() {
-	if st.PullRequest.Open || st.MergeApply || st.Waiting != nil {
+	if st.PullRequest.Open || st.MergeApply || st.Waiting != nil || st.invitesCommands() {
 		st.ScheduleAfter(st.rereadInterval())
 	}
+}
+
+// mergedWatch is how long a merged pull request is polled for commands whose webhook was lost.
+const mergedWatch = 14 * 24 * time.Hour
+
+func (st *State) invitesCommands() bool {
+	pr, r := st.PullRequest, st.Rollout
+	return pr.Merged && st.Now.Sub(pr.MergedAt) < mergedWatch && r != nil && r.Appliable() && len(r.Unapplied())+len(r.SkippedKeys()) > 0
 }
 
 // ObservePullRequest takes the forge's view, and returns the time of the last one.
@@ -76,7 +84,7 @@ func (st *State) IsNewlyMerged() bool { return st.PullRequest.Merged && !st.Merg
 // ObserveMerge asks for the merge's apply, unless the repository is known to apply before it.
 func (st *State) ObserveMerge() {
 	r := st.Rollout
-	st.MergeSeen, st.MergeApply = true, r == nil || r.Error != "" || r.Rules.OnMerge
+	st.MergeSeen, st.MergeApply = true, !st.wasTrial() && (r == nil || r.Error != "" || r.Rules.OnMerge)
 	st.AppliedAtMerge = st.ownApplies()
 	st.acceptMergedPlans()
 	if st.comparedWithOwnMerge() {
@@ -87,7 +95,7 @@ func (st *State) ObserveMerge() {
 // HasEnded reports whether the pull request can no longer plan or apply.
 func (st *State) HasEnded() bool {
 	pr, r := st.PullRequest, st.Rollout
-	takesCommands := pr.Merged && r != nil && r.Rules.OnMerge && r.Status != v1.RolloutClosed
+	takesCommands := pr.Merged && !st.wasTrial() && r != nil && r.Rules.OnMerge && r.Status != v1.RolloutClosed
 	return !pr.Open && !st.MergeApply && !takesCommands
 }
 
@@ -117,6 +125,7 @@ const (
 func (st *State) DecideTransition(next *rollout.Remote, f Freshness) Transition {
 	st.inheritEdits(next)
 	st.noteEarlierApplies(next)
+	st.noteEarlierSkips(next)
 	if st.PullRequest.Merged {
 		if !next.Rules.OnMerge || !st.HasApplyBase() {
 			return Close

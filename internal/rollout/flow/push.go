@@ -123,6 +123,11 @@ func (st *State) addPending(key string) *pendingStack {
 
 // ObservePush forgets the finished stacks and consumes the commands. It returns those for the gate.
 func (st *State) ObservePush() (requests []rollout.Command, needsForge bool) {
+	if st.Repository.PlanOnly { // the other tool applies these commits
+		st.Consumed = len(st.Commands)
+		return nil, false
+	}
+
 	s := &st.Push
 	st.RedirectReplies(s.Requester)
 	st.completeRequests()

@@ -67,6 +67,7 @@ type requestRecord struct {
 type repositoryRecord struct {
 	Tip       string    `json:"tip,omitempty"`
 	FirstTip  string    `json:"first_tip,omitempty"` // from which the default branch's subject starts
+	OnTrial   bool      `json:"on_trial,omitempty"`
 	Schedule  string    `json:"schedule,omitempty"`
 	NextDrift time.Time `json:"next_drift,omitzero"`
 

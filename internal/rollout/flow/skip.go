@@ -11,6 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/strict"
 )
@@ -52,6 +53,21 @@ func (st *State) DecideSkip(c Command, users People) error {
 	st.queueReply("**Skipped** " + report.StackList(held) + ". After the merge, the changes stay pending on the base branch. To withdraw this, comment " +
 		report.Code("assize reset "+strings.Join(c.Stacks, " ")) + ".")
 	return nil
+}
+
+// noteEarlierSkips tells the reviewers that a rollout applies, or builds on, a stack that was held back.
+func (st *State) noteEarlierSkips(r *rollout.Remote) {
+	for _, key := range slices.Sorted(maps.Keys(st.baseSkips)) {
+		reads := func(m *rollout.Member) bool {
+			return slices.ContainsFunc(m.Upstream, func(u run.Upstream) bool { return u.Key == key })
+		}
+		skipped := rollout.HolderName(st.baseSkips[key]) + " skipped " + key + ", which is still pending; "
+		if r.Member(key) != nil {
+			r.Warnings = append(r.Warnings, skipped+"this plan includes those changes")
+		} else if slices.ContainsFunc(r.Members, reads) {
+			r.Warnings = append(r.Warnings, skipped+"its dependents are planned without those changes")
+		}
+	}
 }
 
 // withdrawSkips reports whether any skip matched.

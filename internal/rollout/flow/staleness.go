@@ -22,6 +22,7 @@ const (
 	takenOver      cause = "a takeover was allowed"
 	baseChanged    cause = "the base branch has changed their stacks, settings or policies"
 	restored       cause = "the server was restored from a backup"
+	trialEnded     cause = "applies were turned on"
 	targetsApplied cause = "the targets were applied"
 )
 
@@ -44,6 +45,9 @@ func (st *State) checkBasis() {
 	r := st.Rollout
 	if r == nil {
 		return
+	}
+	if r.PlanOnly != st.Repository.PlanOnly {
+		st.outdate(trialEnded)
 	}
 
 	for _, m := range r.Members {

@@ -24,6 +24,7 @@ type State struct {
 	review      *reviewFacts
 	edits       unappliedEdits
 	basePending map[string]*pendingStack // of a pull request's base branch
+	baseSkips   map[string]int           // the merged pull requests that have left stacks pending there
 	newPlans    []string                 // stacks whose plans this pass is the first to read
 }
 

@@ -3,11 +3,14 @@ package backup
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/server/sealed"
+	"github.com/assize-iac/assize/internal/server/tfc"
+	"github.com/assize-iac/assize/internal/server/unsupported"
 )
 
 // Verify checks that every artifact the database refers to is intact, and that every secret
@@ -41,6 +44,9 @@ func (in Installation) inspectContents(ctx context.Context) (*Report, error) {
 	if r.Unsupported, err = store.Unsupported(ctx); err != nil {
 		return r, err
 	}
+	if err := listWithheld(ctx, store, r); err != nil {
+		return r, err
+	}
 	return r, in.openSecrets(ctx, store, r)
 }
 
@@ -68,4 +74,25 @@ func (in Installation) openSecrets(ctx context.Context, store *postgres.Store, r
 		return nil, false, nil
 	})
 	return err
+}
+
+// listWithheld lists the access that reports more than it gives, with the role that completes it.
+func listWithheld(ctx context.Context, store *postgres.Store, r *Report) error {
+	return store.RoundedAccesses(ctx, func(name string, a postgres.Access) error {
+		lacking, err := tfc.Withheld(a)
+		if err != nil || lacking == 0 {
+			return err
+		}
+
+		setting := fmt.Sprintf("%s access from an earlier release does not give%s: to grant it, set the access again through /api/v2", a.Level, lacking.Join(" "))
+		if a.Role != "" {
+			setting += fmt.Sprintf(", or run assize grant give %s%s TEAM in that scope", a.Role, lacking.Join("+"))
+		}
+		if i := slices.IndexFunc(r.Unsupported, func(u unsupported.Use) bool { return u.Setting == setting }); i >= 0 {
+			r.Unsupported[i].Where = append(r.Unsupported[i].Where, name)
+		} else {
+			r.Unsupported = append(r.Unsupported, unsupported.Use{Setting: setting, Where: []string{name}})
+		}
+		return nil
+	})
 }

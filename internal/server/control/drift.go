@@ -72,7 +72,8 @@ type DriftRevert struct {
 }
 
 // RevertDrift plans the configuration that a stack's last drift check used, or the default branch
-// of its repository, for whose rollout it waits up to wait. Neither is applied automatically.
+// of its repository, for whose rollout it waits up to wait. Neither is applied automatically. If the
+// configuration ignores the drift, the apply only records it.
 func (c *Control) RevertDrift(ctx context.Context, who identity.Principal, check *postgres.Run, wait time.Duration) (out DriftRevert, err error) {
 	if err := c.View(ctx, func(v *postgres.View) error { return checkRevertible(ctx, v, who, check) }); err != nil {
 		return out, err
@@ -82,7 +83,7 @@ func (c *Control) RevertDrift(ctx context.Context, who identity.Principal, check
 		return out, err
 	}
 	out.Run, err = c.CreateRun(ctx, who, check.Stack.ID, NewRun{Request: run.Request{Source: run.FromUI, Message: "Revert drift",
-		Configuration: check.Request.Configuration, AutoApply: new(false)}})
+		Configuration: check.Request.Configuration, AutoApply: new(false), AllowEmptyApply: true}})
 	return out, err
 }
 

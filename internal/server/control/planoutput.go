@@ -118,7 +118,7 @@ var (
 		"schema_version", "identity_schema_version"}
 	// Below these, object keys are the user's data too.
 	planValues = []string{"before", "after", "value", "type", "constant_value", "default", "before_sensitive", "after_sensitive",
-		"after_unknown", "sensitive_values", "identity", "before_identity", "after_identity"}
+		"after_unknown", "sensitive_values", "identity", "before_identity", "after_identity", "config_values", "config_sensitive", "config_unknown"}
 )
 
 // scrubDocument scrubs v in place, and preserves the keys and keywords of the plan format.
@@ -190,6 +190,15 @@ func (s planScrubber) maskedChanges(document map[string]any) map[string]any {
 		outputs[name] = s.scrubDocument(change)
 	}
 	out["output_changes"] = outputs
+
+	if invocations, ok := document["action_invocations"].([]any); ok {
+		for _, e := range invocations {
+			if action, ok := e.(map[string]any); ok && action["config_values"] != nil {
+				action["config_values"], action["config_sensitive"] = s.maskValue(action["config_values"], action["config_sensitive"], map[any]string{})
+			}
+		}
+		out["action_invocations"] = s.scrubDocument(invocations)
+	}
 	return out
 }
 

@@ -1,6 +1,7 @@
 package control
 
 import (
+	"archive/tar"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -13,6 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/server/moduledoc"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/vcs"
 )
@@ -214,4 +216,28 @@ func (c *Control) DeleteModule(ctx context.Context, who identity.Principal, at v
 		}
 		return u.DeleteResource(ctx, who, postgres.ModuleVersion, version.ID)
 	})
+}
+
+// DescribeModuleVersion returns the documentation in a version's archive.
+func (c *Control) DescribeModuleVersion(ctx context.Context, who identity.Principal, module, number string) (doc moduledoc.Module, _ error) {
+	version, err := viewResult(ctx, c, func(v *postgres.View) (postgres.Resource, error) {
+		return findOrPrepare(ctx, v, who, postgres.ModuleVersion, module, number)
+	})
+	if err != nil {
+		return doc, err
+	}
+
+	release, err := c.Heavy(ctx)
+	if err != nil {
+		return doc, err
+	}
+	defer release()
+	archive, err := c.Download(ctx, who, postgres.ModuleVersion, version.ID)
+	if err != nil {
+		return doc, err
+	}
+	defer archive.Close()
+
+	err = walkArchive(archive, func(h *tar.Header, content io.Reader) error { return doc.Add(h.Name, content) })
+	return doc, err
 }

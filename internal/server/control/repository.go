@@ -72,6 +72,10 @@ func (c *Control) ConnectRepository(ctx context.Context, who identity.Principal,
 		r.ID, r.Organisation, r.Connection = old.ID, o.ID, f.ID
 		r.Project, r.Executor = cmp.Or(in.Project, old.Project), cmp.Or(in.Executor, old.Executor)
 		r.WithholdsSecrets = in.Secrets == v1.SecretsAfterApproval || in.Secrets == "" && old.WithholdsSecrets
+		if r.PlanOnly = *cmp.Or(in.PlanOnly, &old.PlanOnly); r.PlanOnly && old.ID != "" && !old.PlanOnly {
+			return problem.New(api.Conflict, "%s already applies its pull requests, which may hold locks and unmerged changes", r.Name).
+				WithHint("run assize repo disconnect first")
+		}
 		if _, err = u.Project(ctx, who, r.Project); err == nil {
 			r, err = u.ConnectRepository(ctx, who, r)
 		}

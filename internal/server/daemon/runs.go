@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"path/filepath"
@@ -12,6 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/remote/egress"
 	"github.com/assize-iac/assize/internal/remote/executor"
 	"github.com/assize-iac/assize/internal/server/control"
+	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
 // startRuns starts the executor and the periodic work of runs, until ctx ends.
@@ -46,6 +48,9 @@ func (s *Server) startRuns(ctx context.Context) error {
 	s.repeatTask(ctx, "reconcile runs", time.Second, s.runReconciler())
 	s.repeatTask(ctx, "start drift runs", min(o.DriftInterval/10, time.Minute), func(ctx context.Context) error { return s.control.StartDriftRuns(ctx, o.DriftInterval) })
 	s.repeatTask(ctx, "expire provider schemas", time.Hour, s.store.ExpireSchemas)
+	if h := o.History; h != (postgres.Retention{}) {
+		s.repeatTask(ctx, "apply retention", min(cmp.Or(h.States, h.Runs, h.Uploads), time.Hour), func(ctx context.Context) error { return s.store.ApplyRetention(ctx, h) })
+	}
 	if o.Retention > 0 {
 		s.repeatTask(ctx, "expire runs", min(o.Retention, 5*time.Minute), func(ctx context.Context) error {
 			err := s.store.ExpireRuns(ctx, o.Retention)

@@ -9,6 +9,7 @@ import (
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
 // RunSettings configure remote runs (docs/guides/runs.md).
@@ -19,6 +20,7 @@ type RunSettings struct {
 	DefaultMode   string
 	DriftInterval time.Duration
 	Retention     time.Duration
+	History       postgres.Retention
 
 	Poll             time.Duration
 	RolloutRetention time.Duration
@@ -35,6 +37,9 @@ func (s *RunSettings) flagTable() []Setting {
 	all := []Setting{
 		{Flag: "default-execution-mode", Value: textValue{&s.DefaultMode, "MODE"}, Meaning: "execution mode of new stacks: local or remote"},
 		{Flag: "run-retention", Value: durationValue{&s.Retention}, Meaning: "time to keep the plan and logs of a finished run; 0 keeps them"},
+		{Flag: "run-record-retention", Value: durationValue{&s.History.Runs}, Meaning: "time to keep the record and policy results of an earlier run; 0 keeps them"},
+		{Flag: "upload-retention", Value: durationValue{&s.History.Uploads}, Meaning: "time to keep an earlier configuration upload; 0 keeps them"},
+		{Flag: "state-retention", Value: durationValue{&s.History.States}, Meaning: "time to keep a state version after it is replaced; 0 keeps them"},
 		{Flag: "drift-interval", Value: durationValue{&s.DriftInterval}, Meaning: "time between drift runs of stacks that enable them"},
 		{Flag: "poll-interval", Value: durationValue{&s.Poll}, Meaning: "time between checks of connected repositories for lost webhooks"},
 		{Flag: "rollout-retention", Value: durationValue{&s.RolloutRetention}, Meaning: "time to keep a finished rollout and its plan text; 0 keeps them"},
@@ -54,6 +59,8 @@ func (s *RunSettings) validate() error {
 		return invalid("--default-execution-mode %q: must be local or remote", s.DefaultMode)
 	case s.DriftInterval < time.Second || s.Retention != 0 && s.Retention < time.Second:
 		return invalid("--drift-interval or --run-retention: must be at least 1s")
+	case slices.ContainsFunc([]time.Duration{s.History.Runs, s.History.Uploads, s.History.States}, func(d time.Duration) bool { return d != 0 && d < time.Second }):
+		return invalid("--run-record-retention, --upload-retention or --state-retention: must be 0, or at least 1s")
 	case s.Poll < time.Second || s.Poll > 24*time.Hour || s.RolloutRetention != 0 && s.RolloutRetention < time.Second:
 		return invalid("--poll-interval or --rollout-retention: must be at least 1s, and the interval at most 24h")
 	}

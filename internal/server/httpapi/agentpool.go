@@ -14,14 +14,14 @@ import (
 func (s *server) agentPools() []endpoint {
 	return []endpoint{
 		newEndpoint("List agent pools", identity.OrganisationRead, s.listAgentPools),
-		newCreateEndpoint("Create an agent pool", identity.OrganisationAdmin, s.createAgentPool),
-		newEndpoint("Select the stacks that may use an agent pool", identity.OrganisationAdmin, s.setAgentPoolScope),
+		newCreateEndpoint("Create an agent pool", identity.AgentPoolAdmin, s.createAgentPool),
+		newEndpoint("Select the stacks that may use an agent pool", identity.AgentPoolAdmin, s.setAgentPoolScope),
 		newEndpoint("Set the default agent pool", identity.OrganisationAdmin, s.setDefaultAgentPool),
-		newEndpoint("Delete an agent pool", identity.OrganisationAdmin, s.deleteAgentPool),
+		newEndpoint("Delete an agent pool", identity.AgentPoolAdmin, s.deleteAgentPool),
 		newEndpoint("List a pool's agents", identity.OrganisationRead, s.listAgents),
-		newEndpoint("List a pool's tokens", identity.TokenAdmin, s.listAgentTokens),
-		newCreateEndpoint("Create an agent token", identity.TokenAdmin, s.createAgentToken),
-		newEndpoint("Revoke an agent token", identity.TokenAdmin, s.revokeAgentToken),
+		newEndpoint("List a pool's tokens", identity.AgentPoolAdmin, s.listAgentTokens),
+		newCreateEndpoint("Create an agent token", identity.AgentPoolAdmin, s.createAgentToken),
+		newEndpoint("Revoke an agent token", identity.AgentPoolAdmin, s.revokeAgentToken),
 	}
 }
 

@@ -12,10 +12,10 @@ import (
 
 func (s *server) forgeEndpoints() []endpoint {
 	return []endpoint{
-		newEndpoint("Add a forge, or replace its credentials", identity.OrganisationAdmin, s.saveForge),
-		newEndpoint("List forges by name", identity.OrganisationAdmin, s.listForges),
-		newEndpoint("Delete a forge that has no connected repositories", identity.OrganisationAdmin, s.deleteForge),
-		newEndpoint("Sync a forge and list the repositories that it can access", identity.OrganisationAdmin, s.control.SyncForge),
+		newEndpoint("Add a forge, or replace its credentials", identity.ForgeAdmin, s.saveForge),
+		newEndpoint("List forges by name", identity.ForgeAdmin, s.listForges),
+		newEndpoint("Delete a forge that has no connected repositories", identity.ForgeAdmin, s.deleteForge),
+		newEndpoint("Sync a forge and list the repositories that it can access", identity.ForgeAdmin, s.control.SyncForge),
 		newCreateEndpoint("Connect a repository to a project", identity.OrganisationAdmin, s.connectRepository),
 		newEndpoint("List connected repositories by name", identity.RunRead, s.listRepositories),
 		newEndpoint("Disconnect a repository and delete its rollouts", identity.OrganisationAdmin, s.disconnectRepository),
@@ -33,7 +33,7 @@ func repositoryDocument(r forge.Repository) v1.Repository {
 	if r.WithholdsSecrets {
 		secrets = v1.SecretsAfterApproval
 	}
-	return v1.Repository{ID: r.ID, Name: r.Name, URL: r.URL, Forge: r.Connection, Project: r.Project, Executor: r.Executor, Inaccessible: r.Inaccessible, Secrets: secrets}
+	return v1.Repository{ID: r.ID, Name: r.Name, URL: r.URL, Forge: r.Connection, Project: r.Project, Executor: r.Executor, Inaccessible: r.Inaccessible, Secrets: secrets, PlanOnly: r.PlanOnly}
 }
 
 func (s *server) saveForge(ctx context.Context, who identity.Principal, in v1.SaveForge) (v1.Forge, error) {

@@ -16,7 +16,7 @@ func (s *server) grantEndpoints() []endpoint {
 	return []endpoint{
 		newEndpoint("Get the caller's identity and roles", "", s.showCaller),
 		newEndpoint("List the visible grants on an organisation, project or stack", identity.StackRead, s.listGrants),
-		newEndpoint("Grant a role no higher than the caller's; requires project:admin on a project and organisation:admin on the organisation", identity.StackAdmin, s.giveGrant),
+		newEndpoint("Grant a role no higher than the caller's; requires project:admin on a project and organisation:grant on the organisation", identity.StackAdmin, s.giveGrant),
 		newEndpoint("Revoke a role; requires the same permissions as granting it", identity.StackAdmin, s.takeGrant),
 		newEndpoint("List site administrators", identity.SiteAdmin, s.listAdministrators),
 		newEndpoint("Add a site administrator", identity.SiteAdmin, s.appointAdministrator),
@@ -25,7 +25,7 @@ func (s *server) grantEndpoints() []endpoint {
 }
 
 func grantDocument(s postgres.HeldRole) v1.Grant {
-	g := v1.Grant{Role: string(s.Role), Holder: v1.Holder{Kind: "token", ID: s.Holder, Name: s.Called}, Permissions: []string{},
+	g := v1.Grant{Role: string(s.Role), Holder: v1.Holder{Kind: "token", ID: s.Holder, Name: s.Called}, Permissions: []string{}, Differences: s.Differences(),
 		Place: v1.Place{Organisation: v1.Named{ID: s.Scope.Organisation, Name: s.Organisation}}}
 	switch {
 	case identity.IsID(identity.UserID, s.Holder):
@@ -39,7 +39,7 @@ func grantDocument(s postgres.HeldRole) v1.Grant {
 	if s.Scope.Stack != "" {
 		g.Place.Stack = &v1.Named{ID: s.Scope.Stack, Name: s.Stack}
 	}
-	for _, p := range s.Role.At(s.Scope.Level()) {
+	for _, p := range s.Permissions().List() {
 		g.Permissions = append(g.Permissions, string(p))
 	}
 	return g
@@ -133,7 +133,10 @@ func (s *server) giveGrant(ctx context.Context, who identity.Principal, in v1.Gi
 		if err := checkHolder(in.Holder); err != nil {
 			return err
 		}
-		g := identity.Grant{Role: identity.Role(in.Role), Scope: at}
+		g, err := identity.ParseGrant(in.Role, at)
+		if err != nil {
+			return err
+		}
 		if err := u.Grant(ctx, who, in.Holder, g); err != nil {
 			return err
 		}
@@ -166,7 +169,11 @@ func (s *server) takeGrant(ctx context.Context, who identity.Principal, in v1.Ta
 		if err := checkHolder(in.Holder); err != nil {
 			return err
 		}
-		return u.Revoke(ctx, who, in.Holder, identity.Grant{Role: identity.Role(in.Role), Scope: at})
+		g, err := identity.ParseGrant(in.Role, at)
+		if err != nil {
+			return err
+		}
+		return u.Revoke(ctx, who, in.Holder, g)
 	})
 }
 

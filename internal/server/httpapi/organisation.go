@@ -17,7 +17,7 @@ func (s *server) organisationEndpoints() []endpoint {
 		newEndpoint("Delete an organisation and its contents; fails while a stack has state", identity.OrganisationAdmin, s.deleteOrganisation),
 		newEndpoint("List the projects visible to the caller", identity.ProjectRead, s.listProjects),
 		newCreateEndpoint("Create a project", identity.ProjectAdmin, s.createProject),
-		newEndpoint("Delete an empty project", identity.ProjectAdmin, s.deleteProject),
+		newEndpoint("Delete an empty project", identity.ProjectDelete, s.deleteProject),
 	}
 }
 

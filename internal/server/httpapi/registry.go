@@ -10,9 +10,9 @@ import (
 func (s *server) registryEndpoints() []endpoint {
 	return []endpoint{
 		newEndpoint("List private modules", identity.ModuleRead, s.listRegistryModules),
-		newCreateEndpoint("Publish a version of a module", identity.OrganisationAdmin, s.publishModule),
-		newEndpoint("Delete a module", identity.OrganisationAdmin, s.deleteModule),
-		newEndpoint("Delete a version of a module", identity.OrganisationAdmin, s.deleteModuleVersion),
+		newCreateEndpoint("Publish a version of a module", identity.ModuleAdmin, s.publishModule),
+		newEndpoint("Delete a module", identity.ModuleAdmin, s.deleteModule),
+		newEndpoint("Delete a version of a module", identity.ModuleAdmin, s.deleteModuleVersion),
 	}
 }
 

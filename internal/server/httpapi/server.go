@@ -46,6 +46,7 @@ func (s *server) allEndpoints() []endpoint {
 		s.evidenceEndpoints(),
 		s.runSettings(),
 		s.takeoverEndpoints(),
+		s.migrationEndpoints(),
 		s.linkEndpoints(),
 		s.policySets(),
 		s.credentialEndpoints(),

@@ -11,10 +11,10 @@ import (
 
 func (s *server) sshKeys() []endpoint {
 	return []endpoint{
-		newEndpoint("List SSH keys", identity.VariableRead, s.listSSHKeys),
-		newCreateEndpoint("Store an SSH key", identity.VariableWrite, s.createSSHKey),
-		newEndpoint("Replace the value of an SSH key", identity.VariableWrite, s.replaceSSHKey),
-		newEndpoint("Delete an SSH key", identity.VariableWrite, s.deleteSSHKey),
+		newEndpoint("List SSH keys", identity.SSHKeyRead, s.listSSHKeys),
+		newCreateEndpoint("Store an SSH key", identity.SSHKeyAdmin, s.createSSHKey),
+		newEndpoint("Replace the value of an SSH key", identity.SSHKeyAdmin, s.replaceSSHKey),
+		newEndpoint("Delete an SSH key", identity.SSHKeyAdmin, s.deleteSSHKey),
 	}
 }
 

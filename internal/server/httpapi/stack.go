@@ -14,12 +14,12 @@ import (
 func (s *server) stackEndpoints() []endpoint {
 	return []endpoint{
 		newEndpoint("List the stacks visible to the caller, sorted by name", identity.StackRead, s.listStacks),
-		newCreateEndpoint("Create a stack", identity.StackAdmin, s.createStack),
+		newCreateEndpoint("Create a stack", identity.StackCreate, s.createStack),
 		newEndpoint("Get a stack by name or key", identity.StackRead, s.findStack),
 		newEndpoint("Get a stack by ID", identity.StackRead, s.showStack),
 		newEndpoint("Get a stack's description and tags", identity.StackRead, s.showStackDetails),
 		newEndpoint("Rename, describe, move or tag a stack", identity.StackAdmin, s.changeStackDetails),
-		newEndpoint("Delete a stack and all versions of its state", identity.StackAdmin, s.deleteStack),
+		newEndpoint("Delete a stack and all versions of its state", identity.StackDelete, s.deleteStack),
 	}
 }
 

@@ -25,6 +25,7 @@ func (s *server) stateEndpoints() []endpoint {
 		newCreateEndpoint("Write a state version; the caller must hold the lock", identity.StateWrite, s.pushState),
 		newCreateEndpoint("Import state from another backend", identity.StateRecover, s.importState),
 		newCreateEndpoint("Roll back to an earlier state version; the caller must hold the lock", identity.StateRecover, s.rollbackState),
+		newEndpoint("Delete an earlier state version", identity.StateRecover, s.deleteStateVersion),
 	}
 }
 
@@ -115,4 +116,8 @@ func (s *server) importState(ctx context.Context, who identity.Principal, in v1.
 func (s *server) rollbackState(ctx context.Context, who identity.Principal, in v1.RollbackState) (v1.StateVersion, error) {
 	added, err := s.control.RollbackState(ctx, who, in.Version, in.Key)
 	return stateVersion(added), err
+}
+
+func (s *server) deleteStateVersion(ctx context.Context, who identity.Principal, in v1.DeleteStateVersion) (nothing, error) {
+	return nothing{}, s.control.Update(ctx, func(u *postgres.Update) error { return u.DeleteState(ctx, who, in.Version) })
 }

@@ -13,14 +13,14 @@ import (
 
 func (s *server) variableSets() []endpoint {
 	return []endpoint{
-		newEndpoint("List variable sets", identity.VariableRead, s.listVariableSets),
-		newCreateEndpoint("Create a variable set", identity.VariableWrite, s.createVariableSet),
-		newEndpoint("Change a variable set", identity.VariableWrite, s.changeVariableSet),
-		newEndpoint("Attach a variable set to stacks and projects", identity.VariableWrite, s.attachVariableSet),
-		newEndpoint("Detach a variable set from stacks and projects", identity.VariableWrite, s.detachVariableSet),
-		newEndpoint("Delete a variable set", identity.VariableWrite, s.deleteVariableSet),
-		newEndpoint("List the variables of a set", identity.VariableRead, s.listSetVariables),
-		newEndpoint("Set and delete variables of a set", identity.VariableWrite, s.changeSetVariables),
+		newEndpoint("List variable sets", identity.VariableSetRead, s.listVariableSets),
+		newCreateEndpoint("Create a variable set", identity.VariableSetWrite, s.createVariableSet),
+		newEndpoint("Change a variable set", identity.VariableSetWrite, s.changeVariableSet),
+		newEndpoint("Attach a variable set to stacks and projects", identity.VariableSetWrite, s.attachVariableSet),
+		newEndpoint("Detach a variable set from stacks and projects", identity.VariableSetWrite, s.detachVariableSet),
+		newEndpoint("Delete a variable set", identity.VariableSetWrite, s.deleteVariableSet),
+		newEndpoint("List the variables of a set", identity.VariableSetRead, s.listSetVariables),
+		newEndpoint("Set and delete variables of a set", identity.VariableSetWrite, s.changeSetVariables),
 	}
 }
 

@@ -300,7 +300,7 @@ func (f *Follower) startPendingRun(ctx context.Context, l *postgres.VCSLink) err
 	}
 	x, err := f.Control.CreateRun(ctx, postgres.Server(), l.Target, control.NewRun{Key: "push/" + next.Pending.Configuration,
 		Request: run.Request{Source: run.FromPush, Configuration: next.Pending.Configuration, Commit: next.Stored, Repository: f.Repository.ID,
-			Message: fmt.Sprintf("Push to %s of %s", next.Pending.Ref, f.Repository.Name), AfterRestore: next.Restored}})
+			Message: fmt.Sprintf("Push to %s of %s", next.Pending.Ref, f.Repository.Name), AfterRestore: next.Restored, PlanOnly: f.Repository.PlanOnly}})
 	switch {
 	case err == nil:
 		f.noteLinkedRun(next.Stored, l, linkedRun{ID: x.ID, URL: f.Control.RunURL(x)})

@@ -11,8 +11,8 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// An Access is a team's access to a scope, in the terms in which it was granted. Only the role
-// takes effect; it is "" if the flags map to no role.
+// An Access is a team's access to a scope, in the terms in which it was granted. Only its grant
+// takes effect. The role is "" if the flags include none.
 type Access struct {
 	ID string
 	Holding
@@ -98,7 +98,7 @@ func (u *Update) RemoveAccess(ctx context.Context, who identity.Principal, id st
 }
 
 const sqlAccess = `
-	SELECT id, team_id, coalesce(role, ''), organisation, coalesce(project, ''), coalesce(stack, ''), coalesce(level, ''), flags
+	SELECT id, team_id, coalesce(role, ''), organisation, coalesce(project, ''), coalesce(stack, ''), coalesce(level, ''), flags, permissions
 	FROM grants WHERE id = @id AND team_id IS NOT NULL`
 
 // readAccess loads an access by ID, without a permission check.
@@ -108,13 +108,15 @@ func (v *View) readAccess(ctx context.Context, id string) (Access, error) {
 
 func scanAccess(row pgx.Row) (Access, error) {
 	var a Access
-	err := row.Scan(&a.ID, &a.Holder, &a.Role, &a.Scope.Organisation, &a.Scope.Project, &a.Scope.Stack, &a.Level, &a.Flags)
+	var exact []identity.Permission
+	err := row.Scan(&a.ID, &a.Holder, &a.Role, &a.Scope.Organisation, &a.Scope.Project, &a.Scope.Stack, &a.Level, &a.Flags, &exact)
+	a.Exact = identity.SetOf(exact...)
 	return a, err
 }
 
-// readCall describes a call that reads team access at a scope. Permission to see the scope suffices.
+// readCall describes a call that reads team access at a scope.
 func readCall(who identity.Principal, at identity.Scope, object string) call {
-	needs := map[identity.Level]identity.Permission{identity.Project: identity.ProjectRead, identity.Stack: identity.StackRead}[at.Level()]
+	needs := map[identity.Level]identity.Permission{identity.Project: identity.ProjectReadGrants, identity.Stack: identity.StackRead}[at.Level()]
 	if needs == "" {
 		needs = identity.OrganisationRead
 	}
@@ -134,7 +136,7 @@ func (v *View) Access(ctx context.Context, who identity.Principal, id string) (A
 }
 
 const sqlAccesses = `
-	SELECT id, team_id, coalesce(role, ''), organisation, coalesce(project, ''), coalesce(stack, ''), coalesce(level, ''), flags
+	SELECT id, team_id, coalesce(role, ''), organisation, coalesce(project, ''), coalesce(stack, ''), coalesce(level, ''), flags, permissions
 	FROM grants WHERE team_id IS NOT NULL AND organisation = @organisation
 		AND project IS NOT DISTINCT FROM @project AND stack IS NOT DISTINCT FROM @stack
 	ORDER BY id`
@@ -153,4 +155,35 @@ func (v *View) Accesses(ctx context.Context, who identity.Principal, at identity
 		return nil, err
 	}
 	return v.listAccesses(ctx, at)
+}
+
+const sqlRoundedAccesses = `
+	SELECT concat_ws('/', o.name, coalesce(s.name, p.name)) || ' (team ' || t.name || ')', g.id
+	FROM grants g JOIN teams t ON t.id = g.team_id JOIN organisations o ON o.id = g.organisation
+	LEFT JOIN projects p ON p.id = g.project LEFT JOIN stacks s ON s.id = g.stack
+	WHERE g.level IS NOT NULL AND g.permissions IS NULL ORDER BY 1`
+
+// RoundedAccesses visits the accesses that an earlier release rounded to a role, in all organisations.
+func (s *Store) RoundedAccesses(ctx context.Context, visit func(name string, a Access) error) error {
+	return s.View(ctx, func(v *View) error {
+		rows, err := v.tx.Query(ctx, sqlRoundedAccesses)
+		if err != nil {
+			return err
+		}
+		all, err := pgx.CollectRows(rows, pgx.RowToStructByPos[struct{ Name, ID string }])
+		if err != nil {
+			return err
+		}
+
+		for _, row := range all {
+			a, err := v.readAccess(ctx, row.ID)
+			if err == nil {
+				err = visit(row.Name, a)
+			}
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	})
 }

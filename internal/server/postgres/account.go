@@ -32,7 +32,9 @@ func (v *View) Users(ctx context.Context, who identity.Principal) ([]User, error
 const sqlTokensByCreator = `
 	SELECT id, kind, coalesce(user_id, team_id, organisation), coalesce(organisation, ''), description,
 		created_at, expires_at, last_used_at, created_by, single, digest
-	FROM tokens WHERE created_by = @creator ORDER BY created_at, id`
+	FROM tokens WHERE created_by = @creator
+	UNION ALL SELECT id, 'agent', pool, organisation, description, created_at, NULL, NULL, created_by, false, digest
+	FROM agent_tokens WHERE created_by = @creator ORDER BY created_at, id`
 
 // TokensCreatedBy lists the tokens that a user, team or organisation created. A site
 // administrator sees all of them; other callers see those that they could revoke.
@@ -51,7 +53,8 @@ func (v *View) TokensCreatedBy(ctx context.Context, who identity.Principal, crea
 	}
 	all, err := collectCredentials(rows)
 	return slices.DeleteFunc(all, func(t identity.Credential) bool {
-		return !siteAdmin && t.Owner != who.ID && !identity.Allowed(grants, identity.TokenAdmin, identity.Scope{Organisation: t.Organisation})
+		c := tokenCall(who, "token:read", t)
+		return !siteAdmin && t.Owner != who.ID && !identity.Allowed(grants, c.needs, c.at)
 	}), err
 }
 
@@ -60,9 +63,13 @@ const sqlDisableUser = `
 	RETURNING EXISTS (SELECT FROM installation WHERE administrator = @id)`
 
 const sqlRevokeUserTokens = `
-	DELETE FROM tokens WHERE user_id = @id OR (@created AND created_by = @id)
-	RETURNING id, kind, coalesce(user_id, team_id, organisation), coalesce(organisation, ''), description,
-		created_at, expires_at, last_used_at, created_by, single, digest`
+	WITH sessions AS (DELETE FROM browser_sessions WHERE user_id = @id),
+		codes AS (DELETE FROM login_codes WHERE user_id = @id),
+		api AS (DELETE FROM tokens WHERE user_id = @id OR (@created AND created_by = @id) RETURNING *),
+		agent AS (DELETE FROM agent_tokens WHERE @created AND created_by = @id RETURNING *)
+	SELECT id, kind, coalesce(user_id, team_id, organisation), coalesce(organisation, ''), description,
+		created_at, expires_at, last_used_at, created_by, single, digest FROM api
+	UNION ALL SELECT id, 'agent', pool, organisation, description, created_at, NULL, NULL, created_by, false, digest FROM agent`
 
 // DisableUser blocks a user's sign-in and revokes their tokens; with created, also the
 // tokens that they created for others. It returns the revoked tokens.
@@ -79,9 +86,6 @@ func (u *Update) DisableUser(ctx context.Context, who identity.Principal, user s
 		case builtIn:
 			return problem.New(api.Conflict, "cannot disable the built-in administrator, which is needed for recovery").
 				WithHint("replace its token with: assize server --new-admin-token")
-		}
-		if _, err := u.tx.Exec(ctx, sqlDeleteUserBrowserSessions, args); err != nil {
-			return err
 		}
 		rows, err := u.tx.Query(ctx, sqlRevokeUserTokens, args)
 		if err != nil {

@@ -57,7 +57,7 @@ const sqlInsertAgentPool = `
 // CreateAgentPool creates a pool in an organisation. It uses all fields of p except the ID.
 func (u *Update) CreateAgentPool(ctx context.Context, who identity.Principal, p AgentPool) (AgentPool, error) {
 	p.ID, p.Created = newID(agentPoolID), u.at
-	err := u.guardTargets(ctx, agentPoolCall(who, "agent_pool:create", identity.OrganisationAdmin, p), sqlPoolTargets, pgx.NamedArgs{"pool": p.ID}, func() error {
+	err := u.guardTargets(ctx, agentPoolCall(who, "agent_pool:create", identity.AgentPoolAdmin, p), sqlPoolTargets, pgx.NamedArgs{"pool": p.ID}, func() error {
 		if err := checkLabel("agent pool", p.Name); err != nil {
 			return err
 		}
@@ -135,7 +135,7 @@ func (u *Update) ChangeAgentPool(ctx context.Context, who identity.Principal, id
 	if err != nil {
 		return AgentPool{}, err
 	}
-	err = u.guardTargets(ctx, agentPoolCall(who, "agent_pool:change", identity.OrganisationAdmin, p), sqlPoolTargets, pgx.NamedArgs{"pool": id}, func() error {
+	err = u.guardTargets(ctx, agentPoolCall(who, "agent_pool:change", identity.AgentPoolAdmin, p), sqlPoolTargets, pgx.NamedArgs{"pool": id}, func() error {
 		assignIfSet(&p.Name, with.Name)
 		assignIfSet(&p.ForAll, with.ForAll)
 		assignIfSet(&p.Allowed, with.Allowed)
@@ -181,7 +181,7 @@ func (u *Update) DeleteAgentPool(ctx context.Context, who identity.Principal, id
 	if err != nil {
 		return err
 	}
-	return u.guardChange(ctx, agentPoolCall(who, "agent_pool:delete", identity.OrganisationAdmin, p), func() error {
+	return u.guardChange(ctx, agentPoolCall(who, "agent_pool:delete", identity.AgentPoolAdmin, p), func() error {
 		var user string
 		err := u.tx.QueryRow(ctx, sqlPoolUsers, pgx.NamedArgs{"organisation": p.Organisation, "id": id}).Scan(&user)
 		if err == nil {

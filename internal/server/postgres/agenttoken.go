@@ -26,7 +26,7 @@ type AgentToken struct {
 }
 
 func agentTokenCall(who identity.Principal, action string, t AgentToken) call {
-	return call{who: who, action: action, needs: identity.TokenAdmin, at: identity.Scope{Organisation: t.Organisation}, object: t.ID,
+	return call{who: who, action: action, needs: identity.AgentPoolAdmin, at: identity.Scope{Organisation: t.Organisation}, object: t.ID,
 		detail: map[string]string{"owner": t.Pool, "description": t.Description}}
 }
 

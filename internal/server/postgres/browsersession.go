@@ -34,9 +34,6 @@ const sqlInsertBrowserSession = `
 const sqlDeleteExpiredBrowserSessions = `
 	DELETE FROM browser_sessions WHERE expires_at <= @at`
 
-const sqlDeleteUserBrowserSessions = `
-	DELETE FROM browser_sessions WHERE user_id = @id`
-
 // CreateBrowserSession stores a session of an authenticated user, and deletes expired ones.
 func (s *Store) CreateBrowserSession(ctx context.Context, who identity.Principal, n NewBrowserSession) error {
 	return s.Update(ctx, func(u *Update) error {

@@ -60,7 +60,7 @@ func (v *View) permitExplorer(ctx context.Context, who identity.Principal, q Exp
 		"phrase": text.Phrase, "limit": q.Limit}
 	// Internal roles lack run:read, so a run's token finds nothing.
 	for _, needs := range []identity.Permission{identity.RunRead, identity.StateRead} {
-		grants = slices.DeleteFunc(grants, func(g identity.Grant) bool { return !slices.Contains(g.Role.Permissions(), needs) })
+		grants = slices.DeleteFunc(grants, func(g identity.Grant) bool { return !g.Permissions().Has(needs) })
 		reached := pgx.NamedArgs{}
 		addVisibilityArgs(grants, q.Organisation, reached)
 		for name, value := range reached {

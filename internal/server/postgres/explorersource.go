@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/jackc/pgx/v5"
@@ -123,10 +124,12 @@ func (v *View) loadEvent(ctx context.Context, row eventRow) (e IndexEvent, err e
 	case row.After != row.ID:
 		return e, nil
 	}
-	if e.Before, err = v.optionalState(ctx, row.Before); err != nil {
-		return e, err
+	if e.Before, err = v.optionalState(ctx, row.Before); err == nil {
+		e.After, err = v.optionalState(ctx, row.After)
 	}
-	e.After, err = v.optionalState(ctx, row.After)
+	if errors.Is(err, pgx.ErrNoRows) { // a deleted version cannot be compared
+		e.Before, e.After, err = nil, nil, nil
+	}
 	return e, err
 }
 

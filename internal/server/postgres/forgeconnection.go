@@ -23,7 +23,7 @@ const sqlReplaceConnectionValue = `
 	UPDATE forge_connections SET value = @value WHERE id = @id AND value = @was`
 
 func connectionCall(who identity.Principal, action string, c forge.Connection) call {
-	return call{who: who, action: "forge:" + action, needs: identity.OrganisationAdmin, at: identity.Scope{Organisation: c.Organisation},
+	return call{who: who, action: "forge:" + action, needs: identity.ForgeAdmin, at: identity.Scope{Organisation: c.Organisation},
 		object: c.ID, detail: map[string]string{"name": c.Name, "url": c.URL, "account": c.Account, "sign_in": strconv.FormatBool(c.SignIn)}}
 }
 

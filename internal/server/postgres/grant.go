@@ -1,8 +1,9 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
-	"errors"
+	"strings"
 
 	"github.com/jackc/pgx/v5"
 
@@ -19,12 +20,10 @@ type Holding struct {
 
 // grantCall describes a call that changes grants at a scope.
 func grantCall(who identity.Principal, action, holder string, g identity.Grant) call {
-	needs := map[identity.Level]identity.Permission{identity.Project: identity.ProjectAdmin, identity.Stack: identity.StackAdmin}[g.Scope.Level()]
-	if needs == "" {
-		needs = identity.OrganisationAdmin
-	}
-	return call{who: who, action: action, needs: needs, at: g.Scope, object: holder,
+	c := call{who: who, action: action, needs: identity.ToGrant(g.Scope.Level()), at: g.Scope, object: holder,
 		detail: map[string]string{"role": string(g.Role), "project": g.Scope.Project, "stack": g.Scope.Stack}}
+	c.targets = map[string][]string{"permissions": strings.Fields(g.Differences())}
+	return c
 }
 
 // guardGrants authorizes a change of these grants. Callers can neither grant nor revoke more than
@@ -37,8 +36,8 @@ func (u *Update) guardGrants(ctx context.Context, c call, change []identity.Gran
 			return err
 		}
 		for _, g := range change {
-			if g.Role != "" && !identity.MayGrant(own, g) { // flags that map to no role grant nothing
-				return u.refuseMore(c, g.Role)
+			if g.Permissions() != 0 && !identity.MayGrant(own, g) {
+				return u.refuseMore(c, g)
 			}
 		}
 		if err := do(); err != nil {
@@ -49,9 +48,10 @@ func (u *Update) guardGrants(ctx context.Context, c call, change []identity.Gran
 }
 
 // refuseMore refuses a call that needs a role the caller lacks.
-func (u *Update) refuseMore(c call, role identity.Role) error {
+func (u *Update) refuseMore(c call, g identity.Grant) error {
 	u.entries = append(u.entries, c.auditEntry(forbidden))
-	return problem.New(api.Forbidden, "permission denied for %s: the role %s exceeds your own in this scope", c.action, role).
+	return problem.New(api.Forbidden, "permission denied for %s: the role %s exceeds your own in this scope", c.action,
+		strings.TrimSpace(string(cmp.Or(g.Role, identity.Custom))+" "+g.Differences())).
 		WithHint("ask a user with that role in this scope")
 }
 
@@ -61,13 +61,11 @@ func (u *Update) Grant(ctx context.Context, who identity.Principal, holder strin
 		return problem.New(api.Invalid, "invalid grant: requires a valid role and a user, team or token ID").
 			WithHint("roles are reader, state-reader, planner, applier, maintainer and owner")
 	}
-	change := []identity.Grant{g}
-	if had, err := u.roleAt(ctx, holder, g.Scope); err != nil {
+	had, err := u.grantsAt(ctx, holder, g.Scope)
+	if err != nil {
 		return err
-	} else if had != "" {
-		change = append(change, identity.Grant{Role: had, Scope: g.Scope})
 	}
-	return u.guardGrants(ctx, grantCall(who, "role:grant", holder, g), change, func() error {
+	return u.guardGrants(ctx, grantCall(who, "role:grant", holder, g), append(had, g), func() error {
 		if err := u.mayHold(ctx, holder, g.Scope.Organisation); err != nil {
 			return err
 		}
@@ -91,20 +89,19 @@ func (v *View) mayHold(ctx context.Context, holder, organisation string) error {
 	return err
 }
 
-const sqlRoleAt = `
-	SELECT coalesce(role, '') FROM grants
+const sqlGrantsAt = `
+	SELECT role, organisation, coalesce(project, ''), coalesce(stack, ''), permissions FROM held_grants
 	WHERE coalesce(user_id, team_id, token_id) = @holder AND organisation = @organisation
 		AND project IS NOT DISTINCT FROM @project AND stack IS NOT DISTINCT FROM @stack`
 
-// roleAt returns a holder's role at exactly this scope, or "".
-func (v *View) roleAt(ctx context.Context, holder string, at identity.Scope) (identity.Role, error) {
-	var role identity.Role
-	err := v.tx.QueryRow(ctx, sqlRoleAt, pgx.NamedArgs{"holder": holder, "organisation": at.Organisation,
-		"project": nullIfEmpty(at.Project), "stack": nullIfEmpty(at.Stack)}).Scan(&role)
-	if errors.Is(err, pgx.ErrNoRows) {
-		return "", nil
+// grantsAt returns a holder's grant at exactly this scope, or none.
+func (v *View) grantsAt(ctx context.Context, holder string, at identity.Scope) ([]identity.Grant, error) {
+	rows, err := v.tx.Query(ctx, sqlGrantsAt, pgx.NamedArgs{"holder": holder, "organisation": at.Organisation,
+		"project": nullIfEmpty(at.Project), "stack": nullIfEmpty(at.Stack)})
+	if err != nil {
+		return nil, err
 	}
-	return role, err
+	return scanGrants(rows)
 }
 
 const sqlPutGrant = `
@@ -125,6 +122,10 @@ func (u *Update) putGrant(ctx context.Context, holder string, g identity.Grant) 
 	return err
 }
 
+// This is a statement of its own, because writing the role clears the permissions.
+const sqlSetPermissions = `
+	UPDATE grants SET permissions = @permissions WHERE id = @id`
+
 // putAccess stores a grant with its access level and flags, and returns its ID.
 func (u *Update) putAccess(ctx context.Context, a Access) (string, error) {
 	args := holderArgs(a.Holder)
@@ -133,6 +134,9 @@ func (u *Update) putAccess(ctx context.Context, a Access) (string, error) {
 	args["level"], args["flags"] = nullIfEmpty(a.Level), a.Flags
 	var id string
 	err := u.tx.QueryRow(ctx, sqlPutGrant, args).Scan(&id)
+	if err == nil && a.Exact != 0 {
+		_, err = u.tx.Exec(ctx, sqlSetPermissions, pgx.NamedArgs{"id": id, "permissions": strings.Fields(a.Exact.Join(" "))})
+	}
 	return id, err
 }
 
@@ -163,13 +167,17 @@ func nullIfEmpty(text string) *string {
 
 const sqlDeleteGrant = `
 	DELETE FROM grants
-	WHERE coalesce(user_id, team_id, token_id) = @holder AND role = @role AND organisation = @organisation
+	WHERE coalesce(user_id, team_id, token_id) = @holder AND coalesce(role, 'custom') = @role AND organisation = @organisation
 		AND project IS NOT DISTINCT FROM @project AND stack IS NOT DISTINCT FROM @stack`
 
 // Revoke removes a role.
 func (u *Update) Revoke(ctx context.Context, who identity.Principal, holder string, g identity.Grant) error {
 	c := grantCall(who, "role:revoke", holder, g)
-	return u.guardGrants(ctx, c, []identity.Grant{g}, func() error {
+	had, err := u.grantsAt(ctx, holder, g.Scope)
+	if err != nil {
+		return err
+	}
+	return u.guardGrants(ctx, c, had, func() error {
 		tag, err := u.tx.Exec(ctx, sqlDeleteGrant, pgx.NamedArgs{"holder": holder, "role": string(g.Role),
 			"organisation": g.Scope.Organisation, "project": nullIfEmpty(g.Scope.Project), "stack": nullIfEmpty(g.Scope.Stack)})
 		if err == nil && tag.RowsAffected() == 0 {

@@ -89,6 +89,9 @@ func (v *View) permitCall(ctx context.Context, c call) error {
 	if identity.Allowed(grants, c.needs, c.at) {
 		return nil
 	}
+	if c.needs == identity.StackAdmin && v.creating == (stackCreation{c.who, c.at}) && c.at.Stack != "" {
+		return nil
+	}
 	if identity.Member(grants, c.at.Organisation) {
 		return v.refuseCall(c, identity.Sees(grants, c.at))
 	}
@@ -204,17 +207,18 @@ func (v *View) forbiddenEntries() []identity.Entry {
 }
 
 const sqlGrantsOfUser = `
-	SELECT g.role, g.organisation, coalesce(g.project, ''), coalesce(g.stack, '')
-	FROM grants g JOIN organisations o ON o.id = g.organisation
-	WHERE (o.user_tokens OR @sso) AND role IS NOT NULL AND (user_id = @id OR team_id IN (
-		SELECT t.team_id FROM team_memberships t JOIN memberships m ON m.id = t.membership WHERE m.user_id = @id))
-		AND NOT EXISTS (SELECT FROM users WHERE id = @id AND disabled_at IS NOT NULL)`
+	SELECT g.role, g.organisation, coalesce(g.project, ''), coalesce(g.stack, ''), g.permissions FROM (
+		SELECT role, organisation, project, stack, permissions FROM held_grants WHERE user_id = @id OR team_id IN (
+			SELECT t.team_id FROM team_memberships t JOIN memberships m ON m.id = t.membership WHERE m.user_id = @id)
+		UNION ALL SELECT 'member', organisation, NULL, NULL, NULL FROM memberships WHERE user_id = @id
+	) g JOIN organisations o ON o.id = g.organisation
+	WHERE (o.user_tokens OR @sso) AND NOT EXISTS (SELECT FROM users WHERE id = @id AND disabled_at IS NOT NULL)`
 
 const sqlGrantsOfToken = `
-	SELECT role, organisation, coalesce(project, ''), coalesce(stack, '')
-	FROM grants
-	WHERE role IS NOT NULL AND (token_id = @id OR team_id = (SELECT team_id FROM tokens WHERE id = @id))
-		AND EXISTS (SELECT FROM tokens WHERE id = @id AND (expires_at IS NULL OR expires_at > @at))`
+	WITH t AS (SELECT id, team_id, organisation FROM tokens WHERE id = @id AND (expires_at IS NULL OR expires_at > @at))
+	SELECT g.role, g.organisation, coalesce(g.project, ''), coalesce(g.stack, ''), g.permissions
+	FROM t JOIN held_grants g ON g.token_id = t.id OR g.team_id = t.team_id
+	UNION ALL SELECT 'member', organisation, '', '', NULL FROM t WHERE team_id IS NOT NULL`
 
 // grantsOf returns all of a principal's grants. A table constraint keeps a team's grants within its
 // organisation. A user has none in organisations that disable user tokens
@@ -278,10 +282,6 @@ func holderOf(who identity.Principal) [2]string {
 	return [2]string{string(who.Kind), who.ID}
 }
 
-const sqlGrantsOfTeam = `
-	SELECT role, organisation, coalesce(project, ''), coalesce(stack, '')
-	FROM grants WHERE role IS NOT NULL AND team_id = @id`
-
 func (v *View) collectGrants(ctx context.Context, query string, who identity.Principal) ([]identity.Grant, error) {
 	rows, err := v.tx.Query(ctx, query, pgx.NamedArgs{"id": who.ID, "sso": who.SSO, "at": v.at})
 	if err != nil {
@@ -293,7 +293,9 @@ func (v *View) collectGrants(ctx context.Context, query string, who identity.Pri
 func scanGrants(rows pgx.Rows) ([]identity.Grant, error) {
 	return pgx.CollectRows(rows, func(row pgx.CollectableRow) (identity.Grant, error) {
 		var g identity.Grant
-		err := row.Scan(&g.Role, &g.Scope.Organisation, &g.Scope.Project, &g.Scope.Stack)
+		var exact []identity.Permission
+		err := row.Scan(&g.Role, &g.Scope.Organisation, &g.Scope.Project, &g.Scope.Stack, &exact)
+		g.Exact = identity.SetOf(exact...)
 		return g, err
 	})
 }

@@ -20,11 +20,11 @@ type HeldRole struct {
 
 const sqlGrants = `
 	SELECT coalesce(g.user_id, g.team_id, g.token_id), g.role, g.organisation, coalesce(g.project, ''), coalesce(g.stack, ''),
-		coalesce(u.name, t.name, k.description), o.name, coalesce(p.name, ''), coalesce(s.name, '')
-	FROM grants g JOIN organisations o ON o.id = g.organisation
+		coalesce(u.name, t.name, k.description), o.name, coalesce(p.name, ''), coalesce(s.name, ''), g.permissions
+	FROM held_grants g JOIN organisations o ON o.id = g.organisation
 		LEFT JOIN users u ON u.id = g.user_id LEFT JOIN teams t ON t.id = g.team_id LEFT JOIN tokens k ON k.id = g.token_id
 		LEFT JOIN projects p ON p.id = g.project LEFT JOIN stacks s ON s.id = g.stack
-	WHERE g.organisation = @organisation AND g.role IS NOT NULL
+	WHERE g.organisation = @organisation
 		AND (@project = '' OR g.project IS NULL OR g.project = @project)
 		AND (@stack = '' OR g.stack IS NULL OR g.stack = @stack)`
 
@@ -44,20 +44,20 @@ func (v *View) Grants(ctx context.Context, who identity.Principal, at identity.S
 
 const sqlRolesOfUser = `
 	SELECT coalesce(g.user_id, g.team_id), g.role, g.organisation, coalesce(g.project, ''), coalesce(g.stack, ''),
-		coalesce(u.name, t.name), o.name, coalesce(p.name, ''), coalesce(s.name, '')
-	FROM grants g JOIN organisations o ON o.id = g.organisation
+		coalesce(u.name, t.name), o.name, coalesce(p.name, ''), coalesce(s.name, ''), g.permissions
+	FROM held_grants g JOIN organisations o ON o.id = g.organisation
 		LEFT JOIN users u ON u.id = g.user_id LEFT JOIN teams t ON t.id = g.team_id
 		LEFT JOIN projects p ON p.id = g.project LEFT JOIN stacks s ON s.id = g.stack
-	WHERE (o.user_tokens OR @sso) AND g.role IS NOT NULL AND (g.user_id = @id OR g.team_id IN (
+	WHERE (o.user_tokens OR @sso) AND (g.user_id = @id OR g.team_id IN (
 		SELECT x.team_id FROM team_memberships x JOIN memberships m ON m.id = x.membership WHERE m.user_id = @id))`
 
 const sqlRolesOfToken = `
 	SELECT coalesce(g.team_id, g.token_id), g.role, g.organisation, coalesce(g.project, ''), coalesce(g.stack, ''),
-		coalesce(t.name, k.description), o.name, coalesce(p.name, ''), coalesce(s.name, '')
-	FROM grants g JOIN organisations o ON o.id = g.organisation
+		coalesce(t.name, k.description), o.name, coalesce(p.name, ''), coalesce(s.name, ''), g.permissions
+	FROM held_grants g JOIN organisations o ON o.id = g.organisation
 		LEFT JOIN teams t ON t.id = g.team_id LEFT JOIN tokens k ON k.id = g.token_id
 		LEFT JOIN projects p ON p.id = g.project LEFT JOIN stacks s ON s.id = g.stack
-	WHERE g.role IS NOT NULL AND (g.token_id = @id OR g.team_id = (SELECT team_id FROM tokens WHERE id = @id))
+	WHERE (g.token_id = @id OR g.team_id = (SELECT team_id FROM tokens WHERE id = @id))
 		AND EXISTS (SELECT FROM tokens WHERE id = @id AND (expires_at IS NULL OR expires_at > @at))`
 
 // HeldRoles returns the principal's roles and whether each is direct or from a team, omitting
@@ -82,7 +82,9 @@ func (v *View) queryHeldRoles(ctx context.Context, query string, args pgx.NamedA
 	}
 	return pgx.CollectRows(rows, func(row pgx.CollectableRow) (HeldRole, error) {
 		var s HeldRole
-		err := row.Scan(&s.Holder, &s.Role, &s.Scope.Organisation, &s.Scope.Project, &s.Scope.Stack, &s.Called, &s.Organisation, &s.Project, &s.Stack)
+		var exact []identity.Permission
+		err := row.Scan(&s.Holder, &s.Role, &s.Scope.Organisation, &s.Scope.Project, &s.Scope.Stack, &s.Called, &s.Organisation, &s.Project, &s.Stack, &exact)
+		s.Exact = identity.SetOf(exact...)
 		return s, err
 	})
 }

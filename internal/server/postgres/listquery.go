@@ -50,7 +50,7 @@ func (v *View) listArgs(ctx context.Context, who identity.Principal, q ListQuery
 	args := pgx.NamedArgs{"organisation": q.Organisation, "project": nullIfEmpty(q.Project), "repository": nullIfEmpty(q.Repository), "stack": nullIfEmpty(q.Stack),
 		"repositories": ids, "patterns": patterns, "status": nilIfEmpty(q.Statuses), "tags": slices.Compact(slices.Sorted(slices.Values(q.Tags))), "from": nullTime(q.From), "to": nullTime(q.To),
 		"sort": q.Sort, "direction": direction, "statuses": StatusWords(), "offset": q.Offset, "limit": q.Limit}
-	addVisibilityArgs(slices.DeleteFunc(grants, func(g identity.Grant) bool { return !slices.Contains(g.Role.Permissions(), identity.RunRead) }), q.Organisation, args)
+	addVisibilityArgs(slices.DeleteFunc(grants, func(g identity.Grant) bool { return !g.Permissions().Has(identity.RunRead) }), q.Organisation, args)
 	return args, nil
 }
 

@@ -57,7 +57,7 @@ const sqlInvite = `
 // (docs/operations/identity.md#invitations).
 func (u *Update) Invite(ctx context.Context, who identity.Principal, organisation, email string, teams []string) (Membership, error) {
 	m := Membership{ID: newID(identity.MembershipID), Organisation: organisation, Email: email, Created: u.at}
-	err := u.guardChange(ctx, membershipCall(who, "membership:invite", identity.OrganisationAdmin, m), func() (err error) {
+	err := u.guardChange(ctx, membershipCall(who, "membership:invite", identity.MemberAdmin, m), func() (err error) {
 		if m.Email, err = normalizeEmail(email); err != nil {
 			return err
 		}
@@ -177,7 +177,11 @@ func (u *Update) RemoveMembership(ctx context.Context, who identity.Principal, i
 	if err != nil {
 		return err
 	}
-	return u.guardChange(ctx, membershipCall(who, "membership:remove", identity.OrganisationAdmin, m), func() error {
+	c := membershipCall(who, "membership:remove", identity.MemberAdmin, m)
+	return u.guardChange(ctx, c, func() error {
+		if err := u.permitDelegate(ctx, c, append(m.Teams, m.User)...); err != nil {
+			return err
+		}
 		if _, err := u.tx.Exec(ctx, sqlDeleteMembership, pgx.NamedArgs{"id": id}); err != nil {
 			return err
 		}

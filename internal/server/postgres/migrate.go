@@ -26,7 +26,7 @@ const sqlLockSchema = `
 	SELECT pg_try_advisory_xact_lock(hashtextextended('assize schema', 0))`
 
 // Migrate applies pending migrations in order; it never downgrades. If several processes call it, one migrates and
-// the others wait. It rejects a schema newer than this build (docs/operations/database.md#migrations).
+// the others wait. It rejects a newer, incompatible schema (docs/operations/database.md#migrations).
 func Migrate(ctx context.Context, url string) error { return migrateTo(ctx, url, 0, 0) }
 
 // migrateTo stops at these versions of the schema and the job queue; 0 means the latest.
@@ -139,8 +139,10 @@ func applyMigrations(ctx context.Context, db migrationTarget, files fs.FS, targe
 	if err != nil {
 		return migrationError("check", err)
 	}
-	if latest := all[len(all)-1]; max(have, target) > latest {
-		return newerSchemaError(max(have, target), latest)
+	if latest := all[len(all)-1]; target > latest {
+		return newerSchemaError(target, latest)
+	} else if have > latest {
+		return checkCompatible(ctx, db, have, latest)
 	}
 	for i, version := range all {
 		if version <= have || target != 0 && version > target {
@@ -184,6 +186,20 @@ func migrationError(which string, err error) error {
 	}
 	return withCause(problem.New(api.Unavailable, "database migration %s failed and was rolled back: %s", which, why).
 		WithHint("fix the cause and restart; the previous Assize version still works with this database"), err)
+}
+
+const sqlCompatibleSchemas = `
+	SELECT compatible_schemas() @> int8range(@own, @have, '[]')`
+
+// checkCompatible accepts a newer schema that declares this build's to be compatible, so that
+// replicas can be upgraded one at a time.
+func checkCompatible(ctx context.Context, db migrationTarget, have, own uint) error {
+	var compatible bool
+	err := db.QueryRow(ctx, sqlCompatibleSchemas, pgx.NamedArgs{"own": own, "have": have}).Scan(&compatible)
+	if err == nil && !compatible {
+		return newerSchemaError(have, own)
+	}
+	return translateError(err)
 }
 
 func newerSchemaError(have, latest uint) error {
@@ -233,7 +249,7 @@ func schemaVersion(ctx context.Context, db interface {
 	return version, err
 }
 
-// checkSchemaVersion returns an error unless the database has this build's schema.
+// checkSchemaVersion returns an error unless the database has this build's schema, or a compatible one.
 func checkSchemaVersion(ctx context.Context, pool *pgxpool.Pool) error {
 	latest, err := latestMigration(migrations)
 	if err != nil {
@@ -244,7 +260,7 @@ func checkSchemaVersion(ctx context.Context, pool *pgxpool.Pool) error {
 		return translateError(err)
 	}
 	if have > latest {
-		return newerSchemaError(have, latest)
+		return checkCompatible(ctx, pool, have, latest)
 	}
 	if have < latest {
 		return problem.New(api.Conflict, "the database has schema %d, and this version of Assize needs %d", have, latest).

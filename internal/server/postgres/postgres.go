@@ -101,7 +101,7 @@ func translateError(err error) error {
 	case errors.As(err, &refused):
 		return translateServerError(refused)
 	case errors.Is(err, context.Canceled), errors.Is(err, context.DeadlineExceeded):
-		return withCause(problem.New(api.Limited, "request timed out or was cancelled; nothing was changed"), err)
+		return withCause(problem.New(api.Limited, "request timed out or was cancelled; this request had no effect"), err)
 	}
 	return err
 }
@@ -124,7 +124,7 @@ func translateServerError(serverErr *pgconn.PgError) error {
 	case isRetryable(serverErr):
 		return contentionError(serverErr)
 	case serverErr.Code == codeDiskFull:
-		p = problem.New(api.Unavailable, "the database's disk is full; nothing was changed").
+		p = problem.New(api.Unavailable, "the database's disk is full; this request had no effect").
 			WithHint("ask the operator to free space, then try again")
 	case serverErr.Code == codeUnique && serverErr.ConstraintName == "variables_key":
 		p = problem.New(api.Conflict, "the name is already taken").WithHint("edit the variable that has this key, or choose another key")
@@ -137,9 +137,9 @@ func translateServerError(serverErr *pgconn.PgError) error {
 		p = problem.New(api.Conflict, "the resource is still in use, or refers to a deleted resource").
 			WithHint("reload it, and remove any references to it first")
 	case serverErr.Code == codeCheck || strings.HasPrefix(serverErr.Code, classData):
-		p = problem.New(api.Invalid, "invalid value for the database (SQLSTATE %s); nothing was changed", serverErr.Code)
+		p = problem.New(api.Invalid, "invalid value for the database (SQLSTATE %s); this request had no effect", serverErr.Code)
 	default:
-		p = problem.New(api.Internal, "the database refused a statement (SQLSTATE %s); nothing was changed", serverErr.Code)
+		p = problem.New(api.Internal, "the database refused a statement (SQLSTATE %s); this request had no effect", serverErr.Code)
 	}
 	return withCause(p, serverErr)
 }
@@ -147,9 +147,12 @@ func translateServerError(serverErr *pgconn.PgError) error {
 // contentionError deliberately does not return a conflict: clients do not retry those, and on a lock
 // request they would take one to mean that the lock is held.
 func contentionError(err error) error {
-	return withCause(problem.New(api.Limited, "too many concurrent updates; nothing was changed").
+	return withCause(problem.New(api.Limited, "too many concurrent updates; this request had no effect").
 		WithHint("try again a little later"), err)
 }
+
+// ErrUnreachable is the cause of the errors of a database outage.
+var ErrUnreachable = errors.New("no connection to the database")
 
 // unreachableError returns the error for a connection that failed, or broke before anything was
 // committed.
@@ -157,8 +160,8 @@ func unreachableError(err error) error {
 	if errors.Is(err, context.Canceled) || errors.Is(err, context.DeadlineExceeded) {
 		return err // cancelled by the caller, not a database failure
 	}
-	return withCause(problem.New(api.Unavailable, "the database cannot be reached; nothing was changed").
-		WithHint("try again; if the error persists, check the Postgres log"), err)
+	return withCause(problem.New(api.Unavailable, "the database cannot be reached; this request had no effect").
+		WithHint("runs in progress continue; try again, and if the error persists, check the Postgres log"), errors.Join(ErrUnreachable, err))
 }
 
 func withCause(p *problem.Error, cause error) *problem.Error {

@@ -52,7 +52,7 @@ func (u *Update) ChangeProject(ctx context.Context, who identity.Principal, p Pr
 	if err != nil {
 		return err
 	}
-	c := call{who: who, action: "project:change", needs: identity.ProjectAdmin, at: was.scope(), object: p.ID,
+	c := call{who: who, action: "project:change", needs: identity.ProjectUpdate, at: was.scope(), object: p.ID,
 		detail: map[string]string{"name": p.Name, "was": was.Name}}
 	return u.guardChange(ctx, c, func() error {
 		if err := identity.ProjectName().Check(p.Name); err != nil {
@@ -82,7 +82,7 @@ func (u *Update) DeleteProject(ctx context.Context, who identity.Principal, id s
 	if err != nil {
 		return err
 	}
-	c := call{who: who, action: "project:delete", needs: identity.ProjectAdmin, at: p.scope(), object: id, detail: map[string]string{"name": p.Name}}
+	c := call{who: who, action: "project:delete", needs: identity.ProjectDelete, at: p.scope(), object: id, detail: map[string]string{"name": p.Name}}
 	return u.guardChange(ctx, c, func() error {
 		var needed bool
 		if err := u.tx.QueryRow(ctx, sqlIsDefault, pgx.NamedArgs{"id": id}).Scan(&needed); err != nil {

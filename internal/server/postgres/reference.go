@@ -103,15 +103,15 @@ const sqlReferences = `
 	SELECT DISTINCT owner, digest FROM artifact_references WHERE kind = @kind ORDER BY 1, 2`
 
 const sqlStateReferences = `
-	SELECT stack, artifact FROM state_versions WHERE artifact IS NOT NULL
+	SELECT stack, artifact FROM state_versions WHERE deleted_at IS NULL AND artifact IS NOT NULL
 	UNION SELECT stack, artifact FROM state_quarantine
 	UNION SELECT stack, artifact FROM state_graves WHERE deleted_at > @since ORDER BY 1, 2`
 
 const sqlDetailsReferences = `
-	SELECT DISTINCT stack, details FROM state_versions WHERE details IS NOT NULL AND status <> 'discarded' ORDER BY 1, 2`
+	SELECT DISTINCT stack, details FROM state_versions WHERE deleted_at IS NULL AND details IS NOT NULL AND status <> 'discarded' ORDER BY 1, 2`
 
 const sqlJSONReferences = `
-	SELECT DISTINCT stack, json FROM state_versions WHERE json IS NOT NULL AND status <> 'discarded' ORDER BY 1, 2`
+	SELECT DISTINCT stack, json FROM state_versions WHERE deleted_at IS NULL AND json IS NOT NULL AND status <> 'discarded' ORDER BY 1, 2`
 
 const sqlConfigurationReferences = `
 	SELECT stack, digest FROM configurations WHERE digest IS NOT NULL
@@ -122,16 +122,16 @@ const sqlResourceReferences = `
 	UNION SELECT owner, digest FROM artifact_references WHERE kind = @kind ORDER BY 1, 2`
 
 const sqlRefersToState = `
-	SELECT EXISTS (SELECT FROM state_versions WHERE stack = @owner AND artifact = @digest)
+	SELECT EXISTS (SELECT FROM state_versions WHERE deleted_at IS NULL AND stack = @owner AND artifact = @digest)
 		OR EXISTS (SELECT FROM state_quarantine WHERE stack = @owner AND artifact = @digest)
 		OR EXISTS (SELECT FROM state_graves WHERE stack = @owner AND deleted_at > @since)`
 
 const sqlRefersToDetails = `
-	SELECT EXISTS (SELECT FROM state_versions WHERE stack = @owner AND details = @digest AND status <> 'discarded')
+	SELECT EXISTS (SELECT FROM state_versions WHERE deleted_at IS NULL AND stack = @owner AND details = @digest AND status <> 'discarded')
 		OR EXISTS (SELECT FROM state_graves WHERE stack = @owner AND deleted_at > @since)`
 
 const sqlRefersToJSON = `
-	SELECT EXISTS (SELECT FROM state_versions WHERE stack = @owner AND json = @digest AND status <> 'discarded')
+	SELECT EXISTS (SELECT FROM state_versions WHERE deleted_at IS NULL AND stack = @owner AND json = @digest AND status <> 'discarded')
 		OR EXISTS (SELECT FROM state_graves WHERE stack = @owner AND deleted_at > @since)`
 
 const sqlRefersToConfiguration = `

@@ -53,16 +53,16 @@ func (k ResourceKind) info() resourceKindInfo {
 	case PolicySetVersion:
 		return resourceKindInfo{noun: "policy_set_version", read: identity.PolicyRead, change: identity.PolicyAdmin, into: []string{string(PolicySet)}}
 	case OAuthClient:
-		return resourceKindInfo{noun: "oauth_client", read: identity.OrganisationRead, change: identity.OrganisationAdmin, into: organisation,
+		return resourceKindInfo{noun: "oauth_client", read: identity.OrganisationRead, change: identity.ForgeAdmin, into: organisation,
 			links: map[string][]string{"projects": {identity.ProjectID}}}
 	case Notification:
 		// Its URL can be a secret, so reading needs the permission to change it.
 		return resourceKindInfo{noun: "notification", read: identity.StackAdmin, change: identity.StackAdmin,
 			into: []string{identity.StackID, identity.ProjectID, identity.TeamID}, links: map[string][]string{"users": {identity.UserID, identity.MembershipID}}}
 	case Module:
-		return resourceKindInfo{noun: "module", read: identity.ModuleRead, change: identity.OrganisationAdmin, into: organisation}
+		return resourceKindInfo{noun: "module", read: identity.ModuleRead, change: identity.ModuleAdmin, into: organisation}
 	case ModuleVersion:
-		return resourceKindInfo{noun: "module_version", read: identity.ModuleRead, change: identity.OrganisationAdmin, into: []string{string(Module)}}
+		return resourceKindInfo{noun: "module_version", read: identity.ModuleRead, change: identity.ModuleAdmin, into: []string{string(Module)}}
 	}
 	return resourceKindInfo{noun: "deposit"}
 }

@@ -46,6 +46,9 @@ func (u *Update) RequestStackPlan(ctx context.Context, who identity.Principal, s
 		if err := checkRequestedOperation(s, o); err != nil {
 			return err
 		}
+		if source.Repository.PlanOnly {
+			return problem.New(api.Conflict, "only the pull requests of %s are planned", source.Repository.Name).WithHint("to turn applies on: assize repo connect %s --apply", source.Repository.Name)
+		}
 		var tip string
 		if err := u.tx.QueryRow(ctx, sqlDefaultBranch, pgx.NamedArgs{"repository": source.Repository.ID, "name": v1.RolloutPush}).Scan(&tip, &previous); err != nil {
 			return err

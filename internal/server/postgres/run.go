@@ -164,7 +164,7 @@ func (v *View) Runs(ctx context.Context, who identity.Principal, q RunQuery) (ru
 	}
 	args := pgx.NamedArgs{"organisation": q.Organisation, "stack": q.Stack, "before": q.Before, "stages": toStrings(q.Stages), "sources": toStrings(q.Sources),
 		"operations": q.Operations, "names": q.StackNames, "search": q.Search, "offset": q.Offset, "limit": q.Limit}
-	addVisibilityArgs(slices.DeleteFunc(grants, func(g identity.Grant) bool { return !slices.Contains(g.Role.Permissions(), identity.RunRead) }), q.Organisation, args)
+	addVisibilityArgs(slices.DeleteFunc(grants, func(g identity.Grant) bool { return !g.Permissions().Has(identity.RunRead) }), q.Organisation, args)
 	var ids []string
 	if err := v.tx.QueryRow(ctx, sqlFindRuns, args).Scan(&ids, &total); err != nil {
 		return nil, 0, err
@@ -187,11 +187,11 @@ const sqlGrantsOfRun = `
 	WITH own AS (
 		SELECT r.stage, s.organisation, s.project, s.id, r.record #> '{rollout,upstream}' AS upstream FROM runs r JOIN stacks s ON s.id = r.stack
 		WHERE r.id = @id AND EXISTS (SELECT FROM run_attempts WHERE run = @id AND status IS NOT DISTINCT FROM 'running' AND phase IN ('plan', 'apply')))
-	SELECT CASE WHEN stage IN ('applying', 'uncertain') THEN 'run-apply' ELSE 'run-plan' END, organisation, project, id FROM own
-	UNION ALL SELECT 'run-modules', organisation, '', '' FROM own
-	UNION ALL SELECT 'run-consumer', s.organisation, s.project, s.id
+	SELECT CASE WHEN stage IN ('applying', 'uncertain') THEN 'run-apply' ELSE 'run-plan' END, organisation, project, id, NULL::text[] FROM own
+	UNION ALL SELECT 'run-modules', organisation, '', '', NULL FROM own
+	UNION ALL SELECT 'run-consumer', s.organisation, s.project, s.id, NULL
 		FROM own, jsonb_array_elements(upstream) u JOIN stacks s ON s.id = u->>'id' WHERE s.project = own.project
-	UNION ALL SELECT 'run-consumer', s.organisation, s.project, s.id
+	UNION ALL SELECT 'run-consumer', s.organisation, s.project, s.id, NULL
 		FROM own JOIN state_consumers c ON c.consumer = own.id JOIN stacks s ON s.id = c.stack
-	UNION ALL SELECT 'run-consumer', s.organisation, s.project, s.id FROM own JOIN stacks s ON s.organisation = own.organisation
+	UNION ALL SELECT 'run-consumer', s.organisation, s.project, s.id, NULL FROM own JOIN stacks s ON s.organisation = own.organisation
 		WHERE s.settings @> '{"global-remote-state": true}' OR s.settings @> '{"project-remote-state": true}' AND s.project = own.project`

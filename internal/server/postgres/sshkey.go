@@ -38,7 +38,7 @@ const sqlInsertSSHKey = `
 // CreateSSHKey stores an organisation's key.
 func (u *Update) CreateSSHKey(ctx context.Context, who identity.Principal, k SSHKey) (SSHKey, error) {
 	k.Created = u.at
-	err := u.guardChange(ctx, sshKeyCall(who, "ssh_key:create", identity.VariableWrite, k), func() error {
+	err := u.guardChange(ctx, sshKeyCall(who, "ssh_key:create", identity.SSHKeyAdmin, k), func() error {
 		if err := checkLabel("SSH key", k.Name); err != nil {
 			return err
 		}
@@ -57,7 +57,7 @@ func (u *Update) RenameSSHKey(ctx context.Context, who identity.Principal, id, n
 	if err != nil {
 		return SSHKey{}, err
 	}
-	c := sshKeyCall(who, "ssh_key:rename", identity.VariableWrite, k)
+	c := sshKeyCall(who, "ssh_key:rename", identity.SSHKeyAdmin, k)
 	c.detail = map[string]string{"name": name, "was": k.Name}
 	k.Name = name
 	err = u.guardChange(ctx, c, func() error {
@@ -79,7 +79,7 @@ func (u *Update) ReplaceSSHKey(ctx context.Context, who identity.Principal, id s
 	if err != nil {
 		return err
 	}
-	return u.guardChange(ctx, sshKeyCall(who, "ssh_key:replace", identity.VariableWrite, k), func() error {
+	return u.guardChange(ctx, sshKeyCall(who, "ssh_key:replace", identity.SSHKeyAdmin, k), func() error {
 		_, err := u.tx.Exec(ctx, sqlSetSSHKeyValue, pgx.NamedArgs{"id": id, "value": value})
 		return err
 	})
@@ -100,7 +100,7 @@ func (u *Update) DeleteSSHKey(ctx context.Context, who identity.Principal, id st
 	if err != nil {
 		return err
 	}
-	c := sshKeyCall(who, "ssh_key:delete", identity.VariableWrite, k)
+	c := sshKeyCall(who, "ssh_key:delete", identity.SSHKeyAdmin, k)
 	return u.guardChange(ctx, c, func() error {
 		tag, err := u.tx.Exec(ctx, sqlUnassignSSHKey, pgx.NamedArgs{"organisation": k.Organisation, "id": id})
 		if err != nil {
@@ -130,7 +130,7 @@ func (v *View) SSHKey(ctx context.Context, who identity.Principal, id string) (S
 	if err != nil {
 		return SSHKey{}, err
 	}
-	if err := v.permitCall(ctx, sshKeyCall(who, "ssh_key:read", identity.VariableRead, k)); err != nil {
+	if err := v.permitCall(ctx, sshKeyCall(who, "ssh_key:read", identity.SSHKeyRead, k)); err != nil {
 		return SSHKey{}, err
 	}
 	return k, nil
@@ -141,7 +141,7 @@ const sqlSSHKeys = `
 
 // SSHKeys returns an organisation's keys.
 func (v *View) SSHKeys(ctx context.Context, who identity.Principal, organisation string) ([]SSHKey, error) {
-	if err := v.permitCall(ctx, sshKeyCall(who, "ssh_key:read", identity.VariableRead, SSHKey{Organisation: organisation})); err != nil {
+	if err := v.permitCall(ctx, sshKeyCall(who, "ssh_key:read", identity.SSHKeyRead, SSHKey{Organisation: organisation})); err != nil {
 		return nil, err
 	}
 	rows, err := v.tx.Query(ctx, sqlSSHKeys, pgx.NamedArgs{"organisation": organisation})
@@ -156,7 +156,7 @@ const sqlStacksWithSSHKey = `
 
 // SSHKeyStacks returns the names of the visible stacks that use each of an organisation's keys, by key ID.
 func (v *View) SSHKeyStacks(ctx context.Context, who identity.Principal, organisation string) (map[string][]string, error) {
-	if err := v.permitCall(ctx, sshKeyCall(who, "ssh_key:read", identity.VariableRead, SSHKey{Organisation: organisation})); err != nil {
+	if err := v.permitCall(ctx, sshKeyCall(who, "ssh_key:read", identity.SSHKeyRead, SSHKey{Organisation: organisation})); err != nil {
 		return nil, err
 	}
 	var ids []string

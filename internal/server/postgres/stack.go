@@ -52,8 +52,11 @@ func (u *Update) CreateStack(ctx context.Context, who identity.Principal, s Stac
 	if len(s.Settings) == 0 {
 		s.Settings = json.RawMessage(`{}`)
 	}
-	c := stackCall(who, "stack:create", identity.StackAdmin, s)
+	c := stackCall(who, "stack:create", identity.StackCreate, s)
 	c.at = p.scope()
+	if err := u.considerDefaultProject(ctx, &c); err != nil {
+		return Stack{}, err
+	}
 	err = u.guardChange(ctx, c, func() error {
 		if err := identity.StackName().Check(s.Name); err != nil {
 			return err
@@ -66,9 +69,32 @@ func (u *Update) CreateStack(ctx context.Context, who identity.Principal, s Stac
 		if err != nil {
 			return err
 		}
+		u.creating = stackCreation{who, s.scope()}
 		return u.syncVCSLink(ctx, who, s.Organisation, s.ID, nil, s.Settings)
 	})
 	return s, err
+}
+
+// A stackCreation lets a stack's creator configure it until the transaction ends.
+type stackCreation struct {
+	who identity.Principal
+	at  identity.Scope
+}
+
+// considerDefaultProject lets c use the permission for the default project, if it has no other.
+func (u *Update) considerDefaultProject(ctx context.Context, c *call) error {
+	organisation := identity.Scope{Organisation: c.at.Organisation}
+	grants, err := u.grantsOf(ctx, c.who)
+	if err != nil || identity.Allowed(grants, c.needs, c.at) || !identity.Allowed(grants, identity.StackCreateDefault, organisation) {
+		return err
+	}
+
+	var isDefault bool
+	err = u.tx.QueryRow(ctx, sqlIsDefault, pgx.NamedArgs{"id": c.at.Project}).Scan(&isDefault)
+	if isDefault {
+		c.needs, c.at = identity.StackCreateDefault, organisation
+	}
+	return err
 }
 
 // stackCall describes a call on a stack.
@@ -183,6 +209,8 @@ func (u *Update) ChangeStack(ctx context.Context, who identity.Principal, s Stac
 	if keys := ChangedSettings(was.Settings, s.Settings); len(keys) > 0 {
 		c.detail["settings"] = fmt.Sprintf("%.500s", strings.Join(keys, ", "))
 		addSettingValues(c.detail, keys, s.Settings)
+	} else if was.Project != s.Project && was.Name == s.Name {
+		c.needs = identity.StackMove
 	}
 	return changed, u.guardChange(ctx, c, func() error {
 		if err := identity.StackName().Check(s.Name); err != nil {
@@ -220,6 +248,10 @@ func (u *Update) permitMove(ctx context.Context, c call, s Stack, project string
 	if to.Organisation != s.Organisation {
 		return notFound()
 	}
+	c.needs = identity.StackMove
+	if err := u.permitCall(ctx, c); err != nil {
+		return err
+	}
 	c.at, c.detail["project"] = to.scope(), project
 	return u.permitCall(ctx, c)
 }
@@ -228,7 +260,7 @@ const sqlDeleteStack = `
 	DELETE FROM stacks WHERE id = @id`
 
 func deleteStackCall(who identity.Principal, s Stack, force bool) call {
-	c := stackCall(who, "stack:delete", identity.StackAdmin, s)
+	c := stackCall(who, "stack:delete", identity.StackDelete, s)
 	c.detail["force"] = strconv.FormatBool(force)
 	return c
 }
@@ -294,7 +326,7 @@ func (u *Update) permitForceDelete(ctx context.Context, c call) error {
 func addVisibilityArgs(grants []identity.Grant, organisation string, args pgx.NamedArgs) {
 	whole, projects, stacks := false, []string{}, []string{}
 	for _, g := range grants {
-		if g.Scope.Organisation != organisation || !slices.Contains(g.Role.Permissions(), identity.StackRead) {
+		if g.Scope.Organisation != organisation || !g.Permissions().Has(identity.StackRead) {
 			continue
 		}
 		switch g.Scope.Level() {

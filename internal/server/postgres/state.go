@@ -154,7 +154,7 @@ const sqlStates = `
 	SELECT * FROM state_history WHERE stack = @stack ORDER BY created_at DESC, id DESC LIMIT @limit OFFSET @offset`
 
 const sqlCountStates = `
-	SELECT count(*) FROM state_versions WHERE stack = @stack`
+	SELECT count(*) FROM state_history WHERE stack = @stack`
 
 // States returns a page of a stack's versions, newest first, and the total count.
 func (v *View) States(ctx context.Context, who identity.Principal, stack string, offset, limit int) ([]StateVersion, int, error) {

@@ -96,13 +96,13 @@ func (u *Update) WriteState(ctx context.Context, who identity.Principal, stack s
 const sqlRunsRemotely = `
 	SELECT mode <> 'local' FROM stack_modes WHERE stack = @stack`
 
-// permitDirectWrite requires state:recover for a write outside a run on a remote stack, where
+// permitDirectWrite requires state:edit for a write outside a run on a remote stack, where
 // it would bypass policies and approvals.
 func (u *Update) permitDirectWrite(ctx context.Context, c call) error {
 	if err := u.permitCall(ctx, c); err != nil || c.who.Kind == identity.Runner {
 		return err
 	}
-	c.needs = identity.StateRecover
+	c.needs = identity.StateEdit
 	if allowed, err := u.isAllowed(ctx, c.who, c.needs, c.at); err != nil || allowed {
 		return err
 	}
@@ -111,7 +111,7 @@ func (u *Update) permitDirectWrite(ctx context.Context, c call) error {
 		return err
 	}
 	u.entries = append(u.entries, c.auditEntry(forbidden))
-	return problem.New(api.Forbidden, "this stack runs remotely, so writing its state outside a run requires state:recover").
+	return problem.New(api.Forbidden, "this stack runs remotely, so writing its state outside a run requires state:edit").
 		WithHint("use import, moved or removed blocks in a run, or ask a maintainer; a command that only reads needs -lock=false")
 }
 

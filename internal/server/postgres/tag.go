@@ -36,7 +36,7 @@ const tagsMax = 25
 func (v *View) tagChangeCall(ctx context.Context, who identity.Principal, id string) (call, pgx.NamedArgs, error) {
 	if identity.IsID(identity.ProjectID, id) {
 		p, err := v.readProject(ctx, id)
-		return call{who: who, action: "project:tag", needs: identity.ProjectAdmin, at: p.scope(), object: id, detail: map[string]string{"name": p.Name}},
+		return call{who: who, action: "project:tag", needs: identity.ProjectUpdate, at: p.scope(), object: id, detail: map[string]string{"name": p.Name}},
 			pgx.NamedArgs{"organisation": p.Organisation, "project": id, "stack": nil}, err
 	}
 	s, err := v.readStack(ctx, id)

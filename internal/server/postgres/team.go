@@ -71,7 +71,7 @@ const sqlChangeTeam = `
 
 // ChangeTeam updates a team's name and settings.
 func (u *Update) ChangeTeam(ctx context.Context, who identity.Principal, id, name string, settings json.RawMessage) error {
-	return u.changeTeam(ctx, who, "team:change", id, map[string]string{"now": name, "group": Team{Settings: settings}.Group()}, func(Team) error {
+	return u.changeTeam(ctx, who, identity.TeamAdmin, "team:change", id, map[string]string{"now": name, "group": Team{Settings: settings}.Group()}, func(Team) error {
 		if err := identity.TeamName().Check(name); err != nil {
 			return err
 		}
@@ -85,7 +85,7 @@ const sqlDeleteTeam = `
 
 // DeleteTeam deletes a team with its roles and its tokens.
 func (u *Update) DeleteTeam(ctx context.Context, who identity.Principal, id string) error {
-	return u.changeTeam(ctx, who, "team:delete", id, nil, func(Team) error {
+	return u.changeTeam(ctx, who, identity.TeamAdmin, "team:delete", id, nil, func(Team) error {
 		_, err := u.tx.Exec(ctx, sqlDeleteTeam, pgx.NamedArgs{"id": id})
 		return err
 	})
@@ -93,7 +93,7 @@ func (u *Update) DeleteTeam(ctx context.Context, who identity.Principal, id stri
 
 // AddMember makes a user a member of a team, and of its organisation.
 func (u *Update) AddMember(ctx context.Context, who identity.Principal, team, user string) error {
-	return u.changeTeam(ctx, who, "team:add_member", team, map[string]string{"user": user}, func(t Team) error {
+	return u.changeTeam(ctx, who, identity.MemberAdmin, "team:add_member", team, map[string]string{"user": user}, func(t Team) error {
 		member, err := u.putMember(ctx, t.Organisation, user)
 		if err != nil {
 			return err
@@ -104,7 +104,7 @@ func (u *Update) AddMember(ctx context.Context, who identity.Principal, team, us
 
 // RemoveMember removes a user from a team. The user remains a member of the organisation.
 func (u *Update) RemoveMember(ctx context.Context, who identity.Principal, team, user string) error {
-	return u.changeTeam(ctx, who, "team:remove_member", team, map[string]string{"user": user}, func(t Team) error {
+	return u.changeTeam(ctx, who, identity.MemberAdmin, "team:remove_member", team, map[string]string{"user": user}, func(t Team) error {
 		member, err := u.memberOf(ctx, t.Organisation, user)
 		if err != nil || member == "" {
 			return err
@@ -126,7 +126,7 @@ func (u *Update) RemoveMemberships(ctx context.Context, who identity.Principal, 
 func (u *Update) changeMemberships(ctx context.Context, who identity.Principal, action, team string, memberships []string,
 	do func(context.Context, Team, string) error) error {
 	for _, id := range memberships {
-		err := u.changeTeam(ctx, who, action, team, map[string]string{"membership": id}, func(t Team) error {
+		err := u.changeTeam(ctx, who, identity.MemberAdmin, action, team, map[string]string{"membership": id}, func(t Team) error {
 			m, err := u.readMembership(ctx, id)
 			if err != nil {
 				return err
@@ -161,16 +161,19 @@ func (u *Update) takeFromTeam(ctx context.Context, t Team, membership string) er
 }
 
 // changeTeam authorises and applies a change to a team. The organisation must still have an owner afterwards.
-func (u *Update) changeTeam(ctx context.Context, who identity.Principal, action, id string, detail map[string]string, do func(Team) error) error {
+func (u *Update) changeTeam(ctx context.Context, who identity.Principal, needs identity.Permission, action, id string, detail map[string]string, do func(Team) error) error {
 	t, err := u.readTeam(ctx, id)
 	if err != nil {
 		return err
 	}
-	c := teamCall(who, action, identity.TeamAdmin, t)
+	c := teamCall(who, action, needs, t)
 	for name, text := range detail {
 		c.detail[name] = text
 	}
 	return u.guardChange(ctx, c, func() error {
+		if err := u.permitDelegate(ctx, c, t.ID); err != nil {
+			return err
+		}
 		if err := do(t); err != nil {
 			return err
 		}

@@ -26,7 +26,7 @@ const sqlMapTeam = `
 
 // MapTeam maps an identity provider group to a team. An empty group removes the mapping.
 func (u *Update) MapTeam(ctx context.Context, who identity.Principal, team, group string) error {
-	return u.changeTeam(ctx, who, "team:change", team, map[string]string{"group": group}, func(Team) error {
+	return u.changeTeam(ctx, who, identity.TeamAdmin, "team:change", team, map[string]string{"group": group}, func(Team) error {
 		if len(group) > 255 {
 			return problem.New(api.Invalid, "invalid group: too long").WithHint("at most 255 bytes")
 		}

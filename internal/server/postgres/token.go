@@ -97,29 +97,18 @@ func (v *View) actsFor(ctx context.Context, who identity.Principal) (string, err
 	return t.Owner, err
 }
 
-// mayGiveToken refuses a token with more permissions than its requester
-// (docs/operations/identity.md#scopes-and-grants).
+// mayGiveToken refuses an organisation token with more permissions than its requester.
 func (u *Update) mayGiveToken(ctx context.Context, who identity.Principal, role identity.Role, t identity.Credential) error {
-	var granted []identity.Grant
-	switch t.Kind {
-	case identity.OrganisationToken:
-		granted = []identity.Grant{{Role: role, Scope: identity.Scope{Organisation: t.Organisation}}}
-	case identity.TeamToken:
-		var err error
-		if granted, err = u.collectGrants(ctx, sqlGrantsOfTeam, identity.Principal{ID: t.Owner}); err != nil {
-			return err
-		}
+	if t.Kind != identity.OrganisationToken {
+		return nil
 	}
+
+	g := identity.Grant{Role: role, Scope: identity.Scope{Organisation: t.Organisation}}
 	own, err := u.grantsOf(ctx, who)
-	if err != nil {
+	if err != nil || identity.MayGrant(own, g) {
 		return err
 	}
-	for _, g := range granted {
-		if !identity.MayGrant(own, g) {
-			return u.refuseMore(tokenCall(who, "token:create", t), g.Role)
-		}
-	}
-	return nil
+	return u.refuseMore(tokenCall(who, "token:create", t), g)
 }
 
 // checkRequest validates the request, with clearer errors than the table's constraints.
@@ -186,8 +175,14 @@ func (v *View) tokenOwner(ctx context.Context, owner string) (identity.Credentia
 // tokenCall describes a call on a token.
 func tokenCall(who identity.Principal, action string, t identity.Credential) call {
 	c := call{who: who, action: action, object: t.ID, detail: map[string]string{"owner": t.Owner, "description": t.Description}}
-	if t.Kind != identity.UserToken {
-		c.needs, c.at = identity.TokenAdmin, identity.Scope{Organisation: t.Organisation}
+	c.at.Organisation = t.Organisation
+	switch t.Kind {
+	case identity.OrganisationToken:
+		c.needs = identity.TokenAdmin
+	case identity.TeamToken:
+		c.needs = identity.TeamAdmin
+	case identity.AgentToken:
+		c.action, c.needs = "agent_"+action, identity.AgentPoolAdmin
 	}
 	return c
 }
@@ -198,7 +193,12 @@ func (u *Update) guardToken(ctx context.Context, c call, t identity.Credential, 
 	if t.Kind == identity.UserToken {
 		return u.guardOwn(ctx, c, t.Owner, do)
 	}
-	return u.guardChange(ctx, c, do)
+	return u.guardChange(ctx, c, func() error {
+		if err := u.permitDelegate(ctx, c, t.Owner); err != nil {
+			return err
+		}
+		return do()
+	})
 }
 
 const sqlDeleteToken = `
@@ -206,6 +206,9 @@ const sqlDeleteToken = `
 
 // RevokeToken deletes a token, which then no longer authenticates.
 func (u *Update) RevokeToken(ctx context.Context, who identity.Principal, id string) error {
+	if identity.IsID(AgentTokenID, id) {
+		return u.RevokeAgentToken(ctx, who, id)
+	}
 	t, err := u.queryToken(ctx, sqlTokenByID, pgx.NamedArgs{"id": id})
 	if err != nil {
 		return err
@@ -352,7 +355,7 @@ const sqlTeamTokens = `
 
 // TeamTokens returns the tokens of all teams in an organisation.
 func (v *View) TeamTokens(ctx context.Context, who identity.Principal, organisation string) ([]identity.Credential, error) {
-	c := call{who: who, action: "token:read", needs: identity.TokenAdmin, at: identity.Scope{Organisation: organisation}, object: organisation}
+	c := call{who: who, action: "token:read", needs: identity.TeamAdmin, at: identity.Scope{Organisation: organisation}, object: organisation}
 	if err := v.permitCall(ctx, c); err != nil {
 		return nil, err
 	}

@@ -27,6 +27,8 @@ type View struct {
 	grants    map[[2]string][]identity.Grant // cache, by principal kind and ID
 	unchanged *partialSetting                // read by the latest change, which affected only its lock
 	changing  bool                           // a change is in progress, so reads may become stale
+
+	creating stackCreation
 }
 
 // An Update reads and writes atomically.

@@ -24,8 +24,6 @@ const sqlAllSettings = `
 			FROM teams t LEFT JOIN grants g ON g.team_id = t.id AND g.project IS NULL
 		UNION ALL SELECT organisation, CASE WHEN stack IS NULL THEN 'team-projects' ELSE 'team-workspaces' END, name, flags
 			FROM access WHERE flags IS NOT NULL
-		UNION ALL SELECT organisation, 'reader grants', name, coalesce(flags->'workspace-access', flags, '{"state-versions": "read"}')
-			FROM access WHERE role = 'reader'
 		UNION ALL SELECT organisation, 'notification-configurations', id,
 			settings || jsonb_build_object('subscribable', CASE WHEN team IS NOT NULL THEN 'teams' END) FROM deposits WHERE kind = 'ntf'
 		UNION ALL SELECT organisation, 'policies', name, settings FROM deposits WHERE kind = 'pol'

@@ -66,6 +66,12 @@ func variableCall(who identity.Principal, action string, needs identity.Permissi
 	if x.ApplyOnly {
 		detail["apply_only"] = "true"
 	}
+	switch {
+	case x.Set != "" && needs == identity.VariableRead:
+		needs = identity.VariableSetRead
+	case x.Set != "":
+		needs = identity.VariableSetWrite
+	}
 	return call{who: who, action: action, needs: needs, at: x.scope(), object: x.ID, detail: detail}
 }
 

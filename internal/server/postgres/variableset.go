@@ -71,7 +71,7 @@ func (u *Update) CreateVariableSet(ctx context.Context, who identity.Principal, 
 		s.Organisation = p.Organisation
 	}
 	s.ID, s.Created, s.Variables = newID(variableSetID), u.at, nil
-	err := u.guardSetTargets(ctx, variableSetCall(who, "variable_set:create", identity.VariableWrite, s), func() error {
+	err := u.guardSetTargets(ctx, variableSetCall(who, "variable_set:create", identity.VariableSetWrite, s), func() error {
 		if err := s.validate(); err != nil {
 			return err
 		}
@@ -167,7 +167,7 @@ func (u *Update) ApplyVariableSet(ctx context.Context, who identity.Principal, i
 	if err != nil {
 		return err
 	}
-	c := variableSetCall(who, "variable_set:apply", identity.VariableWrite, s)
+	c := variableSetCall(who, "variable_set:apply", identity.VariableSetWrite, s)
 	c.detail["to"] = strings.Join(slices.Concat(stacks, projects), " ")
 	return u.guardSetTargets(ctx, c, func() error { return u.attachVariableSet(ctx, s, stacks, projects) })
 }
@@ -178,7 +178,7 @@ func (u *Update) RemoveVariableSet(ctx context.Context, who identity.Principal, 
 	if err != nil {
 		return err
 	}
-	c := variableSetCall(who, "variable_set:remove", identity.VariableWrite, s)
+	c := variableSetCall(who, "variable_set:remove", identity.VariableSetWrite, s)
 	c.detail["from"] = strings.Join(slices.Concat(stacks, projects), " ")
 	return u.guardSetTargets(ctx, c, func() error { return u.detachVariableSet(ctx, s, stacks, projects) })
 }
@@ -199,7 +199,7 @@ func (u *Update) ChangeVariableSet(ctx context.Context, who identity.Principal, 
 	if err != nil {
 		return VariableSet{}, err
 	}
-	c := variableSetCall(who, "variable_set:change", identity.VariableWrite, s)
+	c := variableSetCall(who, "variable_set:change", identity.VariableSetWrite, s)
 	if with.Name != nil && *with.Name != s.Name {
 		c.detail["name"], c.detail["was"] = *with.Name, s.Name
 	}
@@ -261,7 +261,7 @@ func (u *Update) DeleteVariableSet(ctx context.Context, who identity.Principal, 
 	if err != nil {
 		return err
 	}
-	return u.guardSetTargets(ctx, variableSetCall(who, "variable_set:delete", identity.VariableWrite, s), func() error {
+	return u.guardSetTargets(ctx, variableSetCall(who, "variable_set:delete", identity.VariableSetWrite, s), func() error {
 		_, err := u.tx.Exec(ctx, sqlDeleteVariableSet, pgx.NamedArgs{"id": id})
 		return err
 	})
@@ -290,7 +290,7 @@ func (v *View) VariableSet(ctx context.Context, who identity.Principal, id strin
 	if err != nil {
 		return VariableSet{}, err
 	}
-	if err := v.permitCall(ctx, variableSetCall(who, "variable_set:read", identity.VariableRead, s)); err != nil {
+	if err := v.permitCall(ctx, variableSetCall(who, "variable_set:read", identity.VariableSetRead, s)); err != nil {
 		return VariableSet{}, err
 	}
 	return s, nil
@@ -307,7 +307,7 @@ const sqlVariableSets = `
 // VariableSets returns the sets of an organisation and its projects.
 func (v *View) VariableSets(ctx context.Context, who identity.Principal, organisation string) ([]VariableSet, error) {
 	at := identity.Scope{Organisation: organisation}
-	if err := v.permitCall(ctx, call{who: who, action: "variable_set:read", needs: identity.VariableRead, at: at, object: organisation}); err != nil {
+	if err := v.permitCall(ctx, call{who: who, action: "variable_set:read", needs: identity.VariableSetRead, at: at, object: organisation}); err != nil {
 		return nil, err
 	}
 	return v.variableSets(ctx, sqlVariableSets, organisation)
@@ -362,7 +362,7 @@ func (v *View) VariableSetsOf(ctx context.Context, who identity.Principal, of st
 	}
 	grants, err := v.grantsOf(ctx, who)
 	for i := range all {
-		if !identity.Allowed(grants, identity.VariableRead, all[i].scope()) {
+		if !identity.Allowed(grants, identity.VariableSetRead, all[i].scope()) {
 			all[i].Stacks, all[i].Projects = nil, nil
 		}
 	}

@@ -95,6 +95,12 @@ func (w world) guardedCalls(ctx context.Context, who identity.Principal) map[str
 	maps.Copy(all, w.adoptCalls(ctx, who))
 	maps.Copy(all, w.accessCalls(ctx, who))
 	all["DeleteOrganisation"] = func(u *postgres.Update) error { return u.DeleteOrganisation(ctx, who, w.org.Organisation) }
+	all["MigrationCopies"] = func(u *postgres.Update) error {
+		_, err := u.MigrationCopies(ctx, who, w.org.Organisation, "", 1)
+		return err
+	}
+	all["SaveMigrationCopies"] = func(u *postgres.Update) error { return u.SaveMigrationCopies(ctx, who, w.org.Organisation, nil) }
+	all["DeleteState"] = func(u *postgres.Update) error { return u.DeleteState(ctx, who, w.version) }
 	maps.Copy(all, w.resourceCalls(ctx, who))
 	maps.Copy(all, w.runCalls(ctx, who))
 	maps.Copy(all, w.policyCalls(ctx, who, w.policy))

@@ -44,6 +44,7 @@ func (p *pass) reconcileRepository(ctx context.Context) error {
 		p.NextDrift = settings.NextDrift(p.Schedule, now)
 	}
 	p.Tip, p.FirstTip = p.FetchedTip, cmp.Or(p.FirstTip, p.Tip, p.FetchedTip)
+	p.OnTrial = p.Repository.PlanOnly
 	unannounced := p.announceEnvPushes(ctx)
 	if err := p.saveSubject(ctx); err != nil {
 		return err
@@ -81,14 +82,14 @@ func (p *pass) scanDefaultBranch(ctx context.Context) error {
 }
 
 // pollPullRequests schedules those that differ from what was last read, or all of them
-// if the default branch has moved.
+// if the default branch has moved or the trial has ended.
 func (p *pass) pollPullRequests(ctx context.Context) error {
 	known, errKnown := p.Store.KnownPullRequests(ctx, p.Repository.ID)
 	open, err := p.client.OpenPullRequests(ctx)
 	if err := cmp.Or(errKnown, err); err != nil {
 		return err
 	}
-	moved, changed := p.FetchedTip != "" && p.FetchedTip != p.Tip, map[int]bool{}
+	moved, changed := p.FetchedTip != "" && p.FetchedTip != p.Tip || p.OnTrial != p.Repository.PlanOnly, map[int]bool{}
 	for _, pr := range known {
 		changed[pr.Number] = true
 	}

@@ -3,7 +3,6 @@
 package pullrequest_test
 
 import (
-	"strings"
 	"testing"
 
 	v1 "github.com/assize-iac/assize/api/v1"
@@ -19,7 +18,7 @@ func TestScheduledDrift(t *testing.T) {
 	})
 	w.waitUntil("an issue", func() (any, bool) {
 		all := w.Issues()
-		return all, len(all) == 1 && all[0].Title == "Drift in `dns`" && strings.Contains(all[0].Body, "terraform_data.x")
+		return all, len(all) == 1 && all[0].Title == "Drift in `dns`" && containsAll(all[0].Body, []string{"terraform_data.x", "```diff", "edited"})
 	})
 	for _, s := range mustCall[v1.RepositoryGraph](w, v1.ShowRepositoryGraph{Repository: w.repository}).Stacks {
 		if s.Drifted != (s.Key == "dns") {

@@ -43,7 +43,7 @@ func (p *pass) publishChecks(ctx context.Context) (err error) {
 			continue
 		}
 		c.URL, c.Summary = cmp.Or(c.URL, r.URL), cmp.Or(c.Summary, report.RolloutHeading(r.Rollout))
-		if failed := p.client.SetCheck(ctx, r.Head, c); failed != nil {
+		if failed := p.setCheck(ctx, r.Head, c); failed != nil {
 			written[c.Name], err = "", cmp.Or(err, failed)
 		}
 	}
@@ -104,7 +104,7 @@ func (p *pass) resetInheritedChecks(ctx context.Context, pr forge.PullRequest) e
 	for _, name := range names {
 		c := forge.Check{Name: "assize/" + name, State: forge.Pending, Title: "No result yet for #" + strconv.Itoa(pr.Number),
 			Summary: "The earlier results of this commit do not count for this pull request."}
-		if err := p.client.SetCheck(ctx, pr.Head, c); err != nil {
+		if err := p.setCheck(ctx, pr.Head, c); err != nil {
 			return err
 		}
 	}
@@ -142,4 +142,14 @@ func (p *pass) wakeSiblings(ctx context.Context, own int, heads ...string) error
 		}
 	}
 	return nil
+}
+
+func (p *pass) setCheck(ctx context.Context, commit string, c forge.Check) error {
+	if p.Repository.PlanOnly {
+		var write bool
+		if c, write = flow.ReplaceInTrial(c); !write {
+			return nil
+		}
+	}
+	return p.client.SetCheck(ctx, commit, c)
 }

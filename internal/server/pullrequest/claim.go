@@ -52,7 +52,7 @@ func (p *pass) reconcileLinks(ctx context.Context) (err error) {
 	}
 
 	unpublished := f.PublishPushes(ctx, func(commit string, c forge.Check) error {
-		if err := p.client.SetCheck(ctx, commit, c); p.worthRetrying(err) {
+		if err := p.setCheck(ctx, commit, c); p.worthRetrying(err) {
 			return err
 		}
 		return nil

@@ -143,6 +143,8 @@ func TestSoftFailureNeedsAnOverride(t *testing.T) {
 	x := mustCall[v1.Run](w, v1.ShowRun{Run: p.latestRollout().Stacks[0].Run})
 	mustCall[v1.Run](w, v1.OverrideRun{Run: x.ID, Result: x.Policy.Results[0].Digest, Justification: "agreed with the owners", Expires: time.Now().Add(time.Hour)})
 	p.awaitComment("Ready")
+	p.pushChanges(files{"dns/notes.tf": "# The override passes to the same plan.\n"})
+	p.awaitComment("Ready", p.head[:8])
 	w.expectApplied()
 	p.postComment("ann", "assize apply")
 	p.awaitComment("Applied")

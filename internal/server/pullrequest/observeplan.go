@@ -120,7 +120,7 @@ func (p *pass) storeReview(ctx context.Context, m *rollout.Member, planned contr
 	}
 	items := planned.Items(verdicts)
 	m.Review.Changes = group.Diffs(r.Diffs).Add(items, m.SummaryOnly)
-	if m.SummaryOnly || !r.Appliable() || review.MasksCopies(items) {
+	if m.SummaryOnly || !r.Appliable() && r.Kind != v1.RolloutPullRequest || review.MasksCopies(items) {
 		return nil
 	}
 	room := comment.PullRequestMax

@@ -81,7 +81,7 @@ func (p *pass) publishPush(ctx context.Context) (err error) {
 	s := &p.Push
 	p.RedirectReplies(s.Requester)
 	if status, due := p.RenderPushStatus(); due {
-		if err = p.client.SetCheck(ctx, s.Tip, status); err == nil {
+		if err = p.setCheck(ctx, s.Tip, status); err == nil {
 			p.ObservePushStatus(status)
 		}
 	}

@@ -123,6 +123,7 @@ func (p *pass) startRun(ctx context.Context, m *rollout.Member, outputs preview.
 	}
 	n.SavePlan = r.Appliable() && n.Upstream == nil && !m.Linked
 	n.PlanOnly = !n.SavePlan
+	n.Rollout.RecordsDrift = n.SavePlan && p.Stacks[m.Key].Drifted
 	n.WithholdSecrets = p.WithholdsSecrets()
 	x, err := p.Control.CreateRun(ctx, postgres.Server(), m.Stack, n)
 	if err != nil {

@@ -1,7 +1,6 @@
 package tfc
 
 import (
-	"cmp"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -14,8 +13,8 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
-// The protocol's team access levels for a workspace or project. Each maps to a role, except the
-// last, which lists individual permissions
+// The protocol's team access levels for a workspace or project. Each implies its flags, except the
+// last, which lists them
 // (docs/operations/identity.md#terraform-cloud-team-access).
 const (
 	readLevel     = "read"
@@ -51,9 +50,9 @@ func levelOf(levels []level, a postgres.Access) string {
 }
 
 // grantAt returns the access that a level and flags give a team at a scope. allowed lists the
-// flags' permissions; the role is the highest one that they fully cover, if any.
+// permissions, which the role only names.
 func grantAt(levels []level, name string, flags any, allowed []identity.Permission, team string, at identity.Scope) (postgres.Access, error) {
-	a := postgres.Access{Level: name, Holding: postgres.Holding{Holder: team, Grant: identity.Grant{Scope: at}}}
+	a := postgres.Access{Level: name, Holding: postgres.Holding{Holder: team, Grant: identity.Grant{Scope: at, Exact: identity.SetOf(allowed...)}}}
 	if name == customLevel {
 		var err error
 		a.Role = identity.Within(allowed, at.Level())
@@ -66,20 +65,6 @@ func grantAt(levels []level, name string, flags any, allowed []identity.Permissi
 	}
 	a.Role = levels[i].role
 	return a, nil
-}
-
-// warnWithheld warns about permissions that custom access requests and its role lacks.
-func (r *request) warnWithheld(requested []identity.Permission, role identity.Role) {
-	var withheld []string
-	for _, p := range requested {
-		if !slices.Contains(role.Permissions(), p) {
-			withheld = append(withheld, string(p))
-		}
-	}
-	if len(withheld) > 0 {
-		slices.Sort(withheld)
-		r.addWarning(fmt.Sprintf("custom access is rounded down to a role (%s) and does not grant %s", cmp.Or(role, "none"), strings.Join(withheld, ", ")))
-	}
 }
 
 func levelNames(levels []level) string {
@@ -145,19 +130,29 @@ func workOf(level string) workFlags {
 		return workFlags{Runs: "plan", Variables: "read", StateVersions: "read", SentinelMocks: "none"}
 	case writeLevel:
 		return workFlags{Runs: "apply", Variables: "write", StateVersions: "write", SentinelMocks: "read"}
-	case maintainLevel:
+	case maintainLevel, adminLevel:
 		return workFlags{Runs: "apply", Variables: "write", StateVersions: "write", SentinelMocks: "read", RunTasks: true}
-	case adminLevel:
-		return workFlags{Runs: "apply", Variables: "write", StateVersions: "write", SentinelMocks: "read", RunTasks: true, PolicyOverrides: true}
 	}
 	return noWork()
 }
 
-// limitTo reports a reader's real access to state. Grants from before the state-reader
-// role asked for more, and must not get it from an update of another attribute.
-func (f *workFlags) limitTo(role identity.Role) {
-	if role == identity.Reader {
+// showHeld makes the flags say what a grant gives, where they do not come from its request.
+func (f *workFlags) showHeld(a postgres.Access) {
+	held := a.Permissions()
+	f.PolicyOverrides = f.PolicyOverrides || held.Has(identity.PolicyOverrideSoft)
+	// Grants from before the state-reader role must not get state from an update of another attribute.
+	if a.Role == identity.Reader && !held.Has(identity.StateRead) {
 		f.StateVersions = "read-outputs"
+	}
+
+	switch {
+	case a.Level != "":
+	case held.Has(identity.VariableWrite):
+		f.Variables = "write"
+	case held.Has(identity.VariableRead):
+		f.Variables = "read"
+	default:
+		f.Variables = "none"
 	}
 }
 
@@ -192,29 +187,49 @@ func firstError(errs ...error) error {
 	return nil
 }
 
-// permissions returns the permissions of custom workspace access. Locking also requires plan access and
-// writing state also requires apply access, so each takes two flags
-// (docs/operations/identity.md#terraform-cloud-team-access).
+// permissions returns the permissions of the flags (docs/reference/protocol.md#permissions).
 func (f workFlags) permissions(locking bool) []identity.Permission {
-	allowed := []identity.Permission{identity.StackRead, identity.RunRead, identity.PolicyRead}
-	for permission, has := range map[identity.Permission]bool{
-		identity.StateOutputs:       isAtLeast(stateWords, f.StateVersions, "read-outputs"),
-		identity.StateRead:          isAtLeast(stateWords, f.StateVersions, "read"),
-		identity.StateLock:          locking && isAtLeast(runsWords, f.Runs, "plan"),
-		identity.StateWrite:         isAtLeast(stateWords, f.StateVersions, "write") && isAtLeast(runsWords, f.Runs, "apply"),
-		identity.ConfigurationRead:  isAtLeast(runsWords, f.Runs, "plan"),
-		identity.ConfigurationWrite: isAtLeast(runsWords, f.Runs, "plan"),
-		identity.RunPlan:            isAtLeast(runsWords, f.Runs, "plan"),
-		identity.RunApply:           isAtLeast(runsWords, f.Runs, "apply"),
-		identity.VariableRead:       isAtLeast(variablesWords, f.Variables, "read"),
-		identity.VariableWrite:      isAtLeast(variablesWords, f.Variables, "write"),
-		identity.PolicyOverrideSoft: f.PolicyOverrides,
-	} {
-		if has {
-			allowed = append(allowed, permission)
-		}
+	return slices.Concat(
+		permitIf(true, identity.StackRead, identity.RunRead, identity.PolicyRead),
+		permitIf(isAtLeast(runsWords, f.Runs, "plan"), identity.RunPlan, identity.ConfigurationRead, identity.ConfigurationWrite),
+		permitIf(isAtLeast(runsWords, f.Runs, "apply"), identity.RunApply),
+		permitIf(isAtLeast(variablesWords, f.Variables, "read"), identity.VariableRead),
+		permitIf(isAtLeast(variablesWords, f.Variables, "write"), identity.VariableWrite),
+		permitIf(isAtLeast(stateWords, f.StateVersions, "read-outputs"), identity.StateOutputs),
+		permitIf(isAtLeast(stateWords, f.StateVersions, "read"), identity.StateRead),
+		permitIf(isAtLeast(stateWords, f.StateVersions, "write"), identity.StateWrite, identity.StateEdit),
+		permitIf(locking, identity.StateLock),
+		permitIf(f.PolicyOverrides, identity.PolicyOverrideSoft),
+	)
+}
+
+// adminPermissions returns what a level allows on workspaces beyond any flag.
+func adminPermissions(level string) []identity.Permission {
+	return permitIf(level == maintainLevel || level == adminLevel, identity.StackAdmin, identity.StackDelete, identity.StateRecover, identity.StateForceUnlock)
+}
+
+func permitIf(condition bool, permissions ...identity.Permission) []identity.Permission {
+	if !condition {
+		return nil
 	}
-	return allowed
+	return permissions
+}
+
+// Withheld returns the permissions that an access reports and does not give.
+func Withheld(a postgres.Access) (identity.Set, error) {
+	var reported []identity.Permission
+	var err error
+	switch a.Scope.Level() {
+	case identity.Stack:
+		reported, err = stackAccess().permissionsOf(a.Level, a.Flags)
+	case identity.Project:
+		reported, err = projectAccess().permissionsOf(a.Level, a.Flags)
+	default:
+		var flags teamFlags
+		flags, err = teamFlagsOf(a)
+		reported = flags.permissions()
+	}
+	return identity.SetOf(reported...).Without(a.Permissions()), err
 }
 
 // isAtLeast reports whether value is least or a word after it.

@@ -1,6 +1,7 @@
 package tfc
 
 import (
+	"encoding/json"
 	"slices"
 
 	"github.com/assize-iac/assize/internal/identity"
@@ -52,6 +53,12 @@ func (k accessKind[D, W, F]) document(a postgres.Access) (*D, error) {
 	return k.show(a, levelOf(k.levels, a), flags), err
 }
 
+// permissionsOf returns the permissions of a level, or of custom access with these stored flags.
+func (k accessKind[D, W, F]) permissionsOf(level string, stored json.RawMessage) ([]identity.Permission, error) {
+	flags, err := k.flags(postgres.Access{Level: level, Flags: stored})
+	return append(k.allow(flags), adminPermissions(level)...), err
+}
+
 // applyTo merges a requested access into the existing one. Omitted flags keep their values.
 func (k accessKind[D, W, F]) applyTo(r *request, had postgres.Access, requested accessRequest) (postgres.Access, error) {
 	level := levelOf(k.levels, had)
@@ -66,10 +73,14 @@ func (k accessKind[D, W, F]) applyTo(r *request, had postgres.Access, requested 
 	if requested.level == nil && level != customLevel {
 		return had, nil
 	}
-	wanted, err := grantAt(k.levels, level, flags, k.allow(flags), had.Holder, had.Scope)
-	if level == customLevel {
-		r.warnWithheld(k.allow(flags), wanted.Role)
+	allowed := k.allow(flags)
+	if level != customLevel {
+		if allowed, err = k.permissionsOf(level, nil); err != nil {
+			return had, err
+		}
 	}
+
+	wanted, err := grantAt(k.levels, level, flags, allowed, had.Holder, had.Scope)
 	if had.Role == identity.Reader && wanted.Role == identity.StateReader {
 		r.addWarning("the team can now download state, including secrets")
 	}

@@ -93,12 +93,12 @@ func newOrganisationPermissions(grants []identity.Grant, o postgres.Organisation
 		return identity.Allowed(grants, p, identity.Scope{Organisation: o.ID})
 	}
 	return organisationPermissions{
-		CreateTeam: may(identity.TeamAdmin), CreateWorkspace: may(identity.StackAdmin), CreateProject: may(identity.ProjectAdmin),
+		CreateTeam: may(identity.TeamAdmin), CreateWorkspace: may(identity.StackCreateDefault), CreateProject: may(identity.ProjectAdmin),
 		Destroy: may(identity.OrganisationAdmin), ManageAuditing: may(identity.AuditRead),
 		ManageNoCodeModules: may(identity.OrganisationAdmin), DeployNoCodeModules: may(identity.OrganisationAdmin),
 		ManageRunTasks: may(identity.PolicyAdmin), Traverse: may(identity.OrganisationRead), Update: may(identity.OrganisationAdmin),
-		UpdateAPIToken: may(identity.TokenAdmin), UpdateOAuth: may(identity.OrganisationAdmin), UpdateSentinel: may(identity.PolicyAdmin),
-		CreateMigration: may(identity.StackAdmin), EnableStacks: may(identity.OrganisationAdmin),
+		UpdateAPIToken: may(identity.TokenAdmin), UpdateOAuth: may(identity.ForgeAdmin), UpdateSentinel: may(identity.PolicyAdmin),
+		CreateMigration: may(identity.StackCreateDefault), EnableStacks: may(identity.OrganisationAdmin),
 	}
 }
 

@@ -35,7 +35,7 @@ type teamDoc struct {
 	Memberships []*membershipDoc `jsonapi:"relation,organization-memberships"`
 }
 
-// teamSettings are the team attributes that clients can set. Only sso-team-id has an effect.
+// teamSettings are the team attributes that clients can set.
 type teamSettings struct {
 	Visibility   string  `json:"visibility"`
 	SSOTeam      *string `json:"sso-team-id"`
@@ -68,32 +68,31 @@ type teamFlags struct {
 	ManageAgentPools        bool `json:"manage-agent-pools"`
 }
 
-// permissions returns the permissions that the flags grant. Administering the organisation requires a
-// role and cannot be granted by a flag (docs/operations/identity.md#terraform-cloud-team-access).
+// permissions returns the permissions of the flags, including those that they imply. No flag makes
+// an owner (docs/reference/protocol.md#permissions).
 func (f teamFlags) permissions() []identity.Permission {
-	var allowed []identity.Permission
-	if f.ReadWorkspaces || f.ManageWorkspaces {
-		allowed = append(allowed, identity.OrganisationRead, identity.StackRead, identity.StateOutputs, identity.PolicyRead,
-			identity.RunRead, identity.ModuleRead)
-	}
-	if f.ReadProjects || f.ManageProjects {
-		allowed = append(allowed, identity.ProjectRead)
-	}
-	if f.ManageWorkspaces {
-		allowed = append(allowed, identity.StackAdmin, identity.StateRead, identity.StateLock, identity.StateWrite, identity.StateRecover,
-			identity.StateForceUnlock, identity.ConfigurationRead, identity.ConfigurationWrite, identity.VariableRead, identity.VariableWrite,
-			identity.RunPlan, identity.RunApply)
-	}
-	if f.ManageProjects {
-		allowed = append(allowed, identity.ProjectAdmin)
-	}
-	if f.ManagePolicyOverrides {
-		allowed = append(allowed, identity.PolicyOverrideSoft)
-	}
-	if f.ManagePolicies {
-		allowed = append(allowed, identity.PolicyAdmin)
-	}
-	return allowed
+	workspaces := f.ManageWorkspaces || f.ManageProjects
+	teams := f.ManageTeams || f.ManageAccess
+	allowed := slices.Concat(
+		permitIf(f.ReadWorkspaces || f.ManageAgentPools, workOf(readLevel).permissions(false)...),
+		permitIf(workspaces, workOf(adminLevel).permissions(true)...),
+		permitIf(workspaces, adminPermissions(adminLevel)...),
+		permitIf(workspaces, identity.StackCreateDefault, identity.VariableSetRead, identity.VariableSetWrite, identity.SSHKeyRead),
+		permitIf(f.ReadProjects || f.ManageProjects || f.ManageAgentPools, identity.ProjectRead),
+		permitIf(f.ManageProjects, identity.ProjectAdmin, identity.ProjectReadGrants, identity.ProjectUpdate, identity.ProjectDelete,
+			identity.StackCreate, identity.StackMove),
+		permitIf(f.ManagePolicies || f.ManagePolicyOverrides, noWork().permissions(false)...),
+		permitIf(f.ManagePolicies, identity.PolicyAdmin),
+		permitIf(f.ManagePolicyOverrides, identity.PolicyOverrideSoft),
+		permitIf(f.ManageVCSSettings, identity.ForgeAdmin, identity.SSHKeyRead, identity.SSHKeyAdmin),
+		permitIf(f.ManageModules, identity.ModuleAdmin),
+		permitIf(f.ManageAgentPools, identity.AgentPoolAdmin),
+		permitIf(f.ManageMembership || teams, identity.MemberAdmin),
+		permitIf(teams, identity.TeamAdmin),
+		permitIf(f.ManageAccess, identity.OrganisationGrant),
+		permitIf(f.AccessSecretTeams, identity.TeamSecret),
+	)
+	return append(allowed, permitIf(len(allowed) > 0, identity.OrganisationRead, identity.ModuleRead)...)
 }
 
 // teamFlagsOf returns a team's flags, deriving them from its role if that was granted another way.
@@ -131,8 +130,8 @@ func newTeamPermissions(grants []identity.Grant, t postgres.Team) teamPermission
 		return identity.Allowed(grants, p, identity.Scope{Organisation: t.Organisation})
 	}
 	admin := may(identity.TeamAdmin)
-	return teamPermissions{Destroy: admin, UpdateMembership: admin, UpdateToken: may(identity.TokenAdmin), UpdateVisibility: admin,
-		UpdateName: admin, UpdateSSO: admin, UpdateOrganisation: may(identity.OrganisationAdmin), UpdateMemberTokens: admin}
+	return teamPermissions{Destroy: admin, UpdateMembership: may(identity.MemberAdmin), UpdateToken: may(identity.TeamAdmin), UpdateVisibility: admin,
+		UpdateName: admin, UpdateSSO: admin, UpdateOrganisation: may(identity.OrganisationGrant), UpdateMemberTokens: admin}
 }
 
 // newTeamDoc builds a team's document for a caller with these grants.
@@ -246,13 +245,19 @@ func (r *request) applyTeam(u *postgres.Update, t postgres.Team, c teamChange) (
 	if err := u.ChangeTeam(r.Context(), r.who, t.ID, t.Name, t.Settings); err != nil {
 		return nil, err
 	}
-	if wanted.Access != was {
+	var sent struct {
+		Access *teamFlags `json:"organization-access"`
+	}
+	if err := c.settings.applyTo(&sent); err != nil {
+		return nil, err
+	}
+	// Repeating the flags renews them, but must not replace a role that they only describe.
+	if wanted.Access != was || sent.Access != nil && t.Access.Level != "" && t.Access.Exact == 0 {
 		at := identity.Scope{Organisation: t.Organisation}
 		a, err := grantAt(nil, customLevel, wanted.Access, wanted.Access.permissions(), t.ID, at)
 		if err != nil {
 			return nil, err
 		}
-		r.warnWithheld(wanted.Access.permissions(), a.Role)
 		if _, err := u.PutAccess(r.Context(), r.who, a); err != nil {
 			return nil, err
 		}

@@ -18,7 +18,7 @@ func teamAccesses() []route {
 	}
 }
 
-// stackLevels maps workspace access levels to roles.
+// stackLevels gives the role that names each workspace access level.
 var stackLevels = []level{{readLevel, identity.StateReader}, {planLevel, identity.Planner}, {writeLevel, identity.Applier}, {adminLevel, identity.Maintainer}}
 
 // A teamAccessDoc is a team's access to one workspace.
@@ -49,7 +49,7 @@ func stackFlagsOf(a postgres.Access) (stackFlags, error) {
 			return f, err
 		}
 	}
-	f.limitTo(a.Role)
+	f.showHeld(a)
 	return f, nil
 }
 

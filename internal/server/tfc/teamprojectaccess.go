@@ -2,6 +2,7 @@ package tfc
 
 import (
 	"encoding/json"
+	"slices"
 
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/server/postgres"
@@ -18,8 +19,7 @@ func teamProjectAccesses() []route {
 	}
 }
 
-// projectLevels maps project access levels to roles. No role lies between write and admin, so
-// maintain maps to the lower one.
+// projectLevels gives the role that names each project access level.
 var projectLevels = []level{{readLevel, identity.StateReader}, {writeLevel, identity.Applier}, {maintainLevel, identity.Applier}, {adminLevel, identity.Maintainer}}
 
 // A teamProjectAccessDoc is a team's access to a project and all its workspaces.
@@ -69,22 +69,22 @@ func (f customProject) validate() error {
 		oneOf("teams", f.Project.Teams, teamsWords), oneOf("variable-sets", f.Project.VariableSets, variablesWords))
 }
 
-// permissions returns the permissions of custom project access
-// (docs/operations/identity.md#terraform-cloud-team-access).
+// permissions returns the permissions of the flags (docs/reference/protocol.md#permissions).
 func (f customProject) permissions() []identity.Permission {
-	w := f.Workspace
-	allowed := append(w.permissions(w.Locking), identity.ProjectRead)
-	if isAtLeast(stateWords, w.StateVersions, "write") {
-		allowed = append(allowed, identity.StateRecover)
-	}
-	manages := isAtLeast(teamsWords, f.Project.Teams, "manage")
-	if w.Create && w.Move && w.Delete && w.Locking && manages {
-		allowed = append(allowed, identity.StackAdmin, identity.StateForceUnlock)
-	}
-	if manages && isAtLeast(settingsWords, f.Project.Settings, "delete") {
-		allowed = append(allowed, identity.ProjectAdmin)
-	}
-	return allowed
+	p, w := f.Project, f.Workspace
+	return slices.Concat(
+		w.permissions(w.Locking),
+		permitIf(true, identity.ProjectRead),
+		permitIf(w.Create, identity.StackCreate),
+		permitIf(w.Move, identity.StackMove),
+		permitIf(w.Delete, identity.StackDelete),
+		permitIf(isAtLeast(settingsWords, p.Settings, "update"), identity.ProjectUpdate),
+		permitIf(isAtLeast(settingsWords, p.Settings, "delete"), identity.ProjectDelete),
+		permitIf(isAtLeast(teamsWords, p.Teams, "read"), identity.ProjectReadGrants),
+		permitIf(isAtLeast(teamsWords, p.Teams, "manage"), identity.ProjectAdmin),
+		permitIf(isAtLeast(variablesWords, p.VariableSets, "read"), identity.VariableSetRead),
+		permitIf(isAtLeast(variablesWords, p.VariableSets, "write"), identity.VariableSetWrite),
+	)
 }
 
 // customProjectOf returns the flags of a team's access. A predefined level implies them.
@@ -92,13 +92,10 @@ func customProjectOf(a postgres.Access) (customProject, error) {
 	level := levelOf(projectLevels, a)
 	f := customProject{Project: projectFlags{Settings: "read", Teams: "none", VariableSets: "none"}, Workspace: projectStackFlags{workFlags: workOf(level)}}
 	switch level {
-	case readLevel:
-		f.Project.VariableSets = "read"
 	case writeLevel:
-		f.Project.VariableSets, f.Workspace.Locking = "read", true
+		f.Workspace.Locking = true
 	case maintainLevel, adminLevel:
-		f.Project.VariableSets = "write"
-		f.Workspace.Create, f.Workspace.Locking, f.Workspace.Move, f.Workspace.Delete = true, true, true, true
+		f.Workspace.Create, f.Workspace.Locking, f.Workspace.Delete = true, true, true
 	case customLevel:
 		if len(a.Flags) > 0 {
 			if err := json.Unmarshal(a.Flags, &f); err != nil {
@@ -107,9 +104,9 @@ func customProjectOf(a postgres.Access) (customProject, error) {
 		}
 	}
 	if level == adminLevel {
-		f.Project.Settings, f.Project.Teams = "delete", "manage"
+		f.Project, f.Workspace.Move = projectFlags{Settings: "delete", Teams: "manage", VariableSets: "write"}, true
 	}
-	f.Workspace.limitTo(a.Role)
+	f.Workspace.showHeld(a)
 	return f, nil
 }
 

@@ -4,8 +4,10 @@
 package tfc
 
 import (
+	"errors"
 	"net/http"
 	"strings"
+	"time"
 
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/server/control"
@@ -72,14 +74,35 @@ func (h handler) sendRaw(w http.ResponseWriter, r *request, stream func(http.Res
 // handleRequest authenticates first, so that no error reveals to an unauthenticated client what exists.
 func (h handler) handleRequest(r *request) (apiResponse, error) {
 	if !h.route.open {
-		who, err := h.control.Authenticate(r.Context(), bearerToken(r.Request))
+		who, err := awaitDatabase(r, func() (identity.Principal, error) { return h.control.Authenticate(r.Context(), bearerToken(r.Request)) })
 		if err != nil {
 			return apiResponse{}, err
 		}
 		r.who = who
 	}
+
 	r.resolvePathIDs()
-	return h.route.do(r)
+	if r.Method != http.MethodGet {
+		return h.route.do(r)
+	}
+	return awaitDatabase(r, func() (apiResponse, error) { return h.route.do(r) })
+}
+
+// outageWait covers a database's failover, within the minute that proxies usually allow.
+const outageWait = 50 * time.Second
+
+// awaitDatabase repeats a read during an outage, because the tools stop following a run at the first error.
+func awaitDatabase[T any](r *request, read func() (T, error)) (T, error) {
+	result, err := read()
+	for end := time.Now().Add(outageWait); errors.Is(err, postgres.ErrUnreachable) && time.Now().Before(end); {
+		select {
+		case <-r.Context().Done():
+			return result, err
+		case <-time.After(time.Second):
+			result, err = read()
+		}
+	}
+	return result, err
 }
 
 // bearerToken returns the token of a request, "" without one.

@@ -96,9 +96,9 @@ func newWorkspacePermissions(grants []identity.Grant, o postgres.Organisation, s
 	may := func(p identity.Permission) bool {
 		return identity.Allowed(grants, p, identity.Scope{Organisation: s.Organisation, Project: s.Project, Stack: s.ID})
 	}
-	admin := may(identity.StackAdmin)
+	admin, deletes := may(identity.StackAdmin), may(identity.StackDelete)
 	return workspacePermissions{
-		CanDestroy: admin, CanForceDelete: new(admin && o.MayForceDelete(grants)), CanUpdate: admin, CanForceUnlock: may(identity.StateForceUnlock),
+		CanDestroy: deletes, CanForceDelete: new(deletes && o.MayForceDelete(grants)), CanUpdate: admin, CanForceUnlock: may(identity.StateForceUnlock),
 		CanLock: may(identity.StateLock), CanUnlock: may(identity.StateLock), CanManageRunTasks: admin,
 		CanQueueRun: may(identity.RunPlan), CanQueueApply: may(identity.RunApply), CanQueueDestroy: may(identity.RunApply),
 		CanReadSettings: may(identity.StackRead), CanReadStateVersions: may(identity.StateRead), CanReadStateOutputs: may(identity.StateOutputs),

@@ -12,7 +12,6 @@ const (
 	noSentinel     = "Sentinel is not supported"
 	sentinelBlocks = "Sentinel is never evaluated, so a mandatory policy blocks remote runs"
 	noRunTasks     = "run tasks are not supported"
-	oldGrant       = "this grant predates the state-reader role; set the access again to allow terraform_remote_state"
 )
 
 var table = slices.Concat(
@@ -31,12 +30,9 @@ var table = slices.Concat(
 	settingsFor("workspaces", "migrate with assize state import", "migration-environment"),
 	settingsFor("runs", "set the TF_LOG environment variable on the stack", "debugging-mode"),
 
-	settingsFor("teams", "organisation readers see every team", "visibility=secret", "organization-access.access-secret-teams"),
-	settingsFor("teams", "this requires the owner role", "allow-member-token-management",
-		"organization-access.manage-policies", "organization-access.delegate-policy-overrides", "organization-access.manage-modules",
-		"organization-access.manage-membership", "organization-access.manage-teams", "organization-access.manage-organization-access"),
-	settingsFor("teams", noVCS, "organization-access.manage-vcs-settings"),
-	settingsFor("teams", "only owners manage agent pools", "organization-access.manage-agent-pools"),
+	settingsFor("teams", "organisation readers see every team, though a secret one is protected from changes", "visibility=secret"),
+	settingsFor("teams", "a team's tokens require manage-teams", "allow-member-token-management"),
+	settingsFor("teams", "policy-overrides on a workspace or project suffices", "organization-access.delegate-policy-overrides"),
 	settingsFor("teams", noRunTasks, "organization-access.manage-run-tasks"),
 	settingsFor("teams", "there is no provider registry", "organization-access.manage-providers"),
 
@@ -44,8 +40,6 @@ var table = slices.Concat(
 	settingsFor("team-workspaces", noRunTasks, "run-tasks"),
 	settingsFor("team-projects", noSentinel, "workspace-access.sentinel-mocks=read"),
 	settingsFor("team-projects", noRunTasks, "workspace-access.run-tasks"),
-	settingsFor("team-projects", "the team's role decides access to variable sets", "project-access.variable-sets=read|write"),
-	settingsFor("reader grants", oldGrant, "state-versions=read|write"),
 
 	settingsFor("notification-configurations", "these events never occur",
 		"triggers=assessment:check_failure|workspace:auto_destroy_reminder|workspace:auto_destroy_run_results|change_request:created"),

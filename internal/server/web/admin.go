@@ -17,8 +17,8 @@ func (s *server) adminRoutes() []route {
 func (v view) AdminTabs() []tab {
 	all := []tab{{"Members", "/members", identity.OrganisationRead}, {"Teams", "/teams", identity.OrganisationRead}, {"Roles", "/roles", identity.OrganisationRead},
 		{"Tokens", "/tokens", ""}, {"Agent pools", "/agent-pools", identity.OrganisationRead},
-		{"Cloud credentials", "/credentials", identity.OrganisationRead}, {"SSH keys", "/ssh-keys", identity.VariableRead},
-		{"Forges", "/forges", identity.OrganisationAdmin}, {"Audit log", "/audit", identity.AuditRead}}
+		{"Cloud credentials", "/credentials", identity.OrganisationRead}, {"SSH keys", "/ssh-keys", identity.SSHKeyRead},
+		{"Forges", "/forges", identity.ForgeAdmin}, {"Audit log", "/audit", identity.AuditRead}}
 	return slices.DeleteFunc(all, func(t tab) bool { return t.Needs != "" && !v.r.can(t.Needs, v.r.orgScope()) })
 }
 

@@ -63,7 +63,7 @@ func (s *server) showAgentPool(r *request, p postgres.AgentPool) error {
 	d.Agents, errs[0] = control.Read(r.ctx, s.control, r.who, (*postgres.View).Agents, p.ID)
 	d.Projects, errs[1] = s.projectChoices(r, identity.ProjectRead)
 	d.Form, errs[2] = s.openForm(r, agentPoolEditor(r, p.ID).withNames(d.Projects))
-	if r.can(identity.TokenAdmin, r.orgScope()) {
+	if r.can(identity.AgentPoolAdmin, r.orgScope()) {
 		d.Tokens, errs[3] = control.Read(r.ctx, s.control, r.who, (*postgres.View).AgentTokens, p.ID)
 	}
 	if err := cmp.Or(errs[:]...); err != nil {

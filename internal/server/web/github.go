@@ -54,10 +54,10 @@ type setupData struct {
 
 func (r *request) renderSetup(data setupData) error {
 	data.Organisations = slices.DeleteFunc(slices.Clone(r.session.Organisations), func(o postgres.Organisation) bool {
-		return !r.can(identity.OrganisationAdmin, identity.Scope{Organisation: o.ID})
+		return !r.can(identity.ForgeAdmin, identity.Scope{Organisation: o.ID})
 	})
 	if len(data.Organisations) == 0 {
-		return problem.New(api.Forbidden, "creating a GitHub App requires %s", identity.OrganisationAdmin).WithHint("ask an organisation owner")
+		return problem.New(api.Forbidden, "creating a GitHub App requires %s", identity.ForgeAdmin).WithHint("ask an organisation owner")
 	}
 	return r.renderPage("setup", page{Title: "Connect GitHub", Data: data})
 }

@@ -1,11 +1,16 @@
 package web
 
 import (
+	"cmp"
+	"html/template"
 	"slices"
 	"strings"
 
+	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/server/moduledoc"
 	"github.com/assize-iac/assize/internal/vcs"
 )
 
@@ -14,6 +19,7 @@ func (s *server) moduleRoutes() []route {
 	return []route{
 		getRoute(orgRoute+"/modules", s.listModules),
 		getRoute(registry, s.listRegistry),
+		getRoute(registry+"/{module}/{provider}", s.showModule),
 		withArchive(postRoute(registry, s.publishModule, s.listRegistry)),
 		postRoute(registry+"/{module}/{provider}/delete", s.deleteModule, s.listRegistry),
 	}
@@ -72,6 +78,32 @@ func (s *server) listRegistry(r *request) error {
 		Host   string
 		Usable bool // as a registry
 	}{searchRows(r, all, moduleName), host, strings.Contains(host, ".")}))
+}
+
+func (s *server) showModule(r *request) error {
+	all, err := s.registryModules(r)
+	if err != nil {
+		return err
+	}
+	i := slices.IndexFunc(all, func(m registryModule) bool { return moduleName(m) == r.PathValue("module")+"/"+r.PathValue("provider") })
+	if i < 0 {
+		return problem.New(api.NotFound, "module not found").WithAction(problem.ListModules.Action())
+	}
+
+	m := all[i]
+	version := cmp.Or(r.queryValue("version"), m.Latest)
+	doc, err := s.control.DescribeModuleVersion(r.ctx, r.who, m.ID, version)
+	if err != nil {
+		return err
+	}
+
+	_, host, _ := strings.Cut(s.URL, "://")
+	return r.renderPage("registrymodule", r.subpage("Modules", moduleName(m), struct {
+		registryModule
+		Host, Version string
+		Doc           moduledoc.Module
+		Readme        template.HTML
+	}{m, host, version, doc, template.HTML(doc.Readme)}))
 }
 
 func (s *server) publishModule(r *request) error {

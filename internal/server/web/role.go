@@ -51,7 +51,7 @@ func (s *server) listRoles(r *request) error {
 		MayGrant    bool
 	}{listing: searchRows(r, rows, text), Permissions: identity.Permissions()}
 	d.MayGrant = slices.ContainsFunc(r.session.Grants, func(g identity.Grant) bool {
-		return g.Scope.Organisation == r.org.ID && r.can(identity.StackAdmin, g.Scope)
+		return g.Scope.Organisation == r.org.ID && (r.can(identity.StackAdmin, g.Scope) || r.can(identity.ToGrant(g.Scope.Level()), g.Scope))
 	})
 	if d.Teams, err = s.readTeams(r); err != nil {
 		return err

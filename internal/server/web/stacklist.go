@@ -48,7 +48,7 @@ func (s *server) listStacks(r *request) error {
 		return err
 	}
 	for _, p := range d.Controls.Projects {
-		if r.can(identity.StackAdmin, identity.Scope{Organisation: r.org.ID, Project: p.ID}) {
+		if r.can(identity.StackCreate, identity.Scope{Organisation: r.org.ID, Project: p.ID}) {
 			d.Managed = append(d.Managed, p)
 		}
 	}

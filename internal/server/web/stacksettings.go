@@ -94,7 +94,7 @@ func (s *server) listSettingsChoices(r *request, k stackPage) (d stackSettingsPa
 	err := s.control.View(r.ctx, func(v *postgres.View) error {
 		projects, errProjects := v.Projects(r.ctx, r.who, r.org.ID)
 		for _, p := range projects {
-			if p.ID != k.Project && r.can(identity.StackAdmin, r.projectScope(p.ID)) {
+			if p.ID != k.Project && r.can(identity.StackMove, r.projectScope(p.ID)) {
 				d.Projects = append(d.Projects, choice{p.ID, p.Name})
 			}
 		}
@@ -116,7 +116,7 @@ func (s *server) listSettingsChoices(r *request, k stackPage) (d stackSettingsPa
 		for _, t := range teams {
 			d.Teams = append(d.Teams, choice{t.ID, t.Name})
 		}
-		if err := cmp.Or(errPools, errCurrent, errTeams); err != nil || !r.can(identity.VariableRead, r.orgScope()) {
+		if err := cmp.Or(errPools, errCurrent, errTeams); err != nil || !r.can(identity.SSHKeyRead, r.orgScope()) {
 			return err
 		}
 		keys, err := v.SSHKeys(r.ctx, r.who, r.org.ID)
@@ -184,7 +184,7 @@ func (s *server) unlockStack(r *request, k stackPage) error {
 }
 
 func (s *server) deleteStack(r *request, k stackPage) error {
-	if k.Can(identity.StackAdmin) && r.formField("name") != k.Name {
+	if k.Can(identity.StackDelete) && r.formField("name") != k.Name {
 		return problem.New(api.Invalid, "the name does not match").WithHint("type %s to delete this stack", k.Name)
 	}
 	return r.finishForm(s.control.DeleteStack(r.ctx, r.who, k.ID, r.isChecked("force")), "/stacks", "Stack deleted.")

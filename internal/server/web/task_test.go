@@ -165,6 +165,8 @@ func TestRegistryPages(t *testing.T) {
 	f.owner.uploadArchive(registry, "name", "vpc", "provider", "aws", "number", "1.1.0").expectHas(409, "already exists", `value="1.1.0"`)
 	f.owner.uploadArchive(registry, "name", strings.Repeat("x", formMax)).expectHas(422, "exceed 1 MiB")
 	f.owner.get(acme+"/modules").expectHas(200, "vpc/aws", "1.1.0")
+	f.owner.get(registry+"/vpc/aws?version=1.0.0").expectHas(200, "<option selected>1.0.0", "0 inputs")
+	f.owner.get(registry + "/vpc/aws?version=2.0.0").expectHas(404)
 	f.owner.submitForm(registry+"/vpc/aws/delete", "number", "1.1.0").expectHas(200, "example.com/acme/vpc/aws", "1 version").expectAbsent("1.1.0")
 	for _, number := range []string{"1.9.0", "1.10.0", "2.0.0-rc.1", "v1.2.0"} {
 		f.owner.uploadArchiveOf("./main.tf", registry, "name", "vpc", "provider", "aws", "number", number).expectHas(303)

@@ -70,7 +70,7 @@ func (s *server) showTeam(r *request) error {
 
 // describeApprovedStacks lists the stacks whose approval rule names a team, for a user who may delete the team.
 func (s *server) describeApprovedStacks(r *request, team string) (string, error) {
-	if !r.can(identity.TeamAdmin, r.orgScope()) {
+	if !r.can(identity.MemberAdmin, r.orgScope()) {
 		return "", nil
 	}
 	var list []string

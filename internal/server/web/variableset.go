@@ -49,7 +49,7 @@ func (s *server) listVariableSets(r *request) error {
 		Readable bool
 		Owners   []choice // in which the user can create one
 	}
-	readable, err := s.projectChoices(r, identity.VariableRead)
+	readable, err := s.projectChoices(r, identity.VariableSetRead)
 	if err != nil {
 		return err
 	}
@@ -60,11 +60,11 @@ func (s *server) listVariableSets(r *request) error {
 		}
 		d.listing = searchRows(r, all, func(set postgres.VariableSet) string { return set.Name + " " + set.Description })
 	}
-	if r.can(identity.VariableWrite, r.orgScope()) {
+	if r.can(identity.VariableSetWrite, r.orgScope()) {
 		d.Owners = []choice{{"", "The organisation"}}
 	}
 	for _, p := range readable {
-		if r.can(identity.VariableWrite, r.projectScope(p.Value)) {
+		if r.can(identity.VariableSetWrite, r.projectScope(p.Value)) {
 			d.Owners = append(d.Owners, choice{p.Value, "Project: " + p.Label})
 		}
 	}
@@ -98,7 +98,7 @@ func (s *server) showVariableSet(r *request, set postgres.VariableSet) (err erro
 		Form      editForm
 		Projects  []choice
 	}{Set: set}
-	if d.Variables, err = s.openVariables(r, r.ownerOfSet(set), r.can(identity.VariableWrite, r.projectScope(set.Project))); err != nil {
+	if d.Variables, err = s.openVariables(r, r.ownerOfSet(set), r.can(identity.VariableSetWrite, r.projectScope(set.Project))); err != nil {
 		return err
 	}
 	d.Variables.sortRows()

@@ -37,6 +37,9 @@ func generateSetup(r *rand.Rand) setup {
 	s := setup{Reads: map[string]string{}, After: map[string]string{}, Policy: r.IntN(3), OnMerge: oneIn(2), EnvBranch: oneIn(3), WithholdSecrets: oneIn(6),
 		Linked: oneIn(5), Replan: oneIn(8), WaitForChecks: oneIn(2),
 		Rules: rules{Approvals: r.IntN(2), DNSApprovals: r.IntN(2), Owners: oneIn(5), FourEyes: oneIn(4), Checks: oneIn(5), Teams: oneIn(6)}}
+	if oneIn(12) {
+		s.Trial = 1 + r.IntN(12)
+	}
 	s.AutoMerge = !s.OnMerge && oneIn(3)
 	for slot := app; slot < ext; slot++ {
 		if oneIn(2) {

@@ -33,6 +33,7 @@ var injectedFaults = []struct{ name, file, old, new string }{
 	{"the base branch is ignored", "remotereview.go", "pr.Base != base", "pr.Base != base && !FAULT"},
 	{"a branch that is behind is applied", "remotegate.go", "return m.Behind", "return m.Behind && !FAULT"},
 	{"a comment applies before the merge", "flow/gate.go", "r.Rules.OnMerge && !pr.Merged", "r.Rules.OnMerge && !pr.Merged && !FAULT"},
+	{"a trial takes every command", "flow/trial.go", "if !st.Repository.PlanOnly ||", "if FAULT || !st.Repository.PlanOnly ||"},
 	{"secrets are not withheld", "flow/secrets.go", "return st.Repository.WithholdsSecrets", "return !FAULT && st.Repository.WithholdsSecrets"},
 	{"a plan beyond its preview is applied", "flow/comparison.go", "reason, changes; reason != \"\"", "reason, changes; reason != \"\" && !FAULT"},
 	{"approvals survive a different plan", "flow/approvals.go", "st.Diverged = true", "st.Diverged = !FAULT"},

@@ -226,6 +226,11 @@ func (w *world) breakDeadlock() bool {
 func (w *world) finish() {
 	w.logf("the faults stop")
 	w.fault, w.nextApply = "", ""
+	if w.endTrial(); w.onTrial {
+		w.awaitPolls()
+		return
+	}
+
 	for range roundsMax {
 		w.passTime(7 * time.Second) // within the limit of commands a minute
 		if w.disturbed {

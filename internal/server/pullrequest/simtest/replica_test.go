@@ -136,7 +136,7 @@ type store struct {
 
 func (s store) ConnectedRepository(ctx context.Context, id string) (forge.Repository, error) {
 	r, err := s.db.ConnectedRepository(ctx, id)
-	r.WithholdsSecrets = s.WithholdSecrets
+	r.WithholdsSecrets, r.PlanOnly = s.WithholdSecrets, s.onTrial
 	return r, err
 }
 

@@ -40,6 +40,9 @@ func (w *world) undoesNewerCommit(a apply) bool {
 
 // checkApply runs before the apply changes the cloud.
 func (w *world) checkApply(a apply) {
+	if w.onTrial {
+		w.violate("trial: apply", "%s is applied", slotNames[a.slot])
+	}
 	if a.slot == ext {
 		w.checkLinkedApply(a)
 		return
@@ -143,6 +146,10 @@ func (w *world) checkPromotion(a apply) {
 
 // checkTruth runs whenever the server has caught up with the forge.
 func (w *world) checkTruth() {
+	if w.onTrial {
+		w.checkTrial()
+		return
+	}
 	for _, p := range w.pulls {
 		if s := p.state(); s.open && w.checkState(s.head, "assize/apply") == forge.Success {
 			w.checkPassedPull(p)

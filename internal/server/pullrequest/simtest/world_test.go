@@ -30,6 +30,7 @@ type setup struct {
 	Reads  map[string]string `json:",omitempty"` // the upstream of each reader
 	After  map[string]string `json:",omitempty"` // the stack that each one follows
 	Rules  rules             `json:",omitzero"`
+	Trial  int               `json:",omitzero"` // the number of actions before applies are turned on
 	Policy int               `json:",omitzero"`
 
 	OnMerge, AutoMerge, EnvBranch, WithholdSecrets, Linked, Replan, WaitForChecks bool `json:",omitzero"`
@@ -76,6 +77,7 @@ type world struct {
 	linkedState objects // in the backup: the server holds that state
 	restores    []restoration
 
+	onTrial  bool
 	rollouts int
 	runIDs   map[string]string
 	previews map[string]value // the planned upstream output of a run
@@ -88,7 +90,7 @@ type world struct {
 type restoration struct{ backup, resumed moment }
 
 func newWorld(s setup, open func(setup, time.Time) database, o *observer) *world {
-	w := &world{setup: s, observer: o, clock: time.Now().UTC().Truncate(time.Second), runIDs: map[string]string{}, previews: map[string]value{}}
+	w := &world{setup: s, observer: o, onTrial: s.Trial > 0, clock: time.Now().UTC().Truncate(time.Second), runIDs: map[string]string{}, previews: map[string]value{}}
 	w.db, w.times, w.running = open(s, w.clock), []time.Time{w.clock}, map[string]run.Outcome{}
 
 	first := tree{rules: s.Rules, policy: s.Policy}
@@ -160,6 +162,9 @@ func (w *world) serverStacks() map[string]rollout.ServerStack {
 
 // takeAction carries out the script's next possible action, and lets the server work on it.
 func (w *world) takeAction() bool {
+	if len(w.taken) >= w.Trial {
+		w.endTrial()
+	}
 	w.passTime(time.Second)
 	for !w.failed() {
 		a, more := w.script()

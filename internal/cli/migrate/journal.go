@@ -1,0 +1,125 @@
+package migrate
+
+import (
+	"context"
+	"crypto/sha256"
+	"fmt"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/api/client"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/httpbind"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+// A journal holds what passes have copied, by key. The destination stores it. Something that it
+// lists and the destination lacks was removed on purpose.
+type journal struct {
+	mu      sync.Mutex
+	stored  map[string]string // nil if the destination keeps none
+	changes map[string]string // "" forgets a key
+}
+
+const reasonRemoved = "it was copied earlier and has been removed here since; --restore with this name copies it again"
+
+func (m *Migration) readJournal(ctx context.Context) error {
+	request := func(paging v1.Paging) httpbind.Request {
+		return v1.ListMigrationCopies{Organisation: m.destination.Organisation, Paging: paging}
+	}
+
+	stored := map[string]string{}
+	for c, err := range client.All[v1.MigrationCopy](ctx, m.destination.Client, request) {
+		if err != nil && (problem.Code(err) == api.NotFound || problem.Code(err) == api.Forbidden) {
+			m.warnings = append(m.warnings, "The server is too old to remember earlier copies, or you may not read them, so this copy restores anything that was removed since.")
+			return nil
+		} else if err != nil {
+			return err
+		}
+		stored[c.Key] = c.Object
+	}
+	m.journal.stored = stored
+	return nil
+}
+
+// SaveJournal stores what the last pass has copied or found. [Migration.Copy] does that itself.
+func (m *Migration) SaveJournal(ctx context.Context) error {
+	j := &m.journal
+	var unsaved []v1.MigrationCopy
+	for key, object := range j.changes {
+		if j.stored != nil && j.stored[key] != object {
+			unsaved = append(unsaved, v1.MigrationCopy{Key: key, Object: object})
+		}
+	}
+
+	// An interrupted pass must not forget its copies.
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), time.Minute)
+	defer cancel()
+	for batch := range slices.Chunk(unsaved, 400) {
+		if err := m.destination.Ask(ctx, v1.SaveMigrationCopies{Organisation: m.destination.Organisation, Copies: batch}, nil); err != nil {
+			return err
+		}
+		for _, c := range batch {
+			j.stored[c.Key] = c.Object
+		}
+	}
+	return nil
+}
+
+// journalKey identifies a copy. parts include the ID of its parent at the destination, so that a
+// restored parent gets its children again.
+func (p *pass) journalKey(kind string, parts ...string) string {
+	return fmt.Sprintf("%x", sha256.Sum256(fmt.Appendf(nil, "%q %q %q", strings.ToLower(p.source.Address()), kind, parts)))
+}
+
+// objectKey includes the attributes by which an object is matched: one that the source renames is new here.
+func (p *pass) objectKey(o object) string {
+	switch o.kind {
+	case kindWorkspace:
+		return p.journalKey(o.kind, o.sourceID)
+	case kindMember:
+		return p.journalKey(o.kind, strings.ToLower(o.name))
+	case kindAccess, kindTrigger:
+		return p.journalKey(o.kind, o.sourceID, o.collection, o.One("team").ID, o.One("workspace").ID, o.One("project").ID, o.One("sourceable").ID)
+	}
+	return p.journalKey(o.kind, o.sourceID, strings.ToLower(o.collection), o.Name(), o.Text("key"), o.Text("category"))
+}
+
+// remember notes a copy's ID, or forgets the copy if id is "".
+func (p *pass) remember(key, id string) {
+	p.journal.mu.Lock()
+	defer p.journal.mu.Unlock()
+	p.journal.changes[key] = id
+}
+
+// staysRemoved reports whether something that the destination lacks must not be copied, and then lists it.
+func (p *pass) staysRemoved(key, kind, name string) bool {
+	if p.journal.stored[key] == "" || slices.Contains(p.Restore, name) || slices.Contains(p.Restore, "all") {
+		return false
+	}
+
+	p.recordOmission(kind, name, reasonRemoved)
+	return true
+}
+
+// createPart creates a part of the object with the ID parent, unless it stays removed.
+func (p *pass) createPart(key, parent, kind, name string, write func() error) error {
+	if p.staysRemoved(key, kind, name) {
+		return nil
+	}
+
+	err := p.applyChange(kind, name, created, write)
+	if err == nil {
+		p.remember(key, parent)
+	}
+	return err
+}
+
+// isRemoved reports whether the copy of a source object stays removed.
+func (p *pass) isRemoved(sourceID string) (is bool) {
+	p.withLock(func() { is = p.gone[sourceID] })
+	return is
+}
