@@ -34,7 +34,7 @@ type Config struct {
 
 	local bool // the tool will run in this checkout, with this process's environment
 
-	Proposed map[string][]byte // by directory: stands in for an .assize.yaml that does not exist
+	Proposed map[string][]byte // by directory: stands in for its .assize.yaml
 
 	Destroying bool // the exclude blocks of Terragrunt units count for destroy, and not for plan and apply
 }

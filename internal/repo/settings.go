@@ -60,12 +60,12 @@ func (c Config) resolvedDirectory(dir string) (*settings.Directory, error) {
 	if terragrunt.IsGenerated(dir) { // a copy there may be out of date
 		return settings.ParseDirectory(name, nil)
 	}
+	if data, ok := c.Proposed[dir]; ok {
+		return settings.ParseDirectory(name, data)
+	}
 	data, err := readSettings(filepath.Join(c.Root, filepath.FromSlash(name)), c.Root)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, readError(name, err)
-	}
-	if err != nil {
-		data = c.Proposed[dir]
 	}
 	return settings.ParseDirectory(name, data)
 }
