@@ -1,10 +1,14 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"io"
 	"path"
 	"slices"
+	"strings"
+	"text/tabwriter"
 
 	"github.com/spf13/cobra"
 
@@ -19,18 +23,23 @@ import (
 const initHelp = `Inspect the repository and write a commented assize.yaml at its root, and an
 .assize.yaml for each stack that has instances, backend files or var files.
 
-Settings in atlantis.yaml, the Atlantis server's repos.yaml, stackorder.yaml,
-.stackorder.yaml and conftest.toml are converted, and those that cannot be are
-listed. No file is overwritten, and neither tofu nor terraform is run.`
+The settings of Atlantis, Digger, Terrateam, StackOrder and conftest are
+converted, and those that cannot be are listed. A table compares each project's
+state and approval rule before and after.
+
+No file is overwritten, and neither tofu nor terraform is run. If assize.yaml
+exists, init shows the difference and exits 1; --diff prints it as a patch.`
 
 const initExample = `  assize init --dry-run         # print the files without writing them
   assize init                   # write them
+  assize init --diff            # print a patch that adds to existing settings
   assize init --starter-pack    # also write editable lifecycle and AWS rules`
 
 type initFlags struct {
 	setup.Options
 	dir    string
 	dryRun bool
+	diff   bool
 }
 
 func newInitCmd(g *globals) *cobra.Command {
@@ -45,6 +54,8 @@ func newInitCmd(g *globals) *cobra.Command {
 	}
 	cmd.Flags().StringVarP(&f.dir, "chdir", "C", ".", "configure the repository that contains `DIR`")
 	cmd.Flags().BoolVar(&f.dryRun, "dry-run", false, "print the files instead of writing them")
+	cmd.Flags().BoolVar(&f.diff, "diff", false, "print a patch that adds the missing settings, and write nothing")
+	cmd.MarkFlagsMutuallyExclusive("dry-run", "diff")
 	cmd.Flags().BoolVar(&f.StarterPack, "starter-pack", false, "write lifecycle and AWS rules to "+setup.StarterDir+"/")
 	cmd.Flags().StringVar(&f.AtlantisRepos, "atlantis-repos", "", "also convert the Atlantis server's repos.yaml at `FILE`")
 	cmd.Flags().StringVar(&f.AtlantisRepoID, "atlantis-repo-id", "", "select the entries of repos.yaml for `HOST/OWNER/NAME` instead of the remote origin")
@@ -67,12 +78,15 @@ func runInit(ctx context.Context, g *globals, f initFlags) error {
 		for _, file := range p.Files {
 			fmt.Fprintf(g.Out, "--- # %s\n%s", page.Visible(file.Path), page.Disarm(file.Data))
 		}
-		return nil
+		return printInitReport(g.Err, p, nil)
+	}
+	if f.diff {
+		printPatches(g.Out, p.Files)
+		return printInitReport(g.Err, p, nil)
 	}
 	if p.Files[0].Exists {
 		if !f.StarterPack {
-			return problem.New(api.Invalid, "%s already exists; nothing was written", repo.ConfigName).
-				WithHint("`assize init --dry-run` prints the proposed settings, to merge by hand")
+			return reportExistingSettings(g, p)
 		}
 		// Inferred stack settings could contradict the existing file.
 		p = setup.Proposal{Files: slices.DeleteFunc(p.Files, func(f setup.File) bool { return path.Dir(f.Path) != setup.StarterDir })}
@@ -103,21 +117,78 @@ func printProposal(g *globals, p setup.Proposal, o setup.Options) error {
 	if !o.StarterPack {
 		next = append(next, "`assize init --starter-pack` adds editable lifecycle and AWS rules")
 	}
+
 	out := page.New(page.Options{})
-	section := func(title string, lines []string) {
-		if len(lines) > 0 {
-			out.Line(0, title)
-		}
-		for _, line := range lines {
-			out.Line(2, page.Visible(line))
+	addInitSection(out, "Created:", created)
+	addInitSection(out, "Kept unchanged:", kept)
+	if _, err := out.WriteTo(g.Out); err != nil {
+		return err
+	}
+	return printInitReport(g.Out, p, next)
+}
+
+// reportExistingSettings shows how a second run differs, and returns the refusal to overwrite.
+func reportExistingSettings(g *globals, p setup.Proposal) error {
+	printPatches(g.Out, p.Files)
+	if err := printInitReport(g.Out, p, nil); err != nil {
+		return err
+	}
+
+	hint := "no difference is shown; `assize init --dry-run` prints all proposed settings"
+	if slices.ContainsFunc(p.Files, func(f setup.File) bool { return f.Patch != "" }) {
+		hint = "to add the settings above, repeat the command beside assize.yaml with `--diff | git apply`"
+	}
+	return problem.New(api.Invalid, "%s already exists; nothing was written", repo.ConfigName).WithHint("%s", hint)
+}
+
+func printPatches(w io.Writer, files []setup.File) {
+	for _, file := range files {
+		fmt.Fprintf(w, "%s", page.Disarm([]byte(file.Patch)))
+	}
+}
+
+func addInitSection(out *page.Page, title string, lines []string) {
+	if len(lines) == 0 {
+		return
+	}
+
+	out.Line(0, title)
+	for _, line := range lines {
+		out.Line(2, page.Visible(line))
+	}
+}
+
+// printInitReport prints the notes, and ends with the table of projects.
+func printInitReport(w io.Writer, p setup.Proposal, next []string) error {
+	out := page.New(page.Options{})
+	addInitSection(out, "Not converted:", p.Unconverted)
+	addInitSection(out, "Left out:", p.LeftOut)
+	addInitSection(out, "To review:", p.Review)
+	addInitSection(out, "Next:", next)
+	addInitSection(out, "Projects:", formatAccounts(p.Accounts))
+	_, err := out.WriteTo(w)
+	return err
+}
+
+// formatAccounts returns a table with two lines for each project.
+func formatAccounts(accounts []setup.Account) []string {
+	if len(accounts) == 0 {
+		return nil
+	}
+
+	var b strings.Builder
+	table := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
+	fmt.Fprint(table, "\tNAME\tSTATE\tAPPROVAL RULE")
+	addRow := func(kind, name string, t setup.Terms) {
+		fmt.Fprintf(table, "\n%s\t%s\t%s\t%s", kind, page.Visible(cmp.Or(name, "-")), page.Visible(cmp.Or(t.State, "-")), page.Visible(cmp.Or(t.Rule, "-")))
+	}
+	for _, a := range accounts {
+		addRow("project", a.Project, a.Before)
+		addRow("→ stack", a.Stack, a.After)
+		if len(a.Concerns) > 0 {
+			fmt.Fprint(table, "  ! ", strings.Join(a.Concerns, ", "))
 		}
 	}
-	section("Created:", created)
-	section("Kept unchanged:", kept)
-	section("Not converted:", p.Unconverted)
-	section("Left out:", p.LeftOut)
-	section("To review:", p.Review)
-	section("Next:", next)
-	_, err := out.WriteTo(g.Out)
-	return err
+	_ = table.Flush() // a Builder does not fail
+	return strings.Split(b.String(), "\n")
 }

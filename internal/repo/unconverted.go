@@ -18,6 +18,11 @@ const (
 	ConftestFile            = "conftest.toml"
 )
 
+// ProjectFiles returns the usual paths of the Atlantis, Digger and Terrateam files.
+func ProjectFiles() []string {
+	return []string{AtlantisFile, "atlantis.yml", "digger.yml", "digger.yaml", ".terrateam/config.yml", ".terrateam/config.yaml"}
+}
+
 // ConvertedMarker returns the comment line of assize.yaml that records the
 // conversion of another tool's file.
 func ConvertedMarker(name string) string { return "# converted: " + name }
@@ -34,10 +39,10 @@ func (c Config) Unconverted(stackDirs []string) []string {
 	configured := err == nil
 	fix := "run `assize init` to convert it"
 	if configured {
-		fix = "copy the settings that `assize init --dry-run` prints"
+		fix = "copy the settings that `assize init --diff` prints"
 	}
 	var warnings, pending []string
-	for _, name := range []string{AtlantisFile, StackorderFile, ConftestFile} {
+	for _, name := range append(ProjectFiles(), StackorderFile, ConftestFile) {
 		if !exists(".", name) || strings.Contains(string(text), ConvertedMarker(name)) {
 			continue
 		}

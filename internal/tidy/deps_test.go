@@ -287,7 +287,7 @@ var homes = map[string]string{
 	"github.com/zclconf/go-cty/":            "internal/preview internal/providerhost internal/redact/hclmask internal/remote/attempt internal/remote/job internal/remote/toolchain/selection internal/repo/scan internal/repo/scan/partial internal/repo/scan/skim internal/repo/terragrunt internal/repo/usage internal/rootmodule internal/server/policyset internal/unitrun",
 	"github.com/robfig/cron/":               "internal/settings",
 	"github.com/gowebpki/jcs":               "internal/gate internal/identity",
-	"github.com/aymanbagabas/go-udiff":      "internal/report/review",
+	"github.com/aymanbagabas/go-udiff":      "internal/cli/setup internal/report/review",
 	"github.com/rivo/uniseg":                "internal/report/board",
 	"github.com/spf13/cobra":                "internal/cli internal/cli/command internal/cli/remote tools/mangen",
 	"github.com/jackc/pgx/":                 "internal/server/postgres internal/server/postgres/postgrestest tools/bench",

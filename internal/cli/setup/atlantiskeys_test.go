@@ -47,7 +47,7 @@ func withRequirements(all cases) cases {
 }
 
 func withAutodiscover(all cases) cases {
-	all["autodiscover: {mode: disabled}"] = "not an Atlantis project"
+	all["autodiscover: {mode: disabled}"] = "not a project in Atlantis"
 	all["autodiscover: {mode: surprise}"] = "autodiscover.mode"
 	all["autodiscover: {ignore_paths: [net]}"] = "exclude: - net"
 	all["autodiscover: {surprise: x}"] = "autodiscover.surprise"
@@ -117,13 +117,13 @@ func TestEveryAtlantisKeyIsConvertedOrNamed(t *testing.T) {
 			"projects: [{dir: app}]":     "changes to the stacks below it",
 			"workflows: {w: {plan: {}}}": "atlantis.yaml workflows.w: no converted project",
 		}, both+"policies parallel_plan parallel_apply emoji_reaction allowed_regexp_prefixes abort_on_execution_order_fail"))},
-		{"projects: [{dir: app/sub, name: sub}, {dir: net, @}]", "", withRequirements(withNamed(cases{
+		{"projects: [{dir: app/sub, name: sub}, {dir: net, @}]", "repos: [{id: /.*/, allowed_overrides: [apply_requirements]}]", withRequirements(withNamed(cases{
 			"name: core":                       "aliases: - core",
 			"workspace: blue":                  "workspace: blue",
 			"terraform_distribution: opentofu": "tool: tofu",
 			"terraform_version: v1.9.0":        "tool: terraform tool_version: 1.9.0",
 			"depends_on: [sub]":                "depends_on: - app/sub",
-			"execution_order_group: 1":         "depends_on: - app/sub",
+			"execution_order_group: 1":         "after: - app/sub",
 			"autoplan: {enabled: false}":       "require_comment: true",
 			"autoplan: {when_modified: []}":    "empty when_modified",
 			"autoplan: {surprise: x}":          "autoplan.surprise",

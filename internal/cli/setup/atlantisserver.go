@@ -1,6 +1,7 @@
 package setup
 
 import (
+	"bytes"
 	"cmp"
 	"fmt"
 	"os"
@@ -8,8 +9,6 @@ import (
 	"regexp"
 	"slices"
 	"strings"
-
-	"go.yaml.in/yaml/v3"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/lazy"
@@ -36,21 +35,16 @@ type atlantisServer struct {
 	file      string // "" if there is none
 	workflows map[string]map[string]stage
 
+	authoritative bool // known to cover this repository, so a requirement that it lacks is not required
 	hookMayWrite  bool // a pre-workflow hook may write files
 	noPolicyCheck bool // the last entry with policy_check turns it off
 }
 
 // readAtlantisServer merges the entries that match the repository, in order.
-func (d *draft) readAtlantisServer() error {
-	name, node, err := d.findAtlantisServer()
+func (d *draft) readAtlantisServer(name string, data []byte) error {
+	node, err := parseYAML(name, data)
 	if err != nil {
 		return err
-	}
-	if node == nil {
-		if d.exists(repo.AtlantisFile) {
-			d.review.add("the Atlantis server's repos.yaml was not read, and may require more; `assize init --dry-run --atlantis-repos FILE` shows its settings", repo.AtlantisFile)
-		}
-		return nil
 	}
 	var file struct {
 		Repos     []serverEntry
@@ -81,6 +75,7 @@ func (d *draft) readAtlantisServer() error {
 		matched, matchedByID = true, matchedByID || !isRegexp || !matchesEverything(expression)
 		d.mergeServerEntry(entry)
 	}
+	d.server.authoritative = matched || len(file.Repos) == 0
 	if matched && !matchedByID && skipped > 0 { // the remote can have another host name, such as an SSH alias
 		d.review.add("only the entries for all repositories match "+d.options.AtlantisRepoID+"; if Atlantis has another ID for it, pass --atlantis-repo-id", name)
 	}
@@ -90,26 +85,51 @@ func (d *draft) readAtlantisServer() error {
 	return nil
 }
 
-// findAtlantisServer reads the named file, or else a repos.yaml at the root if it is
-// Atlantis's: the name is also common for a list of repositories to manage.
-func (d *draft) findAtlantisServer() (name string, _ *yaml.Node, _ error) {
-	if name := d.options.AtlantisRepos; name != "" {
-		data, err := readLimited(name, os.Stat, os.ReadFile)
+// chooseAtlantisServer reads the named file, or else repos.yaml at the root, or else the only one found if mayGuess.
+func (d *draft) chooseAtlantisServer(found []string, mayGuess bool) error {
+	var used string
+	switch given := d.options.AtlantisRepos; {
+	case given != "":
+		data, err := readLimited(given, os.Stat, os.ReadFile)
 		if err != nil {
-			return "", nil, problem.New(api.Invalid, "cannot read --atlantis-repos: %w", err).WithHint("pass the file that the Atlantis server's --repo-config names")
+			return problem.New(api.Invalid, "cannot read --atlantis-repos: %w", err).WithHint("pass the file that the Atlantis server's --repo-config names")
 		}
-		node, err := parseYAML(name, data)
-		return filepath.Base(name), node, err
+		if err := d.readAtlantisServer(filepath.Base(given), data); err != nil {
+			return err
+		}
+		found = slices.DeleteFunc(found, func(name string) bool { other, _ := d.readFile(name); return bytes.Equal(data, other) })
+	case slices.Contains(found, reposFile):
+		used = reposFile
+		data, _ := d.readFile(used) // isServerFile has read it
+		if err := d.readAtlantisServer(used, data); err != nil {
+			return err
+		}
+	case len(found) == 1 && mayGuess && !isSampleFile(found[0]):
+		data, _ := d.readFile(found[0])
+		if probe := d.newProbe(); probe.readAtlantisServer(found[0], data) != nil || !probe.server.authoritative {
+			break
+		}
+		used = found[0]
+		_ = d.readAtlantisServer(used, data) // as the probe did
+		d.server.authoritative = false
+		d.review.add("is assumed to configure this repository's Atlantis server; if it does not, pass --atlantis-repos FILE", used)
 	}
+
+	for _, name := range found {
+		if name != used {
+			d.unconverted.add("configures an Atlantis server and is not read; to use it, pass --atlantis-repos FILE", name)
+		}
+	}
+	return nil
+}
+
+// isServerFile checks the content, because repos.yaml is also a common name for a list of repositories to manage.
+func (d *draft) isServerFile(name string) bool {
 	type entry struct{ ID string }
 	var file struct{ Repos []entry }
-	node, err := d.readYAML(reposFile)
-	recognised := err == nil && node.Decode(&file) == nil && len(file.Repos) > 0 &&
+	node, err := d.readYAML(name)
+	return err == nil && name != repo.AtlantisFile && node.Decode(&file) == nil && len(file.Repos) > 0 &&
 		!slices.ContainsFunc(file.Repos, func(e entry) bool { return strings.Count(e.ID, "/") < 2 })
-	if !recognised {
-		return "", nil, nil
-	}
-	return reposFile, node, nil
 }
 
 // cutRegexp returns the expression of a value such as /main/.
@@ -230,22 +250,17 @@ func orList(list, fallback []string) []string {
 	return list
 }
 
-// findWorkflow returns a project's workflow and the file that defines it, or no file. It
-// gives a project that names none the server's.
-func (d *draft) findWorkflow(p *project, own map[string]map[string]stage) (stages map[string]stage, file string) {
-	if stages, ok := own[p.Workflow]; ok {
-		d.usedWorkflows[[2]string{repo.AtlantisFile, p.Workflow}] = true
-		return stages, repo.AtlantisFile
+// findWorkflow returns the named workflow, or the server's for a project that names none.
+func (d *draft) findWorkflow(s *source, c atlantisConfig, name string) workflow {
+	if stages, ok := c.Workflows[name]; ok {
+		return workflow{name: name, file: s.file, stages: stages}
 	}
-	if _, ok := own["default"]; ok && p.Workflow == "" {
-		d.review.add("does not name workflows.default of "+repo.AtlantisFile+", so it is not converted; Atlantis ignores it too", p.key)
+
+	name = cmp.Or(name, d.server.Workflow, "default")
+	if stages, ok := d.server.workflows[name]; ok {
+		return workflow{name: name, file: d.server.file, stages: stages}
 	}
-	p.Workflow = cmp.Or(p.Workflow, d.server.Workflow, "default")
-	if stages, ok := d.server.workflows[p.Workflow]; ok {
-		d.usedWorkflows[[2]string{d.server.file, p.Workflow}] = true
-		return stages, d.server.file
-	}
-	return nil, ""
+	return workflow{name: name, missing: name != "default"}
 }
 
 // atlantisAdvice returns advice for a key that is not converted.
@@ -260,7 +275,7 @@ func atlantisAdvice(key string) string {
 		"policy_check":                  "policies in assize.yaml always run; add those that only the Atlantis server's policy_sets name, or attach a policy set",
 		"pre_workflow_hooks":            "move the commands to .assize/hooks",
 		"post_workflow_hooks":           "move the commands to .assize/hooks",
-		"repo_config_file":              "copy that file to atlantis.yaml and convert again",
+		"repo_config_file":              "unless assize.yaml lists that file as converted, copy it to atlantis.yaml and convert again",
 		"repo_locking":                  "stacks are always locked from the apply to the merge",
 		"repo_locks":                    "stacks are always locked from the apply to the merge",
 		"team_authz":                    "use apply.allowed_teams",

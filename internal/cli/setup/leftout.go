@@ -26,10 +26,19 @@ func (d *draft) checkResult() error {
 			cfg.Proposed[dir] = []byte(encodeYAML(f))
 		}
 	}
+	maps.DeleteFunc(cfg.Proposed, func(dir string, _ []byte) bool { return d.exists(path.Join(dir, repo.DirectoryConfigName)) })
 	found, err := cfg.Stacks("")
 	if err != nil {
 		return err
 	}
+	graph, err := stack.Build(found.Scanned)
+	if err != nil {
+		return err
+	}
+	if d.ignoreCircularReads(graph) {
+		return d.checkResult()
+	}
+
 	reasons, err := cfg.LeftOut(found, configurationDirs(os.DirFS(cfg.Root)))
 	if err != nil {
 		return err
@@ -43,11 +52,12 @@ func (d *draft) checkResult() error {
 	for _, dir := range found.Foreign {
 		d.leftOut.add("has its own "+repo.ConfigName+"; run commands there with -C", dir)
 	}
-	graph, err := stack.Build(found.Scanned)
-	if err != nil {
-		return err
+	for _, s := range found.Stacks {
+		for _, ref := range graph.Dangling(s.Key) { // a kept file can lack the instance
+			d.review.add("names "+ref.Stack+", which is not a stack; correct that entry before planning", s.Key.String())
+		}
 	}
-	for _, cycle := range graph.CycleWarnings() {
+	for _, cycle := range graph.Ordered().CycleWarnings() {
 		d.review.add(cycle, "the graph")
 	}
 	return nil

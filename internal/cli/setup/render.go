@@ -7,6 +7,7 @@ import (
 	"path"
 	"reflect"
 	"slices"
+	"strconv"
 	"strings"
 	"unicode"
 
@@ -28,16 +29,18 @@ func (l literal) MarshalYAML() (any, error) {
 
 // A layer is the settings of one stack: a directory's, or an instance's.
 type layer struct {
-	Aliases       []literal           `yaml:"aliases,omitempty"`
-	Workspace     literal             `yaml:"workspace,omitempty"`
-	BackendConfig []literal           `yaml:"backend_config,omitempty"`
-	VarFiles      []literal           `yaml:"var_files,omitempty"`
-	Env           map[string]variable `yaml:"env,omitempty"`
-	ToolOptions   map[string]any      `yaml:"tool_options,omitempty"`
-	DependsOn     []literal           `yaml:"depends_on,omitempty"`
-	Watch         []literal           `yaml:"watch,omitempty"`
-	Plan          map[string]any      `yaml:"plan,omitempty"`
-	Apply         map[string]any      `yaml:"apply,omitempty"`
+	Aliases        []literal           `yaml:"aliases,omitempty"`
+	Workspace      literal             `yaml:"workspace,omitempty"`
+	BackendConfig  []literal           `yaml:"backend_config,omitempty"`
+	VarFiles       []literal           `yaml:"var_files,omitempty"`
+	Env            map[string]variable `yaml:"env,omitempty"`
+	ToolOptions    map[string]any      `yaml:"tool_options,omitempty"`
+	DependsOn      []literal           `yaml:"depends_on,omitempty"`
+	After          []literal           `yaml:"after,omitempty"`
+	IgnoreInferred []literal           `yaml:"ignore_inferred,omitempty"`
+	Watch          []literal           `yaml:"watch,omitempty"`
+	Plan           map[string]any      `yaml:"plan,omitempty"`
+	Apply          map[string]any      `yaml:"apply,omitempty"`
 }
 
 // A variable is the value of an environment variable, by mode.
@@ -134,8 +137,8 @@ func (d *draft) renderFiles() ([]File, error) {
 		if _, err := settings.ParseDirectory(name, texts[dir]); err != nil {
 			return nil, invalidResult(err)
 		}
-		if present, _ := d.readFile(name); d.exists(name) && !bytes.Equal(present, texts[dir]) {
-			d.review.add("already exists and is kept; `assize init --dry-run` prints the proposed settings", name)
+		if present, _ := d.readFile(name); d.exists(name) && !d.exists(repo.ConfigName) && !bytes.Equal(present, texts[dir]) {
+			d.review.add("already exists and is kept; `assize init --diff` shows the settings that it lacks", name)
 		}
 		files = append(files, File{Path: name, Data: texts[dir]})
 	}
@@ -155,7 +158,7 @@ func (d *draft) renderRoot() string {
 	text := wrapComment("Written by `assize init`. The instances, backend files and var files of a stack are in the .assize.yaml " +
 		"of its directory. `assize config STACK` shows the effective settings, and `assize config schema` lists every key.")
 	for _, name := range d.converted {
-		text += repo.ConvertedMarker(name) + "\n"
+		text += repo.ConvertedMarker(strings.Trim(strconv.Quote(name), `"`)) + "\n"
 	}
 	present := map[string]bool{}
 	for pair := range slices.Chunk(d.rootKeys.Content, 2) {
@@ -180,7 +183,7 @@ func (d *draft) renderRoot() string {
 	}
 	section("tool", "tofu or terraform. Without this key, each stack's version file, lock file and state decide.", d.detectTool(), "tool: terraform")
 	if d.sharedVersion != "" {
-		section("tool_version", "The version of all Atlantis projects.", d.sharedVersion, "")
+		section("tool_version", "The version of all projects.", d.sharedVersion, "")
 	}
 	if d.terragrunt.Enabled {
 		section("terragrunt", "Terragrunt units are stacks. Plain terragrunt keeps working beside Assize.", d.terragrunt, "")
@@ -193,7 +196,7 @@ func (d *draft) renderRoot() string {
 	section("policies", "Every plan is checked against these policies. With `enforcement: advisory`, an entry reports without blocking.",
 		d.policies, "policies:\n  - path: "+StarterDir+"  # written by `assize init --starter-pack`")
 	if len(d.checks) > 0 {
-		section("checks", "Scanners and cost estimates, from the Atlantis workflows.", d.checks, "")
+		section("checks", "Scanners and cost estimates, from the converted workflows.", d.checks, "")
 	}
 	return text + noteList("Not converted:", d.unconverted) + noteList("Left out:", d.leftOut) + noteList("To review:", d.review)
 }

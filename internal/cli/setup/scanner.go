@@ -326,7 +326,7 @@ func (c stepConverter) addCheck(entry checkEntry) bool {
 		}
 		c.review.add("must be installed where plans run", entry.Name)
 		if entry.MinSeverity != "" && entry.Enforcement == "" && !strings.Contains(entry.Command, planJSON) {
-			c.review.add("unlike in Atlantis, results on code that a pull request leaves unchanged do not block; block_unchanged makes them", entry.Name)
+			c.review.add("unlike before, results on code that a pull request leaves unchanged do not block; block_unchanged makes them", entry.Name)
 		}
 		for n := 2; slices.ContainsFunc(c.checks, func(e checkEntry) bool { return e.Name == entry.Name }); n++ {
 			entry.Name = fmt.Sprintf("%s-%d", entry.program, n)

@@ -37,7 +37,7 @@ func (c stepConverter) noteIgnoredFailure(call scannerCall) {
 		notes = append(notes, "a later command of its step hid its failure, but its findings now block")
 	}
 	if len(notes) == 0 && !isComplete {
-		notes = append(notes, "cannot read its configuration in the Atlantis server's home directory or environment; if that ignores failure, its findings may now block")
+		notes = append(notes, "cannot read its configuration in the old runner's home directory or environment; if that ignores failure, its findings may now block")
 	}
 	for _, note := range notes {
 		c.review.add(note+advice, call.program)

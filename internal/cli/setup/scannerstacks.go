@@ -54,16 +54,16 @@ const newStackName = "assize-new-stack"
 // coverNewStacks gives the scanners of the server's default workflow to all stacks but the projects
 // that do not run them, because Atlantis uses that workflow for every new project.
 func (d *draft) coverNewStacks(projects []*project) {
-	workflow := cmp.Or(d.server.Workflow, "default")
-	p := &project{Name: newStackName, Dir: newStackName, Workspace: "default", Workflow: workflow, settings: new(layer)}
-	if i := slices.IndexFunc(projects, func(other *project) bool { return other.Workflow == workflow }); i >= 0 {
+	name := cmp.Or(d.server.Workflow, "default")
+	p := &project{Name: newStackName, Dir: newStackName, Workspace: "default", conversion: conversion{settings: new(layer)}}
+	if i := slices.IndexFunc(projects, func(other *project) bool { return other.workflow.name == name }); i >= 0 {
 		p.Dir = path.Join(path.Dir(projects[i].Dir), newStackName) // for relative paths
 	}
 	p.key = p.Dir
-	probe := *d
-	probe.checks, probe.policies, probe.review, probe.unconverted = nil, nil, nil, nil
-	probe.convertWorkflow(p, d.server.workflows[workflow], d.server.file)
-	subject := d.server.file + " workflows." + workflow
+	p.workflow = workflow{name: name, variables: atlantisVariables(p.Name, p.Dir, p.Workspace), noPolicyCheck: d.server.noPolicyCheck}
+	probe := d.newProbe()
+	probe.convertWorkflow(p, d.server.workflows[name], d.server.file)
+	subject := d.server.file + " workflows." + name
 	for _, entry := range probe.checks {
 		if strings.Contains(entry.Command, newStackName) || !d.widenCheck(entry, projects) {
 			d.unconverted.add("new stacks do not get its "+entry.program+" step; add a check for each", subject)

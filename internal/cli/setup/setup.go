@@ -4,7 +4,6 @@
 package setup
 
 import (
-	"cmp"
 	"fmt"
 	"math"
 	"path"
@@ -38,13 +37,15 @@ type Proposal struct {
 	Unconverted []string // settings of other tools that the files do not carry
 	LeftOut     []string // directories that may hold infrastructure and are not stacks
 	Review      []string // assumptions, and gaps that the repository does not fill
+	Accounts    []Account
 }
 
 // A File is one proposed file.
 type File struct {
 	Path   string // relative to the root, slash-separated
 	Data   []byte
-	Exists bool // something is already there, and stays
+	Exists bool   // something is already there, and stays
+	Patch  string // a unified diff that adds the settings which the checkout lacks
 }
 
 // A draft is a proposal under construction.
@@ -52,7 +53,9 @@ type draft struct {
 	*tree
 	options       Options
 	server        atlantisServer
-	projects      map[string][]*project // of Atlantis, by directory
+	projectFiles  []*source
+	modules       []string              // directories that are called as modules
+	projects      map[string][]*project // those that become stacks, by directory
 	usedWorkflows map[[2]string]bool    // by file and name
 	stackDirs     []string              // without the Terragrunt units
 	workspaces    []scan.Workspace
@@ -74,7 +77,7 @@ type draft struct {
 	units                     map[string]stack.Stack // by directory; zero for one that cannot be read
 	binaries                  map[string]string      // terraform_binary, by directory
 	unitInputs                map[string]bool        // files that any unit reads
-	sharedTool, sharedVersion string                 // of all Atlantis projects, if those are units
+	sharedTool, sharedVersion string                 // of all stacks
 }
 
 // Propose inspects the repository at root as if it had no assize.yaml.
@@ -87,11 +90,10 @@ func Propose(root string, o Options) (Proposal, error) {
 	d := &draft{tree: t, options: o, directories: map[string]*directoryFile{}, copied: map[string][]byte{}, usedWorkflows: map[[2]string]bool{},
 		rootKeys: &yaml.Node{Kind: yaml.MappingNode}}
 	steps := []func() error{d.convertStackorder, d.convertConftest}
-	switch {
-	case !t.exists(repo.StackorderFile):
-		steps = append(steps, d.discoverStacks, d.inferSettings, d.convertAtlantis)
-	case t.exists(repo.AtlantisFile) || o.AtlantisRepos != "":
-		d.unconverted.add("stackorder.yaml describes the stacks and takes precedence", cmp.Or(o.AtlantisRepos, repo.AtlantisFile))
+	if t.exists(repo.StackorderFile) {
+		d.noteSupersededSources()
+	} else {
+		steps = append(steps, d.discoverStacks, d.inferSettings, d.readSources, d.convertProjects)
 	}
 	for _, step := range append(steps, d.checkResult) {
 		if err := step(); err != nil {
@@ -111,9 +113,17 @@ func Propose(root string, o Options) (Proposal, error) {
 	}
 	files = append(files, pack...)
 	for i := range files {
-		files[i].Exists = t.exists(files[i].Path)
+		f := &files[i]
+		if f.Exists = t.exists(f.Path); !f.Exists || path.Dir(f.Path) != StarterDir {
+			f.Patch = d.diffFile(*f)
+		}
 	}
-	return Proposal{Files: files, Unconverted: d.unconverted.formatLines(5), LeftOut: d.leftOut.formatLines(math.MaxInt), Review: d.review.formatLines(5)}, nil
+
+	accounts, err := d.accountForProjects(files)
+	if err != nil {
+		return Proposal{}, err
+	}
+	return Proposal{Files: files, Accounts: accounts, Unconverted: d.unconverted.formatLines(math.MaxInt), LeftOut: d.leftOut.formatLines(math.MaxInt), Review: d.review.formatLines(5)}, nil
 }
 
 // discoverStacks finds the stack directories with the default settings, and the Terragrunt units.
@@ -129,6 +139,9 @@ func (d *draft) discoverStacks() error {
 	}
 	d.addUnits(&found)
 	d.workspaces = found.Workspaces
+	for _, m := range found.Modules {
+		d.modules = append(d.modules, m.Path)
+	}
 	for _, s := range found.Stacks {
 		d.stackDirs = append(d.stackDirs, s.Key.Path)
 	}

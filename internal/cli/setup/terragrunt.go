@@ -11,7 +11,6 @@ import (
 	"github.com/bmatcuk/doublestar/v4"
 
 	"github.com/assize-iac/assize/internal/lazy"
-	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
 	"github.com/assize-iac/assize/internal/stack"
@@ -66,11 +65,12 @@ func (d *draft) hasUnitFile(dir string) bool {
 
 // excludeUnusedModules leaves out the directories with an empty backend block that nothing
 // fills. In a Terragrunt repository they are modules that units use by a Git address, or not at all.
-func (d *draft) excludeUnusedModules(projects map[string][]*project) {
+func (d *draft) excludeUnusedModules() {
+	projects := d.allProjects()
 	for _, dir := range slices.Clone(d.stackDirs) {
 		layout, f := d.readLayout(dir), d.directories[dir]
 		unfilled := len(layout.BackendSettings) == 0 && len(missingSettings(layout, nil)) > 0 && len(f.Shared.BackendConfig) == 0 && len(f.Instances) == 0
-		if d.terragrunt.Enabled && unfilled && projects[dir] == nil {
+		if d.terragrunt.Enabled && unfilled && !slices.ContainsFunc(projects, func(p *project) bool { return p.Dir == dir && !p.discovered }) {
 			d.exclude = append(d.exclude, escapeGlob(dir))
 			d.stackDirs = slices.DeleteFunc(d.stackDirs, func(other string) bool { return other == dir })
 			d.review.add("excluded, because its backend block is empty and it looks like a module for Terragrunt units", dir)
@@ -117,37 +117,25 @@ func (d *draft) unitTool(dir string) string {
 	return ""
 }
 
-// convertUnit converts the Atlantis projects of a unit. Its Terragrunt configuration already
-// gives its order, var files and backend, so most units need no .assize.yaml.
-func (d *draft) convertUnit(dir string, projects []*project, workflows map[string]map[string]stage) {
-	f := &directoryFile{source: repo.AtlantisFile}
-	f.Tool, f.ToolVersion = projects[0].pinnedTool()
-	if !terragrunt.IsGenerated(dir) {
-		d.directories[dir] = f
+var runsAllUnits = lazy.Regexp(`terragrunt\b.*(\w-all|--all)\b`)
+
+// coveredDirs returns the units that a project over a tree of them runs, or else its own directory.
+func (d *draft) coveredDirs(dir string, stages map[string]stage) (dirs []string) {
+	runsAll := slices.ContainsFunc(stages["plan"].Steps, func(s step) bool { return runsAllUnits().MatchString(s.options.Command) })
+	if runsAll || !d.canBeStack(dir) {
+		for unit := range d.units {
+			if isWithin(dir, unit) {
+				dirs = append(dirs, unit)
+			}
+		}
 	}
-	if len(projects) > 1 {
-		d.unconverted.add("a Terragrunt unit is one stack; only the workflow of its first Atlantis project is converted", dir)
-	}
-	for _, p := range projects {
-		p.key, p.settings = dir, &f.Shared
-		d.noteProjectKeys(p)
-		d.dropScannedPatterns(p)
-		d.convertAutoplan(p)
-	}
-	p := projects[0]
-	if p.Workspace != "default" {
-		d.review.add("the Atlantis workspace is not selected, because Terragrunt workflows usually use it only as a lock name", dir)
-	}
-	if stages, file := d.findWorkflow(p, workflows); file != "" {
-		d.convertWorkflow(p, stages, file)
-	} else if p.Workflow != "default" {
-		d.unconverted.add("its workflow is defined on the Atlantis server; pass that file with --atlantis-repos", dir)
-	}
+	slices.Sort(dirs)
+	return orList(dirs, []string{dir})
 }
 
-// unitDependsOn reports whether a project is a unit with a dependency block for a stack.
-func (d *draft) unitDependsOn(p *project, key literal) bool {
-	return slices.Contains(d.units[p.Dir].DependsOn, string(key))
+// unitDependsOn reports whether a project is a unit with a dependency block for another.
+func (d *draft) unitDependsOn(p, other *project) bool {
+	return slices.Contains(d.units[p.Dir].DependsOn, other.Dir)
 }
 
 // scanCovers reports whether the scan already follows the files of a when_modified pattern:
@@ -185,9 +173,7 @@ var (
 func (c stepConverter) convertUnitStep(s step) bool {
 	switch {
 	case s.kind == "env" && slices.Contains([]string{"TG_TF_PATH", "TERRAGRUNT_TFPATH"}, s.options.Name):
-		if f := c.directories[c.project.Dir]; f != nil && f.Tool == "" {
-			f.Tool = toolName().FindString(cmp.Or(s.options.Value, s.options.Command))
-		}
+		c.project.tool = cmp.Or(c.project.tool, toolName().FindString(cmp.Or(s.options.Value, s.options.Command)))
 	case s.kind == "env" && slices.Contains([]string{"TF_IN_AUTOMATION", "TG_NON_INTERACTIVE", "TERRAGRUNT_NON_INTERACTIVE"}, s.options.Name):
 	case s.kind == "run" && unitCommand().MatchString(strings.TrimSpace(s.options.Command)):
 		m := unitCommand().FindStringSubmatch(strings.TrimSpace(s.options.Command))
@@ -195,6 +181,7 @@ func (c stepConverter) convertUnitStep(s step) bool {
 			c.convertArguments(slices.DeleteFunc(strings.Fields(strings.ReplaceAll(m[2], `"`, "")), unitOption().MatchString))
 		}
 	case s.kind == "run" && strings.HasPrefix(strings.TrimSpace(s.options.Command), "terragrunt "):
+		c.doubtState(s)
 		c.skipStep(fmt.Sprintf("Assize runs Terragrunt itself, one unit at a time; move what this %s step adds to env or a hook", c.mode))
 	default:
 		return false
@@ -203,19 +190,3 @@ func (c stepConverter) convertUnitStep(s step) bool {
 }
 
 var toolName = lazy.Regexp(`\b(terraform|tofu)`)
-
-// hoistUnitTool moves the tool to assize.yaml if every stack is a unit with the same one.
-func (d *draft) hoistUnitTool() {
-	var tool, version string
-	for i, dir := range slices.Sorted(maps.Keys(d.units)) {
-		f := d.directories[dir]
-		if f == nil || len(d.stackDirs) > 0 || i > 0 && (f.Tool != tool || f.ToolVersion != version) {
-			return
-		}
-		tool, version = f.Tool, f.ToolVersion
-	}
-	d.sharedTool, d.sharedVersion = tool, version
-	for dir := range d.units {
-		d.directories[dir].Tool, d.directories[dir].ToolVersion = "", ""
-	}
-}

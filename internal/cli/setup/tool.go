@@ -3,8 +3,10 @@ package setup
 import (
 	"maps"
 	"slices"
+	"strings"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/remote/toolchain/selection"
 	"github.com/assize-iac/assize/internal/repo"
@@ -47,7 +49,7 @@ func (d *draft) detectTool() string {
 	}
 	if shared := len(byTool) == 1 && !unclear; !shared || byTool["terraform"] == nil {
 		for _, dir := range unnamed {
-			d.review.add("no file names its tool, so it may run with OpenTofu; Atlantis's default is Terraform, which `tool: terraform` keeps", dir)
+			d.review.add("no file names its tool, so it may run with OpenTofu; "+d.projects[dir][0].source.product+"'s default is Terraform, which `tool: terraform` keeps", dir)
 		}
 	}
 	if len(byTool) == 1 && !unclear {
@@ -63,4 +65,48 @@ func (d *draft) detectTool() string {
 		}
 	}
 	return ""
+}
+
+// toolCall matches a plan or an apply anywhere in a script.
+var toolCall = lazy.Regexp(`(?m)(?:^|[\s;&|(/])(terraform|tofu)(?:[\d.]*|\$\{?ATLANTIS_TERRAFORM_VERSION\}?) +(?:-chdir=\S+ +)?(?:plan|apply)\b`)
+
+// findCommandTool records the tool with which a project's run steps plan or apply.
+func (d *draft) findCommandTool(p *project, stages map[string]stage) {
+	pinned, _ := p.pinnedTool()
+	for _, s := range slices.Concat(stages["plan"].Steps, stages["apply"].Steps) {
+		for _, m := range toolCall().FindAllStringSubmatch(s.options.Command, -1) {
+			if p.commandTool == "" {
+				p.commandTool = m[1]
+			}
+			if m[1] != p.commandTool || pinned != "" && m[1] != pinned {
+				d.review.add("its run steps and settings name both tools; it runs with "+p.commandTool+", as its first such step does", p.key)
+			}
+		}
+	}
+}
+
+// pinnedTool returns the tool and version that the project's settings or run steps name.
+func (p *project) pinnedTool() (name, version string) {
+	if p.commandTool != "" && p.commandTool != p.tool {
+		return p.commandTool, ""
+	}
+	return p.tool, strings.TrimPrefix(p.version, "v")
+}
+
+// hoistTool moves the tool to assize.yaml if every stack has the same one.
+func (d *draft) hoistTool() {
+	dirs := slices.Concat(d.allStackDirs(), d.include)
+	var tool, version string
+	for i, dir := range dirs {
+		f := d.directories[dir]
+		if f == nil || i > 0 && (f.Tool != tool || f.ToolVersion != version) {
+			return
+		}
+		tool, version = f.Tool, f.ToolVersion
+	}
+
+	d.sharedTool, d.sharedVersion = tool, version
+	for _, dir := range dirs {
+		d.directories[dir].Tool, d.directories[dir].ToolVersion = "", ""
+	}
 }

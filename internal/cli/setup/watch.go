@@ -15,22 +15,23 @@ import (
 // codePattern matches the patterns whose files stacks.ignore does not hide by default.
 var codePattern = lazy.Regexp(`\.(tf|tofu|tfvars|hcl|json|ya?ml)\*?$`)
 
-// convertAutoplan watches the when_modified patterns whose files may not affect the stack otherwise.
-func (d *draft) convertAutoplan(p *project) {
-	if p.listed && p.Autoplan.WhenModified == nil && !d.isUnit(p.Dir) && d.hasNestedStack(p.Dir) {
-		d.review.add("Atlantis also planned it for changes to the stacks below it; to keep that, add them to watch", p.key)
+// convertWatch watches the file patterns whose files may not affect the stack otherwise.
+func (d *draft) convertWatch(p *project) {
+	if d.isUnit(p.Dir) {
+		d.dropScannedPatterns(p)
 	}
-	for _, pattern := range p.Autoplan.WhenModified {
+
+	for _, pattern := range p.watch {
 		pattern = strings.TrimSpace(pattern)
 		glob, inside := resolvePath(escapeGlob(p.Dir), strings.TrimLeft(pattern, "/"))
 		switch {
 		case strings.HasPrefix(pattern, "!"):
-			d.unconverted.add("when_modified exclusions do not apply; narrow the watch patterns, or ignore unwatched files for all stacks with stacks.ignore", p.key)
+			d.unconverted.add("file pattern exclusions do not apply; narrow the watch patterns, or ignore unwatched files for all stacks with stacks.ignore", p.key)
 		case !inside || !doublestar.ValidatePattern(glob):
-			d.unconverted.add(fmt.Sprintf("when_modified pattern %q is invalid or leaves the repository", pattern), p.key)
+			d.unconverted.add(fmt.Sprintf("file pattern %q is invalid or leaves the repository", pattern), p.key)
 		case glob == ".":
 			p.settings.Watch = append(p.settings.Watch, "/**")
-		case !d.ownsPattern(p.Dir, path.Clean(pattern)):
+		case !d.ownsPattern(p.Dir, path.Clean(pattern)) && !slices.Contains(p.settings.Watch, literal("/"+glob)):
 			p.settings.Watch = append(p.settings.Watch, literal("/"+glob))
 		}
 	}
@@ -48,15 +49,15 @@ func (d *draft) hasNestedStack(dir string) bool {
 	return slices.ContainsFunc(d.allStackDirs(), isBelow) || slices.ContainsFunc(slices.Collect(maps.Keys(d.projects)), isBelow)
 }
 
-// dropScannedPatterns removes the when_modified patterns of a unit that the scan replaces.
+// dropScannedPatterns removes the file patterns of a unit that the scan replaces.
 func (d *draft) dropScannedPatterns(p *project) {
 	var kept []string
-	for _, pattern := range p.Autoplan.WhenModified {
+	for _, pattern := range p.watch {
 		if !d.scanCovers(p.Dir, pattern) {
 			kept = append(kept, pattern)
 		} else if strings.Contains(path.Clean(pattern), "/") {
-			d.review.add("its when_modified patterns for Terragrunt and module code are replaced by the files that the unit reads; add any others to watch", p.Dir)
+			d.review.add("its file patterns for Terragrunt and module code are replaced by the files that the unit reads; add any others to watch", p.Dir)
 		}
 	}
-	p.Autoplan.WhenModified = kept
+	p.watch = kept
 }

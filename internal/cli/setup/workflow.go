@@ -18,7 +18,7 @@ import (
 	"github.com/assize-iac/assize/internal/settings"
 )
 
-// A stage is the steps of one Atlantis command, such as plan.
+// A stage is the steps of one command, such as plan.
 type stage struct {
 	Steps []step
 	Other map[string]any `yaml:",inline"`
@@ -33,6 +33,16 @@ type step struct {
 		Name, Value, Command string
 		ExtraArgs            []string `yaml:"extra_args"`
 	}
+
+	expands      bool   // its value may refer to variables
+	advice       string // set by a reader for a step that cannot be converted
+	choosesState bool   // such a step is known to affect the backend
+}
+
+func newEnvStep(line int, name, value string) step {
+	s := step{kind: "env", line: line}
+	s.options.Name, s.options.Value = name, value
+	return s
 }
 
 func (s *step) UnmarshalYAML(n *yaml.Node) error {
@@ -63,13 +73,14 @@ func (s *step) UnmarshalYAML(n *yaml.Node) error {
 
 // runsMode reports whether a step may plan or apply, as mode says.
 func (s step) runsMode(mode settings.Mode) bool {
-	return s.kind == string(mode) || s.kind == "run" && strings.Contains(s.options.Command, string(mode))
+	return s.kind == string(mode) || s.kind == "run" && s.advice == "" && strings.Contains(s.options.Command, string(mode))
 }
 
 // toolVerb returns "init", "plan" or "apply" for a step that does only that, and otherwise "".
 func (s step) toolVerb() string {
 	command := strings.TrimSpace(s.options.Command)
 	switch m := unitCommand().FindStringSubmatch(command); {
+	case s.advice != "":
 	case s.kind == "init" || s.kind == "plan" || s.kind == "apply":
 		return s.kind
 	case s.kind == "run" && toolCommand().MatchString(command):
@@ -104,7 +115,13 @@ func (d *draft) convertWorkflow(p *project, stages map[string]stage, file string
 		for i, s := range steps {
 			c := stepConverter{d, p, mode, file, s.line}
 			runsTool := func(s step) bool { return s.runsMode(mode) }
+			if s.expands {
+				s = c.expandEnvStep(s)
+			}
 			switch {
+			case s.advice != "":
+				c.doubtState(s)
+				c.skipStep(s.advice)
 			case s.kind == "env" && slices.ContainsFunc(steps[:i], runsTool) && !slices.ContainsFunc(steps[i:], runsTool):
 				c.convertLateEnv(s, steps[i:])
 			case s.toolVerb() == "apply" && mode == settings.Plan:
@@ -122,10 +139,11 @@ func (d *draft) convertWorkflow(p *project, stages map[string]stage, file string
 			case s.kind == "show":
 			case s.kind == "run" && mode == settings.Plan && c.convertScanners(strings.TrimSpace(s.options.Command)):
 			case s.kind == "run":
-				c.convertCommand(strings.TrimSpace(s.options.Command))
+				c.convertCommand(s, slices.ContainsFunc(steps[:i], runsTool))
 			case s.kind == "env" && s.options.Command == "":
 				c.setEnv(s.options.Name, s.options.Value)
 			case s.kind == "env" || s.kind == "multienv":
+				c.doubtState(s)
 				c.skipComputedEnv(steps[i:])
 			default:
 				c.skipStep("the step has " + noEquivalent)
@@ -136,21 +154,12 @@ func (d *draft) convertWorkflow(p *project, stages map[string]stage, file string
 		}
 	}
 	for name, other := range stages {
-		if name == "policy_check" && d.disablesPolicyCheck(p) {
+		if name == "policy_check" && p.workflow.noPolicyCheck {
 			d.review.add("has policy_check: false, so its policy_check steps did not run and are not converted", p.key)
 		} else if name != "plan" && name != "apply" && (name != "policy_check" || !d.convertPolicyStage(p, other, file)) {
-			d.unconverted.add(adviseOnStage(name), file+" workflows."+p.Workflow+"."+name)
+			d.unconverted.add(adviseOnStage(name), file+" workflows."+p.workflow.name+"."+name)
 		}
 	}
-}
-
-// disablesPolicyCheck reports whether Atlantis skips the policy_check stage of a project.
-func (d *draft) disablesPolicyCheck(p *project) bool {
-	own, isSet := p.Other["policy_check"]
-	if isSet && (d.server.file == "" || slices.Contains(d.server.AllowedOverrides, "policy_check")) {
-		return own == false
-	}
-	return d.server.noPolicyCheck
 }
 
 func adviseOnStage(name string) string {
@@ -160,10 +169,10 @@ func adviseOnStage(name string) string {
 	return "only plan, apply and policy_check stages are converted"
 }
 
-// addWorkspaceVarFile adds env/WORKSPACE.tfvars, which Atlantis's built-in plan step passes last.
+// addWorkspaceVarFile adds the var file that the built-in plan step passes last.
 func (d *draft) addWorkspaceVarFile(p *project) {
-	name := "env/" + p.Workspace + ".tfvars"
-	if d.exists(path.Join(p.Dir, name)) {
+	name := p.workflow.varFile
+	if name != "" && d.exists(path.Join(p.Dir, name)) {
 		others := slices.DeleteFunc(p.settings.VarFiles, func(l literal) bool { return l == literal(name) })
 		p.settings.VarFiles = append(others, literal(name))
 	}
@@ -177,18 +186,67 @@ var (
 	builtInCommand = lazy.Regexp(`^rm -rf \.terraform/?$|^(terraform|tofu) workspace select \$\{?WORKSPACE\}?$`)
 )
 
-func (c stepConverter) convertCommand(command string) {
+// convertCommand converts a run step. afterTool says that an earlier one has planned or applied.
+func (c stepConverter) convertCommand(s step, afterTool bool) {
+	command := strings.TrimSpace(s.options.Command)
 	if m := toolCommand().FindStringSubmatch(command); m != nil {
 		c.convertArguments(strings.Fields(strings.ReplaceAll(m[1], `"`, "")))
-	} else if advice := adviseOnProviders(command); advice != "" {
-		c.skipStep("custom run step: " + advice)
-	} else if c.mode == settings.Plan && checkingCommand().MatchString(command) {
-		c.skipStep(explainScript(command))
-	} else if checkingCommand().MatchString(command) {
-		c.skipStep("checks the code in the apply stage; add it under checks, which run with the plan and block its apply")
-	} else if !builtInCommand().MatchString(command) {
-		c.skipStep("custom run step; move it to a hook in .assize/hooks")
+		return
 	}
+	if builtInCommand().MatchString(command) {
+		return
+	}
+
+	c.doubtState(s)
+	switch advice := adviseOnProviders(command); {
+	case advice != "":
+		c.skipStep("custom run step: " + advice)
+	case c.mode == settings.Plan && checkingCommand().MatchString(command):
+		c.skipStep(explainScript(command))
+	case checkingCommand().MatchString(command):
+		c.skipStep("checks the code in the apply stage; add it under checks, which run with the plan and block its apply")
+	case toolCall().MatchString(command):
+		c.skipStep("custom run step that calls the tool; move its arguments to backend_config, var_files and env, and the rest to a hook in .assize/hooks")
+	case afterTool:
+		c.skipStep(fmt.Sprintf("custom run step; move it to .assize/hooks/post-%s.sh", c.mode))
+	default:
+		c.skipStep(fmt.Sprintf("custom run step; move it to .assize/hooks/pre-%s.sh", c.mode))
+	}
+}
+
+// stateVariable matches the variables with which the tool itself selects a state.
+var stateVariable = lazy.Regexp(`^TF_(WORKSPACE|CLI_ARGS|CLI_ARGS_init|CLOUD_.*|HTTP_ADDRESS)$|^PG_`)
+
+var stateCommand = lazy.Regexp(`\b(init|plan|workspace|terragrunt)\b`)
+
+// doubtState records that a step which is not converted may have chosen the state.
+func (c stepConverter) doubtState(s step) {
+	p := c.project
+	if c.mode != settings.Plan || p.context.planned {
+		return
+	}
+
+	name := s.options.Name
+	readsVariables := c.isUnit(p.Dir) || c.readLayout(p.Dir).BackendVaries
+	selects := s.kind == "env" && (stateVariable().MatchString(name) || readsVariables && !settings.IsSecret(name))
+	prepares := s.kind == "run" && (mayWriteFiles(s.options.Command) || stateCommand().MatchString(s.options.Command))
+	p.unknownState = p.unknownState || selects || prepares || s.choosesState || s.kind == "multienv"
+}
+
+func (c stepConverter) skipInput(flag, message string) {
+	p := c.project
+	p.unknownState = p.unknownState || flag == "backend-config" || c.readLayout(p.Dir).BackendVaries
+	c.skipStep(message)
+}
+
+// expandEnvStep substitutes the variables in a value, or else makes it a computed one.
+func (c stepConverter) expandEnvStep(s step) step {
+	if value, known := c.expandVariables(s.options.Value); known {
+		s.options.Value = value
+	} else {
+		s.options.Command = s.options.Value
+	}
+	return s
 }
 
 func (c stepConverter) convertArguments(args []string) {
@@ -245,7 +303,7 @@ func (c stepConverter) convertOption(name, text string) {
 func (c stepConverter) convertInput(flag, raw string) {
 	if words, err := shellwords.Parse(raw); err == nil && len(words) == 1 && strings.ContainsAny(raw, `"'\`) && !strings.ContainsAny(raw, "`(;&|<>") {
 		if len(raw) < 2 || raw[1:len(raw)-1] != words[0] {
-			c.review.add("quotes and backslashes in extra_args were removed, as by Atlantis's shell", c.project.key)
+			c.review.add("quotes and backslashes in extra_args were removed, as by a shell", c.project.key)
 		}
 		raw = words[0]
 	} else if n := len(raw); n > 1 && raw[0] == raw[n-1] && strings.ContainsAny(raw[:1], `"'`) {
@@ -259,7 +317,7 @@ func (c stepConverter) convertInput(flag, raw string) {
 	l := c.project.settings
 	switch {
 	case !known || value == "" || flag == "var" && !isPair:
-		c.skipStep("the value of -" + flag + " is known only on the Atlantis server")
+		c.skipInput(flag, "the value of -"+flag+" is known only at run time")
 	case flag == "var" && c.varFilesSet(name) && !settings.IsSecret(name):
 		for _, earlier := range l.VarFiles { // as var_files, they would override it
 			c.addPlanOption("-var-file", string(earlier))
@@ -278,7 +336,7 @@ func (c stepConverter) convertInput(flag, raw string) {
 	case flag == "backend-config" && isPair:
 		l.BackendConfig = append(l.BackendConfig, literal(value))
 	case !inside:
-		c.skipStep("the file of -" + flag + " is outside the repository")
+		c.skipInput(flag, "the file of -"+flag+" is outside the repository")
 	default:
 		if flag == "var-file" {
 			l.VarFiles = append(l.VarFiles, literal(relativePath(c.project.Dir, file)))
@@ -286,7 +344,7 @@ func (c stepConverter) convertInput(flag, raw string) {
 			l.BackendConfig = append(l.BackendConfig, literal(file))
 		}
 		if !c.exists(file) {
-			c.review.add("named by "+c.file+" but missing; plans fail until it exists", file)
+			c.review.add("named by "+c.file+" but missing; plans fail until it exists, so if a step wrote it, put its values in "+repo.DirectoryConfigName+" instead", file)
 		}
 	}
 }
@@ -315,17 +373,15 @@ func (c stepConverter) hasAutomaticVarFile() bool {
 	})
 }
 
-// expandVariables substitutes the variables whose values atlantis.yaml determines.
+// expandVariables substitutes the variables whose values the tool's file determines.
 func (c stepConverter) expandVariables(text string) (expanded string, known bool) {
-	p := c.project
-	native := map[string]string{"WORKSPACE": p.Workspace, "PROJECT_NAME": p.Name, "REPO_REL_DIR": p.Dir}
 	known = !strings.Contains(text, "$(") && !strings.Contains(text, "`")
 	text = strings.TrimPrefix(strings.TrimPrefix(text, "$DIR/"), "${DIR}/")
 	expanded = os.Expand(text, func(name string) string {
 		if value, ok := c.lookupEnv(name); ok {
 			return value
 		}
-		value, ok := native[name]
+		value, ok := c.project.workflow.variables[name]
 		known = known && ok
 		return value
 	})
@@ -341,6 +397,7 @@ func (c stepConverter) setEnv(name, value string) {
 	case settings.IsSecret(name):
 		c.skipStep(name + " looks like a secret; pass it in the environment")
 	case invalid != nil:
+		c.doubtState(newEnvStep(c.line, name, value))
 		c.skipStep(errorReason(invalid))
 	case !isPlanInput:
 		c.project.settings.setEnv(name, value, c.mode)
@@ -348,5 +405,28 @@ func (c stepConverter) setEnv(name, value string) {
 		c.project.settings.setEnv(name, value, settings.Plan, settings.Apply)
 	case c.project.settings.Env[name][settings.Plan] != literal(value):
 		c.skipStep("the plan stage lacks this value of " + name + ", and the apply uses the saved plan")
+	}
+}
+
+// stepOptions are the options that are converted, by kind of step. Other kinds get a note as a whole.
+var stepOptions = map[string][]string{
+	"init": {"extra_args"}, "plan": {"extra_args"}, "apply": {"extra_args"}, "show": {},
+	"run": {"command"}, "env": {"name", "value", "command"},
+}
+
+// noteWorkflowKeys names the keys of stages and steps that the conversion does not read.
+func (d *draft) noteWorkflowKeys(p *project, stages map[string]stage, file string) {
+	for name, custom := range stages {
+		for key := range custom.Other {
+			d.unconverted.add(noEquivalent, file+" workflows."+p.workflow.name+"."+name+"."+key)
+		}
+		for _, s := range custom.Steps {
+			converted, known := stepOptions[s.kind]
+			for _, key := range s.keys {
+				if known && !slices.Contains(converted, key) {
+					stepConverter{d, p, settings.Plan, file, s.line}.skipStep("the step's option " + key + " has " + noEquivalent)
+				}
+			}
+		}
 	}
 }

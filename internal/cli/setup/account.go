@@ -1,0 +1,182 @@
+package setup
+
+import (
+	"cmp"
+	"maps"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// An Account compares one project of another tool with its stack.
+type Account struct {
+	Project, Stack string // Stack is "" if the settings have none for it
+	Before, After  Terms
+	Concerns       []string // differences that need a decision
+}
+
+// Terms describe where a state is, and what its apply requires.
+type Terms struct{ State, Rule string }
+
+// A loadedStack is a stack as commands will see it.
+type loadedStack struct {
+	state   string
+	backend []string // compared but never shown, because it may hold secrets
+	rule    rule
+	address stack.State // zero if it is set at run time
+}
+
+// accountForProjects compares each project with the settings that are in force after this run.
+func (d *draft) accountForProjects(files []File) (accounts []Account, _ error) {
+	projects := d.allProjects()
+	if len(projects) == 0 {
+		return nil, nil
+	}
+
+	before, err := d.loadStacks(files[0].Data, d.renderModel())
+	if err != nil {
+		return nil, err
+	}
+	after, err := d.loadResult(files)
+	if err != nil {
+		return nil, err
+	}
+
+	users := map[stack.State]int{}
+	for _, s := range after {
+		users[s.address]++
+	}
+
+	for _, p := range projects {
+		a := Account{Project: cmp.Or(p.Name, strings.TrimSuffix(p.Dir+":"+p.Workspace, ":default")), Before: Terms{"unknown", p.rule.String()}}
+		if len(d.projectFiles) > 1 {
+			a.Project += " (" + p.source.file + ")"
+		}
+		was, known := before[p.key]
+		if known = known && !p.unknownState; known {
+			a.Before.State = was.state
+		}
+
+		a.Stack = findStackKey(p, was, after)
+		is := after[a.Stack]
+		switch {
+		case a.Stack == "":
+			a.Concerns = []string{"no stack"}
+		case !known:
+			a.Concerns = []string{"check the state"}
+		case is.state != was.state || !slices.Equal(is.backend, was.backend):
+			a.Concerns = []string{"state differs"}
+		case is.address.ID == "":
+			a.Concerns = []string{"check the state"}
+		}
+		if is.address.ID != "" && users[is.address] > 1 {
+			a.Concerns = append(a.Concerns, "shared state")
+		}
+		if a.Stack != "" {
+			a.After = Terms{is.state, is.rule.String()}
+			if !is.rule.covers(p.rule) || p.rule.unknown && is.rule.approvals == 0 {
+				a.Concerns = append(a.Concerns, "check the rule")
+			}
+		}
+		accounts = append(accounts, a)
+	}
+	return accounts, nil
+}
+
+// findStackKey returns a project's stack, which a kept file may name differently, or "".
+func findStackKey(p *project, was loadedStack, stacks map[string]loadedStack) string {
+	if _, ok := stacks[p.key]; ok {
+		return p.key
+	}
+
+	keys := slices.DeleteFunc(slices.Sorted(maps.Keys(stacks)), func(key string) bool { return !strings.HasPrefix(key+":", p.Dir+":") })
+	for _, key := range keys {
+		if len(keys) == 1 || stacks[key].state == was.state {
+			return key
+		}
+	}
+	return ""
+}
+
+// renderModel returns, by directory, settings with only the inputs that locate each project's state.
+func (d *draft) renderModel() map[string][]byte {
+	texts := map[string][]byte{}
+	for dir, projects := range d.projects {
+		var f directoryFile
+		f.Tool, _ = projects[0].pinnedTool()
+		for _, p := range projects {
+			l := f.instanceLayer(strings.TrimPrefix(p.key[len(dir):], ":"))
+			l.BackendConfig, l.VarFiles, l.Env = p.settings.BackendConfig, p.settings.VarFiles, p.settings.Env
+			if l.Env["TF_WORKSPACE"] == nil {
+				l.Workspace = literal(p.selectedWorkspace())
+			}
+		}
+		texts[dir] = []byte(encodeYAML(f))
+	}
+	return texts
+}
+
+// loadResult loads the existing files and those that will be created. With an assize.yaml, none are.
+func (d *draft) loadResult(files []File) (map[string]loadedStack, error) {
+	if files[0].Exists {
+		root, err := readLimited(filepath.Join(d.root.Name(), repo.ConfigName), os.Stat, os.ReadFile) // it may link above the root
+		if err != nil {
+			return nil, cannotConvert(repo.ConfigName, err)
+		}
+		return d.loadStacks(root, nil)
+	}
+
+	created := map[string][]byte{}
+	for _, f := range files {
+		if !f.Exists && path.Base(f.Path) == repo.DirectoryConfigName {
+			created[path.Dir(f.Path)] = f.Data
+		}
+	}
+	return d.loadStacks(files[0].Data, created)
+}
+
+// loadStacks scans the repository with the given settings, and returns the stacks by key.
+func (d *draft) loadStacks(rootText []byte, directories map[string][]byte) (map[string]loadedStack, error) {
+	root, err := settings.ParseRoot(repo.ConfigName, rootText)
+	if err != nil {
+		return nil, err
+	}
+	cfg := repo.Config{Root: d.root.Name(), Settings: root, Proposed: directories}
+	found, err := cfg.Stacks("")
+	if err != nil {
+		return nil, err
+	}
+
+	stacks := map[string]loadedStack{}
+	for _, s := range found.Stacks {
+		own, err := cfg.Directory(s.Key.Path)
+		if err != nil {
+			return nil, err
+		}
+		e, err := settings.Resolve(root, s.Key.Path, own, s.Key.Instance, "")
+		if err != nil {
+			return nil, err
+		}
+
+		loaded := loadedStack{address: s.State, state: s.State.Type + " " + s.State.ID, rule: rule{
+			approvals:    e.Requirements.Approvals.Value,
+			mergeable:    e.Requirements.Mergeable.Value,
+			planApproval: e.Requirements.PlanApproval.Value,
+			upToDate:     root.Apply.RequireUpToDate.Value,
+			afterMerge:   root.Apply.Mode.Value == "on_merge",
+			teams:        e.AllowedTeams,
+		}}
+		if s.State.ID == "" {
+			workspace := cmp.Or(e.Env["TF_WORKSPACE"].Plan, &e.Workspace)
+			loaded.state, loaded.backend = "set at run time, workspace "+cmp.Or(*workspace, "default"), e.BackendConfig
+		}
+		stacks[s.Key.String()] = loaded
+	}
+	return stacks, nil
+}

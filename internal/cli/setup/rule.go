@@ -1,0 +1,81 @@
+package setup
+
+import (
+	"cmp"
+	"fmt"
+	"reflect"
+	"slices"
+	"strings"
+)
+
+// closedTeam stands in for people that no team describes, so that nobody applies until it is created or replaced.
+const closedTeam = "assize-appliers"
+
+// A rule is what a pull request needs before a project is planned or applied.
+type rule struct {
+	approvals                         int
+	mergeable, upToDate, planApproval bool
+	afterMerge                        bool
+	namedPlanners                     bool     // only some writers may plan
+	teams                             []string // that may apply; nil for every writer
+	other                             []string // requirements that have no setting
+
+	unknown, unknownPlan bool // the apply, or the plan, may require more
+}
+
+// combine returns the weakest rule that is as strict as both.
+func (r rule) combine(o rule) rule {
+	teams := orList(r.teams, o.teams)
+	if r.teams != nil && o.teams != nil {
+		teams = slices.DeleteFunc(slices.Clone(r.teams), func(team string) bool { return !slices.Contains(o.teams, team) })
+		if len(teams) == 0 {
+			teams = []string{closedTeam}
+		}
+	}
+
+	return rule{
+		approvals:     max(r.approvals, o.approvals),
+		mergeable:     r.mergeable || o.mergeable,
+		upToDate:      r.upToDate || o.upToDate,
+		planApproval:  r.planApproval || o.planApproval,
+		afterMerge:    r.afterMerge || o.afterMerge,
+		namedPlanners: r.namedPlanners || o.namedPlanners,
+		teams:         teams,
+		other:         slices.Compact(slices.Sorted(slices.Values(slices.Concat(r.other, o.other)))),
+		unknown:       r.unknown || o.unknown,
+		unknownPlan:   r.unknownPlan || o.unknownPlan,
+	}
+}
+
+// holdsPlan reports whether a plan must wait for an approval, which also stands in for named planners.
+func (r rule) holdsPlan() bool { return r.planApproval || r.namedPlanners }
+
+// covers reports whether r enforces everything that o is known to require.
+func (r rule) covers(o rule) bool {
+	o.unknown, o.unknownPlan = false, false
+	return reflect.DeepEqual(r.combine(o), r)
+}
+
+func (r rule) String() string {
+	var parts []string
+	for _, part := range []struct {
+		set  bool
+		text string
+	}{
+		{r.approvals == 1, "1 approval"},
+		{r.approvals > 1, fmt.Sprintf("%d approvals", r.approvals)},
+		{r.mergeable, "mergeable"},
+		{r.upToDate, "up to date"},
+		{r.planApproval, "approval to plan"},
+		{r.namedPlanners, "named planners"},
+		{r.afterMerge, "merged"},
+		{r.teams != nil, strings.ReplaceAll("team "+strings.Join(r.teams, " or "), "team "+closedTeam, "restricted")},
+		{r.other != nil, strings.Join(r.other, ", ")},
+		{r.unknown, "unknown"},
+	} {
+		if part.set {
+			parts = append(parts, part.text)
+		}
+	}
+	return cmp.Or(strings.Join(parts, ", "), "none")
+}
