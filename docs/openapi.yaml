@@ -73,7 +73,7 @@ paths:
       summary: Add a site administrator
   /v1/agent-pools/{pool}:
     delete:
-      description: Needs the permission organisation:admin.
+      description: Needs the permission agent_pool:admin.
       operationId: deleteAgentPool
       parameters:
         - description: id of the agent pool
@@ -128,7 +128,7 @@ paths:
       summary: List a pool's agents
   /v1/agent-pools/{pool}/scope:
     put:
-      description: Needs the permission organisation:admin.
+      description: Needs the permission agent_pool:admin.
       operationId: setAgentPoolScope
       parameters:
         - description: id of the agent pool
@@ -177,7 +177,7 @@ paths:
       summary: Select the stacks that may use an agent pool
   /v1/agent-pools/{pool}/tokens:
     get:
-      description: Needs the permission token:admin.
+      description: Needs the permission agent_pool:admin.
       operationId: listAgentTokens
       parameters:
         - description: id of the agent pool
@@ -213,7 +213,7 @@ paths:
           $ref: '#/components/responses/Error'
       summary: List a pool's tokens
     post:
-      description: Needs the permission token:admin.
+      description: Needs the permission agent_pool:admin.
       operationId: createAgentToken
       parameters:
         - description: id of the agent pool
@@ -246,7 +246,7 @@ paths:
       summary: Create an agent token
   /v1/agent-tokens/{token}:
     delete:
-      description: Needs the permission token:admin.
+      description: Needs the permission agent_pool:admin.
       operationId: revokeAgentToken
       parameters:
         - description: id of the agent token
@@ -402,7 +402,7 @@ paths:
       summary: Pause or resume runs
   /v1/members/{member}:
     delete:
-      description: Needs the permission organisation:admin.
+      description: Needs the permission member:admin.
       operationId: removeMember
       parameters:
         - description: id of the membership
@@ -642,7 +642,7 @@ paths:
           $ref: '#/components/responses/Error'
       summary: List agent pools
     post:
-      description: Needs the permission organisation:admin.
+      description: Needs the permission agent_pool:admin.
       operationId: createAgentPool
       parameters:
         - description: name of the organisation
@@ -1292,7 +1292,7 @@ paths:
       summary: Find the stacks that use a provider, module or tool version
   /v1/organisations/{organisation}/forge-syncs:
     post:
-      description: Needs the permission organisation:admin.
+      description: Needs the permission forge:admin.
       operationId: syncForge
       parameters:
         - description: name of the organisation
@@ -1326,7 +1326,7 @@ paths:
       summary: Sync a forge and list the repositories that it can access
   /v1/organisations/{organisation}/forges:
     get:
-      description: Needs the permission organisation:admin.
+      description: Needs the permission forge:admin.
       operationId: listForges
       parameters:
         - description: name of the organisation
@@ -1362,7 +1362,7 @@ paths:
           $ref: '#/components/responses/Error'
       summary: List forges by name
     post:
-      description: Needs the permission organisation:admin.
+      description: Needs the permission forge:admin.
       operationId: saveForge
       parameters:
         - description: name of the organisation
@@ -1438,7 +1438,7 @@ paths:
       summary: Add a forge, or replace its credentials
   /v1/organisations/{organisation}/forges/{forge}:
     delete:
-      description: Needs the permission organisation:admin.
+      description: Needs the permission forge:admin.
       operationId: deleteForge
       parameters:
         - description: name of the organisation
@@ -1583,7 +1583,7 @@ paths:
                   maxLength: 255
                   type: string
                 role:
-                  description: reader, state-reader, planner, applier, maintainer or owner
+                  description: reader, state-reader, planner, applier, maintainer or owner, optionally with more permissions, as in applier+variable:write
                   maxLength: 255
                   type: string
                 stack:
@@ -1604,7 +1604,7 @@ paths:
           description: done
         default:
           $ref: '#/components/responses/Error'
-      summary: Grant a role no higher than the caller's; requires project:admin on a project and organisation:admin on the organisation
+      summary: Grant a role no higher than the caller's; requires project:admin on a project and organisation:grant on the organisation
   /v1/organisations/{organisation}/links:
     delete:
       description: Needs the permission stack:admin.
@@ -1782,7 +1782,7 @@ paths:
           $ref: '#/components/responses/Error'
       summary: List an organisation's members and invitations
     post:
-      description: Needs the permission organisation:admin.
+      description: Needs the permission member:admin.
       operationId: inviteMember
       parameters:
         - description: name of the organisation
@@ -1821,6 +1821,74 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Invite a user by email address
+  /v1/organisations/{organisation}/migration-copies:
+    get:
+      description: Needs the permission stack:create.
+      operationId: listMigrationCopies
+      parameters:
+        - description: name of the organisation
+          in: path
+          name: organisation
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+        - description: next value from the previous page; omit for the first page
+          in: query
+          name: cursor
+          required: false
+          schema:
+            maxLength: 500
+            type: string
+        - description: page size, 50 by default
+          in: query
+          name: limit
+          required: false
+          schema:
+            maximum: 500
+            minimum: 0
+            type: integer
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/MigrationCopyPage'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: List what migrations have copied
+    patch:
+      description: Needs the permission stack:create.
+      operationId: saveMigrationCopies
+      parameters:
+        - description: name of the organisation
+          in: path
+          name: organisation
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                copies:
+                  items:
+                    $ref: '#/components/schemas/MigrationCopy'
+                  type: array
+              required:
+                - copies
+              type: object
+        required: true
+      responses:
+        "204":
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Record what a migration has copied
   /v1/organisations/{organisation}/modules:
     get:
       description: Needs the permission run:read.
@@ -2181,7 +2249,7 @@ paths:
       summary: List private modules
   /v1/organisations/{organisation}/registry-modules/{module}/{provider}:
     delete:
-      description: Needs the permission organisation:admin.
+      description: Needs the permission module:admin.
       operationId: deleteModule
       parameters:
         - description: name of the organisation
@@ -2213,7 +2281,7 @@ paths:
       summary: Delete a module
   /v1/organisations/{organisation}/registry-modules/{module}/{provider}/{version}:
     delete:
-      description: Needs the permission organisation:admin.
+      description: Needs the permission module:admin.
       operationId: deleteModuleVersion
       parameters:
         - description: name of the organisation
@@ -2251,7 +2319,7 @@ paths:
           $ref: '#/components/responses/Error'
       summary: Delete a version of a module
     put:
-      description: Needs the permission organisation:admin.
+      description: Needs the permission module:admin.
       operationId: publishModule
       parameters:
         - description: name of the organisation
@@ -2364,6 +2432,9 @@ paths:
                   description: owner/name
                   maxLength: 255
                   type: string
+                plan_only:
+                  description: true only plans a new repository, and false turns its applies on; if omitted, it keeps its value
+                  type: boolean
                 project:
                   description: ID of a project; the default project if omitted
                   maxLength: 255
@@ -2432,7 +2503,7 @@ paths:
       summary: List an organisation's runs
   /v1/organisations/{organisation}/ssh-keys:
     get:
-      description: Needs the permission variable:read.
+      description: Needs the permission ssh_key:read.
       operationId: listSSHKeys
       parameters:
         - description: name of the organisation
@@ -2468,7 +2539,7 @@ paths:
           $ref: '#/components/responses/Error'
       summary: List SSH keys
     post:
-      description: Needs the permission variable:write.
+      description: Needs the permission ssh_key:admin.
       operationId: createSSHKey
       parameters:
         - description: name of the organisation
@@ -2558,7 +2629,7 @@ paths:
           $ref: '#/components/responses/Error'
       summary: List the stacks visible to the caller, sorted by name
     post:
-      description: Needs the permission stack:admin.
+      description: Needs the permission stack:create.
       operationId: createStack
       parameters:
         - description: name of the organisation
@@ -2781,7 +2852,7 @@ paths:
       summary: Create a user without single sign-on; also requires site:admin, and returns the first token once
   /v1/organisations/{organisation}/variable-sets:
     get:
-      description: Needs the permission variable:read.
+      description: Needs the permission variable_set:read.
       operationId: listVariableSets
       parameters:
         - description: name of the organisation
@@ -2817,7 +2888,7 @@ paths:
           $ref: '#/components/responses/Error'
       summary: List variable sets
     post:
-      description: Needs the permission variable:write.
+      description: Needs the permission variable_set:write.
       operationId: createVariableSet
       parameters:
         - description: name of the organisation
@@ -3098,7 +3169,7 @@ paths:
       summary: Evaluate a policy version against stored plans; a page can be short or empty
   /v1/projects/{project}:
     delete:
-      description: Needs the permission project:admin.
+      description: Needs the permission project:delete.
       operationId: deleteProject
       parameters:
         - description: id of the project
@@ -4242,7 +4313,7 @@ paths:
       summary: Recover an uncertain run
   /v1/ssh-keys/{key}:
     delete:
-      description: Needs the permission variable:write.
+      description: Needs the permission ssh_key:admin.
       operationId: deleteSSHKey
       parameters:
         - description: id of the SSH key
@@ -4259,7 +4330,7 @@ paths:
           $ref: '#/components/responses/Error'
       summary: Delete an SSH key
     put:
-      description: Needs the permission variable:write.
+      description: Needs the permission ssh_key:admin.
       operationId: replaceSSHKey
       parameters:
         - description: id of the SSH key
@@ -4295,7 +4366,7 @@ paths:
       summary: Replace the value of an SSH key
   /v1/stacks/{stack}:
     delete:
-      description: Needs the permission stack:admin.
+      description: Needs the permission stack:delete.
       operationId: deleteStack
       parameters:
         - description: id of the stack
@@ -5530,6 +5601,23 @@ paths:
           $ref: '#/components/responses/Error'
       summary: Set a stack's variable
   /v1/state-versions/{version}:
+    delete:
+      description: Needs the permission state:recover.
+      operationId: deleteStateVersion
+      parameters:
+        - description: id of the version
+          in: path
+          name: version
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      responses:
+        "204":
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Delete an earlier state version
     get:
       description: Needs the permission stack:read.
       operationId: showStateVersion
@@ -5672,7 +5760,7 @@ paths:
       summary: Map an identity provider group to a team
   /v1/teams/{team}/members/{member}:
     delete:
-      description: Needs the permission team:admin.
+      description: Needs the permission member:admin.
       operationId: removeFromTeam
       parameters:
         - description: id of the team
@@ -5696,7 +5784,7 @@ paths:
           $ref: '#/components/responses/Error'
       summary: Remove a user from a team
     put:
-      description: Needs the permission team:admin.
+      description: Needs the permission member:admin.
       operationId: addToTeam
       parameters:
         - description: id of the team
@@ -5908,7 +5996,7 @@ paths:
               additionalProperties: false
               properties:
                 revoke_created:
-                  description: also revoke the tokens that the user created for teams, organisations and other users
+                  description: also revoke the tokens that the user created for teams, organisations, agent pools and other users
                   type: boolean
               type: object
         required: false
@@ -5942,7 +6030,7 @@ paths:
       summary: Enable a disabled user
   /v1/variable-sets/{set}:
     delete:
-      description: Needs the permission variable:write.
+      description: Needs the permission variable_set:write.
       operationId: deleteVariableSet
       parameters:
         - description: id of the variable set
@@ -5959,7 +6047,7 @@ paths:
           $ref: '#/components/responses/Error'
       summary: Delete a variable set
     patch:
-      description: Needs the permission variable:write.
+      description: Needs the permission variable_set:write.
       operationId: changeVariableSet
       parameters:
         - description: id of the variable set
@@ -5997,7 +6085,7 @@ paths:
       summary: Change a variable set
   /v1/variable-sets/{set}/attach:
     post:
-      description: Needs the permission variable:write.
+      description: Needs the permission variable_set:write.
       operationId: attachVariableSet
       parameters:
         - description: id of the variable set
@@ -6037,7 +6125,7 @@ paths:
       summary: Attach a variable set to stacks and projects
   /v1/variable-sets/{set}/detach:
     post:
-      description: Needs the permission variable:write.
+      description: Needs the permission variable_set:write.
       operationId: detachVariableSet
       parameters:
         - description: id of the variable set
@@ -6077,7 +6165,7 @@ paths:
       summary: Detach a variable set from stacks and projects
   /v1/variable-sets/{set}/variables:
     get:
-      description: Needs the permission variable:read.
+      description: Needs the permission variable_set:read.
       operationId: listSetVariables
       parameters:
         - description: id of the variable set
@@ -6113,7 +6201,7 @@ paths:
           $ref: '#/components/responses/Error'
       summary: List the variables of a set
     patch:
-      description: Needs the permission variable:write.
+      description: Needs the permission variable_set:write.
       operationId: changeSetVariables
       parameters:
         - description: id of the variable set
@@ -7159,6 +7247,9 @@ components:
     Grant:
       additionalProperties: false
       properties:
+        differences:
+          description: permissions that the grant adds to its role or lacks, such as +variable:read -state:lock
+          type: string
         holder:
           $ref: '#/components/schemas/Holder'
         permissions:
@@ -7169,7 +7260,7 @@ components:
         place:
           $ref: '#/components/schemas/Place'
         role:
-          description: reader, state-reader, planner, applier, maintainer or owner
+          description: reader, state-reader, planner, applier, maintainer or owner, or custom; permissions says what the grant gives
           type: string
       required:
         - holder
@@ -7524,6 +7615,32 @@ components:
         items:
           items:
             $ref: '#/components/schemas/Member'
+          type: array
+        next:
+          description: cursor for the next page; omitted on the last page
+          type: string
+      required:
+        - items
+      type: object
+    MigrationCopy:
+      additionalProperties: false
+      properties:
+        key:
+          description: SHA-256 in hexadecimal, of the source and what was copied
+          type: string
+        object:
+          description: id of the copy, up to 100 characters; an empty one deletes the record
+          type: string
+      required:
+        - key
+        - object
+      type: object
+    MigrationCopyPage:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/MigrationCopy'
           type: array
         next:
           description: cursor for the next page; omitted on the last page
@@ -8360,6 +8477,9 @@ components:
         name:
           description: owner/name
           type: string
+        plan_only:
+          description: pull requests are planned, and nothing is locked or applied
+          type: boolean
         project:
           description: ID of the project that gets its stacks
           type: string
@@ -9568,7 +9688,7 @@ components:
         id:
           type: string
         kind:
-          description: user, team or organisation
+          description: user, team or organisation; agent among the tokens of a creator
           type: string
         owner:
           description: id of the user, team or organisation

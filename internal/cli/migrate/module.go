@@ -64,25 +64,30 @@ func (p *pass) copyModules(ctx context.Context) error {
 	}
 	p.noteUnmatched(kindModule, existing)
 	forEach(ctx, p.Options, "copying module versions", versions, func(v version) {
-		name := moduleName(v.module) + " " + v.number
-		write := func() error { return p.copyModuleVersion(ctx, v.module, v.number, v.status) }
-		id := p.idOf(v.module.ID)
-		key := p.journalKey(kindModuleVersion, id, v.number)
-		if v.status != "ok" {
-			p.checkError(kindModuleVersion, name, p.createPart(key, id, kindModuleVersion, name, write))
-			return
-		}
-		p.remember(key, id)
-		different, err := p.compareModuleVersion(ctx, v.module, v.number)
-		if err == nil {
-			err = p.replaceIfAllowed(kindModuleVersion, name, different, write)
-		}
-		p.checkError(kindModuleVersion, name, err)
+		p.ensureModuleVersion(ctx, v.module, v.number, v.status)
 	})
 	for _, f := range followers { // last, so that the server does not publish the same versions meanwhile
 		p.copyRepository(ctx, f)
 	}
 	return nil
+}
+
+// ensureModuleVersion copies a version, or compares it if its status in the destination is "ok".
+func (p *pass) ensureModuleVersion(ctx context.Context, module origin.Resource, number, status string) {
+	name := moduleName(module) + " " + number
+	write := func() error { return p.copyModuleVersion(ctx, module, number, status) }
+	id := p.idOf(module.ID)
+	key := p.journalKey(kindModuleVersion, id, number)
+	if status != "ok" {
+		p.checkError(kindModuleVersion, name, p.createPart(key, id, kindModuleVersion, name, write))
+		return
+	}
+	p.remember(key, id)
+	different, err := p.compareModuleVersion(ctx, module, number)
+	if err == nil {
+		err = p.replaceIfAllowed(kindModuleVersion, name, different, write)
+	}
+	p.checkError(kindModuleVersion, name, err)
 }
 
 func (p *pass) modulePath(module origin.Resource) string {

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"net/http"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/assize-iac/assize/internal/forge"
@@ -96,5 +97,35 @@ func TestLimits(t *testing.T) {
 	}
 	if _, errRead := c.CanPush(t.Context(), "author"); strings.Count(fmt.Sprint(err, errRead), "rate limit reached") != 2 {
 		t.Errorf("got %v and %v, want the rate limit", err, errRead)
+	}
+}
+
+func TestMergeOfStackedPullRequest(t *testing.T) {
+	fake, _, client := openPullRequest(t)
+	const pull = " /api/v3/repos/acme/infra/pulls/1"
+	respond := func(route string, status int, body func() string) {
+		fake.Mux.HandleFunc(route, func(w http.ResponseWriter, _ *http.Request) {
+			w.WriteHeader(status)
+			fmt.Fprint(w, body())
+		})
+	}
+	var position, merges atomic.Int32
+	respond("GET"+pull, http.StatusOK, func() string {
+		return fmt.Sprintf(`{"stack":{"position":%d},"base":{"ref":"staging","repo":{"default_branch":"main"}}}`, position.Load())
+	})
+	respond("PUT"+pull+"/merge", http.StatusForbidden, func() string { return `{"message":"stacked"}` })
+	respond("PUT"+pull+"/merge-async", http.StatusAccepted, func() string {
+		merges.Add(1)
+		return `{"status":"pending","details":{"uuid":"u"}}`
+	})
+	respond("GET"+pull+"/merge-async/u", http.StatusOK, func() string { return `{"status":"merged"}` })
+
+	position.Store(2)
+	if err := client.Merge(t.Context(), 1, "head", "merge"); err == nil || merges.Load() != 0 {
+		t.Errorf("the pull request below was merged too: %v", err)
+	}
+	position.Store(1)
+	if err := client.Merge(t.Context(), 1, "head", "merge"); err != nil || merges.Load() != 1 {
+		t.Errorf("the lowest pull request was not merged: %v", err)
 	}
 }

@@ -63,8 +63,8 @@ func TestSharedChangeReadsOnce(t *testing.T) {
 		addStack(&r, fmt.Sprint("team/", i), changes...)
 	}
 	body := comment.PullRequest(r)
-	inOrder(t, body, "In each of 200 stacks", "`team/199`", "```diff\n! update 400 resources", tag[0], "aws_s3_bucket.b0 (in team/0)\naws_vpc.main\n",
-		"aws_s3_bucket.b199 (in team/199)", "**Also in** `team/17`", "size = 1 → 2", "| 1 | `team/199` |")
+	inOrder(t, body, "| 1 | `team/199` |", "In each of 200 stacks", "`team/199`", "```diff\n! update 400 resources", tag[0], "aws_s3_bucket.b0 (in team/0)\naws_vpc.main\n",
+		"aws_s3_bucket.b199 (in team/199)", "**Also in** `team/17`", "size = 1 → 2")
 	var terminal strings.Builder
 	if err := comment.Terminal(&terminal, group.Rollout(r), comment.TerminalOptions{}); err != nil {
 		t.Fatal(err)
@@ -130,7 +130,7 @@ func TestReleasedRollout(t *testing.T) {
 	inOrder(t, comment.PullRequest(releasedRollout(1, "x")), "- destroy x", "Not shown: 2 destructive changes", "Differences from the preview", "! x", "Plan text of 1 stack")
 	for _, text := range []string{"stacks/production/network", strings.Repeat("𝒳", 300)} {
 		body := comment.PullRequest(releasedRollout(500, text))
-		inOrder(t, body, "Assize: Ready", "Next:", "Destroys and replacements", "- destroy", "Not shown", "| 1 |")
+		inOrder(t, body, "Assize: Ready", "Next:", "| 1 |", "Destroys and replacements", "- destroy", "Not shown")
 		if len(body) > comment.PullRequestMax {
 			t.Errorf("%d bytes", len(body))
 		}

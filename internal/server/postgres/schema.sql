@@ -447,6 +447,7 @@ TABLE grants
   id text NOT NULL
   level text
   flags jsonb
+  permissions text[]
   CONSTRAINT grants_flags CHECK (((flags IS NOT NULL) = (NOT (level IS DISTINCT FROM 'custom'::text))))
   CONSTRAINT grants_flags_check CHECK ((jsonb_typeof(flags) = 'object'::text))
   CONSTRAINT grants_id_check CHECK ((id ~ '^grt_[0-9A-Za-z]{22}$'::text))
@@ -469,6 +470,7 @@ TABLE grants
   CREATE INDEX grants_place ON public.grants USING btree (organisation, project)
   CREATE INDEX grants_team ON public.grants USING btree (team_id)
   CREATE INDEX grants_token ON public.grants USING btree (token_id)
+  CREATE TRIGGER clear_permissions BEFORE UPDATE OF role ON public.grants FOR EACH ROW EXECUTE FUNCTION clear_permissions()
 TABLE installation
   one boolean NOT NULL DEFAULT true
   administrator text NOT NULL
@@ -534,6 +536,14 @@ TABLE memberships
   CREATE INDEX memberships_address ON public.memberships USING btree (lower(email)) WHERE (user_id IS NULL)
   CREATE UNIQUE INDEX memberships_invited ON public.memberships USING btree (organisation, lower(email)) WHERE (user_id IS NULL)
   CREATE INDEX memberships_user ON public.memberships USING btree (user_id)
+TABLE migration_copies
+  organisation text NOT NULL
+  key text NOT NULL
+  object text NOT NULL
+  CONSTRAINT migration_copies_key_check CHECK ((key ~ '^[0-9a-f]{64}$'::text))
+  CONSTRAINT migration_copies_object_check CHECK ((length(object) <= 100))
+  CONSTRAINT migration_copies_organisation_fkey FOREIGN KEY (organisation) REFERENCES organisations(id) ON DELETE CASCADE
+  CONSTRAINT migration_copies_pkey PRIMARY KEY (organisation, key)
 TABLE named_checks
   repository text NOT NULL
   commit text NOT NULL
@@ -663,6 +673,7 @@ TABLE repositories
   inaccessible boolean NOT NULL DEFAULT false
   sources text[] NOT NULL DEFAULT '{}'::text[]
   withholds_secrets boolean NOT NULL DEFAULT false
+  plan_only boolean NOT NULL DEFAULT false
   CONSTRAINT repositories_executor_check CHECK ((executor = ANY (ARRAY['sandbox'::text, 'actions'::text])))
   CONSTRAINT repositories_id_check CHECK ((id ~ '^rep_[0-9A-Za-z]{22}$'::text))
   CONSTRAINT repositories_on_forge UNIQUE (connection, remote_id)
@@ -1025,6 +1036,7 @@ TABLE state_versions
   previous bigint GENERATED NULLIF((sequence - 1), 0)
   previous_serial bigint
   previous_lineage text
+  deleted_at timestamp with time zone
   CONSTRAINT state_versions_artifact_check CHECK (((length(artifact) = 71) AND (artifact ~ '^sha256:[0-9a-f]+$'::text))) NOT VALID
   CONSTRAINT state_versions_details_check CHECK ((details ~ '^sha256:[0-9a-f]{64}$'::text))
   CONSTRAINT state_versions_final CHECK ((((status = 'finalized'::text) = (sequence IS NOT NULL)) AND ((status = 'finalized'::text) = (finalized_at IS NOT NULL)) AND ((status = 'finalized'::text) = (artifact IS NOT NULL)) AND ((status = 'finalized'::text) = (size IS NOT NULL))))
@@ -1307,6 +1319,21 @@ BEGIN
 	RAISE EXCEPTION 'the audit log is append-only: no % of it', TG_OP USING ERRCODE = 'insufficient_privilege';
 END $function$
 
+CREATE OR REPLACE FUNCTION public.clear_permissions()
+ RETURNS trigger
+ LANGUAGE plpgsql
+AS $function$
+BEGIN
+	NEW.permissions := NULL;
+	RETURN NEW;
+END $function$
+
+CREATE OR REPLACE FUNCTION public.compatible_schemas()
+ RETURNS int8range
+ LANGUAGE sql
+ STABLE
+AS $function$ SELECT int8range(46, 54, '[]') $function$
+
 CREATE OR REPLACE FUNCTION public.count_stacks()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -1432,6 +1459,9 @@ BEGIN
 	ELSIF TG_OP = 'UPDATE' AND OLD.status = 'finalized' AND OLD.json IS NULL
 		AND to_jsonb(NEW) - ARRAY['json', 'previous'] = to_jsonb(OLD) - ARRAY['json', 'previous'] THEN
 		RETURN NEW; -- it may come after the state
+	ELSIF TG_OP = 'UPDATE' AND to_jsonb(NEW) - ARRAY['deleted_at', 'previous'] = to_jsonb(OLD) - ARRAY['deleted_at', 'previous']
+		AND EXISTS (SELECT FROM replaced_states WHERE id = OLD.id) THEN
+		RETURN NEW;
 	END IF;
 	RAISE EXCEPTION 'a version of a state is append-only: no % of it', TG_OP USING ERRCODE = 'insufficient_privilege';
 END $function$
