@@ -128,17 +128,18 @@ func organisationRole(team origin.Resource) identity.Role {
 // compareRoles reports whether a team's role at the destination exceeds its access at the source, and records
 // that in o. Levels and flags do not show it, since several roles look alike. limit is the most that they grant.
 func (p *pass) compareRoles(o *object, source, stored origin.Resource, limit identity.Role) bool {
-	rank := func(role identity.Role) int { return slices.Index(identity.Roles(), role) }
 	own, have := identity.Role(source.Text(attributeRole)), identity.Role(stored.Text(attributeRole))
-	if rank(own) > rank(limit) && rank(own) > rank(have) {
+	if rankOf(own) > rankOf(limit) && rankOf(own) > rankOf(have) {
 		o.uncompared = true
 		p.recordOmission(o.kind, o.name, "this API cannot grant its role, so it gets less; run assize grant give "+string(own))
 	}
 	if own != "" {
 		limit = own
 	}
-	if rank(have) > rank(limit) {
+	if rankOf(have) > rankOf(limit) {
 		o.different = append(o.different, "role")
 	}
-	return rank(have) > rank(limit)
+	return rankOf(have) > rankOf(limit)
 }
+
+func rankOf(role identity.Role) int { return slices.Index(identity.Roles(), role) }

@@ -38,7 +38,15 @@ var ownAttributes = []string{attributePending, attributeMissing}
 // the object stays removed.
 func (p *pass) ensureObject(ctx context.Context, o object, existing origin.Resource) (origin.Resource, bool) {
 	key := p.objectKey(o)
-	if id := p.journal.stored[key]; existing.ID == "" && p.labels[id] != "" {
+	id := p.journal.stored[key]
+	renamed := existing.ID == "" && p.labels[id] != ""
+	if renamed && (o.kind == kindVariableSet || o.kind == kindPolicySet) { // the stacks of a later wave need it
+		var err error
+		if existing, err = p.destination.getResource(ctx, joinPath(o.members, id)); !p.checkError(o.kind, o.name, err) {
+			return existing, false
+		}
+		delete(o.Attributes, "name")
+	} else if renamed {
 		p.recordOmission(o.kind, o.name, "it has been renamed here, so it is no longer compared")
 		p.withLock(func() { p.ids[o.sourceID], p.gone[o.sourceID] = id, true })
 		return existing, false

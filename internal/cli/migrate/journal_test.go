@@ -20,8 +20,9 @@ func testRemovals(m *move, _ *migratetest.Source) {
 		m.sendRequest(http.MethodDelete, joinPath(gone[0], m.findResource(m.organisationPath(gone[0]), gone[1], gone[2]).ID), nil)
 	}
 	m.must(m.Ask(m.Context(), v1.DeleteModuleVersion{ModuleAddress: v1.ModuleAddress{Organisation: m.Organisation, Name: "vpc", Provider: "aws"}, Version: "1.0.0"}, nil))
+	m.must(m.patchResource(m.Context(), m.findSet("platform"), "varsets", map[string]any{"name": "renamed"}))
 
-	m.options.Overwrite = true
+	m.options.Overwrite, m.options.Prune = true, true
 	report := m.copyAndCheck()
 	if report.HasChanges() || len(report.Held) > 0 {
 		m.Errorf("a repetition changes %+v and holds %q", report.Objects, report.Held)

@@ -219,7 +219,7 @@ func checkEverything(m *move) {
 	m.expectResponse("workspaces/{app}", `"ingress-submodules":false`)
 	if m.token == migratetest.Token {
 		m.expectReason(report, "configuration network", "last complete apply")
-		for _, name := range []string{"cost-limit", "costs", "scanner", "community/eks/aws", "vpc/aws 2.0.0", "acme/infra", "developers on app"} {
+		for _, name := range []string{"cost-limit", "costs", "scanner", "community/eks/aws", "vpc/aws 2.0.0", "acme/infra"} {
 			if !slices.ContainsFunc(report.NotCopied, func(o Omission) bool { return o.Name == name }) {
 				m.Errorf("%s is not listed in %+v", name, report.NotCopied)
 			}

@@ -239,6 +239,12 @@ func testRenamedSets(m *move) {
 	}
 	rename("platform", "TIER")
 	global := rename("common", "owner")
+	conn, err := pgx.Connect(m.Context(), m.database)
+	m.must(err)
+	defer conn.Close(m.Context())
+	_, err = conn.Exec(m.Context(), "DELETE FROM migration_copies WHERE organisation = (SELECT id FROM organisations WHERE name = $1)", m.Organisation)
+	m.must(err)
+
 	report := m.copyAndCheck("variable app: TF_VAR_token", "variable app: owner", "variable network: TF_VAR_token", "variable network: owner",
 		"variable unused: TF_VAR_token", "variable unused: owner", "variable network: TIER")
 	m.expectRefusal("app", "incomplete")

@@ -5,7 +5,9 @@ import (
 	"slices"
 	"strings"
 
+	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/cli/origin"
+	"github.com/assize-iac/assize/internal/identity"
 )
 
 const ownersTeam = "owners"
@@ -35,6 +37,11 @@ func (p *pass) copyTeams(ctx context.Context) error {
 			initial:  map[string]any{"allow-member-token-management": false}}
 		match, withhold := takeMatch(&existing, matchName(name)), ""
 		exceeds := name != ownersTeam && p.compareRoles(&o, team, match, organisationRole(team))
+		role := identity.Role(team.Text(attributeRole))
+		byRole := name != ownersTeam && rankOf(role) >= 0 && rankOf(role) < rankOf(organisationRole(team))
+		if byRole { // its flags would give more than it has
+			delete(attributes, "organization-access")
+		}
 		if exceeds { // the server derives a role only from flags that change
 			o.reset = func() error { return p.clearOrganisationAccess(ctx, match) }
 		}
@@ -44,6 +51,10 @@ func (p *pass) copyTeams(ctx context.Context) error {
 		}
 		if stored.ID == "" {
 			continue
+		}
+		if byRole && ok && !p.dryRun && (p.isNew(stored.ID) || exceeds && p.Overwrite) {
+			grant := v1.GiveGrant{Organisation: p.destination.Organisation, Holder: identity.StoredID(stored.ID), Role: string(role)}
+			p.checkError(kindTeam, name, p.destination.Ask(ctx, grant, nil))
 		}
 		if name == ownersTeam && p.isNew(stored.ID) {
 			p.recordOmission(kindTeam, name, "it had been renamed or deleted here, and the new one has no role; run assize grant give owner owners")

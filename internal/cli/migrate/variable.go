@@ -3,6 +3,7 @@ package migrate
 import (
 	"context"
 	"net/http"
+	"slices"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/cli/origin"
@@ -151,6 +152,7 @@ func (p *pass) copyVariableSets(ctx context.Context) error {
 			p.holdScope(set.Resource)
 		}
 	}
+	existing = slices.DeleteFunc(existing, func(set origin.Resource) bool { return p.isCopy(set.ID) })
 	if p.isListed(kindVariableSet, p.source.ID) && len(existing) > 0 {
 		p.noteUnmatched(kindVariableSet, existing)
 		p.checkLeftoverSets(ctx, existing, complete)

@@ -22,7 +22,7 @@ func TestPlanScrubber(t *testing.T) {
 			`{"generated_config":"a = null /* sensitive */\nb = \"(sensitive)\"","index":98765}`},
 		"actions": {func(v any) any { return s.maskedChanges(v.(map[string]any))["action_invocations"] },
 			`{"action_invocations":[{"config_values":{"a":"marked","b":"plain"},"config_sensitive":{"a":true}}]}`,
-			`[{"config_sensitive":{"a":true},"config_values":{"a":"(sensitive 1)","b":"plain"}}]`},
+			`[{"config_sensitive":{"a":true,"b":false},"config_values":{"a":"(sensitive 1)","b":"plain"}}]`},
 		"changes stay visible": {masked, `{"before":["a","b"],"before_sensitive":true,"after":["a","hunter2","c"],"after_sensitive":[true,false,false]}`,
 			`{"after":["(sensitive 1)","(sensitive 3)","c"],"after_sensitive":[true,true,false],"before":["(sensitive 1)","(sensitive 2)"],"before_sensitive":true}`},
 	} {

@@ -90,6 +90,8 @@ func validBody(e endpoint) io.Reader {
 				body[f.Name] = time.Now()
 			} else if f.Type.Kind() == reflect.Bool {
 				body[f.Name] = true
+			} else if f.Type.Kind() == reflect.Slice {
+				body[f.Name] = []any{}
 			}
 		}
 	}

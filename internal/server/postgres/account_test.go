@@ -40,7 +40,7 @@ func TestAccountAdministration(t *testing.T) {
 	}
 	mustUpdate(t, store, func(u *postgres.Update) error { _, err := u.DisableUser(ctx, builtIn, w.owner.ID, false); return err })
 	mustView(t, store, func(v *postgres.View) error {
-		for who, want := range map[identity.Principal]int{stranger: 0, w.owner: 0, builtIn: 1} {
+		for who, want := range map[identity.Principal]int{stranger: 0, w.owner: 0, builtIn: 2} { // one is an agent token
 			if got, err := v.TokensCreatedBy(ctx, who, w.owner.ID); err != nil || len(got) != want {
 				t.Errorf("%s sees %d tokens (%v), want %d", who.Name, len(got), err, want)
 			}

@@ -208,8 +208,8 @@ func (v *View) forbiddenEntries() []identity.Entry {
 
 const sqlGrantsOfUser = `
 	SELECT g.role, g.organisation, coalesce(g.project, ''), coalesce(g.stack, ''), g.permissions FROM (
-		SELECT role, organisation, project, stack, permissions FROM held_grants WHERE user_id = @id OR team_id IN (
-			SELECT t.team_id FROM team_memberships t JOIN memberships m ON m.id = t.membership WHERE m.user_id = @id)
+		SELECT role, organisation, project, stack, permissions FROM held_grants WHERE user_id = @id OR team_id = ANY(ARRAY(
+			SELECT t.team_id FROM team_memberships t JOIN memberships m ON m.id = t.membership WHERE m.user_id = @id))
 		UNION ALL SELECT 'member', organisation, NULL, NULL, NULL FROM memberships WHERE user_id = @id
 	) g JOIN organisations o ON o.id = g.organisation
 	WHERE (o.user_tokens OR @sso) AND NOT EXISTS (SELECT FROM users WHERE id = @id AND disabled_at IS NOT NULL)`

@@ -113,7 +113,8 @@ func TestVisibleGrants(t *testing.T) {
 			if err != nil {
 				return err
 			}
-			if diff := gocmp.Diff(sortedGrants(own), sortedGrants(grantsOf(standing))); diff != "" {
+			granted := slices.DeleteFunc(slices.Clone(own), func(g identity.Grant) bool { return g.Role == "member" })
+			if diff := gocmp.Diff(sortedGrants(granted), sortedGrants(grantsOf(standing))); diff != "" {
 				rt.Fatalf("the listed grants differ from the actual ones:\n%s", diff)
 			}
 			everything, err := v.Grants(t.Context(), w.owner, requested)

@@ -44,6 +44,9 @@ func (f accessFixture) stackOperations() []operation {
 	f.expectStatus(f.t, http.StatusOK, f.owner, "POST", "/api/v2/"+w+"/actions/lock", "{}")
 	version := f.expectStatus(f.t, http.StatusCreated, f.owner, "POST", "/api/v2/"+w+"/state-versions", write)
 	_, download, _ := strings.Cut(textAttribute(f.t, version, "hosted-state-download-url"), "/api/v2/")
+	policies := f.create(f.org+"/policy-sets", "policy-sets", map[string]any{"name": "all", "kind": "opa", "global": true}, nil)
+	upload := f.expectStatus(f.t, http.StatusCreated, f.owner, "POST", "/api/v2/policy-sets/"+policies+"/versions", "").uploadPath(f.t)
+	f.expectStatus(f.t, http.StatusOK, "", "PUT", upload, packArchive(f.t, map[string]string{"p.rego": "package main\ndeny contains \"no\" if false\n"}))
 	run := f.create("runs", "runs", nil, map[string][2]string{"workspace": {"workspaces", f.stack}})
 	other := f.create(f.org+"/teams", "teams", withName("other"), nil)
 
@@ -53,7 +56,7 @@ func (f accessFixture) stackOperations() []operation {
 		{"apply", "POST runs/" + run + "/actions/apply", ""},
 		{"override", "POST policy-checks/" + strings.Replace(run, "run-", "polchk-", 1) + "/actions/override", ""},
 		{"read-variables", "GET " + w + "/vars", ""},
-		{"write-variables", "POST " + w + "/vars", variableDocument("size", "2", false)},
+		{"write-variables", "POST " + w + "/vars", variableDocument("size", `"2"`, false)},
 		{"outputs", "GET " + w + "/current-state-version-outputs", ""},
 		{"read-state", "GET " + download, ""},
 		{"write-state", "POST " + w + "/state-versions", write},
@@ -79,7 +82,7 @@ func (f accessFixture) projectOperations(destination string) []operation {
 		{"delete-project", "DELETE " + p, ""},
 		{"read-teams", "GET team-projects?filter[project][id]=" + f.project, ""},
 		{"read-sets", "GET varsets/" + set + "/relationships/vars", ""},
-		{"write-sets", "POST varsets/" + set + "/relationships/vars", variableDocument("size", "2", false)},
+		{"write-sets", "POST varsets/" + set + "/relationships/vars", variableDocument("size", `"2"`, false)},
 		{"create", "POST " + f.org + "/workspaces", jsonDocument("workspaces", map[string]any{"name": "new", "tag-names": []string{"a"}}, inProject)},
 		{"move", "PATCH workspaces/" + moved, jsonDocument("workspaces", nil, map[string][2]string{"project": {"projects", destination}})},
 	}

@@ -36,7 +36,7 @@ type parentFinder func(*request, *postgres.View) (string, error)
 
 // inOrganisation returns the ID of the organisation in the request path.
 func inOrganisation(r *request, v *postgres.View) (string, error) {
-	o, err := r.organisationFromPath(v)
+	o, err := r.memberOrganisation(v)
 	return o.ID, err
 }
 

@@ -244,7 +244,7 @@ func TestUploadAddress(t *testing.T) {
 		t.Errorf("it is %v", got)
 	}
 	s.setMembership(t, ann, bob, "acme", identity.Owner, true)
-	s.expectStatus(t, http.StatusNotFound, "", "PUT", second.uploadPath(t), packed)
+	s.expectStatus(t, http.StatusForbidden, "", "PUT", second.uploadPath(t), packed)
 }
 
 // TestInvalidResourceAttributes checks that no attribute of any kind causes a server error.

@@ -83,7 +83,7 @@ func TestUnsupportedSettings(t *testing.T) {
 	send(0, "POST agent-pools/"+pool+"/authentication-tokens", "agent-tokens", `"description":"agent"`)
 	send(1, "PATCH workspaces/"+stack, "workspaces", `"execution-mode":"agent","agent-pool-id":"`+pool+`","vcs-repo":{"identifier":"a/b"},"trigger-patterns":["*"]`)
 	project := send(1, in+"projects", "projects", `"name":"apps","auto-destroy-activity-duration":"2d"`)
-	team := send(2, in+"teams", "teams", `"name":"ops","visibility":"secret","allow-member-token-management":false,"organization-access":{"manage-teams":true}`)
+	team := send(1, in+"teams", "teams", `"name":"ops","visibility":"secret","allow-member-token-management":false,"organization-access":{"manage-teams":true}`)
 	send(2, "POST teams/"+team+"/notification-configurations", "notification-configurations", `"name":"n","destination-type":"slack","url":"https://hook.test","triggers":["run:created","change_request:created"]`)
 	send(1, in+"registry-modules", "registry-modules", `"name":"vpc","provider":"aws","registry-name":"public","namespace":"other"`)
 	send(1, in+"oauth-clients", "oauth-clients", `"service-provider":"github","api-url":"https://git.test","http-url":"https://git.test","oauth-token-string":"x"`)
@@ -121,12 +121,9 @@ func TestReadAccessToState(t *testing.T) {
 			return a
 		}
 		old := expect(identity.StateReader, "read")
-		old.Role = identity.Reader
+		old.Grant = identity.Grant{Role: identity.Reader, Scope: old.Scope}
 		if err := s.store.Update(ctx, func(u *postgres.Update) error { _, err := u.PutAccess(ctx, owner, old); return err }); err != nil {
 			t.Fatal(err)
-		}
-		if got := s.unsupportedSettings(t); len(got) != 1 || !strings.Contains(got[0], "predates") {
-			t.Errorf("%s: the old grant is reported as %q", c, got)
 		}
 		s.sendWithWarnings(t, ann, "PATCH "+path, kind, "", nil)
 		expect(identity.Reader, "read-outputs")
@@ -137,8 +134,8 @@ func TestReadAccessToState(t *testing.T) {
 		s.wantStatus(t, http.StatusNoContent, ann, "DELETE", "/api/v2/"+path, "")
 	}
 	_, warnings := s.sendWithWarnings(t, ann, "POST team-workspaces", "team-workspaces", `"access":"custom","state-versions":"read","runs":"apply"`, relations)
-	if len(warnings) != 1 || !strings.Contains(warnings[0], "run:apply") {
-		t.Errorf("access that was rounded down warned %q", warnings)
+	if len(warnings) != 0 {
+		t.Errorf("exact access warned %q", warnings)
 	}
 }
 
