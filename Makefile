@@ -180,7 +180,7 @@ conformance: build ## run the go-tfe tests (docs/reference/conformance.md) and c
 	CONFORMANCE=all .bin/gotest -tags integration,e2e -count=1 -vet=off -parallel 6 -timeout 60m -run '^TestDifferen' ./e2e
 	CONFORMANCE=all .bin/gotest -tags integration,e2e -count=1 -vet=off -timeout 20m -run '^TestAWS$$' ./e2e
 
-check: fmt vet staticcheck lint-js test scenarios ## linters and tests; CI also runs cross and e2e
+check: fmt vet staticcheck lint-js test scenarios ## linters and tests; CI also runs e2e
 
 fmt: go-version
 	@files=$$(gofmt -l $$(git ls-files --cached --others --exclude-standard '*.go')); \
