@@ -16,9 +16,12 @@ type Grant struct {
 	Exact Set `json:"-"`
 }
 
+// prerequisites are the permissions without which another is of no use.
+var prerequisites = map[Permission][]Permission{VariableWrite: {VariableRead}, VariableSetWrite: {VariableSetRead}}
+
 // ParseGrant reads a role and any further permissions, such as applier+variable:write.
 func ParseGrant(text string, at Scope) (Grant, error) {
-	name, more, hasMore := strings.Cut(text, "+")
+	name, more, hasMore := strings.Cut(strings.ReplaceAll(text, " +", "+"), "+")
 	g := Grant{Role: Role(name), Scope: at}
 	if !hasMore {
 		return g, nil
@@ -30,7 +33,7 @@ func ParseGrant(text string, at Scope) (Grant, error) {
 		if added == 0 {
 			return g, problem.New(api.Invalid, "%.100q is not a permission in this scope", name).WithHint("see docs/operations/identity.md#roles-and-permissions")
 		}
-		g.Exact |= added
+		g.Exact |= added | SetOf(prerequisites[Permission(name)]...)
 	}
 	return g, nil
 }

@@ -129,6 +129,10 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 		return after, problem.New(api.Unavailable, "%w; nothing was applied", err).
 			WithHint("the plan is still saved; apply it again when the lock is released")
 	}
+	if id := cloudRunID(v.copy); err != nil && id != "" {
+		return after, problem.New(api.Unavailable, "%w; if only the connection failed, the remote run %s is still applying", err, id).
+			WithHint("see its result with assize run show %s before you plan again", id)
+	}
 	if err != nil {
 		return after, s.stateWriteError(s.addOptionsHint(applyEndedError(err, was, after), v.binding))
 	}

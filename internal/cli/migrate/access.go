@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 
+	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/cli/origin"
 	"github.com/assize-iac/assize/internal/identity"
 )
@@ -35,6 +36,14 @@ func (p *pass) copyAccess(ctx context.Context, scope, owner, id string, access [
 		o := object{kind: kindAccess, name: name, sourceID: a.ID, collection: collection, Resource: origin.Resource{Type: collection, Attributes: accessAttributes(scope, a),
 			Relationships: map[string]origin.Relationship{"team": origin.RelationTo("teams", team), scope: origin.RelationTo(scope+"s", id)}}}
 		stored := takeMatch(&existing, func(r origin.Resource) bool { return r.One("team").ID == team })
+		if hasNativeGrant(a) {
+			grant := v1.GiveGrant{Holder: identity.StoredID(team), Stack: identity.StoredID(id)}
+			if scope == "project" {
+				grant.Project, grant.Stack = grant.Stack, ""
+			}
+			p.copyGrant(ctx, p.objectKey(o), name, grant, a, stored)
+			continue
+		}
 		if stored.ID != "" {
 			stored.Attributes["access"] = levelOf(scope, stored)
 		}
@@ -129,7 +138,7 @@ func organisationRole(team origin.Resource) identity.Role {
 // that in o. Levels and flags do not show it, since several roles look alike. limit is the most that they grant.
 func (p *pass) compareRoles(o *object, source, stored origin.Resource, limit identity.Role) bool {
 	own, have := identity.Role(source.Text(attributeRole)), identity.Role(stored.Text(attributeRole))
-	if rankOf(own) > rankOf(limit) && rankOf(own) > rankOf(have) {
+	if rankOf(own) > rankOf(limit) && rankOf(own) > rankOf(have) && !hasNativeGrant(source) {
 		o.uncompared = true
 		p.recordOmission(o.kind, o.name, "this API cannot grant its role, so it gets less; run assize grant give "+string(own))
 	}

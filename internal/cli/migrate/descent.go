@@ -16,7 +16,7 @@ import (
 // and a rollback repeats an earlier serial. So the order of the two histories decides.
 
 const (
-	conflictDiverged = "the stack's state does not descend from the workspace's, nor the reverse"
+	conflictDiverged = "the stack's state does not descend from the workspace's, nor the reverse, by the versions that both still keep"
 	conflictSource   = "the workspace's state has been rolled back or replaced since the copy"
 	conflictStack    = "the stack's state has been rolled back, and the workspace's has changed since the copy"
 )

@@ -51,7 +51,12 @@ func (p *pass) ensureObject(ctx context.Context, o object, existing origin.Resou
 		p.withLock(func() { p.ids[o.sourceID], p.gone[o.sourceID] = id, true })
 		return existing, false
 	}
-	if existing.ID == "" && p.staysRemoved(key, o.kind, o.name) {
+	// The source may have renamed an object whose copy was removed.
+	anyName, removal := p.journalKey(o.kind, o.sourceID), key
+	if last := p.journal.stored[anyName]; o.kind == kindTeam && last != "" && p.labels[last] == "" {
+		removal = anyName
+	}
+	if existing.ID == "" && p.staysRemoved(removal, o.kind, o.name) {
 		p.withLock(func() { p.gone[o.sourceID] = true })
 		return existing, false
 	}
@@ -66,6 +71,9 @@ func (p *pass) ensureObject(ctx context.Context, o object, existing origin.Resou
 	if existing.ID != "" && o.sourceID != "" {
 		p.withLock(func() { p.ids[o.sourceID] = existing.ID })
 		p.remember(key, existing.ID)
+		if o.kind == kindTeam {
+			p.remember(anyName, existing.ID)
+		}
 	}
 	return existing, p.checkError(o.kind, o.name, err)
 }

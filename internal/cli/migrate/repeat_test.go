@@ -276,7 +276,7 @@ func testRoles(source, m *move) {
 	give(source, v1.GiveGrant{Role: "reader", Stack: identity.StoredID(app.ID)})
 	give(source, v1.GiveGrant{Role: "reader", Project: identity.StoredID(app.One("project").ID)})
 	give(m, v1.GiveGrant{Role: "applier"})
-	m.expectListed(m.copyAndCheck(), false, "team developers (role)")
+	m.expectListed(m.copyAndCheck(), false, "team access developers on the organisation (role)")
 	app = m.findStack("app")
 	m.findResource(accessPath("workspace", app.ID), attributeRole, "reader")
 	m.findResource(accessPath("project", app.One("project").ID), attributeRole, "reader")
@@ -287,6 +287,18 @@ func testRoles(source, m *move) {
 	if left := fmt.Sprint(m.copyAndCheck().NotCopied); strings.Contains(left, "--overwrite") {
 		m.Errorf("differences remain: %s", left)
 	}
+
+	give(source, v1.GiveGrant{Role: "reader+run:apply", Stack: identity.StoredID(source.findStack("app").ID)})
+	team := m.findResource(m.organisationPath("teams"), "name", "developers").ID
+	m.must(m.Ask(m.Context(), v1.TakeGrant{Organisation: m.Organisation, Role: "reader", Holder: identity.StoredID(team)}, nil))
+	m.options.Overwrite = true
+	m.expectReason(m.copyAndCheck(), "team access developers on the organisation", "--restore")
+	m.findResource(accessPath("workspace", app.ID), attributeGrant, "reader+run:apply")
+
+	m.sendRequest(http.MethodDelete, joinPath("teams", team), nil)
+	original := source.findResource(source.organisationPath("teams"), "name", "developers").ID
+	source.must(source.patchResource(m.Context(), joinPath("teams", original), "teams", map[string]any{"name": "renamed"}))
+	m.expectReason(m.copyAndCheck(), "team renamed", "--restore")
 }
 
 // testPrecedence attaches sets at the source, and then gives their copies the order of earlier releases.

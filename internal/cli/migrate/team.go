@@ -5,7 +5,6 @@ import (
 	"slices"
 	"strings"
 
-	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/cli/origin"
 	"github.com/assize-iac/assize/internal/identity"
 )
@@ -37,24 +36,18 @@ func (p *pass) copyTeams(ctx context.Context) error {
 			initial:  map[string]any{"allow-member-token-management": false}}
 		match, withhold := takeMatch(&existing, matchName(name)), ""
 		exceeds := name != ownersTeam && p.compareRoles(&o, team, match, organisationRole(team))
-		role := identity.Role(team.Text(attributeRole))
-		byRole := name != ownersTeam && rankOf(role) >= 0 && rankOf(role) < rankOf(organisationRole(team))
-		if byRole { // its flags would give more than it has
-			delete(attributes, "organization-access")
+		if role := identity.Role(team.Text(attributeRole)); team.Text(attributeGrant) == "" && role.Grantable() && rankOf(role) < rankOf(organisationRole(team)) {
+			team.Attributes[attributeGrant] = string(role) // an earlier release, whose flags show more than it gives
 		}
 		if exceeds { // the server derives a role only from flags that change
 			o.reset = func() error { return p.clearOrganisationAccess(ctx, match) }
 		}
-		stored, ok := p.ensureObject(ctx, o, match)
+		stored, ok := p.ensureTeam(ctx, o, team, match)
 		if exceeds && (!ok || !p.Overwrite) {
 			withhold = "the team has a higher role here than at the source, so nobody is added; --overwrite lowers it"
 		}
 		if stored.ID == "" {
 			continue
-		}
-		if byRole && ok && !p.dryRun && (p.isNew(stored.ID) || exceeds && p.Overwrite) {
-			grant := v1.GiveGrant{Organisation: p.destination.Organisation, Holder: identity.StoredID(stored.ID), Role: string(role)}
-			p.checkError(kindTeam, name, p.destination.Ask(ctx, grant, nil))
 		}
 		if name == ownersTeam && p.isNew(stored.ID) {
 			p.recordOmission(kindTeam, name, "it had been renamed or deleted here, and the new one has no role; run assize grant give owner owners")

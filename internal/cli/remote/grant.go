@@ -119,7 +119,7 @@ func newRoleCommand(g *globals, a commandSpec, example string, do func(ctx conte
 	a.args = requireTwoArgs("a role", "a user or a team", example)
 	a.do = func(ctx context.Context, r *connection, args []string) error {
 		name, _, _ := strings.Cut(args[0], "+")
-		if role := identity.Role(name); !role.Grantable() && role != identity.Custom {
+		if role := identity.Role(strings.TrimSpace(name)); !role.Grantable() && role != identity.Custom {
 			return problem.New(api.Invalid, "invalid role %s: must be reader, state-reader, planner, applier, maintainer or owner", page.Visible(args[0])).
 				WithHint("the role is the first argument: %s", example)
 		}

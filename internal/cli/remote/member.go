@@ -167,7 +167,8 @@ even if this member created them. Find them with "assize token list --created-by
 			if err := r.Ask(ctx, v1.RemoveMember{Member: m.ID}, nil); err != nil {
 				return err
 			}
-			return printResult(g, r, m, "Removed %s from %s.", principalName(m.Name, m.Email, m.Invited), in)
+			return printResult(g, r, m, "Removed %s from %s.\nShared tokens that they created stay valid; see assize token list --created-by.",
+				principalName(m.Name, m.Email, m.Invited), in)
 		},
 	})
 }

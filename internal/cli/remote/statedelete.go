@@ -35,7 +35,7 @@ and the saved plans of runs may contain the same values.`,
 			if err := r.Ask(ctx, v1.DeleteStateVersion{Version: v.ID}, nil); err != nil {
 				return err
 			}
-			return printResult(g, r, v, "Deleted version %s of %s.", v.ID, s.Name)
+			return printResult(g, r, v, "Deleted version %d of %s.", v.Sequence, s.Name)
 		},
 	})
 	cmd.Flags().BoolVar(&yes, "yes", false, "skip confirmation; required without a terminal")

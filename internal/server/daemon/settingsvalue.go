@@ -58,6 +58,9 @@ func (v durationValue) String() string { return v.to.String() }
 func (v durationValue) Type() string   { return "TIME" }
 func (v durationValue) Set(text string) (err error) {
 	*v.to, err = time.ParseDuration(text)
+	if err != nil && strings.HasSuffix(text, "d") {
+		return errors.New("the largest unit is h; write 30 days as 720h")
+	}
 	return err
 }
 

@@ -32,9 +32,9 @@ func (v *View) Users(ctx context.Context, who identity.Principal) ([]User, error
 const sqlTokensByCreator = `
 	SELECT id, kind, coalesce(user_id, team_id, organisation), coalesce(organisation, ''), description,
 		created_at, expires_at, last_used_at, created_by, single, digest
-	FROM tokens WHERE created_by = @creator
+	FROM tokens WHERE @creator IN (created_by, first_creator)
 	UNION ALL SELECT id, 'agent', pool, organisation, description, created_at, NULL, NULL, created_by, false, digest
-	FROM agent_tokens WHERE created_by = @creator ORDER BY created_at, id`
+	FROM agent_tokens WHERE @creator IN (created_by, first_creator) ORDER BY created_at, id`
 
 // TokensCreatedBy lists the tokens that a user, team or organisation created. A site
 // administrator sees all of them; other callers see those that they could revoke.
@@ -65,8 +65,8 @@ const sqlDisableUser = `
 const sqlRevokeUserTokens = `
 	WITH sessions AS (DELETE FROM browser_sessions WHERE user_id = @id),
 		codes AS (DELETE FROM login_codes WHERE user_id = @id),
-		api AS (DELETE FROM tokens WHERE user_id = @id OR (@created AND created_by = @id) RETURNING *),
-		agent AS (DELETE FROM agent_tokens WHERE @created AND created_by = @id RETURNING *)
+		api AS (DELETE FROM tokens WHERE user_id = @id OR (@created AND @id IN (created_by, first_creator)) RETURNING *),
+		agent AS (DELETE FROM agent_tokens WHERE @created AND @id IN (created_by, first_creator) RETURNING *)
 	SELECT id, kind, coalesce(user_id, team_id, organisation), coalesce(organisation, ''), description,
 		created_at, expires_at, last_used_at, created_by, single, digest FROM api
 	UNION ALL SELECT id, 'agent', pool, organisation, description, created_at, NULL, NULL, created_by, false, digest FROM agent`

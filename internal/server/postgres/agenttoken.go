@@ -31,8 +31,9 @@ func agentTokenCall(who identity.Principal, action string, t AgentToken) call {
 }
 
 const sqlInsertAgentToken = `
-	INSERT INTO agent_tokens (id, organisation, pool, description, digest, created_by, created_at)
-	VALUES (@id, @organisation, @pool, @description, @digest, @by, @at)`
+	INSERT INTO agent_tokens (id, organisation, pool, description, digest, created_by, created_at, first_creator)
+	VALUES (@id, @organisation, @pool, @description, @digest, @by, @at,
+		(SELECT coalesce(first_creator, created_by) FROM tokens WHERE id = @caller))`
 
 // CreateAgentToken creates and returns a pool token. Only its digest is stored, so it cannot be
 // shown again.
@@ -51,7 +52,7 @@ func (u *Update) CreateAgentToken(ctx context.Context, who identity.Principal, p
 			return problem.New(api.Invalid, "invalid token description: too long").WithHint("at most 255 bytes")
 		}
 		_, err := u.tx.Exec(ctx, sqlInsertAgentToken, pgx.NamedArgs{"id": t.ID, "organisation": t.Organisation, "pool": pool,
-			"description": description, "digest": token.Digest(), "by": t.CreatedBy, "at": u.at})
+			"description": description, "digest": token.Digest(), "by": t.CreatedBy, "caller": who.ID, "at": u.at})
 		return err
 	})
 	if err != nil {

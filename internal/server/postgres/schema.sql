@@ -37,6 +37,7 @@ TABLE agent_tokens
   digest text NOT NULL
   created_by text NOT NULL
   created_at timestamp with time zone NOT NULL
+  first_creator text
   CONSTRAINT agent_tokens_description_check CHECK ((length(description) <= 255))
   CONSTRAINT agent_tokens_digest_check CHECK ((digest ~ '^sha256:[0-9a-f]{64}$'::text))
   CONSTRAINT agent_tokens_digest_key UNIQUE (digest)
@@ -1149,6 +1150,7 @@ TABLE tokens
   single boolean NOT NULL DEFAULT false
   created_by text NOT NULL DEFAULT ''::text
   last_used_at timestamp with time zone
+  first_creator text
   CONSTRAINT tokens_check CHECK ((expires_at > created_at))
   CONSTRAINT tokens_description_check CHECK ((length(description) <= 255))
   CONSTRAINT tokens_digest_check CHECK ((digest ~ '^sha256:[0-9a-f]{64}$'::text))
@@ -1168,6 +1170,7 @@ END)
   CONSTRAINT tokens_user_id_fkey FOREIGN KEY (user_id) REFERENCES users(id) ON DELETE CASCADE
   CREATE INDEX tokens_creator ON public.tokens USING btree (created_by)
   CREATE UNIQUE INDEX tokens_described ON public.tokens USING btree (team_id, description) WHERE ((team_id IS NOT NULL) AND (description <> ''::text))
+  CREATE INDEX tokens_first_creator ON public.tokens USING btree (first_creator)
   CREATE INDEX tokens_of ON public.tokens USING btree (COALESCE(user_id, team_id, organisation))
   CREATE UNIQUE INDEX tokens_single ON public.tokens USING btree (COALESCE(team_id, organisation)) WHERE single
   CREATE INDEX tokens_team ON public.tokens USING btree (team_id)

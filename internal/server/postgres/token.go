@@ -61,7 +61,7 @@ func (u *Update) CreateToken(ctx context.Context, who identity.Principal, r Toke
 				return err
 			}
 		}
-		return u.putToken(ctx, created, r.Role)
+		return u.putToken(ctx, who, created, r.Role)
 	})
 	if err != nil {
 		return identity.Token{}, identity.Credential{}, err
@@ -129,17 +129,19 @@ func (u *Update) checkRequest(r TokenRequest, created identity.Credential) error
 }
 
 const sqlInsertToken = `
-	INSERT INTO tokens (id, kind, user_id, team_id, organisation, description, digest, created_at, expires_at, single, created_by)
-	VALUES (@id, @kind, @user, @team, @organisation, @description, @digest, @created, @expires, @single, @by)`
+	INSERT INTO tokens (id, kind, user_id, team_id, organisation, description, digest, created_at, expires_at, single, created_by, first_creator)
+	VALUES (@id, @kind, @user, @team, @organisation, @description, @digest, @created, @expires, @single, @by,
+		(SELECT coalesce(first_creator, created_by) FROM tokens WHERE id = @caller))`
 
 // putToken stores a token, its role and its expiry job.
-func (u *Update) putToken(ctx context.Context, t identity.Credential, role identity.Role) error {
+func (u *Update) putToken(ctx context.Context, who identity.Principal, t identity.Credential, role identity.Role) error {
 	args := holderArgs(t.Owner)
 	if args == nil {
 		args = pgx.NamedArgs{"user": nil, "team": nil} // the organisation's own
 	}
 	args["id"], args["kind"], args["organisation"] = t.ID, string(t.Kind), nullIfEmpty(t.Organisation)
 	args["description"], args["digest"], args["created"] = t.Description, t.Digest, t.Created
+	args["caller"] = who.ID
 	args["single"], args["by"], args["expires"] = t.Single, t.CreatedBy, any(nil)
 	if !t.Expires.IsZero() {
 		args["expires"] = t.Expires

@@ -208,7 +208,9 @@ func (p *pull) readComments() (sticky, replies []string) {
 	return sticky, replies
 }
 
+// containsAll also finds a part whose paths or commands are code spans in text.
 func containsAll(text string, parts []string) bool {
+	text += strings.ReplaceAll(text, "`", "")
 	return !slices.ContainsFunc(parts, func(part string) bool { return !strings.Contains(text, part) })
 }
 

@@ -39,6 +39,8 @@ func levelOf(levels []level, a postgres.Access) string {
 	}
 	i := slices.IndexFunc(levels, func(l level) bool { return l.role == a.Role })
 	switch {
+	case hasAdditions(a):
+		return customLevel
 	case i >= 0:
 		return levels[i].name
 	case a.Role == identity.Reader:
@@ -47,6 +49,28 @@ func levelOf(levels []level, a postgres.Access) string {
 		return adminLevel
 	}
 	return customLevel
+}
+
+// hasAdditions reports whether a is a role with further permissions, which no level names.
+func hasAdditions(a postgres.Access) bool { return a.Level == "" && a.Exact != 0 }
+
+// nativeGrant returns a as "assize grant give" takes it, or "" if its flags describe it exactly.
+func nativeGrant(a postgres.Access) string {
+	if a.Exact != 0 && !hasAdditions(a) {
+		return ""
+	}
+	return string(a.Role) + strings.ReplaceAll(a.Differences(), " ", "")
+}
+
+// heldWord returns the last of words whose permission is held. The first word needs none.
+func heldWord(held identity.Set, words []string, permissions ...identity.Permission) string {
+	word := words[0]
+	for i, p := range permissions {
+		if held.Has(p) {
+			word = words[i+1]
+		}
+	}
+	return word
 }
 
 // grantAt returns the access that a level and flags give a team at a scope. allowed lists the
@@ -145,14 +169,12 @@ func (f *workFlags) showHeld(a postgres.Access) {
 		f.StateVersions = "read-outputs"
 	}
 
-	switch {
-	case a.Level != "":
-	case held.Has(identity.VariableWrite):
-		f.Variables = "write"
-	case held.Has(identity.VariableRead):
-		f.Variables = "read"
-	default:
-		f.Variables = "none"
+	if a.Level == "" {
+		f.Variables = heldWord(held, variablesWords, identity.VariableRead, identity.VariableWrite)
+	}
+	if hasAdditions(a) {
+		f.Runs = heldWord(held, runsWords, identity.RunPlan, identity.RunApply)
+		f.StateVersions = heldWord(held, stateWords, identity.StateOutputs, identity.StateRead, identity.StateWrite)
 	}
 }
 

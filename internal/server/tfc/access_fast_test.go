@@ -59,3 +59,18 @@ func TestWithheldPermissionsOfEarlierGrants(t *testing.T) {
 		}
 	}
 }
+
+func TestAdditionsAreReported(t *testing.T) {
+	id := func(prefix string) string { return identity.NewID(prefix, [16]byte{}) }
+	at := identity.Scope{Organisation: id(identity.OrganisationID), Project: id(identity.ProjectID), Stack: id(identity.StackID)}
+	g, err := identity.ParseGrant("reader+run:apply", at)
+	if err != nil {
+		t.Fatal(err)
+	}
+
+	a := postgres.Access{Holding: postgres.Holding{Grant: g}}
+	f, err := stackFlagsOf(a)
+	if err != nil || levelOf(stackLevels, a) != customLevel || f.Runs != "apply" || f.StateVersions != "read-outputs" || nativeGrant(a) != "reader+run:apply" {
+		t.Errorf("shown as %s %+v (%v)", nativeGrant(a), f, err)
+	}
+}

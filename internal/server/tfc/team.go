@@ -29,6 +29,7 @@ type teamDoc struct {
 	Count       int              `jsonapi:"attr,users-count"`
 	Access      teamFlags        `jsonapi:"attr,organization-access"`
 	Role        string           `jsonapi:"attr,assize-role,omitempty"` // several roles show as the same flags
+	Grant       string           `jsonapi:"attr,assize-grant,omitempty"`
 	Permissions teamPermissions  `jsonapi:"attr,permissions"`
 	Settings    teamSettings     `jsonapi:"attr,*"`
 	Users       []*userDoc       `jsonapi:"relation,users"`
@@ -144,7 +145,8 @@ func newTeamDoc(t postgres.Team, organisation string, grants []identity.Grant) (
 	if err != nil {
 		return nil, err
 	}
-	d := &teamDoc{ID: t.ID, Name: t.Name, Access: flags, Role: string(t.Access.Role), Permissions: newTeamPermissions(grants, t), Settings: settings}
+	d := &teamDoc{ID: t.ID, Name: t.Name, Access: flags, Role: string(t.Access.Role), Grant: nativeGrant(t.Access),
+		Permissions: newTeamPermissions(grants, t), Settings: settings}
 	for _, m := range t.Members {
 		d.Memberships = append(d.Memberships, newMembershipDoc(m, organisation))
 		if !m.Invited() {

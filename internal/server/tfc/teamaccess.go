@@ -26,6 +26,7 @@ type teamAccessDoc struct {
 	ID        string     `jsonapi:"primary,team-workspaces"`
 	Access    string     `jsonapi:"attr,access"`
 	Role      string     `jsonapi:"attr,assize-role,omitempty"` // several roles show as one level
+	Grant     string     `jsonapi:"attr,assize-grant,omitempty"`
 	Flags     stackFlags `jsonapi:"attr,*"`
 	Team      *teamRef   `jsonapi:"relation,team"`
 	Workspace *stackRef  `jsonapi:"relation,workspace"`
@@ -48,6 +49,9 @@ func stackFlagsOf(a postgres.Access) (stackFlags, error) {
 		if err := json.Unmarshal(a.Flags, &f); err != nil {
 			return f, err
 		}
+	}
+	if hasAdditions(a) {
+		f.Locking = a.Permissions().Has(identity.StateLock)
 	}
 	f.showHeld(a)
 	return f, nil
@@ -83,7 +87,8 @@ func stackAccess() accessKind[teamAccessDoc, teamAccessChange, stackFlags] {
 		flags: stackFlagsOf, check: stackFlags.validate,
 		allow: func(f stackFlags) []identity.Permission { return f.permissions(f.Locking) },
 		show: func(a postgres.Access, level string, f stackFlags) *teamAccessDoc {
-			return &teamAccessDoc{ID: a.ID, Access: level, Role: string(a.Role), Flags: f, Team: &teamRef{a.Holder}, Workspace: &stackRef{a.Scope.Stack}}
+			return &teamAccessDoc{ID: a.ID, Access: level, Role: string(a.Role), Grant: nativeGrant(a),
+				Flags: f, Team: &teamRef{a.Holder}, Workspace: &stackRef{a.Scope.Stack}}
 		},
 	}
 }

@@ -27,6 +27,7 @@ type teamProjectAccessDoc struct {
 	ID        string            `jsonapi:"primary,team-projects"`
 	Access    string            `jsonapi:"attr,access"`
 	Role      string            `jsonapi:"attr,assize-role,omitempty"` // several roles show as one level
+	Grant     string            `jsonapi:"attr,assize-grant,omitempty"`
 	Project   projectFlags      `jsonapi:"attr,project-access"`
 	Workspace projectStackFlags `jsonapi:"attr,workspace-access"`
 	Team      *teamRef          `jsonapi:"relation,team"`
@@ -106,6 +107,13 @@ func customProjectOf(a postgres.Access) (customProject, error) {
 	if level == adminLevel {
 		f.Project, f.Workspace.Move = projectFlags{Settings: "delete", Teams: "manage", VariableSets: "write"}, true
 	}
+	if held, w := a.Permissions(), &f.Workspace; hasAdditions(a) {
+		w.Locking, w.Create = held.Has(identity.StateLock), held.Has(identity.StackCreate)
+		w.Move, w.Delete = held.Has(identity.StackMove), held.Has(identity.StackDelete)
+		f.Project.Settings = heldWord(held, settingsWords, identity.ProjectUpdate, identity.ProjectDelete)
+		f.Project.Teams = heldWord(held, teamsWords, identity.ProjectReadGrants, identity.ProjectAdmin)
+		f.Project.VariableSets = heldWord(held, variablesWords, identity.VariableSetRead, identity.VariableSetWrite)
+	}
 	f.Workspace.showHeld(a)
 	return f, nil
 }
@@ -134,7 +142,8 @@ func projectAccess() accessKind[teamProjectAccessDoc, teamProjectAccessChange, c
 		},
 		flags: customProjectOf, check: customProject.validate, allow: customProject.permissions,
 		show: func(a postgres.Access, level string, f customProject) *teamProjectAccessDoc {
-			return &teamProjectAccessDoc{ID: a.ID, Access: level, Role: string(a.Role), Project: f.Project, Workspace: f.Workspace,
+			return &teamProjectAccessDoc{ID: a.ID, Access: level, Role: string(a.Role), Grant: nativeGrant(a),
+				Project: f.Project, Workspace: f.Workspace,
 				Team: &teamRef{a.Holder}, Of: &projectRef{a.Scope.Project}}
 		},
 	}
