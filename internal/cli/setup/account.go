@@ -63,7 +63,7 @@ func (d *draft) accountForProjects(files []File) (accounts []Account, _ error) {
 			a.Before.State = was.state
 		}
 
-		a.Stack = findStackKey(p, was, after)
+		a.Stack = findStackKey(p, was, after, len(d.projects[p.Dir]) <= 1)
 		is := after[a.Stack]
 		switch {
 		case a.Stack == "":
@@ -90,14 +90,15 @@ func (d *draft) accountForProjects(files []File) (accounts []Account, _ error) {
 }
 
 // findStackKey returns a project's stack, which a kept file may name differently, or "".
-func findStackKey(p *project, was loadedStack, stacks map[string]loadedStack) string {
+// alone says that it is its directory's only project.
+func findStackKey(p *project, was loadedStack, stacks map[string]loadedStack, alone bool) string {
 	if _, ok := stacks[p.key]; ok {
 		return p.key
 	}
 
 	keys := slices.DeleteFunc(slices.Sorted(maps.Keys(stacks)), func(key string) bool { return !strings.HasPrefix(key+":", p.Dir+":") })
 	for _, key := range keys {
-		if len(keys) == 1 || stacks[key].state == was.state {
+		if len(keys) == 1 && alone || stacks[key].state == was.state {
 			return key
 		}
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io/fs"
 	"path"
 	"slices"
 	"strings"
@@ -112,9 +113,7 @@ func (d *draft) addAtlantisProjects(s *source, c atlantisConfig) {
 		if c.Autodiscover.ignoresDir(relativePath(s.base, dir)) {
 			s.ignored = append(s.ignored, dir)
 		} else if !listed[dir] && c.discoversProjects() {
-			p := s.addProject("", dir, "")
-			p.discovered = true
-			d.describeAtlantisProject(p, c, atlantisProject{Dir: dir})
+			d.addDiscoveredProjects(s, c, dir)
 		}
 	}
 
@@ -199,4 +198,24 @@ func (d *draft) disablesPolicyCheck(entry atlantisProject) bool {
 		return own == false
 	}
 	return d.server.noPolicyCheck
+}
+
+// addDiscoveredProjects adds one project for each file that "atlantis plan -w NAME" reads, or else the default one.
+func (d *draft) addDiscoveredProjects(s *source, c atlantisConfig, dir string) {
+	var workspaces []string
+	entries, _ := fs.ReadDir(d.root.FS(), path.Join(dir, "env")) // most directories have none
+	for _, e := range entries {
+		if name, ok := strings.CutSuffix(e.Name(), ".tfvars"); ok {
+			workspaces = append(workspaces, name)
+		}
+	}
+
+	for _, workspace := range orList(workspaces, []string{""}) {
+		p := s.addProject("", dir, workspace)
+		p.discovered = true
+		d.describeAtlantisProject(p, c, atlantisProject{Dir: dir, Workspace: workspace})
+		if workspace != "" {
+			p.warn("its workspace is inferred from its file in env/; check that it exists")
+		}
+	}
 }

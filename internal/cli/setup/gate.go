@@ -1,9 +1,13 @@
 package setup
 
 import (
+	"path"
 	"slices"
+	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/assize-iac/assize/internal/repo"
 )
 
 const strictestRule = "the strictest requirements of any project, and at least one approval"
@@ -118,6 +122,11 @@ func (d *draft) convertRequirements(root *pullRequestKeys, projects []*project, 
 
 	for _, p := range projects {
 		r := rules[p.key]
+		if r.unknown {
+			d.overrideExemptions(p, strictest)
+		} else {
+			d.overrideExemptions(p, r)
+		}
 		if strictest.holdsPlan() && !r.holdsPlan() && !r.unknownPlan {
 			setKey(&p.settings.Plan, "require_approval", false)
 		}
@@ -136,6 +145,36 @@ func (d *draft) convertRequirements(root *pullRequestKeys, projects []*project, 
 			p.warn("did not require undiverged, but apply.require_up_to_date applies to the whole repository")
 		}
 	}
+}
+
+// overrideExemptions states the requirements from which an existing .assize.yaml would exempt a project.
+func (d *draft) overrideExemptions(p *project, r rule) {
+	name := path.Join(p.Dir, repo.DirectoryConfigName)
+	text, _ := d.readFile(name) // a missing or invalid file exempts nothing
+	type sections struct{ Apply, Plan map[string]any }
+	var present struct {
+		Shared    sections `yaml:",inline"`
+		Instances map[string]sections
+	}
+	_ = yaml.Unmarshal(text, &present) // instances may be a list
+
+	own, shared := present.Instances[strings.TrimPrefix(p.key, p.Dir+":")], present.Shared
+	if n, ok := firstSet("require_approvals", own.Apply, shared.Apply).(int); ok && n < r.approvals {
+		setKey(&p.settings.Apply, "require_approvals", r.approvals)
+	}
+	if r.mergeable && firstSet("require_mergeable", own.Apply, shared.Apply) == false {
+		setKey(&p.settings.Apply, "require_mergeable", true)
+	}
+	if r.holdsPlan() && firstSet("require_approval", own.Plan, shared.Plan) == false {
+		setKey(&p.settings.Plan, "require_approval", true)
+	}
+}
+
+func firstSet(key string, own, shared map[string]any) any {
+	if value, ok := own[key]; ok {
+		return value
+	}
+	return shared[key]
 }
 
 // convertTeams restricts the root only if every project is restricted, because a stack cannot lift that.
