@@ -228,6 +228,7 @@ func DriftIssue(r v1.Rollout, s v1.RolloutStack) string {
 	var c comment
 	fmt.Fprintf(&c, "%s [differs](%s) from commit `%.8s`. Update the configuration, or revert the drift: comment %s on a pull request and apply it.\n",
 		Code(s.Key), s.RunURL, r.Commit, Code("assize plan "+s.Key))
+	fmt.Fprintf(&c, "The next check that finds no drift closes this issue; %s starts one.\n", Code("assize rollout drift "+r.RepositoryName))
 	var items []string
 	for _, change := range s.Changes {
 		items = append(items, "- "+Code(change.Address)+": "+change.Action)

@@ -206,7 +206,7 @@ func (r *Remote) Settle() {
 	}
 	r.Verdict, r.NextStep = r.decideVerdict()
 	if r.PlanOnly && r.Kind == v1.RolloutPullRequest && !r.Busy() {
-		r.NextStep = "Assize only plans this repository. Apply and merge as usual."
+		r.NextStep = "Assize only plans this repository. Use your other tool to apply it."
 	}
 	if skipped := r.SkippedKeys(); len(skipped) > 0 {
 		r.Verdict += "; " + countStacks(skipped) + " skipped"

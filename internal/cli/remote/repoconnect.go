@@ -68,6 +68,9 @@ func newRepoConnectCmd(g *globals) *cobra.Command {
 				return printResult(g, r, out, "Connected %s for plans only: it takes no lock, fails no check and never applies.\n"+
 					"To turn applies on, stop the other tool and run: assize repo connect %[1]s --apply\n"+explainSecrets(out), out.Name)
 			}
+			if in.PlanOnly != nil {
+				report.Problem(g.Err, "note", "applies are on; open pull requests are planned again, and merges during a trial count as applied")
+			}
 			return printResult(g, r, out, "Connected %s. Require the checks assize/plan and assize/apply on its default branch.\n"+
 				"It takes over an existing stack only if that stack's maintainer allows it; see: assize repo takeover list\n"+
 				explainSecrets(out)+r.explainLinks(ctx, out.Name), out.Name)

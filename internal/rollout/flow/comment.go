@@ -121,7 +121,7 @@ func (st *State) AnswerReviews(reviews []forge.Review) {
 // replyToAtlantis points to Assize's commands only once, because Atlantis may still be running too.
 func (st *State) replyToAtlantis(body string) {
 	words := strings.Fields(strings.ToLower(body))
-	if st.AtlantisAnswered || len(words) < 2 || words[0] != "atlantis" || !slices.Contains([]string{"plan", "apply", "unlock", "import", "state", "help"}, words[1]) {
+	if st.Repository.PlanOnly || st.AtlantisAnswered || len(words) < 2 || words[0] != "atlantis" || !slices.Contains([]string{"plan", "apply", "unlock", "import", "state", "help"}, words[1]) {
 		return
 	}
 	st.AtlantisAnswered = true

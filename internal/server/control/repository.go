@@ -74,7 +74,7 @@ func (c *Control) ConnectRepository(ctx context.Context, who identity.Principal,
 		r.WithholdsSecrets = in.Secrets == v1.SecretsAfterApproval || in.Secrets == "" && old.WithholdsSecrets
 		if r.PlanOnly = *cmp.Or(in.PlanOnly, &old.PlanOnly); r.PlanOnly && old.ID != "" && !old.PlanOnly {
 			return problem.New(api.Conflict, "%s already applies its pull requests, which may hold locks and unmerged changes", r.Name).
-				WithHint("run assize repo disconnect first")
+				WithHint("assize repo disconnect allows it, but deletes the repository's variables, and leaves its drift issues for you to close")
 		}
 		if _, err = u.Project(ctx, who, r.Project); err == nil {
 			r, err = u.ConnectRepository(ctx, who, r)

@@ -119,8 +119,11 @@ func (s *Store) CreateRolloutRun(ctx context.Context, stack, id, inputs string, 
 const sqlInRepository = `
 	SELECT EXISTS (SELECT FROM repository_stacks WHERE stack = @stack)`
 
+const sqlOnTrial = `
+	SELECT EXISTS (SELECT FROM repository_stacks s JOIN repositories r ON r.id = s.repository WHERE s.stack = @stack AND r.plan_only)`
+
 // permitBypass lets only administrators apply a repository's stack without a pull request.
-func (u *Update) permitBypass(ctx context.Context, who identity.Principal, s Stack) error {
+func (u *Update) permitBypass(ctx context.Context, who identity.Principal, s Stack, source run.Source) error {
 	var gated bool
 	if err := u.tx.QueryRow(ctx, sqlInRepository, pgx.NamedArgs{"stack": s.ID}).Scan(&gated); err != nil || !gated {
 		return err
@@ -128,7 +131,12 @@ func (u *Update) permitBypass(ctx context.Context, who identity.Principal, s Sta
 	if err := u.permitCall(ctx, stackCall(who, "run:create", identity.StackAdmin, s)); err != nil {
 		return withCause(problem.New(api.Forbidden, "stack %s is applied from pull requests; other applies require %s", s.Name, identity.StackAdmin).WithHint("open a pull request"), err)
 	}
-	return nil
+
+	var onTrial bool // the other tool applies a stack with a cloud block through the command line
+	if err := u.tx.QueryRow(ctx, sqlOnTrial, pgx.NamedArgs{"stack": s.ID}).Scan(&onTrial); err != nil || !onTrial || source == run.FromCLI {
+		return err
+	}
+	return problem.New(api.Conflict, "the repository of %s is connected for plans only", s.Name).WithHint("to turn applies on: assize repo connect REPOSITORY --apply")
 }
 
 func (u *Update) createRun(ctx context.Context, who identity.Principal, stack, id, inputs string, q run.Request, from *RolloutInputs) (*Run, error) {
@@ -153,7 +161,7 @@ func (u *Update) createRun(ctx context.Context, who identity.Principal, stack, i
 	if err == nil && from != nil {
 		err = u.requireRecovered(ctx, stack)
 	} else if err == nil && !r.Request.PlanOnly {
-		err = u.permitBypass(ctx, who, s)
+		err = u.permitBypass(ctx, who, s, q.Source)
 	}
 	if err != nil {
 		return nil, err

@@ -215,5 +215,5 @@ func TestUnplannedConfigurationIsReported(t *testing.T) {
 func TestExceptionForOneStack(t *testing.T) {
 	w := newWorld(t, files{"assize.yaml": policies + "exceptions: except.yaml\n",
 		"except.yaml": "- {rule: no-bad, address: '*', reason: r, owner: o, expires: 2999-01-01, stacks: [app]}\n"})
-	w.openPull("change", files{"app/main.tf": stackFile("bad", "net"), "dns/main.tf": stackFile("bad", "")}).awaitComment("- `EXCEPTED", "policy denies: dns")
+	w.openPull("change", files{"app/main.tf": stackFile("bad", "net"), "dns/main.tf": stackFile("bad", "")}).awaitComment("- EXCEPTED", "policy denies: dns")
 }

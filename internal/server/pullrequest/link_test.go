@@ -237,7 +237,7 @@ func TestLinkTriggers(t *testing.T) {
 	fork := w.openPull("fork/change", files{"shared/a.txt": "text"})
 	fork.awaitComment("forks are not planned")
 	fork.postComment("bob", "assize plan")
-	fork.awaitComment("forks are not planned, because a plan runs their code with credentials; review it and push it to a branch of this repository`")
+	fork.awaitComment("forks are not planned, because a plan runs their code with credentials; review it and push it to a branch of this repository\n")
 	fork.expectPlans()
 	named := w.openPull("named", files{"README.md": "text"})
 	named.awaitChecks(forge.Success, forge.Success)

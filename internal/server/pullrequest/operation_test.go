@@ -232,7 +232,7 @@ func TestOverrideByCommentNeedsThePermission(t *testing.T) {
 	p.postComment("bob", override, "requires policy:override_soft")
 	w.must(w.sendRequest(v1.GiveGrant{Organisation: w.server.Organisation, Role: "maintainer", Holder: bob.ID}))
 	p.postComment("ann", override, "no user signs in")
-	p.postComment("bob", override, "**Overridden** by `bob`", "`agreed with @owners`")
+	p.postComment("bob", override, "**Overridden** by `bob`", "agreed with `@owners`")
 	p.awaitComment("Ready", "OVERRIDDEN no-bad")
 	p.postComment("ann", "assize apply")
 	p.awaitComment("Applied", "OVERRIDDEN no-bad")

@@ -84,8 +84,9 @@ func TestPolicyExtendedToNewStack(t *testing.T) {
 }
 
 func TestCommentShowsPolicyNotes(t *testing.T) {
-	w := newWorld(t, files{"assize.yaml": policies, "rules.yaml": "- {id: kept, level: deny, type: aws_vpc, check: no_delete, message: m}\n"})
-	w.openPull("change", setDNS("d2")).awaitComment("Ready", "NOTE rules.yaml: rule kept looked at nothing")
+	w := newWorld(t, files{"assize.yaml": policies, "rules.yaml": "- {id: kept, level: deny, address: terraform_data.many, check: no_delete, message: m}\n"})
+	w.openPull("change", files{"dns/many.tf": `resource "terraform_data" "many" { count = 2 }`}).
+		awaitComment("Ready", "NOTE rules.yaml: rule kept: address terraform_data.many does not match its instances")
 }
 
 func TestServerVariableSelectsFile(t *testing.T) {
