@@ -15,6 +15,8 @@ export GOFLAGS := -trimpath
 export CGO_ENABLED := 0
 export GOWORK := off
 export GOTOOLCHAIN := local
+# The repositories of tests and demos are not those of the CI job that runs them.
+unexport CI GITLAB_CI
 
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo devel)
 FUZZTIME ?= 10s

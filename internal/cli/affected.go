@@ -15,7 +15,7 @@ import (
 )
 
 const affectedHelp = `List the affected stacks by wave, with the reason for each. Committed, uncommitted
-and untracked changes all count. The default base comes from the GitHub Actions
+and untracked changes all count. The default base comes from the CI job's
 event, or is the merge base with origin's default branch. STACK and --skip narrow the list.
 
 In GitHub Actions, the command also writes a step summary and the JSON outputs

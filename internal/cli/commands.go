@@ -20,7 +20,7 @@ func addCommands(root *cobra.Command, g *globals) {
 			root.AddCommand(cmd)
 		}
 	}
-	add("Workflow", newInitCmd(g), withRunID(g, newPlanCmd(g)), withRunID(g, newApplyCmd(g)), newDiscardCmd(g), newDestroyCmd(g), withRunID(g, newDriftCmd(g)), withJSONFlag(newStatusCmd(g)), newExecCmd(g))
+	add("Workflow", newInitCmd(g), withRunID(g, newPlanCmd(g)), withRunID(g, newApplyCmd(g)), newDiscardCmd(g), newDestroyCmd(g), withRunID(g, newDriftCmd(g)), withJSONFlag(newStatusCmd(g)), newExecCmd(g), newCICmd(g))
 	add("Repository", withJSONFlag(newStacksCmd(g)), newGraphCmd(g), withJSONFlag(newAffectedCmd(g)), newConfigCmd(g), newSpecCmd(g))
 	add("Policy and Review", newPolicyCmd(g), newOverrideCmd(g), newShowCmd(g), newDiffCmd(g), newVerifyCmd(g))
 	add("State", newStateCmd(g), newOutputCmd(g), newImportCmd(g), newLogCmd(g))

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/assize-iac/assize/internal/ci"
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/server/daemon"
@@ -12,7 +13,7 @@ import (
 
 // variables lists the environment variables that this version recognises.
 var variables = []string{
-	command.TokenVariable, "ASSIZE_ARTIFACT_KEY", "ASSIZE_BACKEND_CONFIG", command.CAVariable, "ASSIZE_FORGE_TOKEN", "ASSIZE_IMPORT_TOKEN", command.OrganisationVariable, "ASSIZE_ORGANIZATION", "ASSIZE_PROVIDER_HOST", command.ServerURLVariable, "ASSIZE_TERRAFORM_BIN", "ASSIZE_TERRAGRUNT_BIN", "ASSIZE_TOFU_BIN", "ASSIZE_TOOL", "ASSIZE_TOOL_DOWNLOAD", "ASSIZE_TOOL_VERSION",
+	command.TokenVariable, "ASSIZE_ARTIFACT_KEY", "ASSIZE_BACKEND_CONFIG", command.CAVariable, ci.TokenVariable, ci.KeyVariable, "ASSIZE_IMPORT_TOKEN", command.OrganisationVariable, "ASSIZE_ORGANIZATION", "ASSIZE_PROVIDER_HOST", command.ServerURLVariable, "ASSIZE_TERRAFORM_BIN", "ASSIZE_TERRAGRUNT_BIN", "ASSIZE_TOFU_BIN", "ASSIZE_TOOL", "ASSIZE_TOOL_DOWNLOAD", "ASSIZE_TOOL_VERSION",
 }
 
 // serverVariables returns the environment variables that a server reads; docs/operations/server.md lists them.

@@ -26,7 +26,8 @@ func inActions() bool { return os.Getenv("GITHUB_ACTIONS") == "true" }
 // reportFailure annotates and summarizes the error that ends a command with a job summary.
 func (g *globals) reportFailure(cmd *cobra.Command, err error) {
 	code := command.ExitCode(err)
-	if !inActions() || code == command.ExitDone || code == command.ExitUnknown || cmd.Parent() != cmd.Root() ||
+	if !inActions() || code == command.ExitDone || code == command.ExitUnknown || !cmd.HasParent() ||
+		cmd.Parent() != cmd.Root() && cmd.Parent().Name() != "ci" ||
 		!slices.Contains([]string{"plan", "apply", "destroy", "drift", "affected"}, cmd.Name()) {
 		return
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/ci"
 	"github.com/assize-iac/assize/internal/cli/setup"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
@@ -33,13 +34,15 @@ exists, init shows the difference and exits 1; --diff prints it as a patch.`
 const initExample = `  assize init --dry-run         # print the files without writing them
   assize init                   # write them
   assize init --diff            # print a patch that adds to existing settings
+  assize init --ci github       # write a CI pipeline
   assize init --starter-pack    # also write editable lifecycle and AWS rules`
 
 type initFlags struct {
 	setup.Options
-	dir    string
-	dryRun bool
-	diff   bool
+	dir      string
+	dryRun   bool
+	diff     bool
+	pipeline ci.Pipeline
 }
 
 func newInitCmd(g *globals) *cobra.Command {
@@ -59,6 +62,11 @@ func newInitCmd(g *globals) *cobra.Command {
 	cmd.Flags().BoolVar(&f.StarterPack, "starter-pack", false, "write lifecycle and AWS rules to "+setup.StarterDir+"/")
 	cmd.Flags().StringVar(&f.AtlantisRepos, "atlantis-repos", "", "also convert the Atlantis server's repos.yaml at `FILE`")
 	cmd.Flags().StringVar(&f.AtlantisRepoID, "atlantis-repo-id", "", "select the entries of repos.yaml for `HOST/OWNER/NAME` instead of the remote origin")
+	cmd.Flags().StringVar(&f.pipeline.Service, "ci", "", "write only the pipeline for `SERVICE`: github or gitlab")
+	cmd.Flags().BoolVar(&f.pipeline.Drift, "drift", false, "with --ci: add a scheduled drift check")
+	for _, other := range []string{"diff", "starter-pack", "atlantis-repos", "atlantis-repo-id"} {
+		cmd.MarkFlagsMutuallyExclusive("ci", other)
+	}
 	return cmd
 }
 
@@ -66,6 +74,9 @@ func runInit(ctx context.Context, g *globals, f initFlags) error {
 	cfg, err := repo.Settings(f.dir)
 	if err != nil {
 		return err
+	}
+	if f.pipeline != (ci.Pipeline{}) {
+		return writePipeline(ctx, g, cfg, f)
 	}
 	if f.AtlantisRepoID == "" {
 		f.AtlantisRepoID = cfg.Origin(ctx)

@@ -37,14 +37,13 @@ type overview struct {
 type overviewStack struct {
 	summaryOnly bool
 	changes     v1.ChangeList
-	findings    []string
-	cost        *api.Cost
+	verdicts    []api.Verdict
 }
 
 // watchJob records the findings of a job, and with changes its plan. Call it after setting j.Emit.
-func (o *overview) watchJob(j *local.Job, changes bool) {
-	// A job summary has the same readers as a pull request.
-	published, s := summaryPath() != "", &overviewStack{}
+// published says that the readers of a pull request will see them, as in a job summary.
+func (o *overview) watchJob(j *local.Job, changes, published bool) {
+	s := &overviewStack{}
 	if published {
 		effective, _, err := j.Config.Effective(j.Key)
 		s.summaryOnly = err != nil || effective.PlanOutput == "summary"
@@ -65,7 +64,7 @@ func (o *overview) watchJob(j *local.Job, changes bool) {
 			s.changes = o.diffs.Add(items, s.summaryOnly)
 			o.mu.Unlock()
 		} else if e, ok := event.(local.Evaluated); ok {
-			s.findings, s.cost = report.FindingLines(e.Verdicts), api.CostOf(e.Verdicts)
+			s.verdicts = e.Verdicts
 		}
 		return next(event)
 	}
@@ -83,8 +82,8 @@ func (o *overview) recordedRollout(results []api.StackResult, messages bool) v1.
 			if recorded.summaryOnly {
 				output = output.WithoutValues()
 			}
-			s.Findings, s.Diagnostics, s.DiagnosticsOmitted, s.Apply = recorded.findings, output.Diagnostics, output.Omitted, output.Apply
-			s.Cost, s.Sections = recorded.cost, output.Sections
+			s.Findings, s.Diagnostics, s.DiagnosticsOmitted, s.Apply = report.FindingLines(recorded.verdicts), output.Diagnostics, output.Omitted, output.Apply
+			s.Cost, s.Sections = api.CostOf(recorded.verdicts), output.Sections
 		}
 		r.Stacks = append(r.Stacks, s)
 	}
@@ -134,7 +133,7 @@ func (g *globals) watchAlone(j *local.Job, success api.StackStatus) func(failure
 		return func(error) {}
 	}
 	var o overview
-	o.watchJob(j, true)
+	o.watchJob(j, true, true)
 	return func(failure error) {
 		output, status := j.Stack.Report(), success
 		if failure == nil {

@@ -39,6 +39,7 @@ type rolloutCommand struct {
 	continues bool // an apply follows the plan, so errors of the scan are reported after that
 	overview  overview
 	notes     quietNotes
+	publish   func([]api.StackResult, *overview) // reports the outcome elsewhere; may be nil
 }
 
 // withRollout scans the repository and calls do with an interruptible context.
@@ -97,8 +98,8 @@ func (r *rolloutCommand) Attach(j *local.Job, output io.Writer) {
 	if r.choice.quiet && !r.json {
 		r.notes.watchJob(j)
 	}
-	if r.printsOverview() || summaryPath() != "" {
-		r.overview.watchJob(j, r.planning)
+	if published := summaryPath() != "" || r.publish != nil; published || r.printsOverview() {
+		r.overview.watchJob(j, r.planning, published)
 	}
 }
 
@@ -151,6 +152,9 @@ func (r *rolloutCommand) finishRollout(result api.Rollout, err error) error {
 		}
 		r.notes.flush(r.board.lineWriter())
 		err = errors.Join(err, r.board.close(result, diffs.Bytes()), writeJobSummary(result), r.overview.writeJobSummary(result.Stacks, r.choice.quiet))
+		if r.publish != nil {
+			r.publish(result.Stacks, &r.overview)
+		}
 		r.board, r.planning, r.overview = nil, false, overview{}
 	}
 	if err != nil {

@@ -46,6 +46,13 @@ func (r *Repository) Affected(ctx context.Context, ref string) (api.Affected, er
 	if err != nil {
 		return a, err
 	}
+	if r.Base.Unknown {
+		const reason = "this CI job is on the default branch and names no earlier commit, so only uncommitted changes can be seen"
+		if len(a.Stacks) == 0 {
+			return a, problem.New(api.Invalid, reason).WithHint("pass --base with the last applied commit, or use assize ci plan")
+		}
+		warnings = append(warnings, reason)
+	}
 	r.changed, r.paths = c.CountedPaths(), changes.Paths
 	leftOut, err := r.leftOutChanges()
 	r.LeftStates = r.Graph.StatesLeftBehind(a.Removed, c.Former)
@@ -56,7 +63,7 @@ func (r *Repository) Affected(ctx context.Context, ref string) (api.Affected, er
 			a.Warnings = r.Config.NoteLostPolicies(a.Warnings, from.Path, s.RenamedTo)
 		}
 	}
-	general := r.Graph.Warnings(r.keysOf(a), r.changed)
+	general := r.Graph.Warnings(r.KeysOf(a), r.changed)
 	r.Warnings = slices.DeleteFunc(slices.Clone(a.Warnings), func(w string) bool { return slices.Contains(general, w) })
 	return a, err
 }
@@ -115,10 +122,11 @@ func (r *Repository) filterDirectories(paths []string) (dirs []string) {
 // that a cycle blocks.
 func (r *Repository) AffectedKeys(ctx context.Context, base string) ([]stack.Key, error) {
 	a, err := r.Affected(ctx, base)
-	return r.keysOf(a), err
+	return r.KeysOf(a), err
 }
 
-func (r *Repository) keysOf(a api.Affected) []stack.Key {
+// KeysOf returns the keys of the affected stacks, including those that a cycle blocks.
+func (r *Repository) KeysOf(a api.Affected) []stack.Key {
 	affected := map[string]bool{}
 	for _, s := range a.Stacks {
 		affected[s.Key] = true

@@ -171,7 +171,7 @@ func (c *comparison) addFormerStates(base fs.FS, old Config) error {
 		if err != nil {
 			return err
 		}
-		keys = slices.Concat(c.keysOf(a), keys)
+		keys = slices.Concat(c.KeysOf(a), keys)
 	} else if len(keys) == 0 {
 		return nil
 	}

@@ -38,7 +38,7 @@ func (c Config) Freshness(ctx context.Context, ref string) Freshness {
 
 func (c Config) checkFreshness(ctx context.Context, ref string, r *Repository) (f Freshness) {
 	f.Required = slices.ContainsFunc(c.governingConfigs(), func(file Config) bool { return file.Settings.Apply.RequireUpToDate.Value })
-	event, eventErr := git.GitHubEvent(os.Getenv)
+	event, eventErr := git.ReadEvent(os.Getenv)
 	checkout, err := git.Open(ctx, c.Root)
 	if f.Err = cmp.Or(err, eventErr); f.Err != nil {
 		return f
@@ -97,7 +97,7 @@ func (r *Repository) touchedBy(paths []string) ([]stack.Key, error) {
 		return r.Keys(), nil
 	}
 	a, err := stack.Affected(r.Graph, stack.Changes{Paths: paths, Directories: r.filterDirectories(paths), Ignore: r.Config.Ignores, Only: true})
-	return r.keysOf(a), err
+	return r.KeysOf(a), err
 }
 
 // Warning describes the commits that a stack is missing, or returns "".

@@ -21,6 +21,8 @@ import (
 // policies in assize.yaml apply.
 type PolicyOptions struct {
 	BaseDir string // for relative paths; "" is the stack's directory
+	// Trusted is another checkout's configuration, whose policies, exceptions and checks replace the stack's own.
+	Trusted *Config
 
 	Rules, Rego, CUE, Any []string
 	Exceptions            []string
@@ -54,9 +56,12 @@ func LoadPolicies(dir string, o PolicyOptions) (set.Set, error) {
 		return s, err
 	}
 	named := s.Exceptions
-	if o.Explicit() {
+	switch {
+	case o.Explicit():
 		s.Policies, err = o.readPolicies(base, named)
-	} else {
+	case o.Trusted != nil:
+		err = o.Trusted.addPoliciesFor(dir, &s)
+	default:
 		err = loadConfigured(dir, &s)
 	}
 	if err != nil {
@@ -130,6 +135,17 @@ func loadConfigured(dir string, s *set.Set) error {
 		return err
 	}
 	return cfg.AddPolicies(s)
+}
+
+// addPoliciesFor adds the policies for a stack of another checkout.
+func (c Config) addPoliciesFor(dir string, s *set.Set) error {
+	path, err := filepath.Rel(PathInCheckout(c.Root), PathInCheckout(dir))
+	if err != nil {
+		return err
+	}
+	s.StackPath = filepath.ToSlash(path)
+	c.explainUnmatched(s)
+	return c.AddPolicies(s)
 }
 
 // AddPolicies adds the configured policies and checks for s.StackPath, which need not exist.

@@ -74,7 +74,7 @@ func loadRepository(ctx context.Context, cfg Config, ref *string) (*Repository, 
 	cfg.local = true
 	r := &Repository{Config: cfg}
 	var err error
-	if r.event, err = git.GitHubEvent(os.Getenv); err != nil {
+	if r.event, err = git.ReadEvent(os.Getenv); err != nil {
 		return nil, err
 	}
 	name := r.event.Repo

@@ -120,7 +120,7 @@ func (r *Repository) NarrowAffected(a api.Affected, only, skip []string) (api.Af
 	a.Blocked = slices.DeleteFunc(a.Blocked, func(s api.BlockedStack) bool { return !keeps(s.Key) })
 
 	numbers := map[string]int{}
-	waves := stack.Waves(r.Graph, r.keysOf(a))
+	waves := stack.Waves(r.Graph, r.KeysOf(a))
 	a.Waves = make([][]string, len(waves))
 	for i, wave := range waves {
 		for _, k := range wave {

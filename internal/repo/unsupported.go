@@ -64,7 +64,7 @@ func (r *Repository) unplannedChanges(paths []string) (warnings []string) {
 // unaffected stack may read any file (docs/concepts/scan.md#indirect-reads).
 func (r *Repository) opaqueReads(a api.Affected) []string {
 	affected, owned := map[stack.Key]bool{}, map[string]bool{}
-	for _, key := range r.keysOf(a) {
+	for _, key := range r.KeysOf(a) {
 		affected[key] = true
 	}
 	for _, m := range r.Scan.Modules {

@@ -1,7 +1,10 @@
 package git
 
 import (
+	"cmp"
 	"context"
+	"os"
+	"slices"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
@@ -12,6 +15,7 @@ import (
 type Base struct {
 	Name    string   // display name: origin/main, the pull request's base
 	Commits []string // one; several where two branches were merged into each other
+	Unknown bool     // it is the commit of a CI job itself, so committed changes do not show
 }
 
 // Base selects the revision to compare the checkout with: the merge base with ref when that is not
@@ -31,7 +35,7 @@ func (c *Checkout) Base(ctx context.Context, ref string, event Event) (Base, err
 		if !c.hasCommit(ctx, event.Before) {
 			return Base{}, c.missingCommitError(ctx, event.Before, "the commit before the push")
 		}
-		return Base{"the commit before the push", []string{event.Before}}, nil
+		return Base{Name: "the commit before the push", Commits: []string{event.Before}}, nil
 	case event.First:
 		return Base{}, problem.New(api.Invalid, "the push created the branch %s, so there is no base to compare with", event.DefaultBranch).
 			WithHint("use --all, name a base with --base, or name the stacks")
@@ -40,7 +44,10 @@ func (c *Checkout) Base(ctx context.Context, ref string, event Event) (Base, err
 	if err != nil {
 		return Base{}, err
 	}
-	return c.mergeBase(ctx, head, branch)
+	b, err := c.mergeBase(ctx, head, branch)
+	elsewhere := event.Branch != "" && !strings.HasSuffix(branch, "/"+event.Branch)
+	b.Unknown = event.InCI && !elsewhere && slices.Contains(b.Commits, head)
+	return b, err
 }
 
 // pullRequestBase handles both ways to check out a pull request. In the merge commit that GitHub
@@ -56,7 +63,7 @@ func (c *Checkout) pullRequestBase(ctx context.Context, head string, event Event
 		if !c.hasCommit(ctx, parents[0]) {
 			return Base{}, c.missingCommitError(ctx, parents[0], name)
 		}
-		return Base{name, parents[:1]}, nil
+		return Base{Name: name, Commits: parents[:1]}, nil
 	}
 	if head != event.Head {
 		if _, err := c.runGit(ctx, "merge-base", "--is-ancestor", event.Head, head); err != nil {
@@ -96,7 +103,7 @@ func (c *Checkout) mergeBase(ctx context.Context, head, ref string) (Base, error
 	}
 	out, err := c.runGit(ctx, "merge-base", "--all", commit, head)
 	if err == nil {
-		return Base{name, strings.Fields(out)}, nil
+		return Base{Name: name, Commits: strings.Fields(out)}, nil
 	}
 	if exitCode(err) != 1 { // exit code 1 means there is none
 		return Base{}, err
@@ -151,6 +158,15 @@ func (c *Checkout) missingCommitError(ctx context.Context, ref, name string) err
 		return err.WithHint("name an existing branch with --base; list them with git branch --all")
 	}
 	return err.WithHint("fetch it: git fetch origin %s:refs/remotes/origin/%s", ref, ref)
+}
+
+// DefaultBranch returns the name of the default branch, or else of the current one.
+func (c *Checkout) DefaultBranch(ctx context.Context) string {
+	ref, err := c.defaultBranch(ctx, Event{})
+	if err != nil {
+		return cmp.Or(c.Branch(ctx, os.Getenv), "main")
+	}
+	return strings.TrimPrefix(branchName(ref), "origin/")
 }
 
 // defaultBranch returns the default branch's full name, because git resolves a short name to a tag

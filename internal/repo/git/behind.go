@@ -2,7 +2,6 @@ package git
 
 import (
 	"context"
-	"os"
 	"slices"
 	"strconv"
 	"strings"
@@ -71,9 +70,9 @@ func (c *Checkout) Missing(ctx context.Context, ref string, event Event) (m Miss
 }
 
 func (c *Checkout) targetBranch(ctx context.Context, event Event) (string, error) {
-	branch, commit := os.Getenv("GITHUB_REF_NAME"), event.Before
+	branch, commit := event.Branch, event.Before
 	if event.PullRequest != 0 {
-		branch, commit = os.Getenv("GITHUB_BASE_REF"), event.Base
+		commit = event.Base
 	}
 	switch ref := "refs/remotes/origin/" + branch; {
 	case commit == "":

@@ -10,9 +10,10 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// An Event is the GitHub Actions event that triggered the workflow. It is zero outside GitHub
-// Actions.
+// An Event is what started a CI job. It is zero outside CI.
 type Event struct {
+	InCI          bool
+	Branch        string // of the job, or the target of its pull request
 	Name          string // pull_request, push, ...
 	Repo          string // owner/repo
 	DefaultBranch string

@@ -1,0 +1,124 @@
+# Plans pull requests and applies merges (docs/guides/ci.md). assize init --ci github calls it.
+name: assize
+on:
+  workflow_call:
+    inputs:
+      release:
+        description: URL of the directory with a release's archives and checksums.txt.
+        type: string
+        required: true
+      directory:
+        description: The directory of assize.yaml.
+        type: string
+        default: .
+      runs-on:
+        description: Label of a Linux runner.
+        type: string
+        default: ubuntu-latest
+      environment:
+        description: The environment whose reviewers approve an apply.
+        type: string
+        default: production
+      aws-plan-role:
+        description: The role that plans assume.
+        type: string
+      aws-apply-role:
+        description: The role that applies assume.
+        type: string
+      aws-region:
+        description: The region for those roles.
+        type: string
+        default: us-east-1
+    secrets:
+      plan-key:
+        description: Encrypts the plans between the jobs.
+      plan-env:
+        description: NAME=VALUE lines with further credentials for plans.
+      apply-env:
+        description: NAME=VALUE lines with further credentials for applies.
+
+env:
+  ASSIZE_TOOL_DOWNLOAD: "true"
+  DIRECTORY: ${{ inputs.directory }}
+  SET_UP: |
+    while IFS= read -r line; do
+      line=${line%$'\r'}
+      if [[ $line == *=?* ]]; then
+        echo "::add-mask::${line#*=}"
+        echo "$line" >>"$GITHUB_ENV"
+      fi
+    done <<<"$CREDENTIALS"
+    if command -v assize; then exit 0; fi
+    cd "$(mktemp -dp "$RUNNER_TEMP")"
+    archive=assize_linux_$(uname -m | sed 's/x86_64/amd64/; s/aarch64/arm64/').tar.gz
+    curl -fsSL --retry 5 -O "$RELEASE/$archive" -O "$RELEASE/checksums.txt"
+    sha256sum --check --ignore-missing checksums.txt
+    tar xzf "$archive" assize
+    pwd >>"$GITHUB_PATH"
+
+jobs:
+  plan:
+    runs-on: ${{ inputs.runs-on }}
+    # Unreviewed code must not be able to push.
+    permissions: {contents: read, pull-requests: write, id-token: write}
+    outputs:
+      saved: ${{ steps.plan.outputs.saved }}
+    steps:
+      - uses: actions/checkout@v5
+        with: {fetch-depth: 0, submodules: recursive, lfs: true}
+      - name: Set up Assize
+        run: bash -ec "$SET_UP"
+        env:
+          RELEASE: ${{ inputs.release }}
+          CREDENTIALS: ${{ secrets.plan-env }}
+      # GitHub never gives the cache of a pull request to its base branch.
+      - uses: actions/cache@v4
+        with:
+          path: ~/.cache/assize
+          key: assize-${{ runner.arch }}-${{ hashFiles('**/.terraform.lock.hcl', '**/assize.yaml') }}
+      - if: inputs.aws-plan-role
+        uses: aws-actions/configure-aws-credentials@v5
+        with:
+          role-to-assume: ${{ inputs.aws-plan-role }}
+          aws-region: ${{ inputs.aws-region }}
+      - if: github.event_name == 'schedule'
+        run: exec assize drift -C "$DIRECTORY" --all --lock=false
+      - if: github.event_name != 'schedule'
+        id: plan
+        run: exec assize ci plan -C "$DIRECTORY"
+        env:
+          ASSIZE_FORGE_TOKEN: ${{ github.token }}
+          ASSIZE_PLAN_KEY: ${{ github.event_name != 'pull_request' && secrets.plan-key || '' }}
+      - if: steps.plan.outputs.saved
+        uses: actions/upload-artifact@v4
+        with: {name: assize-plans, path: .assize-ci/plans.age, include-hidden-files: true, overwrite: true, retention-days: 7}
+
+  apply:
+    needs: plan
+    if: needs.plan.outputs.saved
+    runs-on: ${{ inputs.runs-on }}
+    environment: ${{ inputs.environment }}
+    permissions: {contents: write, pull-requests: write, id-token: write}
+    steps:
+      - uses: actions/checkout@v5
+        with: {fetch-depth: 0, submodules: recursive, lfs: true}
+      - name: Set up Assize
+        run: bash -ec "$SET_UP"
+        env:
+          RELEASE: ${{ inputs.release }}
+          CREDENTIALS: ${{ secrets.apply-env }}
+      - uses: actions/cache@v4
+        with:
+          path: ~/.cache/assize
+          key: assize-${{ runner.arch }}-${{ hashFiles('**/.terraform.lock.hcl', '**/assize.yaml') }}
+      - if: inputs.aws-apply-role
+        uses: aws-actions/configure-aws-credentials@v5
+        with:
+          role-to-assume: ${{ inputs.aws-apply-role }}
+          aws-region: ${{ inputs.aws-region }}
+      - uses: actions/download-artifact@v4
+        with: {name: assize-plans, path: .assize-ci}
+      - run: exec assize ci apply -C "$DIRECTORY"
+        env:
+          ASSIZE_FORGE_TOKEN: ${{ github.token }}
+          ASSIZE_PLAN_KEY: ${{ secrets.plan-key }}

@@ -1,0 +1,156 @@
+package ci
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/forge/forgehttp"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+// The kinds of forge.
+const (
+	gitHub = "github"
+	gitLab = "gitlab"
+	gitea  = "gitea"
+)
+
+// A Forge takes a job's comments. A server's clients do not serve here: they need an App or an account.
+type Forge struct {
+	Kind, API, Repository string
+	Token                 string // "" if the job cannot comment
+}
+
+// A dialect has one forge's paths below a repository.
+type dialect struct {
+	pull, comments, pullsOfCommit string
+	editMethod, comment           string // the path takes the pull request and the comment
+	jobUser                       string // the author of comments made with a job's own token
+}
+
+var dialects = map[string]dialect{
+	gitHub: {"/pulls/%d", "/issues/%d/comments", "/commits/%s/pulls", http.MethodPatch, "/issues/comments/%[2]d", "github-actions[bot]"},
+	gitea:  {"/pulls/%d", "/issues/%d/comments", "/commits/%s/pull", http.MethodPatch, "/issues/comments/%[2]d", "gitea-actions"},
+	gitLab: {"/merge_requests/%d", "/merge_requests/%d/notes", "/repository/commits/%s/merge_requests", http.MethodPut, "/merge_requests/%d/notes/%d", ""},
+}
+
+// Each of these types has GitHub's and Gitea's fields first, and then GitLab's.
+type (
+	user struct{ Login, Username string }
+	note struct {
+		ID           int64
+		Body         string
+		User, Author user
+	}
+	pull struct {
+		Number   int
+		Head     struct{ SHA string }
+		MergedAt string `json:"merged_at"`
+		IID      int
+		SHA      string
+		State    string
+	}
+)
+
+func (u user) name() string { return cmp.Or(u.Login, u.Username) }
+
+func (f Forge) repositoryPath(format string, args ...any) string {
+	if f.Kind == gitLab {
+		return "/projects/" + url.PathEscape(f.Repository) + fmt.Sprintf(format, args...)
+	}
+	return "/repos/" + f.Repository + fmt.Sprintf(format, args...)
+}
+
+func (f Forge) callAPI(ctx context.Context, method, path string, body []byte, out any) error {
+	r, err := http.NewRequestWithContext(ctx, method, f.API+path, bytes.NewReader(body))
+	if err != nil {
+		return err
+	}
+	r.Header.Set("Authorization", "Bearer "+f.Token)
+	r.Header.Set("Content-Type", "application/json")
+
+	response, err := forgehttp.Client(&forgehttp.Transport{Next: http.DefaultTransport}).Do(r)
+	if err != nil {
+		return forgehttp.Unreachable(r.URL.Host, err)
+	}
+	defer response.Body.Close()
+	if response.StatusCode >= http.StatusMultipleChoices {
+		return forgehttp.Refusal(r.URL.Host, r, response.StatusCode, http.StatusText(response.StatusCode))
+	}
+	return json.NewDecoder(response.Body).Decode(out)
+}
+
+// HeadOf returns the current commit of a pull request.
+func (f Forge) HeadOf(ctx context.Context, number int) (string, error) {
+	var p pull
+	err := f.callAPI(ctx, http.MethodGet, f.repositoryPath(dialects[f.Kind].pull, number), nil, &p)
+	return cmp.Or(p.Head.SHA, p.SHA), err
+}
+
+// MergedBy returns the merged pull requests that have added commits.
+func (f Forge) MergedBy(ctx context.Context, commits []string) (numbers []int, _ error) {
+	for _, commit := range commits {
+		pulls := make([]pull, 1)
+		var into any = &pulls
+		if f.Kind == gitea {
+			into = &pulls[0]
+		}
+		if err := forgehttp.IgnoreNotFound(f.callAPI(ctx, http.MethodGet, f.repositoryPath(dialects[f.Kind].pullsOfCommit, commit), nil, into)); err != nil {
+			return nil, err
+		}
+
+		for _, p := range pulls {
+			if n := cmp.Or(p.Number, p.IID); (p.MergedAt != "" || p.State == "merged") && !slices.Contains(numbers, n) {
+				numbers = append(numbers, n)
+			}
+		}
+	}
+	return numbers, nil
+}
+
+// SaveComment updates the token's own comment that starts with marker. If there is none, create adds it.
+func (f Forge) SaveComment(ctx context.Context, number int, marker, text string, create bool) error {
+	d := dialects[f.Kind]
+	var self user
+	if err := f.callAPI(ctx, http.MethodGet, "/user", nil, &self); err != nil && problem.Code(err) != api.Refused { // a job's token is no user
+		return err
+	}
+
+	const pageSize = 100
+	notes, err := forgehttp.List(func(page int) (items []note, more bool, err error) {
+		err = f.callAPI(ctx, http.MethodGet, f.repositoryPath(d.comments+"?per_page=%d&page=%d", number, pageSize, page), nil, &items)
+		return items, len(items) == pageSize && f.Kind != gitea, err // Gitea sends all at once
+	})
+	if err != nil {
+		return err
+	}
+
+	body, err := json.Marshal(map[string]string{"body": marker + "\n" + withoutQuickActions(text)})
+	if err != nil {
+		return err
+	}
+	for _, n := range notes {
+		author := cmp.Or(n.User.name(), n.Author.name())
+		own := author == cmp.Or(self.name(), d.jobUser) || self.name() == "" && strings.HasSuffix(author, "[bot]")
+		if own && strings.HasPrefix(n.Body, marker) {
+			return f.callAPI(ctx, d.editMethod, f.repositoryPath(d.comment, number, n.ID), body, &n)
+		}
+	}
+	if !create {
+		return nil
+	}
+	return f.callAPI(ctx, http.MethodPost, f.repositoryPath(d.comments, number), body, &note{})
+}
+
+// withoutQuickActions indents the lines that GitLab would execute, such as /merge. It ignores carriage returns.
+func withoutQuickActions(text string) string {
+	return strings.ReplaceAll("\n"+strings.ReplaceAll(text, "\r", ""), "\n/", "\n /")[1:]
+}

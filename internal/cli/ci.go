@@ -1,0 +1,144 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/ci"
+	"github.com/assize-iac/assize/internal/cli/command"
+	"github.com/assize-iac/assize/internal/machine"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/report"
+)
+
+const ciHelp = `GitHub Actions, GitLab CI and Gitea Actions are detected. Elsewhere, pass --target
+or --branch. With $` + ci.TokenVariable + `, the job comments on the pull request.
+$` + ci.KeyVariable + ` encrypts the plans between the jobs.`
+
+// A ciCommand is one job of a pipeline.
+type ciCommand struct {
+	g      *globals
+	choice stackSelection
+	job    ci.Job
+	out    string // directory
+	plans  ci.PlanFile
+	top    string // of the checkout
+	report ci.Report
+	silent bool // the comment belongs to another job
+}
+
+func newCICmd(g *globals) *cobra.Command {
+	cmd := &cobra.Command{
+		Use:     "ci",
+		Short:   "Plan pull requests and apply merges in a CI pipeline",
+		Long:    ciHelp,
+		Example: "  assize ci plan\n  assize ci apply",
+		Args:    cobra.NoArgs,
+		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
+	}
+	cmd.AddCommand(newCIPlanCmd(g), newCIApplyCmd(g))
+	return cmd
+}
+
+func (c *ciCommand) addFlags(cmd *cobra.Command) {
+	flags, j := cmd.Flags(), &c.job
+	flags.StringVarP(&c.choice.dir, "chdir", "C", ".", "run in `DIR`, which determines the assize.yaml to use")
+	flags.IntVar(&c.choice.parallel, "parallel", machine.Parallelism(), "run up to `N` stacks at a time")
+	flags.BoolVar(&c.choice.quiet, "quiet", false, "show tool and policy output only for failed or refused stacks")
+	flags.StringVar(&c.out, "out", ci.OutputDir, "keep the reports and the encrypted plans in `DIR`")
+	flags.StringVar(&j.Branch, "branch", "", "the `BRANCH` that is applied, if it is not the default branch")
+	flags.StringVar(&j.Forge.Kind, "forge", "", "`KIND` of the forge to comment on: github, gitlab or gitea")
+	flags.StringVar(&j.Forge.API, "api-url", "", "`URL` of the forge's API")
+	flags.StringVar(&j.Forge.Repository, "repository", "", "`PATH` of the repository on the forge")
+	flags.StringVar(&j.URL, "job-url", "", "`URL` of the job's log")
+	c.g.addToolFlags(cmd, runningFlags...)
+}
+
+// run does a job's work and reports its outcome. failed is the verdict after an error.
+func (c *ciCommand) run(ctx context.Context, failed string, work func(context.Context) error) error {
+	if err := cmp.Or(c.choice.validate(), c.job.Detect(os.Getenv)); err != nil {
+		return err
+	}
+	c.plans = ci.PlanFile{Path: filepath.Join(c.out, "plans.age"), Key: strings.TrimSpace(os.Getenv(ci.KeyVariable))}
+	if err := c.prepare(ctx); err != nil {
+		return err
+	}
+
+	err := work(ctx)
+	r := &c.report
+	r.Commit, r.URL = cmp.Or(c.job.Head, c.job.Commit), c.job.URL
+	if err != nil {
+		r.Verdict, r.NextStep = failed, "Fix the errors and push, or run the whole pipeline again."
+		if command.ExitCode(err) == command.ExitPolicy {
+			r.Verdict = "Denied"
+		}
+		if err.Error() != "" {
+			r.Blockers = append(r.Blockers, api.Refusal{What: "job", Message: err.Error(), Hint: report.Prose(problem.Hint(err))})
+		}
+	}
+
+	if !c.silent {
+		if err := c.job.Comment(context.WithoutCancel(ctx), r.Rollout); err != nil {
+			c.g.printWarnings("cannot comment on the pull request: " + err.Error())
+		}
+	}
+	return cmp.Or(err, c.job.WriteReports(c.out, c.report))
+}
+
+func (c *ciCommand) prepare(ctx context.Context) (err error) {
+	// Providers and hooks inherit the environment.
+	if err := errors.Join(os.Unsetenv(ci.KeyVariable), os.Unsetenv(ci.TokenVariable), os.MkdirAll(c.out, 0o755)); err != nil {
+		return err
+	}
+	if c.out == ci.OutputDir {
+		if err := os.WriteFile(filepath.Join(c.out, ".gitignore"), []byte("*\n"), 0o644); err != nil {
+			return err
+		}
+	}
+
+	c.job.Dir = repo.PathInCheckout(c.choice.dir)
+	if cfg, err := repo.Settings(c.choice.dir); err == nil { // the rollout reports the error
+		c.job.Dir = repo.PathInCheckout(cfg.Root)
+	}
+	if err := c.job.Fetch(ctx, c.choice.dir); err != nil {
+		return err
+	}
+	c.top, err = c.job.Checkout.Root(ctx)
+	return err
+}
+
+// addResults puts the outcome of a plan or an apply into the report. An apply keeps the plan's changes.
+func (c *ciCommand) addResults(results []api.StackResult, o *overview) {
+	r, recorded := &c.report, o.recordedRollout(results, true)
+	if r.Diffs == nil {
+		r.Diffs, r.Cost = recorded.Diffs, recorded.Cost
+	}
+
+	r.Verdicts = map[string][]api.Verdict{}
+	for i, result := range results {
+		s, seen := &recorded.Stacks[i], cmp.Or(o.stacks[result.Stack], &overviewStack{})
+		s.Wave, s.OutputChanges, r.Verdicts[s.Key] = result.Wave, result.OutputChanges, seen.verdicts
+		if planned := slices.IndexFunc(r.Stacks, func(p v1.RolloutStack) bool { return p.Key == s.Key }); planned >= 0 {
+			s.Review = r.Stacks[planned].Review
+		}
+		if len(s.Diagnostics) == 0 && result.Denied == 0 { // otherwise it only repeats them
+			s.Error = result.Error
+		}
+		for _, warning := range result.Warnings {
+			if text := s.Key + ": " + warning; !slices.Contains(r.Warnings, text) {
+				r.Warnings = append(r.Warnings, text)
+			}
+		}
+	}
+	r.Stacks = recorded.Stacks
+}
