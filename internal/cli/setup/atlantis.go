@@ -214,7 +214,7 @@ func (d *draft) addDiscoveredProjects(s *source, c atlantisConfig, dir string) {
 		p := s.addProject("", dir, workspace)
 		p.discovered = true
 		d.describeAtlantisProject(p, c, atlantisProject{Dir: dir, Workspace: workspace})
-		if workspace != "" {
+		if workspace != "" && workspace != "default" {
 			p.warn("its workspace is inferred from its file in env/; check that it exists")
 		}
 	}
