@@ -43,7 +43,8 @@ func describeFlags(cmd *cobra.Command) string {
 			}
 		}
 		if len(members) > 0 {
-			groups += "\n" + group.title + " Flags:\n" + formatFlags(members)
+			// Indented, because programs that read the help take other headings for groups of commands.
+			groups += "\n  " + group.title + ":\n" + formatFlags(members)
 		}
 	}
 	return formatFlags(flags) + groups
