@@ -39,12 +39,15 @@ on:
 
 env:
   ASSIZE_TOOL_DOWNLOAD: "true"
+  TERM: dumb
   DIRECTORY: ${{ inputs.directory }}
   SET_UP: |
     while IFS= read -r line; do
       line=${line%$'\r'}
       if [[ $line == *=?* ]]; then
-        echo "::add-mask::${line#*=}"
+        value=${line#*=}
+        # Masking a value such as 1 or true would hide the plan's counts.
+        if ((${#value} >= 8)); then echo "::add-mask::$value"; fi
         echo "$line" >>"$GITHUB_ENV"
       fi
     done <<<"$CREDENTIALS"
@@ -61,8 +64,6 @@ jobs:
     runs-on: ${{ inputs.runs-on }}
     # Unreviewed code must not be able to push.
     permissions: {contents: read, pull-requests: write, id-token: write}
-    outputs:
-      saved: ${{ steps.plan.outputs.saved }}
     steps:
       - uses: actions/checkout@v5
         with: {fetch-depth: 0, submodules: recursive, lfs: true}
@@ -95,7 +96,8 @@ jobs:
 
   apply:
     needs: plan
-    if: needs.plan.outputs.saved
+    # Not an output of the plan job: GitHub drops those that resemble a secret, which would skip the apply.
+    if: github.event_name != 'schedule' && github.ref == format('refs/heads/{0}', github.event.repository.default_branch)
     runs-on: ${{ inputs.runs-on }}
     environment: ${{ inputs.environment }}
     permissions: {contents: write, pull-requests: write, id-token: write}

@@ -80,14 +80,22 @@ func (j *Job) qualityIssue(key string, v api.Verdict, f api.Finding) map[string]
 const caughtUpMax = 20
 
 // Comment reports on the job's pull request, or on those that were merged since the base. The
-// latter get a second comment, so that the reviewed plan stays.
+// latter get a comment for each commit that is applied, so that the reviewed plan and any failure stay.
 func (j *Job) Comment(ctx context.Context, r v1.Rollout) error {
 	if j.Forge.Token == "" {
 		return nil
 	}
 
 	numbers, err := j.findPullRequests(ctx, r.BaseCommit)
-	marker := "<!-- assize:ci " + url.QueryEscape(j.Branch+":"+j.Dir) + " -->"
+	subject := ":" + j.Dir
+	if j.Branch != "" {
+		subject = j.Commit + subject
+	}
+	if len(numbers) > 1 {
+		r.Verdict += fmt.Sprintf(" (%d merges together)", len(numbers))
+	}
+
+	marker := "<!-- assize:ci " + url.QueryEscape(subject) + " -->"
 	for _, n := range numbers {
 		err = errors.Join(err, j.Forge.SaveComment(ctx, n, marker, comment.PullRequest(r), len(r.Stacks)+len(r.Blockers)+len(r.Risks)+len(r.Removed) > 0))
 	}

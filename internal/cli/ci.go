@@ -21,8 +21,8 @@ import (
 	"github.com/assize-iac/assize/internal/report"
 )
 
-const ciHelp = `GitHub Actions, GitLab CI and Gitea Actions are detected. Elsewhere, pass --target
-or --branch. With $` + ci.TokenVariable + `, the job comments on the pull request.
+const ciHelp = `GitHub Actions, GitLab CI and Gitea Actions are detected. Elsewhere, flags
+name the branch. With $` + ci.TokenVariable + `, the job comments on the pull request.
 $` + ci.KeyVariable + ` encrypts the plans between the jobs.`
 
 // A ciCommand is one job of a pipeline.
@@ -79,8 +79,9 @@ func (c *ciCommand) run(ctx context.Context, failed string, work func(context.Co
 	r.Commit, r.URL = cmp.Or(c.job.Head, c.job.Commit), c.job.URL
 	if err != nil {
 		r.Verdict, r.NextStep = failed, "Fix the errors and push, or run the whole pipeline again."
-		if command.ExitCode(err) == command.ExitPolicy {
+		if slices.ContainsFunc(r.Stacks, func(s v1.RolloutStack) bool { return s.Status == api.StackRefused }) {
 			r.Verdict = "Denied"
+			r.NextStep = "Fix the findings. The policies and exceptions of " + report.Code(c.job.Branch+c.job.Target) + " apply, so merge any change to them first."
 		}
 		if err.Error() != "" {
 			r.Blockers = append(r.Blockers, api.Refusal{What: "job", Message: err.Error(), Hint: report.Prose(problem.Hint(err))})
@@ -120,7 +121,8 @@ func (c *ciCommand) prepare(ctx context.Context) (err error) {
 // addResults puts the outcome of a plan or an apply into the report. An apply keeps the plan's changes.
 func (c *ciCommand) addResults(results []api.StackResult, o *overview) {
 	r, recorded := &c.report, o.recordedRollout(results, true)
-	if r.Diffs == nil {
+	planning := r.Stacks == nil
+	if planning {
 		r.Diffs, r.Cost = recorded.Diffs, recorded.Cost
 	}
 
@@ -133,6 +135,19 @@ func (c *ciCommand) addResults(results []api.StackResult, o *overview) {
 		}
 		if len(s.Diagnostics) == 0 && result.Denied == 0 { // otherwise it only repeats them
 			s.Error = result.Error
+			if planning && result.Hint != "" { // those of an apply are about this job's checkout
+				s.Error += "; " + result.Hint
+			}
+		}
+		if s.Status == api.StackRefused && result.Exit != command.ExitPolicy { // a comment would call it denied
+			s.Status = api.StackFailed
+		}
+		if result.Behind != nil {
+			r.Risks = append(r.Risks, s.Key+" lacks newer commits of "+result.Behind.Base+", so this is not the plan that the merge will apply")
+			r.NextStep = "Update the branch, and review the new plans."
+		}
+		if s.Status == api.StackDeferred {
+			r.Warnings = append(r.Warnings, s.Key+" is neither planned nor checked yet; run the pipeline again once its dependencies are applied")
 		}
 		for _, warning := range result.Warnings {
 			if text := s.Key + ": " + warning; !slices.Contains(r.Warnings, text) {

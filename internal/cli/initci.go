@@ -18,8 +18,9 @@ const pipelineSteps = `Created %s.
 Next (docs/guides/ci.md):
   1. Store the output of "openssl rand -hex 32" as the secret ` + ci.KeyVariable + `.
   2. %s
-  3. Add cloud credentials, and set tool and tool_version in assize.yaml.
-  4. Open a pull request. The first one plans every stack.
+  3. Add cloud credentials, and set tool and tool_version in assize.yaml (assize init writes it).
+  4. Require the plan job for merges, or a denied change can be merged.
+  5. Open a pull request. The first one plans every stack.
 `
 
 // writePipeline is assize init --ci.

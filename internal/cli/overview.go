@@ -36,6 +36,7 @@ type overview struct {
 
 type overviewStack struct {
 	summaryOnly bool
+	mask        func(string) string // by the plan, until the stack's output is printed
 	changes     v1.ChangeList
 	verdicts    []api.Verdict
 }
@@ -56,6 +57,9 @@ func (o *overview) watchJob(j *local.Job, changes, published bool) {
 	o.stacks[j.Key.String()] = s
 	next := j.Emit
 	j.Emit = func(event local.Event) error {
+		if e, ok := event.(local.Planned); ok && published {
+			s.mask = e.Plan.DistinctiveRedactor()
+		}
 		if e, ok := event.(local.Planned); ok && changes {
 			secrets := slices.DeleteFunc(j.Stack.Secrets(), func(s string) bool { return redact.New([]string{s}).Empty() }) // too short to mask
 			secrets = e.Plan.ExceptClearText(secrets, settings.IsSecret)
@@ -68,6 +72,16 @@ func (o *overview) watchJob(j *local.Job, changes, published bool) {
 		}
 		return next(event)
 	}
+}
+
+// takeMask returns the function that masks a published stack's sensitive values, or nil.
+func (o *overview) takeMask(key string) (mask func(string) string) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	if s := o.stacks[key]; s != nil {
+		mask, s.mask = s.mask, nil
+	}
+	return mask
 }
 
 // recordedRollout returns what was recorded of finished stacks. With messages, it includes their

@@ -216,6 +216,8 @@ func (r *rolloutCommand) planStacks(ctx context.Context, keys []stack.Key, o pla
 		return planned, r.finishEmpty(noStacksFound)
 	case len(r.choice.skip) > 0 || r.choice.filtersAffected():
 		return planned, r.finishEmpty("The selection leaves no stack; there is nothing to plan.")
+	case r.publish != nil:
+		return planned, r.finishEmpty("No stack is affected; there is nothing to plan.")
 	case r.choice.all:
 		return planned, r.finishEmpty("Every stack was skipped; there is nothing to plan.")
 	}

@@ -133,6 +133,9 @@ func (r *rolloutCommand) Explain(j *local.Job, result *api.StackResult, err erro
 }
 
 func (r *rolloutCommand) Done(result api.StackResult, output []byte) {
+	if mask := r.overview.takeMask(result.Stack); mask != nil && r.publish != nil { // the tool prints unmarked copies
+		output = []byte(mask(string(output)))
+	}
 	if worthReading(result, r.choice.quiet && !r.json) {
 		printStackOutput(r.board.lineWriter(), result.Stack, output)
 	}

@@ -31,7 +31,7 @@ func TestSetupAndSignIn(t *testing.T) {
 	form := url.Values{"organisation": {w.Organisation}, "owner": {"acme"}, "url": {w.fake.URL + "/"}, "sign_in": {"on"}}
 	w.expectResponse(303, "/login")(guest.Get(w.URL + "/setup"))
 	w.expectResponse(404, "not enabled")(guest.Get(w.URL + "/auth/github"))
-	w.expectResponse(403, "organisation:admin")(member.Get(w.URL + "/setup"))
+	w.expectResponse(403, "forge:admin")(member.Get(w.URL + "/setup"))
 	w.expectResponse(403, "")(member.PostForm(w.URL+"/setup", form))
 
 	w.expectResponse(200, "sign in with GitHub")(admin.Get(w.URL + "/setup"))

@@ -140,7 +140,11 @@ func RolloutHeading(r v1.Rollout) string {
 	if r.NextStep != "" {
 		fmt.Fprintf(&c, "**Next:** %s\n\n", r.NextStep)
 	}
-	fmt.Fprintf(&c, "Commit `%.8s` · [Plans and logs](%s)\n", r.Commit, r.URL)
+	fmt.Fprintf(&c, "Commit `%.8s`", r.Commit)
+	if r.URL != "" {
+		fmt.Fprintf(&c, " · [Plans and logs](%s)", r.URL)
+	}
+	c.WriteString("\n")
 	c.writeSection("#### Operations", 5000, operationItems(r.Stacks))
 	c.writeSection("#### Blockers", 5000, refusalItems(r.Blockers))
 	return c.String()

@@ -298,7 +298,7 @@ func testRoles(source, m *move) {
 	m.sendRequest(http.MethodDelete, joinPath("teams", team), nil)
 	original := source.findResource(source.organisationPath("teams"), "name", "developers").ID
 	source.must(source.patchResource(m.Context(), joinPath("teams", original), "teams", map[string]any{"name": "renamed"}))
-	m.expectReason(m.copyAndCheck(), "team renamed", "--restore")
+	m.expectReason(m.copyAndCheck("approval rule network"), "team renamed", "--restore")
 }
 
 // testPrecedence attaches sets at the source, and then gives their copies the order of earlier releases.

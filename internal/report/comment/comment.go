@@ -36,6 +36,9 @@ func PullRequest(r v1.Rollout) string {
 	heading := report.StickyMarker + "\n" + report.RolloutHeading(r) + report.PolicyChange(r.PolicyChange)
 	return l.fitWithin(PullRequestMax, func() string {
 		m := &markdown{layout: l, elsewhere: "[the rollout's page](" + r.URL + ")"}
+		if r.URL == "" {
+			m.elsewhere = "the job's log"
+		}
 		m.WriteString(heading)
 		if len(l.risks.Lines) > 0 {
 			m.writeParagraph("> [!CAUTION]\n> %s", strings.Join(l.risks.Visible(), "\n> "))
