@@ -76,7 +76,6 @@ func TestRollingUpgrade(t *testing.T) {
 		d.startReplica(i, *assize)
 		d.awaitListener(d.addresses[i])
 		start(fmt.Sprint("during", i))
-		time.Sleep(11 * time.Second) // nginx avoids a failed replica for ten seconds
 	}
 	open.Store(true)
 	d.await("every run", allApplied)
