@@ -199,7 +199,8 @@ func (j *journey) expectText(read func() string, want ...string) {
 	j.t.Helper()
 	for deadline := time.Now().Add(2 * patience); ; time.Sleep(250 * time.Millisecond) {
 		got := read()
-		if !slices.ContainsFunc(want, func(part string) bool { return !strings.Contains(got, part) }) {
+		plain := strings.ReplaceAll(got, "`", "") // paths and commands are code spans
+		if !slices.ContainsFunc(want, func(part string) bool { return !strings.Contains(got, part) && !strings.Contains(plain, part) }) {
 			return
 		}
 		if time.Now().After(deadline) || j.t.Failed() {
