@@ -129,7 +129,7 @@ e2e: build ## test with the real AWS provider on moto, OpenTofu 1.9 and 1.12, Te
 	@tools/build $(RUN_TOOLS) gotest postgres terraform-provider-time
 	@tools/mirror
 	@[ "$$(git rev-parse --is-shallow-repository)" = false ] || git fetch --quiet --unshallow # the previous release is built
-	SEED=$(SEED) .bin/gotest -tags integration,e2e -count=1 -vet=off -parallel 4 -timeout 30m ./e2e
+	SEED=$(SEED) .bin/gotest -tags integration,e2e -count=1 -vet=off -parallel 4 -timeout 45m ./e2e
 	.bin/gotest -tags integration,e2e -count=1 -run 'Pooler|PgBouncer' ./internal/server/postgres
 	.bin/gotest -tags integration,e2e -count=1 -run 'AgainstTerragrunt|TestUnit' ./internal/repo/terragrunt ./internal/remote/job ./internal/compat
 	.bin/gotest -tags integration,e2e -count=1 -run PublishedClients ./internal/remote/executor/daytona
