@@ -10,7 +10,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"sync/atomic"
 	"syscall"
 	"testing"
@@ -59,10 +58,12 @@ func TestRollingUpgrade(t *testing.T) {
 		applied := true
 		for _, id := range runs {
 			body := d.callAsAdmin("GET", "/v1/runs/"+id, "")
-			if strings.Contains(body, `"stage":"failed"`) || strings.Contains(body, `"stage":"uncertain"`) {
+			var r struct{ Status string }
+			d.check(json.Unmarshal([]byte(body), &r))
+			if r.Status == "failed" || r.Status == "uncertain" {
 				t.Fatal(body)
 			}
-			applied = applied && strings.Contains(body, `"stage":"applied"`)
+			applied = applied && r.Status == "applied"
 		}
 		time.Sleep(200 * time.Millisecond)
 		return applied
