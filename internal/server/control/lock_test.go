@@ -159,7 +159,7 @@ func TestStateOfRemoteStack(t *testing.T) {
 	_, inline := w.writeInline(t, applier, stateRequest(2, text), text)
 	_, upload := w.pushState(t.Context(), applier, stateRequest(2, text), text)
 	for _, err := range []error{inline, upload} {
-		if problem.Code(err) != api.Forbidden || !strings.Contains(err.Error(), "outside a run requires state:recover") {
+		if problem.Code(err) != api.Forbidden || !strings.Contains(err.Error(), "outside a run requires state:edit") {
 			t.Errorf("direct write: %v", err)
 		}
 	}
