@@ -83,10 +83,11 @@ func TestPolicyExtendedToNewStack(t *testing.T) {
 	p.awaitComment("Not planned", "a:b has a colon")
 }
 
-func TestCommentShowsPolicyNotes(t *testing.T) {
-	w := newWorld(t, files{"assize.yaml": policies, "rules.yaml": "- {id: kept, level: deny, address: terraform_data.many, check: no_delete, message: m}\n"})
-	w.openPull("change", files{"dns/many.tf": `resource "terraform_data" "many" { count = 2 }`}).
-		awaitComment("Ready", "NOTE rules.yaml: rule kept: address terraform_data.many does not match its instances")
+func TestCommentOmitsIdleRules(t *testing.T) {
+	w := newWorld(t, files{"assize.yaml": policies, "rules.yaml": "- {id: kept, level: deny, type: aws_vpc, check: no_delete, message: m}\n"})
+	if body := w.openPull("change", setDNS("d2")).awaitComment("Ready"); strings.Contains(body, "looked at nothing") {
+		t.Errorf("a rule about other resources is noted:\n%s", body)
+	}
 }
 
 func TestServerVariableSelectsFile(t *testing.T) {
