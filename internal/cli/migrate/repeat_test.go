@@ -299,6 +299,9 @@ func testRoles(source, m *move) {
 	original := source.findResource(source.organisationPath("teams"), "name", "developers").ID
 	source.must(source.patchResource(m.Context(), joinPath("teams", original), "teams", map[string]any{"name": "renamed"}))
 	m.expectReason(m.copyAndCheck("approval rule network"), "team renamed", "--restore")
+	m.options.Restore = []string{"renamed"}
+	m.copyAndCheck()
+	m.options.Restore, m.options.Overwrite = nil, false
 }
 
 // testPrecedence attaches sets at the source, and then gives their copies the order of earlier releases.

@@ -60,6 +60,9 @@ func (w *world) rememberPlanning(c *command) {
 		delete(w.shown, key)
 		w.separate[key] = c.alone && (w.separate[key] || !w.left[key])
 		w.left[key] = !w.separate[key] // even a failed plan withdraws an earlier separate one
+		if c.destroy && len(w.objectsOf(key)) == 0 {
+			w.left[key] = false
+		}
 	}
 }
 
