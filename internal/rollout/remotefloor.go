@@ -11,6 +11,7 @@ type Floor struct {
 	Approvals int      `json:"approvals,omitempty"`
 	Mergeable bool     `json:"mergeable,omitempty"`
 	Checks    []string `json:"checks,omitempty"`
+	AllChecks bool     `json:"all_checks,omitempty"`
 	FourEyes  bool     `json:"four_eyes,omitempty"`
 	Teams     []string `json:"teams,omitempty"`
 
@@ -22,7 +23,7 @@ type Floor struct {
 // FloorOf returns a stack's present requirements.
 func (r *Remote) FloorOf(m *Member) Floor {
 	q := m.Requires
-	return Floor{Approvals: r.RequiredApprovals(m), Mergeable: q.Mergeable, Checks: q.Checks, FourEyes: r.Rules.FourEyes, Teams: m.Teams,
+	return Floor{Approvals: r.RequiredApprovals(m), Mergeable: q.Mergeable, Checks: q.Checks, AllChecks: q.AllChecks, FourEyes: r.Rules.FourEyes, Teams: m.Teams,
 		CodeOwner: r.needsOwner(m), Owners: m.Owners, InvalidLine: q.InvalidLine}
 }
 
@@ -37,6 +38,7 @@ func (f Floor) Strictest(later Floor) Floor {
 	return Floor{
 		Approvals:   max(f.Approvals, later.Approvals),
 		Mergeable:   f.Mergeable || later.Mergeable,
+		AllChecks:   f.AllChecks || later.AllChecks,
 		Checks:      Union(f.Checks, later.Checks),
 		FourEyes:    f.FourEyes || later.FourEyes,
 		Teams:       teams,
@@ -48,7 +50,8 @@ func (f Floor) Strictest(later Floor) Floor {
 
 // LoweredBy returns those requirements of f that a change's own settings drop or weaken.
 func (f Floor) LoweredBy(own Floor) Floor {
-	lowered := Floor{Mergeable: f.Mergeable && !own.Mergeable, FourEyes: f.FourEyes && !own.FourEyes, CodeOwner: f.CodeOwner && !own.CodeOwner}
+	lowered := Floor{Mergeable: f.Mergeable && !own.Mergeable, AllChecks: f.AllChecks && !own.AllChecks,
+		FourEyes: f.FourEyes && !own.FourEyes, CodeOwner: f.CodeOwner && !own.CodeOwner}
 	if own.Approvals < f.Approvals {
 		lowered.Approvals = f.Approvals
 	}
@@ -66,7 +69,8 @@ func (f Floor) LoweredBy(own Floor) Floor {
 // Raise gives a stack at least the requirements of f.
 func (r *Remote) Raise(m *Member, f Floor) {
 	f = f.Strictest(r.FloorOf(m))
-	m.Requires.Approvals, m.Requires.Mergeable, m.Requires.Checks = &f.Approvals, f.Mergeable, f.Checks
+	m.Requires.Approvals, m.Requires.Mergeable = &f.Approvals, f.Mergeable
+	m.Requires.Checks, m.Requires.AllChecks = f.Checks, f.AllChecks
 	m.Requires.CodeOwner, m.Owners, m.Requires.InvalidLine = f.CodeOwner, f.Owners, f.InvalidLine
 	r.Rules.FourEyes, m.Teams = f.FourEyes, f.Teams
 }

@@ -118,7 +118,7 @@ func (r *Remote) pushStatusRefusals(status *forge.MergeStatus) (out refusals) {
 }
 
 func (r *Remote) needsStatus(m *Member) bool {
-	return r.needsProtection(m) || len(m.Requires.Checks) > 0
+	return r.needsProtection(m) || len(m.Requires.Checks) > 0 || m.Requires.AllChecks
 }
 
 // serverApprovers omits the requester: the author of a push is unknown, so one person more than

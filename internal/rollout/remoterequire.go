@@ -18,6 +18,7 @@ type Requirements struct {
 	Approvals    *int     `json:"approvals,omitempty"` // nil in older rollouts, where [Rules] has the count
 	Mergeable    bool     `json:"mergeable,omitempty"`
 	Checks       []string `json:"checks,omitempty"` // names or globs
+	AllChecks    bool     `json:"all_checks,omitempty"`
 	PlanApproval bool     `json:"plan_approval,omitempty"`
 	PlanComment  bool     `json:"plan_comment,omitempty"`
 	Branch       string   `json:"branch,omitempty"`       // the environment branch; "" for the default one
@@ -92,7 +93,7 @@ func (r *Remote) holdVerdict() (verdict, next string) {
 
 // NeedsMergeStatus reports whether the gate depends on the forge's checks or branch protection.
 func (r *Remote) NeedsMergeStatus() bool {
-	return slices.ContainsFunc(r.Members, func(m *Member) bool { return r.needsProtection(m) || len(m.Requires.Checks) > 0 })
+	return slices.ContainsFunc(r.Members, r.needsStatus)
 }
 
 // needsProtection is false for a pull request with on_merge, where the forge enforces its rules before
@@ -106,20 +107,21 @@ func isOwnCheck(name string) bool {
 	return name == PlanCheck || name == ApplyCheck || strings.HasPrefix(name, StackCheckPrefix)
 }
 
-// MergeStatusRefusals applies apply.require_checks and apply.require_mergeable of the
+// MergeStatusRefusals applies apply.require_checks, require_all_checks and require_mergeable of the
 // selected stacks, or of all if selected is nil.
 func (r *Remote) MergeStatusRefusals(status forge.MergeStatus, selected []string) []problem.Notice {
 	var patterns []string
-	protected := false
+	protected, all := false, false
 	for _, m := range r.Members {
 		if m.selectedBy(selected) {
 			patterns, protected = append(patterns, m.Requires.Checks...), protected || r.needsProtection(m)
+			all = all || m.Requires.AllChecks
 		}
 	}
 	var others forge.MergeStatus
 	for _, c := range status.Checks {
 		if !isOwnCheck(c.Name) {
-			c.Required = c.Required && protected
+			c.Required = c.Required && protected || all && !strings.HasPrefix(c.Name, namedCheckPrefix)
 			others.Checks = append(others.Checks, c)
 		}
 	}

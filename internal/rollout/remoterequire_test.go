@@ -30,6 +30,7 @@ func TestMergeStatusRefusals(t *testing.T) {
 		"protection":            {q: Requirements{Mergeable: true}, want: "required checks have not finished: assize/cost|branch protection requires reviews"},
 		"protection on merge":   {q: Requirements{Mergeable: true}, onMerge: true},
 		"glob":                  {q: Requirements{Checks: []string{"ci/*"}}, onMerge: true, want: "required checks failed: ci/test/linux"},
+		"all":                   {q: Requirements{AllChecks: true}, onMerge: true, want: "required checks failed: ci/test/linux"},
 		"name like a glob":      {q: Requirements{Checks: []string{"lint [go]"}}},
 		"own check":             {q: Requirements{Checks: []string{"assize/apply"}}},
 		"named":                 {q: Requirements{Checks: []string{"assize/lint", "assize/l*"}}},

@@ -20,6 +20,7 @@ type Requirements struct {
 	Approvals    Positioned[int]           // apply.require_approvals
 	Mergeable    Positioned[bool]          // apply.require_mergeable
 	Checks       Positioned[[]string]      // apply.require_checks
+	AllChecks    Positioned[bool]          // apply.require_all_checks
 	ChecksWait   Positioned[time.Duration] // apply.wait_for_checks
 	PlanApproval Positioned[bool]          // plan.require_approval
 	PlanComment  Positioned[bool]          // plan.require_comment
@@ -34,7 +35,7 @@ type Branch struct {
 
 // layerApplyKeys are the keys of apply that every level can set.
 func layerApplyKeys(more ...string) []string {
-	return append([]string{"allowed_teams", "require_approvals", "require_checks", "require_mergeable", "wait_for_checks"}, more...)
+	return append([]string{"allowed_teams", "require_all_checks", "require_approvals", "require_checks", "require_mergeable", "wait_for_checks"}, more...)
 }
 
 // readRequirements reads the plan section, and the keys of apply that every level can set.
@@ -43,6 +44,7 @@ func (r *reader) readRequirements(apply *reader) Requirements {
 	q := Requirements{
 		Approvals:    apply.readCount("require_approvals", 0, 0),
 		Mergeable:    apply.readFlag("require_mergeable", false),
+		AllChecks:    apply.readFlag("require_all_checks", false),
 		PlanApproval: plan.readFlag("require_approval", false),
 		PlanComment:  plan.readFlag("require_comment", false),
 	}
@@ -86,6 +88,7 @@ func (r *reader) readNames(key string, valid func(string) bool, want string) Pos
 func inheritRequirements(layers []Layer) (q Requirements) {
 	for _, layer := range layers {
 		q.Approvals.overrideWith(layer.Requirements.Approvals)
+		q.AllChecks.overrideWith(layer.Requirements.AllChecks)
 		q.Mergeable.overrideWith(layer.Requirements.Mergeable)
 		q.Checks.overrideWith(layer.Requirements.Checks)
 		q.ChecksWait.overrideWith(layer.Requirements.ChecksWait)

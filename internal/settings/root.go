@@ -59,6 +59,7 @@ func (r *Root) Unenforced() (keys []string) {
 	}{
 		{"apply.require_approvals", r.Requirements.Approvals.Value > 0},
 		{"apply.require_checks", len(r.Requirements.Checks.Value) > 0},
+		{"apply.require_all_checks", r.Requirements.AllChecks.Value},
 		{"apply.require_mergeable", r.Requirements.Mergeable.Value},
 		{"apply.require_codeowner_review", r.Apply.RequireCodeownerReview.Value},
 		{"apply.allowed_teams", len(r.AllowedTeams) > 0},

@@ -129,6 +129,7 @@ var meanings = map[string]string{
 	"trusted_bots":                      "Logins of bots whose merges, commands and approvals count like a writer's, such as `renovate[bot]`. Server only.",
 	"apply.auto_merge":                  "Method with which a pull request is merged after its apply. Server only.",
 	"apply.require_checks":              "Names or globs of the pull request's other checks that must pass. Server only.",
+	"apply.require_all_checks":          "Require every other check that the pull request has to pass. Server only.",
 	"apply.wait_for_checks":             "How long `assize apply` waits for required checks that have not finished, such as `20m`. Without it, the apply is refused. Server only.",
 	"hooks":                             "Settings of the scripts in `.assize/hooks`.",
 	"hooks.source":                      "Where a pull request's runs get `.assize/hooks` from. Server only.",

@@ -43,7 +43,7 @@ func (d *draft) convertPullRequestSettings(projects []*project) error {
 		return nil
 	}
 
-	for _, key := range []string{"allowed_teams", "require_approvals", "require_mergeable"} {
+	for _, key := range []string{"allowed_teams", "require_all_checks", "require_approvals", "require_mergeable"} {
 		if root.Apply[key] != nil {
 			d.review.add("enforced in pull requests on a server, not by a local `assize apply`", "apply."+key)
 		}
@@ -110,8 +110,8 @@ func (d *draft) convertRequirements(root *pullRequestKeys, projects []*project, 
 	if strictest.approvals > 0 {
 		setKey(&root.Apply, "require_approvals", strictest.approvals)
 	}
-	if strictest.mergeable {
-		setKey(&root.Apply, "require_mergeable", true)
+	for _, key := range strictest.listFlags() {
+		setKey(&root.Apply, key, true)
 	}
 	if strictest.upToDate {
 		setKey(&root.Apply, "require_up_to_date", true)
@@ -138,8 +138,10 @@ func (d *draft) convertRequirements(root *pullRequestKeys, projects []*project, 
 		if r.approvals < strictest.approvals {
 			setKey(&p.settings.Apply, "require_approvals", r.approvals)
 		}
-		if strictest.mergeable && !r.mergeable {
-			setKey(&p.settings.Apply, "require_mergeable", false)
+		for _, key := range strictest.listFlags() {
+			if !slices.Contains(r.listFlags(), key) {
+				setKey(&p.settings.Apply, key, false)
+			}
 		}
 		if strictest.upToDate && !r.upToDate {
 			p.warn("did not require undiverged, but apply.require_up_to_date applies to the whole repository")
@@ -162,8 +164,10 @@ func (d *draft) overrideExemptions(p *project, r rule) {
 	if n, ok := firstSet("require_approvals", own.Apply, shared.Apply).(int); ok && n < r.approvals {
 		setKey(&p.settings.Apply, "require_approvals", r.approvals)
 	}
-	if r.mergeable && firstSet("require_mergeable", own.Apply, shared.Apply) == false {
-		setKey(&p.settings.Apply, "require_mergeable", true)
+	for _, key := range r.listFlags() {
+		if firstSet(key, own.Apply, shared.Apply) == false {
+			setKey(&p.settings.Apply, key, true)
+		}
 	}
 	if r.holdsPlan() && firstSet("require_approval", own.Plan, shared.Plan) == false {
 		setKey(&p.settings.Plan, "require_approval", true)

@@ -163,7 +163,7 @@ func TestEveryTerrateamRequirementIsConvertedOrNamed(t *testing.T) {
 		}, "require_ready_for_review_pr"),
 		"dirs: {net: {tags: [prod]}}\napply_requirements: {checks: [{tag_query: 'x@', approved: {enabled: true, any_of_count: 3}}, {}]}": {
 			" or prod":             "== app/.assize.yaml apply: require_approvals: 0",
-			" or dest_branch:main": "app/terraform.tfstate 3 approvals, mergeable}",
+			" or dest_branch:main": "app/terraform.tfstate 3 approvals, mergeable, all checks}",
 		},
 		"access_control: {policies: [{@}]}": withNamed(cases{
 			"apply: ['team:ops']":             "version: 1 apply: allowed_teams: - ops",

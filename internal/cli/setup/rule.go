@@ -15,7 +15,7 @@ const closedTeam = "assize-appliers"
 type rule struct {
 	approvals                         int
 	mergeable, upToDate, planApproval bool
-	afterMerge                        bool
+	allChecks, afterMerge             bool
 	namedPlanners                     bool     // only some writers may plan
 	teams                             []string // that may apply; nil for every writer
 	other                             []string // requirements that have no setting
@@ -36,6 +36,7 @@ func (r rule) combine(o rule) rule {
 	return rule{
 		approvals:     max(r.approvals, o.approvals),
 		mergeable:     r.mergeable || o.mergeable,
+		allChecks:     r.allChecks || o.allChecks,
 		upToDate:      r.upToDate || o.upToDate,
 		planApproval:  r.planApproval || o.planApproval,
 		afterMerge:    r.afterMerge || o.afterMerge,
@@ -45,6 +46,17 @@ func (r rule) combine(o rule) rule {
 		unknown:       r.unknown || o.unknown,
 		unknownPlan:   r.unknownPlan || o.unknownPlan,
 	}
+}
+
+// listFlags returns the keys of a stack's apply section that r sets to true.
+func (r rule) listFlags() (keys []string) {
+	if r.mergeable {
+		keys = append(keys, "require_mergeable")
+	}
+	if r.allChecks {
+		keys = append(keys, "require_all_checks")
+	}
+	return keys
 }
 
 // holdsPlan reports whether a plan must wait for an approval, which also stands in for named planners.
@@ -65,6 +77,7 @@ func (r rule) String() string {
 		{r.approvals == 1, "1 approval"},
 		{r.approvals > 1, fmt.Sprintf("%d approvals", r.approvals)},
 		{r.mergeable, "mergeable"},
+		{r.allChecks, "all checks"},
 		{r.upToDate, "up to date"},
 		{r.planApproval, "approval to plan"},
 		{r.namedPlanners, "named planners"},

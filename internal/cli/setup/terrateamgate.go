@@ -66,10 +66,7 @@ func (c terrateamConfig) describeRule(ds *dirspace) {
 }
 
 func (c terrateamCheck) restrictProject(p *project) {
-	r := rule{mergeable: isOn(c.Conflicts.Enabled) || isOn(c.Statuses.Enabled), afterMerge: c.AfterMerge.Enabled}
-	if isOn(c.Statuses.Enabled) {
-		p.skipRequirement("all checks", "status_checks waited for every check, but apply.require_mergeable only for those that branch protection requires; list any others in apply.require_checks")
-	}
+	r := rule{mergeable: isOn(c.Conflicts.Enabled) || isOn(c.Statuses.Enabled), allChecks: isOn(c.Statuses.Enabled), afterMerge: c.AfterMerge.Enabled}
 
 	if a := c.Approved; a.Enabled {
 		r.approvals = max(*cmp.Or(a.AnyOfCount, a.Count, new(1)), len(a.AllOf))

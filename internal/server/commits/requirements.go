@@ -36,7 +36,7 @@ func rulesOf(s *settings.Root) rollout.Rules {
 
 func floorOf(root *settings.Root, e settings.Effective) rollout.Floor {
 	q := e.Requirements
-	return rollout.Floor{Approvals: q.Approvals.Value, Mergeable: q.Mergeable.Value, Checks: q.Checks.Value, Teams: e.AllowedTeams,
+	return rollout.Floor{Approvals: q.Approvals.Value, Mergeable: q.Mergeable.Value, Checks: q.Checks.Value, AllChecks: q.AllChecks.Value, Teams: e.AllowedTeams,
 		FourEyes: root.Apply.FourEyes.Value, CodeOwner: root.Apply.RequireCodeownerReview.Value}
 }
 
@@ -62,7 +62,7 @@ func (r *selector) addRequirements() error {
 		if r.Diff && r.EnvBranch.Name == "" {
 			m.Lowers = floorOf(r.base.Config.Settings, trusted).LoweredBy(floorOf(r.head.Config.Settings, own))
 		}
-		m.Requires = rollout.Requirements{Approvals: &q.Approvals.Value, Mergeable: q.Mergeable.Value, Checks: q.Checks.Value, ChecksWait: q.ChecksWait.Value,
+		m.Requires = rollout.Requirements{Approvals: &q.Approvals.Value, Mergeable: q.Mergeable.Value, Checks: q.Checks.Value, AllChecks: q.AllChecks.Value, ChecksWait: q.ChecksWait.Value,
 			PlanApproval: q.PlanApproval.Value, PlanComment: q.PlanComment.Value, Branch: r.envBranchOf(m.Key)}
 		m.Owners, m.Requires.InvalidLine = r.ownersOf(owners, k)
 		for name := range own.Env {
