@@ -26,14 +26,19 @@ func TestAccounts(t *testing.T) {
 		"paths from the root":        {"-- .ci/atlantis-prod.yml --\n" + approved, "{net net {local net/terraform.tfstate 1 approval}"},
 		"paths from the file":        {"-- net/digger.yaml --\nprojects: [{name: n, dir: .}]", "{n net {"},
 		"nested Terrateam":           {"-- net/.terrateam/config.yml --\ndirs: {.: {workspaces: {b: }}}", "[{net:b net:b {"},
-		"nested server":              {head + "-- ops/repos.yaml --\nrepos: [{id: /.*/, apply_requirements: [mergeable]}]", "require_mergeable: true"},
-		"example":                    {"-- examples/atlantis.yaml --\n" + approved, "examples/atlantis.yaml: is not read"},
-		"manifest":                   {"-- k8s/atlantis.yaml --\nkind: Pod", "k8s/atlantis.yaml: is not read"},
-		"unreadable":                 {"-- ops/digger.yml --\nprojects: [", "require_approvals: 1"},
-		"two tools":                  {"-- atlantis.yml --\n" + approved + "-- digger.yml --\nprojects: [{dir: net}]", "(digger.yml) net {local net/terraform.tfstate mergeable} {local net/terraform.tfstate 1 approval, mergeable} []"},
-		"tree of units":              {head + "projects: [{dir: live, workflow: a, apply_requirements: [approved]}, {dir: live/db, apply_requirements: []}]" + stages + unit, "1 approval} []}]"},
-		"unit instances":             {head + "projects: [{name: a, dir: live/db, workflow: a}, {name: b, dir: live/db}]" + stages + unit, "{a live/db:a {s3 b/db"},
-		"generated projects":         {"-- digger.yml --\ngenerate_projects: {blocks: [{terragrunt: true, root_dir: live}]}" + unit, "[{live_db live/db {"},
+		"discovered with a provider": {"-- .terrateam/config.yml --\nworkflows: [{tag_query: 'dir:new', plan: [{type: run, cmd: [tflint]}]}]\n-- new/main.tf --\nprovider \"aws\" {}", "tflint"},
+		"discovered without one":     {"-- .terrateam/config.yml --\nworkflows: [{tag_query: 'dir:new', plan: [{type: run, cmd: [tflint]}]}]\n-- new/main.tf --\nlocals {}", "workflows[0]"},
+		"server in a chart":          {head + "-- atlantis/app.yaml --\nhelm:\n  values: |\n    repoConfig: |\n      repos: [{id: /.*/, apply_requirements: [mergeable]}]", "require_mergeable: true"},
+		"parent unit": {"-- digger.yml --\ngenerate_projects: {terragrunt: true}\n-- live/terragrunt.hcl --\n-- live/state.tf --\nterraform {\n backend \"s3\" {}\n}\n" +
+			"-- live/a/main.tf --\n-- live/a/terragrunt.hcl --\ninclude {\n path = find_in_parent_folders()\n}", "app, live, net: excluded"},
+		"nested server":      {head + "-- ops/repos.yaml --\nrepos: [{id: /.*/, apply_requirements: [mergeable]}]", "require_mergeable: true"},
+		"example":            {"-- examples/atlantis.yaml --\n" + approved, "examples/atlantis.yaml: is not read"},
+		"manifest":           {"-- k8s/atlantis.yaml --\nkind: Pod", "k8s/atlantis.yaml: is not read"},
+		"unreadable":         {"-- ops/digger.yml --\nprojects: [", "require_approvals: 1"},
+		"two tools":          {"-- atlantis.yml --\n" + approved + "-- digger.yml --\nprojects: [{dir: net}]", "(digger.yml) net {local net/terraform.tfstate mergeable} {local net/terraform.tfstate 1 approval, mergeable} []"},
+		"tree of units":      {head + "projects: [{dir: live, workflow: a, apply_requirements: [approved]}, {dir: live/db, apply_requirements: []}]" + stages + unit, "1 approval} []}]"},
+		"unit instances":     {head + "projects: [{name: a, dir: live/db, workflow: a}, {name: b, dir: live/db}]" + stages + unit, "{a live/db:a {s3 b/db"},
+		"generated projects": {"-- digger.yml --\ngenerate_projects: {blocks: [{terragrunt: true, root_dir: live}]}" + unit, "[{live_db live/db {"},
 	} {
 		if got := describeCheckout(t, c.files+twoStacks); !strings.Contains(got, c.want) {
 			t.Errorf("%s: no %q in\n%s", name, c.want, got)

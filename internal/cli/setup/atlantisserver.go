@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 
+	"go.yaml.in/yaml/v3"
+
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
@@ -40,9 +42,36 @@ type atlantisServer struct {
 	noPolicyCheck bool // the last entry with policy_check turns it off
 }
 
+// parseServerFile reads a repos.yaml, or the one in the values of Atlantis's Helm chart.
+func parseServerFile(name string, data []byte) (*yaml.Node, error) {
+	node, err := parseYAML(name, data)
+	if err != nil {
+		return nil, err
+	}
+	if text := findChartConfig(node); text != "" {
+		return parseServerFile(name, []byte(text))
+	}
+	return node, nil
+}
+
+// findChartConfig returns the text of repoConfig, or that of the values which hold it.
+func findChartConfig(n *yaml.Node) string {
+	for i, child := range n.Content {
+		if n.Kind == yaml.MappingNode && i%2 == 1 {
+			if key := n.Content[i-1].Value; key == "repoConfig" || key == "values" && strings.Contains(child.Value, "repoConfig:") {
+				return child.Value
+			}
+		}
+		if text := findChartConfig(child); text != "" {
+			return text
+		}
+	}
+	return ""
+}
+
 // readAtlantisServer merges the entries that match the repository, in order.
 func (d *draft) readAtlantisServer(name string, data []byte) error {
-	node, err := parseYAML(name, data)
+	node, err := parseServerFile(name, data)
 	if err != nil {
 		return err
 	}
@@ -127,7 +156,8 @@ func (d *draft) chooseAtlantisServer(found []string, mayGuess bool) error {
 func (d *draft) isServerFile(name string) bool {
 	type entry struct{ ID string }
 	var file struct{ Repos []entry }
-	node, err := d.readYAML(name)
+	data, _ := d.readFile(name) // an unreadable file has no entries
+	node, err := parseServerFile(name, data)
 	return err == nil && name != repo.AtlantisFile && node.Decode(&file) == nil && len(file.Repos) > 0 &&
 		!slices.ContainsFunc(file.Repos, func(e entry) bool { return strings.Count(e.ID, "/") < 2 })
 }

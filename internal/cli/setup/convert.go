@@ -43,7 +43,13 @@ func parseYAML(name string, data []byte) (*yaml.Node, error) {
 	return doc.Content[0], nil
 }
 
+// goType matches the part of a YAML error that only a programmer can read.
+var goType = lazy.Regexp(`cannot unmarshal !!(\w+).*`)
+
 func cannotConvert(name string, err error) error {
+	if mismatch, ok := errors.AsType[*yaml.TypeError](err); ok {
+		err = errors.New(goType().ReplaceAllString(strings.Join(mismatch.Errors, "\n"), "this key does not take a value of the type $1"))
+	}
 	return problem.New(api.Invalid, "cannot convert %s: %w", name, err).WithHint("fix or remove the file and run `assize init` again; nothing was written")
 }
 

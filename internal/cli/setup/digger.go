@@ -131,7 +131,7 @@ func (d *draft) generateDiggerProjects(s *source, c diggerConfig, b diggerBlock)
 		switch {
 		case entry.Terragrunt != d.isUnit(dir):
 		case entry.Terragrunt:
-			if isWithin(path.Join(s.base, b.RootDir), dir) {
+			if isWithin(path.Join(s.base, b.RootDir), dir) && !d.isParentUnit(dir) { // Digger ignores parents by default
 				entries = append(entries, entry)
 			}
 		case matches(b.Exclude):

@@ -90,7 +90,7 @@ func TestEveryDiggerKeyIsConvertedOrNamed(t *testing.T) {
 			"skip_merge_check: true":                 "tfstate none}",
 			"on_pull_request_pushed: []":             "require_comment: true",
 			"on_pull_request_closed: [digger apply]": "on_pull_request_closed",
-			"on_commit_to_default: [digger apply]":   "app: excluded, because it is not a project",
+			"on_commit_to_default: [digger apply]":   "is not a project and a merge would apply it",
 		}, "on_pull_request_to_draft"),
 		net + "workflows: {default: {plan: {steps: [@]}}}": {
 			"{init: {extra_args: [-backend-config=path=$PROJECT_NAME]}}": "local net/core",

@@ -24,8 +24,8 @@ func (d *draft) convertProjects() error {
 			p.source.ignored = append(p.source.ignored, p.Dir)
 		case !d.canBeStack(p.Dir):
 			p.skip("the " + p.source.product + " project is not a Terragrunt unit or a directory of OpenTofu or Terraform configuration")
-		case p.discovered && !d.isStack(p.Dir):
-			p.skip(p.source.product + " discovers it, but it has no backend of its own; if it is deployed, add it to stacks.include")
+		case d.mayBeModule(p):
+			p.skip(p.source.product + " discovers it, but it has no backend of its own, so its steps and rules are not converted; if it is deployed, give it one and run `assize init --diff`")
 		default:
 			d.projects[p.Dir] = append(d.projects[p.Dir], p)
 		}
@@ -62,6 +62,12 @@ func (d *draft) allProjects() (all []*project) {
 	return all
 }
 
+// mayBeModule reports whether a directory that the other tool only discovers shows no sign of being deployed.
+func (d *draft) mayBeModule(p *project) bool {
+	isSample := slices.ContainsFunc(strings.Split(p.Dir, "/"), isSampleDir)
+	return p.discovered && !d.isStack(p.Dir) && (isSample || !d.readLayout(p.Dir).HasProvider)
+}
+
 func (d *draft) canBeStack(dir string) bool {
 	return d.isUnit(dir) || d.sources[dir] != nil && !d.hasUnitFile(dir)
 }
@@ -85,6 +91,9 @@ func (d *draft) accountForOtherStacks(onMerge bool) {
 		case onMerge:
 			d.exclude = append(d.exclude, escapeGlob(dir))
 			d.review.add("excluded, because it is not a project and a merge would apply it", dir)
+		case len(d.projects) > 0 && !d.server.hookMayWrite && slices.ContainsFunc(d.projectFiles, func(s *source) bool { return isWithin(s.base, dir) }):
+			d.exclude = append(d.exclude, escapeGlob(dir))
+			d.review.add("excluded, because it is not a project in "+d.projectFiles[0].product+"; remove it from stacks.exclude to plan it", dir)
 		default:
 			d.review.add("a stack, although not a project in "+d.projectFiles[0].product+"; add it to stacks.exclude to leave it alone", dir)
 		}

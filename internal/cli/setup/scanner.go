@@ -21,6 +21,7 @@ type checkEntry struct {
 	Format      string   `yaml:"format"`
 	Enforcement string   `yaml:"enforcement,omitempty"`
 	MinSeverity string   `yaml:"min_severity,omitempty"`
+	Unchanged   bool     `yaml:"block_unchanged,omitempty"`
 	Secrets     []string `yaml:"secrets,omitempty,flow"`
 	Stacks      []string `yaml:"stacks,omitempty"`
 	Exclude     []string `yaml:"exclude_stacks,omitempty"`
@@ -326,7 +327,7 @@ func (c stepConverter) addCheck(entry checkEntry) bool {
 		}
 		c.review.add("must be installed where plans run", entry.Name)
 		if entry.MinSeverity != "" && entry.Enforcement == "" && !strings.Contains(entry.Command, planJSON) {
-			c.review.add("unlike before, results on code that a pull request leaves unchanged do not block; block_unchanged makes them", entry.Name)
+			entry.Unchanged = true // as in the other tool
 		}
 		for n := 2; slices.ContainsFunc(c.checks, func(e checkEntry) bool { return e.Name == entry.Name }); n++ {
 			entry.Name = fmt.Sprintf("%s-%d", entry.program, n)

@@ -37,7 +37,7 @@ func adviseOn(call scannerCall, o obstacle) string {
 }
 
 // checkingCommand matches a script that calls a scanner or only examines code.
-var checkingCommand = lazy.Regexp(`(^|[\s;&|(/])(tflint|checkov|infracost|conftest|trivy|tfsec|terrascan|semgrep|gitleaks|(terraform|tofu)\S* fmt .*-check)([\s;&|)]|$)`)
+var checkingCommand = lazy.Regexp(`(^|[\s;&|(/])(tflint|checkov|infracost|conftest|trivy|tfsec|terrascan|semgrep|gitleaks|(checkov|conftest)-wrapper|(terraform|tofu)\S* fmt .*-check)([\s;&|)]|$)`)
 
 // providerCommand matches a call of the tool that needs providers, which a check lacks on a server.
 var providerCommand = lazy.Regexp(`(?:^|[\s;&|(/])(?:terraform|tofu|terragrunt)\S*(?: +-\S+)* +(validate|test|graph|console|providers schema)(?:[\s;&|)]|$)`)

@@ -18,7 +18,7 @@ import (
 var (
 	// sourceName matches names such as digger.yml, .atlantis.yaml and atlantis-prod.yaml.
 	sourceName = lazy.Regexp(`(?i)(?:^|/)(?:(?:[^/]*[-_.])?(atlantis|digger)(?:[-_.][^/]*)?|\.(terrateam)/config)\.ya?ml$`)
-	serverName = lazy.Regexp(`(?i)(^|/)(repos|repos?[-_]config|server|server[-_](side[-_])?config|[^/]*atlantis[^/]*)\.ya?ml$`)
+	serverName = lazy.Regexp(`(?i)(^|/)(repos|repos?[-_]config|server|server[-_](side[-_])?(config|repos?)|.*atlantis.*)\.ya?ml$`)
 )
 
 // findSources returns the files that are named like a tool's configuration, and those that hold

@@ -147,6 +147,16 @@ func (d *draft) scanCovers(dir, pattern string) bool {
 		slices.ContainsFunc(d.units[dir].WatchGlobs, func(glob string) bool { return doublestar.MatchUnvalidated(glob, name) })
 }
 
+// isParentUnit reports whether a unit below dir reads its configuration.
+func (d *draft) isParentUnit(dir string) bool {
+	for other, s := range d.units {
+		if other != dir && isWithin(dir, other) && slices.Contains(slices.Concat(s.Inputs, s.WatchPaths), path.Join(dir, terragrunt.ConfigName)) {
+			return true
+		}
+	}
+	return false
+}
+
 // isUnitInput reports whether some unit reads a file.
 func (d *draft) isUnitInput(name string) bool {
 	if d.unitInputs == nil {

@@ -125,7 +125,7 @@ func (d *draft) readTerrateam(s *source) error {
 	for _, ds := range all {
 		ds.rule, ds.unknownState = s.defaults, c.Builder.Enabled
 		c.describeRule(ds)
-		if at := c.describeWorkflow(ds); d.canBeStack(ds.Dir) {
+		if at := c.describeWorkflow(ds); d.canBeStack(ds.Dir) && !d.mayBeModule(ds.project) {
 			used[at] = true
 		}
 	}

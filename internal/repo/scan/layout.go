@@ -19,6 +19,7 @@ type Layout struct {
 	BackendVaries   bool            // the block refers to variables or locals
 	Variables       map[string]bool // declared variables; true without a default
 	UsesWorkspace   bool            // terraform.workspace is mentioned
+	HasProvider     bool            // it configures one, as a root module does
 	Managed         []ManagedWorkspace
 }
 
@@ -39,6 +40,7 @@ func (l *Layout) Add(name string, data []byte) {
 		l.Variables = map[string]bool{}
 	}
 	l.UsesWorkspace = l.UsesWorkspace || bytes.Contains(data, []byte("terraform.workspace"))
+	l.HasProvider = l.HasProvider || len(layoutBlocks(body, "provider", "name")) > 0
 	for _, b := range layoutBlocks(body, "variable", "name") {
 		required, seen := l.Variables[b.Labels[0]]
 		l.Variables[b.Labels[0]] = (required || !seen) && layoutAttributes(b.Body)["default"] == nil
