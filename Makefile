@@ -7,7 +7,7 @@ SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
-.PHONY: help build image e2e-k8s cross snapshot e2e-install demo-all tools demo demo-ui screenshot demo-pr test scenarios race e2e e2e-fargate docs chaos simulate simulate-check conformance check fmt vet staticcheck lint-js bench microbench fuzz clean go-version
+.PHONY: help build image e2e-k8s cross snapshot e2e-install demo-all tools demo demo-ui screenshot demo-pr test scenarios race e2e e2e-pipelines e2e-fargate docs chaos simulate simulate-check conformance check fmt vet staticcheck lint-js bench microbench fuzz clean go-version
 
 # One set of flags for build, vet and test: with different flags Go compiles every dependency again,
 # and OPA and CUE take minutes. The caller's own settings must not change what is built.
@@ -125,17 +125,22 @@ race: go-version ## run the tests of the concurrent packages with the race detec
 	CGO_ENABLED=1 GOGC=400 GORACE=atexit_sleep_ms=0 .bin/gotest -tags integration -race -vet=off -run 'Parallel|Instances|Interrupted|Forced' ./internal/runner
 
 e2e: build ## test with the real AWS provider on moto, OpenTofu 1.9 and 1.12, Terraform 1.15, nginx, PgBouncer, Gitea and Chromium; needs micromamba and Node.js
-	@tools/install providers moto nginx pgbouncer tofu-1.9 terraform-1.15 terragrunt-1.0 act actionlint docker-compose gitea tflint checkov github-openapi chromium node_modules
+	@tools/install providers moto nginx pgbouncer tofu-1.9 terraform-1.15 terragrunt-1.0 act actionlint docker-compose gitea glab tflint checkov github-openapi chromium node_modules
 	@tools/build $(RUN_TOOLS) gotest postgres terraform-provider-time
 	@tools/mirror
 	@[ "$$(git rev-parse --is-shallow-repository)" = false ] || git fetch --quiet --unshallow # the previous release is built
-	SEED=$(SEED) .bin/gotest -tags integration,e2e -count=1 -vet=off -parallel 4 -timeout 45m ./e2e
+	SEED=$(SEED) .bin/gotest -tags integration,e2e -count=1 -vet=off -parallel 4 -timeout 45m -skip '^TestPipelineOn' ./e2e
 	.bin/gotest -tags integration,e2e -count=1 -run 'Pooler|PgBouncer' ./internal/server/postgres
 	.bin/gotest -tags integration,e2e -count=1 -run 'AgainstTerragrunt|TestUnit' ./internal/repo/terragrunt ./internal/remote/job ./internal/compat
 	.bin/gotest -tags integration,e2e -count=1 -run PublishedClients ./internal/remote/executor/daytona
 	.bin/e2e/actionlint .github/workflows/*.yml
 	demo/run.sh >/dev/null
 	demo/ui.sh node e2e/browser/journey.mjs
+
+e2e-pipelines: build ## run the pipelines of assize init --ci under act and gitlab-ci-local; needs micromamba and Node.js
+	@tools/install moto act gitlab-ci-local node-26
+	@tools/build tofu gotest
+	.bin/gotest -tags integration,e2e -count=1 -vet=off -run '^TestPipelineOn' ./e2e
 
 e2e-fargate: build ## apply deploy/terraform on moto and start a server from its task definition (about 4 minutes); needs micromamba
 	@tools/install providers moto nginx

@@ -11,7 +11,7 @@ func (j *journey) checkReaction(c forge.Client) {
 	ctx := j.t.Context()
 	before, err := c.Comments(ctx, 1)
 	j.check(err)
-	j.check(c.(forge.Reactions).Acknowledge(ctx, before[1].ID))
+	j.check(c.(forge.Reactions).Acknowledge(ctx, 1, before[1].ID))
 	after, err := c.Comments(ctx, 1)
 	j.check(err)
 	if command := after[1]; command.Edited || command.AuthorID == 0 {

@@ -116,10 +116,15 @@ func (d *deployment) startProcess(program string, args ...string) (stop func(os.
 	return stop
 }
 
+// pauseSince lengthens a poll's pauses as it goes on, because its checks take CPU from the work that it waits for.
+func pauseSince(start time.Time) {
+	time.Sleep(min(20*time.Millisecond+time.Since(start)/4, 2*time.Second))
+}
+
 func (d *deployment) await(what string, done func() bool) {
 	d.t.Helper()
-	for deadline := time.Now().Add(patience); !done(); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(deadline) || d.t.Failed() {
+	for start := time.Now(); !done(); pauseSince(start) {
+		if time.Since(start) > patience || d.t.Failed() {
 			d.t.Fatalf("gave up waiting for %s", what)
 		}
 	}

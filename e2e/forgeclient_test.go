@@ -15,12 +15,12 @@ import (
 	"github.com/assize-iac/assize/internal/forge/githubtest"
 )
 
-// checkClient tests the parts of the forge interface that the journey does not reach.
-func (j *journey) checkClient(host forge.Host) forge.Client {
+// checkClient is the contract of the forge interface, for the parts that the journeys do not reach.
+func (j *journey) checkClient(host forge.Host, name string) forge.Client {
 	t, ctx := j.t, j.t.Context()
 	all, err := host.Repositories(ctx)
 	j.check(err)
-	c := host.Client(all[slices.IndexFunc(all, func(r forge.Repository) bool { return r.Name == repositoryName })])
+	c := host.Client(all[slices.IndexFunc(all, func(r forge.Repository) bool { return r.Name == name })])
 	for login, want := range map[string]bool{"author": true, "reviewer": true, "reader": false, "nobody": false} {
 		push, err := c.CanPush(ctx, login)
 		member, errTeam := c.InTeam(ctx, "shop", login)
@@ -32,10 +32,10 @@ func (j *journey) checkClient(host forge.Host) forge.Client {
 		t.Errorf("merged pull request: %+v, %v", p, err)
 	}
 	_, err = c.PullRequest(ctx, 999)
-	if errEdit := c.EditComment(ctx, 999, "x"); !errors.Is(err, forge.ErrNotFound) || !errors.Is(errEdit, forge.ErrNotFound) {
+	if errEdit := c.EditComment(ctx, 1, 999, "x"); !errors.Is(err, forge.ErrNotFound) || !errors.Is(errEdit, forge.ErrNotFound) {
 		t.Errorf("got %v and %v, want ErrNotFound", err, errEdit)
 	}
-	if comments, err := c.Comments(ctx, 1); err != nil || !comments[0].Own || !comments[0].Edited || comments[1].Own || comments[1].Edited {
+	if comments, err := c.Comments(ctx, 1); err != nil || !comments[0].Own || !comments[0].Edited && !comments[0].Touched || comments[1].Own || comments[1].Edited {
 		t.Errorf("want the edited sticky comment, then a command: %+v, %v", comments, err)
 	}
 	j.checkReaction(c)
@@ -43,15 +43,27 @@ func (j *journey) checkClient(host forge.Host) forge.Client {
 	head := j.repo.Commit("notes", map[string]string{"NOTES": "notes"})
 	n := j.repo.Open("author", "notes")
 	j.repo.Review(n, "reviewer", "APPROVED")
+	approved := head
+	head = j.repo.Commit("notes", map[string]string{"NOTES": "more notes"})
+	j.await("the new head", func() bool {
+		pr, err := c.PullRequest(ctx, n)
+		return err == nil && pr.Head == head
+	})
+	reviews, err := c.Reviews(ctx, n)
+	if len(reviews) != 1 || reviews[0].Commit != approved || reviews[0].Author != "reviewer" {
+		t.Errorf("review before a push: %+v, %v", reviews, err)
+	}
+	known := slices.DeleteFunc(reviews, func(r forge.Review) bool { return !r.Standing })
 	j.repo.Dismiss(n, "reviewer")
-	if reviews, err := c.Reviews(ctx, n); len(reviews) != 1 || reviews[0].State != forge.Dismissed || reviews[0].Commit != head {
+	reviews, err = c.Reviews(ctx, n)
+	if reviews = forge.TrackReviews(known, reviews); len(reviews) != 1 || reviews[0].State != forge.Dismissed || reviews[0].Commit != approved {
 		t.Errorf("dismissed review: %+v, %v", reviews, err)
 	}
 	if pushers, err := c.Pushers(ctx, n); err != nil || slices.Contains(pushers, "reviewer") {
 		t.Errorf("pushers: %q, %v", pushers, err)
 	}
-	for _, state := range []forge.CheckState{forge.Success, forge.Pending, forge.Failure} {
-		j.check(c.SetCheck(ctx, head, forge.Check{Name: "test", Title: "Test", State: state}))
+	for _, state := range []forge.CheckState{forge.Success, forge.Pending, forge.Pending, forge.Failure} {
+		j.check(c.SetCheck(ctx, head, forge.Check{Name: "test", Title: "Test", State: state, PullRequest: n}))
 		if got := j.repo.checkState(head, "test"); got != string(state) {
 			t.Errorf("got the check state %q, want %s", got, state)
 		}

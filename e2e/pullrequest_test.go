@@ -90,7 +90,7 @@ func TestPullRequestOnGitea(t *testing.T) {
 	j.run(*assize, "repo", "disconnect", repositoryName)
 	j.runCanary("gitea", g.createCanary())
 	j.run(*assize, "forge", "remove", "gitea")
-	c := j.checkClient(gitea.New(forge.Connection{URL: g.url, Account: "assize"}, forge.Credentials{Token: g.botToken}, http.DefaultTransport))
+	c := j.checkClient(gitea.New(forge.Connection{URL: g.url, Account: "assize"}, forge.Credentials{Token: g.botToken}, http.DefaultTransport), repositoryName)
 	g.git("push", g.remoteURL("reader"), "HEAD:refs/for/main/topic")
 	open, err := c.OpenPullRequests(t.Context())
 	if !slices.ContainsFunc(open, func(p forge.PullRequest) bool { return p.Author == "reader" && p.Fork }) {
@@ -116,7 +116,7 @@ func TestPullRequestOnFakeGitHub(t *testing.T) {
 	app, err := github.New(forge.Connection{URL: fake.URL, AppID: githubtest.AppID, Account: githubtest.Slug},
 		forge.Credentials{PrivateKey: githubtest.PrivateKey()}, http.DefaultTransport)
 	j.check(err)
-	j.checkClient(app)
+	j.checkClient(app, repositoryName)
 	canary := fake.Repository(canaryName)
 	canary.Commit("main", canaryFiles())
 	j.runCanary("github", canary.EnableAuthor("author"))
@@ -176,7 +176,6 @@ func (j *journey) startServer(forgeAddress string) {
 	j.setenv("DATABASE_URL="+postgrestest.URL(j.t), "ASSIZE_ARTIFACTS="+j.t.TempDir(), "ASSIZE_ARTIFACT_KEY="+j.run(*assize, "server", "keygen"))
 	j.start(*assize, "server", "--data", data, "--listen", j.host, "--allow-network", forgeAddress, "--poll-interval", "1h",
 		"--tool-mirror", "https://"+j.host, "--provider-mirror", installedPath(j.t, "../.bin/mirror"))
-	applyOnce.Do(j.applyLocally)
 	j.awaitListener(j.host)
 	j.token = strings.TrimSpace(j.readFile(filepath.Join(data, "admin-token")))
 	j.setenv("ASSIZE_SERVER_URL=https://"+j.host, "ASSIZE_API_KEY="+j.token, "ASSIZE_CA="+j.ca)
@@ -197,13 +196,13 @@ func (j *journey) push(r hostedRepository) {
 // expectText waits until the text that read returns contains all the wanted parts.
 func (j *journey) expectText(read func() string, want ...string) {
 	j.t.Helper()
-	for deadline := time.Now().Add(2 * patience); ; time.Sleep(250 * time.Millisecond) {
+	for start := time.Now(); ; pauseSince(start) {
 		got := read()
 		plain := strings.ReplaceAll(got, "`", "") // paths and commands are code spans
 		if !slices.ContainsFunc(want, func(part string) bool { return !strings.Contains(got, part) && !strings.Contains(plain, part) }) {
 			return
 		}
-		if time.Now().After(deadline) || j.t.Failed() {
+		if time.Since(start) > patience || j.t.Failed() {
 			j.t.Fatalf("got %.300q, want %q; the pull request says:\n%s", got, want, j.conversation())
 		}
 	}
@@ -259,6 +258,7 @@ func (j *journey) applyLocally() {
 }
 
 func (j *journey) importStates() {
+	applyOnce.Do(j.applyLocally)
 	j.logStep("Importing the states")
 	j.await("the scan of the default branch", func() bool { return len(j.listStacks()) == 12 })
 	for _, s := range j.listStacks() {

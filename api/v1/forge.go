@@ -1,12 +1,12 @@
 package v1
 
-// A Forge is an organisation's connection to GitHub or Gitea. Its credentials are never returned.
+// A Forge is an organisation's connection to GitHub, GitLab or Gitea. Its credentials are never returned.
 type Forge struct {
 	ID      string `json:"id"`
 	Name    string `json:"name"`
-	Kind    string `json:"kind" doc:"github or gitea"`
+	Kind    string `json:"kind" doc:"github, gitlab or gitea"`
 	URL     string `json:"url"`
-	Account string `json:"account" doc:"the GitHub App's slug, or the Gitea login"`
+	Account string `json:"account" doc:"the GitHub App's slug, or the account's login"`
 	SignIn  bool   `json:"sign_in" doc:"whether users of the server sign in with this forge"`
 }
 
@@ -14,9 +14,9 @@ type Forge struct {
 type SaveForge struct {
 	Organisation  string `path:"organisation" json:"-" doc:"name of the organisation"`
 	Name          string `json:"name" doc:"1 to 90 letters, digits, - and _"`
-	Kind          string `json:"kind" doc:"github or gitea"`
-	URL           string `json:"url,omitempty" doc:"of the web interface; for GitHub, https://github.com by default"`
-	Token         string `json:"token,omitempty" doc:"Gitea: access token"`
+	Kind          string `json:"kind" doc:"github, gitlab or gitea"`
+	URL           string `json:"url,omitempty" doc:"of the web interface; by default https://github.com or https://gitlab.com"`
+	Token         string `json:"token,omitempty" doc:"GitLab and Gitea: access token"`
 	AppID         int64  `json:"app_id,omitempty" doc:"GitHub: App ID"`
 	PrivateKey    string `json:"private_key,omitempty" max:"16000" doc:"GitHub: in PEM format"`
 	WebhookSecret string `json:"webhook_secret,omitempty" doc:"GitHub: webhook secret"`

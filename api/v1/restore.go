@@ -20,7 +20,7 @@ type RestoredRepository struct {
 
 // A ChangedRef is a branch, tag or pull request that the server follows, and that has changed since the backup.
 type ChangedRef struct {
-	Ref    string   `json:"ref" doc:"refs/heads/NAME, refs/tags/NAME or refs/pull/NUMBER/head"`
+	Ref    string   `json:"ref" doc:"refs/heads/NAME, refs/tags/NAME, refs/pull/NUMBER/head or refs/merge-requests/NUMBER/head"`
 	Change string   `json:"change" doc:"new, moved or deleted; a pull request can also be updated or closed"`
 	Before string   `json:"before,omitempty" doc:"commit in the backup"`
 	After  string   `json:"after,omitempty" doc:"commit on the forge"`

@@ -13,6 +13,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/forge/forgehttp"
+	"github.com/assize-iac/assize/internal/forge/gitlab"
 	"github.com/assize-iac/assize/internal/problem"
 )
 
@@ -133,7 +134,7 @@ func (f Forge) SaveComment(ctx context.Context, number int, marker, text string,
 		return err
 	}
 
-	body, err := json.Marshal(map[string]string{"body": marker + "\n" + withoutQuickActions(text)})
+	body, err := json.Marshal(map[string]string{"body": marker + "\n" + gitlab.WithoutQuickActions(text)})
 	if err != nil {
 		return err
 	}
@@ -148,9 +149,4 @@ func (f Forge) SaveComment(ctx context.Context, number int, marker, text string,
 		return nil
 	}
 	return f.callAPI(ctx, http.MethodPost, f.repositoryPath(d.comments, number), body, &note{})
-}
-
-// withoutQuickActions indents the lines that GitLab would execute, such as /merge. It ignores carriage returns.
-func withoutQuickActions(text string) string {
-	return strings.ReplaceAll("\n"+strings.ReplaceAll(text, "\r", ""), "\n/", "\n /")[1:]
 }

@@ -5,25 +5,12 @@ import (
 	"fmt"
 	"net/http"
 	"net/http/httptest"
-	"regexp"
 	"slices"
 	"strings"
 	"testing"
 
-	"pgregory.net/rapid"
-
 	v1 "github.com/assize-iac/assize/api/v1"
 )
-
-func TestNoTextBecomesAQuickAction(t *testing.T) {
-	command := regexp.MustCompile(`(?m)^\r*/|\r/`)
-	rapid.Check(t, func(t *rapid.T) {
-		text := strings.Join(rapid.SliceOf(rapid.SampledFrom([]string{"\n", "\r", "/merge", "```", " ", "x"})).Draw(t, "parts"), "")
-		if got := withoutQuickActions(text); command.MatchString(got) || strings.Count(got, "/merge") != strings.Count(text, "/merge") {
-			t.Fatalf("%q became %q", text, got)
-		}
-	})
-}
 
 func TestComments(t *testing.T) {
 	const marker = `"body":"<!-- assize:ci %3A. -->\nold"`

@@ -15,6 +15,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/forge/gitlab"
 	"github.com/assize-iac/assize/internal/report/comment"
 )
 
@@ -40,7 +41,7 @@ func (j *Job) WriteReports(dir string, r Report) error {
 		}
 	}
 
-	err := os.WriteFile(filepath.Join(dir, "comment.md"), []byte(withoutQuickActions(comment.PullRequest(r.Rollout))), 0o644)
+	err := os.WriteFile(filepath.Join(dir, "comment.md"), []byte(gitlab.WithoutQuickActions(comment.PullRequest(r.Rollout))), 0o644)
 	for name, value := range map[string]any{"terraform.json": counts, "codequality.json": issues} {
 		text, errEncode := json.Marshal(value)
 		err = errors.Join(err, errEncode, os.WriteFile(filepath.Join(dir, name), text, 0o644))

@@ -1,18 +1,13 @@
 package forge
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"strings"
 )
 
-// The kinds of forge.
-const (
-	GitHub = "github"
-	Gitea  = "gitea"
-)
-
-// A Connection is one organisation's GitHub App or Gitea account.
+// A Connection is one organisation's GitHub App, or its account on another forge.
 type Connection struct {
 	ID           string
 	Organisation string // ID
@@ -20,7 +15,7 @@ type Connection struct {
 	Kind         string
 	URL          string // of the web interface, without a trailing slash
 	AppID        int64
-	Account      string // the App's slug, or the Gitea login
+	Account      string // the App's slug, or the login
 	SignIn       bool   // users of this server sign in with it
 	Sealed       []byte // encrypted [Credentials]
 }
@@ -45,7 +40,9 @@ type Host interface {
 	Repositories(ctx context.Context) ([]Repository, error)
 	// Subscribe makes sure that a repository sends webhooks to the server at that URL.
 	Subscribe(ctx context.Context, r Repository, server string) error
-	// Event interprets a webhook whose signature has been verified.
+	// VerifyWebhook reports whether the forge has sent a webhook, and returns an ID that its repetitions share.
+	VerifyWebhook(header http.Header, body []byte) (delivery string, ok bool)
+	// Event interprets a webhook that has been verified.
 	Event(header http.Header, body []byte) (Event, error)
 	Client(Repository) Client
 }
@@ -57,6 +54,7 @@ type Event struct {
 	Sync       bool // repositories were added, removed or renamed
 
 	Rerun, RerunBy string // a commit whose checks are requested again, and the login that asked
+	Checked        string // a commit whose pipeline has changed
 }
 
 // GitHubURL is the default [Connection.URL] of a GitHub App.
@@ -65,5 +63,5 @@ const GitHubURL = "https://github.com"
 // IsEnterpriseServer reports whether c is a GitHub that its owner hosts.
 func (c Connection) IsEnterpriseServer() bool {
 	hosted := c.URL == GitHubURL || strings.HasPrefix(c.URL, "https://") && strings.HasSuffix(c.URL, ".ghe.com")
-	return c.Kind != Gitea && !hosted
+	return cmp.Or(c.Kind, GitHub) == GitHub && !hosted
 }

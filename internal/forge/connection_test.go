@@ -102,7 +102,7 @@ func TestInvalidForges(t *testing.T) {
 		"invalid forge URL":   func(f *v1.SaveForge) { f.URL = "http://user:password@" + w.fake.Host },
 		"found no github":     func(f *v1.SaveForge) { f.URL += "/acme" },
 		"invalid forge name":  func(f *v1.SaveForge) { f.Name = "a b" },
-		"invalid forge kind":  func(f *v1.SaveForge) { f.Kind = "gitlab" },
+		"invalid forge kind":  func(f *v1.SaveForge) { f.Kind = "bitbucket" },
 		"an access token":     func(f *v1.SaveForge) { f.Kind = "gitea" },
 		"invalid private key": func(f *v1.SaveForge) { f.PrivateKey = "key" },
 		"Bad credentials":     func(f *v1.SaveForge) { f.AppID++ },
@@ -204,7 +204,7 @@ func TestWebhooks(t *testing.T) {
 	f := w.fake.Forge(w.Organisation)
 	f.PrivateKey, f.WebhookSecret = "", "another"
 	callAPI[v1.Forge](w, f)
-	redeliver("invalid X-Hub-Signature-256", "invalid X-Hub-Signature-256")
+	redeliver("invalid signature", "invalid signature")
 	callAPI[v1.Forge](w, w.fake.Forge(w.Organisation))
 	redeliver("ignored", "accepted")
 	redeliver("ignored", "duplicate")

@@ -15,7 +15,7 @@ type Repository struct {
 	Organisation string // ID
 	Project      string // ID of the project that gets its stacks
 	Connection   string // ID
-	Name         string // owner/name
+	Name         string // owner/name, where the owner can be a nested group
 	URL          string // of its web page
 	Executor     string // Sandbox or Actions
 	RemoteID     int64  // on the forge; it survives a rename
@@ -47,15 +47,17 @@ var ErrNotFound = errors.New("not found on the forge")
 // A Client accesses one repository. Lists are complete: it follows pagination. It also
 // paces writes, and returns an error instead of waiting long for a rate limit.
 type Client interface {
-	// Kind returns [GitHub] or [Gitea].
+	// Kind returns the name of its [Kind].
 	Kind() string
 	// Remote returns the current default branch and read-only Git credentials.
 	Remote(ctx context.Context) (Remote, error)
+	// HeadRef returns what Git must fetch to get a pull request's head.
+	HeadRef(pr PullRequest) string
 
 	PullRequest(ctx context.Context, number int) (PullRequest, error)
 	// OpenPullRequests may leave Mergeable nil.
 	OpenPullRequests(ctx context.Context) ([]PullRequest, error)
-	// Reviews returns the reviews with a [ReviewState], oldest first.
+	// Reviews returns the reviews with a [ReviewState], oldest first, or the standing approvals.
 	Reviews(ctx context.Context, number int) ([]Review, error)
 	// Pushers returns the logins that have pushed to a pull request while it was open.
 	// Unlike a commit's author, they are authenticated. They can repeat.
@@ -77,7 +79,7 @@ type Client interface {
 	// Comments returns the conversation of a pull request, oldest first.
 	Comments(ctx context.Context, number int) ([]Comment, error)
 	CreateComment(ctx context.Context, number int, body string) (id int64, err error)
-	EditComment(ctx context.Context, id int64, body string) error
+	EditComment(ctx context.Context, number int, id int64, body string) error
 
 	// SetCheck creates or replaces the check of that name on a commit.
 	SetCheck(ctx context.Context, commit string, check Check) error
@@ -91,7 +93,7 @@ type MergeQueue interface {
 	QueuedCommits(ctx context.Context, branch string) ([]string, error)
 }
 
-// A Remote tells Git how to fetch a repository, including refs/pull/N/head.
+// A Remote tells Git how to fetch a repository.
 type Remote struct {
 	URL           string
 	Authorization string // value of the HTTP header
@@ -114,6 +116,7 @@ type PullRequest struct {
 	MergedAt    time.Time
 	MergeCommit string
 	Updated     time.Time
+	Pipeline    int64 `json:",omitempty"` // that has the checks; a new one starts without them
 }
 
 // A ReviewState is a reviewer's decision.
@@ -139,6 +142,10 @@ type Review struct {
 	Submitted      time.Time
 	ID             int64
 	Body           string
+
+	// Standing marks an approval that the forge lists only until it is revoked. See [TrackReviews].
+	Standing bool
+	AuthorID int64 // of such an approval
 }
 
 // A Comment is a comment on a pull request. IDs increase with time.
@@ -148,6 +155,7 @@ type Comment struct {
 	Body    string
 	Own     bool // written with this client's credentials
 	Edited  bool // other people can edit a comment without changing its author
+	Touched bool // edited, answered or reacted to, on a forge that does not say which
 	Created time.Time
 
 	AuthorID int64 // with which Author signs in; it survives a rename
@@ -171,6 +179,10 @@ type Check struct {
 	Title   string // one line of plain text, at most 140 characters
 	Summary string // Markdown, under 65,000 bytes
 	URL     string
+
+	// One of these says what the commit is checked for.
+	PullRequest int
+	Branch      string
 
 	Annotations []Annotation // at most [AnnotationsMax]; only GitHub shows them
 }

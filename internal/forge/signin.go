@@ -42,13 +42,5 @@ func (u User) Addresses(trusted bool) (addresses []string) {
 	return addresses
 }
 
-// Product returns the display name of a connection's kind.
-func (c Connection) Product() string {
-	if c.Kind == Gitea {
-		return "Gitea"
-	}
-	return "GitHub"
-}
-
 // CallbackPath returns the path to which a kind of forge sends a signed-in browser.
 func CallbackPath(kind string) string { return "/auth/" + kind + "/callback" }

@@ -95,11 +95,6 @@ func (r *Remote) ownerRefusals(people People, pr forge.PullRequest, approvers, s
 	keys := func(match func(*Member) bool) []string {
 		return r.matchingKeys(func(m *Member) bool { return r.needsOwner(m) && m.selectedBy(selected) && match(m) })
 	}
-	approved := func(owner string) bool {
-		return slices.ContainsFunc(approvers, func(login string) bool {
-			return strings.EqualFold(owner, login) || strings.Contains(owner, "/") && people.InTeam(owner, login)
-		})
-	}
 
 	correctLine := "correct it on the default branch"
 	if pr.Merged { // its requirements are those at the merge
@@ -117,9 +112,9 @@ func (r *Remote) ownerRefusals(people People, pr forge.PullRequest, approvers, s
 		"no code owner is defined for", "add one to CODEOWNERS on the default branch")
 	var missing []string
 	unapproved := keys(func(m *Member) (lacks bool) {
-		for _, owners := range m.Owners {
-			if !slices.ContainsFunc(owners, approved) {
-				missing, lacks = append(missing, strings.Join(owners, " or ")), true
+		for _, list := range m.Owners {
+			if needed, owners := forge.SplitQuorum(list); countOwners(people, owners, approvers) < needed {
+				missing, lacks = append(missing, describeOwners(needed, owners)), true
 			}
 		}
 		return lacks
@@ -127,6 +122,28 @@ func (r *Remote) ownerRefusals(people People, pr forge.PullRequest, approvers, s
 	missing = slices.Compact(slices.Sorted(slices.Values(missing)))
 	out.addForStacks(unapproved, LayerReview, "a code owner must approve", r.ownerReviewHint(stack.Abbreviate(missing, 5)))
 	return out
+}
+
+// describeOwners leaves out the @ of GitLab's names, with which a comment would notify them.
+func describeOwners(needed int, owners []string) string {
+	names := make([]string, len(owners))
+	for i, owner := range owners {
+		names[i] = strings.TrimPrefix(strings.Replace(owner, "@@", "the role ", 1), "@")
+	}
+	return strings.Join(forge.WithQuorum(needed, []string{strings.Join(names, " or ")}), " ")
+}
+
+// countOwners returns how many of the logins are among some code owners.
+func countOwners(people People, owners, logins []string) (n int) {
+	for _, login := range logins {
+		if slices.ContainsFunc(owners, func(owner string) bool {
+			mayBeTeam := strings.Contains(owner, "/") || strings.HasPrefix(owner, "@")
+			return strings.EqualFold(owner, login) || mayBeTeam && people.InTeam(owner, login)
+		}) {
+			n++
+		}
+	}
+	return n
 }
 
 // approvalRefusals compares the approvals with the highest count of the selected stacks.

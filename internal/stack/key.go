@@ -33,7 +33,7 @@ func ParseKey(text string) (Key, error) {
 	var k Key
 	rest := text
 	if repo, inside, ok := strings.Cut(text, "//"); ok {
-		if owner, name, ok := strings.Cut(repo, "/"); !ok || owner == "" || name == "" || strings.Contains(name, "/") {
+		if owner, name, ok := strings.Cut(repo, "/"); !ok || owner == "" || name == "" {
 			return Key{}, problem.New(api.Invalid, "invalid stack key %q: the repository must be owner/repo", text)
 		}
 		k.Repo, rest = repo, inside

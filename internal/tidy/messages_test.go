@@ -18,7 +18,7 @@ var messageReaders = []string{
 	"check/legacy.go", "rollout/legacy.go",
 
 	// The messages are those of other programs, libraries or users.
-	"check/changed.go", "cli/cli.go", "cli/quietnotes.go", "forge/github/", "plan/planjson/refuse.go", "policy/regoengine/",
+	"check/changed.go", "cli/cli.go", "cli/quietnotes.go", "forge/github/", "forge/gitlab/", "plan/planjson/refuse.go", "policy/regoengine/",
 	"remote/executor/kubernetes/wait.go", "server/dispatch/token.go", "server/policyset/hcp.go",
 
 	// The words are a protocol: the canary's mark on its runs, and the phrase that Terraform's client looks for.

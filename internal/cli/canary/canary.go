@@ -12,6 +12,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/httpbind"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/remote/executor/daytona"
@@ -36,8 +37,8 @@ type Canary struct {
 	Stack    string // ID
 	Progress func(step string)
 
-	Repository string // ID, with Author
-	Author     Author // nil uploads the configuration
+	Repository string       // ID, with Author
+	Author     forge.Author // nil uploads the configuration
 	Daytona    daytona.Options
 
 	evidence Evidence

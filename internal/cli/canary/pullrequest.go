@@ -10,38 +10,29 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
-	"github.com/assize-iac/assize/internal/forge/gitea"
-	"github.com/assize-iac/assize/internal/forge/github"
+	"github.com/assize-iac/assize/internal/forge/kinds"
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// TokenVariable names the environment variable with the [Author]'s token.
+// TokenVariable names the environment variable with the [forge.Author]'s token.
 const TokenVariable = "ASSIZE_FORGE_TOKEN"
 
 const applyCheck = "assize/apply"
 
-// An Author acts on a forge as a user with write access.
-type Author interface {
-	Propose(ctx context.Context, branch, title, file string, content []byte) (number int, commit string, err error)
-	Comment(ctx context.Context, number int, body string) error
-	Checks(ctx context.Context, commit, name string) ([]forge.Check, error)
-	Withdraw(ctx context.Context, number int, branch string) error
-}
-
 // NewAuthor returns the author for a connected repository.
-func NewAuthor(kind string, r v1.Repository, token string) (Author, error) {
+func NewAuthor(kind string, r v1.Repository, token string) (forge.Author, error) {
 	web := strings.TrimSuffix(r.URL, "/"+r.Name)
 	switch _, err := url.Parse(web); {
 	case err != nil:
 		return nil, problem.New(api.Invalid, "invalid repository URL: %w", err)
 	case token == "":
 		return nil, problem.New(api.Invalid, "--repository needs %s", TokenVariable).WithHint("set it to the token of a user who can push to %s", r.Name)
-	case kind == forge.GitHub:
-		return github.NewAuthor(web, r.Name, token), nil
-	case kind == forge.Gitea:
-		return gitea.NewAuthor(web, r.Name, token), nil
 	}
-	return nil, problem.New(api.Invalid, "invalid --forge %q: must be github or gitea", kind)
+	k, err := kinds.Find(kind)
+	if err != nil {
+		return nil, err
+	}
+	return k.NewAuthor(web, r.Name, token)
 }
 
 // A pullRequest is a [source] that adds a file to the stack's directory.

@@ -18,14 +18,14 @@ import (
 )
 
 func newForgeCmd(g *globals) *cobra.Command {
-	return command.NewGroup("forge", "Connect a server to GitHub or Gitea", newForgeAddCmd(g), newForgeListCmd(g), newForgeSyncCmd(g), newForgeRemoveCmd(g))
+	return command.NewGroup("forge", "Connect a server to GitHub, GitLab or Gitea", newForgeAddCmd(g), newForgeListCmd(g), newForgeSyncCmd(g), newForgeRemoveCmd(g))
 }
 
 func newForgeAddCmd(g *globals) *cobra.Command {
 	const example = "assize forge add gitea --url https://git.example.com --token-file token.txt"
 	var in v1.SaveForge
 	cmd := g.newCommand(commandSpec{
-		use: "add github|gitea", short: "Add a forge, or replace its credentials", args: command.RequireOneArg("kind of forge", example),
+		use: "add github|gitlab|gitea", short: "Add a forge, or replace its credentials", args: command.RequireOneArg("kind of forge", example),
 		long: `The server verifies the credentials and stores them encrypted. To create a new GitHub
 App instead, open /setup on the server. See docs/guides/forges.md.`,
 		example: "  " + example + "\n  assize forge add github --app-id 1234 --private-key-file app.pem --webhook-secret-file secret.txt",
@@ -48,8 +48,8 @@ App instead, open /setup on the server. See docs/guides/forges.md.`,
 	})
 	flags := cmd.Flags()
 	flags.StringVar(&in.Name, "name", "", "`NAME` of the forge (default: its kind)")
-	flags.StringVar(&in.URL, "url", "", "`URL` of Gitea or GitHub Enterprise")
-	flags.StringVar(&in.Token, "token-file", "", "`FILE` with the Gitea access token")
+	flags.StringVar(&in.URL, "url", "", "`URL` of Gitea, a self-managed GitLab or GitHub Enterprise")
+	flags.StringVar(&in.Token, "token-file", "", "`FILE` with the GitLab or Gitea access token")
 	flags.Int64Var(&in.AppID, "app-id", 0, "`ID` of the GitHub App")
 	flags.StringVar(&in.PrivateKey, "private-key-file", "", "`FILE` with the App's private key")
 	flags.StringVar(&in.WebhookSecret, "webhook-secret-file", "", "`FILE` with the App's webhook secret")

@@ -62,7 +62,7 @@ Exits with code 3, and prints no evidence, if a condition is not met.`,
 	f.StringVar(&c.Want.Build, "build", "", "full `COMMIT` that the server and runners must be built from (default: this program's)")
 	f.StringVar(&c.Want.Region, "region", "", "require that every attempt runs on this `HOST`, such as daytona/us")
 	f.StringVar(&c.Want.Repository, "repository", "", "use a pull request in `OWNER/NAME` instead of an upload")
-	f.StringVar(&kind, "forge", "github", "`KIND` of the repository's forge: github or gitea")
+	f.StringVar(&kind, "forge", "github", "`KIND` of the repository's forge: github, gitlab or gitea")
 	f.DurationVar(&timeout, "timeout", 15*time.Minute, "fail after this `DURATION`")
 	f.StringVar(&file, "verify", "", "validate the evidence in `FILE` offline")
 	return cmd

@@ -16,6 +16,7 @@ const (
 	bytesMax   = 3_000_000 // GitHub ignores a larger file
 	githubFile = ".github/CODEOWNERS"
 	giteaFile  = ".gitea/CODEOWNERS"
+	gitlabFile = ".gitlab/CODEOWNERS"
 )
 
 // A File is a repository's CODEOWNERS. The zero value defines no owners.
@@ -24,8 +25,10 @@ type File struct {
 	Ignored []string // further files, which are not read
 	Invalid []string // positions of the lines that cannot be parsed
 
-	lastMatch  []rule // in GitHub's syntax
-	everyMatch []rule // in Gitea's
+	lastMatch  []rule     // in GitHub's syntax
+	everyMatch []rule     // in Gitea's
+	sections   []*section // in GitLab's
+	heading    heading    // the last one that was read
 }
 
 // A rule is one line.
@@ -41,10 +44,10 @@ type rule struct {
 // look in .github, but repositories there rely on Assize doing so.
 func Read(tree fs.FS, kind string) (f File) {
 	var size int64
-	for _, name := range []string{githubFile, "CODEOWNERS", "docs/CODEOWNERS", giteaFile} {
+	for _, name := range []string{githubFile, "CODEOWNERS", "docs/CODEOWNERS", giteaFile, gitlabFile} {
 		switch info, err := fs.Stat(tree, name); {
 		case err != nil:
-		case f.Name != "" || name == giteaFile && kind != forge.Gitea:
+		case f.Name != "" || !isRead(name, kind):
 			f.Ignored = append(f.Ignored, name)
 		default:
 			f.Name, size = name, info.Size()
@@ -69,6 +72,18 @@ func Read(tree fs.FS, kind string) (f File) {
 	return f
 }
 
+func isRead(name, kind string) bool {
+	switch name {
+	case githubFile:
+		return kind != forge.GitLab
+	case giteaFile:
+		return kind == forge.Gitea
+	case gitlabFile:
+		return kind == forge.GitLab
+	}
+	return true
+}
+
 // invalidate makes the owners of every file unknown.
 func (f File) invalidate(reason string) File {
 	f.addRule(&f.everyMatch, rule{covers: matchGlobs("**"), invalid: f.Name + " (" + reason + ")"})
@@ -78,6 +93,10 @@ func (f File) invalidate(reason string) File {
 // addLine chooses a line's syntax. In the places that both forges use, a repository on Gitea
 // can have either, so a line that makes sense in both gets both meanings.
 func (f *File) addLine(kind, line, position string) {
+	if kind == forge.GitLab {
+		f.addGitLabLine(line, position)
+		return
+	}
 	if f.Name == giteaFile {
 		f.addRule(&f.everyMatch, parseGiteaLine(line, position))
 		return
@@ -103,7 +122,7 @@ func (f *File) addRule(rules *[]rule, r rule) {
 	}
 }
 
-// Owners returns the lists of which one owner each must approve a change to the files, and the
+// Owners returns the lists of which one owner each, or a quorum, must approve a change to the files, and the
 // position of an invalid line that may cover one of them.
 func (f File) Owners(files ...string) (lists [][]string, invalid string) {
 	for _, file := range files {
@@ -117,11 +136,20 @@ func (f File) Owners(files ...string) (lists [][]string, invalid string) {
 	return lists, invalid
 }
 
-func (f File) matchRules(file string) (matched []rule) {
-	for _, r := range slices.Backward(f.lastMatch) {
+func findLastMatch(rules []rule, file string) []rule {
+	for _, r := range slices.Backward(rules) {
 		if r.covers(file) {
-			matched = append(matched, r)
-			break
+			return []rule{r}
+		}
+	}
+	return nil
+}
+
+func (f File) matchRules(file string) []rule {
+	matched := findLastMatch(f.lastMatch, file)
+	for _, s := range f.sections {
+		if s.required && !matchGlobs(s.excluded...)(file) {
+			matched = append(matched, findLastMatch(s.rules, file)...)
 		}
 	}
 	for _, r := range f.everyMatch {

@@ -128,3 +128,27 @@ func TestUnusedFilesAndLinesAreListed(t *testing.T) {
 		t.Errorf("got %s, want %s", got, want)
 	}
 }
+
+func TestGitLabSyntax(t *testing.T) {
+	for _, c := range []struct{ text, want string }{
+		{"* @all\nprod/net/ @acme/cloud/sre", "@acme/cloud/sre"},
+		{"* @all\n/prod/ @x", "@all"},
+		{"* @all\n/live/prod @x", "@all"},
+		{"* @all\n/live/** @x", "@all"},
+		{"* @all\n/live/{prod,dev}/ @x", "@all"},
+		{"/ @x", "@x"},
+		{"/live/**/m[a-z]in.tf @x # or @y", "@x @y"},
+		{"* @all\n[Network][2] @a @@maintainer\n*.tf", "@all and 2 of @a @@maintainer"},
+		{"[One]\n* @a\n[Two] @c\n* @b\n[ONE]\n*.tf @d", "@d and @b"},
+		{"* @all\n^[Optional]\n* @x", "@all"},
+		{"^[A]\n* @x\n[a]\ndocs/ @y", "@x"},
+		{"* @all\n[A]\n!*.tf\n* @x", "@all"},
+		{"* @all\n*.tf sre", "CODEOWNERS:2"},
+		{"* @all\n[Unclosed @x", "CODEOWNERS:2"},
+		{"[A][two]\n* @x", "CODEOWNERS:1"},
+	} {
+		if got := describeOwners(forge.GitLab, "CODEOWNERS", c.text, "live/prod/net/main.tf"); got != c.want {
+			t.Errorf("%q: got %q, want %q", c.text, got, c.want)
+		}
+	}
+}

@@ -11,18 +11,17 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// An OAuth is a connection's OAuth client. GitHub and Gitea have the same endpoints.
+// An OAuth is a connection's OAuth client.
 type OAuth struct {
-	Connection forge.Connection
-	Secrets    forge.Credentials
-	Scopes     []string
-	Transport  http.RoundTripper
+	AuthURL, TokenURL string
+	Secrets           forge.Credentials
+	Scopes            []string
+	Transport         http.RoundTripper
 }
 
 func (o OAuth) oauthConfig(flow forge.SignInFlow) *oauth2.Config {
-	base := o.Connection.URL + "/login/oauth/"
 	return &oauth2.Config{ClientID: o.Secrets.ClientID, ClientSecret: o.Secrets.ClientSecret, RedirectURL: flow.Callback, Scopes: o.Scopes,
-		Endpoint: oauth2.Endpoint{AuthURL: base + "authorize", TokenURL: base + "access_token", AuthStyle: oauth2.AuthStyleInParams}}
+		Endpoint: oauth2.Endpoint{AuthURL: o.AuthURL, TokenURL: o.TokenURL, AuthStyle: oauth2.AuthStyleInParams}}
 }
 
 // SignInURL returns the forge's authorization page.
@@ -35,7 +34,7 @@ func (o OAuth) RedeemCode(ctx context.Context, flow forge.SignInFlow, code strin
 	ctx = context.WithValue(ctx, oauth2.HTTPClient, Client(o.Transport))
 	token, err := o.oauthConfig(flow).Exchange(ctx, code, oauth2.VerifierOption(flow.Verifier))
 	if err != nil {
-		refused := problem.New(api.Forbidden, "%s did not sign you in", o.Connection.Product()).WithHint("try again; see the server log for details")
+		refused := problem.New(api.Forbidden, "the forge did not sign you in").WithHint("try again; see the server log for details")
 		refused.Cause = err
 		return "", refused
 	}

@@ -31,7 +31,7 @@ func (g WriteGuard) RoundTrip(r *http.Request) (*http.Response, error) {
 
 // readingPosts get tokens and run queries. Assize sends no GraphQL mutation.
 var readingPosts = []string{
-	"/login/oauth/access_token",
+	"/login/oauth/access_token", "/oauth/token",
 	"/app/installations/*/access_tokens", "/api/v3/app/installations/*/access_tokens",
 	"/graphql", "/api/graphql",
 }

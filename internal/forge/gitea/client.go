@@ -204,7 +204,7 @@ func (c client) CreateComment(ctx context.Context, number int, body string) (int
 	return m.ID, err
 }
 
-func (c client) EditComment(ctx context.Context, id int64, body string) error {
+func (c client) EditComment(ctx context.Context, _ int, id int64, body string) error {
 	return c.callAPI(ctx, "PATCH", c.repositoryPath("/issues/comments/%d", id), object{"body": body}, nil)
 }
 

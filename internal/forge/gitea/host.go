@@ -14,6 +14,7 @@ import (
 )
 
 type host struct {
+	forgehttp.Hub
 	connection forge.Connection
 	secrets    forge.Credentials
 	http       *http.Client
@@ -27,7 +28,7 @@ func New(c forge.Connection, secrets forge.Credentials, transport http.RoundTrip
 
 func newHost(c forge.Connection, secrets forge.Credentials, transport http.RoundTripper) *host {
 	return &host{connection: c, secrets: secrets, http: forgehttp.Client(&forgehttp.Transport{Next: transport}),
-		oauth: forgehttp.OAuth{Connection: c, Secrets: secrets, Scopes: []string{"read:user"}, Transport: transport}}
+		Hub: forgehttp.Hub{WebhookSecret: secrets.WebhookSecret}, oauth: forgehttp.HubOAuth(c, secrets, transport, "read:user")}
 }
 
 type object = map[string]any

@@ -35,6 +35,7 @@ func apiURL(web string) (address string, hosted bool) {
 
 // An App is a [forge.Host].
 type App struct {
+	forgehttp.Hub
 	connection forge.Connection
 	key        *rsa.PrivateKey
 	transport  http.RoundTripper
@@ -50,7 +51,7 @@ func New(c forge.Connection, secrets forge.Credentials, transport http.RoundTrip
 	if err != nil {
 		return nil, problem.New(api.Invalid, "invalid private key: must be an RSA key in PEM format").WithHint("generate one on the App's settings page")
 	}
-	a := &App{connection: c, key: key, transport: transport, oauth: forgehttp.OAuth{Connection: c, Secrets: secrets, Transport: transport}}
+	a := &App{connection: c, key: key, transport: transport, oauth: forgehttp.HubOAuth(c, secrets, transport), Hub: forgehttp.Hub{WebhookSecret: secrets.WebhookSecret}}
 	a.self = newAPI(c.URL, bearer{next: &forgehttp.Transport{Next: transport}, token: a.signJWT})
 	return a, nil
 }

@@ -40,6 +40,9 @@ func (c *Client) scopedClient(p gh.InstallationPermissions) *gh.Client {
 // Kind implements [forge.Client].
 func (*Client) Kind() string { return forge.GitHub }
 
+// HeadRef implements [forge.Client].
+func (*Client) HeadRef(pr forge.PullRequest) string { return forgehttp.Hub{}.HeadRef(pr) }
+
 // Remote implements [forge.Client].
 func (c *Client) Remote(ctx context.Context) (forge.Remote, error) {
 	r, _, err := c.rest.Repositories.Get(ctx, c.owner, c.name)
@@ -152,7 +155,7 @@ func (c *Client) CreateComment(ctx context.Context, number int, body string) (in
 }
 
 // EditComment implements [forge.Client].
-func (c *Client) EditComment(ctx context.Context, id int64, body string) error {
+func (c *Client) EditComment(ctx context.Context, _ int, id int64, body string) error {
 	_, _, err := c.rest.Issues.UpdateComment(ctx, c.owner, c.name, id, gh.IssueCommentRequest{Body: body})
 	return describeError(err)
 }

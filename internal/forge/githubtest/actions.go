@@ -69,7 +69,7 @@ func (a *Actions) RespondWith(statuses ...int) {
 func (a *Actions) dispatchWorkflow(c *Call) (int, any) {
 	s, file := a.server, ".github/workflows/"+c.PathValue("workflow_id")
 	ref := "refs/heads/" + strings.TrimPrefix(stringField(c.Body, "ref"), "refs/heads/")
-	workflow, err := c.Repository.tryGit(nil, "show", ref+":"+file)
+	workflow, err := c.Repository.TryGit(nil, "show", ref+":"+file)
 	if err != nil {
 		return notFound()
 	}

@@ -17,13 +17,13 @@ func (r *Repository) EnableAuthor(login string) string {
 	r.roles[login] = "write"
 	s.tokens[secret] = token{login: login, installation: s.installations[path.Dir(r.Name)], permissions: object{"contents": "write", "pull_requests": "write", "checks": "read"}}
 	s.Handle("GET"+repo+"/git/ref/{ref...}", "contents:read", func(c *Call) (int, any) {
-		return http.StatusOK, object{"object": object{"sha": r.runGit("rev-parse", c.PathValue("ref"))}}
+		return http.StatusOK, object{"object": object{"sha": r.RunGit("rev-parse", c.PathValue("ref"))}}
 	})
 	s.Handle("POST"+repo+"/git/refs", "contents:write", func(c *Call) (int, any) {
 		return http.StatusCreated, object{"object": object{"sha": r.pushBranch(strings.TrimPrefix(stringField(c.Body, "ref"), "refs/heads/"), stringField(c.Body, "sha"))}}
 	})
 	s.Handle("DELETE"+repo+"/git/refs/{ref...}", "contents:write", func(c *Call) (int, any) {
-		r.runGit("update-ref", "-d", "refs/"+c.PathValue("ref"))
+		r.RunGit("update-ref", "-d", "refs/"+c.PathValue("ref"))
 		return http.StatusNoContent, nil
 	})
 	s.Handle("PUT"+repo+"/contents/{path...}", "contents:write", s.withoutLock(func(c *Call) (int, any) {

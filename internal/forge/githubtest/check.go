@@ -110,7 +110,7 @@ func (s *Server) checkRoutes() {
 	})
 	s.Handle("POST /repos/{owner}/{repo}/check-runs", "checks:write", func(c *Call) (int, any) {
 		k := &Check{id: s.newID(), app: AppID, name: stringField(c.Body, "name"), commit: stringField(c.Body, "head_sha")}
-		if _, err := c.Repository.tryGit(nil, "cat-file", "-e", k.commit); err != nil {
+		if _, err := c.Repository.TryGit(nil, "cat-file", "-e", k.commit); err != nil {
 			return errorResponse(http.StatusUnprocessableEntity, "No commit found for SHA: "+k.commit)
 		}
 		status, body := k.saveFields(c, http.StatusCreated)

@@ -64,8 +64,8 @@ func (r *Repository) Lag() {
 }
 
 func (r *Repository) setHead(p *Issue, action string) {
-	p.head, p.mergeable = r.runGit("rev-parse", p.branch), nil
-	r.runGit("update-ref", fmt.Sprintf("refs/pull/%d/head", p.Number), p.head)
+	p.head, p.mergeable = r.RunGit("rev-parse", p.branch), nil
+	r.RunGit("update-ref", fmt.Sprintf("refs/pull/%d/head", p.Number), p.head)
 	r.emitPullEvent(p, "pull_request", action)
 }
 
@@ -82,7 +82,7 @@ func (r *Repository) Close(number int) {
 }
 
 func (r *Repository) checkConflict(p *Issue) error {
-	_, err := r.tryGit(nil, "merge-tree", "--write-tree", p.base, p.head)
+	_, err := r.TryGit(nil, "merge-tree", "--write-tree", p.base, p.head)
 	return err
 }
 
@@ -106,11 +106,11 @@ func (r *Repository) mergePull(p *Issue, by, method string) error {
 	if err := errors.Join(r.checkMergeable(p), r.checkConflict(p)); err != nil {
 		return err
 	}
-	p.Closed, p.mergeable, p.mergedBy, p.mergeCommit = true, nil, by, r.mergeCommit(p.base, p.head)
+	p.Closed, p.mergeable, p.mergedBy, p.mergeCommit = true, nil, by, r.CreateMerge(p.base, p.head)
 	p.mergedAt = time.Now()
 	p.mergeMethod = method
 	if method == "squash" || method == "rebase" {
-		p.mergeCommit = r.runGit("commit-tree", "-m", p.Title, "-p", p.base, p.mergeCommit+"^{tree}")
+		p.mergeCommit = r.RunGit("commit-tree", "-m", p.Title, "-p", p.base, p.mergeCommit+"^{tree}")
 	}
 	r.pushBranch(p.base, p.mergeCommit)
 	r.emitPullEvent(p, "pull_request", "closed")

@@ -6,8 +6,8 @@ import "fmt"
 func (r *Repository) Enqueue(number int) string {
 	defer r.server.lock()()
 	base := r.issues[number-1].base
-	branch := fmt.Sprintf("gh-readonly-queue/%s/pr-%d-%s", base, number, r.runGit("rev-parse", base))
-	commit := r.pushBranch(branch, r.mergeCommit(base, r.issues[number-1].head))
+	branch := fmt.Sprintf("gh-readonly-queue/%s/pr-%d-%s", base, number, r.RunGit("rev-parse", base))
+	commit := r.pushBranch(branch, r.CreateMerge(base, r.issues[number-1].head))
 	r.issues[number-1].queued = commit
 	r.emitEvent("merge_group", object{"action": "checks_requested", "merge_group": object{"head_ref": "refs/heads/" + branch, "head_sha": commit}})
 	return commit

@@ -18,14 +18,12 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/assize-iac/assize/internal/forge/gittest"
 )
 
-// T is the part of [testing.TB] that the fake needs, so that benchmarks can use it too.
-type T interface {
-	Cleanup(func())
-	TempDir() string
-	Fatalf(format string, args ...any)
-}
+// T is the part of [testing.TB] that the fake needs.
+type T = gittest.T
 
 type object = map[string]any
 

@@ -58,7 +58,7 @@ func (s *Server) Snapshot() []byte {
 }
 
 func (r *Repository) save() savedRepository {
-	saved := savedRepository{ID: r.ID, Name: r.Name, Roles: r.roles, Git: []byte(r.runGit("fast-export", "--all", "--use-done-feature"))}
+	saved := savedRepository{ID: r.ID, Name: r.Name, Roles: r.roles, Git: []byte(r.RunGit("fast-export", "--all", "--use-done-feature"))}
 
 	for _, p := range r.issues {
 		issue := savedIssue{Issue: *p, Author: p.author, Branch: p.branch, Head: p.head, Base: p.base,
@@ -99,7 +99,7 @@ func Restore(t T, data []byte) (*Server, []*Repository) {
 
 func (r *Repository) restore(saved savedRepository) {
 	r.ID, r.roles = saved.ID, saved.Roles
-	if _, err := r.tryGit(bytes.NewReader(append(saved.Git, '\n')), "fast-import", "--quiet"); err != nil {
+	if _, err := r.TryGit(bytes.NewReader(append(saved.Git, '\n')), "fast-import", "--quiet"); err != nil {
 		r.server.t.Fatalf("%v", err)
 	}
 

@@ -57,7 +57,7 @@ func (f Forges) resolveRelative(parent, reference string) (string, error) {
 // a URL. The last element can be *.
 func (f Forges) Pattern(text string) (string, error) {
 	if !strings.Contains(text, ":") {
-		if strings.Count(text, "/") != 1 || len(f) == 0 {
+		if !isName(text) || len(f) == 0 {
 			return "", problem.New(api.Invalid, "invalid source %.100q: must be OWNER/NAME, OWNER/* or a URL", text)
 		}
 		text = f[0] + "/" + text
@@ -66,11 +66,17 @@ func (f Forges) Pattern(text string) (string, error) {
 	return urlKey(pattern), err
 }
 
+// isName accepts nested groups, but not a URL that lacks its scheme.
+func isName(text string) bool {
+	first, rest, ok := strings.Cut(text, "/")
+	return ok && (!strings.Contains(rest, "/") || !strings.Contains(first, "."))
+}
+
 // Name is the inverse of [Forges.Pattern]: the shortest way to write a resolved URL.
 func (f Forges) Name(url string) string {
 	url = strings.TrimSuffix(url, ".git")
 	if len(f) > 0 {
-		if name, ok := strings.CutPrefix(url, f[0]+"/"); ok && strings.Count(name, "/") == 1 && !strings.HasPrefix(name, "-") {
+		if name, ok := strings.CutPrefix(url, f[0]+"/"); ok && isName(name) && !strings.HasPrefix(name, "-") {
 			return name
 		}
 	}

@@ -60,8 +60,8 @@ func (j *job) startModuleRelay() (stop func(), err error) {
 var (
 	// sshPort is left over from the source's URL.
 	sshPort = lazy.Regexp(`^/:\d*`)
-	// fetchPath captures OWNER/NAME and the service. Neither name can consist of dots.
-	fetchPath = lazy.Regexp(`^/+([\w-][\w.-]*/\.*[\w-][\w.-]*)/+(info/refs\?service=git-upload-pack|git-upload-pack)$`)
+	// fetchPath captures OWNER/NAME, with any subgroups, and the service. No name can consist of dots.
+	fetchPath = lazy.Regexp(`^/+([\w-][\w.-]*(?:/\.*[\w-][\w.-]*)+)/+(info/refs\?service=git-upload-pack|git-upload-pack)$`)
 )
 
 func (m moduleRelay) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -110,7 +110,7 @@ func (j *job) failedForgeModule(output string) string {
 		return ""
 	}
 	source := regexp.MustCompile(`(?i)error downloading '[^' ]*[/@]` + regexp.QuoteMeta(forge.Hostname()) +
-		`(?::\d+)?(?:` + regexp.QuoteMeta(forge.Path) + `)?[:/](\w[\w.-]*/[\w.-]+)`)
+		`(?::\d+)?(?:` + regexp.QuoteMeta(forge.Path) + `)?[:/](\w[\w.-]*(?:/[\w.-]+)+)`)
 	if match := source.FindStringSubmatch(output); match != nil {
 		return strings.TrimSuffix(match[1], ".git")
 	}

@@ -85,7 +85,7 @@ func (c *Checkout) Repo(ctx context.Context) string {
 		return "" // a path
 	}
 	owner, name, ok := strings.Cut(url, "/")
-	if !ok || owner == "" || name == "" || strings.Contains(name, "/") {
+	if !ok || owner == "" || name == "" {
 		return ""
 	}
 	return url

@@ -11,6 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 const approversMax = 100
@@ -26,6 +27,8 @@ type Approvals struct {
 	Diverged    bool   `json:"diverged,omitempty"`     // VoidReviews must be updated
 	Replanning  bool   `json:"replanning,omitempty"`   // likewise, until the plans after a divergence are complete
 	LostPlans   bool   `json:"lost_plans,omitempty"`   // new reviews may be of plans that a restore has lost
+
+	Standing []forge.Review `json:"standing,omitempty"` // every approval so far, if the forge forgets the revoked ones
 
 	Shown   string               `json:"shown,omitempty"` // the last rollout whose plans were complete before the merge
 	Consent rollout.MergeConsent `json:"consent,omitzero"`
@@ -69,6 +72,36 @@ func (r *Record) listRequesters() (logins []string) {
 		logins = rollout.Union(logins, o.RequestedBy)
 	}
 	return logins
+}
+
+// TrackReviews returns the decisions among the forge's reviews, in the order that the counts refer to.
+func (st *State) TrackReviews(listed []forge.Review) []forge.Review {
+	all := forge.TrackReviews(st.Standing, listed)
+	if len(all) == 0 || !all[0].Standing {
+		return all
+	}
+
+	for _, r := range all[len(st.Standing):] {
+		if r.Submitted.IsZero() {
+			st.queueReply("**Approval ignored:** the forge does not say when " + report.Code(r.Author) + " approved, so the commit is unknown. Upgrade the forge.")
+		}
+	}
+	st.Standing = all
+	return all
+}
+
+// explainStanding completes the hint for a missing approval that the forge still shows.
+func (st *State) explainStanding() string {
+	var outdated []string
+	for i, r := range st.Standing {
+		if r.State == forge.Approved && (i < st.VoidReviews || r.Commit != st.PullRequest.Head) {
+			outdated = append(outdated, r.Author)
+		}
+	}
+	if len(outdated) == 0 || st.PullRequest.Merged {
+		return ""
+	}
+	return "; an approval of earlier plans does not count, so " + stack.Abbreviate(outdated, 5) + " must revoke it and approve again"
 }
 
 // ObserveReviews notes which plans were approved. It must precede a change of the rollout.

@@ -60,7 +60,7 @@ func (st *State) ReadCommands(comments []forge.Comment, users People, lastRead t
 			st.queueReply(restoredCommandReply)
 		case old:
 			st.queueReply("**Command ignored:** the server first read it after more than 24 hours. Comment again if you still want it.")
-		case comment.Edited:
+		case comment.Edited || comment.Touched:
 			st.replyToEdit(comment.ID)
 		case authorise(c, comment):
 			written := rollout.CommentTime{Created: comment.Created, After: lastRead}

@@ -123,7 +123,7 @@ func (st *State) listMergedReviews(facts PushFacts, users People) (all []rollout
 			review := rollout.MergedReview{Author: source.Author, Pushers: st.listPushers(source.Author, source.Pushers, read.Pushers),
 				Checks: facts.Checks[source.PullRequest], Status: read.Status}
 			review.Approvers = listApprovers(users, forge.PullRequest{Author: source.Author, Head: source.Head},
-				reviewsAfter(source.VoidReviews, read.Reviews), slices.Concat(review.Pushers, source.Requesters))
+				reviewsAfter(source.VoidReviews, forge.TrackReviews(source.Standing, read.Reviews)), slices.Concat(review.Pushers, source.Requesters))
 
 			index[source.PullRequest] = len(all)
 			unapproved := review

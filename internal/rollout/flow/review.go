@@ -47,6 +47,9 @@ const checksPollTime = time.Hour
 func (st *State) reviewRefusals(users People, selected []string) []problem.Notice {
 	r, facts := st.Rollout, st.review
 	refusals := st.requireSecretsApproval(r.ReviewRefusalsFor(users, st.PullRequest, st.DefaultBranch, facts.approvers, selected))
+	if last := len(refusals) - 1; last >= 0 {
+		refusals[last].Hint += st.explainStanding()
+	}
 	if facts.Status != nil {
 		refusals = append(refusals, r.MergeStatusRefusals(*facts.Status, selected)...)
 		refusals = append(refusals, r.BypassRefusals(*facts.Status, st.Consent, facts.approvers, selected)...)

@@ -24,7 +24,7 @@ func (r *selector) readCodeOwners() codeowners.File {
 		r.out.Warnings = append(r.out.Warnings, "invalid code owners, to be corrected on the default branch: "+stack.Abbreviate(owners.Invalid, 10))
 	}
 	for _, name := range owners.Ignored {
-		r.out.Warnings = append(r.out.Warnings, name+" is not read; keep all code owners in "+cmp.Or(owners.Name, ".github/CODEOWNERS"))
+		r.out.Warnings = append(r.out.Warnings, name+" is not read; keep all code owners in "+cmp.Or(owners.Name, "CODEOWNERS"))
 	}
 	return owners
 }

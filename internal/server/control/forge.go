@@ -24,8 +24,9 @@ import (
 
 // Forges creates hosts and caches them, with their tokens and rate limits.
 type Forges struct {
-	New    func(forge.Connection, forge.Credentials) (forge.Host, error)
-	opened sync.Map // OpenForge by connection ID
+	Find      func(kind string) (forge.Kind, error)
+	Transport func(forge.Connection) http.RoundTripper
+	opened    sync.Map // OpenForge by connection ID
 }
 
 // An OpenForge is a connection with its decrypted credentials.
@@ -33,7 +34,11 @@ type OpenForge struct {
 	forge.Connection
 	Secrets forge.Credentials
 	Host    forge.Host
+	Product string
 }
+
+// ForgeKind returns the kind of forge with a name.
+func (c *Control) ForgeKind(name string) (forge.Kind, error) { return c.runs.Forges.Find(name) }
 
 // OpenForges returns forges of any organisation, for work that has no principal.
 func (c *Control) OpenForges(ctx context.Context, filter postgres.ConnectionFilter) (all []OpenForge, _ error) {
@@ -53,13 +58,17 @@ func (c *Control) openForge(ctx context.Context, connection forge.Connection) (O
 	if f, ok := stored.(OpenForge); ok && bytes.Equal(f.Sealed, connection.Sealed) {
 		return f, nil
 	}
-	f := OpenForge{Connection: connection}
+	kind, err := c.ForgeKind(connection.Kind)
+	if err != nil {
+		return OpenForge{}, err
+	}
+	f := OpenForge{Connection: connection, Product: kind.Product}
 	plain, err := sealed.Open(ctx, c.keys, sealed.Location{ID: f.ID, Field: postgres.ConnectionValue}, f.Sealed)
 	if err == nil {
 		err = json.Unmarshal(plain, &f.Secrets)
 	}
 	if err == nil {
-		f.Host, err = c.runs.Forges.New(connection, f.Secrets)
+		f.Host, err = kind.NewHost(connection, f.Secrets, c.runs.Forges.Transport(connection))
 	}
 	if err == nil {
 		c.runs.Forges.opened.Store(f.ID, f)
@@ -69,11 +78,10 @@ func (c *Control) openForge(ctx context.Context, connection forge.Connection) (O
 
 // PrepareForge validates a connection and checks that the caller may save it, without contacting the forge.
 func (c *Control) PrepareForge(ctx context.Context, who identity.Principal, organisation string, in forge.Connection) (out forge.Connection, err error) {
-	if in.Kind == forge.GitHub {
-		in.URL = cmp.Or(in.URL, forge.GitHubURL)
+	kind, invalid := c.ForgeKind(in.Kind)
+	if invalid == nil {
+		in.URL, invalid = forgeURL(cmp.Or(in.URL, kind.DefaultURL))
 	}
-	var invalid error
-	in.URL, invalid = forgeURL(in.URL)
 	err = c.View(ctx, func(v *postgres.View) error {
 		o, err := v.Home(ctx, who, organisation)
 		if err = cmp.Or(err, invalid); err == nil {
@@ -97,13 +105,11 @@ func forgeURL(text string) (string, error) {
 		WithHint("use the address of the forge's web interface; http is accepted only for localhost")
 }
 
-func checkCredentials(in v1.SaveForge, s forge.Credentials) error {
+func checkCredentials(kind forge.Kind, in v1.SaveForge, s forge.Credentials) error {
 	switch {
-	case in.Kind != forge.GitHub && in.Kind != forge.Gitea:
-		return problem.New(api.Invalid, "invalid forge kind %.40q: must be github or gitea", in.Kind)
-	case in.Kind == forge.Gitea && (s.Token == "" || in.AppID != 0 || s.PrivateKey != "" || s.WebhookSecret != ""):
-		return problem.New(api.Invalid, "Gitea requires an access token, and no App ID, private key or webhook secret").WithHint("see docs/guides/forges.md#gitea")
-	case in.Kind == forge.GitHub && (in.AppID <= 0 || s.PrivateKey == "" || s.WebhookSecret == "" || s.Token != ""):
+	case !kind.App && (s.Token == "" || in.AppID != 0 || s.PrivateKey != "" || s.WebhookSecret != ""):
+		return problem.New(api.Invalid, "%s requires an access token, and no App ID, private key or webhook secret", kind.Product).WithHint("see docs/guides/forges.md")
+	case kind.App && (in.AppID <= 0 || s.PrivateKey == "" || s.WebhookSecret == "" || s.Token != ""):
 		return problem.New(api.Invalid, "GitHub requires an App ID, a private key and a webhook secret, and no token").WithHint("to create an App, open /setup on the server")
 	case (s.ClientID == "") != (s.ClientSecret == ""):
 		return problem.New(api.Invalid, "sign-in requires both a client ID and a client secret")
@@ -118,6 +124,7 @@ func (c *Control) SaveForge(ctx context.Context, who identity.Principal, in v1.S
 	if err != nil {
 		return connection, err
 	}
+	kind, _ := c.ForgeKind(in.Kind) // PrepareForge has found it
 	previous, err := c.OpenForges(ctx, postgres.ConnectionFilter{ID: connection.ID})
 	var old forge.Credentials
 	if len(previous) > 0 {
@@ -127,16 +134,16 @@ func (c *Control) SaveForge(ctx context.Context, who identity.Principal, in v1.S
 	connection.SignIn = connection.SignIn && !in.DisableSignIn
 	s := forge.Credentials{Token: cmp.Or(in.Token, old.Token), PrivateKey: cmp.Or(in.PrivateKey, old.PrivateKey),
 		WebhookSecret: in.WebhookSecret, ClientID: cmp.Or(in.ClientID, old.ClientID), ClientSecret: cmp.Or(in.ClientSecret, old.ClientSecret)}
-	if in.Kind == forge.GitHub {
+	if kind.App {
 		s.WebhookSecret = cmp.Or(s.WebhookSecret, old.WebhookSecret)
 	}
 	// Turning sign-in on again resets whether addresses are trusted.
 	s.TrustEmails = in.TrustEmails || old.TrustEmails && connection.SignIn && in.ClientID == ""
-	if err = cmp.Or(err, checkCredentials(in, s), CheckTrustEmails(connection, s.TrustEmails)); err != nil {
+	if err = cmp.Or(err, checkCredentials(kind, in, s), CheckTrustEmails(connection, s.TrustEmails)); err != nil {
 		return connection, err
 	}
 	s.WebhookSecret = cmp.Or(s.WebhookSecret, old.WebhookSecret, rand.Text())
-	host, err := c.runs.Forges.New(connection, s)
+	host, err := kind.NewHost(connection, s, c.runs.Forges.Transport(connection))
 	if err == nil {
 		connection.Account, err = host.Account(ctx)
 	}

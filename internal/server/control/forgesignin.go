@@ -31,15 +31,15 @@ func (c *Control) SignInForgeUser(ctx context.Context, f OpenForge, flow forge.S
 		return identity.Principal{}, err
 	}
 	if user.ID <= 0 {
-		return identity.Principal{}, problem.New(api.Unavailable, "%s did not identify your account", f.Product())
+		return identity.Principal{}, problem.New(api.Unavailable, "%s did not identify your account", f.Product)
 	}
 	addresses := user.Addresses(f.Secrets.TrustEmails)
 	if len(addresses) == 0 {
-		hint := "verify the invited address in " + f.Product() + "'s settings"
+		hint := "verify the invited address in " + f.Product + "'s settings"
 		if f.IsEnterpriseServer() {
 			hint = "Enterprise Server verifies none; ask a site administrator to use single sign-on, or assize forge add --trust-emails"
 		}
-		return identity.Principal{}, problem.New(api.Forbidden, "your %s account has no verified email address", f.Product()).WithHint("%s", hint)
+		return identity.Principal{}, problem.New(api.Forbidden, "your %s account has no verified email address", f.Product).WithHint("%s", hint)
 	}
 	external := postgres.ExternalIdentity{Issuer: f.URL, Subject: strconv.FormatInt(user.ID, 10), Verified: true}
 	if external.Email, err = c.store.PreferredEmail(ctx, external, addresses); err != nil {

@@ -1,6 +1,7 @@
 package daemon
 
 import (
+	"cmp"
 	"context"
 	"net/http"
 	"strconv"
@@ -11,8 +12,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/forge/forgehttp"
-	"github.com/assize-iac/assize/internal/forge/gitea"
-	"github.com/assize-iac/assize/internal/forge/github"
+	"github.com/assize-iac/assize/internal/forge/kinds"
 	"github.com/assize-iac/assize/internal/remote/executor"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/webhook"
@@ -30,21 +30,17 @@ func (s *Server) startForges(ctx context.Context, outbound http.RoundTripper) *c
 			}
 		}
 	})
-	return &control.Forges{New: func(c forge.Connection, secrets forge.Credentials) (forge.Host, error) {
+	return &control.Forges{Find: kinds.Find, Transport: func(c forge.Connection) http.RoundTripper {
 		measured := promhttp.InstrumentRoundTripperDuration(took, promhttp.RoundTripperFunc(func(r *http.Request) (*http.Response, error) {
 			res, err := outbound.RoundTrip(r)
 			if err == nil && c.Sealed != nil { // a connection that is never stored gets no series
-				if n, err := strconv.Atoi(res.Header.Get("X-RateLimit-Remaining")); err == nil {
+				if n, err := strconv.Atoi(cmp.Or(res.Header.Get("X-RateLimit-Remaining"), res.Header.Get("RateLimit-Remaining"))); err == nil {
 					left.WithLabelValues(c.ID).Set(float64(n))
 				}
 			}
 			return res, err
 		}))
-		transport := forgehttp.WriteGuard{Next: measured, URL: c.URL, Check: s.store.CheckResumed}
-		if c.Kind == forge.Gitea {
-			return gitea.New(c, secrets, transport), nil
-		}
-		return github.New(c, secrets, transport)
+		return forgehttp.WriteGuard{Next: measured, URL: c.URL, Check: s.store.CheckResumed}
 	}}
 }
 

@@ -151,5 +151,10 @@ func (p *pass) setCheck(ctx context.Context, commit string, c forge.Check) error
 			return nil
 		}
 	}
+	if p.Kind == v1.RolloutPush {
+		c.Branch = cmp.Or(p.EnvBranch.Name, p.DefaultBranch)
+	} else {
+		c.PullRequest = p.PullRequest.Number
+	}
 	return p.client.SetCheck(ctx, commit, c)
 }

@@ -123,7 +123,7 @@ func (p *pass) overrideRun(ctx context.Context, who identity.Principal, o flow.O
 func (p *pass) acknowledgeCommand(ctx context.Context) {
 	reactions, ok := p.client.(forge.Reactions)
 	for i := 0; ok && i < len(p.Accepted); i++ {
-		if err := reactions.Acknowledge(ctx, p.Accepted[i]); err != nil && ctx.Err() == nil {
+		if err := reactions.Acknowledge(ctx, p.PullRequest.Number, p.Accepted[i]); err != nil && ctx.Err() == nil {
 			p.engine.Log.Warn("cannot react to a comment", "repository", p.Repository.Name, "error", err)
 		}
 	}

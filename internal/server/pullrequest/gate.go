@@ -121,7 +121,7 @@ func (p *pass) readPushFacts(ctx context.Context) (facts flow.PushFacts, err err
 		if err != nil {
 			return facts, err
 		}
-		read, err := p.readReviewFacts(ctx, pr, forge.Decisions(reviews), p.Rollout.NeedsMergeStatus())
+		read, err := p.readReviewFacts(ctx, pr, reviews, p.Rollout.NeedsMergeStatus())
 		if err := cmp.Or(err, read.PushersError); err != nil {
 			return facts, err
 		}

@@ -53,7 +53,7 @@ func (p *pass) publishComment(ctx context.Context) error {
 
 func (p *pass) clearDuplicates(ctx context.Context) error {
 	for _, id := range p.Duplicates {
-		if err := p.client.EditComment(ctx, id, flow.DuplicateComment); p.worthRetrying(err) {
+		if err := p.client.EditComment(ctx, p.PullRequest.Number, id, flow.DuplicateComment); p.worthRetrying(err) {
 			return err
 		}
 	}
@@ -63,7 +63,7 @@ func (p *pass) clearDuplicates(ctx context.Context) error {
 // writeComment edits a comment, or creates it and sets its ID.
 func (p *pass) writeComment(ctx context.Context, number int, id *int64, body string) (err error) {
 	if *id != 0 {
-		return p.client.EditComment(ctx, *id, body)
+		return p.client.EditComment(ctx, number, *id, body)
 	}
 	*id, err = p.client.CreateComment(ctx, number, body)
 	return err

@@ -13,8 +13,6 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/flow"
 )
 
-func pullRef(number int) string { return "refs/pull/" + strconv.Itoa(number) + "/head" }
-
 func (p *pass) reconcilePullRequest(ctx context.Context, argument string) error {
 	defer p.ScheduleReread()
 	if !p.NeedsForge() {
@@ -33,7 +31,7 @@ func (p *pass) reconcilePullRequest(ctx context.Context, argument string) error 
 	if p.PullRequest.Merged {
 		pr.Head = p.PullRequest.Head
 	} else if pr.Merged && pr.Head != p.PullRequest.Head {
-		if pr.Head, err = p.source.FetchRef(ctx, pullRef(number)); err != nil {
+		if pr.Head, err = p.source.FetchRef(ctx, p.client.HeadRef(pr)); err != nil {
 			return err
 		}
 	}
@@ -85,7 +83,7 @@ func (p *pass) syncRollout(ctx context.Context, commands []flow.Command) error {
 		return err
 	}
 	p.AnswerReviews(reviews)
-	reviews = forge.Decisions(reviews)
+	reviews = p.TrackReviews(reviews)
 	if err := p.ObserveReviews(reviews, p.newPeople(ctx)); err != nil {
 		return err
 	}
@@ -118,7 +116,7 @@ func (p *pass) fetchPullRequest(ctx context.Context, applies []flow.Command) (er
 	}
 	var refs []string
 	if !p.UnscannedFork() {
-		refs = []string{pullRef(p.PullRequest.Number)}
+		refs = []string{p.client.HeadRef(pr)}
 	}
 	if _, err := p.fetchRefs(ctx, refs...); err != nil {
 		return err

@@ -92,6 +92,6 @@ func (p *pass) ensureCommit(ctx context.Context, r *rollout.Remote) error {
 	if absent == nil || !p.MayRetry() {
 		return nil
 	}
-	_, err := p.source.FetchRef(ctx, pullRef(r.PullRequest.Number))
+	_, err := p.source.FetchRef(ctx, p.client.HeadRef(forge.PullRequest{Number: r.PullRequest.Number, Head: r.Head, Merged: true}))
 	return err
 }

@@ -85,7 +85,7 @@ func (p *pass) readChangedRefs(ctx context.Context, f postgres.FollowedRepositor
 	known, errKnown := p.Store.KnownPullRequests(ctx, f.ID)
 	open, err := p.client.OpenPullRequests(ctx)
 	if err = cmp.Or(errKnown, err); err == nil {
-		c.addPullRequests(known, open)
+		c.addPullRequests(p.client, known, open)
 	}
 	return c.sorted(), err
 }
@@ -144,9 +144,9 @@ func (c *refChanges) addLink(l postgres.VCSLink) (err error) {
 }
 
 // addPullRequests includes those that were only updated, because a comment can have applied them.
-func (c *refChanges) addPullRequests(known, open []forge.PullRequest) {
+func (c *refChanges) addPullRequests(client forge.Client, known, open []forge.PullRequest) {
 	add := func(number int, change, before, after string) {
-		c.found = append(c.found, v1.ChangedRef{Ref: pullRef(number), Change: change, Before: before, After: after})
+		c.found = append(c.found, v1.ChangedRef{Ref: client.HeadRef(forge.PullRequest{Number: number}), Change: change, Before: before, After: after})
 	}
 	closed := map[int]forge.PullRequest{}
 	for _, pr := range known {

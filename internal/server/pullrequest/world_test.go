@@ -162,7 +162,7 @@ func (w *world) waitUntil(what string, check func() (got any, done bool)) {
 	w.t.Helper()
 	// Shorter than the poll interval, so that a missing wake-up fails the test.
 	deadline := time.Now().Add(4 * time.Minute)
-	for pause := 25 * time.Millisecond; ; pause = min(2*pause, 400*time.Millisecond) { // many checks are requests
+	for pause := 25 * time.Millisecond; ; pause = min(pause*3/2, time.Second) { // many checks are requests
 		if got, done := check(); done {
 			return
 		} else if time.Now().After(deadline) {

@@ -3,13 +3,13 @@ package tfc
 import (
 	"encoding/json"
 	"net/http"
-	"net/url"
 	"path"
 	"slices"
 	"strconv"
 	"strings"
 
 	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/forge/kinds"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/vcs"
 )
@@ -137,13 +137,9 @@ func newForgeClientDoc(organisation string, f forge.Connection) *oauthClientDoc 
 	id := strings.TrimPrefix(f.ID, "frg_")
 	s := oauthClientSettings{Name: &f.Name, HTTPURL: f.URL, OrganisationScoped: new(true)}
 	var display string
-	switch address, _ := url.Parse(f.URL); {
-	case f.Kind != forge.GitHub:
-		s.ServiceProvider, s.APIURL, display = "gitea", f.URL+"/api/v1", "Gitea"
-	case address != nil && address.Host == "github.com":
-		s.ServiceProvider, s.APIURL, display = "github", "https://api.github.com", "GitHub"
-	default:
-		s.ServiceProvider, s.APIURL, display = "github_enterprise", f.URL+"/api/v3", "GitHub Enterprise"
+	if kind, err := kinds.Find(f.Kind); err == nil {
+		p := kind.Provider(f.URL)
+		s.ServiceProvider, s.APIURL, display = p.ID, p.API, p.Name
 	}
 	return &oauthClientDoc{ID: forgeClientPrefix + id + "-" + organisation, ServiceProviderName: display, Settings: s,
 		Organisation: &organisationDoc{ID: organisation}, OAuthTokens: []*oauthTokenRef{{ID: "ot-" + id}}}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/forge/kinds"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/control"
 )
@@ -13,7 +14,7 @@ import (
 const forgeCookie = "__Host-assize-forge"
 
 func (s *server) forgeSignInRoutes() (routes []route) {
-	for _, kind := range []string{forge.GitHub, forge.Gitea} {
+	for _, kind := range kinds.Names() {
 		routes = append(routes,
 			publicRoute(getRoute("/auth/"+kind, func(r *request) error { return s.startForgeSignIn(r, kind) })),
 			publicRoute(getRoute(forge.CallbackPath(kind), func(r *request) error { return s.finishForgeSignIn(r, kind) })))
@@ -25,7 +26,7 @@ func (s *server) forgeSignInRoutes() (routes []route) {
 func (s *server) signInForge(r *request, kind string) (control.OpenForge, error) {
 	f, err := s.control.SignInForge(r.ctx)
 	if err == nil && f.Kind != kind {
-		err = problem.New(api.NotFound, "sign-in with this forge is not enabled").WithHint("sign in with %s", f.Product())
+		err = problem.New(api.NotFound, "sign-in with this forge is not enabled").WithHint("sign in with %s", f.Product)
 	}
 	return f, err
 }

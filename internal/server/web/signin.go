@@ -37,7 +37,7 @@ func (s *server) signInPage(r *request) error {
 	next := localPath(r.formField("next"))
 	var providers []link
 	if f, err := s.control.SignInForge(r.ctx); err == nil {
-		providers = append(providers, link{"Sign in with " + f.Product(), "/auth/" + f.Kind + "?next=" + url.QueryEscape(next)})
+		providers = append(providers, link{"Sign in with " + f.Product, "/auth/" + f.Kind + "?next=" + url.QueryEscape(next)})
 	}
 	if s.OIDC {
 		providers = append(providers, link{"Sign in with SSO", "/oauth/start?next=" + url.QueryEscape(next)})

@@ -221,9 +221,9 @@ func (h tokenHost) Account(context.Context) (string, error) {
 func TestForgeForms(t *testing.T) {
 	t.Parallel()
 	f, forges := newFixture(t), acme+"/forges"
-	f.ConfigureRuns(control.RunOptions{Forges: &control.Forges{New: func(_ forge.Connection, c forge.Credentials) (forge.Host, error) {
+	f.ConfigureRuns(withForge(forge.Kind{NewHost: func(_ forge.Connection, c forge.Credentials, _ http.RoundTripper) (forge.Host, error) {
 		return tokenHost{token: c.Token}, nil
-	}}})
+	}}))
 	form := []string{"name", "tea", "kind", "gitea", "url", "https://example.com", "webhook_secret", "hidden", "token"}
 	f.owner.post(forges, append(form, canary+"x")...).expectHas(422, "no gitea account", `value="tea"`)
 	f.owner.submitForm(forges, append(form, canary)...).expectHas(200, "Connect a repository")

@@ -4,8 +4,6 @@ package webhook
 import (
 	"cmp"
 	"context"
-	"crypto/hmac"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"io"
@@ -41,7 +39,7 @@ type Receiver struct {
 // Register adds the routes to mux.
 func (h *Receiver) Register(mux *http.ServeMux) {
 	mux.HandleFunc("POST /webhooks/github", h.serveDelivery)
-	mux.HandleFunc("POST /webhooks/gitea/{forge}", h.serveDelivery)
+	mux.HandleFunc("POST /webhooks/{kind}/{forge}", h.serveDelivery)
 }
 
 func (h *Receiver) serveDelivery(w http.ResponseWriter, r *http.Request) {
@@ -64,7 +62,7 @@ func (h *Receiver) serveDelivery(w http.ResponseWriter, r *http.Request) {
 }
 
 func (h *Receiver) receiveDelivery(w http.ResponseWriter, r *http.Request) (result string, _ error) {
-	unsigned := problem.New(api.Unauthenticated, "unknown forge or invalid X-Hub-Signature-256; check the webhook's URL and secret")
+	unsigned := problem.New(api.Unauthenticated, "unknown forge or invalid signature; check the webhook's URL and secret")
 	app, _ := strconv.ParseInt(r.Header.Get("X-GitHub-Hook-Installation-Target-ID"), 10, 64) // 0 matches no App
 	forges, err := h.Control.OpenForges(r.Context(), postgres.ConnectionFilter{ID: r.PathValue("forge"), AppID: app})
 	if len(forges) == 0 {
@@ -83,12 +81,11 @@ func (h *Receiver) receiveDelivery(w http.ResponseWriter, r *http.Request) (resu
 		return "", problem.New(api.Invalid, "cannot read the event")
 	}
 	for _, f := range forges { // App IDs are unique only within one GitHub server
-		mac := hmac.New(sha256.New, []byte(f.Secrets.WebhookSecret))
-		mac.Write(body)
-		if !hmac.Equal(fmt.Appendf(nil, "sha256=%x", mac.Sum(nil)), []byte(r.Header.Get("X-Hub-Signature-256"))) {
+		delivery, ok := f.Host.VerifyWebhook(r.Header, body)
+		if !ok {
 			continue
 		}
-		if result, err = h.storeEvent(r.Context(), f, r.Header, body); err != nil {
+		if result, err = h.storeEvent(r.Context(), f, delivery, r.Header, body); err != nil {
 			return "", err
 		}
 	}
@@ -100,10 +97,9 @@ func (h *Receiver) receiveDelivery(w http.ResponseWriter, r *http.Request) (resu
 
 // storeEvent queues the event's work before it records the delivery. A crash in between
 // repeats the work, which is idempotent, instead of losing it.
-func (h *Receiver) storeEvent(ctx context.Context, f control.OpenForge, header http.Header, body []byte) (string, error) {
-	delivery := header.Get("X-GitHub-Delivery") // Gitea sends it too
+func (h *Receiver) storeEvent(ctx context.Context, f control.OpenForge, delivery string, header http.Header, body []byte) (string, error) {
 	if delivery == "" || len(delivery) > 100 {
-		return "", problem.New(api.Invalid, "invalid X-GitHub-Delivery: must be 1 to 100 characters")
+		return "", problem.New(api.Invalid, "invalid delivery ID: must be 1 to 100 characters")
 	}
 	e, err := f.Host.Event(header, body)
 	if err != nil {
@@ -115,8 +111,8 @@ func (h *Receiver) storeEvent(ctx context.Context, f control.OpenForge, header h
 		return "duplicate", err
 	case e.Sync:
 		err = h.Store.QueueForgeSync(ctx, f.ID)
-	case repository != "" && e.Rerun != "":
-		err = h.queueReplan(ctx, repository, e)
+	case repository != "" && (e.Rerun != "" || e.Checked != ""):
+		err = h.queueForCommit(ctx, repository, e)
 	case repository != "":
 		err = h.Store.QueueReconcile(ctx, repository, e.Hint)
 	default:
@@ -128,14 +124,16 @@ func (h *Receiver) storeEvent(ctx context.Context, f control.OpenForge, header h
 	return "accepted", h.Store.RecordWebhook(ctx, f.ID, delivery)
 }
 
-// queueReplan queues a plan command for the open pull requests at the event's commit.
-func (h *Receiver) queueReplan(ctx context.Context, repository string, e forge.Event) error {
+// queueForCommit queues a plan command, or a hint, for the open pull requests at the event's commit.
+func (h *Receiver) queueForCommit(ctx context.Context, repository string, e forge.Event) error {
 	open, err := h.Store.KnownPullRequests(ctx, repository)
 	for _, pr := range open {
-		if pr.Head == e.Rerun {
+		switch pr.Head {
+		case e.Rerun:
 			subject := v1.RolloutPullRequest + "/" + strconv.Itoa(pr.Number)
-			hintErr := h.Store.QueueSubject(ctx, repository, subject, rollout.Command{Verb: "plan", RerunBy: e.RerunBy})
-			err = cmp.Or(err, hintErr)
+			err = errors.Join(err, h.Store.QueueSubject(ctx, repository, subject, rollout.Command{Verb: "plan", RerunBy: e.RerunBy}))
+		case e.Checked:
+			err = errors.Join(err, h.Store.QueueReconcile(ctx, repository, forge.Hint{PullRequest: pr.Number}))
 		}
 	}
 	return err

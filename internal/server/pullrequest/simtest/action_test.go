@@ -58,6 +58,11 @@ func (w *world) comment(p *pull, user, verb, key string) {
 
 func (w *world) approve(p *pull, user string) {
 	w.logf("%s approves #%d", user, p.number)
+	for i, a := range p.reviews {
+		if w.GitLab && a.user == user && a.dismissed == 0 { // it has to be revoked first
+			p.reviews[i].dismissed = w.nextMoment()
+		}
+	}
 	head, shown := p.state().head, p.sticky()
 	plansShown := strings.Contains(shown, head.id[:8]) && (strings.Contains(shown, "Ready to apply") || strings.Contains(shown, "not ready to apply"))
 	p.reviews = append(p.reviews, approval{user: user, head: head, given: w.nextMoment(), plansShown: plansShown})

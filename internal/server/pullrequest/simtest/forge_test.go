@@ -5,6 +5,7 @@ import (
 	"context"
 	"math"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 
@@ -187,6 +188,10 @@ type client struct{ *replica }
 func (client) Kind() string         { return forge.GitHub }
 func (client) MayBeBot(string) bool { return false }
 
+func (client) HeadRef(pr forge.PullRequest) string {
+	return "refs/pull/" + strconv.Itoa(pr.Number) + "/head"
+}
+
 func (c client) Remote(context.Context) (forge.Remote, error) {
 	return forge.Remote{DefaultBranch: mainBranch}, c.callForge()
 }
@@ -227,6 +232,9 @@ func (c client) Reviews(_ context.Context, number int) (all []forge.Review, _ er
 	if err := c.callForge(); err != nil {
 		return nil, err
 	}
+	if c.GitLab {
+		return c.listStanding(c.pulls[number-1]), nil
+	}
 	for _, a := range c.pulls[number-1].reviews {
 		r := forge.Review{Author: a.user, Commit: a.head.id, State: forge.Approved, Submitted: c.times[a.given]}
 		if a.dismissed != 0 {
@@ -235,6 +243,21 @@ func (c client) Reviews(_ context.Context, number int) (all []forge.Review, _ er
 		all = append(all, r)
 	}
 	return all, nil
+}
+
+// listStanding returns the approvals as GitLab has them: without their commits, and only until they are revoked.
+func (w *world) listStanding(p *pull) (all []forge.Review) {
+	timeOf := func(m moment) time.Time { return w.times[m].Add(time.Duration(m)) }
+	var versions []forge.Version
+	for _, s := range slices.Backward(p.states) {
+		versions = append(versions, forge.Version{Head: s.value.head.id, Created: timeOf(s.since)})
+	}
+	for _, a := range slices.Backward(p.reviews) {
+		if a.dismissed == 0 {
+			all = append(all, forge.StandingApproval(a.user, timeOf(a.given), versions))
+		}
+	}
+	return all
 }
 
 func (c client) Pushers(_ context.Context, number int) (logins []string, _ error) {
@@ -293,7 +316,7 @@ func (c client) CreateComment(_ context.Context, number int, body string) (id in
 	return id, nil
 }
 
-func (c client) EditComment(_ context.Context, id int64, body string) error {
+func (c client) EditComment(_ context.Context, _ int, id int64, body string) error {
 	return c.writeForge(func() {
 		p := c.commentPulls[id-1]
 		i := slices.IndexFunc(p.comments, func(other forge.Comment) bool { return other.ID == id })

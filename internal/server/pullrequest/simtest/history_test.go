@@ -48,6 +48,7 @@ func generateSetup(r *rand.Rand) setup {
 			s.After[slotNames[slot]] = slotNames[r.IntN(slot)]
 		}
 	}
+	s.GitLab = oneIn(3)
 	return s
 }
 

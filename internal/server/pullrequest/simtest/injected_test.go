@@ -23,6 +23,8 @@ var injectedFaults = []struct{ name, file, old, new string }{
 	{"a restore repeats applies", "flow/recovery.go", "resumed == nil ||", "FAULT || resumed == nil ||"},
 	{"a restore repeats a linked stack's apply", "../server/linkfollow/follow.go", "AfterRestore: next.Restored", "AfterRestore: next.Restored && !FAULT"},
 	{"an approval outlives a push", "remotereview.go", "review.Commit == pr.Head", "(FAULT || review.Commit == pr.Head)"},
+	{"an approval on GitLab outlives a push", "../forge/standing.go", "v.Created.Before(given)", "(FAULT || v.Created.Before(given))"},
+	{"a revoked approval on GitLab counts", "../forge/standing.go", "!slices.ContainsFunc(listed, r.isSame)", "!FAULT && !slices.ContainsFunc(listed, r.isSame)"},
 	{"a dismissed review counts", "remotereview.go", "review.State == forge.Approved", "(FAULT || review.State == forge.Approved)"},
 	{"a stranger's review counts", "remotereview.go", "people.CanPush(review.Author)", "(FAULT || people.CanPush(review.Author))"},
 	{"a stack's own number of approvals is ignored", "remotefloor.go", "m.Requires.Approvals != nil", "m.Requires.Approvals != nil && !FAULT"},

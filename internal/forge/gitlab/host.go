@@ -1,0 +1,140 @@
+// Package gitlab implements the forge interfaces with a GitLab access token (docs/guides/forges.md#gitlab).
+package gitlab
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"strings"
+	"time"
+
+	gl "gitlab.com/gitlab-org/api/client-go/v3"
+	"golang.org/x/oauth2"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/forge/forgehttp"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+const (
+	product   = "GitLab"
+	hostedURL = "https://gitlab.com"
+)
+
+// Kind returns the package's registration.
+func Kind() forge.Kind {
+	return forge.Kind{
+		Name: forge.GitLab, Product: product, DefaultURL: hostedURL, NewAuthor: newAuthor, Provider: describeProvider,
+		NewHost: func(c forge.Connection, secrets forge.Credentials, transport http.RoundTripper) (forge.Host, error) {
+			return newHost(c, secrets, transport)
+		},
+	}
+}
+
+func describeProvider(web string) forge.Provider {
+	p := forge.Provider{ID: "gitlab_community_edition", Name: "GitLab Community Edition", API: web + "/api/v4"}
+	if web == hostedURL {
+		p.ID, p.Name = "gitlab_hosted", product
+	}
+	return p
+}
+
+type host struct {
+	forgehttp.OAuth
+	connection forge.Connection
+	api        *gl.Client
+}
+
+func newHost(c forge.Connection, secrets forge.Credentials, transport http.RoundTripper) (*host, error) {
+	// Every kind of access token is accepted as a bearer token.
+	token := gl.OAuthTokenSource{TokenSource: oauth2.StaticTokenSource(&oauth2.Token{AccessToken: secrets.Token})}
+	client, err := gl.NewAuthSourceClient(token, gl.WithBaseURL(c.URL+"/api/v4"), gl.WithUserAgent("assize"), gl.WithoutRetries(),
+		gl.WithHTTPClient(forgehttp.Client(&forgehttp.Transport{Next: transport})))
+	oauth := forgehttp.OAuth{AuthURL: c.URL + "/oauth/authorize", TokenURL: c.URL + "/oauth/token", Secrets: secrets, Scopes: []string{"read_user"}, Transport: transport}
+	return &host{OAuth: oauth, connection: c, api: client}, err
+}
+
+// convertError takes the last two results of a call.
+func (h *host) convertError(res *gl.Response, err error) error {
+	if refused, ok := errors.AsType[*gl.ErrorResponse](err); ok && res != nil {
+		return forgehttp.Refusal(product, res.Request, res.StatusCode, strings.ReplaceAll(refused.Message, h.Secrets.Token, "(token)"))
+	} else if err != nil {
+		return forgehttp.Unreachable(product, err)
+	}
+	return nil
+}
+
+func listAll[T any](h *host, read func(gl.ListOptions) ([]T, *gl.Response, error)) ([]T, error) {
+	return forgehttp.List(func(page int) ([]T, bool, error) {
+		items, res, err := read(gl.ListOptions{Page: int64(page), PerPage: 100})
+		return items, err == nil && res.NextPage != 0, h.convertError(res, err)
+	})
+}
+
+func timeOf(t *time.Time) time.Time {
+	if t == nil {
+		return time.Time{}
+	}
+	return *t
+}
+
+func loginOf(u *gl.BasicUser) string {
+	if u == nil {
+		return ""
+	}
+	return u.Username
+}
+
+func (h *host) Account(ctx context.Context) (string, error) {
+	me, res, err := h.api.Users.CurrentUser(gl.WithContext(ctx))
+	if err != nil {
+		return "", h.convertError(res, err)
+	}
+	return me.Username, nil
+}
+
+func (h *host) Repositories(ctx context.Context) (all []forge.Repository, _ error) {
+	found, err := listAll(h, func(page gl.ListOptions) ([]*gl.Project, *gl.Response, error) {
+		return h.api.Projects.ListProjects(&gl.ListProjectsOptions{ListOptions: page, Simple: new(true), MinAccessLevel: new(gl.ReporterPermissions),
+			OrderBy: new("id"), Sort: new("asc")}, gl.WithContext(ctx))
+	})
+	for _, p := range found {
+		all = append(all, forge.Repository{Name: p.PathWithNamespace, URL: h.connection.URL + "/" + p.PathWithNamespace, RemoteID: p.ID})
+	}
+	return all, err
+}
+
+func (h *host) SignedInUser(ctx context.Context, flow forge.SignInFlow, code string) (forge.User, error) {
+	token, err := h.RedeemCode(ctx, flow, code)
+	if err != nil {
+		return forge.User{}, err
+	}
+	visitor, err := newHost(h.connection, forge.Credentials{Token: token}, h.Transport)
+	if err != nil {
+		return forge.User{}, err
+	}
+	me, res, err := visitor.api.Users.CurrentUser(gl.WithContext(ctx))
+	if err != nil {
+		return forge.User{}, visitor.convertError(res, err)
+	}
+
+	emails, err := listAll(visitor, func(page gl.ListOptions) ([]*gl.Email, *gl.Response, error) {
+		return visitor.api.Users.ListEmails(gl.WithContext(ctx), gl.WithOffsetPaginationParameters(page.Page))
+	})
+	u := forge.User{ID: me.ID, Emails: []forge.Email{{Address: me.Email, Primary: true, Verified: me.ConfirmedAt != nil}}}
+	for _, e := range emails {
+		if e.Email != me.Email {
+			u.Emails = append(u.Emails, forge.Email{Address: e.Email, Verified: e.ConfirmedAt != nil})
+		}
+	}
+	return u, err
+}
+
+// explainRole adds the likely cause to a refusal.
+func (h *host) explainRole(err error) error {
+	if err != nil && problem.Code(err) == api.Refused {
+		return problem.New(api.Refused, "%s", err.Error()).WithHint("%s must be a Maintainer with the token scope api, and GitLab must allow requests to this server; see docs/guides/forges.md#gitlab", h.connection.Account)
+	}
+	return err
+}

@@ -1,0 +1,72 @@
+package gitlab
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"crypto/subtle"
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"slices"
+
+	gl "gitlab.com/gitlab-org/api/client-go/v3"
+
+	"github.com/assize-iac/assize/internal/forge"
+)
+
+func (h *host) Subscribe(ctx context.Context, r forge.Repository, server string) error {
+	target := server + "/webhooks/gitlab/" + h.connection.ID
+	hooks, err := listAll(h, func(page gl.ListOptions) ([]*gl.ProjectHook, *gl.Response, error) {
+		return h.api.Projects.ListProjectHooks(r.RemoteID, &gl.ListProjectHooksOptions{ListOptions: page}, gl.WithContext(ctx))
+	})
+	if err != nil || slices.ContainsFunc(hooks, func(hook *gl.ProjectHook) bool { return hook.URL == target }) {
+		return h.explainRole(err)
+	}
+
+	on := new(true)
+	_, res, err := h.api.Projects.AddProjectHook(r.RemoteID, &gl.AddProjectHookOptions{URL: &target, Token: &h.Secrets.WebhookSecret, EnableSSLVerification: on,
+		PushEvents: on, TagPushEvents: on, MergeRequestsEvents: on, NoteEvents: on, PipelineEvents: on}, gl.WithContext(ctx))
+	return h.explainRole(h.convertError(res, err))
+}
+
+// VerifyWebhook checks the plain token, which every version sends. An event is only a hint, so it needs no signature.
+func (h *host) VerifyWebhook(header http.Header, body []byte) (delivery string, ok bool) {
+	return cmp.Or(header.Get("Idempotency-Key"), fmt.Sprintf("%x", sha256.Sum256(body))),
+		subtle.ConstantTimeCompare([]byte(header.Get("X-Gitlab-Token")), []byte(h.Secrets.WebhookSecret)) == 1
+}
+
+func (h *host) Event(_ http.Header, body []byte) (forge.Event, error) {
+	var p struct {
+		Kind    string `json:"object_kind"`
+		Ref     string
+		User    struct{ Username string }
+		Project struct {
+			ID            int64
+			DefaultBranch string `json:"default_branch"`
+		}
+		Object struct {
+			IID int
+			SHA string
+		} `json:"object_attributes"`
+		MergeRequest struct{ IID int } `json:"merge_request"`
+	}
+	if err := json.Unmarshal(body, &p); err != nil {
+		return forge.Event{}, err
+	}
+
+	e := forge.Event{Repository: p.Project.ID}
+	switch ofMergeRequest := p.MergeRequest.IID != 0; {
+	case p.Kind == "merge_request":
+		e.Hint.PullRequest = p.Object.IID
+	case p.Kind == "note" && ofMergeRequest && p.User.Username != h.connection.Account, p.Kind == "pipeline" && ofMergeRequest:
+		e.Hint.PullRequest = p.MergeRequest.IID
+	case p.Kind == "pipeline":
+		e.Checked = p.Object.SHA
+	case p.Kind == "push", p.Kind == "tag_push":
+		e.Hint.OtherRef = p.Ref != "refs/heads/"+p.Project.DefaultBranch
+	default:
+		e = forge.Event{}
+	}
+	return e, nil
+}

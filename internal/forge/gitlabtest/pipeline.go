@@ -1,0 +1,102 @@
+package gitlabtest
+
+import (
+	"cmp"
+	"net/http"
+	"slices"
+	"strings"
+
+	gl "gitlab.com/gitlab-org/api/client-go/v3"
+)
+
+// findPipeline returns a commit's newest pipeline for one of some refs, of which "" stands for any.
+func (p *Project) findPipeline(commit string, refs ...string) *gl.Pipeline {
+	for _, pipeline := range p.pipelines {
+		if pipeline.SHA == commit && (slices.Contains(refs, pipeline.Ref) || slices.Contains(refs, "")) {
+			return pipeline
+		}
+	}
+	return nil
+}
+
+func (p *Project) addPipeline(commit, ref string) *gl.Pipeline {
+	p.pipelines = slices.Insert(p.pipelines, 0, &gl.Pipeline{ID: p.server.newID(), ProjectID: p.ID, SHA: commit, Ref: ref})
+	return p.pipelines[0]
+}
+
+// RunPipeline starts a merge request pipeline whose jobs have the given states.
+func (p *Project) RunPipeline(number int, jobs map[string]string) {
+	defer p.server.lock()()
+	m := p.requests[number-1]
+	pipeline := p.addPipeline(m.SHA, m.headRef())
+	for name, state := range jobs {
+		p.setStatus(pipeline, &gl.CommitStatus{Name: name, Status: state})
+	}
+}
+
+// Status returns the state of a status in a commit's newest pipeline, or "".
+func (p *Project) Status(commit, name string) string {
+	defer p.server.lock()()
+	for _, s := range p.statuses {
+		if s.SHA == commit && s.Name == name && s.PipelineID == p.findPipeline(commit, "").ID {
+			return s.Status
+		}
+	}
+	return ""
+}
+
+func (p *Project) setStatus(pipeline *gl.Pipeline, status *gl.CommitStatus) any {
+	replaced := func(s *gl.CommitStatus) bool { return s.PipelineID == pipeline.ID && s.Name == status.Name }
+	if i := slices.IndexFunc(p.statuses, replaced); i >= 0 && p.statuses[i].Status == "pending" && status.Status == "pending" {
+		return failure{http.StatusBadRequest, "Cannot transition status via :enqueue from :pending"}
+	}
+	status.ID, status.PipelineID, status.SHA, status.Ref = p.server.newID(), pipeline.ID, pipeline.SHA, pipeline.Ref
+	p.statuses = append(slices.DeleteFunc(p.statuses, replaced), status)
+
+	before := pipeline.Status
+	for _, state := range []string{"success", "canceled", "failed", "pending", "running"} {
+		if slices.ContainsFunc(p.statuses, func(s *gl.CommitStatus) bool { return s.PipelineID == pipeline.ID && s.Status == state }) {
+			pipeline.Status = state
+		}
+	}
+	if pipeline.Status != before {
+		p.emitEvent("pipeline", object{"object_attributes": object{"iid": pipeline.ID, "sha": pipeline.SHA}, "merge_request": nil})
+	}
+	return status
+}
+
+func (p *Project) postStatus(c *call) any {
+	commit, ref := c.param("sha"), c.param("ref")
+	branches, err := p.TryGit(nil, "branch", "--format=%(refname:short)", "--contains", commit)
+	if err != nil {
+		return errNotFound
+	}
+	if !slices.Contains([]string{"pending", "running", "success", "failed", "canceled", "skipped"}, c.param("state")) {
+		return failure{http.StatusBadRequest, "state does not have a valid value"}
+	}
+
+	pipeline := p.findPipeline(commit, ref)
+	if id := c.number("pipeline_id"); id != 0 {
+		i := slices.IndexFunc(p.pipelines, func(other *gl.Pipeline) bool {
+			return other.ID == id && other.SHA == commit && (ref == "" || other.Ref == ref)
+		})
+		if i < 0 {
+			return errNotFound
+		}
+		pipeline = p.pipelines[i]
+	} else if pipeline == nil {
+		branch, _, _ := strings.Cut(branches, "\n")
+		pipeline = p.addPipeline(commit, cmp.Or(ref, branch))
+	}
+	return p.setStatus(pipeline, &gl.CommitStatus{Name: c.param("name"), Status: c.param("state"), Description: c.param("description"), TargetURL: c.param("target_url")})
+}
+
+func (s *Server) addPipelineRoutes() {
+	s.handle("POST /projects/{project}/statuses/{sha}", Developer, func(c *call) any { return c.project.postStatus(c) })
+	s.handle("GET /projects/{project}/repository/commits/{sha}/statuses", Reporter, func(c *call) any {
+		return selectPage(c, slices.DeleteFunc(slices.Clone(c.project.statuses), func(s *gl.CommitStatus) bool { return s.SHA != c.param("sha") }))
+	})
+	s.handle("GET /projects/{project}/pipelines", Reporter, func(c *call) any {
+		return selectPage(c, slices.DeleteFunc(slices.Clone(c.project.pipelines), func(p *gl.Pipeline) bool { return p.SHA != cmp.Or(c.param("sha"), p.SHA) }))
+	})
+}

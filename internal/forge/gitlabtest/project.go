@@ -1,0 +1,155 @@
+package gitlabtest
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"strings"
+
+	gl "gitlab.com/gitlab-org/api/client-go/v3"
+
+	"github.com/assize-iac/assize/internal/forge/gittest"
+)
+
+// A Project is a private project.
+type Project struct {
+	gl.Project
+	gittest.Bare
+
+	server    *Server
+	hooks     []hook
+	requests  []*mergeRequest // by IID, from 1
+	issues    []*gl.Issue     // likewise
+	pipelines []*gl.Pipeline  // newest first
+	statuses  []*gl.CommitStatus
+	states    map[string]json.RawMessage
+	locked    map[string]bool // states
+}
+
+type hook struct {
+	gl.ProjectHook
+	token string
+}
+
+// Project creates an empty project.
+func (s *Server) Project(path string) *Project {
+	defer s.lock()()
+	p := &Project{Bare: gittest.New(s.t), server: s, states: map[string]json.RawMessage{}, locked: map[string]bool{},
+		Project: gl.Project{ID: s.newID(), PathWithNamespace: path, WebURL: s.URL + "/" + path, DefaultBranch: "main", MergeMethod: gl.NoFastForwardMerge}}
+	s.projects = append(s.projects, p)
+	return p
+}
+
+func (s *Server) findProject(idOrPath string) *Project {
+	for _, p := range s.projects {
+		if fmt.Sprint(p.ID) == idOrPath || strings.EqualFold(p.PathWithNamespace, idOrPath) {
+			return p
+		}
+	}
+	return nil
+}
+
+// Protect turns "Pipelines must succeed" on. GitLab cannot require a check by name.
+func (p *Project) Protect(...string) {
+	defer p.server.lock()()
+	p.OnlyAllowMergeIfPipelineSucceeds = true
+}
+
+// Commit pushes a commit as the user "author", and returns its ID.
+func (p *Project) Commit(branch string, files map[string]string) string {
+	defer p.server.lock()()
+	return p.commitAs("author", branch, files)
+}
+
+func (p *Project) commitAs(login, branch string, files map[string]string) string {
+	p.AddCommit(branch, p.server.newID(), files)
+	p.refreshBranch(login, branch)
+	return p.RunGit("rev-parse", branch)
+}
+
+func (p *Project) refreshBranch(login, branch string) {
+	p.emitEvent("push", object{"ref": "refs/heads/" + branch})
+	for _, m := range p.requests {
+		if m.State == "opened" && m.SourceBranch == branch {
+			p.addVersion(m)
+			p.addNote(m, login, "added 1 commit\n\n<ul><li>"+m.SHA+"</li></ul>", true)
+		}
+	}
+}
+
+func (s *Server) serveGit(w http.ResponseWriter, r *http.Request) {
+	name, service, isGit := strings.Cut(r.URL.Path[1:], ".git/")
+	s.mu.Lock()
+	p, u := s.findProject(name), s.authenticate(r)
+	role := p.roleOf(u)
+	s.mu.Unlock()
+
+	switch {
+	case !isGit:
+		http.NotFound(w, r)
+	case role < Reporter:
+		w.Header().Set("WWW-Authenticate", `Basic realm="GitLab"`)
+		http.Error(w, "HTTP Basic: Access denied.", http.StatusUnauthorized)
+	case role < Developer:
+		p.ServeGit(w, r, name, "")
+	case service != "git-receive-pack":
+		p.ServeGit(w, r, name, u.Username)
+	default:
+		defer s.lock()()
+		p.receivePush(w, r, name, u.Username)
+	}
+}
+
+func (p *Project) receivePush(w http.ResponseWriter, r *http.Request, name, login string) {
+	before := p.RunGit("for-each-ref") + "\n"
+	p.ServeGit(w, r, name, login)
+	for line := range strings.Lines(p.RunGit("for-each-ref") + "\n") {
+		_, ref, _ := strings.Cut(strings.TrimSpace(line), "\t")
+		switch branch, isBranch := strings.CutPrefix(ref, "refs/heads/"); {
+		case strings.Contains(before, line):
+		case isBranch:
+			p.refreshBranch(login, branch)
+		case strings.HasPrefix(ref, "refs/tags/"):
+			p.emitEvent("tag_push", object{"ref": ref})
+		}
+	}
+}
+
+func (s *Server) addProjectRoutes() {
+	s.handle("GET /projects", 0, func(c *call) any {
+		var found []gl.Project
+		for _, p := range s.projects {
+			if int64(p.roleOf(c.user)) >= max(c.number("min_access_level"), 1) {
+				found = append(found, p.Project)
+			}
+		}
+		return selectPage(c, found)
+	})
+	s.handle("GET /projects/{project}", Reporter, func(c *call) any { return c.project.Project })
+	s.handle("GET /projects/{project}/hooks", Maintainer, func(c *call) any { return selectPage(c, c.project.hooks) })
+	s.handle("POST /projects/{project}/hooks", Maintainer, func(c *call) any {
+		h := hook{token: c.param("token")}
+		if err := json.Unmarshal(c.body, &h); err != nil {
+			return failure{http.StatusBadRequest, err.Error()}
+		}
+		c.project.hooks = append(c.project.hooks, h)
+		return h
+	})
+	s.handle("POST /projects/{project}/repository/commits", Developer, func(c *call) any {
+		var in struct{ Actions []map[string]string }
+		if err := json.Unmarshal(c.body, &in); err != nil {
+			return failure{http.StatusBadRequest, err.Error()}
+		}
+		files := map[string]string{}
+		for _, a := range in.Actions {
+			files[a["file_path"]] = a["content"]
+		}
+		return gl.Commit{ID: c.project.commitAs(c.user.Username, c.param("branch"), files)}
+	})
+	s.handle("DELETE /projects/{project}/repository/branches/{branch}", Developer, func(c *call) any {
+		if _, err := c.project.TryGit(nil, "branch", "-D", c.param("branch")); err != nil {
+			return errNotFound
+		}
+		return nil
+	})
+}

@@ -1,0 +1,60 @@
+package forge
+
+import (
+	"slices"
+	"time"
+)
+
+// StandingMax limits the approvals of one pull request that [TrackReviews] counts.
+const StandingMax = 1000
+
+// A Version is a head that a pull request has had.
+type Version struct {
+	Head    string
+	Created time.Time
+}
+
+// StandingApproval returns the review for an approval that names no commit. It approves the last version
+// before it, and none if a time is missing or leaves the order open.
+func StandingApproval(login string, given time.Time, versions []Version) Review {
+	r := Review{Author: login, State: Approved, Submitted: given, Standing: true}
+	var last Version
+	for _, v := range versions {
+		switch {
+		case v.Created.IsZero() || v.Created.Equal(given):
+			return r
+		case v.Created.Equal(last.Created) && v.Head != last.Head:
+			last.Head = ""
+		case v.Created.Before(given) && v.Created.After(last.Created):
+			last = v
+		}
+	}
+	r.Commit = last.Head
+	return r
+}
+
+// TrackReviews returns a list of decisions that only grows, as the stored counts of reviews require. known are
+// the standing approvals of its last result; those that the forge no longer lists become dismissed.
+func TrackReviews(known, listed []Review) []Review {
+	if len(known) == 0 && !slices.ContainsFunc(listed, func(r Review) bool { return r.Standing }) {
+		return Decisions(listed)
+	}
+
+	all := slices.Clone(known)
+	for i, r := range all {
+		if !slices.ContainsFunc(listed, r.isSame) {
+			all[i].State = Dismissed
+		}
+	}
+	for _, r := range slices.SortedStableFunc(slices.Values(listed), func(a, b Review) int { return a.Submitted.Compare(b.Submitted) }) {
+		if len(all) < StandingMax && !slices.ContainsFunc(known, r.isSame) {
+			all = append(all, r)
+		}
+	}
+	return all
+}
+
+// isSame goes by the account's ID too, so that a rename does not make an approval new.
+func (r Review) isSame(other Review) bool {
+	return r.Submitted.Equal(other.Submitted) && (r.Author == other.Author || r.AuthorID != 0 && r.AuthorID == other.AuthorID)
+}
