@@ -42,6 +42,7 @@ func main() {
 	sections := []section{
 		{"pipeline", "Plan and apply", flag.String("pipeline", "4", "numbers of independent AWS stacks"), 1, aws.forEachTool(measureIndependent)},
 		{"chain", "Plan and apply a chain", flag.String("chain", "4", "numbers of AWS stacks in a chain"), 2, aws.forEachTool(measureChain)},
+		{"aws-ci", "CI jobs", flag.String("aws-ci", "4", "numbers of AWS stacks in a pipeline"), 1, aws.forEachTool(measureCI)},
 		{"unit-runs", "Plan and apply Terragrunt units", flag.String("unit-runs", "2", "numbers of AWS units"), 2, aws.forEachTool(measureUnitRuns)},
 		{"refresh", "Plan of existing resources", flag.String("refresh", "500", "numbers of existing AWS resources"), 1, aws.forEachTool(measureRefresh)},
 		{"aws-remote", "Remote AWS runs", flag.String("aws-remote", "1", "numbers of AWS stacks that a server applies in turn"), 1, aws.forEachTool(measureRemoteRun)},
@@ -63,6 +64,7 @@ func main() {
 				return measureWrites(dir, bin, *baseline, n, runs, *while)
 			}},
 		{"pull-requests", "Pull requests", flag.String("pull-requests", "1000", "numbers of stacks of a connected repository"), 20, measurePullRequests},
+		{"merge-requests", "Merge requests", flag.String("merge-requests", "250", "numbers of stacks in a merge request"), 5, measureMergeRequest},
 		{"review", "Review", flag.String("review", "500", "numbers of stacks in a comment; lists have ten times as many elements"), 2, measureReview},
 		{"reports", "Scanner reports", flag.String("reports", "50000", "numbers of results in a SARIF report"), resultsPerResource, measureReports},
 		{"stacks", "Stacks on the server", flag.String("stacks", "50000", "numbers of stacks to list"), v2Page,

@@ -18,7 +18,7 @@ import (
 	"github.com/assize-iac/assize/internal/forge/githubtest"
 )
 
-// A forgeHost gives the fake GitHub what a test would.
+// A forgeHost gives a fake forge what a test would.
 type forgeHost struct {
 	dir      string
 	cleanups []func()
@@ -28,17 +28,39 @@ func (h *forgeHost) Cleanup(fn func())                 { h.cleanups = append(h.c
 func (h *forgeHost) TempDir() string                   { return h.dir }
 func (h *forgeHost) Fatalf(format string, args ...any) { panic(fmt.Sprintf(format, args...)) }
 
+func newForgeHost(parent string) (*forgeHost, error) {
+	dir, err := os.MkdirTemp(parent, "forge")
+	return &forgeHost{dir: dir}, err
+}
+
+func (h *forgeHost) stop() {
+	for _, fn := range slices.Backward(h.cleanups) {
+		fn()
+	}
+}
+
 // startForge starts a fake GitHub with its repositories below dir.
 func startForge(dir string) (_ *githubtest.Server, stop func(), err error) {
-	host := &forgeHost{}
-	if host.dir, err = os.MkdirTemp(dir, "github"); err != nil {
+	host, err := newForgeHost(dir)
+	if err != nil {
 		return nil, nil, err
 	}
-	return githubtest.Start(host), func() {
-		for _, fn := range slices.Backward(host.cleanups) {
-			fn()
-		}
-	}, nil
+	return githubtest.Start(host), host.stop, nil
+}
+
+// startForgeServer starts a server that can reach the forge at an address, and does not poll it.
+func startForgeServer(dir, bin, address string) (*server, *apiclient.Client, error) {
+	cmd := exec.Command(filepath.Join(bin, "assize"), "server", "--poll-interval=24h", "--allow-network="+address, "--tool-mirror=http://"+address, "--provider-mirror="+filepath.Join(bin, "mirror"))
+	cmd.Env = append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"), "XDG_CACHE_HOME="+filepath.Join(dir, "cache"))
+	s, err := startServerCommand(cmd, filepath.Join(dir, "pull-requests"))
+	if err != nil {
+		return nil, nil, err
+	}
+	api, err := apiclient.New(apiclient.Server{URL: s.url, Token: s.token, CA: s.authorityFile()})
+	if err != nil {
+		err = errors.Join(err, s.stop())
+	}
+	return s, api, err
 }
 
 // pullRequestFiles returns n stacks of four files. A quarter use modules/m0, in chains of five.
@@ -71,17 +93,11 @@ func measurePullRequests(dir, bin string, n, runs int) (_ string, err error) {
 		return "", err
 	}
 	defer stop()
-	cmd := exec.Command(filepath.Join(bin, "assize"), "server", "--poll-interval=24h", "--allow-network="+gh.Host, "--tool-mirror=http://"+gh.Host, "--provider-mirror="+filepath.Join(bin, "mirror"))
-	cmd.Env = append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"), "XDG_CACHE_HOME="+filepath.Join(dir, "cache"))
-	s, err := startServerCommand(cmd, filepath.Join(dir, "pull-requests"))
+	s, api, err := startForgeServer(dir, bin, gh.Host)
 	if err != nil {
 		return "", err
 	}
 	defer func() { err = errors.Join(err, s.stop(), os.RemoveAll(s.data)) }()
-	api, err := apiclient.New(apiclient.Server{URL: s.url, Token: s.token, CA: s.authorityFile()})
-	if err != nil {
-		return "", err
-	}
 	b := pullRequestBench{client: s.newClient(), Repository: gh.Repository("acme/infra")}
 	b.Commit("main", pullRequestFiles(n))
 	b.id = gh.Connect(api, &b.http, s.url, organisation, "acme/infra", forge.Sandbox).ID

@@ -1,0 +1,218 @@
+//go:build e2e
+
+package e2e
+
+import (
+	"encoding/json"
+	"fmt"
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+	"sync"
+	"testing"
+
+	"github.com/assize-iac/assize/internal/forge/gitlabtest"
+	"github.com/assize-iac/assize/tools/moto"
+)
+
+// A pipelineSite runs what assize init --ci writes. The fake GitLab hosts the Git repository for both services.
+type pipelineSite struct {
+	*deployment
+	aws     *moto.Server
+	fake    *gitlabtest.Server
+	project *gitlabtest.Project
+	config  string // the generated file
+
+	// runJobs runs the pipeline in a clone, for a pull request or else for main.
+	runJobs  func(clone string, number int) ([]byte, error)
+	comments func() string
+}
+
+const planKey = "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
+
+func TestPipelineOnGitHub(t *testing.T) {
+	t.Parallel()
+	s := newPipelineSite(t, "github", ".github/workflows/assize.yml")
+	api := s.startCommentAPI()
+	s.writeFile("product/.github/workflows/pipeline.yml", s.readFile("../.github/workflows/pipeline.yml"))
+	called := regexp.MustCompile(`uses: (\S+)/\.github\S+(@\S+)`).FindStringSubmatch(s.config)
+	args := strings.Fields(`-P ubuntu-latest=-self-hosted --container-daemon-socket - --action-offline-mode --no-cache-server
+		-s GITHUB_TOKEN=job-token -s ASSIZE_PLAN_KEY=` + planKey + " --env GITHUB_REPOSITORY=acme/infra --env GITHUB_API_URL=" + api +
+		" --local-repository " + called[1] + called[2] + "=" + s.dir + "/product")
+	for name, script := range map[string]string{
+		"actions/cache@v4":                         "true",
+		"aws-actions/configure-aws-credentials@v5": "false",
+		"actions/upload-artifact@v4":               `mkdir -p ~/${{ inputs.name }} && cp ${{ inputs.path }} ~/${{ inputs.name }}`,
+		"actions/download-artifact@v4":             `mv ~/${{ inputs.name }} ${{ inputs.path }}`,
+	} {
+		standIn := s.writeFile(name+"/action.yml", fmt.Sprintf("inputs: {name: {}, path: {}}\nruns: {using: composite, steps: [{shell: bash, run: %q}]}\n", script))
+		args = append(args, "--local-repository", name+"="+filepath.Dir(standIn))
+	}
+
+	s.runJobs = func(clone string, number int) ([]byte, error) {
+		main := s.project.RunGit("rev-parse", "main")
+		name, event := "push", object{"ref": "refs/heads/main", "after": main, "before": s.project.RunGit("rev-parse", "main^")}
+		if number != 0 {
+			name, event = "pull_request", object{"number": number, "pull_request": object{"number": number,
+				"base": object{"ref": "main", "sha": main}, "head": object{"ref": "topic", "sha": s.project.RunGit("rev-parse", "topic")}}}
+		}
+		event["repository"] = object{"default_branch": "main", "full_name": "acme/infra"}
+		text, err := json.Marshal(event)
+		s.check(err)
+		return s.newCommand(t.Context(), "../.bin/e2e/act", append([]string{name, "-C", clone, "-e", s.writeFile("event.json", string(text))}, args...)...).CombinedOutput()
+	}
+	s.applyChain()
+}
+
+// startCommentAPI serves the part of GitHub's API that a job uses.
+func (s *pipelineSite) startCommentAPI() string {
+	var mu sync.Mutex
+	var written strings.Builder
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		mu.Lock()
+		defer mu.Unlock()
+		switch path := r.URL.Path; {
+		case path == "/user" || r.Header.Get("Authorization") != "Bearer job-token":
+			w.WriteHeader(http.StatusForbidden)
+		case r.Method == http.MethodPost:
+			_, _ = io.Copy(&written, r.Body) // the test finds what is missing
+			fmt.Fprint(w, "{}")
+		case strings.HasSuffix(path, "/pulls/1"):
+			fmt.Fprintf(w, `{"head":{"sha":%q}}`, s.project.RunGit("rev-parse", "topic"))
+		case strings.HasSuffix(path, "/pulls"):
+			fmt.Fprint(w, `[{"number":1,"merged_at":"2026-01-01T00:00:00Z"}]`)
+		default:
+			fmt.Fprint(w, "[]")
+		}
+	}))
+	s.t.Cleanup(server.Close)
+	s.comments = func() string {
+		mu.Lock()
+		defer mu.Unlock()
+		return written.String()
+	}
+	return server.URL
+}
+
+func TestPipelineOnGitLab(t *testing.T) {
+	t.Parallel()
+	s := newPipelineSite(t, "gitlab", ".gitlab-ci.yml")
+	s.comments = func() string { return s.project.Conversation(1) }
+	s.runJobs = func(clone string, number int) ([]byte, error) {
+		include := regexp.MustCompile(`remote: https://(\S+)`).FindStringSubmatch(s.config)[1]
+		s.writeFile(clone+"/.gitlab-ci-local/includes/"+include, s.readFile("../actions/gitlab/assize.yml")) // its cache of downloads
+
+		args := []string{installedPath(t, "../.bin/e2e/gitlab-ci-local"), "--cwd", clone, "--shell-isolation", "--force-shell-executor", "--manual", "assize-apply"}
+		variables := []string{"ASSIZE_PLAN_KEY=" + planKey, "ASSIZE_FORGE_TOKEN=" + s.fake.Token("ci"), "CI_API_V4_URL=" + s.fake.URL + "/api/v4"}
+		if number != 0 {
+			variables = append(variables[1:], "CI_PIPELINE_SOURCE=merge_request_event", fmt.Sprint("CI_MERGE_REQUEST_IID=", number),
+				"CI_MERGE_REQUEST_TARGET_BRANCH_NAME=main", "CI_MERGE_REQUEST_DIFF_BASE_SHA="+s.project.RunGit("rev-parse", "main"))
+		}
+		for _, v := range variables {
+			args = append(args, "--variable", v)
+		}
+		return s.newCommand(t.Context(), "../.bin/e2e/node-26/node", args...).CombinedOutput()
+	}
+	s.fake.AddMembers("acme", gitlabtest.Reporter, "job") // a job's own token cannot push
+	s.applyChain()
+}
+
+func newPipelineSite(t *testing.T, service, file string) *pipelineSite {
+	s := &pipelineSite{deployment: &deployment{t: t, dir: t.TempDir()}, fake: gitlabtest.Start(t)}
+	var err error
+	s.aws, err = moto.Start(installedPath(t, "../.bin/e2e/moto"))
+	s.check(err)
+	t.Cleanup(s.aws.Stop)
+	s.check(s.aws.CreateBucket("states"))
+	s.setenv(s.aws.Env()...)
+	s.setenv("HOME="+s.dir, "TMPDIR="+t.TempDir(), "PATH="+s.dir+"/bin:/usr/bin:/bin:"+installedPath(t, "../.bin/e2e/node-26"), "HTTPS_PROXY=http://127.0.0.1:1",
+		"ACT_DISABLE_VERSION_CHECK=1", "DOCKER_HOST=unix://"+s.dir+"/none")
+
+	// The jobs install a release, which this curl takes from a directory.
+	s.check(os.Chmod(s.writeFile("bin/curl", "#!/bin/sh\nfor a; do case $a in https://*) cp ~/release/\"${a##*/}\" . || exit;; esac; done\n"), 0o755))
+	s.check(os.Chmod(s.writeFile("release/assize", "#!/bin/sh\nexec '"+installedPath(t, *assize)+"' \"$@\"\n"), 0o755))
+	s.run("/bin/sh", "-ec", "cd release; for a in amd64 arm64; do tar czf assize_linux_$a.tar.gz assize; done; sha256sum *.gz >checksums.txt")
+	s.check(os.Symlink(installedPath(t, tofu.path), s.dir+"/bin/tofu"))
+
+	s.fake.AddMembers("acme", gitlabtest.Developer, "ci", "job")
+	s.project = s.fake.Project("acme/cloud/infra")
+	s.project.Commit("main", map[string]string{"assize.yaml": "tool: tofu\n", "net/main.tf": s.stackText("net", `"first"`),
+		"app/main.tf": s.stackText("app", "data.terraform_remote_state.net.outputs.value"),
+		"app/net.tf":  "data \"terraform_remote_state\" \"net\" {\n  backend = \"s3\"\n  config = {" + s.backendText("net") + "}\n}\n"})
+	clone := s.cloneBranch("main")
+	s.run(*assize, "init", "--ci", service, "-C", clone)
+	s.config = s.readFile(filepath.Join(s.dir, clone, file))
+	s.project.Commit("main", map[string]string{file: s.config})
+	return s
+}
+
+func (s *pipelineSite) backendText(name string) string {
+	return fmt.Sprintf(`
+    bucket         = "states"
+    key            = %q
+    region         = "us-east-1"
+    use_lockfile   = true
+    use_path_style = true
+    endpoints      = { s3 = %[2]q, iam = %[2]q, sts = %[2]q }
+`, name, s.aws.URL())
+}
+
+// stackText returns a stack whose apply fails while the file NAME-outage exists.
+func (s *pipelineSite) stackText(name, value string) string {
+	return fmt.Sprintf(`terraform {
+  backend "s3" {%s}
+}
+resource "terraform_data" "a" {
+  triggers_replace = %s
+  provisioner "local-exec" { command = "test ! -e %s/%s-outage" }
+}
+output "value" { value = terraform_data.a.triggers_replace }
+`, s.backendText(name), value, s.dir, name)
+}
+
+// cloneBranch returns a shallow clone, relative to the site.
+func (s *pipelineSite) cloneBranch(branch string) string {
+	dir, err := os.MkdirTemp(s.dir, "clone")
+	s.check(err)
+	s.run("/usr/bin/env", "git", "clone", "--depth=1", "--branch", branch, "http://job:"+s.fake.Token("job")+"@"+s.fake.Host+"/acme/cloud/infra.git", dir)
+	return filepath.Base(dir)
+}
+
+func (s *pipelineSite) expectPipeline(branch string, number int, succeeds bool, want string) {
+	s.t.Helper()
+	if out, err := s.runJobs(s.cloneBranch(branch), number); (err == nil) != succeeds || !strings.Contains(string(out), want) || strings.Contains(string(out), planKey) {
+		s.t.Fatalf("want %q, no key and success %t, got %v:\n%s", want, succeeds, err, out)
+	}
+}
+
+func (s *pipelineSite) expectState(name, value string) {
+	s.t.Helper()
+	if state, err := s.aws.Object("states", name); !strings.Contains(state, value) || strings.Contains(state, "tainted") {
+		s.t.Fatalf("want %q in the state of %s, got %v:\n%s", value, name, err, state)
+	}
+}
+
+func (s *pipelineSite) applyChain() {
+	s.expectPipeline("main", 0, true, "2 applied")
+	s.project.Commit("topic", map[string]string{"net/main.tf": s.stackText("net", `"second"`)})
+	n := s.project.Open("author", "topic")
+	s.expectPipeline("topic", n, true, "1 conditional")
+	s.expectState("net", "first")
+	if !strings.Contains(s.comments(), "second") {
+		s.t.Errorf("no comment has the plan:\n%s", s.comments())
+	}
+
+	outage := s.writeFile("app-outage", "")
+	s.check(s.project.Merge(n, "author"))
+	s.expectPipeline("main", 0, false, "1 failed")
+	s.expectState("net", "second")
+
+	s.check(os.Remove(outage))
+	s.project.Commit("main", map[string]string{"README.md": "No stack reads this file."})
+	s.expectPipeline("main", 0, true, "1 applied")
+	s.expectState("app", "second")
+}
