@@ -98,7 +98,8 @@ tools: go-version ## build the pinned tools that demo, test and check run
 # Certificates for provider connections are half the cost of a small plan. Most of make e2e keeps them.
 FAST_TOOLS := GOGC=400 TF_DISABLE_PLUGIN_TLS=1
 SEEDS := SEED=$${SEED:-1} RAPID_SEED=$${RAPID_SEED:-1} RAPID_CHECKS=$${RAPID_CHECKS:-30}
-INTEGRATION := $(SEEDS) $(FAST_TOOLS) .bin/gotest -tags integration -vet=off -timeout 40m
+# Without PWD and with tools/set, checkouts share the results that go test caches.
+INTEGRATION := env -u PWD TOOL_SET=$$(tools/set $(RUN_TOOLS) $(TEST_TOOLS)) $(SEEDS) $(FAST_TOOLS) .bin/gotest -tags integration -vet=off -timeout 40m
 
 # The scenarios take two fifths of the tests' time, so make test leaves them to make scenarios.
 SCENARIO_PACKAGE := internal/server/pullrequest
@@ -130,9 +131,9 @@ e2e: build ## test with the real AWS provider on moto, OpenTofu 1.9 and 1.12, Te
 	@tools/mirror
 	@[ "$$(git rev-parse --is-shallow-repository)" = false ] || git fetch --quiet --unshallow # the previous release is built
 	SEED=$(SEED) .bin/gotest -tags integration,e2e -count=1 -vet=off -parallel 4 -timeout 45m -skip '^TestPipelineOn' ./e2e
-	.bin/gotest -tags integration,e2e -count=1 -run 'Pooler|PgBouncer' ./internal/server/postgres
-	.bin/gotest -tags integration,e2e -count=1 -run 'AgainstTerragrunt|TestUnit' ./internal/repo/terragrunt ./internal/remote/job ./internal/compat
-	.bin/gotest -tags integration,e2e -count=1 -run PublishedClients ./internal/remote/executor/daytona
+	.bin/gotest -tags integration,e2e -count=1 -vet=off -run 'Pooler|PgBouncer' ./internal/server/postgres
+	.bin/gotest -tags integration,e2e -count=1 -vet=off -run 'AgainstTerragrunt|TestUnit' ./internal/repo/terragrunt ./internal/remote/job ./internal/compat
+	.bin/gotest -tags integration,e2e -count=1 -vet=off -run PublishedClients ./internal/remote/executor/daytona
 	.bin/e2e/actionlint .github/workflows/*.yml
 	demo/run.sh >/dev/null
 	demo/ui.sh node e2e/browser/journey.mjs

@@ -26,6 +26,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/artifact"
 	"github.com/assize-iac/assize/internal/server/daemon"
 	"github.com/assize-iac/assize/internal/server/postgres/cluster"
+	"github.com/assize-iac/assize/internal/tooltest"
 )
 
 // A replicaPair is two servers on one Postgres, any of which can be killed and restarted.
@@ -99,7 +100,7 @@ func (p *replicaPair) databaseURL() string {
 
 // startPostgres also points a link at the socket directory, which changes with each start.
 func (p *replicaPair) startPostgres() error {
-	bin, errBin := filepath.Abs("../../.bin/postgres")
+	bin, errBin := tooltest.Join("postgres")
 	programs, err := cluster.Find(bin)
 	if err := cmp.Or(errBin, err); err != nil {
 		return err

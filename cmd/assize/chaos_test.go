@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/tooltest"
 )
 
 // TestChaos kills assize, the tool or a provider at random moments of an apply. It compares the
@@ -79,7 +80,7 @@ type snapshots struct {
 
 func newSnapshots(t *testing.T) *snapshots {
 	t.Helper()
-	bin, err := filepath.Abs(filepath.Join("..", "..", ".bin"))
+	bin, err := tooltest.Dir()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -8,12 +8,13 @@ import (
 	"io"
 	"os"
 	"os/exec"
-	"path/filepath"
 	"regexp"
 	"strconv"
 	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
+
+	"github.com/assize-iac/assize/internal/tooltest"
 )
 
 // clientTimeout only ends a test that hangs.
@@ -35,7 +36,7 @@ func currentTool(ts *testscript.TestScript) *toolSession {
 
 // startTool starts $TOOL: start ARG...
 func startTool(ts *testscript.TestScript, _ bool, args []string) {
-	program, err := filepath.Abs(filepath.Join("..", "..", ".bin", ts.Getenv("TOOL")))
+	program, err := tooltest.Join(ts.Getenv("TOOL"))
 	ts.Check(err)
 	output, err := os.CreateTemp(ts.Getenv("TMPDIR"), "output")
 	ts.Check(err)

@@ -13,6 +13,8 @@ import (
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
+
+	"github.com/assize-iac/assize/internal/tooltest"
 )
 
 type clientPair struct{ tool, block string }
@@ -90,7 +92,7 @@ func (c client) setup(e *testscript.Env) error {
 
 // clientEnvironment returns the environment of a client with the given home directory.
 func (c client) clientEnvironment(home string) (map[string]string, error) {
-	bin, err := filepath.Abs(filepath.Join("..", "..", ".bin"))
+	bin, err := tooltest.Dir()
 	if err != nil {
 		return nil, err
 	}

@@ -15,6 +15,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/assize-iac/assize/internal/tooltest"
 )
 
 // runGoTFE runs the go-tfe tests that need remote runs: a third that SEED selects, or all with
@@ -23,7 +25,7 @@ func runGoTFE(group concurrentT, s *site) {
 	lists, dir := filepath.Join("..", "..", "internal", "server", "tfc", "testdata", "gotfe"), group.TempDir()
 	names, errNames := os.ReadFile(filepath.Join(lists, "runs.txt"))
 	skipped, errSkipped := os.ReadFile(filepath.Join(lists, "skipped.txt"))
-	program, err := filepath.Abs(filepath.Join("..", "..", ".bin", "go-tfe", "go-tfe.test"))
+	program, err := tooltest.Join("go-tfe", "go-tfe.test")
 	// The suite's own configuration would download the null provider.
 	fixture := filepath.Join(dir, "test-fixtures", "config-version")
 	if err := errors.Join(errNames, errSkipped, err, os.MkdirAll(fixture, 0o755),

@@ -17,6 +17,7 @@ import (
 
 	apiclient "github.com/assize-iac/assize/api/client"
 	"github.com/assize-iac/assize/internal/remote/executor/executortest"
+	"github.com/assize-iac/assize/internal/tooltest"
 )
 
 func requireOK(t *testing.T, err error) {
@@ -89,7 +90,7 @@ func TestCorporateHost(t *testing.T) {
 	t.Cleanup(origin.Close)
 	proxy := httptest.NewServer(tunnelTo(origin.Listener.Addr().String()))
 	t.Cleanup(proxy.Close)
-	bin, err := filepath.Abs("../../.bin")
+	bin, err := tooltest.Dir()
 	if err == nil {
 		err = os.WriteFile(files+"/ca.pem", pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: origin.Certificate().Raw}), 0o644)
 	}

@@ -14,6 +14,8 @@ import (
 	"testing"
 
 	"github.com/modelcontextprotocol/go-sdk/mcp"
+
+	"github.com/assize-iac/assize/internal/tooltest"
 )
 
 // An assistant is a client of "assize mcp", over the real SDK and a real process.
@@ -62,7 +64,7 @@ func startAssistant(t *testing.T) *assistant {
 func startAssistantWith(t *testing.T, name, policy string) *assistant {
 	t.Helper()
 	bin := assizePath(t)
-	tools, err := filepath.Abs(filepath.Join("..", "..", ".bin"))
+	tools, err := tooltest.Dir()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -22,6 +22,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/assize-iac/assize/internal/tooltest"
 )
 
 // A site is a running `assize server` with its own data directory.
@@ -123,7 +125,7 @@ func (s *site) start() error {
 		return err
 	}
 	defer log.Close()
-	bin, err := filepath.Abs(filepath.Join("..", "..", ".bin", "postgres"))
+	bin, err := tooltest.Join("postgres")
 	if err != nil {
 		return err
 	}

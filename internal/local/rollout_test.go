@@ -14,6 +14,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/tooltest"
 )
 
 // An eventLog is an Observer that records the types of each stack's events.
@@ -58,7 +59,7 @@ func TestRolloutResumes(t *testing.T) {
 }
 output "id" { value = data.terraform_remote_state.net.outputs.id }`)
 	}
-	binary, err := filepath.Abs("../../.bin/tofu")
+	binary, err := tooltest.Join("tofu")
 	check(err)
 	log := &eventLog{events: map[string]string{}}
 	open := func() *Rollout {

@@ -21,6 +21,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/tooltest"
 )
 
 // A checkout is a directory of stacks, the real tofu and one shared provider.
@@ -62,7 +63,7 @@ func (e *checkout) writeFile(name, text string) {
 // runTofu runs tofu in a directory and returns its output.
 func (e *checkout) runTofu(dir string, env []string, args ...string) (string, error) {
 	e.Helper()
-	bin, err := filepath.Abs(filepath.Join("..", "..", ".bin"))
+	bin, err := tooltest.Dir()
 	e.check(err)
 	cmd := exec.Command(filepath.Join(bin, "tofu"), args...)
 	cmd.Dir = dir

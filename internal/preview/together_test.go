@@ -15,6 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/assize-iac/assize/internal/preview"
+	"github.com/assize-iac/assize/internal/tooltest"
 )
 
 // TestConcurrentPreviews plans several stacks with one provider.
@@ -71,7 +72,7 @@ output "name" { value = data.terraform_remote_state.net.outputs.name }
 	e.applyStack("net")
 	e.applyStack("app")
 	before := e.readTree()
-	bin, err := filepath.Abs(filepath.Join("..", "..", ".bin", "tofu"))
+	bin, err := tooltest.Join("tofu")
 	e.check(err)
 	for delay := time.Duration(0); delay < 200*time.Millisecond; delay += 20 * time.Millisecond {
 		dir, env := e.mirrorStack("app", e.netOutputs("-var=n=y"))

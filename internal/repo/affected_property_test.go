@@ -16,6 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/tooltest"
 )
 
 var repositories = flag.Int("repositories", 3, "number of repositories that TestAffectedAgainstTofu generates")
@@ -142,7 +143,7 @@ func (g *generatedRepo) applyStack(dir string) bool {
 }
 
 func (g *generatedRepo) runTofu(dir string, env []string, args ...string) string {
-	bin, err := filepath.Abs("../../.bin/tofu")
+	bin, err := tooltest.Join("tofu")
 	g.check(err)
 	return g.run(dir, env, bin, args...)
 }

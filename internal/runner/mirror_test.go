@@ -8,13 +8,15 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+
+	"github.com/assize-iac/assize/internal/tooltest"
 )
 
 // packMirror packs each test provider as an archive, like a registry. It skips compression to save
 // time.
 func packMirror(into string) error {
 	const registry = "registry.opentofu.org/hashicorp"
-	programs, err := filepath.Glob(filepath.Join("..", "..", ".bin", "mirror", registry, "*", "*", "*", "terraform-provider-*"))
+	programs, err := filepath.Glob(filepath.Join(tooltest.Path(t, "mirror"), registry, "*", "*", "*", "terraform-provider-*"))
 	if err != nil || len(programs) == 0 {
 		return fmt.Errorf("there are no providers; run `make tools` (%v)", err)
 	}

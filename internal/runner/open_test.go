@@ -22,6 +22,7 @@ import (
 	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/tofu"
+	"github.com/assize-iac/assize/internal/tooltest"
 )
 
 // toolDigests saves each plan and apply from reading the tool again.
@@ -36,7 +37,7 @@ type checkout struct {
 
 func newCheckout(t *testing.T, files map[string]string) *checkout {
 	t.Helper()
-	bin, err := filepath.Abs(filepath.Join("..", "..", ".bin"))
+	bin, err := tooltest.Dir()
 	if err != nil {
 		t.Fatal(err)
 	}

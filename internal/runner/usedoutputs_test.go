@@ -10,12 +10,13 @@ import (
 
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/tooltest"
 )
 
 func TestServerComparesOnlyUsedOutputs(t *testing.T) {
 	t.Parallel()
 	dir := t.TempDir()
-	tofu, err := filepath.Abs("../../.bin/tofu")
+	tofu, err := tooltest.Join("tofu")
 	check := func(err error) {
 		t.Helper()
 		if err != nil {

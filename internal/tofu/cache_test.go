@@ -7,11 +7,13 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/assize-iac/assize/internal/tooltest"
 )
 
 func TestVersionCache(t *testing.T) {
 	t.Setenv("XDG_CACHE_HOME", t.TempDir())
-	binary, err := filepath.Abs("../../.bin/tofu")
+	binary, err := tooltest.Join("tofu")
 	if err != nil {
 		t.Fatal(err)
 	}

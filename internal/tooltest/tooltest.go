@@ -19,8 +19,12 @@ func Require(t testing.TB, resource string) {
 	}
 }
 
-// Dir returns the .bin directory of the checkout that contains the test.
+// Dir returns the directory of the tools: the one from tools/set, or else the checkout's .bin.
 func Dir() (string, error) {
+	if dir := os.Getenv("TOOL_SET"); dir != "" {
+		return dir, nil
+	}
+
 	dir, err := os.Getwd()
 	if err != nil {
 		return "", err
@@ -31,6 +35,12 @@ func Dir() (string, error) {
 		}
 	}
 	return "", errors.New("no go.mod above the test's directory")
+}
+
+// Join returns the absolute path of a file in [Dir].
+func Join(names ...string) (string, error) {
+	dir, err := Dir()
+	return filepath.Join(dir, filepath.Join(names...)), err
 }
 
 // Path returns the absolute path of a file in .bin, which must exist.
@@ -46,6 +56,15 @@ func Path(t testing.TB, name string) string {
 		t.Fatalf("this test needs the pinned %s; run make tools (%v)", name, err)
 	}
 	return path
+}
+
+// LeaveCheckout changes the directory for the rest of a package whose tests read no file of the checkout.
+// go test takes the names that are opened in an [os.Root] for such files, and would tie its cached result to the checkout.
+func LeaveCheckout(t testing.TB) {
+	t.Helper()
+	if err := os.Chdir(Path(t, ".")); err != nil {
+		t.Fatal(err)
+	}
 }
 
 // Forbid returns a directory to put first in PATH. The test fails if it runs a tool from there,

@@ -24,6 +24,7 @@ import (
 	"github.com/assize-iac/assize/internal/remote/sandbox"
 	"github.com/assize-iac/assize/internal/server/daemon"
 	"github.com/assize-iac/assize/internal/server/daemon/daemontest"
+	"github.com/assize-iac/assize/internal/tooltest"
 )
 
 func TestMain(m *testing.M) {
@@ -33,7 +34,7 @@ func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && os.Args[1] == attempt.Argument {
 		os.Exit(job.Main())
 	}
-	bin, _ := filepath.Abs("../../../.bin")
+	bin, _ := tooltest.Dir()
 	os.Setenv("PATH", bin+string(os.PathListSeparator)+os.Getenv("PATH"))
 	m.Run()
 }

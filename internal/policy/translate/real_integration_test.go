@@ -20,6 +20,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/policy"
+	"github.com/assize-iac/assize/internal/tooltest"
 )
 
 // TestRealPlans evaluates every real plan by the rules, by the compiled Rego in
@@ -76,7 +77,7 @@ func compileWithOPA(t *testing.T, src policy.Source) (policy.Source, string) {
 // run runs a pinned tool and requires an exit code, or any with -1.
 func run(t *testing.T, exit int, name string, args ...string) []byte {
 	t.Helper()
-	bin, err := filepath.Abs(filepath.Join("..", "..", "..", ".bin", name))
+	bin, err := tooltest.Join(name)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -37,6 +37,7 @@ import (
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/spec"
 	"github.com/assize-iac/assize/internal/tofu"
+	"github.com/assize-iac/assize/internal/tooltest"
 	"github.com/assize-iac/assize/internal/unitrun"
 )
 
@@ -57,7 +58,7 @@ func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && os.Args[1] == providerhost.Argument {
 		os.Exit(providerhost.Main())
 	}
-	bin, _ := filepath.Abs("../../../.bin")
+	bin, _ := tooltest.Dir()
 	os.Setenv("PATH", bin+string(os.PathListSeparator)+os.Getenv("PATH"))
 	m.Run()
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/daemon"
 	"github.com/assize-iac/assize/internal/server/daemon/daemontest"
 	"github.com/assize-iac/assize/internal/server/postgres/postgrestest"
+	"github.com/assize-iac/assize/internal/tooltest"
 )
 
 // A writer writes versions of one state over the plain http backend.
@@ -118,7 +119,7 @@ func copyRunning(t *testing.T, from, to string) {
 
 // postgresProgram returns a program of the Postgres installation that the tests use.
 func postgresProgram(name string) string {
-	dirs := []string{filepath.Join("..", "..", "..", ".bin", "postgres")}
+	dirs := []string{tooltest.Path(t, "postgres")}
 	if path, err := exec.LookPath("postgres"); err == nil {
 		dirs = append(dirs, filepath.Dir(path))
 	}

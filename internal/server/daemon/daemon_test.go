@@ -16,11 +16,12 @@ import (
 	"github.com/assize-iac/assize/internal/server/daemon"
 	"github.com/assize-iac/assize/internal/server/daemon/daemontest"
 	"github.com/assize-iac/assize/internal/server/postgres/postgrestest"
+	"github.com/assize-iac/assize/internal/tooltest"
 )
 
 // TestMain points servers at the Postgres that is linked into .bin.
 func TestMain(m *testing.M) {
-	linked, err := filepath.Abs(filepath.Join("..", "..", "..", ".bin", "postgres"))
+	linked, err := tooltest.Join("postgres")
 	if err == nil && os.Getenv("ASSIZE_POSTGRES_BIN") == "" {
 		if _, err := os.Stat(linked); err == nil {
 			os.Setenv("ASSIZE_POSTGRES_BIN", linked)

@@ -10,6 +10,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/assize-iac/assize/internal/tooltest"
 )
 
 // backendOf requests the stack's state from the http backend.
@@ -103,7 +105,7 @@ output "a" { value = terraform_data.a.output }
 	if err := os.WriteFile(filepath.Join(dir, "main.tf"), []byte(config), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	bin, err := filepath.Abs(filepath.Join("..", "..", "..", ".bin", "tofu"))
+	bin, err := tooltest.Join("tofu")
 	if err != nil {
 		t.Fatal(err)
 	}

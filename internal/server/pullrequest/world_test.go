@@ -9,7 +9,6 @@ import (
 	"log/slog"
 	"maps"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
@@ -33,6 +32,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/daemon"
 	"github.com/assize-iac/assize/internal/server/daemon/daemontest"
 	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/tooltest"
 )
 
 func TestMain(m *testing.M) {
@@ -48,7 +48,7 @@ func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && !strings.HasPrefix(os.Args[1], "-") && !strings.HasPrefix(os.Args[1], "_") {
 		os.Exit(cli.Run(context.Background(), &cli.Globals{In: os.Stdin, Out: os.Stdout, Err: os.Stderr, Now: time.Now}, os.Args[1:]))
 	}
-	bin, _ := filepath.Abs("../../../.bin")
+	bin, _ := tooltest.Dir()
 	os.Setenv("PATH", bin+string(os.PathListSeparator)+os.Getenv("PATH"))
 	m.Run()
 }
@@ -95,6 +95,7 @@ type world struct {
 }
 
 func newWorld(t *testing.T, extra files, options ...func(*daemon.Settings)) *world {
+	tooltest.LeaveCheckout(t)
 	t.Parallel()
 	w := &world{t: t, gh: githubtest.Start(t), cloud: files{"net": "n1", "app": "a1n1", "dns": "d1"}, pauses: map[string]chan struct{}{}}
 	engines := []policy.Engine{rules.Engine{}}

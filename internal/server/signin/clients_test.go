@@ -23,6 +23,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/httpbind"
 	"github.com/assize-iac/assize/internal/server/daemon/daemontest"
+	"github.com/assize-iac/assize/internal/tooltest"
 )
 
 // realClients returns the installed tofu and terraform.
@@ -42,7 +43,7 @@ func newHome(t *testing.T) string {
 // clientCommand returns a command of a real client with its own home directory.
 func clientCommand(t *testing.T, s *daemontest.Server, client, home string, args ...string) *exec.Cmd {
 	t.Helper()
-	program, err := filepath.Abs(filepath.Join("..", "..", "..", ".bin", client))
+	program, err := tooltest.Join(client)
 	if err != nil {
 		t.Fatal(err)
 	}

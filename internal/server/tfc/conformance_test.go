@@ -19,6 +19,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/assize-iac/assize/internal/tooltest"
 )
 
 // TestConformance runs the tests of go-tfe, Terraform Cloud's client library, against our server, with
@@ -105,7 +107,7 @@ type client struct {
 
 func newClient(t *testing.T) client {
 	t.Helper()
-	bin, err := filepath.Abs(filepath.Join("..", "..", "..", ".bin", "go-tfe"))
+	bin, err := tooltest.Join("go-tfe")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/tooltest"
 )
 
 // publishModule creates a module and uploads a version.
@@ -27,7 +28,7 @@ func (s server) publishModule(t *testing.T, token, organisation, version string,
 // runTofu runs the real client in a directory, with our server as its registry and this token.
 func (s server) runTofu(t *testing.T, dir, token string, args ...string) (string, error) {
 	t.Helper()
-	bin, err := filepath.Abs(filepath.Join("..", "..", "..", ".bin", "tofu"))
+	bin, err := tooltest.Join("tofu")
 	if err != nil {
 		t.Fatal(err)
 	}

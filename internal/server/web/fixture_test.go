@@ -21,6 +21,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/server/postgres/postgrestest"
+	"github.com/assize-iac/assize/internal/tooltest"
 )
 
 // Every response is checked for both: markup must be escaped, and the canary absent.
@@ -43,6 +44,7 @@ type fixture struct {
 }
 
 func newFixture(t testing.TB) *fixture {
+	tooltest.LeaveCheckout(t)
 	f := &fixture{t: t, mux: http.NewServeMux(), database: postgrestest.URL(t)}
 	keys, err := artifact.ParseRing(artifact.NewKey())
 	f.must(err)
