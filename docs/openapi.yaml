@@ -1395,7 +1395,7 @@ paths:
                   description: turns sign-in off
                   type: boolean
                 kind:
-                  description: github or gitea
+                  description: github, gitlab or gitea
                   maxLength: 255
                   type: string
                 name:
@@ -1407,14 +1407,14 @@ paths:
                   maxLength: 16000
                   type: string
                 token:
-                  description: 'Gitea: access token'
+                  description: 'GitLab and Gitea: access token'
                   maxLength: 255
                   type: string
                 trust_emails:
                   description: 'GitHub Enterprise Server: sign-in accepts unverified email addresses'
                   type: boolean
                 url:
-                  description: of the web interface; for GitHub, https://github.com by default
+                  description: of the web interface; by default https://github.com or https://gitlab.com
                   maxLength: 255
                   type: string
                 webhook_secret:
@@ -6704,7 +6704,7 @@ components:
             type: string
           type: array
         ref:
-          description: refs/heads/NAME, refs/tags/NAME or refs/pull/NUMBER/head
+          description: refs/heads/NAME, refs/tags/NAME, refs/pull/NUMBER/head or refs/merge-requests/NUMBER/head
           type: string
       required:
         - change
@@ -7198,12 +7198,12 @@ components:
       additionalProperties: false
       properties:
         account:
-          description: the GitHub App's slug, or the Gitea login
+          description: the GitHub App's slug, or the account's login
           type: string
         id:
           type: string
         kind:
-          description: github or gitea
+          description: github, gitlab or gitea
           type: string
         name:
           type: string

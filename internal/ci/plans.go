@@ -122,7 +122,7 @@ func (f PlanFile) Verify(j *Job) (Manifest, error) {
 	_, wrongKey := errors.AsType[*age.NoIdentityMatchError](err)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return m, problem.New(api.NotFound, "there are no plans at %s", f.Path).WithHint("pass that file on from the job of assize ci plan")
+		return m, problem.New(api.NotFound, "there are no plans at %s", f.Path).WithHint("assize ci plan writes that file if it succeeds; pass it on from that job")
 	case wrongKey:
 		return m, problem.New(api.Refused, "%s was encrypted with another key", f.Path).WithHint("give both jobs the same %s", KeyVariable)
 	case err != nil:

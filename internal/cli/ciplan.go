@@ -37,11 +37,11 @@ func newCIPlanCmd(g *globals) *cobra.Command {
 				if err := os.RemoveAll(c.plans.Path); err != nil {
 					return err
 				}
+				if !cmd.Flags().Changed("lock") { // its credentials may be read-only, and the apply checks the state
+					_ = cmd.Flags().Set("lock", "false") // a valid value
+				}
 				if c.job.Branch != "" {
 					return c.planMerge(ctx)
-				}
-				if !cmd.Flags().Changed("lock") { // a preview must not hold up an apply
-					_ = cmd.Flags().Set("lock", "false") // a valid value
 				}
 				return c.planPullRequest(ctx)
 			})

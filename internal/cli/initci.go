@@ -19,7 +19,7 @@ Next (docs/guides/ci.md):
   1. Store the output of "openssl rand -hex 32" as the secret ` + ci.KeyVariable + `.
   2. %s
   3. Add cloud credentials, and set tool and tool_version in assize.yaml (assize init writes it).
-  4. Require the plan job for merges, or a denied change can be merged.
+  4. %s, or a denied change can be merged.
   5. Open a pull request. The first one plans every stack.
 `
 
@@ -48,10 +48,12 @@ func writePipeline(ctx context.Context, g *globals, cfg repo.Config, f initFlags
 		return err
 	}
 
+	require := "Require the plan job for merges"
 	step := "Give the environment production required reviewers, or each merge is applied unattended."
 	if p.Service == "gitlab" {
-		step = "Store a Developer's token with the scope api as " + ci.TokenVariable + "."
+		step = "Store a Developer's token with the scope api as " + ci.TokenVariable + ". Mask both variables, and protect the key."
+		require = `Turn on "Pipelines must succeed"`
 	}
-	fmt.Fprintf(g.Out, pipelineSteps, path, step)
+	fmt.Fprintf(g.Out, pipelineSteps, path, step, require)
 	return nil
 }

@@ -180,6 +180,8 @@ type Check struct {
 	Summary string // Markdown, under 65,000 bytes
 	URL     string
 
+	Shared bool // its state is that of another pull request at the commit, which only Title says
+
 	// One of these says what the commit is checked for.
 	PullRequest int
 	Branch      string

@@ -27,6 +27,7 @@ type Graph struct {
 	states      map[State][]int  // address: the stacks that keep their state there
 	users       map[State][]int  // state: the stacks that are known to use it
 	initialised map[State][]int  // likewise, by [Stack.Initialised]
+	onGitLab    map[gitLabState][]int
 	modules     modules
 
 	components [][]int        // strongly connected, each after all that it depends on
@@ -224,6 +225,7 @@ func newBuilder(s Scanned) (*builder, error) {
 	b.follows, b.cycleAt, b.dangling = map[int][]int{}, map[int]string{}, map[Key][]Reference{}
 	b.warnings, b.cycles, b.unordered = slices.Clone(s.Notes), map[int]string{}, map[int][]int{}
 	b.states = map[State][]int{}
+	b.onGitLab = map[gitLabState][]int{}
 	b.possible, b.users, b.initialised = map[int][]int{}, map[State][]int{}, map[State][]int{}
 	for _, text := range s.Warnings {
 		b.warnings = append(b.warnings, Warning{Text: text})

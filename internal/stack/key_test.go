@@ -24,7 +24,7 @@ func TestKey(t *testing.T) {
 		{"acme/infra//net:prod", Key{Repo: "acme/infra", Path: "net", Instance: "prod"}},
 		{"acme/infra//.", Key{Repo: "acme/infra", Path: "."}},
 		{"acme//net", Key{}},
-		{"a/b/c//net", Key{}},
+		{"a/b/c//net", Key{Repo: "a/b/c", Path: "net"}},
 		{"acme/infra//", Key{}},
 		{"", Key{}},
 		{":prod", Key{}},

@@ -23,6 +23,10 @@ func (g Graph) StateUsers(state State, except Key) []Key {
 		users = sortedSet(users)
 	}
 
+	if others := g.findOtherSpellings(state); others != nil {
+		users = sortedSet(slices.Concat(users, others))
+	}
+
 	var keys []Key
 	for _, i := range users {
 		if key := g.stacks[i].Key; key != except {
@@ -65,6 +69,9 @@ func (b *builder) indexState(i int) {
 	add(b.states, s.State.Address())
 	add(b.initialised, s.Initialised)
 	add(b.listed, s.Declared)
+	if state, ok := parseGitLabState(s.State); ok {
+		b.onGitLab[state] = append(b.onGitLab[state], i)
+	}
 }
 
 // findReadOwners returns the stacks whose state a read names. A reader may get the variables

@@ -71,7 +71,7 @@ func newRepoConnectCmd(g *globals) *cobra.Command {
 			if in.PlanOnly != nil {
 				report.Problem(g.Err, "note", "applies are on; open pull requests are planned again, and merges during a trial count as applied")
 			}
-			return printResult(g, r, out, "Connected %s. Require the checks assize/plan and assize/apply on its default branch.\n"+
+			return printResult(g, r, out, "Connected %s. Require the checks assize/plan and assize/apply on its default branch (GitLab: \"Pipelines must succeed\").\n"+
 				"It takes over an existing stack only if that stack's maintainer allows it; see: assize repo takeover list\n"+
 				explainSecrets(out)+r.explainLinks(ctx, out.Name), out.Name)
 		},

@@ -161,3 +161,22 @@ func TestWebhookToken(t *testing.T) {
 		}
 	}
 }
+
+func TestReferencesToMergeRequests(t *testing.T) {
+	const code = " ``a ` #5`` [run](/a#6) &#35;\n```\ncolour #123\n```\n"
+	if got := convertText("locked by #4" + code + "(#7)"); got != "locked by !4"+code+"(!7)" {
+		t.Errorf("got %q", got)
+	}
+}
+
+func TestStatusSaysWhatItWaitsFor(t *testing.T) {
+	w := newWorld(t)
+	for _, shared := range []bool{false, true, true, false} {
+		check(t, w.SetCheck(t.Context(), w.head, forge.Check{Name: "assize/apply", State: forge.Pending, Title: "Not passed for #2", Shared: shared, PullRequest: 1}))
+	}
+	statuses, err := w.Client.(client).listStatuses(t.Context(), w.head)
+	check(t, err)
+	if got := statuses[0].Description; got != "Not passed for !2" {
+		t.Errorf("got %q", got)
+	}
+}

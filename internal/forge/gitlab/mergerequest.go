@@ -5,6 +5,7 @@ import (
 	"context"
 	"encoding/base64"
 	"fmt"
+	"net/http"
 	"slices"
 	"strings"
 
@@ -116,6 +117,9 @@ func (c client) Merge(ctx context.Context, number int, head, method string) erro
 
 	options := &gl.AcceptMergeRequestOptions{SHA: &head, Squash: new(method == "squash")}
 	_, res, err := c.api.MergeRequests.AcceptMergeRequest(c.project, int64(number), options, gl.WithContext(ctx))
+	if res != nil && res.StatusCode == http.StatusMethodNotAllowed {
+		return problem.New(api.Refused, "GitLab does not allow the merge yet").WithHint("see its merge checks, and the statuses in the pipeline")
+	}
 	if err = c.convertError(res, err); err != nil && problem.Code(err) == api.Refused { // the usual hint is about credentials
 		return problem.New(api.Refused, "%s", err.Error())
 	}

@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strings"
 	"time"
 
 	gl "gitlab.com/gitlab-org/api/client-go/v3"
@@ -13,11 +12,6 @@ import (
 	"github.com/assize-iac/assize/internal/forge/forgehttp"
 	"github.com/assize-iac/assize/internal/lazy"
 )
-
-// WithoutQuickActions indents the lines that GitLab would execute, such as /merge. It ignores carriage returns.
-func WithoutQuickActions(text string) string {
-	return strings.ReplaceAll("\n"+strings.ReplaceAll(text, "\r", ""), "\n/", "\n /")[1:]
-}
 
 func (c client) listNotes(ctx context.Context, number int) ([]*gl.Note, error) {
 	notes, err := listAll(c.host, func(page gl.ListOptions) ([]*gl.Note, *gl.Response, error) {
@@ -52,7 +46,7 @@ func (c client) Pushers(ctx context.Context, number int) (logins []string, _ err
 }
 
 func (c client) CreateComment(ctx context.Context, number int, body string) (int64, error) {
-	options := &gl.CreateMergeRequestNoteOptions{Body: new(WithoutQuickActions(body))}
+	options := &gl.CreateMergeRequestNoteOptions{Body: new(convertText(body))}
 	n, res, err := c.api.Notes.CreateMergeRequestNote(c.project, int64(number), options, gl.WithContext(ctx))
 	if err != nil {
 		return 0, c.convertError(res, err)
@@ -61,7 +55,7 @@ func (c client) CreateComment(ctx context.Context, number int, body string) (int
 }
 
 func (c client) EditComment(ctx context.Context, number int, id int64, body string) error {
-	options := &gl.UpdateMergeRequestNoteOptions{Body: new(WithoutQuickActions(body))}
+	options := &gl.UpdateMergeRequestNoteOptions{Body: new(convertText(body))}
 	_, res, err := c.api.Notes.UpdateMergeRequestNote(c.project, int64(number), id, options, gl.WithContext(ctx))
 	return c.convertError(res, err)
 }
@@ -72,7 +66,7 @@ func (c client) Acknowledge(ctx context.Context, number int, comment int64) erro
 }
 
 func (c client) SaveIssue(ctx context.Context, issue forge.Issue) (int, error) {
-	body := new(WithoutQuickActions(issue.Body))
+	body := new(convertText(issue.Body))
 	if issue.Number == 0 {
 		created, res, err := c.api.Issues.CreateIssue(c.project, &gl.CreateIssueOptions{Title: &issue.Title, Description: body}, gl.WithContext(ctx))
 		if err != nil {

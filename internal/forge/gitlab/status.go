@@ -68,10 +68,14 @@ func (c client) SetCheck(ctx context.Context, commit string, check forge.Check) 
 		}
 	}
 
-	if check.State == forge.Pending {
-		check.Title = "Not finished" // a pending status cannot be updated
+	// An unfinished status can change only once, from pending to running. The comment has the progress.
+	state, title := buildStates[check.State], convertText(check.Title)
+	if state == gl.Pending && check.Shared {
+		state = gl.Running
+	} else if state == gl.Pending {
+		title = "Not finished; see Assize's comment, or follow this link"
 	}
-	return c.postStatus(ctx, p.commit, &gl.SetCommitStatusOptions{State: buildStates[check.State], Name: &check.Name, Description: &check.Title,
+	return c.postStatus(ctx, p.commit, &gl.SetCommitStatusOptions{State: state, Name: &check.Name, Description: &title,
 		TargetURL: omitZero(check.URL), Ref: omitZero(p.ref), PipelineID: omitZero(p.id)})
 }
 
@@ -88,7 +92,7 @@ func (c client) postStatus(ctx context.Context, commit string, status *gl.SetCom
 	for attempt := 1; ; attempt++ {
 		_, res, err := c.api.Commits.SetCommitStatus(c.project, commit, status, gl.WithContext(ctx))
 		switch refused, ok := errors.AsType[*gl.ErrorResponse](err); {
-		case ok && status.State == gl.Pending && strings.Contains(refused.Message, "Cannot transition status"):
+		case ok && (status.State == gl.Pending || status.State == gl.Running) && strings.Contains(refused.Message, "Cannot transition status"):
 			return nil
 		case !ok || refused.StatusCode != http.StatusConflict || attempt == attempts:
 			return c.convertError(res, err)

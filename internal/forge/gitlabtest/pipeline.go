@@ -45,10 +45,12 @@ func (p *Project) Status(commit, name string) string {
 	return ""
 }
 
+var refusedTransitions = map[string][]string{"pending": {"pending"}, "running": {"pending", "running"}}
+
 func (p *Project) setStatus(pipeline *gl.Pipeline, status *gl.CommitStatus) any {
 	replaced := func(s *gl.CommitStatus) bool { return s.PipelineID == pipeline.ID && s.Name == status.Name }
-	if i := slices.IndexFunc(p.statuses, replaced); i >= 0 && p.statuses[i].Status == "pending" && status.Status == "pending" {
-		return failure{http.StatusBadRequest, "Cannot transition status via :enqueue from :pending"}
+	if i := slices.IndexFunc(p.statuses, replaced); i >= 0 && slices.Contains(refusedTransitions[p.statuses[i].Status], status.Status) {
+		return failure{http.StatusBadRequest, "Cannot transition status from :" + p.statuses[i].Status}
 	}
 	status.ID, status.PipelineID, status.SHA, status.Ref = p.server.newID(), pipeline.ID, pipeline.SHA, pipeline.Ref
 	p.statuses = append(slices.DeleteFunc(p.statuses, replaced), status)

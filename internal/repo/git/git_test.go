@@ -317,7 +317,7 @@ func TestRepo(t *testing.T) {
 	for url, want := range map[string]string{
 		"https://github.com/acme/infra.git": "acme/infra", "https://user:pass@github.com/acme/infra": "acme/infra",
 		"git@github.com:acme/infra.git": "acme/infra", "ssh://git@github.com:22/acme/infra": "acme/infra",
-		"/srv/infra.git": "", "https://gitlab.com/acme/deep/infra": "",
+		"/srv/infra.git": "", "https://gitlab.com/acme/deep/infra": "acme/deep/infra",
 	} {
 		r.git("remote", "set-url", "origin", url)
 		if got := r.openCheckout().Repo(t.Context()); got != want {

@@ -424,7 +424,7 @@ TABLE forge_connections
   value bytea NOT NULL
   CONSTRAINT forge_connections_id_check CHECK ((id ~ '^frg_[0-9A-Za-z]{22}$'::text))
   CONSTRAINT forge_connections_in_organisation UNIQUE (organisation, id)
-  CONSTRAINT forge_connections_kind_check CHECK ((kind = ANY (ARRAY['github'::text, 'gitea'::text])))
+  CONSTRAINT forge_connections_kind_check CHECK ((kind ~ '^[a-z]{1,20}$'::text))
   CONSTRAINT forge_connections_organisation_fkey FOREIGN KEY (organisation) REFERENCES organisations(id) ON DELETE CASCADE
   CONSTRAINT forge_connections_pkey PRIMARY KEY (id)
   CREATE INDEX forge_connections_by_app ON public.forge_connections USING btree (app_id)
@@ -1335,7 +1335,7 @@ CREATE OR REPLACE FUNCTION public.compatible_schemas()
  RETURNS int8range
  LANGUAGE sql
  STABLE
-AS $function$ SELECT int8range(46, 54, '[]') $function$
+AS $function$ SELECT int8range(46, 55, '[]') $function$
 
 CREATE OR REPLACE FUNCTION public.count_stacks()
  RETURNS trigger
