@@ -16,7 +16,8 @@ import (
 // time.
 func packMirror(into string) error {
 	const registry = "registry.opentofu.org/hashicorp"
-	programs, err := filepath.Glob(filepath.Join(tooltest.Path(t, "mirror"), registry, "*", "*", "*", "terraform-provider-*"))
+	tools, _ := tooltest.Dir() // without it, nothing is found
+	programs, err := filepath.Glob(filepath.Join(tools, "mirror", registry, "*", "*", "*", "terraform-provider-*"))
 	if err != nil || len(programs) == 0 {
 		return fmt.Errorf("there are no providers; run `make tools` (%v)", err)
 	}

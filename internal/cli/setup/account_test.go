@@ -30,7 +30,7 @@ func TestAccounts(t *testing.T) {
 		"discovered without one":     {"-- .terrateam/config.yml --\nworkflows: [{tag_query: 'dir:new', plan: [{type: run, cmd: [tflint]}]}]\n-- new/main.tf --\nlocals {}", "workflows[0]"},
 		"server in a chart":          {head + "-- atlantis/app.yaml --\nhelm:\n  values: |\n    repoConfig: |\n      repos: [{id: /.*/, apply_requirements: [mergeable]}]", "require_mergeable: true"},
 		"parent unit": {"-- digger.yml --\ngenerate_projects: {terragrunt: true}\n-- live/terragrunt.hcl --\nlocals {}\n-- live/state.tf --\nterraform {\n backend \"s3\" {}\n}\n" +
-			"-- live/a/main.tf --\nlocals {}\n-- live/a/terragrunt.hcl --\ninclude {\n path = find_in_parent_folders()\n}", "app, live, net: excluded"},
+			"-- live/a/main.tf --\nterraform {\n backend \"s3\" {}\n}\n-- live/a/terragrunt.hcl --\ninclude {\n path = find_in_parent_folders()\n}", "app, live, net: excluded"},
 		"nested server":      {head + "-- ops/repos.yaml --\nrepos: [{id: /.*/, apply_requirements: [mergeable]}]", "require_mergeable: true"},
 		"example":            {"-- examples/atlantis.yaml --\n" + approved, "examples/atlantis.yaml: is not read"},
 		"manifest":           {"-- k8s/atlantis.yaml --\nkind: Pod", "k8s/atlantis.yaml: is not read"},

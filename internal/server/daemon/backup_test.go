@@ -119,7 +119,8 @@ func copyRunning(t *testing.T, from, to string) {
 
 // postgresProgram returns a program of the Postgres installation that the tests use.
 func postgresProgram(name string) string {
-	dirs := []string{tooltest.Path(t, "postgres")}
+	linked, _ := tooltest.Join("postgres") // without it, nothing is found there
+	dirs := []string{linked}
 	if path, err := exec.LookPath("postgres"); err == nil {
 		dirs = append(dirs, filepath.Dir(path))
 	}
