@@ -91,13 +91,20 @@ func (d *draft) accountForOtherStacks(onMerge bool) {
 		case onMerge:
 			d.exclude = append(d.exclude, escapeGlob(dir))
 			d.review.add("excluded, because it is not a project and a merge would apply it", dir)
-		case len(d.projects) > 0 && !d.server.hookMayWrite && slices.ContainsFunc(d.projectFiles, func(s *source) bool { return isWithin(s.base, dir) }):
+		case d.wasLeftAlone(dir):
 			d.exclude = append(d.exclude, escapeGlob(dir))
 			d.review.add("excluded, because it is not a project in "+d.projectFiles[0].product+"; remove it from stacks.exclude to plan it", dir)
 		default:
 			d.review.add("a stack, although not a project in "+d.projectFiles[0].product+"; add it to stacks.exclude to leave it alone", dir)
 		}
 	}
+}
+
+// wasLeftAlone reports whether a stack without a project is known not to have been run. Settings of its own show otherwise.
+func (d *draft) wasLeftAlone(dir string) bool {
+	hasSettings := d.copied[dir] != nil || d.exists(path.Join(dir, repo.DirectoryConfigName))
+	return !hasSettings && len(d.projects) > 0 && !d.server.hookMayWrite &&
+		slices.ContainsFunc(d.projectFiles, func(s *source) bool { return isWithin(s.base, dir) })
 }
 
 func (d *draft) convertDirectory(dir string, projects []*project) {

@@ -13,6 +13,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/forge/kinds"
 	"github.com/assize-iac/assize/internal/httpbind"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
@@ -60,6 +61,7 @@ func startServer(t *testing.T) running {
 		}
 	}
 	s.control = control.New(s.store, artifacts, keys)
+	s.control.ConfigureRuns(control.RunOptions{Forges: &control.Forges{Find: kinds.Find}})
 	s.Server = httptest.NewServer(Handler(s.control, failed))
 	t.Cleanup(s.Close)
 	s.who, s.ann = s.newUser(t, "ann")

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/forge/kinds"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/identity/mint"
 	"github.com/assize-iac/assize/internal/policy"
@@ -55,7 +56,8 @@ func newFixture(t testing.TB) *fixture {
 	f.must(err)
 	t.Cleanup(f.store.Close)
 	f.Control = control.New(f.store, artifacts, keys)
-	f.ConfigureRuns(control.RunOptions{URL: "https://example.com", DefaultExecutionMode: run.ModeRemote, Engines: []policy.Engine{regotest.New()}})
+	f.ConfigureRuns(control.RunOptions{URL: "https://example.com", DefaultExecutionMode: run.ModeRemote, Engines: []policy.Engine{regotest.New()},
+		Forges: &control.Forges{Find: kinds.Find}})
 	Register(f.mux, f.Control, Options{URL: "https://example.com", Failed: func(r *http.Request, err error) {
 		if statusOf(err) == http.StatusInternalServerError {
 			t.Errorf("%s %s: %v", r.Method, r.URL, err)
