@@ -227,7 +227,7 @@ async function applyFirstRun(moduleBlock) {
 
 async function applyRepositoryStack() {
   await follow("Repositories");
-  await follow("Add Gitea or an existing App");
+  await follow("Add GitLab, Gitea or an existing App");
   await field("kind").selectOption("github");
   await fill({ name: "github", url: forge.url, app_id: String(forge.app_id), private_key: forge.private_key, webhook_secret: forge.webhook_secret });
   await check("forge");

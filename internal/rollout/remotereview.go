@@ -120,7 +120,7 @@ func (r *Remote) ownerRefusals(people People, pr forge.PullRequest, approvers, s
 		return lacks
 	})
 	missing = slices.Compact(slices.Sorted(slices.Values(missing)))
-	out.addForStacks(unapproved, LayerReview, "a code owner must approve", r.ownerReviewHint(strings.ReplaceAll(stack.Abbreviate(missing, 5), ", ", ", and from ")))
+	out.addForStacks(unapproved, LayerReview, "a code owner must approve", r.ownerReviewHint(strings.ReplaceAll(stack.Abbreviate(missing, 5), ", ", ", and also ")))
 	return out
 }
 

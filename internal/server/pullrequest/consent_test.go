@@ -56,9 +56,9 @@ func TestMergeKeepsItsRequirements(t *testing.T) {
 	p := w.openPull("change", files{"dns/main.tf": stackFile("d2", ""), "dns/zone.tf": "# new\n", "assize.yaml": policies + "apply: {mode: on_merge}\n"})
 	p.awaitComment("not ready", "CODEOWNERS:3")
 	tip := p.mergeAndGetCommit()
-	p.expectReply("Apply refused", "have 0", "bob, eve")
+	p.expectReply("Apply refused", "have 0", "bob, and also eve")
 	w.rolloutCommand(w.server.Token, "apply "+w.awaitPushRollout(tip, forge.Pending, "Unapplied").ID, 3, "have 0")
-	p.replanMerged("have 0", "bob, eve")
+	p.replanMerged("have 0", "bob, and also eve")
 	w.openPull("later", files{"dns/later.tf": "# new\n"}).awaitComment("have 0", `"d1" → "d2"`)
 	w.expectApplied()
 }
