@@ -44,14 +44,16 @@ func ListCarried(checkout fs.FS, before Stamps, bound []string) ([]string, error
 		return nil, err
 	}
 	maps.DeleteFunc(files, func(name string, stamp [2]int64) bool {
-		base := path.Base(name)
+		base, private := path.Base(name), strings.Contains("/"+name, "/.assize/")
 		switch {
 		case base == ".terraform.lock.hcl":
 			return false
-		case stamp == before[name], strings.Contains(base, ".tfstate"):
+		case stamp == before[name]:
 			return true
+		case strings.Contains(base, ".tfstate"):
+			return !private || !strings.HasSuffix(base, ".tfstate.backup") // those of a move outlive the jobs only here
 		}
-		return strings.Contains("/"+name, "/.assize/") && !strings.HasPrefix(base, "plan.") && base != "rollout.json" && base != ".gitignore"
+		return private && !strings.HasPrefix(base, "plan.") && base != "rollout.json" && base != ".gitignore"
 	})
 
 	for _, name := range bound {

@@ -125,7 +125,7 @@ func (c *ciCommand) planMerge(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		keys, err := c.planAffected(ctx, r, affected, h.Record.Touched, planOptions{})
+		keys, err := c.planAffected(ctx, r, affected, h.Record.Touched, planOptions{backUpMoves: true})
 		if err != nil {
 			return err
 		}

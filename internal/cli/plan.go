@@ -54,12 +54,13 @@ type planOptions struct {
 	detailed bool
 	reserve  local.Reserver
 
+	backUpMoves   bool
 	showSensitive bool
 	apply         string // apply flags that select the same policies, for the hint
 }
 
 func (o planOptions) toLocal() local.PlanOptions {
-	return local.PlanOptions{Policies: o.policies.PolicyOptions, Provenance: o.from.Provenance, Flags: o.flags, File: o.out, Reserve: o.reserve}
+	return local.PlanOptions{Policies: o.policies.PolicyOptions, Provenance: o.from.Provenance, Flags: o.flags, File: o.out, Reserve: o.reserve, BackUpMoves: o.backUpMoves}
 }
 
 func newPlanCmd(g *globals) *cobra.Command {

@@ -44,7 +44,7 @@ func (j *Job) findMoves(ctx context.Context) error {
 	if _, listed := g.Stack(j.Key); !listed && len(j.settings.Moved) > 0 {
 		return j.settings.Moved[0].Errorf("%s is not among the repository's stacks", key).WithHint("run assize stacks for the reason")
 	}
-	j.Stack.Moves = runner.Moves{Declared: g.Moves(j.Key), Past: g.PastMoves(j.Key, past)}
+	j.Stack.Moves.Declared, j.Stack.Moves.Past = g.Moves(j.Key), g.PastMoves(j.Key, past)
 
 	for _, e := range j.Stack.Moves.Declared {
 		former, _ := stack.ParseKey(e.Source)
@@ -188,6 +188,28 @@ func (p *planner) suggestMoves(results []api.StackResult) {
 	advice := statemove.Suggest(p.turnover)
 	for i, result := range results {
 		if text := advice[result.Stack]; text != "" {
+			results[i].Warnings = append(result.Warnings, text)
+		}
+	}
+}
+
+// createsAll reports whether a plan creates resources in an empty state.
+func createsAll(p *plan.Plan) bool {
+	return p.Summary().Create > 0 && !slices.ContainsFunc(p.Changes, func(c plan.Change) bool { return c.Mode == "managed" && c.Before != nil })
+}
+
+// noteChangedStates warns the stacks that start from an empty state because its address has changed.
+// In a new clone, the tool cannot know that.
+func (r *Rollout) noteChangedStates(ctx context.Context, fresh []stack.Key, results []api.StackResult) {
+	former, err := r.Repository.FormerStates(ctx, fresh)
+	for i, result := range results {
+		k, _ := stack.ParseKey(result.Stack)
+		s, _ := r.Repository.Graph.Stack(k)
+		text := stack.DescribeStateChange(k, former[k], s.State)
+		if err != nil {
+			text = "cannot tell whether its state had another address at the base: " + err.Error()
+		}
+		if text != "" && slices.Contains(fresh, k) {
 			results[i].Warnings = append(result.Warnings, text)
 		}
 	}

@@ -23,11 +23,12 @@ import (
 
 // PlanOptions configure a plan.
 type PlanOptions struct {
-	Policies   repo.PolicyOptions
-	Provenance Provenance
-	Flags      plan.Flags
-	File       string   // where to save the plan; "" for the default
-	Reserve    Reserver // nil to take no reservation
+	Policies    repo.PolicyOptions
+	Provenance  Provenance
+	Flags       plan.Flags
+	File        string   // where to save the plan; "" for the default
+	Reserve     Reserver // nil to take no reservation
+	BackUpMoves bool     // see [runner.Moves.BackUpAtPlan]
 
 	known    *api.Provenance   // of an earlier plan that this one replaces
 	verified *api.Binding      // see [runner.Options]
@@ -156,6 +157,7 @@ func (j *Job) planStack(ctx context.Context, o PlanOptions) (r PlanResult, err e
 		return r, err
 	}
 	runID := newID("run_")
+	j.Stack.Moves.BackUpAtPlan = o.BackUpMoves
 	if err := j.prePlan(ctx, runID); err != nil {
 		return r, notSaved(err)
 	}

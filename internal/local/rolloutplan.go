@@ -78,6 +78,7 @@ func (r *Rollout) Plan(ctx context.Context, keys []stack.Key, o PlanOptions) (ap
 	review := func(results []api.StackResult) error {
 		r.checkEdges(p.observed, p.pending, results)
 		p.suggestMoves(results)
+		r.noteChangedStates(ctx, p.fresh, results)
 		p.noteUnpreviewed(r.record, results)
 		return r.checkPlanned(ctx, keys, results)
 	}
@@ -102,6 +103,7 @@ type planner struct {
 	deferred map[string]bool
 	observed map[stack.Key]stack.Observed
 	turnover []statemove.Turnover
+	fresh    []stack.Key // see [createsAll]
 }
 
 // planInWorkspace is planStack, and records a workspace that the apply will need again.
@@ -150,6 +152,9 @@ func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error
 	if planned.Plan != nil { // also if a policy denies the destroy
 		p.mu.Lock()
 		p.turnover = append(p.turnover, turnoverOf(j.Key, planned.Plan))
+		if createsAll(planned.Plan) {
+			p.fresh = append(p.fresh, j.Key)
+		}
 		p.mu.Unlock()
 	}
 	if err != nil && !planned.Saved {
@@ -170,8 +175,7 @@ func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error
 // checkStateMoved refuses a renamed stack that would create all its resources a second time.
 func (p *planner) checkStateMoved(k stack.Key, planned *plan.Plan) error {
 	was, left := p.left[k]
-	exists := func(c plan.Change) bool { return c.Mode == "managed" && c.Before != nil }
-	if !left || planned.Summary().Create == 0 || slices.ContainsFunc(planned.Changes, exists) {
+	if !left || !createsAll(planned) {
 		return nil
 	}
 	return problem.New(api.Conflict, "it was renamed, and would start from an empty state instead of %s %s", was.Type, was.ID).

@@ -63,11 +63,8 @@ func (c *comparison) compareWithBase(base fs.FS) error {
 	}
 	old := c.Config
 	if c.configChanged() {
-		data, err := scan.ReadFile(base, ConfigName)
-		if err == nil || errors.Is(err, fs.ErrNotExist) {
-			old.Settings, err = settings.ParseRoot(ConfigName, data)
-		}
-		if err != nil {
+		var err error
+		if old, err = old.withRootOf(base); err != nil {
 			c.warnings = append(c.warnings, ConfigName+" cannot be read at the base, so every stack counts as affected")
 			for _, key := range c.Keys() {
 				c.changes.Settings[key] = []string{ConfigName}
@@ -175,25 +172,62 @@ func (c *comparison) addFormerStates(base fs.FS, old Config) error {
 	} else if len(keys) == 0 {
 		return nil
 	}
-	var dirs []string
-	for _, key := range keys {
-		dirs = append(dirs, key.Path)
-	}
-	o := old.atBase()
-	o.Machine, o.External = old.machine(), old.External // so that an unchanged stack has the same state
-	o.Instances = func(dir string) ([]settings.Effective, []string, error) {
-		d, matched, err := old.directoryIn(base, dir)
-		if err != nil {
-			return nil, nil, err
-		}
-		return old.resolveInstances(dir, d, matched)
-	}
-	former, broken, err := scan.StacksIn(base, o, sortedSet(dirs))
+	former, broken, err := old.scanBase(base, keys)
 	if len(broken) > 0 && hasReaders {
 		c.warnings = append(c.warnings, abbreviateNames(broken)+" cannot be read at the base; if a state address changed, plan its readers too")
 	}
 	c.changes.Former = append(c.changes.Former, former...)
 	return err
+}
+
+// withRootOf returns c with the assize.yaml of another commit.
+func (c Config) withRootOf(base fs.FS) (Config, error) {
+	data, err := scan.ReadFile(base, ConfigName)
+	if err == nil || errors.Is(err, fs.ErrNotExist) {
+		c.Settings, err = settings.ParseRoot(ConfigName, data)
+	}
+	return c, err
+}
+
+// scanBase returns the stacks that the directories of keys have in another commit.
+func (c Config) scanBase(base fs.FS, keys []stack.Key) (stacks []stack.Stack, broken []string, err error) {
+	var dirs []string
+	for _, key := range keys {
+		dirs = append(dirs, key.Path)
+	}
+	o := c.atBase()
+	o.Machine, o.External = c.machine(), c.External // so that an unchanged stack has the same state
+	o.Instances = func(dir string) ([]settings.Effective, []string, error) {
+		d, matched, err := c.directoryIn(base, dir)
+		if err != nil {
+			return nil, nil, err
+		}
+		return c.resolveInstances(dir, d, matched)
+	}
+	return scan.StacksIn(base, o, sortedSet(dirs))
+}
+
+// FormerStates returns the states that stacks had at the base of [Repository.Affected], if it has run.
+func (r *Repository) FormerStates(ctx context.Context, keys []stack.Key) (_ map[stack.Key]stack.State, err error) {
+	if len(keys) == 0 || len(r.Base.Commits) == 0 {
+		return nil, nil
+	}
+	base, err := r.checkout.Tree(ctx, r.Base.Commits[0])
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, base.Close()) }()
+	old, err := r.Config.withRootOf(base)
+	if err != nil {
+		return nil, nil // the comparison has warned of it
+	}
+
+	former, _, err := old.scanBase(base, keys)
+	states := map[stack.Key]stack.State{}
+	for _, s := range former {
+		states[s.Key] = s.State
+	}
+	return states, err
 }
 
 func sortedSet(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }

@@ -69,6 +69,7 @@ const (
 	FileSchemas       File = "schemas"   // only with Request.SavePlan, GenerateConfig or Renderer
 	FileResults       File = "results"
 	FileEmergency     File = "emergency-state" // apply; goes to the stack's quarantine
+	FileBackup        File = "state-backup"    // likewise: a state of another backend, before a move
 )
 
 // A HostUse is the provider host's outcome in a plan. It is "" if the host was off.

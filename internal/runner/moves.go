@@ -29,6 +29,11 @@ type Moves struct {
 	Declared []statemove.Entry
 	Past     []statemove.Entry // of moves that the configuration may predate
 
+	// BackUp replaces the backups in the private directory, if it is set.
+	BackUp func(state []byte) error
+	// BackUpAtPlan is for an apply on a machine that keeps no files. The apply requires the planned state.
+	BackUpAtPlan bool
+
 	planned []api.StateMove
 }
 
@@ -49,7 +54,7 @@ func (s *Stack) RunPlan(ctx context.Context, session *tofu.Session, file string,
 		return s.planState(ctx, session, file, args)
 	}
 	destroys := slices.Contains(args, "-destroy")
-	r, _, err := s.resolveMoves(ctx, s.Moves.Declared, destroys)
+	r, files, err := s.resolveMoves(ctx, s.Moves.Declared, destroys)
 	if err != nil {
 		return false, err
 	}
@@ -69,7 +74,10 @@ func (s *Stack) RunPlan(ctx context.Context, session *tofu.Session, file string,
 	for _, line := range statemove.Describe(r.Moves) {
 		fmt.Fprintf(session.Out, "\n%s.\n", line)
 	}
-	return changes, nil
+	if s.Moves.BackUpAtPlan {
+		err = s.backUpStates(r.Moves, files)
+	}
+	return changes, err
 }
 
 func (s *Stack) planStaged(ctx context.Context, session *tofu.Session, file string, args []string, r *statemove.Resolution) (bool, error) {
@@ -144,7 +152,7 @@ func readMoveNote(v *Saved) (note moveNote, _ error) {
 	return note, err
 }
 
-// verifyMoves refuses a plan unless the other states still hold what it relies on, and backs them up.
+// verifyMoves refuses a plan unless the other states still hold what it relies on, and makes the backups.
 func (s *Stack) verifyMoves(ctx context.Context, v *Saved) (err error) {
 	if v.moves, err = readMoveNote(v); err != nil || len(v.moves.Moves) == 0 {
 		return err
@@ -162,21 +170,32 @@ func (s *Stack) verifyMoves(ctx context.Context, v *Saved) (err error) {
 	if slices.ContainsFunc(v.moves.Premises, isLost) || statemove.Exceeds(r.Moves, v.moves.Moves) {
 		return run.Refuse([]problem.Notice{{What: "state", Message: "the moving objects have changed in another state since the plan was made", Hint: "plan the stacks of the move again"}})
 	}
-	return s.backUpStates(files)
+	return s.backUpStates(r.Moves, files)
 }
 
-// backUpStates keeps state files, which are by stack key, in the stack's private directory.
-func (s *Stack) backUpStates(files map[string][]byte) error {
+// backUpStates keeps those of the files that the stack writes for its moves. A partner keeps its own,
+// because other people may have access to it.
+func (s *Stack) backUpStates(moves []api.StateMove, files map[string][]byte) error {
 	for key, data := range files {
-		if len(data) == 0 {
+		if !slices.ContainsFunc(moves, func(m api.StateMove) bool { return key == s.keyString() || m.Renamed && m.Source == key }) {
 			continue
 		}
-		name := fmt.Sprintf("%s-%s.tfstate.backup", url.QueryEscape(key), time.Now().UTC().Format("20060102T150405.000"))
-		if err := WriteFile(filepath.Join(s.homeDir(), name), data); err != nil {
+		if err := s.backUpState(key, data); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+func (s *Stack) backUpState(key string, data []byte) error {
+	switch {
+	case len(data) == 0:
+		return nil
+	case s.Moves.BackUp != nil:
+		return s.Moves.BackUp(data)
+	}
+	name := url.QueryEscape(key) + time.Now().UTC().Format("-20060102T150405.000") + ".tfstate.backup"
+	return WriteFile(filepath.Join(s.homeDir(), name), data)
 }
 
 // ReleaseMoved removes the objects of applied moves from the stack's state, once their destinations have them.
@@ -230,7 +249,7 @@ func (s *Stack) releaseObjects(ctx context.Context, applied []api.StateMove, sou
 	if source != s.keyString() {
 		session, err = s.openFormerState(source, private.path)
 	}
-	if err := cmp.Or(err, s.backUpStates(map[string][]byte{source: files[source]})); err != nil || session == nil {
+	if err := cmp.Or(err, s.backUpState(source, files[source])); err != nil || session == nil {
 		return err
 	}
 	return session.ReleaseObjects(ctx, filepath.Join(private.path, "backup"), addresses)

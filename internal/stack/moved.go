@@ -2,6 +2,7 @@ package stack
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 	"strings"
 
@@ -56,5 +57,28 @@ func (g Graph) DeclaresRename(former string) bool {
 			source := g.ResolveMove(s.Key, e).Source
 			return e.From == "" && (source == former || dir == former && strings.HasPrefix(source, dir+":"))
 		})
+	})
+}
+
+// DescribeStateChange returns a warning if a stack's state gets another address, or else "".
+func DescribeStateChange(k Key, was, now State) string {
+	if was, now = was.Address(), now.Address(); was == now || was.ID == "" || now.ID == "" || !was.isInBackend() && !now.isInBackend() {
+		return ""
+	}
+	text := fmt.Sprintf("the state of %s changes from %s %s to %s %s, and is not migrated: copy it before the apply, or its resources will be created again",
+		k, was.Type, was.ID, now.Type, now.ID)
+	if !was.isInBackend() { // a server gives no other key this stack's local state
+		return text
+	}
+	holder := strings.TrimPrefix(k.Path+"-former", ".-")
+	return text + "; to move them in this change, give a new stack " + holder + " only the former backend, and " + statemove.SuggestRename(holder, k.String())
+}
+
+// TakesState reports whether an entry of k moves the whole of the stack that has a state.
+func (g Graph) TakesState(k Key, state State) bool {
+	return slices.ContainsFunc(g.Moves(k), func(e statemove.Entry) bool {
+		key, _ := ParseKey(e.Source)
+		source, _ := g.Stack(key)
+		return e.From == "" && key != k && source.State.Address() == state.Address()
 	})
 }

@@ -105,6 +105,14 @@ func (j *job) storeLocalState() error {
 	return fmt.Errorf("cannot store the state: %w", err)
 }
 
+// backUpState sends a state to the server before a move changes it, unless the server has its versions.
+func (j *job) backUpState(state []byte) error {
+	if !j.result.OwnBackend {
+		return nil
+	}
+	return j.uploadFile(run.FileBackup, state)
+}
+
 // initRepository initialises a repository stack and records the state that the plan starts from.
 func (j *job) initRepository(ctx context.Context) error {
 	if err := j.stack.Init(ctx); err != nil {

@@ -27,7 +27,7 @@ const inputsFile = dataDir + "/assize-inputs.json"
 
 // offerUpstreams gives the stack access to those that its inputs or moves name.
 func (j *job) offerUpstreams(config repo.Config, key stack.Key) {
-	j.stack.Moves = runner.Moves{Declared: j.Repository.Moved, Past: j.Repository.PastMoves}
+	j.stack.Moves = runner.Moves{Declared: j.Repository.Moved, Past: j.Repository.PastMoves, BackUp: j.backUpState}
 	j.stack.Upstreams.StoredOutputs, j.stack.Upstreams.StoredState = j.fetchOutputs, j.fetchStoredState
 	j.stack.Upstreams.Settings = func(in stack.Input) (settings.Effective, error) {
 		source, err := config.InputSource(key, in)

@@ -27,7 +27,11 @@ func (st *State) PreviewRenames(r *rollout.Remote, renamed map[string]string, wi
 		}
 		m.MovedFrom, stacks[m.Key] = from, stacks[from]
 		delete(stacks, from)
-		r.Warnings = append(r.Warnings, fmt.Sprintf("%s takes over the state of %s when this is merged", m.Key, from))
+		taken := "the variables, history and access"
+		if takesState {
+			taken = "the state"
+		}
+		r.Warnings = append(r.Warnings, fmt.Sprintf("%s takes over %s of %s when this is merged", m.Key, taken, from))
 	}
 	r.Removed = slices.DeleteFunc(r.Removed, func(s api.RemovedStack) bool {
 		left := slices.ContainsFunc(withState, func(key string) bool { return stack.Selects(s.Key, key) && stacks[key].Stack != "" })

@@ -1,7 +1,6 @@
 package commits
 
 import (
-	"fmt"
 	"slices"
 
 	"github.com/assize-iac/assize/api"
@@ -32,9 +31,8 @@ func (r *selector) noteMove(m *rollout.Member, s stack.Stack) {
 		r.out.Warnings = r.head.Config.NoteLostPolicies(r.out.Warnings, from.Path, s.Key.Path)
 	}
 	old, _ := r.former.Graph.Stack(s.Key)
-	if was, now := old.State.Address(), s.State.Address(); was != now && was.ID != "" && now.ID != "" && (was.Type != "local" || now.Type != "local") {
+	if text := stack.DescribeStateChange(s.Key, old.State, s.State); text != "" && !r.head.Graph.TakesState(s.Key, old.State) {
 		m.LeavesState = true
-		r.out.warn(problem.Notice{Code: rollout.LeavesState, Subject: m.Key, Message: fmt.Sprintf("the state of %s changes from %s %s to %s %s, and is not migrated: "+
-			"copy it before the apply, or its resources will be created again", s.Key, was.Type, was.ID, now.Type, now.ID)})
+		r.out.warn(problem.Notice{Code: rollout.LeavesState, Subject: m.Key, Message: text})
 	}
 }

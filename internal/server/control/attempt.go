@@ -29,7 +29,7 @@ func phaseFiles(phase run.Phase) (inputs, outputs []run.File) {
 	case run.PhaseCheck:
 		return []run.File{run.FileConfiguration, run.FileBase, run.FileDependencies, run.FilePrepared, run.FilePlanJSON}, []run.File{run.FileCheck}
 	}
-	return []run.File{run.FileConfiguration, run.FileDependencies, run.FilePlan, run.FileObserved, run.FilePlanJSON}, []run.File{run.FileEmergency}
+	return []run.File{run.FileConfiguration, run.FileDependencies, run.FilePlan, run.FileObserved, run.FilePlanJSON}, []run.File{run.FileEmergency, run.FileBackup}
 }
 
 // OpenSession redeems a bootstrap token for the attempt's manifest and secrets.
@@ -139,8 +139,8 @@ func (c *Control) StoreAttemptFile(ctx context.Context, a postgres.Attempt, f ru
 	if _, outputs := phaseFiles(a.Phase); !slices.Contains(outputs, f) {
 		return problem.New(api.Forbidden, "the %s phase cannot write %.40q", a.Phase, f)
 	}
-	if f == run.FileEmergency {
-		return c.storeEmergencyState(ctx, a, body)
+	if f == run.FileEmergency || f == run.FileBackup {
+		return c.quarantineAttemptState(ctx, a, f, body)
 	}
 	tooLarge := problem.New(api.TooLarge, "the run's %s file exceeds %d bytes", f, attempt.FileMax).WithHint("split the stack")
 	name, _, err := c.addArtifact(ctx, postgres.RunFileKind(f), a.Stack, &limit{from: body, left: attempt.FileMax, over: tooLarge})

@@ -7,6 +7,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/state"
 )
@@ -58,10 +59,14 @@ func (c *Control) readEmergencyState(ctx context.Context, who identity.Principal
 	return &postgres.NewState{Write: w, Kept: &kept}, err
 }
 
-func (c *Control) storeEmergencyState(ctx context.Context, a postgres.Attempt, body io.Reader) error {
+func (c *Control) quarantineAttemptState(ctx context.Context, a postgres.Attempt, f run.File, body io.Reader) error {
 	got, err := c.receiveState(ctx, a.Stack, body, StateMax)
 	if err != nil {
 		return err
 	}
-	return c.store.QuarantineEmergencyState(ctx, a, postgres.Quarantined{Artifact: got.digest, Size: got.size, Serial: got.Serial, Lineage: got.Lineage, MD5: got.md5})
+	q := postgres.Quarantined{Artifact: got.digest, Size: got.size, Serial: got.Serial, Lineage: got.Lineage, MD5: got.md5}
+	if f == run.FileBackup {
+		return c.store.QuarantineBackup(ctx, a, q)
+	}
+	return c.store.QuarantineEmergencyState(ctx, a, q)
 }

@@ -86,3 +86,13 @@ func (s *Store) QuarantineEmergencyState(ctx context.Context, a Attempt, q Quara
 	})
 	return err
 }
+
+// QuarantineBackup keeps the state of another backend as it was before a move.
+func (s *Store) QuarantineBackup(ctx context.Context, a Attempt, q Quarantined) error {
+	_, err := s.inAttempt(ctx, a, func(u *Update, r *Run, _ run.Actor) error {
+		q.Stack, q.Reason = a.Stack, "backup"
+		_, err := u.Quarantine(ctx, r.Runner(), q)
+		return err
+	})
+	return err
+}

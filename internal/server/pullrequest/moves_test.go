@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/internal/server/daemon"
+	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
 const orders = `resource "terraform_data" "orders" { input = "rows" }`
@@ -42,6 +43,8 @@ func TestMoveBetweenStacks(t *testing.T) {
 
 	older := w.openPull("older", setDNS("d2"))
 	older.awaitComment("would create", "applied by")
+	w.openPull("older-rename", files{"dns": "", "zone/main.tf": stackFile("d1", ""), "zone/orders.tf": orders, "zone/.assize.yaml": "moved: [{stack: dns}]\n"}).
+		awaitComment("would create", "applied by")
 	w.must(w.Merge(p.number, "ann"))
 
 	revert := w.openPull("revert", files{"dns/orders.tf": orders, "data/orders.tf": "", "data/.assize.yaml": ""})
@@ -74,4 +77,34 @@ func TestRenameWithChanges(t *testing.T) {
 		w.must(err)
 		return all, all["zone"].Stack == old.Stack && all["zone"].LockedBy+all["dns"].LockedBy == 0
 	})
+}
+
+func TestMoveToAnotherAddress(t *testing.T) {
+	server := startHTTPBackend(t)
+	backend := func(name string) string {
+		return fmt.Sprintf("terraform {\n  backend \"http\" { address = \"%s/%s\" }\n}\n", server.URL, name)
+	}
+	w := newWorld(t, files{"assize.yaml": "tool: tofu\n"}, func(s *daemon.Settings) {
+		s.Runs.Capacity, s.Runs.AllowNetwork = 2, s.Runs.AllowNetwork+","+server.Listener.Addr().String()
+	})
+	w.openPull("create", files{"shop/orders.tf": orders, "shop/main.tf": backend("one")}).applyAndMerge("Applied 1")
+
+	p := w.openPull("address", files{"shop/main.tf": backend("two")})
+	p.awaitComment("is not migrated", "[{stack: shop-former}]")
+	p.pushChanges(files{"shop-former/main.tf": backend("one"), "shop/.assize.yaml": "moved: [{stack: shop-former}]\n"})
+	if body := p.awaitComment("Ready to apply 2", "1 object moves from shop-former to shop"); strings.Contains(body, "is not migrated") {
+		t.Errorf("the comment still warns:\n%s", body)
+	}
+	p.applyAndMerge("Applied 2")
+
+	stacks, err := w.store.RepositoryStacks(t.Context(), w.repository)
+	w.must(err)
+	w.must(w.store.View(t.Context(), func(v *postgres.View) error {
+		kept, err := v.QuarantinedOf(t.Context(), postgres.Server(), stacks["shop-former"].Stack)
+		if len(kept) == 0 || kept[0].Reason != "backup" || kept[0].Lineage == "" {
+			t.Errorf("got the backups %+v", kept)
+		}
+		return err
+	}))
+	w.openPull("tidy", files{"shop-former": "", "shop/.assize.yaml": ""}).awaitComment("`shop-former` is removed")
 }
