@@ -109,6 +109,11 @@ func (s *Store) measureBody(ctx context.Context, key string, size int64) (time.T
 // commitDraft publishes a draft under this name by writing its header atomically. If the outcome is
 // unknown the body is kept: an orphaned body is harmless, but a header without one is damage.
 func (s *Store) commitDraft(ctx context.Context, name Name, d draft) error {
+	if s.dir != "" && s.hasFreshFile(ctx, name, d) {
+		s.dropDraft(ctx, d)
+		return nil
+	}
+
 	h, err := d.header.wrapKey(ctx, s.keys, name, d.dataKey)
 	if err != nil {
 		s.dropDraft(ctx, d)
@@ -119,6 +124,13 @@ func (s *Store) commitDraft(ctx context.Context, name Name, d draft) error {
 		return s.joinExisting(ctx, name, d, h)
 	}
 	return writeError(err)
+}
+
+// hasFreshFile reports whether [Store.joinExisting] would keep the directory's artifact. The runs of a stack
+// repeat their dependencies, and looking costs far less than a synced write.
+func (s *Store) hasFreshFile(ctx context.Context, name Name, d draft) bool {
+	_, since, err := s.statHeader(ctx, name)
+	return err == nil && d.written.Sub(since) < Grace/4
 }
 
 // joinExisting completes a write of an existing artifact. Among concurrent writers of the same bytes, the

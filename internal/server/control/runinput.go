@@ -28,7 +28,7 @@ func (c *Control) collectInputs(ctx context.Context, who identity.Principal, sta
 		key = n.Rollout.Key
 	}
 	var stored postgres.RunInputs
-	err := c.View(ctx, func(v *postgres.View) (err error) {
+	err := c.store.ViewByKey(ctx, func(v *postgres.View) (err error) {
 		stored, err = v.RunInputs(ctx, who, stack, key)
 		return err
 	})

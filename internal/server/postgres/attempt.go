@@ -80,8 +80,12 @@ func (s *Store) OpenSession(ctx context.Context, bootstrap identity.Token, sessi
 	return s.runningAttempt(ctx, sqlOpenAttempt, pgx.NamedArgs{"digest": bootstrap.Digest(), "session": session.Digest, "tool": session.ToolDigest, "version": session.Version, "build": serverBuild()})
 }
 
+// A runner's first requests arrive together, and one write is enough. It need not wait for the disk:
+// if a crash loses it, the next request repeats it.
 const sqlRecordHeartbeat = `
-	UPDATE run_attempts SET seen_at = now(), bootstrap_digest = NULL WHERE id = @id`
+	UPDATE run_attempts SET seen_at = now(), bootstrap_digest = NULL
+	WHERE id = @id AND (bootstrap_digest IS NOT NULL OR seen_at < now() - interval '10 seconds')
+	RETURNING set_config('synchronous_commit', 'off', true)`
 
 // Most requests need no write, and Postgres prepares one at some cost even if it matches no row.
 const sqlSessionAttempt = `
@@ -125,8 +129,10 @@ const sqlLockAttempt = `
 const sqlEndAttempt = `
 	UPDATE run_attempts SET status = 'ended' WHERE id = @id`
 
+// It locks like sqlLockAttempt. An attempt that is over rolls it back.
 const sqlRecordOutcome = `
-	UPDATE run_attempts SET outcome = left(@outcome, 20) WHERE id = @id`
+	WITH a AS (UPDATE run_attempts SET outcome = left(@outcome, 20) WHERE id = @id RETURNING status = 'running' AND run IS NOT NULL AS running)
+	SELECT coalesce((SELECT running FROM a), false)`
 
 // endAttempt ends an attempt even if its run stays in the same phase.
 func (u *Update) endAttempt(r *Run, a Attempt) {
@@ -139,16 +145,17 @@ func (u *Update) endAttempt(r *Run, a Attempt) {
 func (s *Store) inAttempt(ctx context.Context, a Attempt, change func(*Update, *Run, run.Actor) error) (r *Run, err error) {
 	err = s.UpdateStack(ctx, a.Stack, func(u *Update) error {
 		running := true // read together with the run
-		u.tx.queueStatement(sqlLockAttempt, pgx.NamedArgs{"id": a.ID})
+		lock := sqlLockAttempt
+		if a.Outcome != "" {
+			lock = sqlRecordOutcome
+		}
+		u.tx.queueStatement(lock, pgx.NamedArgs{"id": a.ID, "outcome": string(a.Outcome)})
 		u.tx.lastUnsent().QueryRow(func(row pgx.Row) error { return row.Scan(&running) })
 		r, err = u.loadRun(ctx, Server(), a.Run)
 		if !running {
 			return attemptOver()
 		} else if err != nil {
 			return err
-		}
-		if a.Outcome != "" {
-			u.tx.queueStatement(sqlRecordOutcome, pgx.NamedArgs{"id": a.ID, "outcome": string(a.Outcome)})
 		}
 		if err := change(u, r, u.runActor(Server(), r)); err != nil {
 			return err

@@ -67,6 +67,18 @@ func (s *Store) Lookup(ctx context.Context, fn func(*View) error) error {
 	})
 }
 
+// ViewByKey is View for reads by key, which cost less than planning them anew.
+func (s *Store) ViewByKey(ctx context.Context, fn func(*View) error) error {
+	return s.View(ctx, func(v *View) error {
+		v.tx = &pipeline{conn: v.tx.conn, options: v.tx.options} // the view has sent nothing yet
+		defer v.tx.rollback(ctx)
+		if s.pooled {
+			v.tx.queueStatement(sqlUpdateSettings, pgx.NamedArgs{"local": true})
+		}
+		return fn(v)
+	})
+}
+
 // Lists are filtered in too many ways for one plan. The timeout frees the locks and the
 // snapshot of a process that hangs.
 const sqlViewSettings = `
