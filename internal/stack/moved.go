@@ -65,20 +65,7 @@ func DescribeStateChange(k Key, was, now State) string {
 	if was, now = was.Address(), now.Address(); was == now || was.ID == "" || now.ID == "" || !was.isInBackend() && !now.isInBackend() {
 		return ""
 	}
-	text := fmt.Sprintf("the state of %s changes from %s %s to %s %s, and is not migrated: copy it before the apply, or its resources will be created again",
-		k, was.Type, was.ID, now.Type, now.ID)
-	if !was.isInBackend() { // a server gives no other key this stack's local state
-		return text
-	}
-	holder := strings.TrimPrefix(k.Path+"-former", ".-")
-	return text + "; to move them in this change, give a new stack " + holder + " only the former backend, and " + statemove.SuggestRename(holder, k.String())
-}
-
-// TakesState reports whether an entry of k moves the whole of the stack that has a state.
-func (g Graph) TakesState(k Key, state State) bool {
-	return slices.ContainsFunc(g.Moves(k), func(e statemove.Entry) bool {
-		key, _ := ParseKey(e.Source)
-		source, _ := g.Stack(key)
-		return e.From == "" && key != k && source.State.Address() == state.Address()
-	})
+	next := strings.TrimPrefix(k.Path+"-new", ".-")
+	return fmt.Sprintf("the state of %s changes from %s %s to %s %s, and is not migrated: copy it before the apply, or its resources will be created again; "+
+		"or move the code to a new directory, keep only the former backend here, and %s", k, was.Type, was.ID, now.Type, now.ID, statemove.SuggestRename(k.Path, next))
 }

@@ -31,7 +31,7 @@ func (r *selector) noteMove(m *rollout.Member, s stack.Stack) {
 		r.out.Warnings = r.head.Config.NoteLostPolicies(r.out.Warnings, from.Path, s.Key.Path)
 	}
 	old, _ := r.former.Graph.Stack(s.Key)
-	if text := stack.DescribeStateChange(s.Key, old.State, s.State); text != "" && !r.head.Graph.TakesState(s.Key, old.State) {
+	if text := stack.DescribeStateChange(s.Key, old.State, s.State); text != "" {
 		m.LeavesState = true
 		r.out.warn(problem.Notice{Code: rollout.LeavesState, Subject: m.Key, Message: text})
 	}

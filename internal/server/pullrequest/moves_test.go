@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
+	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/server/daemon"
-	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
 const orders = `resource "terraform_data" "orders" { input = "rows" }`
@@ -90,21 +90,20 @@ func TestMoveToAnotherAddress(t *testing.T) {
 	w.openPull("create", files{"shop/orders.tf": orders, "shop/main.tf": backend("one")}).applyAndMerge("Applied 1")
 
 	p := w.openPull("address", files{"shop/main.tf": backend("two")})
-	p.awaitComment("is not migrated", "[{stack: shop-former}]")
-	p.pushChanges(files{"shop-former/main.tf": backend("one"), "shop/.assize.yaml": "moved: [{stack: shop-former}]\n"})
-	if body := p.awaitComment("Ready to apply 2", "1 object moves from shop-former to shop"); strings.Contains(body, "is not migrated") {
+	p.awaitComment("is not migrated", "[{stack: shop}]")
+	p.pushChanges(files{"shop/main.tf": backend("one"), "shop/orders.tf": "",
+		"shop-new/main.tf": backend("two"), "shop-new/orders.tf": orders, "shop-new/.assize.yaml": "moved: [{stack: shop}]\n"})
+	if body := p.awaitComment("Ready to apply 2", "1 object moves from shop to shop-new"); strings.Contains(body, "is not migrated") {
 		t.Errorf("the comment still warns:\n%s", body)
 	}
 	p.applyAndMerge("Applied 2")
 
 	stacks, err := w.store.RepositoryStacks(t.Context(), w.repository)
 	w.must(err)
-	w.must(w.store.View(t.Context(), func(v *postgres.View) error {
-		kept, err := v.QuarantinedOf(t.Context(), postgres.Server(), stacks["shop-former"].Stack)
-		if len(kept) == 0 || kept[0].Reason != "backup" || kept[0].Lineage == "" {
-			t.Errorf("got the backups %+v", kept)
-		}
-		return err
-	}))
-	w.openPull("tidy", files{"shop-former": "", "shop/.assize.yaml": ""}).awaitComment("`shop-former` is removed")
+	kept := mustCall[v1.Page[v1.Quarantined]](w, v1.ListQuarantine{Stack: stacks["shop"].Stack}).Items
+	if len(kept) == 0 || kept[0].Reason != "backup" || kept[0].Lineage == "" {
+		t.Errorf("got the backups %+v", kept)
+	}
+
+	w.openPull("back", files{"shop-new": "", "shop/main.tf": backend("two"), "shop/orders.tf": orders}).awaitComment("No changes")
 }
