@@ -5,7 +5,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 
-	"github.com/gowebpki/jcs"
+	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/policy"
@@ -84,7 +84,7 @@ type finding struct {
 func canonicalDigest(v any) (string, error) {
 	body, err := json.Marshal(v)
 	if err == nil {
-		body, err = jcs.Transform(body)
+		err = (*jsontext.Value)(&body).Canonicalize()
 	}
 	if err != nil {
 		return "", problem.New(api.Internal, "cannot compute a digest: %w", err)

@@ -8,7 +8,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"github.com/gowebpki/jcs"
+	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/policy"
@@ -140,9 +140,8 @@ func matchesJSON(data []byte, v any) bool {
 	if err != nil {
 		return false
 	}
-	want, errWant := jcs.Transform(encoded)
-	got, errGot := jcs.Transform(data)
-	return errWant == nil && errGot == nil && bytes.Equal(got, want)
+	want, got := jsontext.Value(encoded), jsontext.Value(data).Clone()
+	return want.Canonicalize() == nil && got.Canonicalize() == nil && bytes.Equal(got, want)
 }
 
 // findOverride finds the override for a soft-failed verdict, or returns refusals
