@@ -93,7 +93,7 @@ func (r *rolloutCommand) Attach(j *local.Job, output io.Writer) {
 	session := &j.Stack.Session
 	session.Out, session.Err = output, output
 	session.Plain, session.Terse, session.Force = r.g.isColorless(r.g.Out), true, r.force
-	j.PublicLog = r.publish != nil
+	j.PublicLog = r.publish != nil || r.kind == api.RolloutDrift // mostly a scheduled job
 	j.Stack.Prompt = r.g.variablePrompter(r.interrupted, j, r.pauseOutput)
 	j.Emit = (&jobPrinter{job: j, look: r.g.ReportOptions()}).printEvent
 	if r.choice.quiet && !r.json {
@@ -120,7 +120,9 @@ func (r *rolloutCommand) printsOverview() bool {
 func (r *rolloutCommand) Explain(j *local.Job, result *api.StackResult, err error) error {
 	o := r.hints
 	o.at = stackRef{r.choice.dir, j.Key.String()}
-	if result.NeedsOverride {
+	if result.NeedsOverride && r.publish != nil {
+		result.Hint = "a pipeline has no overrides; to accept a finding, merge an exception for it first"
+	} else if result.NeedsOverride {
 		result.Hint = overrideCommandLine("", o.at) + "; then assize apply"
 		if r.continues { // assize destroy discards its plans
 			result.Hint = "to override it, plan the same stacks with assize plan --destroy; then " + result.Hint

@@ -49,6 +49,9 @@ func upToSecret(text string, c *Change) string {
 // it is escaped or encoded (see [secret.Set.Redact]).
 func (p *Plan) Redact(text string) string { return p.secrets.Redact(text) }
 
+// RedactEncoded replaces only the encoded copies, which a [Plan.Redactor] leaves.
+func (p *Plan) RedactEncoded(text string) string { return p.secrets.RedactEncoded(text) }
+
 // Redactor returns a [Plan.Redact] that leaves the given texts intact, such as the
 // messages that a policy's author wrote.
 func (p *Plan) Redactor(public []string) func(string) string { return p.secrets.Redactor(public) }

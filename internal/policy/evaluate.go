@@ -39,6 +39,7 @@ func newVerdict(e Engine, src Source, digest string, p *plan.Plan, exceptions []
 		v.Input = p.Digest
 		scrubber{plan: p, src: src, engine: e}.scrubVerdict(&v)
 		v = Withhold(v, src.Run.From.Secrets)
+		scrubEncoded(&v, p)
 	}()
 	v, err := evaluate()
 	if err != nil {

@@ -86,6 +86,9 @@ func (s scrubber) scrubVerdict(v *api.Verdict) {
 	}, declared)
 }
 
+// scrubEncoded removes the encoded copies. It follows [Withhold], which must still find them.
+func scrubEncoded(v *api.Verdict, p *plan.Plan) { redactVerdict(v, p, p.RedactEncoded, nil) }
+
 // verbatimLiterals returns the Rego literals that may be a whole field of a finding even if
 // they equal a secret. A decision sees no secrets, so all of its literals qualify. Other
 // policies may compare a secret with a literal and then print it, so only their ids,

@@ -40,7 +40,7 @@ func Encoded(text, marker string, isSecret func(string) bool) string {
 	return masked.String() + text[done:]
 }
 
-var escapedWord = lazy.Regexp(`[^\s"'%:@/?&=]*%[0-9A-Fa-f]{2}[^\s"':@/?&=]*`)
+var escapedWord = lazy.Regexp(`[^\s"'%:@?&=]*%[0-9A-Fa-f]{2}[^\s"':@?&=]*`)
 
 func escapedWords(text string) [][]int {
 	if !strings.Contains(text, "%") {
@@ -64,6 +64,27 @@ func wordsOf(alphabet string, shortest int) func(string) [][]int {
 		}
 		return words
 	}
+}
+
+// wrappedWords finds base64 that continues over several lines.
+func wrappedWords(text string) (blocks [][]int) {
+	if !strings.Contains(text, "\n") || wordsOf(alphanumeric+"+/", wrapWidths[0])(text) == nil {
+		return nil
+	}
+	start, next := 0, -1
+	for _, word := range wordsOf(alphanumeric+"+/", 1)(text) {
+		if word[0] != next {
+			start = word[0]
+		} else if n := len(blocks); n > 1 && blocks[n-2][0] == start { // with and without the last word, which may be other text
+			blocks[n-2][1], blocks[n-1][1] = blocks[n-1][1], word[1]
+		} else {
+			blocks = append(blocks, []int{start, word[1]})
+		}
+		if slices.Contains(wrapWidths, word[1]-word[0]) && strings.HasPrefix(text[word[1]:], "\n") {
+			next = word[1] + 1
+		}
+	}
+	return blocks
 }
 
 func decodeURL(word string) []string {

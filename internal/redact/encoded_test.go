@@ -1,6 +1,8 @@
 package redact
 
 import (
+	"encoding/base64"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -15,6 +17,25 @@ func TestEncoded(t *testing.T) {
 	} {
 		if got := Encoded(text, "*", isSecret); got != want {
 			t.Errorf("%s: got %s, want %s", text, got, want)
+		}
+	}
+}
+
+func TestWrappedBase64(t *testing.T) {
+	for _, width := range wrapWidths {
+		for n := 60; n < 240; n++ {
+			secret := strings.Repeat("Kx81-Vb27.q", 30)[:n]
+			text := "key\n"
+			for line := range slices.Chunk([]byte(base64.StdEncoding.EncodeToString([]byte(secret))), width) {
+				text += string(line) + "\n"
+			}
+			text += "done"
+
+			decoded := Encoded(text, "*", func(text string) bool { return strings.Contains(text, secret) })
+			streamed := strings.ReplaceAll(New([]string{secret}).Text(text), "(sensitive)", "*")
+			if decoded != "key\n*\ndone" || wordsOf(alphanumeric, 9)(streamed) != nil {
+				t.Fatalf("%d bytes in lines of %d: got %q and %q", n, width, decoded, streamed)
+			}
 		}
 	}
 }

@@ -44,6 +44,7 @@ var encodings = []struct {
 	{Binary, hexForms, wordsOf("0123456789abcdefABCDEF", 16), decodeWith(hex.DecodeString)},
 	{Binary, base64Forms(base64.StdEncoding), wordsOf(alphanumeric+"+/", 12), decodeWith(base64.RawStdEncoding.DecodeString)},
 	{Binary, base64Forms(base64.URLEncoding), wordsOf(alphanumeric+"-_", 12), decodeWith(base64.RawURLEncoding.DecodeString)},
+	{Binary, wrappedForms, wrappedWords, decodeWith(base64.RawStdEncoding.DecodeString)},
 }
 
 // Forms returns the ways in which the encodings of some kinds write s.
@@ -201,13 +202,13 @@ func escapeNonASCII(s string) string {
 var escape = lazy.Regexp(`%[0-9A-F]{2}`)
 
 // urlForms returns s escaped for a URL's query, path and userinfo, and as by JavaScript's
-// encodeURIComponent, each with upper- and lower-case hex digits.
+// encodeURIComponent and Python's quote, each with upper- and lower-case hex digits.
 func urlForms(s string) []string {
 	query := url.QueryEscape(s)
 	component := strings.ReplaceAll(query, "+", "%20") // a plus itself is %2B
 	script := strings.NewReplacer("%21", "!", "%27", "'", "%28", "(", "%29", ")", "%2A", "*").Replace(component)
 	user := strings.TrimPrefix(url.UserPassword("", s).String(), ":")
-	forms := []string{query, url.PathEscape(s), component, script, user}
+	forms := []string{query, url.PathEscape(s), component, strings.ReplaceAll(component, "%2F", "/"), script, user}
 	for _, form := range forms {
 		forms = append(forms, escape().ReplaceAllStringFunc(form, strings.ToLower))
 	}
@@ -229,4 +230,18 @@ func base64Forms(enc *base64.Encoding) func(s string) []string {
 		}
 		return forms
 	}
+}
+
+// wrapWidths are the line lengths of the openssl and base64 commands.
+var wrapWidths = []int{64, 76}
+
+// wrappedForms returns the lines in which those commands print a long s, without a very short last one.
+func wrappedForms(s string) (forms []string) {
+	encoded := base64.RawStdEncoding.EncodeToString([]byte(s))[:8*len(s)/6]
+	for _, width := range wrapWidths {
+		for from := 0; len(encoded) > width && from+2*secretMin <= len(encoded); from += width {
+			forms = append(forms, encoded[from:min(from+width, len(encoded))])
+		}
+	}
+	return forms
 }

@@ -10,8 +10,11 @@ import (
 	"syscall"
 	"testing"
 
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/check"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/secret/secrettest"
+	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/report/review"
 	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/settings"
@@ -63,6 +66,15 @@ func TestMasking(t *testing.T) {
 				}
 				given := copies.ExceptClearText(st.Secrets())
 				source.Check(t, "the diff", fmt.Sprint(review.Items(copies.WithSecrets(given), nil, review.Options{Scrub: given.ForDiff()})))
+				source.Check(t, "the JSON", string(copies.WithSecrets(given).MaskedJSON(plan.Labels{})))
+			}
+
+			if source != secrettest.Environment && source != secrettest.Ephemeral { // a check gets neither
+				report := check.Report{}
+				for _, text := range source.Copies() {
+					report.Results = append(report.Results, check.Result{Rule: "r", Level: api.Deny, Message: text})
+				}
+				source.Check(t, "the findings", fmt.Sprint(check.Verdict(policy.Source{Language: api.Checks}, report, check.Subject{Plan: p})))
 			}
 
 			st = runPrintingHook(t, "post-plan", source.Text(), secrettest.State(), p.Raw)

@@ -38,7 +38,7 @@ func (s *Set) Mask(v, marks any) any {
 		}
 		return out
 	}
-	if s.In(v) {
+	if text, _ := v.(string); s.In(v) || s.RedactEncoded(text) != text {
 		return maskedValue()
 	}
 	return v

@@ -95,10 +95,15 @@ func (s *Set) Marker() string { return s.marker }
 // secret of fewer than four bytes is found only as a whole word. It cannot find transformed secrets
 // (substrings, digests, reversals), or secrets that the plan never marks.
 func (s *Set) Redact(text string) string {
+	return s.RedactEncoded(s.redactText(text, nil))
+}
+
+// RedactEncoded is the part of [Set.Redact] that decodes.
+func (s *Set) RedactEncoded(text string) string {
 	if s.Empty() {
 		return text
 	}
-	return redact.Encoded(s.redactText(text, nil), cmp.Or(s.marker, "…"), s.occursIn)
+	return redact.Encoded(text, cmp.Or(s.marker, "…"), s.occursIn)
 }
 
 // redactText leaves secrets that lie wholly inside an occurrence of a public text.

@@ -52,6 +52,7 @@ var encodings = []struct {
 	{"Python", strings.NewReplacer("'", `\'`).Replace},
 	{"XML", html.EscapeString},
 	{"URL", url.QueryEscape},
+	{"URL with slashes", func(s string) string { return strings.NewReplacer("%2F", "/", "+", "%20").Replace(url.QueryEscape(s)) }},
 	{"hexadecimal", func(s string) string { return hex.EncodeToString([]byte(s)) }},
 	{"base64", func(s string) string { return base64.StdEncoding.EncodeToString([]byte("u:" + s)) }},
 	{"base64 of lines", func(s string) string { return base64.StdEncoding.EncodeToString([]byte("a\n" + s)) }},
