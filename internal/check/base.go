@@ -47,7 +47,8 @@ func (s Subject) counts(r Result, t target) bool {
 
 	isOwnBase := s.Changed != nil && len(s.Changed) == 0
 	isOld := r.InBase || isOwnBase && r.isComparable()
-	isPlanned := t.unknown || t.change != nil && t.change.Action != plan.NoOp
+	isRemoved := r.InBase && t.change != nil && t.change.Action == plan.Delete // the base shows that the result is not about the delete
+	isPlanned := t.unknown || t.change != nil && t.change.Action != plan.NoOp && !isRemoved
 	return !isOld || isPlanned || s.BlockUnchanged
 }
 

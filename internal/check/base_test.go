@@ -138,3 +138,13 @@ func TestOnlyResultsAboutThePlanBlockADeletedStack(t *testing.T) {
 		t.Errorf("got %+v", findings)
 	}
 }
+
+func TestOldResultDoesNotBlockTheDelete(t *testing.T) {
+	r := locateIn(map[string][]byte{"app/main.tf": []byte(`resource "vm" "a" {}`)}, "app", check.Result{File: "main.tf", Lines: check.Lines{First: 1, Last: 1}})
+	subject := check.Subject{Plan: planOf(t, "", changeJSON("vm.a", "delete", "{}", "null")), Dir: "app", Changed: check.ChangedFiles{}}
+	for want, base := range []check.Report{r, {}} {
+		if findings, _ := check.Findings(r.WithBase(base), subject); len(findings) != want {
+			t.Errorf("got %+v, want %d findings", findings, want)
+		}
+	}
+}

@@ -60,6 +60,7 @@ func (j *Job) runCheck(ctx context.Context, spec checkspec.Spec, p *plan.Plan) c
 		c.PlanJSON = p.Raw
 	}
 	if spec.Scans != nil && !spec.BlockUnchanged { // other checks count every result, which pipelines rely on
+		c.FormerDir = j.formerDir
 		c.CopyBase = func(ctx context.Context, dir string) error { return j.Config.CopyBase(ctx, j.freshness.Ref, dir) }
 	}
 	return j.Stack.RunCheck(ctx, c)

@@ -70,6 +70,7 @@ type Job struct {
 	shared     []string        // warnings that the rollout reports once for all its stacks
 	snapshot   *policySnapshot // nil to load policies when they are needed
 	freshness  repo.Freshness
+	formerDir  string       // at the base, if it has been renamed
 	output     bytes.Buffer // in a rollout, everything printed about the stack
 	report     diagnostic.Report
 

@@ -194,6 +194,7 @@ func (r *Rollout) openJob(t task, k stack.Key, phase func(string)) (*Job, error)
 		return nil, err
 	}
 	j.record, j.freshness, j.shared = r.record, t.freshness, r.Repository.Scan.Warnings
+	j.formerDir = r.Repository.FormerDirs[k.Path]
 	j.Stack.DropUndeclared() // they are for other stacks
 	j.warn(j.freshness.Warning(k.String()))
 	j.Stack.Step = func(doing string) {

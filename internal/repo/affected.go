@@ -58,9 +58,11 @@ func (r *Repository) Affected(ctx context.Context, ref string) (api.Affected, er
 	r.LeftStates = r.Graph.StatesLeftBehind(a.Removed, c.Former)
 	r.Notices = slices.Concat(r.Graph.RemovalNotices(a.Removed, c.Former), r.leftOutByScan(), leftOut)
 	a.Warnings = append(a.Warnings, slices.Concat(warnings, problem.Messages(leftOut), r.unplannedChanges(changes.Paths), r.opaqueReads(a))...)
+	r.FormerDirs = map[string]string{}
 	for _, s := range a.Removed {
 		if from, err := stack.ParseKey(s.Key); err == nil && s.RenamedTo != "" {
 			a.Warnings = r.Config.NoteLostPolicies(a.Warnings, from.Path, s.RenamedTo)
+			r.FormerDirs[s.RenamedTo] = from.Path
 		}
 	}
 	general := r.Graph.Warnings(r.KeysOf(a), r.changed)

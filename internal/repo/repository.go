@@ -27,6 +27,8 @@ type Repository struct {
 
 	// LeftStates is set by [Repository.Affected]; see [stack.Graph.StatesLeftBehind].
 	LeftStates map[stack.Key]stack.State
+	// FormerDirs is set there too, for each renamed directory.
+	FormerDirs map[string]string
 
 	// PatternErr is set by [Load] if a policy or exception misses the stacks below a folder.
 	PatternErr error

@@ -42,8 +42,9 @@ type CheckRun struct {
 	Environ  []string // of the process in a checkout, for [readCheckSecrets]
 	VarFiles []string // the absolute paths of the stack's var files, in a checkout
 
-	CopyBase func(ctx context.Context, dir string) error // writes Root as the base commit has it; nil unless a checkout compares with one
-	onBase   bool                                        // Root is that copy
+	CopyBase  func(ctx context.Context, dir string) error // writes Root as the base commit has it; nil unless a checkout compares with one
+	FormerDir string                                      // of a renamed stack, in that copy
+	onBase    bool                                        // Root is that copy
 }
 
 const (

@@ -1,6 +1,7 @@
 package runner
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -60,15 +61,16 @@ func (c CheckRun) runOnCopyOfBase(ctx context.Context, scratch string) checkspec
 	if err := c.CopyBase(ctx, base); err != nil {
 		return checkspec.Failure(err)
 	}
-	if !isPlainDirectory(filepath.Join(base, c.Dir)) { // the stack is new
+	dir := cmp.Or(c.FormerDir, c.Dir)
+	if !isPlainDirectory(filepath.Join(base, dir)) { // the stack is new
 		return checkspec.Result{}
 	}
-	modules := filepath.Join(c.Dir, ".terraform", "modules")
-	if err := os.CopyFS(filepath.Join(base, modules), os.DirFS(filepath.Join(c.Root, modules))); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	const modules = ".terraform/modules"
+	if err := os.CopyFS(filepath.Join(base, dir, modules), os.DirFS(filepath.Join(c.Root, c.Dir, modules))); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return checkspec.Failure(err)
 	}
 
-	c.Root, c.onBase = base, true
+	c.Root, c.Dir, c.onBase = base, dir, true
 	return c.RunWithoutChanges(ctx, scratch)
 }
 
