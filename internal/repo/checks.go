@@ -92,7 +92,7 @@ func (c Config) CheckFileWarnings(changed []string, stacks []stack.Key) (warning
 		if len(owned) > 0 {
 			text := "these files come from the default branch, so their changes count only after the merge: " + listFiles(owned)
 			if each.Scans != nil {
-				text = "these files are not among its scans, so their changes are neither used nor checked: " + listFiles(owned)
+				text = "these files are configuration or outside the scans, so in this pull request their changes are neither used nor checked: " + listFiles(owned)
 			}
 			checks[text] = append(checks[text], each.Name)
 		}

@@ -129,7 +129,7 @@ var imports = []struct {
 
 	// Remote execution and forges.
 	{"internal/remote/attempt/archive", "remote/attempt tarwalk"},
-	{"internal/remote/job", "api api/v1 check check/checkspec diagnostic diagnostic/ansi executable gate identity/mint lazy plan plan/secret policy preview problem providerhost providerrpc redact redact/hclmask remote/attempt remote/attempt/archive remote/retry remote/workload repo repo/scan repo/terragrunt rootmodule run runner settings stack statemove tofu toolchain toolchain/selection unitrun"},
+	{"internal/remote/job", "api api/v1 check check/checkspec diagnostic diagnostic/ansi executable gate identity/mint lazy plan plan/secret policy preview problem providerhost providerrpc redact redact/hclmask remote/attempt remote/attempt/archive remote/retry remote/workload repo repo/scan repo/terragrunt rootmodule run runner settings stack state/statediff statemove tofu toolchain toolchain/selection unitrun"},
 	{"internal/remote/actions", "api api/client httpbind identity/mint problem remote/attempt remote/job remote/retry run toolchain"},
 	{"internal/egress", "lazy"},
 	{"internal/forge/forgehttp", "api egress forge problem"},

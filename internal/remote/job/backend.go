@@ -128,7 +128,8 @@ func (j *job) initRepository(ctx context.Context) error {
 	if err := j.attachState(); err != nil {
 		return err
 	}
-	state, err := j.session.Snapshot(ctx)
+	state, raw, err := j.session.Pull(ctx)
+	j.addStateSecrets(raw)
 	if err != nil {
 		return err
 	}
@@ -150,9 +151,11 @@ func (j *job) verifyState(ctx context.Context) error {
 		return nil
 	}
 	if err := j.attachState(); err != nil || !j.result.OwnBackend {
+		j.addStateSecrets(j.local.before)
 		return err
 	}
-	state, err := j.session.Snapshot(ctx)
+	state, raw, err := j.session.Pull(ctx)
+	j.addStateSecrets(raw)
 	if err == nil && state.Digest != j.plannedState {
 		return errors.New("the state has changed since the plan was made; start a new run")
 	}

@@ -79,6 +79,7 @@ type job struct {
 	redacted []string // secrets besides the run's inputs
 
 	declaredSecrets secret.Catalog // the values of the configuration's sensitive variables
+	storedSecrets   secret.Catalog // of the state
 	granted         bool
 	result          attempt.Result
 }
@@ -154,7 +155,7 @@ func (j *job) addSecrets(extra []string) {
 	}
 
 	j.redacted = append(j.redacted, extra...)
-	secrets := j.Inputs.Secrets().With(j.declaredSecrets)
+	secrets := j.Inputs.Secrets().With(j.declaredSecrets).With(j.storedSecrets)
 	if j.module != nil && len(secrets.Texts())+len(j.redacted) > 0 {
 		configuration := rootmodule.ReadClearText(j.session.Dir, j.Tool.Name)
 		secrets = secrets.ExceptLiterals(configuration.Literals).Keeping(configuration.Names)

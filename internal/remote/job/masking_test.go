@@ -34,8 +34,9 @@ func TestMasking(t *testing.T) {
 		{Key: "b", Value: `{ user = "postgres", port = 5432 }`, HCL: true, Sensitive: true},
 	}
 	j.addStackSecrets()
+	j.addStateSecrets([]byte(secrettest.State()))
 
-	for _, source := range []secrettest.Source{secrettest.Environment, secrettest.Server, secrettest.Declared, secrettest.Ephemeral} {
+	for _, source := range []secrettest.Source{secrettest.Environment, secrettest.Server, secrettest.Declared, secrettest.Ephemeral, secrettest.Stored} {
 		log.Reset()
 		fmt.Fprint(j.session.Out, source.Text())
 		source.Check(t, "the log", log.String())

@@ -15,9 +15,11 @@ import (
 	ctyjson "github.com/zclconf/go-cty/cty/json"
 
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/state/statediff"
 )
 
 // plannedValues names the private file with the variables that the saved plan stores.
@@ -81,6 +83,26 @@ func (j *job) configureApply(document []byte) error {
 func (j *job) addStackSecrets() {
 	j.declaredSecrets = j.stack.SensitiveVariables()
 	j.addSecrets(j.stack.Secrets().Texts())
+}
+
+// stateSecretsMax bounds the bytes of a state's secrets that the log is searched for, each in every encoding.
+const stateSecretsMax = 32 << 10
+
+// addStateSecrets masks the values that a state marks, because the tool prints their unmarked copies.
+func (j *job) addStateSecrets(state []byte) {
+	contents, _ := statediff.Read(state) // the format may be unknown
+	texts, size := contents.Secrets().Texts(), 0
+	slices.SortStableFunc(texts, func(a, b string) int { return len(a) - len(b) })
+	for i, text := range texts {
+		if size += len(text); size > stateSecretsMax {
+			texts = texts[:i]
+			break
+		}
+	}
+	if len(texts) > 0 {
+		j.storedSecrets = secret.Given(texts...)
+		j.addSecrets(nil)
+	}
 }
 
 // configureShow gives Terraform the const variables that it needs to load the plan's

@@ -6,6 +6,7 @@ package control
 
 import (
 	"context"
+	"sync"
 
 	"golang.org/x/sync/singleflight"
 
@@ -31,6 +32,7 @@ type Control struct {
 	mail          *notify.MailServer // nil for none
 	oldIDs        map[string]string  // by public ID; see ShortenOldIDs
 	moduleRemotes remoteCache
+	inherited     sync.Map    // see inheritedCredentials
 	idleWorkers   workerLines // see Queue.awaitAssignments
 }
 

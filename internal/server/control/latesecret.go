@@ -70,7 +70,7 @@ func (c *Control) MaskReports(ctx context.Context, runs ...*postgres.Run) error 
 			return err
 		}
 		if len(late.Variables) > 0 {
-			secrets := credentialsOf(late)
+			secrets := credentialsOf(late.Secrets()).ForLog()
 			r.Report, r.Error = r.Report.Redact(secrets.Text), secrets.Text(r.Error)
 		}
 	}
@@ -80,30 +80,38 @@ func (c *Control) MaskReports(ctx context.Context, runs ...*postgres.Run) error 
 // lateSecretMargin is read on both sides of a part of a log, to find a secret that crosses its edge.
 const lateSecretMargin = 64 << 10
 
-// readMaskedChunks returns the text of found, the result of q. If variables have become sensitive since the log
-// ended, it masks them, and returns the wider range that it read for that.
+// readMaskedChunks returns the text of found, the result of q. If the run has late or inherited secrets,
+// it masks them, and returns the wider range that it read for that.
 func (c *Control) readMaskedChunks(ctx context.Context, id string, q LogQuery, found postgres.LogRange) (postgres.LogRange, []byte, error) {
-	var late attempt.Inputs
-	if found.End != nil && len(found.Chunks) > 0 {
+	if len(found.Chunks) == 0 {
+		return found, nil, nil
+	}
+	secrets, err := c.inheritedCredentials(ctx, id)
+	if err != nil {
+		return found, nil, err
+	}
+	if found.End != nil {
 		r, err := c.Run(ctx, postgres.Server(), id)
 		if err != nil {
 			return found, nil, err
 		}
-		if late, err = c.lateSecrets(ctx, r); err != nil {
+		late, err := c.lateSecrets(ctx, r)
+		if err != nil {
 			return found, nil, err
 		}
+		secrets = secrets.With(credentialsOf(late.Secrets()))
 	}
-	if len(late.Variables) == 0 {
+	if len(secrets.Texts()) == 0 {
 		text, err := c.joinChunks(ctx, found)
 		return found, text, err
 	}
 	q.Offset, q.Limit = max(0, q.Offset-lateSecretMargin), q.Limit+2*lateSecretMargin
-	found, err := c.logRange(ctx, postgres.Server(), id, q)
+	found, err = c.logRange(ctx, postgres.Server(), id, q)
 	if err != nil {
 		return found, nil, err
 	}
 	text, err := c.joinChunks(ctx, found)
-	maskLines(text, credentialsOf(late))
+	maskLines(text, secrets.ForLog())
 	return found, text, err
 }
 

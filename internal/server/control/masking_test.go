@@ -40,7 +40,7 @@ func TestMasking(t *testing.T) {
 			"the page's diff":    review.Items(p, nil, reviewOptions(&postgres.Run{}, p)),
 			"the client's plan":  newClientScrubber(inputs.Secrets(), stored).maskedChanges(document),
 			"the index":          inventory.Apply{Succeeded: true}.Changes(p, inventory.Filter{}.With(p.Secrets())),
-			"the report":         report.Redact(credentialsOf(inputs).Text).Redact(stored.Redact),
+			"the report":         report.Redact(credentialsOf(inputs.Secrets()).ForLog().Text).Redact(stored.Redact),
 		} {
 			source.Check(t, name, fmt.Sprint(output))
 		}

@@ -64,8 +64,7 @@ func (c *Control) runPlan(ctx context.Context, r *postgres.Run) (p *plan.Plan, s
 	return p.WithVariables(inputs.SensitiveNames(), inputs.CollectSecrets()), inputs.Secrets(), err
 }
 
-// reviewablePlan is [Control.runPlan] for display. A plan can also hold the sensitive variables
-// of earlier applies, through the state, and those of its dependencies, through their outputs.
+// reviewablePlan is [Control.runPlan] for display, with the late and inherited secrets.
 func (c *Control) reviewablePlan(ctx context.Context, r *postgres.Run) (*plan.Plan, error) {
 	p, secrets, err := c.runPlan(ctx, r)
 	if err != nil {
@@ -76,25 +75,11 @@ func (c *Control) reviewablePlan(ctx context.Context, r *postgres.Run) (*plan.Pl
 		return nil, err
 	}
 	secrets = secrets.With(late.Secrets().Distinctive())
-	ids, err := c.store.SourceRuns(ctx, r)
+	inherited, err := c.inheritedSecrets(ctx, r)
 	if err != nil {
 		return nil, err
 	}
-	for _, id := range ids {
-		source, err := c.Run(ctx, postgres.Server(), id)
-		if err != nil {
-			return nil, err
-		}
-		if source.Expired {
-			continue
-		}
-		inputs, err := c.runInputs(ctx, source)
-		if err != nil {
-			return nil, err
-		}
-		secrets = secrets.With(inputs.Secrets().Distinctive())
-	}
-	return p.WithSecrets(secrets), nil
+	return p.WithSecrets(secrets.With(inherited)), nil
 }
 
 // storedVerdict adds the findings, which a verdict's JSON omits.

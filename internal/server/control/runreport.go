@@ -1,10 +1,11 @@
 package control
 
 import (
+	"cmp"
 	"context"
 
 	"github.com/assize-iac/assize/internal/diagnostic"
-	"github.com/assize-iac/assize/internal/redact"
+	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
@@ -24,17 +25,17 @@ func (c *Control) cleanReport(ctx context.Context, a postgres.Attempt, result at
 		return diagnostic.Report{}, err
 	}
 	inputs, err := c.runInputs(ctx, r)
-	if err != nil && Retryable(err) {
+	inherited, errInherited := c.inheritedCredentials(ctx, r.ID)
+	if err = cmp.Or(err, errInherited); err != nil && Retryable(err) {
 		return diagnostic.Report{}, err
 	} else if err != nil { // the outcome matters more
 		return diagnostic.Report{Omitted: len(report.Diagnostics), Timings: report.Timings}, nil
 	}
-	return report.Redact(credentialsOf(inputs).Text), nil
+	return report.Redact(credentialsOf(inputs.Secrets()).With(inherited).ForLog().Text), nil
 }
 
 // credentialsOf returns the secrets that are never shown. The runner decides about the
 // others, such as the port in a sensitive object: only it reads the configuration.
-func credentialsOf(inputs attempt.Inputs) *redact.Set {
-	secrets := inputs.Secrets()
-	return secrets.ExceptLiterals(secrets.Texts()).ForLog()
+func credentialsOf(secrets secret.Catalog) secret.Catalog {
+	return secrets.ExceptLiterals(secrets.Texts())
 }

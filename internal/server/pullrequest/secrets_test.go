@@ -3,8 +3,11 @@
 package pullrequest_test
 
 import (
+	"encoding/base64"
+	"strings"
 	"testing"
 
+	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/server/daemon"
 )
 
@@ -56,4 +59,22 @@ func TestTakenOverStatesWaitForApproval(t *testing.T) {
 	w.openPull("move", files{"dns": "", "tmp/main.tf": stackFile("d2", "")}).awaitComment("Waiting to plan 1 stack", "takes over the state")
 	w.Commit("main", files{"dns": ""})
 	w.openPull("restore", setDNS("d4")).awaitComment("Waiting to plan 1 stack")
+}
+
+func TestRotatedSecretStaysMasked(t *testing.T) {
+	const code = "variable \"key\" {}\nresource \"terraform_data\" \"a\" { input = var.key }\n"
+	w := newUnreviewedTofuWorld(t)
+	w.runAssize("variable set --repository acme/infra --sensitive key=Kx81-first")
+	w.openPull("create", files{"dns/key.tf": code}).applyAndMerge("Applied 1")
+
+	w.runAssize("variable set --repository acme/infra --sensitive key=Kx81-second")
+	p := w.openPull("error", files{"dns/key.tf": `resource "terraform_data" "a" {
+  lifecycle { ignore_changes = all }
+}
+output "n" { value = tonumber(terraform_data.a.output) }`})
+	comment := p.awaitComment("cannot convert")
+	log, _ := base64.StdEncoding.DecodeString(mustCall[v1.RunLog](w, v1.ReadRunLog{Run: p.latestRollout().Stacks[0].Run, Phase: "plan"}).Base64)
+	if text := comment + string(log); strings.Contains(text, "Kx81") || !strings.Contains(string(log), "tonumber") {
+		t.Errorf("got:\n%s", text)
+	}
 }
