@@ -145,11 +145,11 @@ func (u *Update) endAttempt(r *Run, a Attempt) {
 func (s *Store) inAttempt(ctx context.Context, a Attempt, change func(*Update, *Run, run.Actor) error) (r *Run, err error) {
 	err = s.UpdateStack(ctx, a.Stack, func(u *Update) error {
 		running := true // read together with the run
-		lock := sqlLockAttempt
-		if a.Outcome != "" {
-			lock = sqlRecordOutcome
+		if a.Outcome == "" {
+			u.tx.queueStatement(sqlLockAttempt, pgx.NamedArgs{"id": a.ID})
+		} else {
+			u.tx.queueStatement(sqlRecordOutcome, pgx.NamedArgs{"id": a.ID, "outcome": string(a.Outcome)})
 		}
-		u.tx.queueStatement(lock, pgx.NamedArgs{"id": a.ID, "outcome": string(a.Outcome)})
 		u.tx.lastUnsent().QueryRow(func(row pgx.Row) error { return row.Scan(&running) })
 		r, err = u.loadRun(ctx, Server(), a.Run)
 		if !running {
