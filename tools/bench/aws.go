@@ -17,6 +17,7 @@ import (
 type awsOptions struct {
 	tools      string // comma-separated
 	terragrunt bool
+	blockSize  int
 }
 
 // An awsSection returns the tables for one tool and size.
@@ -30,7 +31,7 @@ func (o *awsOptions) forEachTool(measure awsSection) func(dir, bin string, n, ru
 			if err != nil {
 				return "", err
 			}
-			a.terragrunt = o.terragrunt
+			a.terragrunt, a.blockSize = o.terragrunt, o.blockSize
 			tables, err := measure(a, n, runs)
 			a.stop()
 			if err != nil {
@@ -48,6 +49,7 @@ type awsBench struct {
 	dir, bin    string
 	tool, title string
 	terragrunt  bool
+	blockSize   int
 	aws         *moto.Server
 	idle        []int  // other processes that do not count
 	lock        string // the dependency lock file of every stack

@@ -38,6 +38,7 @@ func main() {
 	baseline := flag.String("baseline", "", "assize `BINARY` of commit "+baselineCommit+" (default: build it from Git history)")
 	var aws awsOptions
 	flag.StringVar(&aws.tools, "tools", "tofu,terraform", "comma-separated `TOOLS` for the sections that run the AWS provider")
+	flag.IntVar(&aws.blockSize, "block", 500, "largest count of one resource block in aws-minimal")
 	flag.BoolVar(&aws.terragrunt, "terragrunt", true, "include terragrunt in pipeline and chain")
 	sections := []section{
 		{"pipeline", "Plan and apply", flag.String("pipeline", "4", "numbers of independent AWS stacks"), 1, aws.forEachTool(measureIndependent)},

@@ -8,7 +8,7 @@ import (
 
 // measureMove compares the plan and apply that move half of n resources with plans of both stacks.
 func measureMove(a *awsBench, n, runs int) (string, error) {
-	if err := a.createTopics(n-1, ""); err != nil {
+	if err := a.createTopics(n-1, n, ""); err != nil {
 		return "", err
 	}
 	const backend = "terraform {\n  backend \"local\" {}\n}\n"
