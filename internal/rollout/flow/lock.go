@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/rollout"
 )
 
 // LockHolder returns the number under which the subject locks stacks.
@@ -22,12 +23,14 @@ func (st *State) mayApply() bool {
 // HeldStacks returns the keys of the stacks that the pull request has locked.
 func (st *State) HeldStacks() (keys []string) {
 	for key, s := range st.Stacks {
-		if st.Kind == v1.RolloutPush && (st.Rollout == nil || st.Rollout.Member(key) == nil) {
+		isMember := func(m *rollout.Member) bool { return m.Key == key || m.Stack == s.Stack } // a lock follows a renamed stack
+		if s.LockedBy == 0 || s.LockedBy != st.LockHolder() {
+			continue
+		}
+		if st.Kind == v1.RolloutPush && (st.Rollout == nil || !slices.ContainsFunc(st.Rollout.Members, isMember)) {
 			continue // all branches lock under one number
 		}
-		if s.LockedBy != 0 && s.LockedBy == st.LockHolder() {
-			keys = append(keys, key)
-		}
+		keys = append(keys, key)
 	}
 	slices.Sort(keys)
 	return keys
