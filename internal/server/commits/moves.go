@@ -46,6 +46,9 @@ func (r *selector) addMoves() error {
 		if !existed { // a stack outside this selection has the state
 			continue
 		}
+		if slices.Contains(r.behind, k) && !slices.ContainsFunc(r.out.Removed, func(gone api.RemovedStack) bool { return stack.Selects(gone.Key, m.MovedFrom) }) {
+			continue // the base has renamed it, and a merge keeps that key
+		}
 		m.Renames, successors[m.MovedFrom], r.out.Renamed[m.Key] = true, m, m.MovedFrom
 		if r.Open {
 			r.out.States[m.MovedFrom] = former.State.Address() // the lock needs its stack

@@ -107,3 +107,17 @@ func TestMoveToAnotherAddress(t *testing.T) {
 
 	w.openPull("back", files{"shop-new": "", "shop/main.tf": backend("two"), "shop/orders.tf": orders}).awaitComment("No changes")
 }
+
+func TestOlderBranchDoesNotRenameBack(t *testing.T) {
+	code := func(input string) string {
+		return strings.Replace(stackFile(input, ""), `"local" {}`, `"http" { address = "http://127.0.0.1:1/dns" }`, 1)
+	}
+	w := newWorld(t, files{"dns/main.tf": code("d1")})
+	p := w.openPull("older", files{"dns/main.tf": code("d2")})
+	p.awaitComment("Ready")
+	w.Commit("main", files{"dns": "", "zone/main.tf": code("d1")})
+	p.pushChanges(files{"dns/main.tf": code("d3")})
+	if body := p.awaitComment("d3", "not ready"); strings.Contains(body, "when this is merged") {
+		t.Errorf("the branch would take over the renamed stack:\n%s", body)
+	}
+}

@@ -195,7 +195,8 @@ func (s source) scan(q commits.Request) commits.Result {
 		if files.key != "" && len(reasons) > 0 && !slices.Contains(q.Skip, files.key) {
 			members[slot] = s.newMember(q, slot, reasons)
 			s.addMember(&found, head, members, slot)
-			if m := members[slot]; m.Renames {
+			m := members[slot]
+			if m.Renames = m.Renames && (!m.Behind || fork.stacks[slot].key == m.MovedFrom); m.Renames {
 				found.Renamed[m.Key] = m.MovedFrom
 				if q.PullRequest.Open {
 					found.States[m.MovedFrom] = m.State
