@@ -188,7 +188,7 @@ chaos: go-version ## kill applies, moves and the server at random, ROUNDS (200) 
 	.bin/gotest -tags integration -run '^TestPruningKeepsResults$$' ./internal/policy/regoengine -all-plans
 	SEED=$(SEED) GOGC=400 .bin/gotest -tags integration -count=1 -vet=off -timeout 60m ./internal/local/modeltest -histories $(HISTORIES)
 
-SIMULATION := GOGC=800 go test -v -count=1 -vet=off -timeout 0 ./$(SCENARIO_PACKAGE)/simtest
+SIMULATION := GOGC=2000 go test -v -count=1 -vet=off -timeout 0 ./$(SCENARIO_PACKAGE)/simtest
 
 simulate: go-version ## check SIMULATED (20000) histories of pull requests, with the seeds from SEED on (about 10 minutes)
 	$(SIMULATION) -run '^TestSimulation$$' -first $(SEED) -histories $(SIMULATED)

@@ -31,7 +31,7 @@ func Prose(text string) string {
 	for i, word := range strings.Split(strings.TrimSpace(shortenText(page.Visible(text), spanMax+100)), " ") {
 		inCommand = inCommand || word == "assize"
 		inList = inList || strings.HasPrefix(word, "[{") // a setting to copy
-		if inCommand || inList || !plainWord().MatchString(word) || i == 0 && listMarker().MatchString(word) {
+		if inCommand || inList || !isPlainWord(word) || i == 0 && listMarker().MatchString(word) {
 			code = append(code, word)
 		} else {
 			endSpan()
@@ -42,4 +42,9 @@ func Prose(text string) string {
 	}
 	endSpan()
 	return strings.Join(parts, " ")
+}
+
+func isPlainWord(word string) bool {
+	lowerCase := word != "" && !strings.ContainsFunc(word, func(r rune) bool { return r < 'a' || r > 'z' })
+	return lowerCase || plainWord().MatchString(word)
 }

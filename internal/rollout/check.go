@@ -47,9 +47,9 @@ type Import struct {
 // (docs/guides/rollouts.md#the-rollout-check). Every driver calls it after planning, and again before
 // the first change. A stack that others mention and stacks omits counts as in use and unchanged.
 func Check(stacks []StackFacts) []Violation {
-	c := checker{stacks: stacks, byKey: make(map[string]StackFacts, len(stacks))}
-	for _, s := range stacks {
-		c.byKey[s.Key] = s
+	c := checker{stacks: stacks, byKey: make(map[string]int, len(stacks))}
+	for i := range stacks {
+		c.byKey[stacks[i].Key] = i
 	}
 
 	violations := slices.Concat(c.checkStates(), c.checkObjects(), c.checkReaders(), c.checkDependents(), c.checkReadiness(), c.checkMoves(), c.checkUnplannedMoves())
@@ -62,7 +62,15 @@ func Check(stacks []StackFacts) []Violation {
 
 type checker struct {
 	stacks []StackFacts
-	byKey  map[string]StackFacts
+	byKey  map[string]int
+}
+
+// find returns no facts for an unknown stack.
+func (c checker) find(key string) StackFacts {
+	if i, known := c.byKey[key]; known {
+		return c.stacks[i]
+	}
+	return StackFacts{}
 }
 
 func sortedSet(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
@@ -87,7 +95,7 @@ func (c checker) checkStates() (violations []Violation) {
 
 		var others []string
 		for _, other := range s.StateSharers {
-			if (AltersObjects(s.Changes) || c.byKey[other].writesState()) && !s.sharesWith(other) {
+			if (AltersObjects(s.Changes) || c.find(other).writesState()) && !s.sharesWith(other) {
 				others = append(others, other)
 			}
 		}

@@ -90,7 +90,7 @@ func (s scenario) runInPullRequest() (taken []string) {
 	for r.Selected = r.Keys(); r.Selected != nil; r.Settle() {
 		steps := r.applySteps()
 		for _, m := range slices.Concat(r.NextApplies()) {
-			taken = append(taken, describeStep(m.Key, steps[m.Key]))
+			taken = append(taken, describeStep(m.Key, steps.of(m)))
 			m.Status, m.PlannedAt = s.outcomeAfter(m.Key, m.Status), r.Applies
 			if m.Is(api.StackApplied) {
 				r.Applies++

@@ -2,18 +2,22 @@ package rollout
 
 import (
 	"crypto/sha256"
+	"encoding/hex"
 	"fmt"
 	"slices"
 )
 
 // ShortDigest identifies values in stored records, so its result must never change.
 func ShortDigest(parts ...any) string {
-	return fmt.Sprintf("%.12x", sha256.Sum256(fmt.Appendln(nil, parts...)))
+	sum := sha256.Sum256(fmt.Appendln(make([]byte, 0, 2048), parts...))
+	return hex.EncodeToString(sum[:12])
 }
 
 // Union returns the sorted union of two lists.
 func Union(a, b []string) []string {
-	return slices.Compact(slices.Sorted(slices.Values(slices.Concat(a, b))))
+	all := slices.Concat(a, b)
+	slices.Sort(all)
+	return slices.Compact(all)
 }
 
 // Limit returns at most limit elements and the number of the others.

@@ -39,7 +39,7 @@ func (c checker) checkMoves() (violations []Violation) {
 		absent, weaker := Violation{Code: IncompleteMove, Stack: s.Key}, Violation{Code: UnprotectedMove, Stack: s.Key}
 		for _, m := range s.Moves {
 			key := statemove.Partner(m, s.Key)
-			other, takes := c.byKey[key], m.Destination == s.Key && !m.Copied
+			other, takes := c.find(key), m.Destination == s.Key && !m.Copied
 			lost := slices.DeleteFunc(slices.Clone(other.Policies), func(policy string) bool { return slices.Contains(s.Policies, policy) })
 			switch {
 			case !s.Applies || m.Renamed || m.Source == s.Key && m.Copied:

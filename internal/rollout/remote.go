@@ -223,6 +223,7 @@ func (r *Remote) Document() v1.Rollout {
 	doc := r.Rollout
 	doc.Risks = ListRisks(r.Notices)
 	doc.Blockers, doc.Refusals = problem.Refusals(r.Blockers), problem.Refusals(r.Refusals)
+	doc.Stacks = slices.Grow(doc.Stacks, len(r.Members))
 	for _, m := range r.Members {
 		s := m.RolloutStack
 		s.Operation = withoutImportIDs(s.Operation)

@@ -1,7 +1,7 @@
 package rollout
 
 import (
-	"maps"
+	"cmp"
 	"slices"
 
 	"github.com/assize-iac/assize/api"
@@ -41,12 +41,13 @@ func (m *Member) DestroysAll() bool { return m.Destroys() && !m.Targeted() }
 
 // listFacts describes an apply of the selected stacks, or of all if that is nil.
 func (r *Remote) listFacts(selected []string) []StackFacts {
-	facts := map[string]*StackFacts{}
+	all, positions := make([]StackFacts, 0, len(r.Members)), map[string]int{}
 	find := func(key string) *StackFacts {
-		if facts[key] == nil {
-			facts[key] = &StackFacts{Key: key, Keeps: r.Keepers[key]}
+		if _, known := positions[key]; !known {
+			positions[key] = len(all)
+			all = append(all, StackFacts{Key: key, Keeps: r.Keepers[key]})
 		}
-		return facts[key]
+		return &all[positions[key]]
 	}
 	for key := range r.Keepers {
 		find(key)
@@ -68,10 +69,7 @@ func (r *Remote) listFacts(selected []string) []StackFacts {
 		}
 	}
 
-	var all []StackFacts
-	for _, key := range slices.Sorted(maps.Keys(facts)) {
-		all = append(all, *facts[key])
-	}
+	slices.SortFunc(all, func(a, b StackFacts) int { return cmp.Compare(a.Key, b.Key) })
 	return all
 }
 

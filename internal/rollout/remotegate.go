@@ -168,7 +168,7 @@ func (r *Remote) StartRefusals(selected []string) []problem.Notice {
 	// An unchanged dependency counts too if an apply before it may change its plan.
 	changing := map[string]bool{}
 	first := keysOf(needed, func(m *Member) bool {
-		changing[m.Key] = steps[m.Key] != Skip || slices.ContainsFunc(m.After, func(key string) bool { return changing[key] })
+		changing[m.Key] = steps.of(m) != Skip || slices.ContainsFunc(m.After, func(key string) bool { return changing[key] })
 		return changing[m.Key] && !slices.Contains(selected, m.Key)
 	})
 	message := "dependencies must be applied first"

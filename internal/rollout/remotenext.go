@@ -73,24 +73,37 @@ func (m *Member) planKind() planKind {
 	return noPlan
 }
 
-// applySteps returns the next step towards applying each stack, by key.
-func (r *Remote) applySteps() map[string]Step {
-	steps, latest := map[string]Step{}, map[string]int{}
+// remoteSteps tells the next step towards applying each stack of a rollout.
+type remoteSteps struct {
+	replan   bool
+	outdated []*Member // planned before the last apply of a dependency
+}
+
+func (r *Remote) applySteps() remoteSteps {
+	steps, latest := remoteSteps{replan: r.Rules.Replan}, map[string]int{}
 	for _, m := range r.Members {
 		upstream := 0
 		for _, key := range m.After {
 			upstream = max(upstream, latest[key])
 		}
-		latest[m.Key] = max(upstream, m.AppliedAt)
-		steps[m.Key] = stepFacts{plan: m.planKind(), outdated: upstream > m.PlannedAt, replan: r.Rules.Replan && !m.Replanned}.nextStep()
-		if m.awaitsRelease() {
-			steps[m.Key] = ReplanSaved
+		if at := max(upstream, m.AppliedAt); at > 0 {
+			latest[m.Key] = at
 		}
-		if m.Linked || m.IsSkipped() {
-			steps[m.Key] = Skip
+		if upstream > m.PlannedAt {
+			steps.outdated = append(steps.outdated, m)
 		}
 	}
 	return steps
+}
+
+func (s remoteSteps) of(m *Member) Step {
+	switch {
+	case m.Linked || m.IsSkipped():
+		return Skip
+	case m.awaitsRelease():
+		return ReplanSaved
+	}
+	return stepFacts{plan: m.planKind(), outdated: slices.Contains(s.outdated, m), replan: s.replan && !m.Replanned}.nextStep()
 }
 
 // Needed returns the stacks that an apply of the selected ones depends on: those and their
@@ -126,7 +139,7 @@ func applySchedule(members []*Member) Schedule {
 
 // dueStacks replays the stored statuses on a [Queue]. It returns the stacks of the apply
 // in progress that can take their next step, and counts those that are running.
-func (r *Remote) dueStacks(steps map[string]Step) (due []*Member, running int) {
+func (r *Remote) dueStacks(steps remoteSteps) (due []*Member, running int) {
 	if r.Selected == nil {
 		return nil, 0
 	}
@@ -150,7 +163,7 @@ func (r *Remote) dueStacks(steps map[string]Step) (due []*Member, running int) {
 		case m.awaitsRelease() && !r.mayRelease(m): // a destination may depend on it
 			queue.Finish(action.Stack, m.Status)
 		case !m.Status.Good(): // its dependents wait
-		case steps[m.Key] != Skip && slices.Contains(r.Selected, m.Key):
+		case steps.of(m) != Skip && slices.Contains(r.Selected, m.Key):
 			due = append(due, m)
 		default:
 			queue.Finish(action.Stack, m.Status)
@@ -169,7 +182,7 @@ func (r *Remote) NextApplies() (replan, apply []*Member) {
 		case running+len(replan)+len(apply) >= r.Rules.MaxParallel:
 			return replan, apply
 		case r.sharesState(m, slices.Concat(replan, apply)):
-		case steps[m.Key] == ApplySaved:
+		case steps.of(m) == ApplySaved:
 			apply = append(apply, m)
 		default:
 			replan = append(replan, m)
@@ -181,7 +194,7 @@ func (r *Remote) NextApplies() (replan, apply []*Member) {
 // Unapplied returns the keys of the stacks that an apply would act on.
 func (r *Remote) Unapplied() []string {
 	steps := r.applySteps()
-	return r.matchingKeys(func(m *Member) bool { return steps[m.Key] != Skip })
+	return r.matchingKeys(func(m *Member) bool { return steps.of(m) != Skip })
 }
 
 // Settle ends an apply that has nothing left to do, and derives the rollout's status.

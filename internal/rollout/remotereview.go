@@ -178,7 +178,7 @@ func (r *Remote) approvalRefusals(have int, selected []string) []problem.Notice 
 func (r *Remote) untouchedStacks(selected []string) map[string]bool {
 	steps, changing, untouched := r.applySteps(), map[string]bool{}, map[string]bool{}
 	for _, m := range r.Members {
-		changing[m.Key] = steps[m.Key] != Skip || !m.Is(api.StackUnchanged, api.StackApplied) ||
+		changing[m.Key] = steps.of(m) != Skip || !m.Is(api.StackUnchanged, api.StackApplied) ||
 			slices.ContainsFunc(m.After, func(key string) bool { return changing[key] })
 		untouched[m.Key] = m.Is(api.StackUnchanged) && !changing[m.Key] && m.MovedFrom == "" && !m.LeavesState && !slices.Contains(m.Reasons, api.ReasonSettings)
 	}

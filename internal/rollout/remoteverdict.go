@@ -149,7 +149,7 @@ func (r *Remote) namedApplyAdvice() string {
 	steps, blocked := r.applySteps(), map[string]bool{}
 	for _, m := range r.Members {
 		blocked[m.Key] = m.hasFailed() && !m.IsSkipped() || slices.ContainsFunc(m.predecessors(), func(key string) bool { return blocked[key] })
-		if !blocked[m.Key] && steps[m.Key] != Skip {
+		if !blocked[m.Key] && steps.of(m) != Skip {
 			return " Stacks that do not depend on a failed one can be applied by name: `assize apply STACK`."
 		}
 	}

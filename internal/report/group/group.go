@@ -230,6 +230,10 @@ func appendNew(stacks []int, stack int) []int {
 
 // arrangeSections builds the sections from the collected entries.
 func (p *Part) arrangeSections(all []v1.RolloutStack) {
+	if len(p.entries)+len(p.unlisted) == 0 {
+		return
+	}
+
 	var sets [][]int
 	sections := map[string]*Section{}
 	sectionOf := func(stacks []int) *Section {

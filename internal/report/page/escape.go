@@ -18,6 +18,9 @@ import (
 // other invisible characters and broken UTF-8 are written as Go would escape
 // them (docs/reference/report.md#every-format).
 func Visible(text string) string {
+	if !strings.ContainsFunc(text, func(r rune) bool { return r < ' ' || r > '~' }) {
+		return text
+	}
 	var b strings.Builder
 	for i := 0; i < len(text); {
 		r, size := utf8.DecodeRuneInString(text[i:])
@@ -94,6 +97,9 @@ var bracketCommand = lazy.Regexp(`##(\w*)\[`)
 // command. It is the last step, so that it sees lines as the runner does
 // (docs/reference/report.md#every-format).
 func Disarm(text []byte) []byte {
+	if !bytes.Contains(text, []byte("::")) && !bytes.Contains(text, []byte("##")) {
+		return text
+	}
 	text = lineCommand().ReplaceAll(text, []byte(`$1\::`))
 	return bracketCommand().ReplaceAll(text, []byte(`##$1\[`))
 }

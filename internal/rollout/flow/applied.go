@@ -96,7 +96,11 @@ func (st *State) noteEarlierApplies(r *rollout.Remote) {
 func (st *State) noteUndoneApplies() {
 	r := st.Rollout
 	for _, m := range r.Members {
-		unmerged := st.Stacks[cmp.Or(m.MovedFrom, m.Key)].Unmerged
+		unmerged := st.Stacks[m.Key].Unmerged
+		if m.MovedFrom != "" {
+			unmerged = maps.Collect(maps.All(unmerged))
+			maps.Copy(unmerged, st.Stacks[m.MovedFrom].Unmerged)
+		}
 		if len(unmerged)+len(m.Undoes) == 0 || !m.HasPlan() && !m.Is(api.StackUnchanged, api.StackRefused, api.StackDrifted) {
 			continue
 		}

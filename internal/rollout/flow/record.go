@@ -96,4 +96,5 @@ type published struct {
 	// What the pull requests with the same commit were last told.
 	Announced     string `json:"announced,omitempty"` // digest of the results
 	AnnouncedHead string `json:"announced_head,omitempty"`
+	Reset         string `json:"reset,omitempty"` // a commit whose checks were made pending, until they are told
 }

@@ -87,6 +87,12 @@ func (s *Store) PullRequestSubjects(ctx context.Context, repository string, comm
 	return queryRows(ctx, s, sqlPullRequestSubjects, pgx.NamedArgs{"repository": repository, "commits": commits}, pgx.RowToStructByPos[PullRequestSubject])
 }
 
+// EncodeRecord returns the stored form of a subject's record. Queries read some of its fields.
+func (*Store) EncodeRecord(record any) ([]byte, error) { return json.Marshal(record) }
+
+// DecodeRecord reverses [Store.EncodeRecord].
+func (*Store) DecodeRecord(stored []byte, record any) error { return json.Unmarshal(stored, record) }
+
 const sqlSubjectRecords = `
 	SELECT record FROM rollout_subjects WHERE repository = @repository AND name = @name AND record IS NOT NULL`
 

@@ -3,7 +3,6 @@ package pullrequest
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"slices"
 
 	"github.com/assize-iac/assize/internal/rollout/flow"
@@ -24,7 +23,7 @@ func (p *pass) readBaseBranch(ctx context.Context, forApply bool) error {
 	if err != nil {
 		return err
 	}
-	others, err := decodePullRequests(slices.DeleteFunc(subjects, func(s postgres.PullRequestSubject) bool { return !s.Merged }))
+	others, err := p.decodePullRequests(slices.DeleteFunc(subjects, func(s postgres.PullRequestSubject) bool { return !s.Merged }))
 	if err == nil {
 		p.ObserveBaseBranch(branch, others)
 	}
@@ -36,7 +35,7 @@ func (p *pass) readRecord(ctx context.Context, subject string) (*flow.Record, er
 	record := &flow.Record{}
 	stored, err := p.Store.SubjectRecords(ctx, p.Repository.ID, subject)
 	if err == nil && len(stored) > 0 {
-		err = json.Unmarshal(stored[0], record)
+		err = p.Store.DecodeRecord(stored[0], record)
 	}
 	return record, err
 }

@@ -89,6 +89,9 @@ func (p *pass) readCurrentRollout(ctx context.Context, pr forge.PullRequest) (*r
 // resetInheritedChecks makes the checks pending when a pull request is opened, reopened, retargeted or
 // pushed onto a commit that already has some. It precedes the scan, which takes time and can fail.
 func (p *pass) resetInheritedChecks(ctx context.Context, pr forge.PullRequest) error {
+	if err := p.announceReset(ctx, pr.Number); err != nil { // by a pass that was interrupted
+		return err
+	}
 	if last := p.PullRequest; !pr.Open || pr.Fork || last.Open && last.Head == pr.Head && last.Base == pr.Base {
 		return nil
 	}
@@ -97,7 +100,7 @@ func (p *pass) resetInheritedChecks(ctx context.Context, pr forge.PullRequest) e
 		return err
 	}
 
-	p.Published.Checks = nil
+	p.Published.Checks, p.Published.Reset = nil, pr.Head
 	if err := p.saveSubject(ctx); err != nil {
 		return err
 	}
@@ -108,7 +111,18 @@ func (p *pass) resetInheritedChecks(ctx context.Context, pr forge.PullRequest) e
 			return err
 		}
 	}
-	return p.wakeSiblings(ctx, pr.Number, pr.Head)
+	return p.announceReset(ctx, pr.Number)
+}
+
+func (p *pass) announceReset(ctx context.Context, own int) error {
+	if p.Published.Reset == "" {
+		return nil
+	}
+	err := p.wakeSiblings(ctx, own, p.Published.Reset)
+	if err == nil {
+		p.Published.Reset = ""
+	}
+	return err
 }
 
 // announceResults has the siblings write their checks again once this pull request's results have

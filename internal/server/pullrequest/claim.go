@@ -40,7 +40,7 @@ func (p *pass) readClaims(ctx context.Context) (commits.Claims, error) {
 
 // reconcileLinks starts the runs and publishes the versions that pushes ask for (docs/guides/vcs.md).
 func (p *pass) reconcileLinks(ctx context.Context) (err error) {
-	s := &p.linked
+	s := &p.linked.Record
 	f := linkfollow.Follower{Record: s, Store: p.Store, Control: p.Control, Repository: p.Repository, Source: p.source, Now: p.Now}
 	if p.Hinted || !s.Next.IsZero() && !f.Now.Before(s.Next) {
 		if err = p.settleClaims(ctx); err == nil {

@@ -42,6 +42,8 @@ type subjectStore interface {
 	WakeRollouts(ctx context.Context, r *rollout.Remote) error
 	AddRepositorySubjects(ctx context.Context) error
 
+	EncodeRecord(record any) ([]byte, error)
+	DecodeRecord(stored []byte, record any) error
 	SubjectRecords(ctx context.Context, repository, name string) ([]json.RawMessage, error)
 	PullRequestSubjects(ctx context.Context, repository string, commits []string) ([]postgres.PullRequestSubject, error)
 	KnownPullRequests(ctx context.Context, repository string) ([]forge.PullRequest, error)

@@ -3,7 +3,6 @@ package pullrequest
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"strings"
 
 	v1 "github.com/assize-iac/assize/api/v1"
@@ -19,7 +18,9 @@ import (
 // A pass is one reconciliation of a subject.
 type pass struct {
 	flow.State
-	linked linkfollow.Record // of the links' subject
+	linked struct { // the record of the links' subject
+		linkfollow.Record `json:"linked"`
+	}
 
 	Store   Store
 	Control Control
@@ -43,12 +44,10 @@ func (e *Engine) newPass(s postgres.Subject) *pass {
 // readClock precedes the decisions that follow slow work.
 func (p *pass) readClock() { p.Now = p.engine.System.Now() }
 
-// storedRecord returns the part of p that is stored as JSON.
+// storedRecord returns the part of p that is stored.
 func (p *pass) storedRecord() any {
 	if p.Subject == postgres.LinksSubject {
-		return &struct {
-			Linked *linkfollow.Record `json:"linked"`
-		}{&p.linked}
+		return &p.linked
 	}
 	return &p.Record
 }
@@ -65,7 +64,7 @@ func (p *pass) openRepository(ctx context.Context, id string) (err error) {
 }
 
 func (p *pass) reconcileSubject(ctx context.Context) (err error) {
-	if err := json.Unmarshal(p.subject.Record, p.storedRecord()); err != nil {
+	if err := p.Store.DecodeRecord(p.subject.Record, p.storedRecord()); err != nil {
 		return err
 	}
 	if err := p.openRepository(ctx, p.subject.Repository); err != nil {
@@ -113,7 +112,7 @@ func (p *pass) reconcileSubject(ctx context.Context) (err error) {
 }
 
 func (p *pass) saveSubject(ctx context.Context) (err error) {
-	if p.subject.Record, err = json.Marshal(p.storedRecord()); err != nil {
+	if p.subject.Record, err = p.Store.EncodeRecord(p.storedRecord()); err != nil {
 		return err
 	}
 	p.Settle()

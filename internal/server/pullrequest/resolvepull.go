@@ -3,7 +3,6 @@ package pullrequest
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
@@ -87,14 +86,14 @@ func (p *pass) readPullRequests(ctx context.Context, commits []string) ([]flow.C
 	if err != nil {
 		return nil, err
 	}
-	return decodePullRequests(subjects)
+	return p.decodePullRequests(subjects)
 }
 
-func decodePullRequests(subjects []postgres.PullRequestSubject) ([]flow.Contributor, error) {
+func (p *pass) decodePullRequests(subjects []postgres.PullRequestSubject) ([]flow.Contributor, error) {
 	all := make([]flow.Contributor, len(subjects))
 	for i, s := range subjects {
 		all[i] = flow.Contributor{Record: &flow.Record{}, RolloutID: s.Rollout, Due: s.Due, Failures: s.Failures}
-		if err := json.Unmarshal(s.Record, all[i].Record); err != nil {
+		if err := p.Store.DecodeRecord(s.Record, all[i].Record); err != nil {
 			return nil, err
 		}
 	}

@@ -3,7 +3,6 @@ package pullrequest
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"slices"
 	"sync"
 	"time"
@@ -55,7 +54,7 @@ func (e *Engine) ChangedRepositories(ctx context.Context, name string) ([]v1.Res
 
 // readChangedRefs may return some changes together with an error.
 func (p *pass) readChangedRefs(ctx context.Context, f postgres.FollowedRepository) (_ []v1.ChangedRef, err error) {
-	if err := json.Unmarshal(f.Record, &p.Record); err != nil {
+	if err := p.Store.DecodeRecord(f.Record, &p.Record); err != nil {
 		return nil, err
 	}
 	if err := p.openRepository(ctx, f.ID); err != nil {

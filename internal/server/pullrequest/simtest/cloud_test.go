@@ -41,6 +41,13 @@ func (c change) changesMain() bool {
 
 func (c change) changesExtra() bool { return c.before.extra != c.after.extra }
 
+func (c change) withoutUnchanged() change {
+	if !c.changesExtra() {
+		c.before.extra, c.after.extra = 0, 0
+	}
+	return c
+}
+
 func (c change) violatesPolicy() bool { return c.changesMain() && c.after.main.is(forbidden) }
 
 // A savedPlan is a plan as the tool made it.

@@ -50,7 +50,7 @@ func (w *world) wasOverridden(a apply) bool {
 		used := slices.ContainsFunc(w.applies, func(earlier apply) bool {
 			return earlier.slot == a.slot && earlier.pull == a.pull && earlier.at > p.finished && !w.isForgotten(earlier.at)
 		})
-		return p.slot == a.slot && p.pull == a.pull && p.change == a.change && !used && w.wasRequested("override", a.pull, a.slot, p.finished)
+		return p.slot == a.slot && p.pull == a.pull && p.withoutUnchanged() == a.withoutUnchanged() && !used && w.wasRequested("override", a.pull, a.slot, p.finished)
 	})
 }
 

@@ -1,7 +1,6 @@
 package simtest
 
 import (
-	"bytes"
 	"cmp"
 	"context"
 	"encoding/json"
@@ -10,7 +9,6 @@ import (
 	"slices"
 	"strconv"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/assize-iac/assize/api"
@@ -34,7 +32,6 @@ const never = time.Duration(math.MaxInt64)
 type subjectRow struct {
 	postgres.Subject
 	due, leasedUntil time.Duration
-	pullRequest      func() forge.PullRequest // of its record
 }
 
 type rolloutRow struct {
@@ -42,7 +39,7 @@ type rolloutRow struct {
 	touches []string
 }
 
-// tables hold rows that are replaced and never changed in place, so a backup is a shallow copy.
+// tables hold rows that, apart from rollouts, are replaced and never changed in place.
 type tables struct {
 	subjects    []subjectRow // by name
 	rollouts    map[string]rolloutRow
@@ -57,16 +54,20 @@ type tables struct {
 func (t tables) clone() tables {
 	t.subjects, t.runs, t.links = slices.Clone(t.subjects), slices.Clone(t.runs), slices.Clone(t.links)
 	t.rollouts, t.stacks, t.locks = maps.Clone(t.rollouts), maps.Clone(t.stacks), maps.Clone(t.locks)
+	for id, row := range t.rollouts {
+		t.rollouts[id] = rolloutRow{copyRollout(nil, row.Remote), row.touches}
+	}
 	return t
 }
 
 type memory struct {
 	pullrequest.Store // nil: no pass calls the other methods in this model
 	tables
-	backup tables
-	start  time.Time
-	now    time.Duration
-	ids    int
+	backup  tables
+	records []any
+	start   time.Time
+	now     time.Duration
+	ids     int
 }
 
 func newMemory(s setup, start time.Time) database {
@@ -170,21 +171,10 @@ func (m *memory) QueueSubject(_ context.Context, _, name string, commands ...rol
 	i, found := slices.BinarySearchFunc(m.subjects, name, func(s subjectRow, name string) int { return cmp.Compare(s.Name, name) })
 	if !found {
 		m.subjects = slices.Insert(m.subjects, i, subjectRow{Subject: postgres.Subject{Repository: m.repositoryID(), Name: name}})
-		m.subjects[i].setRecord([]byte("{}"))
 	}
 	s := &m.subjects[i]
 	s.Hinted, s.due, s.Commands = true, m.now, slices.Concat(s.Commands, commands)
 	return nil
-}
-
-func (s *subjectRow) setRecord(record []byte) {
-	s.Record = record
-	s.pullRequest = sync.OnceValue(func() (pr forge.PullRequest) {
-		if _, rest, found := bytes.Cut(record, []byte(`"pull_request":{`)); found {
-			must(json.Unmarshal(append([]byte("{"), rest[:bytes.IndexByte(rest, '}')+1]...), &pr))
-		}
-		return pr
-	})
 }
 
 func (m *memory) QueueReconcile(ctx context.Context, id string, h forge.Hint) error {
@@ -194,7 +184,7 @@ func (m *memory) QueueReconcile(ctx context.Context, id string, h forge.Hint) er
 	if len(m.links) > 0 {
 		must(m.QueueSubject(ctx, id, postgres.LinksSubject))
 	}
-	if s := m.findSubject(""); h.OtherRef && s.Lease == "" && !bytes.Contains(s.Record, []byte(`"branch_tips"`)) {
+	if s := m.findSubject(""); h.OtherRef && s.Lease == "" && len(m.queryRecord(s).BranchTips) == 0 {
 		return nil
 	}
 	return m.QueueSubject(ctx, id, "")
@@ -213,39 +203,21 @@ func (m *memory) wakeOverlapping(keys []string, except string) {
 	}
 }
 
-// cloneRollout copies all that a pass changes in place.
-func cloneRollout(r *rollout.Remote) *rollout.Remote {
-	c := *r
-	c.Members, c.Diffs = slices.Clone(r.Members), maps.Clone(r.Diffs)
-	c.Warnings, c.Notices, c.Approvers = slices.Clone(r.Warnings), slices.Clone(r.Notices), slices.Clone(r.Approvers)
-	for i, m := range r.Members {
-		c.Members[i] = new(*m)
-		c.Members[i].Ties.Dependents = slices.Clone(m.Ties.Dependents)
-		if m.Review != nil {
-			c.Members[i].Review = new(*m.Review)
-		}
-	}
-	return &c
-}
-
 func (m *memory) SaveProgress(_ context.Context, _ forge.Repository, claimed postgres.Subject, p postgres.Progress) error {
 	if err := m.holdSubject(claimed); err != nil {
 		return err
 	}
 	s := m.findSubject(claimed.Name)
-	if !bytes.Equal(s.Record, claimed.Record) {
-		s.setRecord(claimed.Record)
-	}
-	s.Commands = s.Commands[p.Consumed:]
+	s.Record, s.Commands = claimed.Record, s.Commands[p.Consumed:]
 	if r := p.Rollout; r != nil {
-		s.Rollout, m.rollouts[r.ID] = r.ID, rolloutRow{cloneRollout(r), p.Touches}
+		s.Rollout, m.rollouts[r.ID] = r.ID, rolloutRow{copyRollout(m.rollouts[r.ID].Remote, r), p.Touches}
 	}
 	return nil
 }
 
 func (m *memory) StoredRollout(_ context.Context, id string) (*rollout.Remote, error) {
 	if row, found := m.rollouts[id]; found {
-		return cloneRollout(row.Remote), nil
+		return copyRollout(nil, row.Remote), nil
 	}
 	return nil, errNotFound
 }
@@ -259,7 +231,7 @@ func (m *memory) SubjectRecords(_ context.Context, _, name string) ([]json.RawMe
 
 func (m *memory) KnownPullRequests(context.Context, string) (open []forge.PullRequest, _ error) {
 	for _, s := range m.subjects {
-		if pr := s.pullRequest(); pr.Open {
+		if pr := m.queryRecord(&s).PullRequest; pr.Open {
 			open = append(open, pr)
 		}
 	}
@@ -267,14 +239,21 @@ func (m *memory) KnownPullRequests(context.Context, string) (open []forge.PullRe
 }
 
 func (m *memory) PullRequestSubjects(_ context.Context, _ string, commits []string) (found []postgres.PullRequestSubject, _ error) {
-	rows := slices.DeleteFunc(slices.Clone(m.subjects), func(s subjectRow) bool { return !strings.HasPrefix(s.Name, "pull_request/") })
-	updated := func(s subjectRow) time.Time { return cmp.Or(s.pullRequest().Updated, m.start.Add(never)) } // NULL sorts first
-	slices.SortStableFunc(rows, func(a, b subjectRow) int { return updated(b).Compare(updated(a)) })
-	for _, s := range rows {
-		pr, due := s.pullRequest(), s.Hinted || s.Lease != ""
-		if pr.Open || pr.Number == 0 && due || pr.Merged && (slices.Contains(commits, pr.MergeCommit) || slices.Contains(commits, pr.Head)) {
-			found = append(found, postgres.PullRequestSubject{Record: s.Record, Rollout: s.Rollout, Due: due, Failures: s.Failures, Merged: pr.Merged})
+	var rows []*subjectRow
+	for i := range m.subjects {
+		s := &m.subjects[i]
+		pr := &m.queryRecord(s).PullRequest
+		unread := pr.Number == 0 && (s.Hinted || s.Lease != "") && strings.HasPrefix(s.Name, "pull_request/")
+		if pr.Open || unread || pr.Merged && (slices.Contains(commits, pr.MergeCommit) || slices.Contains(commits, pr.Head)) {
+			rows = append(rows, s)
 		}
+	}
+
+	updated := func(s *subjectRow) time.Time { return cmp.Or(m.queryRecord(s).PullRequest.Updated, m.start.Add(never)) } // NULL sorts first
+	slices.SortStableFunc(rows, func(a, b *subjectRow) int { return updated(b).Compare(updated(a)) })
+	for _, s := range rows {
+		found = append(found, postgres.PullRequestSubject{Record: s.Record, Rollout: s.Rollout, Due: s.Hinted || s.Lease != "", Failures: s.Failures,
+			Merged: m.queryRecord(s).PullRequest.Merged})
 	}
 	return found, nil
 }

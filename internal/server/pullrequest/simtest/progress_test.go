@@ -87,7 +87,7 @@ func (w *world) followPull(p *pull) bool {
 	case strings.Contains(text, "give it its own state"):
 		w.pushPull(p, p.author, w.addCommit(w.withoutRenames(s.head.tree, s.base), s.head))
 	default:
-		if containsAny(text, "Push a fix", "fix the findings") {
+		if containsAny(text, "Push a fix", "fix the findings", "or keep the outputs") {
 			if corrected, faulty := w.correct(s.head.tree); faulty {
 				w.pushPull(p, p.author, w.addCommit(corrected, s.head))
 				return true

@@ -17,7 +17,7 @@ import (
 var (
 	histories  = flag.Int("histories", 50, "number of random histories")
 	firstSeed  = flag.Int("first", 1, "seed of the first one")
-	reportsMax = flag.Int("reports", 1, "number of broken rules to shrink and report before stopping")
+	reportsMax = flag.Int("reports", 1, "number of violations to shrink and report before stopping")
 	shrinks    = flag.Bool("shrink", true, "shorten a failing history")
 	showPasses = flag.Bool("passes", false, "narrate each pass of the engine too")
 )
@@ -35,16 +35,15 @@ func narrate(h history, open func(setup, time.Time) database) string {
 func TestSimulation(t *testing.T) {
 	var mu sync.Mutex
 	counts, broken, started := map[event]int{}, map[string]int{}, time.Now()
+	var reports int
 	var taken, done atomic.Int64
-	// note reports whether a violation is the first of its rule.
-	note := func(rule string) bool {
+	note := func(rule string) {
 		mu.Lock()
 		defer mu.Unlock()
 		broken[rule]++
-		if len(broken) >= *reportsMax {
+		if reports++; reports >= *reportsMax {
 			taken.Store(int64(*histories))
 		}
-		return broken[rule] == 1
 	}
 
 	var workers sync.WaitGroup
@@ -55,7 +54,8 @@ func TestSimulation(t *testing.T) {
 				seed := *firstSeed + n - 1
 				w := runSeed(seed, newMemory, o)
 				done.Add(1)
-				if w.failed() && note(w.violation.rule) {
+				if w.failed() {
+					note(w.violation.rule)
 					short := history{w.setup, w.taken}
 					if *shrinks {
 						short = short.shrink(w.violation.rule)
