@@ -150,13 +150,13 @@ func (j *job) verifyState(ctx context.Context) error {
 	if j.Repository == nil {
 		return nil
 	}
-	if err := j.attachState(); err != nil || !j.result.OwnBackend {
+	if err := j.attachState(); err != nil || j.local.path != "" {
 		j.addStateSecrets(j.local.before)
 		return err
 	}
 	state, raw, err := j.session.Pull(ctx)
 	j.addStateSecrets(raw)
-	if err == nil && state.Digest != j.plannedState {
+	if err == nil && j.result.OwnBackend && state.Digest != j.plannedState {
 		return errors.New("the state has changed since the plan was made; start a new run")
 	}
 	return err

@@ -111,8 +111,16 @@ func (c *Control) readMaskedChunks(ctx context.Context, id string, q LogQuery, f
 		return found, nil, err
 	}
 	text, err := c.joinChunks(ctx, found)
+	if err != nil {
+		return found, nil, err
+	}
 	maskLines(text, secrets.ForLog())
-	return found, text, err
+	if n := len(found.Chunks); found.End == nil && n > 0 && found.Chunks[n-1].Finish == found.Size {
+		// The unfinished line may end with the start of a secret.
+		held := min(len(text)-bytes.LastIndexByte(text, '\n')-1, lateSecretMargin)
+		text, found.Size = text[:len(text)-held], found.Size-int64(held)
+	}
+	return found, text, nil
 }
 
 // maskLines keeps the length of each line, because clients read a log by offset.

@@ -54,14 +54,14 @@ func (c *Control) ReadLog(ctx context.Context, who identity.Principal, id string
 	}
 	q.Limit = min(cmp.Or(q.Limit, logSegment), logSegment)
 	var found postgres.LogRange
+	var text []byte
 	err := c.awaitTopics(ctx, id, postgres.LogTopic(id), q.Wait, func() (_ bool, err error) {
-		found, err = c.logRange(ctx, who, id, q)
-		return len(found.Chunks) > 0 || found.End != nil, err
+		if found, err = c.logRange(ctx, who, id, q); err != nil {
+			return false, err
+		}
+		found, text, err = c.readMaskedChunks(ctx, id, q, found)
+		return len(found.Chunks) > 0 && found.Size > q.Offset || found.End != nil, err
 	})
-	if err != nil {
-		return Log{}, err
-	}
-	found, text, err := c.readMaskedChunks(ctx, id, q, found)
 	if err != nil {
 		return Log{}, err
 	}

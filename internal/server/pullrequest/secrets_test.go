@@ -78,3 +78,21 @@ output "n" { value = tonumber(terraform_data.a.output) }`})
 		t.Errorf("got:\n%s", text)
 	}
 }
+
+func TestApplyLogMasksTheStateOfACloudBlock(t *testing.T) {
+	const code = `resource "terraform_data" "secret" {
+  input = sensitive(lower("KX81-STORED"))
+}
+`
+	w := newUnreviewedTofuWorld(t)
+	first := w.cloudStack("live", "v1")
+	first["live/secret.tf"] = code
+	w.openPull("create", first).applyAndMerge("Applied 1")
+
+	p := w.openPull("copy", files{"live/copy.tf": `output "copy" { value = nonsensitive(terraform_data.secret.input) }`})
+	p.applyAndMerge("Applied 1")
+	log, _ := base64.StdEncoding.DecodeString(mustCall[v1.RunLog](w, v1.ReadRunLog{Run: p.latestRollout().Stacks[0].Run, Phase: "apply"}).Base64)
+	if text := string(log); strings.Contains(text, "kx81") || !strings.Contains(text, "copy") {
+		t.Errorf("got:\n%s", text)
+	}
+}

@@ -91,3 +91,29 @@ func TestVariableMadeSensitiveLater(t *testing.T) {
 		t.Errorf("got the log %q, want %q", read, want)
 	}
 }
+
+func TestLiveLogHoldsBackHalfASecret(t *testing.T) {
+	t.Parallel()
+	f, ctx := newFixture(t), t.Context()
+	startApply := func() (string, postgres.Attempt) {
+		x := f.planRun(f.stack, run.Request{AutoApply: new(true)}, `{"format_version":"1.2","planned_values":{},"resource_changes":[{"address":"a.b",
+			"mode":"managed","type":"a","name":"b","change":{"actions":["create"],"after":{}}}]}`)
+		return x.ID, f.claimAttempt()
+	}
+	variable, err := f.CreateVariable(ctx, f.owner.who, f.stack.ID, postgres.Variable{Category: "terraform", Key: "key", Sensitive: true}, "Kx81-first-value")
+	f.must(err)
+	_, apply := startApply()
+	f.must(f.EndAttempt(ctx, apply, attempt.Result{Outcome: run.OutcomeFailed}))
+	edit := network + "/variables/" + variable.ID
+	f.owner.post(edit+"/save", f.owner.get(edit).editedForm(edit+"/save", "value", "another-value")...).expectHas(303)
+
+	id, apply := startApply()
+	var offset int64
+	for i, step := range []struct{ written, read string }{{"start\nwas Kx81-f", "start\n"}, {"irst-", ""}, {"value\n", "was (sensitive)     \n"}} {
+		f.must(f.AppendLog(ctx, apply, int64(i), strings.NewReader(step.written)))
+		part, err := f.ReadLog(ctx, f.owner.who, id, control.LogQuery{Phase: run.PhaseApply, Offset: offset})
+		if offset += int64(len(part.Text)); err != nil || string(part.Text) != step.read || part.Size != offset {
+			t.Fatalf("after %q: read %q of %d bytes, %v", step.written, part.Text, part.Size, err)
+		}
+	}
+}
