@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/gowebpki/jcs"
+	"github.com/go-json-experiment/json/jsontext"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
@@ -101,7 +101,8 @@ func canonicalJSON(v any) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	return jcs.Transform(body)
+	err = (*jsontext.Value)(&body).Canonicalize()
+	return body, err
 }
 
 // Encode returns e as one line of an export, without the newline.
@@ -123,7 +124,8 @@ func DecodeEntry(line []byte) (Entry, error) {
 		return Entry{}, brokenLogError("invalid audit entry")
 	}
 	want, errWant := e.Encode()
-	got, errGot := jcs.Transform(line)
+	got := jsontext.Value(line).Clone()
+	errGot := got.Canonicalize()
 	if errWant != nil || errGot != nil || !bytes.Equal(got, want) {
 		return Entry{}, brokenLogError("a field is missing, unknown, duplicated or not in canonical form")
 	}

@@ -292,7 +292,7 @@ var impure = []string{"os", "os/exec", "os/signal", "net", "net/http", "math/ran
 var homes = map[string]string{
 	"github.com/open-policy-agent/opa/":     "internal/policy/mutate internal/policy/regoengine internal/policy/regoengine/reach internal/policy/regotest",
 	"cuelang.org/go/":                       "internal/policy/cueengine internal/policy/mutate internal/repo/estate internal/spec internal/spec/convert",
-	"github.com/go-json-experiment/":        "api/client internal/check internal/gate internal/httpbind internal/plan/planjson internal/policy/input internal/policy/regoengine internal/report/review internal/server/httpapi internal/server/postgres internal/state",
+	"github.com/go-json-experiment/":        "api/client internal/check internal/gate internal/httpbind internal/identity internal/plan/planjson internal/policy/input internal/policy/regoengine internal/report/review internal/server/httpapi internal/server/postgres internal/state",
 	"go.yaml.in/yaml/":                      "internal/check internal/convert/migrate internal/convert/setup internal/policy/regoengine internal/remote/executor/kubernetes internal/report/review internal/server/httpapi internal/server/policyset internal/strict",
 	"mvdan.cc/sh/":                          "internal/runner",
 	"github.com/bmatcuk/doublestar/":        "internal/check/checkspec internal/convert/setup internal/forge internal/forge/codeowners internal/policy/except internal/repo internal/repo/scan internal/repo/terragrunt internal/runner internal/settings internal/stack internal/unitrun internal/vcs",
@@ -300,7 +300,6 @@ var homes = map[string]string{
 	"github.com/zclconf/go-cty/":            "internal/preview internal/providerhost internal/redact/hclmask internal/refresh internal/remote/attempt internal/remote/job internal/repo/scan internal/repo/scan/partial internal/repo/scan/skim internal/repo/terragrunt internal/repo/usage internal/rootmodule internal/server/moduledoc internal/server/policyset internal/toolchain/selection internal/unitrun",
 	"filippo.io/age":                        "internal/ci",
 	"github.com/robfig/cron/":               "internal/settings",
-	"github.com/gowebpki/jcs":               "internal/identity",
 	"github.com/aymanbagabas/go-udiff":      "internal/convert/setup internal/report/review",
 	"github.com/rivo/uniseg":                "internal/report/board",
 	"github.com/spf13/cobra":                "internal/cli internal/cli/command internal/cli/remote tools/mangen",

@@ -126,11 +126,14 @@ func (s *Store) commitDraft(ctx context.Context, name Name, d draft) error {
 	return writeError(err)
 }
 
+// mayKeep reports whether an artifact that was written at a time is safe from the next sweeps.
+func (d draft) mayKeep(since time.Time) bool { return d.written.Sub(since) < Grace/4 }
+
 // hasFreshFile reports whether [Store.joinExisting] would keep the directory's artifact. The runs of a stack
 // repeat their dependencies, and looking costs far less than a synced write.
 func (s *Store) hasFreshFile(ctx context.Context, name Name, d draft) bool {
 	_, since, err := s.statHeader(ctx, name)
-	return err == nil && d.written.Sub(since) < Grace/4
+	return err == nil && d.mayKeep(since)
 }
 
 // joinExisting completes a write of an existing artifact. Among concurrent writers of the same bytes, the
@@ -146,7 +149,7 @@ func (s *Store) joinExisting(ctx context.Context, name Name, d draft, h header) 
 		return err
 	case existing.body == h.body:
 		return nil // a retry after S3's first response was lost
-	case d.written.Sub(since) < Grace/4:
+	case d.mayKeep(since):
 		s.dropDraft(ctx, d)
 		return nil
 	}
