@@ -71,6 +71,9 @@ func ObjectsOfPlan(p *plan.Plan) Objects {
 		case c.Mode != "managed" || key == "":
 		case destroysObject(c):
 			objects.Destroyed[key] = p.RedactAddress(c.Address)
+			if c.Importing != nil {
+				objects.Imported = append(objects.Imported, key)
+			}
 		case c.Has("delete") || c.Has("forget"):
 			objects.Forgotten = append(objects.Forgotten, key)
 		case c.Importing != nil:

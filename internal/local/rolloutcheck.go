@@ -64,7 +64,7 @@ func (r *Rollout) surveyPlans(ctx context.Context, last api.Rollout, keys []stac
 		if planned || st.Applies {
 			s.addJob(j)
 		}
-		if planned && (rollout.Destroys(w) || !st.DestroysAll) {
+		if planned && rollout.Destroys(w) == st.DestroysAll { // the apply refuses a plan of the other kind
 			jobs[st], warrants[st], destroys = j, w, destroys || w.Summary.Destroy > 0
 		}
 	}

@@ -105,6 +105,9 @@ func (s *survey) addKeptObjects(ctx context.Context) {
 		case st.isPending() && f.Rollout == s.last.ID, hasPlanFile(s.repository.Config.Root, st.key):
 			st.Keeps = slices.DeleteFunc(st.Keeps, func(object string) bool { return slices.Contains(f.Forgotten, object) })
 			st.Keeps = append(st.Keeps, f.Imported...)
+			if st.Applies && !st.DestroysAll && st.isPending() && f.Run != st.result.Run { // a destroy or targeted plan has replaced the rollout's
+				st.MayImport = s.readImports(st.key)
+			}
 		case st.isPending() && s.last.Kind != api.RolloutDestroy:
 			st.MayImport = s.readImports(st.key)
 		}

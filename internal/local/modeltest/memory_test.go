@@ -40,7 +40,7 @@ func (w *world) remember(c *command) {
 	}
 
 	for key, p := range c.plans {
-		w.shown[key], w.left[key] = p, p.hasChanges()
+		w.shown[key], w.left[key] = p, p.hasChanges() && !(w.separate[key] && c.verb == "plan" && w.denies(p)) // that is not saved
 	}
 	for _, p := range c.applied {
 		w.left[p.stack] = false

@@ -19,7 +19,12 @@ import (
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
-var histories = flag.Int("histories", 30, "number of random histories")
+var (
+	histories = flag.Int("histories", 30, "number of random histories")
+	first     = flag.Int("first", 1, "number of the first one")
+)
+
+const reportsMax = 10
 
 func TestMain(m *testing.M) {
 	if len(os.Args) > 1 && os.Args[1] == tofu.RelayArgument {
@@ -28,7 +33,6 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// TestRandomHistories reports the first history that breaks each rule.
 func TestRandomHistories(t *testing.T) {
 	seed := uint64(1)
 	if text := os.Getenv("SEED"); text != "" {
@@ -39,14 +43,13 @@ func TestRandomHistories(t *testing.T) {
 	}
 	installTool(t)
 
-	reported := map[string]bool{}
-	for n := 1; n <= *histories; n++ {
+	for n, reports := *first, 0; n < *first+*histories && reports < reportsMax; n++ {
 		w := inNewWorld(func(w *world) {
 			u := user{world: w, random: rand.New(rand.NewPCG(seed, uint64(n)))}
 			u.work()
 		})
-		if w.violation != nil && !reported[w.violation.rule] {
-			reported[w.violation.rule] = true
+		if w.violation != nil {
+			reports++
 			t.Errorf("SEED=%d, history %d: %s", seed, n, shrink(w).describeViolation())
 		}
 	}

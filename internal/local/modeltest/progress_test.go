@@ -74,7 +74,17 @@ func (w *world) isSensible(c *command) bool {
 		looksRelative := len(c.fromHere) > 0 || slices.ContainsFunc(c.names, func(name string) bool { return name[0] == '*' })
 		return (!looksRelative || slices.Equal(c.fromHere, c.selected)) && !w.leavesDependent(c, c.selected)
 	}
-	return c.verb == "plan"
+	return c.verb == "plan" && !slices.ContainsFunc(c.selected, func(key string) bool { return w.lacksInput(c, key) })
+}
+
+// lacksInput reports whether a stack's inputs setting names an output that neither a state nor the command supplies.
+func (w *world) lacksInput(c *command, key string) bool {
+	for _, r := range w.stacks[key].resources {
+		if e := r.value; w.stacks[key].inputs && e.state != "" && !c.selects(e.state) && w.states[e.state].outputs[e.output] == "" {
+			return true
+		}
+	}
+	return false
 }
 
 // leavesDependent reports whether a destroy leaves out a deployed stack that depends on one of keys.
