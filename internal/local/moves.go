@@ -192,25 +192,3 @@ func (p *planner) suggestMoves(results []api.StackResult) {
 		}
 	}
 }
-
-// createsAll reports whether a plan creates resources in an empty state.
-func createsAll(p *plan.Plan) bool {
-	return p.Summary().Create > 0 && !slices.ContainsFunc(p.Changes, func(c plan.Change) bool { return c.Mode == "managed" && c.Before != nil })
-}
-
-// noteChangedStates warns the stacks that start from an empty state because its address has changed.
-// In a new clone, the tool cannot know that.
-func (r *Rollout) noteChangedStates(ctx context.Context, fresh []stack.Key, results []api.StackResult) {
-	former, err := r.Repository.FormerStates(ctx, fresh)
-	for i, result := range results {
-		k, _ := stack.ParseKey(result.Stack)
-		s, _ := r.Repository.Graph.Stack(k)
-		text := stack.DescribeStateChange(k, former[k], s.State)
-		if err != nil {
-			text = "cannot tell whether its state had another address at the base: " + err.Error()
-		}
-		if text != "" && slices.Contains(fresh, k) {
-			results[i].Warnings = append(result.Warnings, text)
-		}
-	}
-}

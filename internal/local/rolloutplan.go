@@ -2,6 +2,7 @@ package local
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -63,6 +64,7 @@ func (r *Rollout) Plan(ctx context.Context, keys []stack.Key, o PlanOptions) (ap
 	p := &planner{
 		options: o, earlier: earlier, keys: keys, left: r.Repository.LeftStates, files: files, stacks: r.Repository.Graph, owners: map[stack.State]stack.Key{}, pending: preview.Pending{},
 		changed: map[string]bool{}, altered: map[string]bool{}, deferred: map[string]bool{}, observed: map[stack.Key]stack.Observed{},
+		former: sync.OnceValues(func() (map[stack.Key]stack.State, error) { return r.Repository.FormerStates(ctx, keys) }),
 	}
 	for _, k := range keys {
 		if s, ok := p.stacks.Stack(k); ok && s.State != (stack.State{}) {
@@ -78,7 +80,6 @@ func (r *Rollout) Plan(ctx context.Context, keys []stack.Key, o PlanOptions) (ap
 	review := func(results []api.StackResult) error {
 		r.checkEdges(p.observed, p.pending, results)
 		p.suggestMoves(results)
-		r.noteChangedStates(ctx, p.fresh, results)
 		p.noteUnpreviewed(r.record, results)
 		return r.checkPlanned(ctx, keys, results)
 	}
@@ -92,9 +93,10 @@ type planner struct {
 	earlier  map[stack.Key]*earlierPlan
 	files    fs.FS
 	stacks   stack.Graph
-	left     map[stack.Key]stack.State // by renamed stacks
-	owners   map[stack.State]stack.Key // of the rollout's states
-	provider *preview.Provider         // nil in a destroy, where upstream stacks go last
+	left     map[stack.Key]stack.State                 // by renamed stacks
+	former   func() (map[stack.Key]stack.State, error) // the states at the base
+	owners   map[stack.State]stack.Key                 // of the rollout's states
+	provider *preview.Provider                         // nil in a destroy, where upstream stacks go last
 
 	mu       sync.Mutex
 	pending  preview.Pending
@@ -103,7 +105,6 @@ type planner struct {
 	deferred map[string]bool
 	observed map[stack.Key]stack.Observed
 	turnover []statemove.Turnover
-	fresh    []stack.Key // see [createsAll]
 }
 
 // planInWorkspace is planStack, and records a workspace that the apply will need again.
@@ -120,7 +121,7 @@ func (p *planner) planInWorkspace(ctx context.Context, j *Job) (api.StackResult,
 func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error) {
 	o := p.options
 	o.earlier = p.earlier[j.Key]
-	o.verify = func(planned *runner.Planned) error { return p.checkStateMoved(j.Key, planned.Plan) }
+	o.verify = func(planned *runner.Planned) error { return p.checkStateMoved(j, planned.Plan) }
 	dir, reading, err := p.stateReads(ctx, j)
 	if err != nil {
 		return api.StackResult{}, err
@@ -152,9 +153,6 @@ func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error
 	if planned.Plan != nil { // also if a policy denies the destroy
 		p.mu.Lock()
 		p.turnover = append(p.turnover, turnoverOf(j.Key, planned.Plan))
-		if createsAll(planned.Plan) {
-			p.fresh = append(p.fresh, j.Key)
-		}
 		p.mu.Unlock()
 	}
 	if err != nil && !planned.Saved {
@@ -172,14 +170,27 @@ func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error
 	return planned.stackResult(), err // of a plan that needs an override
 }
 
-// checkStateMoved refuses a renamed stack that would create all its resources a second time.
-func (p *planner) checkStateMoved(k stack.Key, planned *plan.Plan) error {
-	was, left := p.left[k]
-	if !left || !createsAll(planned) {
+// checkStateMoved refuses a stack that would create all its resources a second time. Only the plan has a
+// base to compare with, so it is not saved.
+func (p *planner) checkStateMoved(j *Job, planned *plan.Plan) error {
+	if !rollout.CreatesAll(planned) {
 		return nil
 	}
-	return problem.New(api.Conflict, "it was renamed, and would start from an empty state instead of %s %s", was.Type, was.ID).
-		WithHint("move the state with the moved setting, or keep its address; to create new resources: assize plan %s", problem.ShellWord(k.String()))
+	former, err := p.former()
+	if err != nil {
+		return fmt.Errorf("cannot tell whether its state had another address at the base: %w", err)
+	}
+
+	s, _ := p.stacks.Stack(j.Key)
+	change := rollout.StateChange{Was: cmp.Or(p.left[j.Key], former[j.Key]), Abandons: s.Abandons, CreatesAll: true}
+	v := rollout.Violation{Code: rollout.LostState, Stack: j.Key.String(), State: change.LostState(s.State)}
+	if v.State == "" {
+		return nil
+	}
+	if change.Was == former[j.Key] { // a rename has a warning of its own
+		j.warn(stack.DescribeStateChange(j.Key, change.Was, s.State))
+	}
+	return problem.New(api.Conflict, "%s", v.Message()).WithHint("%s", v.SharingHint())
 }
 
 // stateReads returns the tool's directory, relative to the root, and the states that the

@@ -29,8 +29,9 @@ func TestRenamedStackNeedsItsState(t *testing.T) {
 			t.Fatal(err)
 		}
 
-		p := planner{left: g.StatesLeftBehind([]api.RemovedStack{{Key: "a", RenamedTo: "b"}}, at("a", "a"))}
-		if err := p.checkStateMoved(stack.Key{Path: "b"}, planned); (err != nil) != tt.refused {
+		p := planner{left: g.StatesLeftBehind([]api.RemovedStack{{Key: "a", RenamedTo: "b"}}, at("a", "a")), stacks: g}
+		p.former = func() (map[stack.Key]stack.State, error) { return nil, nil }
+		if err := p.checkStateMoved(&Job{Key: stack.Key{Path: "b"}}, planned); (err != nil) != tt.refused {
 			t.Errorf("%+v: got %v", tt, err)
 		}
 	}

@@ -20,6 +20,7 @@ type StackFacts struct {
 
 	StateSharers []string // the other stacks that have its state
 	SharesWith   []string // the setting
+	LostState    string   // see [StateChange.LostState]
 
 	// Objects have the same key in every stack.
 	Destroys  map[string]string // the objects that its plan destroys or replaces, with their addresses
@@ -52,7 +53,7 @@ func Check(stacks []StackFacts) []Violation {
 		c.byKey[stacks[i].Key] = i
 	}
 
-	violations := slices.Concat(c.checkStates(), c.checkObjects(), c.checkReaders(), c.checkDependents(), c.checkReadiness(), c.checkMoves(), c.checkUnplannedMoves())
+	violations := slices.Concat(c.checkStates(), c.checkLostStates(), c.checkObjects(), c.checkReaders(), c.checkDependents(), c.checkReadiness(), c.checkMoves(), c.checkUnplannedMoves())
 	for i, v := range violations {
 		violations[i].Others, violations[i].Addresses = sortedSet(v.Others), sortedSet(v.Addresses)
 	}

@@ -19,6 +19,8 @@ type Ties struct {
 	Dependents      []Dependent `json:"dependents,omitempty"`
 	ImportBlocks    []Import    `json:"import_blocks,omitempty"`
 
+	StateChange StateChange `json:"state_change,omitzero"`
+
 	AltersOutputs bool     `json:"alters_outputs,omitempty"`
 	Policies      []string `json:"policies,omitempty"` // as in [MoveFacts]
 
@@ -78,6 +80,7 @@ func (m *Member) describe(f *StackFacts, selected bool) {
 	unplannedDestroy := m.DestroysAll() && m.Is(v1.StackPending)
 	f.Applies = selected && !m.Linked && !m.IsSkipped() && (m.HasPlan() || unplannedDestroy)
 	f.StateSharers, f.SharesWith, f.Destroys, f.DestroysAll = m.Ties.StateSharers, m.Ties.SharesWith, m.Ties.Destroyed, m.DestroysAll()
+	f.LostState = m.Ties.StateChange.LostState(m.State)
 	done := m.Is(api.StackApplied) && !m.awaitsRelease()
 	f.MoveFacts = MoveFacts{Moves: m.Moves, Policies: m.Ties.Policies, Joins: done || selected && !m.IsSkipped() && !m.hasFailed()}
 	if f.DestroysAll {
@@ -163,7 +166,8 @@ func (r *Remote) wordViolation(found Violation) problem.Notice {
 	}
 
 	others := stack.Abbreviate(v.Others, namesMax)
-	withdraw, destroyToo, applyByName := "comment: assize reset "+v.Stack, "comment: assize destroy "+v.Others[0], "comment: assize apply "+v.Stack
+	first := cmp.Or(v.Others...)
+	withdraw, destroyToo, applyByName := "comment: assize reset "+v.Stack, "comment: assize destroy "+first, "comment: assize apply "+v.Stack
 	if r.Kind == v1.RolloutPush {
 		withdraw, destroyToo, applyByName = "start a normal run of "+v.Stack, "start a destroy of "+others, "apply only "+v.Stack+", by name"
 	}
@@ -171,15 +175,17 @@ func (r *Remote) wordViolation(found Violation) problem.Notice {
 	hint := v.SharingHint() + " on the default branch"
 	switch v.Code {
 	case BrokenReader:
-		hint = "correct " + others + " or keep the outputs; to change them regardless, " + applyByName
-	case UnplannedMove:
+		hint = "correct " + others + " or keep the outputs, and repeat the plan; to change them regardless, " + applyByName
+	case UnplannedMove, LostState:
 		hint = v.SharingHint()
 	case IncompleteMove:
 		hint = "apply both without a skip, once both have a plan"
 		if r.Member(found.Others[0]) == nil && r.Kind == v1.RolloutPush {
 			hint = "start a run of " + others
 		} else if r.Member(found.Others[0]) == nil {
-			hint = "to plan the other side, comment: assize plan " + v.Others[0]
+			hint = "to plan the other side, comment: assize plan " + first
+		} else if r.Member(found.Others[0]).Is(api.StackDeferred) {
+			hint = first + " cannot be planned before the other changes are applied; push a commit that leaves only the move"
 		}
 	case RemainingDependent:
 		hint = "remove the dependency or list it under ignore_inferred, or " + destroyToo

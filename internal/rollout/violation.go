@@ -12,6 +12,7 @@ import (
 // The rules of [Check].
 const (
 	SharedState        problem.NoticeCode = "shared_state"
+	LostState          problem.NoticeCode = "lost_state"
 	SharedObject       problem.NoticeCode = "shared_object"
 	BrokenReader       problem.NoticeCode = "broken_reader"
 	RemainingDependent problem.NoticeCode = "remaining_dependent"
@@ -28,6 +29,7 @@ type Violation struct {
 	Others    []string // the stacks that it would harm, sorted
 	Addresses []string // in Stack, of shared objects
 	Policies  []string // that moved objects would lose
+	State     string   // the ID of a lost one
 }
 
 // namesMax is the number of stacks or addresses that a violation's text lists.
@@ -39,6 +41,8 @@ func (v Violation) Message() string {
 	switch v.Code {
 	case SharedState:
 		return fmt.Sprintf("%s shares its state with %s, whose resources it would change or destroy", v.Stack, others)
+	case LostState:
+		return fmt.Sprintf("%s would start from an empty state instead of %s, and create its resources again", v.Stack, v.State)
 	case SharedObject:
 		return fmt.Sprintf("%s would destroy %s, which %s imports or keeps", v.Stack, stack.Abbreviate(v.Addresses, namesMax), others)
 	case BrokenReader:
@@ -55,9 +59,14 @@ func (v Violation) Message() string {
 	return fmt.Sprintf("the destroy cannot finish, because %s has no plan that may be applied", v.Stack)
 }
 
-// SharingHint returns the fix for a shared state or a shared or moved object, and the setting that allows it. The
+// SharingHint returns the fix for a shared or lost state or a shared or moved object, and the setting that allows it. The
 // other violations are resolved with commands, which differ between drivers.
 func (v Violation) SharingHint() string {
+	dir, _, _ := strings.Cut(v.Stack, ":")
+	file := path.Join(dir, ".assize.yaml")
+	if v.Code == LostState {
+		return "keep the former address, declare a move, or copy the state and plan again; to leave its resources behind, list the former address under abandon_states in " + file
+	}
 	if v.Code == UnplannedMove {
 		return "correct " + stack.Abbreviate(v.Others, namesMax) + ", or remove the finished moved entries that name it, and plan again"
 	}
@@ -69,6 +78,5 @@ func (v Violation) SharingHint() string {
 		fix = "keep each object in one stack: give the other a removed block with destroy = false, and plan both again"
 	}
 
-	dir, _, _ := strings.Cut(v.Stack, ":")
-	return fmt.Sprintf("%s; if this is intended, add shares_with: [%s] to %s", fix, stack.Abbreviate(v.Others, namesMax), path.Join(dir, ".assize.yaml"))
+	return fmt.Sprintf("%s; if this is intended, add shares_with: [%s] to %s", fix, stack.Abbreviate(v.Others, namesMax), file)
 }

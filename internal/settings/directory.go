@@ -29,6 +29,7 @@ type Layer struct {
 	SharesWith     []Text           // not at the root
 	After          []Text           // not at the root
 	Inputs         map[string]Input // not at the root
+	AbandonStates  []Text           // not at the root
 	Moved          []Move           // not at the root
 }
 
@@ -50,7 +51,7 @@ type Override struct {
 func layerKeys(more ...string) []string {
 	return append([]string{
 		"environment", "workspace", "backend_config", "var_files", "env", "plan_output", "plan", "apply", "depends_on", "ignore_inferred", "watch", "tool_options",
-		"aliases", "shares_with", "after", "inputs", "moved",
+		"aliases", "shares_with", "after", "inputs", "moved", "abandon_states",
 	}, more...)
 }
 
@@ -118,6 +119,7 @@ func (r *reader) readLayer() Layer {
 		After:          r.readTexts("after", wrongSelection),
 		Inputs:         r.readInputs(),
 		Moved:          r.readMoves(),
+		AbandonStates:  r.readTexts("abandon_states", wrongStateID),
 	}
 	apply := r.childReader("apply", layerApplyKeys()...)
 	layer.AllowedTeams, layer.Requirements = apply.readTexts("allowed_teams", nil), r.readRequirements(apply)
@@ -209,6 +211,13 @@ func wrongAlias(name string) string {
 }
 
 // wrongKey explains why an entry is not a valid stack key.
+func wrongStateID(id string) string {
+	if len(id) > 2000 {
+		return "an address has at most 2,000 bytes"
+	}
+	return ""
+}
+
 func wrongKey(text string) string {
 	key, err := stack.ParseKey(text)
 	if err != nil {

@@ -50,6 +50,7 @@ func Resolve(root *Root, dir string, d *Directory, instance, varFile string) (Ef
 	for _, layer := range r.layers {
 		r.e.Aliases = append(r.e.Aliases, r.renderList("aliases", layer.Aliases, wrongAlias)...)
 		r.e.SharesWith = append(r.e.SharesWith, r.renderList("shares_with", layer.SharesWith, wrongKey)...)
+		r.e.AbandonStates = append(r.e.AbandonStates, r.renderList("abandon_states", layer.AbandonStates, wrongStateID)...)
 	}
 	r.resolveReferences()
 	r.resolveMoves()

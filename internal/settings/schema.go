@@ -195,6 +195,7 @@ var meanings = map[string]string{
 	"inputs.output":                     "The output's name; by default, the variable's.",
 	"inputs.optional":                   "Keep the variable's default if the output is null or was never applied.",
 	"ignore_inferred":                   "Stacks whose state this one reads without depending on them.",
+	"abandon_states":                    "Former addresses of the state whose resources may be left behind and created again. Each has at most 2,000 bytes.",
 	"shares_with":                       "Stacks that have the same state or objects as this one, which may still change and destroy them.",
 	"instances":                         "Instances of this directory: a list of names, or an object of overrides by name.",
 	"workspace":                         "OpenTofu or Terraform workspace to select.",

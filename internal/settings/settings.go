@@ -43,6 +43,7 @@ type Effective struct {
 	After          []stack.Reference
 	Inputs         []stack.Input // by variable
 	Moved          []statemove.Entry
+	AbandonStates  []string
 	PlanOutput     string // full or summary
 	AllowedTeams   []string
 	Requirements   Requirements

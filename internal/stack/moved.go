@@ -60,12 +60,13 @@ func (g Graph) DeclaresRename(former string) bool {
 	})
 }
 
-// DescribeStateChange returns a warning if a stack's state gets another address, or else "".
+// Leaves reports whether a stack with the state s has left the state was behind. Local state has its own checks.
+func (s State) Leaves(was State) bool {
+	return was.Address() != s.Address() && was.ID != "" && s.ID != "" && (was.isInBackend() || s.isInBackend())
+}
+
+// DescribeStateChange returns the warning for a stack whose state gets another address.
 func DescribeStateChange(k Key, was, now State) string {
-	if was, now = was.Address(), now.Address(); was == now || was.ID == "" || now.ID == "" || !was.isInBackend() && !now.isInBackend() {
-		return ""
-	}
-	next := strings.TrimPrefix(k.Path+"-new", ".-")
-	return fmt.Sprintf("the state of %s changes from %s %s to %s %s, and is not migrated: copy it before the apply, or its resources will be created again; "+
-		"or move the code to a new directory, keep only the former backend here, and %s", k, was.Type, was.ID, now.Type, now.ID, statemove.SuggestRename(k.Path, next))
+	return fmt.Sprintf("the state of %s changes from %s %s to %s %s, and is not migrated; to move it, put the code in a new directory, keep only the former backend here, and %s",
+		k, was.Type, was.ID, now.Type, now.ID, statemove.SuggestRename(k.Path, strings.TrimPrefix(k.Path+"-new", ".-")))
 }

@@ -27,6 +27,7 @@ type Stack struct {
 
 	OutputInputs []Input           // by variable
 	Moved        []statemove.Entry // as in its settings
+	Abandons     []string          // likewise: the IDs of former states
 	After        []Reference
 
 	MayDependOn   []string // directories of stacks, one of which it depends on; they affect it and give no order

@@ -7,6 +7,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 const (
@@ -49,6 +50,7 @@ type pendingStack struct {
 
 	After       []string      `json:"after,omitempty"`
 	RenamedFrom string        `json:"renamed_from,omitempty"`
+	FormerState stack.State   `json:"former_state,omitzero"` // before the first change of its address
 	Source      *mergedSource `json:"source,omitempty"`
 
 	Requested bool          `json:"requested,omitempty"` // by a user, so no pull request stands in for it
@@ -147,11 +149,20 @@ func (st *State) pendingOf(key string) *pendingStack {
 
 // AddPendingRequirements gives the stacks of a rollout the requirements of their branch's unapplied changes.
 func (st *State) AddPendingRequirements(r *rollout.Remote) {
+	if st.PullRequest.Merged && st.Rollout != nil { // later rollouts are not compared with its base
+		for _, m := range st.Rollout.Members {
+			if was := m.Ties.StateChange.Was; was.ID != "" && r.Member(m.Key) != nil {
+				r.Member(m.Key).Ties.StateChange.Was = was
+			}
+		}
+	}
 	if len(st.Push.Pending)+len(st.basePending) == 0 {
 		return
 	}
 	for _, m := range r.Members {
-		r.Raise(m, st.pendingOf(m.Key).Strictest(st.pendingOf(formerKey(m, r.Removed)).Floor))
+		own, former := st.pendingOf(m.Key), st.pendingOf(formerKey(m, r.Removed))
+		r.Raise(m, own.Strictest(former.Floor))
+		m.Ties.StateChange.Was = cmp.Or(former.FormerState, own.FormerState, m.Ties.StateChange.Was)
 	}
 }
 

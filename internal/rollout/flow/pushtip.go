@@ -59,11 +59,13 @@ func (st *State) AddTipChanges(found TipChanges) {
 	for _, m := range found.Members {
 		pending := st.addPending(m.Key)
 		pending.After, pending.Floor = rollout.Union(pending.After, m.After), pending.Strictest(floorOfChange(m))
+		pending.FormerState = cmp.Or(pending.FormerState, m.Ties.StateChange.Was)
 		if from := found.Renamed[m.Key]; from != "" {
 			pending.RenamedFrom = from
 		}
 		if former := s.Pending[cmp.Or(pending.RenamedFrom, formerKey(m, found.Removed))]; former != nil {
 			pending.Edits, pending.Floor = mergeStateEdits(pending.Edits, former.Edits), former.Strictest(pending.Floor)
+			pending.FormerState = cmp.Or(former.FormerState, pending.FormerState)
 		}
 		st.outdateStack(m.Key, baseChanged)
 	}

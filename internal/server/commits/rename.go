@@ -31,8 +31,11 @@ func (r *selector) noteMove(m *rollout.Member, s stack.Stack) {
 		r.out.Warnings = r.head.Config.NoteLostPolicies(r.out.Warnings, from.Path, s.Key.Path)
 	}
 	old, _ := r.former.Graph.Stack(s.Key)
-	if text := stack.DescribeStateChange(s.Key, old.State, s.State); text != "" {
-		m.LeavesState = true
-		r.out.warn(problem.Notice{Code: rollout.LeavesState, Subject: m.Key, Message: text})
+	if m.LeavesState = s.State.Leaves(old.State); m.LeavesState {
+		m.Ties.StateChange.Was = old.State.Address()
+		r.out.warn(problem.Notice{Code: rollout.LeavesState, Subject: m.Key, Message: stack.DescribeStateChange(s.Key, old.State, s.State)})
+	} else {
+		m.Ties.StateChange.Was = r.head.LeftStates[s.Key]
 	}
+	m.Ties.StateChange.Abandons = s.Abandons
 }

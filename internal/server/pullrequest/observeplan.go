@@ -43,7 +43,7 @@ func (p *pass) observePlan(ctx context.Context, m *rollout.Member, x *postgres.R
 		return err
 	}
 	m.Summary, m.Plan, m.Difference = &x.Warrant.Summary, "", ""
-	m.OutputChanges = rollout.CountOutputChanges(planned.Plan)
+	m.OutputChanges, m.Ties.StateChange.CreatesAll = rollout.CountOutputChanges(planned.Plan), rollout.CreatesAll(planned.Plan)
 	if err := p.storeReview(ctx, m, planned, verdicts); err != nil {
 		return err
 	}

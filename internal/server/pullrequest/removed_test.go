@@ -26,15 +26,42 @@ func TestStackReplacedByInstancesIsRemoved(t *testing.T) {
 	}
 }
 
-func TestChangedStateIsNotAutomerged(t *testing.T) {
-	backend := func(name string) files {
-		return files{"dns/main.tf": "terraform {\n  backend \"http\" {\n    address = \"http://127.0.0.1:1/" + name + "\"\n  }\n}\n" +
-			`resource "terraform_data" "x" { input = "` + name + `" }`}
+func stackWithAddress(dir, name string) files {
+	return files{dir + "/main.tf": "terraform {\n  backend \"http\" {\n    address = \"http://127.0.0.1:1/" + name + "\"\n  }\n}\n" +
+		`resource "terraform_data" "x" { input = "created" }` + "\n", dir + "/variables.tf": `variable "zone" { default = "example.test" }`}
+}
+
+func TestChangedStateIsRefusedAfterTheMerge(t *testing.T) {
+	for _, tt := range []struct{ mode, dir string }{{"before_merge", "dns"}, {"on_merge", "dns"}, {"before_merge", "zone"}} {
+		t.Run(tt.mode+" "+tt.dir, func(t *testing.T) {
+			base, change := stackWithAddress("dns", "d1"), stackWithAddress(tt.dir, "d2")
+			base["assize.yaml"] = "apply: {mode: " + tt.mode + "}\n"
+			if tt.dir != "dns" {
+				change["dns"] = ""
+			}
+			p := newWorld(t, base).openPull("move", change)
+			p.awaitComment("would start from an empty state")
+			if tt.mode == "on_merge" {
+				p.mergeAndGetCommit()
+				p.expectReply("Apply refused", "abandon_states")
+				p.replanMerged("would start from an empty state")
+			} else {
+				_, id := p.mergeUnapplied()
+				p.rolloutCommand(p.newUser("carl", "applier"), "apply "+id, 3, "abandon_states")
+			}
+			p.expectApplied()
+		})
 	}
-	base := backend("d1")
+}
+
+func TestChangedStateIsNotAutomerged(t *testing.T) {
+	base := stackWithAddress("dns", "d1")
 	base["assize.yaml"] = "apply: {auto_merge: merge}\n"
-	p := newWorld(t, base).openPull("move", backend("d2"))
-	p.awaitComment("Ready", "is not migrated")
+	p := newWorld(t, base).openPull("move", stackWithAddress("dns", "d2"))
+	p.awaitComment("is not migrated", "would start from an empty state")
+	p.postComment("ann", "assize apply dns", "Apply refused", "abandon_states")
+	p.pushChanges(files{"dns/.assize.yaml": "abandon_states: ['http://127.0.0.1:1/d1']\n"})
+	p.awaitComment("Ready to apply")
 	p.postComment("ann", "assize apply")
 	p.expectReply("Applied, but not merged", "former state of dns")
 }

@@ -202,6 +202,10 @@ func planJSON(before, after string) string {
 	if before == after {
 		action = "no-op"
 	}
+	if after == "created" && before != after {
+		return `{"format_version":"1.2","planned_values":{},"resource_changes":[{"address":"terraform_data.x","mode":"managed",
+			"type":"terraform_data","name":"x","change":{"actions":["create"],"after":{"input":"created"}}}]}`
+	}
 	if after == "computed" {
 		return fmt.Sprintf(`{"format_version":"1.2","planned_values":{},"resource_changes":[{"address":"terraform_data.x","mode":"managed",
 			"type":"terraform_data","name":"x","change":{"actions":["update"],"before":{"input":%q},"after":{},"after_unknown":{"input":true}}}]}`, before)

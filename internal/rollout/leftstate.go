@@ -1,0 +1,39 @@
+package rollout
+
+import (
+	"slices"
+
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// A StateChange tells whether a stack would create its resources a second time, because its state has a
+// new address. In a new clone, the tool cannot know that.
+type StateChange struct {
+	Was        stack.State `json:"was,omitzero"`
+	Abandons   []string    `json:"abandons,omitempty"`    // the setting
+	CreatesAll bool        `json:"creates_all,omitempty"` // see [CreatesAll]
+}
+
+// CreatesAll reports whether a plan creates resources in an empty state.
+func CreatesAll(p *plan.Plan) bool {
+	exists := slices.ContainsFunc(p.Changes, func(c plan.Change) bool { return c.Mode == "managed" && c.Before != nil })
+	return !exists && p.Summary().Create > 0
+}
+
+// LostState returns the ID of the state that a stack with the state now would leave behind unasked, or "".
+func (c StateChange) LostState(now stack.State) string {
+	if !c.CreatesAll || !now.Leaves(c.Was) || slices.Contains(c.Abandons, c.Was.ID) {
+		return ""
+	}
+	return c.Was.ID
+}
+
+func (c checker) checkLostStates() (violations []Violation) {
+	for i := range c.stacks {
+		if s := &c.stacks[i]; s.Applies && s.LostState != "" {
+			violations = append(violations, Violation{Code: LostState, Stack: s.Key, State: s.LostState})
+		}
+	}
+	return violations
+}
