@@ -30,8 +30,9 @@ type Approvals struct {
 
 	Standing []forge.Review `json:"standing,omitempty"` // every approval so far, if the forge forgets the revoked ones
 
-	Shown   string               `json:"shown,omitempty"` // the last rollout whose plans were complete before the merge
-	Consent rollout.MergeConsent `json:"consent,omitzero"`
+	Shown     string               `json:"shown,omitempty"` // the last rollout whose plans were complete before the merge
+	ShownHead string               `json:"shown_head,omitempty"`
+	Consent   rollout.MergeConsent `json:"consent,omitzero"`
 }
 
 // voidApprovals makes the reviews so far stop counting, as after a plan that has diverged.
@@ -102,6 +103,25 @@ func (st *State) explainStanding() string {
 		return ""
 	}
 	return "; an approval of earlier plans does not count, so " + stack.Abbreviate(outdated, 5) + " must revoke it and approve again"
+}
+
+// ApprovesShownPlans reports whether a new approval was given while its commit was being planned again.
+// Its author has read the earlier plans.
+func (st *State) ApprovesShownPlans(reviews []forge.Review, users People) bool {
+	r, pr := st.Rollout, st.PullRequest
+	if r == nil || st.Shown == r.ID || st.ShownHead != r.Head || len(r.Held()) > 0 || !pr.Open && !st.MergeApply {
+		return false
+	}
+	return r.Head == pr.Head && len(listApprovers(users, pr, reviewsAfter(st.SeenReviews, reviews), nil)) > 0
+}
+
+// ApproveShownPlans follows [State.ApprovesShownPlans]. exceeded is about the new plans that are already complete.
+func (st *State) ApproveShownPlans(reviews []forge.Review, exceeded bool) {
+	st.Approved, st.SeenReviews = st.Shown, len(reviews)
+	st.voidEarlierCommits(reviews)
+	if exceeded || st.LostPlans {
+		st.voidApprovals()
+	}
 }
 
 // ObserveReviews notes which plans were approved. It must precede a change of the rollout.
@@ -184,7 +204,7 @@ func (st *State) hasNoPlans() bool {
 // noteShownPlans relies on the last pass having read the forge when the plans ended.
 func (st *State) noteShownPlans() {
 	if !st.MergeSeen && (st.SavedStatus == v1.RolloutPlanned || st.SavedStatus == v1.RolloutFailed) {
-		st.Shown = st.Rollout.ID
+		st.Shown, st.ShownHead = st.Rollout.ID, st.Rollout.Head
 	}
 }
 

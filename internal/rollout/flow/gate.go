@@ -48,7 +48,8 @@ func (st *State) CheckGate(facts ReviewFacts, users People) (*Apply, error) {
 // IsMergeApplyDue reports whether the merge's apply has its plans, and waits for no lock.
 func (st *State) IsMergeApplyDue() bool {
 	r := st.Rollout
-	return st.MergeApply && !r.Busy() && !r.Stale && !slices.ContainsFunc(r.Needed(nil), func(m *rollout.Member) bool { return m.LockedBy != 0 })
+	return st.MergeApply && !r.Busy() && !r.Stale && st.UnreadRename == 0 &&
+		!slices.ContainsFunc(r.Needed(nil), func(m *rollout.Member) bool { return m.LockedBy != 0 })
 }
 
 // haltApply stops the apply in progress if there is a reason.
@@ -82,6 +83,9 @@ func (st *State) DecideApply(c Command, users People) (*Apply, error) {
 	refusals := r.ReaderRefusals(selected, c.Stacks)
 	if pr.Open && pr.Mergeable == nil {
 		refusals = append(refusals, problem.Notice{What: rollout.LayerReview, Message: "the forge has not checked for conflicts yet", Hint: "comment again"})
+	}
+	if st.UnreadRename != 0 {
+		refusals = append(refusals, problem.Notice{What: rollout.LayerPlan, Message: "the server is still renaming the stacks of " + rollout.HolderName(st.UnreadRename), Hint: "comment again"})
 	}
 	if slices.ContainsFunc(r.Held(), func(key string) bool { return slices.Contains(selected, key) }) {
 		refusals = append(refusals, problem.Notice{What: rollout.LayerPlan, Message: "planning waits for an approval or for `assize plan`", Hint: "follow the next step in Assize's comment"})

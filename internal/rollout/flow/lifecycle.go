@@ -1,6 +1,7 @@
 package flow
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
@@ -24,6 +25,7 @@ func (st *State) AdoptRollout(r *rollout.Remote, id, url string) {
 	st.ForceUnlocks, st.Starter, st.TakeoverAllowed = nil, nil, false
 	if st.Kind == v1.RolloutPullRequest {
 		r.Head = st.PullRequest.Head
+		st.Renames = slices.ContainsFunc(r.Members, func(m *rollout.Member) bool { return m.Renames })
 		r.SetSkips(st.Skips)
 		st.describePullRequest()
 	}

@@ -34,6 +34,7 @@ type pullRequestRecord struct {
 	Waiting     *waitingApply `json:"waiting,omitempty"`
 
 	Merge      pendingMerge `json:"merge,omitzero"`
+	Renames    bool         `json:"renames,omitempty"` // its merge swaps stacks
 	MergeSeen  bool         `json:"merge_seen,omitempty"`
 	MergeApply bool         `json:"merge_apply,omitempty"` // the merge's apply waits for plans or locks
 

@@ -44,6 +44,7 @@ func (st *State) dropRestoredRequests(resumed *time.Time) {
 	}
 	st.Resumed = *resumed
 	st.doubtNewReviews()
+	st.Push.Due = st.Kind == v1.RolloutPush // a newer tip may have a status from the lost server
 
 	if st.Rollout != nil {
 		st.haltApply([]problem.Notice{restoredRefusal()})

@@ -64,6 +64,12 @@ func (st *State) SelectRenames() (renamed []*rollout.Member) {
 	return renamed
 }
 
+// MayHaveRenamed reports whether another pull request's merge would leave a new key without its stack's
+// variables, locks and records until it is read.
+func (st *State) MayHaveRenamed(c Contributor) bool {
+	return c.Renames && !c.MergeSeen && c.Failures < attemptsMax && c.PullRequest.Number != st.PullRequest.Number
+}
+
 // ReportUnmoved says that a stack has not got the state of its former key.
 func (st *State) ReportUnmoved(m *rollout.Member) {
 	st.queueReply("**The state of " + report.Code(m.MovedFrom) + " was not moved:** the merged commit was not planned, its plan had changes, or " + report.Code(m.Key) +

@@ -43,6 +43,7 @@ type Facts struct {
 
 	Stacks          map[string]rollout.ServerStack // by key
 	TakeoverAllowed bool                           // for a stack that the rollout waits for
+	UnreadRename    int                            // a merged pull request whose new keys do not have their stacks yet
 	Links           string                         // digest of the linked stacks
 	FetchedTip      string                         // of the default branch
 	EnvBranch       rollout.EnvBranch              // the pull request's base, or a push's branch

@@ -4,7 +4,10 @@ import (
 	"cmp"
 	"context"
 	"slices"
+	"time"
 
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/forge/forgehttp"
 	"github.com/assize-iac/assize/internal/rollout/flow"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
@@ -23,11 +26,32 @@ func (p *pass) readBaseBranch(ctx context.Context, forApply bool) error {
 	if err != nil {
 		return err
 	}
-	others, err := p.decodePullRequests(slices.DeleteFunc(subjects, func(s postgres.PullRequestSubject) bool { return !s.Merged }))
+	others, err := p.decodePullRequests(slices.DeleteFunc(subjects, func(s postgres.PullRequestSubject) bool { return !s.Merged && !forApply }))
+	if err == nil && forApply {
+		err = p.findUnreadRename(ctx, others)
+	}
 	if err == nil {
-		p.ObserveBaseBranch(branch, others)
+		p.ObserveBaseBranch(branch, slices.DeleteFunc(others, func(c flow.Contributor) bool { return !c.PullRequest.Merged }))
 	}
 	return err
+}
+
+func (p *pass) findUnreadRename(ctx context.Context, others []flow.Contributor) error {
+	for _, c := range others {
+		if !p.MayHaveRenamed(c) {
+			continue
+		}
+		pr, err := p.client.PullRequest(ctx, c.PullRequest.Number)
+		if forgehttp.IgnoreNotFound(err) != nil {
+			return err
+		}
+		if pr.Merged {
+			p.UnreadRename = pr.Number
+			p.ScheduleAfter(time.Second)
+			return p.Store.QueueReconcile(ctx, p.Repository.ID, forge.Hint{PullRequest: pr.Number})
+		}
+	}
+	return nil
 }
 
 // readRecord returns another subject's record, which may be empty.

@@ -12,6 +12,7 @@ import (
 	"runtime/debug"
 	"time"
 
+	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/flow"
 	"github.com/assize-iac/assize/internal/server/control"
@@ -110,10 +111,13 @@ func (e *Engine) Reconcile(ctx context.Context, s postgres.Subject) (next time.D
 		return p.Next, nil
 	}
 
-	if p.Rollout != nil && errors.Is(errors.Join(err, context.Cause(ctx)), postgres.ErrLeaseLost) { // the lease does not fence the forge
+	if (p.Rollout != nil || p.Kind == v1.RolloutPullRequest) && errors.Is(errors.Join(err, context.Cause(ctx)), postgres.ErrLeaseLost) { // the lease does not fence the forge
 		late, stop := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 		defer stop()
 		err = errors.Join(err, e.Store.QueueSubject(late, s.Repository, s.Name, rollout.Command{Verb: flow.VerbRewrite}))
+		if p.Rollout != nil && p.Kind == v1.RolloutPullRequest {
+			err = errors.Join(err, p.wakeSiblings(late, p.PullRequest.Number, p.Rollout.Head))
+		}
 	}
 	if !errors.Is(context.Cause(ctx), context.Canceled) {
 		e.Log.Warn("cannot reconcile rollouts", "repository", p.Repository.Name, "subject", s.Name, "error", err, "cause", errors.Unwrap(err))

@@ -43,6 +43,18 @@ func (p *pass) evaluateGate(ctx context.Context, reviews []forge.Review, applies
 	return nil
 }
 
+func (p *pass) observeReviews(ctx context.Context, reviews []forge.Review) error {
+	users := p.newPeople(ctx)
+	if p.ApprovesShownPlans(reviews, users) {
+		exceeded, err := p.exceedsShownPlans(ctx)
+		if err != nil {
+			return err
+		}
+		p.ApproveShownPlans(reviews, exceeded)
+	}
+	return p.ObserveReviews(reviews, users)
+}
+
 func (p *pass) exceedsShownPlans(ctx context.Context) (bool, error) {
 	shown, err := p.readRolloutOrEmpty(ctx, p.Shown)
 	if err != nil {

@@ -85,7 +85,7 @@ func (p *pass) syncRollout(ctx context.Context, commands []flow.Command) error {
 	}
 	p.AnswerReviews(reviews)
 	reviews = p.TrackReviews(reviews)
-	if err := p.ObserveReviews(reviews, p.newPeople(ctx)); err != nil {
+	if err := p.observeReviews(ctx, reviews); err != nil {
 		return err
 	}
 

@@ -44,11 +44,11 @@ func (w *world) wasRequested(verb string, p *pull, slot int, after moment) bool 
 	})
 }
 
-// wasOverridden reports whether an override followed a plan with the same changes, since the pull request last applied the stack.
+// wasOverridden reports whether an override followed a plan with the same changes, since the pull request last used one for the stack.
 func (w *world) wasOverridden(a apply) bool {
 	return slices.ContainsFunc(w.plans, func(p *savedPlan) bool {
 		used := slices.ContainsFunc(w.applies, func(earlier apply) bool {
-			return earlier.slot == a.slot && earlier.pull == a.pull && earlier.at > p.finished && !w.isForgotten(earlier.at)
+			return earlier.slot == a.slot && earlier.pull == a.pull && earlier.violatesPolicy() && earlier.at > p.finished && !w.isForgotten(earlier.at)
 		})
 		return p.slot == a.slot && p.pull == a.pull && p.withoutUnchanged() == a.withoutUnchanged() && !used && w.wasRequested("override", a.pull, a.slot, p.finished)
 	})

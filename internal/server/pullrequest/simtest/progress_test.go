@@ -87,7 +87,7 @@ func (w *world) followPull(p *pull) bool {
 	case strings.Contains(text, "give it its own state"):
 		w.pushPull(p, p.author, w.addCommit(w.withoutRenames(s.head.tree, s.base), s.head))
 	default:
-		if containsAny(text, "Push a fix", "fix the findings", "or keep the outputs") {
+		if containsAny(text, "Push a fix", "fix the findings", "or keep the outputs", "leaves only the move") {
 			if corrected, faulty := w.correct(s.head.tree); faulty {
 				w.pushPull(p, p.author, w.addCommit(corrected, s.head))
 				return true
@@ -142,6 +142,8 @@ func (w *world) followReview(p *pull, text string) bool {
 		w.comment(p, "gus", "override", "")
 	case strings.Contains(text, "comment `assize apply`") && !strings.Contains(p.sticky(), "the blockers below"):
 		w.comment(p, "gus", "apply", "")
+	case strings.Contains(text, "repeat the plan") && !strings.Contains(text, "locked by"):
+		w.comment(p, p.author, "plan", "")
 	default:
 		return false
 	}
@@ -161,7 +163,7 @@ func (w *world) followBranch(branch string) bool {
 	}
 
 	text := comment.PullRequest(r.Document()) + report.GateRefusals(r.Document().Refusals)
-	if containsAny(text, "Push a fix", "assize run override") {
+	if containsAny(text, "Push a fix", "assize run override", "leaves only the move") {
 		if corrected, faulty := w.correct(tip.tree); faulty {
 			w.nextMoment()
 			w.pushBranch(branch, w.addCommit(corrected, tip))

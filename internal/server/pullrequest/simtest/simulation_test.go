@@ -53,7 +53,9 @@ func TestSimulation(t *testing.T) {
 			for n := int(taken.Add(1)); n <= *histories; n = int(taken.Add(1)) {
 				seed := *firstSeed + n - 1
 				w := runSeed(seed, newMemory, o)
-				done.Add(1)
+				if done.Add(1)%2000 == 0 { // or a long run would keep growing
+					documents.Clear()
+				}
 				if w.failed() {
 					note(w.violation.rule)
 					short := history{w.setup, w.taken}
