@@ -59,6 +59,9 @@ func (st *State) ObserveRun(m *rollout.Member, x *run.Remote, conditions run.Con
 func (st *State) SettleRuns() {
 	r := st.Rollout
 	if r.Selected != nil && !r.Stale {
+		if slices.ContainsFunc(r.Needed(r.Selected), func(m *rollout.Member) bool { return m.HasPlan() && st.isRelinked(m) }) {
+			st.outdate(baseChanged)
+		}
 		st.haltApply(r.StackRefusals())
 	}
 	st.noteUndoneApplies()

@@ -65,8 +65,7 @@ func (st *State) checkBasis() {
 			m.LockedBy = 0
 		}
 
-		relinked := s.Stack != m.Stack && m.MovedFrom == ""
-		wasHeld := m.LockedBy == 0 && !m.Unreadable && (s.Unlocks != unlocks || relinked)
+		wasHeld := m.LockedBy == 0 && !m.Unreadable && (s.Unlocks != unlocks || st.isRelinked(m))
 		switch _, edits := st.editsToInherit(m); {
 		case wasHeld && (r.Selected == nil || slices.Contains(r.Needed(r.Selected), m)):
 			st.outdate(released)
@@ -74,6 +73,14 @@ func (st *State) checkBasis() {
 			st.outdate(editsLeft)
 		}
 	}
+}
+
+// isRelinked reports whether the key that a member locks has got another stack, as by the merge of a rename.
+func (st *State) isRelinked(m *rollout.Member) bool {
+	if (m.LocksFormer || !m.Renames) && m.MovedFrom != "" && m.Stack == st.Stacks[m.MovedFrom].Stack {
+		return false
+	}
+	return m.Stack != st.Stacks[m.Key].Stack || m.LocksFormer && st.PullRequest.Open
 }
 
 // rebase compares the plans with a newer resolution of the same change. If they still hold, the
