@@ -110,7 +110,8 @@ func (st *State) SelectBaseBranch(s rollout.Selection, next *rollout.Remote) (_ 
 	} else if !behind {
 		return s, false
 	}
-	return rollout.Selection{Commit: st.PushedTip(), Trusted: s.Trusted, Named: next.Keys(), EnvBranch: s.EnvBranch}, true
+	named := append(next.Keys(), st.operationKeys()...) // a deleted stack that is back must not be destroyed
+	return rollout.Selection{Commit: st.PushedTip(), Trusted: s.Trusted, Named: named, EnvBranch: s.EnvBranch}, true
 }
 
 // otherBranchOf returns the branch that a stack is applied from, or "" if that is the rollout's.

@@ -304,7 +304,7 @@ func (f *Follower) startPendingRun(ctx context.Context, l *postgres.VCSLink) err
 	switch {
 	case err == nil:
 		f.noteLinkedRun(next.Stored, l, linkedRun{ID: x.ID, URL: f.Control.RunURL(x)})
-	case control.Retryable(err) || errors.Is(err, postgres.ErrRunsPaused):
+	case control.Retryable(err) || errors.Is(err, postgres.ErrRunsPaused) || errors.Is(err, postgres.ErrLinkChanged):
 		return err
 	default:
 		f.noteLinkedRun(next.Stored, l, linkedRun{Error: control.Describe(err)})

@@ -96,6 +96,11 @@ func (v *View) RunInputs(ctx context.Context, who identity.Principal, stack, key
 // CreateRun snapshots a stack's settings and policies and queues a run. inputs is the
 // digest of its stored variables. If the ID exists, it returns that run.
 func (u *Update) CreateRun(ctx context.Context, who identity.Principal, stack, id, inputs string, q run.Request) (*Run, error) {
+	if q.Source == run.FromPush {
+		if err := u.checkPendingPush(ctx, stack, q.Configuration); err != nil {
+			return nil, err
+		}
+	}
 	return u.createRun(ctx, who, stack, id, inputs, q, nil)
 }
 

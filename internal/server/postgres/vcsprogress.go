@@ -93,6 +93,19 @@ func (s *Store) SaveLinkProgress(ctx context.Context, l *VCSLink, next vcs.Progr
 	return s.advanceLink(ctx, l, next, func(*Update) error { return nil })
 }
 
+const sqlIsPendingPush = `
+	SELECT EXISTS (SELECT FROM vcs_links WHERE target = @target AND progress->'pending'->>'configuration' = @configuration)`
+
+// checkPendingPush keeps a replica that has stalled from starting the run of an older push after a newer one's.
+func (u *Update) checkPendingPush(ctx context.Context, stack, configuration string) error {
+	var pending bool
+	err := u.tx.QueryRow(ctx, sqlIsPendingPush, pgx.NamedArgs{"target": stack, "configuration": configuration}).Scan(&pending)
+	if err == nil && !pending {
+		return ErrLinkChanged
+	}
+	return err
+}
+
 func (u *Update) auditLinked(c call, l *VCSLink, next vcs.Progress) {
 	c.detail["repository"], c.detail["commit"] = l.Spec.Repository, next.Stored
 	u.entries = append(u.entries, c.auditEntry(done))

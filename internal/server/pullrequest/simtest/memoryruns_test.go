@@ -130,6 +130,8 @@ func (m *memory) createRun(stack, id string, n control.NewRun) (*postgres.Run, e
 		if holder := m.readRun(m.locks[stack]); holder != nil && holder.Stage == run.StageUncertain {
 			return nil, problem.New(api.Conflict, "an earlier apply of the stack was interrupted").WithHint("run: assize run recover %s", holder.ID)
 		}
+	} else if pending := m.links[0].Progress.Pending; pending == nil || pending.Configuration != n.Configuration {
+		return nil, postgres.ErrLinkChanged
 	}
 	created, err := run.Create(c)
 	must(err)

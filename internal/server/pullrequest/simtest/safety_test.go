@@ -207,7 +207,8 @@ func (w *world) checkPassedPull(p *pull) {
 	for slot, files := range s.head.stacks[:ext] {
 		last := w.lastApply(slot)
 		concerned := files != fork.stacks[slot] || last.pull == p
-		renamed := last.key != files.key && w.wasRenamedUnderLock(slot)
+		gaveUp := files == fork.stacks[slot] && files.key != w.tip(s.base).stacks[slot].key && w.wasRequested("unlock", p, slot, 0)
+		renamed := gaveUp || last.key != files.key && w.wasRenamedUnderLock(slot)
 		if files.key == "" || !concerned || renamed || w.branchOf(slot) != s.base || w.resources[slot].matches(files) || w.isExcused(slot) {
 			continue
 		}
