@@ -127,12 +127,13 @@ type Member struct {
 	CheckSecrets   []string `json:"check_secrets,omitempty"`   // likewise
 	FormerInputs   []string `json:"former_inputs,omitempty"`   // likewise
 
-	NewOptions   bool `json:"new_options,omitempty"`   // the change edits its plan options, and more than those
-	CommitsState bool `json:"commits_state,omitempty"` // the change adds or edits its local state file
-	Unreadable   bool `json:"unreadable,omitempty"`    // the scan found errors in it or its modules, so it has no run
-	SharesState  bool `json:"shares_state,omitempty"`  // it reads another state, or did before the change
-	Added        bool `json:"added,omitempty"`         // the base branch has no stack with its key
-	LeavesState  bool `json:"leaves_state,omitempty"`  // the change gives it another state, and the former one is not migrated
+	NewOptions   bool   `json:"new_options,omitempty"`   // the change edits its plan options, and more than those
+	CommitsState bool   `json:"commits_state,omitempty"` // the change adds or edits its local state file
+	Unreadable   bool   `json:"unreadable,omitempty"`    // the scan found errors in it or its modules, so it has no run
+	SharesState  bool   `json:"shares_state,omitempty"`  // it reads another state, or did before the change
+	Added        bool   `json:"added,omitempty"`         // the base branch has no stack with its key
+	LeavesState  bool   `json:"leaves_state,omitempty"`  // the change gives it another state, and the former one is not migrated
+	RenamedFrom  string `json:"renamed_from,omitempty"`  // its key before an unapplied change of the branch
 
 	// Takeover names the existing server stack that the repository may not use yet, so it has no run.
 	Takeover string `json:"takeover,omitempty"`

@@ -97,8 +97,9 @@ func (st *State) noteUndoneApplies() {
 	r := st.Rollout
 	for _, m := range r.Members {
 		unmerged := st.Stacks[m.Key].Unmerged
-		if m.MovedFrom != "" {
+		if m.MovedFrom != "" || m.RenamedFrom != "" { // only a planned merge takes the records along
 			unmerged = maps.Collect(maps.All(unmerged))
+			maps.Copy(unmerged, st.Stacks[m.RenamedFrom].Unmerged)
 			maps.Copy(unmerged, st.Stacks[m.MovedFrom].Unmerged)
 		}
 		if len(unmerged)+len(m.Undoes) == 0 || !m.HasPlan() && !m.Is(api.StackUnchanged, api.StackRefused, api.StackDrifted) {

@@ -162,6 +162,7 @@ func (st *State) AddPendingRequirements(r *rollout.Remote) {
 	for _, m := range r.Members {
 		own, former := st.pendingOf(m.Key), st.pendingOf(formerKey(m, r.Removed))
 		r.Raise(m, own.Strictest(former.Floor))
+		m.RenamedFrom = cmp.Or(own.RenamedFrom, former.RenamedFrom, m.RenamedFrom)
 		m.Ties.StateChange.Was = cmp.Or(former.FormerState, own.FormerState, m.Ties.StateChange.Was)
 	}
 }

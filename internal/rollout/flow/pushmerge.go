@@ -178,6 +178,11 @@ func (st *State) AddMerge(c Contributor) {
 	if st.IsUnplannedMerge(c) {
 		keys = rollout.Union(keys, slices.Concat(c.Merged, c.AppliedAtMerge))
 	}
+	for _, key := range c.AppliedAtMerge { // its last commit may lack a stack that the branch has
+		if !slices.Contains(keys, key) && !slices.ContainsFunc(c.Rollout.Members, func(m *rollout.Member) bool { return m.MovedFrom == key }) {
+			keys = append(keys, key)
+		}
+	}
 	for key, o := range c.Operations {
 		if o.EditsState() && !slices.Contains(keys, key) { // the merge came before its plan
 			keys = append(keys, key)

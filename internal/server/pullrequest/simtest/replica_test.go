@@ -211,7 +211,7 @@ func (s store) ChangeRolloutRun(ctx context.Context, subject postgres.Subject, w
 			owner := x.Rollout.ID
 			change(x, by)
 			if x.Rollout.ID != owner {
-				s.checkKept(x)
+				s.checkKept(x, s.overtaken)
 			}
 			if held && x.Rollout.Released {
 				p := s.planOf(x)

@@ -39,15 +39,16 @@ func (w *world) undoesNewerCommit(a apply) bool {
 		w.branches[w.branchOf(a.slot)].at(last.at) == w.tip(w.branchOf(a.slot))
 }
 
-// checkKept runs when a plan passes to a later commit, which it belongs to from then on.
-func (w *world) checkKept(x *postgres.Run) {
+// checkKept runs when a plan passes to a later commit, which it belongs to from then on. An apply that
+// overtakes the pass makes the plan stale, as it would a new one.
+func (w *world) checkKept(x *postgres.Run, overtaken bool) {
 	p := w.planOf(x)
 	_, rest, _ := strings.Cut(x.Events[len(x.Events)-1].Comment, "commit ")
 	head := w.lookUp(rest)
 	w.logf("  the plan of %s is kept for %.8s", p.key, head.id)
 	w.count("outcome", "plan kept")
 	switch {
-	case head.stacks[p.slot] != p.commit.stacks[p.slot] || p.serial != w.serials[p.slot]:
+	case head.stacks[p.slot] != p.commit.stacks[p.slot] || p.serial != w.serials[p.slot] && !overtaken:
 		w.violate("truth: kept plan", "%s has changed since its plan", p.key)
 	case p.destroys || p.targeted || p.replaces:
 		w.violate("consent: kept plan", "the plan of %s has an operation", p.key)
@@ -87,7 +88,7 @@ func (w *world) checkOwnership(a apply) {
 	}
 
 	last := w.lastApply(a.slot)
-	if !w.isUnmerged(last) || last.pull == a.pull || last.key != a.key || w.isForgotten(last.at) {
+	if !w.isUnmerged(last) || last.pull == a.pull || last.key != a.key || w.isForgotten(last.at) || w.wasDeletedUnderOtherKey(a, last.at) {
 		return
 	}
 	released := w.wasRequested("unlock", last.pull, a.slot, last.decided-1)
@@ -108,6 +109,16 @@ func (w *world) checkOwnership(a apply) {
 			w.violate("ownership: unmerged change", "nothing says that %s undoes what #%d applied", a.key, last.pull.number)
 		}
 	}
+}
+
+// wasDeletedUnderOtherKey reports whether an apply is of a new stack that only has the state of a deleted one.
+func (w *world) wasDeletedUnderOtherKey(a apply, since moment) bool {
+	for _, entry := range *w.branches[w.branchOf(a.slot)] {
+		if c := entry.value; entry.since > since && !c.has(a.slot) && c.parent.has(a.slot) && c.parent.stacks[a.slot].key != a.key {
+			return true
+		}
+	}
+	return false
 }
 
 // hasMentioned reports whether the plans of an apply came with a text. A comment can lag behind after a fault.
