@@ -133,6 +133,9 @@ func (st *State) ObserveReviews(reviews []forge.Review, users People) error {
 	if st.LostPlans && len(reviews) > st.SeenReviews {
 		st.VoidReviews = max(st.VoidReviews, len(reviews))
 	}
+	if st.Rollout != nil && len(st.Rollout.Held()) > 0 { // the comment asks for an approval of the plans to come
+		st.ShownHead = ""
+	}
 
 	switch r, pr := st.Rollout, st.PullRequest; {
 	case r == nil:

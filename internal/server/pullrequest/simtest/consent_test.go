@@ -143,7 +143,7 @@ func (p *pull) hasPusher(user string, t moment) bool {
 func (w *world) listApprovers(a apply, p *pull, need rules, t moment) (names []string) {
 	for _, r := range p.reviews {
 		holds := r.given <= t && (r.dismissed == 0 || r.dismissed > t) && r.head == p.states.at(t).head
-		if holds && (!r.plansShown || a.at == 0 || w.wasShown(a, p, r.given)) {
+		if holds && (!r.plansShown || a.at == 0 || w.wasShown(a, p, r.given) || w.precedesSkippedPlan(r, p, a)) {
 			names = append(names, r.user)
 		}
 	}
@@ -156,6 +156,13 @@ func (w *world) listApprovers(a apply, p *pull, need rules, t moment) (names []s
 	return slices.DeleteFunc(slices.Compact(names), func(user string) bool {
 		return user == stranger || user == p.author || need.FourEyes && p.hasPusher(user, t)
 	})
+}
+
+// precedesSkippedPlan reports whether a review came before the commit's first plan of a skipped stack, for which
+// the comment's verdict does not wait, and whether that plan shows the apply.
+func (w *world) precedesSkippedPlan(r approval, p *pull, a apply) bool {
+	first := slices.IndexFunc(w.plans, func(plan *savedPlan) bool { return plan.pull == p && plan.slot == a.slot && plan.commit == r.head })
+	return w.maySkip(p, a.slot) && first >= 0 && w.plans[first].finished > r.given && w.plans[first].shows(a.change)
 }
 
 // findUnmetReview returns the first requirement that a pull request does not meet, or "".
