@@ -55,7 +55,7 @@ var injectedFaults = []struct{ name, file, old, new string }{
 	{"a branch needs no approvals", "remotepushgate.go", "len(onForge) == 0 ||", "FAULT || len(onForge) == 0 ||"},
 	{"a push keeps the plan of a stack that it changes", "flow/keep.go", "push.Member(m.Key) != nil", "push.Member(m.Key) != nil && !FAULT"},
 	{"one stack of a move is applied alone", "moves.go", "case !s.Applies ||", "case FAULT || !s.Applies ||"},
-	{"a source keeps what has moved", "remotenext.go", "if m.awaitsRelease() {", "if m.awaitsRelease() && !FAULT {"},
+	{"a source keeps what has moved", "remotenext.go", "case m.awaitsRelease():", "case m.awaitsRelease() && !FAULT:"},
 	{"a wait for a lock is not named", "remotewait.go", "if l == nil {", "if FAULT || l == nil {"},
 }
 
