@@ -76,11 +76,11 @@ func (m *Member) planKind() planKind {
 // remoteSteps tells the next step towards applying each stack of a rollout.
 type remoteSteps struct {
 	replan   bool
-	outdated []*Member // planned before the last apply of a dependency
+	outdated map[string]bool // planned before the last apply of a dependency
 }
 
 func (r *Remote) applySteps() remoteSteps {
-	steps, latest := remoteSteps{replan: r.Rules.Replan}, map[string]int{}
+	steps, latest := remoteSteps{replan: r.Rules.Replan, outdated: map[string]bool{}}, map[string]int{}
 	for _, m := range r.Members {
 		upstream := 0
 		for _, key := range m.After {
@@ -90,7 +90,7 @@ func (r *Remote) applySteps() remoteSteps {
 			latest[m.Key] = at
 		}
 		if upstream > m.PlannedAt {
-			steps.outdated = append(steps.outdated, m)
+			steps.outdated[m.Key] = true
 		}
 	}
 	return steps
@@ -103,7 +103,7 @@ func (s remoteSteps) of(m *Member) Step {
 	case m.awaitsRelease():
 		return ReplanSaved
 	}
-	return stepFacts{plan: m.planKind(), outdated: slices.Contains(s.outdated, m), replan: s.replan && !m.Replanned}.nextStep()
+	return stepFacts{plan: m.planKind(), outdated: s.outdated[m.Key], replan: s.replan && !m.Replanned}.nextStep()
 }
 
 // Needed returns the stacks that an apply of the selected ones depends on: those and their
