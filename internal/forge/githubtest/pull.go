@@ -92,6 +92,12 @@ func (r *Repository) Merge(number int, by string) error {
 	return r.mergePull(r.issues[number-1], by, "merge")
 }
 
+// Squash merges a pull request as one commit, which lacks its head as a parent.
+func (r *Repository) Squash(number int, by string) error {
+	defer r.server.lock()()
+	return r.mergePull(r.issues[number-1], by, "squash")
+}
+
 // MergeMethod returns how a pull request was merged, or "" if it was not.
 func (r *Repository) MergeMethod(number int) string {
 	defer r.server.lock()()

@@ -5,9 +5,11 @@ import (
 	"reflect"
 	"slices"
 
+	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 const forkHint = "review it and push it to a branch of this repository; if it affects no stack, comment: assize plan"
@@ -81,6 +83,25 @@ func (st *State) ObserveMergeParent(next, raised *rollout.Remote) {
 				Hint: "review the new plans, then comment `assize apply`"}})
 			return
 		}
+	}
+}
+
+// MayHideRevert reports whether a commit after the merge can have undone a change of next without
+// making it behind. After a squash or a rebase, the branch then looks as if it had never been merged.
+func (st *State) MayHideRevert(next *rollout.Remote) bool {
+	pr := st.PullRequest
+	overtaken := pr.MergeCommit != "" && pr.MergeCommit != st.PushedTip()
+	return st.MergeApply && overtaken && next.Commit == pr.Head && len(next.Members) > 0 && !isBehind(next)
+}
+
+// MarkBehind marks the members of next whose own files later commits have changed or removed.
+func MarkBehind(next *rollout.Remote, affected []*rollout.Member, removed []api.RemovedStack) {
+	isOwn := func(why api.Reason) bool { return why != api.ReasonReadsState && why != api.ReasonDependent }
+	for _, m := range next.Members {
+		changed := slices.ContainsFunc(affected, func(later *rollout.Member) bool {
+			return later.Key == m.Key && slices.ContainsFunc(later.Reasons, isOwn)
+		})
+		m.Behind = changed || slices.ContainsFunc(removed, func(gone api.RemovedStack) bool { return stack.Selects(gone.Key, m.Key) })
 	}
 }
 

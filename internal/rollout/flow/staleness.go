@@ -110,7 +110,7 @@ func (st *State) CheckFreshness() Freshness {
 	case r == nil || r.Stale || r.Head != pr.Head:
 		return Outdated
 	case pr.Merged && !st.MergeApply && st.PushedTip() != pr.MergeCommit && (st.PushedTip() != r.Commit || st.FetchedTip != r.BaseCommit):
-		return Unconfirmed // the merge's own apply disregards later commits, such as a revert
+		return Unconfirmed // the merge's own apply keeps the settings from before the merge
 	case st.HasCurrentTips() && r.Links == st.Links && (pr.Open || st.HasApplyBase()):
 		return Current
 	}

@@ -106,6 +106,18 @@ func TestMergeDuringPlansForAnotherBase(t *testing.T) {
 	w.expectApplied()
 }
 
+func TestRevertedMergeIsNotApplied(t *testing.T) {
+	w := newWorld(t, files{"assize.yaml": policies + "apply: {mode: on_merge}\n"})
+	p := w.openPull("change", files{"dns/main.tf": stackFile("d2", ""), "app/main.tf": stackFile("a2", "net"), "zone/main.tf": stackFile("z1", "")})
+	p.awaitChecks(forge.Success, forge.Success)
+	w.gh.SetDeliveries(0)
+	w.must(w.Squash(p.number, "bob"))
+	w.gh.SetDeliveries(1)
+	p.head = w.Commit("main", files{"dns/main.tf": stackFile("d1", ""), "zone/main.tf": ""})
+	p.awaitComment("Applied 1")
+	w.expectApplied("app=a2n1")
+}
+
 func TestMergeMeetsNewRequirements(t *testing.T) {
 	w := newWorld(t, files{"assize.yaml": policies + "apply: {mode: on_merge}\n"})
 	p := w.openPull("change", setDNS("d2"))

@@ -64,6 +64,9 @@ func (p *pass) resolvePullRequest(ctx context.Context) (*rollout.Remote, error) 
 		p.ObserveMergeParent(next, raised)
 	}
 
+	if err := p.findReverts(ctx, next); err != nil {
+		return nil, err
+	}
 	atTip, needed := p.SelectBaseBranch(s, next)
 	if !needed {
 		return next, nil
@@ -78,6 +81,21 @@ func (p *pass) resolvePullRequest(ctx context.Context) (*rollout.Remote, error) 
 		}
 	}
 	return p.resolveRollout(ctx, atTip)
+}
+
+// findReverts marks the stacks of a merge as behind if they have changed since.
+func (p *pass) findReverts(ctx context.Context, next *rollout.Remote) error {
+	if !p.MayHideRevert(next) {
+		return nil
+	}
+	later, err := p.compareCommits(ctx, p.PullRequest.MergeCommit, p.PushedTip())
+	if isTemporary(ctx, err) {
+		return err
+	} else if err != nil {
+		later.Members = next.Members // in doubt, the tip is planned
+	}
+	flow.MarkBehind(next, later.Members, later.Removed)
+	return nil
 }
 
 // readPullRequests returns those that are open, unread, or merged as one of the commits, without their rollouts.
