@@ -31,9 +31,9 @@ func (st *State) ListChecks() []forge.Check {
 	return slices.Concat(checks, namedChecks(r.ReportedChecks()), st.stackChecks())
 }
 
-// CheckDigest identifies a check's content. The heading in the summary of assize/plan follows the
+// checkDigest identifies a check's content. The heading in the summary of assize/plan follows the
 // verdict, which is no reason to write it again.
-func CheckDigest(rolloutID string, c forge.Check) string {
+func checkDigest(rolloutID string, c forge.Check) string {
 	if c.Name == rollout.PlanCheck {
 		c.Summary = ""
 	}

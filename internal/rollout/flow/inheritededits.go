@@ -31,7 +31,7 @@ func (st *State) ObserveBaseBranch(branch *Record, others []Contributor) {
 	}
 
 	if st.Rollout != nil { // it may have been resolved before the branch's subject had read the tip
-		st.AddPendingRequirements(st.Rollout)
+		st.InheritPending(st.Rollout)
 	}
 
 	// The branch's subject takes over a merge only later, such as after its own apply.

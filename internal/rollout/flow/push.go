@@ -147,9 +147,9 @@ func (st *State) pendingOf(key string) *pendingStack {
 	return cmp.Or(st.Push.Pending[key], st.basePending[key], &pendingStack{})
 }
 
-// AddPendingRequirements gives the stacks of a rollout the requirements, former keys and former states of their
+// InheritPending gives the stacks of a rollout the requirements, former keys and former states of their
 // branch's unapplied changes.
-func (st *State) AddPendingRequirements(r *rollout.Remote) {
+func (st *State) InheritPending(r *rollout.Remote) {
 	if st.PullRequest.Merged && st.Rollout != nil { // later rollouts are not compared with its base
 		for _, m := range st.Rollout.Members {
 			if was := m.Ties.StateChange.Was; was.ID != "" && r.Member(m.Key) != nil {

@@ -64,7 +64,7 @@ func (st *State) RenderPushStatus() (c forge.Check, due bool) {
 	return c, st.digestStatus(c) != s.Status && (c.State != forge.Success || !s.Due)
 }
 
-func (st *State) digestStatus(c forge.Check) string { return CheckDigest(st.Push.Tip+c.URL, c) }
+func (st *State) digestStatus(c forge.Check) string { return checkDigest(st.Push.Tip+c.URL, c) }
 
 // ObservePushStatus notes that the status has been written.
 func (st *State) ObservePushStatus(c forge.Check) {

@@ -6,13 +6,11 @@ import (
 	"errors"
 	"maps"
 	"slices"
-	"strings"
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/server/control"
-	"github.com/assize-iac/assize/internal/settings"
 )
 
 // reconcileRepository follows the default branch, makes up for lost events and starts
@@ -37,14 +35,13 @@ func (p *pass) reconcileRepository(ctx context.Context) error {
 	if err := p.announcePush(ctx); err != nil {
 		return err
 	}
-	if now := p.Now; !p.NextDrift.IsZero() && !now.Before(p.NextDrift) {
+	if p.IsDriftDue() {
 		if err := p.Store.QueueSubject(ctx, p.Repository.ID, v1.RolloutDrift, rollout.Command{Verb: "plan"}); err != nil {
 			return err
 		}
-		p.NextDrift = settings.NextDrift(p.Schedule, now)
+		p.ScheduleDrift(p.Schedule)
 	}
-	p.Tip, p.FirstTip = p.FetchedTip, cmp.Or(p.FirstTip, p.Tip, p.FetchedTip)
-	p.OnTrial = p.Repository.PlanOnly
+	p.ObservePoll()
 	unannounced := p.announceEnvPushes(ctx)
 	if err := p.saveSubject(ctx); err != nil {
 		return err
@@ -62,7 +59,7 @@ func (p *pass) scanDefaultBranch(ctx context.Context) error {
 		return err
 	}
 	if branch.DriftSchedule != p.Schedule {
-		p.Schedule, p.NextDrift = branch.DriftSchedule, settings.NextDrift(branch.DriftSchedule, p.Now)
+		p.ScheduleDrift(branch.DriftSchedule)
 	}
 
 	wanted := p.engine.workspaceNames(branch.States)
@@ -81,28 +78,15 @@ func (p *pass) scanDefaultBranch(ctx context.Context) error {
 	return p.Store.SaveGraph(ctx, p.Repository.ID, p.FetchedTip, branch.Graph)
 }
 
-// pollPullRequests schedules those that differ from what was last read, or all of them
-// if the default branch has moved or the trial has ended.
 func (p *pass) pollPullRequests(ctx context.Context) error {
 	known, errKnown := p.Store.KnownPullRequests(ctx, p.Repository.ID)
 	open, err := p.client.OpenPullRequests(ctx)
 	if err := cmp.Or(errKnown, err); err != nil {
 		return err
 	}
-	moved, changed := p.FetchedTip != "" && p.FetchedTip != p.Tip || p.OnTrial != p.Repository.PlanOnly, map[int]bool{}
-	for _, pr := range known {
-		changed[pr.Number] = true
-	}
-	for _, pr := range open {
-		changed[pr.Number] = moved || !slices.ContainsFunc(known, func(k forge.PullRequest) bool {
-			return k.Number == pr.Number && k.Head == pr.Head && k.Updated.Equal(pr.Updated)
-		})
-	}
-	for _, number := range slices.Sorted(maps.Keys(changed)) {
-		if changed[number] {
-			hintErr := p.Store.QueueReconcile(ctx, p.Repository.ID, forge.Hint{PullRequest: number})
-			err = cmp.Or(err, hintErr)
-		}
+	for _, number := range p.ListChangedPullRequests(known, open) {
+		hintErr := p.Store.QueueReconcile(ctx, p.Repository.ID, forge.Hint{PullRequest: number})
+		err = cmp.Or(err, hintErr)
 	}
 	if queue, ok := p.client.(forge.MergeQueue); ok && len(open) > 0 && p.FetchedTip != "" {
 		if err := p.pollMergeQueue(ctx, queue); err != nil && ctx.Err() == nil { // must not hold up drift checks
@@ -136,32 +120,17 @@ func (p *pass) pollMergeQueue(ctx context.Context, queue forge.MergeQueue) error
 // reconcileBranch starts the rollouts that only plan: those of a merge group's ref, and
 // of the default branch. For drift, ref can name an environment branch instead.
 func (p *pass) reconcileBranch(ctx context.Context, ref string) error {
-	r, requested := p.Rollout, false
-	for _, c := range p.Commands {
-		if c.Verb == "plan" {
-			requested, p.Requested = true, append(p.Requested, c.Stacks...)
-		}
-	}
-	p.Consumed = len(p.Commands)
-	wanted := r == nil || r.Stale || requested && (p.Kind != v1.RolloutDrift || !r.Busy())
-	var refs []string
-	if p.Kind == v1.RolloutMergeGroup {
-		// The branch is deleted when its pull request leaves the queue.
-		if !p.Hinted || !p.MayRetry() || !strings.HasPrefix(ref, "refs/heads/") {
-			return nil
-		}
-		refs = []string{ref}
-	} else if !wanted {
+	wanted := p.TakePlanRequests()
+	refs, needed := p.ListPlannedRefs(ref, wanted)
+	if !needed {
 		return nil
 	}
 	fetched, err := p.fetchRefs(ctx, refs...)
-	if err != nil || !wanted && r.Commit == fetched[0] {
+	if err != nil || !wanted && p.Rollout.Commit == fetched[0] {
 		return err
 	}
-	s := rollout.Selection{Commit: fetched[0], Trusted: p.FetchedTip, Diff: refs != nil, Named: p.Requested}
-	if p.Kind == v1.RolloutDrift {
-		s.Named = []string{"**"}
-	}
+
+	s := p.SelectPlanned(fetched[0])
 	if ok, err := p.selectEnvBranch(ctx, &s, ref); !ok || err != nil {
 		return err
 	}
@@ -169,9 +138,7 @@ func (p *pass) reconcileBranch(ctx context.Context, ref string) error {
 	if err != nil {
 		return err
 	}
-	if r != nil && next.Error != "" && next.Rules.MaxParallel == 0 { // the settings could not be read
-		next.Rules.DriftIssues = r.Rules.DriftIssues
-	}
+	p.KeepDriftIssues(next)
 	if _, err := p.retireRollout(ctx, v1.RolloutSuperseded); err != nil {
 		return err
 	}

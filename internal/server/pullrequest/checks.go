@@ -8,7 +8,6 @@ import (
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
-	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/flow"
 )
@@ -19,35 +18,22 @@ func (p *pass) publishChecks(ctx context.Context) (err error) {
 	if checks == nil {
 		return nil
 	}
-	r, pr := p.Rollout, p.PullRequest
-	dependsOnSiblings := func(c forge.Check) bool {
-		return flow.CheckDigest(r.ID, c) != p.Published.Checks[c.Name] && (c.State == forge.Success || pr.Fork || !pr.Open)
-	}
 	var siblings []rollout.Sibling
 	var yield bool
-	if slices.ContainsFunc(checks, dependsOnSiblings) {
+	if slices.ContainsFunc(checks, p.DependsOnSiblings) {
 		if siblings, yield, err = p.readSiblings(ctx); yield {
 			return nil
 		} else if err != nil { // only a pass can do harm
-			checks = slices.DeleteFunc(checks, dependsOnSiblings)
+			checks = slices.DeleteFunc(checks, p.DependsOnSiblings)
 		}
 	}
 
-	written := map[string]string{}
-	for _, own := range checks {
-		c := rollout.ShareCheck(own, siblings)
-		if c.State != own.State {
-			p.ScheduleAfter(p.Poll) // a sibling that is closed before it is read announces nothing
-		}
-		if written[c.Name] = flow.CheckDigest(r.ID, c); written[c.Name] == p.Published.Checks[c.Name] {
-			continue
-		}
-		c.URL, c.Summary = cmp.Or(c.URL, r.URL), cmp.Or(c.Summary, report.RolloutHeading(r.Rollout))
-		if failed := p.setCheck(ctx, r.Head, c); failed != nil {
-			written[c.Name], err = "", cmp.Or(err, failed)
+	for _, c := range p.DecideChecks(checks, siblings) {
+		if failed := p.setCheck(ctx, p.Rollout.Head, c); failed != nil {
+			p.ObserveUnwrittenCheck(c)
+			err = cmp.Or(err, failed)
 		}
 	}
-	p.Published.Checks = written
 	return err
 }
 
@@ -92,7 +78,7 @@ func (p *pass) resetInheritedChecks(ctx context.Context, pr forge.PullRequest) e
 	if err := p.announceReset(ctx, pr.Number); err != nil { // by a pass that was interrupted
 		return err
 	}
-	if last := p.PullRequest; !pr.Open || pr.Fork || last.Open && last.Head == pr.Head && last.Base == pr.Base {
+	if !p.MayInheritChecks(pr) {
 		return nil
 	}
 	names, err := p.Store.CommitCheckNames(ctx, p.Repository.ID, pr.Head)
@@ -100,13 +86,11 @@ func (p *pass) resetInheritedChecks(ctx context.Context, pr forge.PullRequest) e
 		return err
 	}
 
-	p.Published.Checks, p.Published.Reset = nil, pr.Head
+	pending := p.ResetChecks(pr, names)
 	if err := p.saveSubject(ctx); err != nil {
 		return err
 	}
-	for _, name := range names {
-		c := forge.Check{Name: "assize/" + name, State: forge.Pending, Title: "No result yet for #" + strconv.Itoa(pr.Number),
-			Summary: "The earlier results of this commit do not count for this pull request."}
+	for _, c := range pending {
 		if err := p.setCheck(ctx, pr.Head, c); err != nil {
 			return err
 		}
@@ -129,8 +113,7 @@ func (p *pass) announceReset(ctx context.Context, own int) error {
 // changed, or it has left their commit. That also corrects a write that raced with its own.
 func (p *pass) announceResults(ctx context.Context) error {
 	r, pr, s := p.Rollout, p.PullRequest, &p.Published
-	plan, apply := r.CheckStates()
-	results := rollout.ShortDigest(r.ID, pr.Open, pr.Head, pr.Base, plan, apply, r.Checks)
+	results := p.ResultsDigest()
 	if results == s.Announced {
 		return nil
 	}

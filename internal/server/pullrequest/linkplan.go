@@ -5,12 +5,10 @@ import (
 	"context"
 	"slices"
 
-	"github.com/assize-iac/assize/api"
-	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/flow"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
-	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/vcs"
 )
 
@@ -25,10 +23,6 @@ func (p *pass) linksDigest() string {
 		return ""
 	}
 	return rollout.ShortDigest(p.PullRequest.Base, parts)
-}
-
-func linkKey(l postgres.VCSLink) string {
-	return stack.Key{Path: l.Spec.Directory, Instance: l.Name}.String()
 }
 
 // addLinkedStacks adds a speculative plan for each linked stack that an open pull request
@@ -49,9 +43,14 @@ func (p *pass) addLinkedStacks(ctx context.Context, r *rollout.Remote) error {
 	return err
 }
 
-// selectLinks returns the links to plan, and warns about those that cannot be.
-func (p *pass) selectLinks(ctx context.Context, r *rollout.Remote) (selected []postgres.VCSLink, _ error) {
-	links := slices.DeleteFunc(p.linkedStacks(), func(l postgres.VCSLink) bool { return cmp.Or(l.Spec.Branch, p.DefaultBranch) != p.PullRequest.Base })
+func (p *pass) selectLinks(ctx context.Context, r *rollout.Remote) ([]flow.LinkedStack, error) {
+	var links []flow.LinkedStack
+	for _, l := range p.linkedStacks() {
+		if p.TargetsLink(l.Spec) {
+			links = append(links, flow.LinkedStack{ID: l.Target, Name: l.Name, Spec: l.Spec, Obstacle: l.Obstacle(),
+				Speculative: l.Speculative, AutoApply: l.AutoApply, TakesRuns: l.TakesRuns})
+		}
+	}
 	if len(links) == 0 {
 		return nil, nil
 	}
@@ -59,71 +58,10 @@ func (p *pass) selectLinks(ctx context.Context, r *rollout.Remote) (selected []p
 	if err != nil {
 		return nil, err
 	}
-	notes := map[string][]string{}
-	for _, l := range links {
-		requested := p.isRequested(r, l)
-		if !requested && known && !l.Spec.Triggers(vcs.Stack, changed) {
-			continue
-		}
-		r.Retract(rollout.Claimed, l.Spec.Directory)
-		if obstacle := l.Obstacle(); obstacle != "" {
-			r.Warnings = append(r.Warnings, l.Name+" is not planned: "+obstacle)
-			continue
-		}
-		if l.Speculative {
-			selected = append(selected, l)
-		} else {
-			notes[noteNoPlans] = append(notes[noteNoPlans], l.Name)
-		}
-		note := mergeNote(l, !known || l.Spec.Triggers(vcs.Stack, changed))
-		notes[note] = append(notes[note], l.Name)
-	}
-	for _, note := range []string{noteNoPlans, noteAutoApply, noteConfirm, noteTags, noteNoRuns, noteUntriggered} {
-		if len(notes[note]) > 0 {
-			r.Warnings = append(r.Warnings, note+": "+stack.Abbreviate(notes[note], 10))
-		}
-	}
-	return selected, nil
+	return p.SelectLinks(r, links, changed, known), nil
 }
 
-// The notes that tell reviewers what a merge does.
-const (
-	noteNoPlans     = "not planned, because speculative-enabled is false"
-	noteAutoApply   = "if its policies and approval rule allow it, the merge applies without confirmation"
-	noteConfirm     = "the merge starts a run that waits for confirmation on the server"
-	noteTags        = "a matching tag starts the run, not the merge"
-	noteNoRuns      = "the merge starts no run until one has been started by hand, because queue-all-runs is false"
-	noteUntriggered = "the merge starts no run, because no trigger matches"
-)
-
-func mergeNote(l postgres.VCSLink, triggered bool) string {
-	switch {
-	case l.Spec.TagsRegex != "":
-		return noteTags
-	case !triggered:
-		return noteUntriggered
-	case !l.TakesRuns:
-		return noteNoRuns
-	case l.AutoApply:
-		return noteAutoApply
-	}
-	return noteConfirm
-}
-
-// isRequested reports whether a plan command has named a link, and takes back the scan's
-// warning about that name.
-func (p *pass) isRequested(r *rollout.Remote, l postgres.VCSLink) (requested bool) {
-	for _, pattern := range p.Requested {
-		if pattern == l.Name || stack.Selects(pattern, linkKey(l)) {
-			requested = true
-			r.Retract(rollout.NoMatch, pattern)
-		}
-	}
-	return requested
-}
-
-// readPullRequestPaths returns the paths that the pull request changes. If they are not
-// known, as with unrelated histories, every link is triggered.
+// readPullRequestPaths returns the paths that the pull request changes. Unrelated histories leave them unknown.
 func (p *pass) readPullRequestPaths(ctx context.Context) (changed []string, known bool, err error) {
 	pr := p.PullRequest
 	base := cmp.Or(p.EnvBranch.Tip, p.FetchedTip)
@@ -141,7 +79,7 @@ func (p *pass) readPullRequestPaths(ctx context.Context) (changed []string, know
 	return changed, err == nil, ctx.Err()
 }
 
-func (p *pass) addLinkedMembers(ctx context.Context, r *rollout.Remote, links []postgres.VCSLink) error {
+func (p *pass) addLinkedMembers(ctx context.Context, r *rollout.Remote, links []flow.LinkedStack) error {
 	if err := rollout.CheckPlannable(len(r.Members)+len(links), p.PullRequest.Fork); err != nil {
 		return err
 	}
@@ -157,7 +95,6 @@ func (p *pass) addLinkedMembers(ctx context.Context, r *rollout.Remote, links []
 
 	bare := "" // the archive without submodules
 	for i, l := range links {
-		trusted := declared[i]
 		archive := ""
 		if l.Spec.SkipSubmodules {
 			if err := p.storeArchiveOnce(ctx, r.Commit, l.Spec, &bare); err != nil {
@@ -167,10 +104,7 @@ func (p *pass) addLinkedMembers(ctx context.Context, r *rollout.Remote, links []
 		} else if err := p.storeArchiveOnce(ctx, r.Commit, l.Spec, &r.Archive); err != nil {
 			return err
 		}
-		r.Members = append(r.Members, &rollout.Member{Archive: archive, SummaryOnly: trusted.PlanOutput == "summary",
-			Requires: rollout.Requirements{PlanApproval: trusted.Requirements.PlanApproval.Value, PlanComment: trusted.Requirements.PlanComment.Value},
-			RolloutStack: v1.RolloutStack{Key: linkKey(l), Stack: l.Target, StackName: l.Name, Status: v1.StackPending, Linked: true,
-				Reasons: []api.Reason{api.ReasonChanged}}})
+		r.Members = append(r.Members, l.NewMember(declared[i], archive))
 	}
 	slices.SortStableFunc(r.Members, func(a, b *rollout.Member) int { return a.Wave - b.Wave })
 	return nil

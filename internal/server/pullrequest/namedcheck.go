@@ -5,9 +5,7 @@ import (
 	"context"
 
 	"github.com/assize-iac/assize/api"
-	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/run"
 )
 
@@ -17,7 +15,7 @@ func (p *pass) observeNamedChecks(ctx context.Context) (err error) {
 	if r.Checks, err = p.Store.NamedChecks(ctx, r); err != nil {
 		return err
 	}
-	if len(r.Checks) == 0 || r.Stale || r.Kind == v1.RolloutDrift {
+	if !p.MayExpirePasses() {
 		return nil
 	}
 	ended, err := p.expirePasses(ctx)
@@ -37,22 +35,18 @@ func (p *pass) expirePasses(ctx context.Context) (ended bool, err error) {
 		return false, err
 	}
 	for _, earlier := range passed {
-		m := r.Member(earlier.Key)
-		if m == nil || !m.HasPlan() {
-			continue
-		}
-		if m.Run == earlier.Run {
-			r.Retract(rollout.PassesExpired, m.Key)
+		later := p.FindLaterPlan(earlier.Key, earlier.Run)
+		if later == "" {
 			continue
 		}
 		within := earlier.Run == ""
 		if !within {
-			if within, err = p.isPlanWithin(ctx, earlier.Run, m.Run); err != nil {
+			if within, err = p.isPlanWithin(ctx, earlier.Run, later); err != nil {
 				return false, err
 			}
 		}
 		if within {
-			if err := p.Store.MovePasses(ctx, r, earlier, m.Run); err != nil {
+			if err := p.Store.MovePasses(ctx, r, earlier, later); err != nil {
 				return false, err
 			}
 			continue
@@ -61,8 +55,7 @@ func (p *pass) expirePasses(ctx context.Context) (ended bool, err error) {
 			return false, err
 		}
 		ended = true
-		r.Warn(problem.Notice{Code: rollout.PassesExpired, Subject: m.Key, Stacks: []string{m.Key},
-			Message: "the plan of " + m.Key + " has changed since its named checks passed; report them again"})
+		p.ObserveExpiredPasses(earlier.Key)
 	}
 	return ended, nil
 }

@@ -44,7 +44,7 @@ func (p *pass) resolveRollout(ctx context.Context, s rollout.Selection) (*rollou
 		return nil, err
 	}
 	r.Dropped = flow.ListDropped(approved, r)
-	p.AddPendingRequirements(r)
+	p.InheritPending(r)
 	if !p.HasPendingRename(r) {
 		return r, nil
 	}

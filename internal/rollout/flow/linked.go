@@ -1,0 +1,104 @@
+package flow
+
+import (
+	"cmp"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/vcs"
+)
+
+// A LinkedStack is a stack of the server that takes its files from the repository.
+type LinkedStack struct {
+	ID, Name string
+	Spec     vcs.Link
+	Obstacle string // why it cannot run, or ""
+
+	Speculative, AutoApply, TakesRuns bool
+}
+
+func (l LinkedStack) key() string {
+	return stack.Key{Path: l.Spec.Directory, Instance: l.Name}.String()
+}
+
+// NewMember returns the stack's speculative member. trusted are the base's settings for its directory.
+func (l LinkedStack) NewMember(trusted settings.Effective, archive string) *rollout.Member {
+	return &rollout.Member{Archive: archive, SummaryOnly: trusted.PlanOutput == "summary",
+		Requires: rollout.Requirements{PlanApproval: trusted.Requirements.PlanApproval.Value, PlanComment: trusted.Requirements.PlanComment.Value},
+		RolloutStack: v1.RolloutStack{Key: l.key(), Stack: l.ID, StackName: l.Name, Status: v1.StackPending, Linked: true,
+			Reasons: []api.Reason{api.ReasonChanged}}}
+}
+
+// TargetsLink reports whether the pull request's base is the branch that a link follows.
+func (st *State) TargetsLink(l vcs.Link) bool {
+	return cmp.Or(l.Branch, st.DefaultBranch) == st.PullRequest.Base
+}
+
+// SelectLinks returns the links to plan, and warns about those that cannot be. If the changed
+// paths are not known, every link is triggered.
+func (st *State) SelectLinks(r *rollout.Remote, links []LinkedStack, changed []string, known bool) (selected []LinkedStack) {
+	notes := map[string][]string{}
+	for _, l := range links {
+		requested := st.isRequested(r, l)
+		if !requested && known && !l.Spec.Triggers(vcs.Stack, changed) {
+			continue
+		}
+		r.Retract(rollout.Claimed, l.Spec.Directory)
+		if l.Obstacle != "" {
+			r.Warnings = append(r.Warnings, l.Name+" is not planned: "+l.Obstacle)
+			continue
+		}
+		if l.Speculative {
+			selected = append(selected, l)
+		} else {
+			notes[noteNoPlans] = append(notes[noteNoPlans], l.Name)
+		}
+		note := mergeNote(l, !known || l.Spec.Triggers(vcs.Stack, changed))
+		notes[note] = append(notes[note], l.Name)
+	}
+	for _, note := range []string{noteNoPlans, noteAutoApply, noteConfirm, noteTags, noteNoRuns, noteUntriggered} {
+		if len(notes[note]) > 0 {
+			r.Warnings = append(r.Warnings, note+": "+stack.Abbreviate(notes[note], 10))
+		}
+	}
+	return selected
+}
+
+// The notes that tell reviewers what a merge does.
+const (
+	noteNoPlans     = "not planned, because speculative-enabled is false"
+	noteAutoApply   = "if its policies and approval rule allow it, the merge applies without confirmation"
+	noteConfirm     = "the merge starts a run that waits for confirmation on the server"
+	noteTags        = "a matching tag starts the run, not the merge"
+	noteNoRuns      = "the merge starts no run until one has been started by hand, because queue-all-runs is false"
+	noteUntriggered = "the merge starts no run, because no trigger matches"
+)
+
+func mergeNote(l LinkedStack, triggered bool) string {
+	switch {
+	case l.Spec.TagsRegex != "":
+		return noteTags
+	case !triggered:
+		return noteUntriggered
+	case !l.TakesRuns:
+		return noteNoRuns
+	case l.AutoApply:
+		return noteAutoApply
+	}
+	return noteConfirm
+}
+
+// isRequested reports whether a plan command has named a link, and takes back the scan's
+// warning about that name.
+func (st *State) isRequested(r *rollout.Remote, l LinkedStack) (requested bool) {
+	for _, pattern := range st.Requested {
+		if pattern == l.Name || stack.Selects(pattern, l.key()) {
+			requested = true
+			r.Retract(rollout.NoMatch, pattern)
+		}
+	}
+	return requested
+}

@@ -1,0 +1,39 @@
+package flow
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/settings"
+)
+
+// ListChangedPullRequests returns those that differ from what was last read, or all of them
+// if the default branch has moved or the trial has ended.
+func (st *State) ListChangedPullRequests(known, open []forge.PullRequest) []int {
+	moved, changed := st.FetchedTip != "" && st.FetchedTip != st.Tip || st.OnTrial != st.Repository.PlanOnly, map[int]bool{}
+	for _, pr := range known {
+		changed[pr.Number] = true
+	}
+	for _, pr := range open {
+		changed[pr.Number] = moved || !slices.ContainsFunc(known, func(k forge.PullRequest) bool {
+			return k.Number == pr.Number && k.Head == pr.Head && k.Updated.Equal(pr.Updated)
+		})
+	}
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(changed)), func(number int) bool { return !changed[number] })
+}
+
+// ObservePoll records what the repository's pull requests have been told of.
+func (st *State) ObservePoll() {
+	st.Tip, st.FirstTip = st.FetchedTip, cmp.Or(st.FirstTip, st.Tip, st.FetchedTip)
+	st.OnTrial = st.Repository.PlanOnly
+}
+
+// IsDriftDue reports whether the scheduled drift check must start.
+func (st *State) IsDriftDue() bool { return !st.NextDrift.IsZero() && !st.Now.Before(st.NextDrift) }
+
+// ScheduleDrift sets the time of the next drift check.
+func (st *State) ScheduleDrift(schedule string) {
+	st.Schedule, st.NextDrift = schedule, settings.NextDrift(schedule, st.Now)
+}

@@ -1,0 +1,65 @@
+package flow
+
+import (
+	"cmp"
+	"strconv"
+
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/rollout"
+)
+
+// DependsOnSiblings reports whether a check has changed, and may be written only as the other
+// pull requests with the same commit allow.
+func (st *State) DependsOnSiblings(c forge.Check) bool {
+	return checkDigest(st.Rollout.ID, c) != st.Published.Checks[c.Name] && (c.State == forge.Success || st.mayYieldChecks())
+}
+
+func (st *State) mayYieldChecks() bool { return st.PullRequest.Fork || !st.PullRequest.Open }
+
+// DecideChecks returns the checks to write, and counts them as published.
+func (st *State) DecideChecks(checks []forge.Check, siblings []rollout.Sibling) (changed []forge.Check) {
+	r, digests := st.Rollout, map[string]string{}
+	for _, own := range checks {
+		c := rollout.ShareCheck(own, siblings)
+		if c.State != own.State {
+			st.ScheduleAfter(st.Poll) // a sibling that is closed before it is read announces nothing
+		}
+		if digests[c.Name] = checkDigest(r.ID, c); digests[c.Name] != st.Published.Checks[c.Name] {
+			c.URL, c.Summary = cmp.Or(c.URL, r.URL), cmp.Or(c.Summary, report.RolloutHeading(r.Rollout))
+			changed = append(changed, c)
+		}
+	}
+	st.Published.Checks = digests
+	return changed
+}
+
+// ObserveUnwrittenCheck has the next pass write a check again.
+func (st *State) ObserveUnwrittenCheck(c forge.Check) { st.Published.Checks[c.Name] = "" }
+
+// MayInheritChecks reports whether a pull request has just been opened, reopened, retargeted or pushed.
+func (st *State) MayInheritChecks(pr forge.PullRequest) bool {
+	last := st.PullRequest
+	return pr.Open && !pr.Fork && (!last.Open || last.Head != pr.Head || last.Base != pr.Base)
+}
+
+// ResetChecks returns a pending check for each one that the head already has.
+func (st *State) ResetChecks(pr forge.PullRequest, names []string) (pending []forge.Check) {
+	st.Published.Checks, st.Published.Reset = nil, pr.Head
+	for _, name := range names {
+		pending = append(pending, forge.Check{Name: "assize/" + name, State: forge.Pending, Title: "No result yet for #" + strconv.Itoa(pr.Number),
+			Summary: "The earlier results of this commit do not count for this pull request."})
+	}
+	return pending
+}
+
+// ResultsDigest changes whenever the siblings must write their checks again.
+func (st *State) ResultsDigest() string {
+	r, pr := st.Rollout, st.PullRequest
+	plan, apply := r.CheckStates()
+	parts := []any{r.ID, pr.Open, pr.Head, pr.Base, plan, apply, r.Checks}
+	if st.mayYieldChecks() { // it never corrects a write that raced with a new sibling's
+		parts = append(parts, r.Verdict, st.Published.Checks)
+	}
+	return rollout.ShortDigest(parts...)
+}
