@@ -164,7 +164,7 @@ var imports = []struct {
 	{"internal/rollout/flow", "api api/v1 forge problem report report/comment report/page rollout run settings stack statemove strict vcs"},
 	{"internal/server/commits", "api api/v1 check confine diagnostic forge forge/codeowners forge/forgehttp forge/lfs forge/source inventory lazy policy problem remote/attempt repo repo/git repo/scan report rollout rootmodule run server/control server/policyset server/postgres settings stack statemove"},
 	{"internal/server/linkfollow", "api forge identity problem repo/git report report/page rollout run server/commits server/control server/postgres vcs"},
-	{"internal/server/pullrequest", "api api/v1 forge forge/forgehttp identity inventory plan preview problem repo/git report report/comment report/group report/page report/review rollout rollout/flow run server/commits server/control server/linkfollow server/postgres settings stack statemove vcs"},
+	{"internal/server/pullrequest", "api api/v1 forge forge/forgehttp identity inventory plan preview problem repo/git report report/comment report/group report/page report/review rollout rollout/flow run server/commits server/control server/linkfollow server/postgres stack statemove vcs"},
 	{"internal/server/signin", "api identity lazy problem server/control server/postgres"},
 	{"internal/server/tfc", "api api/v1 diagnostic/ansi forge forge/kinds gate identity lazy problem remote/attempt report/page run server/control server/notify server/postgres server/unsupported state vcs"},
 	{"internal/server/backup", "api problem server/artifact server/control server/postgres server/sealed server/tfc server/unsupported"},
