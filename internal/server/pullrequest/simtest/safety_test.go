@@ -217,7 +217,7 @@ func (w *world) checkPassedPull(p *pull) {
 	fork := w.mergeBase(s.head, w.tip(s.base))
 	for slot, files := range s.head.stacks[:ext] {
 		last := w.lastApply(slot)
-		concerned := files != fork.stacks[slot] || last.pull == p
+		concerned := files != fork.stacks[slot] || last.pull == p && !w.resources[slot].matches(w.tip(s.base).stacks[slot])
 		gaveUp := files == fork.stacks[slot] && files.key != w.tip(s.base).stacks[slot].key && w.wasRequested("unlock", p, slot, 0)
 		renamed := gaveUp || last.key != files.key && w.wasRenamedUnderLock(slot)
 		if files.key == "" || !concerned || renamed || w.branchOf(slot) != s.base || w.resources[slot].matches(files) || w.isExcused(slot) {
