@@ -115,7 +115,8 @@ func TestPullRequestLocksAreAllOrNothing(t *testing.T) {
 	t.Parallel()
 	store, _ := openStore(t)
 	_, repository, subject := newRollout(t, store, newWorld(t, store))
-	if _, err := store.EnsureRepositoryStacks(t.Context(), repository, map[string]string{"a/b": "", "a-b": "", ".": ""}); err != nil {
+	stacks, err := store.EnsureRepositoryStacks(t.Context(), repository, map[string]string{"a/b": "", "a-b": "", ".": "", "new": ""})
+	if err != nil {
 		t.Fatal(err)
 	}
 	lock := func(number int, want bool, keys ...string) {
@@ -131,9 +132,16 @@ func TestPullRequestLocksAreAllOrNothing(t *testing.T) {
 	lock(1, true, "a/b")
 	lock(2, false, "a-b", "a/b")
 	lock(3, true, "a-b", ".")
-	if err := store.UnlockStacks(t.Context(), repository, subject, 1, []string{"a/b", "."}); err != nil {
+	if err := store.UnlockStacks(t.Context(), repository, subject, 1, []string{stacks["a/b"].Stack, stacks["."].Stack}); err != nil {
 		t.Fatal(err)
 	}
 	lock(2, false, "a/b") // planned before the release
 	lock(3, true, ".")
+
+	_, errRename := store.RenameRepositoryStack(t.Context(), repository, subject, ".", "new")
+	errUnlock := store.UnlockStacks(t.Context(), repository, subject, 3, []string{stacks["."].Stack})
+	after, err := store.RepositoryStacks(t.Context(), repository.ID)
+	if err := cmp.Or(errRename, errUnlock, err); err != nil || after["new"].LockedBy != 0 || after["new"].Unlocks != 1 {
+		t.Errorf("unlocking a renamed stack: %+v, %v", after["new"], err)
+	}
 }

@@ -47,10 +47,10 @@ func (u *Update) settleApplied(r *Run) {
 }
 
 const sqlForgetApplies = `
-	UPDATE repository_stacks SET unmerged = unmerged - @pulls::int[]::text[] WHERE repository = @repository AND key = @key`
+	UPDATE repository_stacks SET unmerged = unmerged - @pulls::int[]::text[] WHERE repository = @repository AND stack = @stack`
 
 // ForgetApplies removes pull requests from a stack's unmerged applies.
-func (s *Store) ForgetApplies(ctx context.Context, repository, key string, pulls []int) error {
-	_, err := s.pool.Exec(ctx, sqlForgetApplies, pgx.NamedArgs{"repository": repository, "key": key, "pulls": pulls})
+func (s *Store) ForgetApplies(ctx context.Context, repository, stackID string, pulls []int) error {
+	_, err := s.pool.Exec(ctx, sqlForgetApplies, pgx.NamedArgs{"repository": repository, "stack": stackID, "pulls": pulls})
 	return translateError(err)
 }

@@ -166,15 +166,23 @@ func (s *Store) LockStacks(ctx context.Context, repository forge.Repository, sub
 }
 
 const sqlUnlockRepositoryStacks = `
-	UPDATE repository_stacks SET locked_by = 0, applied = false, unlocks = unlocks + 1 WHERE repository = @repository AND key = ANY (@keys) AND locked_by = @holder`
+	UPDATE repository_stacks SET locked_by = 0, applied = false, unlocks = unlocks + 1 WHERE repository = @repository AND stack = ANY (@stacks) AND locked_by = @holder`
+
+const sqlKeysOfStacks = `
+	SELECT array(SELECT key FROM repository_stacks WHERE repository = @repository AND stack = ANY (@stacks) ORDER BY key COLLATE "C")`
 
 // UnlockStacks releases stacks that a pull request holds, and wakes the waiting ones.
-func (s *Store) UnlockStacks(ctx context.Context, repository forge.Repository, subject Subject, holder int, keys []string) error {
+// It takes IDs, because another merge may have renamed a stack since the caller read it.
+func (s *Store) UnlockStacks(ctx context.Context, repository forge.Repository, subject Subject, holder int, stacks []string) error {
 	return s.inRepository(ctx, repository, func(u *Update) error {
 		if err := u.holdSubject(ctx, subject); err != nil {
 			return err
 		}
-		args := subject.args(pgx.NamedArgs{"keys": keys, "holder": holder})
+		var keys []string
+		if err := u.tx.QueryRow(ctx, sqlKeysOfStacks, subject.args(pgx.NamedArgs{"stacks": stacks})).Scan(&keys); err != nil {
+			return err
+		}
+		args := subject.args(pgx.NamedArgs{"keys": keys, "stacks": stacks, "holder": holder})
 		u.tx.queueStatement(sqlWakeOverlapping, args)
 		u.tx.queueStatement(sqlUnlockRepositoryStacks, args)
 		u.notifyListeners(SubjectsTopic)

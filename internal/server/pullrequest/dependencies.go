@@ -59,8 +59,8 @@ type stackStore interface {
 	AnyTakeoverAllowed(ctx context.Context, repository string, names []string) (allowed bool, err error)
 
 	LockStacks(ctx context.Context, repository forge.Repository, subject postgres.Subject, r *rollout.Remote, selected []string) (locked bool, err error)
-	UnlockStacks(ctx context.Context, repository forge.Repository, subject postgres.Subject, holder int, keys []string) error
-	ForgetApplies(ctx context.Context, repository, key string, pulls []int) error
+	UnlockStacks(ctx context.Context, repository forge.Repository, subject postgres.Subject, holder int, stacks []string) error
+	ForgetApplies(ctx context.Context, repository, stackID string, pulls []int) error
 
 	KeysWithState(ctx context.Context, repository string) ([]string, error)
 	HasSharedStates(ctx context.Context, stack string) (bool, error)

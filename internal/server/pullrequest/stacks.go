@@ -20,7 +20,11 @@ func (p *pass) unlockStacks(ctx context.Context, keys []string) error {
 	if len(keys) == 0 {
 		return nil
 	}
-	if err := p.Store.UnlockStacks(ctx, p.Repository, p.subject, p.LockHolder(), keys); err != nil {
+	var ids []string
+	for _, key := range keys {
+		ids = append(ids, p.Stacks[key].Stack)
+	}
+	if err := p.Store.UnlockStacks(ctx, p.Repository, p.subject, p.LockHolder(), ids); err != nil {
 		return err
 	}
 	p.ObserveUnlock(keys)
@@ -68,7 +72,7 @@ func (p *pass) releaseStacks(ctx context.Context, keys []string) error {
 	}
 	merged := p.SelectMergedApplies()
 	for _, key := range slices.Sorted(maps.Keys(merged)) {
-		if err := p.Store.ForgetApplies(ctx, p.Repository.ID, key, merged[key]); err != nil {
+		if err := p.Store.ForgetApplies(ctx, p.Repository.ID, p.Stacks[key].Stack, merged[key]); err != nil {
 			return err
 		}
 	}

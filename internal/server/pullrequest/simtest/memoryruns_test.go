@@ -93,10 +93,11 @@ func (m *memory) LockStacks(_ context.Context, _ forge.Repository, claimed postg
 	return len(locks) > 0, nil
 }
 
-func (m *memory) UnlockStacks(_ context.Context, _ forge.Repository, claimed postgres.Subject, holder int, keys []string) error {
+func (m *memory) UnlockStacks(_ context.Context, _ forge.Repository, claimed postgres.Subject, holder int, stacks []string) error {
 	if err := m.holdSubject(claimed); err != nil {
 		return err
 	}
+	keys := m.keysOfStacks(stacks...)
 	for _, key := range keys {
 		if m.stacks[key].LockedBy == holder {
 			m.changeStack(key, func(s *rollout.ServerStack) { s.LockedBy, s.Applied, s.Unlocks = 0, false, s.Unlocks+1 })
@@ -308,9 +309,20 @@ func (m *memory) RunWaits(context.Context, string) (map[string]rollout.Wait, err
 	return waits, nil
 }
 
-func (m *memory) ForgetApplies(_ context.Context, _, key string, pulls []int) error {
-	m.changeStack(key, func(s *rollout.ServerStack) {
-		maps.DeleteFunc(s.Unmerged, func(number int, _ run.UnmergedApply) bool { return slices.Contains(pulls, number) })
-	})
+func (m *memory) ForgetApplies(_ context.Context, _, stackID string, pulls []int) error {
+	for _, key := range m.keysOfStacks(stackID) {
+		m.changeStack(key, func(s *rollout.ServerStack) {
+			maps.DeleteFunc(s.Unmerged, func(number int, _ run.UnmergedApply) bool { return slices.Contains(pulls, number) })
+		})
+	}
 	return nil
+}
+
+func (m *memory) keysOfStacks(ids ...string) (keys []string) {
+	for key, s := range m.stacks {
+		if slices.Contains(ids, s.Stack) {
+			keys = append(keys, key)
+		}
+	}
+	return keys
 }

@@ -168,8 +168,8 @@ func (s store) WakeRollouts(ctx context.Context, r *rollout.Remote) error {
 	return s.write(func() error { return s.db.WakeRollouts(ctx, r) })
 }
 
-func (s store) ForgetApplies(ctx context.Context, id, key string, pulls []int) error {
-	return s.write(func() error { return s.db.ForgetApplies(ctx, id, key, pulls) })
+func (s store) ForgetApplies(ctx context.Context, id, stackID string, pulls []int) error {
+	return s.write(func() error { return s.db.ForgetApplies(ctx, id, stackID, pulls) })
 }
 
 func (s store) SaveGraph(ctx context.Context, id, commit string, g api.Graph) error {
@@ -200,8 +200,8 @@ func (s store) LockStacks(ctx context.Context, r forge.Repository, subject postg
 	return s.db.LockStacks(ctx, r, subject, of, selected)
 }
 
-func (s store) UnlockStacks(ctx context.Context, r forge.Repository, subject postgres.Subject, holder int, keys []string) error {
-	return s.write(func() error { return s.db.UnlockStacks(ctx, r, subject, holder, keys) })
+func (s store) UnlockStacks(ctx context.Context, r forge.Repository, subject postgres.Subject, holder int, stacks []string) error {
+	return s.write(func() error { return s.db.UnlockStacks(ctx, r, subject, holder, stacks) })
 }
 
 func (s store) ChangeRolloutRun(ctx context.Context, subject postgres.Subject, who identity.Principal, stack, id string, change func(*postgres.Run, run.Actor)) error {
