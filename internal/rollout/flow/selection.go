@@ -77,7 +77,7 @@ func (st *State) NoteMergeRequirements(s rollout.Selection, next *rollout.Remote
 func (st *State) ObserveMergeParent(next, raised *rollout.Remote) {
 	st.Consent.Require(raised)
 	for _, m := range raised.Members {
-		if planned := next.Member(m.Key); planned != nil && len(m.Policies) > 0 && !reflect.DeepEqual(planned.Policies, m.Policies) {
+		if planned := next.Member(m.Key); st.MergeApply && planned != nil && len(m.Policies) > 0 && !reflect.DeepEqual(planned.Policies, m.Policies) {
 			st.MergeApply = false
 			st.refuseApply([]problem.Notice{{What: rollout.LayerCheck, Message: "the policies changed between the plans and the merge",
 				Hint: "review the new plans, then comment `assize apply`"}})

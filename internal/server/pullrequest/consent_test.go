@@ -118,6 +118,21 @@ func TestRevertedMergeIsNotApplied(t *testing.T) {
 	w.expectApplied("app=a2n1")
 }
 
+func TestMergedDestroyMeetsNewRequirements(t *testing.T) {
+	w := newWorld(t, files{"assize.yaml": policies + "apply: {mode: on_merge}\n"})
+	w.setCloud("dns", "d1")
+	p := w.openPull("change", files{"dns/main.tf": ""})
+	p.awaitComment("`dns` is removed")
+	p.postComment("ann", "assize destroy dns")
+	p.awaitComment("Ready to apply 1")
+	w.gh.SetDeliveries(0)
+	w.Commit("main", files{"assize.yaml": approvedMerges})
+	w.gh.SetDeliveries(1)
+	p.mergeAndGetCommit()
+	p.expectReply("Apply refused", "have 0")
+	w.expectApplied()
+}
+
 func TestMergeMeetsNewRequirements(t *testing.T) {
 	w := newWorld(t, files{"assize.yaml": policies + "apply: {mode: on_merge}\n"})
 	p := w.openPull("change", setDNS("d2"))

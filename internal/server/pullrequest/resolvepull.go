@@ -57,11 +57,9 @@ func (p *pass) resolvePullRequest(ctx context.Context) (*rollout.Remote, error) 
 	}
 
 	if atMerge, needed := p.NoteMergeRequirements(s, next, parent); needed {
-		raised, err := p.resolveRollout(ctx, atMerge)
-		if err != nil {
+		if err := p.readMergeParent(ctx, next, atMerge); err != nil {
 			return nil, err
 		}
-		p.ObserveMergeParent(next, raised)
 	}
 
 	if err := p.findReverts(ctx, next); err != nil {
@@ -81,6 +79,28 @@ func (p *pass) resolvePullRequest(ctx context.Context) (*rollout.Remote, error) 
 		}
 	}
 	return p.resolveRollout(ctx, atTip)
+}
+
+// readMergeParent resolves the stacks of next, and the deleted ones to destroy, with the settings just before the merge.
+func (p *pass) readMergeParent(ctx context.Context, next *rollout.Remote, atMerge rollout.Selection) error {
+	raised, err := p.resolveRollout(ctx, atMerge)
+	if err != nil {
+		return err
+	}
+	p.ObserveMergeParent(next, raised)
+
+	for _, s := range p.SelectDeleted(next) {
+		deleted, err := p.resolveRollout(ctx, s)
+		if err != nil {
+			return err
+		}
+		s.Trusted = atMerge.Trusted
+		if raised, err = p.resolveRollout(ctx, s); err != nil {
+			return err
+		}
+		p.ObserveMergeParent(deleted, raised)
+	}
+	return nil
 }
 
 // findReverts marks the stacks of a merge as behind if they have changed since.
