@@ -120,7 +120,7 @@ func TestRevertedMergeIsNotApplied(t *testing.T) {
 
 func TestMergedDestroyMeetsNewRequirements(t *testing.T) {
 	w := newWorld(t, files{"assize.yaml": policies + "apply: {mode: on_merge}\n"})
-	w.setCloud("dns", "d1")
+	w.setCloud("dns", "d0") // the fake runner plans a destroy like any other difference
 	p := w.openPull("change", files{"dns/main.tf": ""})
 	p.awaitComment("`dns` is removed")
 	p.postComment("ann", "assize destroy dns")

@@ -91,11 +91,7 @@ func (w *world) checkOwnership(a apply) {
 	if !w.isUnmerged(last) || last.pull == a.pull || last.key != a.key || w.isForgotten(last.at) || w.wasDeletedUnderOtherKey(a, last.at) {
 		return
 	}
-	released := w.wasRequested("unlock", last.pull, a.slot, last.decided-1)
-	for t := last.decided; t <= a.at; t++ {
-		released = released || !last.pull.states.at(t).open
-	}
-	if !released {
+	if !w.wasRequested("unlock", last.pull, a.slot, last.decided-1) && !last.pull.wasClosed(last.decided, a.at) {
 		w.violate("ownership: lock", "#%d holds %s", last.pull.number, a.key)
 	}
 
@@ -109,6 +105,15 @@ func (w *world) checkOwnership(a apply) {
 			w.violate("ownership: unmerged change", "nothing says that %s undoes what #%d applied", a.key, last.pull.number)
 		}
 	}
+}
+
+func (p *pull) wasClosed(from, to moment) bool {
+	for t := from; t <= to; t++ {
+		if !p.states.at(t).open {
+			return true
+		}
+	}
+	return false
 }
 
 // wasDeletedUnderOtherKey reports whether an apply is of a new stack that only has the state of a deleted one.
@@ -218,7 +223,8 @@ func (w *world) checkPassedPull(p *pull) {
 	for slot, files := range s.head.stacks[:ext] {
 		last := w.lastApply(slot)
 		concerned := files != fork.stacks[slot] || last.pull == p && !w.resources[slot].matches(w.tip(s.base).stacks[slot])
-		gaveUp := files == fork.stacks[slot] && files.key != w.tip(s.base).stacks[slot].key && w.wasRequested("unlock", p, slot, 0)
+		gaveUp := files == fork.stacks[slot] && files.key != w.tip(s.base).stacks[slot].key &&
+			(w.wasRequested("unlock", p, slot, 0) || last.pull == p && p.wasClosed(last.decided, w.moment))
 		renamed := gaveUp || last.key != files.key && w.wasRenamedUnderLock(slot)
 		if files.key == "" || !concerned || renamed || w.branchOf(slot) != s.base || w.resources[slot].matches(files) || w.isExcused(slot) {
 			continue
