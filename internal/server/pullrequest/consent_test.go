@@ -120,10 +120,10 @@ func TestRevertedMergeIsNotApplied(t *testing.T) {
 
 func TestMergedDestroyMeetsNewRequirements(t *testing.T) {
 	w := newWorld(t, files{"assize.yaml": policies + "apply: {mode: on_merge}\n"})
-	w.setCloud("dns", "d0") // the fake runner plans a destroy like any other difference
+	w.setCloud("dns", "edited") // the fake runner only updates
 	p := w.openPull("change", files{"dns/main.tf": ""})
 	p.awaitComment("`dns` is removed")
-	p.postComment("ann", "assize destroy dns")
+	p.postComment("ann", "assize destroy dns", "Planning")
 	p.awaitComment("Ready to apply 1")
 	w.gh.SetDeliveries(0)
 	w.Commit("main", files{"assize.yaml": approvedMerges})
