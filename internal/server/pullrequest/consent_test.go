@@ -111,9 +111,12 @@ func TestRevertedMergeIsNotApplied(t *testing.T) {
 	p := w.openPull("change", files{"dns/main.tf": stackFile("d2", ""), "app/main.tf": stackFile("a2", "net"), "zone/main.tf": stackFile("z1", "")})
 	p.awaitChecks(forge.Success, forge.Success)
 	w.gh.SetDeliveries(0)
+	w.gh.SetOutage(true) // or a late pass could see the merge before its revert
 	w.must(w.Squash(p.number, "bob"))
+	w.Commit("main", files{"dns/main.tf": stackFile("d1", ""), "zone/main.tf": ""})
+	w.gh.SetOutage(false)
 	w.gh.SetDeliveries(1)
-	p.head = w.Commit("main", files{"dns/main.tf": stackFile("d1", ""), "zone/main.tf": ""})
+	p.head = w.Commit("main", files{"README.md": "# Infrastructure\n"})
 	p.awaitComment("Applied 1")
 	w.expectApplied("app=a2n1")
 }
