@@ -67,7 +67,7 @@ func (st *State) SelectLinks(r *rollout.Remote, links []LinkedStack, changed []s
 	return selected
 }
 
-// The notes that tell reviewers what a merge does.
+// Notes for reviewers about a merge's effect on a linked stack.
 const (
 	noteNoPlans     = "not planned, because speculative-enabled is false"
 	noteAutoApply   = "if its policies and approval rule allow it, the merge applies without confirmation"

@@ -9,8 +9,8 @@ import (
 	"github.com/assize-iac/assize/internal/settings"
 )
 
-// ListChangedPullRequests returns those that differ from what was last read, or all of them
-// if the default branch has moved or the trial has ended.
+// ListChangedPullRequests returns the pull requests that have changed since the last read. Every
+// open pull request counts as changed if the default branch has moved or the trial has ended.
 func (st *State) ListChangedPullRequests(known, open []forge.PullRequest) []int {
 	moved, changed := st.FetchedTip != "" && st.FetchedTip != st.Tip || st.OnTrial != st.Repository.PlanOnly, map[int]bool{}
 	for _, pr := range known {
@@ -24,7 +24,7 @@ func (st *State) ListChangedPullRequests(known, open []forge.PullRequest) []int 
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(changed)), func(number int) bool { return !changed[number] })
 }
 
-// ObservePoll records what the repository's pull requests have been told of.
+// ObservePoll records the default branch's tip and the trial mode, so that the next poll can detect a change.
 func (st *State) ObservePoll() {
 	st.Tip, st.FirstTip = st.FetchedTip, cmp.Or(st.FirstTip, st.Tip, st.FetchedTip)
 	st.OnTrial = st.Repository.PlanOnly
