@@ -136,6 +136,22 @@ func TestMergedDestroyMeetsNewRequirements(t *testing.T) {
 	w.expectApplied()
 }
 
+func TestMergeOntoUnreadableSettingsAppliesNothing(t *testing.T) {
+	for _, name := range []string{"assize.yaml", "dns/.assize.yaml"} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, files{"assize.yaml": policies + "apply: {mode: on_merge}\n"})
+			p := w.openPull("change", setDNS("d2"))
+			p.awaitChecks(forge.Success, forge.Success)
+			w.gh.SetDeliveries(0)
+			w.Commit("main", files{name: "apply: {require_approvals: 1"})
+			w.gh.SetDeliveries(1)
+			p.mergeAndGetCommit()
+			p.expectReply("Apply refused")
+			w.expectApplied()
+		})
+	}
+}
+
 func TestMergeMeetsNewRequirements(t *testing.T) {
 	w := newWorld(t, files{"assize.yaml": policies + "apply: {mode: on_merge}\n"})
 	p := w.openPull("change", setDNS("d2"))
