@@ -8,9 +8,10 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// DecodeLegacy gives types to the refusals and warnings of a record that has only their text. The
+// DecodeLegacy completes a stored record, and gives types to refusals and warnings that have only their text. The
 // wording in this file is that of the releases which stored such records, so it never changes.
 func (r *Remote) DecodeLegacy() {
+	r.decodeRequirements()
 	if r.Typed {
 		return
 	}

@@ -49,9 +49,12 @@ func (r *Remote) staleLockAdvice() string {
 
 // operationRefusals treats an operation's requester as one of the change's authors.
 func (r *Remote) operationRefusals(login string, selected []string) []problem.Notice {
+	if !r.NeedsFourEyes() {
+		return nil
+	}
 	var out refusals
 	out.addForStacks(r.matchingKeys(func(m *Member) bool {
-		return r.Rules.FourEyes && m.Operation != nil && m.Operation.HasRequester(login) && slices.Contains(selected, m.Key)
+		return m.Operation != nil && m.Operation.HasRequester(login) && slices.Contains(selected, m.Key)
 	}), LayerRequester, "apply.four_eyes forbids applying your own operation on", "ask someone else to apply")
 	return out
 }

@@ -8,6 +8,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/check"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/rollout/require"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/statemove"
@@ -94,10 +95,10 @@ type Remote struct {
 
 // Rules are the settings of the default branch that govern a rollout.
 type Rules struct {
+	// Root has the approvals, code owner review and four eyes of the root settings, for a change without stacks.
+	Root require.Set `json:"-"`
+
 	OnMerge     bool `json:"on_merge"`
-	Approvals   int  `json:"approvals"`
-	CodeOwners  bool `json:"code_owners"`
-	FourEyes    bool `json:"four_eyes"`
 	Replan      bool `json:"replan"` // apply.from_plan is false
 	MaxParallel int  `json:"max_parallel"`
 	CrossRepo   bool `json:"cross_repo"`
@@ -138,7 +139,7 @@ type Member struct {
 	// Takeover names the existing server stack that the repository may not use yet, so it has no run.
 	Takeover string `json:"takeover,omitempty"`
 
-	Lowers Floor `json:"lowers,omitzero"` // what the change's own settings no longer require
+	Lowers require.Set `json:"lowers,omitzero"` // what the change's own settings no longer require
 
 	Moved        []statemove.Entry `json:"moved,omitempty"`         // the entries that name it
 	DroppedMoves []statemove.Entry `json:"dropped_moves,omitempty"` // those that only the base has, with it as their source
@@ -164,12 +165,15 @@ type Member struct {
 
 	// From the default branch.
 	Policies    []run.Policy `json:"policies"`
-	Teams       []string     `json:"teams"`
-	Owners      [][]string   `json:"owners"`               // one owner of each list must approve
 	MovedFrom   string       `json:"moved_from"`           // the other key that has its state there
 	StateFile   string       `json:"state_file,omitempty"` // there, with the local backend
 	SummaryOnly bool         `json:"summary_only"`
-	Requires    Requirements `json:"requires,omitzero"`
+
+	// remotestored.go stores these.
+	Requires     require.Set `json:"-"`
+	AppliedFrom  string      `json:"-"` // its environment branch; "" for the default one
+	NeedsSecrets bool        `json:"-"` // its plan would get a secret that is withheld until an approval
+	lacksCount   bool        // it was stored without its own number of approvals
 
 	MinimalRefresh bool          `json:"minimal_refresh,omitempty"`
 	KeepFor        time.Duration `json:"keep_for,omitempty"` // 0 if the scan does not know all its inputs
@@ -189,6 +193,7 @@ type Member struct {
 	AppliedAt     int              `json:"applied_at"`               // Applies after its own apply
 	Unlocks       int              `json:"unlocks"`                  // of the stack, when the rollout was created
 	FormerUnlocks int              `json:"former_unlocks,omitempty"` // likewise, of MovedFrom
+	AliasUnlocks  int              `json:"alias_unlocks,omitempty"`  // likewise, of all other keys with its state
 
 	Wait   *problem.Notice `json:"wait,omitempty"`   // see [Member.SetWait]
 	Undoes []int           `json:"undoes,omitempty"` // pull requests whose unmerged applies its plan changes

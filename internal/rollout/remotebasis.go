@@ -45,8 +45,11 @@ func (r *Remote) Rebase(next *Remote) bool {
 
 	r.Tip, r.BaseCommit, r.Rules, r.EnvBranch = next.Tip, next.BaseCommit, next.Rules, next.EnvBranch
 	for i, m := range next.Members {
-		members[i].Behind, members[i].Teams, members[i].Owners = m.Behind, m.Teams, m.Owners
-		members[i].Requires, members[i].KeepFor = m.Requires, m.KeepFor
+		members[i].Behind = m.Behind
+		members[i].Requires = m.Requires
+		members[i].AppliedFrom = m.AppliedFrom
+		members[i].NeedsSecrets = m.NeedsSecrets
+		members[i].KeepFor = m.KeepFor
 		members[i].Ties.SharesWith, members[i].Ties.StateSharers = m.Ties.SharesWith, m.Ties.StateSharers
 		members[i].SharesState, members[i].Added = members[i].SharesState || m.SharesState, members[i].Added || m.Added
 	}

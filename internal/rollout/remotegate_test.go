@@ -9,6 +9,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/rollout/require"
 	"github.com/assize-iac/assize/internal/run"
 )
 
@@ -229,9 +230,9 @@ func TestUntouchedStackNeedsNoApproval(t *testing.T) {
 	} {
 		r := plannedRollout()
 		m := r.Member(tc.strict)
-		m.Status, m.Requires.Approvals = api.StackUnchanged, new(1)
+		m.Status, m.Requires.Approvals = api.StackUnchanged, 1
 		tc.change(r, m)
-		if got := r.approvalRefusals(0, nil); len(got) > 0 != tc.refused {
+		if got := r.ReviewRefusals(require.Evidence{}, nil); len(got) > 0 != tc.refused {
 			t.Errorf("%s: got %v", name, got)
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/rollout/require"
 )
 
 const approveMergeHint = "have a reviewer comment `assize approve` here, then comment `assize apply`"
@@ -14,7 +15,7 @@ const approveMergeHint = "have a reviewer comment `assize approve` here, then co
 // (docs/guides/pull-requests.md#applying-on-merge). Those no longer see which files it changed, and
 // may read settings that it wrote, so the requirements at the merge are kept here.
 type MergeConsent struct {
-	Stacks map[string]Floor `json:"stacks,omitzero"` // by key; nil until a merge is recorded
+	Stacks map[string]require.Set `json:"stacks,omitzero"` // by key; nil until a merge is recorded
 
 	// Approvers have commented assize approve, because a merged pull request takes no reviews.
 	Approvers []string `json:"approvers,omitempty"`
@@ -25,17 +26,17 @@ type MergeConsent struct {
 // Require adds the review requirements of a rollout.
 func (c *MergeConsent) Require(r *Remote) {
 	if c.Stacks == nil {
-		c.Stacks = map[string]Floor{}
+		c.Stacks = map[string]require.Set{}
 	}
 	for _, m := range r.ownMembers() {
-		c.Stacks[m.Key] = c.Stacks[m.Key].Strictest(r.FloorOf(m))
+		c.Stacks[m.Key] = c.Stacks[m.Key].Strictest(m.Requires)
 	}
 }
 
 // Enforce raises the requirements of a later rollout to those at the merge.
 func (c *MergeConsent) Enforce(r *Remote) {
 	for _, m := range r.ownMembers() {
-		r.Raise(m, c.Stacks[m.Key])
+		m.Requires = c.Stacks[m.Key].Strictest(m.Requires)
 	}
 }
 
@@ -76,7 +77,7 @@ func (r *Remote) ApproveRefusals(login string) []problem.Notice {
 		out.add(LayerReview, "approve it with a review on the forge", "the pull request is not merged")
 	case isLogin(r.PullRequest.Author):
 		out.add(LayerReview, askOthers, "you cannot approve your own pull request")
-	case r.Rules.FourEyes && slices.ContainsFunc(r.Pushers, isLogin):
+	case r.NeedsFourEyes() && slices.ContainsFunc(r.Pushers, isLogin):
 		out.add(LayerReview, askOthers, "apply.four_eyes ignores the approvals of those who pushed")
 	case slices.ContainsFunc(r.Members, func(m *Member) bool { return m.Operation != nil && m.Operation.HasRequester(login) }):
 		out.add(LayerReview, askOthers, "you cannot approve your own operation")
@@ -90,14 +91,14 @@ func (r *Remote) ApproveRefusals(login string) []problem.Notice {
 
 // SelfApprovalRefusals refuses an apply that needs its requester's own approval of changes with unknown
 // authors. Otherwise a user could approve their own push on another user's merged pull request.
-func (r *Remote) SelfApprovalRefusals(people People, c MergeConsent, login string, approvers, selected []string) []problem.Notice {
+func (r *Remote) SelfApprovalRefusals(people require.People, c MergeConsent, login string, approvers, selected []string) []problem.Notice {
 	namedLater := slices.ContainsFunc(selected, func(key string) bool { _, merged := c.Stacks[key]; return !merged })
 	if !slices.Contains(c.Approvers, login) || !c.Mixed && !namedLater {
 		return nil
 	}
 
 	suffice := func(logins []string) bool {
-		return len(r.ReviewRefusalsFor(people, forge.PullRequest{Open: true, Base: r.EnvBranch.Name}, "", logins, selected)) == 0
+		return len(r.ReviewRefusals(require.Evidence{People: people, Approvers: logins}, selected)) == 0
 	}
 	others := slices.DeleteFunc(slices.Clone(approvers), func(other string) bool { return other == login })
 
@@ -111,7 +112,7 @@ func (r *Remote) SelfApprovalRefusals(people People, c MergeConsent, login strin
 
 // ChecksBypass reports whether apply.require_mergeable applies to the merge of the selected stacks.
 func (r *Remote) ChecksBypass(selected []string) bool {
-	return r.isMerged() && slices.ContainsFunc(r.Members, func(m *Member) bool { return m.selectedBy(selected) && m.Requires.Mergeable })
+	return r.isMerged() && r.combineRequirements(selected).Mergeable
 }
 
 // BypassRefusals applies apply.require_mergeable to a merge that went around branch protection. The
@@ -128,7 +129,7 @@ func (r *Remote) BypassRefusals(status forge.MergeStatus, c MergeConsent, approv
 	var unmet []string
 	for _, check := range status.Checks {
 		// After the merge, Assize's checks of the commit may be those of a push or another pull request.
-		if check.Required && check.State != forge.Success && !strings.HasPrefix(check.Name, namedCheckPrefix) {
+		if check.Required && check.State != forge.Success && !strings.HasPrefix(check.Name, require.CheckPrefix) {
 			unmet = append(unmet, check.Name)
 		}
 	}

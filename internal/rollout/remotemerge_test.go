@@ -9,17 +9,23 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/rollout/require"
 )
 
-// allWriters is a [People] without teams.
-type allWriters struct{ unprivilegedPeople }
+// allWriters is a [require.People] without teams.
+type allWriters struct{}
 
-func (allWriters) CanPush(string) bool { return true }
+func (allWriters) CanPush(string) bool        { return true }
+func (allWriters) InTeam(string, string) bool { return false }
 
 // mergedRollout is ann's, and needs one approval.
 func mergedRollout() *Remote {
 	r := plannedRollout()
-	r.Rules.OnMerge, r.Rules.Approvals, r.PullRequest = true, 1, &v1.PullRequest{Author: "ann", Merged: true}
+	r.Rules.OnMerge = true
+	r.PullRequest = &v1.PullRequest{Author: "ann", Merged: true}
+	for _, m := range r.Members {
+		m.Requires.Approvals = 1
+	}
 	return r
 }
 
@@ -48,16 +54,17 @@ func TestReviewAfterTheMerge(t *testing.T) {
 		"by the owner's comment":  {comments: "eve", owner: "eve"},
 	} {
 		atMerge, c := mergedRollout(), MergeConsent{Approvers: strings.Fields(tc.comments)}
-		atMerge.Rules.CodeOwners, atMerge.Member("dns").Owners = tc.owner != "", [][]string{{tc.owner}}
+		atMerge.Member("dns").Requires = require.Set{Approvals: 1, CodeOwner: tc.owner != "", Owners: [][]string{{tc.owner}}}
 		c.Require(atMerge)
 
 		lowered := mergedRollout()
-		lowered.Rules.Approvals = 0
+		lowered.Member("dns").Requires = require.Set{}
 		c.Enforce(lowered)
 
 		approvers := Approvers(allWriters{}, pr, append([]forge.Review{tc.review}, c.Reviews(pr.Head)...))
 		for _, r := range []*Remote{atMerge, lowered} {
-			expectNotice(t, name, r.ReviewRefusalsFor(allWriters{}, pr, "main", approvers, []string{"dns"}), tc.want)
+			expectNotice(t, name, r.PullRequestRefusals(pr, "main"), "")
+			expectNotice(t, name, r.ReviewRefusals(require.Evidence{People: allWriters{}, Approvers: approvers}, []string{"dns"}), tc.want)
 		}
 	}
 }
@@ -67,7 +74,7 @@ func TestApproveRefusals(t *testing.T) {
 		"":                      func(*Remote) {},
 		"not merged":            func(r *Remote) { r.PullRequest.Merged = false },
 		"your own pull request": func(r *Remote) { r.PullRequest.Author = "Bob" },
-		"those who pushed":      func(r *Remote) { r.Rules.FourEyes, r.Pushers = true, []string{"bob"} },
+		"those who pushed":      func(r *Remote) { r.Member("net").Requires.FourEyes, r.Pushers = true, []string{"bob"} },
 		"your own operation":    func(r *Remote) { r.Member("dns").Operation = &api.Operation{RequestedBy: []string{"bob"}} },
 		"not ready":             func(r *Remote) { r.Stale = true },
 		"no plan is waiting":    func(r *Remote) { r.Members = nil },
@@ -90,7 +97,7 @@ func TestSelfApprovalRefusals(t *testing.T) {
 		"another approver":       {true, "eve", "dns", ""},
 		"a spare approval":       {true, "bob eve", "dns", ""},
 	} {
-		c := MergeConsent{Mixed: tc.mixed, Approvers: strings.Fields(tc.approvers), Stacks: map[string]Floor{"dns": {}}}
+		c := MergeConsent{Mixed: tc.mixed, Approvers: strings.Fields(tc.approvers), Stacks: map[string]require.Set{"dns": {}}}
 		expectNotice(t, name, mergedRollout().SelfApprovalRefusals(allWriters{}, c, "bob", c.Approvers, []string{tc.key}), tc.want)
 	}
 }
@@ -106,7 +113,7 @@ func TestBypassRefusals(t *testing.T) {
 	}{
 		"missing reviews": {unreviewed, "", "dns", "requires more reviews"},
 		"missing check":   {pending("build"), "", "dns", "not passed: build"},
-		"own check":       {pending(ApplyCheck), "", "dns", ""},
+		"own check":       {pending(require.ApplyCheck), "", "dns", ""},
 		"approved since":  {unreviewed, "bob", "dns", ""},
 		"another stack":   {unreviewed, "", "net", ""},
 	} {

@@ -7,6 +7,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/rollout/require"
 )
 
 // A MergedReview holds the review data that a merged pull request contributes to the gate of the
@@ -25,13 +26,14 @@ const catchUpHint = "open a pull request, comment `assize plan STACK` and apply 
 
 // PushRefusals returns the requester and review layers for an apply of the default branch. Without a
 // requester, it returns the refusals that apply to every requester.
-func (r *Remote) PushRefusals(people People, requester *PushRequest, selected []string, merged []MergedReview) []problem.Notice {
+func (r *Remote) PushRefusals(people require.People, requester *PushRequest, selected []string, merged []MergedReview) []problem.Notice {
 	left := r.matchingKeys(func(m *Member) bool {
 		return slices.Contains(selected, m.Key) && !m.Is(api.StackUnchanged, api.StackApplied)
 	})
 	var out refusals
 	for _, review := range append(slices.Clone(merged), MergedReview{Keys: slices.Clone(left)}) {
 		part := *r
+		part.Rules.Root.FourEyes = r.NeedsFourEyes() // a stack of another part may require it
 		part.Pushers, part.Voided = review.Pushers, review.Voided
 		part.PullRequest, part.Checks = &v1.PullRequest{Author: review.Author}, review.Checks
 		part.Members = slices.DeleteFunc(slices.Clone(r.Members), func(m *Member) bool {
@@ -41,7 +43,7 @@ func (r *Remote) PushRefusals(people People, requester *PushRequest, selected []
 			continue
 		}
 		left = slices.DeleteFunc(left, func(key string) bool { return part.Member(key) != nil })
-		needsPullRequest := review.Status == nil && len(part.matchingKeys(part.needsStatus)) == len(part.Members)
+		needsPullRequest := review.Status == nil && len(part.listNeedingStatus()) == len(part.Members)
 		for _, refusal := range slices.Concat(part.pushRequesterRefusals(people, requester), part.pushReviewRefusals(people, requester, review),
 			part.pushStatusRefusals(review.Status)) {
 			if needsPullRequest && refusal.Action.Verb == problem.ApproveRollout {
@@ -60,20 +62,20 @@ func (r *Remote) PushRefusals(people People, requester *PushRequest, selected []
 	return out
 }
 
-func (r *Remote) pushRequesterRefusals(people People, requester *PushRequest) []problem.Notice {
+func (r *Remote) pushRequesterRefusals(people require.People, requester *PushRequest) []problem.Notice {
 	var out refusals
 	switch {
 	case requester == nil:
 	case requester.Login != "":
 		out = r.RequesterRefusals(people, requester.Login, r.Keys())
-		if r.Rules.FourEyes && r.PullRequest.Author == "" {
+		if r.NeedsFourEyes() && r.PullRequest.Author == "" {
 			unknown := problem.Notice{What: LayerRequester, Summary: "apply.four_eyes cannot tell who changed"}
 			out = append(out, listStacks(unknown, r.Keys()).WithAction(r.approveAction()))
 		}
 	default: // a user of the server has no login on the forge, and may be the author
-		out.addForStacks(r.matchingKeys(func(m *Member) bool { return len(m.Teams) > 0 }), LayerRequester, "apply.allowed_teams names teams on the forge for",
+		out.addForStacks(r.matchingKeys(func(m *Member) bool { return m.Requires.Unmet(require.Evidence{}).Team }), LayerRequester, "apply.allowed_teams names teams on the forge for",
 			"comment `assize apply` on the merged pull request, or "+catchUpHint)
-		if r.Rules.FourEyes && len(r.serverApprovers(requester)) == 0 {
+		if r.NeedsFourEyes() && len(r.serverApprovers(requester)) == 0 {
 			out = append(out, problem.Notice{What: LayerRequester, Message: "apply.four_eyes needs the approval of another user"}.WithAction(r.approveAction()))
 		}
 	}
@@ -82,11 +84,10 @@ func (r *Remote) pushRequesterRefusals(people People, requester *PushRequest) []
 
 // pushReviewRefusals accepts enough approvals on the forge or enough on the server. They are
 // not added up, because one person can have both accounts.
-func (r *Remote) pushReviewRefusals(people People, requester *PushRequest, review MergedReview) []problem.Notice {
-	reviewable := forge.PullRequest{Open: true, Base: r.EnvBranch.Name}
-	onForge := r.ReviewRefusals(people, reviewable, "", review.Approvers)
+func (r *Remote) pushReviewRefusals(people require.People, requester *PushRequest, review MergedReview) []problem.Notice {
+	onForge := r.ReviewRefusals(require.Evidence{People: people, Approvers: review.Approvers}, nil)
 	approvers := r.serverApprovers(requester)
-	onServer := r.ReviewRefusals(unprivilegedPeople{}, reviewable, "", approvers)
+	onServer := r.ReviewRefusals(require.Evidence{Approvers: approvers}, nil)
 	if len(onForge) == 0 || len(onServer) == 0 {
 		return nil
 	}
@@ -96,7 +97,7 @@ func (r *Remote) pushReviewRefusals(people People, requester *PushRequest, revie
 	}
 	for i := range out {
 		out[i] = out[i].WithAction(r.approveAction())
-		if slices.ContainsFunc(r.Members, r.needsOwner) { // users of the server own no code
+		if r.combineRequirements(nil).CodeOwner { // users of the server own no code
 			out[i] = out[i].WithHint(catchUpHint)
 		}
 	}
@@ -106,7 +107,7 @@ func (r *Remote) pushReviewRefusals(people People, requester *PushRequest, revie
 // pushStatusRefusals applies require_checks and require_mergeable, which only a pull request can meet.
 func (r *Remote) pushStatusRefusals(status *forge.MergeStatus) (out refusals) {
 	if status == nil {
-		out.addForStacks(r.matchingKeys(r.needsStatus), LayerReview,
+		out.addForStacks(r.listNeedingStatus(), LayerReview,
 			"no pull request shows the required checks and branch protection of", catchUpHint)
 		return out
 	}
@@ -117,8 +118,9 @@ func (r *Remote) pushStatusRefusals(status *forge.MergeStatus) (out refusals) {
 	return out
 }
 
-func (r *Remote) needsStatus(m *Member) bool {
-	return r.needsProtection(m) || len(m.Requires.Checks) > 0 || m.Requires.AllChecks
+// listNeedingStatus returns the keys of the stacks whose requirements only a pull request can meet.
+func (r *Remote) listNeedingStatus() []string {
+	return r.matchingKeys(func(m *Member) bool { return m.Requires.Unmet(require.Evidence{}).NoStatus })
 }
 
 // serverApprovers omits the requester: the author of a push is unknown, so one person more than
@@ -135,9 +137,3 @@ func (r *Remote) serverApprovers(requester *PushRequest) (names []string) {
 func (r *Remote) approveAction() problem.Action {
 	return problem.ApproveRollout.For(r.ID).Between("have other users run `", "`, then run `assize rollout apply` with a user token")
 }
-
-// unprivilegedPeople is a [People] in which no user has write access or belongs to a team.
-type unprivilegedPeople struct{}
-
-func (unprivilegedPeople) CanPush(string) bool        { return false }
-func (unprivilegedPeople) InTeam(string, string) bool { return false }

@@ -1,14 +1,16 @@
 package rollout
 
 import (
+	"encoding/json"
 	"strings"
 	"testing"
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/rollout/require"
 )
 
-func memberRequiring(key string, q Requirements) *Member {
+func memberRequiring(key string, q require.Set) *Member {
 	return &Member{RolloutStack: v1.RolloutStack{Key: key}, Requires: q}
 }
 
@@ -22,24 +24,24 @@ func TestMergeStatusRefusals(t *testing.T) {
 		{Name: "lint [go]", State: forge.Success},
 	}}
 	for name, c := range map[string]struct {
-		q       Requirements
+		q       require.Set
 		onMerge bool
 		want    string
 	}{
 		"nothing":               {want: ""},
-		"protection":            {q: Requirements{Mergeable: true}, want: "required checks have not finished: assize/cost|branch protection requires reviews"},
-		"protection on merge":   {q: Requirements{Mergeable: true}, onMerge: true},
-		"glob":                  {q: Requirements{Checks: []string{"ci/*"}}, onMerge: true, want: "required checks failed: ci/test/linux"},
-		"all":                   {q: Requirements{AllChecks: true}, onMerge: true, want: "required checks failed: ci/test/linux"},
-		"name like a glob":      {q: Requirements{Checks: []string{"lint [go]"}}},
-		"own check":             {q: Requirements{Checks: []string{"assize/apply"}}},
-		"named":                 {q: Requirements{Checks: []string{"assize/lint", "assize/l*"}}},
-		"named, failed":         {q: Requirements{Checks: []string{"assize/*"}}, want: "required checks failed: assize/* for prod"},
-		"named, only a status":  {q: Requirements{Checks: []string{"assize/scan"}}, want: "required checks have not finished: assize/scan for prod"},
-		"glob of a named check": {q: Requirements{Checks: []string{"*scan"}}, want: "required checks have not finished: *scan"},
-		"not reported":          {q: Requirements{Checks: []string{"build"}}, want: "required checks have not finished: build"},
+		"protection":            {q: require.Set{Mergeable: true}, want: "required checks have not finished: assize/cost|branch protection requires reviews"},
+		"protection on merge":   {q: require.Set{Mergeable: true}, onMerge: true},
+		"glob":                  {q: require.Set{Checks: []string{"ci/*"}}, onMerge: true, want: "required checks failed: ci/test/linux"},
+		"all":                   {q: require.Set{AllChecks: true}, onMerge: true, want: "required checks failed: ci/test/linux"},
+		"name like a glob":      {q: require.Set{Checks: []string{"lint [go]"}}},
+		"own check":             {q: require.Set{Checks: []string{"assize/apply"}}},
+		"named":                 {q: require.Set{Checks: []string{"assize/lint", "assize/l*"}}},
+		"named, failed":         {q: require.Set{Checks: []string{"assize/*"}}, want: "required checks failed: assize/* for prod"},
+		"named, only a status":  {q: require.Set{Checks: []string{"assize/scan"}}, want: "required checks have not finished: assize/scan for prod"},
+		"glob of a named check": {q: require.Set{Checks: []string{"*scan"}}, want: "required checks have not finished: *scan"},
+		"not reported":          {q: require.Set{Checks: []string{"build"}}, want: "required checks have not finished: build"},
 	} {
-		r := &Remote{Rules: Rules{OnMerge: c.onMerge}, Members: []*Member{memberRequiring("dev", Requirements{}), memberRequiring("prod", c.q)}}
+		r := &Remote{Rules: Rules{OnMerge: c.onMerge}, Members: []*Member{memberRequiring("dev", require.Set{}), memberRequiring("prod", c.q)}}
 		r.Checks = []v1.NamedCheck{{Key: "prod", Name: "lint", Status: "warn"}, {Key: "prod", Name: "test", Status: "fail"}}
 		var got []string
 		for _, refusal := range r.MergeStatusRefusals(status, nil) {
@@ -55,9 +57,15 @@ func TestMergeStatusRefusals(t *testing.T) {
 }
 
 func TestReviewOfSelectedStacks(t *testing.T) {
-	r := &Remote{Rules: Rules{Approvals: 1}, Members: []*Member{
-		memberRequiring("dev", Requirements{Approvals: new(0)}), memberRequiring("prod", Requirements{Approvals: new(2)}),
-		memberRequiring("stored-earlier", Requirements{}), memberRequiring("live", Requirements{Approvals: new(0), Branch: "live"})}}
+	r := &Remote{}
+	if err := json.Unmarshal([]byte(`{"rules": {"approvals": 1}, "members": [
+		{"key": "dev", "requires": {"approvals": 0}},
+		{"key": "prod", "requires": {"approvals": 2}},
+		{"key": "stored-earlier"},
+		{"key": "live", "requires": {"approvals": 0, "branch": "live"}}]}`), r); err != nil {
+		t.Fatal(err)
+	}
+	r.DecodeLegacy()
 	for selected, want := range map[string]string{
 		"dev":            "",
 		"dev prod":       "these plans need 2 approvals and have 0: prod",
@@ -65,7 +73,7 @@ func TestReviewOfSelectedStacks(t *testing.T) {
 		"live":           "another branch applies: live",
 	} {
 		var got []string
-		for _, refusal := range r.ReviewRefusalsFor(nil, forge.PullRequest{Base: "main", Open: true}, "main", nil, strings.Fields(selected)) {
+		for _, refusal := range r.ReviewRefusals(require.Evidence{}, strings.Fields(selected)) {
 			got = append(got, refusal.Message)
 		}
 		if strings.Join(got, "|") != want {

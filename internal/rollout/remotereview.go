@@ -9,14 +9,9 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/rollout/require"
 	"github.com/assize-iac/assize/internal/stack"
 )
-
-// People looks up forge users for the gate. Its methods return false if the result is unknown.
-type People interface {
-	CanPush(login string) bool
-	InTeam(team, login string) bool
-}
 
 // reopenHint is the way out when all members of a small team have pushed.
 const reopenHint = "or have its author open a new pull request with these commits"
@@ -30,28 +25,28 @@ func (r *Remote) explainPushers() string {
 }
 
 // RequesterRefusals is the first layer: login must be allowed to apply the selected stacks.
-func (r *Remote) RequesterRefusals(people People, login string, selected []string) []problem.Notice {
+func (r *Remote) RequesterRefusals(people require.People, login string, selected []string) []problem.Notice {
 	var out refusals
 	if login == "" || !people.CanPush(login) {
 		out.add(LayerRequester, "ask a maintainer to apply", "%q has no write access", login)
 		return out
 	}
 	switch {
-	case r.Rules.FourEyes && strings.EqualFold(login, r.PullRequest.Author):
+	case r.NeedsFourEyes() && strings.EqualFold(login, r.PullRequest.Author):
 		out.add(LayerRequester, "ask someone else to apply", "apply.four_eyes forbids applying your own pull request")
-	case r.Rules.FourEyes && slices.ContainsFunc(r.Pushers, func(pusher string) bool { return strings.EqualFold(pusher, login) }):
+	case r.NeedsFourEyes() && slices.ContainsFunc(r.Pushers, func(pusher string) bool { return strings.EqualFold(pusher, login) }):
 		out.add(LayerRequester, "ask someone else to apply, "+reopenHint, "apply.four_eyes forbids applying a pull request that you have pushed to")
 	default:
 		out = append(out, r.operationRefusals(login, selected)...)
 	}
 	out.addForStacks(r.matchingKeys(func(m *Member) bool {
-		return len(m.Teams) > 0 && slices.Contains(selected, m.Key) && !slices.ContainsFunc(m.Teams, func(team string) bool { return people.InTeam(team, login) })
+		return slices.Contains(selected, m.Key) && m.Requires.Unmet(require.Evidence{People: people, Requester: login}).Team
 	}), LayerRequester, login+" is not in apply.allowed_teams of", "ask a member of those teams to apply")
 	return out
 }
 
 // Approvers returns the users with write access whose latest review approves the head.
-func Approvers(people People, pr forge.PullRequest, reviews []forge.Review) (logins []string) {
+func Approvers(people require.People, pr forge.PullRequest, reviews []forge.Review) (logins []string) {
 	seen := map[string]bool{strings.ToLower(pr.Author): true}
 	for _, review := range slices.Backward(reviews) {
 		login := strings.ToLower(review.Author)
@@ -63,19 +58,9 @@ func Approvers(people People, pr forge.PullRequest, reviews []forge.Review) (log
 	return logins
 }
 
-// ReviewRefusals is the second layer.
-func (r *Remote) ReviewRefusals(people People, pr forge.PullRequest, defaultBranch string, approvers []string) []problem.Notice {
-	return r.ReviewRefusalsFor(people, pr, defaultBranch, approvers, nil)
-}
-
-// ReviewRefusalsFor is [Remote.ReviewRefusals] for an apply of the selected stacks.
-func (r *Remote) ReviewRefusalsFor(people People, pr forge.PullRequest, defaultBranch string, approvers, selected []string) []problem.Notice {
+// PullRequestRefusals begins the second layer: the pull request must be in a state to be applied.
+func (r *Remote) PullRequestRefusals(pr forge.PullRequest, defaultBranch string) []problem.Notice {
 	var out refusals
-	keys := func(match func(*Member) bool) []string {
-		return r.matchingKeys(func(m *Member) bool { return m.selectedBy(selected) && match(m) })
-	}
-	out.addForStacks(keys(func(m *Member) bool { return m.Requires.Branch != r.EnvBranch.Name }), LayerReview,
-		"another branch applies", "open a pull request into the branch that assize.yaml lists for them")
 	switch base := r.BaseBranch(defaultBranch); {
 	case pr.Base != base:
 		out.add(LayerReview, "change its base branch", "the pull request does not target %s", base)
@@ -87,40 +72,53 @@ func (r *Remote) ReviewRefusalsFor(people People, pr forge.PullRequest, defaultB
 	case pr.Mergeable != nil && !*pr.Mergeable:
 		out.add(LayerReview, "resolve any conflicts", "the pull request has conflicts, or is still being checked for them")
 	}
-	out = append(out, r.approvalRefusals(len(approvers), selected)...)
-	return append(out, r.ownerRefusals(people, pr, approvers, selected)...)
+	return out
 }
 
-func (r *Remote) ownerRefusals(people People, pr forge.PullRequest, approvers, selected []string) (out refusals) {
-	keys := func(match func(*Member) bool) []string {
-		return r.matchingKeys(func(m *Member) bool { return r.needsOwner(m) && m.selectedBy(selected) && match(m) })
+// ReviewRefusals compares the approvals with the requirements of the selected stacks, or of all for nil.
+func (r *Remote) ReviewRefusals(e require.Evidence, selected []string) []problem.Notice {
+	unmet := shortfalls{}
+	for _, m := range r.Members {
+		if m.selectedBy(selected) {
+			unmet[m] = m.Requires.Unmet(e)
+		}
+	}
+
+	var out refusals
+	elsewhere := r.matchingKeys(func(m *Member) bool { return m.selectedBy(selected) && m.AppliedFrom != r.EnvBranch.Name })
+	out.addForStacks(elsewhere, LayerReview, "another branch applies", "open a pull request into the branch that assize.yaml lists for them")
+	return slices.Concat(out, r.approvalRefusals(e, unmet, selected), r.ownerRefusals(unmet))
+}
+
+// shortfalls has an entry for each selected stack.
+type shortfalls map[*Member]require.Shortfall
+
+func (r *Remote) ownerRefusals(unmet shortfalls) (out refusals) {
+	var lines, missing []string
+	for _, shortfall := range unmet {
+		if shortfall.InvalidLine != "" {
+			lines = append(lines, shortfall.InvalidLine)
+		}
+		for _, list := range shortfall.Owners {
+			missing = append(missing, describeOwners(forge.SplitQuorum(list)))
+		}
 	}
 
 	correctLine := "correct it on the default branch"
-	if pr.Merged { // its requirements are those at the merge
+	if r.isMerged() { // its requirements are those at the merge
 		correctLine += ", then " + catchUpHint
 	}
-	var lines []string
-	for _, m := range r.Members {
-		if line := m.Requires.InvalidLine; line != "" && !slices.Contains(lines, line) {
-			lines = append(lines, line)
-			out.addForStacks(keys(func(m *Member) bool { return m.Requires.InvalidLine == line }), LayerReview,
-				line+" is invalid, so the owners are unknown for", correctLine)
-		}
+	for _, line := range Union(lines, nil) {
+		covered := r.matchingKeys(func(m *Member) bool { return unmet[m].InvalidLine == line })
+		out.addForStacks(covered, LayerReview, line+" is invalid, so the owners are unknown for", correctLine)
 	}
-	out.addForStacks(keys(func(m *Member) bool { return len(m.Owners) == 0 && m.Requires.InvalidLine == "" }), LayerReview,
-		"no code owner is defined for", "add one to CODEOWNERS on the default branch")
-	var missing []string
-	unapproved := keys(func(m *Member) (lacks bool) {
-		for _, list := range m.Owners {
-			if needed, owners := forge.SplitQuorum(list); countOwners(people, owners, approvers) < needed {
-				missing, lacks = append(missing, describeOwners(needed, owners)), true
-			}
-		}
-		return lacks
-	})
-	missing = slices.Compact(slices.Sorted(slices.Values(missing)))
-	out.addForStacks(unapproved, LayerReview, "a code owner must approve", r.ownerReviewHint(strings.ReplaceAll(stack.Abbreviate(missing, 5), ", ", ", and also ")))
+
+	unowned := r.matchingKeys(func(m *Member) bool { return unmet[m].NoOwner })
+	out.addForStacks(unowned, LayerReview, "no code owner is defined for", "add one to CODEOWNERS on the default branch")
+
+	unapproved := r.matchingKeys(func(m *Member) bool { return len(unmet[m].Owners) > 0 })
+	owners := strings.ReplaceAll(stack.Abbreviate(Union(missing, nil), 5), ", ", ", and also ")
+	out.addForStacks(unapproved, LayerReview, "a code owner must approve", r.ownerReviewHint(owners))
 	return out
 }
 
@@ -133,38 +131,29 @@ func describeOwners(needed int, owners []string) string {
 	return strings.Join(forge.WithQuorum(needed, []string{strings.Join(names, " or ")}), " ")
 }
 
-// countOwners returns how many of the logins are among some code owners.
-func countOwners(people People, owners, logins []string) (n int) {
-	for _, login := range logins {
-		if slices.ContainsFunc(owners, func(owner string) bool {
-			mayBeTeam := strings.Contains(owner, "/") || strings.HasPrefix(owner, "@")
-			return strings.EqualFold(owner, login) || mayBeTeam && people.InTeam(owner, login)
-		}) {
-			n++
-		}
-	}
-	return n
-}
-
 // approvalRefusals compares the approvals with the highest count of the selected stacks.
 // For a pull request, it names those stacks unless all have that count.
-func (r *Remote) approvalRefusals(have int, selected []string) []problem.Notice {
-	byCount, most, untouched := map[int][]string{}, 0, r.untouchedStacks(selected)
+func (r *Remote) approvalRefusals(e require.Evidence, unmet shortfalls, selected []string) refusals {
+	untouched := r.untouchedStacks(selected)
+	byMissing := map[int][]string{}
+	missing := 0
 	for _, m := range r.Members {
-		count := r.RequiredApprovals(m)
-		if m.selectedBy(selected) && !untouched[m.Key] {
-			byCount[count], most = append(byCount[count], m.Key), max(most, count)
+		if shortfall, isSelected := unmet[m]; isSelected && !untouched[m.Key] {
+			byMissing[shortfall.Approvals] = append(byMissing[shortfall.Approvals], m.Key)
+			missing = max(missing, shortfall.Approvals)
 		}
 	}
-	if len(byCount) == 0 {
-		most = r.Rules.Approvals
+	if len(byMissing) == 0 {
+		missing = r.Rules.Root.Unmet(e).Approvals
 	}
-	if have >= most {
+	if missing == 0 {
 		return nil
 	}
-	message := fmt.Sprintf("these plans need %s and have %d", problem.Count(most, "approval", "approvals"), have)
-	if len(byCount) > 1 || len(byCount) == 1 && r.Kind == v1.RolloutPush {
-		message += ": " + stack.Abbreviate(byCount[most], 5)
+
+	have := len(e.Approvers)
+	message := fmt.Sprintf("these plans need %s and have %d", problem.Count(have+missing, "approval", "approvals"), have)
+	if len(byMissing) > 1 || (len(byMissing) == 1 && r.Kind == v1.RolloutPush) {
+		message += ": " + stack.Abbreviate(byMissing[missing], 5)
 	}
 	if len(r.Voided) > 0 {
 		message += "; the plans or operations have changed since the approval by " + stack.Abbreviate(r.Voided, 5)

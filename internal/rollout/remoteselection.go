@@ -20,7 +20,10 @@ type Selection struct {
 	Trusted string   // the commit that supplies settings and policies
 	Diff    bool     // select the stacks that differ from trusted
 	Named   []string // further keys or patterns
+	Tracked []string // further keys, whose stacks are selected under any key that they have now
 	Fork    bool     // refuse to plan anything
+
+	States States // of the keys that the server knows
 
 	OfDeleted bool // Commit is the base, for the stacks that the pull request deletes
 

@@ -8,13 +8,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
-)
-
-// The names of a pull request's checks.
-const (
-	PlanCheck        = "assize/plan"
-	ApplyCheck       = "assize/apply"
-	StackCheckPrefix = "assize/plan: "
+	"github.com/assize-iac/assize/internal/rollout/require"
 )
 
 // A Sibling is another open pull request with the same head. A forge attaches checks to the
@@ -62,10 +56,10 @@ func (s Sibling) checkState(name string) forge.CheckState {
 	}
 
 	plan, apply := r.CheckStates()
-	switch key, ofStack := strings.CutPrefix(name, StackCheckPrefix); {
-	case name == PlanCheck:
+	switch key, ofStack := strings.CutPrefix(name, require.StackCheckPrefix); {
+	case name == require.PlanCheck:
 		return plan
-	case name == ApplyCheck:
+	case name == require.ApplyCheck:
 		return apply
 	case ofStack:
 		if m := r.Member(key); m == nil || m.Status.Good() || m.Is(api.StackApplying) {
@@ -76,7 +70,7 @@ func (s Sibling) checkState(name string) forge.CheckState {
 
 	state := forge.Pending
 	for _, c := range r.ReportedChecks() {
-		if namedCheckPrefix+c.Name != name {
+		if require.CheckPrefix+c.Name != name {
 			continue
 		}
 		if c.Status == "fail" {

@@ -7,6 +7,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/rollout/require"
 )
 
 func TestSelectSiblings(t *testing.T) {
@@ -61,7 +62,7 @@ func TestShareCheck(t *testing.T) {
 		}
 
 		var got []string
-		for _, check := range []string{PlanCheck, ApplyCheck, StackCheckPrefix + "dns", "assize/cost"} {
+		for _, check := range []string{require.PlanCheck, require.ApplyCheck, require.StackCheckPrefix + "dns", "assize/cost"} {
 			got = append(got, string(ShareCheck(forge.Check{Name: check, State: forge.Success}, siblings).State))
 			if c := ShareCheck(forge.Check{Name: check, State: forge.Failure}, siblings); c.State != forge.Failure {
 				t.Errorf("%s: a failed %s became %s", name, check, c.State)

@@ -3,6 +3,7 @@ package rollout
 import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 // A ServerStack is a stack of a repository with its pull request lock.
@@ -13,6 +14,8 @@ type ServerStack struct {
 
 	// Unmerged is by pull request. It outlasts the lock, until the merge or another complete apply.
 	Unmerged map[int]run.UnmergedApply
+
+	State stack.State // see [Identity]
 }
 
 // A RunProgress is the progress of one run in a rollout.

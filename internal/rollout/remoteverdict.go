@@ -34,7 +34,7 @@ func (r *Remote) listCommands() commands {
 		c := commands{"comment `assize plan`", "comment `assize apply`"}
 		if open := !r.isMerged() && !r.Stale; open && r.Rules.OnMerge {
 			c.apply = "merge to apply them"
-			if r.Rules.FourEyes {
+			if r.NeedsFourEyes() {
 				c.apply += "; `apply.four_eyes` needs someone other than the author or a pusher to merge"
 			}
 		} else if open && r.Rules.AutoMerge != "" {

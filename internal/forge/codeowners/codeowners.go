@@ -4,6 +4,7 @@ package codeowners
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
 	"io/fs"
 	"slices"
@@ -44,7 +45,7 @@ type rule struct {
 // look in .github, but repositories there rely on Assize doing so.
 func Read(tree fs.FS, kind string) (f File) {
 	var size int64
-	for _, name := range []string{githubFile, "CODEOWNERS", "docs/CODEOWNERS", giteaFile, gitlabFile} {
+	for _, name := range listNames() {
 		switch info, err := fs.Stat(tree, name); {
 		case err != nil:
 		case f.Name != "" || !isRead(name, kind):
@@ -64,6 +65,32 @@ func Read(tree fs.FS, kind string) (f File) {
 	if err != nil {
 		return f.invalidate("unreadable")
 	}
+	return f.parse(text, kind)
+}
+
+// ReadWith is [Read] for a commit that is not checked out. read returns [fs.ErrNotExist] for a missing file.
+func ReadWith(read func(name string) ([]byte, error), kind string) File {
+	for _, name := range listNames() {
+		if !isRead(name, kind) {
+			continue
+		}
+		f := File{Name: name}
+		switch text, err := read(name); {
+		case errors.Is(err, fs.ErrNotExist):
+		case err != nil || len(text) > bytesMax:
+			return f.invalidate("unreadable")
+		default:
+			return f.parse(text, kind)
+		}
+	}
+	return File{}
+}
+
+func listNames() []string {
+	return []string{githubFile, "CODEOWNERS", "docs/CODEOWNERS", giteaFile, gitlabFile}
+}
+
+func (f File) parse(text []byte, kind string) File {
 	for i, line := range strings.Split(strings.TrimPrefix(string(text), "\ufeff"), "\n") {
 		if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
 			f.addLine(kind, line, fmt.Sprintf("%s:%d", f.Name, i+1))

@@ -32,7 +32,7 @@ func (st *State) recordUnmerged(x *run.Remote) {
 	}
 
 	m := st.Rollout.Member(x.Rollout.Key)
-	before, repeated := st.serverStackOf(m).Unmerged[st.PullRequest.Number]
+	before, repeated := st.indexAliases().collectUnmerged(m)[st.PullRequest.Number]
 	addresses := rollout.Union(before.Addresses, listAddresses(m))
 	if m.ChangesOmitted > 0 || len(addresses) > unmergedAddressesMax || repeated && before.Addresses == nil {
 		addresses = nil
@@ -95,13 +95,9 @@ func (st *State) noteEarlierApplies(r *rollout.Remote) {
 // noteUndoneApplies warns of each plan that touches a resource which another pull request has applied and not merged.
 func (st *State) noteUndoneApplies() {
 	r := st.Rollout
+	aliases := st.indexAliases()
 	for _, m := range r.Members {
-		unmerged := st.Stacks[m.Key].Unmerged
-		if m.MovedFrom != "" || m.RenamedFrom != "" { // only a planned merge takes the records along
-			unmerged = maps.Collect(maps.All(unmerged))
-			maps.Copy(unmerged, st.Stacks[m.RenamedFrom].Unmerged)
-			maps.Copy(unmerged, st.Stacks[m.MovedFrom].Unmerged)
-		}
+		unmerged := aliases.collectUnmerged(m)
 		if len(unmerged)+len(m.Undoes) == 0 || !m.HasPlan() && !m.Is(api.StackUnchanged, api.StackRefused, api.StackDrifted) {
 			continue
 		}
@@ -149,13 +145,13 @@ func (st *State) SelectMergedApplies() map[string][]int {
 		return nil
 	}
 
+	aliases := st.indexAliases()
 	for key, s := range st.Stacks {
 		if len(s.Unmerged) == 0 || pr.Merged && !st.isMergedFor(key) {
 			continue
 		}
-		m := r.Member(key)
-		matches := slices.Contains(r.Finished(), key) && !m.Incomplete && (!departsFromCommit(m) || m.Operation.BaseCommit != "") && (!pr.Merged || r.Head == pr.Head) &&
-			s.Unlocks == m.Unlocks && (s.LockedBy == 0 || s.LockedBy == st.LockHolder())
+		m := findMember(r, s)
+		matches := m != nil && st.matchesMergedCommit(m) && aliases.wasLastHolder(m, st.LockHolder())
 		for number := range s.Unmerged {
 			if matches || number == pr.Number {
 				merged[key] = append(merged[key], number)
@@ -163,6 +159,18 @@ func (st *State) SelectMergedApplies() map[string][]int {
 		}
 	}
 	return merged
+}
+
+// matchesMergedCommit reports whether the rollout has left a stack as its branch declares it.
+func (st *State) matchesMergedCommit(m *rollout.Member) bool {
+	r, pr := st.Rollout, st.PullRequest
+	if m.Incomplete || !slices.Contains(r.Finished(), m.Key) {
+		return false
+	}
+	if departsFromCommit(m) && m.Operation.BaseCommit == "" { // a deleted stack's destroy does not
+		return false
+	}
+	return !pr.Merged || r.Head == pr.Head
 }
 
 // recordApplies keeps what a pull request's rollout has applied in the thread, before the next one takes over the comment.

@@ -179,7 +179,7 @@ func (st *State) countApprovals(reviews []forge.Review, users People) (approvers
 // listPushers returns the users, other than the author, who have pushed to a pull request, if apply.four_eyes
 // treats them as authors. It keeps the known ones, which a forge may forget.
 func (st *State) listPushers(author string, known, reported []string) []string {
-	if !st.Rollout.Rules.FourEyes {
+	if !st.Rollout.NeedsFourEyes() {
 		return nil
 	}
 	return slices.DeleteFunc(rollout.Union(known, reported), func(login string) bool { return login == "" || strings.EqualFold(login, author) })

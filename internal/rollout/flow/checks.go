@@ -9,6 +9,7 @@ import (
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/require"
 )
 
 // ListChecks returns the checks of the rollout's head, or nil if they must stay as they are.
@@ -18,7 +19,7 @@ func (st *State) ListChecks() []forge.Check {
 		return nil
 	}
 	plan, apply := r.CheckStates()
-	checks := []forge.Check{{Name: rollout.PlanCheck, State: plan, Title: r.Verdict}, {Name: rollout.ApplyCheck, State: apply, Title: r.Verdict}}
+	checks := []forge.Check{{Name: require.PlanCheck, State: plan, Title: r.Verdict}, {Name: require.ApplyCheck, State: apply, Title: r.Verdict}}
 	if plan == forge.Success {
 		checks[0].Title = "Planned " + page.Plural(len(r.Members), "stack")
 	} else if len(r.Diagnostics) > 0 {
@@ -34,7 +35,7 @@ func (st *State) ListChecks() []forge.Check {
 // checkDigest identifies a check's content. The heading in the summary of assize/plan follows the
 // verdict, which is no reason to write it again.
 func checkDigest(rolloutID string, c forge.Check) string {
-	if c.Name == rollout.PlanCheck {
+	if c.Name == require.PlanCheck {
 		c.Summary = ""
 	}
 	if len(c.Annotations) > 0 {
@@ -74,7 +75,7 @@ func (st *State) stackChecks() (checks []forge.Check) {
 		}
 	}
 	for _, key := range s.Stacks {
-		c := forge.Check{Name: rollout.StackCheckPrefix + page.Clip(page.Visible(key), 200), State: forge.Failure, Title: "Failed"}
+		c := forge.Check{Name: require.StackCheckPrefix + page.Clip(page.Visible(key), 200), State: forge.Failure, Title: "Failed"}
 		m := r.Member(key)
 		switch {
 		case r.Error != "":

@@ -39,9 +39,7 @@ func (st *State) RunCommand(c Command) (e CommandEffect) {
 	case c.Verb == rollout.VerbApprove:
 		st.approveCommand(c)
 	case c.Verb == rollout.VerbUnlock:
-		e.Unlock = &Unlock{}
-		e.Unlock.Keys, _ = chooseKeys(st.HeldStacks(), c.Stacks)
-		e.Unlock.applied, _ = chooseKeys(st.appliedStacks(), c.Stacks)
+		e.Unlock = &Unlock{Keys: st.chooseAliased(st.HeldStacks(), c.Stacks), applied: st.chooseAliased(st.appliedStacks(), c.Stacks)}
 	case len(c.Stacks) > requestedMax:
 		st.refuseCommand(c, "name at most 100 stacks, or use a glob.")
 	case c.Verb == rollout.VerbSkip:

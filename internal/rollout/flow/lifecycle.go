@@ -16,7 +16,9 @@ func (st *State) AdoptRollout(r *rollout.Remote, id, url string) {
 	r.Repository, r.RepositoryName = st.Repository.ID, st.Repository.Name
 	r.PlanOnly = st.Repository.PlanOnly
 	r.Branch, r.EnvironmentBranch = st.branchOf(r), r.EnvBranch.Name
+	aliases := st.indexAliases()
 	for _, m := range r.Members {
+		m.AliasUnlocks = aliases.countUnlocks(m)
 		m.Unlocks, m.Starters = st.Stacks[m.Key].Unlocks, st.startersOf(m)
 		m.FormerUnlocks, m.LocksFormer = st.Stacks[m.MovedFrom].Unlocks, m.Stack != "" && m.Stack == st.Stacks[m.MovedFrom].Stack
 	}

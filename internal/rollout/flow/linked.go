@@ -6,6 +6,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/require"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/vcs"
@@ -27,7 +28,7 @@ func (l LinkedStack) key() string {
 // NewMember returns the stack's speculative member. trusted are the base's settings for its directory.
 func (l LinkedStack) NewMember(trusted settings.Effective, archive string) *rollout.Member {
 	return &rollout.Member{Archive: archive, SummaryOnly: trusted.PlanOutput == "summary",
-		Requires: rollout.Requirements{PlanApproval: trusted.Requirements.PlanApproval.Value, PlanComment: trusted.Requirements.PlanComment.Value},
+		Requires: require.ForPlans(trusted),
 		RolloutStack: v1.RolloutStack{Key: l.key(), Stack: l.ID, StackName: l.Name, Status: v1.StackPending, Linked: true,
 			Reasons: []api.Reason{api.ReasonChanged}}}
 }

@@ -64,6 +64,9 @@ func (st *State) ObserveUnlock(keys []string) {
 			continue
 		}
 		for _, m := range st.Rollout.Members { // its own plans still hold
+			if s.State.ID != "" && s.State == m.State && s.Stack != m.Stack {
+				m.AliasUnlocks++
+			}
 			switch key {
 			case m.Key:
 				m.Unlocks = s.Unlocks

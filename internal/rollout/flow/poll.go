@@ -30,6 +30,25 @@ func (st *State) ObservePoll() {
 	st.OnTrial = st.Repository.PlanOnly
 }
 
+// ObserveBranchTips does the same for the environment branches.
+func (st *State) ObserveBranchTips(tips map[string]string) {
+	first := map[string]string{}
+	for name, tip := range tips {
+		first[name] = cmp.Or(st.FirstTipOf(name), tip)
+	}
+	st.FirstTips = first
+	st.BranchTips = tips
+	st.BranchesAt = st.FetchedTip
+}
+
+// FirstTipOf returns the first tip that the server saw of an environment branch, or of the default branch for "".
+func (r *Record) FirstTipOf(envBranch string) string {
+	if envBranch == "" {
+		return cmp.Or(r.FirstTip, r.Tip)
+	}
+	return cmp.Or(r.FirstTips[envBranch], r.BranchTips[envBranch])
+}
+
 // IsDriftDue reports whether the scheduled drift check must start.
 func (st *State) IsDriftDue() bool { return !st.NextDrift.IsZero() && !st.Now.Before(st.NextDrift) }
 

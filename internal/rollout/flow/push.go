@@ -6,6 +6,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/require"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -46,7 +47,7 @@ type pushRecord struct {
 
 // A pendingStack has changed on the default branch, and is not known to be applied.
 type pendingStack struct {
-	rollout.Floor // the owners of its changed files, and the requirements that those changes have lowered
+	require.Set // the owners of its changed files, and the requirements that those changes have lowered
 
 	After       []string      `json:"after,omitempty"`
 	RenamedFrom string        `json:"renamed_from,omitempty"`
@@ -160,9 +161,13 @@ func (st *State) InheritPending(r *rollout.Remote) {
 	if len(st.Push.Pending)+len(st.basePending) == 0 {
 		return
 	}
+	aliases := st.indexAliases()
 	for _, m := range r.Members {
+		for _, key := range aliases.listKeys(m) {
+			m.Requires = st.pendingOf(key).Strictest(m.Requires)
+		}
 		own, former := st.pendingOf(m.Key), st.pendingOf(formerKey(m, r.Removed))
-		r.Raise(m, own.Strictest(former.Floor))
+		m.Requires = former.Strictest(m.Requires)
 		m.RenamedFrom = cmp.Or(own.RenamedFrom, former.RenamedFrom, m.RenamedFrom)
 		m.Ties.StateChange.Was = cmp.Or(former.FormerState, own.FormerState, m.Ties.StateChange.Was)
 	}

@@ -116,6 +116,7 @@ func (st *State) HasPending(r *rollout.Remote) bool {
 func (st *State) DeductPullRequests(contributors []Contributor) {
 	s, applied, sources := &st.Push, map[string]bool{}, map[string]*mergedSource{}
 	moved := map[string]bool{} // what its key applied earlier says nothing about its state now
+	aliases := st.indexAliases()
 	for _, c := range contributors {
 		pr, finished := c.PullRequest, c.Rollout.Finished()
 		for _, m := range c.Rollout.Members {
@@ -132,8 +133,7 @@ func (st *State) DeductPullRequests(contributors []Contributor) {
 				continue
 			}
 			moved[m.Key] = moved[m.Key] || m.MovedFrom != "" && !slices.Contains(finished, m.Key)
-			held := st.Stacks[m.Key]
-			lastHolder := held.Unlocks == m.Unlocks && (held.LockedBy == 0 || held.LockedBy == pr.Number)
+			lastHolder := aliases.wasLastHolder(m, pr.Number)
 			applied[m.Key] = applied[m.Key] || lastHolder && slices.Contains(finished, m.Key)
 		}
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/report/comment"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/require"
 )
 
 const (
@@ -60,7 +61,7 @@ func (st *State) RenderPushStatus() (c forge.Check, due bool) {
 	default:
 		return c, false
 	}
-	c.Name = rollout.ApplyCheck + ": " + page.Clip(page.Visible(st.pushedBranch()), 200)
+	c.Name = require.ApplyCheck + ": " + page.Clip(page.Visible(st.pushedBranch()), 200)
 	return c, st.digestStatus(c) != s.Status && (c.State != forge.Success || !s.Due)
 }
 

@@ -62,11 +62,13 @@ func (st *State) CompletePush(next *rollout.Remote) {
 	s := &st.Push
 	if next.Error == "" { // some pending stacks may no longer exist
 		pending := map[string]*pendingStack{}
+		aliases := st.indexAliases()
 		for _, m := range next.Members {
-			pending[m.Key] = &pendingStack{}
-			if known := s.Pending[m.Key]; known != nil {
-				pending[m.Key] = known
+			kept := st.pendingOf(m.Key)
+			for _, key := range aliases.listKeys(m) {
+				kept.Set = kept.Strictest(st.pendingOf(key).Set)
 			}
+			pending[m.Key] = kept
 		}
 		s.Pending = pending
 	}

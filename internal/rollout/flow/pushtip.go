@@ -3,21 +3,23 @@ package flow
 import (
 	"cmp"
 	"fmt"
-	"reflect"
 	"slices"
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/require"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
 // SelectChanges selects the stacks of the subject's branch that commit has changed since an ancestor.
 func (st *State) SelectChanges(from, commit string) rollout.Selection {
-	if st.EnvBranch.Name == "" {
-		return rollout.Selection{Commit: commit, Trusted: from, Diff: true}
+	s := rollout.Selection{Commit: commit, Trusted: from, Diff: true, States: st.ListStates()}
+	if st.EnvBranch.Name != "" {
+		s.Trusted = st.FetchedTip
+		s.EnvBranch = rollout.EnvBranch{Name: st.EnvBranch.Name, Tip: commit, Base: from}
 	}
-	return rollout.Selection{Commit: commit, Trusted: st.FetchedTip, Diff: true, EnvBranch: rollout.EnvBranch{Name: st.EnvBranch.Name, Tip: commit, Base: from}}
+	return s
 }
 
 // ObserveTips reports whether the fetched tip must be compared with the last one, or whether only an
@@ -58,13 +60,13 @@ func (st *State) AddTipChanges(found TipChanges) {
 
 	for _, m := range found.Members {
 		pending := st.addPending(m.Key)
-		pending.After, pending.Floor = rollout.Union(pending.After, m.After), pending.Strictest(floorOfChange(m))
+		pending.After, pending.Set = rollout.Union(pending.After, m.After), pending.Strictest(keptRequirements(m))
 		pending.FormerState = cmp.Or(pending.FormerState, m.Ties.StateChange.Was)
 		if from := found.Renamed[m.Key]; from != "" {
 			pending.RenamedFrom = from
 		}
 		if former := s.Pending[cmp.Or(pending.RenamedFrom, formerKey(m, found.Removed))]; former != nil {
-			pending.Edits, pending.Floor = mergeStateEdits(pending.Edits, former.Edits), former.Strictest(pending.Floor)
+			pending.Edits, pending.Set = mergeStateEdits(pending.Edits, former.Edits), former.Strictest(pending.Set)
 			pending.FormerState = cmp.Or(former.FormerState, pending.FormerState)
 		}
 		st.outdateStack(m.Key, baseChanged)
@@ -79,20 +81,20 @@ func (st *State) AddTipChanges(found TipChanges) {
 	s.Tip, s.Scanned, s.Due, s.Removed = st.PushedTip(), st.PushedTip(), true, append(s.Removed, found.Removed...)
 }
 
-// floorOfChange returns the requirements that stay with a branch's change of a stack until it is applied.
-func floorOfChange(m *rollout.Member) rollout.Floor {
-	floor := m.Lowers
+// keptRequirements returns the requirements that stay with a branch's change of a stack until it is applied.
+func keptRequirements(m *rollout.Member) require.Set {
+	kept := m.Lowers
 	if slices.Equal(m.Reasons, []api.Reason{api.ReasonSettings}) { // or a retired check or team would block older changes for ever
-		floor = rollout.Floor{Approvals: floor.Approvals}
+		kept = require.Set{Approvals: kept.Approvals}
 	}
-	floor.Owners = m.Owners
-	return floor
+	kept.Owners = m.Requires.Owners
+	return kept
 }
 
 // AddUnreadChanges completes a pull request's copy of its base branch's record, if the changes that
 // the branch's subject has yet to read have lowered a requirement.
 func (r *Record) AddUnreadChanges(found TipChanges) {
-	if slices.ContainsFunc(found.Members, func(m *rollout.Member) bool { return !reflect.ValueOf(m.Lowers).IsZero() }) {
+	if slices.ContainsFunc(found.Members, func(m *rollout.Member) bool { return !m.Lowers.IsZero() }) {
 		branch := State{Record: *r}
 		branch.AddTipChanges(found)
 		r.Push.Pending = branch.Push.Pending

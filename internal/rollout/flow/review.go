@@ -6,6 +6,7 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/require"
 )
 
 // ReviewFacts are the forge's facts for the gate's review layer.
@@ -46,7 +47,9 @@ const checksPollTime = time.Hour
 // reviewRefusals is the review layer for the selected stacks, or for all if selected is nil.
 func (st *State) reviewRefusals(users People, selected []string) []problem.Notice {
 	r, facts := st.Rollout, st.review
-	refusals := st.requireSecretsApproval(r.ReviewRefusalsFor(users, st.PullRequest, st.DefaultBranch, facts.approvers, selected))
+	refusals := r.PullRequestRefusals(st.PullRequest, st.DefaultBranch)
+	refusals = append(refusals, r.ReviewRefusals(require.Evidence{People: users, Approvers: facts.approvers}, selected)...)
+	refusals = st.requireSecretsApproval(refusals)
 	if last := len(refusals) - 1; last >= 0 {
 		refusals[last].Hint += st.explainStanding()
 	}

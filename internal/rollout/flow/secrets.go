@@ -18,7 +18,7 @@ func (st *State) releaseSecrets() {
 		return
 	}
 	for _, m := range st.Rollout.Members {
-		m.Requires.Secrets = false
+		m.NeedsSecrets = false
 	}
 }
 

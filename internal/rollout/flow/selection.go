@@ -34,7 +34,7 @@ func (st *State) LastRollout() *rollout.Remote {
 func (st *State) SelectHead() rollout.Selection {
 	pr := st.PullRequest
 	// A stack that an earlier commit applied is planned even if the change was reverted.
-	return rollout.Selection{Commit: pr.Head, Trusted: st.FetchedTip, Diff: true, Named: slices.Concat(st.Requested, st.ownApplies()), Fork: pr.Fork && !pr.Merged, EnvBranch: st.EnvBranch}
+	return rollout.Selection{Commit: pr.Head, Trusted: st.FetchedTip, Diff: true, Named: st.Requested, Tracked: st.ownApplies(), Fork: pr.Fork && !pr.Merged, EnvBranch: st.EnvBranch}
 }
 
 // SelectMerged selects them afterwards. parent is the base branch's commit before the merge.
@@ -68,8 +68,10 @@ func (st *State) NoteMergeRequirements(s rollout.Selection, next *rollout.Remote
 	raised = rollout.Selection{Commit: s.Commit, Trusted: st.FetchedTip, Named: next.Keys(), EnvBranch: s.EnvBranch}
 	if parent != "" && s.EnvBranch.Name == "" {
 		raised.Trusted = parent
+	} else if parent != "" {
+		raised.EnvBranch.Base = parent
 	}
-	return raised, st.MergeApply && raised.Trusted != s.Trusted
+	return raised, st.MergeApply && (raised.Trusted != s.Trusted || raised.EnvBranch != s.EnvBranch)
 }
 
 // ObserveMergeParent takes the resolution of that selection. Its policies do not simply replace those

@@ -53,6 +53,7 @@ func (st *State) checkBasis() {
 		st.outdate(trialEnded)
 	}
 
+	aliases := st.indexAliases()
 	for _, m := range r.Members {
 		if m.Linked {
 			continue
@@ -61,11 +62,9 @@ func (st *State) checkBasis() {
 		if m.MovedFrom != "" && st.PullRequest.Open { // until the merge, others lock its state under that key
 			s, unlocks = st.Stacks[m.MovedFrom], m.FormerUnlocks
 		}
-		if m.LockedBy = s.LockedBy; s.LockedBy == st.LockHolder() {
-			m.LockedBy = 0
-		}
-
-		wasHeld := m.LockedBy == 0 && !m.Unreadable && (s.Unlocks != unlocks || st.isRelinked(m))
+		unlocked := m.LockedBy != 0 || s.Unlocks != unlocks || aliases.countUnlocks(m) != m.AliasUnlocks
+		m.LockedBy = aliases.findHolder(m, st.LockHolder())
+		wasHeld := m.LockedBy == 0 && !m.Unreadable && (unlocked || st.isRelinked(m))
 		switch _, edits := st.editsToInherit(m); {
 		case wasHeld && (r.Selected == nil || slices.Contains(r.Needed(r.Selected), m)):
 			st.outdate(released)

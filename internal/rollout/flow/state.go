@@ -10,6 +10,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/require"
 )
 
 // A State is one subject during one pass.
@@ -60,7 +61,7 @@ type Effects struct {
 
 // People looks up users. Once Err is set, decisions that have used it return that error.
 type People interface {
-	rollout.People
+	require.People
 	Err() error
 }
 
@@ -94,8 +95,8 @@ func (st *State) ListTouches() (all []string) {
 	if r := st.Rollout; r != nil && !r.Stale && !r.Retired() && st.mayApply() {
 		for _, m := range r.Members {
 			all = append(all, m.Key)
-			if m.MovedFrom != "" {
-				all = append(all, m.MovedFrom)
+			if former := cmp.Or(m.MovedFrom, m.RenamedFrom); former != "" {
+				all = append(all, former)
 			}
 			for _, c := range m.Changes {
 				all = append(all, m.Key+"\n"+c.Address)

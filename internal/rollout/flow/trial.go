@@ -4,6 +4,7 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/require"
 )
 
 // This file has the rules for a repository that is only planned (docs/guides/forges.md#a-trial-beside-another-tool).
@@ -14,7 +15,7 @@ const trialCheck = "assize/trial"
 // ReplaceInTrial returns what a trial writes instead of a check, if anything. It always passes,
 // because the other tool may require that of every check.
 func ReplaceInTrial(c forge.Check) (_ forge.Check, write bool) {
-	return forge.Check{Name: trialCheck, State: forge.Success, Title: c.Title, Summary: c.Summary, URL: c.URL}, c.Name == rollout.ApplyCheck
+	return forge.Check{Name: trialCheck, State: forge.Success, Title: c.Title, Summary: c.Summary, URL: c.URL}, c.Name == require.ApplyCheck
 }
 
 // refuseInTrial refuses every command that could change or lock something.

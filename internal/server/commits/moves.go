@@ -4,7 +4,6 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/forge/codeowners"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/stack"
@@ -73,25 +72,6 @@ func (r *selector) addPartner(m *rollout.Member, key string) {
 	if partner := (KeyedState{key, s.State.Address()}); key != m.Key && !slices.Contains(r.out.Upstream[m.Key], partner) {
 		r.out.States[key], r.out.Upstream[m.Key] = partner.State, append(r.out.Upstream[m.Key], partner)
 	}
-}
-
-// inheritRequirements gives a renamed stack those of its former key too. They stay after the merge.
-func (r *selector) inheritRequirements(m *rollout.Member, owners codeowners.File) error {
-	k, _ := stack.ParseKey(m.MovedFrom)
-	former, err := r.base.Config.Declared(k)
-	if err != nil {
-		return err
-	}
-	floor, q := floorOf(r.base.Config.Settings, former), former.Requirements
-	floor.Owners, floor.InvalidLine = r.ownersOf(owners, k)
-
-	var rules rollout.Remote
-	m.Lowers = m.Lowers.Strictest(floor.LoweredBy(rules.FloorOf(m)))
-	rules.Raise(m, floor)
-	m.Requires.PlanApproval = m.Requires.PlanApproval || q.PlanApproval.Value
-	m.Requires.PlanComment = m.Requires.PlanComment || q.PlanComment.Value
-	m.SummaryOnly = m.SummaryOnly || former.PlanOutput == "summary"
-	return nil
 }
 
 // keepsPolicies reports whether a renamed stack has every mandatory policy and check of its former key.

@@ -84,6 +84,29 @@ func (r *selector) extendChecks(keys []stack.Key) {
 	}
 }
 
+// extendToRetired keeps the default branch's policies and checks on the stacks that only an environment branch
+// still has, and still lists for them. The default branch may have dropped the pattern with the directory.
+func (r *selector) extendToRetired(keys []stack.Key) {
+	trusted, branch := r.base.Config.Settings, r.former.Config.Settings
+	for _, k := range keys {
+		if _, known := r.base.Graph.Stack(k); known {
+			continue
+		}
+		for i, p := range trusted.Policies {
+			binds := func(own settings.Policy) bool { return own.Path == p.Path && own.Binds(k.Path) }
+			if !slices.ContainsFunc(trusted.Policies, binds) && slices.ContainsFunc(branch.Policies, binds) {
+				r.out.Extended[i] = append(r.out.Extended[i], settings.QuoteGlob(k.Path))
+			}
+		}
+		for _, c := range trusted.Checks {
+			covers := func(own settings.Check) bool { return own.Name == c.Name && own.Covers(k) }
+			if !c.Covers(k) && slices.ContainsFunc(branch.Checks, covers) {
+				r.out.ExtendedChecks[c.Name] = append(r.out.ExtendedChecks[c.Name], settings.QuoteGlob(k.String()))
+			}
+		}
+	}
+}
+
 // sameDefinition reports whether two checks differ at most in their stacks.
 func sameDefinition(a, b settings.Check) bool {
 	a.Stacks, a.ExcludeStacks, a.At = b.Stacks, b.ExcludeStacks, b.At

@@ -11,6 +11,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/require"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/policyset"
 	"github.com/assize-iac/assize/internal/server/postgres"
@@ -20,9 +21,9 @@ import (
 
 func rulesOf(s *settings.Root) rollout.Rules {
 	a := s.Apply
-	rules := rollout.Rules{OnMerge: a.Mode.Value == "on_merge", Approvals: s.Requirements.Approvals.Value, CodeOwners: a.RequireCodeownerReview.Value,
-		FourEyes: a.FourEyes.Value, Replan: !a.FromPlan.Value, MaxParallel: a.MaxParallel.Value,
+	rules := rollout.Rules{OnMerge: a.Mode.Value == "on_merge", Replan: !a.FromPlan.Value, MaxParallel: a.MaxParallel.Value,
 		CrossRepo: s.Propagate.CrossRepo.Value == "plan", DriftIssues: s.Drift.OpenIssue.Value, TrustedBots: s.TrustedBots.Value}
+	rules.Root = require.From(s, settings.Effective{Requirements: s.Requirements})
 	if a.AutoMerge.Value != "off" {
 		rules.AutoMerge = a.AutoMerge.Value
 	}
@@ -34,51 +35,78 @@ func rulesOf(s *settings.Root) rollout.Rules {
 	return rules
 }
 
-func floorOf(root *settings.Root, e settings.Effective) rollout.Floor {
-	q := e.Requirements
-	return rollout.Floor{Approvals: q.Approvals.Value, Mergeable: q.Mergeable.Value, Checks: q.Checks.Value, AllChecks: q.AllChecks.Value, Teams: e.AllowedTeams,
-		FourEyes: root.Apply.FourEyes.Value, CodeOwner: root.Apply.RequireCodeownerReview.Value}
-}
-
-// addRequirements sets each stack's requirements from the default branch.
-func (r *selector) addRequirements() error {
-	r.addSensitiveReads()
-	owners := r.readCodeOwners()
+// addSettings gives each member its requirements and its other settings.
+func (r *selector) addSettings(ctx context.Context) error {
+	onDefault := indexStates(r.base)
+	otherKeys := map[string][]string{}
+	var keys []string
 	for _, m := range r.out.Members {
-		k, errKey := stack.ParseKey(m.Key)
-		trusted, errBase := r.base.Config.Declared(k)
-		own, errHead := r.head.Config.Declared(k)
-		if err := cmp.Or(errKey, errBase, errHead); err != nil && m.Unreadable {
-			continue // it is never applied
-		} else if err != nil {
+		otherKeys[m.Key] = m.OtherKeys(onDefault, r.States)
+		keys = append(append(keys, m.Key), otherKeys[m.Key]...)
+	}
+	trusted, environment, err := r.readBranches(ctx, keys)
+	if err != nil {
+		return err
+	}
+
+	head := &branchSettings{config: r.head.Config, graph: r.head.Graph}
+	sources := require.Sources{Default: r.describeBranch(trusted), Head: r.describeBranch(head).Tip}
+	if environment != nil {
+		sources.Environment = new(r.describeBranch(environment))
+	}
+	for _, m := range r.out.Members {
+		choice, err := require.Choose(sources, m.Key, otherKeys[m.Key]...)
+		if err == nil {
+			m.Requires, m.Lowers = choice.Requires, choice.Lowers
+			err = r.addPlanSettings(m, trusted, otherKeys[m.Key])
+		}
+		if err != nil && !m.Unreadable { // an unreadable stack is never applied
 			return err
 		}
-		m.Tool, m.Environment, m.Teams = api.Tool{Name: own.Tool, Version: own.ToolVersion}, trusted.Environment, trusted.AllowedTeams
-		m.SummaryOnly = trusted.PlanOutput == "summary" || own.PlanOutput == "summary"
-		m.Ties.SharesWith = trusted.SharesWith
-		m.Behind = slices.Contains(r.behind, k)
-		m.NewOptions = r.Diff && mixesOptionChanges(trusted, own, r.via[m.Key])
-		q := trusted.Requirements
-		m.MinimalRefresh = trusted.MinimalRefresh()
-		if q.KeepFor.Value > 0 && r.knowsInputs(k) {
-			m.KeepFor = q.KeepFor.Value
+	}
+	return nil
+}
+
+func indexStates(r *repo.Repository) rollout.States {
+	states := rollout.States{}
+	for _, s := range r.Scan.Stacks {
+		states[s.Key.String()] = s.State
+	}
+	return states
+}
+
+// addPlanSettings gives a member the settings that are no requirements.
+func (r *selector) addPlanSettings(m *rollout.Member, defaultBranch *branchSettings, otherKeys []string) error {
+	k, _ := stack.ParseKey(m.Key) // declared reports the error
+	trusted, errBase := defaultBranch.declared(m.Key)
+	own, errHead := r.head.Config.Declared(k)
+	if err := cmp.Or(errBase, errHead); err != nil {
+		return err
+	}
+
+	m.Tool = api.Tool{Name: own.Tool, Version: own.ToolVersion}
+	m.Environment = trusted.Environment
+	m.AppliedFrom = r.envBranchOf(m.Key)
+	m.Ties.SharesWith = trusted.SharesWith
+	m.Behind = slices.Contains(r.behind, k)
+	m.NewOptions = r.Diff && mixesOptionChanges(trusted, own, r.via[m.Key])
+	m.MinimalRefresh = trusted.MinimalRefresh()
+	if keepFor := trusted.Requirements.KeepFor.Value; keepFor > 0 && r.knowsInputs(k) {
+		m.KeepFor = keepFor
+	}
+	for name := range own.Env {
+		if variable, ok := strings.CutPrefix(name, "TF_VAR_"); ok {
+			m.PerMode = append(m.PerMode, variable)
 		}
-		if r.Diff && r.EnvBranch.Name == "" {
-			m.Lowers = floorOf(r.base.Config.Settings, trusted).LoweredBy(floorOf(r.head.Config.Settings, own))
+	}
+
+	m.SummaryOnly = trusted.PlanOutput == "summary" || own.PlanOutput == "summary"
+	for _, key := range otherKeys {
+		other, err := defaultBranch.declared(key)
+		if err != nil {
+			return err
 		}
-		m.Requires = rollout.Requirements{Approvals: &q.Approvals.Value, Mergeable: q.Mergeable.Value, Checks: q.Checks.Value, AllChecks: q.AllChecks.Value, ChecksWait: q.ChecksWait.Value,
-			PlanApproval: q.PlanApproval.Value, PlanComment: q.PlanComment.Value, Branch: r.envBranchOf(m.Key)}
-		m.Owners, m.Requires.InvalidLine = r.ownersOf(owners, k)
-		if m.Renames {
-			if err := r.inheritRequirements(m, owners); err != nil {
-				return err
-			}
-		}
-		for name := range own.Env {
-			if variable, ok := strings.CutPrefix(name, "TF_VAR_"); ok {
-				m.PerMode = append(m.PerMode, variable)
-			}
-		}
+		m.SummaryOnly = m.SummaryOnly || other.PlanOutput == "summary"
 	}
 	return nil
 }

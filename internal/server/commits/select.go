@@ -38,6 +38,9 @@ func (r *selector) scanHead(ctx context.Context) (err error) {
 		r.head.Graph = r.head.Graph.IgnoringCycles()
 	}
 	r.former = r.openFormer()
+	states := indexStates(r.head)
+	r.Named = append(r.Named, r.States.Follow(r.Tracked, states)...)
+	r.Applied = r.States.Follow(r.Applied, states)
 	if err := r.compareWithBase(ctx); err != nil {
 		return err
 	}
@@ -74,9 +77,11 @@ func (r *selector) scanHead(ctx context.Context) (err error) {
 		r.extendPolicies(keys)
 		r.extendChecks(keys)
 	}
+	r.extendToRetired(keys)
 	r.noteCommittedStates()
 	r.addFormerInputs(ctx)
-	return r.addRequirements()
+	r.addSensitiveReads()
+	return r.addSettings(ctx)
 }
 
 // compareWithBase finds the stacks that the commit affects, and those for which it is behind.

@@ -10,6 +10,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/forge/codeowners"
+	"github.com/assize-iac/assize/internal/rollout/require"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
@@ -31,9 +32,9 @@ func (r *selector) readCodeOwners() codeowners.File {
 
 // ownersOf returns the owners of the file that defines a stack and of its changed files,
 // and the position of an invalid line that may cover one of those files.
-func (r *selector) ownersOf(owners codeowners.File, k stack.Key) (lists [][]string, invalid string) {
+func (r *selector) ownersOf(owners codeowners.File, k stack.Key) require.Set {
 	if owners.Name == "" {
-		return nil, ""
+		return require.Set{}
 	}
 	s, _ := r.head.Graph.Stack(k)
 	definition, _, _ := strings.Cut(cmp.Or(s.Position, filepath.Join(k.Path, "main.tf")), ":")
@@ -47,7 +48,8 @@ func (r *selector) ownersOf(owners codeowners.File, k stack.Key) (lists [][]stri
 			files = append(files, moduleFiles()...)
 		}
 	}
-	return owners.Owners(files...)
+	lists, invalid := owners.Owners(files...)
+	return require.Set{Owners: lists, InvalidLine: invalid}
 }
 
 // changedModuleFiles returns the changed files of the local modules that a stack calls, directly or not.

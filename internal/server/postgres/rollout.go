@@ -117,7 +117,7 @@ const sqlRepositoryGraph = `
 	FROM (SELECT) AS one LEFT JOIN repository_graphs ON repository = @repository`
 
 const sqlShownRepositoryStacks = `
-	SELECT key, stack, name, locked_by, drifted AND (SELECT drift = 'drifted' FROM stack_statuses WHERE stack = id), applied, unlocks, unmerged
+	SELECT key, stack, name, locked_by, drifted AND (SELECT drift = 'drifted' FROM stack_statuses WHERE stack = id), applied, unlocks, unmerged, coalesce(state, '{}')
 	FROM repository_stacks JOIN stacks ON id = stack WHERE repository = @repository ORDER BY key`
 
 // RepositoryGraph returns the graph and stacks of a repository's default branch.

@@ -12,6 +12,10 @@ import (
 const sqlSetUnmerged = `
 	UPDATE repository_stacks SET unmerged = jsonb_strip_nulls(CASE WHEN @alone THEN '{}' ELSE unmerged END || @own::jsonb) WHERE stack = @stack`
 
+const sqlForgetUnderOtherKeys = `
+	UPDATE repository_stacks o SET unmerged = '{}' FROM repository_stacks s
+	WHERE s.stack = @stack AND o.repository = s.repository AND o.state = s.state AND o.stack <> @stack AND o.unmerged <> '{}'`
+
 // setUnmerged replaces the record of a run's pull request on its stack, or removes it for nil. alone removes the others.
 func (u *Update) setUnmerged(r *Run, own *run.UnmergedApply, alone bool) {
 	text, _ := json.Marshal(map[int]*run.UnmergedApply{r.Rollout.PullRequest: own}) // only strings
@@ -43,6 +47,7 @@ func (u *Update) settleApplied(r *Run) {
 		u.setUnmerged(r, m.UnmergedBefore, false)
 	case r.Stage == run.StageApplied && !r.Request.IsPartial():
 		u.setUnmerged(r, m.Unmerged, true)
+		u.tx.queueStatement(sqlForgetUnderOtherKeys, pgx.NamedArgs{"stack": r.Stack.ID})
 	}
 }
 

@@ -46,10 +46,7 @@ const sqlSaveRollout = `
 
 // SaveProgress stores a subject and its rollout, if the lease still holds.
 func (s *Store) SaveProgress(ctx context.Context, repository forge.Repository, subject Subject, p Progress) error {
-	if p.Rollout != nil {
-		p.Rollout.Typed = true
-	}
-	record, err := json.Marshal(p.Rollout)
+	record, err := cmp.Or(p.Rollout, &rollout.Remote{}).Encode()
 	if err != nil {
 		return err
 	}

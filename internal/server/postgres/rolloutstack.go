@@ -18,10 +18,12 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 const sqlRepositoryStacks = `
-	SELECT key, stack, name, locked_by, drifted, applied, unlocks, unmerged FROM repository_stacks JOIN stacks ON id = stack WHERE repository = @repository ORDER BY key`
+	SELECT key, stack, name, locked_by, drifted, applied, unlocks, unmerged, coalesce(state, '{}')
+	FROM repository_stacks JOIN stacks ON id = stack WHERE repository = @repository ORDER BY key`
 
 // RepositoryStacks returns a repository's stacks by key.
 func (s *Store) RepositoryStacks(ctx context.Context, repository string) (map[string]rollout.ServerStack, error) {
@@ -136,10 +138,31 @@ func (u *Update) auditStacks(action string, repository forge.Repository, subject
 	u.entries = append(u.entries, c.auditEntry(done))
 }
 
+const sqlRecordStates = `
+	UPDATE repository_stacks l SET state = CASE WHEN s.value->>'ID' <> '' THEN s.value END FROM jsonb_each(@states) s
+	WHERE repository = @repository AND stack = s.key AND (locked_by IN (0, @holder) OR state IS NULL)`
+
+// RecordStates notes which state some stacks have, by their ID. Only its holder changes that of a locked stack.
+func (s *Store) RecordStates(ctx context.Context, repository forge.Repository, holder int, states map[string]stack.State) error {
+	text, _ := json.Marshal(states) // only strings
+	return s.inRepository(ctx, repository, func(u *Update) error {
+		args := pgx.NamedArgs{"repository": repository.ID, "holder": holder, "states": withoutNUL(text)}
+		u.tx.queueStatement(sqlSerialiseLocks, args)
+		u.tx.queueStatement(sqlRecordStates, args)
+		return nil
+	})
+}
+
+// Two keys with one state are two rows, so row locks would let two pull requests take one each.
+const sqlSerialiseLocks = `
+	SELECT pg_advisory_xact_lock(hashtextextended('repository_stacks ' || @repository, 0))`
+
 const sqlLockRepositoryStacks = `
 	WITH free AS (
 		SELECT s.key FROM repository_stacks s JOIN unnest(@keys::text[], @unlocks::int[]) w (key, unlocks) USING (key, unlocks)
-		WHERE repository = @repository AND locked_by IN (0, @holder) ORDER BY 1 FOR UPDATE OF s)
+		WHERE repository = @repository AND locked_by IN (0, @holder)
+			AND NOT EXISTS (SELECT FROM repository_stacks o WHERE o.repository = @repository AND o.state = s.state AND o.locked_by NOT IN (0, @holder))
+		ORDER BY 1 FOR UPDATE OF s)
 	UPDATE repository_stacks SET locked_by = @holder
 	WHERE repository = @repository AND key = ANY (@keys) AND (SELECT count(*) FROM free) = cardinality(@keys)`
 
@@ -156,6 +179,7 @@ func (s *Store) LockStacks(ctx context.Context, repository forge.Repository, sub
 		if err := u.holdSubject(ctx, subject); err != nil {
 			return err
 		}
+		u.tx.queueStatement(sqlSerialiseLocks, pgx.NamedArgs{"repository": repository.ID})
 		tag, err := u.tx.Exec(ctx, sqlLockRepositoryStacks, subject.args(pgx.NamedArgs{"keys": keys, "unlocks": unlocks, "holder": r.LockHolder()}))
 		if locked = tag.RowsAffected() > 0; locked {
 			u.auditStacks("repository:lock_stacks", repository, subject.Name, keys)

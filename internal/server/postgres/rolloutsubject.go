@@ -98,7 +98,9 @@ func (u *Update) wakeRollout(id string) {
 const sqlWakeOverlapping = `
 	UPDATE rollout_subjects SET due_at = least(due_at, now()) WHERE repository = @repository AND name IN (
 		SELECT s.name FROM rollouts r JOIN rollout_subjects s ON s.rollout = r.id
-		WHERE r.repository = @repository AND touches <> '{}' AND touches && @keys AND r.id IS DISTINCT FROM @except ORDER BY 1 FOR UPDATE OF s)`
+		WHERE r.repository = @repository AND touches <> '{}' AND r.id IS DISTINCT FROM @except AND touches && (@keys::text[] || array(
+			SELECT o.key FROM repository_stacks k JOIN repository_stacks o USING (repository, state) WHERE repository = @repository AND k.key = ANY (@keys)))
+		ORDER BY 1 FOR UPDATE OF s)`
 
 // WakeRollouts schedules the other unfinished rollouts that affect one of r's stacks.
 func (s *Store) WakeRollouts(ctx context.Context, r *rollout.Remote) error {

@@ -15,7 +15,7 @@ import (
 // readBaseBranch reads what the pull request's base branch has pending.
 func (p *pass) readBaseBranch(ctx context.Context, forApply bool) error {
 	branch, err := p.readRecord(ctx, flow.PushSubject(p.EnvBranch.Name))
-	if err == nil && forApply && p.EnvBranch.Name == "" && branch.Push.Scanned != p.FetchedTip {
+	if err == nil && forApply && branch.Push.Scanned != p.PushedTip() {
 		err = p.readNewCommits(ctx, branch)
 	}
 	if err != nil {
@@ -64,13 +64,13 @@ func (p *pass) readRecord(ctx context.Context, subject string) (*flow.Record, er
 	return record, err
 }
 
-// readNewCommits makes up for a default branch's subject that lags behind, as after a lost webhook.
+// readNewCommits makes up for a branch's subject that lags behind, as after a lost webhook.
 func (p *pass) readNewCommits(ctx context.Context, branch *flow.Record) error {
 	repository, err := p.readRecord(ctx, "")
 	if err != nil {
 		return err
 	}
-	from, to := cmp.Or(branch.Push.Scanned, repository.FirstTip, repository.Tip), p.FetchedTip
+	from, to := cmp.Or(branch.Push.Scanned, repository.FirstTipOf(p.EnvBranch.Name)), p.PushedTip()
 	if p.PullRequest.Merged && to == p.PullRequest.MergeCommit { // its own requirements are known
 		if to, err = p.source.Parent(ctx, to); err != nil {
 			return err

@@ -70,7 +70,9 @@ func (p *pass) scanDefaultBranch(ctx context.Context) error {
 	if err := p.Store.UnlinkRepositoryStacks(ctx, p.Repository.ID, wanted); err != nil {
 		return err
 	}
-	_, err = p.Store.EnsureRepositoryStacks(ctx, p.Repository, wanted)
+	if p.Stacks, err = p.Store.EnsureRepositoryStacks(ctx, p.Repository, wanted); err == nil {
+		err = p.recordStates(ctx, p.SelectChangedStates(branch.States))
+	}
 	saveErr := p.saveSubject(ctx)
 	if err := cmp.Or(err, saveErr); err != nil {
 		return err

@@ -17,6 +17,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/linkfollow"
 	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 // An engine reaches the outside only through the interfaces in this file, so that simtest can replace it.
@@ -58,6 +59,7 @@ type stackStore interface {
 	WithheldStacks(ctx context.Context, repository forge.Repository, wanted map[string]string) (withheld map[string]string, err error)
 	AnyTakeoverAllowed(ctx context.Context, repository string, names []string) (allowed bool, err error)
 
+	RecordStates(ctx context.Context, repository forge.Repository, holder int, states map[string]stack.State) error
 	LockStacks(ctx context.Context, repository forge.Repository, subject postgres.Subject, r *rollout.Remote, selected []string) (locked bool, err error)
 	UnlockStacks(ctx context.Context, repository forge.Repository, subject postgres.Subject, holder int, stacks []string) error
 	ForgetApplies(ctx context.Context, repository, stackID string, pulls []int) error

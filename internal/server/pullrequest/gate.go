@@ -83,7 +83,7 @@ func (p *pass) awaitMergeable(ctx context.Context) {
 
 func (p *pass) readReviewFacts(ctx context.Context, pr forge.PullRequest, reviews []forge.Review, withStatus bool) (flow.ReviewFacts, error) {
 	facts := flow.ReviewFacts{Reviews: reviews}
-	if p.Rollout.Rules.FourEyes {
+	if p.Rollout.NeedsFourEyes() {
 		facts.Pushers, facts.PushersError = p.client.Pushers(ctx, pr.Number)
 	}
 	if err := facts.PushersError; err != nil && !errors.Is(err, forge.ErrNotFound) && problem.Code(err) != api.Refused {

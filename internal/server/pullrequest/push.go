@@ -113,7 +113,7 @@ func (p *pass) retirePush(ctx context.Context) (ended bool, err error) {
 
 // resolvePush returns a rollout of some stacks under the settings and policies of the tip.
 func (p *pass) resolvePush(ctx context.Context, commit string, keys []string) (*rollout.Remote, error) {
-	next, err := p.resolveRollout(ctx, rollout.Selection{Commit: commit, Trusted: p.FetchedTip, Named: keys, EnvBranch: p.EnvBranch})
+	next, err := p.resolveRollout(ctx, rollout.Selection{Commit: commit, Trusted: p.FetchedTip, Tracked: keys, EnvBranch: p.EnvBranch})
 	if err != nil {
 		return nil, err
 	}

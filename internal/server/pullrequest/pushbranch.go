@@ -44,7 +44,7 @@ func (p *pass) announceEnvPushes(ctx context.Context) error {
 			}
 		}
 	}
-	p.BranchTips, p.BranchesAt = tips, p.FetchedTip
+	p.ObserveBranchTips(tips)
 	return nil
 }
 

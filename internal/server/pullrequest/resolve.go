@@ -19,6 +19,7 @@ func (p *pass) resolveRollout(ctx context.Context, s rollout.Selection) (*rollou
 	if err != nil {
 		return nil, err
 	}
+	s.States = p.ListStates()
 	request := commits.Request{Selection: s, Kind: p.Kind, DefaultBranch: p.DefaultBranch, Tip: p.FetchedTip, PullRequest: p.PullRequest,
 		Applied: p.RequiredKeys(s), Claims: claims, Last: p.Rollout,
 		Link: func(r *rollout.Remote, found commits.Result) error { return p.linkStacks(ctx, r, found) }}
@@ -57,6 +58,9 @@ func (p *pass) resolveRollout(ctx context.Context, s rollout.Selection) (*rollou
 func (p *pass) linkStacks(ctx context.Context, r *rollout.Remote, found commits.Result) (err error) {
 	wanted := p.engine.workspaceNames(found.States)
 	if p.Stacks, err = p.Store.EnsureRepositoryStacks(ctx, p.Repository, wanted); err != nil {
+		return err
+	}
+	if err := p.recordStates(ctx, p.SelectNewStates(r)); err != nil {
 		return err
 	}
 	if err := p.failTakeovers(ctx, r, wanted); err != nil {

@@ -94,7 +94,7 @@ func (p *pass) readMergeParent(ctx context.Context, next *rollout.Remote, atMerg
 		if err != nil {
 			return err
 		}
-		s.Trusted = atMerge.Trusted
+		s.Trusted, s.EnvBranch = atMerge.Trusted, atMerge.EnvBranch
 		if raised, err = p.resolveRollout(ctx, s); err != nil {
 			return err
 		}

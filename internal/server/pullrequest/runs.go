@@ -75,7 +75,7 @@ func (p *pass) startRuns(ctx context.Context, members []*rollout.Member) (map[st
 		switch err := p.startRun(ctx, m, outputs); {
 		case err == nil:
 		case errors.Is(err, control.ErrSecretsWithheld) && m.Is(v1.StackPending):
-			m.Error, m.Requires.Secrets = "", true
+			m.Error, m.NeedsSecrets = "", true
 		case errors.Is(err, postgres.ErrRunsPaused):
 			m.Error, paused[m.Key] = "", err
 		case control.Retryable(err):

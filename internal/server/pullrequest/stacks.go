@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/internal/rollout/flow"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 // dropLinks frees the server stacks that only a retired rollout had a directory for.
@@ -36,6 +37,9 @@ func (p *pass) lockAndApply(ctx context.Context, a *flow.Apply) error {
 	if a == nil {
 		return nil
 	}
+	if err := p.recordStates(ctx, p.SelectLockedStates(a)); err != nil {
+		return err
+	}
 	locked, err := p.Store.LockStacks(ctx, p.Repository, p.subject, p.Rollout, a.Selected)
 	if locked && err == nil { // the apply may end, and unlock, in this pass
 		err = p.readStacks(ctx)
@@ -44,6 +48,16 @@ func (p *pass) lockAndApply(ctx context.Context, a *flow.Apply) error {
 		p.StartApply(a, locked)
 	}
 	return err
+}
+
+func (p *pass) recordStates(ctx context.Context, states map[string]stack.State) error {
+	if len(states) == 0 {
+		return nil
+	}
+	if err := p.Store.RecordStates(ctx, p.Repository, p.LockHolder(), states); err != nil {
+		return err
+	}
+	return p.readStacks(ctx)
 }
 
 func (p *pass) readStacks(ctx context.Context) (err error) {

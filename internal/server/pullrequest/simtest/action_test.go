@@ -114,7 +114,9 @@ func (w *world) edit(t tree, a action) tree {
 		owner := partnerOf(t.stacks[net].owner)
 		t.stacks[net].owner, t.stacks[app].owner = owner, owner
 	case files.key == "":
-		*files = stackFiles{key: slotNames[a.Stack], main: w.newValue(a.Stack, harmless)}
+		*files = stackFiles{key: slotNames[a.Stack], main: w.newValue(a.Stack, harmless), approvals: a.Variant / 9}
+	case a.Do == "stack-settings":
+		files.approvals = 1 - files.approvals
 	case a.Do == "delete":
 		*files = stackFiles{}
 	case a.Do == "rename":
@@ -151,20 +153,28 @@ func changeRules(q rules, variant int) rules {
 
 // perform reports whether the action was possible.
 func (w *world) perform(a action) bool {
-	if a.Stack == ext && (!w.Linked || a.Do == "delete" || a.Do == "rename") || !w.suitsMoves(a) {
+	if a.Stack == ext && (!w.Linked || a.Do == "delete" || a.Do == "rename" || a.Do == "stack-settings") || !w.suitsMoves(a) {
 		return false
 	}
 
 	p, user, branch := w.seats[a.Seat], users[a.User], w.branchOf(a.Stack)
+	if a.Variant >= 12 { // a change on its way to the environment branch
+		branch = mainBranch
+	}
 	tip, isOpen := w.tip(branch), p != nil && p.state().open
 	switch a.Do {
-	case "push", "move", "delete", "rename", "policy", "settings":
+	case "push", "move", "delete", "rename", "policy", "settings", "stack-settings":
 		if !isOpen {
 			w.seats[a.Seat] = w.openPull(users[a.Seat], branch, w.addCommit(w.edit(tip.tree, a), tip))
 			return true
 		}
 		head := p.state().head
 		w.pushPull(p, p.author, w.addCommit(w.edit(head.tree, a), head))
+	case "promote":
+		if isOpen || !w.EnvBranch || w.tip(envBranch).contains(w.tip(mainBranch)) {
+			return false
+		}
+		w.seats[a.Seat] = w.openPull(users[a.Seat], envBranch, w.tip(mainBranch))
 	case "same-commit":
 		other := w.seats[(a.Seat+1)%len(w.seats)]
 		if isOpen || other == nil {

@@ -78,57 +78,6 @@ func (w *world) maySkip(p *pull, slot int) bool {
 	return false
 }
 
-func weakest(a, b rules) rules {
-	return rules{min(a.Approvals, b.Approvals), min(a.DNSApprovals, b.DNSApprovals), a.Owners && b.Owners, a.FourEyes && b.FourEyes, a.Checks && b.Checks, a.Teams && b.Teams}
-}
-
-func strictest(a, b rules) rules {
-	return rules{max(a.Approvals, b.Approvals), max(a.DNSApprovals, b.DNSApprovals), a.Owners || b.Owners, a.FourEyes || b.FourEyes, a.Checks || b.Checks, a.Teams || b.Teams}
-}
-
-// rulesFor returns the requirements in force. A commit cannot lower those for its own changes.
-func (w *world) rulesFor(a apply, t moment) rules {
-	history := *w.branches[mainBranch]
-	need := history.at(t).rules
-	if a.pull != nil && a.pull.merge != nil {
-		need = weakest(need, history.at(a.pull.merged-1).rules)
-	}
-
-	standing := history[0].value.rules // the server may see several commits as one
-	for _, entry := range history[1:] {
-		c := entry.value
-		if entry.since <= t && w.appliesChangeOf(a, c, entry.since) {
-			need = strictest(need, lowered(standing, c.rules))
-		}
-		standing = weakest(standing, c.rules)
-	}
-	return need
-}
-
-// appliesChangeOf reports whether an apply is the first of a change that a commit of the default
-// branch made at a moment, and that has only been renamed since.
-func (w *world) appliesChangeOf(a apply, c *commit, pushed moment) bool {
-	v := a.after.main
-	for _, later := range *w.branches[mainBranch] {
-		if later.since >= pushed && later.value.stacks[a.slot].main != v {
-			return false
-		}
-	}
-	repeats := slices.ContainsFunc(w.applies, func(earlier apply) bool {
-		return earlier.slot == a.slot && (earlier.after.main == v || earlier.at > pushed)
-	})
-	return w.branchOf(a.slot) == mainBranch && !a.destroys && a.before.main != v && c.parent.stacks[a.slot].main != v && !repeats
-}
-
-// lowered returns the requirements of before that after lacks.
-func lowered(before, after rules) rules {
-	q := rules{Owners: before.Owners && !after.Owners, FourEyes: before.FourEyes && !after.FourEyes, Checks: before.Checks && !after.Checks, Teams: before.Teams && !after.Teams}
-	if after.Approvals < before.Approvals {
-		q.Approvals = before.Approvals
-	}
-	return q
-}
-
 func (p *pull) hasPusher(user string, t moment) bool {
 	for _, push := range p.pushers {
 		if push.value == user && push.since <= t {
@@ -169,7 +118,7 @@ func (w *world) precedesSkippedPlan(r approval, p *pull, a apply) bool {
 func (w *world) findUnmetReview(a apply, p *pull, need rules, t moment) string {
 	approvers := w.listApprovers(a, p, need, t)
 	switch {
-	case len(approvers) < need.approvalsFor(a.slot):
+	case len(approvers) < need.Approvals:
 		return "consent: approvals"
 	case need.Owners && !slices.ContainsFunc(approvers, func(user string) bool { return slices.Contains(codeOwners, user) }):
 		return "consent: code owner"
@@ -187,8 +136,8 @@ func (w *world) findUnmetForBranch(a apply, need rules, t moment) string {
 			onServer[r.user] = true
 		}
 	}
-	if len(onServer) >= need.approvalsFor(a.slot) {
-		need.Approvals, need.DNSApprovals = 0, 0
+	if len(onServer) >= need.Approvals {
+		need.Approvals = 0
 	}
 	need.FourEyes, need.Teams = need.FourEyes && len(onServer) == 0, false
 	if need == (rules{}) {
@@ -257,12 +206,13 @@ func (w *world) checkConsent(a apply) {
 	}
 	r.used[a.slot], a.requested = true, r.at
 
-	for t := max(a.decided, w.calm); t <= a.at; t++ {
+	since := max(a.decided, slices.Max(w.calm))
+	for t := since; t <= a.at; t++ {
 		if w.findUnmet(a, t) == "" {
 			return
 		}
 	}
-	w.violate(w.findUnmet(a, max(a.decided, w.calm)), "%s was applied regardless", a.key)
+	w.violate(w.findUnmet(a, since), "%s was applied regardless", a.key)
 }
 
 func (w *world) checkSecrets(plan *savedPlan) {

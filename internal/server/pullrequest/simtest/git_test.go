@@ -46,20 +46,13 @@ type stackFiles struct {
 	key         string
 	main, extra value // two resources; main is also the stack's output
 	owner       int   // in net and app: the one that declares the moving object
+	approvals   int   // that its .assize.yaml requires beyond those of assize.yaml
 }
 
 // rules are the requirements in assize.yaml.
 type rules struct {
-	Approvals                       int  `json:",omitzero"`
-	DNSApprovals                    int  `json:",omitzero"` // further ones for that stack
-	Owners, FourEyes, Checks, Teams bool `json:",omitzero"`
-}
-
-func (q rules) approvalsFor(slot int) int {
-	if slot == dns {
-		return q.Approvals + q.DNSApprovals
-	}
-	return q.Approvals
+	Approvals                                             int  `json:",omitzero"`
+	Owners, FourEyes, Checks, Teams, Mergeable, AllChecks bool `json:",omitzero"`
 }
 
 // The enforcement of the one policy.
@@ -97,7 +90,7 @@ func mergeTrees(base, ours, theirs tree) (t tree, clean bool) {
 			continue
 		}
 		t.stacks[s] = stackFiles{mergeFile(b.key, o.key, th.key, &clean), mergeFile(b.main, o.main, th.main, &clean), mergeFile(b.extra, o.extra, th.extra, &clean),
-			mergeFile(b.owner, o.owner, th.owner, &clean)}
+			mergeFile(b.owner, o.owner, th.owner, &clean), mergeFile(b.approvals, o.approvals, th.approvals, &clean)}
 	}
 	return t, clean
 }

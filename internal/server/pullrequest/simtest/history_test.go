@@ -22,7 +22,7 @@ type history struct {
 
 // weights are the relative frequencies of the actions. Following the suggested step takes a history deep.
 var weights = map[string]int{
-	"push": 14, "force-push": 4, "update": 12, "delete": 3, "rename": 2, "move": 8, "policy": 2, "settings": 2, "revert": 4, "same-commit": 6, "late-push": 4,
+	"push": 14, "force-push": 4, "update": 12, "delete": 3, "rename": 2, "move": 8, "policy": 2, "settings": 2, "stack-settings": 3, "promote": 6, "revert": 4, "same-commit": 6, "late-push": 4,
 	"retarget": 2, "approve": 16, "dismiss": 6, "ci": 3, "merge": 10, "close": 4, "reopen": 25, "direct-push": 3, "follow": 70,
 	"plan": 4, "apply": 16, "approve-comment": 3, "unlock": 3, "reset": 2, "help": 1, "destroy": 4, "target": 1, "replace": 1,
 	"import": 1, "state-rm": 1, "override": 2, "force-unlock": 1, "skip": 6, "apply-except": 3,
@@ -36,7 +36,8 @@ func generateSetup(r *rand.Rand) setup {
 	oneIn := func(n int) bool { return r.IntN(n) == 0 }
 	s := setup{Reads: map[string]string{}, After: map[string]string{}, Policy: r.IntN(3), OnMerge: oneIn(2), EnvBranch: oneIn(3), WithholdSecrets: oneIn(6),
 		Linked: oneIn(5), Replan: oneIn(8), WaitForChecks: oneIn(2),
-		Rules: rules{Approvals: r.IntN(2), DNSApprovals: r.IntN(2), Owners: oneIn(5), FourEyes: oneIn(4), Checks: oneIn(5), Teams: oneIn(6)}}
+		DNSApprovals: r.IntN(2), EnvOnly: oneIn(2),
+		Rules: rules{Approvals: r.IntN(2), Owners: oneIn(5), FourEyes: oneIn(4), Checks: oneIn(5), Teams: oneIn(6)}}
 	if oneIn(12) {
 		s.Trial = 1 + r.IntN(12)
 	}

@@ -196,6 +196,7 @@ func (m *memory) WakeRollouts(_ context.Context, r *rollout.Remote) error {
 }
 
 func (m *memory) wakeOverlapping(keys []string, except string) {
+	keys = m.withAliases(keys...)
 	for i, s := range m.subjects {
 		if s.Rollout != except && slices.ContainsFunc(m.rollouts[s.Rollout].touches, func(touch string) bool { return slices.Contains(keys, touch) }) {
 			m.subjects[i].due = m.now

@@ -16,6 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 const manualLock = "operator"
@@ -77,13 +78,36 @@ func (m *memory) changeStack(key string, change func(*rollout.ServerStack)) {
 	}
 }
 
+func (m *memory) RecordStates(_ context.Context, _ forge.Repository, holder int, states map[string]stack.State) error {
+	for id, state := range states {
+		m.changeStack(m.keyOf(id), func(s *rollout.ServerStack) {
+			if s.LockedBy == 0 || s.LockedBy == holder || s.State.ID == "" {
+				s.State = state
+			}
+		})
+	}
+	return nil
+}
+
+// withAliases returns keys and the others that have one of their states.
+func (m *memory) withAliases(keys ...string) []string {
+	all := slices.Clone(keys)
+	for other, s := range m.stacks {
+		if s.State.ID != "" && slices.ContainsFunc(keys, func(key string) bool { return key != other && m.stacks[key].State == s.State }) {
+			all = append(all, other)
+		}
+	}
+	return all
+}
+
 func (m *memory) LockStacks(_ context.Context, _ forge.Repository, claimed postgres.Subject, r *rollout.Remote, selected []string) (bool, error) {
 	if err := m.holdSubject(claimed); err != nil {
 		return false, err
 	}
 	locks := r.Locks(selected)
+	isHeld := func(key string) bool { return m.stacks[key].LockedBy != 0 && m.stacks[key].LockedBy != r.LockHolder() }
 	for key, unlocks := range locks {
-		if s, found := m.stacks[key]; !found || s.Unlocks != unlocks || s.LockedBy != 0 && s.LockedBy != r.LockHolder() {
+		if s, found := m.stacks[key]; !found || s.Unlocks != unlocks || slices.ContainsFunc(m.withAliases(key), isHeld) {
 			return false, nil
 		}
 	}
@@ -233,7 +257,7 @@ func (m *memory) grantApply(id string) (granted bool) {
 			m.changeStack(m.keyOf(x.Stack.ID), func(s *rollout.ServerStack) { s.Applied, s.Drifted = true, false })
 		}
 		if granted {
-			m.setUnmerged(x, false)
+			m.setUnmerged(x)
 		}
 	})
 	return granted
@@ -242,13 +266,16 @@ func (m *memory) grantApply(id string) (granted bool) {
 func (m *memory) endApply(id string, outcome run.Outcome) {
 	m.changeRun(id, func(x *postgres.Run, by run.Actor) { x.EndAttempt(by, outcome, "the provider failed") })
 	if x := m.readRun(id); x.Stage == run.StageApplied && len(x.Request.Targets) == 0 {
-		m.setUnmerged(x, true)
+		for _, key := range m.withAliases(m.keyOf(x.Stack.ID)) {
+			m.changeStack(key, func(s *rollout.ServerStack) { clear(s.Unmerged) })
+		}
+		m.setUnmerged(x)
 	}
 }
 
-func (m *memory) setUnmerged(x *postgres.Run, alone bool) {
+func (m *memory) setUnmerged(x *postgres.Run) {
 	m.changeStack(m.keyOf(x.Stack.ID), func(s *rollout.ServerStack) {
-		maps.DeleteFunc(s.Unmerged, func(number int, _ run.UnmergedApply) bool { return alone || number == x.Rollout.PullRequest })
+		delete(s.Unmerged, x.Rollout.PullRequest)
 		if own := x.Rollout.Unmerged; own != nil {
 			s.Unmerged[x.Rollout.PullRequest] = *own
 		}

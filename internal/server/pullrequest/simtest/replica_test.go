@@ -16,6 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/server/pullrequest"
+	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/vcs"
 )
 
@@ -192,6 +193,10 @@ func (s store) EnsureRepositoryStacks(ctx context.Context, r forge.Repository, w
 	s.beforeCall()
 	defer s.afterWrite()
 	return s.db.EnsureRepositoryStacks(ctx, r, wanted)
+}
+
+func (s store) RecordStates(ctx context.Context, r forge.Repository, holder int, states map[string]stack.State) error {
+	return s.write(func() error { return s.db.RecordStates(ctx, r, holder, states) })
 }
 
 func (s store) LockStacks(ctx context.Context, r forge.Repository, subject postgres.Subject, of *rollout.Remote, selected []string) (bool, error) {

@@ -88,7 +88,7 @@ func (w *world) checkOwnership(a apply) {
 	}
 
 	last := w.lastApply(a.slot)
-	if !w.isUnmerged(last) || last.pull == a.pull || last.key != a.key || w.isForgotten(last.at) || w.wasDeletedUnderOtherKey(a, last.at) {
+	if !w.isUnmerged(last) || last.pull == a.pull || w.isForgotten(last.at) {
 		return
 	}
 	if !w.wasRequested("unlock", last.pull, a.slot, last.decided-1) && !last.pull.wasClosed(last.decided, a.at) {
@@ -110,16 +110,6 @@ func (w *world) checkOwnership(a apply) {
 func (p *pull) wasClosed(from, to moment) bool {
 	for t := from; t <= to; t++ {
 		if !p.states.at(t).open {
-			return true
-		}
-	}
-	return false
-}
-
-// wasDeletedUnderOtherKey reports whether an apply is of a new stack that only has the state of a deleted one.
-func (w *world) wasDeletedUnderOtherKey(a apply, since moment) bool {
-	for _, entry := range *w.branches[w.branchOf(a.slot)] {
-		if c := entry.value; entry.since > since && !c.has(a.slot) && c.parent.has(a.slot) && c.parent.stacks[a.slot].key != a.key {
 			return true
 		}
 	}
@@ -203,17 +193,10 @@ func (w *world) isExcused(slot int) bool {
 	return w.tampered[slot] || w.isForgotten(w.lastApply(slot).at)
 }
 
-// wasRenamedUnderLock reports whether a stack's branch has got a new key for it since a pull request
-// applied it. Locks go by key, and only a failing check holds back that merge.
-func (w *world) wasRenamedUnderLock(slot int) bool {
-	last := w.lastApply(slot)
-	return last.pull != nil && last.key != w.tip(w.branchOf(slot)).stacks[slot].key
-}
-
 // isBehindBranch reports whether a merged change of a stack is unapplied.
 func (w *world) isBehindBranch(slot int) bool {
 	files := w.tip(w.branchOf(slot)).stacks[slot]
-	return files.key != "" && !w.resources[slot].matches(files) && !w.wasRenamedUnderLock(slot) && !w.isExcused(slot) && !w.isUnmerged(w.lastApply(slot))
+	return files.key != "" && !w.resources[slot].matches(files) && !w.isExcused(slot) && !w.isUnmerged(w.lastApply(slot))
 }
 
 func (w *world) checkPassedPull(p *pull) {
@@ -223,10 +206,8 @@ func (w *world) checkPassedPull(p *pull) {
 	for slot, files := range s.head.stacks[:ext] {
 		last := w.lastApply(slot)
 		concerned := files != fork.stacks[slot] || last.pull == p && !w.resources[slot].matches(w.tip(s.base).stacks[slot])
-		gaveUp := files == fork.stacks[slot] && files.key != w.tip(s.base).stacks[slot].key &&
-			(w.wasRequested("unlock", p, slot, 0) || last.pull == p && p.wasClosed(last.decided, w.moment))
-		renamed := gaveUp || last.key != files.key && w.wasRenamedUnderLock(slot)
-		if files.key == "" || !concerned || renamed || w.branchOf(slot) != s.base || w.resources[slot].matches(files) || w.isExcused(slot) {
+
+		if files.key == "" || !concerned || w.branchOf(slot) != s.base || w.resources[slot].matches(files) || w.isExcused(slot) {
 			continue
 		}
 
@@ -236,7 +217,7 @@ func (w *world) checkPassedPull(p *pull) {
 		}
 		if !w.OnMerge && !skipped {
 			w.violate("truth: pull request", "#%d passes with changes left in %s", p.number, files.key)
-		} else if unmet := w.findUnmetReview(apply{savedPlan: &savedPlan{slot: slot}}, p, w.tip(mainBranch).rules, w.moment); unmet != "" {
+		} else if unmet := w.findUnmetReview(apply{savedPlan: &savedPlan{slot: slot}}, p, w.declaredRules(slot, w.moment), w.moment); unmet != "" {
 			w.violate("truth: pull request", "#%d passes despite %s", p.number, unmet)
 		}
 	}

@@ -110,18 +110,30 @@ func (s source) CommitsSince(_ context.Context, from, to string, _ int) (ids []s
 }
 
 func (s source) Rules(_ context.Context, id string) (rollout.Rules, error) {
-	q := s.lookUp(id).rules
-	all := rollout.Rules{OnMerge: s.OnMerge, Approvals: q.Approvals, CodeOwners: q.Owners, FourEyes: q.FourEyes, Replan: s.Replan, MaxParallel: 2, DriftIssues: true}
+	all := rollout.Rules{OnMerge: s.OnMerge, Root: s.declare(s.lookUp(id).rules, 0), Replan: s.Replan, MaxParallel: 2, DriftIssues: true}
 	if s.AutoMerge {
 		all.AutoMerge = "squash"
 	}
 	if s.EnvBranch {
 		all.Branches, all.BranchStacks = []string{envBranch}, map[string][]string{envBranch: {"dns*"}}
+		if s.EnvOnly {
+			all.BranchStacks[envBranch] = []string{"dns*", "job*"}
+		}
 	}
 	return all, nil
 }
 
 func stateOf(slot int) stack.State { return stack.State{Type: "s3", ID: slotNames[slot]} }
+
+func (t tree) listStates() rollout.States {
+	states := rollout.States{}
+	for slot, files := range t.stacks[:ext] {
+		if files.key != "" {
+			states[files.key] = stateOf(slot)
+		}
+	}
+	return states
+}
 
 func (s source) ScanBranch(_ context.Context, id string, _ commits.Claims) (commits.Branch, error) {
 	b := commits.Branch{States: map[string]stack.State{}}
@@ -146,7 +158,7 @@ func (s source) Resolve(ctx context.Context, q commits.Request, r *rollout.Remot
 	for _, n := range found.Notices {
 		r.Warn(n)
 	}
-	if err := rollout.CheckApplied(q.Applied, r.Members); err != nil && q.PullRequest.Open {
+	if err := rollout.CheckApplied(q.States.Follow(q.Applied, s.lookUp(q.Commit).listStates()), r.Members); err != nil && q.PullRequest.Open {
 		return err
 	}
 	if found.ChangesPolicies {
@@ -161,6 +173,7 @@ func (s source) Resolve(ctx context.Context, q commits.Request, r *rollout.Remot
 // scan selects the stacks. An upstream always has a lower slot than its reader.
 func (s source) scan(q commits.Request) commits.Result {
 	head := s.lookUp(q.Commit)
+	q.Named = slices.Concat(q.Named, q.States.Follow(q.Tracked, head.listStates()))
 	fork := head
 	if q.Diff {
 		fork = s.mergeBase(head, s.lookUp(cmp.Or(q.EnvBranch.Base, q.Trusted)))
@@ -202,6 +215,7 @@ func (s source) scan(q commits.Request) commits.Result {
 					found.States[m.MovedFrom] = m.State
 				}
 			}
+			s.addRequirements(q, m)
 		}
 	}
 
@@ -225,17 +239,11 @@ func (s source) newMember(q commits.Request, slot int, reasons []api.Reason) *ro
 	caughtUp, _ := s.mergeCommits(tip, head)
 	m.Behind = caughtUp.stacks[slot] != head.stacks[slot] || caughtUp.rules != head.rules
 
-	need := floorOf(trusted.rules, slot)
-	m.Requires, m.Owners, m.Teams = rollout.Requirements{Approvals: &need.Approvals, Checks: need.Checks, Branch: q.EnvBranch.Name}, need.Owners, need.Teams
-	if q.Diff && q.EnvBranch.Name == "" {
-		m.Lowers = need.LoweredBy(floorOf(head.rules, slot))
-	}
+	m.AppliedFrom = q.EnvBranch.Name
 	if s.KeepPlans {
 		m.KeepFor = time.Hour
 	}
-	if s.WaitForChecks {
-		m.Requires.ChecksWait = time.Hour
-	}
+
 	if trusted.policy != noPolicy && q.Kind != v1.RolloutDrift {
 		m.Policies = []run.Policy{{Name: "rules.yaml", Digest: anyDigest, Enforcement: api.SoftMandatory}}
 		if trusted.policy == hardPolicy {
@@ -272,18 +280,4 @@ func (s source) addMember(found *commits.Result, head *commit, members [slots]*r
 			m.Ties.Dependents = append(m.Ties.Dependents, rollout.Dependent{Key: head.stacks[reader].key})
 		}
 	}
-}
-
-func floorOf(q rules, slot int) rollout.Floor {
-	f := rollout.Floor{Approvals: q.approvalsFor(slot), FourEyes: q.FourEyes, CodeOwner: q.Owners}
-	if q.Checks {
-		f.Checks = []string{"ci"}
-	}
-	if q.Owners {
-		f.Owners = [][]string{codeOwners}
-	}
-	if q.Teams {
-		f.Teams = []string{"platform"}
-	}
-	return f
 }

@@ -33,6 +33,9 @@ type setup struct {
 	Trial  int               `json:",omitzero"` // the number of actions before applies are turned on
 	Policy int               `json:",omitzero"`
 
+	DNSApprovals int  `json:",omitzero"` // in the file of that stack
+	EnvOnly      bool `json:",omitzero"` // job belongs to the environment branch too, so the default branch may never have it
+
 	OnMerge, AutoMerge, EnvBranch, WithholdSecrets, Linked, Replan, WaitForChecks, GitLab, KeepPlans, Moves bool `json:",omitzero"`
 }
 
@@ -41,7 +44,7 @@ func (s *setup) upstreamOf(slot int) int { return slices.Index(slotNames[:], s.R
 func (s *setup) leaderOf(slot int) int { return slices.Index(slotNames[:], s.After[slotNames[slot]]) }
 
 func (s *setup) branchOf(slot int) string {
-	if s.EnvBranch && slot == dns {
+	if s.EnvBranch && (slot == dns || (slot == job && s.EnvOnly)) {
 		return envBranch
 	}
 	return mainBranch
@@ -60,7 +63,7 @@ type world struct {
 	clock  time.Time
 	moment moment
 	times  []time.Time // by moment
-	calm   moment      // when the server last had nothing left to learn
+	calm   []moment    // when the server had nothing left to learn
 
 	script   func() (action, bool)
 	taken    []action
@@ -101,6 +104,7 @@ func newWorld(s setup, open func(setup, time.Time) database, o *observer) *world
 			w.resources[slot].upstream = w.resources[up].main
 		}
 	}
+	first.stacks[dns].approvals = s.DNSApprovals
 	w.holds[net] = true
 	root := w.addCommit(first)
 	w.branches = map[string]*timeline[*commit]{mainBranch: {{0, root}}, envBranch: {{0, root}}}
@@ -220,7 +224,7 @@ func (w *world) work(limit, order int) {
 			w.passTime(time.Second)
 		default:
 			if w.passes == 0 && !w.disturbed {
-				w.calm = w.moment
+				w.calm = append(w.calm, w.moment)
 				w.checkTruth()
 			}
 			return

@@ -1,0 +1,117 @@
+// Package require defines what a change to a stack needs before it is planned and applied
+// (docs/reference/pull-request-settings.md). [Choose] takes a [Set] from the settings of the commits
+// that count, and [Set.Unmet] compares it with the evidence of a pull request, a merge or a branch.
+package require
+
+import (
+	"cmp"
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/assize-iac/assize/internal/settings"
+)
+
+// A Set holds the requirements of one stack. The zero value requires nothing. Its JSON is stored.
+type Set struct {
+	Approvals int      `json:"approvals,omitempty"`
+	Teams     []string `json:"teams,omitempty"`     // the requester must be in one of them
+	FourEyes  bool     `json:"four_eyes,omitempty"` // it covers every stack of the same rollout
+
+	Mergeable  bool          `json:"mergeable,omitempty"`
+	Checks     []string      `json:"checks,omitempty"` // names or globs
+	AllChecks  bool          `json:"all_checks,omitempty"`
+	ChecksWait time.Duration `json:"checks_wait,omitempty"` // how long an apply waits for unfinished checks
+
+	CodeOwner   bool       `json:"code_owner,omitempty"`
+	Owners      [][]string `json:"owners,omitempty"`       // with CodeOwner, each list must approve
+	InvalidLine string     `json:"invalid_line,omitempty"` // FILE:LINE of CODEOWNERS that may cover the stack
+
+	PlanApproval bool `json:"plan_approval,omitempty"`
+	PlanComment  bool `json:"plan_comment,omitempty"`
+}
+
+// From returns the requirements that a stack's settings declare. The caller adds the code owners.
+func From(root *settings.Root, stack settings.Effective) Set {
+	q := stack.Requirements
+	return ForPlans(stack).Strictest(Set{
+		Approvals:  q.Approvals.Value,
+		Teams:      stack.AllowedTeams,
+		FourEyes:   root.Apply.FourEyes.Value,
+		Mergeable:  q.Mergeable.Value,
+		Checks:     q.Checks.Value,
+		AllChecks:  q.AllChecks.Value,
+		ChecksWait: q.ChecksWait.Value,
+		CodeOwner:  root.Apply.RequireCodeownerReview.Value,
+	})
+}
+
+// ForPlans returns the part of a stack's requirements that holds back its plans.
+func ForPlans(stack settings.Effective) Set {
+	return Set{PlanApproval: stack.Requirements.PlanApproval.Value, PlanComment: stack.Requirements.PlanComment.Value}
+}
+
+// Strictest combines s with later requirements. If their teams have none in common, those of s stay.
+func (s Set) Strictest(later Set) Set {
+	owners := slices.Concat(s.Owners, later.Owners)
+	slices.SortFunc(owners, slices.Compare)
+	checks := slices.Concat(s.Checks, later.Checks)
+	slices.Sort(checks)
+
+	return Set{
+		Approvals:    max(s.Approvals, later.Approvals),
+		Teams:        narrowTeams(s.Teams, later.Teams),
+		FourEyes:     s.FourEyes || later.FourEyes,
+		Mergeable:    s.Mergeable || later.Mergeable,
+		Checks:       slices.Compact(checks),
+		AllChecks:    s.AllChecks || later.AllChecks,
+		ChecksWait:   max(s.ChecksWait, later.ChecksWait),
+		CodeOwner:    s.CodeOwner || later.CodeOwner,
+		Owners:       slices.CompactFunc(owners, slices.Equal),
+		InvalidLine:  cmp.Or(s.InvalidLine, later.InvalidLine),
+		PlanApproval: s.PlanApproval || later.PlanApproval,
+		PlanComment:  s.PlanComment || later.PlanComment,
+	}
+}
+
+func narrowTeams(teams, later []string) []string {
+	if len(teams) == 0 {
+		return later
+	}
+	common := slices.DeleteFunc(slices.Clone(later), func(team string) bool { return !slices.Contains(teams, team) })
+	if len(common) == 0 {
+		return teams
+	}
+	return common
+}
+
+// LoweredBy returns the requirements for an apply that s has, and that later drops or weakens.
+// It leaves out the owners, which depend on the changed files.
+func (s Set) LoweredBy(later Set) Set {
+	lowered := Set{
+		FourEyes:  s.FourEyes && !later.FourEyes,
+		Mergeable: s.Mergeable && !later.Mergeable,
+		Checks:    subtract(s.Checks, later.Checks),
+		AllChecks: s.AllChecks && !later.AllChecks,
+		CodeOwner: s.CodeOwner && !later.CodeOwner,
+	}
+	if later.Approvals < s.Approvals {
+		lowered.Approvals = s.Approvals
+	}
+	if len(later.Teams) == 0 || len(subtract(later.Teams, s.Teams)) > 0 {
+		lowered.Teams = slices.Concat(s.Teams) // nil if there are none
+	}
+	return lowered
+}
+
+// IsZero reports whether s requires nothing.
+func (s Set) IsZero() bool { return reflect.ValueOf(s).IsZero() }
+
+func subtract(all, others []string) (left []string) {
+	for _, name := range all {
+		if !slices.Contains(others, name) {
+			left = append(left, name)
+		}
+	}
+	return left
+}

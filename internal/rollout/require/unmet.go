@@ -1,0 +1,93 @@
+package require
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/forge"
+)
+
+// People looks up forge users. Its methods return false if the result is unknown.
+type People interface {
+	CanPush(login string) bool
+	InTeam(team, login string) bool
+}
+
+// Evidence is what a pull request, a merge or a branch can show for a stack. A missing fact meets no requirement.
+type Evidence struct {
+	People    People // nil if the requester and the approvers are no users of the forge
+	Requester string
+	Approvers []string // whose approval counts
+
+	Status *forge.MergeStatus  // nil if no pull request has one
+	Named  []forge.CheckResult // the stack's results of assize rollout check, as assize/NAME
+}
+
+// A Shortfall lists the requirements that are not met.
+type Shortfall struct {
+	Team      bool // the requester is in none of the teams
+	Approvals int  // how many are missing
+
+	InvalidLine string     // it leaves the code owners unknown
+	NoOwner     bool       // none is defined
+	Owners      [][]string // the lists that have not approved
+
+	NoStatus   bool     // the evidence lacks one, so the next two fields are unknown
+	Checks     Checks   // on the forge
+	Protection []string // as in [forge.MergeStatus].Unmet
+
+	Named Checks // patterns of named checks
+}
+
+// Unmet returns the requirements for an apply that the evidence does not meet. FourEyes is left to the
+// caller, because it decides who can be a requester or an approver at all.
+func (s Set) Unmet(e Evidence) Shortfall {
+	hasRequester := func(team string) bool { return e.isInTeam(team, e.Requester) }
+	unmet := Shortfall{
+		Team:      len(s.Teams) > 0 && !slices.ContainsFunc(s.Teams, hasRequester),
+		Approvals: max(0, s.Approvals-len(e.Approvers)),
+		Named:     s.unmetNamedChecks(e.Named),
+	}
+
+	if s.CodeOwner {
+		unmet.InvalidLine = s.InvalidLine
+		unmet.NoOwner = len(s.Owners) == 0 && s.InvalidLine == ""
+		unmet.Owners = slices.DeleteFunc(slices.Clone(s.Owners), e.hasApprovalOf)
+	}
+
+	if e.Status == nil {
+		unmet.NoStatus = s.NeedsStatus()
+		return unmet
+	}
+	unmet.Checks = s.unmetChecks(e.Status.Checks)
+	if s.Mergeable {
+		unmet.Protection = e.Status.Unmet
+	}
+	return unmet
+}
+
+// NeedsStatus reports whether s depends on a pull request's checks or branch protection.
+func (s Set) NeedsStatus() bool { return s.Mergeable || s.AllChecks || len(s.Checks) > 0 }
+
+func (e Evidence) isInTeam(team, login string) bool {
+	return e.People != nil && login != "" && e.People.InTeam(team, login)
+}
+
+// hasApprovalOf reports whether enough of a list of code owners have approved.
+func (e Evidence) hasApprovalOf(list []string) bool {
+	missing, owners := forge.SplitQuorum(list)
+	for _, login := range e.Approvers {
+		if slices.ContainsFunc(owners, func(owner string) bool { return e.isOwner(owner, login) }) {
+			missing--
+		}
+	}
+	return missing <= 0
+}
+
+func (e Evidence) isOwner(owner, login string) bool {
+	if strings.EqualFold(owner, login) {
+		return true
+	}
+	mayBeTeam := strings.Contains(owner, "/") || strings.HasPrefix(owner, "@")
+	return mayBeTeam && e.isInTeam(owner, login)
+}
