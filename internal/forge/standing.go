@@ -36,6 +36,7 @@ func StandingApproval(login string, given time.Time, versions []Version) Review 
 // TrackReviews returns a list of decisions that only grows, as the stored counts of reviews require. known are
 // the standing approvals of its last result; those that the forge no longer lists become dismissed.
 func TrackReviews(known, listed []Review) []Review {
+	listed = slices.DeleteFunc(slices.Clone(listed), func(r Review) bool { return r.Standing && r.State != Approved })
 	if len(known) == 0 && !slices.ContainsFunc(listed, func(r Review) bool { return r.Standing }) {
 		return Decisions(listed)
 	}
@@ -58,3 +59,37 @@ func TrackReviews(known, listed []Review) []Review {
 func (r Review) isSame(other Review) bool {
 	return r.Submitted.Equal(other.Submitted) && (r.Author == other.Author || r.AuthorID != 0 && r.AuthorID == other.AuthorID)
 }
+
+// ReviewCommits holds the commit of each approval as it was first read, by the review's ID. After a rebase,
+// GitHub can report an earlier approval with the new head.
+type ReviewCommits map[int64]string
+
+// Record adds the approvals that it lacks, up to [StandingMax].
+func (first *ReviewCommits) Record(listed []Review) {
+	for _, r := range listed {
+		if !r.mayChangeCommit() || r.Commit == "" {
+			continue
+		}
+		if *first == nil {
+			*first = ReviewCommits{}
+		}
+		if (*first)[r.ID] == "" && len(*first) < StandingMax {
+			(*first)[r.ID] = r.Commit
+		}
+	}
+}
+
+// Restore returns the reviews with their recorded commits. An approval beyond the limit has none.
+func (first ReviewCommits) Restore(listed []Review) []Review {
+	restored := slices.Clone(listed)
+	for i, r := range restored {
+		commit, recorded := first[r.ID]
+		if r.mayChangeCommit() && (recorded || len(first) >= StandingMax) {
+			restored[i].Commit = commit
+		}
+	}
+	return restored
+}
+
+// mayChangeCommit is false for a standing approval, which [TrackReviews] keeps whole.
+func (r Review) mayChangeCommit() bool { return r.State == Approved && !r.Standing && r.ID != 0 }

@@ -28,7 +28,8 @@ type Approvals struct {
 	Replanning  bool   `json:"replanning,omitempty"`   // likewise, until the plans after a divergence are complete
 	LostPlans   bool   `json:"lost_plans,omitempty"`   // new reviews may be of plans that a restore has lost
 
-	Standing []forge.Review `json:"standing,omitempty"` // every approval so far, if the forge forgets the revoked ones
+	Standing      []forge.Review      `json:"standing,omitempty"` // every approval so far, if the forge forgets the revoked ones
+	ReviewCommits forge.ReviewCommits `json:"review_commits,omitempty"`
 
 	Shown     string               `json:"shown,omitempty"` // the last rollout whose plans were complete before the merge
 	ShownHead string               `json:"shown_head,omitempty"`
@@ -77,7 +78,8 @@ func (r *Record) listRequesters() (logins []string) {
 
 // TrackReviews returns the decisions among the forge's reviews, in the order that the counts refer to.
 func (st *State) TrackReviews(listed []forge.Review) []forge.Review {
-	all := forge.TrackReviews(st.Standing, listed)
+	st.ReviewCommits.Record(listed)
+	all := forge.TrackReviews(st.Standing, st.ReviewCommits.Restore(listed))
 	if len(all) == 0 || !all[0].Standing {
 		return all
 	}

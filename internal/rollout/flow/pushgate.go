@@ -122,8 +122,9 @@ func (st *State) listMergedReviews(facts PushFacts, users People) (all []rollout
 			read := facts.Reviews[source.PullRequest]
 			review := rollout.MergedReview{Author: source.Author, Pushers: st.listPushers(source.Author, source.Pushers, read.Pushers),
 				Checks: facts.Checks[source.PullRequest], Status: read.Status}
+			reviews := forge.TrackReviews(source.Standing, source.ReviewCommits.Restore(read.Reviews))
 			review.Approvers = listApprovers(users, forge.PullRequest{Author: source.Author, Head: source.Head},
-				reviewsAfter(source.VoidReviews, forge.TrackReviews(source.Standing, read.Reviews)), slices.Concat(review.Pushers, source.Requesters))
+				reviewsAfter(source.VoidReviews, reviews), slices.Concat(review.Pushers, source.Requesters))
 
 			index[source.PullRequest] = len(all)
 			unapproved := review

@@ -20,9 +20,10 @@ type mergedSource struct {
 	Run         string `json:"run,omitempty"` // its plan of the stack
 	VoidReviews int    `json:"void_reviews,omitempty"`
 
-	Standing   []forge.Review `json:"standing,omitempty"`
-	Pushers    []string       `json:"pushers,omitempty"`
-	Requesters []string       `json:"requesters,omitempty"` // of its operations
+	Standing      []forge.Review      `json:"standing,omitempty"`
+	ReviewCommits forge.ReviewCommits `json:"review_commits,omitempty"`
+	Pushers       []string            `json:"pushers,omitempty"`
+	Requesters    []string            `json:"requesters,omitempty"` // of its operations
 
 	// Of that plan.
 	Edits   string `json:"edits,omitempty"`   // digest of the imports and state removals
@@ -54,6 +55,7 @@ func (c Contributor) describeSource(m *rollout.Member) *mergedSource {
 	s := &mergedSource{PullRequest: pr.Number, Author: pr.Author, Head: pr.Head, Run: m.Run, VoidReviews: c.countVoid(), Pushers: c.Pushers,
 		Edits: digestEdits(m.Operation), Deletes: m.Destroys() || m.Operation != nil && len(m.Operation.Replace) > 0}
 	s.Requesters, s.Standing = c.listRequesters(), c.Standing
+	s.ReviewCommits = c.ReviewCommits
 	return s
 }
 
