@@ -53,6 +53,8 @@ type Rollout struct {
 	Warnings          []string     `json:"warnings,omitempty"`
 	Risks             []string     `json:"risks,omitempty" doc:"those of the warnings that report a risk of loss"`
 
+	ChangesRequestedBy []string `json:"changes_requested_by,omitempty" doc:"logins of the writers whose request for changes stands"`
+
 	Diagnostics        []api.Diagnostic `json:"diagnostics,omitempty" doc:"the errors in the configuration that caused error; empty in lists"`
 	DiagnosticsOmitted int              `json:"diagnostics_omitted,omitempty" doc:"beyond the limit; assize stacks prints all"`
 

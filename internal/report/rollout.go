@@ -137,6 +137,9 @@ func RolloutHeading(r v1.Rollout) string {
 	for _, line := range RolloutTotals(r) {
 		fmt.Fprintf(&c, "**%s**\n\n", line)
 	}
+	if len(r.ChangesRequestedBy) > 0 {
+		fmt.Fprintf(&c, "**Changes requested** by %s.\n\n", StackList(r.ChangesRequestedBy))
+	}
 	if r.NextStep != "" {
 		fmt.Fprintf(&c, "**Next:** %s\n\n", r.NextStep)
 	}

@@ -227,6 +227,9 @@ func (r *Remote) Settle() {
 	if r.PlanOnly && r.Kind == v1.RolloutPullRequest && !r.Busy() {
 		r.NextStep = "Assize only plans this repository. Use your other tool to apply it."
 	}
+	if len(r.ChangesRequestedBy) > 0 && !r.Retired() {
+		r.Verdict += "; changes requested"
+	}
 	if skipped := r.SkippedKeys(); len(skipped) > 0 {
 		r.Verdict += "; " + countStacks(skipped) + " skipped"
 	}

@@ -58,6 +58,20 @@ func Approvers(people require.People, pr forge.PullRequest, reviews []forge.Revi
 	return logins
 }
 
+// Objectors returns the users with write access whose latest decision requests changes. A push does not end that.
+func Objectors(people require.People, reviews []forge.Review) (logins []string) {
+	seen := map[string]bool{}
+	for _, review := range slices.Backward(forge.Decisions(reviews)) {
+		login := strings.ToLower(review.Author)
+		stands := review.Standing || !seen[login]
+		if stands && review.State == forge.ChangesRequested && people.CanPush(review.Author) {
+			logins = append(logins, review.Author)
+		}
+		seen[login] = true
+	}
+	return Union(logins, nil)
+}
+
 // PullRequestRefusals begins the second layer: the pull request must be in a state to be applied.
 func (r *Remote) PullRequestRefusals(pr forge.PullRequest, defaultBranch string) []problem.Notice {
 	var out refusals

@@ -37,7 +37,7 @@ func (r *Remote) listCommands() commands {
 			if r.NeedsFourEyes() {
 				c.apply += "; `apply.four_eyes` needs someone other than the author or a pusher to merge"
 			}
-		} else if open && r.Rules.AutoMerge != "" {
+		} else if open && r.Rules.AutoMerge != "" && len(r.ChangesRequestedBy) == 0 {
 			c.apply += " to apply and merge"
 		}
 		return c
@@ -187,6 +187,8 @@ func (r *Remote) applyVerdict() (verdict, next string) {
 	next = "Review the plans, then " + apply
 	if len(r.Blockers) > 0 {
 		next = "Resolve the blockers below, then " + apply
+	} else if len(r.ChangesRequestedBy) > 0 {
+		next = "Read the request for changes and review the plans, then " + apply
 	}
 
 	switch stopped := r.matchingKeys(func(m *Member) bool { return m.Difference != "" && m.Is(api.StackPlanned) && !m.IsSkipped() }); {
@@ -242,6 +244,8 @@ func (r *Remote) mergeAdvice() string {
 		return "Merge this pull request."
 	case r.KeepOpen:
 		return "Merge this pull request yourself: Assize leaves it open."
+	case len(r.ChangesRequestedBy) > 0:
+		return "Assize merges this pull request once nobody requests changes. You can also merge it yourself."
 	case len(r.Reviews) > 0:
 		return "Assize merges this pull request only when it meets the review requirements of all its stacks. You can also merge it yourself."
 	}

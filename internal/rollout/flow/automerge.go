@@ -7,6 +7,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 // A pendingMerge is the merge that an apply has asked for with apply.auto_merge.
@@ -44,6 +45,9 @@ func (st *State) mergeRefusals() []problem.Notice {
 	r := st.Rollout
 	if len(r.Reviews) > 0 {
 		return r.Reviews
+	}
+	if len(r.ChangesRequestedBy) > 0 {
+		return []problem.Notice{{What: rollout.LayerReview, Message: "changes are requested by " + stack.Abbreviate(r.ChangesRequestedBy, 5), Hint: "get their approval, or dismiss the review"}}
 	}
 	for _, s := range r.Removed {
 		if s.StateUsedBy != "" {

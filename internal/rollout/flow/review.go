@@ -25,6 +25,12 @@ type reviewFacts struct {
 	approvers []string
 }
 
+// ObserveObjections notes the standing requests for changes. listed are the reviews as the forge has them.
+func (st *State) ObserveObjections(listed []forge.Review, users People) error {
+	st.Rollout.ChangesRequestedBy = rollout.Objectors(users, listed)
+	return users.Err()
+}
+
 // NeedsMergeStatus reports whether the gate depends on [ReviewFacts].Status now.
 func (st *State) NeedsMergeStatus(applies []Command) bool {
 	r := st.Rollout

@@ -79,12 +79,12 @@ func (p *pass) syncRollout(ctx context.Context, commands []flow.Command) error {
 		return err
 	}
 	applies = p.ResumeWaitingApply(commands, applies)
-	reviews, err := p.client.Reviews(ctx, p.PullRequest.Number)
+	listed, err := p.client.Reviews(ctx, p.PullRequest.Number)
 	if err != nil {
 		return err
 	}
-	p.AnswerReviews(reviews)
-	reviews = p.TrackReviews(reviews)
+	p.AnswerReviews(listed)
+	reviews := p.TrackReviews(listed)
 	if err := p.observeReviews(ctx, reviews); err != nil {
 		return err
 	}
@@ -99,6 +99,9 @@ func (p *pass) syncRollout(ctx context.Context, commands []flow.Command) error {
 		if err := p.refreshRollout(ctx); err != nil || p.Rollout == nil || p.Rollout.Retired() {
 			return err
 		}
+	}
+	if err := p.ObserveObjections(listed, p.newPeople(ctx)); err != nil {
+		return err
 	}
 	return p.evaluateGate(ctx, reviews, applies)
 }
