@@ -219,7 +219,7 @@ func (r *Remote) Settle() {
 	r.Blockers = r.listWaits()
 	if r.Appliable() && !r.Stale && !r.Busy() {
 		r.Blockers = slices.Concat(r.StackRefusals(), r.ReaderRefusals(r.ApplicableKeys(), nil), r.operationBlockers(), r.skipBlockers())
-		if len(r.Unapplied()) > 0 || len(r.SkippedKeys()) > 0 && !r.isMerged() || r.Repair || r.proposesPolicies() {
+		if r.needsReview() {
 			r.Blockers = slices.Concat(r.Reviews, r.Blockers)
 		}
 	}
@@ -233,6 +233,14 @@ func (r *Remote) Settle() {
 	if skipped := r.SkippedKeys(); len(skipped) > 0 {
 		r.Verdict += "; " + countStacks(skipped) + " skipped"
 	}
+}
+
+// needsReview reports whether the review layer holds back an apply, or the merge of a change that needs none.
+func (r *Remote) needsReview() bool {
+	if len(r.Unapplied()) > 0 || r.Repair || r.proposesPolicies() {
+		return true
+	}
+	return !r.isMerged() && len(r.SkippedKeys())+len(r.Lowered) > 0
 }
 
 // sharesState reports whether a running or starting stack has the same state as m. Such

@@ -2,6 +2,7 @@ package rollout
 
 import (
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -64,12 +65,12 @@ func Objectors(people require.People, reviews []forge.Review) (logins []string) 
 	for _, review := range slices.Backward(forge.Decisions(reviews)) {
 		login := strings.ToLower(review.Author)
 		stands := review.Standing || !seen[login]
-		if stands && review.State == forge.ChangesRequested && people.CanPush(review.Author) {
+		if stands && review.State == forge.ChangesRequested {
 			logins = append(logins, review.Author)
 		}
 		seen[login] = true
 	}
-	return Union(logins, nil)
+	return slices.DeleteFunc(Union(logins, nil), func(login string) bool { return !people.CanPush(login) })
 }
 
 // PullRequestRefusals begins the second layer: the pull request must be in a state to be applied.
@@ -102,6 +103,24 @@ func (r *Remote) ReviewRefusals(e require.Evidence, selected []string) []problem
 	elsewhere := r.matchingKeys(func(m *Member) bool { return m.selectedBy(selected) && m.AppliedFrom != r.EnvBranch.Name })
 	out.addForStacks(elsewhere, LayerReview, "another branch applies", "open a pull request into the branch that assize.yaml lists for them")
 	return slices.Concat(out, r.approvalRefusals(e, unmet, selected), r.ownerRefusals(unmet))
+}
+
+// LoweringRefusals holds back the merge of lower requirements until they have the approvals of their stacks.
+// Otherwise an author could remove a requirement alone, and apply in the next pull request.
+func (r *Remote) LoweringRefusals(approvers []string) []problem.Notice {
+	var keys []string
+	needed := 0
+	for _, key := range slices.Sorted(maps.Keys(r.Lowered)) {
+		if r.Lowered[key] > len(approvers) && r.Member(key) == nil { // a member has a refusal of its own
+			keys = append(keys, key)
+			needed = max(needed, r.Lowered[key])
+		}
+	}
+
+	var out refusals
+	message := fmt.Sprintf("the merge needs %s and has %d, because it lowers the requirements of", problem.Count(needed, "approval", "approvals"), len(approvers))
+	out.addForStacks(keys, LayerReview, message, r.ReviewHint())
+	return out
 }
 
 // shortfalls has an entry for each selected stack.
@@ -183,7 +202,12 @@ func (r *Remote) untouchedStacks(selected []string) map[string]bool {
 	for _, m := range r.Members {
 		changing[m.Key] = steps.of(m) != Skip || !m.Is(api.StackUnchanged, api.StackApplied) ||
 			slices.ContainsFunc(m.After, func(key string) bool { return changing[key] })
-		untouched[m.Key] = m.Is(api.StackUnchanged) && !changing[m.Key] && m.MovedFrom == "" && !m.LeavesState && !slices.Contains(m.Reasons, api.ReasonSettings)
+		_, lowered := r.Lowered[m.Key]
+		reconfigured := lowered || slices.Contains(m.Reasons, api.ReasonSettings)
+		moves := m.MovedFrom != "" || m.LeavesState
+		if !reconfigured && !moves {
+			untouched[m.Key] = m.Is(api.StackUnchanged) && !changing[m.Key]
+		}
 	}
 	if r.PolicyChange != nil || !slices.ContainsFunc(r.Members, func(m *Member) bool { return m.selectedBy(selected) && !m.Is(api.StackUnchanged) }) {
 		return nil

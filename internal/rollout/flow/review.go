@@ -55,6 +55,9 @@ func (st *State) reviewRefusals(users People, selected []string) []problem.Notic
 	r, facts := st.Rollout, st.review
 	refusals := r.PullRequestRefusals(st.PullRequest, st.DefaultBranch)
 	refusals = append(refusals, r.ReviewRefusals(require.Evidence{People: users, Approvers: facts.approvers}, selected)...)
+	if selected == nil && st.PullRequest.Open {
+		refusals = append(refusals, r.LoweringRefusals(facts.approvers)...)
+	}
 	refusals = st.requireSecretsApproval(refusals)
 	if last := len(refusals) - 1; last >= 0 {
 		refusals[last].Hint += st.explainStanding()

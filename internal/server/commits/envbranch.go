@@ -52,6 +52,7 @@ func (r *selector) dropOtherBranches() {
 	for _, key := range slices.Sorted(maps.Keys(r.via)) {
 		if branch := r.envBranchOf(key); branch != r.EnvBranch.Name {
 			dropped[branch] = append(dropped[branch], key)
+			r.elsewhere = append(r.elsewhere, key)
 			delete(r.via, key)
 		}
 	}

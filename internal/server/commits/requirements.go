@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"path"
 	"slices"
 	"strings"
 
@@ -40,7 +41,8 @@ func (r *selector) addSettings(ctx context.Context) error {
 	onDefault := indexStates(r.base)
 	otherKeys := map[string][]string{}
 	var keys []string
-	for _, m := range r.out.Members {
+	members := slices.Concat(r.out.Members, r.listOtherBranches())
+	for _, m := range members {
 		otherKeys[m.Key] = m.OtherKeys(onDefault, r.States)
 		keys = append(append(keys, m.Key), otherKeys[m.Key]...)
 	}
@@ -54,10 +56,11 @@ func (r *selector) addSettings(ctx context.Context) error {
 	if environment != nil {
 		sources.Environment = new(r.describeBranch(environment))
 	}
-	for _, m := range r.out.Members {
+	for _, m := range members {
 		choice, err := require.Choose(sources, m.Key, otherKeys[m.Key]...)
 		if err == nil {
 			m.Requires, m.Lowers = choice.Requires, choice.Lowers
+			r.noteLowering(m)
 			err = r.addPlanSettings(m, trusted, otherKeys[m.Key])
 		}
 		if err != nil && !m.Unreadable { // an unreadable stack is never applied
@@ -65,6 +68,34 @@ func (r *selector) addSettings(ctx context.Context) error {
 		}
 	}
 	return nil
+}
+
+// listOtherBranches returns stand-ins for the stacks of environment branches that a pull request
+// into the default branch affects. They are not planned here.
+func (r *selector) listOtherBranches() (members []*rollout.Member) {
+	if !r.Open || r.EnvBranch.Name != "" {
+		return nil
+	}
+	for _, key := range r.elsewhere {
+		if s, found := findStack(r.head.Graph, key); found && r.mayChangeSettings(key) {
+			_, unreadable := r.head.Unreadable(s.Key.Path)
+			unreadable = unreadable || r.baseSettingsError([]stack.Key{s.Key}) != nil // this may be its repair
+			members = append(members, &rollout.Member{RolloutStack: v1.RolloutStack{Key: key}, State: s.State, Added: true, Unreadable: unreadable})
+		}
+	}
+	return members
+}
+
+// mayChangeSettings is false for a stack whose settings differ only because the commit is behind its base.
+func (r *selector) mayChangeSettings(key string) bool {
+	k, _ := stack.ParseKey(key)
+	return !slices.Contains(r.behind, k) || r.head.Changed(repo.ConfigName) || r.head.Changed(path.Join(k.Path, repo.DirectoryConfigName))
+}
+
+func (r *selector) noteLowering(m *rollout.Member) {
+	if r.Open && !m.Lowers.IsZero() && r.mayChangeSettings(m.Key) {
+		r.out.Lowered[m.Key] = m.Requires.Approvals
+	}
 }
 
 func indexStates(r *repo.Repository) rollout.States {

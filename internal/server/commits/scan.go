@@ -56,7 +56,8 @@ type Result struct {
 	Warnings  []string
 	Notices   []problem.Notice // as in [rollout.Remote]
 	Removed   []api.RemovedStack
-	Replaced  []string // as in [rollout.Remote]
+	Replaced  []string       // as in [rollout.Remote]
+	Lowered   map[string]int // likewise
 	Members   []*rollout.Member
 	States    map[string]stack.State // of the keys that need a stack on the server
 	Upstream  map[string][]KeyedState
@@ -107,7 +108,7 @@ func Scan() confine.Handler {
 	return func(request, _ []byte) ([]byte, bool) {
 		r := &selector{via: map[string][]api.Via{},
 			out: Result{States: map[string]stack.State{}, Upstream: map[string][]KeyedState{}, Renamed: map[string]string{}, Widened: map[string]string{},
-				Extended: map[int][]string{}, ExtendedChecks: map[string][]string{}}}
+				Lowered: map[string]int{}, Extended: map[int][]string{}, ExtendedChecks: map[string][]string{}}}
 		if confine.Decode(request, &r.scanRequest) != nil {
 			return nil, false
 		}

@@ -25,6 +25,7 @@ type selector struct {
 	former     *repo.Repository // base, or the environment branch
 	behind     []stack.Key
 	via        map[string][]api.Via // by selected key
+	elsewhere  []string             // affected keys that another branch applies
 }
 
 func (r *selector) scanHead(ctx context.Context) (err error) {
