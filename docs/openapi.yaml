@@ -8739,6 +8739,11 @@ components:
           items:
             $ref: '#/components/schemas/Refusal'
           type: array
+        changes_requested_by:
+          description: logins of the writers whose request for changes stands
+          items:
+            type: string
+          type: array
         checks:
           items:
             $ref: '#/components/schemas/NamedCheck'

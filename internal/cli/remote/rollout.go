@@ -121,6 +121,9 @@ func newRolloutShowCmd(g *globals) *cobra.Command {
 			}
 			p := page.New(g.PageOptions())
 			p.Line(0, page.Visible(strings.TrimSpace(fmt.Sprintf("%s at %.8s: %s. %s", rolloutSubject(x), x.Commit, x.Verdict, x.NextStep))))
+			if len(x.ChangesRequestedBy) > 0 {
+				p.Line(2, page.Visible("changes requested by "+strings.Join(x.ChangesRequestedBy, ", ")))
+			}
 			printOperations(p, x.Stacks)
 			for _, b := range x.Blockers {
 				p.Line(2, page.Visible(strings.TrimSuffix(b.What+": "+b.Message+"; "+b.Hint, "; ")))

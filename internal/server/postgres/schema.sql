@@ -700,10 +700,12 @@ TABLE repository_stacks
   unlocks integer NOT NULL DEFAULT 0
   drifted boolean NOT NULL DEFAULT false
   unmerged jsonb NOT NULL DEFAULT '{}'::jsonb
+  state jsonb
   CONSTRAINT repository_stacks_pkey PRIMARY KEY (repository, key)
   CONSTRAINT repository_stacks_repository_fkey FOREIGN KEY (repository) REFERENCES repositories(id) ON DELETE CASCADE
   CONSTRAINT repository_stacks_stack_fkey FOREIGN KEY (stack) REFERENCES stacks(id) ON DELETE CASCADE
   CONSTRAINT repository_stacks_stack_key UNIQUE (stack)
+  CREATE INDEX repository_stacks_state ON public.repository_stacks USING hash (state)
 TABLE rollout_subjects
   repository text NOT NULL
   name text NOT NULL
@@ -1335,7 +1337,7 @@ CREATE OR REPLACE FUNCTION public.compatible_schemas()
  RETURNS int8range
  LANGUAGE sql
  STABLE
-AS $function$ SELECT int8range(46, 55, '[]') $function$
+AS $function$ SELECT int8range(46, 56, '[]') $function$
 
 CREATE OR REPLACE FUNCTION public.count_stacks()
  RETURNS trigger

@@ -1,0 +1,103 @@
+//go:build integration
+
+package pullrequest_test
+
+import (
+	"maps"
+	"testing"
+
+	"github.com/assize-iac/assize/internal/forge"
+)
+
+const (
+	twoApprovals = "apply: {require_approvals: 2}\n"
+	prodOnLive   = "branches: {live: ['prod/**']}\n"
+)
+
+func combine(all ...files) files {
+	combined := files{}
+	for _, part := range all {
+		maps.Copy(combined, part)
+	}
+	return combined
+}
+
+func TestRequirementsFollowTheStack(t *testing.T) {
+	db, renamed := stackWithAddress("prod/db", "db"), stackWithAddress("prod/orders", "db")
+	strict, deleted := files{"prod/db/.assize.yaml": twoApprovals}, files{"prod/db": ""}
+	owned := files{"assize.yaml": prodOnLive + "apply: {require_codeowner_review: true}\n", "CODEOWNERS": "* @bob\n/prod/db/ @dba\n"}
+	for name, tt := range map[string]struct {
+		both       files
+		main, live []files
+		want       string
+	}{
+		"deleted":                  {both: combine(db, strict), main: []files{deleted}, want: "need 2 approvals"},
+		"raised, then deleted":     {both: db, main: []files{strict, deleted}, want: "need 2 approvals"},
+		"renamed, then raised":     {both: db, main: []files{combine(deleted, renamed), {"prod/orders/.assize.yaml": twoApprovals}}, want: "need 2 approvals"},
+		"only on its branch":       {live: []files{combine(db, strict)}, want: "need 2 approvals"},
+		"broken on its branch":     {live: []files{combine(db, strict), {"prod/db/.assize.yaml": "apply: ["}}, want: "need 2 approvals"},
+		"deleted with its owner":   {both: db, main: []files{owned, combine(deleted, files{"CODEOWNERS": "* @bob\n"})}, want: "dba"},
+		"lowered on the default":   {both: combine(db, strict), main: []files{{"prod/db/.assize.yaml": ""}}, want: "Ready to apply"},
+		"below the root, and gone": {both: combine(db, files{"assize.yaml": prodOnLive + twoApprovals, "prod/db/.assize.yaml": "apply: {require_approvals: 0}\n"}), main: []files{deleted}, want: "Ready to apply"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, combine(files{"assize.yaml": prodOnLive}, tt.both))
+			w.Reset("live", "main")
+			for _, change := range tt.main {
+				w.Commit("main", change)
+			}
+			for _, change := range tt.live {
+				w.Commit("live", change)
+			}
+			w.openInto("live", "hotfix", files{"prod/db/.assize.yaml": "apply: {require_approvals: 0} # edited\n"}).awaitComment(tt.want)
+		})
+	}
+}
+
+func TestDeletedStackKeepsRequirementsUnderAnotherKey(t *testing.T) {
+	w := newWorld(t, combine(stackWithAddress("db", "db"), files{"db/.assize.yaml": twoApprovals}))
+	w.awaitIdle()
+	w.Commit("main", files{"db": ""})
+	w.openPull("restore", stackWithAddress("old-db", "db")).awaitComment("need 2 approvals")
+	w.openPull("unrelated", stackWithAddress("cache", "cache")).awaitComment("Ready to apply")
+}
+
+func TestLoweringNeedsTheStacksApprovals(t *testing.T) {
+	for name, root := range map[string]string{"own branch": "{}\n", "environment branch": "branches: {live: [dns]}\n"} {
+		t.Run(name, func(t *testing.T) {
+			w := newWorld(t, files{"assize.yaml": root, "dns/.assize.yaml": "apply: {require_approvals: 1}\n"})
+			w.openPull("raise", files{"dns/.assize.yaml": twoApprovals}).awaitChecks(forge.Success, forge.Success)
+
+			p := w.openPull("lower", files{"dns/.assize.yaml": ""})
+			p.awaitComment("ready to merge", "1 approval")
+			p.awaitChecks(forge.Success, forge.Pending)
+			w.Review(p.number, "bob", "APPROVED")
+			p.awaitChecks(forge.Success, forge.Success)
+		})
+	}
+}
+
+func TestLockFollowsForcedRename(t *testing.T) {
+	w := newWorld(t, stackWithAddress("db", "db"))
+	holder := w.openPull("first", files{"db/first.tf": "# edited\n"})
+	holder.awaitComment("Ready to apply")
+	holder.postComment("ann", "assize apply")
+	holder.awaitComment("Applied 1 stack")
+
+	w.Commit("main", files{"db": ""})
+	p := w.openPull("second", stackWithAddress("orders", "db"))
+	p.awaitComment("locked by #1")
+	holder.postComment("ann", "assize unlock orders", "Unlocked `db`")
+	p.awaitComment("Ready to apply")
+}
+
+func TestAutomaticMergeWaitsForAnObjection(t *testing.T) {
+	w := newWorld(t, files{"assize.yaml": "apply: {auto_merge: squash}\n"})
+	p := w.openPull("change", setDNS("d2"))
+	w.Review(p.number, "bob", "CHANGES_REQUESTED")
+	p.awaitComment("Ready to apply 1 stack; changes requested", "**Changes requested** by `bob`")
+	p.postComment("ann", "assize apply")
+	p.expectReply("Applied, but not merged", "requested by bob")
+	w.Review(p.number, "bob", "APPROVED")
+	p.mergedBy("squash")
+}
