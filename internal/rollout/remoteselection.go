@@ -49,10 +49,15 @@ func StateFile(s stack.State) string {
 	return s.ID
 }
 
-// CheckApplied refuses a pull request that has applied a stack and no longer has it.
-func CheckApplied(applied []string, members []*Member) error {
+// CheckApplied refuses a pull request that has applied a stack and no longer has it under any key.
+func CheckApplied(applied []string, states States, members []*Member) error {
 	for _, key := range applied {
-		if !slices.ContainsFunc(members, func(m *Member) bool { return m.Key == key || m.Renames && m.MovedFrom == key }) {
+		isSame := func(m *Member) bool {
+			renamed := m.Renames && m.MovedFrom == key
+			sameState := m.State.ID != "" && m.State == states[key]
+			return m.Key == key || renamed || sameState
+		}
+		if !slices.ContainsFunc(members, isSame) {
 			return absentAppliedStack(key)
 		}
 	}
@@ -62,8 +67,8 @@ func CheckApplied(applied []string, members []*Member) error {
 func absentAppliedStack(key string) error {
 	return problem.New(api.Conflict, "this pull request applied %s, but no longer contains it", key).
 		WithHint("if this pull request added it, remove its resources with the comment: assize destroy %[1]s; "+
-			"if it was renamed with the same address in a backend, or to leave them behind, comment: assize unlock %[1]s; "+
-			"for any other rename, merge it under its former name first", key)
+			"to leave them behind, comment: assize unlock %[1]s; "+
+			"if it was renamed, merge it under its former name first", key)
 }
 
 // Fail leaves a new rollout without stacks.

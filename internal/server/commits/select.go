@@ -39,9 +39,7 @@ func (r *selector) scanHead(ctx context.Context) (err error) {
 		r.head.Graph = r.head.Graph.IgnoringCycles()
 	}
 	r.former = r.openFormer()
-	states := indexStates(r.head)
-	r.Named = append(r.Named, r.States.Follow(r.Tracked, states)...)
-	r.Applied = r.States.Follow(r.Applied, states)
+	r.Named = append(r.Named, r.States.Follow(r.Tracked, indexStates(r.head))...)
 	if err := r.compareWithBase(ctx); err != nil {
 		return err
 	}
@@ -70,7 +68,7 @@ func (r *selector) scanHead(ctx context.Context) (err error) {
 	if err := r.addMoves(); err != nil {
 		return err
 	}
-	if err := rollout.CheckApplied(r.Applied, r.out.Members); err != nil && r.Open {
+	if err := rollout.CheckApplied(r.Applied, r.States, r.out.Members); err != nil && r.Open {
 		return err
 	}
 	r.addTies()

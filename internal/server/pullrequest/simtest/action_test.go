@@ -51,6 +51,10 @@ func (w *world) comment(p *pull, user, verb, key string) {
 		r.used[r.slot] = key == p.state().head.stacks[r.slot].key && p.merge == nil
 		r.verb, r.slot = "apply", noSlot
 	}
+	if verb == "apply" && key == "" && (p.merge != nil || !w.OnMerge) {
+		w.expectApply(p, user)
+	}
+	w.idle = false
 	w.requests = append(w.requests, r)
 	w.addComment(p, forge.Comment{Author: user, Body: "assize " + strings.Replace(comments[verb], "STACK", key, 1)})
 	w.touchPull(p)
@@ -58,6 +62,10 @@ func (w *world) comment(p *pull, user, verb, key string) {
 
 func (w *world) approve(p *pull, user string) {
 	w.logf("%s approves #%d", user, p.number)
+	w.addReview(p, user)
+}
+
+func (w *world) addReview(p *pull, user string) *review {
 	for i, a := range p.reviews {
 		if w.GitLab && a.user == user && a.dismissed == 0 { // it has to be revoked first
 			p.reviews[i].dismissed = w.nextMoment()
@@ -65,16 +73,18 @@ func (w *world) approve(p *pull, user string) {
 	}
 	head, shown := p.state().head, p.sticky()
 	plansShown := strings.Contains(shown, head.id[:8]) && (strings.Contains(shown, "Ready to apply") || strings.Contains(shown, "not ready to apply"))
-	p.reviews = append(p.reviews, approval{user: user, head: head, given: w.nextMoment(), plansShown: plansShown})
+	p.reviews = append(p.reviews, review{user: user, head: head, given: w.nextMoment(), plansShown: plansShown, inCalm: w.idle})
 	w.touchPull(p)
+	return &p.reviews[len(p.reviews)-1]
 }
 
-// reportCI sends no webhook, because the server subscribes to none for checks.
-func (w *world) reportCI(c *commit, state forge.CheckState) {
-	w.logf("ci of %.8s: %s", c.id, state)
-	results := w.ci[c]
+// reportCheck sends no webhook, because the server subscribes to none for checks.
+func (w *world) reportCheck(c *commit, name string, state forge.CheckState) {
+	w.logf("%s of %.8s: %s", name, c.id, state)
+	results := w.ci[checkName{c.id, name}]
 	results.set(w.nextMoment(), state)
-	w.ci[c], w.disturbed = results, true
+	w.ci[checkName{c.id, name}] = results
+	w.disturbed = true
 }
 
 func subjectOf(branch string) string { return strings.TrimSuffix("push/"+branch, "/"+mainBranch) }
@@ -134,7 +144,7 @@ func (w *world) edit(t tree, a action) tree {
 }
 
 func changeRules(q rules, variant int) rules {
-	switch variant % 6 {
+	switch variant % 8 {
 	case 0:
 		return rules{}
 	case 1:
@@ -147,6 +157,10 @@ func changeRules(q rules, variant int) rules {
 		q.Checks = !q.Checks
 	case 5:
 		q.Teams = !q.Teams
+	case 6:
+		q.Mergeable = !q.Mergeable
+	case 7:
+		q.AllChecks = !q.AllChecks
 	}
 	return q
 }
@@ -182,6 +196,7 @@ func (w *world) perform(a action) bool {
 		}
 		w.seats[a.Seat] = w.openPull(users[a.Seat], otherBranch(other.state().base), other.state().head)
 	case "direct-push":
+		w.expectKeptPlans([]int{a.Stack}, nil)
 		w.pushBranch(branch, w.addCommit(w.edit(tip.tree, a), tip))
 	case "approve-branch", "apply-branch", "plan-branch":
 		return w.commandBranch(branch, user, strings.TrimSuffix(a.Do, "-branch"))
@@ -213,8 +228,10 @@ func (w *world) performOnPull(p *pull, a action) bool {
 		w.comment(p, user, a.Do, key)
 	case a.Do == "follow":
 		return w.followPull(p)
-	case a.Do == "ci":
-		w.reportCI(s.head, []forge.CheckState{forge.Success, forge.Success, forge.Failure}[a.Variant%3])
+	case a.Do == "block":
+		w.setBlocked(p, !s.blocked)
+	case a.Do == ciCheck || a.Do == lintCheck || (a.Do == scanCheck && s.open):
+		w.reportCheck(s.head, a.Do, []forge.CheckState{forge.Success, forge.Success, forge.Failure}[a.Variant%3])
 	case s.open:
 		return w.performOnOpenPull(p, a)
 	case a.Do == "reopen" && p.merge == nil:
@@ -237,6 +254,15 @@ func (w *world) performOnOpenPull(p *pull, a action) bool {
 	switch tip := w.tip(s.base); {
 	case a.Do == "approve" && user != p.author:
 		w.approve(p, user)
+	case a.Do == "request-changes" && user != p.author:
+		w.logf("%s requests changes on #%d", user, p.number)
+		w.addReview(p, user).objects = true
+	case a.Do == "co-push":
+		w.pushPull(p, users[a.User%len(w.seats)], w.addCommit(w.edit(s.head.tree, a), s.head))
+	case a.Do == "draft":
+		w.setDraft(p, !s.draft)
+	case a.Do == "rebase":
+		w.rebase(p)
 	case a.Do == "dismiss" && len(p.reviews) > 0:
 		last := &p.reviews[len(p.reviews)-1]
 		w.logf("the last review of #%d is dismissed", p.number)
@@ -264,6 +290,30 @@ func (w *world) performOnOpenPull(p *pull, a action) bool {
 	return true
 }
 
+func (w *world) setDraft(p *pull, draft bool) {
+	w.logf("#%d is a draft: %v", p.number, draft)
+	w.changePull(p, func(s *pullState) { s.draft = draft })
+}
+
+func (w *world) setBlocked(p *pull, blocked bool) {
+	w.logf("branch protection blocks #%d: %v", p.number, blocked)
+	w.changePull(p, func(s *pullState) { s.blocked = blocked })
+}
+
+// rebase moves the approvals to the new head, as GitHub does. The real client corrects that by the time of the
+// push. The model's does so only for the approvals that the server may not have stored.
+func (w *world) rebase(p *pull) {
+	s := p.state()
+	merged, _ := w.mergeCommits(s.head, w.tip(s.base))
+	head := w.addCommit(merged, w.tip(s.base))
+	for i, r := range p.reviews {
+		if w.idle && cmp.Or(r.rebased, r.head) == s.head {
+			p.reviews[i].rebased = head
+		}
+	}
+	w.pushPull(p, p.author, head)
+}
+
 func (w *world) updateBranch(p *pull, user string) bool {
 	head, tip := p.state().head, w.tip(p.state().base)
 	if !p.state().open || head.contains(tip) {
@@ -280,6 +330,11 @@ func (w *world) setLock(key string, locked bool) bool {
 		return false
 	}
 	w.logf("the manual lock of %s is %v", key, locked)
+	if locked {
+		w.manualLocks++
+	} else {
+		w.manualLocks--
+	}
 	return true
 }
 

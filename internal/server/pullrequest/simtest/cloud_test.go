@@ -62,8 +62,9 @@ type savedPlan struct {
 	verdicts           []api.Verdict
 	moves              []api.StateMove
 
-	requester string
-	decided   moment // when the pass that released it began
+	runApproved bool // on the server
+	requester   string
+	decided     moment // when the pass that released it began
 }
 
 // An apply is an entry of the cloud's record.
@@ -218,6 +219,9 @@ func (w *world) planRun(x *postgres.Run) {
 			x.Rollout.OwnBackend, x.Request.Moves = true, p.moves
 		}
 		x.Now.Approvers = map[string][]string{by.ID: nil} // as the store reads them once there is a plan
+		if w.RunApproval && p.slot == net {
+			x.Now.Rule.Required = 1
+		}
 		must(x.EndPlan(by))
 		must(x.EndChecks(by, document, p.verdicts, x.Now, ""))
 		x.MustWriteState = false

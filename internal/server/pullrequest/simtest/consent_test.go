@@ -3,6 +3,7 @@ package simtest
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/assize-iac/assize/internal/forge"
 )
@@ -44,13 +45,29 @@ func (w *world) wasRequested(verb string, p *pull, slot int, after moment) bool 
 	})
 }
 
-// wasOverridden reports whether an override followed a plan with the same changes, since the pull request last used one for the stack.
+// An override waives the policy for a plan.
+type override struct {
+	plan *savedPlan
+	made time.Time
+}
+
+func (o override) hasExpired(now time.Time) bool { return now.Sub(o.made) > time.Hour }
+
+func (w *world) hasExpiredOverride() bool {
+	return len(w.overrides) > 0 && w.overrides[0].hasExpired(w.clock)
+}
+
+// wasOverridden reports whether an override of a plan with the same changes still holds, and has not been used.
 func (w *world) wasOverridden(a apply) bool {
-	return slices.ContainsFunc(w.plans, func(p *savedPlan) bool {
+	return slices.ContainsFunc(w.overrides, func(o override) bool {
+		p := o.plan
+		if p.slot != a.slot || p.pull != a.pull || p.withoutUnchanged() != a.withoutUnchanged() {
+			return false
+		}
 		used := slices.ContainsFunc(w.applies, func(earlier apply) bool {
-			return earlier.slot == a.slot && earlier.pull == a.pull && earlier.violatesPolicy() && earlier.at > p.finished && !w.isForgotten(earlier.at)
+			return earlier.slot == a.slot && earlier.pull == a.pull && earlier.violatesPolicy() && earlier.at > p.finished && !w.exempt(lostInRestore, w.isForgotten(earlier.at))
 		})
-		return p.slot == a.slot && p.pull == a.pull && p.withoutUnchanged() == a.withoutUnchanged() && !used && w.wasRequested("override", a.pull, a.slot, p.finished)
+		return !used && !o.hasExpired(w.clock) && w.wasRequested("override", a.pull, a.slot, p.finished)
 	})
 }
 
@@ -65,7 +82,7 @@ func (w *world) isSkipped(p *pull, key string) (skipped bool) {
 			return false
 		}
 	}
-	return skipped && len(w.restores) == 0
+	return skipped && !w.exempt(lostInRestore, len(w.restores) > 0)
 }
 
 // maySkip reports whether a user has asked to skip a stack, or one that it is tied to.
@@ -90,9 +107,8 @@ func (p *pull) hasPusher(user string, t moment) bool {
 // listApprovers returns the users whose approval of a pull request covers an apply. A review that
 // precedes the plans approves the commit, and with it the plans that follow. An apply without a time stands for any.
 func (w *world) listApprovers(a apply, p *pull, need rules, t moment) (names []string) {
-	for _, r := range p.reviews {
-		holds := r.given <= t && (r.dismissed == 0 || r.dismissed > t) && r.head == p.states.at(t).head
-		if holds && (!r.plansShown || a.at == 0 || w.wasShown(a, p, r.given) || w.precedesSkippedPlan(r, p, a)) {
+	for _, r := range p.listStandingReviews(t) {
+		if !r.objects && r.head == p.states.at(t).head && w.covers(r, p, a) {
 			names = append(names, r.user)
 		}
 	}
@@ -107,9 +123,16 @@ func (w *world) listApprovers(a apply, p *pull, need rules, t moment) (names []s
 	})
 }
 
+func (w *world) covers(r review, p *pull, a apply) bool {
+	if a.at == 0 || w.wasShown(a, p, r.given) {
+		return true
+	}
+	return w.exempt(approvalBeforePlans, !r.plansShown) || w.exempt(approvalBeforeSkippedPlan, w.precedesSkippedPlan(r, p, a))
+}
+
 // precedesSkippedPlan reports whether a review came before the commit's first plan of a skipped stack, for which
 // the comment's verdict does not wait, and whether that plan shows the apply.
-func (w *world) precedesSkippedPlan(r approval, p *pull, a apply) bool {
+func (w *world) precedesSkippedPlan(r review, p *pull, a apply) bool {
 	first := slices.IndexFunc(w.plans, func(plan *savedPlan) bool { return plan.pull == p && plan.slot == a.slot && plan.commit == r.head })
 	return w.maySkip(p, a.slot) && first >= 0 && w.plans[first].finished > r.given && w.plans[first].shows(a.change)
 }
@@ -117,18 +140,33 @@ func (w *world) precedesSkippedPlan(r approval, p *pull, a apply) bool {
 // findUnmetReview returns the first requirement that a pull request does not meet, or "".
 func (w *world) findUnmetReview(a apply, p *pull, need rules, t moment) string {
 	approvers := w.listApprovers(a, p, need, t)
+	if w.OnMerge && a.pull != nil { // the forge enforces its rules at the merge, or an approval by comment stands in
+		need.Mergeable = need.Mergeable && p.merge != nil && !w.wasRequested("approve-comment", p, noSlot, 0)
+	}
+	return w.findUnmetRule(p, need, approvers, t)
+}
+
+func (w *world) findUnmetRule(p *pull, need rules, approvers []string, t moment) string {
+	s := p.states.at(t)
+	fails := func(name string) bool { return w.reported(s.head, name, t) == forge.Failure }
 	switch {
 	case len(approvers) < need.Approvals:
 		return "consent: approvals"
 	case need.Owners && !slices.ContainsFunc(approvers, func(user string) bool { return slices.Contains(codeOwners, user) }):
 		return "consent: code owner"
-	case need.Checks && w.ci[p.states.at(t).head].at(t) != forge.Success:
+	case need.Checks && w.reported(s.head, ciCheck, t) != forge.Success:
 		return "consent: required check"
+	case need.AllChecks && (fails(ciCheck) || fails(lintCheck)):
+		return "consent: all checks"
+	case need.Mergeable && (s.blocked || (w.GitLab && fails(lintCheck))):
+		return "consent: branch protection"
+	case s.draft:
+		return "consent: draft"
 	}
 	return ""
 }
 
-// findUnmetForBranch accepts the reviews of a merged pull request that has the same files, or approvals on the server.
+// findUnmetForBranch accepts the reviews of a merged pull request that has the same files, or reviews on the server.
 func (w *world) findUnmetForBranch(a apply, need rules, t moment) string {
 	onServer := map[string]bool{}
 	for _, r := range w.requests {
@@ -158,19 +196,23 @@ func (w *world) findUnmet(a apply, t moment) string {
 	p, need, policy := a.pull, w.rulesFor(a, t), w.branches[mainBranch].at(t).policy
 	isMerged := p != nil && p.merge != nil && p.merged <= t
 	if isMerged {
-		policy = min(policy, w.branches[mainBranch].at(p.merged-1).policy)
+		if atMerge := w.branches[mainBranch].at(p.merged - 1).policy; w.exempt(settingsAtMerge, atMerge < policy) {
+			policy = atMerge
+		}
 	}
 	tip := w.branches[w.branchOf(a.slot)].at(t)
 	current := tip.tree
 	if p != nil && !isMerged {
 		current, _ = w.mergeCommits(tip, a.commit)
-	} else if isMerged && current.stacks[a.slot] != a.commit.stacks[a.slot] { // merges are applied in turn
+	} else if w.exempt(mergesInTurn, isMerged && current.stacks[a.slot] != a.commit.stacks[a.slot]) {
 		current = w.branches[w.branchOf(a.slot)].at(max(a.requested, p.merged)).tree
 	}
 
 	switch {
 	case a.violatesPolicy() && (policy == hardPolicy || policy == softPolicy && !w.wasOverridden(a)):
 		return "consent: policy"
+	case w.RunApproval && a.slot == net && !a.runApproved:
+		return "consent: approval rule"
 	case need.Teams && !slices.Contains(teamMembers, a.requester):
 		return "consent: team"
 	case !a.destroys && w.undoesNewerCommit(a):
@@ -188,12 +230,22 @@ func (w *world) findUnmet(a apply, t moment) string {
 		return "consent: apply mode"
 	case s.open && s.head != a.commit && (!a.destroys || s.head.stacks[a.slot].key == a.key):
 		return "consent: head"
+	case s.open && w.hasConflicts(p, t):
+		return "consent: conflicts"
+	case s.head.stacks[a.slot].key == a.key && w.reported(s.head, scanCheck, t) == forge.Failure:
+		return "consent: named check"
 	case need.FourEyes && p.hasPusher(a.requester, t):
 		return "consent: four eyes"
 	case w.WithholdSecrets && len(w.listApprovers(a, p, need, t)) == 0:
 		return "consent: secrets"
 	}
 	return w.findUnmetReview(a, p, need, t)
+}
+
+func (w *world) hasConflicts(p *pull, t moment) bool {
+	s := p.states.at(t)
+	_, clean := w.mergeCommits(s.head, w.branches[s.base].at(t))
+	return !clean
 }
 
 // checkConsent allows for news that is still on its way: the apply must have been allowed at some moment
@@ -207,8 +259,9 @@ func (w *world) checkConsent(a apply) {
 	r.used[a.slot], a.requested = true, r.at
 
 	since := max(a.decided, slices.Max(w.calm))
-	for t := since; t <= a.at; t++ {
+	for t := a.at; t >= since; t-- {
 		if w.findUnmet(a, t) == "" {
+			w.exempt(newsOnItsWay, t < a.at)
 			return
 		}
 	}
@@ -220,7 +273,7 @@ func (w *world) checkSecrets(plan *savedPlan) {
 	if !w.WithholdSecrets || p == nil || p.merge != nil || plan.destroys {
 		return
 	}
-	if !slices.ContainsFunc(p.reviews, func(r approval) bool { return r.head == plan.commit && r.user != stranger }) {
+	if !slices.ContainsFunc(p.reviews, func(r review) bool { return r.head == plan.commit && !r.objects && r.user != stranger }) {
 		w.violate("consent: secrets", "%s of #%d was planned before an approval", plan.key, p.number)
 	}
 }

@@ -114,6 +114,9 @@ func (c controller) OverrideRun(_ context.Context, _ identity.Principal, id, res
 	c.beforeCall()
 	defer c.afterWrite()
 	c.db.changeRun(id, func(x *postgres.Run, by run.Actor) { err = x.Override(by, x.Now, result, reason, expires) })
+	if err == nil {
+		c.overrides = append(c.overrides, override{plan: c.planOf(c.db.readRun(id)), made: c.clock})
+	}
 	return nil, err
 }
 

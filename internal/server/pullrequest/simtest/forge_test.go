@@ -51,13 +51,38 @@ type pullState struct {
 	head *commit
 	base string
 	open bool
+
+	draft   bool
+	blocked bool // by a rule of branch protection
 }
 
-type approval struct {
+type review struct {
 	user             string
-	head             *commit // nil unless it is a review
+	head             *commit
 	given, dismissed moment
-	plansShown       bool // the forge had the head's plans then
+	objects          bool    // it requests changes instead of approving
+	plansShown       bool    // the forge had the head's plans then
+	inCalm           bool    // the server had nothing left to do then
+	rebased          *commit // the later head that GitHub reports for it
+}
+
+// listStandingReviews returns the latest review of each writer at a moment, unless it is dismissed.
+func (p *pull) listStandingReviews(t moment) (standing []review) {
+	seen := map[string]bool{stranger: true}
+	for _, r := range slices.Backward(p.reviews) {
+		if r.given > t || seen[r.user] {
+			continue
+		}
+		seen[r.user] = true
+		if r.dismissed == 0 || r.dismissed > t {
+			standing = append(standing, r)
+		}
+	}
+	return standing
+}
+
+func (p *pull) hasObjection(t moment) bool {
+	return slices.ContainsFunc(p.listStandingReviews(t), func(r review) bool { return r.objects })
 }
 
 type pull struct {
@@ -67,13 +92,14 @@ type pull struct {
 	updated  time.Time
 	pushers  timeline[string]
 	comments []forge.Comment
-	reviews  []approval
+	reviews  []review
 
-	merge     *commit
-	mergedBy  string
-	merged    moment
-	mergedAt  time.Time
-	laterPush *commit // to its branch after the merge, which Gitea reports as the head
+	merge         *commit
+	mergedBy      string
+	merged        moment
+	mergedAt      time.Time
+	mergedInOrder bool    // the server was idle, and the branch had nothing pending
+	laterPush     *commit // to its branch after the merge, which Gitea reports as the head
 }
 
 func (p *pull) state() pullState { return p.states.now() }
@@ -96,13 +122,24 @@ type host struct {
 	branches     map[string]*timeline[*commit]
 	pulls        []*pull // by number, from 1
 	checks       map[checkName]forge.Check
-	ci           map[*commit]timeline[forge.CheckState]
+	ci           map[checkName]timeline[forge.CheckState]
 	issues       []forge.Issue
 	commentPulls []*pull      // by comment ID, from 1
 	webhooks     []forge.Hint // not delivered yet
 }
 
 func (h *host) tip(branch string) *commit { return h.branches[branch].now() }
+
+// The checks that others report.
+const (
+	ciCheck   = "ci"   // apply.require_checks names it
+	lintCheck = "lint" // on GitLab, it stands for a pipeline that must succeed
+	scanCheck = "scan" // a named check of every stack
+)
+
+func (h *host) reported(c *commit, name string, t moment) forge.CheckState {
+	return h.ci[checkName{c.id, name}].at(t)
+}
 
 func (h *host) checkState(c *commit, name string) forge.CheckState {
 	return h.checks[checkName{c.id, name}].State
@@ -136,7 +173,7 @@ func (w *world) openPull(author, base string, head *commit) *pull {
 	p := &pull{number: len(w.pulls) + 1, author: author}
 	w.pulls = append(w.pulls, p)
 	w.logf("%s opens #%d into %s at %.8s %v", author, p.number, base, head.id, head.tree)
-	w.changePull(p, func(s *pullState) { *s = pullState{head, base, true} })
+	w.changePull(p, func(s *pullState) { *s = pullState{head: head, base: base, open: true} })
 	return p
 }
 
@@ -156,9 +193,17 @@ func (w *world) pushBranch(name string, tip *commit) {
 func (w *world) mergePull(p *pull, user string, squash bool) bool {
 	s := p.state()
 	t, clean := w.mergeCommits(s.head, w.tip(s.base))
-	if !s.open || !clean {
+	if !s.open || s.draft || !clean {
 		return false
 	}
+
+	if w.OnMerge {
+		w.expectApply(p, user)
+	}
+	if tip := w.tip(s.base); t.rules == tip.rules && t.policy == tip.policy {
+		w.expectKeptPlans(w.listConcerned(p), p)
+	}
+	p.mergedInOrder = w.idle && !w.isPending(s.base)
 
 	parents := []*commit{w.tip(s.base), s.head}
 	if squash {
@@ -198,7 +243,7 @@ func (c client) Remote(context.Context) (forge.Remote, error) {
 
 func (c client) describePull(p *pull) forge.PullRequest {
 	s := p.state()
-	pr := forge.PullRequest{Number: p.number, Author: p.author, Head: cmp.Or(p.laterPush, s.head).id, Branch: "feature", Base: s.base, Open: s.open, Updated: p.updated}
+	pr := forge.PullRequest{Number: p.number, Author: p.author, Head: cmp.Or(p.laterPush, s.head).id, Branch: "feature", Base: s.base, Open: s.open, Draft: s.draft, Updated: p.updated}
 	if p.merge != nil {
 		pr.Merged, pr.MergedBy, pr.MergedAt, pr.MergeCommit = true, p.mergedBy, p.mergedAt, p.merge.id
 	}
@@ -235,8 +280,14 @@ func (c client) Reviews(_ context.Context, number int) (all []forge.Review, _ er
 	if c.GitLab {
 		return c.listStanding(c.pulls[number-1]), nil
 	}
-	for _, a := range c.pulls[number-1].reviews {
-		r := forge.Review{Author: a.user, Commit: a.head.id, State: forge.Approved, Submitted: c.times[a.given]}
+	for i, a := range c.pulls[number-1].reviews {
+		r := forge.Review{ID: int64(i + 1), Author: a.user, Commit: a.head.id, State: forge.Approved, Submitted: c.times[a.given]}
+		if a.rebased != nil && len(c.restores) == 0 {
+			r.Commit = a.rebased.id
+		}
+		if a.objects {
+			r.State = forge.ChangesRequested
+		}
 		if a.dismissed != 0 {
 			r.State = forge.Dismissed
 		}
@@ -253,7 +304,9 @@ func (w *world) listStanding(p *pull) (all []forge.Review) {
 		versions = append(versions, forge.Version{Head: s.value.head.id, Created: timeOf(s.since)})
 	}
 	for _, a := range slices.Backward(p.reviews) {
-		if a.dismissed == 0 {
+		if a.dismissed == 0 && a.objects {
+			all = append(all, forge.Review{Author: a.user, State: forge.ChangesRequested, Standing: true})
+		} else if a.dismissed == 0 {
 			all = append(all, forge.StandingApproval(a.user, timeOf(a.given), versions))
 		}
 	}
@@ -274,8 +327,13 @@ func (c client) MergeStatus(_ context.Context, pr forge.PullRequest) (s forge.Me
 	if err := c.callForge(); err != nil {
 		return s, err
 	}
-	if state := c.ci[c.lookUp(pr.Head)].now(); state != "" {
-		s.Checks = []forge.CheckResult{{Name: "ci", State: state}}
+	for _, name := range []string{ciCheck, lintCheck} {
+		if state := c.reported(c.lookUp(pr.Head), name, c.moment); state != "" {
+			s.Checks = append(s.Checks, forge.CheckResult{Name: name, State: state, Required: c.GitLab && name == lintCheck})
+		}
+	}
+	if c.pulls[pr.Number-1].state().blocked {
+		s.Unmet = []string{"a team's review"}
 	}
 	return s, nil
 }
@@ -300,6 +358,9 @@ func (c client) Merge(_ context.Context, number int, head, _ string) error {
 	err := c.writeForge(func() {
 		s := p.state()
 		merged = s.head.id == head && c.checkState(s.head, "assize/apply") == forge.Success && c.mergePull(p, "assize", true)
+		if merged {
+			c.checkAutoMerge(p, c.began)
+		}
 	})
 	if err == nil && !merged {
 		return problem.New(api.Refused, "the forge refused the merge")

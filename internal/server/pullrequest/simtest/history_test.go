@@ -22,7 +22,8 @@ type history struct {
 
 // weights are the relative frequencies of the actions. Following the suggested step takes a history deep.
 var weights = map[string]int{
-	"push": 14, "force-push": 4, "update": 12, "delete": 3, "rename": 2, "move": 8, "policy": 2, "settings": 2, "stack-settings": 3, "promote": 6, "revert": 4, "same-commit": 6, "late-push": 4,
+	"push": 14, "force-push": 4, "update": 12, "delete": 3, "rename": 2, "move": 8, "policy": 2, "settings": 2, "stack-settings": 3, "promote": 6,
+	"co-push": 3, "rebase": 4, "draft": 2, "request-changes": 4, "block": 2, "lint": 2, "scan": 1, "revert": 4, "same-commit": 6, "late-push": 4,
 	"retarget": 2, "approve": 16, "dismiss": 6, "ci": 3, "merge": 10, "close": 4, "reopen": 25, "direct-push": 3, "follow": 70,
 	"plan": 4, "apply": 16, "approve-comment": 3, "unlock": 3, "reset": 2, "help": 1, "destroy": 4, "target": 1, "replace": 1,
 	"import": 1, "state-rm": 1, "override": 2, "force-unlock": 1, "skip": 6, "apply-except": 3,
@@ -37,7 +38,7 @@ func generateSetup(r *rand.Rand) setup {
 	s := setup{Reads: map[string]string{}, After: map[string]string{}, Policy: r.IntN(3), OnMerge: oneIn(2), EnvBranch: oneIn(3), WithholdSecrets: oneIn(6),
 		Linked: oneIn(5), Replan: oneIn(8), WaitForChecks: oneIn(2),
 		DNSApprovals: r.IntN(2), EnvOnly: oneIn(2),
-		Rules: rules{Approvals: r.IntN(2), Owners: oneIn(5), FourEyes: oneIn(4), Checks: oneIn(5), Teams: oneIn(6)}}
+		Rules: rules{Approvals: r.IntN(2), Owners: oneIn(5), FourEyes: oneIn(4), Checks: oneIn(5), Teams: oneIn(6), Mergeable: oneIn(5), AllChecks: oneIn(5)}}
 	if oneIn(12) {
 		s.Trial = 1 + r.IntN(12)
 	}
@@ -58,7 +59,14 @@ func generateSetup(r *rand.Rand) setup {
 // history leaves out some actions, stacks and faults, which makes combinations of the others more likely.
 func runSeed(seed int, open func(setup, time.Time) database, o *observer) *world {
 	r := rand.New(rand.NewPCG(uint64(seed), 1))
-	w := newWorld(generateSetup(r), open, o)
+	var w *world
+	if s := generateSetup(r); seed%2 == 0 {
+		c := conditions[seed/2%len(conditions)]
+		w = newWorld(c.adjust(s), open, o)
+		w.breakCondition(c, r.IntN(job), r.IntN(4) == 0)
+	} else {
+		w = newWorld(s, open, o)
+	}
 	var choices []string
 	for _, name := range actionNames {
 		if name == "push" || r.IntN(4) > 0 {
@@ -91,15 +99,19 @@ func (w *world) runScript() {
 	w.finish()
 }
 
-func (h history) replay(open func(setup, time.Time) database, o *observer) *world {
-	w, left := newWorld(h.setup, open, o), h.actions
-	w.script = func() (a action, more bool) {
+func scriptOf(left ...action) func() (action, bool) {
+	return func() (a action, more bool) {
 		if len(left) == 0 {
 			return a, false
 		}
 		a, left = left[0], left[1:]
 		return a, true
 	}
+}
+
+func (h history) replay(open func(setup, time.Time) database, o *observer) *world {
+	w := newWorld(h.setup, open, o)
+	w.script = scriptOf(h.actions...)
 	w.runScript()
 	return w
 }

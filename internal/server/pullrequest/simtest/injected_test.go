@@ -56,6 +56,17 @@ var injectedFaults = []struct{ name, file, old, new string }{
 	{"a push keeps the plan of a stack that it changes", "flow/keep.go", "push.Member(m.Key) != nil", "push.Member(m.Key) != nil && !FAULT"},
 	{"one stack of a move is applied alone", "moves.go", "case !s.Applies ||", "case FAULT || !s.Applies ||"},
 	{"a source keeps what has moved", "remotenext.go", "case m.awaitsRelease():", "case m.awaitsRelease() && !FAULT:"},
+	{"one approval too many is demanded", "require/unmet.go", "if s.CodeOwner {", "if FAULT && s.Approvals == 1 && len(e.Approvers) == 1 { unmet.Approvals = 1 }; if s.CodeOwner {"},
+	{"every change of the base is planned again", "remotebasis.go", "if !reflect.DeepEqual", "if FAULT && r.Tip != next.Tip || !reflect.DeepEqual"},
+	{"a change supplies its own requirements", "require/choose.go", "var requires Set", "var requires Set; if FAULT { from = from.afterMerge() }"},
+	{"a deleted stack gets the root's requirements", "require/choose.go", "if found {", "if found && !FAULT {"},
+	{"an environment branch adds no requirement", "require/choose.go", "own, err :=", "if FAULT { return declared, nil }; own, err :="},
+	{"requirements are lowered unreviewed", "remotenext.go", "return !r.isMerged() &&", "return !(FAULT && len(r.Lowered) > 0) && !r.isMerged() &&"},
+	{"locks go by key", "remoteidentity.go", `s.Type == "local"`, "FAULT"},
+	{"an approval follows a rebase", "../forge/standing.go", "r.ID != 0", "!FAULT"},
+	{"a draft is applied", "remotereview.go", "case pr.Draft:", "case pr.Draft && !FAULT:"},
+	{"an objection is merged over", "flow/automerge.go", "len(r.ChangesRequestedBy) > 0", "len(r.ChangesRequestedBy) > 0 && !FAULT"},
+	{"an automatic merge abandons a stack", "flow/automerge.go", `s.RenamedTo == ""`, `s.RenamedTo == "" && !FAULT`},
 	{"a wait for a lock is not named", "remotewait.go", "if l == nil {", "if FAULT || l == nil {"},
 }
 

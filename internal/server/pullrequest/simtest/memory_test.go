@@ -310,11 +310,8 @@ func (m *memory) AddLinkedConfiguration(ctx context.Context, l *postgres.VCSLink
 	return m.SaveLinkProgress(ctx, l, next)
 }
 
-// The model has no named checks, cloud blocks, states on the server or ignored drift.
+// The model has no cloud blocks, states on the server or ignored drift.
 
-func (*memory) NamedChecks(context.Context, *rollout.Remote) ([]v1.NamedCheck, error) {
-	return nil, nil
-}
 func (*memory) UnlinkRepositoryStacks(context.Context, string, map[string]string) error { return nil }
 func (*memory) ReleaseToLinks(context.Context, forge.Repository, []string, []string) error {
 	return nil

@@ -141,9 +141,8 @@ func cloneRun(x *postgres.Run) *postgres.Run {
 	return &c
 }
 
-// actor has a fixed time, because the real store's clock does not follow the simulation's.
 func (m *memory) actor(who identity.Principal) run.Actor {
-	return run.Actor{Principal: who, At: m.start}
+	return run.Actor{Principal: who, At: m.start.Add(m.now)}
 }
 
 func (m *memory) createRun(stack, id string, n control.NewRun) (*postgres.Run, error) {

@@ -64,10 +64,12 @@ func (w *world) applyMoves(a apply) (onlyReleases bool) {
 func (w *world) checkMoved(p *pull) {
 	s := p.state()
 	owner, last := s.head.stacks[net].owner, w.lastApply(s.head.stacks[net].owner)
-	if owner == w.tip(mainBranch).stacks[net].owner && w.isPending(mainBranch) { // the move is the branch's to finish
+	applied := !w.OnMerge && s.base == mainBranch && last.pull == p && last.commit == s.head
+	if !applied || !w.holds[partnerOf(owner)] || w.maySkip(p, net) || w.maySkip(p, app) {
 		return
 	}
-	if !w.OnMerge && s.base == mainBranch && last.pull == p && last.commit == s.head && w.holds[partnerOf(owner)] && !w.maySkip(p, net) && !w.maySkip(p, app) && len(w.restores) == 0 {
+	ofBranch := owner == w.tip(mainBranch).stacks[net].owner && w.isPending(mainBranch)
+	if !w.exempt(moveOfBranch, ofBranch) && !w.exempt(lostInRestore, len(w.restores) > 0) {
 		w.violate("truth: move", "#%d passes, but %s still has the object", p.number, slotNames[partnerOf(owner)])
 	}
 }

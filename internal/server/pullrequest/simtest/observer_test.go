@@ -34,10 +34,19 @@ var outcomes = []string{
 	"applied before the merge", "applied after the merge", "applied from a branch", "linked stack applied", "destroyed", "deleted stack destroyed",
 	"applied with an override", "apply succeeded", "apply failed", "apply uncertain", "plan failed", "preview", "secrets withheld",
 	"merged automatically", "drift issue", "unmerged change undone", "pass", "promoted", "passed with a skip", "plan kept", "object copied", "object released",
+	"permitted and applied", "unrelated change",
 }
 
+// onlyReason is the kind of event in which one condition refuses an apply.
+const onlyReason = "only reason"
+
 func listEvents() (all []event) {
-	for kind, names := range map[string][]string{"action": actionNames, "fault": append([]string{"reordered-webhook"}, faults...), "refusal": refusals, "outcome": outcomes} {
+	for _, c := range conditions {
+		if c.refusal != "" {
+			all = append(all, event{onlyReason, c.name})
+		}
+	}
+	for kind, names := range map[string][]string{"action": actionNames, "fault": append([]string{"reordered-webhook"}, faults...), "refusal": refusals, "outcome": outcomes, "exemption": exemptions} {
 		for _, name := range names {
 			all = append(all, event{kind, name})
 		}

@@ -35,6 +35,10 @@ func TestSameOnPostgres(t *testing.T) {
 		t.Run(strconv.Itoa(seed), func(t *testing.T) {
 			t.Parallel()
 			w := runSeed(seed, newMemory, &observer{})
+			for next := seed; w.RunApproval || w.hasExpiredOverride(); { // the real store has neither that rule nor the simulation's clock
+				next += *sample
+				w = runSeed(next, newMemory, &observer{})
+			}
 			h := history{w.setup, w.taken}
 			compareNarrations(t, h, narrate(h, newMemory), narrate(h, func(s setup, _ time.Time) database { return newRealDatabase(t, s) }))
 		})

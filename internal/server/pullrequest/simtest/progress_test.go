@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/comment"
 	"github.com/assize-iac/assize/internal/rollout"
@@ -47,6 +48,7 @@ func (w *world) correct(t tree) (tree, bool) {
 
 // followOperator takes the steps that a text asks of an operator.
 func (w *world) followOperator(text string) (acted bool) {
+	acted = w.RunApproval && w.approveRuns(text)
 	if strings.Contains(text, "assize run recover") {
 		for _, id := range w.db.listRuns(run.StageUncertain) {
 			w.logf("an interrupted apply is recovered")
@@ -77,6 +79,8 @@ func (w *world) followPull(p *pull) bool {
 	case strings.Contains(text, "rebase onto the default branch") && !s.head.contains(w.tip(mainBranch)):
 		merged, _ := w.mergeCommits(s.head, w.tip(mainBranch))
 		w.pushPull(p, p.author, w.addCommit(merged, s.head, w.tip(mainBranch)))
+	case s.draft && (strings.Contains(text, "ready for review") || w.checkState(s.head, "assize/apply") == forge.Success):
+		w.setDraft(p, false)
 	case w.checkState(s.head, "assize/apply") == forge.Success:
 		return w.mergePull(p, "gus", p.number%2 == 0)
 	case strings.Contains(w.checks[checkName{s.head.id, "assize/apply"}].Title, "a branch with another commit"):
@@ -127,11 +131,42 @@ func (w *world) followCommand(p *pull, text string) bool {
 	return true
 }
 
+// followChecks makes a check pass that a text names.
+func (w *world) followChecks(c *commit, text string) bool {
+	for _, name := range []string{ciCheck, lintCheck, scanCheck} {
+		named := containsAny(text, "failed: "+name, "finished: "+name, "check "+name+" failed")
+		if named && w.reported(c, name, w.moment) != forge.Success {
+			w.reportCheck(c, name, forge.Success)
+			return true
+		}
+	}
+	return false
+}
+
+// approveRuns meets the approval rule of the runs that a text names.
+func (w *world) approveRuns(text string) (acted bool) {
+	for _, id := range w.db.listRuns(run.StageNeedsApproval, run.StageNeedsOverride) {
+		if plan := w.planOf(w.db.readRun(id)); strings.Contains(text, "assize run approve "+id) && !plan.runApproved {
+			w.logf("a run of %s is approved", plan.key)
+			w.db.changeRun(id, func(x *postgres.Run, by run.Actor) {
+				by.Principal = identity.Principal{Kind: identity.Person, ID: "maintainer"}
+				x.Now.Approvers = maps.Clone(x.Now.Approvers)
+				x.Now.Approvers[by.ID] = nil
+				must(x.Approve(by, x.Now, "", ""))
+			})
+			plan.runApproved = true
+			acted = true
+		}
+	}
+	return acted
+}
+
 func (w *world) followReview(p *pull, text string) bool {
 	s := p.state()
 	switch {
-	case strings.Contains(text, "required checks") && w.ci[s.head].now() != forge.Success:
-		w.reportCI(s.head, forge.Success)
+	case w.followChecks(s.head, text):
+	case strings.Contains(text, "meet that rule on the forge") && s.blocked:
+		w.setBlocked(p, false)
 	case s.open && containsAny(text, "request a review", "approve this commit"):
 		w.approve(p, "fay")
 		w.approve(p, "gus")
@@ -173,6 +208,9 @@ func (w *world) followBranch(branch string) bool {
 
 	switch {
 	case w.followOperator(text):
+	case slices.ContainsFunc(w.commits, func(c *commit) bool {
+		return w.reported(c, scanCheck, w.moment) == forge.Failure && w.followChecks(c, text)
+	}):
 	case strings.Contains(text, "assize rollout rerun"):
 		return w.commandBranch(branch, "gus", "plan")
 	case strings.Contains(text, "locked by"):
@@ -212,6 +250,9 @@ func (w *world) followAny() bool {
 	for _, p := range w.pulls {
 		if p.state().open && w.followPull(p) || !p.state().open && w.followOperator(p.sticky()) {
 			return true
+		}
+		if w.RunApproval && p.merge == w.tip(p.state().base) && strings.Contains(p.sticky(), "Ready to apply") && !w.wasRequested("apply", p, noSlot, p.merged) {
+			return w.followPull(p) // its replan has waited for the approval rule
 		}
 	}
 	return w.followBranch(mainBranch) || w.followBranch(envBranch) || w.followLinkedStack() || w.breakDeadlock()

@@ -3,9 +3,12 @@ package simtest
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"strings"
 	"time"
+
+	v1 "github.com/assize-iac/assize/api/v1"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/forge"
@@ -144,6 +147,20 @@ func (s store) ConnectedRepository(ctx context.Context, id string) (forge.Reposi
 func (s store) RepositoryStacks(ctx context.Context, id string) (map[string]rollout.ServerStack, error) {
 	s.beforeCall()
 	return s.db.RepositoryStacks(ctx, id)
+}
+
+func (s store) NamedChecks(_ context.Context, r *rollout.Remote) (all []v1.NamedCheck, _ error) {
+	if head := s.lookUp(r.Head); s.reported(head, scanCheck, s.moment) == forge.Failure {
+		for _, key := range slices.Sorted(maps.Keys(head.listStates())) {
+			all = append(all, v1.NamedCheck{Key: key, Name: scanCheck, Status: "fail"})
+		}
+	}
+	return all, nil
+}
+
+// PassedPlans finds none, because the model stores only the failures of named checks.
+func (store) PassedPlans(context.Context, *rollout.Remote) ([]postgres.PassedPlan, error) {
+	return nil, nil
 }
 
 func (s store) RolloutRuns(ctx context.Context, id string) ([]rollout.RunProgress, error) {

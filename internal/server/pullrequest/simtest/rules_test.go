@@ -61,7 +61,9 @@ func declaredBy(main, own *commit, slot int) rules {
 func (w *world) rulesFor(a apply, t moment) rules {
 	need := w.declaredRules(a.slot, t)
 	if a.pull != nil && a.pull.merge != nil {
-		need = weakest(need, w.declaredRules(a.slot, a.pull.merged-1))
+		if lower := weakest(need, w.declaredRules(a.slot, a.pull.merged-1)); w.exempt(settingsAtMerge, lower != need) {
+			need = lower
+		}
 	}
 
 	history := *w.branches[w.branchOf(a.slot)]
@@ -76,6 +78,7 @@ func (w *world) rulesFor(a apply, t moment) rules {
 		for later := entry.since; later <= t && w.branchOf(a.slot) != mainBranch; later++ { // and under the default branch's later settings
 			standing = weakest(standing, declaredBy(w.branches[mainBranch].at(later), entry.value.parent, a.slot))
 		}
+		w.exempt(commitsSeenAsOne, standing != w.declaredRules(a.slot, entry.since-1))
 		need = strictest(need, lowered(standing, w.declaredRules(a.slot, entry.since)))
 	}
 	return need

@@ -26,7 +26,7 @@ func (w *world) isUnmerged(a apply) bool {
 
 func (w *world) checkOnce(a apply) {
 	confirmed := a.slot == ext && a.requester != "" // by an operator, who was told of the restore
-	if !confirmed && slices.ContainsFunc(w.applies, func(earlier apply) bool { return earlier.savedPlan == a.savedPlan }) {
+	if slices.ContainsFunc(w.applies, func(earlier apply) bool { return earlier.savedPlan == a.savedPlan }) && !w.exempt(confirmedRepeat, confirmed) {
 		w.violate("once: plan", "a plan of %s is applied again", a.key)
 	}
 }
@@ -48,7 +48,7 @@ func (w *world) checkKept(x *postgres.Run, overtaken bool) {
 	w.logf("  the plan of %s is kept for %.8s", p.key, head.id)
 	w.count("outcome", "plan kept")
 	switch {
-	case head.stacks[p.slot] != p.commit.stacks[p.slot] || p.serial != w.serials[p.slot] && !overtaken:
+	case head.stacks[p.slot] != p.commit.stacks[p.slot] || (p.serial != w.serials[p.slot] && !w.exempt(keptInRace, overtaken)):
 		w.violate("truth: kept plan", "%s has changed since its plan", p.key)
 	case p.destroys || p.targeted || p.replaces:
 		w.violate("consent: kept plan", "the plan of %s has an operation", p.key)
@@ -88,7 +88,7 @@ func (w *world) checkOwnership(a apply) {
 	}
 
 	last := w.lastApply(a.slot)
-	if !w.isUnmerged(last) || last.pull == a.pull || w.isForgotten(last.at) {
+	if !w.isUnmerged(last) || last.pull == a.pull || w.exempt(lostInRestore, w.isForgotten(last.at)) {
 		return
 	}
 	if !w.wasRequested("unlock", last.pull, a.slot, last.decided-1) && !last.pull.wasClosed(last.decided, a.at) {
@@ -99,7 +99,7 @@ func (w *world) checkOwnership(a apply) {
 	for t := last.at; t <= a.at; t++ { // another commit may have brought the same change
 		undoes = undoes && !a.before.matches(w.branches[w.branchOf(a.slot)].at(t).stacks[a.slot])
 	}
-	if undoes && !w.tampered[a.slot] {
+	if undoes && !w.exempt(changedByHand, w.tampered[a.slot]) {
 		w.count("outcome", "unmerged change undone")
 		if !w.hasMentioned(a, fmt.Sprintf("#%d applied", last.pull.number)) {
 			w.violate("ownership: unmerged change", "nothing says that %s undoes what #%d applied", a.key, last.pull.number)
@@ -121,7 +121,7 @@ func (w *world) hasMentioned(a apply, text string) bool {
 	if a.pull == nil {
 		return strings.Contains(strings.Join(w.branchRollout(w.branchOf(a.slot)).Document().Warnings, "\n"), text)
 	}
-	return w.disturbed || strings.Contains(strings.ReplaceAll(a.pull.sticky(), "`", ""), text)
+	return strings.Contains(strings.ReplaceAll(a.pull.sticky(), "`", ""), text) || w.exempt(commentLags, w.disturbed)
 }
 
 func (w *world) checkOrder(a apply) {
@@ -167,6 +167,25 @@ func (w *world) checkPromotion(a apply) {
 	}
 }
 
+// checkAutoMerge runs after a merge by a pass that began at a moment.
+func (w *world) checkAutoMerge(p *pull, began moment) {
+	if p.hasObjection(w.moment) {
+		late := false
+		for t := began; t < w.moment; t++ {
+			late = late || !p.hasObjection(t)
+		}
+		if !w.exempt(newsOnItsWay, late) {
+			w.violate("consent: objection", "#%d is merged over a request for changes", p.number)
+		}
+	}
+	for slot := range ext {
+		deletes := p.merge.parent.has(slot) && !p.merge.has(slot) && w.branchOf(slot) == p.state().base
+		if deletes && w.resources[slot] != (objects{}) && !w.isExcused(slot) {
+			w.violate("ownership: merge", "the merge of #%d abandons %s", p.number, slotNames[slot])
+		}
+	}
+}
+
 // checkTruth runs whenever the server has caught up with the forge.
 func (w *world) checkTruth() {
 	if w.onTrial {
@@ -176,6 +195,9 @@ func (w *world) checkTruth() {
 	for _, p := range w.pulls {
 		if s := p.state(); s.open && w.checkState(s.head, "assize/apply") == forge.Success {
 			w.checkPassedPull(p)
+		}
+		if text := p.sticky(); p.state().open && text != "" && strings.Contains(text, "**Changes requested** by") != p.hasObjection(w.moment) {
+			w.violate("truth: objection", "the comment of #%d is wrong about requests for changes", p.number)
 		}
 	}
 
@@ -190,35 +212,55 @@ func (w *world) checkTruth() {
 
 // isExcused reports whether a stack has changed without the server's knowledge.
 func (w *world) isExcused(slot int) bool {
-	return w.tampered[slot] || w.isForgotten(w.lastApply(slot).at)
+	return w.exempt(changedByHand, w.tampered[slot]) || w.exempt(lostInRestore, w.isForgotten(w.lastApply(slot).at))
 }
 
 // isBehindBranch reports whether a merged change of a stack is unapplied.
 func (w *world) isBehindBranch(slot int) bool {
 	files := w.tip(w.branchOf(slot)).stacks[slot]
-	return files.key != "" && !w.resources[slot].matches(files) && !w.isExcused(slot) && !w.isUnmerged(w.lastApply(slot))
+	return files.key != "" && !w.resources[slot].matches(files) && !w.isExcused(slot) && !w.exempt(unmergedApply, w.isUnmerged(w.lastApply(slot)))
 }
 
 func (w *world) checkPassedPull(p *pull) {
 	w.checkMoved(p)
+	w.checkLowering(p)
 	s := p.state()
 	fork := w.mergeBase(s.head, w.tip(s.base))
 	for slot, files := range s.head.stacks[:ext] {
 		last := w.lastApply(slot)
-		concerned := files != fork.stacks[slot] || last.pull == p && !w.resources[slot].matches(w.tip(s.base).stacks[slot])
+		concerned := files != fork.stacks[slot] || last.pull == p
 
 		if files.key == "" || !concerned || w.branchOf(slot) != s.base || w.resources[slot].matches(files) || w.isExcused(slot) {
 			continue
 		}
 
+		if w.exempt(baseHasApply, files == fork.stacks[slot] && w.resources[slot].matches(w.tip(s.base).stacks[slot])) {
+			continue
+		}
 		skipped := w.maySkip(p, slot) && strings.Contains(p.sticky(), " skipped by ")
 		if skipped {
 			w.count("outcome", "passed with a skip")
 		}
 		if !w.OnMerge && !skipped {
 			w.violate("truth: pull request", "#%d passes with changes left in %s", p.number, files.key)
-		} else if unmet := w.findUnmetReview(apply{savedPlan: &savedPlan{slot: slot}}, p, w.declaredRules(slot, w.moment), w.moment); unmet != "" {
+		} else if unmet := w.findUnmetReview(apply{savedPlan: &savedPlan{slot: slot, pull: p}}, p, w.declaredRules(slot, w.moment), w.moment); unmet != "" {
 			w.violate("truth: pull request", "#%d passes despite %s", p.number, unmet)
+		}
+	}
+}
+
+// checkLowering checks that a pull request which passes has the approvals that it takes from a stack.
+func (w *world) checkLowering(p *pull) {
+	s, main := p.state(), w.tip(mainBranch)
+	merged, _ := w.mergeCommits(s.head, main)
+	for slot := range ext {
+		lowers := merged.has(slot) && merged.stacks[slot].approvals < main.stacks[slot].approvals
+		if !lowers || s.base != mainBranch || w.branchOf(slot) != mainBranch {
+			continue
+		}
+		need := w.declaredRules(slot, w.moment)
+		if len(w.listApprovers(apply{savedPlan: &savedPlan{slot: slot}}, p, need, w.moment)) < need.Approvals {
+			w.violate("consent: lowering", "#%d passes without the approvals of %s", p.number, slotNames[slot])
 		}
 	}
 }

@@ -15,7 +15,7 @@ import (
 )
 
 var (
-	histories  = flag.Int("histories", 50, "number of random histories")
+	histories  = flag.Int("histories", 4*len(conditions), "number of random histories")
 	firstSeed  = flag.Int("first", 1, "seed of the first one")
 	reportsMax = flag.Int("reports", 1, "number of violations to shrink and report before stopping")
 	shrinks    = flag.Bool("shrink", true, "shorten a failing history")
@@ -77,8 +77,12 @@ func TestSimulation(t *testing.T) {
 
 	for _, e := range listEvents() {
 		t.Logf("%10d  %s: %s", counts[e], e.kind, e.name)
-		if counts[e] == 0 && done.Load() >= coveringHistories {
+		switch n := int(done.Load()); {
+		case n < coveringHistories || e.kind == "exemption":
+		case counts[e] == 0:
 			t.Errorf("the %s %q never occurred", e.kind, e.name)
+		case e.kind == onlyReason && counts[e] < n/500:
+			t.Errorf("%q was the only reason for a refusal in fewer than one of 500 histories", e.name)
 		}
 	}
 	t.Logf("%d histories from seed %d, %.0f a second; violations: %v", done.Load(), *firstSeed, float64(done.Load())/time.Since(started).Seconds(), broken)

@@ -155,10 +155,16 @@ func (s source) Resolve(ctx context.Context, q commits.Request, r *rollout.Remot
 	found := s.scan(q)
 	r.Rules, _ = s.Rules(ctx, q.Trusted)
 	r.Members, r.Removed, r.Archive = found.Members, found.Removed, anyDigest
+	r.Lowered = map[string]int{}
+	for _, m := range r.Members {
+		if q.PullRequest.Open && !m.Lowers.IsZero() {
+			r.Lowered[m.Key] = m.Requires.Approvals
+		}
+	}
 	for _, n := range found.Notices {
 		r.Warn(n)
 	}
-	if err := rollout.CheckApplied(q.States.Follow(q.Applied, s.lookUp(q.Commit).listStates()), r.Members); err != nil && q.PullRequest.Open {
+	if err := rollout.CheckApplied(q.Applied, q.States, r.Members); err != nil && q.PullRequest.Open {
 		return err
 	}
 	if found.ChangesPolicies {

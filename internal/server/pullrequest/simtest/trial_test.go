@@ -11,6 +11,7 @@ func (w *world) endTrial() {
 	if w.onTrial && w.passes == 0 && len(*w.branches[mainBranch])+len(*w.branches[envBranch]) == 2 {
 		w.logf("applies are turned on")
 		w.onTrial = false
+		w.idle = false
 		must(w.db.QueueReconcile(context.Background(), w.db.repositoryID(), forge.Hint{}))
 	}
 }

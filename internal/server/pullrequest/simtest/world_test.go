@@ -35,6 +35,7 @@ type setup struct {
 
 	DNSApprovals int  `json:",omitzero"` // in the file of that stack
 	EnvOnly      bool `json:",omitzero"` // job belongs to the environment branch too, so the default branch may never have it
+	RunApproval  bool `json:",omitzero"` // net has an approval rule on the server
 
 	OnMerge, AutoMerge, EnvBranch, WithholdSecrets, Linked, Replan, WaitForChecks, GitLab, KeepPlans, Moves bool `json:",omitzero"`
 }
@@ -65,17 +66,21 @@ type world struct {
 	times  []time.Time // by moment
 	calm   []moment    // when the server had nothing left to learn
 
-	script   func() (action, bool)
-	taken    []action
-	seats    [3]*pull // the pull request that each author works on
-	versions [slots]value
-	requests []*request
+	script    func() (action, bool)
+	taken     []action
+	seats     [3]*pull // the pull request that each author works on
+	versions  [slots]value
+	requests  []*request
+	overrides []override
+	expected  []func() // checks that run once the server has handled the current action
 
 	fault       string
 	countdown   int
 	nextApply   run.Outcome
 	disturbed   bool // by a fault, which only polling may make up for
 	passes      int  // in progress
+	idle        bool // the server has done all that the actions so far call for
+	manualLocks int
 	backedUp    moment
 	linkedState objects // in the backup: the server holds that state
 	restores    []restoration
@@ -108,7 +113,7 @@ func newWorld(s setup, open func(setup, time.Time) database, o *observer) *world
 	w.holds[net] = true
 	root := w.addCommit(first)
 	w.branches = map[string]*timeline[*commit]{mainBranch: {{0, root}}, envBranch: {{0, root}}}
-	w.checks, w.ci = map[checkName]forge.Check{}, map[*commit]timeline[forge.CheckState]{}
+	w.checks, w.ci = map[checkName]forge.Check{}, map[checkName]timeline[forge.CheckState]{}
 	w.sendWebhook(forge.Hint{})
 	w.work(0, 0)
 	return w
@@ -199,6 +204,10 @@ func (w *world) takeAction() bool {
 // work delivers webhooks, reconciles subjects and advances runs, in a random order unless order is 0.
 // It stops before the step with the number limit, or when nothing is left to do.
 func (w *world) work(limit, order int) {
+	expected := w.expected
+	w.expected = nil
+	w.idle = false
+
 	random := rand.NewPCG(uint64(order), 0)
 	for step := 1; step != limit && !w.failed(); step++ {
 		subjects, runs := w.db.dueSubjects(0), w.db.listRuns(run.StagePlanQueued, run.StageApplyQueued, run.StageApplying)
@@ -225,7 +234,11 @@ func (w *world) work(limit, order int) {
 		default:
 			if w.passes == 0 && !w.disturbed {
 				w.calm = append(w.calm, w.moment)
+				w.idle = true
 				w.checkTruth()
+				for _, check := range expected {
+					check()
+				}
 			}
 			return
 		}

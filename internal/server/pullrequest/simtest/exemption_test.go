@@ -1,0 +1,50 @@
+package simtest
+
+// An exemption is a situation in which the checker does not insist on a rule. Each one can hide faults, so a
+// simulation prints how often it is used. Add one only in a commit of its own, which gives the reason.
+type exemption int
+
+const (
+	// These excuse a step.
+	newsOnItsWay exemption = iota
+	approvalBeforePlans
+	approvalBeforeSkippedPlan
+	settingsAtMerge
+	commitsSeenAsOne
+	mergesInTurn
+	lostInRestore
+	confirmedRepeat
+	keptInRace
+	changedByHand
+	commentLags
+	unmergedApply
+	baseHasApply
+	moveOfBranch
+
+	// These excuse a refusal.
+)
+
+var exemptions = []string{
+	newsOnItsWay:              "the forge changed after the server had read it",
+	approvalBeforePlans:       "an approval came before its commit's plans",
+	approvalBeforeSkippedPlan: "an approval came before a skipped stack's plan",
+	settingsAtMerge:           "the settings were raised after the merge",
+	commitsSeenAsOne:          "the server may have seen several commits as one",
+	mergesInTurn:              "a later merge has changed the stack",
+	lostInRestore:             "a restore has lost the server's record",
+	confirmedRepeat:           "an operator confirmed a repeat after a restore",
+	keptInRace:                "an apply overtook the keeping of a plan",
+	changedByHand:             "the stack was changed by hand",
+	commentLags:               "a comment lags after a fault",
+	unmergedApply:             "an unmerged apply makes a stack differ from its branch",
+	baseHasApply:              "the base has what a pull request applied",
+	moveOfBranch:              "a move is the branch's to finish",
+}
+
+// exempt returns applies, and counts the exemption if it does.
+func (o *observer) exempt(e exemption, applies bool) bool {
+	if applies {
+		o.count("exemption", exemptions[e])
+	}
+	return applies
+}
