@@ -22,6 +22,7 @@ const (
 	moveOfBranch
 
 	// These excuse a refusal.
+	underFault
 )
 
 var exemptions = []string{
@@ -39,6 +40,8 @@ var exemptions = []string{
 	unmergedApply:             "an unmerged apply makes a stack differ from its branch",
 	baseHasApply:              "the base has what a pull request applied",
 	moveOfBranch:              "a move is the branch's to finish",
+
+	underFault: "may refuse: a fault or a manual lock may interfere",
 }
 
 // exempt returns applies, and counts the exemption if it does.

@@ -145,6 +145,8 @@ func (w *world) findExcuse(p *pull, stacks []int) (_ exemption, found bool) {
 		return r.pull == p && slices.Contains([]string{"destroy", "target", "replace", "import", "state-rm", "skip"}, r.verb)
 	}
 	switch {
+	case w.fault != "" || w.nextApply != "" || len(w.restores)+w.manualLocks > 0, slices.ContainsFunc(w.applies, hasFailed):
+		return underFault, true
 	case slices.ContainsFunc(stacks, func(slot int) bool { return w.tampered[slot] }):
 		return changedByHand, true
 	}
