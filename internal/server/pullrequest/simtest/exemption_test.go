@@ -23,6 +23,7 @@ const (
 
 	// These excuse a refusal.
 	underFault
+	hasOperation
 )
 
 var exemptions = []string{
@@ -41,7 +42,8 @@ var exemptions = []string{
 	baseHasApply:              "the base has what a pull request applied",
 	moveOfBranch:              "a move is the branch's to finish",
 
-	underFault: "may refuse: a fault or a manual lock may interfere",
+	underFault:   "may refuse: a fault or a manual lock may interfere",
+	hasOperation: "may refuse: the pull request has an operation, a skip or a move",
 }
 
 // exempt returns applies, and counts the exemption if it does.

@@ -147,6 +147,8 @@ func (w *world) findExcuse(p *pull, stacks []int) (_ exemption, found bool) {
 	switch {
 	case w.fault != "" || w.nextApply != "" || len(w.restores)+w.manualLocks > 0, slices.ContainsFunc(w.applies, hasFailed):
 		return underFault, true
+	case slices.ContainsFunc(w.requests, operates), w.Moves && w.holds[partnerOf(s.head.stacks[net].owner)]:
+		return hasOperation, true
 	case slices.ContainsFunc(stacks, func(slot int) bool { return w.tampered[slot] }):
 		return changedByHand, true
 	}
