@@ -24,6 +24,7 @@ const (
 	// These excuse a refusal.
 	underFault
 	hasOperation
+	branchPending
 )
 
 var exemptions = []string{
@@ -42,8 +43,9 @@ var exemptions = []string{
 	baseHasApply:              "the base has what a pull request applied",
 	moveOfBranch:              "a move is the branch's to finish",
 
-	underFault:   "may refuse: a fault or a manual lock may interfere",
-	hasOperation: "may refuse: the pull request has an operation, a skip or a move",
+	underFault:    "may refuse: a fault or a manual lock may interfere",
+	hasOperation:  "may refuse: the pull request has an operation, a skip or a move",
+	branchPending: "may refuse: the branch has pending changes",
 }
 
 // exempt returns applies, and counts the exemption if it does.

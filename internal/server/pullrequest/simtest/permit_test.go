@@ -149,6 +149,8 @@ func (w *world) findExcuse(p *pull, stacks []int) (_ exemption, found bool) {
 		return underFault, true
 	case slices.ContainsFunc(w.requests, operates), w.Moves && w.holds[partnerOf(s.head.stacks[net].owner)]:
 		return hasOperation, true
+	case s.open && w.isPending(s.base), !s.open && !p.mergedInOrder:
+		return branchPending, true
 	case slices.ContainsFunc(stacks, func(slot int) bool { return w.tampered[slot] }):
 		return changedByHand, true
 	}
