@@ -25,6 +25,7 @@ const (
 	underFault
 	hasOperation
 	branchPending
+	deferredPlan
 )
 
 var exemptions = []string{
@@ -46,6 +47,7 @@ var exemptions = []string{
 	underFault:    "may refuse: a fault or a manual lock may interfere",
 	hasOperation:  "may refuse: the pull request has an operation, a skip or a move",
 	branchPending: "may refuse: the branch has pending changes",
+	deferredPlan:  "may refuse: a plan may be deferred",
 }
 
 // exempt returns applies, and counts the exemption if it does.

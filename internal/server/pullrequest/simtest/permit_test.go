@@ -151,6 +151,8 @@ func (w *world) findExcuse(p *pull, stacks []int) (_ exemption, found bool) {
 		return hasOperation, true
 	case s.open && w.isPending(s.base), !s.open && !p.mergedInOrder:
 		return branchPending, true
+	case slices.ContainsFunc(stacks, func(slot int) bool { return s.head.stacks[slot].main.is(looksUp) }):
+		return deferredPlan, true
 	case slices.ContainsFunc(stacks, func(slot int) bool { return w.tampered[slot] }):
 		return changedByHand, true
 	}
