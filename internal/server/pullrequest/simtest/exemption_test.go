@@ -25,6 +25,7 @@ const (
 	underFault
 	hasOperation
 	branchPending
+	otherKey
 	deferredPlan
 )
 
@@ -47,6 +48,7 @@ var exemptions = []string{
 	underFault:    "may refuse: a fault or a manual lock may interfere",
 	hasOperation:  "may refuse: the pull request has an operation, a skip or a move",
 	branchPending: "may refuse: the branch has pending changes",
+	otherKey:      "may refuse: the stack has had other keys or settings",
 	deferredPlan:  "may refuse: a plan may be deferred",
 }
 

@@ -153,6 +153,8 @@ func (w *world) findExcuse(p *pull, stacks []int) (_ exemption, found bool) {
 		return branchPending, true
 	case slices.ContainsFunc(stacks, func(slot int) bool { return s.head.stacks[slot].main.is(looksUp) }):
 		return deferredPlan, true
+	case slices.ContainsFunc(w.listConcerned(p), func(slot int) bool { return w.hasOtherKeys(p, slot) }):
+		return otherKey, true
 	case slices.ContainsFunc(stacks, func(slot int) bool { return w.tampered[slot] }):
 		return changedByHand, true
 	}
