@@ -26,6 +26,7 @@ const (
 	hasOperation
 	branchPending
 	otherKey
+	replanned
 	deferredPlan
 )
 
@@ -49,6 +50,7 @@ var exemptions = []string{
 	hasOperation:  "may refuse: the pull request has an operation, a skip or a move",
 	branchPending: "may refuse: the branch has pending changes",
 	otherKey:      "may refuse: the stack has had other keys or settings",
+	replanned:     "may refuse: the plans have changed since an approval",
 	deferredPlan:  "may refuse: a plan may be deferred",
 }
 

@@ -158,8 +158,7 @@ func (w *world) findExcuse(p *pull, stacks []int) (_ exemption, found bool) {
 	case slices.ContainsFunc(stacks, func(slot int) bool { return w.tampered[slot] }):
 		return changedByHand, true
 	}
-	_, _, _ = s, hasFailed, operates
-	return 0, false
+	return replanned, slices.ContainsFunc(p.listStandingReviews(w.moment), func(r review) bool { return r.head == s.head && w.wasReplanned(p, r) })
 }
 
 // hasOtherKeys reports whether the requirements or the lock of another key may hold for a stack.
