@@ -84,11 +84,19 @@ func (t *Transport) admitRequest(r *http.Request) (known cached, wait time.Durat
 	if r.Method == http.MethodGet {
 		return t.cache[r.URL.String()], 0, nil
 	}
+	if isQuery(r) {
+		return known, 0, nil
+	}
 	if wait = max(time.Until(t.nextWrite), 0); wait > waitMax {
 		return known, 0, rateLimitError(t.nextWrite)
 	}
 	t.nextWrite = time.Now().Add(wait + t.Pace)
 	return known, wait, nil
+}
+
+// isQuery reports whether a request is for GraphQL, with which Assize only reads.
+func isQuery(r *http.Request) bool {
+	return r.URL.Path == "/graphql" || r.URL.Path == "/api/graphql"
 }
 
 func rateLimitError(until time.Time) error {
@@ -102,6 +110,9 @@ func (t *Transport) recordResponse(r *http.Request, res *http.Response, body []b
 		t.blocked = time.Now().Add(min(backoffDelay(res.Header, t.refusals), time.Hour))
 		t.refusals++
 		return rateLimitError(t.blocked)
+	}
+	if isQuery(r) {
+		return nil
 	}
 	if r.Method != http.MethodGet {
 		t.refusals = 0 // reads still succeed under a limit on writes

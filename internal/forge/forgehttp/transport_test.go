@@ -52,3 +52,19 @@ func TestWaiting(t *testing.T) {
 		})
 	}
 }
+
+func TestQueriesAreNotPaced(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		start := time.Now()
+		transport := &Transport{Pace: time.Second, Next: handlerTransport(func(http.ResponseWriter, *http.Request) {})}
+		write := []string{"/repos/acme/graphql/issues"}
+		for _, path := range slices.Concat(write, slices.Repeat([]string{"/graphql", "/api/graphql"}, 50), write) {
+			if _, err := transport.RoundTrip(httptest.NewRequest("POST", path, nil)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if took := time.Since(start); took != time.Second {
+			t.Errorf("two writes and 100 queries took %v, want 1s", took)
+		}
+	})
+}
