@@ -5,6 +5,7 @@ import (
 	"bytes"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"strconv"
 	"sync"
@@ -38,6 +39,15 @@ type cached struct {
 	body   []byte
 }
 
+// updateHeader returns the stored header with the fields of a 304 response. An ETag covers only
+// the body, so an unchanged page can have a new successor.
+func (c cached) updateHeader(fresh http.Header) http.Header {
+	header := c.header.Clone()
+	maps.Copy(header, fresh)
+	header.Del("Content-Length")
+	return header
+}
+
 // RoundTrip implements [http.RoundTripper].
 func (t *Transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	known, wait, err := t.admitRequest(r)
@@ -69,7 +79,7 @@ func (t *Transport) RoundTrip(r *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	if res.StatusCode == http.StatusNotModified && known.header != nil {
-		res.StatusCode, res.Header, body = http.StatusOK, known.header.Clone(), known.body
+		res.StatusCode, res.Header, body = http.StatusOK, known.updateHeader(res.Header), known.body
 	}
 	res.Body, res.ContentLength = io.NopCloser(bytes.NewReader(body)), int64(len(body))
 	return res, nil

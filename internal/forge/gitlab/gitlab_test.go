@@ -180,3 +180,18 @@ func TestStatusSaysWhatItWaitsFor(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+func TestNoteAfterACachedFullPage(t *testing.T) {
+	for hidden := range 2 {
+		w := newWorld(t)
+		for range hidden {
+			w.project.AddHiddenNote(1)
+		}
+		for want := 1; want <= 102; want++ {
+			w.project.Comment(1, "ann", "text")
+			if comments, err := w.Comments(t.Context(), 1); len(comments) != want {
+				t.Fatalf("with %d hidden notes: got %d of %d comments, %v", hidden, len(comments), want, err)
+			}
+		}
+	}
+}

@@ -65,10 +65,16 @@ func (h *host) convertError(res *gl.Response, err error) error {
 	return nil
 }
 
+// listAll reads on after a full page, because a 304 response need not name the next one. A short
+// page can have a successor too: GitLab removes hidden notes after it has cut the pages.
 func listAll[T any](h *host, read func(gl.ListOptions) ([]T, *gl.Response, error)) ([]T, error) {
+	const size = 100
 	return forgehttp.List(func(page int) ([]T, bool, error) {
-		items, res, err := read(gl.ListOptions{Page: int64(page), PerPage: 100})
-		return items, err == nil && res.NextPage != 0, h.convertError(res, err)
+		items, res, err := read(gl.ListOptions{Page: int64(page), PerPage: size})
+		if err != nil {
+			return nil, false, h.convertError(res, err)
+		}
+		return items, res.NextPage != 0 || len(items) == size, nil
 	})
 }
 

@@ -33,6 +33,12 @@ func (p *Project) Comment(number int, by, body string) {
 	p.addNote(p.requests[number-1], by, body, false)
 }
 
+// AddHiddenNote adds a note that takes its place in a page but is not listed, like a mention in a private project.
+func (p *Project) AddHiddenNote(number int) {
+	defer p.server.lock()()
+	p.addNote(p.requests[number-1], "author", "mentioned in an issue", true).Internal = true
+}
+
 // Conversation returns the notes of a merge request.
 func (p *Project) Conversation(number int) (all string) {
 	defer p.server.lock()()
@@ -60,7 +66,7 @@ func (s *Server) addNoteRoutes() {
 		if c.param("sort") != "asc" {
 			slices.Reverse(notes)
 		}
-		return selectPage(c, notes)
+		return slices.DeleteFunc(selectPage(c, notes), func(n *gl.Note) bool { return n.Internal })
 	})
 	s.handleRequest("POST", "/notes", Reporter, func(c *call, m *mergeRequest) any {
 		return c.project.addNote(m, c.user.Username, c.param("body"), false)

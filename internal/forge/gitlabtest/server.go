@@ -7,6 +7,7 @@ import (
 	"bytes"
 	"cmp"
 	"crypto/rand"
+	"crypto/sha256"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -138,13 +139,29 @@ func (s *Server) handle(route string, needs gl.AccessLevelValue, do func(*call) 
 			response = do(c)
 		}
 
-		w.Header().Set("Content-Type", "application/json")
-		if f, ok := response.(failure); ok {
-			w.WriteHeader(f.status)
-			response = object{"message": f.message}
-		}
-		_ = json.NewEncoder(w).Encode(response) // the client may be gone
+		writeResponse(w, r, response)
 	})
+}
+
+// writeResponse derives the ETag from the body alone, so it does not change with the number of pages.
+func writeResponse(w http.ResponseWriter, r *http.Request, response any) {
+	status := http.StatusOK
+	if f, ok := response.(failure); ok {
+		status, response = f.status, object{"message": f.message}
+	}
+	body, _ := json.Marshal(response) // it has only plain values
+
+	if r.Method == http.MethodGet && status == http.StatusOK {
+		tag := fmt.Sprintf(`W/"%x"`, sha256.Sum256(body))
+		w.Header().Set("ETag", tag)
+		if r.Header.Get("If-None-Match") == tag {
+			w.WriteHeader(http.StatusNotModified)
+			return
+		}
+	}
+	w.Header().Set("Content-Type", "application/json")
+	w.WriteHeader(status)
+	_, _ = w.Write(body) // the client may be gone
 }
 
 // param returns a parameter of the path, the query or the body, as text.
