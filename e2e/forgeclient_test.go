@@ -59,6 +59,7 @@ func (j *journey) checkClient(host forge.Host, name string) forge.Client {
 	if reviews = forge.TrackReviews(known, reviews); len(reviews) != 1 || reviews[0].State != forge.Dismissed || reviews[0].Commit != approved {
 		t.Errorf("dismissed review: %+v, %v", reviews, err)
 	}
+	j.checkRequestForChanges(c, n)
 	if pushers, err := c.Pushers(ctx, n); err != nil || slices.Contains(pushers, "reviewer") {
 		t.Errorf("pushers: %q, %v", pushers, err)
 	}
@@ -76,6 +77,24 @@ func (j *journey) checkClient(host forge.Host, name string) forge.Client {
 		}
 	}
 	return c
+}
+
+// checkRequestForChanges expects a request to outlast a comment of its author, but not its dismissal.
+func (j *journey) checkRequestForChanges(c forge.Client, number int) {
+	j.repo.Review(number, "reviewer", "CHANGES_REQUESTED")
+	j.repo.Comment(number, "reviewer", "See my review")
+	before, err := c.Reviews(j.t.Context(), number)
+	i := slices.IndexFunc(before, func(r forge.Review) bool { return r.Author == "reviewer" && r.State == forge.ChangesRequested })
+	if i < 0 {
+		j.t.Fatalf("request for changes: %+v, %v", before, err)
+	}
+
+	j.repo.Dismiss(number, "reviewer")
+	after, err := c.Reviews(j.t.Context(), number)
+	j.check(err)
+	if standing := before[i].Standing; standing && len(after) > 0 || !standing && after[i].State != forge.Dismissed {
+		j.t.Errorf("dismissed request for changes: %+v", after)
+	}
 }
 
 // useBrowserFlows adds the API calls of App creation and sign-in to the fake's traffic.

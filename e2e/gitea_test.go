@@ -176,7 +176,11 @@ func (g *giteaServer) Comment(number int, by, body string) {
 }
 
 func (g *giteaServer) Review(number int, by, state string) {
-	g.callApi(by, fmt.Sprintf("POST %s/pulls/%d/reviews", giteaRepository, number), object{"event": state}, nil)
+	review := object{"event": state}
+	if state == "CHANGES_REQUESTED" {
+		review = object{"event": "REQUEST_CHANGES", "body": "Not yet"}
+	}
+	g.callApi(by, fmt.Sprintf("POST %s/pulls/%d/reviews", giteaRepository, number), review, nil)
 }
 
 func (g *giteaServer) Dismiss(number int, reviewer string) {

@@ -57,7 +57,7 @@ type Client interface {
 	PullRequest(ctx context.Context, number int) (PullRequest, error)
 	// OpenPullRequests may leave Mergeable nil.
 	OpenPullRequests(ctx context.Context) ([]PullRequest, error)
-	// Reviews returns the reviews with a [ReviewState], oldest first, or the standing approvals.
+	// Reviews returns the reviews with a [ReviewState], oldest first, or the standing ones.
 	Reviews(ctx context.Context, number int) ([]Review, error)
 	// Pushers returns the logins that have pushed to a pull request while it was open.
 	// Unlike a commit's author, they are authenticated. They can repeat.
@@ -143,9 +143,9 @@ type Review struct {
 	ID             int64
 	Body           string
 
-	// Standing marks an approval that the forge lists only until it is revoked. See [TrackReviews].
+	// Standing marks an approval or a request for changes that the forge lists only until it is revoked. See [TrackReviews].
 	Standing bool
-	AuthorID int64 // of such an approval
+	AuthorID int64 // of such a review
 }
 
 // A Comment is a comment on a pull request. IDs increase with time.

@@ -123,6 +123,8 @@ func TestClientFixtures(t *testing.T) {
 		switch filepath.Base(r.URL.Path) {
 		case "versions":
 			fmt.Fprint(w, `[{"head_commit_sha":"later","created_at":"2016-06-09T01:45:21.721Z"},{"head_commit_sha":"seen","created_at":"2016-06-09T03:00:00+02:00"}]`)
+		case "reviewers": // as on an old server
+			http.NotFound(w, r)
 		case "approvals":
 			http.ServeFile(w, r, filepath.Join(dir, "get_merge_request_approvals.json"))
 		default:
@@ -193,5 +195,29 @@ func TestNoteAfterACachedFullPage(t *testing.T) {
 				t.Fatalf("with %d hidden notes: got %d of %d comments, %v", hidden, len(comments), want, err)
 			}
 		}
+	}
+}
+
+func TestRequestForChanges(t *testing.T) {
+	w := newWorld(t)
+	for i := range 25 { // more than a page of reviewers
+		w.project.Review(1, fmt.Sprint("user", i), "COMMENTED")
+	}
+	for _, state := range []forge.ReviewState{forge.Approved, forge.ChangesRequested, forge.Approved} {
+		w.project.Review(1, "ann", strings.ToUpper(string(state)))
+		got, err := w.Reviews(t.Context(), 1)
+		if len(got) != 1 || got[0].State != state || got[0].Author != "ann" || got[0].AuthorID == 0 || !got[0].Standing {
+			t.Errorf("got %+v, %v; want %s", got, err, state)
+		}
+	}
+}
+
+func TestDraft(t *testing.T) {
+	w := newWorld(t)
+	w.project.SetDraft(1, true)
+	pr, err := w.PullRequest(t.Context(), 1)
+	check(t, err)
+	if status, err := w.MergeStatus(t.Context(), pr); !pr.Draft || !strings.Contains(fmt.Sprint(status.Unmet), "not a draft") {
+		t.Errorf("got %+v with %v, %v", pr, status, err)
 	}
 }

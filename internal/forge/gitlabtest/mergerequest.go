@@ -13,7 +13,9 @@ type mergeRequest struct {
 	gl.MergeRequest
 	versions  []gl.MergeRequestDiffVersion // newest first
 	approvals []*gl.MergeRequestApproverUser
+	reviewers []*gl.MergeRequestReviewer
 	notes     []*gl.Note
+	blocked   string // see [Project.Block]
 }
 
 func (m *mergeRequest) headRef() string { return fmt.Sprintf("refs/merge-requests/%d/head", m.IID) }
@@ -56,6 +58,10 @@ func (p *Project) describeRequest(m *mergeRequest) *gl.MergeRequest {
 	switch m.HasConflicts = err != nil; {
 	case m.State != "opened":
 		m.DetailedMergeStatus = "not_open"
+	case m.blocked != "":
+		m.DetailedMergeStatus = m.blocked
+	case m.Draft:
+		m.DetailedMergeStatus = "draft_status"
 	case m.HasConflicts:
 		m.DetailedMergeStatus = "conflict"
 	case p.OnlyAllowMergeIfPipelineSucceeds && current != nil && (current.Status == "pending" || current.Status == "running"):
@@ -68,14 +74,51 @@ func (p *Project) describeRequest(m *mergeRequest) *gl.MergeRequest {
 	return &m.MergeRequest
 }
 
-// Review approves a merge request if state is APPROVED, and otherwise revokes the user's approval.
-func (p *Project) Review(number int, by, state string) {
+// SetDraft marks a merge request as a draft, or as ready.
+func (p *Project) SetDraft(number int, draft bool) {
 	defer p.server.lock()()
-	p.setApproval(p.requests[number-1], by, state == "APPROVED")
+	m := p.requests[number-1]
+	m.Draft = draft
+	p.touchRequest(m)
 }
 
-// Dismiss revokes an approval, which leaves no trace among the approvals.
+// Block makes a merge check of a paid edition fail with a detailed_merge_status, or none for "".
+func (p *Project) Block(number int, status string) {
+	defer p.server.lock()()
+	p.requests[number-1].blocked = status
+}
+
+// Review replaces a user's decision with APPROVED, with CHANGES_REQUESTED, or else with none.
+// As in the Free edition, a request for changes does not block the merge.
+func (p *Project) Review(number int, by, state string) {
+	defer p.server.lock()()
+	m := p.requests[number-1]
+	p.setApproval(m, by, state == "APPROVED")
+	if state == "APPROVED" {
+		return
+	}
+
+	reviewer := p.ensureReviewer(m, by)
+	reviewer.State = "unreviewed"
+	if state == "CHANGES_REQUESTED" {
+		reviewer.State = "requested_changes"
+	}
+	p.touchRequest(m)
+}
+
+// Dismiss revokes an approval or a request for changes, which leaves no trace.
 func (p *Project) Dismiss(number int, by string) { p.Review(number, by, "") }
+
+func (p *Project) ensureReviewer(m *mergeRequest, login string) *gl.MergeRequestReviewer {
+	for _, r := range m.reviewers {
+		if r.User.Username == login {
+			return r
+		}
+	}
+	r := &gl.MergeRequestReviewer{User: &p.server.ensureUser(login).BasicUser, CreatedAt: p.server.now()}
+	m.reviewers = append(m.reviewers, r)
+	return r
+}
 
 func (p *Project) setApproval(m *mergeRequest, login string, approve bool) any {
 	switch i := slices.IndexFunc(m.approvals, func(a *gl.MergeRequestApproverUser) bool { return a.User.Username == login }); {
@@ -83,11 +126,13 @@ func (p *Project) setApproval(m *mergeRequest, login string, approve bool) any {
 		return failure{http.StatusUnauthorized, "401 Unauthorized"}
 	case approve:
 		m.approvals = append(m.approvals, &gl.MergeRequestApproverUser{User: &p.server.ensureUser(login).BasicUser, ApprovedAt: p.server.now()})
+		p.ensureReviewer(m, login).State = "approved"
 		p.addNote(m, login, "approved this merge request", true)
 	case i < 0:
 		return errNotFound
 	default:
 		m.approvals = slices.Delete(m.approvals, i, i+1)
+		p.ensureReviewer(m, login).State = "unapproved"
 	}
 	p.touchRequest(m)
 	return gl.MergeRequestApprovals{ApprovedBy: m.approvals}
@@ -158,6 +203,7 @@ func (s *Server) addMergeRequestRoutes() {
 	})
 	s.handleRequest("PUT", "/merge", Developer, func(c *call, m *mergeRequest) any { return c.project.mergeRequest(m, c.user.Username, c.param("sha")) })
 	s.handleRequest("GET", "/versions", Reporter, func(c *call, m *mergeRequest) any { return selectPage(c, m.versions) })
+	s.handleRequest("GET", "/reviewers", Reporter, func(c *call, m *mergeRequest) any { return selectPage(c, m.reviewers) })
 	s.handleRequest("GET", "/approvals", Reporter, func(_ *call, m *mergeRequest) any {
 		return gl.MergeRequestApprovals{Approved: true, ApprovedBy: m.approvals} // no rule is unmet
 	})
