@@ -64,8 +64,8 @@ func (j *journey) checkClient(host forge.Host, name string) forge.Client {
 		t.Errorf("pushers: %q, %v", pushers, err)
 	}
 	for _, state := range []forge.CheckState{forge.Success, forge.Pending, forge.Pending, forge.Failure} {
-		j.check(c.SetCheck(ctx, head, forge.Check{Name: "test", Title: "Test", State: state, PullRequest: n}))
-		if got := j.repo.checkState(head, "test"); got != string(state) {
+		j.check(c.SetCheck(ctx, head, forge.Check{Name: "assize/test", Title: "Test", State: state, PullRequest: n}))
+		if got := j.repo.checkState(head, "assize/test"); got != string(state) {
 			t.Errorf("got the check state %q, want %s", got, state)
 		}
 	}

@@ -120,14 +120,18 @@ func (j *gitLabJourney) applyAndMerge() {
 	j.glab("second", "approve", "1")
 	j.project.RunPipeline(n, map[string]string{"lint": "failed"})
 	j.expectRefusal("2 of", "reviewer must revoke", "required checks failed: lint")
-	j.project.RunPipeline(n, map[string]string{"lint": "success"})
-	j.expectCheck(head, "assize/apply", "pending")
+	j.project.AddEmptyPipeline("topic", "failed", "")
+	j.expectCheck(head, "assize/plan", "success")
+	j.expectRefusal("required checks failed: GitLab's pipeline")
+	j.project.RunPipeline(n, map[string]string{"lint": "running"})
+	j.expectCheck(head, "assize/apply", "canceled")
+	j.glab("reviewer", "revoke", "1") // glab 1.91 refuses this once the pipeline has ended without success
+	j.glab("reviewer", "approve", "1")
+	j.project.SetJob(head, "lint", "success")
 	if j.repo.Merge(n, "author") == nil || j.project.State("app") != "" {
 		j.t.Fatal("the change was merged or applied too early")
 	}
 
-	j.glab("reviewer", "revoke", "1")
-	j.glab("reviewer", "approve", "1")
 	j.glab("author", "note", "1", "--message", "assize apply")
 	j.expectCheck(head, "assize/apply", "success")
 	j.glab("author", "merge", "1", "--yes", "--auto-merge=false")

@@ -41,13 +41,17 @@ func newWorld(t *testing.T) (w world) {
 	w.project.Commit("main", map[string]string{"a": "1"})
 	w.head = w.project.Commit("topic", map[string]string{"a": "2"})
 	w.project.Open("author", "topic")
+	w.restart(t)
+	return w
+}
 
+// restart replaces the client with one that remembers nothing.
+func (w *world) restart(t *testing.T) {
 	h, err := newHost(forge.Connection{URL: w.fake.URL, Account: "assize"}, forge.Credentials{Token: w.fake.Token("assize")}, http.DefaultTransport)
 	check(t, err)
 	all, err := h.Repositories(t.Context())
 	check(t, err)
 	w.Client = h.Client(all[0])
-	return w
 }
 
 func TestNoTextBecomesAQuickAction(t *testing.T) {

@@ -3,6 +3,7 @@ package gitlab
 import (
 	"cmp"
 	"context"
+	"fmt"
 	"slices"
 
 	gl "gitlab.com/gitlab-org/api/client-go/v3"
@@ -13,7 +14,7 @@ import (
 // unmetRules describes the values of detailed_merge_status. GitLab reports the pipeline only if nothing
 // else blocks. The gate has its own checks for the pipeline, and for a closed merge request.
 var unmetRules = map[string]string{
-	"mergeable": "", "ci_must_pass": "", "ci_still_running": "", "not_open": "",
+	"mergeable": "", "ci_must_pass": "", "ci_still_running": "", "not_open": "", allPipelinesRule: "",
 
 	"conflict":                 "a branch without conflicts",
 	"draft_status":             "a merge request that is not a draft",
@@ -21,7 +22,18 @@ var unmetRules = map[string]string{
 	"need_rebase":              "a branch that is up to date",
 	"not_approved":             "the approvals of GitLab's own rules",
 	"requested_changes":        "no review that requests changes",
+
+	"jira_association_missing":   "a reference to a Jira issue",
+	"merge_request_blocked":      "the merge of the merge requests that block this one",
+	"security_policy_violations": "the approvals of GitLab's security policies",
+	"status_checks_must_pass":    "passed external status checks",
 }
+
+// allPipelinesRule asks every pipeline of the head to succeed, including the one that waits for the apply.
+const allPipelinesRule = "security_policy_pipeline_check"
+
+// pipelineCheck stands for the result of a pipeline whose jobs do not show it.
+const pipelineCheck = "GitLab's pipeline"
 
 func (c client) MergeStatus(ctx context.Context, pr forge.PullRequest) (status forge.MergeStatus, _ error) {
 	m, err := c.readMergeRequest(ctx, pr.Number)
@@ -32,37 +44,88 @@ func (c client) MergeStatus(ctx context.Context, pr forge.PullRequest) (status f
 	if err != nil {
 		return status, err
 	}
-	if status.Checks, err = c.readChecks(ctx, m, pr.Head, project.OnlyAllowMergeIfPipelineSucceeds); err != nil {
+	p, err := c.findPipeline(ctx, m, pr.Head)
+	if err != nil {
 		return status, err
+	}
+	statuses, err := c.listStatuses(ctx, slices.Compact([]string{pr.Head, p.SHA})...)
+	if err != nil {
+		return status, err
+	}
+	p.selectStatuses(statuses)
+	if status, err = c.evaluateStart(ctx, project, m, p); err != nil {
+		return status, err
+	}
+
+	allRequired := m.DetailedMergeStatus == allPipelinesRule
+	for _, s := range selectLatest(statuses, listRefs(m)) {
+		required := allRequired || project.OnlyAllowMergeIfPipelineSucceeds && s.Ref == p.Ref
+		status.Checks = append(status.Checks, forge.CheckResult{Name: s.Name, State: convertStatus(s, statuses), Required: required && !s.AllowFailure})
 	}
 
 	switch rule, known := unmetRules[m.DetailedMergeStatus]; {
 	case m.State == "merged":
-	case isChecking(&m.BasicMergeRequest):
+	case isChecking(&m.BasicMergeRequest) || m.DetailedMergeStatus == "approvals_syncing":
 		status.Checks = append(status.Checks, forge.CheckResult{Name: "GitLab's merge checks", State: forge.Pending, Required: true})
-	case rule != "" || !known:
-		status.Unmet = []string{cmp.Or(rule, "the merge checks that the merge request lists")}
+	case !known:
+		status.Unmet = append(status.Unmet, fmt.Sprintf("GitLab's merge check %.60q", m.DetailedMergeStatus))
+	case rule != "":
+		status.Unmet = append(status.Unmet, rule)
+	case allRequired:
+		hidden, err := c.listHiddenRules(ctx, project, m)
+		status.Unmet = append(status.Unmet, hidden...)
+		return status, err
 	}
 	return status, nil
 }
 
-// readChecks returns the newest status of each name and ref of a merge request's head.
-func (c client) readChecks(ctx context.Context, m *gl.MergeRequest, head string, mustSucceed bool) (checks []forge.CheckResult, _ error) {
-	p, err := c.findPipeline(ctx, m, head)
+// listHiddenRules returns the unmet review rules that [allPipelinesRule] may hide, since GitLab names only one rule.
+func (c client) listHiddenRules(ctx context.Context, project *gl.Project, m *gl.MergeRequest) (unmet []string, _ error) {
+	approvals, res, err := c.api.MergeRequestApprovals.GetConfiguration(c.project, m.IID, gl.WithContext(ctx))
 	if err != nil {
-		return nil, err
+		return nil, c.convertError(res, err)
 	}
-	statuses, err := c.listStatuses(ctx, slices.Compact([]string{head, p.commit})...)
+	if approvals.ApprovalsLeft > 0 {
+		unmet = append(unmet, unmetRules["not_approved"])
+	}
+	if project.OnlyAllowMergeIfAllDiscussionsAreResolved && !m.BlockingDiscussionsResolved {
+		unmet = append(unmet, unmetRules["discussions_not_resolved"])
+	}
+	return unmet, nil
+}
 
-	refs, seen := listRefs(m), map[[2]string]bool{}
-	for _, s := range statuses {
+// evaluateStart returns the obstacle of a pipeline that is broken, skipped or not created yet.
+func (c client) evaluateStart(ctx context.Context, project *gl.Project, m *gl.MergeRequest, p pipeline) (status forge.MergeStatus, _ error) {
+	required := project.OnlyAllowMergeIfPipelineSucceeds || m.DetailedMergeStatus == allPipelinesRule
+	switch head := m.HeadPipeline; {
+	case p.failedToStart():
+		status.Checks = []forge.CheckResult{{Name: pipelineCheck, State: forge.Failure, Required: required}}
+	case !required || !p.skipsAllJobs():
+	case m.State == "merged": // GitLab has accepted a pipeline, perhaps that of a merge train
+	case head != nil && head.ProjectID != m.TargetProjectID && head.SHA == p.SHA && head.Status == "success": // in a fork
+	case p.isExternal():
+		expected, err := c.expectsJobs(ctx, project, p)
+		if !expected {
+			return status, err
+		}
+		status.Checks = []forge.CheckResult{{Name: pipelineCheck + " (not created yet)", State: forge.Pending, Required: true}}
+	case !project.AllowMergeOnSkippedPipeline:
+		status.Unmet = []string{"a pipeline that is not skipped"}
+	}
+	return status, nil
+}
+
+// selectLatest returns the newest status of each name and ref that counts as a check.
+func selectLatest(newestFirst []*gl.CommitStatus, refs []string) (latest []*gl.CommitStatus) {
+	seen := map[[2]string]bool{}
+	for _, s := range newestFirst {
 		key := [2]string{s.Ref, s.Name}
-		if optional := s.Status == "manual" && s.AllowFailure; !seen[key] && !optional && slices.Contains(refs, s.Ref) {
-			checks = append(checks, forge.CheckResult{Name: s.Name, State: convertStatus(s, statuses), Required: mustSucceed && s.Ref == p.ref && !s.AllowFailure})
+		if !seen[key] && !isOptional(s) && s.Name != startStatus && slices.Contains(refs, s.Ref) {
+			latest = append(latest, s)
 		}
 		seen[key] = true
 	}
-	return checks, err
+	return latest
 }
 
 // listStatuses returns the newest first.
@@ -81,12 +144,13 @@ func (c client) listStatuses(ctx context.Context, commits ...string) (all []*gl.
 }
 
 func convertStatus(s *gl.CommitStatus, all []*gl.CommitStatus) forge.CheckState {
-	hasFailed := func(s *gl.CommitStatus) bool { return s.Status == "failed" || s.Status == "canceled" }
 	stopped := func(other *gl.CommitStatus) bool {
-		return other.PipelineID == s.PipelineID && hasFailed(other) && !other.AllowFailure
+		return other.PipelineID == s.PipelineID && !isOwn(other) && isFailure(other.Status) && !other.AllowFailure
 	}
 	switch {
-	case hasFailed(s), s.Status == "skipped" && slices.ContainsFunc(all, stopped): // a failure skips the later stages
+	case isOwn(s) && s.Status == "canceled": // see [client.postPending]
+		return forge.Pending
+	case isFailure(s.Status), s.Status == "skipped" && !isOwn(s) && slices.ContainsFunc(all, stopped): // a failure skips the later stages
 		return forge.Failure
 	case s.Status == "success", s.Status == "skipped":
 		return forge.Success

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"net/http"
-	"slices"
 	"strings"
 
 	gl "gitlab.com/gitlab-org/api/client-go/v3"
@@ -12,71 +11,105 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 )
 
-var buildStates = map[forge.CheckState]gl.BuildStateValue{forge.Pending: gl.Pending, forge.Success: gl.Success, forge.Failure: gl.Failed}
+const unfinishedTitle = "Not finished; see Assize's comment, or follow this link"
 
-// A pipeline has the statuses of one commit and ref. Its ID is 0 if it does not exist yet.
-type pipeline struct {
-	id          int64
-	commit, ref string
-}
-
-// listRefs returns the refs of a merge request's pipelines, first the one for a new pipeline.
-func listRefs(m *gl.MergeRequest) []string {
-	refs := []string{mergeRequestRef(m.IID, "head"), mergeRequestRef(m.IID, "merge")}
-	if m.SourceProjectID != m.TargetProjectID { // a fork's branch may have the name of one of the project's
-		return refs
-	}
-	return append([]string{m.SourceBranch}, refs...)
-}
-
-// findPipeline returns the one that decides whether a head can be merged.
-func (c client) findPipeline(ctx context.Context, m *gl.MergeRequest, head string) (pipeline, error) {
-	switch p := m.HeadPipeline; {
-	case p == nil || p.ProjectID != m.TargetProjectID:
-	case p.SHA == head:
-		return pipeline{p.ID, p.SHA, p.Ref}, nil
-	case p.Ref == mergeRequestRef(m.IID, "merge"): // it tests the result of the merge
-		merge, res, err := c.api.Commits.GetCommit(c.project, p.SHA, nil, gl.WithContext(ctx))
-		if err != nil || slices.Contains(merge.ParentIDs, head) {
-			return pipeline{p.ID, p.SHA, p.Ref}, c.convertError(res, err)
-		}
-	}
-
-	// The head pipeline lags behind a push.
-	found, err := listAll(c.host, func(page gl.ListOptions) ([]*gl.PipelineInfo, *gl.Response, error) {
-		return c.api.Pipelines.ListProjectPipelines(c.project, &gl.ListProjectPipelinesOptions{ListOptions: page, SHA: &head}, gl.WithContext(ctx))
-	})
-	refs := listRefs(m)
-	for _, p := range found { // newest first
-		if slices.Contains(refs, p.Ref) {
-			return pipeline{p.ID, head, p.Ref}, nil
-		}
-	}
-	return pipeline{commit: head, ref: refs[0]}, err
-}
-
-// SetCheck adds a status to the merge request's pipeline. A pipeline of its own could displace one that has failed.
+// SetCheck adds a status to the commit's pipeline, because a pipeline of its own could displace one that has failed.
+// GitLab then computes the result anew from all statuses (docs/guides/forges.md#statuses-in-gitlab-pipelines).
 func (c client) SetCheck(ctx context.Context, commit string, check forge.Check) error {
-	p := pipeline{commit: commit, ref: check.Branch}
-	if check.PullRequest != 0 {
-		m, err := c.readMergeRequest(ctx, check.PullRequest)
+	p, err := c.findCheckedPipeline(ctx, commit, check)
+	if err != nil {
+		return err
+	}
+	if p.ID != 0 {
+		statuses, err := c.listStatuses(ctx, p.SHA)
 		if err != nil {
 			return err
 		}
-		if p, err = c.findPipeline(ctx, m, commit); err != nil {
+		p.selectStatuses(statuses)
+	}
+
+	if p.failedToStart() && p.findStatus(startStatus) == nil {
+		record := forge.Check{Name: startStatus, Title: "GitLab could not start this pipeline; correct the cause and run a new one"}
+		if err := c.postStatus(ctx, p, record, gl.Failed); err != nil {
 			return err
 		}
 	}
 
-	// An unfinished status can change only once, from pending to running. The comment has the progress.
-	state, title := buildStates[check.State], convertText(check.Title)
-	if state == gl.Pending && check.Shared {
-		state = gl.Running
-	} else if state == gl.Pending {
-		title = "Not finished; see Assize's comment, or follow this link"
+	switch check.State {
+	case forge.Pending:
+		return c.postPending(ctx, p, check)
+	case forge.Success:
+		return c.postSuccess(ctx, p, check)
 	}
-	return c.postStatus(ctx, p.commit, &gl.SetCommitStatusOptions{State: state, Name: &check.Name, Description: &title,
-		TargetURL: omitZero(check.URL), Ref: omitZero(p.ref), PipelineID: omitZero(p.id)})
+	return c.postStatus(ctx, p, check, gl.Failed)
+}
+
+func (c client) findCheckedPipeline(ctx context.Context, commit string, check forge.Check) (pipeline, error) {
+	if check.PullRequest == 0 {
+		return c.findNewestPipeline(ctx, commit, check.Branch)
+	}
+	m, err := c.readMergeRequest(ctx, check.PullRequest)
+	if err != nil {
+		return pipeline{}, err
+	}
+	return c.findPipeline(ctx, m, commit)
+}
+
+// postPending blocks the merge. Reports, failure mails and approval policies wait for the end of a
+// pipeline that GitLab runs, and canceled is the one state that blocks, ends it and is no failure.
+func (c client) postPending(ctx context.Context, p pipeline, check forge.Check) error {
+	// An unfinished status can change only once, from pending to running. The comment has the progress.
+	state := gl.Running
+	if !check.Shared {
+		state, check.Title = gl.Pending, unfinishedTitle
+	}
+	if p.isExternal() {
+		return c.postStatus(ctx, p, check, state)
+	}
+
+	last := p.findStatus(check.Name)
+	if last != nil && last.Status == "canceled" && last.Description == convertText(check.Title) && last.TargetURL == check.URL {
+		return nil // a repetition would count towards the pipeline's limit of jobs
+	}
+	return c.postStatus(ctx, p, check, gl.Canceled)
+}
+
+// postSuccess stops blocking the merge, but is never the only success where the project's own jobs should decide.
+func (c client) postSuccess(ctx context.Context, p pipeline, check forge.Check) error {
+	if p.hasStartedJob() || p.failedToStart() {
+		return c.postStatus(ctx, p, check, gl.Success)
+	}
+	if !p.isExternal() {
+		return c.postSkipped(ctx, p, check)
+	}
+
+	project, err := c.readProject(ctx)
+	if err != nil {
+		return err
+	}
+	expected, err := c.expectsJobs(ctx, project, p)
+	if err != nil {
+		return err
+	}
+	if !expected {
+		return c.postStatus(ctx, p, check, gl.Success)
+	}
+
+	check.Title = "Passed, but GitLab CI has no pipeline for this commit yet"
+	if project.AllowMergeOnSkippedPipeline && check.PullRequest != 0 {
+		return c.postStatus(ctx, p, check, gl.Canceled)
+	}
+	return c.postSkipped(ctx, p, check)
+}
+
+// postSkipped leaves the result to the other jobs, including those that start later.
+func (c client) postSkipped(ctx context.Context, p pipeline, check forge.Check) error {
+	if last := p.findStatus(check.Name); last != nil && last.Status == "running" { // it must end first
+		if err := c.postStatus(ctx, p, check, gl.Canceled); err != nil {
+			return err
+		}
+	}
+	return c.postStatus(ctx, p, check, gl.Skipped)
 }
 
 func omitZero[T comparable](value T) *T {
@@ -87,13 +120,18 @@ func omitZero[T comparable](value T) *T {
 	return &value
 }
 
-func (c client) postStatus(ctx context.Context, commit string, status *gl.SetCommitStatusOptions) error {
+func (c client) postStatus(ctx context.Context, p pipeline, check forge.Check, state gl.BuildStateValue) error {
+	status := &gl.SetCommitStatusOptions{State: state, Name: &check.Name, Description: new(convertText(check.Title)),
+		TargetURL: omitZero(check.URL), Ref: omitZero(p.Ref), PipelineID: omitZero(p.ID)}
+
 	const attempts = 3 // GitLab waits two seconds for its lock on the commit before it reports a conflict
 	for attempt := 1; ; attempt++ {
-		_, res, err := c.api.Commits.SetCommitStatus(c.project, commit, status, gl.WithContext(ctx))
+		_, res, err := c.api.Commits.SetCommitStatus(c.project, p.SHA, status, gl.WithContext(ctx))
 		switch refused, ok := errors.AsType[*gl.ErrorResponse](err); {
 		case ok && (status.State == gl.Pending || status.State == gl.Running) && strings.Contains(refused.Message, "Cannot transition status"):
 			return nil
+		case ok && state == gl.Skipped && refused.StatusCode == http.StatusBadRequest: // an old server lacks that state
+			return c.postStatus(ctx, p, check, gl.Canceled)
 		case !ok || refused.StatusCode != http.StatusConflict || attempt == attempts:
 			return c.convertError(res, err)
 		}

@@ -60,13 +60,15 @@ func (p *Project) describeRequest(m *mergeRequest) *gl.MergeRequest {
 		m.DetailedMergeStatus = "not_open"
 	case m.blocked != "":
 		m.DetailedMergeStatus = m.blocked
+	case p.ApprovalPolicy && isRunning(current):
+		m.DetailedMergeStatus = "not_approved"
 	case m.Draft:
 		m.DetailedMergeStatus = "draft_status"
 	case m.HasConflicts:
 		m.DetailedMergeStatus = "conflict"
-	case p.OnlyAllowMergeIfPipelineSucceeds && current != nil && (current.Status == "pending" || current.Status == "running"):
+	case p.OnlyAllowMergeIfPipelineSucceeds && isRunning(current):
 		m.DetailedMergeStatus = "ci_still_running"
-	case p.OnlyAllowMergeIfPipelineSucceeds && (current == nil || current.Status != "success"):
+	case p.OnlyAllowMergeIfPipelineSucceeds && !p.hasSucceeded(current):
 		m.DetailedMergeStatus = "ci_must_pass"
 	default:
 		m.DetailedMergeStatus = "mergeable"

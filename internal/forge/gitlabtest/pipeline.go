@@ -19,19 +19,39 @@ func (p *Project) findPipeline(commit string, refs ...string) *gl.Pipeline {
 	return nil
 }
 
-func (p *Project) addPipeline(commit, ref string) *gl.Pipeline {
-	p.pipelines = slices.Insert(p.pipelines, 0, &gl.Pipeline{ID: p.server.newID(), ProjectID: p.ID, SHA: commit, Ref: ref})
+func (p *Project) addPipeline(commit, ref string, source gl.PipelineSource) *gl.Pipeline {
+	p.pipelines = slices.Insert(p.pipelines, 0, &gl.Pipeline{ID: p.server.newID(), ProjectID: p.ID, SHA: commit, Ref: ref, Source: source})
 	return p.pipelines[0]
 }
 
-// RunPipeline starts a merge request pipeline whose jobs have the given states.
+// RunPipeline starts a merge request pipeline whose jobs have the given states. A manual job is optional.
 func (p *Project) RunPipeline(number int, jobs map[string]string) {
 	defer p.server.lock()()
 	m := p.requests[number-1]
-	pipeline := p.addPipeline(m.SHA, m.headRef())
+	pipeline := p.addPipeline(m.SHA, m.headRef(), "merge_request_event")
 	for name, state := range jobs {
-		p.setStatus(pipeline, &gl.CommitStatus{Name: name, Status: state})
+		p.setStatus(pipeline, &gl.CommitStatus{Name: name, Status: state, AllowFailure: state == "manual"})
 	}
+}
+
+// AddEmptyPipeline adds a branch pipeline that has failed or was skipped before it got any job.
+func (p *Project) AddEmptyPipeline(branch, state, yamlErrors string) {
+	defer p.server.lock()()
+	pipeline := p.addPipeline(p.RunGit("rev-parse", branch), branch, "push")
+	pipeline.YamlErrors = yamlErrors
+	p.setResult(pipeline, state)
+}
+
+// SetJob sets the state of a job in a commit's newest pipeline.
+func (p *Project) SetJob(commit, name, state string) {
+	defer p.server.lock()()
+	p.setStatus(p.findPipeline(commit, ""), &gl.CommitStatus{Name: name, Status: state})
+}
+
+// PipelineState returns the state of a commit's newest pipeline.
+func (p *Project) PipelineState(commit string) string {
+	defer p.server.lock()()
+	return p.findPipeline(commit, "").Status
 }
 
 // Status returns the state of a status in a commit's newest pipeline, or "".
@@ -45,7 +65,7 @@ func (p *Project) Status(commit, name string) string {
 	return ""
 }
 
-var refusedTransitions = map[string][]string{"pending": {"pending"}, "running": {"pending", "running"}}
+var refusedTransitions = map[string][]string{"pending": {"pending"}, "running": {"pending", "running", "skipped"}}
 
 func (p *Project) setStatus(pipeline *gl.Pipeline, status *gl.CommitStatus) any {
 	replaced := func(s *gl.CommitStatus) bool { return s.PipelineID == pipeline.ID && s.Name == status.Name }
@@ -55,16 +75,33 @@ func (p *Project) setStatus(pipeline *gl.Pipeline, status *gl.CommitStatus) any 
 	status.ID, status.PipelineID, status.SHA, status.Ref = p.server.newID(), pipeline.ID, pipeline.SHA, pipeline.Ref
 	p.statuses = append(slices.DeleteFunc(p.statuses, replaced), status)
 
-	before := pipeline.Status
-	for _, state := range []string{"success", "canceled", "failed", "pending", "running"} {
+	p.setResult(pipeline, p.computeResult(pipeline))
+	return status
+}
+
+// computeResult goes by the statuses alone, so the first one replaces the result of a pipeline without jobs.
+func (p *Project) computeResult(pipeline *gl.Pipeline) string {
+	for _, state := range []string{"running", "pending", "created", "failed", "canceled", "success"} {
 		if slices.ContainsFunc(p.statuses, func(s *gl.CommitStatus) bool { return s.PipelineID == pipeline.ID && s.Status == state }) {
-			pipeline.Status = state
+			return state
 		}
 	}
-	if pipeline.Status != before {
+	return "skipped"
+}
+
+func (p *Project) setResult(pipeline *gl.Pipeline, state string) {
+	if pipeline.Status != state {
+		pipeline.Status = state
 		p.emitEvent("pipeline", object{"object_attributes": object{"iid": pipeline.ID, "sha": pipeline.SHA}, "merge_request": nil})
 	}
-	return status
+}
+
+func (p *Project) hasSucceeded(pipeline *gl.Pipeline) bool {
+	return pipeline != nil && (pipeline.Status == "success" || pipeline.Status == "skipped" && p.AllowMergeOnSkippedPipeline)
+}
+
+func isRunning(pipeline *gl.Pipeline) bool {
+	return pipeline != nil && slices.Contains([]string{"created", "pending", "running"}, pipeline.Status)
 }
 
 func (p *Project) postStatus(c *call) any {
@@ -88,7 +125,7 @@ func (p *Project) postStatus(c *call) any {
 		pipeline = p.pipelines[i]
 	} else if pipeline == nil {
 		branch, _, _ := strings.Cut(branches, "\n")
-		pipeline = p.addPipeline(commit, cmp.Or(ref, branch))
+		pipeline = p.addPipeline(commit, cmp.Or(ref, branch), "external")
 	}
 	return p.setStatus(pipeline, &gl.CommitStatus{Name: c.param("name"), Status: c.param("state"), Description: c.param("description"), TargetURL: c.param("target_url")})
 }
@@ -97,6 +134,14 @@ func (s *Server) addPipelineRoutes() {
 	s.handle("POST /projects/{project}/statuses/{sha}", Developer, func(c *call) any { return c.project.postStatus(c) })
 	s.handle("GET /projects/{project}/repository/commits/{sha}/statuses", Reporter, func(c *call) any {
 		return selectPage(c, slices.DeleteFunc(slices.Clone(c.project.statuses), func(s *gl.CommitStatus) bool { return s.SHA != c.param("sha") }))
+	})
+	s.handle("GET /projects/{project}/pipelines/{pipeline}", Reporter, func(c *call) any {
+		for _, pipeline := range c.project.pipelines {
+			if pipeline.ID == c.number("pipeline") {
+				return pipeline
+			}
+		}
+		return errNotFound
 	})
 	s.handle("GET /projects/{project}/pipelines", Reporter, func(c *call) any {
 		return selectPage(c, slices.DeleteFunc(slices.Clone(c.project.pipelines), func(p *gl.Pipeline) bool { return p.SHA != cmp.Or(c.param("sha"), p.SHA) }))

@@ -16,6 +16,9 @@ type Project struct {
 	gl.Project
 	gittest.Bare
 
+	// ApprovalPolicy requires an approval until the pipeline ends, as a security policy of the Ultimate edition does.
+	ApprovalPolicy bool
+
 	server    *Server
 	hooks     []hook
 	requests  []*mergeRequest // by IID, from 1
@@ -134,6 +137,13 @@ func (s *Server) addProjectRoutes() {
 		}
 		c.project.hooks = append(c.project.hooks, h)
 		return h
+	})
+	s.handle("GET /projects/{project}/repository/files/{file}", Reporter, func(c *call) any {
+		blob, err := c.project.TryGit(nil, "rev-parse", "--verify", c.param("ref")+":"+c.param("file"))
+		if err != nil {
+			return errNotFound
+		}
+		return gl.File{FilePath: c.param("file"), BlobID: blob}
 	})
 	s.handle("POST /projects/{project}/repository/commits", Developer, func(c *call) any {
 		var in struct{ Actions []map[string]string }

@@ -1,0 +1,153 @@
+package gitlab
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	gl "gitlab.com/gitlab-org/api/client-go/v3"
+
+	"github.com/assize-iac/assize/internal/forge"
+)
+
+const (
+	ownPrefix = "assize/"
+	// startStatus keeps a pipeline failed that has no job to do so. The space sets it apart from named checks.
+	startStatus = ownPrefix + "pipeline start"
+)
+
+// isOwn goes by the name, because the account is also the author of the jobs that its merges start.
+func isOwn(s *gl.CommitStatus) bool { return strings.HasPrefix(s.Name, ownPrefix) }
+
+func isOptional(s *gl.CommitStatus) bool { return s.Status == "manual" && s.AllowFailure }
+
+func isFailure(state string) bool { return state == "failed" || state == "canceled" }
+
+// A pipeline has the statuses of one commit and ref. Its ID is 0 if it does not exist yet.
+type pipeline struct {
+	gl.Pipeline
+	target    string             // branch of its merge request, if any
+	own, jobs []*gl.CommitStatus // Assize's statuses and all others; see [pipeline.selectStatuses]
+}
+
+// selectStatuses takes the pipeline's statuses from those of its commit.
+func (p *pipeline) selectStatuses(all []*gl.CommitStatus) {
+	for _, s := range all {
+		switch {
+		case s.PipelineID != p.ID:
+		case isOwn(s):
+			p.own = append(p.own, s)
+		default:
+			p.jobs = append(p.jobs, s)
+		}
+	}
+}
+
+// findStatus returns one of Assize's statuses, or nil.
+func (p pipeline) findStatus(name string) *gl.CommitStatus {
+	for _, s := range p.own {
+		if s.Name == name {
+			return s
+		}
+	}
+	return nil
+}
+
+// isExternal reports whether the pipeline comes from a status, and not from GitLab CI.
+func (p pipeline) isExternal() bool { return p.ID == 0 || p.Source == "external" }
+
+// failedToStart reports whether the pipeline failed without a job, as for invalid YAML. The first
+// status erases that result, so [startStatus] precedes all others.
+func (p pipeline) failedToStart() bool {
+	untouched := len(p.own) == 0 && len(p.jobs) == 0
+	return untouched && isFailure(p.Status) || p.YamlErrors != "" || p.findStatus(startStatus) != nil
+}
+
+// hasStartedJob reports whether a job will give the pipeline a result. One that is only created may yet be skipped.
+func (p pipeline) hasStartedJob() bool {
+	return slices.ContainsFunc(p.jobs, func(s *gl.CommitStatus) bool { return !isSkipped(s) && s.Status != "created" })
+}
+
+// skipsAllJobs is also true for a pipeline without jobs.
+func (p pipeline) skipsAllJobs() bool {
+	return !slices.ContainsFunc(p.jobs, func(s *gl.CommitStatus) bool { return !isSkipped(s) })
+}
+
+func isSkipped(s *gl.CommitStatus) bool { return s.Status == "skipped" || isOptional(s) }
+
+// listRefs returns the refs of a merge request's pipelines, first the one for a new pipeline.
+func listRefs(m *gl.MergeRequest) []string {
+	refs := []string{mergeRequestRef(m.IID, "head"), mergeRequestRef(m.IID, "merge")}
+	if m.SourceProjectID != m.TargetProjectID { // a fork's branch may have the name of one of the project's
+		return refs
+	}
+	return append([]string{m.SourceBranch}, refs...)
+}
+
+// findPipeline returns the one that decides whether a head can be merged.
+func (c client) findPipeline(ctx context.Context, m *gl.MergeRequest, head string) (pipeline, error) {
+	switch p := m.HeadPipeline; {
+	case p == nil || p.ProjectID != m.TargetProjectID:
+	case p.SHA == head:
+		return pipeline{Pipeline: *p, target: m.TargetBranch}, nil
+	case p.Ref == mergeRequestRef(m.IID, "merge"): // it tests the result of the merge
+		merge, res, err := c.api.Commits.GetCommit(c.project, p.SHA, nil, gl.WithContext(ctx))
+		if err != nil || slices.Contains(merge.ParentIDs, head) {
+			return pipeline{Pipeline: *p, target: m.TargetBranch}, c.convertError(res, err)
+		}
+	}
+
+	// The head pipeline lags behind a push.
+	p, err := c.findNewestPipeline(ctx, head, listRefs(m)...)
+	p.target = m.TargetBranch
+	return p, err
+}
+
+// sideSources start pipelines that neither count for their ref nor accept statuses.
+var sideSources = []string{"container_registry_push", "duo_workflow", "ondemand_dast_scan", "ondemand_dast_validation",
+	"parent_pipeline", "pipeline_execution_policy_schedule", "security_orchestration_policy", "webide"}
+
+// findNewestPipeline returns a commit's pipeline for one of refs, or a new one for the first. "" stands for any ref.
+func (c client) findNewestPipeline(ctx context.Context, commit string, refs ...string) (pipeline, error) {
+	none := pipeline{Pipeline: gl.Pipeline{SHA: commit, Ref: refs[0]}}
+	newestFirst, err := listAll(c.host, func(page gl.ListOptions) ([]*gl.PipelineInfo, *gl.Response, error) {
+		return c.api.Pipelines.ListProjectPipelines(c.project, &gl.ListProjectPipelinesOptions{ListOptions: page, SHA: &commit}, gl.WithContext(ctx))
+	})
+	i := slices.IndexFunc(newestFirst, func(p *gl.PipelineInfo) bool {
+		return (refs[0] == "" || slices.Contains(refs, p.Ref)) && !slices.Contains(sideSources, p.Source)
+	})
+	if i < 0 {
+		return none, err
+	}
+
+	p, res, err := c.api.Pipelines.GetPipeline(c.project, newestFirst[i].ID, gl.WithContext(ctx))
+	if err != nil || p.Archived {
+		return none, c.convertError(res, err)
+	}
+	return pipeline{Pipeline: *p}, nil
+}
+
+// expectsJobs reports whether GitLab CI is configured at a pipeline's commit, or on the target branch, so that
+// deleting the file is no way around it. Auto DevOps does not count: it is on by default, and often runs nothing.
+func (c client) expectsJobs(ctx context.Context, project *gl.Project, p pipeline) (bool, error) {
+	if project.BuildsAccessLevel == gl.DisabledAccessControl {
+		return false, nil
+	}
+	file := cmp.Or(project.CIConfigPath, ".gitlab-ci.yml")
+	if strings.ContainsAny(file, "@:") { // in another project, or at a URL
+		return true, nil
+	}
+
+	for _, ref := range []string{p.SHA, p.target} {
+		if ref == "" {
+			continue
+		}
+		_, res, err := c.api.RepositoryFiles.GetFile(c.project, file, &gl.GetFileOptions{Ref: &ref}, gl.WithContext(ctx))
+		if err = c.convertError(res, err); !errors.Is(err, forge.ErrNotFound) {
+			return err == nil, err
+		}
+	}
+	return false, nil
+}
