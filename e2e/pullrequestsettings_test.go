@@ -76,6 +76,7 @@ func TestPullRequestSettingsOnGitea(t *testing.T) {
 	stale := g.Commit("other", map[string]string{"NOTES": "one"})
 	g.Commit("other", map[string]string{"NOTES": "two"})
 	n := g.Open("author", "other")
+	j.checkApprovalAfterForcePush(g, c, n, "other")
 	j.await("the refusal of an earlier head", func() bool {
 		err := c.Merge(t.Context(), n, stale, "merge")
 		if err == nil {
@@ -86,6 +87,20 @@ func TestPullRequestSettingsOnGitea(t *testing.T) {
 	g.callApi("author", fmt.Sprintf("PATCH %s/pulls/%d", giteaRepository, n), object{"base": "env/live"}, nil)
 	if status, err := c.MergeStatus(t.Context(), forge.PullRequest{Number: n, Head: stale, Base: "env/live"}); !strings.Contains(fmt.Sprint(status.Unmet), "up to date") {
 		t.Errorf("an outdated branch: %+v, %v", status, err)
+	}
+}
+
+// checkApprovalAfterForcePush confirms that Gitea, unlike GitHub, keeps an approval's commit when the diff stays the same.
+func (j *journey) checkApprovalAfterForcePush(g *giteaServer, c forge.Client, number int, branch string) {
+	approved := g.git("rev-parse", "HEAD")
+	g.Review(number, "reviewer", "APPROVED")
+	g.git("commit", "--amend", "-m", "Reword")
+	g.git("push", "--force", g.remoteURL("author"), "HEAD:refs/heads/"+branch)
+	j.expectText(func() string {
+		return g.git("ls-remote", g.remoteURL("author"), fmt.Sprintf("refs/pull/%d/head", number))
+	}, g.git("rev-parse", "HEAD"))
+	if reviews, err := c.Reviews(j.t.Context(), number); len(reviews) != 1 || reviews[0].Commit != approved {
+		j.t.Errorf("approval before a force push: %+v, %v", reviews, err)
 	}
 }
 

@@ -103,7 +103,13 @@ func (c *Client) Reviews(ctx context.Context, number int) (all []forge.Review, _
 				ID: r.GetID(), Body: r.GetBody()})
 		}
 	}
-	return all, err
+	if err == nil {
+		err = c.restoreApprovedCommits(ctx, number, all)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return all, nil
 }
 
 // CanPush implements [forge.Client]. GitHub reports maintain and custom roles by their base

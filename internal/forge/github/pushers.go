@@ -8,33 +8,42 @@ import (
 	"github.com/assize-iac/assize/internal/forge/forgehttp"
 )
 
-// Pushers implements [forge.Client]. The activity of a fork is out of the App's reach.
-func (c *Client) Pushers(ctx context.Context, number int) ([]string, error) {
+// Pushers implements [forge.Client].
+func (c *Client) Pushers(ctx context.Context, number int) (logins []string, _ error) {
 	pr, _, err := c.rest.PullRequests.Get(ctx, c.owner, c.name, number)
-	if err != nil || pr.GetHead().GetRepo().GetID() != pr.GetBase().GetRepo().GetID() {
+	if err != nil {
 		return nil, describeError(err)
+	}
+	pushes, err := c.listPushes(ctx, pr)
+	for _, a := range pushes {
+		at := a.GetTimestamp().Time
+		open := !at.Before(pr.GetCreatedAt().Time) && (pr.ClosedAt == nil || !at.After(pr.ClosedAt.Time))
+		if open && a.ActivityType != "branch_deletion" {
+			logins = append(logins, a.GetActor().GetLogin())
+		}
+	}
+	return logins, err
+}
+
+// listPushes returns the activity of a pull request's branch, newest first, down to the last entry
+// before it was opened. That of a fork is out of the App's reach.
+func (c *Client) listPushes(ctx context.Context, pr *gh.PullRequest) ([]*gh.RepositoryActivity, error) {
+	if pr.GetHead().GetRepo().GetID() != pr.GetBase().GetRepo().GetID() {
+		return nil, nil
 	}
 	contents := c.scopedClient(gh.InstallationPermissions{Metadata: new("read"), Contents: new("read")})
 	options := gh.ListRepositoryActivityOptions{Ref: "refs/heads/" + pr.GetHead().GetRef(), PerPage: 100}
-	return forgehttp.List(func(int) (logins []string, more bool, _ error) {
-		for { // a page may hold only later pushes, and an empty result would end the list
-			newestFirst, response, err := contents.Repositories.ListRepositoryActivities(ctx, c.owner, c.name, &options)
-			if err != nil {
-				return nil, false, describeError(err)
-			}
-			for _, a := range newestFirst {
-				at := a.GetTimestamp().Time
-				if at.Before(pr.GetCreatedAt().Time) {
-					return logins, false, nil
-				}
-				if a.ActivityType != "branch_deletion" && (pr.ClosedAt == nil || !at.After(pr.ClosedAt.Time)) {
-					logins = append(logins, a.GetActor().GetLogin())
-				}
-			}
-			options.After = response.After
-			if len(logins) > 0 || response.After == "" {
-				return logins, response.After != "", nil
+	return forgehttp.List(func(int) ([]*gh.RepositoryActivity, bool, error) {
+		page, response, err := contents.Repositories.ListRepositoryActivities(ctx, c.owner, c.name, &options)
+		if err != nil {
+			return nil, false, describeError(err)
+		}
+		for i, a := range page {
+			if a.GetTimestamp().Before(pr.GetCreatedAt().Time) {
+				return page[:i+1], false, nil
 			}
 		}
+		options.After = response.After
+		return page, response.After != "", nil
 	})
 }

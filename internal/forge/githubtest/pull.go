@@ -26,7 +26,7 @@ type Issue struct {
 	visible               bool
 	created, updated      time.Time
 	comments              []Comment
-	reviews               []object
+	reviews, events       []object
 }
 
 // A Comment is a comment on a pull request.

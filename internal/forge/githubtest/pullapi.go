@@ -24,6 +24,9 @@ func (s *Server) pullRoutes() {
 	s.Handle("GET"+repo+"/pulls/{pull_number}/reviews", "pull_requests:read", withIssue(func(c *Call, p *Issue) (int, any) {
 		return http.StatusOK, c.requestedPage(p.reviews)
 	}))
+	s.Handle("GET"+repo+"/issues/{issue_number}/events", "pull_requests:read", withIssue(func(c *Call, p *Issue) (int, any) {
+		return http.StatusOK, c.requestedPage(p.events)
+	}))
 	s.Handle("GET"+repo+"/issues/{issue_number}/comments", "pull_requests:read", withIssue(func(c *Call, p *Issue) (int, any) {
 		var all []object
 		for _, m := range p.comments {

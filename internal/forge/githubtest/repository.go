@@ -100,6 +100,7 @@ func (r *Repository) MergeInto(branch, from string) string {
 func (r *Repository) pushBranch(branch, revision string) string {
 	commit := r.RunGit("rev-parse", revision)
 	r.RunGit("update-ref", "refs/heads/"+branch, commit)
+	r.recordPush(branch, commit)
 	r.emitEvent("push", object{"ref": "refs/heads/" + branch, "after": commit})
 	for _, p := range r.issues {
 		if p.Closed || p.branch == "" {

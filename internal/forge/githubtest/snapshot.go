@@ -46,7 +46,7 @@ type savedCheck struct {
 }
 
 // Snapshot returns the App's identity and each repository's commits, roles, pull requests and
-// checks. It omits teams, branch protection, review threads, activity and merge queues.
+// checks. It omits teams, branch protection, review threads, activity, events and merge queues.
 func (s *Server) Snapshot() []byte {
 	defer s.lock()()
 
