@@ -4,11 +4,14 @@ package e2e
 
 import (
 	"fmt"
+	"io"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/forge/codeowners"
 	"github.com/assize-iac/assize/internal/forge/gitea"
 	"github.com/assize-iac/assize/internal/forge/github"
 	"github.com/assize-iac/assize/internal/forge/githubtest"
@@ -88,6 +91,47 @@ func TestPullRequestSettingsOnGitea(t *testing.T) {
 	if status, err := c.MergeStatus(t.Context(), forge.PullRequest{Number: n, Head: stale, Base: "env/live"}); !strings.Contains(fmt.Sprint(status.Unmet), "up to date") {
 		t.Errorf("an outdated branch: %+v, %v", status, err)
 	}
+	j.checkNewerGiteaRules(g)
+}
+
+// newerGitea adds the settings of later versions to each protection rule.
+type newerGitea struct{}
+
+func (newerGitea) RoundTrip(r *http.Request) (*http.Response, error) {
+	res, err := http.DefaultTransport.RoundTrip(r)
+	if err != nil || !strings.HasSuffix(r.URL.Path, "/branch_protections") {
+		return res, err
+	}
+	defer res.Body.Close()
+	body, err := io.ReadAll(res.Body)
+	rules := strings.ReplaceAll(string(body), `"rule_name"`, `"block_on_codeowner_reviews":true,"block_on_audit":true,"block_on_other":false,"rule_name"`)
+	res.Body = io.NopCloser(strings.NewReader(rules))
+	return res, err
+}
+
+func (j *journey) checkNewerGiteaRules(g *giteaServer) {
+	g.Commit("owned", map[string]string{".gitea/CODEOWNERS": "db/.* @teahouse/shop\nnet/.* @admin\n"})
+	g.callApi("admin", "POST "+giteaRepository+"/branch_protections", object{"rule_name": "owned"}, nil)
+	pr := forge.PullRequest{Base: "owned", Head: g.Commit("db", map[string]string{"db/NOTES": "one", ".gitea/CODEOWNERS": "# none\n"})}
+	var opened struct{ Number int }
+	g.callApi("author", "POST "+giteaRepository+"/pulls", object{"title": "Change", "head": "db", "base": pr.Base}, &opened)
+	pr.Number = opened.Number
+
+	host := gitea.New(forge.Connection{URL: g.url, Account: "assize"}, forge.Credentials{Token: g.botToken}, newerGitea{})
+	expect := func(want ...string) {
+		j.t.Helper()
+		status, err := host.Client(forge.Repository{Name: repositoryName}).MergeStatus(j.t.Context(), pr)
+		if err != nil || !slices.Equal(status.Unmet, want) {
+			j.t.Errorf("got %q, %v; want %q", status.Unmet, err, want)
+		}
+	}
+	unknown := forge.DescribeUnknown("block_on_audit")
+	g.Review(pr.Number, "reader", "APPROVED")
+	expect(unknown, codeowners.Rule)
+	g.Review(pr.Number, "reviewer", "APPROVED")
+	expect(unknown)
+	g.Review(pr.Number, "reviewer", "CHANGES_REQUESTED")
+	expect(unknown, codeowners.Rule)
 }
 
 // checkApprovalAfterForcePush confirms that Gitea, unlike GitHub, keeps an approval's commit when the diff stays the same.
@@ -127,6 +171,22 @@ func TestMergeTrafficOnFakeGitHub(t *testing.T) {
 		t.Errorf("got %v, %v", status, err)
 	}
 	r.Review(pr.Number, "reviewer", "APPROVED")
+
+	fake.SetTeam("teahouse/shop", "reviewer")
+	r.AddReviewRule(githubtest.TeamReview("teahouse/shop", 2, "app/**"))
+	r.AddReviewRule(object{"require_code_owner_review": true, "require_last_push_approval": true})
+	r.Commit("main", map[string]string{"CODEOWNERS": "* @teahouse/shop"})
+	head = r.Rebase("change")
+	if status, err := c.MergeStatus(ctx, pr); fmt.Sprint(status.Unmet) != "[more approving reviews by the team shop (1 of 2)]" {
+		t.Errorf("got %v, %v", status, err)
+	}
+	r.ForgetLastPush()
+	if reviews, err := c.Reviews(ctx, pr.Number); len(reviews) != 1 || reviews[0].Commit == head {
+		t.Errorf("approval before a rebase: %+v, %v", reviews, err)
+	}
+
+	r.ReportCheck(head, "build", "success")
+	r.ReportStatus(head, "scan", "success")
 	if err := c.Merge(ctx, pr.Number, base, "merge"); !strings.Contains(fmt.Sprint(err), "Head branch was modified") {
 		t.Errorf("merging another head: %v", err)
 	}

@@ -1,6 +1,7 @@
 package forge
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 
@@ -12,9 +13,19 @@ type MergeStatus struct {
 	// Checks has the latest result of every check, including Assize's own. A required
 	// check that nothing has reported is pending.
 	Checks []CheckResult
-	// Unmet lists the other rules of branch protection that forbid the merge, in phrases
-	// without user text.
+	// Unmet lists the other rules of branch protection that forbid the merge, and the review rules
+	// that cannot be evaluated, in phrases without text from the pull request.
 	Unmet []string
+}
+
+// DescribeUnevaluated returns the entry of [MergeStatus.Unmet] for a rule that may or may not be met.
+func DescribeUnevaluated(rule, reason string) string {
+	return rule + ", which Assize cannot evaluate: " + reason
+}
+
+// DescribeUnknown returns the entry of [MergeStatus.Unmet] for a setting that is newer than the client.
+func DescribeUnknown(setting string) string {
+	return DescribeUnevaluated(fmt.Sprintf("the rule %.60q", setting), "this version does not know it")
 }
 
 // A CheckResult is the state of a check run or commit status.

@@ -1,5 +1,5 @@
 // Package codeowners finds the owners of a file as each forge defines them
-// (docs/reference/pull-request-settings.md#code-owners). It knows nothing of stacks or approvals.
+// (docs/reference/pull-request-settings.md#code-owners). It knows nothing of stacks.
 package codeowners
 
 import (
@@ -91,12 +91,17 @@ func listNames() []string {
 }
 
 func (f File) parse(text []byte, kind string) File {
-	for i, line := range strings.Split(strings.TrimPrefix(string(text), "\ufeff"), "\n") {
+	f.scanLines(string(text), func(line, position string) { f.addLine(kind, line, position) })
+	return f
+}
+
+// scanLines visits the lines that are neither empty nor comments.
+func (f *File) scanLines(text string, visit func(line, position string)) {
+	for i, line := range strings.Split(strings.TrimPrefix(text, "\ufeff"), "\n") {
 		if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
-			f.addLine(kind, line, fmt.Sprintf("%s:%d", f.Name, i+1))
+			visit(line, fmt.Sprintf("%s:%d", f.Name, i+1))
 		}
 	}
-	return f
 }
 
 func isRead(name, kind string) bool {

@@ -2,9 +2,12 @@ package gitea
 
 import (
 	"context"
+	"encoding/json"
 	"fmt"
+	"maps"
 	"net/url"
 	"slices"
+	"strings"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/forge"
@@ -30,6 +33,25 @@ type protection struct {
 	BlockOnRejected bool     `json:"block_on_rejected_reviews"`
 	BlockOnRequests bool     `json:"block_on_official_review_requests"`
 	BlockOnOutdated bool     `json:"block_on_outdated_branch"`
+	BlockOnOwners   bool     `json:"block_on_codeowner_reviews"`
+
+	unknown []string // further conditions that are turned on
+}
+
+var knownConditions = []string{"block_on_codeowner_reviews", "block_on_official_review_requests", "block_on_outdated_branch", "block_on_rejected_reviews"}
+
+func (p *protection) UnmarshalJSON(data []byte) error {
+	var all object
+	if err := json.Unmarshal(data, &all); err != nil {
+		return err
+	}
+	for _, name := range slices.Sorted(maps.Keys(all)) {
+		if all[name] == true && strings.HasPrefix(name, "block_on_") && !slices.Contains(knownConditions, name) {
+			p.unknown = append(p.unknown, name)
+		}
+	}
+	type fields protection // without this method
+	return json.Unmarshal(data, (*fields)(p))
 }
 
 // MergeStatus evaluates the rule itself, because Gitea's mergeable field covers only conflicts.
@@ -49,7 +71,7 @@ func (c client) MergeStatus(ctx context.Context, pr forge.PullRequest) (status f
 			status.Require(pattern, func(i int) bool { return forge.MatchCheck(pattern, status.Checks[i].Name) })
 		}
 	}
-	if status.Unmet, err = c.unmetReviewRules(ctx, pr.Number, rule); err != nil || !rule.BlockOnOutdated || pr.Merged {
+	if status.Unmet, err = c.unmetReviewRules(ctx, pr, rule); err != nil || !rule.BlockOnOutdated || pr.Merged {
 		return status, err
 	}
 	var current struct {
@@ -105,12 +127,15 @@ func (c client) readProtection(ctx context.Context, name string) (_ *protection,
 	return &rules[i], branch.Commit.ID, nil
 }
 
+type review struct {
+	User                       user
+	State                      string
+	Official, Dismissed, Stale bool
+}
+
 // unmetReviewRules counts official reviews: the latest one of each permitted reviewer.
-func (c client) unmetReviewRules(ctx context.Context, number int, rule *protection) (unmet []string, _ error) {
-	reviews, err := listAll[struct {
-		State                      string
-		Official, Dismissed, Stale bool
-	}](ctx, c.host, c.repositoryPath("/pulls/%d/reviews?", number))
+func (c client) unmetReviewRules(ctx context.Context, pr forge.PullRequest, rule *protection) (unmet []string, _ error) {
+	reviews, err := listAll[review](ctx, c.host, c.repositoryPath("/pulls/%d/reviews?", pr.Number))
 	if err != nil {
 		return nil, err
 	}
@@ -129,5 +154,12 @@ func (c client) unmetReviewRules(ctx context.Context, number int, rule *protecti
 	if rule.BlockOnRequests && count["REQUEST_REVIEW"] > 0 {
 		unmet = append(unmet, "a review from each requested reviewer")
 	}
-	return unmet, nil
+	for _, name := range rule.unknown {
+		unmet = append(unmet, forge.DescribeUnknown(name))
+	}
+	if !rule.BlockOnOwners {
+		return unmet, nil
+	}
+	missing, err := c.evaluateOwners(ctx, pr, listApprovers(reviews, rule.IgnoreStale))
+	return append(unmet, missing...), err
 }

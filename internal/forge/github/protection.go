@@ -2,6 +2,7 @@ package github
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"net/http"
@@ -11,8 +12,10 @@ import (
 
 	gh "github.com/google/go-github/v93/github"
 
+	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/forge/forgehttp"
+	"github.com/assize-iac/assize/internal/problem"
 )
 
 // MergeStatus implements [forge.Client]. GitHub's own verdict is "blocked" for as long as
@@ -47,7 +50,7 @@ func (c *Client) MergeStatus(ctx context.Context, pr forge.PullRequest) (forge.M
 	for i, app := range apps { // a check run does not say which required workflow or scan it belongs to
 		status.Checks[i].Required = status.Checks[i].Required || rules.allRuns && app != 0
 	}
-	if status.Unmet, err = c.unmetReviewRules(ctx, client, pr.Number, rules); err != nil || pr.Merged {
+	if status.Unmet, err = c.unmetReviewRules(ctx, client, current, rules); err != nil || pr.Merged {
 		return status, err
 	}
 	explained := len(status.Unmet) > 0 || slices.ContainsFunc(status.Checks, func(k forge.CheckResult) bool { return k.Required && k.State != forge.Success })
@@ -108,16 +111,13 @@ type protection struct {
 	allRuns   bool // workflows or code scanning are required
 	approvals int  // of rulesets, which GitHub's review decision can leave out
 	resolved  bool // conversations must be
+	reviews   []reviewRule
 }
 
 // readProtection avoids the protection endpoint, which needs the Administration permission.
 func (c *Client) readProtection(ctx context.Context, client *gh.Client, name string) (p protection, _ error) {
 	var branch gh.Branch // go-github's GetBranch drops the error response
-	request, err := client.NewRequest(ctx, http.MethodGet, fmt.Sprintf("repos/%s/%s/branches/%s", c.owner, c.name, url.PathEscape(name)), nil)
-	if err == nil {
-		_, err = client.Do(request, &branch)
-	}
-	if err != nil {
+	if err := c.getJSON(ctx, client, "branches/"+url.PathEscape(name), &branch); err != nil {
 		return p, describeError(err)
 	}
 	if branch.GetProtected() {
@@ -126,45 +126,69 @@ func (c *Client) readProtection(ctx context.Context, client *gh.Client, name str
 			p.checks = append(p.checks, requiredCheck{name: check.Context, app: check.GetAppID()})
 		}
 	}
-	for page := 1; page <= rulePagesMax; page++ {
-		rules, res, err := client.Repositories.ListRulesForBranch(ctx, c.owner, c.name, name, &gh.ListOptions{Page: page, PerPage: 100})
+	rules, err := listAll(func(o gh.ListOptions) (page []branchRule, _ *gh.Response, _ error) {
+		err := c.getJSON(ctx, client, fmt.Sprintf("rules/branches/%s?page=%d&per_page=%d", url.PathEscape(name), o.Page, o.PerPage), &page)
 		if e, ok := errors.AsType[*gh.ErrorResponse](err); ok && e.Response.StatusCode == http.StatusForbidden && strings.HasPrefix(e.Message, "Upgrade to") {
-			return p, nil // the account's plan has no rulesets
-		} else if err != nil {
-			return p, forgehttp.IgnoreNotFound(describeError(err)) // nor has an old Enterprise Server
+			return nil, nil, nil // the account's plan has no rulesets
 		}
-		p.addRules(rules)
-		if res.NextPage == 0 {
-			return p, nil
+		return page, nil, err
+	})
+	for _, rule := range rules {
+		if err := p.addRule(rule); err != nil {
+			return p, problem.New(api.Refused, "cannot read GitHub's rule %s: %w", rule.Type, err)
 		}
 	}
-	return p, fmt.Errorf("the branch has more than %d rules", 100*rulePagesMax)
+	return p, forgehttp.IgnoreNotFound(err) // an old Enterprise Server has no rulesets
 }
 
-const rulePagesMax = 50
-
-func (p *protection) addRules(rules *gh.BranchRules) {
-	if rules == nil {
-		return
+// getJSON decodes a resource of the repository.
+func (c *Client) getJSON(ctx context.Context, client *gh.Client, path string, into any) error {
+	request, err := client.NewRequest(ctx, http.MethodGet, fmt.Sprintf("repos/%s/%s/%s", c.owner, c.name, path), nil)
+	if err == nil {
+		_, err = client.Do(request, into)
 	}
-	p.allRuns = p.allRuns || len(rules.Workflows)+len(rules.CodeScanning) > 0
-	for _, rule := range rules.RequiredStatusChecks {
-		for _, check := range rule.Parameters.RequiredStatusChecks {
+	return err
+}
+
+// A branchRule keeps the parameters that go-github would drop as unknown.
+type branchRule struct {
+	Type       string
+	Parameters json.RawMessage
+}
+
+func (p *protection) addRule(rule branchRule) error {
+	if rule.Parameters == nil {
+		rule.Parameters = []byte("{}")
+	}
+	switch rule.Type {
+	case "workflows", "code_scanning":
+		p.allRuns = true
+	case "required_status_checks":
+		var required gh.RequiredStatusChecksRuleParameters
+		if err := json.Unmarshal(rule.Parameters, &required); err != nil {
+			return err
+		}
+		for _, check := range required.RequiredStatusChecks {
 			p.checks = append(p.checks, requiredCheck{name: check.Context, app: check.GetIntegrationID()})
 		}
+	case "pull_request":
+		review, err := parseReviewRule(rule.Parameters)
+		if err != nil {
+			return err
+		}
+		p.reviews = append(p.reviews, review)
+		p.approvals = max(p.approvals, review.RequiredApprovingReviewCount)
+		p.resolved = p.resolved || review.RequiredReviewThreadResolution
 	}
-	for _, rule := range rules.PullRequest {
-		p.approvals = max(p.approvals, rule.Parameters.RequiredApprovingReviewCount)
-		p.resolved = p.resolved || rule.Parameters.RequiredReviewThreadResolution
-	}
+	return nil
 }
 
 // The REST API has neither the review decision nor the state of conversations.
 const reviewQuery = `query($owner: String!, $name: String!, $number: Int!, $after: String) {
 	repository(owner: $owner, name: $name) { pullRequest(number: $number) {
 		reviewDecision
-		baseRef { refUpdateRule { requiresConversationResolution } }
-		latestOpinionatedReviews(first: 100, writersOnly: true) { nodes { state } }
+		baseRef { refUpdateRule { requiresCodeOwnerReviews requiresConversationResolution } }
+		latestOpinionatedReviews(first: 100, writersOnly: true) { nodes { state author { login } commit { oid } } }
 		reviewThreads(first: 100, after: $after) { nodes { isResolved } pageInfo { hasNextPage endCursor } }
 	} }
 }`
@@ -172,9 +196,9 @@ const reviewQuery = `query($owner: String!, $name: String!, $number: Int!, $afte
 type reviewState struct {
 	ReviewDecision string
 	BaseRef        struct {
-		RefUpdateRule struct{ RequiresConversationResolution bool }
+		RefUpdateRule struct{ RequiresCodeOwnerReviews, RequiresConversationResolution bool }
 	}
-	LatestOpinionatedReviews struct{ Nodes []struct{ State string } }
+	LatestOpinionatedReviews struct{ Nodes []latestReview }
 	ReviewThreads            struct {
 		Nodes    []reviewThread
 		PageInfo struct {
@@ -184,11 +208,21 @@ type reviewState struct {
 	}
 }
 
+type latestReview struct {
+	State  string
+	Author struct{ Login string }
+	Commit struct{ OID string }
+}
+
+func (s reviewState) selectReviews(state string) []latestReview {
+	return slices.DeleteFunc(slices.Clone(s.LatestOpinionatedReviews.Nodes), func(r latestReview) bool { return r.State != state })
+}
+
 type reviewThread struct{ IsResolved bool }
 
-func (c *Client) unmetReviewRules(ctx context.Context, client *gh.Client, number int, rules protection) (unmet []string, _ error) {
+func (c *Client) unmetReviewRules(ctx context.Context, client *gh.Client, pr *gh.PullRequest, rules protection) (unmet []string, _ error) {
 	var state reviewState
-	variables := map[string]any{"owner": c.owner, "name": c.name, "number": number}
+	variables := map[string]any{"owner": c.owner, "name": c.name, "number": pr.GetNumber()}
 	threads, err := forgehttp.List(func(int) ([]reviewThread, bool, error) {
 		var data struct {
 			Repository struct{ PullRequest reviewState }
@@ -201,19 +235,16 @@ func (c *Client) unmetReviewRules(ctx context.Context, client *gh.Client, number
 	if err != nil {
 		return nil, err
 	}
-	approvals := 0
-	for _, review := range state.LatestOpinionatedReviews.Nodes {
-		if review.State == "APPROVED" {
-			approvals++
-		}
-	}
-	if state.ReviewDecision == "CHANGES_REQUESTED" {
+	approvals := state.selectReviews("APPROVED")
+	objected := len(rules.reviews) > 0 && len(state.selectReviews("CHANGES_REQUESTED")) > 0
+	if state.ReviewDecision == "CHANGES_REQUESTED" || state.ReviewDecision == "" && objected {
 		unmet = append(unmet, "no review that requests changes")
-	} else if state.ReviewDecision != "" && state.ReviewDecision != "APPROVED" || approvals < rules.approvals {
+	} else if state.ReviewDecision != "" && state.ReviewDecision != "APPROVED" || len(approvals) < rules.approvals {
 		unmet = append(unmet, "more approving reviews")
 	}
 	if (rules.resolved || state.BaseRef.RefUpdateRule.RequiresConversationResolution) && slices.Contains(threads, reviewThread{IsResolved: false}) {
 		unmet = append(unmet, "resolved conversations")
 	}
-	return unmet, nil
+	missing, err := c.newReviewers(ctx, client, pr, approvals).evaluate(ctx, rules.reviews, state)
+	return append(unmet, missing...), err
 }

@@ -27,14 +27,14 @@ func (r *Repository) SetConversation(number int, resolved bool) {
 }
 
 // latestReviews returns each reviewer's last decision.
-func (p *Issue) latestReviews() (states []string) {
+func (p *Issue) latestReviews() (latest []object) {
 	seen := map[string]bool{}
 	for _, review := range slices.Backward(p.reviews) {
 		if login, state := stringField(review["user"], "login"), stringField(review, "state"); !seen[login] && state != "COMMENTED" {
-			seen[login], states = true, append(states, state)
+			seen[login], latest = true, append(latest, review)
 		}
 	}
-	return states
+	return latest
 }
 
 // reviewDecision is nil unless a protection rule requires reviews.
@@ -43,7 +43,7 @@ func (r *Repository) reviewDecision(p *Issue) any {
 		return nil
 	}
 	for _, state := range []string{"CHANGES_REQUESTED", "APPROVED"} {
-		if slices.Contains(p.latestReviews(), state) {
+		if slices.ContainsFunc(p.latestReviews(), func(review object) bool { return review["state"] == state }) {
 			return state
 		}
 	}
@@ -95,7 +95,7 @@ func (s *Server) protectionRoutes() {
 			rules = []object{{"type": "required_status_checks", "parameters": object{"required_status_checks": checks}},
 				{"type": "pull_request", "parameters": object{"required_review_thread_resolution": true}}}
 		}
-		return http.StatusOK, c.requestedPage(rules)
+		return http.StatusOK, c.requestedPage(append(rules, c.Repository.reviewRules...))
 	})
 	s.Handle("PUT"+repo+"/pulls/{pull_number}/merge", "contents:write", s.withoutLock(func(c *Call) (int, any) {
 		defer s.lock()() // sends the merge's webhooks
@@ -116,8 +116,8 @@ func mergePull(c *Call, p *Issue) (int, any) {
 // reviewData is the response to the GraphQL query about a pull request's reviews.
 func (r *Repository) reviewData(p *Issue) object {
 	var reviews []object
-	for _, state := range p.latestReviews() {
-		reviews = append(reviews, object{"state": state})
+	for _, review := range p.latestReviews() {
+		reviews = append(reviews, object{"state": review["state"], "author": object{"login": stringField(review["user"], "login")}, "commit": object{"oid": review["commit_id"]}})
 	}
 	return object{"reviewDecision": r.reviewDecision(p), "baseRef": object{"refUpdateRule": nil},
 		"latestOpinionatedReviews": object{"nodes": reviews}, "reviewThreads": object{"nodes": p.threads, "pageInfo": object{"hasNextPage": false}}}

@@ -19,6 +19,7 @@ type Issue struct {
 	base                  string
 	threads               []object
 	mergedBy, mergeCommit string
+	mergedInto            string // commit
 	mergedAt              time.Time
 	mergeMethod           string
 	queued                string // commit of its merge group
@@ -114,6 +115,7 @@ func (r *Repository) mergePull(p *Issue, by, method string) error {
 	}
 	p.Closed, p.mergeable, p.mergedBy, p.mergeCommit = true, nil, by, r.CreateMerge(p.base, p.head)
 	p.mergedAt = time.Now()
+	p.mergedInto = r.RunGit("rev-parse", p.base)
 	p.mergeMethod = method
 	if method == "squash" || method == "rebase" {
 		p.mergeCommit = r.RunGit("commit-tree", "-m", p.Title, "-p", p.base, p.mergeCommit+"^{tree}")

@@ -84,6 +84,7 @@ func getPull(c *Call, p *Issue) (int, any) {
 	out["mergeable_state"] = c.Repository.mergeableState(p)
 	if p.mergedBy != "" {
 		out["merged_by"], out["merge_commit_sha"] = userDocument(p.mergedBy), p.mergeCommit
+		out["base"].(object)["sha"] = p.mergedInto
 		out["merged_at"] = p.mergedAt.UTC().Format(time.RFC3339)
 	} else if p.mergeable == nil {
 		p.mergeable = new(c.Repository.checkConflict(p) == nil)

@@ -22,6 +22,8 @@ type Repository struct {
 	required []string
 	ruleset  []string
 	lagging  bool
+
+	reviewRules []object
 }
 
 // Repository creates an empty repository and installs the App on its owner.

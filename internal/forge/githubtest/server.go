@@ -70,6 +70,7 @@ func Start(t T) *Server {
 	s.pullRoutes()
 	s.checkRoutes()
 	s.protectionRoutes()
+	s.reviewerRoutes()
 	s.browserRoutes()
 	s.Mux.HandleFunc("POST /api/graphql", s.serveGraphQL)
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
