@@ -17,21 +17,29 @@ func (st *State) DependsOnSiblings(c forge.Check) bool {
 
 func (st *State) mayYieldChecks() bool { return st.PullRequest.Fork || !st.PullRequest.Open }
 
-// DecideChecks returns the checks to write, and counts them as published.
+// DecideChecks returns the checks to write, and counts them as published. Passes come last: GitLab
+// requires no check by name, so one that stood alone for a moment would allow the merge.
 func (st *State) DecideChecks(checks []forge.Check, siblings []rollout.Sibling) (changed []forge.Check) {
 	r, digests := st.Rollout, map[string]string{}
+	var passes []forge.Check
 	for _, own := range checks {
 		c := rollout.ShareCheck(own, siblings)
 		if c.State != own.State {
 			st.ScheduleAfter(st.Poll) // a sibling that is closed before it is read announces nothing
 		}
-		if digests[c.Name] = checkDigest(r.ID, c); digests[c.Name] != st.Published.Checks[c.Name] {
-			c.URL, c.Summary = cmp.Or(c.URL, r.URL), cmp.Or(c.Summary, report.RolloutHeading(r.Rollout))
+		if digests[c.Name] = checkDigest(r.ID, c); digests[c.Name] == st.Published.Checks[c.Name] {
+			continue
+		}
+
+		c.URL, c.Summary = cmp.Or(c.URL, r.URL), cmp.Or(c.Summary, report.RolloutHeading(r.Rollout))
+		if c.State == forge.Success {
+			passes = append(passes, c)
+		} else {
 			changed = append(changed, c)
 		}
 	}
 	st.Published.Checks = digests
-	return changed
+	return append(changed, passes...)
 }
 
 // ObserveUnwrittenCheck has the next pass write a check again.
