@@ -45,6 +45,7 @@ type Rollout struct {
 	NextStep          string       `json:"next_step,omitempty"`
 	Commit            string       `json:"commit"`
 	BaseCommit        string       `json:"base_commit" doc:"of the default branch, which supplies gate settings and policies"`
+	MergedWith        string       `json:"merged_with,omitempty" doc:"the base branch's commit, if the plans are of its merge with commit"`
 	EnvironmentBranch string       `json:"environment_branch,omitempty" doc:"that the stacks are applied from, unless it is the default branch"`
 	PullRequest       *PullRequest `json:"pull_request,omitempty"`
 	Created           time.Time    `json:"created"`

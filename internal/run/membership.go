@@ -20,7 +20,8 @@ type Membership struct {
 	Wave        int    `json:"wave"`
 	PullRequest int    `json:"pull_request,omitempty"`
 	Branch      string `json:"branch,omitempty"`
-	StateFile   string `json:"state_file,omitempty"` // with the local backend
+	MergedWith  string `json:"merged_with,omitempty"` // the base's commit, if the files are those of its merge with the run's
+	StateFile   string `json:"state_file,omitempty"`  // with the local backend
 
 	// Linked means that the stack runs with its own settings, as if the commit had been uploaded.
 	Linked bool `json:"linked,omitempty"`

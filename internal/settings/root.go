@@ -45,6 +45,7 @@ type ApplyPolicy struct {
 	AutoMerge              Text // off, or the merge method
 	RequireCodeownerReview Positioned[bool]
 	RequireUpToDate        Positioned[bool]
+	KeepApprovals          Positioned[bool]
 	FourEyes               Positioned[bool]
 	FromPlan               Positioned[bool]
 	MaxParallel            Positioned[int] // at least 1
@@ -206,7 +207,7 @@ func (r *reader) readStacks() Stacks {
 }
 
 func (r *reader) readApplyPolicy(layer *Layer) ApplyPolicy {
-	a := r.childReader("apply", layerApplyKeys("mode", "auto_merge", "require_codeowner_review", "four_eyes", "from_plan", "max_parallel", "require_up_to_date")...)
+	a := r.childReader("apply", layerApplyKeys("mode", "auto_merge", "require_codeowner_review", "four_eyes", "from_plan", "keep_approvals", "max_parallel", "require_up_to_date")...)
 	layer.AllowedTeams, layer.Requirements = a.readTexts("allowed_teams", nil), r.readRequirements(a)
 	mode := a.readWord("mode", "before_merge", "before_merge", "on_merge")
 	return ApplyPolicy{
@@ -214,6 +215,7 @@ func (r *reader) readApplyPolicy(layer *Layer) ApplyPolicy {
 		AutoMerge:              a.autoMerge(mode),
 		RequireCodeownerReview: a.readFlag("require_codeowner_review", false),
 		RequireUpToDate:        a.readFlag("require_up_to_date", false),
+		KeepApprovals:          a.readFlag("keep_approvals", false),
 		FourEyes:               a.readFlag("four_eyes", false),
 		FromPlan:               a.readFlag("from_plan", true),
 		MaxParallel:            a.readCount("max_parallel", 6, 1),

@@ -141,6 +141,7 @@ var meanings = map[string]string{
 	"apply.require_approvals":           "Number of approving reviews required. Server only.",
 	"apply.require_codeowner_review":    "Require approval by a code owner of each stack. Server only.",
 	"apply.require_up_to_date":          "Refuse to apply a plan when the branch is behind its base for that stack.",
+	"apply.keep_approvals":              "Keep an approval after a push, for the stacks whose code and planned changes stay the same.",
 	"apply.allowed_teams":               "Teams that may apply, as `team` or `org/team`. Server only.",
 	"apply.four_eyes":                   "Forbid the author of a pull request, and anyone who pushes to it, to approve or apply it. Server only.",
 	"apply.from_plan":                   "Apply the saved plan. If false, plan again and compare with it first.",

@@ -2,7 +2,6 @@ package git
 
 import (
 	"context"
-	"slices"
 	"strconv"
 	"strings"
 )
@@ -34,10 +33,5 @@ func (m *Mirror) Graft(ctx context.Context, commit, parent string) (string, erro
 	if exitCode(err) != 1 {
 		return commit, err
 	}
-	author := m.bare
-	author.env = slices.Clone(author.env)
-	for _, role := range []string{"GIT_AUTHOR_", "GIT_COMMITTER_"} {
-		author.env = append(author.env, role+"NAME=Assize", role+"EMAIL=assize@localhost", role+"DATE=2000-01-01T00:00:00Z")
-	}
-	return author.gitLine(ctx, "commit-tree", "-m", "Comparison", "-p", parent, commit+"^{tree}")
+	return m.commitTree(ctx, commit+"^{tree}", parent)
 }

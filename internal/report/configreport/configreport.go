@@ -97,6 +97,7 @@ func (l *lister) listRoot(root *settings.Root) {
 	l.addSetting("apply.from_plan", a.FromPlan.Value, a.FromPlan.At.String())
 	l.addSetting("apply.max_parallel", a.MaxParallel.Value, a.MaxParallel.At.String())
 	addIfSet(l, "apply.require_up_to_date", a.RequireUpToDate.At, a.RequireUpToDate.Value)
+	addIfSet(l, "apply.keep_approvals", a.KeepApprovals.At, a.KeepApprovals.Value)
 	addIfSet(l, "apply.require_mergeable", q.Mergeable.At, q.Mergeable.Value)
 	addIfSet(l, "apply.require_all_checks", q.AllChecks.At, q.AllChecks.Value)
 	addIfSet(l, "apply.require_checks", q.Checks.At, q.Checks.Value...)

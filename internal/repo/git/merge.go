@@ -1,0 +1,71 @@
+package git
+
+import (
+	"context"
+	"fmt"
+	"slices"
+)
+
+// A Merge is the result of [Mirror.Merge]. It is empty if Git cannot merge the commits: it is older
+// than 2.38, or they have no common ancestor.
+type Merge struct {
+	Commit    string
+	Conflicts []string // paths; there is then no commit
+}
+
+// Merge merges head into base. The result is head if that has base, and otherwise the same commit in every mirror.
+func (m *Mirror) Merge(ctx context.Context, base, head string) (Merge, error) {
+	fork, err := m.MergeBase(ctx, base, head)
+	switch {
+	case exitCode(err) == 1:
+		return Merge{}, nil
+	case err != nil:
+		return Merge{}, err
+	case fork == base:
+		return Merge{Commit: head}, nil
+	}
+
+	const conflicts, unknownOption = 1, 129
+	out, err := m.bare.gitCommand(ctx, "merge-tree", "--write-tree", "--name-only", "--no-messages", "-z", base, head).Output()
+	fields := splitNUL(string(out)) // the tree, and then the conflicts
+	switch {
+	case exitCode(err) == unknownOption:
+		return Merge{}, nil
+	case exitCode(err) == conflicts && len(fields) > 1:
+		return Merge{Conflicts: fields[1:]}, nil
+	case exitCode(err) == conflicts && len(fields) == 1: // as when both rename a directory
+		return Merge{Conflicts: []string{"."}}, nil
+	case err != nil:
+		return Merge{}, fmt.Errorf("git merge-tree: %w", err)
+	}
+	commit, err := m.commitTree(ctx, fields[0], base, head)
+	return Merge{Commit: commit}, err
+}
+
+// StillHas reports whether the files of tip have every change from parent to commit, so nothing has reverted or rewritten it.
+func (m *Mirror) StillHas(ctx context.Context, tip, parent, commit string) (bool, error) {
+	sibling, err := m.commitTree(ctx, tip+"^{tree}", parent)
+	if err != nil {
+		return false, err
+	}
+	merged, err := m.Merge(ctx, sibling, commit)
+	if merged.Commit == "" {
+		return false, err
+	}
+	return m.SameFiles(ctx, merged.Commit, tip)
+}
+
+// commitTree returns a commit whose ID depends only on its tree and its parents.
+func (m *Mirror) commitTree(ctx context.Context, tree string, parents ...string) (string, error) {
+	author := m.bare
+	author.env = slices.Clone(author.env)
+	for _, role := range []string{"GIT_AUTHOR_", "GIT_COMMITTER_"} {
+		author.env = append(author.env, role+"NAME=Assize", role+"EMAIL=assize@localhost", role+"DATE=2000-01-01T00:00:00Z")
+	}
+
+	args := []string{"commit-tree", "-m", "Comparison"}
+	for _, parent := range parents {
+		args = append(args, "-p", parent)
+	}
+	return author.gitLine(ctx, append(args, tree)...)
+}
