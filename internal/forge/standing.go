@@ -59,37 +59,3 @@ func TrackReviews(known, listed []Review) []Review {
 func (r Review) isSame(other Review) bool {
 	return r.Submitted.Equal(other.Submitted) && (r.Author == other.Author || r.AuthorID != 0 && r.AuthorID == other.AuthorID)
 }
-
-// ReviewCommits holds the commit of each approval as it was first read, by the review's ID. After a rebase,
-// GitHub can report an earlier approval with the new head.
-type ReviewCommits map[int64]string
-
-// Record adds the approvals that it lacks, up to [StandingMax].
-func (first *ReviewCommits) Record(listed []Review) {
-	for _, r := range listed {
-		if !r.mayChangeCommit() || r.Commit == "" {
-			continue
-		}
-		if *first == nil {
-			*first = ReviewCommits{}
-		}
-		if (*first)[r.ID] == "" && len(*first) < StandingMax {
-			(*first)[r.ID] = r.Commit
-		}
-	}
-}
-
-// Restore returns the reviews with their recorded commits. An approval beyond the limit has none.
-func (first ReviewCommits) Restore(listed []Review) []Review {
-	restored := slices.Clone(listed)
-	for i, r := range restored {
-		commit, recorded := first[r.ID]
-		if r.mayChangeCommit() && (recorded || len(first) >= StandingMax) {
-			restored[i].Commit = commit
-		}
-	}
-	return restored
-}
-
-// mayChangeCommit is false for a standing approval, which [TrackReviews] keeps whole.
-func (r Review) mayChangeCommit() bool { return r.State == Approved && !r.Standing && r.ID != 0 }

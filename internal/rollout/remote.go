@@ -42,6 +42,8 @@ type Remote struct {
 	// FullArchive is false for the archives of older releases, which lack submodules and LFS files.
 	FullArchive bool `json:"full_archive,omitempty"`
 
+	// HeadOnly means that the server cannot or may not merge the base, so a branch that is behind needs an update.
+	HeadOnly bool `json:"head_only,omitempty"`
 	// Repair means that the change only corrects settings or policies that the default branch cannot use.
 	Repair bool `json:"repair,omitempty"`
 
@@ -60,7 +62,7 @@ type Remote struct {
 	// Pushers count as authors of the pull request under apply.four_eyes.
 	Pushers []string `json:"pushers,omitempty"`
 
-	// Voided are the users who approved the head before its plans or operations changed.
+	// Voided are the users whose approval of the head does not cover all its plans and operations.
 	Voided []string `json:"voided,omitempty"`
 
 	// KeepOpen means that no apply has asked for the merge of apply.auto_merge.
@@ -105,6 +107,9 @@ type Rules struct {
 	MaxParallel int  `json:"max_parallel"`
 	CrossRepo   bool `json:"cross_repo"`
 	DriftIssues bool `json:"drift_issues"`
+
+	UpToDate      bool `json:"up_to_date,omitempty"`
+	KeepApprovals bool `json:"keep_approvals,omitempty"`
 
 	AutoMerge   string   `json:"auto_merge,omitempty"` // the merge method; "" is off
 	TrustedBots []string `json:"trusted_bots,omitempty"`
@@ -178,7 +183,8 @@ type Member struct {
 	lacksCount   bool        // it was stored without its own number of approvals
 
 	MinimalRefresh bool          `json:"minimal_refresh,omitempty"`
-	KeepFor        time.Duration `json:"keep_for,omitempty"` // 0 if the scan does not know all its inputs
+	KeepFor        time.Duration `json:"keep_for,omitempty"`    // 0 if the scan does not know all its inputs
+	KnowsFiles     bool          `json:"knows_files,omitempty"` // the scan knows every file that it reads
 
 	Offered     *OfferedPlan `json:"offered,omitempty"`
 	PlanStarted time.Time    `json:"plan_started,omitzero"`
@@ -188,9 +194,12 @@ type Member struct {
 
 	RunBlockers   []problem.Notice `json:"run_blockers"`         // such as a missing override
 	NewOutputs    bool             `json:"new_outputs"`          // dependents must be previewed
+	NoChanges     bool             `json:"no_changes,omitempty"` // its plan at most updates the state
 	Incomplete    bool             `json:"incomplete,omitempty"` // options leave changes out of its plan
 	Replanned     bool             `json:"replanned"`
 	Reviewed      string           `json:"reviewed"`                 // the run that a replan is compared with
+	Within        map[string]bool  `json:"within,omitempty"`         // by earlier run: its plan showed every change of this one
+	Spent         bool             `json:"spent,omitempty"`          // the approvals have been charged with its apply
 	PlannedAt     int              `json:"planned_at"`               // Applies when Run was created
 	AppliedAt     int              `json:"applied_at"`               // Applies after its own apply
 	Unlocks       int              `json:"unlocks"`                  // of the stack, when the rollout was created
@@ -313,6 +322,7 @@ func (r *Remote) Observe(m *Member, x *run.Remote) {
 	soft := x.Stage == run.StageDenied && x.PolicyStatus() == api.StandsSoftFailed
 	reason, report := x.Published(m.SummaryOnly, ReportBytes(len(r.Members)))
 	m.Events, m.Error = len(x.Events), reason
+	m.NoChanges = !x.HasChanges && !x.MovesObjects()
 	m.Incomplete = x.Request.IsPartial() || x.Request.Destroy && !m.Destroys()
 	m.Diagnostics, m.DiagnosticsOmitted, m.Apply = report.Diagnostics, report.Omitted, report.Apply
 	m.Sections, m.SkipReason = report.Sections, ""

@@ -8,9 +8,9 @@ import (
 
 // A planBasis holds all that a rollout's plans and policy results take from its commits.
 type planBasis struct {
-	commit, branch, hooks, failure string
-	repair                         bool
-	stacks                         []stackBasis
+	commit, mergedWith, branch, hooks, failure string
+	repair                                     bool
+	stacks                                     []stackBasis
 }
 
 type stackBasis struct {
@@ -20,7 +20,7 @@ type stackBasis struct {
 }
 
 func (r *Remote) basisOf(members []*Member) planBasis {
-	b := planBasis{commit: r.Commit, branch: r.EnvBranch.Name, hooks: r.Hooks, failure: r.Error, repair: r.Repair}
+	b := planBasis{commit: r.Commit, mergedWith: r.MergedWith, branch: r.EnvBranch.Name, hooks: r.Hooks, failure: r.Error, repair: r.Repair}
 	for _, m := range members {
 		s := stackBasis{key: m.Key, takeover: m.Takeover, movedFrom: m.MovedFrom, environment: m.Environment,
 			unreadable: m.Unreadable, summaryOnly: m.SummaryOnly, renames: m.Renames, policies: m.Policies}
@@ -45,6 +45,7 @@ func (r *Remote) Rebase(next *Remote) bool {
 
 	r.Tip, r.BaseCommit, r.Rules, r.EnvBranch = next.Tip, next.BaseCommit, next.Rules, next.EnvBranch
 	r.Lowered = next.Lowered
+	r.HeadOnly = next.HeadOnly
 	for i, m := range next.Members {
 		members[i].Behind = m.Behind
 		members[i].Requires = m.Requires

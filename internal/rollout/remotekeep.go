@@ -25,10 +25,15 @@ func (r *Remote) MayKeep(m *Member) bool {
 	return m.KeepFor > 0 && (m.HasPlan() || m.Is(api.StackUnchanged)) && ordinary && !outdated && !hasNamedChecks
 }
 
+// HasFilesOf reports whether two rollouts plan the same commit or merge.
+func (r *Remote) HasFilesOf(other *Remote) bool {
+	return r.Commit == other.Commit && r.MergedWith == other.MergedWith
+}
+
 // HasSameBasis reports whether two rollouts plan a stack alike, apart from its files.
 func (r *Remote) HasSameBasis(was *Member, next *Remote, m *Member) bool {
 	before, after := r.basisOf([]*Member{was}), next.basisOf([]*Member{m})
-	before.commit = after.commit
+	before.commit, before.mergedWith = after.commit, after.mergedWith
 	return reflect.DeepEqual(before, after) && was.Stack == m.Stack && was.Tool == m.Tool && was.MinimalRefresh == m.MinimalRefresh
 }
 

@@ -40,14 +40,6 @@ func (c *MergeConsent) Enforce(r *Remote) {
 	}
 }
 
-// Reviews returns the approvals by comment as reviews of the head, so that the same rules count both.
-func (c *MergeConsent) Reviews(head string) (reviews []forge.Review) {
-	for _, login := range c.Approvers {
-		reviews = append(reviews, forge.Review{Author: login, Commit: head, State: forge.Approved})
-	}
-	return reviews
-}
-
 func (r *Remote) isMerged() bool { return r.PullRequest != nil && r.PullRequest.Merged }
 
 // ReviewHint returns the step that gets a pull request an approval.
@@ -91,16 +83,14 @@ func (r *Remote) ApproveRefusals(login string) []problem.Notice {
 
 // SelfApprovalRefusals refuses an apply that needs its requester's own approval of changes with unknown
 // authors. Otherwise a user could approve their own push on another user's merged pull request.
-func (r *Remote) SelfApprovalRefusals(people require.People, c MergeConsent, login string, approvers, selected []string) []problem.Notice {
+func (r *Remote) SelfApprovalRefusals(people require.People, c MergeConsent, login string, approvers Approvers, selected []string) []problem.Notice {
 	namedLater := slices.ContainsFunc(selected, func(key string) bool { _, merged := c.Stacks[key]; return !merged })
 	if !slices.Contains(c.Approvers, login) || !c.Mixed && !namedLater {
 		return nil
 	}
 
-	suffice := func(logins []string) bool {
-		return len(r.ReviewRefusals(require.Evidence{People: people, Approvers: logins}, selected)) == 0
-	}
-	others := slices.DeleteFunc(slices.Clone(approvers), func(other string) bool { return other == login })
+	suffice := func(a Approvers) bool { return len(r.ReviewRefusals(people, a, selected)) == 0 }
+	others := approvers.filter(func(other string) bool { return other != login })
 
 	var out refusals
 	if suffice(approvers) && !suffice(others) {
@@ -117,8 +107,9 @@ func (r *Remote) ChecksBypass(selected []string) bool {
 
 // BypassRefusals applies apply.require_mergeable to a merge that went around branch protection. The
 // forge's rules can no longer be met, so an approval by comment takes their place.
-func (r *Remote) BypassRefusals(status forge.MergeStatus, c MergeConsent, approvers, selected []string) []problem.Notice {
-	if !r.ChecksBypass(selected) || slices.ContainsFunc(c.Approvers, func(login string) bool { return slices.Contains(approvers, login) }) {
+func (r *Remote) BypassRefusals(status forge.MergeStatus, c MergeConsent, approvers Approvers, selected []string) []problem.Notice {
+	byComment := approvers.filter(func(login string) bool { return slices.Contains(c.Approvers, login) })
+	if !r.ChecksBypass(selected) || r.HasApproval(byComment, selected) {
 		return nil
 	}
 

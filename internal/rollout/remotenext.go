@@ -267,4 +267,6 @@ func (r *Remote) StartPlan(m *Member, id, url string, started time.Time) {
 	m.Events, m.RunBlockers, m.Error = 0, nil, ""
 	m.Diagnostics, m.DiagnosticsOmitted, m.Apply, m.SkipReason = nil, 0, nil, ""
 	m.Cost, m.Sections = nil, nil
+	m.Within = nil
+	m.Spent = false
 }

@@ -15,8 +15,8 @@ import (
 type MergedReview struct {
 	Author    string
 	Pushers   []string
-	Approvers []string // none if the plan exceeds the one that they saw
-	Voided    []string // the approvers in that case
+	Approvers Approvers
+	Voided    []string // whose approval does not cover a plan
 	Checks    []v1.NamedCheck
 	Status    *forge.MergeStatus // nil if unknown
 	Keys      []string
@@ -85,14 +85,14 @@ func (r *Remote) pushRequesterRefusals(people require.People, requester *PushReq
 // pushReviewRefusals accepts enough approvals on the forge or enough on the server. They are
 // not added up, because one person can have both accounts.
 func (r *Remote) pushReviewRefusals(people require.People, requester *PushRequest, review MergedReview) []problem.Notice {
-	onForge := r.ReviewRefusals(require.Evidence{People: people, Approvers: review.Approvers}, nil)
+	onForge := r.ReviewRefusals(people, review.Approvers, nil)
 	approvers := r.serverApprovers(requester)
-	onServer := r.ReviewRefusals(require.Evidence{Approvers: approvers}, nil)
+	onServer := r.ReviewRefusals(nil, Approvers{OfHead: approvers}, nil)
 	if len(onForge) == 0 || len(onServer) == 0 {
 		return nil
 	}
 	out := onForge
-	if len(approvers) > len(review.Approvers) {
+	if len(approvers) > len(review.Approvers.Of(r.Members[0].Key)) {
 		out = onServer
 	}
 	for i := range out {

@@ -1,6 +1,7 @@
 package rollout
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"slices"
@@ -46,17 +47,39 @@ func (r *Remote) RequesterRefusals(people require.People, login string, selected
 	return out
 }
 
-// Approvers returns the users with write access whose latest review approves the head.
-func Approvers(people require.People, pr forge.PullRequest, reviews []forge.Review) (logins []string) {
-	seen := map[string]bool{strings.ToLower(pr.Author): true}
-	for _, review := range slices.Backward(reviews) {
-		login := strings.ToLower(review.Author)
-		if !seen[login] && review.State == forge.Approved && review.Commit == pr.Head && people.CanPush(review.Author) {
-			logins = append(logins, review.Author)
-		}
-		seen[login] = true
+// Approvers are the users whose approvals count.
+type Approvers struct {
+	OfHead  []string            // for a change without stacks, and for a stack that ByStack lacks
+	ByStack map[string][]string // by key
+}
+
+// Of returns those of one stack.
+func (a Approvers) Of(key string) []string {
+	if logins, found := a.ByStack[key]; found {
+		return logins
 	}
-	return logins
+	return a.OfHead
+}
+
+// filter returns the approvers that keep accepts.
+func (a Approvers) filter(keep func(login string) bool) Approvers {
+	narrow := func(logins []string) []string {
+		return slices.DeleteFunc(slices.Clone(logins), func(login string) bool { return !keep(login) })
+	}
+	kept := Approvers{OfHead: narrow(a.OfHead), ByStack: map[string][]string{}}
+	for key, logins := range a.ByStack {
+		kept.ByStack[key] = narrow(logins)
+	}
+	return kept
+}
+
+// HasApproval reports whether each selected stack has an approver. Without any, the head needs one.
+func (r *Remote) HasApproval(a Approvers, selected []string) bool {
+	keys := r.matchingKeys(func(m *Member) bool { return m.selectedBy(selected) })
+	if len(keys) == 0 {
+		return len(a.OfHead) > 0
+	}
+	return !slices.ContainsFunc(keys, func(key string) bool { return len(a.Of(key)) == 0 })
 }
 
 // Objectors returns the users with write access whose latest decision requests changes. A push does not end that.
@@ -91,18 +114,18 @@ func (r *Remote) PullRequestRefusals(pr forge.PullRequest, defaultBranch string)
 }
 
 // ReviewRefusals compares the approvals with the requirements of the selected stacks, or of all for nil.
-func (r *Remote) ReviewRefusals(e require.Evidence, selected []string) []problem.Notice {
+func (r *Remote) ReviewRefusals(people require.People, approvers Approvers, selected []string) []problem.Notice {
 	unmet := shortfalls{}
 	for _, m := range r.Members {
 		if m.selectedBy(selected) {
-			unmet[m] = m.Requires.Unmet(e)
+			unmet[m] = m.Requires.Unmet(require.Evidence{People: people, Approvers: approvers.Of(m.Key)})
 		}
 	}
 
 	var out refusals
 	elsewhere := r.matchingKeys(func(m *Member) bool { return m.selectedBy(selected) && m.AppliedFrom != r.EnvBranch.Name })
 	out.addForStacks(elsewhere, LayerReview, "another branch applies", "open a pull request into the branch that assize.yaml lists for them")
-	return slices.Concat(out, r.approvalRefusals(e, unmet, selected), r.ownerRefusals(unmet))
+	return slices.Concat(out, r.approvalRefusals(approvers, unmet, selected), r.ownerRefusals(unmet))
 }
 
 // LoweringRefusals holds back the merge of lower requirements until they have the approvals of their stacks.
@@ -164,9 +187,9 @@ func describeOwners(needed int, owners []string) string {
 	return strings.Join(forge.WithQuorum(needed, []string{strings.Join(names, " or ")}), " ")
 }
 
-// approvalRefusals compares the approvals with the highest count of the selected stacks.
-// For a pull request, it names those stacks unless all have that count.
-func (r *Remote) approvalRefusals(e require.Evidence, unmet shortfalls, selected []string) refusals {
+// approvalRefusals reports on the selected stacks that lack the most approvals.
+// For a pull request, it names them unless all lack as many.
+func (r *Remote) approvalRefusals(approvers Approvers, unmet shortfalls, selected []string) refusals {
 	untouched := r.untouchedStacks(selected)
 	byMissing := map[int][]string{}
 	missing := 0
@@ -177,13 +200,13 @@ func (r *Remote) approvalRefusals(e require.Evidence, unmet shortfalls, selected
 		}
 	}
 	if len(byMissing) == 0 {
-		missing = r.Rules.Root.Unmet(e).Approvals
+		missing = r.Rules.Root.Unmet(require.Evidence{Approvers: approvers.OfHead}).Approvals
 	}
 	if missing == 0 {
 		return nil
 	}
 
-	have := len(e.Approvers)
+	have := len(approvers.Of(cmp.Or(byMissing[missing]...)))
 	message := fmt.Sprintf("these plans need %s and have %d", problem.Count(have+missing, "approval", "approvals"), have)
 	if len(byMissing) > 1 || (len(byMissing) == 1 && r.Kind == v1.RolloutPush) {
 		message += ": " + stack.Abbreviate(byMissing[missing], 5)

@@ -16,12 +16,13 @@ const ForkMessage = "pull requests from forks are not planned, because a plan ru
 
 // A Selection says which stacks of which commit to plan.
 type Selection struct {
-	Commit  string
-	Trusted string   // the commit that supplies settings and policies
-	Diff    bool     // select the stacks that differ from trusted
-	Named   []string // further keys or patterns
-	Tracked []string // further keys, whose stacks are selected under any key that they have now
-	Fork    bool     // refuse to plan anything
+	Commit    string
+	MergeWith string   // a commit of the base to merge it into first, or ""
+	Trusted   string   // the commit that supplies settings and policies
+	Diff      bool     // select the stacks that differ from trusted
+	Named     []string // further keys or patterns
+	Tracked   []string // further keys, whose stacks are selected under any key that they have now
+	Fork      bool     // refuse to plan anything
 
 	States States // of the keys that the server knows
 

@@ -30,7 +30,15 @@ func CompareVariables(reviewed, replanned *plan.Plan, perMode func(name string) 
 // CompareReplan returns the difference between a reviewed plan and its replan, and an
 // error if the replan needs a review of its own (docs/guides/rollouts.md#applying).
 func CompareReplan(reviewed, replanned *plan.Plan) (compare.Result, error) {
-	d := compare.Replan(reviewed, replanned)
+	return explainDifference(compare.Replan(reviewed, replanned), reviewed, replanned)
+}
+
+// CompareWithApproved returns what a plan changes beyond an approved one, and an error unless the approval covers it.
+func CompareWithApproved(approved, current *plan.Plan) (compare.Result, error) {
+	return explainDifference(compare.Uncovered(approved, current), approved, current)
+}
+
+func explainDifference(d compare.Result, reviewed, replanned *plan.Plan) (compare.Result, error) {
 	if d.Equal && statemove.Exceeds(replanned.Flags.Moves, reviewed.Flags.Moves) {
 		return d, problem.New(api.Stale, "the new plan moves more objects than the reviewed plan").WithHint("review it; assize apply continues with the new plan")
 	}

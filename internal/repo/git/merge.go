@@ -14,6 +14,7 @@ type Merge struct {
 }
 
 // Merge merges head into base. The result is head if that has base, and otherwise the same commit in every mirror.
+// Like a squash, it has base as its only parent, so that it has one common ancestor with the forge's own merge.
 func (m *Mirror) Merge(ctx context.Context, base, head string) (Merge, error) {
 	fork, err := m.MergeBase(ctx, base, head)
 	switch {
@@ -38,7 +39,7 @@ func (m *Mirror) Merge(ctx context.Context, base, head string) (Merge, error) {
 	case err != nil:
 		return Merge{}, fmt.Errorf("git merge-tree: %w", err)
 	}
-	commit, err := m.commitTree(ctx, fields[0], base, head)
+	commit, err := m.commitTree(ctx, fields[0], base)
 	return Merge{Commit: commit}, err
 }
 

@@ -1,7 +1,7 @@
 package flow
 
 import (
-	"math"
+	"cmp"
 	"slices"
 	"strings"
 
@@ -10,63 +10,28 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/approval"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
 const approversMax = 100
 
-// allReviews is more than a pull request can have.
-const allReviews = math.MaxInt32
-
-// Approvals tie a pull request's reviews to the plans that their authors could see. Only this file changes them.
+// Approvals tie a pull request's reviews to the plans that their authors could see.
 type Approvals struct {
-	Approved    string `json:"approved,omitempty"`     // the rollout that was last approved or merged
-	SeenReviews int    `json:"seen_reviews,omitempty"` // the first n have been considered for Approved
-	VoidReviews int    `json:"void_reviews,omitempty"` // the first n predate a plan that exceeded its preview
-	Diverged    bool   `json:"diverged,omitempty"`     // VoidReviews must be updated
-	Replanning  bool   `json:"replanning,omitempty"`   // likewise, until the plans after a divergence are complete
-	LostPlans   bool   `json:"lost_plans,omitempty"`   // new reviews may be of plans that a restore has lost
+	Ledger   *approval.Ledger     `json:"ledger,omitempty"`   // nil until [State.OpenLedger]
+	Standing []forge.Review       `json:"standing,omitempty"` // every approval so far, if the forge forgets the revoked ones
+	Consent  rollout.MergeConsent `json:"consent,omitzero"`
+	SameCode sameCode             `json:"same_code,omitzero"`
 
-	Standing      []forge.Review      `json:"standing,omitempty"` // every approval so far, if the forge forgets the revoked ones
-	ReviewCommits forge.ReviewCommits `json:"review_commits,omitempty"`
+	Approved string `json:"approved,omitempty"` // the rollout that was last approved or merged; the comment shows what is new since
+	Diverged bool   `json:"diverged,omitempty"` // a plan has exceeded its preview since the requests were last read
 
-	Shown     string               `json:"shown,omitempty"` // the last rollout whose plans were complete before the merge
-	ShownHead string               `json:"shown_head,omitempty"`
-	Consent   rollout.MergeConsent `json:"consent,omitzero"`
+	reviewOffsets
 }
-
-// voidApprovals makes the reviews so far stop counting, as after a plan that has diverged.
-func (st *State) voidApprovals() { st.Diverged = true }
-
-// doubtNewReviews follows a restore.
-func (st *State) doubtNewReviews() { st.LostPlans = st.Kind == v1.RolloutPullRequest }
 
 // SettleApprovals ends a divergence, once the requests that may predate it are refused.
-func (st *State) SettleApprovals() {
-	planning := st.PullRequest.Open && st.Rollout.Status == v1.RolloutPlanning && len(st.Rollout.Held()) == 0
-	st.Replanning, st.LostPlans = planning && (st.Replanning || st.Diverged), planning && st.LostPlans
-	st.Diverged = false
-}
-
-// countVoid returns the number of reviews that no longer count. After a divergence it is unknown.
-func (a Approvals) countVoid() int {
-	if a.Diverged || a.Replanning {
-		return allReviews
-	}
-	return a.VoidReviews
-}
-
-func reviewsAfter(n int, reviews []forge.Review) []forge.Review {
-	return reviews[min(n, len(reviews)):]
-}
-
-// listApprovers returns the users who approve a head. Like its author, coauthors cannot.
-func listApprovers(users People, pr forge.PullRequest, reviews []forge.Review, coauthors []string) []string {
-	return rollout.Approvers(users, pr, slices.DeleteFunc(slices.Clone(reviews), func(review forge.Review) bool {
-		return slices.ContainsFunc(coauthors, func(login string) bool { return strings.EqualFold(login, review.Author) })
-	}))
-}
+func (st *State) SettleApprovals() { st.Diverged = false }
 
 // listRequesters returns the users who asked for an operation.
 func (r *Record) listRequesters() (logins []string) {
@@ -76,10 +41,10 @@ func (r *Record) listRequesters() (logins []string) {
 	return logins
 }
 
-// TrackReviews returns the decisions among the forge's reviews, in the order that the counts refer to.
+// TrackReviews returns the decisions among the forge's reviews, oldest first.
 func (st *State) TrackReviews(listed []forge.Review) []forge.Review {
-	st.ReviewCommits.Record(listed)
-	all := forge.TrackReviews(st.Standing, st.ReviewCommits.Restore(listed))
+
+	all := forge.TrackReviews(st.Standing, listed)
 	if len(all) == 0 || !all[0].Standing {
 		return all
 	}
@@ -96,9 +61,9 @@ func (st *State) TrackReviews(listed []forge.Review) []forge.Review {
 // explainStanding completes the hint for a missing approval that the forge still shows.
 func (st *State) explainStanding() string {
 	var outdated []string
-	for i, r := range st.Standing {
-		if r.State == forge.Approved && (i < st.VoidReviews || r.Commit != st.PullRequest.Head) {
-			outdated = append(outdated, r.Author)
+	for _, e := range st.review.standing {
+		if len(st.Standing) > 0 && !st.coversAll(e) {
+			outdated = append(outdated, e.Reviewer)
 		}
 	}
 	if len(outdated) == 0 || st.PullRequest.Merged {
@@ -107,75 +72,35 @@ func (st *State) explainStanding() string {
 	return "; an approval of earlier plans does not count, so " + stack.Abbreviate(outdated, 5) + " must revoke it and approve again"
 }
 
-// ApprovesShownPlans reports whether a new approval was given while its commit was being planned again.
-// Its author has read the earlier plans.
-func (st *State) ApprovesShownPlans(reviews []forge.Review, users People) bool {
-	r, pr := st.Rollout, st.PullRequest
-	if r == nil || st.Shown == r.ID || st.ShownHead != r.Head || len(r.Held()) > 0 || !pr.Open && !st.MergeApply {
-		return false
-	}
-	return r.Head == pr.Head && len(listApprovers(users, pr, reviewsAfter(st.SeenReviews, reviews), nil)) > 0
-}
-
-// ApproveShownPlans follows [State.ApprovesShownPlans]. exceeded is about the new plans that are already complete.
-func (st *State) ApproveShownPlans(reviews []forge.Review, exceeded bool) {
-	st.Approved, st.SeenReviews = st.Shown, len(reviews)
-	st.voidEarlierCommits(reviews)
-	if exceeded || st.LostPlans {
-		st.voidApprovals()
-	}
-}
-
-// ObserveReviews notes which plans were approved. It must precede a change of the rollout.
-func (st *State) ObserveReviews(reviews []forge.Review, users People) error {
-	if st.Diverged || st.Replanning && len(st.Rollout.Held()) == 0 {
-		st.VoidReviews, st.Consent.Approvers = len(reviews), nil
-	}
-	st.LostPlans = st.LostPlans && st.Published.Comment != 0
-	if st.LostPlans && len(reviews) > st.SeenReviews {
-		st.VoidReviews = max(st.VoidReviews, len(reviews))
-	}
-	if st.Rollout != nil && len(st.Rollout.Held()) > 0 { // the comment asks for an approval of the plans to come
-		st.ShownHead = ""
+// ObserveReviews records the new approvals. It must precede a change of the rollout.
+func (st *State) ObserveReviews(reviews []forge.Review) {
+	if st.Ledger.Shown.Lost && st.Published.Comment == 0 && len(st.Ledger.Entries) == 0 {
+		st.Ledger = &approval.Ledger{} // no server has shown anything
 	}
 
-	switch r, pr := st.Rollout, st.PullRequest; {
-	case r == nil:
-	case !st.hasNoPlans():
-		planned := pr
-		planned.Head = r.Head
-		if len(listApprovers(users, planned, reviewsAfter(st.SeenReviews, reviews), nil)) > 0 {
+	r := cmp.Or(st.Rollout, &rollout.Remote{})
+	for _, e := range st.Ledger.Record(reviews, st.PullRequest.Head) {
+		if e.Rollout == r.ID {
 			st.markApproved()
-			st.voidEarlierCommits(reviews)
-		}
-		if r.Head == pr.Head && users.Err() == nil {
-			st.SeenReviews = len(reviews)
-		}
-	case r.Head == pr.Head:
-		// The plans that this approval releases must not void it by differing from earlier ones.
-		if len(listApprovers(users, pr, reviewsAfter(max(st.SeenReviews, st.VoidReviews), reviews), st.listRequesters())) > 0 {
-			st.Approved = ""
-			st.voidEarlierCommits(reviews)
+		} else if !e.IsVoid() {
+			st.Approved = e.Rollout
 		}
 	}
-	return users.Err()
+	st.SeenReviews = len(reviews)
+	st.addFirstPlans()
 }
 
-// voidEarlierCommits ends the reviews before the first one of the rollout's head. If a force push brought
-// their commit back, its new plans would no longer be compared with those that they approved.
-func (st *State) voidEarlierCommits(reviews []forge.Review) {
-	first := slices.IndexFunc(reviewsAfter(st.VoidReviews, reviews), func(review forge.Review) bool { return review.Commit == st.Rollout.Head })
-	st.VoidReviews += max(first, 0)
-}
-
-// countApprovals returns the users whose approval of the head counts, and those whose approval is void.
-func (st *State) countApprovals(reviews []forge.Review, users People) (approvers, voided []string) {
-	pr, requesters := st.PullRequest, st.listRequesters()
-	valid := slices.Concat(reviewsAfter(st.VoidReviews, reviews), st.Consent.Reviews(pr.Head))
-	voided = slices.DeleteFunc(listApprovers(users, pr, reviews[:min(st.VoidReviews, len(reviews))], requesters), func(login string) bool {
-		return slices.ContainsFunc(valid, func(later forge.Review) bool { return later.Author == login })
-	})
-	return listApprovers(users, pr, valid, slices.Concat(requesters, st.Rollout.Pushers)), voided
+// addFirstPlans completes the approvals that came before their commit's plans.
+func (st *State) addFirstPlans() {
+	r := st.Rollout
+	if r == nil || r.Stale || r.Head != st.PullRequest.Head {
+		return
+	}
+	v, progress := describeView(r)
+	v.Unfinished = len(progress.Planning) > 0
+	if st.Ledger.AddFirstPlans(v) {
+		st.markApproved()
+	}
 }
 
 // listPushers returns the users, other than the author, who have pushed to a pull request, if apply.four_eyes
@@ -199,35 +124,19 @@ func (st *State) markApproved() {
 	}
 }
 
-// hasNoPlans reports whether the rollout is held before its first plan. An approval then
-// belongs to the plans that follow, whichever rollout makes them.
-func (st *State) hasNoPlans() bool {
-	r := st.Rollout
-	return len(r.Held()) > 0 && !slices.ContainsFunc(r.Members, func(m *rollout.Member) bool { return m.Run != "" })
-}
-
-// noteShownPlans relies on the last pass having read the forge when the plans ended.
-func (st *State) noteShownPlans() {
-	if !st.MergeSeen && (st.SavedStatus == v1.RolloutPlanned || st.SavedStatus == v1.RolloutFailed) {
-		st.Shown, st.ShownHead = st.Rollout.ID, st.Rollout.Head
-	}
-}
-
-// acceptMergedPlans makes the current plans those that the merge's apply must stay within. Plans that
-// are unfinished, or of another commit, must not replace the approved ones, or the merge would stretch an approval.
+// acceptMergedPlans records the plans that the merge's apply must stay within.
 func (st *State) acceptMergedPlans() {
+	st.Ledger.RecordMerge(st.PullRequest.MergedAt)
 	if r := st.Rollout; r != nil && len(r.Held()) == 0 && (st.Approved == "" || !r.Busy() && r.Head == st.PullRequest.Head) {
 		st.markApproved()
 	}
 }
 
-// noteOtherCommits records that other commits have changed the merged stacks. Approvals then hold only
-// for the merge's own apply, and only if there are reviewed plans to compare the new ones with.
-func (st *State) noteOtherCommits(last *rollout.Remote) {
+// noteOtherCommits records that other commits have changed the merged stacks. An approval that still waits
+// for its first plans does not get these.
+func (st *State) noteOtherCommits() {
 	st.Consent.Mixed = true
-	if !st.MergeApply || st.Approved == "" || last == nil || last.Head != st.PullRequest.Head {
-		st.VoidReviews, st.Consent.Approvers = allReviews, nil
-	}
+	st.Ledger.AddFirstPlans(approval.View{})
 }
 
 // approveCommand approves the plans of a merged pull request.
@@ -241,15 +150,15 @@ func (st *State) approveCommand(c Command) {
 		st.refuseCommand(c, "the plans were not approved.\n\n"+report.GateRefusals(problem.Refusals(refusals)))
 		return
 	}
-	if len(st.Consent.Approvers) >= approversMax && !slices.Contains(st.Consent.Approvers, c.login) {
-		st.refuseCommand(c, "a rollout can have at most 100 approvals.")
+	if v, _ := describeView(r); !st.Ledger.RecordComment(c.login, v) {
+		st.refuseCommand(c, "a pull request can have at most 1,000 approvals.")
 		return
 	}
 
 	if st.Consent.Stacks == nil && r.Commit == r.Head { // an older release handled the merge
 		st.Consent.Require(r)
 	}
-	st.Consent.Approvers = rollout.Union(st.Consent.Approvers, []string{c.login})
+
 	st.markApproved()
 	st.queueReply("**Approved** by " + report.Code(c.login) + ". Once the plans have no blockers, comment `assize apply`.")
 }
@@ -277,11 +186,11 @@ func (st *State) approvePush(request *rollout.PushRequest) {
 func (st *State) recordReview(m *run.Membership) {
 	var reviewers []string
 	if st.review != nil {
-		reviewers = slices.Clone(st.review.approvers)
+		reviewers = slices.Clone(st.review.approvers.Of(m.Key))
 	}
 	for _, merged := range st.Push.reviews {
 		if slices.Contains(merged.Keys, m.Key) {
-			reviewers = append(reviewers, merged.Approvers...)
+			reviewers = append(reviewers, merged.Approvers.Of(m.Key)...)
 		}
 	}
 	for _, user := range st.Rollout.Approvers {

@@ -3,6 +3,7 @@ package flow
 import (
 	"cmp"
 	"fmt"
+	"slices"
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
@@ -53,7 +54,7 @@ func (st *State) SelectComparison(m *rollout.Member, x *run.Remote, approved *ro
 	was := cmp.Or(approved.Member(m.Key), &rollout.Member{})
 	if x.HasChanges || x.MovesObjects() {
 		// After the merge, the question is only whether the plan stays within the approved one.
-		return &Comparison{Run: was.Run, Edited: st.isEditedSince(approved) && st.PullRequest.Open}
+		return &Comparison{Run: was.Run, Edited: st.isEditedSince(approved, m) && st.PullRequest.Open}
 	}
 	if sameUpdate := x.UpdatesState && was.Summary != nil && *was.Summary == (api.Summary{}); hasUnappliedChanges(was) && !sameUpdate {
 		m.ApprovalNote = "The plan has no changes now: the approved ones will not be applied."
@@ -61,25 +62,23 @@ func (st *State) SelectComparison(m *rollout.Member, x *run.Remote, approved *ro
 	return nil
 }
 
-func (st *State) isEditedSince(approved *rollout.Remote) bool {
-	return approved.ID != "" && approved.Head != st.Rollout.Head
+func (st *State) isEditedSince(approved *rollout.Remote, m *rollout.Member) bool {
+	return approved.ID != "" && !slices.Contains(st.listHeads(m.Key), approved.Head)
 }
 
 // ObserveComparison takes the result of a [Comparison]. reason is "" if the plan stays within the earlier one.
 func (st *State) ObserveComparison(m *rollout.Member, approved *rollout.Remote, reason string, changes v1.ChangeList) {
 	if m.FollowsApply() {
 		if m.Difference, m.Review.Difference = reason, changes; reason != "" {
-			st.voidApprovals()
+			st.Diverged = true
 			st.haltApply([]problem.Notice{unreviewedPlan(m)})
 		}
 		return
 	}
 
 	m.SinceApproval, m.Review.SinceApproval = reason, changes
-	if !st.isEditedSince(approved) {
-		if reason != "" { // planning a commit again must not stretch its approvals
-			st.voidApprovals()
-		}
+	if !st.isEditedSince(approved, m) {
+
 		return
 	}
 	if approved.Member(m.Key) != nil {
@@ -95,8 +94,8 @@ func (st *State) ObserveComparison(m *rollout.Member, approved *rollout.Remote, 
 func unreviewedPlan(m *rollout.Member) problem.Notice {
 	if m.WasDeferred {
 		return problem.Notice{What: rollout.LayerPlan, Stacks: []string{m.Key},
-			Message: "the deferred stack " + m.Key + " now has a plan", Hint: "review it; earlier approvals no longer count"}
+			Message: "the deferred stack " + m.Key + " now has a plan", Hint: "review it; earlier approvals do not cover it"}
 	}
 	return problem.Notice{What: rollout.LayerPlan, Stacks: []string{m.Key},
-		Message: "the plan of " + m.Key + " exceeds its preview", Hint: "review the difference; earlier approvals no longer count"}
+		Message: "the plan of " + m.Key + " exceeds its preview", Hint: "review the difference; earlier approvals do not cover it"}
 }

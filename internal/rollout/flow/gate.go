@@ -117,10 +117,10 @@ func (st *State) decideMergeApply(users People) (*Apply, error) {
 	}
 
 	var refusals []problem.Notice
-	if st.Approved == "" || st.review.ExceedsShown || slices.ContainsFunc(r.Needed(nil), func(m *rollout.Member) bool { return m.SinceApproval != "" }) {
+	if slices.ContainsFunc(r.Needed(nil), func(m *rollout.Member) bool { return !st.Ledger.Merge.Shows(st.planOf(m)) }) {
 		refusals = []problem.Notice{{What: rollout.LayerPlan, Message: "these plans differ from those before the merge", Hint: "review them, then comment `assize apply`"}}
 	}
-	if st.Shown == "" && len(refusals) > 0 {
+	if len(st.Ledger.Merge.Runs) == 0 && len(refusals) > 0 {
 		refusals[0].Message += ", when no plans were ready"
 	}
 	if st.predatesResume(st.PullRequest.MergedAt) {
@@ -137,7 +137,7 @@ func (st *State) decideMergeApply(users People) (*Apply, error) {
 // applyRefusals evaluates all five layers of the gate.
 func (st *State) applyRefusals(users People, login string, selected []string, more []problem.Notice) []problem.Notice {
 	r := st.Rollout
-	return slices.Concat(r.RequesterRefusals(users, login, selected), r.SelfApprovalRefusals(users, st.Consent, login, st.review.approvers, selected),
+	return slices.Concat(r.RequesterRefusals(users, login, selected), r.SelfApprovalRefusals(users, st.mergeConsent(), login, st.review.approvers, selected),
 		st.reviewRefusals(users, selected), more, r.StartRefusals(selected), r.StackRefusalsFor(selected))
 }
 

@@ -104,9 +104,9 @@ func (st *State) declineEdits(patterns []string) bool {
 	for _, key := range keys {
 		st.DeclinedEdits[key] = st.Rollout.Member(key).InheritedEdits
 	}
-	st.voidApprovals()
+
 	st.requestReplan()
 	st.queueReply("Planning " + report.StackList(keys) + " without the imports and state removals of merged pull requests. " +
-		"**The plan may now create or destroy those resources.** Earlier approvals no longer count.")
+		"**The plan may now create or destroy those resources.** Earlier approvals do not cover that.")
 	return true
 }

@@ -100,8 +100,8 @@ func (st *State) dropOptions(patterns []string) (notes []string) {
 	if len(dropped) == 0 {
 		return nil
 	}
-	st.voidApprovals()
-	return []string{"Planning " + report.StackList(dropped) + " without the earlier options. Earlier approvals no longer count."}
+
+	return []string{"Planning " + report.StackList(dropped) + " without the earlier options."}
 }
 
 func (st *State) setOperation(key string, o pendingOperation) {
@@ -141,10 +141,10 @@ func (st *State) operationCommand(c Command) {
 	}
 	st.auditOf(c).Stacks = keys
 	st.setRequested(st.Requested)
-	st.voidApprovals()
+
 	st.requestReplan()
 	st.queueReply("Planning " + report.StackList(keys) + " with " + report.Operation(c.Operation) +
-		". Nothing changes until the plan is applied, and earlier approvals no longer count. To withdraw it, comment `assize reset`.")
+		". Nothing changes until the plan is applied, and earlier approvals do not cover it. To withdraw it, comment `assize reset`.")
 }
 
 // operationStacks returns the keys that an operation is for. Its patterns are matched only
@@ -254,7 +254,7 @@ func (st *State) resetCommand(c Command) {
 	}
 	for _, key := range keys {
 		delete(st.Operations, key)
-		st.voidApprovals()
+
 	}
 	st.setRequested(slices.DeleteFunc(st.Requested, func(name string) bool { return slices.Contains(names, name) }))
 	st.requestReplan()

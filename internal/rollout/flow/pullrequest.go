@@ -30,7 +30,7 @@ func (st *State) NeedsForge() bool {
 	if st.awaitsMerge() && !st.Now.Before(st.Merge.Next) {
 		return true
 	}
-	if !r.Busy() && (st.SavedStatus != r.Status || st.Replanning) { // the verdict needs current reviews and conflicts
+	if !r.Busy() && (st.SavedStatus != r.Status || len(st.newPlans) > 0) { // the verdict needs current reviews and conflicts
 		return true
 	}
 	replan, apply := r.NextApplies()
@@ -71,7 +71,7 @@ func (st *State) invitesCommands() bool {
 
 // ObservePullRequest takes the forge's view, and returns the time of the last one.
 func (st *State) ObservePullRequest(pr forge.PullRequest) (lastRead time.Time) {
-	st.noteShownPlans()
+
 	if pr.Pipeline != 0 && pr.Pipeline != st.PullRequest.Pipeline {
 		st.Published.Checks = nil
 	}

@@ -122,28 +122,38 @@ func (st *State) listMergedReviews(facts PushFacts, users People) (all []rollout
 			read := facts.Reviews[source.PullRequest]
 			review := rollout.MergedReview{Author: source.Author, Pushers: st.listPushers(source.Author, source.Pushers, read.Pushers),
 				Checks: facts.Checks[source.PullRequest], Status: read.Status}
-			reviews := forge.TrackReviews(source.Standing, source.ReviewCommits.Restore(read.Reviews))
-			review.Approvers = listApprovers(users, forge.PullRequest{Author: source.Author, Head: source.Head},
-				reviewsAfter(source.VoidReviews, reviews), slices.Concat(review.Pushers, source.Requesters))
+			review.Approvers.ByStack = map[string][]string{}
 
 			index[source.PullRequest] = len(all)
-			unapproved := review
-			unapproved.Approvers, unapproved.Voided = nil, review.Approvers
+			exceeded := review
+
 			failures := slices.DeleteFunc(slices.Clone(review.Checks), func(c v1.NamedCheck) bool { return c.Status != "fail" })
-			unapproved.Checks = append(failures, st.Rollout.Checks...) // its passes were about another plan
-			all = append(all, review, unapproved)
+			exceeded.Checks = append(failures, st.Rollout.Checks...) // its passes were about another plan
+			all = append(all, review, exceeded)
 		}
 
 		i := index[source.PullRequest]
 		if !st.staysWithin(m) {
 			i++
 		}
+		covering, voided := source.splitApprovers(m, facts.Reviews[source.PullRequest].Reviews, all[i].Pushers, users)
 		all[i].Keys = append(all[i].Keys, m.Key)
+		all[i].Approvers.ByStack[m.Key] = covering
+		all[i].Voided = rollout.Union(all[i].Voided, voided)
 	}
 	return all
 }
 
-// staysWithin reports whether the reviewers of a merged pull request saw all of a stack's
+// splitApprovers counts the merged pull request's approvals for the branch's plan of a stack.
+func (s *mergedSource) splitApprovers(m *rollout.Member, listed []forge.Review, pushers []string, users People) (covering, voided []string) {
+	reviews := forge.TrackReviews(s.Standing, listed)
+	ledger := s.openLedger(m)
+	ledger.Record(reviews, s.Head)
+	standing := listStanding(ledger, reviews, users, slices.Concat(pushers, s.Requesters, []string{s.Author})...)
+	return splitApprovers(standing, describePlan(m, append([]string{s.Head}, s.SameCode...)))
+}
+
+// staysWithin reports whether the named checks of a merged pull request saw all of a stack's
 // changes. A plan during the apply is compared with this one in turn.
 func (st *State) staysWithin(m *rollout.Member) bool {
 	if within, compared := st.Push.Within[m.Key]; compared {

@@ -9,6 +9,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/approval"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
@@ -20,10 +21,11 @@ type mergedSource struct {
 	Run         string `json:"run,omitempty"` // its plan of the stack
 	VoidReviews int    `json:"void_reviews,omitempty"`
 
-	Standing      []forge.Review      `json:"standing,omitempty"`
-	ReviewCommits forge.ReviewCommits `json:"review_commits,omitempty"`
-	Pushers       []string            `json:"pushers,omitempty"`
-	Requesters    []string            `json:"requesters,omitempty"` // of its operations
+	Standing   []forge.Review   `json:"standing,omitempty"`
+	Ledger     *approval.Ledger `json:"ledger,omitempty"`    // nil if a release without one has read the merge
+	SameCode   []string         `json:"same_code,omitempty"` // the heads that have its code of the stack
+	Pushers    []string         `json:"pushers,omitempty"`
+	Requesters []string         `json:"requesters,omitempty"` // of its operations
 
 	// Of that plan.
 	Edits   string `json:"edits,omitempty"`   // digest of the imports and state removals
@@ -55,7 +57,10 @@ func (c Contributor) describeSource(m *rollout.Member) *mergedSource {
 	s := &mergedSource{PullRequest: pr.Number, Author: pr.Author, Head: pr.Head, Run: m.Run, VoidReviews: c.countVoid(), Pushers: c.Pushers,
 		Edits: digestEdits(m.Operation), Deletes: m.Destroys() || m.Operation != nil && len(m.Operation.Replace) > 0}
 	s.Requesters, s.Standing = c.listRequesters(), c.Standing
-	s.ReviewCommits = c.ReviewCommits
+	if c.Ledger != nil {
+		s.Ledger = c.Ledger.ForStack(m.Key)
+		s.SameCode = c.listHeads(m.Key)
+	}
 	return s
 }
 

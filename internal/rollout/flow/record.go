@@ -38,7 +38,8 @@ type pullRequestRecord struct {
 	MergeSeen  bool         `json:"merge_seen,omitempty"`
 	MergeApply bool         `json:"merge_apply,omitempty"` // the merge's apply waits for plans or locks
 
-	AppliedAtMerge []string `json:"applied_at_merge,omitempty"` // keys, which its last rollout may lack
+	AppliedAtMerge []string       `json:"applied_at_merge,omitempty"` // keys, which its last rollout may lack
+	EarlierMerges  map[string]int `json:"earlier_merges,omitempty"`   // pull requests whose merges are applied first, by key
 }
 
 // A commentRecord tells which comments have been answered.

@@ -43,7 +43,9 @@ func (st *State) dropRestoredRequests(resumed *time.Time) {
 		return
 	}
 	st.Resumed = *resumed
-	st.doubtNewReviews()
+	if st.Ledger != nil {
+		st.Ledger.VoidAll()
+	}
 	st.Push.Due = st.Kind == v1.RolloutPush // a newer tip may have a status from the lost server
 
 	if st.Rollout != nil {

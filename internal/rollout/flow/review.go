@@ -1,12 +1,13 @@
 package flow
 
 import (
+	"slices"
 	"time"
 
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/rollout/require"
+	"github.com/assize-iac/assize/internal/rollout/approval"
 )
 
 // ReviewFacts are the forge's facts for the gate's review layer.
@@ -17,12 +18,12 @@ type ReviewFacts struct {
 	Status       *forge.MergeStatus // nil if the gate does not depend on it now
 	StatusError  error              // likewise
 
-	ExceedsShown bool // for a merge whose apply is due: a plan goes beyond those of [Approvals].Shown
 }
 
 type reviewFacts struct {
 	ReviewFacts
-	approvers []string
+	standing  []approval.Entry
+	approvers rollout.Approvers
 }
 
 // ObserveObjections notes the standing requests for changes. listed are the reviews as the forge has them.
@@ -42,7 +43,8 @@ func (st *State) observeReviewFacts(facts ReviewFacts, users People) {
 	r.Pushers = st.listPushers(pr.Author, st.Pushers, facts.Pushers)
 	st.Pushers = rollout.Union(st.Pushers, r.Pushers)
 	st.review = &reviewFacts{ReviewFacts: facts}
-	st.review.approvers, r.Voided = st.countApprovals(facts.Reviews, users)
+	st.review.standing = listStanding(st.Ledger, facts.Reviews, users, slices.Concat(st.listRequesters(), r.Pushers, []string{pr.Author})...)
+	st.review.approvers, r.Voided = st.countApprovals(st.review.standing)
 	st.ChecksBlock = facts.Status != nil && len(r.MergeStatusRefusals(*facts.Status, nil)) > 0 && st.Now.Sub(pr.Updated) < checksPollTime
 }
 
@@ -54,17 +56,17 @@ const checksPollTime = time.Hour
 func (st *State) reviewRefusals(users People, selected []string) []problem.Notice {
 	r, facts := st.Rollout, st.review
 	refusals := r.PullRequestRefusals(st.PullRequest, st.DefaultBranch)
-	refusals = append(refusals, r.ReviewRefusals(require.Evidence{People: users, Approvers: facts.approvers}, selected)...)
+	refusals = append(refusals, r.ReviewRefusals(users, facts.approvers, selected)...)
 	if selected == nil && st.PullRequest.Open {
-		refusals = append(refusals, r.LoweringRefusals(facts.approvers)...)
+		refusals = append(refusals, r.LoweringRefusals(facts.approvers.OfHead)...)
 	}
-	refusals = st.requireSecretsApproval(refusals)
+	refusals = st.requireSecretsApproval(refusals, selected)
 	if last := len(refusals) - 1; last >= 0 {
-		refusals[last].Hint += st.explainStanding()
+		refusals[last].Hint += st.explainStanding() + st.suggestKeeping()
 	}
 	if facts.Status != nil {
 		refusals = append(refusals, r.MergeStatusRefusals(*facts.Status, selected)...)
-		refusals = append(refusals, r.BypassRefusals(*facts.Status, st.Consent, facts.approvers, selected)...)
+		refusals = append(refusals, r.BypassRefusals(*facts.Status, st.mergeConsent(), facts.approvers, selected)...)
 	}
 	if facts.PushersError != nil {
 		refusals = append(refusals, problem.Notice{What: rollout.LayerReview,
@@ -82,7 +84,11 @@ func (st *State) reviewRefusals(users People, selected []string) []problem.Notic
 func (st *State) releasePlans() {
 	r, pr := st.Rollout, st.PullRequest
 	if r.Head == pr.Head {
-		r.PlanApproved = r.PlanApproved || pr.Merged || len(st.review.approvers) > 0
+		r.PlanApproved = r.PlanApproved || pr.Merged || slices.ContainsFunc(st.review.standing, st.hasAllCode)
 		r.PlanRequested = r.PlanRequested || pr.Merged || st.ForkScanned == pr.Head
 	}
+}
+
+func (st *State) hasAllCode(e approval.Entry) bool {
+	return !slices.ContainsFunc(st.Rollout.Members, func(m *rollout.Member) bool { return !e.HasCode(st.planOf(m)) })
 }

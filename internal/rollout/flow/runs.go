@@ -53,6 +53,7 @@ func (st *State) ObserveRun(m *rollout.Member, x *run.Remote, conditions run.Con
 		st.Overridden[m.Key] = x.ID
 	}
 	st.Rollout.Observe(m, x)
+	st.spendApprovals(m)
 }
 
 // SettleRuns draws the consequences of the observed runs, locks and named checks.

@@ -24,13 +24,13 @@ func (st *State) releaseSecrets() {
 
 // requireSecretsApproval adds to the review layer. Without it, a pull request that needs no
 // approval could get the apply-only variables.
-func (st *State) requireSecretsApproval(refusals []problem.Notice) []problem.Notice {
-	if !st.Repository.WithholdsSecrets || len(st.review.approvers) > 0 ||
+func (st *State) requireSecretsApproval(refusals []problem.Notice, selected []string) []problem.Notice {
+	if !st.Repository.WithholdsSecrets || st.Rollout.HasApproval(st.review.approvers, selected) ||
 		problem.HasNotice(refusals, rollout.ApprovalsMissing) {
 		return refusals
 	}
 	message := "this repository withholds secrets until the pull request is approved"
-	if st.VoidReviews > 0 || st.Diverged {
+	if len(st.Rollout.Voided) > 0 {
 		message += ", and earlier approvals no longer count because a plan has changed"
 	}
 	return append(refusals, problem.Notice{What: rollout.LayerReview, Message: message, Hint: st.Rollout.ReviewHint()})

@@ -48,7 +48,7 @@ func (st *State) SelectMerged(parent string) rollout.Selection {
 	case r.Head != s.Commit || r.Error != "" || r.Repair:
 		s.Trusted, s.EnvBranch.Base = r.BaseCommit, r.EnvBranch.Base
 	default:
-		s = rollout.Selection{Commit: r.Commit, Trusted: r.BaseCommit, Named: append(r.OwnKeys(), st.Requested...), EnvBranch: st.EnvBranch}
+		s = rollout.Selection{Commit: r.Commit, MergeWith: r.MergedWith, Trusted: r.BaseCommit, Named: append(r.OwnKeys(), st.Requested...), EnvBranch: st.EnvBranch}
 		s.EnvBranch.Base = r.EnvBranch.Base
 	}
 	return s
@@ -65,7 +65,7 @@ func (st *State) NoteMergeRequirements(s rollout.Selection, next *rollout.Remote
 		st.Consent.Require(next)
 	}
 
-	raised = rollout.Selection{Commit: s.Commit, Trusted: st.FetchedTip, Named: next.Keys(), EnvBranch: s.EnvBranch}
+	raised = rollout.Selection{Commit: s.Commit, MergeWith: s.MergeWith, Trusted: st.FetchedTip, Named: next.Keys(), EnvBranch: s.EnvBranch}
 	if parent != "" && s.EnvBranch.Name == "" {
 		raised.Trusted = parent
 	} else if parent != "" {
@@ -124,9 +124,12 @@ func (st *State) SelectBaseBranch(s rollout.Selection, next *rollout.Remote) (_ 
 		return s, false
 	}
 	last := st.LastRollout()
+	if last != nil && last.Head == st.PullRequest.Head && !last.Stale && st.waitsForTurn() {
+		return s, false
+	}
 	behind := isBehind(next)
 	if behind {
-		st.noteOtherCommits(last)
+		st.noteOtherCommits()
 	}
 	if !st.MergeApply || last == nil {
 		s.Trusted = st.FetchedTip

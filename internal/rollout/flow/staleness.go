@@ -63,7 +63,7 @@ func (st *State) checkBasis() {
 			s, unlocks = st.Stacks[m.MovedFrom], m.FormerUnlocks
 		}
 		unlocked := m.LockedBy != 0 || s.Unlocks != unlocks || aliases.countUnlocks(m) != m.AliasUnlocks
-		m.LockedBy = aliases.findHolder(m, st.LockHolder())
+		m.LockedBy = st.findHolder(aliases, m)
 		wasHeld := m.LockedBy == 0 && !m.Unreadable && (unlocked || st.isRelinked(m))
 		switch _, edits := st.editsToInherit(m); {
 		case wasHeld && (r.Selected == nil || slices.Contains(r.Needed(r.Selected), m)):
@@ -108,6 +108,10 @@ func (st *State) CheckFreshness() Freshness {
 	switch pr, r := st.PullRequest, st.Rollout; {
 	case r == nil || r.Stale || r.Head != pr.Head:
 		return Outdated
+
+	case pr.Open && !r.HeadOnly && st.NeedsNewMerge(r):
+		return Unconfirmed
+
 	case pr.Merged && !st.MergeApply && st.PushedTip() != pr.MergeCommit && (st.PushedTip() != r.Commit || st.FetchedTip != r.BaseCommit):
 		return Unconfirmed // the merge's own apply keeps the settings from before the merge
 	case st.HasCurrentTips() && r.Links == st.Links && (pr.Open || st.HasApplyBase()):

@@ -27,6 +27,7 @@ type State struct {
 	basePending map[string]*pendingStack // of a pull request's base branch
 	baseSkips   map[string]int           // the merged pull requests that have left stacks pending there
 	newPlans    []string                 // stacks whose plans this pass is the first to read
+	overtaken   bool                     // a later merge may have applied one of the stacks
 }
 
 // Facts are those that many decisions need. The driver sets them as it reads them.
@@ -87,6 +88,9 @@ func (st *State) Settle() {
 	if r := st.Rollout; r != nil {
 		r.KeepOpen = r.Rules.AutoMerge != "" && st.Merge.Head != r.Head
 		r.Settle()
+	}
+	if st.Rollout != nil && st.Ledger != nil {
+		st.writeOffsets()
 	}
 }
 

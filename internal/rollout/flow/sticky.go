@@ -60,6 +60,7 @@ func (st *State) RenderComment() string {
 	}
 	body := st.ownerMarker() + strings.TrimPrefix(comment.PullRequest(r.Document()), report.StickyMarker)
 	if s.Comment != 0 && rollout.ShortDigest(body) == s.Body {
+		st.observeShown()
 		return ""
 	}
 	return body
@@ -68,6 +69,7 @@ func (st *State) RenderComment() string {
 // ObserveComment notes that the sticky comment has been written.
 func (st *State) ObserveComment(body string) {
 	r, s, now := st.Rollout, &st.Published, st.Now
+	st.observeShown()
 	s.Body, s.At = rollout.ShortDigest(body), now
 	if s.Headline != r.ID+r.Verdict {
 		s.Headline, s.Since = r.ID+r.Verdict, now

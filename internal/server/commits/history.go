@@ -68,6 +68,14 @@ func (rd *reader) MergeBase(ctx context.Context, a, b string) (string, error) {
 	return fromMirror(ctx, rd, func(m *mirror) (string, error) { return m.MergeBase(ctx, a, b) })
 }
 
+func (rd *reader) Merge(ctx context.Context, base, head string) (git.Merge, error) {
+	return fromMirror(ctx, rd, func(m *mirror) (git.Merge, error) { return m.Merge(ctx, base, head) })
+}
+
+func (rd *reader) StillHas(ctx context.Context, tip, parent, commit string) (bool, error) {
+	return fromMirror(ctx, rd, func(m *mirror) (bool, error) { return m.StillHas(ctx, tip, parent, commit) })
+}
+
 func (rd *reader) SameFiles(ctx context.Context, a, b string) (bool, error) {
 	return fromMirror(ctx, rd, func(m *mirror) (bool, error) { return m.SameFiles(ctx, a, b) })
 }

@@ -31,7 +31,7 @@ const (
 // checkPolicyChange compiles and tests the policies of the work tree in headDir, and
 // replays recent plans. The engines confine policy code to child processes.
 func (rd *reader) checkPolicyChange(ctx context.Context, r *rollout.Remote, base repo.Config, headDir string, g api.Graph) error {
-	if last := rd.request.Last; last != nil && !last.Stale && !last.Retired() && last.Commit == r.Commit && last.PolicyChange != nil {
+	if last := rd.request.Last; last != nil && !last.Stale && !last.Retired() && last.HasFilesOf(r) && last.PolicyChange != nil {
 		r.PolicyChange = last.PolicyChange // only the default branch has moved
 		return nil
 	}

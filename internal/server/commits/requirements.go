@@ -24,6 +24,8 @@ func rulesOf(s *settings.Root) rollout.Rules {
 	a := s.Apply
 	rules := rollout.Rules{OnMerge: a.Mode.Value == "on_merge", Replan: !a.FromPlan.Value, MaxParallel: a.MaxParallel.Value,
 		CrossRepo: s.Propagate.CrossRepo.Value == "plan", DriftIssues: s.Drift.OpenIssue.Value, TrustedBots: s.TrustedBots.Value}
+	rules.UpToDate = a.RequireUpToDate.Value
+	rules.KeepApprovals = a.KeepApprovals.Value
 	rules.Root = require.From(s, settings.Effective{Requirements: s.Requirements})
 	if a.AutoMerge.Value != "off" {
 		rules.AutoMerge = a.AutoMerge.Value
@@ -122,6 +124,9 @@ func (r *selector) addPlanSettings(m *rollout.Member, defaultBranch *branchSetti
 	m.Behind = slices.Contains(r.behind, k)
 	m.NewOptions = r.Diff && mixesOptionChanges(trusted, own, r.via[m.Key])
 	m.MinimalRefresh = trusted.MinimalRefresh()
+	if s, found := r.head.Graph.Stack(k); found {
+		m.KnowsFiles = r.head.Graph.KnowsFiles(s)
+	}
 	if keepFor := trusted.Requirements.KeepFor.Value; keepFor > 0 && r.knowsInputs(k) {
 		m.KeepFor = keepFor
 	}

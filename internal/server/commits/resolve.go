@@ -77,7 +77,7 @@ func (rd *reader) buildRollout(ctx context.Context, m *mirror, s rollout.Selecti
 	r.Lowered = found.Lowered
 	r.Diagnostics, r.DiagnosticsOmitted = found.Report.Diagnostics, found.Report.Omitted
 	if found.Graph != nil {
-		if saveErr := rd.Store.SaveCommitGraph(ctx, rd.repository.ID, s.Commit, *found.Graph); saveErr != nil {
+		if saveErr := rd.Store.SaveCommitGraph(ctx, rd.repository.ID, r.Commit, *found.Graph); saveErr != nil {
 			err = saveErr
 		}
 	}
@@ -117,7 +117,7 @@ func (rd *reader) startArchive(ctx context.Context, r *rollout.Remote, snapshot 
 		r.Hooks = rollout.ShortDigest(hooks.Entries)
 	}
 	archive := sync.OnceValues(func() ([]byte, error) { return snapshot.ArchiveWith(ctx, hooks) })
-	if last := rd.request.Last; last != nil && last.Commit == r.Commit && last.FullArchive && last.Hooks == r.Hooks {
+	if last := rd.request.Last; last != nil && last.HasFilesOf(r) && last.FullArchive && last.Hooks == r.Hooks {
 		r.Archive = last.Archive
 	} else {
 		go archive() // during the scan

@@ -31,6 +31,8 @@ type Source interface {
 	Tips(ctx context.Context, branches []string) (map[string]string, error)
 	Parent(ctx context.Context, commit string) (string, error)
 	MergeBase(ctx context.Context, a, b string) (string, error)
+	Merge(ctx context.Context, base, head string) (git.Merge, error)
+	StillHas(ctx context.Context, tip, parent, commit string) (bool, error)
 	SameFiles(ctx context.Context, a, b string) (bool, error)
 	Graft(ctx context.Context, commit, parent string) (string, error)
 	ChangedPaths(ctx context.Context, from, to string) ([]string, error)

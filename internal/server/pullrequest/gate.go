@@ -20,8 +20,11 @@ func (p *pass) evaluateGate(ctx context.Context, reviews []forge.Review, applies
 		p.awaitMergeable(ctx)
 	}
 	facts, err := p.readReviewFacts(ctx, p.PullRequest, reviews, p.NeedsMergeStatus(applies))
-	if err == nil && p.IsMergeApplyDue() && p.Shown != p.Rollout.ID {
-		facts.ExceedsShown, err = p.exceedsShownPlans(ctx)
+	if err == nil {
+		err = p.compareApprovedCode(ctx, reviews)
+	}
+	if err == nil {
+		err = p.compareApprovedPlans(ctx)
 	}
 	if err != nil {
 		return err
@@ -41,34 +44,6 @@ func (p *pass) evaluateGate(ctx context.Context, reviews []forge.Review, applies
 	}
 	p.SettleApprovals()
 	return nil
-}
-
-func (p *pass) observeReviews(ctx context.Context, reviews []forge.Review) error {
-	users := p.newPeople(ctx)
-	if p.ApprovesShownPlans(reviews, users) {
-		exceeded, err := p.exceedsShownPlans(ctx)
-		if err != nil {
-			return err
-		}
-		p.ApproveShownPlans(reviews, exceeded)
-	}
-	return p.ObserveReviews(reviews, users)
-}
-
-func (p *pass) exceedsShownPlans(ctx context.Context) (bool, error) {
-	shown, err := p.readRolloutOrEmpty(ctx, p.Shown)
-	if err != nil {
-		return true, err
-	}
-	for _, m := range p.Rollout.Members {
-		if !m.HasPlan() || m.Linked || m.IsSkipped() {
-			continue
-		}
-		if within, err := p.isPlanWithin(ctx, cmp.Or(shown.Member(m.Key), &rollout.Member{}).Run, m.Run); !within {
-			return true, err
-		}
-	}
-	return false, nil
 }
 
 // awaitMergeable gives the forge three seconds to look for conflicts.
@@ -110,6 +85,9 @@ func (p *pass) evaluatePushGate(ctx context.Context, requests []rollout.Command)
 		return nil
 	}
 	facts, err := p.readPushFacts(ctx)
+	if err == nil {
+		err = p.compareApprovedPlans(ctx)
+	}
 	if err != nil {
 		return err
 	}

@@ -18,7 +18,11 @@ func (p *pass) offerPlans(ctx context.Context, next *rollout.Remote) error {
 	next.Previous = last.ID
 
 	// After a force push, this replica may be unable to get the earlier commit. In doubt, the stacks are planned.
-	if found, err := p.compareCommits(ctx, last.Commit, next.Commit); err == nil && !found.ChangesPolicies {
+	planned, err := p.findPlannedCommit(ctx, next)
+	if err != nil {
+		return err
+	}
+	if found, err := p.compareWithPlanned(ctx, last, planned); err == nil && !found.ChangesPolicies {
 		p.OfferPlans(next, found.Members)
 	}
 	return ctx.Err()

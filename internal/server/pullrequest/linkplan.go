@@ -93,15 +93,19 @@ func (p *pass) addLinkedMembers(ctx context.Context, r *rollout.Remote, links []
 		return err
 	}
 
+	planned, err := p.findPlannedCommit(ctx, r)
+	if err != nil {
+		return err
+	}
 	bare := "" // the archive without submodules
 	for i, l := range links {
 		archive := ""
 		if l.Spec.SkipSubmodules {
-			if err := p.storeArchiveOnce(ctx, r.Commit, l.Spec, &bare); err != nil {
+			if err := p.storeArchiveOnce(ctx, planned, l.Spec, &bare); err != nil {
 				return err
 			}
 			archive = bare
-		} else if err := p.storeArchiveOnce(ctx, r.Commit, l.Spec, &r.Archive); err != nil {
+		} else if err := p.storeArchiveOnce(ctx, planned, l.Spec, &r.Archive); err != nil {
 			return err
 		}
 		r.Members = append(r.Members, l.NewMember(declared[i], archive))

@@ -75,6 +75,6 @@ func (p *pass) isPlanWithin(ctx context.Context, earlierRun, laterRun string) (b
 		}
 		return false, err
 	}
-	_, exceeds := run.CompareReplan(earlier.Plan, later.Plan)
+	_, exceeds := run.CompareWithApproved(earlier.Plan, later.Plan)
 	return exceeds == nil, nil
 }

@@ -188,9 +188,13 @@ func (p *pass) compareWithReviewed(ctx context.Context, m *rollout.Member, revie
 		}
 		return "", changes, nil
 	}
-	_, differs := run.CompareReplan(reviewed.Plan, planned.Plan)
+	comparePlans := run.CompareWithApproved
+	if m.FollowsApply() {
+		comparePlans = run.CompareReplan
+	}
+	_, differs := comparePlans(reviewed.Plan, planned.Plan)
 	if differs != nil {
-		changes = group.Diffs(p.Rollout.Diffs).Add(planned.Since(reviewed), m.SummaryOnly)
+		changes = group.Diffs(p.Rollout.Diffs).Add(planned.Since(reviewed, comparePlans), m.SummaryOnly)
 	} else if m.Replanned { // unknown values in the preview could hide this
 		differs = cmp.Or(run.CompareStateReads(reviewed.Plan, planned.Plan, reviewed.UnusedOutputs),
 			run.CompareVariables(reviewed.Plan, planned.Plan, func(name string) bool { return slices.Contains(m.PerMode, name) }))

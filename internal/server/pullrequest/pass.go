@@ -84,6 +84,9 @@ func (p *pass) reconcileSubject(ctx context.Context) (err error) {
 	if p.Kind == postgres.LinksSubject {
 		return p.reconcileLinks(ctx)
 	}
+	if err := p.openLedger(ctx); err != nil {
+		return err
+	}
 	p.Recover(p.subject.Resumed, p.subject.Abandoned)
 	if err := p.observeRollout(ctx); err != nil {
 		return err

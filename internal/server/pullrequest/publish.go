@@ -46,6 +46,7 @@ func (p *pass) publishComment(ctx context.Context) error {
 	}
 	err := p.writeComment(ctx, p.PullRequest.Number, &p.Published.Comment, body)
 	if err == nil {
+		p.readClock()
 		p.ObserveComment(body)
 	}
 	return err

@@ -55,12 +55,9 @@ func (p *pass) reconcilePullRequest(ctx context.Context, argument string) error 
 
 // syncRollout brings the rollout up to date with the forge, and evaluates the gate.
 func (p *pass) syncRollout(ctx context.Context, commands []flow.Command) error {
-	if p.IsNewlyMerged() {
-		if err := p.completeRenames(ctx); err != nil {
-			return err
-		}
-		p.ObserveMerge()
-		p.ObserveRenames()
+	listed, reviews, err := p.readDecisions(ctx)
+	if err != nil {
+		return err
 	}
 	if err := p.findAliases(ctx, commands); err != nil {
 		return err
@@ -79,21 +76,16 @@ func (p *pass) syncRollout(ctx context.Context, commands []flow.Command) error {
 		return err
 	}
 	applies = p.ResumeWaitingApply(commands, applies)
-	listed, err := p.client.Reviews(ctx, p.PullRequest.Number)
-	if err != nil {
-		return err
-	}
 	p.AnswerReviews(listed)
-	reviews := p.TrackReviews(listed)
-	if err := p.observeReviews(ctx, reviews); err != nil {
-		return err
-	}
 
 	if err := p.fetchPullRequest(ctx, applies); err != nil {
 		return err
 	}
 	if p.FollowsCommits(applies) {
 		if err := p.readBaseBranch(ctx, len(applies) > 0 || p.MergeApply); err != nil {
+			return err
+		}
+		if err := p.readOtherMerges(ctx); err != nil {
 			return err
 		}
 		if err := p.refreshRollout(ctx); err != nil || p.Rollout == nil || p.Rollout.Retired() {

@@ -73,7 +73,7 @@ func (p *pass) unchangedSince(ctx context.Context, r *rollout.Remote) ([]string,
 	if err := p.ensureCommit(ctx, r); err != nil {
 		return nil, err
 	}
-	found, err := p.compareCommits(ctx, r.Commit, p.PushedTip())
+	found, err := p.compareWithPlanned(ctx, r, p.PushedTip())
 	if isTemporary(ctx, err) {
 		return nil, err
 	} else if err != nil {

@@ -32,7 +32,9 @@ func (p *pass) resolveRollout(ctx context.Context, s rollout.Selection) (*rollou
 
 	r := &rollout.Remote{Head: s.Commit, Tip: p.FetchedTip, EnvBranch: s.EnvBranch, FullArchive: true, Skipped: request.Skip}
 	r.Commit, r.BaseCommit = s.Commit, s.Trusted
-	err = p.source.Resolve(ctx, request, r)
+	if request.Commit, err = p.mergeBase(ctx, s, r); err == nil {
+		err = p.source.Resolve(ctx, request, r)
+	}
 	if isTemporary(ctx, err) {
 		return nil, err
 	} else if err != nil {

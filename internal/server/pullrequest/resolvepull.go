@@ -40,7 +40,7 @@ func (p *pass) resolvePullRequest(ctx context.Context) (*rollout.Remote, error) 
 	case p.UnscannedFork():
 		return p.RefuseFork(), nil
 	case !p.IsMergedIntoApplyBase():
-		return p.resolveRollout(ctx, p.SelectHead())
+		return p.resolveHead(ctx)
 	}
 
 	parent, err := p.source.Parent(ctx, cmp.Or(p.PullRequest.MergeCommit, p.PullRequest.Head))
@@ -75,10 +75,10 @@ func (p *pass) resolvePullRequest(ctx context.Context) (*rollout.Remote, error) 
 			return nil, err
 		}
 		if len(same) == len(p.Rollout.Members) {
-			atTip.Commit = next.Commit
+			atTip.Commit, atTip.MergeWith = next.Commit, next.MergedWith
 		}
 	}
-	return p.resolveRollout(ctx, atTip)
+	return p.resolveInTurn(ctx, atTip, parent)
 }
 
 // readMergeParent resolves the stacks of next, and the deleted ones to destroy, with the settings just before the merge.

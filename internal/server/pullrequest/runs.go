@@ -102,7 +102,7 @@ func (p *pass) startRun(ctx context.Context, m *rollout.Member, outputs preview.
 		Request: run.Request{Source: run.FromRollout, Commit: r.Commit, Repository: r.Repository, Message: r.Title()},
 		Rollout: &postgres.RolloutInputs{Archive: cmp.Or(m.Archive, r.Archive), Directory: k.Path, Tool: m.Tool, Policies: m.Policies, Membership: run.Membership{
 			ID: r.ID, Key: m.Key, Mode: "plan", Executor: p.Repository.Executor, Environment: m.Environment, Wave: m.Wave,
-			PullRequest: p.PullRequest.Number, Branch: r.Branch, StateFile: rollout.StateFile(m.State), Upstream: m.Upstream, SensitiveReads: m.SensitiveReads,
+			PullRequest: p.PullRequest.Number, Branch: r.Branch, MergedWith: r.MergedWith, StateFile: rollout.StateFile(m.State), Upstream: m.Upstream, SensitiveReads: m.SensitiveReads,
 			FormerInputs: m.FormerInputs, CheckSecrets: m.CheckSecrets, ShowValues: !m.SummaryOnly}}}
 	switch {
 	case r.IsReplan(m):
@@ -256,6 +256,7 @@ func applyOperation(n *control.NewRun, m *rollout.Member) {
 	n.Request = n.Request.WithOperation(o)
 	if o.BaseCommit != "" {
 		n.Commit, n.Rollout.Archive = o.BaseCommit, m.Archive
+		n.Rollout.MergedWith = ""
 	}
 }
 

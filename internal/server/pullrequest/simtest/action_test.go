@@ -73,7 +73,7 @@ func (w *world) addReview(p *pull, user string) *review {
 	}
 	head, shown := p.state().head, p.sticky()
 	plansShown := strings.Contains(shown, head.id[:8]) && (strings.Contains(shown, "Ready to apply") || strings.Contains(shown, "not ready to apply"))
-	p.reviews = append(p.reviews, review{user: user, head: head, given: w.nextMoment(), plansShown: plansShown, inCalm: w.idle})
+	p.reviews = append(p.reviews, review{user: user, head: head, given: w.nextMoment(), plansShown: plansShown, shown: w.listShownPlans(p)})
 	w.touchPull(p)
 	return &p.reviews[len(p.reviews)-1]
 }

@@ -55,8 +55,9 @@ type savedPlan struct {
 	change
 	slot, serial       int
 	key                string
-	commit             *commit
-	pull               *pull // nil for a branch
+	commit             *commit // that has its files
+	head               *commit // the same, or the one that was merged with its base
+	pull               *pull   // nil for a branch
 	destroys, targeted bool
 	finished           moment
 	verdicts           []api.Verdict
@@ -159,7 +160,9 @@ func (w *world) advanceRun(id string) {
 func (w *world) makePlan(x *postgres.Run) (p *savedPlan, failure api.Diagnostic) {
 	q := x.Request
 	p = &savedPlan{slot: ext, key: "ext", commit: w.lookUp(q.Commit), destroys: q.Destroy, targeted: len(q.Targets) > 0, finished: w.nextMoment()}
+	p.head = p.commit
 	if m := x.Rollout; m != nil {
+		p.commit = w.mergeResult(m.MergedWith, p.head)
 		p.slot, p.key = slotOf(m.Key), m.Key
 		if m.PullRequest != 0 {
 			p.pull = w.pulls[m.PullRequest-1]

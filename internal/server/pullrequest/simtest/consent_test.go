@@ -108,7 +108,7 @@ func (p *pull) hasPusher(user string, t moment) bool {
 // precedes the plans approves the commit, and with it the plans that follow. An apply without a time stands for any.
 func (w *world) listApprovers(a apply, p *pull, need rules, t moment) (names []string) {
 	for _, r := range p.listStandingReviews(t) {
-		if !r.objects && r.head == p.states.at(t).head && w.covers(r, p, a) {
+		if !r.objects && w.hasSameCode(r.head, p.states.at(t).head, a.slot) && w.covers(r, p, a) {
 			names = append(names, r.user)
 		}
 	}
@@ -123,7 +123,33 @@ func (w *world) listApprovers(a apply, p *pull, need rules, t moment) (names []s
 	})
 }
 
+// hasSameCode reports whether an approval of one head can count for a stack of another.
+func (w *world) hasSameCode(approved, head *commit, slot int) bool {
+	if approved == head || !w.KeepApprovals {
+		return approved == head
+	}
+	for _, base := range *w.branches[w.branchOf(slot)] {
+		before, cleanBefore := w.mergeCommits(approved, base.value)
+		after, cleanAfter := w.mergeCommits(head, base.value)
+		if cleanBefore && cleanAfter && before.stacks[slot] == after.stacks[slot] {
+			return true
+		}
+	}
+	return false
+}
+
+// isSpent reports whether a pull request has applied one of the changes of a since a moment.
+func (w *world) isSpent(p *pull, a apply, since moment) bool {
+	return slices.ContainsFunc(w.applies, func(earlier apply) bool {
+		sameStack := earlier.pull == p && earlier.slot == a.slot
+		return sameStack && earlier.complete && earlier.at > since && (a.changesMain() || a.changesExtra()) && earlier.shows(a.change) && !w.exempt(lostInRestore, w.isForgotten(earlier.at))
+	})
+}
+
 func (w *world) covers(r review, p *pull, a apply) bool {
+	if w.isSpent(p, a, r.given) {
+		return false
+	}
 	if a.at == 0 || w.wasShown(a, p, r.given) {
 		return true
 	}
@@ -133,7 +159,7 @@ func (w *world) covers(r review, p *pull, a apply) bool {
 // precedesSkippedPlan reports whether a review came before the commit's first plan of a skipped stack, for which
 // the comment's verdict does not wait, and whether that plan shows the apply.
 func (w *world) precedesSkippedPlan(r review, p *pull, a apply) bool {
-	first := slices.IndexFunc(w.plans, func(plan *savedPlan) bool { return plan.pull == p && plan.slot == a.slot && plan.commit == r.head })
+	first := slices.IndexFunc(w.plans, func(plan *savedPlan) bool { return plan.pull == p && plan.slot == a.slot && plan.head == r.head })
 	return w.maySkip(p, a.slot) && first >= 0 && w.plans[first].finished > r.given && w.plans[first].shows(a.change)
 }
 
@@ -183,12 +209,22 @@ func (w *world) findUnmetForBranch(a apply, need rules, t moment) string {
 	}
 
 	for _, p := range w.pulls {
-		same := p.merge != nil && p.state().base == w.branchOf(a.slot) && p.state().head.stacks[a.slot] == a.commit.stacks[a.slot]
+		same := p.merge != nil && p.state().base == w.branchOf(a.slot) && w.hasFiles(p, a)
 		if same && w.findUnmetReview(a, p, need, t) == "" && !(need.FourEyes && p.hasPusher(a.requester, t)) {
 			return ""
 		}
 	}
 	return "consent: review of a branch"
+}
+
+// hasFiles reports whether a pull request's head, alone or merged into a commit of its base, has the files of an apply.
+func (w *world) hasFiles(p *pull, a apply) bool {
+	for _, base := range *w.branches[p.state().base] {
+		if merged, _ := w.mergeCommits(p.state().head, base.value); base.since < p.merged && merged.stacks[a.slot] == a.commit.stacks[a.slot] {
+			return true
+		}
+	}
+	return false
 }
 
 // findUnmet returns the first reason why an apply was not allowed at a moment, or "".
@@ -228,7 +264,7 @@ func (w *world) findUnmet(a apply, t moment) string {
 		return "consent: target branch"
 	case w.OnMerge != isMerged || !s.open && !isMerged:
 		return "consent: apply mode"
-	case s.open && s.head != a.commit && (!a.destroys || s.head.stacks[a.slot].key == a.key):
+	case s.open && s.head != a.head && (!a.destroys || s.head.stacks[a.slot].key == a.key):
 		return "consent: head"
 	case s.open && w.hasConflicts(p, t):
 		return "consent: conflicts"
@@ -273,7 +309,9 @@ func (w *world) checkSecrets(plan *savedPlan) {
 	if !w.WithholdSecrets || p == nil || p.merge != nil || plan.destroys {
 		return
 	}
-	if !slices.ContainsFunc(p.reviews, func(r review) bool { return r.head == plan.commit && !r.objects && r.user != stranger }) {
+	if !slices.ContainsFunc(p.reviews, func(r review) bool {
+		return (r.head == plan.head || w.hasSameCode(r.head, plan.head, plan.slot)) && !r.objects && r.user != stranger
+	}) {
 		w.violate("consent: secrets", "%s of #%d was planned before an approval", plan.key, p.number)
 	}
 }

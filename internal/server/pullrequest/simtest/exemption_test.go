@@ -26,7 +26,6 @@ const (
 	hasOperation
 	branchPending
 	otherKey
-	replanned
 	deferredPlan
 )
 
@@ -50,7 +49,6 @@ var exemptions = []string{
 	hasOperation:  "may refuse: the pull request has an operation, a skip or a move",
 	branchPending: "may refuse: the branch has pending changes",
 	otherKey:      "may refuse: the stack has had other keys or settings",
-	replanned:     "may refuse: the plans have changed since an approval",
 	deferredPlan:  "may refuse: a plan may be deferred",
 }
 

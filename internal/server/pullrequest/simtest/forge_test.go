@@ -60,10 +60,10 @@ type review struct {
 	user             string
 	head             *commit
 	given, dismissed moment
-	objects          bool    // it requests changes instead of approving
-	plansShown       bool    // the forge had the head's plans then
-	inCalm           bool    // the server had nothing left to do then
-	rebased          *commit // the later head that GitHub reports for it
+	objects          bool              // it requests changes instead of approving
+	plansShown       bool              // the forge had the head's plans then
+	shown            [slots]*savedPlan // as far as that is certain
+	rebased          *commit           // the later head that GitHub reports for it
 }
 
 // listStandingReviews returns the latest review of each writer at a moment, unless it is dismissed.

@@ -106,7 +106,10 @@ type commit struct {
 func (c *commit) contains(other *commit) bool { return c.ancestors.Bit(other.number) == 1 }
 
 // A repository holds every commit, by number.
-type repository struct{ commits []*commit }
+type repository struct {
+	commits []*commit
+	merges  map[[2]*commit]*commit // by base and head
+}
 
 func (r *repository) addCommit(t tree, parents ...*commit) *commit {
 	c := &commit{tree: t, number: len(r.commits), id: fmt.Sprintf("c%07d%032d", len(r.commits), 0)}
@@ -122,6 +125,9 @@ func (r *repository) addCommit(t tree, parents ...*commit) *commit {
 // lookUp accepts an ID, with or without the suffix for its parent.
 func (r *repository) lookUp(id string) *commit {
 	number, _ := strconv.Atoi(id[1:8])
+	if strings.Contains(id, "~") { // further back than any history goes
+		return r.commits[0]
+	}
 	if strings.HasSuffix(id, "^") {
 		return r.commits[number].parent
 	}
@@ -138,4 +144,17 @@ func (r *repository) mergeBase(a, b *commit) *commit {
 
 func (r *repository) mergeCommits(ours, theirs *commit) (tree, bool) {
 	return mergeTrees(r.mergeBase(ours, theirs).tree, ours.tree, theirs.tree)
+}
+
+// mergeResult returns the commit that the server plans for a head and a base, which may be "", or nil for a conflict.
+func (r *repository) mergeResult(baseID string, head *commit) *commit {
+	if baseID == "" || head.contains(r.lookUp(baseID)) {
+		return head
+	}
+	base := r.lookUp(baseID)
+	parents := [2]*commit{base, head}
+	if merged, clean := r.mergeCommits(head, base); clean && r.merges[parents] == nil {
+		r.merges[parents] = r.addCommit(merged, base)
+	}
+	return r.merges[parents]
 }

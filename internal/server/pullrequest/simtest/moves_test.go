@@ -63,8 +63,10 @@ func (w *world) applyMoves(a apply) (onlyReleases bool) {
 // checkMoved checks a pull request that passes.
 func (w *world) checkMoved(p *pull) {
 	s := p.state()
-	owner, last := s.head.stacks[net].owner, w.lastApply(s.head.stacks[net].owner)
-	applied := !w.OnMerge && s.base == mainBranch && last.pull == p && last.commit == s.head
+	planned, _ := w.describeChange(p)
+	owner := planned.stacks[net].owner
+	last := w.lastApply(owner)
+	applied := !w.OnMerge && s.base == mainBranch && last.pull == p && last.head == s.head
 	if !applied || !w.holds[partnerOf(owner)] || w.maySkip(p, net) || w.maySkip(p, app) {
 		return
 	}

@@ -1,7 +1,11 @@
 package simtest
 
 import (
+	"context"
 	"slices"
+	"strconv"
+
+	"github.com/assize-iac/assize/api"
 
 	"github.com/assize-iac/assize/internal/forge"
 )
@@ -14,6 +18,16 @@ func (w *world) baseOf(p *pull) *commit {
 		return p.merge.parent
 	}
 	return w.tip(p.state().base)
+}
+
+// describeChange returns the files that a pull request is planned with, and those that it is compared with.
+func (w *world) describeChange(p *pull) (planned, before tree) {
+	head, base := p.state().head, w.baseOf(p)
+	if w.UpToDate {
+		return head.tree, w.mergeBase(head, base).tree
+	}
+	planned, _ = w.mergeCommits(head, base)
+	return planned, base.tree
 }
 
 // listConcerned returns the stacks that a pull request changes, names or has applied, and their readers.
@@ -34,10 +48,10 @@ func (w *world) listConcerned(p *pull) (concerned []int) {
 // expectApply precedes a user's request for all of a pull request's changes.
 func (w *world) expectApply(p *pull, user string) {
 	s := p.state()
-	fork := w.mergeBase(s.head, w.baseOf(p))
-	stacks := slices.DeleteFunc(w.listConcerned(p), func(slot int) bool { return w.branchOf(slot) != s.base || !s.head.has(slot) })
+	planned, fork := w.describeChange(p)
+	stacks := slices.DeleteFunc(w.listConcerned(p), func(slot int) bool { return w.branchOf(slot) != s.base || !planned.has(slot) })
 	isLeft := func(slot int) bool {
-		return s.head.stacks[slot] != fork.stacks[slot] && !w.resources[slot].matches(s.head.stacks[slot])
+		return planned.stacks[slot] != fork.stacks[slot] && !w.resources[slot].matches(planned.stacks[slot])
 	}
 	if !w.idle || !slices.ContainsFunc(stacks, isLeft) || !w.permits(p, user, stacks) {
 		return
@@ -61,23 +75,17 @@ func (w *world) permits(p *pull, user string, stacks []int) bool {
 		return false
 	}
 	merged, clean := w.mergeCommits(s.head, w.baseOf(p))
-	if !clean || merged.rules != s.head.rules {
+	if !clean || (w.UpToDate && merged.rules != s.head.rules) {
 		return false
 	}
 
-	var approvers []string
-	for _, r := range p.listStandingReviews(w.moment) {
-		if !r.objects && r.head == s.head {
-			approvers = append(approvers, r.user)
-		}
-	}
 	for _, slot := range stacks {
 		need := w.declaredRules(slot, w.moment)
 		if p.merge != nil {
 			need = strictest(need, w.declaredRules(slot, p.merged-1))
 		}
-		behind := merged.stacks[slot] != s.head.stacks[slot]
-		if behind || w.isHeldAgainst(p, slot) || !w.hasAcceptablePlan(p, slot) || !w.meets(p, user, need, approvers) {
+		behind := w.UpToDate && merged.stacks[slot] != s.head.stacks[slot]
+		if behind || w.isHeldAgainst(p, slot) || !w.hasAcceptablePlan(p, slot) || !w.meets(p, user, need, w.listCovering(p, slot)) {
 			return false
 		}
 	}
@@ -121,7 +129,8 @@ func (w *world) hasAcceptablePlan(p *pull, slot int) bool {
 		return false // the apply's own plan will read outputs that nobody has seen in it
 	}
 
-	code := p.state().head.stacks[slot].main
+	planned, _ := w.describeChange(p)
+	code := planned.stacks[slot].main
 	policy := w.tip(mainBranch).policy
 	denied := code.is(forbidden) && policy != noPolicy
 	needsApproval := w.RunApproval && slot == net
@@ -134,12 +143,13 @@ func (w *world) hasAcceptablePlan(p *pull, slot int) bool {
 	}
 	last := plans[len(plans)-1]
 	overridden := slices.ContainsFunc(w.overrides, func(o override) bool { return o.plan == last && !o.hasExpired(w.clock.Add(pollInterval)) })
-	return last.commit == p.state().head && (overridden || !denied) && (last.runApproved || !needsApproval)
+	return last.head == p.state().head && (overridden || !denied) && (last.runApproved || !needsApproval)
 }
 
 // findExcuse returns a reason why the server may refuse an apply that [world.permits].
 func (w *world) findExcuse(p *pull, stacks []int) (_ exemption, found bool) {
 	s := p.state()
+	planned, _ := w.describeChange(p)
 	hasFailed := func(a apply) bool { return !a.complete && slices.Contains(stacks, a.slot) }
 	operates := func(r *request) bool {
 		return r.pull == p && slices.Contains([]string{"destroy", "target", "replace", "import", "state-rm", "skip"}, r.verb)
@@ -147,18 +157,18 @@ func (w *world) findExcuse(p *pull, stacks []int) (_ exemption, found bool) {
 	switch {
 	case w.fault != "" || w.nextApply != "" || len(w.restores)+w.manualLocks > 0, slices.ContainsFunc(w.applies, hasFailed):
 		return underFault, true
-	case slices.ContainsFunc(w.requests, operates), w.Moves && w.holds[partnerOf(s.head.stacks[net].owner)]:
+	case slices.ContainsFunc(w.requests, operates), w.Moves && w.holds[partnerOf(planned.stacks[net].owner)]:
 		return hasOperation, true
 	case s.open && w.isPending(s.base), !s.open && !p.mergedInOrder:
 		return branchPending, true
-	case slices.ContainsFunc(stacks, func(slot int) bool { return s.head.stacks[slot].main.is(looksUp) }):
+	case slices.ContainsFunc(stacks, func(slot int) bool { return planned.stacks[slot].main.is(looksUp) }):
 		return deferredPlan, true
 	case slices.ContainsFunc(w.listConcerned(p), func(slot int) bool { return w.hasOtherKeys(p, slot) }):
 		return otherKey, true
 	case slices.ContainsFunc(stacks, func(slot int) bool { return w.tampered[slot] }):
 		return changedByHand, true
 	}
-	return replanned, slices.ContainsFunc(p.listStandingReviews(w.moment), func(r review) bool { return r.head == s.head && w.wasReplanned(p, r) })
+	return 0, false
 }
 
 // hasOtherKeys reports whether the requirements or the lock of another key may hold for a stack.
@@ -170,24 +180,44 @@ func (w *world) hasOtherKeys(p *pull, slot int) bool {
 	return slices.ContainsFunc(w.commits, func(c *commit) bool { return c.has(slot) && c.stacks[slot].key != key })
 }
 
-// wasReplanned reports whether a pull request has had other plans or another head since a review.
-func (w *world) wasReplanned(p *pull, r review) bool {
-	for _, s := range p.states {
-		if s.since > r.given && s.value.head != r.head {
-			return true
+// listCovering returns the users whose approval certainly counts for the last plan of a stack.
+func (w *world) listCovering(p *pull, slot int) (names []string) {
+	head, plans := p.state().head, w.listPlans(p, slot)
+	merged, _ := w.mergeCommits(head, w.baseOf(p))
+	for _, r := range p.listStandingReviews(w.moment) {
+		approved, clean := w.mergeCommits(r.head, w.baseOf(p))
+		rebased := w.KeepApprovals && clean && approved == merged
+		shown := r.shown[slot]
+		if r.objects || (r.head != head && !rebased) || shown == nil {
+			continue
+		}
+		spent := slices.ContainsFunc(w.applies, func(a apply) bool { return a.pull == p && a.slot == slot && a.at > shown.finished })
+		if last := plans[len(plans)-1]; !spent && shown.key == last.key && shown.showsAttributes(last.change) {
+			names = append(names, r.user)
 		}
 	}
-	for slot := range slots {
-		var seen *savedPlan
-		for _, plan := range w.listPlans(p, slot) {
-			if plan.finished < r.given && plan.commit == r.head {
-				seen = plan
-			} else if plan.finished > r.given && (seen == nil || seen.change != plan.change) {
-				return true
-			}
+	return names
+}
+
+// showsAttributes is [change.shows] with the same actions and changed attributes.
+func (c change) showsAttributes(other change) bool {
+	sameMain := c.replaces == other.replaces && c.before.main == other.before.main && c.before.upstream == other.before.upstream
+	sameExtra := c.before.extra == other.before.extra
+	return c.shows(other) && (sameMain || !other.changesMain()) && (sameExtra || !other.changesExtra())
+}
+
+// listShownPlans returns the plans behind an idle server's comment, by slot.
+func (w *world) listShownPlans(p *pull) (shown [slots]*savedPlan) {
+	r, err := w.db.StoredRollout(context.Background(), w.db.rolloutOf("pull_request/"+strconv.Itoa(p.number)))
+	if err != nil || !w.idle {
+		return shown
+	}
+	for _, m := range r.Members {
+		if m.HasPlan() || m.Is(api.StackUnchanged) {
+			shown[slotOf(m.Key)] = w.planOf(w.db.readRun(m.Run))
 		}
 	}
-	return !r.inCalm
+	return shown
 }
 
 // expectKeptPlans precedes a push or merge that touches only some stacks. The other pull requests keep their plans.

@@ -44,7 +44,8 @@ func (w *world) undoesNewerCommit(a apply) bool {
 func (w *world) checkKept(x *postgres.Run, overtaken bool) {
 	p := w.planOf(x)
 	_, rest, _ := strings.Cut(x.Events[len(x.Events)-1].Comment, "commit ")
-	head := w.lookUp(rest)
+	p.head = w.lookUp(rest)
+	head := w.mergeResult(x.Rollout.MergedWith, p.head)
 	w.logf("  the plan of %s is kept for %.8s", p.key, head.id)
 	w.count("outcome", "plan kept")
 	switch {
@@ -126,7 +127,10 @@ func (w *world) hasMentioned(a apply, text string) bool {
 
 func (w *world) checkOrder(a apply) {
 	if a.destroys {
-		head := a.pull.states.at(a.decided).head
+		head := a.pull.states.at(a.decided).head.tree
+		if !w.UpToDate {
+			head, _ = w.mergeCommits(a.pull.states.at(a.decided).head, w.branches[w.branchOf(a.slot)].at(a.decided))
+		}
 		for reader := range ext {
 			if w.upstreamOf(reader) == a.slot && head.has(reader) && head.has(a.slot) && w.resources[reader].main != 0 && w.lastApply(reader).at < a.decided {
 				w.violate("order: destroy", "%s is destroyed before %s", a.key, slotNames[reader])
@@ -225,8 +229,8 @@ func (w *world) checkPassedPull(p *pull) {
 	w.checkMoved(p)
 	w.checkLowering(p)
 	s := p.state()
-	fork := w.mergeBase(s.head, w.tip(s.base))
-	for slot, files := range s.head.stacks[:ext] {
+	planned, fork := w.describeChange(p)
+	for slot, files := range planned.stacks[:ext] {
 		last := w.lastApply(slot)
 		concerned := files != fork.stacks[slot] || last.pull == p
 

@@ -80,6 +80,18 @@ func (s source) MergeBase(_ context.Context, a, b string) (string, error) {
 	return s.mergeBase(s.lookUp(a), s.lookUp(b)).id, nil
 }
 
+func (s source) Merge(_ context.Context, base, head string) (git.Merge, error) {
+	if merged := s.mergeResult(base, s.lookUp(head)); merged != nil {
+		return git.Merge{Commit: merged.id}, nil
+	}
+	return git.Merge{Conflicts: []string{"main.tf"}}, nil
+}
+
+func (s source) StillHas(_ context.Context, tip, parent, commit string) (bool, error) {
+	merged, clean := mergeTrees(s.lookUp(parent).tree, s.lookUp(tip).tree, s.lookUp(commit).tree)
+	return clean && merged == s.lookUp(tip).tree, nil
+}
+
 func (s source) SameFiles(_ context.Context, a, b string) (bool, error) {
 	return s.lookUp(a).tree == s.lookUp(b).tree, nil
 }
@@ -111,6 +123,7 @@ func (s source) CommitsSince(_ context.Context, from, to string, _ int) (ids []s
 
 func (s source) Rules(_ context.Context, id string) (rollout.Rules, error) {
 	all := rollout.Rules{OnMerge: s.OnMerge, Root: s.declare(s.lookUp(id).rules, 0), Replan: s.Replan, MaxParallel: 2, DriftIssues: true}
+	all.UpToDate, all.KeepApprovals = s.UpToDate, s.KeepApprovals
 	if s.AutoMerge {
 		all.AutoMerge = "squash"
 	}
@@ -245,6 +258,7 @@ func (s source) newMember(q commits.Request, slot int, reasons []api.Reason) *ro
 	caughtUp, _ := s.mergeCommits(tip, head)
 	m.Behind = caughtUp.stacks[slot] != head.stacks[slot] || caughtUp.rules != head.rules
 
+	m.KnowsFiles = true
 	m.AppliedFrom = q.EnvBranch.Name
 	if s.KeepPlans {
 		m.KeepFor = time.Hour

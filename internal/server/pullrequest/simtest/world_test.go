@@ -37,7 +37,7 @@ type setup struct {
 	EnvOnly      bool `json:",omitzero"` // job belongs to the environment branch too, so the default branch may never have it
 	RunApproval  bool `json:",omitzero"` // net has an approval rule on the server
 
-	OnMerge, AutoMerge, EnvBranch, WithholdSecrets, Linked, Replan, WaitForChecks, GitLab, KeepPlans, Moves bool `json:",omitzero"`
+	OnMerge, AutoMerge, EnvBranch, WithholdSecrets, Linked, Replan, WaitForChecks, GitLab, KeepPlans, Moves, UpToDate, KeepApprovals bool `json:",omitzero"`
 }
 
 func (s *setup) upstreamOf(slot int) int { return slices.Index(slotNames[:], s.Reads[slotNames[slot]]) }
@@ -111,6 +111,7 @@ func newWorld(s setup, open func(setup, time.Time) database, o *observer) *world
 	}
 	first.stacks[dns].approvals = s.DNSApprovals
 	w.holds[net] = true
+	w.merges = map[[2]*commit]*commit{}
 	root := w.addCommit(first)
 	w.branches = map[string]*timeline[*commit]{mainBranch: {{0, root}}, envBranch: {{0, root}}}
 	w.checks, w.ci = map[checkName]forge.Check{}, map[checkName]timeline[forge.CheckState]{}

@@ -1,0 +1,83 @@
+package approval
+
+import (
+	"maps"
+	"slices"
+)
+
+// A Plan is a stack's current plan.
+type Plan struct {
+	Key string
+	// Heads are the commits that have this code of the stack: the pull request's head, and with
+	// apply.keep_approvals also earlier ones.
+	Heads      []string
+	Operations []string // as in [View]
+
+	Run    string          // "" if the stack has no changes that wait for an apply
+	Within map[string]bool // by earlier run: its plan showed every change of this one
+
+	Addresses []string // of its changes; nil if they are too many
+	Destroys  bool     // it destroys or replaces something
+}
+
+// Spent is what applies have used of an approval of one stack.
+type Spent struct {
+	All       bool     `json:"all,omitempty"`
+	Addresses []string `json:"addresses,omitempty"` // that a failed apply has completed
+	Unknown   bool     `json:"unknown,omitempty"`   // it may have completed others
+}
+
+// Spend takes the changes of an apply from the approvals so far, including those that are not read yet.
+func (l *Ledger) Spend(key string, used Spent) {
+	l.Shown.spend(key, used)
+	l.Read.spend(key, used)
+	for i := range l.Entries {
+		l.Entries[i].spend(key, used)
+	}
+}
+
+func (v *View) spend(key string, used Spent) {
+	if v.Runs[key] == "" {
+		return
+	}
+	before := v.Spent[key]
+	v.Spent = maps.Collect(maps.All(v.Spent)) // views share their maps
+	v.Spent[key] = Spent{
+		All:       before.All || used.All,
+		Addresses: slices.Concat(before.Addresses, used.Addresses),
+		Unknown:   before.Unknown || used.Unknown,
+	}
+}
+
+// HasCode reports whether the approval is of a plan's code and operations. Plans alone would not do, because
+// they omit provisioners, hooks and provider settings.
+func (e Entry) HasCode(p Plan) bool {
+	return !e.IsVoid() && slices.Contains(p.Heads, e.Head) && e.hasOperations(p)
+}
+
+// Covers reports whether a standing approval counts for a plan.
+func (e Entry) Covers(p Plan) bool {
+	return e.HasCode(p) && e.Shows(p) && !e.Spent[p.Key].isRepeatedBy(p)
+}
+
+// Shows reports whether the view has every change of a plan.
+func (v View) Shows(p Plan) bool {
+	shown := v.Runs[p.Key]
+	return p.Run == "" || p.Run == shown || p.Within[shown]
+}
+
+func (v View) hasOperations(p Plan) bool {
+	return !slices.ContainsFunc(p.Operations, func(part string) bool { return !slices.Contains(v.Operations[p.Key], part) })
+}
+
+// isRepeatedBy accepts, if the addresses are not all known, a plan that only sets the approved values.
+func (s Spent) isRepeatedBy(p Plan) bool {
+	if p.Run == "" {
+		return false
+	}
+	if s.All || slices.ContainsFunc(p.Addresses, func(address string) bool { return slices.Contains(s.Addresses, address) }) {
+		return true
+	}
+	unknown := s.Unknown || (p.Addresses == nil && len(s.Addresses) > 0)
+	return unknown && p.Destroys
+}

@@ -1,0 +1,82 @@
+package approval
+
+import (
+	"maps"
+	"slices"
+	"time"
+)
+
+// A View is what a pull request's comment has shown.
+type View struct {
+	Since   time.Time `json:"since,omitzero"`
+	Head    string    `json:"head,omitempty"`
+	Rollout string    `json:"rollout,omitempty"`
+
+	Runs       map[string]string   `json:"runs,omitempty"`       // that made the plans, by stack key; "" for a stack that ended without changes to apply
+	Operations map[string][]string `json:"operations,omitempty"` // digests of their parts, by stack key
+	Spent      map[string]Spent    `json:"spent,omitempty"`      // of those plans, by stack key
+
+	// Unfinished means that the head's first plans, or those that wait for an approval, are still to come.
+	Unfinished bool `json:"unfinished,omitempty"`
+	// Lost means that the comment was written by a server whose records a restore has lost.
+	Lost bool `json:"lost,omitempty"`
+}
+
+// Progress lists the stacks of a view that have no plan yet.
+type Progress struct {
+	Planning []string
+	Held     bool // one of them waits for a user
+}
+
+// Show notes that the comment now has a view. While a stack is planned again, a reviewer has read its last plan.
+func (l *Ledger) Show(v View, p Progress) {
+	last := l.Shown
+	switch {
+	case p.Held:
+		v.Unfinished = true
+	case len(p.Planning) == 0 || last.Lost:
+	case last.Head != v.Head || last.Unfinished:
+		v.Unfinished = true
+	default:
+		v.Rollout = last.Rollout
+		v.Operations = last.Operations
+		v.Runs = maps.Collect(maps.All(v.Runs))
+		for _, key := range p.Planning {
+			if run := last.Runs[key]; run != "" {
+				v.Runs[key] = run
+			}
+		}
+	}
+	v.Spent = maps.Clone(last.Spent)
+	maps.DeleteFunc(v.Spent, func(key string, _ Spent) bool { return v.Runs[key] != last.Runs[key] })
+	if !v.equal(last) {
+		l.Shown = v
+	}
+}
+
+func (v View) equal(other View) bool {
+	sameState := v.Head == other.Head && v.Unfinished == other.Unfinished && v.Lost == other.Lost
+	return sameState && maps.Equal(v.Runs, other.Runs) && maps.EqualFunc(v.Operations, other.Operations, slices.Equal)
+}
+
+// viewAt returns the view at the time of an event that the server reads for the first time. The forge's clock may
+// differ and has whole seconds, so it decides only between the views since the last read.
+func (l *Ledger) viewAt(t time.Time) View {
+	if t.Before(l.Shown.Since.Truncate(time.Second)) {
+		return l.Read
+	}
+	return l.Shown
+}
+
+// viewOf returns what the author of a new review can have seen of its commit.
+func (l *Ledger) viewOf(commit, head string, submitted time.Time) View {
+	switch v := l.viewAt(submitted); {
+	case v.Lost:
+		return View{}
+	case v.Head == commit:
+		return v
+	case commit == head:
+		return View{Head: head, Operations: v.Operations, Unfinished: true}
+	}
+	return View{}
+}

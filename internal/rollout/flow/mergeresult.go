@@ -1,0 +1,75 @@
+package flow
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/rollout"
+)
+
+// This file decides which merge of a pull request is planned, and in which order merges are applied.
+
+// MayKeepMerge reports whether the rollout's merge of the head and the base may still hold.
+func (st *State) MayKeepMerge() bool {
+	r := st.LastRollout()
+	return r != nil && !r.Stale && r.Error == ""
+}
+
+// NeedsNewMerge reports whether the base has changed a stack of next, and its new plan could be used.
+// The end of an apply, or the release of a lock, would outdate it again.
+func (st *State) NeedsNewMerge(next *rollout.Remote) bool {
+	aliases := st.indexAliases()
+	isDue := func(m *rollout.Member) bool { return m.Behind && st.findHolder(aliases, m) == 0 }
+	return st.Rollout.Status != v1.RolloutApplying && slices.ContainsFunc(next.Members, isDue)
+}
+
+// findHolder returns the other subject that holds a stack, or whose earlier merge is to be applied first, or 0.
+func (st *State) findHolder(aliases aliasIndex, m *rollout.Member) int {
+	return cmp.Or(aliases.findHolder(m, st.LockHolder()), st.EarlierMerges[m.Key])
+}
+
+// SelectOtherMerges keeps the merges into the same branch that wait for their apply, or are among the later commits.
+func (st *State) SelectOtherMerges(all []Contributor, later []string) []Contributor {
+	return slices.DeleteFunc(all, func(c Contributor) bool {
+		pr := c.PullRequest
+		isOther := pr.Merged && pr.Number != st.PullRequest.Number && pr.Base == st.PullRequest.Base
+		waits := c.MergeApply && c.Failures < attemptsMax
+		return !isOther || !(waits || slices.Contains(later, pr.MergeCommit))
+	})
+}
+
+// turnPoll is the interval at which a merge looks whether the earlier ones have ended. A refusal sends no event.
+const turnPoll = 10 * time.Second
+
+// ObserveOtherMerges queues the merge behind the earlier ones that share a stack with it.
+func (st *State) ObserveOtherMerges(others []Contributor, later []string) {
+	st.EarlierMerges = map[string]int{}
+	st.overtaken = len(later) >= CommitsMax
+	for _, c := range others {
+		for _, key := range c.Rollout.OwnKeys() {
+			switch {
+			case st.Rollout.Member(key) == nil:
+			case slices.Contains(later, c.PullRequest.MergeCommit):
+				st.overtaken = st.overtaken || !c.MergeApply
+			default:
+				st.EarlierMerges[key] = max(st.EarlierMerges[key], c.PullRequest.Number)
+				st.ScheduleAfter(turnPoll)
+			}
+		}
+	}
+}
+
+// IsInTurn reports whether the merge's apply is followed by commits, none of which has had its own yet.
+func (st *State) IsInTurn() bool {
+	merge := st.PullRequest.MergeCommit
+	followed := merge != "" && merge != st.PushedTip()
+	plain := st.LastRollout() != nil && len(st.Operations) == 0
+	return st.MergeApply && followed && plain && !st.overtaken
+}
+
+// waitsForTurn reports whether new plans of a merge would be outdated before it can apply them.
+func (st *State) waitsForTurn() bool {
+	return st.MergeApply && slices.ContainsFunc(st.Rollout.Needed(nil), func(m *rollout.Member) bool { return m.LockedBy != 0 })
+}

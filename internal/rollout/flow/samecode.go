@@ -1,0 +1,96 @@
+package flow
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/rollout"
+)
+
+// This file carries approvals over a push (docs/guides/pull-requests.md#keep-approvals-after-a-push).
+
+// sameCode holds the comparison of a head with the approved ones, each merged into the base.
+type sameCode struct {
+	Head    string              `json:"head"`
+	Rollout string              `json:"rollout"`
+	Keys    map[string][]string `json:"keys,omitempty"`   // of the unchanged stacks, by approved head; [allStacks] if no file differs
+	Counts  bool                `json:"counts,omitempty"` // apply.keep_approvals, as it was before any merge
+}
+
+// listHeads returns the commits whose approvals can count for a stack.
+func (r *Record) listHeads(key string) []string {
+	if !r.SameCode.Counts {
+		return []string{r.PullRequest.Head}
+	}
+	return r.SameCode.listHeads(r.PullRequest.Head, key)
+}
+
+func (c sameCode) listHeads(head, key string) []string {
+	heads := []string{head}
+	for _, approved := range slices.Sorted(maps.Keys(c.Keys)) {
+		same := slices.Contains(c.Keys[approved], key) || slices.Contains(c.Keys[approved], allStacks)
+		if same && c.Head == head {
+			heads = append(heads, approved)
+		}
+	}
+	return heads
+}
+
+// ListApprovedHeads returns the earlier heads that the driver must compare with the rollout's, for [State.ObserveCode].
+func (st *State) ListApprovedHeads(reviews []forge.Review) (heads []string) {
+	r := st.Rollout
+	if !st.PullRequest.Open || r.Stale || r.Error != "" {
+		return nil
+	}
+	if st.SameCode.Rollout != r.ID {
+		st.SameCode = sameCode{Head: r.Head, Rollout: r.ID}
+	}
+	st.SameCode.Counts = r.Rules.KeepApprovals
+
+	for _, e := range st.Ledger.Standing(reviews) {
+		if _, compared := st.SameCode.Keys[e.Head]; !compared && !e.IsVoid() && e.Head != r.Head {
+			heads = append(heads, e.Head)
+		}
+	}
+	return rollout.Union(heads, nil)
+}
+
+// A CodeChange is the difference between an approved head and the current one. The zero value means that it is unknown.
+type CodeChange struct {
+	None     bool
+	Compared bool
+	Affected []*rollout.Member
+}
+
+// ObserveCode notes the stacks whose code an approved head has too.
+func (st *State) ObserveCode(approved string, change CodeChange) {
+	var same []string
+	if change.None {
+		same = []string{allStacks}
+	}
+	affected := rollout.Remote{Members: change.Affected}
+	for _, m := range st.Rollout.Members {
+		if change.Compared && m.KnowsFiles && affected.Member(m.Key) == nil {
+			same = append(same, m.Key)
+		}
+	}
+	st.SameCode.Keys = maps.Collect(maps.All(st.SameCode.Keys))
+	st.SameCode.Keys[approved] = same
+}
+
+// suggestKeeping completes the hint for a missing approval, if apply.keep_approvals would have saved a review.
+func (st *State) suggestKeeping() string {
+	if st.SameCode.Counts || !st.PullRequest.Open {
+		return ""
+	}
+	for _, e := range st.review.standing {
+		isLost := func(m *rollout.Member) bool {
+			return !e.Covers(describePlan(m, st.SameCode.listHeads(st.PullRequest.Head, m.Key)))
+		}
+		if len(st.SameCode.Keys[e.Head]) > 0 && !slices.ContainsFunc(st.Rollout.Members, isLost) {
+			return "; the push changed neither the stacks nor their plans, so `apply.keep_approvals` would have kept the approval"
+		}
+	}
+	return ""
+}

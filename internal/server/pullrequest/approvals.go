@@ -1,0 +1,87 @@
+package pullrequest
+
+import (
+	"context"
+	"maps"
+
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/rollout/flow"
+)
+
+func (p *pass) openLedger(ctx context.Context) error {
+	if !p.NeedsLedger() {
+		return nil
+	}
+	shown, err := p.readRolloutOrEmpty(ctx, p.Shown)
+	if err == nil {
+		p.OpenLedger(shown)
+	}
+	return err
+}
+
+// readDecisions records a new merge and the new reviews. It returns the reviews as the forge lists them, and
+// the decisions among them. The base branch needs those at the merge, even if the pull request has ended.
+func (p *pass) readDecisions(ctx context.Context) (listed, decisions []forge.Review, err error) {
+	if p.HasEnded() && !p.IsNewlyMerged() {
+		return nil, nil, nil
+	}
+	if listed, err = p.client.Reviews(ctx, p.PullRequest.Number); err != nil {
+		return nil, nil, err
+	}
+
+	if p.IsNewlyMerged() {
+		if err := p.completeRenames(ctx); err != nil {
+			return nil, nil, err
+		}
+		p.ObserveMerge()
+		defer p.ObserveRenames() // it can outdate the plans that the reviews are of
+	}
+	decisions = p.TrackReviews(listed)
+	p.ObserveReviews(decisions)
+	return listed, decisions, nil
+}
+
+// compareApprovedPlans finds out which of the approved plans show all changes of the current ones.
+func (p *pass) compareApprovedPlans(ctx context.Context) error {
+	for _, m := range p.Rollout.Members {
+		for _, earlier := range p.ListUncompared(m) {
+			within, err := p.isPlanWithin(ctx, earlier, m.Run)
+			if err != nil {
+				return err
+			}
+			m.Within = maps.Collect(maps.All(m.Within))
+			m.Within[earlier] = within
+		}
+	}
+	return nil
+}
+
+// compareApprovedCode finds the stacks that no push has changed since an approval.
+func (p *pass) compareApprovedCode(ctx context.Context, reviews []forge.Review) error {
+	for _, head := range p.ListApprovedHeads(reviews) {
+		change, _ := p.compareWithHead(ctx, head) // after a force push, this replica may lack the commit
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		p.ObserveCode(head, change)
+	}
+	return nil
+}
+
+func (p *pass) compareWithHead(ctx context.Context, approved string) (flow.CodeChange, error) {
+	var merged []string
+	for _, head := range []string{approved, p.Rollout.Head} {
+		merge, err := p.source.Merge(ctx, p.PushedTip(), head)
+		if merge.Commit == "" {
+			return flow.CodeChange{}, err
+		}
+		merged = append(merged, merge.Commit)
+	}
+	if same, err := p.source.SameFiles(ctx, merged[0], merged[1]); same || err != nil {
+		return flow.CodeChange{None: same}, err
+	}
+
+	found, err := p.compareCommits(ctx, merged[0], merged[1])
+	trusted := !found.ChangesPolicies && p.Rollout.PolicyChange == nil // its own settings could hide a change
+	return flow.CodeChange{Compared: err == nil && trusted, Affected: found.Members}, err
+}
