@@ -57,16 +57,23 @@ func (c comparison) computeDifference(drift []changeDifference) Result {
 		c.compareChanges(sortedInvocations(c.first), sortedInvocations(c.second), ""),
 		drift,
 	)
+	r := c.newResult(changes)
+	r.Facts = c.compareFacts()
+	r.Outputs, r.OutputPairs = c.compareOutputs()
+	r.Equal = len(r.Changes)+len(r.Outputs)+len(r.Facts) == 0
+	return r
+}
+
+// newResult returns a result that lists the changes by address.
+func (c comparison) newResult(changes []changeDifference) Result {
 	slices.SortStableFunc(changes, func(a, b changeDifference) int {
 		return cmp.Or(strings.Compare(a.Addr, b.Addr), strings.Compare(a.Deposed, b.Deposed))
 	})
 	r := Result{Plans: [2]*plan.Plan{c.first, c.second}}
-	r.Changes, r.Facts = []api.ChangeDifference{}, c.compareFacts()
+	r.Changes = []api.ChangeDifference{}
 	for _, d := range changes {
 		r.Changes, r.ChangePairs = append(r.Changes, d.ChangeDifference), append(r.ChangePairs, d.pair)
 	}
-	r.Outputs, r.OutputPairs = c.compareOutputs()
-	r.Equal = len(r.Changes)+len(r.Outputs)+len(r.Facts) == 0
 	return r
 }
 
@@ -116,20 +123,7 @@ func (c comparison) compareChanges(first, second []plan.Change, part string) (ou
 	}
 	for _, at := range slices.SortedFunc(maps.Keys(pairs), id.compare) {
 		pair := pairs[at]
-		d := api.ChangeDifference{
-			Addr: c.redactAddress(at.address), Deposed: c.redactText(at.deposed), Part: part,
-			Facts: []api.ValueDifference{}, Attributes: []api.ValueDifference{},
-		}
-		if pair[0] != nil {
-			d.First = pair[0].Label()
-		}
-		if pair[1] != nil {
-			d.Second = pair[1].Label()
-		}
-		if pair[0] != nil && pair[1] != nil {
-			d.Facts = append(d.Facts, c.changeFacts(pair[0], pair[1])...)
-			d.Attributes = append(d.Attributes, c.compareAttributes(pair[0], pair[1])...)
-		}
+		d := c.describePair(at, pair, part)
 		if pair[1] == nil && c.mayBeNoOp(pair[0].Action, pair[0].AfterUnknown) {
 			continue
 		}
@@ -138,6 +132,25 @@ func (c comparison) compareChanges(first, second []plan.Change, part string) (ou
 		}
 	}
 	return out
+}
+
+// describePair returns the masked differences between one object's changes.
+func (c comparison) describePair(at id, pair Pair, part string) api.ChangeDifference {
+	d := api.ChangeDifference{
+		Addr: c.redactAddress(at.address), Deposed: c.redactText(at.deposed), Part: part,
+		Facts: []api.ValueDifference{}, Attributes: []api.ValueDifference{},
+	}
+	if pair[0] != nil {
+		d.First = pair[0].Label()
+	}
+	if pair[1] != nil {
+		d.Second = pair[1].Label()
+	}
+	if pair[0] != nil && pair[1] != nil {
+		d.Facts = append(d.Facts, c.changeFacts(pair[0], pair[1])...)
+		d.Attributes = append(d.Attributes, c.compareAttributes(pair[0], pair[1])...)
+	}
+	return d
 }
 
 // isNoOp reports whether a change is a no-op that neither moves nor imports.

@@ -1,0 +1,221 @@
+package compare
+
+import (
+	"encoding/json"
+	"reflect"
+	"slices"
+	"strings"
+	"unicode/utf8"
+
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/mark"
+)
+
+// An edit is the old and the new value at one path of one plan.
+type edit struct{ before, after side }
+
+func newEdit(ch *plan.Change) edit {
+	return edit{wholeSide(ch.Before, nil, ch.BeforeSensitive), wholeSide(ch.After, ch.AfterUnknown, ch.AfterSensitive)}
+}
+
+func (e edit) at(step plan.Step) edit { return edit{e.before.at(step), e.after.at(step)} }
+
+// edits holds one path's edit in the reviewed and in the current plan.
+type edits struct {
+	shown, now edit
+	inDocument bool // the path leads into a JSON string
+}
+
+func newEdits(shown, now *plan.Change) edits { return edits{shown: newEdit(shown), now: newEdit(now)} }
+
+func (e edits) at(step plan.Step) edits { return edits{e.shown.at(step), e.now.at(step), e.inDocument} }
+
+func (e edits) sides() []side {
+	return []side{e.shown.before, e.shown.after, e.now.before, e.now.after}
+}
+
+// hasParts reports whether the values are all of type T or null, and may be compared part by part.
+// A secret may not, since the reviewer saw none of its parts. Nor may a value that both plans
+// create, in which a missing part is a different value.
+func hasParts[T any](e edits) bool {
+	for _, s := range e.sides() {
+		_, isType := s.value.(T)
+		if !isType && s.value != nil {
+			return false
+		}
+		if s.isUnknown() || mark.Fitted(s.sensitive, s.value) == true {
+			return false
+		}
+	}
+	return e.shown.before.value != nil || e.now.before.value != nil
+}
+
+// fieldSteps returns the steps to the known and unknown fields of any of the objects.
+func fieldSteps(sides ...side) (steps []plan.Step) {
+	var objects []map[string]any
+	for _, s := range sides {
+		object, _ := s.value.(map[string]any)
+		objects = append(objects, object, objectMarks(s.unknown))
+	}
+	for _, key := range sortedKeys(objects...) {
+		steps = append(steps, plan.Step{Key: key})
+	}
+	return steps
+}
+
+// matches reports whether now has the shown value wherever that was known.
+func (c comparison) matches(shown, now side) bool {
+	if shown.unknown == true {
+		return true
+	}
+	steps := commonSteps(shown, now)
+	if len(steps) == 0 || shown.isUnknown() || now.isUnknown() {
+		return c.sameValue(shown, now)
+	}
+	for _, step := range steps {
+		if !c.matches(shown.at(step), now.at(step)) {
+			return false
+		}
+	}
+	return true
+}
+
+// isIdentical reports whether two values are wholly known and equal.
+func (c comparison) isIdentical(a, b side) bool {
+	return !mark.Any(a.unknown) && c.matches(a, b)
+}
+
+func (c comparison) changes(e edit) bool { return !c.isIdentical(e.before, e.after) }
+
+// covers reports whether the reviewed edit showed all that the current one changes.
+func (c coverage) covers(e edits) bool {
+	if !c.changes(e.now) || e.shown.after.unknown == true {
+		return true
+	}
+	if !c.changes(e.shown) {
+		return false
+	}
+	sameResult := c.matches(e.shown.after, e.now.after)
+	if sameResult && c.isIdentical(e.shown.before, e.now.before) {
+		return true
+	}
+	// The same result is not enough for a collection: it may remove an entry that was added since.
+	if hasParts[map[string]any](e) {
+		return c.coversFields(e)
+	}
+	if hasParts[[]any](e) {
+		return c.coversElements(e) || c.coversBlock(e)
+	}
+	if documents, ok := decodeDocuments(e); ok {
+		return c.covers(documents)
+	}
+	return sameResult && isScalar(e.now.before)
+}
+
+// isScalar reports whether a value has no entries that overwriting it could remove unseen.
+func isScalar(s side) bool {
+	switch v := s.value.(type) {
+	case map[string]any, []any:
+		return false
+	case string:
+		text := strings.TrimSpace(v)
+		return !strings.HasPrefix(text, "{") && !strings.HasPrefix(text, "[") && !strings.Contains(text, "\n")
+	}
+	return true
+}
+
+func (c coverage) coversFields(e edits) bool {
+	for _, step := range fieldSteps(e.sides()...) {
+		if !c.covers(e.at(step)) {
+			return false
+		}
+	}
+	return true
+}
+
+// rebaseValue returns the current new value where it is covered. Elsewhere it returns the reviewed
+// new value, or the current old one if the state has changed since the review.
+func (c coverage) rebaseValue(e edits) side {
+	if hasParts[map[string]any](e) && e.now.after.value != nil {
+		return c.rebaseFields(e)
+	}
+	if c.covers(e) {
+		rebased := e.now.after
+		if e.shown.after.isSensitive() && !rebased.isSensitive() {
+			rebased.sensitive = true
+		}
+		return rebased
+	}
+	rebased := e.now.before
+	if c.isIdentical(e.shown.before, e.now.before) {
+		rebased = e.shown.after
+	}
+	for _, s := range e.sides() {
+		if s.isSensitive() && !reflect.DeepEqual(s.sensitive, rebased.sensitive) {
+			rebased.sensitive = true // the marks of one list do not fit the elements of another
+		}
+	}
+	return rebased
+}
+
+func (c coverage) rebaseFields(e edits) side {
+	values, unknown, sensitive := map[string]any{}, map[string]any{}, map[string]any{}
+	for _, step := range fieldSteps(e.sides()...) {
+		field := c.rebaseValue(e.at(step))
+		if field.exists {
+			values[step.Key] = field.value
+		}
+		if mark.Any(field.unknown) {
+			unknown[step.Key] = field.unknown
+		}
+		if mark.Any(field.sensitive) {
+			sensitive[step.Key] = field.sensitive
+		}
+	}
+	return wholeSide(values, unknown, sensitive)
+}
+
+// decodeDocuments decodes the values if all four are JSON documents, such as IAM policies.
+func decodeDocuments(e edits) (edits, bool) {
+	if !hasParts[string](e) || slices.ContainsFunc(e.sides(), isScalar) {
+		return edits{}, false
+	}
+	for _, s := range []*side{&e.shown.before, &e.shown.after, &e.now.before, &e.now.after} {
+		document := decodeDocument(s.value)
+		if document == nil {
+			return edits{}, false
+		}
+		*s = wholeSide(document, nil, nil)
+	}
+	e.inDocument = true
+	return e, true
+}
+
+// decodeDocument returns the JSON value in a string. It returns nil if there is none, or if
+// decoding would hide a duplicate key or an invalid character.
+func decodeDocument(v any) (document any) {
+	text, _ := v.(string)
+	if !json.Valid([]byte(text)) || newDecoder(text).Decode(&document) != nil {
+		return nil
+	}
+	encoded := plan.Quote(document)
+	if countTokens(encoded) != countTokens(text) || strings.ContainsRune(encoded, utf8.RuneError) {
+		return nil
+	}
+	return document
+}
+
+func newDecoder(text string) *json.Decoder {
+	d := json.NewDecoder(strings.NewReader(text))
+	d.UseNumber()
+	return d
+}
+
+func countTokens(text string) int {
+	d := newDecoder(text)
+	for n := 0; ; n++ {
+		if _, err := d.Token(); err != nil {
+			return n
+		}
+	}
+}

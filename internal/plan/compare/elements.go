@@ -1,0 +1,137 @@
+package compare
+
+import (
+	"slices"
+
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/mark"
+)
+
+// An elementList is a list or a set: a plan's JSON does not tell them apart.
+type elementList struct {
+	elements []side
+	known    map[string]int // the positions of wholly known elements, by their JSON
+	repeats  bool           // an element occurs twice, so its position is ambiguous
+}
+
+func indexElements(s side) elementList {
+	values, _ := s.value.([]any)
+	l := elementList{known: map[string]int{}}
+	for i := range listLength(values, s.unknown) {
+		element := s.at(plan.Step{Index: i, Kind: plan.Index})
+		l.elements = append(l.elements, element)
+		l.repeats = l.repeats || l.has(element)
+		if !mark.Any(element.unknown) {
+			l.known[plan.Quote(element.value)] = i
+		}
+	}
+	return l
+}
+
+// find returns the position of a wholly known element.
+func (l elementList) find(element side) (int, bool) {
+	i, found := l.known[plan.Quote(element.value)]
+	return i, found && !mark.Any(element.unknown)
+}
+
+func (l elementList) has(element side) bool {
+	_, found := l.find(element)
+	return found
+}
+
+// hasOrderOf reports whether the elements that two lists share are in the same order.
+func (l elementList) hasOrderOf(other elementList) bool {
+	var positions []int
+	for _, element := range l.elements {
+		if i, found := other.find(element); found {
+			positions = append(positions, i)
+		}
+	}
+	return slices.IsSorted(positions)
+}
+
+// A listEdit is the edit of a list or set.
+type listEdit struct{ before, after elementList }
+
+func newListEdit(e edit) listEdit { return listEdit{indexElements(e.before), indexElements(e.after)} }
+
+func (e listEdit) adds(element side) bool { return e.after.has(element) && !e.before.has(element) }
+
+func (e listEdit) removes(element side) bool { return e.before.has(element) && !e.after.has(element) }
+
+// coversElements reports whether a list adds and removes the reviewed elements, as far as that is
+// still needed, and reorders nothing. The tools sort sets, so those pass the checks of order.
+func (c coverage) coversElements(e edits) bool {
+	shown, now := newListEdit(e.shown), newListEdit(e.now)
+	if shown.before.repeats || shown.after.repeats || now.before.repeats || now.after.repeats {
+		return false
+	}
+	if len(now.after.elements) == 0 && len(shown.after.elements) > 0 {
+		return false // an empty list often means no restriction
+	}
+	for _, element := range now.before.elements {
+		if now.removes(element) != shown.removes(element) {
+			return false
+		}
+	}
+	for _, element := range shown.after.elements {
+		if shown.adds(element) && !now.after.has(element) {
+			return false // such as the Deny that came with an Allow
+		}
+	}
+	return now.after.hasOrderOf(now.before) && c.coversAdditions(shown, now)
+}
+
+// coversAdditions reports whether each added element has its own reviewed addition, and the
+// reviewed elements are in the reviewed order.
+func (c coverage) coversAdditions(shown, now listEdit) bool {
+	next := 0 // the first position in shown.after that is still free
+	for _, element := range now.after.elements {
+		position, found := shown.after.find(element)
+		isAdded := !now.before.has(element)
+		switch {
+		case !found && !isAdded:
+			continue // a colleague's element
+		case !found:
+			offset := slices.IndexFunc(shown.after.elements[next:], func(s side) bool { return c.matches(s, element) })
+			if offset < 0 {
+				return false
+			}
+			position = next + offset
+		case position < next, isAdded && !shown.adds(element):
+			return false
+		case !c.matches(shown.after.elements[position], element):
+			return false // the plan withholds a secret in it
+		}
+		next = position + 1
+	}
+	return true
+}
+
+// coversBlock compares the maps and blocks in a single nested block, such as a function's
+// environment. Its other fields must be as reviewed, because it may be the only rule of a set,
+// whose port and addresses were approved together.
+func (c coverage) coversBlock(e edits) bool {
+	for _, s := range e.sides() {
+		if values, _ := s.value.([]any); listLength(values, s.unknown) != 1 {
+			return false
+		}
+	}
+	block := e.at(plan.Step{Kind: plan.Index})
+	if e.inDocument || !hasParts[map[string]any](block) {
+		return false
+	}
+	for _, step := range fieldSteps(block.sides()...) {
+		field := block.at(step)
+		if !holdsObjects(field.now.after.value) && !c.matches(field.shown.after, field.now.after) {
+			return false
+		}
+	}
+	return c.coversFields(block)
+}
+
+func holdsObjects(v any) bool {
+	list, _ := v.([]any)
+	_, isObject := v.(map[string]any)
+	return isObject || slices.ContainsFunc(list, holdsObjects)
+}
