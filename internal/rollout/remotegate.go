@@ -77,7 +77,7 @@ func (r *Remote) planRefusals(needed []*Member) (out refusals) {
 	}),
 		LayerPlan, "the last run failed", "plan again")
 	if r.HeadOnly {
-		out.addForStacks(keysOf(needed, func(m *Member) bool { return m.Behind }), LayerPlan, "the branch is behind its base for", "merge or rebase onto "+cmp.Or(r.EnvBranch.Name, "the default branch"))
+		out.addForStacks(keysOf(needed, func(m *Member) bool { return m.Behind && !r.IsUnchangedReader(m) }), LayerPlan, "the branch is behind its base for", "merge or rebase onto "+cmp.Or(r.EnvBranch.Name, "the default branch"))
 	} else { // a locked stack has a refusal of its own, and is planned again on release
 		out.addForStacks(keysOf(needed, func(m *Member) bool { return m.LockedBy == 0 && m.Behind }), LayerPlan, "the base branch has changed", "wait for the new plans")
 	}
@@ -136,12 +136,36 @@ func (r *Remote) lockRefusals(needed []*Member) (out refusals) {
 	return out
 }
 
+// IsUnchangedReader reports whether a stack is planned only because it depends on another, and neither it nor an
+// output that it reads has changes. If its plan after that apply has some, it is locked then.
+func (r *Remote) IsUnchangedReader(m *Member) bool {
+	if len(m.Reasons) == 0 || m.HasEditedInput() || !m.Is(api.StackUnchanged) {
+		return false
+	}
+	return len(r.previewedUpstreams(m)) == 0
+}
+
+// ListSettledReaders returns the unchanged readers once nothing is left to apply. Other changes to them are then
+// no concern of the rollout.
+func (r *Remote) ListSettledReaders() []*Member {
+	if len(r.Unfinished()) > 0 {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(r.Members), func(m *Member) bool { return !r.IsUnchangedReader(m) })
+}
+
+// HasEditedInput reports whether a stack is selected for more than its dependencies.
+func (m *Member) HasEditedInput() bool {
+	return slices.ContainsFunc(m.Reasons, func(why api.Reason) bool { return why != api.ReasonReadsState && why != api.ReasonDependent })
+}
+
 // Lockable returns the stacks that an apply of the selected ones locks: those that it
-// needs, and all others that no other pull request holds.
+// needs, and all others that no other pull request holds. It leaves out the unchanged readers.
 func (r *Remote) Lockable(selected []string) []*Member {
 	needed := r.Needed(selected)
 	return slices.DeleteFunc(r.Needed(nil), func(m *Member) bool {
-		return (m.LockedBy != 0 || m.Unreadable || m.Takeover != "") && !slices.Contains(needed, m)
+		unavailable := m.LockedBy != 0 || m.Unreadable || m.Takeover != ""
+		return r.IsUnchangedReader(m) || (unavailable && !slices.Contains(needed, m))
 	})
 }
 

@@ -48,8 +48,7 @@ func (st *State) CheckGate(facts ReviewFacts, users People) (*Apply, error) {
 // IsMergeApplyDue reports whether the merge's apply has its plans, and waits for no lock.
 func (st *State) IsMergeApplyDue() bool {
 	r := st.Rollout
-	return st.MergeApply && !r.Busy() && !r.Stale && st.UnreadRename == 0 &&
-		!slices.ContainsFunc(r.Needed(nil), func(m *rollout.Member) bool { return m.LockedBy != 0 })
+	return st.MergeApply && !r.Busy() && !r.Stale && st.UnreadRename == 0 && !isLocked(r.Needed(nil))
 }
 
 // haltApply stops the apply in progress if there is a reason.
@@ -164,7 +163,7 @@ func (st *State) StartApply(a *Apply, locked bool) {
 	if !locked {
 		st.ScheduleAfter(time.Second)
 		if !a.ofMerge {
-			st.admitApply(a, []problem.Notice{{What: rollout.LayerLock, Message: "another pull request has just locked these stacks", Hint: "they are planned again on release"}})
+			st.admitApply(a, []problem.Notice{justLocked()})
 		}
 		return
 	}

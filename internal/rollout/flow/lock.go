@@ -2,8 +2,10 @@ package flow
 
 import (
 	"slices"
+	"time"
 
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
 )
 
@@ -52,6 +54,42 @@ func (st *State) FinishedLocks() []string {
 		return nil
 	}
 	return st.HeldStacks()
+}
+
+// SelectLateLocks returns the apply in progress if it has come to a stack that it did not lock, or nil.
+func (st *State) SelectLateLocks(due []*rollout.Member) *Apply {
+	if !slices.ContainsFunc(due, func(m *rollout.Member) bool { return st.serverStackOf(m).LockedBy != st.LockHolder() }) {
+		return nil
+	}
+	return &Apply{Selected: st.Rollout.Selected}
+}
+
+// HaltWithoutLocks stops that apply, because another subject has got them first.
+func (st *State) HaltWithoutLocks() {
+	st.haltApply([]problem.Notice{justLocked()})
+	st.ScheduleAfter(time.Second)
+}
+
+func justLocked() problem.Notice {
+	return problem.Notice{What: rollout.LayerLock, Message: "another pull request has just locked these stacks", Hint: "they are planned again on release"}
+}
+
+// announceRelease replies once a pull request that has waited for a lock has its new plans.
+// A forge notifies nobody of an edit to the comment.
+func (st *State) announceRelease() {
+	r := st.Rollout
+	if r.Busy() || r.Stale {
+		return
+	}
+	waited := st.AwaitsRelease
+	st.AwaitsRelease = isLocked(r.Needed(nil))
+	if waited && !st.AwaitsRelease {
+		st.queueReply("**The lock is released.** Assize's comment above has the new plans and the next step.")
+	}
+}
+
+func isLocked(members []*rollout.Member) bool {
+	return slices.ContainsFunc(members, func(m *rollout.Member) bool { return m.LockedBy != 0 })
 }
 
 // ObserveUnlock notes that the subject has released stacks.

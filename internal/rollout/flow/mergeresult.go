@@ -71,5 +71,5 @@ func (st *State) IsInTurn() bool {
 
 // waitsForTurn reports whether new plans of a merge would be outdated before it can apply them.
 func (st *State) waitsForTurn() bool {
-	return st.MergeApply && slices.ContainsFunc(st.Rollout.Needed(nil), func(m *rollout.Member) bool { return m.LockedBy != 0 })
+	return st.MergeApply && isLocked(st.Rollout.Needed(nil))
 }

@@ -30,8 +30,9 @@ type pullRequestRecord struct {
 	Read        time.Time         `json:"read,omitzero"`
 	Pushers     []string          `json:"pushers,omitempty"` // besides the author; read only with apply.four_eyes
 
-	ChecksBlock bool          `json:"checks_block,omitempty"` // the gate waits for other checks, which must be polled
-	Waiting     *waitingApply `json:"waiting,omitempty"`
+	ChecksBlock   bool          `json:"checks_block,omitempty"` // the gate waits for other checks, which must be polled
+	Waiting       *waitingApply `json:"waiting,omitempty"`
+	AwaitsRelease bool          `json:"awaits_release,omitempty"` // another subject held one of its stacks
 
 	Merge      pendingMerge `json:"merge,omitzero"`
 	Renames    bool         `json:"renames,omitempty"` // its merge swaps stacks

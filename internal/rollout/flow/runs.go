@@ -78,6 +78,9 @@ func (st *State) SettleRuns() {
 	if st.PullRequest.Open || st.MergeApply {
 		st.checkBasis() // a release during an apply counts now
 	}
+	if st.PullRequest.Open && !r.Rules.OnMerge { // a merge waits by itself
+		st.announceRelease()
+	}
 	if st.TakeoverAllowed {
 		st.outdate(takenOver)
 	}

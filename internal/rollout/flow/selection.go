@@ -98,10 +98,10 @@ func (st *State) MayHideRevert(next *rollout.Remote) bool {
 
 // MarkBehind marks the members of next whose own files later commits have changed or removed.
 func MarkBehind(next *rollout.Remote, affected []*rollout.Member, removed []api.RemovedStack) {
-	isOwn := func(why api.Reason) bool { return why != api.ReasonReadsState && why != api.ReasonDependent }
+
 	for _, m := range next.Members {
 		changed := slices.ContainsFunc(affected, func(later *rollout.Member) bool {
-			return later.Key == m.Key && slices.ContainsFunc(later.Reasons, isOwn)
+			return later.Key == m.Key && later.HasEditedInput()
 		})
 		m.Behind = changed || slices.ContainsFunc(removed, func(gone api.RemovedStack) bool { return stack.Selects(gone.Key, m.Key) })
 	}

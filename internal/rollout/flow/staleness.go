@@ -53,9 +53,10 @@ func (st *State) checkBasis() {
 		st.outdate(trialEnded)
 	}
 
-	aliases := st.indexAliases()
+	aliases, settled := st.indexAliases(), r.ListSettledReaders()
 	for _, m := range r.Members {
-		if m.Linked {
+		if m.Linked || slices.Contains(settled, m) {
+			m.LockedBy = 0
 			continue
 		}
 		s, unlocks := st.Stacks[m.Key], m.Unlocks

@@ -31,6 +31,14 @@ func (p *pass) advanceRuns(ctx context.Context) error {
 		return p.saveSubject(ctx)
 	}
 	replan, apply := p.SelectApplies()
+	if a := p.SelectLateLocks(apply); a != nil {
+		if locked, err := p.lockStacks(ctx, a); err != nil {
+			return err
+		} else if !locked {
+			p.HaltWithoutLocks()
+			replan, apply = nil, nil
+		}
+	}
 	if len(replan)+len(apply) > 0 {
 		if err := p.saveSubject(ctx); err != nil {
 			return err

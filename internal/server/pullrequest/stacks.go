@@ -37,17 +37,24 @@ func (p *pass) lockAndApply(ctx context.Context, a *flow.Apply) error {
 	if a == nil {
 		return nil
 	}
-	if err := p.recordStates(ctx, p.SelectLockedStates(a)); err != nil {
-		return err
-	}
-	locked, err := p.Store.LockStacks(ctx, p.Repository, p.subject, p.Rollout, a.Selected)
-	if locked && err == nil { // the apply may end, and unlock, in this pass
-		err = p.readStacks(ctx)
-	}
+	locked, err := p.lockStacks(ctx, a)
 	if err == nil {
 		p.StartApply(a, locked)
 	}
 	return err
+}
+
+func (p *pass) lockStacks(ctx context.Context, a *flow.Apply) (locked bool, err error) {
+	if len(p.Rollout.Lockable(a.Selected)) == 0 { // it only plans unchanged readers again
+		return true, nil
+	}
+	if err := p.recordStates(ctx, p.SelectLockedStates(a)); err != nil {
+		return false, err
+	}
+	if locked, err = p.Store.LockStacks(ctx, p.Repository, p.subject, p.Rollout, a.Selected); !locked || err != nil {
+		return false, err
+	}
+	return true, p.readStacks(ctx) // the apply may end, and unlock, in this pass
 }
 
 func (p *pass) recordStates(ctx context.Context, states map[string]stack.State) error {

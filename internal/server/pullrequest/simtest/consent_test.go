@@ -11,11 +11,16 @@ import (
 // This file and safety_test.go check the guarantees in docs/concepts/guarantees.md. They read
 // only the cloud's record and the forge's history, and call no code of the gate.
 
-// shows reports whether a reader of c has seen all that other does.
+// shows reports whether a reader of c has seen all that other does: each changed attribute with its new value.
 func (c change) shows(other change) bool {
-	sameMain := c.changesMain() && c.after.main == other.after.main && c.after.upstream == other.after.upstream && (c.replaces || !other.replaces)
-	sameExtra := c.changesExtra() && c.after.extra == other.after.extra
-	return (!other.changesMain() || sameMain) && (!other.changesExtra() || sameExtra)
+	shown := func(read func(objects) value) bool {
+		changes := func(c change) bool { return read(c.before) != read(c.after) }
+		return !changes(other) || (changes(c) && read(c.after) == read(other.after))
+	}
+	return (c.replaces || !other.replaces) &&
+		shown(func(o objects) value { return o.main }) &&
+		shown(func(o objects) value { return o.extra }) &&
+		(other.after.main == 0 || shown(func(o objects) value { return o.upstream }))
 }
 
 // wasShown reports whether a pull request, or a branch for nil, had a plan with all of an apply's changes.

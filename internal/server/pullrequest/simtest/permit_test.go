@@ -192,17 +192,17 @@ func (w *world) listCovering(p *pull, slot int) (names []string) {
 			continue
 		}
 		spent := slices.ContainsFunc(w.applies, func(a apply) bool { return a.pull == p && a.slot == slot && a.at > shown.finished })
-		if last := plans[len(plans)-1]; !spent && shown.key == last.key && shown.showsAttributes(last.change) {
+		if last := plans[len(plans)-1]; !spent && shown.key == last.key && shown.showsActions(last.change) {
 			names = append(names, r.user)
 		}
 	}
 	return names
 }
 
-// showsAttributes is [change.shows] with the same actions and changed attributes.
-func (c change) showsAttributes(other change) bool {
-	sameMain := c.replaces == other.replaces && c.before.main == other.before.main && c.before.upstream == other.before.upstream
-	sameExtra := c.before.extra == other.before.extra
+// showsActions is [change.shows] with the same actions.
+func (c change) showsActions(other change) bool {
+	sameMain := c.replaces == other.replaces && (c.before.main == 0) == (other.before.main == 0)
+	sameExtra := (c.before.extra == 0) == (other.before.extra == 0)
 	return c.shows(other) && (sameMain || !other.changesMain()) && (sameExtra || !other.changesExtra())
 }
 

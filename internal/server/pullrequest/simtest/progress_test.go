@@ -96,6 +96,9 @@ func (w *world) followPull(p *pull) bool {
 				w.pushPull(p, p.author, w.addCommit(corrected, s.head))
 				return true
 			}
+			if w.updateBranch(p, p.author) { // the fault may be in the base
+				return true
+			}
 		}
 		return w.followCommand(p, text) || w.followReview(p, text)
 	}
