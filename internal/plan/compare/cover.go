@@ -96,7 +96,17 @@ func (c coverage) coversValues(shown, now *plan.Change) bool {
 	case plan.Create, plan.Invoke:
 		return c.matches(e.shown.after, e.now.after)
 	}
-	return c.covers(e)
+	return c.covers(e) && !c.revealsSecret(e)
+}
+
+// revealsSecret reports whether an attribute keeps its value but stops being sensitive, unlike in
+// the reviewed plan.
+func (c coverage) revealsSecret(e edits) bool {
+	unmarks := func(e edit) bool { return e.before.isSensitive() && !e.after.isSensitive() }
+	return slices.ContainsFunc(fieldSteps(e.now.after), func(step plan.Step) bool {
+		field := e.at(step)
+		return unmarks(field.now) && !unmarks(field.shown) && !c.changes(field.now)
+	})
 }
 
 // rebaseFacts returns a copy of shown without the move, import or causes that are no longer needed.
