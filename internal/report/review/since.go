@@ -27,7 +27,9 @@ func Compare(found compare.Result, first, second string, o Options) (items []Ite
 	b := builder{Options: o, plans: found.Plans[:], blocks: found.Plans[1].Configuration()}.withFormerSecrets()
 	names, current := [2]string{first, second}, map[string]*plan.Change{}
 	for i, c := range found.Plans[1].Changes {
-		current[c.Address] = &found.Plans[1].Changes[i]
+		if c.Deposed == "" {
+			current[c.Address] = &found.Plans[1].Changes[i]
+		}
 	}
 	for i, c := range found.Plans[1].Changes {
 		if c.PreviousAddress != "" && current[c.PreviousAddress] == nil { // the object still exists
@@ -39,7 +41,7 @@ func Compare(found compare.Result, first, second string, o Options) (items []Ite
 		it := b.differenceItem(b.objectName(c.Addr, c.Deposed), names, pair, c.Facts)
 		if c.Part != "" {
 			it.Kinds, it.Notes = append(it.Kinds, c.Part), append(it.Notes, partNotes[c.Part])
-		} else if pair[1] == nil && isInState(pair[0], current[pair[0].Address]) {
+		} else if pair[1] == nil && found.IsApplied(pair[0], current[pair[0].Address]) {
 			it.Kinds, it.Notes = append(it.Kinds, Applied), append(it.Notes, "the state has this change")
 		}
 		if c.Part == "drift" && !o.State {
@@ -105,20 +107,6 @@ func actionName(c *plan.Change) string {
 		return strings.Join(kindsOf(c), ", ")
 	}
 	return c.Label()
-}
-
-// isInState reports whether a change that a later plan lacks has been made, as by a partial apply.
-// now is the object in the later plan, or nil.
-func isInState(planned, now *plan.Change) bool {
-	switch {
-	case planned.Deposed != "" || planned.Mode != "managed":
-		return false
-	case planned.Action == plan.Delete:
-		return now == nil
-	case now == nil || now.Action != plan.NoOp || planned.Action == plan.NoOp:
-		return false
-	}
-	return !sameValue(planned.Before, now.Before)
 }
 
 // asAttribute turns an output's change into that of an object with the attribute "value".

@@ -1,6 +1,7 @@
 package review
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -35,6 +36,44 @@ func TestComparisonNamesWhatChanged(t *testing.T) {
 		}
 		if got := strings.Join(parts, "; "); !strings.Contains(got, c.want) || strings.Contains(got, c.not) {
 			t.Errorf("%s: got %s, want %q and not %q", name, got, c.want, c.not)
+		}
+	}
+}
+
+func TestAlreadyAppliedNeedsEvidence(t *testing.T) {
+	resource := func(change string) string {
+		return `"resource_changes":[{"address":"a.b","mode":"managed","change":{` + change + `}}]`
+	}
+	state := func(values string) string {
+		return resource(`"actions":["no-op"],"before":` + values + `,"after":` + values)
+	}
+	const (
+		destroy = `"actions":["delete"],"before":{"v":1}`
+		create  = `"actions":["create"],"after":{"v":1,"tags":null},"after_unknown":{"id":true}`
+		update  = `"actions":["update"],"before":{"v":1,"w":1,"x":1},"after":{"v":2,"w":2,"x":1}`
+		replace = `"actions":["delete","create"],"before":{"id":"a","v":1},"after":{},"after_unknown":{"id":true,"v":true}`
+	)
+	for name, c := range map[string]struct {
+		planned, now string
+		want         bool
+	}{
+		"untargeted, excluded or forgotten": {destroy, `"resource_changes":[]`, false},
+		"incomplete":                        {destroy, `"resource_changes":[],"complete":false`, false},
+		"kept and edited":                   {`"actions":["forget"],"before":{"v":1}`, state(`{"v":2}`), false},
+		"created":                           {create, state(`{"id":"a","v":1,"tags":{}}`), true},
+		"created differently":               {create, state(`{"id":"a","v":2,"tags":{}}`), false},
+		"updated":                           {update, state(`{"v":2,"w":2,"x":5}`), true},
+		"half updated":                      {update, state(`{"v":2,"w":1,"x":1}`), false},
+		"another value":                     {update, state(`{"v":3,"w":2,"x":1}`), false},
+		"another attribute":                 {update, state(`{"v":1,"w":1,"x":2}`), false},
+		"key removed":                       {`"actions":["update"],"before":{"m":{"a":1,"b":1}},"after":{"m":{"a":1}}`, state(`{"m":{"a":1}}`), true},
+		"unknown value":                     {`"actions":["update"],"before":{"v":1},"after":{},"after_unknown":{"v":true}`, state(`{"v":2}`), false},
+		"replaced":                          {replace, state(`{"id":"b","v":1}`), true},
+		"drifted, not replaced":             {replace, state(`{"id":"a","v":2}`), false},
+	} {
+		items := Since(mustDecode(t, resource(c.planned)), mustDecode(t, c.now), Options{})
+		if got := slices.Contains(items[0].Kinds, Applied); got != c.want {
+			t.Errorf("%s: already applied is %v, want %v", name, got, c.want)
 		}
 	}
 }
