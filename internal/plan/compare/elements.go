@@ -1,6 +1,8 @@
 package compare
 
 import (
+	"maps"
+	"reflect"
 	"slices"
 
 	"github.com/assize-iac/assize/internal/plan"
@@ -9,28 +11,45 @@ import (
 
 // An elementList is a list or a set: a plan's JSON does not tell them apart.
 type elementList struct {
-	elements []side
-	known    map[string]int // the positions of wholly known elements, by their JSON
-	repeats  bool           // an element occurs twice, so its position is ambiguous
+	elements   []side
+	known      map[string]int // the positions of wholly known elements, by key
+	repeats    bool           // an element occurs twice, so its position is ambiguous
+	inDocument bool
 }
 
-func indexElements(s side) elementList {
+func indexElements(s side, inDocument bool) elementList {
 	values, _ := s.value.([]any)
-	l := elementList{known: map[string]int{}}
+	l := elementList{known: map[string]int{}, inDocument: inDocument}
 	for i := range listLength(values, s.unknown) {
 		element := s.at(plan.Step{Index: i, Kind: plan.Index})
 		l.elements = append(l.elements, element)
 		l.repeats = l.repeats || l.has(element)
 		if !mark.Any(element.unknown) {
-			l.known[plan.Quote(element.value)] = i
+			l.known[l.key(element)] = i
 		}
 	}
 	return l
 }
 
+// key identifies an element. When a set changes, the provider SDK turns the empty strings of its
+// untouched blocks into null, so those count as the same.
+func (l elementList) key(element side) string {
+	block, isBlock := element.value.(map[string]any)
+	if !isBlock || l.inDocument {
+		return plan.Quote(element.value)
+	}
+	block = maps.Clone(block)
+	for name, value := range block {
+		if value == "" {
+			block[name] = nil
+		}
+	}
+	return plan.Quote(block)
+}
+
 // find returns the position of a wholly known element.
 func (l elementList) find(element side) (int, bool) {
-	i, found := l.known[plan.Quote(element.value)]
+	i, found := l.known[l.key(element)]
 	return i, found && !mark.Any(element.unknown)
 }
 
@@ -39,21 +58,30 @@ func (l elementList) has(element side) bool {
 	return found
 }
 
-// hasOrderOf reports whether the elements that two lists share are in the same order.
+// hasOrderOf reports whether the elements that two lists share are in the same order. Blocks
+// that the SDK rewrote sort elsewhere in their set, so they are compared only with each other.
 func (l elementList) hasOrderOf(other elementList) bool {
-	var positions []int
+	var same, rewritten []int
 	for _, element := range l.elements {
-		if i, found := other.find(element); found {
-			positions = append(positions, i)
+		i, found := other.find(element)
+		if !found {
+			continue
+		}
+		if reflect.DeepEqual(element.value, other.elements[i].value) {
+			same = append(same, i)
+		} else {
+			rewritten = append(rewritten, i)
 		}
 	}
-	return slices.IsSorted(positions)
+	return slices.IsSorted(same) && slices.IsSorted(rewritten)
 }
 
 // A listEdit is the edit of a list or set.
 type listEdit struct{ before, after elementList }
 
-func newListEdit(e edit) listEdit { return listEdit{indexElements(e.before), indexElements(e.after)} }
+func newListEdit(e edit, inDocument bool) listEdit {
+	return listEdit{indexElements(e.before, inDocument), indexElements(e.after, inDocument)}
+}
 
 func (e listEdit) adds(element side) bool { return e.after.has(element) && !e.before.has(element) }
 
@@ -62,7 +90,7 @@ func (e listEdit) removes(element side) bool { return e.before.has(element) && !
 // coversElements reports whether a list adds and removes the reviewed elements, as far as that is
 // still needed, and reorders nothing. The tools sort sets, so those pass the checks of order.
 func (c coverage) coversElements(e edits) bool {
-	shown, now := newListEdit(e.shown), newListEdit(e.now)
+	shown, now := newListEdit(e.shown, e.inDocument), newListEdit(e.now, e.inDocument)
 	if shown.before.repeats || shown.after.repeats || now.before.repeats || now.after.repeats {
 		return false
 	}
@@ -101,7 +129,7 @@ func (c coverage) coversAdditions(shown, now listEdit) bool {
 		case position < next, isAdded && !shown.adds(element):
 			return false
 		case !c.matches(shown.after.elements[position], element):
-			return false // the plan withholds a secret in it
+			return false // an empty string for null, or a withheld secret
 		}
 		next = position + 1
 	}
