@@ -1,0 +1,72 @@
+variable "authors" {
+  description = "The people whose edits the configuration includes"
+  type        = list(string)
+}
+
+locals {
+  ports     = { base = 443, author = 8080, colleague = 5432 }
+  author    = contains(var.authors, "author")
+  colleague = contains(var.authors, "colleague")
+}
+
+provider "aws" {
+  default_tags {
+    tags = { owner = "platform" }
+  }
+}
+
+resource "aws_security_group" "app" {
+  name = "app"
+  tags = { for name in var.authors : name => "yes" }
+
+  dynamic "ingress" {
+    for_each = var.authors
+    content {
+      protocol    = "tcp"
+      from_port   = local.ports[ingress.value]
+      to_port     = local.ports[ingress.value]
+      cidr_blocks = ["10.0.0.0/8"]
+    }
+  }
+}
+
+resource "aws_iam_policy" "app" {
+  name = "app"
+  policy = jsonencode({
+    Version   = "2012-10-17"
+    Statement = [for name in var.authors : { Effect = "Allow", Action = ["s3:GetObject"], Resource = "arn:aws:s3:::${name}/*" }]
+  })
+}
+
+variable "password" {
+  default   = "canary-reviewed"
+  sensitive = true
+}
+
+resource "aws_ssm_parameter" "password" {
+  name        = "password"
+  description = local.colleague ? "edited" : "original"
+  type        = "SecureString"
+  value       = local.author ? var.password : "canary-original"
+}
+
+variable "setting_name" {
+  default = "setting"
+}
+
+resource "aws_ssm_parameter" "setting" {
+  name           = var.setting_name
+  type           = "String"
+  insecure_value = local.author ? "two" : "one"
+}
+
+resource "aws_ssm_parameter" "own" {
+  for_each       = toset(var.authors)
+  name           = each.key
+  type           = "String"
+  insecure_value = "one"
+}
+
+output "parameters" {
+  value = { for name, parameter in aws_ssm_parameter.own : name => parameter.arn }
+}
