@@ -42,7 +42,7 @@ var imports = []struct {
 	{"internal/policy/input", "api plan plan/mark plan/planjson problem redact"},
 	{"internal/policy", "api lazy plan policy/decision policy/input problem"},
 	{"internal/gate", "api identity lazy policy problem"},
-	{"internal/plan/compare", "api plan plan/mark"},
+	{"internal/plan/compare", "api plan plan/mark plan/planjson"},
 	{"internal/state", "api lazy problem"},
 	{"internal/repo/scan/partial", "lazy"},
 	{"internal/statemove", "api lazy plan problem"},

@@ -5,10 +5,10 @@ import (
 	"reflect"
 	"slices"
 	"strings"
-	"unicode/utf8"
 
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/mark"
+	"github.com/assize-iac/assize/internal/plan/planjson"
 )
 
 // An edit is the old and the new value at one path of one plan.
@@ -193,29 +193,11 @@ func decodeDocuments(e edits) (edits, bool) {
 
 // decodeDocument returns the JSON value in a string. It returns nil if there is none, or if
 // decoding would hide a duplicate key or an invalid character.
-func decodeDocument(v any) (document any) {
+func decodeDocument(v any) any {
 	text, _ := v.(string)
-	if !json.Valid([]byte(text)) || newDecoder(text).Decode(&document) != nil {
-		return nil
-	}
-	encoded := plan.Quote(document)
-	if countTokens(encoded) != countTokens(text) || strings.ContainsRune(encoded, utf8.RuneError) {
+	document, holds, _ := planjson.Inner(text)
+	if !holds || !json.Valid([]byte(text)) { // Inner ignores more leading characters than JSON does
 		return nil
 	}
 	return document
-}
-
-func newDecoder(text string) *json.Decoder {
-	d := json.NewDecoder(strings.NewReader(text))
-	d.UseNumber()
-	return d
-}
-
-func countTokens(text string) int {
-	d := newDecoder(text)
-	for n := 0; ; n++ {
-		if _, err := d.Token(); err != nil {
-			return n
-		}
-	}
 }
