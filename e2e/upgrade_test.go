@@ -17,7 +17,7 @@ import (
 )
 
 // previousRelease is the commit that servers are upgraded from.
-const previousRelease = "a3e35680"
+const previousRelease = "82f10ccc"
 
 // TestRollingUpgrade replaces two replicas, one at a time, while each of them runs an apply.
 func TestRollingUpgrade(t *testing.T) {

@@ -26,6 +26,9 @@ const firstRelease = "8b3c132"
 // secondRelease has no links, checks, Terragrunt units or Explorer.
 const secondRelease = "a8da9d8"
 
+// thirdRelease has no GitLab, kept plans, skips, moves or CI pipelines.
+const thirdRelease = "a3e3568"
+
 // binary is the assize built from -source.
 var binary string
 

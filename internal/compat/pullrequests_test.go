@@ -175,7 +175,7 @@ func pullRequestValues(s forgeSession) facts {
 func verifyPullRequests(t *testing.T, release string) {
 	loaded, database := loadServer(t, filepath.Join(release, "pullrequests.zip"))
 	github, repositories := githubtest.Restore(t, []byte(loaded.readFile("github.json")))
-	moveForge(t, database, github.URL)
+	moveForge(t, database, "github", github.URL)
 
 	s := forgeSession{loaded, repositories[0]}
 	s.startRunServer(database, "--allow-network", github.Host)
@@ -197,12 +197,16 @@ func verifyPullRequests(t *testing.T, release string) {
 }
 
 // moveForge stores the restored forge's address, because the recorded port may be in use.
-func moveForge(t *testing.T, database, url string) {
+func moveForge(t *testing.T, database, kind, url string) {
 	conn, err := pgx.Connect(t.Context(), database)
 	must(t, err)
 	defer conn.Close(t.Context())
 
-	_, err = conn.Exec(t.Context(), "UPDATE forge_connections SET url = $1", url)
+	var recorded string
+	must(t, conn.QueryRow(t.Context(), "SELECT url FROM forge_connections WHERE kind = $1", kind).Scan(&recorded))
+	_, err = conn.Exec(t.Context(), "UPDATE repositories SET url = replace(url, $1, $2)", recorded+"/", url+"/")
+	must(t, err)
+	_, err = conn.Exec(t.Context(), "UPDATE forge_connections SET url = $1 WHERE kind = $2", url, kind)
 	must(t, err)
 }
 

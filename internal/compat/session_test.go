@@ -43,6 +43,9 @@ func (s *session) writeFile(name, text string) { writeFile(s.t, filepath.Join(s.
 func (s *session) newCommand(program string, args ...string) *exec.Cmd {
 	cmd := exec.Command(program, args...)
 	cmd.Dir, cmd.Env = s.dir, s.env
+	if program == binary {
+		cmd.Args[0] = "assize" // the local log stores it, and a fixture must not hold a path of this machine
+	}
 	return cmd
 }
 

@@ -1,0 +1,99 @@
+//go:build integration
+
+package compat
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+)
+
+// TestPipelineData covers CI's record of applied commits, and the plan file that a plan job passes on.
+func TestPipelineData(t *testing.T) {
+	eachRelease(t, recordPipeline, verifyPipeline, firstRelease, secondRelease, thirdRelease)
+}
+
+// A pipelineSession holds the repository origin, the states, and the output directory of each pipeline.
+type pipelineSession struct{ *session }
+
+func newPipelineSession(t *testing.T) pipelineSession {
+	s := newSession(t)
+	s.wrapTool()
+	s.setenv("ASSIZE_PLAN_KEY="+strings.Repeat("test", 8), "GIT_CONFIG_NOSYSTEM=1")
+	s.setenv("GIT_AUTHOR_NAME=tester", "GIT_AUTHOR_EMAIL=tester@example.com", "GIT_COMMITTER_NAME=tester", "GIT_COMMITTER_EMAIL=tester@example.com")
+	return pipelineSession{s}
+}
+
+// commitInputs commits one stack for each key. Their states are outside the clone, so they outlast a job.
+func (s pipelineSession) commitInputs(inputs map[string]string) {
+	for key, input := range inputs {
+		backend := fmt.Sprintf("terraform {\n  backend \"local\" { path = \"../../%s.tfstate\" }\n}\n", key)
+		s.writeFile("origin/"+key+"/main.tf", backend+resourceWith(input))
+	}
+	s.exec(0, "git", "-C", "origin", "add", ".")
+	s.exec(0, "git", "-C", "origin", "commit", "-m", "Change the inputs")
+}
+
+// runJob runs assize ci in a fresh clone of a revision, and returns the stacks that have a saved plan afterwards.
+func (s pipelineSession) runJob(code int, verb, revision, pipeline string) (planned []string) {
+	s.t.Helper()
+	s.exec(0, "git", "clone", "origin", "job")
+	job := *s.session
+	job.dir = filepath.Join(s.dir, "job")
+	job.exec(0, "git", "checkout", "--detach", revision)
+	job.exec(code, binary, "ci", verb, "--branch", "main", "--out", "../"+pipeline)
+
+	for _, key := range []string{"app", "dns", "net"} {
+		if _, err := os.Stat(filepath.Join(job.dir, key, ".assize/plan.tfplan")); err == nil {
+			planned = append(planned, key)
+		}
+	}
+	must(s.t, os.RemoveAll(job.dir))
+	return planned
+}
+
+// recordPipeline leaves three pipelines: one applied, one that failed after net, and one that is only planned.
+// The last reverts net, so only the record shows that net needs an apply.
+func recordPipeline(t *testing.T, release string) {
+	s := newPipelineSession(t)
+	s.exec(0, "git", "init", "--template=", "--initial-branch=main", "origin")
+	s.writeFile("origin/assize.yaml", "tool: tofu\n")
+	s.writeFile("origin/app/.assize.yaml", "after: [net]\n")
+	s.writeScript("origin/.assize/hooks/pre-apply.sh", "! grep -q failing main.tf")
+	s.commitInputs(map[string]string{"app": "one", "dns": "one", "net": "one"})
+	s.runJob(0, "plan", "main", "applied")
+	s.runJob(0, "apply", "main", "applied")
+
+	s.commitInputs(map[string]string{"app": "failing", "net": "two"})
+	s.runJob(0, "plan", "main", "failed")
+	s.runJob(1, "apply", "main", "failed")
+
+	s.commitInputs(map[string]string{"app": "three", "net": "one"})
+	s.runJob(0, "plan", "main", "planned")
+	s.packDirectory(filepath.Join(release, "pipeline.zip"))
+}
+
+func verifyPipeline(t *testing.T, release string) {
+	s := newPipelineSession(t)
+	s.unpackDirectory(filepath.Join(release, "pipeline.zip"))
+
+	// The record refuses an older pipeline, and a second attempt of the failed apply.
+	s.runJob(3, "plan", "main~2", "older")
+	s.runJob(3, "apply", "main~1", "failed")
+	s.expectFile("net.tfstate", `"two"`)
+	if got := s.runJob(0, "plan", "main", "replanned"); !slices.Equal(got, []string{"app", "net"}) {
+		t.Errorf("planned %q, want the changed stack app and the reverted stack net", got)
+	}
+
+	s.runJob(0, "apply", "main", "planned")
+	s.expectFile("net.tfstate", `"one"`)
+	s.expectFile("app.tfstate", `"three"`)
+
+	s.commitInputs(map[string]string{"dns": "four"})
+	if got := s.runJob(0, "plan", "main", "next"); !slices.Equal(got, []string{"dns"}) {
+		t.Errorf("planned %q, want only the changed stack dns", got)
+	}
+}
