@@ -82,10 +82,14 @@ func (d *draft) readAtlantis(s *source) error {
 	for key := range c.Other {
 		d.unconverted.add(atlantisAdvice(key), s.file+" "+key)
 	}
+	d.noteMissingServer(s)
+	return nil
+}
+
+func (d *draft) noteMissingServer(s *source) {
 	if d.server.file == "" {
 		d.review.add("the Atlantis server's repos.yaml was not read, and may require more; `assize init --diff --atlantis-repos FILE` shows its settings", s.file)
 	}
-	return nil
 }
 
 // addAtlantisProjects adds the listed projects, and those that Atlantis discovers.
@@ -116,7 +120,11 @@ func (d *draft) addAtlantisProjects(s *source, c atlantisConfig) {
 			d.addDiscoveredProjects(s, c, dir)
 		}
 	}
+	d.inheritServerDefaults(s)
+}
 
+// inheritServerDefaults gives the server's requirements to the stacks that are not among a file's projects.
+func (d *draft) inheritServerDefaults(s *source) {
 	var later project
 	later.requireCommands(d.server.Requirements)
 	s.defaults = later.rule

@@ -106,12 +106,29 @@ func (d *draft) copyKeys(name string, check func([]byte) error) (*yaml.Node, err
 			pair[1].SetString(pair[1].Value) // 1.10 is a version, not a number
 		}
 		kept.Content = append(kept.Content, pair...)
+		if pair[0].Value == "apply" && pair[1].Kind == yaml.MappingNode && len(pair[1].Content) <= 2*maxCopiedKeys {
+			d.dropInvalidApplyKeys(name, kept, pair[1], check)
+		}
 		if err := check([]byte(encodeYAML(kept))); err != nil {
 			kept.Content = kept.Content[:len(kept.Content)-2]
 			d.unconverted.add(errorReason(err), fmt.Sprintf("%s:%d %s", name, pair[0].Line, pair[0].Value))
 		}
 	}
 	return kept, nil
+}
+
+// dropInvalidApplyKeys removes and lists the keys of a document's apply section that check refuses,
+// so that the requirements beside them are kept.
+func (d *draft) dropInvalidApplyKeys(name string, document, section *yaml.Node, check func([]byte) error) {
+	all := section.Content
+	section.Content = nil
+	for pair := range slices.Chunk(all, 2) {
+		section.Content = append(section.Content, pair...)
+		if err := check([]byte(encodeYAML(document))); err != nil {
+			section.Content = section.Content[:len(section.Content)-2]
+			d.unconverted.add(errorReason(err), fmt.Sprintf("%s:%d apply.%s", name, pair[0].Line, pair[0].Value))
+		}
+	}
 }
 
 var position = lazy.Regexp(`(?m)^\S*:\d+:\d+: `)

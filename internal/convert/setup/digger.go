@@ -76,7 +76,7 @@ func (d *draft) readDigger(s *source) error {
 	}
 	d.review.add("Digger's access policies and its CI job's environment, variables and reviewers are not in this file; compare them with the table of projects", s.file)
 
-	blocks := append([]diggerBlock{{diggerSelection: c.Generate.diggerSelection}}, c.Generate.Blocks...)
+	blocks := c.listBlocks()
 	var patterns []string
 	for _, entry := range c.Projects {
 		patterns = append(patterns, entry.Dir)
@@ -114,6 +114,11 @@ func (d *draft) readDigger(s *source) error {
 		}
 	}
 	return nil
+}
+
+// listBlocks returns the blocks of generate_projects, starting with one for its own keys.
+func (c diggerConfig) listBlocks() []diggerBlock {
+	return append([]diggerBlock{{diggerSelection: c.Generate.diggerSelection}}, c.Generate.Blocks...)
 }
 
 // generateDiggerProjects returns the projects of one block of generate_projects.

@@ -29,8 +29,9 @@ func setKey(section *map[string]any, key string, value any) {
 // convertPullRequestSettings converts requirements, branches, and when to plan, apply and merge.
 func (d *draft) convertPullRequestSettings(projects []*project) error {
 	rules := map[string]rule{} // by stack, which several projects can share
+	unread := d.combineUnreadRules()
 	for _, p := range projects {
-		rules[p.key] = rules[p.key].combine(p.rule)
+		rules[p.key] = rules[p.key].combine(p.rule).combine(unread)
 	}
 
 	var root pullRequestKeys
@@ -187,6 +188,7 @@ func (d *draft) convertTeams(root *pullRequestKeys, projects []*project, rules m
 	for _, s := range d.projectFiles {
 		shared = orList(shared, s.defaults.teams)
 	}
+	shared = d.combineUnreadRules().combine(rule{teams: shared}).teams
 	restricted := slices.DeleteFunc(slices.Clone(projects), func(p *project) bool { return rules[p.key].teams == nil })
 
 	if shared != nil && len(restricted) == len(projects) {

@@ -18,6 +18,7 @@ const (
 type source struct {
 	product, file string
 	base          string // the directory at which its paths start
+	unread        bool   // it cannot be converted, so its projects are unknown
 
 	projects  []*project
 	ignored   []string // directories that the tool is told to leave alone

@@ -19,6 +19,8 @@ var (
 	// sourceName matches names such as digger.yml, .atlantis.yaml and atlantis-prod.yaml.
 	sourceName = lazy.Regexp(`(?i)(?:^|/)(?:(?:[^/]*[-_.])?(atlantis|digger)(?:[-_.][^/]*)?|\.(terrateam)/config)\.ya?ml$`)
 	serverName = lazy.Regexp(`(?i)(^|/)(repos|repos?[-_]config|server|server[-_](side[-_])?(config|repos?)|.*atlantis.*)\.ya?ml$`)
+	// serverRequirement recognises a server's file that does not parse, such as a template.
+	serverRequirement = lazy.Regexp(`(?m)^[^#\n]*\b(plan|apply|import)_requirements"? *:`)
 )
 
 // findSources returns the files that are named like a tool's configuration, and those that hold
@@ -46,6 +48,8 @@ func (d *draft) findSources() (sources []*source, servers []string) {
 		} else if m := sourceName().FindStringSubmatch(name); m != nil {
 			product := map[string]string{"atlantis": atlantis, "digger": digger, "terrateam": terrateam}[strings.ToLower(m[1]+m[2])]
 			sources = append(sources, &source{product: product, file: name, base: path.Dir(name)})
+		} else if data, _ := d.readFile(name); serverRequirement().Match(data) {
+			d.unconverted.add("has Atlantis requirements, but is not a readable server file; to convert them, pass a valid copy with --atlantis-repos FILE", name)
 		}
 	}
 	return sources, servers
@@ -74,8 +78,7 @@ func (d *draft) readSources() error {
 		case slices.Contains(repo.ProjectFiles(), s.file):
 			return err
 		default:
-			d.unconverted.add(errorReason(err)+"; assize.yaml gets "+strictestRule, s.file)
-			s.projects, s.defaults = nil, rule{unknown: true}
+			d.keepRequirements(s, err)
 		}
 	}
 

@@ -91,19 +91,23 @@ func (a terrateamAccess) restrictProject(ds *dirspace) {
 		}
 
 		mayMatch = true
-		if !includesWriters(policy.Plan) {
-			ds.rule.namedPlanners = true
-			ds.skip("access_control limits who plans, which has no equivalent; plan.require_approval stands in for it")
-		}
-		if !includesWriters(policy.Apply) {
-			ds.restrictApply(policy.Apply)
-		}
+		ds.restrictPeople(policy.Plan, policy.Apply)
 		if matches {
 			return
 		}
 	}
 	if !mayMatch { // Terrateam denies what no policy matches
 		ds.restrictApply(nil)
+	}
+}
+
+func (ds *dirspace) restrictPeople(planners, appliers []string) {
+	if !includesWriters(planners) {
+		ds.rule.namedPlanners = true
+		ds.skip("access_control limits who plans, which has no equivalent; plan.require_approval stands in for it")
+	}
+	if !includesWriters(appliers) {
+		ds.restrictApply(appliers)
 	}
 }
 
