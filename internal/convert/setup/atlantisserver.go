@@ -258,8 +258,8 @@ func listHookCommands(value any) (commands []string) {
 func adviseOnHooks(key string, value any) (advice []string) {
 	for _, command := range listHookCommands(value) {
 		next := atlantisAdvice(key)
-		if inHook := adviseOnProviders(command); inHook != "" {
-			next = inHook
+		if specific := cmp.Or(adviseOnStateChange(command), adviseOnProviders(command)); specific != "" {
+			next = specific
 		} else if checksCode(command) {
 			next = "a command checks the code; add it under checks, which run in each stack's directory, because a pull request can change a hook"
 		} else if costComment().MatchString(command) {
@@ -303,8 +303,8 @@ func atlantisAdvice(key string) string {
 		"delete_source_branch_on_merge": "enable the forge's own setting",
 		"policies":                      "copy the Rego into the repository and list it under policies, or create a policy set; until then, these policies do not block",
 		"policy_check":                  "policies in assize.yaml always run; add those that only the Atlantis server's policy_sets name, or attach a policy set",
-		"pre_workflow_hooks":            "move the commands to .assize/hooks",
-		"post_workflow_hooks":           "move the commands to .assize/hooks",
+		"pre_workflow_hooks":            "move the commands to .assize/hooks" + withoutStateChanges,
+		"post_workflow_hooks":           "move the commands to .assize/hooks" + withoutStateChanges,
 		"repo_config_file":              "unless assize.yaml lists that file as converted, copy it to atlantis.yaml and convert again",
 		"repo_locking":                  "stacks are always locked from the apply to the merge",
 		"repo_locks":                    "stacks are always locked from the apply to the merge",

@@ -79,7 +79,7 @@ func (d *draft) convertStackorder() error {
 		d.copied[path.Dir(name)] = []byte(wrapComment("Written by `assize init` from .stackorder.yaml.") + encodeYAML(keys))
 	}
 	if d.exists(".stackorder/hooks") {
-		d.unconverted.add("move the scripts to .assize/hooks and rename their STACKORDER_* variables to ASSIZE_*", ".stackorder/hooks")
+		d.unconverted.add("move the scripts to .assize/hooks and rename their STACKORDER_* variables to ASSIZE_*"+withoutStateChanges, ".stackorder/hooks")
 	}
 	return nil
 }

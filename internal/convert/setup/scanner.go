@@ -354,7 +354,9 @@ func (d *draft) convertPolicyStage(p *project, custom stage, file string) bool {
 			c.convertLateEnv(s, custom.Steps[i:])
 		} else if s.kind != "show" && (s.kind != "run" || !c.convertScanners(strings.TrimSpace(s.options.Command))) {
 			complete = false
-			if s.kind == "run" && checkingCommand().MatchString(s.options.Command) {
+			if advice := adviseOnStateChange(s.options.Command); advice != "" {
+				c.skipStep(advice)
+			} else if s.kind == "run" && checkingCommand().MatchString(s.options.Command) {
 				c.skipStep(explainScript(strings.TrimSpace(s.options.Command)))
 			}
 		}

@@ -49,6 +49,9 @@ func adviseOnProviders(script string) string {
 		return ""
 	}
 	advice := m[1] + " needs providers, which checks lack on a server; move it to .assize/hooks/post-plan.sh, which runs after init"
+	if m[1] == "test" {
+		advice += ", but only if its tests create no real resources"
+	}
 	if checkingCommand().MatchString(script) {
 		advice += ", and add the other commands that check the code under checks"
 	}

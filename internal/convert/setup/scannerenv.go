@@ -17,14 +17,14 @@ func (c stepConverter) convertLateEnv(s step, later []step) {
 	}
 	isScanned, name := slices.ContainsFunc(later, scans), s.options.Name
 	if !isScanned || len(slices.DeleteFunc(later, scans)) > 0 {
-		c.skipStep("sets a variable after the tool has run; set it in the hook that needs it")
+		c.skipScript(s.options.Command, "sets a variable after the tool has run; set it in the hook that needs it")
 	}
 	switch {
 	case !isScanned:
 	case settings.IsSecret(name):
 		c.skipStep(name + " looks like a secret; pass it in the environment, and list it under the check's secrets")
 	case s.options.Command != "" || !variableName().MatchString(name):
-		c.skipStep("computes a variable for a scanner; export it in the check's command")
+		c.skipScript(s.options.Command, "computes a variable for a scanner; export it in the check's command")
 	case c.project.lateEnv == nil:
 		c.project.lateEnv = map[string]string{name: s.options.Value}
 	default:
@@ -32,14 +32,14 @@ func (c stepConverter) convertLateEnv(s step, later []step) {
 	}
 }
 
-// skipComputedEnv advises on a step that computes variables before the tool runs. later holds the rest of its stage.
+// skipComputedEnv advises on a step that computes variables before the tool runs. later holds it and the rest of its stage.
 func (c stepConverter) skipComputedEnv(later []step) {
 	advice := "computes environment variables; write them to $ASSIZE_ENV in a hook"
 	if slices.ContainsFunc(later, func(s step) bool { return s.kind == "run" && checkingCommand().MatchString(s.options.Command) }) {
 		advice = "computes environment variables; if a scanner reads them, export them in the check's command and list the files they name under files, " +
 			"because a hook's $ASSIZE_ENV reaches only the tool and later hooks"
 	}
-	c.skipStep(advice)
+	c.skipScript(later[0].options.Command, advice)
 }
 
 // lookupEnv returns the value that a variable has at this step.

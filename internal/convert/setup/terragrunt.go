@@ -192,7 +192,7 @@ func (c stepConverter) convertUnitStep(s step) bool {
 		}
 	case s.kind == "run" && strings.HasPrefix(strings.TrimSpace(s.options.Command), "terragrunt "):
 		c.doubtState(s)
-		c.skipStep(fmt.Sprintf("Assize runs Terragrunt itself, one unit at a time; move what this %s step adds to env or a hook", c.mode))
+		c.skipScript(s.options.Command, fmt.Sprintf("Assize runs Terragrunt itself, one unit at a time; move what this %s step adds to env or a hook", c.mode))
 	default:
 		return false
 	}

@@ -145,7 +145,7 @@ func (t terrateamStep) buildSteps(hook string) (steps []step) {
 		}
 	case "run":
 		if hook != "" {
-			s.advice = "custom hook; move it to .assize/hooks/" + hook + ".sh, which runs in each stack's directory, or under checks if it must block"
+			s.advice = "custom hook; move it to .assize/hooks/" + hook + ".sh, which runs in each stack's directory, or under checks if it must block" + withoutStateChanges
 		}
 		if t.Env != nil {
 			s.keys = []string{"env"}

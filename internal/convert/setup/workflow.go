@@ -121,7 +121,7 @@ func (d *draft) convertWorkflow(p *project, stages map[string]stage, file string
 			switch {
 			case s.advice != "":
 				c.doubtState(s)
-				c.skipStep(s.advice)
+				c.skipScript(s.options.Command, s.advice)
 			case s.kind == "env" && slices.ContainsFunc(steps[:i], runsTool) && !slices.ContainsFunc(steps[i:], runsTool):
 				c.convertLateEnv(s, steps[i:])
 			case s.toolVerb() == "apply" && mode == settings.Plan:
@@ -199,6 +199,8 @@ func (c stepConverter) convertCommand(s step, afterTool bool) {
 
 	c.doubtState(s)
 	switch advice := adviseOnProviders(command); {
+	case findStateCommand(command) != "":
+		c.skipStep(adviseOnStateChange(command))
 	case advice != "":
 		c.skipStep("custom run step: " + advice)
 	case c.mode == settings.Plan && checkingCommand().MatchString(command):
@@ -206,11 +208,13 @@ func (c stepConverter) convertCommand(s step, afterTool bool) {
 	case checkingCommand().MatchString(command):
 		c.skipStep("checks the code in the apply stage; add it under checks, which run with the plan and block its apply")
 	case toolCall().MatchString(command):
-		c.skipStep("custom run step that calls the tool; move its arguments to backend_config, var_files and env, and the rest to a hook in .assize/hooks")
+		c.skipStep("custom run step that calls the tool; move its arguments to backend_config, var_files and env, and the rest to a hook in .assize/hooks" + withoutStateChanges)
+	case c.mayHideApply(command):
+		c.skipStep("custom run step that may be the stage's apply; " + appliesItself + ", so a hook may take over only its other work")
 	case afterTool:
-		c.skipStep(fmt.Sprintf("custom run step; move it to .assize/hooks/post-%s.sh", c.mode))
+		c.skipStep(fmt.Sprintf("custom run step; move it to .assize/hooks/post-%s.sh", c.mode) + withoutStateChanges)
 	default:
-		c.skipStep(fmt.Sprintf("custom run step; move it to .assize/hooks/pre-%s.sh", c.mode))
+		c.skipStep(fmt.Sprintf("custom run step; move it to .assize/hooks/pre-%s.sh", c.mode) + withoutStateChanges)
 	}
 }
 
