@@ -8785,6 +8785,9 @@ components:
         kind:
           description: pull_request, push, merge_group, drift or upstream
           type: string
+        merged_with:
+          description: the base branch's commit, if the plans are of its merge with commit
+          type: string
         next_step:
           type: string
         number:
