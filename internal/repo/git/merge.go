@@ -44,12 +44,18 @@ func (m *Mirror) Merge(ctx context.Context, base, head string) (Merge, error) {
 }
 
 // StillHas reports whether the files of tip have every change from parent to commit, so nothing has reverted or rewritten it.
+// In doubt it reports false: after an edit of an adjacent line, or if the files differ and Git is older than 2.38.
 func (m *Mirror) StillHas(ctx context.Context, tip, parent, commit string) (bool, error) {
 	sibling, err := m.commitTree(ctx, tip+"^{tree}", parent)
 	if err != nil {
 		return false, err
 	}
-	merged, err := m.Merge(ctx, sibling, commit)
+	// After a rebase or a force push, commit need not descend from parent.
+	change, err := m.commitTree(ctx, commit+"^{tree}", parent)
+	if err != nil {
+		return false, err
+	}
+	merged, err := m.Merge(ctx, sibling, change)
 	if merged.Commit == "" {
 		return false, err
 	}
