@@ -100,6 +100,9 @@ func printEvidence(g *globals, e evidence.Predicate) error {
 	if e.Source.Commit != "" {
 		line("commit", "%s in %s", e.Source.Commit, e.Source.Repository)
 	}
+	if e.Source.MergedWith != "" {
+		line("merged", "with base %s", e.Source.MergedWith)
+	}
 	if e.Plan != nil {
 		line("tool", "%s %s", e.Tool.Name, e.Tool.Version)
 		line("plan", "%s", e.Plan.Digest)

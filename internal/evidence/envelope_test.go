@@ -83,3 +83,17 @@ func TestSignAndVerify(t *testing.T) {
 		}
 	}
 }
+
+// Without a merge, the source is as releases wrote it.
+func TestSourceNamesBothParents(t *testing.T) {
+	for base, want := range map[string]string{"": `"commit":"head"}`, "base": `"commit":"head","merged_with":"base"}`} {
+		r := run.Remote{Stage: run.StageFailed, Request: run.Request{Commit: "head"}, Rollout: &run.Membership{MergedWith: base}}
+		s, err := Describe(&r, Location{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, _ := json.Marshal(s.Predicate.Source); !strings.HasSuffix(string(got), want) {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}

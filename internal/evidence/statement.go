@@ -72,6 +72,7 @@ type Source struct {
 	Directory     string `json:"directory"`
 	Repository    string `json:"repository,omitempty"`
 	Commit        string `json:"commit,omitempty"`
+	MergedWith    string `json:"merged_with,omitempty"` // the base's commit, if the code is its merge with Commit
 }
 
 // A Plan identifies the plan file and the JSON that policies evaluated.
@@ -97,6 +98,9 @@ func Describe(r *run.Remote, at Location) (Statement, error) {
 			Directory: r.Provenance.Source.WorkingDirectory, Repository: r.Request.Repository, Commit: r.Request.Commit},
 		Policies: append([]run.Policy{}, r.Policies...), PolicyResults: r.Composition, Overrides: append([]api.Override{}, r.Overrides...),
 		Review: r.Granted, StateBefore: r.Before, StateAfter: r.After,
+	}
+	if r.Rollout != nil {
+		p.Source.MergedWith = r.Rollout.MergedWith
 	}
 	bound := r.Warrant.Binding
 	if bound.Plan != "" {

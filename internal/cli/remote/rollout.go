@@ -103,6 +103,14 @@ func rolloutSubject(x v1.Rollout) string {
 	return x.RepositoryName + " (" + x.Kind + ")"
 }
 
+func rolloutHeadline(x v1.Rollout) string {
+	commits := fmt.Sprintf("%.8s", x.Commit)
+	if x.MergedWith != "" {
+		commits += fmt.Sprintf(" merged with base %.8s", x.MergedWith)
+	}
+	return strings.TrimSpace(fmt.Sprintf("%s at %s: %s. %s", rolloutSubject(x), commits, x.Verdict, x.NextStep))
+}
+
 func newRolloutShowCmd(g *globals) *cobra.Command {
 	const example = "assize rollout show acme/infra#12"
 	return g.newCommand(commandSpec{use: "show ROLLOUT", short: "Show a rollout's verdict, stacks and changes", long: rolloutArgument,
@@ -120,7 +128,7 @@ func newRolloutShowCmd(g *globals) *cobra.Command {
 				return page.JSON(g.Out, x)
 			}
 			p := page.New(g.PageOptions())
-			p.Line(0, page.Visible(strings.TrimSpace(fmt.Sprintf("%s at %.8s: %s. %s", rolloutSubject(x), x.Commit, x.Verdict, x.NextStep))))
+			p.Line(0, page.Visible(rolloutHeadline(x)))
 			if len(x.ChangesRequestedBy) > 0 {
 				p.Line(2, page.Visible("changes requested by "+strings.Join(x.ChangesRequestedBy, ", ")))
 			}

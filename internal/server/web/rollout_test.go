@@ -165,3 +165,22 @@ func TestRolloutGroupsChanges(t *testing.T) {
 	got.findSubmatch(`(?s)(Unknown &lt;b&gt;variable.*c/main.tf:4.*Destroys and replacements.*x\.db.*team =)`)
 	f.owner.get(acme+"/rollouts").expectHas(200, "2 stacks to apply")
 }
+
+func TestPagesNameBothParents(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	repository, id := f.addRollout()
+	head, base := strings.Repeat("a", 40), strings.Repeat("b", 40)
+	path := acme + "/rollouts/" + id
+	f.owner.get(path).expectHas(200).expectAbsent("merged with")
+	f.execSQL(`UPDATE rollouts SET record = record || '{"merged_with":"` + base + `"}'`)
+	f.owner.get(path).expectHas(200, "fedcba9", "merged with base", base)
+
+	f.execSQL("UPDATE repository_stacks SET stack = '" + f.stack.ID + "'")
+	archive := f.planRun(f.stack, run.Request{PlanOnly: true}, deletePlan).Files[run.FileConfiguration]
+	planned := f.planAs(postgres.Server(), f.stack, control.NewRun{
+		Request: run.Request{Source: run.FromRollout, Commit: head, Repository: repository, SavePlan: true},
+		Rollout: &postgres.RolloutInputs{Archive: archive, Membership: run.Membership{ID: id, Key: "infra/vpc", Executor: forge.Sandbox, MergedWith: base}},
+	}, deletePlan)
+	f.owner.get(pathOfRun(planned)).expectHas(200, head, "Merged with", base)
+}
