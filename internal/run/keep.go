@@ -37,6 +37,7 @@ func (r *Remote) KeepFor(by Actor, now Conditions, q Request, m Membership, arch
 			return false
 		}
 		r.Warrant, r.Files[FileConfiguration], r.Request.Commit, r.Approvals = w, archive, q.Commit, nil
+		r.Rollout.MergedWith = m.MergedWith
 		r.decideStage(by, now)
 	}
 	r.Rollout.ID, r.Rollout.Wave = m.ID, m.Wave
