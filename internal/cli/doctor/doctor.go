@@ -80,7 +80,7 @@ func ProviderHost(ctx context.Context) Result {
 	return Result{Status: OK, Detail: "the provider host " + use}
 }
 
-// Git requires version 2.32, which added GIT_CONFIG_GLOBAL.
+// Git requires version 2.32, which added GIT_CONFIG_GLOBAL. A server needs 2.38 to merge without a work tree.
 func Git(ctx context.Context) Result {
 	const fix = "install Git 2.32 or later and add it to PATH"
 	out, err := exec.CommandContext(ctx, "git", "version").Output()
@@ -91,6 +91,14 @@ func Git(ctx context.Context) Result {
 	var major, minor int
 	if _, err := fmt.Sscanf(version, "git version %d.%d", &major, &minor); err != nil || major < 2 || major == 2 && minor < 32 {
 		return FromError(Failed, fmt.Errorf("%.80q is not supported", version), fix)
+	}
+	isAgent := os.Getenv(daemon.AgentTokenVariable) != ""
+	if major == 2 && minor < 38 && !isAgent {
+		return Result{
+			Status: Warning,
+			Detail: version + " cannot merge pull requests on a server, so branches that are behind their base need an update",
+			Fix:    "install Git 2.38 or later on the server",
+		}
 	}
 	return Result{Status: OK, Detail: version}
 }
