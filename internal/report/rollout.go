@@ -134,8 +134,11 @@ func GateRefusals(refusals []api.Refusal) string {
 func RolloutHeading(r v1.Rollout) string {
 	var c comment
 	fmt.Fprintf(&c, "### Assize: %s\n\n", r.Verdict)
-	for _, line := range RolloutTotals(r) {
-		fmt.Fprintf(&c, "**%s**\n\n", line)
+	brief := IsBrief(r)
+	if !brief {
+		for _, line := range RolloutTotals(r) {
+			fmt.Fprintf(&c, "**%s**\n\n", line)
+		}
 	}
 	if len(r.ChangesRequestedBy) > 0 {
 		fmt.Fprintf(&c, "**Changes requested** by %s.\n\n", StackList(r.ChangesRequestedBy))
@@ -143,7 +146,13 @@ func RolloutHeading(r v1.Rollout) string {
 	if r.NextStep != "" {
 		fmt.Fprintf(&c, "**Next:** %s\n\n", r.NextStep)
 	}
+	if brief {
+		fmt.Fprintf(&c, "%s · ", describeOnlyStack(r.Stacks[0]))
+	}
 	fmt.Fprintf(&c, "Commit `%.8s`", r.Commit)
+	if r.MergedWith != "" {
+		fmt.Fprintf(&c, " merged with base `%.8s`", r.MergedWith)
+	}
 	if r.URL != "" {
 		fmt.Fprintf(&c, " · [Plans and logs](%s)", r.URL)
 	}
@@ -151,6 +160,37 @@ func RolloutHeading(r v1.Rollout) string {
 	c.writeSection("#### Operations", 5000, operationItems(r.Stacks))
 	c.writeSection("#### Blockers", 5000, refusalItems(r.Blockers))
 	return c.String()
+}
+
+// IsBrief reports whether a rollout is about one stack without a problem, which its heading describes in full.
+// Blockers do not count as problems, because most pull requests start by waiting for a review.
+func IsBrief(r v1.Rollout) bool {
+	if len(r.Stacks) != 1 || len(r.Dropped) > 0 || len(r.Diagnostics) > 0 {
+		return false
+	}
+	s := r.Stacks[0]
+	if s.Error != "" || s.Skip != nil || s.SkipReason != "" || len(s.Moves) > 0 {
+		return false
+	}
+	if s.Apply != nil && s.Status != api.StackApplied {
+		return false
+	}
+	ordinary := []api.StackStatus{v1.StackPending, v1.StackPlanning, api.StackPlanned, api.StackUnchanged, api.StackApplying, api.StackApplied}
+	return slices.Contains(ordinary, s.Status)
+}
+
+// describeOnlyStack returns a stack's key and totals in Markdown.
+func describeOnlyStack(s v1.RolloutStack) string {
+	switch {
+	case s.Status == api.StackUnchanged:
+		return Code(s.Key) + ": no changes"
+	case s.Summary == nil:
+		return Code(s.Key)
+	}
+	var totals page.Totals
+	totals.Add(s.Summary, s.OutputChanges)
+	changes := cmp.Or(totals.Describe(s.Status == api.StackApplied), "no resource changes")
+	return Code(s.Key) + ": **" + changes + "**"
 }
 
 // RolloutTotals returns a line for the changes that were made, and one for those that are left.

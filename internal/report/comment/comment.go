@@ -32,12 +32,23 @@ const (
 
 // PullRequest returns the sticky comment of a pull request.
 func PullRequest(r v1.Rollout) string {
-	l := newLayout(group.Rollout(r))
-	l.risks.Lines, l.notes.Lines, l.table.Lines = rolloutRisks(r), rolloutNotes(r), stackRows(r.Stacks)
-	l.addPlans(r.Stacks)
+	brief := report.IsBrief(r)
+	grouped := group.Rollout(r)
+	listed, withText := r.Stacks, r.Stacks
+	if brief {
+		grouped.OmitTotals()
+		listed = nil
+		if r.Stacks[0].Review != nil { // earlier releases stored the text instead of a diff
+			withText = nil
+		}
+	}
+
+	l := newLayout(grouped)
+	l.risks.Lines, l.notes.Lines, l.table.Lines = rolloutRisks(r), rolloutNotes(r), stackRows(listed)
+	l.addPlans(withText)
 	heading := report.StickyMarker + "\n" + report.RolloutHeading(r) + report.PolicyChange(r.PolicyChange)
 	return l.fitWithin(PullRequestMax, func() string {
-		m := &markdown{layout: l, elsewhere: "[the rollout's page](" + r.URL + ")"}
+		m := &markdown{layout: l, brief: brief, elsewhere: "[the rollout's page](" + r.URL + ")"}
 		if r.URL == "" {
 			m.elsewhere = "the job's log"
 		}
@@ -54,7 +65,7 @@ func PullRequest(r v1.Rollout) string {
 			m.writeParagraph("#### Notes\n\n%s", strings.Join(l.notes.Visible(), "\n"))
 			m.writeRemainder(l.notes, "note")
 		}
-		m.toolPlans(r.Stacks)
+		m.toolPlans(withText)
 		return m.String()
 	})
 }

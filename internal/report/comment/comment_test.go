@@ -155,5 +155,6 @@ func TestToolText(t *testing.T) {
 	}
 	var r v1.Rollout
 	addStack(&r, "a").Review.ToolText = plan
+	addStack(&r, "b")
 	inOrder(t, comment.PullRequest(r), "Plan text of 1 stack", "\n!   resource", "\n            - item", "\n+           - added", "\n-       old = 1", "\n+   url")
 }

@@ -20,6 +20,7 @@ type markdown struct {
 	strings.Builder
 	*layout
 	elsewhere string // Markdown that names the place that has everything
+	brief     bool   // the heading names the only stack
 }
 
 func (m *markdown) writeParagraph(format string, args ...any) {
@@ -60,7 +61,9 @@ func (m *markdown) writePart(p *group.Part) {
 	if len(p.Sections) == 0 {
 		return
 	}
-	m.writeParagraph("#### %s", p.Title)
+	if m.needsTitle(p) {
+		m.writeParagraph("#### %s", p.Title)
+	}
 	for _, s := range m.parts[p] {
 		if s.heading.Shown > 0 {
 			m.writeSection(p, s)
@@ -71,12 +74,19 @@ func (m *markdown) writePart(p *group.Part) {
 	}
 }
 
+// needsTitle is false for the only stack's changes, unless they would read as part of an earlier section.
+func (m *markdown) needsTitle(p *group.Part) bool {
+	return !m.brief || p != &m.Changes || strings.Contains(m.String(), "\n#### ")
+}
+
 func (m *markdown) writeSection(p *group.Part, s *section) {
 	elsewhere := m.elsewhere
 	if len(s.Stacks) == 1 && s.Stacks[0].RunURL != "" {
 		elsewhere = "[the run](" + s.Stacks[0].RunURL + ")"
 	}
-	m.sectionHeading(s)
+	if !m.brief {
+		m.sectionHeading(s)
+	}
 	shown := slices.DeleteFunc(slices.Clone(s.entries), func(e *entry) bool { return e.head.Shown == 0 })
 	if m.IsProse(p) {
 		m.WriteString("\n")

@@ -150,6 +150,8 @@ func countShown(body string) (changes, stacks int) {
 			stacks += number(m[1])
 		} else if strings.HasPrefix(line, "| 1 | `stack") {
 			stacks++
+		} else if strings.Contains(line, " · Commit `") { // the only stack
+			stacks, inSection = 1, 1
 		}
 		switch m := entryHeading.FindStringSubmatch(line); {
 		case m == nil:

@@ -53,6 +53,19 @@ func (r *Report) addMessages(stack int, s *v1.RolloutStack) {
 	}
 }
 
+// OmitTotals removes the totals that a report on one successful stack would give twice.
+func (r *Report) OmitTotals() {
+	r.Cost.Title = costTitle(nil)
+	if len(r.Results.Sections) == 0 {
+		return
+	}
+	result := &r.Results.Sections[0].Entries[0]
+	result.Rows = result.Rows[1:] // leaves the outputs
+	if len(result.Rows) == 0 {
+		r.Results.Sections = nil
+	}
+}
+
 func costTitle(total *api.Cost) string {
 	if total == nil {
 		return "Monthly cost"
