@@ -146,3 +146,31 @@ func TestHasLaterCommand(t *testing.T) {
 		}
 	}
 }
+
+func TestParseMistyped(t *testing.T) {
+	for body, want := range map[string]string{
+		"asize apply":                    `"asize"`,
+		"Assise plan net app":            `"Assise"`,
+		"/assiez apply\r\n":              `"/assiez"`,
+		"assizee help":                   `"assizee"`,
+		"assize-apply":                   `"assize-apply"`,
+		"assizeplan -d net":              `"assizeplan"`,
+		"LGTM\r\n\r\nassize apply":       "first line",
+		"```\nlog\n```\n`assize plan a`": "first line",
+	} {
+		c, ok := rollout.ParseMistyped(body)
+		if !ok || c.Verb != rollout.VerbHelp || !strings.Contains(c.Err.Error(), want) {
+			t.Errorf("%q: got %q, %v; want %q", body, c.Verb, c.Err, want)
+		}
+	}
+	for _, remark := range []string{
+		"", "LGTM", "resize plan", "assume apply", "terraform apply", "atlantis plan", "asize is slow",
+		"assize/apply", "assize-plan.yml", "assize-plan failed", "I will run assize apply",
+		"Thanks.\nAssize plan looks good", "Shall I\nassize apply now?", "Thanks\nAssize",
+		"> asize apply", "Run:\n\n    assize apply", "Run:\n```\nassize apply\n```", "<!-- assize:sticky -->\nassize apply",
+	} {
+		if c, ok := rollout.ParseMistyped(remark); ok {
+			t.Errorf("%q gets the answer %v", remark, c.Err)
+		}
+	}
+}

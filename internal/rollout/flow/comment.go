@@ -52,7 +52,12 @@ func (st *State) ReadCommands(comments []forge.Comment, users People, lastRead t
 		}
 		st.LastComment = max(st.LastComment, comment.ID)
 		c, ok := rollout.ParseCommand(comment.Body)
-		switch old := st.Now.Sub(comment.Created) > commandAgeMax; {
+		old := st.Now.Sub(comment.Created) > commandAgeMax
+		hasFurther := ok && rollout.HasLaterCommand(comment.Body)
+		if !ok && isNew && !old && !comment.Own {
+			c, ok = rollout.ParseMistyped(comment.Body)
+		}
+		switch {
 		case !ok && isNew && !old:
 			st.replyToAtlantis(comment.Body)
 		case !ok || old && !isNew:
@@ -71,7 +76,7 @@ func (st *State) ReadCommands(comments []forge.Comment, users People, lastRead t
 			if c.Verb == rollout.VerbPlan || c.Verb == rollout.VerbApply {
 				st.Accepted = append(st.Accepted, comment.ID)
 			}
-			if rollout.HasLaterCommand(comment.Body) {
+			if hasFurther {
 				st.queueReply("**Further commands ignored:** only a comment's first line is a command. Write one comment for each.")
 			}
 		}
