@@ -17,9 +17,9 @@ func TestAtlantisServerFile(t *testing.T) {
   - {id: github.com/acme/sandbox, apply_requirements: []}
 `
 	for _, c := range []struct{ text, id, want string }{
-		{entries, "example.com/other/infra", "version: 1\napply:\n  require_approvals: 1\nbranches:\n  main:\n    - '**'\nreview:"},
-		{entries, "github.com/acme/infra", "version: 1\napply:\n  require_mergeable: true\nbranches:\n  live:\n    - '**'\nreview:"},
-		{entries, "github.com/acme/sandbox", "version: 1\nreview: net: no file names its tool"},
+		{entries, "example.com/other/infra", "version: 1\napply:\n  keep_approvals: true\n  require_approvals: 1\nbranches:\n  main:\n    - '**'\nreview:"},
+		{entries, "github.com/acme/infra", "version: 1\napply:\n  keep_approvals: true\n  require_mergeable: true\nbranches:\n  live:\n    - '**'\nreview:"},
+		{entries, "github.com/acme/sandbox", "version: 1\napply:\n  keep_approvals: true\nreview: net: no file names its tool"},
 		{entries, "", "cannot convert entry 2 of server.yaml: it is for some repositories only"},
 		{"repos: [{id: a/b/c}]", "x/y/z", "server.yaml: no entry matches x/y/z"},
 		{"repos: [{id: /(/}]", "x/y/z", "invalid id"},

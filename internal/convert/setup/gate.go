@@ -40,6 +40,7 @@ func (d *draft) convertPullRequestSettings(projects []*project) error {
 	d.convertTeams(&root, projects, rules)
 	convertManualPlans(&root, projects)
 	d.convertBranches(&root, projects)
+	d.keepApprovals(&root)
 	if len(root.Plan)+len(root.Apply)+len(root.Branches) == 0 {
 		return nil
 	}

@@ -1,0 +1,31 @@
+package setup
+
+import (
+	"bytes"
+	"path"
+	"slices"
+
+	"github.com/assize-iac/assize/internal/lazy"
+)
+
+// discardFlag matches Atlantis's server flag, its configuration key and its variable, in lower case.
+// The group is a value of false, which a list of variables has under a key of its own.
+var discardFlag = lazy.Regexp(`discard[-_]approval[-_]on[-_]plan(\W+(?:value\W+)?false)?`)
+
+// keepApprovals sets apply.keep_approvals, unless the repository deploys an Atlantis that discards approvals.
+func (d *draft) keepApprovals(root *pullRequestKeys) {
+	if i := slices.IndexFunc(d.files, d.discardsApprovals); i >= 0 {
+		d.review.add("makes Atlantis discard approvals with each plan, so apply.keep_approvals stays off", d.files[i])
+		return
+	}
+	setKey(&root.Apply, "keep_approvals", true)
+}
+
+func (d *draft) discardsApprovals(name string) bool {
+	if !slices.Contains([]string{"", ".env", ".hcl", ".json", ".service", ".sh", ".tf", ".tfvars", ".tofu", ".yaml", ".yml"}, path.Ext(name)) {
+		return false
+	}
+	data, _ := d.readFile(name) // an unreadable file sets nothing
+	matches := discardFlag().FindAllSubmatch(bytes.ToLower(data), -1)
+	return slices.ContainsFunc(matches, func(m [][]byte) bool { return m[1] == nil })
+}
