@@ -1,0 +1,92 @@
+package flow
+
+import (
+	"strings"
+	"testing"
+
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// bucketState returns a remote state, or an unknown one for "".
+func bucketState(id string) stack.State { return rollout.Identity(stack.State{Type: "s3", ID: id}) }
+
+// onServer returns a step that adds a stack with a state and a lock holder to the server.
+func onServer(key, state string, holder int) func(*State) {
+	return func(st *State) {
+		st.Stacks[key] = rollout.ServerStack{RepositoryStack: v1.RepositoryStack{Key: key, Stack: "id-" + key, LockedBy: holder}, State: bucketState(state)}
+	}
+}
+
+func inBucket(st *State)     { dbOf(st).State = bucketState("data") }
+func movedFromOld(st *State) { dbOf(st).MovedFrom = "old" }
+func runsInOld(st *State)    { dbOf(st).Stack = "id-old" }
+
+func TestMayApply(t *testing.T) {
+	for _, tc := range []struct {
+		name  string
+		given setup
+		want  bool
+	}{
+		{name: "open", want: true},
+		{name: "closed", given: setup{closed}},
+		{name: "a merge that waits", given: setup{merged, mergeWaits}, want: true},
+		{name: "a branch with pending stacks", given: setup{onBranch, fromPush}, want: true},
+	} {
+		expectEqual(t, tc.name, tc.given.build().mayApply(), tc.want)
+	}
+}
+
+func TestHeldStacks(t *testing.T) {
+	own := onServer("db", "", 1)
+	ofBranch := func(key string) func(*State) { return onServer(key, "", v1.HeldByDefaultBranch) }
+	for _, tc := range []struct {
+		name           string
+		given          setup
+		held, finished string
+	}{
+		{name: "a lock awaits the merge", given: setup{own}, held: "db"},
+		{name: "it outlasts its stack's plan", given: setup{own, withoutDB}, held: "db"},
+		{name: "the merge ends it", given: setup{own, merged}, held: "db", finished: "db"},
+		{name: "an apply keeps it", given: setup{own, merged, applying}, held: "db"},
+		{name: "another pull request's lock", given: setup{onServer("db", "", 7)}},
+		{name: "a subject without a number holds none", given: setup{onServer("db", "", 0), func(st *State) { st.PullRequest.Number = 0 }}},
+		{name: "a branch holds only its members", given: setup{onBranch, ofBranch("db"), ofBranch("live")}, held: "db", finished: "db"},
+		{name: "it holds both keys of a rename", given: setup{onBranch, runsInOld, ofBranch("db"), ofBranch("old")}, held: "db old", finished: "db old"},
+	} {
+		st := tc.given.build()
+		expectEqual(t, tc.name+": held", st.HeldStacks(), strings.Fields(tc.held))
+		expectEqual(t, tc.name+": finished", st.FinishedLocks(), strings.Fields(tc.finished))
+	}
+	expectEqual(t, "a branch without a rollout", setup{onBranch, ofBranch("db"), noRollout}.build().HeldStacks(), nil)
+}
+
+func TestAppliedLocks(t *testing.T) {
+	st := setup{noRollout, onServer("dns", "", 1)}.build()
+	st.Stacks["db"] = rollout.ServerStack{RepositoryStack: v1.RepositoryStack{LockedBy: 1}, Applied: true}
+	expectEqual(t, "applied", st.appliedStacks(), []string{"db"})
+	expectEqual(t, "unapplied", st.UnappliedLocks(), []string{"dns"})
+	st.ObserveUnlock([]string{"db"})
+	expectEqual(t, "unlocked", st.Stacks["db"], rollout.ServerStack{Unlocks: 1})
+}
+
+func TestOwnUnlockKeepsThePlans(t *testing.T) {
+	type unlocks struct{ Own, Former, Alias int }
+	for _, tc := range []struct {
+		name  string
+		given setup
+		want  unlocks
+	}{
+		{name: "its own key", given: setup{inBucket, onServer("db", "data", 1)}, want: unlocks{Own: 1}},
+		{name: "its former key", given: setup{movedFromOld, onServer("old", "", 1)}, want: unlocks{Former: 1}},
+		{name: "a key with its state", given: setup{inBucket, onServer("old", "data", 1)}, want: unlocks{Alias: 1}},
+		{name: "an unrelated key", given: setup{inBucket, onServer("dns", "zones", 1)}},
+	} {
+		st := tc.given.build()
+		st.ObserveUnlock(st.HeldStacks())
+		db := dbOf(st)
+		expectEqual(t, tc.name, unlocks{Own: db.Unlocks, Former: db.FormerUnlocks, Alias: db.AliasUnlocks}, tc.want)
+		expectEqual(t, tc.name+": last holder", st.indexAliases().wasLastHolder(db, 1), true)
+	}
+}
