@@ -1,8 +1,11 @@
 package forge
 
 import (
+	"slices"
 	"testing"
 	"time"
+
+	"github.com/google/go-cmp/cmp"
 )
 
 func TestStandingApproval(t *testing.T) {
@@ -27,5 +30,84 @@ func TestTrackedReviewsKeepTheirPlaces(t *testing.T) {
 	}
 	if want := "ann dismissed;bob approved;ann approved;"; got != want {
 		t.Errorf("got %s, want %s", got, want)
+	}
+}
+
+func TestStandingApprovalNeedsAnOrder(t *testing.T) {
+	early, late, given := time.Unix(1, 0), time.Unix(2, 0), time.Unix(3, 0)
+	for _, tc := range []struct {
+		name     string
+		versions []Version
+		want     string
+	}{
+		{name: "the last version counts", versions: []Version{{"a", early}, {"b", late}}, want: "b"},
+		{name: "a repeated version is no tie", versions: []Version{{"a", late}, {"a", late}}, want: "a"},
+		{name: "a version without a time could be the last", versions: []Version{{"a", early}, {Head: "b"}}},
+	} {
+		if got := StandingApproval("ann", given, tc.versions).Commit; got != tc.want {
+			t.Errorf("%s: approves %q, want %q", tc.name, got, tc.want)
+		}
+	}
+}
+
+func TestTrackReviews(t *testing.T) {
+	ann := Review{Author: "ann", State: Approved, Standing: true}
+	revoked := Review{Author: "ann", State: Dismissed, Standing: true}
+	bob := Review{Author: "bob", State: Approved, Standing: true}
+	first := Review{Author: "ann", AuthorID: 1, State: Approved, Standing: true}
+	second := Review{Author: "bob", AuthorID: 2, State: Approved, Standing: true}
+	objection := Review{Author: "eve", State: ChangesRequested}
+	full := slices.Repeat([]Review{ann}, StandingMax)
+	for _, tc := range []struct {
+		name                string
+		known, listed, want []Review
+	}{
+		{name: "a comment is no decision", listed: []Review{{State: Commented}, objection}, want: []Review{objection}},
+		{name: "a standing objection is not tracked", listed: []Review{{State: ChangesRequested, Standing: true}}},
+		{name: "a listed approval stays", known: []Review{ann}, listed: []Review{ann}, want: []Review{ann}},
+		{name: "an unlisted approval is dismissed", known: []Review{ann}, want: []Review{revoked}},
+		{name: "logins differ without IDs", known: []Review{ann}, listed: []Review{bob}, want: []Review{revoked, bob}},
+		{name: "two accounts approve at once", known: []Review{first}, listed: []Review{first, second}, want: []Review{first, second}},
+		{name: "the list is limited", known: full, listed: []Review{ann, bob}, want: full},
+	} {
+		if got := TrackReviews(tc.known, tc.listed); !slices.Equal(got, tc.want) {
+			t.Errorf("%s (-want +got):\n%s", tc.name, cmp.Diff(tc.want, got))
+		}
+	}
+}
+
+func TestReviewCommits(t *testing.T) {
+	for _, tc := range []struct {
+		name   string
+		others int // approvals that are already recorded
+		first  Review
+		want   string // after the forge reports the commit "new"
+	}{
+		{name: "an approval keeps its commit", first: Review{ID: 1, State: Approved, Commit: "old"}, want: "old"},
+		{name: "a missing commit is filled in", first: Review{ID: 1, State: Approved}, want: "new"},
+		{name: "an objection is not recorded", first: Review{ID: 1, State: ChangesRequested, Commit: "old"}, want: "new"},
+		{name: "a standing approval is not recorded", first: Review{ID: 1, State: Approved, Standing: true, Commit: "old"}, want: "new"},
+		{name: "an approval without an ID is not recorded", first: Review{State: Approved, Commit: "old"}, want: "new"},
+		{name: "the last approval within the limit", others: StandingMax - 1, first: Review{ID: 1, State: Approved, Commit: "old"}, want: "old"},
+		{name: "an approval beyond the limit has no commit", others: StandingMax, first: Review{ID: 1, State: Approved, Commit: "old"}},
+		{name: "the limit spares objections", others: StandingMax, first: Review{ID: 1, State: ChangesRequested}, want: "new"},
+	} {
+		var commits ReviewCommits
+		for i := range tc.others {
+			commits.Record([]Review{{ID: int64(i + 2), State: Approved, Commit: "other"}})
+		}
+		listed := []Review{tc.first}
+		commits.Record(listed)
+		if recorded := len(commits) > tc.others; recorded != (tc.want == "old") {
+			t.Errorf("%s: recorded is %t", tc.name, recorded)
+		}
+
+		listed[0].Commit = "new"
+		for range 2 { // before and after recording the new list
+			if got := commits.Restore(listed)[0].Commit; got != tc.want {
+				t.Errorf("%s: got %q, want %q", tc.name, got, tc.want)
+			}
+			commits.Record(listed)
+		}
 	}
 }

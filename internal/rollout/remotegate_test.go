@@ -1,6 +1,7 @@
 package rollout
 
 import (
+	"maps"
 	"slices"
 	"strings"
 	"testing"
@@ -235,5 +236,94 @@ func TestUntouchedStackNeedsNoApproval(t *testing.T) {
 		if got := r.ReviewRefusals(require.Evidence{}, nil); len(got) > 0 != tc.refused {
 			t.Errorf("%s: got %v", name, got)
 		}
+	}
+}
+
+func TestStackHasOneRefusalForOneCause(t *testing.T) {
+	failed, denied := v1.RolloutStack{Status: api.StackFailed}, v1.RolloutStack{Status: api.StackRefused}
+	planned, unchanged := v1.RolloutStack{Status: api.StackPlanned}, v1.RolloutStack{Status: api.StackUnchanged}
+	destroyed := v1.RolloutStack{Status: api.StackPlanned, Operation: &api.Operation{Destroy: true}}
+	for _, tc := range []struct {
+		name   string
+		member Member
+		want   string
+	}{
+		{name: "a failed run", member: Member{RolloutStack: failed}, want: "the last run failed"},
+		{name: "unreadable code", member: Member{RolloutStack: failed, Unreadable: true}, want: "has errors"},
+		{name: "a takeover", member: Member{RolloutStack: failed, Takeover: "other"}, want: "may not take over"},
+		{name: "a policy", member: Member{RolloutStack: denied}, want: "policy denies"},
+		{name: "a check", member: Member{RolloutStack: denied, OnlyChecks: true}, want: "checks deny"},
+		{name: "a policy's error", member: Member{RolloutStack: denied, Unevaluated: true}, want: "has an error"},
+		{name: "the causes of an earlier denial", member: Member{RolloutStack: planned, Unevaluated: true, OnlyChecks: true}},
+		{name: "destroying its own state", member: Member{RolloutStack: destroyed}},
+		{name: "destroying another stack's state", member: Member{RolloutStack: destroyed, MovedFrom: "old"}, want: "withdraw the destroy"},
+		{name: "changing another stack's state", member: Member{RolloutStack: planned, MovedFrom: "old"}, want: "give it its own state"},
+		{name: "a declared rename", member: Member{RolloutStack: planned, MovedFrom: "old", Renames: true}},
+		{name: "a rename with nothing to apply", member: Member{RolloutStack: unchanged, MovedFrom: "old"}},
+	} {
+		tc.member.Key = "db"
+		r := &Remote{Members: []*Member{&tc.member}}
+		r.Checks = []v1.NamedCheck{{Key: "db", Name: "lint", Status: "warn"}}
+		expectRefusal(t, tc.name, r.StackRefusals(), tc.want)
+	}
+}
+
+func TestLockRefusals(t *testing.T) {
+	for _, tc := range []struct {
+		name, branch string
+		holder       int
+		onMerge      bool
+		want         string
+	}{
+		{name: "one refusal names a holder's stacks", holder: 7, branch: "live", want: "locked by #7: dns, net ["},
+		{name: "a pull request can be unlocked", holder: 7, want: "`assize unlock` there]"},
+		{name: "a merge releases them itself", holder: 7, onMerge: true, want: "#7 releases them]"},
+		{name: "the default branch", holder: v1.HeldByDefaultBranch, want: "the default branch releases them]"},
+		{name: "an environment branch", holder: v1.HeldByDefaultBranch, branch: "live", want: "the branch live releases them]"},
+	} {
+		r := plannedRollout()
+		r.EnvBranch.Name, r.Rules.OnMerge = tc.branch, tc.onMerge
+		r.Member("dns").LockedBy, r.Member("net").LockedBy = tc.holder, tc.holder
+		expectRefusal(t, tc.name, r.StackRefusals(), tc.want)
+	}
+}
+
+func TestLocksOfAnUnselectedStack(t *testing.T) {
+	renamed := Member{MovedFrom: "old", LocksFormer: true, Unlocks: 1, FormerUnlocks: 2}
+	for _, tc := range []struct {
+		name   string
+		member Member
+		merged bool
+		want   map[string]int
+	}{
+		{name: "a free stack is locked", member: Member{Unlocks: 1}, want: map[string]int{"db": 1}},
+		{name: "an unreadable stack is not", member: Member{Unreadable: true}},
+		{name: "another repository's stack is not", member: Member{Takeover: "other"}},
+		{name: "a rename locks the former key", member: renamed, want: map[string]int{"old": 2}},
+		{name: "a merged rename locks the new key", member: renamed, merged: true, want: map[string]int{"db": 1}},
+	} {
+		tc.member.Key = "db"
+		r := &Remote{Members: []*Member{&tc.member}}
+		r.PullRequest = &v1.PullRequest{Merged: tc.merged}
+		if got := r.Locks([]string{"dns"}); !maps.Equal(got, tc.want) {
+			t.Errorf("%s: got %v, want %v", tc.name, got, tc.want)
+		}
+	}
+}
+
+func TestPredecessorsAreAppliedFirst(t *testing.T) {
+	for _, tc := range []struct {
+		name   string
+		change func(*Remote)
+		want   string
+	}{
+		{name: "an unchanged dependency need not be"},
+		{name: "a chain of unchanged ones need not be", change: func(r *Remote) { r.Member("net").After, r.Member("dns").Status = []string{"dns"}, api.StackUnchanged }},
+		{name: "an indirect dependency may change it", change: func(r *Remote) { r.Member("net").After = []string{"dns"} }, want: "dependencies must be applied first: dns, net ["},
+		{name: "an after setting counts", change: func(r *Remote) { r.Member("app").Follows = []string{"dns"} }, want: "after settings must be applied first: dns ["},
+	} {
+		r := plannedRollout()
+		r.Member("net").Status = api.StackUnchanged
+		expectRefusal(t, tc.name, changeRollout(r, tc.change).StartRefusals([]string{"app"}), tc.want)
 	}
 }

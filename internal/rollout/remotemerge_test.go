@@ -122,3 +122,55 @@ func TestBypassRefusals(t *testing.T) {
 		expectNotice(t, name, r.BypassRefusals(tc.status, c, []string{"bob"}, []string{tc.key}), tc.want)
 	}
 }
+
+func TestMergeConsentOnlyGrows(t *testing.T) {
+	var c MergeConsent
+	c.Require(mergedRollout())
+	c.Require(plannedRollout())
+	if got := c.Stacks["dns"].Approvals; got != 1 {
+		t.Errorf("requires %d approvals, want 1", got)
+	}
+}
+
+func TestApprovalByComment(t *testing.T) {
+	for _, tc := range []struct {
+		name   string
+		change func(*Remote)
+		want   string
+	}{
+		{name: "a pusher may approve without four eyes", change: func(r *Remote) { r.Pushers = []string{"bob"} }},
+		{name: "four eyes admit another user", change: func(r *Remote) { r.Rules.Root.FourEyes, r.Pushers = true, []string{"pat"} }},
+		{name: "another user's operation", change: func(r *Remote) { r.Member("dns").Operation = &api.Operation{RequestedBy: []string{"eve"}} }},
+		{name: "unfinished plans", change: func(r *Remote) { r.Status = v1.RolloutPlanning }, want: "not ready"},
+	} {
+		expectRefusal(t, tc.name, changeRollout(mergedRollout(), tc.change).ApproveRefusals("bob"), tc.want)
+	}
+}
+
+func TestSelfApprovalRefusesOnlyADecidingComment(t *testing.T) {
+	r, bob, dns := mergedRollout(), []string{"bob"}, []string{"dns"}
+	expectRefusal(t, "a review before the merge", r.SelfApprovalRefusals(staff{}, MergeConsent{Mixed: true}, "bob", bob, dns), "")
+	r.Member("dns").Requires.Approvals = 2
+	expectRefusal(t, "too few even with it", r.SelfApprovalRefusals(staff{}, MergeConsent{Mixed: true, Approvers: bob}, "bob", bob, dns), "")
+}
+
+func TestBypassedCheck(t *testing.T) {
+	failed := forge.CheckResult{Name: "ci", State: forge.Failure, Required: true}
+	for _, tc := range []struct {
+		name  string
+		check forge.CheckResult
+		open  bool
+		want  string
+	}{
+		{name: "a comment that does not count excuses nothing", check: failed, want: "not passed: ci"},
+		{name: "an open pull request has bypassed nothing", check: failed, open: true},
+		{name: "an optional check may fail", check: forge.CheckResult{Name: "ci", State: forge.Failure}},
+		{name: "a required check has passed", check: forge.CheckResult{Name: "ci", State: forge.Success, Required: true}},
+	} {
+		r := mergedRollout()
+		r.PullRequest.Merged = !tc.open
+		r.Member("dns").Requires.Mergeable = true
+		status := forge.MergeStatus{Checks: []forge.CheckResult{tc.check}}
+		expectRefusal(t, tc.name, r.BypassRefusals(status, MergeConsent{Approvers: []string{"guest"}}, []string{"bob"}, nil), tc.want)
+	}
+}

@@ -4,9 +4,12 @@ import (
 	"encoding/json"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout/require"
 )
 
@@ -78,6 +81,96 @@ func TestReviewOfSelectedStacks(t *testing.T) {
 		}
 		if strings.Join(got, "|") != want {
 			t.Errorf("%s: got %q, want %q", selected, got, want)
+		}
+	}
+}
+
+func TestBranchOf(t *testing.T) {
+	rules := Rules{Branches: []string{"main", "live"}, BranchStacks: map[string][]string{"main": {"dns"}, "live": {"dns", "db"}}}
+	for key, want := range map[string]string{"dns": "", "db": "live", "unlisted": ""} {
+		if got := rules.BranchOf(key, "main"); got != want {
+			t.Errorf("%s: got %q, want %q", key, got, want)
+		}
+	}
+}
+
+func TestHeldPlans(t *testing.T) {
+	const approve, comment = "Review the code and approve this commit.", "Comment `assize plan`."
+	const both = "Review the code and approve this commit, then comment `assize plan`."
+	for _, tc := range []struct {
+		name   string
+		change func(*Remote)
+		next   string // "" if dns is not held
+		busy   bool
+	}{
+		{name: "both are missing", next: both},
+		{name: "approved", change: func(r *Remote) { r.PlanApproved = true }, next: comment},
+		{name: "requested", change: func(r *Remote) { r.PlanRequested = true }, next: approve},
+		{name: "neither is required", change: func(r *Remote) { r.Member("dns").Requires = require.Set{} }},
+		{name: "secrets need an approval", change: func(r *Remote) { r.Member("dns").Requires, r.Member("dns").NeedsSecrets = require.Set{}, true },
+			next: approve + " Until the approval, sensitive variables and the states of other stacks are withheld."},
+		{name: "a branch is not held", change: func(r *Remote) { r.Kind = v1.RolloutPush }},
+		{name: "a started plan is not held", change: func(r *Remote) { r.Member("dns").Status = v1.StackPlanning }},
+		{name: "another plan runs", change: func(r *Remote) { r.Member("app").Status = v1.StackPlanning }, next: both, busy: true},
+		{name: "an undecided plan does not run", change: func(r *Remote) { r.Member("app").Status, r.Member("app").Undecided = v1.StackPlanning, true }, next: both},
+		{name: "an apply runs", change: func(r *Remote) { r.Status = v1.RolloutApplying }, next: both, busy: true},
+	} {
+		r := plannedRollout()
+		dns := r.Member("dns")
+		r.Status, dns.Status = v1.RolloutPlanning, v1.StackPending
+		dns.Requires = require.Set{PlanApproval: true, PlanComment: true}
+		changeRollout(r, tc.change)
+
+		held := tc.next != ""
+		if r.Holds(dns) != held || r.onlyWaits() != (held && !tc.busy) {
+			t.Errorf("%s: held %t, only waiting %t", tc.name, r.Holds(dns), r.onlyWaits())
+		}
+		if _, next := r.holdVerdict(); held && next != tc.next {
+			t.Errorf("%s: the next step is %q, want %q", tc.name, next, tc.next)
+		}
+	}
+}
+
+func TestOnMergeLeavesProtectionToTheForge(t *testing.T) {
+	for kind, want := range map[string]bool{v1.RolloutPullRequest: false, v1.RolloutPush: true} {
+		r := &Remote{Rules: Rules{OnMerge: true}, Members: []*Member{memberRequiring("db", require.Set{Mergeable: true})}}
+		r.Kind = kind
+		if got := r.NeedsMergeStatus(); got != want {
+			t.Errorf("%s: needs the status is %t", kind, got)
+		}
+	}
+}
+
+func TestUnreportedChecks(t *testing.T) {
+	for _, tc := range []struct {
+		name, check string
+		status      api.StackStatus
+		want        string
+	}{
+		{name: "a named check has its own hint", check: "assize/scan", status: api.StackPlanned, want: "reports assize/NAME]"},
+		{name: "an unchanged stack needs no named check", check: "assize/scan", status: api.StackUnchanged},
+		{name: "a check of the forge", check: "ci", status: api.StackPlanned, want: "correct apply.require_checks]"},
+	} {
+		r := &Remote{Members: []*Member{memberRequiring("db", require.Set{Checks: []string{tc.check}})}}
+		r.Member("db").Status = tc.status
+		expectRefusal(t, tc.name, r.MergeStatusRefusals(forge.MergeStatus{}, nil), tc.want)
+	}
+}
+
+func TestChecksWait(t *testing.T) {
+	r := &Remote{Members: []*Member{memberRequiring("dev", require.Set{ChecksWait: time.Minute}), memberRequiring("prod", require.Set{ChecksWait: time.Hour})}}
+	for _, tc := range []struct {
+		name     string
+		refusals []problem.Notice
+		want     time.Duration
+	}{
+		{name: "no refusal"},
+		{name: "only unfinished checks", refusals: []problem.Notice{{Code: ChecksPending}}, want: time.Minute},
+		{name: "another refusal", refusals: []problem.Notice{{Code: ApprovalsMissing}}},
+		{name: "both", refusals: []problem.Notice{{Code: ChecksPending}, {Code: ApprovalsMissing}}},
+	} {
+		if got := r.ChecksWait([]string{"dev"}, tc.refusals); got != tc.want {
+			t.Errorf("%s: got %s, want %s", tc.name, got, tc.want)
 		}
 	}
 }
