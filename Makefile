@@ -7,7 +7,7 @@ SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
-.PHONY: help build image e2e-k8s cross snapshot e2e-install demo-all tools demo demo-ui screenshot demo-pr test scenarios race e2e e2e-pipelines e2e-fargate docs chaos simulate simulate-check conformance check fmt vet staticcheck lint-js bench microbench fuzz clean go-version
+.PHONY: help build image e2e-k8s cross snapshot e2e-install demo-all tools demo demo-ui screenshot demo-pr test scenarios race e2e e2e-pipelines e2e-fargate docs chaos simulate simulate-check mutate conformance check fmt vet staticcheck lint-js bench microbench fuzz clean go-version
 
 # One set of flags for build, vet and test: with different flags Go compiles every dependency again,
 # and OPA and CUE take minutes. The caller's own settings must not change what is built.
@@ -25,6 +25,7 @@ REMOTE_RUNS ?= 1000
 DISK_ROUNDS ?= 20
 HISTORIES ?= 400
 SIMULATED ?= 20000
+MUTANTS ?= 150
 SEED ?= $(shell date +%s)
 RUNS ?= 3
 ONLY ?=
@@ -196,6 +197,9 @@ simulate: go-version ## check SIMULATED (20000) histories of pull requests, with
 simulate-check: go-version ## require the simulation to find injected faults, and to agree with PostgreSQL (about 15 minutes)
 	@tools/build postgres
 	$(SIMULATION) -tags integration -run '^Test(InjectedFaults|SameOnPostgres)$$' -inject -histories $(SIMULATED) -first $(SEED) -sample 100
+
+mutate: go-version ## require the fast tests to catch 90% of MUTANTS (150) generated faults in the gate; SEED repeats a sample, ONLY="NAME..." some mutants
+	GOGC=400 go run ./tools/mutate -seed $(SEED) -count $(MUTANTS) $(ONLY)
 
 conformance: build ## run the go-tfe tests (docs/reference/conformance.md) and compare every configuration with the bare tools (docs/concepts/differences.md); needs micromamba
 	@tools/install providers moto tofu-1.9 terraform-1.15 terragrunt-1.0
