@@ -120,3 +120,16 @@ func TestEnded(t *testing.T) {
 		}
 	}
 }
+
+// JSON replaces each invalid byte with the same character, so a checksum could not tell these files apart.
+func TestAmbiguousFileNamesHaveNoChecksum(t *testing.T) {
+	w := issueWarrant(t)
+	w.Binding.Files = map[string]string{"\xfe.tf": fakeDigest("1"), "\xff.tf": fakeDigest("2")}
+	if _, err := gate.Issue(run, w.Binding, stackDir, nil, api.Summary{}, created); err == nil {
+		t.Error("a warrant was issued")
+	}
+	w.Seal = ""
+	if gate.Decide(gate.Facts{Warrant: w, Now: w.Binding}).Allowed() {
+		t.Error("a warrant without a checksum was accepted")
+	}
+}

@@ -41,6 +41,8 @@ func TestPushRefusals(t *testing.T) {
 		{name: "a direct push is unapproved", requires: one, want: "have 0: dns " + onServer},
 		{name: "the merge's approval counts", requires: one, merged: reviewed},
 		{name: "it covers only its stacks", requires: one, merged: MergedReview{Approvers: []string{"eve"}, Keys: []string{"net"}}, want: "have 0"},
+		{name: "a direct push beside it is unapproved", merged: reviewed,
+			change: func(r *Remote) { r.Member("net").Status, r.Member("net").Requires = api.StackPlanned, one }, want: "have 0: net"},
 		{name: "an approval on the server counts", requires: one, requester: user, approver: "val"},
 		{name: "it counts before a request", requires: one, approver: "uma"},
 		{name: "the requester's own does not", requires: one, requester: user, approver: "uma", want: "have 0"},
@@ -48,6 +50,8 @@ func TestPushRefusals(t *testing.T) {
 		{name: "forge and server do not add up", requires: two, approver: "val", merged: reviewed, want: "have 1"},
 		{name: "the server's higher count is shown", requires: two, approver: "val", want: "have 1"},
 		{name: "the forge's higher count is shown", requires: two, merged: reviewed, want: "have 1"},
+		{name: "approvals on the server do not hide an owner's", requires: require.Set{CodeOwner: true, Owners: [][]string{{"eve"}}}, merged: reviewed,
+			change: func(r *Remote) { r.Approvers = []v1.Approver{{ID: "uma"}, {ID: "val"}} }},
 		{name: "a user of the server owns no code", requires: require.Set{CodeOwner: true, Owners: [][]string{{"val"}}}, approver: "val", want: "[" + catchUpHint},
 
 		{name: "a team admits its commenter", requires: ops, requester: bob},

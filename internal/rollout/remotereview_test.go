@@ -150,6 +150,7 @@ func TestReviewRefusals(t *testing.T) {
 		{name: "a linked stack needs none", requires: two, change: func(r *Remote) { r.Member("dns").Linked = true }},
 		{name: "a stack may need fewer than the root", change: func(r *Remote) { r.Rules.Root = two }},
 		{name: "a change without stacks needs the root's", change: func(r *Remote) { r.Rules.Root, r.Members = two, nil }, want: "have 1 ["},
+		{name: "a branch without stacks names none", change: func(r *Remote) { r.Kind, r.Rules.Root, r.Members = v1.RolloutPush, two, nil }, want: "have 1 ["},
 		{name: "an owner has approved", requires: require.Set{CodeOwner: true, Owners: [][]string{{"bob"}}}},
 		{name: "an owner must approve", requires: owned, want: "approve: dns [request a review from eve or the role owner]"},
 		{name: "no owner", requires: require.Set{CodeOwner: true}, want: "no code owner is defined for: dns ["},

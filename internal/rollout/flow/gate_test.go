@@ -144,6 +144,13 @@ func TestMergeApplyOutlastsAFailedLookup(t *testing.T) {
 	}
 }
 
+func TestEndedApplyNeedsNoLookupOfItsRequester(t *testing.T) {
+	st := setup{}.build()
+	st.Rollout.AppliedBy = "bob"
+	_, err := st.CheckGate(ReviewFacts{}, &failingStaff{})
+	expectEqual(t, "error", err, nil)
+}
+
 func TestKeepOpenWithdrawsAMerge(t *testing.T) {
 	for keepOpen, want := range map[bool]string{false: "head", true: ""} {
 		st := setup{}.build()
