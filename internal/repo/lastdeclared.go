@@ -26,6 +26,7 @@ type Declaration struct {
 
 // LastDeclared finds, for each key, the newest of tip and its first parents that has the stack or a
 // readable .assize.yaml for it. It resolves that file under the root settings of c, as if it were still there.
+// The root directory of c is a work tree of tip, or "".
 func (c Config) LastDeclared(ctx context.Context, checkout *git.Checkout, tip string, keys []stack.Key) (map[stack.Key]Declaration, error) {
 	if len(keys) == 0 {
 		return nil, nil
@@ -62,7 +63,7 @@ func (c Config) LastDeclared(ctx context.Context, checkout *git.Checkout, tip st
 
 // listCandidates returns the commits that can be the last to declare a stack of dir, newest first.
 func (c Config) listCandidates(tip, dir string, edits []git.FileEdit) (commits []string) {
-	if _, err := os.Lstat(filepath.Join(c.Root, dir)); err == nil {
+	if _, err := os.Lstat(filepath.Join(c.Root, dir)); err == nil || c.Root == "" {
 		commits = append(commits, tip)
 	}
 	file := path.Join(dir, DirectoryConfigName)

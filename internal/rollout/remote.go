@@ -141,7 +141,8 @@ type Member struct {
 	// Takeover names the existing server stack that the repository may not use yet, so it has no run.
 	Takeover string `json:"takeover,omitempty"`
 
-	Lowers require.Set `json:"lowers,omitzero"` // what the change's own settings no longer require
+	Lowers   require.Set `json:"lowers,omitzero"`   // what the change's own settings no longer require
+	Inherits require.Set `json:"inherits,omitzero"` // what its branch's unapplied changes still require
 
 	Moved        []statemove.Entry `json:"moved,omitempty"`         // the entries that name it
 	DroppedMoves []statemove.Entry `json:"dropped_moves,omitempty"` // those that only the base has, with it as their source

@@ -48,6 +48,7 @@ func (r *Remote) Rebase(next *Remote) bool {
 	for i, m := range next.Members {
 		members[i].Behind = m.Behind
 		members[i].Requires = m.Requires
+		members[i].Inherits = m.Inherits
 		members[i].AppliedFrom = m.AppliedFrom
 		members[i].NeedsSecrets = m.NeedsSecrets
 		members[i].KeepFor = m.KeepFor

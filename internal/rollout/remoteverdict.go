@@ -241,6 +241,9 @@ func (r *Remote) mergeAdvice() string {
 	case r.isMerged():
 		return r.ResumeAdvice()
 	case r.Rules.OnMerge || r.Rules.AutoMerge == "" || r.Status != v1.RolloutApplied:
+		if len(r.ChangesRequestedBy) > 0 {
+			return "Read the request for changes before you merge."
+		}
 		return "Merge this pull request."
 	case r.KeepOpen:
 		return "Merge this pull request yourself: Assize leaves it open."

@@ -105,7 +105,10 @@ func (st *State) HasEnded() bool {
 // OnlyDisplays reports whether the pass can neither plan, apply nor merge if the default branch is unchanged.
 func (st *State) OnlyDisplays(applies []Command) bool {
 	pr, r := st.PullRequest, st.Rollout
-	return r != nil && !r.Stale && r.Head == pr.Head && r.Selected == nil && len(applies) == 0 && pr.Open && pr.Base == st.DefaultBranch &&
+	if r == nil || slices.ContainsFunc(r.Members, func(m *rollout.Member) bool { return !m.Inherits.IsZero() }) {
+		return false // its commit may have to be resolved again
+	}
+	return !r.Stale && r.Head == pr.Head && r.Selected == nil && len(applies) == 0 && pr.Open && pr.Base == st.DefaultBranch &&
 		r.EnvBranch.Name == "" && !st.awaitsMerge() && r.Links == st.Links
 }
 

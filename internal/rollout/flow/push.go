@@ -2,6 +2,7 @@ package flow
 
 import (
 	"cmp"
+	"slices"
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
@@ -163,14 +164,30 @@ func (st *State) InheritPending(r *rollout.Remote) {
 	}
 	aliases := st.indexAliases()
 	for _, m := range r.Members {
-		for _, key := range aliases.listKeys(m) {
-			m.Requires = st.pendingOf(key).Strictest(m.Requires)
-		}
+		m.Inherits = m.Inherits.Strictest(st.combinePending(aliases, r, m))
+		m.Requires = m.Inherits.Strictest(m.Requires)
 		own, former := st.pendingOf(m.Key), st.pendingOf(formerKey(m, r.Removed))
-		m.Requires = former.Strictest(m.Requires)
+
 		m.RenamedFrom = cmp.Or(own.RenamedFrom, former.RenamedFrom, m.RenamedFrom)
 		m.Ties.StateChange.Was = cmp.Or(former.FormerState, own.FormerState, m.Ties.StateChange.Was)
 	}
+}
+
+// combinePending returns what the branch's unapplied changes require of a stack, under any of its keys.
+func (st *State) combinePending(aliases aliasIndex, r *rollout.Remote, m *rollout.Member) (all require.Set) {
+	for _, key := range append(aliases.listKeys(m), formerKey(m, r.Removed)) {
+		all = all.Strictest(st.pendingOf(key).Set)
+	}
+	return all
+}
+
+// hasEndedRequirements reports whether the rollout has inherited one from a change that is no longer pending.
+func (st *State) hasEndedRequirements() bool {
+	aliases := st.indexAliases()
+	return slices.ContainsFunc(st.Rollout.Members, func(m *rollout.Member) bool {
+		left := st.combinePending(aliases, st.Rollout, m)
+		return !m.Inherits.LoweredBy(left).IsZero() || len(left.Owners) < len(m.Inherits.Owners)
+	})
 }
 
 // PushSubject names the subject that follows an environment branch, or the default branch for "".

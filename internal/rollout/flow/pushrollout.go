@@ -65,9 +65,7 @@ func (st *State) CompletePush(next *rollout.Remote) {
 		aliases := st.indexAliases()
 		for _, m := range next.Members {
 			kept := st.pendingOf(m.Key)
-			for _, key := range aliases.listKeys(m) {
-				kept.Set = kept.Strictest(st.pendingOf(key).Set)
-			}
+			kept.Set = st.combinePending(aliases, next, m)
 			pending[m.Key] = kept
 		}
 		s.Pending = pending

@@ -110,6 +110,8 @@ func (st *State) CheckFreshness() Freshness {
 		return Outdated
 	case pr.Merged && !st.MergeApply && st.PushedTip() != pr.MergeCommit && (st.PushedTip() != r.Commit || st.FetchedTip != r.BaseCommit):
 		return Unconfirmed // the merge's own apply keeps the settings from before the merge
+	case pr.Open && st.hasEndedRequirements():
+		return Unconfirmed
 	case st.HasCurrentTips() && r.Links == st.Links && (pr.Open || st.HasApplyBase()):
 		return Current
 	}

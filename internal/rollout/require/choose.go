@@ -16,6 +16,9 @@ type Sources struct {
 	Default     Branch
 	Environment *Branch // the change's base, unless that is the default branch
 	Head        Lookup  // the change itself
+
+	// Elsewhere finds the stacks of the other environment branches, and returns the zero value for the rest. It may be nil.
+	Elsewhere Lookup
 }
 
 // A Choice is the result of [Choose].
@@ -57,6 +60,13 @@ func (from Sources) lookUp(key string) (Set, error) {
 	}
 	if found {
 		declared = last
+	}
+	if from.Elsewhere != nil {
+		own, _, err := from.Elsewhere(key)
+		if err != nil {
+			return Set{}, err
+		}
+		declared = declared.Strictest(own)
 	}
 	if from.Environment == nil {
 		return declared, nil

@@ -85,8 +85,8 @@ func narrowTeams(teams, later []string) []string {
 	return common
 }
 
-// LoweredBy returns the requirements for an apply that s has, and that later drops or weakens.
-// It leaves out the owners, which depend on the changed files.
+// LoweredBy returns the requirements that s has, and that later drops or weakens.
+// It leaves out the owners, which depend on the changed files, and the wait, which protects nothing.
 func (s Set) LoweredBy(later Set) Set {
 	lowered := Set{
 		FourEyes:  s.FourEyes && !later.FourEyes,
@@ -94,6 +94,9 @@ func (s Set) LoweredBy(later Set) Set {
 		Checks:    subtract(s.Checks, later.Checks),
 		AllChecks: s.AllChecks && !later.AllChecks,
 		CodeOwner: s.CodeOwner && !later.CodeOwner,
+
+		PlanApproval: s.PlanApproval && !later.PlanApproval,
+		PlanComment:  s.PlanComment && !later.PlanComment,
 	}
 	if later.Approvals < s.Approvals {
 		lowered.Approvals = s.Approvals

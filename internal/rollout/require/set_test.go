@@ -48,7 +48,7 @@ func TestStrictestKeepsEveryField(t *testing.T) {
 func TestLoweredByCoversEveryField(t *testing.T) {
 	exceptions := []string{
 		"Owners", "InvalidLine", // they depend on the changed files
-		"PlanApproval", "PlanComment", "ChecksWait", // an apply does not require them
+		"ChecksWait", // it protects nothing
 	}
 	for name, s := range splitFields(t) {
 		want := s

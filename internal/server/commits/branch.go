@@ -15,7 +15,7 @@ func (rd *reader) Compare(ctx context.Context, chosen rollout.Selection, default
 	if err != nil {
 		return found, err
 	}
-	err = rd.withMirror(ctx, func(m *mirror) error {
+	err = rd.withBranches(ctx, func(m *mirror) error {
 		if err := rd.checkoutBase(ctx, m, chosen.Trusted); err != nil {
 			return err
 		}

@@ -51,12 +51,18 @@ func (r *selector) addSettings(ctx context.Context) error {
 		return err
 	}
 
+	others, err := r.readOtherBranches(ctx, keys)
+	if err != nil {
+		return err
+	}
+
 	head := &branchSettings{config: r.head.Config, graph: r.head.Graph}
-	sources := require.Sources{Default: r.describeBranch(trusted), Head: r.describeBranch(head).Tip}
+	sources := require.Sources{Default: r.describeBranch(trusted), Head: r.describeBranch(head).Tip, Elsewhere: r.describeOtherBranches(others)}
 	if environment != nil {
 		sources.Environment = new(r.describeBranch(environment))
 	}
 	for _, m := range members {
+		r.addSharersElsewhere(m, others, otherKeys[m.Key])
 		choice, err := require.Choose(sources, m.Key, otherKeys[m.Key]...)
 		if err == nil {
 			m.Requires, m.Lowers = choice.Requires, choice.Lowers

@@ -33,7 +33,7 @@ type Request struct {
 
 func (rd *reader) Resolve(ctx context.Context, request Request, r *rollout.Remote) error {
 	rd.request = request
-	return rd.withMirror(ctx, func(m *mirror) error { return rd.buildRollout(ctx, m, request.Selection, r) })
+	return rd.withBranches(ctx, func(m *mirror) error { return rd.buildRollout(ctx, m, request.Selection, r) })
 }
 
 func (rd *reader) DescribeFault(err error) string {
@@ -72,6 +72,9 @@ func (rd *reader) buildRollout(ctx context.Context, m *mirror, s rollout.Selecti
 		return err
 	}
 	found, err := rd.scanRepository(ctx, m, q)
+	if len(found.MissingBranches) > 0 {
+		return err
+	}
 	r.Warnings, r.Removed, r.Members = append(found.Warnings, hookWarnings(hooks, head.Dir())...), found.Removed, found.Members
 	r.Notices, r.Replaced = found.Notices, found.Replaced
 	r.Lowered = found.Lowered

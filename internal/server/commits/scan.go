@@ -34,10 +34,11 @@ const scanHint = "reproduce it with assize graph, and list generated directories
 // A scanRequest without HeadDir asks only for the graph and states of the base.
 type scanRequest struct {
 	rollout.Selection
-	Repository       string // owner/name
-	Forge            string // its kind
-	BaseDir, HeadDir string // work trees at Trusted and Commit
-	BranchDir        string // work tree at EnvBranch.Base, if any
+	Repository       string            // owner/name
+	Forge            string            // its kind
+	BaseDir, HeadDir string            // work trees at Trusted and Commit
+	BranchDir        string            // work tree at EnvBranch.Base, if any
+	OtherTips        map[string]string // of further environment branches; "" if one does not exist
 	DefaultBranch    string
 	BaseVersion      int           // changes when BaseDir is written
 	Skipped          []string      // submodules and LFS files that HeadDir lacks on purpose
@@ -69,6 +70,8 @@ type Result struct {
 	Error     *problem.Error
 
 	ExtendedChecks map[string][]string // further patterns, by name of the default branch's check
+
+	MissingBranches missingBranches // without which the result is incomplete
 
 	ChangesPolicies bool           // assize.yaml, or a file that it lists for a policy
 	ChangesGate     bool           // that, or it corrects a .assize.yaml of the default branch
@@ -141,7 +144,7 @@ type scanner struct {
 
 // scanRepository always uses the same scanner for a repository, to find its base cached.
 func (rd *reader) scanRepository(ctx context.Context, m *mirror, q scanRequest) (Result, error) {
-	q.Forge = rd.client.Kind()
+	q.Forge, q.OtherTips = rd.client.Kind(), rd.otherTips
 	q.Repository, q.BaseDir, q.BaseVersion = rd.repository.Name, m.baseDir, m.baseVersion
 	return rd.scanners[crc32.ChecksumIEEE([]byte(rd.repository.ID))%scannersMax].scanInChild(ctx, scanTask, q)
 }
@@ -165,10 +168,15 @@ func (s *scanner) scanInChild(ctx context.Context, task confine.Task, q scanRequ
 	case err != nil:
 		return found, err
 	}
-	if err := json.Unmarshal(response, &found); err != nil || found.Error == nil {
+	switch err := json.Unmarshal(response, &found); {
+	case err != nil:
 		return found, err
+	case len(found.MissingBranches) > 0:
+		return found, found.MissingBranches
+	case found.Error != nil:
+		return found, found.Error
 	}
-	return found, found.Error
+	return found, nil
 }
 
 func (s *scanner) close() {

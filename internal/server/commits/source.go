@@ -73,7 +73,8 @@ type reader struct {
 	repository forge.Repository
 	client     forge.Client
 	failures   int
-	request    Request // that is being resolved
+	request    Request           // that is being resolved
+	otherTips  map[string]string // as in [scanRequest]
 }
 
 // Open returns the source of a repository. failures counts the caller's failed attempts, after

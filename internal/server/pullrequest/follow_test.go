@@ -62,6 +62,19 @@ func TestDeletedStackKeepsRequirementsUnderAnotherKey(t *testing.T) {
 	w.openPull("unrelated", stackWithAddress("cache", "cache")).awaitComment("Ready to apply")
 }
 
+func TestStackOfAnotherBranchKeepsItsRequirements(t *testing.T) {
+	w := newWorld(t, files{"assize.yaml": prodOnLive})
+	w.Reset("live", "main")
+	db, strict := stackWithAddress("prod/db", "db"), files{"prod/db/.assize.yaml": twoApprovals}
+	w.Commit("live", combine(db, strict))
+	w.openInto("live", "hotfix", files{"prod/db/fix.tf": "# edited\n"}).awaitComment("need 2 approvals")
+
+	w.setCloud("copy", "deployed")
+	w.openPull("copy", stackWithAddress("copy", "db")).awaitComment("need 2 approvals", "prod/db", "shares_with")
+	w.openPull("without-settings", db).awaitComment("lowers the requirements of", "prod/db")
+	w.openPull("with-settings", combine(db, strict)).awaitChecks(forge.Success, forge.Success)
+}
+
 func TestLoweringNeedsTheStacksApprovals(t *testing.T) {
 	for name, root := range map[string]string{"own branch": "{}\n", "environment branch": "branches: {live: [dns]}\n"} {
 		t.Run(name, func(t *testing.T) {

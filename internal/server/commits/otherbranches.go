@@ -1,0 +1,109 @@
+package commits
+
+import (
+	"context"
+	"errors"
+
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/repo/git"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/require"
+	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// A change can add the key, or use the state, of a stack that only another environment branch has. That is
+// rare, so the scan asks for such a branch, and is repeated once it is fetched.
+
+// missingBranches is the error of a scan that needs the tips of these environment branches.
+type missingBranches []string
+
+func (missingBranches) Error() string { return "the scan needs further branches" }
+
+// withBranches is [reader.withMirror] for a function that scans a change.
+func (rd *reader) withBranches(ctx context.Context, fn func(*mirror) error) error {
+	rd.otherTips = nil
+	err := rd.withMirror(ctx, fn)
+	missing, ok := errors.AsType[missingBranches](err)
+	if !ok {
+		return err
+	}
+
+	if rd.otherTips, err = rd.Tips(ctx, missing); err != nil {
+		return err
+	}
+	for _, name := range missing {
+		if rd.otherTips[name] == "" { // it does not exist yet
+			continue
+		}
+		if rd.otherTips[name], err = rd.FetchRef(ctx, "refs/heads/"+name); err != nil {
+			return err
+		}
+	}
+	return rd.withMirror(ctx, fn)
+}
+
+// otherBranches holds the settings of the other environment branches, by the keys that they have or have had.
+type otherBranches map[string]*branchSettings
+
+// readOtherBranches looks for the keys that the default branch lacks.
+func (r *selector) readOtherBranches(ctx context.Context, keys []string) (otherBranches, error) {
+	byBranch := map[string][]stack.Key{}
+	for _, key := range keys {
+		k, _ := stack.ParseKey(key)
+		if _, known := r.base.Graph.Stack(k); known {
+			continue
+		}
+		if name := r.envBranchOf(key); name != "" && name != r.EnvBranch.Name {
+			byBranch[name] = append(byBranch[name], k)
+		}
+	}
+
+	found := otherBranches{}
+	for name, absent := range byBranch {
+		tip, fetched := r.OtherTips[name]
+		if !fetched {
+			r.out.MissingBranches = append(r.out.MissingBranches, name)
+		}
+		if tip == "" {
+			continue
+		}
+		b := &branchSettings{config: repo.Config{Settings: r.readRoot(ctx, tip)}}
+		if err := r.readHistory(ctx, b, tip, absent); err != nil {
+			return nil, err
+		}
+		for k := range b.last {
+			found[k.String()] = b
+		}
+	}
+	return found, nil
+}
+
+// readRoot returns a commit's root settings, or the default branch's if it has no readable ones.
+func (r *selector) readRoot(ctx context.Context, commit string) *settings.Root {
+	if data, err := git.MirrorCheckout(r.BaseDir).ReadThroughLinks(ctx, commit, repo.ConfigName); err == nil {
+		if root, err := settings.ParseRoot(repo.ConfigName, data); err == nil {
+			return root
+		}
+	}
+	return r.base.Config.Settings
+}
+
+func (r *selector) describeOtherBranches(others otherBranches) require.Lookup {
+	return func(key string) (require.Set, bool, error) {
+		if others[key] == nil {
+			return require.Set{}, false, nil
+		}
+		return r.describeBranch(others[key]).Last(key)
+	}
+}
+
+// addSharersElsewhere adds those of a member's other keys that their own branch still has.
+func (r *selector) addSharersElsewhere(m *rollout.Member, others otherBranches, otherKeys []string) {
+	for _, key := range otherKeys {
+		k, _ := stack.ParseKey(key)
+		if b := others[key]; b != nil && b.last[k].Commit == r.OtherTips[r.envBranchOf(key)] {
+			m.Ties.StateSharers = rollout.Union(m.Ties.StateSharers, []string{key})
+		}
+	}
+}
