@@ -41,7 +41,6 @@ func (r *Remote) KeepFor(by Actor, now Conditions, q Request, m Membership, arch
 		r.decideStage(by, now)
 	}
 	r.Rollout.ID, r.Rollout.Wave = m.ID, m.Wave
-	r.Rollout.MergedWith = m.MergedWith
 	r.recordEvent("kept", by, fmt.Sprintf("commit %.8s does not affect the plan", q.Commit))
 	return r.MayBeKept(q, m)
 }
