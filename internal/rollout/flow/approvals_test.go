@@ -10,43 +10,12 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/approval"
 	"github.com/assize-iac/assize/internal/run"
 )
 
-func replanning(st *State)   { st.Replanning = true }
-func firstSeen(st *State)    { st.SeenReviews = 1 }
-func firstVoid(st *State)    { st.VoidReviews = 1 }
-func shownEarlier(st *State) { st.Shown, st.ShownHead = "earlier", "head" }
-func bobCommented(st *State) { st.Consent.Approvers = append(st.Consent.Approvers, "bob") }
-
 func bobRequestedOperation(st *State) {
 	st.Operations = map[string]pendingOperation{"db": {Operation: api.Operation{RequestedBy: []string{"Bob"}}}}
-}
-
-func TestSettleApprovals(t *testing.T) {
-	for _, tc := range []struct {
-		name  string
-		given setup
-		want  Approvals
-	}{
-		{name: "ordinary plans raise no doubt", given: setup{planning}},
-		{name: "a divergence starts replanning", given: setup{planning, diverged}, want: Approvals{Replanning: true}},
-		{name: "doubts last while plans run", given: setup{planning, replanning, afterRestore}, want: Approvals{Replanning: true, LostPlans: true}},
-		{name: "complete plans end them", given: setup{diverged, replanning, afterRestore}},
-		{name: "held plans end them", given: setup{held, diverged, afterRestore}},
-		{name: "closing ends them", given: setup{planning, closed, diverged, afterRestore}},
-	} {
-		st := tc.given.build()
-		st.SettleApprovals()
-		expectEqual(t, tc.name, st.Approvals, tc.want)
-	}
-	expectEqual(t, "a branch has no reviews to doubt", setup{onBranch, afterRestore}.build().LostPlans, false)
-}
-
-func TestCountVoid(t *testing.T) {
-	expectEqual(t, "settled", Approvals{VoidReviews: 2}.countVoid(), 2)
-	expectEqual(t, "diverged", Approvals{Diverged: true}.countVoid(), allReviews)
-	expectEqual(t, "replanning", Approvals{Replanning: true}.countVoid(), allReviews)
 }
 
 func TestTrackReviews(t *testing.T) {
@@ -64,7 +33,8 @@ func TestTrackReviews(t *testing.T) {
 		expectEqual(t, "no reviews", st.TrackReviews(nil), nil)
 		for _, commit := range []string{"first", "rebased"} {
 			tc.review.State, tc.review.Commit = forge.Approved, commit
-			expectEqual(t, tc.name, st.TrackReviews([]forge.Review{tc.review})[0].Commit, "first")
+			st.ObserveReviews(st.TrackReviews([]forge.Review{tc.review}))
+			expectEqual(t, tc.name, st.Ledger.Entries[0].Commit, "first")
 		}
 		expectEqual(t, tc.name, len(st.Standing), tc.standing)
 		expectText(t, tc.name, st.Published.Replies, tc.reply)
@@ -84,91 +54,13 @@ func TestExplainStanding(t *testing.T) {
 		{name: "a merged pull request takes no reviews", given: setup{firstVoid, merged}},
 	} {
 		st := tc.given.build(func(st *State) { st.Standing = approvalsOf("head") })
+		listApprovers(st, st.Standing)
 		expectEqual(t, tc.name, st.explainStanding() != "", tc.mustRevoke)
 	}
-}
 
-func TestApprovesShownPlans(t *testing.T) {
-	for _, tc := range []struct {
-		name  string
-		given setup
-		want  bool
-	}{
-		{name: "the commit is being planned again", want: true},
-		{name: "the merge is being planned", given: setup{merged, mergeWaits}, want: true},
-		{name: "closed", given: setup{closed}},
-		{name: "no rollout", given: setup{noRollout}},
-		{name: "the current plans were shown", given: setup{func(st *State) { st.Shown = "current" }}},
-		{name: "another commit's plans were shown", given: setup{func(st *State) { st.ShownHead = "old" }}},
-		{name: "the approval releases plans", given: setup{held}},
-		{name: "the approval is of a newer head", given: setup{pushedTo}},
-		{name: "the approval is not new", given: setup{firstSeen}},
-	} {
-		st := tc.given.build(shownEarlier)
-		expectEqual(t, tc.name, st.ApprovesShownPlans(approvalsOf(st.PullRequest.Head), staff{}), tc.want)
-	}
-}
-
-func TestApproveShownPlans(t *testing.T) {
-	for _, tc := range []struct {
-		name           string
-		given          setup
-		exceeded, void bool
-	}{
-		{name: "the new plans stay within them"},
-		{name: "a new plan exceeds them", exceeded: true, void: true},
-		{name: "a restore may have lost them", given: setup{afterRestore}, void: true},
-	} {
-		st := tc.given.build(shownEarlier)
-		st.ApproveShownPlans(approvalsOf("head"), tc.exceeded)
-		expectEqual(t, tc.name, st.Approved, "earlier")
-		expectEqual(t, tc.name, st.Diverged, tc.void)
-	}
-}
-
-func TestObserveReviews(t *testing.T) {
-	for _, tc := range []struct {
-		name, commits string // that bob has approved
-		given         setup
-		users         staff
-		approved      string
-		seen, void    int
-	}{
-		{name: "no review", approved: "earlier"},
-		{name: "no rollout", commits: "head", given: setup{noRollout}, approved: "earlier"},
-		{name: "a new approval is of the current plans", commits: "head", approved: "current", seen: 1},
-		{name: "it is so without stacks too", commits: "head", given: setup{func(st *State) { st.Rollout.Members = nil }}, approved: "current", seen: 1},
-		{name: "it ends those of earlier commits", commits: "old head", approved: "current", seen: 2, void: 1},
-		{name: "an old approval does not stretch", commits: "head", given: setup{firstSeen}, approved: "earlier", seen: 1},
-		{name: "one of an unplanned head is read later", commits: "newer", given: setup{pushedTo}, approved: "earlier"},
-		{name: "one with a failed lookup is read later", commits: "head", users: staff{errForge}, approved: "earlier"},
-
-		{name: "a divergence voids it", commits: "head", given: setup{firstSeen, diverged}, approved: "earlier", seen: 1, void: 1},
-		{name: "replanning voids it", commits: "head", given: setup{firstSeen, replanning}, approved: "earlier", seen: 1, void: 1},
-		{name: "a restore voids a new one", commits: "head", given: setup{afterRestore}, approved: "current", seen: 1, void: 1},
-		{name: "a restore keeps a known one", commits: "head", given: setup{afterRestore, firstSeen}, approved: "earlier", seen: 1},
-		{name: "without a comment no plans were lost", commits: "head", given: setup{afterRestore, func(st *State) { st.Published.Comment = 0 }}, approved: "current", seen: 1},
-
-		{name: "it covers the plans that it releases", commits: "head", given: setup{held}},
-		{name: "it releases them during replanning too", commits: "head", given: setup{held, replanning}},
-		{name: "with some plans it is of those", commits: "head", given: setup{held, withDNS}, approved: "current", seen: 1},
-		{name: "a void one releases none", commits: "head", given: setup{held, firstVoid}, approved: "earlier", void: 1},
-		{name: "a requester's releases none", commits: "head", given: setup{held, bobRequestedOperation}, approved: "earlier"},
-		{name: "one of a newer head releases none", commits: "newer", given: setup{held, pushedTo}, approved: "earlier"},
-	} {
-		st := tc.given.build(approvedEarlier)
-		expectEqual(t, tc.name, st.ObserveReviews(approvalsOf(strings.Fields(tc.commits)...), tc.users), tc.users.err)
-		got := Approvals{Approved: st.Approved, SeenReviews: st.SeenReviews, VoidReviews: st.VoidReviews}
-		expectEqual(t, tc.name, got, Approvals{Approved: tc.approved, SeenReviews: tc.seen, VoidReviews: tc.void})
-	}
-}
-
-func TestHeldRolloutShowsNoPlans(t *testing.T) {
-	for want, given := range map[string]setup{"head": {planning}, "": {held}} {
-		st := given.build(shownEarlier)
-		expectEqual(t, "error", st.ObserveReviews(nil, staff{}), nil)
-		expectEqual(t, "shown head", st.ShownHead, want)
-	}
+	st := setup{firstVoid}.build()
+	listApprovers(st, approvalsOf("head"))
+	expectEqual(t, "other forges take a second approval", st.explainStanding(), "")
 }
 
 func TestCountApprovals(t *testing.T) {
@@ -179,15 +71,20 @@ func TestCountApprovals(t *testing.T) {
 	}{
 		{name: "both count", approvers: "eve bob"},
 		{name: "a void one is named", given: setup{firstVoid}, approvers: "eve", voided: "bob"},
-		{name: "a comment renews it", given: setup{firstVoid, bobCommented}, approvers: "bob eve"},
+		{name: "a comment renews it", given: setup{firstVoid, bobApproved, bobCommented}, approvers: "bob eve"},
 		{name: "an operation's requester does not count", given: setup{bobRequestedOperation}, approvers: "eve"},
-		{name: "a pusher does not count", given: setup{func(st *State) { st.Rollout.Pushers = []string{"eve"} }}, approvers: "bob"},
+		{name: "a pusher does not count", given: setup{needsFourEyes, func(st *State) { st.Pushers = []string{"eve"} }}, approvers: "bob"},
+		{name: "the author does not count", given: setup{func(st *State) { st.PullRequest.Author = "BOB" }}, approvers: "eve"},
+		{name: "the author's comment does not count", given: setup{bobApproved, bobCommented, func(st *State) { st.PullRequest.Author = "Bob" }}, approvers: "eve"},
+		{name: "a reader does not count", given: setup{shown, func(st *State) { st.Ledger.RecordComment("guest", st.Ledger.Shown) }}, approvers: "eve bob"},
+		{name: "each counts for what it was shown", given: setup{bobApproved, plannedBeyond, shown}, approvers: "eve", voided: "bob"},
+		{name: "those of another head are not named", given: setup{shown, pushedTo}},
 	} {
 		reviews := approvalsOf("head", "head")
 		reviews[1].Author = "eve"
-		approvers, voided := tc.given.build().countApprovals(reviews, staff{})
-		expectEqual(t, tc.name+": approvers", approvers, strings.Fields(tc.approvers))
-		expectEqual(t, tc.name+": voided", voided, strings.Fields(tc.voided))
+		st := tc.given.build()
+		expectEqual(t, tc.name+": approvers", listApprovers(st, reviews), strings.Fields(tc.approvers))
+		expectEqual(t, tc.name+": voided", st.Rollout.Voided, strings.Fields(tc.voided))
 	}
 }
 
@@ -202,27 +99,9 @@ func TestApprovalClearsTheDifferences(t *testing.T) {
 	db := dbOf(st)
 	db.SinceApproval = "it deletes more"
 	db.Review = &v1.StackReview{SinceApproval: v1.ChangeList{Omitted: map[string]int{"delete": 1}}}
-	st.markApproved()
+	bobApproved(st)
 	expectEqual(t, "reason", db.SinceApproval, "")
 	expectEqual(t, "changes", db.Review.SinceApproval, v1.ChangeList{})
-}
-
-func TestNoteShownPlans(t *testing.T) {
-	for _, tc := range []struct {
-		name, saved string
-		mergeSeen   bool
-		want        string
-	}{
-		{name: "complete plans", saved: v1.RolloutPlanned, want: "current"},
-		{name: "plans beside a failed one", saved: v1.RolloutFailed, want: "current"},
-		{name: "unfinished plans", saved: v1.RolloutPlanning, want: "earlier"},
-		{name: "plans after the merge", saved: v1.RolloutPlanned, mergeSeen: true, want: "earlier"},
-	} {
-		st := setup{shownEarlier}.build()
-		st.SavedStatus, st.MergeSeen = tc.saved, tc.mergeSeen
-		st.noteShownPlans()
-		expectEqual(t, tc.name, st.Shown, tc.want)
-	}
 }
 
 func TestAcceptMergedPlans(t *testing.T) {
@@ -244,28 +123,9 @@ func TestAcceptMergedPlans(t *testing.T) {
 	}
 }
 
-func TestNoteOtherCommits(t *testing.T) {
-	for _, tc := range []struct {
-		name  string
-		given setup
-		kept  bool
-	}{
-		{name: "the merge's apply has plans to compare", given: setup{mergeWaits, approvedEarlier}, kept: true},
-		{name: "a later apply", given: setup{approvedEarlier}},
-		{name: "no approved plans", given: setup{mergeWaits}},
-		{name: "no rollout", given: setup{mergeWaits, approvedEarlier, noRollout}},
-		{name: "plans of another commit", given: setup{mergeWaits, approvedEarlier, pushedTo}},
-	} {
-		st := tc.given.build(merged, bobCommented)
-		st.noteOtherCommits(st.Rollout)
-		expectEqual(t, tc.name+": reviews", st.VoidReviews == 0, tc.kept)
-		expectEqual(t, tc.name+": comments", len(st.Consent.Approvers) > 0, tc.kept)
-	}
-}
-
 // atApproverLimit adds the most approvals that a merge and a branch can have.
 func atApproverLimit(st *State) {
-	st.Consent.Approvers = slices.Repeat([]string{"eve"}, approversMax)
+	st.Ledger = &approval.Ledger{Entries: make([]approval.Entry, approval.EntriesMax)}
 	st.Rollout.Approvers = slices.Repeat([]v1.Approver{{ID: "eve"}}, approversMax)
 }
 
@@ -286,13 +146,12 @@ func TestApproveCommand(t *testing.T) {
 		{name: "a divergence", given: setup{merged, diverged}, reply: early},
 		{name: "a plan after the comment", given: setup{merged}, unseen: []string{"db"}, reply: early},
 		{name: "an unplanned head", given: setup{merged, pushedTo}, reply: early},
-		{name: "one approver too many", given: setup{merged, atApproverLimit}, reply: "at most 100"},
-		{name: "a repeated approval at the limit", given: setup{merged, atApproverLimit, bobCommented}, reply: accepted, records: true},
+		{name: "one approver too many", given: setup{merged, atApproverLimit}, reply: "at most 1,000"},
 	} {
 		st := tc.given.build()
 		st.approveCommand(Command{login: "bob", unseen: tc.unseen})
 		expectText(t, tc.name, st.Published.Replies, tc.reply)
-		expectEqual(t, tc.name+": counted", slices.Contains(st.Consent.Approvers, "bob"), tc.reply == accepted)
+		expectEqual(t, tc.name+": counted", slices.Contains(st.mergeConsent().Approvers, "bob"), tc.reply == accepted)
 		expectEqual(t, tc.name+": recorded", len(st.Consent.Stacks) > 0, tc.records)
 	}
 }
@@ -326,9 +185,9 @@ func TestApprovePush(t *testing.T) {
 }
 
 func TestRecordReview(t *testing.T) {
-	reviewed := func(st *State) { st.observeReviewFacts(ReviewFacts{Reviews: approvalsOf("head")}, staff{}) }
+	reviewed := func(st *State) { listApprovers(st, approvalsOf("head")) }
 	reviewedMerges := func(st *State) {
-		st.Push.reviews = []rollout.MergedReview{{Keys: []string{"db"}, Approvers: []string{"eve"}}, {Keys: []string{"dns"}, Approvers: []string{"pat"}}}
+		st.Push.reviews = []rollout.MergedReview{{Keys: []string{"db"}, Approvers: rollout.Approvers{OfHead: []string{"eve"}}}, {Keys: []string{"dns"}, Approvers: rollout.Approvers{OfHead: []string{"pat"}}}}
 	}
 	for _, tc := range []struct {
 		name      string
@@ -344,5 +203,60 @@ func TestRecordReview(t *testing.T) {
 		tc.given.build().recordReview(&m)
 		expectEqual(t, tc.name, m.Reviewers, strings.Fields(tc.reviewers))
 		expectEqual(t, tc.name, m.Merged, tc.merged)
+	}
+}
+
+func TestSettleApprovals(t *testing.T) {
+	st := setup{diverged}.build()
+	st.SettleApprovals()
+	expectEqual(t, "diverged", st.Diverged, false)
+}
+
+func TestObserveReviews(t *testing.T) {
+	noComment := func(st *State) { st.Published.Comment = 0 }
+	superseded := func(st *State) { st.Rollout.ID = "next" }
+	for _, tc := range []struct {
+		name, commits string // that bob has approved
+		given         setup
+		approved      string
+	}{
+		{name: "no review", approved: "earlier"},
+		{name: "no rollout", commits: "old", given: setup{noRollout}, approved: "earlier"},
+		{name: "a new approval is of the shown plans", commits: "head", given: setup{shown}, approved: "current"},
+		{name: "it is so without stacks too", commits: "head", given: setup{withoutDB}, approved: "current"},
+		{name: "it is not of plans that were not shown", commits: "head", given: setup{shown, superseded}, approved: "current"},
+		{name: "a deleted comment was still shown", commits: "head", given: setup{shown, superseded, noComment}, approved: "current"},
+		{name: "an old approval does not stretch", commits: "head", given: setup{bobApproved, superseded, plannedBeyond, shown}, approved: "current"},
+		{name: "one of an earlier commit approves nothing", commits: "old", given: setup{shown}, approved: "earlier"},
+		{name: "a restore voids a new one", commits: "head", given: setup{afterRestore}, approved: "earlier"},
+		{name: "without a comment no plans were lost", commits: "head", given: setup{afterRestore, noComment}, approved: "current"},
+		{name: "a recorded one stays void even then", commits: "head", given: setup{bobApproved, approvedEarlier, afterRestore, noComment}, approved: "earlier"},
+	} {
+		st := tc.given.build(approvedEarlier)
+		reviews := approvalsOf(strings.Fields(tc.commits)...)
+		st.ObserveReviews(reviews)
+		expectEqual(t, tc.name, st.Approved, tc.approved)
+		expectEqual(t, tc.name+": seen", st.SeenReviews, len(reviews))
+	}
+}
+
+func TestApprovalBeforeTheFirstPlans(t *testing.T) {
+	read := func(st *State) { st.ObserveReviews(approvalsOf("head")) }
+	for _, tc := range []struct {
+		name  string
+		given setup
+		run   string
+	}{
+		{name: "it gets the plans that it releases", run: "run-db"},
+		{name: "it gets no second plan", given: setup{read, plannedBeyond}, run: "run-db"},
+		{name: "it gets no stack that is added later", given: setup{read, withDNS}, run: "run-db"},
+		{name: "it gets no stale plan", given: setup{stale}},
+		{name: "it gets none after a push", given: setup{pushedTo}},
+		{name: "it gets none with other commits", given: setup{merged, (*State).noteOtherCommits}},
+	} {
+		st := tc.given.build(held, bobApproved, func(st *State) { st.Rollout.Members[0] = newMember("db") })
+		read(st)
+		expectEqual(t, tc.name, st.Ledger.Entries[0].Runs["db"], tc.run)
+		expectEqual(t, tc.name+": dns", st.Ledger.Entries[0].Runs["dns"], "")
 	}
 }

@@ -85,15 +85,15 @@ func TestObserveComparison(t *testing.T) {
 		name            string
 		approved, given setup
 		reason          string
-		void            bool
+		diverges        bool
 		stop, note      string
 	}{
 		{name: "a replan within its preview", given: setup{applying, replanned}},
-		{name: "a replan beyond it", given: setup{applying, replanned}, reason: more, void: true, stop: "exceeds its preview"},
-		{name: "a deferred stack's first plan", given: setup{applying, wasDeferred}, reason: more, void: true, stop: "now has a plan"},
-		{name: "no apply is left to stop", given: setup{replanned}, reason: more, void: true},
+		{name: "a replan beyond it", given: setup{applying, replanned}, reason: more, diverges: true, stop: "exceeds its preview"},
+		{name: "a deferred stack's first plan", given: setup{applying, wasDeferred}, reason: more, diverges: true, stop: "now has a plan"},
+		{name: "no apply is left to stop", given: setup{replanned}, reason: more, diverges: true},
 		{name: "the same commit within its approval"},
-		{name: "the same commit beyond it", reason: more, void: true},
+		{name: "the same commit beyond it is left to the ledger", reason: more},
 		{name: "an edit with the same plan", approved: setup{ofOldCommit}, note: "The plan reads the same"},
 		{name: "an edit with another plan", approved: setup{ofOldCommit}, reason: more, note: "Plans do not show edits"},
 		{name: "an edit adds the stack", approved: setup{ofOldCommit, withoutDB}, reason: more},
@@ -102,7 +102,7 @@ func TestObserveComparison(t *testing.T) {
 		db := dbOf(st)
 		db.Review = &v1.StackReview{}
 		st.ObserveComparison(db, tc.approved.buildApproved(), tc.reason, v1.ChangeList{})
-		expectEqual(t, tc.name, st.Diverged, tc.void)
+		expectEqual(t, tc.name, st.Diverged, tc.diverges)
 		expectText(t, tc.name, st.Published.Replies, tc.stop)
 		if !strings.HasPrefix(db.ApprovalNote, tc.note) || (db.ApprovalNote == "") != (tc.note == "") {
 			t.Errorf("%s: got the note %q, want %q", tc.name, db.ApprovalNote, tc.note)

@@ -93,9 +93,15 @@ func TestDecideApply(t *testing.T) {
 	}
 }
 
+func shownAtMerge(st *State) {
+	shown(st)
+	st.PullRequest.MergedAt = st.Now
+	st.acceptMergedPlans()
+}
+
 func TestMergeApply(t *testing.T) {
 	const differ, noPlans = "differ from those before the merge", "when no plans were ready"
-	noneShown := func(st *State) { st.Shown = "" }
+	noneShown := func(st *State) { st.Ledger.Merge.Runs = nil }
 	for _, tc := range []struct {
 		name           string
 		given          setup
@@ -104,7 +110,8 @@ func TestMergeApply(t *testing.T) {
 		reply          string
 	}{
 		{name: "the approved plans", applies: true},
-		{name: "approved plans need not have been complete", given: setup{noneShown}, applies: true},
+		{name: "a new plan within the shown one", given: setup{plannedWithin}, applies: true},
+		{name: "a state update need not have been shown", given: setup{noneShown, onlyUpdatesState}, applies: true},
 		{name: "it is tried only once", given: setup{func(st *State) { st.MergeApply = false }}},
 		{name: "no changes", given: setup{unchanged}},
 		{name: "unfinished plans", given: setup{planning}, waits: true},
@@ -113,12 +120,12 @@ func TestMergeApply(t *testing.T) {
 		{name: "a lock", given: setup{lockedByOther}, waits: true},
 		{name: "a failed plan", given: setup{failed}, reply: "last run failed"},
 		{name: "a missing approval", given: setup{needsApproval}, reply: "have 0"},
-		{name: "no plans before the merge", given: setup{noneShown, func(st *State) { st.Approved = "" }}, reply: noPlans},
-		{name: "more than was shown", facts: ReviewFacts{ExceedsShown: true}, reply: differ},
-		{name: "more than was approved", given: setup{func(st *State) { dbOf(st).SinceApproval = "it deletes more" }}, reply: differ},
-		{name: "a merge before a restore", given: setup{func(st *State) { st.Resumed = st.Now }}, reply: "restored from a backup"},
+		{name: "no plans before the merge", given: setup{noneShown}, reply: noPlans},
+		{name: "more than was shown", given: setup{plannedBeyond}, reply: differ},
+		{name: "more than was approved", given: setup{needsApproval, bobApproved, plannedBeyond, shownAtMerge}, facts: ReviewFacts{Reviews: approvalsOf("head")}, reply: "since the approval by bob"},
+		{name: "a merge before a restore", given: setup{func(st *State) { st.Resumed = st.Now.Add(time.Hour) }}, reply: "restored from a backup"},
 	} {
-		st := tc.given.build(merged, mergeWaits, approvedEarlier, shownEarlier)
+		st := tc.given.build(merged, mergeWaits, shownAtMerge)
 		a, err := st.CheckGate(tc.facts, staff{})
 		expectEqual(t, tc.name, err, nil)
 		expectEqual(t, tc.name+": applies", a != nil, tc.applies)

@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/stack"
@@ -88,5 +89,58 @@ func TestOwnUnlockKeepsThePlans(t *testing.T) {
 		db := dbOf(st)
 		expectEqual(t, tc.name, unlocks{Own: db.Unlocks, Former: db.FormerUnlocks, Alias: db.AliasUnlocks}, tc.want)
 		expectEqual(t, tc.name+": last holder", st.indexAliases().wasLastHolder(db, 1), true)
+	}
+}
+
+func TestLateLocks(t *testing.T) {
+	for _, tc := range []struct {
+		name  string
+		given setup
+		locks string
+	}{
+		{name: "a held stack needs none", given: setup{onServer("db", "", 1)}},
+		{name: "the lock of its former key counts", given: setup{movedFromOld, runsInOld, onServer("old", "", 1)}},
+		{name: "a free stack is locked first", given: setup{onServer("db", "", 0)}, locks: "db"},
+		{name: "another holder's lock does not count", given: setup{onServer("db", "", 7)}, locks: "db"},
+	} {
+		st := tc.given.build(applying)
+		expectEqual(t, tc.name, listSelected(st.SelectLateLocks(st.Rollout.Members)), strings.Fields(tc.locks))
+	}
+
+	st := setup{applying, (*State).HaltWithoutLocks}.build()
+	expectEqual(t, "a lost lock stops the apply", st.Rollout.Selected, nil)
+	expectText(t, "a lost lock", st.Published.Replies, "has just locked")
+}
+
+func TestReplyOnRelease(t *testing.T) {
+	waited := func(st *State) { st.AwaitsRelease = true }
+	for _, tc := range []struct {
+		name  string
+		given setup
+		waits bool
+		reply string
+	}{
+		{name: "no wait needs no reply"},
+		{name: "a lock starts the wait", given: setup{onServer("db", "", 7)}, waits: true},
+		{name: "the wait lasts with the lock", given: setup{waited, onServer("db", "", 7)}, waits: true},
+		{name: "new plans end it", given: setup{waited}, reply: "lock is released"},
+		{name: "stale plans do not", given: setup{waited, stale}, waits: true},
+		{name: "unfinished plans do not", given: setup{waited, running}, waits: true},
+		{name: "a closed pull request does not wait", given: setup{closed, lockedByOther}},
+		{name: "a merge needs no reply", given: setup{onServer("db", "", 7), func(st *State) { st.Rollout.Rules.OnMerge = true }}},
+	} {
+		st := tc.given.build(onServer("db", "", 0))
+		st.SettleRuns()
+		expectEqual(t, tc.name, st.AwaitsRelease, tc.waits)
+		expectText(t, tc.name, st.Published.Replies, tc.reply)
+	}
+}
+
+func TestSettledReaderIgnoresLocks(t *testing.T) {
+	for reason, holder := range map[api.Reason]int{api.ReasonReadsState: 0, api.ReasonSettings: 7} {
+		st := setup{unchanged, onServer("db", "", 7)}.build()
+		dbOf(st).Reasons = []api.Reason{reason}
+		st.checkBasis()
+		expectEqual(t, string(reason), dbOf(st).LockedBy, holder)
 	}
 }

@@ -21,8 +21,19 @@ func fromMerge(st *State) {
 	st.Push.Notices = map[int]*notice{5: {Keys: []string{"db"}}}
 }
 
-func withinSource(st *State) { st.Push.Within = map[string]bool{"db": true} }
-func beyondSource(st *State) { st.Push.Within = map[string]bool{"db": false} }
+func withinSource(st *State) {
+	st.Push.Within = map[string]bool{"db": true}
+	dbOf(st).Within = map[string]bool{"reviewed": true}
+}
+
+func beyondSource(st *State) {
+	st.Push.Within = map[string]bool{"db": false}
+	dbOf(st).Within = map[string]bool{"reviewed": false}
+}
+
+func withSourceLedger(st *State) {
+	st.Push.Pending["db"].Source.Ledger = setup{bobApproved}.build().Ledger.ForStack("db")
+}
 
 // newPushFacts has bob's approval of #5, and its named checks.
 func newPushFacts(checks ...v1.NamedCheck) PushFacts {
@@ -61,7 +72,6 @@ func TestSources(t *testing.T) {
 }
 
 func TestMergedReviewCoversOnlyItsPlans(t *testing.T) {
-	running := func(st *State) { dbOf(st).Status = v1.StackPlanning }
 	approvedOnServer := func(st *State) { st.Rollout.Approvers = []v1.Approver{{ID: "val"}} }
 	needsOnlyCost := func(st *State) { dbOf(st).Requires = require.Set{Checks: []string{"assize/cost"}} }
 	for _, tc := range []struct {
@@ -72,15 +82,22 @@ func TestMergedReviewCoversOnlyItsPlans(t *testing.T) {
 		{name: "a plan within them", given: setup{withinSource}},
 		{name: "a plan beyond them", given: setup{beyondSource}, want: "since the approval by bob"},
 		{name: "a plan that was not compared", want: "have 0"},
-		{name: "an unfinished plan", given: setup{running}, want: "have 0"},
+		{name: "an unfinished plan has nothing to cover yet", given: setup{running}},
 		{name: "a deferred stack", given: setup{func(st *State) { dbOf(st).Status = api.StackDeferred }}},
 		{name: "its unfinished first plan", given: setup{wasDeferred, running}},
 		{name: "its finished first plan", given: setup{wasDeferred}, want: "have 0"},
 		{name: "a void review", given: setup{withinSource, func(st *State) { st.Push.Pending["db"].Source.VoidReviews = 1 }}, want: "have 0"},
 		{name: "an approval on the server", given: setup{beyondSource, approvedOnServer}},
-		{name: "a divergence ends both", given: setup{withinSource, approvedOnServer, diverged}, want: "have 0"},
+		{name: "a divergence ends both", given: setup{withinSource, approvedOnServer, diverged, exceedsPreview}, want: "have 0"},
 		{name: "a passed check covers them", given: setup{withinSource, needsOnlyCost}, cost: "pass"},
 		{name: "it covers no other plan", given: setup{beyondSource, needsOnlyCost}, cost: "pass", want: "not finished"},
+		{name: "it covers a deferred stack", given: setup{withStatus(api.StackDeferred), needsOnlyCost}, cost: "pass"},
+		{name: "it lasts during that stack's first plan", given: setup{wasDeferred, running, needsOnlyCost}, cost: "pass"},
+		{name: "it ends with that plan", given: setup{wasDeferred, needsOnlyCost}, cost: "pass", want: "not finished"},
+		{name: "it covers no other unfinished plan", given: setup{running, needsOnlyCost}, cost: "pass", want: "not finished"},
+		{name: "the plan of a destroy covers no other", given: setup{withinSource, func(st *State) { st.Push.Pending["db"].Source.Deletes = true }}, want: "have 0"},
+		{name: "the merge's ledger covers a plan", given: setup{withSourceLedger, plannedWithin}},
+		{name: "that ledger overrules the last plan", given: setup{withSourceLedger, plannedBeyond, withinSource}, want: "have 0"},
 		{name: "a failed check stays", given: setup{beyondSource, approvedOnServer}, cost: "fail", want: "cost failed"},
 	} {
 		st := tc.given.build(onBranch, fromMerge, needsApproval)

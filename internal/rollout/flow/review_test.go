@@ -10,6 +10,7 @@ func lowersOther(st *State) { st.Rollout.Lowered = map[string]int{"live": 1} }
 
 func mustCheckGate(t *testing.T, st *State, facts ReviewFacts) {
 	t.Helper()
+	st.ObserveReviews(facts.Reviews)
 	if a, err := st.CheckGate(facts, staff{}); a != nil || err != nil {
 		t.Fatalf("got the apply %+v and the error %v", a, err)
 	}
@@ -28,7 +29,7 @@ func TestReviewLayer(t *testing.T) {
 		{name: "approved", given: setup{needsApproval}, facts: approved},
 		{name: "unapproved", given: setup{needsApproval}, want: "have 0"},
 		{name: "approved by a pusher", given: setup{needsApproval, needsFourEyes}, facts: ReviewFacts{Reviews: approved.Reviews, Pushers: []string{"bob"}}, want: "have 0"},
-		{name: "an outdated approval stands", given: setup{needsApproval, func(st *State) { st.Standing = approvalsOf("old") }}, want: "bob must revoke it"},
+		{name: "an outdated approval stands", given: setup{needsApproval, func(st *State) { st.Standing = approvalsOf("old") }}, facts: ReviewFacts{Reviews: approvalsOf("old")}, want: "bob must revoke it"},
 		{name: "lower requirements hold the merge", given: setup{lowersOther}, want: "lowers the requirements"},
 		{name: "they hold nothing after it", given: setup{lowersOther, merged}},
 		{name: "protection is not required", facts: protected},
@@ -42,7 +43,7 @@ func TestReviewLayer(t *testing.T) {
 		{name: "secrets have one", given: setup{withholding}, facts: approved},
 		{name: "one refusal asks for it", given: setup{withholding, needsApproval}, want: "have 0"},
 		{name: "secrets after a void approval", given: setup{withholding, firstVoid}, facts: approved, want: "no longer count"},
-		{name: "secrets after a divergence", given: setup{withholding, diverged}, want: "no longer count"},
+		{name: "secrets after a divergence", given: setup{withholding, bobApproved, plannedBeyond}, facts: approved, want: "no longer count"},
 	} {
 		st := tc.given.build()
 		mustCheckGate(t, st, tc.facts)
@@ -81,6 +82,9 @@ func TestReleasePlans(t *testing.T) {
 		{name: "neither"},
 		{name: "an approval", reviews: approvalsOf("head"), approved: true},
 		{name: "an approval of a newer head", given: setup{pushedTo}, reviews: approvalsOf("newer")},
+		{name: "a void approval", given: setup{firstVoid}, reviews: approvalsOf("head")},
+		{name: "a requester's approval", given: setup{bobRequestedOperation}, reviews: approvalsOf("head")},
+		{name: "an approval before the operation", given: setup{bobApproved, destroying}, reviews: approvalsOf("head")},
 		{name: "a comment", given: setup{func(st *State) { st.ForkScanned = "head" }}, requested: true},
 		{name: "a merge", given: setup{merged}, approved: true, requested: true},
 		{name: "a release lasts", given: setup{func(st *State) { st.Rollout.PlanApproved, st.Rollout.PlanRequested = true, true }}, approved: true, requested: true},

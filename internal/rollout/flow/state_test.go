@@ -15,6 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/approval"
 )
 
 // staff gives write access to every login but guest, unless its lookups fail.
@@ -39,6 +40,7 @@ func (s setup) build(shared ...func(*State)) *State {
 	st.DefaultBranch = "main"
 	st.PullRequest = forge.PullRequest{Number: 1, Author: "ann", Head: "head", Base: "main", Open: true, Mergeable: new(true), Updated: st.Now}
 	st.Published.Comment = 1
+	st.Ledger = &approval.Ledger{}
 	for _, step := range slices.Concat(shared, s) {
 		step(st)
 	}
@@ -57,8 +59,8 @@ func dbOf(st *State) *rollout.Member { return st.Rollout.Member("db") }
 
 func closed(st *State)          { st.PullRequest.Open = false }
 func pushedTo(st *State)        { st.PullRequest.Head = "newer" }
-func diverged(st *State)        { st.voidApprovals() }
-func afterRestore(st *State)    { st.doubtNewReviews() }
+func diverged(st *State)        { st.Diverged = true }
+func afterRestore(st *State)    { st.Ledger.VoidAll() }
 func mergeWaits(st *State)      { st.MergeApply = true }
 func withholding(st *State)     { st.Repository.WithholdsSecrets = true }
 func approvedEarlier(st *State) { st.Approved = "earlier" }
@@ -71,6 +73,7 @@ func merged(st *State) {
 }
 
 func onBranch(st *State) {
+	st.Ledger = nil
 	st.Kind, st.PullRequest = v1.RolloutPush, forge.PullRequest{}
 	st.Rollout.Kind, st.Rollout.PullRequest = v1.RolloutPush, nil
 }
@@ -89,17 +92,21 @@ func applying(st *State) {
 
 // Steps that change the stack db.
 
-func unchanged(st *State)       { dbOf(st).Status = api.StackUnchanged }
-func failed(st *State)          { dbOf(st).Status = api.StackFailed }
-func linked(st *State)          { dbOf(st).Linked = true }
-func skipped(st *State)         { dbOf(st).Skip = &v1.StackSkip{} }
-func replanned(st *State)       { dbOf(st).Replanned = true }
-func wasDeferred(st *State)     { dbOf(st).WasDeferred = true }
-func lockedByOther(st *State)   { dbOf(st).LockedBy = 7 }
-func needsApproval(st *State)   { dbOf(st).Requires.Approvals = 1 }
-func needsFourEyes(st *State)   { dbOf(st).Requires.FourEyes = true }
-func needsCheck(st *State)      { dbOf(st).Requires.Checks = []string{"ci"} }
-func needsProtection(st *State) { dbOf(st).Requires.Mergeable = true }
+func running(st *State)          { dbOf(st).Status = v1.StackPlanning }
+func onlyUpdatesState(st *State) { dbOf(st).NoChanges = true }
+func exceedsPreview(st *State)   { dbOf(st).Difference = "it deletes more" }
+func destroying(st *State)       { dbOf(st).Operation = &api.Operation{Destroy: true} }
+func unchanged(st *State)        { dbOf(st).Status = api.StackUnchanged }
+func failed(st *State)           { dbOf(st).Status = api.StackFailed }
+func linked(st *State)           { dbOf(st).Linked = true }
+func skipped(st *State)          { dbOf(st).Skip = &v1.StackSkip{} }
+func replanned(st *State)        { dbOf(st).Replanned = true }
+func wasDeferred(st *State)      { dbOf(st).WasDeferred = true }
+func lockedByOther(st *State)    { dbOf(st).LockedBy = 7 }
+func needsApproval(st *State)    { dbOf(st).Requires.Approvals = 1 }
+func needsFourEyes(st *State)    { dbOf(st).Requires.FourEyes = true }
+func needsCheck(st *State)       { dbOf(st).Requires.Checks = []string{"ci"} }
+func needsProtection(st *State)  { dbOf(st).Requires.Mergeable = true }
 
 func held(st *State) {
 	planning(st)
@@ -107,10 +114,48 @@ func held(st *State) {
 	dbOf(st).Requires.PlanApproval = true
 }
 
+func withStatus(status api.StackStatus) func(*State) {
+	return func(st *State) { dbOf(st).Status = status }
+}
+
+func withOperation(o api.Operation) func(*State) {
+	return func(st *State) { dbOf(st).Operation = &o }
+}
+
+// plannedWithin and plannedBeyond replace the plan "run-db", and compare the new one with it.
+func plannedWithin(st *State) {
+	dbOf(st).Run, dbOf(st).Within = "next", map[string]bool{"run-db": true}
+}
+func plannedBeyond(st *State) {
+	dbOf(st).Run, dbOf(st).Within = "next", map[string]bool{"run-db": false}
+}
+
+// Steps that change the ledger.
+
+func shown(st *State)     { st.observeShown() }
+func firstVoid(st *State) { st.Ledger.VoidFirst = 1 }
+
+func bobApproved(st *State) {
+	shown(st)
+	st.ObserveReviews(approvalsOf("head"))
+}
+
+func bobCommented(st *State) {
+	v, _ := describeView(st.Rollout)
+	st.Ledger.RecordComment("bob", v)
+}
+
+// listApprovers reads the reviews, and returns the users whose approval counts for db.
+func listApprovers(st *State, reviews []forge.Review) []string {
+	st.ObserveReviews(reviews)
+	st.observeReviewFacts(ReviewFacts{Reviews: reviews}, staff{})
+	return st.review.approvers.Of("db")
+}
+
 // approvalsOf returns bob's approval of each commit.
 func approvalsOf(commits ...string) (reviews []forge.Review) {
-	for _, commit := range commits {
-		reviews = append(reviews, forge.Review{Author: "bob", State: forge.Approved, Commit: commit})
+	for i, commit := range commits {
+		reviews = append(reviews, forge.Review{ID: int64(i + 1), Submitted: time.Unix(2e9, 0), Author: "bob", State: forge.Approved, Commit: commit})
 	}
 	return reviews
 }

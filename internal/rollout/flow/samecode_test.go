@@ -1,0 +1,79 @@
+package flow
+
+import (
+	"strings"
+	"testing"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/rollout"
+)
+
+func keepsApprovals(st *State) { st.Rollout.Rules.KeepApprovals = true }
+
+// plannedPush replaces the rollout with one of a newer head, whose plan has nothing new.
+func plannedPush(st *State) {
+	pushedTo(st)
+	plannedWithin(st)
+	st.Rollout.ID, st.Rollout.Head = "pushed", "newer"
+	dbOf(st).KnowsFiles = true
+}
+
+func comparedCode(change CodeChange) func(*State) {
+	return func(st *State) {
+		for _, head := range st.ListApprovedHeads(approvalsOf("head")) {
+			st.ObserveCode(head, change)
+		}
+	}
+}
+
+func TestListApprovedHeads(t *testing.T) {
+	compared := comparedCode(CodeChange{Compared: true})
+	for _, tc := range []struct {
+		name  string
+		given setup
+		want  string
+	}{
+		{name: "an earlier head is compared", given: setup{plannedPush}, want: "head"},
+		{name: "only once", given: setup{plannedPush, compared}},
+		{name: "again for a new rollout", given: setup{plannedPush, compared, func(st *State) { st.Rollout.ID = "next" }}, want: "head"},
+		{name: "not the current head"},
+		{name: "not for a void approval", given: setup{plannedPush, afterRestore}},
+		{name: "not once it is closed", given: setup{plannedPush, closed}},
+		{name: "not for stale plans", given: setup{plannedPush, stale}},
+		{name: "not for a failed scan", given: setup{plannedPush, unresolved}},
+	} {
+		expectEqual(t, tc.name, tc.given.build(bobApproved).ListApprovedHeads(approvalsOf("head")), strings.Fields(tc.want))
+	}
+}
+
+func TestKeepApprovals(t *testing.T) {
+	same := comparedCode(CodeChange{None: true})
+	edited := func(key string) func(*State) {
+		m := newMember(key)
+		m.Reasons = []api.Reason{api.ReasonSettings}
+		return comparedCode(CodeChange{Compared: true, Affected: []*rollout.Member{m}})
+	}
+	unknownFiles := func(st *State) { dbOf(st).KnowsFiles = false }
+	for _, tc := range []struct {
+		name            string
+		given           setup
+		kept, suggested bool
+	}{
+		{name: "a rebase keeps it", given: setup{keepsApprovals, unknownFiles, same}, kept: true},
+		{name: "an edit of another stack keeps it", given: setup{keepsApprovals, edited("dns")}, kept: true},
+		{name: "it outlasts the merge", given: setup{keepsApprovals, same, merged}, kept: true},
+		{name: "an edit of the stack ends it", given: setup{keepsApprovals, edited("db")}},
+		{name: "with unknown files any edit does", given: setup{keepsApprovals, unknownFiles, edited("dns")}},
+		{name: "a failed comparison keeps none", given: setup{keepsApprovals, comparedCode(CodeChange{})}},
+		{name: "a further push is not compared yet", given: setup{keepsApprovals, same, func(st *State) { st.PullRequest.Head = "newest" }}},
+		{name: "the plan must still be covered", given: setup{keepsApprovals, same, plannedBeyond}},
+		{name: "a merge cannot turn it on for itself", given: setup{same, merged, keepsApprovals, same}},
+		{name: "the setting is suggested", given: setup{same}, suggested: true},
+		{name: "not for a new change", given: setup{same, plannedBeyond}},
+		{name: "not for an edit without stacks", given: setup{withoutDB, edited("dns")}},
+	} {
+		st := tc.given.build(bobApproved, plannedPush)
+		expectEqual(t, tc.name+": kept", len(listApprovers(st, approvalsOf("head"))) > 0, tc.kept)
+		expectEqual(t, tc.name+": suggested", st.suggestKeeping() != "", tc.suggested)
+	}
+}
