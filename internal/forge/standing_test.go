@@ -75,39 +75,3 @@ func TestTrackReviews(t *testing.T) {
 		}
 	}
 }
-
-func TestReviewCommits(t *testing.T) {
-	for _, tc := range []struct {
-		name   string
-		others int // approvals that are already recorded
-		first  Review
-		want   string // after the forge reports the commit "new"
-	}{
-		{name: "an approval keeps its commit", first: Review{ID: 1, State: Approved, Commit: "old"}, want: "old"},
-		{name: "a missing commit is filled in", first: Review{ID: 1, State: Approved}, want: "new"},
-		{name: "an objection is not recorded", first: Review{ID: 1, State: ChangesRequested, Commit: "old"}, want: "new"},
-		{name: "a standing approval is not recorded", first: Review{ID: 1, State: Approved, Standing: true, Commit: "old"}, want: "new"},
-		{name: "an approval without an ID is not recorded", first: Review{State: Approved, Commit: "old"}, want: "new"},
-		{name: "the last approval within the limit", others: StandingMax - 1, first: Review{ID: 1, State: Approved, Commit: "old"}, want: "old"},
-		{name: "an approval beyond the limit has no commit", others: StandingMax, first: Review{ID: 1, State: Approved, Commit: "old"}},
-		{name: "the limit spares objections", others: StandingMax, first: Review{ID: 1, State: ChangesRequested}, want: "new"},
-	} {
-		var commits ReviewCommits
-		for i := range tc.others {
-			commits.Record([]Review{{ID: int64(i + 2), State: Approved, Commit: "other"}})
-		}
-		listed := []Review{tc.first}
-		commits.Record(listed)
-		if recorded := len(commits) > tc.others; recorded != (tc.want == "old") {
-			t.Errorf("%s: recorded is %t", tc.name, recorded)
-		}
-
-		listed[0].Commit = "new"
-		for range 2 { // before and after recording the new list
-			if got := commits.Restore(listed)[0].Commit; got != tc.want {
-				t.Errorf("%s: got %q, want %q", tc.name, got, tc.want)
-			}
-			commits.Record(listed)
-		}
-	}
-}

@@ -10,7 +10,6 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/rollout/require"
 	"github.com/assize-iac/assize/internal/run"
 )
 
@@ -43,7 +42,7 @@ func TestStackBlocksOnlyAppliesThatNeedIt(t *testing.T) {
 		"has no plan yet":                 status(v1.StackPending),
 		"no plan yet for":                 status(v1.StackPlanning),
 		"check: policy denies":            status(api.StackRefused),
-		"plan: the branch is behind":      func(_ *Remote, m *Member) { m.Behind = true },
+		"plan: the branch is behind":      func(r *Remote, m *Member) { r.HeadOnly, m.Behind = true, true },
 		"lock: locked by #7":              func(_ *Remote, m *Member) { m.LockedBy = 7 },
 		"needs an override":               func(_ *Remote, m *Member) { m.RunBlockers = []problem.Notice{{Message: "needs an override"}} },
 		"the configuration has errors in": func(_ *Remote, m *Member) { m.Status, m.Unreadable = api.StackFailed, true },
@@ -233,7 +232,7 @@ func TestUntouchedStackNeedsNoApproval(t *testing.T) {
 		m := r.Member(tc.strict)
 		m.Status, m.Requires.Approvals = api.StackUnchanged, 1
 		tc.change(r, m)
-		if got := r.ReviewRefusals(require.Evidence{}, nil); len(got) > 0 != tc.refused {
+		if got := r.ReviewRefusals(nil, Approvers{}, nil); len(got) > 0 != tc.refused {
 			t.Errorf("%s: got %v", name, got)
 		}
 	}
@@ -325,5 +324,54 @@ func TestPredecessorsAreAppliedFirst(t *testing.T) {
 		r := plannedRollout()
 		r.Member("net").Status = api.StackUnchanged
 		expectRefusal(t, tc.name, changeRollout(r, tc.change).StartRefusals([]string{"app"}), tc.want)
+	}
+}
+
+// readerRollout has app only because it reads net, and without changes.
+func readerRollout() *Remote {
+	r := plannedRollout()
+	app := r.Member("app")
+	app.Status, app.Reads = api.StackUnchanged, []string{"net"}
+	app.Reasons = []api.Reason{api.ReasonReadsState, api.ReasonDependent}
+	return r
+}
+
+func TestUnchangedReader(t *testing.T) {
+	finish := func(r *Remote) { r.Member("dns").Status, r.Member("net").Status = api.StackApplied, api.StackApplied }
+	all := func(*Member) bool { return true }
+	for _, tc := range []struct {
+		name           string
+		change         func(*Remote)
+		locks, settled string
+	}{
+		{name: "it is not locked", locks: "dns net"},
+		{name: "it is settled after the apply", change: finish, locks: "dns net", settled: "app"},
+		{name: "a stack without reasons is no reader", change: func(r *Remote) { r.Member("app").Reasons = nil }, locks: "dns net app"},
+		{name: "an edited input locks it", change: func(r *Remote) { r.Member("app").Reasons[1] = api.ReasonSettings }, locks: "dns net app"},
+		{name: "changes lock it", change: func(r *Remote) { r.Member("app").Status = api.StackPlanned }, locks: "dns net app"},
+		{name: "a changed output locks it", change: func(r *Remote) { r.Member("net").NewOutputs = true }, locks: "dns net app"},
+	} {
+		r := changeRollout(readerRollout(), tc.change)
+		expectWords(t, tc.name+": locks", keysOf(r.Lockable(nil), all), tc.locks)
+		expectWords(t, tc.name+": settled", keysOf(r.ListSettledReaders(), all), tc.settled)
+	}
+}
+
+func TestStackBehindItsBase(t *testing.T) {
+	for _, tc := range []struct {
+		name, key string
+		headOnly  bool
+		holder    int
+		want      string
+	}{
+		{name: "an unmerged head needs an update", key: "net", headOnly: true, want: "behind its base for: net ["},
+		{name: "an unchanged reader needs none", key: "app", headOnly: true},
+		{name: "a merge result is planned again", key: "net", want: "has changed: net [wait"},
+		{name: "a locked stack has only the lock's refusal", key: "net", holder: 7, want: "locked by"},
+	} {
+		r := readerRollout()
+		r.HeadOnly = tc.headOnly
+		r.Member(tc.key).Behind, r.Member(tc.key).LockedBy = true, tc.holder
+		expectRefusal(t, tc.name, r.StackRefusals(), tc.want)
 	}
 }

@@ -39,21 +39,15 @@ func expectNotice(t *testing.T, name string, got []problem.Notice, want string) 
 
 func TestReviewAfterTheMerge(t *testing.T) {
 	pr := forge.PullRequest{Author: "ann", Head: "head", Base: "main", Merged: true, Mergeable: new(false)}
-	approved := forge.Review{Author: "bob", Commit: "head", State: forge.Approved}
 	for name, tc := range map[string]struct {
-		review                forge.Review
-		comments, owner, want string
+		approvers, owner, want string
 	}{
-		"approved":                {review: approved},
-		"unapproved":              {want: "have 0 have a reviewer comment `assize approve`"},
-		"dismissed":               {review: forge.Review{Author: "bob", Commit: "head", State: forge.Dismissed}, want: "have 0"},
-		"of an older commit":      {review: forge.Review{Author: "bob", Commit: "old", State: forge.Approved}, want: "have 0"},
-		"by comment":              {comments: "bob"},
-		"by the author's comment": {comments: "Ann", want: "have 0"},
-		"not by the owner":        {review: approved, owner: "eve", want: "have eve comment `assize approve`"},
-		"by the owner's comment":  {comments: "eve", owner: "eve"},
+		"approved":         {approvers: "bob"},
+		"unapproved":       {want: "have 0 have a reviewer comment `assize approve`"},
+		"not by the owner": {approvers: "bob", owner: "eve", want: "have eve comment `assize approve`"},
+		"by the owner":     {approvers: "eve", owner: "eve"},
 	} {
-		atMerge, c := mergedRollout(), MergeConsent{Approvers: strings.Fields(tc.comments)}
+		atMerge, c := mergedRollout(), MergeConsent{}
 		atMerge.Member("dns").Requires = require.Set{Approvals: 1, CodeOwner: tc.owner != "", Owners: [][]string{{tc.owner}}}
 		c.Require(atMerge)
 
@@ -61,10 +55,9 @@ func TestReviewAfterTheMerge(t *testing.T) {
 		lowered.Member("dns").Requires = require.Set{}
 		c.Enforce(lowered)
 
-		approvers := Approvers(allWriters{}, pr, append([]forge.Review{tc.review}, c.Reviews(pr.Head)...))
 		for _, r := range []*Remote{atMerge, lowered} {
 			expectNotice(t, name, r.PullRequestRefusals(pr, "main"), "")
-			expectNotice(t, name, r.ReviewRefusals(require.Evidence{People: allWriters{}, Approvers: approvers}, []string{"dns"}), tc.want)
+			expectNotice(t, name, r.ReviewRefusals(allWriters{}, ofHead(strings.Fields(tc.approvers)...), []string{"dns"}), tc.want)
 		}
 	}
 }
@@ -98,7 +91,7 @@ func TestSelfApprovalRefusals(t *testing.T) {
 		"a spare approval":       {true, "bob eve", "dns", ""},
 	} {
 		c := MergeConsent{Mixed: tc.mixed, Approvers: strings.Fields(tc.approvers), Stacks: map[string]require.Set{"dns": {}}}
-		expectNotice(t, name, mergedRollout().SelfApprovalRefusals(allWriters{}, c, "bob", c.Approvers, []string{tc.key}), tc.want)
+		expectNotice(t, name, mergedRollout().SelfApprovalRefusals(allWriters{}, c, "bob", Approvers{ByStack: map[string][]string{tc.key: c.Approvers}}, []string{tc.key}), tc.want)
 	}
 }
 
@@ -119,7 +112,7 @@ func TestBypassRefusals(t *testing.T) {
 	} {
 		r, c := mergedRollout(), MergeConsent{Approvers: strings.Fields(tc.comments)}
 		r.Member("dns").Requires.Mergeable = true
-		expectNotice(t, name, r.BypassRefusals(tc.status, c, []string{"bob"}, []string{tc.key}), tc.want)
+		expectNotice(t, name, r.BypassRefusals(tc.status, c, ofHead("bob"), []string{tc.key}), tc.want)
 	}
 }
 
@@ -149,9 +142,9 @@ func TestApprovalByComment(t *testing.T) {
 
 func TestSelfApprovalRefusesOnlyADecidingComment(t *testing.T) {
 	r, bob, dns := mergedRollout(), []string{"bob"}, []string{"dns"}
-	expectRefusal(t, "a review before the merge", r.SelfApprovalRefusals(staff{}, MergeConsent{Mixed: true}, "bob", bob, dns), "")
+	expectRefusal(t, "a review before the merge", r.SelfApprovalRefusals(staff{}, MergeConsent{Mixed: true}, "bob", ofHead("bob"), dns), "")
 	r.Member("dns").Requires.Approvals = 2
-	expectRefusal(t, "too few even with it", r.SelfApprovalRefusals(staff{}, MergeConsent{Mixed: true, Approvers: bob}, "bob", bob, dns), "")
+	expectRefusal(t, "too few even with it", r.SelfApprovalRefusals(staff{}, MergeConsent{Mixed: true, Approvers: bob}, "bob", ofHead("bob"), dns), "")
 }
 
 func TestBypassedCheck(t *testing.T) {
@@ -171,6 +164,6 @@ func TestBypassedCheck(t *testing.T) {
 		r.PullRequest.Merged = !tc.open
 		r.Member("dns").Requires.Mergeable = true
 		status := forge.MergeStatus{Checks: []forge.CheckResult{tc.check}}
-		expectRefusal(t, tc.name, r.BypassRefusals(status, MergeConsent{Approvers: []string{"guest"}}, []string{"bob"}, nil), tc.want)
+		expectRefusal(t, tc.name, r.BypassRefusals(status, MergeConsent{Approvers: []string{"guest"}}, ofHead("bob"), nil), tc.want)
 	}
 }

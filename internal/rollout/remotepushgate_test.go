@@ -17,7 +17,7 @@ func TestPushRefusals(t *testing.T) {
 	one, two := require.Set{Approvals: 1}, require.Set{Approvals: 2}
 	fourEyes, ops := require.Set{FourEyes: true}, require.Set{Teams: []string{"ops"}}
 	dns := []string{"dns"}
-	reviewed := MergedReview{Author: "ann", Pushers: []string{"pat"}, Approvers: []string{"eve"}, Keys: dns, Status: &forge.MergeStatus{}}
+	reviewed := MergedReview{Author: "ann", Pushers: []string{"pat"}, Approvers: ofHead("eve"), Keys: dns, Status: &forge.MergeStatus{}}
 	withCheck := func(key, status string) MergedReview {
 		return MergedReview{Keys: dns, Checks: []v1.NamedCheck{{Key: key, Name: "cost", Status: status}}}
 	}
@@ -40,7 +40,7 @@ func TestPushRefusals(t *testing.T) {
 
 		{name: "a direct push is unapproved", requires: one, want: "have 0: dns " + onServer},
 		{name: "the merge's approval counts", requires: one, merged: reviewed},
-		{name: "it covers only its stacks", requires: one, merged: MergedReview{Approvers: []string{"eve"}, Keys: []string{"net"}}, want: "have 0"},
+		{name: "it covers only its stacks", requires: one, merged: MergedReview{Approvers: ofHead("eve"), Keys: []string{"net"}}, want: "have 0"},
 		{name: "a direct push beside it is unapproved", merged: reviewed,
 			change: func(r *Remote) { r.Member("net").Status, r.Member("net").Requires = api.StackPlanned, one }, want: "have 0: net"},
 		{name: "an approval on the server counts", requires: one, requester: user, approver: "val"},

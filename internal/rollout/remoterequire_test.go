@@ -76,7 +76,7 @@ func TestReviewOfSelectedStacks(t *testing.T) {
 		"live":           "another branch applies: live",
 	} {
 		var got []string
-		for _, refusal := range r.ReviewRefusals(require.Evidence{}, strings.Fields(selected)) {
+		for _, refusal := range r.ReviewRefusals(nil, Approvers{}, strings.Fields(selected)) {
 			got = append(got, refusal.Message)
 		}
 		if strings.Join(got, "|") != want {

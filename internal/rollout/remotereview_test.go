@@ -80,7 +80,7 @@ func TestRequesterRefusals(t *testing.T) {
 	}
 }
 
-func TestApproversAndObjectors(t *testing.T) {
+func TestObjectors(t *testing.T) {
 	by := func(login string, state forge.ReviewState) forge.Review {
 		return forge.Review{Author: login, State: state, Commit: "head"}
 	}
@@ -88,24 +88,19 @@ func TestApproversAndObjectors(t *testing.T) {
 	standing := objection
 	standing.Standing = true
 	for _, tc := range []struct {
-		name                 string
-		reviews              []forge.Review
-		approvers, objectors string
+		name      string
+		reviews   []forge.Review
+		objectors string
 	}{
-		{name: "a user counts once", reviews: []forge.Review{by("Bob", forge.Approved), approval}, approvers: "bob"},
 		{name: "an objection replaces an approval", reviews: []forge.Review{approval, objection}, objectors: "bob"},
-		{name: "an approval replaces an objection", reviews: []forge.Review{objection, approval}, approvers: "bob"},
-		{name: "a standing objection has no order", reviews: []forge.Review{standing, approval}, approvers: "bob", objectors: "bob"},
-		{name: "another user's approval leaves it", reviews: []forge.Review{objection, by("eve", forge.Approved)}, approvers: "eve", objectors: "bob"},
+		{name: "an approval replaces an objection", reviews: []forge.Review{objection, approval}},
+		{name: "a standing objection has no order", reviews: []forge.Review{standing, approval}, objectors: "bob"},
+		{name: "another user's approval leaves it", reviews: []forge.Review{objection, by("eve", forge.Approved)}, objectors: "bob"},
 		{name: "a comment leaves it", reviews: []forge.Review{objection, by("bob", forge.Commented)}, objectors: "bob"},
 		{name: "a push leaves it", reviews: []forge.Review{{Author: "bob", State: forge.ChangesRequested, Commit: "old"}}, objectors: "bob"},
-		{name: "a push ends an approval", reviews: []forge.Review{{Author: "bob", State: forge.Approved, Commit: "old"}}},
-		{name: "a dismissed review is neither", reviews: []forge.Review{by("bob", forge.Dismissed)}},
-		{name: "the author cannot approve", reviews: []forge.Review{by("ANN", forge.Approved)}},
-		{name: "a reader cannot approve", reviews: []forge.Review{by("guest", forge.Approved)}},
+		{name: "a dismissed review is no objection", reviews: []forge.Review{by("bob", forge.Dismissed)}},
 		{name: "a reader cannot object", reviews: []forge.Review{by("guest", forge.ChangesRequested)}},
 	} {
-		expectWords(t, tc.name+": approvers", Approvers(staff{}, forge.PullRequest{Author: "Ann", Head: "head"}, tc.reviews), tc.approvers)
 		expectWords(t, tc.name+": objectors", Objectors(staff{}, tc.reviews), tc.objectors)
 	}
 }
@@ -160,7 +155,7 @@ func TestReviewRefusals(t *testing.T) {
 		r := plannedRollout()
 		r.Member("dns").Requires = tc.requires
 		r.Member("net").Requires = require.Set{Approvals: 3, CodeOwner: true} // not selected
-		got := changeRollout(r, tc.change).ReviewRefusals(require.Evidence{Approvers: []string{"bob"}}, []string{"dns"})
+		got := changeRollout(r, tc.change).ReviewRefusals(nil, ofHead("bob"), []string{"dns"})
 		expectRefusal(t, tc.name, got, tc.want)
 	}
 }
@@ -184,7 +179,7 @@ func TestApprovalsOfAnUnchangedDependent(t *testing.T) {
 		r := plannedRollout()
 		r.Member("net").Status, r.Member("app").Status = api.StackUnchanged, api.StackUnchanged
 		r.Member("app").Requires.Approvals = 1
-		got := changeRollout(r, tc.change).ReviewRefusals(require.Evidence{}, tc.selected)
+		got := changeRollout(r, tc.change).ReviewRefusals(nil, Approvers{}, tc.selected)
 		if problem.HasNotice(got, ApprovalsMissing) != tc.needed {
 			t.Errorf("%s: got %v", tc.name, got)
 		}
@@ -204,5 +199,35 @@ func TestLoweringRefusals(t *testing.T) {
 		r := plannedRollout()
 		r.Lowered = tc.lowered
 		expectRefusal(t, tc.name, r.LoweringRefusals([]string{"bob"}), tc.want)
+	}
+}
+
+func ofHead(logins ...string) Approvers { return Approvers{OfHead: logins} }
+
+func TestApprovalsCountByStack(t *testing.T) {
+	bob := []string{"bob"}
+	exceptNet := Approvers{OfHead: bob, ByStack: map[string][]string{"net": nil}}
+	for _, tc := range []struct {
+		name      string
+		approvers Approvers
+		selected  []string
+		noStacks  bool
+		want      string
+	}{
+		{name: "only the uncovered stack is named", approvers: exceptNet, want: "have 0: net ["},
+		{name: "another stack can be applied", approvers: exceptNet, selected: []string{"dns"}},
+		{name: "a kept approval need not be of the head", approvers: Approvers{ByStack: map[string][]string{"dns": bob}}, selected: []string{"dns"}},
+		{name: "without stacks the head's approval counts", approvers: exceptNet, noStacks: true},
+		{name: "without stacks the head needs one", noStacks: true, want: "have 0 ["},
+	} {
+		r := mergedRollout()
+		r.Rules.Root.Approvals = 1
+		if tc.noStacks {
+			r.Members = nil
+		}
+		expectRefusal(t, tc.name, r.ReviewRefusals(staff{}, tc.approvers, tc.selected), tc.want)
+		if got := r.HasApproval(tc.approvers, tc.selected); got != (tc.want == "") {
+			t.Errorf("%s: HasApproval is %t", tc.name, got)
+		}
 	}
 }

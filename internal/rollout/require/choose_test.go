@@ -28,6 +28,7 @@ func TestChoose(t *testing.T) {
 		name             string
 		tip, last        commit // of the default branch
 		envTip, envLast  commit
+		elsewhere        commit
 		head             commit
 		otherKeys        []string
 		requires, lowers int
@@ -53,6 +54,13 @@ func TestChoose(t *testing.T) {
 		{name: "a deleted environment-only stack keeps its last", envTip: commit{}, envLast: commit{"db": 2}, requires: 2},
 		{name: "an environment's root does not cover a new stack", envTip: commit{"root": 3}},
 
+		{name: "a copy needs what the stack's own branch requires", elsewhere: commit{"db": 2}, head: commit{"db": 2}, requires: 2},
+		{name: "a copy without those settings lowers them", elsewhere: commit{"db": 2}, head: commit{"db": 0}, requires: 2, lowers: 2},
+		{name: "another branch adds to an environment", elsewhere: commit{"db": 2}, envTip: commit{"db": 1}, requires: 2},
+		{name: "another branch cannot go below the root", tip: commit{"root": 2}, elsewhere: commit{"db": 1}, head: commit{"db": 2}, requires: 2},
+		{name: "the default branch overrules another", tip: commit{"db": 1}, elsewhere: commit{"db": 3}, head: commit{"db": 1}, requires: 1},
+
+		{name: "unreadable other branch", elsewhere: commit{"db": unreadable}, fails: true},
 		{name: "unreadable tip", tip: commit{"db": unreadable}, fails: true},
 		{name: "unreadable history", last: commit{"db": unreadable}, fails: true},
 		{name: "unreadable environment", envTip: commit{"db": unreadable}, fails: true},
@@ -61,6 +69,9 @@ func TestChoose(t *testing.T) {
 		from := Sources{Default: Branch{Tip: tc.tip.lookUp, Last: tc.last.lookUp}, Head: tc.head.lookUp}
 		if tc.envTip != nil {
 			from.Environment = &Branch{Tip: tc.envTip.lookUp, Last: tc.envLast.lookUp}
+		}
+		if tc.elsewhere != nil {
+			from.Elsewhere = tc.elsewhere.lookUp
 		}
 		got, err := Choose(from, "db", tc.otherKeys...)
 		want := Choice{Requires: Set{Approvals: tc.requires}, Lowers: Set{Approvals: tc.lowers}}
