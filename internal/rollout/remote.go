@@ -44,6 +44,8 @@ type Remote struct {
 
 	// HeadOnly means that the server cannot or may not merge the base, so a branch that is behind needs an update.
 	HeadOnly bool `json:"head_only,omitempty"`
+	// Target is the base branch of the pull request when it was last compared.
+	Target string `json:"target,omitempty"`
 	// Repair means that the change only corrects settings or policies that the default branch cannot use.
 	Repair bool `json:"repair,omitempty"`
 

@@ -46,6 +46,7 @@ func (r *Remote) Rebase(next *Remote) bool {
 	r.Tip, r.BaseCommit, r.Rules, r.EnvBranch = next.Tip, next.BaseCommit, next.Rules, next.EnvBranch
 	r.Lowered = next.Lowered
 	r.HeadOnly = next.HeadOnly
+	r.Target = next.Target
 	for i, m := range next.Members {
 		members[i].Behind = m.Behind
 		members[i].Requires = m.Requires

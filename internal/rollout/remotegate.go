@@ -76,10 +76,11 @@ func (r *Remote) planRefusals(needed []*Member) (out refusals) {
 		return m.Is(api.StackFailed, v1.StackUncertain) && !m.Unreadable && m.Takeover == ""
 	}),
 		LayerPlan, "the last run failed", "plan again")
+	isBehind := func(m *Member) bool { return m.Behind && !r.IsUnchangedReader(m) }
 	if r.HeadOnly {
-		out.addForStacks(keysOf(needed, func(m *Member) bool { return m.Behind && !r.IsUnchangedReader(m) }), LayerPlan, "the branch is behind its base for", "merge or rebase onto "+cmp.Or(r.EnvBranch.Name, "the default branch"))
+		out.addForStacks(keysOf(needed, isBehind), LayerPlan, "the branch is behind its base for", "merge or rebase onto "+cmp.Or(r.EnvBranch.Name, "the default branch"))
 	} else { // a locked stack has a refusal of its own, and is planned again on release
-		out.addForStacks(keysOf(needed, func(m *Member) bool { return m.LockedBy == 0 && m.Behind }), LayerPlan, "the base branch has changed", "wait for the new plans")
+		out.addForStacks(keysOf(needed, func(m *Member) bool { return m.LockedBy == 0 && isBehind(m) }), LayerPlan, "the base branch has changed", "wait for the new plans")
 	}
 	if len(r.Unapplied()) > 0 { // requirements and locks go by key, so this blocks every stack
 		const taken = "another stack of the default branch has the state of"

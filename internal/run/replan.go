@@ -27,6 +27,9 @@ func CompareVariables(reviewed, replanned *plan.Plan, perMode func(name string) 
 	return nil
 }
 
+// A Comparison returns how a plan differs from an earlier one, and an error if it goes beyond that.
+type Comparison func(earlier, later *plan.Plan) (compare.Result, error)
+
 // CompareReplan returns the difference between a reviewed plan and its replan, and an
 // error if the replan needs a review of its own (docs/guides/rollouts.md#applying).
 func CompareReplan(reviewed, replanned *plan.Plan) (compare.Result, error) {

@@ -40,13 +40,14 @@ func (v *View) spend(key string, used Spent) {
 	if v.Runs[key] == "" {
 		return
 	}
-	before := v.Spent[key]
+
 	v.Spent = maps.Collect(maps.All(v.Spent)) // views share their maps
-	v.Spent[key] = Spent{
-		All:       before.All || used.All,
-		Addresses: slices.Concat(before.Addresses, used.Addresses),
-		Unknown:   before.Unknown || used.Unknown,
-	}
+	v.Spent[key] = v.Spent[key].Add(used)
+}
+
+// Add returns what two applies have used together.
+func (s Spent) Add(more Spent) Spent {
+	return Spent{All: s.All || more.All, Addresses: slices.Concat(s.Addresses, more.Addresses), Unknown: s.Unknown || more.Unknown}
 }
 
 // HasCode reports whether the approval is of a plan's code and operations. Plans alone would not do, because

@@ -83,10 +83,10 @@ func (l *Ledger) RecordComment(reviewer string, v View) bool {
 	return true
 }
 
-// add voids the reviewer's earlier entries, whose plans then need no room.
+// add voids the reviewer's earlier entries of the same kind, whose plans then need no room.
 func (l *Ledger) add(e Entry) {
 	for i, earlier := range l.Entries {
-		if strings.EqualFold(earlier.Reviewer, e.Reviewer) {
+		if strings.EqualFold(earlier.Reviewer, e.Reviewer) && (earlier.Review == "") == (e.Review == "") {
 			l.Entries[i].View = View{}
 		}
 	}
@@ -110,6 +110,15 @@ func (l *Ledger) AddFirstPlans(v View) (added bool) {
 		e.Unfinished = e.Unfinished && v.Unfinished && e.Head == v.Head
 	}
 	return added
+}
+
+// VoidComments ends the approvals by comment. They are of the base branch's code, which has changed.
+func (l *Ledger) VoidComments() {
+	for i, e := range l.Entries {
+		if e.Review == "" {
+			l.Entries[i].View = View{}
+		}
+	}
 }
 
 // VoidAll follows a restore. The lost server may have spent the approvals, and shown other plans.

@@ -73,16 +73,18 @@ func (st *State) explainStanding() string {
 }
 
 // ObserveReviews records the new approvals. It must precede a change of the rollout.
-func (st *State) ObserveReviews(reviews []forge.Review) {
+func (st *State) ObserveReviews(reviews []forge.Review, users People) {
 	if st.Ledger.Shown.Lost && st.Published.Comment == 0 && len(st.Ledger.Entries) == 0 {
 		st.Ledger = &approval.Ledger{} // no server has shown anything
 	}
 
 	r := cmp.Or(st.Rollout, &rollout.Remote{})
 	for _, e := range st.Ledger.Record(reviews, st.PullRequest.Head) {
-		if e.Rollout == r.ID {
+		switch {
+		case e.Rollout == "" || reviews[e.Position-1].State != forge.Approved || !users.CanPush(e.Reviewer):
+		case e.Rollout == r.ID:
 			st.markApproved()
-		} else if !e.IsVoid() {
+		default:
 			st.Approved = e.Rollout
 		}
 	}
@@ -136,6 +138,7 @@ func (st *State) acceptMergedPlans() {
 // for its first plans does not get these.
 func (st *State) noteOtherCommits() {
 	st.Consent.Mixed = true
+	st.Ledger.VoidComments()
 	st.Ledger.AddFirstPlans(approval.View{})
 }
 

@@ -33,7 +33,7 @@ func TestTrackReviews(t *testing.T) {
 		expectEqual(t, "no reviews", st.TrackReviews(nil), nil)
 		for _, commit := range []string{"first", "rebased"} {
 			tc.review.State, tc.review.Commit = forge.Approved, commit
-			st.ObserveReviews(st.TrackReviews([]forge.Review{tc.review}))
+			st.ObserveReviews(st.TrackReviews([]forge.Review{tc.review}), staff{})
 			expectEqual(t, tc.name, st.Ledger.Entries[0].Commit, "first")
 		}
 		expectEqual(t, tc.name, len(st.Standing), tc.standing)
@@ -234,14 +234,14 @@ func TestObserveReviews(t *testing.T) {
 	} {
 		st := tc.given.build(approvedEarlier)
 		reviews := approvalsOf(strings.Fields(tc.commits)...)
-		st.ObserveReviews(reviews)
+		st.ObserveReviews(reviews, staff{})
 		expectEqual(t, tc.name, st.Approved, tc.approved)
 		expectEqual(t, tc.name+": seen", st.SeenReviews, len(reviews))
 	}
 }
 
 func TestApprovalBeforeTheFirstPlans(t *testing.T) {
-	read := func(st *State) { st.ObserveReviews(approvalsOf("head")) }
+	read := func(st *State) { st.ObserveReviews(approvalsOf("head"), staff{}) }
 	for _, tc := range []struct {
 		name  string
 		given setup

@@ -119,7 +119,7 @@ func (st *State) ListUncompared(m *rollout.Member) (runs []string) {
 // spendApprovals takes the changes of a stack's ended apply from the approvals.
 func (st *State) spendApprovals(m *rollout.Member) {
 	ended := m.Is(api.StackApplied) || m.PartlyApplied
-	if !ended || m.Spent || st.Ledger == nil {
+	if !ended || m.Spent {
 		return
 	}
 
@@ -127,7 +127,11 @@ func (st *State) spendApprovals(m *rollout.Member) {
 	if a := m.Apply; a != nil && m.Is(api.StackFailed) {
 		used = approval.Spent{All: a.Complete, Addresses: a.Done.Addresses, Unknown: !listsAllDone(a)}
 	}
-	st.Ledger.Spend(m.Key, used)
+	if st.Ledger != nil {
+		st.Ledger.Spend(m.Key, used)
+	} else {
+		st.pendingOf(m.Key).spend(used)
+	}
 	m.Spent = true
 }
 

@@ -158,5 +158,11 @@ func TestSpendApprovals(t *testing.T) {
 
 	st := setup{onBranch, fromPush, withStatus(api.StackApplied)}.build()
 	st.spendApprovals(dbOf(st))
-	expectEqual(t, "a direct push has none to spend", dbOf(st).Spent, false)
+	expectEqual(t, "a direct push has none to spend", len(st.pendingOf("db").Spent), 0)
+
+	dbOf(st).Spent = false
+	pending := st.addPending("db")
+	pending.Source = &mergedSource{PullRequest: 1}
+	st.spendApprovals(dbOf(st))
+	expectEqual(t, "a branch spends those of its merge", pending.Spent[pending.Source.PullRequest].All, true)
 }

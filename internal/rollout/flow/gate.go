@@ -55,6 +55,9 @@ func (st *State) IsMergeApplyDue() bool {
 func (st *State) haltApply(refusals []problem.Notice) {
 	if len(refusals) > 0 && st.Rollout.Selected != nil {
 		st.Rollout.Selected = nil
+		if isBehind(st.Rollout) { // the new merge has waited for this apply
+			st.ScheduleAfter(time.Second)
+		}
 		st.queueReply("**Apply stopped.**\n\n" + report.GateRefusals(problem.Refusals(refusals)))
 	}
 }

@@ -28,6 +28,7 @@ func (st *State) AdoptRollout(r *rollout.Remote, id, url string) {
 	if st.Kind == v1.RolloutPullRequest {
 		r.Head = st.PullRequest.Head
 		st.Renames = slices.ContainsFunc(r.Members, func(m *rollout.Member) bool { return m.Renames })
+		st.followSkips(r)
 		r.SetSkips(st.Skips)
 		st.describePullRequest()
 	}

@@ -78,7 +78,7 @@ func justLocked() problem.Notice {
 // A forge notifies nobody of an edit to the comment.
 func (st *State) announceRelease() {
 	r := st.Rollout
-	if r.Busy() || r.Stale {
+	if r.Busy() || r.Stale || r.Error != "" {
 		return
 	}
 	waited := st.AwaitsRelease

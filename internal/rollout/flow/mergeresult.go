@@ -5,6 +5,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/assize-iac/assize/api"
+
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout"
 )
@@ -14,7 +16,12 @@ import (
 // MayKeepMerge reports whether the rollout's merge of the head and the base may still hold.
 func (st *State) MayKeepMerge() bool {
 	r := st.LastRollout()
-	return r != nil && !r.Stale && r.Error == ""
+	if r == nil || r.Stale || r.Error != "" {
+		return false
+	}
+	// Any commit can give a stack a new dependent, which forbids its destroy.
+	destroys := slices.ContainsFunc(r.Members, func(m *rollout.Member) bool { return m.Destroys() && !m.Is(api.StackApplied, api.StackUnchanged) })
+	return !destroys || r.Status == v1.RolloutApplying
 }
 
 // NeedsNewMerge reports whether the base has changed a stack of next, and its new plan could be used.
@@ -23,6 +30,17 @@ func (st *State) NeedsNewMerge(next *rollout.Remote) bool {
 	aliases := st.indexAliases()
 	isDue := func(m *rollout.Member) bool { return m.Behind && st.findHolder(aliases, m) == 0 }
 	return st.Rollout.Status != v1.RolloutApplying && slices.ContainsFunc(next.Members, isDue)
+}
+
+// NoteNewMerge records that the next plans have other commits' changes to the pull request's stacks.
+func (st *State) NoteNewMerge() { st.Consent.Mixed = true }
+
+// isMergeOutdated reports whether an open pull request must be merged again, although no branch may have moved.
+func (st *State) isMergeOutdated() bool {
+	r, pr := st.Rollout, st.PullRequest
+	retargeted := r.Target != "" && r.Target != pr.Base
+	overdue := !r.HeadOnly && isBehind(r) && st.NeedsNewMerge(r)
+	return pr.Open && (retargeted || overdue)
 }
 
 // findHolder returns the other subject that holds a stack, or whose earlier merge is to be applied first, or 0.

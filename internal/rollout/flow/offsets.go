@@ -4,6 +4,8 @@ import (
 	"math"
 	"slices"
 
+	"github.com/assize-iac/assize/api"
+
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/approval"
@@ -78,11 +80,13 @@ func (s *mergedSource) openLedger(m *rollout.Member) *approval.Ledger {
 
 // writeOffsets voids, for a release, every review up to the last one that does not cover all plans.
 func (st *State) writeOffsets() {
-	st.VoidReviews = st.Ledger.VoidFirst
+	if r := st.Rollout; r.Status == v1.RolloutPlanned && !r.Stale { // a missing plan proves no cover
+		st.VoidReviews = st.Ledger.VoidFirst
+	}
 	st.LostPlans = st.Ledger.Read.Lost
 	st.Consent.Approvers = nil
 	for _, e := range st.Ledger.Entries {
-		if !st.coversAll(e) {
+		if !st.countsForRelease(e) {
 			st.VoidReviews = max(st.VoidReviews, e.Position)
 		} else if e.Review == "" {
 			st.Consent.Approvers = append(st.Consent.Approvers, e.Reviewer)
@@ -91,4 +95,16 @@ func (st *State) writeOffsets() {
 	if v := st.Ledger.Shown; !st.MergeSeen && !v.Unfinished {
 		st.Shown, st.ShownHead = v.Rollout, v.Head
 	}
+}
+
+// countsForRelease reports whether a release may count an approval for all that the rollout shows. It
+// would know nothing of a denied plan's changes, or of those that a failed apply has spent.
+func (st *State) countsForRelease(e approval.Entry) bool {
+	return st.coversAll(e) && !slices.ContainsFunc(st.Rollout.Members, func(m *rollout.Member) bool {
+		_, spent := e.Spent[m.Key]
+		if spent {
+			return !m.Is(api.StackApplied, api.StackUnchanged)
+		}
+		return m.Is(api.StackRefused) && e.Runs[m.Key] != m.Run
+	})
 }

@@ -27,6 +27,9 @@ func (st *State) NeedsForge() bool {
 	if r == nil || r.Stale || st.Hinted || st.Diverged || st.Now.Sub(st.Read) >= st.rereadInterval() {
 		return true
 	}
+	if st.isMergeOutdated() {
+		return true
+	}
 	if st.awaitsMerge() && !st.Now.Before(st.Merge.Next) {
 		return true
 	}
@@ -105,7 +108,7 @@ func (st *State) HasEnded() bool {
 // OnlyDisplays reports whether the pass can neither plan, apply nor merge if the default branch is unchanged.
 func (st *State) OnlyDisplays(applies []Command) bool {
 	pr, r := st.PullRequest, st.Rollout
-	if r == nil || slices.ContainsFunc(r.Members, func(m *rollout.Member) bool { return !m.Inherits.IsZero() }) {
+	if r == nil || st.isMergeOutdated() || slices.ContainsFunc(r.Members, func(m *rollout.Member) bool { return !m.Inherits.IsZero() }) {
 		return false // its commit may have to be resolved again
 	}
 	return !r.Stale && r.Head == pr.Head && r.Selected == nil && len(applies) == 0 && pr.Open && pr.Base == st.DefaultBranch &&
@@ -129,6 +132,7 @@ const (
 
 // DecideTransition completes next, a new resolution of the pull request, and compares it with the rollout.
 func (st *State) DecideTransition(next *rollout.Remote, f Freshness) Transition {
+	next.Target = st.PullRequest.Base
 	st.inheritEdits(next)
 	st.noteEarlierApplies(next)
 	st.noteEarlierSkips(next)

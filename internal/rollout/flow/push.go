@@ -2,11 +2,13 @@ package flow
 
 import (
 	"cmp"
+	"maps"
 	"slices"
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/approval"
 	"github.com/assize-iac/assize/internal/rollout/require"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/stack"
@@ -50,10 +52,11 @@ type pushRecord struct {
 type pendingStack struct {
 	require.Set // the owners of its changed files, and the requirements that those changes have lowered
 
-	After       []string      `json:"after,omitempty"`
-	RenamedFrom string        `json:"renamed_from,omitempty"`
-	FormerState stack.State   `json:"former_state,omitzero"` // before the first change of its address
-	Source      *mergedSource `json:"source,omitempty"`
+	After       []string               `json:"after,omitempty"`
+	RenamedFrom string                 `json:"renamed_from,omitempty"`
+	FormerState stack.State            `json:"former_state,omitzero"` // before the first change of its address
+	Source      *mergedSource          `json:"source,omitempty"`
+	Spent       map[int]approval.Spent `json:"spent,omitempty"` // by the branch's applies, of each source's approvals
 
 	Requested bool          `json:"requested,omitempty"` // by a user, so no pull request stands in for it
 	By        *run.Actor    `json:"by,omitempty"`        // that user
@@ -64,6 +67,13 @@ type pendingStack struct {
 	// Edits are the imports and state removals that merged pull requests have left unapplied.
 	// Without them, the plan would create or destroy those resources.
 	Edits api.Operation `json:"edits,omitzero"`
+}
+
+func (p *pendingStack) spend(used approval.Spent) {
+	if p.Source != nil {
+		p.Spent = maps.Collect(maps.All(p.Spent))
+		p.Spent[p.Source.PullRequest] = p.Spent[p.Source.PullRequest].Add(used)
+	}
 }
 
 // pushNeedsForge is false for mere progress of plans.

@@ -136,7 +136,7 @@ func (st *State) listMergedReviews(facts PushFacts, users People) (all []rollout
 		if !st.staysWithin(m) {
 			i++
 		}
-		covering, voided := source.splitApprovers(m, facts.Reviews[source.PullRequest].Reviews, all[i].Pushers, users)
+		covering, voided := st.pendingOf(m.Key).splitApprovers(m, facts.Reviews[source.PullRequest].Reviews, all[i].Pushers, users)
 		all[i].Keys = append(all[i].Keys, m.Key)
 		all[i].Approvers.ByStack[m.Key] = covering
 		all[i].Voided = rollout.Union(all[i].Voided, voided)
@@ -145,10 +145,15 @@ func (st *State) listMergedReviews(facts PushFacts, users People) (all []rollout
 }
 
 // splitApprovers counts the merged pull request's approvals for the branch's plan of a stack.
-func (s *mergedSource) splitApprovers(m *rollout.Member, listed []forge.Review, pushers []string, users People) (covering, voided []string) {
+func (p *pendingStack) splitApprovers(m *rollout.Member, listed []forge.Review, pushers []string, users People) (covering, voided []string) {
+	s := p.Source
+	if s.Deletes {
+		return nil, nil
+	}
 	reviews := forge.TrackReviews(s.Standing, listed)
 	ledger := s.openLedger(m)
 	ledger.Record(reviews, s.Head)
+	ledger.Spend(m.Key, p.Spent[s.PullRequest])
 	standing := listStanding(ledger, reviews, users, slices.Concat(pushers, s.Requesters, []string{s.Author})...)
 	return splitApprovers(standing, describePlan(m, append([]string{s.Head}, s.SameCode...)))
 }

@@ -7,6 +7,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/approval"
 )
 
 // VerbRewrite tells a subject that something else may have overwritten its checks or comments: a
@@ -45,6 +46,9 @@ func (st *State) dropRestoredRequests(resumed *time.Time) {
 	st.Resumed = *resumed
 	if st.Ledger != nil {
 		st.Ledger.VoidAll()
+	}
+	for _, pending := range st.Push.Pending {
+		pending.spend(approval.Spent{All: true})
 	}
 	st.Push.Due = st.Kind == v1.RolloutPush // a newer tip may have a status from the lost server
 

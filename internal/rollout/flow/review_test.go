@@ -10,7 +10,7 @@ func lowersOther(st *State) { st.Rollout.Lowered = map[string]int{"live": 1} }
 
 func mustCheckGate(t *testing.T, st *State, facts ReviewFacts) {
 	t.Helper()
-	st.ObserveReviews(facts.Reviews)
+	st.ObserveReviews(facts.Reviews, staff{})
 	if a, err := st.CheckGate(facts, staff{}); a != nil || err != nil {
 		t.Fatalf("got the apply %+v and the error %v", a, err)
 	}

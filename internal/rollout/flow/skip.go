@@ -55,6 +55,16 @@ func (st *State) DecideSkip(c Command, users People) error {
 	return nil
 }
 
+// followSkips moves each skip to the key that its stack has in r, as after a rename on the base branch.
+func (st *State) followSkips(r *rollout.Remote) {
+	for _, key := range slices.Sorted(maps.Keys(st.Skips)) {
+		if m := findMember(r, st.Stacks[key]); m != nil && m.Key != key {
+			st.Skips[m.Key] = st.Skips[key]
+			delete(st.Skips, key)
+		}
+	}
+}
+
 // noteEarlierSkips tells the reviewers that a rollout applies, or builds on, a stack that was held back.
 func (st *State) noteEarlierSkips(r *rollout.Remote) {
 	for _, key := range slices.Sorted(maps.Keys(st.baseSkips)) {
@@ -112,7 +122,8 @@ func (st *State) resolveExclusions(c *Command) bool {
 	}
 
 	keys, unknown := chooseKeys(candidates, c.Stacks)
-	left, misspelt := chooseKeys(st.KnownKeys(), c.Except)
+	left := st.chooseAliased(st.KnownKeys(), c.Except)
+	_, misspelt := chooseKeys(st.KnownKeys(), c.Except)
 	if unknown = append(unknown, misspelt...); len(unknown) > 0 {
 		st.refuseCommand(*c, "no stack matches "+report.StackList(unknown)+suggestKey(unknown[0], st.KnownKeys())+".")
 		return false

@@ -110,7 +110,7 @@ func (st *State) CheckFreshness() Freshness {
 	case r == nil || r.Stale || r.Head != pr.Head:
 		return Outdated
 
-	case pr.Open && !r.HeadOnly && st.NeedsNewMerge(r):
+	case st.isMergeOutdated():
 		return Unconfirmed
 
 	case pr.Merged && !st.MergeApply && st.PushedTip() != pr.MergeCommit && (st.PushedTip() != r.Commit || st.FetchedTip != r.BaseCommit):

@@ -137,7 +137,7 @@ func firstVoid(st *State) { st.Ledger.VoidFirst = 1 }
 
 func bobApproved(st *State) {
 	shown(st)
-	st.ObserveReviews(approvalsOf("head"))
+	st.ObserveReviews(approvalsOf("head"), staff{})
 }
 
 func bobCommented(st *State) {
@@ -147,7 +147,7 @@ func bobCommented(st *State) {
 
 // listApprovers reads the reviews, and returns the users whose approval counts for db.
 func listApprovers(st *State, reviews []forge.Review) []string {
-	st.ObserveReviews(reviews)
+	st.ObserveReviews(reviews, staff{})
 	st.observeReviewFacts(ReviewFacts{Reviews: reviews}, staff{})
 	return st.review.approvers.Of("db")
 }

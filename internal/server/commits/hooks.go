@@ -1,7 +1,12 @@
 package commits
 
 import (
+	"os"
+	"path"
+	"path/filepath"
 	"reflect"
+	"slices"
+	"strings"
 
 	"github.com/assize-iac/assize/internal/repo/git"
 	"github.com/assize-iac/assize/internal/stack"
@@ -28,4 +33,14 @@ func hookWarnings(trusted *git.Overlay, tree string) []string {
 		return nil
 	}
 	return []string{stack.HooksDir + " differs from the default branch, whose hooks are used (hooks.source)"}
+}
+
+// changesHooks reports whether the change can alter what a hook does. The scan does not know which files a hook runs.
+func (r *selector) changesHooks() bool {
+	_, absent := os.Lstat(filepath.Join(r.HeadDir, stack.HooksDir))
+	return slices.ContainsFunc(r.head.ChangedPaths(), func(name string) bool {
+		isHook := strings.HasPrefix(name+"/", path.Dir(stack.HooksDir)+"/")
+		mayBeScript := !slices.Contains([]string{".md", ".tf", ".tofu", ".tfvars"}, path.Ext(name))
+		return isHook || (absent == nil && mayBeScript)
+	})
 }

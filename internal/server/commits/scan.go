@@ -74,6 +74,7 @@ type Result struct {
 	MissingBranches missingBranches // without which the result is incomplete
 
 	ChangesPolicies bool           // assize.yaml, or a file that it lists for a policy
+	ChangesHooks    bool           // a hook, or a file that one may run
 	ChangesGate     bool           // that, or it corrects a .assize.yaml of the default branch
 	NoRepair        string         // what else such a change does
 	BaseError       *problem.Error // the default branch's settings of a member cannot be read

@@ -97,6 +97,7 @@ func (r *selector) compareWithBase(ctx context.Context) (err error) {
 	if r.behind, err = r.head.BehindKeys(ctx, r.base, r.Tip); err != nil || !r.Diff {
 		return err
 	}
+	r.out.ChangesHooks = r.changesHooks()
 	r.selectUnreadable()
 	r.addReplacedStacks()
 	r.dropRemovedElsewhere()

@@ -5,7 +5,6 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
-	"github.com/assize-iac/assize/internal/plan/compare"
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/report/comment"
 	"github.com/assize-iac/assize/internal/report/review"
@@ -55,7 +54,7 @@ func (p ForgePlan) Items(verdicts []api.Verdict) []review.Item {
 }
 
 // Since returns the masked changes by which the plan exceeds an earlier one.
-func (p ForgePlan) Since(earlier ForgePlan, comparePlans func(earlier, later *plan.Plan) (compare.Result, error)) []review.Item {
+func (p ForgePlan) Since(earlier ForgePlan, comparePlans run.Comparison) []review.Item {
 	first, second := earlier.WithSecrets(p.Given()), p.WithSecrets(earlier.Given())
 	found, _ := comparePlans(first, second) // the error only says that they differ
 	return review.Compare(found, "reviewed", "now", forgeOptions(first, second))

@@ -6,6 +6,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout/flow"
+	"github.com/assize-iac/assize/internal/run"
 )
 
 func (p *pass) openLedger(ctx context.Context) error {
@@ -37,7 +38,7 @@ func (p *pass) readDecisions(ctx context.Context) (listed, decisions []forge.Rev
 		defer p.ObserveRenames() // it can outdate the plans that the reviews are of
 	}
 	decisions = p.TrackReviews(listed)
-	p.ObserveReviews(decisions)
+	p.ObserveReviews(decisions, p.newPeople(ctx))
 	return listed, decisions, nil
 }
 
@@ -45,7 +46,7 @@ func (p *pass) readDecisions(ctx context.Context) (listed, decisions []forge.Rev
 func (p *pass) compareApprovedPlans(ctx context.Context) error {
 	for _, m := range p.Rollout.Members {
 		for _, earlier := range p.ListUncompared(m) {
-			within, err := p.isPlanWithin(ctx, earlier, m.Run)
+			within, err := p.isPlanWithin(ctx, earlier, m.Run, run.CompareWithApproved)
 			if err != nil {
 				return err
 			}
@@ -69,13 +70,9 @@ func (p *pass) compareApprovedCode(ctx context.Context, reviews []forge.Review) 
 }
 
 func (p *pass) compareWithHead(ctx context.Context, approved string) (flow.CodeChange, error) {
-	var merged []string
-	for _, head := range []string{approved, p.Rollout.Head} {
-		merge, err := p.source.Merge(ctx, p.PushedTip(), head)
-		if merge.Commit == "" {
-			return flow.CodeChange{}, err
-		}
-		merged = append(merged, merge.Commit)
+	merged, err := p.mergeEach(ctx, approved, p.Rollout.Head)
+	if merged == nil {
+		return flow.CodeChange{}, err
 	}
 	if same, err := p.source.SameFiles(ctx, merged[0], merged[1]); same || err != nil {
 		return flow.CodeChange{None: same}, err
@@ -83,5 +80,5 @@ func (p *pass) compareWithHead(ctx context.Context, approved string) (flow.CodeC
 
 	found, err := p.compareCommits(ctx, merged[0], merged[1])
 	trusted := !found.ChangesPolicies && p.Rollout.PolicyChange == nil // its own settings could hide a change
-	return flow.CodeChange{Compared: err == nil && trusted, Affected: found.Members}, err
+	return flow.CodeChange{Compared: err == nil && trusted && !found.ChangesHooks, Affected: found.Members}, err
 }

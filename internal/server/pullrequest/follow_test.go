@@ -4,6 +4,7 @@ package pullrequest_test
 
 import (
 	"maps"
+	"strings"
 	"testing"
 
 	"github.com/assize-iac/assize/internal/forge"
@@ -69,8 +70,7 @@ func TestStackOfAnotherBranchKeepsItsRequirements(t *testing.T) {
 	w.Commit("live", combine(db, strict))
 	w.openInto("live", "hotfix", files{"prod/db/fix.tf": "# edited\n"}).awaitComment("need 2 approvals")
 
-	w.setCloud("copy", "deployed")
-	w.openPull("copy", stackWithAddress("copy", "db")).awaitComment("need 2 approvals", "prod/db", "shares_with")
+	w.openPull("copy", files{"copy/main.tf": strings.Replace(db["prod/db/main.tf"], "created", "edited", 1)}).awaitComment("need 2 approvals", "prod/db", "shares_with")
 	w.openPull("without-settings", db).awaitComment("lowers the requirements of", "prod/db")
 	w.openPull("with-settings", combine(db, strict)).awaitChecks(forge.Success, forge.Success)
 }

@@ -12,6 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/flow"
+	"github.com/assize-iac/assize/internal/run"
 )
 
 // evaluateGate checks an apply in progress again, and starts the requested ones.
@@ -125,7 +126,7 @@ func (p *pass) readPushFacts(ctx context.Context) (facts flow.PushFacts, err err
 
 	for _, m := range p.Rollout.Members {
 		if reviewed, needed := p.SourceRunToCompare(m); needed {
-			if facts.Within[m.Key], err = p.isPlanWithin(ctx, reviewed, m.Run); err != nil {
+			if facts.Within[m.Key], err = p.isPlanWithin(ctx, reviewed, m.Run, run.CompareReplan); err != nil {
 				return facts, err
 			}
 		}

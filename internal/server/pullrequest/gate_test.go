@@ -51,9 +51,8 @@ func TestGateReportsEveryFailure(t *testing.T) {
 	p.postComment("ann", "assize plan net")
 	p.awaitComment("have 0", "No plan of this stack was reviewed")
 	p.postComment("ann", "assize plan")
-	p.awaitComment("Changes in 1 stack")
+	p.awaitComment("Ready to apply 1 stack") // a plan that was never applied has ended no approval
 	w.expectApplied()
-	w.Review(p.number, "bob", "APPROVED")
 	p.postComment("bob", "assize apply")
 	p.awaitComment("Applied")
 	w.must(w.sendRequest(v1.UnlockRollout{Rollout: p.latestRollout().ID}))
@@ -203,8 +202,8 @@ func TestStacksThatMoveOrDisappear(t *testing.T) {
 	p.awaitChecks(forge.Success, forge.Success)
 
 	w.Commit("main", files{"user/main.tf": stackFile("u", "") + `module "m" { source = "../modules/m" }`})
-	p.awaitComment("behind its base for user")
-	p.awaitChecks(forge.Failure, forge.Failure)
+	p.awaitComment("Ready", "`user`")
+	p.awaitChecks(forge.Success, forge.Pending)
 }
 
 func TestUnplannedConfigurationIsReported(t *testing.T) {

@@ -2,8 +2,12 @@ package pullrequest
 
 import (
 	"context"
+	"slices"
+	"sync"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/forge/forgehttp"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/flow"
@@ -27,24 +31,43 @@ func (p *pass) resolveHead(ctx context.Context) (*rollout.Remote, error) {
 		return next, err
 	}
 
-	if p.MayKeepMerge() && p.isOnBase(ctx, p.Rollout.MergedWith) {
+	if p.MayKeepMerge() && p.bringsSameChange(ctx) {
 		s.MergeWith = p.Rollout.MergedWith
 		next, err := p.resolveRollout(ctx, s)
 		if err != nil || (next.Error == "" && !p.NeedsNewMerge(next)) {
 			return next, err
 		}
+		p.NoteNewMerge()
 	}
 	s.MergeWith = p.PushedTip()
 	return p.resolveRollout(ctx, s)
 }
 
-// isOnBase is false for a commit that a force push has dropped from the base branch.
-func (p *pass) isOnBase(ctx context.Context, commit string) bool {
-	if commit == "" {
-		return true
+// bringsSameChange reports whether the planned merge still stands for the head. It does not after a conflict, a
+// force push to the base, or the base's revert of a change that the head has too.
+func (p *pass) bringsSameChange(ctx context.Context) bool {
+	planned, err := p.findPlannedCommit(ctx, p.Rollout)
+	if err != nil {
+		return false
 	}
-	fork, err := p.source.MergeBase(ctx, commit, p.PushedTip())
-	return err == nil && fork == commit
+	merged, _ := p.mergeEach(ctx, slices.Compact([]string{planned, p.Rollout.Head})...) // the new merge reports an error
+	if len(merged) < 2 {
+		return len(merged) == 1
+	}
+	same, _ := p.source.SameFiles(ctx, merged[0], merged[1])
+	return same
+}
+
+// mergeEach merges each commit into the base's tip. It returns nil unless all can be merged.
+func (p *pass) mergeEach(ctx context.Context, commits ...string) (merged []string, _ error) {
+	for _, commit := range commits {
+		merge, err := p.source.Merge(ctx, p.PushedTip(), commit)
+		if merge.Commit == "" {
+			return nil, err
+		}
+		merged = append(merged, merge.Commit)
+	}
+	return merged, nil
 }
 
 // mergeBase returns the commit that has the files of a selection, and notes in r how it was made.
@@ -109,6 +132,9 @@ func (p *pass) readOtherMerges(ctx context.Context) error {
 		return err
 	}
 	others, err := p.readPullRequests(ctx, recent)
+	if err == nil {
+		err = p.addUnreadMerges(ctx, others)
+	}
 	if err != nil {
 		return err
 	}
@@ -120,6 +146,32 @@ func (p *pass) readOtherMerges(ctx context.Context) error {
 		}
 	}
 	p.ObserveOtherMerges(others, later)
+	return nil
+}
+
+// addUnreadMerges corrects the pull requests whose merge the server has not read yet, as after a late webhook.
+func (p *pass) addUnreadMerges(ctx context.Context, others []flow.Contributor) error {
+	listOpen := sync.OnceValues(func() ([]forge.PullRequest, error) { return p.client.OpenPullRequests(ctx) })
+	for _, c := range others {
+		number := c.PullRequest.Number
+		if !c.PullRequest.Open || number == p.PullRequest.Number {
+			continue
+		}
+		if open, err := listOpen(); err != nil {
+			return err
+		} else if slices.ContainsFunc(open, func(pr forge.PullRequest) bool { return pr.Number == number }) {
+			continue
+		}
+
+		pr, err := p.client.PullRequest(ctx, number)
+		if forgehttp.IgnoreNotFound(err) != nil {
+			return err
+		}
+		c.PullRequest, c.MergeApply = pr, pr.Merged
+		if err := p.Store.QueueReconcile(ctx, p.Repository.ID, forge.Hint{PullRequest: number}); err != nil {
+			return err
+		}
+	}
 	return nil
 }
 

@@ -117,7 +117,7 @@ func TestOlderBranchDoesNotRenameBack(t *testing.T) {
 	p.awaitComment("Ready")
 	w.Commit("main", files{"dns": "", "zone/main.tf": code("d1")})
 	p.pushChanges(files{"dns/main.tf": code("d3")})
-	if body := p.awaitComment("d3", "not ready"); strings.Contains(body, "when this is merged") {
+	if body := p.awaitComment("d3", "Ready", "`zone`"); strings.Contains(body, "when this is merged") {
 		t.Errorf("the branch would take over the renamed stack:\n%s", body)
 	}
 }

@@ -27,7 +27,7 @@ func (p *pass) observeNamedChecks(ctx context.Context) (err error) {
 }
 
 // expirePasses deletes the passes of each stack whose plan exceeds the one that they were
-// reported for, as happens to approvals. It reports whether it deleted any.
+// reported for. It reports whether it deleted any.
 func (p *pass) expirePasses(ctx context.Context) (ended bool, err error) {
 	r := p.Rollout
 	passed, err := p.Store.PassedPlans(ctx, r)
@@ -41,7 +41,7 @@ func (p *pass) expirePasses(ctx context.Context) (ended bool, err error) {
 		}
 		within := earlier.Run == ""
 		if !within {
-			if within, err = p.isPlanWithin(ctx, earlier.Run, later); err != nil {
+			if within, err = p.isPlanWithin(ctx, earlier.Run, later, run.CompareReplan); err != nil {
 				return false, err
 			}
 		}
@@ -61,7 +61,7 @@ func (p *pass) expirePasses(ctx context.Context) (ended bool, err error) {
 }
 
 // isPlanWithin reports whether a run's plan has only changes that an earlier one had. An expired plan had none.
-func (p *pass) isPlanWithin(ctx context.Context, earlierRun, laterRun string) (bool, error) {
+func (p *pass) isPlanWithin(ctx context.Context, earlierRun, laterRun string, comparePlans run.Comparison) (bool, error) {
 	release, err := p.Control.Heavy(ctx)
 	if err != nil {
 		return false, err
@@ -75,6 +75,6 @@ func (p *pass) isPlanWithin(ctx context.Context, earlierRun, laterRun string) (b
 		}
 		return false, err
 	}
-	_, exceeds := run.CompareWithApproved(earlier.Plan, later.Plan)
+	_, exceeds := comparePlans(earlier.Plan, later.Plan)
 	return exceeds == nil, nil
 }

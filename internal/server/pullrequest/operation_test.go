@@ -99,7 +99,7 @@ func TestOperationsNeedTheirOwnApproval(t *testing.T) {
 	p.awaitComment("have 0")
 	w.Review(p.number, "eve", "APPROVED")
 	p.awaitComment("Ready")
-	p.postComment("bob", "assize plan -replace=terraform_data.x", "earlier approvals no longer count")
+	p.postComment("bob", "assize plan -replace=terraform_data.x", "earlier approvals do not cover it")
 	p.awaitComment("have 0", "since the approval by eve", "`dns`: `-replace=terraform_data.x`, requested by `bob`")
 	w.Review(p.number, "bob", "APPROVED")
 	p.postComment("bob", "assize apply", "have 0", "your own operation")
@@ -109,7 +109,7 @@ func TestOperationsNeedTheirOwnApproval(t *testing.T) {
 
 	p.postComment("ann", "assize plan dns", "without the earlier options")
 	p.postComment("ann", "assize plan net -target=terraform_data.x", "Planning")
-	p.awaitComment("`net`: `-target", "have 0")
+	p.awaitComment("`net`: `-target", "Ready") // dns has the plan that eve approved, and net has no changes
 	w.Review(p.number, "bob", "APPROVED")
 	p.postComment("bob", "assize apply")
 	p.awaitComment("Not ready to merge", "-target may hide further changes in: net")

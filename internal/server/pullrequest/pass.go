@@ -115,10 +115,11 @@ func (p *pass) reconcileSubject(ctx context.Context) (err error) {
 }
 
 func (p *pass) saveSubject(ctx context.Context) (err error) {
+	p.Settle()
 	if p.subject.Record, err = p.Store.EncodeRecord(p.storedRecord()); err != nil {
 		return err
 	}
-	p.Settle()
+
 	r := p.Rollout
 	progress := postgres.Progress{Rollout: r, Touches: p.ListTouches(), Consumed: p.Consumed, Commands: p.Audit}
 	if err := p.Store.SaveProgress(ctx, p.Repository, p.subject, progress); err != nil {

@@ -84,13 +84,14 @@ func TestTwoPullRequestsOnOneStack(t *testing.T) {
 	a.awaitComment("Applied")
 	b.postComment("ann", "assize apply", fmt.Sprintf("locked by #%d", a.number))
 	a.postComment("ann", "assize unlock", "Unlocked `dns`")
+	b.expectReply("The lock is released")
 	b.awaitComment("Ready", `"d2" → "d3"`)
 	b.postComment("ann", "assize apply")
 	b.awaitComment("Applied")
 	a.awaitChecks(forge.Success, forge.Pending)
 	w.must(w.Merge(b.number, "ann"))
-	a.awaitComment("behind its base", `"d3" → "d2"`)
-	a.postComment("ann", "assize apply", "behind its base for: dns")
+	a.awaitComment("has conflicts", "dns/main.tf")
+	a.postComment("ann", "assize apply", "has conflicts")
 	w.expectApplied("dns=d2", "dns=d3")
 	w.Close(a.number)
 	w.awaitIdle()
@@ -153,13 +154,13 @@ func TestApplyOnMerge(t *testing.T) {
 	w.expectApplied("net=n2", "app=a1n2", "app=a2n2")
 
 	behind := w.openPull("behind", setDNS("d2"))
-	w.Commit("main", files{"dns/other.tf": "# newer\n"})
-	behind.awaitComment("behind its base")
+	newer := w.Commit("main", files{"dns/other.tf": "# newer\n"})
+	behind.awaitComment("not ready to apply", newer[:8])
 	w.Review(behind.number, "bob", "APPROVED")
 	w.must(w.Merge(behind.number, "bob"))
 	behind.head = ""
 	behind.awaitComment("Applied 1")
-	if all := behind.listRollouts(); all[0].Commit == all[1].Commit {
+	if behind.latestRollout().MergedWith != newer {
 		t.Error("applied the outdated head")
 	}
 	w.awaitIdle()

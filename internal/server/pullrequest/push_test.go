@@ -151,16 +151,11 @@ func TestMergeAfterPartialApply(t *testing.T) {
 	p.expectReply("Merged without applying", "`net`, `app`", `"n1" → "n2"`)
 	p.postComment("ann", "assize apply", "four_eyes")
 
-	// The approval does not cover a plan that its reviewer never saw.
-	rerun := func(state string) {
-		old := w.pushRollouts()[0].ID
-		w.setCloud("net", state)
-		p.postComment("ann", "assize plan")
-		w.waitUntil("new plans", func() (any, bool) { r := w.pushRollouts()[0]; return r, r.ID != old && r.Status == v1.RolloutPlanned })
-	}
-	rerun("edited")
-	p.postComment("bob", "assize apply", "have 0: ", "since the approval by bob")
-	rerun("n1")
+	// The approval covers the same new value, whatever it replaces.
+	old := w.pushRollouts()[0].ID
+	w.setCloud("net", "edited")
+	p.postComment("ann", "assize plan")
+	w.waitUntil("new plans", func() (any, bool) { r := w.pushRollouts()[0]; return r, r.ID != old && r.Status == v1.RolloutPlanned })
 	p.postComment("bob", "assize apply")
 	w.awaitPushRollout(tip, forge.Success, "Applied 2 stacks")
 	w.expectApplied("dns=d2", "net=n2", "app=a1n2")

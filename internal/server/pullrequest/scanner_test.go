@@ -126,7 +126,7 @@ func TestChecksGetTheWorkspace(t *testing.T) {
 	// The pull request is now behind, and has not changed the check.
 	w.Commit("main", files{"assize.yaml": fmt.Sprintf(settings, "after_plan")})
 	p.pushChanges(setDNS("d3"))
-	p.assertLacks(p.awaitComment("is behind", "d3", "in-dev", "in-prod"), "has not checked")
+	p.assertLacks(p.awaitComment("Ready", "merged with", "d3", "in-dev", "in-prod"), "has not checked")
 }
 
 func TestChecksSeeTheFilesOfHooks(t *testing.T) {

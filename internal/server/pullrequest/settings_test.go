@@ -208,8 +208,8 @@ func TestEnvironmentBranch(t *testing.T) {
 	}
 	w.Review(p.number, "bob", "APPROVED")
 	p.awaitComment("Ready")
-	w.Commit("live", files{"dns/other.tf": "# newer\n"})
-	p.postComment("ann", "assize apply", "behind its base for: dns", "rebase onto live")
+	newer := w.Commit("live", files{"dns/other.tf": "# newer\n"})
+	p.awaitComment("Ready", "merged with base `"+newer[:8])
 	w.Commit("feature", files{"README.md": "no environment"})
 	w.Retarget(p.number, "feature")
 	p.awaitComment("does not target main", "in pull requests into live: dns")

@@ -233,7 +233,8 @@ func (w *world) expectKeptPlans(touched []int, merged *pull) {
 		}
 		w.expected = append(w.expected, func() {
 			w.count("outcome", "unrelated change")
-			if slices.ContainsFunc(w.plans[before:], func(plan *savedPlan) bool { return plan.pull == p }) {
+			destroys := func(r *request) bool { return r.pull == p && r.verb == "destroy" }
+			if slices.ContainsFunc(w.plans[before:], func(plan *savedPlan) bool { return plan.pull == p }) && !w.exempt(hasOperation, slices.ContainsFunc(w.requests, destroys)) {
 				w.violate("needless: plan", "#%d is planned again after an unrelated change", p.number)
 			}
 		})

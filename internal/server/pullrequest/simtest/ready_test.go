@@ -31,6 +31,8 @@ var conditions = []condition{
 		steps: "push author=cat stack=job; merge author=cat user=dan"},
 	{name: "none after a colleague's change", setup: `{"UpToDate":false,"AutoMerge":false}`,
 		steps: "push author=cat variant=5; review author=cat; apply author=cat user=dan; merge author=cat user=dan"},
+	{name: "none after quick merges", setup: `{"OnMerge":true,"AutoMerge":false,"UpToDate":false}`,
+		steps: "push author=cat variant=5; review author=cat; merge author=cat user=dan steps=1"},
 	{name: "none after a rebase", setup: `{"KeepApprovals":true}`, steps: "rebase; ci; wait"},
 	{name: "approval: spent", refusal: "have changed since the approval", setup: `{"OnMerge":false,"AutoMerge":false,"Rules":{"Approvals":1,"Owners":false}}`,
 		steps: "replace; review; apply user=dan; replace"},

@@ -112,6 +112,19 @@ func TestKeptHistories(t *testing.T) {
 	}
 }
 
+// The checker expects an apply only of an idle server, so it would not miss these.
+func TestQuickMergesNeedOneReviewEach(t *testing.T) {
+	for order := range 20 {
+		w := newWorld(setup{OnMerge: true, Rules: rules{Approvals: 1}}, newMemory, &observer{log: &strings.Builder{}})
+		w.takeSteps("push; review; push author=bob variant=5; review author=bob; merge steps=1; merge author=bob steps=1", net)
+		w.work(2*order, order)
+		w.awaitPolls()
+		if w.failed() || !w.resources[net].matches(w.tip(mainBranch).stacks[net]) {
+			t.Fatalf("order %d does not apply both merges:\n%s", order, w.log)
+		}
+	}
+}
+
 // Narrations name times and the IDs of stacks, which are not part of a history.
 var incidental = regexp.MustCompile(`(\d{4}-\d\d-\d\d )?\d\d:\d\d UTC|-[0-9a-f]{8}\b`)
 
