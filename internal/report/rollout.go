@@ -172,6 +172,9 @@ func IsBrief(r v1.Rollout) bool {
 	if s.Error != "" || s.Skip != nil || s.SkipReason != "" || len(s.Moves) > 0 {
 		return false
 	}
+	if s.Operation != nil { // a destroy or a targeted plan deserves the tool's own text
+		return false
+	}
 	if s.Apply != nil && s.Status != api.StackApplied {
 		return false
 	}

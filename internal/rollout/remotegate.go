@@ -149,7 +149,7 @@ func (r *Remote) IsUnchangedReader(m *Member) bool {
 // ListSettledReaders returns the unchanged readers once nothing is left to apply. Other changes to them are then
 // no concern of the rollout.
 func (r *Remote) ListSettledReaders() []*Member {
-	if len(r.Unfinished()) > 0 {
+	if r.Busy() || len(r.Unfinished()) > 0 {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(r.Members), func(m *Member) bool { return !r.IsUnchangedReader(m) })

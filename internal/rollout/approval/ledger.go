@@ -35,7 +35,6 @@ type Entry struct {
 	Position int    `json:"position,omitempty"` // among the reviews, from 1
 	Reviewer string `json:"reviewer"`
 	Commit   string `json:"commit,omitempty"` // as first read: after a rebase, GitHub can report the new head
-
 }
 
 // IsVoid reports whether the entry can never count.

@@ -43,7 +43,6 @@ func (r *Record) listRequesters() (logins []string) {
 
 // TrackReviews returns the decisions among the forge's reviews, oldest first.
 func (st *State) TrackReviews(listed []forge.Review) []forge.Review {
-
 	all := forge.TrackReviews(st.Standing, listed)
 	if len(all) == 0 || !all[0].Standing {
 		return all
@@ -75,7 +74,7 @@ func (st *State) explainStanding() string {
 // ObserveReviews records the new approvals. It must precede a change of the rollout.
 func (st *State) ObserveReviews(reviews []forge.Review, users People) {
 	if st.Ledger.Shown.Lost && st.Published.Comment == 0 && len(st.Ledger.Entries) == 0 {
-		st.Ledger = &approval.Ledger{} // no server has shown anything
+		st.Ledger = &approval.Ledger{VoidFirst: st.Ledger.VoidFirst} // no server has shown anything
 	}
 
 	r := cmp.Or(st.Rollout, &rollout.Remote{})
@@ -95,7 +94,7 @@ func (st *State) ObserveReviews(reviews []forge.Review, users People) {
 // addFirstPlans completes the approvals that came before their commit's plans.
 func (st *State) addFirstPlans() {
 	r := st.Rollout
-	if r == nil || r.Stale || r.Head != st.PullRequest.Head {
+	if r == nil || r.Retired() || r.Head != st.PullRequest.Head {
 		return
 	}
 	v, progress := describeView(r)

@@ -250,7 +250,7 @@ func TestApprovalBeforeTheFirstPlans(t *testing.T) {
 		{name: "it gets the plans that it releases", run: "run-db"},
 		{name: "it gets no second plan", given: setup{read, plannedBeyond}, run: "run-db"},
 		{name: "it gets no stack that is added later", given: setup{read, withDNS}, run: "run-db"},
-		{name: "it gets no stale plan", given: setup{stale}},
+		{name: "it gets no superseded plan", given: setup{func(st *State) { st.Rollout.Status = v1.RolloutSuperseded }}},
 		{name: "it gets none after a push", given: setup{pushedTo}},
 		{name: "it gets none with other commits", given: setup{merged, (*State).noteOtherCommits}},
 	} {

@@ -78,7 +78,6 @@ func (st *State) ObserveComparison(m *rollout.Member, approved *rollout.Remote, 
 
 	m.SinceApproval, m.Review.SinceApproval = reason, changes
 	if !st.isEditedSince(approved, m) {
-
 		return
 	}
 	if approved.Member(m.Key) != nil {

@@ -254,7 +254,6 @@ func (st *State) resetCommand(c Command) {
 	}
 	for _, key := range keys {
 		delete(st.Operations, key)
-
 	}
 	st.setRequested(slices.DeleteFunc(st.Requested, func(name string) bool { return slices.Contains(names, name) }))
 	st.requestReplan()

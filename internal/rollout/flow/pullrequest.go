@@ -74,7 +74,6 @@ func (st *State) invitesCommands() bool {
 
 // ObservePullRequest takes the forge's view, and returns the time of the last one.
 func (st *State) ObservePullRequest(pr forge.PullRequest) (lastRead time.Time) {
-
 	if pr.Pipeline != 0 && pr.Pipeline != st.PullRequest.Pipeline {
 		st.Published.Checks = nil
 	}

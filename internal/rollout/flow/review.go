@@ -17,7 +17,6 @@ type ReviewFacts struct {
 	PushersError error              // why the forge withholds them
 	Status       *forge.MergeStatus // nil if the gate does not depend on it now
 	StatusError  error              // likewise
-
 }
 
 type reviewFacts struct {

@@ -98,7 +98,6 @@ func (st *State) MayHideRevert(next *rollout.Remote) bool {
 
 // MarkBehind marks the members of next whose own files later commits have changed or removed.
 func MarkBehind(next *rollout.Remote, affected []*rollout.Member, removed []api.RemovedStack) {
-
 	for _, m := range next.Members {
 		changed := slices.ContainsFunc(affected, func(later *rollout.Member) bool {
 			return later.Key == m.Key && later.HasEditedInput()

@@ -109,10 +109,8 @@ func (st *State) CheckFreshness() Freshness {
 	switch pr, r := st.PullRequest, st.Rollout; {
 	case r == nil || r.Stale || r.Head != pr.Head:
 		return Outdated
-
 	case st.isMergeOutdated():
 		return Unconfirmed
-
 	case pr.Merged && !st.MergeApply && st.PushedTip() != pr.MergeCommit && (st.PushedTip() != r.Commit || st.FetchedTip != r.BaseCommit):
 		return Unconfirmed // the merge's own apply keeps the settings from before the merge
 	case pr.Open && st.hasEndedRequirements():

@@ -20,26 +20,27 @@ func (p *pass) openLedger(ctx context.Context) error {
 	return err
 }
 
-// readDecisions records a new merge and the new reviews. It returns the reviews as the forge lists them, and
-// the decisions among them. The base branch needs those at the merge, even if the pull request has ended.
-func (p *pass) readDecisions(ctx context.Context) (listed, decisions []forge.Review, err error) {
-	if p.HasEnded() && !p.IsNewlyMerged() {
-		return nil, nil, nil
-	}
+// recordReviews returns the reviews as the forge lists them, and the decisions among them.
+func (p *pass) recordReviews(ctx context.Context) (listed, decisions []forge.Review, err error) {
 	if listed, err = p.client.Reviews(ctx, p.PullRequest.Number); err != nil {
 		return nil, nil, err
-	}
-
-	if p.IsNewlyMerged() {
-		if err := p.completeRenames(ctx); err != nil {
-			return nil, nil, err
-		}
-		p.ObserveMerge()
-		defer p.ObserveRenames() // it can outdate the plans that the reviews are of
 	}
 	decisions = p.TrackReviews(listed)
 	p.ObserveReviews(decisions, p.newPeople(ctx))
 	return listed, decisions, nil
+}
+
+// recordMerge reads the last reviews of a pull request that ends with its merge, because its base branch needs them.
+func (p *pass) recordMerge(ctx context.Context) (err error) {
+	if err := p.completeRenames(ctx); err != nil {
+		return err
+	}
+	p.ObserveMerge()
+	p.ObserveRenames()
+	if p.HasEnded() {
+		_, _, err = p.recordReviews(ctx)
+	}
+	return err
 }
 
 // compareApprovedPlans finds out which of the approved plans show all changes of the current ones.

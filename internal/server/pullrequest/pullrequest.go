@@ -55,9 +55,10 @@ func (p *pass) reconcilePullRequest(ctx context.Context, argument string) error 
 
 // syncRollout brings the rollout up to date with the forge, and evaluates the gate.
 func (p *pass) syncRollout(ctx context.Context, commands []flow.Command) error {
-	listed, reviews, err := p.readDecisions(ctx)
-	if err != nil {
-		return err
+	if p.IsNewlyMerged() {
+		if err := p.recordMerge(ctx); err != nil {
+			return err
+		}
 	}
 	if err := p.findAliases(ctx, commands); err != nil {
 		return err
@@ -76,6 +77,10 @@ func (p *pass) syncRollout(ctx context.Context, commands []flow.Command) error {
 		return err
 	}
 	applies = p.ResumeWaitingApply(commands, applies)
+	listed, reviews, err := p.recordReviews(ctx)
+	if err != nil {
+		return err
+	}
 	p.AnswerReviews(listed)
 
 	if err := p.fetchPullRequest(ctx, applies); err != nil {
