@@ -130,19 +130,28 @@ func (r *Remote) ReviewRefusals(people require.People, approvers Approvers, sele
 
 // LoweringRefusals holds back the merge of lower requirements until they have the approvals of their stacks.
 // Otherwise an author could remove a requirement alone, and apply in the next pull request.
-func (r *Remote) LoweringRefusals(approvers []string) []problem.Notice {
-	var keys []string
+func (r *Remote) LoweringRefusals(people require.People, approvers []string) []problem.Notice {
+	var keys, unapproved, owners []string
 	needed := 0
 	for _, key := range slices.Sorted(maps.Keys(r.Lowered)) {
-		if r.Lowered[key] > len(approvers) && r.Member(key) == nil { // a member has a refusal of its own
+		if r.Member(key) != nil { // it has refusals of its own
+			continue
+		}
+		unmet := r.Lowered[key].Unmet(require.Evidence{People: people, Approvers: approvers})
+		if unmet.Approvals > 0 {
 			keys = append(keys, key)
-			needed = max(needed, r.Lowered[key])
+			needed = max(needed, r.Lowered[key].Approvals)
+		}
+		for _, list := range unmet.Owners {
+			unapproved = slices.Compact(append(unapproved, key))
+			owners = append(owners, describeOwners(forge.SplitQuorum(list)))
 		}
 	}
 
 	var out refusals
 	message := fmt.Sprintf("the merge needs %s and has %d, because it lowers the requirements of", problem.Count(needed, "approval", "approvals"), len(approvers))
 	out.addForStacks(keys, LayerReview, message, r.ReviewHint())
+	out.addForStacks(unapproved, LayerReview, "a code owner must approve the lower requirements or other owners of", r.ownerReviewHint(joinOwners(owners)))
 	return out
 }
 
@@ -173,9 +182,12 @@ func (r *Remote) ownerRefusals(unmet shortfalls) (out refusals) {
 	out.addForStacks(unowned, LayerReview, "no code owner is defined for", "add one to CODEOWNERS on the default branch")
 
 	unapproved := r.matchingKeys(func(m *Member) bool { return len(unmet[m].Owners) > 0 })
-	owners := strings.ReplaceAll(stack.Abbreviate(Union(missing, nil), 5), ", ", ", and also ")
-	out.addForStacks(unapproved, LayerReview, "a code owner must approve", r.ownerReviewHint(owners))
+	out.addForStacks(unapproved, LayerReview, "a code owner must approve", r.ownerReviewHint(joinOwners(missing)))
 	return out
+}
+
+func joinOwners(lists []string) string {
+	return strings.ReplaceAll(stack.Abbreviate(Union(lists, nil), 5), ", ", ", and also ")
 }
 
 // describeOwners leaves out the @ of GitLab's names, with which a comment would notify them.

@@ -171,7 +171,7 @@ func TestApprovalsOfAnUnchangedDependent(t *testing.T) {
 		{name: "it was planned after its dependency's apply", change: func(r *Remote) { r.Member("net").Status = api.StackApplied }},
 		{name: "it was planned before that apply", change: func(r *Remote) { r.Member("net").Status, r.Member("net").AppliedAt = api.StackApplied, 1 }, needed: true},
 		{name: "its dependency has no plan yet", change: func(r *Remote) { r.Member("net").Status = v1.StackPlanning }, needed: true},
-		{name: "its requirements are lowered", change: func(r *Remote) { r.Lowered = map[string]int{"app": 1} }, needed: true},
+		{name: "its requirements are lowered", change: func(r *Remote) { r.Lowered = map[string]require.Set{"app": {Approvals: 1}} }, needed: true},
 		{name: "it is renamed", change: func(r *Remote) { r.Member("app").MovedFrom = "old" }, needed: true},
 		{name: "it leaves its state", change: func(r *Remote) { r.Member("app").LeavesState = true }, needed: true},
 		{name: "no selected stack changes", selected: []string{"app"}, needed: true},
@@ -189,16 +189,18 @@ func TestApprovalsOfAnUnchangedDependent(t *testing.T) {
 func TestLoweringRefusals(t *testing.T) {
 	for _, tc := range []struct {
 		name    string
-		lowered map[string]int
+		lowered map[string]require.Set
 		want    string
 	}{
-		{name: "enough approvals", lowered: map[string]int{"live": 1}},
-		{name: "the highest count is named", lowered: map[string]int{"live": 3, "prod": 2}, want: "needs 3 approvals and has 1"},
-		{name: "a member has its own refusal", lowered: map[string]int{"dns": 2}},
+		{name: "enough approvals", lowered: map[string]require.Set{"live": {Approvals: 1}}},
+		{name: "the highest count is named", lowered: map[string]require.Set{"live": {Approvals: 3}, "prod": {Approvals: 2}}, want: "needs 3 approvals and has 1"},
+		{name: "an owner has approved", lowered: map[string]require.Set{"live": {CodeOwner: true, Owners: [][]string{{"bob"}}}}},
+		{name: "no owner has", lowered: map[string]require.Set{"live": {CodeOwner: true, Owners: [][]string{{"eve"}}}}, want: "other owners of: live"},
+		{name: "a member has its own refusal", lowered: map[string]require.Set{"dns": {Approvals: 2}}},
 	} {
 		r := plannedRollout()
 		r.Lowered = tc.lowered
-		expectRefusal(t, tc.name, r.LoweringRefusals([]string{"bob"}), tc.want)
+		expectRefusal(t, tc.name, r.LoweringRefusals(nil, []string{"bob"}), tc.want)
 	}
 }
 

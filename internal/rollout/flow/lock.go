@@ -84,7 +84,7 @@ func (st *State) announceRelease() {
 	waited := st.AwaitsRelease
 	st.AwaitsRelease = isLocked(r.Needed(nil))
 	if waited && !st.AwaitsRelease {
-		st.queueReply("**The lock is released.** Assize's comment above has the new plans and the next step.")
+		st.queueReply("**The lock is released.** Assize's comment above has the new plans. If it lists no blockers, comment `assize apply`.")
 	}
 }
 

@@ -4,9 +4,10 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/rollout/require"
 )
 
-func lowersOther(st *State) { st.Rollout.Lowered = map[string]int{"live": 1} }
+func lowersOther(st *State) { st.Rollout.Lowered = map[string]require.Set{"live": {Approvals: 1}} }
 
 func mustCheckGate(t *testing.T, st *State, facts ReviewFacts) {
 	t.Helper()

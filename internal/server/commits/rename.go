@@ -1,6 +1,7 @@
 package commits
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/assize-iac/assize/api"
@@ -22,6 +23,15 @@ func (r *selector) renamedFrom(s stack.Stack) string {
 		}
 	}
 	return ""
+}
+
+// listRenamedKeys returns the key whose local state a new stack takes over, if there is one.
+func (r *selector) listRenamedKeys(m *rollout.Member) []string {
+	s, _ := findStack(r.head.Graph, m.Key)
+	if from := cmp.Or(r.out.Renamed[m.Key], r.renamedFrom(s)); from != "" {
+		return []string{from}
+	}
+	return nil
 }
 
 // noteMove warns about what a stack leaves behind: its former state, or the policies of

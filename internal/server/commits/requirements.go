@@ -45,7 +45,7 @@ func (r *selector) addSettings(ctx context.Context) error {
 	var keys []string
 	members := slices.Concat(r.out.Members, r.listOtherBranches())
 	for _, m := range members {
-		otherKeys[m.Key] = m.OtherKeys(onDefault, r.States)
+		otherKeys[m.Key] = append(r.listRenamedKeys(m), m.OtherKeys(onDefault, r.States)...)
 		keys = append(append(keys, m.Key), otherKeys[m.Key]...)
 	}
 	trusted, environment, err := r.readBranches(ctx, keys)
@@ -75,6 +75,7 @@ func (r *selector) addSettings(ctx context.Context) error {
 			return err
 		}
 	}
+	r.noteReplacedOwners()
 	return nil
 }
 
@@ -102,7 +103,7 @@ func (r *selector) mayChangeSettings(key string) bool {
 
 func (r *selector) noteLowering(m *rollout.Member) {
 	if r.Open && !m.Lowers.IsZero() && r.mayChangeSettings(m.Key) {
-		r.out.Lowered[m.Key] = m.Requires.Approvals
+		r.out.Lowered[m.Key] = require.Set{Approvals: m.Requires.Approvals, CodeOwner: m.Requires.CodeOwner, Owners: m.Requires.Owners}
 	}
 }
 

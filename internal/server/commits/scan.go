@@ -16,6 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/repo/git"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/require"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
@@ -57,8 +58,8 @@ type Result struct {
 	Warnings  []string
 	Notices   []problem.Notice // as in [rollout.Remote]
 	Removed   []api.RemovedStack
-	Replaced  []string       // as in [rollout.Remote]
-	Lowered   map[string]int // likewise
+	Replaced  []string               // as in [rollout.Remote]
+	Lowered   map[string]require.Set // likewise
 	Members   []*rollout.Member
 	States    map[string]stack.State // of the keys that need a stack on the server
 	Upstream  map[string][]KeyedState
@@ -112,7 +113,7 @@ func Scan() confine.Handler {
 	return func(request, _ []byte) ([]byte, bool) {
 		r := &selector{via: map[string][]api.Via{},
 			out: Result{States: map[string]stack.State{}, Upstream: map[string][]KeyedState{}, Renamed: map[string]string{}, Widened: map[string]string{},
-				Lowered: map[string]int{}, Extended: map[int][]string{}, ExtendedChecks: map[string][]string{}}}
+				Lowered: map[string]require.Set{}, Extended: map[int][]string{}, ExtendedChecks: map[string][]string{}}}
 		if confine.Decode(request, &r.scanRequest) != nil {
 			return nil, false
 		}

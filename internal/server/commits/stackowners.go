@@ -9,7 +9,9 @@ import (
 	"sync"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/forge/codeowners"
+	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/require"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -28,6 +30,38 @@ func (r *selector) readCodeOwners() codeowners.File {
 		r.out.Warnings = append(r.out.Warnings, name+" is not read; keep all code owners in "+cmp.Or(owners.Name, "CODEOWNERS"))
 	}
 	return owners
+}
+
+// noteReplacedOwners counts other owners of a stack as a lowering. An owner of the CODEOWNERS file itself can
+// approve that too, as on the forges, so that a colleague who has left can be replaced.
+func (r *selector) noteReplacedOwners() {
+	edited := slices.ContainsFunc(r.head.ChangedPaths(), func(name string) bool { return filepath.Base(name) == "CODEOWNERS" })
+	governs := r.base.Config.Settings.Apply.RequireCodeownerReview.Value && r.EnvBranch.Name == ""
+	if !r.Open || !edited || !governs {
+		return
+	}
+
+	before, after := codeowners.Read(os.DirFS(r.BaseDir), r.Forge), codeowners.Read(os.DirFS(r.HeadDir), r.Forge)
+	lists, _ := before.Owners(before.Name)
+	var ofFile []string
+	for _, list := range lists {
+		_, owners := forge.SplitQuorum(list)
+		ofFile = append(ofFile, owners...)
+	}
+	for _, k := range r.head.Keys() {
+		if _, existed := r.base.Graph.Stack(k); !existed {
+			continue
+		}
+		kept := r.ownersOf(after, k).Owners
+		for _, list := range r.ownersOf(before, k).Owners {
+			if slices.ContainsFunc(kept, func(other []string) bool { return slices.Equal(list, other) }) {
+				continue
+			}
+			needed, owners := forge.SplitQuorum(list)
+			either := forge.WithQuorum(needed, rollout.Union(owners, ofFile))
+			r.out.Lowered[k.String()] = r.out.Lowered[k.String()].Strictest(require.Set{CodeOwner: true, Owners: [][]string{either}})
+		}
+	}
 }
 
 // ownersOf returns the owners of the file that defines a stack and of its changed files,

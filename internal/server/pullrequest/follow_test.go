@@ -90,6 +90,24 @@ func TestLoweringNeedsTheStacksApprovals(t *testing.T) {
 	}
 }
 
+func TestRenameOfLocalStateKeepsRequirements(t *testing.T) {
+	w := newWorld(t, files{"dns/.assize.yaml": twoApprovals})
+	w.setCloud("zone", "d1")
+	p := w.openPull("rename", files{"dns": "", "zone/main.tf": stackFile("d1", "")})
+	p.awaitComment("Not ready to merge", "need 2 approvals")
+}
+
+func TestReplacedOwnerMustApprove(t *testing.T) {
+	w := newWorld(t, files{"assize.yaml": "apply: {require_codeowner_review: true}\n", "CODEOWNERS": "/dns/ @bob\n"})
+	w.openPull("other", files{"CODEOWNERS": "/dns/ @bob\n/docs/ @ann\n"}).awaitChecks(forge.Success, forge.Success)
+
+	p := w.openPull("replace", files{"CODEOWNERS": "/dns/ @eve\n"})
+	p.awaitComment("other owners of: dns", "from bob")
+	p.awaitChecks(forge.Success, forge.Pending)
+	w.Review(p.number, "bob", "APPROVED")
+	p.awaitChecks(forge.Success, forge.Success)
+}
+
 func TestLockFollowsForcedRename(t *testing.T) {
 	w := newWorld(t, stackWithAddress("db", "db"))
 	holder := w.openPull("first", files{"db/first.tf": "# edited\n"})

@@ -77,8 +77,10 @@ func (p *pass) mergeBase(ctx context.Context, s rollout.Selection, r *rollout.Re
 	}
 	merge, err := p.source.Merge(ctx, s.MergeWith, s.Commit)
 	switch {
+	case err != nil && p.MayRetry(): // a forge can report a head before it serves the commit
+		return "", problem.New(api.Unavailable, "cannot merge %.8s into its base: %w", s.Commit, err)
 	case err != nil:
-		return "", err
+		return "", problem.New(api.Invalid, "cannot merge %.8s into its base: %w", s.Commit, err).WithHint("to try again, comment: assize plan")
 	case len(merge.Conflicts) > 0:
 		if r.Rules, err = p.readRules(ctx); err != nil {
 			return "", err

@@ -14,6 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo/git"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/require"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/commits"
 	"github.com/assize-iac/assize/internal/server/control"
@@ -168,10 +169,10 @@ func (s source) Resolve(ctx context.Context, q commits.Request, r *rollout.Remot
 	found := s.scan(q)
 	r.Rules, _ = s.Rules(ctx, q.Trusted)
 	r.Members, r.Removed, r.Archive = found.Members, found.Removed, anyDigest
-	r.Lowered = map[string]int{}
+	r.Lowered = map[string]require.Set{}
 	for _, m := range r.Members {
 		if q.PullRequest.Open && !m.Lowers.IsZero() {
-			r.Lowered[m.Key] = m.Requires.Approvals
+			r.Lowered[m.Key] = m.Requires
 		}
 	}
 	for _, n := range found.Notices {
