@@ -61,8 +61,9 @@ func TestStateChangesAreNotMovedToHooks(t *testing.T) {
 
 func TestUnknownScriptMayBeTheApply(t *testing.T) {
 	for steps, want := range map[string]string{
-		"{run: ./ship.sh}":        "may be the stage's apply",
-		"apply, {run: ./ship.sh}": "post-apply.sh" + withoutStateChanges,
+		"{run: ./ship.sh}":              "may be the stage's apply",
+		"{run: echo apply is disabled}": "has no apply step",
+		"apply, {run: ./ship.sh}":       "post-apply.sh" + withoutStateChanges,
 	} {
 		expectParts(t, steps, describeCheckout(t, ownWorkflow+"apply: {steps: ["+steps+"]}"+twoStacks), want)
 	}

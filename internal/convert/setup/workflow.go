@@ -73,7 +73,12 @@ func (s *step) UnmarshalYAML(n *yaml.Node) error {
 
 // runsMode reports whether a step may plan or apply, as mode says.
 func (s step) runsMode(mode settings.Mode) bool {
-	return s.kind == string(mode) || s.kind == "run" && s.advice == "" && strings.Contains(s.options.Command, string(mode))
+	if s.kind != "run" || s.advice != "" {
+		return s.kind == string(mode)
+	}
+	command := s.options.Command
+	onlyPrints := !mayWriteFiles(command) && !toolCall().MatchString(command) // such as: echo "apply is disabled"
+	return strings.Contains(command, string(mode)) && !onlyPrints
 }
 
 // toolVerb returns "init", "plan" or "apply" for a step that does only that, and otherwise "".
