@@ -48,6 +48,13 @@ func (all States) Follow(keys []string, commit States) (followed []string) {
 	return followed
 }
 
+// IsSameStack reports whether the members of two rollouts stand for one stack.
+func (m *Member) IsSameStack(other *Member) bool {
+	renamed := m.MovedFrom == other.Key || other.MovedFrom == m.Key
+	sameState := Identity(m.State).ID != "" && m.State == other.State
+	return m.Key == other.Key || renamed || sameState
+}
+
 // OtherKeys returns the further keys whose requirements hold for a member: the one that it succeeds,
 // and the one that its state has on the default branch or, failing both, had on the server.
 func (m *Member) OtherKeys(defaultBranch, server States) (keys []string) {

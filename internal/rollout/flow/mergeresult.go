@@ -66,12 +66,14 @@ func (st *State) ObserveOtherMerges(others []Contributor, later []string) {
 	st.EarlierMerges = map[string]int{}
 	st.overtaken = len(later) >= CommitsMax
 	for _, c := range others {
-		for _, key := range c.Rollout.OwnKeys() {
-			switch {
-			case st.Rollout.Member(key) == nil:
-			case slices.Contains(later, c.PullRequest.MergeCommit):
-				st.overtaken = st.overtaken || !c.MergeApply
-			default:
+		for _, other := range c.Rollout.Members {
+			i := slices.IndexFunc(st.Rollout.Members, other.IsSameStack)
+			if i < 0 || other.Linked {
+				continue
+			}
+			if key := st.Rollout.Members[i].Key; slices.Contains(later, c.PullRequest.MergeCommit) {
+				st.overtaken = st.overtaken || !c.MergeApply || key != other.Key // a rename takes the server's stack along
+			} else {
 				st.EarlierMerges[key] = max(st.EarlierMerges[key], c.PullRequest.Number)
 				st.ScheduleAfter(turnPoll)
 			}

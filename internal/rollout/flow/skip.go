@@ -55,12 +55,11 @@ func (st *State) DecideSkip(c Command, users People) error {
 	return nil
 }
 
-// followSkips moves each skip to the key that its stack has in r, as after a rename on the base branch.
+// followSkips extends each skip to the key that its stack has in r, as after a rename on the base branch.
 func (st *State) followSkips(r *rollout.Remote) {
 	for _, key := range slices.Sorted(maps.Keys(st.Skips)) {
 		if m := findMember(r, st.Stacks[key]); m != nil && m.Key != key {
 			st.Skips[m.Key] = st.Skips[key]
-			delete(st.Skips, key)
 		}
 	}
 }
@@ -82,7 +81,7 @@ func (st *State) noteEarlierSkips(r *rollout.Remote) {
 
 // withdrawSkips reports whether any skip matched.
 func (st *State) withdrawSkips(patterns []string) bool {
-	keys, _ := chooseKeys(slices.Sorted(maps.Keys(st.Skips)), patterns)
+	keys := st.chooseAliased(slices.Sorted(maps.Keys(st.Skips)), patterns)
 	for _, key := range keys {
 		delete(st.Skips, key)
 	}

@@ -17,6 +17,9 @@ func (w *world) baseOf(p *pull) *commit {
 	if p.merge != nil {
 		return p.merge.parent
 	}
+	if !w.EnvBranch { // one into any other branch is compared with the default branch
+		return w.tip(mainBranch)
+	}
 	return w.tip(p.state().base)
 }
 

@@ -1,6 +1,7 @@
 package simtest
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"strings"
@@ -45,7 +46,9 @@ func (w *world) checkKept(x *postgres.Run, overtaken bool) {
 	p := w.planOf(x)
 	_, rest, _ := strings.Cut(x.Events[len(x.Events)-1].Comment, "commit ")
 	p.head = w.lookUp(rest)
-	head := w.mergeResult(x.Rollout.MergedWith, p.head)
+	next, err := w.db.StoredRollout(context.Background(), x.Rollout.ID) // a preview keeps its own commits
+	must(err)
+	head := w.mergeResult(next.MergedWith, p.head)
 	w.logf("  the plan of %s is kept for %.8s", p.key, head.id)
 	w.count("outcome", "plan kept")
 	switch {
