@@ -142,6 +142,7 @@ type Member struct {
 	Unreadable   bool   `json:"unreadable,omitempty"`    // the scan found errors in it or its modules, so it has no run
 	SharesState  bool   `json:"shares_state,omitempty"`  // it reads another state, or did before the change
 	Added        bool   `json:"added,omitempty"`         // the base branch has no stack with its key
+	HasHistory   bool   `json:"has_history,omitempty"`   // that or the default branch has, or once had, one
 	LeavesState  bool   `json:"leaves_state,omitempty"`  // the change gives it another state, and the former one is not migrated
 	RenamedFrom  string `json:"renamed_from,omitempty"`  // its key before an unapplied change of the branch
 

@@ -51,6 +51,7 @@ func (r *Remote) Rebase(next *Remote) bool {
 		members[i].Behind = m.Behind
 		members[i].Requires = m.Requires
 		members[i].Inherits = m.Inherits
+		members[i].HasHistory = m.HasHistory
 		members[i].AppliedFrom = m.AppliedFrom
 		members[i].NeedsSecrets = m.NeedsSecrets
 		members[i].KeepFor = m.KeepFor

@@ -4,6 +4,7 @@ import (
 	"maps"
 	"slices"
 
+	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout"
 )
@@ -59,7 +60,7 @@ func (st *State) ListApprovedHeads(reviews []forge.Review) (heads []string) {
 // A CodeChange is the difference between an approved head and the current one. The zero value means that it is unknown.
 type CodeChange struct {
 	None     bool
-	Compared bool
+	Stacks   []api.Stack // those that were compared: a deleted or renamed one is not among them
 	Affected []*rollout.Member
 }
 
@@ -71,7 +72,8 @@ func (st *State) ObserveCode(approved string, change CodeChange) {
 	}
 	affected := rollout.Remote{Members: change.Affected}
 	for _, m := range st.Rollout.Members {
-		if change.Compared && m.KnowsFiles && affected.Member(m.Key) == nil {
+		compared := slices.ContainsFunc(change.Stacks, func(s api.Stack) bool { return s.Key == m.Key })
+		if compared && m.KnowsFiles && affected.Member(m.Key) == nil {
 			same = append(same, m.Key)
 		}
 	}

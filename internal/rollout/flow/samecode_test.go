@@ -27,7 +27,7 @@ func comparedCode(change CodeChange) func(*State) {
 }
 
 func TestListApprovedHeads(t *testing.T) {
-	compared := comparedCode(CodeChange{Compared: true})
+	compared := comparedCode(CodeChange{})
 	for _, tc := range []struct {
 		name  string
 		given setup
@@ -51,7 +51,7 @@ func TestKeepApprovals(t *testing.T) {
 	edited := func(key string) func(*State) {
 		m := newMember(key)
 		m.Reasons = []api.Reason{api.ReasonSettings}
-		return comparedCode(CodeChange{Compared: true, Affected: []*rollout.Member{m}})
+		return comparedCode(CodeChange{Stacks: []api.Stack{{Key: "db"}, {Key: "dns"}}, Affected: []*rollout.Member{m}})
 	}
 	unknownFiles := func(st *State) { dbOf(st).KnowsFiles = false }
 	for _, tc := range []struct {
@@ -64,6 +64,7 @@ func TestKeepApprovals(t *testing.T) {
 		{name: "it outlasts the merge", given: setup{keepsApprovals, same, merged}, kept: true},
 		{name: "an edit of the stack ends it", given: setup{keepsApprovals, edited("db")}},
 		{name: "with unknown files any edit does", given: setup{keepsApprovals, unknownFiles, edited("dns")}},
+		{name: "deleting the stack ends it", given: setup{keepsApprovals, comparedCode(CodeChange{Stacks: []api.Stack{{Key: "dns"}}})}},
 		{name: "a failed comparison keeps none", given: setup{keepsApprovals, comparedCode(CodeChange{})}},
 		{name: "a further push is not compared yet", given: setup{keepsApprovals, same, func(st *State) { st.PullRequest.Head = "newest" }}},
 		{name: "the plan must still be covered", given: setup{keepsApprovals, same, plannedBeyond}},

@@ -46,6 +46,20 @@ func Choose(from Sources, key string, otherKeys ...string) (Choice, error) {
 	return Choice{Requires: requires, Lowers: requires.LoweredBy(later)}, nil
 }
 
+// IsNew reports whether neither the default branch nor the change's base has ever had a stack with the key.
+func (from Sources) IsNew(key string) bool {
+	lookups := []Lookup{from.Default.Tip, from.Default.Last}
+	if from.Environment != nil {
+		lookups = append(lookups, from.Environment.Tip, from.Environment.Last)
+	}
+	for _, lookUp := range lookups {
+		if _, found, err := lookUp(key); found || err != nil {
+			return false
+		}
+	}
+	return true
+}
+
 // lookUp returns what the default branch declares for a key. If it lacks the stack, what it last declared
 // still holds, and the stack's own branch can add to that.
 func (from Sources) lookUp(key string) (Set, error) {

@@ -80,3 +80,25 @@ func TestChoose(t *testing.T) {
 		}
 	}
 }
+
+func TestIsNew(t *testing.T) {
+	having := func(only string) Lookup {
+		return func(key string) (Set, bool, error) {
+			if key == "unreadable" {
+				return Set{}, false, errors.New("invalid settings")
+			}
+			return Set{}, key == only, nil
+		}
+	}
+	from := Sources{Default: Branch{Tip: having("current"), Last: having("deleted")}, Head: having("added")}
+	if !from.IsNew("added") {
+		t.Error("a stack that only the change has is not new")
+	}
+
+	from.Environment = &Branch{Tip: having("staging"), Last: having("deleted-staging")}
+	for _, key := range []string{"current", "deleted", "staging", "deleted-staging", "unreadable"} {
+		if from.IsNew(key) {
+			t.Errorf("%s is new", key)
+		}
+	}
+}

@@ -65,6 +65,7 @@ func (r *selector) addSettings(ctx context.Context) error {
 	}
 	for _, m := range members {
 		r.addSharersElsewhere(m, others, otherKeys[m.Key])
+		m.HasHistory = !sources.IsNew(m.Key)
 		choice, err := require.Choose(sources, m.Key, otherKeys[m.Key]...)
 		if err == nil {
 			m.Requires, m.Lowers = choice.Requires, choice.Lowers

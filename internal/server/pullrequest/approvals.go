@@ -81,5 +81,8 @@ func (p *pass) compareWithHead(ctx context.Context, approved string) (flow.CodeC
 
 	found, err := p.compareCommits(ctx, merged[0], merged[1])
 	trusted := !found.ChangesPolicies && p.Rollout.PolicyChange == nil // its own settings could hide a change
-	return flow.CodeChange{Compared: err == nil && trusted && !found.ChangesHooks, Affected: found.Members}, err
+	if err != nil || !trusted || found.ChangesHooks || found.Graph == nil {
+		return flow.CodeChange{}, err
+	}
+	return flow.CodeChange{Stacks: found.Graph.Stacks, Affected: found.Members}, nil
 }

@@ -14,7 +14,13 @@ func (p *pass) dropLinks(ctx context.Context) error {
 	if p.Rollout == nil || p.PullRequest.Merged {
 		return nil
 	}
-	return p.Store.UnlinkUnusedStacks(ctx, p.Repository.ID, p.Rollout.Keys())
+	var keys []string
+	for _, m := range p.Rollout.Members {
+		if !m.HasHistory { // a deleted stack's link ties its state to its requirements
+			keys = append(keys, m.Key)
+		}
+	}
+	return p.Store.UnlinkUnusedStacks(ctx, p.Repository.ID, keys)
 }
 
 func (p *pass) unlockStacks(ctx context.Context, keys []string) error {

@@ -162,7 +162,14 @@ func (s source) ScanBranch(_ context.Context, id string, _ commits.Claims) (comm
 }
 
 func (s source) Compare(_ context.Context, chosen rollout.Selection, _ string, _ commits.Claims) (commits.Result, error) {
-	return s.scan(commits.Request{Selection: chosen, Tip: chosen.Commit}), nil
+	found := s.scan(commits.Request{Selection: chosen, Tip: chosen.Commit})
+	found.Graph = &api.Graph{}
+	for _, files := range s.lookUp(chosen.Commit).stacks[:ext] {
+		if files.key != "" {
+			found.Graph.Stacks = append(found.Graph.Stacks, api.Stack{Key: files.key})
+		}
+	}
+	return found, nil
 }
 
 func (s source) Resolve(ctx context.Context, q commits.Request, r *rollout.Remote) error {
