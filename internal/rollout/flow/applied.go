@@ -151,7 +151,7 @@ func (st *State) SelectMergedApplies() map[string][]int {
 			continue
 		}
 		m := findMember(r, s)
-		matches := m != nil && st.matchesMergedCommit(m) && aliases.wasLastHolder(m, st.LockHolder())
+		matches := m != nil && st.matchesMergedCommit(m) && !st.isRelinked(m) && aliases.wasLastHolder(m, st.LockHolder())
 		for number := range s.Unmerged {
 			if matches || number == pr.Number {
 				merged[key] = append(merged[key], number)
