@@ -26,24 +26,24 @@ func NextStep(g stack.Graph, r *api.Rollout, k stack.Key, saved *api.Warrant, re
 		return Skip, err
 	}
 	upstream := upstreamVersion(g, r, k)
-	facts := stepFacts{outdated: upstream > 0, replan: replan}
+	facts := StepFacts{Outdated: upstream > 0, Replan: replan}
 	switch {
 	case last.Status == api.StackUnchanged && upstream == 0 && (saved == nil || saved.Run == last.Run):
-		facts.plan = emptyPlan
+		facts.Plan = EmptyPlan
 	case saved == nil && last.Deferred != nil && allFinished(r, last.Upstream):
-		facts.plan = deferredPlan
+		facts.Plan = DeferredPlan
 	case saved == nil && last.Deferred == nil && len(last.Upstream) > 0 && upstream > 0:
-		facts.plan = previewPlan
+		facts.Plan = PreviewPlan
 	case saved == nil:
 		return Skip, NoPlan(last)
 	default:
 		if err := checkSaved(r, last, *saved); err != nil {
 			return Skip, err
 		}
-		facts.plan = savedPlan
-		facts.outdated = upstream > 0 && (saved.Binding.Rollout != r.ID || saved.Binding.RolloutVersion < upstream)
+		facts.Plan = SavedPlan
+		facts.Outdated = upstream > 0 && (saved.Binding.Rollout != r.ID || saved.Binding.RolloutVersion < upstream)
 	}
-	return facts.nextStep(), nil
+	return facts.NextStep(), nil
 }
 
 // checkSaved refuses a saved plan that the rollout must not use.

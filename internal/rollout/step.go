@@ -12,34 +12,35 @@ const (
 	PlanDeferred       // make the first plan, and stop for confirmation
 )
 
-// A planKind classifies the plan that is available for a stack's apply.
-type planKind int
+// A PlanKind classifies the plan that is available for a stack's apply.
+type PlanKind int
 
+// The kinds of plan.
 const (
-	noPlan       planKind = iota // it is applied, or has no usable plan
-	emptyPlan                    // a plan without changes
-	savedPlan                    // a plan that can be applied
-	previewPlan                  // a plan against upstream outputs that were not applied yet
-	deferredPlan                 // none is possible until its dependencies are applied
+	AbsentPlan   PlanKind = iota // it is applied, or has no usable plan
+	EmptyPlan                    // a plan without changes
+	SavedPlan                    // a plan that can be applied
+	PreviewPlan                  // a plan against upstream outputs that were not applied yet
+	DeferredPlan                 // none is possible until its dependencies are applied
 )
 
-// stepFacts decide a stack's [Step], in a checkout and in a pull request alike.
-type stepFacts struct {
-	plan     planKind
-	outdated bool // a dependency was applied after the plan was made
-	replan   bool // apply.from_plan is false, and the plan predates the apply
+// StepFacts decide a stack's [Step], in a checkout and in a pull request alike.
+type StepFacts struct {
+	Plan     PlanKind
+	Outdated bool // a dependency was applied after the plan was made
+	Replan   bool // apply.from_plan is false, and the plan predates the apply
 }
 
-// nextStep returns the step needed to apply the stack once its dependencies are done.
-func (f stepFacts) nextStep() Step {
+// NextStep returns the step needed to apply the stack once its dependencies are done.
+func (f StepFacts) NextStep() Step {
 	switch {
-	case f.plan == deferredPlan:
+	case f.Plan == DeferredPlan:
 		return PlanDeferred
-	case f.plan == previewPlan, f.plan == emptyPlan && f.outdated:
+	case f.Plan == PreviewPlan, f.Plan == EmptyPlan && f.Outdated:
 		return ReplanPreview
-	case f.plan == savedPlan && (f.outdated || f.replan):
+	case f.Plan == SavedPlan && (f.Outdated || f.Replan):
 		return ReplanSaved
-	case f.plan == savedPlan:
+	case f.Plan == SavedPlan:
 		return ApplySaved
 	}
 	return Skip

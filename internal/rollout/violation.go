@@ -32,19 +32,19 @@ type Violation struct {
 	State     string   // the ID of a lost one
 }
 
-// namesMax is the number of stacks or addresses that a violation's text lists.
-const namesMax = 5
+// NamesMax is the number of stacks or addresses that a violation's text lists.
+const NamesMax = 5
 
 // Message describes the harm.
 func (v Violation) Message() string {
-	others := stack.Abbreviate(v.Others, namesMax)
+	others := stack.Abbreviate(v.Others, NamesMax)
 	switch v.Code {
 	case SharedState:
 		return fmt.Sprintf("%s shares its state with %s, whose resources it would change or destroy", v.Stack, others)
 	case LostState:
 		return fmt.Sprintf("%s would start from an empty state instead of %s, and create its resources again", v.Stack, v.State)
 	case SharedObject:
-		return fmt.Sprintf("%s would destroy %s, which %s imports or keeps", v.Stack, stack.Abbreviate(v.Addresses, namesMax), others)
+		return fmt.Sprintf("%s would destroy %s, which %s imports or keeps", v.Stack, stack.Abbreviate(v.Addresses, NamesMax), others)
 	case BrokenReader:
 		return fmt.Sprintf("%s changes its outputs, and the preview of %s with them did not pass", v.Stack, others)
 	case IncompleteMove:
@@ -52,7 +52,7 @@ func (v Violation) Message() string {
 	case UnplannedMove:
 		return fmt.Sprintf("%s would destroy objects that may be meant to move to %s, which has no plan", v.Stack, others)
 	case UnprotectedMove:
-		return fmt.Sprintf("%s would take objects of %s out of the reach of %s", v.Stack, others, stack.Abbreviate(v.Policies, namesMax))
+		return fmt.Sprintf("%s would take objects of %s out of the reach of %s", v.Stack, others, stack.Abbreviate(v.Policies, NamesMax))
 	case RemainingDependent:
 		return fmt.Sprintf("%s would lose a dependency if %s were destroyed", others, v.Stack)
 	}
@@ -68,7 +68,7 @@ func (v Violation) SharingHint() string {
 		return "keep the former address, declare a move, or copy the state and plan again; to leave its resources behind, list the former address under abandon_states in " + file
 	}
 	if v.Code == UnplannedMove {
-		return "correct " + stack.Abbreviate(v.Others, namesMax) + ", or remove the finished moved entries that name it, and plan again"
+		return "correct " + stack.Abbreviate(v.Others, NamesMax) + ", or remove the finished moved entries that name it, and plan again"
 	}
 	if v.Code == UnprotectedMove {
 		return "apply those policies to " + v.Stack + " too"
@@ -78,5 +78,5 @@ func (v Violation) SharingHint() string {
 		fix = "keep each object in one stack: give the other a removed block with destroy = false, and plan both again"
 	}
 
-	return fmt.Sprintf("%s; if this is intended, add shares_with: [%s] to %s", fix, stack.Abbreviate(v.Others, namesMax), file)
+	return fmt.Sprintf("%s; if this is intended, add shares_with: [%s] to %s", fix, stack.Abbreviate(v.Others, NamesMax), file)
 }

@@ -15,7 +15,7 @@ import (
 // messageReaders are the files and directories below internal/ that may search the text of a message.
 var messageReaders = []string{
 	// They decode what older releases have stored or sent.
-	"check/legacy.go", "rollout/legacy.go",
+	"check/legacy.go", "rollout/legacy.go", "rollout/remote/legacy.go",
 
 	// The messages are those of other programs, libraries or users.
 	"check/changed.go", "cli/cli.go", "cli/quietnotes.go", "forge/github/", "forge/gitlab/", "plan/planjson/refuse.go", "policy/regoengine/",

@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -14,7 +14,7 @@ import (
 
 // An aliasIndex finds the server's stacks by their state.
 type aliasIndex struct {
-	stacks map[string]rollout.ServerStack
+	stacks map[string]remote.ServerStack
 	keys   map[stack.State][]string
 }
 
@@ -29,13 +29,13 @@ func (st *State) indexAliases() aliasIndex {
 }
 
 // listKeys returns every key of a member's stack, its own last. A rename may have changed its state too.
-func (index aliasIndex) listKeys(m *rollout.Member) []string {
+func (index aliasIndex) listKeys(m *remote.Member) []string {
 	keys := slices.Concat(index.keys[m.State], []string{m.RenamedFrom, m.MovedFrom})
 	return append(slices.DeleteFunc(keys, func(key string) bool { return key == "" || key == m.Key }), m.Key)
 }
 
 // findHolder returns the holder of a member's stack, other than own, or 0.
-func (index aliasIndex) findHolder(m *rollout.Member, own int) int {
+func (index aliasIndex) findHolder(m *remote.Member, own int) int {
 	for _, key := range index.listKeys(m) {
 		if holder := index.stacks[key].LockedBy; holder != 0 && holder != own {
 			return holder
@@ -44,8 +44,8 @@ func (index aliasIndex) findHolder(m *rollout.Member, own int) int {
 	return 0
 }
 
-// countUnlocks returns the present value of [rollout.Member.AliasUnlocks].
-func (index aliasIndex) countUnlocks(m *rollout.Member) (n int) {
+// countUnlocks returns the present value of [remote.Member.AliasUnlocks].
+func (index aliasIndex) countUnlocks(m *remote.Member) (n int) {
 	for _, key := range index.keys[m.State] {
 		if s := index.stacks[key]; s.Stack != m.Stack {
 			n += s.Unlocks
@@ -55,13 +55,13 @@ func (index aliasIndex) countUnlocks(m *rollout.Member) (n int) {
 }
 
 // wasLastHolder reports whether nothing but own has held a member's stack since its rollout began.
-func (index aliasIndex) wasLastHolder(m *rollout.Member, own int) bool {
+func (index aliasIndex) wasLastHolder(m *remote.Member, own int) bool {
 	sameUnlocks := index.stacks[m.Key].Unlocks == m.Unlocks && index.countUnlocks(m) == m.AliasUnlocks
 	return sameUnlocks && index.findHolder(m, own) == 0
 }
 
 // collectUnmerged returns the unmerged applies of a member's stack, by pull request.
-func (index aliasIndex) collectUnmerged(m *rollout.Member) map[int]run.UnmergedApply {
+func (index aliasIndex) collectUnmerged(m *remote.Member) map[int]run.UnmergedApply {
 	all := map[int]run.UnmergedApply{}
 	for _, key := range index.listKeys(m) {
 		maps.Copy(all, index.stacks[key].Unmerged)
@@ -70,11 +70,11 @@ func (index aliasIndex) collectUnmerged(m *rollout.Member) map[int]run.UnmergedA
 }
 
 // findMember returns the member that has a server stack's key or else its state, or nil.
-func findMember(r *rollout.Remote, s rollout.ServerStack) *rollout.Member {
+func findMember(r *remote.Rollout, s remote.ServerStack) *remote.Member {
 	if m := r.Member(s.Key); m != nil || s.State.ID == "" {
 		return m
 	}
-	if i := slices.IndexFunc(r.Members, func(m *rollout.Member) bool { return m.State == s.State }); i >= 0 {
+	if i := slices.IndexFunc(r.Members, func(m *remote.Member) bool { return m.State == s.State }); i >= 0 {
 		return r.Members[i]
 	}
 	return nil
@@ -90,8 +90,8 @@ func (st *State) chooseAliased(keys, patterns []string) []string {
 }
 
 // ListStates returns the recorded states.
-func (st *State) ListStates() rollout.States {
-	states := rollout.States{}
+func (st *State) ListStates() remote.States {
+	states := remote.States{}
 	for key, s := range st.Stacks {
 		states[key] = s.State
 	}
@@ -99,19 +99,19 @@ func (st *State) ListStates() rollout.States {
 }
 
 // SelectChangedStates returns those of the states that differ from the recorded ones, by their stack's ID.
-func (st *State) SelectChangedStates(states rollout.States) map[string]stack.State {
+func (st *State) SelectChangedStates(states remote.States) map[string]stack.State {
 	changed := map[string]stack.State{}
 	for key, state := range states {
-		if s, known := st.Stacks[key]; known && s.State != rollout.Identity(state) {
-			changed[s.Stack] = rollout.Identity(state)
+		if s, known := st.Stacks[key]; known && s.State != remote.Identity(state) {
+			changed[s.Stack] = remote.Identity(state)
 		}
 	}
 	return changed
 }
 
 // SelectNewStates selects the states of the members that have none recorded. An unreviewed commit changes no record.
-func (st *State) SelectNewStates(r *rollout.Remote) map[string]stack.State {
-	states := rollout.States{}
+func (st *State) SelectNewStates(r *remote.Rollout) map[string]stack.State {
+	states := remote.States{}
 	for _, m := range r.Members {
 		if st.Stacks[m.Key].State.ID == "" {
 			states[m.Key] = m.State
@@ -122,7 +122,7 @@ func (st *State) SelectNewStates(r *rollout.Remote) map[string]stack.State {
 
 // SelectLockedStates selects the states that the locks of an apply must cover.
 func (st *State) SelectLockedStates(a *Apply) map[string]stack.State {
-	states := rollout.States{}
+	states := remote.States{}
 	for _, m := range st.Rollout.Lockable(a.Selected) {
 		states[st.serverStackOf(m).Key] = m.State
 	}

@@ -9,14 +9,14 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
 const checkTitleMax = 140 // characters
 
 // annotateCheck gives a check the diagnostics of a rollout, errors first. Stacks that share a
 // module repeat them, so each appears once.
-func annotateCheck(c *forge.Check, r *rollout.Remote) {
+func annotateCheck(c *forge.Check, r *remote.Rollout) {
 	all := slices.Clone(r.Diagnostics)
 	for _, m := range r.Members {
 		all = append(all, m.Diagnostics...)
@@ -56,7 +56,7 @@ func errorTitle(outcome string, d api.Diagnostic) string {
 
 // explainFailure puts a stack's first error in the title of its check, which is all that
 // Gitea shows, and all of them in the summary.
-func explainFailure(c *forge.Check, m *rollout.Member) {
+func explainFailure(c *forge.Check, m *remote.Member) {
 	if len(m.Diagnostics) > 0 && m.Diagnostics[0].Severity == api.SeverityError {
 		c.Title = errorTitle("Failed", m.Diagnostics[0])
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/statemove"
@@ -49,12 +50,12 @@ func (st *State) recordUnmerged(x *run.Remote) {
 
 // ListPastMoves returns the moves of a stack's objects that pull requests have applied without being merged,
 // and those whose entries this change removes.
-func (st *State) ListPastMoves(m *rollout.Member) (entries []statemove.Entry) {
+func (st *State) ListPastMoves(m *remote.Member) (entries []statemove.Entry) {
 	entries = slices.Clone(m.DroppedMoves)
 	for _, s := range st.Stacks {
 		for number, applied := range s.Unmerged {
 			for _, move := range applied.Moves {
-				if e := statemove.EntryOf(move, "applied by "+rollout.HolderName(number)).Renamed(m.MovedFrom, m.Key); e.Names(m.Key) {
+				if e := statemove.EntryOf(move, "applied by "+remote.HolderName(number)).Renamed(m.MovedFrom, m.Key); e.Names(m.Key) {
 					entries = append(entries, e)
 				}
 			}
@@ -64,7 +65,7 @@ func (st *State) ListPastMoves(m *rollout.Member) (entries []statemove.Entry) {
 	return slices.Compact(entries)
 }
 
-func listAddresses(m *rollout.Member) (addresses []string) {
+func listAddresses(m *remote.Member) (addresses []string) {
 	for _, c := range m.Changes {
 		addresses = append(addresses, c.Address)
 	}
@@ -83,7 +84,7 @@ func (st *State) ownApplies() []string {
 }
 
 // noteEarlierApplies tells a new rollout what the pull request has applied, which its plans no longer show.
-func (st *State) noteEarlierApplies(r *rollout.Remote) {
+func (st *State) noteEarlierApplies(r *remote.Rollout) {
 	if r.AppliedBefore = st.ownApplies(); len(r.AppliedBefore) > 0 {
 		r.Warnings = append(r.Warnings, "this pull request has already applied changes to "+stack.Abbreviate(r.AppliedBefore, 10)+"; these plans show only what is left")
 	}
@@ -127,12 +128,12 @@ func (st *State) noteUndoneApplies() {
 
 // isMergedFor reports whether the pull request has been merged into the branch that a stack is applied from.
 func (st *State) isMergedFor(key string) bool {
-	branch := cmp.Or(st.Rollout, &rollout.Remote{}).Rules.BranchOf(key, st.DefaultBranch)
+	branch := cmp.Or(st.Rollout, &remote.Rollout{}).Rules.BranchOf(key, st.DefaultBranch)
 	return st.PullRequest.Merged && st.PullRequest.Base == cmp.Or(branch, st.DefaultBranch)
 }
 
 // departsFromCommit reports whether a stack's operation leaves it different from its configuration.
-func departsFromCommit(m *rollout.Member) bool {
+func departsFromCommit(m *remote.Member) bool {
 	o := m.Operation
 	return o != nil && (o.Destroy || len(o.Targets)+len(o.Remove) > 0)
 }
@@ -162,7 +163,7 @@ func (st *State) SelectMergedApplies() map[string][]int {
 }
 
 // matchesMergedCommit reports whether the rollout has left a stack as its branch declares it.
-func (st *State) matchesMergedCommit(m *rollout.Member) bool {
+func (st *State) matchesMergedCommit(m *remote.Member) bool {
 	r, pr := st.Rollout, st.PullRequest
 	if m.Incomplete || !slices.Contains(r.Finished(), m.Key) {
 		return false
@@ -197,7 +198,7 @@ func (st *State) recordApplies() {
 	st.queueReply(fmt.Sprintf("**Record of the apply** of commit `%.8s` by %s ([plans and logs](%s)):\n\n%s", r.Commit, report.Code(r.AppliedBy), r.URL, strings.Join(items, "\n")))
 }
 
-func describeApply(m *rollout.Member) string {
+func describeApply(m *remote.Member) string {
 	item := "- " + report.Code(page.Clip(m.Key, 200)) + ": "
 	switch s := cmp.Or(m.Summary, &api.Summary{}); {
 	case m.Is(api.StackApplied) && len(m.Moves) > 0:

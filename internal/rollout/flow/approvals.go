@@ -11,6 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/approval"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -19,10 +20,10 @@ const approversMax = 100
 
 // Approvals tie a pull request's reviews to the plans that their authors could see.
 type Approvals struct {
-	Ledger   *approval.Ledger     `json:"ledger,omitempty"`   // nil until [State.OpenLedger]
-	Standing []forge.Review       `json:"standing,omitempty"` // every approval so far, if the forge forgets the revoked ones
-	Consent  rollout.MergeConsent `json:"consent,omitzero"`
-	SameCode sameCode             `json:"same_code,omitzero"`
+	Ledger   *approval.Ledger    `json:"ledger,omitempty"`   // nil until [State.OpenLedger]
+	Standing []forge.Review      `json:"standing,omitempty"` // every approval so far, if the forge forgets the revoked ones
+	Consent  remote.MergeConsent `json:"consent,omitzero"`
+	SameCode sameCode            `json:"same_code,omitzero"`
 
 	Approved string `json:"approved,omitempty"` // the rollout that was last approved or merged; the comment shows what is new since
 	Diverged bool   `json:"diverged,omitempty"` // a plan has exceeded its preview since the requests were last read
@@ -77,7 +78,7 @@ func (st *State) ObserveReviews(reviews []forge.Review, users People) {
 		st.Ledger = &approval.Ledger{VoidFirst: st.Ledger.VoidFirst} // no server has shown anything
 	}
 
-	r := cmp.Or(st.Rollout, &rollout.Remote{})
+	r := cmp.Or(st.Rollout, &remote.Rollout{})
 	for _, e := range st.Ledger.Record(reviews, st.PullRequest.Head) {
 		switch {
 		case e.Rollout == "" || reviews[e.Position-1].State != forge.Approved || !users.CanPush(e.Reviewer):
@@ -165,7 +166,7 @@ func (st *State) approveCommand(c Command) {
 	st.queueReply("**Approved** by " + report.Code(c.login) + ". Once the plans have no blockers, comment `assize apply`.")
 }
 
-func (st *State) approvePush(request *rollout.PushRequest) {
+func (st *State) approvePush(request *remote.PushRequest) {
 	r := st.Rollout
 	if request.Rollout != r.ID {
 		return
@@ -174,10 +175,10 @@ func (st *State) approvePush(request *rollout.PushRequest) {
 	r.Refusals = nil
 	switch {
 	case r.Stale || r.Busy() || st.Diverged:
-		r.Refusals = []problem.Notice{{What: rollout.LayerPlan, Message: "the plans have changed", Hint: "review them again"}}
+		r.Refusals = []problem.Notice{{What: remote.LayerPlan, Message: "the plans have changed", Hint: "review them again"}}
 	case slices.ContainsFunc(r.Approvers, func(a v1.Approver) bool { return a.ID == request.User.ID }):
 	case len(r.Approvers) >= approversMax:
-		r.Refusals = []problem.Notice{{What: rollout.LayerReview, Message: "a rollout can have at most 100 approvals"}}
+		r.Refusals = []problem.Notice{{What: remote.LayerReview, Message: "a rollout can have at most 100 approvals"}}
 	default:
 		r.Approvers = append(r.Approvers, request.User)
 	}

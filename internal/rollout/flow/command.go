@@ -8,7 +8,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
@@ -17,8 +17,8 @@ type CommandEffect struct {
 	Apply       *Command // for [State.DecideApply], once the gate has its facts
 	Skip        *Command // for [State.DecideSkip]
 	Unlock      *Unlock
-	Override    []*rollout.Member // whose runs go to [State.SelectOverrides]
-	ForceUnlock *rollout.Member   // whose live run goes to [State.DecideForceUnlock]
+	Override    []*remote.Member // whose runs go to [State.SelectOverrides]
+	ForceUnlock *remote.Member   // whose live run goes to [State.DecideForceUnlock]
 }
 
 // An Unlock releases stacks.
@@ -27,28 +27,28 @@ type Unlock struct{ Keys, applied []string }
 // RunCommand carries out a command as far as it can without the driver.
 func (st *State) RunCommand(c Command) (e CommandEffect) {
 	switch r := st.Rollout; {
-	case c.Verb == rollout.VerbHelp:
+	case c.Verb == remote.VerbHelp:
 		st.queueReply(helpText(c.Err))
 	case st.refuseInTrial(c), !st.resolveProject(&c), !st.resolveExclusions(&c):
-	case c.Verb == rollout.VerbApply:
+	case c.Verb == remote.VerbApply:
 		e.Apply = &c
 	case r != nil && r.Status == v1.RolloutApplying && len(r.Blockers) > 0:
 		st.refuseCommand(c, "an apply is in progress, and waits.\n\n"+report.GateRefusals(problem.Refusals(r.Blockers)))
 	case r != nil && r.Status == v1.RolloutApplying:
 		st.refuseCommand(c, "an apply is in progress. Wait for it to end.")
-	case c.Verb == rollout.VerbApprove:
+	case c.Verb == remote.VerbApprove:
 		st.approveCommand(c)
-	case c.Verb == rollout.VerbUnlock:
+	case c.Verb == remote.VerbUnlock:
 		e.Unlock = &Unlock{Keys: st.chooseAliased(st.HeldStacks(), c.Stacks), applied: st.chooseAliased(st.appliedStacks(), c.Stacks)}
 	case len(c.Stacks) > requestedMax:
 		st.refuseCommand(c, "name at most 100 stacks, or use a glob.")
-	case c.Verb == rollout.VerbSkip:
+	case c.Verb == remote.VerbSkip:
 		e.Skip = &c
-	case c.Verb == rollout.VerbOverride:
+	case c.Verb == remote.VerbOverride:
 		e.Override = st.overrideCommand(c)
-	case c.Verb == rollout.VerbForceUnlock:
+	case c.Verb == remote.VerbForceUnlock:
 		e.ForceUnlock = st.forceUnlockCommand(c)
-	case c.Verb == rollout.VerbReset:
+	case c.Verb == remote.VerbReset:
 		st.resetCommand(c)
 	case c.Operation.HasOptions() || c.Operation.EditsState():
 		st.operationCommand(c)
@@ -61,7 +61,7 @@ func (st *State) RunCommand(c Command) (e CommandEffect) {
 // RefuseUnevaluated answers the applies of a pass that has failed, and reports whether it had any.
 // Trying them again could apply long after they were asked for.
 func (st *State) RefuseUnevaluated(commands []Command) bool {
-	if !slices.ContainsFunc(commands, func(c Command) bool { return c.Verb == rollout.VerbApply }) {
+	if !slices.ContainsFunc(commands, func(c Command) bool { return c.Verb == remote.VerbApply }) {
 		return false
 	}
 	st.queueReply("**Apply refused:** the forge or the server could not be read, so the gate was not evaluated. Comment again later.")
@@ -69,9 +69,9 @@ func (st *State) RefuseUnevaluated(commands []Command) bool {
 }
 
 // auditOf returns a comment's unsaved audit entry. For other commands, changes to the result are lost.
-func (st *State) auditOf(c Command) *rollout.AuditedCommand {
+func (st *State) auditOf(c Command) *remote.AuditedCommand {
 	if c.login == "" || c.audit >= len(st.Audit) {
-		return &rollout.AuditedCommand{}
+		return &remote.AuditedCommand{}
 	}
 	return &st.Audit[c.audit]
 }
@@ -128,7 +128,7 @@ func (st *State) projectKey(c Command) (string, error) {
 
 // resolveProject replaces the flags of Atlantis with a key, or refuses the command.
 func (st *State) resolveProject(c *Command) bool {
-	if c.Project == (rollout.Project{}) {
+	if c.Project == (remote.Project{}) {
 		return true
 	}
 	key, err := st.projectKey(*c)

@@ -7,7 +7,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/report"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
 const (
@@ -20,22 +20,22 @@ const (
 
 // A Command is a permitted request of a comment or the API.
 type Command struct {
-	rollout.Command
+	remote.Command
 	Account int64    // the forge's ID of login
 	Aliased []string // set by the driver: the keys whose alias on the default branch is Project.Name
 
 	login   string // "" unless it is a comment
 	audit   int    // for a comment, its index in the pass's audited commands
-	written rollout.CommentTime
+	written remote.CommentTime
 	unseen  []string      // stacks whose plans are newer than the comment
 	resumed *waitingApply // set if an earlier pass read it
 }
 
 // ReadCommands consumes the new commands, and returns the permitted ones.
 func (st *State) ReadCommands(comments []forge.Comment, users People, lastRead time.Time) (commands []Command) {
-	authorise := func(c rollout.Command, from forge.Comment) bool {
+	authorise := func(c remote.Command, from forge.Comment) bool {
 		accepted := st.admitCommand(users, from)
-		st.Audit = append(st.Audit, rollout.AuditedCommand{Command: c, Login: from.Author, Accepted: accepted})
+		st.Audit = append(st.Audit, remote.AuditedCommand{Command: c, Login: from.Author, Accepted: accepted})
 		return accepted
 	}
 	for _, c := range st.Commands {
@@ -51,11 +51,11 @@ func (st *State) ReadCommands(comments []forge.Comment, users People, lastRead t
 			continue
 		}
 		st.LastComment = max(st.LastComment, comment.ID)
-		c, ok := rollout.ParseCommand(comment.Body)
+		c, ok := remote.ParseCommand(comment.Body)
 		old := st.Now.Sub(comment.Created) > commandAgeMax
-		hasFurther := ok && rollout.HasLaterCommand(comment.Body)
+		hasFurther := ok && remote.HasLaterCommand(comment.Body)
 		if !ok && isNew && !old && !comment.Own {
-			c, ok = rollout.ParseMistyped(comment.Body)
+			c, ok = remote.ParseMistyped(comment.Body)
 		}
 		switch {
 		case !ok && isNew && !old:
@@ -68,12 +68,12 @@ func (st *State) ReadCommands(comments []forge.Comment, users People, lastRead t
 		case comment.Edited || comment.Touched:
 			st.replyToEdit(comment.ID)
 		case authorise(c, comment):
-			written := rollout.CommentTime{Created: comment.Created, After: lastRead}
+			written := remote.CommentTime{Created: comment.Created, After: lastRead}
 			commands = append(commands, Command{
 				Command: c, login: comment.Author, Account: comment.AuthorID, audit: len(st.Audit) - 1,
 				written: written, unseen: st.plannedAfter(written),
 			})
-			if c.Verb == rollout.VerbPlan || c.Verb == rollout.VerbApply {
+			if c.Verb == remote.VerbPlan || c.Verb == remote.VerbApply {
 				st.Accepted = append(st.Accepted, comment.ID)
 			}
 			if hasFurther {
@@ -85,7 +85,7 @@ func (st *State) ReadCommands(comments []forge.Comment, users People, lastRead t
 }
 
 // plannedAfter returns the stacks whose plans the author of a new comment cannot have seen.
-func (st *State) plannedAfter(written rollout.CommentTime) (keys []string) {
+func (st *State) plannedAfter(written remote.CommentTime) (keys []string) {
 	if st.Rollout == nil {
 		return nil
 	}
@@ -114,7 +114,7 @@ func (st *State) replyToEdit(id int64) {
 // may have been drafted before the plans, and the forges do not say whether another user has edited it.
 func (st *State) AnswerReviews(reviews []forge.Review) {
 	for _, review := range reviews {
-		c, ok := rollout.ParseCommand(review.Body)
+		c, ok := remote.ParseCommand(review.Body)
 		if !ok || c.Err != nil || st.Now.Sub(review.Submitted) > commandAgeMax || len(st.Reviewed) >= editRepliesMax || slices.Contains(st.Reviewed, review.ID) {
 			continue
 		}

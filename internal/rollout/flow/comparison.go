@@ -8,17 +8,17 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/run"
 )
 
 // hasUnappliedChanges reports whether an approval of m covered changes that are still to be made.
-func hasUnappliedChanges(m *rollout.Member) bool {
+func hasUnappliedChanges(m *remote.Member) bool {
 	return m.Summary != nil && !m.Linked && !m.Is(api.StackUnchanged, api.StackApplied)
 }
 
 // ListDropped returns the keys of the stacks whose approved changes r lacks altogether.
-func ListDropped(approved, r *rollout.Remote) (keys []string) {
+func ListDropped(approved, r *remote.Rollout) (keys []string) {
 	for _, m := range approved.Members {
 		if r.Member(m.Key) == nil && hasUnappliedChanges(m) {
 			keys = append(keys, m.Key)
@@ -35,7 +35,7 @@ type Comparison struct {
 
 // SelectComparison returns the comparison that a new plan needs, or nil. approved is the
 // rollout that [Approvals] names, and empty if there is none.
-func (st *State) SelectComparison(m *rollout.Member, x *run.Remote, approved *rollout.Remote) *Comparison {
+func (st *State) SelectComparison(m *remote.Member, x *run.Remote, approved *remote.Rollout) *Comparison {
 	switch {
 	case m.Linked: // no approval on the forge covers its apply
 		return nil
@@ -51,7 +51,7 @@ func (st *State) SelectComparison(m *rollout.Member, x *run.Remote, approved *ro
 	if st.Approved == "" || st.Approved == st.Rollout.ID {
 		return nil
 	}
-	was := cmp.Or(approved.Member(m.Key), &rollout.Member{})
+	was := cmp.Or(approved.Member(m.Key), &remote.Member{})
 	if x.HasChanges || x.MovesObjects() {
 		// After the merge, the question is only whether the plan stays within the approved one.
 		return &Comparison{Run: was.Run, Edited: st.isEditedSince(approved, m) && st.PullRequest.Open}
@@ -62,12 +62,12 @@ func (st *State) SelectComparison(m *rollout.Member, x *run.Remote, approved *ro
 	return nil
 }
 
-func (st *State) isEditedSince(approved *rollout.Remote, m *rollout.Member) bool {
+func (st *State) isEditedSince(approved *remote.Rollout, m *remote.Member) bool {
 	return approved.ID != "" && !slices.Contains(st.listHeads(m.Key), approved.Head)
 }
 
 // ObserveComparison takes the result of a [Comparison]. reason is "" if the plan stays within the earlier one.
-func (st *State) ObserveComparison(m *rollout.Member, approved *rollout.Remote, reason string, changes v1.ChangeList) {
+func (st *State) ObserveComparison(m *remote.Member, approved *remote.Rollout, reason string, changes v1.ChangeList) {
 	if m.FollowsApply() {
 		if m.Difference, m.Review.Difference = reason, changes; reason != "" {
 			st.Diverged = true
@@ -90,11 +90,11 @@ func (st *State) ObserveComparison(m *rollout.Member, approved *rollout.Remote, 
 }
 
 // unreviewedPlan explains why a stack's new plan stops the apply.
-func unreviewedPlan(m *rollout.Member) problem.Notice {
+func unreviewedPlan(m *remote.Member) problem.Notice {
 	if m.WasDeferred {
-		return problem.Notice{What: rollout.LayerPlan, Stacks: []string{m.Key},
+		return problem.Notice{What: remote.LayerPlan, Stacks: []string{m.Key},
 			Message: "the deferred stack " + m.Key + " now has a plan", Hint: "review it; earlier approvals do not cover it"}
 	}
-	return problem.Notice{What: rollout.LayerPlan, Stacks: []string{m.Key},
+	return problem.Notice{What: remote.LayerPlan, Stacks: []string{m.Key},
 		Message: "the plan of " + m.Key + " exceeds its preview", Hint: "review the difference; earlier approvals do not cover it"}
 }

@@ -10,12 +10,13 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/approval"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
 // This file describes a rollout to the ledger of approvals, and counts those that cover its plans.
 
 // describeView returns what a rollout's comment shows.
-func describeView(r *rollout.Remote) (approval.View, approval.Progress) {
+func describeView(r *remote.Rollout) (approval.View, approval.Progress) {
 	v := approval.View{Head: r.Head, Rollout: r.ID, Runs: map[string]string{}, Operations: map[string][]string{}}
 	progress := approval.Progress{Held: len(r.Held()) > 0}
 	for _, m := range r.Members {
@@ -67,7 +68,7 @@ func (st *State) observeShown() {
 
 // needsCover reports whether a stack has changes that an approval must have shown. The plan that
 // follows a stack's own apply releases moved objects, and is compared with the applied one instead.
-func needsCover(m *rollout.Member) bool {
+func needsCover(m *remote.Member) bool {
 	if m.Linked || m.NoChanges {
 		return false
 	}
@@ -76,7 +77,7 @@ func needsCover(m *rollout.Member) bool {
 }
 
 // describePlan returns a stack's plan. heads are the commits that have its code.
-func describePlan(m *rollout.Member, heads []string) approval.Plan {
+func describePlan(m *remote.Member, heads []string) approval.Plan {
 	p := approval.Plan{Key: m.Key, Heads: heads, Operations: digestOperation(m.Operation)}
 	if !needsCover(m) {
 		return p
@@ -93,10 +94,10 @@ func describePlan(m *rollout.Member, heads []string) approval.Plan {
 	return p
 }
 
-func (st *State) planOf(m *rollout.Member) approval.Plan { return describePlan(m, st.listHeads(m.Key)) }
+func (st *State) planOf(m *remote.Member) approval.Plan { return describePlan(m, st.listHeads(m.Key)) }
 
-// ListUncompared returns the earlier runs that the driver must compare with a stack's plan, for [rollout.Member.Within].
-func (st *State) ListUncompared(m *rollout.Member) (runs []string) {
+// ListUncompared returns the earlier runs that the driver must compare with a stack's plan, for [remote.Member.Within].
+func (st *State) ListUncompared(m *remote.Member) (runs []string) {
 	ledger := st.Ledger
 	if source := st.sourceOf(m); source != nil {
 		ledger = source.openLedger(m)
@@ -117,7 +118,7 @@ func (st *State) ListUncompared(m *rollout.Member) (runs []string) {
 }
 
 // spendApprovals takes the changes of a stack's ended apply from the approvals.
-func (st *State) spendApprovals(m *rollout.Member) {
+func (st *State) spendApprovals(m *remote.Member) {
 	ended := m.Is(api.StackApplied) || m.PartlyApplied
 	if !ended || m.Spent {
 		return
@@ -162,7 +163,7 @@ func splitApprovers(standing []approval.Entry, p approval.Plan) (covering, voide
 }
 
 // countApprovals is [splitApprovers] for each stack of the pull request.
-func (st *State) countApprovals(standing []approval.Entry) (approvers rollout.Approvers, voided []string) {
+func (st *State) countApprovals(standing []approval.Entry) (approvers remote.Approvers, voided []string) {
 	approvers.OfHead, voided = splitApprovers(standing, approval.Plan{Heads: st.listHeads(allStacks)})
 	approvers.ByStack = map[string][]string{}
 	for _, m := range st.Rollout.Members {
@@ -178,11 +179,11 @@ func (st *State) coversAll(e approval.Entry) bool {
 	if len(st.Rollout.Members) == 0 {
 		return e.Covers(approval.Plan{Heads: st.listHeads(allStacks)})
 	}
-	return !slices.ContainsFunc(st.Rollout.Members, func(m *rollout.Member) bool { return !e.Covers(st.planOf(m)) })
+	return !slices.ContainsFunc(st.Rollout.Members, func(m *remote.Member) bool { return !e.Covers(st.planOf(m)) })
 }
 
 // mergeConsent returns the consent with everyone whose approval by comment stands.
-func (st *State) mergeConsent() rollout.MergeConsent {
+func (st *State) mergeConsent() remote.MergeConsent {
 	c := st.Consent
 	c.Approvers = nil
 	for _, e := range st.Ledger.Standing(nil) {

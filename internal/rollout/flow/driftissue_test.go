@@ -5,17 +5,17 @@ import (
 	"testing"
 
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
 func TestIssueOfAnAbsentStack(t *testing.T) {
 	for name, c := range map[string]struct {
-		check  rollout.Remote
+		check  remote.Rollout
 		closed bool
 	}{
 		"deleted":               {closed: true},
-		"held during the check": {check: rollout.Remote{Skipped: []string{"old"}}},
-		"the check failed":      {check: rollout.Remote{Rollout: v1.Rollout{Error: "no settings"}}},
+		"held during the check": {check: remote.Rollout{Skipped: []string{"old"}}},
+		"the check failed":      {check: remote.Rollout{Rollout: v1.Rollout{Error: "no settings"}}},
 	} {
 		st := State{Rollout: &c.check}
 		st.Published.Issues = map[string]issue{"old": {Number: 7, Changes: "digest"}}

@@ -6,12 +6,12 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
 // forceUnlockCommand makes a stack's next plan begin by releasing a lock of its backend,
 // because only a runner has the backend's credentials. The runner checks for live runs again.
-func (st *State) forceUnlockCommand(c Command) *rollout.Member {
+func (st *State) forceUnlockCommand(c Command) *remote.Member {
 	keys, ok := st.currentStacks(c)
 	if !ok {
 		return nil
@@ -24,7 +24,7 @@ func (st *State) forceUnlockCommand(c Command) *rollout.Member {
 }
 
 // DecideForceUnlock completes a force-unlock command. live is a run of m that may hold the lock, or "".
-func (st *State) DecideForceUnlock(c Command, m *rollout.Member, live string, users People) error {
+func (st *State) DecideForceUnlock(c Command, m *remote.Member, live string, users People) error {
 	keys := []string{m.Key}
 	refusals := st.Rollout.RequesterRefusals(users, c.login, keys)
 	if users.Err() != nil {

@@ -7,7 +7,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
@@ -18,7 +18,7 @@ type Apply struct {
 	requester string
 	keepOpen  bool
 	ofMerge   bool
-	request   *rollout.PushRequest // for a branch
+	request   *remote.PushRequest // for a branch
 }
 
 // CheckGate evaluates the review layer, and the whole gate for an apply in progress. It returns
@@ -84,16 +84,16 @@ func (st *State) DecideApply(c Command, users People) (*Apply, error) {
 	}
 	refusals := r.ReaderRefusals(selected, c.Stacks)
 	if pr.Open && pr.Mergeable == nil {
-		refusals = append(refusals, problem.Notice{What: rollout.LayerReview, Message: "the forge has not checked for conflicts yet", Hint: "comment again"})
+		refusals = append(refusals, problem.Notice{What: remote.LayerReview, Message: "the forge has not checked for conflicts yet", Hint: "comment again"})
 	}
 	if st.UnreadRename != 0 {
-		refusals = append(refusals, problem.Notice{What: rollout.LayerPlan, Message: "the server is still renaming the stacks of " + rollout.HolderName(st.UnreadRename), Hint: "comment again"})
+		refusals = append(refusals, problem.Notice{What: remote.LayerPlan, Message: "the server is still renaming the stacks of " + remote.HolderName(st.UnreadRename), Hint: "comment again"})
 	}
 	if slices.ContainsFunc(r.Held(), func(key string) bool { return slices.Contains(selected, key) }) {
-		refusals = append(refusals, problem.Notice{What: rollout.LayerPlan, Message: "planning waits for an approval or for `assize plan`", Hint: "follow the next step in Assize's comment"})
+		refusals = append(refusals, problem.Notice{What: remote.LayerPlan, Message: "planning waits for an approval or for `assize plan`", Hint: "follow the next step in Assize's comment"})
 	}
 	if st.Diverged {
-		refusals = append(refusals, problem.Notice{What: rollout.LayerPlan, Message: "a plan has changed since the comment", Hint: "review the difference"})
+		refusals = append(refusals, problem.Notice{What: remote.LayerPlan, Message: "a plan has changed since the comment", Hint: "review the difference"})
 	} else if c.predatesPlans(selected) {
 		refusals = append(refusals, earlyComment())
 	}
@@ -109,7 +109,7 @@ func (st *State) DecideApply(c Command, users People) (*Apply, error) {
 }
 
 func earlyComment() problem.Notice {
-	return problem.Notice{What: rollout.LayerPlan, Message: "the comment was written before the plans were ready", Hint: "review them, then comment again"}
+	return problem.Notice{What: remote.LayerPlan, Message: "the comment was written before the plans were ready", Hint: "review them, then comment again"}
 }
 
 func (st *State) decideMergeApply(users People) (*Apply, error) {
@@ -119,8 +119,8 @@ func (st *State) decideMergeApply(users People) (*Apply, error) {
 	}
 
 	var refusals []problem.Notice
-	if slices.ContainsFunc(r.Needed(nil), func(m *rollout.Member) bool { return !st.Ledger.Merge.Shows(st.planOf(m)) }) {
-		refusals = []problem.Notice{{What: rollout.LayerPlan, Message: "these plans differ from those before the merge", Hint: "review them, then comment `assize apply`"}}
+	if slices.ContainsFunc(r.Needed(nil), func(m *remote.Member) bool { return !st.Ledger.Merge.Shows(st.planOf(m)) }) {
+		refusals = []problem.Notice{{What: remote.LayerPlan, Message: "these plans differ from those before the merge", Hint: "review them, then comment `assize apply`"}}
 	}
 	if len(st.Ledger.Merge.Runs) == 0 && len(refusals) > 0 {
 		refusals[0].Message += ", when no plans were ready"

@@ -8,6 +8,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
 // unappliedEdits are the imports and state removals that merged pull requests have left, by
@@ -48,7 +49,7 @@ func (st *State) ObserveBaseBranch(branch *Record, others []Contributor) {
 
 // editsToInherit returns the unapplied edits that a stack's plan must have, and their digest
 // or "". A branch that is behind may lack the configuration that they need.
-func (st *State) editsToInherit(m *rollout.Member) (o api.Operation, digest string) {
+func (st *State) editsToInherit(m *remote.Member) (o api.Operation, digest string) {
 	o = mergeStateEdits(st.edits[m.MovedFrom], st.edits[m.Key])
 	if !o.EditsState() || m.Linked || m.Behind || m.Destroys() {
 		return o, ""
@@ -69,7 +70,7 @@ func digestEdits(o *api.Operation) string {
 }
 
 // inheritEdits adds the unapplied edits to the operations of a new rollout.
-func (st *State) inheritEdits(r *rollout.Remote) {
+func (st *State) inheritEdits(r *remote.Rollout) {
 	for _, m := range r.Members {
 		inherited, digest := st.editsToInherit(m)
 		if digest == "" {

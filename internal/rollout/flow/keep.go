@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
@@ -34,8 +34,8 @@ func (st *State) ReleasePlans() bool {
 }
 
 // OfferPlans lets the stacks of next take the reserved plans, unless the push affects them.
-func (st *State) OfferPlans(next *rollout.Remote, affected []*rollout.Member) {
-	last, push := st.Rollout, rollout.Remote{Members: affected}
+func (st *State) OfferPlans(next *remote.Rollout, affected []*remote.Member) {
+	last, push := st.Rollout, remote.Rollout{Members: affected}
 	if !st.PullRequest.Open || next.PolicyChange != nil { // its settings could hide a change from the comparison
 		return
 	}
@@ -45,7 +45,7 @@ func (st *State) OfferPlans(next *rollout.Remote, affected []*rollout.Member) {
 			continue
 		}
 		if m.Is(v1.StackPending) && m.Operation == nil && last.HasSameBasis(was, next, m) {
-			m.Offered = &rollout.OfferedPlan{Run: was.Run, Started: was.PlanStarted, Commit: last.Commit}
+			m.Offered = &remote.OfferedPlan{Run: was.Run, Started: was.PlanStarted, Commit: last.Commit}
 			if was.Kept != nil {
 				m.Offered.Commit = was.Kept.Commit
 			}
@@ -55,12 +55,12 @@ func (st *State) OfferPlans(next *rollout.Remote, affected []*rollout.Member) {
 
 // WantsOffered reports whether a stack should keep its offered plan, provided that its states and
 // variables are unchanged.
-func (st *State) WantsOffered(m *rollout.Member) bool {
+func (st *State) WantsOffered(m *remote.Member) bool {
 	return m.Offered != nil && m.Is(v1.StackPending) && st.Now.Sub(m.Offered.Started) < m.KeepFor && !st.Stacks[m.Key].Drifted
 }
 
 // MayRefreshMinimally is false for a stack that is planned in order to see outside changes.
-func (st *State) MayRefreshMinimally(m *rollout.Member) bool {
+func (st *State) MayRefreshMinimally(m *remote.Member) bool {
 	named := slices.ContainsFunc(st.Requested, func(pattern string) bool { return stack.Selects(pattern, m.Key) }) || st.pendingOf(m.Key).Requested
 	return m.MinimalRefresh && st.Kind != v1.RolloutDrift && !named && !st.Stacks[m.Key].Drifted
 }

@@ -6,12 +6,12 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/run"
 )
 
 // AdoptRollout makes r the subject's rollout.
-func (st *State) AdoptRollout(r *rollout.Remote, id, url string) {
+func (st *State) AdoptRollout(r *remote.Rollout, id, url string) {
 	r.ID, r.URL, r.Kind, r.Created = id, url, st.Kind, st.Now.UTC()
 	r.Repository, r.RepositoryName = st.Repository.ID, st.Repository.Name
 	r.PlanOnly = st.Repository.PlanOnly
@@ -27,7 +27,7 @@ func (st *State) AdoptRollout(r *rollout.Remote, id, url string) {
 	st.ForceUnlocks, st.Starter, st.TakeoverAllowed = nil, nil, false
 	if st.Kind == v1.RolloutPullRequest {
 		r.Head = st.PullRequest.Head
-		st.Renames = slices.ContainsFunc(r.Members, func(m *rollout.Member) bool { return m.Renames })
+		st.Renames = slices.ContainsFunc(r.Members, func(m *remote.Member) bool { return m.Renames })
 		st.followSkips(r)
 		r.SetSkips(st.Skips)
 		st.describePullRequest()
@@ -63,7 +63,7 @@ func (st *State) EndRollout(status string) bool {
 		r.Status = status
 	}
 	for _, m := range r.Members {
-		m.SetWait(rollout.Wait{})
+		m.SetWait(remote.Wait{})
 		if m.Is(v1.StackPending, v1.StackPlanning) {
 			m.Status = api.StackSkipped
 		}
@@ -72,7 +72,7 @@ func (st *State) EndRollout(status string) bool {
 }
 
 // branchOf returns the branch that a rollout's commit was read from.
-func (st *State) branchOf(r *rollout.Remote) string {
+func (st *State) branchOf(r *remote.Rollout) string {
 	switch {
 	case st.Kind == v1.RolloutMergeGroup:
 		return strings.TrimPrefix(st.Subject, v1.RolloutMergeGroup+"/refs/heads/")
@@ -95,7 +95,7 @@ func (st *State) NoteStarter() {
 }
 
 // startersOf returns the users who asked for a stack's plan, the latest one last.
-func (st *State) startersOf(m *rollout.Member) (all []run.Actor) {
+func (st *State) startersOf(m *remote.Member) (all []run.Actor) {
 	if pending := st.Push.Pending[m.Key]; pending != nil && pending.Requested && pending.By != nil {
 		all = append(all, *pending.By)
 	}

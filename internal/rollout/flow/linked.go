@@ -6,6 +6,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/rollout/require"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
@@ -26,8 +27,8 @@ func (l LinkedStack) key() string {
 }
 
 // NewMember returns the stack's speculative member. trusted are the base's settings for its directory.
-func (l LinkedStack) NewMember(trusted settings.Effective, archive string) *rollout.Member {
-	return &rollout.Member{Archive: archive, SummaryOnly: trusted.PlanOutput == "summary",
+func (l LinkedStack) NewMember(trusted settings.Effective, archive string) *remote.Member {
+	return &remote.Member{Archive: archive, SummaryOnly: trusted.PlanOutput == "summary",
 		Requires: require.ForPlans(trusted),
 		RolloutStack: v1.RolloutStack{Key: l.key(), Stack: l.ID, StackName: l.Name, Status: v1.StackPending, Linked: true,
 			Reasons: []api.Reason{api.ReasonChanged}}}
@@ -40,7 +41,7 @@ func (st *State) TargetsLink(l vcs.Link) bool {
 
 // SelectLinks returns the links to plan, and warns about those that cannot be. If the changed
 // paths are not known, every link is triggered.
-func (st *State) SelectLinks(r *rollout.Remote, links []LinkedStack, changed []string, known bool) (selected []LinkedStack) {
+func (st *State) SelectLinks(r *remote.Rollout, links []LinkedStack, changed []string, known bool) (selected []LinkedStack) {
 	notes := map[string][]string{}
 	for _, l := range links {
 		requested := st.isRequested(r, l)
@@ -94,7 +95,7 @@ func mergeNote(l LinkedStack, triggered bool) string {
 
 // isRequested reports whether a plan command has named a link, and takes back the scan's
 // warning about that name.
-func (st *State) isRequested(r *rollout.Remote, l LinkedStack) (requested bool) {
+func (st *State) isRequested(r *remote.Rollout, l LinkedStack) (requested bool) {
 	for _, pattern := range st.Requested {
 		if pattern == l.Name || stack.Selects(pattern, l.key()) {
 			requested = true

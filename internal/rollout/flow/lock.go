@@ -6,7 +6,7 @@ import (
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
 // LockHolder returns the number under which the subject locks stacks.
@@ -25,7 +25,7 @@ func (st *State) mayApply() bool {
 // HeldStacks returns the keys of the stacks that the pull request has locked.
 func (st *State) HeldStacks() (keys []string) {
 	for key, s := range st.Stacks {
-		isMember := func(m *rollout.Member) bool { return m.Key == key || m.Stack == s.Stack } // a lock follows a renamed stack
+		isMember := func(m *remote.Member) bool { return m.Key == key || m.Stack == s.Stack } // a lock follows a renamed stack
 		if s.LockedBy == 0 || s.LockedBy != st.LockHolder() {
 			continue
 		}
@@ -57,8 +57,8 @@ func (st *State) FinishedLocks() []string {
 }
 
 // SelectLateLocks returns the apply in progress if it has come to a stack that it did not lock, or nil.
-func (st *State) SelectLateLocks(due []*rollout.Member) *Apply {
-	if !slices.ContainsFunc(due, func(m *rollout.Member) bool { return st.serverStackOf(m).LockedBy != st.LockHolder() }) {
+func (st *State) SelectLateLocks(due []*remote.Member) *Apply {
+	if !slices.ContainsFunc(due, func(m *remote.Member) bool { return st.serverStackOf(m).LockedBy != st.LockHolder() }) {
 		return nil
 	}
 	return &Apply{Selected: st.Rollout.Selected}
@@ -71,7 +71,7 @@ func (st *State) HaltWithoutLocks() {
 }
 
 func justLocked() problem.Notice {
-	return problem.Notice{What: rollout.LayerLock, Message: "another pull request has just locked these stacks", Hint: "they are planned again on release"}
+	return problem.Notice{What: remote.LayerLock, Message: "another pull request has just locked these stacks", Hint: "they are planned again on release"}
 }
 
 // announceRelease replies once a pull request that has waited for a lock has its new plans.
@@ -88,8 +88,8 @@ func (st *State) announceRelease() {
 	}
 }
 
-func isLocked(members []*rollout.Member) bool {
-	return slices.ContainsFunc(members, func(m *rollout.Member) bool { return m.LockedBy != 0 })
+func isLocked(members []*remote.Member) bool {
+	return slices.ContainsFunc(members, func(m *remote.Member) bool { return m.LockedBy != 0 })
 }
 
 // ObserveUnlock notes that the subject has released stacks.

@@ -4,29 +4,29 @@ import (
 	"cmp"
 
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
 const closedReply = "This pull request is closed. Open another one to plan or apply."
 
 // ForwardCommands answers the commands of an ended pull request. It returns those for its base
 // branch's subject, which plans what the merge left unapplied.
-func (st *State) ForwardCommands(commands []Command) (forwarded []rollout.Command) {
+func (st *State) ForwardCommands(commands []Command) (forwarded []remote.Command) {
 	for _, c := range commands {
 		if st.refuseInTrial(c) {
 			continue
 		}
-		if c.Verb == rollout.VerbApprove && st.MergedSubject() != "" {
+		if c.Verb == remote.VerbApprove && st.MergedSubject() != "" {
 			st.refuseCommand(c, "this pull request does not apply on merge. To approve the plans of its base branch, run `assize rollout approve ROLLOUT`.")
 			continue
 		}
-		plain := (c.Verb == rollout.VerbPlan || c.Verb == rollout.VerbApply) && !c.Operation.HasOptions()
+		plain := (c.Verb == remote.VerbPlan || c.Verb == remote.VerbApply) && !c.Operation.HasOptions()
 		if st.MergedSubject() == "" || c.login == "" || !plain {
 			st.queueReply(st.describeClosed())
 			continue
 		}
 		if st.resolveProject(&c) && st.resolveExclusions(&c) {
-			c.Push = &rollout.PushRequest{PullRequest: st.PullRequest.Number, Login: c.login, Written: c.written}
+			c.Push = &remote.PushRequest{PullRequest: st.PullRequest.Number, Login: c.login, Written: c.written}
 			forwarded = append(forwarded, c.Command)
 		}
 	}
@@ -57,7 +57,7 @@ func (st *State) MergedSubject() string {
 // HandsOver reports whether a merged pull request has news for its base branch's subject: it has
 // nothing left to do, or must wait.
 func (st *State) HandsOver() bool {
-	r := cmp.Or(st.Rollout, &rollout.Remote{})
+	r := cmp.Or(st.Rollout, &remote.Rollout{})
 	return st.MergedSubject() != "" && (!st.MergeApply && !r.Busy() || r.Waits())
 }
 
@@ -66,14 +66,14 @@ const verbRecheck = "recheck"
 
 // SelectRechecks returns the commands for the base branch's subject that precede the release of stacks.
 // It may have found them up to date before the merged pull request's operation was applied.
-func (st *State) SelectRechecks(released []string) (commands []rollout.Command) {
+func (st *State) SelectRechecks(released []string) (commands []remote.Command) {
 	r := st.Rollout
 	if r == nil || !r.Rules.OnMerge || st.MergedSubject() == "" {
 		return nil
 	}
 	for _, key := range released {
 		if m := r.Member(key); m != nil && departsFromCommit(m) && m.Operation.BaseCommit == "" {
-			commands = append(commands, rollout.Command{Verb: verbRecheck, Stacks: []string{key}})
+			commands = append(commands, remote.Command{Verb: verbRecheck, Stacks: []string{key}})
 		}
 	}
 	return commands

@@ -8,7 +8,7 @@ import (
 	"github.com/assize-iac/assize/api"
 
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
 // This file decides which merge of a pull request is planned, and in which order merges are applied.
@@ -20,15 +20,15 @@ func (st *State) MayKeepMerge() bool {
 		return false
 	}
 	// Any commit can give a stack a new dependent, which forbids its destroy.
-	destroys := slices.ContainsFunc(r.Members, func(m *rollout.Member) bool { return m.Destroys() && !m.Is(api.StackApplied, api.StackUnchanged) })
+	destroys := slices.ContainsFunc(r.Members, func(m *remote.Member) bool { return m.Destroys() && !m.Is(api.StackApplied, api.StackUnchanged) })
 	return !destroys || r.Status == v1.RolloutApplying
 }
 
 // NeedsNewMerge reports whether the base has changed a stack of next, and its new plan could be used.
 // The end of an apply, or the release of a lock, would outdate it again.
-func (st *State) NeedsNewMerge(next *rollout.Remote) bool {
+func (st *State) NeedsNewMerge(next *remote.Rollout) bool {
 	aliases := st.indexAliases()
-	isDue := func(m *rollout.Member) bool { return m.Behind && st.findHolder(aliases, m) == 0 }
+	isDue := func(m *remote.Member) bool { return m.Behind && st.findHolder(aliases, m) == 0 }
 	return st.Rollout.Status != v1.RolloutApplying && slices.ContainsFunc(next.Members, isDue)
 }
 
@@ -44,7 +44,7 @@ func (st *State) isMergeOutdated() bool {
 }
 
 // findHolder returns the other subject that holds a stack, or whose earlier merge is to be applied first, or 0.
-func (st *State) findHolder(aliases aliasIndex, m *rollout.Member) int {
+func (st *State) findHolder(aliases aliasIndex, m *remote.Member) int {
 	return cmp.Or(aliases.findHolder(m, st.LockHolder()), st.EarlierMerges[m.Key])
 }
 

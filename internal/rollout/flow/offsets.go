@@ -7,8 +7,8 @@ import (
 	"github.com/assize-iac/assize/api"
 
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/approval"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
 // Releases without a ledger store approvals as offsets into the list of reviews. This file reads them once, and
@@ -40,7 +40,7 @@ func (st *State) NeedsLedger() bool { return st.Kind == v1.RolloutPullRequest &&
 
 // OpenLedger starts the ledger. shown is the rollout that the offsets name, or empty. A release voids the reviews
 // whenever a plan exceeds the approved one, so the others cover the stored plans.
-func (st *State) OpenLedger(shown *rollout.Remote) {
+func (st *State) OpenLedger(shown *remote.Rollout) {
 	l := &approval.Ledger{VoidFirst: st.countVoid()}
 	if shown.ID != "" {
 		l.Show(describeView(shown))
@@ -64,7 +64,7 @@ func (st *State) OpenLedger(shown *rollout.Remote) {
 }
 
 // openLedger returns the approvals of a merged pull request for its stack m.
-func (s *mergedSource) openLedger(m *rollout.Member) *approval.Ledger {
+func (s *mergedSource) openLedger(m *remote.Member) *approval.Ledger {
 	if s.Ledger != nil {
 		copied := *s.Ledger
 		copied.Entries = slices.Clone(copied.Entries)
@@ -100,7 +100,7 @@ func (st *State) writeOffsets() {
 // countsForRelease reports whether a release may count an approval for all that the rollout shows. It
 // would know nothing of a denied plan's changes, or of those that a failed apply has spent.
 func (st *State) countsForRelease(e approval.Entry) bool {
-	return st.coversAll(e) && !slices.ContainsFunc(st.Rollout.Members, func(m *rollout.Member) bool {
+	return st.coversAll(e) && !slices.ContainsFunc(st.Rollout.Members, func(m *remote.Member) bool {
 		_, spent := e.Spent[m.Key]
 		if spent {
 			return !m.Is(api.StackApplied, api.StackUnchanged)

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/approval"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
 func TestNeedsLedger(t *testing.T) {
@@ -44,7 +44,7 @@ func TestOpenLedger(t *testing.T) {
 		if err := json.Unmarshal([]byte(`{"ledger": null, "seen_reviews": 1, `+tc.record+"}"), &st.Record); err != nil {
 			t.Fatal(err)
 		}
-		named := &rollout.Remote{}
+		named := &remote.Rollout{}
 		if st.Shown != "" {
 			named = setup{}.build().Rollout
 		}
@@ -64,7 +64,7 @@ func TestOpenLedger(t *testing.T) {
 	}
 
 	st := setup{noRollout}.build()
-	st.OpenLedger(&rollout.Remote{})
+	st.OpenLedger(&remote.Rollout{})
 	expectEqual(t, "a new pull request", st.Ledger, &approval.Ledger{})
 }
 

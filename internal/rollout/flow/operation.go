@@ -10,6 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -62,7 +63,7 @@ func (st *State) isOnlyRequested(pattern string) bool {
 	if r == nil || r.Stale || r.Error != "" {
 		return !slices.Contains(kept, pattern)
 	}
-	return slices.ContainsFunc(r.Members, func(m *rollout.Member) bool {
+	return slices.ContainsFunc(r.Members, func(m *remote.Member) bool {
 		return stack.Selects(pattern, m.Key) && !slices.Contains(kept, m.Key) && slices.Equal(m.Reasons, []api.Reason{api.ReasonRequested})
 	})
 }

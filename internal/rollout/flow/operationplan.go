@@ -8,11 +8,12 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
 // AddOperations gives the members of a pull request's new rollout their operations.
-func (st *State) AddOperations(r *rollout.Remote) {
+func (st *State) AddOperations(r *remote.Rollout) {
 	for _, m := range r.Members {
 		o := st.Operations[m.Key].Operation
 		o.ForceUnlock = st.ForceUnlocks[m.Key]
@@ -24,7 +25,7 @@ func (st *State) AddOperations(r *rollout.Remote) {
 }
 
 // warnOfRepeats names the replacements of a stack that a failed apply may have made already.
-func warnOfRepeats(r *rollout.Remote, m *rollout.Member, unknown []string, remedy string) {
+func warnOfRepeats(r *remote.Rollout, m *remote.Member, unknown []string, remedy string) {
 	repeated := slices.DeleteFunc(slices.Clone(unknown), func(address string) bool {
 		return m.Operation == nil || !slices.Contains(m.Operation.Replace, address)
 	})
@@ -36,7 +37,7 @@ func warnOfRepeats(r *rollout.Remote, m *rollout.Member, unknown []string, remed
 
 // WithdrawImpossible ends the operations that no longer fit the commit, and reports whether
 // there were any. It notes the base commit of the deleted stacks.
-func (st *State) WithdrawImpossible(r *rollout.Remote) (withdrawn bool) {
+func (st *State) WithdrawImpossible(r *remote.Rollout) (withdrawn bool) {
 	for _, key := range st.operationKeys() {
 		o, present := st.Operations[key], r.Member(key) != nil
 		removed := slices.ContainsFunc(r.Removed, func(s api.RemovedStack) bool { return coversRemoved(r, s, key) })
@@ -48,7 +49,7 @@ func (st *State) WithdrawImpossible(r *rollout.Remote) (withdrawn bool) {
 		case present:
 		case st.otherBranchOf(r, key) != "":
 			reason = "it is applied from the branch " + report.Code(st.otherBranchOf(r, key))
-		case slices.ContainsFunc(r.Members, func(m *rollout.Member) bool { return m.MovedFrom == key }):
+		case slices.ContainsFunc(r.Members, func(m *remote.Member) bool { return m.MovedFrom == key }):
 			reason = "another stack takes over its state"
 		case o.Destroy && st.PullRequest.Merged && o.BaseCommit != "":
 		case o.Destroy && removed:
@@ -80,17 +81,17 @@ const destroyDeletedAdvice = "To destroy a stack that the default branch no long
 	"comment `assize destroy STACK`, apply that, and delete the directory again."
 
 // RequiredKeys returns the applied stacks that a commit must still contain.
-func (st *State) RequiredKeys(s rollout.Selection) []string {
+func (st *State) RequiredKeys(s remote.Selection) []string {
 	return slices.DeleteFunc(st.appliedStacks(), func(key string) bool { return s.OfDeleted || st.Operations[key].Destroy })
 }
 
 // SelectDeleted selects the stacks to destroy from the commits that still have them.
-func (st *State) SelectDeleted(r *rollout.Remote) (all []rollout.Selection) {
+func (st *State) SelectDeleted(r *remote.Rollout) (all []remote.Selection) {
 	for _, key := range st.operationKeys() {
 		commit := st.Operations[key].BaseCommit
-		if commit != "" && !slices.ContainsFunc(all, func(s rollout.Selection) bool { return s.Commit == commit }) {
+		if commit != "" && !slices.ContainsFunc(all, func(s remote.Selection) bool { return s.Commit == commit }) {
 			// The other stacks are named too, to learn their order.
-			all = append(all, rollout.Selection{Commit: commit, Trusted: r.BaseCommit, Named: slices.Concat(st.operationKeys(), r.Keys()),
+			all = append(all, remote.Selection{Commit: commit, Trusted: r.BaseCommit, Named: slices.Concat(st.operationKeys(), r.Keys()),
 				Fork: st.PullRequest.Fork && !st.PullRequest.Merged, EnvBranch: r.EnvBranch, OfDeleted: true})
 		}
 	}
@@ -98,7 +99,7 @@ func (st *State) SelectDeleted(r *rollout.Remote) (all []rollout.Selection) {
 }
 
 // AddDeletedStacks adds the stacks to destroy from base, a resolution of [State.SelectDeleted].
-func (st *State) AddDeletedStacks(r, base *rollout.Remote) {
+func (st *State) AddDeletedStacks(r, base *remote.Rollout) {
 	deleted := slices.DeleteFunc(st.operationKeys(), func(key string) bool { return st.Operations[key].BaseCommit != base.Commit })
 	if base.Error != "" {
 		r.Fail("cannot plan the destroy of " + deleted[0] + " from the base commit: " + base.Error + "; to withdraw it, comment: assize reset " + deleted[0])
@@ -125,7 +126,7 @@ func (st *State) AddDeletedStacks(r, base *rollout.Remote) {
 }
 
 // dropRemovalNotes takes back the warnings that the resources of deleted stacks are left behind.
-func (st *State) dropRemovalNotes(r *rollout.Remote) {
+func (st *State) dropRemovalNotes(r *remote.Rollout) {
 	r.Removed = slices.DeleteFunc(r.Removed, func(s api.RemovedStack) bool {
 		keys := slices.DeleteFunc(st.KnownKeys(), func(key string) bool { return !coversRemoved(r, s, key) || st.otherBranchOf(r, key) != "" })
 		if len(keys) == 0 || slices.ContainsFunc(keys, func(key string) bool { return !st.Operations[key].DestroysAll() }) {
@@ -137,13 +138,13 @@ func (st *State) dropRemovalNotes(r *rollout.Remote) {
 }
 
 // coversRemoved reports whether a key is a removed stack, or an instance of a removed directory.
-func coversRemoved(r *rollout.Remote, gone api.RemovedStack, key string) bool {
+func coversRemoved(r *remote.Rollout, gone api.RemovedStack, key string) bool {
 	return key == gone.Key || stack.Selects(gone.Key, key) && !slices.Contains(r.Replaced, gone.Key)
 }
 
 // updateSharers corrects the ties of a deleted stack, which are the base commit's, for the stacks that
 // the change has added or given another state.
-func updateSharers(deleted *rollout.Member, changed []*rollout.Member) {
+func updateSharers(deleted *remote.Member, changed []*remote.Member) {
 	deleted.Ties.StateSharers, deleted.Ties.PossibleSharers = slices.Concat(deleted.Ties.StateSharers, deleted.Ties.PossibleSharers), nil
 	for _, other := range changed {
 		sharers := slices.DeleteFunc(deleted.Ties.StateSharers, func(key string) bool { return key == other.Key })

@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/run"
 )
 
@@ -20,13 +20,13 @@ const nothingToOverride = "no matching plan waits for an override. A hard-mandat
 
 // An Override waives soft failures of a stack's run.
 type Override struct {
-	Member  *rollout.Member
+	Member  *remote.Member
 	Results []api.Result
 	Expires time.Time
 }
 
 // overrideCommand returns the blocked stacks that a command names.
-func (st *State) overrideCommand(c Command) []*rollout.Member {
+func (st *State) overrideCommand(c Command) []*remote.Member {
 	keys, ok := st.currentStacks(c)
 	if !ok {
 		return nil
@@ -36,7 +36,7 @@ func (st *State) overrideCommand(c Command) []*rollout.Member {
 		return nil
 	}
 
-	blocked := slices.DeleteFunc(st.BlockedStacks(), func(m *rollout.Member) bool { return !slices.Contains(keys, m.Key) })
+	blocked := slices.DeleteFunc(st.BlockedStacks(), func(m *remote.Member) bool { return !slices.Contains(keys, m.Key) })
 	if len(blocked) == 0 {
 		st.refuseCommand(c, nothingToOverride)
 	}
@@ -44,12 +44,12 @@ func (st *State) overrideCommand(c Command) []*rollout.Member {
 }
 
 // BlockedStacks returns the stacks whose runs wait for an override or an approval on the server.
-func (st *State) BlockedStacks() []*rollout.Member {
+func (st *State) BlockedStacks() []*remote.Member {
 	r := st.Rollout
 	if r == nil || r.Retired() || r.Stale {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(r.Members), func(m *rollout.Member) bool { return !m.Is(api.StackPlanned) || len(m.RunBlockers) == 0 })
+	return slices.DeleteFunc(slices.Clone(r.Members), func(m *remote.Member) bool { return !m.Is(api.StackPlanned) || len(m.RunBlockers) == 0 })
 }
 
 // SelectOverrides returns the overrides that a command asks of some runs. They are made as the commenter's
@@ -102,7 +102,7 @@ func (st *State) ReportOverrides(c Command, all []Override, n int, failure error
 }
 
 // SelectOverriddenRun returns the earlier run whose overrides a new plan may inherit, or "".
-func (st *State) SelectOverriddenRun(m *rollout.Member, x *run.Remote) string {
+func (st *State) SelectOverriddenRun(m *remote.Member, x *run.Remote) string {
 	if x.Stage != run.StageNeedsOverride || len(x.Overrides) > 0 {
 		return ""
 	}

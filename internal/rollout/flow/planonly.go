@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
 // This file decides on the rollouts that never apply: merge groups, drift checks and the plans
@@ -14,7 +14,7 @@ import (
 func (st *State) TakePlanRequests() (wanted bool) {
 	r, requested := st.Rollout, false
 	for _, c := range st.Commands {
-		if c.Verb == rollout.VerbPlan {
+		if c.Verb == remote.VerbPlan {
 			requested, st.Requested = true, append(st.Requested, c.Stacks...)
 		}
 	}
@@ -32,8 +32,8 @@ func (st *State) ListPlannedRefs(ref string, wanted bool) (refs []string, needed
 }
 
 // SelectPlanned selects the stacks to plan at a commit.
-func (st *State) SelectPlanned(commit string) rollout.Selection {
-	s := rollout.Selection{Commit: commit, Trusted: st.FetchedTip, Diff: st.Kind == v1.RolloutMergeGroup, Named: st.Requested}
+func (st *State) SelectPlanned(commit string) remote.Selection {
+	s := remote.Selection{Commit: commit, Trusted: st.FetchedTip, Diff: st.Kind == v1.RolloutMergeGroup, Named: st.Requested}
 	if st.Kind == v1.RolloutDrift {
 		s.Named = []string{"**"}
 	}
@@ -41,7 +41,7 @@ func (st *State) SelectPlanned(commit string) rollout.Selection {
 }
 
 // KeepDriftIssues gives next the last rollout's drift.open_issue if its own settings could not be read.
-func (st *State) KeepDriftIssues(next *rollout.Remote) {
+func (st *State) KeepDriftIssues(next *remote.Rollout) {
 	if st.Rollout != nil && next.Error != "" && next.Rules.MaxParallel == 0 {
 		next.Rules.DriftIssues = st.Rollout.Rules.DriftIssues
 	}

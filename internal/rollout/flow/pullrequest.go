@@ -8,7 +8,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/report"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
 // Not every event changes a pull request's update time, so it is also read every so many polls.
@@ -107,7 +107,7 @@ func (st *State) HasEnded() bool {
 // OnlyDisplays reports whether the pass can neither plan, apply nor merge if the default branch is unchanged.
 func (st *State) OnlyDisplays(applies []Command) bool {
 	pr, r := st.PullRequest, st.Rollout
-	if r == nil || st.isMergeOutdated() || slices.ContainsFunc(r.Members, func(m *rollout.Member) bool { return !m.Inherits.IsZero() }) {
+	if r == nil || st.isMergeOutdated() || slices.ContainsFunc(r.Members, func(m *remote.Member) bool { return !m.Inherits.IsZero() }) {
 		return false // its commit may have to be resolved again
 	}
 	return !r.Stale && r.Head == pr.Head && r.Selected == nil && len(applies) == 0 && pr.Open && pr.Base == st.DefaultBranch &&
@@ -130,7 +130,7 @@ const (
 )
 
 // DecideTransition completes next, a new resolution of the pull request, and compares it with the rollout.
-func (st *State) DecideTransition(next *rollout.Remote, f Freshness) Transition {
+func (st *State) DecideTransition(next *remote.Rollout, f Freshness) Transition {
 	next.Target = st.PullRequest.Base
 	st.inheritEdits(next)
 	st.noteEarlierApplies(next)

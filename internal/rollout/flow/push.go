@@ -7,8 +7,8 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/approval"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/rollout/require"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/stack"
@@ -26,7 +26,7 @@ type pushRecord struct {
 	Pending map[string]*pendingStack `json:"pending,omitempty"` // by key
 	Due     bool                     `json:"due,omitempty"`     // Pending may differ from the rollout
 
-	reviews []rollout.MergedReview // as read by this pass; not stored
+	reviews []remote.MergedReview // as read by this pass; not stored
 
 	// For the next rollout.
 	Removed   []api.RemovedStack `json:"removed,omitempty"`
@@ -37,8 +37,8 @@ type pushRecord struct {
 	Commits []string `json:"commits,omitempty"`
 	Merges  []int    `json:"merges,omitempty"` // pull requests whose stacks have been added
 
-	Within    map[string]bool      `json:"within,omitempty"`    // by key: the plan stays within its merged pull request's
-	Requester *rollout.PushRequest `json:"requester,omitempty"` // of the last apply
+	Within    map[string]bool     `json:"within,omitempty"`    // by key: the plan stays within its merged pull request's
+	Requester *remote.PushRequest `json:"requester,omitempty"` // of the last apply
 
 	WaitsFor int `json:"waits_for,omitempty"` // a merged pull request whose own apply waits
 
@@ -90,7 +90,7 @@ func (st *State) pushNeedsForge() bool {
 }
 
 // readPushCommands consumes the commands, and returns those for the gate.
-func (st *State) readPushCommands() (requests []rollout.Command) {
+func (st *State) readPushCommands() (requests []remote.Command) {
 	s, r := &st.Push, st.Rollout
 	for _, c := range st.Commands {
 		switch {
@@ -105,9 +105,9 @@ func (st *State) readPushCommands() (requests []rollout.Command) {
 			requests = append(requests, c)
 		case c.Push != nil && c.Push.PullRequest != 0 && (r == nil || s.Notices[c.Push.PullRequest] == nil):
 			st.queueReply(closedReply)
-		case c.Verb == rollout.VerbPlan && r != nil && r.Status == v1.RolloutApplying:
+		case c.Verb == remote.VerbPlan && r != nil && r.Status == v1.RolloutApplying:
 			st.queueReply("**Command refused:** an apply is in progress. Wait for it to end.")
-		case c.Verb == rollout.VerbPlan && r != nil:
+		case c.Verb == remote.VerbPlan && r != nil:
 			for _, key := range r.Keys() {
 				st.addPending(key)
 			}
@@ -136,7 +136,7 @@ func (st *State) addPending(key string) *pendingStack {
 }
 
 // ObservePush forgets the finished stacks and consumes the commands. It returns those for the gate.
-func (st *State) ObservePush() (requests []rollout.Command, needsForge bool) {
+func (st *State) ObservePush() (requests []remote.Command, needsForge bool) {
 	if st.Repository.PlanOnly { // the other tool applies these commits
 		st.Consumed = len(st.Commands)
 		return nil, false
@@ -161,7 +161,7 @@ func (st *State) pendingOf(key string) *pendingStack {
 
 // InheritPending gives the stacks of a rollout the requirements, former keys and former states of their
 // branch's unapplied changes.
-func (st *State) InheritPending(r *rollout.Remote) {
+func (st *State) InheritPending(r *remote.Rollout) {
 	if st.PullRequest.Merged && st.Rollout != nil { // later rollouts are not compared with its base
 		for _, m := range st.Rollout.Members {
 			if was := m.Ties.StateChange.Was; was.ID != "" && r.Member(m.Key) != nil {
@@ -184,7 +184,7 @@ func (st *State) InheritPending(r *rollout.Remote) {
 }
 
 // combinePending returns what the branch's unapplied changes require of a stack, under any of its keys.
-func (st *State) combinePending(aliases aliasIndex, r *rollout.Remote, m *rollout.Member) (all require.Set) {
+func (st *State) combinePending(aliases aliasIndex, r *remote.Rollout, m *remote.Member) (all require.Set) {
 	for _, key := range append(aliases.listKeys(m), formerKey(m, r.Removed)) {
 		all = all.Strictest(st.pendingOf(key).Set)
 	}
@@ -194,7 +194,7 @@ func (st *State) combinePending(aliases aliasIndex, r *rollout.Remote, m *rollou
 // hasEndedRequirements reports whether the rollout has inherited one from a change that is no longer pending.
 func (st *State) hasEndedRequirements() bool {
 	aliases := st.indexAliases()
-	return slices.ContainsFunc(st.Rollout.Members, func(m *rollout.Member) bool {
+	return slices.ContainsFunc(st.Rollout.Members, func(m *remote.Member) bool {
 		left := st.combinePending(aliases, st.Rollout, m)
 		return !m.Inherits.LoweredBy(left).IsZero() || len(left.Owners) < len(m.Inherits.Owners)
 	})

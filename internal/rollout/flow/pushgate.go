@@ -10,6 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
 // PushFacts are what the gate of a branch needs to know of its merged pull requests.
@@ -20,7 +21,7 @@ type PushFacts struct {
 }
 
 // sourceOf returns the merged pull request that has reviewed a stack, or nil.
-func (st *State) sourceOf(m *rollout.Member) *mergedSource {
+func (st *State) sourceOf(m *remote.Member) *mergedSource {
 	if pending := st.Push.Pending[m.Key]; pending != nil && !st.Rollout.Stale {
 		return pending.Source
 	}
@@ -39,7 +40,7 @@ func (st *State) ListSources() (all []forge.PullRequest) {
 }
 
 // SourceRunToCompare returns the reviewed run that a stack's plan has yet to be compared with.
-func (st *State) SourceRunToCompare(m *rollout.Member) (id string, needed bool) {
+func (st *State) SourceRunToCompare(m *remote.Member) (id string, needed bool) {
 	source := st.sourceOf(m)
 	if _, compared := st.Push.Within[m.Key]; compared || source == nil || !m.HasPlan() || !source.hasOperationOf(m.Operation) {
 		return "", false
@@ -76,8 +77,8 @@ func (st *State) SettlePushGate(users People) {
 
 // DecidePushRequest answers an approval or an apply of a branch, and returns nil unless the gate allows
 // an apply. A comment applies its own pull request's stacks.
-func (st *State) DecidePushRequest(c rollout.Command, users People) *Apply {
-	if c.Verb == rollout.VerbApprove {
+func (st *State) DecidePushRequest(c remote.Command, users People) *Apply {
+	if c.Verb == remote.VerbApprove {
 		st.approvePush(c.Push)
 		return nil
 	}
@@ -96,22 +97,22 @@ func (st *State) DecidePushRequest(c rollout.Command, users People) *Apply {
 	}
 	switch {
 	case len(unknown) > 0:
-		refusals = []problem.Notice{{What: rollout.LayerPlan, Message: "no planned stack matches " + unknown[0], Hint: "use a key of the rollout"}}
+		refusals = []problem.Notice{{What: remote.LayerPlan, Message: "no planned stack matches " + unknown[0], Hint: "use a key of the rollout"}}
 	case c.Push.Login != "" && hasOperation(r, selected):
-		refusals = []problem.Notice{{What: rollout.LayerRequester, Message: "the plans include a replace or destroy that was requested on the server", Hint: "apply it on the rollout's page"}}
+		refusals = []problem.Notice{{What: remote.LayerRequester, Message: "the plans include a replace or destroy that was requested on the server", Hint: "apply it on the rollout's page"}}
 	case st.Diverged:
-		refusals = append(refusals, problem.Notice{What: rollout.LayerPlan, Message: "a plan has changed since the request", Hint: "review the difference"})
+		refusals = append(refusals, problem.Notice{What: remote.LayerPlan, Message: "a plan has changed since the request", Hint: "review the difference"})
 	case c.Push.Login != "" && (Command{unseen: st.plannedAfter(c.Push.Written)}).predatesPlans(selected):
 		refusals = append(refusals, earlyComment())
 	case len(refusals) == 0 && !slices.ContainsFunc(r.Unapplied(), func(key string) bool { return slices.Contains(selected, key) }):
-		refusals = []problem.Notice{{What: rollout.LayerPlan, Message: "there is nothing to apply"}}
+		refusals = []problem.Notice{{What: remote.LayerPlan, Message: "there is nothing to apply"}}
 	}
 	r.Requests++
 	return st.admitApply(&Apply{Selected: selected, requester: cmp.Or(c.Push.Login, c.Push.User.Name), request: c.Push}, refusals)
 }
 
 // listMergedReviews has two entries for each source: for the stacks within its plans, and for those beyond them.
-func (st *State) listMergedReviews(facts PushFacts, users People) (all []rollout.MergedReview) {
+func (st *State) listMergedReviews(facts PushFacts, users People) (all []remote.MergedReview) {
 	index := map[int]int{}
 	for _, m := range st.Rollout.Members {
 		source := st.sourceOf(m)
@@ -120,7 +121,7 @@ func (st *State) listMergedReviews(facts PushFacts, users People) (all []rollout
 		}
 		if _, listed := index[source.PullRequest]; !listed {
 			read := facts.Reviews[source.PullRequest]
-			review := rollout.MergedReview{Author: source.Author, Pushers: st.listPushers(source.Author, source.Pushers, read.Pushers),
+			review := remote.MergedReview{Author: source.Author, Pushers: st.listPushers(source.Author, source.Pushers, read.Pushers),
 				Checks: facts.Checks[source.PullRequest], Status: read.Status}
 			review.Approvers.ByStack = map[string][]string{}
 
@@ -145,7 +146,7 @@ func (st *State) listMergedReviews(facts PushFacts, users People) (all []rollout
 }
 
 // splitApprovers counts the merged pull request's approvals for the branch's plan of a stack.
-func (p *pendingStack) splitApprovers(m *rollout.Member, listed []forge.Review, pushers []string, users People) (covering, voided []string) {
+func (p *pendingStack) splitApprovers(m *remote.Member, listed []forge.Review, pushers []string, users People) (covering, voided []string) {
 	s := p.Source
 	if s.Deletes {
 		return nil, nil
@@ -160,7 +161,7 @@ func (p *pendingStack) splitApprovers(m *rollout.Member, listed []forge.Review, 
 
 // staysWithin reports whether the named checks of a merged pull request saw all of a stack's
 // changes. A plan during the apply is compared with this one in turn.
-func (st *State) staysWithin(m *rollout.Member) bool {
+func (st *State) staysWithin(m *remote.Member) bool {
 	if within, compared := st.Push.Within[m.Key]; compared {
 		return within
 	}

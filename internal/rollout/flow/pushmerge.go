@@ -10,6 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/approval"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
@@ -46,13 +47,13 @@ type Contributor struct {
 	Failures  int
 
 	// The driver adds these for [State.DeductPullRequests].
-	Rollout *rollout.Remote // empty if it has none
+	Rollout *remote.Rollout // empty if it has none
 	Merged  []string        // the keys that its merge commit affects, if [State.IsUnplannedMerge]
 	Same    []string        // the keys of its rollout that are the same at the tip
 }
 
 // describeSource returns what the default branch's gate needs to know of the review of m.
-func (c Contributor) describeSource(m *rollout.Member) *mergedSource {
+func (c Contributor) describeSource(m *remote.Member) *mergedSource {
 	pr := c.PullRequest
 	s := &mergedSource{PullRequest: pr.Number, Author: pr.Author, Head: pr.Head, Run: m.Run, VoidReviews: c.countVoid(), Pushers: c.Pushers,
 		Edits: digestEdits(m.Operation), Deletes: m.Destroys() || m.Operation != nil && len(m.Operation.Replace) > 0}
@@ -115,8 +116,8 @@ func (st *State) IsUnplannedMerge(c Contributor) bool {
 }
 
 // HasPending reports whether one of a rollout's stacks is pending.
-func (st *State) HasPending(r *rollout.Remote) bool {
-	return slices.ContainsFunc(r.Members, func(m *rollout.Member) bool { return st.Push.Pending[m.Key] != nil })
+func (st *State) HasPending(r *remote.Rollout) bool {
+	return slices.ContainsFunc(r.Members, func(m *remote.Member) bool { return st.Push.Pending[m.Key] != nil })
 }
 
 // DeductPullRequests drops the pending stacks that pull requests have applied, and finds the reviews of the others.
@@ -186,7 +187,7 @@ func (st *State) AddMerge(c Contributor) {
 		keys = rollout.Union(keys, slices.Concat(c.Merged, c.AppliedAtMerge))
 	}
 	for _, key := range c.AppliedAtMerge { // its last commit may lack a stack that the branch has
-		if !slices.Contains(keys, key) && !slices.ContainsFunc(c.Rollout.Members, func(m *rollout.Member) bool { return m.MovedFrom == key }) {
+		if !slices.Contains(keys, key) && !slices.ContainsFunc(c.Rollout.Members, func(m *remote.Member) bool { return m.MovedFrom == key }) {
 			keys = append(keys, key)
 		}
 	}

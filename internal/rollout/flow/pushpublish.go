@@ -11,6 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/report/comment"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/rollout/require"
 )
 
@@ -33,7 +34,7 @@ type pushReply struct {
 
 // RedirectReplies addresses the replies so far to the pull request that a request came from.
 // Users of the API read the rollout instead.
-func (st *State) RedirectReplies(request *rollout.PushRequest) {
+func (st *State) RedirectReplies(request *remote.PushRequest) {
 	for _, text := range st.Published.Replies {
 		if request != nil && request.PullRequest != 0 && len(st.Push.Replies) < pushRepliesMax {
 			st.Push.Replies = append(st.Push.Replies, pushReply{request.PullRequest, text})
@@ -54,7 +55,7 @@ func (st *State) RenderPushStatus() (c forge.Check, due bool) {
 	s, r := &st.Push, st.Rollout
 	switch {
 	case s.Due && s.WaitsFor != 0:
-		title := "Waiting for the apply of " + rollout.HolderName(s.WaitsFor)
+		title := "Waiting for the apply of " + remote.HolderName(s.WaitsFor)
 		c = forge.Check{State: forge.Pending, Title: title, Summary: title + ", whose comment gives the cause."}
 	case st.showsTip():
 		c = forge.Check{State: r.PushState(), Title: r.Verdict, Summary: report.RolloutHeading(r.Rollout), URL: r.URL}

@@ -6,11 +6,12 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
 // AddRequestedStacks marks as pending the stacks that users have asked to plan, and returns the other requests. A
 // request replaces the stack's earlier operation.
-func (st *State) AddRequestedStacks(requests []rollout.Command) (others []rollout.Command) {
+func (st *State) AddRequestedStacks(requests []remote.Command) (others []remote.Command) {
 	s, r := &st.Push, st.Rollout
 	for _, c := range requests {
 		switch {
@@ -64,7 +65,7 @@ func (st *State) withdrawRequests() {
 }
 
 // AddRequestedOperations gives the members of a default branch's rollout their operations.
-func (st *State) AddRequestedOperations(r *rollout.Remote) {
+func (st *State) AddRequestedOperations(r *remote.Rollout) {
 	for _, m := range r.Members {
 		pending := st.Push.Pending[m.Key]
 		if pending == nil {
@@ -82,8 +83,8 @@ func (st *State) AddRequestedOperations(r *rollout.Remote) {
 }
 
 // hasOperation reports whether one of the stacks is planned with a replace or destroy.
-func hasOperation(r *rollout.Remote, keys []string) bool {
-	return slices.ContainsFunc(r.Members, func(m *rollout.Member) bool {
+func hasOperation(r *remote.Rollout, keys []string) bool {
+	return slices.ContainsFunc(r.Members, func(m *remote.Member) bool {
 		return m.Operation != nil && m.Operation.HasOptions() && slices.Contains(keys, m.Key)
 	})
 }

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
 // IsTipReadable reports whether the fetched tip has been compared. If not, it stays unreadable until the next push.
@@ -50,7 +50,7 @@ func (st *State) plansExactly(keys []string) bool {
 }
 
 // AcceptsPush reports whether next should replace the rollout. It need not if the pending stacks no longer exist.
-func (st *State) AcceptsPush(next *rollout.Remote) bool {
+func (st *State) AcceptsPush(next *remote.Rollout) bool {
 	if st.isQuiet() && next.Error == "" && len(next.Members) == 0 {
 		st.Push.Pending, st.Push.Due = nil, false
 	}
@@ -58,7 +58,7 @@ func (st *State) AcceptsPush(next *rollout.Remote) bool {
 }
 
 // CompletePush hands the pending stacks to their new rollout.
-func (st *State) CompletePush(next *rollout.Remote) {
+func (st *State) CompletePush(next *remote.Rollout) {
 	s := &st.Push
 	if next.Error == "" { // some pending stacks may no longer exist
 		pending := map[string]*pendingStack{}

@@ -8,16 +8,17 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/rollout/require"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
 // SelectChanges selects the stacks of the subject's branch that commit has changed since an ancestor.
-func (st *State) SelectChanges(from, commit string) rollout.Selection {
-	s := rollout.Selection{Commit: commit, Trusted: from, Diff: true, States: st.ListStates()}
+func (st *State) SelectChanges(from, commit string) remote.Selection {
+	s := remote.Selection{Commit: commit, Trusted: from, Diff: true, States: st.ListStates()}
 	if st.EnvBranch.Name != "" {
 		s.Trusted = st.FetchedTip
-		s.EnvBranch = rollout.EnvBranch{Name: st.EnvBranch.Name, Tip: commit, Base: from}
+		s.EnvBranch = remote.EnvBranch{Name: st.EnvBranch.Name, Tip: commit, Base: from}
 	}
 	return s
 }
@@ -41,7 +42,7 @@ func (st *State) ObserveTips() (newTip, newSettings bool) {
 type TipChanges struct {
 	Unknown bool     // so every stack counts
 	Commits []string // newest first
-	Members []*rollout.Member
+	Members []*remote.Member
 	Renamed map[string]string // former keys
 	Removed []api.RemovedStack
 }
@@ -51,7 +52,7 @@ func (st *State) AddTipChanges(found TipChanges) {
 	s := &st.Push
 	if found.Unknown {
 		s.Warning = fmt.Sprintf("every stack is planned, because the changes since commit %.8s could not be determined", s.Scanned)
-		found.Members = []*rollout.Member{{RolloutStack: v1.RolloutStack{Key: allStacks}}}
+		found.Members = []*remote.Member{{RolloutStack: v1.RolloutStack{Key: allStacks}}}
 	}
 	if len(s.Pending) == 0 && !s.Due {
 		s.Commits, s.Merges = nil, nil
@@ -82,7 +83,7 @@ func (st *State) AddTipChanges(found TipChanges) {
 }
 
 // keptRequirements returns the requirements that stay with a branch's change of a stack until it is applied.
-func keptRequirements(m *rollout.Member) require.Set {
+func keptRequirements(m *remote.Member) require.Set {
 	kept := m.Lowers
 	if slices.Equal(m.Reasons, []api.Reason{api.ReasonSettings}) { // or a retired check or team would block older changes for ever
 		kept = require.Set{Approvals: kept.Approvals}
@@ -94,7 +95,7 @@ func keptRequirements(m *rollout.Member) require.Set {
 // AddUnreadChanges completes a pull request's copy of its base branch's record, if the changes that
 // the branch's subject has yet to read have lowered a requirement.
 func (r *Record) AddUnreadChanges(found TipChanges) {
-	if slices.ContainsFunc(found.Members, func(m *rollout.Member) bool { return !m.Lowers.IsZero() }) {
+	if slices.ContainsFunc(found.Members, func(m *remote.Member) bool { return !m.Lowers.IsZero() }) {
 		branch := State{Record: *r}
 		branch.AddTipChanges(found)
 		r.Push.Pending = branch.Push.Pending
@@ -111,7 +112,7 @@ func (st *State) NeedsRebase() bool {
 }
 
 // RebasePush takes next, the rollout's own stacks and commit under the new settings.
-func (st *State) RebasePush(next *rollout.Remote) {
+func (st *State) RebasePush(next *remote.Rollout) {
 	for _, m := range next.Members {
 		m.Behind = false // the comparison of the tips has found no change to it
 	}

@@ -6,8 +6,8 @@ import (
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/approval"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
 // VerbRewrite tells a subject that something else may have overwritten its checks or comments: a
@@ -17,7 +17,7 @@ const VerbRewrite = "rewrite"
 // Recover makes up for a restore, and for a pass that may have written to the forge without saving that.
 func (st *State) Recover(resumed *time.Time, abandoned bool) {
 	st.dropRestoredRequests(resumed)
-	if abandoned || st.Failures > 0 || slices.ContainsFunc(st.Commands, func(c rollout.Command) bool { return c.Verb == VerbRewrite }) {
+	if abandoned || st.Failures > 0 || slices.ContainsFunc(st.Commands, func(c remote.Command) bool { return c.Verb == VerbRewrite }) {
 		st.forgetPublished()
 	}
 }
@@ -33,7 +33,7 @@ const restoredCommandReply = "**Commands ignored:** the server was restored from
 	"those from before it was resumed. Comment `assize plan`, review the plans, and repeat the commands that you still want."
 
 func restoredRefusal() problem.Notice {
-	return problem.Notice{What: rollout.LayerPlan, Message: "the server was restored from a backup, and may already have applied these changes",
+	return problem.Notice{What: remote.LayerPlan, Message: "the server was restored from a backup, and may already have applied these changes",
 		Hint: "check that the states are current, review the plans, then comment `assize apply` or apply on the rollout's page"}
 }
 

@@ -9,13 +9,13 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/report"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
 // PreviewRenames returns the server stacks by key as they will be after the merge: a
 // renamed key without state takes over the stack of its former key.
-func (st *State) PreviewRenames(r *rollout.Remote, renamed map[string]string, withState []string) map[string]rollout.ServerStack {
+func (st *State) PreviewRenames(r *remote.Rollout, renamed map[string]string, withState []string) map[string]remote.ServerStack {
 	stacks := maps.Clone(st.Stacks)
 	for _, m := range r.Members {
 		from := renamed[m.Key]
@@ -45,7 +45,7 @@ func (st *State) PreviewRenames(r *rollout.Remote, renamed map[string]string, wi
 }
 
 // SelectRenames returns the stacks of a merged pull request that now take over the state of their former key.
-func (st *State) SelectRenames() (renamed []*rollout.Member) {
+func (st *State) SelectRenames() (renamed []*remote.Member) {
 	r := st.Rollout
 	if r == nil || st.PullRequest.Base != r.BaseBranch(st.DefaultBranch) {
 		return nil
@@ -71,22 +71,22 @@ func (st *State) MayHaveRenamed(c Contributor) bool {
 }
 
 // ReportUnmoved says that a stack has not got the state of its former key.
-func (st *State) ReportUnmoved(m *rollout.Member) {
+func (st *State) ReportUnmoved(m *remote.Member) {
 	st.queueReply("**The state of " + report.Code(m.MovedFrom) + " was not moved:** the merged commit was not planned, its plan had changes, or " + report.Code(m.Key) +
 		" has its own state. Copy it with `assize state pull` and `assize state push`.")
 }
 
 // awaitsRename reports whether a member's state still belongs to its former key.
-func (st *State) awaitsRename(m *rollout.Member) bool {
+func (st *State) awaitsRename(m *remote.Member) bool {
 	return m.State.Type == "local" && st.usesFormerStack(m)
 }
 
-func (st *State) usesFormerStack(m *rollout.Member) bool {
+func (st *State) usesFormerStack(m *remote.Member) bool {
 	return m.Stack != "" && m.Stack == st.Stacks[m.MovedFrom].Stack && (m.State.Type == "local" || st.Stacks[m.Key].Stack != "")
 }
 
 // serverStackOf returns the stack in which a member runs.
-func (st *State) serverStackOf(m *rollout.Member) rollout.ServerStack {
+func (st *State) serverStackOf(m *remote.Member) remote.ServerStack {
 	if former := st.Stacks[m.MovedFrom]; m.Stack != "" && m.Stack == former.Stack {
 		return former
 	}
@@ -108,7 +108,7 @@ func (st *State) ObserveRenames() {
 
 // RefuseMissedRename fails the rollout of a rename that was merged before it was planned.
 // Applying the new key from an empty state would create every resource again.
-func (st *State) RefuseMissedRename(r *rollout.Remote) *rollout.Remote {
+func (st *State) RefuseMissedRename(r *remote.Rollout) *remote.Rollout {
 	i := slices.IndexFunc(r.Members, st.awaitsRename)
 	if i < 0 {
 		return r
@@ -118,17 +118,17 @@ func (st *State) RefuseMissedRename(r *rollout.Remote) *rollout.Remote {
 	if !r.Rules.OnMerge { // no rollout will show the error
 		st.queueReply("**Rename incomplete:** " + report.Prose(message))
 	}
-	return &rollout.Remote{Tip: r.Tip, EnvBranch: r.EnvBranch, Rules: r.Rules, Rollout: v1.Rollout{Commit: r.Commit, BaseCommit: r.BaseCommit, Error: message}}
+	return &remote.Rollout{Tip: r.Tip, EnvBranch: r.EnvBranch, Rules: r.Rules, Rollout: v1.Rollout{Commit: r.Commit, BaseCommit: r.BaseCommit, Error: message}}
 }
 
 // HasPendingRename reports whether one of a rollout's stacks has been renamed on its branch, and not applied since.
-func (st *State) HasPendingRename(r *rollout.Remote) bool {
-	return slices.ContainsFunc(r.Members, func(m *rollout.Member) bool { return st.pendingOf(m.Key).RenamedFrom != "" })
+func (st *State) HasPendingRename(r *remote.Rollout) bool {
+	return slices.ContainsFunc(r.Members, func(m *remote.Member) bool { return st.pendingOf(m.Key).RenamedFrom != "" })
 }
 
 // FailUnmovedStacks fails those that have not got their state, because an apply would create every
 // resource again. withState are the keys whose state the server holds.
-func (st *State) FailUnmovedStacks(r *rollout.Remote, withState []string) {
+func (st *State) FailUnmovedStacks(r *remote.Rollout, withState []string) {
 	for _, m := range r.Members {
 		if from := st.pendingOf(m.Key).RenamedFrom; slices.Contains(withState, from) && !slices.Contains(withState, m.Key) {
 			m.Status, m.Error = api.StackFailed, "the state of "+from+" was not moved to this stack; copy it with assize state pull and assize state push"
@@ -137,7 +137,7 @@ func (st *State) FailUnmovedStacks(r *rollout.Remote, withState []string) {
 }
 
 // formerKey returns the key that a stack had before a change, or "" if the change keeps it.
-func formerKey(m *rollout.Member, removed []api.RemovedStack) string {
+func formerKey(m *remote.Member, removed []api.RemovedStack) string {
 	directory, _, _ := strings.Cut(m.Key, ":")
 	for _, gone := range removed {
 		if gone.RenamedTo == directory && m.MovedFrom == "" {

@@ -8,6 +8,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/approval"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
 // ReviewFacts are the forge's facts for the gate's review layer.
@@ -22,12 +23,12 @@ type ReviewFacts struct {
 type reviewFacts struct {
 	ReviewFacts
 	standing  []approval.Entry
-	approvers rollout.Approvers
+	approvers remote.Approvers
 }
 
 // ObserveObjections notes the standing requests for changes. listed are the reviews as the forge has them.
 func (st *State) ObserveObjections(listed []forge.Review, users People) error {
-	st.Rollout.ChangesRequestedBy = rollout.Objectors(users, listed)
+	st.Rollout.ChangesRequestedBy = remote.Objectors(users, listed)
 	return users.Err()
 }
 
@@ -68,11 +69,11 @@ func (st *State) reviewRefusals(users People, selected []string) []problem.Notic
 		refusals = append(refusals, r.BypassRefusals(*facts.Status, st.mergeConsent(), facts.approvers, selected)...)
 	}
 	if facts.PushersError != nil {
-		refusals = append(refusals, problem.Notice{What: rollout.LayerReview,
+		refusals = append(refusals, problem.Notice{What: remote.LayerReview,
 			Message: "apply.four_eyes cannot tell who pushed: " + facts.PushersError.Error(), Hint: "check that the forge lets Assize read the repository's activity"})
 	}
 	if facts.StatusError != nil {
-		refusals = append(refusals, problem.Notice{What: rollout.LayerReview,
+		refusals = append(refusals, problem.Notice{What: remote.LayerReview,
 			Message: "cannot read the checks and branch protection: " + facts.StatusError.Error(), Hint: problem.Hint(facts.StatusError)})
 	}
 	return refusals
@@ -89,5 +90,5 @@ func (st *State) releasePlans() {
 }
 
 func (st *State) hasAllCode(e approval.Entry) bool {
-	return !slices.ContainsFunc(st.Rollout.Members, func(m *rollout.Member) bool { return !e.HasCode(st.planOf(m)) })
+	return !slices.ContainsFunc(st.Rollout.Members, func(m *remote.Member) bool { return !e.HasCode(st.planOf(m)) })
 }

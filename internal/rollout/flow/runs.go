@@ -6,12 +6,12 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/report"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/run"
 )
 
 // SelectChangedRuns returns the stacks whose runs must be read again.
-func (st *State) SelectChangedRuns(runs []rollout.RunProgress) (changed []*rollout.Member) {
+func (st *State) SelectChangedRuns(runs []remote.RunProgress) (changed []*remote.Member) {
 	r, events := st.Rollout, map[string]int{}
 	for _, x := range runs {
 		events[x.ID] = x.Events
@@ -35,12 +35,12 @@ func (st *State) SelectChangedRuns(runs []rollout.RunProgress) (changed []*rollo
 }
 
 // HasNewPlan reports whether a stack's run has a plan that the rollout lacks.
-func HasNewPlan(m *rollout.Member, x *run.Remote) bool {
+func HasNewPlan(m *remote.Member, x *run.Remote) bool {
 	return m.Is(v1.StackPlanning) && x.Files[run.FileResults] != "" && !x.Expired
 }
 
 // ObserveRun updates a stack from its run.
-func (st *State) ObserveRun(m *rollout.Member, x *run.Remote, conditions run.Conditions) {
+func (st *State) ObserveRun(m *remote.Member, x *run.Remote, conditions run.Conditions) {
 	if HasNewPlan(m, x) {
 		m.PlanRead, st.newPlans = st.Now, append(st.newPlans, m.Key)
 	}
@@ -60,7 +60,7 @@ func (st *State) ObserveRun(m *rollout.Member, x *run.Remote, conditions run.Con
 func (st *State) SettleRuns() {
 	r := st.Rollout
 	if r.Selected != nil && !r.Stale {
-		if slices.ContainsFunc(r.Needed(r.Selected), func(m *rollout.Member) bool { return m.HasPlan() && st.isRelinked(m) }) {
+		if slices.ContainsFunc(r.Needed(r.Selected), func(m *remote.Member) bool { return m.HasPlan() && st.isRelinked(m) }) {
 			st.outdate(baseChanged)
 		}
 		st.haltApply(r.StackRefusals())
@@ -87,7 +87,7 @@ func (st *State) SettleRuns() {
 }
 
 // SelectApplies returns the stacks of the apply in progress that must now be planned again, or applied.
-func (st *State) SelectApplies() (replan, apply []*rollout.Member) {
+func (st *State) SelectApplies() (replan, apply []*remote.Member) {
 	st.releaseSecrets()
 	if st.Rollout.Selected != nil {
 		st.haltApply(st.Rollout.StackRefusals())
@@ -106,12 +106,12 @@ func (st *State) ReleaseRun(x *run.Remote, by run.Actor, conditions run.Conditio
 
 // A Stop ends a run that the rollout no longer needs, or takes back the queued apply of one that has stopped.
 type Stop struct {
-	rollout.RunProgress
+	remote.RunProgress
 	KeepPlan bool
 }
 
 // SelectStops returns the runs to stop.
-func (st *State) SelectStops(runs []rollout.RunProgress) (stops []Stop) {
+func (st *State) SelectStops(runs []remote.RunProgress) (stops []Stop) {
 	r, current := st.Rollout, map[string]bool{}
 	for _, m := range r.Members {
 		current[m.Run] = !r.Stale

@@ -7,6 +7,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
 // This file carries approvals over a push (docs/guides/pull-requests.md#keep-approvals-after-a-push).
@@ -61,7 +62,7 @@ func (st *State) ListApprovedHeads(reviews []forge.Review) (heads []string) {
 type CodeChange struct {
 	None     bool
 	Stacks   []api.Stack // those that were compared: a deleted or renamed one is not among them
-	Affected []*rollout.Member
+	Affected []*remote.Member
 }
 
 // ObserveCode notes the stacks whose code an approved head has too.
@@ -70,7 +71,7 @@ func (st *State) ObserveCode(approved string, change CodeChange) {
 	if change.None {
 		same = []string{allStacks}
 	}
-	affected := rollout.Remote{Members: change.Affected}
+	affected := remote.Rollout{Members: change.Affected}
 	for _, m := range st.Rollout.Members {
 		compared := slices.ContainsFunc(change.Stacks, func(s api.Stack) bool { return s.Key == m.Key })
 		if compared && m.KnowsFiles && affected.Member(m.Key) == nil {
@@ -87,7 +88,7 @@ func (st *State) suggestKeeping() string {
 		return ""
 	}
 	for _, e := range st.review.standing {
-		isLost := func(m *rollout.Member) bool {
+		isLost := func(m *remote.Member) bool {
 			return !e.Covers(describePlan(m, st.SameCode.listHeads(st.PullRequest.Head, m.Key)))
 		}
 		if len(st.SameCode.Keys[e.Head]) > 0 && !slices.ContainsFunc(st.Rollout.Members, isLost) {

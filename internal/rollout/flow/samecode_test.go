@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
 func keepsApprovals(st *State) { st.Rollout.Rules.KeepApprovals = true }
@@ -51,7 +51,7 @@ func TestKeepApprovals(t *testing.T) {
 	edited := func(key string) func(*State) {
 		m := newMember(key)
 		m.Reasons = []api.Reason{api.ReasonSettings}
-		return comparedCode(CodeChange{Stacks: []api.Stack{{Key: "db"}, {Key: "dns"}}, Affected: []*rollout.Member{m}})
+		return comparedCode(CodeChange{Stacks: []api.Stack{{Key: "db"}, {Key: "dns"}}, Affected: []*remote.Member{m}})
 	}
 	unknownFiles := func(st *State) { dbOf(st).KnowsFiles = false }
 	for _, tc := range []struct {

@@ -8,22 +8,22 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
 const forkHint = "review it and push it to a branch of this repository; if it affects no stack, comment: assize plan"
 
 // RefuseFork returns the failed rollout of a fork that no maintainer has asked to scan.
-func (st *State) RefuseFork() *rollout.Remote {
-	return &rollout.Remote{Tip: st.FetchedTip, EnvBranch: st.EnvBranch, Rollout: v1.Rollout{Commit: st.PullRequest.Head, BaseCommit: st.FetchedTip, Error: rollout.ForkMessage + "; " + forkHint}}
+func (st *State) RefuseFork() *remote.Rollout {
+	return &remote.Rollout{Tip: st.FetchedTip, EnvBranch: st.EnvBranch, Rollout: v1.Rollout{Commit: st.PullRequest.Head, BaseCommit: st.FetchedTip, Error: remote.ForkMessage + "; " + forkHint}}
 }
 
 // IsMergedIntoApplyBase reports whether the pull request's stacks are now those of its base branch.
 func (st *State) IsMergedIntoApplyBase() bool { return st.PullRequest.Merged && st.HasApplyBase() }
 
 // LastRollout returns the pull request's rollout, or nil if that has planned the wrong stacks.
-func (st *State) LastRollout() *rollout.Remote {
+func (st *State) LastRollout() *remote.Rollout {
 	if r := st.Rollout; r != nil && r.EnvBranch.Name == st.EnvBranch.Name && !st.comparedWithOwnMerge() {
 		return r
 	}
@@ -31,14 +31,14 @@ func (st *State) LastRollout() *rollout.Remote {
 }
 
 // SelectHead selects the stacks of a pull request before its merge.
-func (st *State) SelectHead() rollout.Selection {
+func (st *State) SelectHead() remote.Selection {
 	pr := st.PullRequest
 	// A stack that an earlier commit applied is planned even if the change was reverted.
-	return rollout.Selection{Commit: pr.Head, Trusted: st.FetchedTip, Diff: true, Named: st.Requested, Tracked: st.ownApplies(), Fork: pr.Fork && !pr.Merged, EnvBranch: st.EnvBranch}
+	return remote.Selection{Commit: pr.Head, Trusted: st.FetchedTip, Diff: true, Named: st.Requested, Tracked: st.ownApplies(), Fork: pr.Fork && !pr.Merged, EnvBranch: st.EnvBranch}
 }
 
 // SelectMerged selects them afterwards. parent is the base branch's commit before the merge.
-func (st *State) SelectMerged(parent string) rollout.Selection {
+func (st *State) SelectMerged(parent string) remote.Selection {
 	s := st.SelectHead()
 	switch r := st.LastRollout(); {
 	case r == nil && s.EnvBranch.Name != "":
@@ -48,7 +48,7 @@ func (st *State) SelectMerged(parent string) rollout.Selection {
 	case r.Head != s.Commit || r.Error != "" || r.Repair:
 		s.Trusted, s.EnvBranch.Base = r.BaseCommit, r.EnvBranch.Base
 	default:
-		s = rollout.Selection{Commit: r.Commit, MergeWith: r.MergedWith, Trusted: r.BaseCommit, Named: append(r.OwnKeys(), st.Requested...), EnvBranch: st.EnvBranch}
+		s = remote.Selection{Commit: r.Commit, MergeWith: r.MergedWith, Trusted: r.BaseCommit, Named: append(r.OwnKeys(), st.Requested...), EnvBranch: st.EnvBranch}
 		s.EnvBranch.Base = r.EnvBranch.Base
 	}
 	return s
@@ -56,7 +56,7 @@ func (st *State) SelectMerged(parent string) rollout.Selection {
 
 // NoteMergeRequirements records what the merge has to meet. next has been resolved from s. If the default
 // branch may have raised the requirements since the pull request was last read, it selects those too.
-func (st *State) NoteMergeRequirements(s rollout.Selection, next *rollout.Remote, parent string) (raised rollout.Selection, needed bool) {
+func (st *State) NoteMergeRequirements(s remote.Selection, next *remote.Rollout, parent string) (raised remote.Selection, needed bool) {
 	last := st.LastRollout()
 	if last != nil && last.Head == st.PullRequest.Head && st.Consent.Stacks == nil {
 		st.Consent.Require(last)
@@ -65,7 +65,7 @@ func (st *State) NoteMergeRequirements(s rollout.Selection, next *rollout.Remote
 		st.Consent.Require(next)
 	}
 
-	raised = rollout.Selection{Commit: s.Commit, MergeWith: s.MergeWith, Trusted: st.FetchedTip, Named: next.Keys(), EnvBranch: s.EnvBranch}
+	raised = remote.Selection{Commit: s.Commit, MergeWith: s.MergeWith, Trusted: st.FetchedTip, Named: next.Keys(), EnvBranch: s.EnvBranch}
 	if parent != "" && s.EnvBranch.Name == "" {
 		raised.Trusted = parent
 	} else if parent != "" {
@@ -76,12 +76,12 @@ func (st *State) NoteMergeRequirements(s rollout.Selection, next *rollout.Remote
 
 // ObserveMergeParent takes the resolution of that selection. Its policies do not simply replace those
 // of next: after a rebase, the merge's parent is one of the pull request's own commits.
-func (st *State) ObserveMergeParent(next, raised *rollout.Remote) {
+func (st *State) ObserveMergeParent(next, raised *remote.Rollout) {
 	st.Consent.Require(raised)
 	for _, m := range raised.Members {
 		if planned := next.Member(m.Key); st.MergeApply && planned != nil && len(m.Policies) > 0 && !reflect.DeepEqual(planned.Policies, m.Policies) {
 			st.MergeApply = false
-			st.refuseApply([]problem.Notice{{What: rollout.LayerCheck, Message: "the policies changed between the plans and the merge",
+			st.refuseApply([]problem.Notice{{What: remote.LayerCheck, Message: "the policies changed between the plans and the merge",
 				Hint: "review the new plans, then comment `assize apply`"}})
 			return
 		}
@@ -90,16 +90,16 @@ func (st *State) ObserveMergeParent(next, raised *rollout.Remote) {
 
 // MayHideRevert reports whether a commit after the merge can have undone a change of next without
 // making it behind. After a squash or a rebase, the branch then looks as if it had never been merged.
-func (st *State) MayHideRevert(next *rollout.Remote) bool {
+func (st *State) MayHideRevert(next *remote.Rollout) bool {
 	pr := st.PullRequest
 	overtaken := pr.MergeCommit != "" && pr.MergeCommit != st.PushedTip()
 	return st.MergeApply && overtaken && next.Commit == pr.Head && len(next.Members) > 0 && !isBehind(next)
 }
 
 // MarkBehind marks the members of next whose own files later commits have changed or removed.
-func MarkBehind(next *rollout.Remote, affected []*rollout.Member, removed []api.RemovedStack) {
+func MarkBehind(next *remote.Rollout, affected []*remote.Member, removed []api.RemovedStack) {
 	for _, m := range next.Members {
-		changed := slices.ContainsFunc(affected, func(later *rollout.Member) bool {
+		changed := slices.ContainsFunc(affected, func(later *remote.Member) bool {
 			return later.Key == m.Key && later.HasEditedInput()
 		})
 		m.Behind = changed || slices.ContainsFunc(removed, func(gone api.RemovedStack) bool { return stack.Selects(gone.Key, m.Key) })
@@ -107,18 +107,18 @@ func MarkBehind(next *rollout.Remote, affected []*rollout.Member, removed []api.
 }
 
 // MayKeepCommit reports whether a merged pull request keeps its plans if their stacks are the same at the tip.
-func (st *State) MayKeepCommit(next *rollout.Remote) bool {
+func (st *State) MayKeepCommit(next *remote.Rollout) bool {
 	last := st.LastRollout()
 	return last != nil && !last.Stale && last.Commit == next.Commit && !isBehind(next)
 }
 
-func isBehind(r *rollout.Remote) bool {
-	return slices.ContainsFunc(r.Members, func(m *rollout.Member) bool { return m.Behind })
+func isBehind(r *remote.Rollout) bool {
+	return slices.ContainsFunc(r.Members, func(m *remote.Member) bool { return m.Behind })
 }
 
 // SelectBaseBranch selects the stacks of next at the tip, unless the merged commit's own plans hold.
 // A merged branch cannot catch up, and may have been reverted.
-func (st *State) SelectBaseBranch(s rollout.Selection, next *rollout.Remote) (_ rollout.Selection, needed bool) {
+func (st *State) SelectBaseBranch(s remote.Selection, next *remote.Rollout) (_ remote.Selection, needed bool) {
 	if next.Error != "" {
 		return s, false
 	}
@@ -136,11 +136,11 @@ func (st *State) SelectBaseBranch(s rollout.Selection, next *rollout.Remote) (_ 
 		return s, false
 	}
 	named := append(next.Keys(), st.operationKeys()...) // a deleted stack that is back must not be destroyed
-	return rollout.Selection{Commit: st.PushedTip(), Trusted: s.Trusted, Named: named, EnvBranch: s.EnvBranch}, true
+	return remote.Selection{Commit: st.PushedTip(), Trusted: s.Trusted, Named: named, EnvBranch: s.EnvBranch}, true
 }
 
 // otherBranchOf returns the branch that a stack is applied from, or "" if that is the rollout's.
-func (st *State) otherBranchOf(r *rollout.Remote, key string) string {
+func (st *State) otherBranchOf(r *remote.Rollout, key string) string {
 	if r == nil || len(r.Rules.BranchStacks) == 0 { // rollouts of older releases lack the patterns
 		return ""
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
 // DependsOnSiblings reports whether a check has changed, and may be written only as the other
@@ -19,11 +20,11 @@ func (st *State) mayYieldChecks() bool { return st.PullRequest.Fork || !st.PullR
 
 // DecideChecks returns the checks to write, and counts them as published. Passes come last: GitLab
 // requires no check by name, so one that stood alone for a moment would allow the merge.
-func (st *State) DecideChecks(checks []forge.Check, siblings []rollout.Sibling) (changed []forge.Check) {
+func (st *State) DecideChecks(checks []forge.Check, siblings []remote.Sibling) (changed []forge.Check) {
 	r, digests := st.Rollout, map[string]string{}
 	var passes []forge.Check
 	for _, own := range checks {
-		c := rollout.ShareCheck(own, siblings)
+		c := remote.ShareCheck(own, siblings)
 		if c.State != own.State {
 			st.ScheduleAfter(st.Poll) // a sibling that is closed before it is read announces nothing
 		}

@@ -10,7 +10,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/strict"
@@ -19,7 +19,7 @@ import (
 // DecideSkip answers a skip command. Its author must be allowed to apply every stack that it holds back.
 // Outdated plans are no reason to refuse it, or a merge could apply the stack meanwhile.
 func (st *State) DecideSkip(c Command, users People) error {
-	r := cmp.Or(st.Rollout, &rollout.Remote{})
+	r := cmp.Or(st.Rollout, &remote.Rollout{})
 	keys, unknown := chooseKeys(r.OwnKeys(), c.Stacks)
 	if len(unknown) > 0 {
 		st.refuseCommand(c, "no planned stack matches "+report.StackList(unknown)+suggestKey(unknown[0], r.OwnKeys())+".")
@@ -56,7 +56,7 @@ func (st *State) DecideSkip(c Command, users People) error {
 }
 
 // followSkips extends each skip to the key that its stack has in r, as after a rename on the base branch.
-func (st *State) followSkips(r *rollout.Remote) {
+func (st *State) followSkips(r *remote.Rollout) {
 	for _, key := range slices.Sorted(maps.Keys(st.Skips)) {
 		if m := findMember(r, st.Stacks[key]); m != nil && m.Key != key {
 			st.Skips[m.Key] = st.Skips[key]
@@ -65,12 +65,12 @@ func (st *State) followSkips(r *rollout.Remote) {
 }
 
 // noteEarlierSkips tells the reviewers that a rollout applies, or builds on, a stack that was held back.
-func (st *State) noteEarlierSkips(r *rollout.Remote) {
+func (st *State) noteEarlierSkips(r *remote.Rollout) {
 	for _, key := range slices.Sorted(maps.Keys(st.baseSkips)) {
-		reads := func(m *rollout.Member) bool {
+		reads := func(m *remote.Member) bool {
 			return slices.ContainsFunc(m.Upstream, func(u run.Upstream) bool { return u.Key == key })
 		}
-		skipped := rollout.HolderName(st.baseSkips[key]) + " skipped " + key + ", which is still pending; "
+		skipped := remote.HolderName(st.baseSkips[key]) + " skipped " + key + ", which is still pending; "
 		if r.Member(key) != nil {
 			r.Warnings = append(r.Warnings, skipped+"this plan includes those changes")
 		} else if slices.ContainsFunc(r.Members, reads) {
@@ -111,10 +111,10 @@ func (st *State) resolveExclusions(c *Command) bool {
 	if len(c.Except) == 0 {
 		return true
 	}
-	candidates := cmp.Or(st.Rollout, &rollout.Remote{}).ApplicableKeys()
-	if c.Verb == rollout.VerbPlan || c.Verb == rollout.VerbDestroy {
+	candidates := cmp.Or(st.Rollout, &remote.Rollout{}).ApplicableKeys()
+	if c.Verb == remote.VerbPlan || c.Verb == remote.VerbDestroy {
 		candidates = st.KnownKeys()
-	} else if c.Verb == rollout.VerbUnlock {
+	} else if c.Verb == remote.VerbUnlock {
 		candidates = st.HeldStacks()
 	} else if st.HasEnded() && st.Rollout != nil {
 		candidates = st.Rollout.Unfinished()
@@ -134,7 +134,7 @@ func (st *State) resolveExclusions(c *Command) bool {
 
 	st.auditOf(*c).Stacks = slices.Clone(keys)
 	for i, key := range keys {
-		if c.Verb == rollout.VerbApply && !slices.Contains(c.Stacks, key) { // a plain key would accept its broken readers
+		if c.Verb == remote.VerbApply && !slices.Contains(c.Stacks, key) { // a plain key would accept its broken readers
 			keys[i] = stack.ExactPattern(key)
 		}
 	}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
 // This file decides when plans are stale: if what they were made from has changed, or new ones are requested.
@@ -76,7 +76,7 @@ func (st *State) checkBasis() {
 }
 
 // isRelinked reports whether the key that a member locks has got another stack, as by the merge of a rename.
-func (st *State) isRelinked(m *rollout.Member) bool {
+func (st *State) isRelinked(m *remote.Member) bool {
 	if (m.LocksFormer || !m.Renames) && m.MovedFrom != "" && m.Stack == st.Stacks[m.MovedFrom].Stack {
 		return false
 	}
@@ -85,7 +85,7 @@ func (st *State) isRelinked(m *rollout.Member) bool {
 
 // rebase compares the plans with a newer resolution of the same change. If they still hold, the
 // rollout takes over its requirements.
-func (st *State) rebase(next *rollout.Remote) (holds bool) {
+func (st *State) rebase(next *remote.Rollout) (holds bool) {
 	if holds = st.Rollout.Rebase(next); !holds {
 		st.outdate(baseChanged)
 	}

@@ -9,14 +9,14 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/internal/forge"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/rollout/require"
 )
 
 // A State is one subject during one pass.
 type State struct {
 	Record
-	Rollout *rollout.Remote // nil before the first one
+	Rollout *remote.Rollout // nil before the first one
 
 	Facts
 	Effects
@@ -38,23 +38,23 @@ type Facts struct {
 	Now        time.Time
 	Poll       time.Duration // between searches for lost events
 
-	Commands    []rollout.Command // from the API and other subjects
-	Hinted      bool              // an event has announced a change on the forge
-	Failures    int               // of the last passes
-	SavedStatus string            // of the rollout
+	Commands    []remote.Command // from the API and other subjects
+	Hinted      bool             // an event has announced a change on the forge
+	Failures    int              // of the last passes
+	SavedStatus string           // of the rollout
 
-	Stacks          map[string]rollout.ServerStack // by key
-	TakeoverAllowed bool                           // for a stack that the rollout waits for
-	UnreadRename    int                            // a merged pull request whose new keys do not have their stacks yet
-	Links           string                         // digest of the linked stacks
-	FetchedTip      string                         // of the default branch
-	EnvBranch       rollout.EnvBranch              // the pull request's base, or a push's branch
+	Stacks          map[string]remote.ServerStack // by key
+	TakeoverAllowed bool                          // for a stack that the rollout waits for
+	UnreadRename    int                           // a merged pull request whose new keys do not have their stacks yet
+	Links           string                        // digest of the linked stacks
+	FetchedTip      string                        // of the default branch
+	EnvBranch       remote.EnvBranch              // the pull request's base, or a push's branch
 }
 
 // Effects are those that any decision can have. Replies are stored in the [Record] until they are sent.
 type Effects struct {
 	Consumed   int // of the commands
-	Audit      []rollout.AuditedCommand
+	Audit      []remote.AuditedCommand
 	Accepted   []int64       // comments to acknowledge
 	Duplicates []int64       // sticky comments to overwrite with [DuplicateComment]
 	Next       time.Duration // until the next pass; 0 waits for an event

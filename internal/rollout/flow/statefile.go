@@ -5,15 +5,15 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
 // CheckStateFile refuses a stack whose workspace or backend path no longer names the local
 // state that the server holds for its key. The tool would start from an empty state.
 // It also refuses a change to a committed state that the server's has replaced.
 // held means that the server has a state, and written is the file that a run wrote it from, if any.
-func CheckStateFile(m *rollout.Member, held bool, written string) error {
-	wanted := rollout.StateFile(m.State)
+func CheckStateFile(m *remote.Member, held bool, written string) error {
+	wanted := remote.StateFile(m.State)
 	if held && m.CommitsState {
 		return problem.New(api.Conflict, "this pull request changes %s, but the server holds the state of %s and would ignore that file", wanted, m.Key).
 			WithHint("remove the file from Git; if it is newer than the server's state, first upload it with assize state push")

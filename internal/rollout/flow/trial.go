@@ -3,7 +3,7 @@ package flow
 import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/report"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/rollout/require"
 )
 
@@ -20,7 +20,7 @@ func ReplaceInTrial(c forge.Check) (_ forge.Check, write bool) {
 
 // refuseInTrial refuses every command that could change or lock something.
 func (st *State) refuseInTrial(c Command) (refused bool) {
-	plans := c.Verb == rollout.VerbPlan && !c.Operation.HasOptions() && !c.Operation.EditsState() || c.Verb == rollout.VerbReset
+	plans := c.Verb == remote.VerbPlan && !c.Operation.HasOptions() && !c.Operation.EditsState() || c.Verb == remote.VerbReset
 	if !st.Repository.PlanOnly || plans && st.PullRequest.Open {
 		return false
 	}

@@ -7,6 +7,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
 // A waitingApply is an apply command that waits for required checks
@@ -34,12 +35,12 @@ func (st *State) ResumeWaitingApply(commands, applies []Command) []Command {
 	switch {
 	case w == nil:
 		return applies
-	case slices.ContainsFunc(commands, func(c Command) bool { return c.Verb != rollout.VerbHelp }):
+	case slices.ContainsFunc(commands, func(c Command) bool { return c.Verb != remote.VerbHelp }):
 		st.Waiting = nil
 		st.queueReply("**Apply cancelled:** a later command replaces the apply that was waiting for checks.")
 		return applies
 	}
-	return []Command{{Command: rollout.Command{Verb: rollout.VerbApply, Stacks: w.Stacks, KeepOpen: w.KeepOpen}, login: w.Login, resumed: w}}
+	return []Command{{Command: remote.Command{Verb: remote.VerbApply, Stacks: w.Stacks, KeepOpen: w.KeepOpen}, login: w.Login, resumed: w}}
 }
 
 // endWait clears the waiting apply, and reports whether c is one that may no longer start.

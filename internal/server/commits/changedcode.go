@@ -9,7 +9,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/check"
 	"github.com/assize-iac/assize/internal/repo"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
@@ -24,7 +24,7 @@ const (
 
 // changedCode returns what a selection changes, for checks. If that is unknown or too much,
 // no ignore comment counts.
-func (m *mirror) changedCode(ctx context.Context, s rollout.Selection) (check.ChangedFiles, check.Ignores) {
+func (m *mirror) changedCode(ctx context.Context, s remote.Selection) (check.ChangedFiles, check.Ignores) {
 	if !s.Diff { // the commit is merged, so only what its plans change is new
 		return check.ChangedFiles{}, check.Ignores{}
 	}
@@ -54,7 +54,7 @@ func (m *mirror) changedCode(ctx context.Context, s rollout.Selection) (check.Ch
 
 // storeBase stores the files of the base branch, if a check may need them. A base that can
 // never be archived must not block the pull request that repairs it, so its checks go without.
-func (rd *reader) storeBase(ctx context.Context, m *mirror, r *rollout.Remote) error {
+func (rd *reader) storeBase(ctx context.Context, m *mirror, r *remote.Rollout) error {
 	s := rd.request.Selection
 	if !s.Diff {
 		return nil
@@ -97,7 +97,7 @@ func (m *mirror) findOtherIgnores(ctx context.Context, base, head string, files 
 const unlistedChanges = "the changed files cannot be listed, and checks read all but their own from the pull request; review its scripts, rules and configuration"
 
 // checkWarnings names the changed files and comments that have no effect on checks, and the files that may steer them.
-func checkWarnings(base repo.Config, r *rollout.Remote) []string {
+func checkWarnings(base repo.Config, r *remote.Rollout) []string {
 	if base.Settings == nil || len(base.Settings.Checks) == 0 { // nil if the default branch is broken
 		return nil
 	}
@@ -131,7 +131,7 @@ func (m *mirror) readDirectories(ctx context.Context, base, head string, files [
 
 // RunWarnings names the comments that have no effect on a run's checks, and the files that may
 // steer those of policy sets, which are only known once the run exists.
-func RunWarnings(r *rollout.Remote, policies []run.Policy) []string {
+func RunWarnings(r *remote.Rollout, policies []run.Policy) []string {
 	if !slices.ContainsFunc(policies, run.Policy.IsCheck) {
 		return nil
 	}

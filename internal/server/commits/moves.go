@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/statemove"
@@ -12,7 +12,7 @@ import (
 
 // addMoves lets the two stacks of each move read each other's state, and finds the members that succeed another key.
 func (r *selector) addMoves() error {
-	successors := map[string]*rollout.Member{}
+	successors := map[string]*remote.Member{}
 	for _, m := range r.out.Members {
 		k, _ := stack.ParseKey(m.Key)
 		m.Moved = r.head.Graph.Moves(k)
@@ -67,7 +67,7 @@ func findStack(g stack.Graph, key string) (stack.Stack, bool) {
 	return g.Stack(k)
 }
 
-func (r *selector) addPartner(m *rollout.Member, key string) {
+func (r *selector) addPartner(m *remote.Member, key string) {
 	s, _ := findStack(r.head.Graph, key)
 	if partner := (KeyedState{key, s.State.Address()}); key != m.Key && !slices.Contains(r.out.Upstream[m.Key], partner) {
 		r.out.States[key], r.out.Upstream[m.Key] = partner.State, append(r.out.Upstream[m.Key], partner)

@@ -11,7 +11,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/repo"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/rollout/require"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/policyset"
@@ -20,9 +20,9 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-func rulesOf(s *settings.Root) rollout.Rules {
+func rulesOf(s *settings.Root) remote.Rules {
 	a := s.Apply
-	rules := rollout.Rules{OnMerge: a.Mode.Value == "on_merge", Replan: !a.FromPlan.Value, MaxParallel: a.MaxParallel.Value,
+	rules := remote.Rules{OnMerge: a.Mode.Value == "on_merge", Replan: !a.FromPlan.Value, MaxParallel: a.MaxParallel.Value,
 		CrossRepo: s.Propagate.CrossRepo.Value == "plan", DriftIssues: s.Drift.OpenIssue.Value, TrustedBots: s.TrustedBots.Value}
 	rules.UpToDate = a.RequireUpToDate.Value
 	rules.KeepApprovals = a.KeepApprovals.Value
@@ -82,7 +82,7 @@ func (r *selector) addSettings(ctx context.Context) error {
 
 // listOtherBranches returns stand-ins for the stacks of environment branches that a pull request
 // into the default branch affects. They are not planned here.
-func (r *selector) listOtherBranches() (members []*rollout.Member) {
+func (r *selector) listOtherBranches() (members []*remote.Member) {
 	if !r.Open || r.EnvBranch.Name != "" {
 		return nil
 	}
@@ -90,7 +90,7 @@ func (r *selector) listOtherBranches() (members []*rollout.Member) {
 		if s, found := findStack(r.head.Graph, key); found && r.mayChangeSettings(key) {
 			_, unreadable := r.head.Unreadable(s.Key.Path)
 			unreadable = unreadable || r.baseSettingsError([]stack.Key{s.Key}) != nil // this may be its repair
-			members = append(members, &rollout.Member{RolloutStack: v1.RolloutStack{Key: key}, State: s.State, Added: true, Unreadable: unreadable})
+			members = append(members, &remote.Member{RolloutStack: v1.RolloutStack{Key: key}, State: s.State, Added: true, Unreadable: unreadable})
 		}
 	}
 	return members
@@ -102,14 +102,14 @@ func (r *selector) mayChangeSettings(key string) bool {
 	return !slices.Contains(r.behind, k) || r.head.Changed(repo.ConfigName) || r.head.Changed(path.Join(k.Path, repo.DirectoryConfigName))
 }
 
-func (r *selector) noteLowering(m *rollout.Member) {
+func (r *selector) noteLowering(m *remote.Member) {
 	if r.Open && !m.Lowers.IsZero() && r.mayChangeSettings(m.Key) {
 		r.out.Lowered[m.Key] = require.Set{Approvals: m.Requires.Approvals, CodeOwner: m.Requires.CodeOwner, Owners: m.Requires.Owners}
 	}
 }
 
-func indexStates(r *repo.Repository) rollout.States {
-	states := rollout.States{}
+func indexStates(r *repo.Repository) remote.States {
+	states := remote.States{}
 	for _, s := range r.Scan.Stacks {
 		states[s.Key.String()] = s.State
 	}
@@ -117,7 +117,7 @@ func indexStates(r *repo.Repository) rollout.States {
 }
 
 // addPlanSettings gives a member the settings that are no requirements.
-func (r *selector) addPlanSettings(m *rollout.Member, defaultBranch *branchSettings, otherKeys []string) error {
+func (r *selector) addPlanSettings(m *remote.Member, defaultBranch *branchSettings, otherKeys []string) error {
 	k, _ := stack.ParseKey(m.Key) // declared reports the error
 	trusted, errBase := defaultBranch.declared(m.Key)
 	own, errHead := r.head.Config.Declared(k)
@@ -164,7 +164,7 @@ func (r *selector) knowsInputs(k stack.Key) bool {
 	return r.head.Graph.KnowsFiles(s) && len(s.PartialReads)+len(s.OtherReads)+len(s.MayDependOn) == 0 && !slices.ContainsFunc(s.Reads, isForeign)
 }
 
-func (rd *reader) addPolicies(ctx context.Context, r *rollout.Remote, base repo.Config) error {
+func (rd *reader) addPolicies(ctx context.Context, r *remote.Rollout, base repo.Config) error {
 	bundles := map[string][]run.Policy{}
 	for _, m := range r.Members {
 		k, err := stack.ParseKey(m.Key)

@@ -15,7 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/repo/git"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/rollout/require"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -34,7 +34,7 @@ const scanHint = "reproduce it with assize graph, and list generated directories
 
 // A scanRequest without HeadDir asks only for the graph and states of the base.
 type scanRequest struct {
-	rollout.Selection
+	remote.Selection
 	Repository       string            // owner/name
 	Forge            string            // its kind
 	BaseDir, HeadDir string            // work trees at Trusted and Commit
@@ -56,11 +56,11 @@ type scanRequest struct {
 type Result struct {
 	Graph     *api.Graph
 	Warnings  []string
-	Notices   []problem.Notice // as in [rollout.Remote]
+	Notices   []problem.Notice // as in [remote.Rollout]
 	Removed   []api.RemovedStack
-	Replaced  []string               // as in [rollout.Remote]
+	Replaced  []string               // as in [remote.Rollout]
 	Lowered   map[string]require.Set // likewise
-	Members   []*rollout.Member
+	Members   []*remote.Member
 	States    map[string]stack.State // of the keys that need a stack on the server
 	Upstream  map[string][]KeyedState
 	Unlocated []string          // all stacks whose state the repository's files do not identify

@@ -4,12 +4,12 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
 func (r *selector) hasCommittedState(s stack.State) bool {
-	name := rollout.StateFile(s)
+	name := remote.StateFile(s)
 	if !filepath.IsLocal(name) {
 		return false
 	}
@@ -21,7 +21,7 @@ func (r *selector) hasCommittedState(s stack.State) bool {
 func (r *selector) noteCommittedStates() {
 	var files []string
 	for _, m := range r.out.Members {
-		if name := rollout.StateFile(m.State); r.hasCommittedState(m.State) {
+		if name := remote.StateFile(m.State); r.hasCommittedState(m.State) {
 			files, m.CommitsState = append(files, name), r.Open && r.head.Changed(name)
 		}
 	}

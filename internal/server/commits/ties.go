@@ -6,13 +6,14 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/inventory"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
 // addTies gives each member its import blocks, its dependents, and the stacks that have its state.
 func (r *selector) addTies() {
-	g, members := r.head.Graph, map[string]*rollout.Member{}
+	g, members := r.head.Graph, map[string]*remote.Member{}
 	for _, m := range r.out.Members {
 		members[m.Key] = m
 		k, _ := stack.ParseKey(m.Key)
@@ -30,17 +31,17 @@ func (r *selector) addTies() {
 	for _, e := range g.Shape().Edges {
 		if m := members[e.To]; m != nil && e.From != e.To && e.Kind != api.UsesModule {
 			s, _ := g.Find(e.From)
-			onlyServer := rollout.StateFile(s.State) != "" && !r.hasCommittedState(s.State) && !r.Claims.coversStack(e.From, s.State)
-			m.Ties.Dependents = append(m.Ties.Dependents, rollout.Dependent{Key: e.From, OnlyServer: onlyServer})
+			onlyServer := remote.StateFile(s.State) != "" && !r.hasCommittedState(s.State) && !r.Claims.coversStack(e.From, s.State)
+			m.Ties.Dependents = append(m.Ties.Dependents, remote.Dependent{Key: e.From, OnlyServer: onlyServer})
 		}
 	}
 }
 
 // sharersOnServer omits the other instances of a directory with the local backend, because the server
 // keeps a state for each.
-func sharersOnServer(m *rollout.Member, k stack.Key, sharers []stack.Key) (keys []string) {
+func sharersOnServer(m *remote.Member, k stack.Key, sharers []stack.Key) (keys []string) {
 	for _, other := range sharers {
-		if rollout.StateFile(m.State) == "" || other.Path != k.Path {
+		if remote.StateFile(m.State) == "" || other.Path != k.Path {
 			keys = append(keys, other.String())
 		}
 	}

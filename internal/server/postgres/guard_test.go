@@ -16,7 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
@@ -58,7 +58,7 @@ func TestCallerWithoutRole(t *testing.T) {
 		"Users", "DisableUser", "EnableUser", "MaxTokenLifetime", "SetMaxTokenLifetime", "TokensCreatedBy", "CurrentRuns", "LaunchControls", "SetLaunchControls", "RestoreStatus"}
 	// These need a repository, and have their own tests with strangers.
 	free = slices.AppendSeq(free, maps.Keys(forgeCalls(t.Context(), stranger, forge.Repository{})))
-	free = slices.AppendSeq(free, maps.Keys(rolloutCalls(t.Context(), stranger, &rollout.Remote{})))
+	free = slices.AppendSeq(free, maps.Keys(rolloutCalls(t.Context(), stranger, &remote.Rollout{})))
 	kind := reflect.TypeFor[*postgres.Update]()
 	for i := range kind.NumMethod() {
 		name := kind.Method(i).Name

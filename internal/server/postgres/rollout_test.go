@@ -14,12 +14,12 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
-func rolloutCalls(ctx context.Context, who identity.Principal, r *rollout.Remote) map[string]func(*postgres.Update) error {
+func rolloutCalls(ctx context.Context, who identity.Principal, r *remote.Rollout) map[string]func(*postgres.Update) error {
 	return map[string]func(*postgres.Update) error{
 		"Rollout": func(u *postgres.Update) error { _, _, err := u.Rollout(ctx, who, r.ID); return err },
 		"Rollouts": func(u *postgres.Update) error {
@@ -30,10 +30,10 @@ func rolloutCalls(ctx context.Context, who identity.Principal, r *rollout.Remote
 		"RepositoryGraphAt": func(u *postgres.Update) error { _, err := u.RepositoryGraphAt(ctx, who, r.Repository, ""); return err },
 		"RepositoryGraph":   func(u *postgres.Update) error { _, err := u.RepositoryGraph(ctx, who, r.Repository); return err },
 		"CommandRollout": func(u *postgres.Update) error {
-			return u.CommandRollout(ctx, who, r.ID, rollout.Command{Verb: "plan"}, "")
+			return u.CommandRollout(ctx, who, r.ID, remote.Command{Verb: "plan"}, "")
 		},
 		"CommandPush": func(u *postgres.Update) error {
-			return u.CommandPush(ctx, who, r.ID, rollout.Command{Verb: "apply"})
+			return u.CommandPush(ctx, who, r.ID, remote.Command{Verb: "apply"})
 		},
 		"StartDrift":    func(u *postgres.Update) error { return u.StartDrift(ctx, who, r.Repository) },
 		"SetNamedCheck": func(u *postgres.Update) error { return u.SetNamedCheck(ctx, who, r.ID, v1.NamedCheck{}) },
@@ -42,7 +42,7 @@ func rolloutCalls(ctx context.Context, who identity.Principal, r *rollout.Remote
 
 // newRollout connects a repository to the project of the world's stack, and stores an
 // empty rollout of it.
-func newRollout(t *testing.T, store *postgres.Store, w world) (*rollout.Remote, forge.Repository, postgres.Subject) {
+func newRollout(t *testing.T, store *postgres.Store, w world) (*remote.Rollout, forge.Repository, postgres.Subject) {
 	t.Helper()
 	ctx, repository := t.Context(), forge.Repository{Organisation: w.org.Organisation, Project: w.stack.Project, Name: "acme/rollouts", Executor: forge.Sandbox}
 	mustUpdate(t, store, func(u *postgres.Update) error {
@@ -56,7 +56,7 @@ func newRollout(t *testing.T, store *postgres.Store, w world) (*rollout.Remote, 
 		}
 		return err
 	})
-	r := &rollout.Remote{Rollout: v1.Rollout{ID: "rollout_1", Repository: repository.ID, Error: "NUL \x00 \\u0000"}}
+	r := &remote.Rollout{Rollout: v1.Rollout{ID: "rollout_1", Repository: repository.ID, Error: "NUL \x00 \\u0000"}}
 	errHint := store.QueueReconcile(ctx, repository.ID, forge.Hint{PullRequest: 1})
 	subject, err := store.ClaimSubject(ctx, time.Hour)
 	saveErr := store.SaveProgress(ctx, repository, subject, postgres.Progress{Rollout: r})
@@ -121,9 +121,9 @@ func TestPullRequestLocksAreAllOrNothing(t *testing.T) {
 	}
 	lock := func(number int, want bool, keys ...string) {
 		t.Helper()
-		r := &rollout.Remote{Rollout: v1.Rollout{PullRequest: &v1.PullRequest{Number: number}}}
+		r := &remote.Rollout{Rollout: v1.Rollout{PullRequest: &v1.PullRequest{Number: number}}}
 		for _, key := range keys {
-			r.Members = append(r.Members, &rollout.Member{RolloutStack: v1.RolloutStack{Key: key}})
+			r.Members = append(r.Members, &remote.Member{RolloutStack: v1.RolloutStack{Key: key}})
 		}
 		if got, err := store.LockStacks(t.Context(), repository, subject, r, nil); got != want || err != nil {
 			t.Fatalf("#%d locking %q: %t, %v", number, keys, got, err)

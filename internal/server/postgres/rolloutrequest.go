@@ -10,7 +10,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/run"
 )
 
@@ -60,8 +60,8 @@ func (u *Update) RequestStackPlan(ctx context.Context, who identity.Principal, s
 			return err
 		}
 		// The first command sets the baseline for detecting pushes, in case there has been none yet.
-		return u.queueCommands(ctx, source.Repository.ID, v1.RolloutPush, rollout.Command{Push: &rollout.PushRequest{Since: tip}},
-			rollout.Command{Verb: rollout.VerbPlan, Stacks: []string{source.Key}, By: u.starter(who), Push: &rollout.PushRequest{Operation: &o}})
+		return u.queueCommands(ctx, source.Repository.ID, v1.RolloutPush, remote.Command{Push: &remote.PushRequest{Since: tip}},
+			remote.Command{Verb: remote.VerbPlan, Stacks: []string{source.Key}, By: u.starter(who), Push: &remote.PushRequest{Operation: &o}})
 	})
 	return source.Repository.ID, previous, err
 }

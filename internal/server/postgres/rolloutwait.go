@@ -6,7 +6,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/run"
 )
 
@@ -33,17 +33,17 @@ type blockedRun struct {
 }
 
 // RunWaits says why the runs of a rollout do not go on, by run ID.
-func (s *Store) RunWaits(ctx context.Context, id string) (map[string]rollout.Wait, error) {
-	args, waits := pgx.NamedArgs{"rollout": id}, map[string]rollout.Wait{}
+func (s *Store) RunWaits(ctx context.Context, id string) (map[string]remote.Wait, error) {
+	args, waits := pgx.NamedArgs{"rollout": id}, map[string]remote.Wait{}
 	blocked, err := queryRows(ctx, s, sqlBlockedRuns, args, pgx.RowToStructByPos[blockedRun])
 	if err != nil {
 		return nil, err
 	}
 	for _, b := range blocked {
 		if b.Holder != nil {
-			waits[b.ID] = rollout.Wait{Lock: &rollout.StackLock{Holder: *b.Holder, Reason: b.Reason, Run: b.HolderStage}}
+			waits[b.ID] = remote.Wait{Lock: &remote.StackLock{Holder: *b.Holder, Reason: b.Reason, Run: b.HolderStage}}
 		} else if b.Pause != nil {
-			waits[b.ID] = rollout.Wait{Pause: pausedMessage + reasonSuffix(*b.Pause)}
+			waits[b.ID] = remote.Wait{Pause: pausedMessage + reasonSuffix(*b.Pause)}
 		}
 	}
 
@@ -57,7 +57,7 @@ func (s *Store) RunWaits(ctx context.Context, id string) (map[string]rollout.Wai
 			if err != nil {
 				return err
 			}
-			waits[id] = cmp.Or(waits[id], rollout.Wait{Agent: reason})
+			waits[id] = cmp.Or(waits[id], remote.Wait{Agent: reason})
 		}
 		return nil
 	})

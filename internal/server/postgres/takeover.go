@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
 // A request lapses once the stack has another project, belongs to a repository, or is linked to this one.
@@ -126,7 +126,7 @@ func (u *Update) AllowTakeover(ctx context.Context, who identity.Principal, stac
 
 		u.tx.queueStatement(sqlAllowTakeover, args)
 		u.tx.queueStatement(sqlWakeTakeovers, args)
-		u.tx.queueStatement(sqlHintSubject, hintArgs(id, "", rollout.Command{Verb: rollout.VerbPlan}))
+		u.tx.queueStatement(sqlHintSubject, hintArgs(id, "", remote.Command{Verb: remote.VerbPlan}))
 		return nil
 	})
 }

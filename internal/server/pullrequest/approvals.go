@@ -10,23 +10,23 @@ import (
 )
 
 func (p *pass) openLedger(ctx context.Context) error {
-	if !p.NeedsLedger() {
+	if !p.state.NeedsLedger() {
 		return nil
 	}
-	shown, err := p.readRolloutOrEmpty(ctx, p.Shown)
+	shown, err := p.readRolloutOrEmpty(ctx, p.state.Shown)
 	if err == nil {
-		p.OpenLedger(shown)
+		p.state.OpenLedger(shown)
 	}
 	return err
 }
 
 // recordReviews returns the reviews as the forge lists them, and the decisions among them.
 func (p *pass) recordReviews(ctx context.Context) (listed, decisions []forge.Review, err error) {
-	if listed, err = p.client.Reviews(ctx, p.PullRequest.Number); err != nil {
+	if listed, err = p.client.Reviews(ctx, p.state.PullRequest.Number); err != nil {
 		return nil, nil, err
 	}
-	decisions = p.TrackReviews(listed)
-	p.ObserveReviews(decisions, p.newPeople(ctx))
+	decisions = p.state.TrackReviews(listed)
+	p.state.ObserveReviews(decisions, p.newPeople(ctx))
 	return listed, decisions, nil
 }
 
@@ -35,9 +35,9 @@ func (p *pass) recordMerge(ctx context.Context) (err error) {
 	if err := p.completeRenames(ctx); err != nil {
 		return err
 	}
-	p.ObserveMerge()
-	p.ObserveRenames()
-	if p.HasEnded() {
+	p.state.ObserveMerge()
+	p.state.ObserveRenames()
+	if p.state.HasEnded() {
 		_, _, err = p.recordReviews(ctx)
 	}
 	return err
@@ -45,8 +45,8 @@ func (p *pass) recordMerge(ctx context.Context) (err error) {
 
 // compareApprovedPlans finds out which of the approved plans show all changes of the current ones.
 func (p *pass) compareApprovedPlans(ctx context.Context) error {
-	for _, m := range p.Rollout.Members {
-		for _, earlier := range p.ListUncompared(m) {
+	for _, m := range p.state.Rollout.Members {
+		for _, earlier := range p.state.ListUncompared(m) {
 			within, err := p.isPlanWithin(ctx, earlier, m.Run, run.CompareWithApproved)
 			if err != nil {
 				return err
@@ -60,18 +60,18 @@ func (p *pass) compareApprovedPlans(ctx context.Context) error {
 
 // compareApprovedCode finds the stacks that no push has changed since an approval.
 func (p *pass) compareApprovedCode(ctx context.Context, reviews []forge.Review) error {
-	for _, head := range p.ListApprovedHeads(reviews) {
+	for _, head := range p.state.ListApprovedHeads(reviews) {
 		change, _ := p.compareWithHead(ctx, head) // after a force push, this replica may lack the commit
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		p.ObserveCode(head, change)
+		p.state.ObserveCode(head, change)
 	}
 	return nil
 }
 
 func (p *pass) compareWithHead(ctx context.Context, approved string) (flow.CodeChange, error) {
-	merged, err := p.mergeEach(ctx, approved, p.Rollout.Head)
+	merged, err := p.mergeEach(ctx, approved, p.state.Rollout.Head)
 	if merged == nil {
 		return flow.CodeChange{}, err
 	}
@@ -80,7 +80,7 @@ func (p *pass) compareWithHead(ctx context.Context, approved string) (flow.CodeC
 	}
 
 	found, err := p.compareCommits(ctx, merged[0], merged[1])
-	trusted := !found.ChangesPolicies && p.Rollout.PolicyChange == nil // its own settings could hide a change
+	trusted := !found.ChangesPolicies && p.state.Rollout.PolicyChange == nil // its own settings could hide a change
 	if err != nil || !trusted || found.ChangesHooks || found.Graph == nil {
 		return flow.CodeChange{}, err
 	}

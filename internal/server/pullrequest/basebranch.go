@@ -14,15 +14,15 @@ import (
 
 // readBaseBranch reads what the pull request's base branch has pending.
 func (p *pass) readBaseBranch(ctx context.Context, forApply bool) error {
-	branch, err := p.readRecord(ctx, flow.PushSubject(p.EnvBranch.Name))
-	if err == nil && forApply && branch.Push.Scanned != p.PushedTip() {
+	branch, err := p.readRecord(ctx, flow.PushSubject(p.state.EnvBranch.Name))
+	if err == nil && forApply && branch.Push.Scanned != p.state.PushedTip() {
 		err = p.readNewCommits(ctx, branch)
 	}
 	if err != nil {
 		return err
 	}
 
-	subjects, err := p.Store.PullRequestSubjects(ctx, p.Repository.ID, append(branch.Push.Commits, p.PushedTip()))
+	subjects, err := p.Store.PullRequestSubjects(ctx, p.state.Repository.ID, append(branch.Push.Commits, p.state.PushedTip()))
 	if err != nil {
 		return err
 	}
@@ -31,14 +31,14 @@ func (p *pass) readBaseBranch(ctx context.Context, forApply bool) error {
 		err = p.findUnreadRename(ctx, others)
 	}
 	if err == nil {
-		p.ObserveBaseBranch(branch, slices.DeleteFunc(others, func(c flow.Contributor) bool { return !c.PullRequest.Merged }))
+		p.state.ObserveBaseBranch(branch, slices.DeleteFunc(others, func(c flow.Contributor) bool { return !c.PullRequest.Merged }))
 	}
 	return err
 }
 
 func (p *pass) findUnreadRename(ctx context.Context, others []flow.Contributor) error {
 	for _, c := range others {
-		if !p.MayHaveRenamed(c) {
+		if !p.state.MayHaveRenamed(c) {
 			continue
 		}
 		pr, err := p.client.PullRequest(ctx, c.PullRequest.Number)
@@ -46,9 +46,9 @@ func (p *pass) findUnreadRename(ctx context.Context, others []flow.Contributor) 
 			return err
 		}
 		if pr.Merged {
-			p.UnreadRename = pr.Number
-			p.ScheduleAfter(time.Second)
-			return p.Store.QueueReconcile(ctx, p.Repository.ID, forge.Hint{PullRequest: pr.Number})
+			p.state.UnreadRename = pr.Number
+			p.state.ScheduleAfter(time.Second)
+			return p.Store.QueueReconcile(ctx, p.state.Repository.ID, forge.Hint{PullRequest: pr.Number})
 		}
 	}
 	return nil
@@ -57,7 +57,7 @@ func (p *pass) findUnreadRename(ctx context.Context, others []flow.Contributor) 
 // readRecord returns another subject's record, which may be empty.
 func (p *pass) readRecord(ctx context.Context, subject string) (*flow.Record, error) {
 	record := &flow.Record{}
-	stored, err := p.Store.SubjectRecords(ctx, p.Repository.ID, subject)
+	stored, err := p.Store.SubjectRecords(ctx, p.state.Repository.ID, subject)
 	if err == nil && len(stored) > 0 {
 		err = p.Store.DecodeRecord(stored[0], record)
 	}
@@ -70,8 +70,8 @@ func (p *pass) readNewCommits(ctx context.Context, branch *flow.Record) error {
 	if err != nil {
 		return err
 	}
-	from, to := cmp.Or(branch.Push.Scanned, repository.FirstTipOf(p.EnvBranch.Name)), p.PushedTip()
-	if p.PullRequest.Merged && to == p.PullRequest.MergeCommit { // its own requirements are known
+	from, to := cmp.Or(branch.Push.Scanned, repository.FirstTipOf(p.state.EnvBranch.Name)), p.state.PushedTip()
+	if p.state.PullRequest.Merged && to == p.state.PullRequest.MergeCommit { // its own requirements are known
 		if to, err = p.source.Parent(ctx, to); err != nil {
 			return err
 		}

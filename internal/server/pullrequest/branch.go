@@ -9,22 +9,22 @@ import (
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/server/control"
 )
 
 // reconcileRepository follows the default branch, makes up for lost events and starts
 // scheduled drift checks.
 func (p *pass) reconcileRepository(ctx context.Context) error {
-	p.ScheduleAfter(p.Poll)
+	p.state.ScheduleAfter(p.state.Poll)
 	if _, err := p.fetchRefs(ctx); err != nil {
 		return errors.Join(err, p.pollPullRequests(ctx))
 	}
 	var broken error
-	if scanned, err := p.Store.GraphCommit(ctx, p.Repository.ID); err != nil {
+	if scanned, err := p.Store.GraphCommit(ctx, p.state.Repository.ID); err != nil {
 		return err
-	} else if scanned != p.FetchedTip || len(p.Commands) > 0 { // a command follows an allowed takeover
-		p.Consumed = len(p.Commands)
+	} else if scanned != p.state.FetchedTip || len(p.state.Commands) > 0 { // a command follows an allowed takeover
+		p.state.Consumed = len(p.state.Commands)
 		if broken = p.scanDefaultBranch(ctx); broken != nil && control.Retryable(broken) {
 			return broken
 		}
@@ -35,13 +35,13 @@ func (p *pass) reconcileRepository(ctx context.Context) error {
 	if err := p.announcePush(ctx); err != nil {
 		return err
 	}
-	if p.IsDriftDue() {
-		if err := p.Store.QueueSubject(ctx, p.Repository.ID, v1.RolloutDrift, rollout.Command{Verb: "plan"}); err != nil {
+	if p.state.IsDriftDue() {
+		if err := p.Store.QueueSubject(ctx, p.state.Repository.ID, v1.RolloutDrift, remote.Command{Verb: "plan"}); err != nil {
 			return err
 		}
-		p.ScheduleDrift(p.Schedule)
+		p.state.ScheduleDrift(p.state.Schedule)
 	}
-	p.ObservePoll()
+	p.state.ObservePoll()
 	unannounced := p.announceEnvPushes(ctx)
 	if err := p.saveSubject(ctx); err != nil {
 		return err
@@ -54,45 +54,45 @@ func (p *pass) scanDefaultBranch(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	branch, err := p.source.ScanBranch(ctx, p.FetchedTip, claims)
+	branch, err := p.source.ScanBranch(ctx, p.state.FetchedTip, claims)
 	if err != nil {
 		return err
 	}
-	if branch.DriftSchedule != p.Schedule {
-		p.ScheduleDrift(branch.DriftSchedule)
+	if branch.DriftSchedule != p.state.Schedule {
+		p.state.ScheduleDrift(branch.DriftSchedule)
 	}
 
 	wanted := p.engine.workspaceNames(branch.States)
 	if branch.Missing != nil { // the next pass scans again
-		_, err = p.Store.EnsureRepositoryStacks(ctx, p.Repository, wanted)
+		_, err = p.Store.EnsureRepositoryStacks(ctx, p.state.Repository, wanted)
 		return cmp.Or(err, branch.Missing)
 	}
-	if err := p.Store.UnlinkRepositoryStacks(ctx, p.Repository.ID, wanted); err != nil {
+	if err := p.Store.UnlinkRepositoryStacks(ctx, p.state.Repository.ID, wanted); err != nil {
 		return err
 	}
-	if p.Stacks, err = p.Store.EnsureRepositoryStacks(ctx, p.Repository, wanted); err == nil {
-		err = p.recordStates(ctx, p.SelectChangedStates(branch.States))
+	if p.state.Stacks, err = p.Store.EnsureRepositoryStacks(ctx, p.state.Repository, wanted); err == nil {
+		err = p.recordStates(ctx, p.state.SelectChangedStates(branch.States))
 	}
 	saveErr := p.saveSubject(ctx)
 	if err := cmp.Or(err, saveErr); err != nil {
 		return err
 	}
-	return p.Store.SaveGraph(ctx, p.Repository.ID, p.FetchedTip, branch.Graph)
+	return p.Store.SaveGraph(ctx, p.state.Repository.ID, p.state.FetchedTip, branch.Graph)
 }
 
 func (p *pass) pollPullRequests(ctx context.Context) error {
-	known, errKnown := p.Store.KnownPullRequests(ctx, p.Repository.ID)
+	known, errKnown := p.Store.KnownPullRequests(ctx, p.state.Repository.ID)
 	open, err := p.client.OpenPullRequests(ctx)
 	if err := cmp.Or(errKnown, err); err != nil {
 		return err
 	}
-	for _, number := range p.ListChangedPullRequests(known, open) {
-		hintErr := p.Store.QueueReconcile(ctx, p.Repository.ID, forge.Hint{PullRequest: number})
+	for _, number := range p.state.ListChangedPullRequests(known, open) {
+		hintErr := p.Store.QueueReconcile(ctx, p.state.Repository.ID, forge.Hint{PullRequest: number})
 		err = cmp.Or(err, hintErr)
 	}
-	if queue, ok := p.client.(forge.MergeQueue); ok && len(open) > 0 && p.FetchedTip != "" {
+	if queue, ok := p.client.(forge.MergeQueue); ok && len(open) > 0 && p.state.FetchedTip != "" {
 		if err := p.pollMergeQueue(ctx, queue); err != nil && ctx.Err() == nil { // must not hold up drift checks
-			p.engine.Log.Warn("cannot poll the merge queue", "repository", p.Repository.Name, "error", err)
+			p.engine.Log.Warn("cannot poll the merge queue", "repository", p.state.Repository.Name, "error", err)
 		}
 	}
 	return err
@@ -102,19 +102,19 @@ func (p *pass) pollPullRequests(ctx context.Context) error {
 // pass without an apply, so a branch that merely has the right name must not get them.
 func (p *pass) pollMergeQueue(ctx context.Context, queue forge.MergeQueue) error {
 	branches, err := p.source.MergeGroups(ctx)
-	if err != nil || len(branches) == 0 || maps.Equal(branches, p.MergeGroups) {
+	if err != nil || len(branches) == 0 || maps.Equal(branches, p.state.MergeGroups) {
 		return err
 	}
-	queued, err := queue.QueuedCommits(ctx, p.DefaultBranch)
+	queued, err := queue.QueuedCommits(ctx, p.state.DefaultBranch)
 	maps.DeleteFunc(branches, func(_, commit string) bool { return !slices.Contains(queued, commit) })
 	for ref, commit := range branches {
-		if p.MergeGroups[ref] != commit {
-			hintErr := p.Store.QueueReconcile(ctx, p.Repository.ID, forge.Hint{MergeGroup: ref})
+		if p.state.MergeGroups[ref] != commit {
+			hintErr := p.Store.QueueReconcile(ctx, p.state.Repository.ID, forge.Hint{MergeGroup: ref})
 			err = cmp.Or(err, hintErr)
 		}
 	}
 	if err == nil {
-		p.MergeGroups = branches
+		p.state.MergeGroups = branches
 	}
 	return err
 }
@@ -122,17 +122,17 @@ func (p *pass) pollMergeQueue(ctx context.Context, queue forge.MergeQueue) error
 // reconcileBranch starts the rollouts that only plan: those of a merge group's ref, and
 // of the default branch. For drift, ref can name an environment branch instead.
 func (p *pass) reconcileBranch(ctx context.Context, ref string) error {
-	wanted := p.TakePlanRequests()
-	refs, needed := p.ListPlannedRefs(ref, wanted)
+	wanted := p.state.TakePlanRequests()
+	refs, needed := p.state.ListPlannedRefs(ref, wanted)
 	if !needed {
 		return nil
 	}
 	fetched, err := p.fetchRefs(ctx, refs...)
-	if err != nil || !wanted && p.Rollout.Commit == fetched[0] {
+	if err != nil || !wanted && p.state.Rollout.Commit == fetched[0] {
 		return err
 	}
 
-	s := p.SelectPlanned(fetched[0])
+	s := p.state.SelectPlanned(fetched[0])
 	if ok, err := p.selectEnvBranch(ctx, &s, ref); !ok || err != nil {
 		return err
 	}
@@ -140,7 +140,7 @@ func (p *pass) reconcileBranch(ctx context.Context, ref string) error {
 	if err != nil {
 		return err
 	}
-	p.KeepDriftIssues(next)
+	p.state.KeepDriftIssues(next)
 	if _, err := p.retireRollout(ctx, v1.RolloutSuperseded); err != nil {
 		return err
 	}
@@ -149,15 +149,15 @@ func (p *pass) reconcileBranch(ctx context.Context, ref string) error {
 
 // propagateToDependents plans the dependents of newly applied stacks in other repositories.
 func (p *pass) propagateToDependents(ctx context.Context) error {
-	r := p.Rollout
-	if !r.Rules.CrossRepo || p.Propagated == r.Applies {
+	r := p.state.Rollout
+	if !r.Rules.CrossRepo || p.state.Propagated == r.Applies {
 		return nil
 	}
-	dependents, err := p.Store.Dependents(ctx, p.Repository, slices.DeleteFunc(r.Keys(), func(key string) bool { return r.Member(key).AppliedAt <= p.Propagated }))
+	dependents, err := p.Store.Dependents(ctx, p.state.Repository, slices.DeleteFunc(r.Keys(), func(key string) bool { return r.Member(key).AppliedAt <= p.state.Propagated }))
 	for _, d := range dependents {
-		hintErr := p.Store.QueueSubject(ctx, d.Repository, v1.RolloutUpstream+"/"+r.ID, rollout.Command{Verb: "plan", Stacks: d.Keys})
+		hintErr := p.Store.QueueSubject(ctx, d.Repository, v1.RolloutUpstream+"/"+r.ID, remote.Command{Verb: "plan", Stacks: d.Keys})
 		err = cmp.Or(err, hintErr)
 	}
-	p.Propagated = r.Applies
+	p.state.Propagated = r.Applies
 	return err
 }

@@ -8,29 +8,29 @@ import (
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
-	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/flow"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
 // publishChecks writes the checks that have changed, as the commit's other pull requests allow.
 func (p *pass) publishChecks(ctx context.Context) (err error) {
-	checks := p.ListChecks()
+	checks := p.state.ListChecks()
 	if checks == nil {
 		return nil
 	}
-	var siblings []rollout.Sibling
+	var siblings []remote.Sibling
 	var yield bool
-	if slices.ContainsFunc(checks, p.DependsOnSiblings) {
+	if slices.ContainsFunc(checks, p.state.DependsOnSiblings) {
 		if siblings, yield, err = p.readSiblings(ctx); yield {
 			return nil
 		} else if err != nil { // only a pass can do harm
-			checks = slices.DeleteFunc(checks, p.DependsOnSiblings)
+			checks = slices.DeleteFunc(checks, p.state.DependsOnSiblings)
 		}
 	}
 
-	for _, c := range p.DecideChecks(checks, siblings) {
-		if failed := p.setCheck(ctx, p.Rollout.Head, c); failed != nil {
-			p.ObserveUnwrittenCheck(c)
+	for _, c := range p.state.DecideChecks(checks, siblings) {
+		if failed := p.setCheck(ctx, p.state.Rollout.Head, c); failed != nil {
+			p.state.ObserveUnwrittenCheck(c)
 			err = cmp.Or(err, failed)
 		}
 	}
@@ -38,25 +38,25 @@ func (p *pass) publishChecks(ctx context.Context) (err error) {
 }
 
 // readSiblings asks the forge, because the server may not have heard of a new pull request yet.
-// yield is as in [rollout.SelectSiblings].
-func (p *pass) readSiblings(ctx context.Context) (siblings []rollout.Sibling, yield bool, err error) {
+// yield is as in [remote.SelectSiblings].
+func (p *pass) readSiblings(ctx context.Context) (siblings []remote.Sibling, yield bool, err error) {
 	open, err := p.client.OpenPullRequests(ctx)
 	if err != nil {
 		return nil, false, err
 	}
-	others, yield := rollout.SelectSiblings(p.PullRequest, p.Rollout.Head, open)
+	others, yield := remote.SelectSiblings(p.state.PullRequest, p.state.Rollout.Head, open)
 	for _, pr := range others {
 		r, err := p.readCurrentRollout(ctx, pr)
 		if err != nil {
 			return nil, false, err
 		}
-		siblings = append(siblings, rollout.Sibling{Number: pr.Number, Rollout: r})
+		siblings = append(siblings, remote.Sibling{Number: pr.Number, Rollout: r})
 	}
 	return siblings, yield, nil
 }
 
 // readCurrentRollout returns the rollout for an open pull request's head and base, or nil.
-func (p *pass) readCurrentRollout(ctx context.Context, pr forge.PullRequest) (*rollout.Remote, error) {
+func (p *pass) readCurrentRollout(ctx context.Context, pr forge.PullRequest) (*remote.Rollout, error) {
 	all, err := p.readPullRequests(ctx, nil)
 	if err != nil {
 		return nil, err
@@ -78,15 +78,15 @@ func (p *pass) resetInheritedChecks(ctx context.Context, pr forge.PullRequest) e
 	if err := p.announceReset(ctx, pr.Number); err != nil { // by a pass that was interrupted
 		return err
 	}
-	if !p.MayInheritChecks(pr) {
+	if !p.state.MayInheritChecks(pr) {
 		return nil
 	}
-	names, err := p.Store.CommitCheckNames(ctx, p.Repository.ID, pr.Head)
+	names, err := p.Store.CommitCheckNames(ctx, p.state.Repository.ID, pr.Head)
 	if err != nil || len(names) == 0 {
 		return err
 	}
 
-	pending := p.ResetChecks(pr, names)
+	pending := p.state.ResetChecks(pr, names)
 	if err := p.saveSubject(ctx); err != nil {
 		return err
 	}
@@ -99,12 +99,12 @@ func (p *pass) resetInheritedChecks(ctx context.Context, pr forge.PullRequest) e
 }
 
 func (p *pass) announceReset(ctx context.Context, own int) error {
-	if p.Published.Reset == "" {
+	if p.state.Published.Reset == "" {
 		return nil
 	}
-	err := p.wakeSiblings(ctx, own, p.Published.Reset)
+	err := p.wakeSiblings(ctx, own, p.state.Published.Reset)
 	if err == nil {
-		p.Published.Reset = ""
+		p.state.Published.Reset = ""
 	}
 	return err
 }
@@ -112,8 +112,8 @@ func (p *pass) announceReset(ctx context.Context, own int) error {
 // announceResults has the siblings write their checks again once this pull request's results have
 // changed, or it has left their commit. That also corrects a write that raced with its own.
 func (p *pass) announceResults(ctx context.Context) error {
-	r, pr, s := p.Rollout, p.PullRequest, &p.Published
-	results := p.ResultsDigest()
+	r, pr, s := p.state.Rollout, p.state.PullRequest, &p.state.Published
+	results := p.state.ResultsDigest()
 	if results == s.Announced {
 		return nil
 	}
@@ -125,7 +125,7 @@ func (p *pass) announceResults(ctx context.Context) error {
 }
 
 func (p *pass) wakeSiblings(ctx context.Context, own int, heads ...string) error {
-	known, err := p.Store.KnownPullRequests(ctx, p.Repository.ID)
+	known, err := p.Store.KnownPullRequests(ctx, p.state.Repository.ID)
 	if err != nil {
 		return err
 	}
@@ -134,7 +134,7 @@ func (p *pass) wakeSiblings(ctx context.Context, own int, heads ...string) error
 			continue
 		}
 		subject := v1.RolloutPullRequest + "/" + strconv.Itoa(pr.Number)
-		if err := p.Store.QueueSubject(ctx, p.Repository.ID, subject, rollout.Command{Verb: flow.VerbRewrite}); err != nil {
+		if err := p.Store.QueueSubject(ctx, p.state.Repository.ID, subject, remote.Command{Verb: flow.VerbRewrite}); err != nil {
 			return err
 		}
 	}
@@ -142,16 +142,16 @@ func (p *pass) wakeSiblings(ctx context.Context, own int, heads ...string) error
 }
 
 func (p *pass) setCheck(ctx context.Context, commit string, c forge.Check) error {
-	if p.Repository.PlanOnly {
+	if p.state.Repository.PlanOnly {
 		var write bool
 		if c, write = flow.ReplaceInTrial(c); !write {
 			return nil
 		}
 	}
-	if p.Kind == v1.RolloutPush {
-		c.Branch = cmp.Or(p.EnvBranch.Name, p.DefaultBranch)
+	if p.state.Kind == v1.RolloutPush {
+		c.Branch = cmp.Or(p.state.EnvBranch.Name, p.state.DefaultBranch)
 	} else {
-		c.PullRequest = p.PullRequest.Number
+		c.PullRequest = p.state.PullRequest.Number
 	}
 	return p.client.SetCheck(ctx, commit, c)
 }

@@ -16,7 +16,7 @@ import (
 // readLinks returns the repository's links. A pass reads them once.
 func (p *pass) readLinks(ctx context.Context) (_ []postgres.VCSLink, err error) {
 	if !p.linksRead {
-		p.links, err = p.Store.RepositoryLinks(ctx, p.Repository.ID)
+		p.links, err = p.Store.RepositoryLinks(ctx, p.state.Repository.ID)
 		p.linksRead = err == nil
 	}
 	return p.links, err
@@ -41,14 +41,14 @@ func (p *pass) readClaims(ctx context.Context) (commits.Claims, error) {
 // reconcileLinks starts the runs and publishes the versions that pushes ask for (docs/guides/vcs.md).
 func (p *pass) reconcileLinks(ctx context.Context) (err error) {
 	s := &p.linked.Record
-	f := linkfollow.Follower{Record: s, Store: p.Store, Control: p.Control, Repository: p.Repository, Source: p.source, Now: p.Now}
-	if p.Hinted || !s.Next.IsZero() && !f.Now.Before(s.Next) {
+	f := linkfollow.Follower{Record: s, Store: p.Store, Control: p.Control, Repository: p.state.Repository, Source: p.source, Now: p.state.Now}
+	if p.state.Hinted || !s.Next.IsZero() && !f.Now.Before(s.Next) {
 		if err = p.settleClaims(ctx); err == nil {
-			err = f.FollowLinks(ctx, p.links, p.Poll)
+			err = f.FollowLinks(ctx, p.links, p.state.Poll)
 		}
 	}
 	if !s.Next.IsZero() {
-		p.ScheduleAfter(s.Next.Sub(p.Now))
+		p.state.ScheduleAfter(s.Next.Sub(p.state.Now))
 	}
 
 	unpublished := f.PublishPushes(ctx, func(commit string, c forge.Check) error {
@@ -73,19 +73,19 @@ func (p *pass) settleClaims(ctx context.Context) error {
 		}
 	}
 	if len(stacks) > 0 {
-		if err := p.Store.ReleaseToLinks(ctx, p.Repository, stacks, directories); err != nil {
+		if err := p.Store.ReleaseToLinks(ctx, p.state.Repository, stacks, directories); err != nil {
 			return err
 		}
 	}
 	if p.linksDigest() == p.linked.Digest {
 		return nil
 	}
-	open, err := p.Store.KnownPullRequests(ctx, p.Repository.ID)
+	open, err := p.Store.KnownPullRequests(ctx, p.state.Repository.ID)
 	if err != nil {
 		return err
 	}
 	for _, pr := range open {
-		if err := p.Store.QueueReconcile(ctx, p.Repository.ID, forge.Hint{PullRequest: pr.Number}); err != nil {
+		if err := p.Store.QueueReconcile(ctx, p.state.Repository.ID, forge.Hint{PullRequest: pr.Number}); err != nil {
 			return err
 		}
 	}

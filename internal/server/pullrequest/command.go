@@ -9,20 +9,20 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/flow"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
 // fetchCommands returns the permitted commands that are new.
 func (p *pass) fetchCommands(ctx context.Context, lastRead time.Time) ([]flow.Command, error) {
-	comments, err := p.client.Comments(ctx, p.PullRequest.Number)
+	comments, err := p.client.Comments(ctx, p.state.PullRequest.Number)
 	if err != nil {
 		return nil, err
 	}
-	commands := p.ReadCommands(comments, p.newPeople(ctx), lastRead)
-	for _, c := range p.Audit {
+	commands := p.state.ReadCommands(comments, p.newPeople(ctx), lastRead)
+	for _, c := range p.state.Audit {
 		p.engine.Metrics.commands.WithLabelValues(c.Verb, strconv.FormatBool(c.Accepted)).Inc()
 	}
 	return commands, nil
@@ -37,7 +37,7 @@ func (p *pass) findAliases(ctx context.Context, commands []flow.Command) (err er
 		if _, err := p.fetchRefs(ctx); err != nil {
 			return err
 		}
-		if commands[i].Aliased, err = p.source.FindAlias(ctx, p.FetchedTip, c.Project.Name, p.KnownKeys()); isTemporary(ctx, err) {
+		if commands[i].Aliased, err = p.source.FindAlias(ctx, p.state.FetchedTip, c.Project.Name, p.state.KnownKeys()); isTemporary(ctx, err) {
 			return err
 		}
 	}
@@ -47,21 +47,21 @@ func (p *pass) findAliases(ctx context.Context, commands []flow.Command) (err er
 // runCommands carries out all commands but applies, which it returns.
 func (p *pass) runCommands(ctx context.Context, commands []flow.Command) (applies []flow.Command, err error) {
 	for _, c := range commands {
-		switch e := p.RunCommand(c); {
+		switch e := p.state.RunCommand(c); {
 		case e.Apply != nil:
 			applies = append(applies, *e.Apply)
 		case e.Skip != nil:
-			err = p.DecideSkip(*e.Skip, p.newPeople(ctx))
+			err = p.state.DecideSkip(*e.Skip, p.newPeople(ctx))
 		case e.Unlock != nil:
 			if err = p.unlockStacks(ctx, e.Unlock.Keys); err == nil {
-				p.ConfirmUnlock(e.Unlock)
+				p.state.ConfirmUnlock(e.Unlock)
 			}
 		case len(e.Override) > 0:
 			err = p.overrideRuns(ctx, c, e.Override)
 		case e.ForceUnlock != nil:
 			var live string
 			if live, err = p.Store.LiveRun(ctx, e.ForceUnlock.Stack, ""); err == nil {
-				err = p.DecideForceUnlock(c, e.ForceUnlock, live, p.newPeople(ctx))
+				err = p.state.DecideForceUnlock(c, e.ForceUnlock, live, p.newPeople(ctx))
 			}
 		}
 		if err != nil {
@@ -71,13 +71,13 @@ func (p *pass) runCommands(ctx context.Context, commands []flow.Command) (applie
 
 	// A pass reads runs before comments, so an override may have come after the former and still before an apply command.
 	if len(applies) > 0 {
-		err = p.readRuns(ctx, p.BlockedStacks()...)
+		err = p.readRuns(ctx, p.state.BlockedStacks()...)
 	}
 	return applies, err
 }
 
 // overrideRuns stops at the first stack that the commenter may not override.
-func (p *pass) overrideRuns(ctx context.Context, c flow.Command, members []*rollout.Member) error {
+func (p *pass) overrideRuns(ctx context.Context, c flow.Command, members []*remote.Member) error {
 	var runs []*run.Remote
 	for _, m := range members {
 		x, err := p.Control.Run(ctx, postgres.Server(), m.Run)
@@ -86,22 +86,22 @@ func (p *pass) overrideRuns(ctx context.Context, c flow.Command, members []*roll
 		}
 		runs = append(runs, &x.Remote)
 	}
-	who, err := p.Control.Commenter(ctx, p.Repository, c.Account)
+	who, err := p.Control.Commenter(ctx, p.state.Repository, c.Account)
 	if err != nil {
 		return err
 	}
 
-	overrides := p.SelectOverrides(c, runs, who.ID != "")
+	overrides := p.state.SelectOverrides(c, runs, who.ID != "")
 	for i, o := range overrides {
 		if err := p.overrideRun(ctx, who, o, c.Override.Reason); isTemporary(ctx, err) {
 			return err
 		} else if err != nil {
-			p.ReportOverrides(c, overrides, i, err)
+			p.state.ReportOverrides(c, overrides, i, err)
 			return nil
 		}
 	}
 	if len(overrides) > 0 {
-		p.ReportOverrides(c, overrides, len(overrides), nil)
+		p.state.ReportOverrides(c, overrides, len(overrides), nil)
 	}
 	return nil
 }
@@ -122,9 +122,9 @@ func (p *pass) overrideRun(ctx context.Context, who identity.Principal, o flow.O
 // sticky comment is easily missed. A failure is no reason to repeat the pass.
 func (p *pass) acknowledgeCommand(ctx context.Context) {
 	reactions, ok := p.client.(forge.Reactions)
-	for i := 0; ok && i < len(p.Accepted); i++ {
-		if err := reactions.Acknowledge(ctx, p.PullRequest.Number, p.Accepted[i]); err != nil && ctx.Err() == nil {
-			p.engine.Log.Warn("cannot react to a comment", "repository", p.Repository.Name, "error", err)
+	for i := 0; ok && i < len(p.state.Accepted); i++ {
+		if err := reactions.Acknowledge(ctx, p.state.PullRequest.Number, p.state.Accepted[i]); err != nil && ctx.Err() == nil {
+			p.engine.Log.Warn("cannot react to a comment", "repository", p.state.Repository.Name, "error", err)
 		}
 	}
 }

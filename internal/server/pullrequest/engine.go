@@ -13,8 +13,8 @@ import (
 	"time"
 
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/flow"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
@@ -108,19 +108,19 @@ func (e *Engine) workOnSubject(running context.Context, s postgres.Subject) {
 func (e *Engine) Reconcile(ctx context.Context, s postgres.Subject) (next time.Duration, err error) {
 	p := e.newPass(s)
 	if err = withRecovery(func() error { return p.reconcileSubject(ctx) }); err == nil {
-		return p.Next, nil
+		return p.state.Next, nil
 	}
 
-	if (p.Rollout != nil || p.Kind == v1.RolloutPullRequest) && errors.Is(errors.Join(err, context.Cause(ctx)), postgres.ErrLeaseLost) { // the lease does not fence the forge
+	if (p.state.Rollout != nil || p.state.Kind == v1.RolloutPullRequest) && errors.Is(errors.Join(err, context.Cause(ctx)), postgres.ErrLeaseLost) { // the lease does not fence the forge
 		late, stop := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 		defer stop()
-		err = errors.Join(err, e.Store.QueueSubject(late, s.Repository, s.Name, rollout.Command{Verb: flow.VerbRewrite}))
-		if p.Rollout != nil && p.Kind == v1.RolloutPullRequest {
-			err = errors.Join(err, p.wakeSiblings(late, p.PullRequest.Number, p.Rollout.Head))
+		err = errors.Join(err, e.Store.QueueSubject(late, s.Repository, s.Name, remote.Command{Verb: flow.VerbRewrite}))
+		if p.state.Rollout != nil && p.state.Kind == v1.RolloutPullRequest {
+			err = errors.Join(err, p.wakeSiblings(late, p.state.PullRequest.Number, p.state.Rollout.Head))
 		}
 	}
 	if !errors.Is(context.Cause(ctx), context.Canceled) {
-		e.Log.Warn("cannot reconcile rollouts", "repository", p.Repository.Name, "subject", s.Name, "error", err, "cause", errors.Unwrap(err))
+		e.Log.Warn("cannot reconcile rollouts", "repository", p.state.Repository.Name, "subject", s.Name, "error", err, "cause", errors.Unwrap(err))
 	}
 	return min(time.Second<<min(s.Failures, 8), 4*e.Poll), err
 }

@@ -7,13 +7,13 @@ import (
 	"strings"
 
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
 // fetchEnvBranch returns the environment branch of that name, or the zero value if the
 // default branch lists none. It must follow [pass.fetchRefs].
-func (p *pass) fetchEnvBranch(ctx context.Context, name string) (b rollout.EnvBranch, _ error) {
-	if name == p.DefaultBranch {
+func (p *pass) fetchEnvBranch(ctx context.Context, name string) (b remote.EnvBranch, _ error) {
+	if name == p.state.DefaultBranch {
 		return b, nil
 	}
 	rules, err := p.readRules(ctx)
@@ -24,22 +24,22 @@ func (p *pass) fetchEnvBranch(ctx context.Context, name string) (b rollout.EnvBr
 	if err != nil {
 		return b, err
 	}
-	return rollout.EnvBranch{Name: name, Tip: tip, Base: tip}, nil
+	return remote.EnvBranch{Name: name, Tip: tip, Base: tip}, nil
 }
 
 // selectEnvBranch directs the selection of a merge group or a drift check to its
 // environment branch. It reports false if there is nothing left to plan.
-func (p *pass) selectEnvBranch(ctx context.Context, s *rollout.Selection, ref string) (ok bool, err error) {
+func (p *pass) selectEnvBranch(ctx context.Context, s *remote.Selection, ref string) (ok bool, err error) {
 	switch {
-	case p.Kind == v1.RolloutMergeGroup:
+	case p.state.Kind == v1.RolloutMergeGroup:
 		s.EnvBranch, err = p.fetchEnvBranch(ctx, path.Dir(strings.TrimPrefix(ref, "refs/heads/gh-readonly-queue/")))
-	case p.Kind == v1.RolloutDrift && ref == "":
+	case p.state.Kind == v1.RolloutDrift && ref == "":
 		err = p.startBranchDrift(ctx)
-	case p.Kind == v1.RolloutDrift:
+	case p.state.Kind == v1.RolloutDrift:
 		s.EnvBranch, err = p.fetchEnvBranch(ctx, ref)
 		s.Commit = s.EnvBranch.Tip
-		if err != nil && !p.MayRetry() { // the branch may not exist yet
-			p.engine.Log.Warn("cannot check a branch for drift", "repository", p.Repository.Name, "branch", ref, "error", err)
+		if err != nil && !p.state.MayRetry() { // the branch may not exist yet
+			p.engine.Log.Warn("cannot check a branch for drift", "repository", p.state.Repository.Name, "branch", ref, "error", err)
 			return false, nil
 		}
 		return s.Commit != "", err
@@ -55,10 +55,10 @@ func (p *pass) startBranchDrift(ctx context.Context) error {
 		return err
 	}
 	for _, name := range rules.Branches {
-		if name == p.DefaultBranch {
+		if name == p.state.DefaultBranch {
 			continue
 		}
-		if err := p.Store.QueueSubject(ctx, p.Repository.ID, v1.RolloutDrift+"/"+name, rollout.Command{Verb: "plan"}); err != nil {
+		if err := p.Store.QueueSubject(ctx, p.state.Repository.ID, v1.RolloutDrift+"/"+name, remote.Command{Verb: "plan"}); err != nil {
 			return err
 		}
 	}

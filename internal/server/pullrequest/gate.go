@@ -10,8 +10,8 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/flow"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/run"
 )
 
@@ -20,7 +20,7 @@ func (p *pass) evaluateGate(ctx context.Context, reviews []forge.Review, applies
 	if len(applies) > 0 {
 		p.awaitMergeable(ctx)
 	}
-	facts, err := p.readReviewFacts(ctx, p.PullRequest, reviews, p.NeedsMergeStatus(applies))
+	facts, err := p.readReviewFacts(ctx, p.state.PullRequest, reviews, p.state.NeedsMergeStatus(applies))
 	if err == nil {
 		err = p.compareApprovedCode(ctx, reviews)
 	}
@@ -33,33 +33,33 @@ func (p *pass) evaluateGate(ctx context.Context, reviews []forge.Review, applies
 
 	users := p.newPeople(ctx)
 	p.readClock()
-	a, err := p.CheckGate(facts, users)
+	a, err := p.state.CheckGate(facts, users)
 	if err := cmp.Or(err, p.lockAndApply(ctx, a)); err != nil {
 		return err
 	}
 	for _, c := range applies {
-		a, err := p.DecideApply(c, users)
+		a, err := p.state.DecideApply(c, users)
 		if err := cmp.Or(err, p.lockAndApply(ctx, a)); err != nil {
 			return err
 		}
 	}
-	p.SettleApprovals()
+	p.state.SettleApprovals()
 	return nil
 }
 
 // awaitMergeable gives the forge three seconds to look for conflicts.
 func (p *pass) awaitMergeable(ctx context.Context) {
-	for i := 0; i < 3 && p.PullRequest.Open && p.PullRequest.Mergeable == nil; i++ {
+	for i := 0; i < 3 && p.state.PullRequest.Open && p.state.PullRequest.Mergeable == nil; i++ {
 		p.engine.System.Sleep(time.Second)
-		if pr, err := p.client.PullRequest(ctx, p.PullRequest.Number); err == nil && pr.Head == p.PullRequest.Head {
-			p.PullRequest.Mergeable = pr.Mergeable
+		if pr, err := p.client.PullRequest(ctx, p.state.PullRequest.Number); err == nil && pr.Head == p.state.PullRequest.Head {
+			p.state.PullRequest.Mergeable = pr.Mergeable
 		}
 	}
 }
 
 func (p *pass) readReviewFacts(ctx context.Context, pr forge.PullRequest, reviews []forge.Review, withStatus bool) (flow.ReviewFacts, error) {
 	facts := flow.ReviewFacts{Reviews: reviews}
-	if p.Rollout.NeedsFourEyes() {
+	if p.state.Rollout.NeedsFourEyes() {
 		facts.Pushers, facts.PushersError = p.client.Pushers(ctx, pr.Number)
 	}
 	if err := facts.PushersError; err != nil && !errors.Is(err, forge.ErrNotFound) && problem.Code(err) != api.Refused {
@@ -81,8 +81,8 @@ func (p *pass) readReviewFacts(ctx context.Context, pr forge.PullRequest, review
 }
 
 // evaluatePushGate checks an apply of a branch again, and carries out the requests.
-func (p *pass) evaluatePushGate(ctx context.Context, requests []rollout.Command) error {
-	if p.Rollout == nil {
+func (p *pass) evaluatePushGate(ctx context.Context, requests []remote.Command) error {
+	if p.state.Rollout == nil {
 		return nil
 	}
 	facts, err := p.readPushFacts(ctx)
@@ -94,38 +94,38 @@ func (p *pass) evaluatePushGate(ctx context.Context, requests []rollout.Command)
 	}
 
 	users := p.newPeople(ctx)
-	p.CheckPushGate(facts, users)
+	p.state.CheckPushGate(facts, users)
 	for _, c := range requests {
-		if err := p.lockAndApply(ctx, p.DecidePushRequest(c, users)); err != nil {
+		if err := p.lockAndApply(ctx, p.state.DecidePushRequest(c, users)); err != nil {
 			return err
 		}
 	}
-	p.SettlePushGate(users)
+	p.state.SettlePushGate(users)
 	return users.err
 }
 
 // readPushFacts reads the reviews and plans of the pending stacks' merged pull requests.
 func (p *pass) readPushFacts(ctx context.Context) (facts flow.PushFacts, err error) {
 	facts = flow.PushFacts{Reviews: map[int]flow.ReviewFacts{}, Checks: map[int][]v1.NamedCheck{}, Within: map[string]bool{}}
-	for _, pr := range p.ListSources() {
+	for _, pr := range p.state.ListSources() {
 		reviews, err := p.client.Reviews(ctx, pr.Number)
 		if err != nil {
 			return facts, err
 		}
-		read, err := p.readReviewFacts(ctx, pr, reviews, p.Rollout.NeedsMergeStatus())
+		read, err := p.readReviewFacts(ctx, pr, reviews, p.state.Rollout.NeedsMergeStatus())
 		if err := cmp.Or(err, read.PushersError); err != nil {
 			return facts, err
 		}
 		facts.Reviews[pr.Number] = read
 
-		reviewed := v1.Rollout{Repository: p.Repository.ID, PullRequest: &v1.PullRequest{Number: pr.Number}}
-		if facts.Checks[pr.Number], err = p.Store.NamedChecks(ctx, &rollout.Remote{Rollout: reviewed, Head: pr.Head}); err != nil {
+		reviewed := v1.Rollout{Repository: p.state.Repository.ID, PullRequest: &v1.PullRequest{Number: pr.Number}}
+		if facts.Checks[pr.Number], err = p.Store.NamedChecks(ctx, &remote.Rollout{Rollout: reviewed, Head: pr.Head}); err != nil {
 			return facts, err
 		}
 	}
 
-	for _, m := range p.Rollout.Members {
-		if reviewed, needed := p.SourceRunToCompare(m); needed {
+	for _, m := range p.state.Rollout.Members {
+		if reviewed, needed := p.state.SourceRunToCompare(m); needed {
 			if facts.Within[m.Key], err = p.isPlanWithin(ctx, reviewed, m.Run, run.CompareReplan); err != nil {
 				return facts, err
 			}

@@ -3,15 +3,15 @@ package pullrequest
 import (
 	"context"
 
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
 // offerPlans passes the plans that a push has not affected on to the next rollout.
-func (p *pass) offerPlans(ctx context.Context, next *rollout.Remote) error {
-	last := p.Rollout
+func (p *pass) offerPlans(ctx context.Context, next *remote.Rollout) error {
+	last := p.state.Rollout
 	if last == nil || len(last.Reserved) == 0 {
 		return nil
 	}
@@ -23,14 +23,14 @@ func (p *pass) offerPlans(ctx context.Context, next *rollout.Remote) error {
 		return err
 	}
 	if found, err := p.compareWithPlanned(ctx, last, planned); err == nil && !found.ChangesPolicies {
-		p.OfferPlans(next, found.Members)
+		p.state.OfferPlans(next, found.Members)
 	}
 	return ctx.Err()
 }
 
 // keepPlan gives a stack its offered plan instead of the new run n, if that would start from the same inputs.
-func (p *pass) keepPlan(ctx context.Context, m *rollout.Member, n control.NewRun) (kept bool, _ error) {
-	if !p.WantsOffered(m) {
+func (p *pass) keepPlan(ctx context.Context, m *remote.Member, n control.NewRun) (kept bool, _ error) {
+	if !p.state.WantsOffered(m) {
 		return false, nil
 	}
 	x, err := p.Control.Run(ctx, postgres.Server(), m.Offered.Run)
@@ -45,8 +45,8 @@ func (p *pass) keepPlan(ctx context.Context, m *rollout.Member, n control.NewRun
 		kept = x.KeepFor(by, x.Now, n.Request, n.Rollout.Membership, n.Rollout.Archive)
 	})
 	if kept && err == nil {
-		p.Rollout.KeepPlan(m, p.Control.RunURL(x), p.Now)
-		p.ScheduleAfter(1)
+		p.state.Rollout.KeepPlan(m, p.Control.RunURL(x), p.state.Now)
+		p.state.ScheduleAfter(1)
 	}
 	return kept, err
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/flow"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/vcs"
@@ -22,14 +23,14 @@ func (p *pass) linksDigest() string {
 	if parts == nil {
 		return ""
 	}
-	return rollout.ShortDigest(p.PullRequest.Base, parts)
+	return rollout.ShortDigest(p.state.PullRequest.Base, parts)
 }
 
 // addLinkedStacks adds a speculative plan for each linked stack that an open pull request
 // triggers (docs/guides/vcs.md#pull-requests).
-func (p *pass) addLinkedStacks(ctx context.Context, r *rollout.Remote) error {
+func (p *pass) addLinkedStacks(ctx context.Context, r *remote.Rollout) error {
 	r.Links = p.linksDigest()
-	if !p.PullRequest.Open || r.Error != "" || r.Repair {
+	if !p.state.PullRequest.Open || r.Error != "" || r.Repair {
 		return nil
 	}
 	links, err := p.selectLinks(ctx, r)
@@ -43,10 +44,10 @@ func (p *pass) addLinkedStacks(ctx context.Context, r *rollout.Remote) error {
 	return err
 }
 
-func (p *pass) selectLinks(ctx context.Context, r *rollout.Remote) ([]flow.LinkedStack, error) {
+func (p *pass) selectLinks(ctx context.Context, r *remote.Rollout) ([]flow.LinkedStack, error) {
 	var links []flow.LinkedStack
 	for _, l := range p.linkedStacks() {
-		if p.TargetsLink(l.Spec) {
+		if p.state.TargetsLink(l.Spec) {
 			links = append(links, flow.LinkedStack{ID: l.Target, Name: l.Name, Spec: l.Spec, Obstacle: l.Obstacle(),
 				Speculative: l.Speculative, AutoApply: l.AutoApply, TakesRuns: l.TakesRuns})
 		}
@@ -58,14 +59,14 @@ func (p *pass) selectLinks(ctx context.Context, r *rollout.Remote) ([]flow.Linke
 	if err != nil {
 		return nil, err
 	}
-	return p.SelectLinks(r, links, changed, known), nil
+	return p.state.SelectLinks(r, links, changed, known), nil
 }
 
 // readPullRequestPaths returns the paths that the pull request changes. Unrelated histories leave them unknown.
 func (p *pass) readPullRequestPaths(ctx context.Context) (changed []string, known bool, err error) {
-	pr := p.PullRequest
-	base := cmp.Or(p.EnvBranch.Tip, p.FetchedTip)
-	if !p.HasApplyBase() {
+	pr := p.state.PullRequest
+	base := cmp.Or(p.state.EnvBranch.Tip, p.state.FetchedTip)
+	if !p.state.HasApplyBase() {
 		commits, err := p.fetchRefs(ctx, "refs/heads/"+pr.Base)
 		if err != nil {
 			return nil, false, err
@@ -79,8 +80,8 @@ func (p *pass) readPullRequestPaths(ctx context.Context) (changed []string, know
 	return changed, err == nil, ctx.Err()
 }
 
-func (p *pass) addLinkedMembers(ctx context.Context, r *rollout.Remote, links []flow.LinkedStack) error {
-	if err := rollout.CheckPlannable(len(r.Members)+len(links), p.PullRequest.Fork); err != nil {
+func (p *pass) addLinkedMembers(ctx context.Context, r *remote.Rollout, links []flow.LinkedStack) error {
+	if err := remote.CheckPlannable(len(r.Members)+len(links), p.state.PullRequest.Fork); err != nil {
 		return err
 	}
 	var directories []string
@@ -110,7 +111,7 @@ func (p *pass) addLinkedMembers(ctx context.Context, r *rollout.Remote, links []
 		}
 		r.Members = append(r.Members, l.NewMember(declared[i], archive))
 	}
-	slices.SortStableFunc(r.Members, func(a, b *rollout.Member) int { return a.Wave - b.Wave })
+	slices.SortStableFunc(r.Members, func(a, b *remote.Member) int { return a.Wave - b.Wave })
 	return nil
 }
 
@@ -121,7 +122,7 @@ func (p *pass) storeArchiveOnce(ctx context.Context, commit string, l vcs.Link, 
 	}
 	data, err := p.source.Archive(ctx, commit, l.SkipSubmodules)
 	if err == nil {
-		*digest, err = p.Control.StoreRolloutInput(ctx, p.Repository.Organisation, postgres.KindRunInput, data)
+		*digest, err = p.Control.StoreRolloutInput(ctx, p.state.Repository.Organisation, postgres.KindRunInput, data)
 	}
 	return err
 }

@@ -9,21 +9,21 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/forge/forgehttp"
 	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/flow"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/server/commits"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
 // resolveHead resolves a pull request as merged into its base. The merge that is already planned stays, until
 // the base changes the inputs of one of its stacks.
-func (p *pass) resolveHead(ctx context.Context) (*rollout.Remote, error) {
-	s := p.SelectHead()
+func (p *pass) resolveHead(ctx context.Context) (*remote.Rollout, error) {
+	s := p.state.SelectHead()
 	rules, err := p.readRules(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if rules.UpToDate || !p.HasApplyBase() {
+	if rules.UpToDate || !p.state.HasApplyBase() {
 		next, err := p.resolveRollout(ctx, s)
 		if err == nil {
 			next.HeadOnly = true
@@ -31,26 +31,26 @@ func (p *pass) resolveHead(ctx context.Context) (*rollout.Remote, error) {
 		return next, err
 	}
 
-	if p.MayKeepMerge() && p.bringsSameChange(ctx) {
-		s.MergeWith = p.Rollout.MergedWith
+	if p.state.MayKeepMerge() && p.bringsSameChange(ctx) {
+		s.MergeWith = p.state.Rollout.MergedWith
 		next, err := p.resolveRollout(ctx, s)
-		if err != nil || (next.Error == "" && !p.NeedsNewMerge(next)) {
+		if err != nil || (next.Error == "" && !p.state.NeedsNewMerge(next)) {
 			return next, err
 		}
-		p.NoteNewMerge()
+		p.state.NoteNewMerge()
 	}
-	s.MergeWith = p.PushedTip()
+	s.MergeWith = p.state.PushedTip()
 	return p.resolveRollout(ctx, s)
 }
 
 // bringsSameChange reports whether the planned merge still stands for the head. It does not after a conflict, a
 // force push to the base, or the base's revert of a change that the head has too.
 func (p *pass) bringsSameChange(ctx context.Context) bool {
-	planned, err := p.findPlannedCommit(ctx, p.Rollout)
+	planned, err := p.findPlannedCommit(ctx, p.state.Rollout)
 	if err != nil {
 		return false
 	}
-	merged, _ := p.mergeEach(ctx, slices.Compact([]string{planned, p.Rollout.Head})...) // the new merge reports an error
+	merged, _ := p.mergeEach(ctx, slices.Compact([]string{planned, p.state.Rollout.Head})...) // the new merge reports an error
 	if len(merged) < 2 {
 		return len(merged) == 1
 	}
@@ -61,7 +61,7 @@ func (p *pass) bringsSameChange(ctx context.Context) bool {
 // mergeEach merges each commit into the base's tip. It returns nil unless all can be merged.
 func (p *pass) mergeEach(ctx context.Context, commits ...string) (merged []string, _ error) {
 	for _, commit := range commits {
-		merge, err := p.source.Merge(ctx, p.PushedTip(), commit)
+		merge, err := p.source.Merge(ctx, p.state.PushedTip(), commit)
 		if merge.Commit == "" {
 			return nil, err
 		}
@@ -71,13 +71,13 @@ func (p *pass) mergeEach(ctx context.Context, commits ...string) (merged []strin
 }
 
 // mergeBase returns the commit that has the files of a selection, and notes in r how it was made.
-func (p *pass) mergeBase(ctx context.Context, s rollout.Selection, r *rollout.Remote) (string, error) {
+func (p *pass) mergeBase(ctx context.Context, s remote.Selection, r *remote.Rollout) (string, error) {
 	if s.MergeWith == "" {
 		return s.Commit, nil
 	}
 	merge, err := p.source.Merge(ctx, s.MergeWith, s.Commit)
 	switch {
-	case err != nil && p.MayRetry(): // a forge can report a head before it serves the commit
+	case err != nil && p.state.MayRetry(): // a forge can report a head before it serves the commit
 		return "", problem.New(api.Unavailable, "cannot merge %.8s into its base: %w", s.Commit, err)
 	case err != nil:
 		return "", problem.New(api.Invalid, "cannot merge %.8s into its base: %w", s.Commit, err).WithHint("to try again, comment: assize plan")
@@ -86,7 +86,7 @@ func (p *pass) mergeBase(ctx context.Context, s rollout.Selection, r *rollout.Re
 			return "", err
 		}
 		return "", problem.New(api.Conflict, "the pull request has conflicts with its base in %s", stack.Abbreviate(merge.Conflicts, 10)).
-			WithHint("merge or rebase onto %s, and resolve them", p.PullRequest.Base)
+			WithHint("merge or rebase onto %s, and resolve them", p.state.PullRequest.Base)
 	case merge.Commit == "":
 		r.HeadOnly = true
 		return s.Commit, nil
@@ -97,7 +97,7 @@ func (p *pass) mergeBase(ctx context.Context, s rollout.Selection, r *rollout.Re
 }
 
 // findPlannedCommit returns the commit that has a rollout's files. Another replica may have made it.
-func (p *pass) findPlannedCommit(ctx context.Context, r *rollout.Remote) (string, error) {
+func (p *pass) findPlannedCommit(ctx context.Context, r *remote.Rollout) (string, error) {
 	if r.MergedWith == "" {
 		return r.Commit, nil
 	}
@@ -108,7 +108,7 @@ func (p *pass) findPlannedCommit(ctx context.Context, r *rollout.Remote) (string
 	return merge.Commit, err
 }
 
-func (p *pass) compareWithPlanned(ctx context.Context, r *rollout.Remote, commit string) (commits.Result, error) {
+func (p *pass) compareWithPlanned(ctx context.Context, r *remote.Rollout, commit string) (commits.Result, error) {
 	planned, err := p.findPlannedCommit(ctx, r)
 	if err != nil {
 		return commits.Result{}, err
@@ -121,15 +121,15 @@ const mergesBefore = "~100"
 
 // readOtherMerges reads the pull requests that were merged around this one, while its merge's apply waits.
 func (p *pass) readOtherMerges(ctx context.Context) error {
-	if !p.MergeApply || p.Rollout == nil || p.PullRequest.MergeCommit == "" {
-		p.ObserveOtherMerges(nil, nil)
+	if !p.state.MergeApply || p.state.Rollout == nil || p.state.PullRequest.MergeCommit == "" {
+		p.state.ObserveOtherMerges(nil, nil)
 		return nil
 	}
-	recent, err := p.source.CommitsSince(ctx, p.PullRequest.MergeCommit+mergesBefore, p.PushedTip(), flow.CommitsMax)
+	recent, err := p.source.CommitsSince(ctx, p.state.PullRequest.MergeCommit+mergesBefore, p.state.PushedTip(), flow.CommitsMax)
 	if err != nil {
 		return err
 	}
-	later, err := p.source.CommitsSince(ctx, p.PullRequest.MergeCommit, p.PushedTip(), flow.CommitsMax)
+	later, err := p.source.CommitsSince(ctx, p.state.PullRequest.MergeCommit, p.state.PushedTip(), flow.CommitsMax)
 	if err != nil {
 		return err
 	}
@@ -141,13 +141,13 @@ func (p *pass) readOtherMerges(ctx context.Context) error {
 		return err
 	}
 
-	others = p.SelectOtherMerges(others, later)
+	others = p.state.SelectOtherMerges(others, later)
 	for i, c := range others {
 		if others[i].Rollout, err = p.readRolloutOrEmpty(ctx, c.RolloutID); err != nil {
 			return err
 		}
 	}
-	p.ObserveOtherMerges(others, later)
+	p.state.ObserveOtherMerges(others, later)
 	return nil
 }
 
@@ -156,7 +156,7 @@ func (p *pass) addUnreadMerges(ctx context.Context, others []flow.Contributor) e
 	listOpen := sync.OnceValues(func() ([]forge.PullRequest, error) { return p.client.OpenPullRequests(ctx) })
 	for _, c := range others {
 		number := c.PullRequest.Number
-		if !c.PullRequest.Open || number == p.PullRequest.Number {
+		if !c.PullRequest.Open || number == p.state.PullRequest.Number {
 			continue
 		}
 		if open, err := listOpen(); err != nil {
@@ -170,7 +170,7 @@ func (p *pass) addUnreadMerges(ctx context.Context, others []flow.Contributor) e
 			return err
 		}
 		c.PullRequest, c.MergeApply = pr, pr.Merged
-		if err := p.Store.QueueReconcile(ctx, p.Repository.ID, forge.Hint{PullRequest: number}); err != nil {
+		if err := p.Store.QueueReconcile(ctx, p.state.Repository.ID, forge.Hint{PullRequest: number}); err != nil {
 			return err
 		}
 	}
@@ -179,15 +179,15 @@ func (p *pass) addUnreadMerges(ctx context.Context, others []flow.Contributor) e
 
 // resolveInTurn resolves a merge at its own commit instead of the tip, if the later commits keep its change
 // and are still to be applied. Its plans then have only the changes that its reviewers saw.
-func (p *pass) resolveInTurn(ctx context.Context, atTip rollout.Selection, parent string) (*rollout.Remote, error) {
-	own := p.PullRequest.MergeCommit
-	if !p.IsInTurn() || parent == "" || atTip.Commit != p.PushedTip() {
+func (p *pass) resolveInTurn(ctx context.Context, atTip remote.Selection, parent string) (*remote.Rollout, error) {
+	own := p.state.PullRequest.MergeCommit
+	if !p.state.IsInTurn() || parent == "" || atTip.Commit != p.state.PushedTip() {
 		return p.resolveRollout(ctx, atTip)
 	}
 	kept := false
-	fork, err := p.source.MergeBase(ctx, parent, p.PullRequest.Head) // after a rebase, the merge commit has only part of the change
+	fork, err := p.source.MergeBase(ctx, parent, p.state.PullRequest.Head) // after a rebase, the merge commit has only part of the change
 	if err == nil {
-		kept, err = p.source.StillHas(ctx, p.PushedTip(), fork, p.PullRequest.Head)
+		kept, err = p.source.StillHas(ctx, p.state.PushedTip(), fork, p.state.PullRequest.Head)
 	}
 	if isTemporary(ctx, err) {
 		return nil, err

@@ -11,11 +11,11 @@ import (
 
 // observeNamedChecks reads the head's named checks, without the passes that a changed plan has ended.
 func (p *pass) observeNamedChecks(ctx context.Context) (err error) {
-	r := p.Rollout
+	r := p.state.Rollout
 	if r.Checks, err = p.Store.NamedChecks(ctx, r); err != nil {
 		return err
 	}
-	if !p.MayExpirePasses() {
+	if !p.state.MayExpirePasses() {
 		return nil
 	}
 	ended, err := p.expirePasses(ctx)
@@ -29,13 +29,13 @@ func (p *pass) observeNamedChecks(ctx context.Context) (err error) {
 // expirePasses deletes the passes of each stack whose plan exceeds the one that they were
 // reported for. It reports whether it deleted any.
 func (p *pass) expirePasses(ctx context.Context) (ended bool, err error) {
-	r := p.Rollout
+	r := p.state.Rollout
 	passed, err := p.Store.PassedPlans(ctx, r)
 	if err != nil {
 		return false, err
 	}
 	for _, earlier := range passed {
-		later := p.FindLaterPlan(earlier.Key, earlier.Run)
+		later := p.state.FindLaterPlan(earlier.Key, earlier.Run)
 		if later == "" {
 			continue
 		}
@@ -55,7 +55,7 @@ func (p *pass) expirePasses(ctx context.Context) (ended bool, err error) {
 			return false, err
 		}
 		ended = true
-		p.ObserveExpiredPasses(earlier.Key)
+		p.state.ObserveExpiredPasses(earlier.Key)
 	}
 	return ended, nil
 }

@@ -7,14 +7,30 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/flow"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
+// observeSubject reads what has happened on the server since the last pass.
+func (p *pass) observeSubject(ctx context.Context) error {
+	if err := p.openLedger(ctx); err != nil {
+		return err
+	}
+	p.state.Recover(p.subject.Resumed, p.subject.Abandoned)
+	if err := p.observeRollout(ctx); err != nil {
+		return err
+	}
+	p.state.NoteStarter()
+	if p.state.Kind == v1.RolloutPullRequest {
+		p.state.CompleteOperations()
+	}
+	return nil
+}
+
 // observeRollout updates the rollout from the database: its runs, locks and named checks.
 func (p *pass) observeRollout(ctx context.Context) error {
-	r := p.Rollout
+	r := p.state.Rollout
 	if err := p.readStacks(ctx); err != nil || r == nil || r.Retired() {
 		return err
 	}
@@ -24,7 +40,7 @@ func (p *pass) observeRollout(ctx context.Context) error {
 	}
 
 	applying := len(r.Keys(api.StackApplying)) > 0
-	if err := p.readRuns(ctx, p.SelectChangedRuns(runs)...); err != nil {
+	if err := p.readRuns(ctx, p.state.SelectChangedRuns(runs)...); err != nil {
 		return err
 	}
 	if applying { // an apply may have been granted since the stacks were read
@@ -38,11 +54,11 @@ func (p *pass) observeRollout(ctx context.Context) error {
 			return err
 		}
 	}
-	p.SettleRuns()
+	p.state.SettleRuns()
 	return nil
 }
 
-func (p *pass) readRuns(ctx context.Context, members ...*rollout.Member) error {
+func (p *pass) readRuns(ctx context.Context, members ...*remote.Member) error {
 	if len(members) > 0 {
 		defer p.trimDiffs()
 	}
@@ -55,20 +71,20 @@ func (p *pass) readRuns(ctx context.Context, members ...*rollout.Member) error {
 			return err
 		}
 		p.readClock()
-		p.ObserveRun(m, &x.Remote, x.Now)
+		p.state.ObserveRun(m, &x.Remote, x.Now)
 	}
 	return nil
 }
 
 // observeWaits records why runs do not go on.
 func (p *pass) observeWaits(ctx context.Context, paused map[string]error) (err error) {
-	var waits map[string]rollout.Wait
-	if len(p.Rollout.Keys(v1.StackPlanning, api.StackApplying)) > 0 {
-		waits, err = p.Store.RunWaits(ctx, p.Rollout.ID)
+	var waits map[string]remote.Wait
+	if len(p.state.Rollout.Keys(v1.StackPlanning, api.StackApplying)) > 0 {
+		waits, err = p.Store.RunWaits(ctx, p.state.Rollout.ID)
 	}
-	for _, m := range p.Rollout.Members {
+	for _, m := range p.state.Rollout.Members {
 		if refusal := paused[m.Key]; refusal != nil {
-			m.SetWait(rollout.Wait{Pause: refusal.Error()})
+			m.SetWait(remote.Wait{Pause: refusal.Error()})
 		} else {
 			m.SetWait(waits[m.Run])
 		}
@@ -78,10 +94,10 @@ func (p *pass) observeWaits(ctx context.Context, paused map[string]error) (err e
 
 // observeOverlaps names the other pull requests that change the same resources.
 func (p *pass) observeOverlaps(ctx context.Context) error {
-	if p.Rollout.Selected != nil || len(p.Rollout.Keys(v1.StackPending, v1.StackPlanning, api.StackApplying)) > 0 {
+	if p.state.Rollout.Selected != nil || len(p.state.Rollout.Keys(v1.StackPending, v1.StackPlanning, api.StackApplying)) > 0 {
 		return nil
 	}
-	overlaps, err := p.Store.Overlaps(ctx, p.Rollout, p.ListTouches())
+	overlaps, err := p.Store.Overlaps(ctx, p.state.Rollout, p.state.ListTouches())
 	byKey := map[string][]int{}
 	for _, o := range overlaps {
 		for _, touch := range o.Touches {
@@ -90,7 +106,7 @@ func (p *pass) observeOverlaps(ctx context.Context) error {
 			}
 		}
 	}
-	for _, m := range p.Rollout.Members {
+	for _, m := range p.state.Rollout.Members {
 		m.Overlaps = byKey[m.Key]
 	}
 	return err

@@ -16,6 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/report/review"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
@@ -31,7 +32,7 @@ const (
 )
 
 // observePlan summarises a new plan and compares it with the reviewed one.
-func (p *pass) observePlan(ctx context.Context, m *rollout.Member, x *postgres.Run) error {
+func (p *pass) observePlan(ctx context.Context, m *remote.Member, x *postgres.Run) error {
 	release, err := p.Control.Heavy(ctx)
 	if err != nil {
 		return err
@@ -64,20 +65,20 @@ func (p *pass) observePlan(ctx context.Context, m *rollout.Member, x *postgres.R
 	if err != nil {
 		return err
 	}
-	comparison := p.SelectComparison(m, &x.Remote, approved)
+	comparison := p.state.SelectComparison(m, &x.Remote, approved)
 	if comparison == nil {
 		return nil
 	}
 	reason, changes, err := p.compareWithReviewed(ctx, m, comparison.Run, planned, comparison.Edited)
 	if err == nil {
-		p.ObserveComparison(m, approved, reason, changes)
+		p.state.ObserveComparison(m, approved, reason, changes)
 	}
 	return err
 }
 
 // inheritOverrides updates x if an overridden plan of its stack had the same changes.
-func (p *pass) inheritOverrides(ctx context.Context, m *rollout.Member, x *postgres.Run, planned control.ForgePlan, verdicts []api.Verdict) error {
-	id := p.SelectOverriddenRun(m, &x.Remote)
+func (p *pass) inheritOverrides(ctx context.Context, m *remote.Member, x *postgres.Run, planned control.ForgePlan, verdicts []api.Verdict) error {
+	id := p.state.SelectOverriddenRun(m, &x.Remote)
 	if id == "" {
 		return nil
 	}
@@ -97,16 +98,16 @@ func (p *pass) inheritOverrides(ctx context.Context, m *rollout.Member, x *postg
 }
 
 // readApproved returns the last approved rollout, which is empty if there is none.
-func (p *pass) readApproved(ctx context.Context) (_ *rollout.Remote, err error) {
-	if p.approved == nil || p.approved.ID != p.Approved {
-		p.approved, err = p.readRolloutOrEmpty(ctx, p.Approved)
+func (p *pass) readApproved(ctx context.Context) (_ *remote.Rollout, err error) {
+	if p.approved == nil || p.approved.ID != p.state.Approved {
+		p.approved, err = p.readRolloutOrEmpty(ctx, p.state.Approved)
 	}
 	return p.approved, err
 }
 
 // storeReview replaces a stack's changes, findings and plan text.
-func (p *pass) storeReview(ctx context.Context, m *rollout.Member, planned control.ForgePlan, verdicts []api.Verdict) (err error) {
-	r := p.Rollout
+func (p *pass) storeReview(ctx context.Context, m *remote.Member, planned control.ForgePlan, verdicts []api.Verdict) (err error) {
+	r := p.state.Rollout
 	m.Changes, m.ChangesOmitted = rollout.Limit(p.changesOf(planned.Plan), changesMax)
 	m.Findings, m.FindingsOmitted = rollout.Limit(report.FindingLines(verdicts), max(findingsMin, findingsMax/len(r.Members)))
 	r.SetCost(m, verdicts)
@@ -139,17 +140,17 @@ func (p *pass) storeReview(ctx context.Context, m *rollout.Member, planned contr
 // trimDiffs keeps the stored diffs within their limits.
 func (p *pass) trimDiffs() {
 	var reviews []*v1.StackReview
-	for _, m := range p.Rollout.Members {
+	for _, m := range p.state.Rollout.Members {
 		reviews = append(reviews, m.Review)
 	}
-	group.Diffs(p.Rollout.Diffs).Trim(reviews)
+	group.Diffs(p.state.Rollout.Diffs).Trim(reviews)
 }
 
 func (p *pass) changesOf(planned *plan.Plan) (changes []v1.PlannedChange) {
 	add := func(address, action string) {
 		changes = append(changes, v1.PlannedChange{Address: page.Clip(page.Visible(address), 300), Action: action})
 	}
-	if p.Kind == v1.RolloutDrift {
+	if p.state.Kind == v1.RolloutDrift {
 		for _, d := range planned.Drift() {
 			add(d.Address, d.Action+" ("+string(d.Cause)+")")
 		}
@@ -175,7 +176,7 @@ func (p *pass) readPlan(ctx context.Context, id string) (control.ForgePlan, erro
 
 // compareWithReviewed says why and where a plan exceeds that of the reviewed run. If it does not,
 // the reason is "". edited says that the plans are of different commits.
-func (p *pass) compareWithReviewed(ctx context.Context, m *rollout.Member, reviewedRun string, planned control.ForgePlan, edited bool) (reason string, changes v1.ChangeList, err error) {
+func (p *pass) compareWithReviewed(ctx context.Context, m *remote.Member, reviewedRun string, planned control.ForgePlan, edited bool) (reason string, changes v1.ChangeList, err error) {
 	reviewed, err := p.readPlan(ctx, reviewedRun)
 	if err != nil && problem.Code(err) == api.NotFound {
 		return "No plan of this stack was reviewed.", changes, nil
@@ -184,7 +185,7 @@ func (p *pass) compareWithReviewed(ctx context.Context, m *rollout.Member, revie
 	}
 	if edited {
 		if items := planned.Differences(reviewed); len(items) > 0 || statemove.Exceeds(planned.Flags.Moves, reviewed.Flags.Moves) {
-			return "the new plan differs from the reviewed plan", group.Diffs(p.Rollout.Diffs).Add(items, m.SummaryOnly), nil
+			return "the new plan differs from the reviewed plan", group.Diffs(p.state.Rollout.Diffs).Add(items, m.SummaryOnly), nil
 		}
 		return "", changes, nil
 	}
@@ -194,7 +195,7 @@ func (p *pass) compareWithReviewed(ctx context.Context, m *rollout.Member, revie
 	}
 	_, differs := comparePlans(reviewed.Plan, planned.Plan)
 	if differs != nil {
-		changes = group.Diffs(p.Rollout.Diffs).Add(planned.Since(reviewed, comparePlans), m.SummaryOnly)
+		changes = group.Diffs(p.state.Rollout.Diffs).Add(planned.Since(reviewed, comparePlans), m.SummaryOnly)
 	} else if m.Replanned { // unknown values in the preview could hide this
 		differs = cmp.Or(run.CompareStateReads(reviewed.Plan, planned.Plan, reviewed.UnusedOutputs),
 			run.CompareVariables(reviewed.Plan, planned.Plan, func(name string) bool { return slices.Contains(m.PerMode, name) }))

@@ -7,8 +7,8 @@ import (
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
-	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/flow"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/server/commits"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/linkfollow"
@@ -17,7 +17,7 @@ import (
 
 // A pass is one reconciliation of a subject.
 type pass struct {
-	flow.State
+	state  flow.State
 	linked struct { // the record of the links' subject
 		linkfollow.Record `json:"linked"`
 	}
@@ -30,40 +30,40 @@ type pass struct {
 	source  commits.Source
 
 	// Read on demand.
-	approved  *rollout.Remote
+	approved  *remote.Rollout
 	links     []postgres.VCSLink
 	linksRead bool
 }
 
 func (e *Engine) newPass(s postgres.Subject) *pass {
 	p := &pass{engine: e, Store: e.Store, Control: e.Control, subject: s}
-	p.Facts = flow.Facts{Subject: s.Name, Now: e.System.Now(), Poll: e.Poll, Commands: s.Commands, Hinted: s.Hinted, Failures: s.Failures}
+	p.state.Facts = flow.Facts{Subject: s.Name, Now: e.System.Now(), Poll: e.Poll, Commands: s.Commands, Hinted: s.Hinted, Failures: s.Failures}
 	return p
 }
 
 // readClock precedes the decisions that follow slow work.
-func (p *pass) readClock() { p.Now = p.engine.System.Now() }
+func (p *pass) readClock() { p.state.Now = p.engine.System.Now() }
 
 // storedRecord returns the part of p that is stored.
 func (p *pass) storedRecord() any {
-	if p.Subject == postgres.LinksSubject {
+	if p.state.Subject == postgres.LinksSubject {
 		return &p.linked
 	}
-	return &p.Record
+	return &p.state.Record
 }
 
 func (p *pass) openRepository(ctx context.Context, id string) (err error) {
-	if p.Repository, err = p.Store.ConnectedRepository(ctx, id); err != nil {
+	if p.state.Repository, err = p.Store.ConnectedRepository(ctx, id); err != nil {
 		return err
 	}
-	if p.client, err = p.Control.ForgeClient(ctx, p.Repository); err != nil {
+	if p.client, err = p.Control.ForgeClient(ctx, p.state.Repository); err != nil {
 		return err
 	}
-	p.source = p.engine.Mirrors.Open(p.Repository, p.client, p.Failures)
+	p.source = p.engine.Mirrors.Open(p.state.Repository, p.client, p.state.Failures)
 	return nil
 }
 
-func (p *pass) reconcileSubject(ctx context.Context) (err error) {
+func (p *pass) loadSubject(ctx context.Context) (err error) {
 	if err := p.Store.DecodeRecord(p.subject.Record, p.storedRecord()); err != nil {
 		return err
 	}
@@ -71,30 +71,35 @@ func (p *pass) reconcileSubject(ctx context.Context) (err error) {
 		return err
 	}
 	if p.subject.Rollout != "" {
-		if p.Rollout, err = p.Store.StoredRollout(ctx, p.subject.Rollout); err != nil {
+		if p.state.Rollout, err = p.Store.StoredRollout(ctx, p.subject.Rollout); err != nil {
 			return err
 		}
-		p.SavedStatus = p.Rollout.Status
+		p.state.SavedStatus = p.state.Rollout.Status
 	}
 
-	var argument string
-	if p.Kind, argument, _ = strings.Cut(p.Subject, "/"); p.Kind == "" {
-		return p.reconcileRepository(ctx)
+	return nil
+}
+
+// reconcileSubject takes the steps of a pass (docs/architecture.md#decisions-about-pull-requests).
+func (p *pass) reconcileSubject(ctx context.Context) (err error) {
+	if err := p.loadSubject(ctx); err != nil {
+		return err
 	}
-	if p.Kind == postgres.LinksSubject {
+	kind, argument, _ := strings.Cut(p.state.Subject, "/")
+	p.state.Kind = kind
+	switch kind { // these have no rollout
+	case "":
+		return p.reconcileRepository(ctx)
+	case postgres.LinksSubject:
 		return p.reconcileLinks(ctx)
 	}
-	if err := p.openLedger(ctx); err != nil {
+
+	if err := p.observeSubject(ctx); err != nil {
 		return err
 	}
-	p.Recover(p.subject.Resumed, p.subject.Abandoned)
-	if err := p.observeRollout(ctx); err != nil {
-		return err
-	}
-	p.NoteStarter()
-	switch p.Kind {
+
+	switch kind { // each takes the commands, refreshes the rollout and evaluates the gate
 	case v1.RolloutPullRequest:
-		p.CompleteOperations()
 		err = p.reconcilePullRequest(ctx, argument)
 	case v1.RolloutPush:
 		err = p.reconcilePush(ctx, argument)
@@ -104,9 +109,11 @@ func (p *pass) reconcileSubject(ctx context.Context) (err error) {
 	if err != nil {
 		return err
 	}
+
 	if err := p.advanceRuns(ctx); err != nil {
 		return err
 	}
+
 	defer p.acknowledgeCommand(ctx)
 	if err := p.publishToForge(ctx); err != nil {
 		return err
@@ -115,22 +122,22 @@ func (p *pass) reconcileSubject(ctx context.Context) (err error) {
 }
 
 func (p *pass) saveSubject(ctx context.Context) (err error) {
-	p.Settle()
+	p.state.Settle()
 	if p.subject.Record, err = p.Store.EncodeRecord(p.storedRecord()); err != nil {
 		return err
 	}
 
-	r := p.Rollout
-	progress := postgres.Progress{Rollout: r, Touches: p.ListTouches(), Consumed: p.Consumed, Commands: p.Audit}
-	if err := p.Store.SaveProgress(ctx, p.Repository, p.subject, progress); err != nil {
+	r := p.state.Rollout
+	progress := postgres.Progress{Rollout: r, Touches: p.state.ListTouches(), Consumed: p.state.Consumed, Commands: p.state.Audit}
+	if err := p.Store.SaveProgress(ctx, p.state.Repository, p.subject, progress); err != nil {
 		return err
 	}
-	p.Consumed, p.Audit = 0, nil
-	if r == nil || r.Status == p.SavedStatus {
+	p.state.Consumed, p.state.Audit = 0, nil
+	if r == nil || r.Status == p.state.SavedStatus {
 		return nil
 	}
 
-	p.subject.Rollout, p.SavedStatus = r.ID, r.Status
+	p.subject.Rollout, p.state.SavedStatus = r.ID, r.Status
 	p.engine.Metrics.rollouts.WithLabelValues(r.Kind, r.Status).Inc()
 	if r.Status == v1.RolloutPlanning || !r.Appliable() {
 		return nil
@@ -140,23 +147,23 @@ func (p *pass) saveSubject(ctx context.Context) (err error) {
 
 // retireRollout ends the current rollout, unless one of its applies is running.
 func (p *pass) retireRollout(ctx context.Context, status string) (ended bool, err error) {
-	if !p.StopRollout(status) {
+	if !p.state.StopRollout(status) {
 		return true, nil
 	}
 	if err := p.saveSubject(ctx); err != nil {
 		return false, err
 	}
-	if err := p.stopRuns(ctx); err != nil || !p.EndRollout(status) {
+	if err := p.stopRuns(ctx); err != nil || !p.state.EndRollout(status) {
 		return false, err
 	}
 	return true, p.saveSubject(ctx)
 }
 
 // beginRollout makes r the subject's rollout.
-func (p *pass) beginRollout(ctx context.Context, r *rollout.Remote) error {
+func (p *pass) beginRollout(ctx context.Context, r *remote.Rollout) error {
 	id := p.engine.System.NewRolloutID()
 	p.readClock()
-	p.AdoptRollout(r, id, p.Control.RolloutURL(id))
+	p.state.AdoptRollout(r, id, p.Control.RolloutURL(id))
 	observeErr := p.observeRollout(ctx)
 	saveErr := p.saveSubject(ctx)
 	return cmp.Or(observeErr, saveErr)

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
 // people caches user lookups on the forge, and records the first error.
@@ -50,10 +50,10 @@ func (p *pass) trustsBot(ctx context.Context, login string) (_ bool, err error) 
 	if !p.client.MayBeBot(login) {
 		return false, nil
 	}
-	var rules rollout.Rules
-	if r := p.Rollout; r != nil && (r.Error == "" || !p.PullRequest.Open) {
+	var rules remote.Rules
+	if r := p.state.Rollout; r != nil && (r.Error == "" || !p.state.PullRequest.Open) {
 		rules = r.Rules
-	} else if p.PullRequest.Open {
+	} else if p.state.PullRequest.Open {
 		rules, err = p.readRules(ctx)
 	}
 	return slices.ContainsFunc(rules.TrustedBots, func(bot string) bool { return strings.EqualFold(bot, login) }), err
@@ -61,13 +61,13 @@ func (p *pass) trustsBot(ctx context.Context, login string) (_ bool, err error) 
 
 // readRules returns the rules of the default branch, for decisions that precede a rollout.
 // If no version of its settings can be read, there are none; the rollout will say why.
-func (p *pass) readRules(ctx context.Context) (rules rollout.Rules, _ error) {
-	if p.FetchedTip == "" {
+func (p *pass) readRules(ctx context.Context) (rules remote.Rules, _ error) {
+	if p.state.FetchedTip == "" {
 		if _, err := p.fetchRefs(ctx); err != nil {
 			return rules, err
 		}
 	}
-	rules, err := p.source.Rules(ctx, p.FetchedTip)
+	rules, err := p.source.Rules(ctx, p.state.FetchedTip)
 	if isTemporary(ctx, err) {
 		return rules, err
 	}
@@ -75,7 +75,7 @@ func (p *pass) readRules(ctx context.Context) (rules rollout.Rules, _ error) {
 }
 
 // noteUselessBots warns about the entries of trusted_bots that can never match.
-func (p *pass) noteUselessBots(r *rollout.Remote) {
+func (p *pass) noteUselessBots(r *remote.Rollout) {
 	for _, bot := range r.Rules.TrustedBots {
 		if !p.client.MayBeBot(bot) && len(r.Members) > 0 {
 			r.Warnings = append(r.Warnings, "trusted_bots ignores "+bot+", which would be a person's login; write "+bot+"[bot]")

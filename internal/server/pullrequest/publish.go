@@ -13,8 +13,8 @@ import (
 // publishToForge updates the forge, and saves whatever succeeded.
 func (p *pass) publishToForge(ctx context.Context) (err error) {
 	p.readClock()
-	switch r := p.Rollout; {
-	case p.Kind == v1.RolloutPush:
+	switch r := p.state.Rollout; {
+	case p.state.Kind == v1.RolloutPush:
 		err = p.publishPush(ctx)
 	case r == nil:
 	case r.Kind == v1.RolloutPullRequest:
@@ -24,15 +24,15 @@ func (p *pass) publishToForge(ctx context.Context) (err error) {
 	case r.Kind == v1.RolloutDrift && !r.Busy():
 		err = p.publishDrift(ctx)
 	}
-	if err = errors.Join(err, p.announceMerge(ctx), p.publishReplies(ctx)); errors.Is(err, forge.ErrNotFound) && !p.MayRetry() {
+	if err = errors.Join(err, p.announceMerge(ctx), p.publishReplies(ctx)); errors.Is(err, forge.ErrNotFound) && !p.state.MayRetry() {
 		err = nil
 	}
 	return errors.Join(err, p.saveSubject(ctx))
 }
 
 func (p *pass) publishReplies(ctx context.Context) error {
-	for s := &p.Published; len(s.Replies) > 0; s.Replies = s.Replies[1:] {
-		if _, err := p.client.CreateComment(ctx, p.PullRequest.Number, s.Replies[0]); err != nil {
+	for s := &p.state.Published; len(s.Replies) > 0; s.Replies = s.Replies[1:] {
+		if _, err := p.client.CreateComment(ctx, p.state.PullRequest.Number, s.Replies[0]); err != nil {
 			return err
 		}
 	}
@@ -40,21 +40,21 @@ func (p *pass) publishReplies(ctx context.Context) error {
 }
 
 func (p *pass) publishComment(ctx context.Context) error {
-	body := p.RenderComment()
+	body := p.state.RenderComment()
 	if body == "" {
 		return nil
 	}
-	err := p.writeComment(ctx, p.PullRequest.Number, &p.Published.Comment, body)
+	err := p.writeComment(ctx, p.state.PullRequest.Number, &p.state.Published.Comment, body)
 	if err == nil {
 		p.readClock()
-		p.ObserveComment(body)
+		p.state.ObserveComment(body)
 	}
 	return err
 }
 
 func (p *pass) clearDuplicates(ctx context.Context) error {
-	for _, id := range p.Duplicates {
-		if err := p.client.EditComment(ctx, p.PullRequest.Number, id, flow.DuplicateComment); p.worthRetrying(err) {
+	for _, id := range p.state.Duplicates {
+		if err := p.client.EditComment(ctx, p.state.PullRequest.Number, id, flow.DuplicateComment); p.worthRetrying(err) {
 			return err
 		}
 	}
@@ -71,28 +71,28 @@ func (p *pass) writeComment(ctx context.Context, number int, id *int64, body str
 }
 
 func (p *pass) announceMerge(ctx context.Context) error {
-	if !p.HandsOver() {
+	if !p.state.HandsOver() {
 		return nil
 	}
-	return p.Store.QueueSubject(ctx, p.Repository.ID, p.MergedSubject())
+	return p.Store.QueueSubject(ctx, p.state.Repository.ID, p.state.MergedSubject())
 }
 
 // publishPush writes the branch's commit status, and the comments on merged pull requests.
 func (p *pass) publishPush(ctx context.Context) (err error) {
-	s := &p.Push
-	p.RedirectReplies(s.Requester)
-	if status, due := p.RenderPushStatus(); due {
+	s := &p.state.Push
+	p.state.RedirectReplies(s.Requester)
+	if status, due := p.state.RenderPushStatus(); due {
 		if err = p.setCheck(ctx, s.Tip, status); err == nil {
-			p.ObservePushStatus(status)
+			p.state.ObservePushStatus(status)
 		}
 	}
-	for _, n := range p.RenderNotices() {
+	for _, n := range p.state.RenderNotices() {
 		failed := p.writeComment(ctx, n.PullRequest, &n.Comment, n.Body)
 		if p.worthRetrying(failed) {
 			err = errors.Join(err, failed)
 			break
 		}
-		p.ObserveNotice(n, failed == nil)
+		p.state.ObserveNotice(n, failed == nil)
 	}
 
 	for ; len(s.Replies) > 0; s.Replies = s.Replies[1:] {
@@ -105,28 +105,28 @@ func (p *pass) publishPush(ctx context.Context) (err error) {
 
 // worthRetrying is false for a comment that keeps failing, as on a locked conversation.
 func (p *pass) worthRetrying(err error) bool {
-	return forgehttp.IgnoreNotFound(err) != nil && p.MayRetry()
+	return forgehttp.IgnoreNotFound(err) != nil && p.state.MayRetry()
 }
 
 // publishDrift records a finished drift check, and keeps one issue open for each stack that
 // has drifted or could not be checked.
 func (p *pass) publishDrift(ctx context.Context) error {
 	var marked error
-	if p.Rollout.Error == "" {
-		marked = p.Store.MarkDrift(ctx, p.Rollout)
+	if p.state.Rollout.Error == "" {
+		marked = p.Store.MarkDrift(ctx, p.state.Rollout)
 	}
 	return errors.Join(marked, p.publishIssues(ctx))
 }
 
 func (p *pass) publishIssues(ctx context.Context) error {
-	ignored, err := p.Store.IgnoredDriftKeys(ctx, p.Repository.ID)
+	ignored, err := p.Store.IgnoredDriftKeys(ctx, p.state.Repository.ID)
 	if err != nil {
 		return err
 	}
-	for _, u := range p.SelectIssueUpdates(ignored) {
+	for _, u := range p.state.SelectIssueUpdates(ignored) {
 		u.Number, err = p.client.SaveIssue(ctx, u.Issue)
 		if gone := errors.Is(err, forge.ErrNotFound); gone || err == nil {
-			p.ObserveIssue(u, gone)
+			p.state.ObserveIssue(u, gone)
 		}
 		if err := errors.Join(err, p.saveSubject(ctx)); err != nil {
 			return err

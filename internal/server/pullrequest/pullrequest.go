@@ -14,23 +14,23 @@ import (
 )
 
 func (p *pass) reconcilePullRequest(ctx context.Context, argument string) error {
-	defer p.ScheduleReread()
-	if !p.NeedsForge() {
+	defer p.state.ScheduleReread()
+	if !p.state.NeedsForge() {
 		return nil
 	}
 
 	number, _ := strconv.Atoi(argument)
 	pr, err := p.client.PullRequest(ctx, number)
-	if errors.Is(err, forge.ErrNotFound) && !p.MayRetry() {
-		p.PullRequest.Open = false
+	if errors.Is(err, forge.ErrNotFound) && !p.state.MayRetry() {
+		p.state.PullRequest.Open = false
 		return p.close(ctx)
 	} else if err != nil {
 		return err
 	}
 	// Later pushes to its branch are not part of a merge, although Gitea reports them as the head.
-	if p.PullRequest.Merged {
-		pr.Head = p.PullRequest.Head
-	} else if pr.Merged && pr.Head != p.PullRequest.Head {
+	if p.state.PullRequest.Merged {
+		pr.Head = p.state.PullRequest.Head
+	} else if pr.Merged && pr.Head != p.state.PullRequest.Head {
 		if pr.Head, err = p.source.FetchRef(ctx, p.client.HeadRef(pr)); err != nil {
 			return err
 		}
@@ -39,7 +39,7 @@ func (p *pass) reconcilePullRequest(ctx context.Context, argument string) error 
 		return err
 	}
 	p.readClock()
-	lastRead := p.ObservePullRequest(pr)
+	lastRead := p.state.ObservePullRequest(pr)
 
 	// Comments are read after the head and before its plans start. An apply that was
 	// meant for an earlier commit is therefore refused.
@@ -47,7 +47,7 @@ func (p *pass) reconcilePullRequest(ctx context.Context, argument string) error 
 	if err != nil {
 		return err
 	}
-	if err = p.syncRollout(ctx, commands); err != nil && ctx.Err() == nil && p.RefuseUnevaluated(commands) {
+	if err = p.syncRollout(ctx, commands); err != nil && ctx.Err() == nil && p.state.RefuseUnevaluated(commands) {
 		return errors.Join(err, p.saveSubject(ctx), p.publishReplies(ctx), p.saveSubject(ctx))
 	}
 	return err
@@ -55,7 +55,7 @@ func (p *pass) reconcilePullRequest(ctx context.Context, argument string) error 
 
 // syncRollout brings the rollout up to date with the forge, and evaluates the gate.
 func (p *pass) syncRollout(ctx context.Context, commands []flow.Command) error {
-	if p.IsNewlyMerged() {
+	if p.state.IsNewlyMerged() {
 		if err := p.recordMerge(ctx); err != nil {
 			return err
 		}
@@ -63,9 +63,9 @@ func (p *pass) syncRollout(ctx context.Context, commands []flow.Command) error {
 	if err := p.findAliases(ctx, commands); err != nil {
 		return err
 	}
-	if p.HasEnded() {
-		if forwarded := p.ForwardCommands(commands); len(forwarded) > 0 {
-			if err := p.Store.QueueSubject(ctx, p.Repository.ID, p.MergedSubject(), forwarded...); err != nil {
+	if p.state.HasEnded() {
+		if forwarded := p.state.ForwardCommands(commands); len(forwarded) > 0 {
+			if err := p.Store.QueueSubject(ctx, p.state.Repository.ID, p.state.MergedSubject(), forwarded...); err != nil {
 				return err
 			}
 		}
@@ -76,28 +76,28 @@ func (p *pass) syncRollout(ctx context.Context, commands []flow.Command) error {
 	if err != nil {
 		return err
 	}
-	applies = p.ResumeWaitingApply(commands, applies)
+	applies = p.state.ResumeWaitingApply(commands, applies)
 	listed, reviews, err := p.recordReviews(ctx)
 	if err != nil {
 		return err
 	}
-	p.AnswerReviews(listed)
+	p.state.AnswerReviews(listed)
 
 	if err := p.fetchPullRequest(ctx, applies); err != nil {
 		return err
 	}
-	if p.FollowsCommits(applies) {
-		if err := p.readBaseBranch(ctx, len(applies) > 0 || p.MergeApply); err != nil {
+	if p.state.FollowsCommits(applies) {
+		if err := p.readBaseBranch(ctx, len(applies) > 0 || p.state.MergeApply); err != nil {
 			return err
 		}
 		if err := p.readOtherMerges(ctx); err != nil {
 			return err
 		}
-		if err := p.refreshRollout(ctx); err != nil || p.Rollout == nil || p.Rollout.Retired() {
+		if err := p.refreshRollout(ctx); err != nil || p.state.Rollout == nil || p.state.Rollout.Retired() {
 			return err
 		}
 	}
-	if err := p.ObserveObjections(listed, p.newPeople(ctx)); err != nil {
+	if err := p.state.ObserveObjections(listed, p.newPeople(ctx)); err != nil {
 		return err
 	}
 	return p.evaluateGate(ctx, reviews, applies)
@@ -107,31 +107,31 @@ func (p *pass) fetchPullRequest(ctx context.Context, applies []flow.Command) (er
 	if _, err := p.readLinks(ctx); err != nil {
 		return err
 	}
-	p.Links = p.linksDigest()
+	p.state.Links = p.linksDigest()
 
-	pr, r := p.PullRequest, p.Rollout
-	if p.OnlyDisplays(applies) { // the tip that the repository's own pass saw is recent enough
-		if p.FetchedTip, err = p.Store.GraphCommit(ctx, p.Repository.ID); err != nil || p.FetchedTip == r.Tip {
+	pr, r := p.state.PullRequest, p.state.Rollout
+	if p.state.OnlyDisplays(applies) { // the tip that the repository's own pass saw is recent enough
+		if p.state.FetchedTip, err = p.Store.GraphCommit(ctx, p.state.Repository.ID); err != nil || p.state.FetchedTip == r.Tip {
 			return err
 		}
 	}
 	var refs []string
-	if !p.UnscannedFork() {
+	if !p.state.UnscannedFork() {
 		refs = []string{p.client.HeadRef(pr)}
 	}
 	if _, err := p.fetchRefs(ctx, refs...); err != nil {
 		return err
 	}
-	if p.EnvBranch, err = p.fetchEnvBranch(ctx, pr.Base); err != nil {
+	if p.state.EnvBranch, err = p.fetchEnvBranch(ctx, pr.Base); err != nil {
 		return err
 	}
-	p.EnvBase = p.EnvBranch.Name
-	if pr.Merged || r != nil && p.HasCurrentTips() {
+	p.state.EnvBase = p.state.EnvBranch.Name
+	if pr.Merged || r != nil && p.state.HasCurrentTips() {
 		return nil
 	}
 	// The new tip may be this pull request's own merge, which must not supply its settings.
-	now, err := p.client.PullRequest(ctx, p.PullRequest.Number)
-	if err == nil && now.Merged != p.PullRequest.Merged {
+	now, err := p.client.PullRequest(ctx, p.state.PullRequest.Number)
+	if err == nil && now.Merged != p.state.PullRequest.Merged {
 		return errors.New("the pull request was merged while it was being read")
 	}
 	return err
@@ -139,7 +139,7 @@ func (p *pass) fetchPullRequest(ctx context.Context, applies []flow.Command) (er
 
 // refreshRollout supersedes the rollout if its head, stacks or policies have changed.
 func (p *pass) refreshRollout(ctx context.Context) error {
-	freshness := p.CheckFreshness()
+	freshness := p.state.CheckFreshness()
 	switch freshness {
 	case flow.Current:
 		return nil
@@ -161,7 +161,7 @@ func (p *pass) refreshRollout(ctx context.Context) error {
 	}
 	p.noteUselessBots(next)
 
-	switch p.DecideTransition(next, freshness) {
+	switch p.state.DecideTransition(next, freshness) {
 	case flow.Keep:
 		return nil
 	case flow.Close:
@@ -170,7 +170,7 @@ func (p *pass) refreshRollout(ctx context.Context) error {
 	if ended, err := p.retireRollout(ctx, v1.RolloutSuperseded); !ended || err != nil {
 		return err
 	}
-	if err := p.unlockStacks(ctx, p.UnappliedLocks()); err != nil {
+	if err := p.unlockStacks(ctx, p.state.UnappliedLocks()); err != nil {
 		return err
 	}
 	if err := p.offerPlans(ctx, next); err != nil {
@@ -181,8 +181,8 @@ func (p *pass) refreshRollout(ctx context.Context) error {
 
 // close ends the rollout and releases the locks.
 func (p *pass) close(ctx context.Context) error {
-	undestroyed := p.BeginClose()
-	if p.ReleasePlans() {
+	undestroyed := p.state.BeginClose()
+	if p.state.ReleasePlans() {
 		if err := p.stopRuns(ctx); err != nil {
 			return err
 		}
@@ -190,24 +190,24 @@ func (p *pass) close(ctx context.Context) error {
 	if ended, err := p.retireRollout(ctx, v1.RolloutClosed); !ended || err != nil {
 		return err
 	}
-	unlockErr := p.releaseStacks(ctx, p.FinishClose(undestroyed))
+	unlockErr := p.releaseStacks(ctx, p.state.FinishClose(undestroyed))
 	dropErr := p.dropLinks(ctx)
 	return cmp.Or(unlockErr, dropErr)
 }
 
 // autoMerge runs after the checks are published, because branch protection waits for assize/apply.
 func (p *pass) autoMerge(ctx context.Context) error {
-	due, refusals := p.DecideMerge()
+	due, refusals := p.state.DecideMerge()
 	if !due {
 		return nil
 	}
-	if r := p.Rollout; len(refusals) == 0 {
-		if err := p.client.Merge(ctx, p.PullRequest.Number, r.Head, r.Rules.AutoMerge); problem.Code(err) == api.Refused {
+	if r := p.state.Rollout; len(refusals) == 0 {
+		if err := p.client.Merge(ctx, p.state.PullRequest.Number, r.Head, r.Rules.AutoMerge); problem.Code(err) == api.Refused {
 			refusals = []problem.Notice{{What: "merge", Message: err.Error(), Hint: problem.Hint(err)}}
 		} else if err != nil {
 			return err
 		}
 	}
-	p.ObserveMergeAttempt(refusals)
+	p.state.ObserveMergeAttempt(refusals)
 	return errors.Join(p.publishReplies(ctx), p.saveSubject(ctx))
 }

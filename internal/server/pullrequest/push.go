@@ -5,15 +5,15 @@ import (
 	"errors"
 
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/flow"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/server/commits"
 )
 
 // reconcilePush keeps one rollout for the stacks that a branch has changed and no pull request
 // has applied. envBranch is "" for the default branch.
 func (p *pass) reconcilePush(ctx context.Context, envBranch string) (err error) {
-	requests, needsForge := p.ObservePush()
+	requests, needsForge := p.state.ObservePush()
 	if !needsForge {
 		return nil
 	}
@@ -21,7 +21,7 @@ func (p *pass) reconcilePush(ctx context.Context, envBranch string) (err error) 
 		return err
 	}
 
-	if newTip, newSettings := p.ObserveTips(); newTip {
+	if newTip, newSettings := p.state.ObserveTips(); newTip {
 		err = p.followTip(ctx)
 	} else if newSettings {
 		err = p.followSettings(ctx)
@@ -29,7 +29,7 @@ func (p *pass) reconcilePush(ctx context.Context, envBranch string) (err error) 
 	if err != nil {
 		return err
 	}
-	requests = p.AddRequestedStacks(requests)
+	requests = p.state.AddRequestedStacks(requests)
 	if err := p.refreshPush(ctx); err != nil {
 		return err
 	}
@@ -38,96 +38,96 @@ func (p *pass) reconcilePush(ctx context.Context, envBranch string) (err error) 
 
 // followTip adds the stacks that have changed since the last tip.
 func (p *pass) followTip(ctx context.Context) error {
-	found, err := p.compareCommits(ctx, p.Push.Scanned, p.PushedTip())
+	found, err := p.compareCommits(ctx, p.state.Push.Scanned, p.state.PushedTip())
 	changes := flow.TipChanges{Members: found.Members, Renamed: found.Renamed, Removed: found.Removed}
 	if isTemporary(ctx, err) {
 		return err
 	} else if err != nil {
-		if _, unreadable := p.source.Settings(ctx, p.FetchedTip); unreadable != nil || len(found.Report.Diagnostics) > 0 {
+		if _, unreadable := p.source.Settings(ctx, p.state.FetchedTip); unreadable != nil || len(found.Report.Diagnostics) > 0 {
 			return p.reportUnreadableTip(ctx, unreadable != nil)
 		}
 		changes = flow.TipChanges{Unknown: true}
 	}
 
-	if changes.Commits, err = p.source.CommitsSince(ctx, p.Push.Scanned, p.PushedTip(), flow.CommitsMax); err != nil {
+	if changes.Commits, err = p.source.CommitsSince(ctx, p.state.Push.Scanned, p.state.PushedTip(), flow.CommitsMax); err != nil {
 		return err
 	}
-	p.AddTipChanges(changes)
+	p.state.AddTipChanges(changes)
 	return p.followSettings(ctx)
 }
 
 // followSettings gives the rollout the default branch's new settings and policies.
 func (p *pass) followSettings(ctx context.Context) error {
-	if !p.NeedsRebase() {
+	if !p.state.NeedsRebase() {
 		return nil
 	}
-	next, err := p.resolvePush(ctx, p.Rollout.Commit, p.Rollout.Keys())
+	next, err := p.resolvePush(ctx, p.state.Rollout.Commit, p.state.Rollout.Keys())
 	if err == nil {
-		p.RebasePush(next)
+		p.state.RebasePush(next)
 	}
 	return err
 }
 
 // refreshPush replaces the rollout if it does not hold exactly the pending stacks.
 func (p *pass) refreshPush(ctx context.Context) error {
-	if !p.IsTipReadable() {
+	if !p.state.IsTipReadable() {
 		return nil
 	}
-	if r := p.Rollout; r != nil && r.Stale {
+	if r := p.state.Rollout; r != nil && r.Stale {
 		if ended, err := p.retirePush(ctx); !ended || err != nil {
 			return err
 		}
 	}
-	if !p.IsPushDue() {
+	if !p.state.IsPushDue() {
 		return nil
 	}
 	if settled, err := p.readMerges(ctx); !settled || err != nil {
 		return err
 	}
 
-	keys, needed := p.SelectPending()
+	keys, needed := p.state.SelectPending()
 	if !needed {
 		return nil
 	}
-	next, err := p.resolvePush(ctx, p.PushedTip(), keys)
-	if err != nil || !p.AcceptsPush(next) {
+	next, err := p.resolvePush(ctx, p.state.PushedTip(), keys)
+	if err != nil || !p.state.AcceptsPush(next) {
 		return err
 	}
 	if ended, err := p.retirePush(ctx); !ended || err != nil {
 		return err
 	}
 
-	p.CompletePush(next)
+	p.state.CompletePush(next)
 	return p.beginRollout(ctx, next)
 }
 
 // retirePush ends the current rollout and releases its locks, unless one of its applies is running.
 func (p *pass) retirePush(ctx context.Context) (ended bool, err error) {
 	ended, err = p.retireRollout(ctx, v1.RolloutSuperseded)
-	p.RedirectReplies(p.Push.Requester)
+	p.state.RedirectReplies(p.state.Push.Requester)
 	if !ended || err != nil {
 		return false, err
 	}
-	return true, p.unlockStacks(ctx, p.HeldStacks())
+	return true, p.unlockStacks(ctx, p.state.HeldStacks())
 }
 
 // resolvePush returns a rollout of some stacks under the settings and policies of the tip.
-func (p *pass) resolvePush(ctx context.Context, commit string, keys []string) (*rollout.Remote, error) {
-	next, err := p.resolveRollout(ctx, rollout.Selection{Commit: commit, Trusted: p.FetchedTip, Tracked: keys, EnvBranch: p.EnvBranch})
+func (p *pass) resolvePush(ctx context.Context, commit string, keys []string) (*remote.Rollout, error) {
+	next, err := p.resolveRollout(ctx, remote.Selection{Commit: commit, Trusted: p.state.FetchedTip, Tracked: keys, EnvBranch: p.state.EnvBranch})
 	if err != nil {
 		return nil, err
 	}
-	p.AddRequestedOperations(next)
+	p.state.AddRequestedOperations(next)
 	return next, p.checkDestroys(ctx, next)
 }
 
 // reportUnreadableTip starts a failed rollout. The next tip is compared with the last readable
 // one, so no change is missed.
 func (p *pass) reportUnreadableTip(ctx context.Context, brokenDefault bool) error {
-	head, err := p.source.Graft(ctx, p.PushedTip(), p.Push.Scanned)
-	chosen := p.SelectChanges(p.Push.Scanned, head)
-	if err != nil || brokenDefault && p.EnvBranch.Name != "" {
-		chosen = rollout.Selection{Commit: p.PushedTip(), Trusted: p.FetchedTip, EnvBranch: p.EnvBranch}
+	head, err := p.source.Graft(ctx, p.state.PushedTip(), p.state.Push.Scanned)
+	chosen := p.state.SelectChanges(p.state.Push.Scanned, head)
+	if err != nil || brokenDefault && p.state.EnvBranch.Name != "" {
+		chosen = remote.Selection{Commit: p.state.PushedTip(), Trusted: p.state.FetchedTip, EnvBranch: p.state.EnvBranch}
 	}
 	next, err := p.resolveRollout(ctx, chosen)
 	if err != nil {
@@ -137,11 +137,11 @@ func (p *pass) reportUnreadableTip(ctx context.Context, brokenDefault bool) erro
 		return errors.New("the branch could not be read at first")
 	}
 	if ended, err := p.retirePush(ctx); !ended || err != nil {
-		p.Push.Due = true
+		p.state.Push.Due = true
 		return err
 	}
-	tip := p.PushedTip()
-	next.Commit, next.Head, next.EnvBranch, p.Push.Tip = tip, tip, p.EnvBranch, tip
+	tip := p.state.PushedTip()
+	next.Commit, next.Head, next.EnvBranch, p.state.Push.Tip = tip, tip, p.state.EnvBranch, tip
 	return p.beginRollout(ctx, next)
 }
 
@@ -158,5 +158,5 @@ func (p *pass) compareCommits(ctx context.Context, from, to string) (found commi
 	if err != nil {
 		return found, err
 	}
-	return p.source.Compare(ctx, p.SelectChanges(from, commit), p.DefaultBranch, claims)
+	return p.source.Compare(ctx, p.state.SelectChanges(from, commit), p.state.DefaultBranch, claims)
 }

@@ -7,19 +7,19 @@ import (
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
-	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/flow"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
 // announceEnvPushes is [pass.announcePush] for the environment branches.
 func (p *pass) announceEnvPushes(ctx context.Context) error {
-	names := slices.Collect(maps.Keys(p.BranchTips))
-	if p.BranchesAt != p.FetchedTip {
+	names := slices.Collect(maps.Keys(p.state.BranchTips))
+	if p.state.BranchesAt != p.state.FetchedTip {
 		rules, err := p.readRules(ctx)
 		if err != nil {
 			return err
 		}
-		names = slices.DeleteFunc(rules.Branches, func(name string) bool { return name == p.DefaultBranch })
+		names = slices.DeleteFunc(rules.Branches, func(name string) bool { return name == p.state.DefaultBranch })
 	}
 	var tips map[string]string
 	if len(names) > 0 {
@@ -28,14 +28,14 @@ func (p *pass) announceEnvPushes(ctx context.Context) error {
 			return err
 		}
 	}
-	for name, last := range p.BranchTips {
+	for name, last := range p.state.BranchTips {
 		if _, listed := tips[name]; listed && tips[name] == "" {
 			tips[name] = last // a branch that is created again is compared with its old tip
 		}
-		if last == "" || last == tips[name] && p.BranchesAt == p.FetchedTip { // the default branch has its policies
+		if last == "" || last == tips[name] && p.state.BranchesAt == p.state.FetchedTip { // the default branch has its policies
 			continue
 		}
-		if err := p.Store.QueueSubject(ctx, p.Repository.ID, flow.PushSubject(name), rollout.Command{Push: &rollout.PushRequest{Since: last}}); err != nil {
+		if err := p.Store.QueueSubject(ctx, p.state.Repository.ID, flow.PushSubject(name), remote.Command{Push: &remote.PushRequest{Since: last}}); err != nil {
 			return err
 		}
 		if last != tips[name] {
@@ -44,7 +44,7 @@ func (p *pass) announceEnvPushes(ctx context.Context) error {
 			}
 		}
 	}
-	p.ObserveBranchTips(tips)
+	p.state.ObserveBranchTips(tips)
 	return nil
 }
 
@@ -53,7 +53,7 @@ func (p *pass) wakePullRequests(ctx context.Context, base string) error {
 	open, err := p.client.OpenPullRequests(ctx)
 	for _, pr := range open {
 		if pr.Base == base && err == nil {
-			err = p.Store.QueueReconcile(ctx, p.Repository.ID, forge.Hint{PullRequest: pr.Number})
+			err = p.Store.QueueReconcile(ctx, p.state.Repository.ID, forge.Hint{PullRequest: pr.Number})
 		}
 	}
 	return err
@@ -65,15 +65,15 @@ func (p *pass) fetchPushedBranch(ctx context.Context, name string) (found bool, 
 	if _, err := p.fetchRefs(ctx); err != nil || name == "" {
 		return err == nil, err
 	}
-	p.EnvBranch, err = p.fetchEnvBranch(ctx, name)
-	if err != nil && p.MayRetry() {
+	p.state.EnvBranch, err = p.fetchEnvBranch(ctx, name)
+	if err != nil && p.state.MayRetry() {
 		return false, err
 	}
-	if p.EnvBranch.Name != "" {
+	if p.state.EnvBranch.Name != "" {
 		return true, nil
 	}
 	if err != nil {
-		p.engine.Log.Warn("cannot fetch an environment branch", "repository", p.Repository.Name, "branch", name, "error", err)
+		p.engine.Log.Warn("cannot fetch an environment branch", "repository", p.state.Repository.Name, "branch", name, "error", err)
 	}
 	_, err = p.retirePush(ctx)
 	return false, err
@@ -82,8 +82,8 @@ func (p *pass) fetchPushedBranch(ctx context.Context, name string) (found bool, 
 // announcePush tells the default branch's subject of a new tip. The first tip that the server
 // sees is no push, so connecting a repository plans none of its history.
 func (p *pass) announcePush(ctx context.Context) error {
-	if p.Tip == "" || p.Tip == p.FetchedTip {
+	if p.state.Tip == "" || p.state.Tip == p.state.FetchedTip {
 		return nil
 	}
-	return p.Store.QueueSubject(ctx, p.Repository.ID, v1.RolloutPush, rollout.Command{Push: &rollout.PushRequest{Since: p.Tip}})
+	return p.Store.QueueSubject(ctx, p.state.Repository.ID, v1.RolloutPush, remote.Command{Push: &remote.PushRequest{Since: p.state.Tip}})
 }

@@ -6,8 +6,8 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/forge"
-	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/flow"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
@@ -23,28 +23,28 @@ func (p *pass) readMerges(ctx context.Context) (settled bool, err error) {
 	}
 
 	for _, c := range contributors {
-		if merge := c.PullRequest.MergeCommit; p.IsUnplannedMerge(c) {
+		if merge := c.PullRequest.MergeCommit; p.state.IsUnplannedMerge(c) {
 			found, err := p.compareCommits(ctx, merge+"^", merge)
 			if isTemporary(ctx, err) {
 				return false, err
 			}
-			c.Merged = (&rollout.Remote{Members: found.Members}).Keys()
+			c.Merged = (&remote.Rollout{Members: found.Members}).Keys()
 		}
-		p.AddMerge(c)
+		p.state.AddMerge(c)
 	}
 	for i, c := range contributors {
-		if p.HasPending(c.Rollout) {
+		if p.state.HasPending(c.Rollout) {
 			if contributors[i].Same, err = p.unchangedSince(ctx, c.Rollout); err != nil {
 				return false, err
 			}
 		}
 	}
-	p.DeductPullRequests(contributors)
+	p.state.DeductPullRequests(contributors)
 	return true, nil
 }
 
 func (p *pass) readContributors(ctx context.Context) (_ []flow.Contributor, settled bool, _ error) {
-	all, err := p.readPullRequests(ctx, p.Push.Commits)
+	all, err := p.readPullRequests(ctx, p.state.Push.Commits)
 	if err != nil || len(all) == 0 {
 		return nil, true, err
 	}
@@ -52,34 +52,34 @@ func (p *pass) readContributors(ctx context.Context) (_ []flow.Contributor, sett
 	if err != nil {
 		return nil, false, err
 	}
-	if c := p.FindUnread(all, open); c != nil {
+	if c := p.state.FindUnread(all, open); c != nil {
 		if !c.Due {
-			err = p.Store.QueueReconcile(ctx, p.Repository.ID, forge.Hint{PullRequest: c.PullRequest.Number})
+			err = p.Store.QueueReconcile(ctx, p.state.Repository.ID, forge.Hint{PullRequest: c.PullRequest.Number})
 		}
 		return nil, false, err
 	}
 
-	found := p.SelectContributors(all)
+	found := p.state.SelectContributors(all)
 	for i, c := range found {
 		if found[i].Rollout, err = p.readRolloutOrEmpty(ctx, c.RolloutID); err != nil {
 			return nil, false, err
 		}
 	}
-	return found, !p.AwaitsMerges(found), nil
+	return found, !p.state.AwaitsMerges(found), nil
 }
 
 // unchangedSince returns the keys of a rollout's stacks that are the same at the tip.
-func (p *pass) unchangedSince(ctx context.Context, r *rollout.Remote) ([]string, error) {
+func (p *pass) unchangedSince(ctx context.Context, r *remote.Rollout) ([]string, error) {
 	if err := p.ensureCommit(ctx, r); err != nil {
 		return nil, err
 	}
-	found, err := p.compareWithPlanned(ctx, r, p.PushedTip())
+	found, err := p.compareWithPlanned(ctx, r, p.state.PushedTip())
 	if isTemporary(ctx, err) {
 		return nil, err
 	} else if err != nil {
 		return nil, nil // in doubt, they are planned
 	}
-	changed := rollout.Remote{Members: found.Members}
+	changed := remote.Rollout{Members: found.Members}
 	return slices.DeleteFunc(r.Keys(), func(key string) bool {
 		return changed.Member(key) != nil || slices.ContainsFunc(found.Removed, func(gone api.RemovedStack) bool { return stack.Selects(gone.Key, key) })
 	}), nil
@@ -87,9 +87,9 @@ func (p *pass) unchangedSince(ctx context.Context, r *rollout.Remote) ([]string,
 
 // ensureCommit fetches the head of a rollout's pull request if the mirror lacks it, as
 // another replica's does after a squash.
-func (p *pass) ensureCommit(ctx context.Context, r *rollout.Remote) error {
-	_, absent := p.source.SameFiles(ctx, r.Commit, p.PushedTip())
-	if absent == nil || !p.MayRetry() {
+func (p *pass) ensureCommit(ctx context.Context, r *remote.Rollout) error {
+	_, absent := p.source.SameFiles(ctx, r.Commit, p.state.PushedTip())
+	if absent == nil || !p.state.MayRetry() {
 		return nil
 	}
 	_, err := p.source.FetchRef(ctx, p.client.HeadRef(forge.PullRequest{Number: r.PullRequest.Number, Head: r.Head, Merged: true}))

@@ -6,31 +6,31 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/flow"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/commits"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
 // resolveRollout returns a rollout that has not started. A fault of the commit is its Error.
-func (p *pass) resolveRollout(ctx context.Context, s rollout.Selection) (*rollout.Remote, error) {
+func (p *pass) resolveRollout(ctx context.Context, s remote.Selection) (*remote.Rollout, error) {
 	claims, err := p.readClaims(ctx)
 	if err != nil {
 		return nil, err
 	}
-	s.States = p.ListStates()
-	request := commits.Request{Selection: s, Kind: p.Kind, DefaultBranch: p.DefaultBranch, Tip: p.FetchedTip, PullRequest: p.PullRequest,
-		Applied: p.RequiredKeys(s), Claims: claims, Last: p.Rollout,
-		Link: func(r *rollout.Remote, found commits.Result) error { return p.linkStacks(ctx, r, found) }}
-	for key, linked := range p.Stacks {
+	s.States = p.state.ListStates()
+	request := commits.Request{Selection: s, Kind: p.state.Kind, DefaultBranch: p.state.DefaultBranch, Tip: p.state.FetchedTip, PullRequest: p.state.PullRequest,
+		Applied: p.state.RequiredKeys(s), Claims: claims, Last: p.state.Rollout,
+		Link: func(r *remote.Rollout, found commits.Result) error { return p.linkStacks(ctx, r, found) }}
+	for key, linked := range p.state.Stacks {
 		// A stack that a pull request has applied is expected to differ from the default branch.
-		if p.Kind == v1.RolloutDrift && linked.LockedBy != 0 {
+		if p.state.Kind == v1.RolloutDrift && linked.LockedBy != 0 {
 			request.Skip = append(request.Skip, key)
 		}
 	}
 
-	r := &rollout.Remote{Head: s.Commit, Tip: p.FetchedTip, EnvBranch: s.EnvBranch, FullArchive: true, Skipped: request.Skip}
+	r := &remote.Rollout{Head: s.Commit, Tip: p.state.FetchedTip, EnvBranch: s.EnvBranch, FullArchive: true, Skipped: request.Skip}
 	r.Commit, r.BaseCommit = s.Commit, s.Trusted
 	if request.Commit, err = p.mergeBase(ctx, s, r); err == nil {
 		err = p.source.Resolve(ctx, request, r)
@@ -47,34 +47,34 @@ func (p *pass) resolveRollout(ctx context.Context, s rollout.Selection) (*rollou
 		return nil, err
 	}
 	r.Dropped = flow.ListDropped(approved, r)
-	p.InheritPending(r)
-	if !p.HasPendingRename(r) {
+	p.state.InheritPending(r)
+	if !p.state.HasPendingRename(r) {
 		return r, nil
 	}
-	withState, err := p.Store.KeysWithState(ctx, p.Repository.ID)
-	p.FailUnmovedStacks(r, withState)
+	withState, err := p.Store.KeysWithState(ctx, p.state.Repository.ID)
+	p.state.FailUnmovedStacks(r, withState)
 	return r, err
 }
 
 // linkStacks gives the members and their dependencies stacks on the server.
-func (p *pass) linkStacks(ctx context.Context, r *rollout.Remote, found commits.Result) (err error) {
+func (p *pass) linkStacks(ctx context.Context, r *remote.Rollout, found commits.Result) (err error) {
 	wanted := p.engine.workspaceNames(found.States)
-	if p.Stacks, err = p.Store.EnsureRepositoryStacks(ctx, p.Repository, wanted); err != nil {
+	if p.state.Stacks, err = p.Store.EnsureRepositoryStacks(ctx, p.state.Repository, wanted); err != nil {
 		return err
 	}
-	if err := p.recordStates(ctx, p.SelectNewStates(r)); err != nil {
+	if err := p.recordStates(ctx, p.state.SelectNewStates(r)); err != nil {
 		return err
 	}
 	if err := p.failTakeovers(ctx, r, wanted); err != nil {
 		return err
 	}
-	stacks := p.Stacks
+	stacks := p.state.Stacks
 	if len(found.Renamed) > 0 {
-		withState, err := p.Store.KeysWithState(ctx, p.Repository.ID)
+		withState, err := p.Store.KeysWithState(ctx, p.state.Repository.ID)
 		if err != nil {
 			return err
 		}
-		stacks = p.PreviewRenames(r, found.Renamed, withState)
+		stacks = p.state.PreviewRenames(r, found.Renamed, withState)
 	}
 
 	for _, m := range r.Members {
@@ -111,7 +111,7 @@ func (e *Engine) workspaceNames(states map[string]stack.State) map[string]string
 func (p *pass) fetchRefs(ctx context.Context, refs ...string) ([]string, error) {
 	branch, fetched, err := p.source.Fetch(ctx, refs...)
 	if err == nil {
-		p.DefaultBranch, p.FetchedTip = branch, fetched[len(refs)]
+		p.state.DefaultBranch, p.state.FetchedTip = branch, fetched[len(refs)]
 	}
 	return fetched, err
 }

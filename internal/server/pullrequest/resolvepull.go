@@ -6,57 +6,57 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/flow"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
 // resolveWithOperations returns the pull request's next rollout, in which stacks have
 // their operations and the deleted ones that are to be destroyed are members.
-func (p *pass) resolveWithOperations(ctx context.Context) (*rollout.Remote, error) {
+func (p *pass) resolveWithOperations(ctx context.Context) (*remote.Rollout, error) {
 	r, err := p.resolvePullRequest(ctx)
-	if err != nil || r.Error != "" || r.Repair || len(p.Operations)+len(p.ForceUnlocks) == 0 {
+	if err != nil || r.Error != "" || r.Repair || len(p.state.Operations)+len(p.state.ForceUnlocks) == 0 {
 		return r, err
 	}
-	if p.WithdrawImpossible(r) {
+	if p.state.WithdrawImpossible(r) {
 		return p.resolveWithOperations(ctx)
 	}
 
-	for _, s := range p.SelectDeleted(r) {
+	for _, s := range p.state.SelectDeleted(r) {
 		base, err := p.resolveRollout(ctx, s)
 		if err != nil {
 			return nil, err
 		}
-		if p.AddDeletedStacks(r, base); r.Error != "" {
+		if p.state.AddDeletedStacks(r, base); r.Error != "" {
 			return r, nil
 		}
 	}
-	p.AddOperations(r)
+	p.state.AddOperations(r)
 	return r, p.checkDestroys(ctx, r)
 }
 
-func (p *pass) resolvePullRequest(ctx context.Context) (*rollout.Remote, error) {
+func (p *pass) resolvePullRequest(ctx context.Context) (*remote.Rollout, error) {
 	switch {
-	case p.UnscannedFork():
-		return p.RefuseFork(), nil
-	case !p.IsMergedIntoApplyBase():
+	case p.state.UnscannedFork():
+		return p.state.RefuseFork(), nil
+	case !p.state.IsMergedIntoApplyBase():
 		return p.resolveHead(ctx)
 	}
 
-	parent, err := p.source.Parent(ctx, cmp.Or(p.PullRequest.MergeCommit, p.PullRequest.Head))
-	if err != nil && (ctx.Err() != nil || p.LastRollout() == nil) {
+	parent, err := p.source.Parent(ctx, cmp.Or(p.state.PullRequest.MergeCommit, p.state.PullRequest.Head))
+	if err != nil && (ctx.Err() != nil || p.state.LastRollout() == nil) {
 		return nil, err
 	}
-	s := p.SelectMerged(parent)
+	s := p.state.SelectMerged(parent)
 	next, err := p.resolveRollout(ctx, s)
 	if err != nil {
 		return nil, err
 	}
-	if next = p.RefuseMissedRename(next); !next.Rules.OnMerge {
+	if next = p.state.RefuseMissedRename(next); !next.Rules.OnMerge {
 		return next, nil
 	}
 
-	if atMerge, needed := p.NoteMergeRequirements(s, next, parent); needed {
+	if atMerge, needed := p.state.NoteMergeRequirements(s, next, parent); needed {
 		if err := p.readMergeParent(ctx, next, atMerge); err != nil {
 			return nil, err
 		}
@@ -65,16 +65,16 @@ func (p *pass) resolvePullRequest(ctx context.Context) (*rollout.Remote, error) 
 	if err := p.findReverts(ctx, next); err != nil {
 		return nil, err
 	}
-	atTip, needed := p.SelectBaseBranch(s, next)
+	atTip, needed := p.state.SelectBaseBranch(s, next)
 	if !needed {
 		return next, nil
 	}
-	if p.MayKeepCommit(next) {
-		same, err := p.unchangedSince(ctx, p.Rollout)
+	if p.state.MayKeepCommit(next) {
+		same, err := p.unchangedSince(ctx, p.state.Rollout)
 		if err != nil {
 			return nil, err
 		}
-		if len(same) == len(p.Rollout.Members) {
+		if len(same) == len(p.state.Rollout.Members) {
 			atTip.Commit, atTip.MergeWith = next.Commit, next.MergedWith
 		}
 	}
@@ -82,14 +82,14 @@ func (p *pass) resolvePullRequest(ctx context.Context) (*rollout.Remote, error) 
 }
 
 // readMergeParent resolves the stacks of next, and the deleted ones to destroy, with the settings just before the merge.
-func (p *pass) readMergeParent(ctx context.Context, next *rollout.Remote, atMerge rollout.Selection) error {
+func (p *pass) readMergeParent(ctx context.Context, next *remote.Rollout, atMerge remote.Selection) error {
 	raised, err := p.resolveRollout(ctx, atMerge)
 	if err != nil {
 		return err
 	}
-	p.ObserveMergeParent(next, raised)
+	p.state.ObserveMergeParent(next, raised)
 
-	for _, s := range p.SelectDeleted(next) {
+	for _, s := range p.state.SelectDeleted(next) {
 		deleted, err := p.resolveRollout(ctx, s)
 		if err != nil {
 			return err
@@ -98,17 +98,17 @@ func (p *pass) readMergeParent(ctx context.Context, next *rollout.Remote, atMerg
 		if raised, err = p.resolveRollout(ctx, s); err != nil {
 			return err
 		}
-		p.ObserveMergeParent(deleted, raised)
+		p.state.ObserveMergeParent(deleted, raised)
 	}
 	return nil
 }
 
 // findReverts marks the stacks of a merge as behind if they have changed since.
-func (p *pass) findReverts(ctx context.Context, next *rollout.Remote) error {
-	if !p.MayHideRevert(next) {
+func (p *pass) findReverts(ctx context.Context, next *remote.Rollout) error {
+	if !p.state.MayHideRevert(next) {
 		return nil
 	}
-	later, err := p.compareCommits(ctx, p.PullRequest.MergeCommit, p.PushedTip())
+	later, err := p.compareCommits(ctx, p.state.PullRequest.MergeCommit, p.state.PushedTip())
 	if isTemporary(ctx, err) {
 		return err
 	} else if err != nil {
@@ -120,7 +120,7 @@ func (p *pass) findReverts(ctx context.Context, next *rollout.Remote) error {
 
 // readPullRequests returns those that are open, unread, or merged as one of the commits, without their rollouts.
 func (p *pass) readPullRequests(ctx context.Context, commits []string) ([]flow.Contributor, error) {
-	subjects, err := p.Store.PullRequestSubjects(ctx, p.Repository.ID, commits)
+	subjects, err := p.Store.PullRequestSubjects(ctx, p.state.Repository.ID, commits)
 	if err != nil {
 		return nil, err
 	}
@@ -138,11 +138,11 @@ func (p *pass) decodePullRequests(subjects []postgres.PullRequestSubject) ([]flo
 	return all, nil
 }
 
-func (p *pass) readRolloutOrEmpty(ctx context.Context, id string) (*rollout.Remote, error) {
+func (p *pass) readRolloutOrEmpty(ctx context.Context, id string) (*remote.Rollout, error) {
 	if id != "" {
 		if r, err := p.Store.StoredRollout(ctx, id); problem.Code(err) != api.NotFound {
 			return r, err
 		}
 	}
-	return &rollout.Remote{}, nil
+	return &remote.Rollout{}, nil
 }

@@ -54,7 +54,7 @@ func (e *Engine) ChangedRepositories(ctx context.Context, name string) ([]v1.Res
 
 // readChangedRefs may return some changes together with an error.
 func (p *pass) readChangedRefs(ctx context.Context, f postgres.FollowedRepository) (_ []v1.ChangedRef, err error) {
-	if err := p.Store.DecodeRecord(f.Record, &p.Record); err != nil {
+	if err := p.Store.DecodeRecord(f.Record, &p.state.Record); err != nil {
 		return nil, err
 	}
 	if err := p.openRepository(ctx, f.ID); err != nil {
@@ -71,8 +71,8 @@ func (p *pass) readChangedRefs(ctx context.Context, f postgres.FollowedRepositor
 		return nil, err
 	}
 
-	c.addRef("refs/heads/"+c.defaultBranch, p.Tip)
-	for branch, tip := range p.BranchTips {
+	c.addRef("refs/heads/"+c.defaultBranch, p.state.Tip)
+	for branch, tip := range p.state.BranchTips {
 		c.addRef("refs/heads/"+branch, tip)
 	}
 	for _, l := range links {

@@ -14,8 +14,8 @@ import (
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/preview"
 	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/flow"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/commits"
 	"github.com/assize-iac/assize/internal/server/control"
@@ -26,16 +26,16 @@ import (
 // advanceRuns starts and stops runs. It acts only on what has been saved, and every action
 // can be repeated after a crash.
 func (p *pass) advanceRuns(ctx context.Context) error {
-	r := p.Rollout
+	r := p.state.Rollout
 	if r == nil || r.Retired() {
 		return p.saveSubject(ctx)
 	}
-	replan, apply := p.SelectApplies()
-	if a := p.SelectLateLocks(apply); a != nil {
+	replan, apply := p.state.SelectApplies()
+	if a := p.state.SelectLateLocks(apply); a != nil {
 		if locked, err := p.lockStacks(ctx, a); err != nil {
 			return err
 		} else if !locked {
-			p.HaltWithoutLocks()
+			p.state.HaltWithoutLocks()
 			replan, apply = nil, nil
 		}
 	}
@@ -46,7 +46,7 @@ func (p *pass) advanceRuns(ctx context.Context) error {
 	}
 	for _, m := range apply {
 		err := p.Store.ChangeRolloutRun(ctx, p.subject, p.applyRequester(), m.Stack, m.Run, func(x *postgres.Run, by run.Actor) {
-			p.ReleaseRun(&x.Remote, by, x.Now)
+			p.state.ReleaseRun(&x.Remote, by, x.Now)
 		})
 		if err != nil {
 			return err
@@ -67,16 +67,16 @@ func (p *pass) advanceRuns(ctx context.Context) error {
 		return err
 	}
 	if err := p.stopRuns(ctx); err != nil || r.Busy() {
-		p.ScheduleAfter(p.Poll) // a deleted stack's runs end without an event
+		p.state.ScheduleAfter(p.state.Poll) // a deleted stack's runs end without an event
 		return err
 	}
-	unlockErr := p.releaseStacks(ctx, p.FinishedLocks())
+	unlockErr := p.releaseStacks(ctx, p.state.FinishedLocks())
 	propagateErr := p.propagateToDependents(ctx)
 	return cmp.Or(unlockErr, propagateErr)
 }
 
 // startRuns returns the refusals of the stacks whose runs are paused, by key. A later pass tries them again.
-func (p *pass) startRuns(ctx context.Context, members []*rollout.Member) (map[string]error, error) {
+func (p *pass) startRuns(ctx context.Context, members []*remote.Member) (map[string]error, error) {
 	paused := map[string]error{}
 	outputs := preview.Pending{} // shared, because many stacks read the same few
 	for _, m := range members {
@@ -90,15 +90,15 @@ func (p *pass) startRuns(ctx context.Context, members []*rollout.Member) (map[st
 			return nil, err
 		default:
 			m.Status, m.Error, m.Run = api.StackFailed, control.Describe(err), ""
-			p.ScheduleAfter(1) // its dependents are now blocked
+			p.state.ScheduleAfter(1) // its dependents are now blocked
 		}
 	}
 	return paused, nil
 }
 
 // startRun plans a stack for the first time, after a deferral, or again during an apply.
-func (p *pass) startRun(ctx context.Context, m *rollout.Member, outputs preview.Pending) error {
-	r, deferred := p.Rollout, m.Is(api.StackDeferred)
+func (p *pass) startRun(ctx context.Context, m *remote.Member, outputs preview.Pending) error {
+	r, deferred := p.state.Rollout, m.Is(api.StackDeferred)
 	k, err := stack.ParseKey(m.Key)
 	if err != nil {
 		return err
@@ -109,8 +109,8 @@ func (p *pass) startRun(ctx context.Context, m *rollout.Member, outputs preview.
 	n := control.NewRun{Key: fmt.Sprintf("%s/%d", r.ID, m.Plans),
 		Request: run.Request{Source: run.FromRollout, Commit: r.Commit, Repository: r.Repository, Message: r.Title()},
 		Rollout: &postgres.RolloutInputs{Archive: cmp.Or(m.Archive, r.Archive), Directory: k.Path, Tool: m.Tool, Policies: m.Policies, Membership: run.Membership{
-			ID: r.ID, Key: m.Key, Mode: "plan", Executor: p.Repository.Executor, Environment: m.Environment, Wave: m.Wave,
-			PullRequest: p.PullRequest.Number, Branch: r.Branch, MergedWith: r.MergedWith, StateFile: rollout.StateFile(m.State), Upstream: m.Upstream, SensitiveReads: m.SensitiveReads,
+			ID: r.ID, Key: m.Key, Mode: "plan", Executor: p.state.Repository.Executor, Environment: m.Environment, Wave: m.Wave,
+			PullRequest: p.state.PullRequest.Number, Branch: r.Branch, MergedWith: r.MergedWith, StateFile: remote.StateFile(m.State), Upstream: m.Upstream, SensitiveReads: m.SensitiveReads,
 			FormerInputs: m.FormerInputs, CheckSecrets: m.CheckSecrets, ShowValues: !m.SummaryOnly}}}
 	switch {
 	case r.IsReplan(m):
@@ -132,10 +132,10 @@ func (p *pass) startRun(ctx context.Context, m *rollout.Member, outputs preview.
 	}
 	n.SavePlan = r.Appliable() && n.Upstream == nil && !m.Linked
 	n.PlanOnly = !n.SavePlan
-	n.Rollout.RecordsDrift = n.SavePlan && p.Stacks[m.Key].Drifted
-	n.WithholdSecrets = p.WithholdsSecrets()
-	n.Rollout.Moved, n.Rollout.PastMoves = m.Moved, p.ListPastMoves(m)
-	n.MinimalRefresh = p.MayRefreshMinimally(m)
+	n.Rollout.RecordsDrift = n.SavePlan && p.state.Stacks[m.Key].Drifted
+	n.WithholdSecrets = p.state.WithholdsSecrets()
+	n.Rollout.Moved, n.Rollout.PastMoves = m.Moved, p.state.ListPastMoves(m)
+	n.MinimalRefresh = p.state.MayRefreshMinimally(m)
 	if kept, err := p.keepPlan(ctx, m, n); kept || err != nil {
 		return err
 	}
@@ -144,23 +144,23 @@ func (p *pass) startRun(ctx context.Context, m *rollout.Member, outputs preview.
 	if err != nil {
 		return err
 	}
-	r.StartPlan(m, x.ID, p.Control.RunURL(x), p.Now)
+	r.StartPlan(m, x.ID, p.Control.RunURL(x), p.state.Now)
 	for _, warning := range commits.RunWarnings(r, x.Policies) {
 		if !slices.Contains(r.Warnings, warning) {
 			r.Warnings = append(r.Warnings, warning)
 		}
 	}
 	if x.NeedsAttempt() == "" {
-		p.ScheduleAfter(1) // an earlier pass created it
+		p.state.ScheduleAfter(1) // an earlier pass created it
 	}
 	return nil
 }
 
 // plannedOutputs returns the unapplied outputs that a stack reads, or nil.
-func (p *pass) plannedOutputs(ctx context.Context, m *rollout.Member, cache preview.Pending) (json.RawMessage, error) {
+func (p *pass) plannedOutputs(ctx context.Context, m *remote.Member, cache preview.Pending) (json.RawMessage, error) {
 	pending := preview.Pending{}
 	for _, key := range m.Reads {
-		upstream := p.Rollout.Member(key)
+		upstream := p.state.Rollout.Member(key)
 		if upstream == nil || !upstream.NewOutputs || upstream.Is(api.StackApplied, api.StackUnchanged) {
 			continue
 		}
@@ -185,7 +185,7 @@ func (p *pass) plannedOutputs(ctx context.Context, m *rollout.Member, cache prev
 }
 
 // reviewedVariables returns those of a unit's current plan, some of which its replan keeps.
-func (p *pass) reviewedVariables(ctx context.Context, m *rollout.Member) (map[string]json.RawMessage, error) {
+func (p *pass) reviewedVariables(ctx context.Context, m *remote.Member) (map[string]json.RawMessage, error) {
 	if m.Unit == "" || m.Is(api.StackDeferred) {
 		return nil, nil
 	}
@@ -210,7 +210,7 @@ func (p *pass) reviewedVariables(ctx context.Context, m *rollout.Member) (map[st
 
 // stopRuns races with the grant of an apply, which wins or loses atomically.
 func (p *pass) stopRuns(ctx context.Context) error {
-	r := p.Rollout
+	r := p.state.Rollout
 	if r.Previous != "" {
 		if err := p.stopRunsOf(ctx, r.Previous); err != nil {
 			return err
@@ -227,7 +227,7 @@ func (p *pass) stopRunsOf(ctx context.Context, id string) error {
 	if err != nil {
 		return err
 	}
-	for _, stop := range p.SelectStops(runs) {
+	for _, stop := range p.state.SelectStops(runs) {
 		err := p.Store.ChangeRolloutRun(ctx, p.subject, postgres.Server(), stop.Stack, stop.ID, func(x *postgres.Run, by run.Actor) {
 			if stop.KeepPlan {
 				x.Hold(by, x.Now)
@@ -244,15 +244,15 @@ func (p *pass) stopRunsOf(ctx context.Context, id string) error {
 
 // applyRequester returns the principal under which the apply in progress is audited.
 func (p *pass) applyRequester() identity.Principal {
-	who := postgres.ForgeUser(p.Rollout.AppliedBy)
-	if request := p.Push.Requester; request != nil && request.Login == "" {
-		who.Name = request.User.Name + " (" + cmp.Or(p.Rollout.EnvBranch.Name, "default") + " branch)"
+	who := postgres.ForgeUser(p.state.Rollout.AppliedBy)
+	if request := p.state.Push.Requester; request != nil && request.Login == "" {
+		who.Name = request.User.Name + " (" + cmp.Or(p.state.Rollout.EnvBranch.Name, "default") + " branch)"
 	}
 	return who
 }
 
 // applyOperation makes a new run carry out its stack's operation, for the users who asked for its plan.
-func applyOperation(n *control.NewRun, m *rollout.Member) {
+func applyOperation(n *control.NewRun, m *remote.Member) {
 	n.Rollout.Starters = m.Starters
 	if m.Operation == nil || m.AppliedAt > 0 { // the plan that releases moved objects must not repeat it
 		return
@@ -269,7 +269,7 @@ func applyOperation(n *control.NewRun, m *rollout.Member) {
 }
 
 // addCheckInputs tells a new run's checks how its code differs from the base.
-func addCheckInputs(n *control.NewRun, r *rollout.Remote, m *rollout.Member) {
+func addCheckInputs(n *control.NewRun, r *remote.Rollout, m *remote.Member) {
 	n.Changed, n.Ignores, n.Rollout.BaseArchive = r.Changed, r.Ignores, r.BaseArchive
 	n.Deleted = m.Destroys() && m.Operation.BaseCommit != ""
 	if former, err := stack.ParseKey(m.MovedFrom); m.MovedFrom != "" && err == nil {
@@ -278,23 +278,23 @@ func addCheckInputs(n *control.NewRun, r *rollout.Remote, m *rollout.Member) {
 }
 
 // checkStates returns the reason why a stack's state, or another one, forbids its plan.
-func (p *pass) checkStates(ctx context.Context, m *rollout.Member) error {
-	if rollout.StateFile(m.State) != "" {
+func (p *pass) checkStates(ctx context.Context, m *remote.Member) error {
+	if remote.StateFile(m.State) != "" {
 		held, written, err := p.Store.LocalStateFile(ctx, m.Stack, m.Key)
 		if err := cmp.Or(err, flow.CheckStateFile(m, held, written)); err != nil {
 			return err
 		}
 	}
-	if !p.WithholdsSecrets() {
+	if !p.state.WithholdsSecrets() {
 		return nil
 	}
 
 	var withState []string
 	shared, err := p.Store.HasSharedStates(ctx, m.Stack)
 	if err == nil && m.Added {
-		withState, err = p.Store.KeysWithState(ctx, p.Repository.ID)
+		withState, err = p.Store.KeysWithState(ctx, p.state.Repository.ID)
 	}
-	if err == nil && p.MayReadOtherState(m, shared, slices.Contains(withState, m.Key)) {
+	if err == nil && p.state.MayReadOtherState(m, shared, slices.Contains(withState, m.Key)) {
 		return control.ErrSecretsWithheld
 	}
 	return err

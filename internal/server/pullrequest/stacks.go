@@ -11,16 +11,16 @@ import (
 
 // dropLinks frees the server stacks that only a retired rollout had a directory for.
 func (p *pass) dropLinks(ctx context.Context) error {
-	if p.Rollout == nil || p.PullRequest.Merged {
+	if p.state.Rollout == nil || p.state.PullRequest.Merged {
 		return nil
 	}
 	var keys []string
-	for _, m := range p.Rollout.Members {
+	for _, m := range p.state.Rollout.Members {
 		if !m.HasHistory { // a deleted stack's link ties its state to its requirements
 			keys = append(keys, m.Key)
 		}
 	}
-	return p.Store.UnlinkUnusedStacks(ctx, p.Repository.ID, keys)
+	return p.Store.UnlinkUnusedStacks(ctx, p.state.Repository.ID, keys)
 }
 
 func (p *pass) unlockStacks(ctx context.Context, keys []string) error {
@@ -29,12 +29,12 @@ func (p *pass) unlockStacks(ctx context.Context, keys []string) error {
 	}
 	var ids []string
 	for _, key := range keys {
-		ids = append(ids, p.Stacks[key].Stack)
+		ids = append(ids, p.state.Stacks[key].Stack)
 	}
-	if err := p.Store.UnlockStacks(ctx, p.Repository, p.subject, p.LockHolder(), ids); err != nil {
+	if err := p.Store.UnlockStacks(ctx, p.state.Repository, p.subject, p.state.LockHolder(), ids); err != nil {
 		return err
 	}
-	p.ObserveUnlock(keys)
+	p.state.ObserveUnlock(keys)
 	return nil
 }
 
@@ -45,19 +45,19 @@ func (p *pass) lockAndApply(ctx context.Context, a *flow.Apply) error {
 	}
 	locked, err := p.lockStacks(ctx, a)
 	if err == nil {
-		p.StartApply(a, locked)
+		p.state.StartApply(a, locked)
 	}
 	return err
 }
 
 func (p *pass) lockStacks(ctx context.Context, a *flow.Apply) (locked bool, err error) {
-	if len(p.Rollout.Lockable(a.Selected)) == 0 { // it only plans unchanged readers again
+	if len(p.state.Rollout.Lockable(a.Selected)) == 0 { // it only plans unchanged readers again
 		return true, nil
 	}
-	if err := p.recordStates(ctx, p.SelectLockedStates(a)); err != nil {
+	if err := p.recordStates(ctx, p.state.SelectLockedStates(a)); err != nil {
 		return false, err
 	}
-	if locked, err = p.Store.LockStacks(ctx, p.Repository, p.subject, p.Rollout, a.Selected); !locked || err != nil {
+	if locked, err = p.Store.LockStacks(ctx, p.state.Repository, p.subject, p.state.Rollout, a.Selected); !locked || err != nil {
 		return false, err
 	}
 	return true, p.readStacks(ctx) // the apply may end, and unlock, in this pass
@@ -67,24 +67,24 @@ func (p *pass) recordStates(ctx context.Context, states map[string]stack.State) 
 	if len(states) == 0 {
 		return nil
 	}
-	if err := p.Store.RecordStates(ctx, p.Repository, p.LockHolder(), states); err != nil {
+	if err := p.Store.RecordStates(ctx, p.state.Repository, p.state.LockHolder(), states); err != nil {
 		return err
 	}
 	return p.readStacks(ctx)
 }
 
 func (p *pass) readStacks(ctx context.Context) (err error) {
-	p.Stacks, err = p.Store.RepositoryStacks(ctx, p.Repository.ID)
+	p.state.Stacks, err = p.Store.RepositoryStacks(ctx, p.state.Repository.ID)
 	return err
 }
 
 // completeRenames gives the renamed stacks of a merged pull request their states.
 func (p *pass) completeRenames(ctx context.Context) error {
-	for _, m := range p.SelectRenames() {
-		if moved, err := p.Store.RenameRepositoryStack(ctx, p.Repository, p.subject, m.MovedFrom, m.Key); err != nil {
+	for _, m := range p.state.SelectRenames() {
+		if moved, err := p.Store.RenameRepositoryStack(ctx, p.state.Repository, p.subject, m.MovedFrom, m.Key); err != nil {
 			return err
 		} else if !moved {
-			p.ReportUnmoved(m)
+			p.state.ReportUnmoved(m)
 		}
 	}
 	return p.readStacks(ctx)
@@ -92,14 +92,14 @@ func (p *pass) completeRenames(ctx context.Context) error {
 
 // releaseStacks unlocks the stacks of a subject that has finished with them.
 func (p *pass) releaseStacks(ctx context.Context, keys []string) error {
-	if rechecks := p.SelectRechecks(keys); len(rechecks) > 0 {
-		if err := p.Store.QueueSubject(ctx, p.Repository.ID, p.MergedSubject(), rechecks...); err != nil {
+	if rechecks := p.state.SelectRechecks(keys); len(rechecks) > 0 {
+		if err := p.Store.QueueSubject(ctx, p.state.Repository.ID, p.state.MergedSubject(), rechecks...); err != nil {
 			return err
 		}
 	}
-	merged := p.SelectMergedApplies()
+	merged := p.state.SelectMergedApplies()
 	for _, key := range slices.Sorted(maps.Keys(merged)) {
-		if err := p.Store.ForgetApplies(ctx, p.Repository.ID, p.Stacks[key].Stack, merged[key]); err != nil {
+		if err := p.Store.ForgetApplies(ctx, p.state.Repository.ID, p.state.Stacks[key].Stack, merged[key]); err != nil {
 			return err
 		}
 	}

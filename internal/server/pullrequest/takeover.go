@@ -5,15 +5,15 @@ import (
 	"fmt"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
 // failTakeovers fails, without a run, the members that name a stack which the repository may
 // not use (docs/guides/forges.md#existing-stacks). The other members go on.
-func (p *pass) failTakeovers(ctx context.Context, r *rollout.Remote, wanted map[string]string) error {
+func (p *pass) failTakeovers(ctx context.Context, r *remote.Rollout, wanted map[string]string) error {
 	missing := map[string]string{}
 	for _, m := range r.Members {
-		if p.Stacks[m.Key].Stack == "" && !m.Unreadable {
+		if p.state.Stacks[m.Key].Stack == "" && !m.Unreadable {
 			missing[m.Key] = wanted[m.Key]
 		}
 	}
@@ -21,12 +21,12 @@ func (p *pass) failTakeovers(ctx context.Context, r *rollout.Remote, wanted map[
 		return nil
 	}
 
-	withheld, err := p.Store.WithheldStacks(ctx, p.Repository, missing)
+	withheld, err := p.Store.WithheldStacks(ctx, p.state.Repository, missing)
 	for _, m := range r.Members {
 		if m.Takeover = withheld[m.Key]; m.Takeover != "" {
 			m.Status = api.StackFailed
 			m.Error = fmt.Sprintf("it would take over the existing stack %[2]s, so it was not planned; "+
-				"a maintainer of that stack can allow this on its page, or with: assize repo takeover allow %[1]s %[2]s", p.Repository.Name, m.Takeover)
+				"a maintainer of that stack can allow this on its page, or with: assize repo takeover allow %[1]s %[2]s", p.state.Repository.Name, m.Takeover)
 		}
 	}
 	return err
@@ -35,13 +35,13 @@ func (p *pass) failTakeovers(ctx context.Context, r *rollout.Remote, wanted map[
 // readTakeovers looks for those that the rollout waits for.
 func (p *pass) readTakeovers(ctx context.Context) (err error) {
 	var names []string
-	for _, m := range p.Rollout.Members {
+	for _, m := range p.state.Rollout.Members {
 		if m.Takeover != "" {
 			names = append(names, m.Takeover)
 		}
 	}
 	if len(names) > 0 {
-		p.TakeoverAllowed, err = p.Store.AnyTakeoverAllowed(ctx, p.Repository.ID, names)
+		p.state.TakeoverAllowed, err = p.Store.AnyTakeoverAllowed(ctx, p.state.Repository.ID, names)
 	}
 	return err
 }

@@ -9,14 +9,15 @@ import (
 	"github.com/assize-iac/assize/internal/inventory"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
 // This file gathers the facts of the rollout check (docs/guides/rollouts.md#the-rollout-check).
 
 // checkDestroys orders a new rollout's destroys, if it has any.
-func (p *pass) checkDestroys(ctx context.Context, r *rollout.Remote) error {
-	if !slices.ContainsFunc(r.Members, (*rollout.Member).Destroys) {
+func (p *pass) checkDestroys(ctx context.Context, r *remote.Rollout) error {
+	if !slices.ContainsFunc(r.Members, (*remote.Member).Destroys) {
 		return nil
 	}
 	if err := p.observeDependents(ctx, r); err != nil {
@@ -29,7 +30,7 @@ func (p *pass) checkDestroys(ctx context.Context, r *rollout.Remote) error {
 
 // observeTies reads the facts that can change between a plan and its apply.
 func (p *pass) observeTies(ctx context.Context) error {
-	r := p.Rollout
+	r := p.state.Rollout
 	if !r.Appliable() || r.Stale {
 		return nil
 	}
@@ -50,7 +51,7 @@ func (p *pass) observeTies(ctx context.Context) error {
 	return p.observeDependents(ctx, r)
 }
 
-func (p *pass) observeDependents(ctx context.Context, r *rollout.Remote) error {
+func (p *pass) observeDependents(ctx context.Context, r *remote.Rollout) error {
 	for _, m := range r.Members {
 		if !m.DestroysAll() || m.Is(api.StackApplied, api.StackUnchanged) {
 			continue
@@ -70,19 +71,19 @@ func (p *pass) observeDependents(ctx context.Context, r *rollout.Remote) error {
 	return nil
 }
 
-func (p *pass) isEmpty(ctx context.Context, d rollout.Dependent) (bool, error) {
-	if id := p.Stacks[d.Key].Stack; id != "" {
+func (p *pass) isEmpty(ctx context.Context, d remote.Dependent) (bool, error) {
+	if id := p.state.Stacks[d.Key].Stack; id != "" {
 		empty, seen, err := p.Control.StateIsEmpty(ctx, id)
 		return empty || !seen && d.OnlyServer, err
 	}
 
 	// Its state may be in a stack that the repository has not been allowed to take over.
-	withheld, err := p.Store.WithheldStacks(ctx, p.Repository, map[string]string{d.Key: ""})
+	withheld, err := p.Store.WithheldStacks(ctx, p.state.Repository, map[string]string{d.Key: ""})
 	return d.OnlyServer && len(withheld) == 0, err
 }
 
 // observeObjects reads a new plan again only if objects enter or leave its state.
-func (p *pass) observeObjects(ctx context.Context, m *rollout.Member) error {
+func (p *pass) observeObjects(ctx context.Context, m *remote.Member) error {
 	t := &m.Ties
 	if t.ObjectsRun == m.Run || m.Summary == nil || !m.HasPlan() && !m.Is(api.StackRefused, api.StackUnchanged) {
 		return nil
@@ -114,13 +115,13 @@ func (p *pass) observeObjects(ctx context.Context, m *rollout.Member) error {
 
 // observeKeepers looks the objects up in the Explorer's index.
 func (p *pass) observeKeepers(ctx context.Context, objects []string) error {
-	r := p.Rollout
+	r := p.state.Rollout
 	if len(objects) == 0 {
 		r.Keepers = nil
 		return nil
 	}
 
-	managers, err := p.Store.ObjectManagers(ctx, p.Repository.Organisation, "", objects)
+	managers, err := p.Store.ObjectManagers(ctx, p.state.Repository.Organisation, "", objects)
 	if err != nil {
 		return err
 	}
@@ -148,8 +149,8 @@ func (p *pass) observeKeepers(ctx context.Context, objects []string) error {
 // renamed or deleted. The index still has their last objects.
 func (p *pass) keysByStack(ctx context.Context) (map[string]string, error) {
 	present := map[string]bool{}
-	for _, commit := range []string{p.Rollout.Commit, ""} { // a branch lacks the newest stacks of the default one
-		found, err := p.Control.RepositoryGraph(ctx, postgres.Server(), p.Repository.ID, commit)
+	for _, commit := range []string{p.state.Rollout.Commit, ""} { // a branch lacks the newest stacks of the default one
+		found, err := p.Control.RepositoryGraph(ctx, postgres.Server(), p.state.Repository.ID, commit)
 		if err != nil && problem.Code(err) != api.NotFound {
 			return nil, err
 		}
@@ -159,13 +160,13 @@ func (p *pass) keysByStack(ctx context.Context) (map[string]string, error) {
 	}
 
 	keys := map[string]string{}
-	for key, s := range p.Stacks {
+	for key, s := range p.state.Stacks {
 		keys[s.Stack] = ""
 		if present[key] || s.Applied { // by a pull request that adds it
 			keys[s.Stack] = key
 		}
 	}
-	for _, m := range p.Rollout.Members {
+	for _, m := range p.state.Rollout.Members {
 		keys[m.Stack] = m.Key
 	}
 	return keys, nil

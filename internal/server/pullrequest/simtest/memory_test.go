@@ -16,7 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/server/pullrequest"
@@ -35,7 +35,7 @@ type subjectRow struct {
 }
 
 type rolloutRow struct {
-	*rollout.Remote
+	*remote.Rollout
 	touches []string
 }
 
@@ -43,7 +43,7 @@ type rolloutRow struct {
 type tables struct {
 	subjects    []subjectRow // by name
 	rollouts    map[string]rolloutRow
-	stacks      map[string]rollout.ServerStack
+	stacks      map[string]remote.ServerStack
 	runs        []*postgres.Run
 	locks       map[string]string // run IDs or manualLock, by stack
 	links       []postgres.VCSLink
@@ -55,7 +55,7 @@ func (t tables) clone() tables {
 	t.subjects, t.runs, t.links = slices.Clone(t.subjects), slices.Clone(t.runs), slices.Clone(t.links)
 	t.rollouts, t.stacks, t.locks = maps.Clone(t.rollouts), maps.Clone(t.stacks), maps.Clone(t.locks)
 	for id, row := range t.rollouts {
-		t.rollouts[id] = rolloutRow{copyRollout(nil, row.Remote), row.touches}
+		t.rollouts[id] = rolloutRow{copyRollout(nil, row.Rollout), row.touches}
 	}
 	return t
 }
@@ -71,7 +71,7 @@ type memory struct {
 }
 
 func newMemory(s setup, start time.Time) database {
-	m := &memory{start: start, tables: tables{rollouts: map[string]rolloutRow{}, stacks: map[string]rollout.ServerStack{}, locks: map[string]string{}}}
+	m := &memory{start: start, tables: tables{rollouts: map[string]rolloutRow{}, stacks: map[string]remote.ServerStack{}, locks: map[string]string{}}}
 	if s.Linked {
 		m.links = []postgres.VCSLink{{Target: identity.StackID + strings.Repeat("e", 22), Name: "ext", Spec: vcs.Link{Repository: "acme/infra", Directory: "ext"},
 			Repository: m.repositoryID(), Mode: run.ModeRemote, Speculative: true, AutoApply: true, TakesRuns: true}}
@@ -104,7 +104,7 @@ func (m *memory) restore() {
 	for i := range m.subjects {
 		s := &m.subjects[i]
 		s.Hinted = s.Hinted || len(s.Commands) > 0 || s.Lease != "" || s.due != never
-		s.Commands = slices.DeleteFunc(slices.Clone(s.Commands), func(c rollout.Command) bool { return c.Verb == "apply" || c.Verb == "unlock" })
+		s.Commands = slices.DeleteFunc(slices.Clone(s.Commands), func(c remote.Command) bool { return c.Verb == "apply" || c.Verb == "unlock" })
 		if s.due != never || strings.HasPrefix(s.Name, v1.RolloutPush) {
 			s.due = m.now
 		}
@@ -167,7 +167,7 @@ func (m *memory) ReleaseSubject(_ context.Context, claimed postgres.Subject, nex
 	return nil
 }
 
-func (m *memory) QueueSubject(_ context.Context, _, name string, commands ...rollout.Command) error {
+func (m *memory) QueueSubject(_ context.Context, _, name string, commands ...remote.Command) error {
 	i, found := slices.BinarySearchFunc(m.subjects, name, func(s subjectRow, name string) int { return cmp.Compare(s.Name, name) })
 	if !found {
 		m.subjects = slices.Insert(m.subjects, i, subjectRow{Subject: postgres.Subject{Repository: m.repositoryID(), Name: name}})
@@ -190,7 +190,7 @@ func (m *memory) QueueReconcile(ctx context.Context, id string, h forge.Hint) er
 	return m.QueueSubject(ctx, id, "")
 }
 
-func (m *memory) WakeRollouts(_ context.Context, r *rollout.Remote) error {
+func (m *memory) WakeRollouts(_ context.Context, r *remote.Rollout) error {
 	m.wakeOverlapping(r.Keys(), r.ID)
 	return nil
 }
@@ -211,14 +211,14 @@ func (m *memory) SaveProgress(_ context.Context, _ forge.Repository, claimed pos
 	s := m.findSubject(claimed.Name)
 	s.Record, s.Commands = claimed.Record, s.Commands[p.Consumed:]
 	if r := p.Rollout; r != nil {
-		s.Rollout, m.rollouts[r.ID] = r.ID, rolloutRow{copyRollout(m.rollouts[r.ID].Remote, r), p.Touches}
+		s.Rollout, m.rollouts[r.ID] = r.ID, rolloutRow{copyRollout(m.rollouts[r.ID].Rollout, r), p.Touches}
 	}
 	return nil
 }
 
-func (m *memory) StoredRollout(_ context.Context, id string) (*rollout.Remote, error) {
+func (m *memory) StoredRollout(_ context.Context, id string) (*remote.Rollout, error) {
 	if row, found := m.rollouts[id]; found {
-		return copyRollout(nil, row.Remote), nil
+		return copyRollout(nil, row.Rollout), nil
 	}
 	return nil, errNotFound
 }
@@ -268,7 +268,7 @@ func (m *memory) CommitCheckNames(_ context.Context, _, commit string) ([]string
 	return nil, nil
 }
 
-func (m *memory) Overlaps(_ context.Context, own *rollout.Remote, touches []string) (all []postgres.Overlap, _ error) {
+func (m *memory) Overlaps(_ context.Context, own *remote.Rollout, touches []string) (all []postgres.Overlap, _ error) {
 	for _, s := range m.subjects {
 		if r := m.rollouts[s.Rollout]; len(r.touches) > 0 && r.ID != own.ID && r.Kind == v1.RolloutPullRequest {
 			shared := slices.DeleteFunc(slices.Clone(r.touches), func(touch string) bool { return !slices.Contains(touches, touch) })

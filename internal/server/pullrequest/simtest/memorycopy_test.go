@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/flow"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
 // The model copies what the real store encodes, because JSON would take most of its time.
@@ -136,13 +136,13 @@ func newStructDetacher(t reflect.Type) detacher {
 }
 
 // copyRollout copies all that a pass changes in place. It reuses the memory of c, which may be nil.
-func copyRollout(c, r *rollout.Remote) *rollout.Remote {
+func copyRollout(c, r *remote.Rollout) *remote.Rollout {
 	if c == nil {
-		c = &rollout.Remote{}
+		c = &remote.Rollout{}
 	}
 	members := c.Members
 	for len(members) < len(r.Members) {
-		members = append(members, &rollout.Member{})
+		members = append(members, &remote.Member{})
 	}
 
 	*c = *r

@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
@@ -21,18 +21,18 @@ import (
 
 const manualLock = "operator"
 
-func (m *memory) RepositoryStacks(context.Context, string) (map[string]rollout.ServerStack, error) {
+func (m *memory) RepositoryStacks(context.Context, string) (map[string]remote.ServerStack, error) {
 	return maps.Clone(m.stacks), nil
 }
 
-func (m *memory) EnsureRepositoryStacks(_ context.Context, _ forge.Repository, wanted map[string]string) (map[string]rollout.ServerStack, error) {
+func (m *memory) EnsureRepositoryStacks(_ context.Context, _ forge.Repository, wanted map[string]string) (map[string]remote.ServerStack, error) {
 	for _, key := range slices.Sorted(maps.Keys(wanted)) {
 		if _, known := m.stacks[key]; !known {
 			id := key
 			for m.keyOf(id) != "" { // a rename has taken it along
 				id += "'"
 			}
-			m.stacks[key] = rollout.ServerStack{RepositoryStack: v1.RepositoryStack{Key: key, Stack: id, StackName: "infra-" + key}}
+			m.stacks[key] = remote.ServerStack{RepositoryStack: v1.RepositoryStack{Key: key, Stack: id, StackName: "infra-" + key}}
 		}
 	}
 	return maps.Clone(m.stacks), nil
@@ -70,7 +70,7 @@ func (m *memory) RenameRepositoryStack(_ context.Context, _ forge.Repository, cl
 	return true, nil
 }
 
-func (m *memory) changeStack(key string, change func(*rollout.ServerStack)) {
+func (m *memory) changeStack(key string, change func(*remote.ServerStack)) {
 	if s, found := m.stacks[key]; found {
 		s.Unmerged = maps.Collect(maps.All(s.Unmerged))
 		change(&s)
@@ -80,7 +80,7 @@ func (m *memory) changeStack(key string, change func(*rollout.ServerStack)) {
 
 func (m *memory) RecordStates(_ context.Context, _ forge.Repository, holder int, states map[string]stack.State) error {
 	for id, state := range states {
-		m.changeStack(m.keyOf(id), func(s *rollout.ServerStack) {
+		m.changeStack(m.keyOf(id), func(s *remote.ServerStack) {
 			if s.LockedBy == 0 || s.LockedBy == holder || s.State.ID == "" {
 				s.State = state
 			}
@@ -100,7 +100,7 @@ func (m *memory) withAliases(keys ...string) []string {
 	return all
 }
 
-func (m *memory) LockStacks(_ context.Context, _ forge.Repository, claimed postgres.Subject, r *rollout.Remote, selected []string) (bool, error) {
+func (m *memory) LockStacks(_ context.Context, _ forge.Repository, claimed postgres.Subject, r *remote.Rollout, selected []string) (bool, error) {
 	if err := m.holdSubject(claimed); err != nil {
 		return false, err
 	}
@@ -112,7 +112,7 @@ func (m *memory) LockStacks(_ context.Context, _ forge.Repository, claimed postg
 		}
 	}
 	for key := range locks {
-		m.changeStack(key, func(s *rollout.ServerStack) { s.LockedBy = r.LockHolder() })
+		m.changeStack(key, func(s *remote.ServerStack) { s.LockedBy = r.LockHolder() })
 	}
 	return len(locks) > 0, nil
 }
@@ -124,7 +124,7 @@ func (m *memory) UnlockStacks(_ context.Context, _ forge.Repository, claimed pos
 	keys := m.keysOfStacks(stacks...)
 	for _, key := range keys {
 		if m.stacks[key].LockedBy == holder {
-			m.changeStack(key, func(s *rollout.ServerStack) { s.LockedBy, s.Applied, s.Unlocks = 0, false, s.Unlocks+1 })
+			m.changeStack(key, func(s *remote.ServerStack) { s.LockedBy, s.Applied, s.Unlocks = 0, false, s.Unlocks+1 })
 		}
 	}
 	m.wakeOverlapping(keys, "")
@@ -239,11 +239,11 @@ func (m *memory) ChangeRolloutRun(_ context.Context, claimed postgres.Subject, w
 	return nil
 }
 
-func (m *memory) MarkDrift(_ context.Context, r *rollout.Remote) error {
+func (m *memory) MarkDrift(_ context.Context, r *remote.Rollout) error {
 	for key := range m.stacks {
 		checked := r.Member(key)
 		if checked == nil && len(r.Rules.Branches) == 0 || checked != nil && !checked.Is(api.StackFailed) {
-			m.changeStack(key, func(s *rollout.ServerStack) { s.Drifted = checked != nil && checked.Is(api.StackDrifted) })
+			m.changeStack(key, func(s *remote.ServerStack) { s.Drifted = checked != nil && checked.Is(api.StackDrifted) })
 		}
 	}
 	return nil
@@ -253,7 +253,7 @@ func (m *memory) grantApply(id string) (granted bool) {
 	m.changeRun(id, func(x *postgres.Run, by run.Actor) {
 		must(x.GrantApply(by, x.Now))
 		if granted = x.Granted != nil; granted && m.holdsStack(x) {
-			m.changeStack(m.keyOf(x.Stack.ID), func(s *rollout.ServerStack) { s.Applied, s.Drifted = true, false })
+			m.changeStack(m.keyOf(x.Stack.ID), func(s *remote.ServerStack) { s.Applied, s.Drifted = true, false })
 		}
 		if granted {
 			m.setUnmerged(x)
@@ -266,14 +266,14 @@ func (m *memory) endApply(id string, outcome run.Outcome) {
 	m.changeRun(id, func(x *postgres.Run, by run.Actor) { x.EndAttempt(by, outcome, "the provider failed") })
 	if x := m.readRun(id); x.Stage == run.StageApplied && len(x.Request.Targets) == 0 {
 		for _, key := range m.withAliases(m.keyOf(x.Stack.ID)) {
-			m.changeStack(key, func(s *rollout.ServerStack) { clear(s.Unmerged) })
+			m.changeStack(key, func(s *remote.ServerStack) { clear(s.Unmerged) })
 		}
 		m.setUnmerged(x)
 	}
 }
 
 func (m *memory) setUnmerged(x *postgres.Run) {
-	m.changeStack(m.keyOf(x.Stack.ID), func(s *rollout.ServerStack) {
+	m.changeStack(m.keyOf(x.Stack.ID), func(s *remote.ServerStack) {
 		delete(s.Unmerged, x.Rollout.PullRequest)
 		if own := x.Rollout.Unmerged; own != nil {
 			s.Unmerged[x.Rollout.PullRequest] = *own
@@ -294,10 +294,10 @@ func (m *memory) setManualLock(stack string, locked bool) bool {
 	return true
 }
 
-func (m *memory) RolloutRuns(_ context.Context, id string) (all []rollout.RunProgress, _ error) {
+func (m *memory) RolloutRuns(_ context.Context, id string) (all []remote.RunProgress, _ error) {
 	for _, x := range m.runs {
 		if x.Rollout != nil && x.Rollout.ID == id {
-			all = append(all, rollout.RunProgress{ID: x.ID, Stack: x.Stack.ID, Stage: x.Stage, Events: len(x.Events), Released: x.Rollout.Released})
+			all = append(all, remote.RunProgress{ID: x.ID, Stack: x.Stack.ID, Stage: x.Stage, Events: len(x.Events), Released: x.Rollout.Released})
 		}
 	}
 	return all, nil
@@ -320,24 +320,24 @@ func (m *memory) LiveRun(_ context.Context, stack, _ string) (string, error) {
 	return "", nil
 }
 
-func (m *memory) RunWaits(context.Context, string) (map[string]rollout.Wait, error) {
-	waits := map[string]rollout.Wait{}
+func (m *memory) RunWaits(context.Context, string) (map[string]remote.Wait, error) {
+	waits := map[string]remote.Wait{}
 	for _, x := range m.runs {
 		if !awaitsLock(x) {
 			continue
 		}
-		lock := &rollout.StackLock{Holder: m.locks[x.Stack.ID]}
+		lock := &remote.StackLock{Holder: m.locks[x.Stack.ID]}
 		if holder := m.readRun(lock.Holder); holder != nil {
 			lock.Run = holder.Stage
 		}
-		waits[x.ID] = rollout.Wait{Lock: lock}
+		waits[x.ID] = remote.Wait{Lock: lock}
 	}
 	return waits, nil
 }
 
 func (m *memory) ForgetApplies(_ context.Context, _, stackID string, pulls []int) error {
 	for _, key := range m.keysOfStacks(stackID) {
-		m.changeStack(key, func(s *rollout.ServerStack) {
+		m.changeStack(key, func(s *remote.ServerStack) {
 			maps.DeleteFunc(s.Unmerged, func(number int, _ run.UnmergedApply) bool { return slices.Contains(pulls, number) })
 		})
 	}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
 // With Moves, one object goes back and forth between net and app. Each commit declares it in one of them, with an
@@ -79,6 +79,6 @@ func (w *world) checkMoved(p *pull) {
 // startRun asks for a plan of the default branch, as a stack's page does.
 func (w *world) startRun(key string) {
 	w.logf("a run of %s is started", key)
-	c := rollout.Command{Verb: "plan", Stacks: []string{key}, Push: &rollout.PushRequest{Operation: &api.Operation{}, User: v1.Approver{ID: "ann", Name: "ann"}}}
+	c := remote.Command{Verb: "plan", Stacks: []string{key}, Push: &remote.PushRequest{Operation: &api.Operation{}, User: v1.Approver{ID: "ann", Name: "ann"}}}
 	must(w.db.QueueSubject(context.Background(), w.db.repositoryID(), subjectOf(mainBranch), c))
 }

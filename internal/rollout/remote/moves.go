@@ -1,0 +1,69 @@
+package remote
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/statemove"
+)
+
+// awaitsRelease is [rollout.AwaitsRelease] on a server, where a further plan and apply release them.
+func (m *Member) awaitsRelease() bool {
+	return m.Is(api.StackApplied) && statemove.Retains(m.Moves, m.Key)
+}
+
+// mayRelease reports whether all destinations of a stack's objects have been applied.
+func (r *Rollout) mayRelease(m *Member) bool {
+	return !slices.ContainsFunc(statemove.Awaited(m.Moves, m.Key), func(key string) bool {
+		d := r.Member(key)
+		return d == nil || d.AppliedAt == 0 && !d.Is(api.StackUnchanged)
+	})
+}
+
+// observeMoves takes a stack's moves from its planned run.
+func (m *Member) observeMoves(x *run.Remote) {
+	if x.Files[run.FileResults] == "" {
+		return
+	}
+	if m.Moves = statemove.WithoutAddresses(x.Request.Moves); len(m.Moves) > 0 {
+		m.Ties.Policies = rollout.MandatoryPolicies(x.Warrant.Verdicts)
+	}
+	if m.AppliedAt > 0 && m.Is(api.StackPlanned) && statemove.Retains(m.Moves, m.Key) { // or it would be applied for ever
+		m.Status, m.Error = api.StackFailed, "it cannot see the moved objects in their new state, so it keeps them too; give it read access to that state"
+	}
+}
+
+// SuggestMoves warns of the stacks that create what others destroy.
+func (r *Rollout) SuggestMoves() {
+	var all []statemove.Turnover
+	var destroyers []string
+	for _, m := range r.Members {
+		if m.Linked || m.SummaryOnly {
+			continue
+		}
+		t := statemove.Turnover{Stack: m.Key}
+		for _, c := range m.Changes {
+			switch c.Action {
+			case "create":
+				t.Created = append(t.Created, c.Address)
+			case "delete":
+				t.Destroyed = append(t.Destroyed, c.Address)
+			}
+		}
+		if all = append(all, t); len(t.Destroyed) > 0 {
+			destroyers = append(destroyers, m.Key)
+		}
+	}
+	if len(destroyers) == 0 {
+		return
+	}
+
+	advice := statemove.Suggest(all)
+	for _, key := range slices.Sorted(maps.Keys(advice)) {
+		r.Warn(problem.Notice{Code: rollout.MayMove, Subject: key, Stacks: rollout.Union(destroyers, []string{key}), Message: advice[key]})
+	}
+}

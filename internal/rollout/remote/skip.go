@@ -1,0 +1,77 @@
+package remote
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+// IsSkipped reports whether the pull request leaves the stack unapplied (docs/guides/promotion.md#skip-a-stack).
+// It is still planned, and still needs its approvals.
+func (m *Member) IsSkipped() bool { return m.Skip != nil }
+
+// SkippedKeys returns the keys of those stacks.
+func (r *Rollout) SkippedKeys() []string { return r.matchingKeys((*Member).IsSkipped) }
+
+// ApplicableKeys returns the keys that an apply can select.
+func (r *Rollout) ApplicableKeys() []string {
+	return r.matchingKeys(func(m *Member) bool { return !m.Linked && !m.IsSkipped() })
+}
+
+// activeKeys is [Rollout.Keys] without the skipped stacks.
+func (r *Rollout) activeKeys(statuses ...api.StackStatus) []string {
+	return r.matchingKeys(func(m *Member) bool { return m.Is(statuses...) && !m.IsSkipped() })
+}
+
+// WithDependents returns keys and the stacks that cannot be applied without them.
+func (r *Rollout) WithDependents(keys []string) []string {
+	reached := map[string]bool{}
+	return r.matchingKeys(func(m *Member) bool {
+		reached[m.Key] = slices.Contains(keys, m.Key) || slices.ContainsFunc(m.After, func(key string) bool { return reached[key] })
+		return reached[m.Key]
+	})
+}
+
+// SetSkips skips the stacks that have an entry, and their dependents.
+func (r *Rollout) SetSkips(skips map[string]v1.StackSkip) {
+	marked := map[string]v1.StackSkip{}
+	for _, m := range r.ownMembers() {
+		skip, found := skips[m.Key]
+		for _, key := range m.After {
+			if inherited, ok := marked[key]; ok && !found {
+				skip, found = inherited, true
+				skip.Via = cmp.Or(skip.Via, key)
+			}
+		}
+
+		m.Skip = nil
+		if found {
+			m.Skip, marked[m.Key] = &skip, skip
+		}
+	}
+}
+
+// SkipRefusals returns the reasons why stacks cannot wait until after the merge.
+func (r *Rollout) SkipRefusals(keys []string, hint string) []problem.Notice {
+	var out refusals
+	out.addForStacks(r.matchingKeys(func(m *Member) bool {
+		return slices.Contains(keys, m.Key) && (m.Operation != nil || m.MovedFrom != "" || m.Unreadable || m.Is(v1.StackUncertain))
+	}), LayerPlan, "an operation, a rename, invalid syntax or an interrupted apply rules out skipping", hint)
+	return out
+}
+
+// skipBlockers covers the stacks that have changed since they were skipped.
+func (r *Rollout) skipBlockers() []problem.Notice {
+	return r.SkipRefusals(r.SkippedKeys(), "to withdraw the skip, comment `assize reset`")
+}
+
+// ResumeAdvice says how to apply the skipped stacks, if there are any.
+func (r *Rollout) ResumeAdvice() string {
+	if len(r.SkippedKeys()) == 0 {
+		return ""
+	}
+	return "To apply the skipped stacks, comment `assize reset`, review their plans, then comment `assize apply`."
+}
