@@ -129,9 +129,38 @@ func (c client) findNewestPipeline(ctx context.Context, commit string, refs ...s
 	return pipeline{Pipeline: *p}, nil
 }
 
-// expectsJobs reports whether GitLab CI is configured at a pipeline's commit, or on the target branch, so that
-// deleting the file is no way around it. Auto DevOps does not count: it is on by default, and often runs nothing.
+// expectsJobs reports whether any CI should report on a pipeline's commit.
 func (c client) expectsJobs(ctx context.Context, project *gl.Project, p pipeline) (bool, error) {
+	configured, err := c.hasConfiguration(ctx, project, p)
+	if configured || err != nil || p.target == "" {
+		return configured, err
+	}
+	return c.lastMergeHadJobs(ctx, p.target)
+}
+
+// lastMergeHadJobs detects Auto DevOps and external services, for which no setting shows whether they run.
+// Only a merge changes the result, so an author's pushes cannot.
+func (c client) lastMergeHadJobs(ctx context.Context, target string) (bool, error) {
+	newest := &gl.ListProjectMergeRequestsOptions{ListOptions: gl.ListOptions{PerPage: 1}, State: new("merged"), TargetBranch: &target}
+	merged, res, err := c.api.MergeRequests.ListProjectMergeRequests(c.project, newest, gl.WithContext(ctx))
+	if err != nil || len(merged) == 0 {
+		return false, c.convertError(res, err)
+	}
+
+	statuses, err := c.listStatuses(ctx, merged[0].SHA)
+	if errors.Is(err, forge.ErrNotFound) { // the commit was squashed and pruned
+		return false, nil
+	}
+	return slices.ContainsFunc(statuses, func(s *gl.CommitStatus) bool {
+		replaced := strings.HasPrefix(s.Name, "atlantis/")
+		afterMerge := s.Ref == target
+		return !isOwn(s) && !replaced && !afterMerge
+	}), err
+}
+
+// hasConfiguration reports whether GitLab CI is configured at a pipeline's commit, or on the target branch, so that
+// deleting the file is no way around it.
+func (c client) hasConfiguration(ctx context.Context, project *gl.Project, p pipeline) (bool, error) {
 	if project.BuildsAccessLevel == gl.DisabledAccessControl {
 		return false, nil
 	}

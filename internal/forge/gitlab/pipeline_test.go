@@ -45,6 +45,14 @@ func (w *world) expectMergeable(t *testing.T, want bool) {
 func TestStatusesNeverPassAPipeline(t *testing.T) {
 	const failed, skipped, missing = "GitLab's pipeline: failure", "a pipeline that is not skipped", "GitLab's pipeline (not created yet): pending"
 	config := map[string]string{".gitlab-ci.yml": "test: {script: make}"}
+	mergeAnother := func(job string) func(*world) {
+		return func(w *world) {
+			w.project.Commit("other", map[string]string{"b": "1"})
+			number := w.project.Open("author", "other")
+			w.project.RunPipeline(number, map[string]string{job: "success"})
+			check(t, w.project.Merge(number, "assize"))
+		}
+	}
 	for name, tc := range map[string]struct {
 		prepare  func(*world)
 		obstacle string
@@ -60,6 +68,9 @@ func TestStatusesNeverPassAPipeline(t *testing.T) {
 		"not created yet":          {func(w *world) { w.head = w.project.Commit("topic", config) }, missing},
 		"configured on the target": {func(w *world) { w.project.Commit("main", config) }, missing},
 		"configured elsewhere":     {func(w *world) { w.project.CIConfigPath = "ci.yml@acme/templates" }, missing},
+		"CI without a file":        {mergeAnother("jenkins"), missing},
+		"only Assize so far":       {mergeAnother("assize/apply"), ""},
+		"only Atlantis so far":     {mergeAnother("atlantis/plan"), ""},
 		"no CI":                    {func(*world) {}, ""},
 	} {
 		for _, allowSkipped := range []bool{false, true} {

@@ -95,7 +95,7 @@ func (c client) postSuccess(ctx context.Context, p pipeline, check forge.Check) 
 		return c.postStatus(ctx, p, check, gl.Success)
 	}
 
-	check.Title = "Passed, but GitLab CI has no pipeline for this commit yet"
+	check.Title = "Passed, but no CI job has reported on this commit yet"
 	if project.AllowMergeOnSkippedPipeline && check.PullRequest != 0 {
 		return c.postStatus(ctx, p, check, gl.Canceled)
 	}
