@@ -110,9 +110,9 @@ func (st *State) SelectChangedStates(states remote.States) map[string]stack.Stat
 }
 
 // SelectNewStates selects the states of the members that have none recorded. An unreviewed commit changes no record.
-func (st *State) SelectNewStates(r *remote.Rollout) map[string]stack.State {
+func (st *State) SelectNewStates(members []*remote.Member) map[string]stack.State {
 	states := remote.States{}
-	for _, m := range r.Members {
+	for _, m := range members {
 		if st.Stacks[m.Key].State.ID == "" {
 			states[m.Key] = m.State
 		}

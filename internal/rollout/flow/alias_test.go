@@ -73,7 +73,7 @@ func TestRecordedStates(t *testing.T) {
 			byApply: map[string]stack.State{"id-old": bucketState("data")}},
 	} {
 		st := tc.given.build(inBucket)
-		expectEqual(t, tc.name+": plan", st.SelectNewStates(st.Rollout), tc.byPlan)
+		expectEqual(t, tc.name+": plan", st.SelectNewStates(st.Rollout.Members), tc.byPlan)
 		expectEqual(t, tc.name+": apply", st.SelectLockedStates(&Apply{Selected: []string{"db"}}), tc.byApply)
 	}
 }

@@ -77,6 +77,7 @@ type repositoryRecord struct {
 	BranchTips map[string]string `json:"branch_tips,omitempty"` // of the environment branches; "" if one does not exist
 	BranchesAt string            `json:"branches_at,omitempty"` // the tip that lists them
 	FirstTips  map[string]string `json:"first_tips,omitempty"`  // from which their subjects start
+	StatesAt   map[string]string `json:"states_at,omitempty"`   // the tips whose stacks' states are recorded
 
 	MergeGroups map[string]string `json:"merge_groups,omitempty"` // commits that polling has scheduled, by ref
 }

@@ -58,7 +58,7 @@ func (st *State) reviewRefusals(users People, selected []string) []problem.Notic
 	refusals := r.PullRequestRefusals(st.PullRequest, st.DefaultBranch)
 	refusals = append(refusals, r.ReviewRefusals(users, facts.approvers, selected)...)
 	if selected == nil && st.PullRequest.Open {
-		refusals = append(refusals, r.LoweringRefusals(users, facts.approvers.OfHead)...)
+		refusals = append(refusals, r.LoweringRefusals(users, facts.approvers)...)
 	}
 	refusals = st.requireSecretsApproval(refusals, selected)
 	if last := len(refusals) - 1; last >= 0 {

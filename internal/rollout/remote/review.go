@@ -3,7 +3,6 @@ package remote
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 
@@ -108,6 +107,7 @@ func (r *Rollout) PullRequestRefusals(pr forge.PullRequest, defaultBranch string
 		out.add(LayerReview, "open a pull request", "the pull request is closed")
 	case pr.Draft:
 		out.add(LayerReview, "mark it as ready for review", "the pull request is a draft")
+	case r.Error != "": // that refusal names any conflicts
 	case pr.Mergeable != nil && !*pr.Mergeable:
 		out.add(LayerReview, "resolve any conflicts", "the pull request has conflicts, or is still being checked for them")
 	}
@@ -127,33 +127,6 @@ func (r *Rollout) ReviewRefusals(people require.People, approvers Approvers, sel
 	elsewhere := r.matchingKeys(func(m *Member) bool { return m.selectedBy(selected) && m.AppliedFrom != r.EnvBranch.Name })
 	out.addForStacks(elsewhere, LayerReview, "another branch applies", "open a pull request into the branch that assize.yaml lists for them")
 	return slices.Concat(out, r.approvalRefusals(approvers, unmet, selected), r.ownerRefusals(unmet))
-}
-
-// LoweringRefusals holds back the merge of lower requirements until they have the approvals of their stacks.
-// Otherwise an author could remove a requirement alone, and apply in the next pull request.
-func (r *Rollout) LoweringRefusals(people require.People, approvers []string) []problem.Notice {
-	var keys, unapproved, owners []string
-	needed := 0
-	for _, key := range slices.Sorted(maps.Keys(r.Lowered)) {
-		if r.Member(key) != nil { // it has refusals of its own
-			continue
-		}
-		unmet := r.Lowered[key].Unmet(require.Evidence{People: people, Approvers: approvers})
-		if unmet.Approvals > 0 {
-			keys = append(keys, key)
-			needed = max(needed, r.Lowered[key].Approvals)
-		}
-		for _, list := range unmet.Owners {
-			unapproved = slices.Compact(append(unapproved, key))
-			owners = append(owners, describeOwners(forge.SplitQuorum(list)))
-		}
-	}
-
-	var out refusals
-	message := fmt.Sprintf("the merge needs %s and has %d, because it lowers the requirements of", problem.Count(needed, "approval", "approvals"), len(approvers))
-	out.addForStacks(keys, LayerReview, message, r.ReviewHint())
-	out.addForStacks(unapproved, LayerReview, "a code owner must approve the lower requirements or other owners of", r.ownerReviewHint(joinOwners(owners)))
-	return out
 }
 
 // shortfalls has an entry for each selected stack.

@@ -186,6 +186,11 @@ func TestApprovalsOfAnUnchangedDependent(t *testing.T) {
 	}
 }
 
+// teamsOfOne gives each user a team with their name.
+type teamsOfOne struct{ staff }
+
+func (teamsOfOne) InTeam(team, login string) bool { return strings.EqualFold(team, login) }
+
 func TestLoweringRefusals(t *testing.T) {
 	for _, tc := range []struct {
 		name    string
@@ -197,10 +202,15 @@ func TestLoweringRefusals(t *testing.T) {
 		{name: "an owner has approved", lowered: map[string]require.Set{"live": {CodeOwner: true, Owners: [][]string{{"bob"}}}}},
 		{name: "no owner has", lowered: map[string]require.Set{"live": {CodeOwner: true, Owners: [][]string{{"eve"}}}}, want: "other owners of: live"},
 		{name: "a member has its own refusal", lowered: map[string]require.Set{"dns": {Approvals: 2}}},
+		{name: "unless it needs fewer approvals", lowered: map[string]require.Set{"net": {Approvals: 2}}, want: "requirements of: net"},
+		{name: "the author is in the team", lowered: map[string]require.Set{"dns": {Teams: []string{"ann"}}}},
+		{name: "an approver is", lowered: map[string]require.Set{"dns": {Teams: []string{"bob"}}}},
+		{name: "neither is", lowered: map[string]require.Set{"dns": {Teams: []string{"eve"}}}, want: "allowed_teams of: dns"},
 	} {
 		r := plannedRollout()
 		r.Lowered = tc.lowered
-		expectRefusal(t, tc.name, r.LoweringRefusals(nil, []string{"bob"}), tc.want)
+		r.Member("dns").Requires.Approvals = 2
+		expectRefusal(t, tc.name, r.LoweringRefusals(teamsOfOne{}, ofHead("bob")), tc.want)
 	}
 }
 

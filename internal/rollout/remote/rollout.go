@@ -52,7 +52,7 @@ type Rollout struct {
 	// Repair means that the change only corrects settings or policies that the default branch cannot use.
 	Repair bool `json:"repair,omitempty"`
 
-	// Lowered has the approvals and code owners of each stack, of any branch, whose requirements the change lowers.
+	// Lowered has what the merge needs for each stack, of any branch, whose requirements the change lowers.
 	Lowered map[string]require.Set `json:"lowered,omitempty"`
 	// Replaced are the removed stacks whose keys now name a directory of instances.
 	Replaced []string `json:"replaced,omitempty"`

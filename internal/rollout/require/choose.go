@@ -23,81 +23,82 @@ type Sources struct {
 
 // A Choice is the result of [Choose].
 type Choice struct {
-	Requires Set
-	Lowers   Set // the part of Requires that the settings no longer declare once the change is merged
+	Requires   Set
+	Lowers     Set  // the part of Requires that the settings no longer declare once the change is merged
+	HasHistory bool // a branch has, or once had, a stack with the key
+}
+
+// ForLowering returns what the merge needs because of Lowers. Nobody lowers a requirement alone, even if the
+// stack needs no approvals. Its teams are met by the author or an approver.
+func (c Choice) ForLowering() Set {
+	return Set{Approvals: max(1, c.Requires.Approvals), Teams: c.Lowers.Teams, CodeOwner: c.Requires.CodeOwner, Owners: c.Requires.Owners}
 }
 
 // Choose returns the requirements of a change to a stack. otherKeys are those that the same stack has
 // in other commits. The change's own settings never count.
 func Choose(from Sources, key string, otherKeys ...string) (Choice, error) {
-	var requires Set
+	var c Choice
 	for _, k := range slices.Concat(otherKeys, []string{key}) {
-		declared, err := from.lookUp(k)
+		declared, found, err := from.lookUp(k)
 		if err != nil {
 			return Choice{}, err
 		}
-		requires = requires.Strictest(declared)
+		c.Requires = c.Requires.Strictest(declared)
+		c.HasHistory = found
 	}
 
-	later, err := from.afterMerge().lookUp(key)
+	later, _, err := from.afterMerge().lookUp(key)
 	if err != nil {
 		return Choice{}, err
 	}
-	return Choice{Requires: requires, Lowers: requires.LoweredBy(later)}, nil
-}
-
-// IsNew reports whether neither the default branch nor the change's base has ever had a stack with the key.
-func (from Sources) IsNew(key string) bool {
-	lookups := []Lookup{from.Default.Tip, from.Default.Last}
-	if from.Environment != nil {
-		lookups = append(lookups, from.Environment.Tip, from.Environment.Last)
-	}
-	for _, lookUp := range lookups {
-		if _, found, err := lookUp(key); found || err != nil {
-			return false
-		}
-	}
-	return true
+	c.Lowers = c.Requires.LoweredBy(later)
+	return c, nil
 }
 
 // lookUp returns what the default branch declares for a key. If it lacks the stack, what it last declared
 // still holds, and the stack's own branch can add to that.
-func (from Sources) lookUp(key string) (Set, error) {
+func (from Sources) lookUp(key string) (Set, bool, error) {
 	declared, found, err := from.Default.Tip(key)
 	if found || err != nil {
-		return declared, err
+		return declared, found, err
 	}
-
 	last, found, err := from.Default.Last(key)
 	if err != nil {
-		return Set{}, err
+		return Set{}, false, err
 	}
 	if found {
 		declared = last
 	}
-	if from.Elsewhere != nil {
-		own, _, err := from.Elsewhere(key)
+
+	for _, lookUp := range from.listEnvironments() {
+		own, has, err := lookUp(key)
 		if err != nil {
-			return Set{}, err
+			return Set{}, false, err
 		}
 		declared = declared.Strictest(own)
+		found = found || has
 	}
-	if from.Environment == nil {
-		return declared, nil
-	}
+	return declared, found, nil
+}
 
-	own, err := from.Environment.lookUp(key)
-	return declared.Strictest(own), err
+func (from Sources) listEnvironments() (all []Lookup) {
+	if from.Elsewhere != nil {
+		all = append(all, from.Elsewhere)
+	}
+	if from.Environment != nil {
+		all = append(all, from.Environment.lookUp)
+	}
+	return all
 }
 
 // lookUp returns the zero value for a stack that the branch has never had.
-func (b Branch) lookUp(key string) (Set, error) {
+func (b Branch) lookUp(key string) (Set, bool, error) {
 	for _, lookUp := range []Lookup{b.Tip, b.Last} {
 		if declared, found, err := lookUp(key); found || err != nil {
-			return declared, err
+			return declared, found, err
 		}
 	}
-	return Set{}, nil
+	return Set{}, false, nil
 }
 
 func (from Sources) afterMerge() Sources {

@@ -75,30 +75,13 @@ func TestChoose(t *testing.T) {
 		}
 		got, err := Choose(from, "db", tc.otherKeys...)
 		want := Choice{Requires: Set{Approvals: tc.requires}, Lowers: Set{Approvals: tc.lowers}}
+		for _, c := range []commit{tc.tip, tc.last, tc.envTip, tc.envLast, tc.elsewhere} {
+			if _, found := c["db"]; found {
+				want.HasHistory = !tc.fails
+			}
+		}
 		if diff := cmp.Diff(want, got); diff != "" || (err != nil) != tc.fails {
 			t.Errorf("%s: error %v (-want +got):\n%s", tc.name, err, diff)
-		}
-	}
-}
-
-func TestIsNew(t *testing.T) {
-	having := func(only string) Lookup {
-		return func(key string) (Set, bool, error) {
-			if key == "unreadable" {
-				return Set{}, false, errors.New("invalid settings")
-			}
-			return Set{}, key == only, nil
-		}
-	}
-	from := Sources{Default: Branch{Tip: having("current"), Last: having("deleted")}, Head: having("added")}
-	if !from.IsNew("added") {
-		t.Error("a stack that only the change has is not new")
-	}
-
-	from.Environment = &Branch{Tip: having("staging"), Last: having("deleted-staging")}
-	for _, key := range []string{"current", "deleted", "staging", "deleted-staging", "unreadable"} {
-		if from.IsNew(key) {
-			t.Errorf("%s is new", key)
 		}
 	}
 }

@@ -29,7 +29,10 @@ type branchSettings struct {
 
 // readBranches returns the settings of the default branch and, unless that is the base, of the environment branch.
 func (r *selector) readBranches(ctx context.Context, keys []string) (trusted, environment *branchSettings, err error) {
-	trusted = &branchSettings{config: r.base.Config, graph: r.base.Graph, owners: r.readCodeOwners()}
+	trusted = &branchSettings{config: r.base.Config, graph: r.base.Graph}
+	if len(keys) > 0 {
+		trusted.owners = r.readCodeOwners()
+	}
 	var absent []stack.Key
 	for _, key := range keys {
 		if k, err := stack.ParseKey(key); err == nil && !trusted.has(k) {

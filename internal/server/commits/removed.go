@@ -80,3 +80,15 @@ func (r *selector) removedKeys(gone api.RemovedStack) (keys []string) {
 	}
 	return keys
 }
+
+// listRemovedStacks returns the removed stacks as they were before the change.
+func (r *selector) listRemovedStacks() (removed []stack.Stack) {
+	for _, gone := range r.out.Removed {
+		for _, key := range r.removedKeys(gone) {
+			if old, found := findStack(r.former.Graph, key); found {
+				removed = append(removed, old)
+			}
+		}
+	}
+	return removed
+}

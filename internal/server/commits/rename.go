@@ -26,13 +26,22 @@ func (r *selector) renamedFrom(s stack.Stack) string {
 	return ""
 }
 
-// listRenamedKeys returns the key whose local state a new stack takes over, if there is one.
-func (r *selector) listRenamedKeys(m *remote.Member) []string {
+// listRenamedKeys returns the key whose state a new stack takes over. If an address is unknown, that can be any removed one.
+func (r *selector) listRenamedKeys(m *remote.Member) (keys []string) {
 	s, _ := findStack(r.head.Graph, m.Key)
 	if from := cmp.Or(r.out.Renamed[m.Key], r.renamedFrom(s)); from != "" {
 		return []string{from}
 	}
-	return nil
+	if _, existed := r.former.Graph.Stack(s.Key); existed || s.State.Type == "local" {
+		return nil
+	}
+	for _, old := range r.listRemovedStacks() {
+		unknown := isUnlocated(s) || isUnlocated(old)
+		if unknown && old.State.Type != "local" {
+			keys = append(keys, old.Key.String())
+		}
+	}
+	return keys
 }
 
 // noteMove warns about what a stack leaves behind: its former state, or the policies of

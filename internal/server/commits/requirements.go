@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"path"
 	"slices"
 	"strings"
 
@@ -48,6 +47,12 @@ func (r *selector) addSettings(ctx context.Context) error {
 		otherKeys[m.Key] = append(r.listRenamedKeys(m), m.OtherKeys(onDefault, r.States)...)
 		keys = append(append(keys, m.Key), otherKeys[m.Key]...)
 	}
+	untraceable, err := r.listUntraceable(ctx)
+	if err != nil {
+		return err
+	}
+	keys = append(keys, untraceable...)
+
 	trusted, environment, err := r.readBranches(ctx, keys)
 	if err != nil {
 		return err
@@ -65,47 +70,21 @@ func (r *selector) addSettings(ctx context.Context) error {
 	}
 	for _, m := range members {
 		r.addSharersElsewhere(m, others, otherKeys[m.Key])
-		m.HasHistory = !sources.IsNew(m.Key)
+
 		choice, err := require.Choose(sources, m.Key, otherKeys[m.Key]...)
+		m.HasHistory = choice.HasHistory || err != nil
 		if err == nil {
 			m.Requires, m.Lowers = choice.Requires, choice.Lowers
-			r.noteLowering(m)
+			r.noteLowering(m.Key, choice)
 			err = r.addPlanSettings(m, trusted, otherKeys[m.Key])
 		}
 		if err != nil && !m.Unreadable { // an unreadable stack is never applied
 			return err
 		}
 	}
+	r.noteDeletions(sources, untraceable)
 	r.noteReplacedOwners()
 	return nil
-}
-
-// listOtherBranches returns stand-ins for the stacks of environment branches that a pull request
-// into the default branch affects. They are not planned here.
-func (r *selector) listOtherBranches() (members []*remote.Member) {
-	if !r.Open || r.EnvBranch.Name != "" {
-		return nil
-	}
-	for _, key := range r.elsewhere {
-		if s, found := findStack(r.head.Graph, key); found && r.mayChangeSettings(key) {
-			_, unreadable := r.head.Unreadable(s.Key.Path)
-			unreadable = unreadable || r.baseSettingsError([]stack.Key{s.Key}) != nil // this may be its repair
-			members = append(members, &remote.Member{RolloutStack: v1.RolloutStack{Key: key}, State: s.State, Added: true, Unreadable: unreadable})
-		}
-	}
-	return members
-}
-
-// mayChangeSettings is false for a stack whose settings differ only because the commit is behind its base.
-func (r *selector) mayChangeSettings(key string) bool {
-	k, _ := stack.ParseKey(key)
-	return !slices.Contains(r.behind, k) || r.head.Changed(repo.ConfigName) || r.head.Changed(path.Join(k.Path, repo.DirectoryConfigName))
-}
-
-func (r *selector) noteLowering(m *remote.Member) {
-	if r.Open && !m.Lowers.IsZero() && r.mayChangeSettings(m.Key) {
-		r.out.Lowered[m.Key] = require.Set{Approvals: m.Requires.Approvals, CodeOwner: m.Requires.CodeOwner, Owners: m.Requires.Owners}
-	}
 }
 
 func indexStates(r *repo.Repository) remote.States {

@@ -18,7 +18,7 @@ import (
 
 // readCodeOwners returns the default branch's owners if the gate needs them, and warns of all that it cannot use.
 func (r *selector) readCodeOwners() codeowners.File {
-	if !r.base.Config.Settings.Apply.RequireCodeownerReview.Value || len(r.out.Members) == 0 || r.Drift {
+	if !r.base.Config.Settings.Apply.RequireCodeownerReview.Value || r.Drift {
 		return codeowners.File{}
 	}
 

@@ -24,7 +24,7 @@ func (r *selector) addTies() {
 	}
 
 	for _, s := range r.head.Scan.Stacks {
-		if s.State.ID == "" || s.State.Store == stack.UnknownStore(s.Key) {
+		if isUnlocated(s) {
 			r.out.Unlocated = append(r.out.Unlocated, s.Key.String())
 		}
 	}
@@ -35,6 +35,11 @@ func (r *selector) addTies() {
 			m.Ties.Dependents = append(m.Ties.Dependents, remote.Dependent{Key: e.From, OnlyServer: onlyServer})
 		}
 	}
+}
+
+// isUnlocated reports whether the repository's files leave a stack's state open.
+func isUnlocated(s stack.Stack) bool {
+	return s.State.ID == "" || s.State.Store == stack.UnknownStore(s.Key)
 }
 
 // sharersOnServer omits the other instances of a directory with the local backend, because the server

@@ -43,10 +43,11 @@ func (p *pass) reconcileRepository(ctx context.Context) error {
 	}
 	p.state.ObservePoll()
 	unannounced := p.announceEnvPushes(ctx)
+	unrecorded := p.recordEnvStates(ctx)
 	if err := p.saveSubject(ctx); err != nil {
 		return err
 	}
-	return cmp.Or(broken, unannounced)
+	return cmp.Or(broken, unannounced, unrecorded)
 }
 
 func (p *pass) scanDefaultBranch(ctx context.Context) error {

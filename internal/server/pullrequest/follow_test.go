@@ -64,11 +64,16 @@ func TestDeletedStackKeepsRequirementsUnderAnotherKey(t *testing.T) {
 }
 
 func TestStackOfAnotherBranchKeepsItsRequirements(t *testing.T) {
-	w := newWorld(t, files{"assize.yaml": prodOnLive})
+	w := newWorld(t, nil)
 	w.Reset("live", "main")
 	db, strict := stackWithAddress("prod/db", "db"), files{"prod/db/.assize.yaml": twoApprovals}
 	w.Commit("live", combine(db, strict))
-	w.openInto("live", "hotfix", files{"prod/db/fix.tf": "# edited\n"}).awaitComment("need 2 approvals")
+	w.Commit("main", files{"assize.yaml": prodOnLive})
+	w.waitUntil("the state of the unplanned stack", func() (any, bool) {
+		all, err := w.store.RepositoryStacks(t.Context(), w.repository)
+		w.must(err)
+		return all, all["prod/db"].State.ID != ""
+	})
 
 	w.openPull("copy", files{"copy/main.tf": strings.Replace(db["prod/db/main.tf"], "created", "edited", 1)}).awaitComment("need 2 approvals", "prod/db", "shares_with")
 	w.openPull("without-settings", db).awaitComment("lowers the requirements of", "prod/db")
@@ -88,6 +93,27 @@ func TestLoweringNeedsTheStacksApprovals(t *testing.T) {
 			p.awaitChecks(forge.Success, forge.Success)
 		})
 	}
+}
+
+func TestNobodyLowersARequirementAlone(t *testing.T) {
+	w := newWorld(t, files{"dns/.assize.yaml": "apply: {require_checks: [ci]}\n", "app/.assize.yaml": "apply: {allowed_teams: [acme/ops]}\n"})
+	w.gh.SetTeam("acme/ops", "bob")
+	for dir, want := range map[string]string{"dns": "needs 1 approval", "app": "widens apply.allowed_teams"} {
+		p := w.openPull(dir, files{dir + "/.assize.yaml": ""})
+		p.awaitComment(want)
+		p.awaitChecks(forge.Success, forge.Pending)
+		w.Review(p.number, "bob", "APPROVED")
+		p.awaitChecks(forge.Success, forge.Success)
+	}
+}
+
+func TestUnknownStateKeepsRequirements(t *testing.T) {
+	code := strings.Replace(stackFile("x", ""), `"local"`, `"http"`, 1)
+	w := newWorld(t, files{"db/main.tf": code, "db/.assize.yaml": twoApprovals, "cache/main.tf": code, "dns/.assize.yaml": twoApprovals})
+	w.openPull("rename", files{"db": "", "orders/main.tf": code}).awaitComment("these plans need 2 approvals")
+	w.openPull("delete", files{"db": ""}).awaitComment("the merge needs 2 approvals")
+	w.openPull("add", files{"queue/main.tf": code}).awaitComment("Ready to apply")
+	w.openPull("delete-others", files{"cache": "", "dns": ""}).awaitChecks(forge.Success, forge.Success)
 }
 
 func TestRenameOfLocalStateKeepsRequirements(t *testing.T) {

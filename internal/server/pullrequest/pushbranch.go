@@ -48,6 +48,42 @@ func (p *pass) announceEnvPushes(ctx context.Context) error {
 	return nil
 }
 
+// recordEnvStates records the states of the environment branches' stacks, so that a copy
+// under another key is recognised even if the original has never been planned.
+func (p *pass) recordEnvStates(ctx context.Context) error {
+	recorded := map[string]string{}
+	for name, tip := range p.state.BranchTips {
+		if tip != p.state.StatesAt[name] {
+			if err := p.recordStatesOf(ctx, name); isTemporary(ctx, err) && p.state.MayRetry() { // the branch's rollouts report the others
+				return err
+			}
+		}
+		recorded[name] = tip
+	}
+	p.state.StatesAt = recorded
+	return nil
+}
+
+func (p *pass) recordStatesOf(ctx context.Context, name string) error {
+	branch, err := p.fetchEnvBranch(ctx, name)
+	if branch.Name == "" {
+		return err
+	}
+	claims, err := p.readClaims(ctx)
+	if err != nil {
+		return err
+	}
+	all := remote.Selection{Commit: branch.Tip, Trusted: p.state.FetchedTip, Named: []string{"**"}, EnvBranch: branch}
+	found, err := p.source.Compare(ctx, all, p.state.DefaultBranch, claims)
+	if err != nil {
+		return err
+	}
+	if p.state.Stacks, err = p.Store.EnsureRepositoryStacks(ctx, p.state.Repository, p.engine.workspaceNames(found.States)); err != nil {
+		return err
+	}
+	return p.recordStates(ctx, p.state.SelectNewStates(found.Members))
+}
+
 // wakePullRequests schedules the open ones into a branch.
 func (p *pass) wakePullRequests(ctx context.Context, base string) error {
 	open, err := p.client.OpenPullRequests(ctx)

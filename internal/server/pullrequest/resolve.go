@@ -62,7 +62,7 @@ func (p *pass) linkStacks(ctx context.Context, r *remote.Rollout, found commits.
 	if p.state.Stacks, err = p.Store.EnsureRepositoryStacks(ctx, p.state.Repository, wanted); err != nil {
 		return err
 	}
-	if err := p.recordStates(ctx, p.state.SelectNewStates(r)); err != nil {
+	if err := p.recordStates(ctx, p.state.SelectNewStates(r.Members)); err != nil {
 		return err
 	}
 	if err := p.failTakeovers(ctx, r, wanted); err != nil {

@@ -261,12 +261,14 @@ func (w *world) checkLowering(p *pull) {
 	s, main := p.state(), w.tip(mainBranch)
 	merged, _ := w.mergeCommits(s.head, main)
 	for slot := range ext {
-		lowers := merged.has(slot) && merged.stacks[slot].approvals < main.stacks[slot].approvals
-		if !lowers || s.base != mainBranch || w.branchOf(slot) != mainBranch {
+		dropped := lowered(main.rules, merged.rules)
+		dropped.Approvals = 0
+		lowers := dropped != rules{} || merged.stacks[slot].approvals < main.stacks[slot].approvals
+		if !lowers || !merged.has(slot) || s.base != mainBranch || w.branchOf(slot) != mainBranch {
 			continue
 		}
 		need := w.declaredRules(slot, w.moment)
-		if len(w.listApprovers(apply{savedPlan: &savedPlan{slot: slot}}, p, need, w.moment)) < need.Approvals {
+		if len(w.listApprovers(apply{savedPlan: &savedPlan{slot: slot}}, p, need, w.moment)) < max(1, need.Approvals) {
 			w.violate("consent: lowering", "#%d passes without the approvals of %s", p.number, slotNames[slot])
 		}
 	}

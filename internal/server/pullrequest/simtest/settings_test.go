@@ -17,10 +17,11 @@ func (s source) addRequirements(q commits.Request, m *remote.Member) {
 	if q.EnvBranch.Name != "" {
 		sources.Environment = new(s.describeBranch(s.lookUp(q.EnvBranch.Base)))
 	}
-	m.HasHistory = !sources.IsNew(m.Key)
+
 	choice, err := require.Choose(sources, m.Key, m.OtherKeys(trusted.listStates(), q.States)...)
 	must(err)
 	m.Requires, m.Lowers = choice.Requires, choice.Lowers
+	m.HasHistory = choice.HasHistory
 }
 
 func (s source) describeBranch(tip *commit) require.Branch {

@@ -180,7 +180,7 @@ func (s source) Resolve(ctx context.Context, q commits.Request, r *remote.Rollou
 	r.Lowered = map[string]require.Set{}
 	for _, m := range r.Members {
 		if q.PullRequest.Open && !m.Lowers.IsZero() {
-			r.Lowered[m.Key] = m.Requires
+			r.Lowered[m.Key] = require.Choice{Requires: m.Requires, Lowers: m.Lowers}.ForLowering()
 		}
 	}
 	for _, n := range found.Notices {
