@@ -3,17 +3,12 @@
 package e2e
 
 import (
-	"bytes"
-	"crypto/rand"
-	"encoding/json"
 	"fmt"
-	"io"
-	"net/http"
 	"os"
 	"os/exec"
-	"os/user"
-	"path/filepath"
 	"strings"
+
+	"github.com/assize-iac/assize/tools/localgitea"
 )
 
 type object = map[string]any
@@ -24,59 +19,20 @@ const giteaRepository = "/repos/" + repositoryName
 // admin, the writers author and reviewer, the reader reader and the bot assize.
 type giteaServer struct {
 	*deployment
+	server                  *localgitea.Server
 	url, password, botToken string
 }
 
-const giteaConfig = `WORK_PATH=%s
-[server]
-HTTP_ADDR=127.0.0.1
-HTTP_PORT=%s
-ROOT_URL=%s
-DISABLE_SSH=true
-LFS_START_SERVER=true
-OFFLINE_MODE=true
-[database]
-DB_TYPE=sqlite3
-SQLITE_JOURNAL_MODE=WAL
-SQLITE_TIMEOUT=20000
-[security]
-INSTALL_LOCK=true
-PASSWORD_HASH_ALGO=pbkdf2$1$16
-[service]
-DISABLE_REGISTRATION=true
-[queue]
-TYPE=channel
-[indexer]
-ISSUE_INDEXER_TYPE=db
-[webhook]
-ALLOWED_HOST_LIST=loopback
-[cron.update_checker]
-ENABLED=false
-[log]
-LEVEL=warn
-`
-
 // startGitea starts a Gitea that trusts a certificate authority.
 func startGitea(d *deployment, address, ca string) *giteaServer {
-	g := &giteaServer{deployment: d, url: "http://" + address, password: rand.Text()[:12]}
-	dir, err := os.MkdirTemp("", "assize-gitea") // t.TempDir is closed to other users
+	server, err := localgitea.Start(installedPath(d.t, "../.bin/e2e/gitea"), address, []byte(d.readFile(ca)))
 	d.check(err)
-	d.t.Cleanup(func() { d.check(os.RemoveAll(dir)) })
-	_, port, _ := strings.Cut(address, ":")
-	home := &deployment{t: d.t, dir: dir}
-	config := home.writeFile("app.ini", fmt.Sprintf(giteaConfig, dir, port, g.url))
-	home.setenv("PATH="+os.Getenv("PATH"), "HOME="+dir, "SSL_CERT_FILE="+home.writeFile("ca.pem", d.readFile(ca)))
-	command := []string{installedPath(d.t, "../.bin/e2e/gitea"), "-c", config}
-	if os.Geteuid() == 0 { // Gitea does not run as root
-		nobody, err := user.Lookup("nobody")
-		d.check(err)
-		home.run("/bin/sh", "-c", `cp "$0" gitea && chown -R nobody .`, command[0])
-		command = []string{"setpriv", "--reuid", nobody.Uid, "--regid", nobody.Gid, "--clear-groups", filepath.Join(dir, "gitea"), "-c", config}
-	}
-	home.start("/usr/bin/env", append(command, "web")...)
-	d.awaitListener(address)
-	home.run("/usr/bin/env", append(command, "admin", "user", "create", "--admin", "--username", "admin", "--password", g.password,
-		"--email", "admin@example.test", "--must-change-password=false")...)
+	d.t.Cleanup(func() {
+		if log := server.Stop(); d.t.Failed() {
+			d.t.Logf("Gitea:\n%s", log)
+		}
+	})
+	g := &giteaServer{deployment: d, server: server, url: server.URL, password: server.Password}
 	g.populateFixtures()
 	return g
 }
@@ -85,7 +41,7 @@ func (g *giteaServer) populateFixtures() {
 	g.callApi("admin", "POST /orgs", object{"username": "teahouse"}, nil)
 	g.callApi("admin", "POST /orgs/teahouse/repos", object{"name": "estate", "default_branch": "main", "private": true}, nil)
 	for _, login := range []string{"author", "reviewer", "reader", "assize"} {
-		g.callApi("admin", "POST /admin/users", object{"username": login, "password": g.password, "email": login + "@example.test", "must_change_password": false}, nil)
+		g.check(g.server.AddUser(login))
 	}
 	for _, team := range [][]string{{"shop", "write", "author", "reviewer", "assize"}, {"support", "read", "reader"}, {"bots", "admin", "assize"}} {
 		var created struct{ ID int }
@@ -99,36 +55,16 @@ func (g *giteaServer) populateFixtures() {
 			g.callApi("admin", fmt.Sprintf("PUT /teams/%d/members/%s", created.ID, login), nil, nil)
 		}
 	}
-	var token struct{ SHA1 string }
-	g.callApi("assize", "POST /users/assize/tokens", object{"name": "assize", "scopes": []string{"write:repository", "write:issue", "read:organization", "read:user"}}, &token)
-	g.botToken = token.SHA1
+	var err error
+	g.botToken, err = g.server.CreateBotToken("assize")
+	g.check(err)
 }
 
 func (g *giteaServer) tryRequest(login, route string, in, out any) error {
-	method, path, _ := strings.Cut(route, " ")
-	body, err := json.Marshal(in)
-	g.check(err)
-	req, err := http.NewRequest(method, g.url+"/api/v1"+path, bytes.NewReader(body))
-	g.check(err)
-	req.Header.Set("Content-Type", "application/json")
-	req.SetBasicAuth(login, g.password)
-	if method == "GET" {
-		req.SetBasicAuth("assize", g.botToken) // hashing a password on every poll is slow
+	if strings.HasPrefix(route, "GET ") {
+		login = "assize"
 	}
-	res, err := (&http.Client{Timeout: patience}).Do(req)
-	g.check(err)
-	defer res.Body.Close()
-	body, err = io.ReadAll(res.Body)
-	if res.StatusCode >= 300 {
-		return fmt.Errorf("%s: %s %s", route, res.Status, body)
-	}
-	if out == nil {
-		return err
-	}
-	if err != nil {
-		return err
-	}
-	return json.Unmarshal(body, out)
+	return g.server.Call(login, route, in, out)
 }
 
 func (g *giteaServer) callApi(login, route string, in, out any) {

@@ -162,7 +162,7 @@ var imports = []struct {
 	{"internal/server/postgres", "api api/v1 diagnostic executable forge gate identity identity/mint inventory lazy problem remote/attempt remote/workload rollout/remote run server/notify server/postgres/cluster server/unsupported stack state vcs"},
 	{"internal/server/sealed", "api problem server/artifact"},
 	{"internal/server/control", "api api/v1 check check/checkspec diagnostic evidence executable forge forge/forgehttp forge/source gate identity inventory lazy loopback plan plan/mark plan/secret policy policy/set policy/suite problem redact redact/hclmask remote/attempt remote/attempt/archive remote/workload report/comment report/group report/review rollout/remote run server/artifact server/federation server/moduledoc server/notify server/policyset server/postgres server/sealed state state/statediff tarwalk toolchain/selection vcs"},
-	{"internal/server/dispatch", "api api/v1 executable forge problem remote/attempt report report/comment report/group report/review rollout/remote run server/control server/postgres"},
+	{"internal/server/dispatch", "api api/v1 executable forge problem remote/attempt report report/comment report/group report/review run server/control server/postgres"},
 	{"internal/server/httpapi", "api api/v1 forge forge/forgehttp gate httpbind identity problem remote/attempt remote/workload run server/artifact server/control server/dispatch server/postgres state vcs"},
 	{"internal/rollout/flow", "api api/v1 diagnostic forge problem report report/comment report/page rollout rollout/approval rollout/remote rollout/require run settings stack statemove strict vcs"},
 	{"internal/server/commits", "api api/v1 check confine diagnostic forge forge/codeowners forge/forgehttp forge/lfs forge/source inventory lazy policy problem remote/attempt repo repo/git repo/scan report rollout rollout/remote rollout/require rootmodule run server/control server/policyset server/postgres settings stack statemove"},
@@ -190,9 +190,10 @@ var imports = []struct {
 	{"internal/forge/githubtest", "api/client api/v1 forge/gittest"},
 	{"internal/forge/gitlabtest", "forge/gittest"},
 	{"tools/moto", ""},
+	{"tools/localgitea", ""},
 	{"tools/mutate", ""},
 	{"internal/convert/migrate/migratetest", ""},
-	{"tools/bench", "api api/client api/v1 check convert/migrate convert/migrate/migratetest forge forge/githubtest forge/gitlabtest identity identity/mint inventory plan policy remote/attempt remote/executor report report/comment report/group report/review rollout run server/postgres tools/moto"},
+	{"tools/bench", "api api/client api/v1 check convert/migrate convert/migrate/migratetest forge forge/githubtest forge/gitlabtest identity identity/mint inventory plan policy remote/attempt remote/executor report report/comment report/group report/review rollout run server/postgres tools/localgitea tools/moto"},
 }
 
 // impurePackages access the machine, or compose packages that do. All others must use no I/O, clock or
@@ -223,6 +224,7 @@ var impurePackages = []string{
 	"internal/server/sealed",
 	"internal/local",
 	"internal/convert/setup",
+	"tools/localgitea",
 	"tools/moto",
 	"internal/preview",
 	"internal/providerhost",
@@ -335,7 +337,7 @@ var homes = map[string]string{
 	"github.com/tink-crypto/":               "internal/server/artifact",
 	"github.com/aws/":                       "internal/kms internal/s3",
 	"github.com/modelcontextprotocol/":      "internal/cli/mcp",
-	"os/exec":                               "internal/cli internal/cli/doctor internal/cli/mcp internal/confine internal/forge/gittest internal/providerhost internal/providerhost/providerhosttest internal/remote/executor/daytona/daytonatest internal/remote/job internal/remote/sandbox internal/repo/git internal/runner internal/server/postgres/cluster internal/tofu internal/toolchain tools/bench tools/moto tools/mutate",
+	"os/exec":                               "internal/cli internal/cli/doctor internal/cli/mcp internal/confine internal/forge/gittest internal/providerhost internal/providerhost/providerhosttest internal/remote/executor/daytona/daytonatest internal/remote/job internal/remote/sandbox internal/repo/git internal/runner internal/server/postgres/cluster internal/tofu internal/toolchain tools/bench tools/localgitea tools/moto tools/mutate",
 	"google.golang.org/protobuf/":           "internal/preview internal/providerhost internal/providerhost/providerhosttest internal/providerrpc internal/rootmodule",
 	"github.com/mattn/go-shellwords":        "internal/convert/setup internal/repo/scan internal/tofu",
 	"log":                                   "",

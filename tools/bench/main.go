@@ -69,6 +69,8 @@ func main() {
 				return measureWrites(dir, bin, *baseline, n, runs, *while)
 			}},
 		{"pull-requests", "Pull requests", flag.String("pull-requests", "1000", "numbers of stacks of a connected repository"), 20, measurePullRequests},
+		{"bumps", "Version bumps", flag.String("bumps", "10", "numbers of pull requests on three stacks"), 1, measureBumps},
+		{"base-push", "Push to the base", flag.String("base-push", "100,1000", "numbers of open pull requests"), affectedPulls, measureBasePush},
 		{"merge-requests", "Merge requests", flag.String("merge-requests", "250", "numbers of stacks in a merge request"), 5, measureMergeRequest},
 		{"review", "Review", flag.String("review", "500", "numbers of stacks in a comment; lists have ten times as many elements"), 2, measureReview},
 		{"reports", "Scanner reports", flag.String("reports", "50000", "numbers of results in a SARIF report"), resultsPerResource, measureReports},
@@ -153,7 +155,7 @@ func run(bin string, sections []section, runs int, page string) error {
 
 // renderTables makes and prints the text of a section.
 func (s section) renderTables(dir, bin string, runs int) (string, error) {
-	if slices.Contains([]string{"stacks", "agents", "migrate", "merge-requests"}, s.name) { // they never repeat
+	if slices.Contains([]string{"stacks", "agents", "migrate", "merge-requests", "bumps", "base-push"}, s.name) { // they never repeat
 		runs = 1
 	}
 	text := "\n" + describeMachine(runs)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 	"time"
 
 	v1 "github.com/assize-iac/assize/api/v1"
@@ -20,7 +21,7 @@ func measureMergeRequest(dir, bin string, n, _ int) (_ string, err error) {
 	}
 	defer host.stop()
 	fake := gitlabtest.Start(host)
-	s, api, err := startForgeServer(dir, bin, fake.Host)
+	s, api, err := startForgeServer(filepath.Join(bin, "assize"), dir, bin, fake.Host)
 	if err != nil {
 		return "", err
 	}

@@ -49,8 +49,8 @@ func startForge(dir string) (_ *githubtest.Server, stop func(), err error) {
 }
 
 // startForgeServer starts a server that can reach the forge at an address, and does not poll it.
-func startForgeServer(dir, bin, address string) (*server, *apiclient.Client, error) {
-	cmd := exec.Command(filepath.Join(bin, "assize"), "server", "--poll-interval=24h", "--allow-network="+address, "--tool-mirror=http://"+address, "--provider-mirror="+filepath.Join(bin, "mirror"))
+func startForgeServer(program, dir, bin, address string) (*server, *apiclient.Client, error) {
+	cmd := exec.Command(program, "server", "--poll-interval=24h", "--allow-network="+address, "--tool-mirror=http://"+address, "--provider-mirror="+filepath.Join(bin, "mirror"))
 	cmd.Env = append(os.Environ(), "PATH="+bin+":"+os.Getenv("PATH"), "XDG_CACHE_HOME="+filepath.Join(dir, "cache"))
 	s, err := startServerCommand(cmd, filepath.Join(dir, "pull-requests"))
 	if err != nil {
@@ -93,7 +93,7 @@ func measurePullRequests(dir, bin string, n, runs int) (_ string, err error) {
 		return "", err
 	}
 	defer stop()
-	s, api, err := startForgeServer(dir, bin, gh.Host)
+	s, api, err := startForgeServer(filepath.Join(bin, "assize"), dir, bin, gh.Host)
 	if err != nil {
 		return "", err
 	}
