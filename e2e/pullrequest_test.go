@@ -3,6 +3,7 @@
 package e2e
 
 import (
+	"cmp"
 	"crypto/tls"
 	"crypto/x509"
 	"encoding/json"
@@ -132,6 +133,7 @@ type journey struct {
 	*deployment
 	api     *client.Client
 	ca      string
+	mirror  string // of providers, if not the small ones
 	files   map[string]string
 	repo    hostedRepository
 	started time.Time
@@ -175,7 +177,7 @@ func (j *journey) startServer(forgeAddress string) {
 	j.t.Cleanup(func() { j.check(daemontest.DeleteSandboxes(data)) })
 	j.setenv("DATABASE_URL="+postgrestest.URL(j.t), "ASSIZE_ARTIFACTS="+j.t.TempDir(), "ASSIZE_ARTIFACT_KEY="+j.run(*assize, "server", "keygen"))
 	j.start(*assize, "server", "--data", data, "--listen", j.host, "--allow-network", forgeAddress, "--poll-interval", "1h",
-		"--tool-mirror", "https://"+j.host, "--provider-mirror", installedPath(j.t, "../.bin/mirror"))
+		"--tool-mirror", "https://"+j.host, "--provider-mirror", installedPath(j.t, cmp.Or(j.mirror, "../.bin/mirror")))
 	j.awaitListener(j.host)
 	j.token = strings.TrimSpace(j.readFile(filepath.Join(data, "admin-token")))
 	j.setenv("ASSIZE_SERVER_URL=https://"+j.host, "ASSIZE_API_KEY="+j.token, "ASSIZE_CA="+j.ca)

@@ -1,12 +1,13 @@
-variable "authors" {
-  description = "The people whose edits the configuration includes"
-  type        = list(string)
+terraform {
+  backend "local" {}
 }
 
 locals {
+  # Each author adds a file, so that their edits of the same resources merge cleanly.
+  authors   = [for name in fileset(path.module, "*.author") : trimsuffix(name, ".author")]
   ports     = { base = 443, author = 8080, colleague = 5432 }
-  author    = contains(var.authors, "author")
-  colleague = contains(var.authors, "colleague")
+  author    = contains(local.authors, "author")
+  colleague = contains(local.authors, "colleague")
 }
 
 provider "aws" {
@@ -17,10 +18,10 @@ provider "aws" {
 
 resource "aws_security_group" "app" {
   name = "app"
-  tags = { for name in var.authors : name => "yes" }
+  tags = { for name in local.authors : name => "yes" }
 
   dynamic "ingress" {
-    for_each = var.authors
+    for_each = local.authors
     content {
       protocol    = "tcp"
       from_port   = local.ports[ingress.value]
@@ -34,7 +35,7 @@ resource "aws_iam_policy" "app" {
   name = "app"
   policy = jsonencode({
     Version   = "2012-10-17"
-    Statement = [for name in var.authors : { Effect = "Allow", Action = ["s3:GetObject"], Resource = "arn:aws:s3:::${name}/*" }]
+    Statement = [for name in local.authors : { Effect = "Allow", Action = ["s3:GetObject"], Resource = "arn:aws:s3:::${name}/*" }]
   })
 }
 
@@ -61,7 +62,7 @@ resource "aws_ssm_parameter" "setting" {
 }
 
 resource "aws_ssm_parameter" "own" {
-  for_each       = toset(var.authors)
+  for_each       = toset(local.authors)
   name           = each.key
   type           = "String"
   insecure_value = "one"
