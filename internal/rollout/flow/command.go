@@ -107,6 +107,7 @@ func (st *State) ConfirmUnlock(u *Unlock) {
 // requestReplan makes this pass start a new rollout, as a maintainer has asked for.
 func (st *State) requestReplan() {
 	st.ForkScanned = st.PullRequest.Head
+	st.commanded = true
 	st.outdate(requested)
 }
 

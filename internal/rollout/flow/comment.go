@@ -90,7 +90,7 @@ func (st *State) plannedAfter(written remote.CommentTime) (keys []string) {
 		return nil
 	}
 	for _, m := range st.Rollout.Members {
-		if m.HasPlan() && (written.Predates(m) || slices.Contains(st.newPlans, m.Key)) {
+		if m.HasPlan() && (written.Predates(m.PlanRead) || slices.Contains(st.newPlans, m.Key)) {
 			keys = append(keys, m.Key)
 		}
 	}

@@ -108,6 +108,9 @@ func (st *State) ListUncompared(m *remote.Member) (runs []string) {
 	}
 
 	runs = append(runs, ledger.Merge.Runs[m.Key])
+	if st.Waiting != nil && st.Waiting.Seen != nil {
+		runs = append(runs, st.Waiting.Seen.Runs[m.Key])
+	}
 	for _, e := range ledger.Entries {
 		runs = append(runs, e.Runs[m.Key])
 	}

@@ -82,6 +82,7 @@ func (st *State) DecideApply(c Command, users People) (*Apply, error) {
 		st.queueReply(strings.TrimSpace("There is nothing to apply. " + r.ResumeAdvice()))
 		return nil, nil
 	}
+	st.stopYielding()
 	refusals := r.ReaderRefusals(selected, c.Stacks)
 	if pr.Open && pr.Mergeable == nil {
 		refusals = append(refusals, problem.Notice{What: remote.LayerReview, Message: "the forge has not checked for conflicts yet", Hint: "comment again"})
@@ -99,7 +100,7 @@ func (st *State) DecideApply(c Command, users People) (*Apply, error) {
 	}
 
 	refusals = st.applyRefusals(users, c.login, selected, refusals)
-	if users.Err() != nil || st.waitForChecks(c, selected, refusals) {
+	if users.Err() != nil || st.waitForPlans(c, refusals) || st.waitForChecks(c, selected, refusals) {
 		return nil, users.Err()
 	}
 	if c.KeepOpen {

@@ -83,7 +83,7 @@ func (st *State) announceRelease() {
 	}
 	waited := st.AwaitsRelease
 	st.AwaitsRelease = isLocked(r.Needed(nil))
-	if waited && !st.AwaitsRelease {
+	if waited && !st.AwaitsRelease && st.Waiting == nil {
 		st.queueReply("**The lock is released.** Assize's comment above has the new plans. If it lists no blockers, comment `assize apply`.")
 	}
 }

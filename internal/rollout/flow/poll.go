@@ -6,22 +6,40 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/settings"
 )
 
-// ListChangedPullRequests returns the pull requests that have changed since the last read. Every
-// open pull request counts as changed if the default branch has moved or the trial has ended.
-func (st *State) ListChangedPullRequests(known, open []forge.PullRequest) []int {
-	moved, changed := st.FetchedTip != "" && st.FetchedTip != st.Tip || st.OnTrial != st.Repository.PlanOnly, map[int]bool{}
+// ListChangedPullRequests returns the pull requests that have changed since the last read. At the end of a
+// trial that includes every open one, and after a push to the default branch all but the unaffected ones.
+func (st *State) ListChangedPullRequests(known, open []forge.PullRequest, unaffected map[int]bool) (changed []int) {
+	unlisted := map[int]forge.PullRequest{}
 	for _, pr := range known {
-		changed[pr.Number] = true
+		unlisted[pr.Number] = pr
 	}
 	for _, pr := range open {
-		changed[pr.Number] = moved || !slices.ContainsFunc(known, func(k forge.PullRequest) bool {
-			return k.Number == pr.Number && k.Head == pr.Head && k.Updated.Equal(pr.Updated)
-		})
+		last := unlisted[pr.Number]
+		delete(unlisted, pr.Number)
+		updated := last.Head != pr.Head || !last.Updated.Equal(pr.Updated)
+		affected := st.HasNewTip() && !unaffected[pr.Number]
+		if updated || affected || st.OnTrial != st.Repository.PlanOnly {
+			changed = append(changed, pr.Number)
+		}
 	}
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(changed)), func(number int) bool { return !changed[number] })
+	changed = slices.AppendSeq(changed, maps.Keys(unlisted))
+	slices.Sort(changed)
+	return changed
+}
+
+// HasNewTip reports whether the default branch has changed since the last poll.
+func (st *State) HasNewTip() bool { return st.FetchedTip != "" && st.FetchedTip != st.Tip }
+
+// DependsOnlyOnFootprint reports whether a push to the default branch matters to an open pull request only if their footprints overlap.
+func (c Contributor) DependsOnlyOnFootprint() bool {
+	r := c.Rollout
+	settled := !c.Due && !r.Stale && r.Error == ""
+	dependsOnMore := func(m *remote.Member) bool { return m.Linked || m.Destroys() || !m.Inherits.IsZero() }
+	return settled && r.Footprint != nil && !slices.ContainsFunc(r.Members, dependsOnMore)
 }
 
 // ObservePoll records the default branch's tip and the trial mode, so that the next poll can detect a change.

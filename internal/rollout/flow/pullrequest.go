@@ -91,6 +91,7 @@ func (st *State) ObserveMerge() {
 	r := st.Rollout
 	st.MergeSeen, st.MergeApply = true, !st.wasTrial() && (r == nil || r.Error != "" || r.Rules.OnMerge)
 	st.AppliedAtMerge = st.ownApplies()
+	st.stopYielding()
 	st.acceptMergedPlans()
 	if st.comparedWithOwnMerge() {
 		st.outdate(baseChanged)

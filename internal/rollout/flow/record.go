@@ -33,6 +33,7 @@ type pullRequestRecord struct {
 	ChecksBlock   bool          `json:"checks_block,omitempty"` // the gate waits for other checks, which must be polled
 	Waiting       *waitingApply `json:"waiting,omitempty"`
 	AwaitsRelease bool          `json:"awaits_release,omitempty"` // another subject held one of its stacks
+	Intends       []string      `json:"intends,omitempty"`        // keys of the approved stacks that it has yet to apply or merge
 
 	Merge      pendingMerge `json:"merge,omitzero"`
 	Renames    bool         `json:"renames,omitempty"` // its merge swaps stacks

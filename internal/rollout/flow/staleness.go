@@ -65,6 +65,9 @@ func (st *State) checkBasis() {
 		}
 		unlocked := m.LockedBy != 0 || s.Unlocks != unlocks || aliases.countUnlocks(m) != m.AliasUnlocks
 		m.LockedBy = st.findHolder(aliases, m)
+		if r.SpareReader(m) {
+			continue
+		}
 		wasHeld := m.LockedBy == 0 && !m.Unreadable && (unlocked || st.isRelinked(m))
 		switch _, edits := st.editsToInherit(m); {
 		case wasHeld && (r.Selected == nil || slices.Contains(r.Needed(r.Selected), m)):

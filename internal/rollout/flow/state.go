@@ -27,6 +27,7 @@ type State struct {
 	basePending map[string]*pendingStack // of a pull request's base branch
 	baseSkips   map[string]int           // the merged pull requests that have left stacks pending there
 	newPlans    []string                 // stacks whose plans this pass is the first to read
+	commanded   bool                     // a user has asked for new plans
 	overtaken   bool                     // a later merge may have applied one of the stacks
 }
 
@@ -91,6 +92,7 @@ func (st *State) Settle() {
 	}
 	if st.Rollout != nil && st.Ledger != nil {
 		st.writeOffsets()
+		st.noteIntent()
 	}
 }
 

@@ -7,17 +7,20 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/approval"
 	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
 // A waitingApply is an apply command that waits for required checks
-// (docs/reference/pull-request-settings.md#waiting-for-checks).
+// (docs/reference/pull-request-settings.md#waiting-for-checks), or for an automatic replan.
 type waitingApply struct {
 	Login    string    `json:"login"`
 	Stacks   []string  `json:"stacks,omitempty"`
 	KeepOpen bool      `json:"keep_open,omitempty"`
 	Plans    string    `json:"plans"` // digest of the runs that it is for
 	Until    time.Time `json:"until"`
+
+	Seen *approval.View `json:"seen,omitempty"` // instead of Plans: the earlier plans, which must show every change
 }
 
 func (st *State) plansDigest() string {
@@ -37,7 +40,7 @@ func (st *State) ResumeWaitingApply(commands, applies []Command) []Command {
 		return applies
 	case slices.ContainsFunc(commands, func(c Command) bool { return c.Verb != remote.VerbHelp }):
 		st.Waiting = nil
-		st.queueReply("**Apply cancelled:** a later command replaces the apply that was waiting for checks.")
+		st.queueReply("**Apply cancelled:** a later command replaces the apply that was waiting.")
 		return applies
 	}
 	return []Command{{Command: remote.Command{Verb: remote.VerbApply, Stacks: w.Stacks, KeepOpen: w.KeepOpen}, login: w.Login, resumed: w}}
@@ -49,8 +52,10 @@ func (st *State) endWait(c Command) bool {
 	switch w := c.resumed; {
 	case w == nil:
 		return false
-	case w.Plans != st.plansDigest() || st.Rollout.Stale:
-		st.queueReply("**Apply cancelled:** the plans changed while it was waiting for checks. Review them, then comment `assize apply`.")
+	case !st.hasPlansOf(w):
+		st.queueReply("**Apply cancelled:** the plans changed while it was waiting. Review them, then comment `assize apply`.")
+	case st.Now.After(w.Until) && w.Seen != nil:
+		st.queueReply("**Apply cancelled:** the new plans took more than an hour. Comment `assize apply` again.")
 	case st.Now.After(w.Until):
 		st.queueReply("**Apply refused:** the time limit for required checks has passed (`apply.wait_for_checks`). Comment `assize apply` to wait again.")
 	default:
@@ -66,10 +71,39 @@ func (st *State) waitForChecks(c Command, selected []string, refusals []problem.
 		return false
 	}
 	st.Waiting = c.resumed
-	if st.Waiting == nil {
+	if st.Waiting == nil || st.Waiting.Seen != nil {
 		st.Waiting = &waitingApply{Login: c.login, Stacks: c.Stacks, KeepOpen: c.KeepOpen, Plans: st.plansDigest(), Until: st.Now.Add(wait)}
 		st.queueReply("**Apply waiting** until " + st.Waiting.Until.UTC().Format("15:04 MST") + ": " + report.Prose(refusals[0].Message) +
 			". It starts when they pass. A push or another command cancels it.")
 	}
+	return true
+}
+
+// hasPlansOf reports whether the rollout would do only what the author of a waiting apply has seen.
+func (st *State) hasPlansOf(w *waitingApply) bool {
+	r := st.Rollout
+	if w.Seen == nil {
+		return w.Plans == st.plansDigest() && !r.Stale
+	}
+	seen := approval.Entry{View: *w.Seen, Commit: w.Seen.Head}
+	selected, _ := chooseKeys(r.ApplicableKeys(), w.Stacks)
+	return !slices.ContainsFunc(r.Needed(selected), func(m *remote.Member) bool { return !seen.Covers(describePlan(m, []string{r.Head})) })
+}
+
+// waitForPlans is [State.waitForChecks] for an apply that only an automatic replan holds up. Its author could not foresee that.
+func (st *State) waitForPlans(c Command, refusals []problem.Notice) bool {
+	if !st.Rollout.Automatic || len(refusals) != 1 || refusals[0].Code != remote.PlansPending {
+		return false
+	}
+	if c.resumed != nil {
+		st.Waiting = c.resumed
+		return true
+	}
+	seen := st.Ledger.Shown
+	if seen.Head != st.Rollout.Head || c.written.Predates(seen.Since) {
+		return false
+	}
+	st.Waiting = &waitingApply{Login: c.login, Stacks: c.Stacks, KeepOpen: c.KeepOpen, Seen: &seen, Until: st.Now.Add(time.Hour)}
+	st.queueReply("**Apply waiting** for new plans, because other work has outdated the earlier ones. It starts if they have no further changes. A push or another command cancels it.")
 	return true
 }

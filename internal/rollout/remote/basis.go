@@ -45,6 +45,7 @@ func (r *Rollout) Rebase(next *Rollout) bool {
 
 	r.Tip, r.BaseCommit, r.Rules, r.EnvBranch = next.Tip, next.BaseCommit, next.Rules, next.EnvBranch
 	r.Lowered = next.Lowered
+	r.Footprint = next.Footprint
 	r.HeadOnly = next.HeadOnly
 	r.Target = next.Target
 	for i, m := range next.Members {

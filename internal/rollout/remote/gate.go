@@ -138,29 +138,6 @@ func (r *Rollout) lockRefusals(needed []*Member) (out refusals) {
 	return out
 }
 
-// IsUnchangedReader reports whether a stack is planned only because it depends on another, and neither it nor an
-// output that it reads has changes. If its plan after that apply has some, it is locked then.
-func (r *Rollout) IsUnchangedReader(m *Member) bool {
-	if len(m.Reasons) == 0 || m.HasEditedInput() || !m.Is(api.StackUnchanged) {
-		return false
-	}
-	return len(r.previewedUpstreams(m)) == 0
-}
-
-// ListSettledReaders returns the unchanged readers once nothing is left to apply. Other changes to them are then
-// no concern of the rollout.
-func (r *Rollout) ListSettledReaders() []*Member {
-	if r.Busy() || len(r.Unfinished()) > 0 {
-		return nil
-	}
-	return slices.DeleteFunc(slices.Clone(r.Members), func(m *Member) bool { return !r.IsUnchangedReader(m) })
-}
-
-// HasEditedInput reports whether a stack is selected for more than its dependencies.
-func (m *Member) HasEditedInput() bool {
-	return slices.ContainsFunc(m.Reasons, func(why api.Reason) bool { return why != api.ReasonReadsState && why != api.ReasonDependent })
-}
-
 // Lockable returns the stacks that an apply of the selected ones locks: those that it
 // needs, and all others that no other pull request holds. It leaves out the unchanged readers.
 func (r *Rollout) Lockable(selected []string) []*Member {
@@ -193,8 +170,10 @@ func (r *Rollout) StartRefusals(selected []string) []problem.Notice {
 		return out
 	}
 	needed, steps := r.Needed(selected), r.applySteps()
-	out.addForStacks(keysOf(needed, func(m *Member) bool { return m.Is(v1.StackPending, v1.StackPlanning) }),
-		LayerPlan, fmt.Sprintf("commit %.8s has no plan yet for", r.Commit), "review the plans when they are ready")
+	if unplanned := keysOf(needed, func(m *Member) bool { return m.Is(v1.StackPending, v1.StackPlanning) }); len(unplanned) > 0 {
+		summary := fmt.Sprintf("commit %.8s has no plan yet for", r.Commit)
+		out = append(out, listStacks(problem.Notice{Code: PlansPending, What: LayerPlan, Summary: summary, Hint: "review the plans when they are ready"}, unplanned))
+	}
 	// An unchanged dependency counts too if an apply before it may change its plan.
 	changing := map[string]bool{}
 	first := keysOf(needed, func(m *Member) bool {

@@ -13,7 +13,7 @@ import (
 // NextPlans returns the stacks whose first plan can start, and marks those that are
 // blocked or deferred by a dependency.
 func (r *Rollout) NextPlans() (ready []*Member) {
-	if r.Stale || r.Retired() {
+	if r.Stale || r.Retired() || len(r.YieldsTo) > 0 {
 		return nil
 	}
 	earlier, upstream := map[string]*Member{}, map[string]progress{}
@@ -49,6 +49,7 @@ func (r *Rollout) admitPlan(m *Member, earlier map[string]*Member) bool {
 		return true
 	case failed >= 0:
 		m.Status, m.Error = api.StackBlocked, "it depends on "+m.After[failed]
+	case r.SpareReader(m):
 	case r.Holds(m): // before it can be deferred, because a deferred stack is planned without asking
 	case find(m.Reads, func(d *Member) bool { return !d.Status.Good() }) >= 0:
 	case find(m.Reads, func(d *Member) bool { return d.Is(api.StackDeferred) }) >= 0:
@@ -90,7 +91,7 @@ func (r *Rollout) applySteps() remoteSteps {
 		if at := max(upstream, m.AppliedAt); at > 0 {
 			latest[m.Key] = at
 		}
-		if upstream > m.PlannedAt {
+		if upstream > m.PlannedAt && !r.isSpared(m) {
 			steps.outdated[m.Key] = true
 		}
 	}
@@ -270,4 +271,5 @@ func (r *Rollout) StartPlan(m *Member, id, url string, started time.Time) {
 	m.Cost, m.Sections = nil, nil
 	m.Within = nil
 	m.Spent = false
+	m.Spared = false
 }

@@ -10,6 +10,7 @@ import (
 const (
 	ApprovalsMissing problem.NoticeCode = "approvals_missing"
 	ChecksPending    problem.NoticeCode = "checks_pending"
+	PlansPending     problem.NoticeCode = "plans_pending"
 	StackLocked      problem.NoticeCode = "stack_locked"
 	RunsPaused       problem.NoticeCode = "runs_paused"
 )

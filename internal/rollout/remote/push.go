@@ -33,10 +33,10 @@ type CommentTime struct {
 	After   time.Time `json:"after"`   // by the server's: when it last read the comments without this one
 }
 
-// Predates reports whether the comment's author cannot have seen a stack's plan. The forge's clock
+// Predates reports whether the comment's author cannot have seen something that the server had at a time. The forge's clock
 // may differ and has whole seconds, so it decides only if the server's cannot.
-func (t CommentTime) Predates(m *Member) bool {
-	return m.PlanRead.After(t.After) && m.PlanRead.Truncate(time.Second).After(t.Created)
+func (t CommentTime) Predates(event time.Time) bool {
+	return event.After(t.After) && event.Truncate(time.Second).After(t.Created)
 }
 
 // Appliable reports whether r can ever be applied.

@@ -189,7 +189,7 @@ func TestApprovalsOfAnUnchangedDependent(t *testing.T) {
 // teamsOfOne gives each user a team with their name.
 type teamsOfOne struct{ staff }
 
-func (teamsOfOne) InTeam(team, login string) bool { return strings.EqualFold(team, login) }
+func (teamsOfOne) InTeam(team, login string) bool { return team == login }
 
 func TestLoweringRefusals(t *testing.T) {
 	for _, tc := range []struct {
@@ -209,6 +209,7 @@ func TestLoweringRefusals(t *testing.T) {
 	} {
 		r := plannedRollout()
 		r.Lowered = tc.lowered
+		r.PullRequest.Author = "ann"
 		r.Member("dns").Requires.Approvals = 2
 		expectRefusal(t, tc.name, r.LoweringRefusals(teamsOfOne{}, ofHead("bob")), tc.want)
 	}

@@ -49,6 +49,12 @@ type Rollout struct {
 	HeadOnly bool `json:"head_only,omitempty"`
 	// Target is the base branch of the pull request when it was last compared.
 	Target string `json:"target,omitempty"`
+	// Footprint tells which pushes to the base can matter to the pull request.
+	Footprint *stack.Footprint `json:"footprint,omitempty"`
+	// Automatic means that it plans a head again, although no user has asked for that.
+	Automatic bool `json:"automatic,omitempty"`
+	// YieldsTo are the pull requests whose applies would outdate its plans, which do not start while there are any.
+	YieldsTo []int `json:"yields_to,omitempty"`
 	// Repair means that the change only corrects settings or policies that the default branch cannot use.
 	Repair bool `json:"repair,omitempty"`
 
@@ -212,6 +218,8 @@ type Member struct {
 	Unlocks       int              `json:"unlocks"`                  // of the stack, when the rollout was created
 	FormerUnlocks int              `json:"former_unlocks,omitempty"` // likewise, of MovedFrom
 	AliasUnlocks  int              `json:"alias_unlocks,omitempty"`  // likewise, of all other keys with its state
+
+	Spared bool `json:"spared,omitempty"` // see [Rollout.SpareReader]
 
 	Wait   *problem.Notice `json:"wait,omitempty"`   // see [Member.SetWait]
 	Undoes []int           `json:"undoes,omitempty"` // pull requests whose unmerged applies its plan changes

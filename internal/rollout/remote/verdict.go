@@ -81,6 +81,9 @@ func (r *Rollout) busyVerdict() (verdict, next string) {
 		return "Waiting for the server's operator", "It continues when runs are resumed."
 	case slices.ContainsFunc(r.Members, func(m *Member) bool { return m.Waiting != "" }):
 		return "Waiting for an agent", "Check the agent pool; the notes below give the reason."
+	case len(r.YieldsTo) > 0:
+		return "Waiting to plan again after " + HolderName(r.YieldsTo[0]),
+			"That pull request is approved for the same stacks, so this one waits for up to two minutes. To plan now, comment `assize plan`."
 	case r.onlyWaits():
 		return r.holdVerdict()
 	case r.Status == v1.RolloutPlanning:

@@ -79,6 +79,7 @@ func (rd *reader) buildRollout(ctx context.Context, m *mirror, s remote.Selectio
 	r.Warnings, r.Removed, r.Members = append(found.Warnings, hookWarnings(hooks, head.Dir())...), found.Removed, found.Members
 	r.Notices, r.Replaced = found.Notices, found.Replaced
 	r.Lowered = found.Lowered
+	r.Footprint = found.Footprint
 	r.Diagnostics, r.DiagnosticsOmitted = found.Report.Diagnostics, found.Report.Omitted
 	if found.Graph != nil {
 		if saveErr := rd.Store.SaveCommitGraph(ctx, rd.repository.ID, r.Commit, *found.Graph); saveErr != nil {

@@ -60,6 +60,7 @@ type Result struct {
 	Removed   []api.RemovedStack
 	Replaced  []string               // as in [remote.Rollout]
 	Lowered   map[string]require.Set // likewise
+	Footprint *stack.Footprint
 	Members   []*remote.Member
 	States    map[string]stack.State // of the keys that need a stack on the server
 	Upstream  map[string][]KeyedState

@@ -81,6 +81,7 @@ func (r *selector) scanHead(ctx context.Context) (err error) {
 	r.noteCommittedStates()
 	r.addFormerInputs(ctx)
 	r.addSensitiveReads()
+	r.out.Footprint = r.findFootprint(keys)
 	return r.addSettings(ctx)
 }
 

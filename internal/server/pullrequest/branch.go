@@ -4,11 +4,9 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"maps"
 	"slices"
 
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/server/control"
 )
@@ -79,45 +77,6 @@ func (p *pass) scanDefaultBranch(ctx context.Context) error {
 		return err
 	}
 	return p.Store.SaveGraph(ctx, p.state.Repository.ID, p.state.FetchedTip, branch.Graph)
-}
-
-func (p *pass) pollPullRequests(ctx context.Context) error {
-	known, errKnown := p.Store.KnownPullRequests(ctx, p.state.Repository.ID)
-	open, err := p.client.OpenPullRequests(ctx)
-	if err := cmp.Or(errKnown, err); err != nil {
-		return err
-	}
-	for _, number := range p.state.ListChangedPullRequests(known, open) {
-		hintErr := p.Store.QueueReconcile(ctx, p.state.Repository.ID, forge.Hint{PullRequest: number})
-		err = cmp.Or(err, hintErr)
-	}
-	if queue, ok := p.client.(forge.MergeQueue); ok && len(open) > 0 && p.state.FetchedTip != "" {
-		if err := p.pollMergeQueue(ctx, queue); err != nil && ctx.Err() == nil { // must not hold up drift checks
-			p.engine.Log.Warn("cannot poll the merge queue", "repository", p.state.Repository.Name, "error", err)
-		}
-	}
-	return err
-}
-
-// pollMergeQueue schedules new merge groups. The forge must confirm each one: its checks
-// pass without an apply, so a branch that merely has the right name must not get them.
-func (p *pass) pollMergeQueue(ctx context.Context, queue forge.MergeQueue) error {
-	branches, err := p.source.MergeGroups(ctx)
-	if err != nil || len(branches) == 0 || maps.Equal(branches, p.state.MergeGroups) {
-		return err
-	}
-	queued, err := queue.QueuedCommits(ctx, p.state.DefaultBranch)
-	maps.DeleteFunc(branches, func(_, commit string) bool { return !slices.Contains(queued, commit) })
-	for ref, commit := range branches {
-		if p.state.MergeGroups[ref] != commit {
-			hintErr := p.Store.QueueReconcile(ctx, p.state.Repository.ID, forge.Hint{MergeGroup: ref})
-			err = cmp.Or(err, hintErr)
-		}
-	}
-	if err == nil {
-		p.state.MergeGroups = branches
-	}
-	return err
 }
 
 // reconcileBranch starts the rollouts that only plan: those of a merge group's ref, and

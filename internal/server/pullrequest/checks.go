@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"slices"
-	"strconv"
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
@@ -133,8 +132,7 @@ func (p *pass) wakeSiblings(ctx context.Context, own int, heads ...string) error
 		if pr.Number == own || !slices.Contains(heads, pr.Head) {
 			continue
 		}
-		subject := v1.RolloutPullRequest + "/" + strconv.Itoa(pr.Number)
-		if err := p.Store.QueueSubject(ctx, p.state.Repository.ID, subject, remote.Command{Verb: flow.VerbRewrite}); err != nil {
+		if err := p.Store.QueueSubject(ctx, p.state.Repository.ID, subjectOf(pr.Number), remote.Command{Verb: flow.VerbRewrite}); err != nil {
 			return err
 		}
 	}

@@ -73,10 +73,7 @@ func (p *pass) readPullRequestPaths(ctx context.Context) (changed []string, know
 		}
 		base = commits[0]
 	}
-	fork, err := p.source.MergeBase(ctx, base, pr.Head)
-	if err == nil {
-		changed, err = p.source.ChangedPaths(ctx, fork, pr.Head)
-	}
+	changed, err = p.listOwnChanges(ctx, base, pr.Head)
 	return changed, err == nil, ctx.Err()
 }
 

@@ -2,7 +2,11 @@
 
 package pullrequest_test
 
-import "testing"
+import (
+	"testing"
+
+	"github.com/assize-iac/assize/internal/forge"
+)
 
 func TestApprovalSurvivesTheBase(t *testing.T) {
 	for name, tt := range map[string]struct{ settings, want string }{
@@ -42,4 +46,48 @@ func TestKeepApprovals(t *testing.T) {
 	}
 	w.Dismiss(p.number, "bob")
 	p.awaitComment("have 0")
+}
+
+func (w *world) openApproved(branch string, changes files) *pull {
+	p := w.openPull(branch, changes)
+	p.awaitComment("have 0")
+	w.Review(p.number, "bob", "APPROVED")
+	p.awaitComment("Ready")
+	return p
+}
+
+func (w *world) awaitPasses() {
+	w.waitUntil("the end of all passes", func() (any, bool) {
+		n := w.queryCount(`SELECT count(*) FROM rollout_subjects WHERE lease IS NOT NULL OR due_at < now() + interval '10 seconds'`)
+		return n, n == 0
+	})
+}
+
+func TestPushWakesOnlyTheAffected(t *testing.T) {
+	w := newWorld(t, files{"modules/m/main.tf": "# unused\n"})
+	unrelated := w.openPull("unrelated", setNet("n2"))
+	module := w.openPull("module", files{"modules/m/main.tf": "# edited\n"})
+	unrelated.awaitComment("Ready")
+	module.awaitChecks(forge.Success, forge.Success)
+	w.awaitPasses()
+
+	tip := w.Commit("main", files{"dns/call.tf": `module "m" { source = "../modules/m" }`})
+	module.awaitComment("dns")
+	w.awaitPasses()
+	if unrelated.latestRollout().BaseCommit == tip {
+		t.Error("the push has woken an unrelated pull request")
+	}
+	unrelated.postComment("ann", "assize apply")
+	unrelated.awaitComment("Applied 2")
+}
+
+func TestApplyWaitsForAnAutomaticReplan(t *testing.T) {
+	w := newWorld(t, files{"assize.yaml": oneApproval})
+	w.openApproved("first", setDNS("d2"))
+	second := w.openApproved("second", setDNS("d3"))
+	w.Commit("main", files{"dns/other.tf": "# a colleague's\n"})
+	second.awaitComment("Waiting to plan again after #1")
+	second.postComment("ann", "assize apply", "Apply waiting")
+	second.awaitComment("Applied 1")
+	w.expectApplied("dns=d3")
 }

@@ -49,7 +49,7 @@ func (p *pass) observeRollout(ctx context.Context) error {
 		}
 	}
 
-	for _, read := range []func(context.Context) error{p.observeTies, p.observeNamedChecks, p.readTakeovers} {
+	for _, read := range []func(context.Context) error{p.observeTies, p.observeNamedChecks, p.readTakeovers, p.observeQueue} {
 		if err := read(ctx); err != nil {
 			return err
 		}

@@ -110,16 +110,7 @@ func (p *pass) fetchPullRequest(ctx context.Context, applies []flow.Command) (er
 	p.state.Links = p.linksDigest()
 
 	pr, r := p.state.PullRequest, p.state.Rollout
-	if p.state.OnlyDisplays(applies) { // the tip that the repository's own pass saw is recent enough
-		if p.state.FetchedTip, err = p.Store.GraphCommit(ctx, p.state.Repository.ID); err != nil || p.state.FetchedTip == r.Tip {
-			return err
-		}
-	}
-	var refs []string
-	if !p.state.UnscannedFork() {
-		refs = []string{p.client.HeadRef(pr)}
-	}
-	if _, err := p.fetchRefs(ctx, refs...); err != nil {
+	if err := p.findBaseTip(ctx, applies); err != nil {
 		return err
 	}
 	if p.state.EnvBranch, err = p.fetchEnvBranch(ctx, pr.Base); err != nil {
@@ -134,6 +125,27 @@ func (p *pass) fetchPullRequest(ctx context.Context, applies []flow.Command) (er
 	if err == nil && now.Merged != p.state.PullRequest.Merged {
 		return errors.New("the pull request was merged while it was being read")
 	}
+	return err
+}
+
+// findBaseTip fetches the head and the default branch, unless the tip that the repository's own pass saw is recent enough.
+func (p *pass) findBaseTip(ctx context.Context, applies []flow.Command) (err error) {
+	if r := p.state.Rollout; p.state.OnlyDisplays(applies) {
+		p.state.FetchedTip, err = p.Store.GraphCommit(ctx, p.state.Repository.ID)
+		if err != nil || p.state.FetchedTip == r.Tip {
+			return err
+		}
+		hasHead := p.hasAncestor(ctx, r.Head, r.Head)
+		if hasHead && p.state.FetchedTip != "" && p.hasAncestor(ctx, p.state.FetchedTip, r.Tip) {
+			return nil
+		}
+	}
+
+	var refs []string
+	if !p.state.UnscannedFork() {
+		refs = []string{p.client.HeadRef(p.state.PullRequest)}
+	}
+	_, err = p.fetchRefs(ctx, refs...)
 	return err
 }
 
@@ -174,6 +186,9 @@ func (p *pass) refreshRollout(ctx context.Context) error {
 		return err
 	}
 	if err := p.offerPlans(ctx, next); err != nil {
+		return err
+	}
+	if err := p.queuePlans(ctx, next); err != nil {
 		return err
 	}
 	return p.beginRollout(ctx, next)

@@ -46,6 +46,7 @@ func (p *pass) resolveRollout(ctx context.Context, s remote.Selection) (*remote.
 	if err != nil {
 		return nil, err
 	}
+	r.Footprint = p.addHistory(ctx, r.Footprint, p.state.PushedTip(), r.Commit)
 	r.Dropped = flow.ListDropped(approved, r)
 	p.state.InheritPending(r)
 	if !p.state.HasPendingRename(r) {

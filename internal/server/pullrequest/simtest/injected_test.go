@@ -66,6 +66,8 @@ var injectedFaults = []struct{ name, file, old, new string }{
 	{"an approval follows a rebase", "approval/ledger.go", `case known >= 0:`, `case known >= 0 && FAULT: l.Entries[known].Commit, l.Entries[known].Head = r.Commit, r.Commit; case known >= 0:`},
 	{"an applied change is not spent", "approval/cover.go", `if p.Run == "" {`, `if FAULT || p.Run == "" {`},
 	{"every new plan needs a new approval", "approval/cover.go", "p.Within[shown]", "p.Within[shown] && !FAULT"},
+	{"a push wakes no pull request", "flow/poll.go", "!unaffected[pr.Number]", "!unaffected[pr.Number] && !FAULT"},
+	{"an apply does not wait for a replan", "flow/waitingapply.go", "!st.Rollout.Automatic", "FAULT || !st.Rollout.Automatic"},
 	{"a draft is applied", "remote/review.go", "case pr.Draft:", "case pr.Draft && !FAULT:"},
 	{"an objection is merged over", "flow/automerge.go", "len(r.ChangesRequestedBy) > 0", "len(r.ChangesRequestedBy) > 0 && !FAULT"},
 	{"an automatic merge abandons a stack", "flow/automerge.go", `s.RenamedTo == ""`, `s.RenamedTo == "" && !FAULT`},

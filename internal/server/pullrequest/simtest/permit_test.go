@@ -88,7 +88,8 @@ func (w *world) permits(p *pull, user string, stacks []int) bool {
 			need = strictest(need, w.declaredRules(slot, p.merged-1))
 		}
 		behind := w.UpToDate && merged.stacks[slot] != s.head.stacks[slot]
-		if behind || w.isHeldAgainst(p, slot) || !w.hasAcceptablePlan(p, slot) || !w.meets(p, user, need, w.listCovering(p, slot)) {
+		held := w.isHeldAgainst(p, slot) && !w.onlyReadsSameOutput(p, slot)
+		if behind || held || !w.hasAcceptablePlan(p, slot) || !w.meets(p, user, need, w.listCovering(p, slot)) {
 			return false
 		}
 	}
@@ -119,6 +120,17 @@ func (w *world) isHeldAgainst(p *pull, slot int) bool {
 		}
 	}
 	return false
+}
+
+// onlyReadsSameOutput reports whether an open pull request has no reason to plan a stack but an upstream whose output it keeps.
+func (w *world) onlyReadsSameOutput(p *pull, slot int) bool {
+	planned, before := w.describeChange(p)
+	up := w.upstreamOf(slot)
+	if !planned.has(up) || w.upstreamOf(up) != noSlot || len(w.listPlans(p, slot)) > 0 {
+		return false
+	}
+	sameCode := planned.stacks[slot] == before.stacks[slot] && planned.rules == before.rules
+	return p.merge == nil && sameCode && planned.stacks[up].main == w.resources[up].main
 }
 
 func (w *world) listPlans(p *pull, slot int) []*savedPlan {
@@ -216,7 +228,7 @@ func (w *world) listShownPlans(p *pull) (shown [slots]*savedPlan) {
 		return shown
 	}
 	for _, m := range r.Members {
-		if m.HasPlan() || m.Is(api.StackUnchanged) {
+		if m.Run != "" && (m.HasPlan() || m.Is(api.StackUnchanged)) {
 			shown[slotOf(m.Key)] = w.planOf(w.db.readRun(m.Run))
 		}
 	}

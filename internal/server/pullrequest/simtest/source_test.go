@@ -105,12 +105,13 @@ func (s source) Graft(_ context.Context, id, parent string) (string, error) {
 	return s.addCommit(s.lookUp(id).tree, s.lookUp(parent)).id, nil
 }
 
-// ChangedPaths is only asked about the linked stack.
-func (s source) ChangedPaths(_ context.Context, from, to string) ([]string, error) {
-	if s.lookUp(from).stacks[ext] == s.lookUp(to).stacks[ext] {
-		return nil, nil
+func (s source) ChangedPaths(_ context.Context, from, to string) (paths []string, _ error) {
+	for slot, name := range slotNames {
+		if s.lookUp(from).stacks[slot] != s.lookUp(to).stacks[slot] {
+			paths = append(paths, name+"/main.tf")
+		}
 	}
-	return []string{"ext/main.tf"}, nil
+	return paths, nil
 }
 
 func (s source) CommitsSince(_ context.Context, from, to string, _ int) (ids []string, _ error) {
@@ -177,6 +178,7 @@ func (s source) Resolve(ctx context.Context, q commits.Request, r *remote.Rollou
 	found := s.scan(q)
 	r.Rules, _ = s.Rules(ctx, q.Trusted)
 	r.Members, r.Removed, r.Archive = found.Members, found.Removed, anyDigest
+	r.Footprint = found.Footprint
 	r.Lowered = map[string]require.Set{}
 	for _, m := range r.Members {
 		if q.PullRequest.Open && !m.Lowers.IsZero() {
@@ -253,7 +255,26 @@ func (s source) scan(q commits.Request) commits.Result {
 		}
 	}
 	slices.SortFunc(found.Members, func(a, b *remote.Member) int { return cmp.Or(a.Wave-b.Wave, cmp.Compare(a.Key, b.Key)) })
+	if q.Diff && !found.ChangesPolicies {
+		found.Footprint = s.findFootprint(fork.tree, head.tree, members)
+	}
 	return found
+}
+
+func (s source) findFootprint(before, after tree, members [slots]*remote.Member) *stack.Footprint {
+	f := &stack.Footprint{}
+	for slot, files := range after.stacks {
+		if files.key != before.stacks[slot].key {
+			return nil
+		}
+		if files != before.stacks[slot] {
+			f.Changed = append(f.Changed, slotNames[slot])
+		}
+		for up := slot; members[slot] != nil && up != noSlot; up = s.upstreamOf(up) {
+			f.Read = append(f.Read, slotNames[up])
+		}
+	}
+	return f
 }
 
 func (s source) newMember(q commits.Request, slot int, reasons []api.Reason) *remote.Member {

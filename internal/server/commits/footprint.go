@@ -1,0 +1,23 @@
+package commits
+
+import (
+	"path"
+	"slices"
+
+	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// findFootprint returns nil for a change that can matter to any other: one to the gate, or to the set of stacks and states.
+func (r *selector) findFootprint(selected []stack.Key) *stack.Footprint {
+	changed := r.head.ChangedPaths()
+	isGlobal := func(name string) bool { return path.Base(name) == "CODEOWNERS" || name == ".gitmodules" }
+	if !r.Diff || r.out.ChangesGate || slices.ContainsFunc(changed, isGlobal) {
+		return nil
+	}
+	hasNewState := func(m *remote.Member) bool { return m.Added || m.LeavesState || m.Unreadable }
+	if len(r.out.Removed) > 0 || slices.ContainsFunc(r.out.Members, hasNewState) {
+		return nil
+	}
+	return r.head.Graph.Footprint(changed, selected)
+}
