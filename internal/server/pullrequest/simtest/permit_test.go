@@ -242,8 +242,8 @@ func (w *world) expectKeptPlans(touched []int, merged *pull) {
 	}
 	before := len(w.plans)
 	for _, p := range w.pulls {
-		related := slices.ContainsFunc(w.listConcerned(p), func(slot int) bool { return slices.Contains(touched, slot) })
-		if p == merged || related || !p.state().open || (merged != nil && !w.tip(p.state().base).contains(w.mergeBase(merged.state().head, p.state().head))) {
+		related := slices.ContainsFunc(w.listConcerned(p), func(slot int) bool { return slices.Contains(touched, slot) || w.isHeldAgainst(p, slot) })
+		if p == merged || related || !p.state().open || (merged != nil && !w.baseOf(p).contains(w.mergeBase(merged.state().head, p.state().head))) {
 			continue
 		}
 		w.expected = append(w.expected, func() {
