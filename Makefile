@@ -157,9 +157,9 @@ e2e: build ## test with the real AWS provider on moto, OpenTofu 1.9 and 1.12, Te
 	demo/ui.sh node e2e/browser/journey.mjs
 
 e2e-pipelines: build ## run the pipelines of assize init --ci under act and gitlab-ci-local; needs micromamba and Node.js
-	@tools/install moto act gitlab-ci-local node-26
+	@tools/install moto act actionlint gitlab-ci-local node-26 terragrunt-1.0
 	@tools/build tofu gotest
-	.bin/gotest -tags integration,e2e -count=1 -vet=off -run '^TestPipelineOn' ./e2e
+	.bin/gotest -tags integration,e2e -count=1 -vet=off -timeout 30m -run '^TestPipelineOn' ./e2e
 
 e2e-fargate: build ## apply deploy/terraform on moto and start a server from its task definition (about 4 minutes); needs micromamba
 	@tools/install providers moto nginx

@@ -3,9 +3,9 @@
 package e2e
 
 import (
+	"cmp"
 	"encoding/json"
 	"fmt"
-	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -25,7 +25,8 @@ type pipelineSite struct {
 	aws     *moto.Server
 	fake    *gitlabtest.Server
 	project *gitlabtest.Project
-	config  string // the generated file
+	config  string            // the generated file
+	inputs  map[string]string // of a manual run
 
 	// runJobs runs the pipeline in a clone, for a pull request or else for main.
 	runJobs  func(clone string, number int) ([]byte, error)
@@ -34,23 +35,44 @@ type pipelineSite struct {
 
 const planKey = "0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef"
 
-func TestPipelineOnGitHub(t *testing.T) {
+const gitHubFile, gitLabFile = ".github/workflows/assize.yml", ".gitlab-ci.yml"
+
+func TestPipelineOnGitHubAsReleased(t *testing.T) {
 	t.Parallel()
-	s := newPipelineSite(t, "github", ".github/workflows/assize.yml")
-	api := s.startCommentAPI()
-	s.writeFile("product/.github/workflows/pipeline.yml", s.readFile("../.github/workflows/pipeline.yml"))
-	called := regexp.MustCompile(`uses: (\S+)/\.github\S+(@\S+)`).FindStringSubmatch(s.config)
-	args := strings.Fields(`-P ubuntu-latest=-self-hosted --container-daemon-socket - --action-offline-mode --no-cache-server
-		-s GITHUB_TOKEN=job-token -s ASSIZE_PLAN_KEY=` + planKey + " --env GITHUB_REPOSITORY=acme/infra --env GITHUB_API_URL=" + api +
-		" --local-repository " + called[1] + called[2] + "=" + s.dir + "/product")
-	for name, script := range map[string]string{
-		"actions/cache@v4":                         "true",
-		"aws-actions/configure-aws-credentials@v5": "false",
-		"actions/upload-artifact@v4":               `mkdir -p ~/${{ inputs.name }} && cp ${{ inputs.path }} ~/${{ inputs.name }}`,
-		"actions/download-artifact@v4":             `mv ~/${{ inputs.name }} ${{ inputs.path }}`,
-	} {
-		standIn := s.writeFile(name+"/action.yml", fmt.Sprintf("inputs: {name: {}, path: {}}\nruns: {using: composite, steps: [{shell: bash, run: %q}]}\n", script))
-		args = append(args, "--local-repository", name+"="+filepath.Dir(standIn))
+	s := newPipelineSite(t)
+	s.commitChain()
+	s.commitPipeline(gitHubFile, s.readFile("testdata/pipelines/released-github.yml"))
+	workflow := s.readFile("../.github/workflows/pipeline.yml")
+	s.writeFile("product/.github/workflows/pipeline.yml", workflow)
+	s.useAct(workflow, "--local-repository", "assize-iac/assize@main="+s.dir+"/product")
+	s.applyChain()
+}
+
+func TestPipelineOnGitLabAsReleased(t *testing.T) {
+	t.Parallel()
+	s := newPipelineSite(t)
+	s.commitChain()
+	s.commitPipeline(gitLabFile, s.readFile("testdata/pipelines/released-gitlab.yml"))
+	s.useGitLab("--manual", "assize-apply", "--variable", "XDG_CACHE_HOME="+s.dir+"/cache") // the emulator's CI_PROJECT_DIR is below /builds
+	s.applyChain()
+}
+
+// useAct runs the jobs with stand-ins for the actions of a workflow, which must be pinned.
+func (s *pipelineSite) useAct(workflow string, args ...string) {
+	args = append(args, strings.Fields(`-P ubuntu-latest=-self-hosted --container-daemon-socket - --action-offline-mode --no-cache-server
+		-s GITHUB_TOKEN=job-token -s ASSIZE_PLAN_KEY=`+planKey+" --env GITHUB_REPOSITORY=acme/infra --env GITHUB_API_URL="+s.startCommentAPI())...)
+	scripts := map[string]string{
+		"actions/cache":             "true",
+		"actions/upload-artifact":   `mkdir -p ~/${{ inputs.name }}; cp ${{ inputs.path }} ~/${{ inputs.name }} || true`,
+		"actions/download-artifact": `mv ~/${{ inputs.name }} ${{ inputs.path }}`,
+	}
+	for _, use := range regexp.MustCompile(`uses: (\S+)@(\S+)`).FindAllStringSubmatch(workflow, -1) {
+		name, commit := use[1], use[2]
+		if len(commit) != 40 {
+			s.t.Fatalf("%s is not pinned to a commit", name)
+		}
+		action := fmt.Sprintf("inputs: {name: {}, path: {}}\nruns: {using: composite, steps: [{shell: bash, run: %q}]}\n", cmp.Or(scripts[name], "false"))
+		args = append(args, "--local-repository", name+"@"+commit+"="+filepath.Dir(s.writeFile(name+"/action.yml", action)))
 	}
 
 	s.runJobs = func(clone string, number int) ([]byte, error) {
@@ -60,30 +82,38 @@ func TestPipelineOnGitHub(t *testing.T) {
 			name, event = "pull_request", object{"number": number, "pull_request": object{"number": number,
 				"base": object{"ref": "main", "sha": main}, "head": object{"ref": "topic", "sha": s.project.RunGit("rev-parse", "topic")}}}
 		}
+		if s.inputs != nil {
+			name, event["inputs"] = "workflow_dispatch", s.inputs
+		}
 		event["repository"] = object{"default_branch": "main", "full_name": "acme/infra"}
 		text, err := json.Marshal(event)
 		s.check(err)
-		return s.newCommand(t.Context(), "../.bin/e2e/act", append([]string{name, "-C", clone, "-e", s.writeFile("event.json", string(text))}, args...)...).CombinedOutput()
+		return s.newCommand(s.t.Context(), "../.bin/e2e/act", append([]string{name, "-C", clone, "-e", s.writeFile("event.json", string(text))}, args...)...).CombinedOutput()
 	}
-	s.applyChain()
 }
 
 // startCommentAPI serves the part of GitHub's API that a job uses.
 func (s *pipelineSite) startCommentAPI() string {
 	var mu sync.Mutex
-	var written strings.Builder
+	var written []object
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		mu.Lock()
 		defer mu.Unlock()
 		switch path := r.URL.Path; {
 		case path == "/user" || r.Header.Get("Authorization") != "Bearer job-token":
 			w.WriteHeader(http.StatusForbidden)
-		case r.Method == http.MethodPost:
-			_, _ = io.Copy(&written, r.Body) // the test finds what is missing
+		case r.Method != http.MethodGet:
+			var sent struct{ Body string }
+			_ = json.NewDecoder(r.Body).Decode(&sent) // the test finds what is missing
+			if r.Method == http.MethodPost {
+				written = append(written, object{"body": sent.Body, "user": object{"login": "github-actions[bot]"}})
+			}
 			fmt.Fprint(w, "{}")
+		case strings.HasSuffix(path, "/comments"):
+			_ = json.NewEncoder(w).Encode(written) // the job reports a failure
 		case strings.HasSuffix(path, "/pulls/1"):
 			fmt.Fprintf(w, `{"head":{"sha":%q}}`, s.project.RunGit("rev-parse", "topic"))
-		case strings.HasSuffix(path, "/pulls"):
+		case strings.HasSuffix(path, "/pulls") && s.project.RunGit("branch", "--list", "topic") != "":
 			fmt.Fprint(w, `[{"number":1,"merged_at":"2026-01-01T00:00:00Z"}]`)
 		default:
 			fmt.Fprint(w, "[]")
@@ -93,35 +123,38 @@ func (s *pipelineSite) startCommentAPI() string {
 	s.comments = func() string {
 		mu.Lock()
 		defer mu.Unlock()
-		return written.String()
+		return fmt.Sprint(written)
 	}
 	return server.URL
 }
 
-func TestPipelineOnGitLab(t *testing.T) {
-	t.Parallel()
-	s := newPipelineSite(t, "gitlab", ".gitlab-ci.yml")
+func (s *pipelineSite) useGitLab(more ...string) {
 	s.comments = func() string { return s.project.Conversation(1) }
 	s.runJobs = func(clone string, number int) ([]byte, error) {
-		include := regexp.MustCompile(`remote: https://(\S+)`).FindStringSubmatch(s.config)[1]
-		s.writeFile(clone+"/.gitlab-ci-local/includes/"+include, s.readFile("../actions/gitlab/assize.yml")) // its cache of downloads
+		if include := regexp.MustCompile(`remote: https://(\S+)`).FindStringSubmatch(s.config); include != nil {
+			s.writeFile(clone+"/.gitlab-ci-local/includes/"+include[1], s.readFile("../actions/gitlab/assize.yml")) // its cache of downloads
+		}
+		s.run("/bin/sh", "-ec", `mkdir -p job-cache "$0"; ln -s ~/job-cache "$0/cache"`, clone+"/.gitlab-ci-local")
 
-		args := []string{installedPath(t, "../.bin/e2e/gitlab-ci-local"), "--cwd", clone, "--shell-isolation", "--force-shell-executor", "--manual", "assize-apply"}
+		args := append([]string{installedPath(s.t, "../.bin/e2e/gitlab-ci-local"), "--cwd", clone, "--shell-isolation", "--force-shell-executor"}, more...)
 		variables := []string{"ASSIZE_PLAN_KEY=" + planKey, "ASSIZE_FORGE_TOKEN=" + s.fake.Token("ci"), "CI_API_V4_URL=" + s.fake.URL + "/api/v4"}
 		if number != 0 {
 			variables = append(variables[1:], "CI_PIPELINE_SOURCE=merge_request_event", fmt.Sprint("CI_MERGE_REQUEST_IID=", number),
 				"CI_MERGE_REQUEST_TARGET_BRANCH_NAME=main", "CI_MERGE_REQUEST_DIFF_BASE_SHA="+s.project.RunGit("rev-parse", "main"))
 		}
+		for input, value := range s.inputs {
+			name := map[string]string{"stacks": "ASSIZE_STACKS", "accept": "ASSIZE_ACCEPT", "recover": "RECOVER"}[input]
+			variables = append(variables, name+"="+value)
+		}
 		for _, v := range variables {
 			args = append(args, "--variable", v)
 		}
-		return s.newCommand(t.Context(), "../.bin/e2e/node-26/node", args...).CombinedOutput()
+		return s.newCommand(s.t.Context(), "../.bin/e2e/node-26/node", args...).CombinedOutput()
 	}
 	s.fake.AddMembers("acme", gitlabtest.Reporter, "job") // a job's own token cannot push
-	s.applyChain()
 }
 
-func newPipelineSite(t *testing.T, service, file string) *pipelineSite {
+func newPipelineSite(t *testing.T) *pipelineSite {
 	s := &pipelineSite{deployment: &deployment{t: t, dir: t.TempDir()}, fake: gitlabtest.Start(t)}
 	var err error
 	s.aws, err = moto.Start(installedPath(t, "../.bin/e2e/moto"))
@@ -140,14 +173,18 @@ func newPipelineSite(t *testing.T, service, file string) *pipelineSite {
 
 	s.fake.AddMembers("acme", gitlabtest.Developer, "ci", "job")
 	s.project = s.fake.Project("acme/cloud/infra")
+	return s
+}
+
+func (s *pipelineSite) commitChain() {
 	s.project.Commit("main", map[string]string{"assize.yaml": "tool: tofu\n", "net/main.tf": s.stackText("net", `"first"`),
 		"app/main.tf": s.stackText("app", "data.terraform_remote_state.net.outputs.value"),
 		"app/net.tf":  "data \"terraform_remote_state\" \"net\" {\n  backend = \"s3\"\n  config = {" + s.backendText("net") + "}\n}\n"})
-	clone := s.cloneBranch("main")
-	s.run(*assize, "init", "--ci", service, "-C", clone)
-	s.config = s.readFile(filepath.Join(s.dir, clone, file))
-	s.project.Commit("main", map[string]string{file: s.config})
-	return s
+}
+
+func (s *pipelineSite) commitPipeline(file, config string) {
+	s.config = config
+	s.project.Commit("main", map[string]string{file: config})
 }
 
 func (s *pipelineSite) backendText(name string) string {
@@ -182,11 +219,13 @@ func (s *pipelineSite) cloneBranch(branch string) string {
 	return filepath.Base(dir)
 }
 
-func (s *pipelineSite) expectPipeline(branch string, number int, succeeds bool, want string) {
+func (s *pipelineSite) expectPipeline(branch string, number int, succeeds bool, want string) string {
 	s.t.Helper()
-	if out, err := s.runJobs(s.cloneBranch(branch), number); (err == nil) != succeeds || !strings.Contains(string(out), want) || strings.Contains(string(out), planKey) {
+	out, err := s.runJobs(s.cloneBranch(branch), number)
+	if (err == nil) != succeeds || !strings.Contains(string(out), want) || strings.Contains(string(out), planKey) {
 		s.t.Fatalf("want %q, no key and success %t, got %v:\n%s", want, succeeds, err, out)
 	}
+	return string(out)
 }
 
 func (s *pipelineSite) expectState(name, value string) {

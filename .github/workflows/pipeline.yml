@@ -1,4 +1,4 @@
-# Plans pull requests and applies merges (docs/guides/ci.md). assize init --ci github calls it.
+# Plans pull requests and applies merges for the pipelines that earlier releases wrote (docs/reference/ci.md#earlier-pipelines).
 name: assize
 on:
   workflow_call:
@@ -65,7 +65,7 @@ jobs:
     # Unreviewed code must not be able to push.
     permissions: {contents: read, pull-requests: write, id-token: write}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with: {fetch-depth: 0, submodules: recursive, lfs: true}
       - name: Set up Assize
         run: bash -ec "$SET_UP"
@@ -73,12 +73,12 @@ jobs:
           RELEASE: ${{ inputs.release }}
           CREDENTIALS: ${{ secrets.plan-env }}
       # GitHub never gives the cache of a pull request to its base branch.
-      - uses: actions/cache@v4
+      - uses: actions/cache@0057852bfaa89a56745cba8c7296529d2fc39830 # v4.3.0
         with:
           path: ~/.cache/assize
           key: assize-${{ runner.arch }}-${{ hashFiles('**/.terraform.lock.hcl', '**/assize.yaml') }}
       - if: inputs.aws-plan-role
-        uses: aws-actions/configure-aws-credentials@v5
+        uses: aws-actions/configure-aws-credentials@61815dcd50bd041e203e49132bacad1fd04d2708 # v5.1.1
         with:
           role-to-assume: ${{ inputs.aws-plan-role }}
           aws-region: ${{ inputs.aws-region }}
@@ -90,8 +90,10 @@ jobs:
         env:
           ASSIZE_FORGE_TOKEN: ${{ github.token }}
           ASSIZE_PLAN_KEY: ${{ github.event_name != 'pull_request' && secrets.plan-key || '' }}
+          ASSIZE_STACKS: ${{ github.event.inputs.stacks }}
+          ASSIZE_ACCEPT: ${{ github.event.inputs.accept || vars.ASSIZE_ACCEPT }}
       - if: steps.plan.outputs.saved
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@ea165f8d65b6e75b540449e92b4886f43607fa02 # v4.6.2
         with: {name: assize-plans, path: .assize-ci/plans.age, include-hidden-files: true, overwrite: true, retention-days: 7}
 
   apply:
@@ -102,23 +104,24 @@ jobs:
     environment: ${{ inputs.environment }}
     permissions: {contents: write, pull-requests: write, id-token: write}
     steps:
-      - uses: actions/checkout@v5
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
         with: {fetch-depth: 0, submodules: recursive, lfs: true}
       - name: Set up Assize
         run: bash -ec "$SET_UP"
         env:
           RELEASE: ${{ inputs.release }}
           CREDENTIALS: ${{ secrets.apply-env }}
-      - uses: actions/cache@v4
+      - uses: actions/cache@0057852bfaa89a56745cba8c7296529d2fc39830 # v4.3.0
         with:
           path: ~/.cache/assize
           key: assize-${{ runner.arch }}-${{ hashFiles('**/.terraform.lock.hcl', '**/assize.yaml') }}
-      - if: inputs.aws-apply-role
-        uses: aws-actions/configure-aws-credentials@v5
+      # The caller cannot read a variable of the environment.
+      - if: inputs.aws-apply-role || vars.ASSIZE_APPLY_ROLE
+        uses: aws-actions/configure-aws-credentials@61815dcd50bd041e203e49132bacad1fd04d2708 # v5.1.1
         with:
-          role-to-assume: ${{ inputs.aws-apply-role }}
+          role-to-assume: ${{ inputs.aws-apply-role || vars.ASSIZE_APPLY_ROLE }}
           aws-region: ${{ inputs.aws-region }}
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@d3f86a106a0bac45b974a628896c90dbdf5c8093 # v4.3.0
         with: {name: assize-plans, path: .assize-ci}
       - run: exec assize ci apply -C "$DIRECTORY"
         env:

@@ -1,4 +1,5 @@
-# Plans merge requests and applies merges (docs/guides/ci.md). assize init --ci gitlab includes it.
+# Plans merge requests and applies merges for the pipelines that earlier releases wrote (docs/reference/ci.md#earlier-pipelines).
+# A project with jobs of its own needs the workflow: rules that assize init --ci gitlab --dry-run prints.
 variables:
   ASSIZE_TOOL_DOWNLOAD: "true"
 
@@ -7,15 +8,16 @@ variables:
   variables:
     GIT_SUBMODULE_STRATEGY: recursive
     XDG_CACHE_HOME: $CI_PROJECT_DIR/.assize-ci/cache
-  # GitLab keeps the caches of protected branches apart, so a merge request cannot change what applies.
+  # GitLab gives a maintainer's merge request the protected caches, so it needs a key of its own.
+  # The variable is empty in other pipelines.
   cache:
-    key: assize
+    key: assize-cache$CI_MERGE_REQUEST_PROJECT_ID
     paths: [.assize-ci/cache/assize]
   artifacts:
     when: always
     access: developer
     expire_in: 7 days
-    paths: [.assize-ci/plans.age, .assize-ci/comment.md]
+    paths: [.assize-ci/*.age, .assize-ci/comment.md]
 
 .assize-install: &install |
   if ! command -v assize; then

@@ -63,6 +63,12 @@ type (
 
 func (u user) name() string { return cmp.Or(u.Login, u.Username) }
 
+func (n note) author() string { return cmp.Or(n.User.name(), n.Author.name()) }
+
+func (p pull) head() string { return cmp.Or(p.Head.SHA, p.SHA) }
+
+func (p pull) isMerged() bool { return p.MergedAt != "" || p.State == "merged" }
+
 func (f Forge) repositoryPath(format string, args ...any) string {
 	if f.Kind == gitLab {
 		return "/projects/" + url.PathEscape(f.Repository) + fmt.Sprintf(format, args...)
@@ -89,11 +95,9 @@ func (f Forge) callAPI(ctx context.Context, method, path string, body []byte, ou
 	return json.NewDecoder(response.Body).Decode(out)
 }
 
-// HeadOf returns the current commit of a pull request.
-func (f Forge) HeadOf(ctx context.Context, number int) (string, error) {
-	var p pull
+func (f Forge) readPull(ctx context.Context, number int) (p pull, _ error) {
 	err := f.callAPI(ctx, http.MethodGet, f.repositoryPath(dialects[f.Kind].pull, number), nil, &p)
-	return cmp.Or(p.Head.SHA, p.SHA), err
+	return p, err
 }
 
 // MergedBy returns the merged pull requests that have added commits.
@@ -109,7 +113,7 @@ func (f Forge) MergedBy(ctx context.Context, commits []string) (numbers []int, _
 		}
 
 		for _, p := range pulls {
-			if n := cmp.Or(p.Number, p.IID); (p.MergedAt != "" || p.State == "merged") && !slices.Contains(numbers, n) {
+			if n := cmp.Or(p.Number, p.IID); p.isMerged() && !slices.Contains(numbers, n) {
 				numbers = append(numbers, n)
 			}
 		}
@@ -117,12 +121,12 @@ func (f Forge) MergedBy(ctx context.Context, commits []string) (numbers []int, _
 	return numbers, nil
 }
 
-// SaveComment updates the token's own comment that starts with marker. If there is none, create adds it.
-func (f Forge) SaveComment(ctx context.Context, number int, marker, text string, create bool) error {
+// listComments returns the comments on a pull request, and the user as whom the token writes.
+func (f Forge) listComments(ctx context.Context, number int) (_ []note, self string, _ error) {
 	d := dialects[f.Kind]
-	var self user
-	if err := f.callAPI(ctx, http.MethodGet, "/user", nil, &self); err != nil && problem.Code(err) != api.Refused { // a job's token is no user
-		return err
+	var u user
+	if err := f.callAPI(ctx, http.MethodGet, "/user", nil, &u); err != nil && problem.Code(err) != api.Refused { // a job's token is no user
+		return nil, "", err
 	}
 
 	const pageSize = 100
@@ -130,6 +134,13 @@ func (f Forge) SaveComment(ctx context.Context, number int, marker, text string,
 		err = f.callAPI(ctx, http.MethodGet, f.repositoryPath(d.comments+"?per_page=%d&page=%d", number, pageSize, page), nil, &items)
 		return items, len(items) == pageSize && f.Kind != gitea, err // Gitea sends all at once
 	})
+	return notes, cmp.Or(u.name(), d.jobUser), err
+}
+
+// SaveComment updates the token's own comment that starts with marker. If there is none, create adds it.
+func (f Forge) SaveComment(ctx context.Context, number int, marker, text string, create bool) error {
+	d := dialects[f.Kind]
+	notes, self, err := f.listComments(ctx, number)
 	if err != nil {
 		return err
 	}
@@ -139,8 +150,7 @@ func (f Forge) SaveComment(ctx context.Context, number int, marker, text string,
 		return err
 	}
 	for _, n := range notes {
-		author := cmp.Or(n.User.name(), n.Author.name())
-		own := author == cmp.Or(self.name(), d.jobUser) || self.name() == "" && strings.HasSuffix(author, "[bot]")
+		own := n.author() == self || self == d.jobUser && strings.HasSuffix(n.author(), "[bot]") // an App's token is no user either
 		if own && strings.HasPrefix(n.Body, marker) {
 			return f.callAPI(ctx, d.editMethod, f.repositoryPath(d.comment, number, n.ID), body, &n)
 		}

@@ -44,7 +44,7 @@ func TestComments(t *testing.T) {
 
 		for _, j := range []Job{{PullRequest: 7, Head: "old"}, {PullRequest: 7, Head: "new"}, {Branch: "main", Commit: "m"}} {
 			j.Dir, j.Forge = ".", Forge{Kind: kind, API: server.URL, Repository: "a/b", Token: "token"}
-			if err := j.Comment(t.Context(), v1.Rollout{Stacks: []v1.RolloutStack{{Key: "app"}}}); err != nil {
+			if err := j.Comment(t.Context(), Report{Rollout: v1.Rollout{Stacks: []v1.RolloutStack{{Key: "app"}}}}); err != nil {
 				t.Errorf("%s: %v", kind, err)
 			}
 		}
@@ -65,6 +65,7 @@ func TestOnlyTheAppliedBranchApplies(t *testing.T) {
 		{gitLabJob + "CI_COMMIT_TAG=main", "", "", "main"},
 		{gitLabJob + "CI_MERGE_REQUEST_IID=1 CI_MERGE_REQUEST_TARGET_BRANCH_NAME=main CI_MERGE_REQUEST_DIFF_BASE_SHA=" + commit + " CI_COMMIT_SHA=" + commit, "main", "", "main"},
 		{"GITHUB_ACTIONS=true GITHUB_EVENT_NAME=push GITHUB_REF=refs/tags/main GITHUB_REF_NAME=main", "main", "", "main"},
+		{"GITHUB_ACTIONS=true GITHUB_EVENT_NAME=merge_group GITHUB_REF_NAME=gh-readonly-queue/live/pr-7-" + commit, "main", "", "live"},
 		{"CI=true", "main", "main", ""},
 		{"CI=true", "", "", ""},
 	} {

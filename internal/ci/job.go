@@ -1,22 +1,19 @@
 // Package ci connects a local rollout to a CI service: the job's facts, the branch's record, the
-// file that carries plans between jobs, and the reports (docs/guides/ci.md).
+// reasons to hold a stack, the files that outlive a job, and the reports (docs/guides/ci.md).
 package ci
 
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
-	"encoding/base64"
-	"encoding/json"
-	"errors"
 	"net/url"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/loopback"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo/git"
-	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/settings"
 )
 
 // The variables that hold a job's secrets.
@@ -24,6 +21,15 @@ const (
 	KeyVariable   = "ASSIZE_PLAN_KEY"
 	TokenVariable = "ASSIZE_FORGE_TOKEN"
 )
+
+// The variables that hold the inputs of a manual run.
+const (
+	StacksVariable = "ASSIZE_STACKS"
+	AcceptVariable = "ASSIZE_ACCEPT"
+)
+
+// queuedBranch matches a branch of GitHub's merge queue, and captures its target.
+var queuedBranch = lazy.Regexp(`^gh-readonly-queue/(.+)/pr-\d+-\w+$`)
 
 // A Job is what a CI job works on. After [Job.Detect], exactly one of Branch and Target is set.
 type Job struct {
@@ -34,12 +40,18 @@ type Job struct {
 	PullRequest int
 	Head        string // of the pull request, if known
 	URL         string // of its log
+	Selection   string // tells its comments from those of the jobs for other stacks
 	Forge       Forge
 
 	Checkout *git.Checkout
 	Commit   string // that is checked out
 	Tip      string // of Branch or Target, once fetched
 	Dir      string // of assize.yaml in the checkout
+	Top      string // directory of the checkout
+
+	defaultBranch string
+	pushed        string // the job's own branch, if only the branches setting could make it apply
+	branches      []settings.Branch
 }
 
 // Detect completes the facts that flags have not given.
@@ -49,6 +61,8 @@ func (j *Job) Detect(getenv func(string) string) error {
 		return err
 	}
 	j.PullRequest, j.Head = cmp.Or(j.PullRequest, e.PullRequest), e.Head
+	j.defaultBranch = e.DefaultBranch
+	queued := queuedBranch().FindStringSubmatch(e.Branch)
 
 	switch applies := cmp.Or(j.Branch, e.DefaultBranch); {
 	case j.Target != "":
@@ -58,8 +72,10 @@ func (j *Job) Detect(getenv func(string) string) error {
 		j.Stacked = j.Target != applies
 	case e.Name == "" || e.Branch == applies:
 		j.Branch = applies
-	default: // another branch, a tag or a merge queue
-		j.Branch, j.Target = "", applies
+	case queued != nil:
+		j.Branch, j.Target = "", queued[1]
+	default: // another branch or a tag
+		j.Branch, j.Target, j.pushed = "", applies, e.Branch
 	}
 	if j.Branch == "" && j.Target == "" {
 		return problem.New(api.Invalid, "cannot tell what this job is for").
@@ -103,79 +119,23 @@ func (f Forge) validate() error {
 }
 
 // Fetch opens the checkout that holds dir, and fetches the job's branch with its history.
-func (j *Job) Fetch(ctx context.Context, dir string) (err error) {
-	if j.Checkout, err = git.Open(ctx, dir); err != nil {
+func (j *Job) Fetch(ctx context.Context, dir string) error {
+	checkout, err := git.Open(ctx, dir)
+	if err != nil {
 		return err
 	}
+	if j.Top, err = checkout.Root(ctx); err != nil {
+		return err
+	}
+	j.Checkout = git.At(j.Top)
 	if j.Commit, err = j.Checkout.Head(ctx); err != nil {
 		return err
 	}
-	j.Tip, err = j.Checkout.FetchBranch(ctx, cmp.Or(j.Branch, j.Target))
-	return err
-}
-
-// recordRef is one path segment for each branch and directory, so that no two refs conflict.
-func (j *Job) recordRef() string {
-	name := cmp.Or(j.Branch, j.Target)
-	if j.Dir != "." {
-		name += ":" + j.Dir
-	}
-	return "refs/assize/ci/" + strings.NewReplacer(".", "%2E", "~", "%7E").Replace(url.QueryEscape(name))
-}
-
-// A History is the branch's record as a job has read it.
-type History struct {
-	rollout.PipelineFacts
-	version string
-}
-
-// ReadHistory reads the branch's record, and relates the job's commit to it.
-func (j *Job) ReadHistory(ctx context.Context) (h History, err error) {
-	version, text, err := j.Checkout.ReadRecord(ctx, j.recordRef())
-	if err == nil && version != "" {
-		err = json.Unmarshal([]byte(text), &h.Record)
-	}
-	if err != nil {
-		return h, problem.New(api.Unavailable, "cannot read the record of applied commits (%s): %w", j.recordRef(), err).
-			WithHint("run the job again; if the record is damaged, delete that ref, and every stack is planned")
-	}
-
-	// The record may name a commit that was pushed after the first fetch.
-	tip, err := j.Checkout.FetchBranch(ctx, cmp.Or(j.Branch, j.Target))
-	if err != nil {
-		return h, err
-	}
-	contains := func(tip, commit string) bool {
-		found, failure := j.Checkout.Contains(ctx, tip, commit)
-		err = errors.Join(err, failure)
-		return found
-	}
-	h.version, h.Commit = version, j.Commit
-	h.OnBranch, h.StartedOnBranch = contains(tip, j.Commit), contains(tip, h.Record.Started)
-	h.HasStarted, h.HasApplied = contains(j.Commit, h.Record.Started), contains(j.Commit, h.Record.Applied)
-	return h, err
-}
-
-// WriteRecord stores the next record, unless another job has written one since h was read.
-func (j *Job) WriteRecord(ctx context.Context, h *History, next rollout.PipelineRecord) error {
-	// Two attempts of a job must never make the same commit, which both could push.
-	text, err := json.Marshal(struct {
-		rollout.PipelineRecord
-		Attempt string `json:"attempt"`
-	}{next, rand.Text()})
-	if err != nil {
+	if err := j.readBranches(ctx); err != nil {
 		return err
 	}
-
-	pusher := j.Checkout
-	if f := j.Forge; f.Kind == gitLab && f.Token != "" { // a job's own token cannot push by default
-		pusher = pusher.WithHeader(strings.TrimSuffix(f.API, "api/v4"), "Authorization: Basic "+base64.StdEncoding.EncodeToString([]byte("oauth2:"+f.Token)))
+	if branch := cmp.Or(j.Branch, j.Target); branch != j.defaultBranch {
+		j.Tip, err = j.Checkout.FetchBranch(ctx, branch)
 	}
-	version, err := pusher.AppendRecord(ctx, j.recordRef(), h.version, string(text))
-	if err != nil {
-		return problem.New(api.Unavailable, "cannot write the record of applied commits (%s): %w", j.recordRef(), err).
-			WithHint("let the job push to origin (contents: write, or %s on GitLab), and run one apply job at a time", TokenVariable)
-	}
-	h.version, h.Record = version, next
-	return nil
+	return err
 }

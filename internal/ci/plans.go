@@ -2,7 +2,7 @@ package ci
 
 import (
 	"archive/tar"
-	"compress/gzip"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"io"
@@ -17,13 +17,16 @@ import (
 	"github.com/assize-iac/assize/internal/atomicfile"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
+// PlansName is the name of the [PlanFile] in a job's output directory.
+const PlansName = "plans.age"
+
 const (
-	plansFormat = 1
+	plansFormat = 2
 	plansMax    = 2 << 30 // bytes before compression
 	keyMin      = 32
-	workFactor  = 14 // of scrypt; a long, random key needs little
 )
 
 // A Manifest describes the plans in a [PlanFile].
@@ -33,6 +36,22 @@ type Manifest struct {
 	Dir     string                 `json:"dir"`
 	Seen    rollout.PipelineRecord `json:"seen"`
 	Rollout v1.Rollout             `json:"rollout"`
+
+	Work      rollout.PipelineWork `json:"work"`
+	Selection string               `json:"selection"` // see [Job]
+	Named     []stack.Key          `json:"named"`     // by a manual run
+}
+
+// LacksWork reports whether an earlier release wrote the manifest.
+func (m Manifest) LacksWork() bool { return m.Format == 1 }
+
+// InferWork completes such a manifest. Its job selected all stacks, and all its plans succeeded.
+func (m *Manifest) InferWork(all []string) {
+	var planned []string
+	for _, s := range m.Rollout.Stacks {
+		planned = append(planned, s.Key)
+	}
+	m.Work = rollout.PipelineWork{Branch: all, Selected: all, Planned: planned, Ready: planned, Changing: planned}
 }
 
 // A PlanFile carries plans between jobs. It is a tar.gz archive, encrypted with age, whose first entry is the manifest.
@@ -49,24 +68,12 @@ func (f PlanFile) CheckKey() error {
 
 // Write stores the named files of a checkout.
 func (f PlanFile) Write(m Manifest, checkout fs.FS, names []string) error {
-	recipient, err := age.NewScryptRecipient(f.Key)
-	if err != nil {
-		return err
-	}
-	recipient.SetWorkFactor(workFactor)
-
 	m.Format = plansFormat
 	return atomicfile.WriteFunc(f.Path, 0o644, func(out io.Writer) error {
-		encrypted, err := age.Encrypt(out, recipient)
-		if err != nil {
-			return err
-		}
-		compressed := gzip.NewWriter(encrypted)
-		archive := tar.NewWriter(compressed)
-		if err := writeEntries(archive, m, checkout, names); err != nil {
-			return err
-		}
-		return errors.Join(archive.Close(), compressed.Close(), encrypted.Close())
+		return encrypt(out, f.Key, func(plain io.Writer) error {
+			archive := tar.NewWriter(plain)
+			return cmp.Or(writeEntries(archive, m, checkout, names), archive.Close())
+		})
 	})
 }
 
@@ -122,12 +129,12 @@ func (f PlanFile) Verify(j *Job) (Manifest, error) {
 	_, wrongKey := errors.AsType[*age.NoIdentityMatchError](err)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		return m, problem.New(api.NotFound, "there are no plans at %s", f.Path).WithHint("assize ci plan writes that file if it succeeds; pass it on from that job")
+		return m, problem.New(api.NotFound, "there are no plans at %s", f.Path).WithHint("assize ci plan writes that file unless it fails as a whole; pass it on from that job")
 	case wrongKey:
 		return m, problem.New(api.Refused, "%s was encrypted with another key", f.Path).WithHint("give both jobs the same %s", KeyVariable)
 	case err != nil:
 		return m, problem.New(api.Refused, "%s is damaged: %w", f.Path, err).WithHint(again)
-	case m.Format != plansFormat:
+	case m.Format != plansFormat && !m.LacksWork():
 		return m, problem.New(api.Refused, "%s has the unknown format %d", f.Path, m.Format).WithHint("use one version of Assize in both jobs")
 	case m.Rollout.Commit != j.Commit || m.Branch != j.Branch || m.Dir != j.Dir:
 		return m, problem.New(api.Stale, "the plans are for commit %.8s of %s in %q, but this job has commit %.8s of %s in %q",
@@ -169,16 +176,7 @@ func (f PlanFile) read(visit func(*tar.Header, io.Reader) error) (m Manifest, er
 	}
 	defer file.Close()
 
-	identity, err := age.NewScryptIdentity(f.Key)
-	if err != nil {
-		return m, err
-	}
-	identity.SetMaxWorkFactor(workFactor)
-	decrypted, err := age.Decrypt(file, identity)
-	if err != nil {
-		return m, err
-	}
-	plain, err := gzip.NewReader(decrypted)
+	plain, err := decrypt(file, f.Key)
 	if err != nil {
 		return m, err
 	}

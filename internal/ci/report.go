@@ -15,6 +15,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/ci/shown"
 	"github.com/assize-iac/assize/internal/forge/gitlab"
 	"github.com/assize-iac/assize/internal/report/comment"
 )
@@ -22,7 +23,8 @@ import (
 // A Report is the outcome of a job.
 type Report struct {
 	v1.Rollout
-	Verdicts map[string][]api.Verdict // by stack
+	Verdicts map[string][]api.Verdict  // by stack
+	Shown    map[string][]shown.Change // by stack
 }
 
 // WriteReports writes the comment's Markdown, and GitLab's terraform and code quality reports.
@@ -80,45 +82,69 @@ func (j *Job) qualityIssue(key string, v api.Verdict, f api.Finding) map[string]
 // caughtUpMax limits the commits whose pull requests hear of an apply.
 const caughtUpMax = 20
 
-// Comment reports on the job's pull request, or on those that were merged since the base. The
-// latter get a comment for each commit that is applied, so that the reviewed plan and any failure stay.
-func (j *Job) Comment(ctx context.Context, r v1.Rollout) error {
-	if j.Forge.Token == "" {
-		return nil
+// markerStart begins the first line of a job's comment.
+const markerStart = "<!-- assize:ci "
+
+// Comment reports on the job's pull request, or on those that were merged since the base.
+func (j *Job) Comment(ctx context.Context, r Report) error {
+	switch {
+	case j.Forge.Token == "":
+	case j.PullRequest != 0:
+		return j.commentOnProposal(ctx, r)
+	case j.Branch != "":
+		return j.commentOnMerges(ctx, r.Rollout)
+	}
+	return nil
+}
+
+// commentOnProposal keeps one comment up to date, with the record of the changes that it shows.
+func (j *Job) commentOnProposal(ctx context.Context, r Report) error {
+	p, err := j.Forge.readPull(ctx, j.PullRequest)
+	if err != nil || p.isMerged() { // a plan after the merge was not reviewed
+		return err
+	}
+	current := p.head() == j.Head
+	if j.Head == "" {
+		current, err = j.Checkout.Contains(ctx, j.Commit, p.head())
+	}
+	if !current { // a newer job has the comment
+		return err
 	}
 
-	numbers, err := j.findPullRequests(ctx, r.BaseCommit)
-	subject := ":" + j.Dir
-	if j.Branch != "" {
-		subject = j.Commit + subject
+	record, whole := shown.Record{Head: p.head(), Target: j.Target, Dir: j.Dir, Stacks: r.Shown}.Encode()
+	if !whole {
+		r.Warnings = append(r.Warnings, "there are too many changes to record them all, so some will count as unreviewed after the merge")
 	}
+	return j.saveComment(ctx, j.PullRequest, "", record+"\n", r.Rollout)
+}
+
+// commentOnMerges writes a comment for each commit that is applied, so that the reviewed plan and any failure stay.
+func (j *Job) commentOnMerges(ctx context.Context, r v1.Rollout) error {
+	commits, err := j.commitsSince(ctx, r.BaseCommit, caughtUpMax)
+	if err != nil {
+		return err
+	}
+	numbers, err := j.Forge.MergedBy(ctx, commits)
 	if len(numbers) > 1 {
 		r.Verdict += fmt.Sprintf(" (%d merges together)", len(numbers))
 	}
-
-	marker := "<!-- assize:ci " + url.QueryEscape(subject) + " -->"
 	for _, n := range numbers {
-		err = errors.Join(err, j.Forge.SaveComment(ctx, n, marker, comment.PullRequest(r), len(r.Stacks)+len(r.Blockers)+len(r.Risks)+len(r.Removed) > 0))
+		err = errors.Join(err, j.saveComment(ctx, n, j.Commit, "", r))
 	}
 	return err
 }
 
-func (j *Job) findPullRequests(ctx context.Context, base string) ([]int, error) {
-	switch {
-	case j.PullRequest != 0:
-		if head, err := j.Forge.HeadOf(ctx, j.PullRequest); err != nil || j.Head != "" && head != j.Head {
-			return nil, err // a newer job has the comment
-		}
-		return []int{j.PullRequest}, nil
-	case j.Branch == "":
-		return nil, nil
-	case base == "":
-		return j.Forge.MergedBy(ctx, []string{j.Commit})
-	}
+func (j *Job) saveComment(ctx context.Context, number int, commit, record string, r v1.Rollout) error {
+	marker := markerStart + url.QueryEscape(commit+":"+j.Dir+j.Selection) + " -->"
+	text := record + comment.PullRequestWithin(r, comment.PullRequestMax-len(marker)-len(record))
+	hasNews := len(r.Stacks)+len(r.Blockers)+len(r.Risks)+len(r.Removed) > 0
+	return j.Forge.SaveComment(ctx, number, marker, text, hasNews)
+}
 
-	commits, err := j.Checkout.FirstParents(ctx, base, caughtUpMax)
-	if err != nil {
-		return nil, err
+// commitsSince returns the branch's newest commits after base, or without a base only the job's own.
+func (j *Job) commitsSince(ctx context.Context, base string, limit int) ([]string, error) {
+	if base == "" {
+		return []string{j.Commit}, nil
 	}
-	return j.Forge.MergedBy(ctx, commits)
+	return j.Checkout.FirstParents(ctx, base, limit)
 }

@@ -14,7 +14,9 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/ci"
+	"github.com/assize-iac/assize/internal/ci/shown"
 	"github.com/assize-iac/assize/internal/cli/command"
+	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/machine"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
@@ -25,6 +27,8 @@ const ciHelp = `GitHub Actions, GitLab CI and Gitea Actions are detected. Elsewh
 name the branch. With $` + ci.TokenVariable + `, the job comments on the pull request.
 $` + ci.KeyVariable + ` encrypts the plans between the jobs.`
 
+const rerunHint = "run the whole pipeline again, which makes a new plan"
+
 // A ciCommand is one job of a pipeline.
 type ciCommand struct {
 	g      *globals
@@ -32,7 +36,9 @@ type ciCommand struct {
 	job    ci.Job
 	out    string // directory
 	plans  ci.PlanFile
-	top    string // of the checkout
+	folder string // the working directory, relative to assize.yaml
+	stacks string // of a manual run
+	holds  ci.HoldOptions
 	report ci.Report
 	silent bool // the comment belongs to another job
 }
@@ -46,30 +52,36 @@ func newCICmd(g *globals) *cobra.Command {
 		Args:    cobra.NoArgs,
 		RunE:    func(cmd *cobra.Command, _ []string) error { return cmd.Help() },
 	}
-	cmd.AddCommand(newCIPlanCmd(g), newCIApplyCmd(g))
+	cmd.AddCommand(newCIPlanCmd(g), newCIApplyCmd(g), newCIRecoverCmd(g))
 	return cmd
 }
 
-func (c *ciCommand) addFlags(cmd *cobra.Command) {
-	flags, j := cmd.Flags(), &c.job
-	flags.StringVarP(&c.choice.dir, "chdir", "C", ".", "run in `DIR`, which determines the assize.yaml to use")
+func (c *ciCommand) addRolloutFlags(cmd *cobra.Command) {
+	c.addJobFlags(cmd)
+	c.choice.addSkipFlag(cmd)
+	flags := cmd.Flags()
+	flags.BoolVar(&c.choice.changed, "affected", false, "of the named stacks, select only those that have changed")
 	flags.IntVar(&c.choice.parallel, "parallel", machine.Parallelism(), "run up to `N` stacks at a time")
 	flags.BoolVar(&c.choice.quiet, "quiet", false, "show tool and policy output only for failed or refused stacks")
+	flags.StringVar(&c.job.URL, "job-url", "", "`URL` of the job's log")
+	c.g.addToolFlags(cmd, runningFlags...)
+}
+
+func (c *ciCommand) addJobFlags(cmd *cobra.Command) {
+	flags, j := cmd.Flags(), &c.job
+	flags.StringVarP(&c.choice.dir, "chdir", "C", ".", "run in `DIR`; without arguments, only the stacks in and below it are selected")
 	flags.StringVar(&c.out, "out", ci.OutputDir, "keep the reports and the encrypted plans in `DIR`")
 	flags.StringVar(&j.Branch, "branch", "", "the `BRANCH` that is applied, if it is not the default branch")
 	flags.StringVar(&j.Forge.Kind, "forge", "", "`KIND` of the forge to comment on: github, gitlab or gitea")
 	flags.StringVar(&j.Forge.API, "api-url", "", "`URL` of the forge's API")
 	flags.StringVar(&j.Forge.Repository, "repository", "", "`PATH` of the repository on the forge")
-	flags.StringVar(&j.URL, "job-url", "", "`URL` of the job's log")
-	c.g.addToolFlags(cmd, runningFlags...)
 }
 
 // run does a job's work and reports its outcome. failed is the verdict after an error.
 func (c *ciCommand) run(ctx context.Context, failed string, work func(context.Context) error) error {
-	if err := cmp.Or(c.choice.validate(), c.job.Detect(os.Getenv)); err != nil {
+	if err := c.choice.validate(); err != nil {
 		return err
 	}
-	c.plans = ci.PlanFile{Path: filepath.Join(c.out, "plans.age"), Key: strings.TrimSpace(os.Getenv(ci.KeyVariable))}
 	if err := c.prepare(ctx); err != nil {
 		return err
 	}
@@ -78,7 +90,7 @@ func (c *ciCommand) run(ctx context.Context, failed string, work func(context.Co
 	r := &c.report
 	r.Commit, r.URL = cmp.Or(c.job.Head, c.job.Commit), c.job.URL
 	if err != nil {
-		r.Verdict, r.NextStep = failed, "Fix the errors and push, or run the whole pipeline again."
+		r.Verdict, r.NextStep = failed, "Follow the hints, push a fix, or run the whole pipeline again."
 		if slices.ContainsFunc(r.Stacks, func(s v1.RolloutStack) bool { return s.Status == api.StackRefused }) {
 			r.Verdict = "Denied"
 			r.NextStep = "Fix the findings. The policies and exceptions of " + report.Code(c.job.Branch+c.job.Target) + " apply, so merge any change to them first."
@@ -89,14 +101,18 @@ func (c *ciCommand) run(ctx context.Context, failed string, work func(context.Co
 	}
 
 	if !c.silent {
-		if err := c.job.Comment(context.WithoutCancel(ctx), r.Rollout); err != nil {
+		if err := c.job.Comment(context.WithoutCancel(ctx), *r); err != nil {
 			c.g.printWarnings("cannot comment on the pull request: " + err.Error())
 		}
 	}
 	return cmp.Or(err, c.job.WriteReports(c.out, c.report))
 }
 
-func (c *ciCommand) prepare(ctx context.Context) (err error) {
+func (c *ciCommand) prepare(ctx context.Context) error {
+	if err := c.job.Detect(os.Getenv); err != nil {
+		return err
+	}
+	c.plans = ci.PlanFile{Path: filepath.Join(c.out, ci.PlansName), Key: strings.TrimSpace(os.Getenv(ci.KeyVariable))}
 	// Providers and hooks inherit the environment.
 	if err := errors.Join(os.Unsetenv(ci.KeyVariable), os.Unsetenv(ci.TokenVariable), os.MkdirAll(c.out, 0o755)); err != nil {
 		return err
@@ -107,37 +123,80 @@ func (c *ciCommand) prepare(ctx context.Context) (err error) {
 		}
 	}
 
-	c.job.Dir = repo.PathInCheckout(c.choice.dir)
+	c.job.Dir, c.folder = repo.PathInCheckout(c.choice.dir), "."
 	if cfg, err := repo.Settings(c.choice.dir); err == nil { // the rollout reports the error
 		c.job.Dir = repo.PathInCheckout(cfg.Root)
+		if c.folder, err = cfg.RelativeDir(c.choice.dir); err != nil {
+			return err
+		}
 	}
-	if err := c.job.Fetch(ctx, c.choice.dir); err != nil {
-		return err
+	c.job.Selection = c.describeSelection()
+	return c.job.Fetch(ctx, c.choice.dir)
+}
+
+func (c *ciCommand) requireBranch() error {
+	if c.job.Branch == "" {
+		return problem.New(api.Refused, "only a pipeline of the branch %s applies", c.job.Target).WithHint("merge the change first")
 	}
-	c.top, err = c.job.Checkout.Root(ctx)
+	return nil
+}
+
+func (c *ciCommand) unsavedStates(h *ci.History) ci.UnsavedStates {
+	return ci.UnsavedStates{Job: &c.job, History: h, Key: c.plans.Key, Dir: c.out}
+}
+
+// withRollout calls do with a rollout that reports to the job, and whose hints work in a new job.
+func (c *ciCommand) withRollout(ctx context.Context, do func(context.Context, *rolloutCommand) error) error {
+	return c.g.withRollout(ctx, c.choice, false, func(ctx context.Context, r *rolloutCommand) error {
+		r.publish, r.explain = c.addResults, explainInPipeline
+		r.PreviewHint = "correct the failed preview; to change the outputs regardless, name their stack in a manual run after the merge"
+		return do(ctx, r)
+	})
+}
+
+func explainInPipeline(_ *local.Job, result *api.StackResult, err error) error {
+	switch {
+	case result.NeedsOverride:
+		result.Hint = "a pipeline has no overrides; to accept a finding, merge an exception for it first"
+	case len(problem.Actions(err)) > 0:
+		return replaceHint(err, rerunHint)
+	}
 	return err
+}
+
+func replaceHint(err error, hint string) error {
+	return problem.New(problem.Code(err), "%w", err).WithHint("%s", hint)
+}
+
+func (c *ciCommand) addNote(text string) {
+	c.g.printWarnings(text)
+	c.report.Warnings = append(c.report.Warnings, text)
+}
+
+func (c *ciCommand) addRisks(texts ...string) {
+	c.g.printWarnings(texts...)
+	c.report.Risks = append(c.report.Risks, texts...)
 }
 
 // addResults puts the outcome of a plan or an apply into the report. An apply keeps the plan's changes.
 func (c *ciCommand) addResults(results []api.StackResult, o *overview) {
 	r, recorded := &c.report, o.recordedRollout(results, true)
-	planning := r.Stacks == nil
-	if planning {
+	if r.Stacks == nil {
 		r.Diffs, r.Cost = recorded.Diffs, recorded.Cost
 	}
 
-	r.Verdicts = map[string][]api.Verdict{}
+	r.Verdicts, r.Shown = map[string][]api.Verdict{}, map[string][]shown.Change{}
 	for i, result := range results {
 		s, seen := &recorded.Stacks[i], cmp.Or(o.stacks[result.Stack], &overviewStack{})
 		s.Wave, s.OutputChanges, r.Verdicts[s.Key] = result.Wave, result.OutputChanges, seen.verdicts
-		if planned := slices.IndexFunc(r.Stacks, func(p v1.RolloutStack) bool { return p.Key == s.Key }); planned >= 0 {
-			s.Review = r.Stacks[planned].Review
-		}
-		if len(s.Diagnostics) == 0 && result.Denied == 0 { // otherwise it only repeats them
+		r.Shown[s.Key] = seen.outline
+		if len(s.Diagnostics) == 0 && (result.Denied == 0 || result.Exit != command.ExitPolicy) { // otherwise it only repeats them
 			s.Error = result.Error
-			if planning && result.Hint != "" { // those of an apply are about this job's checkout
-				s.Error += "; " + result.Hint
-			}
+		}
+		if result.Via != "" {
+			s.Error = "it waits for " + result.Via
+		} else if result.Hint != "" {
+			s.Error = strings.TrimPrefix(s.Error+"; "+result.Hint, "; ")
 		}
 		if s.Status == api.StackRefused && result.Exit != command.ExitPolicy { // a comment would call it denied
 			s.Status = api.StackFailed
@@ -154,6 +213,11 @@ func (c *ciCommand) addResults(results []api.StackResult, o *overview) {
 				r.Warnings = append(r.Warnings, text)
 			}
 		}
+		if planned := slices.IndexFunc(r.Stacks, func(p v1.RolloutStack) bool { return p.Key == s.Key }); planned >= 0 {
+			s.Review = r.Stacks[planned].Review
+			r.Stacks[planned] = *s
+		} else {
+			r.Stacks = append(r.Stacks, *s)
+		}
 	}
-	r.Stacks = recorded.Stacks
 }

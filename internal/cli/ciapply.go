@@ -3,93 +3,196 @@ package cli
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
+	"sync"
 
 	"github.com/spf13/cobra"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/ci"
 	"github.com/assize-iac/assize/internal/cli/command"
+	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/report/page"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
-const ciApplyHelp = `Apply the plans of assize ci plan, and record the commit as applied. Exits 3, before
-anything runs, if they are for another commit or another pipeline has applied since.`
+const ciApplyHelp = `Apply the plans of assize ci plan, and record the commit for each stack. Stacks that
+failed or were held there are left out, and the job then fails.
+
+Exits 3, before anything runs, if the plans are for another commit, if they include a
+stack outside this job's selection, or if another pipeline has applied their stacks since.`
+
+// errAlreadyApplied ends a repeated job.
+var errAlreadyApplied = errors.New("the plans have been applied")
 
 func newCIApplyCmd(g *globals) *cobra.Command {
-	c := &ciCommand{g: g, silent: true}
+	c := &ciApply{ciCommand: ciCommand{g: g, silent: true}}
 	cmd := &cobra.Command{
-		Use:     "apply",
+		Use:     "apply [STACK...]",
 		Short:   "Apply the plans of a merge",
 		Long:    ciApplyHelp + "\n\n" + ciHelp,
 		Example: "  assize ci apply\n  assize ci apply --branch main",
-		Args:    cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c.choice.args = args
 			return c.run(cmd.Context(), "Not fully applied", c.applyMerge)
 		},
 	}
-	c.addFlags(cmd)
+	c.addRolloutFlags(cmd)
 	return cmd
 }
 
-func (c *ciCommand) applyMerge(ctx context.Context) error {
-	if c.job.Branch == "" {
-		return problem.New(api.Refused, "only a pipeline of the branch %s applies", c.job.Target).WithHint("merge the change first")
-	}
-	if err := c.plans.CheckKey(); err != nil {
+// A ciApply is the apply job of a pipeline.
+type ciApply struct {
+	ciCommand
+	manifest ci.Manifest
+
+	mu      sync.Mutex // guards history while stacks run
+	history ci.History
+}
+
+func (c *ciApply) applyMerge(ctx context.Context) error {
+	if err := c.readPlans(ctx); err != nil {
 		return err
 	}
-	m, err := c.plans.Verify(&c.job)
-	if err != nil {
-		return err
-	}
-	h, err := c.job.ReadHistory(ctx)
-	if err != nil {
+	c.report.Verdict = "Applied"
+	if err := c.recordStart(ctx); errors.Is(err, errAlreadyApplied) {
+		fmt.Fprintln(c.g.Out, "These plans have been applied; there is nothing left to do.")
+		return nil
+	} else if err != nil {
 		return err
 	}
 
-	c.report.Verdict = "Applied"
-	if done, err := h.CheckApply(m.Rollout.ID, m.Seen); err != nil {
+	m := c.manifest
+	m.Rollout.Verdict, m.Rollout.NextStep = c.report.Verdict, ""
+	c.report.Rollout, c.silent, c.job.Selection = m.Rollout, false, m.Selection
+	finished, failure := c.applyReady(ctx)
+	err := c.job.UpdateRecord(context.WithoutCancel(ctx), &c.history, func() (rollout.PipelineRecord, error) {
+		return c.history.Record.Finish(c.job.Commit, finished), nil
+	})
+	if err != nil {
+		return fmt.Errorf("the apply has ended, but the job %w", err)
+	}
+	return c.reportLeft(finished, failure)
+}
+
+func (c *ciApply) readPlans(ctx context.Context) (err error) {
+	if err := cmp.Or(c.requireBranch(), c.plans.CheckKey()); err != nil {
 		return err
-	} else if done {
-		fmt.Fprintln(c.g.Out, "These plans have been applied; there is nothing left to do.")
+	}
+	if c.manifest, err = c.plans.Verify(&c.job); err != nil {
+		return err
+	}
+	if c.manifest.LacksWork() {
+		r, err := repo.Open(ctx, c.choice.dir)
+		if err != nil {
+			return err
+		}
+		c.manifest.InferWork(keyNames(r.Keys()))
+	}
+	if others := slices.DeleteFunc(slices.Clone(c.manifest.Work.Changing), c.selects); len(others) > 0 {
+		return problem.New(api.Refused, "the plans include %s, which this job does not select", stack.Abbreviate(others, 10)).
+			WithHint("give the plan job and the apply job the same selection")
+	}
+	c.history, err = c.job.ReadHistory(ctx)
+	return err
+}
+
+// recordStart precedes the first change, so that a killed job is caught up too.
+func (c *ciApply) recordStart(ctx context.Context) error {
+	m := c.manifest
+	return c.job.UpdateRecord(ctx, &c.history, func() (rollout.PipelineRecord, error) {
+		done, err := c.history.CheckApply(m.Rollout.ID, m.Seen, m.Work.Selected)
+		if done {
+			err = errAlreadyApplied
+		}
+		return c.history.Start(m.Rollout.ID, m.Work), err
+	})
+}
+
+// applyReady returns the stacks that have nothing left to do. Without changes it runs nothing, and
+// so needs neither approval nor credentials.
+func (c *ciApply) applyReady(ctx context.Context) (finished []string, _ error) {
+	work := c.manifest.Work
+	if len(work.Changing) == 0 {
+		return work.Ready, nil
+	}
+	if err := c.plans.Extract(c.job.Top); err != nil {
+		return nil, err
+	}
+
+	err := c.withRollout(ctx, func(ctx context.Context, r *rolloutCommand) error {
+		if err := r.lockForPolicies(command.PolicyFlags{}); err != nil {
+			return err
+		}
+		if _, err := r.Resume(nil); err != nil {
+			return err
+		}
+		r.Driver.Named = c.manifest.Named
+		r.explain = func(j *local.Job, result *api.StackResult, err error) error {
+			return c.concludeStack(ctx, j, explainInPipeline(j, result, err))
+		}
+
+		keys := keysNamed(r.Repository, work.Ready)
+		err := r.finishRollout(r.Apply(ctx, keys, applyOptions{}.toLocal()))
+		left := keysWhere(keys, r.Unfinished)
+		left = append(left, r.Repository.Graph.Dependents(left...)...)
+		finished = keyNames(keysWhere(keys, func(k stack.Key) bool { return !slices.Contains(left, k) }))
+		return err
+	})
+	return finished, err
+}
+
+// concludeStack takes an unsaved state off the runner as soon as its stack has failed. It replaces
+// the hints that would need this job's clone.
+func (c *ciApply) concludeStack(ctx context.Context, j *local.Job, failure error) error {
+	if failure == nil {
+		return nil
+	}
+	files := j.Stack.UnsavedStates()
+	if len(files) == 0 {
+		if command.ExitCode(failure) == command.ExitRefused {
+			return replaceHint(failure, rerunHint)
+		}
+		return failure
+	}
+
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	var err error
+	for _, file := range files {
+		err = errors.Join(err, c.unsavedStates(&c.history).Keep(context.WithoutCancel(ctx), c.manifest.Rollout.ID, j.Key.String(), file))
+	}
+	if err != nil {
+		return replaceHint(fmt.Errorf("%w; cannot keep that state on origin: %w", failure, err),
+			"before any other pipeline runs, restore it from this job's "+c.out+"/unsaved-*.age (docs/reference/ci.md#unsaved-states)")
+	}
+	return replaceHint(failure, "the unsaved state is kept on origin, encrypted; "+c.job.RecoverHint(j.Key.String()))
+}
+
+// reportLeft says what the job has recorded and what it leaves, and returns the job's error.
+func (c *ciApply) reportLeft(finished []string, failure error) error {
+	work := c.manifest.Work
+	if later := slices.DeleteFunc(slices.Clone(work.Outdated), func(key string) bool { return slices.Contains(work.Planned, key) }); len(later) > 0 {
+		c.addNote("the next job that selects these dependents plans them: " + stack.Abbreviate(later, 10))
+	}
+	if failure == nil && len(finished) == len(work.Planned) && !work.Incomplete {
+		fmt.Fprintf(c.g.Out, "Recorded commit %.8s of %s as applied to %s.\n", c.job.Commit, c.job.Branch, problem.Count(len(work.Selected), "stack", "stacks"))
 		return nil
 	}
 
-	m.Rollout.Verdict, m.Rollout.NextStep = c.report.Verdict, ""
-	c.report.Rollout, c.silent = m.Rollout, false
-	if err := c.plans.Extract(c.top); err != nil {
-		return err
+	for _, s := range c.report.Stacks {
+		if !slices.Contains(work.Ready, s.Key) {
+			fmt.Fprintln(c.g.Out, page.Visible("Not applied: "+s.Key+": "+cmp.Or(s.Error, string(s.Status)+" in the plan job")))
+		}
 	}
-	return c.g.withRollout(ctx, c.choice, false, func(ctx context.Context, r *rolloutCommand) error { return c.applyRecorded(ctx, r, h) })
-}
-
-// applyRecorded records the start before the first change, so that a killed job is caught up too.
-func (c *ciCommand) applyRecorded(ctx context.Context, r *rolloutCommand, h ci.History) error {
-	if err := r.lockForPolicies(command.PolicyFlags{}); err != nil {
-		return err
+	if work.Incomplete {
+		fmt.Fprintln(c.g.Out, "Not applied: the configuration that the plan job could not read")
 	}
-	keys, err := r.Resume(nil)
-	if err != nil {
-		return err
-	}
-	if err := c.job.WriteRecord(ctx, &h, h.Record.Start(c.job.Commit, c.report.ID, keyNames(keys))); err != nil {
-		return err
-	}
-
-	if slices.ContainsFunc(keys, r.Unfinished) {
-		r.publish = c.addResults
-		err = r.applyStacks(ctx, keys, applyOptions{})
-	}
-	if err != nil || slices.ContainsFunc(keys, r.Unfinished) {
-		fmt.Fprintln(c.g.Out, "Next: run the whole pipeline again, or merge a fix. Either plans what is left.")
-		return cmp.Or[error](err, &command.Exit{Code: command.ExitError})
-	}
-
-	if err := c.job.WriteRecord(context.WithoutCancel(ctx), &h, h.Record.End()); err != nil {
-		return fmt.Errorf("every stack is applied, but the job %w", err)
-	}
-	fmt.Fprintf(c.g.Out, "Recorded commit %.8s of %s as applied.\n", c.job.Commit, c.job.Branch)
-	return nil
+	fmt.Fprintln(c.g.Out, "Next: follow the hints above, run the whole pipeline again, or merge a fix. The next pipeline plans what is left.")
+	return cmp.Or[error](failure, &command.Exit{Code: command.ExitError})
 }

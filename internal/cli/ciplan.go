@@ -3,10 +3,12 @@ package cli
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -20,135 +22,146 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-const ciPlanHelp = `In a pull request, plan the affected stacks under the policies of its base. After a
-merge, plan what has changed since the last applied commit, and save the plans for
-assize ci apply.`
+const ciPlanHelp = `In a pull request, plan the merge result under the policies of its base. After a
+merge, plan the stacks that have changed since their last apply, and save the plans
+for assize ci apply. A destroy that no merged pull request showed holds its stack.
+
+Named stacks are planned even if they have not changed, unless --affected is given.`
+
+// outputsFile has the step outputs of a plan job, for services other than GitHub.
+const outputsFile = "outputs.txt"
 
 func newCIPlanCmd(g *globals) *cobra.Command {
 	c := &ciCommand{g: g}
+	var accept string
 	cmd := &cobra.Command{
-		Use:     "plan",
+		Use:     "plan [STACK...]",
 		Short:   "Plan a pull request or a merge",
 		Long:    ciPlanHelp + "\n\n" + ciHelp,
-		Example: "  assize ci plan\n  assize ci plan --target main",
-		Args:    cobra.NoArgs,
-		RunE: func(cmd *cobra.Command, _ []string) error {
+		Example: "  assize ci plan\n  assize ci plan --affected '**:dev'\n  assize ci plan --target main",
+		RunE: func(cmd *cobra.Command, args []string) error {
+			c.choice.args = args
+			c.stacks = cmp.Or(c.stacks, os.Getenv(ci.StacksVariable))
+			c.holds.Accepted = splitList(strings.ReplaceAll(cmp.Or(accept, os.Getenv(ci.AcceptVariable)), ",", " "))
+			if !cmd.Flags().Changed("lock") { // its credentials may be read-only, and the apply checks the state
+				_ = cmd.Flags().Set("lock", "false") // a valid value
+			}
+			if err := cmp.Or(os.RemoveAll(filepath.Join(c.out, ci.PlansName)), os.RemoveAll(filepath.Join(c.out, outputsFile))); err != nil {
+				return err
+			}
 			return c.run(cmd.Context(), "Plan failed", func(ctx context.Context) error {
-				if err := os.RemoveAll(c.plans.Path); err != nil {
-					return err
+				if c.job.Branch == "" {
+					return c.planPullRequest(ctx)
 				}
-				if !cmd.Flags().Changed("lock") { // its credentials may be read-only, and the apply checks the state
-					_ = cmd.Flags().Set("lock", "false") // a valid value
-				}
-				if c.job.Branch != "" {
-					return c.planMerge(ctx)
-				}
-				return c.planPullRequest(ctx)
+				return c.withRollout(ctx, c.planMerge)
 			})
 		},
 	}
-	c.addFlags(cmd)
-	cmd.Flags().BoolVar(&c.choice.all, "all", false, "select every stack in the repository")
-	cmd.Flags().StringVar(&c.job.Target, "target", "", "plan a change that is to be merged into `BRANCH`")
-	cmd.Flags().IntVar(&c.job.PullRequest, "pull-request", 0, "`NUMBER` of the pull request to comment on")
+	c.addRolloutFlags(cmd)
+	flags := cmd.Flags()
+	flags.BoolVar(&c.choice.all, "all", false, "plan every selected stack, changed or not")
+	flags.StringVar(&c.stacks, "stacks", "", "of the selection, plan only the space-separated `STACKS`, changed or not (default $"+ci.StacksVariable+")")
+	flags.StringVar(&accept, "accept", "", "accept the unreviewed destroys for which a job printed these `CODES` (default $"+ci.AcceptVariable+")")
+	flags.BoolVar(&c.holds.RequireReview, "require-review", false, "count commits without a recorded review as unreviewed")
+	flags.BoolVar(&c.holds.AllowLocalState, "allow-local-state", false, "allow states inside the clone, which the pipeline must then save itself")
+	flags.StringVar(&c.job.Target, "target", "", "plan a change that is to be merged into `BRANCH`")
+	flags.IntVar(&c.job.PullRequest, "pull-request", 0, "`NUMBER` of the pull request to comment on")
 	return cmd
 }
 
-func (c *ciCommand) addNote(text string) {
-	c.g.printWarnings(text)
-	c.report.Warnings = append(c.report.Warnings, text)
-}
-
-func (c *ciCommand) planPullRequest(ctx context.Context) error {
-	dir, remove, err := c.job.Checkout.AddWorkTree(ctx, c.job.Tip)
-	if err != nil {
-		return err
-	}
-	defer remove()
-
-	dir = filepath.Join(dir, c.job.Dir)
-	if err := os.MkdirAll(dir, 0o700); err != nil { // the pull request may add it
-		return err
-	}
-	base, err := repo.Open(ctx, dir)
-	if err != nil {
-		return &command.Exit{Code: command.ExitPolicy, Err: fmt.Errorf("on %s: %w", c.job.Target, err)}
-	}
-
-	switch h, err := c.job.ReadHistory(ctx); {
-	case err != nil:
-		c.addNote(err.Error())
-	case h.Record.Applied == "" && c.job.Stacked:
-	case h.Record.Applied == "":
-		c.choice.all = true
-		c.addNote("no commit of " + c.job.Target + " is recorded as applied, so every stack is planned")
-	case h.Record.Applied != c.job.Tip:
-		c.addNote(fmt.Sprintf("%s is applied only up to commit %.8s; the pipeline after the merge also applies the rest", c.job.Target, h.Record.Applied))
-	}
-
-	c.choice.base = "refs/remotes/origin/" + c.job.Target
-	c.report.NextStep = "Review and merge."
-	return c.g.withRollout(ctx, c.choice, false, func(ctx context.Context, r *rolloutCommand) error {
-		affected, err := r.Repository.AffectedUnder(ctx, base, c.choice.base)
-		if err != nil {
-			return err
-		}
-		var o planOptions
-		o.policies.Trusted = &base.Config
-		_, err = c.planAffected(ctx, r, affected, nil, o)
-		return err
-	})
-}
-
-func (c *ciCommand) planMerge(ctx context.Context) error {
+func (c *ciCommand) planMerge(ctx context.Context, r *rolloutCommand) error {
 	h, err := c.job.ReadHistory(ctx)
 	if err := cmp.Or(err, c.plans.CheckKey()); err != nil {
 		return err
 	}
-	if err := h.CheckOrder(); err != nil {
-		c.silent = true
-		return err
-	}
-	if h.Base() == "" {
-		c.choice.all = true
-		c.addNote("no earlier commit of " + c.job.Branch + " is recorded as applied, so every stack is planned")
-	}
-
-	before, err := ci.StampFiles(os.DirFS(c.top), ".")
+	s, err := c.selectStacks(r.Repository)
 	if err != nil {
 		return err
 	}
-	c.choice.base = cmp.Or(h.Base(), c.job.Commit)
-	c.report.Commit, c.report.BaseCommit, c.report.NextStep = c.job.Commit, h.Base(), "The pipeline's apply job applies these plans."
-	return c.g.withRollout(ctx, c.choice, false, func(ctx context.Context, r *rolloutCommand) error {
-		affected, err := r.Repository.Affected(ctx, c.choice.base)
-		if err != nil {
-			return err
-		}
-		keys, err := c.planAffected(ctx, r, affected, h.Record.Touched, planOptions{backUpMoves: true})
-		if err != nil {
-			return err
-		}
-		return c.savePlans(r, keys, before, h.Record)
-	})
+	if err := h.CheckOrder(keyNames(s.selected)); err != nil {
+		c.silent = true
+		return err
+	}
+	before, err := ci.StampFiles(os.DirFS(c.job.Top), ".")
+	if err != nil {
+		return err
+	}
+	keys, awaited, err := c.findDue(ctx, r.Repository, h, s)
+	if err != nil {
+		return err
+	}
+
+	holds := ci.Holds{HoldOptions: c.holds, Job: &c.job, Repository: r.Repository, History: h, Reviews: c.job.NewReviews(r.Repository), Awaited: awaited, Named: s.named}
+	r.Hold = func(k stack.Key, result api.StackResult, state stack.State) error {
+		return holds.Check(ctx, k, result, state, r.overview.stacks[k.String()].outline)
+	}
+	r.BaseRef, r.Driver.Named = cmp.Or(c.report.BaseCommit, c.job.Commit), s.named
+	c.report.Commit, c.report.NextStep = c.job.Commit, "The pipeline's apply job applies these plans."
+	planned, failure := c.planStacks(ctx, r, keys, planOptions{backUpMoves: true})
+	c.addRisks(holds.Notes...)
+	if !onlyStacksFailed(failure) || ctx.Err() != nil {
+		return cmp.Or(failure, ctx.Err())
+	}
+
+	m := ci.Manifest{Branch: c.job.Branch, Dir: c.job.Dir, Selection: c.job.Selection, Named: s.named, Seen: h.Record, Rollout: c.report.Rollout}
+	m.Work = listWork(r.Repository, s, planned)
+	return cmp.Or(c.savePlans(r, m, before), failure)
 }
 
-// planAffected plans the affected stacks and more, and returns their keys.
-func (c *ciCommand) planAffected(ctx context.Context, r *rolloutCommand, affected api.Affected, more []string, o planOptions) ([]stack.Key, error) {
-	if err := r.lockForPolicies(o.policies); err != nil {
-		return nil, err
+// onlyStacksFailed reports whether a rollout ran to its end, so that its results hold all errors.
+func onlyStacksFailed(err error) bool {
+	exit, ok := errors.AsType[*command.Exit](err)
+	return err == nil || ok && exit.Err == nil
+}
+
+// findDue returns the stacks to plan, and the pending ones that the job leaves to others.
+func (c *ciCommand) findDue(ctx context.Context, r *repo.Repository, h ci.History, s ciSelection) (due, awaited []stack.Key, err error) {
+	if others := keysWhere(s.branch, func(k stack.Key) bool { return !slices.Contains(s.selected, k) }); len(others) > 0 {
+		if awaited, _, err = c.job.FindPending(ctx, r, h, others); err != nil {
+			return nil, nil, err
+		}
+		awaited, _ = r.WithoutSkipped(awaited)
+	}
+	if len(awaited) > 0 {
+		c.addNote("not selected, and left to other jobs: " + stack.Abbreviate(keyNames(awaited), 10))
 	}
 
-	all, selected := r.Repository.Keys(), slices.Concat(keyNames(r.Repository.KeysOf(affected)), more)
-	for _, key := range more {
-		if !slices.Contains(keyNames(all), key) {
-			c.report.Risks = append(c.report.Risks, key+" is no longer a stack, but an unfinished apply may have created its resources")
+	due, c.report.BaseCommit, err = c.job.FindPending(ctx, r, h, s.selected)
+	if s.forced {
+		due = s.selected
+	}
+	c.noteNeverApplied(keysWhere(s.selected, func(k stack.Key) bool { return h.Base(k.String()) == "" }), s.selected)
+	existing := keyNames(r.Keys())
+	for _, key := range h.Record.Keys() {
+		progress := h.Record.Of(key)
+		if progress.Pending && progress.Rollout != "" && !slices.Contains(existing, key) {
+			c.addRisks(key + " is no longer a stack, but an unfinished apply may have created its resources")
 		}
 	}
-	c.g.printWarnings(c.report.Risks...)
-	keys := r.selectUnits(slices.DeleteFunc(all, func(k stack.Key) bool { return !c.choice.all && !slices.Contains(selected, k.String()) }))
+	return due, awaited, err
+}
 
-	r.publish = c.addResults
+func (c *ciCommand) noteNeverApplied(keys, selected []stack.Key) {
+	text := "no commit of " + cmp.Or(c.job.Branch, c.job.Target) + " is recorded as applied"
+	switch len(keys) {
+	case 0:
+	case len(selected):
+		c.addNote(text + ", so every stack is planned")
+	default:
+		c.addNote(text + " to these stacks, so they are planned: " + stack.Abbreviate(keyNames(keys), 10))
+	}
+}
+
+// planStacks plans the stacks, and completes the report.
+func (c *ciCommand) planStacks(ctx context.Context, r *rolloutCommand, keys []stack.Key, o planOptions) (api.Rollout, error) {
+	if err := r.lockForPolicies(o.policies); err != nil {
+		return api.Rollout{}, err
+	}
+	keys = r.selectUnits(keys)
+	if note := ci.DescribeUnenforced(r.Repository.Config, keys); note != "" {
+		c.addNote(note)
+	}
+
 	planned, err := r.planStacks(ctx, keys, o)
 	report := &c.report
 	report.ID, report.Diagnostics = planned.ID, r.Repository.Diagnostics()
@@ -158,32 +171,63 @@ func (c *ciCommand) planAffected(ctx context.Context, r *rolloutCommand, affecte
 	if !slices.ContainsFunc(planned.Stacks, rollout.Unfinished) {
 		report.Verdict, report.NextStep = "No changes", ""
 	}
-	return keys, err
+	return planned, err
 }
 
-func (c *ciCommand) savePlans(r *rolloutCommand, keys []stack.Key, before ci.Stamps, seen rollout.PipelineRecord) error {
-	if private, _ := filepath.Rel(c.top, runner.PrivateDir(c.top)); !filepath.IsLocal(private) {
+func listWork(r *repo.Repository, s ciSelection, planned api.Rollout) rollout.PipelineWork {
+	keys := keysWhere(s.selected, func(k stack.Key) bool { return rollout.Find(&planned, k).Status != "" })
+	ready := keysWhere(keys, func(k stack.Key) bool { return rollout.Find(&planned, k).Status.Good() })
+	changing := keysWhere(ready, func(k stack.Key) bool { return rollout.Unfinished(rollout.Find(&planned, k)) })
+	w := rollout.PipelineWork{
+		Branch:     keyNames(s.branch),
+		Selected:   keyNames(s.selected),
+		Planned:    keyNames(keys),
+		Ready:      keyNames(ready),
+		Changing:   keyNames(changing),
+		Incomplete: len(r.Scan.Problems) > 0,
+	}
+	if w.Incomplete { // the others may be affected too
+		w.Selected = w.Planned
+	}
+	if r.Config.Settings.Propagate.Dependents.Value {
+		w.Outdated = keyNames(keysWhere(r.Graph.Dependents(changing...), func(k stack.Key) bool { return slices.Contains(s.branch, k) }))
+	}
+	return w
+}
+
+func (c *ciCommand) savePlans(r *rolloutCommand, m ci.Manifest, before ci.Stamps) error {
+	top := c.job.Top
+	if private, _ := filepath.Rel(top, runner.PrivateDir(top)); !filepath.IsLocal(private) {
 		return problem.New(api.Invalid, "the plans are outside the checkout, because a stack reads all of its files").WithHint("narrow that stack's pattern")
 	}
 
 	var bound []string
-	for _, k := range keys {
+	for _, k := range keysNamed(r.Repository, m.Work.Ready) {
 		for _, path := range r.BoundPaths(k) {
-			if name, err := filepath.Rel(c.top, path); err == nil {
+			if name, err := filepath.Rel(top, path); err == nil {
 				bound = append(bound, filepath.ToSlash(name))
 			}
 		}
 	}
-	names, err := ci.ListCarried(os.DirFS(c.top), before, bound)
+	names, err := ci.ListCarried(os.DirFS(top), before, bound)
 	if err != nil {
 		return err
 	}
-
-	m := ci.Manifest{Branch: c.job.Branch, Dir: c.job.Dir, Seen: seen, Rollout: c.report.Rollout}
-	if err := c.plans.Write(m, os.DirFS(c.top), names); err != nil {
+	if err := c.plans.Write(m, os.DirFS(top), names); err != nil {
 		return err
 	}
-	fmt.Fprintf(c.g.Out, "The plans are saved in %s.\nNext: assize ci apply\n", c.plans.Path)
-	changes := slices.ContainsFunc(keys, r.Unfinished)
-	return appendStepFile("GITHUB_OUTPUT", "saved=true\nhas-changes=%t\n", changes)
+
+	next := "assize ci apply"
+	if len(m.Work.Changing) == 0 {
+		next += ", which changes nothing and only records the result"
+	} else if len(m.Work.Ready) < len(m.Work.Planned) {
+		next += ", which applies only " + stack.Abbreviate(m.Work.Changing, 10)
+	}
+	fmt.Fprintf(c.g.Out, "The plans are saved in %s.\nNext: %s\n", c.plans.Path, next)
+	outputs := fmt.Appendf(nil, "saved=true\nhas-changes=%t\n", len(m.Work.Changing) > 0)
+	return cmp.Or(os.WriteFile(filepath.Join(c.out, outputsFile), outputs, 0o644), appendStepFile("GITHUB_OUTPUT", "%s", outputs))
+}
+
+func keysNamed(r *repo.Repository, names []string) []stack.Key {
+	return keysWhere(r.Keys(), func(k stack.Key) bool { return slices.Contains(names, k.String()) })
 }

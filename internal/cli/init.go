@@ -13,7 +13,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/ci"
 	"github.com/assize-iac/assize/internal/convert/setup"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
@@ -42,7 +41,7 @@ type initFlags struct {
 	dir      string
 	dryRun   bool
 	diff     bool
-	pipeline ci.Pipeline
+	pipeline pipelineFlags
 }
 
 func newInitCmd(g *globals) *cobra.Command {
@@ -62,8 +61,7 @@ func newInitCmd(g *globals) *cobra.Command {
 	cmd.Flags().BoolVar(&f.StarterPack, "starter-pack", false, "write lifecycle and AWS rules to "+setup.StarterDir+"/")
 	cmd.Flags().StringVar(&f.AtlantisRepos, "atlantis-repos", "", "also convert the Atlantis server's repos.yaml at `FILE`")
 	cmd.Flags().StringVar(&f.AtlantisRepoID, "atlantis-repo-id", "", "select the entries of repos.yaml for `HOST/OWNER/NAME` instead of the remote origin")
-	cmd.Flags().StringVar(&f.pipeline.Service, "ci", "", "write only the pipeline for `SERVICE`: github or gitlab")
-	cmd.Flags().BoolVar(&f.pipeline.Drift, "drift", false, "with --ci: add a scheduled drift check")
+	f.pipeline.register(cmd)
 	for _, other := range []string{"diff", "starter-pack", "atlantis-repos", "atlantis-repo-id"} {
 		cmd.MarkFlagsMutuallyExclusive("ci", other)
 	}
@@ -75,7 +73,7 @@ func runInit(ctx context.Context, g *globals, f initFlags) error {
 	if err != nil {
 		return err
 	}
-	if f.pipeline != (ci.Pipeline{}) {
+	if f.pipeline.areGiven() {
 		return writePipeline(ctx, g, cfg, f)
 	}
 	if f.AtlantisRepoID == "" {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/ci/shown"
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/local"
@@ -34,6 +35,7 @@ type overview struct {
 type overviewStack struct {
 	summaryOnly bool
 	changes     v1.ChangeList
+	outline     []shown.Change // only if the changes are published
 	verdicts    []api.Verdict
 }
 
@@ -56,6 +58,9 @@ func (o *overview) watchJob(j *local.Job, changes, published bool) {
 		if e, ok := event.(local.Planned); ok && changes {
 			secrets := e.Plan.ExceptClearText(j.Stack.Secrets())
 			items := review.Items(e.Plan.WithSecrets(secrets), nil, review.Options{State: !published, Folds: true, Scrub: secrets.ForDiff()})
+			if published {
+				s.outline = shown.Outline(e.Plan, items, s.summaryOnly)
+			}
 			o.mu.Lock()
 			s.changes = o.diffs.Add(items, s.summaryOnly)
 			o.mu.Unlock()

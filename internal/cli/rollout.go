@@ -39,7 +39,8 @@ type rolloutCommand struct {
 	continues bool // an apply follows the plan, so errors of the scan are reported after that
 	overview  overview
 	notes     quietNotes
-	publish   func([]api.StackResult, *overview) // reports the outcome elsewhere; may be nil
+	publish   func([]api.StackResult, *overview)              // reports the outcome elsewhere; may be nil
+	explain   func(*local.Job, *api.StackResult, error) error // replaces the hints for a checkout; may be nil
 }
 
 // withRollout scans the repository and calls do with an interruptible context.
@@ -118,11 +119,12 @@ func (r *rolloutCommand) printsOverview() bool {
 }
 
 func (r *rolloutCommand) Explain(j *local.Job, result *api.StackResult, err error) error {
+	if r.explain != nil {
+		return r.explain(j, result, err)
+	}
 	o := r.hints
 	o.at = stackRef{r.choice.dir, j.Key.String()}
-	if result.NeedsOverride && r.publish != nil {
-		result.Hint = "a pipeline has no overrides; to accept a finding, merge an exception for it first"
-	} else if result.NeedsOverride {
+	if result.NeedsOverride {
 		result.Hint = overrideCommandLine("", o.at) + "; then assize apply"
 		if r.continues { // assize destroy discards its plans
 			result.Hint = "to override it, plan the same stacks with assize plan --destroy; then " + result.Hint

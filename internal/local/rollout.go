@@ -32,6 +32,10 @@ type Rollout struct {
 	Parallel   int
 	Observer   Observer
 
+	// These are for a pipeline, whose apply runs in another checkout.
+	Hold        HoldFunc // may be nil
+	PreviewHint string   // the next step after a failed preview; "" for the commands of a checkout
+
 	record *record
 	named  bool // the apply has arguments
 }

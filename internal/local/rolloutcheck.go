@@ -1,6 +1,7 @@
 package local
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"maps"
@@ -122,7 +123,7 @@ func (r *Rollout) checkPlanned(ctx context.Context, keys []stack.Key, results []
 			if result.Hint != "" {
 				result.Hint += "; "
 			}
-			result.Hint += previewHint(last, upstreams)
+			result.Hint += cmp.Or(r.PreviewHint, previewHint(last, upstreams))
 		}
 
 		if err := errs[result.Stack]; err != nil && result.Status.Good() {

@@ -81,7 +81,10 @@ func (r *Rollout) Plan(ctx context.Context, keys []stack.Key, o PlanOptions) (ap
 		r.checkEdges(p.observed, p.pending, results)
 		p.suggestMoves(results)
 		p.noteUnpreviewed(r.record, results)
-		return r.checkPlanned(ctx, keys, results)
+		if err := r.checkPlanned(ctx, keys, results); err != nil || r.Hold == nil {
+			return err
+		}
+		return r.applyHolds(ctx, keys, results, p.observed)
 	}
 	return r.executeTask(ctx, task{kind: kind, mode: settings.Plan, keys: keys, work: p.planInWorkspace, review: review})
 }

@@ -1,81 +1,179 @@
 package rollout
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// A PipelineRecord says what CI has applied of a branch (docs/guides/ci.md#after-the-merge).
+// A PipelineRecord says what CI has applied of a branch (docs/reference/ci.md#the-record).
 type PipelineRecord struct {
-	Applied string `json:"applied"` // the last commit that was fully applied
-	Started string `json:"started"` // the last commit whose apply has started
-	Rollout string `json:"rollout"` // of that apply
-	Ended   bool   `json:"ended"`   // that apply is complete
-	// Touched lists the stacks of the applies since Applied. After a revert, no diff shows them.
-	Touched []string `json:"touched,omitempty"`
+	Started string                   `json:"started"` // the newest commit whose apply has started
+	Rollout string                   `json:"rollout"` // of the last apply
+	Stacks  map[string]StackProgress `json:"stacks,omitzero"`
+
+	// Earlier releases wrote these instead of Stacks.
+	Applied string   `json:"applied"`           // the last commit that was fully applied
+	Ended   bool     `json:"ended"`             // the last apply is complete
+	Touched []string `json:"touched,omitempty"` // the stacks of the applies since Applied
 }
+
+// StackProgress is one stack's entry in a [PipelineRecord].
+type StackProgress struct {
+	Applied string   `json:"applied,omitempty"` // the last commit that left it nothing to do
+	Started string   `json:"started,omitempty"` // the commit of the last apply job that selected it
+	Rollout string   `json:"rollout,omitempty"` // the last one that started to change it
+	Pending bool     `json:"pending,omitempty"` // it needs a plan even if no diff shows that, as after a revert
+	Unsaved []string `json:"unsaved,omitempty"` // IDs of the states that an apply could not write
+}
+
+// Of returns a stack's entry, whether or not the record lists it.
+func (r PipelineRecord) Of(key string) StackProgress {
+	if r.Stacks == nil {
+		return StackProgress{Applied: r.Applied, Started: r.Started, Rollout: r.Rollout, Pending: slices.Contains(r.Touched, key)}
+	}
+	if progress, listed := r.Stacks[key]; listed {
+		return progress
+	}
+	return StackProgress{Applied: r.Started, Started: r.Started, Pending: true} // that commit did not have the stack
+}
+
+// Keys returns the stacks that the record lists, sorted.
+func (r PipelineRecord) Keys() []string {
+	return sortedSet(slices.AppendSeq(slices.Clone(r.Touched), maps.Keys(r.Stacks)))
+}
+
+// Commits returns the commits that the record names.
+func (r PipelineRecord) Commits() []string {
+	commits := []string{r.Applied, r.Started}
+	for _, progress := range r.Stacks {
+		commits = append(commits, progress.Applied, progress.Started)
+	}
+	return sortedSet(commits)
+}
+
+// Edit returns a copy of the record in which change has been made to the entries of keys.
+func (r PipelineRecord) Edit(keys []string, change func(*StackProgress)) PipelineRecord {
+	next := PipelineRecord{Started: r.Started, Rollout: r.Rollout, Stacks: map[string]StackProgress{}}
+	maps.Copy(next.Stacks, r.Stacks)
+	for _, key := range keys {
+		progress := r.Of(key)
+		progress.Unsaved = slices.Clone(progress.Unsaved)
+		change(&progress)
+		next.Stacks[key] = progress
+	}
+	return next
+}
+
+// A CommitPosition relates a commit to that of a job.
+type CommitPosition int
+
+// The positions.
+const (
+	OffBranch CommitPosition = iota // there is no such commit, or the branch was rewritten
+	Contained                       // the job's commit, or an ancestor
+	Newer
+)
 
 // PipelineFacts relate a job's commit to its branch and record.
 type PipelineFacts struct {
-	Record PipelineRecord
-	Commit string
-
-	OnBranch        bool // Commit is in the branch's history
-	StartedOnBranch bool // and so is Record.Started, unless that history was rewritten
-	HasStarted      bool // Commit contains Record.Started
-	HasApplied      bool // Commit contains Record.Applied
+	Record    PipelineRecord
+	Commit    string
+	OnBranch  bool                      // Commit is in the branch's history
+	Positions map[string]CommitPosition // of the record's commits
 }
 
-// CheckOrder refuses a job that could undo newer work.
-func (f PipelineFacts) CheckOrder() error {
-	switch {
-	case !f.OnBranch:
-		return problem.New(api.Stale, "commit %.8s is not on the branch", f.Commit).WithHint("run the pipeline of the branch's newest commit")
-	case f.StartedOnBranch && !f.HasStarted:
-		return problem.New(api.Stale, "the newer commit %.8s has started to apply, and this older pipeline would undo it", f.Record.Started).
-			WithHint("that pipeline includes these changes; if it failed, run it again")
+// PipelineWork is the task that a plan job passes to its apply job. Each of the lists Branch,
+// Selected, Planned, Ready and Changing is a part of the one before.
+type PipelineWork struct {
+	Branch   []string `json:"branch"`   // all stacks of the branch
+	Selected []string `json:"selected"` // those that the job answers for
+	Planned  []string `json:"planned"`
+	Ready    []string `json:"ready"` // neither failed nor held
+	Changing []string `json:"changing"`
+
+	Outdated   []string `json:"outdated"`   // the dependents of Changing, which need a plan after the apply
+	Incomplete bool     `json:"incomplete"` // Branch may lack stacks that could not be read
+}
+
+// Base returns the commit to compare a stack with, or "" if there is none.
+func (f PipelineFacts) Base(key string) string {
+	applied := f.Record.Of(key).Applied
+	switch f.Positions[applied] {
+	case Contained:
+		return applied
+	case Newer:
+		return f.Commit
+	}
+	return ""
+}
+
+// CheckOrder refuses a job that could undo newer work on one of its stacks.
+func (f PipelineFacts) CheckOrder(selected []string) error {
+	const hint = "run the pipeline of the branch's newest commit"
+	if !f.OnBranch {
+		return problem.New(api.Stale, "commit %.8s is not on the branch", f.Commit).WithHint(hint)
+	}
+	for _, key := range selected {
+		if started := f.Record.Of(key).Started; f.Positions[started] == Newer {
+			return problem.New(api.Stale, "the newer commit %.8s has started to apply %s, and this older pipeline would undo it", started, key).
+				WithHint("if anything is left, " + hint)
+		}
 	}
 	return nil
 }
 
-// Base returns the commit to compare with, or "" if every stack must be planned.
-func (f PipelineFacts) Base() string {
-	if !f.HasApplied {
-		return ""
-	}
-	return f.Record.Applied
-}
-
 // CheckApply decides about the plans of a rollout, which were made when the record was seen.
 // done means that an earlier attempt of the job has applied them all.
-func (f PipelineFacts) CheckApply(id string, seen PipelineRecord) (done bool, _ error) {
-	if f.Record.Rollout == id && f.Record.Ended {
+func (f PipelineFacts) CheckApply(id string, seen PipelineRecord, selected []string) (done bool, _ error) {
+	attempted := slices.ContainsFunc(selected, func(key string) bool { return f.Record.Of(key).Rollout == id })
+	pending := slices.ContainsFunc(selected, func(key string) bool { return f.Record.Of(key).Pending })
+	if attempted && !pending {
 		return true, nil
 	}
-	if err := f.CheckOrder(); err != nil {
+	if err := f.CheckOrder(selected); err != nil {
 		return false, err
 	}
 
 	const hint = "run the plan job again, and then the apply job"
-	switch {
-	case f.Record.Rollout == id:
+	if attempted {
 		return false, problem.New(api.Stale, "an earlier attempt has started to apply these plans").WithHint(hint)
-	case f.Record.Rollout != seen.Rollout || f.Record.Ended != seen.Ended:
-		return false, problem.New(api.Stale, "the pipeline of commit %.8s has applied since these plans were made", f.Record.Started).WithHint(hint)
+	}
+	for _, key := range selected {
+		was, now := seen.Of(key), f.Record.Of(key)
+		settledHere := now.Applied == f.Commit && !now.Pending // as by an earlier attempt that had nothing to change
+		if was.Rollout != now.Rollout || !slices.Equal(was.Unsaved, now.Unsaved) || was.Pending != now.Pending && !settledHere {
+			return false, problem.New(api.Stale, "another job has worked on %s or its dependencies since these plans were made", key).WithHint(hint)
+		}
 	}
 	return false, nil
 }
 
 // Start returns the record to store before the first change of a rollout.
-func (r PipelineRecord) Start(commit, id string, keys []string) PipelineRecord {
-	touched := slices.Concat(r.Touched, keys)
-	slices.Sort(touched)
-	return PipelineRecord{Applied: r.Applied, Started: commit, Rollout: id, Touched: slices.Compact(touched)}
+func (f PipelineFacts) Start(id string, w PipelineWork) PipelineRecord {
+	r := f.Record.Edit(slices.Concat(f.Record.Keys(), w.Branch), func(*StackProgress) {})
+	r.Rollout = id
+	if f.Positions[r.Started] != Newer {
+		r.Started = f.Commit
+		maps.DeleteFunc(r.Stacks, func(key string, p StackProgress) bool {
+			removed := !w.Incomplete && !slices.Contains(w.Branch, key)
+			return removed && len(p.Unsaved) == 0
+		})
+	}
+
+	r = r.Edit(w.Selected, func(p *StackProgress) { p.Started = f.Commit })
+	r = r.Finish(f.Commit, slices.DeleteFunc(slices.Clone(w.Selected), func(key string) bool { return slices.Contains(w.Planned, key) }))
+	r = r.Edit(slices.Concat(w.Planned, w.Outdated), func(p *StackProgress) { p.Pending = true })
+	return r.Edit(w.Changing, func(p *StackProgress) { p.Rollout = id })
 }
 
-// End returns the record to store once every stack of the rollout is applied.
-func (r PipelineRecord) End() PipelineRecord {
-	return PipelineRecord{Applied: r.Started, Started: r.Started, Rollout: r.Rollout, Ended: true}
+// Finish returns the record to store once a commit has left some stacks nothing to do.
+func (r PipelineRecord) Finish(commit string, keys []string) PipelineRecord {
+	return r.Edit(keys, func(p *StackProgress) {
+		if p.Started == commit { // otherwise a newer job has taken the stack over
+			p.Applied, p.Pending = commit, false
+		}
+	})
 }

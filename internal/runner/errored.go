@@ -66,6 +66,14 @@ func (s *Stack) erroredFiles() (names []string) {
 	return append(names, renamed...)
 }
 
+// UnsavedStates returns the paths of the unwritten states in the tool's directory.
+func (s *Stack) UnsavedStates() (paths []string) {
+	for _, name := range s.erroredFiles() {
+		paths = append(paths, s.resolvePath(name))
+	}
+	return paths
+}
+
 // stateWriteError reports an unwritten state first, because it could be lost: the state read afterwards
 // lacks the resources that the tool created.
 func (s *Stack) stateWriteError(err error) error {

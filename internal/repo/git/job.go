@@ -1,6 +1,8 @@
 package git
 
 import (
+	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -62,6 +64,81 @@ func (c *Checkout) FirstParents(ctx context.Context, base string, limit int) ([]
 	return strings.Fields(out), err
 }
 
+// CountSince returns the number of commits that HEAD has and base lacks.
+func (c *Checkout) CountSince(ctx context.Context, base string) (int, error) {
+	count, err := c.gitLine(ctx, "rev-list", "--count", "--end-of-options", base+"..HEAD")
+	if err != nil {
+		return 0, err
+	}
+	return strconv.Atoi(count)
+}
+
+// ChangedBy returns the paths in which a commit differs from its first parent.
+func (c *Checkout) ChangedBy(ctx context.Context, commit string) ([]string, error) {
+	out, err := c.runGit(ctx, "log", "-1", "-m", "--first-parent", "--format=", "-z", "--name-only", "--relative", "--no-renames", commit, "--")
+	return splitNUL(out), err
+}
+
+// RemoteHead returns the default branch of origin, or "" if it has none.
+func (c *Checkout) RemoteHead(ctx context.Context) (string, error) {
+	out, err := c.runGit(ctx, "ls-remote", "--symref", "origin", "HEAD")
+	if err != nil {
+		return "", problem.New(api.Unavailable, "cannot find the default branch: %w", err).WithHint("the job needs read access to the remote origin")
+	}
+	target, _, _ := strings.Cut(out, "\t")
+	_, branch, _ := strings.Cut(target, "ref: refs/heads/")
+	return branch, nil
+}
+
+// ReadIfPresent returns a file's content at a commit, or nil if there is no such file. It follows links.
+func (c *Checkout) ReadIfPresent(ctx context.Context, commit, name string) ([]byte, error) {
+	out, err := c.gitWithInput(ctx, strings.NewReader(commit+":"+name+"\n"), "cat-file", "--batch=%(objecttype)", "--follow-symlinks")
+	if content, found := strings.CutPrefix(out, "blob\n"); found {
+		return []byte(strings.TrimSuffix(content, "\n")), nil
+	}
+	return nil, err
+}
+
+// CheckOutMerge switches the work tree to the merge of HEAD into base, until restore is called.
+// It does nothing if HEAD has base, or if this Git cannot merge them (see [Merge]).
+func (c *Checkout) CheckOutMerge(ctx context.Context, base string) (restore func() error, _ error) {
+	head, err := c.Head(ctx)
+	if err != nil {
+		return nil, err
+	}
+	merge, err := (&Mirror{bare: *c}).Merge(ctx, base, head)
+	switch {
+	case err != nil:
+		return nil, err
+	case len(merge.Conflicts) > 0:
+		return nil, problem.New(api.Conflict, "the change conflicts with its target branch in %q", merge.Conflicts[0]).WithHint("resolve the conflicts, and push")
+	case merge.Commit == "" || merge.Commit == head:
+		return func() error { return nil }, nil
+	}
+
+	branch, _ := c.gitLine(ctx, "branch", "--show-current") // "" if HEAD is detached
+	restore = func() error { return c.switchTo(context.WithoutCancel(ctx), cmp.Or(branch, head)) }
+	if err := c.switchTo(ctx, merge.Commit); err != nil {
+		return nil, problem.New(api.Conflict, "cannot check out the merge result: %w", err).WithHint("update the branch, and push")
+	}
+	return restore, nil
+}
+
+func (c *Checkout) switchTo(ctx context.Context, revision string) error {
+	if _, err := c.runGit(ctx, "checkout", "--quiet", revision, "--"); err != nil {
+		return err
+	}
+	return c.updateSubmodules(ctx)
+}
+
+func (c *Checkout) updateSubmodules(ctx context.Context) error {
+	if _, absent := os.Stat(filepath.Join(c.dir, ".gitmodules")); absent != nil {
+		return nil
+	}
+	_, err := c.runGit(ctx, "submodule", "update", "--quiet", "--init", "--recursive")
+	return err
+}
+
 // AddWorkTree checks a commit out in a temporary directory, with its submodules.
 func (c *Checkout) AddWorkTree(ctx context.Context, commit string) (dir string, remove func() error, err error) {
 	if dir, err = os.MkdirTemp("", "assize-base-"); err != nil {
@@ -74,8 +151,8 @@ func (c *Checkout) AddWorkTree(ctx context.Context, commit string) (dir string, 
 	}
 
 	_, err = c.runGit(ctx, "worktree", "add", "--quiet", "--detach", dir, commit)
-	if _, absent := os.Stat(filepath.Join(dir, ".gitmodules")); err == nil && absent == nil {
-		_, err = At(dir).runGit(ctx, "submodule", "update", "--quiet", "--init", "--recursive")
+	if err == nil {
+		err = At(dir).updateSubmodules(ctx)
 	}
 	if err != nil {
 		return "", nil, errors.Join(err, remove())
@@ -104,17 +181,53 @@ func (c *Checkout) AppendRecord(ctx context.Context, ref, parent, message string
 		return "", err
 	}
 
+	commit, err := c.commitRecord(ctx, tree, parent, message)
+	if err == nil {
+		_, err = c.runGit(ctx, "push", "--quiet", "origin", commit+":"+ref)
+	}
+	return commit, err
+}
+
+func (c *Checkout) commitRecord(ctx context.Context, tree, parent, message string) (string, error) {
 	args := []string{"commit-tree", "--no-gpg-sign", tree}
 	if parent != "" {
 		args = append(args, "-p", parent)
 	}
 	author := c.withEnviron("GIT_AUTHOR_NAME=Assize", "GIT_AUTHOR_EMAIL=ci@assize.invalid", "GIT_COMMITTER_NAME=Assize", "GIT_COMMITTER_EMAIL=ci@assize.invalid")
 	commit, err := author.gitWithInput(ctx, strings.NewReader(message), args...)
-	if err != nil {
-		return "", err
-	}
+	return strings.TrimSpace(commit), err
+}
 
-	commit = strings.TrimSpace(commit)
-	_, err = c.runGit(ctx, "push", "--quiet", "origin", commit+":"+ref)
-	return commit, err
+// pushedName is the name of the only file in a commit of [Checkout.PushFile].
+const pushedName = "content"
+
+// PushFile sets a ref of origin to a commit with one file.
+func (c *Checkout) PushFile(ctx context.Context, ref string, content []byte) error {
+	blob, err := c.gitWithInput(ctx, bytes.NewReader(content), "hash-object", "-w", "--stdin")
+	if err != nil {
+		return err
+	}
+	tree, err := c.gitWithInput(ctx, strings.NewReader("100644 blob "+strings.TrimSpace(blob)+"\t"+pushedName+"\n"), "mktree")
+	if err != nil {
+		return err
+	}
+	commit, err := c.commitRecord(ctx, strings.TrimSpace(tree), "", "Keep a file of a CI job")
+	if err == nil {
+		_, err = c.runGit(ctx, "push", "--quiet", "origin", "+"+commit+":"+ref)
+	}
+	return err
+}
+
+// FetchFile returns the content that [Checkout.PushFile] has stored.
+func (c *Checkout) FetchFile(ctx context.Context, ref string) ([]byte, error) {
+	if _, _, err := c.ReadRecord(ctx, ref); err != nil {
+		return nil, err
+	}
+	return c.ReadAt(ctx, ref, pushedName)
+}
+
+// DeleteRef removes a ref from origin.
+func (c *Checkout) DeleteRef(ctx context.Context, ref string) error {
+	_, err := c.runGit(ctx, "push", "--quiet", "origin", ":"+ref)
+	return err
 }

@@ -31,7 +31,10 @@ const (
 )
 
 // PullRequest returns the sticky comment of a pull request.
-func PullRequest(r v1.Rollout) string {
+func PullRequest(r v1.Rollout) string { return PullRequestWithin(r, PullRequestMax) }
+
+// PullRequestWithin is [PullRequest] with a lower limit.
+func PullRequestWithin(r v1.Rollout, limit int) string {
 	brief := report.IsBrief(r)
 	grouped := group.Rollout(r)
 	listed, withText := r.Stacks, r.Stacks
@@ -47,7 +50,7 @@ func PullRequest(r v1.Rollout) string {
 	l.risks.Lines, l.notes.Lines, l.table.Lines = rolloutRisks(r), rolloutNotes(r), stackRows(listed)
 	l.addPlans(withText)
 	heading := report.StickyMarker + "\n" + report.RolloutHeading(r) + report.PolicyChange(r.PolicyChange)
-	return l.fitWithin(PullRequestMax, func() string {
+	return l.fitWithin(limit, func() string {
 		m := &markdown{layout: l, brief: brief, elsewhere: "[the rollout's page](" + r.URL + ")"}
 		if r.URL == "" {
 			m.elsewhere = "the job's log"

@@ -131,8 +131,11 @@ func (b builder) objectName(address, deposed string) string {
 	if deposed == "" {
 		return b.safeAddress(address)
 	}
-	return b.safeAddress(address) + " (deposed object " + b.safeText(deposed) + ")"
+	return DeposedName(b.safeAddress(address), b.safeText(deposed))
 }
+
+// DeposedName returns the [Item.Address] of a deposed object.
+func DeposedName(address, key string) string { return address + " (deposed object " + key + ")" }
 
 func (b builder) findingsOf(c *plan.Change) []api.Finding {
 	return b.findings[[2]string{b.plan.RedactAddress(c.Address), c.Deposed}]

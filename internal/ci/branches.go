@@ -1,0 +1,66 @@
+package ci
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"path"
+	"slices"
+
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// readBranches reads the default branch's branches setting, so that all branches agree on who applies a
+// stack. A job of one of those branches then applies it.
+func (j *Job) readBranches(ctx context.Context) (err error) {
+	if j.defaultBranch == "" {
+		if j.defaultBranch, err = j.Checkout.RemoteHead(ctx); err != nil {
+			return err
+		}
+		j.defaultBranch = cmp.Or(j.defaultBranch, j.Branch, j.Target)
+	}
+	if j.Tip, err = j.Checkout.FetchBranch(ctx, j.defaultBranch); err != nil {
+		return err
+	}
+	text, err := j.Checkout.ReadIfPresent(ctx, j.Tip, path.Join(j.Dir, repo.ConfigName))
+	if err != nil {
+		return err
+	}
+	root, err := settings.ParseRoot(repo.ConfigName, text)
+	if err != nil {
+		return &run.PolicyError{Err: fmt.Errorf("on %s: %w", j.defaultBranch, err)}
+	}
+
+	j.branches = root.Branches
+	if j.isEnvironmentBranch(j.pushed) {
+		j.Branch, j.Target = j.pushed, ""
+	}
+	j.Stacked = j.Stacked && !j.isEnvironmentBranch(j.Target)
+	return nil
+}
+
+func (j *Job) isEnvironmentBranch(name string) bool {
+	return name != j.defaultBranch && slices.ContainsFunc(j.branches, func(b settings.Branch) bool { return b.Name == name })
+}
+
+// OtherBranch returns the branch that applies a stack, or "" if the job's branch does.
+func (j *Job) OtherBranch(k stack.Key) string {
+	owner := j.defaultBranch
+	for _, b := range slices.Backward(j.branches) { // the first one wins
+		if slices.ContainsFunc(b.Stacks, func(pattern string) bool { return stack.Selects(pattern, k.String()) }) {
+			owner = b.Name
+		}
+	}
+
+	own := cmp.Or(j.Branch, j.Target)
+	if !j.isEnvironmentBranch(own) {
+		own = j.defaultBranch
+	}
+	if owner == own {
+		return ""
+	}
+	return owner
+}

@@ -1,0 +1,158 @@
+package ci
+
+import (
+	"context"
+	"fmt"
+	"path/filepath"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/ci/shown"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// HoldOptions are the user's choices about the stacks that a pipeline holds.
+type HoldOptions struct {
+	RequireReview   bool     // commits without a record count as unreviewed
+	Accepted        []string // see [shown.AcceptCode]
+	AllowLocalState bool
+}
+
+// Holds decides which of a merge's plans must not be applied (docs/reference/ci.md#held-stacks).
+type Holds struct {
+	HoldOptions
+	Job        *Job
+	Repository *repo.Repository
+	History    History
+	Reviews    *Reviews
+	Awaited    []stack.Key // pending stacks that this job does not plan
+	Named      []stack.Key // by a manual run
+
+	Notes []string // about the differences from the reviews that hold nothing
+}
+
+// Check returns the reason to hold a planned stack, or nil.
+func (h *Holds) Check(ctx context.Context, k stack.Key, result api.StackResult, state stack.State, changes []shown.Change) error {
+	former := stack.Key{Path: h.Repository.FormerDirs[k.Path], Instance: k.Instance}
+	for _, key := range []string{k.String(), former.String()} {
+		if len(h.History.Record.Of(key).Unsaved) > 0 {
+			return problem.New(api.Refused, "an earlier apply could not write the state of %s, so this plan may create its resources again", key).
+				WithHint("%s", h.Job.RecoverHint(key))
+		}
+	}
+
+	changing := rollout.Unfinished(result)
+	if err := h.checkOrder(k, changing); err != nil || !changing {
+		return err
+	}
+	if err := h.Job.checkStateOutlives(state); err != nil && !h.AllowLocalState {
+		return err
+	}
+	return h.checkReviewed(ctx, k, changes)
+}
+
+// checkOrder keeps a stack behind those of other jobs, and behind any that could not be read.
+func (h *Holds) checkOrder(k stack.Key, changing bool) error {
+	g := h.Repository.Graph
+	s, _ := g.Stack(k)
+	references := len(s.Reads) + len(s.PartialReads) + len(s.DependsOn) + len(s.MayDependOn) + len(s.OutputInputs) + len(s.After)
+	if len(h.Repository.TreeProblems()) > 0 || len(h.Repository.Scan.Problems) > 0 && references > 0 {
+		return problem.New(api.Refused, "it may depend on configuration that cannot be read").WithHint("merge a fix for that error")
+	}
+
+	if changing {
+		g = g.Ordered()
+	}
+	for _, first := range g.Dependencies(k) {
+		switch {
+		case !slices.Contains(h.Awaited, first):
+		case slices.Contains(h.Named, k) && !slices.Contains(h.Named, first):
+			h.Notes = append(h.Notes, fmt.Sprintf("%s is named, so it does not wait for the unapplied %s", k, first))
+		default:
+			return problem.New(api.Refused, "it waits for %s, which is not applied yet", first).
+				WithHint("run the pipeline again once that can be applied; to go first, start a manual run with stacks set to %s", k)
+		}
+	}
+	return nil
+}
+
+func (h *Holds) checkReviewed(ctx context.Context, k stack.Key, changes []shown.Change) error {
+	if len(changes) == 0 {
+		return nil
+	}
+	base := h.History.Base(k.String())
+	reviewed, recorded, err := h.Reviews.Since(ctx, base, k)
+	if err == nil && !recorded && !h.RequireReview {
+		return nil
+	}
+
+	cause, alternative := "no merged pull request showed", "merge a fix"
+	if err != nil {
+		cause, alternative = fmt.Sprintf("cannot read the reviews (%v) of", err), "run the pipeline again"
+	} else if h.Job.Forge.Token == "" {
+		cause, alternative = "without "+TokenVariable+" there is no review of", "give all jobs that token for future changes"
+	}
+	losses, others := shown.Unreviewed(reviewed, changes)
+	if len(others) > 0 {
+		h.Notes = append(h.Notes, fmt.Sprintf("%s: %s these changes: %s", k, cause, listChanges(others)))
+	}
+	if len(losses) == 0 {
+		return nil
+	}
+
+	code := shown.AcceptCode(k.String(), base, losses)
+	if slices.Contains(h.Accepted, code) {
+		h.Notes = append(h.Notes, fmt.Sprintf("%s: accepted without a review: %s", k, listChanges(losses)))
+		return nil
+	}
+	return problem.New(api.Refused, "%s this: %s", cause, listChanges(losses)).
+		WithHint("%s; or, to accept exactly this, start a manual run with accept set to %s (%s=%[2]s)", alternative, code, AcceptVariable)
+}
+
+func listChanges(changes []shown.Change) string {
+	var texts []string
+	for _, c := range changes {
+		texts = append(texts, c.String())
+	}
+	return stack.Abbreviate(texts, 10)
+}
+
+// DescribeLocalState warns of a stack that will be held for the state that its configuration names, or returns "".
+func (j *Job) DescribeLocalState(g stack.Graph, k stack.Key) string {
+	s, _ := g.Stack(k)
+	if err := j.checkStateOutlives(s.State); err != nil {
+		return fmt.Sprintf("%s will not be applied: %v; %s", k, err, problem.Hint(err))
+	}
+	return ""
+}
+
+// checkStateOutlives refuses a state that is a file in the job's clone.
+func (j *Job) checkStateOutlives(state stack.State) error {
+	if state.Type != "local" {
+		return nil
+	}
+	file := filepath.FromSlash(state.ID)
+	if !filepath.IsAbs(file) {
+		file = filepath.Join(j.Top, j.Dir, file)
+	}
+	name, err := filepath.Rel(j.Top, resolveLinks(file))
+	if err != nil || !filepath.IsLocal(name) {
+		return nil
+	}
+	return problem.New(api.Refused, "its state is the file %s in the job's clone, and would be lost with the runner", filepath.ToSlash(name)).
+		WithHint("give it a remote backend, or list it under stacks.exclude; if your pipeline saves that file itself, pass --allow-local-state to assize ci plan")
+}
+
+// resolveLinks follows the links in the part of a path that exists.
+func resolveLinks(file string) string {
+	if resolved, err := filepath.EvalSymlinks(file); err == nil {
+		return resolved
+	}
+	if parent := filepath.Dir(file); parent != file {
+		return filepath.Join(resolveLinks(parent), filepath.Base(file))
+	}
+	return file
+}

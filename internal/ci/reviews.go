@@ -1,0 +1,111 @@
+package ci
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/ci/shown"
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// reviewedCommitsMax limits the commits whose pull requests are read for one stack.
+const reviewedCommitsMax = 200
+
+// Reviews reads the records of merged pull requests, each at most once.
+type Reviews struct {
+	job        *Job
+	repository *repo.Repository
+	byCommit   map[string][]shown.Record
+	byNumber   map[int][]shown.Record
+	affected   map[string][]stack.Key // by a commit without a record
+	err        error                  // the forge is not asked again after a failure
+}
+
+// NewReviews returns a reader for the job's branch.
+func (j *Job) NewReviews(r *repo.Repository) *Reviews {
+	return &Reviews{job: j, repository: r, byCommit: map[string][]shown.Record{}, byNumber: map[int][]shown.Record{}, affected: map[string][]stack.Key{}}
+}
+
+// Since returns the changes of a stack that the pull requests merged after base have shown. recorded
+// reports that there is a record, and that no commit without one affects the stack.
+func (r *Reviews) Since(ctx context.Context, base string, k stack.Key) (changes []shown.Change, recorded bool, _ error) {
+	if r.job.Forge.Token == "" || r.err != nil {
+		return nil, false, r.err
+	}
+	commits, err := r.job.commitsSince(ctx, base, reviewedCommitsMax)
+	if err != nil {
+		return nil, false, err
+	}
+
+	unrecorded := false
+	for _, commit := range commits {
+		if r.err = r.readCommit(ctx, commit); r.err != nil {
+			return nil, false, r.err
+		}
+		for _, record := range r.byCommit[commit] {
+			changes, recorded = append(changes, record.Stacks[k.String()]...), true
+		}
+		unrecorded = unrecorded || slices.Contains(r.affected[commit], k)
+	}
+	return changes, recorded && !unrecorded, nil
+}
+
+func (r *Reviews) readCommit(ctx context.Context, commit string) error {
+	if _, read := r.byCommit[commit]; read {
+		return nil
+	}
+	numbers, err := r.job.Forge.MergedBy(ctx, []string{commit})
+	if err != nil {
+		return err
+	}
+
+	var records []shown.Record
+	for _, n := range numbers {
+		if _, read := r.byNumber[n]; !read {
+			if r.byNumber[n], err = r.job.readRecords(ctx, n); err != nil {
+				return fmt.Errorf("pull request %d: %w", n, err)
+			}
+		}
+		records = append(records, r.byNumber[n]...)
+	}
+	r.byCommit[commit] = records
+	if len(records) == 0 {
+		r.affected[commit], err = r.repository.AffectedByCommit(ctx, commit)
+	}
+	return err
+}
+
+// readRecords returns the records in the job's own comments on a merged pull request.
+func (j *Job) readRecords(ctx context.Context, number int) (records []shown.Record, _ error) {
+	p, err := j.Forge.readPull(ctx, number)
+	if err != nil {
+		return nil, err
+	}
+	notes, self, err := j.Forge.listComments(ctx, number)
+	if err != nil {
+		return nil, err
+	}
+
+	for _, n := range notes {
+		// Later lines hold users' text.
+		marker, rest, _ := strings.Cut(n.Body, "\n")
+		line, _, _ := strings.Cut(rest, "\n")
+		if n.author() != self || !strings.HasPrefix(marker, markerStart) {
+			continue
+		}
+		record, found, err := shown.Decode(line)
+		if err != nil {
+			return nil, fmt.Errorf("the record in comment %d is damaged: %w", n.ID, err)
+		}
+		if record.Head != p.head() || record.Target != j.Branch {
+			record.Stacks = nil // it shows something other than what was merged
+		}
+		if found && record.Dir == j.Dir {
+			records = append(records, record)
+		}
+	}
+	return records, nil
+}

@@ -1,0 +1,72 @@
+package shown
+
+import (
+	"bytes"
+	"compress/gzip"
+	"encoding/base64"
+	"encoding/json"
+	"io"
+	"strings"
+)
+
+const (
+	recordStart = "<!-- assize:shown "
+	recordEnd   = " -->"
+	encodedMax  = 32_000   // half of a comment
+	decodedMax  = 16 << 20 // bytes of JSON
+)
+
+// A Record holds the changes that one job has shown on a pull request.
+type Record struct {
+	Head   string              `json:"head"`
+	Target string              `json:"target"`
+	Dir    string              `json:"dir"`
+	Stacks map[string][]Change `json:"stacks"`
+}
+
+// Encode returns the record as one hidden line of a comment. If that would be too long, it keeps
+// only the losses, or failing that no change at all, and whole is false.
+func (r Record) Encode() (line string, whole bool) {
+	if line, fits := r.compress(); fits {
+		return line, true
+	}
+
+	losses := map[string][]Change{}
+	for key, changes := range r.Stacks {
+		for _, c := range changes {
+			if c.IsLoss() {
+				losses[key] = append(losses[key], c.withoutValues())
+			}
+		}
+	}
+	r.Stacks = losses
+	line, fits := r.compress()
+	if !fits {
+		r.Stacks = nil
+		line, _ = r.compress()
+	}
+	return line, false
+}
+
+func (r Record) compress() (line string, fits bool) {
+	text, _ := json.Marshal(r) // it has only strings
+	var packed bytes.Buffer
+	w := gzip.NewWriter(&packed)
+	_, _ = w.Write(text) // a Buffer does not fail
+	_ = w.Close()
+	line = recordStart + base64.StdEncoding.EncodeToString(packed.Bytes()) + recordEnd
+	return line, len(line) <= encodedMax && len(text) <= decodedMax
+}
+
+// Decode reads a line of [Record.Encode]. found is false for any other text.
+func Decode(line string) (r Record, found bool, _ error) {
+	encoded, found := strings.CutPrefix(strings.TrimSpace(line), recordStart)
+	if !found {
+		return r, false, nil
+	}
+	text, err := gzip.NewReader(base64.NewDecoder(base64.StdEncoding, strings.NewReader(strings.TrimSuffix(encoded, recordEnd))))
+	if err == nil {
+		err = json.NewDecoder(io.LimitReader(text, decodedMax)).Decode(&r)
+	}
+	return r, true, err
+}

@@ -1,0 +1,40 @@
+package ci
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// DescribeUnenforced names the settings of the repository and of some stacks that a pipeline ignores, or returns "".
+func DescribeUnenforced(cfg repo.Config, keys []stack.Key) string {
+	root := *cfg.Settings
+	root.Branches = nil
+	names := root.Unenforced()
+	add := func(name string, set bool) {
+		if set {
+			names = append(names, name)
+		}
+	}
+	add("apply.mode", root.Apply.Mode.Value == "before_merge" && root.Apply.Mode.At != (settings.Position{}))
+	add("apply.auto_merge", root.Apply.AutoMerge.Value != "off")
+	add("apply.require_up_to_date", root.Apply.RequireUpToDate.Value)
+	add("drift.schedule", root.Drift.Schedule.Value != "")
+
+	for _, k := range keys {
+		own, _ := cfg.Declared(k) // its plan reports the error
+		root.Requirements = own.Requirements
+		names = append(names, root.Unenforced()...)
+		add("apply.allowed_teams", len(own.AllowedTeams) > 0)
+		add("plan.require_approval", own.Requirements.PlanApproval.Value)
+		add("plan.require_comment", own.Requirements.PlanComment.Value)
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	slices.Sort(names)
+	return "a pipeline does not enforce " + strings.Join(slices.Compact(names), ", ") + "; use the forge's own rules, or a server"
+}

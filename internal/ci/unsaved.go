@@ -1,0 +1,146 @@
+package ci
+
+import (
+	"bytes"
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/rollout"
+)
+
+// UnsavedStates keeps the states that the tool could not write to their backends. Each is encrypted,
+// and has a ref of its own on origin, so that it can be deleted (docs/reference/ci.md#unsaved-states).
+type UnsavedStates struct {
+	Job     *Job
+	History *History
+	Key     string // see [PlanFile]
+	Dir     string // has a second copy, in case the push fails
+}
+
+func unsavedRef(id string) string { return "refs/assize/unsaved/" + id }
+
+func (u UnsavedStates) copyPath(id string) string {
+	return filepath.Join(u.Dir, "unsaved-"+filepath.Base(id)+".age")
+}
+
+// RecoverHint returns the next step for a stack with an unsaved state.
+func (j *Job) RecoverHint(key string) string {
+	line := "assize ci recover " + problem.ShellWord(key) + " --branch " + problem.ShellWord(j.Branch)
+	if j.Dir != "." {
+		line += " -C " + problem.ShellWord(j.Dir)
+	}
+	return "restore it with `" + line + "`, or with a manual run that sets recover and stacks; then run the pipeline again"
+}
+
+// Keep stores a file that a rollout has left in a stack's directory, and holds the stack.
+func (u UnsavedStates) Keep(ctx context.Context, rolloutID, key, file string) error {
+	id := fmt.Sprintf("%.8x", sha256.Sum256([]byte(rolloutID+file))) // the instances of a directory see the same files
+	stored := u.store(ctx, id, file)
+	held := u.Job.UpdateRecord(ctx, u.History, func() (rollout.PipelineRecord, error) {
+		return u.History.Record.Edit([]string{key}, func(p *rollout.StackProgress) {
+			p.Pending, p.Unsaved = true, slices.Compact(append(p.Unsaved, id))
+		}), nil
+	})
+	return errors.Join(stored, held)
+}
+
+func (u UnsavedStates) store(ctx context.Context, id, file string) error {
+	state, err := os.ReadFile(file)
+	if err != nil {
+		return err
+	}
+	var encrypted bytes.Buffer
+	err = encrypt(&encrypted, u.Key, func(w io.Writer) error {
+		_, err := w.Write(state)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+
+	copied := os.WriteFile(u.copyPath(id), encrypted.Bytes(), 0o644)
+	for range pushAttempts {
+		if err = u.Job.pusher().PushFile(ctx, unsavedRef(id), encrypted.Bytes()); err == nil {
+			return nil
+		}
+	}
+	return errors.Join(err, copied)
+}
+
+// Read returns the unsaved states that hold a stack, by ID.
+func (u UnsavedStates) Read(ctx context.Context, key string) (map[string][]byte, error) {
+	states := map[string][]byte{}
+	for _, id := range u.History.Record.Of(key).Unsaved {
+		encrypted, err := os.ReadFile(u.copyPath(id))
+		if err != nil {
+			encrypted, err = u.Job.Checkout.FetchFile(ctx, unsavedRef(id))
+		}
+		if err != nil {
+			return nil, problem.New(api.Unavailable, "cannot fetch the unsaved state: %w", err).WithHint("take %s from the artifacts of the failed job", u.copyPath(id))
+		}
+
+		plain, err := decrypt(bytes.NewReader(encrypted), u.Key)
+		if err == nil {
+			states[id], err = io.ReadAll(plain)
+		}
+		if err != nil {
+			return nil, problem.New(api.Refused, "cannot decrypt the unsaved state: %w", err).WithHint("use the %s that the failed job had", KeyVariable)
+		}
+	}
+	return states, nil
+}
+
+// Choose returns the ID of the state that continues a stack's current one, or "" if that is uncertain.
+// The tool does not say which instance of a directory has left a file.
+func (u UnsavedStates) Choose(states map[string][]byte, current []byte) string {
+	lineage := lineageOf(current)
+	var found []string
+	for id, state := range states {
+		alone := len(states) == 1 && len(u.holders(id)) == 1
+		if alone || lineage != "" && lineage == lineageOf(state) {
+			found = append(found, id)
+		}
+	}
+	if len(found) != 1 {
+		return ""
+	}
+	return found[0]
+}
+
+func lineageOf(state []byte) string {
+	var header struct{ Lineage string }
+	_ = json.Unmarshal(state, &header) // a missing state has none
+	return header.Lineage
+}
+
+func (u UnsavedStates) holders(id string) []string {
+	r := u.History.Record
+	return slices.DeleteFunc(r.Keys(), func(key string) bool { return !slices.Contains(r.Of(key).Unsaved, id) })
+}
+
+// Release ends the hold on a stack, and deletes the states that hold no other. restored is the ID
+// of the state that has become the stack's own, or "".
+func (u UnsavedStates) Release(ctx context.Context, key, restored string) error {
+	ids := u.History.Record.Of(key).Unsaved
+	err := u.Job.UpdateRecord(ctx, u.History, func() (rollout.PipelineRecord, error) {
+		r := u.History.Record.Edit(u.holders(restored), func(p *rollout.StackProgress) {
+			p.Unsaved = slices.DeleteFunc(p.Unsaved, func(id string) bool { return id == restored })
+		})
+		return r.Edit([]string{key}, func(p *rollout.StackProgress) { p.Unsaved = nil }), nil
+	})
+	for _, id := range ids {
+		if err == nil && len(u.holders(id)) == 0 {
+			err = u.Job.pusher().DeleteRef(ctx, unsavedRef(id))
+		}
+	}
+	return err
+}

@@ -1,0 +1,124 @@
+package workflow
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+const environmentsMax = 10
+
+var environmentName = lazy.Regexp(`^[a-z][a-z0-9-]{0,29}$`)
+
+// An Environment is a selection of stacks with its own jobs and credentials.
+type Environment struct {
+	Name       string
+	Previous   string // the environment that is applied before it, or ""
+	Unattended bool
+	Stacks     []stack.Key
+
+	only, skip []string // patterns
+}
+
+// Prefix starts the names of the environment's variables and secrets.
+func (e Environment) Prefix() string { return strings.ToUpper(strings.ReplaceAll(e.Name, "-", "_")) }
+
+// Selection returns the arguments that select the environment's stacks.
+func (e Environment) Selection() string {
+	args := slices.Clone(e.only)
+	for _, pattern := range e.skip {
+		args = append(args, "--skip", pattern)
+	}
+	return strings.Join(args, " ")
+}
+
+// ParseEnvironments reads the values of --environment. A stack belongs to the first environment that
+// matches it, or else to the last, so that none is ever left out. The first of several is unattended.
+func ParseEnvironments(r *repo.Repository, values []string) (environments []Environment, _ error) {
+	if len(values) == 0 {
+		return []Environment{{Name: "production", Stacks: r.Keys()}}, nil
+	}
+	if len(values) > environmentsMax {
+		return nil, problem.New(api.Invalid, "there are more than %d environments", environmentsMax)
+	}
+
+	var previous Environment
+	for i, value := range values {
+		e, err := parseEnvironment(r, value, previous, i == len(values)-1)
+		if err != nil {
+			return nil, err
+		}
+		for _, earlier := range environments {
+			if err := checkSequence(r.Graph, earlier, e); err != nil {
+				return nil, err
+			}
+		}
+		environments, previous = append(environments, e), e
+	}
+	return environments, nil
+}
+
+func parseEnvironment(r *repo.Repository, value string, previous Environment, last bool) (e Environment, err error) {
+	const example = "for example: --environment 'dev=envs/dev/**' --environment production"
+	name, patterns, _ := strings.Cut(value, "=")
+	e = Environment{
+		Name:       name,
+		Previous:   previous.Name,
+		Unattended: previous.Name == "" && !last,
+		only:       strings.Fields(patterns),
+		skip:       slices.Concat(previous.skip, previous.only),
+	}
+	invalid := func(reason string) error {
+		return problem.New(api.Invalid, "invalid --environment %.100q: %s", value, reason).WithHint(example)
+	}
+	if !environmentName().MatchString(name) {
+		return e, invalid("the name must start with a letter, and have up to 30 lower-case letters, digits and hyphens")
+	}
+	if !last && len(e.only) == 0 {
+		return e, invalid("only the last environment needs no pattern")
+	}
+	if e.Stacks, _, err = r.Narrow(r.Keys(), e.only, e.skip); err != nil {
+		return e, err
+	}
+	if len(e.Stacks) == 0 {
+		return e, invalid("no stack is left for it")
+	}
+	if !last {
+		return e, nil
+	}
+
+	unmatched, _, err := r.Narrow(r.Keys(), nil, slices.Concat(e.only, e.skip))
+	if len(e.only) > 0 && len(unmatched) > 0 {
+		return e, problem.New(api.Invalid, "no environment has the stack %s", unmatched[0]).
+			WithHint("add a pattern for it, separated by a space; or give %s none, so that it takes all remaining stacks", name)
+	}
+	e.only = nil
+	return e, err
+}
+
+// checkSequence refuses an order in which one pipeline could not apply both environments.
+func checkSequence(g stack.Graph, earlier, later Environment) error {
+	if earlier.Name == later.Name {
+		return problem.New(api.Invalid, "the environment %s is given twice", later.Name)
+	}
+	for _, k := range g.Ordered().Dependencies(earlier.Stacks...) {
+		if slices.Contains(later.Stacks, k) {
+			return problem.New(api.Invalid, "stacks of %s wait for %s, which belongs to the later environment %s", earlier.Name, k, later.Name).
+				WithHint("add it to the patterns of %s, or give it an earlier environment", earlier.Name)
+		}
+	}
+	return nil
+}
+
+// DriftSelection is [Environment.Selection] for assize drift, which selects nothing by default.
+func (e Environment) DriftSelection() string {
+	if len(e.only) > 0 {
+		return e.Selection()
+	}
+	return strings.TrimSpace("--all " + e.Selection())
+}

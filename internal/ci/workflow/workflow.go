@@ -1,0 +1,118 @@
+// Package workflow renders the pipelines that assize init --ci writes (docs/guides/ci.md).
+package workflow
+
+import (
+	"bytes"
+	"embed"
+	"encoding/json"
+	"net/url"
+	"slices"
+	"strings"
+	"text/template"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/loopback"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+//go:embed *.tmpl
+var templates embed.FS
+
+// The CI services.
+const (
+	GitHub = "github"
+	GitLab = "gitlab"
+)
+
+// DefaultTerragrunt is installed unless terragrunt.version names another release.
+const DefaultTerragrunt = "1.0.6"
+
+// A Pipeline describes the jobs to write.
+type Pipeline struct {
+	Service      string
+	Source       Source
+	Branches     []string // that are applied, the default branch first
+	Dir          string   // of assize.yaml in the checkout
+	Environments []Environment
+	Clouds       Clouds
+	Terragrunt   string // version; "" if it is not needed
+	Drift        bool
+	OtherStacks  []string // patterns of the stacks that the default branch does not apply
+}
+
+// A Source is the place to install Assize from. If it is zero, the runners must have Assize.
+type Source struct {
+	URL    string // of a release's files, or with Commit of a Git repository
+	Commit string
+}
+
+var (
+	releaseVersion = lazy.Regexp(`^v?(\d+\.\d+\.\d+)$`)
+	fullCommit     = lazy.Regexp(`^([0-9a-f]{40}|[0-9a-f]{64})$`)
+)
+
+// Resolve checks a source. In place of none, a release returns its own address.
+func (s Source) Resolve(version string) (Source, error) {
+	if s == (Source{}) {
+		if m := releaseVersion().FindStringSubmatch(version); m != nil {
+			s.URL = "https://github.com/assize-iac/assize/releases/download/v" + m[1]
+		}
+		return s, nil
+	}
+
+	s.URL = strings.TrimRight(s.URL, "/")
+	address, err := url.Parse(s.URL)
+	switch {
+	case err != nil, !loopback.Secure(address) && address.Scheme != "file" && address.Scheme != "ssh":
+		return s, problem.New(api.Invalid, "invalid --install-from: must be an https://, ssh:// or file:// URL")
+	case address.User != nil && address.Scheme != "ssh", address.RawQuery != "":
+		return s, problem.New(api.Invalid, "invalid --install-from: must have no credentials or query, because it is committed").
+			WithHint("log in with a step of your own, before the installation")
+	case s.Commit == "" && (address.Scheme == "ssh" || strings.HasSuffix(s.URL, ".git")):
+		return s, problem.New(api.Invalid, "a Git URL in --install-from needs --install-commit")
+	case s.Commit != "" && !fullCommit().MatchString(s.Commit):
+		return s, problem.New(api.Invalid, "invalid --install-commit %.70q: must be a full commit ID", s.Commit).WithHint("git rev-parse prints it")
+	}
+	return s, nil
+}
+
+// Render returns the file's path in the checkout, and its content.
+func (p Pipeline) Render() (path string, content []byte, _ error) {
+	path, known := map[string]string{GitHub: ".github/workflows/assize.yml", GitLab: ".gitlab-ci.yml"}[p.Service]
+	if !known {
+		return "", nil, problem.New(api.Invalid, "invalid --ci %.50q: must be github or gitlab", p.Service).WithHint("for other services, see docs/guides/ci.md")
+	}
+	if err := p.checkTexts(); err != nil {
+		return "", nil, err
+	}
+
+	t := template.New("").Delims("<%", "%>")
+	render := func(name string, indent int, data any) (string, error) {
+		var out bytes.Buffer
+		err := t.ExecuteTemplate(&out, name, data)
+		return strings.ReplaceAll(strings.TrimSpace(out.String()), "\n", "\n"+strings.Repeat(" ", indent)), err
+	}
+	quote := func(v any) (string, error) {
+		text, err := json.Marshal(v)
+		return string(text), err
+	}
+	template.Must(t.Funcs(template.FuncMap{"render": render, "quote": quote, "join": strings.Join}).ParseFS(templates, "*.tmpl"))
+	text, err := render(p.Service+".yml.tmpl", 0, p)
+	return path, []byte(text + "\n"), err
+}
+
+// checkTexts refuses the values that a CI service would expand or misread.
+func (p Pipeline) checkTexts() error {
+	const lengthMax = 2000
+	texts := slices.Concat(p.Branches, p.OtherStacks, []string{p.Dir, p.Source.URL})
+	for _, e := range p.Environments {
+		texts = append(texts, e.Selection())
+	}
+	for _, text := range texts {
+		if len(text) > lengthMax || strings.ContainsAny(text, "$'\"\r\n") {
+			return problem.New(api.Invalid, "cannot write %.100q into a pipeline: it must have at most %d bytes, and no dollar sign, quote or line break", text, lengthMax)
+		}
+	}
+	return nil
+}

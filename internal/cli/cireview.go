@@ -1,0 +1,96 @@
+package cli
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/assize-iac/assize/internal/cli/command"
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// planPullRequest plans the result of the merge, under the policies of the target branch.
+func (c *ciCommand) planPullRequest(ctx context.Context) error {
+	dir, remove, err := c.job.Checkout.AddWorkTree(ctx, c.job.Tip)
+	if err != nil {
+		return err
+	}
+	defer remove()
+
+	dir = filepath.Join(dir, c.job.Dir)
+	if err := os.MkdirAll(dir, 0o700); err != nil { // the pull request may add it
+		return err
+	}
+	base, err := repo.Open(ctx, dir)
+	if err != nil {
+		return &command.Exit{Code: command.ExitPolicy, Err: fmt.Errorf("on %s: %w", c.job.Target, err)}
+	}
+
+	restore, err := c.job.Checkout.CheckOutMerge(ctx, c.job.Tip)
+	if err != nil {
+		return err
+	}
+	defer func() {
+		if err := restore(); err != nil {
+			c.g.printWarnings("the clone stays at the merge result: " + err.Error())
+		}
+	}()
+
+	c.report.NextStep = "Review and merge."
+	return c.withRollout(ctx, func(ctx context.Context, r *rolloutCommand) error { return c.planProposed(ctx, r, base) })
+}
+
+func (c *ciCommand) planProposed(ctx context.Context, r *rolloutCommand, base *repo.Repository) error {
+	r.BaseRef = "refs/remotes/origin/" + c.job.Target
+	affected, err := r.Repository.AffectedUnder(ctx, base, r.BaseRef)
+	if err != nil {
+		return err
+	}
+	s, err := c.selectStacks(r.Repository)
+	if err != nil {
+		return err
+	}
+
+	due := append(r.Repository.KeysOf(affected), c.findNeverApplied(ctx, s.selected)...)
+	keys := keysWhere(s.selected, func(k stack.Key) bool { return s.forced || slices.Contains(due, k) })
+	var o planOptions
+	o.policies.Trusted = &base.Config
+	planned, err := c.planStacks(ctx, r, keys, o)
+
+	for _, k := range keys {
+		risk := c.job.DescribeLocalState(r.Repository.Graph, k)
+		if risk != "" && !c.holds.AllowLocalState && rollout.Unfinished(rollout.Find(&planned, k)) {
+			c.addRisks(risk)
+		}
+	}
+	return err
+}
+
+// findNeverApplied returns the stacks that the pipeline after the merge will plan for lack of a record.
+// It notes those that are behind the target branch.
+func (c *ciCommand) findNeverApplied(ctx context.Context, selected []stack.Key) (keys []stack.Key) {
+	h, err := c.job.ReadHistory(ctx)
+	if err != nil {
+		c.addNote(err.Error())
+		return nil
+	}
+
+	var behind []string
+	for _, k := range selected {
+		switch applied := h.Record.Of(k.String()).Applied; {
+		case applied == "" && !c.job.Stacked:
+			keys = append(keys, k)
+		case applied != "" && applied != c.job.Tip:
+			behind = append(behind, k.String())
+		}
+	}
+	c.noteNeverApplied(keys, selected)
+	if len(behind) > 0 {
+		c.addNote(fmt.Sprintf("the newest commit of %s is not applied to %s yet; the pipeline after the merge also applies the rest", c.job.Target, stack.Abbreviate(behind, 5)))
+	}
+	return keys
+}

@@ -1,0 +1,85 @@
+package cli
+
+import (
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// A ciSelection holds the stacks that a job answers for (docs/reference/ci.md#selecting-stacks).
+type ciSelection struct {
+	branch   []stack.Key // all that the job's branch applies
+	selected []stack.Key // of those
+	forced   bool        // they are planned even if they have not changed
+	named    []stack.Key // by key, whether or not this job selects them
+}
+
+func (c *ciCommand) selectStacks(r *repo.Repository) (s ciSelection, err error) {
+	if _, err := r.Filter(c.choice.args, c.choice.skip); err != nil && len(r.Scan.Problems) == 0 {
+		return s, err
+	}
+	manual := splitList(c.stacks)
+	inManualRun, err := r.Filter(manual, nil)
+	if err != nil {
+		return s, err
+	}
+	if !c.choice.changed {
+		manual = append(manual, c.choice.args...)
+	}
+	s.forced = c.choice.all || len(manual) > 0
+	s.named = stackSelection{args: manual}.namedKeys()
+
+	elsewhere := map[string][]string{}
+	for _, k := range r.Keys() {
+		selected, other := c.selects(k.String()) && inManualRun(k.String()), c.job.OtherBranch(k)
+		switch {
+		case other == "" && selected:
+			s.branch, s.selected = append(s.branch, k), append(s.selected, k)
+		case other == "":
+			s.branch = append(s.branch, k)
+		case slices.Contains(s.named, k):
+			return s, problem.New(api.Refused, "%s is applied from the branch %s", k, other).WithHint("run the pipeline of that branch")
+		case selected:
+			elsewhere[other] = append(elsewhere[other], k.String())
+		}
+	}
+	for _, branch := range slices.Sorted(maps.Keys(elsewhere)) {
+		c.addNote("left to the pipeline of " + branch + ": " + stack.Abbreviate(elsewhere[branch], 10))
+	}
+	return s, nil
+}
+
+// selects reports whether the arguments, --skip and the working directory include a stack.
+func (c *ciCommand) selects(key string) bool {
+	matches := func(pattern string) bool { return stack.Selects(path.Clean(pattern), key) }
+	switch dir, _, _ := strings.Cut(key, ":"); {
+	case slices.ContainsFunc(c.choice.skip, matches):
+		return false
+	case len(c.choice.args) > 0:
+		return slices.ContainsFunc(c.choice.args, matches)
+	default:
+		return c.folder == "." || strings.HasPrefix(dir+"/", c.folder+"/")
+	}
+}
+
+// describeSelection tells the job's comments from those of other environments. It is "" for all stacks.
+func (c *ciCommand) describeSelection() string {
+	text := stackSelection{args: c.choice.args, skip: c.choice.skip}.commandArgs()
+	if c.folder != "." {
+		text += formatFlag("-C", c.folder)
+	}
+	return text
+}
+
+// splitList splits the value of a manual run's input at spaces, and drops a comma after an entry.
+func splitList(text string) []string { return strings.Fields(strings.ReplaceAll(text, ", ", " ")) }
+
+func keysWhere(keys []stack.Key, test func(stack.Key) bool) []stack.Key {
+	return slices.DeleteFunc(slices.Clone(keys), func(k stack.Key) bool { return !test(k) })
+}

@@ -1,0 +1,52 @@
+package repo
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// A BaseGroup lists the stacks that were last applied at one commit.
+type BaseGroup struct {
+	Commit string
+	Keys   []stack.Key
+}
+
+// AffectedSince returns the stacks that are affected since the commit of their own group. It prepares
+// the repository for planning as [Repository.Affected] does, with the warnings of the last group.
+func (r *Repository) AffectedSince(ctx context.Context, groups []BaseGroup) (keys []stack.Key, _ error) {
+	states, dirs := map[stack.Key]stack.State{}, map[string]string{}
+	for i, group := range groups {
+		affected, err := r.AffectedKeys(ctx, group.Commit)
+		if err != nil {
+			return nil, err
+		}
+		keys = append(keys, slices.DeleteFunc(affected, func(k stack.Key) bool { return !slices.Contains(group.Keys, k) })...)
+
+		var former map[stack.Key]stack.State
+		if i < len(groups)-1 { // a plan reads those of the last base when it needs them
+			if former, err = r.FormerStates(ctx, keys); err != nil {
+				return nil, err
+			}
+		}
+		for _, k := range group.Keys {
+			states[k] = cmp.Or(r.LeftStates[k], former[k])
+		}
+		maps.Copy(dirs, r.FormerDirs)
+	}
+	r.LeftStates, r.FormerDirs = states, dirs
+	return keys, nil
+}
+
+// AffectedByCommit returns the stacks that one commit has changed, and their dependents.
+func (r *Repository) AffectedByCommit(ctx context.Context, commit string) ([]stack.Key, error) {
+	paths, err := r.checkout.ChangedBy(ctx, commit)
+	if err != nil {
+		return nil, err
+	}
+	keys, err := r.touchedBy(paths)
+	return append(keys, r.Graph.Dependents(keys...)...), err
+}
