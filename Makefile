@@ -187,7 +187,7 @@ chaos: go-version ## kill applies, moves and the server at random, ROUNDS (200) 
 	ROUNDS=$(ROUNDS) REMOTE_RUNS=$(REMOTE_RUNS) DISK_ROUNDS=$(DISK_ROUNDS) SEED=$(SEED) $(FAST_TOOLS) \
 	.bin/gotest -tags integration -count=1 -vet=off -parallel 5 -timeout 90m -run '^Test(Server|Run|Disk|Move)?Chaos$$' ./cmd/assize
 	.bin/gotest -tags integration -run '^TestPruningKeepsResults$$' ./internal/policy/regoengine -all-plans
-	SEED=$(SEED) GOGC=400 .bin/gotest -tags integration -count=1 -vet=off -timeout 60m ./internal/local/modeltest -histories $(HISTORIES)
+	SEED=$(SEED) GOGC=400 .bin/gotest -tags integration -count=1 -vet=off -timeout 60m ./internal/local/modeltest -histories $(HISTORIES) -pipeline-histories $$(($(HISTORIES) / 10))
 
 SIMULATION := GOGC=2000 go test -v -count=1 -vet=off -timeout 0 ./$(SCENARIO_PACKAGE)/simtest
 

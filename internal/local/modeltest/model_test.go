@@ -33,7 +33,7 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-func TestRandomHistories(t *testing.T) {
+func readSeed(t *testing.T) uint64 {
 	seed := uint64(1)
 	if text := os.Getenv("SEED"); text != "" {
 		var err error
@@ -41,6 +41,11 @@ func TestRandomHistories(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+	return seed
+}
+
+func TestRandomHistories(t *testing.T) {
+	seed := readSeed(t)
 	installTool(t)
 
 	for n, reports := *first, 0; n < *first+*histories && reports < reportsMax; n++ {

@@ -1,0 +1,150 @@
+//go:build integration && unix
+
+package modeltest
+
+import (
+	"flag"
+	"math/rand/v2"
+	"net/http/httptest"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+var pipelineHistories = flag.Int("pipeline-histories", 2, "number of random histories in CI")
+
+var environments = []string{"dev", "prod"}
+
+// TestRandomPipelines merges pull requests, and runs their jobs in any order, each in a new clone.
+func TestRandomPipelines(t *testing.T) {
+	seed := readSeed(t)
+	git, err := exec.LookPath("git")
+	must(err)
+	installTool(t)
+	must(os.Symlink(git, filepath.Join(os.Getenv("PATH"), "git")))
+	t.Setenv("GIT_CONFIG_NOSYSTEM", "1")
+
+	for n := *first; n < *first+*pipelineHistories; n++ {
+		w := inNewWorld(func(w *world) {
+			s := newService(w)
+			forge := httptest.NewServer(s.forgeHandler())
+			defer forge.Close()
+			s.forgeURL = forge.URL
+			team{service: s, random: rand.New(rand.NewPCG(seed, uint64(n)))}.work()
+		})
+		if w.violation != nil {
+			t.Errorf("SEED=%d, history %d: %s", seed, n, w.describeViolation())
+		}
+	}
+}
+
+// A team uses a CI service at random.
+type team struct {
+	*service
+	random *rand.Rand
+}
+
+func pickFrom[T any](t team, items ...T) T { return items[t.random.IntN(len(items))] }
+
+func (t team) work() {
+	t.settle()
+	for range 20 {
+		if t.violation == nil {
+			t.act()
+		}
+	}
+	t.settle()
+}
+
+func (t team) act() {
+	environment := pickFrom(t, environments...)
+	if t.random.IntN(4) == 0 {
+		t.step("fail " + environment + pickFrom(t, "/net ", "/app ") + pickFrom(t, "plan", "apply", "halfway", "lock"))
+	}
+	defer clear(t.faults)
+
+	switch t.random.IntN(14) {
+	case 0, 1:
+		t.merge(t.open(t.chooseEdits()))
+	case 2:
+		t.open(t.chooseEdits())
+	case 3:
+		if len(t.pulls) > 0 {
+			t.merge(pickFrom(t, t.pulls...))
+		}
+	case 4:
+		t.push(t.chooseEdits())
+	case 5:
+		t.push([]string{t.chooseMistake(environment)})
+	case 6, 7: // its apply job waits, perhaps for ever
+		t.planJob(max(0, t.tip()-t.random.IntN(2)), environment, nil)
+	case 8, 9: // late or repeated, and sometimes killed
+		t.applyJob(pickFrom(t, t.pipelines[max(0, len(t.pipelines)-3):]...), t.random.IntN(4) == 0)
+	case 10: // an old pipeline is run again
+		t.applyJob(t.planJob(t.random.IntN(len(t.commits)), environment, nil), false)
+	default:
+		t.runPipeline(environment, nil)
+	}
+}
+
+// chooseEdits changes one environment or both. The few values make reverts common.
+func (t team) chooseEdits() (edits []string) {
+	value := pickFrom(t, "blue", "green")
+	edit := pickFrom(t,
+		"set ENV/net vpc "+value,
+		"set ENV/app extra "+value,
+		"output ENV/net name "+value,
+		"output-id ENV/net name vpc",
+		"replace ENV/net vpc",
+		"replace ENV/app web",
+		"remove ENV/app extra",
+		"read ENV/app extra dev/net name",
+	)
+	for _, environment := range pickFrom(t, environments, environments, environments[:1], environments[1:]) {
+		edits = append(edits, strings.ReplaceAll(edit, "ENV", environment))
+	}
+	return edits
+}
+
+func (t team) chooseMistake(environment string) string {
+	return strings.ReplaceAll(pickFrom(t,
+		"set ENV/app extra "+forbidden,
+		"set ENV/net vpc "+forbidden,
+		"remove-output ENV/net name",
+		"move ENV/app web ENV/net",
+		"move ENV/app web prod/net",
+	), "ENV", environment)
+}
+
+// settle corrects all mistakes, and requires the pipelines and their hints to apply everything.
+func (s *service) settle() {
+	s.stacks = s.commits[s.tip()].stacks
+	for edit := s.findCorrection(); edit != nil; edit = s.findCorrection() {
+		s.push([]string{strings.Join(edit, " ")})
+	}
+	for _, environment := range environments {
+		if s.violation != nil {
+			return
+		}
+		p := s.runPipeline(environment, nil)
+		if p.applyExit != 0 {
+			p = s.runPipeline(environment, p.planned)
+		}
+		if p.applyExit != 0 {
+			s.violate("progress: dead end", "the pipeline of %s fails after its hints were followed", environment)
+		}
+	}
+}
+
+func (s *service) findCorrection() []string {
+	for _, key := range s.order {
+		for _, name := range sortedKeys(s.stacks[key].resources) {
+			if s.stacks[key].resources[name].value.literal == forbidden {
+				return []string{"set", key, name, "blue"}
+			}
+		}
+	}
+	return s.nextCorrection()
+}

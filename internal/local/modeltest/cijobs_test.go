@@ -1,0 +1,171 @@
+//go:build integration && unix
+
+package modeltest
+
+import (
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strings"
+)
+
+// This file runs the jobs after a merge, and checks the guarantees that span jobs. The checks of
+// safety_test.go see each apply too.
+
+// A pipeline is the plan job and the apply job of one commit and environment.
+type pipeline struct {
+	commit      int
+	environment string
+	out         string // the directory of its artifacts
+	accepted    []loss
+	planned     *command
+	applyExit   int
+}
+
+// A loss is the destroy or replacement of an object.
+type loss struct{ stack, action, id string }
+
+func lossesOf(p *plan) (losses []loss) {
+	for _, ch := range p.changes {
+		if ch.destroys() {
+			losses = append(losses, loss{stack: p.stack, action: ch.action, id: ch.before.id})
+		}
+	}
+	return losses
+}
+
+func lossesShownBy(c *command) (losses []loss) {
+	for _, p := range c.plans {
+		losses = append(losses, lossesOf(p)...)
+	}
+	return losses
+}
+
+var acceptHint = regexp.MustCompile(`ASSIZE_ACCEPT=(\w+)`)
+
+// planJob starts a pipeline. If held is set, it is a manual run that follows that job's hints.
+func (s *service) planJob(n int, environment string, held *command) *pipeline {
+	p := &pipeline{commit: n, environment: environment, out: filepath.Join(s.root, fmt.Sprint("pipeline", len(s.pipelines)))}
+	s.pipelines = append(s.pipelines, p)
+	var codes string
+	if held != nil {
+		p.accepted = lossesShownBy(held)
+		for _, hint := range acceptHint.FindAllStringSubmatch(held.output, -1) {
+			codes += " " + hint[1]
+		}
+	}
+
+	s.note("%s: plan %s at commit %d%s", filepath.Base(p.out), environment, n, codes)
+	p.planned = s.runJob(s.commits[n], environment, "plan", "--out", p.out, "--require-review", "--accept", codes)
+	if len(s.findUnmatched(p)) == 0 && p.asksForApproval() {
+		s.violate("no needless work: approval", "there is nothing to apply")
+	}
+	return p
+}
+
+func (p *pipeline) asksForApproval() bool {
+	outputs, _ := os.ReadFile(filepath.Join(p.out, "outputs.txt")) // a refused job has none
+	return strings.Contains(string(outputs), "has-changes=true")
+}
+
+// applyJob runs a pipeline's apply job. A killed one does not get to its last write of the record.
+func (s *service) applyJob(p *pipeline, killed bool) {
+	const ref = "refs/assize/ci/main"
+	s.note("%s: apply (killed: %t)", filepath.Base(p.out), killed)
+	s.shown, s.broken = p.planned.plans, p.planned.broken
+	record, earlier := s.git("origin", "for-each-ref", ref), s.listAppliedPlans()
+
+	c := s.runJob(s.commits[p.commit], p.environment, "apply", "--out", p.out)
+	if killed && s.git("origin", "for-each-ref", ref) != record {
+		s.git("origin", "update-ref", ref, ref+"^")
+	}
+	s.noteReached()
+	for _, applied := range s.listAppliedPlans() {
+		if !slices.Contains(earlier, applied) && applied.hasChanges() {
+			s.checkDeployed(p, applied)
+		}
+	}
+
+	overtaken := slices.ContainsFunc(s.order, func(key string) bool { return s.changed[key] > p.commit })
+	if left := s.findUnmatched(p); c.exit == 0 && !overtaken && len(left) > 0 {
+		s.violate("truth: work is left", "the job has passed, but %v do not match commit %d", left, p.commit)
+	}
+	p.applyExit = c.exit
+}
+
+func (s *service) listAppliedPlans() []*plan {
+	return slices.DeleteFunc(slices.Collect(maps.Values(s.plans)), func(p *plan) bool { return !p.applied })
+}
+
+func (s *service) checkDeployed(p *pipeline, applied *plan) {
+	key := applied.stack
+	if s.hasUnreviewedLoss(p, applied) {
+		s.violate("consent: unreviewed loss", "no merged pull request showed %v", lossesOf(applied))
+	}
+	if !p.asksForApproval() {
+		s.violate("consent: no approval", "%s was changed, although the plan job reported no changes", key)
+	}
+	if p.commit < s.changed[key] {
+		s.violate("once: older commit", "commit %d was applied to %s after commit %d", p.commit, key, s.changed[key])
+	}
+	s.changed[key] = p.commit
+	for _, first := range s.predecessors(key) {
+		if s.reached[first] < p.commit {
+			s.violate("order: predecessor left behind", "commit %d was applied to %s before %s", p.commit, key, first)
+		}
+	}
+}
+
+func (s *service) hasUnreviewedLoss(p *pipeline, made *plan) bool {
+	return slices.ContainsFunc(lossesOf(made), func(l loss) bool { return !s.reviewed[l] && !slices.Contains(p.accepted, l) })
+}
+
+func (s *service) predecessors(key string) []string {
+	if key == "prod/net" {
+		return []string{"dev/net"}
+	}
+	return s.stacks[key].reads()
+}
+
+// runPipeline runs both jobs for the newest commit. They must apply dev's stacks unless something
+// holds them; [service.settle] requires the same of production.
+func (s *service) runPipeline(environment string, held *command) *pipeline {
+	p := s.planJob(s.tip(), environment, held)
+	mistaken := s.findCorrection() != nil
+	s.applyJob(p, false)
+
+	hasCause := func(key string) bool {
+		made := p.planned.plans[key]
+		return s.faults[key] != "" || made != nil && s.hasUnreviewedLoss(p, made)
+	}
+	for _, key := range s.findUnmatched(p) {
+		previewFails := slices.ContainsFunc(s.readers(key), func(reader string) bool { return s.faults[reader] == "plan" })
+		mayWait := environment != "dev" || slices.ContainsFunc(s.predecessors(key), hasCause)
+		if !mistaken && !previewFails && !mayWait && !hasCause(key) {
+			s.violate("no needless work: held stack", "nothing keeps %s from being applied", key)
+		}
+	}
+	return p
+}
+
+func (s *service) findUnmatched(p *pipeline) []string {
+	return slices.DeleteFunc(slices.Clone(p.planned.selected), func(key string) bool { return s.matchesCommit(key, p.commit) })
+}
+
+func (s *service) matchesCommit(key string, n int) bool {
+	p := &plan{config: s.commits[n].stacks[key]}
+	return s.computePlan(p) == nil && !p.hasChanges()
+}
+
+func (s *service) noteReached() {
+	for _, key := range s.order {
+		for n := s.reached[key]; n <= s.tip(); n++ {
+			if s.matchesCommit(key, n) {
+				s.reached[key] = n
+			}
+		}
+	}
+}
