@@ -44,14 +44,11 @@ func destroysObject(c *plan.Change) bool {
 
 func objectOf(c *plan.Change) string {
 	before, _ := c.Before.(map[string]any)
-	return objectKey(c.Type, before["id"], before["arn"])
+	return objectKey(c.Type, before, c.Identity)
 }
 
-func objectKey(kind string, id, arn any) string {
-	r := Resource{Type: kind}
-	r.ID, _ = id.(string)
-	r.ARN, _ = arn.(string)
-	return r.Object()
+func objectKey(kind string, attributes map[string]any, identity any) string {
+	return Resource{Type: kind, ID: textAt(attributes, "id"), ARN: textAt(attributes, "arn"), UniqueKey: findUniqueKey(kind, attributes, identity)}.Object()
 }
 
 // Objects sorts the identifiable cloud objects of a plan by their fate. Each is named by [Resource.Object].
@@ -60,11 +57,12 @@ type Objects struct {
 	Imported  []string          `json:"imported,omitempty"`
 	Forgotten []string          `json:"forgotten,omitempty"` // they leave the state and still exist
 	Destroyed map[string]string `json:"destroyed,omitempty"` // to masked addresses; includes replacements
+	Names     []Name            `json:"names,omitempty"`
 }
 
 // ObjectsOfPlan returns the existing objects that p mentions.
 func ObjectsOfPlan(p *plan.Plan) Objects {
-	objects := Objects{Destroyed: map[string]string{}}
+	objects := Objects{Destroyed: map[string]string{}, Names: listNames(p)}
 	for i := range p.Changes {
 		c := &p.Changes[i]
 		switch key := objectOf(c); {
@@ -102,7 +100,10 @@ func ReadContents(data []byte) (Contents, error) {
 		Outputs   map[string]struct{}
 		Resources []struct {
 			Mode, Type string
-			Instances  []struct{ Attributes struct{ ID, ARN any } }
+			Instances  []struct {
+				Attributes map[string]any
+				Identity   any
+			}
 		}
 	}
 	if json.Unmarshal(data, &state) != nil || state.Version != 4 {
@@ -116,7 +117,7 @@ func ReadContents(data []byte) (Contents, error) {
 		}
 		contents.Resources += len(r.Instances)
 		for _, i := range r.Instances {
-			if key := objectKey(r.Type, i.Attributes.ID, i.Attributes.ARN); key != "" {
+			if key := objectKey(r.Type, i.Attributes, i.Identity); key != "" {
 				contents.Objects = append(contents.Objects, key)
 			}
 		}

@@ -3,8 +3,6 @@
 package inventory
 
 import (
-	"crypto/sha256"
-	"encoding/hex"
 	"strings"
 
 	"github.com/assize-iac/assize/internal/lazy"
@@ -27,6 +25,8 @@ type Resource struct {
 	ARN     string            `json:"arn,omitempty"`
 	Name    string            `json:"name,omitempty"`
 	Tags    map[string]string `json:"tags,omitempty"`
+
+	UniqueKey string `json:"-"` // for [Resource.Object], if the ID does not tell
 }
 
 // An object is a resource instance with all its values.
@@ -38,7 +38,7 @@ type object struct {
 
 // describeResource returns the allowed attributes of o that hold no secret.
 func (f Filter) describeResource(o object) Resource {
-	r := Resource{Address: f.MaskAddress(o.address), Type: sanitizeText(o.kind)}
+	r := Resource{Address: f.MaskAddress(o.address), Type: sanitizeText(o.kind), UniqueKey: findUniqueKey(o.kind, o.attributes, nil)}
 	own := o.secrets.With(nil)
 	// An ARN repeats the ID or the name, so it goes with them even if they are a common word.
 	for _, name := range append([]string{"id"}, nameAttributes...) {
@@ -102,15 +102,14 @@ func (r Resource) Object() string {
 	key := kind + "\n" + r.ID
 	switch {
 	case r.ID == "" || localType().MatchString(kind):
-		return ""
+		return r.UniqueKey
 	case strings.HasPrefix(r.ID, "/subscriptions/"): // Azure ignores case
 		key = strings.ToLower(key)
 	case globalType().MatchString(kind) || globalID().MatchString(r.ID) && kind != "aws_s3_object":
 	case r.ARN != "":
 		key += "\n" + r.ARN
 	default:
-		return ""
+		return r.UniqueKey
 	}
-	sum := sha256.Sum256([]byte(key))
-	return hex.EncodeToString(sum[:12])
+	return digestOf(key)
 }

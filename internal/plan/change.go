@@ -33,7 +33,7 @@ func decodeChange(e *planjson.Change) (Change, error) {
 	c := Change{
 		Address: e.Address, PreviousAddress: e.PreviousAddress, Deposed: e.Deposed, Module: e.ModuleAddress,
 		Mode: e.Mode, Type: e.Type, Name: e.Name, Index: e.Index, Provider: e.ProviderName,
-		Actions: d.Actions, Reason: e.ActionReason, Importing: d.Importing,
+		Actions: d.Actions, Reason: e.ActionReason, Importing: d.Importing, Identity: d.BeforeIdentity,
 		Before: d.Before, After: d.After, AfterUnknown: d.AfterUnknown,
 		BeforeSensitive: d.BeforeSensitive, AfterSensitive: d.AfterSensitive,
 	}

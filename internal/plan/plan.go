@@ -115,6 +115,7 @@ type Change struct {
 	Reason          string   // action_reason
 	ReplacePaths    []string // in the syntax of [ParsePath]
 	Importing       any      // nil, or the import details; an identity may replace the id
+	Identity        any      // the resource identity of the existing object, if its provider has one
 
 	Before          any
 	After           any

@@ -86,6 +86,7 @@ type Delta struct {
 	AfterSensitive  any      `json:"after_sensitive"`
 	ReplacePaths    [][]any  `json:"replace_paths"`
 	Importing       any      `json:"importing"`
+	BeforeIdentity  any      `json:"before_identity"`
 }
 
 // An Invocation is one element of action_invocations.
