@@ -26,6 +26,11 @@ func (s *Session) PushState(ctx context.Context, file string) error {
 	return s.editState(ctx, "state push", "-lock=false", "-ignore-remote-version", "--", file)
 }
 
+// ReplaceState is [Session.PushState] under the tool's own lock. The tool refuses another lineage, and a serial that is taken.
+func (s *Session) ReplaceState(ctx context.Context, file string) error {
+	return s.editState(ctx, "state push", "-ignore-remote-version", "--", file)
+}
+
 // Import adopts an object under an address.
 func (s *Session) Import(ctx context.Context, address, id string) error {
 	return s.editState(ctx, "import", "-input=false", "--", address, id)

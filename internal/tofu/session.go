@@ -263,16 +263,16 @@ func (s *Session) Show(ctx context.Context, file string) ([]byte, error) {
 	if document := s.Host.takeShown(file); document != nil {
 		return document, nil
 	}
-	return s.runQuery(ctx, "show", "-json", file)
+	return s.showPlan(ctx, file, "-json")
 }
 
 // ShowText returns a saved plan as the tool prints it, without the session's secrets.
 func (s *Session) ShowText(ctx context.Context, file string, color bool) ([]byte, error) {
-	args := []string{"-no-color", file}
-	if color {
-		args = args[1:]
+	var flags []string
+	if !color {
+		flags = append(flags, "-no-color")
 	}
-	text, err := s.runQuery(ctx, "show", args...)
+	text, err := s.showPlan(ctx, file, flags...)
 	return []byte(s.Secrets.Text(string(text))), err
 }
 

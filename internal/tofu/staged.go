@@ -1,20 +1,20 @@
 package tofu
 
 import (
-	"archive/zip"
 	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 
 	"github.com/vmihailenco/msgpack/v5"
 
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/providerrpc"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -94,62 +94,34 @@ func (s *Session) Stage(dir string, state []byte) (env, args []string, _ error) 
 	return staged.Tool.Env, nil, nil
 }
 
-// noteEntry is Assize's own entry in a plan's archive. The tools ignore it.
-const noteEntry = "assize-note"
-
 // Unstage gives a staged plan the session's backend, a note, and an edited state to start from.
 func (s *Session) Unstage(file string, note []byte, editState func([]byte) ([]byte, error)) error {
-	saved, err := os.ReadFile(file)
+	entries, err := readArchive(file)
 	if err != nil {
 		return err
 	}
-	archive, err := zip.NewReader(bytes.NewReader(saved), int64(len(saved)))
+	if unknown := findUnknownFormat(entries); unknown != "" {
+		return s.unknownFormatError(unknown)
+	}
+	if entries[planEntry], err = s.restoreBackend(entries[planEntry]); err != nil {
+		return err
+	}
+	edited, err := editState(entries[stateEntry])
 	if err != nil {
 		return err
 	}
 
-	entries := map[string][]byte{noteEntry: note}
-	for name, edit := range map[string]func([]byte) ([]byte, error){"tfplan": s.restoreBackend, "tfstate": editState} {
-		data, err := fs.ReadFile(archive, name)
-		if err == nil {
-			entries[name], err = edit(data)
-		}
-		if err != nil {
-			return err
-		}
+	if !bytes.Equal(edited, entries[stateEntry]) {
+		entries[stateEntry], entries[plannedStateEntry] = edited, entries[stateEntry]
 	}
-
-	var out bytes.Buffer
-	w := zip.NewWriter(&out)
-	for _, f := range archive.File {
-		if _, replaced := entries[f.Name]; !replaced {
-			err = errors.Join(err, w.Copy(f))
-		}
-	}
-	for _, name := range slices.Sorted(maps.Keys(entries)) {
-		entry, _ := w.Create(name) // a buffer does not fail
-		_, _ = entry.Write(entries[name])
-	}
-	if err := errors.Join(err, w.Close()); err != nil {
-		return err
-	}
-	return os.WriteFile(file, out.Bytes(), 0o600)
+	entries[noteEntry] = note
+	delete(entries, schemasEntry)
+	return writeArchive(file, entries)
 }
 
-// ReadNote returns the note of a plan that was staged, or nil.
-func ReadNote(file string) ([]byte, error) {
-	archive, err := zip.OpenReader(file)
-	if errors.Is(err, zip.ErrFormat) { // encrypted, or a reference to a remote run
-		return nil, nil
-	} else if err != nil {
-		return nil, err
-	}
-	defer archive.Close()
-	note, err := fs.ReadFile(archive, noteEntry)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil, nil
-	}
-	return note, err
+func (s *Session) unknownFormatError(part string) error {
+	return problem.New(api.Invalid, "this version of %s writes a plan file with %s, which Assize cannot edit for a move", s.Tool.Name, part).
+		WithHint("upgrade Assize, set an earlier tool_version for the move, or use import and removed blocks")
 }
 
 // restoreBackend replaces the local backend in an encoded plan.
@@ -161,7 +133,7 @@ func (s *Session) restoreBackend(planned []byte) (restored []byte, _ error) {
 	}
 	staged, _ := providerrpc.Lookup(planned, backendField)
 	if kind, _ := providerrpc.Lookup(staged, typeField); string(kind) != "local" {
-		return nil, fmt.Errorf("this version of %s has an unknown plan format", s.Tool.Name)
+		return nil, s.unknownFormatError("an unknown backend record")
 	}
 	config, err := msgpack.Marshal(backend["config"]) // numbers become strings, which the tools accept for them
 	if err != nil {

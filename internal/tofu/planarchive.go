@@ -1,0 +1,120 @@
+package tofu
+
+import (
+	"archive/zip"
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/providerrpc"
+)
+
+// The entries of a plan file, which is a private format of the tools. They ignore Assize's own.
+const (
+	planEntry  = "tfplan"
+	stateEntry = "tfstate"
+	// schemasEntry has only the types that the plan used. Without it, OpenTofu asks the providers.
+	schemasEntry = "tfschemas"
+
+	noteEntry = "assize-note"
+	// plannedStateEntry is the tool's own stateEntry, if Assize has edited that.
+	plannedStateEntry = "assize-planned-state"
+)
+
+// findUnknownFormat describes a part of a plan file that no test covers, or returns "".
+func findUnknownFormat(entries map[string][]byte) string {
+	known := []string{planEntry, stateEntry, schemasEntry, "tfstate-prev", lockFileName}
+	for _, name := range slices.Sorted(maps.Keys(entries)) {
+		if !slices.Contains(known, name) && !strings.HasPrefix(name, "tfconfig/") {
+			return fmt.Sprintf("the entry %.100q", name)
+		}
+	}
+
+	const versionField, testedVersion = 1, "\x03"
+	if version, _ := providerrpc.Lookup(entries[planEntry], versionField); string(version) != testedVersion || entries[stateEntry] == nil {
+		return "another format than version 3"
+	}
+	return ""
+}
+
+func readArchive(file string) (map[string][]byte, error) {
+	archive, err := zip.OpenReader(file)
+	if err != nil {
+		return nil, err
+	}
+	defer archive.Close()
+
+	entries := map[string][]byte{}
+	for _, f := range archive.File {
+		entry, err := f.Open()
+		if err != nil {
+			return nil, err
+		}
+		entries[f.Name], err = io.ReadAll(entry)
+		if err := errors.Join(err, entry.Close()); err != nil {
+			return nil, err
+		}
+	}
+	return entries, nil
+}
+
+func writeArchive(file string, entries map[string][]byte) error {
+	var out bytes.Buffer
+	archive := zip.NewWriter(&out)
+	for _, name := range slices.Sorted(maps.Keys(entries)) {
+		entry, _ := archive.Create(name) // a buffer does not fail
+		_, _ = entry.Write(entries[name])
+	}
+	if err := archive.Close(); err != nil {
+		return err
+	}
+	return os.WriteFile(file, out.Bytes(), 0o600)
+}
+
+// ReadNote returns the note of a plan that was staged, or nil.
+func ReadNote(file string) ([]byte, error) { return readOwnEntry(file, noteEntry) }
+
+func readOwnEntry(file, name string) ([]byte, error) {
+	archive, err := zip.OpenReader(file)
+	if errors.Is(err, zip.ErrFormat) { // encrypted, or a reference to a remote run
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	defer archive.Close()
+	data, err := fs.ReadFile(archive, name)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	return data, err
+}
+
+// showPlan renders a plan with the state that the tool planned against. The records that a move has
+// put back can be of an older schema, which show refuses.
+func (s *Session) showPlan(ctx context.Context, file string, flags ...string) ([]byte, error) {
+	if planned, _ := readOwnEntry(file, plannedStateEntry); planned != nil { // the tool reports an unreadable file
+		entries, err := readArchive(file)
+		if err != nil {
+			return nil, err
+		}
+		dir, err := os.MkdirTemp(filepath.Dir(file), ".show")
+		if err != nil {
+			return nil, err
+		}
+		defer os.RemoveAll(dir)
+
+		file, entries[stateEntry] = filepath.Join(dir, "plan.tfplan"), planned
+		if err := writeArchive(file, entries); err != nil {
+			return nil, err
+		}
+	}
+	return s.runQuery(ctx, "show", append(flags, file)...)
+}
