@@ -225,6 +225,12 @@ func (r *rolloutCommand) planStacks(ctx context.Context, keys []stack.Key, o pla
 	return planned, r.finishEmpty("No stack is affected; there is nothing to plan.\nCompared with " + page.Visible(planned.Base) + "; use --base REF for another base, or --all.")
 }
 
+const declareMoveHint = "Next: declare the move as the plan's warning says, then plan again. Applying these plans would destroy the objects and create new ones."
+
+func suspectsMove(r api.Rollout) bool {
+	return slices.ContainsFunc(r.Stacks, func(s api.StackResult) bool { return s.MayMove })
+}
+
 // printNext explains conditional stacks and prints the command that applies the rollout.
 func (g *globals) printNext(planned api.Rollout, dir, flags string) {
 	n := planned.Counts
@@ -238,6 +244,8 @@ func (g *globals) printNext(planned api.Rollout, dir, flags string) {
 	}
 	if slices.ContainsFunc(planned.Stacks, func(s api.StackResult) bool { return s.Behind != nil }) {
 		fmt.Fprintln(g.Out, "Next: merge or rebase onto the base branch, then plan again.")
+	} else if suspectsMove(planned) {
+		fmt.Fprintln(g.Out, declareMoveHint)
 	} else if n.Planned+n.Conditional > 0 {
 		all := ""
 		if holdsConfiguration(dir) {

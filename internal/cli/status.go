@@ -154,6 +154,8 @@ func nextStepHint(r api.Rollout, dir string, plannedOutside bool) string {
 		return "These stacks have finished, but " + incompleteRollout + "."
 	case !slices.ContainsFunc(r.Stacks, rollout.Unfinished):
 		return "There is nothing left to do."
+	case suspectsMove(r):
+		return declareMoveHint
 	case local.HeldByReaders(r) != "":
 		return "Next: " + page.Visible(local.HeldByReaders(r))
 	case slices.ContainsFunc(r.Stacks, ready) && slices.ContainsFunc(r.Stacks, stopped):

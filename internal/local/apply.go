@@ -101,6 +101,10 @@ func (j *Job) applyAlone(ctx context.Context, o ApplyOptions) (api.Applied, erro
 	case o.File != "" || unrelated || rollout.Destroys(saved.Warrant) != j.record.isDestroy():
 		// Only a complete saved plan in the rollout's direction stands in for the rollout's own (docs/guides/rollouts.md#resuming).
 		after = j.driver.concludeStack(after, problem.New(api.Stale, "a plan from outside the rollout was applied").WithAction(problem.Plan.Action()))
+	case j.hasOtherInputs(saved.Warrant):
+		j.warn("the last rollout planned " + j.Key.String() + " from other inputs, so this apply does not finish its part; see assize status")
+		after = j.driver.concludeStack(after, problem.New(api.Stale, "a plan from other inputs than the rollout's was applied").
+			WithHint("with the code that the rollout is to apply: assize plan%s; assize apply --all", shellWords([]string{j.Key.String()})))
 	default:
 		after.Status, after.Warrant, after.Run = api.StackApplied, result.Warrant, result.Run
 		after.Moves = j.appliedMoves
@@ -214,6 +218,9 @@ func (a *attempt) decideApply(ctx context.Context) (refused gate.Decision, err e
 	if facts.Now.Outputs, err = a.Stack.VerifyUpstream(ctx, a.saved, p); err != nil {
 		return refused, err
 	}
+	if err := a.recheckMoves(ctx, p); err != nil {
+		return refused, err
+	}
 	policies, err := a.loadPolicies(ctx, o.Policies)
 	if err != nil {
 		return refused, err
@@ -292,7 +299,7 @@ func (a *attempt) executeApply(ctx context.Context, decision gate.Decision) erro
 			return err
 		}
 	}
-	if err := a.recordMoves(a.current.Warrant.Binding); err != nil {
+	if err := a.recordMoves(ctx, a.current.Warrant.Binding); err != nil {
 		return err
 	}
 	if err := a.current.BeginApply(decision); err != nil {

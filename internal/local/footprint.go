@@ -25,6 +25,8 @@ type footprint struct {
 	Lineage string      `json:"lineage,omitempty"`
 	Edited  bool        `json:"edited,omitempty"` // the state was edited since, as by an import
 
+	Awaited inputsDigest `json:"awaited,omitzero"` // of the rollout's own plan, which a separate one may have replaced
+
 	inventory.Objects
 }
 
@@ -42,7 +44,10 @@ func defaultPlanFile(root string, k stack.Key) string {
 
 func (j *Job) saveFootprint(r PlanResult) error {
 	f := newFootprint(j.Key, r.Warrant, r.Plan)
-	f.State = r.states.State
+	f.State, f.Awaited = r.states.State, r.awaited
+	if !j.standalone {
+		f.Awaited = digestInputs(r.Warrant.Binding)
+	}
 	return j.writeFootprint(f)
 }
 

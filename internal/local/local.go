@@ -47,6 +47,7 @@ type Driver struct {
 	IgnoreDependents bool
 
 	graph      lazyGraph
+	moves      lazyMoves
 	turns      instanceTurns
 	firstApply runner.FirstApply
 }

@@ -2,23 +2,19 @@ package local
 
 import (
 	"context"
-	"encoding/json"
-	"errors"
 	"fmt"
-	"path/filepath"
+	"iter"
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/repo/git"
+	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/run"
-	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/statemove"
@@ -27,102 +23,140 @@ import (
 
 // This file drives moves between stacks in a checkout (docs/guides/move-resources.md).
 
-// findMoves gives the stack the entries that name it. A single-stack command scans for them only if
-// there is a sign of one; [checkClaims] covers the rest.
-func (j *Job) findMoves(ctx context.Context) error {
-	key, scans := j.Key.String(), !j.standalone || len(j.settings.Moved) > 0
-	past := slices.Concat(j.freshness.Moved, j.readPastMoves(ctx))
-	if !scans {
-		last, _ := LastRollout(j.Config.Root)
-		scans = len(past) > 0 || slices.ContainsFunc(last.Stacks, func(r api.StackResult) bool { return len(r.Moves) > 0 })
-	}
-	if !scans {
-		return nil
-	}
+// lazyMoves holds the entries for all the stacks of a command.
+type lazyMoves struct {
+	historyOnce, listOnce sync.Once
 
-	g := j.driver.graph.get(j.Config)
-	if _, listed := g.Stack(j.Key); !listed && len(j.settings.Moved) > 0 {
-		return j.settings.Moved[0].Errorf("%s is not among the repository's stacks", key).WithHint("run assize stacks for the reason")
+	history             *repo.MoveHistory
+	list                *repo.Moves
+	historyErr, listErr error
+}
+
+func (d *Driver) readMoveHistory(ctx context.Context, cfg repo.Config, ref string) (*repo.MoveHistory, error) {
+	m := &d.moves
+	m.historyOnce.Do(func() {
+		if m.history, m.historyErr = cfg.ReadMoveHistory(ctx, ref); m.historyErr == nil {
+			m.history.Applied = listAppliedMoves(cfg.Root)
+		}
+	})
+	if m.historyErr != nil {
+		return nil, fmt.Errorf("cannot read the history of moved entries: %w", m.historyErr)
 	}
-	j.Stack.Moves.Declared, j.Stack.Moves.Past = g.Moves(j.Key), g.PastMoves(j.Key, past)
+	return m.history, nil
+}
+
+// listMoves scans the repository if the command has not.
+func (d *Driver) listMoves(ctx context.Context, cfg repo.Config, ref string) (*repo.Moves, error) {
+	history, err := d.readMoveHistory(ctx, cfg, ref)
+	if err != nil {
+		return nil, err
+	}
+	repository, err := d.graph.load(cfg)
+	if err != nil {
+		return nil, err
+	}
+	m := &d.moves
+	m.listOnce.Do(func() { m.list, m.listErr = repository.ListMoves(ctx, history) })
+	return m.list, m.listErr
+}
+
+// findMoves gives the stack the entries that concern it. Unless thorough, a single-stack command spares
+// the scan if Git shows none.
+func (j *Job) findMoves(ctx context.Context, thorough bool) error {
+	history, err := j.driver.readMoveHistory(ctx, j.Config, j.freshness.Ref)
+	if err != nil || j.standalone && !thorough && history.IsEmpty() && len(j.settings.Moved) == 0 {
+		return err
+	}
+	all, err := j.driver.listMoves(ctx, j.Config, j.freshness.Ref)
+	if err != nil {
+		return err
+	}
+	own := &j.Stack.Moves
+	own.Declared, own.Related = statemove.Select(j.Key.String(), all.Entries)
+	own.Locate = func(side statemove.Side) iter.Seq2[statemove.Backend, error] { return all.Locate(ctx, side) }
+	return nil
+}
+
+// prepareMoves precedes a plan.
+func (j *Job) prepareMoves(ctx context.Context) error {
+	if err := j.findMoves(ctx, false); err != nil || len(j.settings.Moved) == 0 {
+		return err
+	}
+	scanned, listed := j.driver.graph.get(j.Config).Stack(j.Key)
+	if !listed {
+		return j.settings.Moved[0].Errorf("%s is not among the repository's stacks", j.Key).WithHint("run assize stacks for the reason")
+	}
 
 	for _, e := range j.Stack.Moves.Declared {
-		former, _ := stack.ParseKey(e.Source)
-		if lost := j.Config.LostPolicy(former.Path, j.Key.Path); e.Gone && e.From == "" && lost != "" { // no plan of the source shows them
-			return e.Errorf("%s would take objects of %s out of the reach of %s", key, e.Source, lost).WithHint("apply that policy to %s too", key)
+		if !e.TakesFormerState() {
+			continue
 		}
+		former, _ := stack.ParseKey(e.Source)
+		if lost := j.Config.LostPolicy(former.Path, j.Key.Path); lost != "" { // no plan of the source shows them
+			return e.Errorf("%s would take objects of %s out of the reach of %s", j.Key, e.Source, lost).WithHint("apply that policy to %s too", j.Key)
+		}
+		j.Stack.AcceptState(scanned.State)
 	}
 	return nil
 }
 
-// checkClaims refuses a plan that was made without knowing of the entries that take its objects.
-func checkClaims(g stack.Graph, k stack.Key, p *plan.Plan) error {
-	claims := slices.DeleteFunc(g.Moves(k), func(e statemove.Entry) bool { return e.Source != k.String() })
-	err := statemove.CheckOlder(k.String(), p, nil, claims)
-	if e, ok := errors.AsType[*problem.Error](err); ok {
-		e.Hint = "plan the stacks together: assize plan" + shellWords([]string{k.String(), claims[0].Destination})
-		return run.RefuseAs(e, []problem.Notice{{Code: rollout.IncompleteMove, What: "rollout", Message: e.Message, Hint: e.Hint}})
-	}
-	return err
-}
-
-// addUnplannedMoves describes the stacks of the last rollout whose entries no plan has resolved.
-func (s *survey) addUnplannedMoves(ctx context.Context) {
-	past := sync.OnceValue(func() []statemove.Entry { return s.repository.Freshness(ctx, s.last.BaseRef).Moved })
-	for key, st := range s.stacks {
-		if st.isPending() && st.result.Summary == nil && !st.Applies {
-			st.Unresolved = len(s.repository.Graph.Moves(st.key)) > 0 || slices.ContainsFunc(past(), func(e statemove.Entry) bool { return e.Source == key })
-		}
-	}
-}
-
-const (
-	// pastMovesName is the file, in the root's private directory, with the moves that the checkout has applied.
-	pastMovesName = "moves"
-	// pastMovesAge is how long it guards the other branches. The base branch's entries take over with the merge.
-	pastMovesAge = 30 * 24 * time.Hour
-)
-
-type pastMoves struct {
-	Moves  []api.StateMove `json:"moves"`
-	Commit string          `json:"commit"`
-	At     time.Time       `json:"at"`
-}
-
-func (j *Job) loadPastMoves() (all []pastMoves) {
-	if data, err := runner.ReadPrivate(j.Config.Root, pastMovesName); err == nil {
-		_ = json.Unmarshal(data, &all) // the next move replaces a damaged file
-	}
-	return slices.DeleteFunc(all, func(p pastMoves) bool { return j.driver.Now().Sub(p.At) > pastMovesAge })
-}
-
-// readPastMoves leaves out those that the branch has followed with a commit of its own.
-func (j *Job) readPastMoves(ctx context.Context) (entries []statemove.Entry) {
-	for _, p := range j.loadPastMoves() {
-		if later, _ := git.At(j.Config.Root).Contains(ctx, "HEAD^", p.Commit); later {
-			continue
-		}
-		for _, m := range p.Moves {
-			entries = append(entries, statemove.EntryOf(m, fmt.Sprintf("applied at commit %.8s, as recorded in .assize/%s", p.Commit, pastMovesName)))
-		}
-	}
-	return entries
-}
-
-// recordMoves precedes an apply.
-func (j *Job) recordMoves(b api.Binding) error {
-	arriving := slices.DeleteFunc(statemove.WithoutAddresses(b.Moves), func(m api.StateMove) bool { return m.Destination != j.Key.String() })
-	if len(arriving) == 0 {
+// recheckMoves refuses a saved plan that would destroy or create an object which the present entries move.
+func (j *Job) recheckMoves(ctx context.Context, p *plan.Plan) error {
+	summary := p.Summary()
+	if summary.Create+summary.Destroy == 0 {
 		return nil
 	}
-	lock, err := runner.LockPrivate(j.Config.Root, pastMovesName+".lock")
+	if err := j.findMoves(ctx, summary.Destroy > 0); err != nil {
+		return err
+	}
+	if err := j.Stack.RecheckMoves(ctx, p); err != nil {
+		return run.RefuseAs(err, []problem.Notice{{Code: rollout.IncompleteMove, What: "rollout", Message: err.Error(), Hint: problem.Hint(err)}})
+	}
+	return nil
+}
+
+// takeMoveTurn runs stacks one at a time while their move is under way, because each reads the other's state.
+// Reading a unit's state always needs its working directory.
+func (r *Rollout) takeMoveTurn(t task, k stack.Key) (release func()) {
+	declared, related := statemove.Select(k.String(), t.moves.Entries)
+	needsTurn := func(e statemove.Entry) bool {
+		source, _ := r.Repository.Graph.Find(e.Source)
+		destination, _ := r.Repository.Graph.Find(e.Destination)
+		mayMove := !e.Dropped && (!e.Settled || t.mode == settings.Apply)
+		return mayMove || source.Unit != "" || destination.Unit != ""
+	}
+	if !slices.ContainsFunc(slices.Concat(declared, related), needsTurn) {
+		return func() {}
+	}
+	t.moving.Lock()
+	return t.moving.Unlock
+}
+
+// checkLeftState refuses a stack that would create all its resources a second time, because its state has a new address.
+func (j *Job) checkLeftState(ctx context.Context, planned *plan.Plan) error {
+	if !rollout.CreatesAll(planned) {
+		return nil
+	}
+	if history, err := j.driver.readMoveHistory(ctx, j.Config, j.freshness.Ref); err != nil || !history.HasBase() {
+		return err
+	}
+	all, err := j.driver.listMoves(ctx, j.Config, j.freshness.Ref)
 	if err != nil {
 		return err
 	}
-	defer lock.Close()
+	former, left, err := all.FindLeftState(ctx, j.Key)
+	if err != nil {
+		return fmt.Errorf("cannot tell whether its state had another address at the base: %w", err)
+	}
+	if left.ID == "" || j.Stack.IsFormerStateEmpty(ctx, former, left) {
+		return nil
+	}
 
-	data, _ := json.Marshal(append(j.loadPastMoves(), pastMoves{arriving, b.Commit, j.driver.Now()})) // it has only plain values
-	return runner.WriteFile(filepath.Join(runner.PrivateDir(j.Config.Root), pastMovesName), data)
+	v := rollout.Violation{Code: rollout.LostState, Stack: j.Key.String(), State: left.ID}
+	if !j.Stack.EncryptsState() {
+		v.Others = []string{former}
+	}
+	return problem.New(api.Conflict, "%s", v.Message()).WithHint("%s", v.SharingHint())
 }
 
 // releaseMoved is the last step of an apply: each source gives up the objects that its destinations now have.
@@ -170,25 +204,12 @@ func (r *Rollout) releaseStack(ctx context.Context, result api.StackResult) erro
 	return err
 }
 
-func turnoverOf(k stack.Key, p *plan.Plan) statemove.Turnover {
-	t := statemove.Turnover{Stack: k.String()}
-	for _, c := range p.Changes {
-		switch c.Action {
-		case plan.Create:
-			t.Created = append(t.Created, p.RedactAddress(c.Address))
-		case plan.Delete:
-			t.Destroyed = append(t.Destroyed, p.RedactAddress(c.Address))
-		}
-	}
-	return t
-}
-
 // suggestMoves warns the stacks that create what others destroy.
 func (p *planner) suggestMoves(results []api.StackResult) {
 	advice := statemove.Suggest(p.turnover)
 	for i, result := range results {
 		if text := advice[result.Stack]; text != "" {
-			results[i].Warnings = append(result.Warnings, text)
+			results[i].Warnings, results[i].MayMove = append(result.Warnings, text), true
 		}
 	}
 }

@@ -57,7 +57,8 @@ type PlanResult struct {
 	// Refusal is set if the rollout check refuses the saved plan of a single stack.
 	Refusal error
 
-	states stack.Observed
+	states  stack.Observed
+	awaited inputsDigest // see [Job.findAwaitedInputs]
 }
 
 // NeedsApply reports whether applying the plan would have an effect.
@@ -164,7 +165,8 @@ func (j *Job) planStack(ctx context.Context, o PlanOptions) (r PlanResult, err e
 	j.noteFormerInputs(ctx, o)
 	r.Run = run.New(runID, j.driver.Now(), o.upstream)
 	rolloutID, version := j.rolloutVersion() // before the tool reads any upstream state
-	planned, err := j.Stack.Plan(ctx, runner.Options{Flags: o.Flags, Provenance: recordedProvenance(source.From), Overlay: o.overlay, Upstream: o.outputs, Verified: o.verified, Deferred: o.deferred,
+	r.awaited = j.findAwaitedInputs()
+	planned, err := j.Stack.Plan(ctx, runner.Options{Flags: o.Flags, Salt: r.awaited.Salt, Provenance: recordedProvenance(source.From), Overlay: o.overlay, Upstream: o.outputs, Verified: o.verified, Deferred: o.deferred,
 		BeforePlan: func(workspace string) error { return j.reserveStack(ctx, o.Reserve, workspace) }})
 	if err != nil {
 		return r, notSaved(err)
@@ -214,6 +216,9 @@ func (j *Job) finishPlan(ctx context.Context, r PlanResult, planned *runner.Plan
 	if err := j.Stack.PostPlan(ctx, r.Warrant.Run, planned); err != nil {
 		return err
 	}
+	if err := j.checkLeftState(ctx, planned.Plan); err != nil {
+		return err
+	}
 	if o.verify != nil {
 		if err := o.verify(planned); err != nil {
 			return err
@@ -227,7 +232,7 @@ func (j *Job) finishPlan(ctx context.Context, r PlanResult, planned *runner.Plan
 
 // prePlan finds the stack's moves, warns of misnamed hooks and runs the pre-plan hook.
 func (j *Job) prePlan(ctx context.Context, runID string) error {
-	if err := j.findMoves(ctx); err != nil {
+	if err := j.prepareMoves(ctx); err != nil {
 		return err
 	}
 	for _, warning := range j.Stack.HookWarnings() {

@@ -54,7 +54,7 @@ type Observer interface {
 
 // Lock takes the repository's rollout record until [Rollout.Close].
 func (r *Rollout) Lock() (err error) {
-	r.Driver.graph.set(r.Repository.Graph)
+	r.Driver.graph.set(r.Repository)
 	r.record, err = lockRecord(r.Repository.Config.Root)
 	return err
 }
@@ -86,6 +86,8 @@ type task struct {
 	forecast func(context.Context, *Job) error
 
 	freshness repo.Freshness
+	moves     *repo.Moves
+	moving    *sync.Mutex // see [Rollout.takeMoveTurn]
 }
 
 // executeTask runs a task in dependency order and records the results.
@@ -101,6 +103,12 @@ func (r *Rollout) executeTask(ctx context.Context, t task) (api.Rollout, error) 
 	if err := r.prepareDirectories(t); err != nil {
 		return out, err
 	}
+	r.Driver.graph.set(r.Repository)
+	moves, err := r.Driver.listMoves(ctx, r.Repository.Config, out.BaseRef)
+	if err != nil {
+		return out, err
+	}
+	t.moves, t.moving = moves, new(sync.Mutex)
 	if t.forecast != nil {
 		if refused, err := r.checkApply(ctx, t); err != nil {
 			return out, err
@@ -111,15 +119,11 @@ func (r *Rollout) executeTask(ctx context.Context, t task) (api.Rollout, error) 
 
 	s := r.newScheduler(t, out)
 	var states sync.Map
-	var moving sync.Mutex
 	out.Stacks = s.run(ctx, func(ctx context.Context, k stack.Key, phase func(string)) api.StackResult {
 		if err := s.Cyclic[k]; err != nil {
 			return r.storeResult(t.kind, r.Driver.concludeStack(api.StackResult{Stack: k.String()}, err))
 		}
-		if len(r.Repository.Graph.Moves(k)) > 0 { // each reads the state and the directory of the other
-			moving.Lock()
-			defer moving.Unlock()
-		}
+		defer r.takeMoveTurn(t, k)()
 		// Stacks that share a state go one at a time. They would collide on its lock, and in an
 		// apply the later plan must be refused as stale.
 		if found, _ := r.Repository.Graph.Stack(k); found.State.ID != "" {

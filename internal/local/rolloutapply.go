@@ -185,6 +185,9 @@ func (r *Rollout) Apply(ctx context.Context, keys []stack.Key, o ApplyOptions) (
 	}
 
 	forecast := func(ctx context.Context, j *Job) error {
+		if kind != api.RolloutDestroy {
+			return j.checkCurrent(ctx)
+		}
 		j.snapshot = snapshots[j.Key]
 		step, _, err := r.chooseStep(j, stack.Graph{}, start) // the stacks before it are examined too
 		if err != nil || step != rollout.ApplySaved && step != rollout.ReplanSaved {

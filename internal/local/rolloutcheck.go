@@ -140,7 +140,7 @@ func (r *Rollout) checkPlanned(ctx context.Context, keys []stack.Key, results []
 func (r *Rollout) checkApply(ctx context.Context, t task) (*api.Rollout, error) {
 	pending := slices.DeleteFunc(slices.Clone(t.keys), func(k stack.Key) bool { return !r.Unfinished(k) })
 	s := r.surveyPlans(ctx, r.record.state, pending, settings.Apply)
-	if t.kind == api.RolloutDestroy && len(pending) > 1 {
+	if len(pending) > 1 { // a single stack's apply starts with the same checks
 		r.addUnready(ctx, s, t, pending)
 	}
 
@@ -180,7 +180,7 @@ func lacksOnlyOverrides(err error) bool {
 	return ok && len(denial.Refusals) > 0 && !slices.ContainsFunc(denial.Refusals, func(n problem.Notice) bool { return n.What != "override" })
 }
 
-// addUnready asks the gate about every stack of a destroy.
+// addUnready runs the task's forecast for every stack.
 func (r *Rollout) addUnready(ctx context.Context, s *survey, t task, pending []stack.Key) {
 	t.keys = pending
 	scheduler := r.newScheduler(t, api.Rollout{}).unordered()
@@ -191,13 +191,45 @@ func (r *Rollout) addUnready(ctx context.Context, s *survey, t task, pending []s
 			err = scheduler.Cyclic[k]
 		}
 		if err == nil {
+			defer r.takeMoveTurn(t, k)()
 			_, err = j.runLogged(func() error { return t.forecast(ctx, j) })
 		}
-		if st := s.stacks[k.String()]; err != nil {
+		// Outside a destroy, any other failure blocks just the stack's dependents, and nothing is lost.
+		_, outdated := errors.AsType[*run.RefusedError](err)
+		if st := s.stacks[k.String()]; outdated || err != nil && t.kind == api.RolloutDestroy {
 			st.Unready, st.refusal, st.job = true, err, j
 		}
 		return api.StackResult{Status: api.StackPlanned}
 	})
+}
+
+// checkCurrent refuses a saved plan or a preview whose inputs have changed, or which the present entries contradict.
+// It evaluates no policy.
+func (j *Job) checkCurrent(ctx context.Context) error {
+	p, w, noPreview := j.savedPreview()
+	if noPreview != nil {
+		saved, err := j.Stack.Take("")
+		if err != nil {
+			return err
+		}
+		defer saved.Close()
+		planned, err := resumeRun(saved)
+		if err != nil {
+			return err
+		}
+		w, p = planned.Warrant, j.Stack.CachedPlan(saved, planned.Warrant.Binding)
+	}
+
+	var err error
+	if noPreview == nil || j.Stack.IsUnit() { // their other inputs need upstream outputs, or would run hooks
+		err = j.Stack.VerifyFiles(ctx, w.Binding)
+	} else {
+		p, _, err = j.reviewedPlan(ctx, rollout.ReplanSaved)
+	}
+	if err != nil || p == nil { // the stack's own apply checks the entries too
+		return err
+	}
+	return j.recheckMoves(ctx, p)
 }
 
 // checkAlone checks the plan of a single-stack command. A plan that only adds objects can harm no
@@ -220,9 +252,6 @@ func (j *Job) checkAlone(ctx context.Context, w api.Warrant, p *plan.Plan, mode 
 		return err
 	}
 
-	if err := checkClaims(repository.Graph, j.Key, p); err != nil {
-		return err
-	}
 	s := j.driver.newSurvey(repository, last, mode)
 	for _, other := range s.stacks { // only the rollout's apply finishes a move
 		other.Joins = mode == settings.Plan && (other.Joins || other.isPending() || rollout.AwaitsRelease(other.result))

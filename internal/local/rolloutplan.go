@@ -2,7 +2,6 @@ package local
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -14,7 +13,6 @@ import (
 	"sync"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/preview"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
@@ -62,9 +60,8 @@ func (r *Rollout) Plan(ctx context.Context, keys []stack.Key, o PlanOptions) (ap
 		return started, err
 	}
 	p := &planner{
-		options: o, earlier: earlier, keys: keys, left: r.Repository.LeftStates, files: files, stacks: r.Repository.Graph, owners: map[stack.State]stack.Key{}, pending: preview.Pending{},
+		options: o, earlier: earlier, keys: keys, files: files, stacks: r.Repository.Graph, owners: map[stack.State]stack.Key{}, pending: preview.Pending{},
 		changed: map[string]bool{}, altered: map[string]bool{}, deferred: map[string]bool{}, observed: map[stack.Key]stack.Observed{},
-		former: sync.OnceValues(func() (map[stack.Key]stack.State, error) { return r.Repository.FormerStates(ctx, keys) }),
 	}
 	for _, k := range keys {
 		if s, ok := p.stacks.Stack(k); ok && s.State != (stack.State{}) {
@@ -96,10 +93,8 @@ type planner struct {
 	earlier  map[stack.Key]*earlierPlan
 	files    fs.FS
 	stacks   stack.Graph
-	left     map[stack.Key]stack.State                 // by renamed stacks
-	former   func() (map[stack.Key]stack.State, error) // the states at the base
-	owners   map[stack.State]stack.Key                 // of the rollout's states
-	provider *preview.Provider                         // nil in a destroy, where upstream stacks go last
+	owners   map[stack.State]stack.Key // of the rollout's states
+	provider *preview.Provider         // nil in a destroy, where upstream stacks go last
 
 	mu       sync.Mutex
 	pending  preview.Pending
@@ -124,7 +119,6 @@ func (p *planner) planInWorkspace(ctx context.Context, j *Job) (api.StackResult,
 func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error) {
 	o := p.options
 	o.earlier = p.earlier[j.Key]
-	o.verify = func(planned *runner.Planned) error { return p.checkStateMoved(j, planned.Plan) }
 	dir, reading, err := p.stateReads(ctx, j)
 	if err != nil {
 		return api.StackResult{}, err
@@ -154,8 +148,10 @@ func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error
 		_, err = j.restoreAfterLock(o, pending.Annotate(err, j.output.String()))
 	}
 	if planned.Plan != nil { // also if a policy denies the destroy
+		turnover := statemove.TurnoverOf(j.Key.String(), planned.Plan)
+		turnover.Encrypted = j.Stack.EncryptsState()
 		p.mu.Lock()
-		p.turnover = append(p.turnover, turnoverOf(j.Key, planned.Plan))
+		p.turnover = append(p.turnover, turnover)
 		p.mu.Unlock()
 	}
 	if err != nil && !planned.Saved {
@@ -171,29 +167,6 @@ func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error
 		p.pending.Add(s, planned.Plan, planned.Warrant.Binding.State)
 	}
 	return planned.stackResult(), err // of a plan that needs an override
-}
-
-// checkStateMoved refuses a stack that would create all its resources a second time. Only the plan has a
-// base to compare with, so it is not saved.
-func (p *planner) checkStateMoved(j *Job, planned *plan.Plan) error {
-	if !rollout.CreatesAll(planned) {
-		return nil
-	}
-	former, err := p.former()
-	if err != nil {
-		return fmt.Errorf("cannot tell whether its state had another address at the base: %w", err)
-	}
-
-	s, _ := p.stacks.Stack(j.Key)
-	change := rollout.StateChange{Was: cmp.Or(p.left[j.Key], former[j.Key]), Abandons: s.Abandons, CreatesAll: true}
-	v := rollout.Violation{Code: rollout.LostState, Stack: j.Key.String(), State: change.LostState(s.State)}
-	if v.State == "" {
-		return nil
-	}
-	if change.Was == former[j.Key] { // a rename has a warning of its own
-		j.warn(stack.DescribeStateChange(j.Key, change.Was, s.State))
-	}
-	return problem.New(api.Conflict, "%s", v.Message()).WithHint("%s", v.SharingHint())
 }
 
 // stateReads returns the tool's directory, relative to the root, and the states that the

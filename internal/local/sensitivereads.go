@@ -12,20 +12,24 @@ import (
 
 // A lazyGraph scans a repository only if a single-stack command needs its graph.
 type lazyGraph struct {
-	once  sync.Once
-	graph stack.Graph
+	once       sync.Once
+	repository *repo.Repository
+	err        error
 }
 
-func (g *lazyGraph) set(graph stack.Graph) { g.once.Do(func() { g.graph = graph }) }
+func (g *lazyGraph) set(r *repo.Repository) { g.once.Do(func() { g.repository = r }) }
 
+func (g *lazyGraph) load(cfg repo.Config) (*repo.Repository, error) {
+	g.once.Do(func() { g.repository, g.err = repo.Load(context.Background(), cfg) })
+	return g.repository, g.err
+}
+
+// get returns an empty graph after an error, which may be another stack's. Outputs named like credentials are still masked.
 func (g *lazyGraph) get(cfg repo.Config) stack.Graph {
-	g.once.Do(func() {
-		// Another stack's error must not fail this one. Outputs named like credentials are still masked.
-		if r, err := repo.Load(context.Background(), cfg); err == nil {
-			g.graph = r.Graph
-		}
-	})
-	return g.graph
+	if r, err := g.load(cfg); err == nil {
+		return r.Graph
+	}
+	return stack.Graph{}
 }
 
 // sensitiveReads returns the names of the outputs that the job's dependencies declare sensitive.

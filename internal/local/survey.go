@@ -116,12 +116,16 @@ func (s *survey) footprintOf(st *surveyedStack) *footprint {
 
 // check completes the facts and returns the violations.
 func (s *survey) check(ctx context.Context) ([]rollout.Violation, error) {
-	s.addUnplannedMoves(ctx)
+	unreadable := s.repository.ListUnreadableSettings()
+	for _, st := range s.stacks {
+		st.UnreadableSettings = unreadable
+	}
 	if err := s.checkUnreadable(); err != nil {
 		return nil, err
 	}
 	s.addStateSharers()
 	s.addKeptObjects(ctx)
+	s.addNames()
 	s.addEmptyDependents(ctx)
 	return rollout.Check(s.listFacts()), nil
 }

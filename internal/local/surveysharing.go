@@ -115,6 +115,15 @@ func (s *survey) addKeptObjects(ctx context.Context) {
 	s.addDeclaredImports()
 }
 
+// addNames adds the plain names of the plans to apply, and of the other plans of their rollout.
+func (s *survey) addNames() {
+	for _, st := range s.stacks {
+		if st.Applies || st.result.Status != "" && s.footprintOf(st).Rollout == s.last.ID {
+			st.Names = s.footprintOf(st).Names
+		}
+	}
+}
+
 // addDeclaredImports adds the objects that import blocks name by a constant ID. A block may be newer
 // than its stack's plan, or the stack may not have been planned at all.
 func (s *survey) addDeclaredImports() {

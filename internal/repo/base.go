@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
 	"path"
 	"path/filepath"
 	"reflect"
@@ -13,6 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/statemove"
 )
 
 // A comparison finds the changes that need the base's files: deleted stacks, changed settings and
@@ -61,6 +63,7 @@ func (c *comparison) compareWithBase(base fs.FS) error {
 	if err := c.addAdmittedUnits(base); err != nil {
 		return err
 	}
+	c.addMovePartners(base)
 	old := c.Config
 	if c.configChanged() {
 		var err error
@@ -76,6 +79,23 @@ func (c *comparison) compareWithBase(base fs.FS) error {
 		}
 	}
 	return c.addFormerStates(base, old)
+}
+
+// addMovePartners marks the source of each moved entry that the change adds or removes.
+func (c *comparison) addMovePartners(base fs.FS) {
+	for _, name := range c.changes.Paths {
+		if path.Base(name) != DirectoryConfigName {
+			continue
+		}
+		before, after := c.readMoves(base, name), c.readMoves(os.DirFS(c.Config.Root), name)
+		for _, e := range slices.Concat(before, after) {
+			isSame := func(other statemove.Entry) bool { return other.Bare() == e.Bare() }
+			if stays := slices.ContainsFunc(before, isSame) && slices.ContainsFunc(after, isSame); !stays && !e.Gone {
+				source := parseKey(e.Source)
+				c.changes.Settings[source] = append(c.changes.Settings[source], movedKey)
+			}
+		}
+	}
 }
 
 // addDeleted adds the stacks that cfg finds in base, but not in now.
@@ -195,6 +215,11 @@ func (c Config) scanBase(base fs.FS, keys []stack.Key) (stacks []stack.Stack, br
 	for _, key := range keys {
 		dirs = append(dirs, key.Path)
 	}
+	return scan.StacksIn(base, c.optionsFor(base), sortedSet(dirs))
+}
+
+// optionsFor returns the options for scanning another tree with its own settings files.
+func (c Config) optionsFor(base fs.FS) scan.Options {
 	o := c.atBase()
 	o.Machine, o.External = c.machine(), c.External // so that an unchanged stack has the same state
 	o.Instances = func(dir string) ([]settings.Effective, []string, error) {
@@ -204,30 +229,7 @@ func (c Config) scanBase(base fs.FS, keys []stack.Key) (stacks []stack.Stack, br
 		}
 		return c.resolveInstances(dir, d, matched)
 	}
-	return scan.StacksIn(base, o, sortedSet(dirs))
-}
-
-// FormerStates returns the states that stacks had at the base of [Repository.Affected], if it has run.
-func (r *Repository) FormerStates(ctx context.Context, keys []stack.Key) (_ map[stack.Key]stack.State, err error) {
-	if len(keys) == 0 || len(r.Base.Commits) == 0 {
-		return nil, nil
-	}
-	base, err := r.checkout.Tree(ctx, r.Base.Commits[0])
-	if err != nil {
-		return nil, err
-	}
-	defer func() { err = errors.Join(err, base.Close()) }()
-	old, err := r.Config.withRootOf(base)
-	if err != nil {
-		return nil, nil // the comparison has warned of it
-	}
-
-	former, _, err := old.scanBase(base, keys)
-	states := map[stack.Key]stack.State{}
-	for _, s := range former {
-		states[s.Key] = s.State
-	}
-	return states, err
+	return o
 }
 
 func sortedSet(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }

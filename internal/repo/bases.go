@@ -1,7 +1,6 @@
 package repo
 
 import (
-	"cmp"
 	"context"
 	"maps"
 	"slices"
@@ -18,26 +17,20 @@ type BaseGroup struct {
 // AffectedSince returns the stacks that are affected since the commit of their own group. It prepares
 // the repository for planning as [Repository.Affected] does, with the warnings of the last group.
 func (r *Repository) AffectedSince(ctx context.Context, groups []BaseGroup) (keys []stack.Key, _ error) {
-	states, dirs := map[stack.Key]stack.State{}, map[string]string{}
-	for i, group := range groups {
+	bases, dirs := map[stack.Key]string{}, map[string]string{}
+	for _, group := range groups {
 		affected, err := r.AffectedKeys(ctx, group.Commit)
 		if err != nil {
 			return nil, err
 		}
 		keys = append(keys, slices.DeleteFunc(affected, func(k stack.Key) bool { return !slices.Contains(group.Keys, k) })...)
 
-		var former map[stack.Key]stack.State
-		if i < len(groups)-1 { // a plan reads those of the last base when it needs them
-			if former, err = r.FormerStates(ctx, keys); err != nil {
-				return nil, err
-			}
-		}
 		for _, k := range group.Keys {
-			states[k] = cmp.Or(r.LeftStates[k], former[k])
+			bases[k] = r.Base.Commits[0]
 		}
 		maps.Copy(dirs, r.FormerDirs)
 	}
-	r.LeftStates, r.FormerDirs = states, dirs
+	r.ownBases, r.FormerDirs = bases, dirs
 	return keys, nil
 }
 

@@ -4,9 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"maps"
 	"os"
-	"path"
 	"slices"
 	"strings"
 
@@ -15,7 +13,6 @@ import (
 	"github.com/assize-iac/assize/internal/repo/git"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
-	"github.com/assize-iac/assize/internal/statemove"
 )
 
 // Freshness reports the stacks for which the checkout is behind its base branch
@@ -26,8 +23,6 @@ type Freshness struct {
 	Behind   map[string]*api.Behind // by stack key
 	Required bool                   // apply.require_up_to_date, here or on the base
 	Err      error                  // the comparison failed
-
-	Moved []statemove.Entry // in the base branch's settings files that differ from the checkout's
 }
 
 // listedCommits limits [api.Behind.Commits].
@@ -53,11 +48,7 @@ func (c Config) checkFreshness(ctx context.Context, ref string, r *Repository) (
 	}
 	missing, err := checkout.Missing(ctx, ref, event)
 	f.Err = err
-	if err != nil {
-		return f
-	}
-	former := checkout.FormerVersions(ctx, missing.Tip, DirectoryConfigName, "moved")
-	if len(missing.Paths)+len(former) == 0 {
+	if err != nil || len(missing.Paths) == 0 {
 		return f
 	}
 	// The branch may be older than the setting.
@@ -72,33 +63,7 @@ func (c Config) checkFreshness(ctx context.Context, ref string, r *Repository) (
 		}
 	}
 	f.Behind, f.Err = r.stacksBehind(missing)
-	for _, name := range slices.Sorted(maps.Keys(former)) {
-		for _, e := range r.readMoves(name, former[name], missing.Base) {
-			e.Dropped = !slices.Contains(missing.Paths, name)
-			f.Moved = append(f.Moved, e)
-		}
-	}
 	return f
-}
-
-// readMoves returns the moved entries of a file on another branch, for each instance name of the checkout.
-func (r *Repository) readMoves(name string, data []byte, branch string) (entries []statemove.Entry) {
-	d, err := settings.ParseDirectory(name, data)
-	if err != nil {
-		return nil
-	}
-	instances := map[string]bool{"": true}
-	for _, k := range r.Keys() {
-		instances[k.Instance] = true
-	}
-	for _, instance := range slices.Sorted(maps.Keys(instances)) {
-		resolved, _ := settings.Resolve(r.Config.Settings, path.Dir(name), d, instance, "")
-		for _, e := range resolved.Moved {
-			e.Position += " on " + branch
-			entries = append(entries, r.Graph.ResolveMove(stack.Key{Path: path.Dir(name), Instance: instance}, e))
-		}
-	}
-	return entries
 }
 
 func (r *Repository) stacksBehind(missing git.Missing) (map[string]*api.Behind, error) {

@@ -40,6 +40,8 @@ type Repository struct {
 	changed  []string    // paths; nil before [Repository.Affected]
 	paths    []string    // likewise, including ignored ones
 
+	ownBases map[stack.Key]string // commits; set by [Repository.AffectedSince]
+
 	// Set by [Repository.IncludeUnreadable].
 	unreadable map[string]*unreadableDirectory
 	standIns   []stack.Stack

@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/inventory"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
@@ -26,6 +27,7 @@ type StackFacts struct {
 	Destroys  map[string]string // the objects that its plan destroys or replaces, with their addresses
 	Keeps     []string          // those that its plan imports or keeps; without a plan, those of its state
 	MayImport []Import          // if it belongs to the rollout and has no plan
+	Names     []inventory.Name  // the objects with only a plain name that its plan in the rollout imports or destroys
 
 	// FailedPreview lists the stacks against whose planned outputs it has no acceptable preview.
 	FailedPreview []string
@@ -33,7 +35,9 @@ type StackFacts struct {
 	DestroysAll      bool
 	IgnoreDependents bool
 	Empty            bool // its state is known to hold nothing
-	Unready          bool // the gate is known to refuse its plan, or it has none
+	Unready          bool // its plan is outdated; in a destroy, also if the gate would refuse it or there is none
+
+	UnreadableSettings []string // the repository's invalid settings files
 
 	MoveFacts
 }
@@ -53,7 +57,7 @@ func Check(stacks []StackFacts) []Violation {
 		c.byKey[stacks[i].Key] = i
 	}
 
-	violations := slices.Concat(c.checkStates(), c.checkLostStates(), c.checkObjects(), c.checkReaders(), c.checkDependents(), c.checkReadiness(), c.checkMoves(), c.checkUnplannedMoves())
+	violations := slices.Concat(c.checkStates(), c.checkLostStates(), c.checkObjects(), c.checkReaders(), c.checkDependents(), c.checkReadiness(), c.checkMoves(), c.checkSettings())
 	for i, v := range violations {
 		violations[i].Others, violations[i].Addresses = sortedSet(v.Others), sortedSet(v.Addresses)
 	}
@@ -150,17 +154,34 @@ func (c checker) checkObjects() (violations []Violation) {
 			}
 
 			for _, other := range keepers {
-				// A shared state is the better explanation.
-				if other != s.Key && !s.sharesWith(other) && !slices.Contains(s.StateSharers, other) {
+				if s.mustSpare(other) {
 					v.Others, v.Addresses = append(v.Others, other), append(v.Addresses, address)
 				}
 			}
 		}
+		c.addNameImporters(s, &v)
 		if len(v.Others) > 0 {
 			violations = append(violations, v)
 		}
 	}
 	return violations
+}
+
+// addNameImporters adds the stacks that import an object with the type and ID of one that s destroys.
+func (c checker) addNameImporters(s StackFacts, v *Violation) {
+	for _, destroyed := range s.Names {
+		for i := range c.stacks {
+			other := &c.stacks[i]
+			if slices.ContainsFunc(other.Names, destroyed.MayDestroy) && s.mustSpare(other.Key) {
+				v.Others, v.Addresses = append(v.Others, other.Key), append(v.Addresses, destroyed.Address)
+			}
+		}
+	}
+}
+
+// mustSpare reports whether another stack's objects count for [SharedObject]. A shared state is the better explanation.
+func (s StackFacts) mustSpare(other string) bool {
+	return other != s.Key && !s.sharesWith(other) && !slices.Contains(s.StateSharers, other)
 }
 
 func (c checker) checkReaders() (violations []Violation) {
@@ -200,16 +221,14 @@ func (c checker) checkDependents() (violations []Violation) {
 	return violations
 }
 
-// checkReadiness applies only to destroys. Elsewhere a refused stack blocks just its dependents, and a
-// new plan continues the rollout with nothing lost.
 func (c checker) checkReadiness() (violations []Violation) {
-	if !slices.ContainsFunc(c.stacks, func(s StackFacts) bool { return s.Applies && s.DestroysAll }) {
-		return nil
+	code := OutdatedPlan
+	if slices.ContainsFunc(c.stacks, func(s StackFacts) bool { return s.Applies && s.DestroysAll }) {
+		code = UnreadyDestroy
 	}
-
 	for _, s := range c.stacks {
 		if s.Applies && s.Unready {
-			violations = append(violations, Violation{Code: UnreadyDestroy, Stack: s.Key})
+			violations = append(violations, Violation{Code: code, Stack: s.Key})
 		}
 	}
 	return violations

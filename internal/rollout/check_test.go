@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/inventory"
 )
 
 func TestCheck(t *testing.T) {
@@ -70,8 +71,29 @@ func TestCheck(t *testing.T) {
 		{"end of a chain, or unrelated", append(slices.Clone(both), StackFacts{Key: "c", DependsOn: b}), "remaining_dependent b [c]", func(s stacks) { s[2].DependsOn = nil }},
 
 		{"last stack refused, or left out", edit(both, func(s stacks) { s[0].Unready = true }), "unready_destroy a []", func(s stacks) { s[0].Applies = false }},
-		{"refusal in a destroy, or in another rollout", edit(both, func(s stacks) { s[1].Unready = true }),
-			"unready_destroy b []", func(s stacks) { s[0].DestroysAll, s[1].DestroysAll = false, false }},
+		{"refusal in a destroy, or none", edit(both, func(s stacks) { s[1].Unready = true }),
+			"unready_destroy b []", func(s stacks) { s[1].Unready = false }},
+		{
+			name:    "outdated plan, or one that is not selected",
+			harmful: stacks{{Key: "a", Applies: true}, {Key: "b", Applies: true, Unready: true}},
+			want:    "outdated_plan b []",
+			correct: func(s stacks) { s[1].Applies = false },
+		},
+		{
+			name:    "deletion beside unreadable settings, or a replacement",
+			harmful: stacks{{Key: "a", Applies: true, Changes: api.Summary{Destroy: 1}, UnreadableSettings: []string{"b/.assize.yaml"}}},
+			want:    "unreadable_settings a []",
+			correct: func(s stacks) { s[0].Changes.Replace = 1 },
+		},
+		{
+			name: "import of a destroyed name, or of another",
+			harmful: stacks{
+				{Key: "a", Applies: true, Names: []inventory.Name{{Key: "orders", Address: "t.a"}}},
+				{Key: "b", Applies: true, Names: []inventory.Name{{Key: "orders", Imported: true}}},
+			},
+			want:    "shared_object a [b]",
+			correct: func(s stacks) { s[1].Names = []inventory.Name{{Key: "sales", Imported: true}} },
+		},
 	}
 	describe := func(s stacks) string {
 		var lines []string

@@ -13,6 +13,7 @@ type StateChange struct {
 	Was        stack.State `json:"was,omitzero"`
 	Abandons   []string    `json:"abandons,omitempty"`    // the setting
 	CreatesAll bool        `json:"creates_all,omitempty"` // see [CreatesAll]
+	Emptied    bool        `json:"emptied,omitempty"`     // Was has no objects, or the plan moves them
 }
 
 // CreatesAll reports whether a plan creates resources in an empty state.
@@ -23,7 +24,7 @@ func CreatesAll(p *plan.Plan) bool {
 
 // LostState returns the ID of the state that a stack with the state now would leave behind unasked, or "".
 func (c StateChange) LostState(now stack.State) string {
-	if !c.CreatesAll || !now.Leaves(c.Was) || slices.Contains(c.Abandons, c.Was.ID) {
+	if !c.CreatesAll || c.Emptied || !now.Leaves(c.Was) || slices.Contains(c.Abandons, c.Was.ID) {
 		return ""
 	}
 	return c.Was.ID

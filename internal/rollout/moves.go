@@ -15,8 +15,6 @@ type MoveFacts struct {
 	Policies []string        // the mandatory ones that evaluated it; nil if it was applied and they are no longer known
 	// Joins is true if the apply includes the stack and it has not failed, or if it has done its part.
 	Joins bool
-	// Unresolved is true if an entry names it, and it belongs to the rollout but has no plan.
-	Unresolved bool
 }
 
 // MandatoryPolicies returns the policies that can refuse a change to a stack's objects. It never returns nil.
@@ -55,18 +53,11 @@ func (c checker) checkMoves() (violations []Violation) {
 	return violations
 }
 
-// checkUnplannedMoves keeps a wrong or missing entry from turning a move into a destroy.
-func (c checker) checkUnplannedMoves() (violations []Violation) {
-	var others []string
+// checkSettings keeps a mistake in an entry's file from turning a move into a destroy.
+func (c checker) checkSettings() (violations []Violation) {
 	for _, s := range c.stacks {
-		if s.Unresolved {
-			others = append(others, s.Key)
-		}
-	}
-
-	for _, s := range c.stacks { // the entry may name the wrong stack
-		if s.Applies && !s.DestroysAll && s.Changes.Destroy > s.Changes.Replace && len(others) > 0 {
-			violations = append(violations, Violation{Code: UnplannedMove, Stack: s.Key, Others: others})
+		if s.Applies && s.Changes.Destroy > s.Changes.Replace && len(s.UnreadableSettings) > 0 {
+			violations = append(violations, Violation{Code: UnreadableSettings, Stack: s.Key, Files: s.UnreadableSettings})
 		}
 	}
 	return violations

@@ -7,6 +7,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/statemove"
 )
 
 // The rules of [Check].
@@ -18,7 +19,8 @@ const (
 	RemainingDependent problem.NoticeCode = "remaining_dependent"
 	UnreadyDestroy     problem.NoticeCode = "unready_destroy"
 	IncompleteMove     problem.NoticeCode = "incomplete_move"
-	UnplannedMove      problem.NoticeCode = "unplanned_move"
+	UnreadableSettings problem.NoticeCode = "unreadable_settings"
+	OutdatedPlan       problem.NoticeCode = "outdated_plan"
 	UnprotectedMove    problem.NoticeCode = "unprotected_move"
 )
 
@@ -29,6 +31,7 @@ type Violation struct {
 	Others    []string // the stacks that it would harm, sorted
 	Addresses []string // in Stack, of shared objects
 	Policies  []string // that moved objects would lose
+	Files     []string // the unreadable ones
 	State     string   // the ID of a lost one
 }
 
@@ -49,8 +52,10 @@ func (v Violation) Message() string {
 		return fmt.Sprintf("%s changes its outputs, and the preview of %s with them did not pass", v.Stack, others)
 	case IncompleteMove:
 		return fmt.Sprintf("objects move between %s and %s, and the apply has no plan for the other side of that move", v.Stack, others)
-	case UnplannedMove:
-		return fmt.Sprintf("%s would destroy objects that may be meant to move to %s, which has no plan", v.Stack, others)
+	case UnreadableSettings:
+		return fmt.Sprintf("%s would destroy objects while %s cannot be read, which may declare a move for them", v.Stack, stack.Abbreviate(v.Files, NamesMax))
+	case OutdatedPlan:
+		return fmt.Sprintf("the plan of %s is outdated", v.Stack)
 	case UnprotectedMove:
 		return fmt.Sprintf("%s would take objects of %s out of the reach of %s", v.Stack, others, stack.Abbreviate(v.Policies, NamesMax))
 	case RemainingDependent:
@@ -65,10 +70,14 @@ func (v Violation) SharingHint() string {
 	dir, _, _ := strings.Cut(v.Stack, ":")
 	file := path.Join(dir, ".assize.yaml")
 	if v.Code == LostState {
-		return "keep the former address, declare a move, or copy the state and plan again; to leave its resources behind, list the former address under abandon_states in " + file
+		keep := "keep the former address, declare a move, or copy the state and plan again"
+		if len(v.Others) > 0 { // the state's former key
+			keep = "to move the state, " + statemove.SuggestRename(v.Others[0], v.Stack)
+		}
+		return keep + "; to leave its resources behind, list the former address under abandon_states in " + file
 	}
-	if v.Code == UnplannedMove {
-		return "correct " + stack.Abbreviate(v.Others, NamesMax) + ", or remove the finished moved entries that name it, and plan again"
+	if v.Code == UnreadableSettings {
+		return "correct the settings, and plan again"
 	}
 	if v.Code == UnprotectedMove {
 		return "apply those policies to " + v.Stack + " too"

@@ -32,8 +32,10 @@ type Membership struct {
 	Upstream []Upstream `json:"upstream,omitempty"` // stacks whose state the run may read
 
 	// Moved are the entries of moved settings that name the stack, and PastMoves those that unmerged pull requests have applied.
-	Moved     []statemove.Entry `json:"moved,omitempty"`
-	PastMoves []statemove.Entry `json:"past_moves,omitempty"`
+	Moved         []statemove.Entry   `json:"moved,omitempty"`
+	PastMoves     []statemove.Entry   `json:"past_moves,omitempty"`
+	Locations     statemove.Locations `json:"locations,omitzero"`
+	LeavesNothing bool                `json:"leaves_nothing,omitempty"` // its plan found Locations.Left empty
 	// CheckSecrets names the secrets of the repository's checks, also of those that the run lacks.
 	CheckSecrets []string `json:"check_secrets,omitempty"`
 	// SensitiveReads names the outputs that those stacks declare sensitive.

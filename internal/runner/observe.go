@@ -25,8 +25,12 @@ func (s *Stack) observeBinding(ctx context.Context, b api.Binding) (now api.Bind
 	if now.Tool.Version, err = s.Session.Version(ctx); err != nil {
 		return now, state, err
 	}
-	if state, err = s.Session.Snapshot(ctx); err != nil {
+	state, file, err := s.Session.Pull(ctx)
+	if err != nil {
 		return now, state, err
+	}
+	if len(s.Moves.Declared) > 0 {
+		s.Moves.observed = file
 	}
 	now.State, now.Commit = state.State, Commit(s.Dir())
 	if state.Digest != "" {

@@ -82,6 +82,7 @@ type Stack struct {
 // Options configure a plan.
 type Options struct {
 	Flags plan.Flags
+	Salt  string // that of another binding, to make their digests comparable; "" for a new one
 
 	Provenance api.Provenance // asserted by the caller; stored in the binding unchecked
 
@@ -357,7 +358,7 @@ func (s *Stack) bindInputs(p *Planned, started time.Time) (err error) {
 // baseBinding returns the caller's choices, which determine the inputs that [Stack.Observe] hashes.
 func (s *Stack) baseBinding(o Options) api.Binding {
 	return api.Binding{
-		Mode: string(s.mode), Salt: rand.Text(), VarFiles: s.VarFiles(), Values: map[string]api.BoundVariable{},
+		Mode: string(s.mode), Salt: cmp.Or(o.Salt, rand.Text()), VarFiles: s.VarFiles(), Values: map[string]api.BoundVariable{},
 		Flags: Arguments(o.Flags), Options: o.Flags.Options, Provenance: o.Provenance, Unit: s.unitOrigin(),
 	}
 }

@@ -96,6 +96,16 @@ func (s *Stack) ResumeUnit(ctx context.Context, planned api.Binding, apply bool)
 	if s.unit == nil {
 		return nil
 	}
+	if err := s.verifyUnitFiles(ctx, planned); err != nil {
+		return err
+	}
+	if err := s.StartUnit(ctx, UnitCommand(planned.Flags, apply)); err != nil || !apply {
+		return err
+	}
+	return s.compareUnitOutputs(planned)
+}
+
+func (s *Stack) verifyUnitFiles(ctx context.Context, planned api.Binding) (err error) {
 	if err := s.findTerragrunt(ctx); err != nil {
 		return err
 	}
@@ -110,13 +120,7 @@ func (s *Stack) ResumeUnit(ctx context.Context, planned api.Binding, apply bool)
 		return err
 	}
 	now.Unit, now.Tool.Name = cmp.Or(now.Unit, &api.BoundUnit{}), s.Session.Tool.Name
-	if err := run.Refuse(gate.CompareWithoutTool(planned, now)); err != nil {
-		return err
-	}
-	if err := s.StartUnit(ctx, UnitCommand(planned.Flags, apply)); err != nil || !apply {
-		return err
-	}
-	return s.compareUnitOutputs(planned)
+	return run.Refuse(gate.CompareWithoutTool(planned, now))
 }
 
 func (s *Stack) compareUnitOutputs(planned api.Binding) error {

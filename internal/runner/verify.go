@@ -2,6 +2,9 @@ package runner
 
 import (
 	"context"
+	"maps"
+	"path"
+	"slices"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/gate"
@@ -38,6 +41,39 @@ func (s *Stack) Verify(ctx context.Context, planned api.Binding, planDigest stri
 		return now, run.Refuse(early)
 	}
 	return now, s.explainEncrypted(err)
+}
+
+// VerifyFiles is the part of [Stack.Verify] that needs no variables and runs no hook.
+func (s *Stack) VerifyFiles(ctx context.Context, planned api.Binding) (err error) {
+	if err := s.ResolvePlannedTool(ctx, planned.Tool); err != nil {
+		return err
+	}
+	if s.unit != nil {
+		return s.verifyUnitFiles(ctx, planned)
+	}
+	now := planned
+	if now.Settings, err = s.settingsDigest(planned.Salt); err != nil {
+		return err
+	}
+	digest, files, err := s.hashConfiguration()
+	if err != nil {
+		return err
+	}
+	if hasEditedFile(planned.Files, files) {
+		now.Configuration, now.Files = digest, files
+	}
+	return run.Refuse(append(gate.CompareWithoutTool(planned, now), gate.CompareConfiguration(planned, now)...))
+}
+
+// hasEditedFile ignores a module's files that only one side has, because init may not have listed the modules yet.
+func hasEditedFile(was, now map[string]string) bool {
+	if was == nil || now == nil { // too many to list
+		return false
+	}
+	return slices.ContainsFunc(slices.AppendSeq(slices.Collect(maps.Keys(was)), maps.Keys(now)), func(name string) bool {
+		inBoth := was[name] != "" && now[name] != ""
+		return was[name] != now[name] && (inBoth || path.Dir(name) == ".")
+	})
 }
 
 // Recheck compares the inputs again without running the tool. The tool's version and

@@ -2,7 +2,6 @@ package stack
 
 import (
 	"cmp"
-	"fmt"
 	"slices"
 	"strings"
 
@@ -16,37 +15,28 @@ func (g Graph) ResolveMove(to Key, e statemove.Entry) statemove.Entry {
 		source, _ = ParseKey(e.Source) // the settings have checked it
 		source.Instance = cmp.Or(source.Instance, to.Instance)
 	}
-	e.Source, e.Destination, e.Gone = source.String(), to.String(), !found
+	_, exists := g.Stack(to)
+	e.Source, e.Destination = source.String(), to.String()
+	e.Gone, e.Missing = !found || source == to, !exists
 	return e
 }
 
-// Moves returns the entries of moved settings that have k as their source or destination.
-func (g Graph) Moves(k Key) (entries []statemove.Entry) {
-	key := k.String()
+// Moves returns the entries of all moved settings.
+func (g Graph) Moves() (entries []statemove.Entry) {
 	for i := range g.stacks {
 		for _, e := range g.stacks[i].Moved {
-			if e = g.ResolveMove(g.stacks[i].Key, e); e.Names(key) {
-				entries = append(entries, e)
-			}
+			entries = append(entries, g.ResolveMove(g.stacks[i].Key, e))
 		}
 	}
 	return entries
 }
 
-// PastMoves returns the entries of another commit that concern k. An older branch may have renamed a stack
-// of the move, so k stands in for a directory that is missing.
-func (g Graph) PastMoves(k Key, past []statemove.Entry) (entries []statemove.Entry) {
-	for _, e := range past {
-		for _, side := range []string{e.Source, e.Destination} {
-			if former, _ := ParseKey(side); !e.Dropped && len(g.byPath[former.Path]) == 0 && former.Instance == k.Instance {
-				e = e.Renamed(side, k.String())
-			}
-		}
-		if e.Names(k.String()) {
-			entries = append(entries, e)
-		}
+// StateIn returns the address of the state that a backend locates.
+func StateIn(b statemove.Backend) State {
+	if b.Type == "cloud" {
+		return State{Type: "remote", ID: b.ID}
 	}
-	return entries
+	return State{Type: b.Type, ID: b.ID}
 }
 
 // DeclaresRename reports whether an entry moves the whole of a removed stack or directory.
@@ -63,10 +53,4 @@ func (g Graph) DeclaresRename(former string) bool {
 // Leaves reports whether a stack with the state s has left the state was behind. Local state has its own checks.
 func (s State) Leaves(was State) bool {
 	return was.Address() != s.Address() && was.ID != "" && s.ID != "" && (was.isInBackend() || s.isInBackend())
-}
-
-// DescribeStateChange returns the warning for a stack whose state gets another address.
-func DescribeStateChange(k Key, was, now State) string {
-	return fmt.Sprintf("the state of %s changes from %s %s to %s %s, and is not migrated; to move it, put the code in a new directory, keep only the former backend here, and %s",
-		k, was.Type, was.ID, now.Type, now.ID, statemove.SuggestRename(k.Path, strings.TrimPrefix(k.Path+"-new", ".-")))
 }

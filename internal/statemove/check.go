@@ -2,12 +2,9 @@ package statemove
 
 import (
 	"cmp"
-	"maps"
 	"slices"
 
-	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
-	"github.com/assize-iac/assize/internal/problem"
 )
 
 // currentChanges returns a plan's changes to current managed objects, by address.
@@ -15,7 +12,7 @@ func currentChanges(p *plan.Plan) map[string]*plan.Change {
 	changes := map[string]*plan.Change{}
 	for i, c := range p.Changes {
 		if c.Mode == "managed" && c.Deposed == "" {
-			changes[Address{c.Module, c.Type, c.Name, c.Index}.String()] = &p.Changes[i]
+			changes[addressOf(&c).String()] = &p.Changes[i]
 		}
 	}
 	return changes
@@ -28,13 +25,20 @@ func (r *Resolution) CheckPlan(p *plan.Plan) error {
 	changes := currentChanges(p)
 	for _, t := range r.transfers {
 		e, was := t.entry, t.object.attributes()
+		if e.Destination != r.key && changes[t.object.name] != nil {
+			return e.Errorf("the configuration of %s still has %s, which the entry gives to %s", r.key, t.object.name, e.Destination).
+				WithHint("remove it there, or remove the entry if the object is to stay")
+		}
 		if e.Destination != r.key {
 			continue
 		}
 		c := cmp.Or(changes[t.to.String()], &plan.Change{Action: plan.Delete})
 		after, _ := c.After.(map[string]any)
+		undeclared := c.Action == plan.Delete || c.Action == plan.Forget
 		switch {
-		case c.Action == plan.Delete || c.Action == plan.Forget:
+		case undeclared && e.From == "":
+			return e.Errorf("the configuration of %s does not have %s", r.key, t.to).WithHint("move the whole state first; delete or move that object in a later change")
+		case undeclared:
 			return e.Errorf("the configuration of %s does not have %s", r.key, t.to).WithHint("declare it there, or give its new address with to")
 		case c.Action == plan.Create:
 			return e.Errorf("%s cannot find the object %s, and would create it again", r.key, t.to).
@@ -47,41 +51,12 @@ func (r *Resolution) CheckPlan(p *plan.Plan) error {
 			return e.Errorf("%s would change the attributes that identify %s while it moves", r.key, t.to).WithHint(later)
 		}
 	}
-
-	for _, address := range slices.Sorted(maps.Keys(changes)) {
-		for _, e := range r.entries {
-			if e.Source == r.key && covers(e.From, address) {
-				return e.Errorf("the configuration of %s still has %s, which the entry gives to %s", r.key, address, e.Destination).
-					WithHint("remove it there; for a new object at that address, or to move it back, remove the finished entry")
-			}
-		}
-	}
 	return nil
 }
 
-// CheckOlder refuses a plan that would recreate or destroy an object because its configuration predates a move.
-// The positions of past say where each move was made.
-func CheckOlder(key string, p *plan.Plan, declared, past []Entry) error {
-	changes := currentChanges(p)
-	for _, address := range slices.Sorted(maps.Keys(changes)) {
-		c := changes[address]
-		leaves := func(e Entry) bool { return e.Source == key && covers(e.From, address) }
-		arrives := func(e Entry) bool { return e.Destination == key && covers(e.To, address) }
-		for _, e := range past {
-			harms := leaves(e) && (c.Action == plan.Create || c.Has("delete")) || arrives(e) && (c.Action == plan.Delete || c.Action == plan.Forget)
-			knows := func(own Entry) bool { // a rename says nothing about one object
-				return (leaves(own) || arrives(own)) && (!own.Gone || own.From != "" || e.From == "")
-			}
-			switch {
-			case !harms || slices.ContainsFunc(declared, knows):
-			case !e.Dropped:
-				return problem.New(api.Conflict, "the plan would %s %s, which moves from %s to %s (%s)", c.Action, address, e.Source, e.Destination, e.Position).
-					WithHint("bring that change into this branch; to move the object back, %s", suggestReturn(e))
-			case c.Action == plan.Create: // an object can be destroyed together with its entry
-				return problem.New(api.Conflict, "the plan would create %s again, which has moved from %s to %s (%s)", address, e.Source, e.Destination, e.Position).
-					WithHint("for a new object, remove the entry in an earlier change; to move it back, %s", suggestReturn(e))
-			}
-		}
-	}
-	return nil
+// IsCreatedBy reports whether a plan of the destination creates an object that the entry could supply.
+func (e Entry) IsCreatedBy(p *plan.Plan) bool {
+	return slices.ContainsFunc(p.Changes, func(c plan.Change) bool { return c.Action == plan.Create && covers(e.To, addressOf(&c).String()) })
 }
+
+func addressOf(c *plan.Change) Address { return Address{c.Module, c.Type, c.Name, c.Index} }

@@ -18,14 +18,12 @@ func Partner(m api.StateMove, key string) string {
 	return m.Source
 }
 
+// Leaves reports whether a move takes objects out of a stack's current state.
+func Leaves(m api.StateMove, key string) bool { return m.Source == key && !m.Renamed }
+
 // Includes reports whether one of the moves comes from the same entry as m.
 func Includes(moves []api.StateMove, m api.StateMove) bool {
 	return slices.ContainsFunc(moves, func(other api.StateMove) bool { return EntryOf(other, "") == EntryOf(m, "") })
-}
-
-// EntryOf returns the entry behind a move.
-func EntryOf(m api.StateMove, position string) Entry {
-	return Entry{Source: m.Source, Destination: m.Destination, From: m.From, To: m.To, Position: position, Gone: m.Renamed}
 }
 
 // NeedsApply reports whether a stack has a state to write for its moves.
@@ -39,7 +37,7 @@ func Retains(moves []api.StateMove, key string) bool { return len(Awaited(moves,
 // Awaited returns the destinations that must be applied before that.
 func Awaited(moves []api.StateMove, key string) (keys []string) {
 	for _, m := range moves {
-		if m.Source == key && !m.Copied && !slices.Contains(keys, m.Destination) {
+		if Leaves(m, key) && !m.Copied && !slices.Contains(keys, m.Destination) {
 			keys = append(keys, m.Destination)
 		}
 	}
@@ -69,7 +67,7 @@ func Describe(moves []api.StateMove) (lines []string) {
 	for _, m := range moves {
 		if e := EntryOf(m, ""); !seen[e] {
 			seen[e] = true
-			counts[" from "+m.Source+" to "+m.Destination] += m.Objects
+			counts[describeDirection(m)] += m.Objects
 		}
 	}
 	for _, pair := range slices.Sorted(maps.Keys(counts)) {
@@ -78,11 +76,18 @@ func Describe(moves []api.StateMove) (lines []string) {
 	return lines
 }
 
+func describeDirection(m api.StateMove) string {
+	if m.Source == m.Destination {
+		return " to the new state of " + m.Destination
+	}
+	return " from " + m.Source + " to " + m.Destination
+}
+
 // Tally returns a stack's part in its moves, such as "12 moving out", or "".
 func Tally(moves []api.StateMove, key string) string {
 	var in, out int
 	for _, m := range moves {
-		if m.Source == key {
+		if Leaves(m, key) {
 			out += m.Objects
 		} else {
 			in += m.Objects
@@ -96,19 +101,4 @@ func Tally(moves []api.StateMove, key string) string {
 		parts = append(parts, fmt.Sprint(out, " moving out"))
 	}
 	return strings.Join(parts, ", ")
-}
-
-// Names reports whether a stack is the entry's source or destination.
-func (e Entry) Names(key string) bool { return e.Source == key || e.Destination == key }
-
-// Renamed returns the entry for a stack that has succeeded another. That of a whole stack stays as it is.
-func (e Entry) Renamed(former, key string) Entry {
-	switch {
-	case e.From == "" || e.Names(key):
-	case e.Source == former:
-		e.Source = key
-	case e.Destination == former:
-		e.Destination = key
-	}
-	return e
 }

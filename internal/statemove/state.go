@@ -2,6 +2,7 @@ package statemove
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"maps"
@@ -33,7 +34,8 @@ func (o object) attributes() map[string]any {
 
 // provider returns the source address of the object's provider.
 func (o object) provider() string {
-	_, source, _ := strings.Cut(textOf(o.resource, "provider"), `provider["`)
+	configuration := cmp.Or(textOf(o.instance, "provider"), textOf(o.resource, "provider")) // the first with OpenTofu's for_each
+	_, source, _ := strings.Cut(configuration, `provider["`)
 	source, _, _ = strings.Cut(source, `"`)
 	return source
 }
@@ -82,6 +84,22 @@ func (s *State) find(address string) (found []object) {
 		}
 	}
 	return found
+}
+
+func (s *State) hasOutputs() bool {
+	outputs, _ := s.header["outputs"].(map[string]any)
+	return len(outputs) > 0
+}
+
+// Vacate returns the next version of a former state: without some objects, and without the outputs, which
+// nothing would keep up to date.
+func (s *State) Vacate(addresses []string) []byte {
+	number, _ := s.header["serial"].(json.Number)
+	serial, _ := number.Int64() // the tool refuses a serial that does not advance
+	next := State{header: maps.Clone(s.header)}
+	next.header["serial"], next.header["outputs"] = serial+1, map[string]any{}
+	delete(next.header, "check_results")
+	return next.encode(slices.DeleteFunc(s.find(""), func(o object) bool { return slices.Contains(addresses, o.name) }))
 }
 
 // isSame reports whether two reads may have reached one state.

@@ -14,35 +14,10 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
 )
 
 // objectsMax is the number of objects that one plan can move.
 const objectsMax = 5000
-
-// An Entry is an item of a destination's moved setting.
-type Entry struct {
-	Source      string `json:"source"`
-	Destination string `json:"destination"`
-	From        string `json:"from,omitempty"` // both are empty for a whole stack
-	To          string `json:"to,omitempty"`
-	Position    string `json:"position"`
-	Gone        bool   `json:"gone,omitempty"`    // the source is not a stack
-	Dropped     bool   `json:"dropped,omitempty"` // the change under review removes it, as a revert does
-}
-
-// Errorf returns an error at the entry's position.
-func (e Entry) Errorf(format string, args ...any) *problem.Error {
-	return problem.New(api.Conflict, "%s: moved: %w", e.Position, fmt.Errorf(format, args...))
-}
-
-// Partner returns the other stack of the entry.
-func (e Entry) Partner(key string) string { return Partner(e.Move(), key) }
-
-// Move returns the entry as a move without objects.
-func (e Entry) Move() api.StateMove {
-	return api.StateMove{Source: e.Source, Destination: e.Destination, From: e.From, To: e.To, Renamed: e.Gone}
-}
 
 // A transfer is one object that the source's state still has.
 type transfer struct {
@@ -52,36 +27,107 @@ type transfer struct {
 	copied bool
 }
 
-// A Resolution is the effect of the entries on one stack.
-type Resolution struct {
-	Moves []api.StateMove // the unfinished entries
-
-	key       string
-	entries   []Entry
-	own       *State
-	transfers []transfer
-	claims    map[[2]string]Entry // by stack and address
+// A place is an address in a state.
+type place struct {
+	Side
+	address string
 }
 
-// Resolve compares the entries that name a stack with the states, which are by key. A destination's state may be
-// missing if the source has nothing for it. An entry without objects is an error unless mayBeAbsent.
-func Resolve(key string, entries []Entry, states map[string]*State, mayBeAbsent bool) (*Resolution, error) {
-	r := &Resolution{key: key, entries: entries, own: states[key], claims: map[[2]string]Entry{}}
+// A Resolution is the effect of the entries on one stack.
+type Resolution struct {
+	Moves      []api.StateMove
+	Unfinished []Entry // the entry of each move
+
+	key       string
+	stacks    Stacks
+	own       *State
+	transfers []transfer
+	claims    map[place]Entry
+}
+
+// Resolve compares the declared entries that name a stack with the states. A new entry without objects is
+// an error unless mayBeAbsent.
+func Resolve(key string, entries []Entry, stacks Stacks, mayBeAbsent bool) (*Resolution, error) {
+	own, err := stacks.ReadState(Side{Key: key})
+	if err != nil {
+		return nil, err
+	}
+	r := &Resolution{key: key, stacks: stacks, own: own, claims: map[place]Entry{}}
 	for _, e := range entries {
-		source, destination := states[e.Source], states[e.Destination]
-		if source.Has(e.From) {
-			if err := r.addMove(e, source, destination); err != nil {
-				return nil, err
-			}
-		} else if key == e.Destination && !destination.Has(e.To) && !mayBeAbsent {
-			return nil, absentError(e)
+		if err := r.addEntry(e, mayBeAbsent || !e.MayBeMisspelt()); err != nil {
+			return nil, err
 		}
 	}
 	return r, nil
 }
 
+// LooksFinished reports whether a destination with the state own can plan without reading the entry's source.
+// If objects are left there after all, its plan creates them: see [Entry.IsCreatedBy].
+func (e Entry) LooksFinished(key string, own *State) bool {
+	return e.Settled && !e.Gone && e.Destination == key && own.Has(e.To)
+}
+
+func (r *Resolution) addEntry(e Entry, mayBeAbsent bool) error {
+	from, to := e.Sides()
+	source, err := r.readSource(e, from)
+	if err != nil {
+		return err
+	}
+	hasWork := source.Has(e.From) || e.Gone && !e.Settled && source.hasOutputs()
+	if !hasWork && mayBeAbsent {
+		return nil
+	}
+
+	destination, err := e.readState(r.stacks, to)
+	switch {
+	case err != nil:
+		return err
+	case hasWork:
+		return r.addMove(e, source, destination)
+	case !destination.Has(e.To):
+		return absentError(e)
+	}
+	return nil
+}
+
+// readSource returns an empty state if the entry can take nothing from its source.
+func (r *Resolution) readSource(e Entry, from Side) (*State, error) {
+	if e.Gone && e.From != "" { // without its settings, nobody can approve for it
+		return &State{}, nil
+	}
+	if e.Settled && e.Destination == r.key && r.stacks.FindDeclaration(r.key, e.To) == Absent {
+		return &State{}, nil
+	}
+	source, err := e.readState(r.stacks, from)
+	if err != nil && e.Gone && e.Settled && r.own.Has("") { // its bucket may have been deleted since the move
+		return &State{}, nil
+	}
+	return source, err
+}
+
+// findTarget returns an object's address in the destination, which may have renamed it since the entry was added.
+func (r *Resolution) findTarget(e Entry, o object, destination *State) string {
+	address := NewAddress(e.Move(), o.name)
+	if _, arrived := destination.byName[address]; arrived || !e.Settled && e.From != "" {
+		return address
+	}
+	return r.stacks.FindRenamed(e.Destination, address)
+}
+
+// isOutdated reports whether the configurations no longer ask for an object's move.
+func (r *Resolution) isOutdated(e Entry, from, to string) bool {
+	if !e.Settled || e.Gone {
+		return false
+	}
+	return r.stacks.FindDeclaration(e.Source, from) == Present || r.stacks.FindDeclaration(e.Destination, to) == Absent
+}
+
 func absentError(e Entry) error {
 	const hint = "correct or remove the entry, or list it only under the instances that need it"
+	if e.Source == e.Destination {
+		return e.Errorf("the entry names its own stack, but no former state with %s was found", cmp.Or(e.From, "objects")).
+			WithHint(hint + "; an entry belongs in the destination's directory, and names the source")
+	}
 	if e.Gone {
 		return e.Errorf("%s is not a stack, and no state with %s was found for it", e.Source, cmp.Or(e.From, "objects")).
 			WithHint(hint + "; if this branch lacks that stack, restore its directory with only the backend until the move is applied")
@@ -90,6 +136,10 @@ func absentError(e Entry) error {
 }
 
 func (r *Resolution) addMove(e Entry, source, destination *State) error {
+	from, into := e.Sides()
+	if e.Gone && source.isSame(destination) {
+		return e.Errorf("%s already has %s, or a copy of it", e.Destination, from).WithHint("remove the entry")
+	}
 	if source.isSame(destination) {
 		return e.Errorf("%s and %s have the same state", e.Source, e.Destination).
 			WithHint("give each stack its own state, in its files or its .assize.yaml; within one state, use a moved block")
@@ -98,28 +148,33 @@ func (r *Resolution) addMove(e Entry, source, destination *State) error {
 	m := e.Move()
 	m.Copied = true
 	for _, o := range source.find(e.From) {
-		to, valid := ParseAddress(NewAddress(m, o.name))
+		to, valid := ParseAddress(r.findTarget(e, o, destination))
 		there, copied := destination.byName[to.String()]
+		occupied := copied && !isSameObject(o.attributes(), there.attributes())
 		switch {
+		case occupied && e.Settled, r.isOutdated(e, o.name, NewAddress(m, o.name)):
+			continue
 		case !valid:
 			return e.Errorf("%s has several instances, but %s is one", e.From, e.To).WithHint("add an entry for each instance")
 		case o.instance["deposed"] != nil || o.instance["status"] == "tainted":
 			return e.Errorf("%s is tainted or has a deposed object", o.name).WithHint("apply %s before the move", e.Source)
-		case copied && !isSameObject(o.attributes(), there.attributes()):
+		case occupied:
 			return e.Errorf("%s already has another object at %s", e.Destination, to).WithHint("choose another address with to, or remove the entry if it is finished")
 		case len(r.transfers) == objectsMax:
 			return e.Errorf("a plan can move at most %d objects", objectsMax).WithHint("split the change")
 		}
-		for _, claim := range [][2]string{{e.Source, o.name}, {e.Destination, to.String()}} {
+		for _, claim := range []place{{from, o.name}, {into, to.String()}} {
 			if other, taken := r.claims[claim]; taken {
-				return e.Errorf("%s also moves %s of %s", other.Position, claim[1], claim[0]).WithHint("remove one of the entries")
+				return e.Errorf("%s also moves %s of %s", other.Position, claim.address, claim.Key).WithHint("remove one of the entries")
 			}
 			r.claims[claim] = e
 		}
 		r.transfers = append(r.transfers, transfer{e, o, to, copied})
 		m.Objects, m.Addresses, m.Copied = m.Objects+1, append(m.Addresses, o.name), m.Copied && copied
 	}
-	r.Moves = append(r.Moves, m)
+	if m.Objects > 0 || !source.Has(e.From) { // a former state may have only outputs to clear
+		r.Moves, r.Unfinished = append(r.Moves, m), append(r.Unfinished, e)
+	}
 	return nil
 }
 
@@ -138,10 +193,10 @@ func (r *Resolution) CheckProviders(locked []string) error {
 func (r *Resolution) StagedState() []byte {
 	objects := slices.DeleteFunc(slices.Clone(r.own.objects), func(o object) bool {
 		if o.isManaged() {
-			return r.claims[[2]string{r.key, o.name}].Source == r.key
+			return Leaves(r.claims[place{Side{Key: r.key}, o.name}].Move(), r.key)
 		}
 		// Its provider's configuration may have left with the module.
-		return slices.ContainsFunc(r.Moves, func(m api.StateMove) bool { return m.Source == r.key && covers(m.From, o.Module) })
+		return slices.ContainsFunc(r.Moves, func(m api.StateMove) bool { return Leaves(m, r.key) && covers(m.From, o.Module) })
 	})
 	for _, t := range r.transfers {
 		if t.entry.Destination == r.key && !t.copied {
@@ -161,7 +216,7 @@ func (r *Resolution) Retain(planned []byte) ([]byte, error) {
 		return nil, err
 	}
 	for _, t := range r.transfers {
-		if t.entry.Source == r.key && !t.copied {
+		if Leaves(t.entry.Move(), r.key) && !t.copied {
 			s.objects = append(s.objects, t.object)
 		}
 	}

@@ -3,6 +3,7 @@ package statemove
 import (
 	"cmp"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -33,6 +34,20 @@ func stateOf(t *testing.T, lineage, objects string) *State {
 	return s
 }
 
+// statesOnly knows no configuration.
+type statesOnly map[string]*State
+
+func (s statesOnly) ReadState(side Side) (*State, error) {
+	if s[side.Key] == nil {
+		return nil, errors.New("access denied")
+	}
+	return s[side.Key], nil
+}
+
+func (statesOnly) FindDeclaration(_, _ string) Presence { return Possible }
+
+func (statesOnly) FindRenamed(_, address string) string { return address }
+
 func entriesOf(text string) (entries []Entry) {
 	for i, word := range strings.Split(text, " ") {
 		from, to, _ := strings.Cut(word, ">")
@@ -60,7 +75,7 @@ func TestResolve(t *testing.T) {
 		{"t.a=1 t.b=2", "", "t.a t.b>t.a", "file:2: moved: file:1 also moves t.a of b"},
 		{"t.a[0]=1", "", "t.a>t.b[0]", "file:1: moved: t.a has several instances, but t.b[0] is one"},
 	} {
-		r, err := Resolve("b", entriesOf(tt.entries), map[string]*State{"a": stateOf(t, "a", tt.source), "b": stateOf(t, "b", tt.destination)}, false)
+		r, err := Resolve("b", entriesOf(tt.entries), statesOnly{"a": stateOf(t, "a", tt.source), "b": stateOf(t, "b", tt.destination)}, false)
 		got := fmt.Sprint(err)
 		if err == nil {
 			got = addressesIn(r.StagedState())
@@ -72,7 +87,7 @@ func TestResolve(t *testing.T) {
 }
 
 func TestSourceDropsOnlyWhatHasArrived(t *testing.T) {
-	states := map[string]*State{"a": stateOf(t, "a", "t.a=1 t.b=2 t.c=3"), "b": stateOf(t, "b", "t.a=1")}
+	states := statesOnly{"a": stateOf(t, "a", "t.a=1 t.b=2 t.c=3"), "b": stateOf(t, "b", "t.a=1")}
 	r, _ := Resolve("a", entriesOf("t.a t.b"), states, false)
 	applied, _ := r.Retain(r.StagedState())
 	if planned := addressesIn(r.StagedState()); planned != "t.c" || addressesIn(applied) != "t.b t.c" {
@@ -90,7 +105,7 @@ func TestSourceDropsOnlyWhatHasArrived(t *testing.T) {
 }
 
 func TestCheckPlan(t *testing.T) {
-	states := map[string]*State{"a": stateOf(t, "a", "t.a=1"), "b": stateOf(t, "b", "")}
+	states := statesOnly{"a": stateOf(t, "a", "t.a=1"), "b": stateOf(t, "b", "")}
 	for _, tt := range []struct {
 		key, id, provider string
 		action            plan.Action
@@ -108,5 +123,17 @@ func TestCheckPlan(t *testing.T) {
 		if err := r.CheckPlan(&plan.Plan{Changes: []plan.Change{c}}); !strings.Contains(fmt.Sprint(err), tt.want) {
 			t.Errorf("%+v: got %v", tt, err)
 		}
+	}
+}
+
+func TestProviderOfAnInstance(t *testing.T) {
+	source, err := ParseState([]byte(`{"version": 4, "resources": [{"mode": "managed", "type": "t", "name": "a",
+		"instances": [{"index_key": "east", "provider": "provider[\"p\"].region[\"east\"]", "attributes": {"id": "1"}}]}]}`))
+	if err != nil {
+		t.Fatal(err)
+	}
+	r, _ := Resolve("b", entriesOf("t.a"), statesOnly{"a": source, "b": stateOf(t, "b", "")}, false)
+	if err := r.CheckProviders([]string{"p"}); err != nil {
+		t.Error(err)
 	}
 }

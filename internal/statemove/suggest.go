@@ -2,11 +2,13 @@ package statemove
 
 import (
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 	"strings"
 
 	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/plan"
 )
 
 // suggestedMax is the number of entries in one suggestion.
@@ -16,58 +18,143 @@ const suggestedMax = 10
 type Turnover struct {
 	Stack              string
 	Created, Destroyed []string
+	Remaining          []string          // the resources of Destroyed that keep other instances
+	Providers          map[string]string // by resource type, if known
+	Encrypted          bool              // its state is, so no entry can name it
+}
+
+// TurnoverOf returns the turnover of a plan, with masked addresses.
+func TurnoverOf(key string, p *plan.Plan) Turnover {
+	t := Turnover{Stack: key, Providers: map[string]string{}}
+	changes := currentChanges(p)
+	kept := map[Address]bool{}
+	for _, c := range changes {
+		if c.Action != plan.Delete {
+			kept[addressOf(c).resource()] = true
+		}
+	}
+
+	for _, address := range slices.Sorted(maps.Keys(changes)) {
+		c := changes[address]
+		t.Providers[c.Type] = c.Provider
+		switch resource := addressOf(c).resource(); c.Action {
+		case plan.Create:
+			t.Created = append(t.Created, p.RedactAddress(address))
+		case plan.Delete:
+			t.Destroyed = append(t.Destroyed, p.RedactAddress(address))
+			if kept[resource] {
+				t.Remaining = append(t.Remaining, p.RedactAddress(resource.String()))
+			}
+		}
+	}
+	t.Remaining = slices.Compact(t.Remaining)
+	return t
+}
+
+// A batch is the instances of one resource that a stack creates or destroys.
+type batch struct {
+	*Turnover
+	resource Address
+	keys     []any
+}
+
+func (t *Turnover) groupByResource(addresses []string) (batches []*batch) {
+	byResource := map[Address]*batch{}
+	for _, text := range addresses {
+		a, valid := ParseAddress(text)
+		if !valid {
+			continue
+		}
+		b := byResource[a.resource()]
+		if b == nil {
+			b = &batch{Turnover: t, resource: a.resource()}
+			byResource[b.resource], batches = b, append(batches, b)
+		}
+		b.keys = append(b.keys, a.Key)
+	}
+	return batches
+}
+
+// name is equal for the batches that may be one resource.
+func (b *batch) name() string {
+	return instanceOf(b.Stack) + " " + b.resource.Type + "." + b.resource.Name
+}
+
+func (b *batch) placeOf(key any) place {
+	a := b.resource
+	a.Key = key
+	return place{Side{Key: b.Stack}, a.String()}
 }
 
 // Suggest returns advice, by key, for each stack that creates resources of the same type and name as
 // one other stack destroys. The instances of a stack are only matched with those of the same name.
 func Suggest(stacks []Turnover) map[string]string {
-	type origin struct{ stack, address string }
-	destroyed := map[string][]origin{}
-	eachResource := func(key string, addresses []string, visit func(name, address string)) {
-		_, instance, _ := strings.Cut(key, ":")
-		seen := map[Address]bool{}
-		for _, text := range addresses {
-			if a, ok := ParseAddress(text); ok && !seen[a.resource()] {
-				seen[a.resource()] = true
-				visit(instance+" "+a.Type+"."+a.Name, a.resource().String())
-			}
-		}
-	}
+	destroyed := map[string][]*batch{}
 	for _, s := range stacks {
-		eachResource(s.Stack, s.Destroyed, func(name, address string) { destroyed[name] = append(destroyed[name], origin{s.Stack, address}) })
+		for _, b := range s.groupByResource(s.Destroyed) {
+			destroyed[b.name()] = append(destroyed[b.name()], b)
+		}
 	}
 
 	advice := map[string]string{}
 	for _, s := range stacks {
-		var entries []string
-		eachResource(s.Stack, s.Created, func(name, address string) {
-			found := slices.DeleteFunc(slices.Clone(destroyed[name]), func(o origin) bool {
-				sameFolder := path.Dir(o.stack) == path.Dir(s.Stack) // as in dev/app and dev/data
-				return o.stack == s.Stack || len(destroyed[name]) > 1 && (o.address != address || !sameFolder)
-			})
-			if len(found) == 1 {
-				entries = append(entries, formatEntry(found[0].stack, found[0].address, address))
-			}
-		})
-		if len(entries) == 0 {
-			continue
+		if step := suggestStep(s, destroyed); step != "" {
+			advice[s.Stack] = s.Stack + " creates resources that another stack destroys; to move them instead, " + step
 		}
-		text := s.Stack + " creates resources that another stack destroys; to move them instead, " + describeEntries(s.Stack, entries[:min(len(entries), suggestedMax)])
-		if len(entries) > suggestedMax {
-			text += fmt.Sprintf(", and %d more; one entry can name a whole module", len(entries)-suggestedMax)
-		}
-		advice[s.Stack] = text
 	}
 	return advice
 }
 
-// SuggestRename returns the step that declares a stack to be the successor of another.
-func SuggestRename(former, key string) string {
-	return describeEntries(key, []string{formatEntry(former, "", "")})
+func suggestStep(s Turnover, destroyed map[string][]*batch) string {
+	var entries []string
+	for _, to := range s.groupByResource(s.Created) {
+		candidates := destroyed[to.name()]
+		found := slices.DeleteFunc(slices.Clone(candidates), func(from *batch) bool {
+			sameFolder := path.Dir(from.Stack) == path.Dir(s.Stack) // as in dev/app and dev/data
+			return from.Stack == s.Stack || len(candidates) > 1 && (from.resource != to.resource || !sameFolder)
+		})
+		if len(found) != 1 {
+			continue
+		}
+		from, kind := found[0], to.resource.Type
+		if from.Encrypted || to.Encrypted || from.Providers[kind] != to.Providers[kind] {
+			return "use import and removed blocks, because a moved entry needs unencrypted states and the same provider source"
+		}
+		entries = append(entries, listEntries(from, to)...)
+	}
+
+	switch more := len(entries) - suggestedMax; {
+	case len(entries) == 0:
+		return ""
+	case more > 0:
+		return describeEntries(s.Stack, entries[:suggestedMax]) + fmt.Sprintf(", and %d more; one entry can name a whole module", more)
+	}
+	return describeEntries(s.Stack, entries)
 }
 
-func suggestReturn(e Entry) string {
-	return describeEntries(e.Source, []string{formatEntry(e.Destination, e.To, e.From)})
+// listEntries names a whole resource only if all its instances leave one stack and arrive in the other.
+func listEntries(from, to *batch) (entries []string) {
+	for _, key := range from.keys {
+		if slices.Contains(to.keys, key) {
+			entries = append(entries, formatEntry(from.placeOf(key), to.placeOf(key)))
+		}
+	}
+	switch {
+	case len(entries) == len(from.keys) && !slices.Contains(from.Remaining, from.resource.String()):
+		return []string{formatEntry(from.placeOf(nil), to.placeOf(nil))}
+	case len(from.keys) == 1 && len(to.keys) == 1:
+		return []string{formatEntry(from.placeOf(from.keys[0]), to.placeOf(to.keys[0]))}
+	}
+	return entries
+}
+
+// SuggestRename returns the step that gives a stack the former state of a key, which may be its own.
+func SuggestRename(former, key string) string {
+	step := describeEntries(key, []string{formatEntry(place{Side: Side{Key: former}}, place{Side: Side{Key: key}})})
+	if instance := instanceOf(key); instance != "" && instance != instanceOf(former) {
+		step += ", under the instance " + instance
+	}
+	return step
 }
 
 func describeEntries(key string, entries []string) string {
@@ -77,20 +164,19 @@ func describeEntries(key string, entries []string) string {
 
 var plainScalar = lazy.Regexp(`^[a-zA-Z_][\w./-]*$`)
 
-func formatEntry(source, from, to string) string {
+func formatEntry(from, to place) string {
 	quote := func(text string) string {
 		if plainScalar().MatchString(text) {
 			return text
 		}
 		return "'" + strings.ReplaceAll(text, "'", "''") + "'"
 	}
-	dir, _, _ := strings.Cut(source, ":")
-	text := "{stack: " + quote(dir)
-	if from != "" {
-		text += ", from: " + quote(from)
+	text := "{stack: " + quote(strings.TrimSuffix(from.Key, ":"+instanceOf(to.Key)))
+	if from.address != "" {
+		text += ", from: " + quote(from.address)
 	}
-	if to != from {
-		text += ", to: " + quote(to)
+	if to.address != from.address {
+		text += ", to: " + quote(to.address)
 	}
 	return text + "}"
 }

@@ -61,13 +61,13 @@ var imports = []struct {
 	{"internal/vcs", "api lazy problem"},
 	{"internal/settings/template", "lazy stack strict"},
 	{"internal/settings", "api lazy problem redact settings/template stack statemove strict"},
-	{"internal/rollout/approval", "forge"},
-	{"internal/rollout/require", "forge settings"},
-	{"internal/rollout", "api diagnostic lazy plan policy problem run stack statemove"},
-	{"internal/rollout/remote", "api api/v1 check diagnostic forge lazy problem rollout rollout/require run stack statemove strict"},
 	{"internal/state/document", "api plan/planjson plan/secret problem spec/naming"},
 	{"internal/state/statediff", "api lazy plan/secret problem redact state"},
 	{"internal/inventory", "api diagnostic/ansi lazy plan plan/secret problem state state/statediff tarwalk"},
+	{"internal/rollout/approval", "forge"},
+	{"internal/rollout/require", "forge settings"},
+	{"internal/rollout", "api diagnostic inventory lazy plan policy problem run stack statemove"},
+	{"internal/rollout/remote", "api api/v1 check diagnostic forge inventory lazy problem rollout rollout/require run stack statemove strict"},
 
 	// Output formats.
 	{"internal/report/page", "api lazy"},
@@ -99,8 +99,8 @@ var imports = []struct {
 	{"internal/repo/estate", "api problem"},
 	{"internal/repo/scan/skim", ""},
 	{"internal/repo/terragrunt", "api lazy problem repo/scan/partial"},
-	{"internal/repo/scan", "api atomicfile lazy problem redact repo/estate repo/scan/partial repo/scan/skim repo/terragrunt settings stack toolchain/selection"},
-	{"internal/rootmodule", "api lazy redact repo/scan"},
+	{"internal/repo/scan", "api atomicfile lazy problem redact repo/estate repo/scan/partial repo/scan/skim repo/terragrunt settings stack statemove toolchain/selection"},
+	{"internal/rootmodule", "api lazy redact repo/scan statemove"},
 	{"internal/repo", "api atomicfile check check/checkspec lazy plan/planfile policy policy/bundle policy/except policy/set problem repo/git repo/scan repo/terragrunt rootmodule settings stack statemove strict"},
 	{"internal/repo/usage", ""},
 	{"internal/convert/setup/starter", ""},
@@ -119,7 +119,7 @@ var imports = []struct {
 	{"internal/spec/convert/native", "api problem spec/schema"},
 	{"internal/spec/convert", "api problem spec spec/convert/native spec/naming spec/schema"},
 	{"internal/runner", "api check check/checkspec diagnostic diagnostic/ansi filelock gate identity lazy plan plan/mark plan/planfile plan/planjson plan/secret problem redact repo/git repo/scan repo/terragrunt repo/usage rootmodule run settings spec spec/convert stack state state/document state/statediff statemove strict tofu toolchain toolchain/selection unitrun"},
-	{"internal/local", "api check/checkspec diagnostic gate identity inventory plan plan/compare policy policy/input policy/set preview problem repo repo/git repo/scan rollout rootmodule run runner settings spec stack statemove tofu unitrun"},
+	{"internal/local", "api check/checkspec diagnostic gate identity inventory plan plan/compare policy policy/input policy/set preview problem repo repo/scan rollout rootmodule run runner settings spec stack statemove tofu unitrun"},
 
 	// Clients. The server decodes requests with the same httpbind that encodes them.
 	{"internal/httpbind", "api problem strict"},

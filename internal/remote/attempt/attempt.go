@@ -135,8 +135,9 @@ type Repository struct {
 	// LocalStacks names the same server stacks by key.
 	LocalStacks map[string]string `json:"local_stacks,omitempty"`
 	// Moved and PastMoves are as in [run.Membership].
-	Moved     []statemove.Entry `json:"moved,omitempty"`
-	PastMoves []statemove.Entry `json:"past_moves,omitempty"`
+	Moved     []statemove.Entry   `json:"moved,omitempty"`
+	PastMoves []statemove.Entry   `json:"past_moves,omitempty"`
+	Locations statemove.Locations `json:"locations,omitzero"`
 	// SensitiveReads names the outputs that the stack's dependencies declare sensitive.
 	SensitiveReads []string `json:"sensitive_reads,omitempty"`
 	// FormerInputs names the inputs of a unit that earlier commits gave a sensitive output.
@@ -209,6 +210,8 @@ type Result struct {
 
 	// ExtraSteps means that the plan has followed [run.Request.ExtraSteps].
 	ExtraSteps bool `json:"extra_steps,omitempty"`
+	// LeavesNothing means that the state Repository.Locations.Left has no objects.
+	LeavesNothing bool `json:"leaves_nothing,omitempty"`
 	// KnowsMoves means that it has followed Repository.Moved.
 	KnowsMoves bool `json:"knows_moves,omitempty"`
 

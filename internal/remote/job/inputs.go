@@ -6,6 +6,7 @@ import (
 	"crypto/rand"
 	"encoding/json"
 	"errors"
+	"iter"
 	"maps"
 	"slices"
 
@@ -27,13 +28,29 @@ const inputsFile = dataDir + "/assize-inputs.json"
 
 // offerUpstreams gives the stack access to those that its inputs or moves name.
 func (j *job) offerUpstreams(config repo.Config, key stack.Key) {
-	j.stack.Moves = runner.Moves{Declared: j.Repository.Moved, Past: j.Repository.PastMoves, BackUp: j.backUpState}
+	j.stack.Moves = runner.Moves{Declared: j.Repository.Moved, Related: j.Repository.PastMoves, Locate: j.locateState, BackUp: j.backUpState}
 	j.stack.Upstreams.StoredOutputs, j.stack.Upstreams.StoredState = j.fetchOutputs, j.fetchStoredState
 	j.stack.Upstreams.Settings = func(in stack.Input) (settings.Effective, error) {
 		source, err := config.InputSource(key, in)
 		maps.DeleteFunc(source.Env, func(name string, _ settings.PerMode) bool { return attempt.IsReservedEnv(name) })
 		return source, err
 	}
+}
+
+func (j *job) locateState(side statemove.Side) iter.Seq2[statemove.Backend, error] {
+	return func(yield func(statemove.Backend, error) bool) {
+		for _, backend := range j.Repository.Locations.Find(side) {
+			if !yield(backend, nil) {
+				return
+			}
+		}
+	}
+}
+
+// leavesNothing reports whether the stack's state has a new address, and the former one has no objects.
+func (j *job) leavesNothing(ctx context.Context) bool {
+	r := j.Repository
+	return r != nil && r.Locations.Left.ID != "" && j.stack.IsFormerStateEmpty(ctx, r.Key, r.Locations.Left)
 }
 
 // fetchStoredState returns a local state that the server stores, or nil.
@@ -94,7 +111,9 @@ func (j *job) verifyInputs(ctx context.Context) error {
 // usesUnits reports whether Terragrunt runs a stack, or one that its inputs or moves name.
 func usesUnits(config repo.Config, key stack.Key, moved []statemove.Entry) bool {
 	for _, e := range moved {
-		if partner, _ := stack.ParseKey(e.Partner(key.String())); config.IsUnit(partner.Path) {
+		source, _ := stack.ParseKey(e.Source)
+		destination, _ := stack.ParseKey(e.Destination)
+		if config.IsUnit(source.Path) || config.IsUnit(destination.Path) {
 			return true
 		}
 	}

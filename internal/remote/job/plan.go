@@ -81,6 +81,7 @@ func (j *job) planPhase(ctx context.Context) error {
 		j.stack.RecordPlanScope(j.flags)
 		j.warnOfUnit()
 		j.result.HostUse = j.hostUse()
+		j.result.LeavesNothing = j.leavesNothing(ctx)
 		err = j.savePlan(ctx, before)
 	}
 	if err != nil { // the server redacts with the plan, and gets none

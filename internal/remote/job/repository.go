@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"path/filepath"
+	"slices"
 
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/run"
@@ -24,7 +25,7 @@ func (j *job) openRepository() error {
 		return err
 	}
 	config, err := repo.Settings(j.tree.Name())
-	withUnits := err == nil && usesUnits(config, key, j.Repository.Moved)
+	withUnits := err == nil && usesUnits(config, key, slices.Concat(j.Repository.Moved, j.Repository.PastMoves))
 	if withUnits {
 		if err = j.nameTree(); err == nil {
 			config, err = repo.Settings(j.tree.Name())

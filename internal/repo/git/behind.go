@@ -1,9 +1,7 @@
 package git
 
 import (
-	"bytes"
 	"context"
-	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -89,32 +87,4 @@ func (c *Checkout) targetBranch(ctx context.Context, event Event) (string, error
 func (c *Checkout) ReadAt(ctx context.Context, commit, name string) ([]byte, error) {
 	text, err := c.runGit(ctx, "cat-file", "blob", commit+":./"+name)
 	return []byte(text), err
-}
-
-// FormerVersions returns, by path, tip's version of the files with a base name that contain word there and
-// differ in the work tree. If tip is checked out, its parent counts too. An unreadable commit has none.
-func (c *Checkout) FormerVersions(ctx context.Context, tip, base, word string) map[string][]byte {
-	commits := []string{tip}
-	if head, _ := c.runGit(ctx, "rev-parse", "HEAD"); strings.TrimSpace(head) == tip {
-		commits = []string{tip + "^", tip}
-	}
-
-	env, err := c.filterOverrides(ctx, nil)
-	if err != nil {
-		return nil
-	}
-	unfiltered, files := &Checkout{dir: c.dir, env: env}, map[string][]byte{}
-	for _, commit := range commits {
-		out, _ := unfiltered.runGit(ctx, "--no-literal-pathspecs", "diff", "-z", "--name-only", "--relative", "--no-renames", "--no-ext-diff", "--ignore-submodules",
-			"--diff-filter=DM", commit, "--", "*"+base)
-		for name := range strings.SplitSeq(out, "\x00") {
-			if path.Base(name) != base {
-				continue
-			}
-			if data, _ := c.ReadAt(ctx, commit, name); bytes.Contains(data, []byte(word)) {
-				files[name] = data
-			}
-		}
-	}
-	return files
 }

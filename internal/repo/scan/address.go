@@ -99,7 +99,7 @@ func (p location) locateState(st *stack.Stack, workspace, dir string) {
 
 // overlayObject adds the config argument of terraform_remote_state.
 func (p location) overlayObject(config cty.Value) {
-	for _, name := range locating {
+	for _, name := range backendAttributes {
 		if !config.Type().IsObjectType() || config.Type().HasAttribute(name) {
 			p.setValue(name, partial.Attr(config, name))
 		}

@@ -37,7 +37,7 @@ var identifying = []string{
 // identifyingSchema is the HCL schema of the attributes of a location.
 var identifyingSchema = func() *hcl.BodySchema {
 	schema := &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "workspaces"}}}
-	for _, name := range locating {
+	for _, name := range backendAttributes {
 		schema.Attributes = append(schema.Attributes, hcl.AttributeSchema{Name: name})
 	}
 	return schema
@@ -56,7 +56,7 @@ func (p location) setAttribute(name, text string, ok bool) {
 	delete(p.values, name)
 	if ok {
 		p.values[name] = text
-	} else {
+	} else if !slices.Contains(accessAttributes, name) {
 		p.unknown[name] = []string{partial.Hole}
 	}
 }
@@ -132,7 +132,7 @@ func (p location) setValue(name string, v cty.Value) {
 	}
 	known := len(options) == 1 && !strings.Contains(options[0], partial.Hole)
 	p.setAttribute(name, options[0], known)
-	if !known {
+	if p.unknown[name] != nil {
 		p.unknown[name] = options
 	}
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/statemove"
 )
 
 // Rules select which directories are stacks, as assize.yaml does. Globs match directories, relative
@@ -47,6 +48,8 @@ type Options struct {
 	Machine  *Machine // nil unless the tool will run here
 
 	Cache *Cache // results of earlier scans; may be nil
+
+	backends map[stack.Key]statemove.Backend // collected for [BackendsIn]
 }
 
 // A Result is the outcome of a scan. It is complete only if Problems is empty: a directory that

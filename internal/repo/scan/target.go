@@ -68,8 +68,13 @@ func (s *scanner) locateTarget(st *stack.Stack, declared location, t target, wor
 	certain := s.overlayEntries(p, entries) && !s.selectsLate(t)
 
 	var recorded stack.State
-	if len(entries) == 0 && !reconfigures {
+	// The record is of the present backend, whose optional settings another commit must not get.
+	ignoresRecord := s.backends != nil && p.stateOf(workspace, t.runDir) != (stack.State{})
+	if len(entries) == 0 && !reconfigures && !ignoresRecord {
 		recorded = s.completeFromRecord(p, t)
+	}
+	if s.backends != nil {
+		s.backends[st.Key] = p.describeBackend(t)
 	}
 	p = p.withEnvironment(t.getenv)
 	p.locateState(st, workspace, t.runDir)

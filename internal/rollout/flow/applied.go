@@ -48,21 +48,25 @@ func (st *State) recordUnmerged(x *run.Remote) {
 	}
 }
 
-// ListPastMoves returns the moves of a stack's objects that pull requests have applied without being merged,
-// and those whose entries this change removes.
+// ListPastMoves returns a stack's related entries, and those that pull requests have applied without being merged.
 func (st *State) ListPastMoves(m *remote.Member) (entries []statemove.Entry) {
-	entries = slices.Clone(m.DroppedMoves)
 	for _, s := range st.Stacks {
 		for number, applied := range s.Unmerged {
 			for _, move := range applied.Moves {
-				if e := statemove.EntryOf(move, "applied by "+remote.HolderName(number)).Renamed(m.MovedFrom, m.Key); e.Names(m.Key) {
-					entries = append(entries, e)
+				e := statemove.EntryOf(move, "applied by "+remote.HolderName(number)).Renamed(m.MovedFrom, m.Key)
+				if !e.Names(m.Key) || slices.ContainsFunc(m.Moved, func(own statemove.Entry) bool { return own.Bare() == e.Bare() }) {
+					continue
 				}
+				if e.Gone && e.Source == m.Key { // this commit still has the former state, and not the new one
+					e.Gone, e.Missing = false, true
+				}
+				e.Dropped, e.Applied = true, true
+				entries = append(entries, e)
 			}
 		}
 	}
 	slices.SortFunc(entries, func(a, b statemove.Entry) int { return cmp.Compare(fmt.Sprint(a), fmt.Sprint(b)) })
-	return slices.Compact(entries)
+	return slices.Concat(m.DroppedMoves, slices.Compact(entries))
 }
 
 func listAddresses(m *remote.Member) (addresses []string) {

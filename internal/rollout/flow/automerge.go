@@ -59,7 +59,7 @@ func (st *State) mergeRefusals() []problem.Notice {
 		}
 	}
 	for _, m := range r.Members {
-		if m.LeavesState {
+		if m.LeavesState && !m.Ties.StateChange.Emptied {
 			return []problem.Notice{{What: remote.LayerPlan, Message: "the former state of " + m.Key + " may still have resources", Hint: "check that they were moved, then merge"}}
 		}
 	}

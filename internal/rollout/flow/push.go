@@ -12,6 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/require"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/statemove"
 )
 
 const (
@@ -52,11 +53,12 @@ type pushRecord struct {
 type pendingStack struct {
 	require.Set // the owners of its changed files, and the requirements that those changes have lowered
 
-	After       []string               `json:"after,omitempty"`
-	RenamedFrom string                 `json:"renamed_from,omitempty"`
-	FormerState stack.State            `json:"former_state,omitzero"` // before the first change of its address
-	Source      *mergedSource          `json:"source,omitempty"`
-	Spent       map[int]approval.Spent `json:"spent,omitempty"` // by the branch's applies, of each source's approvals
+	After         []string               `json:"after,omitempty"`
+	FormerBackend statemove.Backend      `json:"former_backend,omitzero"` // of FormerState, if a runner can read it
+	RenamedFrom   string                 `json:"renamed_from,omitempty"`
+	FormerState   stack.State            `json:"former_state,omitzero"` // before the first change of its address
+	Source        *mergedSource          `json:"source,omitempty"`
+	Spent         map[int]approval.Spent `json:"spent,omitempty"` // by the branch's applies, of each source's approvals
 
 	Requested bool          `json:"requested,omitempty"` // by a user, so no pull request stands in for it
 	By        *run.Actor    `json:"by,omitempty"`        // that user
@@ -165,7 +167,7 @@ func (st *State) InheritPending(r *remote.Rollout) {
 	if st.PullRequest.Merged && st.Rollout != nil { // later rollouts are not compared with its base
 		for _, m := range st.Rollout.Members {
 			if was := m.Ties.StateChange.Was; was.ID != "" && r.Member(m.Key) != nil {
-				r.Member(m.Key).Ties.StateChange.Was = was
+				r.Member(m.Key).Ties.StateChange.Was, r.Member(m.Key).Locations.Left = was, m.Locations.Left
 			}
 		}
 	}
@@ -180,6 +182,9 @@ func (st *State) InheritPending(r *remote.Rollout) {
 
 		m.RenamedFrom = cmp.Or(own.RenamedFrom, former.RenamedFrom, m.RenamedFrom)
 		m.Ties.StateChange.Was = cmp.Or(former.FormerState, own.FormerState, m.Ties.StateChange.Was)
+		if own.FormerBackend.ID != "" {
+			m.Locations.Left = own.FormerBackend
+		}
 	}
 }
 

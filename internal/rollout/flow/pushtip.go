@@ -63,6 +63,9 @@ func (st *State) AddTipChanges(found TipChanges) {
 		pending := st.addPending(m.Key)
 		pending.After, pending.Set = rollout.Union(pending.After, m.After), pending.Strictest(keptRequirements(m))
 		pending.FormerState = cmp.Or(pending.FormerState, m.Ties.StateChange.Was)
+		if m.Locations.Left.ID == pending.FormerState.ID {
+			pending.FormerBackend = m.Locations.Left
+		}
 		if from := found.Renamed[m.Key]; from != "" {
 			pending.RenamedFrom = from
 		}

@@ -27,6 +27,10 @@ func (st *State) PreviewRenames(r *remote.Rollout, renamed map[string]string, wi
 		}
 		m.MovedFrom, stacks[m.Key] = from, stacks[from]
 		delete(stacks, from)
+		if takesState {
+			former, _ := stack.ParseKey(from)
+			r.Retract(stack.Moved, former.Path)
+		}
 		taken := "the variables, history and access"
 		if takesState {
 			taken = "the state"
@@ -54,7 +58,7 @@ func (st *State) SelectRenames() (renamed []*remote.Member) {
 		switch {
 		case m.Renames && r.Head == st.PullRequest.Head && st.usesFormerStack(m):
 			renamed = append(renamed, m)
-		case !st.awaitsRename(m):
+		case !st.awaitsRename(m), m.DeclaresRename(): // see [State.SelectLateRenames]
 		case r.Head != st.PullRequest.Head || m.HasPlan() || m.Is(api.StackRefused): // changes suggest that the state is another stack's
 			st.ReportUnmoved(m)
 		default:
@@ -62,6 +66,15 @@ func (st *State) SelectRenames() (renamed []*remote.Member) {
 		}
 	}
 	return renamed
+}
+
+// SelectLateRenames returns the declared renames of local states in a commit that has reached its branch. After a direct
+// push or an unplanned merge, nothing else completes them. A commit before the tip may have been reverted.
+func (st *State) SelectLateRenames(commit string, members []*remote.Member) []*remote.Member {
+	if st.Kind != v1.RolloutPush && !st.IsMergedIntoApplyBase() || commit != st.PushedTip() {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(members), func(m *remote.Member) bool { return m.State.Type != "local" || !m.DeclaresRename() })
 }
 
 // MayHaveRenamed reports whether another pull request's merge would leave a new key without its stack's

@@ -6,6 +6,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/inventory"
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
@@ -25,11 +26,16 @@ type Ties struct {
 	AltersOutputs bool     `json:"alters_outputs,omitempty"`
 	Policies      []string `json:"policies,omitempty"` // as in [rollout.MoveFacts]
 
+	UnreadableSettings []string `json:"unreadable_settings,omitempty"` // of its commit
+	Remaining          []string `json:"remaining,omitempty"`           // as in [statemove.Turnover]
+	Encrypted          bool     `json:"encrypted,omitempty"`           // as in [statemove.Turnover]
+
 	// The objects that enter or leave its state with the plan of ObjectsRun.
 	ObjectsRun string            `json:"objects_run,omitempty"`
 	Destroyed  map[string]string `json:"destroyed,omitempty"`
 	Imported   []string          `json:"imported,omitempty"`
 	Forgotten  []string          `json:"forgotten,omitempty"`
+	Names      []inventory.Name  `json:"names,omitempty"`
 }
 
 // A Dependent is a stack that depends directly on a member.
@@ -96,9 +102,7 @@ func (m *Member) describe(f *rollout.StackFacts, selected bool) {
 	if m.Summary == nil && !m.Destroys() {
 		f.MayImport = m.Ties.ImportBlocks
 	}
-	if m.Summary == nil && !m.Destroys() && !m.FollowsApply() && !m.Is(api.StackUnchanged) {
-		f.Unresolved = len(m.Moved)+len(m.DroppedMoves) > 0
-	}
+	f.UnreadableSettings, f.Names = m.Ties.UnreadableSettings, m.Ties.Names
 
 	leaves := func(object string) bool {
 		return !m.IsSkipped() && (m.Ties.Destroyed[object] != "" || slices.Contains(m.Ties.Forgotten, object))
@@ -177,7 +181,7 @@ func (r *Rollout) wordViolation(found rollout.Violation) problem.Notice {
 	switch v.Code {
 	case rollout.BrokenReader:
 		hint = "correct " + others + " or keep the outputs, and repeat the plan; to change them regardless, " + applyByName
-	case rollout.UnplannedMove, rollout.LostState:
+	case rollout.UnreadableSettings, rollout.LostState:
 		hint = v.SharingHint()
 	case rollout.IncompleteMove:
 		hint = "apply both without a skip, once both have a plan"

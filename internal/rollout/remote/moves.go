@@ -32,20 +32,27 @@ func (m *Member) observeMoves(x *run.Remote) {
 	if m.Moves = statemove.WithoutAddresses(x.Request.Moves); len(m.Moves) > 0 {
 		m.Ties.Policies = rollout.MandatoryPolicies(x.Warrant.Verdicts)
 	}
+	takesState := slices.ContainsFunc(m.Moves, func(move api.StateMove) bool { return move.Renamed })
+	foundEmpty := x.Rollout != nil && x.Rollout.LeavesNothing && x.Rollout.Locations.Left.ID == m.Ties.StateChange.Was.ID
+	m.Ties.StateChange.Emptied = takesState || foundEmpty
 	if m.AppliedAt > 0 && m.Is(api.StackPlanned) && statemove.Retains(m.Moves, m.Key) { // or it would be applied for ever
 		m.Status, m.Error = api.StackFailed, "it cannot see the moved objects in their new state, so it keeps them too; give it read access to that state"
 	}
 }
 
-// SuggestMoves warns of the stacks that create what others destroy.
+// SuggestMoves warns of the stacks that create what others destroy. It withdraws the warnings about states
+// that have turned out to need no move.
 func (r *Rollout) SuggestMoves() {
 	var all []statemove.Turnover
 	var destroyers []string
 	for _, m := range r.Members {
+		if m.Ties.StateChange.Emptied {
+			r.Retract(rollout.LeavesState, m.Key)
+		}
 		if m.Linked || m.SummaryOnly {
 			continue
 		}
-		t := statemove.Turnover{Stack: m.Key}
+		t := statemove.Turnover{Stack: m.Key, Remaining: m.Ties.Remaining, Encrypted: m.Ties.Encrypted}
 		for _, c := range m.Changes {
 			switch c.Action {
 			case "create":
@@ -66,4 +73,9 @@ func (r *Rollout) SuggestMoves() {
 	for _, key := range slices.Sorted(maps.Keys(advice)) {
 		r.Warn(problem.Notice{Code: rollout.MayMove, Subject: key, Stacks: rollout.Union(destroyers, []string{key}), Message: advice[key]})
 	}
+}
+
+// DeclaresRename reports whether an entry gives the stack the state of MovedFrom.
+func (m *Member) DeclaresRename() bool {
+	return m.Renames && slices.ContainsFunc(m.Moved, func(e statemove.Entry) bool { return e.TakesFormerState() && e.Source == m.MovedFrom })
 }

@@ -152,7 +152,7 @@ type Member struct {
 	SharesState  bool   `json:"shares_state,omitempty"`  // it reads another state, or did before the change
 	Added        bool   `json:"added,omitempty"`         // the base branch has no stack with its key
 	HasHistory   bool   `json:"has_history,omitempty"`   // that or the default branch has, or once had, one
-	LeavesState  bool   `json:"leaves_state,omitempty"`  // the change gives it another state, and the former one is not migrated
+	LeavesState  bool   `json:"leaves_state,omitempty"`  // the change gives it another state
 	RenamedFrom  string `json:"renamed_from,omitempty"`  // its key before an unapplied change of the branch
 
 	// Takeover names the existing server stack that the repository may not use yet, so it has no run.
@@ -161,8 +161,9 @@ type Member struct {
 	Lowers   require.Set `json:"lowers,omitzero"`   // what the change's own settings no longer require
 	Inherits require.Set `json:"inherits,omitzero"` // what its branch's unapplied changes still require
 
-	Moved        []statemove.Entry `json:"moved,omitempty"`         // the entries that name it
-	DroppedMoves []statemove.Entry `json:"dropped_moves,omitempty"` // those that only the base has, with it as their source
+	Moved        []statemove.Entry   `json:"moved,omitempty"`         // the entries that name it
+	DroppedMoves []statemove.Entry   `json:"dropped_moves,omitempty"` // the related entries of [statemove.Select]
+	Locations    statemove.Locations `json:"locations,omitzero"`
 	// Renames means that it succeeds MovedFrom, whose requirements and lock its apply needs too.
 	Renames     bool `json:"renames,omitempty"`
 	LocksFormer bool `json:"locks_former,omitempty"` // it runs in the server's stack of MovedFrom

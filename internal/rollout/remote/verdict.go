@@ -194,6 +194,9 @@ func (r *Rollout) applyVerdict() (verdict, next string) {
 	} else if len(r.ChangesRequestedBy) > 0 {
 		next = "Read the request for changes and review the plans, then " + apply
 	}
+	if problem.HasNotice(r.Notices, rollout.MayMove) {
+		next = "Declare the move as the warning says, and push. Only to destroy the objects and create new ones, " + apply
+	}
 
 	switch stopped := r.matchingKeys(func(m *Member) bool { return m.Difference != "" && m.Is(api.StackPlanned) && !m.IsSkipped() }); {
 	case len(stopped) > 0 && r.Member(stopped[0]).WasDeferred:

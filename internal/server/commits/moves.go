@@ -1,34 +1,87 @@
 package commits
 
 import (
+	"cmp"
+	"context"
 	"slices"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/statemove"
 )
 
-// addMoves lets the two stacks of each move read each other's state, and finds the members that succeed another key.
-func (r *selector) addMoves() error {
+// addMoves gives each member the entries that concern it, and a way to the states that they name.
+func (r *selector) addMoves(ctx context.Context) error {
+	history, err := r.head.ReadMoveHistory(ctx, r.EnvBranch.Base, r.Trusted)
+	if err != nil {
+		return err
+	}
+	moves, err := r.head.ListMoves(ctx, history)
+	if err != nil {
+		return err
+	}
+
+	for _, m := range r.out.Members {
+		m.Moved, m.DroppedMoves = statemove.Select(m.Key, moves.Entries)
+		for _, e := range slices.Concat(m.Moved, m.DroppedMoves) {
+			source, destination := e.Sides()
+			if err := cmp.Or(r.addSide(ctx, moves, m, e, source), r.addSide(ctx, moves, m, e, destination)); err != nil {
+				return err
+			}
+		}
+		if was := m.Ties.StateChange.Was; was.ID != "" && isExternal(was) {
+			k, _ := stack.ParseKey(m.Key)
+			if _, m.Locations.Left, err = moves.FindLeftState(ctx, k); err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+// isExternal reports whether a state cannot be one that the server holds. A run can write only its own of those.
+func isExternal(s stack.State) bool { return s.Type != "local" && s.Type != "remote" }
+
+func (r *selector) addSide(ctx context.Context, moves *repo.Moves, m *remote.Member, e statemove.Entry, side statemove.Side) error {
+	s, exists := findStack(r.head.Graph, side.Key)
+	if !exists && e.From != "" { // a whole state goes to its successor instead
+		s, exists = findStack(r.former.Graph, side.Key)
+	}
+	if exists {
+		r.addPartner(m, s)
+	}
+
+	isListed := slices.ContainsFunc(m.Locations.Sides, func(l statemove.Location) bool { return l.Side == side })
+	isOtherUnit := s.Unit != "" && side.Key != m.Key
+	if isListed || !side.Former && !isOtherUnit {
+		return nil
+	}
+	location := statemove.Location{Side: side}
+	for backend, err := range moves.Locate(ctx, side) {
+		if err != nil {
+			return err
+		}
+		if e.From != "" || isExternal(stack.StateIn(backend)) {
+			location.Backends = append(location.Backends, backend)
+		}
+	}
+	m.Locations.Sides = append(m.Locations.Sides, location)
+	return nil
+}
+
+// addSuccessors finds the members that succeed another key.
+func (r *selector) addSuccessors() error {
 	successors := map[string]*remote.Member{}
 	for _, m := range r.out.Members {
 		k, _ := stack.ParseKey(m.Key)
-		m.Moved = r.head.Graph.Moves(k)
-		for _, e := range r.former.Graph.Moves(k) {
-			remains := slices.ContainsFunc(m.Moved, func(own statemove.Entry) bool { return own.Source == e.Source && own.From == e.From })
-			if e.Source == m.Key && !remains && r.Open {
-				e.Dropped, e.Position = true, e.Position+" on the base branch"
-				m.DroppedMoves = append(m.DroppedMoves, e)
-			}
-		}
 		for _, e := range m.Moved {
-			if !e.Gone {
-				r.addPartner(m, e.Partner(m.Key))
+			if _, existed := findStack(r.former.Graph, e.Source); !existed || !e.TakesFormerState() || e.Source == m.Key {
 				continue
 			}
-			if _, existed := findStack(r.former.Graph, e.Source); !existed || e.From != "" {
+			if e.Settled && !m.Added { // the change removes a stack that an earlier one has emptied
 				continue
 			}
 			if !m.Added || m.MovedFrom != "" && m.MovedFrom != e.Source || successors[e.Source] != nil {
@@ -37,6 +90,7 @@ func (r *selector) addMoves() error {
 			m.MovedFrom = e.Source
 		}
 
+		m.MovedFrom = cmp.Or(m.MovedFrom, r.out.Renamed[m.Key]) // the server hands a local state over without an entry
 		_, remains := findStack(r.head.Graph, m.MovedFrom)
 		if m.MovedFrom == "" || remains || !m.Added || successors[m.MovedFrom] != nil || r.envBranchOf(m.MovedFrom) != r.envBranchOf(m.Key) {
 			continue
@@ -67,8 +121,8 @@ func findStack(g stack.Graph, key string) (stack.Stack, bool) {
 	return g.Stack(k)
 }
 
-func (r *selector) addPartner(m *remote.Member, key string) {
-	s, _ := findStack(r.head.Graph, key)
+func (r *selector) addPartner(m *remote.Member, s stack.Stack) {
+	key := s.Key.String()
 	if partner := (KeyedState{key, s.State.Address()}); key != m.Key && !slices.Contains(r.out.Upstream[m.Key], partner) {
 		r.out.States[key], r.out.Upstream[m.Key] = partner.State, append(r.out.Upstream[m.Key], partner)
 	}

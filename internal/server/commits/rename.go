@@ -2,6 +2,7 @@ package commits
 
 import (
 	"cmp"
+	"fmt"
 	"slices"
 
 	"github.com/assize-iac/assize/api"
@@ -9,6 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/statemove"
 )
 
 // renamedFrom returns the former key of a new stack with local state, or "".
@@ -53,9 +55,20 @@ func (r *selector) noteMove(m *remote.Member, s stack.Stack) {
 	old, _ := r.former.Graph.Stack(s.Key)
 	if m.LeavesState = s.State.Leaves(old.State); m.LeavesState {
 		m.Ties.StateChange.Was = old.State.Address()
-		r.out.warn(problem.Notice{Code: rollout.LeavesState, Subject: m.Key, Message: stack.DescribeStateChange(s.Key, old.State, s.State)})
+		r.out.warn(problem.Notice{Code: rollout.LeavesState, Subject: m.Key, Message: r.describeStateChange(m.Key, old.State, s.State)})
 	} else {
 		m.Ties.StateChange.Was = r.head.LeftStates[s.Key]
 	}
 	m.Ties.StateChange.Abandons = s.Abandons
+}
+
+func (r *selector) describeStateChange(key string, was, now stack.State) string {
+	text := fmt.Sprintf("the state of %s changes from %s %s to %s %s", key, was.Type, was.ID, now.Type, now.ID)
+	switch {
+	case !isExternal(was) || now.Type == "local":
+		return text + ", and is not migrated; copy it with state pull and state push"
+	case r.head.Graph.DeclaresRename(key):
+		return text
+	}
+	return text + ", and is not migrated; to move it, " + statemove.SuggestRename(key, key)
 }

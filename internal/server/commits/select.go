@@ -66,7 +66,10 @@ func (r *selector) scanHead(ctx context.Context) (err error) {
 		return nil
 	}
 	r.addMembers(keys)
-	if err := r.addMoves(); err != nil {
+	if err := r.addMoves(ctx); err != nil {
+		return err
+	}
+	if err := r.addSuccessors(); err != nil {
 		return err
 	}
 	if err := remote.CheckApplied(r.Applied, r.States, r.out.Members); err != nil && r.Open {

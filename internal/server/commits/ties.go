@@ -1,6 +1,7 @@
 package commits
 
 import (
+	"cmp"
 	"path/filepath"
 
 	"github.com/assize-iac/assize/api"
@@ -14,10 +15,14 @@ import (
 // addTies gives each member its import blocks, its dependents, and the stacks that have its state.
 func (r *selector) addTies() {
 	g, members := r.head.Graph, map[string]*remote.Member{}
+	unreadable := r.head.ListUnreadableSettings()
 	for _, m := range r.out.Members {
-		members[m.Key] = m
+		members[m.Key], m.Ties.UnreadableSettings = m, unreadable
 		k, _ := stack.ParseKey(m.Key)
-		for _, i := range rootmodule.ReadImports(filepath.Join(r.head.Config.Root, k.Path)) {
+		s, _ := g.Stack(k)
+		dir := filepath.Join(r.head.Config.Root, k.Path)
+		m.Ties.Encrypted = rootmodule.Load(dir, cmp.Or(s.Tool, "tofu")).Encrypted
+		for _, i := range rootmodule.ReadImports(dir) {
 			m.Ties.ImportBlocks = append(m.Ties.ImportBlocks, rollout.Import{Type: i.Type, Object: inventory.Resource{Type: i.Type, ID: i.ID}.Object()})
 		}
 		m.Ties.StateSharers, m.Ties.PossibleSharers = sharersOnServer(m, k, g.StateSharers(k)), sharersOnServer(m, k, g.PossibleSharers(k))

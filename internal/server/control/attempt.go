@@ -208,7 +208,7 @@ func (c *Control) EndAttempt(ctx context.Context, a postgres.Attempt, result att
 		_, err = c.store.ChangeAttempt(ctx, a, func(r *postgres.Run, by run.Actor) error {
 			r.HasChanges, r.UpdatesState = result.Changes, result.UpdatesState
 			if r.Rollout != nil {
-				r.Rollout.OwnBackend = result.OwnBackend
+				r.Rollout.OwnBackend, r.Rollout.LeavesNothing = result.OwnBackend, result.LeavesNothing
 			}
 			r.HostUse = ""
 			if result.HostUse == run.HostEnabled || result.HostUse == run.HostBypassed {
@@ -275,7 +275,7 @@ func (c *Control) RunAttempts(ctx context.Context, who identity.Principal, id st
 
 func describeMembership(m *run.Membership) *attempt.Repository {
 	r := &attempt.Repository{Key: m.Key, Mode: m.Mode, Branch: m.Branch, SensitiveReads: m.SensitiveReads, FormerInputs: m.FormerInputs,
-		Moved: m.Moved, PastMoves: m.PastMoves, LocalStates: map[string]string{}, LocalStacks: map[string]string{}}
+		Moved: m.Moved, PastMoves: m.PastMoves, Locations: m.Locations, LocalStates: map[string]string{}, LocalStacks: map[string]string{}}
 	for _, u := range m.Upstream {
 		if u.Path != "" {
 			r.LocalStacks[u.Key] = u.Name

@@ -34,7 +34,7 @@ func TestMoveBetweenStacks(t *testing.T) {
 
 	data := strings.Replace(stackFile("x", "dns"), `"local" {}`, fmt.Sprintf(`"http" { address = "%s/data" }`, backend.URL), 1)
 	p := w.openPull("split", files{"dns/orders.tf": "", "data/orders.tf": orders, "data/main.tf": data})
-	p.awaitComment("to move them instead", "`[{stack: dns, from: terraform_data.orders}]`")
+	p.awaitComment("Declare the move", "to move them instead", "`[{stack: dns, from: terraform_data.orders}]`")
 	p.pushChanges(files{"data/.assize.yaml": "moved: [{stack: dns, from: terraform_data.orders}]\n"})
 	p.awaitComment("Ready to apply 2", "1 object moves from dns to data")
 	p.postComment("ann", "assize apply dns", "the other side of that move")
@@ -91,12 +91,11 @@ func TestMoveToAnotherAddress(t *testing.T) {
 
 	p := w.openPull("address", files{"shop/main.tf": backend("two")})
 	p.awaitComment("is not migrated", "[{stack: shop}]")
-	p.pushChanges(files{"shop/main.tf": backend("one"), "shop/orders.tf": "",
-		"shop-new/main.tf": backend("two"), "shop-new/orders.tf": orders, "shop-new/.assize.yaml": "moved: [{stack: shop}]\n"})
-	if body := p.awaitComment("Ready to apply 2", "1 object moves from shop to shop-new"); strings.Contains(body, "is not migrated") {
+	p.pushChanges(files{"shop/.assize.yaml": "moved: [{stack: shop}]\n"})
+	if body := p.awaitComment("Ready to apply 1", "1 object moves to the new state of shop"); strings.Contains(body, "is not migrated") {
 		t.Errorf("the comment still warns:\n%s", body)
 	}
-	p.applyAndMerge("Applied 2")
+	p.applyAndMerge("Applied 1")
 
 	stacks, err := w.store.RepositoryStacks(t.Context(), w.repository)
 	w.must(err)
@@ -105,7 +104,52 @@ func TestMoveToAnotherAddress(t *testing.T) {
 		t.Errorf("got the backups %+v", kept)
 	}
 
-	w.openPull("back", files{"shop-new": "", "shop/main.tf": backend("two"), "shop/orders.tf": orders}).awaitComment("No changes")
+	w.openPull("revert", files{"shop/main.tf": backend("one"), "shop/.assize.yaml": ""}).awaitComment("would create", "again")
+
+	// An empty state needs no entry.
+	w.openPull("empty", files{"shop/orders.tf": "", "shop/.assize.yaml": ""}).applyAndMerge("Applied 1")
+	w.openPull("fresh", files{"shop/main.tf": backend("three"), "shop/orders.tf": orders}).applyAndMerge("Applied 1")
+}
+
+func TestDeclaredRenameNeedsNoPlannedPullRequest(t *testing.T) {
+	rename := files{"dns": "", "zone/main.tf": stackFile("d2", ""), "zone/.assize.yaml": "moved: [{stack: dns}]\n"}
+	for name, land := range map[string]func(*world){
+		"direct push": func(w *world) { w.Commit("main", rename) },
+		"forced merge": func(w *world) {
+			w.gh.SetDeliveries(0)
+			p := w.openPull("unseen", rename)
+			w.gh.SetDeliveries(1)
+			w.must(w.Merge(p.number, "ann"))
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			w := newUnreviewedTofuWorld(t)
+			p := w.openPull("create", setDNS("d2"))
+			p.applyAndMerge("Applied 1")
+			land(w)
+			w.awaitStackOf("zone", p.latestRollout().Stacks[0].Stack)
+		})
+	}
+}
+
+func TestRecognisedRenameNeedsNoEntry(t *testing.T) {
+	w := newUnreviewedTofuWorld(t)
+	w.openPull("create", setDNS("d2")).applyAndMerge("Applied 1")
+	p := w.openPull("rename", files{"dns": "", "zone/main.tf": stackFile("d2", ""), "zone/orders.tf": orders})
+	if body := p.awaitComment("Ready", "zone takes over the state of dns"); strings.Contains(body, "move the state too") {
+		t.Errorf("the comment contradicts itself:\n%s", body)
+	}
+	p.applyAndMerge("Applied 1")
+	w.awaitStackOf("zone", p.latestRollout().Stacks[0].Stack)
+}
+
+func (w *world) awaitStackOf(key, id string) {
+	w.t.Helper()
+	w.waitUntil("the swap", func() (any, bool) {
+		all, err := w.store.RepositoryStacks(w.t.Context(), w.repository)
+		w.must(err)
+		return all, all[key].Stack == id
+	})
 }
 
 func TestOlderBranchDoesNotRenameBack(t *testing.T) {

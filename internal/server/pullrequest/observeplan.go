@@ -45,6 +45,9 @@ func (p *pass) observePlan(ctx context.Context, m *remote.Member, x *postgres.Ru
 	}
 	m.Summary, m.Plan, m.Difference = &x.Warrant.Summary, "", ""
 	m.OutputChanges, m.Ties.StateChange.CreatesAll = rollout.CountOutputChanges(planned.Plan), rollout.CreatesAll(planned.Plan)
+	if !m.SummaryOnly {
+		m.Ties.Remaining = statemove.TurnoverOf(m.Key, planned.Plan).Remaining
+	}
 	if err := p.storeReview(ctx, m, planned, verdicts); err != nil {
 		return err
 	}

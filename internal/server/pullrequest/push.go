@@ -52,6 +52,9 @@ func (p *pass) followTip(ctx context.Context) error {
 	if changes.Commits, err = p.source.CommitsSince(ctx, p.state.Push.Scanned, p.state.PushedTip(), flow.CommitsMax); err != nil {
 		return err
 	}
+	if _, err := p.completeLateRenames(ctx, p.state.PushedTip(), changes.Members); err != nil {
+		return err
+	}
 	p.state.AddTipChanges(changes)
 	return p.followSettings(ctx)
 }

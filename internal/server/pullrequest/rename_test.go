@@ -76,12 +76,9 @@ func TestRenameUnderALockDestroysNothing(t *testing.T) {
 	holder.awaitComment("Applied")
 	rename := w.openPull("rename", files{"dns": "", "zone/main.tf": stackFile("d1", "")})
 	rename.awaitComment("not ready", "locked by #1")
-	w.awaitPushRollout(rename.mergeAndGetCommit(), forge.Failure, "failed")
+	rename.mergeAndGetCommit()
+	w.awaitStackOf("zone", holder.latestRollout().Stacks[0].Stack)
 
 	holder.forcePush(files{"zone/main.tf": stackFile("d2", "")})
-	holder.awaitComment("no longer contains it")
-	holder.postComment("ann", "assize destroy dns", "Planning")
-	holder.expectReply("Withdrew")
-	holder.postComment("ann", "assize unlock dns", "Unlocked")
-	holder.awaitComment("1 stack failed", "the state of dns was not moved")
+	holder.awaitComment("No changes")
 }

@@ -42,6 +42,12 @@ func (p *pass) resolveRollout(ctx context.Context, s remote.Selection) (*remote.
 		return r, nil
 	}
 
+	if renamed, err := p.completeLateRenames(ctx, r.Commit, r.Members); err != nil {
+		return nil, err
+	} else if renamed {
+		return p.resolveRollout(ctx, s)
+	}
+
 	approved, err := p.readApproved(ctx)
 	if err != nil {
 		return nil, err

@@ -134,7 +134,7 @@ func (p *pass) startRun(ctx context.Context, m *remote.Member, outputs preview.P
 	n.PlanOnly = !n.SavePlan
 	n.Rollout.RecordsDrift = n.SavePlan && p.state.Stacks[m.Key].Drifted
 	n.WithholdSecrets = p.state.WithholdsSecrets()
-	n.Rollout.Moved, n.Rollout.PastMoves = m.Moved, p.state.ListPastMoves(m)
+	n.Rollout.Moved, n.Rollout.PastMoves, n.Rollout.Locations = m.Moved, p.state.ListPastMoves(m), m.Locations
 	n.MinimalRefresh = p.state.MayRefreshMinimally(m)
 	if kept, err := p.keepPlan(ctx, m, n); kept || err != nil {
 		return err

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/internal/rollout/flow"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
@@ -83,11 +84,37 @@ func (p *pass) completeRenames(ctx context.Context) error {
 	for _, m := range p.state.SelectRenames() {
 		if moved, err := p.Store.RenameRepositoryStack(ctx, p.state.Repository, p.subject, m.MovedFrom, m.Key); err != nil {
 			return err
-		} else if !moved {
+		} else if !moved && !m.DeclaresRename() { // the branch's subject may have been first
 			p.state.ReportUnmoved(m)
 		}
 	}
 	return p.readStacks(ctx)
+}
+
+// completeLateRenames reports whether a member of a branch's commit has got the state of its former key only now.
+func (p *pass) completeLateRenames(ctx context.Context, commit string, members []*remote.Member) (renamed bool, _ error) {
+	late := p.state.SelectLateRenames(commit, members)
+	if len(late) == 0 {
+		return false, nil
+	}
+	withState, err := p.Store.KeysWithState(ctx, p.state.Repository.ID)
+	if err != nil {
+		return false, err
+	}
+	for _, m := range late {
+		if !slices.Contains(withState, m.MovedFrom) {
+			continue
+		}
+		if _, err := p.Store.EnsureRepositoryStacks(ctx, p.state.Repository, map[string]string{m.Key: ""}); err != nil {
+			return false, err
+		}
+		moved, err := p.Store.RenameRepositoryStack(ctx, p.state.Repository, p.subject, m.MovedFrom, m.Key)
+		if err != nil {
+			return false, err
+		}
+		renamed = renamed || moved
+	}
+	return renamed, p.readStacks(ctx)
 }
 
 // releaseStacks unlocks the stacks of a subject that has finished with them.

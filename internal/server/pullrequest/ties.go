@@ -108,7 +108,11 @@ func (p *pass) observeObjects(ctx context.Context, m *remote.Member) error {
 		for object, address := range objects.Destroyed {
 			objects.Destroyed[object] = rollout.WithoutKeys(address)
 		}
+		for i, name := range objects.Names {
+			objects.Names[i].Address = rollout.WithoutKeys(name.Address)
+		}
 	}
+	t.Names = objects.Names
 	t.ObjectsRun, t.Destroyed, t.Imported, t.Forgotten = m.Run, objects.Destroyed, objects.Imported, objects.Forgotten
 	return nil
 }

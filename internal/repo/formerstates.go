@@ -1,0 +1,181 @@
+package repo
+
+import (
+	"cmp"
+	"context"
+	"iter"
+	"slices"
+	"sync"
+
+	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/repo/terragrunt"
+	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/statemove"
+)
+
+// This file finds the addresses that states had in other commits.
+
+// addressEditsMax is the number of a stack's last edits before which its former address is looked for.
+const addressEditsMax = 10
+
+// scanBackends returns the backends of a directory's stacks in a commit, or in the work tree if that is "".
+func (m *Moves) scanBackends(ctx context.Context, commit, dir string) (map[stack.Key]statemove.Backend, error) {
+	type scanning = func() (map[stack.Key]statemove.Backend, error)
+	once, _ := m.backends.LoadOrStore([2]string{commit, dir}, sync.OnceValues(func() (map[stack.Key]statemove.Backend, error) {
+		cfg := m.repository.Config
+		if commit == "" {
+			files, err := scan.Checkout(cfg.Root)
+			if err != nil {
+				return nil, err
+			}
+			return scan.BackendsIn(files, cfg.optionsFor(files), dir)
+		}
+
+		tree, err := m.history.checkout.Tree(ctx, commit)
+		if err != nil {
+			return nil, err
+		}
+		defer tree.Close()
+		cfg, invalid := cfg.withRootOf(tree)
+		if invalid != nil || isNewDirectory(tree, dir) && !terragrunt.IsGenerated(dir) {
+			return nil, nil
+		}
+		return scan.BackendsIn(tree, cfg.optionsFor(tree), dir)
+	}))
+	return once.(scanning)()
+}
+
+// findBackend returns a key's backend in a commit. If only one instance takes the state of a directory
+// that had none, it stands for that directory.
+func (m *Moves) findBackend(ctx context.Context, commit, key string) (_ statemove.Backend, found bool, _ error) {
+	k := parseKey(key)
+	backends, err := m.scanBackends(ctx, commit, k.Path)
+	takers := m.listTakers(func(source stack.Key) bool { return source.Path == k.Path })
+	if _, exact := backends[k]; !exact && len(takers) == 1 && takers[0].Source == key {
+		k.Instance = ""
+	}
+	backend, found := backends[k]
+	return backend, found, err
+}
+
+// listTakers returns the declared entries that take the former state of a matching key.
+func (m *Moves) listTakers(matches func(stack.Key) bool) (entries []statemove.Entry) {
+	for _, e := range m.Entries {
+		if e.TakesFormerState() && !e.Dropped && matches(parseKey(e.Source)) {
+			entries = append(entries, e)
+		}
+	}
+	return entries
+}
+
+// isContested reports whether several stacks would take a key's former state.
+func (m *Moves) isContested(key string) bool {
+	takers := m.listTakers(func(source stack.Key) bool { return source.String() == key })
+	return slices.ContainsFunc(takers, func(e statemove.Entry) bool { return e.Destination != takers[0].Destination })
+}
+
+// FindCurrentBackend returns a stack's backend in the work tree.
+func (m *Moves) FindCurrentBackend(ctx context.Context, key string) (statemove.Backend, error) {
+	if _, exists := m.repository.Graph.Stack(parseKey(key)); !exists {
+		return statemove.Backend{}, nil
+	}
+	backend, _, err := m.findBackend(ctx, "", key)
+	return backend, err
+}
+
+// listBackends yields the backends that a key has had, the likeliest first. Each may take a scan.
+func (m *Moves) listBackends(ctx context.Context, key string) iter.Seq2[statemove.Backend, error] {
+	return func(yield func(statemove.Backend, error) bool) {
+		for _, applied := range m.history.Applied {
+			if applied.Entry.Destination == key && !yield(applied.Backend, nil) {
+				return
+			}
+		}
+		if !m.history.HasBase() {
+			return
+		}
+
+		s, _ := m.repository.Graph.Stack(parseKey(key))
+		edits, err := m.history.checkout.ListBeforeEdits(ctx, m.history.base(), addressEditsMax, append([]string{parseKey(key).Path, ConfigName}, s.WatchPaths...)...)
+		if err != nil {
+			yield(statemove.Backend{}, err)
+			return
+		}
+		for _, commit := range slices.Concat([]string{m.baseOf(parseKey(key))}, m.history.tips, m.commits[key], edits) {
+			backend, found, err := m.findBackend(ctx, commit, key)
+			if (found || err != nil) && !yield(backend, err) {
+				return
+			}
+		}
+	}
+}
+
+func (m *Moves) baseOf(k stack.Key) string { return cmp.Or(m.repository.ownBases[k], m.history.base()) }
+
+// findUser returns the stack that has a backend's state now, or "".
+func (m *Moves) findUser(b statemove.Backend) string {
+	for _, s := range m.repository.Scan.Stacks {
+		if b.ID != "" && s.State.Address() == stack.StateIn(b) {
+			return s.Key.String()
+		}
+	}
+	return ""
+}
+
+// isLeft reports whether no stack uses or has abandoned a state. current is the present backend of its key.
+func (m *Moves) isLeft(b, current statemove.Backend) bool {
+	abandons := func(s stack.Stack) bool { return slices.Contains(s.Abandons, b.ID) }
+	return b.ID != "" && stack.StateIn(b) != stack.StateIn(current) && m.findUser(b) == "" && !slices.ContainsFunc(m.repository.Scan.Stacks, abandons)
+}
+
+// Locate yields the possible addresses of a state, the likeliest first.
+func (m *Moves) Locate(ctx context.Context, side statemove.Side) iter.Seq2[statemove.Backend, error] {
+	return func(yield func(statemove.Backend, error) bool) {
+		current, err := m.FindCurrentBackend(ctx, side.Key)
+		if !side.Former || err != nil {
+			yield(current, err)
+			return
+		}
+		if m.isContested(side.Key) {
+			return
+		}
+
+		existed, seen := false, map[stack.State]bool{}
+		for b, err := range m.listBackends(ctx, side.Key) {
+			isNext := !seen[stack.StateIn(b)] && m.isLeft(b, current)
+			if (isNext || err != nil) && !yield(b, err) {
+				return
+			}
+			if existed = true; b.ID != "" {
+				seen[stack.StateIn(b)] = true
+			}
+		}
+		if len(seen) == 0 {
+			received := slices.ContainsFunc(m.Entries, func(e statemove.Entry) bool { return e.Missing && e.Destination == side.Key })
+			taken := len(m.listTakers(func(source stack.Key) bool { return source.String() == side.Key })) > 0
+			yield(statemove.Backend{Unknown: existed && received && !taken}, nil)
+		}
+	}
+}
+
+// FindLeftState returns the state that a stack had at the base, and its key there, if the change leaves that
+// state behind. Otherwise the backend has no ID.
+func (m *Moves) FindLeftState(ctx context.Context, k stack.Key) (former string, _ statemove.Backend, _ error) {
+	if !m.history.HasBase() {
+		return "", statemove.Backend{}, nil
+	}
+	dir := cmp.Or(m.repository.FormerDirs[k.Path], k.Path)
+	backends, err := m.scanBackends(ctx, m.baseOf(k), dir)
+	if err != nil {
+		return "", statemove.Backend{}, err
+	}
+	was := stack.Key{Path: dir, Instance: k.Instance}
+	if s, _ := m.repository.Graph.Stack(k); s.State.ID == "" || !m.isLeft(backends[was], statemove.Backend{}) {
+		return "", statemove.Backend{}, nil
+	}
+	current, err := m.FindCurrentBackend(ctx, k.String()) // unlike the graph, it owes nothing to an earlier init
+	if !m.isLeft(backends[was], current) {
+		return "", statemove.Backend{}, err
+	}
+	return was.String(), backends[was], err
+}

@@ -1,0 +1,165 @@
+package runner
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/rootmodule"
+	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/statemove"
+	"github.com/assize-iac/assize/internal/unitrun"
+)
+
+// A moveReader reads the states and configurations that a stack's moves concern, each at most once.
+type moveReader struct {
+	ctx   context.Context // of the one step that uses the reader
+	stack *Stack
+
+	states       map[statemove.Side]readState
+	declarations map[string]*rootmodule.Declarations // by key
+	located      map[string]statemove.Backend        // the former states that were read, by key
+	encrypted    []string                            // the partners whose states are
+}
+
+type readState struct {
+	file  []byte // with its secrets
+	state *statemove.State
+	err   error
+}
+
+func (s *Stack) newMoveReader(ctx context.Context) *moveReader {
+	return &moveReader{
+		ctx: ctx, stack: s,
+		states: map[statemove.Side]readState{}, declarations: map[string]*rootmodule.Declarations{}, located: map[string]statemove.Backend{},
+	}
+}
+
+func parseState(file []byte, err error) readState {
+	if err != nil {
+		return readState{err: err}
+	}
+	state, err := statemove.ParseState(file)
+	return readState{file: file, state: state, err: err}
+}
+
+func (m *moveReader) ownSide() statemove.Side { return statemove.Side{Key: m.stack.keyString()} }
+
+// ReadState implements [statemove.Stacks].
+func (m *moveReader) ReadState(side statemove.Side) (*statemove.State, error) {
+	read, known := m.states[side]
+	switch {
+	case known:
+	case side == m.ownSide():
+		_, file, err := m.stack.Session.Pull(m.ctx)
+		read = parseState(file, err)
+	case side.Former:
+		read = m.readFormerState(side)
+	default:
+		read = parseState(m.readPartnerState(side))
+	}
+	m.states[side] = read
+	return read.state, read.err
+}
+
+// readFormerState returns the newest of a key's former states. For a stack without objects, which may
+// have missed several changes of address, it returns the newest that has some.
+func (m *moveReader) readFormerState(side statemove.Side) readState {
+	if backend, planned := m.located[side.Key]; planned {
+		return parseState(m.stack.pullFormerState(m.ctx, side.Key, backend))
+	}
+	own, err := m.ReadState(m.ownSide())
+	if err != nil {
+		return readState{err: err}
+	}
+
+	read := parseState(nil, nil)
+	for backend, err := range m.stack.Moves.Locate(side) {
+		if err != nil {
+			return readState{err: err}
+		}
+		m.located[side.Key] = backend
+		read = parseState(m.stack.pullFormerState(m.ctx, side.Key, backend))
+		if read.err != nil || read.state.Has("") || own.Has("") {
+			break
+		}
+	}
+	return read
+}
+
+func (m *moveReader) readPartnerState(side statemove.Side) ([]byte, error) {
+	if stored := m.stack.Upstreams.StoredState; stored != nil {
+		if file, err := stored(side.Key); len(file) > 0 || err != nil {
+			return file, err
+		}
+	}
+	partner, err := m.openPartner(side.Key)
+	if err != nil {
+		return nil, err
+	}
+	defer partner.StopUnit()
+
+	file, err := m.stack.pullPartnerState(m.ctx, partner)
+	if err == nil {
+		m.declarations[side.Key] = partner.readDeclarations()
+	}
+	if partner.EncryptsState() {
+		m.encrypted = append(m.encrypted, side.Key)
+	}
+	if failure, ok := errors.AsType[*unitrun.Failure](err); ok && failure.LacksOutputs() { // as in a new environment
+		for backend := range m.stack.Moves.Locate(side) {
+			if backend.ID != "" {
+				return m.stack.pullFormerState(m.ctx, side.Key, backend)
+			}
+		}
+	}
+	return file, err
+}
+
+func (m *moveReader) openPartner(key string) (*Stack, error) {
+	source, err := m.stack.Upstreams.Settings(stack.Input{Reference: stack.Reference{Stack: key}})
+	if err != nil {
+		return nil, err
+	}
+	return m.stack.openUpstream(m.ctx, source)
+}
+
+// FindDeclaration implements [statemove.Stacks].
+func (m *moveReader) FindDeclaration(key, address string) statemove.Presence {
+	if d := m.loadDeclarations(key); d != nil {
+		return d.Find(d.FindRenamed(address))
+	}
+	return statemove.Possible
+}
+
+// FindRenamed implements [statemove.Stacks].
+func (m *moveReader) FindRenamed(key, address string) string {
+	if d := m.loadDeclarations(key); d != nil {
+		return d.FindRenamed(address)
+	}
+	return address
+}
+
+// loadDeclarations returns nil if the stack cannot be opened.
+func (m *moveReader) loadDeclarations(key string) *rootmodule.Declarations {
+	if d, known := m.declarations[key]; known {
+		return d
+	}
+	m.declarations[key] = nil
+	if key == m.stack.keyString() {
+		m.declarations[key] = m.stack.readDeclarations()
+	} else if partner, err := m.openPartner(key); err == nil {
+		defer partner.StopUnit()
+		if partner.unit == nil || partner.openState(m.ctx) == nil { // Terragrunt fetches a unit's configuration
+			m.declarations[key] = partner.readDeclarations()
+		}
+	}
+	return m.declarations[key]
+}
+
+func (s *Stack) readDeclarations() *rootmodule.Declarations {
+	top := filepath.VolumeName(s.Session.Dir) + string(filepath.Separator) // modules can be outside the root
+	return rootmodule.ReadDeclarations(os.DirFS(top), filepath.ToSlash(strings.TrimPrefix(s.Session.Dir, top)), s.Session.Tool.Name)
+}

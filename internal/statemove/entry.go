@@ -1,0 +1,118 @@
+package statemove
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+// An Entry is an item of a destination's moved setting.
+type Entry struct {
+	Source      string `json:"source"`
+	Destination string `json:"destination"`
+	From        string `json:"from,omitempty"` // both are empty for a whole stack
+	To          string `json:"to,omitempty"`
+	Position    string `json:"position"`
+
+	Gone    bool `json:"gone,omitempty"`    // the source is not a stack, or is the destination at a former address
+	Missing bool `json:"missing,omitempty"` // the destination is not a stack
+	Dropped bool `json:"dropped,omitempty"` // the work tree does not have the entry, so it moves nothing
+	Settled bool `json:"settled,omitempty"` // it is older than the change under review
+	Existed bool `json:"existed,omitempty"` // before that change, the source declared From, so neither is misspelt
+	Applied bool `json:"applied,omitempty"` // a server knows that the destination has the objects, so neither state is read
+}
+
+// EntryOf returns the entry behind a move.
+func EntryOf(m api.StateMove, position string) Entry {
+	return Entry{Source: m.Source, Destination: m.Destination, From: m.From, To: m.To, Position: position, Gone: m.Renamed}
+}
+
+// Move returns the entry as a move without objects.
+func (e Entry) Move() api.StateMove {
+	return api.StateMove{Source: e.Source, Destination: e.Destination, From: e.From, To: e.To, Renamed: e.Gone}
+}
+
+// Bare returns only the entry's stacks and addresses, for comparisons.
+func (e Entry) Bare() Entry { return EntryOf(e.Move(), "") }
+
+// Errorf returns an error at the entry's position.
+func (e Entry) Errorf(format string, args ...any) *problem.Error {
+	return problem.New(api.Conflict, "%s: moved: %w", e.Position, fmt.Errorf(format, args...))
+}
+
+// Names reports whether a stack is the entry's source or destination.
+func (e Entry) Names(key string) bool { return e.Source == key || e.Destination == key }
+
+// Sides returns the entry's two states.
+func (e Entry) Sides() (source, destination Side) {
+	return Side{Key: e.Source, Former: e.Gone}, Side{Key: e.Destination, Former: e.Missing}
+}
+
+// TakesFormerState reports whether the entry moves all of a state that no stack uses any more.
+func (e Entry) TakesFormerState() bool { return e.Gone && e.From == "" }
+
+// MayBeMisspelt reports whether only the states can show that the entry names an object.
+func (e Entry) MayBeMisspelt() bool { return !e.Settled && !e.Existed }
+
+// Renamed returns the entry for a stack that has succeeded another. That of a whole stack stays as it is.
+func (e Entry) Renamed(former, key string) Entry {
+	switch {
+	case e.From == "" || e.Names(key):
+	case e.Source == former:
+		e.Source, e.Gone = key, false
+	case e.Destination == former:
+		e.Destination, e.Missing = key, false
+	}
+	return e
+}
+
+// Select returns the declared entries that name a stack, and the others that [CheckTurnover] needs for it.
+func Select(key string, all []Entry) (declared, related []Entry) {
+	var rest []Entry
+	for _, e := range all {
+		if e.Names(key) && !e.Dropped {
+			declared = append(declared, e)
+		} else if e.Names(key) {
+			related = append(related, e)
+		} else {
+			rest = append(rest, e)
+		}
+	}
+
+	for queue := slices.Concat(declared, related); len(queue) > 0; queue = queue[1:] {
+		rest = slices.DeleteFunc(rest, func(e Entry) bool {
+			continues := e.touches(queue[0].Source, queue[0].From) || e.touches(queue[0].Destination, queue[0].To)
+			if continues {
+				related, queue = append(related, e), append(queue, e)
+			}
+			return continues
+		})
+	}
+	return declared, append(related, listCorrections(key, all)...)
+}
+
+// touches reports whether the entry can concern an object at or below an address of a stack.
+func (e Entry) touches(key, address string) bool {
+	overlaps := func(own string) bool { return covers(own, address) || covers(address, own) }
+	return e.Source == key && overlaps(e.From) || e.Destination == key && overlaps(e.To)
+}
+
+// listCorrections returns the new entries of other stacks as they would be if they were meant to name key as their source.
+func listCorrections(key string, all []Entry) (corrected []Entry) {
+	for _, e := range all {
+		if e.MayBeMisspelt() && !e.Dropped && !e.Names(key) && instanceOf(e.Destination) == instanceOf(key) {
+			e.Source, e.Gone, e.Dropped = key, false, true
+			e.Position += " may name the wrong stack"
+			corrected = append(corrected, e)
+		}
+	}
+	return corrected
+}
+
+func instanceOf(key string) string {
+	_, instance, _ := strings.Cut(key, ":")
+	return instance
+}

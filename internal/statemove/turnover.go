@@ -1,0 +1,157 @@
+package statemove
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+// A counterpart is another place that entries give to an object.
+type counterpart struct {
+	place
+	entry   Entry  // the last one that leads there
+	via     Side   // that entry's other side
+	named   string // that entry's address on this side
+	dropped bool   // the work tree lacks one of the entries on the way
+}
+
+// listCounterparts follows the entries in both directions, because an object may have moved on or back.
+func listCounterparts(start place, entries []Entry) []counterpart {
+	found, followed := []counterpart{{place: start}}, map[int]bool{}
+	for next := 0; next < len(found); next++ {
+		at := found[next]
+		for i, e := range entries {
+			c := counterpart{entry: e, via: at.Side, dropped: at.dropped || e.Dropped}
+			switch source, destination := e.Sides(); {
+			case at.Side == source && covers(e.From, at.address):
+				c.place, c.named = place{destination, e.To + strings.TrimPrefix(at.address, e.From)}, e.To
+			case at.Side == destination && covers(e.To, at.address):
+				c.place, c.named = place{source, e.From + strings.TrimPrefix(at.address, e.To)}, e.From
+			default:
+				continue
+			}
+			if !followed[i] && !slices.ContainsFunc(found, func(known counterpart) bool { return known.place == c.place }) {
+				found, followed[i] = append(found, c), true
+			}
+		}
+	}
+	return slices.DeleteFunc(found, func(c counterpart) bool { return c.Side == start.Side })
+}
+
+// findDeclaration takes a resource or module that the entry names as a whole to have all its instances.
+func (c counterpart) findDeclaration(stacks Stacks) Presence {
+	if c.Former {
+		return Absent
+	}
+	presence := stacks.FindDeclaration(c.Key, c.address)
+	if presence == Possible && stacks.FindDeclaration(c.Key, c.named) == Present {
+		return Present
+	}
+	return presence
+}
+
+// findObject looks in the counterpart's state.
+func (c counterpart) findObject(stacks Stacks) (_ object, found bool, _ error) {
+	if _, destination := c.entry.Sides(); c.entry.Applied {
+		return object{}, c.Side == destination, nil
+	}
+	state, err := c.entry.readState(stacks, c.Side)
+	if err != nil {
+		return object{}, false, err
+	}
+	objects := state.find(c.address)
+	if len(objects) == 0 && !c.Former {
+		objects = state.find(stacks.FindRenamed(c.Key, c.address))
+	}
+	if len(objects) == 0 {
+		return object{}, false, nil
+	}
+	return objects[0], true, nil
+}
+
+// CheckTurnover refuses to destroy or create an object that an entry names or once named, while it is in one
+// stack's state but only in another's configuration. A plan that makes the move does neither.
+func CheckTurnover(key string, p *plan.Plan, entries []Entry, stacks Stacks) error {
+	changes := currentChanges(p)
+	for _, address := range slices.Sorted(maps.Keys(changes)) {
+		change, own := changes[address], place{Side{Key: key}, address}
+		if change.Action != plan.Create && !change.Has("delete") {
+			continue
+		}
+		for _, other := range listCounterparts(own, entries) {
+			var err error
+			if change.Action == plan.Create {
+				err = checkCreate(own, other, stacks)
+			} else {
+				err = checkDestroy(own, other, stacks, change, p.Flags.Destroy)
+			}
+			if err != nil {
+				return err
+			}
+		}
+	}
+	return nil
+}
+
+func checkCreate(own place, other counterpart, stacks Stacks) error {
+	if other.findDeclaration(stacks) == Present {
+		return nil
+	}
+	if other.Former && other.named == "" { // a whole state moves at once
+		if successor, err := other.entry.readState(stacks, other.via); err != nil || successor.Has("") {
+			return err
+		}
+	}
+	if _, held, err := other.findObject(stacks); err != nil || !held {
+		return err
+	}
+	return problem.New(api.Conflict, "the plan would create %s again, which is in %s (%s)", own.address, other.Side, other.entry.Position).
+		WithHint("%s", other.suggestMove(other.place, own))
+}
+
+func checkDestroy(own place, other counterpart, stacks Stacks, change *plan.Change, destroysAll bool) error {
+	presence := other.findDeclaration(stacks)
+	if presence == Absent || presence == Possible && !other.dropped { // a declared entry explains a block with other instances
+		return nil
+	}
+	there, occupied, err := other.findObject(stacks)
+	if err != nil {
+		return err
+	}
+	before, _ := change.Before.(map[string]any)
+	declaredHere := change.Has("create") || destroysAll && stacks.FindDeclaration(own.Key, own.address) != Absent
+	if !isSameObject(before, there.attributes()) && (occupied || declaredHere) {
+		return nil
+	}
+
+	verb, hint := "has", other.suggestMove(own, other.place)
+	if presence == Possible {
+		verb, hint = "may have", hint+"; to destroy it, restore the entry"
+	}
+	return problem.New(api.Conflict, "the plan would destroy %s, which the configuration of %s %s (%s)", own.address, other.Key, verb, other.entry.Position).
+		WithHint("%s", hint)
+}
+
+// suggestMove returns the step that takes an object from the state that has it to the stack that declares it.
+// The counterpart is one of the two.
+func (c counterpart) suggestMove(from, to place) string {
+	e := c.entry
+	switch source, destination := e.Sides(); {
+	case source == from.Side && destination == to.Side && !e.Dropped && !e.Gone:
+		return "plan " + from.Key + " and " + to.Key + " again, together"
+	case source == from.Side && destination == to.Side:
+		from.address, to.address = e.From, e.To
+	case source == to.Side && destination == from.Side:
+		from.address, to.address = e.To, e.From
+	}
+
+	step := describeEntries(to.Key, []string{formatEntry(from, to)})
+	if from.Former && from.address != "" {
+		step = "give " + from.Key + " that state again, if only with a backend, and " + step
+	}
+	return "if this branch is behind, merge or rebase; to move the object, " + step
+}
