@@ -45,17 +45,24 @@ func readSeed(t *testing.T) uint64 {
 }
 
 func TestRandomHistories(t *testing.T) {
+	checkHistories(t, replay, func(w *world, random *rand.Rand) {
+		u := user{world: w, random: random}
+		u.work()
+	})
+}
+
+// TestMoveHistories adds Git, a second clone and mistakes in moved entries.
+func TestMoveHistories(t *testing.T) { checkHistories(t, replayPair, playPair, "git") }
+
+func checkHistories(t *testing.T, replay func([]string) *world, play func(*world, *rand.Rand), programs ...string) {
 	seed := readSeed(t)
-	installTool(t)
+	installTool(t, programs...)
 
 	for n, reports := *first, 0; n < *first+*histories && reports < reportsMax; n++ {
-		w := inNewWorld(func(w *world) {
-			u := user{world: w, random: rand.New(rand.NewPCG(seed, uint64(n)))}
-			u.work()
-		})
+		w := inNewWorld(func(w *world) { play(w, rand.New(rand.NewPCG(seed, uint64(n)))) })
 		if w.violation != nil {
 			reports++
-			t.Errorf("SEED=%d, history %d: %s", seed, n, shrink(w).describeViolation())
+			t.Errorf("SEED=%d, history %d: %s", seed, n, shrink(w, replay).describeViolation())
 		}
 	}
 }
@@ -75,10 +82,15 @@ func TestRecordedHistories(t *testing.T) {
 	}
 }
 
-// installTool builds the stand-in, and makes it the only program that Assize finds in an
+// installTool builds the stand-in, and makes it and the given programs the only ones that Assize finds in an
 // otherwise empty environment.
-func installTool(t *testing.T) {
+func installTool(t *testing.T, programs ...string) {
 	dir := t.TempDir()
+	for _, name := range programs {
+		file, err := exec.LookPath(name)
+		must(err)
+		must(os.Symlink(file, filepath.Join(dir, name)))
+	}
 	if out, err := exec.Command("go", "build", "-buildvcs=false", "-ldflags=-s -w", "-o", filepath.Join(dir, "tofu"), "./testdata/tool").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, out)
 	}
@@ -116,7 +128,7 @@ func replay(history []string) *world {
 }
 
 // shrink drops ever shorter runs of steps, as long as the same rule is broken.
-func shrink(w *world) *world {
+func shrink(w *world, replay func([]string) *world) *world {
 	for size := len(w.history) / 2; size > 0; {
 		before := len(w.history)
 		for start := 0; start+size < len(w.history); {

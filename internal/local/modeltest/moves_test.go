@@ -22,6 +22,10 @@ type move struct{ source, from, to string }
 func (c *config) movedSetting() string {
 	var entries []string
 	for _, m := range c.moved {
+		if m.from == "" {
+			entries = append(entries, "{stack: "+m.source+"}")
+			continue
+		}
 		entries = append(entries, fmt.Sprintf("{stack: %s, from: %s.%s, to: %[2]s.%[4]s}", m.source, resourceType, m.from, m.to))
 	}
 	return "moved: [" + strings.Join(entries, ", ") + "]\n"
@@ -78,14 +82,18 @@ func (c *cloud) findObjects(text string) map[string]object {
 	return found
 }
 
+// modelEntry holds the model's own plan in an archive.
+const modelEntry = "tfconfig/model"
+
 // packPlan gives a staged plan the entries of the tools' archive that Assize edits.
 func packPlan(p *plan, content string) string {
 	if p.staged == "" {
 		return content
 	}
+	const version3 = "\x08\x03"
 	var packed strings.Builder
-	archive, backend := zip.NewWriter(&packed), providerrpc.AppendField(nil, 13, providerrpc.AppendField(nil, 1, []byte("local")))
-	for name, text := range map[string]string{"model": content, "tfstate": p.staged, "tfplan": string(backend)} {
+	archive, backend := zip.NewWriter(&packed), providerrpc.AppendField([]byte(version3), 13, providerrpc.AppendField(nil, 1, []byte("local")))
+	for name, text := range map[string]string{modelEntry: content, "tfstate": p.staged, "tfplan": string(backend)} {
 		entry, err := archive.Create(name)
 		must(err)
 		fmt.Fprint(entry, text)
@@ -108,7 +116,7 @@ func readPlanEntry(file, name string) string {
 
 // openPlan returns a plan to apply, which starts from the state in its file.
 func (w *world) openPlan(file string) *plan {
-	p := w.plans[readPlanEntry(file, "model")]
+	p := w.plans[readPlanEntry(file, modelEntry)]
 	if p.staged != "" {
 		p.prior.objects = w.findObjects(readPlanEntry(file, "tfstate"))
 	}
@@ -120,6 +128,29 @@ func (w *world) releaseObjects(name string, args []string) {
 	s := w.refresh(name)
 	maps.DeleteFunc(s.objects, func(resource string, _ object) bool { return slices.Contains(args, resourceType+"."+resource) })
 	s.serial++
+	w.states[name] = s
+	w.writeStates()
+	w.checkNothingLost()
+}
+
+// findState returns the state of a call. Assize reaches a former one through a link in a directory of its own.
+func (w *world) findState(c call) string {
+	if file, err := os.Readlink(filepath.Join(c.dir, "terraform.tfstate")); err == nil {
+		return stateOfLabel(strings.TrimSuffix(filepath.Base(file), ".tfstate"))
+	}
+	return w.stacks[c.stack()].state
+}
+
+func (w *world) pushState(name, text string) {
+	var pushed struct {
+		Serial  int
+		Outputs map[string]struct{ Value string }
+	}
+	must(json.Unmarshal([]byte(text), &pushed))
+	s := state{serial: pushed.Serial, objects: w.findObjects(text), outputs: outputs{}}
+	for output, o := range pushed.Outputs {
+		s.outputs[output] = o.Value
+	}
 	w.states[name] = s
 	w.writeStates()
 	w.checkNothingLost()

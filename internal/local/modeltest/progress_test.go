@@ -35,8 +35,14 @@ func (w *world) checkCommand(c *command) {
 }
 
 func (w *world) checkNothingLost() {
+	held := map[string]bool{}
+	for _, s := range w.states {
+		for _, o := range s.objects {
+			held[o.id] = true
+		}
+	}
 	for _, id := range sortedKeys(w.objects) {
-		if !w.released[id] && !slices.ContainsFunc(w.order, func(key string) bool { return w.holds(key, id) }) {
+		if !w.released[id] && !held[id] {
 			w.violate("ownership: lost object", "%s is in no state", id)
 		}
 	}

@@ -19,6 +19,10 @@ func (w *world) violate(rule, format string, args ...any) {
 
 func (w *world) checkApply(p *plan) {
 	w.checkOnce(p)
+	if w.checkPairApply != nil {
+		w.checkPairApply(p)
+		return
+	}
 	if !p.hasChanges() {
 		return
 	}

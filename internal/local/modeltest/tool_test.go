@@ -74,9 +74,13 @@ func (w *world) runTool(c call) (output string, exit int, err error) {
 		writeFile(filepath.Join(c.dir, ".terraform", "terraform.tfstate"), encode(document{"version": 3, "backend": backend}))
 		return "", 0, nil
 	case "state":
-		name := w.stacks[c.stack()].state
-		if c.args[1] == "rm" {
+		name := w.findState(c)
+		switch c.args[1] {
+		case "rm":
 			w.releaseObjects(name, c.args)
+		case "push":
+			w.pushState(name, readFile(c.args[len(c.args)-1]))
+			return "", 0, nil
 		}
 		return stateJSON(name, w.states[name]), 0, nil
 	case "plan":
@@ -126,7 +130,7 @@ func (w *world) toolShow(c call) string {
 		return shownStateJSON(w.states[w.stacks[c.stack()].state])
 	}
 
-	content := readPlanEntry(c.planFile(), "model")
+	content := readPlanEntry(c.planFile(), modelEntry)
 	if p := w.plans[content]; p != nil && p.madeBy == w.running {
 		w.running.plans[p.stack] = p
 	}

@@ -33,6 +33,8 @@ type world struct {
 	files  map[string]string // as last written
 	plans  map[string]*plan  // by the content of their files
 
+	checkPairApply func(*plan) // replaces the checks of one user's applies, if it is set
+
 	running    *command
 	history    []string
 	transcript strings.Builder
