@@ -1,7 +1,9 @@
 package main
 
 import (
+	"errors"
 	"fmt"
+	"os"
 	"time"
 
 	"github.com/assize-iac/assize/internal/forge"
@@ -23,14 +25,16 @@ func measureBasePush(dir, bin string, n, _ int) (string, error) {
 		return "", err
 	}
 	text := fmt.Sprintf("\n### %d open pull requests, %d of them affected\n\n", n, affectedPulls) +
-		"| | their plans | the branch's plans | fetches | forge requests | CPU s | peak MB |\n|---|---:|---:|---:|---:|---:|---:|\n"
+		"| | their plans | the branch's plans | fetches | forge requests | CPU s | peak MB, server | peak MB, all |\n|---|---:|---:|---:|---:|---:|---:|---:|\n"
 	for _, v := range versions {
 		gh, stop, err := startForge(dir)
 		if err != nil {
 			return "", err
 		}
+		gh.DisableRateLimits()
 		err = v.withServer(dir, bin, gh.Host, func(s watchedServer) error {
 			cells, err := s.pushToBase(gh, s.openPulls(gh, n))
+			fmt.Fprint(os.Stderr, v.name, cells) // each takes minutes
 			text += "| " + v.name + cells
 			return err
 		})
@@ -71,6 +75,10 @@ func (s watchedServer) pushToBase(gh *githubtest.Server, r *githubtest.Repositor
 	if err := s.awaitQuiet(); err != nil {
 		return "", err
 	}
+	r.Reset("main", "main") // a poll, which finds the updates that Assize's own comments have made
+	if err := s.awaitQuiet(); err != nil {
+		return "", err
+	}
 	edits := map[string]string{}
 	for i := range affectedPulls {
 		edits[fmt.Sprintf("planned/s%d/main.tf", i)] = localBackend + "# edited\n"
@@ -78,18 +86,38 @@ func (s watchedServer) pushToBase(gh *githubtest.Server, r *githubtest.Repositor
 
 	start := time.Now()
 	before := gh.Counts()
+	earlierRequests := countRequests(gh)
 	memory := treeMemory(s.cmd.Process.Pid)
+	done := make(chan struct{})
+	ownPeak := make(chan int64, 1)
+	go func() {
+		ownPeak <- watchMemory(func() int64 { return ownMemory(s.cmd.Process.Pid) }, 100*time.Millisecond, done)
+	}()
 	c, err := measureTree(nil, 100*time.Millisecond, func() error {
 		r.Commit("main", edits)
 		return s.awaitQuiet()
 	})
+	close(done)
 	if err != nil {
 		return "", err
 	}
 
 	after := gh.Counts()
-	requests := after.Reads + after.Writes - before.Reads - before.Writes
+	requests := countRequests(gh) - earlierRequests
+	if requests == 0 {
+		return "", errors.New("the server has not noticed the push")
+	}
 	plans, err := s.countPlans(start)
-	return fmt.Sprintf(" | %d | %d | %d | %d | %.1f | %d |\n",
-		plans.ofPulls, plans.ofBranch, after.Fetches-before.Fetches, requests, c.cpu.Seconds(), (memory+c.peak)/1e6), err
+	return fmt.Sprintf(" | %d | %d | %d | %d | %.1f | %d | %d |\n",
+		plans.ofPulls, plans.ofBranch, after.Fetches-before.Fetches, requests, c.cpu.Seconds(), <-ownPeak/1e6, (memory+c.peak)/1e6), err
+}
+
+// countRequests includes those that cost no quota.
+func countRequests(gh *githubtest.Server) (n int) {
+	for _, exchange := range gh.Traffic() {
+		if exchange.Event == "" {
+			n++
+		}
+	}
+	return n
 }

@@ -34,7 +34,9 @@ func measureBumps(dir, bin string, n, _ int) (string, error) {
 			if err := t.work(v, dir, bin, n); err != nil {
 				return "", fmt.Errorf("%s, %s: %w", v.name, mode, err)
 			}
-			text += fmt.Sprintf("| %s | `%s` | %d | %d | %d |\n", v.name, mode, t.approvals, t.updates, t.plans.ofPulls+t.plans.ofBranch)
+			row := fmt.Sprintf("| %s | `%s` | %d | %d | %d |\n", v.name, mode, t.approvals, t.updates, t.plans.ofPulls+t.plans.ofBranch)
+			fmt.Fprint(os.Stderr, row) // each takes minutes
+			text += row
 		}
 	}
 	return text, nil
@@ -144,7 +146,7 @@ func (t *bumpTeam) finish(number int) {
 		case asks("request a review"):
 			t.approve(number)
 		case applied || strings.Contains(r.NextStep, "merge to apply"):
-			t.call("author", fmt.Sprintf("POST /pulls/%d/merge", number), map[string]any{"Do": "merge"}, nil)
+			t.merge(number)
 		case r.Status == v1.RolloutPlanned:
 			t.call("author", fmt.Sprintf("POST /issues/%d/comments", number), map[string]any{"body": "assize apply"}, nil)
 		}
@@ -160,6 +162,15 @@ func (t *bumpTeam) readRollout(number int) v1.Rollout {
 		return v1.Rollout{}
 	}
 	return page.Items[0]
+}
+
+// merge does nothing while Gitea is checking for conflicts.
+func (t *bumpTeam) merge(number int) {
+	var pull struct{ Mergeable, Merged bool }
+	t.call("author", fmt.Sprintf("GET /pulls/%d", number), nil, &pull)
+	if pull.Mergeable && !pull.Merged {
+		t.call("author", fmt.Sprintf("POST /pulls/%d/merge", number), map[string]any{"Do": "merge"}, nil)
+	}
 }
 
 func (t *bumpTeam) approve(number int) {

@@ -43,6 +43,7 @@ type Server struct {
 	codes         map[string]object // of the manifest and OAuth flows
 	teams         map[string][]string
 	outage        bool
+	unlimited     bool
 	tokenLife     time.Duration
 	permissions   object // of the App
 	visitor       object
@@ -93,6 +94,12 @@ func Start(t T) *Server {
 func (s *Server) newID() int64 {
 	s.lastID++
 	return s.lastID
+}
+
+// DisableRateLimits makes the fake behave like a default Enterprise Server. It then counts no writes.
+func (s *Server) DisableRateLimits() {
+	defer s.lock()()
+	s.unlimited = true
 }
 
 // SetOutage makes every request fail.
@@ -191,7 +198,7 @@ func (s *Server) encodeJSON(value any) []byte {
 
 // enforceRateLimit enforces the rate limits. The hourly ones never reset: no test lasts that long.
 func (s *Server) enforceRateLimit(c *Call) (int, any) {
-	if c.token.installation == 0 {
+	if c.token.installation == 0 || s.unlimited {
 		return 0, nil
 	}
 	left := 5000 - s.counts.Reads - s.counts.Writes

@@ -70,6 +70,8 @@ func TestPushWakesOnlyTheAffected(t *testing.T) {
 	unrelated.awaitComment("Ready")
 	module.awaitChecks(forge.Success, forge.Success)
 	w.awaitPasses()
+	w.Reset("main", "main") // a poll, which finds the updates that Assize's own comments have made
+	w.awaitPasses()
 
 	tip := w.Commit("main", files{"dns/call.tf": `module "m" { source = "../modules/m" }`})
 	module.awaitComment("dns")
