@@ -56,6 +56,7 @@ func (t team) work() {
 		}
 	}
 	t.settle()
+	t.applyJob(t.planJob(0, "dev", nil), false) // the first pipeline would now undo the most
 }
 
 func (t team) act() {
