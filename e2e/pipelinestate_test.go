@@ -62,6 +62,8 @@ func TestPipelineOnExpiredCredentials(t *testing.T) {
 	job(true, "contains secrets", "recover", "app:a", "--export", "exported")
 	s.run("/bin/sh", "-c", "grep -q database exported/*")
 	job(true, "Restored", "recover", "app:a")
+	s.run("/bin/sh", "-ec", `cd "$0"; git mv unit renamed; git -c user.name=a -c user.email=a@example.com commit -m Rename; git push`, s.cloneBranch("main"))
+	job(false, "assize ci recover unit", "plan")
 	job(true, "Restored", "recover", "unit")
 	job(true, "Total in 1 stack: 1 to create\n  app:b:", "plan")
 	if refs := s.project.RunGit("for-each-ref", "refs/assize/unsaved"); refs != "" {

@@ -62,6 +62,9 @@ func (h *Holds) checkOrder(k stack.Key, changing bool) error {
 	if len(h.Repository.TreeProblems()) > 0 || len(h.Repository.Scan.Problems) > 0 && references > 0 {
 		return problem.New(api.Refused, "it may depend on configuration that cannot be read").WithHint("merge a fix for that error")
 	}
+	if err := h.Repository.CheckReferences([]stack.Key{k}); err != nil {
+		return err
+	}
 
 	if changing {
 		g = g.Ordered()
@@ -129,7 +132,7 @@ func (j *Job) DescribeLocalState(g stack.Graph, k stack.Key) string {
 	return ""
 }
 
-// checkStateOutlives refuses a state that is a file in the job's clone.
+// checkStateOutlives refuses a state that is a file in the job's clone, or anywhere on a disposable runner.
 func (j *Job) checkStateOutlives(state stack.State) error {
 	if state.Type != "local" {
 		return nil
@@ -138,11 +141,13 @@ func (j *Job) checkStateOutlives(state stack.State) error {
 	if !filepath.IsAbs(file) {
 		file = filepath.Join(j.Top, j.Dir, file)
 	}
-	name, err := filepath.Rel(j.Top, resolveLinks(file))
-	if err != nil || !filepath.IsLocal(name) {
+	where := file
+	if name, err := filepath.Rel(j.Top, resolveLinks(file)); err == nil && filepath.IsLocal(name) {
+		where = filepath.ToSlash(name) + " in the job's clone"
+	} else if !j.disposable {
 		return nil
 	}
-	return problem.New(api.Refused, "its state is the file %s in the job's clone, and would be lost with the runner", filepath.ToSlash(name)).
+	return problem.New(api.Refused, "its state is the file %s, and would be lost with the runner", where).
 		WithHint("give it a remote backend, or list it under stacks.exclude; if your pipeline saves that file itself, pass --allow-local-state to assize ci plan")
 }
 

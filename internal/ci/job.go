@@ -49,6 +49,7 @@ type Job struct {
 	Dir      string // of assize.yaml in the checkout
 	Top      string // directory of the checkout
 
+	disposable    bool // the runner is known to end with the job
 	defaultBranch string
 	pushed        string // the job's own branch, if only the branches setting could make it apply
 	branches      []settings.Branch
@@ -83,6 +84,7 @@ func (j *Job) Detect(getenv func(string) string) error {
 	}
 
 	f, link := detectForge(getenv)
+	j.disposable = f.Kind == gitHub && getenv("RUNNER_ENVIRONMENT") == "github-hosted" || f.Kind == gitLab && getenv("CI_DISPOSABLE_ENVIRONMENT") == "true"
 	j.URL = cmp.Or(j.URL, link)
 	j.Forge = Forge{Kind: cmp.Or(j.Forge.Kind, f.Kind), API: strings.TrimRight(cmp.Or(j.Forge.API, f.API), "/"),
 		Repository: cmp.Or(j.Forge.Repository, f.Repository), Token: strings.TrimSpace(getenv(TokenVariable))}

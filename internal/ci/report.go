@@ -23,8 +23,9 @@ import (
 // A Report is the outcome of a job.
 type Report struct {
 	v1.Rollout
-	Verdicts map[string][]api.Verdict  // by stack
-	Shown    map[string][]shown.Change // by stack
+	Verdicts   map[string][]api.Verdict  // by stack
+	Shown      map[string][]shown.Change // by stack
+	HasNotices bool                      // a change is not planned, which deserves a comment even without stacks
 }
 
 // WriteReports writes the comment's Markdown, and GitLab's terraform and code quality reports.
@@ -92,7 +93,7 @@ func (j *Job) Comment(ctx context.Context, r Report) error {
 	case j.PullRequest != 0:
 		return j.commentOnProposal(ctx, r)
 	case j.Branch != "":
-		return j.commentOnMerges(ctx, r.Rollout)
+		return j.commentOnMerges(ctx, r)
 	}
 	return nil
 }
@@ -111,15 +112,15 @@ func (j *Job) commentOnProposal(ctx context.Context, r Report) error {
 		return err
 	}
 
-	record, whole := shown.Record{Head: p.head(), Target: j.Target, Dir: j.Dir, Stacks: r.Shown}.Encode()
+	record, whole := shown.Record{Head: p.head(), Base: j.Tip, Target: j.Target, Dir: j.Dir, Stacks: r.Shown}.Encode()
 	if !whole {
 		r.Warnings = append(r.Warnings, "there are too many changes to record them all, so some will count as unreviewed after the merge")
 	}
-	return j.saveComment(ctx, j.PullRequest, "", record+"\n", r.Rollout)
+	return j.saveComment(ctx, j.PullRequest, "", record+"\n", r)
 }
 
 // commentOnMerges writes a comment for each commit that is applied, so that the reviewed plan and any failure stay.
-func (j *Job) commentOnMerges(ctx context.Context, r v1.Rollout) error {
+func (j *Job) commentOnMerges(ctx context.Context, r Report) error {
 	commits, err := j.commitsSince(ctx, r.BaseCommit, caughtUpMax)
 	if err != nil {
 		return err
@@ -134,10 +135,10 @@ func (j *Job) commentOnMerges(ctx context.Context, r v1.Rollout) error {
 	return err
 }
 
-func (j *Job) saveComment(ctx context.Context, number int, commit, record string, r v1.Rollout) error {
+func (j *Job) saveComment(ctx context.Context, number int, commit, record string, r Report) error {
 	marker := markerStart + url.QueryEscape(commit+":"+j.Dir+j.Selection) + " -->"
-	text := record + comment.PullRequestWithin(r, comment.PullRequestMax-len(marker)-len(record))
-	hasNews := len(r.Stacks)+len(r.Blockers)+len(r.Risks)+len(r.Removed) > 0
+	text := record + comment.PullRequestWithin(r.Rollout, comment.PullRequestMax-len(marker)-len(record))
+	hasNews := r.HasNotices || len(r.Stacks)+len(r.Blockers)+len(r.Risks)+len(r.Removed) > 0
 	return j.Forge.SaveComment(ctx, number, marker, text, hasNews)
 }
 

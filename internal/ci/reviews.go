@@ -40,13 +40,23 @@ func (r *Reviews) Since(ctx context.Context, base string, k stack.Key) (changes 
 		return nil, false, err
 	}
 
-	unrecorded := false
+	// A pull request's plan includes the unapplied merges before it, so it withdraws the losses that it
+	// no longer shows. It may lack a replacement that an unapplied dependency causes.
+	var bases []string
+	var unrecorded, superseded bool
+	independent := len(r.repository.Graph.Dependencies(k)) == 0
+	isWithdrawn := func(c shown.Change) bool { return superseded && (c.Kind == "destroy" || c.IsLoss() && independent) }
 	for _, commit := range commits {
 		if r.err = r.readCommit(ctx, commit); r.err != nil {
 			return nil, false, r.err
 		}
+		superseded = superseded || slices.Contains(bases, commit)
 		for _, record := range r.byCommit[commit] {
-			changes, recorded = append(changes, record.Stacks[k.String()]...), true
+			own, planned := record.Stacks[k.String()]
+			changes, recorded = append(changes, slices.DeleteFunc(slices.Clone(own), isWithdrawn)...), true
+			if planned {
+				bases = append(bases, record.Base)
+			}
 		}
 		unrecorded = unrecorded || slices.Contains(r.affected[commit], k)
 	}

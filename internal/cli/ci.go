@@ -189,7 +189,9 @@ func (c *ciCommand) addResults(results []api.StackResult, o *overview) {
 	for i, result := range results {
 		s, seen := &recorded.Stacks[i], cmp.Or(o.stacks[result.Stack], &overviewStack{})
 		s.Wave, s.OutputChanges, r.Verdicts[s.Key] = result.Wave, result.OutputChanges, seen.verdicts
-		r.Shown[s.Key] = seen.outline
+		if result.Summary != nil {
+			r.Shown[s.Key] = seen.outline
+		}
 		if len(s.Diagnostics) == 0 && (result.Denied == 0 || result.Exit != command.ExitPolicy) { // otherwise it only repeats them
 			s.Error = result.Error
 		}

@@ -109,6 +109,8 @@ func (c *ciApply) recordStart(ctx context.Context) error {
 		done, err := c.history.CheckApply(m.Rollout.ID, m.Seen, m.Work.Selected)
 		if done {
 			err = errAlreadyApplied
+		} else if err == nil {
+			err = c.job.CheckLossesStand(ctx, m)
 		}
 		return c.history.Start(m.Rollout.ID, m.Work), err
 	})

@@ -17,6 +17,7 @@ import (
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/stack"
@@ -63,7 +64,7 @@ func newCIPlanCmd(g *globals) *cobra.Command {
 	flags.StringVar(&c.stacks, "stacks", "", "of the selection, plan only the space-separated `STACKS`, changed or not (default $"+ci.StacksVariable+")")
 	flags.StringVar(&accept, "accept", "", "accept the unreviewed destroys for which a job printed these `CODES` (default $"+ci.AcceptVariable+")")
 	flags.BoolVar(&c.holds.RequireReview, "require-review", false, "count commits without a recorded review as unreviewed")
-	flags.BoolVar(&c.holds.AllowLocalState, "allow-local-state", false, "allow states inside the clone, which the pipeline must then save itself")
+	flags.BoolVar(&c.holds.AllowLocalState, "allow-local-state", false, "allow states on the runner, which the pipeline must then save itself")
 	flags.StringVar(&c.job.Target, "target", "", "plan a change that is to be merged into `BRANCH`")
 	flags.IntVar(&c.job.PullRequest, "pull-request", 0, "`NUMBER` of the pull request to comment on")
 	return cmd
@@ -99,6 +100,7 @@ func (c *ciCommand) planMerge(ctx context.Context, r *rolloutCommand) error {
 	c.report.Commit, c.report.NextStep = c.job.Commit, "The pipeline's apply job applies these plans."
 	planned, failure := c.planStacks(ctx, r, keys, planOptions{backUpMoves: true})
 	c.addRisks(holds.Notes...)
+	c.noteUnpreviewed(r.Repository.Graph, planned, awaited)
 	if !onlyStacksFailed(failure) || ctx.Err() != nil {
 		return cmp.Or(failure, ctx.Err())
 	}
@@ -123,7 +125,7 @@ func (c *ciCommand) findDue(ctx context.Context, r *repo.Repository, h ci.Histor
 		awaited, _ = r.WithoutSkipped(awaited)
 	}
 	if len(awaited) > 0 {
-		c.addNote("not selected, and left to other jobs: " + stack.Abbreviate(keyNames(awaited), 10))
+		report.Problem(c.g.Err, "note", "left to other jobs: "+stack.Abbreviate(keyNames(awaited), 10))
 	}
 
 	due, c.report.BaseCommit, err = c.job.FindPending(ctx, r, h, s.selected)
@@ -152,6 +154,22 @@ func (c *ciCommand) noteNeverApplied(keys, selected []stack.Key) {
 	}
 }
 
+// noteUnpreviewed warns of the plans that lack the changes of dependencies which other jobs plan.
+func (c *ciCommand) noteUnpreviewed(g stack.Graph, planned api.Rollout, elsewhere []stack.Key) {
+	for _, k := range g.Dependents(elsewhere...) {
+		status := rollout.Find(&planned, k).Status
+		if status == "" {
+			continue
+		}
+		first := keysWhere(g.Dependencies(k), func(d stack.Key) bool { return slices.Contains(elsewhere, d) })
+		text := fmt.Sprintf("the plan of %s does not show the effect of changes to %s, which another job plans", k, stack.Abbreviate(keyNames(first), 5))
+		if status == api.StackFailed {
+			text += "; if it needs them, merge and apply those first, or put the stacks into one environment"
+		}
+		c.addRisks(text)
+	}
+}
+
 // planStacks plans the stacks, and completes the report.
 func (c *ciCommand) planStacks(ctx context.Context, r *rolloutCommand, keys []stack.Key, o planOptions) (api.Rollout, error) {
 	if err := r.lockForPolicies(o.policies); err != nil {
@@ -167,7 +185,7 @@ func (c *ciCommand) planStacks(ctx context.Context, r *rolloutCommand, keys []st
 	report.ID, report.Diagnostics = planned.ID, r.Repository.Diagnostics()
 	report.Risks = append(report.Risks, rollout.ListRisks(r.Repository.Notices)...)
 	report.Warnings = append(report.Warnings, r.Repository.WarningsFor(keys...)...)
-	report.Verdict = "Planned"
+	report.Verdict, report.HasNotices = "Planned", len(r.Repository.Notices) > 0
 	if !slices.ContainsFunc(planned.Stacks, rollout.Unfinished) {
 		report.Verdict, report.NextStep = "No changes", ""
 	}

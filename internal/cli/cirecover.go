@@ -15,6 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/ci"
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/tofu"
@@ -77,7 +78,11 @@ func (c *ciRecovery) recoverStack(ctx context.Context, key string) error {
 		if c.export != "" {
 			return c.exportStates(states)
 		}
-		if restored, err = c.restoreState(ctx, key, unsaved, states); err != nil {
+		current, err := c.followRename(ctx, key, h)
+		if err != nil {
+			return replaceHint(err, manualRecoveryHint)
+		}
+		if restored, err = c.restoreState(ctx, current, unsaved, states); err != nil {
 			return err
 		}
 		outcome = "Restored"
@@ -87,6 +92,21 @@ func (c *ciRecovery) recoverStack(ctx context.Context, key string) error {
 	}
 	fmt.Fprintf(c.g.Out, "%s the unsaved state of %s.\nNext: run the pipeline again.\n", outcome, key)
 	return nil
+}
+
+// followRename returns today's key of a stack whose directory may have been renamed since its apply.
+func (c *ciRecovery) followRename(ctx context.Context, key string, h ci.History) (string, error) {
+	r, err := repo.Open(ctx, c.choice.dir)
+	if err != nil || slices.Contains(keyNames(r.Keys()), key) {
+		return key, err
+	}
+	affected, err := r.AffectedKeys(ctx, h.Record.Of(key).Started)
+	for _, k := range affected {
+		if former := (stack.Key{Path: r.FormerDirs[k.Path], Instance: k.Instance}); former.String() == key {
+			return k.String(), nil
+		}
+	}
+	return key, err
 }
 
 func (c *ciRecovery) exportStates(states map[string][]byte) error {

@@ -55,11 +55,12 @@ func (c *ciCommand) planProposed(ctx context.Context, r *rolloutCommand, base *r
 		return err
 	}
 
-	due := append(r.Repository.KeysOf(affected), c.findNeverApplied(ctx, s.selected)...)
+	due := append(r.Repository.KeysOf(affected), c.findNeverApplied(ctx, base, s.selected)...)
 	keys := keysWhere(s.selected, func(k stack.Key) bool { return s.forced || slices.Contains(due, k) })
 	var o planOptions
 	o.policies.Trusted = &base.Config
 	planned, err := c.planStacks(ctx, r, keys, o)
+	c.noteUnpreviewed(r.Repository.Graph, planned, keysWhere(r.Repository.KeysOf(affected), func(k stack.Key) bool { return !slices.Contains(s.selected, k) }))
 
 	for _, k := range keys {
 		risk := c.job.DescribeLocalState(r.Repository.Graph, k)
@@ -72,7 +73,7 @@ func (c *ciCommand) planProposed(ctx context.Context, r *rolloutCommand, base *r
 
 // findNeverApplied returns the stacks that the pipeline after the merge will plan for lack of a record.
 // It notes those that are behind the target branch.
-func (c *ciCommand) findNeverApplied(ctx context.Context, selected []stack.Key) (keys []stack.Key) {
+func (c *ciCommand) findNeverApplied(ctx context.Context, base *repo.Repository, selected []stack.Key) (keys []stack.Key) {
 	h, err := c.job.ReadHistory(ctx)
 	if err != nil {
 		c.addNote(err.Error())
@@ -81,10 +82,11 @@ func (c *ciCommand) findNeverApplied(ctx context.Context, selected []stack.Key) 
 
 	var behind []string
 	for _, k := range selected {
+		_, existed := base.Graph.Stack(k)
 		switch applied := h.Record.Of(k.String()).Applied; {
 		case applied == "" && !c.job.Stacked:
 			keys = append(keys, k)
-		case applied != "" && applied != c.job.Tip:
+		case applied != "" && applied != c.job.Tip && existed:
 			behind = append(behind, k.String())
 		}
 	}

@@ -56,6 +56,9 @@ func writePipeline(ctx context.Context, g *globals, cfg repo.Config, f initFlags
 	if err != nil {
 		return err
 	}
+	if len(r.Scan.Terragrunt) > 0 { // before a pattern fails to match them
+		g.printWarnings("the pipeline will not plan the Terragrunt units; " + stack.EnableUnits)
+	}
 	p, err := f.pipeline.describePipeline(r, g.Version, checkout.DefaultBranch(ctx))
 	if err != nil {
 		return err
@@ -109,9 +112,6 @@ func listPipelineWarnings(r *repo.Repository, p workflow.Pipeline, top string) [
 	warnings := []string{ci.DescribeUnenforced(r.Config, r.Keys())}
 	if p.Source.URL == "" {
 		warnings = append(warnings, "this build is not a release, so the jobs need assize on their runners; to install it there, pass --install-from and --install-commit, or set INSTALL_FROM in the file")
-	}
-	if len(r.Scan.Terragrunt) > 0 {
-		warnings = append(warnings, "the pipeline will not plan the Terragrunt units; "+stack.EnableUnits)
 	}
 
 	job := ci.Job{Top: top, Dir: p.Dir}

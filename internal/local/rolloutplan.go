@@ -34,7 +34,11 @@ func (r *Rollout) Plan(ctx context.Context, keys []stack.Key, o PlanOptions) (ap
 		kind = api.RolloutDestroy
 	}
 	started := r.newRecord(kind)
-	if err := r.Repository.CheckReferences(keys); err != nil {
+	checkReferences := r.Repository.CheckReferences
+	if r.Hold != nil { // which refuses only the stacks whose references name nothing
+		checkReferences = r.Repository.Graph.CheckDeclaredCycles
+	}
+	if err := checkReferences(keys); err != nil {
 		return started, err
 	}
 	if o.Flags.Destroy {

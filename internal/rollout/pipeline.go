@@ -118,7 +118,7 @@ func (f PipelineFacts) CheckOrder(selected []string) error {
 	}
 	for _, key := range selected {
 		if started := f.Record.Of(key).Started; f.Positions[started] == Newer {
-			return problem.New(api.Stale, "the newer commit %.8s has started to apply %s, and this older pipeline would undo it", started, key).
+			return problem.New(api.Stale, "a job of the newer commit %.8s has taken over %s, and this older pipeline would undo it", started, key).
 				WithHint("if anything is left, " + hint)
 		}
 	}

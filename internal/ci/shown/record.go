@@ -19,9 +19,10 @@ const (
 // A Record holds the changes that one job has shown on a pull request.
 type Record struct {
 	Head   string              `json:"head"`
+	Base   string              `json:"base"` // the target's commit, into which Head was merged for the plans
 	Target string              `json:"target"`
 	Dir    string              `json:"dir"`
-	Stacks map[string][]Change `json:"stacks"`
+	Stacks map[string][]Change `json:"stacks"` // each one that has a plan
 }
 
 // Encode returns the record as one hidden line of a comment. If that would be too long, it keeps

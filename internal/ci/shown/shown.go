@@ -107,7 +107,7 @@ func Unreviewed(reviewed, current []Change) (losses, others []Change) {
 			return c.Kind == "replace" || c.Kind == now.Retries.Kind
 		})
 		switch {
-		case slices.ContainsFunc(shown, now.isCoveredBy):
+		case slices.ContainsFunc(shown, now.isCoveredBy), slices.ContainsFunc(shown, now.hasResultOf):
 		case now.IsLoss() && !isRetry && !slices.ContainsFunc(shown, now.withoutValues().isCoveredBy):
 			losses = append(losses, now)
 		default:
@@ -115,6 +115,18 @@ func Unreviewed(reviewed, current []Change) (losses, others []Change) {
 		}
 	}
 	return losses, others
+}
+
+// hasResultOf reports whether a replacement sets the known values that a shown one did. Its object may
+// be another, if an earlier merge has replaced it since the review.
+func (c Change) hasResultOf(shown Change) bool {
+	for name, sum := range c.Values {
+		if c.Kind == "replace" && sum != "" && sum == shown.Values[name] {
+			c.Object = shown.Object
+			return c.isCoveredBy(shown)
+		}
+	}
+	return false
 }
 
 func (c Change) withoutValues() Change {

@@ -85,7 +85,7 @@ func parseEnvironment(r *repo.Repository, value string, previous Environment, la
 	if e.Stacks, _, err = r.Narrow(r.Keys(), e.only, e.skip); err != nil {
 		return e, err
 	}
-	if len(e.Stacks) == 0 {
+	if len(e.Stacks) == 0 && len(e.only) > 0 {
 		return e, invalid("no stack is left for it")
 	}
 	if !last {

@@ -20,24 +20,53 @@ var environments = []string{"dev", "prod"}
 // TestRandomPipelines merges pull requests, and runs their jobs in any order, each in a new clone.
 func TestRandomPipelines(t *testing.T) {
 	seed := readSeed(t)
+	installToolAndGit(t)
+	for n := *first; n < *first+*pipelineHistories; n++ {
+		w := withNewService(func(s *service) { team{service: s, random: rand.New(rand.NewPCG(seed, uint64(n)))}.work() })
+		if w.violation != nil {
+			t.Errorf("SEED=%d, history %d: %s", seed, n, w.describeViolation())
+		}
+	}
+}
+
+func TestRevertWithdrawsADestroyInPipelines(t *testing.T) {
+	installToolAndGit(t)
+	w := withNewService(func(s *service) {
+		s.settle()
+		removal, before := []string{"remove dev/net vpc"}, s.objectsOf("dev/net")["vpc"]
+		s.merge(s.open(removal))
+		waiting := s.planJob(s.tip(), "dev", nil)
+		s.merge(s.open([]string{"set dev/net vpc blue"}))
+		s.applyJob(waiting, false)
+
+		s.push(removal)
+		s.runPipeline("dev", nil)
+		if s.objectsOf("dev/net")["vpc"] != before {
+			s.violate("consent: withdrawn loss", "the reverted review has covered a direct push")
+		}
+		s.settle()
+	})
+	if w.violation != nil {
+		t.Error(w.describeViolation())
+	}
+}
+
+func installToolAndGit(t *testing.T) {
 	git, err := exec.LookPath("git")
 	must(err)
 	installTool(t)
 	must(os.Symlink(git, filepath.Join(os.Getenv("PATH"), "git")))
 	t.Setenv("GIT_CONFIG_NOSYSTEM", "1")
+}
 
-	for n := *first; n < *first+*pipelineHistories; n++ {
-		w := inNewWorld(func(w *world) {
-			s := newService(w)
-			forge := httptest.NewServer(s.forgeHandler())
-			defer forge.Close()
-			s.forgeURL = forge.URL
-			team{service: s, random: rand.New(rand.NewPCG(seed, uint64(n)))}.work()
-		})
-		if w.violation != nil {
-			t.Errorf("SEED=%d, history %d: %s", seed, n, w.describeViolation())
-		}
-	}
+func withNewService(act func(*service)) *world {
+	return inNewWorld(func(w *world) {
+		s := newService(w)
+		forge := httptest.NewServer(s.forgeHandler())
+		defer forge.Close()
+		s.forgeURL = forge.URL
+		act(s)
+	})
 }
 
 // A team uses a CI service at random.

@@ -26,12 +26,20 @@ type pipeline struct {
 }
 
 // A loss is the destroy or replacement of an object.
-type loss struct{ stack, action, id string }
+type loss struct {
+	stack, name, action, id string
+	generation              int // of the replacement
+}
+
+func (l loss) isShownBy(shown loss) bool {
+	sameChange := l.stack == shown.stack && l.name == shown.name && l.action == shown.action
+	return sameChange && (l.id == shown.id || l.action == "replace" && l.generation == shown.generation)
+}
 
 func lossesOf(p *plan) (losses []loss) {
 	for _, ch := range p.changes {
 		if ch.destroys() {
-			losses = append(losses, loss{stack: p.stack, action: ch.action, id: ch.before.id})
+			losses = append(losses, loss{stack: p.stack, name: ch.name, action: ch.action, id: ch.before.id, generation: ch.after.generation})
 		}
 	}
 	return losses
@@ -105,6 +113,9 @@ func (s *service) checkDeployed(p *pipeline, applied *plan) {
 	if s.hasUnreviewedLoss(p, applied) {
 		s.violate("consent: unreviewed loss", "no merged pull request showed %v", lossesOf(applied))
 	}
+	if len(lossesOf(applied)) > 0 && applied.config.String() != s.commits[s.tip()].stacks[key].String() {
+		s.violate("consent: overtaken loss", "%v was applied although main has changed that stack since", lossesOf(applied))
+	}
 	if !p.asksForApproval() {
 		s.violate("consent: no approval", "%s was changed, although the plan job reported no changes", key)
 	}
@@ -120,7 +131,14 @@ func (s *service) checkDeployed(p *pipeline, applied *plan) {
 }
 
 func (s *service) hasUnreviewedLoss(p *pipeline, made *plan) bool {
-	return slices.ContainsFunc(lossesOf(made), func(l loss) bool { return !s.reviewed[l] && !slices.Contains(p.accepted, l) })
+	return slices.ContainsFunc(lossesOf(made), func(l loss) bool {
+		return !slices.ContainsFunc(s.reviewed, l.isShownBy) && !slices.Contains(p.accepted, l)
+	})
+}
+
+// isPlainlyReviewed reports whether the last merge showed each of a plan's losses, so that nothing has withdrawn it.
+func (s *service) isPlainlyReviewed(made *plan) bool {
+	return !slices.ContainsFunc(lossesOf(made), func(l loss) bool { return !slices.Contains(s.lastReviewed, l) })
 }
 
 func (s *service) predecessors(key string) []string {
@@ -139,7 +157,7 @@ func (s *service) runPipeline(environment string, held *command) *pipeline {
 
 	hasCause := func(key string) bool {
 		made := p.planned.plans[key]
-		return s.faults[key] != "" || made != nil && s.hasUnreviewedLoss(p, made)
+		return s.faults[key] != "" || made != nil && !s.isPlainlyReviewed(made)
 	}
 	for _, key := range s.findUnmatched(p) {
 		previewFails := slices.ContainsFunc(s.readers(key), func(reader string) bool { return s.faults[reader] == "plan" })

@@ -22,9 +22,10 @@ type service struct {
 	pulls     []*pullRequest
 	pipelines []*pipeline
 
-	reviewed map[loss]bool  // by a merged pull request
-	changed  map[string]int // the newest commit that has changed each stack
-	reached  map[string]int // the newest commit that each stack has ever matched
+	reviewed     []loss         // by any merged pull request
+	lastReviewed []loss         // by the last one, if no commit has followed it
+	changed      map[string]int // the newest commit that has changed each stack
+	reached      map[string]int // the newest commit that each stack has ever matched
 }
 
 type commit struct {
@@ -40,7 +41,7 @@ type pullRequest struct {
 }
 
 func newService(w *world) *service {
-	s := &service{world: w, reviewed: map[loss]bool{}, changed: map[string]int{}, reached: map[string]int{}}
+	s := &service{world: w, changed: map[string]int{}, reached: map[string]int{}}
 	s.policy, s.dir = "no-public", "runner"
 	s.git("", "init", "--template=", "--initial-branch=main", "origin")
 	must(os.Symlink(filepath.Join(w.root, "states"), filepath.Join(w.root, "origin", "states")))
@@ -85,6 +86,7 @@ func (s *service) commitEdits(base map[string]*config, edits []string) commit {
 func (s *service) push(edits []string) {
 	s.note("commit %d: %q", len(s.commits), edits)
 	s.commits = append(s.commits, s.commitEdits(s.commits[s.tip()].stacks, edits))
+	s.lastReviewed = nil
 	s.noteReached()
 }
 
@@ -113,9 +115,7 @@ func (s *service) merge(p *pullRequest) {
 	s.note("merge:")
 	s.push(p.edits)
 	p.merge = s.commits[s.tip()].id
-	for _, l := range p.losses {
-		s.reviewed[l] = true
-	}
+	s.reviewed, s.lastReviewed = append(s.reviewed, p.losses...), p.losses
 }
 
 // runJob runs assize ci on a runner that is then discarded.

@@ -90,6 +90,12 @@ func (c *Checkout) RemoteHead(ctx context.Context) (string, error) {
 	return branch, nil
 }
 
+// HasPath reports whether a commit has a file or directory.
+func (c *Checkout) HasPath(ctx context.Context, commit, name string) bool {
+	_, err := c.runGit(ctx, "cat-file", "-e", commit+":./"+name)
+	return err == nil
+}
+
 // ReadIfPresent returns a file's content at a commit, or nil if there is no such file. It follows links.
 func (c *Checkout) ReadIfPresent(ctx context.Context, commit, name string) ([]byte, error) {
 	out, err := c.gitWithInput(ctx, strings.NewReader(commit+":"+name+"\n"), "cat-file", "--batch=%(objecttype)", "--follow-symlinks")
