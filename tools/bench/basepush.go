@@ -86,7 +86,6 @@ func (s watchedServer) pushToBase(gh *githubtest.Server, r *githubtest.Repositor
 
 	start := time.Now()
 	before := gh.Counts()
-	earlierRequests := countRequests(gh)
 	memory := treeMemory(s.cmd.Process.Pid)
 	done := make(chan struct{})
 	ownPeak := make(chan int64, 1)
@@ -103,21 +102,11 @@ func (s watchedServer) pushToBase(gh *githubtest.Server, r *githubtest.Repositor
 	}
 
 	after := gh.Counts()
-	requests := countRequests(gh) - earlierRequests
+	requests := after.Requests - before.Requests
 	if requests == 0 {
 		return "", errors.New("the server has not noticed the push")
 	}
 	plans, err := s.countPlans(start)
 	return fmt.Sprintf(" | %d | %d | %d | %d | %.1f | %d | %d |\n",
 		plans.ofPulls, plans.ofBranch, after.Fetches-before.Fetches, requests, c.cpu.Seconds(), <-ownPeak/1e6, (memory+c.peak)/1e6), err
-}
-
-// countRequests includes those that cost no quota.
-func countRequests(gh *githubtest.Server) (n int) {
-	for _, exchange := range gh.Traffic() {
-		if exchange.Event == "" {
-			n++
-		}
-	}
-	return n
 }

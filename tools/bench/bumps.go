@@ -128,7 +128,8 @@ func (t *bumpTeam) bumpVersions(n int) {
 
 // finish takes a pull request's next steps until it is applied and merged.
 func (t *bumpTeam) finish(number int) {
-	const stepsMax = 20
+	const stepsMax = 40
+	var last v1.Rollout
 	for step := 0; t.err == nil; step++ {
 		r := t.readRollout(number)
 		asks := func(hint string) bool {
@@ -140,16 +141,19 @@ func (t *bumpTeam) finish(number int) {
 			return
 		case step == stepsMax:
 			t.err = cmp.Or(t.err, fmt.Errorf("#%d does not finish: %s %v", number, r.Verdict, r.Blockers))
+		case applied || (len(r.Blockers) == 0 && strings.Contains(r.NextStep, "merge to apply")):
+			t.merge(number)
+		case r.ID == last.ID && r.Verdict == last.Verdict: // the last step's webhook is late
 		case asks("merge or rebase"):
 			t.updates++
 			t.call("author", fmt.Sprintf("POST /pulls/%d/update", number), nil, nil)
 		case asks("request a review"):
 			t.approve(number)
-		case applied || strings.Contains(r.NextStep, "merge to apply"):
-			t.merge(number)
+
 		case r.Status == v1.RolloutPlanned:
 			t.call("author", fmt.Sprintf("POST /issues/%d/comments", number), map[string]any{"body": "assize apply"}, nil)
 		}
+		last = r
 	}
 }
 

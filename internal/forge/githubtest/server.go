@@ -53,8 +53,8 @@ type Server struct {
 	hooks         hooks
 }
 
-// Counts are totals since the start. Reads exclude 304 responses, which cost no quota.
-type Counts struct{ Reads, Writes, Fetches int }
+// Counts are totals since the start. Reads exclude 304 responses, which cost no quota; Requests are all calls.
+type Counts struct{ Reads, Writes, Fetches, Requests int }
 
 // An Exchange is an API call, or a webhook with only Event and Request.
 type Exchange struct {
@@ -162,6 +162,7 @@ func (s *Server) Handle(route, needs string, do func(*Call) (status int, body an
 		}()
 		s.mu.Lock()
 		defer s.mu.Unlock()
+		s.counts.Requests++
 		status, body := s.authorizeCall(c, needs)
 		if status == 0 {
 			status, body = s.enforceRateLimit(c)
