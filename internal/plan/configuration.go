@@ -1,6 +1,8 @@
 package plan
 
 import (
+	"slices"
+
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/plan/planjson"
 )
@@ -13,6 +15,7 @@ type block struct {
 	expressions []byte
 	public      map[string]bool // the module's variables that cannot hold a copy
 	publicKeys  bool            // no instance key of it or its modules can hold one
+	provisions  bool
 }
 
 // Configuration indexes the plan's configuration section.
@@ -28,7 +31,7 @@ func (blocks Configuration) addModule(prefix string, m *planjson.Module, argumen
 		public[name] = !v.Sensitive && !v.Ephemeral && isPublic(arguments[name], outer)
 	}
 	for _, r := range m.Resources {
-		blocks[prefix+r.Address] = block{r.Expressions, public, publicKeys && isPublic(r.ForEach, public)}
+		blocks[prefix+r.Address] = block{r.Expressions, public, publicKeys && isPublic(r.ForEach, public), len(r.Provisioners) > 0}
 	}
 	for name, call := range m.Calls {
 		blocks.addModule(prefix+"module."+name+".", &call.Module, call.Arguments, public, publicKeys && isPublic(call.ForEach, public))
@@ -55,4 +58,12 @@ func (blocks Configuration) Sets(c *Change, attribute string) (set, found bool) 
 	b, found := blocks.blockOf(c)
 	_, set = b.findExpression(attribute)
 	return set, found
+}
+
+// RunsProvisioners reports whether the plan creates or destroys a resource that has one.
+func (p *Plan) RunsProvisioners() bool {
+	blocks := p.Configuration()
+	return slices.ContainsFunc(p.Changes, func(c Change) bool {
+		return (c.Has("create") || c.Has("delete")) && blocks[c.BlockAddress()].provisions
+	})
 }

@@ -137,6 +137,8 @@ type Resource struct {
 	Address     string `json:"address"`     // relative to its module, without an instance key
 	Expressions span   `json:"expressions"` // JSON text, since it is rarely needed
 	ForEach     any    `json:"for_each_expression"`
+
+	Provisioners []struct{} `json:"provisioners"`
 }
 
 // A Variable is one variable block.

@@ -68,6 +68,14 @@ func (l *Ledger) viewAt(t time.Time) View {
 	return l.Shown
 }
 
+// SeenBy returns what the author of a new comment can have seen. It must precede [Ledger.Record].
+func (l *Ledger) SeenBy(predates func(time.Time) bool) View {
+	if predates(l.Shown.Since) {
+		return l.Read
+	}
+	return l.Shown
+}
+
 // viewOf returns what the author of a new review can have seen of its commit.
 func (l *Ledger) viewOf(commit, head string, submitted time.Time) View {
 	switch v := l.viewAt(submitted); {

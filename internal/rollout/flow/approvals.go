@@ -129,7 +129,13 @@ func (st *State) markApproved() {
 // acceptMergedPlans records the plans that the merge's apply must stay within.
 func (st *State) acceptMergedPlans() {
 	st.Ledger.RecordMerge(st.PullRequest.MergedAt)
-	if r := st.Rollout; r != nil && len(r.Held()) == 0 && (st.Approved == "" || !r.Busy() && r.Head == st.PullRequest.Head) {
+	r := st.Rollout
+	if r == nil || len(r.Held()) > 0 {
+		return
+	}
+	isCurrent := !r.Busy() && r.Head == st.PullRequest.Head
+	reviewersSawIt := len(r.Voided) == 0 // otherwise they still need the difference
+	if st.Approved == "" || (isCurrent && reviewersSawIt) {
 		st.markApproved()
 	}
 }

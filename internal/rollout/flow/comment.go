@@ -7,6 +7,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/rollout/approval"
 	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
@@ -27,7 +28,8 @@ type Command struct {
 	login   string // "" unless it is a comment
 	audit   int    // for a comment, its index in the pass's audited commands
 	written remote.CommentTime
-	unseen  []string      // stacks whose plans are newer than the comment
+	unseen  []string // stacks whose plans are newer than the comment
+	seen    approval.View
 	resumed *waitingApply // set if an earlier pass read it
 }
 
@@ -71,7 +73,7 @@ func (st *State) ReadCommands(comments []forge.Comment, users People, lastRead t
 			written := remote.CommentTime{Created: comment.Created, After: lastRead}
 			commands = append(commands, Command{
 				Command: c, login: comment.Author, Account: comment.AuthorID, audit: len(st.Audit) - 1,
-				written: written, unseen: st.plannedAfter(written),
+				written: written, unseen: st.plannedAfter(written), seen: st.Ledger.SeenBy(written.Predates),
 			})
 			if c.Verb == remote.VerbPlan || c.Verb == remote.VerbApply {
 				st.Accepted = append(st.Accepted, comment.ID)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/rollout/approval"
 )
 
 type allWriters struct{ People }
@@ -15,6 +16,7 @@ func (allWriters) CanPush(string) bool { return true }
 func TestMistypedCommandIsAnsweredOnce(t *testing.T) {
 	st := stateWithPlan(time.Now())
 	st.Now = time.Now()
+	st.Ledger = &approval.Ledger{}
 	comments := []forge.Comment{
 		{ID: 1, Body: "asize plan"}, // too old
 		{ID: 2, Body: "assise plan", Created: st.Now, Own: true},

@@ -110,7 +110,7 @@ func (st *State) DecideApply(c Command, users People) (*Apply, error) {
 }
 
 func earlyComment() problem.Notice {
-	return problem.Notice{What: remote.LayerPlan, Message: "the comment was written before the plans were ready", Hint: "review them, then comment again"}
+	return problem.Notice{Code: remote.PlansPending, What: remote.LayerPlan, Message: "the comment was written before the plans were ready", Hint: "review them, then comment again"}
 }
 
 func (st *State) decideMergeApply(users People) (*Apply, error) {

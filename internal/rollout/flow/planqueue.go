@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
@@ -78,6 +78,6 @@ func (st *State) noteIntent() {
 		st.Intends = nil
 	default:
 		isUnapproved := func(key string) bool { return len(st.review.approvers.Of(key)) == 0 }
-		st.Intends = slices.DeleteFunc(r.Keys(api.StackPlanned, api.StackConditional, api.StackApplied), isUnapproved)
+		st.Intends = slices.DeleteFunc(rollout.Union(r.Unapplied(), st.HeldStacks()), isUnapproved)
 	}
 }

@@ -27,7 +27,7 @@ func (st *State) NeedsForge() bool {
 	if r == nil || r.Stale || st.Hinted || st.Diverged || st.Now.Sub(st.Read) >= st.rereadInterval() {
 		return true
 	}
-	if st.isMergeOutdated() {
+	if st.isMergeOutdated() || st.hasAwaitedPlans() {
 		return true
 	}
 	if st.awaitsMerge() && !st.Now.Before(st.Merge.Next) {
@@ -115,9 +115,20 @@ func (st *State) OnlyDisplays(applies []Command) bool {
 		r.EnvBranch.Name == "" && !st.awaitsMerge() && r.Links == st.Links
 }
 
-// FollowsCommits reports whether the rollout must be kept up to date. After the merge, it changes only when someone asks for it.
+// FollowsCommits reports whether the rollout must be kept up to date. After the merge, that holds
+// while it has plans to apply, and when someone asks for it.
 func (st *State) FollowsCommits(applies []Command) bool {
-	return st.PullRequest.Open || st.MergeApply || st.Rollout.Stale || len(applies) > 0 && !st.Rollout.Busy()
+	if st.PullRequest.Open || st.MergeApply || st.Rollout.Stale {
+		return true
+	}
+	return st.ShowsOutdatedMerge(st.Rollout) || (len(applies) > 0 && !st.Rollout.Busy())
+}
+
+// ShowsOutdatedMerge reports whether a merged pull request asks for the review or apply of plans from before the fetched tip.
+func (st *State) ShowsOutdatedMerge(r *remote.Rollout) bool {
+	takesCommands := r.Rules.OnMerge && r.Appliable() && !r.Stale
+	waits := takesCommands && r.Status == v1.RolloutPlanned && len(r.Unapplied()) > 0
+	return waits && cmp.Or(r.EnvBranch.Tip, r.Tip) != st.PushedTip()
 }
 
 // A Transition is what becomes of a pull request's rollout.

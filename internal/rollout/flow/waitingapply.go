@@ -92,18 +92,27 @@ func (st *State) hasPlansOf(w *waitingApply) bool {
 
 // waitForPlans is [State.waitForChecks] for an apply that only an automatic replan holds up. Its author could not foresee that.
 func (st *State) waitForPlans(c Command, refusals []problem.Notice) bool {
-	if !st.Rollout.Automatic || len(refusals) != 1 || refusals[0].Code != remote.PlansPending {
+	hasOtherCause := slices.ContainsFunc(refusals, func(n problem.Notice) bool { return n.Code != remote.PlansPending })
+	if !st.Rollout.Automatic || len(refusals) == 0 || hasOtherCause {
 		return false
 	}
 	if c.resumed != nil {
 		st.Waiting = c.resumed
 		return true
 	}
-	seen := st.Ledger.Shown
-	if seen.Head != st.Rollout.Head || c.written.Predates(seen.Since) {
+	if c.seen.Head != st.Rollout.Head {
 		return false
 	}
-	st.Waiting = &waitingApply{Login: c.login, Stacks: c.Stacks, KeepOpen: c.KeepOpen, Seen: &seen, Until: st.Now.Add(time.Hour)}
+	st.Waiting = &waitingApply{Login: c.login, Stacks: c.Stacks, KeepOpen: c.KeepOpen, Seen: &c.seen, Until: st.Now.Add(time.Hour)}
+	if !st.Rollout.Busy() { // the next pass compares the plans
+		st.ScheduleAfter(1)
+		return true
+	}
 	st.queueReply("**Apply waiting** for new plans, because other work has outdated the earlier ones. It starts if they have no further changes. A push or another command cancels it.")
 	return true
+}
+
+// hasAwaitedPlans reports whether the replan that an apply waits for has ended.
+func (st *State) hasAwaitedPlans() bool {
+	return st.Waiting != nil && st.Waiting.Seen != nil && !st.Rollout.Busy()
 }

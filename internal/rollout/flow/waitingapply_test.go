@@ -9,7 +9,6 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
-	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
 func TestApplyWaitsForAReplan(t *testing.T) {
@@ -17,6 +16,7 @@ func TestApplyWaitsForAReplan(t *testing.T) {
 		st.Rollout.Status = v1.RolloutPlanned
 		dbOf(st).Status = api.StackPlanned
 	}
+	overtakes := func(st *State) { st.newPlans = []string{"db"} }
 	automatic := func(st *State) { st.Rollout.Automatic = true }
 	newHead := func(st *State) { st.Rollout.Head, st.PullRequest.Head = "newer", "newer" }
 	later := func(st *State) { st.Now = st.Now.Add(2 * time.Hour) }
@@ -27,6 +27,8 @@ func TestApplyWaitsForAReplan(t *testing.T) {
 		waits, applies bool
 	}{
 		{name: "the new plan was shown", then: setup{finished, plannedWithin}, applies: true},
+		{name: "it has overtaken the command", given: setup{finished, plannedWithin, overtakes}, applies: true},
+		{name: "it has done so with more", given: setup{finished, plannedBeyond, overtakes}, reply: "the plans changed"},
 		{name: "it is still being made", waits: true},
 		{name: "it has more", then: setup{finished, plannedBeyond}, reply: "the plans changed"},
 		{name: "another stack has changes", then: setup{finished, plannedWithin, withDNS}, reply: "the plans changed"},
@@ -47,7 +49,7 @@ func TestApplyWaitsForAReplan(t *testing.T) {
 			a, _ := st.DecideApply(c, staff{})
 			return a != nil
 		}
-		applies := decide(Command{login: "bob", written: remote.CommentTime{Created: st.Now}})
+		applies := decide(st.ReadCommands([]forge.Comment{{ID: 1, Author: "bob", Body: "assize apply", Created: st.Now}}, staff{}, time.Time{})[0])
 		for _, step := range tc.then {
 			step(st)
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
@@ -195,7 +196,7 @@ func (r *Rollout) applyVerdict() (verdict, next string) {
 		next = "Read the request for changes and review the plans, then " + apply
 	}
 	if problem.HasNotice(r.Notices, rollout.MayMove) {
-		next = "Declare the move as the warning says, and push. Only to destroy the objects and create new ones, " + apply
+		next = "Declare the move as the warning says, and push. Only to destroy the objects and create new ones, " + strings.ToLower(next[:1]) + next[1:]
 	}
 
 	switch stopped := r.matchingKeys(func(m *Member) bool { return m.Difference != "" && m.Is(api.StackPlanned) && !m.IsSkipped() }); {

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/server/daemon"
 )
 
 func TestApprovalSurvivesTheBase(t *testing.T) {
@@ -92,4 +93,28 @@ func TestApplyWaitsForAnAutomaticReplan(t *testing.T) {
 	second.postComment("ann", "assize apply", "Apply waiting")
 	second.awaitComment("Applied 1")
 	w.expectApplied("dns=d3")
+}
+
+func TestBaseCannotChangeAnApprovedProvisioner(t *testing.T) {
+	w := newWorld(t, files{"assize.yaml": "tool: tofu\n" + oneApproval, "dns/command.tf": `locals { command = "true" }`}, func(s *daemon.Settings) { s.Runs.Capacity = 2 })
+	p := w.openApproved("change", files{"dns/job.tf": "resource \"terraform_data\" \"job\" {\n provisioner \"local-exec\" { command = local.command }\n}\n"})
+	tip := w.Commit("main", files{"README.md": "unrelated"})
+	p.postComment("ann", "assize plan")
+	p.awaitComment("Ready", tip[:8])
+
+	w.Commit("main", files{"dns/command.tf": `locals { command = "false" }`})
+	p.awaitComment("have 0", "runs provisioners")
+	w.Review(p.number, "bob", "APPROVED")
+	p.awaitComment("Ready")
+}
+
+func TestUnappliedMergeFollowsItsRevert(t *testing.T) {
+	w := newWorld(t, files{"assize.yaml": oneApproval + "  mode: on_merge\n"})
+	p := w.openPull("change", setDNS("d2"))
+	p.awaitComment("have 0")
+	w.must(w.Merge(p.number, "ann"))
+	p.expectReply("Apply refused")
+
+	p.head = w.Commit("main", setDNS("d1"))
+	p.awaitComment("No changes")
 }

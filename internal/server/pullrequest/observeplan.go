@@ -48,6 +48,7 @@ func (p *pass) observePlan(ctx context.Context, m *remote.Member, x *postgres.Ru
 	if !m.SummaryOnly {
 		m.Ties.Remaining = statemove.TurnoverOf(m.Key, planned.Plan).Remaining
 	}
+	m.Provisions = planned.RunsProvisioners()
 	if err := p.storeReview(ctx, m, planned, verdicts); err != nil {
 		return err
 	}

@@ -2,6 +2,7 @@ package pullrequest
 
 import (
 	"context"
+	"errors"
 	"slices"
 
 	"github.com/assize-iac/assize/api"
@@ -40,7 +41,17 @@ func (p *pass) readMerges(ctx context.Context) (settled bool, err error) {
 		}
 	}
 	p.state.DeductPullRequests(contributors)
-	return true, nil
+	return true, p.wakeOutdatedMerges(ctx, contributors)
+}
+
+// wakeOutdatedMerges keeps reviewers from approving plans that the branch has left behind.
+func (p *pass) wakeOutdatedMerges(ctx context.Context, contributors []flow.Contributor) (err error) {
+	for _, c := range contributors {
+		if c.Failures == 0 && c.PullRequest.Merged && p.state.ShowsOutdatedMerge(c.Rollout) {
+			err = errors.Join(err, p.Store.QueueReconcile(ctx, p.state.Repository.ID, forge.Hint{PullRequest: c.PullRequest.Number}))
+		}
+	}
+	return err
 }
 
 func (p *pass) readContributors(ctx context.Context) (_ []flow.Contributor, settled bool, _ error) {
