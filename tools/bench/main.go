@@ -50,6 +50,7 @@ func main() {
 		{"aws-setups", "Shims and lock files", flag.String("aws-setups", "1", "numbers of AWS stacks behind a shim"), 1, aws.forEachTool(measureSetups)},
 		{"aws-push", "Second push", flag.String("aws-push", "50", "numbers of AWS stacks in a pull request, one of which a push changes"), 2, aws.forEachTool(measureSecondPush)},
 		{"aws-move", "Move between stacks", flag.String("aws-move", "1000", "numbers of AWS resources, half of which move"), 4, aws.forEachTool(measureMove)},
+		{"aws-entries", "Finished moves", flag.String("aws-entries", "100", "numbers of finished moved entries"), 1, aws.forEachTool(measureFinishedEntries)},
 		{"aws-remote", "Remote AWS runs", flag.String("aws-remote", "1", "numbers of AWS stacks that a server applies in turn"), 1, aws.forEachTool(measureRemoteRun)},
 		{"aws-pr", "AWS pull requests", flag.String("aws-pr", "50", "numbers of AWS stacks in a pull request"), 1, aws.forEachTool(measureAWSPullRequest)},
 		{"plans", "Plans", flag.String("sizes", "100,1000,10000,100000", "numbers of changes of plans"), len(resources), benchPolicies},
