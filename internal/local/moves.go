@@ -87,15 +87,20 @@ func (j *Job) prepareMoves(ctx context.Context) error {
 		return j.settings.Moved[0].Errorf("%s is not among the repository's stacks", j.Key).WithHint("run assize stacks for the reason")
 	}
 
-	for _, e := range j.Stack.Moves.Declared {
-		if !e.TakesFormerState() {
-			continue
-		}
-		former, _ := stack.ParseKey(e.Source)
-		if lost := j.Config.LostPolicy(former.Path, j.Key.Path); lost != "" { // no plan of the source shows them
-			return e.Errorf("%s would take objects of %s out of the reach of %s", j.Key, e.Source, lost).WithHint("apply that policy to %s too", j.Key)
-		}
+	if slices.ContainsFunc(j.Stack.Moves.Declared, statemove.Entry.TakesFormerState) {
 		j.Stack.AcceptState(scanned.State)
+	}
+	return nil
+}
+
+// checkFormerPolicies refuses a rename that escapes a mandatory policy. No plan of the source shows its policies.
+func (j *Job) checkFormerPolicies(moves []api.StateMove) error {
+	for _, m := range moves {
+		former, _ := stack.ParseKey(m.Source)
+		if lost := j.Config.LostPolicy(former.Path, j.Key.Path); m.Renamed && lost != "" {
+			v := rollout.Violation{Code: rollout.UnprotectedMove, Stack: m.Destination, Others: []string{m.Source}, Policies: []string{lost}}
+			return problem.New(api.Conflict, "%s", v.Message()).WithHint("%s", v.SharingHint())
+		}
 	}
 	return nil
 }

@@ -216,6 +216,9 @@ func (j *Job) finishPlan(ctx context.Context, r PlanResult, planned *runner.Plan
 	if err := j.Stack.PostPlan(ctx, r.Warrant.Run, planned); err != nil {
 		return err
 	}
+	if err := j.checkFormerPolicies(planned.Binding.Moves); err != nil {
+		return err
+	}
 	if err := j.checkLeftState(ctx, planned.Plan); err != nil {
 		return err
 	}

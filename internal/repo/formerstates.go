@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"iter"
+	"maps"
+	"os"
 	"slices"
 	"sync"
 
@@ -68,9 +70,13 @@ func (m *Moves) listTakers(matches func(stack.Key) bool) (entries []statemove.En
 	return entries
 }
 
+func (m *Moves) listTakersOf(key string) []statemove.Entry {
+	return m.listTakers(func(source stack.Key) bool { return source.String() == key })
+}
+
 // isContested reports whether several stacks would take a key's former state.
 func (m *Moves) isContested(key string) bool {
-	takers := m.listTakers(func(source stack.Key) bool { return source.String() == key })
+	takers := m.listTakersOf(key)
 	return slices.ContainsFunc(takers, func(e statemove.Entry) bool { return e.Destination != takers[0].Destination })
 }
 
@@ -139,6 +145,11 @@ func (m *Moves) Locate(ctx context.Context, side statemove.Side) iter.Seq2[state
 		if m.isContested(side.Key) {
 			return
 		}
+		taken := len(m.listTakersOf(side.Key)) > 0
+		if taken && m.mayStillBeStack(parseKey(side.Key).Path) {
+			yield(statemove.Backend{}, nil) // the runner refuses it
+			return
+		}
 
 		existed, seen := false, map[stack.State]bool{}
 		for b, err := range m.listBackends(ctx, side.Key) {
@@ -146,16 +157,25 @@ func (m *Moves) Locate(ctx context.Context, side statemove.Side) iter.Seq2[state
 			if (isNext || err != nil) && !yield(b, err) {
 				return
 			}
-			if existed = true; b.ID != "" {
+			existed = true
+			if b.ID != "" {
 				seen[stack.StateIn(b)] = true
 			}
 		}
-		if len(seen) == 0 {
-			received := slices.ContainsFunc(m.Entries, func(e statemove.Entry) bool { return e.Missing && e.Destination == side.Key })
-			taken := len(m.listTakers(func(source stack.Key) bool { return source.String() == side.Key })) > 0
-			yield(statemove.Backend{Unknown: existed && received && !taken}, nil)
+		received := slices.ContainsFunc(m.Entries, func(e statemove.Entry) bool { return e.Missing && e.Destination == side.Key })
+		if len(seen) == 0 && (taken || existed && received) {
+			yield(statemove.Backend{Unknown: !taken}, nil)
 		}
 	}
+}
+
+// mayStillBeStack reports whether the graph may lack a directory only because it is excluded or has errors.
+func (m *Moves) mayStillBeStack(dir string) bool {
+	r, files := m.repository, os.DirFS(m.repository.Config.Root)
+	if len(r.Graph.In(dir)) > 0 || slices.ContainsFunc(r.Scan.Modules, func(module stack.Module) bool { return module.Path == dir }) {
+		return slices.Contains(r.Scan.Broken, dir)
+	}
+	return scan.Inspect(files, dir, r.Config.Settings.Tool.Value).Configuration || r.Config.hasUnitFile(files, dir)
 }
 
 // FindLeftState returns the state that a stack had at the base, and its key there, if the change leaves that
@@ -170,6 +190,9 @@ func (m *Moves) FindLeftState(ctx context.Context, k stack.Key) (former string, 
 		return "", statemove.Backend{}, err
 	}
 	was := stack.Key{Path: dir, Instance: k.Instance}
+	if _, existed := backends[was]; !existed {
+		was = m.findReplacedInstance(backends, k.Path)
+	}
 	if s, _ := m.repository.Graph.Stack(k); s.State.ID == "" || !m.isLeft(backends[was], statemove.Backend{}) {
 		return "", statemove.Backend{}, nil
 	}
@@ -178,4 +201,16 @@ func (m *Moves) FindLeftState(ctx context.Context, k stack.Key) (former string, 
 		return "", statemove.Backend{}, err
 	}
 	return was.String(), backends[was], err
+}
+
+// findReplacedInstance returns the only former instance that dir has lost without an entry, or the zero key.
+func (m *Moves) findReplacedInstance(former map[stack.Key]statemove.Backend, dir string) stack.Key {
+	lost := slices.DeleteFunc(slices.Collect(maps.Keys(former)), func(k stack.Key) bool {
+		_, remains := m.repository.Graph.Stack(stack.Key{Path: dir, Instance: k.Instance})
+		return remains || k.Instance == "" || len(m.listTakersOf(k.String())) > 0
+	})
+	if len(lost) != 1 {
+		return stack.Key{}
+	}
+	return lost[0]
 }

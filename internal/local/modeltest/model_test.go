@@ -67,10 +67,14 @@ func checkHistories(t *testing.T, replay func([]string) *world, play func(*world
 	}
 }
 
-// TestRecordedHistories replays the paragraphs of testdata/histories.txt. Each starts with its name.
-func TestRecordedHistories(t *testing.T) {
-	recorded := strings.TrimSpace(readFile("testdata/histories.txt"))
-	installTool(t)
+func TestRecordedHistories(t *testing.T) { checkRecorded(t, "testdata/histories.txt", replay) }
+
+func TestRecordedMoves(t *testing.T) { checkRecorded(t, "testdata/moves.txt", replayPair, "git") }
+
+// checkRecorded replays the paragraphs of a file. Each starts with its name.
+func checkRecorded(t *testing.T, file string, replay func([]string) *world, programs ...string) {
+	recorded := strings.TrimSpace(readFile(file))
+	installTool(t, programs...)
 
 	for paragraph := range strings.SplitSeq(recorded, "\n\n") {
 		lines := strings.Split(paragraph, "\n")
