@@ -184,7 +184,10 @@ func (m *Moves) FindLeftState(ctx context.Context, k stack.Key) (former string, 
 	if !m.history.HasBase() {
 		return "", statemove.Backend{}, nil
 	}
-	dir := cmp.Or(m.repository.FormerDirs[k.Path], k.Path)
+	dir, err := m.findFormerDir(ctx, k)
+	if err != nil {
+		return "", statemove.Backend{}, err
+	}
 	backends, err := m.scanBackends(ctx, m.baseOf(k), dir)
 	if err != nil {
 		return "", statemove.Backend{}, err
@@ -213,4 +216,16 @@ func (m *Moves) findReplacedInstance(former map[stack.Key]statemove.Backend, dir
 		return stack.Key{}
 	}
 	return lost[0]
+}
+
+// findFormerDir returns a stack's directory at the base.
+func (m *Moves) findFormerDir(ctx context.Context, k stack.Key) (string, error) {
+	if dir := m.repository.FormerDirs[k.Path]; dir != "" {
+		return dir, nil
+	}
+	if stacks, err := m.scanBackends(ctx, m.baseOf(k), k.Path); len(stacks) > 0 || err != nil {
+		return k.Path, err
+	}
+	dirs, err := m.formerDirs()
+	return cmp.Or(dirs[k.Path], k.Path), err
 }

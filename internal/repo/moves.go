@@ -2,6 +2,7 @@ package repo
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"io/fs"
@@ -24,13 +25,20 @@ type Moves struct {
 
 	repository *Repository
 	history    *MoveHistory
-	commits    map[string][]string // by key: those in which a stack that entries name may have another state
-	backends   sync.Map            // the results of [Moves.scanBackends]
+	commits    map[string][]string               // by key: those in which a stack that entries name may have another state
+	backends   sync.Map                          // the results of [Moves.scanBackends]
+	formerDirs func() (map[string]string, error) // as in [Repository], also if the command names its stacks
 }
 
 // ListMoves combines the entries of the work tree with those of its history.
 func (r *Repository) ListMoves(ctx context.Context, h *MoveHistory) (*Moves, error) {
 	m := &Moves{Entries: r.Graph.Moves(), repository: r, history: h, commits: map[string][]string{}}
+	m.formerDirs = sync.OnceValues(func() (map[string]string, error) {
+		compared := *r // the command's own selection and warnings stay
+		_, err := compared.Affected(ctx, h.base())
+		return compared.FormerDirs, err
+	})
+
 	var base fs.FS
 	if len(m.Entries)+len(h.versions) > 0 && h.HasBase() {
 		tree, err := h.checkout.Tree(ctx, h.base())
@@ -44,6 +52,9 @@ func (r *Repository) ListMoves(ctx context.Context, h *MoveHistory) (*Moves, err
 	m.markSettled(base)
 	m.addDropped(m.listUnscanned())
 	m.addDropped(m.listPast())
+	if err := cmp.Or(m.unsettleUnknownSources(ctx), m.addRenamedTargets(ctx)); err != nil {
+		return nil, err
+	}
 	if err := m.addSuccessors(ctx, base); err != nil {
 		return nil, err
 	}
@@ -136,6 +147,47 @@ func (m *Moves) markSettled(base fs.FS) {
 			return hasNewSource || was.Path == now.Path
 		})
 	}
+}
+
+// unsettleUnknownSources treats an entry as new for as long as it names a directory that had no stack when it was added.
+func (m *Moves) unsettleUnknownSources(ctx context.Context) error {
+	for i, e := range m.Entries {
+		if commits := m.commits[e.Source]; e.Settled && e.Gone && e.From != "" && len(commits) > 0 {
+			stacks, err := m.scanBackends(ctx, commits[len(commits)-1], parseKey(e.Source).Path)
+			if err != nil {
+				return err
+			}
+			m.Entries[i].Settled = len(stacks) > 0
+		}
+	}
+	return nil
+}
+
+// addRenamedTargets repeats the dropped entries with the addresses that moved blocks give their objects on other branches.
+func (m *Moves) addRenamedTargets(ctx context.Context) error {
+	dropped := slices.DeleteFunc(slices.Clone(m.Entries), func(e statemove.Entry) bool { return !e.Dropped || e.To == "" })
+	if len(dropped) == 0 {
+		return nil
+	}
+	for _, tip := range m.history.tips {
+		tree, err := m.history.checkout.Tree(ctx, tip)
+		if err != nil {
+			return err
+		}
+		renamed, byDir := slices.Clone(dropped), map[string]*rootmodule.Declarations{}
+		for i, e := range renamed {
+			dir := parseKey(e.Destination).Path
+			if byDir[dir] == nil {
+				byDir[dir] = rootmodule.ReadDeclarations(tree, dir, m.repository.Config.Settings.Tool.Value)
+			}
+			renamed[i].To = byDir[dir].FindRenamed(e.To)
+		}
+		m.addDropped(renamed)
+		if err := tree.Close(); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // markExisted marks the new entries whose source is spelt as at the base, or as before the commit

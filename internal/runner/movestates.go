@@ -28,7 +28,7 @@ func (s *Stack) pullPartnerState(ctx context.Context, partner *Stack) ([]byte, e
 		return partner.Session.PullUninitialised(ctx)
 	}
 	quiet := partner.Session
-	quiet.Err = io.Discard
+	quiet.Err, quiet.Recorder = io.Discard, nil
 	if data, err := quiet.PullUninitialised(ctx); err == nil {
 		return data, nil
 	}

@@ -126,7 +126,7 @@ func absentError(e Entry) error {
 	const hint = "correct or remove the entry, or list it only under the instances that need it"
 	if e.Source == e.Destination {
 		return e.Errorf("the entry names its own stack, but no former state with %s was found", cmp.Or(e.From, "objects")).
-			WithHint(hint + "; an entry belongs in the destination's directory, and names the source")
+			WithHint("put the entry in the destination's directory, and name the source; after a new workspace or instance name, that is the former key, as in DIRECTORY:NAME")
 	}
 	if e.Gone {
 		return e.Errorf("%s is not a stack, and no state with %s was found for it", e.Source, cmp.Or(e.From, "objects")).
@@ -159,7 +159,8 @@ func (r *Resolution) addMove(e Entry, source, destination *State) error {
 		case o.instance["deposed"] != nil || o.instance["status"] == "tainted":
 			return e.Errorf("%s is tainted or has a deposed object", o.name).WithHint("apply %s before the move", e.Source)
 		case occupied:
-			return e.Errorf("%s already has another object at %s", e.Destination, to).WithHint("choose another address with to, or remove the entry if it is finished")
+			return e.Errorf("%s already has another object at %s", e.Destination, to).
+				WithHint("%s has the original; if %s has a duplicate, destroy that first by applying it without the resource and the entry; otherwise choose another address with to", from, e.Destination)
 		case len(r.transfers) == objectsMax:
 			return e.Errorf("a plan can move at most %d objects", objectsMax).WithHint("split the change")
 		}

@@ -152,7 +152,7 @@ func listEntries(from, to *batch) (entries []string) {
 func SuggestRename(former, key string) string {
 	step := describeEntries(key, []string{formatEntry(place{Side: Side{Key: former}}, place{Side: Side{Key: key}})})
 	if instance := instanceOf(key); instance != "" && instance != instanceOf(former) {
-		step += ", under the instance " + instance
+		step += ", under the instance " + instance + " if there are several"
 	}
 	return step
 }

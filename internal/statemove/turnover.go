@@ -82,7 +82,7 @@ func CheckTurnover(key string, p *plan.Plan, entries []Entry, stacks Stacks) err
 		if change.Action != plan.Create && !change.Has("delete") {
 			continue
 		}
-		for _, other := range listCounterparts(own, entries) {
+		for _, other := range listCounterparts(own, slices.Concat(entries, respell(own, change, entries, stacks))) {
 			var err error
 			if change.Action == plan.Create {
 				err = checkCreate(own, other, stacks)
@@ -97,6 +97,25 @@ func CheckTurnover(key string, p *plan.Plan, entries []Entry, stacks Stacks) err
 	return nil
 }
 
+// respell returns the entry that may have been meant, if an address passes between the two stacks of a declared
+// entry whose own address is in neither configuration.
+func respell(own place, change *plan.Change, entries []Entry, stacks Stacks) (meant []Entry) {
+	for _, e := range entries {
+		leaves := e.Source == own.Key && change.Action == plan.Delete
+		arrives := e.Destination == own.Key && change.Action == plan.Create
+		if e.Dropped || e.Gone || !leaves && !arrives || stacks.FindDeclaration(e.Destination, e.To) != Absent {
+			continue
+		}
+		passes := stacks.FindDeclaration(e.Source, own.address) == Absent && stacks.FindDeclaration(e.Destination, own.address) == Present
+		if passes && stacks.FindDeclaration(e.Source, e.From) == Absent {
+			e.From, e.To, e.Dropped = own.address, own.address, true
+			e.Position += " may be misspelt"
+			meant = append(meant, e)
+		}
+	}
+	return meant
+}
+
 func checkCreate(own place, other counterpart, stacks Stacks) error {
 	if other.findDeclaration(stacks) == Present {
 		return nil
@@ -109,7 +128,11 @@ func checkCreate(own place, other counterpart, stacks Stacks) error {
 	if _, held, err := other.findObject(stacks); err != nil || !held {
 		return err
 	}
-	return problem.New(api.Conflict, "the plan would create %s again, which is in %s (%s)", own.address, other.Side, other.entry.Position).
+	holder := other.Side.String()
+	if other.Former { // for an older branch, it is the newer one
+		holder = "a state of " + other.Key + " that this branch does not use"
+	}
+	return problem.New(api.Conflict, "the plan would create %s again, which is in %s (%s)", own.address, holder, other.entry.Position).
 		WithHint("%s", other.suggestMove(other.place, own))
 }
 
@@ -143,6 +166,8 @@ func (c counterpart) suggestMove(from, to place) string {
 	switch source, destination := e.Sides(); {
 	case source == from.Side && destination == to.Side && !e.Dropped && !e.Gone:
 		return "plan " + from.Key + " and " + to.Key + " again, together"
+	case source == from.Side && e.TakesFormerState() && !e.Dropped:
+		return "move the whole state to " + e.Destination + " first, and this object in a later change"
 	case source == from.Side && destination == to.Side:
 		from.address, to.address = e.From, e.To
 	case source == to.Side && destination == from.Side:
@@ -150,7 +175,9 @@ func (c counterpart) suggestMove(from, to place) string {
 	}
 
 	step := describeEntries(to.Key, []string{formatEntry(from, to)})
-	if from.Former && from.address != "" {
+	if from.address == "" {
+		step = SuggestRename(from.Key, to.Key)
+	} else if from.Former {
 		step = "give " + from.Key + " that state again, if only with a backend, and " + step
 	}
 	return "if this branch is behind, merge or rebase; to move the object, " + step
