@@ -37,9 +37,7 @@ func main() {
 	only := flag.String("only", "", "run only these comma-separated `SECTIONS` (default all)")
 	baseline := flag.String("baseline", "", "assize `BINARY` of commit "+baselineCommit+" (default: build it from Git history)")
 	var aws awsOptions
-	flag.StringVar(&aws.tools, "tools", "tofu,terraform", "comma-separated `TOOLS` for the sections that run the AWS provider")
-	flag.IntVar(&aws.blockSize, "block", 500, "largest count of one resource block in aws-minimal")
-	flag.BoolVar(&aws.terragrunt, "terragrunt", true, "include terragrunt in pipeline and chain")
+	aws.addFlags()
 	sections := []section{
 		{"pipeline", "Plan and apply", flag.String("pipeline", "4", "numbers of independent AWS stacks"), 1, aws.forEachTool(measureIndependent)},
 		{"chain", "Plan and apply a chain", flag.String("chain", "4", "numbers of AWS stacks in a chain"), 2, aws.forEachTool(measureChain)},
@@ -313,3 +311,9 @@ func costTable(n int, bytes int64, all []program, costs []cost) string {
 }
 
 func ratio[T ~int64](a, b T) float64 { return float64(a) / float64(max(b, 1)) }
+
+func (a *awsOptions) addFlags() {
+	flag.StringVar(&a.tools, "tools", "tofu,terraform", "comma-separated `TOOLS` for the sections that run the AWS provider")
+	flag.IntVar(&a.blockSize, "block", 500, "largest count of one resource block in aws-minimal")
+	flag.BoolVar(&a.terragrunt, "terragrunt", true, "include terragrunt in pipeline and chain")
+}
