@@ -24,6 +24,9 @@ func measureBasePush(dir, bin string, n, _ int) (string, error) {
 	if err != nil {
 		return "", err
 	}
+	if n > plannedPulls { // this size is compared with the smaller one
+		versions = versions[:1]
+	}
 	text := fmt.Sprintf("\n### %d open pull requests, %d of them affected\n\n", n, affectedPulls) +
 		"| | their plans | the branch's plans | fetches | forge requests | CPU s | peak MB, server | peak MB, all |\n|---|---:|---:|---:|---:|---:|---:|---:|\n"
 	for _, v := range versions {

@@ -3,10 +3,12 @@ package commits
 import (
 	"cmp"
 	"context"
+	"os"
 	"path"
 	"slices"
 
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/forge/codeowners"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/repo/git"
 	"github.com/assize-iac/assize/internal/rollout/remote"
@@ -42,6 +44,42 @@ func (r *selector) noteLowering(key string, choice require.Choice) {
 	if r.Open && !choice.Lowers.IsZero() && r.mayChangeSettings(key) {
 		r.out.Lowered[key] = choice.ForLowering()
 	}
+}
+
+// noteRootLowering covers the unaffected stacks that lose a requirement of assize.yaml, which is no reason to
+// plan them. The owners of that file stand in for theirs.
+func (r *selector) noteRootLowering() {
+	if !r.Open || r.EnvBranch.Name != "" || !r.head.Changed(repo.ConfigName) {
+		return
+	}
+	before, after := r.base.Config, r.base.Config
+	after.Settings = r.head.Config.Settings
+	var owners [][]string
+	if before.Settings.Apply.RequireCodeownerReview.Value {
+		owners, _ = codeowners.Read(os.DirFS(r.BaseDir), r.Forge).Owners(repo.ConfigName)
+	}
+
+	for _, k := range r.base.Keys() {
+		key := k.String()
+		if r.via[key] != nil || slices.Contains(r.elsewhere, key) {
+			continue
+		}
+		choice := require.Choice{Requires: readRequirements(before, k)}
+		choice.Lowers = choice.Requires.LoweredBy(readRequirements(after, k))
+		choice.Requires.Owners = owners
+		if !choice.Lowers.IsZero() {
+			r.out.Lowered[key] = r.out.Lowered[key].Strictest(choice.ForLowering())
+		}
+	}
+}
+
+// readRequirements gives a stack with unreadable settings those of the root.
+func readRequirements(config repo.Config, k stack.Key) require.Set {
+	declared, err := config.Declared(k)
+	if err != nil {
+		return rulesOf(config.Settings).Root
+	}
+	return require.From(config.Settings, declared)
 }
 
 // listUntraceable returns the removed stacks that the server would not recognise if they came back: those

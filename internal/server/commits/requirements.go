@@ -83,6 +83,7 @@ func (r *selector) addSettings(ctx context.Context) error {
 		}
 	}
 	r.noteDeletions(sources, untraceable)
+	r.noteRootLowering()
 	r.noteReplacedOwners()
 	return nil
 }

@@ -171,8 +171,10 @@ func (r *selector) checkAbsent() error {
 	if !r.Open {
 		return nil
 	}
+	affectsAll := r.EnvBranch.Name == "" && r.head.Changed(repo.ConfigName)
 	for _, k := range r.behind {
-		if _, has := r.head.Graph.Stack(k); !has && r.via[k.String()] != nil {
+		affected := affectsAll || r.via[k.String()] != nil
+		if _, has := r.head.Graph.Stack(k); affected && !has {
 			return problem.New(api.Stale, "the branch is behind its base for %s", k).WithHint("merge or rebase onto %s", cmp.Or(r.EnvBranch.Name, "the default branch"))
 		}
 	}

@@ -107,6 +107,14 @@ func TestNobodyLowersARequirementAlone(t *testing.T) {
 	}
 }
 
+func TestLoweringCoversAStackThatTheBaseAdds(t *testing.T) {
+	w := newWorld(t, files{"assize.yaml": "apply: {require_all_checks: true}\n"})
+	p := w.openPull("lower", files{"assize.yaml": "{}\n"})
+	p.awaitComment("1 approval")
+	w.Commit("main", combine(stackWithAddress("db", "db"), files{"db/.assize.yaml": twoApprovals}))
+	p.awaitComment("2 approvals")
+}
+
 func TestUnknownStateKeepsRequirements(t *testing.T) {
 	code := strings.Replace(stackFile("x", ""), `"local"`, `"http"`, 1)
 	w := newWorld(t, files{"db/main.tf": code, "db/.assize.yaml": twoApprovals, "cache/main.tf": code, "dns/.assize.yaml": twoApprovals})

@@ -158,3 +158,14 @@ func (r *repository) mergeResult(baseID string, head *commit) *commit {
 	}
 	return r.merges[parents]
 }
+
+// configuresAbsentStack reports whether head changes the root settings, and lacks a stack that base has added.
+func (r *repository) configuresAbsentStack(head, base *commit) bool {
+	fork := r.mergeBase(head, base)
+	for slot := range ext {
+		if base.has(slot) && !fork.has(slot) && !head.has(slot) {
+			return head.rules != fork.rules
+		}
+	}
+	return false
+}

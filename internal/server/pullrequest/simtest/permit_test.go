@@ -78,7 +78,8 @@ func (w *world) permits(p *pull, user string, stacks []int) bool {
 		return false
 	}
 	merged, clean := w.mergeCommits(s.head, w.baseOf(p))
-	if !clean || (w.UpToDate && merged.rules != s.head.rules) {
+	lacksBase := merged.rules != s.head.rules || w.configuresAbsentStack(s.head, w.baseOf(p))
+	if !clean || (w.UpToDate && lacksBase) {
 		return false
 	}
 

@@ -191,6 +191,9 @@ func (s source) Resolve(ctx context.Context, q commits.Request, r *remote.Rollou
 	if err := remote.CheckApplied(q.Applied, q.States, r.Members); err != nil && q.PullRequest.Open {
 		return err
 	}
+	if q.PullRequest.Open && q.Diff && q.EnvBranch.Name == "" && s.configuresAbsentStack(s.lookUp(q.Commit), s.lookUp(q.Tip)) {
+		return problem.New(api.Stale, "the branch is behind its base").WithHint("merge or rebase onto the default branch")
+	}
 	if found.ChangesPolicies {
 		r.PolicyChange = &v1.PolicyChange{}
 	}
