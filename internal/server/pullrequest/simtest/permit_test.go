@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/assize-iac/assize/api"
 
@@ -244,7 +245,8 @@ func (w *world) expectKeptPlans(touched []int, merged *pull) {
 	before := len(w.plans)
 	for _, p := range w.pulls {
 		related := slices.ContainsFunc(w.listConcerned(p), func(slot int) bool { return slices.Contains(touched, slot) || w.isHeldAgainst(p, slot) })
-		if p == merged || related || !p.state().open || (merged != nil && !w.baseOf(p).contains(w.mergeBase(merged.state().head, p.state().head))) {
+		hasNoPlans := strings.Contains(p.sticky(), "Waiting to plan again")
+		if p == merged || related || hasNoPlans || !p.state().open || (merged != nil && !w.baseOf(p).contains(w.mergeBase(merged.state().head, p.state().head))) {
 			continue
 		}
 		w.expected = append(w.expected, func() {
