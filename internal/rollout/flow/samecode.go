@@ -16,6 +16,7 @@ import (
 type sameCode struct {
 	Head    string              `json:"head"`
 	Rollout string              `json:"rollout"`
+	Base    string              `json:"base,omitempty"`
 	Keys    map[string][]string `json:"keys,omitempty"`   // of the unchanged stacks, by approved head; [allStacks] if no file differs
 	Counts  bool                `json:"counts,omitempty"` // apply.keep_approvals, as it was before any merge
 }
@@ -47,6 +48,12 @@ func (st *State) ListApprovedHeads(reviews []forge.Review) (heads []string) {
 	}
 	if st.SameCode.Rollout != r.ID {
 		st.SameCode = sameCode{Head: r.Head, Rollout: r.ID}
+	}
+	if st.SameCode.Base != st.PushedTip() { // the base may have caught up with a difference, or ended a conflict
+		st.SameCode.Base = st.PushedTip()
+		maps.DeleteFunc(st.SameCode.Keys, func(_ string, same []string) bool {
+			return !slices.Contains(same, allStacks) && len(same) < max(1, len(r.Members))
+		})
 	}
 	st.SameCode.Counts = r.Rules.KeepApprovals
 

@@ -78,3 +78,24 @@ func TestKeepApprovals(t *testing.T) {
 		expectEqual(t, tc.name+": suggested", st.suggestKeeping() != "", tc.suggested)
 	}
 }
+
+func TestNewBaseRepeatsFailedComparisons(t *testing.T) {
+	for _, tc := range []struct {
+		name, tip string
+		same      []string
+		repeats   bool
+	}{
+		{name: "the same base"},
+		{name: "a new base", tip: "new", same: []string{"db"}, repeats: true},
+		{name: "no stack differed", tip: "new", same: []string{"db", "dns"}},
+		{name: "no file differed", tip: "new", same: []string{allStacks}},
+	} {
+		st := setup{withDNS, bobApproved, pushedTo}.build()
+		st.Rollout.Head = "newer"
+		st.FetchedTip = tc.tip
+		st.SameCode = sameCode{Head: "newer", Rollout: "current", Keys: map[string][]string{"head": tc.same}}
+		if got := st.ListApprovedHeads(approvalsOf("head")); (len(got) > 0) != tc.repeats {
+			t.Errorf("%s: got %q", tc.name, got)
+		}
+	}
+}
