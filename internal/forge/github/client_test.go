@@ -50,7 +50,7 @@ func TestListsAreCompleteAndCached(t *testing.T) {
 		}
 		total += added
 		before := fake.Counts()
-		if all, err := c.Comments(t.Context(), 1); len(all) != total || (fake.Counts() == before) != (added == 0) {
+		if all, err := c.Comments(t.Context(), 1); len(all) != total || (fake.Counts().Reads == before.Reads) != (added == 0) {
 			t.Errorf("got %d of %d comments, %v; counts went from %v to %v", len(all), total, err, before, fake.Counts())
 		}
 	}
