@@ -38,14 +38,14 @@ say "Keep dev at two zones. Its stacks now have no changes, and the other plans 
 run 0 "echo 'zones = [\"a\", \"b\"]' >>stacks/network/env/dev.tfvars"
 run 0 "assize plan --base main"
 
-say "The shop's image version changes between plan and apply. Networks and databases are applied as planned.
-# The services no longer match their reviewed plans, so they are refused and DNS is blocked."
+say "The shop's image version changes between plan and apply. The services no longer match their reviewed plans,
+# so the rollout is refused before it changes anything."
 run 0 "sed -i 's/shop:1.4.0/shop:1.5.0/' stacks/service/main.tf"
 run 3 "assize apply"
 
-say "Revert that edit, then plan and apply the remaining stacks."
+say "Revert that edit, then plan and apply again."
 run 0 "git checkout -q stacks/service/main.tf"
-run 0 "assize plan 'stacks/service:*' stacks/dns"
+run 0 "assize plan --base main"
 run 0 "assize apply"
 run 0 "cat .cloud/teahouse.example.zone"
 
