@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/rollout/approval"
 	"github.com/assize-iac/assize/internal/rollout/remote"
 )
@@ -78,6 +79,8 @@ func TestWriteOffsets(t *testing.T) {
 	}{
 		{name: "a covering approval counts", given: setup{bobApproved}, shown: "current"},
 		{name: "one uncovered stack voids it", given: setup{bobApproved, withDNS}, void: 1, shown: "current"},
+		{name: "a denied plan that it saw does not", given: setup{bobApproved, withStatus(api.StackRefused)}, shown: "current"},
+		{name: "a later denied plan does", given: setup{bobApproved, plannedWithin, withStatus(api.StackRefused)}, void: 1, shown: "current"},
 		{name: "it counts without stacks", given: setup{withoutDB, bobApproved}, shown: "current"},
 		{name: "a push voids it even then", given: setup{withoutDB, bobApproved, pushedTo}, void: 1, shown: "current"},
 		{name: "unread reviews stay void", given: setup{firstVoid}, void: 1},

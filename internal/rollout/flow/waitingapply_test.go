@@ -9,6 +9,8 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
 func TestApplyWaitsForAReplan(t *testing.T) {
@@ -60,4 +62,11 @@ func TestApplyWaitsForAReplan(t *testing.T) {
 			t.Errorf("%s: applies %t, waits %+v, replies:\n%s", tc.name, applies, st.Waiting, replies)
 		}
 	}
+}
+
+func TestWaitForChecksKeepsItsDeadline(t *testing.T) {
+	st := setup{}.build()
+	dbOf(st).Requires.ChecksWait = time.Hour
+	st.waitForChecks(Command{resumed: &waitingApply{Until: st.Now}}, nil, []problem.Notice{{Code: remote.ChecksPending}})
+	expectEqual(t, "deadline", st.Waiting.Until, st.Now)
 }

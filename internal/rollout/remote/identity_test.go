@@ -51,3 +51,14 @@ func TestOtherKeys(t *testing.T) {
 		expectWords(t, tc.name, tc.member.OtherKeys(tc.defaultBranch, States{"db": db, "deleted": db}), tc.want)
 	}
 }
+
+func TestRenamedMemberIsTheSameStack(t *testing.T) {
+	r := plannedRollout()
+	renamed := r.Member("app")
+	renamed.MovedFrom = "net"
+	for key, want := range map[string]bool{"app": true, "net": true, "dns": false} {
+		if other := r.Member(key); renamed.IsSameStack(other) != want || other.IsSameStack(renamed) != want {
+			t.Errorf("%s: want %t", key, want)
+		}
+	}
+}
