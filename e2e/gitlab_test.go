@@ -48,6 +48,7 @@ func TestMergeRequestOnFakeGitLab(t *testing.T) {
 
 	host, err := gitlab.Kind().NewHost(forge.Connection{URL: j.fake.URL, Account: "assize"}, forge.Credentials{Token: j.fake.Token("assize")}, http.DefaultTransport)
 	j.check(err)
+	j.removeOwnJobs()
 	j.checkClient(host, nestedName)
 	j.fake.Project(canaryName).Commit("main", canaryFiles())
 	j.runCanary("gitlab", j.fake.Token("author"))
@@ -145,11 +146,20 @@ func (j *gitLabJourney) mergeAutomatically() {
 	j.repo.Commit("main", map[string]string{"assize.yaml": strings.Replace(j.files["assize.yaml"], "{", "{auto_merge: merge, ", 1)})
 	head := j.commitValue("next", "third")
 	n := j.repo.Open("author", "next")
+	j.project.RunPipeline(n, map[string]string{"lint": "success"})
 	j.expectCheck(head, "assize/plan", "success")
 	j.repo.Review(n, "reviewer", "APPROVED")
 	j.repo.Review(n, "second", "APPROVED")
 	j.repo.Comment(n, "author", "assize apply")
 	j.expectText(func() string { return j.project.RunGit("show", "main:app/main.tf") }, "third")
+}
+
+// removeOwnJobs merges a change without a job of the project, so that Assize expects none in later merge requests.
+func (j *gitLabJourney) removeOwnJobs() {
+	j.repo.Commit("no-jobs", map[string]string{"NOTICE": "This project has no CI jobs.\n"})
+	n := j.repo.Open("author", "no-jobs")
+	j.project.RunPipeline(n, map[string]string{"assize/apply": "success"})
+	j.check(j.repo.Merge(n, "author"))
 }
 
 func (j *gitLabJourney) signIn() {
