@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"path"
+	"slices"
 	"strings"
 	"testing"
 
@@ -100,7 +101,8 @@ func TestMoveToAnotherAddress(t *testing.T) {
 	stacks, err := w.store.RepositoryStacks(t.Context(), w.repository)
 	w.must(err)
 	kept := mustCall[v1.Page[v1.Quarantined]](w, v1.ListQuarantine{Stack: stacks["shop"].Stack}).Items
-	if len(kept) == 0 || kept[0].Reason != "backup" || kept[0].Lineage == "" {
+	isFormerState := func(q v1.Quarantined) bool { return q.Reason == "backup" && q.Lineage != "" }
+	if !slices.ContainsFunc(kept, isFormerState) {
 		t.Errorf("got the backups %+v", kept)
 	}
 
