@@ -31,18 +31,18 @@ func (c *connection) ownProcess() *process {
 }
 
 // acquireProcess gives the connection a process of its own.
-func (c *connection) acquireProcess(ctx context.Context, from *pool, known methods) error {
+func (c *connection) acquireProcess(ctx context.Context, from *pool) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.own != nil {
 		return nil
 	}
-	return c.startProcess(ctx, from, known)
+	return c.startProcess(ctx, from)
 }
 
 // startProcess has the process validate the configuration first, as it would without the host,
 // because another may have done so. The caller holds c.mu.
-func (c *connection) startProcess(ctx context.Context, from *pool, known methods) error {
+func (c *connection) startProcess(ctx context.Context, from *pool) error {
 	c.own = from.takeProcess()
 	if err := c.own.waitReady(ctx); err != nil {
 		return unavailableError(err)
@@ -50,7 +50,7 @@ func (c *connection) startProcess(ctx context.Context, from *pool, known methods
 	if c.validation == nil {
 		return nil
 	}
-	_, err := c.own.invokeMethod(ctx, known.validate, *c.validation)
+	_, err := c.own.validateConfiguration(ctx, *c.validation)
 	return err
 }
 
@@ -66,7 +66,7 @@ func (c *connection) beginCall(ctx context.Context, method string, from *pool, k
 		return nil
 	}
 	c.suspended, c.pinned = false, true
-	if err := c.startProcess(ctx, from, known); err != nil {
+	if err := c.startProcess(ctx, from); err != nil {
 		return err
 	}
 	_, err := c.own.invokeMethod(ctx, known.configure, *c.configuration)
@@ -98,20 +98,21 @@ func (c *connection) suspendProcess(configuration []byte) (ended *process) {
 	return ended
 }
 
-// A validationStream remembers the request in its connection.
-type validationStream struct {
-	grpc.ServerStream
-	connection *connection
-}
-
-func (s validationStream) RecvMsg(message any) error {
-	err := s.ServerStream.RecvMsg(message)
-	if err == nil {
-		s.connection.mu.Lock()
-		defer s.connection.mu.Unlock()
-		s.connection.validation = message.(*[]byte)
+// validateIn has a process answer the tool's request to validate a configuration, and remembers the request.
+func (c *connection) validateIn(target *process, stream grpc.ServerStream) error {
+	var request []byte
+	if err := stream.RecvMsg(&request); err != nil {
+		return err
 	}
-	return err
+	c.mu.Lock()
+	c.validation = &request
+	c.mu.Unlock()
+
+	response, err := target.validateConfiguration(stream.Context(), request)
+	if err != nil {
+		return err
+	}
+	return stream.SendMsg(&response)
 }
 
 // A peekedStream repeats the request that was already read from it.

@@ -159,6 +159,21 @@ func TestSchemaCache(t *testing.T) {
 	f.wantHistory()
 }
 
+func TestValidationIsNotRepeated(t *testing.T) {
+	f, m := newFixture(t), methodsOf(6)
+	f.startHost("PROBE_PROTOCOL=6").Close(false) // fills the cache
+	h := f.startHost("PROBE_PROTOCOL=6")
+	first, second := f.dialHost(h), f.dialHost(h)
+	f.mustCall(first, m.validate)
+	f.mustCall(second, m.validate)
+	other := []byte("another configuration")
+	if err := second.Invoke(t.Context(), m.validate, &other, new([]byte), providerrpc.Encoded()); err != nil {
+		t.Fatal(err)
+	}
+	f.mustCall(second, m.configure)
+	f.wantHistory("start ValidateProviderConfig ValidateProviderConfig ConfigureProvider")
+}
+
 func TestProcessPerConfiguration(t *testing.T) {
 	for _, protocol := range []int{5, 6} {
 		f, m := newFixture(t), methodsOf(protocol)

@@ -1,6 +1,7 @@
 package providerhost
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"io"
@@ -91,6 +92,8 @@ type process struct {
 	kept   atomic.Bool // it outlasts its connection, for postponed reads
 	exit   sync.Once
 
+	validated atomic.Pointer[exchange] // the last validation of a configuration
+
 	ready    chan struct{} // closed when the fields below are set
 	err      error
 	client   *plugin.Client
@@ -152,6 +155,22 @@ func (p *process) waitReady(ctx context.Context) error {
 
 func (p *process) invokeMethod(ctx context.Context, method string, request []byte) (response []byte, err error) {
 	err = p.conn.Invoke(ctx, method, &request, &response, providerrpc.Encoded())
+	return response, err
+}
+
+// An exchange is an answered call.
+type exchange struct{ request, response []byte }
+
+// validateConfiguration does not repeat the process's last validation. With each one, a provider
+// of the plugin SDK also checks the schemas of all its resource types.
+func (p *process) validateConfiguration(ctx context.Context, request []byte) ([]byte, error) {
+	if last := p.validated.Load(); last != nil && bytes.Equal(last.request, request) {
+		return last.response, nil
+	}
+	response, err := p.invokeMethod(ctx, methodsOf(p.protocol).validate, request)
+	if err == nil {
+		p.validated.Store(&exchange{request: request, response: response})
+	}
 	return response, err
 }
 

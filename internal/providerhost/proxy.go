@@ -117,10 +117,7 @@ func (p *proxy) handleCall(method string, stream grpc.ServerStream) error {
 	if err := c.beginCall(stream.Context(), method, p.pool, known); err != nil {
 		return err
 	}
-	switch method {
-	case known.validate:
-		stream = validationStream{stream, c}
-	case known.configure:
+	if method == known.configure {
 		if p.TwoPasses {
 			peeked := &peekedStream{ServerStream: stream}
 			if err := stream.RecvMsg(&peeked.request); err != nil {
@@ -130,7 +127,7 @@ func (p *proxy) handleCall(method string, stream grpc.ServerStream) error {
 			p.suspendTwin(c, peeked.request)
 			defer c.setConfiguration(peeked.request)
 		}
-		if err := c.acquireProcess(stream.Context(), p.pool, known); err != nil {
+		if err := c.acquireProcess(stream.Context(), p.pool); err != nil {
 			return err
 		}
 	}
@@ -147,6 +144,8 @@ func (p *proxy) handleCall(method string, stream grpc.ServerStream) error {
 	}
 
 	switch {
+	case method == known.validate:
+		return c.validateIn(target, stream)
 	case p.reads != nil && strings.HasSuffix(method, "/UpgradeResourceState"):
 		return p.reads.forwardUpgrade(method, stream, target, p.schema)
 	case p.reads != nil && strings.HasSuffix(method, "/ReadResource"):
