@@ -224,7 +224,11 @@ func (j *Job) checkCurrent(ctx context.Context) error {
 	if noPreview == nil || j.Stack.IsUnit() { // their other inputs need upstream outputs, or would run hooks
 		err = j.Stack.VerifyFiles(ctx, w.Binding)
 	} else {
-		p, _, err = j.reviewedPlan(ctx, rollout.ReplanSaved)
+		uncached := p == nil // as in another job of a pipeline
+		p, w.Binding, err = j.reviewedPlan(ctx, rollout.ReplanSaved)
+		if err == nil && uncached {
+			j.Stack.CachePlan(p, w.Binding)
+		}
 	}
 	if err != nil || p == nil { // the stack's own apply checks the entries too
 		return err

@@ -148,6 +148,11 @@ func (s *Stack) storeRendered(p *Planned) {
 	}
 }
 
+// CachePlan keeps the verified JSON of the saved plan, so that the apply need not render it again.
+func (s *Stack) CachePlan(p *plan.Plan, b api.Binding) {
+	s.storeRendered(&Planned{Plan: p, Binding: b})
+}
+
 // CachedPlan returns a saved plan without running the tool, or nil.
 func (s *Stack) CachedPlan(v *Saved, b api.Binding) *plan.Plan {
 	p, err := plan.Decode(s.loadRendered(v, b))
