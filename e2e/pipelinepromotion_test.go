@@ -15,6 +15,8 @@ import (
 // The apply of promotedModule needs its own environment's secret, which has two lines.
 const promotedModule = `# These names add the other logins: "azurerm", "google".
 variable "name" {}
+variable "plain" { default = "" }
+output "plain" { value = "${var.plain}-${terraform_data.a.triggers_replace}" }
 resource "terraform_data" "a" {
   triggers_replace = %q
   provisioner "local-exec" {
@@ -41,13 +43,18 @@ func TestPipelineOnGitHubPromotes(t *testing.T) {
 	s := newPipelineSite(t)
 	s.generatePipeline("github", gitHubFile)
 	s.run("../.bin/e2e/actionlint", s.writeFile("lint.yml", s.config))
+	const secret = "Kq83-not-marked"
 	var args []string
 	for _, name := range []string{"dev", "production"} {
+		args = append(args, "-s", strings.ToUpper(name)+"_PLAN_ENV=TF_VAR_plain="+secret)
 		prefix := strings.ToUpper(name) + "_APPLY_"
-		args = append(args, "-s", prefix+"ENV=A=b\nCERTIFICATE<<END\nsecret of\nthe "+name+"\nEND", "--var", prefix+"ARM_CLIENT_ID="+name)
+		args = append(args, "-s", prefix+"ENV=TF_VAR_plain="+secret+"\nCERTIFICATE<<END\nsecret of\nthe "+name+"\nEND", "--var", prefix+"ARM_CLIENT_ID="+name)
 	}
 	s.useAct(s.config, args...)
 	s.promote()
+	if text := s.project.Conversation(1); !strings.Contains(text, "plain") || strings.Contains(text, secret) {
+		t.Errorf("want the output without its secret:\n%s", text)
+	}
 }
 
 func TestPipelineOnGitLabPromotes(t *testing.T) {
