@@ -33,7 +33,11 @@ func (c Change) String() string { return c.Kind + " " + c.Address }
 // Outline returns the changes of a plan's published items. With summaryOnly, their lines are not published.
 func Outline(p *plan.Plan, items []review.Item, summaryOnly bool) (changes []Change) {
 	retries := map[string]*Change{}
+	triggers := map[string]bool{}
 	for _, c := range p.Changes {
+		if isTrigger(c) {
+			triggers[p.ReviewAddress(c.Address)] = true
+		}
 		if c.Deposed != "" {
 			address := p.ReviewAddress(c.Address)
 			retries[review.DeposedName(address, c.Deposed)] = &Change{Address: address, Kind: "replace"}
@@ -48,7 +52,7 @@ func Outline(p *plan.Plan, items []review.Item, summaryOnly bool) (changes []Cha
 			continue
 		}
 		c := Change{Address: item.Address, Kind: item.Kind(), Retries: retries[item.Address]}
-		if !summaryOnly && c.IsLoss() {
+		if !summaryOnly && c.IsLoss() && !triggers[item.Address] {
 			c.Object = digestID(item.Lines)
 		}
 		if !summaryOnly && c.Kind != "destroy" {
@@ -57,6 +61,12 @@ func Outline(p *plan.Plan, items []review.Item, summaryOnly bool) (changes []Cha
 		changes = append(changes, c)
 	}
 	return changes
+}
+
+// isTrigger reports whether a change replaces a resource that exists only in the state. Such a resource
+// often gets a new ID in every apply, so its ID says nothing about a review.
+func isTrigger(c plan.Change) bool {
+	return c.Action == plan.Replace && (c.Type == "terraform_data" || c.Type == "null_resource")
 }
 
 func digestID(lines []review.Line) string {

@@ -10,10 +10,10 @@ import (
 )
 
 // outlineOf returns the outline of a plan with one resource change, given some of its JSON fields.
-func outlineOf(t *testing.T, fields string, summaryOnly bool) []Change {
+func outlineOf(t *testing.T, kind, fields string, summaryOnly bool) []Change {
 	t.Helper()
 	p, err := plan.Decode([]byte(`{"format_version":"1.2","terraform_version":"1.11.5","planned_values":{},"resource_changes":[
-		{"address":"db.a","mode":"managed","type":"db","name":"a","provider_name":"example",` + fields + `}]}`))
+		{"address":"` + kind + `.a","mode":"managed","type":"` + kind + `","name":"a","provider_name":"example",` + fields + `}]}`))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -55,9 +55,9 @@ func TestUnreviewed(t *testing.T) {
 		"a failed replacement":        {shown: resize, now: deposed, others: 1},
 		"an unrelated deposed object": {shown: create, now: deposed, losses: 1},
 	} {
-		line, _ := Record{Stacks: map[string][]Change{"db": outlineOf(t, c.shown, false)}}.Encode()
+		line, _ := Record{Stacks: map[string][]Change{"db": outlineOf(t, "db", c.shown, false)}}.Encode()
 		record, _, err := Decode(line)
-		losses, others := Unreviewed(record.Stacks["db"], outlineOf(t, c.now, false))
+		losses, others := Unreviewed(record.Stacks["db"], outlineOf(t, "db", c.now, false))
 		if err != nil || len(losses) != c.losses || len(others) != c.others {
 			t.Errorf("%s: got the losses %v and the others %v (%v)", name, losses, others, err)
 		}
@@ -69,7 +69,7 @@ func TestOutlineIsIndependentOfHiddenValues(t *testing.T) {
 		outline := func(secret string) []Change {
 			before := fmt.Sprintf(`{"id":"id-of-%s"},"before_sensitive":%s`, secret, marks)
 			after := fmt.Sprintf(`{"password":%q,"copy":"db://%[1]s"},"after_sensitive":%s`, secret, marks)
-			return outlineOf(t, change(`"delete","create"`, before, after), summaryOnly)
+			return outlineOf(t, "db", change(`"delete","create"`, before, after), summaryOnly)
 		}
 		if a, b := outline("Xk29-first-Qz"), outline("Pm47-second-Wy"); len(a) != 1 || !reflect.DeepEqual(a, b) {
 			t.Errorf("with the marks %s: %#v and %#v", marks, a, b)
@@ -86,5 +86,16 @@ func TestLargeRecordKeepsItsLosses(t *testing.T) {
 	record, _, err := Decode(line)
 	if whole || err != nil || !reflect.DeepEqual(record.Stacks["db"], changes[:1]) {
 		t.Errorf("got %d changes, whole %t (%v)", len(record.Stacks["db"]), whole, err)
+	}
+}
+
+func TestTriggerMayHaveAnotherID(t *testing.T) {
+	for kind, want := range map[string]int{"terraform_data": 0, "null_resource": 0, "db": 1} {
+		replace := func(id string) []Change {
+			return outlineOf(t, kind, change(`"delete","create"`, `{"id":"`+id+`","at":"noon"}`, `{},"after_unknown":{"id":true,"at":true}`), false)
+		}
+		if losses, _ := Unreviewed(replace("one"), replace("two")); len(losses) != want {
+			t.Errorf("%s: got the losses %v", kind, losses)
+		}
 	}
 }
