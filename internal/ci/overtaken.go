@@ -11,6 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/statemove"
 )
 
 // CheckLossesStand refuses plans that destroy objects of a stack which the branch has changed since.
@@ -34,17 +35,64 @@ func (j *Job) CheckLossesStand(ctx context.Context, m Manifest) error {
 	if freshness.Err != nil {
 		return fmt.Errorf("cannot compare the plans with the newest commit of %s: %w", j.Branch, freshness.Err)
 	}
-	isBehind := func(k stack.Key) bool { return freshness.Behind[k.String()] != nil }
 	for _, k := range r.Keys() {
-		if !slices.Contains(destroying, k.String()) || !slices.ContainsFunc(append(r.Graph.Dependencies(k), k), isBehind) {
+		if !slices.Contains(destroying, k.String()) || !isOvertaken(r.Graph, freshness, k) {
 			continue
 		}
-		dir := path.Join(j.Dir, k.Path)
-		if j.Checkout.HasPath(ctx, j.Commit, dir) && !j.Checkout.HasPath(ctx, j.Tip, dir) {
-			continue // no later pipeline could empty a deleted stack
+		retired, err := j.isRetired(ctx, r, k)
+		if err != nil {
+			return err
+		}
+		if retired { // no later pipeline could empty its state
+			continue
 		}
 		return problem.New(api.Stale, "the plan of %s destroys objects, but %s has newer changes to that stack or its dependencies", k, j.Branch).
 			WithHint("use the pipeline of the newest commit, %.8s, which includes this one", j.Tip)
 	}
 	return nil
+}
+
+func isOvertaken(g stack.Graph, freshness repo.Freshness, k stack.Key) bool {
+	isBehind := func(k stack.Key) bool { return freshness.Behind[k.String()] != nil }
+	return isBehind(k) || slices.ContainsFunc(g.Dependencies(k), isBehind)
+}
+
+// isRetired reports whether the branch has deleted a stack as this job has it, and no other stack continues it.
+func (j *Job) isRetired(ctx context.Context, r *repo.Repository, k stack.Key) (bool, error) {
+	dir := path.Join(j.Dir, k.Path)
+	if !j.Checkout.HasPath(ctx, j.Commit, dir) || j.Checkout.HasPath(ctx, j.Tip, dir) {
+		return false, nil
+	}
+	beforeDeletion, err := j.Checkout.ListBeforeEdits(ctx, j.Tip, 1, dir)
+	if err != nil || len(beforeDeletion) == 0 {
+		return false, err
+	}
+	if freshness := r.Freshness(ctx, beforeDeletion[0]); freshness.Err != nil || isOvertaken(r.Graph, freshness, k) {
+		return false, freshness.Err
+	}
+
+	top, remove, err := j.Checkout.AddWorkTree(ctx, j.Tip)
+	if err != nil {
+		return false, err
+	}
+	defer remove()
+	tip, err := repo.Open(ctx, filepath.Join(top, j.Dir))
+	if err != nil {
+		return false, err
+	}
+	return len(tip.Scan.Problems) == 0 && !mayHaveSuccessor(r, tip, k), nil
+}
+
+// mayHaveSuccessor reports whether a stack of tip may have the state or the objects of a stack of former.
+func mayHaveSuccessor(former, tip *repo.Repository, k stack.Key) bool {
+	deleted, _ := former.Graph.Stack(k)
+	for _, other := range tip.Keys() {
+		s, _ := tip.Graph.Stack(other)
+		_, existed := former.Graph.Stack(other)
+		known := s.State.ID != "" && deleted.State.ID != ""
+		if (known && s.State == deleted.State) || (!known && !existed) {
+			return true
+		}
+	}
+	return slices.ContainsFunc(tip.Graph.Moves(), func(e statemove.Entry) bool { return e.Source == k.String() && e.TakesFormerState() })
 }

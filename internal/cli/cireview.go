@@ -3,10 +3,12 @@ package cli
 import (
 	"context"
 	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
 
+	"github.com/assize-iac/assize/internal/ci"
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/rollout"
@@ -55,7 +57,13 @@ func (c *ciCommand) planProposed(ctx context.Context, r *rolloutCommand, base *r
 		return err
 	}
 
-	due := append(r.Repository.KeysOf(affected), c.findNeverApplied(ctx, base, s.selected)...)
+	due := r.Repository.KeysOf(affected)
+	if h, err := c.job.ReadHistory(ctx); err != nil {
+		c.addNote(err.Error())
+	} else {
+		due = append(due, c.findNeverApplied(h, base, s.selected)...)
+		c.noteEarlyDeletions(h, base, r.Repository)
+	}
 	keys := keysWhere(s.selected, func(k stack.Key) bool { return s.forced || slices.Contains(due, k) })
 	var o planOptions
 	o.policies.Trusted = &base.Config
@@ -73,13 +81,7 @@ func (c *ciCommand) planProposed(ctx context.Context, r *rolloutCommand, base *r
 
 // findNeverApplied returns the stacks that the pipeline after the merge will plan for lack of a record.
 // It notes those that are behind the target branch.
-func (c *ciCommand) findNeverApplied(ctx context.Context, base *repo.Repository, selected []stack.Key) (keys []stack.Key) {
-	h, err := c.job.ReadHistory(ctx)
-	if err != nil {
-		c.addNote(err.Error())
-		return nil
-	}
-
+func (c *ciCommand) findNeverApplied(h ci.History, base *repo.Repository, selected []stack.Key) (keys []stack.Key) {
 	var behind []string
 	for _, k := range selected {
 		_, existed := base.Graph.Stack(k)
@@ -95,4 +97,19 @@ func (c *ciCommand) findNeverApplied(ctx context.Context, base *repo.Repository,
 		c.addNote(fmt.Sprintf("the newest commit of %s is not applied to %s yet; the pipeline after the merge also applies the rest", c.job.Target, stack.Abbreviate(behind, 5)))
 	}
 	return keys
+}
+
+// noteEarlyDeletions warns of the deleted stacks whose last merges are not applied. No later pipeline plans them.
+func (c *ciCommand) noteEarlyDeletions(h ci.History, base, proposed *repo.Repository) {
+	renamed := slices.Collect(maps.Values(proposed.FormerDirs))
+	for _, k := range base.Keys() {
+		if _, stays := proposed.Graph.Stack(k); stays || slices.Contains(renamed, k.Path) {
+			continue
+		}
+		applied := h.Record.Of(k.String()).Applied
+		isOwn := c.selects(k.String()) && c.job.OtherBranch(k) == ""
+		if isOwn && applied != "" && applied != c.job.Tip {
+			c.addRisks(fmt.Sprintf("the newest commit of %s is not applied to %s, which this change deletes; let that pipeline apply before you merge, or the resources that it destroys will stay", c.job.Target, k))
+		}
+	}
 }
