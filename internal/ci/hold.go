@@ -94,7 +94,7 @@ func (h *Holds) checkReviewed(ctx context.Context, k stack.Key, changes []shown.
 
 	cause, alternative := "no merged pull request showed", "merge a fix"
 	if err != nil {
-		cause, alternative = fmt.Sprintf("cannot read the reviews (%v) of", err), "run the pipeline again"
+		cause, alternative = fmt.Sprintf("the forge cannot be read (%v), so there is no review of", err), "run the pipeline again"
 	} else if h.Job.Forge.Token == "" {
 		cause, alternative = "without "+TokenVariable+" there is no review of", "give all jobs that token for future changes"
 	}
@@ -110,6 +110,9 @@ func (h *Holds) checkReviewed(ctx context.Context, k stack.Key, changes []shown.
 	if slices.Contains(h.Accepted, code) {
 		h.Notes = append(h.Notes, fmt.Sprintf("%s: accepted without a review: %s", k, listChanges(losses)))
 		return nil
+	}
+	if len(h.Accepted) > 0 {
+		alternative = "no given code is for these changes; " + alternative
 	}
 	return problem.New(api.Refused, "%s this: %s", cause, listChanges(losses)).
 		WithHint("%s; or, to accept exactly this, start a manual run with accept set to %s (%s=%[2]s)", alternative, code, AcceptVariable)

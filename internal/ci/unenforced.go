@@ -22,6 +22,7 @@ func DescribeUnenforced(cfg repo.Config, keys []stack.Key) string {
 	add("apply.mode", root.Apply.Mode.Value == "before_merge" && root.Apply.Mode.At != (settings.Position{}))
 	add("apply.auto_merge", root.Apply.AutoMerge.Value != "off")
 	add("apply.require_up_to_date", root.Apply.RequireUpToDate.Value)
+	add("hooks.source", root.HooksSource.Value == "default_branch")
 	add("drift.schedule", root.Drift.Schedule.Value != "")
 
 	for _, k := range keys {

@@ -185,7 +185,8 @@ func (c *ciCommand) planStacks(ctx context.Context, r *rolloutCommand, keys []st
 	report.ID, report.Diagnostics = planned.ID, r.Repository.Diagnostics()
 	report.Risks = append(report.Risks, rollout.ListRisks(r.Repository.Notices)...)
 	report.Warnings = append(report.Warnings, r.Repository.WarningsFor(keys...)...)
-	report.Verdict, report.HasNotices = "Planned", len(r.Repository.Notices) > 0
+	report.Verdict = "Planned"
+	report.HasNotices = len(r.Repository.Notices) > 0 || r.Repository.HasUnplanned
 	if !slices.ContainsFunc(planned.Stacks, rollout.Unfinished) {
 		report.Verdict, report.NextStep = "No changes", ""
 	}

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -42,7 +43,9 @@ func newCIRecoverCmd(g *globals) *cobra.Command {
 		Long:    ciRecoverHelp,
 		Example: "  " + example,
 		Args:    command.RequireOneArg("stack", example),
-		RunE:    func(cmd *cobra.Command, args []string) error { return c.recoverStack(cmd.Context(), args[0]) },
+		RunE: func(cmd *cobra.Command, args []string) error {
+			return c.recoverStack(cmd.Context(), strings.TrimSpace(args[0])) // a manual run passes its input as typed
+		},
 	}
 	c.addJobFlags(cmd)
 	cmd.Flags().BoolVar(&c.discard, "discard", false, "delete the unsaved state instead; resources that only it has are then unmanaged")

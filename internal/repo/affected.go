@@ -57,7 +57,9 @@ func (r *Repository) Affected(ctx context.Context, ref string) (api.Affected, er
 	leftOut, err := r.leftOutChanges()
 	r.LeftStates = r.Graph.StatesLeftBehind(a.Removed, c.Former)
 	r.Notices = slices.Concat(r.Graph.RemovalNotices(a.Removed, c.Former), r.leftOutByScan(), leftOut)
-	a.Warnings = append(a.Warnings, slices.Concat(warnings, problem.Messages(leftOut), r.unplannedChanges(changes.Paths), r.opaqueReads(a))...)
+	unplanned := r.unplannedChanges(changes.Paths)
+	r.HasUnplanned = len(unplanned) > 0
+	a.Warnings = append(a.Warnings, slices.Concat(warnings, problem.Messages(leftOut), unplanned, r.opaqueReads(a))...)
 	r.FormerDirs = map[string]string{}
 	for _, s := range a.Removed {
 		if from, err := stack.ParseKey(s.Key); err == nil && s.RenamedTo != "" {

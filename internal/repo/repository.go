@@ -25,6 +25,8 @@ type Repository struct {
 	Warnings []string         // from selecting stacks; the graph has its own
 	Notices  []problem.Notice // the typed form of the warnings about removed stacks and left-out directories
 
+	// HasUnplanned is set by [Repository.Affected] if configuration outside all stacks has changed.
+	HasUnplanned bool
 	// LeftStates is set by [Repository.Affected]; see [stack.Graph.StatesLeftBehind].
 	LeftStates map[stack.Key]stack.State
 	// FormerDirs is set there too, for each renamed directory.

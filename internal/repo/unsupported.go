@@ -55,7 +55,7 @@ func (r *Repository) unplannedChanges(paths []string) (warnings []string) {
 	}
 	if len(stateless) > 0 {
 		warnings = append(warnings, "affected directories without a backend or lock file are not planned: "+abbreviateNames(stateless)+
-			"; list them under stacks.include, modules.paths or stacks.exclude")
+			"; give them a backend, or list them under stacks.include, modules.paths or stacks.exclude")
 	}
 	return warnings
 }
