@@ -52,7 +52,7 @@ func TestPipelineOnGitHubPromotes(t *testing.T) {
 	}
 	s.useAct(s.config, args...)
 	s.promote()
-	if text := s.project.Conversation(1); !strings.Contains(text, "plain") || strings.Contains(text, secret) {
+	if text := s.comments(); !strings.Contains(text, "plain") || strings.Contains(text, secret) {
 		t.Errorf("want the output without its secret:\n%s", text)
 	}
 }

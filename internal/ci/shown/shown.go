@@ -23,6 +23,8 @@ type Change struct {
 
 	// Retries is set for the loss of a tainted or deposed object. It is the change whose failure leaves such an object.
 	Retries *Change `json:"-"`
+
+	trigger bool // see [isTrigger]
 }
 
 // IsLoss reports whether the change destroys an object.
@@ -51,8 +53,8 @@ func Outline(p *plan.Plan, items []review.Item, summaryOnly bool) (changes []Cha
 		if slices.Contains([]string{"read", "unchanged", "drift", "check", "output"}, item.Kind()) {
 			continue
 		}
-		c := Change{Address: item.Address, Kind: item.Kind(), Retries: retries[item.Address]}
-		if !summaryOnly && c.IsLoss() && !triggers[item.Address] {
+		c := Change{Address: item.Address, Kind: item.Kind(), Retries: retries[item.Address], trigger: triggers[item.Address]}
+		if !summaryOnly && c.IsLoss() {
 			c.Object = digestID(item.Lines)
 		}
 		if !summaryOnly && c.Kind != "destroy" {
@@ -64,7 +66,7 @@ func Outline(p *plan.Plan, items []review.Item, summaryOnly bool) (changes []Cha
 }
 
 // isTrigger reports whether a change replaces a resource that exists only in the state. Such a resource
-// often gets a new ID in every apply, so its ID says nothing about a review.
+// is often replaced in every apply, with no value that a plan could know.
 func isTrigger(c plan.Change) bool {
 	return c.Action == plan.Replace && (c.Type == "terraform_data" || c.Type == "null_resource")
 }
@@ -130,13 +132,14 @@ func Unreviewed(reviewed, current []Change) (losses, others []Change) {
 // hasResultOf reports whether a replacement sets the known values that a shown one did. Its object may
 // be another, if an earlier merge has replaced it since the review.
 func (c Change) hasResultOf(shown Change) bool {
+	recognised := c.trigger
 	for name, sum := range c.Values {
-		if c.Kind == "replace" && sum != "" && sum == shown.Values[name] {
-			c.Object = shown.Object
-			return c.isCoveredBy(shown)
+		if sum != "" && sum == shown.Values[name] {
+			recognised = true
 		}
 	}
-	return false
+	c.Object = shown.Object
+	return c.Kind == "replace" && recognised && c.isCoveredBy(shown)
 }
 
 func (c Change) withoutValues() Change {
