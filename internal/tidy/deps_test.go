@@ -139,7 +139,7 @@ var imports = []struct {
 	{"internal/forge/gitlab", "api forge forge/forgehttp lazy problem"},
 	{"internal/ci/shown", "plan plan/compare report/review"},
 	{"internal/ci/workflow", "api lazy loopback problem repo stack"},
-	{"internal/ci", "api api/v1 atomicfile ci/shown forge/forgehttp forge/gitlab lazy loopback problem repo repo/git report/comment rollout run settings stack"},
+	{"internal/ci", "api api/v1 atomicfile ci/shown forge/forgehttp forge/gitlab lazy loopback problem repo repo/git report/comment rollout run settings stack statemove"},
 	{"internal/forge/codeowners", "forge lazy"},
 	{"internal/forge/lfs", "api forge/forgehttp problem"},
 	{"internal/forge/source", "api lazy problem"},
