@@ -35,6 +35,9 @@ func (r *Repository) findStacks(arg string) ([]stack.Key, error) {
 	if !stack.IsPattern(arg) {
 		s, err := r.Graph.Find(arg)
 		if err != nil {
+			if faults := r.Scan.Faults[path.Clean(arg)]; len(faults) > 0 {
+				return nil, faults[0]
+			}
 			err = cmp.Or(r.ExplainLeftOut(arg), err)
 		}
 		return []stack.Key{s.Key}, err

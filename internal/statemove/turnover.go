@@ -97,25 +97,6 @@ func CheckTurnover(key string, p *plan.Plan, entries []Entry, stacks Stacks) err
 	return nil
 }
 
-// respell returns the entry that may have been meant, if an address passes between the two stacks of a declared
-// entry whose own address is in neither configuration.
-func respell(own place, change *plan.Change, entries []Entry, stacks Stacks) (meant []Entry) {
-	for _, e := range entries {
-		leaves := e.Source == own.Key && change.Action == plan.Delete
-		arrives := e.Destination == own.Key && change.Action == plan.Create
-		if e.Dropped || e.Gone || !leaves && !arrives || stacks.FindDeclaration(e.Destination, e.To) != Absent {
-			continue
-		}
-		passes := stacks.FindDeclaration(e.Source, own.address) == Absent && stacks.FindDeclaration(e.Destination, own.address) == Present
-		if passes && stacks.FindDeclaration(e.Source, e.From) == Absent {
-			e.From, e.To, e.Dropped = own.address, own.address, true
-			e.Position += " may be misspelt"
-			meant = append(meant, e)
-		}
-	}
-	return meant
-}
-
 func checkCreate(own place, other counterpart, stacks Stacks) error {
 	if other.findDeclaration(stacks) == Present {
 		return nil
@@ -162,6 +143,7 @@ func checkDestroy(own place, other counterpart, stacks Stacks, change *plan.Chan
 // suggestMove returns the step that takes an object from the state that has it to the stack that declares it.
 // The counterpart is one of the two.
 func (c counterpart) suggestMove(from, to place) string {
+	const behind = "if this branch is behind, merge or rebase; to move the object, "
 	e := c.entry
 	switch source, destination := e.Sides(); {
 	case source == from.Side && destination == to.Side && !e.Dropped && !e.Gone:
@@ -170,6 +152,8 @@ func (c counterpart) suggestMove(from, to place) string {
 		return "move the whole state to " + e.Destination + " first, and this object in a later change"
 	case source == from.Side && destination == to.Side:
 		from.address, to.address = e.From, e.To
+	case source == to.Side && e.From == "" && !from.Former: // the stack that took all objects may have others
+		return behind + describeEntries(to.Key, []string{formatEntry(from, to)}) + ", with an entry for each object that returns"
 	case source == to.Side && destination == from.Side:
 		from.address, to.address = e.To, e.From
 	}
@@ -180,5 +164,5 @@ func (c counterpart) suggestMove(from, to place) string {
 	} else if from.Former {
 		step = "give " + from.Key + " that state again, if only with a backend, and " + step
 	}
-	return "if this branch is behind, merge or rebase; to move the object, " + step
+	return behind + step
 }

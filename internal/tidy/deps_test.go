@@ -45,7 +45,7 @@ var imports = []struct {
 	{"internal/plan/compare", "api plan plan/mark plan/planjson"},
 	{"internal/state", "api lazy problem"},
 	{"internal/repo/scan/partial", "lazy"},
-	{"internal/statemove", "api lazy plan problem"},
+	{"internal/statemove", "api lazy plan problem strict"},
 	{"internal/stack", "api problem statemove"},
 	{"internal/check", "api diagnostic/ansi lazy plan policy problem repo/scan/partial textfile"},
 	{"internal/check/checkspec", "api check lazy policy problem"},

@@ -1,0 +1,76 @@
+package statemove
+
+import (
+	"strings"
+
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/strict"
+)
+
+// respell returns the entries that may have been meant for an object that a plan deletes or creates.
+// A misspelt entry is an error only in the change that adds it, and that change can be pushed without a plan.
+func respell(own place, change *plan.Change, entries []Entry, stacks Stacks) (meant []Entry) {
+	for _, e := range entries {
+		leaves := e.Source == own.Key && change.Action == plan.Delete
+		arrives := e.Destination == own.Key && change.Action == plan.Create
+		if e.Dropped || e.Gone || !(leaves || arrives) {
+			continue
+		}
+
+		var from, to string
+		switch {
+		case stacks.FindDeclaration(e.Destination, e.To) == Absent:
+			if stacks.FindDeclaration(e.Destination, own.address) == Present {
+				from, to = own.address, own.address
+			}
+		case e.From == e.To: // the destination confirms the spelling
+		case leaves:
+			from, to = findSimilar(own.address, e.From), e.To
+		case covers(e.To, own.address):
+			from, to = e.findSimilarOrphan(stacks), e.To
+		}
+		if from == "" {
+			continue
+		}
+
+		if stacks.FindDeclaration(e.Source, from) == Absent && stacks.FindDeclaration(e.Source, e.From) == Absent {
+			e.From, e.To = from, to
+			e.Dropped = true
+			e.Position += " may be misspelt"
+			meant = append(meant, e)
+		}
+	}
+	return meant
+}
+
+// findSimilarOrphan returns an address like From that the source has in its state but not in its configuration, or "".
+func (e Entry) findSimilarOrphan(stacks Stacks) string {
+	state, err := stacks.ReadState(Side{Key: e.Source})
+	if err != nil {
+		return "" // the check of the entry itself reports it
+	}
+	if state.Has(e.From) {
+		return ""
+	}
+	for _, o := range state.find("") {
+		similar := findSimilar(o.name, e.From)
+		if similar != "" && stacks.FindDeclaration(e.Source, similar) == Absent {
+			return similar
+		}
+	}
+	return ""
+}
+
+// findSimilar returns the object, or its resource or module, if that differs from written only by a typing mistake.
+func findSimilar(object, written string) string {
+	if covers(written, object) {
+		return ""
+	}
+	for end := len(object); end > 0; end = strings.LastIndexAny(object[:end], ".[") {
+		sameDepth := strings.Count(object[:end], ".") == strings.Count(written, ".")
+		if sameDepth && strict.Near(written, []string{object[:end]}) != "" {
+			return object[:end]
+		}
+	}
+	return ""
+}
