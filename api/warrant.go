@@ -77,6 +77,12 @@ type Binding struct {
 	// Checks is the digest of the stored results of checks, which an apply evaluates again.
 	Checks string `json:"checks,omitempty"`
 
+	// Address has a salted digest of each setting of the backend that is not a login, and of the variables
+	// that direct the stack's providers. If it is set, an apply compares it instead of Backend.
+	Address map[string]string `json:"address,omitempty"`
+	// Cluster is the salted digest of the API server that the environment gives the Kubernetes providers, if any.
+	Cluster string `json:"cluster,omitempty"`
+
 	Unit *BoundUnit `json:"unit,omitempty"` // nil unless the stack is a Terragrunt unit
 }
 

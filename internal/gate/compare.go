@@ -22,13 +22,8 @@ func Compare(was, now api.Binding) []problem.Notice {
 		refusals = append(refusals, newRefusal("tool",
 			fmt.Sprintf("the plan was made with %s %s, but the current tool is %s", was.Tool.Name, was.Tool.Version, orNone(now.Tool.Version)), replan()))
 	}
-	// Two backends may hold copies of one state, so its lineage and serial do
-	// not tell them apart.
-	if hasChanged(was.Backend, now.Backend) {
-		refusals = append(refusals, newRefusal("backend",
-			"the backend has changed since the plan was made: its settings or environment variables differ", replan()))
-	}
-	if changed := describeDifferences(was.Modules, now.Modules); changed != "" {
+	refusals = append(refusals, compareBackend(was, now)...)
+	if changed := DescribeDifferences(was.Modules, now.Modules); changed != "" {
 		refusals = append(refusals, newRefusal("module", "a remote module's content has changed since the plan was made: "+changed, replan()))
 	}
 	if was.State == now.State && was.StateDigest != now.StateDigest {
@@ -38,9 +33,47 @@ func Compare(was, now api.Binding) []problem.Notice {
 	return append(refusals, compareState(was.State, now.State)...)
 }
 
+// compareBackend refuses a plan that was made for another address. Two backends may hold copies of
+// one state, so its lineage and serial do not tell them apart.
+func compareBackend(was, now api.Binding) []problem.Notice {
+	changed := DescribeDifferences(was.Address, now.Address)
+	if len(was.Address) == 0 && hasChanged(was.Backend, now.Backend) { // a plan of an earlier release
+		changed = "its settings or environment variables differ"
+	}
+	if changed == "" {
+		return nil
+	}
+
+	subject := "the backend"
+	if maps.Equal(withoutProviders(was.Address), withoutProviders(now.Address)) && len(was.Address) > 0 {
+		subject = "the environment of a provider"
+	}
+	return []problem.Notice{newRefusal("backend", subject+" has changed since the plan was made: "+changed,
+		replan().Between("give the apply the same value as the plan, or run ", " with the new one"))}
+}
+
+// ProviderVariablePrefix starts the keys of [api.Binding.Address] that belong to a provider.
+const ProviderVariablePrefix = "$"
+
+func withoutProviders(address map[string]string) map[string]string {
+	address = maps.Clone(address)
+	maps.DeleteFunc(address, func(name, _ string) bool { return strings.HasPrefix(name, ProviderVariablePrefix) })
+	return address
+}
+
+// CompareCluster refuses a plan whose providers would reach another cluster. The environment names
+// none if the providers have settings of their own, or if an apply has yet to write the kubeconfig.
+func CompareCluster(was, now string) []problem.Notice {
+	if was == "" || now == "" || was == now {
+		return nil
+	}
+	return []problem.Notice{newRefusal("backend", "the kubeconfig or KUBE_HOST gives the providers another cluster than when the plan was made",
+		replan().Between("log in to the plan's cluster, or run ", " for this one"))}
+}
+
 // CompareOutputs refuses a plan if an upstream output that it uses has changed.
 func CompareOutputs(was, now map[string]string) []problem.Notice {
-	if changed := describeDifferences(was, now); changed != "" {
+	if changed := DescribeDifferences(was, now); changed != "" {
 		return []problem.Notice{newRefusal("upstream", "an upstream output has changed since the plan was made: "+changed, replan())}
 	}
 	return nil
@@ -65,11 +98,11 @@ func describeChangedFiles(was, now map[string]string) string {
 	if len(was) == 0 || len(now) == 0 {
 		return ""
 	}
-	return describeDifferences(was, now)
+	return DescribeDifferences(was, now)
 }
 
-// describeDifferences names the first entries that were added, removed or changed, or returns "".
-func describeDifferences(was, now map[string]string) string {
+// DescribeDifferences names the first entries that were added, removed or changed, or returns "".
+func DescribeDifferences(was, now map[string]string) string {
 	both := map[string]string{}
 	maps.Copy(both, was)
 	maps.Copy(both, now)
@@ -114,7 +147,7 @@ func CompareWithoutTool(was, now api.Binding) []problem.Notice {
 		add("lock_file", "the lock file .terraform.lock.hcl "+describeChange(was.LockFile, now.LockFile)+" since the plan was made", replan())
 	}
 	if hasChanged(was.Variables, now.Variables) {
-		which := cmp.Or(describeDifferences(valueDigests(was), valueDigests(now)), "a variable file or TF_VAR_* differs")
+		which := cmp.Or(DescribeDifferences(valueDigests(was), valueDigests(now)), "a variable file or TF_VAR_* differs")
 		add("variables", "the variables have changed since the plan was made: "+which, variablesHint(was, now))
 	}
 	refusals = append(refusals, CompareFiles(was, now)...)
@@ -262,7 +295,7 @@ func orNone(text string) string {
 
 // CompareFiles compares the files that the configuration reads.
 func CompareFiles(was, now api.Binding) []problem.Notice {
-	if changed := describeDifferences(was.Inputs, now.Inputs); changed != "" {
+	if changed := DescribeDifferences(was.Inputs, now.Inputs); changed != "" {
 		return []problem.Notice{newRefusal("file", "a file that the configuration reads has changed since the plan was made: "+changed, replan())}
 	}
 	return nil

@@ -15,7 +15,7 @@ func CompareUnit(was, now *api.BoundUnit) []problem.Notice {
 	case hasChanged(was.Terragrunt, now.Terragrunt):
 		return []problem.Notice{newRefusal("tool", "terragrunt has a different checksum than when the plan was made", replan())}
 	}
-	if changed := describeDifferences(was.Files, now.Files); changed != "" {
+	if changed := DescribeDifferences(was.Files, now.Files); changed != "" {
 		return []problem.Notice{newRefusal("unit", "a file of the Terragrunt unit has changed since the plan was made: "+changed, replan())}
 	}
 	return nil
@@ -23,7 +23,7 @@ func CompareUnit(was, now *api.BoundUnit) []problem.Notice {
 
 // CompareInputs refuses a plan if Terragrunt gives a variable another value.
 func CompareInputs(was, now api.Binding) []problem.Notice {
-	if changed := describeDifferences(valueDigests(was), valueDigests(now)); changed != "" {
+	if changed := DescribeDifferences(valueDigests(was), valueDigests(now)); changed != "" {
 		return []problem.Notice{newRefusal("variables", "the inputs of the Terragrunt unit have changed since the plan was made: "+changed, replan())}
 	}
 	return nil

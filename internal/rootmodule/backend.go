@@ -117,6 +117,25 @@ func isolateStateBlock(block *hcl.Block, source []byte) (name string, content []
 	return "main.tf.json", text
 }
 
+// WithoutBackend returns the text of a file without its backend block, for comparison. It may not be valid syntax.
+func WithoutBackend(name string, data []byte) []byte {
+	if !bytes.Contains(data, []byte("backend")) {
+		return data
+	}
+	body, diags := scan.Parse(data, name)
+	if diags.HasErrors() {
+		return data
+	}
+	for _, terraform := range findBlocks(body, &hcl.BodySchema{Blocks: fileSchema.Blocks[:1]}) {
+		for _, block := range findBlocks(terraform.Body, stateSchema) {
+			if block.Type == "backend" {
+				return slices.Concat(data[:block.DefRange.Start.Byte], data[bodyEnd(block.Body).End.Byte:])
+			}
+		}
+	}
+	return data
+}
+
 // removeStateBlocks leaves a file with invalid syntax as it is, for the tool to report.
 func removeStateBlocks(name string, data []byte) (_ []byte, removed bool) {
 	if strings.HasSuffix(name, ".json") {

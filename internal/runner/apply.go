@@ -102,6 +102,9 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 		v.started = true
 		return nil, session.Apply(ctx, v.copy, v.remote.Arguments...)
 	}
+	if err := s.Session.UseCurrentLogin(v.copy); err != nil {
+		return nil, writeError(v.copy, err)
+	}
 	backup := newPlanBackup(v.private, v.plan, v.beside, v.warrant) // closed with v
 	if err := v.Claim(); err != nil {
 		return nil, err

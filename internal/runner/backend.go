@@ -36,9 +36,8 @@ var credentials = []string{
 	"headers", "client_certificate_pem", "client_private_key_pem",
 }
 
-// backendDigest returns a digest of the state's location: the backend record written by init, and the
-// variables that affect it. The record's configuration hash is omitted, because it covers
-// credentials and the configuration is bound separately.
+// backendDigest returns [api.Binding.Backend], which only the plans of earlier releases are compared by.
+// It and the two lists above must therefore stay as they are; see [Stack.hashAddress].
 func (s *Stack) backendDigest(b api.Binding) (string, error) {
 	kind, config, err := s.recordedBackend()
 	if err != nil {
@@ -148,8 +147,11 @@ func (s *Stack) checkStateIsDurable() error {
 	return nil
 }
 
-func steersBackend(name string) bool {
-	return slices.ContainsFunc(steering, func(s string) bool {
+func steersBackend(name string) bool { return matchesVariable(steering, name) }
+
+// matchesVariable reports whether a name is listed. A pattern that ends in * is a prefix.
+func matchesVariable(patterns []string, name string) bool {
+	return slices.ContainsFunc(patterns, func(s string) bool {
 		if prefix, ok := strings.CutSuffix(s, "*"); ok {
 			return strings.HasPrefix(name, prefix)
 		}

@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/tofutest"
 )
 
-// The backend's digest changes with the state's location, and with nothing else.
+// The plans of earlier releases are compared by the backend's digest.
 func TestBackend(t *testing.T) {
 	t.Parallel()
 	const record = `{"version":3,"terraform_version":"1.12.6","backend":{"type":"http","config":{"address":"https://a/1","password":"hunter2"},"hash":7}}`

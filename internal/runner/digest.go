@@ -17,6 +17,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/rootmodule"
 )
 
 // lockFileName is the dependency lock file of both tools.
@@ -30,11 +31,13 @@ var configurationSuffixes = []string{".tf", ".tf.json", ".tofu", ".tofu.json"}
 // local modules it calls, by relative name and content. Remote modules are hashed by
 // [Stack.hashModules]. The per-file digests only identify changed files, and are nil if there are
 // more than filesMax.
-func (s *Stack) hashConfiguration() (digest string, files map[string]string, err error) {
+func (s *Stack) hashConfiguration(b api.Binding) (digest string, files map[string]string, err error) {
 	dirs, err := s.localModules()
 	if err != nil {
 		return "", nil, err
 	}
+	// Terragrunt writes the job's login into the backend block, whose other settings are in the address.
+	skipsBackend := s.unit != nil && b.Address != nil
 	files = map[string]string{}
 	h := sha256.New()
 	fmt.Fprintln(h, "assize.configuration/v1")
@@ -49,7 +52,11 @@ func (s *Stack) hashConfiguration() (digest string, files map[string]string, err
 			if s.isVolatileFile(path) {
 				continue
 			}
-			if err := s.hashFile(io.MultiWriter(h, one), path); err != nil {
+			hashFile := s.hashFile
+			if skipsBackend && dir == "." {
+				hashFile = s.hashWithoutBackend
+			}
+			if err := hashFile(io.MultiWriter(h, one), path); err != nil {
 				return "", nil, err
 			}
 			if utf8.ValidString(path) { // JSON would alter a name that is not UTF-8
@@ -121,6 +128,16 @@ func (s *Stack) hashFile(h io.Writer, name string) error {
 	}
 	fmt.Fprintf(h, "%q %d\n", filepath.ToSlash(name), len(data))
 	h.Write(data)
+	return nil
+}
+
+// hashWithoutBackend is [Stack.hashFile] for a configuration file whose backend block does not count.
+func (s *Stack) hashWithoutBackend(h io.Writer, name string) error {
+	data, err := readRegular(s.resolvePath(name))
+	if err != nil {
+		return s.hashFile(h, name)
+	}
+	fmt.Fprintf(h, "%q %q\n", filepath.ToSlash(name), rootmodule.WithoutBackend(name, data))
 	return nil
 }
 

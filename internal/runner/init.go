@@ -107,14 +107,15 @@ func (s *Stack) initInWorkspace(ctx context.Context, session tofu.Session, flags
 func (s *Stack) runInit(ctx context.Context, session tofu.Session, flags []string, locked bool) (err error) {
 	s.forgetInit()
 	note := s.annotateDiagnostics(&session)
-	if locked {
-		err = session.InitLocked(ctx, flags...)
-	} else {
-		if s.upgrade {
-			flags, s.upgrade = append(slices.Clip(flags), "-upgrade"), false
-		}
-		err = errors.Join(session.Init(ctx, flags...), s.returnLock())
+	if s.upgrade && !locked {
+		flags, s.upgrade = append(slices.Clip(flags), "-upgrade"), false
 	}
+	err = s.initWithLogin(session, func(session tofu.Session, more ...string) error {
+		if locked {
+			return session.InitLocked(ctx, slices.Concat(flags, more)...)
+		}
+		return errors.Join(session.Init(ctx, slices.Concat(flags, more)...), s.returnLock())
+	})
 	if err == nil {
 		err = s.checkStateIsDurable()
 	}

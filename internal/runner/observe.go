@@ -116,7 +116,7 @@ func (s *Stack) HashInputs(b api.Binding) (api.Binding, error) {
 	if now.Tool.Digest, err = s.Session.Tool.Digest(); err != nil {
 		return api.Binding{}, err
 	}
-	if now.Configuration, now.Files, err = s.hashConfiguration(); err != nil {
+	if now.Configuration, now.Files, err = s.hashConfiguration(b); err != nil {
 		return api.Binding{}, err
 	}
 	if now.Inputs, err = s.hashFiles(b); err != nil {
@@ -137,6 +137,10 @@ func (s *Stack) HashInputs(b api.Binding) (api.Binding, error) {
 	if now.Backend, err = s.backendDigest(b); err != nil {
 		return api.Binding{}, err
 	}
+	if now.Address, err = s.hashAddress(b); err != nil {
+		return api.Binding{}, err
+	}
+	now.Cluster = s.hashCluster(b.Salt)
 	if now.Settings, err = s.settingsDigest(b.Salt); err != nil {
 		return api.Binding{}, err
 	}

@@ -359,7 +359,7 @@ func (s *Stack) bindInputs(p *Planned, started time.Time) (err error) {
 func (s *Stack) baseBinding(o Options) api.Binding {
 	return api.Binding{
 		Mode: string(s.mode), Salt: cmp.Or(o.Salt, rand.Text()), VarFiles: s.VarFiles(), Values: map[string]api.BoundVariable{},
-		Flags: Arguments(o.Flags), Options: o.Flags.Options, Provenance: o.Provenance, Unit: s.unitOrigin(),
+		Flags: Arguments(o.Flags), Options: o.Flags.Options, Provenance: o.Provenance, Unit: s.unitOrigin(), Address: map[string]string{},
 	}
 }
 
@@ -369,7 +369,7 @@ func checkInputsUnchanged(before, after api.Binding) error {
 		{"the configuration", before.Configuration, after.Configuration},
 		{"the lock file", before.LockFile, after.LockFile},
 		{"a variable file", before.Variables, after.Variables},
-		{"the backend", before.Backend, after.Backend},
+		{"the backend", hashValue(before.Address), hashValue(after.Address)},
 		{"the workspace", before.Workspace, after.Workspace},
 		{"the tool", before.Tool.Digest, after.Tool.Digest},
 	} {

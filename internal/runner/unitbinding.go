@@ -172,7 +172,7 @@ func (s *Stack) BindRemoteUnit(salt string) (b api.Binding, err error) {
 	if b.Unit.Terragrunt, err = s.unit.program.Digest(); err != nil {
 		return b, err
 	}
-	b.Configuration, b.Files, err = s.hashConfiguration()
+	b.Configuration, b.Files, err = s.hashConfiguration(b)
 	return b, err
 }
 

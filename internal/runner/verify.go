@@ -32,7 +32,11 @@ func (s *Stack) Verify(ctx context.Context, planned api.Binding, planDigest stri
 	if err = s.Prepare(ctx); err == nil {
 		var observed api.Binding
 		if observed, err = s.Observe(ctx, query); err == nil {
-			return observed, run.Refuse(gate.Compare(planned, observed))
+			refusals := gate.Compare(planned, observed)
+			if !s.hasApplyHooks() { // which may log in
+				refusals = append(refusals, gate.CompareCluster(planned.Cluster, observed.Cluster)...)
+			}
+			return observed, run.Refuse(refusals)
 		}
 	}
 	// A changed input is the more useful explanation of a failed init.
@@ -41,6 +45,11 @@ func (s *Stack) Verify(ctx context.Context, planned api.Binding, planDigest stri
 		return now, run.Refuse(early)
 	}
 	return now, s.explainEncrypted(err)
+}
+
+// hasApplyHooks reports whether a hook may run between the verification of a plan and its apply.
+func (s *Stack) hasApplyHooks() bool {
+	return s.HasHook("pre-apply") || s.unit != nil && s.unit.scanned.HasHooks()
 }
 
 // VerifyFiles is the part of [Stack.Verify] that needs no variables and runs no hook.
@@ -55,7 +64,7 @@ func (s *Stack) VerifyFiles(ctx context.Context, planned api.Binding) (err error
 	if now.Settings, err = s.settingsDigest(planned.Salt); err != nil {
 		return err
 	}
-	digest, files, err := s.hashConfiguration()
+	digest, files, err := s.hashConfiguration(planned)
 	if err != nil {
 		return err
 	}
@@ -117,6 +126,9 @@ func (s *Stack) PreApply(ctx context.Context, v *Saved, p *plan.Plan, d gate.Dec
 		if err := s.requireEphemeral(w.Binding, false); err != nil {
 			return err
 		}
+	}
+	if err := s.verifyCluster(w.Binding); err != nil {
+		return err
 	}
 	return s.Recheck(w.Binding, w.Binding) // the tool itself compares the state's serial
 }

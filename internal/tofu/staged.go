@@ -5,13 +5,10 @@ import (
 	"cmp"
 	"encoding/json"
 	"errors"
-	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
-
-	"github.com/vmihailenco/msgpack/v5"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
@@ -125,8 +122,7 @@ func (s *Session) unknownFormatError(part string) error {
 }
 
 // restoreBackend replaces the local backend in an encoded plan.
-func (s *Session) restoreBackend(planned []byte) (restored []byte, _ error) {
-	const backendField, typeField, configField, workspaceField, msgpackField = 13, 1, 2, 3, 1
+func (s *Session) restoreBackend(planned []byte) ([]byte, error) {
 	_, backend, err := s.readBackendRecord()
 	if backend == nil {
 		return planned, err
@@ -135,21 +131,5 @@ func (s *Session) restoreBackend(planned []byte) (restored []byte, _ error) {
 	if kind, _ := providerrpc.Lookup(staged, typeField); string(kind) != "local" {
 		return nil, s.unknownFormatError("an unknown backend record")
 	}
-	config, err := msgpack.Marshal(backend["config"]) // numbers become strings, which the tools accept for them
-	if err != nil {
-		return nil, err
-	}
-
-	workspace, _ := providerrpc.Lookup(staged, workspaceField)
-	real := providerrpc.AppendField(nil, typeField, fmt.Append(nil, backend["type"]))
-	real = providerrpc.AppendField(real, configField, providerrpc.AppendField(nil, msgpackField, config))
-	real = providerrpc.AppendField(real, workspaceField, workspace)
-
-	fields, err := providerrpc.Fields(planned)
-	for _, f := range fields {
-		if f.Number != backendField {
-			restored = append(restored, f.Encoded...)
-		}
-	}
-	return providerrpc.AppendField(restored, backendField, real), err
+	return replaceBackend(planned, backend)
 }

@@ -89,10 +89,13 @@ func (p location) withEnvironment(getenv func(string) string) location {
 	return p
 }
 
+// connectionParts are the fields of a connection string that select a database.
+var connectionParts = []string{"host", "hostaddr", "port", "dbname", "user", "service"}
+
 // completeConnection merges a connection string with the variables of the PostgreSQL client.
 func (p location) completeConnection() {
 	fields, query := parseConnection(p.values["conn_str"])
-	for _, name := range []string{"host", "hostaddr", "port", "dbname", "user", "service"} {
+	for _, name := range connectionParts {
 		if text := cmp.Or(query.Get(name), fields[name]); text != "" {
 			p.setAttribute(":"+name, text, true)
 		}

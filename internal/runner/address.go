@@ -1,0 +1,92 @@
+package runner
+
+import (
+	"maps"
+	"path"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/gate"
+	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/run"
+)
+
+// This file binds a plan to the places that its apply writes to (docs/concepts/warrant.md#addresses-and-logins).
+
+// providerVariables direct a provider to an account or a server, which a plan file does not record.
+var providerVariables = map[string][]string{
+	"aws":        {"AWS_PROFILE", "AWS_REGION", "AWS_DEFAULT_REGION", "AWS_ENDPOINT_URL*"},
+	"awscc":      {"AWS_PROFILE", "AWS_REGION", "AWS_DEFAULT_REGION"},
+	"azapi":      {"ARM_SUBSCRIPTION_ID", "ARM_TENANT_ID", "ARM_ENVIRONMENT"},
+	"azuread":    {"ARM_TENANT_ID", "ARM_ENVIRONMENT"},
+	"azurerm":    {"ARM_SUBSCRIPTION_ID", "ARM_TENANT_ID", "ARM_ENVIRONMENT"},
+	"consul":     {"CONSUL_HTTP_ADDR"},
+	"postgresql": {"PGHOST", "PGPORT", "PGDATABASE"},
+}
+
+// clusterProviders find their cluster as the kubernetes backend does.
+var clusterProviders = []string{"helm", "kubectl", "kubernetes"}
+
+// hashAddress returns the current value of [api.Binding.Address], or nil if b has none.
+func (s *Stack) hashAddress(b api.Binding) (map[string]string, error) {
+	if b.Address == nil {
+		return nil, nil
+	}
+	tool := s.asPlanned(b)
+	address, err := s.readAddress(tool.Getenv)
+	if err != nil {
+		return nil, err
+	}
+	for _, provider := range s.lockedProviders() {
+		directs := func(name string) bool { return matchesVariable(providerVariables[provider], name) }
+		for name, value := range tool.Matching(directs) {
+			address[gate.ProviderVariablePrefix+name] = value
+		}
+	}
+
+	maps.DeleteFunc(address, func(_, value string) bool { return value == "" })
+	for name, value := range address {
+		address[name] = hashValue(b.Salt, name, value)
+	}
+	return address, nil
+}
+
+// readAddress returns the address of the initialised backend.
+func (s *Stack) readAddress(getenv func(string) string) (map[string]string, error) {
+	kind, config, err := s.recordedBackend()
+	if err != nil {
+		return nil, err
+	}
+	address := scan.BoundAddress(kind, config, getenv)
+	if kind == "kubernetes" {
+		address["cluster"] = s.findCluster(config)
+	}
+	return address, nil
+}
+
+// lockedProviders returns the types of the providers in the lock file, such as aws.
+func (s *Stack) lockedProviders() (types []string) {
+	locked, _ := readRegular(s.resolvePath(lockFileName)) // its digest reports an unreadable one
+	for _, match := range lockedProvider().FindAllSubmatch(locked, -1) {
+		types = append(types, path.Base(string(match[1])))
+	}
+	return types
+}
+
+// hashCluster returns the current value of [api.Binding.Cluster].
+func (s *Stack) hashCluster(salt string) string {
+	usesCluster := func(provider string) bool { return slices.Contains(clusterProviders, provider) }
+	if !slices.ContainsFunc(s.lockedProviders(), usesCluster) {
+		return ""
+	}
+	server := s.findCluster(nil)
+	if server == "" {
+		return ""
+	}
+	return hashValue(salt, server)
+}
+
+// verifyCluster refuses a plan whose providers would reach another cluster. Hooks that may log in must have run.
+func (s *Stack) verifyCluster(planned api.Binding) error {
+	return run.Refuse(gate.CompareCluster(planned.Cluster, s.hashCluster(planned.Salt)))
+}
