@@ -16,7 +16,7 @@ type Diagnostic struct {
 	Line     int    `json:"line,omitempty"`
 	Address  string `json:"address,omitempty" doc:"of the resource"`
 	Snippet  string `json:"snippet,omitempty" doc:"the source lines and values that the tool quotes; omitted with plan_output: summary"`
-	Code     string `json:"code,omitempty" doc:"unit_skipped or unit_failed, for those two reports about a Terragrunt unit"`
+	Code     string `json:"code,omitempty" doc:"unit_skipped or unit_failed, for those two reports about a Terragrunt unit; outputs_unchanged or outputs_new after a failed preview"`
 }
 
 // An ApplyResult says how far an apply got. It contains no sensitive value.

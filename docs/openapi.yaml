@@ -6939,7 +6939,7 @@ components:
           description: of the resource
           type: string
         code:
-          description: unit_skipped or unit_failed, for those two reports about a Terragrunt unit
+          description: unit_skipped or unit_failed, for those two reports about a Terragrunt unit; outputs_unchanged or outputs_new after a failed preview
           type: string
         detail:
           description: 'may have several lines; omitted with plan_output: summary'

@@ -25,7 +25,16 @@ const (
 	UnitSkipped = "unit_skipped" // a Terragrunt unit's exclude block applies
 	UnitFailed  = "unit_failed"  // Terragrunt itself has failed, and the summary quotes it
 	InputFailed = "input_failed"
+
+	// These warnings follow a failed preview on a server.
+	OutputsUnchanged = "outputs_unchanged" // every upstream output that the stack uses stays the same
+	OutputsNew       = "outputs_new"       // every upstream output that the stack uses stays the same or is new
 )
+
+// HasCode reports whether a diagnostic has one of the codes.
+func HasCode(all []api.Diagnostic, codes ...string) bool {
+	return slices.ContainsFunc(all, func(d api.Diagnostic) bool { return slices.Contains(codes, d.Code) })
+}
 
 // AppliedBut starts the error of a step that follows a complete apply.
 const AppliedBut = "the plan was applied, but "

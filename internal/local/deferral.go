@@ -22,7 +22,7 @@ import (
 
 // findDeferral returns the stacks whose apply could correct a failed plan, and a warning that says
 // why. pending are the planned outputs that it read.
-func (p *planner) findDeferral(j *Job, pending preview.Pending, err error) (upstream []string, reason string) {
+func (p *planner) findDeferral(j *Job, pending preview.Pending, use runner.OutputUse, err error) (upstream []string, reason string) {
 	if deferred, ok := errors.AsType[*unitrun.DeferError](err); ok {
 		return pending.Keys(), deferred.Error()
 	}
@@ -37,7 +37,7 @@ func (p *planner) findDeferral(j *Job, pending preview.Pending, err error) (upst
 	failure := rollout.Failure{Errors: report.Errors(), Previewed: len(pending) > 0}
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	failure.Altered = slices.ContainsFunc(pending.Keys(), func(key string) bool { return p.altered[key] })
+	failure.Altered = use == runner.UsesAltered && slices.ContainsFunc(pending.Keys(), func(key string) bool { return p.altered[key] })
 	for _, k := range p.stacks.Dependencies(j.Key) {
 		if p.changed[k.String()] {
 			upstream = append(upstream, k.String())
@@ -92,10 +92,21 @@ func (p *planner) unpreviewed(k stack.Key) (upstream []string) {
 // noteUnpreviewed records the readers that were blocked, interrupted, or failed before their preview.
 func (p *planner) noteUnpreviewed(record *record, results []api.StackResult) {
 	for _, result := range results {
-		if k, err := stack.ParseKey(result.Stack); err == nil && !result.Status.Good() && result.Run == "" {
+		if k, err := stack.ParseKey(result.Stack); err == nil && !result.Status.Good() && result.Run == "" && !p.unaffected[k] {
 			record.noteFailedPreview(k, p.unpreviewed(k))
 		}
 	}
+}
+
+// holdUpstreams records the failed preview of a reader, unless it uses no output that changes.
+func (p *planner) holdUpstreams(j *Job, pending preview.Pending, use runner.OutputUse) {
+	if use != runner.UsesUnchanged {
+		j.record.noteFailedPreview(j.Key, pending.Keys())
+		return
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.unaffected[j.Key] = true
 }
 
 // noteFailedPreview takes effect with the record's next write.

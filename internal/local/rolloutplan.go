@@ -66,6 +66,7 @@ func (r *Rollout) Plan(ctx context.Context, keys []stack.Key, o PlanOptions) (ap
 	p := &planner{
 		options: o, earlier: earlier, keys: keys, files: files, stacks: r.Repository.Graph, owners: map[stack.State]stack.Key{}, pending: preview.Pending{},
 		changed: map[string]bool{}, altered: map[string]bool{}, deferred: map[string]bool{}, observed: map[stack.Key]stack.Observed{},
+		unaffected: map[stack.Key]bool{},
 	}
 	for _, k := range keys {
 		if s, ok := p.stacks.Stack(k); ok && s.State != (stack.State{}) {
@@ -107,6 +108,8 @@ type planner struct {
 	deferred map[string]bool
 	observed map[stack.Key]stack.Observed
 	turnover []statemove.Turnover
+
+	unaffected map[stack.Key]bool // failed readers that use no output that changes
 }
 
 // planInWorkspace is planStack, and records a workspace that the apply will need again.
@@ -139,8 +142,10 @@ func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error
 	if errors.Is(err, unitrun.ErrExcluded) {
 		return skippedResult(), nil
 	}
+	use := runner.UsesAltered
 	if err != nil && planned.Plan == nil && ctx.Err() == nil {
-		if upstream, reason := p.findDeferral(j, pending, err); reason != "" {
+		use = j.Stack.ClassifyOutputUse(reading, pending)
+		if upstream, reason := p.findDeferral(j, pending, use, err); reason != "" {
 			j.output.Reset() // the tool's advice does not apply; it stays in the log
 			j.warn(reason)
 			return p.deferStack(j, upstream)
@@ -159,7 +164,7 @@ func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error
 		p.mu.Unlock()
 	}
 	if err != nil && !planned.Saved {
-		j.record.noteFailedPreview(j.Key, pending.Keys())
+		p.holdUpstreams(j, pending, use)
 		return planned.stackResult(), err
 	}
 	p.mu.Lock()

@@ -48,6 +48,9 @@ type Mirroring struct {
 // [Provider.Environ] to plan and to show the plan. The mirror must not be kept: its files hold
 // secrets, and only this user can read them.
 func Mirror(m Mirroring) (dir string, warnings []string, err error) {
+	if err := m.checkProviders(); err != nil {
+		return "", nil, err
+	}
 	additions, warnings, err := m.buildOverrides()
 	if err != nil {
 		return "", nil, err

@@ -14,7 +14,7 @@ import (
 type Failure struct {
 	Errors    []api.Diagnostic
 	Previewed bool // it read planned outputs
-	Altered   bool // their plans change or remove an existing output
+	Altered   bool // their plans change or remove an existing output that it may use
 }
 
 // Deferrable reports whether the dependency's apply could correct the failure

@@ -113,12 +113,12 @@ var imports = []struct {
 	{"internal/tofu", "api atomicfile diagnostic diagnostic/ansi filelock lazy problem providerhost providerrpc redact refresh stack"},
 	{"internal/toolchain", "api filelock lazy problem providerhost textfile tofu toolchain/selection"},
 	{"internal/unitrun", "api diagnostic/ansi filelock lazy plan plan/mark plan/secret problem redact repo/scan/partial repo/terragrunt rootmodule tofu toolchain/selection"},
-	{"internal/preview", "api lazy plan problem providerrpc repo/scan stack tofu unitrun"},
+	{"internal/preview", "api lazy plan problem providerrpc repo/scan rootmodule stack tofu unitrun"},
 	{"internal/spec/schema", "api problem"},
 	{"internal/spec", "api confine lazy problem spec/naming spec/schema"},
 	{"internal/spec/convert/native", "api problem spec/schema"},
 	{"internal/spec/convert", "api problem spec spec/convert/native spec/naming spec/schema"},
-	{"internal/runner", "api check check/checkspec diagnostic diagnostic/ansi filelock gate identity lazy plan plan/mark plan/planfile plan/planjson plan/secret problem redact repo/git repo/scan repo/terragrunt repo/usage rootmodule run settings spec spec/convert stack state state/document state/statediff statemove strict tofu toolchain toolchain/selection unitrun"},
+	{"internal/runner", "api check check/checkspec diagnostic diagnostic/ansi filelock gate identity lazy plan plan/mark plan/planfile plan/planjson plan/secret preview problem redact repo/git repo/scan repo/terragrunt repo/usage rootmodule run settings spec spec/convert stack state state/document state/statediff statemove strict tofu toolchain toolchain/selection unitrun"},
 	{"internal/local", "api check/checkspec diagnostic gate identity inventory plan plan/compare policy policy/input policy/set preview problem repo repo/scan rollout rootmodule run runner settings spec stack statemove tofu unitrun"},
 
 	// Clients. The server decodes requests with the same httpbind that encodes them.

@@ -169,6 +169,16 @@ func (f *Forecast) isUnknown(ref terragrunt.Ref) bool {
 	return false
 }
 
+// UsedNames returns the outputs of the unit in dir that this one refers to, or all if it may use any.
+func (u *Unit) UsedNames(dir string) (names []string, all bool) {
+	for _, ref := range u.Refs() {
+		if slices.Contains(possibleDirs(u.findDependency(ref.Dependency)), dir) {
+			names = append(names, ref.Key)
+		}
+	}
+	return names, slices.Contains(names, "") || u.Incomplete != ""
+}
+
 // HooksGetPlaceholders reports whether a hook refers to an unknown output.
 func (f *Forecast) HooksGetPlaceholders() bool {
 	return slices.ContainsFunc(f.unit.Blocks["hooks"], f.isUnknown)

@@ -9,9 +9,11 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/preview"
 	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
@@ -85,7 +87,21 @@ func (j *job) planPreview(ctx context.Context, pending preview.Pending, flags []
 		return false, errors.New(reason)
 	}
 	_, _ = j.log.Write(diagnostics)
+	if err != nil {
+		j.reportOutputUse(j.stack.ClassifyOutputUse(reading, pending))
+	}
 	return changes, pending.Annotate(err, string(diagnostics))
+}
+
+// reportOutputUse tells reviewers, and the server, if no altered output can have failed a preview.
+func (j *job) reportOutputUse(use runner.OutputUse) {
+	const summary = "The stack uses no existing output that changes"
+	switch use {
+	case runner.UsesUnchanged:
+		j.reportCodedWarning(diagnostic.OutputsUnchanged, summary, "The upstream outputs that the stack uses stay the same.")
+	case runner.UsesNew:
+		j.reportCodedWarning(diagnostic.OutputsNew, summary, "The upstream outputs that the stack uses are new or stay the same.")
+	}
 }
 
 // showPlan returns the plan's JSON. Several checks read it, and the tool runs once for all.

@@ -330,7 +330,7 @@ func (j *job) installApplyCredentials(ctx context.Context) error {
 	return j.startUnitApply(ctx)
 }
 
-// markDeferred notes in the result that a unit could not be previewed.
+// markDeferred notes in the result that a stack could not be previewed.
 func (j *job) markDeferred(err error) {
 	if errors.As(err, new(*unitrun.DeferError)) {
 		j.result.Deferred = true

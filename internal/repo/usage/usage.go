@@ -87,6 +87,18 @@ func (x *Index) Outputs(s Source) (names []string, all bool) {
 	return slices.Compact(names), false
 }
 
+// OutputsOfBlocks is [Index.Outputs] for every instance of the blocks with these labels, in any module.
+func (x *Index) OutputsOfBlocks(kind, label string) (names []string, all bool) {
+	for module := range x.references {
+		for _, key := range []any{nil, wildcard} {
+			used, usesAll := x.Outputs(Source{Module: module, Type: kind, Name: label, Key: key})
+			names, all = append(names, used...), all || usesAll
+		}
+	}
+	// Without a key, the index in data.a.b[0].outputs is taken for the attribute, and that for an output.
+	return slices.DeleteFunc(names, func(name string) bool { return name == "outputs" }), all
+}
+
 // pathsOverlap reports whether one path can be a prefix of the other.
 func pathsOverlap(a, b []string) bool {
 	for i := range min(len(a), len(b)) {

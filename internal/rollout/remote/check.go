@@ -6,6 +6,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/inventory"
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
@@ -132,7 +133,8 @@ func (r *Rollout) ReaderRefusals(selected, arguments []string) (out []problem.No
 		for _, upstream := range r.previewedUpstreams(m) {
 			// A selected reader that is still being planned has a refusal of its own.
 			unstarted := m.Is(api.StackBlocked) || m.Is(v1.StackPending, v1.StackPlanning) && !slices.Contains(selected, m.Key)
-			if m.Is(api.StackFailed, api.StackRefused) && !m.OnlySoft || unstarted && upstream.Ties.AltersOutputs {
+			failed := m.Is(api.StackFailed, api.StackRefused) && !m.OnlySoft
+			if failed && !diagnostic.HasCode(m.Diagnostics, diagnostic.OutputsUnchanged) || unstarted && upstream.Ties.AltersOutputs {
 				facts[i].FailedPreview = append(facts[i].FailedPreview, upstream.Key)
 			}
 		}

@@ -5,6 +5,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/run"
 )
@@ -37,8 +38,9 @@ func (r *Rollout) mayDefer(m *Member, x *run.Remote) bool {
 	firstPlan := m.Is(v1.StackPlanning, api.StackDeferred) && !m.Replanned
 
 	upstreams := r.previewedUpstreams(m)
+	usesAltered := !diagnostic.HasCode(x.Report.Diagnostics, diagnostic.OutputsUnchanged, diagnostic.OutputsNew)
 	failure := rollout.Failure{Errors: x.Report.Errors(), Previewed: len(upstreams) > 0,
-		Altered: slices.ContainsFunc(upstreams, func(upstream *Member) bool { return upstream.Ties.AltersOutputs })}
+		Altered: usesAltered && slices.ContainsFunc(upstreams, func(upstream *Member) bool { return upstream.Ties.AltersOutputs })}
 	return !neverApplied && firstPlan && len(m.After) > 0 && x.Stage == run.StageFailed && failure.Deferrable()
 }
 

@@ -1,0 +1,82 @@
+package runner
+
+import (
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/diagnostic"
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/preview"
+	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/repo/usage"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// An OutputUse says how the upstream outputs that a stack refers to will change.
+type OutputUse int
+
+// The uses of outputs. The zero value also stands for an unknown one.
+const (
+	UsesAltered   OutputUse = iota // one of them changes, or will be missing
+	UsesNew                        // otherwise, one of them is new
+	UsesUnchanged                  // the upstream's outputs cannot have caused a failure
+)
+
+// ClassifyOutputUse tells whether planned outputs may have failed the stack's preview (docs/concepts/preview.md#deferred-stacks).
+func (s *Stack) ClassifyOutputUse(reading scan.Reading, pending preview.Pending) OutputUse {
+	// After an earlier failure, some modules may not be installed.
+	isOfPlan := func(d api.Diagnostic) bool { return d.Step == diagnostic.StepPlan && d.Code == "" }
+	if len(pending) == 0 || !slices.ContainsFunc(s.Report().Errors(), isOfPlan) {
+		return UsesAltered
+	}
+	sources, err := s.Sources()
+	if err == nil && s.unit != nil {
+		_, reading, err = s.UnitReads()
+	}
+	if err != nil {
+		return UsesAltered
+	}
+
+	use, index := UsesUnchanged, usage.New(sources)
+	for key, upstream := range pending {
+		names, all := s.listPassedOutputs(key)
+		for _, r := range reading.Reads {
+			if slices.Contains(slices.Collect(maps.Values(r.States)), upstream.State) {
+				read, readsAll := index.OutputsOfBlocks(r.Kind, r.Name)
+				names, all = append(names, read...), all || readsAll
+			}
+		}
+		if all {
+			return UsesAltered
+		}
+		for _, name := range names {
+			switch output, remains := upstream.Outputs[name]; {
+			case remains && output.Action == plan.Create:
+				use = UsesNew
+			case !remains || output.Action != plan.NoOp:
+				return UsesAltered
+			}
+		}
+	}
+	return use
+}
+
+// listPassedOutputs returns the outputs of a stack that inputs or Terragrunt pass to this one, or all if any may be.
+func (s *Stack) listPassedOutputs(key string) (names []string, all bool) {
+	if s.unit != nil {
+		dir, _, _ := strings.Cut(key, ":")
+		return s.unit.scanned.UsedNames(dir)
+	}
+	for _, in := range s.settings.Inputs {
+		source, err := s.Upstreams.Settings(in)
+		if err != nil {
+			return nil, true
+		}
+		if (stack.Key{Path: source.Path, Instance: source.Instance}).String() == key {
+			names = append(names, in.Output)
+		}
+	}
+	return names, false
+}
