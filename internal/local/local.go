@@ -163,6 +163,9 @@ func (j *Job) runLogged(work func() error) (string, error) {
 		err = fmt.Errorf("%w: %s", err, quote)
 	}
 	j.addUnlockHint(err)
+	if err != nil {
+		appendHint(err, j.Stack.AdviseOnFailure())
+	}
 	if failed != nil {
 		j.warn("cannot write the output log: " + failed.Error())
 	}
@@ -180,19 +183,25 @@ func (j *Job) publishedReport() diagnostic.Report {
 // addUnlockHint extends the hint of an instance's lock conflict. In the stack's directory, the tool
 // alone does not find an instance's backend.
 func (j *Job) addUnlockHint(err error) {
-	e, ok := errors.AsType[*problem.Error](err)
 	i := slices.IndexFunc(j.report.Diagnostics, diagnostic.IsLockConflict)
-	if !ok || i < 0 || j.Key.Instance == "" {
+	if i < 0 || j.Key.Instance == "" {
 		return
 	}
-	unlock := j.Stack.UnlockCommand(diagnostic.LockID(j.report.Diagnostics[i]))
-	if unlock == "" {
+	if unlock := j.Stack.UnlockCommand(diagnostic.LockID(j.report.Diagnostics[i])); unlock != "" {
+		appendHint(err, "if the lock's holder has ended, release it with: "+unlock)
+	}
+}
+
+// appendHint adds a step, which may be "", to the hint of err.
+func appendHint(err error, step string) {
+	e, ok := errors.AsType[*problem.Error](err)
+	if !ok || step == "" {
 		return
 	}
 	if e.Hint != "" {
 		e.AppendHint("; ")
 	}
-	e.AppendHint("if the lock's holder has ended, release it with: " + unlock)
+	e.AppendHint(step)
 }
 
 // A policySnapshot is the result of [repo.LoadPolicies].

@@ -24,7 +24,8 @@ func (f Failure) Deferrable() bool {
 	return !slices.ContainsFunc(f.Errors, func(d api.Diagnostic) bool {
 		// A preview has every output's name, and drivers defer an unknown count before they ask here.
 		certain := f.Previewed && slices.Contains([]string{"Unsupported attribute", "Invalid count argument", "Invalid for_each argument"}, d.Summary)
-		return isStaticError(d) || diagnostic.IsLockConflict(d) || certain || f.Altered && !isLookupError(d)
+		unrelated := isStaticError(d) || diagnostic.IsLockConflict(d) || diagnostic.MissingPlugin(d) != ""
+		return unrelated || certain || f.Altered && !isLookupError(d)
 	})
 }
 

@@ -34,6 +34,7 @@ func (e *AfterApplyError) Unwrap() error { return e.Err }
 // A RefusedError carries the gate's reasons against an apply.
 type RefusedError struct {
 	Refusals []problem.Notice
+	Advice   string // what to change before a new plan; it names no command
 	err      error
 }
 
@@ -66,11 +67,20 @@ func Refuse(refusals []problem.Notice) error {
 		separator = "\n  "
 	}
 	err := problem.New(api.Stale, "the apply is refused:%s%s", separator, strings.Join(messages, separator))
-	return &RefusedError{refusals, err.WithAction(actions...)}
+	return &RefusedError{Refusals: refusals, err: err.WithAction(actions...)}
+}
+
+// WithAdvice returns the refusal with a step that must precede the next plan.
+func (e *RefusedError) WithAdvice(advice string) error {
+	refusals := slices.Clone(e.Refusals)
+	refusals[0] = refusals[0].WithAction(problem.Plan.Action().Between(advice+"; then run ", ""))
+	return &RefusedError{Refusals: refusals, Advice: advice, err: errors.Unwrap(Refuse(refusals))}
 }
 
 // RefuseAs returns a [RefusedError] that err words.
-func RefuseAs(err error, refusals []problem.Notice) error { return &RefusedError{refusals, err} }
+func RefuseAs(err error, refusals []problem.Notice) error {
+	return &RefusedError{Refusals: refusals, err: err}
+}
 
 // NewResult returns the result of an apply that has not started.
 func NewResult() api.Applied {

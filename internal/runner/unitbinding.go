@@ -221,7 +221,7 @@ func (s *Stack) VerifyRemoteUnit(planned api.Binding) error {
 		}
 		refusals = append(refusals, gate.CompareFiles(planned, now)...)
 	}
-	return run.Refuse(refusals)
+	return s.explainRefusal(run.Refuse(refusals), planned, now, s.unit.atCommand && s.hasApplyHooks())
 }
 
 // copyRoot returns the directory with Terragrunt's copy of the source, or "". Its name depends on the checkout's path.

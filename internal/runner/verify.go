@@ -36,7 +36,7 @@ func (s *Stack) Verify(ctx context.Context, planned api.Binding, planDigest stri
 			if !s.hasApplyHooks() { // which may log in
 				refusals = append(refusals, gate.CompareCluster(planned.Cluster, observed.Cluster)...)
 			}
-			return observed, run.Refuse(refusals)
+			return observed, s.explainRefusal(run.Refuse(refusals), planned, observed, s.unit != nil && s.unit.atCommand)
 		}
 	}
 	// A changed input is the more useful explanation of a failed init.
@@ -130,7 +130,8 @@ func (s *Stack) PreApply(ctx context.Context, v *Saved, p *plan.Plan, d gate.Dec
 	if err := s.verifyCluster(w.Binding); err != nil {
 		return err
 	}
-	return s.Recheck(w.Binding, w.Binding) // the tool itself compares the state's serial
+	err := s.Recheck(w.Binding, w.Binding) // the tool itself compares the state's serial
+	return s.explainRefusal(err, w.Binding, w.Binding, s.hasApplyHooks())
 }
 
 // PrePlan resolves the tool and runs the pre-plan hook.

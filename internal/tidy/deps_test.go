@@ -132,9 +132,9 @@ var imports = []struct {
 
 	// Remote execution and forges.
 	{"internal/remote/attempt/archive", "remote/attempt tarwalk"},
-	{"internal/remote/job", "api api/v1 check check/checkspec diagnostic diagnostic/ansi executable gate identity/mint lazy plan plan/secret policy preview problem providerhost providerrpc redact redact/hclmask remote/attempt remote/attempt/archive remote/retry remote/workload repo repo/scan repo/terragrunt rootmodule run runner settings stack state/statediff statemove tofu toolchain toolchain/selection unitrun"},
-	{"internal/remote/actions", "api api/client httpbind identity/mint problem remote/attempt remote/job remote/retry run toolchain"},
 	{"internal/egress", "lazy"},
+	{"internal/remote/job", "api api/v1 check check/checkspec diagnostic diagnostic/ansi egress executable gate identity/mint lazy plan plan/secret policy preview problem providerhost providerrpc redact redact/hclmask remote/attempt remote/attempt/archive remote/retry remote/workload repo repo/scan repo/terragrunt rootmodule run runner settings stack state/statediff statemove tofu toolchain toolchain/selection unitrun"},
+	{"internal/remote/actions", "api api/client httpbind identity/mint problem remote/attempt remote/job remote/retry run toolchain"},
 	{"internal/forge/forgehttp", "api egress forge problem"},
 	{"internal/forge/gitlab", "api forge forge/forgehttp lazy problem"},
 	{"internal/ci/shown", "plan plan/compare report/review"},

@@ -142,7 +142,7 @@ func (j *job) run() (err error) {
 	if err == errStopped && j.boot.StopReason != "" {
 		err = errors.New(j.boot.StopReason)
 	}
-	j.result.Error = describeError(err, j.secrets)
+	j.result.Error = describeError(j.addAdvice(err), j.secrets)
 	j.result.Report = j.result.Report.Merge(j.stack.Report())
 	return j.server.callAPI(attempt.ResultRoute, j.result, nil)
 }

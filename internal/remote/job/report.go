@@ -1,13 +1,18 @@
 package job
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
+	"os"
 	"path/filepath"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/diagnostic"
+	"github.com/assize-iac/assize/internal/egress"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/toolchain/selection"
 )
@@ -65,4 +70,24 @@ func (j *job) noteUploadedPolicies() {
 			j.printWarnings("the server ignores the check " + c.Name + " in the uploaded assize.yaml; to enforce it here, use assize policy publish and assize policy attach")
 		}
 	}
+}
+
+// addAdvice adds to a phase's error what must change before a new run can succeed.
+func (j *job) addAdvice(err error) error {
+	if err == nil {
+		return nil
+	}
+	advice := j.stack.AdviseOnFailure()
+	if refused, ok := errors.AsType[*run.RefusedError](err); ok {
+		advice = refused.Advice
+	}
+	if host, _ := os.Hostname(); host == egress.SandboxHostname {
+		for _, d := range j.stack.Report().Errors() {
+			advice = cmp.Or(advice, egress.AdviseOnConnection(diagnostic.Message(d)))
+		}
+	}
+	if advice == "" {
+		return err
+	}
+	return fmt.Errorf("%w; %s", err, advice)
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/egress"
 )
 
-const hostname = "assize-sandbox"
+const hostname = egress.SandboxHostname
 
 // Addresses inside the sandbox, whose only interface is loopback.
 var (

@@ -1,0 +1,32 @@
+package diagnostic
+
+import (
+	"cmp"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
+)
+
+var (
+	// missingPlugin matches the errors of the Kubernetes client for a name in PATH, and for a path.
+	missingPlugin = lazy.Regexp(`getting credentials: exec: (?:executable (\S{1,200}) not found|fork/exec (\S{1,200}): no such file)`)
+	rejectedLogin = lazy.Regexp(`(?i)\bUnauthorized\b|\b(error|status|code|response):? 401\b|asked for the client to provide credentials|` +
+		`ExpiredToken|ExpiredAuthenticationToken|AuthenticationFailed|token (has|is) expired|Invalid credentials`)
+)
+
+// MissingPlugin returns the credential plugin that a Kubernetes client could not find, or "".
+func MissingPlugin(d api.Diagnostic) string {
+	if match := missingPlugin().FindStringSubmatch(Message(d)); match != nil {
+		return cmp.Or(match[1], match[2])
+	}
+	return ""
+}
+
+// IsRejectedLogin reports whether a service did not accept the caller's credentials.
+func IsRejectedLogin(d api.Diagnostic) bool { return rejectedLogin().MatchString(Message(d)) }
+
+// Message returns the summary and the detail on one line.
+func Message(d api.Diagnostic) string {
+	return strings.Join(strings.Fields(d.Summary+" "+d.Detail), " ")
+}

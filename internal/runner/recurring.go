@@ -1,0 +1,107 @@
+package runner
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/diagnostic"
+	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/rootmodule"
+	"github.com/assize-iac/assize/internal/run"
+)
+
+// This file advises on refusals and failures that a new plan would run into again (docs/guides/troubleshoot.md#plans-and-applies).
+
+// explainRefusal adds advice to the refusal of a plan whose inputs are now different. hooksRan is about those of the apply.
+func (s *Stack) explainRefusal(err error, planned, now api.Binding, hooksRan bool) error {
+	refused, ok := errors.AsType[*run.RefusedError](err)
+	if !ok {
+		return err
+	}
+	concerns := func(what ...string) bool {
+		return slices.ContainsFunc(refused.Refusals, func(n problem.Notice) bool { return slices.Contains(what, n.What) })
+	}
+	if concerns("upstream", "unit") { // which explains other values
+		return err
+	}
+
+	if file := s.findRegeneratedFile(planned, now); file != "" && concerns("configuration") {
+		return refused.WithAdvice("Terragrunt generates " + file + ", which must be the same for the plan and the apply: " +
+			"if it holds a login, pass that in the provider's or backend's environment variables instead")
+	}
+	if hooksRan && concerns("file", "configuration") {
+		if s.unit != nil && s.unit.scanned.HasHooks() {
+			return refused.WithAdvice(`if a before_hook rewrites the file, every plan is refused: make it write the same bytes each time, or remove "apply" from its commands`)
+		}
+		return refused.WithAdvice("if the pre-apply hook rewrites the file, every plan is refused: write it only in pre-plan, or write the same bytes each time")
+	}
+	if concerns("variables") {
+		for _, login := range s.listStoredLogins() {
+			if name := login.Path[1]; login.Path[0] == "var" && planned.Values[name].Digest != now.Values[name].Digest {
+				return refused.WithAdvice(fmt.Sprintf("the provider %s logs in with the variable %s: if that differs in each job, declare it with ephemeral = true", login.Provider, name))
+			}
+		}
+	}
+	return err
+}
+
+// findRegeneratedFile returns a file that Terragrunt has generated differently than for the plan, or "".
+func (s *Stack) findRegeneratedFile(planned, now api.Binding) string {
+	if s.unit == nil {
+		return ""
+	}
+	names, _ := s.unit.scanned.GeneratedNames()
+	for _, name := range names {
+		if planned.Files[name] != now.Files[name] {
+			return name
+		}
+	}
+	return ""
+}
+
+var shortLivedLogin = lazy.Regexp(`(?i)token|credentials|config_path|kubeconfig`)
+
+// listStoredLogins returns the sources of providers' logins whose values a plan file stores.
+func (s *Stack) listStoredLogins() (logins []rootmodule.ProviderSource) {
+	variables := s.Module().Variables
+	for _, source := range rootmodule.ProviderSources(s.Session.Dir, s.Session.DataDir(), s.Session.Tool.Name) {
+		isLogin := shortLivedLogin().MatchString(source.Argument + " " + source.Path[len(source.Path)-1])
+		isEphemeral := source.Path[0] == "var" && variables[source.Path[1]].Ephemeral
+		if isLogin && !isEphemeral {
+			logins = append(logins, source)
+		}
+	}
+	return logins
+}
+
+// AdviseOnFailure returns what to change before planning again, given the tool's errors, or "".
+func (s *Stack) AdviseOnFailure() string {
+	for _, d := range s.Report().Errors() {
+		if plugin := diagnostic.MissingPlugin(d); plugin != "" {
+			return "the cluster's login needs the credential plugin " + plugin + ": install it where plans and applies run, in PATH"
+		}
+		if d.Step == diagnostic.StepApply && diagnostic.IsRejectedLogin(d) {
+			return s.adviseOnStoredLogin()
+		}
+	}
+	return ""
+}
+
+func (s *Stack) adviseOnStoredLogin() string {
+	if logins := s.listStoredLogins(); len(logins) > 0 {
+		path := logins[0].Path
+		return fmt.Sprintf("the provider %s logs in with %s, which the saved plan stores and which may have expired: "+
+			"use an exec block, an ephemeral value or the provider's environment variables", logins[0].Provider, strings.Join(path[:min(3, len(path))], "."))
+	}
+	_, config, _ := s.recordedBackend()
+	for _, name := range []string{"sas_token", "access_token", "oidc_token", "token"} {
+		if config[name] != nil {
+			return "the backend's " + name + " may have expired, and a saved plan stores it: pass it in the backend's environment variable instead"
+		}
+	}
+	return ""
+}
