@@ -1,6 +1,8 @@
 package local
 
 import (
+	"context"
+
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/plan"
@@ -81,9 +83,15 @@ func (j *Job) restoreAfterLock(o PlanOptions, failure error) (restored bool, _ e
 }
 
 // inheritOverrides saves the earlier plan's overrides that hold for the new one, and reports whether it needs no other.
-func (j *Job) inheritOverrides(r PlanResult, verdicts []api.Verdict, o PlanOptions) bool {
+func (j *Job) inheritOverrides(ctx context.Context, r PlanResult, verdicts []api.Verdict, o PlanOptions) bool {
 	e := o.earlier
-	if e == nil || e.plan == nil || r.Status == run.Conditional || !run.HasSameChanges(e.plan, r.Plan) {
+	if e == nil || len(e.overrides) == 0 {
+		return false
+	}
+	if j.Stack.EncryptsState() { // its plans are not cached
+		e.plan = j.Stack.RenderBackup(ctx, e.backup, e.warrant.Binding)
+	}
+	if e.plan == nil || r.Status == run.Conditional || !run.HasSameChanges(e.plan, r.Plan) {
 		return false
 	}
 	doc, err := gate.CarryOverrides(e.overrides, e.warrant, r.Warrant, verdicts, j.driver.Now())

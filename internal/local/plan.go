@@ -204,7 +204,7 @@ func (j *Job) planStack(ctx context.Context, o PlanOptions) (r PlanResult, err e
 		return r, err
 	}
 	r.Saved = true
-	r.Overridden = len(r.SoftFailures()) > 0 && j.inheritOverrides(r, verdicts, o)
+	r.Overridden = len(r.SoftFailures()) > 0 && j.inheritOverrides(ctx, r, verdicts, o)
 	if len(r.SoftFailures()) > 0 && !r.Overridden {
 		return r, &run.PolicyError{}
 	}

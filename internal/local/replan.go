@@ -103,8 +103,11 @@ func (j *Job) setPerMode(variable string) bool {
 func (j *Job) reviewedPlan(ctx context.Context, step rollout.Step) (*plan.Plan, api.Binding, error) {
 	if step == rollout.ReplanPreview {
 		p, w, err := j.savedPreview()
-		if err == nil {
-			err = j.verifyInputs(ctx, w, runner.PlanVariables(p))
+		verify := func(stored rootmodule.Values) error { return j.verifyInputs(ctx, w, stored) }
+		if err == nil && p == nil {
+			p, err = j.Stack.RenderKept(ctx, w.Binding, verify)
+		} else if err == nil {
+			err = verify(runner.PlanVariables(p))
 		}
 		return p, w.Binding, err
 	}
@@ -132,17 +135,18 @@ func (j *Job) verifyInputs(ctx context.Context, w api.Warrant, stored rootmodule
 	return err
 }
 
-// savedPreview returns the stored preview, after checking it against its warrant.
+// savedPreview returns the stored preview, after checking it against its warrant. The plan is nil
+// if the stack uses encryption: only the tool can read it.
 func (j *Job) savedPreview() (*plan.Plan, api.Warrant, error) {
-	raw, warrant, err := j.Stack.Kept()
+	kept, err := j.Stack.Kept()
 	if err != nil {
 		return nil, api.Warrant{}, err
 	}
-	r, err := run.Resume(warrant)
-	if err != nil {
+	r, err := run.Resume(kept.Warrant)
+	if err != nil || kept.Plan == nil {
 		return nil, r.Warrant, err
 	}
-	p, err := plan.Decode(raw)
+	p, err := plan.Decode(kept.Plan)
 	if err != nil || p.Digest != r.Warrant.Binding.Document {
 		return nil, r.Warrant, problem.New(api.Stale, "the conditional plan does not match its warrant").WithAction(problem.Plan.Action())
 	}
@@ -153,11 +157,37 @@ func (j *Job) savedPreview() (*plan.Plan, api.Warrant, error) {
 // SavedPlan returns the stack's preview or saved plan, for display.
 func (j *Job) SavedPlan(ctx context.Context) (p *plan.Plan, preview bool, err error) {
 	defer j.Stack.StopUnit()
-	if p, _, err := j.savedPreview(); problem.Code(err) != api.NotFound {
+	p, w, err := j.savedPreview()
+	if err == nil && p == nil {
+		p, err = j.decryptPreview(ctx, w.Binding)
+		return p, true, err
+	}
+	if problem.Code(err) != api.NotFound {
 		return p, true, err
 	}
 	p, _, err = j.reviewedPlan(ctx, rollout.ReplanSaved)
 	return p, false, err
+}
+
+// decryptPreview reads a preview for display, while its upstreams may not be applied yet.
+func (j *Job) decryptPreview(ctx context.Context, b api.Binding) (*plan.Plan, error) {
+	if err := j.Stack.VerifyFiles(ctx, b); err != nil {
+		return nil, err
+	}
+	const hint = "read it in the output of assize plan"
+	p, err := j.Stack.RenderKept(ctx, b, func(stored rootmodule.Values) error {
+		if err := j.Stack.ResumeUnit(ctx, b, false); err != nil {
+			return problem.New(problem.Code(err), "cannot decrypt the preview: %w", err).WithHint(hint)
+		}
+		if err := j.Stack.RestoreVariables(b, stored); err != nil {
+			return err
+		}
+		return j.Stack.Prepare(ctx)
+	})
+	if err == nil && p.Digest != b.Document { // as when only the planned outputs tell which values are sensitive
+		return nil, problem.New(api.Stale, "the encrypted preview of %s cannot be shown as it was planned", j.Key).WithHint(hint)
+	}
+	return p, err
 }
 
 // SavedPlanText returns the tool's own text of the plan that [Job.SavedPlan] has verified.

@@ -143,6 +143,9 @@ func cacheKey(dir string) []byte {
 
 // storeRendered ignores errors: without the cache, the apply renders the plan again.
 func (s *Stack) storeRendered(p *Planned) {
+	if s.EncryptsState() { // the JSON has the whole state
+		return
+	}
 	if mac := renderedMAC(p.Binding.Plan, p.Binding, p.Plan.Raw); mac != nil {
 		_ = WriteFile(filepath.Join(s.homeDir(), renderedName), slices.Concat(mac, []byte("\n"), p.Plan.Raw))
 	}

@@ -181,7 +181,7 @@ func TestConditionalPlan(t *testing.T) {
 		"mirror/s/.assize/x": "",
 	})
 	st := e.openStack(settings.Plan, settings.Effective{Path: "s", Instance: "prod", VarFiles: []string{"prod.tfvars"}})
-	if _, _, err := st.Kept(); problem.Code(err) != api.NotFound {
+	if _, err := st.Kept(); problem.Code(err) != api.NotFound {
 		t.Errorf("no plan is saved, but got %v", err)
 	}
 	p, err := st.Plan(context.Background(), runner.Options{Overlay: func(string) (*runner.Overlay, error) {
@@ -206,7 +206,8 @@ func TestConditionalPlan(t *testing.T) {
 	if info, err := os.Stat(e.pathOf("s/.assize/instances/prod/plan.judged.json")); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("%v, %v", info, err)
 	}
-	raw, warrant, err := st.Kept()
+	kept, err := st.Kept()
+	raw, warrant := kept.Plan, kept.Warrant
 	if err != nil || string(raw) != string(p.Plan.Raw) || string(warrant) != "sealed" {
 		t.Errorf("kept %q, %v", warrant, err)
 	}
@@ -228,14 +229,14 @@ func TestConditionalPlan(t *testing.T) {
 	}
 	e.assertNotKept(st)
 	e.writeFile("s/.assize/instances/prod/plan.judged.json", `{"plan": "canary"}`)
-	if _, _, err := st.Kept(); problem.Code(err) != api.Stale || strings.Contains(err.Error(), "canary") {
+	if _, err := st.Kept(); problem.Code(err) != api.Stale || strings.Contains(err.Error(), "canary") {
 		t.Errorf("got %v", err)
 	}
 }
 
 func (e *checkout) assertNotKept(st *opened) {
 	e.t.Helper()
-	if _, _, err := st.Kept(); problem.Code(err) != api.NotFound {
+	if _, err := st.Kept(); problem.Code(err) != api.NotFound {
 		e.t.Errorf("the plan is still saved: %v", err)
 	}
 }

@@ -1,7 +1,9 @@
 package runner
 
 import (
+	"context"
 	"errors"
+	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -64,6 +66,21 @@ func (b *PlanBackup) Restore() (restored bool) {
 		restored = true
 	}
 	return restored
+}
+
+// RenderBackup has the tool read the plan in a backup. It returns nil unless the result matches b.
+func (s *Stack) RenderBackup(ctx context.Context, backup *PlanBackup, b api.Binding) *plan.Plan {
+	quiet := s.Session
+	quiet.Recorder, quiet.Err = nil, io.Discard
+	raw, err := quiet.Show(ctx, backup.linkPath(0))
+	if err != nil {
+		return nil
+	}
+	p, err := plan.Decode(s.SensitiveUses().Mark(raw))
+	if err != nil || p.Digest != b.Document {
+		return nil
+	}
+	return p
 }
 
 // LockWasHeld reports whether the tool ended on the state's lock before any change.

@@ -135,6 +135,9 @@ type Planned struct {
 // File returns the plan file in the private directory.
 func (p *Planned) File() string { return p.file }
 
+// mirrorDir returns the directory for the overlay of a conditional plan.
+func (p *Planned) mirrorDir() string { return filepath.Join(p.private.path, "mirror") }
+
 // Close removes the plan from the private directory.
 func (p *Planned) Close() {
 	if p.private != nil {
@@ -181,7 +184,7 @@ func (s *Stack) Plan(ctx context.Context, o Options) (_ *Planned, err error) {
 		}
 	}
 	began, looks := time.Now(), s.needsRefresh(o.Flags, p.Binding.State)
-	at, err := s.prepareStage(filepath.Join(p.private.path, "mirror"), o)
+	at, err := s.prepareStage(p.mirrorDir(), o)
 	if err != nil {
 		return nil, err
 	}
@@ -222,6 +225,9 @@ func (s *Stack) runPlan(ctx context.Context, at stage, p *Planned) (err error) {
 		return explainCloudFailure(note(err), output)
 	}
 	p.Warnings = append(p.Warnings, s.newWorkspaceWarnings(p.Binding)...)
+	if s.EncryptsState() && !s.EncryptsPlans() && s.mode != settings.Drift {
+		p.Warnings = append(p.Warnings, "OpenTofu writes the state into the plan file unencrypted; add a plan block to the encryption settings")
+	}
 	for _, w := range s.UnitWarnings() {
 		p.Warnings = append(p.Warnings, w.Summary+". "+w.Detail)
 	}

@@ -34,7 +34,7 @@ func (s *Stack) Secrets() secret.Catalog {
 	return secret.Given(slices.Concat(named, s.ownSecrets, s.dependencySecrets())...)
 }
 
-var secretProperty = lazy.Regexp(`(?i)_(ttl|cidrs?|arns?|names?|length|count|days|hours|minutes|seconds|enabled)$`)
+var secretProperty = lazy.Regexp(`(?i)_(ttl|cidrs?|arns?|names?|length|count|days|hours|minutes|seconds|enabled)$|kms_encryption_key$`)
 
 // holdsSecret is [settings.IsSecret], except for names such as token_ttl. Masking their values
 // would hide changes.

@@ -30,3 +30,8 @@ func (s *Stack) HasStateFallback() bool {
 	tool := s.Session.Tool
 	return tool.Name == "tofu" && (s.Module().StateFallback || rootmodule.HasStateFallback(tool.Getenv(rootmodule.EncryptionVariable)))
 }
+
+// EncryptsPlans reports whether the stack's encryption settings have a plan block.
+func (s *Stack) EncryptsPlans() bool {
+	return s.Module().PlanEncrypted || rootmodule.EncryptsPlans(s.Session.Tool.Getenv(rootmodule.EncryptionVariable))
+}

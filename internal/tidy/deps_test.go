@@ -77,7 +77,7 @@ var imports = []struct {
 	{"internal/report", "api api/v1 lazy policy report/page"},
 	{"internal/report/board", "api api/v1 diagnostic/ansi report report/page statemove"},
 	{"internal/report/graph", "api report/page"},
-	{"internal/report/configreport", "api plan/secret report/page settings stack"},
+	{"internal/report/configreport", "api lazy plan/secret report/page settings stack"},
 	{"internal/report/budget", ""},
 	{"internal/report/group", "api api/v1 diagnostic report report/budget report/page report/review statemove"},
 	{"internal/report/comment", "api api/v1 diagnostic/ansi lazy report report/budget report/group report/page statemove"},

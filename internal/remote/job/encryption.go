@@ -19,7 +19,7 @@ func (j *job) encryptPlan() {
 	if j.Tool.Name != "tofu" {
 		return
 	}
-	if j.stack.Module().PlanEncrypted || rootmodule.EncryptsPlans(j.session.Tool.Getenv(rootmodule.EncryptionVariable)) {
+	if j.stack.EncryptsPlans() {
 		j.planKey = rand.Text() + rand.Text()
 		j.usePlanKey()
 	}

@@ -5,7 +5,6 @@ import (
 	"context"
 	"encoding/json"
 	"errors"
-	"io"
 	"path/filepath"
 	"slices"
 
@@ -21,20 +20,6 @@ const previewDir = "assize-preview"
 
 // mayPreview reports whether the plan can use upstream outputs that are only planned.
 func (j *job) mayPreview() bool { return j.Repository != nil && j.Request.PlanOnly }
-
-// servePreview attaches the preview provider to a session.
-func servePreview(session *tofu.Session) (io.Closer, error) {
-	provider, err := preview.Serve()
-	if err != nil {
-		return nil, err
-	}
-	entry, err := provider.Environ(session.Tool.Name, session.Tool.Getenv)
-	if err != nil {
-		return nil, errors.Join(err, provider.Close())
-	}
-	session.Tool.Env = append(slices.Clone(session.Tool.Env), entry)
-	return provider, nil
-}
 
 // pendingOutputs returns the planned outputs that the run previews, if any.
 func (j *job) pendingOutputs() (pending preview.Pending, err error) {
@@ -71,7 +56,7 @@ func (j *job) planPreview(ctx context.Context, pending preview.Pending, flags []
 		return false, err
 	}
 	j.printWarnings(warnings...)
-	provider, err := servePreview(&session)
+	provider, err := preview.Attach(&session)
 	if err != nil {
 		return false, err
 	}
@@ -128,18 +113,8 @@ func (j *job) decodePlan(ctx context.Context) (*plan.Plan, error) {
 
 // runShow converts the plan file to JSON, without the traces of a preview.
 func (j *job) runShow(ctx context.Context) ([]byte, error) {
-	session := *j.session
 	if !j.mayPreview() {
-		return session.Show(ctx, j.planFile())
+		return j.session.Show(ctx, j.planFile())
 	}
-	provider, err := servePreview(&session)
-	if err != nil {
-		return nil, err
-	}
-	defer provider.Close()
-	document, err := session.Show(ctx, j.planFile())
-	if err != nil {
-		return nil, err
-	}
-	return preview.Native(bytes.ReplaceAll(document, []byte(filepath.Join(j.work, previewDir)), []byte(j.tree.Name())))
+	return preview.Show(ctx, *j.session, j.planFile(), filepath.Join(j.work, previewDir), j.tree.Name())
 }

@@ -12,6 +12,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/settings"
@@ -209,8 +210,15 @@ func (l *lister) maskValue(key, text string) string {
 	if name, value, _ := strings.Cut(text, "="); settings.IsSecret(name) && key == "backend_config" && value != "" {
 		return fmt.Sprintf("%s=%s", name, mask)
 	}
-	return l.maskCopies(text)
+	text = urlPassword().ReplaceAllString(l.maskCopies(text), "${1}"+mask+"@")
+	return secretField().ReplaceAllString(text, "${1}"+mask)
 }
+
+// The secrets of a connection string under any name, such as DATABASE_URL.
+var (
+	urlPassword = lazy.Regexp(`(://[^\s/:]*:)\S+@`)
+	secretField = lazy.Regexp(`(?i)(\b(?:password|pwd|sig|AccountKey|SharedAccessKey|sas_token|access_key|encryption_key)\s*=\s*)('[^']*'|[^\s;&]+)`)
+)
 
 // Text writes the settings as text, one per line.
 func Text(w io.Writer, c api.Config) error {

@@ -35,8 +35,13 @@ func listSettings(t *testing.T, root, dir string, getenv func(string) string) ap
 func TestNoSecret(t *testing.T) {
 	t.Parallel()
 	c := listSettings(t, `
-backend_config: [secret_key=canary-1, "conn_str=postgres://u:canary-2@h", empty_token=]
+backend_config: [secret_key=canary-1, "conn_str=postgres://u:canary-2@h", encryption_key=canary-7, empty_token=]
 env:
+  PG_CONN_STR: {plan: host=canary-8}
+  TF_ENCRYPTION: 'key_provider "static" "a" { key = "canary-9" }'
+  GOOGLE_ENCRYPTION_KEY: canary-a
+  DATABASE_URL: postgres://u:canary-b@h/d
+  STORAGE: AccountName=a;AccountKey=canary-c==;Suffix=b
   DB_PASSWORD: canary-2
   APP_TOKEN: {plan: canary-3, apply: canary-31}
   api_key: "canary-4"
