@@ -83,6 +83,7 @@ var knownOptions = map[string]option{
 	"-concise":              {Display, boolean, reporters},
 	"-consolidate-warnings": {Display, boolean, reporters},
 	"-consolidate-errors":   {Display, boolean, reporters},
+	"-lint":                 {Display, list, "plan"},
 	"-deprecation":          {Display, text, reporters},
 
 	"-input":        {implied, boolean, ""},

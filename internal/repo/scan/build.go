@@ -25,30 +25,45 @@ func (s *scanner) resolveCalls(d *directory) {
 	for _, c := range d.calls {
 		text, ok := sc.evalText(c.source)
 		if !ok {
-			if c.source != nil { // the tool reports a missing source
-				d.addWarning(stack.UnknownModule, formatPosition(c.at)+": the source of module "+quotePath(c.name)+" is not constant, so its changes are not detected; list its directory under watch")
-			}
+			c.variable = c.source != nil // the tool reports a missing source
 			continue
 		}
-		version, _ := sc.evalText(c.version)
-		call := parseSource(text, version)
-		call.Name = c.name
-		if call.Kind == stack.LocalModule {
-			from, found := s.locateCall(d.path, &call)
-			if !found {
-				continue
-			}
-			real, via, err := s.localModuleDir(from, call.Key)
-			if err != nil {
-				d.problems = append(d.problems, problem.New(api.Invalid, "%s: module %s: %w", formatPosition(c.at), quotePath(c.name), err).
-					WithHint("keep local modules in the repository, or name a Git or registry source"))
-				continue
-			}
-			call.Key, c.target = real, real
-			d.through = append(d.through, via...)
+		resolved, err := s.resolveSource(sc, c, text)
+		if err != nil {
+			d.problems = append(d.problems, err)
+		} else if resolved != nil {
+			c.target = resolved.dir
+			d.known, d.through = append(d.known, resolved.Call), append(d.through, resolved.via...)
 		}
-		d.known = append(d.known, call)
 	}
+}
+
+// A resolvedCall is a module call whose source is known.
+type resolvedCall struct {
+	stack.Call
+	dir string   // of a local module
+	via []string // the paths that dir had before links were followed
+}
+
+// resolveSource returns nil for a path that leads into the remote source of a unit.
+func (s *scanner) resolveSource(caller scope, c *moduleCall, source string) (*resolvedCall, *problem.Error) {
+	version, _ := caller.evalText(c.version)
+	call := parseSource(source, version)
+	call.Name = c.name
+	if call.Kind != stack.LocalModule {
+		return &resolvedCall{Call: call}, nil
+	}
+	from, found := s.locateCall(caller.d.path, &call)
+	if !found {
+		return nil, nil
+	}
+	real, via, err := s.localModuleDir(from, call.Key)
+	if err != nil {
+		return nil, problem.New(api.Invalid, "%s: module %s: %w", formatPosition(c.at), quotePath(c.name), err).
+			WithHint("keep local modules in the repository, or name a Git or registry source")
+	}
+	call.Key = real
+	return &resolvedCall{Call: call, dir: real, via: via}, nil
 }
 
 // localModuleDir resolves a local module source in dir to a directory, and returns the paths it had before
@@ -153,6 +168,10 @@ func (s *scanner) buildInstance(dir string, e settings.Effective, b *stackBuild)
 
 	// The states that it reads, directly and through its modules.
 	modules := s.reachedModules(d, tool)
+	if hasVariableSource(d) || slices.ContainsFunc(modules, hasVariableSource) {
+		evaluate := func() scope { return s.evaluateStack(d, tool, t.Workspace, given) }
+		modules = s.followVariableSources(evaluate, modules, &st, b)
+	}
 	for _, m := range modules {
 		b.modules[m.path] = true
 		b.elsewhere = append(b.elsewhere, m.problems...)
@@ -208,10 +227,10 @@ func (s *scanner) locateInstance(st *stack.Stack, own scope, overlays []func(loc
 }
 
 // readAs returns the directory as tool reads it. Only a directory with files of both
-// kinds is read twice.
+// kinds is read twice. One that only a variable leads to may not have been read before.
 func (s *scanner) readAs(dir, tool string) *directory {
 	d := s.read[reading{dir, s.Tool}]
-	if tool == s.Tool || d != nil && !s.hasTofuFile(dir) {
+	if d != nil && (tool == s.Tool || !s.hasTofuFile(dir)) {
 		return d
 	}
 	once, _ := s.others.LoadOrStore(reading{dir, tool}, sync.OnceValue(func() *directory {
@@ -230,7 +249,7 @@ func (s *scanner) reachedModules(d *directory, tool string) []*directory {
 		first := next[0]
 		next = next[1:]
 		for _, callee := range first.calledModules() {
-			if m := s.readAs(callee, tool); m != nil && !seen[callee] {
+			if m := s.readAs(callee, tool); !seen[callee] {
 				seen[callee] = true
 				all, next = append(all, m), append(next, m)
 			}
@@ -242,7 +261,7 @@ func (s *scanner) reachedModules(d *directory, tool string) []*directory {
 // buildModule returns a local module's graph node. Content that only another tool reads is recorded on
 // that tool's stacks.
 func (s *scanner) buildModule(dir string) stack.Module {
-	d := s.readAs(dir, s.Tool)
+	d := s.read[reading{dir, s.Tool}]
 	if d == nil {
 		return stack.Module{Path: dir}
 	}

@@ -54,6 +54,7 @@ type moduleCall struct {
 	name            string
 	source, version hcl.Expression
 	at              hcl.Range
+	variable        bool                      // its source is not constant, so it has no target
 	repeated        bool                      // it has count or for_each
 	args            map[string]hcl.Expression // not part of a fact
 	target          string                    // the directory of a local module

@@ -25,18 +25,22 @@ type evaluation struct {
 	// variable returns the value of a root variable with the given declaration.
 	variable func(name string, declaration map[string]hcl.Expression) cty.Value
 	// module returns the directory of a call, or nil. key is its path, such as a.b.
-	module func(key string, call *moduleCall) *directory
+	module func(caller scope, key string, call *moduleCall) *directory
 }
 
 // evaluateStack starts an evaluation of the stack in d.
 func (s *scanner) evaluateStack(d *directory, tool, workspace string, given *assignment) scope {
 	run := &evaluation{dir: d.path, workspace: workspace, variable: given.rootValue, getenv: given.getenv}
 	run.files = &fileAccess{tree: s.tree, root: virtualRoot, home: "/" + machinePath + "home", run: run}
-	run.module = func(_ string, call *moduleCall) *directory {
-		if call.target == "" {
+	run.module = func(caller scope, _ string, call *moduleCall) *directory {
+		dir := call.target
+		if resolved := s.resolveVariableSource(caller, call); resolved != nil {
+			dir = resolved.dir
+		}
+		if dir == "" {
 			return nil
 		}
-		return s.readAs(call.target, tool)
+		return s.readAs(dir, tool)
 	}
 	return newScope(&frame{run: run, d: d})
 }
@@ -156,7 +160,7 @@ func (d *directory) callNamed(name string) *moduleCall {
 func (s scope) enterModule(call *moduleCall) (scope, bool) {
 	s.Spend(20)
 	key := strings.TrimPrefix(s.key+"."+call.name, ".")
-	d := s.run.module(key, call)
+	d := s.run.module(s, key, call)
 	if d == nil {
 		return scope{}, false
 	}
@@ -246,7 +250,9 @@ func (w walker) leadsToWanted(s scope, call *moduleCall) bool {
 	}
 	leads, done := w.leads[child.d.path]
 	if !done {
-		leads = w.wanted(child.d) || slices.ContainsFunc(child.d.calls, func(c *moduleCall) bool { return w.leadsToWanted(child, c) })
+		// Another instance of the module may give a variable source another value.
+		leads = w.wanted(child.d) || hasVariableSource(child.d) ||
+			slices.ContainsFunc(child.d.calls, func(c *moduleCall) bool { return w.leadsToWanted(child, c) })
 		w.leads[child.d.path] = leads
 	}
 	return leads

@@ -103,7 +103,7 @@ type moduleLoader struct {
 	err     error
 }
 
-func (l *moduleLoader) loadModule(key string, call *moduleCall) *directory {
+func (l *moduleLoader) loadModule(_ scope, key string, call *moduleCall) *directory {
 	if dir := cmp.Or(l.options.Modules[key], call.target); dir != "" {
 		return l.loadDirectory(dir)
 	}

@@ -47,7 +47,13 @@ func Reads(files fs.FS, e settings.Effective, tool string) (Reading, error) {
 	s := &scanner{Options: Options{Tool: tool}, tree: &tree{files: files, verbatim: true}, read: map[reading]*directory{}}
 	d := s.readOnce(e.Path)
 	r, modules := Reading{}, append([]*directory{d}, s.reachedFresh(d)...)
-	states := s.evaluateStack(d, tool, s.resolveTarget(e).Workspace, s.assignVariables(d, e)).statesByBlock()
+	root := s.evaluateStack(d, tool, s.resolveTarget(e).Workspace, s.assignVariables(d, e))
+	states := root.statesByBlock()
+	s.visitVariableSources(root, func(_ *moduleCall, resolved *resolvedCall) {
+		if resolved != nil {
+			modules, r.Links = s.appendCalled(modules, resolved, tool), append(r.Links, resolved.via...)
+		}
+	})
 	for _, m := range modules {
 		if len(m.problems) > 0 {
 			return Reading{}, m.problems[0]

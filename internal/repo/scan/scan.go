@@ -222,7 +222,7 @@ func (s *scanner) buildResult() Result {
 	built := make([]stackBuild, len(s.stacks))
 	runParallel(len(s.stacks), func(i int) { built[i] = s.buildStacks(s.stacks[i]) })
 
-	r := Result{Scanned: stack.Scanned{Repo: s.Repo, Notes: s.warnings}, Broken: s.broken, Called: s.demoted, Stateless: s.stateless, Foreign: s.foreign, Problems: s.problems}
+	r := Result{Scanned: stack.Scanned{Repo: s.Repo, Notes: s.warnings}, Broken: s.broken, Called: s.demoted, Foreign: s.foreign, Problems: s.problems}
 	modules, packages := map[string]bool{}, map[string][]stack.Call{}
 	for i, b := range built {
 		for _, w := range b.warnings {
@@ -269,6 +269,8 @@ func (s *scanner) buildResult() Result {
 	s.assignWorkspaces(built, &r)
 	r.Notes = append(r.Notes, s.unownedStateWarnings(built, r)...)
 	r.Broken = sortedSet(r.Broken)
+	s.stateless = slices.DeleteFunc(s.stateless, func(dir string) bool { return modules[dir] }) // called through a variable
+	r.Stateless = s.stateless
 	r.StatelessCallers = s.statelessCallers()
 	r.Units, r.Linked, r.Excluded = s.summary, s.linkedDirectories(), s.excludedUnits()
 	if !s.Rules.Terragrunt {

@@ -35,6 +35,7 @@ const (
 	outputSite                    // its value is a path that is written, or a state
 	commandSite                   // its value is a command that runs locally
 	urlSite                       // its value is a URL that the provider requests
+	symbolsSite                   // its value is the source of a symbol library
 	nearbySite                    // only of a mention: a word that may be a path in the stack's own directory
 )
 
@@ -55,7 +56,7 @@ var pathArguments = map[string]map[string]siteKind{
 
 var archiveArguments = map[string]siteKind{"source_file": fileSite, "source_dir": directorySite, "output_path": outputSite}
 
-var siteSchema = &hcl.BodySchema{Blocks: slices.Concat(rootSchema.Blocks, []hcl.BlockHeaderSchema{
+var siteSchema = &hcl.BodySchema{Blocks: slices.Concat(rootSchema.Blocks, symbolsSchema.Blocks, []hcl.BlockHeaderSchema{
 	{Type: "resource", LabelNames: []string{"type", "name"}},
 	{Type: "action", LabelNames: []string{"type", "name"}},
 	{Type: "import"}, {Type: "removed"},
@@ -73,6 +74,9 @@ func (d *directory) findSites(body hcl.Body, source []byte, override bool) {
 		}
 		f := siteFinder{d: d, source: source, block: strings.Join(append([]string{block.Type}, block.Labels...), ".")}
 		attrs, r := allAttributes(block.Body), &repetition{}
+		if block.Type == "symbols" && attrs["source"] != nil {
+			d.sites = append(d.sites, site{expr: attrs["source"], kind: symbolsSite, block: f.block})
+		}
 		if block.Type == "module" || len(block.Labels) == 2 {
 			f.arguments, f.mentions = pathArguments[block.Type+"."+block.Labels[0]], mentionSite
 			if i := slices.IndexFunc(d.sites, func(s site) bool { return s.block == f.block && len(s.repeats) > 0 }); override && i >= 0 {
@@ -96,7 +100,7 @@ func namesDocument(source []byte) bool {
 }
 
 func mayHaveSites(source []byte) bool {
-	for _, word := range []string{"_file", "../", "external", "provisioner", `"http"`, " http "} {
+	for _, word := range []string{"_file", "../", "external", "provisioner", "symbols", `"http"`, " http "} {
 		if bytes.Contains(source, []byte(word)) {
 			return true
 		}
@@ -209,6 +213,8 @@ func (s scope) visitSite(at site, repeats []*repetition) {
 				s.Files.Use(name, map[siteKind]string{directorySite: "**"}[at.kind], at.expr.Range())
 			}
 		}
+	case symbolsSite:
+		s.visitLibrary(relativeSource(s.run.dir, s.d.path), v, at.expr.Range(), map[string]bool{})
 	case uploadSite:
 		s.visitUpload(at, v)
 	case mentionSite, passedSite:

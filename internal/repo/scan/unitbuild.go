@@ -88,6 +88,10 @@ func (s *scanner) buildUnitInstance(u *unit, b *stackBuild) {
 	files := slices.Concat(home.files, home.extra, s.varFiles(e, b, u.Dir))
 	for _, d := range roots {
 		modules = append(modules, s.reachedModules(d, tool)...)
+		if hasVariableSource(d) || slices.ContainsFunc(modules, hasVariableSource) {
+			evaluate := func() scope { return s.evaluateUnit(u, d, s.assignUnit(u, home, d)) }
+			modules = s.followVariableSources(evaluate, modules, &st, b)
+		}
 		files = append(files, d.extra...)
 	}
 	for _, m := range modules {
