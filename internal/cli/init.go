@@ -34,7 +34,7 @@ const initExample = `  assize init --dry-run         # print the files without w
   assize init                   # write them
   assize init --diff            # print a patch that adds to existing settings
   assize init --ci github       # write a CI pipeline
-  assize init --starter-pack    # also write editable lifecycle and AWS rules`
+  assize init --starter-pack    # also write editable rules for your providers`
 
 type initFlags struct {
 	setup.Options
@@ -58,7 +58,7 @@ func newInitCmd(g *globals) *cobra.Command {
 	cmd.Flags().BoolVar(&f.dryRun, "dry-run", false, "print the files instead of writing them")
 	cmd.Flags().BoolVar(&f.diff, "diff", false, "print a patch that adds the missing settings, and write nothing")
 	cmd.MarkFlagsMutuallyExclusive("dry-run", "diff")
-	cmd.Flags().BoolVar(&f.StarterPack, "starter-pack", false, "write lifecycle and AWS rules to "+setup.StarterDir+"/")
+	cmd.Flags().BoolVar(&f.StarterPack, "starter-pack", false, "write rules for the providers in use to "+setup.StarterDir+"/")
 	cmd.Flags().StringVar(&f.AtlantisRepos, "atlantis-repos", "", "also convert the Atlantis server's repos.yaml at `FILE`")
 	cmd.Flags().StringVar(&f.AtlantisRepoID, "atlantis-repo-id", "", "select the entries of repos.yaml for `HOST/OWNER/NAME` instead of the remote origin")
 	f.pipeline.register(cmd)
@@ -98,7 +98,7 @@ func runInit(ctx context.Context, g *globals, f initFlags) error {
 			return reportExistingSettings(g, p)
 		}
 		// Inferred stack settings could contradict the existing file.
-		p = setup.Proposal{Files: slices.DeleteFunc(p.Files, func(f setup.File) bool { return path.Dir(f.Path) != setup.StarterDir })}
+		p = setup.Proposal{Uncovered: p.Uncovered, Files: slices.DeleteFunc(p.Files, func(f setup.File) bool { return path.Dir(f.Path) != setup.StarterDir })}
 		if !slices.ContainsFunc(cfg.Settings.Policies, func(p settings.Policy) bool { return p.Path == setup.StarterDir }) {
 			p.Review = []string{fmt.Sprintf("%s is unchanged; to enforce the rules, add `- path: %s` under policies", repo.ConfigName, setup.StarterDir)}
 		}
@@ -124,7 +124,7 @@ func printProposal(g *globals, p setup.Proposal, o setup.Options) error {
 	}
 	next := []string{"`assize stacks` and `assize graph` show the stacks and their dependencies"}
 	if !o.StarterPack {
-		next = append(next, "`assize init --starter-pack` adds editable lifecycle and AWS rules")
+		next = append(next, "`assize init --starter-pack` adds editable rules for your providers")
 	}
 
 	out := page.New(page.Options{})
@@ -173,6 +173,7 @@ func printInitReport(w io.Writer, p setup.Proposal, next []string) error {
 	addInitSection(out, "Not converted:", p.Unconverted)
 	addInitSection(out, "Left out:", p.LeftOut)
 	addInitSection(out, "To review:", p.Review)
+	addInitSection(out, "The starter pack has no rules for these providers, except its limit on deletes:", p.Uncovered)
 	addInitSection(out, "Next:", next)
 	addInitSection(out, "Projects:", formatAccounts(p.Accounts))
 	_, err := out.WriteTo(w)

@@ -34,6 +34,7 @@ type Options struct {
 // A Proposal holds the files to create and the items that need manual review.
 type Proposal struct {
 	Files       []File   // assize.yaml first
+	Uncovered   []string // providers in use for which the starter pack has no rules
 	Unconverted []string // settings of other tools that the files do not carry
 	LeftOut     []string // directories that may hold infrastructure and are not stacks
 	Review      []string // assumptions, and gaps that the repository does not fill
@@ -101,9 +102,11 @@ func Propose(root string, o Options) (Proposal, error) {
 		}
 	}
 	var pack []File
+	var providers []string
 	if o.StarterPack {
+		providers = t.listProviders()
 		d.policies = append(d.policies, policyEntry{Path: StarterDir})
-		for name, data := range starter.Files() {
+		for name, data := range starter.Files(providers) {
 			pack = append(pack, File{Path: path.Join(StarterDir, name), Data: data})
 		}
 	}
@@ -123,7 +126,8 @@ func Propose(root string, o Options) (Proposal, error) {
 	if err != nil {
 		return Proposal{}, err
 	}
-	return Proposal{Files: files, Accounts: accounts, Unconverted: d.unconverted.formatLines(math.MaxInt), LeftOut: d.leftOut.formatLines(math.MaxInt), Review: d.review.formatLines(5)}, nil
+	return Proposal{Files: files, Accounts: accounts, Unconverted: d.unconverted.formatLines(math.MaxInt), LeftOut: d.leftOut.formatLines(math.MaxInt), Review: d.review.formatLines(5),
+		Uncovered: starter.Uncovered(providers)}, nil
 }
 
 // discoverStacks finds the stack directories with the default settings, and the Terragrunt units.

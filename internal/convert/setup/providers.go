@@ -1,0 +1,32 @@
+package setup
+
+import (
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/repo/scan"
+)
+
+// providerMention matches text, so that it also finds the blocks that Terragrunt generates. It takes google-beta for google.
+var providerMention = lazy.Regexp(`(?m)^\s*resource\s+"([a-z0-9]+)_` +
+	`|^\s*provider\s+"(?:[^"]*/)?([a-z0-9]+)` + // also in a lock file
+	`|\bsource\s*=\s*"(?:tfr:///)?[\w-]+/[\w-]+/(aws|azurerm|google|kubernetes)\b` + // a registry module
+	`|\b(aws|azurerm|google|kubernetes)_\w+"?:`) // JSON and CUE
+
+// listProviders returns the sorted types of the providers that the repository's files mention.
+func (t *tree) listProviders() []string {
+	found := map[string]bool{}
+	for _, name := range t.files {
+		if !scan.Configures(path.Base(name)) && !slices.Contains([]string{".hcl", ".cue"}, path.Ext(name)) {
+			continue
+		}
+		data, _ := t.readFile(name) // the scan reports an unreadable one
+		for _, match := range providerMention().FindAllStringSubmatch(string(data), -1) {
+			found[strings.Join(match[1:], "")] = true
+		}
+	}
+	return slices.Sorted(maps.Keys(found))
+}
