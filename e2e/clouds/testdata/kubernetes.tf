@@ -1,0 +1,97 @@
+variable "existing" { default = false }
+
+locals {
+  rbac = "rbac.authorization.k8s.io"
+  bindings = {
+    bad-admin    = { role = "cluster-admin", group = "ops" }
+    bad-everyone = { role = "view", group = "system:unauthenticated" }
+    viewers      = { role = "view", group = "ops" }
+  }
+}
+
+resource "kubernetes_cluster_role_binding_v1" "main" {
+  for_each = local.bindings
+  metadata { name = each.key }
+  role_ref {
+    api_group = local.rbac
+    kind      = "ClusterRole"
+    name      = each.value.role
+  }
+  subject {
+    kind = "Group"
+    name = each.value.group
+  }
+}
+
+resource "kubernetes_role_binding_v1" "namespace_admin" {
+  metadata { name = "admin" }
+  role_ref {
+    api_group = local.rbac
+    kind      = "ClusterRole"
+    name      = "cluster-admin"
+  }
+  subject {
+    kind = "Group"
+    name = "ops"
+  }
+}
+
+resource "kubernetes_manifest" "binding" {
+  for_each = local.bindings
+  manifest = {
+    apiVersion = "${local.rbac}/v1"
+    kind       = "ClusterRoleBinding"
+    metadata   = { name = each.key }
+    roleRef    = { apiGroup = local.rbac, kind = "ClusterRole", name = each.value.role }
+    subjects   = [{ kind = "Group", name = each.value.group }]
+  }
+}
+
+resource "kubernetes_manifest" "namespace_admin" {
+  manifest = {
+    apiVersion = "${local.rbac}/v1"
+    kind       = "RoleBinding"
+    metadata   = { name = "admin", namespace = "default" }
+    roleRef    = { apiGroup = local.rbac, kind = "ClusterRole", name = "cluster-admin" }
+  }
+}
+
+resource "kubernetes_cluster_role_v1" "main" {
+  for_each = {
+    bad      = { group = "*", resource = "*", verb = "*" }
+    reader   = { group = "*", resource = "*", verb = "get" }
+    pods     = { group = "*", resource = "pods", verb = "*" }
+    operator = { group = "example.test", resource = "*", verb = "*" }
+  }
+  metadata { name = each.key }
+  rule {
+    api_groups = [each.value.group]
+    resources  = [each.value.resource]
+    verbs      = [each.value.verb]
+  }
+}
+
+resource "kubernetes_service_v1" "main" {
+  for_each = {
+    bad-unset = { port = 22 }
+    bad-all   = { port = 5432, sources = ["0.0.0.0/0"] }
+    private   = { port = 22, sources = ["10.0.0.0/8"] }
+    web       = { port = 443 }
+    internal  = { port = 5432, type = "ClusterIP" }
+  }
+  metadata { name = each.key }
+  spec {
+    type                        = try(each.value.type, "LoadBalancer")
+    load_balancer_source_ranges = try(each.value.sources, null)
+    port { port = each.value.port }
+  }
+}
+
+resource "kubernetes_manifest" "deleted" {
+  for_each = var.existing ? { bad = "Namespace", settings = "ConfigMap" } : {}
+  manifest = {
+    apiVersion = "v1"
+    kind       = each.value
+    metadata   = merge({ name = each.key }, each.value == "Namespace" ? {} : { namespace = "default" })
+  }
+}
