@@ -80,8 +80,8 @@ type Binding struct {
 	// Address has a salted digest of each setting of the backend that is not a login, and of the variables
 	// that direct the stack's providers. If it is set, an apply compares it instead of Backend.
 	Address map[string]string `json:"address,omitempty"`
-	// Cluster is the salted digest of the API server that the environment gives the Kubernetes providers, if any.
-	Cluster string `json:"cluster,omitempty"`
+	// Clusters has a salted digest of the API server of each Kubernetes provider configuration, where that is known.
+	Clusters map[string]string `json:"clusters,omitempty"`
 
 	Unit *BoundUnit `json:"unit,omitempty"` // nil unless the stack is a Terragrunt unit
 }

@@ -61,14 +61,16 @@ func withoutProviders(address map[string]string) map[string]string {
 	return address
 }
 
-// CompareCluster refuses a plan whose providers would reach another cluster. The environment names
-// none if the providers have settings of their own, or if an apply has yet to write the kubeconfig.
-func CompareCluster(was, now string) []problem.Notice {
-	if was == "" || now == "" || was == now {
-		return nil
+// CompareClusters refuses a plan whose providers would reach another cluster. A provider has none
+// if an apply has yet to write its kubeconfig.
+func CompareClusters(was, now map[string]string) []problem.Notice {
+	for _, provider := range slices.Sorted(maps.Keys(was)) {
+		if now[provider] != "" && now[provider] != was[provider] {
+			return []problem.Notice{newRefusal("backend", "the provider "+provider+" would reach another cluster than when the plan was made",
+				replan().Between("select the plan's cluster in the kubeconfig or the KUBE_* variables, or run ", " for this one"))}
+		}
 	}
-	return []problem.Notice{newRefusal("backend", "the kubeconfig or KUBE_HOST gives the providers another cluster than when the plan was made",
-		replan().Between("log in to the plan's cluster, or run ", " for this one"))}
+	return nil
 }
 
 // CompareOutputs refuses a plan if an upstream output that it uses has changed.

@@ -1,7 +1,6 @@
 package runner
 
 import (
-	"maps"
 	"path"
 	"slices"
 
@@ -43,12 +42,18 @@ func (s *Stack) hashAddress(b api.Binding) (map[string]string, error) {
 			address[gate.ProviderVariablePrefix+name] = value
 		}
 	}
+	return hashParts(b.Salt, address), nil
+}
 
-	maps.DeleteFunc(address, func(_, value string) bool { return value == "" })
+// hashParts returns a digest of each part of an address that is set.
+func hashParts(salt string, address map[string]string) map[string]string {
+	digests := map[string]string{}
 	for name, value := range address {
-		address[name] = hashValue(b.Salt, name, value)
+		if value != "" {
+			digests[name] = hashValue(salt, name, value)
+		}
 	}
-	return address, nil
+	return digests
 }
 
 // readAddress returns the address of the initialised backend.
@@ -73,20 +78,28 @@ func (s *Stack) lockedProviders() (types []string) {
 	return types
 }
 
-// hashCluster returns the current value of [api.Binding.Cluster].
-func (s *Stack) hashCluster(salt string) string {
-	usesCluster := func(provider string) bool { return slices.Contains(clusterProviders, provider) }
-	if !slices.ContainsFunc(s.lockedProviders(), usesCluster) {
-		return ""
+// hashClusters returns the current value of [api.Binding.Clusters].
+func (s *Stack) hashClusters(salt string) map[string]string {
+	clusters := map[string]string{}
+	for _, provider := range s.lockedProviders() {
+		if !slices.Contains(clusterProviders, provider) {
+			continue
+		}
+		module, tool := s.Module(), s.Session.Tool
+		values := module.Resolve(tool.Variables(), s.Session.Variables)
+		for name, config := range module.ClusterSettings(provider, tool.Name, values) {
+			if server := s.findCluster(config); server != "" {
+				clusters[name] = hashValue(salt, server)
+			}
+		}
 	}
-	server := s.findCluster(nil)
-	if server == "" {
-		return ""
+	if len(clusters) == 0 {
+		return nil
 	}
-	return hashValue(salt, server)
+	return clusters
 }
 
-// verifyCluster refuses a plan whose providers would reach another cluster. Hooks that may log in must have run.
-func (s *Stack) verifyCluster(planned api.Binding) error {
-	return run.Refuse(gate.CompareCluster(planned.Cluster, s.hashCluster(planned.Salt)))
+// verifyClusters refuses a plan whose providers would reach another cluster. Hooks that may log in must have run.
+func (s *Stack) verifyClusters(planned api.Binding) error {
+	return run.Refuse(gate.CompareClusters(planned.Clusters, s.hashClusters(planned.Salt)))
 }

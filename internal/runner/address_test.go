@@ -81,11 +81,60 @@ func TestAddressesAndLogins(t *testing.T) {
 
 			was, now := bind(tc.plan), bind(tc.apply)
 			got := ""
-			for _, refusal := range append(gate.Compare(was, now), gate.CompareCluster(was.Cluster, now.Cluster)...) {
+			for _, refusal := range append(gate.Compare(was, now), gate.CompareClusters(was.Clusters, now.Clusters)...) {
 				got += refusal.Message
 			}
 			if !strings.Contains(got, tc.refusal) || tc.refusal == "" && got != "" {
 				t.Errorf("refusal %q, want %q", got, tc.refusal)
+			}
+		})
+	}
+}
+
+// TestSwitchedContext selects another context in a kubeconfig between the plan and the apply.
+func TestSwitchedContext(t *testing.T) {
+	t.Parallel()
+	const contexts = `
+contexts: [{name: dev, context: {cluster: dev}}, {name: prod, context: {cluster: prod}}]
+clusters: [{name: dev, cluster: {server: "https://dev.test"}}, {name: prod, cluster: {server: "https://prod.test"}}]`
+	const declarations = `
+variable "file" { default = "config" }
+locals {
+  file  = "${path.module}/${var.file}"
+  cycle = local.cycle
+}`
+	for name, tc := range map[string]struct{ arguments, env, refused string }{
+		"path":             {arguments: `config_path = "config"`, refused: "helm"},
+		"variable":         {env: "KUBE_CONFIG_PATH=config", arguments: "host = null", refused: "helm"},
+		"local value":      {arguments: "alias = \"west\"\nconfig_paths = [pathexpand(local.file)]", refused: "helm.west"},
+		"nested block":     {arguments: `kubernetes { config_path = var.file }`, refused: "helm"},
+		"nested object":    {arguments: `kubernetes = { config_path = "config", token = data.a.b.token }`, refused: "helm"},
+		"another file":     {env: "TF_VAR_file=other", arguments: `config_path = var.file`},
+		"named context":    {env: "KUBE_CONFIG_PATH=config", arguments: `config_context = "dev"`},
+		"host in the plan": {env: "KUBE_CONFIG_PATH=config", arguments: `host = data.a.b.host`},
+		"cycle":            {arguments: `config_path = local.cycle`},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			st := newStage(t, nil)
+			st.writeFile("provider.tf", "provider \"helm\" {\n"+tc.arguments+"\n}"+declarations)
+			st.writeFile(".terraform.lock.hcl", "provider \"example.test/a/helm\" {\n}\n")
+			st.Session.Tool.Env = append(st.Session.Tool.Env, strings.Fields(tc.env)...)
+			bind := func(context string) map[string]string {
+				st.writeFile("config", "current-context: "+context+contexts)
+				b, err := st.HashInputs(api.Binding{Salt: "s"})
+				if err != nil {
+					t.Fatal(err)
+				}
+				return b.Clusters
+			}
+
+			refused := ""
+			for _, refusal := range gate.CompareClusters(bind("dev"), bind("prod")) {
+				refused, _, _ = strings.Cut(strings.TrimPrefix(refusal.Message, "the provider "), " ")
+			}
+			if refused != tc.refused {
+				t.Errorf("refused for %q, want %q", refused, tc.refused)
 			}
 		})
 	}

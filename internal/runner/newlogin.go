@@ -2,6 +2,7 @@ package runner
 
 import (
 	"bytes"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -18,13 +19,26 @@ import (
 // loginBackends often have a short-lived login among their settings.
 var loginBackends = []string{"azurerm", "consul", "gcs", "kubernetes", "pg", "s3"}
 
+// indirectBackends can take their address from a login: a kubeconfig or a connection string. That may be
+// gone by the next init, so addressName in the data directory keeps digests of the address.
+var indirectBackends = []string{"kubernetes", "pg"}
+
+const addressName = "assize-address.json"
+
 // initWithLogin runs init. The tools take a new login for a new backend, and ask to migrate the
 // state. If the address is still the same, the directory is reconfigured instead.
-func (s *Stack) initWithLogin(session tofu.Session, init func(session tofu.Session, flags ...string) error) error {
-	was, _ := s.readAddress(session.Tool.Getenv) // init reports an unreadable record
-	if !slices.Contains(loginBackends, was["type"]) {
+func (s *Stack) initWithLogin(session tofu.Session, init func(session tofu.Session, flags ...string) error) (err error) {
+	defer func() {
+		if err == nil {
+			s.storeAddress(session)
+		}
+	}()
+	kind, config, _ := s.recordedBackend() // init reports an unreadable record
+	if !slices.Contains(loginBackends, kind) {
 		return init(session)
 	}
+	salt := hashValue(config)
+	was := s.loadAddress(session, salt)
 	recordFile := filepath.Join(s.Session.DataDir(), stack.BackendFile)
 	record, err := readRegular(recordFile)
 	if err != nil {
@@ -47,7 +61,7 @@ func (s *Stack) initWithLogin(session tofu.Session, init func(session tofu.Sessi
 	quiet := session
 	quiet.Out, quiet.Err, quiet.Recorder = io.Discard, io.Discard, nil
 	errReconfigure := init(quiet, "-reconfigure")
-	now, _ := s.readAddress(session.Tool.Getenv)
+	now := s.digestAddress(session, salt)
 	if errReconfigure != nil || !maps.Equal(was, now) {
 		return errors.Join(nameNewAddress(err, was, now), WriteFile(recordFile, record)) // a migration needs the old record
 	}
@@ -56,6 +70,33 @@ func (s *Stack) initWithLogin(session tofu.Session, init func(session tofu.Sessi
 		session.Recorder.Report = earlier
 	}
 	return nil
+}
+
+// digestAddress returns a digest of each part of the initialised backend's address, or none if that is unreadable.
+func (s *Stack) digestAddress(session tofu.Session, salt string) map[string]string {
+	address, _ := s.readAddress(session.Tool.Getenv)
+	return hashParts(salt, address)
+}
+
+// storeAddress ignores errors: without the file, the next login may need --reconfigure.
+func (s *Stack) storeAddress(session tofu.Session) {
+	kind, config, _ := s.recordedBackend()
+	if slices.Contains(indirectBackends, kind) {
+		text, _ := json.Marshal(s.digestAddress(session, hashValue(config)))
+		_ = WriteFile(filepath.Join(s.Session.DataDir(), addressName), text)
+	}
+}
+
+// loadAddress returns the digests of the address at the last init. salt is the digest of the recorded
+// settings, so a stored address no longer counts after the bare tool has changed them.
+func (s *Stack) loadAddress(session tofu.Session, salt string) map[string]string {
+	current := s.digestAddress(session, salt)
+	text, _ := readRegular(filepath.Join(s.Session.DataDir(), addressName))
+	var stored map[string]string
+	if json.Unmarshal(text, &stored) != nil || stored["type"] != current["type"] {
+		return current
+	}
+	return stored
 }
 
 // nameNewAddress adds the settings that differ to the error of init.

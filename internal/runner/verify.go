@@ -34,7 +34,7 @@ func (s *Stack) Verify(ctx context.Context, planned api.Binding, planDigest stri
 		if observed, err = s.Observe(ctx, query); err == nil {
 			refusals := gate.Compare(planned, observed)
 			if !s.hasApplyHooks() { // which may log in
-				refusals = append(refusals, gate.CompareCluster(planned.Cluster, observed.Cluster)...)
+				refusals = append(refusals, gate.CompareClusters(planned.Clusters, observed.Clusters)...)
 			}
 			return observed, s.explainRefusal(run.Refuse(refusals), planned, observed, s.unit != nil && s.unit.atCommand)
 		}
@@ -127,7 +127,7 @@ func (s *Stack) PreApply(ctx context.Context, v *Saved, p *plan.Plan, d gate.Dec
 			return err
 		}
 	}
-	if err := s.verifyCluster(w.Binding); err != nil {
+	if err := s.verifyClusters(w.Binding); err != nil {
 		return err
 	}
 	err := s.Recheck(w.Binding, w.Binding) // the tool itself compares the state's serial
