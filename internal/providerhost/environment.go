@@ -16,6 +16,7 @@ var notForProviders = lazy.Regexp(`^(TF_VAR_.*|(ASSIZE|TFENV|TOFUENV|TENV|ASDF|_
 // transient matches credentials, and variables that identify a CI job or a terminal session.
 var transient = lazy.Regexp(`(?i:secret|token|passw|passphrase|_key|credential|expiration)|` +
 	`^(GITHUB|ACTIONS|RUNNER|CI|GITLAB|BUILDKITE|CIRCLE|BITBUCKET|BUILD|JOB|SSH|TERM|TMUX|XDG|DBUS|VSCODE|DIRENV|SYSTEMD)(_|$)|` +
+	`^(KUBECONFIG|KUBE_CONFIG_PATHS?|PG_CONN_STR|GOOGLE_GHA_CREDS_PATH|(ARM|AZURE)_CLIENT_ID)$|` +
 	`^(HOSTNAME|INVOCATION_ID|JOURNAL_STREAM|TRACEPARENT|WINDOWID)$`)
 
 // schemaKey returns the cache key of a package's schema in an environment.

@@ -50,6 +50,7 @@ func TestSchemaKey(t *testing.T) {
 	}{
 		{"AWS_SESSION_TOKEN=a", "AWS_SESSION_TOKEN=b", true},
 		{"GITHUB_RUN_ID=100", "GITHUB_RUN_ID=101", true},
+		{"KUBE_CONFIG_PATH=a", "KUBE_CONFIG_PATH=b", true},
 		{"ASSIZE_STACK=a", "TF_VAR_b=b", true},
 		{"AWS_SESSION_TOKEN=a", "AWS_SESSION_TOKEN=", false},
 		{"GITHUB_OWNER=a", "TF_VAR_b=b", false},

@@ -5,6 +5,7 @@ import (
 	"io"
 	"os"
 	"os/exec"
+	"runtime"
 
 	"github.com/assize-iac/assize/internal/redact"
 )
@@ -32,7 +33,7 @@ func (r *Relay) startProcess(p *spool, c *call) (stop func()) {
 	if r == nil || err != nil {
 		return func() {}
 	}
-	cmd := exec.Command(program, RelayArgument)
+	cmd := relayCommand(program)
 	cmd.Env, cmd.Stdout, cmd.SysProcAttr = []string{}, r.Log, processAttributes(true)
 	var request relayRequest
 	for _, secret := range r.Secrets {
@@ -51,6 +52,18 @@ func (r *Relay) startProcess(p *spool, c *call) (stop func()) {
 		_ = cmd.Process.Kill()
 		_ = cmd.Wait()
 	}
+}
+
+// standbyScript holds the request until its input ends, and only then starts the relay.
+const standbyScript = `read -r request; read -r pid; read -r end; printf '%s\n' "$request" "$pid" | "$0" "$1"`
+
+// relayCommand lets a shell stand by, if there is one: it needs far less memory than this program.
+func relayCommand(program string) *exec.Cmd {
+	const shell = "/bin/sh"
+	if runtime.GOOS != "linux" || !pathExists(shell) {
+		return exec.Command(program, RelayArgument)
+	}
+	return exec.Command(shell, "-c", standbyScript, program, RelayArgument)
 }
 
 // RunRelay waits for the parent to die, then copies the rest of the apply's output. It
