@@ -244,6 +244,8 @@ bench: build ## compare with other tools and rewrite docs/benchmarks.md (about t
 	@tools/build conftest opa postgres $(RUN_TOOLS) $(if $(call benched,monorepos),terramate)
 	@tools/mirror
 	go run ./tools/bench -only '$(ONLY)' -runs $(RUNS) -page docs/benchmarks.md $(ARGS)
+	@$(if $(call benched,clouds),tools/install cloud-providers azurite terraform-1.15)
+	$(if $(call benched,clouds),go run -exec tools/loopback-only ./tools/bench -only clouds -clouds 1 -runs $(RUNS) -page docs/benchmarks.md $(ARGS))
 
 microbench: go-version ## run the Go benchmarks
 	go test -tags integration -run '^$$' -bench . -benchmem ./...

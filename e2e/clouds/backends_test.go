@@ -3,10 +3,7 @@
 package clouds_test
 
 import (
-	"crypto/hmac"
 	"crypto/rand"
-	"crypto/sha256"
-	"encoding/base64"
 	"encoding/json"
 	"fmt"
 	"net/url"
@@ -21,10 +18,7 @@ import (
 	"github.com/assize-iac/assize/tools/clouds"
 )
 
-const (
-	storageKey    = "ZHVtbXlkdW1teWR1bW15ZHVtbXk="
-	consulAddress = "127.0.0.1:8500"
-)
+const consulAddress = "127.0.0.1:8500"
 
 // A backend is a running service that stores states.
 type backend struct {
@@ -79,10 +73,10 @@ func (b backend) runContract(t *testing.T, s *services, kind, tool string) {
 }
 
 func startAzurite(s *services) backend {
-	s.start("e2e/azurite/.bin/azurite-blob", "--blobHost", "127.0.0.1", "--inMemoryPersistence", "--disableTelemetry", "--skipApiVersionCheck", "--loose", "--silent")
+	s.start("e2e/azurite/.bin/azurite-blob", clouds.AzuriteArguments...)
 	expiry := time.Now().Add(time.Hour)
 	for _, container := range []string{"first", "second"} {
-		s.request("-X", "PUT", "http://"+clouds.AzuriteAddress+"/states/"+container+"?restype=container&"+signAccountSAS(expiry).Encode())
+		s.request("-X", "PUT", clouds.ContainerURL(container))
 	}
 	return backend{
 		settings:      "storage_account_name = \"states\"\ncontainer_name = \"first\"\nkey = %q",
@@ -90,22 +84,10 @@ func startAzurite(s *services) backend {
 		elsewhere: "container_name=second", difference: "container_name",
 		newLogin: func() (string, func()) {
 			expiry = expiry.Add(time.Second)
-			token := signAccountSAS(expiry)
+			token := clouds.SignSAS(expiry)
 			return token.Encode(), func() { s.Revoke(token.Get("sig")) }
 		},
 	}
-}
-
-func signAccountSAS(expiry time.Time) url.Values {
-	token := url.Values{"sv": {"2019-12-12"}, "ss": {"b"}, "srt": {"sco"}, "sp": {"rwdlac"}, "se": {expiry.UTC().Format(time.RFC3339)}}
-	key, _ := base64.StdEncoding.DecodeString(storageKey)
-	mac := hmac.New(sha256.New, key)
-	fmt.Fprintln(mac, "states")
-	for _, field := range []string{"sp", "ss", "srt", "st", "se", "sip", "spr", "sv"} {
-		fmt.Fprintln(mac, token.Get(field))
-	}
-	token.Set("sig", base64.StdEncoding.EncodeToString(mac.Sum(nil)))
-	return token
 }
 
 func startStorage(s *services) backend {

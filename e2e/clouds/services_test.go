@@ -61,7 +61,7 @@ func (s *services) installed(name string) string {
 func (s *services) environ() []string {
 	return append(s.Env(), "HOME="+s.dir, "PATH="+filepath.Join(s.dir, "bin")+":"+os.Getenv("PATH"),
 		"TF_CLI_CONFIG_FILE="+s.installed("e2e/cloud-providers/tofurc"), "CHECKPOINT_DISABLE=1", "TF_INPUT=0",
-		"CONSUL_HTTP_ADDR="+consulAddress, "AZURITE_ACCOUNTS=states:"+storageKey)
+		"CONSUL_HTTP_ADDR="+consulAddress)
 }
 
 func (s *services) command(program string, args ...string) *exec.Cmd {

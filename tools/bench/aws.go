@@ -57,16 +57,10 @@ type awsBench struct {
 
 func startAWS(dir, bin, tool string) (_ *awsBench, err error) {
 	a := &awsBench{dir: filepath.Join(dir, "aws"), bin: bin, tool: tool}
-	var program string
-	switch tool {
-	case "tofu":
-		a.title, program = "OpenTofu", filepath.Join(bin, "tofu")
-	case "terraform":
-		a.title, program = "Terraform", filepath.Join(bin, "e2e", "terraform-1.15")
-	default:
-		return nil, fmt.Errorf("invalid tool %q: must be tofu or terraform", tool)
+	if a.title, err = linkTool(a.dir, bin, tool); err != nil {
+		return nil, err
 	}
-	if err := errors.Join(os.MkdirAll(filepath.Join(a.dir, "bin"), 0o755), os.Symlink(program, filepath.Join(a.dir, "bin", tool)), adoptOrphans()); err != nil {
+	if err := adoptOrphans(); err != nil {
 		return nil, err
 	}
 	if a.aws, err = moto.Start(filepath.Join(bin, "e2e", "moto")); err != nil {
@@ -81,6 +75,20 @@ func startAWS(dir, bin, tool string) (_ *awsBench, err error) {
 		a.stop()
 	}
 	return a, err
+}
+
+// linkTool puts a tool into dir/bin, and returns its name for a heading.
+func linkTool(dir, bin, tool string) (title string, _ error) {
+	var program string
+	switch tool {
+	case "tofu":
+		title, program = "OpenTofu", filepath.Join(bin, "tofu")
+	case "terraform":
+		title, program = "Terraform", filepath.Join(bin, "e2e", "terraform-1.15")
+	default:
+		return "", fmt.Errorf("invalid tool %q: must be tofu or terraform", tool)
+	}
+	return title, errors.Join(os.MkdirAll(filepath.Join(dir, "bin"), 0o755), os.Symlink(program, filepath.Join(dir, "bin", tool)))
 }
 
 func (a *awsBench) stop() {
@@ -109,8 +117,12 @@ func (a *awsBench) environ(home string) []string {
 
 // run runs a script in the checkout of a home directory, and returns its output.
 func (a *awsBench) run(home, script string) ([]byte, error) {
+	return runBash(filepath.Join(a.dir, home, "repo"), a.environ(home), script)
+}
+
+func runBash(dir string, env []string, script string) ([]byte, error) {
 	cmd := exec.Command("bash", "-ec", script)
-	cmd.Dir, cmd.Env = filepath.Join(a.dir, home, "repo"), a.environ(home)
+	cmd.Dir, cmd.Env = dir, env
 	out, err := cmd.Output()
 	if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 		err = fmt.Errorf("%s: %w\n%s\n%s", script, err, out[max(0, len(out)-4000):], exit.Stderr)
@@ -179,14 +191,18 @@ func (a *awsBench) createdTags([]byte) ([]string, error) {
 	return benchTag.FindAllString(vpcs, -1), err
 }
 
-// compareTable measures programs that work on some stacks, and compares them with the first.
 func (a *awsBench) compareTable(title string, stacks int, all []program, runs int) (string, error) {
+	return compareStacks(title+", "+a.title, stacks, all, runs)
+}
+
+// compareStacks measures programs that work on some stacks, and compares them with the first.
+func compareStacks(title string, stacks int, all []program, runs int) (string, error) {
 	costs, err := comparePrograms(all, runs)
 	if err != nil {
 		return "", err
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, "\n### %s, %s\n\n| | CPU s per stack | wall s per stack | peak MB | CPU / %s | wall / %[3]s | peak / %[3]s |\n|---|---:|---:|---:|---:|---:|---:|\n", title, a.title, all[0].name)
+	fmt.Fprintf(&b, "\n### %s\n\n| | CPU s per stack | wall s per stack | peak MB | CPU / %s | wall / %[2]s | peak / %[2]s |\n|---|---:|---:|---:|---:|---:|---:|\n", title, all[0].name)
 	for i, c := range costs {
 		fmt.Fprintf(&b, "| %s | %.1f | %.1f | %d | %.2f | %.2f | %.2f |\n", all[i].name, c.cpu.Seconds()/float64(stacks), c.wall.Seconds()/float64(stacks), c.peak/1e6,
 			ratio(c.cpu, costs[0].cpu), ratio(c.wall, costs[0].wall), ratio(c.peak, costs[0].peak))

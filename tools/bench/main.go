@@ -41,6 +41,7 @@ func main() {
 	sections := []section{
 		{"pipeline", "Plan and apply", flag.String("pipeline", "4", "numbers of independent AWS stacks"), 1, aws.forEachTool(measureIndependent)},
 		{"chain", "Plan and apply a chain", flag.String("chain", "4", "numbers of AWS stacks in a chain"), 2, aws.forEachTool(measureChain)},
+		{"clouds", "Azure and Google Cloud", flag.String("clouds", "", "numbers of resources in a stack; needs tools/loopback-only"), 1, aws.measureClouds},
 		{"aws-ci", "CI jobs", flag.String("aws-ci", "4", "numbers of AWS stacks in a pipeline"), 1, aws.forEachTool(measureCI)},
 		{"unit-runs", "Plan and apply Terragrunt units", flag.String("unit-runs", "2", "numbers of AWS units"), 2, aws.forEachTool(measureUnitRuns)},
 		{"refresh", "Plan of existing resources", flag.String("refresh", "500", "numbers of existing AWS resources"), 1, aws.forEachTool(measureRefresh)},
@@ -313,7 +314,7 @@ func costTable(n int, bytes int64, all []program, costs []cost) string {
 func ratio[T ~int64](a, b T) float64 { return float64(a) / float64(max(b, 1)) }
 
 func (a *awsOptions) addFlags() {
-	flag.StringVar(&a.tools, "tools", "tofu,terraform", "comma-separated `TOOLS` for the sections that run the AWS provider")
+	flag.StringVar(&a.tools, "tools", "tofu,terraform", "comma-separated `TOOLS` for the sections that run a cloud provider")
 	flag.IntVar(&a.blockSize, "block", 500, "largest count of one resource block in aws-minimal")
 	flag.BoolVar(&a.terragrunt, "terragrunt", true, "include terragrunt in pipeline and chain")
 }

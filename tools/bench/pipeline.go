@@ -38,6 +38,7 @@ const (
 
 const (
 	pluginCache    = "export TF_PLUGIN_CACHE_DIR=~/plugins; "
+	bareSteps      = "$TOOL init -input=false; $TOOL plan -out=plan; $TOOL show -json plan >plan.json; $TOOL apply plan"
 	assizeScript   = `"$BIN/assize" plan --all --quiet; "$BIN/assize" apply --quiet`
 	oneStackAtOnce = `"$BIN/assize" plan --all --quiet --parallel 1; "$BIN/assize" apply --quiet --parallel 1`
 )
@@ -78,8 +79,8 @@ func (a *awsBench) warmCaches(home, script string) error {
 
 func (p pipeline) bareProgram() program {
 	return p.newProgram("bare script", bareHome, pluginCache+fmt.Sprintf(`for i in $(seq %d); do
-	(cd s$i; $TOOL init -input=false; $TOOL plan -out=plan; $TOOL show -json plan >plan.json; $TOOL apply plan)
-done`, p.stacks), false)
+	(cd s$i; %s)
+done`, p.stacks, bareSteps), false)
 }
 
 func (p pipeline) peerPrograms() []program {

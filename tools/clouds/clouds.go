@@ -22,7 +22,7 @@ import (
 
 // The fixed addresses, which the network namespace keeps free.
 const (
-	AzuriteAddress = "127.0.0.1:10000" // the caller starts Azurite, if it needs the azurerm backend
+	azuriteAddress = "127.0.0.1:10000" // the caller starts Azurite, if it needs the azurerm backend
 	googleAddress  = "127.0.0.1:4443"
 	tlsAddress     = "127.0.0.1:443"
 )
@@ -99,6 +99,7 @@ func (s *Server) Env() []string {
 		"ARM_METADATA_HOST=arm.az.test", "ARM_METADATA_HOSTNAME=arm.az.test", "ARM_USE_MSI=false", "ARM_USE_CLI=false",
 		"ARM_CLIENT_ID=" + azureID, "ARM_TENANT_ID=" + azureID, "ARM_SUBSCRIPTION_ID=" + azureID, "ARM_CLIENT_SECRET=dummy-secret",
 		"ARM_PROVIDER_ENHANCED_VALIDATION=false", "ARM_RESOURCE_PROVIDER_REGISTRATIONS=none",
+		"AZURITE_ACCOUNTS=states:" + storageKey,
 		"GCE_METADATA_HOST=" + googleAddress,
 		"GOOGLE_BACKEND_STORAGE_CUSTOM_ENDPOINT=http://" + googleAddress + "/storage/v1/",
 		"AWS_ACCESS_KEY_ID=dummy", "AWS_SECRET_ACCESS_KEY=dummy", "AWS_EC2_METADATA_DISABLED=true",
@@ -135,7 +136,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case slices.Contains(s.revoked, bearer) || slices.Contains(s.revoked, r.URL.Query().Get("sig")):
 		writeError(w, http.StatusUnauthorized)
 	case strings.Contains(r.Host, ".blob."):
-		httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: AzuriteAddress}).ServeHTTP(w, r)
+		httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: azuriteAddress}).ServeHTTP(w, r)
 	case strings.Contains(r.Host, ".az.test"):
 		s.serveAzure(w, r)
 	default:
