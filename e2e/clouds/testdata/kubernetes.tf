@@ -78,8 +78,15 @@ resource "kubernetes_service_v1" "main" {
     private   = { port = 22, sources = ["10.0.0.0/8"] }
     web       = { port = 443 }
     internal  = { port = 5432, type = "ClusterIP" }
+    aks       = { port = 5432, annotations = { "service.beta.kubernetes.io/azure-load-balancer-internal" = "true" } }
+    bad-aks   = { port = 5432, annotations = { "service.beta.kubernetes.io/azure-load-balancer-internal" = "false" } }
+    gke       = { port = 5432, annotations = { "networking.gke.io/load-balancer-type" = "Internal" } }
+    bad-gke   = { port = 5432, annotations = { "networking.gke.io/load-balancer-type" = "External" } }
   }
-  metadata { name = each.key }
+  metadata {
+    name        = each.key
+    annotations = try(each.value.annotations, null)
+  }
   spec {
     type                        = try(each.value.type, "LoadBalancer")
     load_balancer_source_ranges = try(each.value.sources, null)

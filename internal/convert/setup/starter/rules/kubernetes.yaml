@@ -25,6 +25,12 @@
   when:
     - {path: "spec[0].type", op: eq, value: LoadBalancer}
     - {path: "spec[0].port[*].port", op: in, value: [22, 1433, 2379, 3306, 3389, 5432, 6379, 6443, 9200, 10250, 27017]}
+    - any: # not internal on AKS
+        - {path: &aks 'metadata[0].annotations["service.beta.kubernetes.io/azure-load-balancer-internal"]', op: absent}
+        - {path: *aks, op: ne, value: "true"}
+    - any: # nor on GKE
+        - {path: &gke 'metadata[0].annotations["networking.gke.io/load-balancer-type"]', op: absent}
+        - {path: *gke, op: ne, value: Internal}
   path: spec[0].load_balancer_source_ranges[*]
   op: not_matches
   value: /0$
