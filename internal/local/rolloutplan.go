@@ -135,7 +135,9 @@ func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error
 	}
 	pending := p.pendingInputs(j, reading)
 	if len(pending) > 0 {
-		o.upstream, o.overlay = pending.Keys(), p.overlayFunc(j, preview.Mirroring{Path: dir, Reading: reading, Upstreams: pending.Upstreams()})
+		var memory preview.Memory
+		defer memory.Close()
+		o.upstream, o.overlay = pending.Keys(), p.overlayFunc(j, preview.Mirroring{Path: dir, Reading: reading, Upstreams: pending.Upstreams()}, &memory)
 		o.outputs = p.plannedOutputs(j)
 	}
 	planned, err := j.planStack(ctx, o)
@@ -239,7 +241,7 @@ func (p *planner) pendingInputs(j *Job, reading scan.Reading) preview.Pending {
 }
 
 // overlayFunc returns the function that prepares a preview's working directory.
-func (p *planner) overlayFunc(j *Job, m preview.Mirroring) func(string) (*runner.Overlay, error) {
+func (p *planner) overlayFunc(j *Job, m preview.Mirroring, memory *preview.Memory) func(string) (*runner.Overlay, error) {
 	return func(into string) (*runner.Overlay, error) {
 		tool := j.Stack.Session.Tool
 		environ, err := p.provider.Environ(tool.Name, tool.Getenv)
@@ -250,6 +252,9 @@ func (p *planner) overlayFunc(j *Job, m preview.Mirroring) func(string) (*runner
 			if m.Path, m.Reading, err = j.Stack.UnitReads(); err != nil {
 				return nil, err
 			}
+		}
+		if j.Stack.EncryptsState() {
+			m.Memory = memory
 		}
 		m.Inputs = j.Stack.UnknownInputs()
 		m.Root, m.Into, m.Tool, m.DataDir = j.Config.Root, into, tool.Name, j.Stack.Session.DataDir()

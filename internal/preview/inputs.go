@@ -71,7 +71,7 @@ func (m *Mirroring) rewriteInputs(dir string) error {
 		}
 		fmt.Fprintf(&locals, "locals {\n  %s%s = %s\n}\n", inputPrefix, name, text)
 	}
-	return replaceLink(filepath.Join(dir, inputsFile), locals.Bytes())
+	return m.Memory.createFile(filepath.Join(dir, inputsFile), locals.String())
 }
 
 func replaceLink(file string, content []byte) error {

@@ -37,6 +37,7 @@ type Mirroring struct {
 	Reading   scan.Reading
 	Upstreams Upstreams
 	Inputs    map[string]unitrun.UnknownInput
+	Memory    *Memory // may be nil
 }
 
 // Mirror makes a tree of links that looks like the root, in which the stack reads the given outputs
@@ -59,7 +60,7 @@ func Mirror(m Mirroring) (dir string, warnings []string, err error) {
 	if err != nil {
 		return "", nil, err
 	}
-	b := mirror{root: m.Root, into: m.Into, opened: map[string]bool{}}
+	b := mirror{root: m.Root, into: m.Into, memory: m.Memory, opened: map[string]bool{}}
 	b.openDirectory(m.Path)
 	for module := range additions {
 		b.openDirectory(module)
@@ -95,6 +96,7 @@ func mirrorError(err error) error {
 // A mirror is the directory tree built for a preview. Its paths are relative to the root.
 type mirror struct {
 	root, into string
+	memory     *Memory
 	opened     map[string]bool // those that become directories; all others are links
 }
 
@@ -188,12 +190,7 @@ func (b *mirror) writeAdditions(module string, a addition) error {
 		if text == "" {
 			continue
 		}
-		f, err := os.OpenFile(b.pathOf(path.Join(module, name)), os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
-		if err != nil {
-			return mirrorError(err)
-		}
-		_, err = f.WriteString(text)
-		if err = errors.Join(err, f.Close()); err != nil {
+		if err := b.memory.createFile(b.pathOf(path.Join(module, name)), text); err != nil {
 			return mirrorError(err)
 		}
 	}

@@ -26,7 +26,7 @@ const (
 
 var secretNames = [...]func() *regexp.Regexp{
 	Setting: lazy.Regexp(`(?i)secret|token|passw|passphrase|api_?key|access_?key|private_?key|credential|` +
-		`(conn_?str|connection_?string|encryption_?key|customer_(provided_)?key|client_key(_data)?|http_auth|\bTF_ENCRYPTION)\b`),
+		`(conn_?str|connection_?string|(encryption|storage|account)_?key|customer_(provided_)?key|keyfile_json|client_(certificate|key(_data)?)|http_auth|\bTF_ENCRYPTION)\b`),
 	Member: lazy.Regexp(`(?i)pass|pwd|secret|token|key|credential|auth|cert|private|salt|seed|hash|signature|` +
 		`(^|[^a-z])(pw|pin|psk|otp|code|result)s?([^a-z]|$)`),
 	Group: lazy.Regexp(`(?i)passw|passphrase|pwd|token|keys?$|(^|[^a-z])(pw|pin)s?$`),

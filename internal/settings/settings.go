@@ -147,7 +147,9 @@ func hideSecretTemplate(name, text, why string) string {
 }
 
 // IsSecret reports whether a name looks like that of a secret.
-func IsSecret(name string) bool { return redact.Setting.IsSecret(name) }
+func IsSecret(name string) bool {
+	return name != "secret_suffix" && redact.Setting.IsSecret(name) // that is the name of a state in Kubernetes
+}
 
 // NamedValues returns the values that matching names have in env, for every mode, in the backend's
 // settings, and in further NAME=VALUE pairs.

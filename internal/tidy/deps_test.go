@@ -334,7 +334,7 @@ var homes = map[string]string{
 	"github.com/coreos/go-oidc/":            "internal/server/dispatch internal/server/federation/federationtest internal/server/signin",
 	"gitlab.com/gitlab-org/api/":            "internal/forge/gitlab internal/forge/gitlabtest",
 	"golang.org/x/oauth2":                   "internal/forge/forgehttp internal/forge/githubtest internal/forge/gitlab internal/forge/gitlabtest internal/server/signin",
-	"golang.org/x/sys/":                     "cmd/assize internal/cli/mcp internal/confine internal/filelock internal/machine internal/providerhost internal/remote/job internal/remote/sandbox internal/tofu tools/bench",
+	"golang.org/x/sys/":                     "cmd/assize internal/cli/mcp internal/confine internal/filelock internal/machine internal/preview internal/providerhost internal/remote/job internal/remote/sandbox internal/tofu tools/bench",
 	"golang.org/x/term":                     "internal/cli/command internal/server/daemon",
 	"k8s.io/":                               "internal/remote/executor/kubernetes",
 	"sigs.k8s.io/":                          "internal/remote/executor/kubernetes",

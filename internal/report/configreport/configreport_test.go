@@ -40,6 +40,9 @@ env:
   PG_CONN_STR: {plan: host=canary-8}
   TF_ENCRYPTION: 'key_provider "static" "a" { key = "canary-9" }'
   GOOGLE_ENCRYPTION_KEY: canary-a
+  GOOGLE_CLOUD_KEYFILE_JSON: canary-d
+  AZURE_STORAGE_KEY: canary-e
+  ARM_CLIENT_CERTIFICATE: canary-f
   DATABASE_URL: postgres://u:canary-b@h/d
   STORAGE: AccountName=a;AccountKey=canary-c==;Suffix=b
   DB_PASSWORD: canary-2
@@ -79,5 +82,14 @@ func TestValuesAreEscaped(t *testing.T) {
 	}
 	if strings.Contains(text.String(), "\x1b") || strings.Contains(text.String(), "\n::") {
 		t.Errorf("%q", text.String())
+	}
+}
+
+func TestStateNameIsNoSecret(t *testing.T) {
+	t.Parallel()
+	c := listSettings(t, "backend_config: [secret_suffix=payments]", "", func(string) string { return "" })
+	var text strings.Builder
+	if err := configreport.Text(&text, c); err != nil || !strings.Contains(text.String(), "secret_suffix=payments") {
+		t.Errorf("got %v:\n%s", err, &text)
 	}
 }
