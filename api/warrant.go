@@ -80,8 +80,9 @@ type Binding struct {
 	// Address has a salted digest of each setting of the backend that is not a login, and of the variables
 	// that direct the stack's providers. If it is set, an apply compares it instead of Backend.
 	Address map[string]string `json:"address,omitempty"`
-	// Clusters has a salted digest of the API server of each Kubernetes provider configuration, where that is known.
-	Clusters map[string]string `json:"clusters,omitempty"`
+	// Targets has a salted digest of each provider configuration's cluster, project, region or zone, where that
+	// is known. A key names both, as in "helm.west cluster".
+	Targets map[string]string `json:"targets,omitempty"`
 
 	Unit *BoundUnit `json:"unit,omitempty"` // nil unless the stack is a Terragrunt unit
 }

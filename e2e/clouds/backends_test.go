@@ -68,6 +68,9 @@ func (b backend) runContract(t *testing.T, s *services, kind, tool string) {
 	}
 	testscript.Run(t, testscript.Params{
 		Files: []string{"testdata/contract.txtar"}, Setup: setUp,
+		Condition: func(name string) (bool, error) {
+			return name == "encrypted-token" && tool == "tofu" && strings.HasSuffix(b.loginSetting, "_token"), nil
+		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){"login": logIn, "render": render},
 	})
 }

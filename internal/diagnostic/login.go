@@ -11,8 +11,8 @@ import (
 var (
 	// missingPlugin matches the errors of the Kubernetes client for a name in PATH, and for a path.
 	missingPlugin = lazy.Regexp(`getting credentials: exec: (?:executable (\S{1,200}) not found|fork/exec (\S{1,200}): no such file)`)
-	rejectedLogin = lazy.Regexp(`(?i)\bUnauthorized\b|\b(error|status|code|response):? 401\b|asked for the client to provide credentials|` +
-		`ExpiredToken|ExpiredAuthenticationToken|AuthenticationFailed|token (has|is) expired|Invalid credentials`)
+	rejectedLogin = lazy.Regexp(`(?i)\bUnauthorized\b|\b(error|status|code|response):? 40[13]\b|asked for the client to provide credentials|` +
+		`ExpiredToken|ExpiredAuthenticationToken|Authentication ?Failed|is forbidden: User|token (has|is) expired|Invalid credentials`)
 )
 
 // MissingPlugin returns the credential plugin that a Kubernetes client could not find, or "".
@@ -25,6 +25,11 @@ func MissingPlugin(d api.Diagnostic) string {
 
 // IsRejectedLogin reports whether a service did not accept the caller's credentials.
 func IsRejectedLogin(d api.Diagnostic) bool { return rejectedLogin().MatchString(Message(d)) }
+
+// LacksCluster reports whether a Kubernetes client has found no kubeconfig.
+func LacksCluster(d api.Diagnostic) bool {
+	return strings.Contains(Message(d), "try setting KUBERNETES_MASTER")
+}
 
 // Message returns the summary and the detail on one line.
 func Message(d api.Diagnostic) string {

@@ -22,7 +22,7 @@ func Compare(was, now api.Binding) []problem.Notice {
 		refusals = append(refusals, newRefusal("tool",
 			fmt.Sprintf("the plan was made with %s %s, but the current tool is %s", was.Tool.Name, was.Tool.Version, orNone(now.Tool.Version)), replan()))
 	}
-	refusals = append(refusals, compareBackend(was, now)...)
+	refusals = append(refusals, CompareBackend(was, now)...)
 	if changed := DescribeDifferences(was.Modules, now.Modules); changed != "" {
 		refusals = append(refusals, newRefusal("module", "a remote module's content has changed since the plan was made: "+changed, replan()))
 	}
@@ -33,9 +33,9 @@ func Compare(was, now api.Binding) []problem.Notice {
 	return append(refusals, compareState(was.State, now.State)...)
 }
 
-// compareBackend refuses a plan that was made for another address. Two backends may hold copies of
+// CompareBackend refuses a plan that was made for another address. Two backends may hold copies of
 // one state, so its lineage and serial do not tell them apart.
-func compareBackend(was, now api.Binding) []problem.Notice {
+func CompareBackend(was, now api.Binding) []problem.Notice {
 	changed := DescribeDifferences(was.Address, now.Address)
 	if len(was.Address) == 0 && hasChanged(was.Backend, now.Backend) { // a plan of an earlier release
 		changed = "its settings or environment variables differ"
@@ -61,14 +61,20 @@ func withoutProviders(address map[string]string) map[string]string {
 	return address
 }
 
-// CompareClusters refuses a plan whose providers would reach another cluster. A provider has none
-// if an apply has yet to write its kubeconfig.
-func CompareClusters(was, now map[string]string) []problem.Notice {
-	for _, provider := range slices.Sorted(maps.Keys(was)) {
-		if now[provider] != "" && now[provider] != was[provider] {
-			return []problem.Notice{newRefusal("backend", "the provider "+provider+" would reach another cluster than when the plan was made",
-				replan().Between("select the plan's cluster in the kubeconfig or the KUBE_* variables, or run ", " for this one"))}
+// CompareTargets refuses a plan whose providers would reach another cluster or project. A provider
+// has none if an apply has yet to write its kubeconfig.
+func CompareTargets(was, now map[string]string) []problem.Notice {
+	for _, key := range slices.Sorted(maps.Keys(was)) {
+		if now[key] == "" || now[key] == was[key] {
+			continue
 		}
+		provider, kind, _ := strings.Cut(key, " ")
+		where := "GOOGLE_" + strings.ToUpper(kind)
+		if kind == "cluster" {
+			where = "the kubeconfig or the KUBE_* variables"
+		}
+		return []problem.Notice{newRefusal("backend", fmt.Sprintf("the provider %s would reach another %s than when the plan was made", provider, kind),
+			replan().Between(fmt.Sprintf("select the plan's %s in %s, or run ", kind, where), " for this one"))}
 	}
 	return nil
 }

@@ -10,58 +10,64 @@ import (
 	ctyjson "github.com/zclconf/go-cty/cty/json"
 )
 
-// clusterArguments select the API server of the kubernetes, helm and kubectl providers.
-var clusterArguments = []string{"host", "config_path", "config_paths", "config_context", "config_context_cluster"}
-
 var helmSchema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "kubernetes"}}}
 
-// ClusterSettings returns the arguments that select a cluster, as decoded JSON, for each configuration of a provider,
-// such as helm.west. It omits one whose arguments need more than variables and local values.
-func (m *Module) ClusterSettings(provider, tool string, values Values) map[string]map[string]any {
-	root := NewSecretTracer(m.Dir, "", tool, false).root
-	scope := settingScope{context: m.variableScope(values), locals: root.locals, values: map[string]cty.Value{}}
+// ProviderSettings reads provider blocks, as far as variables and local values decide them.
+type ProviderSettings struct {
+	tracer    *InputTracer
+	root      *Module
+	variables Values
+	evaluated map[tracedPath]cty.Value // variables and local values
+}
+
+// ProviderSettings reads the initialised module and those that it calls.
+func (m *Module) ProviderSettings(dataDir, tool string, variables Values) *ProviderSettings {
+	return &ProviderSettings{tracer: NewInputTracer(m.Dir, dataDir, tool, nil), root: m, variables: variables, evaluated: map[tracedPath]cty.Value{}}
+}
+
+// Read returns some arguments, as decoded JSON, for each configuration of a provider, such as helm.west.
+// It omits one with an unknown argument. A provider without a block has an empty configuration.
+func (p *ProviderSettings) Read(provider string, arguments ...string) map[string]map[string]any {
+	configurations := map[string]map[string]cty.Value{}
+	p.tracer.visitBlocks(func(prefix string, m *tracedModule, block *hcl.Block) {
+		if block.Type != "provider" || block.Labels[0] != provider || inheritsProvider(m, block) {
+			return
+		}
+		name := prefix + provider
+		if alias := constantValue(attributesOf(block.Body)["alias"], cty.String); isText(alias) {
+			name += "." + alias.AsString()
+		}
+		if configurations[name] == nil { // an override file adds to it
+			configurations[name] = map[string]cty.Value{}
+		}
+		for _, argument := range arguments {
+			if expression := findProviderArgument(block.Body, argument); expression != nil {
+				configurations[name][argument] = p.evaluate(m, expression)
+			}
+		}
+	})
+	if len(configurations) == 0 {
+		configurations[provider] = nil
+	}
 
 	all := map[string]map[string]any{}
-	for name, arguments := range listClusterArguments(root, provider) {
-		evaluated := map[string]cty.Value{}
-		for argument, expression := range arguments {
-			evaluated[argument] = scope.evaluate(expression)
-		}
-		if settings, known := decodeSettings(evaluated); known {
+	for name, values := range configurations {
+		if settings, known := decodeSettings(values); known {
 			all[name] = settings
 		}
 	}
 	return all
 }
 
-// listClusterArguments returns the expressions of each configuration. A provider without a block has an empty one.
-func listClusterArguments(root *tracedModule, provider string) map[string]map[string]hcl.Expression {
-	all := map[string]map[string]hcl.Expression{}
-	for _, block := range root.blocks {
-		if block.Type != "provider" || block.Labels[0] != provider {
-			continue
-		}
-		name := provider
-		if alias := constantValue(attributesOf(block.Body)["alias"], cty.String); isText(alias) {
-			name += "." + alias.AsString()
-		}
-		if all[name] == nil { // an override file adds to it
-			all[name] = map[string]hcl.Expression{}
-		}
-		for _, argument := range clusterArguments {
-			if expression := findClusterArgument(block.Body, argument); expression != nil {
-				all[name][argument] = expression
-			}
-		}
-	}
-	if len(all) == 0 {
-		all[provider] = nil
-	}
-	return all
+// inheritsProvider reports whether a block only stands for a configuration of the module's caller.
+func inheritsProvider(m *tracedModule, block *hcl.Block) bool {
+	arguments := argumentExpressions(block.Body)
+	delete(arguments, "alias")
+	return m.parent != nil && len(arguments) == 0
 }
 
-// findClusterArgument returns nil for an argument that is not set. Version 2 of helm has them in a block, and version 3 in an object.
-func findClusterArgument(body hcl.Body, name string) hcl.Expression {
+// findProviderArgument returns nil for an argument that is not set. Version 2 of helm has them in a block, and version 3 in an object.
+func findProviderArgument(body hcl.Body, name string) hcl.Expression {
 	attributes := hcl.Attributes{}
 	maps.Copy(attributes, attributesOf(body))
 	for _, nested := range findBlocks(body, helmSchema) {
@@ -90,47 +96,56 @@ func decodeSettings(values map[string]cty.Value) (settings map[string]any, known
 	return settings, err == nil
 }
 
-// variableScope evaluates paths and input variables. Its pathexpand leaves the tilde to the reader of the file.
-func (m *Module) variableScope(values Values) *hcl.EvalContext {
-	variables := map[string]cty.Value{}
-	for name, declared := range m.Variables {
-		variables[name] = declared.fallback
-		if given, ok := values[name]; ok {
-			variables[name] = given.value
-		} else if declared.Required {
-			variables[name] = cty.DynamicVal
-		}
-	}
-	scope := pathScope(filepath.ToSlash(m.Dir), true, nil)
-	scope.Variables["var"] = cty.ObjectVal(variables)
-	scope.Functions["pathexpand"] = stringFunction(func(name string) string { return name })
-	return scope
-}
-
-// A settingScope evaluates only the local values that an expression needs.
-type settingScope struct {
-	context *hcl.EvalContext
-	locals  hcl.Attributes
-	values  map[string]cty.Value // of the local values so far
-}
-
-// evaluate returns an unknown value if it fails.
-func (s settingScope) evaluate(expression hcl.Expression) cty.Value {
+// evaluate returns an unknown value if it fails. Its pathexpand leaves the tilde to the reader of the file.
+func (p *ProviderSettings) evaluate(m *tracedModule, expression hcl.Expression) cty.Value {
+	named := map[string]map[string]cty.Value{"var": {}, "local": {}}
 	for _, reference := range expression.Variables() {
-		path := pathOf(reference)
-		if len(path) < 2 || path[0] != "local" || s.locals[path[1]] == nil {
-			continue
-		}
-		if _, started := s.values[path[1]]; !started {
-			s.values[path[1]] = cty.DynamicVal // ends a cycle
-			s.values[path[1]] = s.evaluate(s.locals[path[1]].Expr)
+		if path := pathOf(reference); len(path) > 1 && named[path[0]] != nil {
+			named[path[0]][path[1]] = p.lookUp(m, path[0], path[1])
 		}
 	}
 
-	s.context.Variables["local"] = cty.ObjectVal(s.values)
-	value, diags := expression.Value(s.context)
+	scope := pathScope(filepath.ToSlash(p.root.Dir), m.parent == nil, nil)
+	scope.Variables["var"], scope.Variables["local"] = cty.ObjectVal(named["var"]), cty.ObjectVal(named["local"])
+	scope.Functions["pathexpand"] = stringFunction(func(name string) string { return name })
+	value, diags := expression.Value(scope)
 	if diags.HasErrors() {
 		return cty.DynamicVal
+	}
+	return value
+}
+
+// lookUp returns a variable or a local value.
+func (p *ProviderSettings) lookUp(m *tracedModule, kind, name string) cty.Value {
+	key := tracedPath{module: m, path: kind + "." + name}
+	if value, started := p.evaluated[key]; started {
+		return value
+	}
+	p.evaluated[key] = cty.DynamicVal // ends a cycle
+
+	switch given, isGiven := p.variables[name]; {
+	case kind == "local" && m.locals[name] != nil:
+		p.evaluated[key] = p.evaluate(m, m.locals[name].Expr)
+	case kind == "var" && m.parent == nil && isGiven:
+		p.evaluated[key] = given.value
+	case kind == "var" && m.arguments[name] != nil:
+		p.evaluated[key] = p.evaluate(m.parent, m.arguments[name].Expr)
+	case kind == "var":
+		p.evaluated[key] = m.defaultOf(name)
+	}
+	return p.evaluated[key]
+}
+
+// defaultOf returns an unknown value for a required variable.
+func (m *tracedModule) defaultOf(variable string) cty.Value {
+	value := cty.DynamicVal
+	for _, block := range m.blocks {
+		if block.Type != "variable" || block.Labels[0] != variable {
+			continue
+		}
+		if fallback := attributesOf(block.Body)["default"]; fallback != nil {
+			value = constantValue(fallback, cty.DynamicPseudoType)
+		}
 	}
 	return value
 }

@@ -2,7 +2,6 @@ package runner
 
 import (
 	"path"
-	"slices"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/gate"
@@ -22,9 +21,6 @@ var providerVariables = map[string][]string{
 	"consul":     {"CONSUL_HTTP_ADDR"},
 	"postgresql": {"PGHOST", "PGPORT", "PGDATABASE"},
 }
-
-// clusterProviders find their cluster as the kubernetes backend does.
-var clusterProviders = []string{"helm", "kubectl", "kubernetes"}
 
 // hashAddress returns the current value of [api.Binding.Address], or nil if b has none.
 func (s *Stack) hashAddress(b api.Binding) (map[string]string, error) {
@@ -78,28 +74,11 @@ func (s *Stack) lockedProviders() (types []string) {
 	return types
 }
 
-// hashClusters returns the current value of [api.Binding.Clusters].
-func (s *Stack) hashClusters(salt string) map[string]string {
-	clusters := map[string]string{}
-	for _, provider := range s.lockedProviders() {
-		if !slices.Contains(clusterProviders, provider) {
-			continue
-		}
-		module, tool := s.Module(), s.Session.Tool
-		values := module.Resolve(tool.Variables(), s.Session.Variables)
-		for name, config := range module.ClusterSettings(provider, tool.Name, values) {
-			if server := s.findCluster(config); server != "" {
-				clusters[name] = hashValue(salt, server)
-			}
-		}
+// verifyAddress refuses a plan that was made for another address than the initialised one.
+func (s *Stack) verifyAddress(planned api.Binding) (err error) {
+	now := planned
+	if now.Address, err = s.hashAddress(planned); err != nil {
+		return err
 	}
-	if len(clusters) == 0 {
-		return nil
-	}
-	return clusters
-}
-
-// verifyClusters refuses a plan whose providers would reach another cluster. Hooks that may log in must have run.
-func (s *Stack) verifyClusters(planned api.Binding) error {
-	return run.Refuse(gate.CompareClusters(planned.Clusters, s.hashClusters(planned.Salt)))
+	return run.Refuse(gate.CompareBackend(planned, now))
 }

@@ -58,6 +58,8 @@ func TestAddressesAndLogins(t *testing.T) {
 
 		"provider's login":        {backend: "local", provider: "helm", plan: job{env: "KUBE_CONFIG_PATH=reader"}, apply: job{env: "KUBE_CONFIG_PATH=writer"}},
 		"provider's cluster":      {backend: "local", provider: "helm", plan: job{env: "KUBE_CONFIG_PATH=reader"}, apply: job{env: "KUBE_CONFIG_PATH=other"}, refusal: "another cluster"},
+		"provider's project":      {backend: "local", provider: "google", plan: job{env: "GOOGLE_PROJECT=a"}, apply: job{env: "GCLOUD_PROJECT=b"}, refusal: "another project"},
+		"login's project":         {backend: "local", provider: "google", plan: job{env: "GOOGLE_PROJECT=a"}, apply: job{env: "GOOGLE_PROJECT=a GCLOUD_PROJECT=b"}},
 		"provider's subscription": {backend: "local", provider: "azurerm", apply: job{env: "ARM_SUBSCRIPTION_ID=b"}, refusal: "provider has changed since the plan was made: $ARM_SUBSCRIPTION_ID added"},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -81,7 +83,7 @@ func TestAddressesAndLogins(t *testing.T) {
 
 			was, now := bind(tc.plan), bind(tc.apply)
 			got := ""
-			for _, refusal := range append(gate.Compare(was, now), gate.CompareClusters(was.Clusters, now.Clusters)...) {
+			for _, refusal := range append(gate.Compare(was, now), gate.CompareTargets(was.Targets, now.Targets)...) {
 				got += refusal.Message
 			}
 			if !strings.Contains(got, tc.refusal) || tc.refusal == "" && got != "" {
@@ -98,17 +100,22 @@ func TestSwitchedContext(t *testing.T) {
 contexts: [{name: dev, context: {cluster: dev}}, {name: prod, context: {cluster: prod}}]
 clusters: [{name: dev, cluster: {server: "https://dev.test"}}, {name: prod, cluster: {server: "https://prod.test"}}]`
 	const declarations = `
+module "app" {
+  source = "./app"
+  given  = local.file
+}
 variable "file" { default = "config" }
 locals {
   file  = "${path.module}/${var.file}"
   cycle = local.cycle
 }`
-	for name, tc := range map[string]struct{ arguments, env, refused string }{
+	for name, tc := range map[string]struct{ arguments, inModule, env, refused string }{
 		"path":             {arguments: `config_path = "config"`, refused: "helm"},
 		"variable":         {env: "KUBE_CONFIG_PATH=config", arguments: "host = null", refused: "helm"},
 		"local value":      {arguments: "alias = \"west\"\nconfig_paths = [pathexpand(local.file)]", refused: "helm.west"},
 		"nested block":     {arguments: `kubernetes { config_path = var.file }`, refused: "helm"},
 		"nested object":    {arguments: `kubernetes = { config_path = "config", token = data.a.b.token }`, refused: "helm"},
+		"module":           {inModule: `config_path = var.given`, refused: "module.app.helm"},
 		"another file":     {env: "TF_VAR_file=other", arguments: `config_path = var.file`},
 		"named context":    {env: "KUBE_CONFIG_PATH=config", arguments: `config_context = "dev"`},
 		"host in the plan": {env: "KUBE_CONFIG_PATH=config", arguments: `host = data.a.b.host`},
@@ -117,6 +124,7 @@ locals {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			st := newStage(t, nil)
+			st.writeFile("app/main.tf", "provider \"helm\" {\n"+tc.inModule+"\n}")
 			st.writeFile("provider.tf", "provider \"helm\" {\n"+tc.arguments+"\n}"+declarations)
 			st.writeFile(".terraform.lock.hcl", "provider \"example.test/a/helm\" {\n}\n")
 			st.Session.Tool.Env = append(st.Session.Tool.Env, strings.Fields(tc.env)...)
@@ -126,11 +134,11 @@ locals {
 				if err != nil {
 					t.Fatal(err)
 				}
-				return b.Clusters
+				return b.Targets
 			}
 
 			refused := ""
-			for _, refusal := range gate.CompareClusters(bind("dev"), bind("prod")) {
+			for _, refusal := range gate.CompareTargets(bind("dev"), bind("prod")) {
 				refused, _, _ = strings.Cut(strings.TrimPrefix(refusal.Message, "the provider "), " ")
 			}
 			if refused != tc.refused {

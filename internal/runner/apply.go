@@ -105,6 +105,7 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 	if err := s.Session.UseCurrentLogin(v.copy); err != nil {
 		return nil, writeError(v.copy, err)
 	}
+	s.usesOwnLogin = !s.EncryptsPlans()
 	backup := newPlanBackup(v.private, v.plan, v.beside, v.warrant) // closed with v
 	if err := v.Claim(); err != nil {
 		return nil, err

@@ -2,6 +2,7 @@ package runner
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -62,12 +63,19 @@ func (s *Stack) initWithLogin(session tofu.Session, init func(session tofu.Sessi
 	quiet.Out, quiet.Err, quiet.Recorder = io.Discard, io.Discard, nil
 	errReconfigure := init(quiet, "-reconfigure")
 	now := s.digestAddress(session, salt)
-	if errReconfigure != nil || !maps.Equal(was, now) {
+	forApply := s.verifying.Address != nil // then the plan's address counts, and no state must be migrated
+	if errReconfigure != nil || !forApply && !maps.Equal(was, now) {
 		return errors.Join(nameNewAddress(err, was, now), WriteFile(recordFile, record)) // a migration needs the old record
 	}
 	errs.Reset()
 	if session.Recorder != nil {
 		session.Recorder.Report = earlier
+	}
+	if !forApply {
+		return nil
+	}
+	if err := s.verifyAddress(s.verifying); err != nil {
+		return cmp.Or(WriteFile(recordFile, record), err)
 	}
 	return nil
 }

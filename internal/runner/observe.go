@@ -140,7 +140,7 @@ func (s *Stack) HashInputs(b api.Binding) (api.Binding, error) {
 	if now.Address, err = s.hashAddress(b); err != nil {
 		return api.Binding{}, err
 	}
-	now.Clusters = s.hashClusters(b.Salt)
+	now.Targets = s.hashTargets(b.Salt)
 	if now.Settings, err = s.settingsDigest(b.Salt); err != nil {
 		return api.Binding{}, err
 	}

@@ -1,8 +1,10 @@
 package runner
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -38,6 +40,9 @@ func (s *Stack) explainRefusal(err error, planned, now api.Binding, hooksRan boo
 			return refused.WithAdvice(`if a before_hook rewrites the file, every plan is refused: make it write the same bytes each time, or remove "apply" from its commands`)
 		}
 		return refused.WithAdvice("if the pre-apply hook rewrites the file, every plan is refused: write it only in pre-plan, or write the same bytes each time")
+	}
+	if concerns("file") && s.HasHook("post-plan") {
+		return refused.WithAdvice("if the post-plan hook rewrites the file, every plan is refused: write it in pre-plan instead")
 	}
 	if concerns("variables") {
 		for _, login := range s.listStoredLogins() {
@@ -84,23 +89,47 @@ func (s *Stack) AdviseOnFailure() string {
 		if plugin := diagnostic.MissingPlugin(d); plugin != "" {
 			return "the cluster's login needs the credential plugin " + plugin + ": install it where plans and applies run, in PATH"
 		}
+		if diagnostic.LacksCluster(d) {
+			return "set KUBE_CONFIG_PATH to a kubeconfig: the backend and the providers do not read KUBECONFIG"
+		}
 		if d.Step == diagnostic.StepApply && diagnostic.IsRejectedLogin(d) {
-			return s.adviseOnStoredLogin()
+			return cmp.Or(s.adviseOnBackendLogin(d), s.adviseOnProviderLogin(d))
 		}
 	}
 	return ""
 }
 
-func (s *Stack) adviseOnStoredLogin() string {
-	if logins := s.listStoredLogins(); len(logins) > 0 {
-		path := logins[0].Path
+func (s *Stack) adviseOnProviderLogin(rejection api.Diagnostic) string {
+	for _, login := range s.listStoredLogins() {
+		if rejection.Address != "" && !strings.Contains(rejection.Address, strings.TrimSuffix(login.Provider, "-beta")+"_") {
+			continue
+		}
+		source := strings.Join(login.Path[:min(3, len(login.Path))], ".")
 		return fmt.Sprintf("the provider %s logs in with %s, which the saved plan stores and which may have expired: "+
-			"use an exec block, an ephemeral value or the provider's environment variables", logins[0].Provider, strings.Join(path[:min(3, len(path))], "."))
+			"use an exec block, an ephemeral value or the provider's environment variables", login.Provider, source)
 	}
-	_, config, _ := s.recordedBackend()
-	for _, name := range []string{"sas_token", "access_token", "oidc_token", "token"} {
+	return ""
+}
+
+// loginVariables gives, by backend, the variables that can replace settings with a short-lived login.
+var loginVariables = map[string]map[string]string{
+	"azurerm":    {"sas_token": "ARM_SAS_TOKEN", "oidc_token": "ARM_OIDC_TOKEN"},
+	"consul":     {"access_token": "CONSUL_HTTP_TOKEN"},
+	"gcs":        {"access_token": "GOOGLE_OAUTH_ACCESS_TOKEN"},
+	"kubernetes": {"token": "KUBE_TOKEN"},
+	"pg":         {"conn_str": "PG_CONN_STR"},
+	"s3":         {"token": "AWS_SESSION_TOKEN"},
+}
+
+func (s *Stack) adviseOnBackendLogin(rejection api.Diagnostic) string {
+	if s.usesOwnLogin || rejection.Address != "" {
+		return ""
+	}
+	kind, config, _ := s.recordedBackend()
+	for _, name := range slices.Sorted(maps.Keys(loginVariables[kind])) {
 		if config[name] != nil {
-			return "the backend's " + name + " may have expired, and a saved plan stores it: pass it in the backend's environment variable instead"
+			return fmt.Sprintf("the apply used the backend's %s from the saved plan, which may have expired: set %s instead, for the plan and the apply",
+				name, loginVariables[kind][name])
 		}
 	}
 	return ""

@@ -77,6 +77,9 @@ type Stack struct {
 	found      secret.Catalog // the secrets of the latest plan, and of the state if it was read since
 	log        *OutputLog
 	tool       toolSelection
+
+	usesOwnLogin bool        // the apply has replaced the login that the plan stores for the backend
+	verifying    api.Binding // of the saved plan, while [Stack.Verify] runs
 }
 
 // Options configure a plan.

@@ -2,6 +2,7 @@ package runner
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"path"
 	"slices"
@@ -18,6 +19,8 @@ import (
 func (s *Stack) Verify(ctx context.Context, planned api.Binding, planDigest string, from api.Provenance) (api.Binding, error) {
 	query := planned
 	query.Plan, query.Document, query.Provenance = planDigest, "", from
+	s.verifying = planned
+	defer func() { s.verifying = api.Binding{} }()
 	if err := s.runHooksFirst(ctx, planned, query); err != nil {
 		return api.Binding{}, err
 	}
@@ -30,11 +33,17 @@ func (s *Stack) Verify(ctx context.Context, planned api.Binding, planDigest stri
 		return now, run.Refuse(early)
 	}
 	if err = s.Prepare(ctx); err == nil {
+		err = s.verifyAddress(planned) // reading a state at another address may create one
+	}
+	if refused, ok := errors.AsType[*run.RefusedError](err); ok {
+		return now, run.Refuse(append(early, refused.Refusals...))
+	}
+	if err == nil {
 		var observed api.Binding
 		if observed, err = s.Observe(ctx, query); err == nil {
 			refusals := gate.Compare(planned, observed)
 			if !s.hasApplyHooks() { // which may log in
-				refusals = append(refusals, gate.CompareClusters(planned.Clusters, observed.Clusters)...)
+				refusals = append(refusals, gate.CompareTargets(planned.Targets, observed.Targets)...)
 			}
 			return observed, s.explainRefusal(run.Refuse(refusals), planned, observed, s.unit != nil && s.unit.atCommand)
 		}
@@ -127,7 +136,7 @@ func (s *Stack) PreApply(ctx context.Context, v *Saved, p *plan.Plan, d gate.Dec
 			return err
 		}
 	}
-	if err := s.verifyClusters(w.Binding); err != nil {
+	if err := s.verifyTargets(w.Binding); err != nil {
 		return err
 	}
 	err := s.Recheck(w.Binding, w.Binding) // the tool itself compares the state's serial
