@@ -159,7 +159,7 @@ func explainInPipeline(_ *local.Job, result *api.StackResult, err error) error {
 	case result.NeedsOverride:
 		result.Hint = "a pipeline has no overrides; to accept a finding, merge an exception for it first"
 	case len(problem.Actions(err)) > 0:
-		return replaceHint(err, rerunHint)
+		return adviseRerun(err)
 	}
 	return err
 }
@@ -222,4 +222,12 @@ func (c *ciCommand) addResults(results []api.StackResult, o *overview) {
 			r.Stacks = append(r.Stacks, *s)
 		}
 	}
+}
+
+// adviseRerun replaces the hint of err, except for its advice on what to change first.
+func adviseRerun(err error) error {
+	if advice := problem.Advice(err); advice != "" {
+		return replaceHint(err, advice+"; then "+rerunHint)
+	}
+	return replaceHint(err, rerunHint)
 }

@@ -158,7 +158,7 @@ func (c *ciApply) concludeStack(ctx context.Context, j *local.Job, failure error
 	files := j.Stack.UnsavedStates()
 	if len(files) == 0 {
 		if command.ExitCode(failure) == command.ExitRefused {
-			return replaceHint(failure, rerunHint)
+			return adviseRerun(failure)
 		}
 		return failure
 	}

@@ -12,7 +12,7 @@ var (
 	// missingPlugin matches the errors of the Kubernetes client for a name in PATH, and for a path.
 	missingPlugin = lazy.Regexp(`getting credentials: exec: (?:executable (\S{1,200}) not found|fork/exec (\S{1,200}): no such file)`)
 	rejectedLogin = lazy.Regexp(`(?i)\bUnauthorized\b|\b(error|status|code|response):? 40[13]\b|asked for the client to provide credentials|` +
-		`ExpiredToken|ExpiredAuthenticationToken|Authentication ?Failed|is forbidden: User|token (has|is) expired|Invalid credentials`)
+		`ExpiredToken|ExpiredAuthenticationToken|Authentication ?Failed|is forbidden: User|token (has|is) expired|Invalid credentials|not permitted to log in`)
 )
 
 // MissingPlugin returns the credential plugin that a Kubernetes client could not find, or "".

@@ -163,8 +163,9 @@ func (j *Job) runLogged(work func() error) (string, error) {
 		err = fmt.Errorf("%w: %s", err, quote)
 	}
 	j.addUnlockHint(err)
-	if err != nil {
-		appendHint(err, j.Stack.AdviseOnFailure())
+	if e, ok := errors.AsType[*problem.Error](err); ok && problem.Advice(err) == "" {
+		e.Advice = j.Stack.AdviseOnFailure()
+		appendHint(err, e.Advice)
 	}
 	if failed != nil {
 		j.warn("cannot write the output log: " + failed.Error())

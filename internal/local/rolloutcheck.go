@@ -13,6 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -223,6 +224,9 @@ func (j *Job) checkCurrent(ctx context.Context) error {
 	var err error
 	if noPreview == nil || j.Stack.IsUnit() { // their other inputs need upstream outputs, or would run hooks
 		err = j.Stack.VerifyFiles(ctx, w.Binding)
+		if err == nil && p != nil && noPreview == nil {
+			err = j.Stack.VerifyPreviewAddress(ctx, w.Binding, runner.PlanVariables(p))
+		}
 	} else {
 		uncached := p == nil // as in another job of a pipeline
 		p, w.Binding, err = j.reviewedPlan(ctx, rollout.ReplanSaved)

@@ -3,6 +3,7 @@
 package problem
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -21,6 +22,9 @@ type Error struct {
 
 	// Actions are the alternatives that Hint words, if it was set with [Error.WithAction].
 	Actions []Action
+
+	// Advice is the part of the hint that says what to change before a new plan. It names no command.
+	Advice string
 }
 
 // New returns an Error with a formatted message.
@@ -100,4 +104,12 @@ func Count(n int, one, many string) string {
 		return "1 " + one
 	}
 	return fmt.Sprintf("%d %s", n, many)
+}
+
+// Advice returns the first advice in err's tree.
+func Advice(err error) string {
+	if e, ok := errors.AsType[*Error](err); ok {
+		return cmp.Or(e.Advice, Advice(e.Cause))
+	}
+	return ""
 }

@@ -34,7 +34,6 @@ func (e *AfterApplyError) Unwrap() error { return e.Err }
 // A RefusedError carries the gate's reasons against an apply.
 type RefusedError struct {
 	Refusals []problem.Notice
-	Advice   string // what to change before a new plan; it names no command
 	err      error
 }
 
@@ -67,6 +66,9 @@ func Refuse(refusals []problem.Notice) error {
 		separator = "\n  "
 	}
 	err := problem.New(api.Stale, "the apply is refused:%s%s", separator, strings.Join(messages, separator))
+	if slices.ContainsFunc(refusals, func(r problem.Notice) bool { return r.What == "backend" }) {
+		err.Advice = "give the plan and the apply the same address or target in their variables, kubeconfigs and backend settings"
+	}
 	return &RefusedError{Refusals: refusals, err: err.WithAction(actions...)}
 }
 
@@ -74,7 +76,11 @@ func Refuse(refusals []problem.Notice) error {
 func (e *RefusedError) WithAdvice(advice string) error {
 	refusals := slices.Clone(e.Refusals)
 	refusals[0] = refusals[0].WithAction(problem.Plan.Action().Between(advice+"; then run ", ""))
-	return &RefusedError{Refusals: refusals, Advice: advice, err: errors.Unwrap(Refuse(refusals))}
+	err := Refuse(refusals)
+	if worded, ok := errors.AsType[*problem.Error](err); ok {
+		worded.Advice = advice
+	}
+	return err
 }
 
 // RefuseAs returns a [RefusedError] that err words.

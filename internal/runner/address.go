@@ -1,11 +1,14 @@
 package runner
 
 import (
+	"context"
+	"errors"
 	"path"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/run"
 )
 
@@ -81,4 +84,30 @@ func (s *Stack) verifyAddress(planned api.Binding) (err error) {
 		return err
 	}
 	return run.Refuse(gate.CompareBackend(planned, now))
+}
+
+// VerifyPreviewAddress refuses a preview whose apply would reach another place, as far as that is certain
+// before its upstreams are applied. Any other failure is left to that apply.
+func (s *Stack) VerifyPreviewAddress(ctx context.Context, planned api.Binding, stored rootmodule.Values) error {
+	needsUpstream := s.unit != nil || len(s.settings.Inputs) > 0
+	if needsUpstream || planned.Address == nil || s.RestoreVariables(planned, stored) != nil {
+		return nil
+	}
+	now, err := s.HashInputs(planned)
+	if err != nil || gate.Unsafe(gate.CompareWithoutTool(planned, now)) {
+		return nil
+	}
+
+	s.verifying = planned
+	defer func() { s.verifying = api.Binding{} }()
+	if err = s.Prepare(ctx); err == nil {
+		err = s.verifyAddress(planned)
+	}
+	if err == nil && !s.hasApplyHooks() {
+		err = s.verifyTargets(planned)
+	}
+	if _, refused := errors.AsType[*run.RefusedError](err); refused {
+		return err
+	}
+	return nil
 }

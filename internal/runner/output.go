@@ -119,5 +119,18 @@ func (l *OutputLog) Close(result error) (string, error) {
 	if result != nil && result.Error() != "" {
 		l.writeBytes([]byte("assize: error: " + result.Error() + "\n"))
 	}
-	return l.file.Name(), cmp.Or(l.err, l.clean.Close(), l.file.Close())
+	return l.file.Name(), cmp.Or(l.err, l.clean.Close(), l.file.Close(), l.maskDecrypted())
+}
+
+// maskDecrypted removes the copies of secrets that only the finished plan has revealed, if the
+// stack uses encryption. Otherwise its plan file has them in clear anyway.
+func (l *OutputLog) maskDecrypted() error {
+	if !l.stack.EncryptsState() {
+		return nil
+	}
+	text, err := os.ReadFile(l.file.Name())
+	if err != nil {
+		return err
+	}
+	return WriteFile(l.file.Name(), []byte(l.stack.MaskLog(string(text))))
 }

@@ -45,6 +45,9 @@ func (s *Stack) explainRefusal(err error, planned, now api.Binding, hooksRan boo
 		return refused.WithAdvice("if the post-plan hook rewrites the file, every plan is refused: write it in pre-plan instead")
 	}
 	if concerns("variables") {
+		if advice := s.adviseOnBackendVariable(planned, now); advice != "" {
+			return refused.WithAdvice(advice)
+		}
 		for _, login := range s.listStoredLogins() {
 			if name := login.Path[1]; login.Path[0] == "var" && planned.Values[name].Digest != now.Values[name].Digest {
 				return refused.WithAdvice(fmt.Sprintf("the provider %s logs in with the variable %s: if that differs in each job, declare it with ephemeral = true", login.Provider, name))
@@ -130,6 +133,21 @@ func (s *Stack) adviseOnBackendLogin(rejection api.Diagnostic) string {
 		if config[name] != nil {
 			return fmt.Sprintf("the apply used the backend's %s from the saved plan, which may have expired: set %s instead, for the plan and the apply",
 				name, loginVariables[kind][name])
+		}
+	}
+	return ""
+}
+
+// adviseOnBackendVariable is for a changed input variable whose value is the backend's login.
+func (s *Stack) adviseOnBackendVariable(planned, now api.Binding) string {
+	kind, config, _ := s.recordedBackend()
+	module := s.Module()
+	for name, value := range module.Resolve(s.Session.Tool.Variables(), s.Session.Variables) {
+		text, _ := module.Text(name, value)
+		for setting, replacement := range loginVariables[kind] {
+			if config[setting] == text && planned.Values[name].Digest != now.Values[name].Digest {
+				return fmt.Sprintf("the backend logs in with the variable %s, which the plan stores: remove %s from its block, and set %s in each job", name, setting, replacement)
+			}
 		}
 	}
 	return ""

@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/egress"
 	"github.com/assize-iac/assize/internal/plan"
-	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/toolchain/selection"
 )
@@ -77,10 +77,7 @@ func (j *job) addAdvice(err error) error {
 	if err == nil {
 		return nil
 	}
-	advice := j.stack.AdviseOnFailure()
-	if refused, ok := errors.AsType[*run.RefusedError](err); ok {
-		advice = refused.Advice
-	}
+	advice := cmp.Or(problem.Advice(err), j.stack.AdviseOnFailure())
 	if host, _ := os.Hostname(); host == egress.SandboxHostname {
 		for _, d := range j.stack.Report().Errors() {
 			advice = cmp.Or(advice, egress.AdviseOnConnection(diagnostic.Message(d)))
