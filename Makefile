@@ -23,6 +23,7 @@ FUZZTIME ?= 10s
 ROUNDS ?= 200
 REMOTE_RUNS ?= 1000
 DISK_ROUNDS ?= 20
+RESTORES ?= 20
 HISTORIES ?= 400
 SIMULATED ?= 20000
 MUTANTS ?= 150
@@ -110,7 +111,7 @@ INTEGRATION = env -u PWD TOOL_SET=$$(tools/set $(TOOLS)) $(SEEDS) $(FAST_TOOLS) 
 
 # The scenarios take two fifths of the tests' time, so make test leaves them to make scenarios.
 SCENARIO_PACKAGE := internal/server/pullrequest
-SCENARIO_TESTS := ^Test(Clients|ClientRuns|(Server|Run|Disk|Move)?Chaos)$$
+SCENARIO_TESTS := ^Test(Clients|ClientRuns|(Server|Run|Disk|Move|Restore)?Chaos)$$
 SCENARIO_SCRIPTS := ^TestScenarioScript$$
 
 # These are scenarios because they need newer tools than PREBUILT: a recorded plan opens only in the OpenTofu
@@ -186,11 +187,11 @@ e2e-k8s: build ## test the chart and the executor on a one-node Kubernetes; skip
 	cd e2e; ../tools/kubernetes-node "$$work/image.tar" "$$work/test" -test.v -test.timeout 15m -test.run '^TestKubernetes$$'
 
 # The chaos tests run together, because the disk test mostly waits.
-chaos: go-version ## kill applies, moves and the server at random, ROUNDS (200) times each, disrupt REMOTE_RUNS (1000) remote runs, fill a disk DISK_ROUNDS (20) times and check HISTORIES (400) of a checkout; SEED repeats a run (about 50 minutes)
+chaos: go-version ## kill applies, moves and the server at random, ROUNDS (200) times each, disrupt REMOTE_RUNS (1000) remote runs, fill a disk DISK_ROUNDS (20) times, restore an older database RESTORES (20) times and check HISTORIES (400) of a checkout; SEED repeats a run (about 50 minutes)
 	@tools/build $(RUN_TOOLS) $(TEST_TOOLS)
 	@tools/mirror
-	ROUNDS=$(ROUNDS) REMOTE_RUNS=$(REMOTE_RUNS) DISK_ROUNDS=$(DISK_ROUNDS) SEED=$(SEED) $(FAST_TOOLS) \
-	.bin/gotest -tags integration -count=1 -vet=off -parallel 5 -timeout 90m -run '^Test(Server|Run|Disk|Move)?Chaos$$' ./cmd/assize
+	ROUNDS=$(ROUNDS) REMOTE_RUNS=$(REMOTE_RUNS) DISK_ROUNDS=$(DISK_ROUNDS) RESTORES=$(RESTORES) SEED=$(SEED) $(FAST_TOOLS) \
+	.bin/gotest -tags integration -count=1 -vet=off -parallel 5 -timeout 90m -run '^Test(Server|Run|Disk|Move|Restore)?Chaos$$' ./cmd/assize
 	.bin/gotest -tags integration -run '^TestPruningKeepsResults$$' ./internal/policy/regoengine -all-plans
 	SEED=$(SEED) GOGC=400 .bin/gotest -tags integration -count=1 -vet=off -timeout 60m ./internal/local/modeltest -histories $(HISTORIES) -pipeline-histories $$(($(HISTORIES) / 10))
 

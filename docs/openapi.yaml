@@ -5689,6 +5689,111 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Download a state version
+  /v1/surviving-states:
+    get:
+      operationId: listSurvivingStates
+      parameters:
+        - description: next value from the previous page; omit for the first page
+          in: query
+          name: cursor
+          required: false
+          schema:
+            maxLength: 500
+            type: string
+        - description: page size, 50 by default
+          in: query
+          name: limit
+          required: false
+          schema:
+            maximum: 500
+            minimum: 0
+            type: integer
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/SurvivingStatePage'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: List the states that are newer than a restored database
+  /v1/surviving-states/{state}:
+    delete:
+      description: Needs the permission state:recover.
+      operationId: discardSurvivingState
+      parameters:
+        - description: id of the surviving state
+          in: path
+          name: state
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      responses:
+        "204":
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Discard a surviving state
+  /v1/surviving-states/{state}/adopt:
+    post:
+      description: Needs the permission state:recover.
+      operationId: adoptSurvivingState
+      parameters:
+        - description: id of the surviving state
+          in: path
+          name: state
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                force:
+                  description: adopt it although it does not follow the current state
+                  type: boolean
+                stack:
+                  description: id of the stack that takes the state of a lost one; defaults to the held stack
+                  maxLength: 255
+                  type: string
+              type: object
+        required: false
+      responses:
+        "201":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/StateVersion'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Make a surviving state current
+  /v1/surviving-states/{state}/state:
+    get:
+      description: Needs the permission state:recover.
+      operationId: downloadSurvivingState
+      parameters:
+        - description: id of the surviving state
+          in: path
+          name: state
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      responses:
+        "200":
+          content:
+            application/octet-stream:
+              schema: {}
+          description: bytes
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Download a surviving state
   /v1/teams/{team}:
     delete:
       description: Needs the permission team:admin.
@@ -8660,6 +8765,11 @@ components:
           items:
             $ref: '#/components/schemas/RestoredRun'
           type: array
+        states:
+          description: the latest states that are newer than the database
+          items:
+            $ref: '#/components/schemas/SurvivingState'
+          type: array
       required:
         - paused
       type: object
@@ -9627,6 +9737,58 @@ components:
         - read
         - replace
         - update
+      type: object
+    SurvivingState:
+      additionalProperties: false
+      properties:
+        current_serial:
+          description: of the held stack, if it has a state
+          type: integer
+        id:
+          type: string
+        lineage:
+          type: string
+        name:
+          description: ORGANISATION/NAME of the stack that wrote it, or its id if the name is unknown
+          type: string
+        readable:
+          description: false if it is damaged or its key is missing; serial, lineage and resources are then unknown
+          type: boolean
+        resources:
+          type: integer
+        serial:
+          type: integer
+        stack:
+          description: id of the held stack; absent if the database lacks it
+          type: string
+        superseded:
+          description: a later surviving state continues it
+          type: boolean
+        written:
+          description: by the artifact store; a copy or a key rotation renews it
+          format: date-time
+          type: string
+      required:
+        - id
+        - lineage
+        - name
+        - readable
+        - resources
+        - serial
+        - written
+      type: object
+    SurvivingStatePage:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/SurvivingState'
+          type: array
+        next:
+          description: cursor for the next page; omitted on the last page
+          type: string
+      required:
+        - items
       type: object
     Takeover:
       additionalProperties: false

@@ -8,6 +8,7 @@ type Restore struct {
 	BackupTime   time.Time            `json:"backup_time,omitzero" doc:"unknown after a restore with other tools"`
 	Repositories []RestoredRepository `json:"repositories,omitempty" doc:"those that have changed or could not be read"`
 	Runs         []RestoredRun        `json:"runs,omitempty" doc:"the oldest 1,000 unfinished runs that hold or wait for a stack's lock, or plan a branch's unapplied changes"`
+	States       []SurvivingState     `json:"states,omitempty" doc:"the latest states that are newer than the database"`
 }
 
 // A RestoredRepository compares a repository with the backup.
@@ -34,7 +35,7 @@ type RestoredRun struct {
 	Status string `json:"status"`
 }
 
-// ShowRestore returns the [Restore]. It reads the forges for up to 20 seconds.
+// ShowRestore returns the [Restore]. It searches the artifact store, and reads the forges for up to 20 seconds.
 type ShowRestore struct {
 	Repository string `query:"repository" json:"-" doc:"compare only this OWNER/NAME"`
 }

@@ -45,6 +45,11 @@ type site struct {
 // newSite starts a server and stops it when the test ends. The server must not log an error.
 func newSite(t *testing.T, flags ...string) *site {
 	t.Helper()
+	return newSiteWithEnv(t, nil, flags...)
+}
+
+func newSiteWithEnv(t *testing.T, env []string, flags ...string) *site {
+	t.Helper()
 	// The Postgres user must be able to reach it, which rules out t.TempDir.
 	data, err := os.MkdirTemp("", "assize-server-")
 	if err == nil {
@@ -54,7 +59,7 @@ func newSite(t *testing.T, flags ...string) *site {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { _ = os.RemoveAll(data) })
-	s := &site{data: data, flags: flags, host: "localhost:0", ca: filepath.Join(data, "ca.pem"), log: filepath.Join(t.TempDir(), "log")}
+	s := &site{data: data, flags: flags, env: env, host: "localhost:0", ca: filepath.Join(data, "ca.pem"), log: filepath.Join(t.TempDir(), "log")}
 	t.Cleanup(func() {
 		log, _ := os.ReadFile(s.log)
 		if t.Failed() {

@@ -15,6 +15,7 @@ const (
 	VersionID    = "sv_"
 	LockID       = "lck_"
 	QuarantineID = "qua_"
+	SurvivorID   = "sur_"
 )
 
 // A Status is a version's stage in its lifecycle.

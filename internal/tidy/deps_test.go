@@ -196,7 +196,7 @@ var imports = []struct {
 	{"tools/localgitea", ""},
 	{"tools/mutate", ""},
 	{"internal/convert/migrate/migratetest", ""},
-	{"tools/bench", "api api/client api/v1 check convert/migrate convert/migrate/migratetest forge forge/githubtest forge/gitlabtest identity identity/mint inventory plan policy remote/attempt remote/executor report report/comment report/group report/review rollout run server/postgres tools/clouds tools/localgitea tools/moto"},
+	{"tools/bench", "api api/client api/v1 check convert/migrate convert/migrate/migratetest forge forge/githubtest forge/gitlabtest identity identity/mint inventory plan policy remote/attempt remote/executor report report/comment report/group report/review rollout run server/artifact server/postgres tools/clouds tools/localgitea tools/moto"},
 }
 
 // impurePackages access the machine, or compose packages that do. All others must use no I/O, clock or

@@ -83,6 +83,7 @@ func main() {
 		{"agents", "Agents at scale", flag.String("agent-runs", "10000", "numbers of runs, with one simulated agent per 20"), runsPerAgent, measureAgents},
 		{"throughput", "Runs per second", flag.String("throughput", "400", "numbers of such runs, beside an earlier release"), runsPerAgent, measureThroughput},
 		{"migrate", "Migration", flag.String("migrate", "1000", "numbers of workspaces to move"), 3, measureMigration},
+		{"restore", "Search after a restore", flag.String("restore", "100000", "numbers of artifacts to search"), statesPerStack, measureRestoreSearch},
 		{"web", "Web UI", flag.String("web", "5000", "numbers of changes on the run page"), 1000,
 			func(dir, bin string, n, runs int) (string, error) { return measureWeb(dir, bin, n, runs, *while) }},
 	}
@@ -155,7 +156,7 @@ func run(bin string, sections []section, runs int, page string) error {
 
 // renderTables makes and prints the text of a section.
 func (s section) renderTables(dir, bin string, runs int) (string, error) {
-	if slices.Contains([]string{"stacks", "agents", "migrate", "merge-requests", "bumps", "base-push"}, s.name) { // they never repeat
+	if slices.Contains([]string{"stacks", "agents", "migrate", "merge-requests", "bumps", "base-push", "restore"}, s.name) { // they never repeat
 		runs = 1
 	}
 	text := "\n" + describeMachine(runs)

@@ -15,8 +15,8 @@ import (
 )
 
 const runResumeHelp = `Requires a site administrator. A restored server lacks the state of every apply
-since its backup. Before you resume it, use --dry-run to list the branches, tags
-and pull requests that have changed, and bring their stacks' states up to date.
+since its backup. Before you resume it, use --dry-run to list the newer states
+that have survived, and the branches, tags and pull requests that have changed.
 See docs/operations/backup.md.`
 
 func newRunResumeCmd(g *globals) *cobra.Command {
@@ -50,8 +50,8 @@ func (g *globals) previewResume(ctx context.Context, r *connection, query v1.Sho
 	if err := g.printRestore(r, restore); err != nil {
 		return err
 	}
-	return printResult(g, r, restore, "Applies, rollouts and writes to forges are paused. Applies from terminals and the API are not listed.\n"+
-		"Update each stack that was applied since the backup with assize state push, then run: assize run resume")
+	return printResult(g, r, restore, "Applies, rollouts and writes to forges are paused.\n"+
+		"If the artifact store was lost too, use assize state push for each stack that was applied since. Then run: assize run resume")
 }
 
 // resumeServer prints the changes since a backup first, because the server then catches up with them.
@@ -97,6 +97,14 @@ func (g *globals) printRestore(r *connection, restore v1.Restore) error {
 		}
 	}
 
+	if len(restore.States) == 0 {
+		fmt.Fprintln(g.Out, "No newer state in the artifact store awaits a decision.")
+	} else {
+		fmt.Fprintln(g.Out, "\nThese states are newer than the database. Each holds its stack until assize state surviving adopt STACK, or discard:")
+		if err := g.printSurviving(r, restore.States); err != nil {
+			return err
+		}
+	}
 	if len(restore.Runs) > 0 {
 		fmt.Fprintln(g.Out, "\nThese runs may have been applied since. To push a state, first end those that lock it with assize run cancel or, if uncertain, assize run recover:")
 		if err := printTable(g, r, restore.Runs, "RUN,STACK,STATUS", func(x v1.RestoredRun) []string { return []string{x.ID, x.Stack, x.Status} }); err != nil {

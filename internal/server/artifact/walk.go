@@ -26,8 +26,17 @@ type Entry struct {
 // List yields all artifacts in name order. An error, which has no Entry, reports a foreign object
 // or ends the listing.
 func (s *Store) List(ctx context.Context) iter.Seq2[Entry, error] {
+	return s.listHeaders(ctx, headerPrefix)
+}
+
+// ListKind is [Store.List] for the artifacts of one kind.
+func (s *Store) ListKind(ctx context.Context, kind string) iter.Seq2[Entry, error] {
+	return s.listHeaders(ctx, headerPrefix+kind+"/")
+}
+
+func (s *Store) listHeaders(ctx context.Context, prefix string) iter.Seq2[Entry, error] {
 	return func(yield func(Entry, error) bool) {
-		for o, err := range s.walkFinished(ctx, headerPrefix) {
+		for o, err := range s.walkFinished(ctx, prefix) {
 			if err != nil {
 				yield(Entry{}, err)
 				return

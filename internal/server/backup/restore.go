@@ -4,8 +4,10 @@ import (
 	"context"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/assize-iac/assize/internal/server/artifact"
+	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
@@ -44,5 +46,23 @@ func (in Installation) Restore(ctx context.Context, from *artifact.Store) (*Repo
 		return r, fmt.Errorf("the backup was restored, but not verified: %w", err)
 	}
 	r.Snapshot, r.Warnings = m.Snapshot, append(r.Warnings, warnings...)
+	if err := in.reportSurvivors(ctx, r); err != nil {
+		return r, fmt.Errorf("the backup was restored, but the search for newer states failed; the server repeats it when it starts: %w", err)
+	}
 	return r, in.checkReport(r, "the backup was restored, but verification failed")
+}
+
+// reportSurvivors holds and names the stacks that have a newer state in the artifact store.
+func (in Installation) reportSurvivors(ctx context.Context, r *Report) error {
+	store, err := postgres.Open(ctx, in.Database)
+	if err != nil {
+		return err
+	}
+	defer store.Close()
+	found, err := control.New(store, in.Artifacts, in.Keys).FindSurvivingStates(ctx)
+	for _, x := range found {
+		r.Warnings = append(r.Warnings, fmt.Sprintf("stack %s has a state that is newer than the backup; start the server, then see `assize state surviving list`", x.Name))
+	}
+	r.Warnings = slices.Compact(r.Warnings)
+	return err
 }

@@ -86,6 +86,12 @@ func describeError(name artifact.Name, err error) string {
 }
 
 func copyArtifact(ctx context.Context, from, to *artifact.Store, name artifact.Name) (int64, error) {
+	// An intact state keeps its time of writing, by which a restore orders the surviving ones.
+	if to != nil && name.Kind == "state" {
+		if size, err := copyArtifact(ctx, to, nil, name); err == nil {
+			return size, nil
+		}
+	}
 	r, err := from.Open(ctx, name)
 	if err != nil {
 		return 0, err

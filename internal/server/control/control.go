@@ -21,6 +21,8 @@ import (
 // A Control handles requests. Any number of processes may have one over the same database and
 // artifacts.
 type Control struct {
+	labelled sync.Map // IDs of the stacks whose label this process has stored
+
 	store     *postgres.Store
 	artifacts *artifact.Store
 	keys      artifact.Keys // of secrets in the database

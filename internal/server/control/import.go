@@ -22,18 +22,7 @@ type Import struct {
 // (docs/guides/state.md#import).
 func (c *Control) ImportState(ctx context.Context, who identity.Principal, stack string, im Import, body io.Reader) (postgres.StateVersion, error) {
 	var v postgres.StateVersion
-	if err := c.View(ctx, func(view *postgres.View) error { return view.MayRecoverState(ctx, who, stack) }); err != nil {
-		return v, err
-	}
-	got, err := c.receiveState(ctx, stack, body, StateMax)
-	if err != nil {
-		return v, err
-	}
-	w := got.completeWrite(state.Write{MD5: im.MD5, Force: im.Force})
-	if reason := got.checkMD5(w.MD5); reason != state.Fits {
-		return v, reason.Refusal(nil, w)
-	}
-	kept, err := c.storeStateDetails(ctx, stack, got, nil)
+	w, kept, err := c.receiveImport(ctx, who, stack, im, body)
 	if err != nil {
 		return v, err
 	}
@@ -42,4 +31,21 @@ func (c *Control) ImportState(ctx context.Context, who identity.Principal, stack
 		return err
 	})
 	return v, err
+}
+
+// receiveImport checks the permission to import a state, and then stores and validates it.
+func (c *Control) receiveImport(ctx context.Context, who identity.Principal, stack string, im Import, body io.Reader) (w state.Write, kept postgres.Kept, err error) {
+	if err := c.View(ctx, func(view *postgres.View) error { return view.MayRecoverState(ctx, who, stack) }); err != nil {
+		return w, kept, err
+	}
+	got, err := c.receiveState(ctx, stack, body, StateMax)
+	if err != nil {
+		return w, kept, err
+	}
+	w = got.completeWrite(state.Write{MD5: im.MD5, Force: im.Force})
+	if reason := got.checkMD5(w.MD5); reason != state.Fits {
+		return w, kept, reason.Refusal(nil, w)
+	}
+	kept, err = c.storeStateDetails(ctx, stack, got, nil)
+	return w, kept, err
 }

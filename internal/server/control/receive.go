@@ -66,6 +66,9 @@ func (c *Control) receiveState(ctx context.Context, stack string, body io.Reader
 	name, size, err := c.addArtifact(ctx, stateKind, stack, io.TeeReader(&limit{from: body, left: most, over: TooLarge()}, io.MultiWriter(sum, write)))
 	write.Close()
 	s := <-done
+	if err == nil {
+		err = c.labelStack(ctx, stack)
+	}
 	if err != nil {
 		return receivedState{}, err
 	}

@@ -16,6 +16,9 @@ func (c *Control) RestoreStatus(ctx context.Context, who identity.Principal, in 
 		return status, err
 	}
 
+	if status.States, err = c.FindSurvivingStates(ctx); err != nil {
+		return status, err
+	}
 	status.Repositories, err = c.runs.ChangedRepositories(ctx, in.Repository)
 	return status, err
 }

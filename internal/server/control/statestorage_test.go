@@ -124,7 +124,7 @@ func TestSweep(t *testing.T) {
 	if _, err := w.conn.Exec(t.Context(), "UPDATE state_graves SET deleted_at = deleted_at - interval '2 hours'"); err != nil {
 		t.Fatal(err)
 	}
-	sweep(3) // two states and the details of one
+	sweep(4) // two states, the details of one and the label
 }
 
 // TestLargeState checks that a 300 MB state takes less than 128 MB of memory.

@@ -67,6 +67,9 @@ func Start(ctx context.Context, settings Settings, log *slog.Logger) (_ *Server,
 	if err := s.setUpAdministrator(ctx); err != nil {
 		return nil, err
 	}
+	if err := s.holdOutdatedStacks(ctx); err != nil {
+		return nil, err
+	}
 	if err := s.listenAndServe(ctx); err != nil {
 		return nil, err
 	}

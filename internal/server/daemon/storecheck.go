@@ -43,3 +43,12 @@ func (s *Server) checkStore(ctx context.Context, installation string) error {
 	}
 	return nil
 }
+
+// holdOutdatedStacks searches for surviving states before a restored server accepts any work.
+func (s *Server) holdOutdatedStacks(ctx context.Context) error {
+	found, err := s.control.FindSurvivingStates(ctx)
+	for _, x := range found {
+		s.log.Warn("a state is newer than the restored database; see assize state surviving list", "stack", x.Name, "serial", x.Serial)
+	}
+	return err
+}

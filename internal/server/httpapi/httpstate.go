@@ -50,6 +50,11 @@ func (b backend) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusLocked)
 		_, _ = w.Write(lockDocument(held.Lock))
 		return
+	case errors.Is(err, postgres.ErrRunsPaused): // of a refusal, the tools print only the ID of the lock
+		w.Header().Set("Content-Type", "application/json")
+		w.WriteHeader(http.StatusLocked)
+		_, _ = w.Write(lockDocument(postgres.Lock{ID: "none; " + err.Error() + "; " + problem.Hint(err)}))
+		return
 	case problem.Code(err) == api.Unauthenticated:
 		w.Header().Set("WWW-Authenticate", `Basic realm="assize"`)
 	}

@@ -28,7 +28,7 @@ func (s *server) allEndpoints() []endpoint {
 		s.stackEndpoints(),
 		s.stateEndpoints(),
 		s.lockEndpoints(),
-		s.quarantineEndpoints(),
+		s.quarantineEndpoints(), s.survivingStateEndpoints(),
 		s.deletedStackEndpoints(),
 		s.tokenEndpoints(),
 		s.auditEndpoints(),

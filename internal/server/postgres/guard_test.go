@@ -56,6 +56,8 @@ func TestCallerWithoutRole(t *testing.T) {
 	free := []string{"AuthenticateUpload", "Uploader", "Organisations", "Projects", "Stacks", "StacksAfter", "OwnGrants", "HeldRoles", "Administrators", "Register", "CreateOrganisation", "Tx",
 		"SetSiteAdmin", "User", "ChangeUser", "ConfirmEmail", "PutLoginCode",
 		"Users", "DisableUser", "EnableUser", "MaxTokenLifetime", "SetMaxTokenLifetime", "TokensCreatedBy", "CurrentRuns", "LaunchControls", "SetLaunchControls", "RestoreStatus"}
+	// These need a restore. See TestSurvivingState in package control.
+	free = append(free, "SurvivingStates", "ReadSurvivor", "AdoptSurvivor", "DiscardSurvivor")
 	// These need a repository, and have their own tests with strangers.
 	free = slices.AppendSeq(free, maps.Keys(forgeCalls(t.Context(), stranger, forge.Repository{})))
 	free = slices.AppendSeq(free, maps.Keys(rolloutCalls(t.Context(), stranger, &remote.Rollout{})))

@@ -163,8 +163,12 @@ const sqlHolderTeam = `
 func (u *Update) LockStack(ctx context.Context, who identity.Principal, stack string, r LockRequest) (Lock, error) {
 	var setting partialSetting
 	var team string
+	var held bool
 	d, err := u.readWriteContextWith(ctx, who, stack, func(b *pgx.Batch, _ *writeContext) {
 		setting.queueQuery(b, stack)
+		if r.Purpose != LockToHold {
+			b.Queue(sqlStackHeld, pgx.NamedArgs{"stack": stack}).Query(intoOptional(&held))
+		}
 		if who.Kind == identity.Bearer {
 			b.Queue(sqlHolderTeam, pgx.NamedArgs{"id": who.ID}).Query(intoOptional(&team))
 		}
@@ -187,6 +191,9 @@ func (u *Update) LockStack(ctx context.Context, who identity.Principal, stack st
 		if key := l.Key(); key != "" && d.lock.heldBy(who, key) {
 			l = *d.lock // a retry after a lost response
 			return nil
+		}
+		if held {
+			return heldError(d.stack.Name)
 		}
 		if d.lock.blocksPrincipal(who) {
 			return lockedBy(d.lock)

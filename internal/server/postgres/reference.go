@@ -37,6 +37,7 @@ var referenceQueries = map[string]struct{ exists, list string }{
 	"json":           {sqlRefersToJSON, sqlJSONReferences},
 	"configuration":  {sqlRefersToConfiguration, sqlConfigurationReferences},
 	"deposit":        {sqlRefersToResource, sqlResourceReferences},
+	KindStackLabel:   {sqlRefersToLabel, sqlReferences},
 	KindRunInput:     {sqlRefersTo, sqlReferences},
 	KindPlan:         {sqlRefersTo, sqlReferences},
 	KindPlanJSON:     {sqlRefersTo, sqlReferences},
@@ -124,6 +125,8 @@ const sqlResourceReferences = `
 const sqlRefersToState = `
 	SELECT EXISTS (SELECT FROM state_versions WHERE deleted_at IS NULL AND stack = @owner AND artifact = @digest)
 		OR EXISTS (SELECT FROM state_quarantine WHERE stack = @owner AND artifact = @digest)
+		OR EXISTS (SELECT FROM surviving_states WHERE owner = @owner AND artifact = @digest AND (decided_at IS NULL OR decided_at > @since))
+		OR restore_paused()
 		OR EXISTS (SELECT FROM state_graves WHERE stack = @owner AND deleted_at > @since)`
 
 const sqlRefersToDetails = `

@@ -69,13 +69,17 @@ func (u *Update) SetLaunchControls(ctx context.Context, who identity.Principal, 
 }
 
 const sqlLaunchBlocked = `
-	SELECT reason FROM launch_controls WHERE launch_blocked(@organisation, @stack, @phase)`
+	SELECT reason, stack_held(@stack) FROM launch_controls WHERE launch_blocked(@organisation, @stack, @phase)`
 
 func (v *View) checkLaunch(ctx context.Context, s Stack, phase run.Phase) error {
 	var reason string
-	err := v.tx.QueryRow(ctx, sqlLaunchBlocked, pgx.NamedArgs{"organisation": s.Organisation, "stack": s.ID, "phase": string(phase)}).Scan(&reason)
+	var held bool
+	err := v.tx.QueryRow(ctx, sqlLaunchBlocked, pgx.NamedArgs{"organisation": s.Organisation, "stack": s.ID, "phase": string(phase)}).Scan(&reason, &held)
 	if errors.Is(err, pgx.ErrNoRows) {
 		return nil
+	}
+	if held {
+		return heldError(s.Name)
 	}
 	paused := problem.New(api.Refused, pausedMessage+"%s", reasonSuffix(reason)).WithHint("try again after: assize run resume")
 	return cmp.Or(err, error(withCause(paused, ErrRunsPaused)))

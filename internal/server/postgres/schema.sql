@@ -1072,6 +1072,25 @@ TABLE state_versions
   CREATE TRIGGER explorer_enqueue AFTER UPDATE ON public.state_versions FOR EACH ROW WHEN ((new.status = 'finalized'::text)) EXECUTE FUNCTION explorer_enqueue()
   CREATE TRIGGER state_append_only BEFORE DELETE OR UPDATE ON public.state_versions FOR EACH ROW EXECUTE FUNCTION state_append_only()
   CREATE TRIGGER state_no_truncate BEFORE TRUNCATE ON public.state_versions FOR EACH STATEMENT EXECUTE FUNCTION state_append_only()
+TABLE surviving_states
+  id text NOT NULL
+  owner text NOT NULL
+  artifact text NOT NULL
+  organisation text NOT NULL
+  organisation_name text NOT NULL
+  stack_name text NOT NULL
+  readable boolean NOT NULL
+  serial bigint NOT NULL
+  lineage text NOT NULL
+  resources integer NOT NULL
+  written_at timestamp with time zone NOT NULL
+  decided_at timestamp with time zone
+  CONSTRAINT surviving_states_artifact_check CHECK ((artifact ~ '^sha256:[0-9a-f]{64}$'::text))
+  CONSTRAINT surviving_states_id_check CHECK ((id ~ '^sur_[0-9A-Za-z]{22}$'::text))
+  CONSTRAINT surviving_states_owner_artifact_key UNIQUE (owner, artifact)
+  CONSTRAINT surviving_states_pkey PRIMARY KEY (id)
+  CREATE INDEX surviving_states_named ON public.surviving_states USING btree (lower(stack_name)) WHERE (decided_at IS NULL)
+  CREATE INDEX surviving_states_undecided ON public.surviving_states USING btree (owner) WHERE (decided_at IS NULL)
 TABLE tagged
   organisation text NOT NULL
   tag text NOT NULL
@@ -1337,7 +1356,7 @@ CREATE OR REPLACE FUNCTION public.compatible_schemas()
  RETURNS int8range
  LANGUAGE sql
  STABLE
-AS $function$ SELECT int8range(46, 56, '[]') $function$
+AS $function$ SELECT int8range(46, 57, '[]') $function$
 
 CREATE OR REPLACE FUNCTION public.count_stacks()
  RETURNS trigger
@@ -1403,7 +1422,7 @@ CREATE OR REPLACE FUNCTION public.launch_blocked(organisation text, stack text, 
  LANGUAGE sql
  STABLE
 AS $function$
-	SELECT EXISTS (SELECT FROM launch_controls WHERE pause_runs AND phase = 'plan' OR (pause_applies OR restored) AND phase = 'apply'
+	SELECT stack_held(stack) OR EXISTS (SELECT FROM launch_controls WHERE pause_runs AND phase = 'plan' OR (pause_applies OR restored) AND phase = 'apply'
 		OR organisation = ANY (suspended) OR cardinality(only_stacks) > 0 AND stack <> ALL (only_stacks))
 $function$
 
@@ -1447,6 +1466,18 @@ AS $function$
 BEGIN
 	DELETE FROM artifact_references WHERE (holder, kind, owner, digest) = (OLD.run, OLD.kind, OLD.organisation, OLD.artifact);
 	RETURN NULL;
+END $function$
+
+CREATE OR REPLACE FUNCTION public.stack_held(stack_id text)
+ RETURNS boolean
+ LANGUAGE plpgsql
+ STABLE
+AS $function$
+BEGIN
+	IF NOT EXISTS (SELECT FROM surviving_states WHERE decided_at IS NULL) THEN
+		RETURN false;
+	END IF;
+	RETURN EXISTS (SELECT FROM state_holds WHERE stack = stack_id);
 END $function$
 
 CREATE OR REPLACE FUNCTION public.state_append_only()

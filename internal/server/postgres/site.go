@@ -23,21 +23,21 @@ const sqlSiteAdmin = `
 // in any organisation (docs/operations/identity.md#site-administrators).
 func (v *View) permitSite(ctx context.Context, c call) error {
 	c.needs = identity.SiteAdmin
-	switch c.who.Kind {
-	case identity.Server:
-		return nil
-	case identity.Person:
-		var may bool
-		if err := v.tx.QueryRow(ctx, sqlSiteAdmin, pgx.NamedArgs{"id": c.who.ID}).Scan(&may); err != nil {
-			return err
-		}
-		if may {
-			return nil
-		}
+	if may, err := v.isSiteAdmin(ctx, c.who); err != nil || may {
+		return err
 	}
 	v.entries = append(v.entries, c.auditEntry(forbidden))
 	return problem.New(api.Forbidden, "permission denied for %s: requires a site administrator", c.action).
 		WithHint("ask a site administrator; see docs/operations/identity.md")
+}
+
+// isSiteAdmin reports whether who is a site administrator or the server itself.
+func (v *View) isSiteAdmin(ctx context.Context, who identity.Principal) (is bool, err error) {
+	if who.Kind != identity.Person {
+		return who.Kind == identity.Server, nil
+	}
+	err = v.tx.QueryRow(ctx, sqlSiteAdmin, pgx.NamedArgs{"id": who.ID}).Scan(&is)
+	return is, err
 }
 
 // guardSite is like guardChange, for site administration.

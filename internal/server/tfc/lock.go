@@ -3,6 +3,7 @@ package tfc
 import (
 	"encoding/json"
 	"errors"
+	"net/http"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/identity"
@@ -89,6 +90,10 @@ func lockWorkspace(r *request) (apiResponse, error) {
 	}
 	return r.changeLock(func(u *postgres.Update, stack string) error {
 		_, err := u.LockStack(r.Context(), r.who, stack, wanted)
+		if p, ok := errors.AsType[*problem.Error](err); ok && errors.Is(err, postgres.ErrRunsPaused) {
+			// Clients would report a 409 as "already locked", without its text.
+			return verbatimError{title: "held", status: http.StatusPreconditionFailed, problem: p}
+		}
 		return err
 	})
 }

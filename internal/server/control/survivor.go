@@ -1,0 +1,72 @@
+package control
+
+import (
+	"cmp"
+	"context"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/server/artifact"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+// SurvivingStates returns the undecided states that the caller may see.
+func (c *Control) SurvivingStates(ctx context.Context, who identity.Principal) ([]v1.SurvivingState, error) {
+	return viewResult(ctx, c, func(v *postgres.View) ([]v1.SurvivingState, error) { return v.SurvivingStates(ctx, who) })
+}
+
+// OpenSurvivingState opens a surviving state for reading.
+func (c *Control) OpenSurvivingState(ctx context.Context, who identity.Principal, id string) (postgres.Survivor, *artifact.Reader, error) {
+	var x postgres.Survivor
+	err := c.Update(ctx, func(u *postgres.Update) (err error) {
+		x, err = u.ReadSurvivor(ctx, who, id)
+		return err
+	})
+	if err != nil {
+		return x, nil, err
+	}
+	r, err := c.openArtifact(ctx, artifact.Name{Kind: stateKind, Owner: x.Owner, Digest: x.Artifact})
+	return x, r, err
+}
+
+// AdoptSurvivingState makes a surviving state current, which ends its stack's hold.
+func (c *Control) AdoptSurvivingState(ctx context.Context, who identity.Principal, in v1.AdoptSurvivingState) (postgres.StateVersion, error) {
+	x, body, err := c.OpenSurvivingState(ctx, who, in.State)
+	if err != nil {
+		return postgres.StateVersion{}, err
+	}
+	defer body.Close()
+	stack, err := chooseAdopter(x, in.Stack)
+	if err != nil {
+		return postgres.StateVersion{}, err
+	}
+	w, kept, err := c.receiveImport(ctx, who, stack, Import{Force: in.Force}, body)
+	if err != nil {
+		return postgres.StateVersion{}, err
+	}
+
+	var v postgres.StateVersion
+	err = c.UpdateStack(ctx, stack, func(u *postgres.Update) (err error) {
+		v, err = u.AdoptSurvivor(ctx, who, x.ID, stack, w, kept)
+		return err
+	})
+	return v, err
+}
+
+// chooseAdopter returns the ID of the stack that gets x. Only a lost stack's state can go to another.
+func chooseAdopter(x postgres.Survivor, wanted string) (string, error) {
+	ownerExists := x.Project != ""
+	switch {
+	case ownerExists && wanted != "" && wanted != x.Owner:
+		return "", problem.New(api.Refused, "the state belongs to stack %s, which still exists", x.Name()).WithHint("adopt it without --stack")
+	case ownerExists:
+		return x.Owner, nil
+	case wanted == "" && x.Held == "":
+		return "", problem.New(api.Refused, "stack %s is not in the restored database", x.Name()).
+			WithHint("create it with assize stack create, or let its repository do so after the resume; then run: assize state surviving adopt %s --stack %s",
+				x.ID, cmp.Or(x.StackName, "NAME"))
+	}
+	return cmp.Or(wanted, x.Held), nil
+}

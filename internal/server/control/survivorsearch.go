@@ -1,0 +1,162 @@
+package control
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"maps"
+	"slices"
+	"time"
+
+	"golang.org/x/sync/errgroup"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/server/artifact"
+	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/state"
+)
+
+// labelStack stores a stack's name beside its states, once for each process.
+func (c *Control) labelStack(ctx context.Context, stack string) error {
+	if _, done := c.labelled.Load(stack); done {
+		return nil
+	}
+	owner, err := c.store.StateOwner(ctx, stack)
+	if owner == nil {
+		return err
+	}
+	label, err := json.Marshal(owner.StackLabel)
+	if err != nil {
+		return err
+	}
+	if _, err := c.putArtifact(ctx, postgres.KindStackLabel, stack, label); err != nil {
+		return err
+	}
+	c.labelled.Store(stack, true)
+	return nil
+}
+
+// searchParallel is the number of stacks whose states are read at once.
+const searchParallel = 8
+
+// FindSurvivingStates searches the artifact store for states that are newer than the database, and
+// holds their stacks. It returns the latest undecided ones. It does nothing unless a restore has
+// paused the server.
+func (c *Control) FindSurvivingStates(ctx context.Context) ([]v1.SurvivingState, error) {
+	if err := c.store.CheckResumed(ctx); err == nil || problem.Code(err) != api.Refused {
+		return nil, err
+	}
+	states, err := c.listByOwner(ctx, stateKind)
+	if err != nil {
+		return nil, err
+	}
+	labels, err := c.listByOwner(ctx, postgres.KindStackLabel)
+	if err != nil {
+		return nil, err
+	}
+
+	group, searching := errgroup.WithContext(ctx)
+	group.SetLimit(searchParallel)
+	for stack := range states {
+		group.Go(func() error { return c.searchStack(searching, stack, states[stack], labels[stack]) })
+	}
+	if err := group.Wait(); err != nil {
+		return nil, err
+	}
+	all, err := c.SurvivingStates(ctx, postgres.Server())
+	return slices.DeleteFunc(all, func(s v1.SurvivingState) bool { return s.Superseded }), err
+}
+
+// writeTimes says when artifacts were stored, by digest.
+type writeTimes map[string]time.Time
+
+func (c *Control) listByOwner(ctx context.Context, kind string) (map[string]writeTimes, error) {
+	byOwner := map[string]writeTimes{}
+	for entry, err := range c.artifacts.ListKind(ctx, kind) {
+		if problem.Code(err) == api.Unavailable {
+			return nil, err
+		}
+		if err != nil {
+			continue // a stray file
+		}
+		if byOwner[entry.Name.Owner] == nil {
+			byOwner[entry.Name.Owner] = writeTimes{}
+		}
+		byOwner[entry.Name.Owner][entry.Name.Digest] = entry.Modified
+	}
+	return byOwner, nil
+}
+
+// searchStack records the surviving states of one stack. An unreadable state may be newer, so it counts.
+func (c *Control) searchStack(ctx context.Context, stack string, states, labels writeTimes) error {
+	unknown, err := c.store.UnknownStates(ctx, stack, slices.Collect(maps.Keys(states)))
+	if err != nil || len(unknown) == 0 {
+		return err
+	}
+	owner, err := c.identifyOwner(ctx, stack, labels)
+	if err != nil {
+		return err
+	}
+
+	var found []postgres.Survivor
+	for _, digest := range unknown {
+		x := postgres.Survivor{Owner: stack, Artifact: digest, StackLabel: owner.StackLabel}
+		x.Written = states[digest]
+		contents, err := c.skimState(ctx, artifact.Name{Kind: stateKind, Owner: stack, Digest: digest})
+		switch {
+		case isUnreadable(err):
+			found = append(found, x)
+		case err != nil:
+			return err
+		case contents.Serial != nil:
+			x.Readable, x.Serial, x.Lineage, x.Resources = true, *contents.Serial, contents.Lineage, contents.Managed
+			if owner.Current == nil || x.MayBeNewer(*owner.Current) {
+				found = append(found, x)
+			}
+		}
+	}
+	return c.store.RecordSurvivors(ctx, found)
+}
+
+func isUnreadable(err error) bool {
+	return errors.Is(err, artifact.ErrDamaged) || errors.Is(err, artifact.ErrNoKey)
+}
+
+// skimState returns a stored upload's contents, which are empty if it is not a state.
+func (c *Control) skimState(ctx context.Context, name artifact.Name) (state.Contents, error) {
+	r, err := c.artifacts.Open(ctx, name)
+	if err != nil {
+		return state.Contents{}, err
+	}
+	defer r.Close()
+	contents, err := state.Read(r)
+	if err != nil {
+		_, err = io.Copy(io.Discard, r) // repeats the error if it was the store's
+		return state.Contents{}, err
+	}
+	return contents, nil
+}
+
+// identifyOwner returns a stack from the database, or else from its latest label. Without either, it has no name.
+func (c *Control) identifyOwner(ctx context.Context, stack string, labels writeTimes) (*postgres.StateOwner, error) {
+	if owner, err := c.store.StateOwner(ctx, stack); owner != nil || err != nil {
+		return owner, err
+	}
+	lost := &postgres.StateOwner{}
+	if len(labels) == 0 {
+		return lost, nil
+	}
+	latest := slices.MaxFunc(slices.Collect(maps.Keys(labels)), func(a, b string) int { return labels[a].Compare(labels[b]) })
+	r, err := c.artifacts.Open(ctx, artifact.Name{Kind: postgres.KindStackLabel, Owner: stack, Digest: latest})
+	if err == nil {
+		defer r.Close()
+		err = json.NewDecoder(r).Decode(&lost.StackLabel)
+	}
+	if isUnreadable(err) {
+		return lost, nil
+	}
+	return lost, err
+}

@@ -1,0 +1,199 @@
+package postgres
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strconv"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/state"
+)
+
+// A Survivor is a state that the artifact store has and a restored database lacks
+// (docs/operations/backup.md#surviving-states).
+type Survivor struct {
+	ID       string
+	Owner    string // ID of the stack that wrote it
+	Artifact string // digest
+	StackLabel
+	state.Stored
+	Readable  bool
+	Resources int
+
+	Project         string // of the owner; "" if the database lacks that stack
+	HasOrganisation bool   // the database has the owner's organisation
+	Held            string // ID of the stack that waits for the decision, or ""
+	CurrentSerial   *int64 // of the held stack
+}
+
+// Name returns ORGANISATION/NAME of the state's owner, or else its ID.
+func (x Survivor) Name() string {
+	if x.StackName == "" {
+		return x.Owner
+	}
+	return x.OrganisationName + "/" + x.StackName
+}
+
+// call describes an action on x. Creating a stack of the same name must not open a lost stack's
+// secrets, so those need an owner of the organisation or, if that is unknown, a site administrator.
+func (x Survivor) call(who identity.Principal, action string) call {
+	c := call{who: who, action: action, needs: identity.SiteAdmin, object: x.Owner}
+	c.detail = map[string]string{"name": cmp.Or(x.StackName, x.Owner), "artifact": x.Artifact, "serial": strconv.FormatInt(x.Serial, 10)}
+	switch {
+	case x.Project != "":
+		c.needs, c.at = identity.StateRecover, identity.Scope{Organisation: x.Organisation, Project: x.Project, Stack: x.Owner}
+	case x.HasOrganisation:
+		c.needs, c.at = identity.OrganisationAdmin, identity.Scope{Organisation: x.Organisation}
+	}
+	return c
+}
+
+const sqlSurvivors = `
+	SELECT x.id, x.owner, x.artifact, x.organisation, coalesce(o.name, x.organisation_name), coalesce(s.name, x.stack_name),
+		x.serial, x.lineage, x.written_at, x.readable, x.resources, coalesce(s.project, ''), o.id IS NOT NULL, coalesce(h.stack, ''),
+		(SELECT serial FROM state_versions WHERE stack = h.stack AND sequence IS NOT NULL ORDER BY sequence DESC LIMIT 1)
+	FROM (SELECT * FROM surviving_states WHERE id = @id
+		UNION ALL SELECT * FROM undecided_states WHERE owner = @owner
+		UNION ALL SELECT * FROM undecided_states WHERE @all::boolean) x
+	LEFT JOIN stacks s ON s.id = x.owner LEFT JOIN organisations o ON o.id = x.organisation
+	LEFT JOIN LATERAL (SELECT stack FROM state_holds WHERE state = x.id LIMIT 1) h ON true
+	ORDER BY 5, 6, x.serial DESC`
+
+// readSurvivors returns the state with an "id", or the undecided ones of an "owner" or of "all".
+func (v *View) readSurvivors(ctx context.Context, selector pgx.NamedArgs) ([]Survivor, error) {
+	rows, err := v.tx.Query(ctx, sqlSurvivors, selector)
+	if err != nil {
+		return nil, err
+	}
+	return pgx.CollectRows(rows, pgx.RowToStructByPos[Survivor])
+}
+
+// SurvivingStates returns the undecided states that who may recover, or all to a site administrator.
+func (v *View) SurvivingStates(ctx context.Context, who identity.Principal) ([]v1.SurvivingState, error) {
+	all, err := v.readSurvivors(ctx, pgx.NamedArgs{"all": true})
+	if err != nil || len(all) == 0 {
+		return nil, err
+	}
+	seesAll, err := v.isSiteAdmin(ctx, who)
+	if err != nil {
+		return nil, err
+	}
+	grants, err := v.grantsOf(ctx, who)
+	if err != nil {
+		return nil, err
+	}
+
+	var states []v1.SurvivingState
+	latest := map[string][]Survivor{} // by owner; higher serials come first
+	for _, x := range all {
+		if c := x.call(who, ""); !seesAll && !identity.Allowed(grants, c.needs, c.at) {
+			continue
+		}
+		superseded := slices.ContainsFunc(latest[x.Owner], func(later Survivor) bool { return later.Supersedes(x.Stored) })
+		if !superseded {
+			latest[x.Owner] = append(latest[x.Owner], x)
+		}
+		states = append(states, v1.SurvivingState{
+			ID: x.ID, Name: x.Name(), Stack: x.Held, Readable: x.Readable, Serial: x.Serial, Lineage: x.Lineage,
+			Resources: x.Resources, Written: x.Written.UTC(), CurrentSerial: x.CurrentSerial, Superseded: superseded,
+		})
+	}
+	return states, nil
+}
+
+// guardSurvivor authorizes and audits an action on a surviving state.
+func (u *Update) guardSurvivor(ctx context.Context, who identity.Principal, action, id string, do func(Survivor) error) error {
+	found, err := u.readSurvivors(ctx, pgx.NamedArgs{"id": id})
+	if err != nil || len(found) == 0 {
+		return cmp.Or(err, error(notFound()))
+	}
+	c, guard := found[0].call(who, action), u.guardChange
+	if c.needs == identity.SiteAdmin {
+		guard = u.guardSite
+	}
+	return guard(ctx, c, func() error { return do(found[0]) })
+}
+
+// ReadSurvivor returns a surviving state if who may read its content. The read is audited.
+func (u *Update) ReadSurvivor(ctx context.Context, who identity.Principal, id string) (found Survivor, err error) {
+	err = u.guardSurvivor(ctx, who, "state:read_surviving", id, func(x Survivor) error {
+		found = x
+		return nil
+	})
+	return found, err
+}
+
+// DiscardSurvivor decides against a state and those that it supersedes.
+func (u *Update) DiscardSurvivor(ctx context.Context, who identity.Principal, id string) error {
+	return u.guardSurvivor(ctx, who, "state:discard_surviving", id, func(x Survivor) error {
+		return u.decideSurvivors(ctx, x.Owner, func(other Survivor) bool { return other.ID == id || x.Supersedes(other.Stored) })
+	})
+}
+
+const sqlDecideSurvivor = `
+	UPDATE surviving_states SET decided_at = now() WHERE id = @id`
+
+func (u *Update) decideSurvivors(ctx context.Context, owner string, include func(Survivor) bool) error {
+	undecided, err := u.readSurvivors(ctx, pgx.NamedArgs{"owner": owner})
+	for _, x := range undecided {
+		if include(x) {
+			u.tx.queueStatement(sqlDecideSurvivor, pgx.NamedArgs{"id": x.ID})
+		}
+	}
+	u.notifyListeners(QueueTopic(""))
+	return err
+}
+
+// AdoptSurvivor makes a state, which the caller has stored for the stack, its current version. That
+// decides all the states of its owner. A run may keep its lock, since it cannot end while the stack
+// is held. The gate then refuses its outdated plan.
+func (u *Update) AdoptSurvivor(ctx context.Context, who identity.Principal, id, stack string, w state.Write, k Kept) (StateVersion, error) {
+	d, err := u.readWriteContext(ctx, who, stack)
+	if err != nil {
+		return StateVersion{}, err
+	}
+	var wasHeld bool
+	err = u.guardSurvivor(ctx, who, "state:adopt_surviving", id, func(x Survivor) error {
+		wasHeld = x.Held == stack
+		return u.decideSurvivors(ctx, x.Owner, func(Survivor) bool { return true })
+	})
+	if err != nil {
+		return StateVersion{}, err
+	}
+
+	decision, reason := state.CheckWrite(d.head(), w, false)
+	if decision == state.Refuse {
+		return StateVersion{}, reason.Refusal(d.head(), w).
+			WithHint("compare it with the current state (assize state surviving pull %s), then discard it or adopt it with --force", id)
+	}
+	lockedByRun := d.lock != nil && d.lock.Holder.Kind == identity.Runner
+	if !wasHeld || !lockedByRun || decision == state.Replay {
+		return u.AdoptState(ctx, who, stack, id, w, k)
+	}
+
+	v := StateVersion{ID: newID(state.VersionID), Stack: stack, Serial: w.Serial, Lineage: w.Next(d.head()), MD5: w.MD5,
+		Forced: reason, Lock: d.lock.ID, Created: u.at, Writer: who, Kept: k}
+	c := stateCall(who, "state:import", identity.StateRecover, d.stack, v.ID)
+	c.detail["source"] = id
+	err = u.guardChange(ctx, c, func() error {
+		u.insertState(d, &v, nil)
+		return nil
+	})
+	return v, err
+}
+
+const sqlStackHeld = `
+	SELECT stack_held(@stack)`
+
+// heldError returns the refusal of work on a stack that has an undecided surviving state.
+func heldError(name string) error {
+	held := problem.New(api.Refused, "stack %s is held: a state that is newer than the restored database has survived", name).
+		WithHint("a maintainer must review `assize state surviving list`, then run `assize state surviving adopt %s` or discard it", name)
+	return withCause(held, ErrRunsPaused)
+}

@@ -1,0 +1,74 @@
+package postgres
+
+import (
+	"context"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/assize-iac/assize/internal/state"
+)
+
+// KindStackLabel is the artifact kind of a [StackLabel]. The stack owns it.
+const KindStackLabel = "stack_label"
+
+// A StackLabel names the owner of states in the artifact store, for a database that has lost the stack.
+type StackLabel struct {
+	Organisation     string `json:"organisation"` // ID
+	OrganisationName string `json:"organisation_name"`
+	StackName        string `json:"stack_name"`
+}
+
+const sqlRefersToLabel = `
+	SELECT restore_paused() OR EXISTS (SELECT FROM stacks WHERE id = @owner)
+		OR EXISTS (SELECT FROM state_graves WHERE stack = @owner AND deleted_at > @since)`
+
+// A StateOwner is a stack as the search for surviving states needs it.
+type StateOwner struct {
+	StackLabel
+	Current *state.Stored // nil if it has no state
+}
+
+const sqlStateOwner = `
+	SELECT o.id, o.name, s.name, (SELECT jsonb_build_object('Serial', serial, 'Lineage', lineage, 'Written', finalized_at)
+		FROM state_versions WHERE stack = s.id AND sequence IS NOT NULL ORDER BY sequence DESC LIMIT 1)
+	FROM stacks s JOIN organisations o ON o.id = s.organisation WHERE s.id = @id`
+
+// StateOwner returns a stack, or nil if the database lacks it.
+func (s *Store) StateOwner(ctx context.Context, id string) (*StateOwner, error) {
+	found, err := queryRows(ctx, s, sqlStateOwner, pgx.NamedArgs{"id": id}, pgx.RowToAddrOfStructByPos[StateOwner])
+	if len(found) == 0 {
+		return nil, err
+	}
+	return found[0], err
+}
+
+// A deleted version keeps its row. An unreadable state is tried again, because its key may be back.
+const sqlUnknownStates = `
+	SELECT unnest(@digests::text[]) WHERE NOT EXISTS (SELECT FROM state_graves WHERE stack = @owner)
+	EXCEPT SELECT artifact FROM state_versions WHERE stack = @owner
+	EXCEPT SELECT artifact FROM state_quarantine WHERE stack = @owner
+	EXCEPT SELECT artifact FROM surviving_states WHERE owner = @owner AND (readable OR decided_at IS NOT NULL)`
+
+// UnknownStates returns those of a stack's state digests that the database has no record of.
+func (s *Store) UnknownStates(ctx context.Context, owner string, digests []string) ([]string, error) {
+	return queryRows(ctx, s, sqlUnknownStates, pgx.NamedArgs{"owner": owner, "digests": digests}, pgx.RowTo[string])
+}
+
+const sqlInsertSurvivor = `
+	INSERT INTO surviving_states (id, owner, artifact, organisation, organisation_name, stack_name, readable, serial, lineage, resources, written_at)
+	VALUES (@id, @owner, @artifact, @organisation, @organisation_name, @stack_name, @readable, @serial, @lineage, @resources, @written)
+	ON CONFLICT (owner, artifact) DO UPDATE SET readable = @readable, serial = @serial, lineage = @lineage, resources = @resources,
+		organisation = @organisation, organisation_name = @organisation_name, stack_name = @stack_name`
+
+// RecordSurvivors stores states that the search has found, which holds their stacks.
+func (s *Store) RecordSurvivors(ctx context.Context, found []Survivor) error {
+	var b pgx.Batch
+	for _, x := range found {
+		b.Queue(sqlInsertSurvivor, cachedArgs{
+			"id": newID(state.SurvivorID), "owner": x.Owner, "artifact": x.Artifact,
+			"organisation": x.Organisation, "organisation_name": x.OrganisationName, "stack_name": x.StackName,
+			"readable": x.Readable, "serial": x.Serial, "lineage": sanitizeText(x.Lineage), "resources": x.Resources, "written": x.Written,
+		})
+	}
+	return translateError(s.pool.SendBatch(ctx, &b).Close())
+}
