@@ -2944,6 +2944,77 @@ paths:
         default:
           $ref: '#/components/responses/Error'
       summary: Create a variable set
+  /v1/pauses:
+    get:
+      operationId: listPauses
+      responses:
+        "200":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Pauses'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: List the pauses in force
+    post:
+      description: Needs the permission site:admin.
+      operationId: createPause
+      requestBody:
+        content:
+          application/json:
+            schema:
+              additionalProperties: false
+              properties:
+                only_stacks:
+                  description: ids; pauses every other stack
+                  items:
+                    type: string
+                  type: array
+                pause_applies:
+                  description: keep approved runs in the queue
+                  type: boolean
+                pause_runs:
+                  description: refuse new runs
+                  type: boolean
+                reason:
+                  maxLength: 255
+                  type: string
+                suspended:
+                  description: ids of paused organisations
+                  items:
+                    type: string
+                  type: array
+              type: object
+        required: false
+      responses:
+        "201":
+          content:
+            application/json:
+              schema:
+                $ref: '#/components/schemas/Pause'
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: Add a pause
+  /v1/pauses/{pause}:
+    delete:
+      description: Needs the permission site:admin.
+      operationId: endPause
+      parameters:
+        - description: id of the pause
+          in: path
+          name: pause
+          required: true
+          schema:
+            maxLength: 255
+            type: string
+      responses:
+        "204":
+          description: done
+        default:
+          $ref: '#/components/responses/Error'
+      summary: End one pause
   /v1/policy-attachments/{attachment}:
     delete:
       description: Needs the permission policy:admin.
@@ -8055,6 +8126,48 @@ components:
         - failed
         - locked
         - waiting
+      type: object
+    Pause:
+      additionalProperties: false
+      properties:
+        id:
+          type: string
+        only_stacks:
+          description: ids; pauses every other stack
+          items:
+            type: string
+          type: array
+        pause_applies:
+          description: keep approved runs in the queue
+          type: boolean
+        pause_runs:
+          description: refuse new runs
+          type: boolean
+        reason:
+          type: string
+        set_at:
+          format: date-time
+          type: string
+        set_by:
+          description: user name; absent after a restore, or if an earlier release set it
+          type: string
+        suspended:
+          description: ids of paused organisations
+          items:
+            type: string
+          type: array
+      required:
+        - id
+      type: object
+    Pauses:
+      additionalProperties: false
+      properties:
+        items:
+          items:
+            $ref: '#/components/schemas/Pause'
+          type: array
+      required:
+        - items
       type: object
     Place:
       additionalProperties: false

@@ -19,6 +19,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/report/page"
+	"github.com/assize-iac/assize/internal/run/wait"
 	"github.com/assize-iac/assize/internal/server/daemon"
 )
 
@@ -69,10 +70,26 @@ func runChecks(ctx context.Context, r *command.Connection) []doctor.Result {
 		result.Name = name
 		return result
 	}
-	return []doctor.Result{run("tool", doctor.Tool), run("git", doctor.Git), run("sandbox", doctor.Sandbox),
+	results := []doctor.Result{run("tool", doctor.Tool), run("git", doctor.Git), run("sandbox", doctor.Sandbox),
 		run("disk", doctor.Disk), run("ca", doctor.Certificates), run("proxy", doctor.Proxy),
 		run("postgres", doctor.Postgres), run("server", func(ctx context.Context) doctor.Result { return checkConnection(ctx, r) }),
 		run("providers", doctor.ProviderHost)}
+	return append(results, listPauses(ctx, r)...)
+}
+
+// listPauses returns a note for each pause of the server, if the check of the connection has made one.
+func listPauses(ctx context.Context, r *command.Connection) (notes []doctor.Result) {
+	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
+	defer cancel()
+	var pauses v1.Pauses
+	if r.Client == nil || r.Ask(ctx, v1.ListPauses{}, &pauses) != nil { // older servers lack the route
+		return nil
+	}
+	for _, p := range pauses.Items {
+		message, hint := wait.DescribePauses([]v1.Pause{p})
+		notes = append(notes, doctor.Result{Name: "pause", Status: doctor.Note, Detail: message, Fix: hint})
+	}
+	return notes
 }
 
 func printChecks(g *globals, results []doctor.Result) {

@@ -67,6 +67,7 @@ var imports = []struct {
 	{"internal/rollout/approval", "forge"},
 	{"internal/rollout/require", "forge settings"},
 	{"internal/rollout", "api diagnostic inventory lazy plan policy problem run stack statemove"},
+	{"internal/run/wait", "api/v1 problem"},
 	{"internal/rollout/remote", "api api/v1 check diagnostic forge inventory lazy problem rollout rollout/require run stack statemove strict"},
 
 	// Output formats.
@@ -161,7 +162,7 @@ var imports = []struct {
 	{"internal/server/moduledoc", "repo/scan/partial"},
 	{"internal/server/unsupported", ""},
 	{"internal/server/postgres/cluster", "api filelock lazy problem"},
-	{"internal/server/postgres", "api api/v1 diagnostic executable forge gate identity identity/mint inventory lazy problem remote/attempt remote/workload rollout/remote run server/notify server/postgres/cluster server/unsupported stack state vcs"},
+	{"internal/server/postgres", "api api/v1 diagnostic executable forge gate identity identity/mint inventory lazy problem remote/attempt remote/workload rollout/remote run run/wait server/notify server/postgres/cluster server/unsupported stack state vcs"},
 	{"internal/server/sealed", "api problem server/artifact"},
 	{"internal/server/control", "api api/v1 check check/checkspec diagnostic evidence executable forge forge/forgehttp forge/source gate identity inventory lazy loopback plan plan/mark plan/secret policy policy/set policy/suite problem redact redact/hclmask remote/attempt remote/attempt/archive remote/workload report/comment report/group report/review rollout/remote run server/artifact server/federation server/moduledoc server/notify server/policyset server/postgres server/sealed state state/statediff tarwalk toolchain/selection vcs"},
 	{"internal/server/dispatch", "api api/v1 executable forge problem remote/attempt report report/comment report/group report/review run server/control server/postgres"},
@@ -173,17 +174,17 @@ var imports = []struct {
 	{"internal/server/signin", "api identity lazy problem server/control server/postgres"},
 	{"internal/server/tfc", "api api/v1 diagnostic/ansi forge forge/kinds gate identity lazy problem remote/attempt report/page run server/control server/notify server/postgres server/unsupported state vcs"},
 	{"internal/server/backup", "api problem server/artifact server/control server/postgres server/sealed server/tfc server/unsupported"},
-	{"internal/server/web", "api api/v1 forge forge/github forge/kinds gate identity inventory lazy problem report report/graph report/group report/review run server/control server/moduledoc server/notify server/postgres state state/statediff vcs"},
+	{"internal/server/web", "api api/v1 forge forge/github forge/kinds gate identity inventory lazy problem report report/graph report/group report/review run run/wait server/control server/moduledoc server/notify server/postgres state state/statediff vcs"},
 	{"internal/server/webhook", "api api/v1 forge problem rollout/remote server/control server/postgres"},
-	{"internal/server/daemon", "api api/client atomicfile egress executable filelock forge forge/forgehttp forge/kinds identity kms lazy loopback machine policy problem providerhost remote/attempt remote/executor remote/executor/daytona remote/executor/kubernetes remote/sandbox run s3 server/artifact server/backup server/commits server/control server/dispatch server/federation server/httpapi server/notify server/postgres server/postgres/cluster server/pullrequest server/signin server/tfc server/web server/webhook toolchain"},
+	{"internal/server/daemon", "api api/client atomicfile egress executable filelock forge forge/forgehttp forge/kinds identity kms lazy loopback machine policy problem providerhost remote/attempt remote/executor remote/executor/daytona remote/executor/kubernetes remote/sandbox run run/wait s3 server/artifact server/backup server/commits server/control server/dispatch server/federation server/httpapi server/notify server/postgres server/postgres/cluster server/pullrequest server/signin server/tfc server/web server/webhook toolchain"},
 
 	// Entry points.
 	{"internal/convert/migrate", "api api/client api/v1 convert/origin httpbind identity lazy problem remote/attempt remote/attempt/archive server/unsupported state textfile"},
 	{"internal/cli/doctor", "api egress local machine problem remote/sandbox repo server/daemon server/postgres server/postgres/cluster tofu"},
 	{"internal/cli/mcp", "api problem"},
 	{"internal/cli/command", "api api/client api/v1 cli/credentials diagnostic/ansi identity policy problem repo report report/page run spec textfile tofu"},
-	{"internal/cli/remote", "api api/client api/v1 atomicfile cli/canary cli/command cli/credentials convert/migrate convert/origin diagnostic/ansi executable httpbind identity kms lazy local policy policy/suite problem remote/attempt/archive remote/executor/daytona remote/job report report/comment report/group report/page run runner server/artifact server/backup server/daemon server/policyset stack state vcs"},
-	{"internal/cli", "api api/client api/v1 ci ci/shown ci/workflow cli/command cli/credentials cli/doctor cli/mcp cli/remote convert/setup diagnostic evidence identity lazy local machine plan plan/compare plan/planfile policy policy/bundle policy/except policy/input policy/mutate policy/rules policy/set policy/suite policy/translate problem providerhost remote/actions remote/attempt repo repo/git repo/scan report report/board report/comment report/configreport report/graph report/group report/page report/review report/show report/testreport rollout rootmodule run runner server/daemon settings spec stack state/document strict tofu toolchain toolchain/selection"},
+	{"internal/cli/remote", "api api/client api/v1 atomicfile cli/canary cli/command cli/credentials convert/migrate convert/origin diagnostic/ansi executable httpbind identity kms lazy local policy policy/suite problem remote/attempt/archive remote/executor/daytona remote/job report report/comment report/group report/page run run/wait runner server/artifact server/backup server/daemon server/policyset stack state vcs"},
+	{"internal/cli", "api api/client api/v1 ci ci/shown ci/workflow cli/command cli/credentials cli/doctor cli/mcp cli/remote convert/setup diagnostic evidence identity lazy local machine plan plan/compare plan/planfile policy policy/bundle policy/except policy/input policy/mutate policy/rules policy/set policy/suite policy/translate problem providerhost remote/actions remote/attempt repo repo/git repo/scan report report/board report/comment report/configreport report/graph report/group report/page report/review report/show report/testreport rollout rootmodule run run/wait runner server/daemon settings spec stack state/document strict tofu toolchain toolchain/selection"},
 	{"cmd/assize", "cli confine egress policy policy/cueengine policy/pool policy/regotest policy/rules providerhost remote/attempt remote/job remote/sandbox server/commits spec tofu unitrun"},
 	{"tools/mangen", "cli"},
 

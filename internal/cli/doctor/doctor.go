@@ -27,6 +27,7 @@ type Status string
 const (
 	OK      Status = "ok"
 	Skipped Status = "skipped"
+	Note    Status = "note"    // deliberate, so it never fails
 	Warning Status = "warning" // matters only to a server or an agent
 	Failed  Status = "failed"
 )

@@ -131,33 +131,3 @@ func (g *globals) showRunSettings(ctx context.Context, r *connection, s v1.Stack
   approvals          %s`, s.Name, mode, cmp.Or(*x.Tool, "tofu or terraform"), *x.ToolVersion, cmp.Or(*x.WorkingDirectory, "."), autoApply, *x.AllowDestroy, *x.DriftChecks,
 		*cmp.Or(x.SpeculativePlans, new(true)), *cmp.Or(x.QueueAllRuns, new(false)), sshKey, approvals)
 }
-
-func newRunPauseCmd(g *globals) *cobra.Command {
-	var l v1.LaunchControls
-	var except []string
-	cmd := g.newCommand(commandSpec{use: "pause", short: "Stop runs from starting on the whole server", args: cobra.NoArgs,
-		long:    "Running plans and applies continue. Requires a site administrator, and replaces\nany earlier pause. Flags add up: --except does not override the others.",
-		example: `  assize run pause --applies --reason "Change freeze"`,
-		do: func(ctx context.Context, r *connection, _ []string) error {
-			for _, name := range except {
-				s, err := r.findStack(ctx, name)
-				if err != nil {
-					return err
-				}
-				l.OnlyStacks = append(l.OnlyStacks, s.ID)
-			}
-			if !l.PauseRuns && !l.PauseApplies && len(except)+len(l.Suspended) == 0 {
-				l.PauseRuns, l.PauseApplies = true, true
-			}
-			if err := r.Ask(ctx, v1.SetLaunchControls{LaunchControls: l}, &l); err != nil {
-				return err
-			}
-			return printResult(g, r, l, "Paused. To continue: assize run resume")
-		}})
-	cmd.Flags().BoolVar(&l.PauseRuns, "new-runs", false, "pause only new runs")
-	cmd.Flags().BoolVar(&l.PauseApplies, "applies", false, "pause only applies")
-	cmd.Flags().StringSliceVar(&except, "except", nil, "pause every stack but these `STACKS`")
-	cmd.Flags().StringSliceVar(&l.Suspended, "suspend", nil, "pause only the organisations with these `IDS`")
-	cmd.Flags().StringVar(&l.Reason, "reason", "", "show `TEXT` to users whose run is refused")
-	return cmd
-}

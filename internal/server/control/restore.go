@@ -22,3 +22,8 @@ func (c *Control) RestoreStatus(ctx context.Context, who identity.Principal, in 
 	status.Repositories, err = c.runs.ChangedRepositories(ctx, in.Repository)
 	return status, err
 }
+
+// Pauses returns the pauses that concern the caller.
+func (c *Control) Pauses(ctx context.Context, who identity.Principal) ([]v1.Pause, error) {
+	return viewResult(ctx, c, func(v *postgres.View) ([]v1.Pause, error) { return v.Pauses(ctx, who) })
+}

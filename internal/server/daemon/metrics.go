@@ -15,8 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
-// metrics are one server's metrics. None contains a name, path or address, so monitoring does not
-// reveal users.
+// metrics are one server's metrics. They name no stack, and no user but the author of a pause.
 type metrics struct {
 	registry *prometheus.Registry
 	requests *prometheus.CounterVec

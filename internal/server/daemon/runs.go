@@ -42,6 +42,7 @@ func (s *Server) startRuns(ctx context.Context) error {
 	}
 	s.startExecutor(ctx, e)
 	s.watchStorage(ctx)
+	s.registerOperatorMetrics()
 	s.repeatTask(ctx, "prune agents", 10*time.Minute, s.store.PruneAgents)
 	s.startRollouts(ctx, rollouts)
 	s.startActions(ctx)

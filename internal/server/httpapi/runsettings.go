@@ -16,6 +16,9 @@ func (s *server) runSettings() []endpoint {
 		newEndpoint("Change a stack's run settings or approval rule", identity.StackAdmin, s.changeRunSettings),
 		newEndpoint("Get the launch controls", identity.SiteAdmin, s.showLaunchControls),
 		newEndpoint("Pause or resume runs", identity.SiteAdmin, s.setLaunchControls),
+		newEndpoint("List the pauses in force", "", s.listPauses),
+		newCreateEndpoint("Add a pause", identity.SiteAdmin, s.createPause),
+		newEndpoint("End one pause", identity.SiteAdmin, s.endPause),
 		newEndpoint("List the changes since a restored server's backup", identity.SiteAdmin, s.control.RestoreStatus),
 	}
 }
@@ -73,4 +76,21 @@ func (s *server) setLaunchControls(ctx context.Context, who identity.Principal, 
 	return in.LaunchControls, s.control.Update(ctx, func(u *postgres.Update) error {
 		return u.SetLaunchControls(ctx, who, postgres.LaunchControls(in.LaunchControls))
 	})
+}
+
+func (s *server) listPauses(ctx context.Context, who identity.Principal, _ v1.ListPauses) (v1.Pauses, error) {
+	pauses, err := s.control.Pauses(ctx, who)
+	return v1.Pauses{Items: pauses}, err
+}
+
+func (s *server) createPause(ctx context.Context, who identity.Principal, in v1.CreatePause) (created v1.Pause, err error) {
+	err = s.control.Update(ctx, func(u *postgres.Update) (err error) {
+		created, err = u.CreatePause(ctx, who, postgres.LaunchControls(in.LaunchControls))
+		return err
+	})
+	return created, err
+}
+
+func (s *server) endPause(ctx context.Context, who identity.Principal, in v1.EndPause) (nothing, error) {
+	return nothing{}, s.control.Update(ctx, func(u *postgres.Update) error { return u.EndPause(ctx, who, in.Pause) })
 }

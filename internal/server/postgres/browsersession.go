@@ -6,6 +6,7 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/identity"
 )
 
@@ -25,6 +26,7 @@ type BrowserSession struct {
 	Grants          []identity.Grant
 	Created, Active time.Time
 	RestorePaused   bool // every page says so
+	Pauses          []v1.Pause
 }
 
 const sqlInsertBrowserSession = `
@@ -93,6 +95,9 @@ func (s *Store) BrowserSession(ctx context.Context, digest string) (b BrowserSes
 			return err
 		}
 		if b.Grants, err = v.grantsOf(ctx, b.Who); err != nil {
+			return err
+		}
+		if b.Pauses, err = v.Pauses(ctx, b.Who); err != nil {
 			return err
 		}
 		b.Organisations, err = v.Organisations(ctx, b.Who)

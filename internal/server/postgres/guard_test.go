@@ -55,7 +55,8 @@ func TestCallerWithoutRole(t *testing.T) {
 	// See TestSiteAdministration and TestUsersEditOnlyThemselves.
 	free := []string{"AuthenticateUpload", "Uploader", "Organisations", "Projects", "Stacks", "StacksAfter", "OwnGrants", "HeldRoles", "Administrators", "Register", "CreateOrganisation", "Tx",
 		"SetSiteAdmin", "User", "ChangeUser", "ConfirmEmail", "PutLoginCode",
-		"Users", "DisableUser", "EnableUser", "MaxTokenLifetime", "SetMaxTokenLifetime", "TokensCreatedBy", "CurrentRuns", "LaunchControls", "SetLaunchControls", "RestoreStatus"}
+		"Users", "DisableUser", "EnableUser", "MaxTokenLifetime", "SetMaxTokenLifetime", "TokensCreatedBy", "CurrentRuns", "LaunchControls", "SetLaunchControls", "RestoreStatus",
+		"Pauses", "CreatePause", "EndPause"}
 	// These need a restore. See TestSurvivingState in package control.
 	free = append(free, "SurvivingStates", "ReadSurvivor", "AdoptSurvivor", "DiscardSurvivor")
 	// These need a repository, and have their own tests with strangers.

@@ -12,15 +12,11 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/run/wait"
 )
 
-const (
-	restoredCause = "the server was restored from a backup, so applies, rollouts and writes to forges are paused"
-	restoredHint  = "a site administrator must review `assize run resume --dry-run`, then run `assize run resume`"
-
-	// RestoredNotice gives the cause of the pause after a restore, and the next step.
-	RestoredNotice = restoredCause + "; " + restoredHint
-)
+// RestoredNotice gives the cause of the pause after a restore, and the next step.
+const RestoredNotice = wait.RestoredCause + "; " + wait.RestoredHint
 
 const sqlPauseRestored = `
 	INSERT INTO launch_controls AS c (singleton, pause_runs, pause_applies, only_stacks, suspended, reason, restored, backup_at, restore_ids)
@@ -88,7 +84,7 @@ func (v *View) checkResumed(ctx context.Context) error {
 	if paused, err := v.isRestorePaused(ctx); err != nil || !paused {
 		return err
 	}
-	return problem.New(api.Refused, restoredCause).WithHint(restoredHint)
+	return problem.New(api.Refused, wait.RestoredCause).WithHint(wait.RestoredHint)
 }
 
 // CheckResumed returns a refusal during the pause after a restore.

@@ -18,7 +18,7 @@ const sqlRunsQueuedForAgents = `
 // AgentWaits says why no agent takes the runs of a rollout, by run ID.
 const sqlBlockedRuns = `
 	SELECT r.id, l.holder_name, coalesce(l.reason, ''), coalesce((SELECT stage FROM runs WHERE id = l.holder_id), ''),
-		(SELECT reason FROM launch_controls WHERE launch_blocked(r.organisation, r.stack, CASE r.stage WHEN 'plan_queued' THEN 'plan' ELSE 'apply' END))
+		(SELECT reason FROM blocking_pauses(r.organisation, r.stack, CASE r.stage WHEN 'plan_queued' THEN 'plan' ELSE 'apply' END) LIMIT 1)
 	FROM runs r LEFT JOIN LATERAL (
 		SELECT holder_id, holder_name, reason FROM state_locks WHERE stack = r.stack AND r.waiting
 		UNION ALL SELECT holder_id, holder_name, reason FROM stack_reservations WHERE stack = r.stack AND r.waiting AND expires_at > now() LIMIT 1) l ON true

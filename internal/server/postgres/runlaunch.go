@@ -4,15 +4,16 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"strconv"
-	"strings"
+	"slices"
 
 	"github.com/jackc/pgx/v5"
 
 	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/run/wait"
 )
 
 // LaunchControls let an operator stop runs from starting (docs/guides/runs.md#launch-controls).
@@ -24,65 +25,86 @@ type LaunchControls struct {
 	Reason       string
 }
 
-// A client that writes back what it has read must not resume a restored server.
-const sqlLaunchControls = `
-	SELECT pause_runs, pause_applies OR restored, only_stacks, suspended,
-		CASE WHEN restored AND reason = '' THEN 'restored from a backup' ELSE reason END FROM launch_controls`
+func (l LaunchControls) isEmpty() bool {
+	return !l.PauseRuns && !l.PauseApplies && len(l.OnlyStacks)+len(l.Suspended) == 0
+}
 
-// LaunchControls returns the controls to a site administrator.
+// LaunchControls returns the combined effect of all pauses to a site administrator.
 func (v *View) LaunchControls(ctx context.Context, who identity.Principal) (l LaunchControls, err error) {
 	if err := v.permitSite(ctx, call{who: who, action: "run:read_launch_controls"}); err != nil {
 		return l, err
 	}
-	err = v.tx.QueryRow(ctx, sqlLaunchControls).Scan(&l.PauseRuns, &l.PauseApplies, &l.OnlyStacks, &l.Suspended, &l.Reason)
-	if errors.Is(err, pgx.ErrNoRows) {
-		return l, nil
+	pauses, err := v.readPauses(ctx)
+	for _, p := range pauses {
+		l.PauseRuns, l.PauseApplies = l.PauseRuns || p.PauseRuns, l.PauseApplies || p.PauseApplies
+		l.Suspended = append(l.Suspended, p.Suspended...)
+		l.Reason = cmp.Or(p.Reason, l.Reason)
+		if len(l.OnlyStacks) == 0 {
+			l.OnlyStacks = p.OnlyStacks
+		} else if len(p.OnlyStacks) > 0 {
+			l.OnlyStacks = slices.DeleteFunc(l.OnlyStacks, func(id string) bool { return !slices.Contains(p.OnlyStacks, id) })
+			if len(l.OnlyStacks) == 0 { // no stack is exempt from both
+				l.PauseRuns, l.PauseApplies = true, true
+			}
+		}
 	}
 	return l, err
 }
 
 const sqlSetLaunchControls = `
-	INSERT INTO launch_controls SELECT true, @runs, @applies, @stacks::text[], @suspended::text[], @reason
-	WHERE NOT EXISTS (SELECT FROM unnest(@stacks) x WHERE NOT EXISTS (SELECT FROM stacks WHERE id = x))
-		AND NOT EXISTS (SELECT FROM unnest(@suspended) x WHERE NOT EXISTS (SELECT FROM organisations WHERE id = x))
-	ON CONFLICT (singleton) DO UPDATE SET pause_runs = @runs, pause_applies = @applies, only_stacks = @stacks, suspended = @suspended, reason = @reason`
+	UPDATE launch_controls SET pause_runs = @runs, pause_applies = @applies, only_stacks = @stacks, suspended = @suspended,
+		reason = @reason, set_by = @by, set_at = now()`
 
-// SetLaunchControls replaces the controls. Clearing them all also ends the pause after a restore.
+// SetLaunchControls implements [v1.SetLaunchControls].
 func (u *Update) SetLaunchControls(ctx context.Context, who identity.Principal, l LaunchControls) error {
-	c := call{who: who, action: "run:launch_controls", detail: map[string]string{"pause_runs": strconv.FormatBool(l.PauseRuns),
-		"pause_applies": strconv.FormatBool(l.PauseApplies), "only_stacks": strings.Join(l.OnlyStacks, ","), "suspended": strings.Join(l.Suspended, ","), "reason": l.Reason}}
-	return u.guardSite(ctx, c, func() error {
-		if err := run.ValidateText("reason", l.Reason); err != nil {
+	return u.guardSite(ctx, l.call(who, "run:launch_controls"), func() error {
+		if err := u.preparePause(ctx, l); err != nil {
 			return err
 		}
-		u.notifyListeners(QueueTopic(""))
-		tag, err := u.tx.Exec(ctx, sqlSetLaunchControls, pgx.NamedArgs{"runs": l.PauseRuns, "applies": l.PauseApplies,
-			"stacks": toStrings(l.OnlyStacks), "suspended": toStrings(l.Suspended), "reason": l.Reason})
-		if err == nil && tag.RowsAffected() == 0 {
-			return problem.New(api.Invalid, "invalid launch controls: unknown stack or organisation ID")
+		if l.isEmpty() {
+			return u.clearLaunchControls(ctx, who)
 		}
-		if err != nil || l.PauseRuns || l.PauseApplies || len(l.OnlyStacks)+len(l.Suspended) > 0 {
-			return err
-		}
-		return u.resumeRestored(ctx, who)
+		_, err := u.tx.Exec(ctx, sqlSetLaunchControls, l.args(who))
+		return err
 	})
 }
 
+// clearLaunchControls resumes for a client that cannot name a pause.
+func (u *Update) clearLaunchControls(ctx context.Context, who identity.Principal) error {
+	all, err := u.readPauses(ctx)
+	if err != nil {
+		return err
+	}
+	meant := slices.DeleteFunc(slices.Clone(all), func(p v1.Pause) bool { return identity.IsID(pauseID, p.ID) })
+	if len(meant) == 0 && len(all) > 1 {
+		return problem.New(api.Refused, "%d pauses are in force", len(all)).WithHint("end one with assize run resume ID, or DELETE /v1/pauses/ID")
+	}
+	if len(meant) == 0 {
+		meant = all
+	}
+	for _, p := range meant {
+		if err := u.EndPause(ctx, who, p.ID); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 const sqlLaunchBlocked = `
-	SELECT reason, stack_held(@stack) FROM launch_controls WHERE launch_blocked(@organisation, @stack, @phase)`
+	SELECT stack_held(@stack), array(SELECT to_jsonb(p) FROM blocking_pauses(@organisation, @stack, @phase) p ORDER BY set_at)`
 
 func (v *View) checkLaunch(ctx context.Context, s Stack, phase run.Phase) error {
-	var reason string
 	var held bool
-	err := v.tx.QueryRow(ctx, sqlLaunchBlocked, pgx.NamedArgs{"organisation": s.Organisation, "stack": s.ID, "phase": string(phase)}).Scan(&reason, &held)
-	if errors.Is(err, pgx.ErrNoRows) {
-		return nil
-	}
+	var pauses []v1.Pause
+	err := v.tx.QueryRow(ctx, sqlLaunchBlocked, pgx.NamedArgs{"organisation": s.Organisation, "stack": s.ID, "phase": string(phase)}).Scan(&held, &pauses)
 	if held {
 		return heldError(s.Name)
 	}
-	paused := problem.New(api.Refused, pausedMessage+"%s", reasonSuffix(reason)).WithHint("try again after: assize run resume")
-	return cmp.Or(err, error(withCause(paused, ErrRunsPaused)))
+	if err != nil || len(pauses) == 0 {
+		return err
+	}
+	message, hint := wait.DescribePauses(pauses)
+	return withCause(problem.New(api.Refused, "%s", message).WithHint("%s", hint), ErrRunsPaused)
 }
 
 const pausedMessage = "the server's operator has paused runs"

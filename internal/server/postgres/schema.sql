@@ -497,6 +497,8 @@ TABLE launch_controls
   backup_at timestamp with time zone
   resumed_at timestamp with time zone
   restore_ids text[] NOT NULL DEFAULT '{}'::text[]
+  set_by text NOT NULL DEFAULT ''::text
+  set_at timestamp with time zone
   CONSTRAINT launch_controls_pkey PRIMARY KEY (singleton)
   CONSTRAINT launch_controls_singleton_check CHECK (singleton)
 TABLE login_codes
@@ -579,6 +581,17 @@ TABLE organisations
   CONSTRAINT organisations_settings_check CHECK ((jsonb_typeof(settings) = 'object'::text))
   CREATE UNIQUE INDEX organisations_name ON public.organisations USING btree (lower(name))
   CREATE INDEX organisations_of_project ON public.organisations USING btree (project)
+TABLE pauses
+  id text NOT NULL
+  pause_runs boolean NOT NULL
+  pause_applies boolean NOT NULL
+  only_stacks text[] NOT NULL
+  suspended text[] NOT NULL
+  reason text NOT NULL
+  set_by text NOT NULL
+  set_at timestamp with time zone NOT NULL
+  CONSTRAINT pauses_id_check CHECK ((id ~ '^pau_[0-9A-Za-z]{22}$'::text))
+  CONSTRAINT pauses_pkey PRIMARY KEY (id)
 TABLE policy_attachments
   id text NOT NULL
   organisation text NOT NULL
@@ -1343,6 +1356,15 @@ BEGIN
 	RAISE EXCEPTION 'the audit log is append-only: no % of it', TG_OP USING ERRCODE = 'insufficient_privilege';
 END $function$
 
+CREATE OR REPLACE FUNCTION public.blocking_pauses(organisation text, stack text, phase text)
+ RETURNS SETOF all_pauses
+ LANGUAGE sql
+ STABLE
+AS $function$
+	SELECT * FROM all_pauses WHERE pause_runs AND phase = 'plan' OR pause_applies AND phase = 'apply'
+		OR organisation = ANY (suspended) OR cardinality(only_stacks) > 0 AND stack <> ALL (only_stacks)
+$function$
+
 CREATE OR REPLACE FUNCTION public.clear_permissions()
  RETURNS trigger
  LANGUAGE plpgsql
@@ -1356,7 +1378,7 @@ CREATE OR REPLACE FUNCTION public.compatible_schemas()
  RETURNS int8range
  LANGUAGE sql
  STABLE
-AS $function$ SELECT int8range(46, 57, '[]') $function$
+AS $function$ SELECT int8range(46, 58, '[]') $function$
 
 CREATE OR REPLACE FUNCTION public.count_stacks()
  RETURNS trigger
@@ -1419,12 +1441,12 @@ END $function$
 
 CREATE OR REPLACE FUNCTION public.launch_blocked(organisation text, stack text, phase text)
  RETURNS boolean
- LANGUAGE sql
+ LANGUAGE plpgsql
  STABLE
 AS $function$
-	SELECT stack_held(stack) OR EXISTS (SELECT FROM launch_controls WHERE pause_runs AND phase = 'plan' OR (pause_applies OR restored) AND phase = 'apply'
-		OR organisation = ANY (suspended) OR cardinality(only_stacks) > 0 AND stack <> ALL (only_stacks))
-$function$
+BEGIN
+	RETURN stack_held(stack) OR EXISTS (SELECT FROM blocking_pauses(organisation, stack, phase));
+END $function$
 
 CREATE OR REPLACE FUNCTION public.policy_version_is_immutable()
  RETURNS trigger

@@ -67,7 +67,7 @@ func TestAllSQLIsConstant(t *testing.T) {
 func TestEveryMethodIsGuarded(t *testing.T) {
 	t.Parallel()
 	// These authenticate, or only list what the caller's roles reach.
-	free := []string{"Authenticate", "AuthenticateUpload", "Uploader", "Organisations", "Projects", "Stacks", "StacksAfter", "OwnGrants", "HeldRoles", "TokensCreatedBy", "CurrentRuns", "SurvivingStates"}
+	free := []string{"Authenticate", "AuthenticateUpload", "Uploader", "Organisations", "Projects", "Stacks", "StacksAfter", "OwnGrants", "HeldRoles", "TokensCreatedBy", "CurrentRuns", "SurvivingStates", "Pauses"}
 	guards := []string{"guardChange", "guardOwn", "guardToken", "guardRecovery", "permitCall", "permitOwn", "changeTeam", "guardGrants", "refuseCall", "memberOrganisation", "Stack",
 		"changeMemberships", "changeAccess", "guardSite", "permitSite", "permitAudit", "permitExplorer", "changeTags", "StackByName", "permitRun", "ChangeRun", "createRun", "Repository", "guardRollout",
 		"Rollout", "RepositoryGraph", "Connections", "HomeOf", "refuseNonMember", "disconnectRepository", "guardTargets", "guardSharing", "guardSetTargets", "guardTakeover", "guardSurvivor"}

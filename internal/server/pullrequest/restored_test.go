@@ -23,7 +23,7 @@ func (w *world) markRestored() {
 
 func (w *world) resumeRestored() {
 	time.Sleep(time.Second) // the forge's times have whole seconds
-	w.runCommand("run resume", 0, "restored from a backup", "Resumed")
+	w.runCommand("run resume --all", 0, "restored from a backup", "Resumed")
 }
 
 func (w *world) awaitApplies(n int) {

@@ -1,7 +1,10 @@
 package web
 
 import (
+	"slices"
+
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/run/wait"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
@@ -41,4 +44,15 @@ func (s *server) showOverview(r *request) (err error) {
 		return err
 	}
 	return r.renderPage("overview", page{Title: "Overview", Section: "Overview", Data: d})
+}
+
+// PauseNotices describes the pauses of the page's organisation. The layout shows that of a restore.
+func (v view) PauseNotices() (notices []string) {
+	for _, p := range v.Pauses {
+		siteWide := p.PauseRuns || p.PauseApplies || len(p.OnlyStacks) > 0
+		if p.ID != v1.RestorePause && (siteWide || slices.Contains(p.Suspended, v.Org.ID)) {
+			notices = append(notices, wait.DescribePause(p))
+		}
+	}
+	return notices
 }

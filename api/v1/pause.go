@@ -1,0 +1,44 @@
+package v1
+
+import "time"
+
+// The IDs of the pauses that [CreatePause] does not make.
+const (
+	RestorePause = "restore" // follows a restore
+	DefaultPause = "default" // that of [SetLaunchControls]
+)
+
+// A Pause stops runs from starting, whatever happens to other pauses.
+type Pause struct {
+	ID string `json:"id"`
+	LaunchControls
+	SetBy string    `json:"set_by,omitempty" doc:"user name; absent after a restore, or if an earlier release set it"`
+	SetAt time.Time `json:"set_at,omitzero"`
+}
+
+// Pauses are the pauses in force, oldest first.
+type Pauses struct {
+	Items []Pause `json:"items"`
+}
+
+// ListPauses lists the pauses that concern the caller's organisations, or all for a site administrator.
+type ListPauses struct{}
+
+// Route returns the method and path.
+func (ListPauses) Route() string { return "GET /v1/pauses" }
+
+// CreatePause adds a pause, or replaces the caller's pause that has the same reason. There can be 50.
+type CreatePause struct {
+	LaunchControls
+}
+
+// Route returns the method and path.
+func (CreatePause) Route() string { return "POST /v1/pauses" }
+
+// EndPause ends one pause.
+type EndPause struct {
+	Pause string `path:"pause" json:"-" doc:"id of the pause"`
+}
+
+// Route returns the method and path.
+func (EndPause) Route() string { return "DELETE /v1/pauses/{pause}" }

@@ -1,0 +1,140 @@
+package postgres
+
+import (
+	"context"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/jackc/pgx/v5"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/run"
+)
+
+const (
+	pauseID   = "pau_"
+	pausesMax = 50
+)
+
+const sqlPauses = `
+	SELECT to_jsonb(p) FROM all_pauses p ORDER BY set_at NULLS FIRST, id DESC`
+
+func (v *View) readPauses(ctx context.Context) ([]v1.Pause, error) {
+	rows, err := v.tx.Query(ctx, sqlPauses)
+	if err != nil {
+		return nil, err
+	}
+	return pgx.CollectRows(rows, pgx.RowTo[v1.Pause])
+}
+
+// Pauses returns the pauses in force, oldest first. Only a site administrator learns that another
+// organisation is suspended.
+func (v *View) Pauses(ctx context.Context, who identity.Principal) ([]v1.Pause, error) {
+	all, err := v.readPauses(ctx)
+	if err != nil || len(all) == 0 {
+		return all, err
+	}
+	if seesAll, err := v.isSiteAdmin(ctx, who); err != nil || seesAll {
+		return all, err
+	}
+	grants, err := v.grantsOf(ctx, who)
+	for i, p := range all {
+		all[i].Suspended = slices.DeleteFunc(p.Suspended, func(id string) bool { return !identity.Member(grants, id) })
+	}
+	return slices.DeleteFunc(all, func(p v1.Pause) bool { return LaunchControls(p.LaunchControls).isEmpty() }), err
+}
+
+// Pauses returns all pauses, for monitoring.
+func (s *Store) Pauses(ctx context.Context) ([]v1.Pause, error) {
+	return queryRows(ctx, s, sqlPauses, nil, pgx.RowTo[v1.Pause])
+}
+
+func (l LaunchControls) call(who identity.Principal, action string) call {
+	return call{who: who, action: action, detail: map[string]string{
+		"pause_runs": strconv.FormatBool(l.PauseRuns), "pause_applies": strconv.FormatBool(l.PauseApplies),
+		"only_stacks": strings.Join(l.OnlyStacks, ","), "suspended": strings.Join(l.Suspended, ","), "reason": l.Reason,
+	}}
+}
+
+func (l LaunchControls) args(who identity.Principal) pgx.NamedArgs {
+	return pgx.NamedArgs{"runs": l.PauseRuns, "applies": l.PauseApplies, "stacks": toStrings(l.OnlyStacks),
+		"suspended": toStrings(l.Suspended), "reason": l.Reason, "by": who.Name}
+}
+
+// The scheduler looks for pauses only if launch_controls has its row.
+const sqlPreparePause = `
+	WITH controls AS (INSERT INTO launch_controls VALUES (true, false, false, '{}', '{}', '') ON CONFLICT DO NOTHING)
+	SELECT EXISTS (SELECT FROM unnest(@stacks::text[]) x WHERE NOT EXISTS (SELECT FROM stacks WHERE id = x))
+		OR EXISTS (SELECT FROM unnest(@suspended::text[]) x WHERE NOT EXISTS (SELECT FROM organisations WHERE id = x))`
+
+// preparePause validates l, and makes the scheduler notice it.
+func (u *Update) preparePause(ctx context.Context, l LaunchControls) error {
+	if err := run.ValidateText("reason", l.Reason); err != nil {
+		return err
+	}
+	u.notifyListeners(QueueTopic(""))
+	var unknown bool
+	err := u.tx.QueryRow(ctx, sqlPreparePause, pgx.NamedArgs{"stacks": l.OnlyStacks, "suspended": l.Suspended}).Scan(&unknown)
+	if unknown {
+		return problem.New(api.Invalid, "invalid launch controls: unknown stack or organisation ID")
+	}
+	return err
+}
+
+const sqlCreatePause = `
+	WITH replaced AS (DELETE FROM pauses WHERE set_by = @by AND reason = @reason)
+	INSERT INTO pauses SELECT @id, @runs, @applies, @stacks, @suspended, @reason, @by, @at
+	WHERE (SELECT count(*) FROM pauses WHERE set_by <> @by OR reason <> @reason) < @most`
+
+// CreatePause implements [v1.CreatePause].
+func (u *Update) CreatePause(ctx context.Context, who identity.Principal, l LaunchControls) (v1.Pause, error) {
+	p := v1.Pause{ID: newID(pauseID), LaunchControls: v1.LaunchControls(l), SetBy: who.Name, SetAt: u.at}
+	c := l.call(who, "run:launch_controls")
+	c.object = p.ID
+	return p, u.guardSite(ctx, c, func() error {
+		if l.isEmpty() {
+			return problem.New(api.Invalid, "invalid pause: it stops nothing").WithHint("set pause_runs, pause_applies, only_stacks or suspended")
+		}
+		if err := u.preparePause(ctx, l); err != nil {
+			return err
+		}
+		args := l.args(who)
+		args["id"], args["at"], args["most"] = p.ID, p.SetAt, pausesMax
+		tag, err := u.tx.Exec(ctx, sqlCreatePause, args)
+		if err == nil && tag.RowsAffected() == 0 {
+			return problem.New(api.Refused, "%d pauses are in force, which is the limit", pausesMax).WithHint("end one with assize run resume ID")
+		}
+		return err
+	})
+}
+
+const sqlEndPause = `
+	WITH ended AS (DELETE FROM pauses WHERE id = @id)
+	UPDATE launch_controls SET pause_runs = false, pause_applies = false, only_stacks = '{}', suspended = '{}', reason = '', set_by = '', set_at = NULL
+	WHERE @id = 'default'`
+
+// EndPause ends one pause.
+func (u *Update) EndPause(ctx context.Context, who identity.Principal, id string) error {
+	c := call{who: who, action: "run:end_pause", object: id, detail: map[string]string{}}
+	return u.guardSite(ctx, c, func() error {
+		all, err := u.readPauses(ctx)
+		if err != nil {
+			return err
+		}
+		i := slices.IndexFunc(all, func(p v1.Pause) bool { return p.ID == id })
+		if i < 0 {
+			return problem.New(api.NotFound, "pause not found; it may have ended").WithHint("assize run resume --dry-run")
+		}
+		c.detail["reason"], c.detail["set_by"] = all[i].Reason, all[i].SetBy
+		u.notifyListeners(QueueTopic(""))
+		if id == v1.RestorePause {
+			return u.resumeRestored(ctx, who)
+		}
+		_, err = u.tx.Exec(ctx, sqlEndPause, pgx.NamedArgs{"id": id})
+		return err
+	})
+}
