@@ -86,8 +86,8 @@ func listPauses(ctx context.Context, r *command.Connection) (notes []doctor.Resu
 		return nil
 	}
 	for _, p := range pauses.Items {
-		message, hint := wait.DescribePauses([]v1.Pause{p})
-		notes = append(notes, doctor.Result{Name: "pause", Status: doctor.Note, Detail: message, Fix: hint})
+		w := wait.Explain(wait.Facts{Pauses: []v1.Pause{p}})
+		notes = append(notes, doctor.Result{Name: "pause", Status: doctor.Note, Detail: w.Message, Fix: w.Hint})
 	}
 	return notes
 }

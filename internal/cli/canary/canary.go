@@ -148,7 +148,7 @@ func (c *Canary) awaitStatus(ctx context.Context, want run.Stage) (o Observation
 			return "", problem.New(api.Refused, "the canary failed: its run is %s", strings.TrimSuffix(o.Run.Status+": "+o.Run.Error, ": ")).WithHint("assize run show %s", c.run)
 		}
 		if o.Run.Waiting != "" {
-			return c.run + ": " + o.Run.Waiting, nil
+			return fmt.Sprintf("%s, which is %s: %s", c.run, o.Run.Status, o.Run.Waiting), nil
 		}
 		return fmt.Sprintf("%s, which is %s", c.run, o.Run.Status), nil
 	})

@@ -8,6 +8,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/run/wait"
 )
 
 // AdoptRollout makes r the subject's rollout.
@@ -63,7 +64,7 @@ func (st *State) EndRollout(status string) bool {
 		r.Status = status
 	}
 	for _, m := range r.Members {
-		m.SetWait(remote.Wait{})
+		m.SetWait(wait.Wait{})
 		if m.Is(v1.StackPending, v1.StackPlanning) {
 			m.Status = api.StackSkipped
 		}

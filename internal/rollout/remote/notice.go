@@ -13,6 +13,7 @@ const (
 	PlansPending     problem.NoticeCode = "plans_pending"
 	StackLocked      problem.NoticeCode = "stack_locked"
 	RunsPaused       problem.NoticeCode = "runs_paused"
+	RunQueued        problem.NoticeCode = "run_queued"
 )
 
 // Warn adds a warning, unless r has one with the same code and subject.

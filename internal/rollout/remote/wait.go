@@ -4,52 +4,34 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/run/wait"
 )
 
-// A Wait is the reason why a run does not go on. At most one cause is set.
-type Wait struct {
-	Agent string // why no agent takes it
-	Pause string // the operator's refusal
-	Lock  *StackLock
-}
-
-// A StackLock is the server's lock of a stack's state.
-type StackLock struct {
-	Holder, Reason string
-	Run            run.Stage // of the holder, if that is a run
-}
-
 // SetWait records why the stack's run does not go on.
-func (m *Member) SetWait(w Wait) {
-	m.Waiting, m.Wait = w.Agent, nil
-	if w.Pause != "" {
-		m.Wait = &problem.Notice{Code: RunsPaused, What: LayerLock, Message: w.Pause, Hint: "ask a site administrator to run `assize run resume`"}
-	}
-	l := w.Lock
-	if l == nil {
+func (m *Member) SetWait(w wait.Wait) {
+	m.Waiting, m.Wait = "", nil
+	notice := &problem.Notice{Code: RunQueued, What: LayerLock, Message: w.Message, Hint: w.Hint}
+	switch w.Cause {
+	case "", wait.Busy: // a large rollout queues behind its own runs, which is progress
 		return
+	case wait.Agent:
+		m.Waiting = w.String()
+		return
+	case wait.Paused:
+		notice.Code = RunsPaused
+	case wait.Locked, wait.RunAhead:
+		notice.Code, notice.Stacks = StackLocked, []string{m.Key}
+	case wait.Held, wait.Stopping:
+		notice.Stacks = []string{m.Key}
 	}
-
-	m.Wait = &problem.Notice{Code: StackLocked, What: LayerLock, Stacks: []string{m.Key}, Message: m.Key + " is locked by " + l.Holder}
-	switch {
-	case l.Run == run.StageUncertain:
-		m.Wait.Hint = "its apply was interrupted; run `assize run recover " + l.Holder + "`"
-	case l.Run.Reviewable():
-		m.Wait.Hint = "it waits for a review; approve it, or run `assize run discard " + l.Holder + "`"
-	case l.Run != "":
-		m.Wait.Hint = "wait for that run, or follow it with `assize run show " + l.Holder + "`"
-	default:
-		m.Wait.Hint = "ask the holder to run `assize stack unlock " + m.StackName + "`; a maintainer can add `--force`"
-	}
-	if l.Reason != "" {
-		m.Wait.Message += ": " + l.Reason
-	}
+	m.Wait = notice
 }
 
 func (r *Rollout) listWaits() (waits []problem.Notice) {
+	listed := map[string]bool{}
 	for _, m := range r.Members {
-		if m.Wait != nil && r.Busy() && (m.Wait.Code != RunsPaused || !problem.HasNotice(waits, RunsPaused)) {
+		if m.Wait != nil && r.Busy() && !listed[m.Wait.Message] {
+			listed[m.Wait.Message] = true
 			waits = append(waits, *m.Wait)
 		}
 	}

@@ -1,5 +1,3 @@
-// Package wait explains why a remote run does not go on. The command line, the tools' output,
-// comments and the web UI all show its words.
 package wait
 
 import (
@@ -48,8 +46,8 @@ func DescribePause(p v1.Pause) string {
 	return text + quoteReason(p.Reason)
 }
 
-// DescribePauses describes all of the pauses, and how to end them.
-func DescribePauses(pauses []v1.Pause) (message, hint string) {
+// describePauses describes all of the pauses, and how to end them.
+func describePauses(pauses []v1.Pause) (message, hint string) {
 	var causes, ids []string
 	for _, p := range pauses {
 		causes, ids = append(causes, DescribePause(p)), append(ids, p.ID)

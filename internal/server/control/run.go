@@ -97,11 +97,7 @@ const linkWait = 10 * time.Second
 
 // Run returns one run.
 func (c *Control) Run(ctx context.Context, who identity.Principal, id string) (*postgres.Run, error) {
-	r, err := c.readRun(ctx, who, id, identity.RunRead)
-	if err == nil && r.NeedsAttempt() != "" && r.Stage != run.StagePlanning && c.StorageLow() {
-		r.Waiting = "the server's disk is nearly full; ask the operator to free space"
-	}
-	return r, err
+	return c.readRun(ctx, who, id, identity.RunRead)
 }
 
 func (c *Control) readRun(ctx context.Context, who identity.Principal, id string, needs identity.Permission) (r *postgres.Run, err error) {

@@ -35,6 +35,10 @@ func (s *Server) checkStorage() error {
 	return nil
 }
 
+func (s *Server) sandboxDiskLow() bool {
+	return s.settings.Runs.Executor == executorLocal && machine.CheckDisk(SandboxDir(s.settings.Data), s.settings.Runs.Host.reserveBytes()) != nil
+}
+
 // storageFull reports whether writes to the private Postgres or the artifacts may be failing.
 func (s *Server) storageFull() bool {
 	return slices.ContainsFunc(s.storageDirs(), isFull)
@@ -49,7 +53,7 @@ func isFull(dir string) bool {
 // watchStorage tells the operator when runs wait for disk space, in the log and in a metric.
 func (s *Server) watchStorage(ctx context.Context) {
 	s.metrics.registry.MustRegister(prometheus.NewGaugeFunc(prometheus.GaugeOpts{Name: "assize_disk_low", Help: "1 while runs wait for free disk space."}, func() float64 {
-		if s.checkStorage() != nil || s.settings.Runs.Executor == executorLocal && machine.CheckDisk(SandboxDir(s.settings.Data), s.settings.Runs.Host.reserveBytes()) != nil {
+		if s.checkStorage() != nil || s.sandboxDiskLow() {
 			return 1
 		}
 		return 0
@@ -57,6 +61,7 @@ func (s *Server) watchStorage(ctx context.Context) {
 	low := false
 	s.repeatTask(ctx, "check the disk", time.Second, func(context.Context) error {
 		err := s.checkStorage()
+		s.store.ReportDiskSpace(err != nil, s.sandboxDiskLow())
 		if err != nil && !low {
 			s.log.Warn("no run starts until disk space is freed", "error", err)
 		} else if err == nil && low {

@@ -47,7 +47,7 @@ func (s *server) runDocument(r *postgres.Run) v1.Run {
 		Kind: r.Provenance.Kind, Operation: r.Request.Operation(), Source: string(r.Request.Source), Message: r.Request.Message,
 		Commit: r.Request.Commit, Targets: r.Request.Targets, Exclude: r.Request.Exclude, Creator: principalDocument(r.Creator), Created: r.Time("created"), Tool: r.Tool, Error: r.QuotedError(),
 		PlanDigest: r.Warrant.Binding.Plan, HasChanges: r.HasChanges, Drifted: r.Drifted, Policy: r.Composition, Blockers: problem.Refusals(r.Blockers(r.Now, time.Now())),
-		StateBefore: r.Before.ID, StateAfter: r.After.ID, EmergencyState: r.Quarantined, AgentPool: r.AgentPool, Waiting: r.Waiting,
+		StateBefore: r.Before.ID, StateAfter: r.After.ID, EmergencyState: r.Quarantined, AgentPool: r.AgentPool, Waiting: r.Wait.String(),
 		Diagnostics: r.Diagnostics(nil), DiagnosticsOmitted: r.Report.Omitted, Apply: r.Report.Apply, Timings: r.Report.Timings}
 	if r.Warrant.Binding.Document != "" {
 		doc.Summary = &r.Warrant.Summary

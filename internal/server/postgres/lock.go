@@ -13,6 +13,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/run/wait"
 	"github.com/assize-iac/assize/internal/state"
 )
 
@@ -193,7 +194,7 @@ func (u *Update) LockStack(ctx context.Context, who identity.Principal, stack st
 			return nil
 		}
 		if held {
-			return heldError(d.stack.Name)
+			return launchError(wait.Facts{Stack: d.stack.Name, Held: true})
 		}
 		if d.lock.blocksPrincipal(who) {
 			return lockedBy(d.lock)

@@ -32,6 +32,7 @@ type Store struct {
 	handlers  sync.Map              // job kind to func(*river.Workers)
 	queues    waitQueues
 	listeners listeners
+	disk      diskSpace
 }
 
 // Open connects to a database that [Migrate] has brought to this build's schema. The url

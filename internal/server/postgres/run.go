@@ -11,6 +11,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/run/wait"
 )
 
 // A Run is a remote run with its stack.
@@ -20,8 +21,7 @@ type Run struct {
 	Stack        Stack // without tags, lock and state
 	Organisation Organisation
 	Now          run.Conditions // zero once the run is final
-	Waiting      string         // why no executor can take the run, or ""
-	AwaitsResume bool           // that reason is the pause after a restore
+	Wait         wait.Wait      // zero for the server and for runners
 
 	PullRequestTitle string // only in lists, for a reader of its repository
 
@@ -95,11 +95,9 @@ func (v *View) loadRuns(ctx context.Context, who identity.Principal, ids ...stri
 		if err == nil && !r.Stage.Final() {
 			r.Now, err = v.gateConditions(ctx, who, r)
 		}
-		if err == nil && who.Kind != identity.Server && r.NeedsAttempt() != "" {
-			r.Waiting, err = v.explainWait(ctx, r)
-		} else if err == nil && who.Kind != identity.Server && r.Rollout != nil && r.Stage == run.StageApplyQueued {
-			r.Waiting, err = v.explainLockWait(ctx, r)
-		}
+	}
+	if err == nil && who.Kind != identity.Server && who.Kind != identity.Runner {
+		err = v.explainWaits(ctx, runs)
 	}
 	return runs, err
 }

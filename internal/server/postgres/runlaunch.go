@@ -94,20 +94,19 @@ const sqlLaunchBlocked = `
 	SELECT stack_held(@stack), array(SELECT to_jsonb(p) FROM blocking_pauses(@organisation, @stack, @phase) p ORDER BY set_at)`
 
 func (v *View) checkLaunch(ctx context.Context, s Stack, phase run.Phase) error {
-	var held bool
-	var pauses []v1.Pause
-	err := v.tx.QueryRow(ctx, sqlLaunchBlocked, pgx.NamedArgs{"organisation": s.Organisation, "stack": s.ID, "phase": string(phase)}).Scan(&held, &pauses)
-	if held {
-		return heldError(s.Name)
-	}
-	if err != nil || len(pauses) == 0 {
-		return err
-	}
-	message, hint := wait.DescribePauses(pauses)
-	return withCause(problem.New(api.Refused, "%s", message).WithHint("%s", hint), ErrRunsPaused)
+	f := wait.Facts{Stack: s.Name}
+	err := v.tx.QueryRow(ctx, sqlLaunchBlocked, pgx.NamedArgs{"organisation": s.Organisation, "stack": s.ID, "phase": string(phase)}).Scan(&f.Held, &f.Pauses)
+	return cmp.Or(err, launchError(f))
 }
 
-const pausedMessage = "the server's operator has paused runs"
+// launchError returns the refusal of new work by a hold or a pause, or nil.
+func launchError(f wait.Facts) error {
+	w := wait.Explain(f)
+	if w.Cause == "" {
+		return nil
+	}
+	return withCause(problem.New(api.Refused, "%s", w.Message).WithHint("%s", w.Hint), ErrRunsPaused)
+}
 
 // ErrRunsPaused is the cause of a refusal by the launch controls.
 var ErrRunsPaused = errors.New("runs are paused")

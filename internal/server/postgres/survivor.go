@@ -8,10 +8,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/state"
 )
 
@@ -190,10 +188,3 @@ func (u *Update) AdoptSurvivor(ctx context.Context, who identity.Principal, id, 
 
 const sqlStackHeld = `
 	SELECT stack_held(@stack)`
-
-// heldError returns the refusal of work on a stack that has an undecided surviving state.
-func heldError(name string) error {
-	held := problem.New(api.Refused, "stack %s is held: a state that is newer than the restored database has survived", name).
-		WithHint("a maintainer must review `assize state surviving list`, then run `assize state surviving adopt %s` or discard it", name)
-	return withCause(held, ErrRunsPaused)
-}

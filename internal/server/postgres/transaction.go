@@ -23,6 +23,7 @@ type View struct {
 	tx      *pipeline
 	at      time.Time
 	entries []identity.Entry // pending audit entries
+	disk    *diskSpace
 
 	grants    map[[2]string][]identity.Grant // cache, by principal kind and ID
 	unchanged *partialSetting                // read by the latest change, which affected only its lock
@@ -100,6 +101,7 @@ func (s *Store) runView(ctx context.Context, v *View, fn func(*View) error) erro
 		return unreachableError(err)
 	}
 	defer conn.Release()
+	v.disk = &s.disk
 	v.tx = &pipeline{conn: conn, options: pgx.TxOptions{IsoLevel: pgx.RepeatableRead, AccessMode: pgx.ReadOnly}}
 	v.tx.queueStatement(sqlViewSettings, nil)
 	defer v.tx.rollback(ctx) // there is nothing to commit
@@ -186,7 +188,7 @@ func (s *Store) attemptUpdate(ctx context.Context, level pgx.TxIsoLevel, chains 
 		return nil, unreachableError(err)
 	}
 	defer conn.Release()
-	u := &Update{jobs: s.jobs, locked: map[string]bool{}}
+	u := &Update{View: View{disk: &s.disk}, jobs: s.jobs, locked: map[string]bool{}}
 	u.tx = &pipeline{conn: conn, options: pgx.TxOptions{IsoLevel: level}}
 	forgetConflict(conn)
 	err = u.runTransaction(ctx, chains, s.pooled, fn)

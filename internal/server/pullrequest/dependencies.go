@@ -13,6 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/run/wait"
 	"github.com/assize-iac/assize/internal/server/commits"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/linkfollow"
@@ -80,7 +81,7 @@ type rolloutStore interface {
 
 	RolloutRuns(ctx context.Context, id string) ([]remote.RunProgress, error)
 	ChangeRolloutRun(ctx context.Context, subject postgres.Subject, who identity.Principal, stack, id string, change func(*postgres.Run, run.Actor)) error
-	RunWaits(ctx context.Context, id string) (map[string]remote.Wait, error)
+	RunWaits(ctx context.Context, id string) (map[string]wait.Wait, error)
 	LiveRun(ctx context.Context, stack, except string) (string, error)
 	AbandonOrphanedRuns(ctx context.Context) error
 

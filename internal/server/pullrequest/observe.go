@@ -7,8 +7,10 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout/flow"
 	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/run/wait"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
@@ -78,13 +80,13 @@ func (p *pass) readRuns(ctx context.Context, members ...*remote.Member) error {
 
 // observeWaits records why runs do not go on.
 func (p *pass) observeWaits(ctx context.Context, paused map[string]error) (err error) {
-	var waits map[string]remote.Wait
+	var waits map[string]wait.Wait
 	if len(p.state.Rollout.Keys(v1.StackPlanning, api.StackApplying)) > 0 {
 		waits, err = p.Store.RunWaits(ctx, p.state.Rollout.ID)
 	}
 	for _, m := range p.state.Rollout.Members {
 		if refusal := paused[m.Key]; refusal != nil {
-			m.SetWait(remote.Wait{Pause: refusal.Error()})
+			m.SetWait(wait.Wait{Cause: wait.Paused, Message: refusal.Error(), Hint: problem.Hint(refusal)})
 		} else {
 			m.SetWait(waits[m.Run])
 		}

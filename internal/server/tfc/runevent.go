@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
@@ -21,11 +22,12 @@ func runEvents() []route {
 }
 
 type runEventDoc struct {
-	ID        string       `jsonapi:"primary,run-events"`
-	Action    string       `jsonapi:"attr,action"`
-	CreatedAt time.Time    `jsonapi:"attr,created-at,iso8601"`
-	Actor     *lockingUser `jsonapi:"relation,actor"`
-	Comment   *commentDoc  `jsonapi:"relation,comment"`
+	ID          string       `jsonapi:"primary,run-events"`
+	Action      string       `jsonapi:"attr,action"`
+	Description string       `jsonapi:"attr,description,omitempty"`
+	CreatedAt   time.Time    `jsonapi:"attr,created-at,iso8601"`
+	Actor       *lockingUser `jsonapi:"relation,actor"`
+	Comment     *commentDoc  `jsonapi:"relation,comment"`
 }
 
 type commentDoc struct {
@@ -83,7 +85,13 @@ func listRunEvents(r *request) (apiResponse, error) {
 	if err != nil {
 		return apiResponse{}, err
 	}
-	return okResponse(newRunEventDocs(x)), nil
+	events := newRunEventDocs(x)
+	if x.Stage == run.StageQueued && x.Wait.Cause != "" && r.cliName() != "" {
+		// The CLIs read no log of a pending run, but print the description of an event with this action.
+		events = append(events, &runEventDoc{ID: publicID("event", x.ID+"-wait"), Action: "changed_task_enforcements",
+			Description: describeWait(x.Wait), CreatedAt: x.Time("created")})
+	}
+	return okResponse(events), nil
 }
 
 func readRunEvent(r *request) (apiResponse, error) {

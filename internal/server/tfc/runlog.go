@@ -2,6 +2,8 @@ package tfc
 
 import (
 	"cmp"
+	"encoding/base64"
+	"fmt"
 	"net/http"
 	"strconv"
 	"strings"
@@ -10,6 +12,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/run/wait"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
@@ -32,8 +35,8 @@ const (
 	logWait = 20 * time.Second
 )
 
-// logViews hold the text that precedes a log. The URL names the view, which keeps a
-// reader's offsets stable.
+// logViews hold the text that precedes a log. The URL names the view and carries the cause of
+// a wait, which keeps a reader's offsets stable.
 var logViews = map[string]struct {
 	phase  run.Phase
 	prefix string
@@ -41,9 +44,10 @@ var logViews = map[string]struct {
 	"plan":          {run.PhasePlan, startOfText},
 	"apply":         {run.PhaseApply, startOfText + skipped},
 	"apply-waiting": {run.PhaseApply, startOfText + skipped + "Waiting for approval. Send the run's URL above to a reviewer.\n\n"},
-	"apply-paused":  {run.PhaseApply, startOfText + skipped + "Waiting: " + postgres.RestoredNotice + ".\n\n"},
-	"plan-agent":    {run.PhasePlan, startOfText + agentWait},
-	"apply-agent":   {run.PhaseApply, startOfText + skipped + agentWait},
+	// Earlier releases issued these, and their readers outlive an upgrade.
+	"apply-paused": {run.PhaseApply, startOfText + skipped + "Waiting: " + postgres.RestoredNotice + ".\n\n"},
+	"plan-agent":   {run.PhasePlan, startOfText + agentWait},
+	"apply-agent":  {run.PhaseApply, startOfText + skipped + agentWait},
 }
 
 func (r *request) logURL(x *postgres.Run, phase run.Phase) (string, error) {
@@ -52,16 +56,22 @@ func (r *request) logURL(x *postgres.Run, phase run.Phase) (string, error) {
 		view = "apply-waiting"
 	}
 	queued := phase == run.PhasePlan && x.Stage == run.StagePlanQueued || phase == run.PhaseApply && x.Stage == run.StageApplyQueued
-	if queued && phase == run.PhaseApply && x.AwaitsResume && r.cliName() != "" {
-		view = "apply-paused"
-	} else if queued && x.AgentPool != "" && x.Waiting != "" && r.cliName() != "" {
-		view += "-agent"
+	if queued && x.Wait.Cause != "" && r.cliName() != "" {
+		view += "~" + base64.RawURLEncoding.EncodeToString([]byte(describeWait(x.Wait)))
 	}
 	if format := r.logFormat(x, phase); format != formatText {
 		view += "." + string(format)
 	}
 	urlToken, err := r.control.IssueURLToken(r.Context(), r.who, control.ToReadLog, x.ID)
 	return r.absoluteURL("/api/v2/runs/" + publicID("run", x.ID) + "/logs/" + view + "/" + urlToken), err
+}
+
+// describeWait returns a line for the tools' output that is short enough for a URL.
+func describeWait(w wait.Wait) string {
+	if w.Cause == wait.Agent {
+		return "Waiting for an agent: " + w.String()
+	}
+	return fmt.Sprintf("Waiting: %.500s; %.300s", w.Message, w.Hint)
 }
 
 // readRunLog serves a byte range of a framed log. Without a limit it sends all that exists.
@@ -71,9 +81,14 @@ func readRunLog(r *request, cursors *logCursors) (_ apiResponse, err error) {
 		return apiResponse{}, err
 	}
 	name, format, _ := strings.Cut(r.PathValue("view"), ".")
+	name, encoded, _ := strings.Cut(name, "~")
+	notice, badNotice := base64.RawURLEncoding.DecodeString(encoded)
 	view, known := logViews[name]
+	if len(notice) > 0 {
+		view.prefix += string(notice) + "\n\n"
+	}
 	source := r.logSource(id, logFormat(format), cursors)
-	if !known || source == nil {
+	if !known || badNotice != nil || source == nil {
 		return apiResponse{}, notFoundError()
 	}
 	offset, badOffset := strconv.ParseUint(cmp.Or(query.Get("offset"), "0"), 10, 62)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"encoding/json"
 	"fmt"
+	"hash/crc32"
 	"net/http"
 	"strconv"
 	"time"
@@ -56,7 +57,7 @@ func (r *request) lastEventID() string {
 
 // runVersion changes whenever the run page would. Blockers and agents also change without an event.
 func runVersion(x *postgres.Run) string {
-	return fmt.Sprintf("%d.%d.%d", len(x.Events), len(x.Blockers(x.Now, time.Now())), len(x.Waiting))
+	return fmt.Sprintf("%d.%d.%d", len(x.Events), len(x.Blockers(x.Now, time.Now())), crc32.ChecksumIEEE([]byte(x.Wait.String())))
 }
 
 func (s *server) streamRunStatus(r *request, x *postgres.Run) error {

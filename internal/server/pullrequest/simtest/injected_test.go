@@ -71,7 +71,7 @@ var injectedFaults = []struct{ name, file, old, new string }{
 	{"a draft is applied", "remote/review.go", "case pr.Draft:", "case pr.Draft && !FAULT:"},
 	{"an objection is merged over", "flow/automerge.go", "len(r.ChangesRequestedBy) > 0", "len(r.ChangesRequestedBy) > 0 && !FAULT"},
 	{"an automatic merge abandons a stack", "flow/automerge.go", `s.RenamedTo == ""`, `s.RenamedTo == "" && !FAULT`},
-	{"a wait for a lock is not named", "remote/wait.go", "if l == nil {", "if FAULT || l == nil {"},
+	{"a wait for a lock is not named", "remote/wait.go", "m.Wait = notice", "if !FAULT { m.Wait = notice }"},
 }
 
 // writeOverlay returns the file for go test -overlay. One build has all faults, and a variable selects one.

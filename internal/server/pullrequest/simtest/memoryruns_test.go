@@ -14,6 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/run/wait"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/stack"
@@ -320,17 +321,21 @@ func (m *memory) LiveRun(_ context.Context, stack, _ string) (string, error) {
 	return "", nil
 }
 
-func (m *memory) RunWaits(context.Context, string) (map[string]remote.Wait, error) {
-	waits := map[string]remote.Wait{}
+func (m *memory) RunWaits(context.Context, string) (map[string]wait.Wait, error) {
+	waits := map[string]wait.Wait{}
 	for _, x := range m.runs {
 		if !awaitsLock(x) {
 			continue
 		}
-		lock := &remote.StackLock{Holder: m.locks[x.Stack.ID]}
+		lock := &wait.Lock{Holder: m.locks[x.Stack.ID]}
 		if holder := m.readRun(lock.Holder); holder != nil {
 			lock.Run = holder.Stage
 		}
-		waits[x.ID] = remote.Wait{Lock: lock}
+		for _, s := range m.stacks {
+			if s.Stack == x.Stack.ID {
+				waits[x.ID] = wait.Explain(wait.Facts{Stack: s.StackName, Key: x.Rollout.Key, NeedsLock: true, Lock: lock})
+			}
+		}
 	}
 	return waits, nil
 }

@@ -81,6 +81,8 @@ func newRealDatabase(t *testing.T, s setup) database {
 		return err
 	}))
 	d.execute(`DELETE FROM rollout_subjects`)
+	// On a slow machine, real time would otherwise add notices about long waits.
+	d.execute(`ALTER TABLE run_attempts ALTER created_at SET DEFAULT clock_timestamp() + interval '1 day'`)
 	if s.Linked {
 		must(d.Update(ctx, func(u *postgres.Update) error {
 			settings := json.RawMessage(`{"execution-mode": "remote", "auto-apply": true, "queue-all-runs": true}`)

@@ -1,0 +1,56 @@
+//go:build integration
+
+package control_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/assize-iac/assize/internal/identity/mint"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/run/wait"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+func (w runWorld) expectWait(id string, cause wait.Cause, words string) {
+	w.t.Helper()
+	r, err := w.Run(w.t.Context(), w.owner, id)
+	w.must(err)
+	if r.Wait.Cause != cause || !strings.Contains(r.Wait.String(), words) {
+		w.t.Errorf("the run waits for %q (%s), want %q with %q", r.Wait.Cause, r.Wait, cause, words)
+	}
+}
+
+func TestWaitsNameTheirCause(t *testing.T) {
+	w, ctx := newRunWorld(t), t.Context()
+	w.lockStack(t, w.other)
+	first, second := w.startRun(run.Request{AutoApply: new(true)}), w.startRun(run.Request{})
+	w.expectWait(first, wait.Locked, "locked by other")
+
+	w.unlockStack(t, w.other)
+	w.must(w.store.AdvanceRuns(ctx))
+	w.expectWait(first, "", "")
+	w.expectWait(second, wait.RunAhead, first)
+
+	w.changeLaunchControls(postgres.LaunchControls{PauseApplies: true, Reason: "freeze"})
+	w.expectWait(first, "", "")
+	w.runPlanPhases()
+	w.expectWait(first, wait.Paused, "ann paused applies")
+
+	speculative := w.startRun(run.Request{PlanOnly: true})
+	w.executeSQL(t, "UPDATE run_attempts SET created_at = created_at - interval '1 hour'")
+	w.expectWait(first, wait.Paused, "freeze")
+	w.expectWait(speculative, wait.NoExecutor, "--run-capacity")
+
+	w.must(w.store.ClaimAttempt(ctx, "host", 1, time.Hour, mint.RunToken()))
+	w.executeSQL(t, "UPDATE run_attempts SET started_at = started_at - interval '1 minute'")
+	w.expectWait(speculative, wait.Starting, "not connected")
+	w.changeLaunchControls(postgres.LaunchControls{})
+	w.expectWait(first, wait.Busy, "other runs")
+
+	w.store.ReportDiskSpace(true, false)
+	w.expectWait(first, wait.DiskLow, "disk")
+	w.restoreBeside(w.keys, w.stack, stateFile(1, "x"))
+	w.expectWait(first, wait.Held, "assize state surviving adopt network")
+}
