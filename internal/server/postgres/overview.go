@@ -11,7 +11,7 @@ import (
 // An Overview lists the items that need attention in an organisation, newest first.
 type Overview struct {
 	Waiting []*Run  // for a decision or a recovery
-	Failed  []*Run  // each gives its stack the status failed or denied
+	Failed  []*Run  // each is its stack's last apply or last attempt at a change
 	Drifted []*Run  // each is its stack's last drift check, and found drift that is not ignored
 	Locked  []Stack // other than by a run; by name
 
@@ -23,11 +23,11 @@ type Overview struct {
 const sqlOverview = `
 	WITH visible AS NOT MATERIALIZED (
 		SELECT id FROM stacks WHERE organisation = @organisation AND (@whole OR project = ANY (@projects) OR id = ANY (@stacks))),
-	statuses AS MATERIALIZED (SELECT stack, run, last_check, failed_check, status, drift FROM stack_statuses JOIN visible ON id = stack)
+	statuses AS MATERIALIZED (SELECT stack, failure, last_check, failed_check, drift FROM stack_statuses JOIN visible ON id = stack)
 	SELECT array(SELECT r.id FROM runs r JOIN visible s ON s.id = r.stack
 			WHERE organisation = @organisation AND ended_at IS NULL AND stage IN ('needs_override', 'needs_approval', 'uncertain')
 			ORDER BY stage = 'needs_approval' AND rollout IS NOT NULL, position DESC LIMIT @limit),
-		array(SELECT id FROM statuses JOIN runs ON id = run WHERE status IN ('failed', 'denied') ORDER BY position DESC LIMIT @limit),
+		array(SELECT id FROM statuses JOIN runs ON id = failure ORDER BY position DESC LIMIT @limit),
 		array(SELECT id FROM statuses JOIN runs ON id = last_check WHERE drift = 'drifted' ORDER BY position DESC LIMIT @limit),
 		array(SELECT id FROM statuses JOIN runs ON id = failed_check ORDER BY position DESC LIMIT @limit),
 		array(SELECT l.stack FROM (SELECT stack, created_at FROM state_locks WHERE holder_kind <> 'runner'

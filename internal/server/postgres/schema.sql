@@ -1378,7 +1378,7 @@ CREATE OR REPLACE FUNCTION public.compatible_schemas()
  RETURNS int8range
  LANGUAGE sql
  STABLE
-AS $function$ SELECT int8range(46, 58, '[]') $function$
+AS $function$ SELECT int8range(46, 59, '[]') $function$
 
 CREATE OR REPLACE FUNCTION public.count_stacks()
  RETURNS trigger

@@ -98,7 +98,8 @@ const sqlListStacks = `
 				GROUP BY stack HAVING count(DISTINCT wanted) = cardinality(@tags)))
 			AND (@status::text[] IS NULL OR @abandoned AND id IN (SELECT stack FROM abandoned_stacks) OR (
 				SELECT @drift::text[] IS NOT NULL AND drift = ANY (@drift) OR @run_status::text[] IS NOT NULL AND status = ANY (@run_status)
-					OR 'drift_check_failed' = ANY (@status) AND failed_check IS NOT NULL FROM stack_statuses WHERE stack = s.id))
+					OR 'failed_or_denied' = ANY (@status) AND failure IS NOT NULL
+				OR 'drift_check_failed' = ANY (@status) AND failed_check IS NOT NULL FROM stack_statuses WHERE stack = s.id))
 			AND (@from::timestamptz IS NULL AND @to::timestamptz IS NULL OR (SELECT updated_at <@ tstzrange(@from, @to) FROM stack_statuses WHERE stack = s.id)))
 	SELECT (SELECT count(*) FROM found), array(SELECT id FROM found s LEFT JOIN repository_stacks l ON l.stack = s.id
 		ORDER BY @direction::int * CASE @sort::text
@@ -164,9 +165,7 @@ func (q ListQuery) addStackArgs(args pgx.NamedArgs) {
 		switch status {
 		case StatusDrifted, StatusDriftIgnored, StatusNoDrift:
 			drift = append(drift, status)
-		case StatusFailedOrDenied:
-			ofRuns = append(ofRuns, "failed", "denied")
-		case StatusAbandoned, StatusCheckFailed:
+		case StatusFailedOrDenied, StatusAbandoned, StatusCheckFailed:
 		default:
 			ofRuns = append(ofRuns, status)
 		}

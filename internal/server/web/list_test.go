@@ -158,7 +158,7 @@ func TestListsFilterAndSort(t *testing.T) {
 	reader.get(runs + "?stack=app").expectHas(404)
 }
 
-func TestPullRequestPlansGiveOneStatus(t *testing.T) {
+func TestPullRequestPlansGiveNoStatus(t *testing.T) {
 	t.Parallel()
 	f, ctx := newFixture(t), t.Context()
 	repository, id := f.addRollout()
@@ -175,14 +175,14 @@ func TestPullRequestPlansGiveOneStatus(t *testing.T) {
 	const stacks = acme + "/stacks.csv"
 	plan(true, deletePlan)
 	plan(false, deletePlan)
-	f.owner.expectExport(stacks+"?status=planned&repository="+repository, "key status destroy", "infra/vpc|planned|1")
+	f.owner.expectExport(stacks+"?status=idle&repository="+repository, "key status destroy", "infra/vpc|idle|")
 	f.checkStatusFilter()
 	f.execSQL(`INSERT INTO approval_rules VALUES ('` + vpc.ID + `', '{"required": 1}')`)
-	f.owner.expectExport(stacks+"?status=needs_approval", "key status", "infra/vpc|needs_approval")
+	f.owner.expectExport(acme+"/runs.csv?status=needs_approval", "stack status", "infra/vpc|needs_approval")
 
 	plan(false, "not a plan")
-	f.owner.get(acme).expectHas(200, "1</strong>Failed", "#7 &lt;img")
-	f.owner.expectExport(stacks+"?status=failed", "key", "infra/vpc")
+	f.owner.get(acme).expectHas(200, "0</strong>Failed", "#7 &lt;img")
+	f.owner.expectExport(stacks+"?status=failed", "key")
 	f.owner.expectExport(acme+"/runs.csv?status=failed&q=img", "title", "#7 "+markup)
 	f.owner.get(acme + "/rollouts/" + id).findSubmatch(`(?s)(Failed stacks.*data-status="Denied".*data-status="Planned")`)
 
