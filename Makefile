@@ -7,7 +7,7 @@ SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
-.PHONY: help build image e2e-k8s cross snapshot e2e-install demo-all tools demo demo-ui screenshot demo-pr test scenarios race e2e e2e-pipelines e2e-clouds e2e-fargate docs chaos simulate simulate-check mutate conformance check fmt vet staticcheck lint-js bench microbench fuzz clean go-version
+.PHONY: help build image e2e-k8s cross snapshot e2e-install demo-all tools demo demo-ui screenshot demo-pr test scenarios retries race e2e e2e-pipelines e2e-clouds e2e-fargate docs chaos simulate simulate-check mutate conformance check fmt vet staticcheck lint-js bench microbench fuzz clean go-version
 
 # One set of flags for build, vet and test: with different flags Go compiles every dependency again,
 # and OPA and CUE take minutes. The caller's own settings must not change what is built.
@@ -137,6 +137,15 @@ scenarios: go-version ## run the long integration tests: data of releases, pull 
 	$(INTEGRATION) -parallel 6 ./$(SCENARIO_PACKAGE)
 	$(INTEGRATION) -parallel 6 -run '$(SCENARIO_TESTS)' ./cmd/assize
 	$(INTEGRATION) -parallel 4 -run '$(SCENARIO_SCRIPTS)' ./cmd/assize
+
+# These count attempts or round trips, or coordinate from inside a transaction.
+COUNTING_TESTS := ^Test(LostCommitResponse|ConnectionLostDuringCommit|HiddenConflictIsRetried|Retried|StackUpdatesOverlap|ChainOfManyWriters|CostOfWrite)$$
+
+retries: TOOLS := $(OTHER_TOOLS) tofu conftest cue
+retries: go-version ## run the server's tests with every transaction rolled back and repeated once
+	@tools/build $(TOOLS)
+	@tools/mirror
+	$(INTEGRATION) -p 2 -parallel 4 -ldflags "-X $$(go list ./internal/server/postgres).forcedRetries=on" -skip '$(COUNTING_TESTS)' ./internal/server/...
 
 race: go-version ## run the tests of the concurrent packages with the race detector; needs a C compiler
 	@tools/build $(RUN_TOOLS) $(TEST_TOOLS)

@@ -52,11 +52,11 @@ func (c *Control) ConnectRepository(ctx context.Context, who identity.Principal,
 		return r, problem.New(api.NotFound, "%s cannot access a repository %.200q at %s", f.Account, in.Name, f.URL).
 			WithHint("use OWNER/NAME, and install the App on it or give the account access; assize forge sync lists the accessible repositories")
 	}
-	r = listed[i]
-	if err := f.Host.Subscribe(ctx, r, c.runs.URL); err != nil {
+	if err := f.Host.Subscribe(ctx, listed[i], c.runs.URL); err != nil {
 		return r, err
 	}
 	err = c.Update(ctx, func(u *postgres.Update) error {
+		r = listed[i]
 		o, err := u.Home(ctx, who, in.Organisation)
 		if err != nil {
 			return err

@@ -165,9 +165,5 @@ func (c *Control) CreateSSHKey(ctx context.Context, who identity.Principal, orga
 	if k.Value, err = sealed.Encrypt(ctx, c.keys, sealed.Location{ID: k.ID, Field: postgres.SSHKeyValue}, []byte(value)); err != nil {
 		return postgres.SSHKey{}, err
 	}
-	err = c.Update(ctx, func(u *postgres.Update) (err error) {
-		k, err = u.CreateSSHKey(ctx, who, k)
-		return err
-	})
-	return k, err
+	return updateResult(ctx, c, func(u *postgres.Update) (postgres.SSHKey, error) { return u.CreateSSHKey(ctx, who, k) })
 }

@@ -26,7 +26,7 @@ func TestRetention(t *testing.T) {
 	defer store.Close()
 	w, conn := newWorld(t, store), connectDatabase(t, url)
 
-	var versions, uploads []string
+	versions, uploads := make([]string, 4), make([]string, 4)
 	for i := range 4 {
 		mustUpdate(t, store, func(u *postgres.Update) error {
 			digest := "sha256:" + strings.Repeat(strconv.Itoa(i+2), 64)
@@ -35,7 +35,7 @@ func TestRetention(t *testing.T) {
 			_, errLock := u.LockStack(ctx, w.owner, w.stack.ID, postgres.LockRequest{})
 			v, err := u.WriteState(ctx, w.owner, w.stack.ID, postgres.NewState{Write: state.Write{Serial: int64(i + 2), MD5: digest[7:39]},
 				Intermediate: i == 3, Kept: &postgres.Kept{Artifact: digest}})
-			versions, uploads = append(versions, v.ID), append(uploads, c.ID)
+			versions[i], uploads[i] = v.ID, c.ID
 			return errors.Join(errCreate, errUpload, errLock, err, u.UnlockStack(ctx, w.owner, w.stack.ID, ""))
 		})
 	}

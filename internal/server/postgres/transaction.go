@@ -6,6 +6,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -109,7 +110,8 @@ func (s *Store) runView(ctx context.Context, v *View, fn func(*View) error) erro
 }
 
 // Update runs fn in a serialisable transaction and commits it when fn returns nil. It may run fn
-// several times: earlier attempts are rolled back. An error means that nothing was changed, unless
+// several times: earlier attempts are rolled back, so fn must leave its input as it was.
+// An error means that nothing was changed, unless
 // it is [ErrNotKnown] (docs/operations/database.md#transactions).
 func (s *Store) Update(ctx context.Context, fn func(*Update) error) error {
 	u, err := s.updateWithRetry(ctx, pgx.Serializable, nil, fn)
@@ -154,9 +156,26 @@ func (s *Store) auditDenials(ctx context.Context, forbidden []identity.Entry) er
 	return translateError(err)
 }
 
+// forcedRetries is set with the linker's -X flag by make retries.
+var forcedRetries string
+
+// failOnce returns fn, except that its first success ends in a serialization failure.
+func failOnce(fn func(*Update) error) func(*Update) error {
+	var failed atomic.Bool
+	return func(u *Update) error {
+		if err := fn(u); err != nil || failed.Swap(true) {
+			return err
+		}
+		return &pgconn.PgError{Code: codeSerialization}
+	}
+}
+
 // updateWithRetry runs fn in the given queues until it commits, fails for good or runs out of
 // attempts. It returns the last attempt, if there was one.
 func (s *Store) updateWithRetry(ctx context.Context, level pgx.TxIsoLevel, queues []string, fn func(*Update) error) (last *Update, err error) {
+	if forcedRetries != "" {
+		fn = failOnce(fn)
+	}
 	var chains []string // whose locks earlier attempts needed
 	for try := 1; ; try++ {
 		err := s.queues.run(ctx, slices.Concat(queues, chains), func() (err error) {

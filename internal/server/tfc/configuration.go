@@ -76,11 +76,12 @@ func createConfiguration(r *request) (apiResponse, error) {
 	if err := r.decodeBody(&wanted); err != nil {
 		return apiResponse{}, err
 	}
-	c := postgres.Configuration{AutoQueueRuns: wanted.AutoQueueRuns == nil || *wanted.AutoQueueRuns,
+	requested := postgres.Configuration{AutoQueueRuns: wanted.AutoQueueRuns == nil || *wanted.AutoQueueRuns,
 		Speculative: wanted.Speculative, Provisional: wanted.Provisional, Source: r.clientSource()}
+	var c postgres.Configuration
 	var secret string
 	err := r.update(func(u *postgres.Update) (err error) {
-		c, secret, err = u.CreateConfiguration(r.Context(), r.who, r.PathValue("workspace"), c)
+		c, secret, err = u.CreateConfiguration(r.Context(), r.who, r.PathValue("workspace"), requested)
 		return err
 	})
 	doc := newConfigurationDoc(c)
