@@ -114,7 +114,7 @@ A team or organisation token has its own identity in the audit log.`,
 	r.AddFlags(cmd)
 	r.AddJSONFlag(cmd)
 	cmd.Flags().StringVar(&in.Owner, "owner", "", "name or ID of the team or organisation that is the token `OWNER` (default: you)")
-	cmd.Flags().StringVar(&in.Role, "role", "", "`ROLE` of an organisation token: reader, state-reader, planner, applier, maintainer or owner")
+	cmd.Flags().StringVar(&in.Role, "role", "", "`ROLE` of an organisation token: reader, state-reader, planner, applier, maintainer or owner, and any +PERMISSION")
 	cmd.Flags().DurationVar(&lasts, "expires-in", 0, "token lifetime, such as 720h (default: the server's maximum, or no expiry)")
 	return cmd
 }

@@ -8,6 +8,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"slices"
 	"sync"
 	"time"
 
@@ -66,16 +67,20 @@ func (in Installation) Backup(ctx context.Context, to *artifact.Store) (*Report,
 	r := in.newReport()
 	store, err := postgres.Open(ctx, in.Database)
 	if problem.Code(err) == api.Conflict {
-		return r, in.writeBackup(ctx, to, r) // an older schema, which may have no lease
+		return r, in.writeBackup(ctx, to, r) // an older schema, which may have no lease; its secrets may need any key
 	}
 	if err != nil {
 		return nil, err
 	}
 	defer store.Close()
-	if err := in.openSecrets(ctx, store, r); err != nil {
+	keys := &artifact.UsedKeys{Keys: in.Keys}
+	in.Artifacts, to = in.Artifacts.WithKeys(keys), to.WithKeys(keys)
+	if err := openSecrets(ctx, store, keys, r); err != nil {
 		return r, err
 	}
-	return r, withoutSweeps(ctx, store, func(ctx context.Context) error { return in.writeBackup(ctx, to, r) })
+	err = withoutSweeps(ctx, store, func(ctx context.Context) error { return in.writeBackup(ctx, to, r) })
+	r.Keys = slices.DeleteFunc(r.Keys, keys.IsUnused)
+	return r, err
 }
 
 // leaseWait is how long a command waits for other maintenance to finish.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/assize-iac/assize/internal/server/artifact"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/server/sealed"
@@ -34,6 +35,8 @@ func (in Installation) inspectContents(ctx context.Context) (*Report, error) {
 	if err != nil {
 		return nil, fmt.Errorf("reading the installation from the database: %w", err)
 	}
+	keys := &artifact.UsedKeys{Keys: in.Keys}
+	in.Artifacts = in.Artifacts.WithKeys(keys)
 	if err := in.Artifacts.CheckInstallation(ctx, installation); err != nil {
 		return nil, err
 	}
@@ -47,7 +50,9 @@ func (in Installation) inspectContents(ctx context.Context) (*Report, error) {
 	if err := listWithheld(ctx, store, r); err != nil {
 		return r, err
 	}
-	return r, in.openSecrets(ctx, store, r)
+	err = openSecrets(ctx, store, keys, r)
+	r.Keys = slices.DeleteFunc(r.Keys, keys.IsUnused)
+	return r, err
 }
 
 func (in Installation) readArtifacts(ctx context.Context, store *postgres.Store, r *Report) error {
@@ -64,9 +69,9 @@ func (in Installation) readArtifacts(ctx context.Context, store *postgres.Store,
 }
 
 // openSecrets visits every secret through a rotation that changes none.
-func (in Installation) openSecrets(ctx context.Context, store *postgres.Store, r *Report) error {
+func openSecrets(ctx context.Context, store *postgres.Store, keys artifact.Keys, r *Report) error {
 	_, err := store.RotateSecrets(ctx, func(id, field string, text []byte) ([]byte, bool, error) {
-		if _, err := sealed.Open(ctx, in.Keys, sealed.Location{ID: id, Field: field}, text); err != nil {
+		if _, err := sealed.Open(ctx, keys, sealed.Location{ID: id, Field: field}, text); err != nil {
 			r.Problems = append(r.Problems, fmt.Sprintf("cannot decrypt %s of %s: %v", field, id, err))
 		} else {
 			r.Secrets++

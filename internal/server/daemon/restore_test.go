@@ -159,3 +159,16 @@ func TestVerify(t *testing.T) {
 	_, err = target.Restore(t.Context(), location)
 	wantError(t, err, "verification failed: 3 problems")
 }
+
+func TestReportListsKeysInUse(t *testing.T) {
+	t.Parallel()
+	m, _ := populatedServer(t)
+	m.Settings.ArtifactKey = artifact.NewKey() + " " + m.Settings.ArtifactKey + " " + artifact.NewKey()
+	verified, err := m.Verify(t.Context())
+	wantError(t, err, "")
+	saved, err := m.Backup(t.Context(), t.TempDir()) // the first key encrypts it
+	wantError(t, err, "")
+	if len(verified.Keys) != 1 || len(saved.Keys) != 2 || saved.Keys[1] != verified.Keys[0] {
+		t.Errorf("the server uses %v, and its backup %v", verified.Keys, saved.Keys)
+	}
+}

@@ -164,7 +164,7 @@ func (u *Update) putFirstToken(ctx context.Context, who, user identity.Principal
 	if err := u.limitExpiry(ctx, r, &created); err != nil {
 		return identity.Token{}, err
 	}
-	return token, u.putToken(ctx, who, created, "")
+	return token, u.putToken(ctx, who, created, identity.Grant{})
 }
 
 const sqlDeleteMembership = `

@@ -1,8 +1,10 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"strings"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -18,7 +20,7 @@ type TokenRequest struct {
 	Owner       string // id of the user, team or organisation
 	Description string
 	Expires     time.Time     // zero: never
-	Role        identity.Role // of an organisation's token, in all of it; a user's or a team's has those of its owner
+	Role        identity.Role // of an organisation's token, as for identity.ParseGrant; other tokens have their owner's
 	Single      bool          // unnamed; replaces the team's or organisation's previous unnamed token
 
 	// DefaultExpiry says that the user did not choose Expires, so the maximum lifetime may shorten it.
@@ -36,12 +38,15 @@ func (u *Update) CreateToken(ctx context.Context, who identity.Principal, r Toke
 	if created.CreatedBy, err = u.actsFor(ctx, who); err != nil {
 		return identity.Token{}, identity.Credential{}, err
 	}
+	grant, invalid := identity.ParseGrant(string(r.Role), identity.Scope{Organisation: created.Organisation})
+	r.Role = grant.Role
 	c := tokenCall(who, "token:create", created)
 	if r.Role != "" {
 		c.detail["role"] = string(r.Role)
+		c.targets = map[string][]string{"permissions": strings.Fields(grant.Differences())}
 	}
 	err = u.guardToken(ctx, c, created, func() error {
-		if err := u.checkRequest(r, created); err != nil {
+		if err := cmp.Or(u.checkRequest(r, created), invalid); err != nil {
 			return err
 		}
 		if err := u.refuseDisabled(ctx, who.ID); err != nil {
@@ -53,7 +58,7 @@ func (u *Update) CreateToken(ctx context.Context, who identity.Principal, r Toke
 		if !created.Expires.IsZero() {
 			c.detail["expires"] = created.Expires.Format(time.RFC3339)
 		}
-		if err := u.mayGiveToken(ctx, who, r.Role, created); err != nil {
+		if err := u.mayGiveToken(ctx, who, grant, created); err != nil {
 			return err
 		}
 		if r.Single {
@@ -61,7 +66,7 @@ func (u *Update) CreateToken(ctx context.Context, who identity.Principal, r Toke
 				return err
 			}
 		}
-		return u.putToken(ctx, who, created, r.Role)
+		return u.putToken(ctx, who, created, grant)
 	})
 	if err != nil {
 		return identity.Token{}, identity.Credential{}, err
@@ -98,12 +103,11 @@ func (v *View) actsFor(ctx context.Context, who identity.Principal) (string, err
 }
 
 // mayGiveToken refuses an organisation token with more permissions than its requester.
-func (u *Update) mayGiveToken(ctx context.Context, who identity.Principal, role identity.Role, t identity.Credential) error {
+func (u *Update) mayGiveToken(ctx context.Context, who identity.Principal, g identity.Grant, t identity.Credential) error {
 	if t.Kind != identity.OrganisationToken {
 		return nil
 	}
 
-	g := identity.Grant{Role: role, Scope: identity.Scope{Organisation: t.Organisation}}
 	own, err := u.grantsOf(ctx, who)
 	if err != nil || identity.MayGrant(own, g) {
 		return err
@@ -134,7 +138,7 @@ const sqlInsertToken = `
 		(SELECT coalesce(first_creator, created_by) FROM tokens WHERE id = @caller))`
 
 // putToken stores a token, its role and its expiry job.
-func (u *Update) putToken(ctx context.Context, who identity.Principal, t identity.Credential, role identity.Role) error {
+func (u *Update) putToken(ctx context.Context, who identity.Principal, t identity.Credential, g identity.Grant) error {
 	args := holderArgs(t.Owner)
 	if args == nil {
 		args = pgx.NamedArgs{"user": nil, "team": nil} // the organisation's own
@@ -150,7 +154,7 @@ func (u *Update) putToken(ctx context.Context, who identity.Principal, t identit
 		return err
 	}
 	if t.Kind == identity.OrganisationToken {
-		if err := u.putGrant(ctx, t.ID, identity.Grant{Role: role, Scope: identity.Scope{Organisation: t.Organisation}}); err != nil {
+		if err := u.putGrant(ctx, t.ID, g); err != nil {
 			return err
 		}
 	}

@@ -136,6 +136,10 @@ func currentOutputs(r *request) (apiResponse, error) {
 		return okResponse([]*outputDoc{}), err
 	}
 	docs, err := r.outputDocs(v.ID, true)
+	// The CLIs fetch every sensitive output of this list, and print nothing if one is refused.
+	if r.cliName() != "" && !r.mayReadState(v.ID) {
+		docs = slices.DeleteFunc(docs, func(d *outputDoc) bool { return d.Sensitive })
+	}
 	return okResponse(docs), err
 }
 

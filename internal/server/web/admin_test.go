@@ -56,3 +56,17 @@ func TestTokenForms(t *testing.T) {
 		}
 	}
 }
+
+func TestFormsAddPermissions(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	grant := []string{"holder", f.owner.who.ID, "role", "reader", "stack", "network", "permissions"}
+	f.owner.post(acme+"/roles/grant", append(grant, "team:admin")...).expectHas(422, "not a permission in this scope")
+	f.owner.submitForm(acme+"/roles/grant", append(grant, "run:apply")...).expectHas(200, "run:apply</small>")
+	f.owner.get(acme+"/audit.csv").expectHas(200, "the reader role with +run:apply in stack network")
+
+	token := []string{"description", "deploy", "days", "1", "permissions", "run:plan", "owner"}
+	f.owner.post(acme+"/tokens", append(token, f.owner.who.ID)...).expectHas(422, "an organisation token")
+	f.owner.post(acme+"/tokens", append(token, f.org.ID+":reader")...).expectHas(200)
+	f.owner.get(acme + "/tokens").findSubmatch(`reader role \S+(run:plan)`)
+}

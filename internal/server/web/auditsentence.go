@@ -198,6 +198,10 @@ func clausesOf(e identity.Entry) (clauses []string) {
 		add(renamed(e.Detail, "name"), "rename team {name} to {now}")
 		add(e.Detail["now"] == "" && e.Detail["group"] != "", "map group {group} to team {name}")
 		add(e.Detail["now"] == "" && e.Detail["group"] == "", "remove the group of team {name}")
+	case "role:grant", "role:revoke":
+		add(e.Detail["permissions"] != "", strings.Replace(phraseOf(e), "{role} role", "{role} role with {permissions}", 1))
+	case "token:create":
+		add(e.Detail["role"] != "", phraseOf(e)+" as {role} {permissions}")
 	case "variable:change":
 		add(true, phraseOf(e))
 		add(renamed(e.Detail, "key"), "rename it to {now}")

@@ -19,6 +19,7 @@ func TestDescribeEntry(t *testing.T) {
 			"ada moved stack app to project prj_1 and changed description, tool of stack app."},
 		{"stack:change", map[string]string{"name": "app", "settings": "agent-pool-id, auto-apply, description", "settings.agent-pool-id": "stk_2", "settings.auto-apply": "false"},
 			"ada changed the settings of stack app: agent-pool-id to dns, auto-apply to off, description."},
+		{"token:create", map[string]string{"description": "CI", "owner": "acme", "role": "reader", "permissions": "+run:apply"}, "ada created token CI for acme as reader +run:apply."},
 		{"ssh_key:delete", map[string]string{"name": "deploy"}, "ada deleted SSH key deploy."},
 		{"team:add_member", map[string]string{"name": "sre", "user": "usr_1"}, "ada added grace to team sre."},
 		{"team:remove_member", map[string]string{"name": "sre", "user": "usr_gone"}, "ada removed usr_gone from team sre."},

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
+	"strings"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/identity"
@@ -94,6 +95,9 @@ func (s *server) submittedGrant(r *request) (identity.Grant, error) {
 func (s *server) grantRole(r *request) error {
 	g, err := s.submittedGrant(r)
 	if err == nil {
+		g, err = identity.ParseGrant(r.addPermissions(string(g.Role)), g.Scope)
+	}
+	if err == nil {
 		err = control.Change(r.ctx, s.control, r.who, (*postgres.Update).Grant, r.formField("holder"), g)
 	}
 	return r.finishForm(err, "/roles", "Role granted.")
@@ -105,4 +109,9 @@ func (s *server) revokeRole(r *request) error {
 		err = control.Change(r.ctx, s.control, r.who, (*postgres.Update).Revoke, r.formField("holder"), g)
 	}
 	return r.finishForm(err, "/roles", "Role revoked.")
+}
+
+// addPermissions returns a role with the form's further permissions, such as applier+variable:write.
+func (r *request) addPermissions(role string) string {
+	return strings.Join(append([]string{role}, r.Form["permissions"]...), "+")
 }

@@ -72,6 +72,10 @@ func (s *server) createToken(r *request) error {
 		return err
 	}
 	owner, role, _ := strings.Cut(r.formField("owner"), ":") // only an organisation's token has its own role
+	role = r.addPermissions(role)
+	if strings.HasPrefix(role, "+") {
+		return problem.New(api.Invalid, "only an organisation token can have further permissions").WithHint("clear them, or grant them to the user or team")
+	}
 	token, err := s.control.CreateToken(r.ctx, r.who, postgres.TokenRequest{Owner: owner, Role: identity.Role(role), Description: r.formField("description"), Expires: expires})
 	if err != nil {
 		return err
