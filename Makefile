@@ -1,6 +1,6 @@
 # Needs Go, git, make and bash; the other tools are built or
 # downloaded on first use and kept outside the checkout (tools/build). Only e2e and bench also need
-# micromamba (tools/install), and apt unless PgBouncer and Chromium are in PATH. They and check need Node.js;
+# micromamba (tools/install), and apt unless PgBouncer, promtool and Chromium are in PATH. They and check need Node.js;
 # race needs a C compiler.
 
 SHELL := /bin/bash
@@ -154,7 +154,7 @@ race: go-version ## run the tests of the concurrent packages with the race detec
 	CGO_ENABLED=1 GOGC=400 GORACE=atexit_sleep_ms=0 .bin/gotest -tags integration -race -vet=off -run 'Parallel|Instances|Interrupted|Forced' ./internal/runner
 
 e2e: build ## test with the real AWS provider on moto, OpenTofu 1.9 and 1.12, Terraform 1.15, nginx, PgBouncer, Gitea and Chromium; needs micromamba and Node.js
-	@tools/install providers moto nginx pgbouncer tofu-1.9 terraform-1.15 terragrunt-1.0 act actionlint docker-compose gitea glab tflint checkov github-openapi chromium node_modules
+	@tools/install providers moto nginx pgbouncer tofu-1.9 terraform-1.15 terragrunt-1.0 act actionlint docker-compose gitea glab tflint checkov github-openapi chromium node_modules promtool helm
 	@tools/build $(RUN_TOOLS) gotest postgres terraform-provider-time
 	@tools/mirror
 	@[ "$$(git rev-parse --is-shallow-repository)" = false ] || git fetch --quiet --unshallow # the previous release is built

@@ -29,8 +29,9 @@ func newDoctorCmd(g *globals) *cobra.Command {
 		Use:   "doctor",
 		Short: "Check the installation and suggest fixes",
 		Long: `Check OpenTofu or Terraform, Git, sandbox support, disk space, certificate
-authorities, the proxy, Postgres and the server connection. Connections time out
-after 20 seconds. Exit with 1 if a check fails.
+authorities, the proxy, Postgres and its role's rights, the data directory's
+owner, and the server's connection and pauses. Connections time out after 20
+seconds. Exit with 1 if a check fails.
 
 Problems that mainly affect servers and agents are warnings. On those machines,
 use --strict with the service's user and environment.`,
@@ -73,7 +74,7 @@ func runChecks(ctx context.Context, r *command.Connection) []doctor.Result {
 	results := []doctor.Result{run("tool", doctor.Tool), run("git", doctor.Git), run("sandbox", doctor.Sandbox),
 		run("disk", doctor.Disk), run("ca", doctor.Certificates), run("proxy", doctor.Proxy),
 		run("postgres", doctor.Postgres), run("server", func(ctx context.Context) doctor.Result { return checkConnection(ctx, r) }),
-		run("providers", doctor.ProviderHost)}
+		run("providers", doctor.ProviderHost), run("data", doctor.Data)}
 	return append(results, listPauses(ctx, r)...)
 }
 

@@ -53,6 +53,10 @@ server:
     type: ClusterIP
     clusterIP: ""
     annotations: {}
+  # A ServiceMonitor and alert rules for the Prometheus Operator. existingSecret needs ASSIZE_METRICS_TOKEN.
+  monitoring:
+    enabled: false
+    labels: {}
   # Routes the host of url. The controller must allow large bodies and long polls.
   ingress:
     enabled: false

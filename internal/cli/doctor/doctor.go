@@ -104,7 +104,7 @@ func Git(ctx context.Context) Result {
 	return Result{Status: OK, Detail: version}
 }
 
-// Postgres reads the schema version at DATABASE_URL, or else finds the programs for the
+// Postgres checks the role's rights and the schema at DATABASE_URL, or else finds the programs for the
 // built-in database.
 func Postgres(ctx context.Context) Result {
 	url := os.Getenv("DATABASE_URL")
@@ -118,7 +118,11 @@ func Postgres(ctx context.Context) Result {
 		}
 		return Result{Status: OK, Detail: programs.Version()}
 	}
-	store, err := postgres.Open(ctx, url)
+	var store *postgres.Store
+	err := postgres.CheckRights(ctx, url)
+	if err == nil {
+		store, err = postgres.Open(ctx, url)
+	}
 	switch {
 	case err == nil:
 		store.Close()

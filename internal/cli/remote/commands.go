@@ -49,7 +49,7 @@ func NewStateCommands(shared *command.Globals) []*cobra.Command {
 	g := &globals{shared}
 	return []*cobra.Command{
 		newStatePullCmd(g), newStatePushCmd(g), newStateVersionsCmd(g), newStateRollbackCmd(g), newStateDeleteVersionCmd(g),
-		newStateImportCmd(g), newStateQuarantineCmd(g), newStateDeletedCmd(g), newStateSurvivingCmd(g),
+		newStateImportCmd(g), newStateExportCmd(g), newStateQuarantineCmd(g), newStateDeletedCmd(g), newStateSurvivingCmd(g),
 	}
 }
 

@@ -49,6 +49,11 @@ func (g *globals) statePull(ctx context.Context, r *connection, called, version,
 	if err != nil {
 		return err
 	}
+	return g.downloadVersion(ctx, r, v, path)
+}
+
+// downloadVersion writes a verified state to a private file, or to standard output if path is empty.
+func (g *globals) downloadVersion(ctx context.Context, r *connection, v v1.StateVersion, path string) error {
 	body, err := r.Open(ctx, v1.DownloadState{Version: v.ID})
 	if err != nil {
 		return err

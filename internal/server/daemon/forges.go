@@ -22,7 +22,9 @@ import (
 func (s *Server) startForges(ctx context.Context, outbound http.RoundTripper) *control.Forges {
 	took := prometheus.NewHistogramVec(prometheus.HistogramOpts{Name: "assize_forge_request_seconds", Help: "Duration of requests to forge APIs."}, []string{"method", "code"})
 	left := prometheus.NewGaugeVec(prometheus.GaugeOpts{Name: "assize_forge_rate_limit_remaining", Help: "Requests left, as last reported by a forge."}, []string{"forge"})
-	s.metrics.registry.MustRegister(took, left)
+	sent := prometheus.NewCounter(prometheus.CounterOpts{Name: "assize_forge_requests_total", Help: "Requests to forge APIs."})
+	failed := prometheus.NewCounter(prometheus.CounterOpts{Name: "assize_forge_errors_total", Help: "Requests that a forge refused, failed or did not answer."})
+	s.metrics.registry.MustRegister(took, left, sent, failed)
 	s.working.Go(func() {
 		for ; ctx.Err() == nil; executor.Sleep(ctx, time.Hour) {
 			if err := s.control.MaintainForges(ctx); err != nil && ctx.Err() == nil {
@@ -33,6 +35,10 @@ func (s *Server) startForges(ctx context.Context, outbound http.RoundTripper) *c
 	return &control.Forges{Find: kinds.Find, Transport: func(c forge.Connection) http.RoundTripper {
 		measured := promhttp.InstrumentRoundTripperDuration(took, promhttp.RoundTripperFunc(func(r *http.Request) (*http.Response, error) {
 			res, err := outbound.RoundTrip(r)
+			sent.Inc()
+			if err != nil || isForgeFailure(res.StatusCode) {
+				failed.Inc()
+			}
 			if err == nil && c.Sealed != nil { // a connection that is never stored gets no series
 				if n, err := strconv.Atoi(cmp.Or(res.Header.Get("X-RateLimit-Remaining"), res.Header.Get("RateLimit-Remaining"))); err == nil {
 					left.WithLabelValues(c.ID).Set(float64(n))
@@ -49,4 +55,9 @@ func (s *Server) forgeRoutes(mux *http.ServeMux) {
 	s.metrics.registry.MustRegister(received)
 	receiver := &webhook.Receiver{Control: s.control, Store: s.store, Failed: s.logFailure, Count: func(result string) { received.WithLabelValues(result).Inc() }}
 	receiver.Register(mux)
+}
+
+// isForgeFailure leaves out the statuses that answer a question, such as 404.
+func isForgeFailure(status int) bool {
+	return status >= 500 || status == http.StatusUnauthorized || status == http.StatusForbidden || status == http.StatusTooManyRequests
 }

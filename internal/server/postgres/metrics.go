@@ -57,3 +57,38 @@ func (s *Store) queryCounts(ctx context.Context, query string) (map[string]int, 
 	})
 	return all, err
 }
+
+// A PoolLoad counts the agents that take a pool's runs, and the attempts that wait for them.
+type PoolLoad struct {
+	Organisation, Name string
+	Online, Queued     int
+}
+
+const sqlPoolLoads = `
+	SELECT o.name, p.name,
+		(SELECT count(*) FROM agents WHERE pool = p.id AND status = 'active' AND seen_at > now() - interval '1 minute'),
+		(SELECT count(*) FROM run_attempts WHERE status = 'queued' AND queue = p.id AND run IS NOT NULL)
+	FROM agent_pools p JOIN organisations o ON o.id = p.organisation`
+
+// PoolLoads returns the load of every agent pool.
+func (s *Store) PoolLoads(ctx context.Context) ([]PoolLoad, error) {
+	return queryRows(ctx, s, sqlPoolLoads, nil, pgx.RowToStructByPos[PoolLoad])
+}
+
+const sqlRecentFailedApplies = `
+	SELECT count(*) FROM runs WHERE NOT expired AND ended_at > now() - interval '1 hour' AND stage = 'failed' AND record->>'granted' IS NOT NULL`
+
+// RecentFailedApplies returns the number of applies that failed in the last hour.
+func (s *Store) RecentFailedApplies(ctx context.Context) (n int, err error) {
+	err = s.pool.QueryRow(ctx, sqlRecentFailedApplies).Scan(&n)
+	return n, translateError(err)
+}
+
+const sqlUndecidedStacks = `
+	SELECT count(DISTINCT owner) FROM undecided_states`
+
+// UndecidedStacks returns the number of stacks whose surviving state awaits a decision.
+func (s *Store) UndecidedStacks(ctx context.Context) (n int, err error) {
+	err = s.pool.QueryRow(ctx, sqlUndecidedStacks).Scan(&n)
+	return n, translateError(err)
+}

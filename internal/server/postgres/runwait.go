@@ -118,3 +118,21 @@ func (s *Store) RunWaits(ctx context.Context, id string) (map[string]wait.Wait, 
 	}
 	return waits, err
 }
+
+// The runs that wait for the same thing on a stack have the same cause, so the first stands for them.
+const sqlLongestWaiting = `
+	SELECT id FROM (SELECT DISTINCT ON (stack, stage, waiting) id, position FROM runs
+		WHERE ended_at IS NULL AND stage IN ('queued', 'plan_queued', 'planning', 'checking', 'apply_queued')
+		ORDER BY stack, stage, waiting, position) first ORDER BY position LIMIT 5000`
+
+// OldestWaits returns the longest current wait of each cause.
+func (s *Store) OldestWaits(ctx context.Context) (map[wait.Cause]time.Duration, error) {
+	facts, err := s.selectWaitFacts(ctx, sqlLongestWaiting, nil)
+	oldest := map[wait.Cause]time.Duration{}
+	for _, f := range facts {
+		if cause := wait.Explain(f).Cause; cause != "" {
+			oldest[cause] = max(oldest[cause], f.Waited)
+		}
+	}
+	return oldest, err
+}

@@ -70,8 +70,9 @@ spec:
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 900
+          # Not /readyz: a database failover would empty the Service, and end the clients that follow a run.
           readinessProbe:
-            httpGet: {path: /readyz, port: api, scheme: {{ $scheme }}}
+            httpGet: {path: /healthz, port: api, scheme: {{ $scheme }}}
             periodSeconds: 5
             timeoutSeconds: 5
           livenessProbe:
