@@ -112,7 +112,10 @@ func TestPullRequestOnFakeGitHub(t *testing.T) {
 	connected := fake.Connect(j.api, j.client, "https://"+j.host, "default", repositoryName, "")
 	j.runJourney()
 	rollout := regexp.MustCompile(`/rollouts/\w+`).FindString(j.conversation())
-	j.run("/usr/bin/env", "node", installedPath(t, "browser/pages.mjs"), "/setup", rollout, "/orgs/default/repositories/"+connected.ID, "/orgs/default/modules")
+	stack := regexp.MustCompile(`[\w-]+-[0-9a-f]{8}\b`).FindString(j.run(*assize, "stack", "list"))
+	j.setenv("SCREENSHOTS=" + os.Getenv("SCREENSHOTS"))
+	j.run("/usr/bin/env", "node", installedPath(t, "browser/pages.mjs"), "/setup", rollout, "/orgs/default/repositories/"+connected.ID, "/orgs/default/modules",
+		"/orgs/default/runs", "/orgs/default/stacks/"+stack)
 	j.run(*assize, "repo", "disconnect", repositoryName)
 	app, err := github.New(forge.Connection{URL: fake.URL, AppID: githubtest.AppID, Account: githubtest.Slug},
 		forge.Credentials{PrivateKey: githubtest.PrivateKey()}, http.DefaultTransport)

@@ -111,6 +111,20 @@ func Explain(f Facts) Wait {
 	return f.explainServer()
 }
 
+// IsStuck reports whether a run needs attention: it waits for a person, or has queued for five minutes.
+func IsStuck(f Facts) bool {
+	isLong := f.Waited >= 5*time.Minute
+	switch Explain(f).Cause {
+	case "":
+		return false
+	case Busy, Actions, Starting, Stopping:
+		return isLong
+	case RunAhead:
+		return isLong || f.Lock.Run.Reviewable() || f.Lock.Run == run.StageUncertain
+	}
+	return true
+}
+
 func (f Facts) explainLock() Wait {
 	l := f.Lock
 	if l == nil {

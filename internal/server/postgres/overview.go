@@ -5,7 +5,10 @@ import (
 	"context"
 	"slices"
 
+	"github.com/jackc/pgx/v5"
+
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/run/wait"
 )
 
 // An Overview lists the items that need attention in an organisation, newest first.
@@ -17,6 +20,8 @@ type Overview struct {
 
 	FailedChecks []*Run        // for drift
 	Held         []StackSource // locked by pull requests
+	Stuck        []*Run        // each has a Wait; oldest first
+	Outdated     []string      // names of the stacks that a surviving state holds
 }
 
 // Planned runs of pull requests come last, so that one large rollout cannot crowd out the rest.
@@ -47,15 +52,36 @@ func (v *View) Overview(ctx context.Context, who identity.Principal, organisatio
 	if err := v.tx.QueryRow(ctx, sqlOverview, planned, args).Scan(&waiting, &failed, &drifted, &failedChecks, &locked); err != nil {
 		return o, err
 	}
-	runs, err := v.loadListedRuns(ctx, who, args, slices.Concat(waiting, failed, drifted, failedChecks))
+	var stuck []string
+	if stuck, o.Outdated, err = v.findStuck(ctx, args); err != nil {
+		return o, err
+	}
+	runs, err := v.loadListedRuns(ctx, who, args, slices.Concat(stuck, waiting, failed, drifted, failedChecks))
 	if err != nil {
 		return o, err
 	}
 	o.Waiting, o.Failed, o.Drifted, o.FailedChecks = pickRuns(runs, waiting), pickRuns(runs, failed), pickRuns(runs, drifted), pickRuns(runs, failedChecks)
+	o.Stuck = pickRuns(runs, stuck)
 	slices.SortFunc(o.Waiting, func(a, b *Run) int { return cmp.Compare(b.Position, a.Position) })
 	o.Held, err = v.stackSources(ctx, who, organisation, sqlHeldStacks, args)
 	if err == nil && len(locked) > 0 {
 		o.Locked, _, err = v.Stacks(ctx, who, StackQuery{Organisation: organisation, IDs: locked, Limit: limit})
 	}
 	return o, err
+}
+
+const sqlMayBeStuck = `
+	WITH visible AS NOT MATERIALIZED (
+		SELECT id, name FROM stacks WHERE organisation = @organisation AND (@whole OR project = ANY (@projects) OR id = ANY (@stacks)))
+	SELECT array(SELECT r.id FROM runs r JOIN visible s ON s.id = r.stack
+			WHERE ended_at IS NULL AND stage IN ('queued', 'plan_queued', 'planning', 'checking', 'apply_queued') ORDER BY position LIMIT @limit),
+		array(SELECT DISTINCT name FROM state_holds JOIN visible ON id = stack ORDER BY name LIMIT @limit)`
+
+// findStuck returns the IDs of the stuck runs, and the names of the held stacks.
+func (v *View) findStuck(ctx context.Context, args pgx.NamedArgs) (runs, stacks []string, err error) {
+	if err := v.tx.QueryRow(ctx, sqlMayBeStuck, planned, args).Scan(&runs, &stacks); err != nil {
+		return nil, nil, err
+	}
+	facts, err := v.readWaitFacts(ctx, runs)
+	return slices.DeleteFunc(runs, func(id string) bool { return !wait.IsStuck(facts[id]) }), stacks, err
 }

@@ -220,3 +220,19 @@ func (u *Update) StartDrift(ctx context.Context, who identity.Principal, id stri
 		return u.queueCommands(ctx, id, v1.RolloutDrift, remote.Command{Verb: "plan", By: u.starter(who)})
 	})
 }
+
+const sqlRepositoryEdges = `
+	SELECT jsonb_path_query(graph::jsonb, '$.edges[*] ? (@.kind != "uses_module" && (@.from == $key || @.to == $key))', jsonb_build_object('key', @key::text))
+	FROM repository_graphs WHERE repository = @repository`
+
+// RepositoryEdges returns the dependencies of and on one stack of a repository's default branch.
+func (v *View) RepositoryEdges(ctx context.Context, who identity.Principal, repository, key string) ([]api.Edge, error) {
+	if _, err := v.Repository(ctx, who, repository); err != nil {
+		return nil, err
+	}
+	rows, err := v.tx.Query(ctx, sqlRepositoryEdges, pgx.NamedArgs{"repository": repository, "key": key})
+	if err != nil {
+		return nil, err
+	}
+	return pgx.CollectRows(rows, pgx.RowTo[api.Edge])
+}

@@ -29,6 +29,7 @@ func rolloutCalls(ctx context.Context, who identity.Principal, r *remote.Rollout
 		"RolloutDocument":   func(u *postgres.Update) error { _, err := u.RolloutDocument(ctx, who, r.ID); return err },
 		"RepositoryGraphAt": func(u *postgres.Update) error { _, err := u.RepositoryGraphAt(ctx, who, r.Repository, ""); return err },
 		"RepositoryGraph":   func(u *postgres.Update) error { _, err := u.RepositoryGraph(ctx, who, r.Repository); return err },
+		"RepositoryEdges":   func(u *postgres.Update) error { _, err := u.RepositoryEdges(ctx, who, r.Repository, "app"); return err },
 		"CommandRollout": func(u *postgres.Update) error {
 			return u.CommandRollout(ctx, who, r.ID, remote.Command{Verb: "plan"}, "")
 		},

@@ -132,6 +132,7 @@ type RunQuery struct {
 	StackNames []string
 	Search     string // substring of the ID, message, commit, creator or stack
 	Before     int64  // position
+	Applied    bool   // only those whose apply has started
 
 	Offset, Limit int
 }
@@ -145,6 +146,7 @@ const sqlFindRuns = `
 			AND (coalesce(cardinality(@sources::text[]), 0) = 0 OR r.source = ANY (@sources))
 			AND (coalesce(cardinality(@operations::text[]), 0) = 0 OR r.operation = ANY (@operations))
 			AND (coalesce(cardinality(@names::text[]), 0) = 0 OR s.name = ANY (@names))
+			AND (NOT @applied::boolean OR r.record->>'granted' IS NOT NULL)
 			AND (@search = '' OR strpos(lower(concat_ws(' ', r.id, r.record #>> '{request,message}', r.record #>> '{request,commit}',
 				r.record #>> '{creator,name}', r.record #>> '{rollout,key}', CASE WHEN @stack = '' THEN s.name END)), lower(@search)) > 0))
 	SELECT array(SELECT id FROM found ORDER BY position DESC OFFSET @offset LIMIT @limit), (SELECT count(*) FROM found)`
@@ -166,7 +168,7 @@ func (v *View) Runs(ctx context.Context, who identity.Principal, q RunQuery) (ru
 		return nil, 0, err
 	}
 	args := pgx.NamedArgs{"organisation": q.Organisation, "stack": q.Stack, "before": q.Before, "stages": toStrings(q.Stages), "sources": toStrings(q.Sources),
-		"operations": q.Operations, "names": q.StackNames, "search": q.Search, "offset": q.Offset, "limit": q.Limit}
+		"operations": q.Operations, "names": q.StackNames, "search": q.Search, "applied": q.Applied, "offset": q.Offset, "limit": q.Limit}
 	addVisibilityArgs(slices.DeleteFunc(grants, func(g identity.Grant) bool { return !g.Permissions().Has(identity.RunRead) }), q.Organisation, args)
 	var ids []string
 	if err := v.tx.QueryRow(ctx, sqlFindRuns, args).Scan(&ids, &total); err != nil {

@@ -12,6 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/report/review"
 )
 
 func formatFuncs() template.FuncMap {
@@ -21,8 +22,8 @@ func formatFuncs() template.FuncMap {
 		"split": strings.Split, "odd": func(n int) bool { return n%2 == 1 },
 		"count": problem.Count, "join": strings.Join, "trimPrefix": strings.TrimPrefix, "past": func(t time.Time) bool { return !t.IsZero() && time.Now().After(t) },
 		"policyChangeSummary": report.PolicyChangeSummary, "policyChangeOutcome": report.PolicyChangeOutcome, "policyChangeFindings": report.PolicyChangeFindings,
-		"permissions": identity.Permissions,
-		"stageTimes":  report.StageTimes, "runTitle": runTitle, "tagText": tagText, "statusName": report.StatusName, "stackLabel": stackLabel, "inProgress": inProgress, "leadingTone": leadingTone,
+		"permissions": identity.Permissions, "groupRuns": groupRuns, "parseRows": review.ParseRows,
+		"stageTimes": report.StageTimes, "runTitle": runTitle, "tagText": tagText, "statusName": report.StatusName, "stackLabel": stackLabel, "inProgress": inProgress, "leadingTone": leadingTone,
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 )
 
 func TestPageShowsEveryChange(t *testing.T) {
-	page := template.Must(template.New("").Funcs(formatFuncs()).Funcs(pageFuncs()).ParseFS(files, "templates/run.changes.html"))
+	page := template.Must(template.New("").Funcs(formatFuncs()).Funcs(pageFuncs()).ParseFS(files, "templates/run.changes.html", "templates/diff.part.html"))
 	rapid.Check(t, func(t *rapid.T) {
 		c := reviewtest.Generate(t)
 		var html strings.Builder

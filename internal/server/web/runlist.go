@@ -68,6 +68,51 @@ func (s *server) exportRuns(r *request) error {
 	return r.writeCSV("runs", []string{"id", "stack", "title", "status", "add", "change", "destroy", "operation", "source", "started_by", "commit", "created", "url"}, rows)
 }
 
+// A runGroup is the runs of one pull request on a page, or else a single run without a title.
+type runGroup struct {
+	Title string
+	Rows  []runRow
+}
+
+// A runRow leaves out what its page or its group says.
+type runRow struct {
+	Run                  *postgres.Run
+	ShowStack, ShowTitle bool
+}
+
+// groupRuns gathers the runs of each pull request at the place of its first.
+func groupRuns(runs []*postgres.Run) (groups []*runGroup) {
+	byKey := map[string]*runGroup{}
+	for _, x := range runs {
+		key := x.ID
+		if x.Rollout != nil && x.Rollout.PullRequest > 0 {
+			key = x.Request.Repository + "#" + strconv.Itoa(x.Rollout.PullRequest)
+		}
+		g := byKey[key]
+		if g == nil {
+			g = &runGroup{}
+			byKey[key], groups = g, append(groups, g)
+		} else {
+			g.Title, g.Rows[0].ShowTitle = runTitle(g.Rows[0].Run), false
+		}
+		g.Rows = append(g.Rows, runRow{Run: x, ShowStack: true, ShowTitle: g.Title == ""})
+	}
+	return groups
+}
+
+// Groups returns the list's rows. A chosen order, and the history of one stack, stay as they are.
+func (l runList) Groups() (groups []*runGroup) {
+	r := l.Controls.r
+	ofAllStacks := r.PathValue("stack") == ""
+	if ofAllStacks && r.queryValue("sort") == "" {
+		return groupRuns(l.Rows)
+	}
+	for _, x := range l.Rows {
+		groups = append(groups, &runGroup{Rows: []runRow{{Run: x, ShowStack: ofAllStacks, ShowTitle: true}}})
+	}
+	return groups
+}
+
 // runTitle returns a run's name in a list.
 func runTitle(x *postgres.Run) string {
 	switch {

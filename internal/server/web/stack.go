@@ -101,7 +101,7 @@ type tab struct {
 
 // Tabs returns the stack's pages.
 func (stackPage) Tabs() []tab {
-	return []tab{{"Runs", "", identity.RunRead}, {"Resources", "/resources", identity.StateRead}, {"Outputs", "/outputs", identity.StateOutputs},
+	return []tab{{"Summary", "", identity.RunRead}, {"Resources", "/resources", identity.StateRead}, {"Outputs", "/outputs", identity.StateOutputs},
 		{"State", "/states", identity.StackRead}, {"Quarantine", "/quarantine", identity.StateRecover}, {"Variables", "/variables", identity.VariableRead},
 		{"Policies", "/policies", identity.PolicyRead}, {"Notifications", "/notifications", identity.StackAdmin}, {"Sharing", "/sharing", identity.StackRead},
 		{"Settings", "/settings", identity.StackRead}}
@@ -165,7 +165,7 @@ func (s *server) stackRuns(r *request, k stackPage) (err error) {
 	d.LacksHTTPS = strings.HasPrefix(s.URL, "http://")
 	_, d.Host, _ = strings.Cut(s.URL, "://")
 	d.CloudBlock = fmt.Sprintf(cloudBlock, d.Host, r.org.Name, k.Name)
-	return k.renderTab("stack", "Runs", d)
+	return k.renderTab("stack", "Summary", d)
 }
 
 // Unsettled reports whether the stack is locked or its run is unfinished, so that its page follows the changes of others.
