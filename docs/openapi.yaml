@@ -5826,7 +5826,7 @@ paths:
               additionalProperties: false
               properties:
                 force:
-                  description: adopt it although it does not follow the current state
+                  description: adopt it although it does not follow the current state, or its stack has a later name
                   type: boolean
                 stack:
                   description: id of the stack that takes the state of a lost one; defaults to the held stack
@@ -9858,6 +9858,9 @@ components:
           description: of the held stack, if it has a state
           type: integer
         id:
+          type: string
+        later_name:
+          description: name that the stack got after the backup
           type: string
         lineage:
           type: string

@@ -7,6 +7,7 @@ import "time"
 type SurvivingState struct {
 	ID            string    `json:"id"`
 	Name          string    `json:"name" doc:"ORGANISATION/NAME of the stack that wrote it, or its id if the name is unknown"`
+	LaterName     string    `json:"later_name,omitempty" doc:"name that the stack got after the backup"`
 	Stack         string    `json:"stack,omitempty" doc:"id of the held stack; absent if the database lacks it"`
 	Readable      bool      `json:"readable" doc:"false if it is damaged or its key is missing; serial, lineage and resources are then unknown"`
 	Serial        int64     `json:"serial"`
@@ -17,7 +18,7 @@ type SurvivingState struct {
 	Superseded    bool      `json:"superseded,omitzero" doc:"a later surviving state continues it"`
 }
 
-// ListSurvivingStates lists the undecided states that the caller may recover, or all for a site administrator.
+// ListSurvivingStates lists the undecided states of the stacks that the caller sees, or all for a site administrator.
 type ListSurvivingStates struct {
 	Paging
 }
@@ -37,7 +38,7 @@ func (DownloadSurvivingState) Route() string { return "GET /v1/surviving-states/
 type AdoptSurvivingState struct {
 	State string `path:"state" json:"-" doc:"id of the surviving state"`
 	Stack string `json:"stack,omitempty" doc:"id of the stack that takes the state of a lost one; defaults to the held stack"`
-	Force bool   `json:"force,omitzero" doc:"adopt it although it does not follow the current state"`
+	Force bool   `json:"force,omitzero" doc:"adopt it although it does not follow the current state, or its stack has a later name"`
 }
 
 // Route returns the method and path.

@@ -78,7 +78,7 @@ func runChecks(ctx context.Context, r *command.Connection) []doctor.Result {
 	return append(results, listPauses(ctx, r)...)
 }
 
-// listPauses returns a note for each pause of the server, if the check of the connection has made one.
+// listPauses returns the server's pauses and holds, if the check of the connection has made one.
 func listPauses(ctx context.Context, r *command.Connection) (notes []doctor.Result) {
 	ctx, cancel := context.WithTimeout(ctx, 5*time.Second)
 	defer cancel()
@@ -89,6 +89,11 @@ func listPauses(ctx context.Context, r *command.Connection) (notes []doctor.Resu
 	for _, p := range pauses.Items {
 		w := wait.Explain(wait.Facts{Pauses: []v1.Pause{p}})
 		notes = append(notes, doctor.Result{Name: "pause", Status: doctor.Note, Detail: w.Message, Fix: w.Hint})
+	}
+	var surviving v1.Page[v1.SurvivingState]
+	if r.Ask(ctx, v1.ListSurvivingStates{}, &surviving) == nil && len(surviving.Items) > 0 {
+		notes = append(notes, doctor.Result{Name: "restore", Status: doctor.Warning,
+			Detail: "states that are newer than the restored database hold their stacks", Fix: "assize state surviving list"})
 	}
 	return notes
 }

@@ -10,15 +10,15 @@ groups:
           summary: No Assize server can be scraped and reach its database.
           runbook_url: https://github.com/assize-iac/assize/blob/main/docs/operations/alerts.md#assizedown
       - alert: AssizeRunWaiting
-        expr: max without (instance, pod) (assize_oldest_wait_seconds{cause!~"pause|lock|run_ahead|actions"}) > 900
-        for: 5m
+        expr: max without (instance, pod) (assize_oldest_wait_seconds{cause!~"pause|lock|run_ahead|actions"}) > 60
+        for: 15m # not in the threshold, because a wait's age includes any pause before it
         labels: {severity: warning}
         annotations:
           summary: A run has waited over 15 minutes for the platform.
           runbook_url: https://github.com/assize-iac/assize/blob/main/docs/operations/alerts.md#assizerunwaiting
       - alert: AssizeRunBlocked
         expr: max without (instance, pod) (assize_oldest_wait_seconds{cause=~"lock|run_ahead|actions"}) > 4 * 3600
-        for: 5m
+        for: 30m
         labels: {severity: warning}
         annotations:
           summary: A run has waited over four hours for a lock, another run or a GitHub Actions job.

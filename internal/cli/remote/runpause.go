@@ -77,8 +77,12 @@ func (g *globals) pauseServer(ctx context.Context, r *connection, l v1.LaunchCon
 	if err != nil {
 		return err
 	}
+	now, _, err := r.listPauses(ctx)
+	if err != nil {
+		return err
+	}
 	for _, p := range earlier {
-		if p.SetBy == created.SetBy && p.Reason == l.Reason && (p.ID != v1.DefaultPause || !separate) {
+		if !separate || !slices.ContainsFunc(now, func(other v1.Pause) bool { return other.ID == p.ID }) {
 			g.printPause(r, "Replaced", p)
 		} else {
 			g.printPause(r, "Also in force", p)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"slices"
 
 	"github.com/spf13/cobra"
 
@@ -95,6 +96,7 @@ network:prod or acme/infra//network:prod.`,
 
 // A stackDetails is a stack with the details to display.
 type stackDetails struct {
+	held bool // for a state that survived a restore
 	v1.Stack
 	Description string            `json:"description,omitempty"`
 	Tags        map[string]string `json:"tags,omitempty"`
@@ -125,6 +127,8 @@ func (g *globals) stackShow(ctx context.Context, r *connection, s v1.Stack) erro
 		return page.JSON(g.Out, doc)
 	}
 	doc.Project = cmp.Or(r.projectNames(ctx)[s.Project], s.Project)
+	surviving, _ := r.listSurviving(ctx, false) // older servers lack the route
+	doc.held = slices.ContainsFunc(surviving, func(x v1.SurvivingState) bool { return x.Stack == s.ID || x.LaterName == s.Name })
 	return doc.printText(g)
 }
 
@@ -146,6 +150,9 @@ func (s stackDetails) printText(g *globals) error {
 	default:
 		p.Line(2, fmt.Sprintf("state    serial %d, %s, %s, since %s by %s: %s", v.Serial, page.Plural(v.Resources, "resource"),
 			page.Plural(int(v.Size), "byte"), command.FormatTime(v.Created), page.Visible(v.Writer.Name), v.ID))
+	}
+	if s.held {
+		p.Line(2, "held     a newer state has survived a restore; see assize state surviving list")
 	}
 	switch l := s.Lock; {
 	case l == nil:

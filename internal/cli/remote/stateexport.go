@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -8,6 +9,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -21,7 +23,7 @@ import (
 
 const stateExportHelp = `Writes ORGANISATION/STACK.tfstate, with its secrets, below a new or empty DIR.
 Covers the stacks that you can see in all of your organisations, or in that of
---organisation. Fails if one of their states is left out.
+--organisation. Fails if one of their states is left out or is being applied.
 See docs/operations/leave.md.`
 
 func newStateExportCmd(g *globals) *cobra.Command {
@@ -56,14 +58,24 @@ func (g *globals) exportStates(ctx context.Context, r *connection, dir string) e
 	}
 
 	exported, missing := []exportedState{}, 0
+	for _, x := range surviving {
+		isWanted := r.Organisation == "" || strings.HasPrefix(x.Name, r.Organisation+"/")
+		if x.Stack == "" && isWanted {
+			fmt.Fprintf(g.Err, "%s: the stack was lost in a restore; see assize state surviving list\n", page.Visible(x.Name))
+			missing++
+		}
+	}
 	for _, name := range slices.Sorted(maps.Keys(stacks)) {
 		x := exportedState{File: name + ".tfstate"}
+		unsettled := r.checkSettled(ctx, stacks[name])
 		x.StateVersion, err = r.findStateVersion(ctx, stacks[name], "")
 		switch {
 		case slices.ContainsFunc(surviving, func(s v1.SurvivingState) bool { return s.Stack == stacks[name].ID }):
 			err = errors.New("a newer state has survived a restore; see assize state surviving list")
 		case err == nil:
-			err = g.writeExported(ctx, r, dir, x)
+			err = cmp.Or(g.writeExported(ctx, r, dir, x), unsettled)
+		case unsettled != nil:
+			err = unsettled
 		case problem.Code(err) == api.NotFound:
 			continue // it has no state on this server
 		}
@@ -79,7 +91,7 @@ func (g *globals) exportStates(ctx context.Context, r *connection, dir string) e
 		return []string{x.File, fmt.Sprint(x.Serial), fmt.Sprint(x.Resources)}
 	})
 	if missing > 0 {
-		return problem.New(api.Refused, "the export lacks %s", page.Plural(missing, "state")).WithHint("fix the errors above, then export to a new directory")
+		return problem.New(api.Refused, "the export is incomplete or outdated for %s", page.Plural(missing, "stack")).WithHint("fix the errors above, then export to a new directory")
 	}
 	return err
 }
@@ -112,4 +124,13 @@ func (g *globals) writeExported(ctx context.Context, r *connection, dir string, 
 		return err
 	}
 	return g.downloadVersion(ctx, r, x.StateVersion, path)
+}
+
+// checkSettled returns an error if a run may have changed more than the stack's state records.
+func (r *connection) checkSettled(ctx context.Context, s v1.Stack) error {
+	var runs v1.Page[v1.Run]
+	if err := r.Ask(ctx, v1.ListRuns{Stack: s.ID, Status: "applying,uncertain"}, &runs); err != nil || len(runs.Items) == 0 {
+		return err
+	}
+	return fmt.Errorf("its state may be incomplete, because run %s is %s", runs.Items[0].ID, runs.Items[0].Status)
 }

@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -28,7 +29,7 @@ func newSurvivingListCmd(g *globals) *cobra.Command {
 	var superseded bool
 	cmd := g.newCommand(commandSpec{
 		use: "list", short: "List the states that hold their stacks", args: cobra.NoArgs, site: true,
-		long:    "Lists those that you may recover, or all for a site administrator.\nSee docs/operations/backup.md.",
+		long:    "Lists those of the stacks that you see, or all for a site administrator.\nSee docs/operations/backup.md.",
 		example: "  assize state surviving list",
 		do: func(ctx context.Context, r *connection, _ []string) error {
 			states, err := r.listSurviving(ctx, superseded)
@@ -58,6 +59,9 @@ func (g *globals) printSurviving(r *connection, states []v1.SurvivingState) erro
 		} else if x.CurrentSerial != nil {
 			current = fmt.Sprint(*x.CurrentSerial)
 		}
+		if x.LaterName != "" {
+			x.Name += " (renamed to " + x.LaterName + ")"
+		}
 		return []string{x.Name, x.ID, command.FormatTime(x.Written), resources, serial, current}
 	})
 }
@@ -75,7 +79,7 @@ func (r *connection) findSurviving(ctx context.Context, called string) ([]string
 	if !slices.ContainsFunc(states, matches) {
 		switch s, err := r.findStack(ctx, called); {
 		case err == nil:
-			matches = func(x v1.SurvivingState) bool { return x.Stack == s.ID }
+			matches = func(x v1.SurvivingState) bool { return x.Stack == s.ID || x.LaterName == s.Name }
 		case problem.Code(err) != api.NotFound:
 			return nil, err
 		default:
@@ -157,7 +161,8 @@ func newSurvivingAdoptCmd(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return printResult(g, r, v, "Adopted serial %d of %s.", v.Serial, args[0])
+			target, _ = r.findStack(ctx, v.Stack) // the ID can stand in
+			return printResult(g, r, v, "Adopted serial %d of %s.", v.Serial, cmp.Or(target.Name, v.Stack))
 		},
 	})
 	cmd.Flags().BoolVar(&all, "all", false, "adopt every state that needs no choice, and name the others")

@@ -95,7 +95,7 @@ func Explain(f Facts) Wait {
 		return Wait{Starting, "the run's sandbox has not connected yet", "see the log of its server or agent; a pod may lack a node or its image"}
 	case f.Held:
 		return Wait{Held, "stack " + f.Stack + " is held: a state that is newer than the restored database has survived",
-			"a maintainer must review `assize state surviving list`, then run `assize state surviving adopt " + f.Stack + "` or discard it"}
+			"a maintainer or owner must review `assize state surviving list`, then run `assize state surviving adopt " + f.Stack + "` or discard it"}
 	case len(f.Pauses) > 0:
 		message, hint := describePauses(f.Pauses)
 		return Wait{Paused, message, hint}

@@ -38,6 +38,7 @@ func (c *Control) ConfigureRuns(o RunOptions) {
 	c.runs = o
 	postgres.Handle(c.store, c.ArchiveLogs)
 	postgres.Handle(c.store, c.triggerRun)
+	postgres.Handle(c.store, c.relabelStack)
 	postgres.Handle(c.store, c.deliverNotification)
 	postgres.Handle(c.store, c.runForgeSync)
 	postgres.Handle(c.store, c.buildPolicyVersion)

@@ -37,6 +37,9 @@ func TestWaitsNameTheirCause(t *testing.T) {
 	w.expectWait(first, "", "")
 	w.runPlanPhases()
 	w.expectWait(first, wait.Paused, "ann paused applies")
+	if oldest, err := w.store.OldestWaits(ctx); err != nil || len(oldest) != 1 || oldest[wait.Paused] == 0 {
+		t.Errorf("a freeze gives the waits %v, %v", oldest, err)
+	}
 
 	speculative := w.startRun(run.Request{PlanOnly: true})
 	w.executeSQL(t, "UPDATE run_attempts SET created_at = created_at - interval '1 hour'")

@@ -38,11 +38,18 @@ func (c *Control) AdoptSurvivingState(ctx context.Context, who identity.Principa
 		return postgres.StateVersion{}, err
 	}
 	defer body.Close()
+	if x.LaterName != "" && !in.Force {
+		return postgres.StateVersion{}, problem.New(api.Refused, "stack %s was renamed to %s after the backup, and that name would start with an empty state", x.Name(), x.LaterName).
+			WithHint("delete any empty stack of that name, run `assize stack update %s --name %s`, and adopt again", x.Name(), x.LaterName)
+	}
 	stack, err := chooseAdopter(x, in.Stack)
 	if err != nil {
 		return postgres.StateVersion{}, err
 	}
 	w, kept, err := c.receiveImport(ctx, who, stack, Import{Force: in.Force}, body)
+	if err == nil {
+		err = c.store.RecordSurvivorCopy(ctx, x.ID, stack)
+	}
 	if err != nil {
 		return postgres.StateVersion{}, err
 	}

@@ -57,7 +57,7 @@ func TestSurvivingState(t *testing.T) {
 		w.expectCode(code)(w.AdoptSurvivingState(ctx, who, adopt))
 		w.expectCode(code)(w.OpenSurvivingState(ctx, who, adopt.State))
 		w.expectCode(code)(w.Update(ctx, func(u *postgres.Update) error { return u.DiscardSurvivor(ctx, who, adopt.State) }))
-		if seen, err := w.SurvivingStates(ctx, who); err != nil || len(seen) > 0 {
+		if seen, err := w.SurvivingStates(ctx, who); err != nil || (len(seen) > 0) != (code == api.Forbidden) {
 			t.Errorf("%s sees %v, %v", who.Name, seen, err)
 		}
 	}

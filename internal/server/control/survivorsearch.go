@@ -28,7 +28,7 @@ func (c *Control) labelStack(ctx context.Context, stack string) error {
 	if owner == nil {
 		return err
 	}
-	label, err := json.Marshal(owner.StackLabel)
+	label, err := json.Marshal(owner)
 	if err != nil {
 		return err
 	}
@@ -37,6 +37,11 @@ func (c *Control) labelStack(ctx context.Context, stack string) error {
 	}
 	c.labelled.Store(stack, true)
 	return nil
+}
+
+func (c *Control) relabelStack(ctx context.Context, job postgres.LabelStack) error {
+	c.labelled.Delete(job.Stack)
+	return c.labelStack(ctx, job.Stack)
 }
 
 // searchParallel is the number of stacks whose states are read at once.
@@ -96,14 +101,24 @@ func (c *Control) searchStack(ctx context.Context, stack string, states, labels 
 	if err != nil || len(unknown) == 0 {
 		return err
 	}
-	owner, err := c.identifyOwner(ctx, stack, labels)
+	label, err := c.readLatestLabel(ctx, stack, labels)
 	if err != nil {
 		return err
+	}
+	owner, err := c.store.StateOwner(ctx, stack)
+	if err != nil {
+		return err
+	}
+	var laterName string
+	if owner == nil {
+		owner = &label
+	} else if label.Updated.After(owner.Updated) && label.StackName != owner.StackName {
+		laterName = label.StackName
 	}
 
 	var found []postgres.Survivor
 	for _, digest := range unknown {
-		x := postgres.Survivor{Owner: stack, Artifact: digest, StackLabel: owner.StackLabel}
+		x := postgres.Survivor{Owner: stack, Artifact: digest, StackLabel: owner.StackLabel, LaterName: laterName}
 		x.Written = states[digest]
 		contents, err := c.skimState(ctx, artifact.Name{Kind: stateKind, Owner: stack, Digest: digest})
 		switch {
@@ -140,23 +155,20 @@ func (c *Control) skimState(ctx context.Context, name artifact.Name) (state.Cont
 	return contents, nil
 }
 
-// identifyOwner returns a stack from the database, or else from its latest label. Without either, it has no name.
-func (c *Control) identifyOwner(ctx context.Context, stack string, labels writeTimes) (*postgres.StateOwner, error) {
-	if owner, err := c.store.StateOwner(ctx, stack); owner != nil || err != nil {
-		return owner, err
+// readLatestLabel returns the last readable label of a stack, which is empty if there is none.
+func (c *Control) readLatestLabel(ctx context.Context, stack string, labels writeTimes) (latest postgres.StateOwner, _ error) {
+	for digest := range labels {
+		var label postgres.StateOwner
+		r, err := c.artifacts.Open(ctx, artifact.Name{Kind: postgres.KindStackLabel, Owner: stack, Digest: digest})
+		if err == nil {
+			err = errors.Join(json.NewDecoder(r).Decode(&label), r.Close())
+		}
+		if err != nil && !isUnreadable(err) {
+			return latest, err
+		}
+		if label.Updated.After(latest.Updated) {
+			latest = label
+		}
 	}
-	lost := &postgres.StateOwner{}
-	if len(labels) == 0 {
-		return lost, nil
-	}
-	latest := slices.MaxFunc(slices.Collect(maps.Keys(labels)), func(a, b string) int { return labels[a].Compare(labels[b]) })
-	r, err := c.artifacts.Open(ctx, artifact.Name{Kind: postgres.KindStackLabel, Owner: stack, Digest: latest})
-	if err == nil {
-		defer r.Close()
-		err = json.NewDecoder(r).Decode(&lost.StackLabel)
-	}
-	if isUnreadable(err) {
-		return lost, nil
-	}
-	return lost, err
+	return latest, nil
 }

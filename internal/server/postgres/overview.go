@@ -75,7 +75,8 @@ const sqlMayBeStuck = `
 		SELECT id, name FROM stacks WHERE organisation = @organisation AND (@whole OR project = ANY (@projects) OR id = ANY (@stacks)))
 	SELECT array(SELECT r.id FROM runs r JOIN visible s ON s.id = r.stack
 			WHERE ended_at IS NULL AND stage IN ('queued', 'plan_queued', 'planning', 'checking', 'apply_queued') ORDER BY position LIMIT @limit),
-		array(SELECT DISTINCT name FROM state_holds JOIN visible ON id = stack ORDER BY name LIMIT @limit)`
+		array(SELECT name FROM state_holds JOIN visible ON id = stack
+			UNION SELECT stack_name FROM undecided_states WHERE @whole AND organisation = @organisation ORDER BY name LIMIT @limit)`
 
 // findStuck returns the IDs of the stuck runs, and the names of the held stacks.
 func (v *View) findStuck(ctx context.Context, args pgx.NamedArgs) (runs, stacks []string, err error) {

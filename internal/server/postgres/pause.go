@@ -80,15 +80,19 @@ func (u *Update) preparePause(ctx context.Context, l LaunchControls) error {
 	var unknown bool
 	err := u.tx.QueryRow(ctx, sqlPreparePause, pgx.NamedArgs{"stacks": l.OnlyStacks, "suspended": l.Suspended}).Scan(&unknown)
 	if unknown {
-		return problem.New(api.Invalid, "invalid launch controls: unknown stack or organisation ID")
+		return problem.New(api.Invalid, "invalid launch controls: unknown stack or organisation ID").WithHint("assize organisation list shows the IDs")
 	}
 	return err
 }
 
+// Without a reason, nothing says that two pauses are the same one. So a freeze of applies, or a
+// suspension, is then replaced only by its like.
 const sqlCreatePause = `
-	WITH replaced AS (DELETE FROM pauses WHERE set_by = @by AND reason = @reason)
+	WITH replaced AS (
+		DELETE FROM pauses WHERE set_by = @by AND reason = @reason
+			AND (reason <> '' OR suspended = @suspended AND (pause_applies AND NOT pause_runs) = (@applies AND NOT @runs)) RETURNING id)
 	INSERT INTO pauses SELECT @id, @runs, @applies, @stacks, @suspended, @reason, @by, @at
-	WHERE (SELECT count(*) FROM pauses WHERE set_by <> @by OR reason <> @reason) < @most`
+	WHERE (SELECT count(*) FROM pauses) - (SELECT count(*) FROM replaced) < @most`
 
 // CreatePause implements [v1.CreatePause].
 func (u *Update) CreatePause(ctx context.Context, who identity.Principal, l LaunchControls) (v1.Pause, error) {

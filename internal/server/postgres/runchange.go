@@ -13,6 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/run/wait"
 	"github.com/assize-iac/assize/internal/state"
 )
 
@@ -74,6 +75,9 @@ const sqlUpdateRun = `
 // saveRun stores a run together with everything that its stage implies: the lock, the
 // attempt, audit entries, jobs, and the next run in the queue.
 func (u *Update) saveRun(ctx context.Context, r *Run) error {
+	if r.Stage.Final() {
+		r.Wait = wait.Wait{}
+	}
 	release := r.Lock != "" && !r.NeedsLock()
 	if release {
 		d, err := u.readWriteContext(ctx, Server(), r.Stack.ID)

@@ -125,12 +125,16 @@ const sqlLongestWaiting = `
 		WHERE ended_at IS NULL AND stage IN ('queued', 'plan_queued', 'planning', 'checking', 'apply_queued')
 		ORDER BY stack, stage, waiting, position) first ORDER BY position LIMIT 5000`
 
-// OldestWaits returns the longest current wait of each cause.
+// OldestWaits returns the longest current wait of each cause. A run behind a paused one counts as paused.
 func (s *Store) OldestWaits(ctx context.Context) (map[wait.Cause]time.Duration, error) {
 	facts, err := s.selectWaitFacts(ctx, sqlLongestWaiting, nil)
 	oldest := map[wait.Cause]time.Duration{}
 	for _, f := range facts {
-		if cause := wait.Explain(f).Cause; cause != "" {
+		cause := wait.Explain(f).Cause
+		if cause == wait.RunAhead && wait.Explain(facts[f.Lock.Holder]).Cause == wait.Paused {
+			cause = wait.Paused
+		}
+		if cause != "" {
 			oldest[cause] = max(oldest[cause], f.Waited)
 		}
 	}

@@ -745,6 +745,7 @@ TABLE rollouts
   updated_at timestamp with time zone NOT NULL
   retired boolean NOT NULL GENERATED (COALESCE((record ->> 'status'::text), ''::text) = ANY (ARRAY['superseded'::text, 'closed'::text]))
   pull_request_title text GENERATED (record #>> '{pull_request,title}'::text[])
+  merged boolean GENERATED ((record #>> '{pull_request,merged}'::text[]) = 'true'::text)
   CONSTRAINT rollouts_pkey PRIMARY KEY (id)
   CONSTRAINT rollouts_repository_fkey FOREIGN KEY (repository) REFERENCES repositories(id) ON DELETE CASCADE
   CREATE INDEX rollouts_by_head ON public.rollouts USING btree (repository, ((record ->> 'head'::text)))
@@ -1092,6 +1093,7 @@ TABLE surviving_states
   organisation text NOT NULL
   organisation_name text NOT NULL
   stack_name text NOT NULL
+  renamed boolean NOT NULL
   readable boolean NOT NULL
   serial bigint NOT NULL
   lineage text NOT NULL

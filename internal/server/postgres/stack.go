@@ -227,6 +227,11 @@ func (u *Update) ChangeStack(ctx context.Context, who identity.Principal, s Stac
 		if err != nil {
 			return err
 		}
+		if was.Name != s.Name {
+			if err := u.enqueueJob(ctx, LabelStack{Stack: s.ID}, time.Time{}); err != nil {
+				return err
+			}
+		}
 		if was.Project != s.Project {
 			if err := u.detachProjectSets(ctx, s.ID); err != nil {
 				return err

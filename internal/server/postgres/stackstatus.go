@@ -31,6 +31,7 @@ type StackStatus struct {
 	Source     StackSource // zero unless the reader can see that repository
 	LastChange time.Time   // of its status or state
 	Abandoned  bool
+	Held       bool // for a state that survived a restore
 
 	Run         *Run   // gives the stack its status and change counts; may be nil
 	Drift       string // StatusDrifted, StatusDriftIgnored, StatusNoDrift or "" for unknown
@@ -178,7 +179,7 @@ func (q ListQuery) addStackArgs(args pgx.NamedArgs) {
 
 const sqlStackStatuses = `
 	SELECT coalesce(run, ''), coalesce(last_check, ''), coalesce(failed_check, ''), drift, updated_at, EXISTS (SELECT FROM abandoned_stacks WHERE stack = t.stack),
-		coalesce((SELECT key FROM repository_stacks WHERE stack = t.stack), '')
+		coalesce((SELECT key FROM repository_stacks WHERE stack = t.stack), ''), stack_held(stack)
 	FROM stack_statuses t WHERE stack = ANY (@ids) ORDER BY array_position(@ids, stack)`
 
 // loadStackStatuses returns stacks in the order of ids. It checks no permission; args come from listArgs.
@@ -203,6 +204,7 @@ func (v *View) loadStackStatuses(ctx context.Context, who identity.Principal, or
 		Updated                            time.Time
 		Abandoned                          bool
 		Key                                string
+		Held                               bool
 	}])
 	if err != nil {
 		return nil, err
@@ -217,7 +219,7 @@ func (v *View) loadStackStatuses(ctx context.Context, who identity.Principal, or
 	}
 	all, byID := make([]StackStatus, len(found)), map[string]*StackStatus{}
 	for i, f := range found {
-		all[i] = StackStatus{Key: f.Key, LastChange: f.Updated, Abandoned: f.Abandoned, Run: runs[f.Run], Drift: f.Drift, LastCheck: runs[f.LastCheck], FailedCheck: runs[f.FailedCheck]}
+		all[i] = StackStatus{Key: f.Key, LastChange: f.Updated, Abandoned: f.Abandoned, Held: f.Held, Run: runs[f.Run], Drift: f.Drift, LastCheck: runs[f.LastCheck], FailedCheck: runs[f.FailedCheck]}
 		byID[ids[i]] = &all[i]
 	}
 	for _, s := range stacks {

@@ -8,8 +8,10 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
+	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/state"
 )
 
@@ -23,10 +25,12 @@ type Survivor struct {
 	state.Stored
 	Readable  bool
 	Resources int
+	LaterName string // that the owner got after the backup and lacks now, or ""
 
 	Project         string // of the owner; "" if the database lacks that stack
 	HasOrganisation bool   // the database has the owner's organisation
 	Held            string // ID of the stack that waits for the decision, or ""
+	HeldProject     string
 	CurrentSerial   *int64 // of the held stack
 }
 
@@ -36,6 +40,12 @@ func (x Survivor) Name() string {
 		return x.Owner
 	}
 	return x.OrganisationName + "/" + x.StackName
+}
+
+// covers reports whether a decision on x settles other too. After two restores, one stack's
+// history can have several owners of the same name.
+func (x Survivor) covers(other Survivor) bool {
+	return x.Name() == other.Name() && (x.Artifact == other.Artifact || x.Supersedes(other.Stored))
 }
 
 // call describes an action on x. Creating a stack of the same name must not open a lost stack's
@@ -54,16 +64,17 @@ func (x Survivor) call(who identity.Principal, action string) call {
 
 const sqlSurvivors = `
 	SELECT x.id, x.owner, x.artifact, x.organisation, coalesce(o.name, x.organisation_name), coalesce(s.name, x.stack_name),
-		x.serial, x.lineage, x.written_at, x.readable, x.resources, coalesce(s.project, ''), o.id IS NOT NULL, coalesce(h.stack, ''),
+		x.serial, x.lineage, x.written_at, x.readable, x.resources, CASE WHEN x.renamed AND x.stack_name <> s.name THEN x.stack_name ELSE '' END,
+		coalesce(s.project, ''), o.id IS NOT NULL, coalesce(h.stack, ''), coalesce((SELECT project FROM stacks WHERE id = h.stack), ''),
 		(SELECT serial FROM state_versions WHERE stack = h.stack AND sequence IS NOT NULL ORDER BY sequence DESC LIMIT 1)
 	FROM (SELECT * FROM surviving_states WHERE id = @id
-		UNION ALL SELECT * FROM undecided_states WHERE owner = @owner
+		UNION ALL SELECT * FROM undecided_states WHERE owner = @owner OR lower(stack_name) = lower(@name)
 		UNION ALL SELECT * FROM undecided_states WHERE @all::boolean) x
 	LEFT JOIN stacks s ON s.id = x.owner LEFT JOIN organisations o ON o.id = x.organisation
-	LEFT JOIN LATERAL (SELECT stack FROM state_holds WHERE state = x.id LIMIT 1) h ON true
-	ORDER BY 5, 6, x.serial DESC`
+	LEFT JOIN LATERAL (SELECT stack FROM state_holds WHERE state = x.id ORDER BY stack <> x.owner LIMIT 1) h ON true
+	ORDER BY 5, 6, x.serial DESC, x.written_at DESC`
 
-// readSurvivors returns the state with an "id", or the undecided ones of an "owner" or of "all".
+// readSurvivors returns the state with an "id", or the undecided ones of an "owner" and "name", or of "all".
 func (v *View) readSurvivors(ctx context.Context, selector pgx.NamedArgs) ([]Survivor, error) {
 	rows, err := v.tx.Query(ctx, sqlSurvivors, selector)
 	if err != nil {
@@ -72,7 +83,8 @@ func (v *View) readSurvivors(ctx context.Context, selector pgx.NamedArgs) ([]Sur
 	return pgx.CollectRows(rows, pgx.RowToStructByPos[Survivor])
 }
 
-// SurvivingStates returns the undecided states that who may recover, or all to a site administrator.
+// SurvivingStates returns the undecided states that who may recover or whose stack they see,
+// or all to a site administrator.
 func (v *View) SurvivingStates(ctx context.Context, who identity.Principal) ([]v1.SurvivingState, error) {
 	all, err := v.readSurvivors(ctx, pgx.NamedArgs{"all": true})
 	if err != nil || len(all) == 0 {
@@ -88,17 +100,19 @@ func (v *View) SurvivingStates(ctx context.Context, who identity.Principal) ([]v
 	}
 
 	var states []v1.SurvivingState
-	latest := map[string][]Survivor{} // by owner; higher serials come first
+	latest := map[string][]Survivor{} // by name; higher serials come first
 	for _, x := range all {
-		if c := x.call(who, ""); !seesAll && !identity.Allowed(grants, c.needs, c.at) {
+		c := x.call(who, "")
+		seesStack := x.Held != "" && identity.Sees(grants, identity.Scope{Organisation: x.Organisation, Project: x.HeldProject, Stack: x.Held})
+		if !seesAll && !seesStack && !identity.Allowed(grants, c.needs, c.at) {
 			continue
 		}
-		superseded := slices.ContainsFunc(latest[x.Owner], func(later Survivor) bool { return later.Supersedes(x.Stored) })
+		superseded := slices.ContainsFunc(latest[x.Name()], func(later Survivor) bool { return later.covers(x) })
 		if !superseded {
-			latest[x.Owner] = append(latest[x.Owner], x)
+			latest[x.Name()] = append(latest[x.Name()], x)
 		}
 		states = append(states, v1.SurvivingState{
-			ID: x.ID, Name: x.Name(), Stack: x.Held, Readable: x.Readable, Serial: x.Serial, Lineage: x.Lineage,
+			ID: x.ID, Name: x.Name(), LaterName: x.LaterName, Stack: x.Held, Readable: x.Readable, Serial: x.Serial, Lineage: x.Lineage,
 			Resources: x.Resources, Written: x.Written.UTC(), CurrentSerial: x.CurrentSerial, Superseded: superseded,
 		})
 	}
@@ -130,15 +144,15 @@ func (u *Update) ReadSurvivor(ctx context.Context, who identity.Principal, id st
 // DiscardSurvivor decides against a state and those that it supersedes.
 func (u *Update) DiscardSurvivor(ctx context.Context, who identity.Principal, id string) error {
 	return u.guardSurvivor(ctx, who, "state:discard_surviving", id, func(x Survivor) error {
-		return u.decideSurvivors(ctx, x.Owner, func(other Survivor) bool { return other.ID == id || x.Supersedes(other.Stored) })
+		return u.decideSurvivors(ctx, x, x.covers)
 	})
 }
 
 const sqlDecideSurvivor = `
 	UPDATE surviving_states SET decided_at = now() WHERE id = @id`
 
-func (u *Update) decideSurvivors(ctx context.Context, owner string, include func(Survivor) bool) error {
-	undecided, err := u.readSurvivors(ctx, pgx.NamedArgs{"owner": owner})
+func (u *Update) decideSurvivors(ctx context.Context, chosen Survivor, include func(Survivor) bool) error {
+	undecided, err := u.readSurvivors(ctx, pgx.NamedArgs{"owner": chosen.Owner, "name": chosen.StackName})
 	for _, x := range undecided {
 		if include(x) {
 			u.tx.queueStatement(sqlDecideSurvivor, pgx.NamedArgs{"id": x.ID})
@@ -156,16 +170,20 @@ func (u *Update) AdoptSurvivor(ctx context.Context, who identity.Principal, id, 
 	if err != nil {
 		return StateVersion{}, err
 	}
-	var wasHeld bool
+	var wasHeld, isOwner bool
 	err = u.guardSurvivor(ctx, who, "state:adopt_surviving", id, func(x Survivor) error {
-		wasHeld = x.Held == stack
-		return u.decideSurvivors(ctx, x.Owner, func(Survivor) bool { return true })
+		wasHeld, isOwner = x.Held == stack, x.Owner == stack
+		return u.decideSurvivors(ctx, x, func(other Survivor) bool { return other.Owner == x.Owner || x.covers(other) })
 	})
 	if err != nil {
 		return StateVersion{}, err
 	}
 
 	decision, reason := state.CheckWrite(d.head(), w, false)
+	if decision == state.Refuse && reason == state.Lineage && !isOwner {
+		return StateVersion{}, problem.New(api.Refused, "stack %s has an unrelated state", d.stack.Name).
+			WithHint("if it was renamed or deleted after the backup, repeat that and create the stack again; or choose another with --stack")
+	}
 	if decision == state.Refuse {
 		return StateVersion{}, reason.Refusal(d.head(), w).
 			WithHint("compare it with the current state (assize state surviving pull %s), then discard it or adopt it with --force", id)

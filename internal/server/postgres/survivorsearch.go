@@ -1,7 +1,9 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 
@@ -18,18 +20,25 @@ type StackLabel struct {
 	StackName        string `json:"stack_name"`
 }
 
+// LabelStack is the job that stores the label of a renamed stack.
+type LabelStack struct{ Stack string }
+
+// Kind identifies the job.
+func (LabelStack) Kind() string { return "label_stack" }
+
 const sqlRefersToLabel = `
 	SELECT restore_paused() OR EXISTS (SELECT FROM stacks WHERE id = @owner)
 		OR EXISTS (SELECT FROM state_graves WHERE stack = @owner AND deleted_at > @since)`
 
-// A StateOwner is a stack as the search for surviving states needs it.
+// A StateOwner is a stack as the search for surviving states needs it. Its JSON is the stored label.
 type StateOwner struct {
 	StackLabel
-	Current *state.Stored // nil if it has no state
+	Updated time.Time     `json:"updated"` // orders the labels of a stack
+	Current *state.Stored `json:"-"`       // nil if it has no state
 }
 
 const sqlStateOwner = `
-	SELECT o.id, o.name, s.name, (SELECT jsonb_build_object('Serial', serial, 'Lineage', lineage, 'Written', finalized_at)
+	SELECT o.id, o.name, s.name, s.updated_at, (SELECT jsonb_build_object('Serial', serial, 'Lineage', lineage, 'Written', finalized_at)
 		FROM state_versions WHERE stack = s.id AND sequence IS NOT NULL ORDER BY sequence DESC LIMIT 1)
 	FROM stacks s JOIN organisations o ON o.id = s.organisation WHERE s.id = @id`
 
@@ -55,10 +64,10 @@ func (s *Store) UnknownStates(ctx context.Context, owner string, digests []strin
 }
 
 const sqlInsertSurvivor = `
-	INSERT INTO surviving_states (id, owner, artifact, organisation, organisation_name, stack_name, readable, serial, lineage, resources, written_at)
-	VALUES (@id, @owner, @artifact, @organisation, @organisation_name, @stack_name, @readable, @serial, @lineage, @resources, @written)
+	INSERT INTO surviving_states (id, owner, artifact, organisation, organisation_name, stack_name, renamed, readable, serial, lineage, resources, written_at)
+	VALUES (@id, @owner, @artifact, @organisation, @organisation_name, @stack_name, @renamed, @readable, @serial, @lineage, @resources, @written)
 	ON CONFLICT (owner, artifact) DO UPDATE SET readable = @readable, serial = @serial, lineage = @lineage, resources = @resources,
-		organisation = @organisation, organisation_name = @organisation_name, stack_name = @stack_name`
+		organisation = @organisation, organisation_name = @organisation_name, stack_name = @stack_name, renamed = @renamed`
 
 // RecordSurvivors stores states that the search has found, which holds their stacks.
 func (s *Store) RecordSurvivors(ctx context.Context, found []Survivor) error {
@@ -66,9 +75,21 @@ func (s *Store) RecordSurvivors(ctx context.Context, found []Survivor) error {
 	for _, x := range found {
 		b.Queue(sqlInsertSurvivor, cachedArgs{
 			"id": newID(state.SurvivorID), "owner": x.Owner, "artifact": x.Artifact,
-			"organisation": x.Organisation, "organisation_name": x.OrganisationName, "stack_name": x.StackName,
+			"organisation": x.Organisation, "organisation_name": x.OrganisationName, "stack_name": cmp.Or(x.LaterName, x.StackName), "renamed": x.LaterName != "",
 			"readable": x.Readable, "serial": x.Serial, "lineage": sanitizeText(x.Lineage), "resources": x.Resources, "written": x.Written,
 		})
 	}
 	return translateError(s.pool.SendBatch(ctx, &b).Close())
+}
+
+const sqlRecordCopy = `
+	INSERT INTO surviving_states
+	SELECT @id, @stack, artifact, organisation, organisation_name, stack_name, false, readable, serial, lineage, resources, now(), now()
+	FROM surviving_states WHERE id = @original ON CONFLICT DO NOTHING`
+
+// RecordSurvivorCopy keeps the search from offering the copy that an adoption stores for another
+// stack, should the adoption be refused.
+func (s *Store) RecordSurvivorCopy(ctx context.Context, original, stack string) error {
+	_, err := s.executeStatement(ctx, sqlRecordCopy, pgx.NamedArgs{"id": newID(state.SurvivorID), "original": original, "stack": stack})
+	return err
 }

@@ -6,6 +6,7 @@ CREATE TABLE surviving_states (
 	organisation      text NOT NULL, -- this ID and the two names are empty if the owner is unknown
 	organisation_name text NOT NULL,
 	stack_name        text NOT NULL,
+	renamed           boolean NOT NULL, -- the owner got stack_name after the backup
 	readable          boolean NOT NULL,
 	serial            bigint NOT NULL,
 	lineage           text NOT NULL,
@@ -22,12 +23,12 @@ CREATE VIEW undecided_states AS
 SELECT * FROM surviving_states s
 WHERE decided_at IS NULL AND NOT EXISTS (SELECT FROM state_versions WHERE stack = s.owner AND artifact = s.artifact);
 
--- A state holds its owner or, if that is lost, the stack that takes its name.
+-- A state holds its owner and, if that stack or its rename is lost, the stack that takes its name.
 CREATE VIEW state_holds AS
 SELECT u.id AS state, s.id AS stack FROM undecided_states u JOIN stacks s ON s.id = u.owner
 UNION ALL
 SELECT u.id, s.id FROM undecided_states u JOIN stacks s ON lower(s.name) = lower(u.stack_name) JOIN organisations o ON o.id = s.organisation
-WHERE (o.id = u.organisation OR o.name = u.organisation_name) AND NOT EXISTS (SELECT FROM stacks WHERE id = u.owner);
+WHERE (o.id = u.organisation OR o.name = u.organisation_name) AND (u.renamed OR NOT EXISTS (SELECT FROM stacks WHERE id = u.owner));
 
 -- Every lock and claim asks. PL/pgSQL keeps its plans, and the first test usually ends it.
 CREATE FUNCTION stack_held(stack_id text) RETURNS boolean LANGUAGE plpgsql STABLE AS $$

@@ -1,6 +1,8 @@
+ALTER TABLE rollouts ADD COLUMN merged boolean GENERATED ALWAYS AS (record #>> '{pull_request,merged}' = 'true') STORED;
+
 -- A stack's status describes its infrastructure (docs/guides/web-lists.md#statuses).
 --   outcome: the last run that applied, or that compared the whole stack and found nothing to change
---   attempt: the latest run that was meant to be applied; a pull request's counts once its apply starts
+--   attempt: the latest run that was meant to be applied-- A pull request's run counts once it is merged, or its apply starts.
 CREATE OR REPLACE VIEW stack_statuses AS
 SELECT stack, run, last_check, failed_check,
 	coalesce((SELECT status FROM run_statuses WHERE id = run), 'idle') AS status,
@@ -21,12 +23,12 @@ FROM (SELECT stack, created_at, attempt,
 		SELECT max(position) FROM runs WHERE stack = s.stack AND source = 'drift' AND stage IN ('finished', 'failed'))) AS failed_check
 	FROM (SELECT k.id AS stack, k.created_at,
 		(SELECT id FROM runs WHERE stack = k.id AND ended_at IS NULL AND record->>'lock' <> '' LIMIT 1) AS holder,
-		(SELECT id FROM runs WHERE stack = k.id AND operation <> 'plan_only' AND (record->>'granted' IS NOT NULL
-			OR stage = 'finished' AND record->>'has_changes' = 'false' AND record #> '{rollout,pull_request}' IS NULL
+		(SELECT id FROM runs r WHERE stack = k.id AND operation <> 'plan_only' AND (record->>'granted' IS NOT NULL
+			OR stage = 'finished' AND record->>'has_changes' = 'false' AND (record #> '{rollout,pull_request}' IS NULL OR (SELECT merged FROM rollouts WHERE id = r.rollout))
 				AND NOT record->'request' ?| '{targets,exclude,refresh_only}')
 			ORDER BY position DESC LIMIT 1) AS outcome,
 		(SELECT id FROM runs r WHERE stack = k.id AND operation <> 'plan_only' AND (record->>'granted' IS NOT NULL
-			OR stage NOT IN ('discarded', 'canceled') AND record #> '{rollout,pull_request}' IS NULL
+			OR stage NOT IN ('discarded', 'canceled') AND (record #> '{rollout,pull_request}' IS NULL OR (SELECT merged FROM rollouts WHERE id = r.rollout))
 				AND (rollout IS NULL OR EXISTS (SELECT FROM rollouts WHERE id = r.rollout AND NOT retired)))
 			AND (stage <> 'finished' OR NOT record->'request' ?| '{targets,exclude}')
 			ORDER BY position DESC LIMIT 1) AS attempt
