@@ -117,6 +117,7 @@ func (c *Control) searchStack(ctx context.Context, stack string, states, labels 
 	}
 
 	var found []postgres.Survivor
+	slices.Sort(unknown) // replicas that search at once must insert in the same order
 	for _, digest := range unknown {
 		x := postgres.Survivor{Owner: stack, Artifact: digest, StackLabel: owner.StackLabel, LaterName: laterName}
 		x.Written = states[digest]

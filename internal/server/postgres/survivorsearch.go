@@ -3,6 +3,7 @@ package postgres
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"time"
 
 	"github.com/jackc/pgx/v5"
@@ -65,21 +66,27 @@ func (s *Store) UnknownStates(ctx context.Context, owner string, digests []strin
 
 const sqlInsertSurvivor = `
 	INSERT INTO surviving_states (id, owner, artifact, organisation, organisation_name, stack_name, renamed, readable, serial, lineage, resources, written_at)
-	VALUES (@id, @owner, @artifact, @organisation, @organisation_name, @stack_name, @renamed, @readable, @serial, @lineage, @resources, @written)
-	ON CONFLICT (owner, artifact) DO UPDATE SET readable = @readable, serial = @serial, lineage = @lineage, resources = @resources,
-		organisation = @organisation, organisation_name = @organisation_name, stack_name = @stack_name, renamed = @renamed`
+	SELECT id, owner, artifact, organisation, organisation_name, stack_name, renamed, readable, serial, lineage, resources, written_at
+	FROM json_populate_recordset(NULL::surviving_states, @rows)
+	ON CONFLICT (owner, artifact) DO UPDATE SET readable = excluded.readable, serial = excluded.serial, lineage = excluded.lineage,
+		resources = excluded.resources, organisation = excluded.organisation, organisation_name = excluded.organisation_name,
+		stack_name = excluded.stack_name, renamed = excluded.renamed`
 
 // RecordSurvivors stores states that the search has found, which holds their stacks.
 func (s *Store) RecordSurvivors(ctx context.Context, found []Survivor) error {
-	var b pgx.Batch
+	rows := []map[string]any{}
 	for _, x := range found {
-		b.Queue(sqlInsertSurvivor, cachedArgs{
+		rows = append(rows, map[string]any{
 			"id": newID(state.SurvivorID), "owner": x.Owner, "artifact": x.Artifact,
 			"organisation": x.Organisation, "organisation_name": x.OrganisationName, "stack_name": cmp.Or(x.LaterName, x.StackName), "renamed": x.LaterName != "",
-			"readable": x.Readable, "serial": x.Serial, "lineage": sanitizeText(x.Lineage), "resources": x.Resources, "written": x.Written,
+			"readable": x.Readable, "serial": x.Serial, "lineage": sanitizeText(x.Lineage), "resources": x.Resources, "written_at": x.Written,
 		})
 	}
-	return translateError(s.pool.SendBatch(ctx, &b).Close())
+	document, err := json.Marshal(rows)
+	if err == nil {
+		_, err = s.executeStatement(ctx, sqlInsertSurvivor, pgx.NamedArgs{"rows": string(document)})
+	}
+	return err
 }
 
 const sqlRecordCopy = `
