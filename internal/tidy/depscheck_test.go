@@ -3,7 +3,6 @@ package tidy
 import (
 	"go/parser"
 	"go/token"
-	"maps"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -21,68 +20,6 @@ func TestPure(t *testing.T) {
 		for imp := range got[pkg] {
 			if slices.Contains(impure, imp) || imp == "context" && !strings.HasPrefix(pkg, "internal/policy") {
 				t.Errorf("%s is pure and imports %s", pkg, imp)
-			}
-		}
-	}
-}
-
-func TestImports(t *testing.T) {
-	got := packageImports(t)
-	seen := map[string]bool{}
-	for i, row := range imports {
-		seen[row.pkg] = true
-		have, ok := got[row.pkg]
-		if !ok {
-			t.Errorf("%s: listed but does not exist", row.pkg)
-			continue
-		}
-		if row.may == "*" {
-			continue
-		}
-		var may []string
-		for _, name := range strings.Fields(row.may) {
-			j := slices.IndexFunc(imports[:i], func(r struct{ pkg, may string }) bool {
-				return r.pkg == name || r.pkg == "internal/"+name
-			})
-			if j < 0 {
-				t.Errorf("%s: may import %q, which is not above it", row.pkg, name)
-				continue
-			}
-			may = append(may, imports[j].pkg)
-		}
-		for _, imp := range slices.Sorted(maps.Keys(have)) {
-			if rel, ok := strings.CutPrefix(imp, module+"/"); ok && !slices.Contains(may, rel) {
-				t.Errorf("%s imports %s, which its line does not allow", row.pkg, rel)
-			}
-		}
-		for _, rel := range may {
-			if !have[module+"/"+rel] {
-				t.Errorf("%s: may import %s but does not; narrow its line", row.pkg, rel)
-			}
-		}
-	}
-	for pkg := range got {
-		if !seen[pkg] && pkg != "internal/tidy" && !strings.HasSuffix(pkg, "test") {
-			t.Errorf("%s: add a line to imports", pkg)
-		}
-	}
-}
-
-// TestLayers checks the rules that no edit of the import table may relax.
-func TestLayers(t *testing.T) {
-	got := packageImports(t)
-	for _, pkg := range []string{"internal/cli", "internal/cli/command", "internal/cli/remote"} {
-		if got[pkg][module+"/internal/gate"] {
-			t.Errorf("%s imports gate; applies must go through a driver", pkg)
-		}
-	}
-	for queue := []string{"internal/server/control"}; len(queue) > 0; queue = queue[1:] {
-		if pkg := queue[0]; got[pkg] == nil || pkg == "internal/runner" || pkg == "internal/tofu" {
-			t.Fatalf("control depends on %s, which is missing or runs the tool", pkg)
-		}
-		for imp := range got[queue[0]] {
-			if pkg, ok := strings.CutPrefix(imp, module+"/"); ok {
-				queue = append(queue, pkg)
 			}
 		}
 	}

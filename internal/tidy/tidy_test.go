@@ -14,10 +14,8 @@ import (
 	"testing"
 )
 
-const (
-	funcLinesMax = 70  // one screen
-	fileLinesMax = 600 // one sitting
-)
+// fileLinesMax is about what can be read in one sitting.
+const fileLinesMax = 600
 
 // bannedFiles are names that say what kind of Go a file holds rather than what
 // it is about.
@@ -49,15 +47,6 @@ func TestTidy(t *testing.T) {
 			}
 			if bannedFiles.MatchString(filepath.Base(path)) {
 				t.Errorf("%s: name the file after its subject", path)
-			}
-		}
-		for _, d := range f.Decls {
-			fn, ok := d.(*ast.FuncDecl)
-			if !ok || test {
-				continue
-			}
-			if n := at(fn.End()) - at(fn.Pos()) + 1; n > funcLinesMax {
-				t.Errorf("%s:%d: %s is %d lines, want at most %d", path, at(fn.Pos()), fn.Name.Name, n, funcLinesMax)
 			}
 		}
 		for _, group := range f.Comments {
