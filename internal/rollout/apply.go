@@ -19,7 +19,8 @@ func NextStep(g stack.Graph, r *api.Rollout, k stack.Key, saved *api.Warrant, re
 	if last.Status == api.StackApplied && saved == nil {
 		return Skip, nil
 	}
-	if last.Status == api.StackUnchanged && last.Run == "" && last.Summary == nil && saved == nil { // an excluded Terragrunt unit has no plan
+	neverPlanned := last.Run == "" && last.Summary == nil && saved == nil
+	if last.Status == api.StackUnchanged && neverPlanned { // an excluded Terragrunt unit has no plan
 		return Skip, nil
 	}
 	if err := CheckPredecessors(g, r, k); err != nil {
@@ -27,12 +28,14 @@ func NextStep(g stack.Graph, r *api.Rollout, k stack.Key, saved *api.Warrant, re
 	}
 	upstream := upstreamVersion(g, r, k)
 	facts := StepFacts{Outdated: upstream > 0, Replan: replan}
+	plannedSince := saved != nil && saved.Run != last.Run
+	previewed := last.Deferred == nil && len(last.Upstream) > 0
 	switch {
-	case last.Status == api.StackUnchanged && upstream == 0 && (saved == nil || saved.Run == last.Run):
+	case last.Status == api.StackUnchanged && upstream == 0 && !plannedSince:
 		facts.Plan = EmptyPlan
 	case saved == nil && last.Deferred != nil && allFinished(r, last.Upstream):
 		facts.Plan = DeferredPlan
-	case saved == nil && last.Deferred == nil && len(last.Upstream) > 0 && upstream > 0:
+	case saved == nil && previewed && upstream > 0:
 		facts.Plan = PreviewPlan
 	case saved == nil:
 		return Skip, NoPlan(last)
@@ -82,7 +85,9 @@ func CheckReplacement(last api.StackResult, saved api.Warrant) error {
 // StandsApart reports whether a later plan of a finished stack is of a kind that an ordinary
 // rollout applies only if the stack is named.
 func StandsApart(r *api.Rollout, last api.StackResult, saved api.Warrant) bool {
-	return r.Kind != api.RolloutDestroy && !Unfinished(last) && saved.Run != last.Run && (IsPartial(saved) || Destroys(saved))
+	plannedSince := !Unfinished(last) && saved.Run != last.Run
+	special := IsPartial(saved) || Destroys(saved)
+	return r.Kind != api.RolloutDestroy && plannedSince && special
 }
 
 func allFinished(r *api.Rollout, keys []string) bool {

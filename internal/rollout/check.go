@@ -205,7 +205,7 @@ func (c checker) checkReaders() (violations []Violation) {
 func (c checker) checkDependents() (violations []Violation) {
 	remaining := map[string][]string{}
 	for _, s := range c.stacks {
-		if s.Empty || s.Applies && s.DestroysAll {
+		if s.Empty || (s.Applies && s.DestroysAll) {
 			continue
 		}
 		for _, dependency := range s.DependsOn {
@@ -214,7 +214,8 @@ func (c checker) checkDependents() (violations []Violation) {
 	}
 
 	for _, s := range c.stacks {
-		if s.Applies && s.DestroysAll && !s.IgnoreDependents && len(remaining[s.Key]) > 0 {
+		destroyed := s.Applies && s.DestroysAll
+		if destroyed && !s.IgnoreDependents && len(remaining[s.Key]) > 0 {
 			violations = append(violations, Violation{Code: RemainingDependent, Stack: s.Key, Others: remaining[s.Key]})
 		}
 	}

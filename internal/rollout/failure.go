@@ -25,7 +25,8 @@ func (f Failure) Deferrable() bool {
 		// A preview has every output's name, and drivers defer an unknown count before they ask here.
 		certain := f.Previewed && slices.Contains([]string{"Unsupported attribute", "Invalid count argument", "Invalid for_each argument"}, d.Summary)
 		unrelated := isStaticError(d) || diagnostic.IsLockConflict(d) || diagnostic.MissingPlugin(d) != ""
-		return unrelated || certain || f.Altered && !isLookupError(d)
+		brokenByOutput := f.Altered && !isLookupError(d)
+		return unrelated || certain || brokenByOutput
 	})
 }
 

@@ -24,7 +24,8 @@ func CreatesAll(p *plan.Plan) bool {
 
 // LostState returns the ID of the state that a stack with the state now would leave behind unasked, or "".
 func (c StateChange) LostState(now stack.State) string {
-	if !c.CreatesAll || c.Emptied || !now.Leaves(c.Was) || slices.Contains(c.Abandons, c.Was.ID) {
+	accountedFor := c.Emptied || slices.Contains(c.Abandons, c.Was.ID)
+	if !c.CreatesAll || !now.Leaves(c.Was) || accountedFor {
 		return ""
 	}
 	return c.Was.ID

@@ -36,9 +36,10 @@ func (c checker) checkMoves() (violations []Violation) {
 			key := statemove.Partner(m, s.Key)
 			other, takes := c.find(key), m.Destination == s.Key && !m.Copied
 			lost := slices.DeleteFunc(slices.Clone(other.Policies), func(policy string) bool { return slices.Contains(s.Policies, policy) })
+			onlyReleases := m.Source == s.Key && m.Copied
 			switch {
-			case !s.Applies || m.Renamed || m.Source == s.Key && m.Copied:
-			case !other.Joins || takes && !statemove.Includes(other.Moves, m):
+			case !s.Applies || m.Renamed || onlyReleases:
+			case !other.Joins || (takes && !statemove.Includes(other.Moves, m)):
 				absent.Others = append(absent.Others, key)
 			case takes && len(lost) > 0:
 				weaker.Others, weaker.Policies = append(weaker.Others, key), Union(weaker.Policies, lost)

@@ -15,7 +15,8 @@ func MarkOutdated(g stack.Graph, r *api.Rollout, k stack.Key, reopened bool) {
 	for _, dependent := range g.Dependents(k) {
 		last := Find(r, dependent)
 		hasEmptyPlan := last.Status == api.StackUnchanged && last.Run != ""
-		if dependent != k && (last.Status == api.StackApplied || reopened && hasEmptyPlan) {
+		finished := last.Status == api.StackApplied || (reopened && hasEmptyPlan)
+		if dependent != k && finished {
 			Put(r, api.StackResult{Stack: last.Stack, Wave: last.Wave, At: last.At, Run: last.Run, Status: api.StackRefused, Exit: exitRefused,
 				Error: "it may be out of date, because " + k.String() + " was applied after it"})
 		}

@@ -144,7 +144,8 @@ func (f PipelineFacts) CheckApply(id string, seen PipelineRecord, selected []str
 	for _, key := range selected {
 		was, now := seen.Of(key), f.Record.Of(key)
 		settledHere := now.Applied == f.Commit && !now.Pending // as by an earlier attempt that had nothing to change
-		if was.Rollout != now.Rollout || !slices.Equal(was.Unsaved, now.Unsaved) || was.Pending != now.Pending && !settledHere {
+		pendingChanged := was.Pending != now.Pending && !settledHere
+		if was.Rollout != now.Rollout || !slices.Equal(was.Unsaved, now.Unsaved) || pendingChanged {
 			return false, problem.New(api.Stale, "another job has worked on %s or its dependencies since these plans were made", key).WithHint(hint)
 		}
 	}

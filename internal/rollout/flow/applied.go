@@ -35,7 +35,9 @@ func (st *State) recordUnmerged(x *run.Remote) {
 	m := st.Rollout.Member(x.Rollout.Key)
 	before, repeated := st.indexAliases().collectUnmerged(m)[st.PullRequest.Number]
 	addresses := rollout.Union(before.Addresses, listAddresses(m))
-	if m.ChangesOmitted > 0 || len(addresses) > unmergedAddressesMax || repeated && before.Addresses == nil {
+	tooMany := m.ChangesOmitted > 0 || len(addresses) > unmergedAddressesMax
+	earlierUnknown := repeated && before.Addresses == nil
+	if tooMany || earlierUnknown {
 		addresses = nil
 	} else if addresses == nil {
 		addresses = []string{}
@@ -103,7 +105,7 @@ func (st *State) noteUndoneApplies() {
 	aliases := st.indexAliases()
 	for _, m := range r.Members {
 		unmerged := aliases.collectUnmerged(m)
-		if len(unmerged)+len(m.Undoes) == 0 || !m.HasPlan() && !m.Is(api.StackUnchanged, api.StackRefused, api.StackDrifted) {
+		if len(unmerged)+len(m.Undoes) == 0 || (!m.HasPlan() && !m.Is(api.StackUnchanged, api.StackRefused, api.StackDrifted)) {
 			continue
 		}
 
@@ -146,17 +148,19 @@ func departsFromCommit(m *remote.Member) bool {
 // for: a merged one's own, and all others once the stack matches a merged commit.
 func (st *State) SelectMergedApplies() map[string][]int {
 	r, pr, merged := st.Rollout, st.PullRequest, map[string][]int{}
-	if r == nil || r.Busy() || !pr.Merged && st.Kind != v1.RolloutPush {
+	onBranch := pr.Merged || st.Kind == v1.RolloutPush
+	if r == nil || r.Busy() || !onBranch {
 		return nil
 	}
 
 	aliases := st.indexAliases()
 	for key, s := range st.Stacks {
-		if len(s.Unmerged) == 0 || pr.Merged && !st.isMergedFor(key) {
+		if len(s.Unmerged) == 0 || (pr.Merged && !st.isMergedFor(key)) {
 			continue
 		}
 		m := findMember(r, s)
-		matches := m != nil && st.matchesMergedCommit(m) && !st.isRelinked(m) && aliases.wasLastHolder(m, st.LockHolder())
+		hasMergedCode := m != nil && st.matchesMergedCommit(m)
+		matches := hasMergedCode && !st.isRelinked(m) && aliases.wasLastHolder(m, st.LockHolder())
 		for number := range s.Unmerged {
 			if matches || number == pr.Number {
 				merged[key] = append(merged[key], number)
@@ -207,7 +211,7 @@ func describeApply(m *remote.Member) string {
 	switch s := cmp.Or(m.Summary, &api.Summary{}); {
 	case m.Is(api.StackApplied) && len(m.Moves) > 0:
 		return item + "[applied](" + m.RunURL + ") the plan: " + statemove.Tally(m.Moves, m.Key) + "; otherwise " + page.Tally(*s)
-	case m.Is(api.StackApplied) || m.Apply != nil && m.Apply.Complete:
+	case m.Is(api.StackApplied) || (m.Apply != nil && m.Apply.Complete):
 		return item + "[applied](" + m.RunURL + ") the plan: " + page.Tally(*s)
 	case m.Apply == nil || m.Is(v1.StackUncertain):
 		return item + "[did not finish](" + m.RunURL + "), and may have changed resources"

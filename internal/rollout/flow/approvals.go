@@ -151,7 +151,9 @@ func (st *State) noteOtherCommits() {
 // approveCommand approves the plans of a merged pull request.
 func (st *State) approveCommand(c Command) {
 	r := st.Rollout
-	if r == nil || st.PullRequest.Merged && (st.Diverged || len(c.unseen) > 0 || r.Head != st.PullRequest.Head) {
+	current := r != nil && r.Head == st.PullRequest.Head && !st.Diverged
+	seen := current && len(c.unseen) == 0
+	if r == nil || (st.PullRequest.Merged && !seen) {
 		st.refuseCommand(c, "the comment was written before the plans were ready. Review them, then comment again.")
 		return
 	}

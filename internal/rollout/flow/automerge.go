@@ -23,7 +23,11 @@ type pendingMerge struct {
 // awaitsMerge reports whether the head is completely applied and should now be merged.
 func (st *State) awaitsMerge() bool {
 	r, pr := st.Rollout, st.PullRequest
-	if r == nil || r.Rules.AutoMerge == "" || !pr.Open || r.Head != pr.Head || st.Merge.Head != pr.Head {
+	if r == nil || r.Rules.AutoMerge == "" {
+		return false
+	}
+	sameHead := r.Head == pr.Head && st.Merge.Head == pr.Head
+	if !pr.Open || !sameHead {
 		return false
 	}
 	_, apply := r.CheckStates()

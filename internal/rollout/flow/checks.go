@@ -15,7 +15,7 @@ import (
 // ListChecks returns the checks of the rollout's head, or nil if they must stay as they are.
 func (st *State) ListChecks() []forge.Check {
 	r := st.Rollout
-	if r.Stale && !st.PullRequest.Open || r.PlanOnly != st.Repository.PlanOnly {
+	if (r.Stale && !st.PullRequest.Open) || r.PlanOnly != st.Repository.PlanOnly {
 		return nil
 	}
 	plan, apply := r.CheckStates()

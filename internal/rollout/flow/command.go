@@ -157,7 +157,7 @@ func chooseKeys(keys, patterns []string) (chosen, unknown []string) {
 // there is no such stack, or if the plans are about to be replaced.
 func (st *State) currentStacks(c Command) (keys []string, ok bool) {
 	r := st.Rollout
-	if r == nil || r.Stale || r.Retired() || r.Head != st.PullRequest.Head {
+	if !r.IsLive() || r.Head != st.PullRequest.Head {
 		st.refuseCommand(c, "the plans are out of date. Comment again when the new ones are ready.")
 		return nil, false
 	}

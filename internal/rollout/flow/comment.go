@@ -56,13 +56,14 @@ func (st *State) ReadCommands(comments []forge.Comment, users People, lastRead t
 		c, ok := remote.ParseCommand(comment.Body)
 		old := st.Now.Sub(comment.Created) > commandAgeMax
 		hasFurther := ok && remote.HasLaterCommand(comment.Body)
-		if !ok && isNew && !old && !comment.Own {
+		deservesReply := isNew && !old && !comment.Own
+		if !ok && deservesReply {
 			c, ok = remote.ParseMistyped(comment.Body)
 		}
 		switch {
 		case !ok && isNew && !old:
 			st.replyToAtlantis(comment.Body)
-		case !ok || old && !isNew:
+		case !ok || (old && !isNew):
 		case isNew && st.predatesResume(comment.Created):
 			st.queueReply(restoredCommandReply)
 		case old:
@@ -117,7 +118,12 @@ func (st *State) replyToEdit(id int64) {
 func (st *State) AnswerReviews(reviews []forge.Review) {
 	for _, review := range reviews {
 		c, ok := remote.ParseCommand(review.Body)
-		if !ok || c.Err != nil || st.Now.Sub(review.Submitted) > commandAgeMax || len(st.Reviewed) >= editRepliesMax || slices.Contains(st.Reviewed, review.ID) {
+		if !ok || c.Err != nil {
+			continue
+		}
+		old := st.Now.Sub(review.Submitted) > commandAgeMax
+		answered := slices.Contains(st.Reviewed, review.ID)
+		if old || answered || len(st.Reviewed) >= editRepliesMax {
 			continue
 		}
 		st.Reviewed = append(st.Reviewed, review.ID)
@@ -128,7 +134,9 @@ func (st *State) AnswerReviews(reviews []forge.Review) {
 // replyToAtlantis points to Assize's commands only once, because Atlantis may still be running too.
 func (st *State) replyToAtlantis(body string) {
 	words := strings.Fields(strings.ToLower(body))
-	if st.Repository.PlanOnly || st.AtlantisAnswered || len(words) < 2 || words[0] != "atlantis" || !slices.Contains([]string{"plan", "apply", "unlock", "import", "state", "help"}, words[1]) {
+	verbs := []string{"plan", "apply", "unlock", "import", "state", "help"}
+	isCommand := len(words) >= 2 && words[0] == "atlantis" && slices.Contains(verbs, words[1])
+	if !isCommand || st.Repository.PlanOnly || st.AtlantisAnswered {
 		return
 	}
 	st.AtlantisAnswered = true

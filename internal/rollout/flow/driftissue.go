@@ -47,7 +47,8 @@ func (st *State) issueUpdates() []IssueUpdate {
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(st.Published.Issues)) {
-		if key != wholeCheck && r.Error == "" && r.Member(key) == nil && !slices.Contains(r.Skipped, key) && st.Stacks[key].LockedBy == 0 {
+		stillExists := r.Member(key) != nil || slices.Contains(r.Skipped, key) || st.Stacks[key].LockedBy != 0
+		if key != wholeCheck && r.Error == "" && !stillExists {
 			name := report.Code(page.Clip(key, 150))
 			updates = append(updates, IssueUpdate{key: key,
 				Issue: forge.Issue{Title: issueTitle(name, st.Published.Issues[key].Changes), Body: name + " is no longer a stack of this branch.\n", Closed: true}})

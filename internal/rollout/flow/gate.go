@@ -48,7 +48,11 @@ func (st *State) CheckGate(facts ReviewFacts, users People) (*Apply, error) {
 // IsMergeApplyDue reports whether the merge's apply has its plans, and waits for no lock.
 func (st *State) IsMergeApplyDue() bool {
 	r := st.Rollout
-	return st.MergeApply && !r.Busy() && !r.Stale && st.UnreadRename == 0 && !isLocked(r.Needed(nil))
+	if !st.MergeApply {
+		return false
+	}
+	hasPlans := !r.Busy() && !r.Stale
+	return hasPlans && st.UnreadRename == 0 && !isLocked(r.Needed(nil))
 }
 
 // haltApply stops the apply in progress if there is a reason.

@@ -38,7 +38,8 @@ func (st *State) ObserveBaseBranch(branch *Record, others []Contributor) {
 	// The branch's subject takes over a merge only later, such as after its own apply.
 	for _, other := range others {
 		pr := other.PullRequest
-		if !pr.Merged || pr.Base != st.PullRequest.Base || pr.Number == st.PullRequest.Number || slices.Contains(branch.Push.Merges, pr.Number) {
+		mergedIntoBase := pr.Merged && pr.Base == st.PullRequest.Base
+		if !mergedIntoBase || pr.Number == st.PullRequest.Number || slices.Contains(branch.Push.Merges, pr.Number) {
 			continue
 		}
 		for key, o := range other.Operations {
@@ -51,7 +52,8 @@ func (st *State) ObserveBaseBranch(branch *Record, others []Contributor) {
 // or "". A branch that is behind may lack the configuration that they need.
 func (st *State) editsToInherit(m *remote.Member) (o api.Operation, digest string) {
 	o = mergeStateEdits(st.edits[m.MovedFrom], st.edits[m.Key])
-	if !o.EditsState() || m.Linked || m.Behind || m.Destroys() {
+	inherits := !m.Linked && !m.Behind && !m.Destroys()
+	if !o.EditsState() || !inherits {
 		return o, ""
 	}
 	if digest = digestEdits(&o); digest == st.DeclinedEdits[m.Key] {

@@ -13,7 +13,12 @@ import (
 // reservePlans spares the finished plans when nothing but a push outdates the rollout.
 func (st *State) reservePlans() {
 	pr, r := st.PullRequest, st.Rollout
-	if r == nil || r.Stale || r.Head == pr.Head || !pr.Open || r.Selected != nil || r.PolicyChange != nil {
+	if r == nil || r.Stale {
+		return
+	}
+	pushed := pr.Open && r.Head != pr.Head
+	applying := r.Selected != nil
+	if !pushed || applying || r.PolicyChange != nil {
 		return
 	}
 	r.Reserved = nil
@@ -56,11 +61,16 @@ func (st *State) OfferPlans(next *remote.Rollout, affected []*remote.Member) {
 // WantsOffered reports whether a stack should keep its offered plan, provided that its states and
 // variables are unchanged.
 func (st *State) WantsOffered(m *remote.Member) bool {
-	return m.Offered != nil && m.Is(v1.StackPending) && st.Now.Sub(m.Offered.Started) < m.KeepFor && !st.Stacks[m.Key].Drifted
+	if m.Offered == nil || !m.Is(v1.StackPending) {
+		return false
+	}
+	recent := st.Now.Sub(m.Offered.Started) < m.KeepFor
+	return recent && !st.Stacks[m.Key].Drifted
 }
 
 // MayRefreshMinimally is false for a stack that is planned in order to see outside changes.
 func (st *State) MayRefreshMinimally(m *remote.Member) bool {
 	named := slices.ContainsFunc(st.Requested, func(pattern string) bool { return stack.Selects(pattern, m.Key) }) || st.pendingOf(m.Key).Requested
-	return m.MinimalRefresh && st.Kind != v1.RolloutDrift && !named && !st.Stacks[m.Key].Drifted
+	looksForDrift := st.Kind == v1.RolloutDrift || named || st.Stacks[m.Key].Drifted
+	return m.MinimalRefresh && !looksForDrift
 }

@@ -50,7 +50,7 @@ func (st *State) UnappliedLocks() []string {
 
 // FinishedLocks returns the held stacks that no merge has to be awaited for.
 func (st *State) FinishedLocks() []string {
-	if st.Rollout.Busy() || !st.PullRequest.Merged && st.Kind != v1.RolloutPush {
+	if st.Rollout.Busy() || (!st.PullRequest.Merged && st.Kind != v1.RolloutPush) {
 		return nil
 	}
 	return st.HeldStacks()

@@ -48,7 +48,7 @@ func (st *State) MergedSubject() string {
 		return ""
 	case st.DefaultBranch == "" || pr.Base == st.DefaultBranch:
 		return v1.RolloutPush
-	case pr.Base == st.EnvBase || st.Rollout != nil && pr.Base == st.Rollout.EnvBranch.Name:
+	case pr.Base == st.EnvBase || (st.Rollout != nil && pr.Base == st.Rollout.EnvBranch.Name):
 		return PushSubject(pr.Base)
 	}
 	return ""
@@ -58,7 +58,8 @@ func (st *State) MergedSubject() string {
 // nothing left to do, or must wait.
 func (st *State) HandsOver() bool {
 	r := cmp.Or(st.Rollout, &remote.Rollout{})
-	return st.MergedSubject() != "" && (!st.MergeApply && !r.Busy() || r.Waits())
+	finished := !st.MergeApply && !r.Busy()
+	return st.MergedSubject() != "" && (finished || r.Waits())
 }
 
 // verbRecheck makes stacks pending on a branch again.

@@ -48,7 +48,9 @@ func (st *State) planCommand(c Command) {
 		requested = nil
 	}
 	st.setRequested(requested)
-	if r := st.Rollout; len(notes) == 0 && len(st.Requested) == 0 && r != nil && len(r.Members) == 0 && st.Published.Comment == 0 {
+	noStacks := len(st.Requested) == 0 && st.Rollout != nil && len(st.Rollout.Members) == 0
+	silent := len(notes) == 0 && st.Published.Comment == 0
+	if noStacks && silent {
 		notes = append(notes, "Looking for affected stacks again. To plan a stack that this pull request does not affect, name it: `assize plan STACK`.")
 	}
 	if len(notes) > 0 {
@@ -91,7 +93,7 @@ func (st *State) dropOptions(patterns []string) (notes []string) {
 	var dropped []string
 	for _, key := range keys {
 		o := st.Operations[key]
-		if !o.HasOptions() || o.BaseCommit != "" && o.DestroysAll() {
+		if !o.HasOptions() || (o.BaseCommit != "" && o.DestroysAll()) {
 			continue
 		}
 		o.Targets, o.Replace, o.Destroy, o.Destroyed = nil, nil, false, false
@@ -296,7 +298,8 @@ func (st *State) CompleteOperations() {
 		}
 		st.setOperation(m.Key, o)
 	}
-	if len(targeted) > 0 && !r.Stale && !r.Busy() && r.Status != v1.RolloutFailed && st.PullRequest.Open {
+	succeeded := !r.Stale && !r.Busy() && r.Status != v1.RolloutFailed
+	if len(targeted) > 0 && succeeded && st.PullRequest.Open {
 		st.outdate(targetsApplied)
 		st.queueReply("**Applied the targets in** " + report.StackList(targeted) + ". Planning again without `-target`, to show what is left.")
 	}

@@ -113,7 +113,8 @@ func (st *State) AddDeletedStacks(r, base *remote.Rollout) {
 			return
 		}
 		updateSharers(m, changed)
-		m.Archive, m.Behind = base.Archive, false // after the merge, the default branch is ahead by this deletion
+		m.Archive = base.Archive
+		m.Behind = false // after the merge, the default branch is ahead by this deletion
 		for _, kept := range r.Members {
 			if was := base.Member(kept.Key); was != nil && was != kept && slices.Contains(was.After, key) {
 				kept.After = append(kept.After, key)
@@ -139,7 +140,7 @@ func (st *State) dropRemovalNotes(r *remote.Rollout) {
 
 // coversRemoved reports whether a key is a removed stack, or an instance of a removed directory.
 func coversRemoved(r *remote.Rollout, gone api.RemovedStack, key string) bool {
-	return key == gone.Key || stack.Selects(gone.Key, key) && !slices.Contains(r.Replaced, gone.Key)
+	return key == gone.Key || (stack.Selects(gone.Key, key) && !slices.Contains(r.Replaced, gone.Key))
 }
 
 // updateSharers corrects the ties of a deleted stack, which are the base commit's, for the stacks that

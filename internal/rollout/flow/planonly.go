@@ -19,7 +19,11 @@ func (st *State) TakePlanRequests() (wanted bool) {
 		}
 	}
 	st.Consumed = len(st.Commands)
-	return r == nil || r.Stale || requested && (st.Kind != v1.RolloutDrift || !r.Busy())
+	if r == nil || r.Stale {
+		return true
+	}
+	checkingDrift := st.Kind == v1.RolloutDrift && r.Busy()
+	return requested && !checkingDrift
 }
 
 // ListPlannedRefs returns the refs to fetch besides the default branch, and whether to fetch at all.

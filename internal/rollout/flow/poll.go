@@ -44,7 +44,8 @@ func (c Contributor) DependsOnlyOnFootprint() bool {
 
 // ObservePoll records the default branch's tip and the trial mode, so that the next poll can detect a change.
 func (st *State) ObservePoll() {
-	st.Tip, st.FirstTip = st.FetchedTip, cmp.Or(st.FirstTip, st.Tip, st.FetchedTip)
+	st.FirstTip = cmp.Or(st.FirstTip, st.Tip, st.FetchedTip)
+	st.Tip = st.FetchedTip
 	st.OnTrial = st.Repository.PlanOnly
 }
 

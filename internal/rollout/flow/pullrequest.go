@@ -15,7 +15,9 @@ import (
 const rereadPolls = 15
 
 func (st *State) rereadInterval() time.Duration {
-	if r := st.Rollout; st.ChecksBlock || st.Waiting != nil || r != nil && r.Selected != nil && r.Waits() {
+	r := st.Rollout
+	applyWaits := r != nil && r.Selected != nil && r.Waits()
+	if st.ChecksBlock || st.Waiting != nil || applyWaits {
 		return st.Poll
 	}
 	return rereadPolls * st.Poll
@@ -24,7 +26,8 @@ func (st *State) rereadInterval() time.Duration {
 // NeedsForge is false for mere progress of plans, which would use up the rate limit.
 func (st *State) NeedsForge() bool {
 	r := st.Rollout
-	if r == nil || r.Stale || st.Hinted || st.Diverged || st.Now.Sub(st.Read) >= st.rereadInterval() {
+	needsPlans := r == nil || r.Stale || st.Diverged
+	if needsPlans || st.Hinted || st.Now.Sub(st.Read) >= st.rereadInterval() {
 		return true
 	}
 	if st.isMergeOutdated() || st.hasAwaitedPlans() {
@@ -37,7 +40,7 @@ func (st *State) NeedsForge() bool {
 		return true
 	}
 	replan, apply := r.NextApplies()
-	return len(replan)+len(apply) > 0 || st.MergeApply && !r.Busy()
+	return len(replan)+len(apply) > 0 || (st.MergeApply && !r.Busy())
 }
 
 func (st *State) describePullRequest() {
@@ -59,7 +62,8 @@ func (st *State) HasApplyBase() bool {
 
 // ScheduleReread keeps reading a pull request for as long as it can lead to an apply.
 func (st *State) ScheduleReread() {
-	if st.PullRequest.Open || st.MergeApply || st.Waiting != nil || st.invitesCommands() {
+	applyPending := st.MergeApply || st.Waiting != nil
+	if st.PullRequest.Open || applyPending || st.invitesCommands() {
 		st.ScheduleAfter(st.rereadInterval())
 	}
 }
@@ -69,7 +73,11 @@ const mergedWatch = 14 * 24 * time.Hour
 
 func (st *State) invitesCommands() bool {
 	pr, r := st.PullRequest, st.Rollout
-	return pr.Merged && st.Now.Sub(pr.MergedAt) < mergedWatch && r != nil && r.Appliable() && len(r.Unapplied())+len(r.SkippedKeys()) > 0
+	mergedRecently := pr.Merged && st.Now.Sub(pr.MergedAt) < mergedWatch
+	if !mergedRecently || r == nil {
+		return false
+	}
+	return r.Appliable() && len(r.Unapplied())+len(r.SkippedKeys()) > 0
 }
 
 // ObservePullRequest takes the forge's view, and returns the time of the last one.
@@ -89,7 +97,9 @@ func (st *State) IsNewlyMerged() bool { return st.PullRequest.Merged && !st.Merg
 // ObserveMerge asks for the merge's apply, unless the repository is known to apply before it.
 func (st *State) ObserveMerge() {
 	r := st.Rollout
-	st.MergeSeen, st.MergeApply = true, !st.wasTrial() && (r == nil || r.Error != "" || r.Rules.OnMerge)
+	appliesBeforeMerge := r != nil && r.Error == "" && !r.Rules.OnMerge
+	st.MergeApply = !st.wasTrial() && !appliesBeforeMerge
+	st.MergeSeen = true
 	st.AppliedAtMerge = st.ownApplies()
 	st.stopYielding()
 	st.acceptMergedPlans()
@@ -101,7 +111,8 @@ func (st *State) ObserveMerge() {
 // HasEnded reports whether the pull request can no longer plan or apply.
 func (st *State) HasEnded() bool {
 	pr, r := st.PullRequest, st.Rollout
-	takesCommands := pr.Merged && !st.wasTrial() && r != nil && r.Rules.OnMerge && r.Status != v1.RolloutClosed
+	appliesAfterMerge := r != nil && r.Rules.OnMerge && r.Status != v1.RolloutClosed
+	takesCommands := pr.Merged && !st.wasTrial() && appliesAfterMerge
 	return !pr.Open && !st.MergeApply && !takesCommands
 }
 
@@ -111,8 +122,10 @@ func (st *State) OnlyDisplays(applies []Command) bool {
 	if r == nil || st.isMergeOutdated() || slices.ContainsFunc(r.Members, func(m *remote.Member) bool { return !m.Inherits.IsZero() }) {
 		return false // its commit may have to be resolved again
 	}
-	return !r.Stale && r.Head == pr.Head && r.Selected == nil && len(applies) == 0 && pr.Open && pr.Base == st.DefaultBranch &&
-		r.EnvBranch.Name == "" && !st.awaitsMerge() && r.Links == st.Links
+	current := !r.Stale && r.Head == pr.Head && r.Links == st.Links
+	idle := r.Selected == nil && len(applies) == 0 && !st.awaitsMerge()
+	targetsDefault := pr.Open && pr.Base == st.DefaultBranch && r.EnvBranch.Name == ""
+	return current && idle && targetsDefault
 }
 
 // FollowsCommits reports whether the rollout must be kept up to date. After the merge, that holds

@@ -81,20 +81,23 @@ func (p *pendingStack) spend(used approval.Spent) {
 // pushNeedsForge is false for mere progress of plans.
 func (st *State) pushNeedsForge() bool {
 	r := st.Rollout
-	if st.Hinted || len(st.Commands) > 0 || st.Push.Due || st.Diverged {
+	hasNews := st.Hinted || len(st.Commands) > 0
+	if hasNews || st.Push.Due || st.Diverged {
 		return true
 	}
 	if r == nil {
 		return false
 	}
 	replan, apply := r.NextApplies()
-	return r.Stale || !r.Busy() && st.SavedStatus != r.Status || len(replan)+len(apply) > 0
+	justFinished := !r.Busy() && st.SavedStatus != r.Status
+	return r.Stale || justFinished || len(replan)+len(apply) > 0
 }
 
 // readPushCommands consumes the commands, and returns those for the gate.
 func (st *State) readPushCommands() (requests []remote.Command) {
 	s, r := &st.Push, st.Rollout
 	for _, c := range st.Commands {
+		fromPullRequest := c.Push != nil && c.Push.PullRequest != 0
 		switch {
 		case c.Push != nil && c.Push.Since != "":
 			if s.Scanned == "" {
@@ -105,7 +108,7 @@ func (st *State) readPushCommands() (requests []remote.Command) {
 			s.Due = true
 		case c.Push != nil && c.Push.Operation != nil:
 			requests = append(requests, c)
-		case c.Push != nil && c.Push.PullRequest != 0 && (r == nil || s.Notices[c.Push.PullRequest] == nil):
+		case fromPullRequest && (r == nil || s.Notices[c.Push.PullRequest] == nil):
 			st.queueReply(closedReply)
 		case c.Verb == remote.VerbPlan && r != nil && r.Status == v1.RolloutApplying:
 			st.queueReply("**Command refused:** an apply is in progress. Wait for it to end.")

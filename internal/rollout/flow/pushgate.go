@@ -42,7 +42,9 @@ func (st *State) ListSources() (all []forge.PullRequest) {
 // SourceRunToCompare returns the reviewed run that a stack's plan has yet to be compared with.
 func (st *State) SourceRunToCompare(m *remote.Member) (id string, needed bool) {
 	source := st.sourceOf(m)
-	if _, compared := st.Push.Within[m.Key]; compared || source == nil || !m.HasPlan() || !source.hasOperationOf(m.Operation) {
+	_, compared := st.Push.Within[m.Key]
+	canCompare := source != nil && m.HasPlan() && source.hasOperationOf(m.Operation)
+	if compared || !canCompare {
 		return "", false
 	}
 	return source.Run, true
@@ -169,5 +171,5 @@ func (st *State) staysWithin(m *remote.Member) bool {
 		st.Push.Within[m.Key] = true
 		return true
 	}
-	return m.Is(api.StackDeferred) || m.WasDeferred && m.Is(v1.StackPlanning) // its first plan stops the apply if it has changes
+	return m.Is(api.StackDeferred) || (m.WasDeferred && m.Is(v1.StackPlanning)) // its first plan stops the apply if it has changes
 }

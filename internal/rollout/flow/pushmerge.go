@@ -56,7 +56,7 @@ type Contributor struct {
 func (c Contributor) describeSource(m *remote.Member) *mergedSource {
 	pr := c.PullRequest
 	s := &mergedSource{PullRequest: pr.Number, Author: pr.Author, Head: pr.Head, Run: m.Run, VoidReviews: c.countVoid(), Pushers: c.Pushers,
-		Edits: digestEdits(m.Operation), Deletes: m.Destroys() || m.Operation != nil && len(m.Operation.Replace) > 0}
+		Edits: digestEdits(m.Operation), Deletes: m.Destroys() || (m.Operation != nil && len(m.Operation.Replace) > 0)}
 	s.Requesters, s.Standing = c.listRequesters(), c.Standing
 	if c.Ledger != nil {
 		s.Ledger = c.Ledger.ForStack(m.Key)
@@ -69,8 +69,9 @@ func (c Contributor) describeSource(m *remote.Member) *mergedSource {
 func (st *State) FindUnread(all []Contributor, open []forge.PullRequest) *Contributor {
 	for i, c := range all {
 		pr := c.PullRequest
-		unread := pr.Number == 0 || pr.Open && !slices.ContainsFunc(open, func(other forge.PullRequest) bool { return other.Number == pr.Number })
-		if c.Failures < attemptsMax && (unread || pr.Merged && c.Due) {
+		unread := pr.Number == 0 || (pr.Open && !slices.ContainsFunc(open, func(other forge.PullRequest) bool { return other.Number == pr.Number }))
+		mergeDue := pr.Merged && c.Due
+		if c.Failures < attemptsMax && (unread || mergeDue) {
 			st.ScheduleAfter(time.Second)
 			return &all[i]
 		}
@@ -86,7 +87,7 @@ func (st *State) SelectContributors(all []Contributor) []Contributor {
 		holders[st.Stacks[key].LockedBy] = true
 	}
 	return slices.DeleteFunc(all, func(c Contributor) bool {
-		return c.PullRequest.Base != st.pushedBranch() || !c.PullRequest.Merged && !holders[c.PullRequest.Number]
+		return c.PullRequest.Base != st.pushedBranch() || (!c.PullRequest.Merged && !holders[c.PullRequest.Number])
 	})
 }
 
@@ -94,7 +95,8 @@ func (st *State) SelectContributors(all []Contributor) []Contributor {
 func (st *State) AwaitsMerges(contributors []Contributor) (awaits bool) {
 	st.Push.WaitsFor = 0
 	for _, c := range contributors {
-		if c.Failures >= attemptsMax || !c.PullRequest.Merged || !c.MergeApply && !c.Rollout.Busy() {
+		working := c.Failures < attemptsMax && c.PullRequest.Merged
+		if !working || (!c.MergeApply && !c.Rollout.Busy()) {
 			continue
 		}
 		awaits = true
@@ -133,16 +135,16 @@ func (st *State) DeductPullRequests(contributors []Contributor) {
 			}
 			if pr.Merged && c.Rollout.Commit == pr.Head {
 				found, edits := c.describeSource(m), &s.Pending[m.Key].Edits
-				if first := sources[m.Key]; first == nil || !first.hasOperationOf(edits) && found.hasOperationOf(edits) {
+				if first := sources[m.Key]; first == nil || (!first.hasOperationOf(edits) && found.hasOperationOf(edits)) {
 					sources[m.Key] = found
 				}
 			}
 			if departsFromCommit(m) {
 				continue
 			}
-			moved[m.Key] = moved[m.Key] || m.MovedFrom != "" && !slices.Contains(finished, m.Key)
+			moved[m.Key] = moved[m.Key] || (m.MovedFrom != "" && !slices.Contains(finished, m.Key))
 			lastHolder := aliases.wasLastHolder(m, pr.Number)
-			applied[m.Key] = applied[m.Key] || lastHolder && slices.Contains(finished, m.Key)
+			applied[m.Key] = applied[m.Key] || (lastHolder && slices.Contains(finished, m.Key))
 		}
 	}
 	for key, pending := range s.Pending {
@@ -213,10 +215,13 @@ func (st *State) AddMerge(c Contributor) {
 	}
 	s.Merges, _ = rollout.Limit(append([]int{pr.Number}, s.Merges...), CommitsMax)
 	s.Removed = slices.DeleteFunc(s.Removed, func(gone api.RemovedStack) bool { // its comment has reported them
-		return c.Rollout.Head == pr.Head && (gone.RenamedTo != "" || slices.Contains(c.Rollout.Removed, gone) ||
-			slices.ContainsFunc(keys, func(key string) bool {
-				return stack.Selects(gone.Key, key) && slices.Contains(c.Rollout.Finished(), key)
-			}))
+		if c.Rollout.Head != pr.Head {
+			return false
+		}
+		destroyed := slices.ContainsFunc(keys, func(key string) bool {
+			return stack.Selects(gone.Key, key) && slices.Contains(c.Rollout.Finished(), key)
+		})
+		return gone.RenamedTo != "" || slices.Contains(c.Rollout.Removed, gone) || destroyed
 	})
 	takesCommands := c.Rollout.Rules.OnMerge && !c.Rollout.Retired()
 	if len(keys) > 0 && !takesCommands {

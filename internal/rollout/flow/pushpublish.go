@@ -88,7 +88,10 @@ func (st *State) RenderNotices() (updates []NoticeUpdate) {
 	if len(s.Pending) == 0 && !s.Due {
 		maps.DeleteFunc(s.Notices, func(_ int, n *notice) bool { return n.Comment == 0 })
 	}
-	if len(s.Notices) == 0 || !st.showsTip() || r.Busy() || s.Due {
+	if len(s.Notices) == 0 {
+		return nil
+	}
+	if !st.showsTip() || r.Busy() || s.Due {
 		return nil
 	}
 
@@ -102,7 +105,8 @@ func (st *State) RenderNotices() (updates []NoticeUpdate) {
 			continue
 		}
 		body := st.renderNotice(left, plans)
-		if len(left) == 0 || n.Comment == 0 || i < noticesMax && rollout.ShortDigest(body) != n.Body {
+		needsEdit := i < noticesMax && rollout.ShortDigest(body) != n.Body
+		if len(left) == 0 || n.Comment == 0 || needsEdit {
 			updates = append(updates, NoticeUpdate{number, n.Comment, body, len(left) == 0})
 		}
 	}

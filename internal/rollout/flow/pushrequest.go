@@ -36,7 +36,8 @@ func (st *State) completeRequests() {
 		return
 	}
 	for _, m := range st.Rollout.Members {
-		if m.Operation == nil || m.OperationDone || !m.Is(api.StackApplied) && m.Partial == nil {
+		tookEffect := m.Is(api.StackApplied) || m.Partial != nil
+		if m.Operation == nil || m.OperationDone || !tookEffect {
 			continue
 		}
 		m.OperationDone = true

@@ -15,7 +15,7 @@ func (st *State) IsTipReadable() bool {
 		s.Due = s.Tip != st.PushedTip()
 		return false
 	}
-	s.Due = s.Due || st.Rollout != nil && st.Rollout.Stale
+	s.Due = s.Due || (st.Rollout != nil && st.Rollout.Stale)
 	return true
 }
 
@@ -27,14 +27,18 @@ func (st *State) IsPushDue() bool {
 // isQuiet reports whether nobody would miss a rollout without stacks.
 func (st *State) isQuiet() bool {
 	s, r := &st.Push, st.Rollout
-	return len(s.Removed) == 0 && !s.Requested && !s.Unsettled && (r == nil || r.Retired() || len(r.Unfinished()) == 0)
+	hasNews := len(s.Removed) > 0 || s.Requested || s.Unsettled
+	showsWork := r != nil && !r.Retired() && len(r.Unfinished()) > 0
+	return !hasNews && !showsWork
 }
 
 // SelectPending returns the pending stacks, and whether they need a new rollout.
 func (st *State) SelectPending() (keys []string, needed bool) {
 	s := &st.Push
 	keys = slices.Sorted(maps.Keys(s.Pending))
-	if len(s.Removed) == 0 && st.plansExactly(keys) || st.isQuiet() && len(keys) == 0 {
+	alreadyPlanned := len(s.Removed) == 0 && st.plansExactly(keys)
+	nothingToShow := len(keys) == 0 && st.isQuiet()
+	if alreadyPlanned || nothingToShow {
 		s.Due = false
 	}
 	return keys, s.Due
@@ -46,7 +50,10 @@ func (st *State) plansExactly(keys []string) bool {
 	if r == nil || r.Stale || !st.HasCurrentTips() {
 		return false
 	}
-	return r.Error != "" && len(keys) > 0 || r.Error == "" && slices.Equal(keys, slices.Sorted(slices.Values(r.Unfinished())))
+	if r.Error != "" {
+		return len(keys) > 0
+	}
+	return slices.Equal(keys, slices.Sorted(slices.Values(r.Unfinished())))
 }
 
 // AcceptsPush reports whether next should replace the rollout. It need not if the pending stacks no longer exist.

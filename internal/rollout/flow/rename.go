@@ -20,9 +20,11 @@ func (st *State) PreviewRenames(r *remote.Rollout, renamed map[string]string, wi
 	for _, m := range r.Members {
 		from := renamed[m.Key]
 		// In another backend, nothing tells after the merge whether the stacks have been swapped.
-		takesStack := m.Renames && m.State.Type != "local" && st.PullRequest.Open && stacks[m.Key].Stack != "" && !slices.Contains(withState, from)
+		renamesRemote := m.Renames && m.State.Type != "local" && st.PullRequest.Open
+		takesStack := renamesRemote && stacks[m.Key].Stack != "" && !slices.Contains(withState, from)
 		takesState := m.State.Type == "local" && slices.Contains(withState, from)
-		if stacks[from].Stack == "" || !takesStack && !takesState || slices.Contains(withState, m.Key) {
+		succeeds := stacks[from].Stack != "" && (takesStack || takesState)
+		if !succeeds || slices.Contains(withState, m.Key) {
 			continue
 		}
 		m.MovedFrom, stacks[m.Key] = from, stacks[from]
@@ -71,7 +73,7 @@ func (st *State) SelectRenames() (renamed []*remote.Member) {
 // SelectLateRenames returns the declared renames of local states in a commit that has reached its branch. After a direct
 // push or an unplanned merge, nothing else completes them. A commit before the tip may have been reverted.
 func (st *State) SelectLateRenames(commit string, members []*remote.Member) []*remote.Member {
-	if st.Kind != v1.RolloutPush && !st.IsMergedIntoApplyBase() || commit != st.PushedTip() {
+	if (st.Kind != v1.RolloutPush && !st.IsMergedIntoApplyBase()) || commit != st.PushedTip() {
 		return nil
 	}
 	return slices.DeleteFunc(slices.Clone(members), func(m *remote.Member) bool { return m.State.Type != "local" || !m.DeclaresRename() })
@@ -80,7 +82,8 @@ func (st *State) SelectLateRenames(commit string, members []*remote.Member) []*r
 // MayHaveRenamed reports whether another pull request's merge would leave a new key without its stack's
 // variables, locks and records until it is read.
 func (st *State) MayHaveRenamed(c Contributor) bool {
-	return c.Renames && !c.MergeSeen && c.Failures < attemptsMax && c.PullRequest.Number != st.PullRequest.Number
+	mergeUnread := !c.MergeSeen && c.Failures < attemptsMax
+	return c.Renames && mergeUnread && c.PullRequest.Number != st.PullRequest.Number
 }
 
 // ReportUnmoved says that a stack has not got the state of its former key.
@@ -95,7 +98,8 @@ func (st *State) awaitsRename(m *remote.Member) bool {
 }
 
 func (st *State) usesFormerStack(m *remote.Member) bool {
-	return m.Stack != "" && m.Stack == st.Stacks[m.MovedFrom].Stack && (m.State.Type == "local" || st.Stacks[m.Key].Stack != "")
+	hasFormerStack := m.Stack != "" && m.Stack == st.Stacks[m.MovedFrom].Stack
+	return hasFormerStack && (m.State.Type == "local" || st.Stacks[m.Key].Stack != "")
 }
 
 // serverStackOf returns the stack in which a member runs.

@@ -35,7 +35,13 @@ func (st *State) ObserveObjections(listed []forge.Review, users People) error {
 // NeedsMergeStatus reports whether the gate depends on [ReviewFacts].Status now.
 func (st *State) NeedsMergeStatus(applies []Command) bool {
 	r := st.Rollout
-	return (r.NeedsMergeStatus() || r.ChecksBypass(nil)) && (r.Selected != nil || len(r.Unapplied())+len(r.SkippedKeys()) > 0 && (len(applies) > 0 || !r.Busy()))
+	if !r.NeedsMergeStatus() && !r.ChecksBypass(nil) {
+		return false
+	}
+	applying := r.Selected != nil
+	hasWork := len(r.Unapplied())+len(r.SkippedKeys()) > 0
+	needsVerdict := len(applies) > 0 || !r.Busy()
+	return applying || (hasWork && needsVerdict)
 }
 
 func (st *State) observeReviewFacts(facts ReviewFacts, users People) {

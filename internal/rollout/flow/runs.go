@@ -22,9 +22,9 @@ func (st *State) SelectChangedRuns(runs []remote.RunProgress) (changed []*remote
 
 	for _, m := range r.Members {
 		// Without an event, an override can expire and the stack's settings can disallow a destroy.
-		mayExpire := len(m.RunBlockers) > 0 || m.Is(api.StackPlanned) && len(m.Overridden) > 0
+		mayExpire := len(m.RunBlockers) > 0 || (m.Is(api.StackPlanned) && len(m.Overridden) > 0)
 		switch n := events[m.Run]; {
-		case m.Run == "" || r.Stale && !m.Is(api.StackApplying):
+		case m.Run == "" || (r.Stale && !m.Is(api.StackApplying)):
 		case n == 0:
 			m.Status, m.Error = api.StackFailed, "the stack was deleted on the server"
 		case n != m.Events, st.Hinted && mayExpire, m.Is(api.StackPlanned) && m.Destroys():
@@ -121,7 +121,10 @@ func (st *State) SelectStops(runs []remote.RunProgress) (stops []Stop) {
 	}
 	for _, x := range runs {
 		unstoppable := x.Stage.Final() || x.Stage.In(run.StageApplying, run.StageUncertain)
-		if !unstoppable && (!current[x.ID] || x.Released && r.Selected == nil) {
+		if unstoppable {
+			continue
+		}
+		if !current[x.ID] || (x.Released && r.Selected == nil) {
 			stops = append(stops, Stop{x, current[x.ID]})
 		}
 	}

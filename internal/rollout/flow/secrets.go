@@ -41,6 +41,9 @@ func (st *State) requireSecretsApproval(refusals []problem.Notice, selected []st
 // shared means that the server shares states with the stack, and hasState that it holds one for it.
 func (st *State) MayReadOtherState(m *remote.Member, shared, hasState bool) bool {
 	inherited := m.Added && hasState // from a deleted stack, or the workspace that it names
+	hasOtherUser := shared || inherited || m.SharesState
+	changesState := m.MovedFrom != "" || m.LeavesState
 	// After an unmerged apply, the base branch no longer tells what the stack has read.
-	return shared || inherited || m.SharesState || m.MovedFrom != "" || m.LeavesState || len(m.Upstream) > 0 || st.Stacks[m.Key].Applied
+	readsOutputs := len(m.Upstream) > 0 || st.Stacks[m.Key].Applied
+	return hasOtherUser || changesState || readsOutputs
 }

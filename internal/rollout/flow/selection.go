@@ -79,7 +79,9 @@ func (st *State) NoteMergeRequirements(s remote.Selection, next *remote.Rollout,
 func (st *State) ObserveMergeParent(next, raised *remote.Rollout) {
 	st.Consent.Require(raised)
 	for _, m := range raised.Members {
-		if planned := next.Member(m.Key); st.MergeApply && planned != nil && len(m.Policies) > 0 && !reflect.DeepEqual(planned.Policies, m.Policies) {
+		planned := next.Member(m.Key)
+		hasOtherPolicies := planned != nil && len(m.Policies) > 0 && !reflect.DeepEqual(planned.Policies, m.Policies)
+		if st.MergeApply && hasOtherPolicies {
 			st.MergeApply = false
 			st.refuseApply([]problem.Notice{{What: remote.LayerCheck, Message: "the policies changed between the plans and the merge",
 				Hint: "review the new plans, then comment `assize apply`"}})
@@ -93,7 +95,10 @@ func (st *State) ObserveMergeParent(next, raised *remote.Rollout) {
 func (st *State) MayHideRevert(next *remote.Rollout) bool {
 	pr := st.PullRequest
 	overtaken := pr.MergeCommit != "" && pr.MergeCommit != st.PushedTip()
-	return st.MergeApply && overtaken && next.Commit == pr.Head && len(next.Members) > 0 && !isBehind(next)
+	if !st.MergeApply || !overtaken {
+		return false
+	}
+	return next.Commit == pr.Head && len(next.Members) > 0 && !isBehind(next)
 }
 
 // MarkBehind marks the members of next whose own files later commits have changed or removed.
@@ -109,7 +114,10 @@ func MarkBehind(next *remote.Rollout, affected []*remote.Member, removed []api.R
 // MayKeepCommit reports whether a merged pull request keeps its plans if their stacks are the same at the tip.
 func (st *State) MayKeepCommit(next *remote.Rollout) bool {
 	last := st.LastRollout()
-	return last != nil && !last.Stale && last.Commit == next.Commit && !isBehind(next)
+	if last == nil || last.Stale {
+		return false
+	}
+	return last.Commit == next.Commit && !isBehind(next)
 }
 
 func isBehind(r *remote.Rollout) bool {
@@ -123,7 +131,8 @@ func (st *State) SelectBaseBranch(s remote.Selection, next *remote.Rollout) (_ r
 		return s, false
 	}
 	last := st.LastRollout()
-	if last != nil && last.Head == st.PullRequest.Head && !last.Stale && st.waitsForTurn() {
+	current := last != nil && last.Head == st.PullRequest.Head && !last.Stale
+	if current && st.waitsForTurn() {
 		return s, false
 	}
 	behind := isBehind(next)

@@ -49,7 +49,8 @@ func (st *State) ObserveUnwrittenCheck(c forge.Check) { st.Published.Checks[c.Na
 // MayInheritChecks reports whether a pull request has just been opened, reopened, retargeted or pushed.
 func (st *State) MayInheritChecks(pr forge.PullRequest) bool {
 	last := st.PullRequest
-	return pr.Open && !pr.Fork && (!last.Open || last.Head != pr.Head || last.Base != pr.Base)
+	changed := !last.Open || last.Head != pr.Head || last.Base != pr.Base
+	return pr.Open && !pr.Fork && changed
 }
 
 // ResetChecks returns a pending check for each one that the head already has.

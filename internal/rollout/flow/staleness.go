@@ -68,11 +68,14 @@ func (st *State) checkBasis() {
 		if r.SpareReader(m) {
 			continue
 		}
-		wasHeld := m.LockedBy == 0 && !m.Unreadable && (unlocked || st.isRelinked(m))
-		switch _, edits := st.editsToInherit(m); {
+		free := m.LockedBy == 0 && !m.Unreadable
+		wasHeld := free && (unlocked || st.isRelinked(m))
+		_, edits := st.editsToInherit(m)
+		lacksEdits := edits != "" && edits != m.InheritedEdits
+		switch {
 		case wasHeld && (r.Selected == nil || slices.Contains(r.Needed(r.Selected), m)):
 			st.outdate(released)
-		case edits != "" && edits != m.InheritedEdits && !m.Is(api.StackApplied) && r.Status != v1.RolloutApplying:
+		case lacksEdits && !m.Is(api.StackApplied) && r.Status != v1.RolloutApplying:
 			st.outdate(editsLeft)
 		}
 	}
@@ -80,10 +83,11 @@ func (st *State) checkBasis() {
 
 // isRelinked reports whether the key that a member locks has got another stack, as by the merge of a rename.
 func (st *State) isRelinked(m *remote.Member) bool {
-	if (m.LocksFormer || !m.Renames) && m.MovedFrom != "" && m.Stack == st.Stacks[m.MovedFrom].Stack {
+	hasFormerStack := m.MovedFrom != "" && m.Stack == st.Stacks[m.MovedFrom].Stack
+	if hasFormerStack && (m.LocksFormer || !m.Renames) {
 		return false
 	}
-	return m.Stack != st.Stacks[m.Key].Stack || m.LocksFormer && st.PullRequest.Open
+	return m.Stack != st.Stacks[m.Key].Stack || (m.LocksFormer && st.PullRequest.Open)
 }
 
 // rebase compares the plans with a newer resolution of the same change. If they still hold, the
@@ -109,16 +113,22 @@ const (
 func (st *State) CheckFreshness() Freshness {
 	st.checkBasis()
 	st.reservePlans()
-	switch pr, r := st.PullRequest, st.Rollout; {
-	case r == nil || r.Stale || r.Head != pr.Head:
+	pr, r := st.PullRequest, st.Rollout
+	if r == nil || r.Stale || r.Head != pr.Head {
 		return Outdated
+	}
+
+	followsTip := pr.Merged && !st.MergeApply && st.PushedTip() != pr.MergeCommit
+	plansTip := st.PushedTip() == r.Commit && st.FetchedTip == r.BaseCommit
+	sameSources := st.HasCurrentTips() && r.Links == st.Links
+	switch {
 	case st.isMergeOutdated():
 		return Unconfirmed
-	case pr.Merged && !st.MergeApply && st.PushedTip() != pr.MergeCommit && (st.PushedTip() != r.Commit || st.FetchedTip != r.BaseCommit):
+	case followsTip && !plansTip:
 		return Unconfirmed // the merge's own apply keeps the settings from before the merge
 	case pr.Open && st.hasEndedRequirements():
 		return Unconfirmed
-	case st.HasCurrentTips() && r.Links == st.Links && (pr.Open || st.HasApplyBase()):
+	case sameSources && (pr.Open || st.HasApplyBase()):
 		return Current
 	}
 	return Unconfirmed
@@ -134,5 +144,8 @@ func (st *State) HasCurrentTips() bool {
 // found no change. A forge updates the branch before it marks the pull request as merged.
 func (st *State) comparedWithOwnMerge() bool {
 	r, merge := st.Rollout, st.PullRequest.MergeCommit
-	return st.MergeApply && r != nil && merge != "" && len(r.Members) == 0 && cmp.Or(r.EnvBranch.Base, r.BaseCommit) == merge
+	if !st.MergeApply || r == nil || merge == "" {
+		return false
+	}
+	return len(r.Members) == 0 && cmp.Or(r.EnvBranch.Base, r.BaseCommit) == merge
 }

@@ -98,7 +98,7 @@ func (st *State) Settle() {
 
 // ListTouches lists the stacks and resources of a pull request that may still be applied.
 func (st *State) ListTouches() (all []string) {
-	if r := st.Rollout; r != nil && !r.Stale && !r.Retired() && st.mayApply() {
+	if r := st.Rollout; r.IsLive() && st.mayApply() {
 		for _, m := range r.Members {
 			all = append(all, m.Key)
 			if former := cmp.Or(m.MovedFrom, m.RenamedFrom); former != "" {

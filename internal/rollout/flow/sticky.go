@@ -51,7 +51,9 @@ func (st *State) observeSticky(comments []forge.Comment) {
 // at once, and progress at growing intervals: about 25 times in an hour.
 func (st *State) RenderComment() string {
 	r, s, now := st.Rollout, &st.Published, st.Now
-	if s.Comment == 0 && (r.Retired() || r.Error == "" && r.PolicyChange == nil && len(r.Members)+len(r.Removed)+len(r.Warnings)+len(r.Lowered) == 0) {
+	items := len(r.Members) + len(r.Removed) + len(r.Warnings) + len(r.Lowered)
+	nothingToSay := r.Error == "" && r.PolicyChange == nil && items == 0
+	if s.Comment == 0 && (r.Retired() || nothingToSay) {
 		return ""
 	}
 	if wait := max(5*time.Second, s.At.Sub(s.Since)/3) - now.Sub(s.At); r.Busy() && s.Headline == r.ID+r.Verdict && wait > 0 {

@@ -20,8 +20,9 @@ func ReplaceInTrial(c forge.Check) (_ forge.Check, write bool) {
 
 // refuseInTrial refuses every command that could change or lock something.
 func (st *State) refuseInTrial(c Command) (refused bool) {
-	plans := c.Verb == remote.VerbPlan && !c.Operation.HasOptions() && !c.Operation.EditsState() || c.Verb == remote.VerbReset
-	if !st.Repository.PlanOnly || plans && st.PullRequest.Open {
+	plainPlan := c.Verb == remote.VerbPlan && !c.Operation.HasOptions() && !c.Operation.EditsState()
+	plans := plainPlan || c.Verb == remote.VerbReset
+	if !st.Repository.PlanOnly || (plans && st.PullRequest.Open) {
 		return false
 	}
 
@@ -32,5 +33,5 @@ func (st *State) refuseInTrial(c Command) (refused bool) {
 
 // wasTrial reports whether the pull request's merge is for the other tool to apply.
 func (st *State) wasTrial() bool {
-	return st.Repository.PlanOnly || st.Rollout != nil && st.Rollout.PlanOnly
+	return st.Repository.PlanOnly || (st.Rollout != nil && st.Rollout.PlanOnly)
 }

@@ -72,7 +72,7 @@ func (r *Rollout) listFacts(selected []string) []rollout.StackFacts {
 		for _, d := range m.Ties.Dependents {
 			// The dependents of a deleted stack are the base commit's. A changed one is applied first.
 			member := r.Member(d.Key)
-			if member == nil || m.Operation.BaseCommit == "" && !member.DestroysAll() {
+			if member == nil || (m.Operation.BaseCommit == "" && !member.DestroysAll()) {
 				f := find(d.Key)
 				f.DependsOn, f.Empty = append(f.DependsOn, m.Key), d.Empty && member == nil
 			}
@@ -86,11 +86,13 @@ func (r *Rollout) listFacts(selected []string) []rollout.StackFacts {
 // describe fills in the facts that come from the member itself.
 func (m *Member) describe(f *rollout.StackFacts, selected bool) {
 	unplannedDestroy := m.DestroysAll() && m.Is(v1.StackPending)
-	f.Applies = selected && !m.Linked && !m.IsSkipped() && (m.HasPlan() || unplannedDestroy)
+	included := selected && !m.IsSkipped()
+	hasWork := m.HasPlan() || unplannedDestroy
+	f.Applies = included && hasWork && !m.Linked
 	f.StateSharers, f.SharesWith, f.Destroys, f.DestroysAll = m.Ties.StateSharers, m.Ties.SharesWith, m.Ties.Destroyed, m.DestroysAll()
 	f.LostState = m.Ties.StateChange.LostState(m.State)
 	done := m.Is(api.StackApplied) && !m.awaitsRelease()
-	f.MoveFacts = rollout.MoveFacts{Moves: m.Moves, Policies: m.Ties.Policies, Joins: done || selected && !m.IsSkipped() && !m.hasFailed()}
+	f.MoveFacts = rollout.MoveFacts{Moves: m.Moves, Policies: m.Ties.Policies, Joins: done || (included && !m.hasFailed())}
 	if f.DestroysAll {
 		f.StateSharers = slices.Concat(f.StateSharers, m.Ties.PossibleSharers)
 	}
@@ -132,9 +134,10 @@ func (r *Rollout) ReaderRefusals(selected, arguments []string) (out []problem.No
 		facts[i] = rollout.StackFacts{Key: m.Key, Applies: m.HasPlan() && slices.Contains(selected, m.Key), Named: slices.ContainsFunc(arguments, names)}
 		for _, upstream := range r.previewedUpstreams(m) {
 			// A selected reader that is still being planned has a refusal of its own.
-			unstarted := m.Is(api.StackBlocked) || m.Is(v1.StackPending, v1.StackPlanning) && !slices.Contains(selected, m.Key)
+			unstarted := m.Is(api.StackBlocked) || (m.Is(v1.StackPending, v1.StackPlanning) && !slices.Contains(selected, m.Key))
 			failed := m.Is(api.StackFailed, api.StackRefused) && !m.OnlySoft
-			if failed && !diagnostic.HasCode(m.Diagnostics, diagnostic.OutputsUnchanged) || unstarted && upstream.Ties.AltersOutputs {
+			blamesUpstream := failed && !diagnostic.HasCode(m.Diagnostics, diagnostic.OutputsUnchanged)
+			if blamesUpstream || (unstarted && upstream.Ties.AltersOutputs) {
 				facts[i].FailedPreview = append(facts[i].FailedPreview, upstream.Key)
 			}
 		}

@@ -166,7 +166,7 @@ func (c *Command) readOperands(operands []string) error {
 		}
 		c.Operation.Remove, operands = operands[addresses:], operands[1:addresses]
 	case VerbForceUnlock:
-		if n != 1 && n != 2 || operands[n-1] == "" {
+		if (n != 1 && n != 2) || operands[n-1] == "" {
 			return problem.New(api.Invalid, "force-unlock needs the ID of the lock").WithHint("comment: assize force-unlock STACK LOCK_ID")
 		}
 		c.Operation.ForceUnlock, operands = operands[n-1], operands[:n-1]
@@ -187,16 +187,19 @@ func cleanStackName(name string) string {
 }
 
 func (c *Command) validate() error {
-	switch named := c.Project != (Project{}); {
-	case c.Verb == VerbApprove && (named || len(c.Stacks) > 0):
+	named := c.Project != (Project{})
+	hasStacks := named || len(c.Stacks) > 0
+	hasSkipReason := strings.TrimSpace(c.Override.Reason) != "" && len(c.Override.Reason) <= skipReasonMax
+	switch {
+	case c.Verb == VerbApprove && hasStacks:
 		return problem.New(api.Invalid, "an approval covers all plans, so it names no stacks").WithHint("comment: assize approve")
 	case named && len(c.Stacks) > 0:
 		return problem.New(api.Invalid, "a command names its stacks either as arguments or with -d, -p and -w")
 	case c.Project.Name != "" && c.Project.Directory+c.Project.Workspace != "":
 		return problem.New(api.Invalid, "-p cannot be combined with -d or -w")
-	case c.Operation.Destroy && !named && len(c.Stacks) == 0:
+	case c.Operation.Destroy && !hasStacks:
 		return problem.New(api.Invalid, "a destroy must name its stacks").WithHint("comment: assize destroy STACK")
-	case c.Verb == VerbSkip && (!named && len(c.Stacks) == 0 || strings.TrimSpace(c.Override.Reason) == "" || len(c.Override.Reason) > skipReasonMax):
+	case c.Verb == VerbSkip && (!hasStacks || !hasSkipReason):
 		return problem.New(api.Invalid, "a skip needs its stacks, and a reason of at most %d bytes", skipReasonMax).WithHint(`comment: assize skip STACK --reason "TEXT"`)
 	case c.Verb == VerbPlan && len(c.Except) > 0 && len(c.Stacks) == 0:
 		return problem.New(api.Invalid, "every affected stack is planned").WithHint(`to merge without applying one, comment: assize skip STACK --reason "TEXT"`)

@@ -29,6 +29,7 @@ func splitWords(line string) (words []word, err error) {
 			continue
 		}
 		rest := line[i:]
+		startsValue := text.Len() == 0 || strings.HasSuffix(text.String(), "=")
 		switch {
 		case quote != '\'' && strings.HasPrefix(rest, `\"`):
 			text.WriteByte('"')
@@ -38,7 +39,7 @@ func splitWords(line string) (words []word, err error) {
 			text.WriteString(line[i:next])
 		case quote != 0 && r == quote:
 			quote = 0
-		case quote == 0 && strings.ContainsRune("'\"`“", r) && (text.Len() == 0 || strings.HasSuffix(text.String(), "=")):
+		case quote == 0 && startsValue && strings.ContainsRune("'\"`“", r):
 			quote, quoted = r, true
 			if r == '“' { // from a phone's keyboard
 				quote = '”'
@@ -94,7 +95,7 @@ var flagAlternatives = map[string]string{
 func (c *Command) readFlags(words []word) (operands []string, err error) {
 	for i := 0; i < len(words); i++ {
 		w := words[i]
-		if !strings.HasPrefix(w.text, "-") || w.quoted && c.Verb == VerbImport {
+		if !strings.HasPrefix(w.text, "-") || (w.quoted && c.Verb == VerbImport) {
 			operands = append(operands, w.text)
 			continue
 		}

@@ -62,7 +62,8 @@ func isMisspeltName(word string) bool {
 	for word != "" && name != "" && word[len(word)-1] == name[len(name)-1] {
 		word, name = word[:len(word)-1], name[:len(name)-1]
 	}
-	swapped := len(word) == 2 && len(name) == 2 && word[0] == name[1] && word[1] == name[0]
+	twoDiffer := len(word) == 2 && len(name) == 2
+	swapped := twoDiffer && word[0] == name[1] && word[1] == name[0]
 	return swapped || max(len(word), len(name)) == 1
 }
 

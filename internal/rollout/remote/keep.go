@@ -18,11 +18,14 @@ type OfferedPlan struct {
 
 // MayKeep reports whether a stack has a finished, ordinary plan that a later commit could keep.
 func (r *Rollout) MayKeep(m *Member) bool {
-	ordinary := m.Operation == nil && !m.FollowsApply() && !m.Linked && m.LockedBy == 0
+	heldElsewhere := m.Linked || m.LockedBy != 0
+	ordinary := m.Operation == nil && !m.FollowsApply() && !heldElsewhere
 	outdated := len(m.After) > 0 && r.Applies > m.PlannedAt
 	// Its job may have reported them, and they belong to one commit.
 	hasNamedChecks := slices.ContainsFunc(r.Checks, func(c v1.NamedCheck) bool { return c.Key == m.Key })
-	return m.KeepFor > 0 && (m.HasPlan() || m.Is(api.StackUnchanged)) && ordinary && !outdated && !hasNamedChecks
+	finished := m.HasPlan() || m.Is(api.StackUnchanged)
+	reusable := ordinary && !outdated && !hasNamedChecks
+	return m.KeepFor > 0 && finished && reusable
 }
 
 // HasFilesOf reports whether two rollouts plan the same commit or merge.
@@ -34,7 +37,8 @@ func (r *Rollout) HasFilesOf(other *Rollout) bool {
 func (r *Rollout) HasSameBasis(was *Member, next *Rollout, m *Member) bool {
 	before, after := r.basisOf([]*Member{was}), next.basisOf([]*Member{m})
 	before.commit, before.mergedWith = after.commit, after.mergedWith
-	return reflect.DeepEqual(before, after) && was.Stack == m.Stack && was.Tool == m.Tool && was.MinimalRefresh == m.MinimalRefresh
+	runsAlike := was.Stack == m.Stack && was.Tool == m.Tool && was.MinimalRefresh == m.MinimalRefresh
+	return runsAlike && reflect.DeepEqual(before, after)
 }
 
 // KeepPlan gives a stack the run of its offered plan.

@@ -85,7 +85,7 @@ func (r *Rollout) ApproveRefusals(login string) []problem.Notice {
 // authors. Otherwise a user could approve their own push on another user's merged pull request.
 func (r *Rollout) SelfApprovalRefusals(people require.People, c MergeConsent, login string, approvers Approvers, selected []string) []problem.Notice {
 	namedLater := slices.ContainsFunc(selected, func(key string) bool { _, merged := c.Stacks[key]; return !merged })
-	if !slices.Contains(c.Approvers, login) || !c.Mixed && !namedLater {
+	if !slices.Contains(c.Approvers, login) || (!c.Mixed && !namedLater) {
 		return nil
 	}
 

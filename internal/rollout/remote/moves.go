@@ -20,7 +20,7 @@ func (m *Member) awaitsRelease() bool {
 func (r *Rollout) mayRelease(m *Member) bool {
 	return !slices.ContainsFunc(statemove.Awaited(m.Moves, m.Key), func(key string) bool {
 		d := r.Member(key)
-		return d == nil || d.AppliedAt == 0 && !d.Is(api.StackUnchanged)
+		return d == nil || (d.AppliedAt == 0 && !d.Is(api.StackUnchanged))
 	})
 }
 

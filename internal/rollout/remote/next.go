@@ -29,8 +29,9 @@ func (r *Rollout) NextPlans() (ready []*Member) {
 		case m.Is(v1.StackPending) && r.admitPlan(m, earlier):
 			ready = append(ready, m)
 		}
+		unblocked := m.Is(api.StackDeferred) && before.isDone() && !m.IsSkipped()
 		// An apply in progress plans its deferred stacks itself.
-		if m.Is(api.StackDeferred) && before.isDone() && r.Selected == nil && !m.IsSkipped() {
+		if unblocked && r.Selected == nil {
 			ready = append(ready, m)
 		}
 		upstream[m.Key] = before.add(m.ownProgress(before))
@@ -249,7 +250,8 @@ func (r *Rollout) needsReview() bool {
 // stacks go one at a time, so the later plan is refused as stale even without a state lock.
 func (r *Rollout) sharesState(m *Member, starting []*Member) bool {
 	return m.State.ID != "" && slices.ContainsFunc(r.Members, func(other *Member) bool {
-		return other != m && other.State.Address() == m.State.Address() && (other.isRunning() || slices.Contains(starting, other))
+		sameState := other != m && other.State.Address() == m.State.Address()
+		return sameState && (other.isRunning() || slices.Contains(starting, other))
 	})
 }
 

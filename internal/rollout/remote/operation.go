@@ -18,7 +18,7 @@ func (m *Member) Targeted() bool { return m.Operation != nil && len(m.Operation.
 // operationBlockers returns the reasons why the commit would not describe the
 // infrastructure even after its plans were applied. They block the merge, not the apply.
 func (r *Rollout) operationBlockers() []problem.Notice {
-	if r.Kind == v1.RolloutPush || len(r.Unapplied()) > 0 && !r.Rules.OnMerge {
+	if r.Kind == v1.RolloutPush || (len(r.Unapplied()) > 0 && !r.Rules.OnMerge) {
 		return nil
 	}
 	var out refusals
@@ -79,8 +79,10 @@ func (r *Rollout) OrderDestroys() {
 				kept = append(kept, key)
 			}
 		}
-		m.After, m.Follows, follows[m.Key] = kept, nil, m.Follows
-		m.Reads = slices.DeleteFunc(m.Reads, func(key string) bool { return m.Destroys() || r.Member(key) != nil && r.Member(key).Destroys() })
+		m.After = kept
+		follows[m.Key] = m.Follows
+		m.Follows = nil
+		m.Reads = slices.DeleteFunc(m.Reads, func(key string) bool { return m.Destroys() || (r.Member(key) != nil && r.Member(key).Destroys()) })
 	}
 	for _, e := range slices.Concat(first, second) {
 		if !r.waitsFor(e.dependent, e.dependency.Key, map[string]bool{}) {

@@ -72,7 +72,8 @@ func (r *Rollout) Finished() []string {
 	unapplied, finished := r.Unapplied(), map[string]bool{}
 	return r.matchingKeys(func(m *Member) bool {
 		waits := slices.ContainsFunc(m.After, func(key string) bool { return !finished[key] })
-		finished[m.Key] = m.Is(api.StackApplied, api.StackUnchanged) && !m.IsSkipped() && !waits && !slices.Contains(unapplied, m.Key)
+		hasWork := waits || slices.Contains(unapplied, m.Key)
+		finished[m.Key] = m.Is(api.StackApplied, api.StackUnchanged) && !m.IsSkipped() && !hasWork
 		return finished[m.Key]
 	})
 }

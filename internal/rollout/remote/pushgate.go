@@ -127,7 +127,7 @@ func (r *Rollout) listNeedingStatus() []string {
 // the required approvals takes part. A commenter or a shared token could be any of them.
 func (r *Rollout) serverApprovers(requester *PushRequest) (names []string) {
 	for _, a := range r.Approvers {
-		if requester == nil || requester.User.ID != "" && requester.User.ID != a.ID {
+		if requester == nil || (requester.User.ID != "" && requester.User.ID != a.ID) {
 			names = append(names, "user "+a.ID) // no login has a space
 		}
 	}

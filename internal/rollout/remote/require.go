@@ -42,11 +42,13 @@ func (rules Rules) BranchOf(key, defaultBranch string) string {
 func (r *Rollout) Holds(m *Member) bool { return r.awaitsApproval(m) || r.awaitsComment(m) }
 
 func (r *Rollout) awaitsApproval(m *Member) bool {
-	return r.Kind == v1.RolloutPullRequest && m.Is(v1.StackPending) && (m.Requires.PlanApproval || m.NeedsSecrets) && !r.PlanApproved
+	lacksApproval := (m.Requires.PlanApproval || m.NeedsSecrets) && !r.PlanApproved
+	return r.Kind == v1.RolloutPullRequest && m.Is(v1.StackPending) && lacksApproval
 }
 
 func (r *Rollout) awaitsComment(m *Member) bool {
-	return r.Kind == v1.RolloutPullRequest && m.Is(v1.StackPending) && m.Requires.PlanComment && !r.PlanRequested
+	lacksComment := m.Requires.PlanComment && !r.PlanRequested
+	return r.Kind == v1.RolloutPullRequest && m.Is(v1.StackPending) && lacksComment
 }
 
 // Held returns the keys of the stacks that [Rollout.Holds] reports.

@@ -334,6 +334,11 @@ func ReportBytes(stacks int) int {
 	return min(max(reportsBytes/max(stacks, 1), reportBytesMin), reportBytesMax)
 }
 
+// IsLive reports whether the rollout exists and is neither stale nor retired.
+func (r *Rollout) IsLive() bool {
+	return r != nil && !r.Stale && !r.Retired()
+}
+
 // Observe derives a stack's status from its run.
 func (r *Rollout) Observe(m *Member, x *run.Remote) {
 	// Only a plan that can be applied can be overridden. A preview's replan will need that.
@@ -342,7 +347,7 @@ func (r *Rollout) Observe(m *Member, x *run.Remote) {
 	reason, report := x.Published(m.SummaryOnly, ReportBytes(len(r.Members)))
 	m.Events, m.Error = len(x.Events), reason
 	m.NoChanges = !x.HasChanges && !x.MovesObjects()
-	m.Incomplete = x.Request.IsPartial() || x.Request.Destroy && !m.Destroys()
+	m.Incomplete = x.Request.IsPartial() || (x.Request.Destroy && !m.Destroys())
 	m.Diagnostics, m.DiagnosticsOmitted, m.Apply = report.Diagnostics, report.Omitted, report.Apply
 	m.Sections, m.SkipReason = report.Sections, ""
 	partial := x.PartialOperation()
@@ -352,8 +357,9 @@ func (r *Rollout) Observe(m *Member, x *run.Remote) {
 	if x.IsSkipped() {
 		m.SkipReason = run.SkipReason
 	}
+	onlyRenamed := x.UpdatesState && m.MovedFrom != "" && len(x.Request.Moves) == 0
 	switch {
-	case x.Stage.Reviewable() && x.UpdatesState && m.MovedFrom != "" && len(x.Request.Moves) == 0: // a rename needs no apply; the next plan has the update too
+	case x.Stage.Reviewable() && onlyRenamed: // a rename needs no apply; the next plan has the update too
 		m.Status, m.RunBlockers = api.StackUnchanged, nil
 	case x.Stage.Reviewable():
 		m.Status = api.StackPlanned
@@ -368,7 +374,7 @@ func (r *Rollout) Observe(m *Member, x *run.Remote) {
 		}
 	case !x.Stage.Final():
 		m.Status = v1.StackPlanning
-	case x.Stage == run.StageFinished || soft && !m.Linked:
+	case x.Stage == run.StageFinished || (soft && !m.Linked):
 		m.Status = r.finishedStatus(m, x)
 	case x.Stage == run.StageDenied:
 		m.Status, m.OnlyChecks, m.Unevaluated = api.StackRefused, onlyChecksBlock(x.Composition), x.PolicyStatus() == api.StandsErrored
@@ -390,10 +396,11 @@ func (r *Rollout) Observe(m *Member, x *run.Remote) {
 }
 
 func (r *Rollout) finishedStatus(m *Member, x *run.Remote) api.StackStatus {
+	needsApply := x.HasChanges || x.ChecksNeedOverride() || x.MovesObjects()
 	switch {
 	case r.Kind == v1.RolloutDrift && x.FoundDrift():
 		return api.StackDrifted
-	case r.Kind == v1.RolloutDrift || !x.HasChanges && !x.ChecksNeedOverride() && !x.MovesObjects():
+	case r.Kind == v1.RolloutDrift || !needsApply:
 		return api.StackUnchanged
 	case r.Appliable() && !m.Linked:
 		return api.StackConditional

@@ -58,7 +58,9 @@ func (r *Rollout) SetSkips(skips map[string]v1.StackSkip) {
 func (r *Rollout) SkipRefusals(keys []string, hint string) []problem.Notice {
 	var out refusals
 	out.addForStacks(r.matchingKeys(func(m *Member) bool {
-		return slices.Contains(keys, m.Key) && (m.Operation != nil || m.MovedFrom != "" || m.Unreadable || m.Is(v1.StackUncertain))
+		special := m.Operation != nil || m.MovedFrom != ""
+		unknown := m.Unreadable || m.Is(v1.StackUncertain)
+		return slices.Contains(keys, m.Key) && (special || unknown)
 	}), LayerPlan, "an operation, a rename, invalid syntax or an interrupted apply rules out skipping", hint)
 	return out
 }

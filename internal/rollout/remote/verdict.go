@@ -66,7 +66,7 @@ func (r *Rollout) decideVerdict() (verdict, next string) {
 		return verdict, next
 	case r.Kind == v1.RolloutDrift:
 		return countStacks(r.Keys(api.StackDrifted)) + " drifted", ""
-	case len(r.Members) == 0 || r.Appliable() && len(r.Unapplied()) == 0:
+	case len(r.Members) == 0 || (r.Appliable() && len(r.Unapplied()) == 0):
 		return r.finishedVerdict()
 	case !r.Appliable():
 		return "Changes in " + countStacks(r.Unapplied()), ""
@@ -135,7 +135,7 @@ func onlyChecksBlock(c *api.Composition) (only bool) {
 		return false
 	}
 	for _, result := range c.Results {
-		if result.Outcome == api.Passed || result.Outcome == api.Failed && result.Enforcement == api.Advisory {
+		if result.Outcome == api.Passed || (result.Outcome == api.Failed && result.Enforcement == api.Advisory) {
 			continue
 		}
 		if result.Engine != api.Checks {
@@ -148,12 +148,15 @@ func onlyChecksBlock(c *api.Composition) (only bool) {
 
 // namedApplyAdvice points to the stacks that a failure does not block.
 func (r *Rollout) namedApplyAdvice() string {
-	if r.Kind != v1.RolloutPullRequest || r.breaksPolicies() || r.Rules.OnMerge && !r.PullRequest.Merged {
+	if r.Kind != v1.RolloutPullRequest || r.breaksPolicies() {
+		return ""
+	}
+	if r.Rules.OnMerge && !r.PullRequest.Merged {
 		return ""
 	}
 	steps, blocked := r.applySteps(), map[string]bool{}
 	for _, m := range r.Members {
-		blocked[m.Key] = m.hasFailed() && !m.IsSkipped() || slices.ContainsFunc(m.predecessors(), func(key string) bool { return blocked[key] })
+		blocked[m.Key] = (m.hasFailed() && !m.IsSkipped()) || slices.ContainsFunc(m.predecessors(), func(key string) bool { return blocked[key] })
 		if !blocked[m.Key] && steps.of(m) != rollout.Skip {
 			return " Stacks that do not depend on a failed one can be applied by name: `assize apply STACK`."
 		}
@@ -243,8 +246,9 @@ func (r *Rollout) finishedVerdict() (verdict, next string) {
 }
 
 func (r *Rollout) mergeAdvice() string {
+	tooLate := r.isMerged() && !r.Rules.OnMerge
 	switch {
-	case r.Kind != v1.RolloutPullRequest || r.Stale || r.isMerged() && !r.Rules.OnMerge:
+	case r.Kind != v1.RolloutPullRequest || r.Stale || tooLate:
 		return ""
 	case r.isMerged():
 		return r.ResumeAdvice()
@@ -290,13 +294,14 @@ func (r *Rollout) describeEarlierApplies() string {
 
 // CheckStates returns the results of assize/plan and assize/apply (docs/guides/pull-requests.md#checks).
 func (r *Rollout) CheckStates() (plan, apply forge.CheckState) {
-	mergeApplies := r.Kind != v1.RolloutPullRequest || r.Rules.OnMerge && !r.PullRequest.Merged
+	mergeApplies := r.Kind != v1.RolloutPullRequest || (r.Rules.OnMerge && !r.PullRequest.Merged)
+	awaitsApply := len(r.Unapplied()) > 0 && !mergeApplies
 	switch {
 	case r.Status == v1.RolloutFailed:
 		return forge.Failure, forge.Failure
 	case r.Status == v1.RolloutPlanning || r.Stale || r.Retired():
 		return forge.Pending, forge.Pending
-	case r.Busy() || len(r.Blockers) > 0 || len(r.Unapplied()) > 0 && !mergeApplies:
+	case r.Busy() || len(r.Blockers) > 0 || awaitsApply:
 		return forge.Success, forge.Pending
 	}
 	return forge.Success, forge.Success

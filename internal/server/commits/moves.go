@@ -56,7 +56,7 @@ func (r *selector) addSide(ctx context.Context, moves *repo.Moves, m *remote.Mem
 
 	isListed := slices.ContainsFunc(m.Locations.Sides, func(l statemove.Location) bool { return l.Side == side })
 	isOtherUnit := s.Unit != "" && side.Key != m.Key
-	if isListed || !side.Former && !isOtherUnit {
+	if isListed || (!side.Former && !isOtherUnit) {
 		return nil
 	}
 	location := statemove.Location{Side: side}
@@ -84,7 +84,8 @@ func (r *selector) addSuccessors() error {
 			if e.Settled && !m.Added { // the change removes a stack that an earlier one has emptied
 				continue
 			}
-			if !m.Added || m.MovedFrom != "" && m.MovedFrom != e.Source || successors[e.Source] != nil {
+			succeedsAnother := m.MovedFrom != "" && m.MovedFrom != e.Source
+			if !m.Added || succeedsAnother || successors[e.Source] != nil {
 				return e.Errorf("only one new stack can succeed %s, which this change deletes", e.Source).WithHint("keep its directory, with only the backend, until the move is applied")
 			}
 			m.MovedFrom = e.Source
@@ -92,7 +93,8 @@ func (r *selector) addSuccessors() error {
 
 		m.MovedFrom = cmp.Or(m.MovedFrom, r.out.Renamed[m.Key]) // the server hands a local state over without an entry
 		_, remains := findStack(r.head.Graph, m.MovedFrom)
-		if m.MovedFrom == "" || remains || !m.Added || successors[m.MovedFrom] != nil || r.envBranchOf(m.MovedFrom) != r.envBranchOf(m.Key) {
+		replaces := m.Added && m.MovedFrom != "" && !remains
+		if !replaces || successors[m.MovedFrom] != nil || r.envBranchOf(m.MovedFrom) != r.envBranchOf(m.Key) {
 			continue
 		}
 		former, existed := findStack(r.former.Graph, m.MovedFrom)

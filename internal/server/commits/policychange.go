@@ -32,7 +32,7 @@ const (
 // checkPolicyChange compiles and tests the policies of the work tree in headDir, and
 // replays recent plans. The engines confine policy code to child processes.
 func (rd *reader) checkPolicyChange(ctx context.Context, r *remote.Rollout, base repo.Config, headDir string, g api.Graph) error {
-	if last := rd.request.Last; last != nil && !last.Stale && !last.Retired() && last.HasFilesOf(r) && last.PolicyChange != nil {
+	if last := rd.request.Last; last.IsLive() && last.HasFilesOf(r) && last.PolicyChange != nil {
 		r.PolicyChange = last.PolicyChange // only the default branch has moved
 		return nil
 	}
@@ -116,7 +116,10 @@ func (p policyReplay) replayPlan(ctx context.Context, plan postgres.RecentPlan) 
 		return err
 	}
 	present, errBase := p.policiesOf(ctx, p.base, k, p.present)
-	if errBase != nil && control.Retryable(errBase) || errBase == nil && reflect.DeepEqual(present, proposed) {
+	if errBase == nil && reflect.DeepEqual(present, proposed) {
+		return nil
+	}
+	if errBase != nil && control.Retryable(errBase) {
 		return errBase
 	}
 	x, err := p.Control.Run(ctx, postgres.Server(), plan.Run)

@@ -21,7 +21,8 @@ func (r *selector) renamedFrom(s stack.Stack) string {
 	for _, old := range r.former.Scan.Stacks {
 		_, remains := r.head.Graph.Stack(old.Key)
 		moved := old.Key.Instance == s.Key.Instance && slices.Contains(r.out.Removed, api.RemovedStack{Key: old.Key.Path, RenamedTo: s.Key.Path})
-		if !remains && old.State.Type == "local" && (moved || old.State.Address() == s.State.Address()) {
+		sameStack := moved || old.State.Address() == s.State.Address()
+		if !remains && old.State.Type == "local" && sameStack {
 			return old.Key.String()
 		}
 	}

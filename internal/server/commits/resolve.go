@@ -122,7 +122,9 @@ func (rd *reader) startArchive(ctx context.Context, r *remote.Rollout, snapshot 
 		r.Hooks = rollout.ShortDigest(hooks.Entries)
 	}
 	archive := sync.OnceValues(func() ([]byte, error) { return snapshot.ArchiveWith(ctx, hooks) })
-	if last := rd.request.Last; last != nil && last.HasFilesOf(r) && last.FullArchive && last.Hooks == r.Hooks {
+	last := rd.request.Last
+	sameFiles := last != nil && last.HasFilesOf(r) && last.Hooks == r.Hooks
+	if sameFiles && last.FullArchive {
 		r.Archive = last.Archive
 	} else {
 		go archive() // during the scan

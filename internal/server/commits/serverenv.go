@@ -22,7 +22,7 @@ func (rd *reader) addSharersByVariables(ctx context.Context, m *mirror, q scanRe
 	if q.Drift || !slices.ContainsFunc(unlocated, func(key string) bool { return r.Member(key) != nil }) {
 		return nil
 	}
-	if err := rd.readAddressVariables(ctx, unlocated, &q.External); err != nil || len(q.External.Env) < 2 && len(q.External.Inputs) == 0 {
+	if err := rd.readAddressVariables(ctx, unlocated, &q.External); err != nil || (len(q.External.Env) < 2 && len(q.External.Inputs) == 0) {
 		return err
 	}
 
@@ -80,7 +80,10 @@ func selectInputs(salt string, variables []attempt.Variable) map[string]scan.Inp
 	inputs := map[string]scan.Input{}
 	for _, v := range variables {
 		name, prefixed := strings.CutPrefix(v.Key, "TF_VAR_")
-		if _, set := inputs[name]; v.Env != prefixed || v.Env && set || v.ApplyOnly {
+		_, set := inputs[name]
+		isInput := v.Env == prefixed
+		overridden := v.Env && set
+		if !isInput || overridden || v.ApplyOnly {
 			continue
 		}
 		if v.Sensitive || len(v.Value) > inputBytesMax {

@@ -112,9 +112,12 @@ func (p *pass) compareWithHead(ctx context.Context, approved string) (flow.CodeC
 	}
 
 	found, err := p.compareCommits(ctx, merged[0], merged[1])
-	trusted := !found.ChangesPolicies && p.state.Rollout.PolicyChange == nil // its own settings could hide a change
-	if err != nil || !trusted || found.ChangesHooks || found.Graph == nil {
+	if err != nil {
 		return flow.CodeChange{}, err
+	}
+	trusted := !found.ChangesPolicies && p.state.Rollout.PolicyChange == nil // its own settings could hide a change
+	if !trusted || found.ChangesHooks || found.Graph == nil {
+		return flow.CodeChange{}, nil
 	}
 	return flow.CodeChange{Stacks: found.Graph.Stacks, Affected: found.Members}, nil
 }

@@ -88,7 +88,7 @@ func (p *pass) reconcileBranch(ctx context.Context, ref string) error {
 		return nil
 	}
 	fetched, err := p.fetchRefs(ctx, refs...)
-	if err != nil || !wanted && p.state.Rollout.Commit == fetched[0] {
+	if err != nil || (!wanted && p.state.Rollout.Commit == fetched[0]) {
 		return err
 	}
 

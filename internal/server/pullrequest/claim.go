@@ -42,7 +42,7 @@ func (p *pass) readClaims(ctx context.Context) (commits.Claims, error) {
 func (p *pass) reconcileLinks(ctx context.Context) (err error) {
 	s := &p.linked.Record
 	f := linkfollow.Follower{Record: s, Store: p.Store, Control: p.Control, Repository: p.state.Repository, Source: p.source, Now: p.state.Now}
-	if p.state.Hinted || !s.Next.IsZero() && !f.Now.Before(s.Next) {
+	if p.state.Hinted || (!s.Next.IsZero() && !f.Now.Before(s.Next)) {
 		if err = p.settleClaims(ctx); err == nil {
 			err = f.FollowLinks(ctx, p.links, p.state.Poll)
 		}

@@ -126,7 +126,8 @@ func (p *pass) storeReview(ctx context.Context, m *remote.Member, planned contro
 	}
 	items := planned.Items(verdicts)
 	m.Review.Changes = group.Diffs(r.Diffs).Add(items, m.SummaryOnly)
-	if m.SummaryOnly || !r.Appliable() && r.Kind != v1.RolloutPullRequest || review.MasksCopies(items) {
+	reviewable := r.Appliable() || r.Kind == v1.RolloutPullRequest
+	if m.SummaryOnly || !reviewable || review.MasksCopies(items) {
 		return nil
 	}
 	room := comment.PullRequestMax

@@ -24,7 +24,8 @@ func (p *pass) newPeople(ctx context.Context) *people {
 		} else {
 			yes, err = p.client.InTeam(ctx, team, login)
 		}
-		if yes || err != nil || team != "" && !strings.EqualFold(team, login) {
+		mayBeBot := team == "" || strings.EqualFold(team, login)
+		if yes || err != nil || !mayBeBot {
 			return yes, err
 		}
 		return p.trustsBot(ctx, login)

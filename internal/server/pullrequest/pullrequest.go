@@ -117,7 +117,7 @@ func (p *pass) fetchPullRequest(ctx context.Context, applies []flow.Command) (er
 		return err
 	}
 	p.state.EnvBase = p.state.EnvBranch.Name
-	if pr.Merged || r != nil && p.state.HasCurrentTips() {
+	if pr.Merged || (r != nil && p.state.HasCurrentTips()) {
 		return nil
 	}
 	// The new tip may be this pull request's own merge, which must not supply its settings.

@@ -129,7 +129,7 @@ func (p *pass) resolvePush(ctx context.Context, commit string, keys []string) (*
 func (p *pass) reportUnreadableTip(ctx context.Context, brokenDefault bool) error {
 	head, err := p.source.Graft(ctx, p.state.PushedTip(), p.state.Push.Scanned)
 	chosen := p.state.SelectChanges(p.state.Push.Scanned, head)
-	if err != nil || brokenDefault && p.state.EnvBranch.Name != "" {
+	if err != nil || (brokenDefault && p.state.EnvBranch.Name != "") {
 		chosen = remote.Selection{Commit: p.state.PushedTip(), Trusted: p.state.FetchedTip, EnvBranch: p.state.EnvBranch}
 	}
 	next, err := p.resolveRollout(ctx, chosen)

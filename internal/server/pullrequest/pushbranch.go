@@ -32,7 +32,7 @@ func (p *pass) announceEnvPushes(ctx context.Context) error {
 		if _, listed := tips[name]; listed && tips[name] == "" {
 			tips[name] = last // a branch that is created again is compared with its old tip
 		}
-		if last == "" || last == tips[name] && p.state.BranchesAt == p.state.FetchedTip { // the default branch has its policies
+		if last == "" || (last == tips[name] && p.state.BranchesAt == p.state.FetchedTip) { // the default branch has its policies
 			continue
 		}
 		if err := p.Store.QueueSubject(ctx, p.state.Repository.ID, flow.PushSubject(name), remote.Command{Push: &remote.PushRequest{Since: last}}); err != nil {

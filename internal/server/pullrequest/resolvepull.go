@@ -15,8 +15,12 @@ import (
 // their operations and the deleted ones that are to be destroyed are members.
 func (p *pass) resolveWithOperations(ctx context.Context) (*remote.Rollout, error) {
 	r, err := p.resolvePullRequest(ctx)
-	if err != nil || r.Error != "" || r.Repair || len(p.state.Operations)+len(p.state.ForceUnlocks) == 0 {
+	if err != nil {
 		return r, err
+	}
+	hasOperations := len(p.state.Operations)+len(p.state.ForceUnlocks) > 0
+	if r.Error != "" || r.Repair || !hasOperations {
+		return r, nil
 	}
 	if p.state.WithdrawImpossible(r) {
 		return p.resolveWithOperations(ctx)

@@ -74,7 +74,7 @@ func (p *pass) observeDependents(ctx context.Context, r *remote.Rollout) error {
 func (p *pass) isEmpty(ctx context.Context, d remote.Dependent) (bool, error) {
 	if id := p.state.Stacks[d.Key].Stack; id != "" {
 		empty, seen, err := p.Control.StateIsEmpty(ctx, id)
-		return empty || !seen && d.OnlyServer, err
+		return empty || (!seen && d.OnlyServer), err
 	}
 
 	// Its state may be in a stack that the repository has not been allowed to take over.
@@ -85,7 +85,8 @@ func (p *pass) isEmpty(ctx context.Context, d remote.Dependent) (bool, error) {
 // observeObjects reads a new plan again only if objects enter or leave its state.
 func (p *pass) observeObjects(ctx context.Context, m *remote.Member) error {
 	t := &m.Ties
-	if t.ObjectsRun == m.Run || m.Summary == nil || !m.HasPlan() && !m.Is(api.StackRefused, api.StackUnchanged) {
+	planned := m.HasPlan() || m.Is(api.StackRefused, api.StackUnchanged)
+	if t.ObjectsRun == m.Run || m.Summary == nil || !planned {
 		return nil
 	}
 

@@ -17,27 +17,38 @@ func (c change) shows(other change) bool {
 		changes := func(c change) bool { return read(c.before) != read(c.after) }
 		return !changes(other) || (changes(c) && read(c.after) == read(other.after))
 	}
-	return (c.replaces || !other.replaces) &&
-		shown(func(o objects) value { return o.main }) &&
-		shown(func(o objects) value { return o.extra }) &&
-		(other.after.main == 0 || shown(func(o objects) value { return o.upstream }))
+	showsMain := shown(func(o objects) value { return o.main }) && (c.replaces || !other.replaces)
+	showsExtra := shown(func(o objects) value { return o.extra })
+	showsInput := other.after.main == 0 || shown(func(o objects) value { return o.upstream })
+	return showsMain && showsExtra && showsInput
 }
 
 // wasShown reports whether a pull request, or a branch for nil, had a plan with all of an apply's changes.
 func (w *world) wasShown(a apply, in *pull, before moment) bool {
 	return slices.ContainsFunc(w.plans, func(p *savedPlan) bool {
-		return p.slot == a.slot && p.pull == in && p.finished < before && p.shows(a.change)
+		sameStack := p.slot == a.slot && p.pull == in
+		return sameStack && p.finished < before && p.shows(a.change)
 	})
+}
+
+// asks reports whether a user with write access has requested verb for a stack.
+func (r *request) asks(verb string, slot int) bool {
+	includesStack := r.slot == noSlot || r.slot == slot
+	return r.verb == verb && r.user != stranger && includesStack
 }
 
 // findRequest returns the oldest unused request for an apply.
 func (w *world) findRequest(a apply) *request {
 	for _, r := range w.requests {
-		if r.verb != "apply" || r.user != a.requester || r.user == stranger || r.used[a.slot] || r.at < w.resumed() || r.slot != noSlot && r.slot != a.slot {
+		void := r.used[a.slot] || r.at < w.resumed()
+		if !r.asks("apply", a.slot) || r.user != a.requester || void {
 			continue
 		}
 		forwarded := a.pull == nil && r.pull != nil && r.pull.merge != nil
-		if (r.pull == a.pull || forwarded) && (w.wasShown(a, a.pull, r.at) || w.wasShown(a, r.pull, r.at)) {
+		if r.pull != a.pull && !forwarded {
+			continue
+		}
+		if w.wasShown(a, a.pull, r.at) || w.wasShown(a, r.pull, r.at) {
 			return r
 		}
 	}
@@ -46,7 +57,7 @@ func (w *world) findRequest(a apply) *request {
 
 func (w *world) wasRequested(verb string, p *pull, slot int, after moment) bool {
 	return slices.ContainsFunc(w.requests, func(r *request) bool {
-		return r.verb == verb && r.pull == p && r.at > after && r.user != stranger && (r.slot == noSlot || r.slot == slot)
+		return r.asks(verb, slot) && r.pull == p && r.at > after
 	})
 }
 
@@ -70,7 +81,9 @@ func (w *world) wasOverridden(a apply) bool {
 			return false
 		}
 		used := slices.ContainsFunc(w.applies, func(earlier apply) bool {
-			return earlier.slot == a.slot && earlier.pull == a.pull && earlier.violatesPolicy() && earlier.at > p.finished && !w.exempt(lostInRestore, w.isForgotten(earlier.at))
+			sameStack := earlier.slot == a.slot && earlier.pull == a.pull
+			neededOverride := sameStack && earlier.violatesPolicy() && earlier.at > p.finished
+			return neededOverride && !w.exempt(lostInRestore, w.isForgotten(earlier.at))
 		})
 		return !used && !o.hasExpired(w.clock) && w.wasRequested("override", a.pull, a.slot, p.finished)
 	})
@@ -118,13 +131,15 @@ func (w *world) listApprovers(a apply, p *pull, need rules, t moment) (names []s
 		}
 	}
 	for _, r := range w.requests {
-		if r.verb == "approve-comment" && r.pull == p && p.merge != nil && r.at <= t && w.wasShown(a, p, r.at) {
+		approvesMerged := r.verb == "approve-comment" && r.pull == p && p.merge != nil
+		if approvesMerged && r.at <= t && w.wasShown(a, p, r.at) {
 			names = append(names, r.user)
 		}
 	}
 	slices.Sort(names)
 	return slices.DeleteFunc(slices.Compact(names), func(user string) bool {
-		return user == stranger || user == p.author || need.FourEyes && p.hasPusher(user, t)
+		ownWork := user == p.author || (need.FourEyes && p.hasPusher(user, t))
+		return user == stranger || ownWork
 	})
 }
 
@@ -147,7 +162,9 @@ func (w *world) hasSameCode(approved, head *commit, slot int) bool {
 func (w *world) isSpent(p *pull, a apply, since moment) bool {
 	return slices.ContainsFunc(w.applies, func(earlier apply) bool {
 		sameStack := earlier.pull == p && earlier.slot == a.slot
-		return sameStack && earlier.complete && earlier.at > since && (a.changesMain() || a.changesExtra()) && earlier.shows(a.change) && !w.exempt(lostInRestore, w.isForgotten(earlier.at))
+		appliedSince := sameStack && earlier.complete && earlier.at > since
+		repeats := (a.changesMain() || a.changesExtra()) && earlier.shows(a.change)
+		return appliedSince && repeats && !w.exempt(lostInRestore, w.isForgotten(earlier.at))
 	})
 }
 
@@ -165,7 +182,10 @@ func (w *world) covers(r review, p *pull, a apply) bool {
 // the comment's verdict does not wait, and whether that plan shows the apply.
 func (w *world) precedesSkippedPlan(r review, p *pull, a apply) bool {
 	first := slices.IndexFunc(w.plans, func(plan *savedPlan) bool { return plan.pull == p && plan.slot == a.slot && plan.head == r.head })
-	return w.maySkip(p, a.slot) && first >= 0 && w.plans[first].finished > r.given && w.plans[first].shows(a.change)
+	if !w.maySkip(p, a.slot) || first < 0 {
+		return false
+	}
+	return w.plans[first].finished > r.given && w.plans[first].shows(a.change)
 }
 
 // findUnmetReview returns the first requirement that a pull request does not meet, or "".
@@ -180,6 +200,7 @@ func (w *world) findUnmetReview(a apply, p *pull, need rules, t moment) string {
 func (w *world) findUnmetRule(p *pull, need rules, approvers []string, t moment) string {
 	s := p.states.at(t)
 	fails := func(name string) bool { return w.reported(s.head, name, t) == forge.Failure }
+	forgeRefuses := s.blocked || (w.GitLab && fails(lintCheck))
 	switch {
 	case len(approvers) < need.Approvals:
 		return "consent: approvals"
@@ -189,7 +210,7 @@ func (w *world) findUnmetRule(p *pull, need rules, approvers []string, t moment)
 		return "consent: required check"
 	case need.AllChecks && (fails(ciCheck) || fails(lintCheck)):
 		return "consent: all checks"
-	case need.Mergeable && (s.blocked || (w.GitLab && fails(lintCheck))):
+	case need.Mergeable && forgeRefuses:
 		return "consent: branch protection"
 	case s.draft:
 		return "consent: draft"
@@ -215,7 +236,8 @@ func (w *world) findUnmetForBranch(a apply, need rules, t moment) string {
 
 	for _, p := range w.pulls {
 		same := p.merge != nil && p.state().base == w.branchOf(a.slot) && w.hasFiles(p, a)
-		if same && w.findUnmetReview(a, p, need, t) == "" && !(need.FourEyes && p.hasPusher(a.requester, t)) {
+		ownWork := same && need.FourEyes && p.hasPusher(a.requester, t)
+		if same && w.findUnmetReview(a, p, need, t) == "" && !ownWork {
 			return ""
 		}
 	}
@@ -250,7 +272,9 @@ func (w *world) findUnmet(a apply, t moment) string {
 	}
 
 	switch {
-	case a.violatesPolicy() && (policy == hardPolicy || policy == softPolicy && !w.wasOverridden(a)):
+	case a.violatesPolicy() && policy == hardPolicy:
+		return "consent: policy"
+	case a.violatesPolicy() && policy == softPolicy && !w.wasOverridden(a):
 		return "consent: policy"
 	case w.RunApproval && a.slot == net && !a.runApproved:
 		return "consent: approval rule"
@@ -264,12 +288,14 @@ func (w *world) findUnmet(a apply, t moment) string {
 		return w.findUnmetForBranch(a, need, t)
 	}
 
-	switch s := p.states.at(t); {
+	s := p.states.at(t)
+	destroysDeleted := s.open && a.destroys && s.head.stacks[a.slot].key != a.key
+	switch {
 	case s.base != w.branchOf(a.slot):
 		return "consent: target branch"
-	case w.OnMerge != isMerged || !s.open && !isMerged:
+	case w.OnMerge != isMerged || (!s.open && !isMerged):
 		return "consent: apply mode"
-	case s.open && s.head != a.head && (!a.destroys || s.head.stacks[a.slot].key == a.key):
+	case s.open && s.head != a.head && !destroysDeleted:
 		return "consent: head"
 	case s.open && w.hasConflicts(p, t):
 		return "consent: conflicts"
@@ -311,11 +337,13 @@ func (w *world) checkConsent(a apply) {
 
 func (w *world) checkSecrets(plan *savedPlan) {
 	p := plan.pull
-	if !w.WithholdSecrets || p == nil || p.merge != nil || plan.destroys {
+	unmergedCode := p != nil && p.merge == nil && !plan.destroys
+	if !w.WithholdSecrets || !unmergedCode {
 		return
 	}
 	if !slices.ContainsFunc(p.reviews, func(r review) bool {
-		return (r.head == plan.head || w.hasSameCode(r.head, plan.head, plan.slot)) && !r.objects && r.user != stranger
+		sameCode := r.head == plan.head || w.hasSameCode(r.head, plan.head, plan.slot)
+		return sameCode && !r.objects && r.user != stranger
 	}) {
 		w.violate("consent: secrets", "%s of #%d was planned before an approval", plan.key, p.number)
 	}

@@ -53,7 +53,10 @@ func (w *world) applyMoves(a apply) (onlyReleases bool) {
 		w.count("outcome", "object released")
 		w.holds[a.slot] = false
 		last := w.lastApply(a.slot)
-		if onlyReleases = a.before == a.after && !a.replaces && last.commit == a.commit && len(last.moves) > 0; onlyReleases {
+		changesNothing := a.before == a.after && !a.replaces
+		followsMove := last.commit == a.commit && len(last.moves) > 0
+		onlyReleases = changesNothing && followsMove
+		if onlyReleases {
 			w.serials[a.slot]++
 		}
 	}
@@ -66,8 +69,10 @@ func (w *world) checkMoved(p *pull) {
 	planned, _ := w.describeChange(p)
 	owner := planned.stacks[net].owner
 	last := w.lastApply(owner)
-	applied := !w.OnMerge && s.base == mainBranch && last.pull == p && last.head == s.head
-	if !applied || !w.holds[partnerOf(owner)] || w.maySkip(p, net) || w.maySkip(p, app) {
+	appliedHead := last.pull == p && last.head == s.head
+	applied := !w.OnMerge && s.base == mainBranch && appliedHead
+	skipped := w.maySkip(p, net) || w.maySkip(p, app)
+	if !applied || !w.holds[partnerOf(owner)] || skipped {
 		return
 	}
 	ofBranch := owner == w.tip(mainBranch).stacks[net].owner && w.isPending(mainBranch)

@@ -75,7 +75,8 @@ func (w *world) expectApply(p *pull, user string) {
 func (w *world) permits(p *pull, user string, stacks []int) bool {
 	s := p.state()
 	current := s.open || p.merge == w.tip(s.base)
-	if w.onTrial || user == stranger || !current || w.reported(s.head, scanCheck, w.moment) == forge.Failure {
+	mayAsk := !w.onTrial && user != stranger
+	if !mayAsk || !current || w.reported(s.head, scanCheck, w.moment) == forge.Failure {
 		return false
 	}
 	merged, clean := w.mergeCommits(s.head, w.baseOf(p))
@@ -91,7 +92,8 @@ func (w *world) permits(p *pull, user string, stacks []int) bool {
 		}
 		behind := w.UpToDate && merged.stacks[slot] != s.head.stacks[slot]
 		held := w.isHeldAgainst(p, slot) && !w.onlyReadsSameOutput(p, slot)
-		if behind || held || !w.hasAcceptablePlan(p, slot) || !w.meets(p, user, need, w.listCovering(p, slot)) {
+		ready := !behind && !held && w.hasAcceptablePlan(p, slot)
+		if !ready || !w.meets(p, user, need, w.listCovering(p, slot)) {
 			return false
 		}
 	}
@@ -155,12 +157,15 @@ func (w *world) hasAcceptablePlan(p *pull, slot int) bool {
 		return !code.is(invalid)
 	}
 
-	if len(plans) == 0 || w.Replan || p.merge != nil || w.upstreamOf(slot) != noSlot { // the apply would make another plan
+	applyPlansAgain := w.Replan || p.merge != nil || w.upstreamOf(slot) != noSlot
+	if len(plans) == 0 || applyPlansAgain {
 		return false
 	}
 	last := plans[len(plans)-1]
 	overridden := slices.ContainsFunc(w.overrides, func(o override) bool { return o.plan == last && !o.hasExpired(w.clock.Add(pollInterval)) })
-	return last.head == p.state().head && (overridden || !denied) && (last.runApproved || !needsApproval)
+	passesPolicy := overridden || !denied
+	passesRule := last.runApproved || !needsApproval
+	return last.head == p.state().head && passesPolicy && passesRule
 }
 
 // findExcuse returns a reason why the server may refuse an apply that [world.permits].
@@ -191,7 +196,8 @@ func (w *world) findExcuse(p *pull, stacks []int) (_ exemption, found bool) {
 // hasOtherKeys reports whether the requirements or the lock of another key may hold for a stack.
 func (w *world) hasOtherKeys(p *pull, slot int) bool {
 	key := p.state().head.stacks[slot].key
-	if key == w.tip(mainBranch).stacks[slot].key && key == w.baseOf(p).stacks[slot].key && key != "" && p.merge == nil {
+	sameKey := key == w.tip(mainBranch).stacks[slot].key && key == w.baseOf(p).stacks[slot].key
+	if sameKey && key != "" && p.merge == nil {
 		return false
 	}
 	return slices.ContainsFunc(w.commits, func(c *commit) bool { return c.has(slot) && c.stacks[slot].key != key })
@@ -205,7 +211,8 @@ func (w *world) listCovering(p *pull, slot int) (names []string) {
 		approved, clean := w.mergeCommits(r.head, w.baseOf(p))
 		rebased := w.KeepApprovals && clean && approved == merged
 		shown := r.shown[slot]
-		if r.objects || (r.head != head && !rebased) || shown == nil {
+		sameCode := r.head == head || rebased
+		if r.objects || !sameCode || shown == nil {
 			continue
 		}
 		spent := slices.ContainsFunc(w.applies, func(a apply) bool { return a.pull == p && a.slot == slot && a.at > shown.finished })
@@ -220,7 +227,9 @@ func (w *world) listCovering(p *pull, slot int) (names []string) {
 func (c change) showsActions(other change) bool {
 	sameMain := c.replaces == other.replaces && (c.before.main == 0) == (other.before.main == 0)
 	sameExtra := (c.before.extra == 0) == (other.before.extra == 0)
-	return c.shows(other) && (sameMain || !other.changesMain()) && (sameExtra || !other.changesExtra())
+	showsMain := sameMain || !other.changesMain()
+	showsExtra := sameExtra || !other.changesExtra()
+	return c.shows(other) && showsMain && showsExtra
 }
 
 // listShownPlans returns the plans behind an idle server's comment, by slot.
@@ -246,7 +255,12 @@ func (w *world) expectKeptPlans(touched []int, merged *pull) {
 	for _, p := range w.pulls {
 		related := slices.ContainsFunc(w.listConcerned(p), func(slot int) bool { return slices.Contains(touched, slot) || w.isHeldAgainst(p, slot) })
 		hasNoPlans := strings.Contains(p.sticky(), "Waiting to plan again")
-		if p == merged || related || hasNoPlans || !p.state().open || (merged != nil && !w.baseOf(p).contains(w.mergeBase(merged.state().head, p.state().head))) {
+		bystander := p != merged && p.state().open && !related
+		if !bystander || hasNoPlans {
+			continue
+		}
+		sharesCommits := merged != nil && !w.baseOf(p).contains(w.mergeBase(merged.state().head, p.state().head))
+		if sharesCommits {
 			continue
 		}
 		w.expected = append(w.expected, func() {

@@ -58,7 +58,7 @@ func (w *world) followOperator(text string) (acted bool) {
 	}
 	if strings.Contains(text, "assize stack unlock") {
 		for _, key := range slices.Sorted(maps.Keys(w.serverStacks())) {
-			acted = strings.Contains(text, "infra-"+key[:3]) && w.setLock(key, false) || acted
+			acted = (strings.Contains(text, "infra-"+key[:3]) && w.setLock(key, false)) || acted
 		}
 	}
 	return acted
@@ -251,10 +251,14 @@ func (w *world) followLinkedStack() bool {
 // followAny takes one step, for the oldest pull request that has one. Branches come last.
 func (w *world) followAny() bool {
 	for _, p := range w.pulls {
-		if p.state().open && w.followPull(p) || !p.state().open && w.followOperator(p.sticky()) {
+		if p.state().open && w.followPull(p) {
 			return true
 		}
-		if w.RunApproval && p.merge == w.tip(p.state().base) && strings.Contains(p.sticky(), "Ready to apply") && !w.wasRequested("apply", p, noSlot, p.merged) {
+		if !p.state().open && w.followOperator(p.sticky()) {
+			return true
+		}
+		mergeIsReady := p.merge == w.tip(p.state().base) && strings.Contains(p.sticky(), "Ready to apply")
+		if w.RunApproval && mergeIsReady && !w.wasRequested("apply", p, noSlot, p.merged) {
 			return w.followPull(p) // its replan has waited for the approval rule
 		}
 	}

@@ -35,9 +35,16 @@ func (w *world) checkOnce(a apply) {
 // undoesNewerCommit reports whether a merged commit is applied over a later merge or push.
 func (w *world) undoesNewerCommit(a apply) bool {
 	last, files := w.lastApply(a.slot), w.tip(w.branchOf(a.slot)).stacks[a.slot]
-	settled := last.at != 0 && (last.pull == nil || !w.isUnmerged(last) && last.pull.merged < a.decided)
-	return settled && (a.pull == nil || w.OnMerge) && last.commit.stacks[a.slot] == files && a.commit.stacks[a.slot] != files &&
-		w.branches[w.branchOf(a.slot)].at(last.at) == w.tip(w.branchOf(a.slot))
+	if last.at == 0 {
+		return false
+	}
+	settled := last.pull == nil || (!w.isUnmerged(last) && last.pull.merged < a.decided)
+	merged := a.pull == nil || w.OnMerge
+	if !settled || !merged {
+		return false
+	}
+	revertsFiles := last.commit.stacks[a.slot] == files && a.commit.stacks[a.slot] != files
+	return revertsFiles && w.branches[w.branchOf(a.slot)].at(last.at) == w.tip(w.branchOf(a.slot))
 }
 
 // checkKept runs when a plan passes to a later commit, which it belongs to from then on. An apply that
@@ -99,7 +106,9 @@ func (w *world) checkOwnership(a apply) {
 		w.violate("ownership: lock", "#%d holds %s", last.pull.number, a.key)
 	}
 
-	undoes := last.before.main != last.after.main && a.before.main != a.after.main || last.complete && last.changesExtra() && a.changesExtra()
+	undoesMain := last.before.main != last.after.main && a.before.main != a.after.main
+	undoesExtra := last.complete && last.changesExtra() && a.changesExtra()
+	undoes := undoesMain || undoesExtra
 	for t := last.at; t <= a.at; t++ { // another commit may have brought the same change
 		undoes = undoes && !a.before.matches(w.branches[w.branchOf(a.slot)].at(t).stacks[a.slot])
 	}
@@ -135,7 +144,9 @@ func (w *world) checkOrder(a apply) {
 			head, _ = w.mergeCommits(a.pull.states.at(a.decided).head, w.branches[w.branchOf(a.slot)].at(a.decided))
 		}
 		for reader := range ext {
-			if w.upstreamOf(reader) == a.slot && head.has(reader) && head.has(a.slot) && w.resources[reader].main != 0 && w.lastApply(reader).at < a.decided {
+			reads := w.upstreamOf(reader) == a.slot && head.has(reader) && head.has(a.slot)
+			deployed := w.resources[reader].main != 0 && w.lastApply(reader).at < a.decided
+			if reads && deployed {
 				w.violate("order: destroy", "%s is destroyed before %s", a.key, slotNames[reader])
 			}
 		}
@@ -143,11 +154,15 @@ func (w *world) checkOrder(a apply) {
 	}
 
 	up := w.upstreamOf(a.slot)
-	if !a.commit.has(up) || w.branchOf(up) != w.branchOf(a.slot) || a.pull == nil || w.wasRequested("destroy", a.pull, up, 0) {
+	hasUpstream := a.commit.has(up) && w.branchOf(up) == w.branchOf(a.slot)
+	if !hasUpstream || a.pull == nil || w.wasRequested("destroy", a.pull, up, 0) {
 		return
 	}
 	fork := w.mergeBase(a.commit, w.branches[w.branchOf(up)].at(a.decided))
-	if wanted := a.commit.stacks[up].main; !w.OnMerge && wanted != fork.stacks[up].main && (w.resources[up].main != wanted || a.after.upstream != wanted) {
+	wanted := a.commit.stacks[up].main
+	changesUpstream := wanted != fork.stacks[up].main
+	seesChange := w.resources[up].main == wanted && a.after.upstream == wanted
+	if !w.OnMerge && changesUpstream && !seesChange {
 		w.violate("order: dependency", "%s is applied before the change to %s", a.key, slotNames[up])
 	}
 }
@@ -162,7 +177,11 @@ func (w *world) checkPromotion(a apply) {
 	}
 
 	leader := w.leaderOf(a.slot)
-	if !a.commit.has(leader) || w.OnMerge || a.destroys || w.branchOf(leader) != w.branchOf(a.slot) || w.maySkip(a.pull, leader) || w.wasRequested("destroy", a.pull, leader, 0) {
+	hasLeader := a.commit.has(leader) && w.branchOf(leader) == w.branchOf(a.slot)
+	if !hasLeader || w.OnMerge || a.destroys {
+		return
+	}
+	if w.maySkip(a.pull, leader) || w.wasRequested("destroy", a.pull, leader, 0) {
 		return
 	}
 	fork := w.mergeBase(a.commit, w.branches[w.branchOf(leader)].at(a.decided))
@@ -225,7 +244,8 @@ func (w *world) isExcused(slot int) bool {
 // isBehindBranch reports whether a merged change of a stack is unapplied.
 func (w *world) isBehindBranch(slot int) bool {
 	files := w.tip(w.branchOf(slot)).stacks[slot]
-	return files.key != "" && !w.resources[slot].matches(files) && !w.isExcused(slot) && !w.exempt(unmergedApply, w.isUnmerged(w.lastApply(slot)))
+	differs := files.key != "" && !w.resources[slot].matches(files)
+	return differs && !w.isExcused(slot) && !w.exempt(unmergedApply, w.isUnmerged(w.lastApply(slot)))
 }
 
 func (w *world) checkPassedPull(p *pull) {
@@ -237,7 +257,8 @@ func (w *world) checkPassedPull(p *pull) {
 		last := w.lastApply(slot)
 		concerned := files != fork.stacks[slot] || last.pull == p
 
-		if files.key == "" || !concerned || w.branchOf(slot) != s.base || w.resources[slot].matches(files) || w.isExcused(slot) {
+		mustMatch := files.key != "" && concerned && w.branchOf(slot) == s.base
+		if !mustMatch || w.resources[slot].matches(files) || w.isExcused(slot) {
 			continue
 		}
 
@@ -264,7 +285,8 @@ func (w *world) checkLowering(p *pull) {
 		dropped := lowered(main.rules, merged.rules)
 		dropped.Approvals = 0
 		lowers := dropped != rules{} || merged.stacks[slot].approvals < main.stacks[slot].approvals
-		if !lowers || !merged.has(slot) || s.base != mainBranch || w.branchOf(slot) != mainBranch {
+		onMain := s.base == mainBranch && w.branchOf(slot) == mainBranch
+		if !lowers || !merged.has(slot) || !onMain {
 			continue
 		}
 		need := w.declaredRules(slot, w.moment)
