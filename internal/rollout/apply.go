@@ -97,9 +97,11 @@ func allFinished(r *api.Rollout, keys []string) bool {
 // CheckPredecessors refuses a stack if one that must go first did not succeed, in this
 // command or an earlier one (docs/guides/rollouts.md#applying).
 func CheckPredecessors(g stack.Graph, r *api.Rollout, k stack.Key) error {
-	predecessors, format := g.Dependencies(k), "it depends on %s, which is %s"
+	predecessors := g.Dependencies(k)
+	format := "it depends on %s, which is %s"
 	if r.Kind == api.RolloutDestroy {
-		predecessors, format = g.Dependents(k), "%s depends on it, which is %s"
+		predecessors = g.Dependents(k)
+		format = "%s depends on it, which is %s"
 	}
 	for _, p := range predecessors {
 		if status := Find(r, p).Status; status != "" && !status.Good() {
@@ -119,9 +121,11 @@ func CheckOrder(g stack.Graph, r *api.Rollout, keys ...stack.Key) error {
 	}
 	keys = slices.DeleteFunc(slices.Clone(keys), func(k stack.Key) bool { return !left[k.String()] })
 
-	earlier, dependencies := g.Ordered().Dependencies(keys...), g.Dependencies(keys...)
+	earlier := g.Ordered().Dependencies(keys...)
+	dependencies := g.Dependencies(keys...)
 	if r.Kind == api.RolloutDestroy {
-		earlier, dependencies = g.Ordered().Dependents(keys...), g.Dependents(keys...)
+		earlier = g.Ordered().Dependents(keys...)
+		dependencies = g.Dependents(keys...)
 	}
 	for _, k := range earlier {
 		if left[k.String()] && !slices.Contains(dependencies, k) {
@@ -184,9 +188,11 @@ func NoPlan(last api.StackResult) error {
 		return problem.New(api.Stale, "its plan is conditional on upstream stacks that have not been applied").
 			WithHint("assize apply, without naming stacks")
 	case last.Status != "" && !last.Status.Good():
-		cause, next := cmp.Or(last.Cause, last.Error, "planning was interrupted"), problem.Plan.Action()
+		cause := cmp.Or(last.Cause, last.Error, "planning was interrupted")
+		next := problem.Plan.Action()
 		if last.Via != "" {
-			cause, next.After = last.Via+" blocked it", "; to plan all blocked stacks at once, repeat the rollout's plan command"
+			cause = last.Via + " blocked it"
+			next.After = "; to plan all blocked stacks at once, repeat the rollout's plan command"
 		}
 		err := problem.New(api.Conflict, "it has no plan: %w", earlierError(cause)).WithAction(next)
 		return run.WithRepeatOptions(err, last.RepeatOptions)

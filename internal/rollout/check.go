@@ -59,7 +59,8 @@ func Check(stacks []StackFacts) []Violation {
 
 	violations := slices.Concat(c.checkStates(), c.checkLostStates(), c.checkObjects(), c.checkReaders(), c.checkDependents(), c.checkReadiness(), c.checkMoves(), c.checkSettings())
 	for i, v := range violations {
-		violations[i].Others, violations[i].Addresses = sortedSet(v.Others), sortedSet(v.Addresses)
+		violations[i].Others = sortedSet(v.Others)
+		violations[i].Addresses = sortedSet(v.Addresses)
 	}
 	slices.SortStableFunc(violations, func(a, b Violation) int { return cmp.Compare(a.Stack, b.Stack) })
 	return violations
@@ -114,7 +115,8 @@ func (c checker) checkStates() (violations []Violation) {
 // findKeepers returns the stacks that keep each of the destroyed objects, and those that may import any
 // object of a type.
 func (c checker) findKeepers() (byObject, byType map[string][]string) {
-	byObject, byType = map[string][]string{}, map[string][]string{}
+	byObject = map[string][]string{}
+	byType = map[string][]string{}
 	for _, s := range c.stacks {
 		for object := range s.Destroys {
 			byObject[object] = nil
@@ -155,7 +157,8 @@ func (c checker) checkObjects() (violations []Violation) {
 
 			for _, other := range keepers {
 				if s.mustSpare(other) {
-					v.Others, v.Addresses = append(v.Others, other), append(v.Addresses, address)
+					v.Others = append(v.Others, other)
+					v.Addresses = append(v.Addresses, address)
 				}
 			}
 		}
@@ -173,7 +176,8 @@ func (c checker) addNameImporters(s StackFacts, v *Violation) {
 		for i := range c.stacks {
 			other := &c.stacks[i]
 			if slices.ContainsFunc(other.Names, destroyed.MayDestroy) && s.mustSpare(other.Key) {
-				v.Others, v.Addresses = append(v.Others, other.Key), append(v.Addresses, destroyed.Address)
+				v.Others = append(v.Others, other.Key)
+				v.Addresses = append(v.Addresses, destroyed.Address)
 			}
 		}
 	}

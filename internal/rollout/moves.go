@@ -31,10 +31,12 @@ func MandatoryPolicies(verdicts []api.Verdict) []string {
 // checkMoves keeps the two stacks of a move in one apply, which therefore needs the rights and approvals of both.
 func (c checker) checkMoves() (violations []Violation) {
 	for _, s := range c.stacks {
-		absent, weaker := Violation{Code: IncompleteMove, Stack: s.Key}, Violation{Code: UnprotectedMove, Stack: s.Key}
+		absent := Violation{Code: IncompleteMove, Stack: s.Key}
+		weaker := Violation{Code: UnprotectedMove, Stack: s.Key}
 		for _, m := range s.Moves {
 			key := statemove.Partner(m, s.Key)
-			other, takes := c.find(key), m.Destination == s.Key && !m.Copied
+			other := c.find(key)
+			takes := m.Destination == s.Key && !m.Copied
 			lost := slices.DeleteFunc(slices.Clone(other.Policies), func(policy string) bool { return slices.Contains(s.Policies, policy) })
 			onlyReleases := m.Source == s.Key && m.Copied
 			switch {
@@ -42,7 +44,8 @@ func (c checker) checkMoves() (violations []Violation) {
 			case !other.Joins || (takes && !statemove.Includes(other.Moves, m)):
 				absent.Others = append(absent.Others, key)
 			case takes && len(lost) > 0:
-				weaker.Others, weaker.Policies = append(weaker.Others, key), Union(weaker.Policies, lost)
+				weaker.Others = append(weaker.Others, key)
+				weaker.Policies = Union(weaker.Policies, lost)
 			}
 		}
 		for _, v := range []Violation{absent, weaker} {

@@ -142,7 +142,8 @@ func (f PipelineFacts) CheckApply(id string, seen PipelineRecord, selected []str
 		return false, problem.New(api.Stale, "an earlier attempt has started to apply these plans").WithHint(hint)
 	}
 	for _, key := range selected {
-		was, now := seen.Of(key), f.Record.Of(key)
+		was := seen.Of(key)
+		now := f.Record.Of(key)
 		settledHere := now.Applied == f.Commit && !now.Pending // as by an earlier attempt that had nothing to change
 		pendingChanged := was.Pending != now.Pending && !settledHere
 		if was.Rollout != now.Rollout || !slices.Equal(was.Unsaved, now.Unsaved) || pendingChanged {
@@ -174,7 +175,8 @@ func (f PipelineFacts) Start(id string, w PipelineWork) PipelineRecord {
 func (r PipelineRecord) Finish(commit string, keys []string) PipelineRecord {
 	return r.Edit(keys, func(p *StackProgress) {
 		if p.Started == commit { // otherwise a newer job has taken the stack over
-			p.Applied, p.Pending = commit, false
+			p.Applied = commit
+			p.Pending = false
 		}
 	})
 }

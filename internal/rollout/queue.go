@@ -83,7 +83,8 @@ func (q *Queue) Next() (_ Action, ok bool) {
 
 // Finish records the status of a stack that [Queue.Next] returned, or that failed earlier.
 func (q *Queue) Finish(k stack.Key, status api.StackStatus) {
-	i, failed := q.index[k], !status.Good() && !isUnstarted(status)
+	i := q.index[k]
+	failed := !status.Good() && !isUnstarted(status)
 	q.stopped = q.stopped || (failed && q.onFailure == StopAll)
 	for _, j := range q.successorsOf(i) {
 		e := &q.entries[j]

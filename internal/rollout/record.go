@@ -62,13 +62,15 @@ func Merge(r *api.Rollout, results ...api.StackResult) {
 func Put(r *api.Rollout, result api.StackResult) {
 	i := indexOf(r, result.Stack)
 	if i < 0 {
-		i, r.Stacks = len(r.Stacks), append(r.Stacks, api.StackResult{})
+		i = len(r.Stacks)
+		r.Stacks = append(r.Stacks, api.StackResult{})
 	}
 	result.Findings = nil
 	result.Workspace = cmp.Or(result.Workspace, r.Stacks[i].Workspace)
 	if result.Status == api.StackApplied {
 		previous := r.Stacks[i]
-		result.Summary, result.Version = cmp.Or(result.Summary, previous.Summary), cmp.Or(result.Version, previous.Version)
+		result.Summary = cmp.Or(result.Summary, previous.Summary)
+		result.Version = cmp.Or(result.Version, previous.Version)
 	}
 	assignVersion(r, &result)
 	r.Stacks[i] = result
@@ -87,23 +89,35 @@ func Unfinished(r api.StackResult) bool {
 
 // Applying returns the result to record before an apply starts.
 func Applying(r api.StackResult, at string) api.StackResult {
-	r.Status, r.At, r.Error, r.Hint, r.Exit, r.Version = api.StackApplying, at, "", "", 0, 0
-	r.Deferred, r.NeedsOverride, r.Cause, r.RepeatOptions = nil, false, "", nil
+	r.Status = api.StackApplying
+	r.At = at
+	r.Error = ""
+	r.Hint = ""
+	r.Exit = 0
+	r.Version = 0
+	r.Deferred = nil
+	r.NeedsOverride = false
+	r.Cause = ""
+	r.RepeatOptions = nil
 	return r
 }
 
 // Conclude completes a result with the error and exit code that its run ended with.
 func Conclude(r api.StackResult, err error, code int) api.StackResult {
 	cause, _ := errors.AsType[earlierError](err)
-	r.Cause, r.RepeatOptions = string(cause), run.OptionsToRepeat(err)
+	r.Cause = string(cause)
+	r.RepeatOptions = run.OptionsToRepeat(err)
 	_, denied := errors.AsType[*run.PolicyError](err)
 	r.NeedsOverride = r.NeedsOverride && denied
 
 	if err == nil {
-		r.Error, r.Hint = "", ""
+		r.Error = ""
+		r.Hint = ""
 		return r
 	}
-	r.Status, r.Exit, r.Hint = api.StackFailed, code, cmp.Or(problem.Hint(err), r.Hint)
+	r.Status = api.StackFailed
+	r.Exit = code
+	r.Hint = cmp.Or(problem.Hint(err), r.Hint)
 	r.Error = cmp.Or(err.Error(), r.Error, "a policy denies the plan")
 	if code == exitRefused || code == exitPolicy {
 		r.Status = api.StackRefused
@@ -114,7 +128,9 @@ func Conclude(r api.StackResult, err error, code int) api.StackResult {
 // AddVerdicts adds findings, their counts and the violated policies to a result.
 func AddVerdicts(r *api.StackResult, verdicts []api.Verdict) {
 	check := policy.Collect([]policy.EvaluatedPlan{{Verdicts: verdicts}})
-	r.Denied, r.Warned, r.Findings = check.Counts.Deny, check.Counts.Warn, check.Findings
+	r.Denied = check.Counts.Deny
+	r.Warned = check.Counts.Warn
+	r.Findings = check.Findings
 	r.Cost = api.CostOf(verdicts)
 	var violated, failed []string
 	for _, v := range verdicts {

@@ -21,7 +21,8 @@ func annotateCheck(c *forge.Check, r *remote.Rollout) {
 	for _, m := range r.Members {
 		all = append(all, m.Diagnostics...)
 	}
-	seen, left := map[forge.Annotation]bool{}, 0
+	seen := map[forge.Annotation]bool{}
+	left := 0
 	for _, severity := range []string{api.SeverityError, api.SeverityWarning} {
 		for _, d := range all {
 			if d.Severity != severity || !report.InRepository(d) {

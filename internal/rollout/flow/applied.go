@@ -60,9 +60,11 @@ func (st *State) ListPastMoves(m *remote.Member) (entries []statemove.Entry) {
 					continue
 				}
 				if e.Gone && e.Source == m.Key { // this commit still has the former state, and not the new one
-					e.Gone, e.Missing = false, true
+					e.Gone = false
+					e.Missing = true
 				}
-				e.Dropped, e.Applied = true, true
+				e.Dropped = true
+				e.Applied = true
 				entries = append(entries, e)
 			}
 		}
@@ -121,7 +123,8 @@ func (st *State) noteUndoneApplies() {
 			if applied != nil && len(touched) > 0 && !m.SummaryOnly {
 				part += " (" + stack.Abbreviate(touched, 5) + ")"
 			}
-			m.Undoes, parts = append(m.Undoes, number), append(parts, part)
+			m.Undoes = append(m.Undoes, number)
+			parts = append(parts, part)
 		}
 
 		r.Retract(rollout.UndoesApply, m.Key)
@@ -147,7 +150,9 @@ func departsFromCommit(m *remote.Member) bool {
 // SelectMergedApplies returns, by key, the pull requests whose applies a stack's branch now accounts
 // for: a merged one's own, and all others once the stack matches a merged commit.
 func (st *State) SelectMergedApplies() map[string][]int {
-	r, pr, merged := st.Rollout, st.PullRequest, map[string][]int{}
+	r := st.Rollout
+	pr := st.PullRequest
+	merged := map[string][]int{}
 	onBranch := pr.Merged || st.Kind == v1.RolloutPush
 	if r == nil || r.Busy() || !onBranch {
 		return nil
@@ -172,7 +177,8 @@ func (st *State) SelectMergedApplies() map[string][]int {
 
 // matchesMergedCommit reports whether the rollout has left a stack as its branch declares it.
 func (st *State) matchesMergedCommit(m *remote.Member) bool {
-	r, pr := st.Rollout, st.PullRequest
+	r := st.Rollout
+	pr := st.PullRequest
 	if m.Incomplete || !slices.Contains(r.Finished(), m.Key) {
 		return false
 	}

@@ -116,9 +116,11 @@ func (st *State) listPushers(author string, known, reported []string) []string {
 
 func (st *State) markApproved() {
 	if st.Rollout != nil {
-		st.Approved, st.Rollout.Dropped = st.Rollout.ID, nil
+		st.Approved = st.Rollout.ID
+		st.Rollout.Dropped = nil
 		for _, m := range st.Rollout.Members {
-			m.SinceApproval, m.ApprovalNote = "", ""
+			m.SinceApproval = ""
+			m.ApprovalNote = ""
 			if m.Review != nil {
 				m.Review.SinceApproval = v1.ChangeList{}
 			}

@@ -22,7 +22,8 @@ type pendingMerge struct {
 
 // awaitsMerge reports whether the head is completely applied and should now be merged.
 func (st *State) awaitsMerge() bool {
-	r, pr := st.Rollout, st.PullRequest
+	r := st.Rollout
+	pr := st.PullRequest
 	if r == nil || r.Rules.AutoMerge == "" {
 		return false
 	}

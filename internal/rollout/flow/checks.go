@@ -53,9 +53,11 @@ func namedChecks(all []v1.NamedCheck) (checks []forge.Check) {
 		}
 		c := forge.Check{Name: "assize/" + all[0].Name, State: forge.Success, Title: "No reported stack failed", Summary: report.CheckDetails(all[:n])}
 		if slices.ContainsFunc(all[:n], func(c v1.NamedCheck) bool { return c.Status == "fail" }) {
-			c.State, c.Title = forge.Failure, "A stack failed"
+			c.State = forge.Failure
+			c.Title = "A stack failed"
 		}
-		checks, all = append(checks, c), all[n:]
+		checks = append(checks, c)
+		all = all[n:]
 	}
 	return checks
 }
@@ -65,9 +67,11 @@ const stackChecksMax = 10 // per commit; one for every stack would use up the ra
 // stackChecks names the stacks that have failed. A check cannot be deleted, so it keeps
 // following its stack when the commit is planned again.
 func (st *State) stackChecks() (checks []forge.Check) {
-	r, s := st.Rollout, &st.Published
+	r := st.Rollout
+	s := &st.Published
 	if s.Commit != r.Head {
-		s.Commit, s.Stacks = r.Head, nil
+		s.Commit = r.Head
+		s.Stacks = nil
 	}
 	for _, key := range r.Keys(api.StackFailed, api.StackRefused, v1.StackUncertain) {
 		if len(s.Stacks) < stackChecksMax && !slices.Contains(s.Stacks, key) {
@@ -80,13 +84,17 @@ func (st *State) stackChecks() (checks []forge.Check) {
 		switch {
 		case r.Error != "":
 		case m == nil:
-			c.State, c.Title = forge.Success, "No longer affected"
+			c.State = forge.Success
+			c.Title = "No longer affected"
 		case m.IsSkipped():
-			c.State, c.Title = forge.Success, "Skipped"
+			c.State = forge.Success
+			c.Title = "Skipped"
 		case m.Is(v1.StackPending, v1.StackPlanning):
-			c.State, c.Title = forge.Pending, "Planning"
+			c.State = forge.Pending
+			c.Title = "Planning"
 		case m.Status.Good() || m.Is(api.StackApplying):
-			c.State, c.Title = forge.Success, "Planned"
+			c.State = forge.Success
+			c.Title = "Planned"
 		case m.Is(api.StackRefused) && m.Unevaluated:
 			c.Title = "A policy or check has an error"
 		case m.Is(api.StackRefused) && m.OnlyChecks:

@@ -93,7 +93,8 @@ func explainError(err error) string {
 
 // ConfirmUnlock replies to an unlock command once its stacks are released.
 func (st *State) ConfirmUnlock(u *Unlock) {
-	keys, applied := u.Keys, u.applied
+	keys := u.Keys
+	applied := u.applied
 	reply := "Unlocked " + report.StackList(keys) + "."
 	if len(applied) > 0 && !st.PullRequest.Merged { // without the lock, closing gives no such warning
 		reply += " **This pull request has applied** " + report.StackList(applied) + ". Unless it is merged first, the next apply of these stacks may revert the changes."

@@ -47,7 +47,8 @@ func (st *State) SelectComparison(m *remote.Member, x *run.Remote, approved *rem
 		return nil
 	}
 
-	m.SinceApproval, m.ApprovalNote = "", ""
+	m.SinceApproval = ""
+	m.ApprovalNote = ""
 	if st.Approved == "" || st.Approved == st.Rollout.ID {
 		return nil
 	}
@@ -76,7 +77,8 @@ func (st *State) ObserveComparison(m *remote.Member, approved *remote.Rollout, r
 		return
 	}
 
-	m.SinceApproval, m.Review.SinceApproval = reason, changes
+	m.SinceApproval = reason
+	m.Review.SinceApproval = changes
 	if !st.isEditedSince(approved, m) {
 		return
 	}

@@ -71,7 +71,8 @@ func (st *State) DecideApply(c Command, users People) (*Apply, error) {
 	if st.endWait(c) || st.refuseLinkedApply(c) {
 		return nil, nil
 	}
-	r, pr := st.Rollout, st.PullRequest
+	r := st.Rollout
+	pr := st.PullRequest
 	selected, unknown := chooseKeys(r.ApplicableKeys(), c.Stacks)
 	switch {
 	case r.Rules.OnMerge && !pr.Merged:
@@ -176,7 +177,8 @@ func (st *State) StartApply(a *Apply, locked bool) {
 		return
 	}
 
-	r.Selected, r.AppliedBy = a.Selected, a.requester
+	r.Selected = a.Selected
+	r.AppliedBy = a.requester
 	st.MergeApply = st.MergeApply && !a.ofMerge
 	if a.request != nil {
 		st.Push.Requester = a.request

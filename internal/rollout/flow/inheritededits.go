@@ -17,7 +17,8 @@ type unappliedEdits map[string]api.Operation
 
 // ObserveBaseBranch notes what a pull request would apply along with its own changes.
 func (st *State) ObserveBaseBranch(branch *Record, others []Contributor) {
-	st.edits, st.basePending = unappliedEdits{}, branch.Push.Pending
+	st.edits = unappliedEdits{}
+	st.basePending = branch.Push.Pending
 	for key, pending := range branch.Push.Pending {
 		st.edits[key] = pending.Edits
 	}
@@ -83,7 +84,8 @@ func (st *State) inheritEdits(r *remote.Rollout) {
 			own = *m.Operation
 		}
 		own = mergeStateEdits(own, mergeStateEdits(inherited, own)) // its own import of an address wins
-		m.Operation, m.InheritedEdits = &own, digest
+		m.Operation = &own
+		m.InheritedEdits = digest
 		r.Warn(problem.Notice{Stacks: []string{m.Key}, Message: "the plan of " + m.Key + " includes the imports and state removals that a merged pull request left unapplied; " +
 			"to plan without them, comment: assize reset " + m.Key})
 	}

@@ -12,7 +12,8 @@ import (
 
 // reservePlans spares the finished plans when nothing but a push outdates the rollout.
 func (st *State) reservePlans() {
-	pr, r := st.PullRequest, st.Rollout
+	pr := st.PullRequest
+	r := st.Rollout
 	if r == nil || r.Stale {
 		return
 	}
@@ -40,7 +41,8 @@ func (st *State) ReleasePlans() bool {
 
 // OfferPlans lets the stacks of next take the reserved plans, unless the push affects them.
 func (st *State) OfferPlans(next *remote.Rollout, affected []*remote.Member) {
-	last, push := st.Rollout, remote.Rollout{Members: affected}
+	last := st.Rollout
+	push := remote.Rollout{Members: affected}
 	if !st.PullRequest.Open || next.PolicyChange != nil { // its settings could hide a change from the comparison
 		return
 	}

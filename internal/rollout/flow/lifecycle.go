@@ -13,19 +13,30 @@ import (
 
 // AdoptRollout makes r the subject's rollout.
 func (st *State) AdoptRollout(r *remote.Rollout, id, url string) {
-	r.ID, r.URL, r.Kind, r.Created = id, url, st.Kind, st.Now.UTC()
-	r.Repository, r.RepositoryName = st.Repository.ID, st.Repository.Name
+	r.ID = id
+	r.URL = url
+	r.Kind = st.Kind
+	r.Created = st.Now.UTC()
+	r.Repository = st.Repository.ID
+	r.RepositoryName = st.Repository.Name
 	r.PlanOnly = st.Repository.PlanOnly
-	r.Branch, r.EnvironmentBranch = st.branchOf(r), r.EnvBranch.Name
+	r.Branch = st.branchOf(r)
+	r.EnvironmentBranch = r.EnvBranch.Name
 	aliases := st.indexAliases()
 	for _, m := range r.Members {
 		m.AliasUnlocks = aliases.countUnlocks(m)
-		m.Unlocks, m.Starters = st.Stacks[m.Key].Unlocks, st.startersOf(m)
-		m.FormerUnlocks, m.LocksFormer = st.Stacks[m.MovedFrom].Unlocks, m.Stack != "" && m.Stack == st.Stacks[m.MovedFrom].Stack
+		m.Unlocks = st.Stacks[m.Key].Unlocks
+		m.Starters = st.startersOf(m)
+		m.FormerUnlocks = st.Stacks[m.MovedFrom].Unlocks
+		m.LocksFormer = m.Stack != "" && m.Stack == st.Stacks[m.MovedFrom].Stack
 	}
 
-	st.Rollout, st.SavedStatus, st.Propagated = r, "", 0
-	st.ForceUnlocks, st.Starter, st.TakeoverAllowed = nil, nil, false
+	st.Rollout = r
+	st.SavedStatus = ""
+	st.Propagated = 0
+	st.ForceUnlocks = nil
+	st.Starter = nil
+	st.TakeoverAllowed = false
 	if st.Kind == v1.RolloutPullRequest {
 		r.Head = st.PullRequest.Head
 		st.Renames = slices.ContainsFunc(r.Members, func(m *remote.Member) bool { return m.Renames })

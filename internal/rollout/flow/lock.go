@@ -96,7 +96,9 @@ func isLocked(members []*remote.Member) bool {
 func (st *State) ObserveUnlock(keys []string) {
 	for _, key := range keys {
 		s := st.Stacks[key]
-		s.LockedBy, s.Applied, s.Unlocks = 0, false, s.Unlocks+1
+		s.LockedBy = 0
+		s.Applied = false
+		s.Unlocks = s.Unlocks + 1
 		st.Stacks[key] = s
 		if st.Rollout == nil {
 			continue

@@ -37,7 +37,8 @@ func (st *State) NoteNewMerge() { st.Consent.Mixed = true }
 
 // isMergeOutdated reports whether an open pull request must be merged again, although no branch may have moved.
 func (st *State) isMergeOutdated() bool {
-	r, pr := st.Rollout, st.PullRequest
+	r := st.Rollout
+	pr := st.PullRequest
 	retargeted := r.Target != "" && r.Target != pr.Base
 	overdue := !r.HeadOnly && isBehind(r) && st.NeedsNewMerge(r)
 	return pr.Open && (retargeted || overdue)

@@ -93,7 +93,8 @@ func (st *State) writeOffsets() {
 		}
 	}
 	if v := st.Ledger.Shown; !st.MergeSeen && !v.Unfinished {
-		st.Shown, st.ShownHead = v.Rollout, v.Head
+		st.Shown = v.Rollout
+		st.ShownHead = v.Head
 	}
 }
 

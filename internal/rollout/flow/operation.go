@@ -61,7 +61,8 @@ func (st *State) planCommand(c Command) {
 
 // isOnlyRequested reports whether a name is the only reason to plan one of the stacks.
 func (st *State) isOnlyRequested(pattern string) bool {
-	r, kept := st.Rollout, slices.Concat(st.operationKeys(), st.ownApplies())
+	r := st.Rollout
+	kept := slices.Concat(st.operationKeys(), st.ownApplies())
 	if r == nil || r.Stale || r.Error != "" {
 		return !slices.Contains(kept, pattern)
 	}
@@ -96,7 +97,10 @@ func (st *State) dropOptions(patterns []string) (notes []string) {
 		if !o.HasOptions() || (o.BaseCommit != "" && o.DestroysAll()) {
 			continue
 		}
-		o.Targets, o.Replace, o.Destroy, o.Destroyed = nil, nil, false, false
+		o.Targets = nil
+		o.Replace = nil
+		o.Destroy = false
+		o.Destroyed = false
 		st.setOperation(key, o)
 		dropped = append(dropped, key)
 	}
@@ -121,7 +125,8 @@ func (st *State) setOperation(key string, o pendingOperation) {
 func (st *State) operationCommand(c Command) {
 	// A directory such as example.com reads like an address.
 	if remove := c.Operation.Remove; len(c.Stacks) == 0 && len(remove) > 1 && slices.Contains(st.KnownKeys(), remove[0]) {
-		c.Stacks, c.Operation.Remove = remove[:1], remove[1:]
+		c.Stacks = remove[:1]
+		c.Operation.Remove = remove[1:]
 	}
 	keys, err := st.operationStacks(c)
 	if err != nil {
@@ -216,7 +221,10 @@ func (st *State) namedStacks(c Command) ([]string, error) {
 func addOperation(o pendingOperation, c Command) pendingOperation {
 	add := c.Operation
 	if add.HasOptions() {
-		o.Targets, o.Replace, o.Destroy, o.Destroyed = add.Targets, add.Replace, add.Destroy, false
+		o.Targets = add.Targets
+		o.Replace = add.Replace
+		o.Destroy = add.Destroy
+		o.Destroyed = false
 		if !o.EditsState() {
 			o.RequestedBy = nil
 		}
@@ -274,7 +282,8 @@ func (st *State) CompleteOperations() {
 	for _, m := range r.Members {
 		if o, pending := st.Operations[m.Key]; pending && m.Partial != nil && !m.OperationDone {
 			m.OperationDone = true
-			o.Operation, o.Unknown = m.Partial.Deduct(o.Operation), rollout.Union(o.Unknown, m.Partial.Unknown)
+			o.Operation = m.Partial.Deduct(o.Operation)
+			o.Unknown = rollout.Union(o.Unknown, m.Partial.Unknown)
 			st.setOperation(m.Key, o)
 		}
 		if m.Operation == nil || !m.Is(api.StackApplied) {
@@ -292,7 +301,10 @@ func (st *State) CompleteOperations() {
 		case o.DestroysAll():
 			o.Destroyed = true
 		case m.Targeted(): // which may have left out imports and removals; they are safe to repeat
-			o.Targets, o.Replace, o.Destroy, o.Unknown = nil, nil, false, nil
+			o.Targets = nil
+			o.Replace = nil
+			o.Destroy = false
+			o.Unknown = nil
 		default:
 			o = pendingOperation{}
 		}

@@ -39,7 +39,8 @@ func warnOfRepeats(r *remote.Rollout, m *remote.Member, unknown []string, remedy
 // there were any. It notes the base commit of the deleted stacks.
 func (st *State) WithdrawImpossible(r *remote.Rollout) (withdrawn bool) {
 	for _, key := range st.operationKeys() {
-		o, present := st.Operations[key], r.Member(key) != nil
+		o := st.Operations[key]
+		present := r.Member(key) != nil
 		removed := slices.ContainsFunc(r.Removed, func(s api.RemovedStack) bool { return coversRemoved(r, s, key) })
 		own := st.Stacks[key].Unmerged[st.PullRequest.Number]
 		var reason, advice string
@@ -146,7 +147,8 @@ func coversRemoved(r *remote.Rollout, gone api.RemovedStack, key string) bool {
 // updateSharers corrects the ties of a deleted stack, which are the base commit's, for the stacks that
 // the change has added or given another state.
 func updateSharers(deleted *remote.Member, changed []*remote.Member) {
-	deleted.Ties.StateSharers, deleted.Ties.PossibleSharers = slices.Concat(deleted.Ties.StateSharers, deleted.Ties.PossibleSharers), nil
+	deleted.Ties.StateSharers = slices.Concat(deleted.Ties.StateSharers, deleted.Ties.PossibleSharers)
+	deleted.Ties.PossibleSharers = nil
 	for _, other := range changed {
 		sharers := slices.DeleteFunc(deleted.Ties.StateSharers, func(key string) bool { return key == other.Key })
 		if deleted.State.ID != "" && other.State.Address() == deleted.State.Address() {

@@ -12,10 +12,12 @@ import (
 
 // TakePlanRequests consumes the commands, and reports whether even an unchanged commit needs a new rollout.
 func (st *State) TakePlanRequests() (wanted bool) {
-	r, requested := st.Rollout, false
+	r := st.Rollout
+	requested := false
 	for _, c := range st.Commands {
 		if c.Verb == remote.VerbPlan {
-			requested, st.Requested = true, append(st.Requested, c.Stacks...)
+			requested = true
+			st.Requested = append(st.Requested, c.Stacks...)
 		}
 	}
 	st.Consumed = len(st.Commands)

@@ -73,5 +73,6 @@ func (st *State) IsDriftDue() bool { return !st.NextDrift.IsZero() && !st.Now.Be
 
 // ScheduleDrift sets the time of the next drift check.
 func (st *State) ScheduleDrift(schedule string) {
-	st.Schedule, st.NextDrift = schedule, settings.NextDrift(schedule, st.Now)
+	st.Schedule = schedule
+	st.NextDrift = settings.NextDrift(schedule, st.Now)
 }

@@ -72,7 +72,8 @@ func (st *State) ScheduleReread() {
 const mergedWatch = 14 * 24 * time.Hour
 
 func (st *State) invitesCommands() bool {
-	pr, r := st.PullRequest, st.Rollout
+	pr := st.PullRequest
+	r := st.Rollout
 	mergedRecently := pr.Merged && st.Now.Sub(pr.MergedAt) < mergedWatch
 	if !mergedRecently || r == nil {
 		return false
@@ -86,7 +87,8 @@ func (st *State) ObservePullRequest(pr forge.PullRequest) (lastRead time.Time) {
 		st.Published.Checks = nil
 	}
 	lastRead = st.Read
-	st.PullRequest, st.Read = pr, st.Now
+	st.PullRequest = pr
+	st.Read = st.Now
 	st.describePullRequest()
 	return lastRead
 }
@@ -110,7 +112,8 @@ func (st *State) ObserveMerge() {
 
 // HasEnded reports whether the pull request can no longer plan or apply.
 func (st *State) HasEnded() bool {
-	pr, r := st.PullRequest, st.Rollout
+	pr := st.PullRequest
+	r := st.Rollout
 	appliesAfterMerge := r != nil && r.Rules.OnMerge && r.Status != v1.RolloutClosed
 	takesCommands := pr.Merged && !st.wasTrial() && appliesAfterMerge
 	return !pr.Open && !st.MergeApply && !takesCommands
@@ -118,7 +121,8 @@ func (st *State) HasEnded() bool {
 
 // OnlyDisplays reports whether the pass can neither plan, apply nor merge if the default branch is unchanged.
 func (st *State) OnlyDisplays(applies []Command) bool {
-	pr, r := st.PullRequest, st.Rollout
+	pr := st.PullRequest
+	r := st.Rollout
 	if r == nil || st.isMergeOutdated() || slices.ContainsFunc(r.Members, func(m *remote.Member) bool { return !m.Inherits.IsZero() }) {
 		return false // its commit may have to be resolved again
 	}
@@ -174,7 +178,9 @@ func (st *State) DecideTransition(next *remote.Rollout, f Freshness) Transition 
 
 // BeginClose drops the waiting requests, and returns the deleted stacks whose planned destroy a merge has skipped.
 func (st *State) BeginClose() (undestroyed []string) {
-	st.MergeApply, st.Merge, st.Waiting = false, pendingMerge{}, nil
+	st.MergeApply = false
+	st.Merge = pendingMerge{}
+	st.Waiting = nil
 	st.describePullRequest()
 	r := st.Rollout
 	if r == nil || r.Retired() || !st.PullRequest.Merged {

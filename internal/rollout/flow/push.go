@@ -95,13 +95,15 @@ func (st *State) pushNeedsForge() bool {
 
 // readPushCommands consumes the commands, and returns those for the gate.
 func (st *State) readPushCommands() (requests []remote.Command) {
-	s, r := &st.Push, st.Rollout
+	s := &st.Push
+	r := st.Rollout
 	for _, c := range st.Commands {
 		fromPullRequest := c.Push != nil && c.Push.PullRequest != 0
 		switch {
 		case c.Push != nil && c.Push.Since != "":
 			if s.Scanned == "" {
-				s.Tip, s.Scanned = c.Push.Since, c.Push.Since
+				s.Tip = c.Push.Since
+				s.Scanned = c.Push.Since
 			}
 		case c.Verb == verbRecheck:
 			st.addPending(c.Stacks[0])
@@ -170,7 +172,8 @@ func (st *State) InheritPending(r *remote.Rollout) {
 	if st.PullRequest.Merged && st.Rollout != nil { // later rollouts are not compared with its base
 		for _, m := range st.Rollout.Members {
 			if was := m.Ties.StateChange.Was; was.ID != "" && r.Member(m.Key) != nil {
-				r.Member(m.Key).Ties.StateChange.Was, r.Member(m.Key).Locations.Left = was, m.Locations.Left
+				r.Member(m.Key).Ties.StateChange.Was = was
+				r.Member(m.Key).Locations.Left = m.Locations.Left
 			}
 		}
 	}
@@ -181,7 +184,8 @@ func (st *State) InheritPending(r *remote.Rollout) {
 	for _, m := range r.Members {
 		m.Inherits = m.Inherits.Strictest(st.combinePending(aliases, r, m))
 		m.Requires = m.Inherits.Strictest(m.Requires)
-		own, former := st.pendingOf(m.Key), st.pendingOf(formerKey(m, r.Removed))
+		own := st.pendingOf(m.Key)
+		former := st.pendingOf(formerKey(m, r.Removed))
 
 		m.RenamedFrom = cmp.Or(own.RenamedFrom, former.RenamedFrom, m.RenamedFrom)
 		m.Ties.StateChange.Was = cmp.Or(former.FormerState, own.FormerState, m.Ties.StateChange.Was)

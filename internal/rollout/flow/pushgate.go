@@ -52,7 +52,8 @@ func (st *State) SourceRunToCompare(m *remote.Member) (id string, needed bool) {
 
 // CheckPushGate evaluates the gate for a branch's apply in progress.
 func (st *State) CheckPushGate(facts PushFacts, users People) {
-	s, r := &st.Push, st.Rollout
+	s := &st.Push
+	r := st.Rollout
 	maps.Copy(facts.Within, s.Within)
 	s.Within = facts.Within
 	if st.Diverged {
@@ -85,7 +86,9 @@ func (st *State) DecidePushRequest(c remote.Command, users People) *Apply {
 		return nil
 	}
 
-	s, r, keys := &st.Push, st.Rollout, st.Rollout.Keys()
+	s := &st.Push
+	r := st.Rollout
+	keys := st.Rollout.Keys()
 	if c.Push.Login == "" && c.Push.Rollout != r.ID {
 		return nil // the user sees that theirs is superseded
 	}

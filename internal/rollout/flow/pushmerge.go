@@ -57,7 +57,8 @@ func (c Contributor) describeSource(m *remote.Member) *mergedSource {
 	pr := c.PullRequest
 	s := &mergedSource{PullRequest: pr.Number, Author: pr.Author, Head: pr.Head, Run: m.Run, VoidReviews: c.countVoid(), Pushers: c.Pushers,
 		Edits: digestEdits(m.Operation), Deletes: m.Destroys() || (m.Operation != nil && len(m.Operation.Replace) > 0)}
-	s.Requesters, s.Standing = c.listRequesters(), c.Standing
+	s.Requesters = c.listRequesters()
+	s.Standing = c.Standing
 	if c.Ledger != nil {
 		s.Ledger = c.Ledger.ForStack(m.Key)
 		s.SameCode = c.listHeads(m.Key)
@@ -124,17 +125,21 @@ func (st *State) HasPending(r *remote.Rollout) bool {
 
 // DeductPullRequests drops the pending stacks that pull requests have applied, and finds the reviews of the others.
 func (st *State) DeductPullRequests(contributors []Contributor) {
-	s, applied, sources := &st.Push, map[string]bool{}, map[string]*mergedSource{}
+	s := &st.Push
+	applied := map[string]bool{}
+	sources := map[string]*mergedSource{}
 	moved := map[string]bool{} // what its key applied earlier says nothing about its state now
 	aliases := st.indexAliases()
 	for _, c := range contributors {
-		pr, finished := c.PullRequest, c.Rollout.Finished()
+		pr := c.PullRequest
+		finished := c.Rollout.Finished()
 		for _, m := range c.Rollout.Members {
 			if s.Pending[m.Key] == nil || !slices.Contains(c.Same, m.Key) {
 				continue
 			}
 			if pr.Merged && c.Rollout.Commit == pr.Head {
-				found, edits := c.describeSource(m), &s.Pending[m.Key].Edits
+				found := c.describeSource(m)
+				edits := &s.Pending[m.Key].Edits
 				if first := sources[m.Key]; first == nil || (!first.hasOperationOf(edits) && found.hasOperationOf(edits)) {
 					sources[m.Key] = found
 				}
@@ -171,7 +176,8 @@ func (s *pushRecord) dropApplied(applied map[string]bool) {
 		changed = false
 		for key, pending := range s.Pending {
 			if applied[key] && slices.ContainsFunc(pending.After, func(up string) bool { return s.Pending[up] != nil && !applied[up] }) {
-				applied[key], changed = false, true
+				applied[key] = false
+				changed = true
 			}
 		}
 	}
@@ -184,7 +190,9 @@ func (st *State) AddMerge(c Contributor) {
 	if !st.isNewMerge(c) {
 		return
 	}
-	s, pr, keys := &st.Push, c.PullRequest, c.Rollout.OwnKeys()
+	s := &st.Push
+	pr := c.PullRequest
+	keys := c.Rollout.OwnKeys()
 	if st.IsUnplannedMerge(c) {
 		keys = rollout.Union(keys, slices.Concat(c.Merged, c.AppliedAtMerge))
 	}

@@ -52,7 +52,8 @@ func (st *State) showsTip() bool {
 // RenderPushStatus returns the status of the branch's tip, and whether it must be written. It has a name of its
 // own: the commit may also be the head of a pull request, which a passing assize/apply would let merge.
 func (st *State) RenderPushStatus() (c forge.Check, due bool) {
-	s, r := &st.Push, st.Rollout
+	s := &st.Push
+	r := st.Rollout
 	switch {
 	case s.Due && s.WaitsFor != 0:
 		title := "Waiting for the apply of " + remote.HolderName(s.WaitsFor)
@@ -70,7 +71,8 @@ func (st *State) digestStatus(c forge.Check) string { return checkDigest(st.Push
 
 // ObservePushStatus notes that the status has been written.
 func (st *State) ObservePushStatus(c forge.Check) {
-	st.Push.Status, st.Push.Unsettled = st.digestStatus(c), c.State != forge.Success
+	st.Push.Status = st.digestStatus(c)
+	st.Push.Unsettled = c.State != forge.Success
 }
 
 // A NoticeUpdate is a comment to write on a merged pull request.
@@ -84,7 +86,8 @@ type NoticeUpdate struct {
 
 // RenderNotices comments only once a plan confirms that a merge left changes behind.
 func (st *State) RenderNotices() (updates []NoticeUpdate) {
-	s, r := &st.Push, st.Rollout
+	s := &st.Push
+	r := st.Rollout
 	if len(s.Pending) == 0 && !s.Due {
 		maps.DeleteFunc(s.Notices, func(_ int, n *notice) bool { return n.Comment == 0 })
 	}
@@ -96,7 +99,8 @@ func (st *State) RenderNotices() (updates []NoticeUpdate) {
 	}
 
 	// The marker belongs to the pull request's own comment.
-	plans, unfinished := strings.TrimPrefix(comment.PullRequest(r.Document()), report.StickyMarker), r.Unfinished()
+	plans := strings.TrimPrefix(comment.PullRequest(r.Document()), report.StickyMarker)
+	unfinished := r.Unfinished()
 	for i, number := range slices.SortedFunc(maps.Keys(s.Notices), func(a, b int) int { return b - a }) {
 		n := s.Notices[number]
 		left := slices.DeleteFunc(slices.Clone(n.Keys), func(key string) bool { return r.Error == "" && !slices.Contains(unfinished, key) })
@@ -132,6 +136,7 @@ func (st *State) ObserveNotice(u NoticeUpdate, written bool) {
 	if n := st.Push.Notices[u.PullRequest]; u.last {
 		delete(st.Push.Notices, u.PullRequest)
 	} else if written {
-		n.Comment, n.Body = u.Comment, rollout.ShortDigest(u.Body)
+		n.Comment = u.Comment
+		n.Body = rollout.ShortDigest(u.Body)
 	}
 }

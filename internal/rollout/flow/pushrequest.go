@@ -12,7 +12,8 @@ import (
 // AddRequestedStacks marks as pending the stacks that users have asked to plan, and returns the other requests. A
 // request replaces the stack's earlier operation.
 func (st *State) AddRequestedStacks(requests []remote.Command) (others []remote.Command) {
-	s, r := &st.Push, st.Rollout
+	s := &st.Push
+	r := st.Rollout
 	for _, c := range requests {
 		switch {
 		case c.Push.Operation == nil:
@@ -21,9 +22,13 @@ func (st *State) AddRequestedStacks(requests []remote.Command) (others []remote.
 			r.Warnings = append(r.Warnings, c.Stacks[0]+" was not planned as requested, because this apply had started")
 		default:
 			pending := st.addPending(c.Stacks[0])
-			pending.Requested, pending.Operation, pending.Source = true, *c.Push.Operation, nil
-			pending.By, pending.Unknown = c.By, nil
-			s.Due, s.Requested = true, true
+			pending.Requested = true
+			pending.Operation = *c.Push.Operation
+			pending.Source = nil
+			pending.By = c.By
+			pending.Unknown = nil
+			s.Due = true
+			s.Requested = true
 			st.outdate(requested)
 		}
 	}
@@ -44,7 +49,8 @@ func (st *State) completeRequests() {
 		switch pending := st.Push.Pending[m.Key]; {
 		case pending == nil:
 		case m.Partial != nil:
-			pending.Operation, pending.Unknown = m.Partial.Deduct(pending.Operation), rollout.Union(pending.Unknown, m.Partial.Unknown)
+			pending.Operation = m.Partial.Deduct(pending.Operation)
+			pending.Unknown = rollout.Union(pending.Unknown, m.Partial.Unknown)
 		default:
 			pending.Operation.Replace = nil
 		}

@@ -26,7 +26,8 @@ func (st *State) IsPushDue() bool {
 
 // isQuiet reports whether nobody would miss a rollout without stacks.
 func (st *State) isQuiet() bool {
-	s, r := &st.Push, st.Rollout
+	s := &st.Push
+	r := st.Rollout
 	hasNews := len(s.Removed) > 0 || s.Requested || s.Unsettled
 	showsWork := r != nil && !r.Retired() && len(r.Unfinished()) > 0
 	return !hasNews && !showsWork
@@ -59,7 +60,8 @@ func (st *State) plansExactly(keys []string) bool {
 // AcceptsPush reports whether next should replace the rollout. It need not if the pending stacks no longer exist.
 func (st *State) AcceptsPush(next *remote.Rollout) bool {
 	if st.isQuiet() && next.Error == "" && len(next.Members) == 0 {
-		st.Push.Pending, st.Push.Due = nil, false
+		st.Push.Pending = nil
+		st.Push.Due = false
 	}
 	return st.Push.Due
 }
@@ -80,7 +82,11 @@ func (st *State) CompletePush(next *remote.Rollout) {
 	if s.Warning != "" {
 		next.Warnings = append(next.Warnings, s.Warning)
 	}
-	next.Removed, s.Requested = s.Removed, false
-	s.Removed, s.Warning, s.Within, s.Due = nil, "", nil, false
+	next.Removed = s.Removed
+	s.Requested = false
+	s.Removed = nil
+	s.Warning = ""
+	s.Within = nil
+	s.Due = false
 	st.SettleApprovals()
 }

@@ -26,7 +26,8 @@ func (st *State) SelectChanges(from, commit string) remote.Selection {
 // ObserveTips reports whether the fetched tip must be compared with the last one, or whether only an
 // environment branch's settings and policies may have changed.
 func (st *State) ObserveTips() (newTip, newSettings bool) {
-	s, r := &st.Push, st.Rollout
+	s := &st.Push
+	r := st.Rollout
 	newSettings = r != nil && st.EnvBranch.Name != "" && r.Tip != st.FetchedTip
 	if newSettings { // the default branch may have been the reason that the tip could not be read
 		s.Tip = s.Scanned
@@ -55,13 +56,15 @@ func (st *State) AddTipChanges(found TipChanges) {
 		found.Members = []*remote.Member{{RolloutStack: v1.RolloutStack{Key: allStacks}}}
 	}
 	if len(s.Pending) == 0 && !s.Due {
-		s.Commits, s.Merges = nil, nil
+		s.Commits = nil
+		s.Merges = nil
 	}
 	s.Commits, _ = rollout.Limit(append(found.Commits, s.Commits...), CommitsMax)
 
 	for _, m := range found.Members {
 		pending := st.addPending(m.Key)
-		pending.After, pending.Set = rollout.Union(pending.After, m.After), pending.Strictest(keptRequirements(m))
+		pending.After = rollout.Union(pending.After, m.After)
+		pending.Set = pending.Strictest(keptRequirements(m))
 		pending.FormerState = cmp.Or(pending.FormerState, m.Ties.StateChange.Was)
 		if m.Locations.Left.ID == pending.FormerState.ID {
 			pending.FormerBackend = m.Locations.Left
@@ -70,7 +73,8 @@ func (st *State) AddTipChanges(found TipChanges) {
 			pending.RenamedFrom = from
 		}
 		if former := s.Pending[cmp.Or(pending.RenamedFrom, formerKey(m, found.Removed))]; former != nil {
-			pending.Edits, pending.Set = mergeStateEdits(pending.Edits, former.Edits), former.Strictest(pending.Set)
+			pending.Edits = mergeStateEdits(pending.Edits, former.Edits)
+			pending.Set = former.Strictest(pending.Set)
 			pending.FormerState = cmp.Or(former.FormerState, pending.FormerState)
 		}
 		st.outdateStack(m.Key, baseChanged)
@@ -82,7 +86,10 @@ func (st *State) AddTipChanges(found TipChanges) {
 			}
 		}
 	}
-	s.Tip, s.Scanned, s.Due, s.Removed = st.PushedTip(), st.PushedTip(), true, append(s.Removed, found.Removed...)
+	s.Tip = st.PushedTip()
+	s.Scanned = st.PushedTip()
+	s.Due = true
+	s.Removed = append(s.Removed, found.Removed...)
 }
 
 // keptRequirements returns the requirements that stay with a branch's change of a stack until it is applied.

@@ -23,9 +23,11 @@ func (st *State) Recover(resumed *time.Time, abandoned bool) {
 }
 
 func (st *State) forgetPublished() {
-	st.Published.Body, st.Published.Checks = "", nil
+	st.Published.Body = ""
+	st.Published.Checks = nil
 	if st.Kind == v1.RolloutPush {
-		st.Push.Status, st.Push.Unsettled = "", true
+		st.Push.Status = ""
+		st.Push.Unsettled = true
 	}
 }
 
@@ -61,7 +63,8 @@ func (st *State) dropRestoredRequests(resumed *time.Time) {
 	if st.awaitsMerge() {
 		st.queueReply("**Automatic merge cancelled:** the server was restored from a backup. If the pull request is still open, merge it yourself.")
 	}
-	st.Waiting, st.Merge = nil, pendingMerge{}
+	st.Waiting = nil
+	st.Merge = pendingMerge{}
 
 	if r := st.Rollout; r != nil && r.Appliable() && len(r.Unfinished()) > 0 {
 		st.outdate(restored)

@@ -27,7 +27,8 @@ func (st *State) PreviewRenames(r *remote.Rollout, renamed map[string]string, wi
 		if !succeeds || slices.Contains(withState, m.Key) {
 			continue
 		}
-		m.MovedFrom, stacks[m.Key] = from, stacks[from]
+		m.MovedFrom = from
+		stacks[m.Key] = stacks[from]
 		delete(stacks, from)
 		if takesState {
 			former, _ := stack.ParseKey(from)
@@ -148,7 +149,8 @@ func (st *State) HasPendingRename(r *remote.Rollout) bool {
 func (st *State) FailUnmovedStacks(r *remote.Rollout, withState []string) {
 	for _, m := range r.Members {
 		if from := st.pendingOf(m.Key).RenamedFrom; slices.Contains(withState, from) && !slices.Contains(withState, m.Key) {
-			m.Status, m.Error = api.StackFailed, "the state of "+from+" was not moved to this stack; copy it with assize state pull and assize state push"
+			m.Status = api.StackFailed
+			m.Error = "the state of " + from + " was not moved to this stack; copy it with assize state pull and assize state push"
 		}
 	}
 }

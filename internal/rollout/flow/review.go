@@ -45,7 +45,8 @@ func (st *State) NeedsMergeStatus(applies []Command) bool {
 }
 
 func (st *State) observeReviewFacts(facts ReviewFacts, users People) {
-	r, pr := st.Rollout, st.PullRequest
+	r := st.Rollout
+	pr := st.PullRequest
 	r.Pushers = st.listPushers(pr.Author, st.Pushers, facts.Pushers)
 	st.Pushers = rollout.Union(st.Pushers, r.Pushers)
 	st.review = &reviewFacts{ReviewFacts: facts}
@@ -60,7 +61,8 @@ const checksPollTime = time.Hour
 
 // reviewRefusals is the review layer for the selected stacks, or for all if selected is nil.
 func (st *State) reviewRefusals(users People, selected []string) []problem.Notice {
-	r, facts := st.Rollout, st.review
+	r := st.Rollout
+	facts := st.review
 	refusals := r.PullRequestRefusals(st.PullRequest, st.DefaultBranch)
 	refusals = append(refusals, r.ReviewRefusals(users, facts.approvers, selected)...)
 	if selected == nil && st.PullRequest.Open {
@@ -88,7 +90,8 @@ func (st *State) reviewRefusals(users People, selected []string) []problem.Notic
 // releasePlans lets the plans start that wait for an approval or a comment. Merged code
 // needs neither.
 func (st *State) releasePlans() {
-	r, pr := st.Rollout, st.PullRequest
+	r := st.Rollout
+	pr := st.PullRequest
 	if r.Head == pr.Head {
 		r.PlanApproved = r.PlanApproved || pr.Merged || slices.ContainsFunc(st.review.standing, st.hasAllCode)
 		r.PlanRequested = r.PlanRequested || pr.Merged || st.ForkScanned == pr.Head

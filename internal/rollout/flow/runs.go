@@ -12,7 +12,8 @@ import (
 
 // SelectChangedRuns returns the stacks whose runs must be read again.
 func (st *State) SelectChangedRuns(runs []remote.RunProgress) (changed []*remote.Member) {
-	r, events := st.Rollout, map[string]int{}
+	r := st.Rollout
+	events := map[string]int{}
 	for _, x := range runs {
 		events[x.ID] = x.Events
 	}
@@ -26,7 +27,8 @@ func (st *State) SelectChangedRuns(runs []remote.RunProgress) (changed []*remote
 		switch n := events[m.Run]; {
 		case m.Run == "" || (r.Stale && !m.Is(api.StackApplying)):
 		case n == 0:
-			m.Status, m.Error = api.StackFailed, "the stack was deleted on the server"
+			m.Status = api.StackFailed
+			m.Error = "the stack was deleted on the server"
 		case n != m.Events, st.Hinted && mayExpire, m.Is(api.StackPlanned) && m.Destroys():
 			changed = append(changed, m)
 		}
@@ -42,9 +44,11 @@ func HasNewPlan(m *remote.Member, x *run.Remote) bool {
 // ObserveRun updates a stack from its run.
 func (st *State) ObserveRun(m *remote.Member, x *run.Remote, conditions run.Conditions) {
 	if HasNewPlan(m, x) {
-		m.PlanRead, st.newPlans = st.Now, append(st.newPlans, m.Key)
+		m.PlanRead = st.Now
+		st.newPlans = append(st.newPlans, m.Key)
 	}
-	m.RunBlockers, m.Overridden = x.ReleaseBlockers(conditions, st.Now), x.OverriddenPolicies(conditions, st.Now)
+	m.RunBlockers = x.ReleaseBlockers(conditions, st.Now)
+	m.Overridden = x.OverriddenPolicies(conditions, st.Now)
 	report.MarkOverridden(m.Findings, m.Overridden)
 	if len(x.Overrides) > 0 {
 		if st.Overridden == nil {
@@ -112,7 +116,8 @@ type Stop struct {
 
 // SelectStops returns the runs to stop.
 func (st *State) SelectStops(runs []remote.RunProgress) (stops []Stop) {
-	r, current := st.Rollout, map[string]bool{}
+	r := st.Rollout
+	current := map[string]bool{}
 	for _, m := range r.Members {
 		current[m.Run] = !r.Stale
 	}

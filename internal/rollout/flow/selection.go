@@ -46,7 +46,8 @@ func (st *State) SelectMerged(parent string) remote.Selection {
 	case r == nil:
 		s.Trusted = parent
 	case r.Head != s.Commit || r.Error != "" || r.Repair:
-		s.Trusted, s.EnvBranch.Base = r.BaseCommit, r.EnvBranch.Base
+		s.Trusted = r.BaseCommit
+		s.EnvBranch.Base = r.EnvBranch.Base
 	default:
 		s = remote.Selection{Commit: r.Commit, MergeWith: r.MergedWith, Trusted: r.BaseCommit, Named: append(r.OwnKeys(), st.Requested...), EnvBranch: st.EnvBranch}
 		s.EnvBranch.Base = r.EnvBranch.Base

@@ -21,7 +21,8 @@ func (st *State) mayYieldChecks() bool { return st.PullRequest.Fork || !st.PullR
 // DecideChecks returns the checks to write, and counts them as published. Passes come last: GitLab
 // requires no check by name, so one that stood alone for a moment would allow the merge.
 func (st *State) DecideChecks(checks []forge.Check, siblings []remote.Sibling) (changed []forge.Check) {
-	r, digests := st.Rollout, map[string]string{}
+	r := st.Rollout
+	digests := map[string]string{}
 	var passes []forge.Check
 	for _, own := range checks {
 		c := remote.ShareCheck(own, siblings)
@@ -32,7 +33,8 @@ func (st *State) DecideChecks(checks []forge.Check, siblings []remote.Sibling) (
 			continue
 		}
 
-		c.URL, c.Summary = cmp.Or(c.URL, r.URL), cmp.Or(c.Summary, report.RolloutHeading(r.Rollout))
+		c.URL = cmp.Or(c.URL, r.URL)
+		c.Summary = cmp.Or(c.Summary, report.RolloutHeading(r.Rollout))
 		if c.State == forge.Success {
 			passes = append(passes, c)
 		} else {
@@ -55,7 +57,8 @@ func (st *State) MayInheritChecks(pr forge.PullRequest) bool {
 
 // ResetChecks returns a pending check for each one that the head already has.
 func (st *State) ResetChecks(pr forge.PullRequest, names []string) (pending []forge.Check) {
-	st.Published.Checks, st.Published.Reset = nil, pr.Head
+	st.Published.Checks = nil
+	st.Published.Reset = pr.Head
 	for _, name := range names {
 		pending = append(pending, forge.Check{Name: "assize/" + name, State: forge.Pending, Title: "No result yet for #" + strconv.Itoa(pr.Number),
 			Summary: "The earlier results of this commit do not count for this pull request."})
@@ -65,7 +68,8 @@ func (st *State) ResetChecks(pr forge.PullRequest, names []string) (pending []fo
 
 // ResultsDigest changes whenever the siblings must write their checks again.
 func (st *State) ResultsDigest() string {
-	r, pr := st.Rollout, st.PullRequest
+	r := st.Rollout
+	pr := st.PullRequest
 	plan, apply := r.CheckStates()
 	parts := []any{r.ID, pr.Open, pr.Head, pr.Base, plan, apply, r.Checks}
 	if st.mayYieldChecks() { // it never corrects a write that raced with a new sibling's

@@ -31,7 +31,8 @@ func (st *State) outdate(why cause) {
 		st.ReleasePlans()
 	}
 	if r := st.Rollout; r != nil && !r.Stale {
-		r.Stale, r.StaleCause = true, string(why)
+		r.Stale = true
+		r.StaleCause = string(why)
 	}
 }
 
@@ -53,15 +54,18 @@ func (st *State) checkBasis() {
 		st.outdate(trialEnded)
 	}
 
-	aliases, settled := st.indexAliases(), r.ListSettledReaders()
+	aliases := st.indexAliases()
+	settled := r.ListSettledReaders()
 	for _, m := range r.Members {
 		if m.Linked || slices.Contains(settled, m) {
 			m.LockedBy = 0
 			continue
 		}
-		s, unlocks := st.Stacks[m.Key], m.Unlocks
+		s := st.Stacks[m.Key]
+		unlocks := m.Unlocks
 		if m.MovedFrom != "" && st.PullRequest.Open { // until the merge, others lock its state under that key
-			s, unlocks = st.Stacks[m.MovedFrom], m.FormerUnlocks
+			s = st.Stacks[m.MovedFrom]
+			unlocks = m.FormerUnlocks
 		}
 		unlocked := m.LockedBy != 0 || s.Unlocks != unlocks || aliases.countUnlocks(m) != m.AliasUnlocks
 		m.LockedBy = st.findHolder(aliases, m)
@@ -113,7 +117,8 @@ const (
 func (st *State) CheckFreshness() Freshness {
 	st.checkBasis()
 	st.reservePlans()
-	pr, r := st.PullRequest, st.Rollout
+	pr := st.PullRequest
+	r := st.Rollout
 	if r == nil || r.Stale || r.Head != pr.Head {
 		return Outdated
 	}
@@ -143,7 +148,8 @@ func (st *State) HasCurrentTips() bool {
 // comparedWithOwnMerge reports whether the rollout took the pull request's merge for its base, and so
 // found no change. A forge updates the branch before it marks the pull request as merged.
 func (st *State) comparedWithOwnMerge() bool {
-	r, merge := st.Rollout, st.PullRequest.MergeCommit
+	r := st.Rollout
+	merge := st.PullRequest.MergeCommit
 	if !st.MergeApply || r == nil || merge == "" {
 		return false
 	}

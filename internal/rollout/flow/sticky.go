@@ -50,7 +50,9 @@ func (st *State) observeSticky(comments []forge.Comment) {
 // RenderComment returns the sticky comment if it must be written, or "". A new verdict is written
 // at once, and progress at growing intervals: about 25 times in an hour.
 func (st *State) RenderComment() string {
-	r, s, now := st.Rollout, &st.Published, st.Now
+	r := st.Rollout
+	s := &st.Published
+	now := st.Now
 	items := len(r.Members) + len(r.Removed) + len(r.Warnings) + len(r.Lowered)
 	nothingToSay := r.Error == "" && r.PolicyChange == nil && items == 0
 	if s.Comment == 0 && (r.Retired() || nothingToSay) {
@@ -70,10 +72,14 @@ func (st *State) RenderComment() string {
 
 // ObserveComment notes that the sticky comment has been written.
 func (st *State) ObserveComment(body string) {
-	r, s, now := st.Rollout, &st.Published, st.Now
+	r := st.Rollout
+	s := &st.Published
+	now := st.Now
 	st.observeShown()
-	s.Body, s.At = rollout.ShortDigest(body), now
+	s.Body = rollout.ShortDigest(body)
+	s.At = now
 	if s.Headline != r.ID+r.Verdict {
-		s.Headline, s.Since = r.ID+r.Verdict, now
+		s.Headline = r.ID + r.Verdict
+		s.Since = now
 	}
 }

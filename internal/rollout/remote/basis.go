@@ -43,7 +43,10 @@ func (r *Rollout) Rebase(next *Rollout) bool {
 		return false
 	}
 
-	r.Tip, r.BaseCommit, r.Rules, r.EnvBranch = next.Tip, next.BaseCommit, next.Rules, next.EnvBranch
+	r.Tip = next.Tip
+	r.BaseCommit = next.BaseCommit
+	r.Rules = next.Rules
+	r.EnvBranch = next.EnvBranch
 	r.Lowered = next.Lowered
 	r.Footprint = next.Footprint
 	r.HeadOnly = next.HeadOnly
@@ -56,11 +59,15 @@ func (r *Rollout) Rebase(next *Rollout) bool {
 		members[i].AppliedFrom = m.AppliedFrom
 		members[i].NeedsSecrets = m.NeedsSecrets
 		members[i].KeepFor = m.KeepFor
-		members[i].Ties.SharesWith, members[i].Ties.StateSharers = m.Ties.SharesWith, m.Ties.StateSharers
-		members[i].SharesState, members[i].Added = members[i].SharesState || m.SharesState, members[i].Added || m.Added
+		members[i].Ties.SharesWith = m.Ties.SharesWith
+		members[i].Ties.StateSharers = m.Ties.StateSharers
+		members[i].SharesState = members[i].SharesState || m.SharesState
+		members[i].Added = members[i].Added || m.Added
 	}
 	if r.Links != next.Links { // they determine the merge's effect
-		r.Links, r.Warnings, r.Notices = next.Links, next.Warnings, next.Notices
+		r.Links = next.Links
+		r.Warnings = next.Warnings
+		r.Notices = next.Notices
 	}
 	return true
 }

@@ -51,7 +51,8 @@ func (m *Member) DestroysAll() bool { return m.Destroys() && !m.Targeted() }
 
 // listFacts describes an apply of the selected stacks, or of all if that is nil.
 func (r *Rollout) listFacts(selected []string) []rollout.StackFacts {
-	all, positions := make([]rollout.StackFacts, 0, len(r.Members)), map[string]int{}
+	all := make([]rollout.StackFacts, 0, len(r.Members))
+	positions := map[string]int{}
 	find := func(key string) *rollout.StackFacts {
 		if _, known := positions[key]; !known {
 			positions[key] = len(all)
@@ -74,7 +75,8 @@ func (r *Rollout) listFacts(selected []string) []rollout.StackFacts {
 			member := r.Member(d.Key)
 			if member == nil || (m.Operation.BaseCommit == "" && !member.DestroysAll()) {
 				f := find(d.Key)
-				f.DependsOn, f.Empty = append(f.DependsOn, m.Key), d.Empty && member == nil
+				f.DependsOn = append(f.DependsOn, m.Key)
+				f.Empty = d.Empty && member == nil
 			}
 		}
 	}
@@ -89,7 +91,10 @@ func (m *Member) describe(f *rollout.StackFacts, selected bool) {
 	included := selected && !m.IsSkipped()
 	hasWork := m.HasPlan() || unplannedDestroy
 	f.Applies = included && hasWork && !m.Linked
-	f.StateSharers, f.SharesWith, f.Destroys, f.DestroysAll = m.Ties.StateSharers, m.Ties.SharesWith, m.Ties.Destroyed, m.DestroysAll()
+	f.StateSharers = m.Ties.StateSharers
+	f.SharesWith = m.Ties.SharesWith
+	f.Destroys = m.Ties.Destroyed
+	f.DestroysAll = m.DestroysAll()
 	f.LostState = m.Ties.StateChange.LostState(m.State)
 	done := m.Is(api.StackApplied) && !m.awaitsRelease()
 	f.MoveFacts = rollout.MoveFacts{Moves: m.Moves, Policies: m.Ties.Policies, Joins: done || (included && !m.hasFailed())}
@@ -105,7 +110,8 @@ func (m *Member) describe(f *rollout.StackFacts, selected bool) {
 	if m.Summary == nil && !m.Destroys() {
 		f.MayImport = m.Ties.ImportBlocks
 	}
-	f.UnreadableSettings, f.Names = m.Ties.UnreadableSettings, m.Ties.Names
+	f.UnreadableSettings = m.Ties.UnreadableSettings
+	f.Names = m.Ties.Names
 
 	leaves := func(object string) bool {
 		return !m.IsSkipped() && (m.Ties.Destroyed[object] != "" || slices.Contains(m.Ties.Forgotten, object))
@@ -177,9 +183,13 @@ func (r *Rollout) wordViolation(found rollout.Violation) problem.Notice {
 
 	others := stack.Abbreviate(v.Others, rollout.NamesMax)
 	first := cmp.Or(v.Others...)
-	withdraw, destroyToo, applyByName := "comment: assize reset "+v.Stack, "comment: assize destroy "+first, "comment: assize apply "+v.Stack
+	withdraw := "comment: assize reset " + v.Stack
+	destroyToo := "comment: assize destroy " + first
+	applyByName := "comment: assize apply " + v.Stack
 	if r.Kind == v1.RolloutPush {
-		withdraw, destroyToo, applyByName = "start a normal run of "+v.Stack, "start a destroy of "+others, "apply only "+v.Stack+", by name"
+		withdraw = "start a normal run of " + v.Stack
+		destroyToo = "start a destroy of " + others
+		applyByName = "apply only " + v.Stack + ", by name"
 	}
 
 	hint := v.SharingHint() + " on the default branch"

@@ -164,12 +164,14 @@ func (c *Command) readOperands(operands []string) error {
 		if n > 2 && !run.IsAddress(operands[1]) {
 			addresses = 2
 		}
-		c.Operation.Remove, operands = operands[addresses:], operands[1:addresses]
+		c.Operation.Remove = operands[addresses:]
+		operands = operands[1:addresses]
 	case VerbForceUnlock:
 		if (n != 1 && n != 2) || operands[n-1] == "" {
 			return problem.New(api.Invalid, "force-unlock needs the ID of the lock").WithHint("comment: assize force-unlock STACK LOCK_ID")
 		}
-		c.Operation.ForceUnlock, operands = operands[n-1], operands[:n-1]
+		c.Operation.ForceUnlock = operands[n-1]
+		operands = operands[:n-1]
 	case VerbDestroy:
 		c.Operation.Destroy = true
 	}

@@ -40,7 +40,8 @@ func splitWords(line string) (words []word, err error) {
 		case quote != 0 && r == quote:
 			quote = 0
 		case quote == 0 && startsValue && strings.ContainsRune("'\"`“", r):
-			quote, quoted = r, true
+			quote = r
+			quoted = true
 			if r == '“' { // from a phone's keyboard
 				quote = '”'
 			}
@@ -166,7 +167,8 @@ func (c *Command) setFlag(name, value string) error {
 		}
 		c.Override.Lifetime = lifetime
 	case "d", "dir":
-		single, value = &c.Project.Directory, cleanStackName(value)
+		single = &c.Project.Directory
+		value = cleanStackName(value)
 	case "p", "project":
 		single = &c.Project.Name
 	case "w", "workspace":

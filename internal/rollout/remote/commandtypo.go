@@ -57,10 +57,12 @@ func correctName(line string) string {
 func isMisspeltName(word string) bool {
 	name := "assize"
 	for word != "" && name != "" && word[0] == name[0] {
-		word, name = word[1:], name[1:]
+		word = word[1:]
+		name = name[1:]
 	}
 	for word != "" && name != "" && word[len(word)-1] == name[len(name)-1] {
-		word, name = word[:len(word)-1], name[:len(name)-1]
+		word = word[:len(word)-1]
+		name = name[:len(name)-1]
 	}
 	twoDiffer := len(word) == 2 && len(name) == 2
 	swapped := twoDiffer && word[0] == name[1] && word[1] == name[0]

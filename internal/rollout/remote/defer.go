@@ -49,8 +49,10 @@ func (r *Rollout) mayDefer(m *Member, x *run.Remote) bool {
 func (m *Member) decideFailure(before progress) {
 	switch {
 	case before.unapplied || before.appliedAt > m.PlannedAt:
-		m.Status, m.Undecided = api.StackDeferred, false
+		m.Status = api.StackDeferred
+		m.Undecided = false
 	case !before.planning:
-		m.Status, m.Undecided = api.StackFailed, false
+		m.Status = api.StackFailed
+		m.Undecided = false
 	}
 }

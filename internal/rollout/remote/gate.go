@@ -37,7 +37,8 @@ func (all *refusals) addForStacks(keys []string, layer, message, hint string) {
 
 // listStacks returns n for the stacks, with a message that names them after its summary.
 func listStacks(n problem.Notice, keys []string) problem.Notice {
-	n.Stacks, n.Message = keys, n.Summary+": "+stack.Abbreviate(keys, 5)
+	n.Stacks = keys
+	n.Message = n.Summary + ": " + stack.Abbreviate(keys, 5)
 	return n
 }
 
@@ -169,7 +170,8 @@ func (r *Rollout) StartRefusals(selected []string) []problem.Notice {
 		out.add(LayerLock, "wait for it to end", "an apply of %s is in progress", r.subjectName())
 		return out
 	}
-	needed, steps := r.Needed(selected), r.applySteps()
+	needed := r.Needed(selected)
+	steps := r.applySteps()
 	if unplanned := keysOf(needed, func(m *Member) bool { return m.Is(v1.StackPending, v1.StackPlanning) }); len(unplanned) > 0 {
 		summary := fmt.Sprintf("commit %.8s has no plan yet for", r.Commit)
 		out = append(out, listStacks(problem.Notice{Code: PlansPending, What: LayerPlan, Summary: summary, Hint: "review the plans when they are ready"}, unplanned))

@@ -24,15 +24,18 @@ func (r *Rollout) HideStacks(keys []string) Shown {
 	isHidden := func(key string) bool { return slices.Contains(keys, key) }
 	doc.Stacks = slices.DeleteFunc(doc.Stacks, func(s v1.RolloutStack) bool { return isHidden(s.Key) })
 	doc.Checks = slices.DeleteFunc(slices.Clone(doc.Checks), func(c v1.NamedCheck) bool { return isHidden(c.Key) })
-	doc.Diffs, doc.Cost = usedDiffs(doc), nil
+	doc.Diffs = usedDiffs(doc)
+	doc.Cost = nil
 
 	doc.Warnings, _ = problem.Retract(r.Warnings, r.Notices, func(n problem.Notice) bool { return slices.ContainsFunc(n.Stacks, isHidden) })
 	doc.Risks = slices.DeleteFunc(doc.Risks, func(risk string) bool { return !slices.Contains(doc.Warnings, risk) })
 	doc.Warnings = append(doc.Warnings,
 		"Not shown, because you have no role in its project: "+problem.Count(len(keys), "stack", "stacks")+". Your apply covers only the stacks that are shown.")
 
-	blockers, refusals := hideRefusals(r.Blockers, isHidden), hideRefusals(r.Refusals, isHidden)
-	doc.Blockers, doc.Refusals = problem.Refusals(blockers), problem.Refusals(refusals)
+	blockers := hideRefusals(r.Blockers, isHidden)
+	refusals := hideRefusals(r.Refusals, isHidden)
+	doc.Blockers = problem.Refusals(blockers)
+	doc.Refusals = problem.Refusals(refusals)
 	return Shown{doc, blockers, refusals}
 }
 

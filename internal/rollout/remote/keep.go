@@ -35,8 +35,10 @@ func (r *Rollout) HasFilesOf(other *Rollout) bool {
 
 // HasSameBasis reports whether two rollouts plan a stack alike, apart from its files.
 func (r *Rollout) HasSameBasis(was *Member, next *Rollout, m *Member) bool {
-	before, after := r.basisOf([]*Member{was}), next.basisOf([]*Member{m})
-	before.commit, before.mergedWith = after.commit, after.mergedWith
+	before := r.basisOf([]*Member{was})
+	after := next.basisOf([]*Member{m})
+	before.commit = after.commit
+	before.mergedWith = after.mergedWith
 	runsAlike := was.Stack == m.Stack && was.Tool == m.Tool && was.MinimalRefresh == m.MinimalRefresh
 	return runsAlike && reflect.DeepEqual(before, after)
 }

@@ -38,7 +38,9 @@ func (r *Rollout) decodeRefusal(n *problem.Notice) {
 	n.Stacks = r.keysIn(n.Message + " " + n.Hint)
 	if summary, command, ok := strings.Cut(n.Message, "; run: "); ok && n.What == LayerCheck {
 		key, _, _ := strings.Cut(summary, ": ")
-		n.Stacks, n.Summary, n.Action = []string{key}, summary, decodeRunCommand(command)
+		n.Stacks = []string{key}
+		n.Summary = summary
+		n.Action = decodeRunCommand(command)
 	} else if strings.Contains(n.Hint, "`assize rollout approve ") {
 		n.Action = r.approveAction()
 	}
@@ -66,7 +68,8 @@ func (r *Rollout) decodeWarning(text string) (problem.Notice, bool) {
 	}
 	n := problem.Notice{Stacks: r.keysIn(rest), Message: text}
 	if key, ok := strings.CutSuffix(rest, " has changed since its named checks passed; report them again"); ok {
-		n.Code, n.Subject = rollout.PassesExpired, key
+		n.Code = rollout.PassesExpired
+		n.Subject = key
 	}
 	return n, true
 }

@@ -36,7 +36,8 @@ func (m *Member) observeMoves(x *run.Remote) {
 	foundEmpty := x.Rollout != nil && x.Rollout.LeavesNothing && x.Rollout.Locations.Left.ID == m.Ties.StateChange.Was.ID
 	m.Ties.StateChange.Emptied = takesState || foundEmpty
 	if m.AppliedAt > 0 && m.Is(api.StackPlanned) && statemove.Retains(m.Moves, m.Key) { // or it would be applied for ever
-		m.Status, m.Error = api.StackFailed, "it cannot see the moved objects in their new state, so it keeps them too; give it read access to that state"
+		m.Status = api.StackFailed
+		m.Error = "it cannot see the moved objects in their new state, so it keeps them too; give it read access to that state"
 	}
 }
 

@@ -16,7 +16,8 @@ func (r *Rollout) NextPlans() (ready []*Member) {
 	if r.Stale || r.Retired() || len(r.YieldsTo) > 0 {
 		return nil
 	}
-	earlier, upstream := map[string]*Member{}, map[string]progress{}
+	earlier := map[string]*Member{}
+	upstream := map[string]progress{}
 	for _, m := range r.Members {
 		earlier[m.Key] = m
 		var before progress
@@ -49,7 +50,8 @@ func (r *Rollout) admitPlan(m *Member, earlier map[string]*Member) bool {
 	case r.Kind == v1.RolloutDrift:
 		return true
 	case failed >= 0:
-		m.Status, m.Error = api.StackBlocked, "it depends on "+m.After[failed]
+		m.Status = api.StackBlocked
+		m.Error = "it depends on " + m.After[failed]
 	case r.SpareReader(m):
 	case r.Holds(m): // before it can be deferred, because a deferred stack is planned without asking
 	case find(m.Reads, func(d *Member) bool { return !d.Status.Good() }) >= 0:
@@ -83,7 +85,8 @@ type remoteSteps struct {
 }
 
 func (r *Rollout) applySteps() remoteSteps {
-	steps, latest := remoteSteps{replan: r.Rules.Replan, outdated: map[string]bool{}}, map[string]int{}
+	steps := remoteSteps{replan: r.Rules.Replan, outdated: map[string]bool{}}
+	latest := map[string]int{}
 	for _, m := range r.Members {
 		upstream := 0
 		for _, key := range m.After {
@@ -147,7 +150,8 @@ func (r *Rollout) dueStacks(steps remoteSteps) (due []*Member, running int) {
 		return nil, 0
 	}
 	needed := r.withPredecessors(r.Selected) // a skipped stack still passes the order on
-	queue, byKey := rollout.NewQueue(applySchedule(needed)), map[string]*Member{}
+	queue := rollout.NewQueue(applySchedule(needed))
+	byKey := map[string]*Member{}
 	for _, m := range needed {
 		byKey[m.Key] = m
 		if m.IsSkipped() {
@@ -260,17 +264,30 @@ func (r *Rollout) IsReplan(m *Member) bool { return !m.Is(v1.StackPending) && r.
 
 // StartPlan gives a stack a new run.
 func (r *Rollout) StartPlan(m *Member, id, url string, started time.Time) {
-	m.PlanStarted, m.Offered, m.Kept = started, nil, nil
-	m.Reviewed, m.Replanned, m.WasDeferred = m.Run, r.IsReplan(m), m.Is(api.StackDeferred)
+	m.PlanStarted = started
+	m.Offered = nil
+	m.Kept = nil
+	m.Reviewed = m.Run
+	m.Replanned = r.IsReplan(m)
+	m.WasDeferred = m.Is(api.StackDeferred)
 	if m.WasDeferred {
 		m.Reviewed = ""
 	}
-	m.PlannedAt, m.Plans = r.Applies, m.Plans+1
+	m.PlannedAt = r.Applies
+	m.Plans = m.Plans + 1
 
-	m.Run, m.RunURL, m.Status = id, url, v1.StackPlanning
-	m.Events, m.RunBlockers, m.Error = 0, nil, ""
-	m.Diagnostics, m.DiagnosticsOmitted, m.Apply, m.SkipReason = nil, 0, nil, ""
-	m.Cost, m.Sections = nil, nil
+	m.Run = id
+	m.RunURL = url
+	m.Status = v1.StackPlanning
+	m.Events = 0
+	m.RunBlockers = nil
+	m.Error = ""
+	m.Diagnostics = nil
+	m.DiagnosticsOmitted = 0
+	m.Apply = nil
+	m.SkipReason = ""
+	m.Cost = nil
+	m.Sections = nil
 	m.Within = nil
 	m.Spent = false
 	m.Spared = false

@@ -19,7 +19,8 @@ const (
 // Warn adds a warning, unless r has one with the same code and subject.
 func (r *Rollout) Warn(n problem.Notice) {
 	if n.Code == "" || !r.Warns(n.Code, n.Subject) {
-		r.Warnings, r.Notices = append(r.Warnings, n.Message), append(r.Notices, n)
+		r.Warnings = append(r.Warnings, n.Message)
+		r.Notices = append(r.Notices, n)
 	}
 }
 

@@ -104,7 +104,8 @@ func (r *Rollout) OrderDestroys() {
 func (r *Rollout) reverseDestroyedOrder(follows map[string][]string) {
 	for _, m := range r.Members {
 		for _, key := range follows[m.Key] {
-			earlier, later := r.Member(key), m
+			earlier := r.Member(key)
+			later := m
 			if earlier != nil && earlier.Destroys() && later.Destroys() {
 				earlier, later = later, earlier
 			}

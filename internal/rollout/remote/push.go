@@ -69,7 +69,8 @@ func (r *Rollout) subjectName() string {
 
 // Finished returns the keys of the stacks that match the commit, as do their dependencies.
 func (r *Rollout) Finished() []string {
-	unapplied, finished := r.Unapplied(), map[string]bool{}
+	unapplied := r.Unapplied()
+	finished := map[string]bool{}
 	return r.matchingKeys(func(m *Member) bool {
 		waits := slices.ContainsFunc(m.After, func(key string) bool { return !finished[key] })
 		hasWork := waits || slices.Contains(unapplied, m.Key)

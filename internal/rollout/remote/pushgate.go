@@ -34,8 +34,10 @@ func (r *Rollout) PushRefusals(people require.People, requester *PushRequest, se
 	for _, review := range append(slices.Clone(merged), MergedReview{Keys: slices.Clone(left)}) {
 		part := *r
 		part.Rules.Root.FourEyes = r.NeedsFourEyes() // a stack of another part may require it
-		part.Pushers, part.Voided = review.Pushers, review.Voided
-		part.PullRequest, part.Checks = &v1.PullRequest{Author: review.Author}, review.Checks
+		part.Pushers = review.Pushers
+		part.Voided = review.Voided
+		part.PullRequest = &v1.PullRequest{Author: review.Author}
+		part.Checks = review.Checks
 		part.Members = slices.DeleteFunc(slices.Clone(r.Members), func(m *Member) bool {
 			return !slices.Contains(left, m.Key) || !slices.Contains(review.Keys, m.Key)
 		})

@@ -145,7 +145,9 @@ func (u *unmetChecks) add(patterns []string, key string) {
 // addForChecks adds n for any number of checks.
 func (all *refusals) addForChecks(onForge []string, named unmetChecks, n problem.Notice) {
 	if names := slices.Concat(onForge, named.names); len(names) > 0 {
-		n.What, n.Stacks, n.Message = LayerReview, named.keys, n.Summary+": "+stack.Abbreviate(names, 5)
+		n.What = LayerReview
+		n.Stacks = named.keys
+		n.Message = n.Summary + ": " + stack.Abbreviate(names, 5)
 		*all = append(*all, n)
 	}
 }

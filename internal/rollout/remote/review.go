@@ -207,7 +207,9 @@ func (r *Rollout) approvalRefusals(approvers Approvers, unmet shortfalls, select
 // not need: they have no changes, and no dependency can cause any. A change to settings can
 // lower the requirements, so it needs those approvals regardless.
 func (r *Rollout) untouchedStacks(selected []string) map[string]bool {
-	steps, changing, untouched := r.applySteps(), map[string]bool{}, map[string]bool{}
+	steps := r.applySteps()
+	changing := map[string]bool{}
+	untouched := map[string]bool{}
 	for _, m := range r.Members {
 		changing[m.Key] = steps.of(m) != rollout.Skip || !m.Is(api.StackUnchanged, api.StackApplied) ||
 			slices.ContainsFunc(m.After, func(key string) bool { return changing[key] })

@@ -256,7 +256,8 @@ func (m *Member) hasFailed() bool {
 func (r *Rollout) Document() v1.Rollout {
 	doc := r.Rollout
 	doc.Risks = rollout.ListRisks(r.Notices)
-	doc.Blockers, doc.Refusals = problem.Refusals(r.Blockers), problem.Refusals(r.Refusals)
+	doc.Blockers = problem.Refusals(r.Blockers)
+	doc.Refusals = problem.Refusals(r.Refusals)
 	doc.Stacks = slices.Grow(doc.Stacks, len(r.Members))
 	for _, m := range r.Members {
 		s := m.RolloutStack
@@ -345,11 +346,15 @@ func (r *Rollout) Observe(m *Member, x *run.Remote) {
 	// A linked stack has no replan that could stop the merge, so it counts as denied.
 	soft := x.Stage == run.StageDenied && x.PolicyStatus() == api.StandsSoftFailed
 	reason, report := x.Published(m.SummaryOnly, ReportBytes(len(r.Members)))
-	m.Events, m.Error = len(x.Events), reason
+	m.Events = len(x.Events)
+	m.Error = reason
 	m.NoChanges = !x.HasChanges && !x.MovesObjects()
 	m.Incomplete = x.Request.IsPartial() || (x.Request.Destroy && !m.Destroys())
-	m.Diagnostics, m.DiagnosticsOmitted, m.Apply = report.Diagnostics, report.Omitted, report.Apply
-	m.Sections, m.SkipReason = report.Sections, ""
+	m.Diagnostics = report.Diagnostics
+	m.DiagnosticsOmitted = report.Omitted
+	m.Apply = report.Apply
+	m.Sections = report.Sections
+	m.SkipReason = ""
 	partial := x.PartialOperation()
 	if m.PartlyApplied = partial != nil; m.Operation != nil {
 		m.Partial = partial
@@ -360,7 +365,8 @@ func (r *Rollout) Observe(m *Member, x *run.Remote) {
 	onlyRenamed := x.UpdatesState && m.MovedFrom != "" && len(x.Request.Moves) == 0
 	switch {
 	case x.Stage.Reviewable() && onlyRenamed: // a rename needs no apply; the next plan has the update too
-		m.Status, m.RunBlockers = api.StackUnchanged, nil
+		m.Status = api.StackUnchanged
+		m.RunBlockers = nil
 	case x.Stage.Reviewable():
 		m.Status = api.StackPlanned
 	case x.Stage.In(run.StageApplyQueued, run.StageApplying):
@@ -370,25 +376,33 @@ func (r *Rollout) Observe(m *Member, x *run.Remote) {
 	case x.Stage == run.StageApplied:
 		if m.Status != api.StackApplied {
 			r.Applies++
-			m.Status, m.AppliedAt = api.StackApplied, r.Applies
+			m.Status = api.StackApplied
+			m.AppliedAt = r.Applies
 		}
 	case !x.Stage.Final():
 		m.Status = v1.StackPlanning
 	case x.Stage == run.StageFinished || (soft && !m.Linked):
 		m.Status = r.finishedStatus(m, x)
 	case x.Stage == run.StageDenied:
-		m.Status, m.OnlyChecks, m.Unevaluated = api.StackRefused, onlyChecksBlock(x.Composition), x.PolicyStatus() == api.StandsErrored
+		m.Status = api.StackRefused
+		m.OnlyChecks = onlyChecksBlock(x.Composition)
+		m.Unevaluated = x.PolicyStatus() == api.StandsErrored
 		m.OnlySoft = soft
 	case x.Stage == run.StageDiscarded && r.Stale && x.Abandoned != "":
-		m.Status, m.Error = api.StackSkipped, "its apply was withdrawn"
+		m.Status = api.StackSkipped
+		m.Error = "its apply was withdrawn"
 	case x.Stage == run.StageDiscarded && m.LockedBy != 0: // the holder changed the state; its release replans
-		m.Status, m.Error = api.StackPlanned, ""
+		m.Status = api.StackPlanned
+		m.Error = ""
 	case x.Rollout.Deferred:
-		m.Status, m.Error = api.StackDeferred, ""
+		m.Status = api.StackDeferred
+		m.Error = ""
 	case r.mayDefer(m, x):
-		m.Status, m.Undecided = v1.StackPlanning, true
+		m.Status = v1.StackPlanning
+		m.Undecided = true
 	case x.Error == "":
-		m.Status, m.Error = api.StackFailed, "the run was "+string(x.Stage)
+		m.Status = api.StackFailed
+		m.Error = "the run was " + string(x.Stage)
 	default:
 		m.Status = api.StackFailed
 	}

@@ -73,4 +73,7 @@ func absentAppliedStack(key string) error {
 }
 
 // Fail leaves a new rollout without stacks.
-func (r *Rollout) Fail(reason string) { r.Members, r.Error = nil, reason }
+func (r *Rollout) Fail(reason string) {
+	r.Members = nil
+	r.Error = reason
+}

@@ -42,7 +42,8 @@ func ShareCheck(c forge.Check, siblings []Sibling) forge.Check {
 	}
 	for _, s := range siblings {
 		if state := s.checkState(c.Name); state != forge.Success && c.State != forge.Failure {
-			c.State, c.Shared = state, true
+			c.State = state
+			c.Shared = true
 			c.Title = fmt.Sprintf("Not passed for #%d, which has the same commit. Complete or close it, or use a branch with another commit", s.Number)
 		}
 	}

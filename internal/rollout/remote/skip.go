@@ -42,14 +42,16 @@ func (r *Rollout) SetSkips(skips map[string]v1.StackSkip) {
 		skip, found := skips[m.Key]
 		for _, key := range m.After {
 			if inherited, ok := marked[key]; ok && !found {
-				skip, found = inherited, true
+				skip = inherited
+				found = true
 				skip.Via = cmp.Or(skip.Via, key)
 			}
 		}
 
 		m.Skip = nil
 		if found {
-			m.Skip, marked[m.Key] = &skip, skip
+			m.Skip = &skip
+			marked[m.Key] = skip
 		}
 	}
 }

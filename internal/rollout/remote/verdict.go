@@ -154,7 +154,8 @@ func (r *Rollout) namedApplyAdvice() string {
 	if r.Rules.OnMerge && !r.PullRequest.Merged {
 		return ""
 	}
-	steps, blocked := r.applySteps(), map[string]bool{}
+	steps := r.applySteps()
+	blocked := map[string]bool{}
 	for _, m := range r.Members {
 		blocked[m.Key] = (m.hasFailed() && !m.IsSkipped()) || slices.ContainsFunc(m.predecessors(), func(key string) bool { return blocked[key] })
 		if !blocked[m.Key] && steps.of(m) != rollout.Skip {
@@ -191,7 +192,8 @@ func (r *Rollout) outdatedVerdict(apply string) (verdict, next string) {
 
 // applyVerdict is for a rollout with stacks left to apply.
 func (r *Rollout) applyVerdict() (verdict, next string) {
-	apply, todo := r.listCommands().apply+"."+r.deferralAdvice()+r.undoAdvice(), countStacks(r.Unapplied())
+	apply := r.listCommands().apply + "." + r.deferralAdvice() + r.undoAdvice()
+	todo := countStacks(r.Unapplied())
 	next = "Review the plans, then " + apply
 	if len(r.Blockers) > 0 {
 		next = "Resolve the blockers below, then " + apply

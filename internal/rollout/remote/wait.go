@@ -9,7 +9,8 @@ import (
 
 // SetWait records why the stack's run does not go on.
 func (m *Member) SetWait(w wait.Wait) {
-	m.Waiting, m.Wait = "", nil
+	m.Waiting = ""
+	m.Wait = nil
 	notice := &problem.Notice{Code: RunQueued, What: LayerLock, Message: w.Message, Hint: w.Hint}
 	switch w.Cause {
 	case "", wait.Busy: // a large rollout queues behind its own runs, which is progress
@@ -20,7 +21,8 @@ func (m *Member) SetWait(w wait.Wait) {
 	case wait.Paused:
 		notice.Code = RunsPaused
 	case wait.Locked, wait.RunAhead:
-		notice.Code, notice.Stacks = StackLocked, []string{m.Key}
+		notice.Code = StackLocked
+		notice.Stacks = []string{m.Key}
 	case wait.Held, wait.Stopping:
 		notice.Stacks = []string{m.Key}
 	}

@@ -54,7 +54,8 @@ func (r *selector) ignoreClaimed() *repo.Repository {
 	for dir, callers := range r.head.Scan.StatelessCallers {
 		r.head.Scan.StatelessCallers[dir] = slices.DeleteFunc(slices.Clone(callers), r.Claims.hasDirectory)
 	}
-	base, root := *r.base, *r.base.Config.Settings
+	base := *r.base
+	root := *r.base.Config.Settings
 	root.Stacks.Exclude = slices.Clone(root.Stacks.Exclude)
 	literal := strings.NewReplacer(`\`, `\\`, "*", `\*`, "?", `\?`, "[", `\[`, "{", `\{`)
 	for _, dir := range r.Claims.Directories {

@@ -52,7 +52,8 @@ func (r *selector) noteRootLowering() {
 	if !r.Open || r.EnvBranch.Name != "" || !r.head.Changed(repo.ConfigName) {
 		return
 	}
-	before, after := r.base.Config, r.base.Config
+	before := r.base.Config
+	after := r.base.Config
 	after.Settings = r.head.Config.Settings
 	var owners [][]string
 	if before.Settings.Apply.RequireCodeownerReview.Value {

@@ -64,7 +64,8 @@ func (rd *reader) checkoutBase(ctx context.Context, m *mirror, commit string) er
 	if m.base, err = repo.Settings(checkout.Dir()); err != nil {
 		return brokenSettings{onDefaultBranch(err), checkout}
 	}
-	m.baseDir, m.baseCommit = checkout.Dir(), commit
+	m.baseDir = checkout.Dir()
+	m.baseCommit = commit
 	return nil
 }
 

@@ -104,7 +104,9 @@ func (r *selector) addSuccessors() error {
 		if slices.Contains(r.behind, k) && !slices.ContainsFunc(r.out.Removed, func(gone api.RemovedStack) bool { return stack.Selects(gone.Key, m.MovedFrom) }) {
 			continue // the base has renamed it, and a merge keeps that key
 		}
-		m.Renames, successors[m.MovedFrom], r.out.Renamed[m.Key] = true, m, m.MovedFrom
+		m.Renames = true
+		successors[m.MovedFrom] = m
+		r.out.Renamed[m.Key] = m.MovedFrom
 		if r.Open {
 			r.out.States[m.MovedFrom] = former.State.Address() // the lock needs its stack
 		}
@@ -126,7 +128,8 @@ func findStack(g stack.Graph, key string) (stack.Stack, bool) {
 func (r *selector) addPartner(m *remote.Member, s stack.Stack) {
 	key := s.Key.String()
 	if partner := (KeyedState{key, s.State.Address()}); key != m.Key && !slices.Contains(r.out.Upstream[m.Key], partner) {
-		r.out.States[key], r.out.Upstream[m.Key] = partner.State, append(r.out.Upstream[m.Key], partner)
+		r.out.States[key] = partner.State
+		r.out.Upstream[m.Key] = append(r.out.Upstream[m.Key], partner)
 	}
 }
 

@@ -37,7 +37,9 @@ func (r *selector) extendPolicies(keys []stack.Key) {
 	trusted := r.base.Config.Settings.Policies
 	for _, own := range r.head.Config.Settings.Policies {
 		same := func(p settings.Policy) bool {
-			p.Stacks, p.ExcludeStacks, p.At = own.Stacks, own.ExcludeStacks, own.At
+			p.Stacks = own.Stacks
+			p.ExcludeStacks = own.ExcludeStacks
+			p.At = own.At
 			return reflect.DeepEqual(p, own)
 		}
 		var unchecked []string
@@ -87,7 +89,8 @@ func (r *selector) extendChecks(keys []stack.Key) {
 // extendToRetired keeps the default branch's policies and checks on the stacks that only an environment branch
 // still has, and still lists for them. The default branch may have dropped the pattern with the directory.
 func (r *selector) extendToRetired(keys []stack.Key) {
-	trusted, branch := r.base.Config.Settings, r.former.Config.Settings
+	trusted := r.base.Config.Settings
+	branch := r.former.Config.Settings
 	for _, k := range keys {
 		if _, known := r.base.Graph.Stack(k); known {
 			continue
@@ -109,7 +112,9 @@ func (r *selector) extendToRetired(keys []stack.Key) {
 
 // sameDefinition reports whether two checks differ at most in their stacks.
 func sameDefinition(a, b settings.Check) bool {
-	a.Stacks, a.ExcludeStacks, a.At = b.Stacks, b.ExcludeStacks, b.At
+	a.Stacks = b.Stacks
+	a.ExcludeStacks = b.ExcludeStacks
+	a.At = b.At
 	return reflect.DeepEqual(a, b)
 }
 

@@ -17,7 +17,8 @@ import (
 func mixesOptionChanges(trusted, own settings.Effective, via []api.Via) bool {
 	oldOptions, oldRest := splitPlanOptions(trusted)
 	newOptions, newRest := splitPlanOptions(own)
-	optionsChange, restChanges := oldOptions != newOptions, !reflect.DeepEqual(oldRest, newRest)
+	optionsChange := oldOptions != newOptions
+	restChanges := !reflect.DeepEqual(oldRest, newRest)
 	for _, v := range via {
 		name := path.Base(v.From)
 		switch {
@@ -33,7 +34,8 @@ func mixesOptionChanges(trusted, own settings.Effective, via []api.Via) bool {
 
 // splitPlanOptions returns the text of a stack's plan options, and its other settings.
 func splitPlanOptions(e settings.Effective) (options string, rest settings.Effective) {
-	words, env := slices.Clone(e.ToolOptions), map[string]settings.PerMode{}
+	words := slices.Clone(e.ToolOptions)
+	env := map[string]settings.PerMode{}
 	maps.Copy(env, e.Env)
 	for _, name := range []string{"TF_CLI_ARGS_plan", "TF_CLI_ARGS"} {
 		if value := env[name].Plan; value != nil {
@@ -41,7 +43,9 @@ func splitPlanOptions(e settings.Effective) (options string, rest settings.Effec
 		}
 		delete(env, name)
 	}
-	e.ToolOptions, e.Origins, e.Env = nil, nil, env
+	e.ToolOptions = nil
+	e.Origins = nil
+	e.Env = env
 	return strings.Join(words, " "), e
 }
 

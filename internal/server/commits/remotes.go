@@ -116,7 +116,8 @@ func (r *remotes) Download(ctx context.Context, endpoint string, sizes map[strin
 		if err != nil {
 			return err
 		}
-		client.Endpoint, client.Authorization = remote.URL+"/info/lfs", remote.Authorization
+		client.Endpoint = remote.URL + "/info/lfs"
+		client.Authorization = remote.Authorization
 	}
 	return client.Download(ctx, sizes, save)
 }

@@ -48,7 +48,10 @@ func (rd *reader) acceptRepair(r *remote.Rollout, found Result, broken error) er
 	if found.NoRepair != "" {
 		return needsRepair(broken, "; this one "+found.NoRepair)
 	}
-	r.Repair, r.Members, r.Removed, r.Notices = true, nil, nil, nil
+	r.Repair = true
+	r.Members = nil
+	r.Removed = nil
+	r.Notices = nil
 	r.Warnings = []string{"this repairs an error " + rd.describeMessage(broken),
 		"no stack is planned for a repair; if it changes a stack's settings, plan that stack after the merge"}
 	return nil
@@ -66,7 +69,8 @@ func (r *selector) describeGateChange(ctx context.Context) error {
 	for _, name := range r.head.ChangedPaths() {
 		switch {
 		case r.definesPolicies(name):
-			r.out.ChangesGate, r.out.ChangesPolicies = true, true
+			r.out.ChangesGate = true
+			r.out.ChangesPolicies = true
 		case r.repairsDirectory(name):
 			r.out.ChangesGate = true
 		case !r.base.Config.Ignores(name):

@@ -74,7 +74,8 @@ func (r *selector) addSettings(ctx context.Context) error {
 		choice, err := require.Choose(sources, m.Key, otherKeys[m.Key]...)
 		m.HasHistory = choice.HasHistory || err != nil
 		if err == nil {
-			m.Requires, m.Lowers = choice.Requires, choice.Lowers
+			m.Requires = choice.Requires
+			m.Lowers = choice.Lowers
 			r.noteLowering(m.Key, choice)
 			err = r.addPlanSettings(m, trusted, otherKeys[m.Key])
 		}
@@ -180,7 +181,8 @@ func (rd *reader) policiesOf(ctx context.Context, base repo.Config, k stack.Key,
 	}
 	digest, err := rd.Control.StoreRolloutInput(ctx, rd.repository.Organisation, postgres.KindPolicyBundle, bundle)
 	for i := range policies {
-		policies[i].Digest, policies[i].Version = digest, digest
+		policies[i].Digest = digest
+		policies[i].Version = digest
 	}
 	bundles[id] = policies
 	return policies, err

@@ -76,11 +76,15 @@ func (rd *reader) buildRollout(ctx context.Context, m *mirror, s remote.Selectio
 	if len(found.MissingBranches) > 0 {
 		return err
 	}
-	r.Warnings, r.Removed, r.Members = append(found.Warnings, hookWarnings(hooks, head.Dir())...), found.Removed, found.Members
-	r.Notices, r.Replaced = found.Notices, found.Replaced
+	r.Warnings = append(found.Warnings, hookWarnings(hooks, head.Dir())...)
+	r.Removed = found.Removed
+	r.Members = found.Members
+	r.Notices = found.Notices
+	r.Replaced = found.Replaced
 	r.Lowered = found.Lowered
 	r.Footprint = found.Footprint
-	r.Diagnostics, r.DiagnosticsOmitted = found.Report.Diagnostics, found.Report.Omitted
+	r.Diagnostics = found.Report.Diagnostics
+	r.DiagnosticsOmitted = found.Report.Omitted
 	if found.Graph != nil {
 		if saveErr := rd.Store.SaveCommitGraph(ctx, rd.repository.ID, r.Commit, *found.Graph); saveErr != nil {
 			err = saveErr

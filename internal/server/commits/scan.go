@@ -130,7 +130,8 @@ func Scan() confine.Handler {
 // warn adds a warning, unless there is one with the same code and subject.
 func (s *Result) warn(n problem.Notice) {
 	if !slices.ContainsFunc(s.Notices, func(other problem.Notice) bool { return other.Code == n.Code && other.Subject == n.Subject }) {
-		s.Warnings, s.Notices = append(s.Warnings, n.Message), append(s.Notices, n)
+		s.Warnings = append(s.Warnings, n.Message)
+		s.Notices = append(s.Notices, n)
 	}
 }
 
@@ -147,8 +148,11 @@ type scanner struct {
 
 // scanRepository always uses the same scanner for a repository, to find its base cached.
 func (rd *reader) scanRepository(ctx context.Context, m *mirror, q scanRequest) (Result, error) {
-	q.Forge, q.OtherTips = rd.client.Kind(), rd.otherTips
-	q.Repository, q.BaseDir, q.BaseVersion = rd.repository.Name, m.baseDir, m.baseVersion
+	q.Forge = rd.client.Kind()
+	q.OtherTips = rd.otherTips
+	q.Repository = rd.repository.Name
+	q.BaseDir = m.baseDir
+	q.BaseVersion = m.baseVersion
 	return rd.scanners[crc32.ChecksumIEEE([]byte(rd.repository.ID))%scannersMax].scanInChild(ctx, scanTask, q)
 }
 

@@ -142,7 +142,8 @@ func (r *selector) selectStacks() ([]stack.Key, error) {
 		found := false
 		for _, k := range keys {
 			if key := k.String(); stack.Selects(pattern, key) {
-				found, r.via[key] = true, append(r.via[key], api.Via{Reason: api.ReasonRequested})
+				found = true
+				r.via[key] = append(r.via[key], api.Via{Reason: api.ReasonRequested})
 			}
 		}
 		if !found {
@@ -207,7 +208,8 @@ func (r *selector) formerKey(s stack.Stack) string {
 
 func (r *selector) addMembers(keys []stack.Key) {
 	g := r.head.Graph
-	edges, states := map[string][]api.Edge{}, map[string]stack.State{}
+	edges := map[string][]api.Edge{}
+	states := map[string]stack.State{}
 	for _, s := range r.head.Scan.Stacks {
 		states[s.Key.String()] = s.State.Address()
 	}
@@ -232,7 +234,8 @@ func (r *selector) addMembers(keys []stack.Key) {
 				r.describeMove(m, s)
 			}
 			former, existed := r.former.Graph.Stack(k)
-			m.StateFile, m.Added = remote.StateFile(former.State), !existed
+			m.StateFile = remote.StateFile(former.State)
+			m.Added = !existed
 			m.Reasons = slices.DeleteFunc(api.Reasons(), func(reason api.Reason) bool {
 				return !slices.ContainsFunc(r.via[m.Key], func(v api.Via) bool { return v.Reason == reason })
 			})
@@ -242,7 +245,8 @@ func (r *selector) addMembers(keys []stack.Key) {
 				reads := state != stack.State{} && slices.Contains(s.Reads, state)
 				depends := slices.ContainsFunc(edges[m.Key], func(e api.Edge) bool { return e.To == key })
 				if passed[key] {
-					reads, depends = true, true
+					reads = true
+					depends = true
 				}
 				if key != m.Key && (reads || depends) {
 					r.out.Upstream[m.Key] = append(r.out.Upstream[m.Key], KeyedState{key, state})

@@ -51,8 +51,10 @@ func (rd *reader) readAddressVariables(ctx context.Context, keys []string, x *sc
 		return err
 	}
 
-	x.Env, x.Inputs = map[string]map[string]string{}, map[string]map[string]scan.Input{}
-	salt, names := rand.Text(), slices.Concat(scan.AddressVariables(), []string{stack.WorkspaceVariable}, initOptions)
+	x.Env = map[string]map[string]string{}
+	x.Inputs = map[string]map[string]scan.Input{}
+	salt := rand.Text()
+	names := slices.Concat(scan.AddressVariables(), []string{stack.WorkspaceVariable}, initOptions)
 	for _, key := range keys {
 		// A stack whose variables cannot be used has no runs either.
 		variables, err := rd.Control.PlanVariables(ctx, stacks[key].Stack)
@@ -87,7 +89,8 @@ func selectInputs(salt string, variables []attempt.Variable) map[string]scan.Inp
 			continue
 		}
 		if v.Sensitive || len(v.Value) > inputBytesMax {
-			v.Value, v.HCL = rollout.ShortDigest(salt, v.Value), false
+			v.Value = rollout.ShortDigest(salt, v.Value)
+			v.HCL = false
 		}
 		inputs[name] = scan.Input{Text: v.Value, HCL: v.HCL, Env: v.Env}
 	}

@@ -41,7 +41,8 @@ func (r *selector) noteReplacedOwners() {
 		return
 	}
 
-	before, after := codeowners.Read(os.DirFS(r.BaseDir), r.Forge), codeowners.Read(os.DirFS(r.HeadDir), r.Forge)
+	before := codeowners.Read(os.DirFS(r.BaseDir), r.Forge)
+	after := codeowners.Read(os.DirFS(r.HeadDir), r.Forge)
 	lists, _ := before.Owners(before.Name)
 	var ofFile []string
 	for _, list := range lists {
@@ -93,7 +94,8 @@ func (r *selector) changedModuleFiles(k stack.Key) []string {
 		grew = false
 		for _, e := range r.out.Graph.Edges {
 			if e.Kind == api.UsesModule && used[e.From] && !used[e.To] {
-				used[e.To], grew = true, true
+				used[e.To] = true
+				grew = true
 			}
 		}
 	}

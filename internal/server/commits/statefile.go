@@ -22,7 +22,8 @@ func (r *selector) noteCommittedStates() {
 	var files []string
 	for _, m := range r.out.Members {
 		if name := remote.StateFile(m.State); r.hasCommittedState(m.State) {
-			files, m.CommitsState = append(files, name), r.Open && r.head.Changed(name)
+			files = append(files, name)
+			m.CommitsState = r.Open && r.head.Changed(name)
 		}
 	}
 	if len(files) > 0 {

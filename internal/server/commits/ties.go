@@ -14,10 +14,12 @@ import (
 
 // addTies gives each member its import blocks, its dependents, and the stacks that have its state.
 func (r *selector) addTies() {
-	g, members := r.head.Graph, map[string]*remote.Member{}
+	g := r.head.Graph
+	members := map[string]*remote.Member{}
 	unreadable := r.head.ListUnreadableSettings()
 	for _, m := range r.out.Members {
-		members[m.Key], m.Ties.UnreadableSettings = m, unreadable
+		members[m.Key] = m
+		m.Ties.UnreadableSettings = unreadable
 		k, _ := stack.ParseKey(m.Key)
 		s, _ := g.Stack(k)
 		dir := filepath.Join(r.head.Config.Root, k.Path)
@@ -25,7 +27,8 @@ func (r *selector) addTies() {
 		for _, i := range rootmodule.ReadImports(dir) {
 			m.Ties.ImportBlocks = append(m.Ties.ImportBlocks, rollout.Import{Type: i.Type, Object: inventory.Resource{Type: i.Type, ID: i.ID}.Object()})
 		}
-		m.Ties.StateSharers, m.Ties.PossibleSharers = sharersOnServer(m, k, g.StateSharers(k)), sharersOnServer(m, k, g.PossibleSharers(k))
+		m.Ties.StateSharers = sharersOnServer(m, k, g.StateSharers(k))
+		m.Ties.PossibleSharers = sharersOnServer(m, k, g.PossibleSharers(k))
 	}
 
 	for _, s := range r.head.Scan.Stacks {

@@ -52,6 +52,9 @@ func (r *selector) failUnreadable(m *remote.Member, k stack.Key, reportBytes int
 		return
 	}
 	report := diagnostic.Report{Diagnostics: r.head.Diagnose(problems)}.Limit(reportBytes)
-	m.Status, m.Unreadable, m.Diagnostics, m.DiagnosticsOmitted = api.StackFailed, true, report.Diagnostics, report.Omitted
+	m.Status = api.StackFailed
+	m.Unreadable = true
+	m.Diagnostics = report.Diagnostics
+	m.DiagnosticsOmitted = report.Omitted
 	m.Error = "its configuration has errors, so it was not planned"
 }

@@ -70,7 +70,8 @@ func (p *pass) readNewCommits(ctx context.Context, branch *flow.Record) error {
 	if err != nil {
 		return err
 	}
-	from, to := cmp.Or(branch.Push.Scanned, repository.FirstTipOf(p.state.EnvBranch.Name)), p.state.PushedTip()
+	from := cmp.Or(branch.Push.Scanned, repository.FirstTipOf(p.state.EnvBranch.Name))
+	to := p.state.PushedTip()
 	if p.state.PullRequest.Merged && to == p.state.PullRequest.MergeCommit { // its own requirements are known
 		if to, err = p.source.Parent(ctx, to); err != nil {
 			return err

@@ -111,7 +111,9 @@ func (p *pass) announceReset(ctx context.Context, own int) error {
 // announceResults has the siblings write their checks again once this pull request's results have
 // changed, or it has left their commit. That also corrects a write that raced with its own.
 func (p *pass) announceResults(ctx context.Context) error {
-	r, pr, s := p.state.Rollout, p.state.PullRequest, &p.state.Published
+	r := p.state.Rollout
+	pr := p.state.PullRequest
+	s := &p.state.Published
 	results := p.state.ResultsDigest()
 	if results == s.Announced {
 		return nil
@@ -119,7 +121,8 @@ func (p *pass) announceResults(ctx context.Context) error {
 	if err := p.wakeSiblings(ctx, pr.Number, r.Head, s.AnnouncedHead); err != nil {
 		return err
 	}
-	s.Announced, s.AnnouncedHead = results, r.Head
+	s.Announced = results
+	s.AnnouncedHead = r.Head
 	return nil
 }
 

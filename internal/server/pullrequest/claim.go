@@ -32,7 +32,8 @@ func (p *pass) readClaims(ctx context.Context) (commits.Claims, error) {
 	_, err := p.readLinks(ctx)
 	for _, l := range p.linkedStacks() {
 		if l.Rival == "" {
-			c.Directories, c.Names = append(c.Directories, l.Spec.Directory), append(c.Names, strings.ToLower(l.Name))
+			c.Directories = append(c.Directories, l.Spec.Directory)
+			c.Names = append(c.Names, strings.ToLower(l.Name))
 		}
 	}
 	return c, err
@@ -69,7 +70,8 @@ func (p *pass) settleClaims(ctx context.Context) error {
 	var stacks, directories []string
 	for _, l := range p.linkedStacks() {
 		if l.Rival == "" {
-			stacks, directories = append(stacks, l.Target), append(directories, l.Spec.Directory)
+			stacks = append(stacks, l.Target)
+			directories = append(directories, l.Spec.Directory)
 		}
 	}
 	if len(stacks) > 0 {

@@ -42,7 +42,8 @@ const (
 func (e *Engine) Run(ctx context.Context) {
 	wake, stop := e.Store.Listen(postgres.SubjectsTopic)
 	defer stop()
-	busy, done := 0, make(chan struct{})
+	busy := 0
+	done := make(chan struct{})
 	for ctx.Err() == nil {
 		for ; busy < workers; busy++ {
 			s, err := e.Store.ClaimSubject(ctx, leaseTime)
@@ -90,10 +91,12 @@ func (e *Engine) workOnSubject(running context.Context, s postgres.Subject) {
 		}
 	}()
 	started := time.Now()
-	failure, result := "", "ok"
+	failure := ""
+	result := "ok"
 	next, err := e.Reconcile(ctx, s)
 	if err != nil {
-		failure, result = control.Describe(err), "error"
+		failure = control.Describe(err)
+		result = "error"
 	}
 	e.Metrics.passes.WithLabelValues(result).Observe(time.Since(started).Seconds())
 

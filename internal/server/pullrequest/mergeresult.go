@@ -169,7 +169,8 @@ func (p *pass) addUnreadMerges(ctx context.Context, others []flow.Contributor) e
 		if forgehttp.IgnoreNotFound(err) != nil {
 			return err
 		}
-		c.PullRequest, c.MergeApply = pr, pr.Merged
+		c.PullRequest = pr
+		c.MergeApply = pr.Merged
 		if err := p.Store.QueueReconcile(ctx, p.state.Repository.ID, forge.Hint{PullRequest: number}); err != nil {
 			return err
 		}

@@ -43,8 +43,11 @@ func (p *pass) observePlan(ctx context.Context, m *remote.Member, x *postgres.Ru
 	if err := cmp.Or(err, errResults); err != nil {
 		return err
 	}
-	m.Summary, m.Plan, m.Difference = &x.Warrant.Summary, "", ""
-	m.OutputChanges, m.Ties.StateChange.CreatesAll = rollout.CountOutputChanges(planned.Plan), rollout.CreatesAll(planned.Plan)
+	m.Summary = &x.Warrant.Summary
+	m.Plan = ""
+	m.Difference = ""
+	m.OutputChanges = rollout.CountOutputChanges(planned.Plan)
+	m.Ties.StateChange.CreatesAll = rollout.CreatesAll(planned.Plan)
 	if !m.SummaryOnly {
 		m.Ties.Remaining = statemove.TurnoverOf(m.Key, planned.Plan).Remaining
 	}
@@ -57,12 +60,14 @@ func (p *pass) observePlan(ctx context.Context, m *remote.Member, x *postgres.Ru
 		return err
 	}
 	if x.HasChanges && !m.Linked {
-		prior, pending := x.Before.State, preview.Pending{}
+		prior := x.Before.State
+		pending := preview.Pending{}
 		if x.OwnBackend() && slices.ContainsFunc(planned.Changes, func(c plan.Change) bool { return c.Before != nil }) {
 			prior.Lineage = "external"
 		}
 		pending.Add(stack.Stack{State: m.State}, planned.Plan, prior)
-		m.NewOutputs, m.Ties.AltersOutputs = len(pending) > 0, rollout.AltersOutputs(planned.Plan)
+		m.NewOutputs = len(pending) > 0
+		m.Ties.AltersOutputs = rollout.AltersOutputs(planned.Plan)
 	}
 
 	approved, err := p.readApproved(ctx)

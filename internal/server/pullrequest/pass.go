@@ -132,12 +132,14 @@ func (p *pass) saveSubject(ctx context.Context) (err error) {
 	if err := p.Store.SaveProgress(ctx, p.state.Repository, p.subject, progress); err != nil {
 		return err
 	}
-	p.state.Consumed, p.state.Audit = 0, nil
+	p.state.Consumed = 0
+	p.state.Audit = nil
 	if r == nil || r.Status == p.state.SavedStatus {
 		return nil
 	}
 
-	p.subject.Rollout, p.state.SavedStatus = r.ID, r.Status
+	p.subject.Rollout = r.ID
+	p.state.SavedStatus = r.Status
 	p.engine.Metrics.rollouts.WithLabelValues(r.Kind, r.Status).Inc()
 	if r.Status == v1.RolloutPlanning || !r.Appliable() {
 		return nil

@@ -40,7 +40,8 @@ func (u *people) InTeam(team, login string) bool {
 	key := [2]string{team, login}
 	if _, known := u.known[key]; !known {
 		yes, err := u.lookUp(team, login)
-		u.known[key], u.err = yes && err == nil, cmp.Or(u.err, err)
+		u.known[key] = yes && err == nil
+		u.err = cmp.Or(u.err, err)
 	}
 	return u.known[key]
 }

@@ -109,7 +109,8 @@ func (p *pass) fetchPullRequest(ctx context.Context, applies []flow.Command) (er
 	}
 	p.state.Links = p.linksDigest()
 
-	pr, r := p.state.PullRequest, p.state.Rollout
+	pr := p.state.PullRequest
+	r := p.state.Rollout
 	if err := p.findBaseTip(ctx, applies); err != nil {
 		return err
 	}

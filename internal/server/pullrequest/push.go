@@ -144,7 +144,10 @@ func (p *pass) reportUnreadableTip(ctx context.Context, brokenDefault bool) erro
 		return err
 	}
 	tip := p.state.PushedTip()
-	next.Commit, next.Head, next.EnvBranch, p.state.Push.Tip = tip, tip, p.state.EnvBranch, tip
+	next.Commit = tip
+	next.Head = tip
+	next.EnvBranch = p.state.EnvBranch
+	p.state.Push.Tip = tip
 	return p.beginRollout(ctx, next)
 }
 

@@ -31,7 +31,8 @@ func (p *pass) resolveRollout(ctx context.Context, s remote.Selection) (*remote.
 	}
 
 	r := &remote.Rollout{Head: s.Commit, Tip: p.state.FetchedTip, EnvBranch: s.EnvBranch, FullArchive: true, Skipped: request.Skip}
-	r.Commit, r.BaseCommit = s.Commit, s.Trusted
+	r.Commit = s.Commit
+	r.BaseCommit = s.Trusted
 	if request.Commit, err = p.mergeBase(ctx, s, r); err == nil {
 		err = p.source.Resolve(ctx, request, r)
 	}
@@ -93,7 +94,8 @@ func (p *pass) linkStacks(ctx context.Context, r *remote.Rollout, found commits.
 			return problem.New(api.Conflict, "the server stack %s for %s has an invalid name, or belongs to another project or directory", wanted[m.Key], m.Key).
 				WithHint("move it to the repository's project, or name another workspace")
 		}
-		m.Stack, m.StackName = linked.Stack, linked.StackName
+		m.Stack = linked.Stack
+		m.StackName = linked.StackName
 		for _, up := range found.Upstream[m.Key] {
 			u := run.Upstream{ID: stacks[up.Key].Stack, Name: stacks[up.Key].StackName, Key: up.Key}
 			if up.State.Type == "local" && u.ID != "" {
@@ -118,7 +120,8 @@ func (e *Engine) workspaceNames(states map[string]stack.State) map[string]string
 func (p *pass) fetchRefs(ctx context.Context, refs ...string) ([]string, error) {
 	branch, fetched, err := p.source.Fetch(ctx, refs...)
 	if err == nil {
-		p.state.DefaultBranch, p.state.FetchedTip = branch, fetched[len(refs)]
+		p.state.DefaultBranch = branch
+		p.state.FetchedTip = fetched[len(refs)]
 	}
 	return fetched, err
 }

@@ -79,7 +79,8 @@ func (p *pass) resolvePullRequest(ctx context.Context) (*remote.Rollout, error) 
 			return nil, err
 		}
 		if len(same) == len(p.state.Rollout.Members) {
-			atTip.Commit, atTip.MergeWith = next.Commit, next.MergedWith
+			atTip.Commit = next.Commit
+			atTip.MergeWith = next.MergedWith
 		}
 	}
 	return p.resolveInTurn(ctx, atTip, parent)
@@ -98,7 +99,8 @@ func (p *pass) readMergeParent(ctx context.Context, next *remote.Rollout, atMerg
 		if err != nil {
 			return err
 		}
-		s.Trusted, s.EnvBranch = atMerge.Trusted, atMerge.EnvBranch
+		s.Trusted = atMerge.Trusted
+		s.EnvBranch = atMerge.EnvBranch
 		if raised, err = p.resolveRollout(ctx, s); err != nil {
 			return err
 		}

@@ -34,7 +34,8 @@ func (e *Engine) ChangedRepositories(ctx context.Context, name string) ([]v1.Res
 	ctx, cancel := context.WithTimeout(ctx, compareTimeout)
 	defer cancel()
 
-	all, slots := make([]v1.RestoredRepository, len(followed)), make(chan struct{}, workers)
+	all := make([]v1.RestoredRepository, len(followed))
+	slots := make(chan struct{}, workers)
 	var readers sync.WaitGroup
 	for i, f := range followed {
 		slots <- struct{}{}

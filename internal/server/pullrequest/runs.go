@@ -36,7 +36,8 @@ func (p *pass) advanceRuns(ctx context.Context) error {
 			return err
 		} else if !locked {
 			p.state.HaltWithoutLocks()
-			replan, apply = nil, nil
+			replan = nil
+			apply = nil
 		}
 	}
 	if len(replan)+len(apply) > 0 {
@@ -51,7 +52,8 @@ func (p *pass) advanceRuns(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		m.Status, m.Events = api.StackApplying, 0
+		m.Status = api.StackApplying
+		m.Events = 0
 	}
 	paused, err := p.startRuns(ctx, slices.Concat(replan, r.NextPlans()))
 	if err != nil {
@@ -83,13 +85,17 @@ func (p *pass) startRuns(ctx context.Context, members []*remote.Member) (map[str
 		switch err := p.startRun(ctx, m, outputs); {
 		case err == nil:
 		case errors.Is(err, control.ErrSecretsWithheld) && m.Is(v1.StackPending):
-			m.Error, m.NeedsSecrets = "", true
+			m.Error = ""
+			m.NeedsSecrets = true
 		case errors.Is(err, postgres.ErrRunsPaused):
-			m.Error, paused[m.Key] = "", err
+			m.Error = ""
+			paused[m.Key] = err
 		case control.Retryable(err):
 			return nil, err
 		default:
-			m.Status, m.Error, m.Run = api.StackFailed, control.Describe(err), ""
+			m.Status = api.StackFailed
+			m.Error = control.Describe(err)
+			m.Run = ""
 			p.state.ScheduleAfter(1) // its dependents are now blocked
 		}
 	}
@@ -98,7 +104,8 @@ func (p *pass) startRuns(ctx context.Context, members []*remote.Member) (map[str
 
 // startRun plans a stack for the first time, after a deferral, or again during an apply.
 func (p *pass) startRun(ctx context.Context, m *remote.Member, outputs preview.Pending) error {
-	r, deferred := p.state.Rollout, m.Is(api.StackDeferred)
+	r := p.state.Rollout
+	deferred := m.Is(api.StackDeferred)
 	k, err := stack.ParseKey(m.Key)
 	if err != nil {
 		return err
@@ -119,7 +126,8 @@ func (p *pass) startRun(ctx context.Context, m *remote.Member, outputs preview.P
 			return err
 		}
 	case r.Kind == v1.RolloutDrift:
-		n.Rollout.Mode, n.Source = "drift", run.FromDrift
+		n.Rollout.Mode = "drift"
+		n.Source = run.FromDrift
 	case !deferred:
 		if n.Upstream, err = p.plannedOutputs(ctx, m, outputs); err != nil {
 			return err
@@ -128,13 +136,16 @@ func (p *pass) startRun(ctx context.Context, m *remote.Member, outputs preview.P
 	applyOperation(&n, m)
 	addCheckInputs(&n, r, m)
 	if m.Linked { // it runs where its other runs do
-		n.Rollout.Linked, n.Rollout.Executor = true, forge.Sandbox
+		n.Rollout.Linked = true
+		n.Rollout.Executor = forge.Sandbox
 	}
 	n.SavePlan = r.Appliable() && n.Upstream == nil && !m.Linked
 	n.PlanOnly = !n.SavePlan
 	n.Rollout.RecordsDrift = n.SavePlan && p.state.Stacks[m.Key].Drifted
 	n.WithholdSecrets = p.state.WithholdsSecrets()
-	n.Rollout.Moved, n.Rollout.PastMoves, n.Rollout.Locations = m.Moved, p.state.ListPastMoves(m), m.Locations
+	n.Rollout.Moved = m.Moved
+	n.Rollout.PastMoves = p.state.ListPastMoves(m)
+	n.Rollout.Locations = m.Locations
 	n.MinimalRefresh = p.state.MayRefreshMinimally(m)
 	if kept, err := p.keepPlan(ctx, m, n); kept || err != nil {
 		return err
@@ -263,14 +274,17 @@ func applyOperation(n *control.NewRun, m *remote.Member) {
 	}
 	n.Request = n.Request.WithOperation(o)
 	if o.BaseCommit != "" {
-		n.Commit, n.Rollout.Archive = o.BaseCommit, m.Archive
+		n.Commit = o.BaseCommit
+		n.Rollout.Archive = m.Archive
 		n.Rollout.MergedWith = ""
 	}
 }
 
 // addCheckInputs tells a new run's checks how its code differs from the base.
 func addCheckInputs(n *control.NewRun, r *remote.Rollout, m *remote.Member) {
-	n.Changed, n.Ignores, n.Rollout.BaseArchive = r.Changed, r.Ignores, r.BaseArchive
+	n.Changed = r.Changed
+	n.Ignores = r.Ignores
+	n.Rollout.BaseArchive = r.BaseArchive
 	n.Deleted = m.Destroys() && m.Operation.BaseCommit != ""
 	if former, err := stack.ParseKey(m.MovedFrom); m.MovedFrom != "" && err == nil {
 		n.FormerDir = former.Path

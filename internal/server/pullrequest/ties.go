@@ -114,7 +114,10 @@ func (p *pass) observeObjects(ctx context.Context, m *remote.Member) error {
 		}
 	}
 	t.Names = objects.Names
-	t.ObjectsRun, t.Destroyed, t.Imported, t.Forgotten = m.Run, objects.Destroyed, objects.Imported, objects.Forgotten
+	t.ObjectsRun = m.Run
+	t.Destroyed = objects.Destroyed
+	t.Imported = objects.Imported
+	t.Forgotten = objects.Forgotten
 	return nil
 }
 
