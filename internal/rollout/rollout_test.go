@@ -28,11 +28,11 @@ func TestQueue(t *testing.T) {
 		status api.StackStatus
 		want   Action
 	}{
-		{api.RolloutApply, net, api.StackApplied, Action{Stack: app}},
-		{api.RolloutApply, net, api.StackApplying, Action{Stack: app, BlockedBy: "net"}},
-		{api.RolloutApply, net, api.StackSkipped, Action{Stack: app, Skip: true}},
-		{api.RolloutDestroy, app, api.StackApplied, Action{Stack: net}},
-		{api.RolloutDestroy, app, api.StackRefused, Action{Stack: net, BlockedBy: "app"}},
+		{kind: api.RolloutApply, first: net, status: api.StackApplied, want: Action{Stack: app}},
+		{kind: api.RolloutApply, first: net, status: api.StackApplying, want: Action{Stack: app, BlockedBy: "net"}},
+		{kind: api.RolloutApply, first: net, status: api.StackSkipped, want: Action{Stack: app, Skip: true}},
+		{kind: api.RolloutDestroy, first: app, status: api.StackApplied, want: Action{Stack: net}},
+		{kind: api.RolloutDestroy, first: app, status: api.StackRefused, want: Action{Stack: net, BlockedBy: "app"}},
 	} {
 		q := NewQueue(NewSchedule(g, tc.kind, []stack.Key{app, net}))
 		first, _ := q.Next()
@@ -61,20 +61,38 @@ func TestNextStep(t *testing.T) {
 		want  Step
 		code  api.Code
 	}{
-		"upstream unchanged": {api.StackUnchanged, planned, saved("1", before), ApplySaved, ""},
-		"upstream applied":   {api.StackApplied, planned, saved("1", before), ReplanSaved, ""},
-		"planned afterwards": {api.StackApplied, planned, saved("2", after), ApplySaved, ""},
-		"planned elsewhere":  {api.StackApplied, planned, saved("2", api.Binding{Rollout: "other", RolloutVersion: 9}), ReplanSaved, ""},
-		"upstream failed":    {api.StackFailed, planned, saved("1", before), Skip, api.Conflict},
-		"preview":            {api.StackApplied, previewed, nil, ReplanPreview, ""},
-		"preview too early":  {api.StackPlanned, previewed, nil, Skip, api.Stale},
-		"deferred":           {api.StackApplied, deferred, nil, PlanDeferred, ""},
-		"deferred too early": {api.StackPlanned, deferred, nil, Skip, api.Stale},
-		"already applied":    {api.StackApplied, api.StackResult{Status: api.StackApplied}, nil, Skip, ""},
-		"killed apply":       {api.StackApplied, api.StackResult{Status: api.StackApplying}, nil, Skip, api.Unavailable},
-		"killed replan":      {api.StackApplied, planned, saved("2", api.Binding{Mode: "apply"}), Skip, api.Stale},
-		"leftover plan":      {api.StackUnchanged, api.StackResult{Status: api.StackSkipped}, saved("0", api.Binding{}), Skip, api.Conflict},
-		"wrong direction":    {api.StackUnchanged, planned, saved("2", api.Binding{Flags: []string{"-destroy"}}), Skip, api.Stale},
+		"upstream unchanged": {net: api.StackUnchanged, app: planned, saved: saved("1", before), want: ApplySaved, code: ""},
+		"upstream applied":   {net: api.StackApplied, app: planned, saved: saved("1", before), want: ReplanSaved, code: ""},
+		"planned afterwards": {net: api.StackApplied, app: planned, saved: saved("2", after), want: ApplySaved, code: ""},
+		"planned elsewhere": {
+			net:   api.StackApplied,
+			app:   planned,
+			saved: saved("2", api.Binding{Rollout: "other", RolloutVersion: 9}),
+			want:  ReplanSaved,
+			code:  "",
+		},
+		"upstream failed":    {net: api.StackFailed, app: planned, saved: saved("1", before), want: Skip, code: api.Conflict},
+		"preview":            {net: api.StackApplied, app: previewed, want: ReplanPreview, code: ""},
+		"preview too early":  {net: api.StackPlanned, app: previewed, want: Skip, code: api.Stale},
+		"deferred":           {net: api.StackApplied, app: deferred, want: PlanDeferred, code: ""},
+		"deferred too early": {net: api.StackPlanned, app: deferred, want: Skip, code: api.Stale},
+		"already applied":    {net: api.StackApplied, app: api.StackResult{Status: api.StackApplied}, want: Skip, code: ""},
+		"killed apply":       {net: api.StackApplied, app: api.StackResult{Status: api.StackApplying}, want: Skip, code: api.Unavailable},
+		"killed replan":      {net: api.StackApplied, app: planned, saved: saved("2", api.Binding{Mode: "apply"}), want: Skip, code: api.Stale},
+		"leftover plan": {
+			net:   api.StackUnchanged,
+			app:   api.StackResult{Status: api.StackSkipped},
+			saved: saved("0", api.Binding{}),
+			want:  Skip,
+			code:  api.Conflict,
+		},
+		"wrong direction": {
+			net:   api.StackUnchanged,
+			app:   planned,
+			saved: saved("2", api.Binding{Flags: []string{"-destroy"}}),
+			want:  Skip,
+			code:  api.Stale,
+		},
 	} {
 		r := api.Rollout{ID: "this", Kind: api.RolloutPlan}
 		tc.app.Stack = "app"

@@ -22,10 +22,10 @@ func TestPlannedAfter(t *testing.T) {
 		newPlans          []string
 		want              bool
 	}{
-		{"written before the plan", 99, 90, nil, true},
-		{"written in the same second", 100, 90, nil, false},
-		{"the forge's clock is behind", 50, 101, nil, false},
-		{"the forge's clock is ahead", 150, 90, []string{"dns"}, true},
+		{name: "written before the plan", written: 99, lastRead: 90, want: true},
+		{name: "written in the same second", written: 100, lastRead: 90, want: false},
+		{name: "the forge's clock is behind", written: 50, lastRead: 101, want: false},
+		{name: "the forge's clock is ahead", written: 150, lastRead: 90, newPlans: []string{"dns"}, want: true},
 	} {
 		st := stateWithPlan(time.UnixMilli(100_500))
 		st.newPlans = c.newPlans

@@ -13,12 +13,12 @@ func TestFindSticky(t *testing.T) {
 		bodies      []string
 		known, want int64
 	}{
-		"another server's is newer": {[]string{own, other}, 1, 1},
-		"only another server's":     {[]string{other}, 0, 0},
-		"shared until an upgrade":   {[]string{other}, 1, 0},
-		"its ID was not stored":     {[]string{own, other, "a reply"}, 0, 1},
-		"of earlier releases":       {[]string{earlier, earlier}, 1, 1},
-		"deleted":                   {nil, 1, 0},
+		"another server's is newer": {bodies: []string{own, other}, known: 1, want: 1},
+		"only another server's":     {bodies: []string{other}, known: 0, want: 0},
+		"shared until an upgrade":   {bodies: []string{other}, known: 1, want: 0},
+		"its ID was not stored":     {bodies: []string{own, other, "a reply"}, known: 0, want: 1},
+		"of earlier releases":       {bodies: []string{earlier, earlier}, known: 1, want: 1},
+		"deleted":                   {bodies: nil, known: 1, want: 0},
 	} {
 		var comments []forge.Comment
 		for i, body := range c.bodies {

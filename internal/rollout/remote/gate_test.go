@@ -54,8 +54,8 @@ func TestStackBlocksOnlyAppliesThatNeedIt(t *testing.T) {
 			spoilt, selected string
 			refused          bool
 		}{
-			{"dns", "dns", true}, {"dns", "dns net app", true}, {"net", "app", true},
-			{"dns", "net app", false}, {"app", "net", false}, {"net", "dns", false},
+			{spoilt: "dns", selected: "dns", refused: true}, {spoilt: "dns", selected: "dns net app", refused: true}, {spoilt: "net", selected: "app", refused: true},
+			{spoilt: "dns", selected: "net app", refused: false}, {spoilt: "app", selected: "net", refused: false}, {spoilt: "net", selected: "dns", refused: false},
 		} {
 			r := plannedRollout()
 			spoil(r, r.Member(tc.spoilt))
@@ -139,25 +139,50 @@ func TestVerdictAndChecks(t *testing.T) {
 		plan, apply forge.CheckState
 		change      func(*Rollout)
 	}{
-		{"Ready to apply 3 stacks", forge.Success, forge.Pending, func(*Rollout) {}},
-		{"Ready to apply 3 stacks", forge.Success, forge.Success, func(r *Rollout) { r.Rules.OnMerge = true }},
-		{"Changes in 3 stacks, not ready to apply", forge.Success, forge.Pending, func(r *Rollout) { r.Rules.OnMerge, r.Reviews = true, unapproved }},
-		{"Ready to apply 3 stacks", forge.Success, forge.Pending, func(r *Rollout) { r.Member("app").Status = api.StackDeferred }},
-		{"Planning 3 stacks", forge.Pending, forge.Pending, func(r *Rollout) { r.Member("app").Status = v1.StackPlanning }},
-		{"Applied 1 stack, but a later step failed", forge.Failure, forge.Failure, func(r *Rollout) {
+		{verdict: "Ready to apply 3 stacks", plan: forge.Success, apply: forge.Pending, change: func(*Rollout) {}},
+		{verdict: "Ready to apply 3 stacks", plan: forge.Success, apply: forge.Success, change: func(r *Rollout) { r.Rules.OnMerge = true }},
+		{
+			verdict: "Changes in 3 stacks, not ready to apply",
+			plan:    forge.Success,
+			apply:   forge.Pending,
+			change:  func(r *Rollout) { r.Rules.OnMerge, r.Reviews = true, unapproved },
+		},
+		{
+			verdict: "Ready to apply 3 stacks",
+			plan:    forge.Success,
+			apply:   forge.Pending,
+			change:  func(r *Rollout) { r.Member("app").Status = api.StackDeferred },
+		},
+		{verdict: "Planning 3 stacks", plan: forge.Pending, apply: forge.Pending, change: func(r *Rollout) { r.Member("app").Status = v1.StackPlanning }},
+		{verdict: "Applied 1 stack, but a later step failed", plan: forge.Failure, apply: forge.Failure, change: func(r *Rollout) {
 			r.Member("app").Status, r.Member("app").Apply = api.StackFailed, &api.ApplyResult{Complete: true}
 		}},
-		{"1 stack failed", forge.Failure, forge.Failure, func(r *Rollout) { r.Member("app").Status = api.StackFailed }},
-		{"Policy denies 1 stack", forge.Failure, forge.Failure, func(r *Rollout) { r.Member("app").Status = api.StackRefused }},
-		{"No changes", forge.Success, forge.Success, func(r *Rollout) { all(r, api.StackUnchanged); r.Reviews = unapproved }},
-		{"Applied 3 stacks", forge.Success, forge.Success, func(r *Rollout) { all(r, api.StackApplied); r.Applies = 3 }},
-		{"Applied 2 stacks, and 1 earlier", forge.Success, forge.Success, func(r *Rollout) {
+		{verdict: "1 stack failed", plan: forge.Failure, apply: forge.Failure, change: func(r *Rollout) { r.Member("app").Status = api.StackFailed }},
+		{
+			verdict: "Policy denies 1 stack",
+			plan:    forge.Failure,
+			apply:   forge.Failure,
+			change:  func(r *Rollout) { r.Member("app").Status = api.StackRefused },
+		},
+		{verdict: "No changes", plan: forge.Success, apply: forge.Success, change: func(r *Rollout) { all(r, api.StackUnchanged); r.Reviews = unapproved }},
+		{verdict: "Applied 3 stacks", plan: forge.Success, apply: forge.Success, change: func(r *Rollout) { all(r, api.StackApplied); r.Applies = 3 }},
+		{verdict: "Applied 2 stacks, and 1 earlier", plan: forge.Success, apply: forge.Success, change: func(r *Rollout) {
 			all(r, api.StackApplied)
 			r.Applies, r.AppliedBefore, r.Member("dns").Status = 2, []string{"dns", "net"}, api.StackUnchanged
 		}},
-		{"The changed policies fail", forge.Failure, forge.Failure, func(r *Rollout) { r.Members, r.PolicyChange = nil, &v1.PolicyChange{Error: "syntax"} }},
-		{"Repairs the default branch", forge.Success, forge.Success, func(r *Rollout) { r.Members, r.Repair = nil, true }},
-		{"Repairs the default branch, not ready to merge", forge.Success, forge.Pending, func(r *Rollout) { r.Members, r.Repair, r.Reviews = nil, true, unapproved }},
+		{
+			verdict: "The changed policies fail",
+			plan:    forge.Failure,
+			apply:   forge.Failure,
+			change:  func(r *Rollout) { r.Members, r.PolicyChange = nil, &v1.PolicyChange{Error: "syntax"} },
+		},
+		{verdict: "Repairs the default branch", plan: forge.Success, apply: forge.Success, change: func(r *Rollout) { r.Members, r.Repair = nil, true }},
+		{
+			verdict: "Repairs the default branch, not ready to merge",
+			plan:    forge.Success,
+			apply:   forge.Pending,
+			change:  func(r *Rollout) { r.Members, r.Repair, r.Reviews = nil, true, unapproved },
+		},
 	} {
 		r := plannedRollout()
 		tc.change(r)
@@ -180,25 +205,61 @@ func TestFailedPlanIsDeferredForUnappliedDependencies(t *testing.T) {
 		change func(*Rollout, *run.Remote)
 		want   api.StackStatus
 	}{
-		"dependency has changes":      {api.StackPlanned, nil, api.StackDeferred},
-		"dependency is being applied": {api.StackApplying, nil, api.StackDeferred},
-		"dependency is unchanged":     {api.StackUnchanged, nil, api.StackFailed},
-		"dependency is planning":      {v1.StackPlanning, nil, v1.StackPlanning},
-		"dependency is denied":        {api.StackRefused, nil, api.StackFailed},
-		"applied during the plan":     {api.StackApplied, func(r *Rollout, _ *run.Remote) { r.Member("net").AppliedAt = 1 }, api.StackDeferred},
-		"applied before the plan":     {api.StackApplied, func(r *Rollout, _ *run.Remote) { r.Member("net").AppliedAt, r.Member("app").PlannedAt = 1, 1 }, api.StackFailed},
-		"indirect dependency":         {api.StackUnchanged, func(r *Rollout, _ *run.Remote) { r.Member("net").After = []string{"dns"} }, api.StackDeferred},
-		"merge queue":                 {api.StackPlanned, func(r *Rollout, _ *run.Remote) { r.Kind = v1.RolloutMergeGroup }, api.StackDeferred},
-		"drift check":                 {api.StackPlanned, func(r *Rollout, _ *run.Remote) { r.Kind = v1.RolloutDrift }, api.StackFailed},
-		"replan during an apply":      {api.StackPlanned, func(r *Rollout, _ *run.Remote) { r.Member("app").Replanned = true }, api.StackFailed},
-		"failed apply":                {api.StackPlanned, func(r *Rollout, _ *run.Remote) { r.Member("app").Status = api.StackApplying }, api.StackFailed},
-		"cancelled":                   {api.StackPlanned, func(_ *Rollout, x *run.Remote) { x.Stage = run.StageCanceled }, api.StackFailed},
-		"unit's typo":                 {api.StackPlanned, failUnit("a.hcl:1,2-3: Unsupported attribute", ""), api.StackFailed},
-		"unit's source":               {api.StackPlanned, failUnit("git exited with 128", "terragrunt: downloading source url a"), api.StackFailed},
-		"unit's lookup":               {api.StackPlanned, failUnit("a.hcl:1,2-3: Error in function call", `Call to function "run_cmd" failed`), api.StackDeferred},
-		"typo": {api.StackPlanned, func(_ *Rollout, x *run.Remote) {
+		"dependency has changes":      {net: api.StackPlanned, want: api.StackDeferred},
+		"dependency is being applied": {net: api.StackApplying, want: api.StackDeferred},
+		"dependency is unchanged":     {net: api.StackUnchanged, want: api.StackFailed},
+		"dependency is planning":      {net: v1.StackPlanning, want: v1.StackPlanning},
+		"dependency is denied":        {net: api.StackRefused, want: api.StackFailed},
+		"applied during the plan": {
+			net:    api.StackApplied,
+			change: func(r *Rollout, _ *run.Remote) { r.Member("net").AppliedAt = 1 },
+			want:   api.StackDeferred,
+		},
+		"applied before the plan": {
+			net:    api.StackApplied,
+			change: func(r *Rollout, _ *run.Remote) { r.Member("net").AppliedAt, r.Member("app").PlannedAt = 1, 1 },
+			want:   api.StackFailed,
+		},
+		"indirect dependency": {
+			net:    api.StackUnchanged,
+			change: func(r *Rollout, _ *run.Remote) { r.Member("net").After = []string{"dns"} },
+			want:   api.StackDeferred,
+		},
+		"merge queue": {
+			net:    api.StackPlanned,
+			change: func(r *Rollout, _ *run.Remote) { r.Kind = v1.RolloutMergeGroup },
+			want:   api.StackDeferred,
+		},
+		"drift check": {net: api.StackPlanned, change: func(r *Rollout, _ *run.Remote) { r.Kind = v1.RolloutDrift }, want: api.StackFailed},
+		"replan during an apply": {
+			net:    api.StackPlanned,
+			change: func(r *Rollout, _ *run.Remote) { r.Member("app").Replanned = true },
+			want:   api.StackFailed,
+		},
+		"failed apply": {
+			net:    api.StackPlanned,
+			change: func(r *Rollout, _ *run.Remote) { r.Member("app").Status = api.StackApplying },
+			want:   api.StackFailed,
+		},
+		"cancelled": {
+			net:    api.StackPlanned,
+			change: func(_ *Rollout, x *run.Remote) { x.Stage = run.StageCanceled },
+			want:   api.StackFailed,
+		},
+		"unit's typo": {net: api.StackPlanned, change: failUnit("a.hcl:1,2-3: Unsupported attribute", ""), want: api.StackFailed},
+		"unit's source": {
+			net:    api.StackPlanned,
+			change: failUnit("git exited with 128", "terragrunt: downloading source url a"),
+			want:   api.StackFailed,
+		},
+		"unit's lookup": {
+			net:    api.StackPlanned,
+			change: failUnit("a.hcl:1,2-3: Error in function call", `Call to function "run_cmd" failed`),
+			want:   api.StackDeferred,
+		},
+		"typo": {net: api.StackPlanned, change: func(_ *Rollout, x *run.Remote) {
 			x.Report.Diagnostics = []api.Diagnostic{{Severity: api.SeverityError, Summary: "Unsupported argument"}}
-		}, api.StackFailed},
+		}, want: api.StackFailed},
 	} {
 		r, x := plannedRollout(), &run.Remote{Stage: run.StageFailed, Error: "not found", Rollout: &run.Membership{}}
 		app := r.Member("app")
@@ -221,12 +282,12 @@ func TestUntouchedStackNeedsNoApproval(t *testing.T) {
 		change  func(*Rollout, *Member)
 		refused bool
 	}{
-		"unchanged":              {"dns", func(*Rollout, *Member) {}, false},
-		"changed":                {"dns", func(_ *Rollout, m *Member) { m.Status = api.StackPlanned }, true},
-		"applied":                {"dns", func(_ *Rollout, m *Member) { m.Status = api.StackApplied }, true},
-		"its dependency changes": {"app", func(*Rollout, *Member) {}, true},
-		"its settings change":    {"dns", func(_ *Rollout, m *Member) { m.Reasons = []api.Reason{api.ReasonSettings} }, true},
-		"the policies change":    {"dns", func(r *Rollout, _ *Member) { r.PolicyChange = &v1.PolicyChange{} }, true},
+		"unchanged":              {strict: "dns", change: func(*Rollout, *Member) {}, refused: false},
+		"changed":                {strict: "dns", change: func(_ *Rollout, m *Member) { m.Status = api.StackPlanned }, refused: true},
+		"applied":                {strict: "dns", change: func(_ *Rollout, m *Member) { m.Status = api.StackApplied }, refused: true},
+		"its dependency changes": {strict: "app", change: func(*Rollout, *Member) {}, refused: true},
+		"its settings change":    {strict: "dns", change: func(_ *Rollout, m *Member) { m.Reasons = []api.Reason{api.ReasonSettings} }, refused: true},
+		"the policies change":    {strict: "dns", change: func(r *Rollout, _ *Member) { r.PolicyChange = &v1.PolicyChange{} }, refused: true},
 	} {
 		r := plannedRollout()
 		m := r.Member(tc.strict)
@@ -317,9 +378,20 @@ func TestPredecessorsAreAppliedFirst(t *testing.T) {
 		want   string
 	}{
 		{name: "an unchanged dependency need not be"},
-		{name: "a chain of unchanged ones need not be", change: func(r *Rollout) { r.Member("net").After, r.Member("dns").Status = []string{"dns"}, api.StackUnchanged }},
-		{name: "an indirect dependency may change it", change: func(r *Rollout) { r.Member("net").After = []string{"dns"} }, want: "dependencies must be applied first: dns, net ["},
-		{name: "an after setting counts", change: func(r *Rollout) { r.Member("app").Follows = []string{"dns"} }, want: "after settings must be applied first: dns ["},
+		{
+			name:   "a chain of unchanged ones need not be",
+			change: func(r *Rollout) { r.Member("net").After, r.Member("dns").Status = []string{"dns"}, api.StackUnchanged },
+		},
+		{
+			name:   "an indirect dependency may change it",
+			change: func(r *Rollout) { r.Member("net").After = []string{"dns"} },
+			want:   "dependencies must be applied first: dns, net [",
+		},
+		{
+			name:   "an after setting counts",
+			change: func(r *Rollout) { r.Member("app").Follows = []string{"dns"} },
+			want:   "after settings must be applied first: dns [",
+		},
 	} {
 		r := plannedRollout()
 		r.Member("net").Status = api.StackUnchanged

@@ -84,11 +84,11 @@ func TestSelfApprovalRefusals(t *testing.T) {
 		mixed                bool
 		approvers, key, want string
 	}{
-		"only the merged change": {false, "bob", "dns", ""},
-		"with other commits":     {true, "bob", "dns", refused},
-		"a stack named later":    {false, "bob", "net", refused},
-		"another approver":       {true, "eve", "dns", ""},
-		"a spare approval":       {true, "bob eve", "dns", ""},
+		"only the merged change": {mixed: false, approvers: "bob", key: "dns", want: ""},
+		"with other commits":     {mixed: true, approvers: "bob", key: "dns", want: refused},
+		"a stack named later":    {mixed: false, approvers: "bob", key: "net", want: refused},
+		"another approver":       {mixed: true, approvers: "eve", key: "dns", want: ""},
+		"a spare approval":       {mixed: true, approvers: "bob eve", key: "dns", want: ""},
 	} {
 		c := MergeConsent{Mixed: tc.mixed, Approvers: strings.Fields(tc.approvers), Stacks: map[string]require.Set{"dns": {}}}
 		expectNotice(t, name, mergedRollout().SelfApprovalRefusals(allWriters{}, c, "bob", Approvers{ByStack: map[string][]string{tc.key: c.Approvers}}, []string{tc.key}), tc.want)
@@ -104,11 +104,11 @@ func TestBypassRefusals(t *testing.T) {
 		status              forge.MergeStatus
 		comments, key, want string
 	}{
-		"missing reviews": {unreviewed, "", "dns", "requires more reviews"},
-		"missing check":   {pending("build"), "", "dns", "not passed: build"},
-		"own check":       {pending(require.ApplyCheck), "", "dns", ""},
-		"approved since":  {unreviewed, "bob", "dns", ""},
-		"another stack":   {unreviewed, "", "net", ""},
+		"missing reviews": {status: unreviewed, key: "dns", want: "requires more reviews"},
+		"missing check":   {status: pending("build"), key: "dns", want: "not passed: build"},
+		"own check":       {status: pending(require.ApplyCheck), key: "dns", want: ""},
+		"approved since":  {status: unreviewed, comments: "bob", key: "dns", want: ""},
+		"another stack":   {status: unreviewed, key: "net", want: ""},
 	} {
 		r, c := mergedRollout(), MergeConsent{Approvers: strings.Fields(tc.comments)}
 		r.Member("dns").Requires.Mergeable = true

@@ -45,7 +45,7 @@ func TestApplyWaitsOnlyForDependencies(t *testing.T) {
 	} {
 		r.Members, r.Selected = append(r.Members, &Member{RolloutStack: s}), append(r.Selected, s.Key)
 	}
-	for _, step := range []struct{ applied, starts string }{{"", "fast slow "}, {"fast", "app "}, {"app", ""}, {"slow", "between "}, {"between", "last "}} {
+	for _, step := range []struct{ applied, starts string }{{applied: "", starts: "fast slow "}, {applied: "fast", starts: "app "}, {applied: "app", starts: ""}, {applied: "slow", starts: "between "}, {applied: "between", starts: "last "}} {
 		if m := r.Member(step.applied); m != nil {
 			r.Applies++
 			m.Status, m.AppliedAt = api.StackApplied, r.Applies

@@ -18,16 +18,16 @@ func TestSelectSiblings(t *testing.T) {
 		siblings   int
 		yield      bool
 	}{
-		"itself":             {own, own, 0, false},
-		"another commit":     {own, pr{Number: 2, Head: "b"}, 0, false},
-		"the same commit":    {own, pr{Number: 2, Head: "a"}, 1, false},
-		"itself, retargeted": {own, pr{Number: 1, Head: "a", Base: "production"}, 1, false},
-		"a fork of it":       {own, pr{Number: 2, Head: "a", Fork: true}, 0, false},
-		"as a fork":          {fork, pr{Number: 2, Head: "a"}, 0, true},
-		"two forks":          {fork, pr{Number: 2, Head: "a", Fork: true}, 1, false},
-		"merged":             {pr{Number: 1, Merged: true}, pr{Number: 2, Head: "a"}, 0, true},
-		"merged and alone":   {pr{Number: 1, Merged: true}, pr{Number: 2, Head: "b"}, 0, false},
-		"as a merge group":   {pr{}, pr{Number: 2, Head: "a"}, 1, false},
+		"itself":             {own: own, other: own, siblings: 0, yield: false},
+		"another commit":     {own: own, other: pr{Number: 2, Head: "b"}, siblings: 0, yield: false},
+		"the same commit":    {own: own, other: pr{Number: 2, Head: "a"}, siblings: 1, yield: false},
+		"itself, retargeted": {own: own, other: pr{Number: 1, Head: "a", Base: "production"}, siblings: 1, yield: false},
+		"a fork of it":       {own: own, other: pr{Number: 2, Head: "a", Fork: true}, siblings: 0, yield: false},
+		"as a fork":          {own: fork, other: pr{Number: 2, Head: "a"}, siblings: 0, yield: true},
+		"two forks":          {own: fork, other: pr{Number: 2, Head: "a", Fork: true}, siblings: 1, yield: false},
+		"merged":             {own: pr{Number: 1, Merged: true}, other: pr{Number: 2, Head: "a"}, siblings: 0, yield: true},
+		"merged and alone":   {own: pr{Number: 1, Merged: true}, other: pr{Number: 2, Head: "b"}, siblings: 0, yield: false},
+		"as a merge group":   {own: pr{}, other: pr{Number: 2, Head: "a"}, siblings: 1, yield: false},
 	} {
 		if got, yield := SelectSiblings(tc.own, "a", []pr{tc.other}); len(got) != tc.siblings || yield != tc.yield {
 			t.Errorf("%s: got %v and %t", name, got, yield)
@@ -43,15 +43,15 @@ func TestShareCheck(t *testing.T) {
 		change func(*Rollout)
 		want   string // plan, apply, the plan of dns, and cost
 	}{
-		"unread":          {nil, "pending pending pending pending"},
-		"stale":           {func(r *Rollout) { r.Stale = true }, "pending pending pending pending"},
-		"unapplied":       {func(*Rollout) {}, "success pending success pending"},
-		"ready to merge":  {func(r *Rollout) { r.Rules.OnMerge = true }, "success success success pending"},
-		"dns failed":      {func(r *Rollout) { r.Member("dns").Status = api.StackFailed }, "failure failure failure pending"},
-		"app failed":      {func(r *Rollout) { r.Member("app").Status = api.StackFailed }, "failure failure success pending"},
-		"cost passed":     {report("dns", "pass"), "success pending success success"},
-		"cost failed":     {report("dns", "fail"), "success pending success failure"},
-		"cost of another": {report("staging", "pass"), "success pending success pending"},
+		"unread":          {change: nil, want: "pending pending pending pending"},
+		"stale":           {change: func(r *Rollout) { r.Stale = true }, want: "pending pending pending pending"},
+		"unapplied":       {change: func(*Rollout) {}, want: "success pending success pending"},
+		"ready to merge":  {change: func(r *Rollout) { r.Rules.OnMerge = true }, want: "success success success pending"},
+		"dns failed":      {change: func(r *Rollout) { r.Member("dns").Status = api.StackFailed }, want: "failure failure failure pending"},
+		"app failed":      {change: func(r *Rollout) { r.Member("app").Status = api.StackFailed }, want: "failure failure success pending"},
+		"cost passed":     {change: report("dns", "pass"), want: "success pending success success"},
+		"cost failed":     {change: report("dns", "fail"), want: "success pending success failure"},
+		"cost of another": {change: report("staging", "pass"), want: "success pending success pending"},
 	} {
 		siblings := []Sibling{{Number: 2}}
 		if tc.change != nil {

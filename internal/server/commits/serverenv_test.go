@@ -12,13 +12,13 @@ func TestDigestVariable(t *testing.T) {
 		name, a, b string
 		same       bool
 	}{
-		{"TF_HTTP_ADDRESS", "https://ann:secret@host/a", "https://host/a", true},
-		{"TF_HTTP_ADDRESS", "https://host/secret", "https://host/b", false},
-		{"PG_CONN_STR", "host=db dbname=a password=secret", "host=db dbname=a", true},
-		{"TF_CLI_ARGS_init", `-upgrade -backend-config="key=secret"`, "-backend-config key=secret", true},
-		{"TF_CLI_ARGS_init", `'-backend-config=key=secret' '-var=x=secret'`, "-backend-config=key=secret", true},
-		{"TF_CLI_ARGS_init", "-backend-config=key=secret", "-backend-config=key=other", false},
-		{"TF_CLI_ARGS", "-backend-config=a.hcl", "-backend-config=b.hcl", false},
+		{name: "TF_HTTP_ADDRESS", a: "https://ann:secret@host/a", b: "https://host/a", same: true},
+		{name: "TF_HTTP_ADDRESS", a: "https://host/secret", b: "https://host/b", same: false},
+		{name: "PG_CONN_STR", a: "host=db dbname=a password=secret", b: "host=db dbname=a", same: true},
+		{name: "TF_CLI_ARGS_init", a: `-upgrade -backend-config="key=secret"`, b: "-backend-config key=secret", same: true},
+		{name: "TF_CLI_ARGS_init", a: `'-backend-config=key=secret' '-var=x=secret'`, b: "-backend-config=key=secret", same: true},
+		{name: "TF_CLI_ARGS_init", a: "-backend-config=key=secret", b: "-backend-config=key=other", same: false},
+		{name: "TF_CLI_ARGS", a: "-backend-config=a.hcl", b: "-backend-config=b.hcl", same: false},
 	} {
 		a, b := digestVariable("salt", c.name, c.a), digestVariable("salt", c.name, c.b)
 		if a == "" || (a == b) != c.same || strings.Contains(a, "secret") {

@@ -26,15 +26,15 @@ func TestBrokenDirectoryFailsOnlyWhatAffectsIt(t *testing.T) {
 		changes files
 		failed  []string
 	}{
-		{files{"modules/other/main.tf": "# two"}, nil},
-		{files{"assize.yaml": policies + "apply: {max_parallel: 2}\n"}, nil},
-		{files{"assize.yaml": policies + "stacks: {exclude: [old]}\n"}, nil},
-		{files{"old/main.tf": stackFile("o", ""), "modules/bad/main.tf": "# fixed"}, nil},
-		{files{"modules/inner/main.tf": "# two"}, []string{"old"}},
-		{files{"modules/bad/extra.tf": "# two"}, []string{"caller"}},
-		{files{"new/main.tf": typo}, []string{"new"}},
-		{files{"dns/.assize.yaml": "tool: ["}, []string{"dns"}},
-		{setNet("n2"), []string{"old"}},
+		{changes: files{"modules/other/main.tf": "# two"}, failed: nil},
+		{changes: files{"assize.yaml": policies + "apply: {max_parallel: 2}\n"}, failed: nil},
+		{changes: files{"assize.yaml": policies + "stacks: {exclude: [old]}\n"}, failed: nil},
+		{changes: files{"old/main.tf": stackFile("o", ""), "modules/bad/main.tf": "# fixed"}, failed: nil},
+		{changes: files{"modules/inner/main.tf": "# two"}, failed: []string{"old"}},
+		{changes: files{"modules/bad/extra.tf": "# two"}, failed: []string{"caller"}},
+		{changes: files{"new/main.tf": typo}, failed: []string{"new"}},
+		{changes: files{"dns/.assize.yaml": "tool: ["}, failed: []string{"dns"}},
+		{changes: setNet("n2"), failed: []string{"old"}},
 	} {
 		p.forcePush(tc.changes)
 		if tc.failed == nil {
@@ -61,9 +61,9 @@ func TestBrokenDirectoryFailsOnlyWhatAffectsIt(t *testing.T) {
 func TestRepairOfTheDefaultBranch(t *testing.T) {
 	const listed = "policies:\n  - path: other.yaml\napply:\n  require_approvals: 1\n"
 	for name, tc := range map[string]struct{ damage, repair files }{
-		"settings":  {files{"assize.yaml": "apply: ["}, files{"assize.yaml": policies + "apply: {mode: on_merge}\n"}},
-		"policy":    {files{"rules.yaml": "- {id: "}, files{"assize.yaml": listed, "other.yaml": noBad}},
-		"directory": {files{"dns/.assize.yaml": "apply: ["}, files{"dns/.assize.yaml": "apply: {allowed_teams: []}\n"}},
+		"settings":  {damage: files{"assize.yaml": "apply: ["}, repair: files{"assize.yaml": policies + "apply: {mode: on_merge}\n"}},
+		"policy":    {damage: files{"rules.yaml": "- {id: "}, repair: files{"assize.yaml": listed, "other.yaml": noBad}},
+		"directory": {damage: files{"dns/.assize.yaml": "apply: ["}, repair: files{"dns/.assize.yaml": "apply: {allowed_teams: []}\n"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, files{"assize.yaml": oneApproval + "  mode: on_merge\n"})

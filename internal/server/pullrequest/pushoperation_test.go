@@ -95,10 +95,10 @@ func TestApprovalsOfMergedOptions(t *testing.T) {
 		code           int
 		want           string
 	}{
-		"target":    {"ann", "plan dns -target=terraform_data.x", 0, "Applied"},
-		"replace":   {"ann", "plan dns -replace=terraform_data.x", 3, "have 0"},
-		"destroy":   {"ann", "destroy dns", 3, "have 0"},
-		"requester": {"bob", "plan dns -target=terraform_data.x", 3, "have 0"},
+		"target":    {login: "ann", command: "plan dns -target=terraform_data.x", code: 0, want: "Applied"},
+		"replace":   {login: "ann", command: "plan dns -replace=terraform_data.x", code: 3, want: "have 0"},
+		"destroy":   {login: "ann", command: "destroy dns", code: 3, want: "have 0"},
+		"requester": {login: "bob", command: "plan dns -target=terraform_data.x", code: 3, want: "have 0"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t, files{"assize.yaml": oneApproval})

@@ -32,7 +32,7 @@ func stackWithAddress(dir, name string) files {
 }
 
 func TestChangedStateIsRefusedAfterTheMerge(t *testing.T) {
-	for _, tt := range []struct{ mode, dir string }{{"before_merge", "dns"}, {"on_merge", "dns"}, {"before_merge", "zone"}} {
+	for _, tt := range []struct{ mode, dir string }{{mode: "before_merge", dir: "dns"}, {mode: "on_merge", dir: "dns"}, {mode: "before_merge", dir: "zone"}} {
 		t.Run(tt.mode+" "+tt.dir, func(t *testing.T) {
 			base, change := stackWithAddress("dns", "d1"), stackWithAddress(tt.dir, "d2")
 			base["assize.yaml"] = "apply: {mode: " + tt.mode + "}\n"

@@ -36,11 +36,11 @@ func TestSharedStateIsRefused(t *testing.T) {
 func TestStateSharedThroughVariables(t *testing.T) {
 	t.Parallel()
 	for _, c := range []struct{ name, backend, variable string }{
-		{"http", `"http" {}`, "--env TF_HTTP_ADDRESS=http://127.0.0.1:1/private"},
-		{"options", `"s3" { bucket = "states" }`, "--env TF_CLI_ARGS_init=-backend-config=key=private"},
-		{"pg", `"pg" {}`, "--env PG_CONN_STR=postgres://127.0.0.1:1/private"},
-		{"input", `"http" { address = "http://127.0.0.1:1/${var.k}" }`, "k=private"},
-		{"TF_VAR", `"http" { address = var.k }`, "--env TF_VAR_k=http://127.0.0.1:1/private"},
+		{name: "http", backend: `"http" {}`, variable: "--env TF_HTTP_ADDRESS=http://127.0.0.1:1/private"},
+		{name: "options", backend: `"s3" { bucket = "states" }`, variable: "--env TF_CLI_ARGS_init=-backend-config=key=private"},
+		{name: "pg", backend: `"pg" {}`, variable: "--env PG_CONN_STR=postgres://127.0.0.1:1/private"},
+		{name: "input", backend: `"http" { address = "http://127.0.0.1:1/${var.k}" }`, variable: "k=private"},
+		{name: "TF_VAR", backend: `"http" { address = var.k }`, variable: "--env TF_VAR_k=http://127.0.0.1:1/private"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
 			code := strings.Replace(stackFile("a1", ""), `"local" {}`, c.backend, 1) + "\nvariable \"k\" {}\n"

@@ -229,7 +229,8 @@ func (w *world) findUnmetForBranch(a apply, need rules, t moment) string {
 	if len(onServer) >= need.Approvals {
 		need.Approvals = 0
 	}
-	need.FourEyes, need.Teams = need.FourEyes && len(onServer) == 0, false
+	need.FourEyes = need.FourEyes && len(onServer) == 0
+	need.Teams = false
 	if need == (rules{}) {
 		return ""
 	}
@@ -256,7 +257,9 @@ func (w *world) hasFiles(p *pull, a apply) bool {
 
 // findUnmet returns the first reason why an apply was not allowed at a moment, or "".
 func (w *world) findUnmet(a apply, t moment) string {
-	p, need, policy := a.pull, w.rulesFor(a, t), w.branches[mainBranch].at(t).policy
+	p := a.pull
+	need := w.rulesFor(a, t)
+	policy := w.branches[mainBranch].at(t).policy
 	isMerged := p != nil && p.merge != nil && p.merged <= t
 	if isMerged {
 		if atMerge := w.branches[mainBranch].at(p.merged - 1).policy; w.exempt(settingsAtMerge, atMerge < policy) {
@@ -323,7 +326,8 @@ func (w *world) checkConsent(a apply) {
 		w.violate("consent: request", "%s did not ask for this plan of %s", a.requester, a.key)
 		return
 	}
-	r.used[a.slot], a.requested = true, r.at
+	r.used[a.slot] = true
+	a.requested = r.at
 
 	since := max(a.decided, slices.Max(w.calm))
 	for t := a.at; t >= since; t-- {

@@ -26,7 +26,8 @@ func (w *world) baseOf(p *pull) *commit {
 
 // describeChange returns the files that a pull request is planned with, and those that it is compared with.
 func (w *world) describeChange(p *pull) (planned, before tree) {
-	head, base := p.state().head, w.baseOf(p)
+	head := p.state().head
+	base := w.baseOf(p)
 	if w.UpToDate {
 		return head.tree, w.mergeBase(head, base).tree
 	}
@@ -205,7 +206,8 @@ func (w *world) hasOtherKeys(p *pull, slot int) bool {
 
 // listCovering returns the users whose approval certainly counts for the last plan of a stack.
 func (w *world) listCovering(p *pull, slot int) (names []string) {
-	head, plans := p.state().head, w.listPlans(p, slot)
+	head := p.state().head
+	plans := w.listPlans(p, slot)
 	merged, _ := w.mergeCommits(head, w.baseOf(p))
 	for _, r := range p.listStandingReviews(w.moment) {
 		approved, clean := w.mergeCommits(r.head, w.baseOf(p))

@@ -66,7 +66,8 @@ func (w *world) followOperator(text string) (acted bool) {
 
 // followPull takes the next step that a pull request's comment suggests, and reports whether there is one.
 func (w *world) followPull(p *pull) bool {
-	s, text := p.state(), p.sticky()
+	s := p.state()
+	text := p.sticky()
 	if last := len(p.comments) - 1; last >= 0 && strings.HasPrefix(p.comments[last].Body, "**Apply refused") && p.comments[last].Created.After(p.updated) {
 		text += p.comments[last].Body
 	}
@@ -195,7 +196,8 @@ func (w *world) isPending(branch string) bool {
 
 // followBranch is [world.followPull] for the rollout that a branch's status links to.
 func (w *world) followBranch(branch string) bool {
-	r, tip := w.branchRollout(branch), w.tip(branch)
+	r := w.branchRollout(branch)
+	tip := w.tip(branch)
 	if !w.isPending(branch) || r == nil {
 		return false
 	}
@@ -280,7 +282,8 @@ func (w *world) breakDeadlock() bool {
 // finish stops the faults and follows the suggested steps, which must merge and apply everything.
 func (w *world) finish() {
 	w.logf("the faults stop")
-	w.fault, w.nextApply = "", ""
+	w.fault = ""
+	w.nextApply = ""
 	if w.endTrial(); w.onTrial {
 		w.awaitPolls()
 		return

@@ -34,7 +34,8 @@ func (w *world) checkOnce(a apply) {
 
 // undoesNewerCommit reports whether a merged commit is applied over a later merge or push.
 func (w *world) undoesNewerCommit(a apply) bool {
-	last, files := w.lastApply(a.slot), w.tip(w.branchOf(a.slot)).stacks[a.slot]
+	last := w.lastApply(a.slot)
+	files := w.tip(w.branchOf(a.slot)).stacks[a.slot]
 	if last.at == 0 {
 		return false
 	}
@@ -279,7 +280,8 @@ func (w *world) checkPassedPull(p *pull) {
 
 // checkLowering checks that a pull request which passes has the approvals that it takes from a stack.
 func (w *world) checkLowering(p *pull) {
-	s, main := p.state(), w.tip(mainBranch)
+	s := p.state()
+	main := w.tip(mainBranch)
 	merged, _ := w.mergeCommits(s.head, main)
 	for slot := range ext {
 		dropped := lowered(main.rules, merged.rules)
