@@ -7,7 +7,7 @@ SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
-.PHONY: help build image e2e-k8s cross snapshot e2e-install demo-all tools demo demo-ui screenshot demo-pr test scenarios retries race e2e e2e-pipelines e2e-clouds e2e-fargate docs chaos simulate simulate-check mutate conformance check fmt vet staticcheck lint-js bench microbench fuzz clean go-version
+.PHONY: help quick build image e2e-k8s cross snapshot e2e-install demo-all tools demo demo-ui screenshot demo-pr test scenarios retries race e2e e2e-pipelines e2e-clouds e2e-fargate docs chaos simulate simulate-check mutate conformance check fmt vet staticcheck lint-js bench microbench fuzz clean go-version
 
 # One set of flags for build, vet and test: with different flags Go compiles every dependency again,
 # and OPA and CUE take minutes. The caller's own settings must not change what is built.
@@ -31,6 +31,7 @@ SEED ?= $(shell date +%s)
 RUNS ?= 3
 ONLY ?=
 ARGS ?=
+PACKAGES := ./...
 
 # The demos and tests run OpenTofu with providers from a mirror on disk. Tests also compare with
 # conftest and opa, and run under gotest, which fails on a skipped test.
@@ -45,8 +46,21 @@ OTHER_TOOLS := $(filter-out $(LARGE_TOOLS),$(RUN_TOOLS) $(TEST_TOOLS))
 # Packages that share memory between goroutines.
 RACE_PACKAGES := $(wildcard $(addprefix ./internal/,local rollout tofu preview redact report/board server/artifact))
 
-help: ## list the targets
-	@awk -F':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-12s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+# $(call describe,HEADING,TARGETS) prints the comments that follow ## on those targets' lines.
+describe = printf '\n%s\n' '$1'; for target in $2; do \
+	printf '  make %-15s %s\n' $$target "$$(sed -n "s/^$$target:.*\#\# //p" Makefile)"; done
+FIRST_TARGETS := demo build quick test
+DEMO_TARGETS := demo-all demo-ui demo-pr
+CI_TARGETS := check scenarios e2e
+BUILD_TARGETS := tools docs screenshot cross image snapshot clean
+ALL_TARGETS = $(shell awk -F: '/^[a-z0-9-]+:.*\043\043 / { print $$1 }' Makefile)
+
+help:
+	@$(call describe,Start here,$(FIRST_TARGETS))
+	@$(call describe,More demos,$(DEMO_TARGETS))
+	@$(call describe,What CI runs,$(CI_TARGETS))
+	@$(call describe,Slower checks and benchmarks,$(filter-out $(FIRST_TARGETS) $(DEMO_TARGETS) $(CI_TARGETS) $(BUILD_TARGETS),$(ALL_TARGETS)))
+	@$(call describe,Other builds,$(BUILD_TARGETS))
 
 build: go-version ## build .bin/assize
 	@mkdir -p .bin
@@ -225,6 +239,9 @@ conformance: build ## run the go-tfe tests (docs/reference/conformance.md) and c
 	CONFORMANCE=all .bin/gotest -tags integration,e2e -count=1 -vet=off -parallel 6 -timeout 60m -run '^TestDifferen' ./e2e
 	CONFORMANCE=all .bin/gotest -tags integration,e2e -count=1 -vet=off -timeout 20m -run '^TestAWS$$' ./e2e
 
+quick: go-version ## lint your change and run the fast tests that it can affect; BASE=COMMIT compares with that commit
+	@tools/quick $(BASE)
+
 check: fmt vet staticcheck lint-js test scenarios ## linters and tests; CI also runs e2e
 
 fmt: go-version
@@ -232,11 +249,11 @@ fmt: go-version
 	[ -z "$$files" ] || { printf 'gofmt would change:\n%s\nrun: gofmt -w .\n' "$$files" >&2; exit 1; }
 
 vet: go-version
-	GOGC=400 go vet -tags integration,e2e,k8s ./...
+	GOGC=400 go vet -tags integration,e2e,k8s $(PACKAGES)
 
 staticcheck: go-version
 	@tools/build staticcheck
-	GOGC=300 .bin/staticcheck -tags integration,e2e,k8s ./...
+	GOGC=300 .bin/staticcheck -tags integration,e2e,k8s $(PACKAGES)
 
 lint-js:
 	@tools/install node_modules
