@@ -126,7 +126,7 @@ func TestQuickMergesNeedOneReviewEach(t *testing.T) {
 }
 
 // Narrations name times and the IDs of stacks, which are not part of a history.
-var incidental = regexp.MustCompile(`(\d{4}-\d\d-\d\d )?\d\d:\d\d UTC|-[0-9a-f]{8}\b`)
+var incidental = regexp.MustCompile(`(\d{4}-\d\d-\d\d )?\d\d:\d\d UTC|\d{4}-\d\d-\d\dT[\d:]+Z|-[0-9a-f]{8}\b`)
 
 func compareNarrations(t *testing.T, h history, want, got string) {
 	t.Helper()
