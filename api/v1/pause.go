@@ -27,7 +27,8 @@ type ListPauses struct{}
 // Route returns the method and path.
 func (ListPauses) Route() string { return "GET /v1/pauses" }
 
-// CreatePause adds a pause, or replaces the caller's pause that has the same reason. There can be 50.
+// CreatePause adds a pause, or replaces the caller's pause that has the same reason. It can also replace
+// the caller's pause without a reason (docs/guides/runs.md#launch-controls). There can be 50.
 type CreatePause struct {
 	LaunchControls
 }

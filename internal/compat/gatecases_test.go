@@ -191,7 +191,7 @@ func recordPausedWork(s gateSession) {
 	move.approve(reviewer)
 
 	// The source needs a new run to give up the object.
-	s.runAssize("run pause --new-runs --reason released")
+	s.runAssize("run pause --new-runs")
 	move.comment(applier, "assize apply")
 	move.awaitRollout("the copy", func(r v1.Rollout) bool {
 		return findStack(r, "destination").Status == api.StackApplied && len(r.Blockers) > 0

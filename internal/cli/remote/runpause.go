@@ -16,7 +16,8 @@ import (
 )
 
 const runPauseHelp = `Running plans and applies continue. Requires a site administrator. Other pauses
-stay in force, except your own with the same --reason, which this one replaces.
+stay in force, but this one replaces your own with the same --reason, and may
+replace your own without one.
 Flags add up: --except does not override the others.`
 
 func newRunPauseCmd(g *globals) *cobra.Command {

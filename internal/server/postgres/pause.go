@@ -85,11 +85,11 @@ func (u *Update) preparePause(ctx context.Context, l LaunchControls) error {
 	return err
 }
 
-// Without a reason, nothing says that two pauses are the same one. So a freeze of applies, or a
-// suspension, is then replaced only by its like.
+// Scripts for earlier releases narrow a pause by setting another, so one without a reason gives way to its
+// author's next. A freeze of applies, or a suspension, gives way only to its like.
 const sqlCreatePause = `
 	WITH replaced AS (
-		DELETE FROM pauses WHERE set_by = @by AND reason = @reason
+		DELETE FROM pauses WHERE set_by = @by AND reason IN (@reason, '')
 			AND (reason <> '' OR suspended = @suspended AND (pause_applies AND NOT pause_runs) = (@applies AND NOT @runs)) RETURNING id)
 	INSERT INTO pauses SELECT @id, @runs, @applies, @stacks, @suspended, @reason, @by, @at
 	WHERE (SELECT count(*) FROM pauses) - (SELECT count(*) FROM replaced) < @most`
