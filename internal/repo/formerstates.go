@@ -101,8 +101,7 @@ func (m *Moves) listBackends(ctx context.Context, key string) iter.Seq2[statemov
 			return
 		}
 
-		s, _ := m.repository.Graph.Stack(parseKey(key))
-		edits, err := m.history.checkout.ListBeforeEdits(ctx, m.history.base(), addressEditsMax, append([]string{parseKey(key).Path, ConfigName}, s.WatchPaths...)...)
+		edits, err := m.listBeforeEdits(ctx, parseKey(key))
 		if err != nil {
 			yield(statemove.Backend{}, err)
 			return
@@ -114,6 +113,21 @@ func (m *Moves) listBackends(ctx context.Context, key string) iter.Seq2[statemov
 			}
 		}
 	}
+}
+
+// listBeforeEdits returns the commits before a stack's last edits. A branch that is ahead of the base counts too,
+// because its newest address may not be applied yet.
+func (m *Moves) listBeforeEdits(ctx context.Context, k stack.Key) (commits []string, _ error) {
+	s, _ := m.repository.Graph.Stack(k)
+	paths := append([]string{k.Path, ConfigName}, s.WatchPaths...)
+	for _, tip := range slices.Compact(append([]string{m.history.base()}, m.history.tips...)) {
+		edits, err := m.history.checkout.ListBeforeEdits(ctx, tip, addressEditsMax, paths...)
+		if err != nil {
+			return nil, err
+		}
+		commits = append(commits, edits...)
+	}
+	return commits, nil
 }
 
 func (m *Moves) baseOf(k stack.Key) string { return cmp.Or(m.repository.ownBases[k], m.history.base()) }
