@@ -36,7 +36,8 @@ func (s *Stack) Read(ctx context.Context, v *Saved, b api.Binding) (*plan.Plan, 
 		return nil, err
 	}
 	s.reportStep("reading the plan")
-	raw, decode := s.loadRendered(v, b), s.decodeMarkedPlan
+	raw := s.loadRendered(v, b)
+	decode := s.decodeMarkedPlan
 	if raw == nil {
 		decode = s.decodePlan
 		if raw, err = s.Session.Show(ctx, v.copy); err != nil {
@@ -50,7 +51,8 @@ func (s *Stack) Read(ctx context.Context, v *Saved, b api.Binding) (*plan.Plan, 
 	if err != nil {
 		return nil, err
 	}
-	v.binding, v.flags = b, flags
+	v.binding = b
+	v.flags = flags
 	v.freezeVariables(p, s.Module())
 	return p, nil
 }
@@ -92,7 +94,8 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 		return nil, err
 	}
 	session := s.Session
-	session.Spool, session.Tool.Env = v.private.path, env
+	session.Spool = v.private.path
+	session.Tool.Env = env
 	if v.remote == nil { // see [Stack.CaptureApply]
 		s.captureOutput(&session)
 	}

@@ -110,13 +110,13 @@ func TestTake(t *testing.T) {
 		do   func(*stage)
 		code api.Code
 	}{
-		{"no plan", func(st *stage) { os.Remove(filepath.Join(st.dir, runner.DefaultFile)) }, api.NotFound},
-		{"no warrant", func(st *stage) { os.Remove(filepath.Join(st.dir, ".assize", "plan.warrant.json")) }, api.Stale},
-		{"a directory", func(st *stage) {
+		{name: "no plan", do: func(st *stage) { os.Remove(filepath.Join(st.dir, runner.DefaultFile)) }, code: api.NotFound},
+		{name: "no warrant", do: func(st *stage) { os.Remove(filepath.Join(st.dir, ".assize", "plan.warrant.json")) }, code: api.Stale},
+		{name: "a directory", do: func(st *stage) {
 			path := filepath.Join(st.dir, runner.DefaultFile)
 			os.Remove(path)
 			os.Mkdir(path, 0o700)
-		}, api.Invalid},
+		}, code: api.Invalid},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
@@ -142,18 +142,18 @@ func TestFailedApply(t *testing.T) {
 		want    string
 		unknown bool // the state
 	}{
-		{"it ends with an error after doing something", 3, tofutest.Fault{Exit: 1}, tofutest.Fault{}, false,
-			"tofu apply ended with exit code 1; the state has changed from serial 3 to 4: part of the plan may have been applied", false},
-		{"it ends with an error in a new stack", 0, tofutest.Fault{Exit: 1}, tofutest.Fault{}, false,
-			"tofu apply ended with exit code 1; there is a state now, with serial 1: part of the plan may have been applied", false},
-		{"it is killed", 3, tofutest.Fault{Die: true}, tofutest.Fault{}, false,
-			"tofu apply was killed (killed); the state has not changed, but the tool may have changed something that the state does not show", false},
-		{"it is interrupted", 3, tofutest.Fault{Hang: true}, tofutest.Fault{}, true,
-			"tofu apply was interrupted; the state has changed from serial 3 to 4: part of the plan may have been applied", false},
-		{"the state cannot be read", 3, tofutest.Fault{Exit: 1}, tofutest.Fault{Exit: 1}, false,
-			"tofu apply ended with exit code 1; the state cannot be read, so the outcome is unknown", true},
-		{"the state is nonsense", 3, tofutest.Fault{Exit: 1}, tofutest.Fault{Out: "hunter2"}, false,
-			"tofu apply ended with exit code 1; the state cannot be read, so the outcome is unknown", true},
+		{name: "it ends with an error after doing something", serial: 3, apply: tofutest.Fault{Exit: 1}, pull: tofutest.Fault{}, cancel: false,
+			want: "tofu apply ended with exit code 1; the state has changed from serial 3 to 4: part of the plan may have been applied", unknown: false},
+		{name: "it ends with an error in a new stack", serial: 0, apply: tofutest.Fault{Exit: 1}, pull: tofutest.Fault{}, cancel: false,
+			want: "tofu apply ended with exit code 1; there is a state now, with serial 1: part of the plan may have been applied", unknown: false},
+		{name: "it is killed", serial: 3, apply: tofutest.Fault{Die: true}, pull: tofutest.Fault{}, cancel: false,
+			want: "tofu apply was killed (killed); the state has not changed, but the tool may have changed something that the state does not show", unknown: false},
+		{name: "it is interrupted", serial: 3, apply: tofutest.Fault{Hang: true}, pull: tofutest.Fault{}, cancel: true,
+			want: "tofu apply was interrupted; the state has changed from serial 3 to 4: part of the plan may have been applied", unknown: false},
+		{name: "the state cannot be read", serial: 3, apply: tofutest.Fault{Exit: 1}, pull: tofutest.Fault{Exit: 1}, cancel: false,
+			want: "tofu apply ended with exit code 1; the state cannot be read, so the outcome is unknown", unknown: true},
+		{name: "the state is nonsense", serial: 3, apply: tofutest.Fault{Exit: 1}, pull: tofutest.Fault{Out: "hunter2"}, cancel: false,
+			want: "tofu apply ended with exit code 1; the state cannot be read, so the outcome is unknown", unknown: true},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()

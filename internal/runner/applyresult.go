@@ -38,11 +38,12 @@ func (a applyResult) toAPI() *api.ApplyResult {
 	}
 	for i := range a.plan.Changes {
 		c := &a.plan.Changes[i]
-		o, note := done, ""
+		o := done
+		note := ""
 		if a.failed {
 			o, note = a.outcomeOf(c, deposed[c.Address])
 		}
-		if o != failed && (c.Mode != "managed" || c.Action == plan.NoOp && c.Importing == nil && c.PreviousAddress == "") {
+		if o != failed && (c.Mode != "managed" || (c.Action == plan.NoOp && c.Importing == nil && c.PreviousAddress == "")) {
 			continue
 		}
 		if c.Deposed != "" {
@@ -71,7 +72,7 @@ func (a applyResult) outcomeOf(c *plan.Change, deposed []string) (outcome, strin
 	}
 	// A condition fails before or after the provider is called. With deposed objects, the
 	// error could be about any of them.
-	blamed := a.blamed[c.Address] && (len(deposed) == 0 || a.progress.Empty() && !complete)
+	blamed := a.blamed[c.Address] && (len(deposed) == 0 || (a.progress.Empty() && !complete))
 	// The old object of a replacement can be tainted too.
 	tainted := a.state != nil && a.state.IsTainted(c.Address) && slices.Contains(calls, "create") &&
 		(c.Reason != "replace_because_tainted" || completed("delete") || a.state.HasOtherDeposed(c.Address, deposed))
@@ -154,10 +155,11 @@ func (a applyResult) needsOutputs() bool {
 func (a applyResult) changedOutputs() (changed []api.OutputResult) {
 	secrets := a.plan.Secrets().With(a.state.Secrets()).ForIndex()
 	for _, o := range a.plan.Outputs {
-		if o.Action == plan.NoOp || a.failed && a.state == nil {
+		if o.Action == plan.NoOp || (a.failed && a.state == nil) {
 			continue
 		}
-		value, mask := o.After, false
+		value := o.After
+		mask := false
 		if a.state != nil {
 			value, mask = a.state.Output(o.Name)
 			if (a.failed || mark.Any(o.AfterUnknown)) && plan.Quote(value) == plan.Quote(o.Before) {

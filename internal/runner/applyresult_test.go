@@ -16,10 +16,15 @@ import (
 func TestTaintedReplacements(t *testing.T) {
 	const tainted, deposed = `{"status":"tainted","attributes":{"id":"1"}}`, `,{"deposed":"01","attributes":{"id":"0"}}`
 	for _, c := range []struct{ actions, reason, instances, want string }{
-		{"delete create", "", tainted, " (destroyed; its replacement exists and is tainted)"},
-		{"create delete", "", tainted + deposed, " (its replacement exists and is tainted; the old object is not destroyed)"},
-		{"create delete", "replace_because_tainted", tainted + deposed, " (its replacement exists and is tainted; the old object is not destroyed)"},
-		{"create delete", "replace_because_tainted", tainted, ""}, // still the old object
+		{actions: "delete create", instances: tainted, want: " (destroyed; its replacement exists and is tainted)"},
+		{actions: "create delete", instances: tainted + deposed, want: " (its replacement exists and is tainted; the old object is not destroyed)"},
+		{
+			actions:   "create delete",
+			reason:    "replace_because_tainted",
+			instances: tainted + deposed,
+			want:      " (its replacement exists and is tainted; the old object is not destroyed)",
+		},
+		{actions: "create delete", reason: "replace_because_tainted", instances: tainted, want: ""}, // still the old object
 	} {
 		state, err := statediff.Read(fmt.Appendf(nil, `{"version":4,"resources":[{"mode":"managed","type":"a","name":"b","instances":[%s]}]}`, c.instances))
 		if err != nil {

@@ -20,17 +20,17 @@ func TestBackend(t *testing.T) {
 		name, record, env string
 		moves             bool
 	}{
-		{"the same", record, "", false},
-		{"another version of the tool wrote it", strings.Replace(record, "1.12.6", "1.13.0", 1), "", false},
-		{"another password", strings.Replace(record, "hunter2", "hunter3", 1), "", false},
-		{"a token in the environment", record, "TF_HTTP_PASSWORD=x", false},
-		{"an empty variable", record, "TF_HTTP_ADDRESS=", false},
-		{"another address", strings.Replace(record, "a/1", "a/2", 1), "", true},
-		{"another type", strings.Replace(record, `"http"`, `"s3"`, 1), "", true},
-		{"none", `{"version":3}`, "", true},
-		{"an address in the environment", record, "TF_HTTP_ADDRESS=https://a/2", true},
-		{"an endpoint in the environment", record, "AWS_ENDPOINT_URL_S3=https://a", true},
-		{"a database in the environment", record, "PGHOST=b", true},
+		{name: "the same", record: record, moves: false},
+		{name: "another version of the tool wrote it", record: strings.Replace(record, "1.12.6", "1.13.0", 1), moves: false},
+		{name: "another password", record: strings.Replace(record, "hunter2", "hunter3", 1), moves: false},
+		{name: "a token in the environment", record: record, env: "TF_HTTP_PASSWORD=x", moves: false},
+		{name: "an empty variable", record: record, env: "TF_HTTP_ADDRESS=", moves: false},
+		{name: "another address", record: strings.Replace(record, "a/1", "a/2", 1), moves: true},
+		{name: "another type", record: strings.Replace(record, `"http"`, `"s3"`, 1), moves: true},
+		{name: "none", record: `{"version":3}`, moves: true},
+		{name: "an address in the environment", record: record, env: "TF_HTTP_ADDRESS=https://a/2", moves: true},
+		{name: "an endpoint in the environment", record: record, env: "AWS_ENDPOINT_URL_S3=https://a", moves: true},
+		{name: "a database in the environment", record: record, env: "PGHOST=b", moves: true},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()

@@ -38,7 +38,8 @@ func (s *Stack) initFingerprint(flags []string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	data, tool := s.Session.DataDir(), s.Session.Tool
+	data := s.Session.DataDir()
+	tool := s.Session.Tool
 	files := append(tool.ConfigFiles(), filepath.Join(data, "terraform.tfstate"), filepath.Join(data, "environment"))
 	options = slices.Concat(options.Of(tofu.Setup), options.Except(s.Session.Options).Of(tofu.Variables), flags)
 	for _, file := range append(options.Values("-backend-config"), options.Values("-var-file")...) {
@@ -69,7 +70,8 @@ func (s *Stack) initFingerprint(flags []string) (string, error) {
 	env := tool.Matching(func(name string) bool {
 		return strings.HasPrefix(name, "TF_") && !strings.HasPrefix(name, rootmodule.EnvPrefix) && !strings.HasPrefix(name, "TF_CLI_ARGS")
 	})
-	inputs.Mode, inputs.Values = "", nil
+	inputs.Mode = ""
+	inputs.Values = nil
 	if s.unit != nil { // Terragrunt names the variable files only after init
 		inputs.Variables = hashValue(tool.Variables())
 	}
@@ -131,7 +133,8 @@ func cacheKey(dir string) []byte {
 	if unlock, err := tofu.Lock(context.Background(), dir); err == nil {
 		defer unlock()
 	}
-	file, fresh := filepath.Join(dir, "plan-key"), []byte(rand.Text())
+	file := filepath.Join(dir, "plan-key")
+	fresh := []byte(rand.Text())
 	if key, err := readRegular(file); err == nil && len(key) >= len(fresh) {
 		return key
 	}

@@ -104,7 +104,8 @@ func (c CheckRun) runOnce(ctx context.Context, scratch string) checkspec.Result 
 	code, err := c.executeCommand(ctx, script, env, stdout, stderr)
 	if names := inputs.listChanges(); len(names) > 0 { // its report is not about the planned code
 		result := checkspec.Failure(c.changedInputsError(names))
-		result.Error, result.ChangedInputs = secrets.Text(result.Error), true
+		result.Error = secrets.Text(result.Error)
+		result.ChangedInputs = true
 		return result
 	}
 	if err == nil {
@@ -141,7 +142,8 @@ func (c CheckRun) prepareEnvironment(scratch string, planJSON []byte) (env []str
 		if value == "" {
 			return nil, nil, c.missingSecret(name)
 		}
-		env, values = append(env, name+"="+value), append(values, value)
+		env = append(env, name+"="+value)
+		values = append(values, value)
 	}
 	values = append(values, c.readSensitiveTexts()...)
 	search, err := c.Tool.OnPath(filepath.Join(scratch, "bin"))

@@ -70,7 +70,9 @@ func (c CheckRun) runOnCopyOfBase(ctx context.Context, scratch string) checkspec
 		return checkspec.Failure(err)
 	}
 
-	c.Root, c.Dir, c.onBase = base, dir, true
+	c.Root = base
+	c.Dir = dir
+	c.onBase = true
 	return c.RunWithoutChanges(ctx, scratch)
 }
 

@@ -30,7 +30,8 @@ var changesDirectory = lazy.Regexp(`(^|[^\w./-])(cd|pushd|-execdir|--directory|-
 
 // wrapScanners returns a PATH entry under which the installed scanners are their [scannerWrappers].
 func wrapScanners(scratch, search string, format check.Format) (string, error) {
-	dirs, wrappers := strings.TrimPrefix(search, "PATH="), filepath.Join(scratch, wrappersDir)
+	dirs := strings.TrimPrefix(search, "PATH=")
+	wrappers := filepath.Join(scratch, wrappersDir)
 	if err := os.MkdirAll(wrappers, 0o700); err != nil {
 		return "", err
 	}

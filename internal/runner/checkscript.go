@@ -48,9 +48,11 @@ var (
 // buildCommand returns the shell and its arguments. It prefers bash, because dash has no pipefail.
 func (s checkScript) buildCommand() (shell string, args []string) {
 	// The prelude has no line break, so that the shell's messages have the command's line numbers.
-	shell, prelude := "/bin/sh", `assize_scratch=${ASSIZE_REPORT%/*}; trap ': >"$assize_scratch/`+endedFile+`"' EXIT; `
+	shell = "/bin/sh"
+	prelude := `assize_scratch=${ASSIZE_REPORT%/*}; trap ': >"$assize_scratch/` + endedFile + `"' EXIT; `
 	if _, err := os.Stat("/bin/bash"); err == nil {
-		shell, args = "/bin/bash", []string{"--norc"}
+		shell = "/bin/bash"
+		args = []string{"--norc"}
 		prelude += `shopt -s xpg_echo inherit_errexit 2>/dev/null || :; ` + // as in sh
 			`command_not_found_handle() { echo "$1: not found" >&2; : >"$assize_scratch/` + missingFile + `"; return 127; }; `
 	}

@@ -57,7 +57,9 @@ func digestOwnFiles(files map[string]ownFile, outputs []string) string {
 func (c CheckRun) readOwnFiles() map[string]ownFile {
 	root := filepath.Join(c.Root, filepath.Dir(c.Name)) // as $ASSIZE_ROOT
 	c.Scans = nil                                       // a script may be scanned too
-	files, owns, walked := map[string]ownFile{}, c.Owner(), map[string]bool{}
+	files := map[string]ownFile{}
+	owns := c.Owner()
+	walked := map[string]bool{}
 	var visit func(file, name string, mode fs.FileMode)
 	visit = func(file, name string, mode fs.FileMode) {
 		if !mode.IsDir() && owns(name) {

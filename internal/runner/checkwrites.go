@@ -158,7 +158,7 @@ func (c CheckRun) unlocateGenerated(results []check.Result, before map[string]fi
 			file := realPath(filepath.Join(c.Root, filepath.FromSlash(r.File)))
 			info, err := os.Stat(file)
 			_, byHook := slices.BinarySearch(c.Generated, r.File)
-			generated[r.File] = byHook || before != nil && (err != nil || stampOf(info) != before[file])
+			generated[r.File] = byHook || (before != nil && (err != nil || stampOf(info) != before[file]))
 		}
 		results[i].Located = r.Located && !generated[r.File]
 	}

@@ -80,7 +80,8 @@ func explainCloudFailure(err error, output *OutputHead) error {
 	if match == nil {
 		return err
 	}
-	message, hint := "a policy of the server denies the plan", "change the configuration and plan again"
+	message := "a policy of the server denies the plan"
+	hint := "change the configuration and plan again"
 	switch match[1] {
 	case "soft failed":
 		message = "a soft-mandatory policy of the server denies the plan"
@@ -91,7 +92,8 @@ func explainCloudFailure(err error, output *OutputHead) error {
 		hint = "to apply it on the server: assize run override " + id + " --justification TEXT, then assize run approve " + id +
 			"; afterwards, plan the remaining stacks again"
 	case "errored":
-		message, hint = "a policy of the server could not be evaluated", "correct the policy and plan again"
+		message = "a policy of the server could not be evaluated"
+		hint = "correct the policy and plan again"
 	}
 	return &run.PolicyError{Err: problem.New(api.Refused, "%s", message).WithHint("%s", hint)}
 }
@@ -153,9 +155,10 @@ func (s *Stack) checkCloudTool(planFile, output, workspace string) error {
 			pin = r[0]
 		}
 	}
-	requirement, fix := "", ""
+	requirement := ""
+	fix := ""
 	switch {
-	case banner[1] != selection.Product(tool) && (s.tool.choice.Explicit || pin.Text != "" && s.tool.choice.Tool() != ""):
+	case banner[1] != selection.Product(tool) && (s.tool.choice.Explicit || (pin.Text != "" && s.tool.choice.Tool() != "")):
 		requirement, fix = s.tool.choice.Reason+" asks for "+selection.Product(tool), "--tool "+tool+" --tool-version "+versionSetting(pin)
 	case pin.Text == "" || banner[1] != selection.Product(tool) || (selection.Candidate{Requirements: []selection.Requirement{pin}}).Allows(banner[2]):
 		return nil

@@ -26,7 +26,7 @@ func (s *Stack) isCommandInput(in scan.FileInput, started time.Time, outputs fun
 }
 
 func isReadByCommand(in scan.FileInput, started time.Time, outputs func() map[string]bool) bool {
-	return !modifiedSince(in.Path, started) && (in.Script || in.Use == scan.UseRead && filepath.Ext(in.Path) != ".log" && !outputs()[realPath(in.Path)])
+	return !modifiedSince(in.Path, started) && (in.Script || (in.Use == scan.UseRead && filepath.Ext(in.Path) != ".log" && !outputs()[realPath(in.Path)]))
 }
 
 // BindRemoteFiles adds the files that a unit's hooks could write again for the apply: those

@@ -37,7 +37,7 @@ func (s *Stack) Convert(ctx context.Context, dir string) (*Imported, error) {
 	if s.unit != nil {
 		return nil, problem.New(api.Invalid, "%s is a Terragrunt unit, which cannot be converted", s.keyString()).WithHint("convert a stack that calls its module")
 	}
-	if entries, err := os.ReadDir(dir); err == nil && len(entries) > 0 || err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if entries, err := os.ReadDir(dir); (err == nil && len(entries) > 0) || (err != nil && !errors.Is(err, fs.ErrNotExist)) {
 		return nil, problem.New(api.Invalid, "output directory %s already exists", dir).WithHint("choose a new or empty directory with --out")
 	}
 	if err := s.ResolveTool(ctx); err != nil {

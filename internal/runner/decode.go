@@ -22,7 +22,8 @@ func (s *Stack) decodeDocument(marked []byte, flags plan.Flags, sensitive Sensit
 	p = p.WithSensitiveReads(s.SensitiveReads)
 	s.found = p.Secrets()
 	if !sensitive.IsEmpty() {
-		s.unit.redactPlan, s.unit.secretOutputs = p.Redact, sensitive.Outputs
+		s.unit.redactPlan = p.Redact
+		s.unit.secretOutputs = sensitive.Outputs
 		s.maskSecrets(s.found.Texts()...)
 	}
 	p.Flags = flags

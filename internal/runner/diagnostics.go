@@ -92,7 +92,8 @@ func (h *diagnosticWriter) Write(p []byte) (int, error) {
 			break
 		}
 		h.readLine(h.line)
-		h.line, rest = h.line[:0], rest[end+1:]
+		h.line = h.line[:0]
+		rest = rest[end+1:]
 	}
 	return h.to.Write(p)
 }

@@ -48,7 +48,8 @@ func (s *Stack) hashConfiguration(b api.Binding) (digest string, files map[strin
 		}
 		fmt.Fprintf(h, "%q %d\n", dir, len(names))
 		for _, name := range names {
-			path, one := filepath.Join(dir, name), sha256.New()
+			path := filepath.Join(dir, name)
+			one := sha256.New()
 			if s.isVolatileFile(path) {
 				continue
 			}
@@ -79,7 +80,7 @@ const filesMax = 300
 // isConfiguration reports whether the tools load the file as configuration. They skip hidden files and
 // editor backups.
 func isConfiguration(name string) bool {
-	if strings.HasPrefix(name, ".") || strings.HasSuffix(name, "~") || strings.HasPrefix(name, "#") && strings.HasSuffix(name, "#") {
+	if strings.HasPrefix(name, ".") || strings.HasSuffix(name, "~") || (strings.HasPrefix(name, "#") && strings.HasSuffix(name, "#")) {
 		return false
 	}
 	return slices.ContainsFunc(configurationSuffixes, func(suffix string) bool { return strings.HasSuffix(name, suffix) })

@@ -36,31 +36,31 @@ func TestEachInputChangesItsOwnDigest(t *testing.T) {
 		do   func(*stage)
 		want string
 	}{
-		{"nothing", func(*stage) {}, ""},
-		{"a byte of the configuration", write("main.tf", "resource {} \n"), "configuration"},
-		{"a new file", write("new.tf.json", "{}"), "configuration"},
-		{"a new file of OpenTofu", write("new.tofu", ""), "configuration"},
-		{"a file is gone", remove("other.tf"), "configuration"},
-		{"a local module", write("../modules/net/main.tf", "changed"), "configuration"},
-		{"a link's target", write("../shared.tf", "changed"), "configuration"},
-		{"a link that leads nowhere", remove("../shared.tf"), "configuration"},
-		{"a downloaded module is the plan file's business", write(".terraform/modules/far/main.tf", "changed"), ""},
-		{"a readme", write("README.md", "changed"), ""},
-		{"an editor's file", write(".#main.tf", "changed"), ""},
-		{"the lock file", write(".terraform.lock.hcl", "changed"), "lock"},
-		{"the lock file is gone", remove(".terraform.lock.hcl"), "lock"},
-		{"terraform.tfvars", write("terraform.tfvars", "a = 2"), "variables"},
-		{"a new auto.tfvars", write("z.auto.tfvars.json", "{}"), "variables"},
-		{"a named variable file", write("prod.tfvars", "a = 2"), "variables"},
-		{"a named variable file is gone", remove("prod.tfvars"), "variables"},
-		{"a variable file that is not used", write("dev.tfvars", "a = 2"), ""},
-		{"TF_VAR_a", env("TF_VAR_a=2"), "variables"},
-		{"a variable is moved from one entry to another", env("TF_VAR_b=1\nTF_VAR_c=2"), "variables"},
-		{"another environment variable", env("HOME=/nowhere"), ""},
-		{"TF_WORKSPACE", env("TF_WORKSPACE=prod"), "workspace"},
-		{"the chosen workspace", write(".terraform/environment", "prod"), "workspace"},
-		{"the tool", func(st *stage) { st.Session.Tool.Path = filepath.Join(st.dir, "main.tf") }, "tool"},
-		{"the tool's name", func(st *stage) { st.Session.Tool.Name = "terraform" }, "tool"},
+		{name: "nothing", do: func(*stage) {}, want: ""},
+		{name: "a byte of the configuration", do: write("main.tf", "resource {} \n"), want: "configuration"},
+		{name: "a new file", do: write("new.tf.json", "{}"), want: "configuration"},
+		{name: "a new file of OpenTofu", do: write("new.tofu", ""), want: "configuration"},
+		{name: "a file is gone", do: remove("other.tf"), want: "configuration"},
+		{name: "a local module", do: write("../modules/net/main.tf", "changed"), want: "configuration"},
+		{name: "a link's target", do: write("../shared.tf", "changed"), want: "configuration"},
+		{name: "a link that leads nowhere", do: remove("../shared.tf"), want: "configuration"},
+		{name: "a downloaded module is the plan file's business", do: write(".terraform/modules/far/main.tf", "changed"), want: ""},
+		{name: "a readme", do: write("README.md", "changed"), want: ""},
+		{name: "an editor's file", do: write(".#main.tf", "changed"), want: ""},
+		{name: "the lock file", do: write(".terraform.lock.hcl", "changed"), want: "lock"},
+		{name: "the lock file is gone", do: remove(".terraform.lock.hcl"), want: "lock"},
+		{name: "terraform.tfvars", do: write("terraform.tfvars", "a = 2"), want: "variables"},
+		{name: "a new auto.tfvars", do: write("z.auto.tfvars.json", "{}"), want: "variables"},
+		{name: "a named variable file", do: write("prod.tfvars", "a = 2"), want: "variables"},
+		{name: "a named variable file is gone", do: remove("prod.tfvars"), want: "variables"},
+		{name: "a variable file that is not used", do: write("dev.tfvars", "a = 2"), want: ""},
+		{name: "TF_VAR_a", do: env("TF_VAR_a=2"), want: "variables"},
+		{name: "a variable is moved from one entry to another", do: env("TF_VAR_b=1\nTF_VAR_c=2"), want: "variables"},
+		{name: "another environment variable", do: env("HOME=/nowhere"), want: ""},
+		{name: "TF_WORKSPACE", do: env("TF_WORKSPACE=prod"), want: "workspace"},
+		{name: "the chosen workspace", do: write(".terraform/environment", "prod"), want: "workspace"},
+		{name: "the tool", do: func(st *stage) { st.Session.Tool.Path = filepath.Join(st.dir, "main.tf") }, want: "tool"},
+		{name: "the tool's name", do: func(st *stage) { st.Session.Tool.Name = "terraform" }, want: "tool"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
@@ -73,9 +73,9 @@ func TestEachInputChangesItsOwnDigest(t *testing.T) {
 				name  string
 				moved bool
 			}{
-				{"configuration", before.Configuration != after.Configuration}, {"lock", before.LockFile != after.LockFile},
-				{"variables", before.Variables != after.Variables}, {"workspace", before.Workspace != after.Workspace},
-				{"tool", before.Tool != after.Tool},
+				{name: "configuration", moved: before.Configuration != after.Configuration}, {name: "lock", moved: before.LockFile != after.LockFile},
+				{name: "variables", moved: before.Variables != after.Variables}, {name: "workspace", moved: before.Workspace != after.Workspace},
+				{name: "tool", moved: before.Tool != after.Tool},
 			} {
 				if f.moved {
 					got += f.name

@@ -113,7 +113,8 @@ func setBackendAttribute(config map[string]any, name, text string) {
 			block = map[string]any{}
 			config[outer] = block
 		}
-		config, name = block, inner
+		config = block
+		name = inner
 	}
 	switch {
 	case text == "":
@@ -151,7 +152,8 @@ func (s *Stack) openByFormerPath(key, scratch string) (*tofu.Session, error) {
 	for _, name := range addressSettings {
 		value, _ := config[name].(string)
 		if replaced, ok := replacePath(value, s.settings.Path, former.Path); ok {
-			config[name], follows = replaced, true
+			config[name] = replaced
+			follows = true
 		}
 	}
 	if !follows {
@@ -173,6 +175,7 @@ func replacePath(address, dir, former string) (string, bool) {
 		if len(found) > 1 || !nested || !shared {
 			return "", false
 		}
-		dir, former = below, formerBelow
+		dir = below
+		former = formerBelow
 	}
 }

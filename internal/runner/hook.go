@@ -48,7 +48,8 @@ func (s *Stack) Hook(ctx context.Context, name string, h HookRun) error {
 	env = append(env, search, "ASSIZE_RUN_ID="+h.RunID)
 	env = append(env, s.revisionEnv(ctx)...)
 	// A hook gets copies, so that it cannot change the evaluated plan.
-	shown, planned := "", ""
+	shown := ""
+	planned := ""
 	if h.PlanJSON != nil {
 		shown = filepath.Join(p.path, "plan.json")
 		if err := os.WriteFile(shown, h.PlanJSON, 0o600); err != nil {
@@ -62,7 +63,8 @@ func (s *Stack) Hook(ctx context.Context, name string, h HookRun) error {
 		}
 	}
 	env = append(env, "ASSIZE_PLAN_JSON="+shown, "ASSIZE_PLAN_FILE="+planned)
-	variables, section := filepath.Join(p.path, "env"), filepath.Join(p.path, "comment")
+	variables := filepath.Join(p.path, "env")
+	section := filepath.Join(p.path, "comment")
 	env = append(env, "ASSIZE_ENV="+variables, "ASSIZE_COMMENT="+section)
 	s.reportStep("running the hook " + name)
 	session := s.Session

@@ -84,21 +84,41 @@ func TestFailingHooksGiveHints(t *testing.T) {
 		name, want, hint string
 		do               func(e *checkout, path string) error
 	}{
-		{"it fails", "the hook pre-plan ended with exit code 7", "", func(e *checkout, path string) error { return nil }},
-		{"it is not executable", "the hook PATH cannot be executed", "chmod +x PATH", func(e *checkout, path string) error { return os.Chmod(path, 0o600) }},
-		{"it is a directory", "the hook PATH is not a regular file", "remove it, or put a script there", func(e *checkout, path string) error {
-			return errors.Join(os.Remove(path), os.Mkdir(path, 0o700))
-		}},
-		{"it leads out", "the hook PATH is a symbolic link to a file outside ROOT", "replace the link with the script", func(e *checkout, path string) error {
-			return errors.Join(os.Remove(path), os.Symlink("/bin/true", path))
-		}},
-		{"no shebang line", "PATH is neither a script nor a program for this machine", "begin a script with #!/bin/sh", func(e *checkout, path string) error {
-			return os.WriteFile(path, []byte("exit 7\n"), 0o700)
-		}},
-		{"it leads nowhere", "PATH cannot be read: no such file or directory", "", func(e *checkout, path string) error {
+		{name: "it fails", want: "the hook pre-plan ended with exit code 7", do: func(e *checkout, path string) error { return nil }},
+		{
+			name: "it is not executable",
+			want: "the hook PATH cannot be executed",
+			hint: "chmod +x PATH",
+			do:   func(e *checkout, path string) error { return os.Chmod(path, 0o600) },
+		},
+		{
+			name: "it is a directory",
+			want: "the hook PATH is not a regular file",
+			hint: "remove it, or put a script there",
+			do: func(e *checkout, path string) error {
+				return errors.Join(os.Remove(path), os.Mkdir(path, 0o700))
+			},
+		},
+		{
+			name: "it leads out",
+			want: "the hook PATH is a symbolic link to a file outside ROOT",
+			hint: "replace the link with the script",
+			do: func(e *checkout, path string) error {
+				return errors.Join(os.Remove(path), os.Symlink("/bin/true", path))
+			},
+		},
+		{
+			name: "no shebang line",
+			want: "PATH is neither a script nor a program for this machine",
+			hint: "begin a script with #!/bin/sh",
+			do: func(e *checkout, path string) error {
+				return os.WriteFile(path, []byte("exit 7\n"), 0o700)
+			},
+		},
+		{name: "it leads nowhere", want: "PATH cannot be read: no such file or directory", do: func(e *checkout, path string) error {
 			return errors.Join(os.Remove(path), os.Symlink("gone", path))
 		}},
-		{"it leads to another script", "the hook pre-plan ended with exit code 7", "", func(e *checkout, path string) error {
+		{name: "it leads to another script", want: "the hook pre-plan ended with exit code 7", do: func(e *checkout, path string) error {
 			return errors.Join(os.Rename(path, e.pathOf("script")), os.Symlink("../../script", path))
 		}},
 	} {

@@ -54,7 +54,7 @@ func (s *Stack) setHookVariables(hook, file string) (invalid error) {
 		name, _, isPair := strings.Cut(line, "=")
 		switch {
 		case strings.TrimSpace(line) == "" || strings.HasPrefix(line, "#"):
-		case !isPair || strings.Contains(line, "\x00") || !settings.CanSetVariable(name) || controlsTool().MatchString(name) && !feedsTool().MatchString(name):
+		case !isPair || strings.Contains(line, "\x00") || !settings.CanSetVariable(name) || (controlsTool().MatchString(name) && !feedsTool().MatchString(name)):
 			invalid = problem.New(api.Invalid, "the hook %s wrote an invalid line %d to $ASSIZE_ENV: must be NAME=VALUE, with a name that is not reserved", hook, i+1).
 				WithHint("see docs/guides/configuration.md#hooks")
 		case steersBackend(name): // an apply compares them before any hook runs

@@ -36,9 +36,11 @@ func (s *Stack) initialiseDirectory(ctx context.Context, locked bool) (err error
 		return err
 	}
 	defer unlock()
-	target, restore := s.currentTarget(), s.keepSelection()
+	target := s.currentTarget()
+	restore := s.keepSelection()
 	defer func() { err = cmp.Or(err, restore()) }()
-	session, workspace := s.Session, s.configuredTarget(s.mode).Enforced()
+	session := s.Session
+	workspace := s.configuredTarget(s.mode).Enforced()
 	session.Terse = session.Terse || s.providersFetched()
 	if workspace != "" { // the tools do not select a workspace while the variable is set
 		session.Tool.Env = append(slices.Clone(session.Tool.Env), workspaceVariable+"=")
@@ -84,9 +86,11 @@ func (s *Stack) initInWorkspace(ctx context.Context, session tofu.Session, flags
 		return s.runInit(ctx, session, flags, locked)
 	}
 	var out, errs bytes.Buffer
-	attempt, upgrade := session, s.upgrade
+	attempt := session
+	upgrade := s.upgrade
 	attempt.Tool.Env = append(slices.Clone(session.Tool.Env), workspaceVariable+"="+workspace)
-	attempt.Out, attempt.Err = &out, &errs
+	attempt.Out = &out
+	attempt.Err = &errs
 	var earlier diagnostic.Report
 	if session.Recorder != nil {
 		earlier = session.Recorder.Report
@@ -108,7 +112,8 @@ func (s *Stack) runInit(ctx context.Context, session tofu.Session, flags []strin
 	s.forgetInit()
 	note := s.annotateDiagnostics(&session)
 	if s.upgrade && !locked {
-		flags, s.upgrade = append(slices.Clip(flags), "-upgrade"), false
+		flags = append(slices.Clip(flags), "-upgrade")
+		s.upgrade = false
 	}
 	err = s.initWithLogin(session, func(session tofu.Session, more ...string) error {
 		if locked {

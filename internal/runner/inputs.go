@@ -62,7 +62,8 @@ func (s *Stack) ReadInputs(ctx context.Context, planned map[string]map[string]pl
 	s.Session.Tool.Env = slices.DeleteFunc(slices.Clone(s.Session.Tool.Environ()), func(entry string) bool { return slices.Contains(earlier, entry) })
 	s.inputs = inputValues{texts: map[string]string{}, unknown: map[string]unitrun.UnknownInput{}, states: map[string]stack.State{}}
 
-	m, outputs := s.Module(), map[string]map[string]plan.Output{}
+	m := s.Module()
+	outputs := map[string]map[string]plan.Output{}
 	maps.Copy(outputs, planned)
 	given := m.Arguments(s.Session.Options.Of(tofu.Variables))
 	for _, in := range s.settings.Inputs {
@@ -134,14 +135,16 @@ func (s *Stack) setInput(m *rootmodule.Module, v rootmodule.Variable, output pla
 	text, fits := m.Text(v.Name, rootmodule.JSONValues(map[string]any{v.Name: value})[v.Name])
 	_, isString := value.(string)
 	if output.AfterUnknown == true { // every type accepts it
-		text, fits, isString = "null", true, true
+		text = "null"
+		fits = true
+		isString = true
 	}
 
 	sensitive := mark.Any(output.AfterSensitive) && !output.Public
 	switch {
 	case sensitive && !v.Sensitive:
 		return problem.New(api.Invalid, "the output is sensitive, but the variable is not").WithHint("declare the variable with sensitive = true")
-	case !fits || !isString && !v.Typed:
+	case !fits || (!isString && !v.Typed):
 		return problem.New(api.Invalid, "the variable does not have the output's type").WithHint("declare the variable with that type, or with type = any")
 	case len(text) > exportMax || strings.Contains(text, "\x00"):
 		return problem.New(api.TooLarge, "the output must be at most %d KiB, without NUL characters", exportMax>>10).WithHint("read it with terraform_remote_state")
@@ -171,7 +174,7 @@ func (s *Stack) checkInputs() error {
 	for _, in := range s.settings.Inputs {
 		text, set := s.inputs.texts[in.Variable]
 		value := values[in.Variable]
-		if !set || value.Source == api.FromEnvironment && env[rootmodule.EnvPrefix+in.Variable] == text {
+		if !set || (value.Source == api.FromEnvironment && env[rootmodule.EnvPrefix+in.Variable] == text) {
 			continue
 		}
 		source := cmp.Or(value.File, "a hook or TF_CLI_ARGS")
@@ -188,7 +191,8 @@ func (s *Stack) InputDigests(salt string) map[string]string {
 	if len(s.inputs.texts) == 0 {
 		return nil
 	}
-	digests, variables := map[string]string{}, s.Module().Variables
+	digests := map[string]string{}
+	variables := s.Module().Variables
 	for name, text := range s.inputs.texts {
 		if _, unknown := s.inputs.unknown[name]; !unknown && !variables[name].Ephemeral {
 			digests["inputs."+name] = hashValue(salt, text)

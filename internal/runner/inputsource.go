@@ -84,15 +84,21 @@ func (s *Stack) openUpstream(ctx context.Context, source settings.Effective) (*S
 	}
 
 	session := &up.Session
-	session.Out, session.Err, session.Terse, session.Plain = io.Discard, s.Session.Err, true, s.Session.Plain
-	session.Force, session.Kill, session.Recorder = s.Session.Force, s.Session.Kill, s.Session.Recorder
+	session.Out = io.Discard
+	session.Err = s.Session.Err
+	session.Terse = true
+	session.Plain = s.Session.Plain
+	session.Force = s.Session.Force
+	session.Kill = s.Session.Kill
+	session.Recorder = s.Session.Recorder
 	session.Options = up.withoutAbsentFiles(slices.Clone(session.Options.Without("-upgrade")))
 	up.Remote, up.ownSecrets = s.Remote, s.Secrets().Texts()
 	if s.Upstreams.StoredOutputs == nil {
 		err = up.FindTool(ctx)
 	} else { // a sandbox has one tool
 		env := session.Tool.Env
-		session.Tool, session.Release = s.Session.Tool, s.Session.Release
+		session.Tool = s.Session.Tool
+		session.Release = s.Session.Release
 		session.Tool.Env = env
 	}
 	if err != nil {
@@ -120,7 +126,7 @@ func (s *Stack) AttachState(ctx context.Context, scratch string) error {
 	s.maskSecrets()
 
 	name, content, declared := rootmodule.StateConfiguration(s.Session.Dir, s.Session.Tool.Name)
-	if !declared || len(flags) == 0 && !s.Session.Options.Enabled("-reconfigure", false) && pathExists(filepath.Join(s.Session.DataDir(), "terraform.tfstate")) {
+	if !declared || (len(flags) == 0 && !s.Session.Options.Enabled("-reconfigure", false) && pathExists(filepath.Join(s.Session.DataDir(), "terraform.tfstate"))) {
 		return nil
 	}
 
@@ -135,7 +141,8 @@ func (s *Stack) AttachState(ctx context.Context, scratch string) error {
 
 	session := s.Session
 	if content != nil { // Terraform 1.15 installs a configuration's providers before its backend
-		session.Dir, session.Variables = scratch, nil
+		session.Dir = scratch
+		session.Variables = nil
 		if err := WriteFile(filepath.Join(scratch, name), content); err != nil {
 			return err
 		}

@@ -68,7 +68,8 @@ func (s *Stack) listKubeconfigs(single string, several any) (files []string) {
 // The first file that defines a name counts.
 func (s *Stack) readServer(files []string, context, cluster string) string {
 	home := cmp.Or(s.Session.Tool.Getenv("HOME"), s.Session.Tool.Getenv("USERPROFILE"))
-	clusters, servers := map[string]string{}, map[string]string{}
+	clusters := map[string]string{}
+	servers := map[string]string{}
 	for _, file := range files {
 		if below, inHome := strings.CutPrefix(file, "~"); inHome {
 			file = filepath.Join(home, below)

@@ -38,7 +38,8 @@ var lockedProvider = lazy.Regexp(`(?ms)^provider "([^"]+)" \{$.*?^\}\n`)
 // mergeLockFile returns was if now changes no provider, and otherwise now plus the entries that only was
 // has. The tool sorts them on its next write.
 func mergeLockFile(was, now []byte) []byte {
-	old, rest := map[string]string{}, [][]byte{now}
+	old := map[string]string{}
+	rest := [][]byte{now}
 	for _, m := range lockedProvider().FindAllSubmatch(was, -1) {
 		old[string(m[1])] = string(m[0])
 	}

@@ -10,11 +10,11 @@ func TestGained(t *testing.T) {
 	const head = "# This file is maintained automatically by \"tofu init\".\n"
 	a, b, newer := block("x/a", "1"), block("x/b", "1"), block("x/a", "2")
 	for name, c := range map[string]struct{ was, now, want string }{
-		"first":    {"", head + "\n" + a, head + "\n" + a},
-		"the same": {head + "\n" + a, head + "\n" + a, head + "\n" + a},
-		"dropped":  {head + "\n" + a + "\n" + b, head + "\n" + a, head + "\n" + a + "\n" + b},
-		"newer":    {head + "\n" + a + "\n" + b, head + "\n" + newer, head + "\n" + newer + "\n" + b},
-		"added":    {head + "\n" + a, head + "\n" + b, head + "\n" + b + "\n" + a},
+		"first":    {was: "", now: head + "\n" + a, want: head + "\n" + a},
+		"the same": {was: head + "\n" + a, now: head + "\n" + a, want: head + "\n" + a},
+		"dropped":  {was: head + "\n" + a + "\n" + b, now: head + "\n" + a, want: head + "\n" + a + "\n" + b},
+		"newer":    {was: head + "\n" + a + "\n" + b, now: head + "\n" + newer, want: head + "\n" + newer + "\n" + b},
+		"added":    {was: head + "\n" + a, now: head + "\n" + b, want: head + "\n" + b + "\n" + a},
 	} {
 		if got := string(mergeLockFile([]byte(c.was), []byte(c.now))); got != c.want {
 			t.Errorf("%s: %q, want %q", name, got, c.want)

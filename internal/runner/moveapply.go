@@ -76,7 +76,7 @@ func (m *moveReader) backUpStates(r *statemove.Resolution) error {
 	for side, read := range m.states {
 		writes := func(e statemove.Entry) bool {
 			source, _ := e.Sides()
-			return side == m.ownSide() || side == source && e.Gone
+			return side == m.ownSide() || (side == source && e.Gone)
 		}
 		if !slices.ContainsFunc(r.Unfinished, writes) {
 			continue

@@ -55,7 +55,8 @@ func (s *Stack) RunPlan(ctx context.Context, session *tofu.Session, file string,
 	}
 	m := movePlan{moveReader: s.newMoveReader(ctx), session: session, file: file, args: args}
 	if s.Moves.observed != nil {
-		m.states[m.ownSide()], s.Moves.observed = parseState(s.Moves.observed, nil), nil
+		m.states[m.ownSide()] = parseState(s.Moves.observed, nil)
+		s.Moves.observed = nil
 	}
 	if err := m.makePlan(); err != nil || m.plan == nil {
 		return m.changes, err
@@ -93,7 +94,9 @@ type movePlan struct {
 
 // makePlan reads no other state for the entries that look finished, unless the plan shows a need.
 func (m *movePlan) makePlan() error {
-	key, declared, destroys := m.stack.keyString(), m.stack.Moves.Declared, slices.Contains(m.args, "-destroy")
+	key := m.stack.keyString()
+	declared := m.stack.Moves.Declared
+	destroys := slices.Contains(m.args, "-destroy")
 	own, err := m.ReadState(m.ownSide())
 	if err != nil {
 		return err
@@ -127,7 +130,7 @@ func (m *movePlan) runTool() (err error) {
 	} else {
 		m.changes, err = m.stack.planState(m.ctx, m.session, m.file, m.args)
 	}
-	if err != nil || !m.changes && !moves {
+	if err != nil || (!m.changes && !moves) {
 		return err
 	}
 
@@ -143,7 +146,9 @@ func (m *movePlan) runTool() (err error) {
 }
 
 func (m *movePlan) planStaged() (bool, error) {
-	s, session, r := m.stack, m.session, m.resolution
+	s := m.stack
+	session := m.session
+	r := m.resolution
 	partial := func(arg string) bool {
 		name, _, _ := strings.Cut(arg, "=")
 		return slices.Contains([]string{"-destroy", "-target", "-exclude", "-refresh-only"}, name)
@@ -187,7 +192,7 @@ func (m *movePlan) planStaged() (bool, error) {
 
 // EncryptsState reports whether the stack uses OpenTofu's encryption.
 func (s *Stack) EncryptsState() bool {
-	return s.Module().Encrypted || s.Session.Tool.Name == "tofu" && s.Session.Tool.Getenv(rootmodule.EncryptionVariable) != ""
+	return s.Module().Encrypted || (s.Session.Tool.Name == "tofu" && s.Session.Tool.Getenv(rootmodule.EncryptionVariable) != "")
 }
 
 func (m *moveReader) checkTurnover(p *plan.Plan) error {

@@ -28,7 +28,8 @@ func (s *Stack) pullPartnerState(ctx context.Context, partner *Stack) ([]byte, e
 		return partner.Session.PullUninitialised(ctx)
 	}
 	quiet := partner.Session
-	quiet.Err, quiet.Recorder = io.Discard, nil
+	quiet.Err = io.Discard
+	quiet.Recorder = nil
 	if data, err := quiet.PullUninitialised(ctx); err == nil {
 		return data, nil
 	}
@@ -78,7 +79,8 @@ func (s *Stack) isolateState(ctx context.Context, scratch string) (*tofu.Session
 	}
 	text, _ := json.Marshal(map[string]any{"terraform": block}) // decoded JSON always encodes
 	session := s.Session
-	session.Dir, session.Variables = scratch, nil
+	session.Dir = scratch
+	session.Variables = nil
 	if err := WriteFile(filepath.Join(scratch, "backend.tf.json"), text); err != nil {
 		return nil, err
 	}
@@ -95,7 +97,8 @@ func (s *Stack) openStateFile(file, scratch string) (*tofu.Session, error) {
 		return nil, nil
 	}
 	session := s.Session
-	session.Dir, session.Variables = scratch, nil
+	session.Dir = scratch
+	session.Variables = nil
 	session.Tool.Env = slices.Concat(session.Tool.Environ(), []string{stack.DataDirVariable + "=", workspaceVariable + "="})
 	return &session, os.Symlink(file, filepath.Join(scratch, "terraform.tfstate"))
 }

@@ -60,11 +60,13 @@ func (s *Stack) initWithLogin(session tofu.Session, init func(session tofu.Sessi
 	}
 
 	quiet := session
-	quiet.Out, quiet.Err, quiet.Recorder = io.Discard, io.Discard, nil
+	quiet.Out = io.Discard
+	quiet.Err = io.Discard
+	quiet.Recorder = nil
 	errReconfigure := init(quiet, "-reconfigure")
 	now := s.digestAddress(session, salt)
 	forApply := s.verifying.Address != nil // then the plan's address counts, and no state must be migrated
-	if errReconfigure != nil || !forApply && !maps.Equal(was, now) {
+	if errReconfigure != nil || (!forApply && !maps.Equal(was, now)) {
 		return errors.Join(nameNewAddress(err, was, now), WriteFile(recordFile, record)) // a migration needs the old record
 	}
 	errs.Reset()

@@ -42,7 +42,8 @@ type Setup struct {
 func Open(o Setup) (*Stack, error) {
 	e := o.Settings
 	s := &Stack{root: o.Root, settings: e, mode: o.Mode, digests: o.Digests, opened: time.Now()}
-	s.Session.Defaults, s.Session.Options = defaultOptions(e, o.Mode), o.Options
+	s.Session.Defaults = defaultOptions(e, o.Mode)
+	s.Session.Options = o.Options
 	environ, withheld := withholdCheckSecrets(o.Environ, o.CheckSecrets)
 	s.process, s.ownSecrets = tofu.StripSecrets(environ)
 	s.ownSecrets = append(s.ownSecrets, withheld...)
@@ -60,7 +61,8 @@ func Open(o Setup) (*Stack, error) {
 		return nil, problem.New(api.Invalid, "%s: workspace is %q, and env sets %s as well", s.keyString(), e.Workspace, workspaceVariable).
 			WithHint("set only one of them")
 	}
-	s.Session.Tool.Env, s.Session.Destroying = s.environFor(o.Mode), o.Destroy
+	s.Session.Tool.Env = s.environFor(o.Mode)
+	s.Session.Destroying = o.Destroy
 	if o.HostProviders {
 		s.Session.Host = tofu.NewHosting(e.ProviderHost, s.Session.Tool)
 	}

@@ -32,7 +32,8 @@ type OutputLog struct {
 func (s *Stack) OpenLog() *OutputLog {
 	l := &OutputLog{stack: s, out: s.Session.Out, errs: s.Session.Err}
 	s.log = l
-	s.Session.Out, s.Session.Err = &tee{l, l.out}, &tee{l, l.errs}
+	s.Session.Out = &tee{l, l.out}
+	s.Session.Err = &tee{l, l.errs}
 	if tofu.SameStream(l.out, l.errs) { // one writer keeps the order
 		s.Session.Err = s.Session.Out
 	}
@@ -92,7 +93,8 @@ func (l *OutputLog) releaseFile() {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if l.file != nil {
-		l.err, l.file = cmp.Or(l.err, l.clean.Close(), l.file.Close()), nil
+		l.err = cmp.Or(l.err, l.clean.Close(), l.file.Close())
+		l.file = nil
 	}
 }
 
@@ -112,7 +114,9 @@ func (l *OutputLog) relaySettings() *tofu.Relay {
 // there was no output.
 func (l *OutputLog) Close(result error) (string, error) {
 	s := l.stack
-	s.log, s.Session.Out, s.Session.Err = nil, l.out, l.errs
+	s.log = nil
+	s.Session.Out = l.out
+	s.Session.Err = l.errs
 	if l.file == nil {
 		return "", l.err
 	}

@@ -39,13 +39,15 @@ func (s *Stack) ClassifyOutputUse(reading scan.Reading, pending preview.Pending)
 		return UsesAltered
 	}
 
-	use, index := UsesUnchanged, usage.New(sources)
+	use := UsesUnchanged
+	index := usage.New(sources)
 	for key, upstream := range pending {
 		names, all := s.listPassedOutputs(key)
 		for _, r := range reading.Reads {
 			if slices.Contains(slices.Collect(maps.Values(r.States)), upstream.State) {
 				read, readsAll := index.OutputsOfBlocks(r.Kind, r.Name)
-				names, all = append(names, read...), all || readsAll
+				names = append(names, read...)
+				all = all || readsAll
 			}
 		}
 		if all {

@@ -71,7 +71,8 @@ func (b *PlanBackup) Restore() (restored bool) {
 // RenderBackup has the tool read the plan in a backup. It returns nil unless the result matches b.
 func (s *Stack) RenderBackup(ctx context.Context, backup *PlanBackup, b api.Binding) *plan.Plan {
 	quiet := s.Session
-	quiet.Recorder, quiet.Err = nil, io.Discard
+	quiet.Recorder = nil
+	quiet.Err = io.Discard
 	raw, err := quiet.Show(ctx, backup.linkPath(0))
 	if err != nil {
 		return nil

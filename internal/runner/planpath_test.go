@@ -21,9 +21,9 @@ import (
 func TestAbsoluteModuleIsBound(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct{ name, data, dir string }{
-		{"an absolute path", ".terraform", ".terraform/modules/m"},
-		{"TF_DATA_DIR holds a module", "mods", "mods/m"},
-		{"TF_DATA_DIR is the stack", ".", "modules/m"},
+		{name: "an absolute path", data: ".terraform", dir: ".terraform/modules/m"},
+		{name: "TF_DATA_DIR holds a module", data: "mods", dir: "mods/m"},
+		{name: "TF_DATA_DIR is the stack", data: ".", dir: "modules/m"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
@@ -177,14 +177,14 @@ func TestSweepFiles(t *testing.T) {
 func TestInvalidPlanPaths(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct{ file, want string }{
-		{"review.tfplan", ""}, {"./-x", ""}, {".assize/other", ""}, {"", ""}, {runner.DefaultFile, ""},
-		{"-x", "--out -x looks like a flag"},
-		{".assize/.gitignore", "--out .assize/.gitignore: a plan cannot have the name of a .gitignore file"},
-		{".assize/plan.warrant.json", "--out .assize/plan.warrant.json: a plan cannot have the name of a .warrant.json file"},
-		{"MAIN.TF", "--out MAIN.TF: a plan cannot have the name of a .tf file"},
-		{"a.auto.tfvars.json", "--out a.auto.tfvars.json: a plan cannot have the name of a .tfvars.json file"},
-		{"terraform.tfstate", "--out terraform.tfstate: a plan cannot have the name of a .tfstate file"},
-		{"nowhere/x", "--out nowhere/x: there is no directory DIR/nowhere"},
+		{file: "review.tfplan", want: ""}, {file: "./-x", want: ""}, {file: ".assize/other", want: ""}, {file: "", want: ""}, {file: runner.DefaultFile, want: ""},
+		{file: "-x", want: "--out -x looks like a flag"},
+		{file: ".assize/.gitignore", want: "--out .assize/.gitignore: a plan cannot have the name of a .gitignore file"},
+		{file: ".assize/plan.warrant.json", want: "--out .assize/plan.warrant.json: a plan cannot have the name of a .warrant.json file"},
+		{file: "MAIN.TF", want: "--out MAIN.TF: a plan cannot have the name of a .tf file"},
+		{file: "a.auto.tfvars.json", want: "--out a.auto.tfvars.json: a plan cannot have the name of a .tfvars.json file"},
+		{file: "terraform.tfstate", want: "--out terraform.tfstate: a plan cannot have the name of a .tfstate file"},
+		{file: "nowhere/x", want: "--out nowhere/x: there is no directory DIR/nowhere"},
 	} {
 		st := newStage(t, nil)
 		_, err := st.Void(tc.file)

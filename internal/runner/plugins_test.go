@@ -92,7 +92,7 @@ func TestParallelInit(t *testing.T) {
 		name   string
 		packed bool
 		rounds int
-	}{{"archives", true, 2}, {"a mirror on disk", false, 2}} {
+	}{{name: "archives", packed: true, rounds: 2}, {name: "a mirror on disk", rounds: 2}} {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
 			e := newCheckout(t, files)
@@ -237,11 +237,11 @@ func TestCacheSelection(t *testing.T) {
 		environ []string
 		want    string
 	}{
-		{[]string{"TF_PLUGIN_CACHE_DIR=" + dir}, dir},
-		{[]string{"TF_PLUGIN_CACHE_DIR=/nowhere"}, ""},
-		{[]string{"TF_PLUGIN_CACHE_DIR=relative"}, ""},
-		{[]string{"TF_PLUGIN_CACHE_DIR=", "CACHES=" + dir, "TF_CLI_CONFIG_FILE=" + e.pathOf("with.tfrc")}, filepath.Join(dir, "x")},
-		{[]string{"TF_PLUGIN_CACHE_DIR=", "TF_CLI_CONFIG_FILE=" + e.pathOf("odd.tfrc")}, ""},
+		{environ: []string{"TF_PLUGIN_CACHE_DIR=" + dir}, want: dir},
+		{environ: []string{"TF_PLUGIN_CACHE_DIR=/nowhere"}, want: ""},
+		{environ: []string{"TF_PLUGIN_CACHE_DIR=relative"}, want: ""},
+		{environ: []string{"TF_PLUGIN_CACHE_DIR=", "CACHES=" + dir, "TF_CLI_CONFIG_FILE=" + e.pathOf("with.tfrc")}, want: filepath.Join(dir, "x")},
+		{environ: []string{"TF_PLUGIN_CACHE_DIR=", "TF_CLI_CONFIG_FILE=" + e.pathOf("odd.tfrc")}, want: ""},
 	} {
 		if got := (tofu.Tool{Env: slices.Concat(e.environ, tc.environ)}).PluginCache(); got != tc.want {
 			t.Errorf("%q: got %q, want %q", tc.environ, got, tc.want)

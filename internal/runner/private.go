@@ -181,7 +181,7 @@ func sweepLeftovers(home string) {
 func sweepBeside(warrant string) {
 	base := filepath.Base(warrant)
 	sweepNamed(filepath.Dir(warrant), func(name string) bool {
-		return strings.HasPrefix(name, tempFilePrefix) || strings.HasPrefix(name, base+".") && claimedName().MatchString(name)
+		return strings.HasPrefix(name, tempFilePrefix) || (strings.HasPrefix(name, base+".") && claimedName().MatchString(name))
 	})
 }
 
@@ -192,7 +192,7 @@ func sweepNamed(dir string, ours func(name string) bool) {
 		return
 	}
 	for _, e := range entries {
-		if !ours(e.Name()) || !e.IsDir() && !e.Type().IsRegular() {
+		if !ours(e.Name()) || (!e.IsDir() && !e.Type().IsRegular()) {
 			continue
 		}
 		path := filepath.Join(dir, e.Name())

@@ -88,7 +88,7 @@ func (s *Stack) TakeRemote(ctx context.Context, p RemotePlan) (*Saved, error) {
 
 func (s *Stack) readRemote(ctx context.Context, v *Saved) error {
 	reads, err := plan.StateReads(v.remote.Document)
-	if err != nil || len(reads)+len(s.settings.Env) == 0 && s.unit == nil {
+	if err != nil || (len(reads)+len(s.settings.Env) == 0 && s.unit == nil) {
 		return err
 	}
 	if v.binding.Outputs, err = s.hashOutputs(reads, v.binding.Salt); err != nil {

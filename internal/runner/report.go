@@ -29,7 +29,8 @@ func (s *Stack) Report() diagnostic.Report {
 	r := s.Session.Recorder.Report.Merge(diagnostic.Report{Timings: s.Session.Stopwatch.Timings()}) // a copy
 	for i, d := range r.Diagnostics {
 		if position := s.positions[d.Address]; position.File != "" {
-			r.Diagnostics[i].File, r.Diagnostics[i].Line = diagnostic.Relative(s.root, s.Dir())(position.File), position.Line
+			r.Diagnostics[i].File = diagnostic.Relative(s.root, s.Dir())(position.File)
+			r.Diagnostics[i].Line = position.Line
 		}
 	}
 	return r.Limit(diagnostic.RunBytes)
@@ -65,7 +66,8 @@ func (s *Stack) redactPartialPlan(ctx context.Context, file string, show func(co
 	if unread {
 		document, _ := show(ctx)
 		if secrets, err := plan.ReadSecrets(document, s.SensitiveReads); err == nil {
-			s.found, unread = s.found.With(secrets), false
+			s.found = s.found.With(secrets)
+			unread = false
 		}
 	}
 	tracer := rootmodule.NewSecretTracer(s.Session.Dir, s.Session.DataDir(), s.Session.Tool.Name, unread)
@@ -81,7 +83,7 @@ func (s *Stack) redactPartialPlan(ctx context.Context, file string, show func(co
 	}
 	for i, d := range r.Report.Diagnostics {
 		// Some providers repeat their error without a position.
-		if aboutSecret(d) || d.Severity == api.SeverityError && d.Address+d.File+d.Snippet == "" {
+		if aboutSecret(d) || (d.Severity == api.SeverityError && d.Address+d.File+d.Snippet == "") {
 			r.Report.Diagnostics[i] = diagnostic.WithoutMessage(d)
 		}
 	}

@@ -186,7 +186,8 @@ func (s *Stack) Plan(ctx context.Context, o Options) (_ *Planned, err error) {
 			return nil, err
 		}
 	}
-	began, looks := time.Now(), s.needsRefresh(o.Flags, p.Binding.State)
+	began := time.Now()
+	looks := s.needsRefresh(o.Flags, p.Binding.State)
 	at, err := s.prepareStage(p.mirrorDir(), o)
 	if err != nil {
 		return nil, err
@@ -302,7 +303,8 @@ func (s *Stack) prepareStage(into string, o Options) (stage, error) {
 	if err != nil {
 		return at, err
 	}
-	at.native, at.session.Dir = over.Native, over.Dir
+	at.native = over.Native
+	at.session.Dir = over.Dir
 	at.session.Tool.Env = slices.Concat(at.session.Tool.Environ(), over.Environ, []string{"TF_DATA_DIR=" + s.Session.DataDir()})
 	at.session.Variables = slices.Clone(at.session.Variables)
 	for i, option := range at.session.Variables {
@@ -321,7 +323,8 @@ func (s *Stack) renderPlan(ctx context.Context, at stage, p *Planned, flags plan
 	}
 	flags.Unrefreshed = at.session.Unrefreshed()
 	flags.Moves = s.PlannedMoves()
-	p.Binding.Unrefreshed, p.Binding.Moves = flags.Unrefreshed, flags.Moves
+	p.Binding.Unrefreshed = flags.Unrefreshed
+	p.Binding.Moves = flags.Moves
 	s.reportStep("reading the plan")
 	raw, err := at.session.Show(ctx, p.file)
 	shown := raw
@@ -336,7 +339,8 @@ func (s *Stack) renderPlan(ctx context.Context, at stage, p *Planned, flags plan
 	}
 	s.RecordPlanScope(flags)
 	s.redactReport()
-	p.Binding.Document, p.Plan.Flags.Labels.GitRevision = p.Plan.Digest, p.Binding.Commit
+	p.Binding.Document = p.Plan.Digest
+	p.Plan.Flags.Labels.GitRevision = p.Binding.Commit
 	p.reads, err = plan.StateReads(raw) // native removes the previewed reads
 	return err
 }
@@ -360,7 +364,8 @@ func (s *Stack) bindInputs(p *Planned, started time.Time) (err error) {
 	if len(gate.CompareUnit(p.Binding.Unit, now.Unit)) > 0 {
 		return changedDuringPlan("the Terragrunt unit")
 	}
-	p.Binding.Inputs, p.Binding.Modules = now.Inputs, now.Modules
+	p.Binding.Inputs = now.Inputs
+	p.Binding.Modules = now.Modules
 	return cmp.Or(checkInputsUnchanged(p.Binding, now), s.refuseEditedFiles(p.Binding, started))
 }
 

@@ -225,18 +225,35 @@ func TestPlanLeavesNothing(t *testing.T) {
 		code   api.Code
 		want   string
 	}{
-		{"init fails", map[string]tofutest.Fault{"init": {Exit: 1}}, api.Unavailable, "tofu init ended with exit code 1"},
-		{"the state cannot be read", map[string]tofutest.Fault{"state pull": {Exit: 1}}, api.Unavailable, "tofu state pull ended with exit code 1"},
-		{"plan fails", map[string]tofutest.Fault{"plan": {Exit: 1}}, api.Unavailable, "tofu plan ended with exit code 1"},
-		{"show fails", map[string]tofutest.Fault{"show": {Exit: 1}}, api.Unavailable, "tofu show ended with exit code 1"},
-		{"the configuration changes under it", map[string]tofutest.Fault{"plan": {Files: map[string]string{"main.tf": "other"}}}, api.Stale,
-			"the configuration changed while the plan was being made"},
-		{"a file is added under it", map[string]tofutest.Fault{"show": {Files: map[string]string{"more.tofu": ""}}}, api.Stale,
-			"the configuration changed while the plan was being made"},
-		{"a variable changes under it", map[string]tofutest.Fault{"plan": {Files: map[string]string{"x.auto.tfvars": "a = "}}}, api.Stale,
-			"a variable file changed while the plan was being made"},
-		{"the lock file changes under it", map[string]tofutest.Fault{"plan": {Files: map[string]string{".terraform.lock.hcl": "other"}}}, api.Stale,
-			"the lock file changed while the plan was being made"},
+		{name: "init fails", faults: map[string]tofutest.Fault{"init": {Exit: 1}}, code: api.Unavailable, want: "tofu init ended with exit code 1"},
+		{
+			name:   "the state cannot be read",
+			faults: map[string]tofutest.Fault{"state pull": {Exit: 1}},
+			code:   api.Unavailable,
+			want:   "tofu state pull ended with exit code 1",
+		},
+		{name: "plan fails", faults: map[string]tofutest.Fault{"plan": {Exit: 1}}, code: api.Unavailable, want: "tofu plan ended with exit code 1"},
+		{name: "show fails", faults: map[string]tofutest.Fault{"show": {Exit: 1}}, code: api.Unavailable, want: "tofu show ended with exit code 1"},
+		{
+			name:   "the configuration changes under it",
+			faults: map[string]tofutest.Fault{"plan": {Files: map[string]string{"main.tf": "other"}}},
+			code:   api.Stale,
+			want:   "the configuration changed while the plan was being made",
+		},
+		{name: "a file is added under it", faults: map[string]tofutest.Fault{"show": {Files: map[string]string{"more.tofu": ""}}}, code: api.Stale,
+			want: "the configuration changed while the plan was being made"},
+		{
+			name:   "a variable changes under it",
+			faults: map[string]tofutest.Fault{"plan": {Files: map[string]string{"x.auto.tfvars": "a = "}}},
+			code:   api.Stale,
+			want:   "a variable file changed while the plan was being made",
+		},
+		{
+			name:   "the lock file changes under it",
+			faults: map[string]tofutest.Fault{"plan": {Files: map[string]string{".terraform.lock.hcl": "other"}}},
+			code:   api.Stale,
+			want:   "the lock file changed while the plan was being made",
+		},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()

@@ -37,7 +37,8 @@ func (s *Stack) RestoreVariables(b api.Binding, stored rootmodule.Values) error 
 		return err
 	}
 	m := s.Module()
-	current, repeated := m.Resolve(s.asPlanned(b).Variables(), s.Session.Variables), m.Arguments(given)
+	current := m.Resolve(s.asPlanned(b).Variables(), s.Session.Variables)
+	repeated := m.Arguments(given)
 	for _, name := range slices.Sorted(maps.Keys(m.Variables)) {
 		now, set := current[name]
 		planned, known := stored[name]
@@ -56,7 +57,7 @@ func (s *Stack) RestoreVariables(b api.Binding, stored rootmodule.Values) error 
 			if text, ok := m.Text(name, planned); known && ok {
 				s.restoreHookVariable(name, text)
 			}
-		} else if source == api.FromArgument && now.Source != api.FromArgument || source == api.FromEnvironment && !set {
+		} else if (source == api.FromArgument && now.Source != api.FromArgument) || (source == api.FromEnvironment && !set) {
 			s.inherited = append(s.inherited, name)
 			if text, ok := m.Text(name, planned); known && ok && source == api.FromArgument {
 				s.Session.Variables = append(s.Session.Variables, "-var="+name+"="+text)
@@ -123,7 +124,8 @@ func (s *Stack) reuseVarFiles(files []string) (given tofu.Options, err error) {
 	given, err = s.applyVariables(earlier)
 	given = s.withoutAbsentFiles(given) // any value that it held is then reported as missing
 	given = append(given, s.Session.Options.Of(tofu.Variables)...)
-	s.Session.Variables, s.inherited = slices.Concat(earlier, given), nil
+	s.Session.Variables = slices.Concat(earlier, given)
+	s.inherited = nil
 	return given, cmp.Or(err, s.checkGivenFiles())
 }
 
@@ -177,7 +179,8 @@ func (s *Stack) CheckApplyVariables() (tofu.Options, error) {
 		return nil, err
 	}
 	m := s.Module()
-	planned, changed := m.Resolve(s.Session.Tool.Variables(), s.Session.Variables), m.Arguments(given)
+	planned := m.Resolve(s.Session.Tool.Variables(), s.Session.Variables)
+	changed := m.Arguments(given)
 	for _, name := range slices.Sorted(maps.Keys(changed)) {
 		if was, set := planned[name]; !m.Variables[name].Ephemeral && (!set || !was.Equal(changed[name])) {
 			return nil, problem.New(api.Invalid, "TF_CLI_ARGS_apply gives the variable %s another value than the plan has", name).
@@ -212,7 +215,8 @@ func (s *Stack) requireEphemeral(b api.Binding, hookFollows bool) error {
 		}
 		// OpenTofu falls back to the default, which a per-mode env setting may rely on.
 		if v.Ephemeral && !set && (v.Required || s.Session.Tool.Name == "terraform" || b.Values[name].Source != api.FromEnvironment) {
-			missing, names = append(missing, v), append(names, name)
+			missing = append(missing, v)
+			names = append(names, name)
 		}
 	}
 	if len(missing) == 0 || s.Prompt != nil {
@@ -281,7 +285,7 @@ func (s *Stack) resumeVariables(d *api.DeferredPlan) error {
 	m := s.Module()
 	current := m.Resolve(s.Session.Tool.Variables(), s.Session.Variables)
 	for _, name := range slices.Concat(d.Vars, d.EnvVars) {
-		if now, set := current[name]; !set || slices.Contains(d.Vars, name) && now.Source != api.FromArgument {
+		if now, set := current[name]; !set || (slices.Contains(d.Vars, name) && now.Source != api.FromArgument) {
 			return problem.New(api.Refused, "the variable %s was set for assize plan, but this deferred stack has no plan yet that stores it", name).
 				WithHint("set it again: assize apply --var %s=VALUE", name)
 		}

@@ -54,7 +54,8 @@ func (s *Stack) SensitiveVariables() secret.Catalog {
 }
 
 func (s *Stack) variableSecrets(selects func(rootmodule.Variable) bool) secret.Catalog {
-	m, collected := s.Module(), secret.Collector{}
+	m := s.Module()
+	collected := secret.Collector{}
 	for name, value := range m.WithDefaults(m.Resolve(s.Session.Tool.Variables(), s.Session.Variables)) {
 		if selects(m.Variables[name]) {
 			var decoded any
@@ -74,7 +75,8 @@ func (s *Stack) stateSecrets(ctx context.Context) secret.Catalog {
 
 func (s *Stack) readStateContents(ctx context.Context) (*statediff.Contents, error) {
 	quiet := *s // before init, the failure is expected
-	quiet.Session.Recorder, quiet.Session.Err = nil, io.Discard
+	quiet.Session.Recorder = nil
+	quiet.Session.Err = io.Discard
 	state, raw, err := quiet.stateAfter(ctx)
 	if err != nil || *state == (api.State{}) { // then no plan or hook has read one either
 		raw = nil

@@ -74,7 +74,8 @@ func (s *Stack) generateConfiguration(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.refresh, s.positions = compiled.Refresh, compiled.Places
+	s.refresh = compiled.Refresh
+	s.positions = compiled.Places
 	return s.writeConfiguration(compiled.Config)
 }
 
@@ -292,7 +293,8 @@ func (s *Stack) fetchSchemas(ctx context.Context, required spec.Required) (print
 	}
 	defer unlock()
 	session := s.Session
-	session.Dir, session.Variables = s.schemaWorkDir(), nil
+	session.Dir = s.schemaWorkDir()
+	session.Variables = nil
 	if err := makePrivate(session.Dir); err != nil {
 		return printed, err
 	}

@@ -25,7 +25,8 @@ var googleVariables = map[string][]string{
 // hashTargets returns the current value of [api.Binding.Targets].
 func (s *Stack) hashTargets(salt string) map[string]string {
 	blocks := sync.OnceValue(func() *rootmodule.ProviderSettings {
-		module, tool := s.Module(), s.Session.Tool
+		module := s.Module()
+		tool := s.Session.Tool
 		return module.ProviderSettings(s.Session.DataDir(), tool.Name, module.Resolve(tool.Variables(), s.Session.Variables))
 	})
 

@@ -44,7 +44,8 @@ func (s *Stack) SelectTool() (selection.Choice, error) {
 	in := selection.Input{Tool: s.toolSetting(s.settings.Tool, "ASSIZE_TOOL", "the tool setting"), Version: s.toolSetting(s.settings.ToolVersion, "ASSIZE_TOOL_VERSION", "tool_version")}
 	top := s.checkoutRoot() // version files above it are personal, and a pull request would not see them
 	if dir, err := filepath.Rel(top, s.Dir()); err == nil {
-		in.Files, in.Dir = selection.FS(os.DirFS(top)), filepath.ToSlash(dir)
+		in.Files = selection.FS(os.DirFS(top))
+		in.Dir = filepath.ToSlash(dir)
 	}
 	switch name := s.tool.planned.Name; {
 	case in.Tool.Value != "":
@@ -127,7 +128,8 @@ func (s *Stack) FindTool(ctx context.Context) error {
 	}
 	_, err = os.Lstat(s.resolvePath(lockFileName))
 	s.tool.choice, s.tool.unlocked = choice, os.IsNotExist(err)
-	s.Session.Tool, s.Session.Release = tool, ""
+	s.Session.Tool = tool
+	s.Session.Release = ""
 	s.Session.Plugins = tool.PluginCache()
 	s.maskSecrets()
 	return nil
@@ -136,7 +138,8 @@ func (s *Stack) FindTool(ctx context.Context) error {
 // findPlannedTool looks for the plan's exact version. Without it, the gate explains
 // the difference.
 func (s *Stack) findPlannedTool(ctx context.Context, local toolchain.Local, choice selection.Choice) (tofu.Tool, bool) {
-	planned, candidate := s.tool.planned, choice.Candidates[0]
+	planned := s.tool.planned
+	candidate := choice.Candidates[0]
 	if planned.Name != candidate.Tool || !selection.IsExact(planned.Version) || !candidate.Allows(planned.Version) {
 		return tofu.Tool{}, false
 	}

@@ -106,7 +106,7 @@ func readsDirectory(in scan.FileInput, dir string) bool {
 		return true
 	}
 	rel, err := filepath.Rel(base, dir)
-	if err != nil || !filepath.IsLocal(rel) || in.Pattern == "" || in.Guessed && in.Pattern == "**" {
+	if err != nil || !filepath.IsLocal(rel) || in.Pattern == "" || (in.Guessed && in.Pattern == "**") {
 		return false
 	}
 	patterns := strings.Split(in.Pattern, "/")

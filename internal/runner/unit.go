@@ -161,7 +161,7 @@ func UnitCommand(planArguments []string, apply bool) []string {
 // The caller initialises the directory, and must call [Stack.StopUnit].
 func (s *Stack) StartUnit(ctx context.Context, command []string) error {
 	u := s.unit
-	if u == nil || u.run != nil && slices.Equal(u.command, command) {
+	if u == nil || (u.run != nil && slices.Equal(u.command, command)) {
 		return nil
 	}
 	s.LeaveUnit()
@@ -268,7 +268,8 @@ func (s *Stack) enterCall(call *unitrun.Call) error {
 	if err != nil {
 		return err
 	}
-	s.Session.Dir, u.atCommand = filepath.Join(u.dir, rel), call.Args[0] != "init"
+	s.Session.Dir = filepath.Join(u.dir, rel)
+	u.atCommand = call.Args[0] != "init"
 	u.calledAt = time.Now()
 	if err := s.adoptCall(call); err != nil {
 		return err
@@ -299,7 +300,8 @@ func (s *Stack) printTerragrunt(text []byte) {
 func (s *Stack) StopUnit() {
 	if u := s.unit; u != nil && u.run != nil {
 		u.run.Close()
-		u.run, u.atCommand = nil, false
+		u.run = nil
+		u.atCommand = false
 	}
 }
 
@@ -311,7 +313,10 @@ func (s *Stack) LeaveUnit() {
 	}
 	s.StopUnit()
 	s.Session.Tool.Env = slices.DeleteFunc(slices.Clone(s.Session.Tool.Env), func(entry string) bool { return slices.Contains(u.env, entry) })
-	s.Session.Dir, u.env, u.planCopy, u.ofApply = u.dir, nil, "", nil
+	s.Session.Dir = u.dir
+	u.env = nil
+	u.planCopy = ""
+	u.ofApply = nil
 }
 
 // refuseCachedState refuses a local state in Terragrunt's cache.

@@ -119,7 +119,8 @@ func (s *Stack) verifyUnitFiles(ctx context.Context, planned api.Binding) (err e
 	if now.Settings, err = s.settingsDigest(planned.Salt); err != nil {
 		return err
 	}
-	now.Unit, now.Tool.Name = cmp.Or(now.Unit, &api.BoundUnit{}), s.Session.Tool.Name
+	now.Unit = cmp.Or(now.Unit, &api.BoundUnit{})
+	now.Tool.Name = s.Session.Tool.Name
 	return run.Refuse(gate.CompareWithoutTool(planned, now))
 }
 
@@ -178,7 +179,8 @@ func (s *Stack) BindRemoteUnit(salt string) (b api.Binding, err error) {
 
 // unitInputs returns the inputs that Terragrunt has set and that a plan stores.
 func (s *Stack) unitInputs() map[string]string {
-	variables, inputs := s.Module().Variables, map[string]string{}
+	variables := s.Module().Variables
+	inputs := map[string]string{}
 	for _, entry := range s.unit.env {
 		name, value, _ := strings.Cut(entry, "=")
 		name, isInput := strings.CutPrefix(name, rootmodule.EnvPrefix)

@@ -46,18 +46,24 @@ func (w capturingWriter) Write(p []byte) (int, error) {
 // matchesOutput reports whether the unit has patterns for the output of the paused call. An errors
 // block alone does not count for an apply or import, which is never repeated.
 func (u *unit) matchesOutput() bool {
-	return u != nil && u.run != nil && (u.scanned.HasErrorHooks() || u.scanned.HandlesErrors() && (!u.atCommand || u.command[0] == "plan"))
+	return u != nil && u.run != nil && (u.scanned.HasErrorHooks() || (u.scanned.HandlesErrors() && (!u.atCommand || u.command[0] == "plan")))
 }
 
 // captureOutput copies what a session prints until restore is called.
 func (s *Stack) captureOutput(session *tofu.Session) (restore func()) {
-	out, errs := session.Out, session.Err
+	out := session.Out
+	errs := session.Err
 	if s.unit.matchesOutput() {
 		o := &s.unit.printed
-		o.out, o.err = nil, nil
-		session.Out, session.Err = capturingWriter{&o.mu, &o.out, out}, capturingWriter{&o.mu, &o.err, errs}
+		o.out = nil
+		o.err = nil
+		session.Out = capturingWriter{&o.mu, &o.out, out}
+		session.Err = capturingWriter{&o.mu, &o.err, errs}
 	}
-	return func() { session.Out, session.Err = out, errs }
+	return func() {
+		session.Out = out
+		session.Err = errs
+	}
 }
 
 // CaptureApply returns a writer that copies the log of a remote apply for the unit's error hooks.

@@ -19,7 +19,8 @@ import (
 // guardMocks runs before the tool plans. It returns the plan's arguments, and the error for a plan
 // that turns out to have changes.
 func (s *Stack) guardMocks(ctx context.Context, session *tofu.Session, args []string) (_ []string, ifChanges, err error) {
-	u, allows := s.unit, s.settings.Terragrunt.AllowsMock
+	u := s.unit
+	allows := s.settings.Terragrunt.AllowsMock
 	u.mockedInputs = nil
 	mocked := u.scanned.CheckMocks(u.outputs, allows)
 	if mocked == nil || !slices.Contains(u.command, "-destroy") {
@@ -49,7 +50,7 @@ func (s *Stack) guardMocks(ctx context.Context, session *tofu.Session, args []st
 func hasResources(ctx context.Context, session *tofu.Session) bool {
 	_, raw, err := session.Pull(ctx)
 	var state struct{ Resources []struct{} }
-	return err != nil || len(raw) > 0 && json.Unmarshal(raw, &state) != nil || len(state.Resources) > 0
+	return err != nil || (len(raw) > 0 && json.Unmarshal(raw, &state) != nil) || len(state.Resources) > 0
 }
 
 // explainDestroyMock adds the reason why a destroy cannot use a mock.

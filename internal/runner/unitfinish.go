@@ -26,7 +26,8 @@ func (s *Stack) explainTerragrunt(err error) error {
 
 // diagnoseFailure returns a failure of Terragrunt as a redacted error.
 func (s *Stack) diagnoseFailure(failure *unitrun.Failure) api.Diagnostic {
-	summary, output := "The "+describeFailure(failure), s.Session.Secrets.Text(failure.Output)
+	summary := "The " + describeFailure(failure)
+	output := s.Session.Secrets.Text(failure.Output)
 	if r := s.Session.Recorder; r != nil {
 		output = r.Secrets().Text(output)
 	}
@@ -34,7 +35,8 @@ func (s *Stack) diagnoseFailure(failure *unitrun.Failure) api.Diagnostic {
 	if len(failure.Hooks) == 0 {
 		code = diagnostic.UnitFailed
 		output = unitrun.DropConsequences(strings.ReplaceAll(output, s.root+"/", ""))
-		summary, output = strings.TrimSuffix("Terragrunt failed: "+unitrun.FindCause(output), ": "), unitrun.TrimCause(output)
+		summary = strings.TrimSuffix("Terragrunt failed: "+unitrun.FindCause(output), ": ")
+		output = unitrun.TrimCause(output)
 	}
 	return api.Diagnostic{Code: code, Severity: api.SeverityError, Step: diagnostic.StepInit, Summary: summary, Detail: output}
 }

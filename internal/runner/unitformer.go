@@ -71,7 +71,8 @@ func (f formerUses) markResource(text []byte) []byte {
 	before, _ := resource.Change.Before.(map[string]any)
 	after, _ := resource.Change.After.(map[string]any)
 	marks, _ := resource.Change.BeforeSensitive.(map[string]any)
-	traced, added := f.Arguments[(&plan.Change{Address: resource.Address}).BlockAddress()], map[string]any{}
+	traced := f.Arguments[(&plan.Change{Address: resource.Address}).BlockAddress()]
+	added := map[string]any{}
 	for name, value := range before {
 		if name == "id" { // other resources name it, and a copy of a secret is found by its value
 			continue

@@ -22,7 +22,8 @@ func (s *Stack) adoptCall(call *unitrun.Call) error {
 			s.setUnitEnv(entry)
 		}
 	}
-	command, words := call.Args[0], call.Args[1:]
+	command := call.Args[0]
+	words := call.Args[1:]
 	switch command {
 	case "destroy":
 		command = "apply"

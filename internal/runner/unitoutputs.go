@@ -56,7 +56,8 @@ func (w *outputListWriter) writeLine(line []byte) (err error) {
 	case w.inText:
 		w.inText = text != "EOT"
 	case name != nil:
-		w.inText, w.inValue = strings.HasSuffix(text, "= <<EOT"), slices.Contains(w.hidden, name[1])
+		w.inText = strings.HasSuffix(text, "= <<EOT")
+		w.inValue = slices.Contains(w.hidden, name[1])
 		if w.inValue {
 			_, err = io.WriteString(w.to, name[0]+"(sensitive)\n")
 		}

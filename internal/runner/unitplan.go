@@ -238,13 +238,15 @@ func (s *Stack) UnknownInputs() map[string]unitrun.UnknownInput {
 	if s.unit == nil || s.unit.forecast == nil {
 		return s.inputs.unknown
 	}
-	m, env := s.Module(), s.Session.Tool.Variables()
-	values, inputs := m.Resolve(env, s.Session.Variables), map[string]unitrun.UnknownInput{}
+	m := s.Module()
+	env := s.Session.Tool.Variables()
+	values := m.Resolve(env, s.Session.Variables)
+	inputs := map[string]unitrun.UnknownInput{}
 	for name := range m.Variables {
 		text := env[rootmodule.EnvPrefix+name]
 		value, set := values[name]
 		fromUnit := value.File == nullInputsFile ||
-			value.Source == api.FromEnvironment && slices.Contains(s.unit.env, rootmodule.EnvPrefix+name+"="+text)
+			(value.Source == api.FromEnvironment && slices.Contains(s.unit.env, rootmodule.EnvPrefix+name+"="+text))
 		if parts, ok := s.unit.forecast.UnknownParts(name); parts != nil && (fromUnit || !set) {
 			inputs[name] = unitrun.UnknownInput{Text: text, Unknown: parts, Entangled: !ok}
 		}
@@ -288,7 +290,8 @@ func (s *Stack) Locate(file string) string {
 	if !s.inTerragruntDir() {
 		return located
 	}
-	u, absolute := s.unit.scanned, filepath.Join(s.root, located)
+	u := s.unit.scanned
+	absolute := filepath.Join(s.root, located)
 	for _, origin := range [][2]string{{s.Session.Dir, u.Dir}, {unitrun.CopyRoot(s.unit.dir, s.Session.Dir), u.Source.Copied}} {
 		rel, err := filepath.Rel(origin[0], absolute)
 		if original := filepath.Join(origin[1], rel); err == nil && filepath.IsLocal(rel) && origin[1] != "" && pathExists(filepath.Join(s.root, original)) {

@@ -64,7 +64,8 @@ func markParts(text []byte, parts []rootmodule.Part, isOutput bool) []byte {
 	if len(parts) == 0 || json.Unmarshal(text, &change) != nil {
 		return text
 	}
-	before, after := change.BeforeSensitive, change.AfterSensitive
+	before := change.BeforeSensitive
+	after := change.AfterSensitive
 	isSet := func(leaf any) bool { return leaf != "" }
 	for _, part := range parts {
 		before, after = markLeaves(change.Before, before, part, isSet), markLeaves(change.After, after, part, isSet)

@@ -55,7 +55,8 @@ func (s *Stack) sensitiveInputs() (names []string) {
 	if !s.unit.outputs.HasSensitive() && !s.unit.expected.HasSensitive() {
 		return nil
 	}
-	variables, inputs := s.Module().Variables, s.unitInputs()
+	variables := s.Module().Variables
+	inputs := s.unitInputs()
 	for _, name := range slices.Sorted(maps.Keys(inputs)) {
 		holds := func(secret string) bool {
 			quoted, _ := json.Marshal(secret) // a string always encodes

@@ -97,7 +97,8 @@ func (s *Stack) findUnitProgram(ctx context.Context, local toolchain.Local, choi
 
 // overrideWarnings names the parts of a unit's configuration that do not take effect.
 func (s *Stack) overrideWarnings() (warnings []UnitWarning) {
-	tool, claim := s.Session.Tool, s.unitProgram()
+	tool := s.Session.Tool
+	claim := s.unitProgram()
 	running := "The unit runs with " + selection.Product(tool.Name) + " " + s.Session.Release
 	const howToSelect = "set tool and tool_version in the unit's .assize.yaml."
 	switch {

@@ -26,7 +26,8 @@ func (s *Stack) restoreVolatile() {
 		names = u.volatile.Stamps
 	}
 
-	m, inputs := s.Module(), s.unitInputs()
+	m := s.Module()
+	inputs := s.unitInputs()
 	for _, name := range names {
 		_, isInput := inputs[name]
 		if value, stored := u.pinned[name]; stored && isInput {

@@ -15,10 +15,10 @@ func TestChangedNothingNeedsProof(t *testing.T) {
 		done    int
 		want    bool
 	}{
-		{"Error acquiring the state lock", 0, true},
-		{"Saved plan is stale", 0, true},
-		{"Error acquiring the state lock", 1, false},
-		{"Plugin did not respond", 0, false}, // and the state is unknown
+		{summary: "Error acquiring the state lock", done: 0, want: true},
+		{summary: "Saved plan is stale", done: 0, want: true},
+		{summary: "Error acquiring the state lock", done: 1, want: false},
+		{summary: "Plugin did not respond", done: 0, want: false}, // and the state is unknown
 	} {
 		if got := a.changedNothing(&api.ApplyResult{Done: api.AddressList{Count: c.done}}, []api.Diagnostic{{Summary: c.summary}}); got != c.want {
 			t.Errorf("%+v: got %t", c, got)

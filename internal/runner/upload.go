@@ -22,7 +22,7 @@ func (s *Stack) ReadOutside(root string, edited ...string) (*scan.FileInput, err
 	for _, in := range inputs {
 		readsEdited := in.Pattern == "" && !in.Guessed && !in.Mentioned &&
 			filepath.Dir(in.Path) == realPath(s.Session.Dir) && slices.Contains(edited, filepath.Base(in.Path))
-		if readsEdited || in.Relative && !slices.ContainsFunc(available, func(dir string) bool { return isInside(dir, in.Path) }) {
+		if readsEdited || (in.Relative && !slices.ContainsFunc(available, func(dir string) bool { return isInside(dir, in.Path) })) {
 			in.Path, err = filepath.Rel(realPath(s.Session.Dir), in.Path)
 			return &in, err
 		}

@@ -37,7 +37,8 @@ func (s *Stack) hashOutputs(reads []plan.StateRead, salt string) (map[string]str
 	if err != nil {
 		return nil, err
 	}
-	index, digests := usage.New(sources), map[string]string{}
+	index := usage.New(sources)
+	digests := map[string]string{}
 	maps.Copy(digests, s.passedOutputs(salt))
 	for _, r := range reads {
 		used := usedOutputs(index, r)
@@ -75,7 +76,7 @@ func (s *Stack) VerifyUpstream(ctx context.Context, v *Saved, p *plan.Plan) (map
 		digests, err = s.hashOutputs(current, planned.Salt)
 	}
 	// With flags such as -target, a plan may hold old values that it did not read.
-	if err != nil || len(narrowingFlags(planned)) > 0 && !maps.Equal(digests, planned.Outputs) {
+	if err != nil || (len(narrowingFlags(planned)) > 0 && !maps.Equal(digests, planned.Outputs)) {
 		if current, err = s.readByPlanning(ctx, v, p); err == nil {
 			current = slices.DeleteFunc(current, func(c plan.StateRead) bool {
 				return !slices.ContainsFunc(reads, func(r plan.StateRead) bool { return r.Address == c.Address })
@@ -125,7 +126,8 @@ func (s *Stack) readDirectly(ctx context.Context, v *Saved, reads []plan.StateRe
 	})
 	session := s.Session
 	session.Variables = nil
-	session.Dir, session.Err = filepath.Join(v.private.path, "upstream"), io.Discard
+	session.Dir = filepath.Join(v.private.path, "upstream")
+	session.Err = io.Discard
 	session.Tool.Env = slices.Concat(session.Tool.Environ(), []string{"TF_DATA_DIR=", workspaceVariable + "="})
 	if err != nil {
 		return nil, err

@@ -44,7 +44,8 @@ func (s *Stack) setVariables(base []string) error {
 	for _, file := range s.settings.VarFiles {
 		options = append(options, varFileOption+s.varFile(file))
 	}
-	s.Session.Variables, s.inherited = append(options, s.Session.Options.Of(tofu.Variables)...), nil
+	s.Session.Variables = append(options, s.Session.Options.Of(tofu.Variables)...)
+	s.inherited = nil
 	return err
 }
 
@@ -168,7 +169,8 @@ func (s *Stack) hashVariables(b api.Binding) (digest string, bound map[string]ap
 		return digest, nil, err
 	}
 	m := s.Module()
-	bound, digests := map[string]api.BoundVariable{}, map[string]string{}
+	bound = map[string]api.BoundVariable{}
+	digests := map[string]string{}
 	env := s.asPlanned(b).Variables()
 	for name, value := range m.Resolve(env, s.Session.Variables) {
 		if _, isInput := s.inputs.texts[name]; isInput && value.Source == api.FromEnvironment {
@@ -189,7 +191,7 @@ func (s *Stack) hashVariables(b api.Binding) (digest string, bound map[string]ap
 	}
 	if b.Unit != nil {
 		maps.DeleteFunc(bound, func(name string, v api.BoundVariable) bool {
-			return slices.Contains(b.Unit.Unknown, name) || slices.Contains(b.Unit.Volatile, name) && v.Source == api.FromEnvironment
+			return slices.Contains(b.Unit.Unknown, name) || (slices.Contains(b.Unit.Volatile, name) && v.Source == api.FromEnvironment)
 		})
 	}
 	for name, v := range bound {

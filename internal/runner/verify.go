@@ -18,7 +18,9 @@ import (
 // a different tool or lock file must not be run at all (docs/concepts/warrant.md#apply-steps).
 func (s *Stack) Verify(ctx context.Context, planned api.Binding, planDigest string, from api.Provenance) (api.Binding, error) {
 	query := planned
-	query.Plan, query.Document, query.Provenance = planDigest, "", from
+	query.Plan = planDigest
+	query.Document = ""
+	query.Provenance = from
 	s.verifying = planned
 	defer func() { s.verifying = api.Binding{} }()
 	if err := s.runHooksFirst(ctx, planned, query); err != nil {
@@ -58,7 +60,7 @@ func (s *Stack) Verify(ctx context.Context, planned api.Binding, planDigest stri
 
 // hasApplyHooks reports whether a hook may run between the verification of a plan and its apply.
 func (s *Stack) hasApplyHooks() bool {
-	return s.HasHook("pre-apply") || s.unit != nil && s.unit.scanned.HasHooks()
+	return s.HasHook("pre-apply") || (s.unit != nil && s.unit.scanned.HasHooks())
 }
 
 // VerifyFiles is the part of [Stack.Verify] that needs no variables and runs no hook.
@@ -78,7 +80,8 @@ func (s *Stack) VerifyFiles(ctx context.Context, planned api.Binding) (err error
 		return err
 	}
 	if hasEditedFile(planned.Files, files) {
-		now.Configuration, now.Files = digest, files
+		now.Configuration = digest
+		now.Files = files
 	}
 	return run.Refuse(append(gate.CompareWithoutTool(planned, now), gate.CompareConfiguration(planned, now)...))
 }
@@ -101,7 +104,9 @@ func (s *Stack) Recheck(planned, observed api.Binding) error {
 	if err != nil {
 		return err
 	}
-	now.Tool.Version, now.State, now.StateDigest = observed.Tool.Version, observed.State, observed.StateDigest
+	now.Tool.Version = observed.Tool.Version
+	now.State = observed.State
+	now.StateDigest = observed.StateDigest
 	return run.Refuse(gate.Compare(planned, now))
 }
 

@@ -128,7 +128,8 @@ func isDirectory(name string) bool {
 
 // bindWatched records the watched paths of a new plan, and their files.
 func (s *Stack) bindWatched(p *Planned, watched scan.Watched, started time.Time) error {
-	b, paths := &p.Binding, s.watchedPaths(&watched)
+	b := &p.Binding
+	paths := s.watchedPaths(&watched)
 	if len(paths) == 0 {
 		return nil
 	}
@@ -137,7 +138,8 @@ func (s *Stack) bindWatched(p *Planned, watched scan.Watched, started time.Time)
 		started = s.opened
 	}
 
-	files, reads := listing{}, map[api.FileRead]bool{}
+	files := listing{}
+	reads := map[api.FileRead]bool{}
 	for _, w := range paths {
 		some, err := s.watchedReads(files, w, b.Written, started)
 		if err != nil {
@@ -150,7 +152,8 @@ func (s *Stack) bindWatched(p *Planned, watched scan.Watched, started time.Time)
 	for _, read := range b.Reads {
 		delete(reads, read)
 	}
-	b.Watched, b.Inputs = sortedReads(reads), map[string]string{}
+	b.Watched = sortedReads(reads)
+	b.Inputs = map[string]string{}
 	return s.hashWatched(*b, b.Inputs, nil)
 }
 
@@ -252,7 +255,7 @@ func (s *Stack) watchedReads(l listing, w scan.WatchedPath, written []string, st
 	byFile := w.Pattern == "" || holdsStack
 	hasSource := false
 	for file, state := range files {
-		guessed := w.Source == scan.FromCommand && (w.Pattern == "" || holdsStack) || holdsStack && state == gitUntracked
+		guessed := (w.Source == scan.FromCommand && (w.Pattern == "" || holdsStack)) || (holdsStack && state == gitUntracked)
 		if state != gitTracked && (guessed || modifiedSince(file, started)) {
 			byFile = true
 			continue
@@ -273,7 +276,8 @@ func (s *Stack) watchedReads(l listing, w scan.WatchedPath, written []string, st
 // unboundFilter returns a test for outputs, and for the stack's files that are bound in another way.
 // A file that Git tracks is an output only if its whole name is known.
 func (s *Stack) unboundFilter(written []string) func(file string, state tracking) bool {
-	dir, data := realPath(s.Dir()), realPath(s.Session.DataDir())+string(filepath.Separator)
+	dir := realPath(s.Dir())
+	data := realPath(s.Session.DataDir()) + string(filepath.Separator)
 	return func(file string, state tracking) bool {
 		if name := filepath.Base(file); filepath.Dir(file) == dir && (isConfiguration(name) || isVariables(name)) {
 			return true
@@ -285,7 +289,7 @@ func (s *Stack) unboundFilter(written []string) func(file string, state tracking
 		real := filepath.ToSlash(realPath(file))
 		return slices.ContainsFunc(written, func(glob string) bool {
 			glob = path.Join(quotePath(dir), glob)
-			return glob == quotePath(real) || state != gitTracked && doublestar.MatchUnvalidated(glob, real)
+			return glob == quotePath(real) || (state != gitTracked && doublestar.MatchUnvalidated(glob, real))
 		})
 	}
 }
@@ -293,7 +297,8 @@ func (s *Stack) unboundFilter(written []string) func(file string, state tracking
 // hashWatched adds the files that b's watched paths match now. An untracked file that the
 // applies of this command may have written counts as it was at the plan.
 func (s *Stack) hashWatched(b api.Binding, digests map[string]string, applies *FirstApply) error {
-	l, isUnbound := listing{}, s.unboundFilter(b.Written)
+	l := listing{}
+	isUnbound := s.unboundFilter(b.Written)
 	for _, read := range b.Watched {
 		files, err := l.match(s.inputPath(read.Path), read.Pattern)
 		if err != nil {
@@ -303,8 +308,8 @@ func (s *Stack) hashWatched(b api.Binding, digests map[string]string, applies *F
 			name := strings.ToValidUTF8(s.portablePath(file), "?")
 			planned, existed := b.Inputs[name]
 			switch {
-			case digests[name] != "" || !existed && isUnbound(file, state):
-			case !applies.mayHaveWritten(file) || state == gitTracked || state == outsideGit && existed:
+			case digests[name] != "" || (!existed && isUnbound(file, state)):
+			case !applies.mayHaveWritten(file) || state == gitTracked || (state == outsideGit && existed):
 				err = addDigest(digests, name, file, b.Salt)
 			case existed:
 				digests[name] = planned

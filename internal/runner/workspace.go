@@ -52,7 +52,7 @@ func (s *Stack) unitVariables() map[string]string {
 // checkWorkspace refuses a directory that init has left in another workspace than the target's.
 func (s *Stack) checkWorkspace(want stack.Target) error {
 	got, err := s.Session.Workspace()
-	if err != nil || got == want.Workspace || want.ChosenBy <= stack.BySelection && s.backendSelects() {
+	if err != nil || got == want.Workspace || (want.ChosenBy <= stack.BySelection && s.backendSelects()) {
 		return err
 	}
 
@@ -138,8 +138,8 @@ func (s *Stack) ExternalWorkspace() (name string, fromVariable bool) {
 // destroy, because no setting would catch a typo. The local backend creates it in init, without a state.
 func (s *Stack) newWorkspaceWarnings(b api.Binding) []string {
 	_, fromVariable := s.ExternalWorkspace()
-	unchecked := s.settings.WorkspaceFromKey() || fromVariable && slices.Contains(b.Flags, "-destroy")
-	if !unchecked || !s.createdWorkspace && b.State.Lineage != "" {
+	unchecked := s.settings.WorkspaceFromKey() || (fromVariable && slices.Contains(b.Flags, "-destroy"))
+	if !unchecked || (!s.createdWorkspace && b.State.Lineage != "") {
 		return nil
 	}
 	return []string{fmt.Sprintf("the workspace %q is new; check its spelling", b.Workspace)}
@@ -151,11 +151,14 @@ func (s *Stack) checkImpliedWorkspace() error {
 		return nil
 	}
 	bare := stack.ResolveTarget(stack.TargetFacts{Process: s.inheritedValue, Selection: func(string) string { return s.usersSelection() }})
-	name, source, undo := bare.Named(), workspaceVariable, "unset "+workspaceVariable
+	name := bare.Named()
+	source := workspaceVariable
+	undo := "unset " + workspaceVariable
 	if bare.ChosenBy == stack.BySelection {
-		source, undo = "the tool", "run "+s.Session.UserCommand()+" workspace select default"
+		source = "the tool"
+		undo = "run " + s.Session.UserCommand() + " workspace select default"
 	}
-	if name == "" || bare.ChosenBy == stack.BySelection && s.settings.Instance != "" { // the bare tool has another data directory
+	if name == "" || (bare.ChosenBy == stack.BySelection && s.settings.Instance != "") { // the bare tool has another data directory
 		return nil
 	}
 	return problem.New(api.Conflict, "%s: %s selects the workspace %q, but with backend_config and no workspace setting the stack uses default", s.keyString(), source, name).

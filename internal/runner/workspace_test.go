@@ -28,12 +28,30 @@ resource "terraform_data" "x" { input = terraform.workspace }
 		environ string
 		want    string
 	}{
-		{"it is selected, whatever TF_WORKSPACE says", settings.Effective{Instance: "blue", Workspace: "blue"}, "TF_WORKSPACE=green", "blue"},
-		{"an ad hoc key", settings.Effective{Instance: "mine", Workspace: "mine"}, "", "mine"},
-		{"an instance with another workspace", settings.Effective{Instance: "prod", Workspace: "blue", BackendConfig: []string{"path=x.tfstate"}}, "", "blue"},
-		{"none with a backend_config", settings.Effective{BackendConfig: []string{"path=x.tfstate"}}, "TF_WORKSPACE=default", "default"},
-		{"none without", settings.Effective{}, "TF_WORKSPACE=green", "green"},
-		{"env says it", settings.Effective{BackendConfig: []string{"path=x.tfstate"}, Env: map[string]settings.PerMode{"TF_WORKSPACE": forEachMode("black")}}, "", "black"},
+		{
+			name:    "it is selected, whatever TF_WORKSPACE says",
+			s:       settings.Effective{Instance: "blue", Workspace: "blue"},
+			environ: "TF_WORKSPACE=green",
+			want:    "blue",
+		},
+		{name: "an ad hoc key", s: settings.Effective{Instance: "mine", Workspace: "mine"}, want: "mine"},
+		{
+			name: "an instance with another workspace",
+			s:    settings.Effective{Instance: "prod", Workspace: "blue", BackendConfig: []string{"path=x.tfstate"}},
+			want: "blue",
+		},
+		{
+			name:    "none with a backend_config",
+			s:       settings.Effective{BackendConfig: []string{"path=x.tfstate"}},
+			environ: "TF_WORKSPACE=default",
+			want:    "default",
+		},
+		{name: "none without", s: settings.Effective{}, environ: "TF_WORKSPACE=green", want: "green"},
+		{
+			name: "env says it",
+			s:    settings.Effective{BackendConfig: []string{"path=x.tfstate"}, Env: map[string]settings.PerMode{"TF_WORKSPACE": forEachMode("black")}},
+			want: "black",
+		},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
@@ -113,11 +131,11 @@ func TestDataDirOfTheUser(t *testing.T) {
 	t.Parallel()
 	e := newCheckout(t, map[string]string{"s/main.tf": ""})
 	for _, tc := range []struct{ instance, variable, want string }{
-		{"", "", "s/.terraform"},
-		{"", "TF_DATA_DIR=data", "s/data"},
-		{"prod", "", "s/.assize/instances/prod/terraform"},
-		{"prod", "TF_DATA_DIR=data", "s/data/prod"},
-		{"prod", "TF_DATA_DIR=" + e.pathOf("all"), "all/prod"},
+		{instance: "", want: "s/.terraform"},
+		{instance: "", variable: "TF_DATA_DIR=data", want: "s/data"},
+		{instance: "prod", want: "s/.assize/instances/prod/terraform"},
+		{instance: "prod", variable: "TF_DATA_DIR=data", want: "s/data/prod"},
+		{instance: "prod", variable: "TF_DATA_DIR=" + e.pathOf("all"), want: "all/prod"},
 	} {
 		st := e.openStack(settings.Plan, settings.Effective{Path: "s", Instance: tc.instance}, tc.variable)
 		if got := st.Session.DataDir(); got != e.pathOf(tc.want) {
