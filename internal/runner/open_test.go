@@ -116,7 +116,7 @@ func (o *opened) applySaved(was api.Binding) []problem.Notice {
 	if err := o.RestoreVariables(was, saved.Variables()); err != nil {
 		o.t.Fatal(err)
 	}
-	now, err := o.HashInputs(api.Binding{Plan: saved.Digest, Mode: was.Mode, Salt: was.Salt, VarFiles: was.VarFiles, Values: was.Values, Flags: was.Flags})
+	now, err := o.HashInputs(api.Binding{Plan: saved.Digest, Mode: was.Mode, Salt: was.Salt, VarFiles: was.VarFiles, Values: was.Values, Flags: was.Flags, Address: was.Address})
 	if err != nil {
 		o.t.Fatal(err)
 	}
