@@ -60,6 +60,7 @@ func TestAddressesAndLogins(t *testing.T) {
 		"provider's cluster":      {backend: "local", provider: "helm", plan: job{env: "KUBE_CONFIG_PATH=reader"}, apply: job{env: "KUBE_CONFIG_PATH=other"}, refusal: "another cluster"},
 		"provider's project":      {backend: "local", provider: "google", plan: job{env: "GOOGLE_PROJECT=a"}, apply: job{env: "GCLOUD_PROJECT=b"}, refusal: "another project"},
 		"login's project":         {backend: "local", provider: "google", plan: job{env: "GOOGLE_PROJECT=a"}, apply: job{env: "GOOGLE_PROJECT=a GCLOUD_PROJECT=b"}},
+		"provider's region":       {backend: "local", provider: "aws", apply: job{env: "AWS_REGION=b"}, refusal: "$AWS_REGION added"},
 		"provider's subscription": {backend: "local", provider: "azurerm", apply: job{env: "ARM_SUBSCRIPTION_ID=b"}, refusal: "provider has changed since the plan was made: $ARM_SUBSCRIPTION_ID added"},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -247,10 +247,10 @@ resource "terraform_data" "x" {
 	if got := e.readFile("s/seen"); got != "d two\n" {
 		t.Errorf("the apply ran with %q", got)
 	}
-	// The command's own environment is compared too, except for undeclared variables.
-	for variable, refusals := range map[string]int{"AWS_REGION=elsewhere": 1, "TF_VAR_other=1": 0} {
+	// Of the command's own environment, what the stack does not use is not compared.
+	for _, variable := range []string{"AWS_REGION=elsewhere", "TF_VAR_other=1"} {
 		was = e.openStack(settings.Plan, s).planAndSave(runner.Options{}).Binding
-		if moved := e.openStack(settings.Apply, s, variable).applySaved(was); len(moved) != refusals {
+		if moved := e.openStack(settings.Apply, s, variable).applySaved(was); len(moved) > 0 {
 			t.Errorf("%s: %+v", variable, moved)
 		}
 	}
