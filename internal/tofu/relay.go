@@ -55,7 +55,8 @@ func (r *Relay) startProcess(p *spool, c *call) (stop func()) {
 }
 
 // standbyScript holds the request until its input ends, and only then starts the relay.
-const standbyScript = `read -r request; read -r pid; read -r end; printf '%s\n' "$request" "$pid" | "$0" "$1"`
+// A repeated apply sends a second PID.
+const standbyScript = `read -r request; while read -r line; do pid=$line; done; printf '%s\n' "$request" "$pid" | "$0" "$1"`
 
 // relayCommand lets a shell stand by, if there is one: it needs far less memory than this program.
 func relayCommand(program string) *exec.Cmd {
