@@ -38,9 +38,8 @@ func (c *Control) AdoptSurvivingState(ctx context.Context, who identity.Principa
 		return postgres.StateVersion{}, err
 	}
 	defer body.Close()
-	if x.LaterName != "" && !in.Force {
-		return postgres.StateVersion{}, problem.New(api.Refused, "stack %s was renamed to %s after the backup, and that name would start with an empty state", x.Name(), x.LaterName).
-			WithHint("delete any empty stack of that name, run `assize stack update %s --name %s`, and adopt again", x.Name(), x.LaterName)
+	if err := x.CheckName(); err != nil && !in.Force {
+		return postgres.StateVersion{}, err
 	}
 	stack, err := chooseAdopter(x, in.Stack)
 	if err != nil {
@@ -71,8 +70,8 @@ func chooseAdopter(x postgres.Survivor, wanted string) (string, error) {
 	case ownerExists:
 		return x.Owner, nil
 	case wanted == "" && x.Held == "":
-		return "", problem.New(api.Refused, "stack %s is not in the restored database", x.Name()).
-			WithHint("create it with assize stack create, or let its repository do so after the resume; then run: assize state surviving adopt %s --stack %s",
+		return "", problem.New(api.Refused, "the stack that wrote this state, %s, is not in the restored database", x.Name()).
+			WithHint("if no stack has replaced it, create one with assize stack create, or let its repository do so after the resume; then run: assize state surviving adopt %s --stack %s",
 				x.ID, cmp.Or(x.StackName, "NAME"))
 	}
 	return cmp.Or(wanted, x.Held), nil

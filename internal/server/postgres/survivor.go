@@ -141,9 +141,21 @@ func (u *Update) ReadSurvivor(ctx context.Context, who identity.Principal, id st
 	return found, err
 }
 
+// CheckName refuses to end a hold while the stack lacks the name that it got after the backup.
+func (x Survivor) CheckName() error {
+	if x.LaterName == "" {
+		return nil
+	}
+	return problem.New(api.Refused, "stack %s was renamed to %s after the backup, and that name would start with an empty state", x.Name(), x.LaterName).
+		WithHint("delete any empty stack of that name, run `assize stack update %s --name %s`, and try again", x.Name(), x.LaterName)
+}
+
 // DiscardSurvivor decides against a state and those that it supersedes.
 func (u *Update) DiscardSurvivor(ctx context.Context, who identity.Principal, id string) error {
 	return u.guardSurvivor(ctx, who, "state:discard_surviving", id, func(x Survivor) error {
+		if err := x.CheckName(); err != nil {
+			return err
+		}
 		return u.decideSurvivors(ctx, x, x.covers)
 	})
 }
