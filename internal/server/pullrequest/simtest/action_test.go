@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"strings"
+	"time"
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
@@ -29,6 +30,7 @@ type request struct {
 	pull       *pull // nil on the server
 	slot       int
 	at         moment
+	written    time.Time // of a comment
 	used       [slots]bool
 }
 
@@ -43,7 +45,7 @@ var comments = map[string]string{
 
 // comment writes a command. key may be "".
 func (w *world) comment(p *pull, user, verb, key string) {
-	r := &request{verb: verb, user: user, pull: p, slot: noSlot, at: w.nextMoment()}
+	r := &request{verb: verb, user: user, pull: p, slot: noSlot, at: w.nextMoment(), written: w.clock}
 	if key != "" && strings.Contains(comments[verb], "STACK") {
 		r.slot = slotOf(key)
 	}

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strconv"
 	"strings"
+	"time"
 
 	"github.com/assize-iac/assize/api"
 
@@ -72,11 +73,22 @@ func (w *world) expectApply(p *pull, user string) {
 	})
 }
 
+// isAtCommandLimit reports whether a pull request has had its ten commands of the last minute.
+func (w *world) isAtCommandLimit(p *pull) bool {
+	recent := 0
+	for _, r := range w.requests {
+		if r.pull == p && r.user != stranger && w.clock.Sub(r.written) < time.Minute {
+			recent++
+		}
+	}
+	return recent >= 10
+}
+
 // permits reports whether the documented gate lets a user apply the stacks of a pull request.
 func (w *world) permits(p *pull, user string, stacks []int) bool {
 	s := p.state()
 	current := s.open || p.merge == w.tip(s.base)
-	mayAsk := !w.onTrial && user != stranger
+	mayAsk := !w.onTrial && user != stranger && !w.isAtCommandLimit(p)
 	if !mayAsk || !current || w.reported(s.head, scanCheck, w.moment) == forge.Failure {
 		return false
 	}
