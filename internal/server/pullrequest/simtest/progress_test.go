@@ -86,6 +86,7 @@ func (w *world) followPull(p *pull) bool {
 		return w.mergePull(p, "gus", p.number%2 == 0)
 	case strings.Contains(w.checks[checkName{s.head.id, "assize/apply"}].Title, "a branch with another commit"):
 		w.pushPull(p, p.author, w.addCommit(s.head.tree, s.head))
+	case w.unlockTwin(p):
 	case strings.Contains(text, "change its base branch"):
 		w.logf("#%d now targets main", p.number)
 		w.changePull(p, func(s *pullState) { s.base = mainBranch })
@@ -267,10 +268,32 @@ func (w *world) followAny() bool {
 	return w.followBranch(mainBranch) || w.followBranch(envBranch) || w.followLinkedStack() || w.breakDeadlock()
 }
 
+func unlockAdvice(holder *pull) string {
+	return fmt.Sprintf("#%d releases them: merge or close it, or comment `assize unlock` there", holder.number)
+}
+
+// unlockTwin follows the reply to the latest command if the lock's holder has the same commit.
+// That one shares the checks of p, so it cannot be merged first.
+func (w *world) unlockTwin(p *pull) bool {
+	justAsked := len(w.requests) > 0 && w.requests[len(w.requests)-1].pull == p
+	if !justAsked || len(p.comments) == 0 {
+		return false
+	}
+	reply := p.comments[len(p.comments)-1].Body
+	for _, holder := range w.pulls {
+		isTwin := holder.state().open && holder.state().head == p.state().head
+		if isTwin && strings.Contains(reply, unlockAdvice(holder)) {
+			w.comment(holder, holder.author, "unlock", "")
+			return true
+		}
+	}
+	return false
+}
+
 // breakDeadlock is the last resort of pull requests that wait for each other.
 func (w *world) breakDeadlock() bool {
 	for _, holder := range w.pulls {
-		advice := fmt.Sprintf("#%d releases them: merge or close it, or comment `assize unlock` there", holder.number)
+		advice := unlockAdvice(holder)
 		if holder.state().open && slices.ContainsFunc(w.pulls, func(p *pull) bool { return p.state().open && strings.Contains(p.sticky(), advice) }) {
 			w.comment(holder, holder.author, "unlock", "")
 			return true
