@@ -71,3 +71,16 @@ func (m *Member) OtherKeys(defaultBranch, server States) (keys []string) {
 	}
 	return slices.Compact(keys)
 }
+
+// RetiredKeys returns the earlier keys of a stack that was renamed on its own branch, and that the default branch
+// no longer has under any key.
+func (m *Member) RetiredKeys(defaultBranch, server States) []string {
+	_, present := defaultBranch[m.Key]
+	if present || m.Added || len(defaultBranch.keysWith(m.State)) > 0 {
+		return nil
+	}
+	return slices.DeleteFunc(server.keysWith(m.State), func(key string) bool {
+		_, reused := defaultBranch[key]
+		return key == m.Key || reused
+	})
+}

@@ -19,6 +19,9 @@ type Sources struct {
 
 	// Elsewhere finds the stacks of the other environment branches, and returns the zero value for the rest. It may be nil.
 	Elsewhere Lookup
+
+	// Retired has, by key, the earlier keys under which the default branch may last have had the stack.
+	Retired map[string][]string
 }
 
 // A Choice is the result of [Choose].
@@ -68,6 +71,16 @@ func (from Sources) lookUp(key string) (Set, bool, error) {
 	}
 	if found {
 		declared = last
+	} else {
+		for _, earlier := range from.Retired[key] {
+			former, had, err := from.Default.Last(earlier)
+			if err != nil {
+				return Set{}, false, err
+			}
+			if had {
+				declared = declared.Strictest(former)
+			}
+		}
 	}
 
 	for _, lookUp := range from.listEnvironments() {

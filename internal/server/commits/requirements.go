@@ -41,11 +41,14 @@ func rulesOf(s *settings.Root) remote.Rules {
 func (r *selector) addSettings(ctx context.Context) error {
 	onDefault := indexStates(r.base)
 	otherKeys := map[string][]string{}
+	retired := map[string][]string{}
 	var keys []string
 	members := slices.Concat(r.out.Members, r.listOtherBranches())
 	for _, m := range members {
 		otherKeys[m.Key] = append(r.listRenamedKeys(m), m.OtherKeys(onDefault, r.States)...)
 		keys = append(append(keys, m.Key), otherKeys[m.Key]...)
+		retired[m.Key] = m.RetiredKeys(onDefault, r.States)
+		keys = append(keys, retired[m.Key]...)
 	}
 	untraceable, err := r.listUntraceable(ctx)
 	if err != nil {
@@ -64,7 +67,7 @@ func (r *selector) addSettings(ctx context.Context) error {
 	}
 
 	head := &branchSettings{config: r.head.Config, graph: r.head.Graph}
-	sources := require.Sources{Default: r.describeBranch(trusted), Head: r.describeBranch(head).Tip, Elsewhere: r.describeOtherBranches(others)}
+	sources := require.Sources{Default: r.describeBranch(trusted), Head: r.describeBranch(head).Tip, Elsewhere: r.describeOtherBranches(others), Retired: retired}
 	if environment != nil {
 		sources.Environment = new(r.describeBranch(environment))
 	}

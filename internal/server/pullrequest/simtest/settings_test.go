@@ -18,6 +18,7 @@ func (s source) addRequirements(q commits.Request, m *remote.Member) {
 		sources.Environment = new(s.describeBranch(s.lookUp(q.EnvBranch.Base)))
 	}
 
+	sources.Retired = map[string][]string{m.Key: m.RetiredKeys(trusted.listStates(), q.States)}
 	choice, err := require.Choose(sources, m.Key, m.OtherKeys(trusted.listStates(), q.States)...)
 	must(err)
 	m.Requires, m.Lowers = choice.Requires, choice.Lowers
