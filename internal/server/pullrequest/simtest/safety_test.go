@@ -66,6 +66,7 @@ func (w *world) checkKept(x *postgres.Run, overtaken bool) {
 		w.violate("consent: kept plan", "the plan of %s has an operation", p.key)
 	}
 	p.commit = head
+	p.runApproved = false // an approval on the server is for one commit
 }
 
 // checkApply runs before the apply changes the cloud.
