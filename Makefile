@@ -100,11 +100,12 @@ demo-ui: build ## start a server with real runs and print a link to its web UI
 	@demo/ui.sh
 
 screenshot: build ## regenerate docs/images; needs micromamba and Node.js
-	@tools/install providers moto chromium node_modules
+	@tools/install providers moto chromium node_modules gitea terragrunt-1.0
 	@tools/build $(RUN_TOOLS) postgres
 	@tools/mirror
 	demo/ui.sh node e2e/browser/screenshot.mjs docs/images/run.png
 	node e2e/browser/terminal.mjs docs/images/plan.png demo/aws.sh
+	go test -tags integration,e2e -count=1 -vet=off ./e2e -run '^TestPullRequestGuide$$' -screenshot '$(CURDIR)/docs/images/pull-request.png'
 
 demo-pr: build ## take a pull request through a local Gitea, and leave it running to try; needs micromamba
 	@tools/install gitea

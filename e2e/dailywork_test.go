@@ -48,7 +48,7 @@ func TestWorkingDay(t *testing.T) {
 	j.check(cloud.CreateBucket("assize-example-state"))
 	j.check(os.Symlink(installedPath(t, terraform.path), filepath.Join(j.dir, "bin", "terraform")))
 	g := j.connectExample("environments", cloud.URL())
-	j.followGuide(j.readFile("../docs/guides/daily-work.md"))
+	j.followGuide(j.readFile("../docs/guides/environments.md"))
 
 	for name, content := range otherReaders {
 		j.writeFile("estate/"+name, content)

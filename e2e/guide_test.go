@@ -42,13 +42,10 @@ func TestFirstPullRequest(t *testing.T) {
 	j.prepareGuide(g, cloud.URL())
 
 	export := regexp.MustCompile(`export ASSIZE_CA=.*\n`).FindString(page)
-	for _, s := range guidetest.Steps(page) {
-		if out := j.run("/bin/bash", "-c", export+s.Script(filepath.Join(j.dir, "cwd"))); !guidetest.Matches(s.Shown, strings.Split(out, "\n")) {
-			t.Fatalf("$ %s\nprints\n%s\nand the guide shows\n%s", s.Command, out, strings.Join(s.Shown, "\n"))
-		}
-	}
+	j.setenv("BASH_ENV=" + j.writeFile("exports", export))
+	j.followGuide(page)
 	head := strings.TrimSpace(j.run("/usr/bin/env", "git", "-C", "estate", "rev-parse", "HEAD"))
-	comments := regexp.MustCompile(`(?m)(^>.*\n)+`).FindAllString(page, -1)
+	comments := blockQuote.FindAllString(page, -1)
 	g.Open("author", "app")
 	j.expectComment(comments[0])
 	g.Review(1, "reviewer", "APPROVED")
@@ -74,7 +71,16 @@ func newGuideJourney(t *testing.T) *journey {
 	j.check(os.Symlink(installedPath(t, *assize), filepath.Join(dir, "bin", "assize")))
 	j.host = j.freeAddress()
 	j.setenv("HOME="+dir, "PATH="+filepath.Join(dir, "bin")+":"+installedPath(t, "../.bin")+":"+os.Getenv("PATH"))
+	j.reader = guidetest.Reader{Dir: dir, Bash: func(args ...string) string { return j.run("/bin/bash", args...) }}
 	return j
+}
+
+// followGuide takes the steps of a page, or of a part of one.
+func (j *journey) followGuide(text string) {
+	j.t.Helper()
+	if err := j.reader.Follow(text); err != nil {
+		j.t.Error(err)
+	}
 }
 
 // startGuideServer adds mirrors that rule out downloads. The server is stopped gently,
@@ -108,6 +114,8 @@ func (j *journey) prepareGuide(g *giteaServer, endpoint string) {
 	j.files = map[string]string{"assize.yaml": fmt.Sprintf("env:\n  AWS_ENDPOINT_URL: %[1]s\n  AWS_ENDPOINT_URL_STS: %[1]s\n  AWS_EC2_METADATA_DISABLED: 'true'\n", endpoint)}
 	j.push(g)
 }
+
+var blockQuote = regexp.MustCompile(`(?m)(^>.*\n)+`)
 
 // varyingMarkup matches a link, capturing its text, or an abbreviated commit.
 var varyingMarkup = regexp.MustCompile(`\[([^]]*)\]\([^)]*\)|\b[0-9a-f]{8}\b`)

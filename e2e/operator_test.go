@@ -3,12 +3,10 @@
 package e2e
 
 import (
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
 
-	"github.com/assize-iac/assize/internal/guidetest"
 	"github.com/assize-iac/assize/tools/moto"
 )
 
@@ -34,11 +32,7 @@ func TestLeavingGuide(t *testing.T) {
 	j.writeFile("main.tf", `resource "terraform_data" "kept" {}`)
 	j.run("/bin/bash", "-c", "tofu init && tofu apply -auto-approve && assize stack create without-state")
 
-	for _, s := range guidetest.Steps(j.readFile("../docs/operations/leave.md")) {
-		if out := j.run("/bin/bash", "-c", s.Script(filepath.Join(j.dir, "cwd"))); !guidetest.Matches(s.Shown, strings.Split(out, "\n")) {
-			t.Fatalf("$ %s\nprints\n%s\nand the guide shows\n%s", s.Command, out, strings.Join(s.Shown, "\n"))
-		}
-	}
+	j.followGuide(j.readFile("../docs/operations/leave.md"))
 	if state, err := cloud.Object("acme-states", "demo.tfstate"); err != nil || !strings.Contains(state, "kept") {
 		t.Errorf("the state in S3 is %q, %v", state, err)
 	}

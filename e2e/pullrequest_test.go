@@ -28,6 +28,7 @@ import (
 	"github.com/assize-iac/assize/internal/forge/gitea"
 	"github.com/assize-iac/assize/internal/forge/github"
 	"github.com/assize-iac/assize/internal/forge/githubtest"
+	"github.com/assize-iac/assize/internal/guidetest"
 	"github.com/assize-iac/assize/internal/server/daemon/daemontest"
 	"github.com/assize-iac/assize/internal/server/postgres/postgrestest"
 )
@@ -134,6 +135,7 @@ func TestPullRequestOnFakeGitHub(t *testing.T) {
 // A journey takes examples/estate through a pull request.
 type journey struct {
 	*deployment
+	reader  guidetest.Reader
 	api     *client.Client
 	ca      string
 	mirror  string // of providers, if not the small ones

@@ -8,7 +8,6 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/assize-iac/assize/internal/guidetest"
 	"github.com/assize-iac/assize/internal/server/daemon/daemontest"
 	"github.com/assize-iac/assize/internal/server/postgres/postgrestest"
 	"github.com/assize-iac/assize/tools/moto"
@@ -42,8 +41,17 @@ func TestAdoptTerragrunt(t *testing.T) {
 	}
 }
 
-// connectExample sets up the guide's prerequisites, with the example's clone in estate.
+// connectExample hosts an example and connects its repository to the server.
 func (j *journey) connectExample(name, endpoint string) *giteaServer {
+	g := j.hostExample(name, endpoint)
+	j.run(*assize, "forge", "add", "gitea", "--url", g.url, "--token-file", j.writeFile("token", g.botToken+"\n"))
+	j.run(*assize, "repo", "connect", repositoryName)
+	j.run(*assize, "variable", "set", "--repository", repositoryName, "--env", "--file", j.writeFile("aws.env", strings.Join(moto.Env(endpoint), "\n")+"\nGOGC=400\n"))
+	return g
+}
+
+// hostExample starts a server and a Gitea that has the example. Guides run in its clone, estate.
+func (j *journey) hostExample(name, endpoint string) *giteaServer {
 	providers, forgeAddress := installedPath(j.t, "../.bin/e2e/providers"), j.freeAddress()
 	j.check(os.Symlink(installedPath(j.t, terragruntProgram), filepath.Join(j.dir, "bin", "terragrunt")))
 	j.t.Cleanup(func() { j.check(daemontest.DeleteSandboxes(filepath.Dir(j.ca))) })
@@ -59,18 +67,7 @@ func (j *journey) connectExample(name, endpoint string) *giteaServer {
 
 	j.writeFile(".gitconfig", "[user]\nname = author\nemail = author@example.test\n")
 	j.check(os.CopyFS(filepath.Join(j.dir, "estate"), os.DirFS("../examples/"+name)))
-	j.run("/bin/bash", "-ec", `cd estate; git init -qb main; git add -A; git commit -qm Add; git remote add origin "$0"; git push -q origin main; pwd >../cwd`, g.remoteURL("author"))
-	j.run(*assize, "forge", "add", "gitea", "--url", g.url, "--token-file", j.writeFile("token", g.botToken+"\n"))
-	j.run(*assize, "repo", "connect", repositoryName)
-	j.run(*assize, "variable", "set", "--repository", repositoryName, "--env", "--file", j.writeFile("aws.env", strings.Join(moto.Env(endpoint), "\n")+"\nGOGC=400\n"))
+	j.run("/bin/bash", "-ec", `cd estate; git init -qb main; git add -A; git commit -qm Add; git remote add origin "$0"; git push -q origin main`, g.remoteURL("author"))
+	j.reader.Dir = filepath.Join(j.dir, "estate")
 	return g
-}
-
-func (j *journey) followGuide(text string) {
-	j.t.Helper()
-	for _, s := range guidetest.Steps(text) {
-		if out := j.run("/bin/bash", "-c", s.Script(filepath.Join(j.dir, "cwd"))); !guidetest.Matches(s.Shown, strings.Split(out, "\n")) {
-			j.t.Errorf("$ %s\nprints\n%s\nand the guide shows\n%s", s.Command, out, strings.Join(s.Shown, "\n"))
-		}
-	}
 }

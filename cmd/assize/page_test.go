@@ -1,7 +1,6 @@
 package main
 
 import (
-	"path/filepath"
 	"strings"
 
 	"github.com/rogpeppe/go-internal/testscript"
@@ -9,24 +8,15 @@ import (
 	"github.com/assize-iac/assize/internal/guidetest"
 )
 
-// cmdPage runs the commands of a page of the manual and compares their output: page FILE.
-// A last line "(exit code N)" shows a failure.
+// cmdPage follows a page of the manual, after replacing text in it: page FILE [OLD NEW]...
 func cmdPage(ts *testscript.TestScript, neg bool, args []string) {
-	if neg || len(args) != 1 {
-		ts.Fatalf("usage: page FILE")
+	if neg || len(args)%2 != 1 {
+		ts.Fatalf("usage: page FILE [OLD NEW]...")
 	}
-	steps := guidetest.Steps(ts.ReadFile(args[0]))
-	if len(steps) == 0 {
-		ts.Fatalf("%s has no commands", args[0])
-	}
-	for _, s := range steps {
-		err := ts.Exec("bash", "-c", s.Script(filepath.Join(ts.Getenv("WORK"), ".place")))
-		output := strings.Split(ts.ReadFile("stdout"), "\n")
-		if err != nil {
-			output = append(output, "(exit code "+strings.TrimPrefix(err.Error(), "exit status ")+")")
-		}
-		if !guidetest.Matches(s.Shown, output) {
-			ts.Fatalf("$ %s\nprints\n%s\nand %s shows\n%s", s.Command, strings.Join(output, "\n"), args[0], strings.Join(s.Shown, "\n"))
-		}
-	}
+	page := strings.NewReplacer(args[1:]...).Replace(ts.ReadFile(args[0]))
+	reader := guidetest.Reader{Dir: ts.MkAbs("."), Bash: func(args ...string) string {
+		ts.Check(ts.Exec("bash", args...))
+		return ts.ReadFile("stdout")
+	}}
+	ts.Check(reader.Follow(page))
 }

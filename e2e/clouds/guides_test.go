@@ -4,17 +4,14 @@ package clouds_test
 
 import (
 	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/assize-iac/assize/internal/guidetest"
 )
 
-var (
-	guideExample = regexp.MustCompile("(?s)`(\\w+/main.tf)`:\n\n```hcl\n(.*?)```.*?\n    \\$ (.*?)\n\n")
-	googleBlock  = regexp.MustCompile(`(?s)provider "google".*`)
-	duration     = regexp.MustCompile(`[\d.]+s$`)
-)
+var googleBlock = regexp.MustCompile(`(?s)provider "google" \{.*?\n\}`)
 
 // TestGuides runs the first example of each cloud's guide, and expects the lines that it shows.
 func TestGuides(t *testing.T) {
@@ -25,27 +22,13 @@ func TestGuides(t *testing.T) {
 			login, _ := b.newLogin()
 			page, err := os.ReadFile("../../docs/guides/" + guide + ".md")
 			s.check(err)
-			example := guideExample.FindStringSubmatch(string(page))
-			if example == nil {
-				t.Fatal("the guide has no example")
-			}
-
-			repo := t.TempDir()
-			file := filepath.Join(repo, example[1])
-			text := googleBlock.ReplaceAllLiteralString(example[2], s.GoogleProvider())
+			text := googleBlock.ReplaceAllLiteralString(string(page), s.GoogleProvider())
 			text = strings.NewReplacer(`"tfstate"`, `"first"`, "use_azuread_auth", "#").Replace(text) // Azurite takes a SAS token
-			s.check(os.Mkdir(filepath.Dir(file), 0o755))
-			s.check(os.WriteFile(file, []byte(text), 0o644))
 
-			for step := range strings.SplitSeq(example[3], "\n    $ ") {
-				lines := strings.Split(step, "\n    ")
-				out := s.run("env", "-C", repo, b.loginVariable+"="+login, "sh", "-c", lines[0]+" 2>&1")
-				for _, line := range lines[1:] {
-					if line != "..." && !strings.Contains(out, duration.ReplaceAllString(line, "")) {
-						t.Errorf("%s does not print %q:\n%s", lines[0], line, out)
-					}
-				}
-			}
+			reader := guidetest.Reader{Dir: t.TempDir(), Bash: func(args ...string) string {
+				return s.run("env", append([]string{b.loginVariable + "=" + login, "bash"}, args...)...)
+			}}
+			s.check(reader.Follow(text))
 		})
 	}
 }

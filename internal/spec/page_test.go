@@ -13,12 +13,12 @@ import (
 	"github.com/assize-iac/assize/internal/spec"
 )
 
-// TestPage compiles the examples of docs/guides/spec.md other than sessions, which the script
-// spec_page runs. Each is a fragment that assumes an estate with a name and two providers.
+// TestPage compiles the examples of docs/reference/spec.md.
+// Each is a fragment that assumes an estate with a name and two providers.
 func TestPage(t *testing.T) {
 	t.Parallel()
 	tools := recordedTools(t)
-	page, err := os.ReadFile("../../docs/guides/spec.md")
+	page, err := os.ReadFile("../../docs/reference/spec.md")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,4 +5,4 @@ inputs:
 instances:
   dev:
   staging: {after: ["**:dev"]}
-  prod: {after: ["**:staging"]}
+  prod: {after: ["**:staging"], var_files: [prod.tfvars]}

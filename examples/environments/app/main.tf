@@ -8,10 +8,11 @@ terraform {
 variable "environment" { type = string }
 variable "vpc_id" { type = string }
 variable "zones" { type = list(string) }
+variable "size" { default = "small" }
 
 resource "terraform_data" "server" {
   for_each = toset(var.zones)
-  input    = { vpc = var.vpc_id, release = "v1" }
+  input    = { vpc = var.vpc_id, size = var.size, release = "v1" }
 }
 
 output "url" { value = "https://${var.environment}.example.com" }

@@ -247,7 +247,7 @@ func TestDecisionFinding(t *testing.T) {
 // TestPageExample checks every outcome of the manual's example policy.
 func TestPageExample(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "guides", "decision.md"))
+	page, err := os.ReadFile(filepath.Join("..", "..", "..", "docs", "reference", "decision.md"))
 	if err != nil {
 		t.Fatal(err)
 	}

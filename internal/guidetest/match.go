@@ -1,0 +1,66 @@
+package guidetest
+
+import (
+	"regexp"
+	"strings"
+)
+
+// Matches reports whether output is what the page shows. A "..." never hides an exit code.
+func Matches(shown, output []string) bool {
+	shown, output = cleanLines(shown), cleanLines(output)
+	return endsInFailure(shown) == endsInFailure(output) && matchesPage(shown, output)
+}
+
+func endsInFailure(lines []string) bool {
+	return len(lines) > 0 && strings.HasPrefix(lines[len(lines)-1], "(exit code ")
+}
+
+// varying matches text that differs between runs or machines.
+var varying = regexp.MustCompile(strings.Join([]string{
+	`\b\d{4}-\d\d-\d\d[T ][0-9:]+Z?`,           // a time
+	`\b(\d+m)?\d+(\.\d+)?s\b`,                  // a duration
+	`\b[0-9a-f]{8}(-[0-9a-f]{4,12}){4}\b`,      // a UUID
+	`\b[a-z]+[_-][0-9A-Za-z]{22,32}\b`,         // an ID
+	`\b(run_)?[0-9a-f]{8,64}\b`,                // a digest or commit
+	`\b(tofu|OpenTofu) v?\d+\.\d+\.\d+(-dev)?`, // the tool's version
+	`(^| )/[\w.-]+/[\w./-]+`,                   // an absolute path
+}, "|"))
+
+var (
+	colour  = regexp.MustCompile("\x1b\\[[0-9;]*m")
+	padding = regexp.MustCompile(` {2,}`) // the width of a column depends on varying text
+)
+
+// cleanLines removes colours, empty lines, padding and varying text.
+func cleanLines(lines []string) []string {
+	var out []string
+	for _, line := range lines {
+		line = strings.TrimRight(colour.ReplaceAllString(line, ""), " ")
+		if line == "" {
+			continue
+		}
+		line = padding.ReplaceAllString(line, "  ")
+		out = append(out, varying.ReplaceAllString(line, "…"))
+	}
+	return out
+}
+
+// matchesPage reports whether lines match the output shown on a page.
+func matchesPage(shown, lines []string) bool {
+	for i, line := range shown {
+		if line == "..." {
+			rest := shown[i+1:]
+			for from := range len(lines) + 1 {
+				if matchesPage(rest, lines[from:]) {
+					return true
+				}
+			}
+			return false
+		}
+		if len(lines) == 0 || lines[0] != line {
+			return false
+		}
+		lines = lines[1:]
+	}
+	return len(lines) == 0
+}
