@@ -196,7 +196,7 @@ func formatAccounts(accounts []setup.Account) []string {
 		addRow("project", a.Project, a.Before)
 		addRow("→ stack", a.Stack, a.After)
 		if len(a.Concerns) > 0 {
-			fmt.Fprint(table, "  ! ", strings.Join(a.Concerns, ", "))
+			fmt.Fprint(table, "  ! ", page.Visible(strings.Join(a.Concerns, "; ")))
 		}
 	}
 	_ = table.Flush() // a Builder does not fail

@@ -21,6 +21,9 @@ type Account struct {
 	Concerns       []string // differences that need a decision
 }
 
+// checkState begins the concern about a state, which goes on with its reason.
+const checkState = "check the state: "
+
 // Terms describe where a state is, and what its apply requires.
 type Terms struct{ State, Rule string }
 
@@ -59,7 +62,7 @@ func (d *draft) accountForProjects(files []File) (accounts []Account, _ error) {
 			a.Project += " (" + p.source.file + ")"
 		}
 		was, known := before[p.key]
-		if known = known && !p.unknownState; known {
+		if known && p.stateDoubt == "" {
 			a.Before.State = was.state
 		}
 
@@ -68,12 +71,16 @@ func (d *draft) accountForProjects(files []File) (accounts []Account, _ error) {
 		switch {
 		case a.Stack == "":
 			a.Concerns = []string{"no stack"}
+		case p.stateDoubt != "":
+			a.Concerns = []string{checkState + p.stateDoubt}
 		case !known:
-			a.Concerns = []string{"check the state"}
+			a.Concerns = []string{checkState + "the project's settings give no address"}
 		case is.state != was.state || !slices.Equal(is.backend, was.backend):
 			a.Concerns = []string{"state differs"}
 		case is.address.ID == "":
-			a.Concerns = []string{"check the state"}
+			if reason := d.explainOpenAddress(p); reason != "" {
+				a.Concerns = []string{checkState + reason}
+			}
 		}
 		if is.address.ID != "" && users[is.address] > 1 {
 			a.Concerns = append(a.Concerns, "shared state")

@@ -13,7 +13,7 @@ func TestAccounts(t *testing.T) {
 		head     = "-- atlantis.yaml --\nversion: 3\n"
 		approved = "version: 3\nprojects: [{dir: net, apply_requirements: [approved]}]\n"
 		unit     = "\n-- live/db/terragrunt.hcl --\nremote_state {\nbackend = \"s3\"\nconfig = { bucket = \"b\", key = \"db\" }\n}\n-- live/db/main.tf --\n"
-		stages   = "\nworkflows: {a: {plan: {steps: [{env: {name: STAGE, value: a}}, {run: terragrunt plan}]}}}"
+		stages   = "\nworkflows: {a: {plan: {steps: [{env: {name: STAGE, value: a}}, {run: terragrunt run-all plan}]}}}"
 	)
 	for name, c := range map[string]struct{ files, want string }{
 		"inherited":                  {head + "projects: [{dir: app}, {dir: net, apply_requirements: [mergeable]}]", "unknown} {local app/terraform.tfstate 1 approval, mergeable} []"},

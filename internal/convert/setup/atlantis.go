@@ -8,6 +8,8 @@ import (
 	"path"
 	"slices"
 	"strings"
+
+	"github.com/assize-iac/assize/internal/lazy"
 )
 
 // atlantisConfig is Atlantis's repository-level configuration. Other collects
@@ -114,7 +116,7 @@ func (d *draft) addAtlantisProjects(s *source, c atlantisConfig) {
 	}
 
 	for _, dir := range d.rootModuleDirs(s.base) {
-		if c.Autodiscover.ignoresDir(relativePath(s.base, dir)) {
+		if c.Autodiscover.ignoresDir(relativePath(s.base, dir)) || d.optsOut(dir) {
 			s.ignored = append(s.ignored, dir)
 		} else if !listed[dir] && c.discoversProjects() {
 			d.addDiscoveredProjects(s, c, dir)
@@ -180,6 +182,9 @@ func atlantisVariables(name, dir, workspace string) map[string]string {
 	return map[string]string{"WORKSPACE": workspace, "PROJECT_NAME": name, "REPO_REL_DIR": dir}
 }
 
+// workspaceSeparator matches what terragrunt-atlantis-config replaces to name a workspace after a directory.
+var workspaceSeparator = lazy.Regexp(`[^\w-]+`)
+
 // describeAtlantisWorkspace finds a workspace that may have been only a name: Atlantis selects
 // it in the built-in plan step, and not for run steps.
 func (d *draft) describeAtlantisWorkspace(p *project) {
@@ -191,10 +196,14 @@ func (d *draft) describeAtlantisWorkspace(p *project) {
 	switch {
 	case p.Workspace == "default" || selects:
 	case d.isUnit(p.Dir):
-		p.labelOnly, p.unknownState = true, len(steps) == 0
+		p.labelOnly = true
+		isGenerated := p.Workspace == workspaceSeparator().ReplaceAllString(relativePath(p.source.base, p.Dir), "_")
+		if len(steps) == 0 && !isGenerated {
+			p.doubt("the server's workflow may select the workspace " + p.Workspace)
+		}
 		p.warn("the Atlantis workspace is not selected, because Terragrunt workflows usually use it only as a lock name")
 	case len(steps) > 0:
-		p.unknownState = true
+		p.doubt("no step selects the workspace " + p.Workspace)
 		p.warn("no step of its workflow selects its workspace; if its state is in the default one, remove the workspace setting")
 	}
 }

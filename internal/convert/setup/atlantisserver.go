@@ -37,9 +37,10 @@ type atlantisServer struct {
 	file      string // "" if there is none
 	workflows map[string]map[string]stage
 
-	authoritative bool // known to cover this repository, so a requirement that it lacks is not required
-	hookMayWrite  bool // a pre-workflow hook may write files
-	noPolicyCheck bool // the last entry with policy_check turns it off
+	authoritative      bool // known to cover this repository, so a requirement that it lacks is not required
+	hookMayWrite       bool // a pre-workflow hook may write files
+	hookMayAddProjects bool // a pre-workflow hook may write atlantis.yaml
+	noPolicyCheck      bool // the last entry with policy_check turns it off
 }
 
 // parseServerFile reads a repos.yaml, or the one in the values of Atlantis's Helm chart.
@@ -216,7 +217,9 @@ func (d *draft) mergeServerEntry(e serverEntry) {
 			d.unconverted.add("a pull request can change its own settings, though not the gate's, and its hooks unless hooks.source is default_branch", s.file+" "+key)
 		case key == "pre_workflow_hooks" || key == "post_workflow_hooks":
 			if key == "pre_workflow_hooks" {
-				s.hookMayWrite = slices.ContainsFunc(listHookCommands(value), mayWriteFiles)
+				commands := listHookCommands(value)
+				s.hookMayAddProjects = slices.ContainsFunc(commands, mayAddProjects)
+				s.hookMayWrite = slices.ContainsFunc(slices.DeleteFunc(commands, isHousekeeping), mayWriteFiles)
 			}
 			for _, advice := range adviseOnHooks(key, value) {
 				d.unconverted.add(advice, s.file+" "+key)
@@ -254,9 +257,25 @@ func listHookCommands(value any) (commands []string) {
 	return commands
 }
 
+// setupCommand matches the commands that log in, fetch code or install tools.
+var setupCommand = lazy.Regexp(`^(git[ -](lfs|config|fetch|submodule)|aws|az|gcloud|vault|ssh-\w+|(tf|tg|tofu)(env|switch)|(asdf|mise) +install|mkdir|chmod|rm|terragrunt)(\s|$)`)
+
+// mayAddProjects reports whether a hook may generate atlantis.yaml, so that the committed file is not the whole list.
+func mayAddProjects(script string) bool {
+	return slices.ContainsFunc(listCommands(script), func(command string) bool {
+		onlySetsUp := setupCommand().MatchString(command) && !strings.Contains(command, "atlantis.y") && !strings.Contains(command, "|")
+		return mayWriteFiles(command) && !onlySetsUp
+	})
+}
+
 // adviseOnHooks returns advice for each kind of command among workflow hooks.
 func adviseOnHooks(key string, value any) (advice []string) {
-	for _, command := range listHookCommands(value) {
+	commands := listHookCommands(value)
+	if len(commands) == 0 {
+		return []string{atlantisAdvice(key)}
+	}
+
+	for _, command := range slices.DeleteFunc(commands, isHousekeeping) {
 		next := atlantisAdvice(key)
 		if specific := cmp.Or(adviseOnStateChange(command), adviseOnProviders(command)); specific != "" {
 			next = specific
@@ -269,7 +288,7 @@ func adviseOnHooks(key string, value any) (advice []string) {
 			advice = append(advice, next)
 		}
 	}
-	return orList(advice, []string{atlantisAdvice(key)})
+	return advice
 }
 
 // orList returns list unless its key is absent.

@@ -135,6 +135,8 @@ func (d *draft) generateDiggerProjects(s *source, c diggerConfig, b diggerBlock)
 		isNested := slices.ContainsFunc(ancestorDirs(dir)[1:], func(above string) bool { return d.sources[above] != nil })
 		switch {
 		case entry.Terragrunt != d.isUnit(dir):
+		case d.optsOut(dir):
+			s.ignored = append(s.ignored, dir)
 		case entry.Terragrunt:
 			if isWithin(path.Join(s.base, b.RootDir), dir) && !d.isParentUnit(dir) { // Digger ignores parents by default
 				entries = append(entries, entry)

@@ -32,11 +32,11 @@ type project struct {
 	source               *source
 	Name, Dir, Workspace string
 
-	discovered    bool // found by the tool, and not listed in its file
-	inTree        bool // one unit of a project over a tree of units
-	unsupported   bool // run by an engine other than OpenTofu, Terraform and Terragrunt
-	labelOnly     bool // the tool does not select Workspace
-	unknownState  bool // something that is not converted may choose the state
+	discovered    bool   // found by the tool, and not listed in its file
+	inTree        bool   // one unit of a project over a tree of units
+	unsupported   bool   // run by an engine other than OpenTofu, Terraform and Terragrunt
+	labelOnly     bool   // the tool does not select Workspace
+	stateDoubt    string // why its stack may have another state; "" if nothing suggests that
 	tool, version string
 	workflow      workflow
 

@@ -103,7 +103,7 @@ func (d *draft) accountForOtherStacks(onMerge bool) {
 // wasLeftAlone reports whether a stack without a project is known not to have been run. Settings of its own show otherwise.
 func (d *draft) wasLeftAlone(dir string) bool {
 	hasSettings := d.copied[dir] != nil || d.exists(path.Join(dir, repo.DirectoryConfigName))
-	return !hasSettings && len(d.projects) > 0 && !d.server.hookMayWrite &&
+	return !hasSettings && len(d.projects) > 0 && !d.server.hookMayAddProjects &&
 		slices.ContainsFunc(d.projectFiles, func(s *source) bool { return isWithin(s.base, dir) })
 }
 
@@ -174,7 +174,8 @@ func (d *draft) findDistinctProjects(projects []*project) (distinct []*project, 
 			return isRepeated && inputs[p].hasStateOf(inputs[other])
 		})
 		if i < 0 && p.inTree && len(own) > 0 { // a unit's own projects decide its instances
-			i, p.unknownState = 0, true
+			i = 0
+			p.doubt("it has other variables than the unit's own project")
 		}
 		if i < 0 {
 			distinct = append(distinct, p)
@@ -215,7 +216,13 @@ func (d *draft) completeInputs(p *project, guess *layer) {
 
 	lacksBackend := !d.isUnit(p.Dir) && len(p.settings.BackendConfig) == 0 && p.settings.Env["TF_CLI_ARGS_init"] == nil &&
 		len(missingSettings(d.readLayout(p.Dir), nil)) > 0
-	p.unknownState = p.unknownState || lacksBackend || p.workflow.missing
+	hasAlternatives := !d.declaresAddress(p.Dir) || len(guess.BackendConfig) > 0 || p.selectedWorkspace() != ""
+	if lacksBackend {
+		p.doubt("no converted step completes its backend")
+	} else if p.workflow.missing && hasAlternatives {
+		p.doubt("its workflow " + where + " may choose the backend or workspace")
+	}
+
 	switch {
 	case p.workflow.missing && d.isUnit(p.Dir):
 		p.skip("its workflow is defined " + where + "; add the variables that it sets to env")

@@ -24,7 +24,7 @@ type stepContext struct {
 // recordStep adds a step, once converted, to the context of those that follow.
 func (c stepConverter) recordStep(s step) {
 	context, command := &c.project.context, strings.TrimSpace(s.options.Command)
-	context.planned = context.planned || s.kind == "plan" || s.toolVerb() == "plan" || toolCall().MatchString(command)
+	context.planned = context.planned || s.showsPlan()
 	switch m := unitCommand().FindStringSubmatch(command); {
 	case s.kind == "show", m != nil && m[1] == "show" && strings.Contains(command, "SHOWFILE"):
 		c.project.planFiles = append(c.project.planFiles, "$SHOWFILE")

@@ -49,7 +49,7 @@ func TestStateChangesAreNotMovedToHooks(t *testing.T) {
 		"-- .terrateam/config.yml --\nhooks: {all: {post: [{type: run, cmd: [sh, -c, %q]}]}}",
 		"-- .terrateam/config.yml --\nworkflows: [{tag_query: '', apply: [{type: run, cmd: [sh, -c, %q]}]}]",
 	} {
-		for _, script := range []string{"terragrunt run-all apply", "tofu validate && tofu apply", "tflint; tofu destroy", "tofu state rm a.b"} {
+		for _, script := range []string{"terragrunt run-all apply | notify", "tofu validate && tofu apply", "tflint; tofu destroy", "tofu state rm a.b"} {
 			archive := fmt.Sprintf(files, script)
 			got := describeCheckout(t, archive+twoStacks)
 			if !strings.Contains(got, "would bypass the reviewed plan") || strings.Contains(got, ".assize/hooks") || strings.Contains(got, "add it under checks") {

@@ -45,6 +45,7 @@ func (d *draft) addUnits(found *scan.Result) {
 		return
 	}
 	d.terragrunt = terragruntKeys{Enabled: true, Version: d.terragruntVersion()}
+	d.noteOldTerragrunt()
 	d.review.add("makes Terragrunt units stacks, which Assize plans and applies; turn off any other pipeline that applies them", "terragrunt.enabled")
 }
 
@@ -78,36 +79,6 @@ func (d *draft) excludeUnusedModules() {
 	}
 }
 
-var pinnedVersion = lazy.Regexp(`(?m)^(terragrunt[ \t]*=?[ \t]*"?)?v?(\d+\.\d+\.\d+)"?[ \t]*\r?$`)
-
-// terragruntVersion returns the version that the version files agree on, or "".
-func (d *draft) terragruntVersion() string {
-	byVersion := map[string]string{}
-	for _, name := range d.files {
-		base := path.Base(name)
-		if !slices.Contains([]string{".terragrunt-version", ".tool-versions", "mise.toml", ".mise.toml"}, base) {
-			continue
-		}
-		data, _ := d.readFile(name) // an unreadable file pins nothing
-		for _, m := range pinnedVersion().FindAllStringSubmatch(strings.TrimPrefix(string(data), "\ufeff"), -1) {
-			if (m[1] == "") == (base == ".terragrunt-version") {
-				byVersion[m[2]] = name
-			}
-		}
-	}
-	for version, name := range byVersion {
-		switch {
-		case strings.HasPrefix(version, "0."):
-			d.review.add("pins Terragrunt "+version+", but Assize needs 1.0 or later; upgrade, then set terragrunt.version", name)
-		case len(byVersion) > 1:
-			d.review.add("pins another Terragrunt version than other files do; choose one for terragrunt.version", name)
-		default:
-			return version
-		}
-	}
-	return ""
-}
-
 // unitTool returns the tool that a unit's terraform_binary names, or "".
 func (d *draft) unitTool(dir string) string {
 	name := strings.TrimSuffix(path.Base(d.binaries[dir]), ".exe")
@@ -117,20 +88,39 @@ func (d *draft) unitTool(dir string) string {
 	return ""
 }
 
-var runsAllUnits = lazy.Regexp(`terragrunt\b.*(\w-all|--all)\b`)
+var (
+	runsAllUnits = lazy.Regexp(`terragrunt\b.*(\w-all|--all)\b`)
+	excludedDir  = lazy.Regexp(`--(?:terragrunt|queue)-exclude-dir[= ]+["']?([^\s"']+)`)
+	skipLocal    = lazy.Regexp(`(?m)^\s*(locals\s*\{\s*)?atlantis_skip\s*=\s*true\s*($|[#/}])`)
+)
 
 // coveredDirs returns the units that a project over a tree of them runs, or else its own directory.
 func (d *draft) coveredDirs(dir string, stages map[string]stage) (dirs []string) {
-	runsAll := slices.ContainsFunc(stages["plan"].Steps, func(s step) bool { return runsAllUnits().MatchString(s.options.Command) })
-	if runsAll || !d.canBeStack(dir) {
-		for unit := range d.units {
-			if isWithin(dir, unit) {
-				dirs = append(dirs, unit)
-			}
+	var script string
+	plansOneUnit := false
+	for _, s := range stages["plan"].Steps {
+		script += joinLines(s.options.Command) + "\n"
+		plansOneUnit = plansOneUnit || s.kind == "run" && s.toolVerb() == "plan"
+	}
+	if !runsAllUnits().MatchString(script) && (plansOneUnit || d.canBeStack(dir)) {
+		return []string{dir}
+	}
+
+	exclusions := excludedDir().FindAllStringSubmatch(script, -1)
+	for unit := range d.units {
+		excludesUnit := func(m []string) bool { return matchesGlob(path.Join(escapeGlob(dir), m[1]), unit) }
+		if isWithin(dir, unit) && !slices.ContainsFunc(exclusions, excludesUnit) {
+			dirs = append(dirs, unit)
 		}
 	}
 	slices.Sort(dirs)
 	return orList(dirs, []string{dir})
+}
+
+// optsOut reports whether a unit tells the generators of projects to leave it out.
+func (d *draft) optsOut(dir string) bool {
+	data, _ := d.readFile(path.Join(dir, terragrunt.ConfigName)) // other directories have none
+	return skipLocal().Match(data)
 }
 
 // unitDependsOn reports whether a project is a unit with a dependency block for another.
@@ -188,7 +178,7 @@ func (c stepConverter) convertUnitStep(s step) bool {
 	case s.kind == "run" && unitCommand().MatchString(strings.TrimSpace(s.options.Command)):
 		m := unitCommand().FindStringSubmatch(strings.TrimSpace(s.options.Command))
 		if m[1] != "show" {
-			c.convertArguments(slices.DeleteFunc(strings.Fields(strings.ReplaceAll(m[2], `"`, "")), unitOption().MatchString))
+			c.convertArguments(strings.Fields(strings.ReplaceAll(m[2], `"`, "")))
 		}
 	case s.kind == "run" && strings.HasPrefix(strings.TrimSpace(s.options.Command), "terragrunt "):
 		c.doubtState(s)

@@ -123,7 +123,10 @@ func (d *draft) readTerrateam(s *source) error {
 	c.describeOrder(all)
 	used := map[int]bool{}
 	for _, ds := range all {
-		ds.rule, ds.unknownState = s.defaults, c.Builder.Enabled
+		ds.rule = s.defaults
+		if c.Builder.Enabled {
+			ds.doubt("config_builder may change its workflow")
+		}
 		c.describeRule(ds)
 		if at := c.describeWorkflow(ds); d.canBeStack(ds.Dir) && !d.mayBeModule(ds.project) {
 			used[at] = true

@@ -51,7 +51,8 @@ func (c terrateamConfig) describeWorkflow(ds *dirspace) int {
 	at := slices.IndexFunc(c.Workflows, func(w terrateamWorkflow) bool {
 		matches, known := ds.evaluateQuery("workflows", w.Query, ds)
 		if !known {
-			ds.unknownState, ds.rule.unknown = true, true
+			ds.rule.unknown = true
+			ds.doubt("a tag query that is not converted may choose its workflow")
 		}
 		return matches
 	})
@@ -91,7 +92,9 @@ func (c terrateamConfig) describeEngine(p *project, w terrateamWorkflow) {
 			p.tool, p.version = e.Name, cmp.Or(e.Version, p.version)
 		case "terragrunt":
 			p.tool, p.version = cmp.Or(toolName().FindString(e.Tool), p.tool), cmp.Or(e.ToolVersion, p.version)
-			if e.Version != "" {
+			if requiresOldTerragrunt(e.Version) {
+				p.skip("engine.version " + describeOldPin(e.Version))
+			} else if e.Version != "" {
 				p.skip("engine.version pins Terragrunt; set terragrunt.version, to 1.0 or later")
 			}
 		}

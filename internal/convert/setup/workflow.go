@@ -116,7 +116,7 @@ func (d *draft) convertWorkflow(p *project, stages map[string]stage, file string
 		if custom, ok := stages[string(mode)]; ok && custom.Steps != nil && !slices.ContainsFunc(custom.Steps, func(s step) bool { return s.runsMode(mode) }) {
 			d.unconverted.add(fmt.Sprintf("its workflow has no %[1]s step, but Assize does %[1]s it; restrict it with apply.allowed_teams, or list it in stacks.exclude", mode), p.key)
 		}
-		steps := stages[string(mode)].Steps
+		steps := d.simplifySteps(p, stages[string(mode)].Steps)
 		for i, s := range steps {
 			c := stepConverter{d, p, mode, file, s.line}
 			runsTool := func(s step) bool { return s.runsMode(mode) }
@@ -223,31 +223,6 @@ func (c stepConverter) convertCommand(s step, afterTool bool) {
 	}
 }
 
-// stateVariable matches the variables with which the tool itself selects a state.
-var stateVariable = lazy.Regexp(`^TF_(WORKSPACE|CLI_ARGS|CLI_ARGS_init|CLOUD_.*|HTTP_ADDRESS)$|^PG_`)
-
-var stateCommand = lazy.Regexp(`\b(init|plan|workspace|terragrunt)\b`)
-
-// doubtState records that a step which is not converted may have chosen the state.
-func (c stepConverter) doubtState(s step) {
-	p := c.project
-	if c.mode != settings.Plan || p.context.planned {
-		return
-	}
-
-	name := s.options.Name
-	readsVariables := c.isUnit(p.Dir) || c.readLayout(p.Dir).BackendVaries
-	selects := s.kind == "env" && (stateVariable().MatchString(name) || readsVariables && !settings.IsSecret(name))
-	prepares := s.kind == "run" && (mayWriteFiles(s.options.Command) || stateCommand().MatchString(s.options.Command))
-	p.unknownState = p.unknownState || selects || prepares || s.choosesState || s.kind == "multienv"
-}
-
-func (c stepConverter) skipInput(flag, message string) {
-	p := c.project
-	p.unknownState = p.unknownState || flag == "backend-config" || c.readLayout(p.Dir).BackendVaries
-	c.skipStep(message)
-}
-
 // expandEnvStep substitutes the variables in a value, or else makes it a computed one.
 func (c stepConverter) expandEnvStep(s step) step {
 	if value, known := c.expandVariables(s.options.Value); known {
@@ -281,6 +256,9 @@ func (c stepConverter) convertArguments(args []string) {
 		case slices.Contains([]string{"lock", "lock-timeout", "parallelism", "refresh", "upgrade"}, name):
 			c.convertOption(name, value)
 		case name != flag:
+			if c.mode == settings.Plan && stateOption().MatchString(flag) {
+				c.doubtStep("passes " + flag)
+			}
 			c.skipStep("the argument " + flag + " has " + noEquivalent)
 		default:
 			c.skipStep("a positional argument has " + noEquivalent)
@@ -326,7 +304,7 @@ func (c stepConverter) convertInput(flag, raw string) {
 	l := c.project.settings
 	switch {
 	case !known || value == "" || flag == "var" && !isPair:
-		c.skipInput(flag, "the value of -"+flag+" is known only at run time")
+		c.skipInput(flag, raw, "the value of -"+flag+" is known only at run time")
 	case flag == "var" && c.varFilesSet(name) && !settings.IsSecret(name):
 		for _, earlier := range l.VarFiles { // as var_files, they would override it
 			c.addPlanOption("-var-file", string(earlier))
@@ -345,7 +323,7 @@ func (c stepConverter) convertInput(flag, raw string) {
 	case flag == "backend-config" && isPair:
 		l.BackendConfig = append(l.BackendConfig, literal(value))
 	case !inside:
-		c.skipInput(flag, "the file of -"+flag+" is outside the repository")
+		c.skipInput(flag, raw, "the file of -"+flag+" is outside the repository")
 	default:
 		if flag == "var-file" {
 			l.VarFiles = append(l.VarFiles, literal(relativePath(c.project.Dir, file)))
