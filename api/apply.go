@@ -2,7 +2,7 @@ package api
 
 // A Refusal is one reason why the gate refused an apply. It is a normal result, not an error.
 type Refusal struct {
-	What    string `json:"what"` // what moved or is missing: warrant, plan, document, tool, lock_file, variables, workspace, configuration, state, file, module, upstream, branch, policy, override
+	What    string `json:"what"` // what has changed or is missing: a code of docs/reference/refusals.md
 	Message string `json:"message"`
 	Hint    string `json:"hint"` // suggested next command
 }

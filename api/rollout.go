@@ -99,6 +99,7 @@ type StackResult struct {
 	NeedsOverride bool     `json:"needs_override,omitempty"` // its saved plan can be applied after an override
 	RepeatOptions []string `json:"repeat_options,omitempty"` // after a failed apply: the options that a new plan must repeat
 	Cause         string   `json:"cause,omitempty"`          // the earlier error that left it without a plan
+	RefusalCodes  []string `json:"-"`                        // for the links to the manual in a terminal
 
 	Version  int           `json:"version,omitempty"` // in the record: the [Rollout.Version] that its apply produced
 	Log      string        `json:"log,omitempty"`     // its output log, relative to the root

@@ -170,7 +170,11 @@ func applyAlone(ctx context.Context, g *globals, o applyOptions) (api.Applied, e
 	result, err := j.Apply(ctx, o.toLocal())
 	summarize(err)
 	printer.releaseOutput(err)
-	return result, asExitCode(o.explainOverrides(renderAction(problem.Apply, o.command, err)))
+	err = o.explainOverrides(renderAction(problem.Apply, o.command, err))
+	if isDenial(err) { // it becomes a bare exit code
+		g.printRefusalLinks(err)
+	}
+	return result, asExitCode(err)
 }
 
 // applyMany applies the last rollout, or the named stacks of it.

@@ -20,7 +20,7 @@ import (
 const boardInterval = 100 * time.Millisecond
 
 // A board shows a rollout in progress: a table on a terminal, lines anywhere else, or events as
-// JSON (docs/guides/rollouts.md#output). [board.close] must be called.
+// JSON (docs/guides/rollouts.md#output). [board.stop] must be called.
 type board struct {
 	out   io.Writer // machine-readable output
 	err   io.Writer // progress messages, used when there is no table
@@ -150,9 +150,8 @@ func (b *board) printLines(lines []byte) error {
 	return err
 }
 
-// close erases the table and prints the totals, the stacks, the diffs and the failures. It returns the first error from
-// writing results.
-func (b *board) close(r api.Rollout, diffs []byte) error {
+// stop erases the live table, after which others may write to the terminal.
+func (b *board) stop() {
 	close(b.done)
 	b.alive.Wait()
 	b.mu.Lock()
@@ -162,21 +161,19 @@ func (b *board) close(r api.Rollout, diffs []byte) error {
 			b.recordWriteError(b.printLines(append(w.rest, '\n')))
 		}
 	}
-	if b.json {
-		b.recordWriteError(page.JSONLine(b.out, api.RolloutEvent{Time: rollout.Timestamp(b.now()), Event: "rollout", Rollout: &r}))
-		return b.failure
-	}
 	if b.screen != nil {
 		b.recordWriteError(b.screen.drawText(""))
 		b.look.Width, _ = b.screen.availableLines()
 	}
-	b.recordWriteError(drawing.Totals(b.out, r, b.look, b.screen == nil))
-	if b.screen != nil {
-		b.recordWriteError(b.known.Table(b.out, b.now(), b.look))
+}
+
+// printResult prints the end of a stopped board. It returns the first error from writing results.
+func (b *board) printResult(r api.Rollout, details drawing.Details) error {
+	if b.json {
+		b.recordWriteError(page.JSONLine(b.out, api.RolloutEvent{Time: rollout.Timestamp(b.now()), Event: "rollout", Rollout: &r}))
+	} else {
+		b.recordWriteError(drawing.Closing(b.out, r, details, b.look))
 	}
-	_, err := b.out.Write(diffs)
-	b.recordWriteError(err)
-	b.recordWriteError(drawing.Closing(b.out, r, b.look))
 	return b.failure
 }
 

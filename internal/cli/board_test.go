@@ -16,6 +16,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/assize-iac/assize/api"
+	drawing "github.com/assize-iac/assize/internal/report/board"
 )
 
 func boardClock() time.Time { return time.Date(2026, 11, 30, 10, 0, 12, 0, time.UTC) }
@@ -40,14 +41,22 @@ func boardEvents() (begin, rest []api.RolloutEvent, end api.Rollout) {
 	return begin, rest, api.Rollout{Format: api.RolloutFormat, Kind: api.RolloutPlan, Stacks: stacks}
 }
 
-const boardTotals = "Total in 1 stack: 3 to create\n  network:dev: 3 to create\n"
-
-const boardClosing = `network:prod  failed  2.0s
+const boardClosing = `
+network:prod  failed
   error: tofu init failed
   hint: try again
-dns:prod  blocked  waits for network:prod
-3 stacks: 1 planned, 1 failed, 1 blocked
+
+wave  stack         status   time  changes   findings
+   1  network:dev   planned  1.2s  +3 ~0 -0  1 warning
+   1  network:prod  failed   2.0s
+   2  dns:prod      blocked                  waits for network:prod
+3 stacks: 1 planned, 1 failed, 1 blocked; 3 to create
 `
+
+func closeBoard(b *board, result api.Rollout) error {
+	b.stop()
+	return b.printResult(result, drawing.Details{})
+}
 
 func TestBoardLines(t *testing.T) {
 	for name, tt := range map[string]struct{ github, want string }{
@@ -66,11 +75,11 @@ func TestBoardLines(t *testing.T) {
 			}
 			other.Write([]byte("another\nhalf"))
 			one.Write([]byte("gins\n"))
-			if failed := b.close(end, nil); failed != nil {
+			if failed := closeBoard(b, end); failed != nil {
 				t.Fatal(failed)
 			}
 			want := "wave 1 of 2: 2 stacks\nnetwork:dev  planned  +3 ~0 -0  1.2s  1 warning\nnetwork:prod  failed  2.0s\n" + tt.want +
-				"wave 2 of 2: 1 stack\ndns:prod  blocked  waits for network:prod\nanother\none begins\nhalf\n" + boardTotals + boardClosing
+				"wave 2 of 2: 1 stack\ndns:prod  blocked  waits for network:prod\nanother\none begins\nhalf\n" + boardClosing
 			if diff := cmp.Diff(want, out.String()); diff != "" {
 				t.Errorf("(-want +got):\n%s", diff)
 			}
@@ -90,7 +99,7 @@ func TestBoardJSON(t *testing.T) {
 		b.showEvent(e)
 	}
 	b.lineWriter().Write([]byte("text\n"))
-	if err := b.close(end, nil); err != nil {
+	if err := closeBoard(b, end); err != nil {
 		t.Fatal(err)
 	}
 	want := append(append(begin, rest...), api.RolloutEvent{Time: "2026-11-30T10:00:12.000Z", Event: "rollout", Rollout: &end})
@@ -120,7 +129,7 @@ func TestBoardCannotWrite(t *testing.T) {
 		b := (&globals{Globals: &Globals{Out: closedPipe{}, Err: closedPipe{}, Now: boardClock}}).newBoard(json)
 		begin, _, end := boardEvents()
 		b.showEvent(begin[0])
-		if err := b.close(end, nil); !errors.Is(err, os.ErrClosed) {
+		if err := closeBoard(b, end); !errors.Is(err, os.ErrClosed) {
 			t.Errorf("json %v: close returned %v", json, err)
 		}
 	}
@@ -161,15 +170,10 @@ func TestBoardOnTerminal(t *testing.T) {
 	for _, e := range rest {
 		b.showEvent(e)
 	}
-	if err := b.close(end, nil); err != nil {
+	if err := closeBoard(b, end); err != nil {
 		t.Fatal(err)
 	}
-	term.awaitSuffix(t, "hal\n"+
-		"Total in 1 stack: 3 to create\nwave  stack         status   time  changes   findings\n"+
-		"   1  network:dev   planned  1.2s  +3 ~0 -0  1 warning\n"+
-		"   1  network:prod  failed   2.0s            tofu init fail…\n"+
-		"   2  dns:prod      blocked                  waits for netw…\n"+
-		"3 of 3 stacks done, wave 2 of 2, 12s\n"+boardClosing)
+	term.awaitSuffix(t, "hal\n"+strings.Replace(boardClosing, "waits for network:prod", "waits for netw…", 1))
 	if term.raw.Len() == 0 || bytes.Contains(term.raw.Bytes(), []byte("\x1b[?25")) || bytes.Count(term.raw.Bytes(), []byte("\x1b[?7l")) != bytes.Count(term.raw.Bytes(), []byte("\x1b[?7h")) {
 		t.Errorf("a terminal mode was left set: %q", &term.raw)
 	}
@@ -180,10 +184,10 @@ func TestNoTableOnDumbTerminal(t *testing.T) {
 	term, tty := openTerminal(t, 80, 12)
 	b := (&globals{Globals: &Globals{Out: tty, Err: tty, Now: boardClock}}).newBoard(false)
 	_, _, end := boardEvents()
-	if err := b.close(end, nil); err != nil {
+	if err := closeBoard(b, end); err != nil {
 		t.Fatal(err)
 	}
-	term.awaitShows(t, boardTotals+boardClosing)
+	term.awaitShows(t, boardClosing)
 	if bytes.Contains(term.raw.Bytes(), []byte("\x1b")) {
 		t.Errorf("it writes %q", &term.raw)
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
@@ -58,6 +59,13 @@ func (g *globals) printError(err error) {
 	report.Problem(g.Err, "error", err.Error())
 	if hint := problem.Hint(err); hint != "" {
 		report.Problem(g.Err, "hint", hint)
+	}
+	g.printRefusalLinks(err)
+}
+
+func (g *globals) printRefusalLinks(err error) {
+	for _, code := range run.RefusalCodes(err) {
+		report.Problem(g.Err, "see", problem.RefusalLink(code))
 	}
 }
 

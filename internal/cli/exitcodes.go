@@ -1,13 +1,11 @@
 package cli
 
 import (
-	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
 
 	"github.com/assize-iac/assize/internal/cli/command"
-	"github.com/assize-iac/assize/internal/run"
 )
 
 const exitHelp = `Exit codes:
@@ -25,7 +23,7 @@ With several stacks, the first of 1, 5 and 3 that occurs is returned.`
 
 // asExitCode turns a policy violation whose verdicts were printed into a bare exit code.
 func asExitCode(err error) error {
-	if violation, ok := errors.AsType[*run.PolicyError](err); ok && violation.Err == nil {
+	if isDenial(err) {
 		return &command.Exit{Code: command.ExitPolicy}
 	}
 	return err

@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/cli/command"
@@ -31,6 +32,7 @@ type jobPrinter struct {
 	progress *command.Progress      // nil in a rollout
 	document func(*plan.Plan) error // prints a new plan; may be nil
 	held     *heldOutput            // nil without --quiet
+	closing  *stackOutput           // nil unless a rollout prints the denial at its end
 }
 
 // attachJob connects the job of a single-stack command to the terminal and its signals.
@@ -90,7 +92,8 @@ func (p *jobPrinter) printEvent(event local.Event) error {
 			return p.document(e.Plan)
 		}
 	case local.Evaluated:
-		if err := printVerdicts(out, errs, e.Verdicts, e.Overrides, p.look); err != nil {
+		var denial strings.Builder
+		if err := printVerdicts(out, &denial, withSourceLines(p.job, e.Verdicts), e.Overrides, p.look); err != nil {
 			return err
 		}
 		if p.held != nil && e.Blocked == "" {
@@ -98,12 +101,7 @@ func (p *jobPrinter) printEvent(event local.Event) error {
 				report.Problem(p.held.errs, "note", note)
 			}
 		}
-		switch e.Blocked {
-		case run.PhasePlan:
-			fmt.Fprint(errs, "\nno plan file was written\n")
-		case run.PhaseApply:
-			fmt.Fprint(errs, "\nnothing was applied\n")
-		}
+		return p.printDenial(denial.String(), e.Blocked)
 	case local.NotEvaluated:
 		if e.CloudRun {
 			fmt.Fprintf(out, "Only the server's policies, if any, checked the plan: %s.\n", e.Reason)
@@ -128,6 +126,25 @@ func (p *jobPrinter) printEvent(event local.Event) error {
 		fmt.Fprintf(out, "\nApplied the plan created at %s%s. [txn %s]\n", e.Warrant.Created, describePolicies(e.Result.Policies, len(e.Result.Overrides)), e.Warrant.Run)
 	}
 	return nil
+}
+
+// printDenial prints the blocking findings, if there are any, and what they prevented.
+func (p *jobPrinter) printDenial(text string, blocked run.Phase) error {
+	write := func() error {
+		_, err := io.WriteString(p.job.Stack.Session.Err, text)
+		return err
+	}
+	if p.closing != nil {
+		return p.closing.captureDenial(write)
+	}
+
+	switch blocked {
+	case run.PhasePlan:
+		text += "\nno plan file was written\n"
+	case run.PhaseApply:
+		text += "\nnothing was applied\n"
+	}
+	return write()
 }
 
 // describePolicies describes the evaluated policies and how many were overridden.

@@ -310,7 +310,8 @@ func printSoft(g *globals, failures []api.Result, file string, o planOptions) er
 	if err := report.Results(&b, failures); err != nil {
 		return err
 	}
-	fmt.Fprintf(&b, "Next: %s\nThen: %s%s\n", overrideCommandLine(o.out, o.at), applyCommandLine(o.out, o.at.withoutDir()), o.apply)
+	fmt.Fprintf(&b, "To accept them: %s\nThen: %s%s\n", overrideCommandLine(o.out, o.at), applyCommandLine(o.out, o.at.withoutDir()), o.apply)
+	fmt.Fprintln(&b, "Next: unless you accept them, fix the errors above and run this command again.")
 	_, err := g.Err.Write(b.Bytes())
 	return err
 }

@@ -151,6 +151,9 @@ func runPlan(ctx context.Context, g *globals, o planOptions) error {
 		if r.Voided {
 			fmt.Fprintln(g.Err, "assize: the previously saved plan has been removed")
 		}
+		if isDenial(err) && !o.json {
+			fmt.Fprintln(g.Err, fixErrorsHint)
+		}
 		return asExitCode(err)
 	}
 	g.warnJobServerState(ctx, j)
@@ -187,12 +190,13 @@ func planMany(cmd *cobra.Command, g *globals, c stackSelection, o planOptions) e
 				return err
 			}
 		}
+		r.printsNext = !o.json
 		planned, err := r.planStacks(ctx, keys, o)
+		if r.printsNext && len(keys) > 0 && onlyStacksFailed(err) {
+			fmt.Fprintln(g.Out, chooseNextStep(planned, rolloutApplyCommand(c.dir)+o.apply))
+		}
 		if err != nil {
 			return err
-		}
-		if !o.json {
-			g.printNext(planned, c.dir, o.apply)
 		}
 		hasChanges := func(s api.StackResult) bool { return rollout.Unfinished(s) && !s.OnlyHooks }
 		if o.detailed && slices.ContainsFunc(planned.Stacks, hasChanges) {
@@ -206,8 +210,11 @@ const noStacksFound = "No stacks found.\nA stack needs a backend block, a cloud 
 
 func (r *rolloutCommand) planStacks(ctx context.Context, keys []stack.Key, o planOptions) (api.Rollout, error) {
 	r.planning = true
-	defer r.g.warnServerState(ctx, r.Repository.Config, withLocalBackend(r.Repository.Graph, keys)...)
 	planned, err := r.Plan(ctx, keys, o.toLocal())
+	resume := r.pauseOutput()
+	r.g.warnServerState(ctx, r.Repository.Config, withLocalBackend(r.Repository.Graph, keys)...)
+	resume()
+
 	switch {
 	case err != nil || len(keys) > 0:
 		return planned, r.finishRollout(planned, err)
@@ -225,34 +232,12 @@ func (r *rolloutCommand) planStacks(ctx context.Context, keys []stack.Key, o pla
 	return planned, r.finishEmpty("No stack is affected; there is nothing to plan.\nCompared with " + page.Visible(planned.Base) + "; use --base REF for another base, or --all.")
 }
 
-const declareMoveHint = "Next: declare the move as the plan's warning says, then plan again. Applying these plans would destroy the objects and create new ones."
-
-func suspectsMove(r api.Rollout) bool {
-	return slices.ContainsFunc(r.Stacks, func(s api.StackResult) bool { return s.MayMove })
-}
-
-// printNext explains conditional stacks and prints the command that applies the rollout.
-func (g *globals) printNext(planned api.Rollout, dir, flags string) {
-	n := planned.Counts
-	if n.Conditional > 0 {
-		fmt.Fprintf(g.Out, "%s based on planned upstream outputs, and will be replanned during the apply.\n",
-			problem.Count(n.Conditional, "conditional stack is", "conditional stacks are"))
+// rolloutApplyCommand returns the command that applies the whole rollout from dir.
+func rolloutApplyCommand(dir string) string {
+	if holdsConfiguration(dir) {
+		return "assize apply --all"
 	}
-	if n.Deferred > 0 {
-		fmt.Fprintf(g.Out, "%s not been planned or checked against policy. assize apply does that after the upstream stacks, and stops for confirmation.\n",
-			problem.Count(n.Deferred, "deferred stack has", "deferred stacks have"))
-	}
-	if slices.ContainsFunc(planned.Stacks, func(s api.StackResult) bool { return s.Behind != nil }) {
-		fmt.Fprintln(g.Out, "Next: merge or rebase onto the base branch, then plan again.")
-	} else if suspectsMove(planned) {
-		fmt.Fprintln(g.Out, declareMoveHint)
-	} else if n.Planned+n.Conditional > 0 {
-		all := ""
-		if holdsConfiguration(dir) {
-			all = " --all"
-		}
-		fmt.Fprintf(g.Out, "Next: assize apply%s%s\n", all, flags)
-	}
+	return "assize apply"
 }
 
 // printDocument runs before the verdict, so that a refused plan can be inspected too. The exit code

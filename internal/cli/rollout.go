@@ -2,6 +2,7 @@ package cli
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -35,12 +36,14 @@ type rolloutCommand struct {
 	kind   api.RolloutKind
 	prompt sync.Mutex // held during a prompt without a board
 
-	planning  bool // an apply plans only some stacks again, so their changes are no overview
-	continues bool // an apply follows the plan, so errors of the scan are reported after that
-	overview  overview
-	notes     quietNotes
-	publish   func([]api.StackResult, *overview)              // reports the outcome elsewhere; may be nil
-	explain   func(*local.Job, *api.StackResult, error) error // replaces the hints for a checkout; may be nil
+	planning   bool // an apply plans only some stacks again, so their changes are no overview
+	continues  bool // an apply follows the plan, so errors of the scan are reported after that
+	printsNext bool // the command ends with its next step
+	overview   overview
+	closing    closing
+	notes      quietNotes
+	publish    func([]api.StackResult, *overview)              // reports the outcome elsewhere; may be nil
+	explain    func(*local.Job, *api.StackResult, error) error // replaces the hints for a checkout; may be nil
 }
 
 // withRollout scans the repository and calls do with an interruptible context.
@@ -91,12 +94,19 @@ func (r *rolloutCommand) Progress(e api.RolloutEvent) {
 }
 
 func (r *rolloutCommand) Attach(j *local.Job, output io.Writer) {
+	printer := &jobPrinter{job: j, look: r.g.ReportOptions()}
+	if !r.json {
+		printer.closing = r.closing.outputOf(j.Key.String())
+		*printer.closing = stackOutput{out: output}
+		output = printer.closing
+	}
+
 	session := &j.Stack.Session
 	session.Out, session.Err = output, output
 	session.Plain, session.Terse, session.Force = r.g.isColorless(r.g.Out), true, r.force
 	j.PublicLog = r.publish != nil || r.kind == api.RolloutDrift // mostly a scheduled job
 	j.Stack.Prompt = r.g.variablePrompter(r.interrupted, j, r.pauseOutput)
-	j.Emit = (&jobPrinter{job: j, look: r.g.ReportOptions()}).printEvent
+	j.Emit = printer.printEvent
 	if r.choice.quiet && !r.json {
 		r.notes.watchJob(j)
 	}
@@ -119,6 +129,13 @@ func (r *rolloutCommand) printsOverview() bool {
 }
 
 func (r *rolloutCommand) Explain(j *local.Job, result *api.StackResult, err error) error {
+	err = r.addHints(j, result, err)
+	r.closing.outputOf(j.Key.String()).endJob(j, err)
+	return err
+}
+
+// addHints words the next steps of a stack as commands that work where this one runs.
+func (r *rolloutCommand) addHints(j *local.Job, result *api.StackResult, err error) error {
 	if r.explain != nil {
 		return r.explain(j, result, err)
 	}
@@ -138,6 +155,7 @@ func (r *rolloutCommand) Explain(j *local.Job, result *api.StackResult, err erro
 }
 
 func (r *rolloutCommand) Done(result api.StackResult, output []byte) {
+	r.closing.outputOf(result.Stack).hint = result.Hint
 	if worthReading(result, r.choice.quiet && !r.json) {
 		printStackOutput(r.board.lineWriter(), result.Stack, output)
 	}
@@ -150,21 +168,38 @@ func (r *rolloutCommand) finishRollout(result api.Rollout, err error) error {
 		r.g.summarizeScanProblems(r.Repository.Scan.Problems)
 	}
 	if r.board != nil {
-		r.g.annotated = !r.json // by the board
-		var diffs bytes.Buffer
-		if r.printsOverview() {
-			err = errors.Join(err, r.overview.printChanges(&diffs, r.g.PageOptions(), result.Stacks, r.choice.dir))
-		}
-		r.notes.flush(r.board.lineWriter())
-		err = errors.Join(err, r.board.close(result, diffs.Bytes()), writeJobSummary(result), r.overview.writeJobSummary(result.Stacks, r.choice.quiet))
-		if r.publish != nil {
-			r.publish(result.Stacks, &r.overview)
-		}
-		r.board, r.planning, r.overview = nil, false, overview{}
+		err = errors.Join(err, r.stopBoard(result))
 	}
-	if err != nil {
+	var scanErr error
+	if err == nil {
+		scanErr = r.reportRepository(result)
+	}
+	if r.board != nil {
+		err = errors.Join(err, r.reportResults(result))
+	}
+
+	if err := cmp.Or(err, scanErr); err != nil {
 		return err
 	}
+	if code := rollout.Exit(result.Stacks); code != 0 {
+		return &command.Exit{Code: code}
+	}
+	return nil
+}
+
+// stopBoard ends the display of progress, and prints the changes that stacks share.
+func (r *rolloutCommand) stopBoard(result api.Rollout) error {
+	r.g.annotated = !r.json // by the board
+	r.notes.flush(r.board.lineWriter())
+	r.board.stop()
+	if !r.printsOverview() {
+		return nil
+	}
+	return r.overview.printChanges(r.g.Out, r.g.PageOptions(), result.Stacks, r.choice.dir)
+}
+
+// reportRepository prints the warnings and errors of the scan.
+func (r *rolloutCommand) reportRepository(result api.Rollout) error {
 	keys := slices.DeleteFunc(r.Repository.Keys(), func(k stack.Key) bool { return rollout.Find(&result, k).Status == "" })
 	for _, warning := range r.Repository.WarningsFor(keys...) {
 		if slices.Contains(rollout.ListRisks(r.Repository.Notices), warning) {
@@ -173,15 +208,21 @@ func (r *rolloutCommand) finishRollout(result api.Rollout, err error) error {
 			report.Problem(r.g.Err, "warning", warning)
 		}
 	}
-	if !r.continues {
-		if err := r.g.finishScan(r.Repository, nil); err != nil {
-			return err
-		}
+	if r.continues {
+		return nil
 	}
-	if code := rollout.Exit(result.Stacks); code != 0 {
-		return &command.Exit{Code: code}
+	return r.g.finishScan(r.Repository, nil)
+}
+
+// reportResults prints and publishes the results, and forgets them, because an apply may follow.
+func (r *rolloutCommand) reportResults(result api.Rollout) error {
+	err := errors.Join(r.printClosing(result), writeJobSummary(result), r.overview.writeJobSummary(result.Stacks, r.choice.quiet))
+	if r.publish != nil {
+		r.publish(result.Stacks, &r.overview)
 	}
-	return nil
+	r.board, r.planning = nil, false
+	r.overview, r.closing = overview{}, closing{}
+	return err
 }
 
 // finishEmpty ends a command that has no stack to work on.

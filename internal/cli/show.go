@@ -76,6 +76,7 @@ func (g *globals) showSaved(ctx context.Context, j *local.Job, o reportshow.Opti
 			reasons = append(reasons, r.Message)
 		}
 		err = problem.New(api.Stale, "the saved plan is out of date: %s", strings.Join(reasons, "; ")).WithHintOf(err)
+		err = run.RefuseAs(err, refused.Refusals)
 	}
 	if err != nil {
 		return renderReplan(quoteAll(j.Key.String()), err)

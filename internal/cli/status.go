@@ -109,7 +109,7 @@ func (g *globals) printStatus(r api.Rollout, dir string, plannedOutside, busy bo
 	for i := range advised.Stacks {
 		printStackHint(&advised.Stacks[i], r.Kind, dir)
 	}
-	if err := drawing.Closing(g.Out, advised, o); err != nil || busy {
+	if err := drawing.RecordClosing(g.Out, advised, o); err != nil || busy {
 		return err
 	}
 	_, err := fmt.Fprintln(g.Out, nextStepHint(r, dir, plannedOutside))

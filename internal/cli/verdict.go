@@ -5,8 +5,10 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/report"
 )
@@ -43,6 +45,30 @@ func printVerdicts(out, why io.Writer, verdicts []api.Verdict, granted []api.Ove
 	}
 	_, err := why.Write(against.Bytes())
 	return err
+}
+
+// withSourceLines returns a copy of the verdicts in which the findings of blocking policies say
+// where their resources are declared. Only the terminal gets it, because overrides are bound to findings.
+func withSourceLines(j *local.Job, verdicts []api.Verdict) []api.Verdict {
+	if !slices.ContainsFunc(verdicts, blocksApply) {
+		return verdicts
+	}
+
+	locate := j.NewLocator()
+	verdicts = slices.Clone(verdicts)
+	for i, v := range verdicts {
+		if !blocksApply(v) {
+			continue
+		}
+		verdicts[i].Findings = slices.Clone(v.Findings)
+		for n, f := range v.Findings {
+			hasSourceLine := f.Engine == api.Checks && len(f.Positions) > 0
+			if at := locate(f.Address); at != "" && !hasSourceLine {
+				verdicts[i].Findings[n].Positions = slices.Concat(f.Positions, []string{"declared at " + at})
+			}
+		}
+	}
+	return verdicts
 }
 
 // printRest omits the closing line if anything blocks or would block, since the line would describe

@@ -99,8 +99,13 @@ func (s *survey) dependentsHint(v rollout.Violation) string {
 // hintKeysMax is the number of stacks above which a hint describes a plan command instead of giving it.
 const hintKeysMax = 10
 
-// previewHint says how to go on after a failed preview. Only a new rollout previews again.
+// previewHint gives both ways to go on after a failed preview.
 func previewHint(r api.Rollout, upstreams []string) string {
+	return correctPreviewHint(r) + "; to change the outputs regardless: assize apply" + shellWords(upstreams)
+}
+
+// correctPreviewHint gives the safe way to go on after a failed preview. Only a new rollout previews again.
+func correctPreviewHint(r api.Rollout) string {
 	command := "the same plan command"
 	if len(r.Stacks) <= hintKeysMax {
 		command = "assize plan"
@@ -108,22 +113,18 @@ func previewHint(r api.Rollout, upstreams []string) string {
 			command += shellWords([]string{result.Stack})
 		}
 	}
-	return "correct the failed preview, and plan the stacks together again with " + command + "; to change the outputs regardless: assize apply" + shellWords(upstreams)
+	return "correct the failed preview, and plan the stacks together again with " + command
 }
 
 // HeldByReaders returns the next step for a rollout that failed previews keep from being applied, or "".
 func HeldByReaders(r api.Rollout) string {
 	upstreams := slices.Concat(slices.Collect(maps.Values(r.FailedPreviews))...)
-	var held []string
 	for _, result := range r.Stacks {
 		if rollout.Unfinished(result) && slices.Contains(upstreams, result.Stack) {
-			held = append(held, result.Stack)
+			return correctPreviewHint(r)
 		}
 	}
-	if len(held) == 0 {
-		return ""
-	}
-	return previewHint(r, held)
+	return ""
 }
 
 func shellWords(words []string) (line string) {

@@ -1,6 +1,7 @@
 package problem
 
 import (
+	"cmp"
 	"slices"
 
 	"github.com/assize-iac/assize/api"
@@ -49,6 +50,22 @@ func Refusals(notices []Notice) []api.Refusal {
 	}
 	return refusals
 }
+
+// RefusalLink returns the address of a refusal code's entry in the manual.
+func RefusalLink(code string) string { return "docs/reference/refusals.md#" + code }
+
+// RefusalLinks returns the distinct addresses that explain refusals.
+func RefusalLinks(refusals []api.Refusal) (links []string) {
+	for _, r := range refusals {
+		if link := RefusalLink(r.What); r.What != "" && !slices.Contains(links, link) {
+			links = append(links, link)
+		}
+	}
+	return links
+}
+
+// RefusalCode returns the most specific code of a refusal.
+func (n Notice) RefusalCode() string { return cmp.Or(string(n.Code), n.What) }
 
 // Messages returns the public form of warnings.
 func Messages(notices []Notice) []string {

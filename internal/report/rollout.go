@@ -9,6 +9,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
@@ -123,10 +124,23 @@ func refusalItems(refusals []api.Refusal) (items []string) {
 	return items
 }
 
+// writeRefusalLinks names the manual's entries for refusals, if there is room.
+func (c *comment) writeRefusalLinks(refusals []api.Refusal) {
+	var links []string
+	for _, link := range problem.RefusalLinks(refusals) {
+		links = append(links, Code(link))
+	}
+	line := "\nIn Assize's manual: " + strings.Join(links, ", ") + "\n"
+	if len(links) > 0 && c.Len()+len(line) <= stickyMax {
+		c.WriteString(line)
+	}
+}
+
 // GateRefusals lists the failures of the pull request gate in Markdown.
 func GateRefusals(refusals []api.Refusal) string {
 	var c comment
 	c.writeSection("", stickyMax, refusalItems(refusals))
+	c.writeRefusalLinks(refusals)
 	return strings.TrimSpace(c.String())
 }
 
@@ -159,6 +173,7 @@ func RolloutHeading(r v1.Rollout) string {
 	c.WriteString("\n")
 	c.writeSection("#### Operations", 5000, operationItems(r.Stacks))
 	c.writeSection("#### Blockers", 5000, refusalItems(r.Blockers))
+	c.writeRefusalLinks(r.Blockers)
 	return c.String()
 }
 

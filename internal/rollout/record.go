@@ -99,6 +99,7 @@ func Applying(r api.StackResult, at string) api.StackResult {
 	r.NeedsOverride = false
 	r.Cause = ""
 	r.RepeatOptions = nil
+	r.RefusalCodes = nil
 	return r
 }
 
@@ -107,6 +108,7 @@ func Conclude(r api.StackResult, err error, code int) api.StackResult {
 	cause, _ := errors.AsType[earlierError](err)
 	r.Cause = string(cause)
 	r.RepeatOptions = run.OptionsToRepeat(err)
+	r.RefusalCodes = run.RefusalCodes(err)
 	_, denied := errors.AsType[*run.PolicyError](err)
 	r.NeedsOverride = r.NeedsOverride && denied
 

@@ -2,6 +2,7 @@ package rootmodule
 
 import (
 	"cmp"
+	"fmt"
 	"io/fs"
 	"maps"
 	"path"
@@ -33,6 +34,7 @@ type Declarations struct {
 	complete  bool                      // it has files, and all could be parsed
 	blocks    map[string]hcl.Attributes // by TYPE.NAME or module.NAME
 	renamed   map[string]string         // likewise, by moved blocks
+	positions map[string]hcl.Range      // of the blocks
 	locals    map[string]cty.Value
 	modules   map[string]*Declarations // by source, once they are needed
 }
@@ -44,6 +46,7 @@ func ReadDeclarations(files fs.FS, dir, tool string) *Declarations {
 	d := &Declarations{
 		files: files, dir: dir, tool: tool, complete: len(names) > 0,
 		blocks: map[string]hcl.Attributes{}, renamed: map[string]string{}, locals: map[string]cty.Value{}, modules: map[string]*Declarations{},
+		positions: map[string]hcl.Range{},
 	}
 	for _, name := range names {
 		data, err := scan.ReadFile(files, path.Join(dir, name))
@@ -76,6 +79,8 @@ func (d *Declarations) addBlock(block *hcl.Block) {
 		name := strings.TrimPrefix(block.Type+"."+strings.Join(block.Labels, "."), "resource.")
 		if _, twice := d.blocks[name]; twice {
 			attributes = nil
+		} else {
+			d.positions[name] = block.DefRange
 		}
 		d.blocks[name] = attributes
 	}
@@ -91,6 +96,38 @@ func (d *Declarations) Find(address string) statemove.Presence {
 		return statemove.Possible
 	}
 	return d.findSteps(steps)
+}
+
+// Locate returns the file and line of a resource's block, or "". For a resource of a module that
+// cannot be read, such as a remote one, it returns those of the call.
+func (d *Declarations) Locate(address string) string {
+	steps, diagnostics := hclsyntax.ParseTraversalAbs([]byte(address), "", hcl.InitialPos)
+	if diagnostics.HasErrors() {
+		return ""
+	}
+	steps = slices.DeleteFunc(steps, func(step hcl.Traverser) bool {
+		_, isKey := step.(hcl.TraverseIndex)
+		return isKey
+	})
+	return d.locateNames(addressNames(&hclsyntax.ScopeTraversalExpr{Traversal: steps}))
+}
+
+func (d *Declarations) locateNames(names []string) string {
+	if len(names) < 2 {
+		return ""
+	}
+	block, rest := names[0]+"."+names[1], names[2:]
+	at, declared := d.positions[block]
+	if !declared {
+		return ""
+	}
+
+	if len(rest) > 0 {
+		if module := d.readLocalModule(d.blocks[block]); module != nil && module.complete {
+			return module.locateNames(rest)
+		}
+	}
+	return fmt.Sprintf("%s:%d", path.Join(d.dir, at.Filename), at.Start.Line)
 }
 
 // FindRenamed returns the address that the module's own moved blocks give to an object. Instance keys stay.
@@ -139,15 +176,24 @@ func (d *Declarations) findSteps(steps hcl.Traversal) statemove.Presence {
 }
 
 func (d *Declarations) findInModule(call hcl.Attributes, steps hcl.Traversal) statemove.Presence {
+	module := d.readLocalModule(call)
+	if module == nil {
+		return statemove.Possible
+	}
+	return module.findSteps(steps)
+}
+
+// readLocalModule returns the module of a call, or nil if its source is not a local path.
+func (d *Declarations) readLocalModule(call hcl.Attributes) *Declarations {
 	value := constantValue(call["source"], cty.String)
 	if value.IsNull() || !strings.HasPrefix(value.AsString(), ".") {
-		return statemove.Possible
+		return nil
 	}
 	source := value.AsString()
 	if d.modules[source] == nil {
 		d.modules[source] = ReadDeclarations(d.files, path.Join(d.dir, source), d.tool)
 	}
-	return d.modules[source].findSteps(steps)
+	return d.modules[source]
 }
 
 func (d *Declarations) findInstance(block hcl.Attributes, key cty.Value) statemove.Presence {

@@ -39,3 +39,25 @@ func TestFindDeclaration(t *testing.T) {
 		}
 	}
 }
+
+func TestLocate(t *testing.T) {
+	files := fstest.MapFS{
+		"app/main.tf": {Data: []byte(`resource "a" "b" {}
+module "near" { source = "../near" }
+module "far" { source = "example/far/aws" }`)},
+		"near/vm.tf": {Data: []byte(`resource "a" "b" {}`)},
+	}
+	declarations := ReadDeclarations(files, "app", "tofu")
+	for address, want := range map[string]string{
+		`a.b["x.y"]`:            "app/main.tf:1",
+		"module.near":           "app/main.tf:2",
+		"module.near[0].a.b":    "near/vm.tf:1",
+		"module.far.a.b":        "app/main.tf:3",
+		"module.near.a.deleted": "",
+		"":                      "",
+	} {
+		if got := declarations.Locate(address); got != want {
+			t.Errorf("Locate(%q) = %q, want %q", address, got, want)
+		}
+	}
+}

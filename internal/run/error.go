@@ -88,6 +88,24 @@ func RefuseAs(err error, refusals []problem.Notice) error {
 	return &RefusedError{Refusals: refusals, err: err}
 }
 
+// RefusalCodes returns the distinct codes of the refusals that err carries.
+func RefusalCodes(err error) (codes []string) {
+	var refusals []problem.Notice
+	if violation, ok := errors.AsType[*PolicyError](err); ok {
+		refusals = violation.Refusals
+	}
+	if refused, ok := errors.AsType[*RefusedError](err); ok {
+		refusals = slices.Concat(refusals, refused.Refusals)
+	}
+
+	for _, r := range refusals {
+		if code := r.RefusalCode(); code != "" && !slices.Contains(codes, code) {
+			codes = append(codes, code)
+		}
+	}
+	return codes
+}
+
 // NewResult returns the result of an apply that has not started.
 func NewResult() api.Applied {
 	return api.Applied{Outcome: api.ApplyFailed, Refusals: []api.Refusal{}, Policies: []api.Verdict{}, Findings: []api.Finding{}, Overrides: []api.Override{}}

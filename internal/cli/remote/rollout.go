@@ -136,6 +136,9 @@ func newRolloutShowCmd(g *globals) *cobra.Command {
 			for _, b := range x.Blockers {
 				p.Line(2, page.Visible(strings.TrimSuffix(b.What+": "+b.Message+"; "+b.Hint, "; ")))
 			}
+			for _, link := range problem.RefusalLinks(x.Blockers) {
+				p.Line(2, "see: "+page.Visible(link))
+			}
 			if x.Error != "" && len(x.Blockers) == 0 {
 				p.Line(2, page.Visible(x.Error))
 			}

@@ -133,6 +133,9 @@ func gateRefusal(x v1.Rollout) error {
 	for _, refusal := range x.Refusals {
 		reasons = append(reasons, strings.TrimSuffix(refusal.What+": "+refusal.Message+"; "+refusal.Hint, "; "))
 	}
+	for _, link := range problem.RefusalLinks(x.Refusals) {
+		reasons = append(reasons, "see: "+link)
+	}
 	if len(reasons) > 0 {
 		return problem.New(api.Refused, "the gate refuses:\n  %s", strings.Join(reasons, "\n  "))
 	}

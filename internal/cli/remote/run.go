@@ -143,6 +143,9 @@ func (g *globals) showRun(ctx context.Context, r *connection, x v1.Run) error {
 		field("blocked", b.Message)
 		field("next", b.Hint)
 	}
+	for _, link := range problem.RefusalLinks(x.Blockers) {
+		field("see", link)
+	}
 	if run.Stage(x.Status).Reviewable() {
 		var planned v1.RunChanges
 		err := r.Ask(ctx, v1.ShowRunChanges{Run: x.ID}, &planned)

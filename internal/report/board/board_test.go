@@ -7,6 +7,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -153,12 +154,24 @@ func TestClosing(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			var out bytes.Buffer
-			if err := board.Closing(&out, tt.rollout, tt.o); err != nil {
+			if err := board.Closing(&out, tt.rollout, board.Details{}, tt.o); err != nil {
 				t.Fatal(err)
 			}
 			checkGolden(t, "closing-"+name, out.Bytes())
 		})
 	}
+}
+
+func TestClosingOnlyCountsManyIdleStacks(t *testing.T) {
+	t.Parallel()
+	r := api.Rollout{Stacks: slices.Repeat([]api.StackResult{{Stack: "idle", Status: api.StackUnchanged}}, 20)}
+	r.Stacks = append(r.Stacks, api.StackResult{Stack: "warned", Status: api.StackUnchanged, Warned: 1})
+
+	var out bytes.Buffer
+	if err := board.Closing(&out, r, board.Details{}, board.Options{}); err != nil {
+		t.Fatal(err)
+	}
+	checkGolden(t, "closing-idle", out.Bytes())
 }
 
 // TestFits checks on random rollouts that the table fits the terminal, that untrusted text is escaped,

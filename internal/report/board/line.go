@@ -68,19 +68,6 @@ func (r *row) resultLine(p *page.Page) string {
 	return strings.Join(parts, "  ")
 }
 
-// explainFailure prints the error and its hint.
-func (r *row) explainFailure(p *page.Page) {
-	if r.Error != "" {
-		p.Prose(2, 4, page.Plain, "error: "+r.Error)
-	}
-	if r.Hint != "" {
-		p.Prose(2, 4, page.Plain, "hint: "+r.Hint)
-	}
-	if r.Status == api.StackFailed && r.Log != "" {
-		p.Line(2, "log: "+displayLine(r.Log))
-	}
-}
-
 // failureText returns the error and its hint as one text. An annotation without text is not shown.
 func (r *row) failureText() string {
 	text := r.Error
@@ -91,47 +78,4 @@ func (r *row) failureText() string {
 		text += "\nhint: " + r.Hint
 	}
 	return text
-}
-
-// Closing writes a rollout's final summary: the warnings, each unsuccessful stack with its reason
-// (except skipped ones), and a line of counts (docs/guides/rollouts.md#output).
-func Closing(w io.Writer, rollout api.Rollout, o Options) error {
-	p, rows := page.New(o.Options), rowsOf(rollout)
-	for _, r := range rows {
-		if len(r.Drift) > 0 {
-			p.Line(0, p.Paint(page.Bold, "drift in "+displayLine(r.Stack)+":"))
-		}
-		for _, d := range r.Drift {
-			p.Line(2, displayLine(describeDrift(d)))
-		}
-		for _, warning := range r.Warnings {
-			p.Prose(0, 2, page.Yellow, "warning: "+page.Visible(r.Stack)+": "+warning)
-		}
-	}
-	writeToolWarnings(p, rows)
-	writeOutputs(p, rows)
-	writeCost(p, rollout)
-	color := page.Green
-	for _, r := range rows {
-		if r.SkipReason != "" {
-			p.Line(0, r.resultLine(p))
-		}
-		if r.Status.Good() {
-			continue
-		}
-		color = page.Red
-		if r.Status == api.StackSkipped {
-			continue
-		}
-		p.Line(0, r.resultLine(p))
-		r.explainFailure(p)
-		r.writeFailure(p, o.AfterOutput)
-	}
-	text := page.Plural(len(rows), "stack")
-	if len(rows) > 0 {
-		text += ": " + tallyRows(rows)
-	}
-	p.Line(0, p.Paint(color, text))
-	_, err := p.WriteTo(w)
-	return err
 }

@@ -6,6 +6,8 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
 )
 
@@ -63,4 +65,13 @@ func htmlOf(text string) string {
 		return ""
 	}
 	return page.Code(text, textMax)
+}
+
+// listTotals is [report.RolloutTotals] for a checkout.
+func listTotals(all api.Rollout) []string {
+	var r v1.Rollout
+	for _, s := range all.Stacks {
+		r.Stacks = append(r.Stacks, v1.RolloutStack{Status: s.Status, Summary: s.Summary, OutputChanges: s.OutputChanges})
+	}
+	return report.RolloutTotals(r)
 }

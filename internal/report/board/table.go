@@ -41,10 +41,7 @@ func (b *Board) Table(w io.Writer, now time.Time, o Options) error {
 	for _, r := range kept {
 		lines = append(lines, r.tableCells(now))
 	}
-	widths := measureColumns(lines)
-	for i, line := range lines {
-		line.writeRow(p, widths, o.Width, i == 0)
-	}
+	writeRows(p, lines, o.Width)
 	if len(folded) > 0 {
 		writeFullLine(p, page.Dim, fmt.Sprintf("%d more: %s", len(folded), tallyRows(folded)), o.Width)
 	}
@@ -74,10 +71,7 @@ func Record(w io.Writer, rollout api.Rollout, o Options) error {
 		line.text[when] = displayLine(r.At)
 		lines = append(lines, line)
 	}
-	widths := measureColumns(lines)
-	for i, line := range lines {
-		line.writeRow(p, widths, o.Width, i == 0)
-	}
+	writeRows(p, lines, o.Width)
 	_, err := p.WriteTo(w)
 	return err
 }
@@ -128,6 +122,14 @@ func (r *row) tableCells(now time.Time) cells {
 	return cells{
 		[...]string{strconv.Itoa(r.Wave + 1), clipStart(displayLine(r.Stack), stackMax), clipEnd(r.activityText(), doingMax), r.elapsedText(now), r.changesText(), last},
 		lookOf(r.displayStatus()).color,
+	}
+}
+
+// writeRows aligns the lines of a table. The first has the titles.
+func writeRows(p *page.Page, lines []cells, width int) {
+	widths := measureColumns(lines)
+	for i, line := range lines {
+		line.writeRow(p, widths, width, i == 0)
 	}
 }
 

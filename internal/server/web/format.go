@@ -17,7 +17,7 @@ import (
 
 func formatFuncs() template.FuncMap {
 	return template.FuncMap{
-		"asset": assetPath, "orgPath": orgPath, "stackPath": stackPath, "runPath": runPath,
+		"asset": assetPath, "orgPath": orgPath, "stackPath": stackPath, "runPath": runPath, "refusalLink": problem.RefusalLink,
 		"ago": timeAgo, "label": humanize, "sentence": toSentence, "tone": statusTone, "short": shortDigest,
 		"split": strings.Split, "odd": func(n int) bool { return n%2 == 1 },
 		"count": problem.Count, "join": strings.Join, "trimPrefix": strings.TrimPrefix, "past": func(t time.Time) bool { return !t.IsZero() && time.Now().After(t) },

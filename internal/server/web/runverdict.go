@@ -29,6 +29,7 @@ type runVerdict struct {
 
 type runBlocker struct {
 	Title, Remedy string
+	Code          string // of the gate's refusal, if it is one
 	Findings      excerpt[api.Finding]
 	Override      string // digest of the result that the viewer may override
 }
@@ -75,6 +76,7 @@ func (s *server) runVerdict(r *request, x *postgres.Run, results []policyResult)
 			}
 			v.Approve, v.WhyNot = approveAction(r.who, x, len(refusals) == 1)
 		}
+		b.Code = refusal.RefusalCode()
 		v.Blockers = append(v.Blockers, b)
 	}
 	return v, nil

@@ -1,0 +1,148 @@
+package board
+
+import (
+	"io"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/report/page"
+)
+
+// fullTableMax is the number of stacks above which the final table leaves out the idle ones.
+const fullTableMax = 20
+
+// Details are the parts of a closing that a rollout's results do not hold.
+type Details struct {
+	Denials map[string]string // the blocking findings as they are printed, by stack
+	Notes   []string          // explain the statuses in the table
+}
+
+// Closing ends a command over several stacks: with the warnings, the reasons of each unsuccessful
+// stack, one table and one line of totals.
+func Closing(w io.Writer, rollout api.Rollout, details Details, o Options) error {
+	p, rows := page.New(o.Options), rowsOf(rollout)
+	writeRemarks(p, rollout, rows)
+	for _, note := range details.Notes {
+		p.Prose(0, 2, page.Dim, note)
+	}
+	for _, r := range rows {
+		r.writeReasons(p, details.Denials[r.Stack], o)
+	}
+
+	p.Line(0, "")
+	writeResults(p, rows, o.Width)
+	writeTotals(p, rows)
+	_, err := p.WriteTo(w)
+	return err
+}
+
+// RecordClosing is [Closing] below the table of a [Record].
+func RecordClosing(w io.Writer, rollout api.Rollout, o Options) error {
+	p, rows := page.New(o.Options), rowsOf(rollout)
+	writeRemarks(p, rollout, rows)
+	for _, r := range rows {
+		r.writeReasons(p, "", o)
+	}
+
+	p.Line(0, "")
+	writeTotals(p, rows)
+	_, err := p.WriteTo(w)
+	return err
+}
+
+// writeRemarks writes drift, warnings, changed outputs and costs.
+func writeRemarks(p *page.Page, rollout api.Rollout, rows []*row) {
+	for _, r := range rows {
+		if len(r.Drift) > 0 {
+			p.Line(0, p.Paint(page.Bold, "drift in "+displayLine(r.Stack)+":"))
+		}
+		for _, d := range r.Drift {
+			p.Line(2, displayLine(describeDrift(d)))
+		}
+		for _, warning := range r.Warnings {
+			p.Prose(0, 2, page.Yellow, "warning: "+page.Visible(r.Stack)+": "+warning)
+		}
+	}
+	writeToolWarnings(p, rows)
+	writeOutputs(p, rows)
+	writeCost(p, rollout)
+}
+
+// writeReasons explains an unsuccessful stack, unless its row in the table says everything.
+func (r *row) writeReasons(p *page.Page, denial string, o Options) {
+	onlyWaits := r.Status == api.StackBlocked && r.Error == "" && r.Hint == ""
+	needsReasons := !r.Status.Good() && r.Status != api.StackSkipped && !onlyWaits
+	if !needsReasons && denial == "" {
+		return
+	}
+
+	p.Line(0, "")
+	p.Line(0, displayLine(r.Stack)+"  "+p.Paint(lookOf(r.displayStatus()).color, r.activityText()))
+	for line := range strings.Lines(denial) {
+		indent := 2 + len(line) - len(strings.TrimLeft(line, " "))
+		p.Prose(indent, indent+2, page.Plain, strings.TrimSpace(line))
+	}
+	if r.Error != "" {
+		p.Prose(2, 4, page.Plain, "error: "+r.Error)
+	}
+	if r.Hint != "" {
+		p.Prose(2, 4, page.Plain, "hint: "+r.Hint)
+	}
+	for _, code := range r.RefusalCodes {
+		p.Line(2, "see: "+problem.RefusalLink(code))
+	}
+	if r.Status == api.StackFailed && r.Log != "" {
+		p.Line(2, "log: "+displayLine(r.Log))
+	}
+	r.writeFailure(p, o.AfterOutput)
+}
+
+// writeResults writes the final table. It has no errors, because they are above it.
+func writeResults(p *page.Page, rows []*row, width int) {
+	lines := []cells{{text: titles}}
+	for _, r := range rows {
+		if len(rows) > fullTableMax && r.isIdle() {
+			continue
+		}
+		brief := *r
+		brief.Error = ""
+		lines = append(lines, brief.tableCells(time.Time{}))
+	}
+	if len(lines) > 1 {
+		writeRows(p, lines, width)
+	}
+}
+
+// isIdle reports whether the count of its status says everything about a stack.
+func (r *row) isIdle() bool {
+	didNothing := r.Status == api.StackUnchanged || r.Status == api.StackSkipped
+	return didNothing && r.SkipReason == "" && r.findingsText() == ""
+}
+
+// writeTotals counts the stacks, the applied changes and the planned ones.
+func writeTotals(p *page.Page, rows []*row) {
+	var done, left page.Totals
+	color := page.Green
+	for _, r := range rows {
+		switch r.Status {
+		case api.StackApplied:
+			done.Add(r.Summary, r.OutputChanges)
+		case api.StackPlanned, api.StackConditional, api.StackRefused, api.StackApplying:
+			left.Add(r.Summary, r.OutputChanges)
+		}
+		if !r.Status.Good() {
+			color = page.Red
+		}
+	}
+
+	stacks := page.Plural(len(rows), "stack")
+	if len(rows) > 0 {
+		stacks += ": " + tallyRows(rows)
+	}
+	parts := []string{stacks, done.Describe(true), left.Describe(false)}
+	parts = slices.DeleteFunc(parts, func(part string) bool { return part == "" })
+	p.Line(0, p.Paint(color, strings.Join(parts, "; ")))
+}
