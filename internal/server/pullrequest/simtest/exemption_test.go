@@ -19,6 +19,7 @@ const (
 	commentLags
 	unmergedApply
 	baseHasApply
+	addedByBase
 	moveOfBranch
 
 	// These excuse a refusal.
@@ -43,6 +44,7 @@ var exemptions = []string{
 	commentLags:               "a comment lags after a fault",
 	unmergedApply:             "an unmerged apply makes a stack differ from its branch",
 	baseHasApply:              "the base has what a pull request applied",
+	addedByBase:               "the base has added a stack that a pull request applied and gave up",
 	moveOfBranch:              "a move is the branch's to finish",
 
 	underFault:    "may refuse: a fault or a manual lock may interfere",

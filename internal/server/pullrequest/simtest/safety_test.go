@@ -267,6 +267,9 @@ func (w *world) checkPassedPull(p *pull) {
 		if w.exempt(baseHasApply, files == fork.stacks[slot] && w.resources[slot].matches(w.tip(s.base).stacks[slot])) {
 			continue
 		}
+		if w.exempt(addedByBase, files == fork.stacks[slot] && s.head.tree.stacks[slot].key == "") {
+			continue
+		}
 		skipped := w.maySkip(p, slot) && strings.Contains(p.sticky(), " skipped by ")
 		if skipped {
 			w.count("outcome", "passed with a skip")
