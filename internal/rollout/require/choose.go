@@ -71,16 +71,8 @@ func (from Sources) lookUp(key string) (Set, bool, error) {
 	}
 	if found {
 		declared = last
-	} else {
-		for _, earlier := range from.Retired[key] {
-			former, had, err := from.Default.Last(earlier)
-			if err != nil {
-				return Set{}, false, err
-			}
-			if had {
-				declared = declared.Strictest(former)
-			}
-		}
+	} else if declared, err = from.addRetired(declared, key); err != nil {
+		return Set{}, false, err
 	}
 
 	for _, lookUp := range from.listEnvironments() {
@@ -92,6 +84,20 @@ func (from Sources) lookUp(key string) (Set, bool, error) {
 		found = found || has
 	}
 	return declared, found, nil
+}
+
+// addRetired adds what the default branch last declared for a stack under its earlier keys.
+func (from Sources) addRetired(declared Set, key string) (Set, error) {
+	for _, earlier := range from.Retired[key] {
+		last, found, err := from.Default.Last(earlier)
+		if err != nil {
+			return Set{}, err
+		}
+		if found {
+			declared = declared.Strictest(last)
+		}
+	}
+	return declared, nil
 }
 
 func (from Sources) listEnvironments() (all []Lookup) {

@@ -31,6 +31,7 @@ func TestChoose(t *testing.T) {
 		elsewhere        commit
 		head             commit
 		otherKeys        []string
+		retired          []string
 		requires, lowers int
 		fails            bool
 	}{
@@ -52,6 +53,8 @@ func TestChoose(t *testing.T) {
 		{name: "an environment cannot go below the root", tip: commit{"root": 1}, envTip: commit{"db": 0}, requires: 1},
 		{name: "an environment cannot go below a deleted stack", last: commit{"db": 2}, envTip: commit{"db": 1}, requires: 2},
 		{name: "a deleted environment-only stack keeps its last", envTip: commit{}, envLast: commit{"db": 2}, requires: 2},
+		{name: "a deleted stack keeps its last after a rename", last: commit{"old": 2}, envTip: commit{"db": 1}, retired: []string{"old"}, requires: 2},
+		{name: "a key that the default branch never had adds nothing", last: commit{"root": 2}, envTip: commit{"db": 0}, retired: []string{"old"}},
 		{name: "an environment's root does not cover a new stack", envTip: commit{"root": 3}},
 
 		{name: "a copy needs what the stack's own branch requires", elsewhere: commit{"db": 2}, head: commit{"db": 2}, requires: 2},
@@ -63,10 +66,11 @@ func TestChoose(t *testing.T) {
 		{name: "unreadable other branch", elsewhere: commit{"db": unreadable}, fails: true},
 		{name: "unreadable tip", tip: commit{"db": unreadable}, fails: true},
 		{name: "unreadable history", last: commit{"db": unreadable}, fails: true},
+		{name: "unreadable earlier key", last: commit{"old": unreadable}, retired: []string{"old"}, fails: true},
 		{name: "unreadable environment", envTip: commit{"db": unreadable}, fails: true},
 		{name: "unreadable head", head: commit{"db": unreadable}, fails: true},
 	} {
-		from := Sources{Default: Branch{Tip: tc.tip.lookUp, Last: tc.last.lookUp}, Head: tc.head.lookUp}
+		from := Sources{Default: Branch{Tip: tc.tip.lookUp, Last: tc.last.lookUp}, Head: tc.head.lookUp, Retired: map[string][]string{"db": tc.retired}}
 		if tc.envTip != nil {
 			from.Environment = &Branch{Tip: tc.envTip.lookUp, Last: tc.envLast.lookUp}
 		}
