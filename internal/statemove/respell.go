@@ -68,7 +68,7 @@ func findSimilar(object, written string) string {
 	}
 	for end := len(object); end > 0; end = strings.LastIndexAny(object[:end], ".[") {
 		sameDepth := strings.Count(object[:end], ".") == strings.Count(written, ".")
-		if sameDepth && strict.Near(written, []string{object[:end]}) != "" {
+		if sameDepth && strict.Nearest(written, []string{object[:end]}) != "" {
 			return object[:end]
 		}
 	}

@@ -54,6 +54,12 @@ func (c counterpart) findDeclaration(stacks Stacks) Presence {
 	return presence
 }
 
+// isDestinationOf reports whether an entry of the work tree moves an object straight to the counterpart.
+func (c counterpart) isDestinationOf(own place) bool {
+	source, destination := c.entry.Sides()
+	return !c.dropped && source == own.Side && destination == c.Side
+}
+
 // findObject looks in the counterpart's state.
 func (c counterpart) findObject(stacks Stacks) (_ object, found bool, _ error) {
 	if _, destination := c.entry.Sides(); c.entry.Applied {
@@ -129,7 +135,11 @@ func checkDestroy(own place, other counterpart, stacks Stacks, change *plan.Chan
 	before, _ := change.Before.(map[string]any)
 	declaredHere := change.Has("create") || destroysAll && stacks.FindDeclaration(own.Key, own.address) != Absent
 	if !isSameObject(before, there.attributes()) && (occupied || declaredHere) {
-		return nil
+		if declaredHere || !other.isDestinationOf(own) {
+			return nil
+		}
+		return problem.New(api.Conflict, "the plan would destroy %s, which %s gives to %s, but that stack already has another object", own.address, other.entry.Position, other.Key).
+			WithHint("if %s has a duplicate, destroy that first by applying it without the resource and the entry; to destroy the object of %s, remove the entry", other.Key, own.Key)
 	}
 
 	verb, hint := "has", other.suggestMove(own, other.place)

@@ -51,6 +51,19 @@ func TestCheckTurnover(t *testing.T) {
 	}
 }
 
+// The destination was applied before the entry was added, so the source still has the original.
+func TestOriginalSurvivesItsDuplicate(t *testing.T) {
+	stacks := configured{statesOnly{"b": stateOf(t, "b", "t.a=2")}, map[string]Presence{"b": Present}}
+	destroy := plan.Change{Mode: "managed", Type: "t", Name: "a", Action: plan.Delete, Actions: []string{"delete"}, Before: map[string]any{"id": "1"}}
+	for _, removed := range []bool{false, true} {
+		entry := Entry{Source: "a", Destination: "b", From: "t.a", To: "t.a", Settled: true, Dropped: removed}
+		err := CheckTurnover("a", &plan.Plan{Changes: []plan.Change{destroy}}, []Entry{entry}, stacks)
+		if (err == nil) != removed {
+			t.Errorf("entry removed: %t; got %v", removed, err)
+		}
+	}
+}
+
 func TestSuggestsOnlyAcceptedEntries(t *testing.T) {
 	both := []string{"t.a[0]", "t.a[1]"}
 	for _, tt := range []struct {

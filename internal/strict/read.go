@@ -133,9 +133,17 @@ func (c *Diagnostics) Items(file string, root Node, name string, beside ...strin
 	return root, true
 }
 
-// Near suggests the word that was probably meant, or returns "". It allows two wrong letters, fewer in
-// a short word.
+// Near returns the end of a message that suggests the [Nearest] word, or "".
 func Near(word string, words []string) string {
+	if meant := Nearest(word, words); meant != "" {
+		return fmt.Sprintf(" (did you mean %q?)", meant)
+	}
+	return ""
+}
+
+// Nearest returns the word that was probably meant, or "". It allows two wrong letters, fewer in
+// a short word.
+func Nearest(word string, words []string) string {
 	best, distance := "", 3
 	for _, w := range words {
 		d := levenshtein.ComputeDistance(strings.ToLower(word), strings.ToLower(w))
@@ -144,10 +152,7 @@ func Near(word string, words []string) string {
 			best, distance = w, d
 		}
 	}
-	if best == "" {
-		return ""
-	}
-	return fmt.Sprintf(" (did you mean %q?)", best)
+	return best
 }
 
 // shownMax limits the text that a message quotes, since a value may hold a whole file.
