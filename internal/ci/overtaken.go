@@ -90,7 +90,7 @@ func mayHaveSuccessor(former, tip *repo.Repository, k stack.Key) bool {
 		s, _ := tip.Graph.Stack(other)
 		_, existed := former.Graph.Stack(other)
 		known := s.State.ID != "" && deleted.State.ID != ""
-		if (known && s.State == deleted.State) || (!known && !existed) {
+		if (known && s.State.Address() == deleted.State.Address()) || (!known && !existed) {
 			return true
 		}
 	}
