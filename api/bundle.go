@@ -3,7 +3,7 @@ package api
 // BundleFormat is the version of the bundles that `assize policy build` writes.
 const BundleFormat = "assize.policy.bundle/v1"
 
-// A BundleManifest is the .manifest file of a bundle (docs/guides/bundle.md): OPA's fields plus
+// A BundleManifest is the .manifest file of a bundle (docs/reference/bundle.md): OPA's fields plus
 // Assize's metadata.
 type BundleManifest struct {
 	Revision         string         `json:"revision"`                     // the policy's digest

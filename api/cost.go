@@ -13,7 +13,7 @@ type CostEstimate struct {
 	Delta    string `json:"delta_monthly_cost"` // negative for a saving
 }
 
-// A Cost is the estimate for a plan or a rollout (docs/guides/cost.md).
+// A Cost is the estimate for a plan or a rollout (docs/reference/cost.md).
 type Cost struct {
 	CostEstimate
 	Currency      string   `json:"currency"`                     // such as USD

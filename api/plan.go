@@ -157,7 +157,7 @@ type ValueDifference struct {
 const StateFormat = 1
 
 // StateDocument is the state of a stack as `assize state query` and `state show`
-// see it (docs/guides/spec.md#query-state). Every secret in it, by mark or by value, is
+// see it (docs/reference/spec.md#query-state). Every secret in it, by mark or by value, is
 // {"$sensitive": true}.
 type StateDocument struct {
 	Format    int            `json:"format"`

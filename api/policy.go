@@ -72,7 +72,7 @@ func (f Finding) PositionSuffix() string {
 	return " (" + f.Positions[0] + ")"
 }
 
-// An Exception is why a finding does not count (docs/guides/exceptions.md).
+// An Exception is why a finding does not count (docs/reference/exceptions.md).
 type Exception struct {
 	Reason  string `json:"reason"`
 	Owner   string `json:"owner"`
@@ -110,7 +110,7 @@ type Verdict struct {
 }
 
 // A Contract holds the inputs that a decision-contract verdict is bound to, besides policy, plan
-// and evaluator (docs/guides/decision.md#verdicts).
+// and evaluator (docs/reference/decision.md#verdicts).
 type Contract struct {
 	Name               string `json:"name"`                   // assize or stackship
 	EntryPoint         string `json:"entry_point"`            // data.assize.v1.decision

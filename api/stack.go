@@ -151,7 +151,7 @@ type MatrixEntry struct {
 }
 
 // A Config is the output of `assize config --format json`: one stack's effective settings and the
-// origin of each value (docs/guides/configuration.md#inspecting-settings).
+// origin of each value (docs/reference/configuration.md#inspecting-settings).
 type Config struct {
 	Stack    string    `json:"stack"` // its key: path, or path:instance
 	Path     string    `json:"path"`  // of its directory, slash-separated, relative to the root

@@ -1,6 +1,6 @@
 package api
 
-// Timings are the seconds of wall time that a run spent in each stage (docs/guides/runs.md#timings).
+// Timings are the seconds of wall time that a run spent in each stage (docs/reference/runs.md#timings).
 // A stage that was not observed is omitted.
 type Timings struct {
 	Download float64 `json:"download,omitempty" doc:"the tool, providers, modules and the run's files"`

@@ -123,7 +123,7 @@ type FileRead struct {
 }
 
 // A Provenance is a plan's origin, as asserted by the caller that requested its evaluation
-// (docs/guides/decision.md#run-details). Fields are as in [PolicyInput], except RepositoryID, which
+// (docs/reference/decision.md#run-details). Fields are as in [PolicyInput], except RepositoryID, which
 // is "" if a manual run names none.
 type Provenance struct {
 	Kind    RunKind      `json:"kind"` // manual or tracked; other kinds are never applied

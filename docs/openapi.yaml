@@ -468,7 +468,7 @@ paths:
                   description: signs generic requests; empty removes it
                   type: string
                 triggers:
-                  description: see docs/guides/notifications.md; a new notification gets those that need attention
+                  description: see docs/reference/notifications.md; a new notification gets those that need attention
                   items:
                     type: string
                   type: array
@@ -3325,7 +3325,7 @@ paths:
                   description: signs generic requests; empty removes it
                   type: string
                 triggers:
-                  description: see docs/guides/notifications.md; a new notification gets those that need attention
+                  description: see docs/reference/notifications.md; a new notification gets those that need attention
                   items:
                     type: string
                   type: array
@@ -4826,7 +4826,7 @@ paths:
                   description: signs generic requests; empty removes it
                   type: string
                 triggers:
-                  description: see docs/guides/notifications.md; a new notification gets those that need attention
+                  description: see docs/reference/notifications.md; a new notification gets those that need attention
                   items:
                     type: string
                   type: array
@@ -9146,7 +9146,7 @@ components:
         key:
           type: string
         linked:
-          description: a linked stack, which the rollout only plans; see docs/guides/vcs.md
+          description: a linked stack, which the rollout only plans; see docs/reference/vcs.md
           type: boolean
         locked_by:
           description: another pull request that holds the stack; -1 is an apply of the default branch
@@ -9201,7 +9201,7 @@ components:
         stack_name:
           type: string
         status:
-          description: see docs/guides/pull-requests.md#statuses
+          description: see docs/reference/pull-requests.md#statuses
           type: string
         summary:
           $ref: '#/components/schemas/Summary'
@@ -9310,7 +9310,7 @@ components:
           description: id of the state version that was planned from
           type: string
         status:
-          description: see docs/guides/runs.md#statuses
+          description: see docs/reference/runs.md#statuses
           type: string
         summary:
           $ref: '#/components/schemas/Summary'

@@ -18,8 +18,12 @@ func TestPullRequestGuide(t *testing.T) {
 	j.writeFile("gitea-token", g.botToken+"\n")
 	j.run("/bin/bash", "-ec", "cd estate; assize plan --all; assize apply")
 
-	names := strings.NewReplacer("https://git.example.com", g.url, "localhost:8443", j.host, "acme/infra", repositoryName, "acme-infra", "teahouse-estate")
-	j.followGuide(names.Replace(j.readFile("../docs/guides/forges.md")))
+	names := strings.NewReplacer("https://git.example.com", g.url, "acme/infra", repositoryName, "infra-", "estate-")
+	connect, upload, _ := strings.Cut(names.Replace(j.readFile("../docs/guides/forges.md")), "Wait a moment")
+	j.followGuide(connect)
+	j.expectText(func() string { return j.run(*assize, "stack", "list") }, "network", "app", "logs")
+	j.followGuide(upload)
+
 	page := j.readFile("../docs/guides/pull-requests.md")
 	j.followGuide(page)
 	comments := blockQuote.FindAllString(page, -1)
@@ -28,6 +32,7 @@ func TestPullRequestGuide(t *testing.T) {
 	head := strings.TrimSpace(j.run("/usr/bin/env", "git", "-C", "estate", "rev-parse", "HEAD"))
 	j.expectCheck(head, "assize/plan", "success")
 	g.Comment(1, "author", "assize apply")
+	j.expectText(j.conversation, "@author") // TEMP
 	j.expectComment(comments[0])
 
 	g.Review(1, "reviewer", "APPROVED")

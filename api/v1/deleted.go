@@ -3,7 +3,7 @@ package v1
 import "time"
 
 // A DeletedStack is the temporary record of a stack that had a state when it was deleted
-// (docs/guides/state.md#deleted-stacks).
+// (docs/reference/state.md#deleted-stacks).
 type DeletedStack struct {
 	Stack   string    `json:"stack" doc:"id of the deleted stack"`
 	Name    string    `json:"name"`

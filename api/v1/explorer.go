@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// The sources of an Explorer result (docs/guides/explorer.md).
+// The sources of an Explorer result (docs/reference/explorer.md).
 const (
 	SourceState = "state"
 	SourceRun   = "run"

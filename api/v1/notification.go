@@ -26,7 +26,7 @@ type Delivery struct {
 // NotificationSettings are the changeable settings of a notification. Omitted ones stay.
 type NotificationSettings struct {
 	Enabled  *bool    `json:"enabled,omitzero" doc:"true for a new notification"`
-	Triggers []string `json:"triggers,omitempty" doc:"see docs/guides/notifications.md; a new notification gets those that need attention"`
+	Triggers []string `json:"triggers,omitempty" doc:"see docs/reference/notifications.md; a new notification gets those that need attention"`
 	URL      *string  `json:"url,omitzero" max:"2048" doc:"of the webhook"`
 	Token    *string  `json:"token,omitzero" max:"4096" doc:"signs generic requests; empty removes it"`
 	Emails   []string `json:"emails,omitempty" doc:"up to 50 addresses"`

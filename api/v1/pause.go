@@ -28,7 +28,7 @@ type ListPauses struct{}
 func (ListPauses) Route() string { return "GET /v1/pauses" }
 
 // CreatePause adds a pause, or replaces the caller's pause that has the same reason. It can also replace
-// the caller's pause without a reason (docs/guides/runs.md#launch-controls). There can be 50.
+// the caller's pause without a reason (docs/reference/runs.md#launch-controls). There can be 50.
 type CreatePause struct {
 	LaunchControls
 }

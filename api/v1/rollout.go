@@ -129,7 +129,7 @@ type RolloutStack struct {
 	Environment string          `json:"environment"`
 	Reasons     []api.Reason    `json:"reasons"`
 	After       []string        `json:"after,omitempty" doc:"keys of its nearest dependencies in the rollout"`
-	Status      api.StackStatus `json:"status" doc:"see docs/guides/pull-requests.md#statuses"`
+	Status      api.StackStatus `json:"status" doc:"see docs/reference/pull-requests.md#statuses"`
 	Run         string          `json:"run,omitempty" doc:"id of its latest run"`
 	RunURL      string          `json:"run_url,omitempty"`
 	Error       string          `json:"error,omitempty"`
@@ -139,7 +139,7 @@ type RolloutStack struct {
 	Skip *StackSkip `json:"skip,omitempty" doc:"set if the pull request leaves it unapplied"`
 	Kept *KeptPlan  `json:"kept,omitempty" doc:"set if its plan was made for an earlier commit"`
 
-	Linked  bool   `json:"linked,omitempty" doc:"a linked stack, which the rollout only plans; see docs/guides/vcs.md"`
+	Linked  bool   `json:"linked,omitempty" doc:"a linked stack, which the rollout only plans; see docs/reference/vcs.md"`
 	Waiting string `json:"waiting,omitempty" doc:"why no agent takes its run"`
 
 	Operation *api.Operation  `json:"operation,omitempty" doc:"what comments have asked of its plan"`

@@ -13,7 +13,7 @@ type Run struct {
 	URL       string      `json:"url"`
 	Stack     string      `json:"stack" doc:"id of the stack"`
 	StackName string      `json:"stack_name"`
-	Status    string      `json:"status" doc:"see docs/guides/runs.md#statuses"`
+	Status    string      `json:"status" doc:"see docs/reference/runs.md#statuses"`
 	Final     bool        `json:"final" doc:"the status will not change"`
 	Kind      api.RunKind `json:"kind" doc:"manual, tracked or speculative"`
 	Operation string      `json:"operation" doc:"plan_and_apply, plan_only, save_plan, destroy, refresh_only or empty_apply"`

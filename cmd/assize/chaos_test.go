@@ -25,7 +25,7 @@ import (
 
 // TestChaos kills assize, the tool or a provider at random moments of an apply. It compares the
 // rollout record with the states and with a journal that every provisioner writes
-// (docs/guides/rollouts.md#resuming), then follows the hints until everything is applied. `make chaos`
+// (docs/reference/rollouts.md#resuming), then follows the hints until everything is applied. `make chaos`
 // sets ROUNDS and SEED.
 func TestChaos(t *testing.T) {
 	t.Parallel()

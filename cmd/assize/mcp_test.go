@@ -162,7 +162,7 @@ func (a *assistant) createdNames() string {
 }
 
 // TestAssistantIsBoundByPolicy runs an assistant's normal workflow, then its attempts to bypass the
-// policy (docs/guides/mcp.md).
+// policy (docs/reference/mcp.md).
 func TestAssistantIsBoundByPolicy(t *testing.T) {
 	t.Parallel()
 	a := startAssistant(t)

@@ -1,5 +1,5 @@
 // Package check reads the reports of scanners and cost estimators and turns them into
-// verdicts (docs/reference/scanners.md, docs/guides/cost.md). It runs nothing and reads no files.
+// verdicts (docs/reference/scanners.md, docs/reference/cost.md). It runs nothing and reads no files.
 //
 // A caller uses [Parse], [Report.WithExitCode], [Report.Locate] and [Verdict], in that
 // order. A Report can be stored as JSON once it is located.

@@ -13,7 +13,7 @@ import (
 )
 
 // chooseApply asks whether an apply without arguments means the newest plan or the last rollout, which
-// rolloutArgs select (docs/guides/rollouts.md#which-plans-are-applied). Without an answer it refuses.
+// rolloutArgs select (docs/reference/rollouts.md#which-plans-are-applied). Without an answer it refuses.
 func (g *globals) chooseApply(ctx context.Context, a local.Ambiguity, dir, rolloutArgs string) (newest bool, err error) {
 	latest := "the newest plan is of " + a.Newest
 	if a.Newest == "" {

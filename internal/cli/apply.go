@@ -112,7 +112,7 @@ func applyOne(cmd *cobra.Command, g *globals, c stackSelection, o applyOptions) 
 	defer g.printWarnings(c.unappliedWarning(cmd.Context()))
 	o.quiet = c.quiet
 	if j != nil && o.file == "" && !j.Config.Settings.Apply.FromPlan.Value {
-		c.args = []string{j.Key.String()} // replan and compare, as in a rollout (docs/guides/rollouts.md#applying)
+		c.args = []string{j.Key.String()} // replan and compare, as in a rollout (docs/reference/rollouts.md#applying)
 		return applyMany(cmd, g, c, o)
 	}
 

@@ -20,7 +20,7 @@ import (
 const boardInterval = 100 * time.Millisecond
 
 // A board shows a rollout in progress: a table on a terminal, lines anywhere else, or events as
-// JSON (docs/guides/rollouts.md#output). [board.stop] must be called.
+// JSON (docs/reference/rollouts.md#output). [board.stop] must be called.
 type board struct {
 	out   io.Writer // machine-readable output
 	err   io.Writer // progress messages, used when there is no table

@@ -21,7 +21,7 @@ import (
 const buildHelp = `Compile a policy, run its tests and package it as a reproducible bundle.
 
 A Rego bundle stores its data, namespaces and input shape, and opa can read it.
-An existing file is replaced only if it is an Assize bundle. See docs/guides/bundle.md.`
+An existing file is replaced only if it is an Assize bundle. See docs/reference/bundle.md.`
 
 type buildOptions struct {
 	policies command.PolicyFlags // only the Rego evaluation flags
@@ -118,7 +118,7 @@ func readForBundle(path string, opts policy.RegoOptions) (policy.Source, error) 
 }
 
 // runPolicyTests runs the policy's tests: the fixture plans next to it and its Rego tests. A policy without
-// tests is built with a notice; any failing test stops the build (docs/guides/bundle.md#building).
+// tests is built with a notice; any failing test stops the build (docs/reference/bundle.md#building).
 func runPolicyTests(g *globals, o buildOptions, src policy.Source, how testMode) error {
 	if repo.IsBundle(src.Path) {
 		return nil

@@ -20,7 +20,7 @@ import (
 const compileHelp = `Compile rules to Rego for opa or conftest, or to CUE.
 
 RULES is a JSON or YAML file, or a directory of them. Nothing is written if the
-target language cannot express a rule (docs/guides/compile.md).`
+target language cannot express a rule (docs/reference/compile.md).`
 
 type compileOptions struct {
 	cue    bool

@@ -32,7 +32,7 @@ var hookVariables = []string{
 	"ASSIZE_PLAN_FILE", "ASSIZE_PLAN_JSON", "ASSIZE_REPORT", "ASSIZE_ROOT", "ASSIZE_RUN_ID", "ASSIZE_STACK", "ASSIZE_STACK_PATH",
 }
 
-// warnUnknown warns about unrecognised ASSIZE_ variables (docs/guides/configuration.md#precedence):
+// warnUnknown warns about unrecognised ASSIZE_ variables (docs/reference/configuration.md#precedence):
 // a user who misspells ASSIZE_TOOL_VERSION would believe that a version is pinned. It ignores empty
 // variables and never prints values.
 func (g *globals) warnUnknown(environ []string) {

@@ -19,7 +19,7 @@ import (
 )
 
 // This file reports the failures that belong to no stack's result to GitHub Actions
-// (docs/guides/rollouts.md#output).
+// (docs/reference/rollouts.md#output).
 
 func inActions() bool { return os.Getenv("GITHUB_ACTIONS") == "true" }
 

@@ -120,7 +120,7 @@ func listPipelineWarnings(r *repo.Repository, p workflow.Pipeline, top string) [
 	}
 	for _, e := range p.Environments[1:] {
 		if len(r.Graph.Ordered().Dependencies(e.Stacks...)) == 0 {
-			warnings = append(warnings, fmt.Sprintf("a failure in %s will hold no stack of %s; for that, give them an after setting (docs/guides/promotion.md)", e.Previous, e.Name))
+			warnings = append(warnings, fmt.Sprintf("a failure in %s will hold no stack of %s; for that, give them an after setting (docs/guides/environments.md)", e.Previous, e.Name))
 		}
 	}
 	return warnings

@@ -21,7 +21,7 @@ use it to plan stacks, apply saved plans, query state and test policies.
 Every plan is checked against the policies and checks of assize.yaml, and also against
 the --policy files, which are loaded once at startup. The assistant cannot change those
 files through the server. An assistant with shell access can still run assize without
-them; see docs/guides/mcp.md.
+them; see docs/reference/mcp.md.
 
 Exits with code 5 if a policy is missing or unusable, or the server fails.`
 

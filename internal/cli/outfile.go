@@ -13,7 +13,7 @@ import (
 // This file writes the output file named by -o.
 
 // checkReplaceable refuses to overwrite the command's input, or any file except an earlier output of the
-// same command, so that a typo destroys nothing irreplaceable (docs/guides/bundle.md#building). An
+// same command, so that a typo destroys nothing irreplaceable (docs/reference/bundle.md#building). An
 // empty file may be replaced.
 func checkReplaceable(path, input, kind string, ours func([]byte) bool) error {
 	info, err := os.Stat(path)

@@ -25,7 +25,7 @@ import (
 const overviewMax = 64 << 10
 
 // An overview collects the plans of local jobs, to show them grouped in the terminal and
-// in a job summary (docs/guides/rollouts.md#output). Its zero value is empty.
+// in a job summary (docs/reference/rollouts.md#output). Its zero value is empty.
 type overview struct {
 	mu     sync.Mutex
 	diffs  grouping.Diffs

@@ -8,7 +8,7 @@ import (
 )
 
 // provenanceFlags supply the run details that a plan does not contain
-// (docs/guides/decision.md#run-details); a server knows them, but locally the user must pass them.
+// (docs/reference/decision.md#run-details); a server knows them, but locally the user must pass them.
 type provenanceFlags struct{ local.Provenance }
 
 func (f *provenanceFlags) resolveRun(dir string) (policy.Run, error) { return f.Resolve(dir) }

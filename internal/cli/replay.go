@@ -138,7 +138,7 @@ type replayPolicy struct {
 
 // readSides reads the policies of both sides, and rejects any that cannot evaluate at all, since every
 // plan would be reported as changed. A candidate replaces the current policies and uses the same
-// exceptions and provenance (docs/guides/testing.md#run-metadata-and-exceptions).
+// exceptions and provenance (docs/reference/testing.md#run-metadata-and-exceptions).
 func (o *replayOptions) readSides(g *globals) (present, candidate side, err error) {
 	next := o.policies
 	next.Any = o.candidate

@@ -234,7 +234,7 @@ func (r *rolloutCommand) finishEmpty(message string) error {
 }
 
 // worthReading reports whether to show a stack's tool and policy output: it has changes, findings
-// or errors. In quiet mode only failures are shown (docs/guides/rollouts.md#output).
+// or errors. In quiet mode only failures are shown (docs/reference/rollouts.md#output).
 func worthReading(r api.StackResult, quiet bool) bool {
 	if quiet {
 		return !r.Status.Good()

@@ -12,7 +12,7 @@ import (
 )
 
 // At a root that is itself a stack, a command without arguments runs that stack alone.
-// This file names the stacks that it leaves out (docs/guides/rollouts.md#a-stack-at-the-root).
+// This file names the stacks that it leaves out (docs/reference/rollouts.md#a-stack-at-the-root).
 
 // implicitRoot reports whether only the working directory selects the root stack.
 func (c stackSelection) implicitRoot(cfg repo.Config) bool {

@@ -19,7 +19,7 @@ import (
 )
 
 // This file implements direct state edits. No policy evaluates them, so each is logged and makes
-// earlier saved plans stale (docs/guides/spec.md#inspect-and-edit-state).
+// earlier saved plans stale (docs/reference/spec.md#inspect-and-edit-state).
 
 // A stateEdit is a requested state change.
 type stateEdit struct {

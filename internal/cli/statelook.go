@@ -18,7 +18,7 @@ import (
 )
 
 // This file implements inspection of a local stack's state. It never prints secrets
-// (docs/guides/spec.md#query-state).
+// (docs/reference/spec.md#query-state).
 
 func newStateListCmd(g *globals) *cobra.Command {
 	var at stackRef

@@ -53,7 +53,7 @@ func newStatusCmd(g *globals) *cobra.Command {
 }
 
 // showStatus prints the last rollout of the repository that contains dir, finished or not
-// (docs/guides/rollouts.md#output).
+// (docs/reference/rollouts.md#output).
 func (g *globals) showStatus(dir string, json bool) (api.Rollout, error) {
 	cfg, err := repo.Settings(dir)
 	if err != nil {

@@ -25,7 +25,7 @@ Without POLICY, tests those in assize.yaml.
 
 The fixtures for policy/limits.cue are in policy/limits_test: NAME.json is a plan,
 and NAME.want lists its findings, such as "deny RULE ADDRESS". A policy needs one
-plan that is denied and one that passes, or Rego tests. See docs/guides/testing.md.
+plan that is denied and one that passes, or Rego tests. See docs/reference/testing.md.
 
 Exit codes: 0 passed, 1 failed or untested, 2 could not be tested.`
 
@@ -142,7 +142,7 @@ type testMode struct {
 }
 
 // readTestMode builds the evaluation options from flags. As with policies, only explicitly named
-// exceptions apply (docs/guides/exceptions.md#scope).
+// exceptions apply (docs/reference/exceptions.md#scope).
 func (g *globals) readTestMode(dir string, flags command.PolicyFlags, from provenanceFlags) (how testMode, err error) {
 	if how.rego, err = flags.RegoOptions(dir); err != nil {
 		return how, err

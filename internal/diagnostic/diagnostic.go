@@ -1,6 +1,6 @@
 // Package diagnostic reads errors, warnings and an apply's progress from the human-readable
 // output of OpenTofu, Terraform and hooks, and limits what is stored of them
-// (docs/guides/runs.md#errors-and-warnings). It does no I/O.
+// (docs/reference/runs.md#errors-and-warnings). It does no I/O.
 package diagnostic
 
 import (

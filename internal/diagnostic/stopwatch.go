@@ -9,7 +9,7 @@ import (
 	"github.com/assize-iac/assize/api"
 )
 
-// A Stage is a part of a run whose time is reported (docs/guides/runs.md#timings).
+// A Stage is a part of a run whose time is reported (docs/reference/runs.md#timings).
 type Stage int
 
 // The stages.

@@ -11,7 +11,7 @@ import (
 )
 
 // An ApprovalRule says whose approval a stack's runs need. Under the zero rule, one
-// confirmation by anyone who may apply is enough (docs/guides/runs.md#approvals).
+// confirmation by anyone who may apply is enough (docs/reference/runs.md#approvals).
 type ApprovalRule struct {
 	Required       int      `json:"required"`
 	Teams          []string `json:"teams,omitempty"` // IDs; empty allows any team

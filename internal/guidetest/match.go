@@ -17,13 +17,15 @@ func endsInFailure(lines []string) bool {
 
 // varying matches text that differs between runs or machines.
 var varying = regexp.MustCompile(strings.Join([]string{
-	`\b\d{4}-\d\d-\d\d[T ][0-9:]+Z?`,           // a time
-	`\b(\d+m)?\d+(\.\d+)?s\b`,                  // a duration
-	`\b[0-9a-f]{8}(-[0-9a-f]{4,12}){4}\b`,      // a UUID
-	`\b[a-z]+[_-][0-9A-Za-z]{22,32}\b`,         // an ID
-	`\b(run_)?[0-9a-f]{8,64}\b`,                // a digest or commit
-	`\b(tofu|OpenTofu) v?\d+\.\d+\.\d+(-dev)?`, // the tool's version
-	`(^| )/[\w.-]+/[\w./-]+`,                   // an absolute path
+	`\b\d{4}-\d\d-\d\d[T ][0-9:]+Z?`,                     // a time
+	`\b(\d+m)?\d+(\.\d+)?s\b`,                            // a duration
+	`\b[0-9a-f]{8}(-[0-9a-f]{4,12}){4}\b`,                // a UUID
+	`\b[a-z]+[_-][0-9A-Za-z]{16,32}\b`,                   // an ID
+	`\b(run_)?[0-9a-f]{8,64}\b`,                          // a digest or commit
+	`\b(tofu|OpenTofu|Terraform) v?\d+\.\d+\.\d+(-dev)?`, // the tool's version
+	`(^| )/[\w.-]+/[\w./-]+`,                             // an absolute path
+	`^  timings .*`,                                      // the durations of a run
+	`\d+ artifacts( \(\d+ bytes\))?`,                     // a count that includes garbage
 }, "|"))
 
 var (
@@ -31,12 +33,19 @@ var (
 	padding = regexp.MustCompile(` {2,}`) // the width of a column depends on varying text
 )
 
-// cleanLines removes colours, empty lines, padding and varying text.
+// progress matches the progress lines of a rollout. Pages leave them out, because their order
+// varies and the closing table repeats them.
+var progress = regexp.MustCompile(`^wave \d+ of \d+: |^\S+  (planned|conditional|unchanged|applied|destroyed|drifted|refused|blocked)(  |$)`)
+
+// noise matches lines that come from the tests' own Git host and provider mirror.
+var noise = regexp.MustCompile(`^remote:|Incomplete lock file information`)
+
+// cleanLines removes colours, empty lines, progress, noise, padding and varying text.
 func cleanLines(lines []string) []string {
 	var out []string
 	for _, line := range lines {
 		line = strings.TrimRight(colour.ReplaceAllString(line, ""), " ")
-		if line == "" {
+		if line == "" || progress.MatchString(line) || noise.MatchString(line) {
 			continue
 		}
 		line = padding.ReplaceAllString(line, "  ")

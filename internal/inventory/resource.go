@@ -1,5 +1,5 @@
 // Package inventory extracts what the Explorer indexes from states and plans, without
-// sensitive values, and parses its queries. It does no I/O. See docs/guides/explorer.md.
+// sensitive values, and parses its queries. It does no I/O. See docs/reference/explorer.md.
 package inventory
 
 import (

@@ -99,7 +99,7 @@ func (j *Job) applyAlone(ctx context.Context, o ApplyOptions) (api.Applied, erro
 	case err != nil:
 		after = j.driver.concludeStack(after, err)
 	case o.File != "" || unrelated || rollout.Destroys(saved.Warrant) != j.record.isDestroy():
-		// Only a complete saved plan in the rollout's direction stands in for the rollout's own (docs/guides/rollouts.md#resuming).
+		// Only a complete saved plan in the rollout's direction stands in for the rollout's own (docs/reference/rollouts.md#resuming).
 		after = j.driver.concludeStack(after, problem.New(api.Stale, "a plan from outside the rollout was applied").WithAction(problem.Plan.Action()))
 	case j.hasOtherInputs(saved.Warrant):
 		j.warn("the last rollout planned " + j.Key.String() + " from other inputs, so this apply does not finish its part; see assize status")

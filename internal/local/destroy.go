@@ -14,7 +14,7 @@ import (
 )
 
 // These guards keep a planned destroy from running after the user has abandoned it, or in
-// the wrong workspace (docs/guides/rollouts.md#destroying).
+// the wrong workspace (docs/reference/rollouts.md#destroying).
 
 // savedWarrant returns the warrant of a stack's saved plan.
 func (r *Rollout) savedWarrant(k stack.Key) (api.Warrant, error) {

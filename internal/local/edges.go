@@ -15,7 +15,7 @@ import (
 // checkEdges compares the graph with the states that the plans really used. A missing
 // dependency is a warning, unless both stacks change and could be applied out of order,
 // or the reader was planned against outputs that will change: then the one that must wait is
-// refused (docs/guides/rollouts.md#planning).
+// refused (docs/reference/rollouts.md#planning).
 func (r *Rollout) checkEdges(observed map[stack.Key]stack.Observed, pending preview.Pending, results []api.StackResult) {
 	byKey := map[string]*api.StackResult{}
 	for i := range results {

@@ -87,7 +87,7 @@ func newAmbiguity(root string, newest newestPlan) Ambiguity {
 	return Ambiguity{Newest: newest.Stack, Saved: newest.Saved && err == nil && hasPlanFile(root, k)}
 }
 
-// FindAmbiguity examines an apply of the resumed rollout (docs/guides/rollouts.md#which-plans-are-applied).
+// FindAmbiguity examines an apply of the resumed rollout (docs/reference/rollouts.md#which-plans-are-applied).
 func (r *Rollout) FindAmbiguity(keys []stack.Key) (_ Ambiguity, found bool) {
 	root := r.Repository.Config.Root
 	newest, recorded := readNewest(root, r.record.state)

@@ -322,7 +322,7 @@ func (p PlanResult) stackResult() api.StackResult {
 	}
 	switch {
 	case !p.Saved || len(p.SoftFailures()) == 0 || p.Overridden:
-	case p.Status == run.Conditional: // a preview cannot be overridden (docs/guides/rollouts.md#planning)
+	case p.Status == run.Conditional: // a preview cannot be overridden (docs/reference/rollouts.md#planning)
 		r.Hint = "assize apply plans it again after " + strings.Join(r.Upstream, " and ") + ", and keeps that plan for an override"
 	default:
 		r.NeedsOverride, r.Hint = true, "assize override"

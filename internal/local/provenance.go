@@ -14,7 +14,7 @@ import (
 )
 
 // Provenance is the caller's unparsed statement of where a plan comes from
-// (docs/guides/decision.md#run-details). Empty fields take their defaults.
+// (docs/reference/decision.md#run-details). Empty fields take their defaults.
 type Provenance struct {
 	Kind, Commit, Repository, Directory, StackID string
 
@@ -83,7 +83,7 @@ func (p Provenance) validate(run policy.Run) error {
 	return run.Validate()
 }
 
-// refuseSpeculative rejects a run that may never be applied (docs/guides/decision.md#run-details).
+// refuseSpeculative rejects a run that may never be applied (docs/reference/decision.md#run-details).
 func (p Provenance) refuseSpeculative() error {
 	if p.Kind != string(api.SpeculativeRun) {
 		return nil

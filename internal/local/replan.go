@@ -16,7 +16,7 @@ import (
 
 // replanStack plans a stack again after its dependencies were applied, and applies the new
 // plan if it matches the reviewed one. Otherwise the new plan stays saved for review
-// (docs/guides/rollouts.md#applying).
+// (docs/reference/rollouts.md#applying).
 func (j *Job) replanStack(ctx context.Context, reviewed *plan.Plan, inputs api.Binding, o ApplyOptions) (api.StackResult, error) {
 	options, err := o.planOptions(inputs)
 	if err != nil {
@@ -25,7 +25,7 @@ func (j *Job) replanStack(ctx context.Context, reviewed *plan.Plan, inputs api.B
 	if err := j.Stack.CompleteVariables(inputs, reviewed); err != nil {
 		return j.record.findResult(j.Key), err
 	}
-	// Unknown values in the reviewed plan would hide an edit (docs/guides/rollouts.md#applying).
+	// Unknown values in the reviewed plan would hide an edit (docs/reference/rollouts.md#applying).
 	mayDiffer := func(name string) bool {
 		return j.setPerMode(name) || inputs.Unit != nil && slices.Contains(inputs.Unit.Volatile, name)
 	}

@@ -8,7 +8,7 @@ import (
 	"github.com/assize-iac/assize/internal/runner"
 )
 
-// A Reserver reserves a stack on its server and returns the expiry (docs/guides/state.md#reservations).
+// A Reserver reserves a stack on its server and returns the expiry (docs/reference/state.md#reservations).
 type Reserver func(context.Context, runner.ServerStack) (time.Time, error)
 
 func (j *Job) reserveStack(ctx context.Context, reserve Reserver, workspace string) error {

@@ -127,7 +127,7 @@ func hasSeparatePlan(root string, k stack.Key, result api.StackResult) bool {
 }
 
 // Unfinished reports whether a stack has work left, including a plan that was made
-// separately since (docs/guides/rollouts.md#resuming).
+// separately since (docs/reference/rollouts.md#resuming).
 func (r *Rollout) Unfinished(k stack.Key) bool {
 	last := r.record.findResult(k)
 	if rollout.Unfinished(last) || rollout.AwaitsRelease(last) {
@@ -162,7 +162,7 @@ func PlannedAgain(root string, r api.Rollout) (keys []stack.Key) {
 
 // Apply applies the stacks in the direction in which they were planned. All policies are
 // read first, so that one stack's apply cannot edit them for the next
-// (docs/guides/rollouts.md#applying).
+// (docs/reference/rollouts.md#applying).
 func (r *Rollout) Apply(ctx context.Context, keys []stack.Key, o ApplyOptions) (api.Rollout, error) {
 	if err := rollout.CheckOrder(r.Repository.Graph, &r.record.state, keys...); err != nil {
 		return api.Rollout{}, err
@@ -280,7 +280,7 @@ func (r *Rollout) applyStack(ctx context.Context, j *Job, o ApplyOptions, start 
 	return j.replanStack(ctx, reviewed, binding, o)
 }
 
-// applyRecorded records that the apply has begun, then applies (docs/guides/rollouts.md#resuming).
+// applyRecorded records that the apply has begun, then applies (docs/reference/rollouts.md#resuming).
 func (j *Job) applyRecorded(ctx context.Context, last api.StackResult, o ApplyOptions) (api.StackResult, error) {
 	last.Stack = j.Key.String()
 	if err := j.record.putResult(rollout.Applying(last, j.driver.timestamp())); err != nil {

@@ -18,7 +18,7 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// This file runs the rollout check for each kind of command (docs/guides/rollouts.md#the-rollout-check).
+// This file runs the rollout check for each kind of command (docs/reference/rollouts.md#the-rollout-check).
 
 func (r *Rollout) newSurvey(last api.Rollout, keys []stack.Key, mode settings.Mode) *survey {
 	s := r.Driver.newSurvey(r.Repository, last, mode)

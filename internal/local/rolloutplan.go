@@ -27,7 +27,7 @@ import (
 
 // Plan starts a new rollout and plans its stacks. The previous rollout and the stacks'
 // saved plans are voided first, and every stack is recorded as skipped, so that a killed
-// plan cannot pass for a complete one (docs/guides/rollouts.md#planning).
+// plan cannot pass for a complete one (docs/reference/rollouts.md#planning).
 func (r *Rollout) Plan(ctx context.Context, keys []stack.Key, o PlanOptions) (api.Rollout, error) {
 	kind := api.RolloutPlan
 	if o.Flags.Destroy {

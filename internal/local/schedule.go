@@ -32,7 +32,7 @@ func (s *scheduler) unordered() *scheduler {
 	return s
 }
 
-// run returns one result per stack, by wave and key (docs/guides/rollouts.md#order-and-status).
+// run returns one result per stack, by wave and key (docs/reference/rollouts.md#order-and-status).
 // After an interrupt it starts nothing, but waits for running stacks.
 func (s *scheduler) run(ctx context.Context, work stackFunc) []api.StackResult {
 	s.results = s.Results("")
@@ -84,7 +84,7 @@ func (s *scheduler) queueStatus(result api.StackResult) api.StackStatus {
 	return result.Status
 }
 
-// runStack records a result however work ends (docs/guides/rollouts.md#order-and-status).
+// runStack records a result however work ends (docs/reference/rollouts.md#order-and-status).
 func (s *scheduler) runStack(ctx context.Context, i int, k stack.Key, work stackFunc) {
 	started := s.now()
 	var result api.StackResult

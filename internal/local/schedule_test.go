@@ -275,7 +275,7 @@ func (w world) runAndCheck(t *testing.T) string {
 	return formatResults(results)
 }
 
-// TestRandomGraphs checks docs/guides/rollouts.md#order-and-status, and that the results do not depend
+// TestRandomGraphs checks docs/reference/rollouts.md#order-and-status, and that the results do not depend
 // on timing.
 func TestRandomGraphs(t *testing.T) {
 	t.Parallel()

@@ -8,7 +8,7 @@ import (
 	"github.com/assize-iac/assize/internal/rollout"
 )
 
-// This file tells whether a stack's separate plan does the work of its plan in the rollout (docs/guides/rollouts.md#resuming).
+// This file tells whether a stack's separate plan does the work of its plan in the rollout (docs/reference/rollouts.md#resuming).
 
 // An inputsDigest stands for the code, settings and variables of a plan. States and upstream outputs are
 // left out, because the rollout itself changes them.

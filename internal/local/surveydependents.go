@@ -32,7 +32,7 @@ func (s *survey) checkUnreadable() error {
 }
 
 // ignoreSkippedUnits drops the dependencies of the units that Terragrunt leaves out of a destroy, as it
-// does itself (docs/guides/terragrunt.md#excluded-units).
+// does itself (docs/reference/terragrunt.md#excluded-units).
 func (s *survey) ignoreSkippedUnits() {
 	kept, _ := s.repository.WithoutSkipped(s.repository.Keys())
 	for _, st := range s.stacks {

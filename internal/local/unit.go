@@ -51,7 +51,7 @@ func (j *Job) noteFormerInputs(ctx context.Context, o PlanOptions) {
 }
 
 // checkUnitOrder refuses a unit whose environment selects an upstream in this rollout that
-// the graph does not place before it (docs/guides/terragrunt.md#unknown-values).
+// the graph does not place before it (docs/reference/terragrunt.md#unknown-values).
 func (p *planner) checkUnitOrder(j *Job) error {
 	dependencies := p.stacks.Dependencies(j.Key)
 	for _, key := range p.passedUpstreams(j) {

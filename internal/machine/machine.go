@@ -12,7 +12,7 @@ const (
 )
 
 // Parallelism returns the default number of stacks to run at once
-// (docs/guides/rollouts.md#parallelism). GOMAXPROCS follows the CPU limit of the cgroup.
+// (docs/reference/rollouts.md#parallelism). GOMAXPROCS follows the CPU limit of the cgroup.
 func Parallelism() int { return parallelismFor(runtime.GOMAXPROCS(0), totalMemory()) }
 
 // parallelismFor takes the memory in bytes, or 0 if it is unknown.

@@ -13,7 +13,7 @@ import (
 )
 
 // OutsideChanges returns the resources that were changed or deleted outside the stack.
-// It leaves out the differences that any refresh produces (docs/guides/rollouts.md#drift).
+// It leaves out the differences that any refresh produces (docs/reference/rollouts.md#drift).
 func (p *Plan) OutsideChanges() (out []api.Drift) {
 	if len(p.Drifted) == 0 {
 		return nil

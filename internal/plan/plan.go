@@ -66,7 +66,7 @@ type Flags struct {
 	Moves []api.StateMove // between stacks
 
 	// Specification is true if the configuration comes from a CUE specification. The document then
-	// uses the specification's names (docs/guides/spec.md#resource-addresses).
+	// uses the specification's names (docs/reference/spec.md#resource-addresses).
 	Specification bool
 
 	Labels   Labels

@@ -9,7 +9,7 @@ import (
 )
 
 // A Bundle is the metadata from a policy's archive. It is only a claim: the files are evaluated,
-// and an engine compares the two (docs/guides/bundle.md#verification).
+// and an engine compares the two (docs/reference/bundle.md#verification).
 type Bundle struct {
 	Digest    string // of the archive's bytes; "" until it is built
 	Evaluator string // that checked the policy when it was built; "" for a bundle that OPA built
@@ -56,7 +56,7 @@ func Checked(engines []Engine, src Source) (checked Source, err error) {
 
 // WithRego applies Rego options: files are added, and settings that o has replace
 // those of s. Other languages ignore them. An Assize bundle stores its own options
-// and accepts only [RunOptions] (docs/guides/bundle.md#building).
+// and accepts only [RunOptions] (docs/reference/bundle.md#building).
 func (s Source) WithRego(o RegoOptions) (Source, error) {
 	if s.Language != api.Rego {
 		return s, nil

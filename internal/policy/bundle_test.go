@@ -18,7 +18,7 @@ func bundledSource(evaluator string) policy.Source {
 }
 
 // TestEvaluateBundle checks that passed and errored verdicts name the bundle, and note if another
-// evaluator checked it (docs/guides/bundle.md#digests).
+// evaluator checked it (docs/reference/bundle.md#digests).
 func TestEvaluateBundle(t *testing.T) {
 	t.Parallel()
 	passes := []policy.Engine{fake{func() (api.Verdict, error) { return api.Verdict{}, nil }}}
@@ -44,7 +44,7 @@ func TestEvaluateBundle(t *testing.T) {
 
 // TestWithRego checks Rego options on Assize bundles, which have their own, on OPA bundles, which
 // accept them and keep their documents, and on other languages, which have none
-// (docs/guides/bundle.md#building).
+// (docs/reference/bundle.md#building).
 func TestWithRego(t *testing.T) {
 	t.Parallel()
 	data := func(names ...string) (out []policy.File) {

@@ -193,7 +193,7 @@ func policyTexts(v api.Verdict) []byte {
 }
 
 // Withhold replaces a verdict that contains a declared secret with an errored one
-// (docs/guides/decision.md#verdicts). It keeps the fields that did not come from the policy.
+// (docs/reference/decision.md#verdicts). It keeps the fields that did not come from the policy.
 func Withhold(v api.Verdict, secrets input.Canaries) api.Verdict {
 	if len(secrets) == 0 {
 		return v

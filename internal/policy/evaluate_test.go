@@ -122,7 +122,7 @@ func TestEvaluateHidesKeys(t *testing.T) {
 }
 
 // TestDeclaredSecret checks that a verdict with a declared secret, in any encoding or language,
-// reports only that fact (docs/guides/decision.md#verdicts).
+// reports only that fact (docs/reference/decision.md#verdicts).
 func TestDeclaredSecret(t *testing.T) {
 	t.Parallel()
 	const token, encoded = "token-of-the-caller", "dG9rZW4tb2YtdGhlLWNhbGxlcg"

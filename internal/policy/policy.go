@@ -70,7 +70,7 @@ func (o RegoOptions) IsZero() bool {
 
 // Digest identifies the policy: the digest of the file's bytes for one file
 // without options (as `sha256sum` prints it), else of the list of everything. A
-// bundle has the digest of the files it was built from (docs/guides/bundle.md#digests).
+// bundle has the digest of the files it was built from (docs/reference/bundle.md#digests).
 func (s Source) Digest() string {
 	h := sha256.New()
 	if len(s.Files) == 1 && s.Rego.IsZero() {

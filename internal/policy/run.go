@@ -11,7 +11,7 @@ import (
 
 // A Run holds the plan's provenance and the input size limits. Only policies of the decision
 // contract see it. It belongs to the run, so policy digests exclude it
-// (docs/guides/decision.md#run-details).
+// (docs/reference/decision.md#run-details).
 type Run struct {
 	From   input.Provenance // a manual run without a repository's id gets one
 	Bounds input.Bounds     // zero for the contract's own

@@ -49,7 +49,7 @@ func Query(engines []Engine, lang api.Language, expression string, document []by
 }
 
 // Contract is like [Check], but also returns the policy's contract
-// (docs/guides/decision.md#requirements), or nil.
+// (docs/reference/decision.md#requirements), or nil.
 func Contract(engines []Engine, src Source) (c *api.Contract, err error) {
 	defer func() {
 		if recover() != nil {

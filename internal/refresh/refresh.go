@@ -1,5 +1,5 @@
 // Package refresh decides which objects a minimal refresh may leave unread: those that a plan
-// does not change, and that no change refers to (docs/guides/large-stacks.md).
+// does not change, and that no change refers to (docs/reference/large-stacks.md).
 package refresh
 
 import (

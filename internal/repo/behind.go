@@ -16,7 +16,7 @@ import (
 )
 
 // Freshness reports the stacks for which the checkout is behind its base branch
-// (docs/guides/rollouts.md#branches-behind-their-base).
+// (docs/reference/rollouts.md#branches-behind-their-base).
 type Freshness struct {
 	Ref string // the base that was asked for; "" for the default
 

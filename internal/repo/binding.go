@@ -22,7 +22,7 @@ import (
 )
 
 // A PatternProblem is a stacks pattern of a policy or exception that misses the stacks it was
-// probably written for (docs/guides/configuration.md#stack-patterns).
+// probably written for (docs/reference/configuration.md#stack-patterns).
 type PatternProblem struct {
 	Setting string // where it is written
 	Pattern string

@@ -14,7 +14,7 @@ import (
 )
 
 // TestReadBundle checks that a bundle is recognised by its file name and keeps it, and that a
-// directory with such a name is read as a directory (docs/guides/bundle.md#building).
+// directory with such a name is read as a directory (docs/reference/bundle.md#building).
 func TestReadBundle(t *testing.T) {
 	t.Parallel()
 	data, err := bundle.Build(policy.Source{

@@ -18,7 +18,7 @@ import (
 const wantExt = ".want"
 
 // A Fixture is a plan to test a policy with, and the expected result
-// (docs/guides/testing.md#fixtures).
+// (docs/reference/testing.md#fixtures).
 type Fixture struct {
 	Name    string // NAME.json and NAME.want
 	Plan    []byte

@@ -14,7 +14,7 @@ import (
 
 // PolicySets returns the policy sets for the stack at place, which is slash-separated and relative to
 // the root: the outermost assize.yaml's first, the governing one's last
-// (docs/guides/configuration.md#policies).
+// (docs/reference/configuration.md#policies).
 func (c Config) PolicySets(stackDir string) (policySets []settings.PolicySet) {
 	for _, file := range c.governingConfigs() {
 		policySets = append(policySets, file.Settings.PolicySet(file.rootFrom(c), path.Join(c.rootFrom(file), stackDir)))

@@ -37,7 +37,7 @@ func policySetText(t *testing.T, dir string) string {
 }
 
 // TestPolicySets checks that a nested assize.yaml removes no outer policy
-// (docs/guides/configuration.md#running-the-tool).
+// (docs/reference/configuration.md#running-the-tool).
 func TestPolicySets(t *testing.T) {
 	t.Parallel()
 	dir := writeTree(t, map[string]string{

@@ -119,7 +119,7 @@ func (o PolicyOptions) readAdded(dir string, exceptions []except.File) ([]set.Po
 // loadConfigured adds the policies from assize.yaml that apply to the stack in dir.
 // Exceptions already in s apply to all of them. Those from an assize.yaml apply only
 // to its own policies, so a directory cannot weaken an outer file's
-// (docs/guides/exceptions.md#scope).
+// (docs/reference/exceptions.md#scope).
 func loadConfigured(dir string, s *set.Set) error {
 	cfg, ok, err := FindConfig(dir)
 	if err != nil || !ok {

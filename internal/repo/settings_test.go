@@ -36,7 +36,7 @@ func TestSettingsWithoutFile(t *testing.T) {
 }
 
 // TestDirectoryFile checks that .assize.yaml must be a small regular file inside the checkout
-// (docs/guides/configuration.md#files).
+// (docs/reference/configuration.md#files).
 func TestDirectoryFile(t *testing.T) {
 	t.Parallel()
 	dir := writeTree(t, map[string]string{

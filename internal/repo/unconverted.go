@@ -28,7 +28,7 @@ func ProjectFiles() []string {
 func ConvertedMarker(name string) string { return "# converted: " + name }
 
 // Unconverted returns a warning for each configuration file of another tool
-// whose settings do not apply to the stacks (docs/guides/init.md). It parses none of
+// whose settings do not apply to the stacks (docs/reference/init.md). It parses none of
 // them. stackDirs are relative to the root and may repeat.
 func (c Config) Unconverted(stackDirs []string) []string {
 	exists := func(dir, name string) bool {

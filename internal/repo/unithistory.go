@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
 )
 
-// This file finds the secrets that a unit has stopped using (docs/guides/terragrunt-runs.md#secrets).
+// This file finds the secrets that a unit has stopped using (docs/reference/terragrunt.md#secrets).
 // Git is the only record of them, so a history that cannot be read gives none.
 
 // editsMax bounds the commits before HEAD that are compared with a unit.

@@ -22,7 +22,7 @@ func (c Config) definesStack(name string) bool {
 	return scan.Matters(name) || c.unitsEnabled() && scan.IsTerragrunt(name)
 }
 
-// IsUnit reports whether Terragrunt runs the stack in dir (docs/guides/terragrunt.md).
+// IsUnit reports whether Terragrunt runs the stack in dir (docs/reference/terragrunt.md).
 func (c Config) IsUnit(dir string) bool { return c.unitsEnabled() && c.hasUnit(dir) }
 
 func (c Config) hasUnit(dir string) bool {

@@ -16,7 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// This file selects units as terragrunt run --all does (docs/guides/terragrunt.md#excluded-units).
+// This file selects units as terragrunt run --all does (docs/reference/terragrunt.md#excluded-units).
 
 // WithoutSkipped removes the stacks that terragrunt run --all would skip in this process's
 // environment, and returns a warning for each reason.

@@ -19,7 +19,7 @@ import (
 )
 
 // An unreadableDirectory has errors, or calls a module that has. Its inputs are estimated
-// from its text, and the estimate errs towards too many (docs/guides/pull-requests.md#broken-directories).
+// from its text, and the estimate errs towards too many (docs/reference/pull-requests.md#broken-directories).
 type unreadableDirectory struct {
 	problems    []*problem.Error
 	paths       []string        // that it or its modules name

@@ -9,7 +9,7 @@ import (
 	"github.com/assize-iac/assize/internal/report"
 )
 
-// TestTitle checks that a title precedes the message in every format (docs/guides/decision.md#result).
+// TestTitle checks that a title precedes the message in every format (docs/reference/decision.md#result).
 func TestTitle(t *testing.T) {
 	t.Parallel()
 	f := api.Finding{Policy: "p.rego", Engine: api.Rego, Rule: "encryption", Level: api.Deny, Address: "a.b", Action: "create", Title: "Encryption required", Message: "Turn it on."}

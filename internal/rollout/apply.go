@@ -13,7 +13,7 @@ import (
 
 // NextStep decides how to apply a stack of a checkout, given the record and the warrant of
 // its saved plan, which is nil if there is none. replan means that apply.from_plan is false
-// (docs/guides/rollouts.md#applying).
+// (docs/reference/rollouts.md#applying).
 func NextStep(g stack.Graph, r *api.Rollout, k stack.Key, saved *api.Warrant, replan bool) (Step, error) {
 	last := Find(r, k)
 	if last.Status == api.StackApplied && saved == nil {
@@ -95,7 +95,7 @@ func allFinished(r *api.Rollout, keys []string) bool {
 }
 
 // CheckPredecessors refuses a stack if one that must go first did not succeed, in this
-// command or an earlier one (docs/guides/rollouts.md#applying).
+// command or an earlier one (docs/reference/rollouts.md#applying).
 func CheckPredecessors(g stack.Graph, r *api.Rollout, k stack.Key) error {
 	predecessors := g.Dependencies(k)
 	format := "it depends on %s, which is %s"
@@ -147,7 +147,7 @@ func IsPartial(w api.Warrant) bool {
 }
 
 // checkDirection refuses a destroy plan in an ordinary rollout and the reverse, because
-// it would run in the wrong order (docs/guides/rollouts.md#resuming).
+// it would run in the wrong order (docs/reference/rollouts.md#resuming).
 func checkDirection(r *api.Rollout, w api.Warrant) error {
 	switch destroy := r.Kind == api.RolloutDestroy; {
 	case Destroys(w) && !destroy:

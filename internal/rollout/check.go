@@ -49,7 +49,7 @@ type Import struct {
 }
 
 // Check returns the reasons against starting or continuing an apply, by stack
-// (docs/guides/rollouts.md#the-rollout-check). Every driver calls it after planning, and again before
+// (docs/reference/rollouts.md#the-rollout-check). Every driver calls it after planning, and again before
 // the first change. A stack that others mention and stacks omits counts as in use and unchanged.
 func Check(stacks []StackFacts) []Violation {
 	c := checker{stacks: stacks, byKey: make(map[string]int, len(stacks))}

@@ -6,7 +6,7 @@ import (
 )
 
 // MarkOutdated reopens the finished dependents of a stack whose changes were just applied
-// (docs/guides/rollouts.md#resuming). reopened says that the stack had finished before; otherwise
+// (docs/reference/rollouts.md#resuming). reopened says that the stack had finished before; otherwise
 // the plans without changes were made with its changes in view.
 func MarkOutdated(g stack.Graph, r *api.Rollout, k stack.Key, reopened bool) {
 	if r.Kind == api.RolloutDestroy {

@@ -15,7 +15,7 @@ type Action struct {
 }
 
 // A Queue releases each stack of a schedule once all the stacks that it waits for have
-// finished (docs/guides/rollouts.md#order-and-status). Its actions do not depend on the order
+// finished (docs/reference/rollouts.md#order-and-status). Its actions do not depend on the order
 // in which those finish.
 type Queue struct {
 	blocks  func(stack.Key) []stack.Key

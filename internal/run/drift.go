@@ -1,6 +1,6 @@
 package run
 
-// A DriftCheck is a plan's drift result (docs/guides/rollouts.md#drift).
+// A DriftCheck is a plan's drift result (docs/reference/rollouts.md#drift).
 type DriftCheck struct {
 	Outside     int  // objects that changed outside the configuration
 	HasChanges  bool // by the tool's exit code, unless the plan only reads

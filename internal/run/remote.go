@@ -13,7 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/toolchain/selection"
 )
 
-// A Stage is the position of a remote run in its life cycle (docs/guides/runs.md#statuses).
+// A Stage is the position of a remote run in its life cycle (docs/reference/runs.md#statuses).
 type Stage string
 
 // The stages.

@@ -31,7 +31,7 @@ func CompareVariables(reviewed, replanned *plan.Plan, perMode func(name string) 
 type Comparison func(earlier, later *plan.Plan) (compare.Result, error)
 
 // CompareReplan returns the difference between a reviewed plan and its replan, and an
-// error if the replan needs a review of its own (docs/guides/rollouts.md#applying).
+// error if the replan needs a review of its own (docs/reference/rollouts.md#applying).
 func CompareReplan(reviewed, replanned *plan.Plan) (compare.Result, error) {
 	return explainDifference(compare.Replan(reviewed, replanned), reviewed, replanned)
 }

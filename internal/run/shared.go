@@ -14,7 +14,7 @@ import (
 const sharedMax = 20
 
 // SharedObjects are the cloud objects that a plan imports or destroys although another stack
-// managed them when it was checked (docs/guides/explorer.md#objects-managed-twice).
+// managed them when it was checked (docs/reference/explorer.md#objects-managed-twice).
 type SharedObjects struct {
 	Listed []SharedObject `json:"listed,omitempty"`
 	Count  int            `json:"count"`

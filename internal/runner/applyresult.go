@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/state/statediff"
 )
 
-// An applyResult compares a plan with what its apply printed and stored (docs/guides/runs.md#apply-results).
+// An applyResult compares a plan with what its apply printed and stored (docs/reference/runs.md#apply-results).
 type applyResult struct {
 	plan     *plan.Plan
 	progress *diagnostic.Progress

@@ -115,7 +115,7 @@ func (s *Stack) UnlockCommand(id string) string {
 }
 
 // checkStateIsDurable refuses to keep the state of a specification in its private directory, which may be
-// removed at any time (docs/guides/spec.md#backend). It checks the backend record, so it covers a
+// removed at any time (docs/reference/spec.md#backend). It checks the backend record, so it covers a
 // location set in the specification, in the settings, or in a file that they name.
 func (s *Stack) checkStateIsDurable() error {
 	if !s.Specified() {

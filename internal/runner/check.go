@@ -27,7 +27,7 @@ import (
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
-// A CheckRun is one run of a check's command (docs/guides/checks.md#environment).
+// A CheckRun is one run of a check's command (docs/reference/checks.md#environment).
 type CheckRun struct {
 	checkspec.Spec
 	Root     string    // of the repository or upload

@@ -23,7 +23,7 @@ const lineMax = 4 << 10
 func (s *Stack) SourcePositions() map[string]spec.Position { return s.positions }
 
 // annotateDiagnostics maps addresses in the tool's errors to CUE source positions. The
-// returned function prints them if the command failed (docs/guides/spec.md#errors).
+// returned function prints them if the command failed (docs/guides/spec.md#catch-a-mistake).
 func (s *Stack) annotateDiagnostics(session *tofu.Session) (note func(error) error) {
 	if !s.Specified() {
 		return func(err error) error { return err }

@@ -26,7 +26,7 @@ type HookRun struct {
 
 // Hook runs ROOT/.assize/hooks/NAME.sh, if it exists: name is pre-plan, post-plan, pre-apply or
 // post-apply. It runs in the stack's directory, and its output goes to the tool's streams. A hook
-// that fails is an error (docs/guides/configuration.md#hooks).
+// that fails is an error (docs/reference/configuration.md#hooks).
 func (s *Stack) Hook(ctx context.Context, name string, h HookRun) error {
 	if s.root == "" {
 		return nil

@@ -56,7 +56,7 @@ func (s *Stack) setHookVariables(hook, file string) (invalid error) {
 		case strings.TrimSpace(line) == "" || strings.HasPrefix(line, "#"):
 		case !isPair || strings.Contains(line, "\x00") || !settings.CanSetVariable(name) || (controlsTool().MatchString(name) && !feedsTool().MatchString(name)):
 			invalid = problem.New(api.Invalid, "the hook %s wrote an invalid line %d to $ASSIZE_ENV: must be NAME=VALUE, with a name that is not reserved", hook, i+1).
-				WithHint("see docs/guides/configuration.md#hooks")
+				WithHint("see docs/reference/configuration.md#hooks")
 		case steersBackend(name): // an apply compares them before any hook runs
 			invalid = problem.New(api.Invalid, "the hook %s cannot set the variable in line %d of $ASSIZE_ENV, because it selects the backend", hook, i+1).
 				WithHint("set it under env in assize.yaml")

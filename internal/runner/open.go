@@ -38,7 +38,7 @@ type Setup struct {
 }
 
 // Open returns a configured stack. It writes nothing, and [Stack.ResolveTool] must be
-// called before the tool can run (docs/guides/configuration.md#running-the-tool).
+// called before the tool can run (docs/reference/configuration.md#running-the-tool).
 func Open(o Setup) (*Stack, error) {
 	e := o.Settings
 	s := &Stack{root: o.Root, settings: e, mode: o.Mode, digests: o.Digests, opened: time.Now()}
@@ -79,7 +79,7 @@ func (s *Stack) keyString() string {
 
 // environFor returns the environment of the tool and of the hooks in a mode: the process's own, then
 // the settings' variables, and last the fixed values that override both
-// (docs/guides/configuration.md#environment-variables).
+// (docs/reference/configuration.md#environment-variables).
 func (s *Stack) environFor(mode settings.Mode) []string {
 	e := s.settings
 	env := slices.Clone(s.process)

@@ -17,7 +17,7 @@ import (
 const keptLogs = 20
 
 // An OutputLog copies a stack's output to a redacted file as it is produced
-// (docs/guides/rollouts.md#logs). The file is created by the first write.
+// (docs/reference/rollouts.md#logs). The file is created by the first write.
 type OutputLog struct {
 	stack     *Stack
 	out, errs io.Writer // the session's own streams

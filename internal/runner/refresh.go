@@ -25,7 +25,7 @@ type refreshRecord struct {
 }
 
 // needsRefresh reports whether a plan must refresh the state. A specification sets whether it must, or
-// how long a refresh stays valid (docs/guides/spec.md#refresh). Refresh-only and drift plans always
+// how long a refresh stays valid (docs/reference/spec.md#refresh). Refresh-only and drift plans always
 // refresh.
 func (s *Stack) needsRefresh(f plan.Flags, state api.State) bool {
 	if !s.Specified() || f.RefreshOnly || s.mode == settings.Drift || s.refresh == (spec.Refresh{}) {

@@ -10,7 +10,7 @@ import (
 // A Revision is the commit and branch that a stack's files come from. Either can be "".
 type Revision struct{ Commit, Branch string }
 
-// revisionEnv returns the variables that describe the revision to hooks (docs/guides/configuration.md#hooks).
+// revisionEnv returns the variables that describe the revision to hooks (docs/reference/configuration.md#hooks).
 func (s *Stack) revisionEnv(ctx context.Context) []string {
 	r := s.Revision
 	if r == nil {

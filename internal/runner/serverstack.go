@@ -35,7 +35,7 @@ func (s *Stack) ServerStack(workspace string) (ServerStack, error) {
 	}
 	if found.Host == "" || found.Organisation == "" {
 		return ServerStack{}, problem.New(api.Invalid, "the %s backend of this stack does not name an Assize server", kind).
-			WithHint("omit --reserve, or store the state on a server; see docs/guides/state.md#reservations")
+			WithHint("omit --reserve, or store the state on a server; see docs/reference/state.md#reservations")
 	}
 	return found, nil
 }

@@ -22,7 +22,7 @@ import (
 )
 
 // specName is the subdirectory of a stack's private directory that holds a specification's compiled
-// configuration. The tool runs there (docs/guides/spec.md#working-directory).
+// configuration. The tool runs there (docs/reference/spec.md#working-directory).
 const (
 	specName   = "spec"
 	configName = "main.tf.json"
@@ -186,7 +186,7 @@ func (s *Stack) writeConfiguration(config []byte) error {
 
 // refuseOthers rejects foreign files in the tool's working directory, which may have come with a
 // checkout: other configuration, which the tool would also read, and links, which it would write
-// through (docs/guides/spec.md#working-directory).
+// through (docs/reference/spec.md#working-directory).
 func (s *Stack) refuseOthers(dir string) error {
 	data := filepath.Join(dir, ".terraform")
 	if err := cmp.Or(refuseLink(data), refuseLink(filepath.Join(data, "providers"))); err != nil {

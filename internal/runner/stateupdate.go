@@ -8,7 +8,7 @@ import (
 )
 
 // StateUpdate says why a saved plan without changes must be applied all the same, or
-// returns "" (docs/guides/runs.md#plans-that-only-update-the-state).
+// returns "" (docs/reference/runs.md#plans-that-only-update-the-state).
 func (s *Stack) StateUpdate(ctx context.Context, saved []byte) (string, error) {
 	if statemove.NeedsApply(s.PlannedMoves(), s.keyString()) { // the review describes them itself
 		return "", nil

@@ -21,7 +21,7 @@ import (
 	"github.com/assize-iac/assize/internal/unitrun"
 )
 
-// A Terragrunt unit runs in three steps (docs/guides/terragrunt-runs.md). Terragrunt starts and pauses at
+// A Terragrunt unit runs in three steps (docs/reference/terragrunt.md). Terragrunt starts and pauses at
 // init. It continues through the before hooks and pauses at its command. It then runs the after
 // hooks. At each pause the session takes over its directory, environment and arguments. For a stack
 // that is no unit, the steps do nothing.

@@ -20,7 +20,7 @@ import (
 	"github.com/assize-iac/assize/internal/unitrun"
 )
 
-// This file binds a plan to a unit (docs/guides/terragrunt-runs.md#applying). The module, the generated
+// This file binds a plan to a unit (docs/reference/terragrunt.md#applying). The module, the generated
 // files and the inputs are in the working directory and the environment, like those of any stack.
 
 // unitOrigin returns the names of the inputs that a new plan of a unit binds. A hook names its outputs

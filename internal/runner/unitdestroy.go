@@ -13,7 +13,7 @@ import (
 )
 
 // A complete destroy takes its objects from the state, so it can do without a dependency's outputs
-// (docs/guides/terragrunt-runs.md#mocks). Its refresh would still give the mocks to resources, data
+// (docs/reference/terragrunt.md#mocks). Its refresh would still give the mocks to resources, data
 // sources and outputs, and store the results, so such a plan has none.
 
 // guardMocks runs before the tool plans. It returns the plan's arguments, and the error for a plan

@@ -86,7 +86,7 @@ func ParseDirectory(file string, data []byte) (*Directory, error) {
 func DirectorySchema() []byte {
 	r := newReader(&strict.Diagnostics{}, "", "", strict.Node{}).withShape("")
 	r.readDirectory()
-	return r.shape.Document(".assize.yaml", "Settings of the stack in this directory (docs/guides/configuration.md).")
+	return r.shape.Document(".assize.yaml", "Settings of the stack in this directory (docs/reference/configuration.md).")
 }
 
 func (r *reader) readDirectory() *Directory {

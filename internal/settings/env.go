@@ -21,7 +21,7 @@ var variableName = lazy.Regexp(`^[A-Za-z_][A-Za-z0-9_]*$`)
 // own them.
 var reserved = []string{"ASSIZE_", "GITHUB_", "ACTIONS_", "RUNNER_"}
 
-// wrongVariable explains why a name cannot be set (docs/guides/configuration.md#environment-variables).
+// wrongVariable explains why a name cannot be set (docs/reference/configuration.md#environment-variables).
 func wrongVariable(name string) string {
 	if !variableName().MatchString(name) {
 		return fmt.Sprintf("invalid environment variable name %q: use letters, digits and underscores, with no leading digit", strict.Cut(name))

@@ -17,7 +17,7 @@ type Environment struct {
 }
 
 // readEnvironments reads the table. Its keys are prefix, prefix:instance and
-// :instance (docs/guides/configuration.md#deployment-environments).
+// :instance (docs/reference/configuration.md#deployment-environments).
 func (r *reader) readEnvironments() []Environment {
 	r.shape.Set("environments", map[string]any{"type": "object", "additionalProperties": map[string]any{"type": "string", "minLength": 1}})
 	var out []Environment
@@ -91,7 +91,7 @@ func (e Environment) isMoreSpecific(other Environment) bool {
 }
 
 // environmentFor returns the most specific entry for a stack, not rendered, or
-// an empty text (docs/guides/configuration.md#deployment-environments).
+// an empty text (docs/reference/configuration.md#deployment-environments).
 func (r *Root) environmentFor(dir, instance string) Text {
 	var best *Environment
 	for i := range r.Environments {

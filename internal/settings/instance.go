@@ -20,7 +20,7 @@ type Instance struct {
 }
 
 // Instances returns the instances of the directory dir, sorted unless the directory's file lists them,
-// which keeps its order (docs/guides/configuration.md#instances). matched are the files that
+// which keeps its order (docs/reference/configuration.md#instances). matched are the files that
 // from_var_files matches there, relative to the directory; without from_var_files they are ignored.
 // Warnings name matched files that are not used.
 func Instances(root *Root, dir string, d *Directory, matched []string) (all []Instance, warnings []string, err error) {
@@ -111,7 +111,7 @@ func singleInstance(dir string, d *Directory) ([]Instance, error) {
 	return []Instance{{Name: name}}, c.Err(hint)
 }
 
-// Pick returns the instance that a key names (docs/guides/configuration.md#instances). In a directory
+// Pick returns the instance that a key names (docs/reference/configuration.md#instances). In a directory
 // without instances any valid name picks its only stack, in the workspace of that name, and adHoc is
 // true.
 func Pick(all []Instance, d *Directory, key stack.Key) (in Instance, adHoc bool, err error) {

@@ -4,7 +4,7 @@ import "path"
 
 // A PolicySet is the policy set that one assize.yaml gives a stack. Paths are relative to the governing
 // file's root, so that those from different files cannot be confused
-// (docs/guides/configuration.md#policies).
+// (docs/reference/configuration.md#policies).
 type PolicySet struct {
 	Dir        string   // of the file's directory, from the governing root: "", or such as "../.."
 	Policies   []Policy // those that bind the stack

@@ -19,7 +19,7 @@ const fromInstance = "the instance's name"
 const DefaultEnvironment = "default"
 
 // Resolve merges and renders one stack's settings: the root's file, the directory's and the
-// instance's entry in it, in increasing precedence (docs/guides/configuration.md#templates). dir
+// instance's entry in it, in increasing precedence (docs/reference/configuration.md#templates). dir
 // has no suffix; the instance default is none; varFile is the file that from_var_files matched for
 // the instance, or "". It does not need to know where the instance came from. All problems are one
 // error, each at the position of its template, in the order of the keys.
@@ -226,7 +226,7 @@ func (r *resolver) resolveEnv() {
 }
 
 // Override applies the caller's environment variables over the files' settings
-// (docs/guides/configuration.md#precedence).
+// (docs/reference/configuration.md#precedence).
 func (e *Effective) Override(getenv func(string) string) error {
 	for variable, field := range map[string]*string{"ASSIZE_TOOL": &e.Tool, "ASSIZE_TOOL_VERSION": &e.ToolVersion, "ASSIZE_PROVIDER_HOST": &e.ProviderHost} {
 		if value := getenv(variable); value != "" {

@@ -52,7 +52,7 @@ type ApplyPolicy struct {
 }
 
 // Unenforced returns the configured keys that only a server can enforce, because it tracks
-// approvals (docs/guides/configuration.md#server-settings).
+// approvals (docs/reference/configuration.md#server-settings).
 func (r *Root) Unenforced() (keys []string) {
 	for _, k := range []struct {
 		name string
@@ -117,7 +117,7 @@ var providerHostModes = []string{"auto", "on", "off"}
 const lockfiles = "**/.terraform.lock.hcl"
 
 // hint is attached to every error in a settings file.
-const hint = "correct the file; see docs/guides/configuration.md"
+const hint = "correct the file; see docs/reference/configuration.md"
 
 // ParseRoot parses an assize.yaml; file is its name in errors. Empty data gives the defaults. All
 // problems are returned as one error.
@@ -147,7 +147,7 @@ func ParseRoot(file string, data []byte) (*Root, error) {
 func RootSchema() []byte {
 	r := newReader(&strict.Diagnostics{}, "", "", strict.Node{}).withShape("")
 	r.readRoot()
-	return r.shape.Document("assize.yaml", "Settings of the stacks in a repository (docs/guides/configuration.md).")
+	return r.shape.Document("assize.yaml", "Settings of the stacks in a repository (docs/reference/configuration.md).")
 }
 
 func (r *reader) readRoot() *Root {

@@ -1,5 +1,5 @@
 // Package settings parses assize.yaml and .assize.yaml and merges them into the
-// effective settings of a stack (docs/guides/configuration.md). It does no I/O.
+// effective settings of a stack (docs/reference/configuration.md). It does no I/O.
 package settings
 
 import (
@@ -121,7 +121,7 @@ const instanceMax = 64
 var instanceName = lazy.Regexp(`^[A-Za-z0-9][A-Za-z0-9._-]*$`)
 
 // WrongInstance explains why an instance name is invalid, or returns ""
-// (docs/guides/configuration.md#instances). default is refused in any letter case, because
+// (docs/reference/configuration.md#instances). default is refused in any letter case, because
 // environments are known by the name and ignore case.
 func WrongInstance(name string) string {
 	switch {

@@ -103,7 +103,7 @@ func TestStacks(t *testing.T) {
 }
 
 // TestProblems checks that all errors of a file are reported at once and in order, with line, column,
-// key and hint (docs/guides/configuration.md#files).
+// key and hint (docs/reference/configuration.md#files).
 func TestProblems(t *testing.T) {
 	t.Parallel()
 	_, err := settings.ParseRoot("assize.yaml", []byte(`version: "1"
@@ -196,7 +196,7 @@ func TestLiteralVarFile(t *testing.T) {
 }
 
 // TestOverride checks that the environment overrides the files
-// (docs/guides/configuration.md#precedence).
+// (docs/reference/configuration.md#precedence).
 func TestOverride(t *testing.T) {
 	t.Parallel()
 	env := map[string]string{"ASSIZE_TOOL": "terraform", "ASSIZE_TOOL_VERSION": "1.2.3", "ASSIZE_BACKEND_CONFIG": "a=1, b.hcl,,"}

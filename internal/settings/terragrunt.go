@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/strict"
 )
 
-// Terragrunt is the section terragrunt of assize.yaml (docs/guides/terragrunt.md).
+// Terragrunt is the section terragrunt of assize.yaml (docs/reference/terragrunt.md).
 type Terragrunt struct {
 	Enabled       Positioned[bool]
 	Version       Text // exact; "" accepts the one that is found

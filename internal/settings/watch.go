@@ -34,7 +34,7 @@ func wrongWatch(entry string) string {
 	return ""
 }
 
-// resolveWatch merges the watch entries of all levels (docs/guides/configuration.md#watching-additional-files).
+// resolveWatch merges the watch entries of all levels (docs/reference/configuration.md#watching-additional-files).
 func (r *resolver) resolveWatch() {
 	for i, layer := range r.layers {
 		dir := r.key.Path

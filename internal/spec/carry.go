@@ -14,7 +14,7 @@ import (
 //	{#parts: [x, "-y"], if "\(x)-y" != _|_ {"\(x)-y"}, if "\(x)-y" == _|_ {string}}
 //
 // If x is known this is an ordinary string in every respect. If it is not, CUE knows that it is
-// some string, and the parts describe it (docs/guides/spec.md#references). Labels stay as they are:
+// some string, and the parts describe it (docs/reference/spec.md#references). Labels stay as they are:
 // a field's name must be known before an apply.
 func rewriteInterpolations(f *ast.File) error {
 	var failed error

@@ -151,7 +151,7 @@ func (c *compiler) checkDollarFields(t entity) error {
 }
 
 // configureProviders makes the providers. The struct that is named like the package is the
-// default configuration of its provider; every other one is an alias (docs/guides/spec.md#providers).
+// default configuration of its provider; every other one is an alias (docs/reference/spec.md#providers).
 func (c *compiler) configureProviders(structs []entity) error {
 	sources := map[string]bool{}
 	for _, t := range structs {

@@ -33,7 +33,7 @@ func (c *compiler) recordReference(ref string, v cue.Value) {
 // ofProvider returns a provider's key in the dependency graph.
 func ofProvider(p *provider) string { return "provider " + p.path }
 
-// checkAcyclic rejects dependency cycles (docs/guides/spec.md#references). The tool would too, but
+// checkAcyclic rejects dependency cycles (docs/reference/spec.md#references). The tool would too, but
 // without CUE paths or positions.
 func (c *compiler) checkAcyclic() error {
 	cycle := c.findCycle()

@@ -84,7 +84,7 @@ func (c *compiler) emitMetaArguments(i *item, config map[string]any) error {
 
 // movedFromAddress returns a resource's previous address. from is a CUE path or, if no specification created
 // the resource, a tool address ending with the type and a name
-// (docs/guides/spec.md#special-fields).
+// (docs/reference/spec.md#special-fields).
 func movedFromAddress(typ, from string) string {
 	if regexp.MustCompile(`^(module\.[\w-]+` + index + `\.)*` + regexp.QuoteMeta(typ) + `\.[\w-]+` + index + `$`).MatchString(from) {
 		return from

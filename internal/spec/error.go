@@ -51,7 +51,7 @@ func withPositions(message string, positions []string) string {
 }
 
 // carried matches the generated path step into an interpolated string's parts
-// (docs/guides/spec.md#references).
+// (docs/reference/spec.md#references).
 var carried = lazy.Regexp(`\.#(parts|call\.args)(\.\d+)*\b`)
 
 // dropRepeats removes duplicates, keeping the first of each.

@@ -130,7 +130,7 @@ func (s *source) providerPackages(tools Toolbox, as schema.Package) (map[string]
 }
 
 // Packages returns, by file, the complete packages of the imported providers and their module, as
-// CUE and its language server need them (docs/guides/spec.md#commands). It evaluates nothing.
+// CUE and its language server need them (docs/reference/spec.md#commands). It evaluates nothing.
 func Packages(root Root, tools Toolbox) (map[string][]byte, error) {
 	s := &source{imports: map[string]token.Pos{}}
 	r, err := readSpecification(root, func(full string, at token.Pos) { s.imports[full] = at })

@@ -4,7 +4,7 @@ import "github.com/assize-iac/assize/internal/spec/schema"
 
 // fillObjects sets the omitted attributes of every object in e to null, in place. HCL's block syntax
 // does this for attributes such as a security group's ingress; its JSON syntax requires them all
-// (docs/guides/spec.md#unset-values).
+// (docs/reference/spec.md#unset-values).
 func fillObjects(e expression, t *schema.Type) expression {
 	if t == nil {
 		return e

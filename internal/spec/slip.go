@@ -11,7 +11,7 @@ import (
 
 // CUE allows definitions to be added to any struct, even a closed one. So a misspelt argument of a
 // component, #word: 3 where it takes #words, would be accepted and do nothing. Here it is an error
-// (docs/guides/spec.md#resources-and-components): a nested definition must be declared by a
+// (docs/reference/spec.md#resources-and-components): a nested definition must be declared by a
 // component or be referenced.
 //
 // This rejects nothing useful: a definition is reachable only by its name, not through

@@ -106,7 +106,7 @@ func (f *surveyResult) visitValue(v cue.Value, at []cue.Selector) {
 }
 
 // ofPackage and ofResource list the $ fields allowed in a package and in a resource
-// (docs/guides/spec.md#special-fields).
+// (docs/reference/spec.md#special-fields).
 var (
 	ofPackage  = []string{"$output", "$settings"}
 	ofResource = []string{"$depends_on", "$from", "$import", "$lifecycle", "$version"}

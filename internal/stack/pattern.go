@@ -14,7 +14,7 @@ func IsPattern(arg string) bool { return strings.ContainsAny(arg, "*?[{") }
 
 // KeyMatches reports whether a glob such as infra/**:prod matches a key. The part after
 // the colon is matched against the instance alone, because ** next to a colon would
-// mean only * (docs/guides/rollouts.md#selecting-stacks).
+// mean only * (docs/reference/rollouts.md#selecting-stacks).
 func KeyMatches(pattern, key string) (bool, error) {
 	ok, err := doublestar.Match(pattern, key)
 	if err != nil {

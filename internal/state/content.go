@@ -14,7 +14,7 @@ import (
 )
 
 // Contents holds the data parsed from a state. It does not affect whether the state is accepted,
-// since an encrypted state exposes almost none of it (docs/guides/state.md#writes).
+// since an encrypted state exposes almost none of it (docs/reference/state.md#writes).
 type Contents struct {
 	Format    int    // "version" in the file, or 0
 	Serial    *int64 // nil if absent

@@ -108,7 +108,7 @@ func TestManyOutputs(t *testing.T) {
 }
 
 // TestManyInstances checks that all resources and keys are counted, but only a bounded number of bytes
-// is stored (docs/guides/state.md#limits).
+// is stored (docs/reference/state.md#limits).
 func TestManyInstances(t *testing.T) {
 	t.Parallel()
 	key := strings.Repeat("k", 1<<10)

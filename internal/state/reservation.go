@@ -7,7 +7,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// ParseReservation parses the duration of a reservation (docs/guides/state.md#reservations).
+// ParseReservation parses the duration of a reservation (docs/reference/state.md#reservations).
 func ParseReservation(text string) (time.Duration, error) {
 	d, err := time.ParseDuration(text)
 	if err != nil || d < time.Second || d > 168*time.Hour {

@@ -91,7 +91,7 @@ const (
 
 // CheckWrite decides on a write on top of head, which is nil if there is no version yet. The caller has
 // already checked the lock. Seen means that the holder has read the current version since locking,
-// so a conflicting write is deliberate (docs/guides/state.md#writes).
+// so a conflicting write is deliberate (docs/reference/state.md#writes).
 func CheckWrite(head *Head, w Write, seen bool) (Decision, Reason) {
 	if head == nil {
 		return Accept, Fits

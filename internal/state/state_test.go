@@ -16,7 +16,7 @@ var digest = strings.Repeat("0123456789abcdef", 2)
 // other is an MD5 that no head in these tests has.
 var other = strings.Repeat("f", 32)
 
-// TestCheckWrite is the table of docs/guides/state.md#writes.
+// TestCheckWrite is the table of docs/reference/state.md#writes.
 func TestCheckWrite(t *testing.T) {
 	t.Parallel()
 	head := &Head{Serial: 5, Lineage: "l", MD5: digest}

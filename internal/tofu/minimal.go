@@ -16,7 +16,7 @@ import (
 )
 
 // MinimalRefresh is the option of [Session.Plan] that reads only the objects on which the plan's changes
-// depend (docs/guides/large-stacks.md). It never reaches the tool: Terraform's own option of that
+// depend (docs/reference/large-stacks.md). It never reaches the tool: Terraform's own option of that
 // name does not read the objects that feed a change.
 const MinimalRefresh = "-minimal-refresh"
 

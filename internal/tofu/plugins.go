@@ -26,7 +26,7 @@ import (
 //
 // So the tool never sees the cache. Each init gets a private directory with links to the
 // cached providers in its lock file. Providers that the tool adds are moved into the cache once
-// complete, by a single rename that never overwrites (docs/guides/configuration.md#provider-cache).
+// complete, by a single rename that never overwrites (docs/reference/configuration.md#provider-cache).
 
 // cacheVariable is the tools' environment variable for the plugin cache.
 const cacheVariable = "TF_PLUGIN_CACHE_DIR"

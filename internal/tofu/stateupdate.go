@@ -16,7 +16,7 @@ import (
 const plannedStateMax = 1 << 30
 
 // UpdatesState reports whether applying a saved plan without changes would still alter
-// the state's resource metadata (docs/guides/runs.md#plans-that-only-update-the-state). It is
+// the state's resource metadata (docs/reference/runs.md#plans-that-only-update-the-state). It is
 // false for a file that is no archive: an encrypted plan, or a reference to a remote run.
 //
 // The archive's entry tfstate is the state that an apply starts from. It is compared with

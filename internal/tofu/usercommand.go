@@ -11,7 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// A CommandLine is a user's own command: one of the tool, or any program (docs/guides/daily-work.md#run-any-command).
+// A CommandLine is a user's own command: one of the tool, or any program (docs/reference/rollouts.md#run-any-command).
 type CommandLine struct {
 	Program    string // "" if the line starts with a subcommand
 	Args       []string

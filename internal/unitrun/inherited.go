@@ -10,7 +10,7 @@ import (
 )
 
 // Terragrunt passes a sensitive output on in clear, so the next unit can publish it in an ordinary
-// output. Such an output inherits the mark (docs/guides/terragrunt-runs.md#secrets).
+// output. Such an output inherits the mark (docs/reference/terragrunt.md#secrets).
 
 // An inheritance finds the sensitive outputs of a unit's upstreams, direct or not.
 type inheritance struct {

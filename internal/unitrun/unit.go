@@ -1,4 +1,4 @@
-// Package unitrun runs the real Terragrunt for one unit (docs/guides/terragrunt-runs.md).
+// Package unitrun runs the real Terragrunt for one unit (docs/reference/terragrunt.md).
 //
 // Terragrunt is given this program as its tool. Each call of the tool pauses Terragrunt and
 // hands its directory, arguments and environment to the caller, who runs the tool itself.

@@ -1,5 +1,5 @@
 // Package vcs describes how a stack, a policy set or a module follows a connected
-// repository, with the rules of HCP Terraform (docs/guides/vcs.md). It does no I/O.
+// repository, with the rules of HCP Terraform (docs/reference/vcs.md). It does no I/O.
 package vcs
 
 import (
@@ -79,7 +79,7 @@ func (l Link) Validate(kind Kind) error {
 	case kind == Module && l.Branch != "":
 		return invalid("modules are published from version tags, not from a branch").WithHint("omit the branch, and push a tag such as v1.2.3")
 	case kind != Stack && (l.TagsRegex != "" || l.Always || len(l.Prefixes) > 0) || kind == Module && len(l.Patterns) > 0:
-		return invalid("these triggers do not apply to a %s", kind).WithHint("see docs/guides/vcs.md")
+		return invalid("these triggers do not apply to a %s", kind).WithHint("see docs/reference/vcs.md")
 	case kind != Module && l.TagPrefix != "":
 		return invalid("only a module can have a tag prefix")
 	}

@@ -7,7 +7,7 @@ import (
 )
 
 // IsScanned reports whether a file, named from the root, is stack code or declared in Scans. A check
-// with Scans takes no other file from a pull request (docs/guides/checks.md#pull-requests).
+// with Scans takes no other file from a pull request (docs/reference/checks.md#pull-requests).
 func (d Definition) IsScanned(name string) bool {
 	isConfiguration := matchesAny(d.Globs, name) || scannerConfig().MatchString(name) // even if a wide glob covers it
 	return stackCode().MatchString(name) || matchesAny(d.Scans, name) && !isConfiguration

@@ -1,6 +1,6 @@
 // Package mcp is a Model Context Protocol server that lets AI assistants plan and apply
 // under the repository's policies and others that are fixed at startup. Each tool call runs one assize command in a
-// child process. Arguments are validated so that they cannot be read as flags (docs/guides/mcp.md).
+// child process. Arguments are validated so that they cannot be read as flags (docs/reference/mcp.md).
 package mcp
 
 import (

@@ -16,7 +16,7 @@ import (
 )
 
 // A pinned holds private copies of the server's policies, taken at startup and used for every
-// evaluation. Later changes to the originals have no effect (docs/guides/mcp.md#policies).
+// evaluation. Later changes to the originals have no effect (docs/reference/mcp.md#policies).
 type pinned struct {
 	dir   string
 	files []policy

@@ -31,7 +31,7 @@ func (o Outcome) hasFailed() bool { return o.ExitCode != 0 }
 const outputMax = 256 << 10
 
 // checkArguments rejects arguments from the assistant that could be misinterpreted, before any command starts
-// (docs/guides/mcp.md#arguments).
+// (docs/reference/mcp.md#arguments).
 func checkArguments(words ...string) error {
 	for _, word := range words {
 		switch {

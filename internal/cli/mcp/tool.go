@@ -76,7 +76,7 @@ func (s *server) registerTools(m *mcp.Server) {
 }
 
 // addTool registers a tool. Its errors include hints. A command that fails sets isError and keeps its
-// structured result (docs/guides/mcp.md#results).
+// structured result (docs/reference/mcp.md#results).
 func addTool[In any, Out interface{ hasFailed() bool }](m *mcp.Server, t *mcp.Tool, do mcp.ToolHandlerFor[In, Out]) {
 	mcp.AddTool(m, t, func(ctx context.Context, req *mcp.CallToolRequest, in In) (*mcp.CallToolResult, Out, error) {
 		result, out, err := do(ctx, req, in)
@@ -213,7 +213,7 @@ func (at saved) checkExists() error {
 var planName = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`^[A-Za-z0-9_][A-Za-z0-9_-]{0,63}$`) })
 
 // locatePlan returns a saved plan's location, which is always in its stack's private directory
-// (docs/guides/mcp.md#arguments).
+// (docs/reference/mcp.md#arguments).
 func (s *server) locatePlan(in Plan) (saved, error) {
 	path, instance, _ := strings.Cut(in.Stack, ":")
 	for _, word := range []string{in.Stack, in.Name} {

@@ -142,7 +142,7 @@ func (f *notificationFlags) toSettings(g *globals) (v1.NotificationSettings, err
 
 const notificationCreateHelp = `Triggers are run:created, run:planning, run:needs_attention, run:applying,
 run:completed, run:errored, assessment:drifted and assessment:failed. The default
-is run:needs_attention, run:errored and both assessments. See docs/guides/notifications.md.`
+is run:needs_attention, run:errored and both assessments. See docs/reference/notifications.md.`
 
 func newNotificationCreateCmd(g *globals) *cobra.Command {
 	const example = "assize notification create deploys --stack network --type slack --url-file webhook.txt"

@@ -23,7 +23,7 @@ push, and a module for each version tag. The stack must exist; a missing policy
 set or module is created.
 
 Settings without a flag keep their values. The command waits up to 10 seconds for
-the server to read the branch, and starts no run. See docs/guides/vcs.md.`
+the server to read the branch, and starts no run. See docs/reference/vcs.md.`
 
 // addLinkTargetFlags adds a flag for each kind of link.
 func addLinkTargetFlags(cmd *cobra.Command) {

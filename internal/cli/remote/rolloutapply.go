@@ -20,7 +20,7 @@ import (
 
 const (
 	pushArgument = `ROLLOUT is the ID or URL of the plans that you have reviewed; see assize rollout list --kind push
-and docs/guides/default-branch.md.`
+and docs/reference/default-branch.md.`
 	rolloutPoll = 500 * time.Millisecond
 	gateWait    = 5 * time.Minute
 )

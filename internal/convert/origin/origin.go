@@ -27,7 +27,7 @@ type State struct {
 }
 
 // Find returns the states at a location: a path, s3://bucket/key, tfe://host/organisation/workspace, or
-// tfe://host/organisation for all its workspaces (docs/guides/state.md#import). Tokens for other servers
+// tfe://host/organisation for all its workspaces (docs/reference/state.md#import). Tokens for other servers
 // come from the environment, which getenv reads.
 func Find(ctx context.Context, location string, getenv func(string) string) ([]State, error) {
 	scheme, _, found := strings.Cut(location, "://")

@@ -259,7 +259,7 @@ func (c stepConverter) addScanner(call scannerCall) bool {
 		}
 		entry.Command = strings.Join(append(words, "--path", planJSON, "--format", "json"), " ")
 		entry.Format, entry.Secrets = "infracost", []string{"INFRACOST_API_KEY"}
-		c.review.add("needs Infracost 0.10 and the environment variable INFRACOST_API_KEY; for version 2, see docs/guides/cost.md", "the check infracost")
+		c.review.add("needs Infracost 0.10 and the environment variable INFRACOST_API_KEY; for version 2, see docs/reference/cost.md", "the check infracost")
 	}
 	entry.Command, entry.Files = exports+entry.Command, c.listOwnFiles(call)
 	return c.addCheck(entry)

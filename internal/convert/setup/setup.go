@@ -1,5 +1,5 @@
 // Package setup proposes a first configuration for a repository, from its
-// layout and from the files of other tools (docs/guides/init.md). It runs no program
+// layout and from the files of other tools (docs/reference/init.md). It runs no program
 // and never replaces a file.
 package setup
 

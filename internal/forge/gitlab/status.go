@@ -14,7 +14,7 @@ import (
 const unfinishedTitle = "Not finished; see Assize's comment, or follow this link"
 
 // SetCheck adds a status to the commit's pipeline, because a pipeline of its own could displace one that has failed.
-// GitLab then computes the result anew from all statuses (docs/guides/forges.md#statuses-in-gitlab-pipelines).
+// GitLab then computes the result anew from all statuses (docs/reference/forges.md#statuses-in-gitlab-pipelines).
 func (c client) SetCheck(ctx context.Context, commit string, check forge.Check) error {
 	p, err := c.findCheckedPipeline(ctx, commit, check)
 	if err != nil {

@@ -40,7 +40,7 @@ func Plans(first, second *plan.Plan) Result {
 }
 
 // Replan compares a replan with the evaluated plan. Unknown values may have become known or turned
-// out to change nothing, and reads and drift are ignored (docs/guides/rollouts.md#applying).
+// out to change nothing, and reads and drift are ignored (docs/reference/rollouts.md#applying).
 func Replan(reviewed, replanned *plan.Plan) Result {
 	c := comparison{first: reviewed, second: replanned, replan: true}
 	if r := c.computeDifference(nil); r.Equal {

@@ -50,7 +50,7 @@ const maxStored = 1<<16 - 1
 
 // gzipUncompressed wraps data in gzip without compressing it. Compressed bytes depend on
 // the version of the compressor, and Go's has changed before; a bundle's digest
-// must not (docs/guides/bundle.md#format).
+// must not (docs/reference/bundle.md#format).
 func gzipUncompressed(data []byte) []byte {
 	out := []byte(gzipHead)
 	for rest := data; ; {

@@ -1,5 +1,5 @@
 // Package bundle builds and verifies reproducible policy archives, and reads those
-// from `opa build` (docs/guides/bundle.md). It works in memory and does not compile
+// from `opa build` (docs/reference/bundle.md). It works in memory and does not compile
 // policies.
 package bundle
 
@@ -17,7 +17,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// Bundle limits (docs/guides/bundle.md#verification). They also apply to building, so that every
+// Bundle limits (docs/reference/bundle.md#verification). They also apply to building, so that every
 // built bundle can be opened.
 const (
 	MaxBytes   = 64 << 20 // of the archive, packed and unpacked

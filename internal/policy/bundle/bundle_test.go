@@ -75,7 +75,7 @@ func digestOf(data []byte) string {
 }
 
 // TestGolden pins the bytes of bundles, because users pin their digests
-// (docs/guides/bundle.md#format). They must not change with the Go version, and any other change needs
+// (docs/reference/bundle.md#format). They must not change with the Go version, and any other change needs
 // a new format.
 func TestGolden(t *testing.T) {
 	t.Parallel()
@@ -198,7 +198,7 @@ func TestBuildRefuses(t *testing.T) {
 }
 
 // TestOptions fails when Rego gains an option that bundles do not store, which would change how a
-// bundled policy is evaluated (docs/guides/bundle.md#building).
+// bundled policy is evaluated (docs/reference/bundle.md#building).
 func TestOptions(t *testing.T) {
 	t.Parallel()
 	options := reflect.TypeFor[policy.RegoOptions]()

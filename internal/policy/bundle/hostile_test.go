@@ -147,7 +147,7 @@ func attributedMember() member {
 }
 
 // TestInvalidArchives checks the error for each kind of rejected archive
-// (docs/guides/bundle.md#verification).
+// (docs/reference/bundle.md#verification).
 func TestInvalidArchives(t *testing.T) {
 	t.Parallel()
 	const manifest = `{"revision": "", "roots": ["main"], "rego_version": 1}`

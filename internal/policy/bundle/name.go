@@ -14,7 +14,7 @@ import (
 const maxName = 1024
 
 // checkName accepts names that resolve to the same path on every system, below the bundle's root
-// (docs/guides/bundle.md#verification). Assize never extracts bundles, but other programs do.
+// (docs/reference/bundle.md#verification). Assize never extracts bundles, but other programs do.
 func checkName(name string) error {
 	switch {
 	case name == "":

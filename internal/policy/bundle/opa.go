@@ -20,7 +20,7 @@ type opaManifest struct {
 }
 
 // openOPA reads a Rego bundle from `opa build`: modules, one data.json, and an optional manifest
-// (docs/guides/bundle.md#opa-bundles). The rest of OPA's format is rejected by name, since OPA
+// (docs/reference/bundle.md#opa-bundles). The rest of OPA's format is rejected by name, since OPA
 // might evaluate content that Assize ignores.
 func openOPA(text []byte, files []entry) (src policy.Source, m api.BundleManifest, err error) {
 	var opa opaManifest

@@ -21,7 +21,7 @@ const queryName = "query"
 
 // Query evaluates an expression over a document, and returns the result as JSON. The expression may
 // name the fields of the document and the packages of the standard library, and nothing else
-// (docs/guides/spec.md#query-state).
+// (docs/reference/spec.md#query-state).
 func (Engine) Query(expression string, document []byte) ([]byte, error) {
 	x, err := parser.ParseExpr(queryName, expression, parser.ParseComments)
 	if err != nil {

@@ -1,5 +1,5 @@
 // Package decision validates the result of a decision policy and converts it into
-// findings (docs/guides/decision.md).
+// findings (docs/reference/decision.md).
 package decision
 
 import (
@@ -211,7 +211,7 @@ func jsonSize(v any) int {
 	return text.Len() - 1 // the line break that ends it
 }
 
-const hint = "docs/guides/decision.md lists the fields and bounds of a decision; `assize policy schema decision` prints its JSON Schema"
+const hint = "docs/reference/decision.md lists the fields and bounds of a decision; `assize policy schema decision` prints its JSON Schema"
 
 func malformedError(format string, args ...any) error {
 	return problem.New(api.Invalid, "could not evaluate: the decision is malformed: "+format, args...).WithHint(hint)

@@ -1,5 +1,5 @@
 // Package except loads exception files and matches their entries to findings
-// (docs/guides/exceptions.md). The caller supplies the current time.
+// (docs/reference/exceptions.md). The caller supplies the current time.
 package except
 
 import (
@@ -64,7 +64,7 @@ func (e Entry) Expired(now time.Time) bool { return !now.Before(e.until) }
 
 // coversFinding reports whether the exception applies to a finding. No glob matches a finding about the
 // whole plan, so that a broad * cannot except one; only an explicitly empty address does
-// (docs/guides/exceptions.md#fields).
+// (docs/reference/exceptions.md#fields).
 func (e Entry) coversFinding(f api.Finding) bool {
 	if e.Rule != f.Rule || e.Policy != "" && !e.namesPolicy(f.Policy) {
 		return false
@@ -136,7 +136,7 @@ func Used(plans []policy.EvaluatedPlan) map[string]bool {
 
 // Verdict returns the file's own verdict on one plan: an expired exception is a warning, one that
 // covered nothing in any plan a note, and a file that cannot be used is errored
-// (docs/guides/exceptions.md#results).
+// (docs/reference/exceptions.md#results).
 func (f File) Verdict(p *plan.Plan, used map[string]bool, now time.Time) api.Verdict {
 	v := api.Verdict{
 		Path: f.Path, Engine: api.Exceptions, Evaluator: evaluator, Digest: f.Digest, Input: p.Digest,

@@ -34,7 +34,7 @@ func Load(path string, data []byte) File {
 		}
 		c.Sort(0)
 	}
-	if f.Err = c.Err("correct the file; docs/guides/exceptions.md lists the fields"); f.Err != nil {
+	if f.Err = c.Err("correct the file; docs/reference/exceptions.md lists the fields"); f.Err != nil {
 		f.Entries = nil
 	}
 	return f

@@ -30,7 +30,7 @@ var manifest string
 var manifestV0 string
 
 // capabilitiesName and capabilitiesDigest identify the manifest. A decision-contract verdict is
-// bound to both (docs/guides/decision.md#built-ins). The digest is the output of `sha256sum
+// bound to both (docs/reference/decision.md#built-ins). The digest is the output of `sha256sum
 // capabilities.json`; any change to the manifest requires a version 2.
 const (
 	capabilitiesName   = "assize-rego-capabilities-v1"

@@ -91,7 +91,7 @@ func minimalRoots(paths [][]string) []string {
 }
 
 // verifyManifest compares a bundle's manifest with its files, so that OPA cannot load a different policy
-// from the one evaluated here (docs/guides/bundle.md#verification). Assize's bundles must match
+// from the one evaluated here (docs/reference/bundle.md#verification). Assize's bundles must match
 // [bundleContents.describeForOPA] exactly; OPA's must satisfy their own manifest. Plain files have
 // nothing to verify.
 func (p bundleContents) verifyManifest(b *policy.Bundle) error {

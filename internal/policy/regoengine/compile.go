@@ -253,7 +253,7 @@ var (
 )
 
 // forbiddenBuiltin returns the built-in that e concerns, if any, and its position
-// (docs/guides/rego.md#built-ins). The compiler reports a built-in that the manifest lacks as an
+// (docs/reference/rego.md#built-ins). The compiler reports a built-in that the manifest lacks as an
 // undefined function, which would suggest a typo. OPA's columns point at the expression, ours at
 // the name.
 func forbiddenBuiltin(e *ast.Error, files []policy.File) (name, at string) {

@@ -16,7 +16,7 @@ import (
 )
 
 // selectContract returns a policy's contract, or nil for conftest's convention. The caller may select one;
-// otherwise the policy's declaration applies (docs/guides/decision.md#requirements). An ambiguous
+// otherwise the policy's declaration applies (docs/reference/decision.md#requirements). An ambiguous
 // policy is rejected, since part of it would be silently ignored.
 func selectContract(modules map[string]*ast.Module, opts policy.RegoOptions) (*input.Contract, error) {
 	present := listNamespaces(modules)
@@ -48,7 +48,7 @@ func claimsContract(namespace string, c input.Contract) bool {
 }
 
 // checkContract checks a policy for content that its contract forbids or requires
-// (docs/guides/decision.md#requirements).
+// (docs/reference/decision.md#requirements).
 func checkContract(modules map[string]*ast.Module, present []string, c input.Contract, opts policy.RegoOptions) error {
 	defined := false
 	for _, file := range slices.Sorted(maps.Keys(modules)) {

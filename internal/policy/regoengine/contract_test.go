@@ -289,7 +289,7 @@ func TestContractByName(t *testing.T) {
 }
 
 // TestContractOptions checks that conftest's options either leave a decision unchanged or prevent a
-// verdict (docs/guides/decision.md#requirements).
+// verdict (docs/reference/decision.md#requirements).
 func TestContractOptions(t *testing.T) {
 	t.Parallel()
 	data := func(text string) policy.RegoOptions {

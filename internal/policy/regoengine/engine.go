@@ -1,5 +1,5 @@
 // Package regoengine evaluates Rego policies with OPA, in conftest's style
-// (docs/guides/rego.md) or under the decision contract (docs/guides/decision.md). Where conftest
+// (docs/reference/rego.md) or under the decision contract (docs/reference/decision.md). Where conftest
 // would pass a plan without evaluating it, this package returns an error. It sets
 // no resource limits: policy/pool runs it in a limited process.
 package regoengine
@@ -73,7 +73,7 @@ func (Engine) Compile(src policy.Source) (policy.Program, error) {
 }
 
 // EvaluateWith implements [policy.Compiler]. A decision that fails is an errored
-// verdict, so that it still names its contract (docs/guides/decision.md#result).
+// verdict, so that it still names its contract (docs/reference/decision.md#result).
 func (Engine) EvaluateWith(program policy.Program, src policy.Source, p *plan.Plan) (v api.Verdict, err error) {
 	contract := program.Contract()
 	doc, err := documentFor(contract, src.Run, p)

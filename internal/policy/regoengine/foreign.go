@@ -8,7 +8,7 @@ import (
 )
 
 // conftest libraries often handle several kinds of input. This file recognizes the
-// rule bodies for the other kinds, which never hold for a plan (docs/guides/rego.md#other-inputs).
+// rule bodies for the other kinds, which never hold for a plan (docs/reference/rego.md#other-inputs).
 
 var (
 	// foreignKeys are top-level keys of other inputs. Other unknown keys may be typos

@@ -12,7 +12,7 @@ import (
 // In Rego a reference to absent input or data is undefined, so a rule that needs
 // it never fires and the plan passes. This file finds such rules without
 // evaluating them, by following constant paths through variables, rules and
-// function arguments (docs/guides/rego.md, "Missing input and data").
+// function arguments (docs/reference/rego.md, "Missing input and data").
 
 // A gap is a reference to a path that is not supplied.
 type gap struct {

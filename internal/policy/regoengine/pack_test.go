@@ -72,7 +72,7 @@ func TestKeyWithSlashIsNotARoot(t *testing.T) {
 }
 
 // TestContradictions checks that a bundle is rejected if OPA would read a different policy from it
-// (docs/guides/bundle.md#opa-bundles).
+// (docs/reference/bundle.md#opa-bundles).
 func TestContradictions(t *testing.T) {
 	t.Parallel()
 	zero, one := 0, 1

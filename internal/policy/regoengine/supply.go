@@ -233,7 +233,7 @@ func (c *compiledPolicy) missingPathHint(p docPath, l layout) string {
 		return "`assize policy input PLAN.json` prints the input of a decision"
 	case slices.Contains(p, costKey):
 		return "input.run.cost_estimate has prior_monthly_cost, proposed_monthly_cost and delta_monthly_cost, " +
-			"and needs a successful check with format: infracost; see docs/guides/cost.md"
+			"and needs a successful check with format: infracost; see docs/reference/cost.md"
 	case l.isForeign(p):
 		return "that key belongs to another kind of input, such as a state or HCL, so the rule can never fire on a plan; " +
 			"read input.resource_changes, or supply the key with --facts FILE"

@@ -32,7 +32,7 @@ type Engine struct{ regoengine.Engine }
 func New() Engine { return Engine{regoengine.New()} }
 
 // Test implements [policy.Tester]: it runs the same tests as `opa test`, with the built-ins allowed
-// in evaluation (docs/guides/testing.md#rego-tests).
+// in evaluation (docs/reference/testing.md#rego-tests).
 func (Engine) Test(src policy.Source) ([]api.RegoTest, error) {
 	loaded, err := regoengine.Tests(src)
 	if err != nil || loaded == nil {

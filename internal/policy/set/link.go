@@ -73,7 +73,7 @@ func (s Set) noteSeparation(ctx context.Context) {
 		}
 		linkage, _ := policy.Link(policy.WithContext(ctx, s.Engines), parts) // the evaluation reports any error
 		for _, part := range linkage.Together {
-			s.Policies[indexes[part]].separation = "the Rego policies have different settings, although one uses another's rules; see docs/guides/rego.md#several-folders"
+			s.Policies[indexes[part]].separation = "the Rego policies have different settings, although one uses another's rules; see docs/reference/rego.md#several-folders"
 		}
 	}
 }

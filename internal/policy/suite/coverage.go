@@ -9,7 +9,7 @@ import (
 
 // Cover merges a policy's coverage over several plans: how many changes each rule examined, which
 // rules found nothing at all, and which lines were evaluated. Rules and files are in order of first
-// appearance (docs/guides/testing.md#coverage).
+// appearance (docs/reference/testing.md#coverage).
 func Cover(verdicts []api.Verdict, lines [][]api.FileLines) api.Coverage {
 	out := api.Coverage{Rules: []api.RuleCount{}, Idle: []string{}, Files: []api.FileLines{}}
 	found, named := map[string]bool{}, map[string]int{}

@@ -28,7 +28,7 @@ func Replay(present, candidate []api.Verdict) api.ReplayedPlan {
 }
 
 // classifyDifference classifies a candidate's effect. An errored outcome cannot be compared, so it never
-// counts as unchanged (docs/guides/testing.md#replaying-stored-plans).
+// counts as unchanged (docs/reference/testing.md#replaying-stored-plans).
 func classifyDifference(present, candidate api.Outcome) api.Difference {
 	switch before, after := isConclusive(present), isConclusive(candidate); {
 	case !before && !after:

@@ -23,7 +23,7 @@ func Compare(name string, want Want, v api.Verdict) api.TestedPlan {
 }
 
 // Unproved lists the gaps in a policy's fixtures. They need one plan that the policy refuses and
-// one that it passes; onlyWarns means that no rule can deny (docs/guides/testing.md#fixtures).
+// one that it passes; onlyWarns means that no rule can deny (docs/reference/testing.md#fixtures).
 func Unproved(wants []Want, onlyWarns bool) []string {
 	out := []string{}
 	refused := slices.ContainsFunc(wants, Want.Refuses)
@@ -61,7 +61,7 @@ func Outcome(t api.TestedPolicy) api.Outcome {
 }
 
 // Unready explains why mutation testing is pointless: while a test fails, every mutant appears
-// killed (docs/guides/testing.md#mutation-testing). It returns "" if the policy is ready.
+// killed (docs/reference/testing.md#mutation-testing). It returns "" if the policy is ready.
 func Unready(t api.TestedPolicy) string {
 	switch {
 	case t.Error != "":

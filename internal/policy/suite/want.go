@@ -1,5 +1,5 @@
 // Package suite compares a policy's findings with expected ones, and computes
-// coverage and replay differences (docs/guides/testing.md). It reads no files and
+// coverage and replay differences (docs/reference/testing.md). It reads no files and
 // evaluates nothing.
 package suite
 
@@ -18,7 +18,7 @@ import (
 const errored = "errored"
 
 // A Want is a policy's expected result for one plan: a line for each finding, in sorted order, or
-// an evaluation error (docs/guides/testing.md#fixtures).
+// an evaluation error (docs/reference/testing.md#fixtures).
 type Want struct {
 	lines []string
 }

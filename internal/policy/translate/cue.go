@@ -39,7 +39,7 @@ _known: null | bool | number | string | [..._known] | {"$unknown"?: _|_, [string
 
 // CUE returns the rules as one file that the plan document must satisfy
 // (docs/concepts/policy.md#cue). Every rule that CUE cannot express is an error:
-// docs/guides/compile.md lists them.
+// docs/reference/compile.md lists them.
 func CUE(loaded []rules.Rule) (string, error) {
 	var diagnostics, blocks []string
 	for i := range loaded {
@@ -67,7 +67,7 @@ const (
 )
 
 // beyondCUE explains why CUE cannot express a rule, or returns "". A rule is rejected if its CUE
-// would pass anything that the rule denies. docs/guides/compile.md lists the cases in which CUE is
+// would pass anything that the rule denies. docs/reference/compile.md lists the cases in which CUE is
 // only stricter, on values that the plan alone decides.
 func beyondCUE(r *rules.Rule) string {
 	path := func(is func(plan.Step) bool) bool { return slices.ContainsFunc(r.Path, is) }

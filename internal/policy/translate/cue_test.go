@@ -131,7 +131,7 @@ func TestCUERefuses(t *testing.T) {
 		if err == nil || !strings.Contains(err.Error(), `rules.json:1:2: rule "it": `) || !strings.Contains(err.Error(), test.want) || !strings.Contains(err.Error(), `rules.json:2:1: rule "other"`) {
 			t.Errorf("%s: %v", test.rule, err)
 		}
-		if problem.Code(err) != api.Invalid || !strings.Contains(problem.Hint(err), "docs/guides/compile.md") {
+		if problem.Code(err) != api.Invalid || !strings.Contains(problem.Hint(err), "docs/reference/compile.md") {
 			t.Errorf("%s: code %s, hint %q", test.rule, problem.Code(err), problem.Hint(err))
 		}
 	}

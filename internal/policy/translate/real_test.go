@@ -103,7 +103,7 @@ func TestConformance(t *testing.T) {
 	}
 }
 
-// cueDiffers lists the corpus cases in which CUE differs, as docs/guides/compile.md documents.
+// cueDiffers lists the corpus cases in which CUE differs, as docs/reference/compile.md documents.
 var cueDiffers = map[string]string{
 	"json_exact_number":  "denied: CUE does not decode JSON strings",
 	"json_in_string":     "denied: CUE does not decode JSON strings",

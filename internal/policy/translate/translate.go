@@ -20,7 +20,7 @@ import (
 // run.
 func untranslatableError(language string, diagnostics []string) error {
 	return problem.New(api.Invalid, "%s", strings.Join(diagnostics, "\n")).
-		WithHint("run these rules with `assize policy check --rules`, or change them; docs/guides/compile.md lists the limits of %s", language)
+		WithHint("run these rules with `assize policy check --rules`, or change them; docs/reference/compile.md lists the limits of %s", language)
 }
 
 const needsCost = "it needs a cost estimate, which is not part of the plan"

@@ -36,7 +36,7 @@ const (
 	ResultRoute    = "POST /runner/result"        // Result
 )
 
-// The time limits for stopping (docs/guides/runs.md#stopping-a-run).
+// The time limits for stopping (docs/reference/runs.md#stopping-a-run).
 const (
 	// StopTime is how long an interrupted tool has to save its state and release its lock
 	// before the runner kills it. For an apply it counts from the attempt's deadline.

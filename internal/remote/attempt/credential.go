@@ -1,7 +1,7 @@
 package attempt
 
 // CredentialsRoute returns the attempt's [Credential] list. An apply gets the identities
-// of its plan until it has the grant, so it asks twice (docs/guides/cloud-credentials.md#phases).
+// of its plan until it has the grant, so it asks twice (docs/reference/cloud-credentials.md#phases).
 const CredentialsRoute = "POST /runner/credentials"
 
 // A Credential is a workload identity token and the cloud identity that it can assume.

@@ -19,7 +19,7 @@ func (j *job) awaitsVariables() bool { return j.GrantHasVariables && !j.granted 
 
 // prepareWithVariables repeats [job.prepareApply] with the grant's variables. Adding them to the
 // prepared session would not do: they can change the options, the backend and Terragrunt's
-// inputs, which must all be verified again (docs/guides/secrets.md#apply-only-variables).
+// inputs, which must all be verified again (docs/reference/secrets.md#apply-only-variables).
 func (j *job) prepareWithVariables(ctx context.Context, variables []attempt.Variable, document []byte) (*runner.Saved, error) {
 	variables = j.dropPlannedVariables(variables)
 	if err := j.discardWorkspace(); err != nil {

@@ -27,7 +27,7 @@ import (
 	"github.com/assize-iac/assize/internal/unitrun"
 )
 
-// This file runs a Terragrunt unit in the plan and apply phases (docs/guides/terragrunt-runs.md#on-a-server).
+// This file runs a Terragrunt unit in the plan and apply phases (docs/reference/terragrunt.md#on-a-server).
 // Once Terragrunt has paused, the job's directory is Terragrunt's working directory.
 
 // Entries of the dependency bundle.

@@ -24,14 +24,14 @@ import (
 // Name is the CUE package name of a specification.
 const Name = "estate"
 
-// ownModule is the module of a specification without a cue.mod (docs/guides/spec.md#files-and-imports).
+// ownModule is the module of a specification without a cue.mod (docs/reference/spec.md#files-and-imports).
 const ownModule = "estate.local"
 
-// toolFunctions is the import path of the tool's own functions (docs/guides/spec.md#unknown-values-and-functions).
+// toolFunctions is the import path of the tool's own functions (docs/reference/spec.md#unknown-values-and-functions).
 const toolFunctions = "terraform.io/builtin/functions"
 
 // Root is the path from the tool's working directory to the specification, and the value of #root
-// in the tool's functions (docs/guides/spec.md#working-directory).
+// in the tool's functions (docs/reference/spec.md#working-directory).
 const Root = "../.."
 
 // Files is the tree that contains a specification. Paths are relative to its root, with slashes.

@@ -22,7 +22,7 @@ type item struct {
 const depthMax = 100
 
 // surveyItems looks for items in the fields that can declare resources
-// (docs/guides/spec.md#resources-and-components).
+// (docs/reference/spec.md#resources-and-components).
 func (r *reader) surveyItems(n *node, at []string) {
 	n.expandParts()
 	if len(at) > depthMax || !r.takeStep() {

@@ -86,7 +86,7 @@ var versionEntries = sync.OnceValue(func() map[string]bool {
 })
 
 // versionFiles returns the files in and above a directory that can select the tool's
-// version (docs/guides/tools.md#versions). A nearer file for one tool hides those of the same name.
+// version (docs/reference/tools.md#versions). A nearer file for one tool hides those of the same name.
 func (s *scanner) versionFiles(dir string) []versionFile {
 	var above []versionFile
 	if dir != "." {

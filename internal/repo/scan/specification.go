@@ -109,7 +109,7 @@ func (r *specReader) Real(dir string) (string, bool) {
 }
 
 // readVendored reads a module's vendored packages. CUE uses them, except for provider packages,
-// which are regenerated (docs/guides/spec.md#commands).
+// which are regenerated (docs/reference/spec.md#commands).
 func (r *specReader) readVendored() {
 	home := r.spec.Modules[len(r.spec.Modules)-1]
 	for _, source := range r.spec.Imports {
@@ -125,7 +125,7 @@ func (r *specReader) readVendored() {
 }
 
 // specStateLocation returns the location of the specification's state. The tool runs in a subdirectory, but
-// file paths are relative to the specification (docs/guides/spec.md#working-directory).
+// file paths are relative to the specification (docs/reference/spec.md#working-directory).
 func (d *directory) specStateLocation(overlays []func(location)) (location, bool) {
 	if d.spec == nil {
 		return location{}, false

@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/settings"
 )
 
-// This file follows the exclude blocks of units (docs/guides/terragrunt.md#excluded-units).
+// This file follows the exclude blocks of units (docs/reference/terragrunt.md#excluded-units).
 
 // A GuardedUnit is a unit whose configuration may keep it out of terragrunt run --all.
 type GuardedUnit struct {

@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// This file gives a unit a stack for each instance (docs/guides/terragrunt.md#instances).
+// This file gives a unit a stack for each instance (docs/reference/terragrunt.md#instances).
 
 // loadUnit returns the first instance that its configuration does not exclude, or nil if dir has no unit.
 func (s *scanner) loadUnit(dir string) *unit {

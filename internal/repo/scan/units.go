@@ -17,7 +17,7 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// This file finds the Terragrunt units that are stacks (docs/guides/terragrunt.md#units).
+// This file finds the Terragrunt units that are stacks (docs/reference/terragrunt.md#units).
 
 // Units holds a scan's Terragrunt results other than stacks.
 type Units struct {

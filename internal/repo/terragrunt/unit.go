@@ -1,5 +1,5 @@
 // Package terragrunt reads Terragrunt units without executing anything
-// (docs/guides/terragrunt.md). Paths are slash-separated and relative to the root of the
+// (docs/reference/terragrunt.md). Paths are slash-separated and relative to the root of the
 // file system, unless a comment says otherwise.
 package terragrunt
 

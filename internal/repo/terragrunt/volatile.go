@@ -11,7 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo/scan/partial"
 )
 
-// Volatile names the parts of a unit that can differ on each evaluation (docs/guides/terragrunt-runs.md#applying).
+// Volatile names the parts of a unit that can differ on each evaluation (docs/reference/terragrunt.md#applying).
 type Volatile struct {
 	Inputs []string // sorted
 	// Stamps are those that vary only with the time or by chance, so that a replan can keep them too.

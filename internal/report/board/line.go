@@ -13,7 +13,7 @@ import (
 )
 
 // Line consumes the next event and writes its log output: a line when a wave begins, and one for
-// each stack that has ended; [Closing] explains failures (docs/guides/rollouts.md#output). Most
+// each stack that has ended; [Closing] explains failures (docs/reference/rollouts.md#output). Most
 // events print nothing. After an interrupt there may be thousands of skipped stacks, which are only
 // counted at the end.
 func (b *Board) Line(w io.Writer, e api.RolloutEvent, o Options) error {

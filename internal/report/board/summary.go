@@ -19,7 +19,7 @@ const (
 )
 
 // Summary writes a rollout as Markdown for a GitHub Actions step summary: each stack's result and
-// the items that need attention (docs/guides/rollouts.md#output).
+// the items that need attention (docs/reference/rollouts.md#output).
 func Summary(w io.Writer, rollout api.Rollout) error {
 	var b strings.Builder
 	rows := rowsOf(rollout)

@@ -33,7 +33,7 @@ type cells struct {
 
 // Table writes the current state: a row for each stack, by wave and key. It fits the terminal's
 // width and height by folding the least urgent rows into a count: successful stacks first, failed
-// or running ones last (docs/guides/rollouts.md#output).
+// or running ones last (docs/reference/rollouts.md#output).
 func (b *Board) Table(w io.Writer, now time.Time, o Options) error {
 	p := page.New(o.Options)
 	kept, folded := foldRows(b.rows, o.Height)
@@ -51,7 +51,7 @@ func (b *Board) Table(w io.Writer, now time.Time, o Options) error {
 }
 
 // Record writes a stored rollout, which need not be running: its description, then a row for each
-// stack, by wave and key, with the time of its status (docs/guides/rollouts.md#output).
+// stack, by wave and key, with the time of its status (docs/reference/rollouts.md#output).
 func Record(w io.Writer, rollout api.Rollout, o Options) error {
 	p := page.New(o.Options)
 	what := string(rollout.Kind) + ", " + rollout.Created

@@ -1,5 +1,5 @@
 // Package comment renders a grouped rollout within a size limit: as a pull request comment,
-// as a job summary and for a terminal (docs/guides/pull-requests.md#the-comment).
+// as a job summary and for a terminal (docs/reference/pull-requests.md#the-comment).
 package comment
 
 import (

@@ -138,7 +138,7 @@ func (l *layout) collectTopic(match func(*entry) bool, parts ...*group.Part) (t 
 	return t
 }
 
-// spendingOrder returns the order in which space is spent (docs/guides/pull-requests.md#size-limit).
+// spendingOrder returns the order in which space is spent (docs/reference/pull-requests.md#size-limit).
 func (l *layout) spendingOrder() []budget.Step {
 	const short, long = 2 << 10, 8 << 10
 	creation := func(e *entry) bool { return group.RankOf(e.Kinds) == group.Creation }

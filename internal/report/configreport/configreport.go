@@ -27,7 +27,7 @@ const mask = "(sensitive)"
 const secretMin = 4
 
 // List returns a stack's effective settings and their origins. Values whose names look like those
-// of secrets are masked wherever they occur (docs/guides/configuration.md#inspecting-settings).
+// of secrets are masked wherever they occur (docs/reference/configuration.md#inspecting-settings).
 func List(root *settings.Root, policySets []settings.PolicySet, e settings.Effective, warnings []string) api.Config {
 	values := slices.DeleteFunc(e.NamedValues(settings.IsSecret), func(s string) bool { return len(s) < secretMin })
 	l := lister{e: e, maskCopies: secret.Given(values...).Collect().Catalog().ForMessage()}

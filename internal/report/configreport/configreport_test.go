@@ -31,7 +31,7 @@ func listSettings(t *testing.T, root, dir string, getenv func(string) string) ap
 }
 
 // TestNoSecret checks that values with secret-like names are never shown
-// (docs/guides/configuration.md#inspecting-settings).
+// (docs/reference/configuration.md#inspecting-settings).
 func TestNoSecret(t *testing.T) {
 	t.Parallel()
 	c := listSettings(t, `

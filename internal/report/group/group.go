@@ -1,6 +1,6 @@
 // Package group merges the identical changes and messages of a rollout's stacks, for the
 // pull request comment, job summaries, the rollout page and the terminal
-// (docs/guides/pull-requests.md#grouping).
+// (docs/reference/pull-requests.md#grouping).
 package group
 
 import (

@@ -1,5 +1,5 @@
 // Package approval records what each approval of a pull request was shown, and decides which plans it
-// covers (docs/guides/pull-requests.md#approvals). It compares no plans itself: the caller supplies those results.
+// covers (docs/reference/pull-requests.md#approvals). It compares no plans itself: the caller supplies those results.
 package approval
 
 import (

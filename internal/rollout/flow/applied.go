@@ -19,7 +19,7 @@ import (
 	"github.com/assize-iac/assize/internal/statemove"
 )
 
-// This file follows what pull requests have applied without being merged (docs/guides/pull-requests.md#unmerged-applies).
+// This file follows what pull requests have applied without being merged (docs/reference/pull-requests.md#unmerged-applies).
 
 const (
 	unmergedAddressesMax = 200 // of one pull request and stack

@@ -8,7 +8,7 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// This file decides which plans outlast a push (docs/guides/large-stacks.md#keep-plans-after-a-push).
+// This file decides which plans outlast a push (docs/reference/large-stacks.md#keep-plans-after-a-push).
 
 // reservePlans spares the finished plans when nothing but a push outdates the rollout.
 func (st *State) reservePlans() {

@@ -9,7 +9,7 @@ import (
 )
 
 // When a merge outdates several pull requests of one stack, the next apply will outdate all but one again.
-// This file lets the oldest approved one plan first (docs/guides/pull-requests.md#what-is-planned).
+// This file lets the oldest approved one plan first (docs/reference/pull-requests.md#what-is-planned).
 
 // yieldMax is how long the others wait, so that a forgotten pull request holds up nobody.
 const yieldMax = 2 * time.Minute

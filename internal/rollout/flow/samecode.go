@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
-// This file carries approvals over a push (docs/guides/pull-requests.md#keep-approvals-after-a-push).
+// This file carries approvals over a push (docs/reference/pull-requests.md#keep-approvals-after-a-push).
 
 // sameCode holds the comparison of a head with the approved ones, each merged into the base.
 type sameCode struct {

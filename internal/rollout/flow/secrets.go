@@ -7,7 +7,7 @@ import (
 )
 
 // WithholdsSecrets reports whether the rollout's commit must not get sensitive variables yet
-// (docs/guides/secrets.md#withholding-secrets-until-approval).
+// (docs/reference/secrets.md#withholding-secrets-until-approval).
 func (st *State) WithholdsSecrets() bool {
 	return st.Repository.WithholdsSecrets && st.Kind == v1.RolloutPullRequest && !st.Rollout.PlanApproved
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/require"
 )
 
-// This file has the rules for a repository that is only planned (docs/guides/forges.md#a-trial-beside-another-tool).
+// This file has the rules for a repository that is only planned (docs/reference/forges.md#a-trial-beside-another-tool).
 
 // trialCheck has a name of its own, so that no pass from the trial meets branch protection later.
 const trialCheck = "assize/trial"

@@ -32,7 +32,7 @@ func (m *Member) ownProgress(before progress) progress {
 }
 
 // mayDefer reports whether a failed run could succeed once the stack's dependencies are
-// applied (docs/guides/pull-requests.md#deferred-stacks).
+// applied (docs/reference/pull-requests.md#deferred-stacks).
 func (r *Rollout) mayDefer(m *Member, x *run.Remote) bool {
 	neverApplied := r.Kind == v1.RolloutDrift || r.Kind == v1.RolloutUpstream
 	firstPlan := m.Is(v1.StackPlanning, api.StackDeferred) && !m.Replanned

@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// The layers of the pull request gate, in order (docs/guides/pull-requests.md#the-apply-gate).
+// The layers of the pull request gate, in order (docs/reference/pull-requests.md#the-apply-gate).
 const (
 	LayerRequester = "requester"
 	LayerReview    = "review"

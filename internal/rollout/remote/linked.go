@@ -7,7 +7,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// ownMembers omits the linked stacks, which a rollout only plans (docs/guides/vcs.md#pull-requests).
+// ownMembers omits the linked stacks, which a rollout only plans (docs/reference/vcs.md#pull-requests).
 func (r *Rollout) ownMembers() []*Member {
 	return slices.DeleteFunc(slices.Clone(r.Members), func(m *Member) bool { return m.Linked })
 }

@@ -12,7 +12,7 @@ import (
 const approveMergeHint = "have a reviewer comment `assize approve` here, then comment `assize apply`"
 
 // A MergeConsent follows a pull request that applies on merge through its rollouts after the merge
-// (docs/guides/pull-requests.md#applying-on-merge). Those no longer see which files it changed, and
+// (docs/reference/pull-requests.md#applying-on-merge). Those no longer see which files it changed, and
 // may read settings that it wrote, so the requirements at the merge are kept here.
 type MergeConsent struct {
 	Stacks map[string]require.Set `json:"stacks,omitzero"` // by key; nil until a merge is recorded

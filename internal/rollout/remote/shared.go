@@ -12,7 +12,7 @@ import (
 )
 
 // A Sibling is another open pull request with the same head. A forge attaches checks to the
-// commit, so both show the same ones (docs/guides/pull-requests.md#pull-requests-with-the-same-commit).
+// commit, so both show the same ones (docs/reference/pull-requests.md#pull-requests-with-the-same-commit).
 type Sibling struct {
 	Number  int
 	Rollout *Rollout // nil until it has one for its current head and base

@@ -9,7 +9,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
-// IsSkipped reports whether the pull request leaves the stack unapplied (docs/guides/promotion.md#skip-a-stack).
+// IsSkipped reports whether the pull request leaves the stack unapplied (docs/reference/pull-requests.md#skip-a-stack).
 // It is still planned, and still needs its approvals.
 func (m *Member) IsSkipped() bool { return m.Skip != nil }
 

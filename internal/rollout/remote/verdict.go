@@ -294,7 +294,7 @@ func (r *Rollout) describeEarlierApplies() string {
 	return fmt.Sprintf(", and %d earlier", len(earlier))
 }
 
-// CheckStates returns the results of assize/plan and assize/apply (docs/guides/pull-requests.md#checks).
+// CheckStates returns the results of assize/plan and assize/apply (docs/reference/pull-requests.md#checks).
 func (r *Rollout) CheckStates() (plan, apply forge.CheckState) {
 	mergeApplies := r.Kind != v1.RolloutPullRequest || (r.Rules.OnMerge && !r.PullRequest.Merged)
 	awaitsApply := len(r.Unapplied()) > 0 && !mergeApplies

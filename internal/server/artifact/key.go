@@ -41,7 +41,7 @@ func NewKey() string { return FormatKey(randomBytes(keySize)) }
 func FormatKey(key []byte) string { return keyPrefix + base64.RawURLEncoding.EncodeToString(key) }
 
 // A Ring is an in-memory Keys. The first key wraps; the others only unwrap data that is not yet
-// rotated (docs/guides/secrets.md#key-rotation).
+// rotated (docs/reference/secrets.md#key-rotation).
 type Ring struct {
 	current string
 	keys    map[string]cipher.AEAD

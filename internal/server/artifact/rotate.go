@@ -8,7 +8,7 @@ import (
 )
 
 // Rotate rewraps the artifacts that do not use the current key and returns their number. Bodies are
-// unchanged, so readers are unaffected (docs/guides/secrets.md#key-rotation). Once it succeeds and
+// unchanged, so readers are unaffected (docs/reference/secrets.md#key-rotation). Once it succeeds and
 // every process has the current key first, the older keys are unused. It continues past artifacts
 // that cannot be opened and returns the first such error. An interrupted rotation resumes when
 // called again. After each artifact, progress receives the numbers examined and rewrapped. No other

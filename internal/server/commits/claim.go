@@ -13,7 +13,7 @@ import (
 )
 
 // Claims are the directories and states that linked stacks take from a repository's own stacks, so that no
-// directory and no state has two identities (docs/guides/vcs.md#directories-of-linked-stacks).
+// directory and no state has two identities (docs/reference/vcs.md#directories-of-linked-stacks).
 type Claims struct {
 	Directories []string
 	Names       []string // of the linked stacks, in lower case

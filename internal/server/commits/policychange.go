@@ -21,7 +21,7 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// Limits of the check of proposed policies (docs/guides/pull-requests.md#changing-policies).
+// Limits of the check of proposed policies (docs/reference/pull-requests.md#changing-policies).
 const (
 	policyCheckTime     = 5 * time.Minute
 	replayTime          = time.Minute

@@ -37,7 +37,7 @@ func (rd *reader) checkoutTrusted(ctx context.Context, m *mirror, s remote.Selec
 
 // acceptRepair lets a change pass although the default branch's settings or policies are
 // broken, if it corrects them and does nothing else. Without them no plan could be checked,
-// so it gets none (docs/guides/pull-requests.md#repairing-the-default-branch).
+// so it gets none (docs/reference/pull-requests.md#repairing-the-default-branch).
 func (rd *reader) acceptRepair(r *remote.Rollout, found Result, broken error) error {
 	if !found.ChangesGate {
 		return needsRepair(broken, "")

@@ -52,7 +52,7 @@ func (c *Control) SignInForgeUser(ctx context.Context, f OpenForge, flow forge.S
 func CheckTrustEmails(c forge.Connection, trust bool) error {
 	if trust && (!c.SignIn || !c.IsEnterpriseServer()) {
 		return problem.New(api.Invalid, "unverified email addresses can be trusted only for sign-in with GitHub Enterprise Server").
-			WithHint("see docs/guides/forges.md#sign-in")
+			WithHint("see docs/reference/forges.md#sign-in")
 	}
 	return nil
 }

@@ -19,7 +19,7 @@ type Import struct {
 // ImportState makes a state from another backend the current version, with its own serial and
 // lineage. If it is already current, that version is returned, so imports can be retried. The
 // caller needs no lock: the import runs in one transaction, under a lock of its own
-// (docs/guides/state.md#import).
+// (docs/reference/state.md#import).
 func (c *Control) ImportState(ctx context.Context, who identity.Principal, stack string, im Import, body io.Reader) (postgres.StateVersion, error) {
 	var v postgres.StateVersion
 	w, kept, err := c.receiveImport(ctx, who, stack, im, body)

@@ -12,7 +12,7 @@ import (
 )
 
 // SweepGrace is how long unreferenced artifacts are kept, including those of deleted stacks
-// (docs/guides/state.md#deleted-stacks).
+// (docs/reference/state.md#deleted-stacks).
 const SweepGrace = 30 * 24 * time.Hour
 
 // RollbackState restores an earlier version. It first reads the whole content, so that a damaged

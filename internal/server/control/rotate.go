@@ -18,7 +18,7 @@ type Rotated struct {
 
 // Rotate rewraps the database secrets and artifacts that do not use the current key. Once it
 // returns no error, and every process has that key first, the older keys are unused
-// (docs/guides/secrets.md#key-rotation). An interrupted rotation resumes when called again. It
+// (docs/reference/secrets.md#key-rotation). An interrupted rotation resumes when called again. It
 // excludes sweeps and other rotations in all processes: an artifact that is removed while its
 // header is written would come back without a body. It is for the operator and checks no
 // permissions.
@@ -37,7 +37,7 @@ func (c *Control) Rotate(ctx context.Context, progress func(scanned, rewrapped i
 }
 
 // RotateSecrets rewraps the data keys of database secrets that do not use the current key, and
-// returns their number and the first error (docs/guides/secrets.md#key-rotation). It is for the
+// returns their number and the first error (docs/reference/secrets.md#key-rotation). It is for the
 // operator.
 func (c *Control) RotateSecrets(ctx context.Context) (int, error) {
 	return c.store.RotateSecrets(ctx, func(id, field string, text []byte) ([]byte, bool, error) {

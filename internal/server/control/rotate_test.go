@@ -11,7 +11,7 @@ import (
 )
 
 // TestRotationIsExclusive checks that a rotation excludes other rotations and sweeps. Rewriting a
-// swept artifact's header would bring it back without a body (docs/guides/secrets.md#key-rotation).
+// swept artifact's header would bring it back without a body (docs/reference/secrets.md#key-rotation).
 func TestRotationIsExclusive(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

@@ -23,7 +23,7 @@ const (
 	// StateMax is the maximum size of a state, in bytes.
 	StateMax = 512 << 20
 	// InlineMax is the maximum size in bytes of a state sent inside a document, which is held in
-	// memory (docs/guides/state.md#limits).
+	// memory (docs/reference/state.md#limits).
 	InlineMax = 32 << 20
 	// uploadTime is the lifetime of an upload URL.
 	uploadTime = time.Hour
@@ -47,7 +47,7 @@ func (c *Control) mayWrite(ctx context.Context, who identity.Principal, stack st
 }
 
 // WriteState writes a version with its content. The content is stored first, and is quarantined if
-// the write is rejected (docs/guides/state.md#quarantine).
+// the write is rejected (docs/reference/state.md#quarantine).
 func (c *Control) WriteState(ctx context.Context, who identity.Principal, stack string, r StateRequest, body io.Reader, most int64) (postgres.StateVersion, error) {
 	var v postgres.StateVersion
 	if err := c.mayWrite(ctx, who, stack); err != nil {

@@ -78,7 +78,7 @@ func (c *Control) readDetails(ctx context.Context, stack, digest string) (detail
 
 // storeStateDetails stores a state's details. Outputs sent by the client take precedence over those in the
 // content, which may be encrypted. Output values of an encrypted state are not stored
-// (docs/guides/state.md#outputs).
+// (docs/reference/state.md#outputs).
 func (c *Control) storeStateDetails(ctx context.Context, stack string, got receivedState, outputs []state.Output) (postgres.Kept, error) {
 	d := details{Outputs: outputs, Resources: got.Resources}
 	if len(outputs) == 0 {

@@ -12,7 +12,7 @@ import (
 )
 
 // OpenState opens a version's state file. A read by the lock holder is recorded on the lock
-// (docs/guides/state.md#forced-writes).
+// (docs/reference/state.md#forced-writes).
 func (c *Control) OpenState(ctx context.Context, who identity.Principal, id string) (postgres.StateVersion, *artifact.Reader, error) {
 	var v postgres.StateVersion
 	var lock *postgres.Lock

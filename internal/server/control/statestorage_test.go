@@ -30,7 +30,7 @@ import (
 )
 
 // TestEncrypted checks that nothing revealing is stored for an encrypted OpenTofu state, although
-// clients send such details in clear (docs/guides/state.md#outputs).
+// clients send such details in clear (docs/reference/state.md#outputs).
 func TestEncrypted(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

@@ -42,7 +42,7 @@ func (c *Control) BeginState(ctx context.Context, who identity.Principal, stack 
 }
 
 // PutState stores the state sent to the upload URL with this secret, and finalises the version before returning
-// (docs/guides/state.md#uploads).
+// (docs/reference/state.md#uploads).
 func (c *Control) PutState(ctx context.Context, secret string, body io.Reader) error {
 	var v postgres.StateVersion
 	var kind string

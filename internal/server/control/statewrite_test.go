@@ -36,7 +36,7 @@ func (w world) writeInline(t *testing.T, who identity.Principal, r control.State
 }
 
 // TestRejectedStatesAreQuarantined checks that each invalid write has its own error code and changes
-// nothing (docs/guides/state.md#writes).
+// nothing (docs/reference/state.md#writes).
 func TestRejectedStatesAreQuarantined(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -110,7 +110,7 @@ func TestWriteNeedsLock(t *testing.T) {
 }
 
 // TestForcedPush checks that the cloud backend's "state push -force" is recognised by the reads before
-// it, its only difference from other writes (docs/guides/state.md#forced-writes).
+// it, its only difference from other writes (docs/reference/state.md#forced-writes).
 func TestForcedPush(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

@@ -13,7 +13,7 @@ import (
 )
 
 // A Variable is a variable for display, without any sensitive value
-// (docs/guides/secrets.md#sensitive-values).
+// (docs/reference/secrets.md#sensitive-values).
 type Variable struct {
 	postgres.Variable
 	Shown string // the plaintext value; "" if sensitive
@@ -54,7 +54,7 @@ func (c *Control) Variables(ctx context.Context, who identity.Principal, of stri
 }
 
 // EffectiveVariables returns the variables that a stack's runs receive
-// (docs/guides/secrets.md#variable-precedence).
+// (docs/reference/secrets.md#variable-precedence).
 func (c *Control) EffectiveVariables(ctx context.Context, who identity.Principal, stack string) ([]Variable, error) {
 	var all []postgres.Variable
 	err := c.View(ctx, func(v *postgres.View) (err error) {

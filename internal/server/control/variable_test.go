@@ -27,7 +27,7 @@ func (w world) withKeys(t *testing.T, keys ...string) *control.Control {
 }
 
 // TestRotateSecrets checks that the old key is needed before a rotation but not after it, and that the
-// secrets are unchanged (docs/guides/secrets.md#key-rotation).
+// secrets are unchanged (docs/reference/secrets.md#key-rotation).
 func TestRotateSecrets(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -69,7 +69,7 @@ func TestRotateSecrets(t *testing.T) {
 }
 
 // TestMovedSecret checks that a ciphertext copied to another variable does not decrypt
-// (docs/guides/secrets.md#encryption).
+// (docs/reference/secrets.md#encryption).
 func TestMovedSecret(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)

@@ -73,7 +73,7 @@ func (v capacityValue) Set(text string) error {
 	return numberValue(v).Set(text)
 }
 
-// chooseCapacity replaces an automatic capacity (docs/guides/rollouts.md#parallelism).
+// chooseCapacity replaces an automatic capacity (docs/reference/rollouts.md#parallelism).
 func (s *ExecutorSettings) chooseCapacity() {
 	switch {
 	case s.Capacity != automaticCapacity:

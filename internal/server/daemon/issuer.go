@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/federation"
 )
 
-// IssuerSettings configure workload identity (docs/guides/cloud-credentials.md#the-issuer).
+// IssuerSettings configure workload identity (docs/reference/cloud-credentials.md#the-issuer).
 type IssuerSettings control.IssuerOptions
 
 func defaultIssuerSettings() IssuerSettings {

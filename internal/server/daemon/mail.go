@@ -6,7 +6,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/notify"
 )
 
-// MailSettings name the SMTP server for email notifications (docs/guides/notifications.md#email).
+// MailSettings name the SMTP server for email notifications (docs/reference/notifications.md#email).
 type MailSettings struct{ URL, User, Password, From string }
 
 func (s *MailSettings) flagTable() []Setting {

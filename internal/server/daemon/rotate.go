@@ -18,7 +18,7 @@ type Rotation struct {
 }
 
 // Rotate rewraps all data of a server with these settings under its first key
-// (docs/guides/secrets.md#key-rotation). The server may be running, unless it has a private
+// (docs/reference/secrets.md#key-rotation). The server may be running, unless it has a private
 // Postgres, which only one process can use. Rotate creates and migrates nothing, and rejects
 // storage that is not the server's, since finding nothing there would prove nothing.
 func Rotate(ctx context.Context, settings Settings, progress func(scanned, rewrapped int)) (Rotation, error) {

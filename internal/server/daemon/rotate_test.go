@@ -32,7 +32,7 @@ func settingsWithKeys(to daemon.Settings, s *daemontest.Server, keys ...string) 
 func doNothing(int, int) {}
 
 // TestRotate rotates a running server's key, interrupts and resumes the rotation, and removes the old
-// key. All stored data must stay readable (docs/guides/secrets.md#key-rotation).
+// key. All stored data must stay readable (docs/reference/secrets.md#key-rotation).
 func TestRotate(t *testing.T) {
 	t.Parallel()
 	s := daemontest.Start(t, daemontest.Options{})

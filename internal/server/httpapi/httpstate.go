@@ -20,7 +20,7 @@ import (
 )
 
 // A backend serves the tools' "http" backend: one path per stack, with a method per operation. The
-// tools define the protocol (docs/guides/state.md#http-backend).
+// tools define the protocol (docs/reference/state.md#http-backend).
 type backend struct {
 	*server
 	do     func(w http.ResponseWriter, r *http.Request, who identity.Principal, stack string) error

@@ -34,7 +34,7 @@ func (s running) backendOf(t *testing.T, method, token, query, body string) (int
 	return res.StatusCode, string(text)
 }
 
-// TestHTTPBackend checks the response to each kind of request (docs/guides/state.md#http-backend).
+// TestHTTPBackend checks the response to each kind of request (docs/reference/state.md#http-backend).
 func TestHTTPBackend(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)

@@ -1,5 +1,5 @@
 // Package linkfollow starts the runs and publishes the versions that pushes to a repository ask of
-// its linked stacks, policy sets and modules (docs/guides/vcs.md).
+// its linked stacks, policy sets and modules (docs/reference/vcs.md).
 package linkfollow
 
 import (

@@ -1,5 +1,5 @@
 // Package notify formats run notifications and sends them to webhooks, Slack,
-// Microsoft Teams and email. See docs/guides/notifications.md.
+// Microsoft Teams and email. See docs/reference/notifications.md.
 package notify
 
 import (

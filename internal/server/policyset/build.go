@@ -30,7 +30,7 @@ type Built struct {
 	Tests  []byte // an [api.PolicyTest] as JSON; nil if the build failed before the tests
 }
 
-// Build compiles and tests a source archive (docs/guides/policy-sets.md#source-archives).
+// Build compiles and tests a source archive (docs/reference/policy-sets.md#source-archives).
 // Bad source gives a failed build; an error means that the build should be retried.
 func Build(ctx context.Context, engines []policy.Engine, source io.Reader) (Built, error) {
 	dir, err := os.MkdirTemp("", "assize-policy-")

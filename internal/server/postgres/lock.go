@@ -48,7 +48,7 @@ func (l Lock) ShownKey() string {
 }
 
 // heldBy reports whether the principal may use l: it must be the holder, and present the key of a
-// lock that the tool created (docs/guides/state.md#locks).
+// lock that the tool created (docs/reference/state.md#locks).
 func (l *Lock) heldBy(who identity.Principal, key string) bool {
 	return l.belongsTo(who) && l.Key() == key && !l.isReservation()
 }
@@ -76,7 +76,7 @@ const (
 )
 
 // permitPurpose refuses a lock to a command whose write would be refused, before it changes
-// anything (docs/guides/state.md#refused-writes). Where plans run locally, an unknown command can be
+// anything (docs/reference/state.md#refused-writes). Where plans run locally, an unknown command can be
 // a planner's plan.
 func (u *Update) permitPurpose(ctx context.Context, c call, purpose LockPurpose) error {
 	if purpose == LockToHold {
@@ -278,7 +278,7 @@ const sqlDeleteLock = `
 
 // UnlockStack releases the caller's own lock. key is the tool's lock ID, or "" for a lock without
 // one. A pending version whose upload may be in flight delays the release until the grace period
-// ends, when the version is discarded (docs/guides/state.md#locks).
+// ends, when the version is discarded (docs/reference/state.md#locks).
 func (u *Update) UnlockStack(ctx context.Context, who identity.Principal, stack, key string) error {
 	var setting partialSetting
 	d, err := u.readWriteContextWith(ctx, who, stack, func(b *pgx.Batch, d *writeContext) {

@@ -16,7 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/run/wait"
 )
 
-// LaunchControls let an operator stop runs from starting (docs/guides/runs.md#launch-controls).
+// LaunchControls let an operator stop runs from starting (docs/reference/runs.md#launch-controls).
 type LaunchControls struct {
 	PauseRuns    bool
 	PauseApplies bool

@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/lazy"
 )
 
-// The statuses of a stack that are not those of a run (docs/guides/web-lists.md#statuses).
+// The statuses of a stack that are not those of a run (docs/reference/web.md#a-stacks-status).
 const (
 	StatusIdle         = "idle"
 	StatusAbandoned    = "abandoned"

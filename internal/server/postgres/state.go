@@ -231,7 +231,7 @@ const sqlSeen = `
 	UPDATE state_locks SET seen = @version WHERE stack = @stack AND id = @lock`
 
 // SeeState is like ReadState, but if the caller holds the lock it records on the lock that this
-// version was read (docs/guides/state.md#forced-writes). The record is invisible to others and is
+// version was read (docs/reference/state.md#forced-writes). The record is invisible to others and is
 // not audited.
 func (u *Update) SeeState(ctx context.Context, who identity.Principal, id string) (StateVersion, error) {
 	version, s, err := u.readStateVersion(ctx, id)

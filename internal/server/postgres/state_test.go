@@ -96,7 +96,7 @@ func (w *world) addStates(ctx context.Context, u *postgres.Update) error {
 }
 
 // TestStateIsAppendOnly checks that the tables themselves reject changes to state history
-// (docs/guides/state.md#versions).
+// (docs/reference/state.md#versions).
 func TestStateIsAppendOnly(t *testing.T) {
 	t.Parallel()
 	store, conn := openStore(t)
@@ -134,7 +134,7 @@ func TestStateIsAppendOnly(t *testing.T) {
 }
 
 // TestQuarantineIsBounded checks that the newest entries stay, that evictions are audited, and that a
-// duplicate evicts nothing (docs/guides/state.md#quarantine).
+// duplicate evicts nothing (docs/reference/state.md#quarantine).
 func TestQuarantineIsBounded(t *testing.T) {
 	t.Parallel()
 	store, conn := openStore(t)

@@ -15,7 +15,7 @@ import (
 
 // RollbackState restores an earlier version by creating one with the same content. The serial and
 // lineage are unchanged too, because tools compare them with those in the content
-// (docs/guides/state.md#versions).
+// (docs/reference/state.md#versions).
 func (u *Update) RollbackState(ctx context.Context, who identity.Principal, id, key string) (StateVersion, error) {
 	old, s, err := u.readStateVersion(ctx, id)
 	if err != nil {

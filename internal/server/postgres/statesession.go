@@ -14,7 +14,7 @@ import (
 type clientSessionKey struct{}
 
 // WithClientSession attributes a request to one client process. Sessions tell apart jobs
-// that share a token; they grant nothing (docs/guides/state.md#shared-tokens).
+// that share a token; they grant nothing (docs/reference/state.md#shared-tokens).
 func WithClientSession(ctx context.Context, session string) context.Context {
 	return context.WithValue(ctx, clientSessionKey{}, session)
 }

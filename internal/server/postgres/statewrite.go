@@ -47,7 +47,7 @@ func (v *View) MayWriteState(ctx context.Context, who identity.Principal, stack 
 }
 
 // WriteState creates a pending version, or a finalized one if its content is already stored. A
-// repeated write returns the existing version (docs/guides/state.md#writes).
+// repeated write returns the existing version (docs/reference/state.md#writes).
 func (u *Update) WriteState(ctx context.Context, who identity.Principal, stack string, n NewState) (StateVersion, error) {
 	d, err := u.readWriteContext(ctx, who, stack)
 	if err != nil {
@@ -238,7 +238,7 @@ const sqlSetStateJSON = `
 	UPDATE state_versions SET json = @json WHERE id = @id AND json IS NULL AND NOT encrypted AND status IN ('pending', 'finalized')`
 
 // SetStateJSON attaches the `show -json` representation to a version, once. None is stored for an encrypted state
-// (docs/guides/state.md#outputs).
+// (docs/reference/state.md#outputs).
 func (u *Update) SetStateJSON(ctx context.Context, who identity.Principal, id string, k Kept) error {
 	_, s, err := u.readStateVersion(ctx, id)
 	if err != nil {

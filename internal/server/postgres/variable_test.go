@@ -178,7 +178,7 @@ func callOrder(name string) string {
 }
 
 // TestEncryptedColumns checks that every binary column rejects plaintext and is rotated
-// (docs/guides/secrets.md#encryption).
+// (docs/reference/secrets.md#encryption).
 func TestEncryptedColumns(t *testing.T) {
 	t.Parallel()
 	store, conn := openStore(t)

@@ -14,7 +14,7 @@ import (
 )
 
 // EffectiveVariables returns the variables that a stack's runs get
-// (docs/guides/secrets.md#variable-precedence). A key appears twice if applies get another value.
+// (docs/reference/secrets.md#variable-precedence). A key appears twice if applies get another value.
 func (v *View) EffectiveVariables(ctx context.Context, who identity.Principal, stack string) ([]Variable, error) {
 	owner, err := v.variableOf(ctx, stack)
 	if err != nil {

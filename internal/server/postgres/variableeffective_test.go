@@ -14,7 +14,7 @@ import (
 )
 
 // TestEffectiveVariables checks the precedence of variables with the same key
-// (docs/guides/secrets.md#variable-precedence).
+// (docs/reference/secrets.md#variable-precedence).
 func TestEffectiveVariables(t *testing.T) {
 	t.Parallel()
 	store, conn := openStore(t)

@@ -21,7 +21,7 @@ import (
 // LinksSubject is the subject that follows a repository for its links.
 const LinksSubject = "links"
 
-// A VCSLink is a stack, policy set or module that follows a repository (docs/guides/vcs.md).
+// A VCSLink is a stack, policy set or module that follows a repository (docs/reference/vcs.md).
 type VCSLink struct {
 	Target       string // ID
 	Organisation string // ID

@@ -39,7 +39,7 @@ func (p *pass) readClaims(ctx context.Context) (commits.Claims, error) {
 	return c, err
 }
 
-// reconcileLinks starts the runs and publishes the versions that pushes ask for (docs/guides/vcs.md).
+// reconcileLinks starts the runs and publishes the versions that pushes ask for (docs/reference/vcs.md).
 func (p *pass) reconcileLinks(ctx context.Context) (err error) {
 	s := &p.linked.Record
 	f := linkfollow.Follower{Record: s, Store: p.Store, Control: p.Control, Repository: p.state.Repository, Source: p.source, Now: p.state.Now}

@@ -27,7 +27,7 @@ func (p *pass) linksDigest() string {
 }
 
 // addLinkedStacks adds a speculative plan for each linked stack that an open pull request
-// triggers (docs/guides/vcs.md#pull-requests).
+// triggers (docs/reference/vcs.md#pull-requests).
 func (p *pass) addLinkedStacks(ctx context.Context, r *remote.Rollout) error {
 	r.Links = p.linksDigest()
 	if !p.state.PullRequest.Open || r.Error != "" || r.Repair {

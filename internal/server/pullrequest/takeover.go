@@ -9,7 +9,7 @@ import (
 )
 
 // failTakeovers fails, without a run, the members that name a stack which the repository may
-// not use (docs/guides/forges.md#existing-stacks). The other members go on.
+// not use (docs/reference/forges.md#existing-stacks). The other members go on.
 func (p *pass) failTakeovers(ctx context.Context, r *remote.Rollout, wanted map[string]string) error {
 	missing := map[string]string{}
 	for _, m := range r.Members {

@@ -13,7 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
-// This file gathers the facts of the rollout check (docs/guides/rollouts.md#the-rollout-check).
+// This file gathers the facts of the rollout check (docs/reference/rollouts.md#the-rollout-check).
 
 // checkDestroys orders a new rollout's destroys, if it has any.
 func (p *pass) checkDestroys(ctx context.Context, r *remote.Rollout) error {

@@ -7,7 +7,7 @@ import (
 )
 
 // A box is a secret's stored form: its wrapped data key and its ciphertext
-// (docs/guides/secrets.md#encryption). The bytes are magic, version, the key ID after its length
+// (docs/reference/secrets.md#encryption). The bytes are magic, version, the key ID after its length
 // (one byte), the wrapped key after its length (two bytes), and the body: nonce, ciphertext and tag.
 type box struct {
 	keyID   string // of the key-encryption key, 1 to 255 bytes

@@ -20,7 +20,7 @@ import (
 const Max = 256 << 10
 
 // A Location is a secret's storage location. It is bound into the encryption, so the secret cannot be
-// decrypted elsewhere (docs/guides/secrets.md#encryption).
+// decrypted elsewhere (docs/reference/secrets.md#encryption).
 type Location struct {
 	ID    string // of the row
 	Field string // the table and the column, such as "variables.value"
@@ -29,7 +29,7 @@ type Location struct {
 // encode includes the ID's length, so that the encoding is unambiguous.
 func (p Location) encode() []byte { return fmt.Appendf(nil, "%d:%s/%s", len(p.ID), p.ID, p.Field) }
 
-// Encrypt encrypts a secret for a place (docs/guides/secrets.md#encryption). An oversized secret is a
+// Encrypt encrypts a secret for a place (docs/reference/secrets.md#encryption). An oversized secret is a
 // too_large error; errors from keys are returned as they are.
 func Encrypt(ctx context.Context, keys artifact.Keys, at Location, secret []byte) ([]byte, error) {
 	if len(secret) > Max {
@@ -46,7 +46,7 @@ func Encrypt(ctx context.Context, keys artifact.Keys, at Location, secret []byte
 
 // Open decrypts the secret stored at a place. Its error wraps [artifact.ErrDamaged] if the text was
 // not encrypted for that place, and is unavailable if the key is missing or unreachable
-// (docs/guides/secrets.md#encryption). No error holds any of the secret.
+// (docs/reference/secrets.md#encryption). No error holds any of the secret.
 func Open(ctx context.Context, keys artifact.Keys, at Location, text []byte) ([]byte, error) {
 	box, dataKey, err := unwrapKey(ctx, keys, at, text)
 	if err != nil {
@@ -64,7 +64,7 @@ func Open(ctx context.Context, keys artifact.Keys, at Location, text []byte) ([]
 }
 
 // Rotate rewraps a secret's data key with the current key, and reports whether the text changed
-// (docs/guides/secrets.md#key-rotation). It does not decrypt the secret.
+// (docs/reference/secrets.md#key-rotation). It does not decrypt the secret.
 func Rotate(ctx context.Context, keys artifact.Keys, at Location, text []byte) ([]byte, bool, error) {
 	if box, err := decodeBox(text); err == nil && box.keyID == keys.Current() {
 		return text, false, nil

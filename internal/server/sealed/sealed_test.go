@@ -26,7 +26,7 @@ func mustRing(t interface{ Fatal(...any) }, keys ...string) *artifact.Ring {
 }
 
 // TestEncrypt checks that a secret decrypts with a current or former key, and only in the context for
-// which it was encrypted (docs/guides/secrets.md#encryption).
+// which it was encrypted (docs/reference/secrets.md#encryption).
 func TestEncrypt(t *testing.T) {
 	t.Parallel()
 	a, b := artifact.NewKey(), artifact.NewKey()
@@ -96,7 +96,7 @@ func TestAnyDamageIsDetected(t *testing.T) {
 }
 
 // TestRotate checks that the old key is unnecessary after a rotation, and that the bodies are
-// unchanged (docs/guides/secrets.md#key-rotation).
+// unchanged (docs/reference/secrets.md#key-rotation).
 func TestRotate(t *testing.T) {
 	t.Parallel()
 	a, b := artifact.NewKey(), artifact.NewKey()

@@ -207,7 +207,7 @@ func variableDocument(key, value string, sensitive bool) string {
 
 // TestSecretsDoNotLeak checks that sensitive values, keys, tokens and upload secrets appear in no
 // log, column or file, and in no response except the one that shows them once
-// (docs/guides/secrets.md#encryption).
+// (docs/reference/secrets.md#encryption).
 func TestSecretsDoNotLeak(t *testing.T) {
 	t.Parallel()
 	w := newWatched(t)

@@ -15,7 +15,7 @@ import (
 
 // TestWideDocument checks that a state document with millions of values takes little more memory than
 // its size. It is not parallel, because it would count other tests' memory
-// (docs/guides/state.md#limits).
+// (docs/reference/state.md#limits).
 func TestWideDocument(t *testing.T) {
 	s := startServer(t)
 	ann := s.userToken(t, "ann")
@@ -66,7 +66,7 @@ func TestWideDocuments(t *testing.T) {
 }
 
 // TestSerialIsExact checks that a serial keeps every digit, and that a fractional one is rejected
-// (docs/guides/state.md#writes).
+// (docs/reference/state.md#writes).
 func TestSerialIsExact(t *testing.T) {
 	t.Parallel()
 	s := startServer(t)

@@ -38,7 +38,7 @@ func verifyNotification(r *request) (apiResponse, error) {
 	return notificationNoun().handleRead(r)
 }
 
-// A notificationDoc is a notification configuration (docs/guides/notifications.md).
+// A notificationDoc is a notification configuration (docs/reference/notifications.md).
 type notificationDoc struct {
 	ID                string               `jsonapi:"primary,notification-configurations"`
 	Token             *string              `jsonapi:"attr,token"` // sent, never shown

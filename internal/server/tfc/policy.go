@@ -22,7 +22,7 @@ func policyRoutes() []route {
 	})
 }
 
-// A policyDoc is a policy (docs/guides/policy-sets.md#hcp-terraform-policies).
+// A policyDoc is a policy (docs/reference/policy-sets.md#hcp-terraform-policies).
 type policyDoc struct {
 	ID             string           `jsonapi:"primary,policies"`
 	Name           *string          `jsonapi:"attr,name"`

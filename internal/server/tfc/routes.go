@@ -14,7 +14,7 @@ const (
 
 // snapshotSeconds is how often a client with a cloud block should write state during an apply,
 // matching the clients' interval for other backends. Without it, such a client writes only at the
-// end (docs/guides/state.md#versions).
+// end (docs/reference/state.md#versions).
 const snapshotSeconds = "20"
 
 // allRoutes returns all routes of the protocol.

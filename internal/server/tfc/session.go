@@ -14,7 +14,7 @@ import (
 
 // The cloud and remote backends send no lock ID. But each process runs service discovery
 // once, so a unique API base path identifies it, through any proxy and on any replica
-// (docs/guides/state.md#shared-tokens).
+// (docs/reference/state.md#shared-tokens).
 const (
 	apiPath     = "/api/v2/"
 	sessionPath = apiPath + "session/"

@@ -207,7 +207,7 @@ const (
 )
 
 // A deadlineBody body enforces a minimum transfer rate: two slow bodies could block all other large
-// uploads for hours (docs/guides/state.md#limits). The server itself detects a stalled body.
+// uploads for hours (docs/reference/state.md#limits). The server itself detects a stalled body.
 type deadlineBody struct {
 	io.ReadCloser
 	begun time.Time

@@ -1,4 +1,4 @@
-// Package webhook receives the events of forges (docs/guides/forges.md#webhooks).
+// Package webhook receives the events of forges (docs/reference/forges.md#webhooks).
 package webhook
 
 import (

@@ -21,7 +21,7 @@ func genPieces() *rapid.Generator[string] {
 }
 
 // TestRenderIsBounded checks that no template panics, exceeds the output limit or is accepted with a
-// looping keyword (docs/guides/configuration.md#templates).
+// looping keyword (docs/reference/configuration.md#templates).
 func TestRenderIsBounded(t *testing.T) {
 	t.Parallel()
 	rapid.Check(t, func(t *rapid.T) {

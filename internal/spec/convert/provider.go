@@ -22,7 +22,7 @@ type provider struct {
 	at     scope // whose references its expressions have
 }
 
-// defaultName returns the name of a provider's default configuration (docs/guides/spec.md#providers).
+// defaultName returns the name of a provider's default configuration (docs/reference/spec.md#providers).
 func defaultName(source string) string { return strings.TrimSuffix(spec.PackageName(source), "_") }
 
 // collectProviders finds the configurations that the items are built from.

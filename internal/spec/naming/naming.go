@@ -11,7 +11,7 @@ import (
 
 // Tool returns the tool's name for a CUE path: web.front becomes web--front. Names never collide,
 // because any byte other than a letter, digit or underscore, including the dash, is escaped as a
-// dash and its number (docs/guides/spec.md#resource-addresses).
+// dash and its number (docs/reference/spec.md#resource-addresses).
 func Tool(path string) string {
 	var b strings.Builder
 	for i := range len(path) {

@@ -19,11 +19,11 @@ type Package struct {
 	Wanted func(typ string) bool
 
 	// Survey omits addresses, for the first evaluation, which discovers the resources. Without it,
-	// every resource is incomplete until it is given its address (docs/guides/spec.md#references).
+	// every resource is incomplete until it is given its address (docs/reference/spec.md#references).
 	Survey bool
 
 	// Plain omits the metadata that values carry for evaluation, leaving readable types
-	// (docs/guides/spec.md#commands).
+	// (docs/reference/spec.md#commands).
 	Plain bool
 }
 
@@ -276,7 +276,7 @@ func deprecationNote(is bool) []string {
 }
 
 // Root is the path from the generated configuration to the specification
-// (docs/guides/spec.md#working-directory).
+// (docs/reference/spec.md#working-directory).
 const Root = "../.."
 
 // Functions returns the CUE package of the tool's own functions, as "tofu metadata functions -json"

@@ -1,6 +1,6 @@
 // Package selection decides whether a stack runs with OpenTofu or Terraform, and with
 // which versions. Local commands, remote runs and CI jobs all call [Select]
-// (docs/guides/tools.md#precedence). It runs no program.
+// (docs/reference/tools.md#precedence). It runs no program.
 package selection
 
 import (
