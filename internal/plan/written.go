@@ -8,8 +8,9 @@ import (
 )
 
 // ExceptWritten returns p for showing c: it does not mask the texts in c that equal a secret
-// by coincidence, such as "set -e" in a script that shares this line with a sensitive one.
-func (p *Plan) ExceptWritten(blocks Configuration, c *Change) *Plan {
+// by coincidence, such as "set -e" in a script that shares this line with a sensitive one. The
+// values that a secret replaces in c itself are no coincidence.
+func (p *Plan) ExceptWritten(blocks Configuration, c *Change, replaced ...string) *Plan {
 	if !p.HasSecret([]any{c.Before, c.After}) {
 		return p
 	}
@@ -30,6 +31,9 @@ func (p *Plan) ExceptWritten(blocks Configuration, c *Change) *Plan {
 			origin = secret.FromState
 		}
 		search(objectField(c.Before, name), objectField(c.BeforeSensitive, name), min(origin, secret.FromVariable))
+	}
+	for _, text := range replaced {
+		delete(found, text)
 	}
 	out := *p
 	out.secrets = p.secrets.WholeWords()

@@ -25,7 +25,7 @@ func (b builder) forChange(c *plan.Change) builder {
 	shown.After, _ = decodeAllBase64(c.After)
 	b.plans = slices.Clone(b.plans)
 	for i, p := range b.plans {
-		b.plans[i] = p.ExceptWritten(b.blocks, &shown)
+		b.plans[i] = p.ExceptWritten(b.blocks, &shown, b.replaced[c.Address]...)
 	}
 	return b
 }

@@ -21,17 +21,21 @@ const formerNote = "a secret may replace it"
 // withFormerSecrets also masks the copies of the values that a secret replaces.
 func (b builder) withFormerSecrets() builder {
 	var former []string
+	replaced := map[string][]string{}
 	for _, p := range b.plans {
 		for i := range p.Changes {
 			if c := &p.Changes[i]; c.Action != plan.NoOp && c.Before != nil && c.After != nil {
 				own := b.forChange(c)
 				found := own.replacedTexts(side{c.Before, nil, c.BeforeSensitive, true}, side{c.After, c.AfterUnknown, c.AfterSensitive, true})
-				former = append(former, slices.DeleteFunc(found, func(text string) bool { return len(text) < formerMin || own.holdsSecret(text) })...)
+				found = slices.DeleteFunc(found, func(text string) bool { return len(text) < formerMin || own.holdsSecret(text) })
+				former = append(former, found...)
+				replaced[c.Address] = append(replaced[c.Address], found...)
 			}
 		}
 	}
 	if len(former) > 0 {
 		b.plans = append(slices.Clip(b.plans), b.plans[0].WithReplaced(former))
+		b.replaced = replaced
 	}
 	return b
 }

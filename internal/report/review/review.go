@@ -57,11 +57,12 @@ type builder struct {
 	plans    []*plan.Plan                // whose secrets are masked
 	blocks   plan.Configuration          // of the latest plan
 	findings map[[2]string][]api.Finding // by address and deposed key
+	replaced map[string][]string         // by address: the values whose place a secret takes
 }
 
 // Items describes a plan, in the order of [Kinds].
 func Items(p *plan.Plan, verdicts []api.Verdict, o Options) []Item {
-	b := builder{o, p, []*plan.Plan{p}, p.Configuration(), map[[2]string][]api.Finding{}}
+	b := builder{Options: o, plan: p, plans: []*plan.Plan{p}, blocks: p.Configuration(), findings: map[[2]string][]api.Finding{}}
 	b = b.withFormerSecrets()
 	for _, v := range verdicts {
 		for _, f := range v.Findings {
