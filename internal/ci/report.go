@@ -28,6 +28,22 @@ type Report struct {
 	HasNotices bool                      // a change is not planned, which deserves a comment even without stacks
 }
 
+// MaskMessages applies mask to the report's errors and warnings.
+func (r *Report) MaskMessages(mask func(string) string) {
+	for i, s := range r.Stacks {
+		r.Stacks[i].Error = mask(s.Error)
+	}
+	for i, b := range r.Blockers {
+		r.Blockers[i].Message = mask(b.Message)
+		r.Blockers[i].Hint = mask(b.Hint)
+	}
+	for _, texts := range [][]string{r.Warnings, r.Risks} {
+		for i, text := range texts {
+			texts[i] = mask(text)
+		}
+	}
+}
+
 // WriteReports writes the comment's Markdown, and GitLab's terraform and code quality reports.
 func (j *Job) WriteReports(dir string, r Report) error {
 	counts, issues := map[string]int{"create": 0, "update": 0, "delete": 0}, []map[string]any{}

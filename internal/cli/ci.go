@@ -100,6 +100,7 @@ func (c *ciCommand) run(ctx context.Context, failed string, work func(context.Co
 		}
 	}
 
+	r.MaskMessages(ci.PossibleSecrets(os.Environ()).ForMessage())
 	if !c.silent {
 		if err := c.job.Comment(context.WithoutCancel(ctx), *r); err != nil {
 			c.g.printWarnings("cannot comment on the pull request: " + err.Error())
@@ -149,6 +150,7 @@ func (c *ciCommand) unsavedStates(h *ci.History) ci.UnsavedStates {
 func (c *ciCommand) withRollout(ctx context.Context, do func(context.Context, *rolloutCommand) error) error {
 	return c.g.withRollout(ctx, c.choice, false, func(ctx context.Context, r *rolloutCommand) error {
 		r.publish, r.explain = c.addResults, explainInPipeline
+		r.overview.withheld = ci.PossibleSecrets(os.Environ())
 		r.PreviewHint = "correct the failed preview; to change the outputs regardless, name their stack in a manual run after the merge"
 		return do(ctx, r)
 	})

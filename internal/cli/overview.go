@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"slices"
 	"sync"
 
 	"github.com/assize-iac/assize/api"
@@ -13,6 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/local"
+	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/comment"
 	grouping "github.com/assize-iac/assize/internal/report/group"
@@ -30,6 +32,8 @@ type overview struct {
 	mu     sync.Mutex
 	diffs  grouping.Diffs
 	stacks map[string]*overviewStack
+
+	withheld secret.Catalog // values that it masks although the tool's own output has them
 }
 
 type overviewStack struct {
@@ -56,7 +60,7 @@ func (o *overview) watchJob(j *local.Job, changes, published bool) {
 	next := j.Emit
 	j.Emit = func(event local.Event) error {
 		if e, ok := event.(local.Planned); ok && changes {
-			secrets := e.Plan.ExceptClearText(j.Stack.Secrets())
+			secrets := e.Plan.ExceptClearText(j.Stack.Secrets().With(o.withheld))
 			items := review.Items(e.Plan.WithSecrets(secrets), nil, review.Options{State: !published, Folds: true, Scrub: secrets.ForDiff()})
 			if published {
 				s.outline = shown.Outline(e.Plan, items, s.summaryOnly)
@@ -65,10 +69,23 @@ func (o *overview) watchJob(j *local.Job, changes, published bool) {
 			s.changes = o.diffs.Add(items, s.summaryOnly)
 			o.mu.Unlock()
 		} else if e, ok := event.(local.Evaluated); ok {
-			s.verdicts = e.Verdicts
+			s.verdicts = maskVerdicts(e.Verdicts, o.withheld.ForMessage())
 		}
 		return next(event)
 	}
+}
+
+func maskVerdicts(verdicts []api.Verdict, mask func(string) string) (masked []api.Verdict) {
+	for _, v := range verdicts {
+		v.Error = mask(v.Error)
+		v.Findings = slices.Clone(v.Findings)
+		for i, f := range v.Findings {
+			v.Findings[i].Address = mask(f.Address)
+			v.Findings[i].Message = mask(f.Message)
+		}
+		masked = append(masked, v)
+	}
+	return masked
 }
 
 // recordedRollout returns what was recorded of finished stacks. With messages, it includes their
@@ -80,6 +97,7 @@ func (o *overview) recordedRollout(results []api.StackResult, messages bool) v1.
 		s := v1.RolloutStack{Key: result.Stack, Status: result.Status, SkipReason: result.SkipReason, Summary: result.Summary, Moves: result.Moves, Review: &v1.StackReview{Changes: recorded.changes}}
 		if messages {
 			output := diagnostic.Report{Diagnostics: result.Diagnostics, Omitted: result.DiagnosticsOmitted, Apply: result.Apply, Sections: result.Sections}
+			output = output.Redact(o.withheld.ForMessage())
 			if recorded.summaryOnly {
 				output = output.WithoutValues()
 			}

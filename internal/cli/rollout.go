@@ -160,7 +160,7 @@ func (r *rolloutCommand) finishRollout(result api.Rollout, err error) error {
 		if r.publish != nil {
 			r.publish(result.Stacks, &r.overview)
 		}
-		r.board, r.planning, r.overview = nil, false, overview{}
+		r.board, r.planning, r.overview = nil, false, overview{withheld: r.overview.withheld}
 	}
 	if err != nil {
 		return err

@@ -1,0 +1,23 @@
+package ci
+
+import (
+	"strings"
+
+	"github.com/assize-iac/assize/internal/plan/secret"
+)
+
+// maskedMin is the length of the shortest value that GitLab and the GitHub pipelines mask in a log.
+const maskedMin = 8
+
+// PossibleSecrets returns the values of a job's TF_VAR_ variables, which its comments and reports must omit.
+// A CI service masks only its logs, and does not tell a job which variables are secrets.
+func PossibleSecrets(environ []string) secret.Catalog {
+	var values []string
+	for _, entry := range environ {
+		name, value, _ := strings.Cut(entry, "=")
+		if strings.HasPrefix(name, "TF_VAR_") && len(value) >= maskedMin {
+			values = append(values, value)
+		}
+	}
+	return secret.Given(values...).Distinctive()
+}
