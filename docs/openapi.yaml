@@ -7744,6 +7744,9 @@ components:
     Lock:
       additionalProperties: false
       properties:
+        command:
+          description: a client's command, such as tofu apply, holds it while it runs
+          type: boolean
         expires:
           description: end of a reservation; omitted for other locks
           format: date-time

@@ -9,6 +9,7 @@ type Lock struct {
 	Reason  string    `json:"reason"`
 	Since   time.Time `json:"since"`
 	Expires time.Time `json:"expires,omitzero" doc:"end of a reservation; omitted for other locks"`
+	Command bool      `json:"command,omitzero" doc:"a client's command, such as tofu apply, holds it while it runs"`
 }
 
 // A Locking is a stack's lock status.

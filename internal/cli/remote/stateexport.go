@@ -126,10 +126,18 @@ func (g *globals) writeExported(ctx context.Context, r *connection, dir string, 
 	return g.downloadVersion(ctx, r, x.StateVersion, path)
 }
 
-// checkSettled returns an error if a run may have changed more than the stack's state records.
+// checkSettled returns an error if an apply may change more than the stack's state records.
 func (r *connection) checkSettled(ctx context.Context, s v1.Stack) error {
+	var held v1.Locking
+	if err := r.Ask(ctx, v1.ShowLock{Stack: s.ID}, &held); err != nil {
+		return err
+	}
+	if held.Lock != nil && held.Lock.Command {
+		return fmt.Errorf("its state may be incomplete, because a command of %s holds the lock", held.Lock.Holder.Name)
+	}
+
 	var runs v1.Page[v1.Run]
-	if err := r.Ask(ctx, v1.ListRuns{Stack: s.ID, Status: "applying,uncertain"}, &runs); err != nil || len(runs.Items) == 0 {
+	if err := r.Ask(ctx, v1.ListRuns{Stack: s.ID, Status: "apply_queued,applying,uncertain"}, &runs); err != nil || len(runs.Items) == 0 {
 		return err
 	}
 	return fmt.Errorf("its state may be incomplete, because run %s is %s", runs.Items[0].ID, runs.Items[0].Status)

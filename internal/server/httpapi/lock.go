@@ -22,7 +22,8 @@ func (s *server) lockEndpoints() []endpoint {
 }
 
 func toLock(l postgres.Lock) v1.Lock {
-	return v1.Lock{ID: l.ID, Holder: principalDocument(l.Holder), Reason: l.Reason, Since: l.Since, Expires: l.Expires}
+	byCommand := l.Document != nil || l.Session != ""
+	return v1.Lock{ID: l.ID, Holder: principalDocument(l.Holder), Reason: l.Reason, Since: l.Since, Expires: l.Expires, Command: byCommand}
 }
 
 func (s *server) showLock(ctx context.Context, who identity.Principal, in v1.ShowLock) (v1.Locking, error) {
