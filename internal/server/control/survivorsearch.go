@@ -1,6 +1,7 @@
 package control
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -19,7 +20,7 @@ import (
 	"github.com/assize-iac/assize/internal/state"
 )
 
-// labelStack stores a stack's name beside its states, once for each process.
+// labelStack stores a stack's name, and any rollback, beside its states, once for each process.
 func (c *Control) labelStack(ctx context.Context, stack string) error {
 	if _, done := c.labelled.Load(stack); done {
 		return nil
@@ -27,6 +28,9 @@ func (c *Control) labelStack(ctx context.Context, stack string) error {
 	owner, err := c.store.StateOwner(ctx, stack)
 	if owner == nil {
 		return err
+	}
+	if owner.Current != nil && !owner.Current.RolledBack {
+		owner.Current = nil
 	}
 	label, err := json.Marshal(owner)
 	if err != nil {
@@ -98,7 +102,7 @@ func (c *Control) listByOwner(ctx context.Context, kind string) (map[string]writ
 // searchStack records the surviving states of one stack. An unreadable state may be newer, so it counts.
 func (c *Control) searchStack(ctx context.Context, stack string, states, labels writeTimes) error {
 	unknown, err := c.store.UnknownStates(ctx, stack, slices.Collect(maps.Keys(states)))
-	if err != nil || len(unknown) == 0 {
+	if err != nil || len(unknown)+len(labels) == 0 {
 		return err
 	}
 	label, err := c.readLatestLabel(ctx, stack, labels)
@@ -109,19 +113,15 @@ func (c *Control) searchStack(ctx context.Context, stack string, states, labels 
 	if err != nil {
 		return err
 	}
-	var laterName string
-	if owner == nil {
-		owner = &label
-	} else if label.Updated.After(owner.Updated) && label.StackName != owner.StackName {
-		laterName = label.StackName
+	if owner == nil && len(unknown) == 0 {
+		return nil
 	}
+	owner = cmp.Or(owner, &postgres.StateOwner{StackLabel: label.StackLabel})
 
 	var found []postgres.Survivor
-	slices.Sort(unknown) // replicas that search at once must insert in the same order
-	for _, digest := range unknown {
-		x := postgres.Survivor{Owner: stack, Artifact: digest, StackLabel: owner.StackLabel, LaterName: laterName}
-		x.Written = states[digest]
-		contents, err := c.skimState(ctx, artifact.Name{Kind: stateKind, Owner: stack, Digest: digest})
+	for _, x := range listCandidates(*owner, label, states, unknown) {
+		x.Owner = stack
+		contents, err := c.skimState(ctx, artifact.Name{Kind: stateKind, Owner: stack, Digest: x.Artifact})
 		switch {
 		case isUnreadable(err):
 			found = append(found, x)
@@ -129,12 +129,50 @@ func (c *Control) searchStack(ctx context.Context, stack string, states, labels 
 			return err
 		case contents.Serial != nil:
 			x.Readable, x.Serial, x.Lineage, x.Resources = true, *contents.Serial, contents.Lineage, contents.Managed
-			if owner.Current == nil || x.MayBeNewer(*owner.Current) {
+			if owner.Current == nil || x.MayBeNewer(owner.Current.Stored) {
 				found = append(found, x)
 			}
 		}
 	}
 	return c.store.RecordSurvivors(ctx, found)
+}
+
+// listCandidates returns the states that the database lacks. A rename or a rollback stores no new content, so it
+// adds the state that the stack had then.
+func listCandidates(owner, label postgres.StateOwner, states writeTimes, unknown []string) (candidates []postgres.Survivor) {
+	written := writeTimes{}
+	for _, digest := range unknown {
+		written[digest] = states[digest]
+	}
+
+	changed := map[string]*time.Time{}
+	var laterName string
+	if label.Updated.After(owner.Updated) && label.StackName != owner.StackName {
+		laterName = label.StackName
+	}
+	if current := owner.Current; current != nil && laterName != "" {
+		written[current.Artifact] = current.Written
+		changed[current.Artifact] = &label.Updated
+	}
+	if rollback := label.Current; isLater(rollback, owner.Current) {
+		written[rollback.Artifact] = rollback.Written
+		changed[rollback.Artifact] = &rollback.Written
+	}
+
+	// Replicas that search at once must insert in the same order.
+	for _, digest := range slices.Sorted(maps.Keys(written)) {
+		if _, stored := states[digest]; stored {
+			x := postgres.Survivor{Artifact: digest, StackLabel: owner.StackLabel, LaterName: laterName, Changed: changed[digest]}
+			x.Written = written[digest]
+			candidates = append(candidates, x)
+		}
+	}
+	return candidates
+}
+
+// isLater reports whether s became current after other. Both may be nil.
+func isLater(s, other *postgres.OwnedState) bool {
+	return s != nil && (other == nil || s.Written.After(other.Written))
 }
 
 func isUnreadable(err error) bool {
@@ -156,7 +194,7 @@ func (c *Control) skimState(ctx context.Context, name artifact.Name) (state.Cont
 	return contents, nil
 }
 
-// readLatestLabel returns the last readable label of a stack, which is empty if there is none.
+// readLatestLabel returns the last name and the last rollback in a stack's readable labels.
 func (c *Control) readLatestLabel(ctx context.Context, stack string, labels writeTimes) (latest postgres.StateOwner, _ error) {
 	for digest := range labels {
 		var label postgres.StateOwner
@@ -168,7 +206,11 @@ func (c *Control) readLatestLabel(ctx context.Context, stack string, labels writ
 			return latest, err
 		}
 		if label.Updated.After(latest.Updated) {
-			latest = label
+			latest.StackLabel = label.StackLabel
+			latest.Updated = label.Updated
+		}
+		if isLater(label.Current, latest.Current) {
+			latest.Current = label.Current
 		}
 	}
 	return latest, nil

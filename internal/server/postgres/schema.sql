@@ -1100,6 +1100,7 @@ TABLE surviving_states
   resources integer NOT NULL
   written_at timestamp with time zone NOT NULL
   decided_at timestamp with time zone
+  changed_at timestamp with time zone
   CONSTRAINT surviving_states_artifact_check CHECK ((artifact ~ '^sha256:[0-9a-f]{64}$'::text))
   CONSTRAINT surviving_states_id_check CHECK ((id ~ '^sur_[0-9A-Za-z]{22}$'::text))
   CONSTRAINT surviving_states_owner_artifact_key UNIQUE (owner, artifact)
@@ -1380,7 +1381,7 @@ CREATE OR REPLACE FUNCTION public.compatible_schemas()
  RETURNS int8range
  LANGUAGE sql
  STABLE
-AS $function$ SELECT int8range(46, 59, '[]') $function$
+AS $function$ SELECT int8range(46, 60, '[]') $function$
 
 CREATE OR REPLACE FUNCTION public.count_stacks()
  RETURNS trigger

@@ -28,7 +28,7 @@ func (u *Update) RollbackState(ctx context.Context, who identity.Principal, id, 
 		if old.Status != state.Finalized {
 			return problem.New(api.Conflict, "cannot roll back to a state version that was never finalized")
 		}
-		return nil
+		return u.enqueueJob(ctx, LabelStack{Stack: s.ID}, time.Time{})
 	})
 }
 

@@ -5,6 +5,7 @@ import (
 	"context"
 	"slices"
 	"strconv"
+	"time"
 
 	"github.com/jackc/pgx/v5"
 
@@ -26,6 +27,9 @@ type Survivor struct {
 	Readable  bool
 	Resources int
 	LaterName string // that the owner got after the backup and lacks now, or ""
+
+	// Changed is the time of the lost rename or rollback for which the search offers the state, or nil.
+	Changed *time.Time `db:"-"`
 
 	Project         string // of the owner; "" if the database lacks that stack
 	HasOrganisation bool   // the database has the owner's organisation

@@ -21,7 +21,7 @@ type StackLabel struct {
 	StackName        string `json:"stack_name"`
 }
 
-// LabelStack is the job that stores the label of a renamed stack.
+// LabelStack is the job that stores the label of a stack after a rename or a rollback.
 type LabelStack struct{ Stack string }
 
 // Kind identifies the job.
@@ -34,12 +34,20 @@ const sqlRefersToLabel = `
 // A StateOwner is a stack as the search for surviving states needs it. Its JSON is the stored label.
 type StateOwner struct {
 	StackLabel
-	Updated time.Time     `json:"updated"` // orders the labels of a stack
-	Current *state.Stored `json:"-"`       // nil if it has no state
+	Updated time.Time   `json:"updated"`           // orders the labels of a stack
+	Current *OwnedState `json:"current,omitempty"` // nil if it has no state; a label has it only after a rollback
+}
+
+// An OwnedState is the current state of a [StateOwner].
+type OwnedState struct {
+	state.Stored
+	Artifact   string // digest
+	RolledBack bool
 }
 
 const sqlStateOwner = `
-	SELECT o.id, o.name, s.name, s.updated_at, (SELECT jsonb_build_object('Serial', serial, 'Lineage', lineage, 'Written', finalized_at)
+	SELECT o.id, o.name, s.name, s.updated_at, (SELECT jsonb_build_object('Serial', serial, 'Lineage', lineage, 'Written', finalized_at,
+			'Artifact', artifact, 'RolledBack', copy_of IS NOT NULL)
 		FROM state_versions WHERE stack = s.id AND sequence IS NOT NULL ORDER BY sequence DESC LIMIT 1)
 	FROM stacks s JOIN organisations o ON o.id = s.organisation WHERE s.id = @id`
 
@@ -65,12 +73,13 @@ func (s *Store) UnknownStates(ctx context.Context, owner string, digests []strin
 }
 
 const sqlInsertSurvivor = `
-	INSERT INTO surviving_states (id, owner, artifact, organisation, organisation_name, stack_name, renamed, readable, serial, lineage, resources, written_at)
-	SELECT id, owner, artifact, organisation, organisation_name, stack_name, renamed, readable, serial, lineage, resources, written_at
+	INSERT INTO surviving_states (id, owner, artifact, organisation, organisation_name, stack_name, renamed, readable, serial, lineage, resources, written_at, changed_at)
+	SELECT id, owner, artifact, organisation, organisation_name, stack_name, renamed, readable, serial, lineage, resources, written_at, changed_at
 	FROM json_populate_recordset(NULL::surviving_states, @rows)
 	ON CONFLICT (owner, artifact) DO UPDATE SET readable = excluded.readable, serial = excluded.serial, lineage = excluded.lineage,
 		resources = excluded.resources, organisation = excluded.organisation, organisation_name = excluded.organisation_name,
-		stack_name = excluded.stack_name, renamed = excluded.renamed`
+		stack_name = excluded.stack_name, renamed = excluded.renamed, written_at = excluded.written_at, changed_at = excluded.changed_at,
+		decided_at = CASE WHEN excluded.changed_at > surviving_states.decided_at THEN NULL ELSE surviving_states.decided_at END`
 
 // RecordSurvivors stores states that the search has found, which holds their stacks.
 func (s *Store) RecordSurvivors(ctx context.Context, found []Survivor) error {
@@ -80,6 +89,7 @@ func (s *Store) RecordSurvivors(ctx context.Context, found []Survivor) error {
 			"id": newID(state.SurvivorID), "owner": x.Owner, "artifact": x.Artifact,
 			"organisation": x.Organisation, "organisation_name": x.OrganisationName, "stack_name": cmp.Or(x.LaterName, x.StackName), "renamed": x.LaterName != "",
 			"readable": x.Readable, "serial": x.Serial, "lineage": sanitizeText(x.Lineage), "resources": x.Resources, "written_at": x.Written,
+			"changed_at": x.Changed,
 		})
 	}
 	document, err := json.Marshal(rows)
