@@ -14,6 +14,7 @@ const (
 	StackLocked      problem.NoticeCode = "stack_locked"
 	RunsPaused       problem.NoticeCode = "runs_paused"
 	RunQueued        problem.NoticeCode = "run_queued"
+	SandboxesBusy    problem.NoticeCode = "sandboxes_busy"
 )
 
 // Warn adds a warning, unless r has one with the same code and subject.

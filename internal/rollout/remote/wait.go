@@ -13,8 +13,10 @@ func (m *Member) SetWait(w wait.Wait) {
 	m.Wait = nil
 	notice := &problem.Notice{Code: RunQueued, What: LayerLock, Message: w.Message, Hint: w.Hint}
 	switch w.Cause {
-	case "", wait.Busy: // a large rollout queues behind its own runs, which is progress
+	case "":
 		return
+	case wait.Busy:
+		notice.Code = SandboxesBusy
 	case wait.Agent:
 		m.Waiting = w.String()
 		return
@@ -40,7 +42,10 @@ func (r *Rollout) listWaits() (waits []problem.Notice) {
 	return waits
 }
 
-// Waits reports whether one of the stacks waits for something outside the rollout.
+// Waits reports whether one of the stacks waits for something outside the rollout. A queue for a sandbox moves by itself.
 func (r *Rollout) Waits() bool {
-	return slices.ContainsFunc(r.Members, func(m *Member) bool { return m.Wait != nil || m.Waiting != "" || m.LockedBy > 0 })
+	return slices.ContainsFunc(r.Members, func(m *Member) bool {
+		blocked := m.Wait != nil && m.Wait.Code != SandboxesBusy
+		return blocked || m.Waiting != "" || m.LockedBy > 0
+	})
 }

@@ -62,6 +62,7 @@ type Facts struct {
 	InActions      bool
 	Dispatched     bool // a workflow run has been requested from GitHub
 	OthersRun      bool // the executors that could take the run are executing others
+	Full           bool // every sandbox of this replica is in use
 	SandboxDiskLow bool // on the server
 }
 
@@ -180,7 +181,7 @@ func (f Facts) explainServer() Wait {
 	switch {
 	case f.SandboxDiskLow:
 		return Wait{DiskLow, "the disk of the server's sandboxes is nearly full", "ask the operator to free space"}
-	case f.OthersRun && f.Waited >= usualDelay:
+	case f.OthersRun && (f.Full || f.Waited >= usualDelay):
 		return Wait{Busy, "other runs occupy the server's sandboxes", "it starts when one is free; the operator can raise `--run-capacity`"}
 	case f.Waited < longDelay:
 		return Wait{}

@@ -51,6 +51,8 @@ func TestWaitsNameTheirCause(t *testing.T) {
 	w.expectWait(speculative, wait.Starting, "not connected")
 	w.changeLaunchControls(postgres.LaunchControls{})
 	w.expectWait(first, wait.Busy, "other runs")
+	// The tools ask only once, so a full server must say so at once.
+	w.expectWait(w.startRun(run.Request{PlanOnly: true}), wait.Busy, "other runs")
 
 	w.store.ReportDiskSpace(true, false)
 	w.expectWait(first, wait.DiskLow, "disk")

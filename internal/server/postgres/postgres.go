@@ -32,7 +32,7 @@ type Store struct {
 	handlers  sync.Map              // job kind to func(*river.Workers)
 	queues    waitQueues
 	listeners listeners
-	disk      diskSpace
+	replica   replicaFacts
 }
 
 // Open connects to a database that [Migrate] has brought to this build's schema. The url

@@ -1,6 +1,7 @@
 package postgres
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"sync/atomic"
@@ -11,13 +12,16 @@ import (
 	"github.com/assize-iac/assize/internal/run/wait"
 )
 
-// diskSpace holds the only facts about waits that are not in the database.
-type diskSpace struct{ storageLow, sandboxesLow atomic.Bool }
+// replicaFacts holds the only facts about waits that are not in the database.
+type replicaFacts struct {
+	storageLow, sandboxesLow atomic.Bool
+	executor                 atomic.Pointer[Worker] // nil if this replica executes no runs
+}
 
 // ReportDiskSpace records whether this replica lacks room for results or for sandboxes.
 func (s *Store) ReportDiskSpace(storageLow, sandboxesLow bool) {
-	s.disk.storageLow.Store(storageLow)
-	s.disk.sandboxesLow.Store(sandboxesLow)
+	s.replica.storageLow.Store(storageLow)
+	s.replica.sandboxesLow.Store(sandboxesLow)
 }
 
 // The object is a wait.Facts. TestEveryConditionIsExplained ties it to the scheduler's statements.
@@ -49,6 +53,7 @@ const sqlWaitFacts = `
 				WHERE p.id = a.queue),
 			'InActions', a.queue = 'actions',
 			'Dispatched', (SELECT sent FROM dispatches WHERE id = a.dispatch),
+			'Full', (SELECT count(*) >= nullif(@capacity::int, 0) FROM run_attempts WHERE host = @host AND slot IS NOT NULL AND status = 'running'),
 			'OthersRun', (SELECT true FROM run_attempts WHERE a.queue = '' AND host IS NOT NULL AND slot IS NOT NULL AND queue = '' AND a.placement IN ('', placement) LIMIT 1))
 	FROM runs r LEFT JOIN LATERAL (SELECT * FROM run_attempts WHERE run = r.id OFFSET 0) a
 		ON a.status = 'queued' OR a.status = 'running' AND a.session_digest IS NULL
@@ -59,7 +64,8 @@ func (v *View) readWaitFacts(ctx context.Context, ids []string) (map[string]wait
 	if len(ids) == 0 {
 		return nil, nil
 	}
-	rows, err := v.tx.Query(ctx, sqlWaitFacts, pgx.NamedArgs{"ids": ids})
+	own := cmp.Or(v.replica.executor.Load(), &Worker{})
+	rows, err := v.tx.Query(ctx, sqlWaitFacts, pgx.NamedArgs{"ids": ids, "host": own.HostKey(), "capacity": own.Capacity})
 	if err != nil {
 		return nil, err
 	}
@@ -68,7 +74,7 @@ func (v *View) readWaitFacts(ctx context.Context, ids []string) (map[string]wait
 	var waited time.Duration
 	var document []byte
 	_, err = pgx.ForEachRow(rows, []any{&id, &waited, &document}, func() error {
-		f := wait.Facts{Waited: waited, StorageLow: v.disk.storageLow.Load(), SandboxDiskLow: v.disk.sandboxesLow.Load()}
+		f := wait.Facts{Waited: waited, StorageLow: v.replica.storageLow.Load(), SandboxDiskLow: v.replica.sandboxesLow.Load()}
 		err := json.Unmarshal(document, &f)
 		facts[id] = f
 		return err
@@ -114,7 +120,10 @@ func (s *Store) RunWaits(ctx context.Context, id string) (map[string]wait.Wait, 
 	facts, err := s.selectWaitFacts(ctx, sqlActiveRolloutRuns, pgx.NamedArgs{"rollout": id})
 	waits := map[string]wait.Wait{}
 	for id, f := range facts {
-		waits[id] = wait.Explain(f)
+		// A large rollout queues behind its own runs, which is worth a mention only if it lasts.
+		if w := wait.Explain(f); w.Cause != wait.Busy || wait.IsStuck(f) {
+			waits[id] = w
+		}
 	}
 	return waits, err
 }

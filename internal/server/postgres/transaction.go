@@ -24,7 +24,7 @@ type View struct {
 	tx      *pipeline
 	at      time.Time
 	entries []identity.Entry // pending audit entries
-	disk    *diskSpace
+	replica *replicaFacts
 
 	grants    map[[2]string][]identity.Grant // cache, by principal kind and ID
 	unchanged *partialSetting                // read by the latest change, which affected only its lock
@@ -102,7 +102,7 @@ func (s *Store) runView(ctx context.Context, v *View, fn func(*View) error) erro
 		return unreachableError(err)
 	}
 	defer conn.Release()
-	v.disk = &s.disk
+	v.replica = &s.replica
 	v.tx = &pipeline{conn: conn, options: pgx.TxOptions{IsoLevel: pgx.RepeatableRead, AccessMode: pgx.ReadOnly}}
 	v.tx.queueStatement(sqlViewSettings, nil)
 	defer v.tx.rollback(ctx) // there is nothing to commit
@@ -207,7 +207,7 @@ func (s *Store) attemptUpdate(ctx context.Context, level pgx.TxIsoLevel, chains 
 		return nil, unreachableError(err)
 	}
 	defer conn.Release()
-	u := &Update{View: View{disk: &s.disk}, jobs: s.jobs, locked: map[string]bool{}}
+	u := &Update{View: View{replica: &s.replica}, jobs: s.jobs, locked: map[string]bool{}}
 	u.tx = &pipeline{conn: conn, options: pgx.TxOptions{IsoLevel: level}}
 	forgetConflict(conn)
 	err = u.runTransaction(ctx, chains, s.pooled, fn)
