@@ -113,6 +113,8 @@ type StackResult struct {
 	Timings  *Timings      `json:"timings,omitempty"` // of this command
 	Cost     *Cost         `json:"cost,omitempty"`    // if a check estimates it
 	Sections []HookSection `json:"sections,omitempty"`
+
+	Encrypted bool `json:"-"` // the stack uses encryption, so the record omits its values
 }
 
 // A DeferredPlan holds the options with which a deferred stack will be planned.

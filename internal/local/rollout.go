@@ -240,6 +240,7 @@ func (r *Rollout) concludeJob(j *Job, result api.StackResult, err error) api.Sta
 	report := j.report.Limit(reportBytes)
 	result.Diagnostics, result.DiagnosticsOmitted, result.Apply = report.Diagnostics, report.Omitted, report.Apply
 	result.Timings, result.Sections = report.Timings, report.Sections
+	result.Encrypted = j.Stack.EncryptsState()
 	output := j.output.Bytes()
 	if j.PublicLog {
 		output = []byte(j.Stack.MaskLog(string(output)))

@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/run"
@@ -66,6 +67,12 @@ func Put(r *api.Rollout, result api.StackResult) {
 		r.Stacks = append(r.Stacks, api.StackResult{})
 	}
 	result.Findings = nil
+	if result.Encrypted {
+		report := diagnostic.Report{Diagnostics: result.Diagnostics, Apply: result.Apply}.WithoutValues()
+		result.Diagnostics = report.Diagnostics
+		result.Apply = report.Apply
+		result.Sections = nil
+	}
 	result.Workspace = cmp.Or(result.Workspace, r.Stacks[i].Workspace)
 	if result.Status == api.StackApplied {
 		previous := r.Stacks[i]

@@ -123,18 +123,13 @@ func (l *OutputLog) Close(result error) (string, error) {
 	if result != nil && result.Error() != "" {
 		l.writeBytes([]byte("assize: error: " + result.Error() + "\n"))
 	}
-	return l.file.Name(), cmp.Or(l.err, l.clean.Close(), l.file.Close(), l.maskDecrypted())
+	return l.file.Name(), cmp.Or(l.err, l.clean.Close(), l.file.Close(), l.dropDecrypted())
 }
 
-// maskDecrypted removes the copies of secrets that only the finished plan has revealed, if the
-// stack uses encryption. Otherwise its plan file has them in clear anyway.
-func (l *OutputLog) maskDecrypted() error {
+// dropDecrypted empties the log of a stack that uses encryption, because the tool prints values of its state.
+func (l *OutputLog) dropDecrypted() error {
 	if !l.stack.EncryptsState() {
 		return nil
 	}
-	text, err := os.ReadFile(l.file.Name())
-	if err != nil {
-		return err
-	}
-	return WriteFile(l.file.Name(), []byte(l.stack.MaskLog(string(text))))
+	return os.WriteFile(l.file.Name(), []byte("The output is not kept, because the stack uses encryption.\n"), 0o600)
 }
