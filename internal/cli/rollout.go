@@ -221,7 +221,7 @@ func (r *rolloutCommand) reportResults(result api.Rollout) error {
 		r.publish(result.Stacks, &r.overview)
 	}
 	r.board, r.planning = nil, false
-	r.overview, r.closing = overview{}, closing{}
+	r.overview, r.closing = overview{withheld: r.overview.withheld}, closing{}
 	return err
 }
 
