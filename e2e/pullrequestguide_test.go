@@ -32,7 +32,6 @@ func TestPullRequestGuide(t *testing.T) {
 	head := strings.TrimSpace(j.run("/usr/bin/env", "git", "-C", "estate", "rev-parse", "HEAD"))
 	j.expectCheck(head, "assize/plan", "success")
 	g.Comment(1, "author", "assize apply")
-	j.expectText(func() string { _, r, _ := strings.Cut(j.conversation(), "\nassize apply\n"); return r }, "approval") // TEMP
 	j.expectComment(comments[0])
 
 	g.Review(1, "reviewer", "APPROVED")
@@ -45,5 +44,4 @@ func TestPullRequestGuide(t *testing.T) {
 	g.Comment(1, "author", "assize apply")
 	j.expectComment(comments[1])
 	j.expectCheck(head, "assize/apply", "success")
-	t.Log(j.conversation())
 }
