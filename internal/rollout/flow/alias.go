@@ -123,7 +123,7 @@ func (st *State) SelectNewStates(members []*remote.Member) map[string]stack.Stat
 // SelectLockedStates selects the states that the locks of an apply must cover.
 func (st *State) SelectLockedStates(a *Apply) map[string]stack.State {
 	states := remote.States{}
-	for _, m := range st.Rollout.Lockable(a.Selected) {
+	for _, m := range st.Rollout.Members.Lockable(a.Selected) {
 		states[st.serverStackOf(m).Key] = m.State
 	}
 	return st.SelectChangedStates(states)

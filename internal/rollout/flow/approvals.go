@@ -32,7 +32,7 @@ type Approvals struct {
 }
 
 // SettleApprovals ends a divergence, once the requests that may predate it are refused.
-func (st *State) SettleApprovals() { st.Diverged = false }
+func (rv Reviews) SettleApprovals() { rv.state.Diverged = false }
 
 // listRequesters returns the users who asked for an operation.
 func (r *Record) listRequesters() (logins []string) {
@@ -43,7 +43,8 @@ func (r *Record) listRequesters() (logins []string) {
 }
 
 // TrackReviews returns the decisions among the forge's reviews, oldest first.
-func (st *State) TrackReviews(listed []forge.Review) []forge.Review {
+func (rv Reviews) TrackReviews(listed []forge.Review) []forge.Review {
+	st := rv.state
 	all := forge.TrackReviews(st.Standing, listed)
 	if len(all) == 0 || !all[0].Standing {
 		return all
@@ -59,7 +60,8 @@ func (st *State) TrackReviews(listed []forge.Review) []forge.Review {
 }
 
 // explainStanding completes the hint for a missing approval that the forge still shows.
-func (st *State) explainStanding() string {
+func (rv Reviews) explainStanding() string {
+	st := rv.state
 	var outdated []string
 	for _, e := range st.review.standing {
 		if len(st.Standing) > 0 && !st.coversAll(e) {
@@ -73,7 +75,8 @@ func (st *State) explainStanding() string {
 }
 
 // ObserveReviews records the new approvals. It must precede a change of the rollout.
-func (st *State) ObserveReviews(reviews []forge.Review, users People) {
+func (rv Reviews) ObserveReviews(reviews []forge.Review, users People) {
+	st := rv.state
 	if st.Ledger.Shown.Lost && st.Published.Comment == 0 && len(st.Ledger.Entries) == 0 {
 		st.Ledger = &approval.Ledger{VoidFirst: st.Ledger.VoidFirst} // no server has shown anything
 	}
@@ -83,17 +86,18 @@ func (st *State) ObserveReviews(reviews []forge.Review, users People) {
 		switch {
 		case e.Rollout == "" || reviews[e.Position-1].State != forge.Approved || !users.CanPush(e.Reviewer):
 		case e.Rollout == r.ID:
-			st.markApproved()
+			rv.markApproved()
 		default:
 			st.Approved = e.Rollout
 		}
 	}
 	st.SeenReviews = len(reviews)
-	st.addFirstPlans()
+	rv.addFirstPlans()
 }
 
 // addFirstPlans completes the approvals that came before their commit's plans.
-func (st *State) addFirstPlans() {
+func (rv Reviews) addFirstPlans() {
+	st := rv.state
 	r := st.Rollout
 	if r == nil || r.Retired() || r.Head != st.PullRequest.Head {
 		return
@@ -101,20 +105,21 @@ func (st *State) addFirstPlans() {
 	v, progress := describeView(r)
 	v.Unfinished = len(progress.Planning) > 0
 	if st.Ledger.AddFirstPlans(v) {
-		st.markApproved()
+		rv.markApproved()
 	}
 }
 
 // listPushers returns the users, other than the author, who have pushed to a pull request, if apply.four_eyes
 // treats them as authors. It keeps the known ones, which a forge may forget.
-func (st *State) listPushers(author string, known, reported []string) []string {
-	if !st.Rollout.NeedsFourEyes() {
+func (rv Reviews) listPushers(author string, known, reported []string) []string {
+	if !rv.state.Rollout.NeedsFourEyes() {
 		return nil
 	}
 	return slices.DeleteFunc(rollout.Union(known, reported), func(login string) bool { return login == "" || strings.EqualFold(login, author) })
 }
 
-func (st *State) markApproved() {
+func (rv Reviews) markApproved() {
+	st := rv.state
 	if st.Rollout != nil {
 		st.Approved = st.Rollout.ID
 		st.Rollout.Dropped = nil
@@ -129,7 +134,8 @@ func (st *State) markApproved() {
 }
 
 // acceptMergedPlans records the plans that the merge's apply must stay within.
-func (st *State) acceptMergedPlans() {
+func (rv Reviews) acceptMergedPlans() {
+	st := rv.state
 	st.Ledger.RecordMerge(st.PullRequest.MergedAt)
 	r := st.Rollout
 	if r == nil || len(r.Held()) > 0 {
@@ -138,20 +144,22 @@ func (st *State) acceptMergedPlans() {
 	isCurrent := !r.Busy() && r.Head == st.PullRequest.Head
 	reviewersSawIt := len(r.Voided) == 0 // otherwise they still need the difference
 	if st.Approved == "" || (isCurrent && reviewersSawIt) {
-		st.markApproved()
+		rv.markApproved()
 	}
 }
 
 // noteOtherCommits records that other commits have changed the merged stacks. An approval that still waits
 // for its first plans does not get these.
-func (st *State) noteOtherCommits() {
+func (rv Reviews) noteOtherCommits() {
+	st := rv.state
 	st.Consent.Mixed = true
 	st.Ledger.VoidComments()
 	st.Ledger.AddFirstPlans(approval.View{})
 }
 
 // approveCommand approves the plans of a merged pull request.
-func (st *State) approveCommand(c Command) {
+func (rv Reviews) approveCommand(c Command) {
+	st := rv.state
 	r := st.Rollout
 	current := r != nil && r.Head == st.PullRequest.Head && !st.Diverged
 	seen := current && len(c.unseen) == 0
@@ -172,19 +180,19 @@ func (st *State) approveCommand(c Command) {
 		st.Consent.Require(r)
 	}
 
-	st.markApproved()
+	rv.markApproved()
 	st.queueReply("**Approved** by " + report.Code(c.login) + ". Once the plans have no blockers, comment `assize apply`.")
 }
 
-func (st *State) approvePush(request *remote.PushRequest) {
-	r := st.Rollout
+func (rv Reviews) approvePush(request *remote.PushRequest) {
+	r := rv.state.Rollout
 	if request.Rollout != r.ID {
 		return
 	}
 	r.Requests++
 	r.Refusals = nil
 	switch {
-	case r.Stale || r.Busy() || st.Diverged:
+	case r.Stale || r.Busy() || rv.state.Diverged:
 		r.Refusals = []problem.Notice{{What: remote.LayerPlan, Message: "the plans have changed", Hint: "review them again"}}
 	case slices.ContainsFunc(r.Approvers, func(a v1.Approver) bool { return a.ID == request.User.ID }):
 	case len(r.Approvers) >= approversMax:
@@ -196,7 +204,8 @@ func (st *State) approvePush(request *remote.PushRequest) {
 
 // recordReview notes in a run who approved its stack, for the Explorer's history. The forge
 // can dismiss or delete a review later.
-func (st *State) recordReview(m *run.Membership) {
+func (rv Reviews) recordReview(m *run.Membership) {
+	st := rv.state
 	var reviewers []string
 	if st.review != nil {
 		reviewers = slices.Clone(st.review.approvers.Of(m.Key))

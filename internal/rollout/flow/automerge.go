@@ -36,7 +36,8 @@ func (st *State) awaitsMerge() bool {
 }
 
 // DecideMerge reports whether an attempt to merge is due, and returns the reasons against it.
-func (st *State) DecideMerge() (due bool, refusals []problem.Notice) {
+func (g Gate) DecideMerge() (due bool, refusals []problem.Notice) {
+	st := g.state
 	if !st.awaitsMerge() {
 		return false, nil
 	}
@@ -44,11 +45,11 @@ func (st *State) DecideMerge() (due bool, refusals []problem.Notice) {
 		st.ScheduleAfter(st.Merge.Next.Sub(st.Now))
 		return false, nil
 	}
-	return true, st.mergeRefusals()
+	return true, g.mergeRefusals()
 }
 
-func (st *State) mergeRefusals() []problem.Notice {
-	r := st.Rollout
+func (g Gate) mergeRefusals() []problem.Notice {
+	r := g.state.Rollout
 	if len(r.Reviews) > 0 {
 		return r.Reviews
 	}
@@ -72,7 +73,8 @@ func (st *State) mergeRefusals() []problem.Notice {
 }
 
 // ObserveMergeAttempt schedules another one, because no webhook announces that a merge has become possible.
-func (st *State) ObserveMergeAttempt(refusals []problem.Notice) {
+func (g Gate) ObserveMergeAttempt(refusals []problem.Notice) {
+	st := g.state
 	m := &st.Merge
 	m.Next = st.Now.Add(min(time.Second<<min(m.Attempts, 16), rereadPolls*st.Poll))
 	m.Attempts++

@@ -13,7 +13,8 @@ import (
 )
 
 // ListChecks returns the checks of the rollout's head, or nil if they must stay as they are.
-func (st *State) ListChecks() []forge.Check {
+func (pub Publisher) ListChecks() []forge.Check {
+	st := pub.state
 	r := st.Rollout
 	if (r.Stale && !st.PullRequest.Open) || r.PlanOnly != st.Repository.PlanOnly {
 		return nil
@@ -29,7 +30,7 @@ func (st *State) ListChecks() []forge.Check {
 		checks[0].Summary = report.RolloutHeading(r.Rollout)
 		annotateCheck(&checks[0], r)
 	}
-	return slices.Concat(checks, namedChecks(r.ReportedChecks()), st.stackChecks())
+	return slices.Concat(checks, namedChecks(r.ReportedChecks()), pub.stackChecks())
 }
 
 // checkDigest identifies a check's content. The heading in the summary of assize/plan follows the
@@ -66,9 +67,9 @@ const stackChecksMax = 10 // per commit; one for every stack would use up the ra
 
 // stackChecks names the stacks that have failed. A check cannot be deleted, so it keeps
 // following its stack when the commit is planned again.
-func (st *State) stackChecks() (checks []forge.Check) {
-	r := st.Rollout
-	s := &st.Published
+func (pub Publisher) stackChecks() (checks []forge.Check) {
+	r := pub.state.Rollout
+	s := &pub.state.Published
 	if s.Commit != r.Head {
 		s.Commit = r.Head
 		s.Stacks = nil

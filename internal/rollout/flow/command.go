@@ -14,22 +14,23 @@ import (
 
 // A CommandEffect is what a command asks of the driver. At most one field is set.
 type CommandEffect struct {
-	Apply       *Command // for [State.DecideApply], once the gate has its facts
-	Skip        *Command // for [State.DecideSkip]
+	Apply       *Command // for [Gate.DecideApply], once the gate has its facts
+	Skip        *Command // for [Dispatcher.DecideSkip]
 	Unlock      *Unlock
-	Override    []*remote.Member // whose runs go to [State.SelectOverrides]
-	ForceUnlock *remote.Member   // whose live run goes to [State.DecideForceUnlock]
+	Override    []*remote.Member // whose runs go to [Dispatcher.SelectOverrides]
+	ForceUnlock *remote.Member   // whose live run goes to [Dispatcher.DecideForceUnlock]
 }
 
 // An Unlock releases stacks.
 type Unlock struct{ Keys, applied []string }
 
 // RunCommand carries out a command as far as it can without the driver.
-func (st *State) RunCommand(c Command) (e CommandEffect) {
+func (d Dispatcher) RunCommand(c Command) (e CommandEffect) {
+	st := d.state
 	switch r := st.Rollout; {
 	case c.Verb == remote.VerbHelp:
 		st.queueReply(helpText(c.Err))
-	case st.refuseInTrial(c), !st.resolveProject(&c), !st.resolveExclusions(&c):
+	case d.refuseInTrial(c), !d.resolveProject(&c), !d.resolveExclusions(&c):
 	case c.Verb == remote.VerbApply:
 		e.Apply = &c
 	case r != nil && r.Status == v1.RolloutApplying && len(r.Blockers) > 0:
@@ -37,7 +38,7 @@ func (st *State) RunCommand(c Command) (e CommandEffect) {
 	case r != nil && r.Status == v1.RolloutApplying:
 		st.refuseCommand(c, "an apply is in progress. Wait for it to end.")
 	case c.Verb == remote.VerbApprove:
-		st.approveCommand(c)
+		st.Reviews().approveCommand(c)
 	case c.Verb == remote.VerbUnlock:
 		e.Unlock = &Unlock{Keys: st.chooseAliased(st.HeldStacks(), c.Stacks), applied: st.chooseAliased(st.appliedStacks(), c.Stacks)}
 	case len(c.Stacks) > requestedMax:
@@ -45,26 +46,26 @@ func (st *State) RunCommand(c Command) (e CommandEffect) {
 	case c.Verb == remote.VerbSkip:
 		e.Skip = &c
 	case c.Verb == remote.VerbOverride:
-		e.Override = st.overrideCommand(c)
+		e.Override = d.overrideCommand(c)
 	case c.Verb == remote.VerbForceUnlock:
-		e.ForceUnlock = st.forceUnlockCommand(c)
+		e.ForceUnlock = d.forceUnlockCommand(c)
 	case c.Verb == remote.VerbReset:
-		st.resetCommand(c)
+		d.resetCommand(c)
 	case c.Operation.HasOptions() || c.Operation.EditsState():
-		st.operationCommand(c)
+		d.operationCommand(c)
 	default:
-		st.planCommand(c)
+		d.planCommand(c)
 	}
 	return e
 }
 
 // RefuseUnevaluated answers the applies of a pass that has failed, and reports whether it had any.
 // Trying them again could apply long after they were asked for.
-func (st *State) RefuseUnevaluated(commands []Command) bool {
+func (d Dispatcher) RefuseUnevaluated(commands []Command) bool {
 	if !slices.ContainsFunc(commands, func(c Command) bool { return c.Verb == remote.VerbApply }) {
 		return false
 	}
-	st.queueReply("**Apply refused:** the forge or the server could not be read, so the gate was not evaluated. Comment again later.")
+	d.state.queueReply("**Apply refused:** the forge or the server could not be read, so the gate was not evaluated. Comment again later.")
 	return true
 }
 
@@ -92,7 +93,8 @@ func explainError(err error) string {
 }
 
 // ConfirmUnlock replies to an unlock command once its stacks are released.
-func (st *State) ConfirmUnlock(u *Unlock) {
+func (d Dispatcher) ConfirmUnlock(u *Unlock) {
+	st := d.state
 	keys := u.Keys
 	applied := u.applied
 	reply := "Unlocked " + report.StackList(keys) + "."
@@ -116,7 +118,8 @@ func (st *State) requestReplan() {
 func (st *State) KnownKeys() []string { return slices.Sorted(maps.Keys(st.Stacks)) }
 
 // projectKey looks for -w alone among the planned stacks, because every directory may have that workspace.
-func (st *State) projectKey(c Command) (string, error) {
+func (d Dispatcher) projectKey(c Command) (string, error) {
+	st := d.state
 	switch project := c.Project; {
 	case len(c.Aliased) > 1:
 		return "", problem.New(api.Invalid, "-p %s matches several stacks: %s", project.Name, stack.Abbreviate(c.Aliased, 10)).WithHint("name them by key instead")
@@ -129,17 +132,17 @@ func (st *State) projectKey(c Command) (string, error) {
 }
 
 // resolveProject replaces the flags of Atlantis with a key, or refuses the command.
-func (st *State) resolveProject(c *Command) bool {
+func (d Dispatcher) resolveProject(c *Command) bool {
 	if c.Project == (remote.Project{}) {
 		return true
 	}
-	key, err := st.projectKey(*c)
+	key, err := d.projectKey(*c)
 	if err != nil {
-		st.refuseCommand(*c, explainError(err))
+		d.state.refuseCommand(*c, explainError(err))
 		return false
 	}
 	c.Stacks = []string{key}
-	st.auditOf(*c).Stacks = c.Stacks
+	d.state.auditOf(*c).Stacks = c.Stacks
 	return true
 }
 
@@ -156,7 +159,8 @@ func chooseKeys(keys, patterns []string) (chosen, unknown []string) {
 
 // currentStacks returns the planned stacks that a command names. It refuses the command if
 // there is no such stack, or if the plans are about to be replaced.
-func (st *State) currentStacks(c Command) (keys []string, ok bool) {
+func (d Dispatcher) currentStacks(c Command) (keys []string, ok bool) {
+	st := d.state
 	r := st.Rollout
 	if !r.IsLive() || r.Head != st.PullRequest.Head {
 		st.refuseCommand(c, "the plans are out of date. Comment again when the new ones are ready.")

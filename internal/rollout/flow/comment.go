@@ -34,9 +34,10 @@ type Command struct {
 }
 
 // ReadCommands consumes the new commands, and returns the permitted ones.
-func (st *State) ReadCommands(comments []forge.Comment, users People, lastRead time.Time) (commands []Command) {
+func (d Dispatcher) ReadCommands(comments []forge.Comment, users People, lastRead time.Time) (commands []Command) {
+	st := d.state
 	authorise := func(c remote.Command, from forge.Comment) bool {
-		accepted := st.admitCommand(users, from)
+		accepted := d.admitCommand(users, from)
 		st.Audit = append(st.Audit, remote.AuditedCommand{Command: c, Login: from.Author, Accepted: accepted})
 		return accepted
 	}
@@ -46,7 +47,7 @@ func (st *State) ReadCommands(comments []forge.Comment, users People, lastRead t
 		}
 	}
 	st.Consumed = len(st.Commands)
-	st.observeSticky(comments)
+	st.Publisher().observeSticky(comments)
 	for _, comment := range comments {
 		isNew := comment.ID > st.LastComment
 		if !isNew && !comment.Edited {
@@ -62,19 +63,19 @@ func (st *State) ReadCommands(comments []forge.Comment, users People, lastRead t
 		}
 		switch {
 		case !ok && isNew && !old:
-			st.replyToAtlantis(comment.Body)
+			d.replyToAtlantis(comment.Body)
 		case !ok || (old && !isNew):
 		case isNew && st.predatesResume(comment.Created):
 			st.queueReply(restoredCommandReply)
 		case old:
 			st.queueReply("**Command ignored:** the server first read it after more than 24 hours. Comment again if you still want it.")
 		case comment.Edited || comment.Touched:
-			st.replyToEdit(comment.ID)
+			d.replyToEdit(comment.ID)
 		case authorise(c, comment):
 			written := remote.CommentTime{Created: comment.Created, After: lastRead}
 			commands = append(commands, Command{
 				Command: c, login: comment.Author, Account: comment.AuthorID, audit: len(st.Audit) - 1,
-				written: written, unseen: st.plannedAfter(written), seen: st.Ledger.SeenBy(written.Predates),
+				written: written, unseen: d.plannedAfter(written), seen: st.Ledger.SeenBy(written.Predates),
 			})
 			if c.Verb == remote.VerbPlan || c.Verb == remote.VerbApply {
 				st.Accepted = append(st.Accepted, comment.ID)
@@ -88,7 +89,8 @@ func (st *State) ReadCommands(comments []forge.Comment, users People, lastRead t
 }
 
 // plannedAfter returns the stacks whose plans the author of a new comment cannot have seen.
-func (st *State) plannedAfter(written remote.CommentTime) (keys []string) {
+func (d Dispatcher) plannedAfter(written remote.CommentTime) (keys []string) {
+	st := d.state
 	if st.Rollout == nil {
 		return nil
 	}
@@ -106,7 +108,8 @@ func (c Command) predatesPlans(keys []string) bool {
 }
 
 // replyToEdit replies once that edited comments are not run as commands, because other users can edit them.
-func (st *State) replyToEdit(id int64) {
+func (d Dispatcher) replyToEdit(id int64) {
+	st := d.state
 	if len(st.Edited) < editRepliesMax && !slices.Contains(st.Edited, id) {
 		st.Edited = append(st.Edited, id)
 		st.queueReply("**Edit ignored:** an edited comment is never a command. Write a new one.")
@@ -115,7 +118,8 @@ func (st *State) replyToEdit(id int64) {
 
 // AnswerReviews replies once to each review that starts with a command. It does not run them: a review
 // may have been drafted before the plans, and the forges do not say whether another user has edited it.
-func (st *State) AnswerReviews(reviews []forge.Review) {
+func (d Dispatcher) AnswerReviews(reviews []forge.Review) {
+	st := d.state
 	for _, review := range reviews {
 		c, ok := remote.ParseCommand(review.Body)
 		if !ok || c.Err != nil {
@@ -132,7 +136,8 @@ func (st *State) AnswerReviews(reviews []forge.Review) {
 }
 
 // replyToAtlantis points to Assize's commands only once, because Atlantis may still be running too.
-func (st *State) replyToAtlantis(body string) {
+func (d Dispatcher) replyToAtlantis(body string) {
+	st := d.state
 	words := strings.Fields(strings.ToLower(body))
 	verbs := []string{"plan", "apply", "unlock", "import", "state", "help"}
 	isCommand := len(words) >= 2 && words[0] == "atlantis" && slices.Contains(verbs, words[1])
@@ -144,7 +149,8 @@ func (st *State) replyToAtlantis(body string) {
 }
 
 // admitCommand checks the permission first, so that strangers cannot use up the rate limit.
-func (st *State) admitCommand(users People, c forge.Comment) bool {
+func (d Dispatcher) admitCommand(users People, c forge.Comment) bool {
+	st := d.state
 	switch {
 	case users.CanPush(c.Author):
 		st.Recent = append(slices.DeleteFunc(st.Recent, func(t time.Time) bool { return c.Created.Sub(t) >= time.Minute }), c.Created)

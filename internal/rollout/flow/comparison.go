@@ -35,7 +35,8 @@ type Comparison struct {
 
 // SelectComparison returns the comparison that a new plan needs, or nil. approved is the
 // rollout that [Approvals] names, and empty if there is none.
-func (st *State) SelectComparison(m *remote.Member, x *run.Remote, approved *remote.Rollout) *Comparison {
+func (rv Reviews) SelectComparison(m *remote.Member, x *run.Remote, approved *remote.Rollout) *Comparison {
+	st := rv.state
 	switch {
 	case m.Linked: // no approval on the forge covers its apply
 		return nil
@@ -55,7 +56,7 @@ func (st *State) SelectComparison(m *remote.Member, x *run.Remote, approved *rem
 	was := cmp.Or(approved.Member(m.Key), &remote.Member{})
 	if x.HasChanges || x.MovesObjects() {
 		// After the merge, the question is only whether the plan stays within the approved one.
-		return &Comparison{Run: was.Run, Edited: st.isEditedSince(approved, m) && st.PullRequest.Open}
+		return &Comparison{Run: was.Run, Edited: rv.isEditedSince(approved, m) && st.PullRequest.Open}
 	}
 	if sameUpdate := x.UpdatesState && was.Summary != nil && *was.Summary == (api.Summary{}); hasUnappliedChanges(was) && !sameUpdate {
 		m.ApprovalNote = "The plan has no changes now: the approved ones will not be applied."
@@ -63,23 +64,23 @@ func (st *State) SelectComparison(m *remote.Member, x *run.Remote, approved *rem
 	return nil
 }
 
-func (st *State) isEditedSince(approved *remote.Rollout, m *remote.Member) bool {
-	return approved.ID != "" && !slices.Contains(st.listHeads(m.Key), approved.Head)
+func (rv Reviews) isEditedSince(approved *remote.Rollout, m *remote.Member) bool {
+	return approved.ID != "" && !slices.Contains(rv.state.listHeads(m.Key), approved.Head)
 }
 
 // ObserveComparison takes the result of a [Comparison]. reason is "" if the plan stays within the earlier one.
-func (st *State) ObserveComparison(m *remote.Member, approved *remote.Rollout, reason string, changes v1.ChangeList) {
+func (rv Reviews) ObserveComparison(m *remote.Member, approved *remote.Rollout, reason string, changes v1.ChangeList) {
 	if m.FollowsApply() {
 		if m.Difference, m.Review.Difference = reason, changes; reason != "" {
-			st.Diverged = true
-			st.haltApply([]problem.Notice{unreviewedPlan(m)})
+			rv.state.Diverged = true
+			rv.state.haltApply([]problem.Notice{unreviewedPlan(m)})
 		}
 		return
 	}
 
 	m.SinceApproval = reason
 	m.Review.SinceApproval = changes
-	if !st.isEditedSince(approved, m) {
+	if !rv.isEditedSince(approved, m) {
 		return
 	}
 	if approved.Member(m.Key) != nil {

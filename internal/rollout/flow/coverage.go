@@ -58,7 +58,8 @@ func digestOperation(o *api.Operation) (parts []string) {
 }
 
 // observeShown notes that the pull request's comment is up to date.
-func (st *State) observeShown() {
+func (rv Reviews) observeShown() {
+	st := rv.state
 	if r := st.Rollout; !r.Stale {
 		v, progress := describeView(r)
 		v.Since = st.Now
@@ -97,7 +98,8 @@ func describePlan(m *remote.Member, heads []string) approval.Plan {
 func (st *State) planOf(m *remote.Member) approval.Plan { return describePlan(m, st.listHeads(m.Key)) }
 
 // ListUncompared returns the earlier runs that the driver must compare with a stack's plan, for [remote.Member.Within].
-func (st *State) ListUncompared(m *remote.Member) (runs []string) {
+func (rv Reviews) ListUncompared(m *remote.Member) (runs []string) {
+	st := rv.state
 	ledger := st.Ledger
 	if source := st.sourceOf(m); source != nil {
 		ledger = source.openLedger(m)
@@ -121,7 +123,8 @@ func (st *State) ListUncompared(m *remote.Member) (runs []string) {
 }
 
 // spendApprovals takes the changes of a stack's ended apply from the approvals.
-func (st *State) spendApprovals(m *remote.Member) {
+func (rv Reviews) spendApprovals(m *remote.Member) {
+	st := rv.state
 	ended := m.Is(api.StackApplied) || m.PartlyApplied
 	if !ended || m.Spent {
 		return
@@ -166,7 +169,8 @@ func splitApprovers(standing []approval.Entry, p approval.Plan) (covering, voide
 }
 
 // countApprovals is [splitApprovers] for each stack of the pull request.
-func (st *State) countApprovals(standing []approval.Entry) (approvers remote.Approvers, voided []string) {
+func (rv Reviews) countApprovals(standing []approval.Entry) (approvers remote.Approvers, voided []string) {
+	st := rv.state
 	approvers.OfHead, voided = splitApprovers(standing, approval.Plan{Heads: st.listHeads(allStacks)})
 	approvers.ByStack = map[string][]string{}
 	for _, m := range st.Rollout.Members {
@@ -186,10 +190,10 @@ func (st *State) coversAll(e approval.Entry) bool {
 }
 
 // mergeConsent returns the consent with everyone whose approval by comment stands.
-func (st *State) mergeConsent() remote.MergeConsent {
-	c := st.Consent
+func (rv Reviews) mergeConsent() remote.MergeConsent {
+	c := rv.state.Consent
 	c.Approvers = nil
-	for _, e := range st.Ledger.Standing(nil) {
+	for _, e := range rv.state.Ledger.Standing(nil) {
 		c.Approvers = append(c.Approvers, e.Reviewer)
 	}
 	return c

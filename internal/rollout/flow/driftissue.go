@@ -30,7 +30,8 @@ type IssueUpdate struct {
 	key, changes string
 }
 
-func (st *State) issueUpdates() []IssueUpdate {
+func (pub Publisher) issueUpdates() []IssueUpdate {
+	st := pub.state
 	r := st.Rollout
 	updates := []IssueUpdate{{key: wholeCheck, changes: rollout.ShortDigest(r.Error),
 		Issue: forge.Issue{Title: "Drift check failed", Body: report.DriftCheckIssue(r.Rollout), Closed: r.Error == ""}}}
@@ -58,8 +59,9 @@ func (st *State) issueUpdates() []IssueUpdate {
 }
 
 // SelectIssueUpdates returns the issues to write now. ignored are the keys whose drift is to be ignored.
-func (st *State) SelectIssueUpdates(ignored []string) (updates []IssueUpdate) {
-	for _, u := range st.issueUpdates() {
+func (pub Publisher) SelectIssueUpdates(ignored []string) (updates []IssueUpdate) {
+	st := pub.state
+	for _, u := range pub.issueUpdates() {
 		known := st.Published.Issues[u.key]
 		switch u.Number = known.Number; {
 		case u.Closed && known.Number == 0:
@@ -68,15 +70,15 @@ func (st *State) SelectIssueUpdates(ignored []string) (updates []IssueUpdate) {
 		case len(updates) == issuesPerPoll:
 			st.ScheduleAfter(st.Poll)
 		default:
-			u.Body += st.renderDriftDiff(u)
+			u.Body += pub.renderDriftDiff(u)
 			updates = append(updates, u)
 		}
 	}
 	return updates
 }
 
-func (st *State) renderDriftDiff(u IssueUpdate) string {
-	r := st.Rollout.Document()
+func (pub Publisher) renderDriftDiff(u IssueUpdate) string {
+	r := pub.state.Rollout.Document()
 	r.Stacks = slices.DeleteFunc(r.Stacks, func(s v1.RolloutStack) bool { return s.Key != u.key || s.Status != api.StackDrifted })
 	room := comment.PullRequestMax - len(u.Body)
 	if len(r.Stacks) == 0 || room < 4000 {
@@ -86,7 +88,8 @@ func (st *State) renderDriftDiff(u IssueUpdate) string {
 }
 
 // ObserveIssue notes that an issue has been written, or is gone from the forge.
-func (st *State) ObserveIssue(u IssueUpdate, gone bool) {
+func (pub Publisher) ObserveIssue(u IssueUpdate, gone bool) {
+	st := pub.state
 	if st.Published.Issues == nil {
 		st.Published.Issues = map[string]issue{}
 	}

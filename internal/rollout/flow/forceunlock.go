@@ -11,20 +11,21 @@ import (
 
 // forceUnlockCommand makes a stack's next plan begin by releasing a lock of its backend,
 // because only a runner has the backend's credentials. The runner checks for live runs again.
-func (st *State) forceUnlockCommand(c Command) *remote.Member {
-	keys, ok := st.currentStacks(c)
+func (d Dispatcher) forceUnlockCommand(c Command) *remote.Member {
+	keys, ok := d.currentStacks(c)
 	if !ok {
 		return nil
 	}
 	if len(keys) != 1 {
-		st.refuseCommand(c, "name one planned stack: `assize force-unlock STACK LOCK_ID`.")
+		d.state.refuseCommand(c, "name one planned stack: `assize force-unlock STACK LOCK_ID`.")
 		return nil
 	}
-	return st.Rollout.Member(keys[0])
+	return d.state.Rollout.Member(keys[0])
 }
 
 // DecideForceUnlock completes a force-unlock command. live is a run of m that may hold the lock, or "".
-func (st *State) DecideForceUnlock(c Command, m *remote.Member, live string, users People) error {
+func (d Dispatcher) DecideForceUnlock(c Command, m *remote.Member, live string, users People) error {
+	st := d.state
 	keys := []string{m.Key}
 	refusals := st.Rollout.RequesterRefusals(users, c.login, keys)
 	if users.Err() != nil {

@@ -11,7 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// An Apply has passed the gate. The driver tries to lock its stacks, and then calls [State.StartApply].
+// An Apply has passed the gate. The driver tries to lock its stacks, and then calls [Gate.StartApply].
 type Apply struct {
 	Selected []string
 
@@ -23,36 +23,38 @@ type Apply struct {
 
 // CheckGate evaluates the review layer, and the whole gate for an apply in progress. It returns
 // the merge's apply when that is due.
-func (st *State) CheckGate(facts ReviewFacts, users People) (*Apply, error) {
+func (g Gate) CheckGate(facts ReviewFacts, users People) (*Apply, error) {
+	st := g.state
 	r := st.Rollout
-	st.observeReviewFacts(facts, users)
-	st.releasePlans()
-	r.Reviews = st.reviewRefusals(users, nil)
+	st.Reviews().observeReviewFacts(facts, users)
+	st.Reviews().releasePlans()
+	r.Reviews = st.Reviews().reviewRefusals(users, nil)
 	var refusals []problem.Notice
 	if r.Selected != nil {
-		refusals = slices.Concat(r.RequesterRefusals(users, r.AppliedBy, r.Selected), st.reviewRefusals(users, r.Selected), r.StackRefusals())
+		refusals = slices.Concat(r.RequesterRefusals(users, r.AppliedBy, r.Selected), st.Reviews().reviewRefusals(users, r.Selected), r.StackRefusals())
 	}
 	if users.Err() != nil {
 		return nil, users.Err()
 	}
 	st.haltApply(refusals)
 
-	if !st.IsMergeApplyDue() {
+	if !g.IsMergeApplyDue() {
 		return nil, nil
 	}
-	a, err := st.decideMergeApply(users)
+	a, err := g.decideMergeApply(users)
 	st.MergeApply = a != nil || err != nil
 	return a, err
 }
 
 // IsMergeApplyDue reports whether the merge's apply has its plans, and waits for no lock.
-func (st *State) IsMergeApplyDue() bool {
+func (g Gate) IsMergeApplyDue() bool {
+	st := g.state
 	r := st.Rollout
 	if !st.MergeApply {
 		return false
 	}
 	hasPlans := !r.Busy() && !r.Stale
-	return hasPlans && st.UnreadRename == 0 && !isLocked(r.Needed(nil))
+	return hasPlans && st.UnreadRename == 0 && !isLocked(r.Members.Needed(nil))
 }
 
 // haltApply stops the apply in progress if there is a reason.
@@ -67,13 +69,14 @@ func (st *State) haltApply(refusals []problem.Notice) {
 }
 
 // DecideApply answers an apply command. It returns nil unless the gate allows it.
-func (st *State) DecideApply(c Command, users People) (*Apply, error) {
-	if st.endWait(c) || st.refuseLinkedApply(c) {
+func (g Gate) DecideApply(c Command, users People) (*Apply, error) {
+	st := g.state
+	if g.endWait(c) || g.refuseLinkedApply(c) {
 		return nil, nil
 	}
 	r := st.Rollout
 	pr := st.PullRequest
-	selected, unknown := chooseKeys(r.ApplicableKeys(), c.Stacks)
+	selected, unknown := chooseKeys(r.Members.ApplicableKeys(), c.Stacks)
 	switch {
 	case r.Rules.OnMerge && !pr.Merged:
 		st.queueReply("**Apply refused:** this repository applies on merge (`apply.mode: on_merge`).")
@@ -81,10 +84,10 @@ func (st *State) DecideApply(c Command, users People) (*Apply, error) {
 	case st.refuseSkippedApply(unknown):
 		return nil, nil
 	case len(unknown) > 0:
-		st.queueReply("**Apply refused:** no planned stack matches " + report.StackList(unknown) + suggestKey(unknown[0], r.OwnKeys()) + ".")
+		st.queueReply("**Apply refused:** no planned stack matches " + report.StackList(unknown) + suggestKey(unknown[0], r.Members.OwnKeys()) + ".")
 		return nil, nil
 	case !r.Busy() && len(r.StackRefusals()) == 0 && len(r.Unapplied()) == 0:
-		st.queueReply(strings.TrimSpace("There is nothing to apply. " + r.ResumeAdvice()))
+		st.queueReply(strings.TrimSpace("There is nothing to apply. " + r.Members.ResumeAdvice()))
 		return nil, nil
 	}
 	st.stopYielding()
@@ -104,28 +107,29 @@ func (st *State) DecideApply(c Command, users People) (*Apply, error) {
 		refusals = append(refusals, earlyComment())
 	}
 
-	refusals = st.applyRefusals(users, c.login, selected, refusals)
-	if users.Err() != nil || st.waitForPlans(c, refusals) || st.waitForChecks(c, selected, refusals) {
+	refusals = g.applyRefusals(users, c.login, selected, refusals)
+	if users.Err() != nil || g.waitForPlans(c, refusals) || g.waitForChecks(c, selected, refusals) {
 		return nil, users.Err()
 	}
 	if c.KeepOpen {
 		st.Merge = pendingMerge{}
 	}
-	return st.admitApply(&Apply{Selected: selected, requester: c.login, keepOpen: c.KeepOpen}, refusals), nil
+	return g.admitApply(&Apply{Selected: selected, requester: c.login, keepOpen: c.KeepOpen}, refusals), nil
 }
 
 func earlyComment() problem.Notice {
 	return problem.Notice{Code: remote.PlansPending, What: remote.LayerPlan, Message: "the comment was written before the plans were ready", Hint: "review them, then comment again"}
 }
 
-func (st *State) decideMergeApply(users People) (*Apply, error) {
+func (g Gate) decideMergeApply(users People) (*Apply, error) {
+	st := g.state
 	r := st.Rollout
 	if len(r.StackRefusals())+len(r.Unapplied()) == 0 {
 		return nil, nil
 	}
 
 	var refusals []problem.Notice
-	if slices.ContainsFunc(r.Needed(nil), func(m *remote.Member) bool { return !st.Ledger.Merge.Shows(st.planOf(m)) }) {
+	if slices.ContainsFunc(r.Members.Needed(nil), func(m *remote.Member) bool { return !st.Ledger.Merge.Shows(st.planOf(m)) }) {
 		refusals = []problem.Notice{{What: remote.LayerPlan, Message: "these plans differ from those before the merge", Hint: "review them, then comment `assize apply`"}}
 	}
 	if len(st.Ledger.Merge.Runs) == 0 && len(refusals) > 0 {
@@ -135,44 +139,46 @@ func (st *State) decideMergeApply(users People) (*Apply, error) {
 		refusals = append(refusals, restoredRefusal())
 	}
 
-	a := &Apply{Selected: r.ApplicableKeys(), requester: st.PullRequest.MergedBy, ofMerge: true}
-	if refusals = st.applyRefusals(users, a.requester, a.Selected, refusals); users.Err() != nil {
+	a := &Apply{Selected: r.Members.ApplicableKeys(), requester: st.PullRequest.MergedBy, ofMerge: true}
+	if refusals = g.applyRefusals(users, a.requester, a.Selected, refusals); users.Err() != nil {
 		return nil, users.Err()
 	}
-	return st.admitApply(a, refusals), nil
+	return g.admitApply(a, refusals), nil
 }
 
 // applyRefusals evaluates all five layers of the gate.
-func (st *State) applyRefusals(users People, login string, selected []string, more []problem.Notice) []problem.Notice {
+func (g Gate) applyRefusals(users People, login string, selected []string, more []problem.Notice) []problem.Notice {
+	st := g.state
 	r := st.Rollout
-	return slices.Concat(r.RequesterRefusals(users, login, selected), r.SelfApprovalRefusals(users, st.mergeConsent(), login, st.review.approvers, selected),
-		st.reviewRefusals(users, selected), more, r.StartRefusals(selected), r.StackRefusalsFor(selected))
+	return slices.Concat(r.RequesterRefusals(users, login, selected), r.SelfApprovalRefusals(users, st.Reviews().mergeConsent(), login, st.review.approvers, selected),
+		st.Reviews().reviewRefusals(users, selected), more, r.StartRefusals(selected), r.StackRefusalsFor(selected))
 }
 
 // admitApply returns a, or answers with the refusals and returns nil.
-func (st *State) admitApply(a *Apply, refusals []problem.Notice) *Apply {
+func (g Gate) admitApply(a *Apply, refusals []problem.Notice) *Apply {
 	if a.request != nil {
-		st.Rollout.Refusals = refusals
-		defer st.RedirectReplies(a.request)
+		g.state.Rollout.Refusals = refusals
+		defer g.state.RedirectReplies(a.request)
 	}
 	if len(refusals) == 0 {
 		return a
 	}
-	st.refuseApply(refusals)
+	g.refuseApply(refusals)
 	return nil
 }
 
-func (st *State) refuseApply(refusals []problem.Notice) {
-	st.queueReply("**Apply refused.**\n\n" + report.GateRefusals(problem.Refusals(refusals)))
+func (g Gate) refuseApply(refusals []problem.Notice) {
+	g.state.queueReply("**Apply refused.**\n\n" + report.GateRefusals(problem.Refusals(refusals)))
 }
 
 // StartApply starts an apply, unless another subject has got its locks first. A merge then tries again.
-func (st *State) StartApply(a *Apply, locked bool) {
+func (g Gate) StartApply(a *Apply, locked bool) {
+	st := g.state
 	r := st.Rollout
 	if !locked {
 		st.ScheduleAfter(time.Second)
 		if !a.ofMerge {
-			st.admitApply(a, []problem.Notice{justLocked()})
+			g.admitApply(a, []problem.Notice{justLocked()})
 		}
 		return
 	}
@@ -190,9 +196,9 @@ func (st *State) StartApply(a *Apply, locked bool) {
 
 // refuseLinkedApply rejects an apply command that selects nothing but linked stacks. Write access to the
 // repository does not grant permission to apply those.
-func (st *State) refuseLinkedApply(c Command) (refused bool) {
-	r := st.Rollout
-	own, _ := chooseKeys(r.OwnKeys(), c.Stacks)
+func (g Gate) refuseLinkedApply(c Command) (refused bool) {
+	r := g.state.Rollout
+	own, _ := chooseKeys(r.Members.OwnKeys(), c.Stacks)
 	var linked []string
 	for _, m := range r.Members {
 		named := slices.ContainsFunc(c.Stacks, func(pattern string) bool { return pattern == m.StackName || stack.Selects(pattern, m.Key) })
@@ -203,6 +209,6 @@ func (st *State) refuseLinkedApply(c Command) (refused bool) {
 	if len(own) > 0 || len(linked) == 0 {
 		return false
 	}
-	st.queueReply("**Apply refused:** linked stacks run after the merge: " + report.StackList(linked) + ".")
+	g.state.queueReply("**Apply refused:** linked stacks run after the merge: " + report.StackList(linked) + ".")
 	return true
 }

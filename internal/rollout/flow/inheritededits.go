@@ -16,7 +16,8 @@ import (
 type unappliedEdits map[string]api.Operation
 
 // ObserveBaseBranch notes what a pull request would apply along with its own changes.
-func (st *State) ObserveBaseBranch(branch *Record, others []Contributor) {
+func (rf Refresh) ObserveBaseBranch(branch *Record, others []Contributor) {
+	st := rf.state
 	st.edits = unappliedEdits{}
 	st.basePending = branch.Push.Pending
 	for key, pending := range branch.Push.Pending {
@@ -73,9 +74,9 @@ func digestEdits(o *api.Operation) string {
 }
 
 // inheritEdits adds the unapplied edits to the operations of a new rollout.
-func (st *State) inheritEdits(r *remote.Rollout) {
+func (rf Refresh) inheritEdits(r *remote.Rollout) {
 	for _, m := range r.Members {
-		inherited, digest := st.editsToInherit(m)
+		inherited, digest := rf.state.editsToInherit(m)
 		if digest == "" {
 			continue
 		}
@@ -93,7 +94,8 @@ func (st *State) inheritEdits(r *remote.Rollout) {
 
 // declineEdits drops the inherited edits of the named stacks, and reports whether there were
 // any. A reset that can mean one of the pull request's own operations never does.
-func (st *State) declineEdits(patterns []string) bool {
+func (rf Refresh) declineEdits(patterns []string) bool {
+	st := rf.state
 	own, _ := chooseKeys(st.operationKeys(), patterns)
 	if st.Rollout == nil || len(patterns) == 0 || len(own) > 0 {
 		return false

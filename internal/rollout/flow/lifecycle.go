@@ -41,7 +41,7 @@ func (st *State) AdoptRollout(r *remote.Rollout, id, url string) {
 		r.Head = st.PullRequest.Head
 		st.Renames = slices.ContainsFunc(r.Members, func(m *remote.Member) bool { return m.Renames })
 		st.followSkips(r)
-		r.SetSkips(st.Skips)
+		r.Members.SetSkips(st.Skips)
 		st.describePullRequest()
 	}
 }

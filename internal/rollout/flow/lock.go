@@ -82,7 +82,7 @@ func (st *State) announceRelease() {
 		return
 	}
 	waited := st.AwaitsRelease
-	st.AwaitsRelease = isLocked(r.Needed(nil))
+	st.AwaitsRelease = isLocked(r.Members.Needed(nil))
 	if waited && !st.AwaitsRelease && st.Waiting == nil {
 		st.queueReply("**The lock is released.** Assize's comment above has the new plans. If it lists no blockers, comment `assize apply`.")
 	}

@@ -14,8 +14,8 @@ import (
 // This file decides which merge of a pull request is planned, and in which order merges are applied.
 
 // MayKeepMerge reports whether the rollout's merge of the head and the base may still hold.
-func (st *State) MayKeepMerge() bool {
-	r := st.LastRollout()
+func (rf Refresh) MayKeepMerge() bool {
+	r := rf.LastRollout()
 	if r == nil || r.Stale || r.Error != "" {
 		return false
 	}
@@ -26,21 +26,22 @@ func (st *State) MayKeepMerge() bool {
 
 // NeedsNewMerge reports whether the base has changed a stack of next, and its new plan could be used.
 // The end of an apply, or the release of a lock, would outdate it again.
-func (st *State) NeedsNewMerge(next *remote.Rollout) bool {
+func (rf Refresh) NeedsNewMerge(next *remote.Rollout) bool {
+	st := rf.state
 	aliases := st.indexAliases()
 	isDue := func(m *remote.Member) bool { return m.Behind && st.findHolder(aliases, m) == 0 }
 	return st.Rollout.Status != v1.RolloutApplying && slices.ContainsFunc(next.Members, isDue)
 }
 
 // NoteNewMerge records that the next plans have other commits' changes to the pull request's stacks.
-func (st *State) NoteNewMerge() { st.Consent.Mixed = true }
+func (rf Refresh) NoteNewMerge() { rf.state.Consent.Mixed = true }
 
 // isMergeOutdated reports whether an open pull request must be merged again, although no branch may have moved.
-func (st *State) isMergeOutdated() bool {
-	r := st.Rollout
-	pr := st.PullRequest
+func (rf Refresh) isMergeOutdated() bool {
+	r := rf.state.Rollout
+	pr := rf.state.PullRequest
 	retargeted := r.Target != "" && r.Target != pr.Base
-	overdue := !r.HeadOnly && isBehind(r) && st.NeedsNewMerge(r)
+	overdue := !r.HeadOnly && isBehind(r) && rf.NeedsNewMerge(r)
 	return pr.Open && (retargeted || overdue)
 }
 
@@ -50,10 +51,10 @@ func (st *State) findHolder(aliases aliasIndex, m *remote.Member) int {
 }
 
 // SelectOtherMerges keeps the merges into the same branch that wait for their apply, or are among the later commits.
-func (st *State) SelectOtherMerges(all []Contributor, later []string) []Contributor {
+func (rf Refresh) SelectOtherMerges(all []Contributor, later []string) []Contributor {
 	return slices.DeleteFunc(all, func(c Contributor) bool {
 		pr := c.PullRequest
-		isOther := pr.Merged && pr.Number != st.PullRequest.Number && pr.Base == st.PullRequest.Base
+		isOther := pr.Merged && pr.Number != rf.state.PullRequest.Number && pr.Base == rf.state.PullRequest.Base
 		waits := c.MergeApply && c.Failures < attemptsMax
 		return !isOther || !(waits || slices.Contains(later, pr.MergeCommit))
 	})
@@ -63,7 +64,8 @@ func (st *State) SelectOtherMerges(all []Contributor, later []string) []Contribu
 const turnPoll = 10 * time.Second
 
 // ObserveOtherMerges queues the merge behind the earlier ones that share a stack with it.
-func (st *State) ObserveOtherMerges(others []Contributor, later []string) {
+func (rf Refresh) ObserveOtherMerges(others []Contributor, later []string) {
+	st := rf.state
 	st.EarlierMerges = map[string]int{}
 	st.overtaken = len(later) >= CommitsMax
 	for _, c := range others {
@@ -83,14 +85,15 @@ func (st *State) ObserveOtherMerges(others []Contributor, later []string) {
 }
 
 // IsInTurn reports whether the merge's apply is followed by commits, none of which has had its own yet.
-func (st *State) IsInTurn() bool {
+func (rf Refresh) IsInTurn() bool {
+	st := rf.state
 	merge := st.PullRequest.MergeCommit
 	followed := merge != "" && merge != st.PushedTip()
-	plain := st.LastRollout() != nil && len(st.Operations) == 0
+	plain := rf.LastRollout() != nil && len(st.Operations) == 0
 	return st.MergeApply && followed && plain && !st.overtaken
 }
 
 // waitsForTurn reports whether new plans of a merge would be outdated before it can apply them.
-func (st *State) waitsForTurn() bool {
-	return st.MergeApply && isLocked(st.Rollout.Needed(nil))
+func (rf Refresh) waitsForTurn() bool {
+	return rf.state.MergeApply && isLocked(rf.state.Rollout.Members.Needed(nil))
 }

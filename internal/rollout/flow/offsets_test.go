@@ -56,7 +56,7 @@ func TestOpenLedger(t *testing.T) {
 
 		for range 2 { // the second pass no longer has the release's flags
 			expectEqual(t, tc.name, listApprovers(st, approvalsOf("head")), strings.Fields(tc.approvers))
-			st.SettleApprovals()
+			st.Reviews().SettleApprovals()
 			st.Settle()
 			shown(st)
 		}

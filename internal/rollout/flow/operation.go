@@ -26,7 +26,8 @@ type pendingOperation struct {
 
 // planCommand adds the named stacks and plans them without options. Without names it does
 // that for all stacks, and drops those that were named earlier.
-func (st *State) planCommand(c Command) {
+func (d Dispatcher) planCommand(c Command) {
+	st := d.state
 	if c.login == "" { // a button repeats the plans as they are
 		st.requestReplan()
 		return
@@ -36,18 +37,18 @@ func (st *State) planCommand(c Command) {
 		return st.Rollout != nil && st.Rollout.Warns(rollout.NoMatch, pattern)
 	})
 	requested = append(requested, c.Stacks...)
-	if !st.checkRequested(c, requested) {
+	if !d.checkRequested(c, requested) {
 		return
 	}
-	notes := st.dropOptions(c.Stacks)
+	notes := d.dropOptions(c.Stacks)
 	if len(c.Stacks) == 0 {
-		dropped := slices.DeleteFunc(slices.Clone(requested), func(pattern string) bool { return !st.isOnlyRequested(pattern) })
+		dropped := slices.DeleteFunc(slices.Clone(requested), func(pattern string) bool { return !d.isOnlyRequested(pattern) })
 		if len(dropped) > 0 {
 			notes = append(notes, "Planning without the stacks that were only named: "+report.StackList(dropped)+". Name them again to keep them.")
 		}
 		requested = nil
 	}
-	st.setRequested(requested)
+	d.setRequested(requested)
 	noStacks := len(st.Requested) == 0 && st.Rollout != nil && len(st.Rollout.Members) == 0
 	silent := len(notes) == 0 && st.Published.Comment == 0
 	if noStacks && silent {
@@ -60,7 +61,8 @@ func (st *State) planCommand(c Command) {
 }
 
 // isOnlyRequested reports whether a name is the only reason to plan one of the stacks.
-func (st *State) isOnlyRequested(pattern string) bool {
+func (d Dispatcher) isOnlyRequested(pattern string) bool {
+	st := d.state
 	r := st.Rollout
 	kept := slices.Concat(st.operationKeys(), st.ownApplies())
 	if r == nil || r.Stale || r.Error != "" {
@@ -72,28 +74,28 @@ func (st *State) isOnlyRequested(pattern string) bool {
 }
 
 // checkRequested refuses a command that would leave too many names.
-func (st *State) checkRequested(c Command, requested []string) bool {
+func (d Dispatcher) checkRequested(c Command, requested []string) bool {
 	if len(slices.Compact(slices.Sorted(slices.Values(requested)))) <= requestedMax {
 		return true
 	}
-	st.refuseCommand(c, "a pull request can name at most 100 stacks. Plan a glob instead, or comment `assize reset`.")
+	d.state.refuseCommand(c, "a pull request can name at most 100 stacks. Plan a glob instead, or comment `assize reset`.")
 	return false
 }
 
 // setRequested stores the names to plan, which always include the stacks with operations.
-func (st *State) setRequested(names []string) {
-	st.Requested = slices.Compact(slices.Sorted(slices.Values(slices.Concat(names, st.operationKeys()))))
+func (d Dispatcher) setRequested(names []string) {
+	d.state.Requested = slices.Compact(slices.Sorted(slices.Values(slices.Concat(names, d.state.operationKeys()))))
 }
 
 func (st *State) operationKeys() []string { return slices.Sorted(maps.Keys(st.Operations)) }
 
 // dropOptions removes -target, -replace and -destroy from the matching stacks, and returns notes for the reply. A
 // deleted stack can only have a destroy plan.
-func (st *State) dropOptions(patterns []string) (notes []string) {
-	keys, _ := chooseKeys(st.operationKeys(), patterns)
+func (d Dispatcher) dropOptions(patterns []string) (notes []string) {
+	keys, _ := chooseKeys(d.state.operationKeys(), patterns)
 	var dropped []string
 	for _, key := range keys {
-		o := st.Operations[key]
+		o := d.state.Operations[key]
 		if !o.HasOptions() || (o.BaseCommit != "" && o.DestroysAll()) {
 			continue
 		}
@@ -101,7 +103,7 @@ func (st *State) dropOptions(patterns []string) (notes []string) {
 		o.Replace = nil
 		o.Destroy = false
 		o.Destroyed = false
-		st.setOperation(key, o)
+		d.setOperation(key, o)
 		dropped = append(dropped, key)
 	}
 	if len(dropped) == 0 {
@@ -111,7 +113,8 @@ func (st *State) dropOptions(patterns []string) (notes []string) {
 	return []string{"Planning " + report.StackList(dropped) + " without the earlier options."}
 }
 
-func (st *State) setOperation(key string, o pendingOperation) {
+func (d Dispatcher) setOperation(key string, o pendingOperation) {
+	st := d.state
 	if st.Operations == nil {
 		st.Operations = map[string]pendingOperation{}
 	}
@@ -122,13 +125,14 @@ func (st *State) setOperation(key string, o pendingOperation) {
 }
 
 // operationCommand adds a command's options, import or removals to the stacks that it names.
-func (st *State) operationCommand(c Command) {
+func (d Dispatcher) operationCommand(c Command) {
+	st := d.state
 	// A directory such as example.com reads like an address.
 	if remove := c.Operation.Remove; len(c.Stacks) == 0 && len(remove) > 1 && slices.Contains(st.KnownKeys(), remove[0]) {
 		c.Stacks = remove[:1]
 		c.Operation.Remove = remove[1:]
 	}
-	keys, err := st.operationStacks(c)
+	keys, err := d.operationStacks(c)
 	if err != nil {
 		st.refuseCommand(c, explainError(err))
 		return
@@ -141,14 +145,14 @@ func (st *State) operationCommand(c Command) {
 			return
 		}
 	}
-	if !st.checkRequested(c, slices.Concat(st.Requested, keys)) {
+	if !d.checkRequested(c, slices.Concat(st.Requested, keys)) {
 		return
 	}
 	for key, o := range changed {
-		st.setOperation(key, o)
+		d.setOperation(key, o)
 	}
 	st.auditOf(c).Stacks = keys
-	st.setRequested(st.Requested)
+	d.setRequested(st.Requested)
 
 	st.requestReplan()
 	st.queueReply("Planning " + report.StackList(keys) + " with " + report.Operation(c.Operation) +
@@ -157,17 +161,17 @@ func (st *State) operationCommand(c Command) {
 
 // operationStacks returns the keys that an operation is for. Its patterns are matched only
 // now, so that a later push cannot extend a destroy.
-func (st *State) operationStacks(c Command) ([]string, error) {
-	r := st.Rollout
+func (d Dispatcher) operationStacks(c Command) ([]string, error) {
+	r := d.state.Rollout
 	switch {
-	case st.PullRequest.Merged:
+	case d.state.PullRequest.Merged:
 		return nil, problem.New(api.Refused, "nobody can review an operation on a merged pull request").WithHint("open another one")
 	case r != nil && r.Rules.OnMerge && len(c.Operation.Targets) > 0:
 		return nil, problem.New(api.Refused, "with apply.mode: on_merge, -target would leave merged changes unapplied").WithHint("split the pull request instead")
 	}
-	keys, err := st.namedStacks(c)
+	keys, err := d.namedStacks(c)
 	if err == nil {
-		keys, err = st.narrowOperation(c, keys)
+		keys, err = d.narrowOperation(c, keys)
 	}
 	if err == nil && len(keys) > 1 && len(c.Operation.Imports) > 0 {
 		return nil, problem.New(api.Invalid, "an import is for one stack, but %d match", len(keys)).WithHint("name one by its key, such as %s", keys[0])
@@ -177,7 +181,8 @@ func (st *State) operationStacks(c Command) ([]string, error) {
 
 // narrowOperation drops the keys that a name matches without meaning them: the stacks of
 // other branches, and the instances that replace a removed stack with the directory's key.
-func (st *State) narrowOperation(c Command, keys []string) ([]string, error) {
+func (d Dispatcher) narrowOperation(c Command, keys []string) ([]string, error) {
+	st := d.state
 	r := st.Rollout
 	if r == nil || len(c.Stacks) == 0 {
 		return keys, nil
@@ -202,7 +207,8 @@ func (st *State) narrowOperation(c Command, keys []string) ([]string, error) {
 }
 
 // namedStacks returns the keys that a command names, or else the only planned stack.
-func (st *State) namedStacks(c Command) ([]string, error) {
+func (d Dispatcher) namedStacks(c Command) ([]string, error) {
+	st := d.state
 	if len(c.Stacks) == 0 {
 		if r := st.Rollout; r != nil && len(r.Members) == 1 && r.Head == st.PullRequest.Head {
 			return r.Keys(), nil
@@ -250,9 +256,10 @@ func mergeStateEdits(o, add api.Operation) api.Operation {
 }
 
 // resetCommand withdraws the operations and names that match.
-func (st *State) resetCommand(c Command) {
-	unskipped := st.withdrawSkips(c.Stacks)
-	if !unskipped && st.declineEdits(c.Stacks) {
+func (d Dispatcher) resetCommand(c Command) {
+	st := d.state
+	unskipped := d.withdrawSkips(c.Stacks)
+	if !unskipped && st.Refresh().declineEdits(c.Stacks) {
 		return
 	}
 	keys, _ := chooseKeys(st.operationKeys(), c.Stacks)
@@ -266,14 +273,15 @@ func (st *State) resetCommand(c Command) {
 	for _, key := range keys {
 		delete(st.Operations, key)
 	}
-	st.setRequested(slices.DeleteFunc(st.Requested, func(name string) bool { return slices.Contains(names, name) }))
+	d.setRequested(slices.DeleteFunc(st.Requested, func(name string) bool { return slices.Contains(names, name) }))
 	st.requestReplan()
 	st.queueReply("Withdrew the requests for " + report.StackList(names) + ". Planning again.")
 }
 
 // CompleteOperations forgets what has been applied, so that the next plan does not replace
 // a resource again. After a targeted apply, it asks for the plan of everything else.
-func (st *State) CompleteOperations() {
+func (d Dispatcher) CompleteOperations() {
+	st := d.state
 	r := st.Rollout
 	if r == nil || r.Retired() {
 		return
@@ -284,7 +292,7 @@ func (st *State) CompleteOperations() {
 			m.OperationDone = true
 			o.Operation = m.Partial.Deduct(o.Operation)
 			o.Unknown = rollout.Union(o.Unknown, m.Partial.Unknown)
-			st.setOperation(m.Key, o)
+			d.setOperation(m.Key, o)
 		}
 		if m.Operation == nil || !m.Is(api.StackApplied) {
 			continue
@@ -308,7 +316,7 @@ func (st *State) CompleteOperations() {
 		default:
 			o = pendingOperation{}
 		}
-		st.setOperation(m.Key, o)
+		d.setOperation(m.Key, o)
 	}
 	succeeded := !r.Stale && !r.Busy() && r.Status != v1.RolloutFailed
 	if len(targeted) > 0 && succeeded && st.PullRequest.Open {

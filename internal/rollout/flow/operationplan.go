@@ -13,7 +13,8 @@ import (
 )
 
 // AddOperations gives the members of a pull request's new rollout their operations.
-func (st *State) AddOperations(r *remote.Rollout) {
+func (rf Refresh) AddOperations(r *remote.Rollout) {
+	st := rf.state
 	for _, m := range r.Members {
 		o := st.Operations[m.Key].Operation
 		o.ForceUnlock = st.ForceUnlocks[m.Key]
@@ -37,7 +38,8 @@ func warnOfRepeats(r *remote.Rollout, m *remote.Member, unknown []string, remedy
 
 // WithdrawImpossible ends the operations that no longer fit the commit, and reports whether
 // there were any. It notes the base commit of the deleted stacks.
-func (st *State) WithdrawImpossible(r *remote.Rollout) (withdrawn bool) {
+func (rf Refresh) WithdrawImpossible(r *remote.Rollout) (withdrawn bool) {
+	st := rf.state
 	for _, key := range st.operationKeys() {
 		o := st.Operations[key]
 		present := r.Member(key) != nil
@@ -82,12 +84,13 @@ const destroyDeletedAdvice = "To destroy a stack that the default branch no long
 	"comment `assize destroy STACK`, apply that, and delete the directory again."
 
 // RequiredKeys returns the applied stacks that a commit must still contain.
-func (st *State) RequiredKeys(s remote.Selection) []string {
-	return slices.DeleteFunc(st.appliedStacks(), func(key string) bool { return s.OfDeleted || st.Operations[key].Destroy })
+func (rf Refresh) RequiredKeys(s remote.Selection) []string {
+	return slices.DeleteFunc(rf.state.appliedStacks(), func(key string) bool { return s.OfDeleted || rf.state.Operations[key].Destroy })
 }
 
 // SelectDeleted selects the stacks to destroy from the commits that still have them.
-func (st *State) SelectDeleted(r *remote.Rollout) (all []remote.Selection) {
+func (rf Refresh) SelectDeleted(r *remote.Rollout) (all []remote.Selection) {
+	st := rf.state
 	for _, key := range st.operationKeys() {
 		commit := st.Operations[key].BaseCommit
 		if commit != "" && !slices.ContainsFunc(all, func(s remote.Selection) bool { return s.Commit == commit }) {
@@ -99,9 +102,9 @@ func (st *State) SelectDeleted(r *remote.Rollout) (all []remote.Selection) {
 	return all
 }
 
-// AddDeletedStacks adds the stacks to destroy from base, a resolution of [State.SelectDeleted].
-func (st *State) AddDeletedStacks(r, base *remote.Rollout) {
-	deleted := slices.DeleteFunc(st.operationKeys(), func(key string) bool { return st.Operations[key].BaseCommit != base.Commit })
+// AddDeletedStacks adds the stacks to destroy from base, a resolution of [Refresh.SelectDeleted].
+func (rf Refresh) AddDeletedStacks(r, base *remote.Rollout) {
+	deleted := slices.DeleteFunc(rf.state.operationKeys(), func(key string) bool { return rf.state.Operations[key].BaseCommit != base.Commit })
 	if base.Error != "" {
 		r.Fail("cannot plan the destroy of " + deleted[0] + " from the base commit: " + base.Error + "; to withdraw it, comment: assize reset " + deleted[0])
 		return
@@ -124,11 +127,12 @@ func (st *State) AddDeletedStacks(r, base *remote.Rollout) {
 		r.Members = append(r.Members, m)
 	}
 	r.Dropped = slices.DeleteFunc(r.Dropped, func(key string) bool { return slices.Contains(deleted, key) })
-	st.dropRemovalNotes(r)
+	rf.dropRemovalNotes(r)
 }
 
 // dropRemovalNotes takes back the warnings that the resources of deleted stacks are left behind.
-func (st *State) dropRemovalNotes(r *remote.Rollout) {
+func (rf Refresh) dropRemovalNotes(r *remote.Rollout) {
+	st := rf.state
 	r.Removed = slices.DeleteFunc(r.Removed, func(s api.RemovedStack) bool {
 		keys := slices.DeleteFunc(st.KnownKeys(), func(key string) bool { return !coversRemoved(r, s, key) || st.otherBranchOf(r, key) != "" })
 		if len(keys) == 0 || slices.ContainsFunc(keys, func(key string) bool { return !st.Operations[key].DestroysAll() }) {

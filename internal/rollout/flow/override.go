@@ -26,26 +26,26 @@ type Override struct {
 }
 
 // overrideCommand returns the blocked stacks that a command names.
-func (st *State) overrideCommand(c Command) []*remote.Member {
-	keys, ok := st.currentStacks(c)
+func (d Dispatcher) overrideCommand(c Command) []*remote.Member {
+	keys, ok := d.currentStacks(c)
 	if !ok {
 		return nil
 	}
 	if c.predatesPlans(keys) {
-		st.refuseCommand(c, "it was written before the plans were ready. Review them, then comment again.")
+		d.state.refuseCommand(c, "it was written before the plans were ready. Review them, then comment again.")
 		return nil
 	}
 
-	blocked := slices.DeleteFunc(st.BlockedStacks(), func(m *remote.Member) bool { return !slices.Contains(keys, m.Key) })
+	blocked := slices.DeleteFunc(d.BlockedStacks(), func(m *remote.Member) bool { return !slices.Contains(keys, m.Key) })
 	if len(blocked) == 0 {
-		st.refuseCommand(c, nothingToOverride)
+		d.state.refuseCommand(c, nothingToOverride)
 	}
 	return blocked
 }
 
 // BlockedStacks returns the stacks whose runs wait for an override or an approval on the server.
-func (st *State) BlockedStacks() []*remote.Member {
-	r := st.Rollout
+func (d Dispatcher) BlockedStacks() []*remote.Member {
+	r := d.state.Rollout
 	if r == nil || r.Retired() || r.Stale {
 		return nil
 	}
@@ -54,7 +54,8 @@ func (st *State) BlockedStacks() []*remote.Member {
 
 // SelectOverrides returns the overrides that a command asks of some runs. They are made as the commenter's
 // own user on the server, so that write access to the repository gives no authority that assize run override would refuse.
-func (st *State) SelectOverrides(c Command, runs []*run.Remote, hasUser bool) (all []Override) {
+func (d Dispatcher) SelectOverrides(c Command, runs []*run.Remote, hasUser bool) (all []Override) {
+	st := d.state
 	policy := c.Override.Policy
 	for _, x := range runs {
 		results := slices.DeleteFunc(x.SoftFailures(), func(soft api.Result) bool { return policy != "" && path.Clean(soft.Policy) != path.Clean(policy) })
@@ -74,13 +75,13 @@ func (st *State) SelectOverrides(c Command, runs []*run.Remote, hasUser bool) (a
 }
 
 // ReportOverrides replies that the first n overrides were made, and why the next one was not.
-func (st *State) ReportOverrides(c Command, all []Override, n int, failure error) {
+func (d Dispatcher) ReportOverrides(c Command, all []Override, n int, failure error) {
 	var refusal string
 	if failure != nil {
 		refusal = "cannot override in " + report.Code(all[n].Member.Key) + ": " + explainError(failure)
 	}
 	if n == 0 {
-		st.refuseCommand(c, refusal)
+		d.state.refuseCommand(c, refusal)
 		return
 	}
 
@@ -98,13 +99,13 @@ func (st *State) ReportOverrides(c Command, all []Override, n int, failure error
 	if refusal != "" {
 		text += "\n\n**Stopped:** " + refusal
 	}
-	st.queueReply(text)
+	d.state.queueReply(text)
 }
 
 // SelectOverriddenRun returns the earlier run whose overrides a new plan may inherit, or "".
-func (st *State) SelectOverriddenRun(m *remote.Member, x *run.Remote) string {
+func (d Dispatcher) SelectOverriddenRun(m *remote.Member, x *run.Remote) string {
 	if x.Stage != run.StageNeedsOverride || len(x.Overrides) > 0 {
 		return ""
 	}
-	return st.Overridden[m.Key]
+	return d.state.Overridden[m.Key]
 }

@@ -11,7 +11,8 @@ import (
 // that follow another repository's apply.
 
 // TakePlanRequests consumes the commands, and reports whether even an unchanged commit needs a new rollout.
-func (st *State) TakePlanRequests() (wanted bool) {
+func (rf Refresh) TakePlanRequests() (wanted bool) {
+	st := rf.state
 	r := st.Rollout
 	requested := false
 	for _, c := range st.Commands {
@@ -29,7 +30,8 @@ func (st *State) TakePlanRequests() (wanted bool) {
 }
 
 // ListPlannedRefs returns the refs to fetch besides the default branch, and whether to fetch at all.
-func (st *State) ListPlannedRefs(ref string, wanted bool) (refs []string, needed bool) {
+func (rf Refresh) ListPlannedRefs(ref string, wanted bool) (refs []string, needed bool) {
+	st := rf.state
 	if st.Kind != v1.RolloutMergeGroup {
 		return nil, wanted
 	}
@@ -38,7 +40,8 @@ func (st *State) ListPlannedRefs(ref string, wanted bool) (refs []string, needed
 }
 
 // SelectPlanned selects the stacks to plan at a commit.
-func (st *State) SelectPlanned(commit string) remote.Selection {
+func (rf Refresh) SelectPlanned(commit string) remote.Selection {
+	st := rf.state
 	s := remote.Selection{Commit: commit, Trusted: st.FetchedTip, Diff: st.Kind == v1.RolloutMergeGroup, Named: st.Requested}
 	if st.Kind == v1.RolloutDrift {
 		s.Named = []string{"**"}
@@ -47,8 +50,8 @@ func (st *State) SelectPlanned(commit string) remote.Selection {
 }
 
 // KeepDriftIssues gives next the last rollout's drift.open_issue if its own settings could not be read.
-func (st *State) KeepDriftIssues(next *remote.Rollout) {
-	if st.Rollout != nil && next.Error != "" && next.Rules.MaxParallel == 0 {
-		next.Rules.DriftIssues = st.Rollout.Rules.DriftIssues
+func (pub Publisher) KeepDriftIssues(next *remote.Rollout) {
+	if pub.state.Rollout != nil && next.Error != "" && next.Rules.MaxParallel == 0 {
+		next.Rules.DriftIssues = pub.state.Rollout.Rules.DriftIssues
 	}
 }

@@ -15,7 +15,8 @@ import (
 const yieldMax = 2 * time.Minute
 
 // IsAutomaticReplan reports whether a new rollout follows only from the work of others.
-func (st *State) IsAutomaticReplan() bool {
+func (rs Runs) IsAutomaticReplan() bool {
+	st := rs.state
 	last := st.Rollout
 	if last == nil || st.commanded || !st.PullRequest.Open {
 		return false
@@ -24,7 +25,8 @@ func (st *State) IsAutomaticReplan() bool {
 }
 
 // QueuePlans makes an automatic replan yield to the merged and the older pull requests that are about to apply one of its stacks.
-func (st *State) QueuePlans(next *remote.Rollout, others []Contributor) {
+func (rs Runs) QueuePlans(next *remote.Rollout, others []Contributor) {
+	st := rs.state
 	next.Automatic = true
 	if len(st.HeldStacks()) > 0 || st.Waiting != nil {
 		return
@@ -44,7 +46,8 @@ func (r *Record) intendsToApply(other *remote.Rollout) bool {
 }
 
 // ObserveFirstInLine takes the record of the first pull request that the rollout yields to, and reports whether the wait goes on.
-func (st *State) ObserveFirstInLine(first *Record) (waits bool) {
+func (rs Runs) ObserveFirstInLine(first *Record) (waits bool) {
+	st := rs.state
 	r := st.Rollout
 	holds := slices.ContainsFunc(r.Members, func(m *remote.Member) bool { return m.LockedBy == r.YieldsTo[0] })
 	switch {

@@ -12,7 +12,7 @@ import (
 
 // ListChangedPullRequests returns the pull requests that have changed since the last read. At the end of a
 // trial that includes every open one, and after a push to the default branch all but the unaffected ones.
-func (st *State) ListChangedPullRequests(known, open []forge.PullRequest, unaffected map[int]bool) (changed []int) {
+func (p Poller) ListChangedPullRequests(known, open []forge.PullRequest, unaffected map[int]bool) (changed []int) {
 	unlisted := map[int]forge.PullRequest{}
 	for _, pr := range known {
 		unlisted[pr.Number] = pr
@@ -21,8 +21,8 @@ func (st *State) ListChangedPullRequests(known, open []forge.PullRequest, unaffe
 		last := unlisted[pr.Number]
 		delete(unlisted, pr.Number)
 		updated := last.Head != pr.Head || !last.Updated.Equal(pr.Updated)
-		affected := st.HasNewTip() && !unaffected[pr.Number]
-		if updated || affected || st.OnTrial != st.Repository.PlanOnly {
+		affected := p.HasNewTip() && !unaffected[pr.Number]
+		if updated || affected || p.state.OnTrial != p.state.Repository.PlanOnly {
 			changed = append(changed, pr.Number)
 		}
 	}
@@ -32,7 +32,9 @@ func (st *State) ListChangedPullRequests(known, open []forge.PullRequest, unaffe
 }
 
 // HasNewTip reports whether the default branch has changed since the last poll.
-func (st *State) HasNewTip() bool { return st.FetchedTip != "" && st.FetchedTip != st.Tip }
+func (p Poller) HasNewTip() bool {
+	return p.state.FetchedTip != "" && p.state.FetchedTip != p.state.Tip
+}
 
 // DependsOnlyOnFootprint reports whether a push to the default branch matters to an open pull request only if their footprints overlap.
 func (c Contributor) DependsOnlyOnFootprint() bool {
@@ -43,14 +45,16 @@ func (c Contributor) DependsOnlyOnFootprint() bool {
 }
 
 // ObservePoll records the default branch's tip and the trial mode, so that the next poll can detect a change.
-func (st *State) ObservePoll() {
+func (p Poller) ObservePoll() {
+	st := p.state
 	st.FirstTip = cmp.Or(st.FirstTip, st.Tip, st.FetchedTip)
 	st.Tip = st.FetchedTip
 	st.OnTrial = st.Repository.PlanOnly
 }
 
 // ObserveBranchTips does the same for the environment branches.
-func (st *State) ObserveBranchTips(tips map[string]string) {
+func (p Poller) ObserveBranchTips(tips map[string]string) {
+	st := p.state
 	first := map[string]string{}
 	for name, tip := range tips {
 		first[name] = cmp.Or(st.FirstTipOf(name), tip)
@@ -69,10 +73,13 @@ func (r *Record) FirstTipOf(envBranch string) string {
 }
 
 // IsDriftDue reports whether the scheduled drift check must start.
-func (st *State) IsDriftDue() bool { return !st.NextDrift.IsZero() && !st.Now.Before(st.NextDrift) }
+func (p Poller) IsDriftDue() bool {
+	return !p.state.NextDrift.IsZero() && !p.state.Now.Before(p.state.NextDrift)
+}
 
 // ScheduleDrift sets the time of the next drift check.
-func (st *State) ScheduleDrift(schedule string) {
+func (p Poller) ScheduleDrift(schedule string) {
+	st := p.state
 	st.Schedule = schedule
 	st.NextDrift = settings.NextDrift(schedule, st.Now)
 }

@@ -14,9 +14,10 @@ import (
 // Not every event changes a pull request's update time, so it is also read every so many polls.
 const rereadPolls = 15
 
-func (st *State) rereadInterval() time.Duration {
+func (rf Refresh) rereadInterval() time.Duration {
+	st := rf.state
 	r := st.Rollout
-	applyWaits := r != nil && r.Selected != nil && r.Waits()
+	applyWaits := r != nil && r.Selected != nil && r.Members.Waits()
 	if st.ChecksBlock || st.Waiting != nil || applyWaits {
 		return st.Poll
 	}
@@ -24,13 +25,14 @@ func (st *State) rereadInterval() time.Duration {
 }
 
 // NeedsForge is false for mere progress of plans, which would use up the rate limit.
-func (st *State) NeedsForge() bool {
+func (rf Refresh) NeedsForge() bool {
+	st := rf.state
 	r := st.Rollout
 	needsPlans := r == nil || r.Stale || st.Diverged
-	if needsPlans || st.Hinted || st.Now.Sub(st.Read) >= st.rereadInterval() {
+	if needsPlans || st.Hinted || st.Now.Sub(st.Read) >= rf.rereadInterval() {
 		return true
 	}
-	if st.isMergeOutdated() || st.hasAwaitedPlans() {
+	if rf.isMergeOutdated() || st.Gate().hasAwaitedPlans() {
 		return true
 	}
 	if st.awaitsMerge() && !st.Now.Before(st.Merge.Next) {
@@ -51,7 +53,8 @@ func (st *State) describePullRequest() {
 }
 
 // UnscannedFork reports whether the head is a fork's, and no maintainer has asked to scan it.
-func (st *State) UnscannedFork() bool {
+func (rf Refresh) UnscannedFork() bool {
+	st := rf.state
 	return st.PullRequest.Fork && !st.PullRequest.Merged && st.ForkScanned != st.PullRequest.Head
 }
 
@@ -61,28 +64,31 @@ func (st *State) HasApplyBase() bool {
 }
 
 // ScheduleReread keeps reading a pull request for as long as it can lead to an apply.
-func (st *State) ScheduleReread() {
+func (rf Refresh) ScheduleReread() {
+	st := rf.state
 	applyPending := st.MergeApply || st.Waiting != nil
-	if st.PullRequest.Open || applyPending || st.invitesCommands() {
-		st.ScheduleAfter(st.rereadInterval())
+	if st.PullRequest.Open || applyPending || rf.invitesCommands() {
+		st.ScheduleAfter(rf.rereadInterval())
 	}
 }
 
 // mergedWatch is how long a merged pull request is polled for commands whose webhook was lost.
 const mergedWatch = 14 * 24 * time.Hour
 
-func (st *State) invitesCommands() bool {
+func (rf Refresh) invitesCommands() bool {
+	st := rf.state
 	pr := st.PullRequest
 	r := st.Rollout
 	mergedRecently := pr.Merged && st.Now.Sub(pr.MergedAt) < mergedWatch
 	if !mergedRecently || r == nil {
 		return false
 	}
-	return r.Appliable() && len(r.Unapplied())+len(r.SkippedKeys()) > 0
+	return r.Appliable() && len(r.Unapplied())+len(r.Members.SkippedKeys()) > 0
 }
 
 // ObservePullRequest takes the forge's view, and returns the time of the last one.
-func (st *State) ObservePullRequest(pr forge.PullRequest) (lastRead time.Time) {
+func (rf Refresh) ObservePullRequest(pr forge.PullRequest) (lastRead time.Time) {
+	st := rf.state
 	if pr.Pipeline != 0 && pr.Pipeline != st.PullRequest.Pipeline {
 		st.Published.Checks = nil
 	}
@@ -93,19 +99,20 @@ func (st *State) ObservePullRequest(pr forge.PullRequest) (lastRead time.Time) {
 	return lastRead
 }
 
-// IsNewlyMerged reports whether [State.ObserveMerge] is due.
-func (st *State) IsNewlyMerged() bool { return st.PullRequest.Merged && !st.MergeSeen }
+// IsNewlyMerged reports whether [Refresh.ObserveMerge] is due.
+func (rf Refresh) IsNewlyMerged() bool { return rf.state.PullRequest.Merged && !rf.state.MergeSeen }
 
 // ObserveMerge asks for the merge's apply, unless the repository is known to apply before it.
-func (st *State) ObserveMerge() {
+func (rf Refresh) ObserveMerge() {
+	st := rf.state
 	r := st.Rollout
 	appliesBeforeMerge := r != nil && r.Error == "" && !r.Rules.OnMerge
 	st.MergeApply = !st.wasTrial() && !appliesBeforeMerge
 	st.MergeSeen = true
 	st.AppliedAtMerge = st.ownApplies()
 	st.stopYielding()
-	st.acceptMergedPlans()
-	if st.comparedWithOwnMerge() {
+	st.Reviews().acceptMergedPlans()
+	if rf.comparedWithOwnMerge() {
 		st.outdate(baseChanged)
 	}
 }
@@ -120,10 +127,11 @@ func (st *State) HasEnded() bool {
 }
 
 // OnlyDisplays reports whether the pass can neither plan, apply nor merge if the default branch is unchanged.
-func (st *State) OnlyDisplays(applies []Command) bool {
+func (rf Refresh) OnlyDisplays(applies []Command) bool {
+	st := rf.state
 	pr := st.PullRequest
 	r := st.Rollout
-	if r == nil || st.isMergeOutdated() || slices.ContainsFunc(r.Members, func(m *remote.Member) bool { return !m.Inherits.IsZero() }) {
+	if r == nil || rf.isMergeOutdated() || slices.ContainsFunc(r.Members, func(m *remote.Member) bool { return !m.Inherits.IsZero() }) {
 		return false // its commit may have to be resolved again
 	}
 	current := !r.Stale && r.Head == pr.Head && r.Links == st.Links
@@ -134,18 +142,19 @@ func (st *State) OnlyDisplays(applies []Command) bool {
 
 // FollowsCommits reports whether the rollout must be kept up to date. After the merge, that holds
 // while it has plans to apply, and when someone asks for it.
-func (st *State) FollowsCommits(applies []Command) bool {
+func (rf Refresh) FollowsCommits(applies []Command) bool {
+	st := rf.state
 	if st.PullRequest.Open || st.MergeApply || st.Rollout.Stale {
 		return true
 	}
-	return st.ShowsOutdatedMerge(st.Rollout) || (len(applies) > 0 && !st.Rollout.Busy())
+	return rf.ShowsOutdatedMerge(st.Rollout) || (len(applies) > 0 && !st.Rollout.Busy())
 }
 
 // ShowsOutdatedMerge reports whether a merged pull request asks for the review or apply of plans from before the fetched tip.
-func (st *State) ShowsOutdatedMerge(r *remote.Rollout) bool {
+func (rf Refresh) ShowsOutdatedMerge(r *remote.Rollout) bool {
 	takesCommands := r.Rules.OnMerge && r.Appliable() && !r.Stale
 	waits := takesCommands && r.Status == v1.RolloutPlanned && len(r.Unapplied()) > 0
-	return waits && cmp.Or(r.EnvBranch.Tip, r.Tip) != st.PushedTip()
+	return waits && cmp.Or(r.EnvBranch.Tip, r.Tip) != rf.state.PushedTip()
 }
 
 // A Transition is what becomes of a pull request's rollout.
@@ -159,9 +168,10 @@ const (
 )
 
 // DecideTransition completes next, a new resolution of the pull request, and compares it with the rollout.
-func (st *State) DecideTransition(next *remote.Rollout, f Freshness) Transition {
+func (rf Refresh) DecideTransition(next *remote.Rollout, f Freshness) Transition {
+	st := rf.state
 	next.Target = st.PullRequest.Base
-	st.inheritEdits(next)
+	rf.inheritEdits(next)
 	st.noteEarlierApplies(next)
 	st.noteEarlierSkips(next)
 	if st.PullRequest.Merged {
@@ -170,14 +180,15 @@ func (st *State) DecideTransition(next *remote.Rollout, f Freshness) Transition 
 		}
 		st.Consent.Enforce(next)
 	}
-	if f != Outdated && st.rebase(next) {
+	if f != Outdated && rf.rebase(next) {
 		return Keep
 	}
 	return Supersede
 }
 
 // BeginClose drops the waiting requests, and returns the deleted stacks whose planned destroy a merge has skipped.
-func (st *State) BeginClose() (undestroyed []string) {
+func (rf Refresh) BeginClose() (undestroyed []string) {
+	st := rf.state
 	st.MergeApply = false
 	st.Merge = pendingMerge{}
 	st.Waiting = nil
@@ -186,14 +197,15 @@ func (st *State) BeginClose() (undestroyed []string) {
 	if r == nil || r.Retired() || !st.PullRequest.Merged {
 		return nil
 	}
-	return slices.DeleteFunc(append(r.Unapplied(), r.SkippedKeys()...), func(key string) bool {
+	return slices.DeleteFunc(append(r.Unapplied(), r.Members.SkippedKeys()...), func(key string) bool {
 		m := r.Member(key)
 		return !m.Destroys() || m.Operation.BaseCommit == ""
 	})
 }
 
 // FinishClose says what the ended rollout leaves behind, and returns the stacks to unlock.
-func (st *State) FinishClose(undestroyed []string) []string {
+func (rf Refresh) FinishClose(undestroyed []string) []string {
+	st := rf.state
 	if len(undestroyed) > 0 {
 		st.queueReply("**Merged without destroying** " + report.StackList(undestroyed) + ", whose resources still exist. " + destroyDeletedAdvice)
 	}

@@ -79,7 +79,8 @@ func (p *pendingStack) spend(used approval.Spent) {
 }
 
 // pushNeedsForge is false for mere progress of plans.
-func (st *State) pushNeedsForge() bool {
+func (br Branch) pushNeedsForge() bool {
+	st := br.state
 	r := st.Rollout
 	hasNews := st.Hinted || len(st.Commands) > 0
 	if hasNews || st.Push.Due || st.Diverged {
@@ -94,7 +95,8 @@ func (st *State) pushNeedsForge() bool {
 }
 
 // readPushCommands consumes the commands, and returns those for the gate.
-func (st *State) readPushCommands() (requests []remote.Command) {
+func (br Branch) readPushCommands() (requests []remote.Command) {
+	st := br.state
 	s := &st.Push
 	r := st.Rollout
 	for _, c := range st.Commands {
@@ -106,7 +108,7 @@ func (st *State) readPushCommands() (requests []remote.Command) {
 				s.Scanned = c.Push.Since
 			}
 		case c.Verb == verbRecheck:
-			st.addPending(c.Stacks[0])
+			br.addPending(c.Stacks[0])
 			s.Due = true
 		case c.Push != nil && c.Push.Operation != nil:
 			requests = append(requests, c)
@@ -116,7 +118,7 @@ func (st *State) readPushCommands() (requests []remote.Command) {
 			st.queueReply("**Command refused:** an apply is in progress. Wait for it to end.")
 		case c.Verb == remote.VerbPlan && r != nil:
 			for _, key := range r.Keys() {
-				st.addPending(key)
+				br.addPending(key)
 			}
 			st.outdate(requested)
 			s.Tip = s.Scanned // a tip that could not be read is read again
@@ -130,20 +132,21 @@ func (st *State) readPushCommands() (requests []remote.Command) {
 }
 
 // addPending returns the pending stack with a key, which it adds if necessary.
-func (st *State) addPending(key string) *pendingStack {
-	s := &st.Push
+func (br Branch) addPending(key string) *pendingStack {
+	s := &br.state.Push
 	if s.Pending == nil {
 		s.Pending = map[string]*pendingStack{}
 	}
 	if s.Pending[key] == nil {
 		s.Pending[key] = &pendingStack{}
-		st.outdateStack(key, baseChanged) // or its earlier result would finish the stack
+		br.state.outdateStack(key, baseChanged) // or its earlier result would finish the stack
 	}
 	return s.Pending[key]
 }
 
 // ObservePush forgets the finished stacks and consumes the commands. It returns those for the gate.
-func (st *State) ObservePush() (requests []remote.Command, needsForge bool) {
+func (br Branch) ObservePush() (requests []remote.Command, needsForge bool) {
+	st := br.state
 	if st.Repository.PlanOnly { // the other tool applies these commits
 		st.Consumed = len(st.Commands)
 		return nil, false
@@ -151,14 +154,14 @@ func (st *State) ObservePush() (requests []remote.Command, needsForge bool) {
 
 	s := &st.Push
 	st.RedirectReplies(s.Requester)
-	st.completeRequests()
+	br.completeRequests()
 	if r := st.Rollout; r != nil && !r.Stale {
 		for _, key := range r.Finished() {
 			delete(s.Pending, key)
 		}
 	}
-	requests = st.readPushCommands()
-	return requests, s.Scanned != "" && st.pushNeedsForge()
+	requests = br.readPushCommands()
+	return requests, s.Scanned != "" && br.pushNeedsForge()
 }
 
 // pendingOf returns what the subject's branch, or a pull request's base, has pending for a stack. It may be empty.

@@ -15,9 +15,9 @@ import (
 
 // PushFacts are what the gate of a branch needs to know of its merged pull requests.
 type PushFacts struct {
-	Reviews map[int]ReviewFacts     // for each of [State.ListSources]
+	Reviews map[int]ReviewFacts     // for each of [Branch.ListSources]
 	Checks  map[int][]v1.NamedCheck // likewise
-	Within  map[string]bool         // by key, for each [State.SourceRunToCompare]: the stack's plan stays within that run's
+	Within  map[string]bool         // by key, for each [Branch.SourceRunToCompare]: the stack's plan stays within that run's
 }
 
 // sourceOf returns the merged pull request that has reviewed a stack, or nil.
@@ -29,7 +29,8 @@ func (st *State) sourceOf(m *remote.Member) *mergedSource {
 }
 
 // ListSources returns the merged pull requests whose reviews can count for the branch.
-func (st *State) ListSources() (all []forge.PullRequest) {
+func (br Branch) ListSources() (all []forge.PullRequest) {
+	st := br.state
 	for _, m := range st.Rollout.Members {
 		s := st.sourceOf(m)
 		if s != nil && !slices.ContainsFunc(all, func(pr forge.PullRequest) bool { return pr.Number == s.PullRequest }) {
@@ -40,9 +41,9 @@ func (st *State) ListSources() (all []forge.PullRequest) {
 }
 
 // SourceRunToCompare returns the reviewed run that a stack's plan has yet to be compared with.
-func (st *State) SourceRunToCompare(m *remote.Member) (id string, needed bool) {
-	source := st.sourceOf(m)
-	_, compared := st.Push.Within[m.Key]
+func (br Branch) SourceRunToCompare(m *remote.Member) (id string, needed bool) {
+	source := br.state.sourceOf(m)
+	_, compared := br.state.Push.Within[m.Key]
 	canCompare := source != nil && m.HasPlan() && source.hasOperationOf(m.Operation)
 	if compared || !canCompare {
 		return "", false
@@ -51,7 +52,8 @@ func (st *State) SourceRunToCompare(m *remote.Member) (id string, needed bool) {
 }
 
 // CheckPushGate evaluates the gate for a branch's apply in progress.
-func (st *State) CheckPushGate(facts PushFacts, users People) {
+func (br Branch) CheckPushGate(facts PushFacts, users People) {
+	st := br.state
 	s := &st.Push
 	r := st.Rollout
 	maps.Copy(facts.Within, s.Within)
@@ -63,7 +65,7 @@ func (st *State) CheckPushGate(facts PushFacts, users People) {
 		}
 	}
 
-	s.reviews = st.listMergedReviews(facts, users)
+	s.reviews = br.listMergedReviews(facts, users)
 	if r.Selected != nil {
 		r.Refusals = slices.Concat(r.PushRefusals(users, s.Requester, r.Selected, s.reviews), r.StackRefusals())
 		st.haltApply(r.Refusals)
@@ -72,17 +74,19 @@ func (st *State) CheckPushGate(facts PushFacts, users People) {
 }
 
 // SettlePushGate follows the requests of a pass.
-func (st *State) SettlePushGate(users People) {
+func (br Branch) SettlePushGate(users People) {
+	st := br.state
 	r := st.Rollout
 	r.Reviews = r.PushRefusals(users, nil, r.Keys(), st.Push.reviews)
-	st.SettleApprovals()
+	st.Reviews().SettleApprovals()
 }
 
 // DecidePushRequest answers an approval or an apply of a branch, and returns nil unless the gate allows
 // an apply. A comment applies its own pull request's stacks.
-func (st *State) DecidePushRequest(c remote.Command, users People) *Apply {
+func (br Branch) DecidePushRequest(c remote.Command, users People) *Apply {
+	st := br.state
 	if c.Verb == remote.VerbApprove {
-		st.approvePush(c.Push)
+		st.Reviews().approvePush(c.Push)
 		return nil
 	}
 
@@ -107,17 +111,18 @@ func (st *State) DecidePushRequest(c remote.Command, users People) *Apply {
 		refusals = []problem.Notice{{What: remote.LayerRequester, Message: "the plans include a replace or destroy that was requested on the server", Hint: "apply it on the rollout's page"}}
 	case st.Diverged:
 		refusals = append(refusals, problem.Notice{What: remote.LayerPlan, Message: "a plan has changed since the request", Hint: "review the difference"})
-	case c.Push.Login != "" && (Command{unseen: st.plannedAfter(c.Push.Written)}).predatesPlans(selected):
+	case c.Push.Login != "" && (Command{unseen: st.Dispatcher().plannedAfter(c.Push.Written)}).predatesPlans(selected):
 		refusals = append(refusals, earlyComment())
 	case len(refusals) == 0 && !slices.ContainsFunc(r.Unapplied(), func(key string) bool { return slices.Contains(selected, key) }):
 		refusals = []problem.Notice{{What: remote.LayerPlan, Message: "there is nothing to apply"}}
 	}
 	r.Requests++
-	return st.admitApply(&Apply{Selected: selected, requester: cmp.Or(c.Push.Login, c.Push.User.Name), request: c.Push}, refusals)
+	return st.Gate().admitApply(&Apply{Selected: selected, requester: cmp.Or(c.Push.Login, c.Push.User.Name), request: c.Push}, refusals)
 }
 
 // listMergedReviews has two entries for each source: for the stacks within its plans, and for those beyond them.
-func (st *State) listMergedReviews(facts PushFacts, users People) (all []remote.MergedReview) {
+func (br Branch) listMergedReviews(facts PushFacts, users People) (all []remote.MergedReview) {
+	st := br.state
 	index := map[int]int{}
 	for _, m := range st.Rollout.Members {
 		source := st.sourceOf(m)
@@ -126,7 +131,7 @@ func (st *State) listMergedReviews(facts PushFacts, users People) (all []remote.
 		}
 		if _, listed := index[source.PullRequest]; !listed {
 			read := facts.Reviews[source.PullRequest]
-			review := remote.MergedReview{Author: source.Author, Pushers: st.listPushers(source.Author, source.Pushers, read.Pushers),
+			review := remote.MergedReview{Author: source.Author, Pushers: st.Reviews().listPushers(source.Author, source.Pushers, read.Pushers),
 				Checks: facts.Checks[source.PullRequest], Status: read.Status}
 			review.Approvers.ByStack = map[string][]string{}
 
@@ -139,7 +144,7 @@ func (st *State) listMergedReviews(facts PushFacts, users People) (all []remote.
 		}
 
 		i := index[source.PullRequest]
-		if !st.staysWithin(m) {
+		if !br.staysWithin(m) {
 			i++
 		}
 		covering, voided := st.pendingOf(m.Key).splitApprovers(m, facts.Reviews[source.PullRequest].Reviews, all[i].Pushers, users)
@@ -166,12 +171,12 @@ func (p *pendingStack) splitApprovers(m *remote.Member, listed []forge.Review, p
 
 // staysWithin reports whether the named checks of a merged pull request saw all of a stack's
 // changes. A plan during the apply is compared with this one in turn.
-func (st *State) staysWithin(m *remote.Member) bool {
-	if within, compared := st.Push.Within[m.Key]; compared {
+func (br Branch) staysWithin(m *remote.Member) bool {
+	if within, compared := br.state.Push.Within[m.Key]; compared {
 		return within
 	}
 	if m.Is(api.StackUnchanged) {
-		st.Push.Within[m.Key] = true
+		br.state.Push.Within[m.Key] = true
 		return true
 	}
 	return m.Is(api.StackDeferred) || (m.WasDeferred && m.Is(v1.StackPlanning)) // its first plan stops the apply if it has changes

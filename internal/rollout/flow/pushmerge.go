@@ -46,9 +46,9 @@ type Contributor struct {
 	Due       bool // a pass is running, or an event waits for one
 	Failures  int
 
-	// The driver adds these for [State.DeductPullRequests].
+	// The driver adds these for [Branch.DeductPullRequests].
 	Rollout *remote.Rollout // empty if it has none
-	Merged  []string        // the keys that its merge commit affects, if [State.IsUnplannedMerge]
+	Merged  []string        // the keys that its merge commit affects, if [Branch.IsUnplannedMerge]
 	Same    []string        // the keys of its rollout that are the same at the tip
 }
 
@@ -67,13 +67,13 @@ func (c Contributor) describeSource(m *remote.Member) *mergedSource {
 }
 
 // FindUnread returns a pull request that may have been merged without the server having read that yet, or nil.
-func (st *State) FindUnread(all []Contributor, open []forge.PullRequest) *Contributor {
+func (br Branch) FindUnread(all []Contributor, open []forge.PullRequest) *Contributor {
 	for i, c := range all {
 		pr := c.PullRequest
 		unread := pr.Number == 0 || (pr.Open && !slices.ContainsFunc(open, func(other forge.PullRequest) bool { return other.Number == pr.Number }))
 		mergeDue := pr.Merged && c.Due
 		if c.Failures < attemptsMax && (unread || mergeDue) {
-			st.ScheduleAfter(time.Second)
+			br.state.ScheduleAfter(time.Second)
 			return &all[i]
 		}
 	}
@@ -82,7 +82,8 @@ func (st *State) FindUnread(all []Contributor, open []forge.PullRequest) *Contri
 
 // SelectContributors keeps the branch's merged pull requests, and the open ones that hold a
 // pending stack: the forge may report a push before its merge.
-func (st *State) SelectContributors(all []Contributor) []Contributor {
+func (br Branch) SelectContributors(all []Contributor) []Contributor {
+	st := br.state
 	holders := map[int]bool{}
 	for key := range st.Push.Pending {
 		holders[st.Stacks[key].LockedBy] = true
@@ -93,7 +94,8 @@ func (st *State) SelectContributors(all []Contributor) []Contributor {
 }
 
 // AwaitsMerges reports whether a merge is still being planned or applied.
-func (st *State) AwaitsMerges(contributors []Contributor) (awaits bool) {
+func (br Branch) AwaitsMerges(contributors []Contributor) (awaits bool) {
+	st := br.state
 	st.Push.WaitsFor = 0
 	for _, c := range contributors {
 		working := c.Failures < attemptsMax && c.PullRequest.Merged
@@ -102,34 +104,34 @@ func (st *State) AwaitsMerges(contributors []Contributor) (awaits bool) {
 		}
 		awaits = true
 		st.ScheduleAfter(st.Poll) // in case it fails; otherwise it announces its end
-		if c.Rollout.Waits() {
+		if c.Rollout.Members.Waits() {
 			st.Push.WaitsFor = c.PullRequest.Number
 		}
 	}
 	return awaits
 }
 
-func (st *State) isNewMerge(c Contributor) bool {
-	return c.PullRequest.Merged && !slices.Contains(st.Push.Merges, c.PullRequest.Number)
+func (br Branch) isNewMerge(c Contributor) bool {
+	return c.PullRequest.Merged && !slices.Contains(br.state.Push.Merges, c.PullRequest.Number)
 }
 
 // IsUnplannedMerge reports whether a new merge's stacks must be read from its commit.
-func (st *State) IsUnplannedMerge(c Contributor) bool {
-	return st.isNewMerge(c) && (c.Rollout.Head != c.PullRequest.Head || c.Rollout.Error != "")
+func (br Branch) IsUnplannedMerge(c Contributor) bool {
+	return br.isNewMerge(c) && (c.Rollout.Head != c.PullRequest.Head || c.Rollout.Error != "")
 }
 
 // HasPending reports whether one of a rollout's stacks is pending.
-func (st *State) HasPending(r *remote.Rollout) bool {
-	return slices.ContainsFunc(r.Members, func(m *remote.Member) bool { return st.Push.Pending[m.Key] != nil })
+func (br Branch) HasPending(r *remote.Rollout) bool {
+	return slices.ContainsFunc(r.Members, func(m *remote.Member) bool { return br.state.Push.Pending[m.Key] != nil })
 }
 
 // DeductPullRequests drops the pending stacks that pull requests have applied, and finds the reviews of the others.
-func (st *State) DeductPullRequests(contributors []Contributor) {
-	s := &st.Push
+func (br Branch) DeductPullRequests(contributors []Contributor) {
+	s := &br.state.Push
 	applied := map[string]bool{}
 	sources := map[string]*mergedSource{}
 	moved := map[string]bool{} // what its key applied earlier says nothing about its state now
-	aliases := st.indexAliases()
+	aliases := br.state.indexAliases()
 	for _, c := range contributors {
 		pr := c.PullRequest
 		finished := c.Rollout.Finished()
@@ -186,14 +188,14 @@ func (s *pushRecord) dropApplied(applied map[string]bool) {
 
 // AddMerge adds the stacks of a newly merged pull request. They include those that it only
 // named, or applied and then reverted.
-func (st *State) AddMerge(c Contributor) {
-	if !st.isNewMerge(c) {
+func (br Branch) AddMerge(c Contributor) {
+	if !br.isNewMerge(c) {
 		return
 	}
-	s := &st.Push
+	s := &br.state.Push
 	pr := c.PullRequest
-	keys := c.Rollout.OwnKeys()
-	if st.IsUnplannedMerge(c) {
+	keys := c.Rollout.Members.OwnKeys()
+	if br.IsUnplannedMerge(c) {
 		keys = rollout.Union(keys, slices.Concat(c.Merged, c.AppliedAtMerge))
 	}
 	for _, key := range c.AppliedAtMerge { // its last commit may lack a stack that the branch has
@@ -207,7 +209,7 @@ func (st *State) AddMerge(c Contributor) {
 		}
 	}
 	for _, key := range keys {
-		pending := st.addPending(key)
+		pending := br.addPending(key)
 		pending.Approvals = max(pending.Approvals, c.Consent.Stacks[key].Approvals)
 		before := digestEdits(&pending.Edits)
 		if before == c.DeclinedEdits[key] { // or an import whose resource it deletes would fail every plan
@@ -218,7 +220,7 @@ func (st *State) AddMerge(c Contributor) {
 			pending.Edits = mergeStateEdits(pending.Edits, o.Operation)
 		}
 		if o.EditsState() || before != digestEdits(&pending.Edits) {
-			st.outdateStack(key, editsLeft)
+			br.state.outdateStack(key, editsLeft)
 		}
 	}
 	s.Merges, _ = rollout.Limit(append([]int{pr.Number}, s.Merges...), CommitsMax)

@@ -44,35 +44,38 @@ func (st *State) RedirectReplies(request *remote.PushRequest) {
 }
 
 // showsTip reports whether the branch's rollout describes its tip.
-func (st *State) showsTip() bool {
-	r := st.Rollout
-	return r != nil && !r.Stale && cmp.Or(r.EnvBranch.Tip, r.Tip) == st.Push.Tip
+func (pub Publisher) showsTip() bool {
+	r := pub.state.Rollout
+	return r != nil && !r.Stale && cmp.Or(r.EnvBranch.Tip, r.Tip) == pub.state.Push.Tip
 }
 
 // RenderPushStatus returns the status of the branch's tip, and whether it must be written. It has a name of its
 // own: the commit may also be the head of a pull request, which a passing assize/apply would let merge.
-func (st *State) RenderPushStatus() (c forge.Check, due bool) {
+func (pub Publisher) RenderPushStatus() (c forge.Check, due bool) {
+	st := pub.state
 	s := &st.Push
 	r := st.Rollout
 	switch {
 	case s.Due && s.WaitsFor != 0:
 		title := "Waiting for the apply of " + remote.HolderName(s.WaitsFor)
 		c = forge.Check{State: forge.Pending, Title: title, Summary: title + ", whose comment gives the cause."}
-	case st.showsTip():
+	case pub.showsTip():
 		c = forge.Check{State: r.PushState(), Title: r.Verdict, Summary: report.RolloutHeading(r.Rollout), URL: r.URL}
 	default:
 		return c, false
 	}
 	c.Name = require.ApplyCheck + ": " + page.Clip(page.Visible(st.pushedBranch()), 200)
-	return c, st.digestStatus(c) != s.Status && (c.State != forge.Success || !s.Due)
+	return c, pub.digestStatus(c) != s.Status && (c.State != forge.Success || !s.Due)
 }
 
-func (st *State) digestStatus(c forge.Check) string { return checkDigest(st.Push.Tip+c.URL, c) }
+func (pub Publisher) digestStatus(c forge.Check) string {
+	return checkDigest(pub.state.Push.Tip+c.URL, c)
+}
 
 // ObservePushStatus notes that the status has been written.
-func (st *State) ObservePushStatus(c forge.Check) {
-	st.Push.Status = st.digestStatus(c)
-	st.Push.Unsettled = c.State != forge.Success
+func (pub Publisher) ObservePushStatus(c forge.Check) {
+	pub.state.Push.Status = pub.digestStatus(c)
+	pub.state.Push.Unsettled = c.State != forge.Success
 }
 
 // A NoticeUpdate is a comment to write on a merged pull request.
@@ -85,16 +88,16 @@ type NoticeUpdate struct {
 }
 
 // RenderNotices comments only once a plan confirms that a merge left changes behind.
-func (st *State) RenderNotices() (updates []NoticeUpdate) {
-	s := &st.Push
-	r := st.Rollout
+func (pub Publisher) RenderNotices() (updates []NoticeUpdate) {
+	s := &pub.state.Push
+	r := pub.state.Rollout
 	if len(s.Pending) == 0 && !s.Due {
 		maps.DeleteFunc(s.Notices, func(_ int, n *notice) bool { return n.Comment == 0 })
 	}
 	if len(s.Notices) == 0 {
 		return nil
 	}
-	if !st.showsTip() || r.Busy() || s.Due {
+	if !pub.showsTip() || r.Busy() || s.Due {
 		return nil
 	}
 
@@ -108,7 +111,7 @@ func (st *State) RenderNotices() (updates []NoticeUpdate) {
 			delete(s.Notices, number)
 			continue
 		}
-		body := st.renderNotice(left, plans)
+		body := pub.renderNotice(left, plans)
 		needsEdit := i < noticesMax && rollout.ShortDigest(body) != n.Body
 		if len(left) == 0 || n.Comment == 0 || needsEdit {
 			updates = append(updates, NoticeUpdate{number, n.Comment, body, len(left) == 0})
@@ -117,24 +120,24 @@ func (st *State) RenderNotices() (updates []NoticeUpdate) {
 	return updates
 }
 
-func (st *State) renderNotice(left []string, plans string) string {
+func (pub Publisher) renderNotice(left []string, plans string) string {
 	body := "**Merged without applying**, but nothing of its plans is left to apply now."
 	if len(left) > 0 {
 		body = "**Merged without applying** " + report.StackList(left) + ". The base branch is planned below."
-		if len(st.Rollout.Blockers) == 0 {
+		if len(pub.state.Rollout.Blockers) == 0 {
 			body += " Comment `assize apply` here to apply these stacks."
 		}
 	}
 	if len(body)+len(plans) > comment.PullRequestMax {
-		plans = "\n" + report.RolloutHeading(st.Rollout.Rollout)
+		plans = "\n" + report.RolloutHeading(pub.state.Rollout.Rollout)
 	}
 	return body + "\n" + plans
 }
 
 // ObserveNotice notes that a comment has been written, or cannot be.
-func (st *State) ObserveNotice(u NoticeUpdate, written bool) {
-	if n := st.Push.Notices[u.PullRequest]; u.last {
-		delete(st.Push.Notices, u.PullRequest)
+func (pub Publisher) ObserveNotice(u NoticeUpdate, written bool) {
+	if n := pub.state.Push.Notices[u.PullRequest]; u.last {
+		delete(pub.state.Push.Notices, u.PullRequest)
 	} else if written {
 		n.Comment = u.Comment
 		n.Body = rollout.ShortDigest(u.Body)

@@ -11,7 +11,8 @@ import (
 
 // AddRequestedStacks marks as pending the stacks that users have asked to plan, and returns the other requests. A
 // request replaces the stack's earlier operation.
-func (st *State) AddRequestedStacks(requests []remote.Command) (others []remote.Command) {
+func (br Branch) AddRequestedStacks(requests []remote.Command) (others []remote.Command) {
+	st := br.state
 	s := &st.Push
 	r := st.Rollout
 	for _, c := range requests {
@@ -21,7 +22,7 @@ func (st *State) AddRequestedStacks(requests []remote.Command) (others []remote.
 		case r != nil && r.Status == v1.RolloutApplying:
 			r.Warnings = append(r.Warnings, c.Stacks[0]+" was not planned as requested, because this apply had started")
 		default:
-			pending := st.addPending(c.Stacks[0])
+			pending := br.addPending(c.Stacks[0])
 			pending.Requested = true
 			pending.Operation = *c.Push.Operation
 			pending.Source = nil
@@ -36,7 +37,8 @@ func (st *State) AddRequestedStacks(requests []remote.Command) (others []remote.
 }
 
 // completeRequests forgets the replacements that are applied, so that no later plan repeats them.
-func (st *State) completeRequests() {
+func (br Branch) completeRequests() {
+	st := br.state
 	if st.Rollout == nil {
 		return
 	}
@@ -59,7 +61,8 @@ func (st *State) completeRequests() {
 
 // withdrawRequests ends the replacements and destroys when the branch changes. Otherwise they
 // would become part of the rollout of a later push, whose author does not expect them.
-func (st *State) withdrawRequests() {
+func (br Branch) withdrawRequests() {
+	st := br.state
 	for key, pending := range st.Push.Pending {
 		pending.Requested = false
 		if !pending.Operation.HasOptions() {
@@ -72,9 +75,9 @@ func (st *State) withdrawRequests() {
 }
 
 // AddRequestedOperations gives the members of a default branch's rollout their operations.
-func (st *State) AddRequestedOperations(r *remote.Rollout) {
+func (br Branch) AddRequestedOperations(r *remote.Rollout) {
 	for _, m := range r.Members {
-		pending := st.Push.Pending[m.Key]
+		pending := br.state.Push.Pending[m.Key]
 		if pending == nil {
 			continue
 		}

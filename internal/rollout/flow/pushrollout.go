@@ -9,7 +9,8 @@ import (
 )
 
 // IsTipReadable reports whether the fetched tip has been compared. If not, it stays unreadable until the next push.
-func (st *State) IsTipReadable() bool {
+func (br Branch) IsTipReadable() bool {
+	st := br.state
 	s := &st.Push
 	if s.Scanned != st.PushedTip() {
 		s.Due = s.Tip != st.PushedTip()
@@ -20,25 +21,26 @@ func (st *State) IsTipReadable() bool {
 }
 
 // IsPushDue reports whether the pending stacks must be worked out again. Further ones wait for an apply.
-func (st *State) IsPushDue() bool {
+func (br Branch) IsPushDue() bool {
+	st := br.state
 	return st.Push.Due && (st.Rollout == nil || st.Rollout.Status != v1.RolloutApplying)
 }
 
 // isQuiet reports whether nobody would miss a rollout without stacks.
-func (st *State) isQuiet() bool {
-	s := &st.Push
-	r := st.Rollout
+func (br Branch) isQuiet() bool {
+	s := &br.state.Push
+	r := br.state.Rollout
 	hasNews := len(s.Removed) > 0 || s.Requested || s.Unsettled
 	showsWork := r != nil && !r.Retired() && len(r.Unfinished()) > 0
 	return !hasNews && !showsWork
 }
 
 // SelectPending returns the pending stacks, and whether they need a new rollout.
-func (st *State) SelectPending() (keys []string, needed bool) {
-	s := &st.Push
+func (br Branch) SelectPending() (keys []string, needed bool) {
+	s := &br.state.Push
 	keys = slices.Sorted(maps.Keys(s.Pending))
-	alreadyPlanned := len(s.Removed) == 0 && st.plansExactly(keys)
-	nothingToShow := len(keys) == 0 && st.isQuiet()
+	alreadyPlanned := len(s.Removed) == 0 && br.plansExactly(keys)
+	nothingToShow := len(keys) == 0 && br.isQuiet()
 	if alreadyPlanned || nothingToShow {
 		s.Due = false
 	}
@@ -46,9 +48,9 @@ func (st *State) SelectPending() (keys []string, needed bool) {
 }
 
 // plansExactly reports whether the current rollout is that of the tip and of these stacks.
-func (st *State) plansExactly(keys []string) bool {
-	r := st.Rollout
-	if r == nil || r.Stale || !st.HasCurrentTips() {
+func (br Branch) plansExactly(keys []string) bool {
+	r := br.state.Rollout
+	if r == nil || r.Stale || !br.state.Refresh().HasCurrentTips() {
 		return false
 	}
 	if r.Error != "" {
@@ -58,8 +60,9 @@ func (st *State) plansExactly(keys []string) bool {
 }
 
 // AcceptsPush reports whether next should replace the rollout. It need not if the pending stacks no longer exist.
-func (st *State) AcceptsPush(next *remote.Rollout) bool {
-	if st.isQuiet() && next.Error == "" && len(next.Members) == 0 {
+func (br Branch) AcceptsPush(next *remote.Rollout) bool {
+	st := br.state
+	if br.isQuiet() && next.Error == "" && len(next.Members) == 0 {
 		st.Push.Pending = nil
 		st.Push.Due = false
 	}
@@ -67,7 +70,8 @@ func (st *State) AcceptsPush(next *remote.Rollout) bool {
 }
 
 // CompletePush hands the pending stacks to their new rollout.
-func (st *State) CompletePush(next *remote.Rollout) {
+func (br Branch) CompletePush(next *remote.Rollout) {
+	st := br.state
 	s := &st.Push
 	if next.Error == "" { // some pending stacks may no longer exist
 		pending := map[string]*pendingStack{}
@@ -88,5 +92,5 @@ func (st *State) CompletePush(next *remote.Rollout) {
 	s.Warning = ""
 	s.Within = nil
 	s.Due = false
-	st.SettleApprovals()
+	st.Reviews().SettleApprovals()
 }

@@ -14,7 +14,8 @@ import (
 )
 
 // SelectChanges selects the stacks of the subject's branch that commit has changed since an ancestor.
-func (st *State) SelectChanges(from, commit string) remote.Selection {
+func (br Branch) SelectChanges(from, commit string) remote.Selection {
+	st := br.state
 	s := remote.Selection{Commit: commit, Trusted: from, Diff: true, States: st.ListStates()}
 	if st.EnvBranch.Name != "" {
 		s.Trusted = st.FetchedTip
@@ -25,7 +26,8 @@ func (st *State) SelectChanges(from, commit string) remote.Selection {
 
 // ObserveTips reports whether the fetched tip must be compared with the last one, or whether only an
 // environment branch's settings and policies may have changed.
-func (st *State) ObserveTips() (newTip, newSettings bool) {
+func (br Branch) ObserveTips() (newTip, newSettings bool) {
+	st := br.state
 	s := &st.Push
 	r := st.Rollout
 	newSettings = r != nil && st.EnvBranch.Name != "" && r.Tip != st.FetchedTip
@@ -34,7 +36,7 @@ func (st *State) ObserveTips() (newTip, newSettings bool) {
 	}
 	s.Due = s.Due || st.Hinted
 	if newTip = st.PushedTip() != s.Tip; newTip {
-		st.withdrawRequests()
+		br.withdrawRequests()
 	}
 	return newTip, newSettings
 }
@@ -49,7 +51,8 @@ type TipChanges struct {
 }
 
 // AddTipChanges makes the changed stacks pending.
-func (st *State) AddTipChanges(found TipChanges) {
+func (br Branch) AddTipChanges(found TipChanges) {
+	st := br.state
 	s := &st.Push
 	if found.Unknown {
 		s.Warning = fmt.Sprintf("every stack is planned, because the changes since commit %.8s could not be determined", s.Scanned)
@@ -62,7 +65,7 @@ func (st *State) AddTipChanges(found TipChanges) {
 	s.Commits, _ = rollout.Limit(append(found.Commits, s.Commits...), CommitsMax)
 
 	for _, m := range found.Members {
-		pending := st.addPending(m.Key)
+		pending := br.addPending(m.Key)
 		pending.After = rollout.Union(pending.After, m.After)
 		pending.Set = pending.Strictest(keptRequirements(m))
 		pending.FormerState = cmp.Or(pending.FormerState, m.Ties.StateChange.Was)
@@ -107,24 +110,24 @@ func keptRequirements(m *remote.Member) require.Set {
 func (r *Record) AddUnreadChanges(found TipChanges) {
 	if slices.ContainsFunc(found.Members, func(m *remote.Member) bool { return !m.Lowers.IsZero() }) {
 		branch := State{Record: *r}
-		branch.AddTipChanges(found)
+		branch.Branch().AddTipChanges(found)
 		r.Push.Pending = branch.Push.Pending
 	}
 }
 
 // NeedsRebase reports whether the rollout has plans and approvals that may survive a new tip.
-func (st *State) NeedsRebase() bool {
-	r := st.Rollout
+func (br Branch) NeedsRebase() bool {
+	r := br.state.Rollout
 	if r != nil && r.Error != "" {
-		st.outdate(baseChanged)
+		br.state.outdate(baseChanged)
 	}
 	return r != nil && !r.Stale && len(r.Unfinished()) > 0
 }
 
 // RebasePush takes next, the rollout's own stacks and commit under the new settings.
-func (st *State) RebasePush(next *remote.Rollout) {
+func (br Branch) RebasePush(next *remote.Rollout) {
 	for _, m := range next.Members {
 		m.Behind = false // the comparison of the tips has found no change to it
 	}
-	st.rebase(next)
+	br.state.Refresh().rebase(next)
 }

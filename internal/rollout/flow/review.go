@@ -27,31 +27,32 @@ type reviewFacts struct {
 }
 
 // ObserveObjections notes the standing requests for changes. listed are the reviews as the forge has them.
-func (st *State) ObserveObjections(listed []forge.Review, users People) error {
-	st.Rollout.ChangesRequestedBy = remote.Objectors(users, listed)
+func (rv Reviews) ObserveObjections(listed []forge.Review, users People) error {
+	rv.state.Rollout.ChangesRequestedBy = remote.Objectors(users, listed)
 	return users.Err()
 }
 
 // NeedsMergeStatus reports whether the gate depends on [ReviewFacts].Status now.
-func (st *State) NeedsMergeStatus(applies []Command) bool {
-	r := st.Rollout
+func (rv Reviews) NeedsMergeStatus(applies []Command) bool {
+	r := rv.state.Rollout
 	if !r.NeedsMergeStatus() && !r.ChecksBypass(nil) {
 		return false
 	}
 	applying := r.Selected != nil
-	hasWork := len(r.Unapplied())+len(r.SkippedKeys()) > 0
+	hasWork := len(r.Unapplied())+len(r.Members.SkippedKeys()) > 0
 	needsVerdict := len(applies) > 0 || !r.Busy()
 	return applying || (hasWork && needsVerdict)
 }
 
-func (st *State) observeReviewFacts(facts ReviewFacts, users People) {
+func (rv Reviews) observeReviewFacts(facts ReviewFacts, users People) {
+	st := rv.state
 	r := st.Rollout
 	pr := st.PullRequest
-	r.Pushers = st.listPushers(pr.Author, st.Pushers, facts.Pushers)
+	r.Pushers = rv.listPushers(pr.Author, st.Pushers, facts.Pushers)
 	st.Pushers = rollout.Union(st.Pushers, r.Pushers)
 	st.review = &reviewFacts{ReviewFacts: facts}
 	st.review.standing = listStanding(st.Ledger, facts.Reviews, users, slices.Concat(st.listRequesters(), r.Pushers, []string{pr.Author})...)
-	st.review.approvers, r.Voided = st.countApprovals(st.review.standing)
+	st.review.approvers, r.Voided = rv.countApprovals(st.review.standing)
 	st.ChecksBlock = facts.Status != nil && len(r.MergeStatusRefusals(*facts.Status, nil)) > 0 && st.Now.Sub(pr.Updated) < checksPollTime
 }
 
@@ -60,7 +61,8 @@ func (st *State) observeReviewFacts(facts ReviewFacts, users People) {
 const checksPollTime = time.Hour
 
 // reviewRefusals is the review layer for the selected stacks, or for all if selected is nil.
-func (st *State) reviewRefusals(users People, selected []string) []problem.Notice {
+func (rv Reviews) reviewRefusals(users People, selected []string) []problem.Notice {
+	st := rv.state
 	r := st.Rollout
 	facts := st.review
 	refusals := r.PullRequestRefusals(st.PullRequest, st.DefaultBranch)
@@ -68,13 +70,13 @@ func (st *State) reviewRefusals(users People, selected []string) []problem.Notic
 	if selected == nil && st.PullRequest.Open {
 		refusals = append(refusals, r.LoweringRefusals(users, facts.approvers)...)
 	}
-	refusals = st.requireSecretsApproval(refusals, selected)
+	refusals = rv.requireSecretsApproval(refusals, selected)
 	if last := len(refusals) - 1; last >= 0 {
-		refusals[last].Hint += st.explainStanding() + st.suggestKeeping()
+		refusals[last].Hint += rv.explainStanding() + rv.suggestKeeping()
 	}
 	if facts.Status != nil {
 		refusals = append(refusals, r.MergeStatusRefusals(*facts.Status, selected)...)
-		refusals = append(refusals, r.BypassRefusals(*facts.Status, st.mergeConsent(), facts.approvers, selected)...)
+		refusals = append(refusals, r.BypassRefusals(*facts.Status, rv.mergeConsent(), facts.approvers, selected)...)
 	}
 	if facts.PushersError != nil {
 		refusals = append(refusals, problem.Notice{What: remote.LayerReview,
@@ -89,15 +91,16 @@ func (st *State) reviewRefusals(users People, selected []string) []problem.Notic
 
 // releasePlans lets the plans start that wait for an approval or a comment. Merged code
 // needs neither.
-func (st *State) releasePlans() {
+func (rv Reviews) releasePlans() {
+	st := rv.state
 	r := st.Rollout
 	pr := st.PullRequest
 	if r.Head == pr.Head {
-		r.PlanApproved = r.PlanApproved || pr.Merged || slices.ContainsFunc(st.review.standing, st.hasAllCode)
+		r.PlanApproved = r.PlanApproved || pr.Merged || slices.ContainsFunc(st.review.standing, rv.hasAllCode)
 		r.PlanRequested = r.PlanRequested || pr.Merged || st.ForkScanned == pr.Head
 	}
 }
 
-func (st *State) hasAllCode(e approval.Entry) bool {
-	return !slices.ContainsFunc(st.Rollout.Members, func(m *remote.Member) bool { return !e.HasCode(st.planOf(m)) })
+func (rv Reviews) hasAllCode(e approval.Entry) bool {
+	return !slices.ContainsFunc(rv.state.Rollout.Members, func(m *remote.Member) bool { return !e.HasCode(rv.state.planOf(m)) })
 }

@@ -11,7 +11,8 @@ import (
 )
 
 // SelectChangedRuns returns the stacks whose runs must be read again.
-func (st *State) SelectChangedRuns(runs []remote.RunProgress) (changed []*remote.Member) {
+func (rs Runs) SelectChangedRuns(runs []remote.RunProgress) (changed []*remote.Member) {
+	st := rs.state
 	r := st.Rollout
 	events := map[string]int{}
 	for _, x := range runs {
@@ -42,7 +43,8 @@ func HasNewPlan(m *remote.Member, x *run.Remote) bool {
 }
 
 // ObserveRun updates a stack from its run.
-func (st *State) ObserveRun(m *remote.Member, x *run.Remote, conditions run.Conditions) {
+func (rs Runs) ObserveRun(m *remote.Member, x *run.Remote, conditions run.Conditions) {
+	st := rs.state
 	if HasNewPlan(m, x) {
 		m.PlanRead = st.Now
 		st.newPlans = append(st.newPlans, m.Key)
@@ -57,14 +59,15 @@ func (st *State) ObserveRun(m *remote.Member, x *run.Remote, conditions run.Cond
 		st.Overridden[m.Key] = x.ID
 	}
 	st.Rollout.Observe(m, x)
-	st.spendApprovals(m)
+	st.Reviews().spendApprovals(m)
 }
 
 // SettleRuns draws the consequences of the observed runs, locks and named checks.
-func (st *State) SettleRuns() {
+func (rs Runs) SettleRuns() {
+	st := rs.state
 	r := st.Rollout
 	if r.Selected != nil && !r.Stale {
-		if slices.ContainsFunc(r.Needed(r.Selected), func(m *remote.Member) bool { return m.HasPlan() && st.isRelinked(m) }) {
+		if slices.ContainsFunc(r.Members.Needed(r.Selected), func(m *remote.Member) bool { return m.HasPlan() && st.isRelinked(m) }) {
 			st.outdate(baseChanged)
 		}
 		st.haltApply(r.StackRefusals())
@@ -91,8 +94,9 @@ func (st *State) SettleRuns() {
 }
 
 // SelectApplies returns the stacks of the apply in progress that must now be planned again, or applied.
-func (st *State) SelectApplies() (replan, apply []*remote.Member) {
-	st.releaseSecrets()
+func (rs Runs) SelectApplies() (replan, apply []*remote.Member) {
+	st := rs.state
+	st.Reviews().releaseSecrets()
 	if st.Rollout.Selected != nil {
 		st.haltApply(st.Rollout.StackRefusals())
 	}
@@ -100,10 +104,10 @@ func (st *State) SelectApplies() (replan, apply []*remote.Member) {
 }
 
 // ReleaseRun lets a run apply.
-func (st *State) ReleaseRun(x *run.Remote, by run.Actor, conditions run.Conditions) {
+func (rs Runs) ReleaseRun(x *run.Remote, by run.Actor, conditions run.Conditions) {
 	if x.Stage.Reviewable() {
-		st.recordReview(x.Rollout)
-		st.recordUnmerged(x)
+		rs.state.Reviews().recordReview(x.Rollout)
+		rs.state.recordUnmerged(x)
 	}
 	x.Release(by, conditions)
 }
@@ -115,8 +119,8 @@ type Stop struct {
 }
 
 // SelectStops returns the runs to stop.
-func (st *State) SelectStops(runs []remote.RunProgress) (stops []Stop) {
-	r := st.Rollout
+func (rs Runs) SelectStops(runs []remote.RunProgress) (stops []Stop) {
+	r := rs.state.Rollout
 	current := map[string]bool{}
 	for _, m := range r.Members {
 		current[m.Run] = !r.Stale

@@ -40,8 +40,9 @@ func (c sameCode) listHeads(head, key string) []string {
 	return heads
 }
 
-// ListApprovedHeads returns the earlier heads that the driver must compare with the rollout's, for [State.ObserveCode].
-func (st *State) ListApprovedHeads(reviews []forge.Review) (heads []string) {
+// ListApprovedHeads returns the earlier heads that the driver must compare with the rollout's, for [Reviews.ObserveCode].
+func (rv Reviews) ListApprovedHeads(reviews []forge.Review) (heads []string) {
+	st := rv.state
 	r := st.Rollout
 	if !st.PullRequest.Open || r.Stale || r.Error != "" {
 		return nil
@@ -73,7 +74,8 @@ type CodeChange struct {
 }
 
 // ObserveCode notes the stacks whose code an approved head has too.
-func (st *State) ObserveCode(approved string, change CodeChange) {
+func (rv Reviews) ObserveCode(approved string, change CodeChange) {
+	st := rv.state
 	var same []string
 	if change.None {
 		same = []string{allStacks}
@@ -90,7 +92,8 @@ func (st *State) ObserveCode(approved string, change CodeChange) {
 }
 
 // suggestKeeping completes the hint for a missing approval, if apply.keep_approvals would have saved a review.
-func (st *State) suggestKeeping() string {
+func (rv Reviews) suggestKeeping() string {
+	st := rv.state
 	if st.SameCode.Counts || !st.PullRequest.Open {
 		return ""
 	}

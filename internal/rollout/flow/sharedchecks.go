@@ -12,15 +12,18 @@ import (
 
 // DependsOnSiblings reports whether a check has changed, and may be written only as the other
 // pull requests with the same commit allow.
-func (st *State) DependsOnSiblings(c forge.Check) bool {
-	return checkDigest(st.Rollout.ID, c) != st.Published.Checks[c.Name] && (c.State == forge.Success || st.mayYieldChecks())
+func (pub Publisher) DependsOnSiblings(c forge.Check) bool {
+	return checkDigest(pub.state.Rollout.ID, c) != pub.state.Published.Checks[c.Name] && (c.State == forge.Success || pub.mayYieldChecks())
 }
 
-func (st *State) mayYieldChecks() bool { return st.PullRequest.Fork || !st.PullRequest.Open }
+func (pub Publisher) mayYieldChecks() bool {
+	return pub.state.PullRequest.Fork || !pub.state.PullRequest.Open
+}
 
 // DecideChecks returns the checks to write, and counts them as published. Passes come last: GitLab
 // requires no check by name, so one that stood alone for a moment would allow the merge.
-func (st *State) DecideChecks(checks []forge.Check, siblings []remote.Sibling) (changed []forge.Check) {
+func (pub Publisher) DecideChecks(checks []forge.Check, siblings []remote.Sibling) (changed []forge.Check) {
+	st := pub.state
 	r := st.Rollout
 	digests := map[string]string{}
 	var passes []forge.Check
@@ -46,19 +49,19 @@ func (st *State) DecideChecks(checks []forge.Check, siblings []remote.Sibling) (
 }
 
 // ObserveUnwrittenCheck has the next pass write a check again.
-func (st *State) ObserveUnwrittenCheck(c forge.Check) { st.Published.Checks[c.Name] = "" }
+func (pub Publisher) ObserveUnwrittenCheck(c forge.Check) { pub.state.Published.Checks[c.Name] = "" }
 
 // MayInheritChecks reports whether a pull request has just been opened, reopened, retargeted or pushed.
-func (st *State) MayInheritChecks(pr forge.PullRequest) bool {
-	last := st.PullRequest
+func (pub Publisher) MayInheritChecks(pr forge.PullRequest) bool {
+	last := pub.state.PullRequest
 	changed := !last.Open || last.Head != pr.Head || last.Base != pr.Base
 	return pr.Open && !pr.Fork && changed
 }
 
 // ResetChecks returns a pending check for each one that the head already has.
-func (st *State) ResetChecks(pr forge.PullRequest, names []string) (pending []forge.Check) {
-	st.Published.Checks = nil
-	st.Published.Reset = pr.Head
+func (pub Publisher) ResetChecks(pr forge.PullRequest, names []string) (pending []forge.Check) {
+	pub.state.Published.Checks = nil
+	pub.state.Published.Reset = pr.Head
 	for _, name := range names {
 		pending = append(pending, forge.Check{Name: "assize/" + name, State: forge.Pending, Title: "No result yet for #" + strconv.Itoa(pr.Number),
 			Summary: "The earlier results of this commit do not count for this pull request."})
@@ -67,12 +70,13 @@ func (st *State) ResetChecks(pr forge.PullRequest, names []string) (pending []fo
 }
 
 // ResultsDigest changes whenever the siblings must write their checks again.
-func (st *State) ResultsDigest() string {
+func (pub Publisher) ResultsDigest() string {
+	st := pub.state
 	r := st.Rollout
 	pr := st.PullRequest
 	plan, apply := r.CheckStates()
 	parts := []any{r.ID, pr.Open, pr.Head, pr.Base, plan, apply, r.Checks}
-	if st.mayYieldChecks() { // it never corrects a write that raced with a new sibling's
+	if pub.mayYieldChecks() { // it never corrects a write that raced with a new sibling's
 		parts = append(parts, r.Verdict, st.Published.Checks)
 	}
 	return rollout.ShortDigest(parts...)

@@ -18,11 +18,12 @@ import (
 
 // DecideSkip answers a skip command. Its author must be allowed to apply every stack that it holds back.
 // Outdated plans are no reason to refuse it, or a merge could apply the stack meanwhile.
-func (st *State) DecideSkip(c Command, users People) error {
+func (d Dispatcher) DecideSkip(c Command, users People) error {
+	st := d.state
 	r := cmp.Or(st.Rollout, &remote.Rollout{})
-	keys, unknown := chooseKeys(r.OwnKeys(), c.Stacks)
+	keys, unknown := chooseKeys(r.Members.OwnKeys(), c.Stacks)
 	if len(unknown) > 0 {
-		st.refuseCommand(c, "no planned stack matches "+report.StackList(unknown)+suggestKey(unknown[0], r.OwnKeys())+".")
+		st.refuseCommand(c, "no planned stack matches "+report.StackList(unknown)+suggestKey(unknown[0], r.Members.OwnKeys())+".")
 		return nil
 	}
 	keys = slices.DeleteFunc(keys, func(key string) bool { return r.Member(key).Is(api.StackApplied) })
@@ -31,8 +32,8 @@ func (st *State) DecideSkip(c Command, users People) error {
 		return nil
 	}
 
-	held := r.WithDependents(keys)
-	refusals := append(r.RequesterRefusals(users, c.login, held), r.SkipRefusals(held, "finish that first, or move it to another pull request")...)
+	held := r.Members.WithDependents(keys)
+	refusals := append(r.RequesterRefusals(users, c.login, held), r.Members.SkipRefusals(held, "finish that first, or move it to another pull request")...)
 	if users.Err() != nil {
 		return users.Err()
 	}
@@ -47,7 +48,7 @@ func (st *State) DecideSkip(c Command, users People) error {
 	for _, key := range keys {
 		st.Skips[key] = v1.StackSkip{By: c.login, Reason: c.Override.Reason}
 	}
-	r.SetSkips(st.Skips)
+	r.Members.SetSkips(st.Skips)
 	r.Settle()
 	st.auditOf(c).Stacks = held
 	st.queueReply("**Skipped** " + report.StackList(held) + ". After the merge, the changes stay pending on the base branch. To withdraw this, comment " +
@@ -80,7 +81,8 @@ func (st *State) noteEarlierSkips(r *remote.Rollout) {
 }
 
 // withdrawSkips reports whether any skip matched.
-func (st *State) withdrawSkips(patterns []string) bool {
+func (d Dispatcher) withdrawSkips(patterns []string) bool {
+	st := d.state
 	keys := st.chooseAliased(slices.Sorted(maps.Keys(st.Skips)), patterns)
 	for _, key := range keys {
 		delete(st.Skips, key)
@@ -97,7 +99,7 @@ func (st *State) withdrawSkips(patterns []string) bool {
 
 // refuseSkippedApply rejects an apply command with a name that selects only skipped stacks.
 func (st *State) refuseSkippedApply(unknown []string) bool {
-	named, _ := chooseKeys(st.Rollout.SkippedKeys(), unknown)
+	named, _ := chooseKeys(st.Rollout.Members.SkippedKeys(), unknown)
 	if len(unknown) == 0 || len(named) == 0 {
 		return false
 	}
@@ -107,11 +109,12 @@ func (st *State) refuseSkippedApply(unknown []string) bool {
 }
 
 // resolveExclusions replaces a command's --skip with the stacks that remain, or refuses the command.
-func (st *State) resolveExclusions(c *Command) bool {
+func (d Dispatcher) resolveExclusions(c *Command) bool {
+	st := d.state
 	if len(c.Except) == 0 {
 		return true
 	}
-	candidates := cmp.Or(st.Rollout, &remote.Rollout{}).ApplicableKeys()
+	candidates := cmp.Or(st.Rollout, &remote.Rollout{}).Members.ApplicableKeys()
 	if c.Verb == remote.VerbPlan || c.Verb == remote.VerbDestroy {
 		candidates = st.KnownKeys()
 	} else if c.Verb == remote.VerbUnlock {

@@ -77,7 +77,7 @@ func (st *State) checkBasis() {
 		_, edits := st.editsToInherit(m)
 		lacksEdits := edits != "" && edits != m.InheritedEdits
 		switch {
-		case wasHeld && (r.Selected == nil || slices.Contains(r.Needed(r.Selected), m)):
+		case wasHeld && (r.Selected == nil || slices.Contains(r.Members.Needed(r.Selected), m)):
 			st.outdate(released)
 		case lacksEdits && !m.Is(api.StackApplied) && r.Status != v1.RolloutApplying:
 			st.outdate(editsLeft)
@@ -96,9 +96,9 @@ func (st *State) isRelinked(m *remote.Member) bool {
 
 // rebase compares the plans with a newer resolution of the same change. If they still hold, the
 // rollout takes over its requirements.
-func (st *State) rebase(next *remote.Rollout) (holds bool) {
-	if holds = st.Rollout.Rebase(next); !holds {
-		st.outdate(baseChanged)
+func (rf Refresh) rebase(next *remote.Rollout) (holds bool) {
+	if holds = rf.state.Rollout.Rebase(next); !holds {
+		rf.state.outdate(baseChanged)
 	}
 	return holds
 }
@@ -114,9 +114,10 @@ const (
 )
 
 // CheckFreshness compares the rollout with the fetched commits.
-func (st *State) CheckFreshness() Freshness {
+func (rf Refresh) CheckFreshness() Freshness {
+	st := rf.state
 	st.checkBasis()
-	st.reservePlans()
+	st.Runs().reservePlans()
 	pr := st.PullRequest
 	r := st.Rollout
 	if r == nil || r.Stale || r.Head != pr.Head {
@@ -125,9 +126,9 @@ func (st *State) CheckFreshness() Freshness {
 
 	followsTip := pr.Merged && !st.MergeApply && st.PushedTip() != pr.MergeCommit
 	plansTip := st.PushedTip() == r.Commit && st.FetchedTip == r.BaseCommit
-	sameSources := st.HasCurrentTips() && r.Links == st.Links
+	sameSources := rf.HasCurrentTips() && r.Links == st.Links
 	switch {
-	case st.isMergeOutdated():
+	case rf.isMergeOutdated():
 		return Unconfirmed
 	case followsTip && !plansTip:
 		return Unconfirmed // the merge's own apply keeps the settings from before the merge
@@ -140,14 +141,16 @@ func (st *State) CheckFreshness() Freshness {
 }
 
 // HasCurrentTips reports whether the rollout has seen the fetched base and default branches.
-func (st *State) HasCurrentTips() bool {
+func (rf Refresh) HasCurrentTips() bool {
+	st := rf.state
 	r := st.Rollout
 	return r.Tip == st.FetchedTip && r.EnvBranch.Name == st.EnvBranch.Name && r.EnvBranch.Tip == st.EnvBranch.Tip
 }
 
 // comparedWithOwnMerge reports whether the rollout took the pull request's merge for its base, and so
 // found no change. A forge updates the branch before it marks the pull request as merged.
-func (st *State) comparedWithOwnMerge() bool {
+func (rf Refresh) comparedWithOwnMerge() bool {
+	st := rf.state
 	r := st.Rollout
 	merge := st.PullRequest.MergeCommit
 	if !st.MergeApply || r == nil || merge == "" {

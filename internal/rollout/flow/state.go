@@ -1,6 +1,7 @@
 // Package flow decides what a server does for a subject: a pull request, a branch, a merge group or
-// a drift check. A decision is a method of [State]. It takes facts, changes the state and returns
-// effects; it does no I/O and reads no clock. Package pullrequest is the driver (docs/architecture.md#decisions-about-pull-requests).
+// a drift check. A decision is a method of [State] or of one of its parts, such as [Gate]. It takes facts, changes
+// the state and returns effects; it does no I/O and reads no clock.
+// Package pullrequest is the driver (docs/architecture.md#decisions-about-pull-requests).
 package flow
 
 import (

@@ -132,12 +132,12 @@ func plannedBeyond(st *State) {
 
 // Steps that change the ledger.
 
-func shown(st *State)     { st.observeShown() }
+func shown(st *State)     { st.Reviews().observeShown() }
 func firstVoid(st *State) { st.Ledger.VoidFirst = 1 }
 
 func bobApproved(st *State) {
 	shown(st)
-	st.ObserveReviews(approvalsOf("head"), staff{})
+	st.Reviews().ObserveReviews(approvalsOf("head"), staff{})
 }
 
 func bobCommented(st *State) {
@@ -147,8 +147,8 @@ func bobCommented(st *State) {
 
 // listApprovers reads the reviews, and returns the users whose approval counts for db.
 func listApprovers(st *State, reviews []forge.Review) []string {
-	st.ObserveReviews(reviews, staff{})
-	st.observeReviewFacts(ReviewFacts{Reviews: reviews}, staff{})
+	st.Reviews().ObserveReviews(reviews, staff{})
+	st.Reviews().observeReviewFacts(ReviewFacts{Reviews: reviews}, staff{})
 	return st.review.approvers.Of("db")
 }
 

@@ -14,8 +14,8 @@ import (
 // of a sticky comment therefore says whose it is.
 const ownerPrefix = report.StickyMarker + "\n<!-- assize:owner "
 
-func (st *State) ownerMarker() string {
-	return ownerPrefix + rollout.ShortDigest(st.Repository.ID) + " -->"
+func (pub Publisher) ownerMarker() string {
+	return ownerPrefix + rollout.ShortDigest(pub.state.Repository.ID) + " -->"
 }
 
 // findSticky returns the ID of the comment to keep up to date, or 0. Without the known one, it takes
@@ -37,8 +37,9 @@ func findSticky(comments []forge.Comment, known int64, marker string) (id int64)
 // DuplicateComment replaces a second sticky comment, which a replica can create after it has lost its lease.
 const DuplicateComment = "This comment is no longer updated. Another comment of Assize has the current plans."
 
-func (st *State) observeSticky(comments []forge.Comment) {
-	marker := st.ownerMarker()
+func (pub Publisher) observeSticky(comments []forge.Comment) {
+	st := pub.state
+	marker := pub.ownerMarker()
 	st.Published.Comment = findSticky(comments, st.Published.Comment, marker)
 	for _, c := range comments {
 		if c.Own && c.ID != st.Published.Comment && strings.HasPrefix(c.Body, marker) {
@@ -49,7 +50,8 @@ func (st *State) observeSticky(comments []forge.Comment) {
 
 // RenderComment returns the sticky comment if it must be written, or "". A new verdict is written
 // at once, and progress at growing intervals: about 25 times in an hour.
-func (st *State) RenderComment() string {
+func (pub Publisher) RenderComment() string {
+	st := pub.state
 	r := st.Rollout
 	s := &st.Published
 	now := st.Now
@@ -62,20 +64,21 @@ func (st *State) RenderComment() string {
 		st.ScheduleAfter(wait)
 		return ""
 	}
-	body := st.ownerMarker() + strings.TrimPrefix(comment.PullRequest(r.Document()), report.StickyMarker)
+	body := pub.ownerMarker() + strings.TrimPrefix(comment.PullRequest(r.Document()), report.StickyMarker)
 	if s.Comment != 0 && rollout.ShortDigest(body) == s.Body {
-		st.observeShown()
+		st.Reviews().observeShown()
 		return ""
 	}
 	return body
 }
 
 // ObserveComment notes that the sticky comment has been written.
-func (st *State) ObserveComment(body string) {
+func (pub Publisher) ObserveComment(body string) {
+	st := pub.state
 	r := st.Rollout
 	s := &st.Published
 	now := st.Now
-	st.observeShown()
+	st.Reviews().observeShown()
 	s.Body = rollout.ShortDigest(body)
 	s.At = now
 	if s.Headline != r.ID+r.Verdict {

@@ -23,17 +23,18 @@ type waitingApply struct {
 	Seen *approval.View `json:"seen,omitempty"` // instead of Plans: the earlier plans, which must show every change
 }
 
-func (st *State) plansDigest() string {
+func (g Gate) plansDigest() string {
 	var runs []string
-	for _, m := range st.Rollout.Members {
+	for _, m := range g.state.Rollout.Members {
 		runs = append(runs, m.Run)
 	}
-	return rollout.ShortDigest(st.Rollout.ID, runs)
+	return rollout.ShortDigest(g.state.Rollout.ID, runs)
 }
 
 // ResumeWaitingApply returns the applies to evaluate. A waiting one goes through the whole gate
 // again, like a new comment. Any other command but help cancels it.
-func (st *State) ResumeWaitingApply(commands, applies []Command) []Command {
+func (g Gate) ResumeWaitingApply(commands, applies []Command) []Command {
+	st := g.state
 	w := st.Waiting
 	switch {
 	case w == nil:
@@ -47,12 +48,13 @@ func (st *State) ResumeWaitingApply(commands, applies []Command) []Command {
 }
 
 // endWait clears the waiting apply, and reports whether c is one that may no longer start.
-func (st *State) endWait(c Command) bool {
+func (g Gate) endWait(c Command) bool {
+	st := g.state
 	st.Waiting = nil
 	switch w := c.resumed; {
 	case w == nil:
 		return false
-	case !st.hasPlansOf(w):
+	case !g.hasPlansOf(w):
 		st.queueReply("**Apply cancelled:** the plans changed while it was waiting. Review them, then comment `assize apply`.")
 	case st.Now.After(w.Until) && w.Seen != nil:
 		st.queueReply("**Apply cancelled:** the new plans took more than an hour. Comment `assize apply` again.")
@@ -65,14 +67,15 @@ func (st *State) endWait(c Command) bool {
 }
 
 // waitForChecks stores c as the waiting apply if its refusals allow that, and reports whether it did.
-func (st *State) waitForChecks(c Command, selected []string, refusals []problem.Notice) bool {
-	wait := st.Rollout.ChecksWait(selected, refusals)
+func (g Gate) waitForChecks(c Command, selected []string, refusals []problem.Notice) bool {
+	st := g.state
+	wait := st.Rollout.Members.ChecksWait(selected, refusals)
 	if wait == 0 {
 		return false
 	}
 	st.Waiting = c.resumed
 	if st.Waiting == nil || st.Waiting.Seen != nil {
-		st.Waiting = &waitingApply{Login: c.login, Stacks: c.Stacks, KeepOpen: c.KeepOpen, Plans: st.plansDigest(), Until: st.Now.Add(wait)}
+		st.Waiting = &waitingApply{Login: c.login, Stacks: c.Stacks, KeepOpen: c.KeepOpen, Plans: g.plansDigest(), Until: st.Now.Add(wait)}
 		st.queueReply("**Apply waiting** until " + st.Waiting.Until.UTC().Format("15:04 MST") + ": " + report.Prose(refusals[0].Message) +
 			". It starts when they pass. A push or another command cancels it.")
 	}
@@ -80,18 +83,19 @@ func (st *State) waitForChecks(c Command, selected []string, refusals []problem.
 }
 
 // hasPlansOf reports whether the rollout would do only what the author of a waiting apply has seen.
-func (st *State) hasPlansOf(w *waitingApply) bool {
-	r := st.Rollout
+func (g Gate) hasPlansOf(w *waitingApply) bool {
+	r := g.state.Rollout
 	if w.Seen == nil {
-		return w.Plans == st.plansDigest() && !r.Stale
+		return w.Plans == g.plansDigest() && !r.Stale
 	}
 	seen := approval.Entry{View: *w.Seen, Commit: w.Seen.Head}
-	selected, _ := chooseKeys(r.ApplicableKeys(), w.Stacks)
-	return !slices.ContainsFunc(r.Needed(selected), func(m *remote.Member) bool { return !seen.Covers(describePlan(m, []string{r.Head})) })
+	selected, _ := chooseKeys(r.Members.ApplicableKeys(), w.Stacks)
+	return !slices.ContainsFunc(r.Members.Needed(selected), func(m *remote.Member) bool { return !seen.Covers(describePlan(m, []string{r.Head})) })
 }
 
-// waitForPlans is [State.waitForChecks] for an apply that only an automatic replan holds up. Its author could not foresee that.
-func (st *State) waitForPlans(c Command, refusals []problem.Notice) bool {
+// waitForPlans is [Gate.waitForChecks] for an apply that only an automatic replan holds up. Its author could not foresee that.
+func (g Gate) waitForPlans(c Command, refusals []problem.Notice) bool {
+	st := g.state
 	hasOtherCause := slices.ContainsFunc(refusals, func(n problem.Notice) bool { return n.Code != remote.PlansPending })
 	if !st.Rollout.Automatic || len(refusals) == 0 || hasOtherCause {
 		return false
@@ -113,6 +117,7 @@ func (st *State) waitForPlans(c Command, refusals []problem.Notice) bool {
 }
 
 // hasAwaitedPlans reports whether the replan that an apply waits for has ended.
-func (st *State) hasAwaitedPlans() bool {
+func (g Gate) hasAwaitedPlans() bool {
+	st := g.state
 	return st.Waiting != nil && st.Waiting.Seen != nil && !st.Rollout.Busy()
 }

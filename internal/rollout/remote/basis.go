@@ -37,7 +37,7 @@ func (r *Rollout) basisOf(members []*Member) planBasis {
 func (r *Rollout) Rebase(next *Rollout) bool {
 	members := r.Members
 	if r.isMerged() { // next has no speculative plans
-		members = r.ownMembers()
+		members = r.Members.ownMembers()
 	}
 	if !reflect.DeepEqual(r.basisOf(members), next.basisOf(next.Members)) {
 		return false

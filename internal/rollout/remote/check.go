@@ -130,7 +130,7 @@ func (r *Rollout) ViolationRefusals(selected []string) (out []problem.Notice) {
 // ReaderRefusals returns the broken readers. Whether they refuse an apply depends on the arguments of
 // its request, so they are checked when it starts.
 func (r *Rollout) ReaderRefusals(selected, arguments []string) (out []problem.Notice) {
-	if !slices.ContainsFunc(r.Members, func(m *Member) bool { return len(r.previewedUpstreams(m)) > 0 }) {
+	if !slices.ContainsFunc(r.Members, func(m *Member) bool { return len(r.Members.previewedUpstreams(m)) > 0 }) {
 		return nil
 	}
 
@@ -138,7 +138,7 @@ func (r *Rollout) ReaderRefusals(selected, arguments []string) (out []problem.No
 	for i, m := range r.Members {
 		names := func(argument string) bool { return !stack.IsPattern(argument) && stack.Selects(argument, m.Key) }
 		facts[i] = rollout.StackFacts{Key: m.Key, Applies: m.HasPlan() && slices.Contains(selected, m.Key), Named: slices.ContainsFunc(arguments, names)}
-		for _, upstream := range r.previewedUpstreams(m) {
+		for _, upstream := range r.Members.previewedUpstreams(m) {
 			// A selected reader that is still being planned has a refusal of its own.
 			unstarted := m.Is(api.StackBlocked) || (m.Is(v1.StackPending, v1.StackPlanning) && !slices.Contains(selected, m.Key))
 			failed := m.Is(api.StackFailed, api.StackRefused) && !m.OnlySoft
@@ -156,9 +156,9 @@ func (r *Rollout) ReaderRefusals(selected, arguments []string) (out []problem.No
 }
 
 // previewedUpstreams returns the members whose planned outputs m reads.
-func (r *Rollout) previewedUpstreams(m *Member) (upstreams []*Member) {
+func (members Members) previewedUpstreams(m *Member) (upstreams []*Member) {
 	for _, key := range m.Reads {
-		if upstream := r.Member(key); upstream != nil && upstream.NewOutputs && !upstream.Is(api.StackApplied, api.StackUnchanged) {
+		if upstream := members.Find(key); upstream != nil && upstream.NewOutputs && !upstream.Is(api.StackApplied, api.StackUnchanged) {
 			upstreams = append(upstreams, upstream)
 		}
 	}

@@ -4,9 +4,9 @@ import (
 	"github.com/assize-iac/assize/api"
 )
 
-func (r *Rollout) totalCost() *api.Cost {
+func (members Members) totalCost() *api.Cost {
 	var costs []*api.Cost
-	for _, m := range r.Members {
+	for _, m := range members {
 		if m.Cost != nil || !m.Is(api.StackUnchanged) {
 			costs = append(costs, m.Cost)
 		}

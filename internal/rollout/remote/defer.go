@@ -37,7 +37,7 @@ func (r *Rollout) mayDefer(m *Member, x *run.Remote) bool {
 	neverApplied := r.Kind == v1.RolloutDrift || r.Kind == v1.RolloutUpstream
 	firstPlan := m.Is(v1.StackPlanning, api.StackDeferred) && !m.Replanned
 
-	upstreams := r.previewedUpstreams(m)
+	upstreams := r.Members.previewedUpstreams(m)
 	usesAltered := !diagnostic.HasCode(x.Report.Diagnostics, diagnostic.OutputsUnchanged, diagnostic.OutputsNew)
 	failure := rollout.Failure{Errors: x.Report.Errors(), Previewed: len(upstreams) > 0,
 		Altered: usesAltered && slices.ContainsFunc(upstreams, func(upstream *Member) bool { return upstream.Ties.AltersOutputs })}

@@ -59,7 +59,7 @@ func (r *Rollout) StackRefusals() []problem.Notice { return r.StackRefusalsFor(r
 // StackRefusalsFor is [Rollout.StackRefusals] for an apply of the selected stacks, which
 // only they and their dependencies can block.
 func (r *Rollout) StackRefusalsFor(selected []string) []problem.Notice {
-	needed := r.Needed(selected)
+	needed := r.Members.Needed(selected)
 	return slices.Concat(r.planRefusals(needed), r.ViolationRefusals(selected), r.checkRefusals(needed), r.lockRefusals(needed))
 }
 
@@ -78,7 +78,7 @@ func (r *Rollout) planRefusals(needed []*Member) (out refusals) {
 		return m.Is(api.StackFailed, v1.StackUncertain) && !m.Unreadable && m.Takeover == ""
 	}),
 		LayerPlan, "the last run failed", "plan again")
-	isBehind := func(m *Member) bool { return m.Behind && !r.IsUnchangedReader(m) }
+	isBehind := func(m *Member) bool { return m.Behind && !r.Members.IsUnchangedReader(m) }
 	if r.HeadOnly {
 		out.addForStacks(keysOf(needed, isBehind), LayerPlan, "the branch is behind its base for", "merge or rebase onto "+cmp.Or(r.EnvBranch.Name, "the default branch"))
 	} else { // a locked stack has a refusal of its own, and is planned again on release
@@ -86,9 +86,9 @@ func (r *Rollout) planRefusals(needed []*Member) (out refusals) {
 	}
 	if len(r.Unapplied()) > 0 { // requirements and locks go by key, so this blocks every stack
 		const taken = "another stack of the default branch has the state of"
-		out.addForStacks(r.matchingKeys(func(m *Member) bool { return m.MovedFrom != "" && m.Destroys() }), LayerPlan, taken,
+		out.addForStacks(r.Members.matchingKeys(func(m *Member) bool { return m.MovedFrom != "" && m.Destroys() }), LayerPlan, taken,
 			"to withdraw the destroy, comment `assize reset`")
-		out.addForStacks(r.matchingKeys(func(m *Member) bool { return m.MovedFrom != "" && !m.Destroys() && !m.Renames }), LayerPlan, taken,
+		out.addForStacks(r.Members.matchingKeys(func(m *Member) bool { return m.MovedFrom != "" && !m.Destroys() && !m.Renames }), LayerPlan, taken,
 			"give it its own state; for a rename, remove the former stack, name it under `moved` in the new one's `.assize.yaml`, "+
 				"and give both keys the same policies and branch; to replace it, add the new stack before you remove the old one")
 	}
@@ -141,19 +141,19 @@ func (r *Rollout) lockRefusals(needed []*Member) (out refusals) {
 
 // Lockable returns the stacks that an apply of the selected ones locks: those that it
 // needs, and all others that no other pull request holds. It leaves out the unchanged readers.
-func (r *Rollout) Lockable(selected []string) []*Member {
-	needed := r.Needed(selected)
-	return slices.DeleteFunc(r.Needed(nil), func(m *Member) bool {
+func (members Members) Lockable(selected []string) []*Member {
+	needed := members.Needed(selected)
+	return slices.DeleteFunc(members.Needed(nil), func(m *Member) bool {
 		unavailable := m.LockedBy != 0 || m.Unreadable || m.Takeover != ""
-		return r.IsUnchangedReader(m) || (unavailable && !slices.Contains(needed, m))
+		return members.IsUnchangedReader(m) || (unavailable && !slices.Contains(needed, m))
 	})
 }
 
-// Locks returns the keys of [Rollout.Lockable], with the number of unlocks that each must still have. Until its
+// Locks returns the keys of [Members.Lockable], with the number of unlocks that each must still have. Until its
 // merge, others know a renamed stack by its former key.
 func (r *Rollout) Locks(selected []string) map[string]int {
 	unlocks := map[string]int{}
-	for _, m := range r.Lockable(selected) {
+	for _, m := range r.Members.Lockable(selected) {
 		if m.LocksFormer && !r.isMerged() {
 			unlocks[m.MovedFrom] = m.FormerUnlocks
 		} else {
@@ -170,7 +170,7 @@ func (r *Rollout) StartRefusals(selected []string) []problem.Notice {
 		out.add(LayerLock, "wait for it to end", "an apply of %s is in progress", r.subjectName())
 		return out
 	}
-	needed := r.Needed(selected)
+	needed := r.Members.Needed(selected)
 	steps := r.applySteps()
 	if unplanned := keysOf(needed, func(m *Member) bool { return m.Is(v1.StackPending, v1.StackPlanning) }); len(unplanned) > 0 {
 		summary := fmt.Sprintf("commit %.8s has no plan yet for", r.Commit)
@@ -191,9 +191,9 @@ func (r *Rollout) StartRefusals(selected []string) []problem.Notice {
 }
 
 // dependenciesOf returns the keys of the stacks that the selected ones depend on or follow, directly or not.
-func (r *Rollout) dependenciesOf(selected []string) map[string]bool {
+func (members Members) dependenciesOf(selected []string) map[string]bool {
 	needed := map[string]bool{}
-	for _, m := range slices.Backward(r.Members) {
+	for _, m := range slices.Backward(members) {
 		if needed[m.Key] || slices.Contains(selected, m.Key) {
 			for _, key := range m.predecessors() {
 				needed[key] = true

@@ -120,7 +120,7 @@ func TestNamedApplyLocksFreeStacks(t *testing.T) {
 	r := plannedRollout()
 	r.Member("dns").LockedBy = 7
 	for selected, want := range map[string][]string{"net": {"net", "app"}, "dns": {"dns", "net", "app"}} {
-		if got := keysOf(r.Lockable([]string{selected}), func(*Member) bool { return true }); !slices.Equal(got, want) {
+		if got := keysOf(r.Members.Lockable([]string{selected}), func(*Member) bool { return true }); !slices.Equal(got, want) {
 			t.Errorf("applying %s locks %q, want %q", selected, got, want)
 		}
 	}
@@ -424,7 +424,7 @@ func TestUnchangedReader(t *testing.T) {
 		{name: "a changed output locks it", change: func(r *Rollout) { r.Member("net").NewOutputs = true }, locks: "dns net app"},
 	} {
 		r := changeRollout(readerRollout(), tc.change)
-		expectWords(t, tc.name+": locks", keysOf(r.Lockable(nil), all), tc.locks)
+		expectWords(t, tc.name+": locks", keysOf(r.Members.Lockable(nil), all), tc.locks)
 		expectWords(t, tc.name+": settled", keysOf(r.ListSettledReaders(), all), tc.settled)
 	}
 }

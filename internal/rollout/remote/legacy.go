@@ -35,7 +35,7 @@ func (r *Rollout) DecodeLegacy() {
 }
 
 func (r *Rollout) decodeRefusal(n *problem.Notice) {
-	n.Stacks = r.keysIn(n.Message + " " + n.Hint)
+	n.Stacks = r.Members.keysIn(n.Message + " " + n.Hint)
 	if summary, command, ok := strings.Cut(n.Message, "; run: "); ok && n.What == LayerCheck {
 		key, _, _ := strings.Cut(summary, ": ")
 		n.Stacks = []string{key}
@@ -66,7 +66,7 @@ func (r *Rollout) decodeWarning(text string) (problem.Notice, bool) {
 	if !ok {
 		return problem.Notice{}, false
 	}
-	n := problem.Notice{Stacks: r.keysIn(rest), Message: text}
+	n := problem.Notice{Stacks: r.Members.keysIn(rest), Message: text}
 	if key, ok := strings.CutSuffix(rest, " has changed since its named checks passed; report them again"); ok {
 		n.Code = rollout.PassesExpired
 		n.Subject = key
@@ -76,9 +76,9 @@ func (r *Rollout) decodeWarning(text string) (problem.Notice, bool) {
 
 // keysIn returns the stacks that a text may name. A key that is also a word of the sentence counts,
 // which hides too much rather than too little.
-func (r *Rollout) keysIn(text string) []string {
+func (members Members) keysIn(text string) []string {
 	text = " " + text + " "
-	return r.matchingKeys(func(m *Member) bool {
+	return members.matchingKeys(func(m *Member) bool {
 		return strings.Contains(text, m.Key) &&
 			slices.ContainsFunc([]string{" ", ", ", ": ", "; "}, func(end string) bool { return strings.Contains(text, " "+m.Key+end) })
 	})

@@ -8,18 +8,18 @@ import (
 )
 
 // ownMembers omits the linked stacks, which a rollout only plans (docs/guides/vcs.md#pull-requests).
-func (r *Rollout) ownMembers() []*Member {
-	return slices.DeleteFunc(slices.Clone(r.Members), func(m *Member) bool { return m.Linked })
+func (members Members) ownMembers() Members {
+	return slices.DeleteFunc(slices.Clone(members), func(m *Member) bool { return m.Linked })
 }
 
 // OwnKeys returns the keys of the stacks that the rollout can apply.
-func (r *Rollout) OwnKeys() []string {
-	return r.matchingKeys(func(m *Member) bool { return !m.Linked })
+func (members Members) OwnKeys() []string {
+	return members.matchingKeys(func(m *Member) bool { return !m.Linked })
 }
 
 // linkedVerdict returns "" unless a linked stack has changes.
-func (r *Rollout) linkedVerdict() string {
-	changed := r.matchingKeys(func(m *Member) bool { return m.Linked && m.Is(api.StackPlanned) })
+func (members Members) linkedVerdict() string {
+	changed := members.matchingKeys(func(m *Member) bool { return m.Linked && m.Is(api.StackPlanned) })
 	if len(changed) == 0 {
 		return ""
 	}
@@ -27,8 +27,8 @@ func (r *Rollout) linkedVerdict() string {
 }
 
 // linkedOverrideAdvice returns "" unless only soft-mandatory failures deny a linked stack.
-func (r *Rollout) linkedOverrideAdvice() string {
-	if !slices.ContainsFunc(r.Members, func(m *Member) bool { return m.OnlySoft && m.Is(api.StackRefused) }) {
+func (members Members) linkedOverrideAdvice() string {
+	if !slices.ContainsFunc(members, func(m *Member) bool { return m.OnlySoft && m.Is(api.StackRefused) }) {
 		return ""
 	}
 	return " A linked stack's soft-mandatory failure can be overridden only on its run after the merge."

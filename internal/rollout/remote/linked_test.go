@@ -23,8 +23,8 @@ func TestLinkedStacksAreNeverApplied(t *testing.T) {
 	r := withLinkedStack(api.StackPlanned)
 	r.Selected = r.Keys()
 	replan, apply := r.NextApplies()
-	if own := r.Members[:1]; len(replan) > 0 || !slices.Equal(apply, own) || !slices.Equal(r.Lockable(r.Selected), own) {
-		t.Errorf("replans %v, applies %v and locks %v", replan, apply, r.Lockable(r.Selected))
+	if own := r.Members[:1]; len(replan) > 0 || !slices.Equal(apply, own) || !slices.Equal(r.Members.Lockable(r.Selected), own) {
+		t.Errorf("replans %v, applies %v and locks %v", replan, apply, r.Members.Lockable(r.Selected))
 	}
 }
 

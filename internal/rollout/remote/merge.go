@@ -28,14 +28,14 @@ func (c *MergeConsent) Require(r *Rollout) {
 	if c.Stacks == nil {
 		c.Stacks = map[string]require.Set{}
 	}
-	for _, m := range r.ownMembers() {
+	for _, m := range r.Members.ownMembers() {
 		c.Stacks[m.Key] = c.Stacks[m.Key].Strictest(m.Requires)
 	}
 }
 
 // Enforce raises the requirements of a later rollout to those at the merge.
 func (c *MergeConsent) Enforce(r *Rollout) {
-	for _, m := range r.ownMembers() {
+	for _, m := range r.Members.ownMembers() {
 		m.Requires = c.Stacks[m.Key].Strictest(m.Requires)
 	}
 }
@@ -102,14 +102,14 @@ func (r *Rollout) SelfApprovalRefusals(people require.People, c MergeConsent, lo
 
 // ChecksBypass reports whether apply.require_mergeable applies to the merge of the selected stacks.
 func (r *Rollout) ChecksBypass(selected []string) bool {
-	return r.isMerged() && r.combineRequirements(selected).Mergeable
+	return r.isMerged() && r.Members.combineRequirements(selected).Mergeable
 }
 
 // BypassRefusals applies apply.require_mergeable to a merge that went around branch protection. The
 // forge's rules can no longer be met, so an approval by comment takes their place.
 func (r *Rollout) BypassRefusals(status forge.MergeStatus, c MergeConsent, approvers Approvers, selected []string) []problem.Notice {
 	byComment := approvers.filter(func(login string) bool { return slices.Contains(c.Approvers, login) })
-	if !r.ChecksBypass(selected) || r.HasApproval(byComment, selected) {
+	if !r.ChecksBypass(selected) || r.Members.HasApproval(byComment, selected) {
 		return nil
 	}
 

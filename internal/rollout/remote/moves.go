@@ -17,9 +17,9 @@ func (m *Member) awaitsRelease() bool {
 }
 
 // mayRelease reports whether all destinations of a stack's objects have been applied.
-func (r *Rollout) mayRelease(m *Member) bool {
+func (members Members) mayRelease(m *Member) bool {
 	return !slices.ContainsFunc(statemove.Awaited(m.Moves, m.Key), func(key string) bool {
-		d := r.Member(key)
+		d := members.Find(key)
 		return d == nil || (d.AppliedAt == 0 && !d.Is(api.StackUnchanged))
 	})
 }

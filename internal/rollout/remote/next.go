@@ -114,19 +114,19 @@ func (s remoteSteps) of(m *Member) rollout.Step {
 
 // Needed returns the stacks that an apply of the selected ones depends on: those and their
 // predecessors, unless they are skipped. A nil selection needs all stacks.
-func (r *Rollout) Needed(selected []string) []*Member {
-	return slices.DeleteFunc(r.withPredecessors(selected), (*Member).IsSkipped)
+func (members Members) Needed(selected []string) []*Member {
+	return slices.DeleteFunc(members.withPredecessors(selected), (*Member).IsSkipped)
 }
 
-func (r *Rollout) withPredecessors(selected []string) []*Member {
+func (members Members) withPredecessors(selected []string) []*Member {
 	if selected == nil {
-		return r.ownMembers()
+		return members.ownMembers()
 	}
-	needed := r.dependenciesOf(selected)
+	needed := members.dependenciesOf(selected)
 	for _, key := range selected {
 		needed[key] = true
 	}
-	return slices.DeleteFunc(r.ownMembers(), func(m *Member) bool { return !needed[m.Key] })
+	return slices.DeleteFunc(members.ownMembers(), func(m *Member) bool { return !needed[m.Key] })
 }
 
 // applySchedule orders members, which are sorted by wave. A queue uses keys only as names.
@@ -149,7 +149,7 @@ func (r *Rollout) dueStacks(steps remoteSteps) (due []*Member, running int) {
 	if r.Selected == nil {
 		return nil, 0
 	}
-	needed := r.withPredecessors(r.Selected) // a skipped stack still passes the order on
+	needed := r.Members.withPredecessors(r.Selected) // a skipped stack still passes the order on
 	queue := rollout.NewQueue(applySchedule(needed))
 	byKey := map[string]*Member{}
 	for _, m := range needed {
@@ -167,7 +167,7 @@ func (r *Rollout) dueStacks(steps remoteSteps) (due []*Member, running int) {
 		switch m := byKey[action.Stack.Path]; {
 		case m.IsSkipped():
 			queue.Finish(action.Stack, api.StackUnchanged)
-		case m.awaitsRelease() && !r.mayRelease(m): // a destination may depend on it
+		case m.awaitsRelease() && !r.Members.mayRelease(m): // a destination may depend on it
 			queue.Finish(action.Stack, m.Status)
 		case !m.Status.Good(): // its dependents wait
 		case steps.of(m) != rollout.Skip && slices.Contains(r.Selected, m.Key):
@@ -188,7 +188,7 @@ func (r *Rollout) NextApplies() (replan, apply []*Member) {
 		switch {
 		case running+len(replan)+len(apply) >= r.Rules.MaxParallel:
 			return replan, apply
-		case r.sharesState(m, slices.Concat(replan, apply)):
+		case r.Members.sharesState(m, slices.Concat(replan, apply)):
 		case steps.of(m) == rollout.ApplySaved:
 			apply = append(apply, m)
 		default:
@@ -201,7 +201,7 @@ func (r *Rollout) NextApplies() (replan, apply []*Member) {
 // Unapplied returns the keys of the stacks that an apply would act on.
 func (r *Rollout) Unapplied() []string {
 	steps := r.applySteps()
-	return r.matchingKeys(func(m *Member) bool { return steps.of(m) != rollout.Skip })
+	return r.Members.matchingKeys(func(m *Member) bool { return steps.of(m) != rollout.Skip })
 }
 
 // Settle ends an apply that has nothing left to do, and derives the rollout's status.
@@ -213,7 +213,7 @@ func (r *Rollout) Settle() {
 	case r.Retired():
 	case r.Selected != nil || len(r.Keys(api.StackApplying)) > 0:
 		r.Status = v1.RolloutApplying
-	case len(r.activeKeys(v1.StackPending, v1.StackPlanning)) > 0:
+	case len(r.Members.activeKeys(v1.StackPending, v1.StackPlanning)) > 0:
 		r.Status = v1.RolloutPlanning
 	case r.Error != "" || r.breaksPolicies() || slices.ContainsFunc(r.Members, func(m *Member) bool { return m.hasFailed() && !m.IsSkipped() }):
 		r.Status = v1.RolloutFailed
@@ -222,10 +222,10 @@ func (r *Rollout) Settle() {
 	default:
 		r.Status = v1.RolloutPlanned
 	}
-	r.Cost = r.totalCost()
+	r.Cost = r.Members.totalCost()
 	r.Blockers = r.listWaits()
 	if r.Appliable() && !r.Stale && !r.Busy() {
-		r.Blockers = slices.Concat(r.StackRefusals(), r.ReaderRefusals(r.ApplicableKeys(), nil), r.operationBlockers(), r.skipBlockers())
+		r.Blockers = slices.Concat(r.StackRefusals(), r.ReaderRefusals(r.Members.ApplicableKeys(), nil), r.operationBlockers(), r.Members.skipBlockers())
 		if r.needsReview() {
 			r.Blockers = slices.Concat(r.Reviews, r.Blockers)
 		}
@@ -237,7 +237,7 @@ func (r *Rollout) Settle() {
 	if len(r.ChangesRequestedBy) > 0 && !r.Retired() {
 		r.Verdict += "; changes requested"
 	}
-	if skipped := r.SkippedKeys(); len(skipped) > 0 {
+	if skipped := r.Members.SkippedKeys(); len(skipped) > 0 {
 		r.Verdict += "; " + countStacks(skipped) + " skipped"
 	}
 }
@@ -247,13 +247,13 @@ func (r *Rollout) needsReview() bool {
 	if len(r.Unapplied()) > 0 || r.Repair || r.proposesPolicies() {
 		return true
 	}
-	return !r.isMerged() && len(r.SkippedKeys())+len(r.Lowered) > 0
+	return !r.isMerged() && len(r.Members.SkippedKeys())+len(r.Lowered) > 0
 }
 
 // sharesState reports whether a running or starting stack has the same state as m. Such
 // stacks go one at a time, so the later plan is refused as stale even without a state lock.
-func (r *Rollout) sharesState(m *Member, starting []*Member) bool {
-	return m.State.ID != "" && slices.ContainsFunc(r.Members, func(other *Member) bool {
+func (members Members) sharesState(m *Member, starting []*Member) bool {
+	return m.State.ID != "" && slices.ContainsFunc(members, func(other *Member) bool {
 		sameState := other != m && other.State.Address() == m.State.Address()
 		return sameState && (other.isRunning() || slices.Contains(starting, other))
 	})

@@ -22,20 +22,20 @@ func (r *Rollout) operationBlockers() []problem.Notice {
 		return nil
 	}
 	var out refusals
-	out.addForStacks(r.matchingKeys((*Member).Targeted), LayerPlan, "-target may hide further changes in", "comment `assize plan` to plan without it")
+	out.addForStacks(r.Members.matchingKeys((*Member).Targeted), LayerPlan, "-target may hide further changes in", "comment `assize plan` to plan without it")
 	if r.Kind == v1.RolloutPullRequest && !r.PullRequest.Merged {
-		out.addForStacks(r.matchingKeys(func(m *Member) bool { return m.Incomplete && m.NewOptions && !m.Targeted() }), LayerPlan,
+		out.addForStacks(r.Members.matchingKeys(func(m *Member) bool { return m.Incomplete && m.NewOptions && !m.Targeted() }), LayerPlan,
 			"this pull request's own settings leave changes out of the plan of",
 			"remove -target, -exclude, -refresh-only and -destroy from them; to keep an option, merge it first in a pull request that changes nothing else")
 	}
-	out.addForStacks(r.matchingKeys(func(m *Member) bool { return m.Destroys() && !m.Targeted() && m.Operation.BaseCommit == "" }), LayerPlan,
+	out.addForStacks(r.Members.matchingKeys(func(m *Member) bool { return m.Destroys() && !m.Targeted() && m.Operation.BaseCommit == "" }), LayerPlan,
 		"the next apply would undo the destroy of", "delete the stack in this pull request, or comment `assize plan` to keep it")
 	return out
 }
 
 // staleLockAdvice gives the way out after a run has failed to get its backend's lock.
 func (r *Rollout) staleLockAdvice() string {
-	locked := r.matchingKeys(func(m *Member) bool {
+	locked := r.Members.matchingKeys(func(m *Member) bool {
 		return slices.ContainsFunc(m.Diagnostics, diagnostic.IsLockConflict)
 	})
 	if len(locked) == 0 || !r.Appliable() {
@@ -53,7 +53,7 @@ func (r *Rollout) operationRefusals(login string, selected []string) []problem.N
 		return nil
 	}
 	var out refusals
-	out.addForStacks(r.matchingKeys(func(m *Member) bool {
+	out.addForStacks(r.Members.matchingKeys(func(m *Member) bool {
 		return m.Operation != nil && m.Operation.HasRequester(login) && slices.Contains(selected, m.Key)
 	}), LayerRequester, "apply.four_eyes forbids applying your own operation on", "ask someone else to apply")
 	return out
@@ -85,52 +85,52 @@ func (r *Rollout) OrderDestroys() {
 		m.Reads = slices.DeleteFunc(m.Reads, func(key string) bool { return m.Destroys() || (r.Member(key) != nil && r.Member(key).Destroys()) })
 	}
 	for _, e := range slices.Concat(first, second) {
-		if !r.waitsFor(e.dependent, e.dependency.Key, map[string]bool{}) {
+		if !r.Members.waitsFor(e.dependent, e.dependency.Key, map[string]bool{}) {
 			e.dependency.After = append(e.dependency.After, e.dependent.Key)
 		}
 	}
-	r.reverseDestroyedOrder(follows)
+	r.Members.reverseDestroyedOrder(follows)
 
 	waves := map[string]int{}
 	for _, m := range r.Members {
 		slices.Sort(m.After)
-		m.Wave = r.waveOf(m, waves)
+		m.Wave = r.Members.waveOf(m, waves)
 	}
 	slices.SortFunc(r.Members, func(a, b *Member) int { return cmp.Or(cmp.Compare(a.Wave, b.Wave), cmp.Compare(a.Key, b.Key)) })
 }
 
 // reverseDestroyedOrder adds the order of after settings where no dependency opposes it. Between
 // two destroyed stacks it is reversed.
-func (r *Rollout) reverseDestroyedOrder(follows map[string][]string) {
-	for _, m := range r.Members {
+func (members Members) reverseDestroyedOrder(follows map[string][]string) {
+	for _, m := range members {
 		for _, key := range follows[m.Key] {
-			earlier := r.Member(key)
+			earlier := members.Find(key)
 			later := m
 			if earlier != nil && earlier.Destroys() && later.Destroys() {
 				earlier, later = later, earlier
 			}
-			if earlier != nil && !r.waitsFor(earlier, later.Key, map[string]bool{}) {
+			if earlier != nil && !members.waitsFor(earlier, later.Key, map[string]bool{}) {
 				later.Follows = append(later.Follows, earlier.Key)
 			}
 		}
 	}
 }
 
-func (r *Rollout) waitsFor(m *Member, key string, seen map[string]bool) bool {
+func (members Members) waitsFor(m *Member, key string, seen map[string]bool) bool {
 	if seen[m.Key] {
 		return false
 	}
 	seen[m.Key] = true
-	return m.Key == key || slices.ContainsFunc(m.predecessors(), func(next string) bool { return r.waitsFor(r.Member(next), key, seen) })
+	return m.Key == key || slices.ContainsFunc(m.predecessors(), func(next string) bool { return members.waitsFor(members.Find(next), key, seen) })
 }
 
-func (r *Rollout) waveOf(m *Member, known map[string]int) int {
+func (members Members) waveOf(m *Member, known map[string]int) int {
 	wave, ok := known[m.Key]
 	if ok {
 		return wave
 	}
 	for _, key := range m.predecessors() {
-		wave = max(wave, r.waveOf(r.Member(key), known)+1)
+		wave = max(wave, members.waveOf(members.Find(key), known)+1)
 	}
 	known[m.Key] = wave
 	return wave

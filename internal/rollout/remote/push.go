@@ -71,7 +71,7 @@ func (r *Rollout) subjectName() string {
 func (r *Rollout) Finished() []string {
 	unapplied := r.Unapplied()
 	finished := map[string]bool{}
-	return r.matchingKeys(func(m *Member) bool {
+	return r.Members.matchingKeys(func(m *Member) bool {
 		waits := slices.ContainsFunc(m.After, func(key string) bool { return !finished[key] })
 		hasWork := waits || slices.Contains(unapplied, m.Key)
 		finished[m.Key] = m.Is(api.StackApplied, api.StackUnchanged) && !m.IsSkipped() && !hasWork
@@ -82,7 +82,7 @@ func (r *Rollout) Finished() []string {
 // Unfinished returns the keys that [Rollout.Finished] omits.
 func (r *Rollout) Unfinished() []string {
 	finished := r.Finished()
-	return r.matchingKeys(func(m *Member) bool { return !slices.Contains(finished, m.Key) })
+	return r.Members.matchingKeys(func(m *Member) bool { return !slices.Contains(finished, m.Key) })
 }
 
 // PushState returns the state of the default branch's commit status.

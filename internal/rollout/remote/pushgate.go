@@ -27,7 +27,7 @@ const catchUpHint = "open a pull request, comment `assize plan STACK` and apply 
 // PushRefusals returns the requester and review layers for an apply of the default branch. Without a
 // requester, it returns the refusals that apply to every requester.
 func (r *Rollout) PushRefusals(people require.People, requester *PushRequest, selected []string, merged []MergedReview) []problem.Notice {
-	left := r.matchingKeys(func(m *Member) bool {
+	left := r.Members.matchingKeys(func(m *Member) bool {
 		return slices.Contains(selected, m.Key) && !m.Is(api.StackUnchanged, api.StackApplied)
 	})
 	var out refusals
@@ -45,7 +45,7 @@ func (r *Rollout) PushRefusals(people require.People, requester *PushRequest, se
 			continue
 		}
 		left = slices.DeleteFunc(left, func(key string) bool { return part.Member(key) != nil })
-		needsPullRequest := review.Status == nil && len(part.listNeedingStatus()) == len(part.Members)
+		needsPullRequest := review.Status == nil && len(part.Members.listNeedingStatus()) == len(part.Members)
 		for _, refusal := range slices.Concat(part.pushRequesterRefusals(people, requester), part.pushReviewRefusals(people, requester, review),
 			part.pushStatusRefusals(review.Status)) {
 			if needsPullRequest && refusal.Action.Verb == problem.ApproveRollout {
@@ -75,7 +75,7 @@ func (r *Rollout) pushRequesterRefusals(people require.People, requester *PushRe
 			out = append(out, listStacks(unknown, r.Keys()).WithAction(r.approveAction()))
 		}
 	default: // a user of the server has no login on the forge, and may be the author
-		out.addForStacks(r.matchingKeys(func(m *Member) bool { return m.Requires.Unmet(require.Evidence{}).Team }), LayerRequester, "apply.allowed_teams names teams on the forge for",
+		out.addForStacks(r.Members.matchingKeys(func(m *Member) bool { return m.Requires.Unmet(require.Evidence{}).Team }), LayerRequester, "apply.allowed_teams names teams on the forge for",
 			"comment `assize apply` on the merged pull request, or "+catchUpHint)
 		if r.NeedsFourEyes() && len(r.serverApprovers(requester)) == 0 {
 			out = append(out, problem.Notice{What: LayerRequester, Message: "apply.four_eyes needs the approval of another user"}.WithAction(r.approveAction()))
@@ -99,7 +99,7 @@ func (r *Rollout) pushReviewRefusals(people require.People, requester *PushReque
 	}
 	for i := range out {
 		out[i] = out[i].WithAction(r.approveAction())
-		if r.combineRequirements(nil).CodeOwner { // users of the server own no code
+		if r.Members.combineRequirements(nil).CodeOwner { // users of the server own no code
 			out[i] = out[i].WithHint(catchUpHint)
 		}
 	}
@@ -109,7 +109,7 @@ func (r *Rollout) pushReviewRefusals(people require.People, requester *PushReque
 // pushStatusRefusals applies require_checks and require_mergeable, which only a pull request can meet.
 func (r *Rollout) pushStatusRefusals(status *forge.MergeStatus) (out refusals) {
 	if status == nil {
-		out.addForStacks(r.listNeedingStatus(), LayerReview,
+		out.addForStacks(r.Members.listNeedingStatus(), LayerReview,
 			"no pull request shows the required checks and branch protection of", catchUpHint)
 		return out
 	}
@@ -121,8 +121,8 @@ func (r *Rollout) pushStatusRefusals(status *forge.MergeStatus) (out refusals) {
 }
 
 // listNeedingStatus returns the keys of the stacks whose requirements only a pull request can meet.
-func (r *Rollout) listNeedingStatus() []string {
-	return r.matchingKeys(func(m *Member) bool { return m.Requires.Unmet(require.Evidence{}).NoStatus })
+func (members Members) listNeedingStatus() []string {
+	return members.matchingKeys(func(m *Member) bool { return m.Requires.Unmet(require.Evidence{}).NoStatus })
 }
 
 // serverApprovers omits the requester: the author of a push is unknown, so one person more than

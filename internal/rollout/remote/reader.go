@@ -11,11 +11,11 @@ import (
 
 // IsUnchangedReader reports whether a stack is planned only because it depends on another, and neither it nor an
 // output that it reads has changes. If its plan after that apply has some, it is locked then.
-func (r *Rollout) IsUnchangedReader(m *Member) bool {
+func (members Members) IsUnchangedReader(m *Member) bool {
 	if len(m.Reasons) == 0 || m.HasEditedInput() || !m.Is(api.StackUnchanged) {
 		return false
 	}
-	return len(r.previewedUpstreams(m)) == 0
+	return len(members.previewedUpstreams(m)) == 0
 }
 
 // ListSettledReaders returns the unchanged readers once nothing is left to apply. Other changes to them are then
@@ -24,7 +24,7 @@ func (r *Rollout) ListSettledReaders() []*Member {
 	if r.Busy() || len(r.Unfinished()) > 0 {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(r.Members), func(m *Member) bool { return !r.IsUnchangedReader(m) })
+	return slices.DeleteFunc(slices.Clone(r.Members), func(m *Member) bool { return !r.Members.IsUnchangedReader(m) })
 }
 
 // HasEditedInput reports whether a stack is selected for more than its dependencies.

@@ -52,7 +52,7 @@ func (r *Rollout) awaitsComment(m *Member) bool {
 }
 
 // Held returns the keys of the stacks that [Rollout.Holds] reports.
-func (r *Rollout) Held() []string { return r.matchingKeys(r.Holds) }
+func (r *Rollout) Held() []string { return r.Members.matchingKeys(r.Holds) }
 
 // onlyWaits reports whether no plan is running, and some wait for a person.
 func (r *Rollout) onlyWaits() bool {
@@ -85,8 +85,8 @@ func (r *Rollout) NeedsMergeStatus() bool { return r.statusRequirements(nil).Nee
 
 // combineRequirements returns the strictest requirements of the selected stacks, or of all for nil.
 // It leaves out the code owners, whose lists grow with the rollout.
-func (r *Rollout) combineRequirements(selected []string) (all require.Set) {
-	for _, m := range r.Members {
+func (members Members) combineRequirements(selected []string) (all require.Set) {
+	for _, m := range members {
 		if m.selectedBy(selected) {
 			all = all.Strictest(m.Requires)
 			all.Owners = nil
@@ -98,7 +98,7 @@ func (r *Rollout) combineRequirements(selected []string) (all require.Set) {
 // statusRequirements leaves out branch protection for a pull request with on_merge. The forge enforces its
 // rules before that apply, and [Rollout.BypassRefusals] checks that it has.
 func (r *Rollout) statusRequirements(selected []string) require.Set {
-	all := r.combineRequirements(selected)
+	all := r.Members.combineRequirements(selected)
 	if r.Rules.OnMerge && r.Kind != v1.RolloutPush {
 		all.Mergeable = false
 	}
@@ -175,9 +175,9 @@ func (r *Rollout) unmetNamedChecks(selected []string) (failed, missing unmetChec
 
 // ChecksWait returns how long an apply of the selected stacks may wait instead of being refused:
 // their longest apply.wait_for_checks if only unfinished checks refuse it, and otherwise 0.
-func (r *Rollout) ChecksWait(selected []string, refusals []problem.Notice) time.Duration {
+func (members Members) ChecksWait(selected []string, refusals []problem.Notice) time.Duration {
 	if len(refusals) != 1 || refusals[0].Code != ChecksPending {
 		return 0
 	}
-	return r.combineRequirements(selected).ChecksWait
+	return members.combineRequirements(selected).ChecksWait
 }

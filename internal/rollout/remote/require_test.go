@@ -169,7 +169,7 @@ func TestChecksWait(t *testing.T) {
 		{name: "another refusal", refusals: []problem.Notice{{Code: ApprovalsMissing}}},
 		{name: "both", refusals: []problem.Notice{{Code: ChecksPending}, {Code: ApprovalsMissing}}},
 	} {
-		if got := r.ChecksWait([]string{"dev"}, tc.refusals); got != tc.want {
+		if got := r.Members.ChecksWait([]string{"dev"}, tc.refusals); got != tc.want {
 			t.Errorf("%s: got %s, want %s", tc.name, got, tc.want)
 		}
 	}

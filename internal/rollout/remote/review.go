@@ -41,7 +41,7 @@ func (r *Rollout) RequesterRefusals(people require.People, login string, selecte
 	default:
 		out = append(out, r.operationRefusals(login, selected)...)
 	}
-	out.addForStacks(r.matchingKeys(func(m *Member) bool {
+	out.addForStacks(r.Members.matchingKeys(func(m *Member) bool {
 		return slices.Contains(selected, m.Key) && m.Requires.Unmet(require.Evidence{People: people, Requester: login}).Team
 	}), LayerRequester, login+" is not in apply.allowed_teams of", "ask a member of those teams to apply")
 	return out
@@ -74,8 +74,8 @@ func (a Approvers) filter(keep func(login string) bool) Approvers {
 }
 
 // HasApproval reports whether each selected stack has an approver. Without any, the head needs one.
-func (r *Rollout) HasApproval(a Approvers, selected []string) bool {
-	keys := r.matchingKeys(func(m *Member) bool { return m.selectedBy(selected) })
+func (members Members) HasApproval(a Approvers, selected []string) bool {
+	keys := members.matchingKeys(func(m *Member) bool { return m.selectedBy(selected) })
 	if len(keys) == 0 {
 		return len(a.OfHead) > 0
 	}
@@ -124,7 +124,7 @@ func (r *Rollout) ReviewRefusals(people require.People, approvers Approvers, sel
 	}
 
 	var out refusals
-	elsewhere := r.matchingKeys(func(m *Member) bool { return m.selectedBy(selected) && m.AppliedFrom != r.EnvBranch.Name })
+	elsewhere := r.Members.matchingKeys(func(m *Member) bool { return m.selectedBy(selected) && m.AppliedFrom != r.EnvBranch.Name })
 	out.addForStacks(elsewhere, LayerReview, "another branch applies", "open a pull request into the branch that assize.yaml lists for them")
 	return slices.Concat(out, r.approvalRefusals(approvers, unmet, selected), r.ownerRefusals(unmet))
 }
@@ -148,14 +148,14 @@ func (r *Rollout) ownerRefusals(unmet shortfalls) (out refusals) {
 		correctLine += ", then " + catchUpHint
 	}
 	for _, line := range rollout.Union(lines, nil) {
-		covered := r.matchingKeys(func(m *Member) bool { return unmet[m].InvalidLine == line })
+		covered := r.Members.matchingKeys(func(m *Member) bool { return unmet[m].InvalidLine == line })
 		out.addForStacks(covered, LayerReview, line+" is invalid, so the owners are unknown for", correctLine)
 	}
 
-	unowned := r.matchingKeys(func(m *Member) bool { return unmet[m].NoOwner })
+	unowned := r.Members.matchingKeys(func(m *Member) bool { return unmet[m].NoOwner })
 	out.addForStacks(unowned, LayerReview, "no code owner is defined for", "add one to CODEOWNERS on the default branch")
 
-	unapproved := r.matchingKeys(func(m *Member) bool { return len(unmet[m].Owners) > 0 })
+	unapproved := r.Members.matchingKeys(func(m *Member) bool { return len(unmet[m].Owners) > 0 })
 	out.addForStacks(unapproved, LayerReview, "a code owner must approve", r.ownerReviewHint(joinOwners(missing)))
 	return out
 }

@@ -239,7 +239,7 @@ func TestApprovalsCountByStack(t *testing.T) {
 			r.Members = nil
 		}
 		expectRefusal(t, tc.name, r.ReviewRefusals(staff{}, tc.approvers, tc.selected), tc.want)
-		if got := r.HasApproval(tc.approvers, tc.selected); got != (tc.want == "") {
+		if got := r.Members.HasApproval(tc.approvers, tc.selected); got != (tc.want == "") {
 			t.Errorf("%s: HasApproval is %t", tc.name, got)
 		}
 	}

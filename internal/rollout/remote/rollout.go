@@ -20,12 +20,12 @@ import (
 // A Rollout is a rollout on a server (docs/guides/pull-requests.md).
 type Rollout struct {
 	v1.Rollout
-	Members []*Member `json:"members"`          // by wave and key; they replace Stacks
-	Head    string    `json:"head"`             // of the pull request; after a merge, Commit can differ
-	Branch  string    `json:"branch,omitempty"` // that Commit was read from
-	Tip     string    `json:"tip"`              // of the default branch when it was last compared
-	Archive string    `json:"archive"`          // digest
-	Rules   Rules     `json:"rules"`
+	Members Members `json:"members"`          // by wave and key; they replace Stacks
+	Head    string  `json:"head"`             // of the pull request; after a merge, Commit can differ
+	Branch  string  `json:"branch,omitempty"` // that Commit was read from
+	Tip     string  `json:"tip"`              // of the default branch when it was last compared
+	Archive string  `json:"archive"`          // digest
+	Rules   Rules   `json:"rules"`
 
 	// For checks.
 	BaseArchive string             `json:"base_archive,omitempty"` // digest of [run.FileBase]
@@ -280,20 +280,29 @@ func withoutImportIDs(o *api.Operation) *api.Operation {
 	return &shown
 }
 
-// Member returns the stack with a key, or nil.
-func (r *Rollout) Member(key string) *Member {
-	if i := slices.IndexFunc(r.Members, func(m *Member) bool { return m.Key == key }); i >= 0 {
-		return r.Members[i]
+// Member is short for [Members.Find].
+func (r *Rollout) Member(key string) *Member { return r.Members.Find(key) }
+
+// Keys is short for [Members.Keys].
+func (r *Rollout) Keys(statuses ...api.StackStatus) []string { return r.Members.Keys(statuses...) }
+
+// Members are the stacks of a rollout. Their methods need nothing else of it.
+type Members []*Member
+
+// Find returns the stack with a key, or nil.
+func (members Members) Find(key string) *Member {
+	if i := slices.IndexFunc(members, func(m *Member) bool { return m.Key == key }); i >= 0 {
+		return members[i]
 	}
 	return nil
 }
 
 // Keys returns the keys of the stacks with one of the statuses, or of all stacks.
-func (r *Rollout) Keys(statuses ...api.StackStatus) []string {
-	return r.matchingKeys(func(m *Member) bool { return len(statuses) == 0 || m.Is(statuses...) })
+func (members Members) Keys(statuses ...api.StackStatus) []string {
+	return members.matchingKeys(func(m *Member) bool { return len(statuses) == 0 || m.Is(statuses...) })
 }
 
-func (r *Rollout) matchingKeys(match func(*Member) bool) []string { return keysOf(r.Members, match) }
+func (members Members) matchingKeys(match func(*Member) bool) []string { return keysOf(members, match) }
 
 func keysOf(members []*Member, match func(*Member) bool) []string {
 	keys := []string{}

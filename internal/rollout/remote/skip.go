@@ -14,31 +14,31 @@ import (
 func (m *Member) IsSkipped() bool { return m.Skip != nil }
 
 // SkippedKeys returns the keys of those stacks.
-func (r *Rollout) SkippedKeys() []string { return r.matchingKeys((*Member).IsSkipped) }
+func (members Members) SkippedKeys() []string { return members.matchingKeys((*Member).IsSkipped) }
 
 // ApplicableKeys returns the keys that an apply can select.
-func (r *Rollout) ApplicableKeys() []string {
-	return r.matchingKeys(func(m *Member) bool { return !m.Linked && !m.IsSkipped() })
+func (members Members) ApplicableKeys() []string {
+	return members.matchingKeys(func(m *Member) bool { return !m.Linked && !m.IsSkipped() })
 }
 
-// activeKeys is [Rollout.Keys] without the skipped stacks.
-func (r *Rollout) activeKeys(statuses ...api.StackStatus) []string {
-	return r.matchingKeys(func(m *Member) bool { return m.Is(statuses...) && !m.IsSkipped() })
+// activeKeys is [Members.Keys] without the skipped stacks.
+func (members Members) activeKeys(statuses ...api.StackStatus) []string {
+	return members.matchingKeys(func(m *Member) bool { return m.Is(statuses...) && !m.IsSkipped() })
 }
 
 // WithDependents returns keys and the stacks that cannot be applied without them.
-func (r *Rollout) WithDependents(keys []string) []string {
+func (members Members) WithDependents(keys []string) []string {
 	reached := map[string]bool{}
-	return r.matchingKeys(func(m *Member) bool {
+	return members.matchingKeys(func(m *Member) bool {
 		reached[m.Key] = slices.Contains(keys, m.Key) || slices.ContainsFunc(m.After, func(key string) bool { return reached[key] })
 		return reached[m.Key]
 	})
 }
 
 // SetSkips skips the stacks that have an entry, and their dependents.
-func (r *Rollout) SetSkips(skips map[string]v1.StackSkip) {
+func (members Members) SetSkips(skips map[string]v1.StackSkip) {
 	marked := map[string]v1.StackSkip{}
-	for _, m := range r.ownMembers() {
+	for _, m := range members.ownMembers() {
 		skip, found := skips[m.Key]
 		for _, key := range m.After {
 			if inherited, ok := marked[key]; ok && !found {
@@ -57,9 +57,9 @@ func (r *Rollout) SetSkips(skips map[string]v1.StackSkip) {
 }
 
 // SkipRefusals returns the reasons why stacks cannot wait until after the merge.
-func (r *Rollout) SkipRefusals(keys []string, hint string) []problem.Notice {
+func (members Members) SkipRefusals(keys []string, hint string) []problem.Notice {
 	var out refusals
-	out.addForStacks(r.matchingKeys(func(m *Member) bool {
+	out.addForStacks(members.matchingKeys(func(m *Member) bool {
 		special := m.Operation != nil || m.MovedFrom != ""
 		unknown := m.Unreadable || m.Is(v1.StackUncertain)
 		return slices.Contains(keys, m.Key) && (special || unknown)
@@ -68,13 +68,13 @@ func (r *Rollout) SkipRefusals(keys []string, hint string) []problem.Notice {
 }
 
 // skipBlockers covers the stacks that have changed since they were skipped.
-func (r *Rollout) skipBlockers() []problem.Notice {
-	return r.SkipRefusals(r.SkippedKeys(), "to withdraw the skip, comment `assize reset`")
+func (members Members) skipBlockers() []problem.Notice {
+	return members.SkipRefusals(members.SkippedKeys(), "to withdraw the skip, comment `assize reset`")
 }
 
 // ResumeAdvice says how to apply the skipped stacks, if there are any.
-func (r *Rollout) ResumeAdvice() string {
-	if len(r.SkippedKeys()) == 0 {
+func (members Members) ResumeAdvice() string {
+	if len(members.SkippedKeys()) == 0 {
 		return ""
 	}
 	return "To apply the skipped stacks, comment `assize reset`, review their plans, then comment `assize apply`."

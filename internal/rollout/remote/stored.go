@@ -85,7 +85,7 @@ func (r *Rollout) Encode() ([]byte, error) {
 // decodeRequirements gives each stack the requirements that releases store once for the rollout.
 func (r *Rollout) decodeRequirements() {
 	root := r.Rules.Root
-	for _, m := range r.ownMembers() {
+	for _, m := range r.Members.ownMembers() {
 		m.Requires.CodeOwner = m.Requires.CodeOwner || root.CodeOwner
 		m.Requires.FourEyes = m.Requires.FourEyes || root.FourEyes
 		if m.lacksCount {

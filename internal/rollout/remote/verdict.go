@@ -102,31 +102,31 @@ func (r *Rollout) failureVerdict() (verdict, next string) {
 		retry = "Open a pull request with a fix, or " + plan + " to try again."
 	}
 
-	switch denied := r.activeKeys(api.StackRefused); {
+	switch denied := r.Members.activeKeys(api.StackRefused); {
 	case r.Error != "" && r.Kind == v1.RolloutPush:
 		return "Not planned", retry
 	case len(r.Diagnostics) > 0:
 		return "Not planned", "Push a fix for the errors below."
 	case r.Error != "":
 		return "Not planned", "Resolve the blockers below."
-	case len(r.activeKeys(v1.StackUncertain)) > 0:
+	case len(r.Members.activeKeys(v1.StackUncertain)) > 0:
 		return "An apply was interrupted", "Run `assize run recover` for it, then " + plan + "."
-	case len(denied) > 0 && len(denied) == len(r.matchingKeys(func(m *Member) bool { return m.Is(api.StackRefused) && m.OnlyChecks })):
-		return "Checks deny " + countStacks(denied), retry + r.linkedOverrideAdvice() + r.namedApplyAdvice()
+	case len(denied) > 0 && len(denied) == len(r.Members.matchingKeys(func(m *Member) bool { return m.Is(api.StackRefused) && m.OnlyChecks })):
+		return "Checks deny " + countStacks(denied), retry + r.Members.linkedOverrideAdvice() + r.namedApplyAdvice()
 	case len(denied) > 0:
-		return "Policy denies " + countStacks(denied), retry + r.linkedOverrideAdvice() + r.namedApplyAdvice()
+		return "Policy denies " + countStacks(denied), retry + r.Members.linkedOverrideAdvice() + r.namedApplyAdvice()
 	case r.breaksPolicies():
 		return "The changed policies fail", retry
-	case r.failedAfterApplying():
+	case r.Members.failedAfterApplying():
 		return "Applied " + countStacks(r.Keys(api.StackApplied, api.StackFailed)) + ", but a later step failed", "Follow the hint in the error. Then " + plan + " to continue."
 	}
-	return countStacks(r.activeKeys(api.StackFailed)) + " failed", retry + r.staleLockAdvice() + r.namedApplyAdvice()
+	return countStacks(r.Members.activeKeys(api.StackFailed)) + " failed", retry + r.staleLockAdvice() + r.namedApplyAdvice()
 }
 
 // failedAfterApplying reports whether stacks have failed, but only after a complete apply, as in a post-apply hook.
-func (r *Rollout) failedAfterApplying() bool {
-	applied := r.matchingKeys(func(m *Member) bool { return m.Is(api.StackFailed) && m.Apply != nil && m.Apply.Complete })
-	return len(applied) > 0 && len(applied) == len(r.activeKeys(api.StackFailed))
+func (members Members) failedAfterApplying() bool {
+	applied := members.matchingKeys(func(m *Member) bool { return m.Is(api.StackFailed) && m.Apply != nil && m.Apply.Complete })
+	return len(applied) > 0 && len(applied) == len(members.activeKeys(api.StackFailed))
 }
 
 // onlyChecksBlock reports whether every mandatory result that did not pass is that of a check.
@@ -166,8 +166,8 @@ func (r *Rollout) namedApplyAdvice() string {
 }
 
 // deferralAdvice explains that more than one apply is needed.
-func (r *Rollout) deferralAdvice() string {
-	deferred := r.activeKeys(api.StackDeferred)
+func (members Members) deferralAdvice() string {
+	deferred := members.activeKeys(api.StackDeferred)
 	if len(deferred) == 0 {
 		return ""
 	}
@@ -192,7 +192,7 @@ func (r *Rollout) outdatedVerdict(apply string) (verdict, next string) {
 
 // applyVerdict is for a rollout with stacks left to apply.
 func (r *Rollout) applyVerdict() (verdict, next string) {
-	apply := r.listCommands().apply + "." + r.deferralAdvice() + r.undoAdvice()
+	apply := r.listCommands().apply + "." + r.Members.deferralAdvice() + r.Members.undoAdvice()
 	todo := countStacks(r.Unapplied())
 	next = "Review the plans, then " + apply
 	if len(r.Blockers) > 0 {
@@ -204,7 +204,7 @@ func (r *Rollout) applyVerdict() (verdict, next string) {
 		next = "Declare the move as the warning says, and push. Only to destroy the objects and create new ones, " + strings.ToLower(next[:1]) + next[1:]
 	}
 
-	switch stopped := r.matchingKeys(func(m *Member) bool { return m.Difference != "" && m.Is(api.StackPlanned) && !m.IsSkipped() }); {
+	switch stopped := r.Members.matchingKeys(func(m *Member) bool { return m.Difference != "" && m.Is(api.StackPlanned) && !m.IsSkipped() }); {
 	case len(stopped) > 0 && r.Member(stopped[0]).WasDeferred:
 		return "Stopped: a deferred stack needs a review", "Review its plan, then " + apply
 	case len(stopped) > 0:
@@ -241,10 +241,10 @@ func (r *Rollout) finishedVerdict() (verdict, next string) {
 		return "Repairs the default branch", r.mergeAdvice()
 	case len(r.Members) == 0:
 		return "No stacks to plan", ""
-	case len(r.SkippedKeys()) > 0:
+	case len(r.Members.SkippedKeys()) > 0:
 		return "Nothing to apply", r.mergeAdvice()
 	}
-	return cmp.Or(r.linkedVerdict(), "No changes"), r.mergeAdvice()
+	return cmp.Or(r.Members.linkedVerdict(), "No changes"), r.mergeAdvice()
 }
 
 func (r *Rollout) mergeAdvice() string {
@@ -253,7 +253,7 @@ func (r *Rollout) mergeAdvice() string {
 	case r.Kind != v1.RolloutPullRequest || r.Stale || tooLate:
 		return ""
 	case r.isMerged():
-		return r.ResumeAdvice()
+		return r.Members.ResumeAdvice()
 	case r.Rules.OnMerge || r.Rules.AutoMerge == "" || r.Status != v1.RolloutApplied:
 		if len(r.ChangesRequestedBy) > 0 {
 			return "Read the request for changes before you merge."
@@ -270,9 +270,9 @@ func (r *Rollout) mergeAdvice() string {
 }
 
 // undoAdvice names the pull requests whose unmerged changes an apply would undo.
-func (r *Rollout) undoAdvice() string {
+func (members Members) undoAdvice() string {
 	var names []string
-	for _, m := range r.Members {
+	for _, m := range members {
 		for _, number := range m.Undoes {
 			if m.HasPlan() {
 				names = rollout.Union(names, []string{HolderName(number)})
@@ -287,7 +287,7 @@ func (r *Rollout) undoAdvice() string {
 
 // describeEarlierApplies counts the stacks that have no changes because the pull request has applied them.
 func (r *Rollout) describeEarlierApplies() string {
-	earlier := r.matchingKeys(func(m *Member) bool { return m.Is(api.StackUnchanged) && slices.Contains(r.AppliedBefore, m.Key) })
+	earlier := r.Members.matchingKeys(func(m *Member) bool { return m.Is(api.StackUnchanged) && slices.Contains(r.AppliedBefore, m.Key) })
 	if len(earlier) == 0 {
 		return ""
 	}

@@ -43,8 +43,8 @@ func (r *Rollout) listWaits() (waits []problem.Notice) {
 }
 
 // Waits reports whether one of the stacks waits for something outside the rollout. A queue for a sandbox moves by itself.
-func (r *Rollout) Waits() bool {
-	return slices.ContainsFunc(r.Members, func(m *Member) bool {
+func (members Members) Waits() bool {
+	return slices.ContainsFunc(members, func(m *Member) bool {
 		blocked := m.Wait != nil && m.Wait.Code != SandboxesBusy
 		return blocked || m.Waiting != "" || m.LockedBy > 0
 	})

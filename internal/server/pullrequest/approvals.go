@@ -17,7 +17,7 @@ func (p *pass) openLedger(ctx context.Context) error {
 	if !p.state.NeedsLedger() {
 		return nil
 	}
-	shown, err := p.readRolloutOrEmpty(ctx, p.state.Shown)
+	shown, err := p.subjects.readRolloutOrEmpty(ctx, p.state.Shown)
 	if err == nil {
 		p.state.OpenLedger(shown)
 	}
@@ -29,17 +29,17 @@ func (p *pass) recordReviews(ctx context.Context) (listed, decisions []forge.Rev
 	if listed, err = p.client.Reviews(ctx, p.state.PullRequest.Number); err != nil {
 		return nil, nil, err
 	}
-	decisions = p.state.TrackReviews(listed)
-	p.state.ObserveReviews(decisions, p.newPeople(ctx))
+	decisions = p.state.Reviews().TrackReviews(listed)
+	p.state.Reviews().ObserveReviews(decisions, p.newPeople(ctx))
 	return listed, decisions, nil
 }
 
 // recordMerge reads the last reviews of a pull request that ends with its merge, because its base branch needs them.
 func (p *pass) recordMerge(ctx context.Context) (err error) {
-	if err := p.completeRenames(ctx); err != nil {
+	if err := p.stacks.completeRenames(ctx); err != nil {
 		return err
 	}
-	p.state.ObserveMerge()
+	p.state.Refresh().ObserveMerge()
 	p.state.ObserveRenames()
 	if p.state.HasEnded() {
 		_, _, err = p.recordReviews(ctx)
@@ -50,8 +50,8 @@ func (p *pass) recordMerge(ctx context.Context) (err error) {
 // compareApprovedPlans finds out which of the approved plans show all changes of the current ones.
 func (p *pass) compareApprovedPlans(ctx context.Context) error {
 	for _, m := range p.state.Rollout.Members {
-		for _, earlier := range p.state.ListUncompared(m) {
-			within, err := p.isPlanWithin(ctx, earlier, m.Run, run.CompareWithApproved)
+		for _, earlier := range p.state.Reviews().ListUncompared(m) {
+			within, err := p.plans.isPlanWithin(ctx, earlier, m.Run, run.CompareWithApproved)
 			if err != nil {
 				return err
 			}
@@ -92,12 +92,12 @@ func (p *pass) findCommitOfRun(ctx context.Context, id string) (string, error) {
 
 // compareApprovedCode finds the stacks that no push has changed since an approval.
 func (p *pass) compareApprovedCode(ctx context.Context, reviews []forge.Review) error {
-	for _, head := range p.state.ListApprovedHeads(reviews) {
+	for _, head := range p.state.Reviews().ListApprovedHeads(reviews) {
 		change, _ := p.compareWithHead(ctx, head) // after a force push, this replica may lack the commit
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		p.state.ObserveCode(head, change)
+		p.state.Reviews().ObserveCode(head, change)
 	}
 	return nil
 }

@@ -14,7 +14,7 @@ import (
 
 // readBaseBranch reads what the pull request's base branch has pending.
 func (p *pass) readBaseBranch(ctx context.Context, forApply bool) error {
-	branch, err := p.readRecord(ctx, flow.PushSubject(p.state.EnvBranch.Name))
+	branch, err := p.subjects.readRecord(ctx, flow.PushSubject(p.state.EnvBranch.Name))
 	if err == nil && forApply && branch.Push.Scanned != p.state.PushedTip() {
 		err = p.readNewCommits(ctx, branch)
 	}
@@ -26,12 +26,12 @@ func (p *pass) readBaseBranch(ctx context.Context, forApply bool) error {
 	if err != nil {
 		return err
 	}
-	others, err := p.decodePullRequests(slices.DeleteFunc(subjects, func(s postgres.PullRequestSubject) bool { return !s.Merged && !forApply }))
+	others, err := p.subjects.decodePullRequests(slices.DeleteFunc(subjects, func(s postgres.PullRequestSubject) bool { return !s.Merged && !forApply }))
 	if err == nil && forApply {
 		err = p.findUnreadRename(ctx, others)
 	}
 	if err == nil {
-		p.state.ObserveBaseBranch(branch, slices.DeleteFunc(others, func(c flow.Contributor) bool { return !c.PullRequest.Merged }))
+		p.state.Refresh().ObserveBaseBranch(branch, slices.DeleteFunc(others, func(c flow.Contributor) bool { return !c.PullRequest.Merged }))
 	}
 	return err
 }
@@ -54,19 +54,9 @@ func (p *pass) findUnreadRename(ctx context.Context, others []flow.Contributor) 
 	return nil
 }
 
-// readRecord returns another subject's record, which may be empty.
-func (p *pass) readRecord(ctx context.Context, subject string) (*flow.Record, error) {
-	record := &flow.Record{}
-	stored, err := p.Store.SubjectRecords(ctx, p.state.Repository.ID, subject)
-	if err == nil && len(stored) > 0 {
-		err = p.Store.DecodeRecord(stored[0], record)
-	}
-	return record, err
-}
-
 // readNewCommits makes up for a branch's subject that lags behind, as after a lost webhook.
 func (p *pass) readNewCommits(ctx context.Context, branch *flow.Record) error {
-	repository, err := p.readRecord(ctx, "")
+	repository, err := p.subjects.readRecord(ctx, "")
 	if err != nil {
 		return err
 	}

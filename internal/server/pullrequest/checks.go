@@ -12,24 +12,24 @@ import (
 )
 
 // publishChecks writes the checks that have changed, as the commit's other pull requests allow.
-func (p *pass) publishChecks(ctx context.Context) (err error) {
-	checks := p.state.ListChecks()
+func (p *publisher) publishChecks(ctx context.Context) (err error) {
+	checks := p.state.Publisher().ListChecks()
 	if checks == nil {
 		return nil
 	}
 	var siblings []remote.Sibling
 	var yield bool
-	if slices.ContainsFunc(checks, p.state.DependsOnSiblings) {
+	if slices.ContainsFunc(checks, p.state.Publisher().DependsOnSiblings) {
 		if siblings, yield, err = p.readSiblings(ctx); yield {
 			return nil
 		} else if err != nil { // only a pass can do harm
-			checks = slices.DeleteFunc(checks, p.state.DependsOnSiblings)
+			checks = slices.DeleteFunc(checks, p.state.Publisher().DependsOnSiblings)
 		}
 	}
 
-	for _, c := range p.state.DecideChecks(checks, siblings) {
+	for _, c := range p.state.Publisher().DecideChecks(checks, siblings) {
 		if failed := p.setCheck(ctx, p.state.Rollout.Head, c); failed != nil {
-			p.state.ObserveUnwrittenCheck(c)
+			p.state.Publisher().ObserveUnwrittenCheck(c)
 			err = cmp.Or(err, failed)
 		}
 	}
@@ -38,7 +38,7 @@ func (p *pass) publishChecks(ctx context.Context) (err error) {
 
 // readSiblings asks the forge, because the server may not have heard of a new pull request yet.
 // yield is as in [remote.SelectSiblings].
-func (p *pass) readSiblings(ctx context.Context) (siblings []remote.Sibling, yield bool, err error) {
+func (p *publisher) readSiblings(ctx context.Context) (siblings []remote.Sibling, yield bool, err error) {
 	open, err := p.client.OpenPullRequests(ctx)
 	if err != nil {
 		return nil, false, err
@@ -55,8 +55,8 @@ func (p *pass) readSiblings(ctx context.Context) (siblings []remote.Sibling, yie
 }
 
 // readCurrentRollout returns the rollout for an open pull request's head and base, or nil.
-func (p *pass) readCurrentRollout(ctx context.Context, pr forge.PullRequest) (*remote.Rollout, error) {
-	all, err := p.readPullRequests(ctx, nil)
+func (p *publisher) readCurrentRollout(ctx context.Context, pr forge.PullRequest) (*remote.Rollout, error) {
+	all, err := p.subjects.readPullRequests(ctx, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -64,7 +64,7 @@ func (p *pass) readCurrentRollout(ctx context.Context, pr forge.PullRequest) (*r
 		if stored.PullRequest.Number != pr.Number || stored.PullRequest.Base != pr.Base {
 			continue
 		}
-		if r, err := p.readRolloutOrEmpty(ctx, stored.RolloutID); err != nil || r.Head == pr.Head {
+		if r, err := p.subjects.readRolloutOrEmpty(ctx, stored.RolloutID); err != nil || r.Head == pr.Head {
 			return r, err
 		}
 	}
@@ -73,11 +73,11 @@ func (p *pass) readCurrentRollout(ctx context.Context, pr forge.PullRequest) (*r
 
 // resetInheritedChecks makes the checks pending when a pull request is opened, reopened, retargeted or
 // pushed onto a commit that already has some. It precedes the scan, which takes time and can fail.
-func (p *pass) resetInheritedChecks(ctx context.Context, pr forge.PullRequest) error {
+func (p *publisher) resetInheritedChecks(ctx context.Context, pr forge.PullRequest) error {
 	if err := p.announceReset(ctx, pr.Number); err != nil { // by a pass that was interrupted
 		return err
 	}
-	if !p.state.MayInheritChecks(pr) {
+	if !p.state.Publisher().MayInheritChecks(pr) {
 		return nil
 	}
 	names, err := p.Store.CommitCheckNames(ctx, p.state.Repository.ID, pr.Head)
@@ -85,7 +85,7 @@ func (p *pass) resetInheritedChecks(ctx context.Context, pr forge.PullRequest) e
 		return err
 	}
 
-	pending := p.state.ResetChecks(pr, names)
+	pending := p.state.Publisher().ResetChecks(pr, names)
 	if err := p.saveSubject(ctx); err != nil {
 		return err
 	}
@@ -97,7 +97,7 @@ func (p *pass) resetInheritedChecks(ctx context.Context, pr forge.PullRequest) e
 	return p.announceReset(ctx, pr.Number)
 }
 
-func (p *pass) announceReset(ctx context.Context, own int) error {
+func (p *publisher) announceReset(ctx context.Context, own int) error {
 	if p.state.Published.Reset == "" {
 		return nil
 	}
@@ -110,11 +110,11 @@ func (p *pass) announceReset(ctx context.Context, own int) error {
 
 // announceResults has the siblings write their checks again once this pull request's results have
 // changed, or it has left their commit. That also corrects a write that raced with its own.
-func (p *pass) announceResults(ctx context.Context) error {
+func (p *publisher) announceResults(ctx context.Context) error {
 	r := p.state.Rollout
 	pr := p.state.PullRequest
 	s := &p.state.Published
-	results := p.state.ResultsDigest()
+	results := p.state.Publisher().ResultsDigest()
 	if results == s.Announced {
 		return nil
 	}
@@ -126,7 +126,7 @@ func (p *pass) announceResults(ctx context.Context) error {
 	return nil
 }
 
-func (p *pass) wakeSiblings(ctx context.Context, own int, heads ...string) error {
+func (p *publisher) wakeSiblings(ctx context.Context, own int, heads ...string) error {
 	known, err := p.Store.KnownPullRequests(ctx, p.state.Repository.ID)
 	if err != nil {
 		return err
@@ -142,7 +142,7 @@ func (p *pass) wakeSiblings(ctx context.Context, own int, heads ...string) error
 	return nil
 }
 
-func (p *pass) setCheck(ctx context.Context, commit string, c forge.Check) error {
+func (p *publisher) setCheck(ctx context.Context, commit string, c forge.Check) error {
 	if p.state.Repository.PlanOnly {
 		var write bool
 		if c, write = flow.ReplaceInTrial(c); !write {

@@ -53,7 +53,7 @@ func (p *pass) reconcileLinks(ctx context.Context) (err error) {
 	}
 
 	unpublished := f.PublishPushes(ctx, func(commit string, c forge.Check) error {
-		if err := p.setCheck(ctx, commit, c); p.worthRetrying(err) {
+		if err := p.publisher.setCheck(ctx, commit, c); p.publisher.worthRetrying(err) {
 			return err
 		}
 		return nil

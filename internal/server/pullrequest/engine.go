@@ -119,7 +119,7 @@ func (e *Engine) Reconcile(ctx context.Context, s postgres.Subject) (next time.D
 		defer stop()
 		err = errors.Join(err, e.Store.QueueSubject(late, s.Repository, s.Name, remote.Command{Verb: flow.VerbRewrite}))
 		if p.state.Rollout != nil && p.state.Kind == v1.RolloutPullRequest {
-			err = errors.Join(err, p.wakeSiblings(late, p.state.PullRequest.Number, p.state.Rollout.Head))
+			err = errors.Join(err, p.publisher.wakeSiblings(late, p.state.PullRequest.Number, p.state.Rollout.Head))
 		}
 	}
 	if !errors.Is(context.Cause(ctx), context.Canceled) {

@@ -10,12 +10,12 @@ import (
 )
 
 // observeNamedChecks reads the head's named checks, without the passes that a changed plan has ended.
-func (p *pass) observeNamedChecks(ctx context.Context) (err error) {
+func (p *planReader) observeNamedChecks(ctx context.Context) (err error) {
 	r := p.state.Rollout
 	if r.Checks, err = p.Store.NamedChecks(ctx, r); err != nil {
 		return err
 	}
-	if !p.state.MayExpirePasses() {
+	if !p.state.Runs().MayExpirePasses() {
 		return nil
 	}
 	ended, err := p.expirePasses(ctx)
@@ -28,14 +28,14 @@ func (p *pass) observeNamedChecks(ctx context.Context) (err error) {
 
 // expirePasses deletes the passes of each stack whose plan exceeds the one that they were
 // reported for. It reports whether it deleted any.
-func (p *pass) expirePasses(ctx context.Context) (ended bool, err error) {
+func (p *planReader) expirePasses(ctx context.Context) (ended bool, err error) {
 	r := p.state.Rollout
 	passed, err := p.Store.PassedPlans(ctx, r)
 	if err != nil {
 		return false, err
 	}
 	for _, earlier := range passed {
-		later := p.state.FindLaterPlan(earlier.Key, earlier.Run)
+		later := p.state.Runs().FindLaterPlan(earlier.Key, earlier.Run)
 		if later == "" {
 			continue
 		}
@@ -55,13 +55,13 @@ func (p *pass) expirePasses(ctx context.Context) (ended bool, err error) {
 			return false, err
 		}
 		ended = true
-		p.state.ObserveExpiredPasses(earlier.Key)
+		p.state.Runs().ObserveExpiredPasses(earlier.Key)
 	}
 	return ended, nil
 }
 
 // isPlanWithin reports whether a run's plan has only changes that an earlier one had. An expired plan had none.
-func (p *pass) isPlanWithin(ctx context.Context, earlierRun, laterRun string, comparePlans run.Comparison) (bool, error) {
+func (p *planReader) isPlanWithin(ctx context.Context, earlierRun, laterRun string, comparePlans run.Comparison) (bool, error) {
 	release, err := p.Control.Heavy(ctx)
 	if err != nil {
 		return false, err

@@ -25,7 +25,7 @@ func (p *pass) observeSubject(ctx context.Context) error {
 	}
 	p.state.NoteStarter()
 	if p.state.Kind == v1.RolloutPullRequest {
-		p.state.CompleteOperations()
+		p.state.Dispatcher().CompleteOperations()
 	}
 	return nil
 }
@@ -33,7 +33,7 @@ func (p *pass) observeSubject(ctx context.Context) error {
 // observeRollout updates the rollout from the database: its runs, locks and named checks.
 func (p *pass) observeRollout(ctx context.Context) error {
 	r := p.state.Rollout
-	if err := p.readStacks(ctx); err != nil || r == nil || r.Retired() {
+	if err := p.stacks.readStacks(ctx); err != nil || r == nil || r.Retired() {
 		return err
 	}
 	runs, err := p.Store.RolloutRuns(ctx, r.ID)
@@ -42,38 +42,38 @@ func (p *pass) observeRollout(ctx context.Context) error {
 	}
 
 	applying := len(r.Keys(api.StackApplying)) > 0
-	if err := p.readRuns(ctx, p.state.SelectChangedRuns(runs)...); err != nil {
+	if err := p.readRuns(ctx, p.state.Runs().SelectChangedRuns(runs)...); err != nil {
 		return err
 	}
 	if applying { // an apply may have been granted since the stacks were read
-		if err := p.readStacks(ctx); err != nil {
+		if err := p.stacks.readStacks(ctx); err != nil {
 			return err
 		}
 	}
 
-	for _, read := range []func(context.Context) error{p.observeTies, p.observeNamedChecks, p.readTakeovers, p.observeQueue} {
+	for _, read := range []func(context.Context) error{p.plans.observeTies, p.plans.observeNamedChecks, p.stacks.readTakeovers, p.observeQueue} {
 		if err := read(ctx); err != nil {
 			return err
 		}
 	}
-	p.state.SettleRuns()
+	p.state.Runs().SettleRuns()
 	return nil
 }
 
 func (p *pass) readRuns(ctx context.Context, members ...*remote.Member) error {
 	if len(members) > 0 {
-		defer p.trimDiffs()
+		defer p.plans.trimDiffs()
 	}
 	for _, m := range members {
 		x, err := p.Control.Run(ctx, postgres.Server(), m.Run)
 		if err == nil && flow.HasNewPlan(m, &x.Remote) {
-			err = p.observePlan(ctx, m, x)
+			err = p.plans.observePlan(ctx, m, x)
 		}
 		if err != nil {
 			return err
 		}
 		p.readClock()
-		p.state.ObserveRun(m, &x.Remote, x.Now)
+		p.state.Runs().ObserveRun(m, &x.Remote, x.Now)
 	}
 	return nil
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/report/review"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/flow"
 	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/control"
@@ -23,6 +24,17 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/statemove"
 )
+
+// A planReader reads the plans and states of a rollout's stacks, and compares them with others.
+type planReader struct {
+	Store    Store
+	Control  Control
+	subjects *subjectReader
+	subject  *postgres.Subject
+	state    *flow.State
+
+	approved *remote.Rollout // read on demand
+}
 
 // Limits of what a rollout stores of its plans, apart from the diffs.
 const (
@@ -32,7 +44,7 @@ const (
 )
 
 // observePlan summarises a new plan and compares it with the reviewed one.
-func (p *pass) observePlan(ctx context.Context, m *remote.Member, x *postgres.Run) error {
+func (p *planReader) observePlan(ctx context.Context, m *remote.Member, x *postgres.Run) error {
 	release, err := p.Control.Heavy(ctx)
 	if err != nil {
 		return err
@@ -74,20 +86,20 @@ func (p *pass) observePlan(ctx context.Context, m *remote.Member, x *postgres.Ru
 	if err != nil {
 		return err
 	}
-	comparison := p.state.SelectComparison(m, &x.Remote, approved)
+	comparison := p.state.Reviews().SelectComparison(m, &x.Remote, approved)
 	if comparison == nil {
 		return nil
 	}
 	reason, changes, err := p.compareWithReviewed(ctx, m, comparison.Run, planned, comparison.Edited)
 	if err == nil {
-		p.state.ObserveComparison(m, approved, reason, changes)
+		p.state.Reviews().ObserveComparison(m, approved, reason, changes)
 	}
 	return err
 }
 
 // inheritOverrides updates x if an overridden plan of its stack had the same changes.
-func (p *pass) inheritOverrides(ctx context.Context, m *remote.Member, x *postgres.Run, planned control.ForgePlan, verdicts []api.Verdict) error {
-	id := p.state.SelectOverriddenRun(m, &x.Remote)
+func (p *planReader) inheritOverrides(ctx context.Context, m *remote.Member, x *postgres.Run, planned control.ForgePlan, verdicts []api.Verdict) error {
+	id := p.state.Dispatcher().SelectOverriddenRun(m, &x.Remote)
 	if id == "" {
 		return nil
 	}
@@ -100,22 +112,22 @@ func (p *pass) inheritOverrides(ctx context.Context, m *remote.Member, x *postgr
 		return err
 	}
 
-	return p.Store.ChangeRolloutRun(ctx, p.subject, postgres.Server(), m.Stack, m.Run, func(stored *postgres.Run, by run.Actor) {
+	return p.Store.ChangeRolloutRun(ctx, *p.subject, postgres.Server(), m.Stack, m.Run, func(stored *postgres.Run, by run.Actor) {
 		stored.InheritOverrides(by, stored.Now, &earlier.Remote, verdicts)
 		x.Remote = stored.Remote
 	})
 }
 
 // readApproved returns the last approved rollout, which is empty if there is none.
-func (p *pass) readApproved(ctx context.Context) (_ *remote.Rollout, err error) {
+func (p *planReader) readApproved(ctx context.Context) (_ *remote.Rollout, err error) {
 	if p.approved == nil || p.approved.ID != p.state.Approved {
-		p.approved, err = p.readRolloutOrEmpty(ctx, p.state.Approved)
+		p.approved, err = p.subjects.readRolloutOrEmpty(ctx, p.state.Approved)
 	}
 	return p.approved, err
 }
 
 // storeReview replaces a stack's changes, findings and plan text.
-func (p *pass) storeReview(ctx context.Context, m *remote.Member, planned control.ForgePlan, verdicts []api.Verdict) (err error) {
+func (p *planReader) storeReview(ctx context.Context, m *remote.Member, planned control.ForgePlan, verdicts []api.Verdict) (err error) {
 	r := p.state.Rollout
 	m.Changes, m.ChangesOmitted = rollout.Limit(p.changesOf(planned.Plan), changesMax)
 	m.Findings, m.FindingsOmitted = rollout.Limit(report.FindingLines(verdicts), max(findingsMin, findingsMax/len(r.Members)))
@@ -148,7 +160,7 @@ func (p *pass) storeReview(ctx context.Context, m *remote.Member, planned contro
 }
 
 // trimDiffs keeps the stored diffs within their limits.
-func (p *pass) trimDiffs() {
+func (p *planReader) trimDiffs() {
 	var reviews []*v1.StackReview
 	for _, m := range p.state.Rollout.Members {
 		reviews = append(reviews, m.Review)
@@ -156,7 +168,7 @@ func (p *pass) trimDiffs() {
 	group.Diffs(p.state.Rollout.Diffs).Trim(reviews)
 }
 
-func (p *pass) changesOf(planned *plan.Plan) (changes []v1.PlannedChange) {
+func (p *planReader) changesOf(planned *plan.Plan) (changes []v1.PlannedChange) {
 	add := func(address, action string) {
 		changes = append(changes, v1.PlannedChange{Address: page.Clip(page.Visible(address), 300), Action: action})
 	}
@@ -176,7 +188,7 @@ func (p *pass) changesOf(planned *plan.Plan) (changes []v1.PlannedChange) {
 	return changes
 }
 
-func (p *pass) readPlan(ctx context.Context, id string) (control.ForgePlan, error) {
+func (p *planReader) readPlan(ctx context.Context, id string) (control.ForgePlan, error) {
 	x, err := p.Control.Run(ctx, postgres.Server(), id)
 	if err != nil {
 		return control.ForgePlan{}, err
@@ -186,7 +198,7 @@ func (p *pass) readPlan(ctx context.Context, id string) (control.ForgePlan, erro
 
 // compareWithReviewed says why and where a plan exceeds that of the reviewed run. If it does not,
 // the reason is "". edited says that the plans are of different commits.
-func (p *pass) compareWithReviewed(ctx context.Context, m *remote.Member, reviewedRun string, planned control.ForgePlan, edited bool) (reason string, changes v1.ChangeList, err error) {
+func (p *planReader) compareWithReviewed(ctx context.Context, m *remote.Member, reviewedRun string, planned control.ForgePlan, edited bool) (reason string, changes v1.ChangeList, err error) {
 	reviewed, err := p.readPlan(ctx, reviewedRun)
 	if err != nil && problem.Code(err) == api.NotFound {
 		return "No plan of this stack was reviewed.", changes, nil

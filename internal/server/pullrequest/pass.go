@@ -29,8 +29,13 @@ type pass struct {
 	client  forge.Client
 	source  commits.Source
 
+	// Set by openRepository.
+	subjects  *subjectReader
+	plans     *planReader
+	stacks    *stackKeeper
+	publisher *publisher
+
 	// Read on demand.
-	approved  *remote.Rollout
 	links     []postgres.VCSLink
 	linksRead bool
 }
@@ -60,6 +65,11 @@ func (p *pass) openRepository(ctx context.Context, id string) (err error) {
 		return err
 	}
 	p.source = p.engine.Mirrors.Open(p.state.Repository, p.client, p.state.Failures)
+
+	p.subjects = &subjectReader{Store: p.Store, repository: id}
+	p.plans = &planReader{Store: p.Store, Control: p.Control, subjects: p.subjects, subject: &p.subject, state: &p.state}
+	p.stacks = &stackKeeper{Store: p.Store, subject: &p.subject, state: &p.state}
+	p.publisher = &publisher{Store: p.Store, client: p.client, subjects: p.subjects, state: &p.state, saveSubject: p.saveSubject, readClock: p.readClock}
 	return nil
 }
 
@@ -115,7 +125,7 @@ func (p *pass) reconcileSubject(ctx context.Context) (err error) {
 	}
 
 	defer p.acknowledgeCommand(ctx)
-	if err := p.publishToForge(ctx); err != nil {
+	if err := p.publisher.publishToForge(ctx); err != nil {
 		return err
 	}
 	return p.autoMerge(ctx)

@@ -9,19 +9,19 @@ import (
 )
 
 func (p *pass) queuePlans(ctx context.Context, next *remote.Rollout) error {
-	if !p.state.IsAutomaticReplan() {
+	if !p.state.Runs().IsAutomaticReplan() {
 		return nil
 	}
-	others, err := p.readPullRequests(ctx, []string{p.state.PushedTip()})
-	p.state.QueuePlans(next, others)
+	others, err := p.subjects.readPullRequests(ctx, []string{p.state.PushedTip()})
+	p.state.Runs().QueuePlans(next, others)
 	return err
 }
 
 // observeQueue stops yielding to the pull requests that have had their turn.
 func (p *pass) observeQueue(ctx context.Context) error {
 	for r := p.state.Rollout; len(r.YieldsTo) > 0; {
-		first, err := p.readRecord(ctx, subjectOf(r.YieldsTo[0]))
-		if err != nil || p.state.ObserveFirstInLine(first) {
+		first, err := p.subjects.readRecord(ctx, subjectOf(r.YieldsTo[0]))
+		if err != nil || p.state.Runs().ObserveFirstInLine(first) {
 			return err
 		}
 	}

@@ -20,7 +20,7 @@ func (p *pass) pollPullRequests(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, number := range p.state.ListChangedPullRequests(known, open, unaffected) {
+	for _, number := range p.state.Poller().ListChangedPullRequests(known, open, unaffected) {
 		hintErr := p.Store.QueueReconcile(ctx, p.state.Repository.ID, forge.Hint{PullRequest: number})
 		err = cmp.Or(err, hintErr)
 	}
@@ -59,10 +59,10 @@ const comparedTipsMax = 20
 // findUnaffected returns the pull requests that a push to the default branch need not wake.
 // They still see the new tip when they are next read, and always before an apply.
 func (p *pass) findUnaffected(ctx context.Context) (map[int]bool, error) {
-	if !p.state.HasNewTip() {
+	if !p.state.Poller().HasNewTip() {
 		return nil, nil
 	}
-	all, err := p.readPullRequests(ctx, nil)
+	all, err := p.subjects.readPullRequests(ctx, nil)
 	if err != nil {
 		return nil, err
 	}
@@ -70,7 +70,7 @@ func (p *pass) findUnaffected(ctx context.Context) (map[int]bool, error) {
 	unaffected := map[int]bool{}
 	pushedSince := map[string]*stack.Footprint{p.state.FetchedTip: {}}
 	for _, c := range all {
-		if c.Rollout, err = p.readRolloutOrEmpty(ctx, c.RolloutID); err != nil {
+		if c.Rollout, err = p.subjects.readRolloutOrEmpty(ctx, c.RolloutID); err != nil {
 			return nil, err
 		}
 		if !c.DependsOnlyOnFootprint() {

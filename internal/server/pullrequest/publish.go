@@ -10,8 +10,19 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/flow"
 )
 
+// A publisher writes a subject's comments, checks and issues to the forge.
+type publisher struct {
+	Store    Store
+	client   forge.Client
+	subjects *subjectReader
+	state    *flow.State
+
+	saveSubject func(context.Context) error
+	readClock   func()
+}
+
 // publishToForge updates the forge, and saves whatever succeeded.
-func (p *pass) publishToForge(ctx context.Context) (err error) {
+func (p *publisher) publishToForge(ctx context.Context) (err error) {
 	p.readClock()
 	switch r := p.state.Rollout; {
 	case p.state.Kind == v1.RolloutPush:
@@ -30,7 +41,7 @@ func (p *pass) publishToForge(ctx context.Context) (err error) {
 	return errors.Join(err, p.saveSubject(ctx))
 }
 
-func (p *pass) publishReplies(ctx context.Context) error {
+func (p *publisher) publishReplies(ctx context.Context) error {
 	for s := &p.state.Published; len(s.Replies) > 0; s.Replies = s.Replies[1:] {
 		if _, err := p.client.CreateComment(ctx, p.state.PullRequest.Number, s.Replies[0]); err != nil {
 			return err
@@ -39,20 +50,20 @@ func (p *pass) publishReplies(ctx context.Context) error {
 	return nil
 }
 
-func (p *pass) publishComment(ctx context.Context) error {
-	body := p.state.RenderComment()
+func (p *publisher) publishComment(ctx context.Context) error {
+	body := p.state.Publisher().RenderComment()
 	if body == "" {
 		return nil
 	}
 	err := p.writeComment(ctx, p.state.PullRequest.Number, &p.state.Published.Comment, body)
 	if err == nil {
 		p.readClock()
-		p.state.ObserveComment(body)
+		p.state.Publisher().ObserveComment(body)
 	}
 	return err
 }
 
-func (p *pass) clearDuplicates(ctx context.Context) error {
+func (p *publisher) clearDuplicates(ctx context.Context) error {
 	for _, id := range p.state.Duplicates {
 		if err := p.client.EditComment(ctx, p.state.PullRequest.Number, id, flow.DuplicateComment); p.worthRetrying(err) {
 			return err
@@ -62,7 +73,7 @@ func (p *pass) clearDuplicates(ctx context.Context) error {
 }
 
 // writeComment edits a comment, or creates it and sets its ID.
-func (p *pass) writeComment(ctx context.Context, number int, id *int64, body string) (err error) {
+func (p *publisher) writeComment(ctx context.Context, number int, id *int64, body string) (err error) {
 	if *id != 0 {
 		return p.client.EditComment(ctx, number, *id, body)
 	}
@@ -70,29 +81,29 @@ func (p *pass) writeComment(ctx context.Context, number int, id *int64, body str
 	return err
 }
 
-func (p *pass) announceMerge(ctx context.Context) error {
-	if !p.state.HandsOver() {
+func (p *publisher) announceMerge(ctx context.Context) error {
+	if !p.state.Dispatcher().HandsOver() {
 		return nil
 	}
-	return p.Store.QueueSubject(ctx, p.state.Repository.ID, p.state.MergedSubject())
+	return p.Store.QueueSubject(ctx, p.state.Repository.ID, p.state.Dispatcher().MergedSubject())
 }
 
 // publishPush writes the branch's commit status, and the comments on merged pull requests.
-func (p *pass) publishPush(ctx context.Context) (err error) {
+func (p *publisher) publishPush(ctx context.Context) (err error) {
 	s := &p.state.Push
 	p.state.RedirectReplies(s.Requester)
-	if status, due := p.state.RenderPushStatus(); due {
+	if status, due := p.state.Publisher().RenderPushStatus(); due {
 		if err = p.setCheck(ctx, s.Tip, status); err == nil {
-			p.state.ObservePushStatus(status)
+			p.state.Publisher().ObservePushStatus(status)
 		}
 	}
-	for _, n := range p.state.RenderNotices() {
+	for _, n := range p.state.Publisher().RenderNotices() {
 		failed := p.writeComment(ctx, n.PullRequest, &n.Comment, n.Body)
 		if p.worthRetrying(failed) {
 			err = errors.Join(err, failed)
 			break
 		}
-		p.state.ObserveNotice(n, failed == nil)
+		p.state.Publisher().ObserveNotice(n, failed == nil)
 	}
 
 	for ; len(s.Replies) > 0; s.Replies = s.Replies[1:] {
@@ -104,13 +115,13 @@ func (p *pass) publishPush(ctx context.Context) (err error) {
 }
 
 // worthRetrying is false for a comment that keeps failing, as on a locked conversation.
-func (p *pass) worthRetrying(err error) bool {
+func (p *publisher) worthRetrying(err error) bool {
 	return forgehttp.IgnoreNotFound(err) != nil && p.state.MayRetry()
 }
 
 // publishDrift records a finished drift check, and keeps one issue open for each stack that
 // has drifted or could not be checked.
-func (p *pass) publishDrift(ctx context.Context) error {
+func (p *publisher) publishDrift(ctx context.Context) error {
 	var marked error
 	if p.state.Rollout.Error == "" {
 		marked = p.Store.MarkDrift(ctx, p.state.Rollout)
@@ -118,15 +129,15 @@ func (p *pass) publishDrift(ctx context.Context) error {
 	return errors.Join(marked, p.publishIssues(ctx))
 }
 
-func (p *pass) publishIssues(ctx context.Context) error {
+func (p *publisher) publishIssues(ctx context.Context) error {
 	ignored, err := p.Store.IgnoredDriftKeys(ctx, p.state.Repository.ID)
 	if err != nil {
 		return err
 	}
-	for _, u := range p.state.SelectIssueUpdates(ignored) {
+	for _, u := range p.state.Publisher().SelectIssueUpdates(ignored) {
 		u.Number, err = p.client.SaveIssue(ctx, u.Issue)
 		if gone := errors.Is(err, forge.ErrNotFound); gone || err == nil {
-			p.state.ObserveIssue(u, gone)
+			p.state.Publisher().ObserveIssue(u, gone)
 		}
 		if err := errors.Join(err, p.saveSubject(ctx)); err != nil {
 			return err

@@ -13,7 +13,7 @@ import (
 // reconcilePush keeps one rollout for the stacks that a branch has changed and no pull request
 // has applied. envBranch is "" for the default branch.
 func (p *pass) reconcilePush(ctx context.Context, envBranch string) (err error) {
-	requests, needsForge := p.state.ObservePush()
+	requests, needsForge := p.state.Branch().ObservePush()
 	if !needsForge {
 		return nil
 	}
@@ -21,7 +21,7 @@ func (p *pass) reconcilePush(ctx context.Context, envBranch string) (err error) 
 		return err
 	}
 
-	if newTip, newSettings := p.state.ObserveTips(); newTip {
+	if newTip, newSettings := p.state.Branch().ObserveTips(); newTip {
 		err = p.followTip(ctx)
 	} else if newSettings {
 		err = p.followSettings(ctx)
@@ -29,7 +29,7 @@ func (p *pass) reconcilePush(ctx context.Context, envBranch string) (err error) 
 	if err != nil {
 		return err
 	}
-	requests = p.state.AddRequestedStacks(requests)
+	requests = p.state.Branch().AddRequestedStacks(requests)
 	if err := p.refreshPush(ctx); err != nil {
 		return err
 	}
@@ -52,28 +52,28 @@ func (p *pass) followTip(ctx context.Context) error {
 	if changes.Commits, err = p.source.CommitsSince(ctx, p.state.Push.Scanned, p.state.PushedTip(), flow.CommitsMax); err != nil {
 		return err
 	}
-	if _, err := p.completeLateRenames(ctx, p.state.PushedTip(), changes.Members); err != nil {
+	if _, err := p.stacks.completeLateRenames(ctx, p.state.PushedTip(), changes.Members); err != nil {
 		return err
 	}
-	p.state.AddTipChanges(changes)
+	p.state.Branch().AddTipChanges(changes)
 	return p.followSettings(ctx)
 }
 
 // followSettings gives the rollout the default branch's new settings and policies.
 func (p *pass) followSettings(ctx context.Context) error {
-	if !p.state.NeedsRebase() {
+	if !p.state.Branch().NeedsRebase() {
 		return nil
 	}
 	next, err := p.resolvePush(ctx, p.state.Rollout.Commit, p.state.Rollout.Keys())
 	if err == nil {
-		p.state.RebasePush(next)
+		p.state.Branch().RebasePush(next)
 	}
 	return err
 }
 
 // refreshPush replaces the rollout if it does not hold exactly the pending stacks.
 func (p *pass) refreshPush(ctx context.Context) error {
-	if !p.state.IsTipReadable() {
+	if !p.state.Branch().IsTipReadable() {
 		return nil
 	}
 	if r := p.state.Rollout; r != nil && r.Stale {
@@ -81,26 +81,26 @@ func (p *pass) refreshPush(ctx context.Context) error {
 			return err
 		}
 	}
-	if !p.state.IsPushDue() {
+	if !p.state.Branch().IsPushDue() {
 		return nil
 	}
 	if settled, err := p.readMerges(ctx); !settled || err != nil {
 		return err
 	}
 
-	keys, needed := p.state.SelectPending()
+	keys, needed := p.state.Branch().SelectPending()
 	if !needed {
 		return nil
 	}
 	next, err := p.resolvePush(ctx, p.state.PushedTip(), keys)
-	if err != nil || !p.state.AcceptsPush(next) {
+	if err != nil || !p.state.Branch().AcceptsPush(next) {
 		return err
 	}
 	if ended, err := p.retirePush(ctx); !ended || err != nil {
 		return err
 	}
 
-	p.state.CompletePush(next)
+	p.state.Branch().CompletePush(next)
 	return p.beginRollout(ctx, next)
 }
 
@@ -111,7 +111,7 @@ func (p *pass) retirePush(ctx context.Context) (ended bool, err error) {
 	if !ended || err != nil {
 		return false, err
 	}
-	return true, p.unlockStacks(ctx, p.state.HeldStacks())
+	return true, p.stacks.unlockStacks(ctx, p.state.HeldStacks())
 }
 
 // resolvePush returns a rollout of some stacks under the settings and policies of the tip.
@@ -120,15 +120,15 @@ func (p *pass) resolvePush(ctx context.Context, commit string, keys []string) (*
 	if err != nil {
 		return nil, err
 	}
-	p.state.AddRequestedOperations(next)
-	return next, p.checkDestroys(ctx, next)
+	p.state.Branch().AddRequestedOperations(next)
+	return next, p.plans.checkDestroys(ctx, next)
 }
 
 // reportUnreadableTip starts a failed rollout. The next tip is compared with the last readable
 // one, so no change is missed.
 func (p *pass) reportUnreadableTip(ctx context.Context, brokenDefault bool) error {
 	head, err := p.source.Graft(ctx, p.state.PushedTip(), p.state.Push.Scanned)
-	chosen := p.state.SelectChanges(p.state.Push.Scanned, head)
+	chosen := p.state.Branch().SelectChanges(p.state.Push.Scanned, head)
 	if err != nil || (brokenDefault && p.state.EnvBranch.Name != "") {
 		chosen = remote.Selection{Commit: p.state.PushedTip(), Trusted: p.state.FetchedTip, EnvBranch: p.state.EnvBranch}
 	}
@@ -164,5 +164,5 @@ func (p *pass) compareCommits(ctx context.Context, from, to string) (found commi
 	if err != nil {
 		return found, err
 	}
-	return p.source.Compare(ctx, p.state.SelectChanges(from, commit), p.state.DefaultBranch, claims)
+	return p.source.Compare(ctx, p.state.Branch().SelectChanges(from, commit), p.state.DefaultBranch, claims)
 }

@@ -44,7 +44,7 @@ func (p *pass) announceEnvPushes(ctx context.Context) error {
 			}
 		}
 	}
-	p.state.ObserveBranchTips(tips)
+	p.state.Poller().ObserveBranchTips(tips)
 	return nil
 }
 
@@ -81,7 +81,7 @@ func (p *pass) recordStatesOf(ctx context.Context, name string) error {
 	if p.state.Stacks, err = p.Store.EnsureRepositoryStacks(ctx, p.state.Repository, p.engine.workspaceNames(found.States)); err != nil {
 		return err
 	}
-	return p.recordStates(ctx, p.state.SelectNewStates(found.Members))
+	return p.stacks.recordStates(ctx, p.state.SelectNewStates(found.Members))
 }
 
 // wakePullRequests schedules the open ones into a branch.

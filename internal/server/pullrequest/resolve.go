@@ -21,7 +21,7 @@ func (p *pass) resolveRollout(ctx context.Context, s remote.Selection) (*remote.
 	}
 	s.States = p.state.ListStates()
 	request := commits.Request{Selection: s, Kind: p.state.Kind, DefaultBranch: p.state.DefaultBranch, Tip: p.state.FetchedTip, PullRequest: p.state.PullRequest,
-		Applied: p.state.RequiredKeys(s), Claims: claims, Last: p.state.Rollout,
+		Applied: p.state.Refresh().RequiredKeys(s), Claims: claims, Last: p.state.Rollout,
 		Link: func(r *remote.Rollout, found commits.Result) error { return p.linkStacks(ctx, r, found) }}
 	for key, linked := range p.state.Stacks {
 		// A stack that a pull request has applied is expected to differ from the default branch.
@@ -43,13 +43,13 @@ func (p *pass) resolveRollout(ctx context.Context, s remote.Selection) (*remote.
 		return r, nil
 	}
 
-	if renamed, err := p.completeLateRenames(ctx, r.Commit, r.Members); err != nil {
+	if renamed, err := p.stacks.completeLateRenames(ctx, r.Commit, r.Members); err != nil {
 		return nil, err
 	} else if renamed {
 		return p.resolveRollout(ctx, s)
 	}
 
-	approved, err := p.readApproved(ctx)
+	approved, err := p.plans.readApproved(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -70,10 +70,10 @@ func (p *pass) linkStacks(ctx context.Context, r *remote.Rollout, found commits.
 	if p.state.Stacks, err = p.Store.EnsureRepositoryStacks(ctx, p.state.Repository, wanted); err != nil {
 		return err
 	}
-	if err := p.recordStates(ctx, p.state.SelectNewStates(r.Members)); err != nil {
+	if err := p.stacks.recordStates(ctx, p.state.SelectNewStates(r.Members)); err != nil {
 		return err
 	}
-	if err := p.failTakeovers(ctx, r, wanted); err != nil {
+	if err := p.stacks.failTakeovers(ctx, r, wanted); err != nil {
 		return err
 	}
 	stacks := p.state.Stacks

@@ -4,11 +4,8 @@ import (
 	"cmp"
 	"context"
 
-	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout/flow"
 	"github.com/assize-iac/assize/internal/rollout/remote"
-	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
 // resolveWithOperations returns the pull request's next rollout, in which stacks have
@@ -22,36 +19,36 @@ func (p *pass) resolveWithOperations(ctx context.Context) (*remote.Rollout, erro
 	if r.Error != "" || r.Repair || !hasOperations {
 		return r, nil
 	}
-	if p.state.WithdrawImpossible(r) {
+	if p.state.Refresh().WithdrawImpossible(r) {
 		return p.resolveWithOperations(ctx)
 	}
 
-	for _, s := range p.state.SelectDeleted(r) {
+	for _, s := range p.state.Refresh().SelectDeleted(r) {
 		base, err := p.resolveRollout(ctx, s)
 		if err != nil {
 			return nil, err
 		}
-		if p.state.AddDeletedStacks(r, base); r.Error != "" {
+		if p.state.Refresh().AddDeletedStacks(r, base); r.Error != "" {
 			return r, nil
 		}
 	}
-	p.state.AddOperations(r)
-	return r, p.checkDestroys(ctx, r)
+	p.state.Refresh().AddOperations(r)
+	return r, p.plans.checkDestroys(ctx, r)
 }
 
 func (p *pass) resolvePullRequest(ctx context.Context) (*remote.Rollout, error) {
 	switch {
-	case p.state.UnscannedFork():
-		return p.state.RefuseFork(), nil
+	case p.state.Refresh().UnscannedFork():
+		return p.state.Refresh().RefuseFork(), nil
 	case !p.state.IsMergedIntoApplyBase():
 		return p.resolveHead(ctx)
 	}
 
 	parent, err := p.source.Parent(ctx, cmp.Or(p.state.PullRequest.MergeCommit, p.state.PullRequest.Head))
-	if err != nil && (ctx.Err() != nil || p.state.LastRollout() == nil) {
+	if err != nil && (ctx.Err() != nil || p.state.Refresh().LastRollout() == nil) {
 		return nil, err
 	}
-	s := p.state.SelectMerged(parent)
+	s := p.state.Refresh().SelectMerged(parent)
 	next, err := p.resolveRollout(ctx, s)
 	if err != nil {
 		return nil, err
@@ -60,7 +57,7 @@ func (p *pass) resolvePullRequest(ctx context.Context) (*remote.Rollout, error) 
 		return next, nil
 	}
 
-	if atMerge, needed := p.state.NoteMergeRequirements(s, next, parent); needed {
+	if atMerge, needed := p.state.Refresh().NoteMergeRequirements(s, next, parent); needed {
 		if err := p.readMergeParent(ctx, next, atMerge); err != nil {
 			return nil, err
 		}
@@ -69,11 +66,11 @@ func (p *pass) resolvePullRequest(ctx context.Context) (*remote.Rollout, error) 
 	if err := p.findReverts(ctx, next); err != nil {
 		return nil, err
 	}
-	atTip, needed := p.state.SelectBaseBranch(s, next)
+	atTip, needed := p.state.Refresh().SelectBaseBranch(s, next)
 	if !needed {
 		return next, nil
 	}
-	if p.state.MayKeepCommit(next) {
+	if p.state.Refresh().MayKeepCommit(next) {
 		same, err := p.unchangedSince(ctx, p.state.Rollout)
 		if err != nil {
 			return nil, err
@@ -92,9 +89,9 @@ func (p *pass) readMergeParent(ctx context.Context, next *remote.Rollout, atMerg
 	if err != nil {
 		return err
 	}
-	p.state.ObserveMergeParent(next, raised)
+	p.state.Refresh().ObserveMergeParent(next, raised)
 
-	for _, s := range p.state.SelectDeleted(next) {
+	for _, s := range p.state.Refresh().SelectDeleted(next) {
 		deleted, err := p.resolveRollout(ctx, s)
 		if err != nil {
 			return err
@@ -104,14 +101,14 @@ func (p *pass) readMergeParent(ctx context.Context, next *remote.Rollout, atMerg
 		if raised, err = p.resolveRollout(ctx, s); err != nil {
 			return err
 		}
-		p.state.ObserveMergeParent(deleted, raised)
+		p.state.Refresh().ObserveMergeParent(deleted, raised)
 	}
 	return nil
 }
 
 // findReverts marks the stacks of a merge as behind if they have changed since.
 func (p *pass) findReverts(ctx context.Context, next *remote.Rollout) error {
-	if !p.state.MayHideRevert(next) {
+	if !p.state.Refresh().MayHideRevert(next) {
 		return nil
 	}
 	later, err := p.compareCommits(ctx, p.state.PullRequest.MergeCommit, p.state.PushedTip())
@@ -122,33 +119,4 @@ func (p *pass) findReverts(ctx context.Context, next *remote.Rollout) error {
 	}
 	flow.MarkBehind(next, later.Members, later.Removed)
 	return nil
-}
-
-// readPullRequests returns those that are open, unread, or merged as one of the commits, without their rollouts.
-func (p *pass) readPullRequests(ctx context.Context, commits []string) ([]flow.Contributor, error) {
-	subjects, err := p.Store.PullRequestSubjects(ctx, p.state.Repository.ID, commits)
-	if err != nil {
-		return nil, err
-	}
-	return p.decodePullRequests(subjects)
-}
-
-func (p *pass) decodePullRequests(subjects []postgres.PullRequestSubject) ([]flow.Contributor, error) {
-	all := make([]flow.Contributor, len(subjects))
-	for i, s := range subjects {
-		all[i] = flow.Contributor{Record: &flow.Record{}, RolloutID: s.Rollout, Due: s.Due, Failures: s.Failures}
-		if err := p.Store.DecodeRecord(s.Record, all[i].Record); err != nil {
-			return nil, err
-		}
-	}
-	return all, nil
-}
-
-func (p *pass) readRolloutOrEmpty(ctx context.Context, id string) (*remote.Rollout, error) {
-	if id != "" {
-		if r, err := p.Store.StoredRollout(ctx, id); problem.Code(err) != api.NotFound {
-			return r, err
-		}
-	}
-	return &remote.Rollout{}, nil
 }

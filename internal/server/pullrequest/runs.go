@@ -30,9 +30,9 @@ func (p *pass) advanceRuns(ctx context.Context) error {
 	if r == nil || r.Retired() {
 		return p.saveSubject(ctx)
 	}
-	replan, apply := p.state.SelectApplies()
+	replan, apply := p.state.Runs().SelectApplies()
 	if a := p.state.SelectLateLocks(apply); a != nil {
-		if locked, err := p.lockStacks(ctx, a); err != nil {
+		if locked, err := p.stacks.lockStacks(ctx, a); err != nil {
 			return err
 		} else if !locked {
 			p.state.HaltWithoutLocks()
@@ -47,7 +47,7 @@ func (p *pass) advanceRuns(ctx context.Context) error {
 	}
 	for _, m := range apply {
 		err := p.Store.ChangeRolloutRun(ctx, p.subject, p.applyRequester(), m.Stack, m.Run, func(x *postgres.Run, by run.Actor) {
-			p.state.ReleaseRun(&x.Remote, by, x.Now)
+			p.state.Runs().ReleaseRun(&x.Remote, by, x.Now)
 		})
 		if err != nil {
 			return err
@@ -72,7 +72,7 @@ func (p *pass) advanceRuns(ctx context.Context) error {
 		p.state.ScheduleAfter(p.state.Poll) // a deleted stack's runs end without an event
 		return err
 	}
-	unlockErr := p.releaseStacks(ctx, p.state.FinishedLocks())
+	unlockErr := p.stacks.releaseStacks(ctx, p.state.FinishedLocks())
 	propagateErr := p.propagateToDependents(ctx)
 	return cmp.Or(unlockErr, propagateErr)
 }
@@ -142,11 +142,11 @@ func (p *pass) startRun(ctx context.Context, m *remote.Member, outputs preview.P
 	n.SavePlan = r.Appliable() && n.Upstream == nil && !m.Linked
 	n.PlanOnly = !n.SavePlan
 	n.Rollout.RecordsDrift = n.SavePlan && p.state.Stacks[m.Key].Drifted
-	n.WithholdSecrets = p.state.WithholdsSecrets()
+	n.WithholdSecrets = p.state.Reviews().WithholdsSecrets()
 	n.Rollout.Moved = m.Moved
 	n.Rollout.PastMoves = p.state.ListPastMoves(m)
 	n.Rollout.Locations = m.Locations
-	n.MinimalRefresh = p.state.MayRefreshMinimally(m)
+	n.MinimalRefresh = p.state.Runs().MayRefreshMinimally(m)
 	if kept, err := p.keepPlan(ctx, m, n); kept || err != nil {
 		return err
 	}
@@ -180,7 +180,7 @@ func (p *pass) plannedOutputs(ctx context.Context, m *remote.Member, cache previ
 			if err != nil {
 				return nil, err
 			}
-			planned, err := p.readPlan(ctx, upstream.Run)
+			planned, err := p.plans.readPlan(ctx, upstream.Run)
 			release()
 			if err != nil {
 				return nil, err
@@ -206,7 +206,7 @@ func (p *pass) reviewedVariables(ctx context.Context, m *remote.Member) (map[str
 	}
 	defer release()
 
-	reviewed, err := p.readPlan(ctx, m.Run)
+	reviewed, err := p.plans.readPlan(ctx, m.Run)
 	if err != nil && problem.Code(err) == api.NotFound { // the comparison reports it
 		return nil, nil
 	} else if err != nil {
@@ -238,7 +238,7 @@ func (p *pass) stopRunsOf(ctx context.Context, id string) error {
 	if err != nil {
 		return err
 	}
-	for _, stop := range p.state.SelectStops(runs) {
+	for _, stop := range p.state.Runs().SelectStops(runs) {
 		err := p.Store.ChangeRolloutRun(ctx, p.subject, postgres.Server(), stop.Stack, stop.ID, func(x *postgres.Run, by run.Actor) {
 			if stop.KeepPlan {
 				x.Hold(by, x.Now)
@@ -299,7 +299,7 @@ func (p *pass) checkStates(ctx context.Context, m *remote.Member) error {
 			return err
 		}
 	}
-	if !p.state.WithholdsSecrets() {
+	if !p.state.Reviews().WithholdsSecrets() {
 		return nil
 	}
 
@@ -308,7 +308,7 @@ func (p *pass) checkStates(ctx context.Context, m *remote.Member) error {
 	if err == nil && m.Added {
 		withState, err = p.Store.KeysWithState(ctx, p.state.Repository.ID)
 	}
-	if err == nil && p.state.MayReadOtherState(m, shared, slices.Contains(withState, m.Key)) {
+	if err == nil && p.state.Reviews().MayReadOtherState(m, shared, slices.Contains(withState, m.Key)) {
 		return control.ErrSecretsWithheld
 	}
 	return err

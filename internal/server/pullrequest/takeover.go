@@ -10,10 +10,10 @@ import (
 
 // failTakeovers fails, without a run, the members that name a stack which the repository may
 // not use (docs/guides/forges.md#existing-stacks). The other members go on.
-func (p *pass) failTakeovers(ctx context.Context, r *remote.Rollout, wanted map[string]string) error {
+func (k *stackKeeper) failTakeovers(ctx context.Context, r *remote.Rollout, wanted map[string]string) error {
 	missing := map[string]string{}
 	for _, m := range r.Members {
-		if p.state.Stacks[m.Key].Stack == "" && !m.Unreadable {
+		if k.state.Stacks[m.Key].Stack == "" && !m.Unreadable {
 			missing[m.Key] = wanted[m.Key]
 		}
 	}
@@ -21,27 +21,27 @@ func (p *pass) failTakeovers(ctx context.Context, r *remote.Rollout, wanted map[
 		return nil
 	}
 
-	withheld, err := p.Store.WithheldStacks(ctx, p.state.Repository, missing)
+	withheld, err := k.Store.WithheldStacks(ctx, k.state.Repository, missing)
 	for _, m := range r.Members {
 		if m.Takeover = withheld[m.Key]; m.Takeover != "" {
 			m.Status = api.StackFailed
 			m.Error = fmt.Sprintf("it would take over the existing stack %[2]s, so it was not planned; "+
-				"a maintainer of that stack can allow this on its page, or with: assize repo takeover allow %[1]s %[2]s", p.state.Repository.Name, m.Takeover)
+				"a maintainer of that stack can allow this on its page, or with: assize repo takeover allow %[1]s %[2]s", k.state.Repository.Name, m.Takeover)
 		}
 	}
 	return err
 }
 
 // readTakeovers looks for those that the rollout waits for.
-func (p *pass) readTakeovers(ctx context.Context) (err error) {
+func (k *stackKeeper) readTakeovers(ctx context.Context) (err error) {
 	var names []string
-	for _, m := range p.state.Rollout.Members {
+	for _, m := range k.state.Rollout.Members {
 		if m.Takeover != "" {
 			names = append(names, m.Takeover)
 		}
 	}
 	if len(names) > 0 {
-		p.state.TakeoverAllowed, err = p.Store.AnyTakeoverAllowed(ctx, p.state.Repository.ID, names)
+		k.state.TakeoverAllowed, err = k.Store.AnyTakeoverAllowed(ctx, k.state.Repository.ID, names)
 	}
 	return err
 }

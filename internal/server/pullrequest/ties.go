@@ -16,7 +16,7 @@ import (
 // This file gathers the facts of the rollout check (docs/guides/rollouts.md#the-rollout-check).
 
 // checkDestroys orders a new rollout's destroys, if it has any.
-func (p *pass) checkDestroys(ctx context.Context, r *remote.Rollout) error {
+func (p *planReader) checkDestroys(ctx context.Context, r *remote.Rollout) error {
 	if !slices.ContainsFunc(r.Members, (*remote.Member).Destroys) {
 		return nil
 	}
@@ -29,7 +29,7 @@ func (p *pass) checkDestroys(ctx context.Context, r *remote.Rollout) error {
 }
 
 // observeTies reads the facts that can change between a plan and its apply.
-func (p *pass) observeTies(ctx context.Context) error {
+func (p *planReader) observeTies(ctx context.Context) error {
 	r := p.state.Rollout
 	if !r.Appliable() || r.Stale {
 		return nil
@@ -51,7 +51,7 @@ func (p *pass) observeTies(ctx context.Context) error {
 	return p.observeDependents(ctx, r)
 }
 
-func (p *pass) observeDependents(ctx context.Context, r *remote.Rollout) error {
+func (p *planReader) observeDependents(ctx context.Context, r *remote.Rollout) error {
 	for _, m := range r.Members {
 		if !m.DestroysAll() || m.Is(api.StackApplied, api.StackUnchanged) {
 			continue
@@ -71,7 +71,7 @@ func (p *pass) observeDependents(ctx context.Context, r *remote.Rollout) error {
 	return nil
 }
 
-func (p *pass) isEmpty(ctx context.Context, d remote.Dependent) (bool, error) {
+func (p *planReader) isEmpty(ctx context.Context, d remote.Dependent) (bool, error) {
 	if id := p.state.Stacks[d.Key].Stack; id != "" {
 		empty, seen, err := p.Control.StateIsEmpty(ctx, id)
 		return empty || (!seen && d.OnlyServer), err
@@ -83,7 +83,7 @@ func (p *pass) isEmpty(ctx context.Context, d remote.Dependent) (bool, error) {
 }
 
 // observeObjects reads a new plan again only if objects enter or leave its state.
-func (p *pass) observeObjects(ctx context.Context, m *remote.Member) error {
+func (p *planReader) observeObjects(ctx context.Context, m *remote.Member) error {
 	t := &m.Ties
 	planned := m.HasPlan() || m.Is(api.StackRefused, api.StackUnchanged)
 	if t.ObjectsRun == m.Run || m.Summary == nil || !planned {
@@ -122,7 +122,7 @@ func (p *pass) observeObjects(ctx context.Context, m *remote.Member) error {
 }
 
 // observeKeepers looks the objects up in the Explorer's index.
-func (p *pass) observeKeepers(ctx context.Context, objects []string) error {
+func (p *planReader) observeKeepers(ctx context.Context, objects []string) error {
 	r := p.state.Rollout
 	if len(objects) == 0 {
 		r.Keepers = nil
@@ -155,7 +155,7 @@ func (p *pass) observeKeepers(ctx context.Context, objects []string) error {
 
 // keysByStack maps the IDs of the repository's stacks to their keys, or to "" for those that were
 // renamed or deleted. The index still has their last objects.
-func (p *pass) keysByStack(ctx context.Context) (map[string]string, error) {
+func (p *planReader) keysByStack(ctx context.Context) (map[string]string, error) {
 	present := map[string]bool{}
 	for _, commit := range []string{p.state.Rollout.Commit, ""} { // a branch lacks the newest stacks of the default one
 		found, err := p.Control.RepositoryGraph(ctx, postgres.Server(), p.state.Repository.ID, commit)

@@ -126,7 +126,7 @@ var injectedFaults = []struct{ name, file, old, new string }{
 		old:  "return append(slices.Clip(m.After)",
 		new:  "if FAULT { return m.After }; return append(slices.Clip(m.After)",
 	},
-	{name: "a push forgets a skip", file: "flow/lifecycle.go", old: "r.SetSkips(st.Skips)", new: "if !FAULT { r.SetSkips(st.Skips) }"},
+	{name: "a push forgets a skip", file: "flow/lifecycle.go", old: "r.Members.SetSkips(st.Skips)", new: "if !FAULT { r.Members.SetSkips(st.Skips) }"},
 	{
 		name: "a skipped stack counts as applied",
 		file: "remote/push.go",

@@ -1,0 +1,56 @@
+package pullrequest
+
+import (
+	"context"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/rollout/flow"
+	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/server/postgres"
+)
+
+// A subjectReader reads the records and rollouts that a repository's subjects have stored.
+type subjectReader struct {
+	Store      Store
+	repository string // ID
+}
+
+// readPullRequests returns those that are open, unread, or merged as one of the commits, without their rollouts.
+func (sr *subjectReader) readPullRequests(ctx context.Context, commits []string) ([]flow.Contributor, error) {
+	subjects, err := sr.Store.PullRequestSubjects(ctx, sr.repository, commits)
+	if err != nil {
+		return nil, err
+	}
+	return sr.decodePullRequests(subjects)
+}
+
+func (sr *subjectReader) decodePullRequests(subjects []postgres.PullRequestSubject) ([]flow.Contributor, error) {
+	all := make([]flow.Contributor, len(subjects))
+	for i, s := range subjects {
+		all[i] = flow.Contributor{Record: &flow.Record{}, RolloutID: s.Rollout, Due: s.Due, Failures: s.Failures}
+		if err := sr.Store.DecodeRecord(s.Record, all[i].Record); err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+func (sr *subjectReader) readRolloutOrEmpty(ctx context.Context, id string) (*remote.Rollout, error) {
+	if id != "" {
+		if r, err := sr.Store.StoredRollout(ctx, id); problem.Code(err) != api.NotFound {
+			return r, err
+		}
+	}
+	return &remote.Rollout{}, nil
+}
+
+// readRecord returns another subject's record, which may be empty.
+func (sr *subjectReader) readRecord(ctx context.Context, subject string) (*flow.Record, error) {
+	record := &flow.Record{}
+	stored, err := sr.Store.SubjectRecords(ctx, sr.repository, subject)
+	if err == nil && len(stored) > 0 {
+		err = sr.Store.DecodeRecord(stored[0], record)
+	}
+	return record, err
+}
