@@ -164,7 +164,7 @@ var injectedFaults = []struct{ name, file, old, new string }{
 		old:  "var c Choice",
 		new:  "var c Choice; if FAULT { from = from.afterMerge() }",
 	},
-	{name: "a deleted stack gets the root's requirements", file: "require/choose.go", old: "if found {", new: "if found && !FAULT {"},
+	{name: "a deleted stack gets the root's requirements", file: "require/choose.go", old: "declared = last", new: "if !FAULT { declared = last }"},
 	{
 		name: "an environment branch adds no requirement",
 		file: "require/choose.go",
