@@ -126,7 +126,7 @@ var injectedFaults = []struct{ name, file, old, new string }{
 		old:  "return append(slices.Clip(m.After)",
 		new:  "if FAULT { return m.After }; return append(slices.Clip(m.After)",
 	},
-	{name: "a push forgets a skip", file: "flow/lifecycle.go", old: "r.SetSkips(st.Skips)", new: "if !FAULT { r.SetSkips(st.Skips) }"},
+	{name: "a push forgets a skip", file: "flow/lifecycle.go", old: "r.Members.SetSkips(st.Skips)", new: "if !FAULT { r.Members.SetSkips(st.Skips) }"},
 	{
 		name: "a skipped stack counts as applied",
 		file: "remote/push.go",
@@ -164,7 +164,7 @@ var injectedFaults = []struct{ name, file, old, new string }{
 		old:  "var c Choice",
 		new:  "var c Choice; if FAULT { from = from.afterMerge() }",
 	},
-	{name: "a deleted stack gets the root's requirements", file: "require/choose.go", old: "if found {", new: "if found && !FAULT {"},
+	{name: "a deleted stack gets the root's requirements", file: "require/choose.go", old: "declared = last", new: "if !FAULT { declared = last }"},
 	{
 		name: "an environment branch adds no requirement",
 		file: "require/choose.go",
