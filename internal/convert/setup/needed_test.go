@@ -73,6 +73,7 @@ func TestOnlyStepsWithOtherWorkAreListed(t *testing.T) {
 		{script: "terragrunt plan | ./guard", listed: true},
 		{script: "terragrunt plan && terragrunt apply", listed: true},
 		{script: "terragrunt run-all plan -target=a.b", listed: true},
+		{script: "terragrunt run --all plan --queue-exclude-dir $SKIP", listed: true},
 		{script: "STAGE=a terragrunt plan", listed: true},
 	} {
 		got := describeCheckout(t, projectWithSteps("db", runStep(c.script))+remoteUnit("db", `"b"`))

@@ -106,6 +106,9 @@ func (d *draft) coveredDirs(dir string, stages map[string]stage) (dirs []string)
 		return []string{dir}
 	}
 
+	for _, s := range stages["apply"].Steps { // a unit that was only planned must not be applied now
+		script += joinLines(s.options.Command) + "\n"
+	}
 	exclusions := excludedDir().FindAllStringSubmatch(script, -1)
 	for unit := range d.units {
 		excludesUnit := func(m []string) bool { return matchesGlob(path.Join(escapeGlob(dir), m[1]), unit) }
@@ -115,6 +118,14 @@ func (d *draft) coveredDirs(dir string, stages map[string]stage) (dirs []string)
 	}
 	slices.Sort(dirs)
 	return orList(dirs, []string{dir})
+}
+
+// losesExclusion reports whether a script leaves out units that [draft.coveredDirs] does not.
+func (p *project) losesExclusion(script string) bool {
+	return slices.ContainsFunc(excludedDir().FindAllStringSubmatch(joinLines(script), -1), func(m []string) bool {
+		isComputed := strings.ContainsAny(m[1], "$`")
+		return isComputed || path.IsAbs(m[1]) || p.source.product == terrateam // it chooses a workflow after the directories
+	})
 }
 
 // optsOut reports whether a unit tells the generators of projects to leave it out.

@@ -48,9 +48,10 @@ func isHousekeeping(script string) bool {
 // simplifySteps drops housekeeping, and gives each plain call of Terragrunt in a unit's scripts its own step.
 func (d *draft) simplifySteps(p *project, steps []step) (simple []step) {
 	for _, s := range steps {
+		isUnitScript := s.kind == "run" && s.advice == "" && d.isUnit(p.Dir)
 		switch {
 		case s.kind == "run" && isHousekeeping(s.options.Command):
-		case s.kind == "run" && s.advice == "" && d.isUnit(p.Dir):
+		case isUnitScript && !p.losesExclusion(s.options.Command):
 			simple = append(simple, splitUnitScript(s)...)
 		default:
 			simple = append(simple, s)
