@@ -65,7 +65,7 @@ func TestPipelineOnExpiredCredentials(t *testing.T) {
 	s.run("/bin/sh", "-ec", `cd "$0"; git mv unit renamed; git -c user.name=a -c user.email=a@example.com commit -m Rename; git push`, s.cloneBranch("main"))
 	job(false, "assize ci recover unit", "plan")
 	job(true, "Restored", "recover", "unit")
-	job(true, "Total in 1 stack: 1 to create\n  app:b:", "plan")
+	job(true, "1 planned; 1 to create\n", "plan")
 	if refs := s.project.RunGit("for-each-ref", "refs/assize/unsaved"); refs != "" {
 		t.Errorf("these states remain on origin:\n%s", refs)
 	}

@@ -173,7 +173,7 @@ func TestBoardOnTerminal(t *testing.T) {
 	if err := closeBoard(b, end); err != nil {
 		t.Fatal(err)
 	}
-	term.awaitSuffix(t, "hal\n"+strings.Replace(boardClosing, "waits for network:prod", "waits for netw…", 1))
+	term.awaitSuffix(t, "hal\n"+strings.Replace(boardClosing, "for network", "for netwo\nrk", 1)) // wrapped, not cut
 	if term.raw.Len() == 0 || bytes.Contains(term.raw.Bytes(), []byte("\x1b[?25")) || bytes.Count(term.raw.Bytes(), []byte("\x1b[?7l")) != bytes.Count(term.raw.Bytes(), []byte("\x1b[?7h")) {
 		t.Errorf("a terminal mode was left set: %q", &term.raw)
 	}

@@ -33,7 +33,7 @@ func Closing(w io.Writer, rollout api.Rollout, details Details, o Options) error
 	}
 
 	p.Line(0, "")
-	writeResults(p, rows, o.Width)
+	writeResults(p, rows)
 	writeTotals(p, rows)
 	_, err := p.WriteTo(w)
 	return err
@@ -100,8 +100,9 @@ func (r *row) writeReasons(p *page.Page, denial string, o Options) {
 	r.writeFailure(p, o.AfterOutput)
 }
 
-// writeResults writes the final table. It has no errors, because they are above it.
-func writeResults(p *page.Page, rows []*row, width int) {
+// writeResults writes the final table. It has no errors, because they are above it. It is not cut
+// to the terminal's width, because no other line has each stack's changes.
+func writeResults(p *page.Page, rows []*row) {
 	lines := []cells{{text: titles}}
 	for _, r := range rows {
 		if len(rows) > fullTableMax && r.isIdle() {
@@ -112,7 +113,7 @@ func writeResults(p *page.Page, rows []*row, width int) {
 		lines = append(lines, brief.tableCells(time.Time{}))
 	}
 	if len(lines) > 1 {
-		writeRows(p, lines, width)
+		writeRows(p, lines, 0)
 	}
 }
 
