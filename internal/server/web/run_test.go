@@ -47,7 +47,7 @@ func TestRunReview(t *testing.T) {
 	reviewer := f.newMember(f.org, "reviewer", identity.Maintainer)
 
 	f.owner.get(path).expectHas(200, "Blocked until", "approving your own run", `forced by <code class="forced">engine`, "Deny · keep-data", "unchanged-name").expectAbsent(`id="approve"`)
-	f.newMember(f.org, "reader", identity.Reader).get(path).expectHas(200, "postgres", "Your role cannot approve").expectAbsent("Override…", "Discard run")
+	f.newMember(f.org, "reader", identity.Reader).get(path).expectHas(200, "postgres", "Your role cannot approve", "refusals.md#override_missing").expectAbsent("Override…", "Discard run")
 	reviewer.get(path+"?tab=policies").expectHas(200, "Soft mandatory", html.EscapeString(markup), ">Approve<", plan, result)
 	reviewer.get(path+"?kind=import").expectHas(200, "aws_s3_bucket").expectAbsent("forces replacement")
 	reviewer.get(path+"?q=POSTGRES+engine").expectHas(200, "forces replacement").expectAbsent("aws_s3_bucket")
