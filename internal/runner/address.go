@@ -70,7 +70,7 @@ func (s *Stack) readAddress(getenv func(string) string) (map[string]string, erro
 
 // lockedProviders returns the types of the providers in the lock file, such as aws.
 func (s *Stack) lockedProviders() (types []string) {
-	locked, _ := readRegular(s.resolvePath(lockFileName)) // its digest reports an unreadable one
+	locked, _ := readRegular(s.resolvePath(lockFileName)) // hashing the lock file reports an unreadable one
 	for _, match := range lockedProvider().FindAllSubmatch(locked, -1) {
 		types = append(types, path.Base(string(match[1])))
 	}

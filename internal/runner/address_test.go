@@ -87,7 +87,7 @@ func TestAddressesAndLogins(t *testing.T) {
 			for _, refusal := range append(gate.Compare(was, now), gate.CompareTargets(was.Targets, now.Targets)...) {
 				got += refusal.Message
 			}
-			if !strings.Contains(got, tc.refusal) || tc.refusal == "" && got != "" {
+			if !strings.Contains(got, tc.refusal) || (tc.refusal == "" && got != "") {
 				t.Errorf("refusal %q, want %q", got, tc.refusal)
 			}
 		})

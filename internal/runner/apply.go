@@ -132,7 +132,8 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 		return nil, nil
 	}
 	after, stateErr := s.stateAfterApply(ctx, v)
-	if err != nil && ctx.Err() == nil && s.LockWasHeld() && cloudRunID(v.copy) == "" && backup.Restore() {
+	stoppedByLock := err != nil && ctx.Err() == nil && s.LockWasHeld()
+	if stoppedByLock && !v.IsCloudRun() && backup.Restore() {
 		return after, problem.New(api.Unavailable, "%w; nothing was applied", err).
 			WithHint("the plan is still saved; apply it again when the lock is released")
 	}

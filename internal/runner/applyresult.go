@@ -43,7 +43,8 @@ func (a applyResult) toAPI() *api.ApplyResult {
 		if a.failed {
 			o, note = a.outcomeOf(c, deposed[c.Address])
 		}
-		if o != failed && (c.Mode != "managed" || (c.Action == plan.NoOp && c.Importing == nil && c.PreviousAddress == "")) {
+		staysAsItIs := c.Action == plan.NoOp && c.Importing == nil && c.PreviousAddress == ""
+		if o != failed && (c.Mode != "managed" || staysAsItIs) {
 			continue
 		}
 		if c.Deposed != "" {
@@ -72,10 +73,12 @@ func (a applyResult) outcomeOf(c *plan.Change, deposed []string) (outcome, strin
 	}
 	// A condition fails before or after the provider is called. With deposed objects, the
 	// error could be about any of them.
-	blamed := a.blamed[c.Address] && (len(deposed) == 0 || (a.progress.Empty() && !complete))
-	// The old object of a replacement can be tainted too.
-	tainted := a.state != nil && a.state.IsTainted(c.Address) && slices.Contains(calls, "create") &&
-		(c.Reason != "replace_because_tainted" || completed("delete") || a.state.HasOtherDeposed(c.Address, deposed))
+	silentlyIncomplete := a.progress.Empty() && !complete
+	blamed := a.blamed[c.Address] && (len(deposed) == 0 || silentlyIncomplete)
+	tainted := a.state != nil && a.state.IsTainted(c.Address) && slices.Contains(calls, "create")
+	if tainted && c.Reason == "replace_because_tainted" { // the mark may still be that of the old object
+		tainted = completed("delete") || a.state.HasOtherDeposed(c.Address, deposed)
+	}
 	switch {
 	case complete && !blamed:
 		return done, ""
@@ -167,12 +170,13 @@ func (a applyResult) changedOutputs() (changed []api.OutputResult) {
 			}
 		}
 		text := plan.Quote(value)
+		marked := mask || mark.Any(o.AfterSensitive)
 		switch {
 		case o.Action == plan.Delete:
 			text = "(removed)"
 		case !mask && o.Public && mark.Any(o.AfterSensitive): // the plan still treats its value as a secret
 			text = "(no longer sensitive; see the stack's outputs)"
-		case mask || mark.Any(o.AfterSensitive) || a.plan.HasSecret(value) || secrets.HoldsEncoded(text):
+		case marked || a.plan.HasSecret(value) || secrets.HoldsEncoded(text):
 			text = "(sensitive)"
 		case a.state == nil && mark.Any(o.AfterUnknown):
 			text = "(unknown: the state could not be read)"

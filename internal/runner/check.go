@@ -30,26 +30,26 @@ import (
 // A CheckRun is one run of a check's command (docs/guides/checks.md#environment).
 type CheckRun struct {
 	checkspec.Spec
-	Root     string    // of the repository or upload
-	Dir      string    // of the stack, slash-separated and relative to Root
-	Key      string    // of the stack
-	Tool     tofu.Tool // its environment supplies the declared secrets
+	Root     string    // the top directory of the repository or upload
+	Dir      string    // the stack's directory, slash-separated and relative to Root
+	Key      string    // the stack's key
+	Tool     tofu.Tool // the tool, whose environment supplies the declared secrets
 	PlanJSON []byte    // nil before the plan
 
 	ServerStack string   // the stack's name, in a remote run
 	Generated   []string // the sorted files that a hook has changed, in a remote run
 
-	Environ  []string // of the process in a checkout, for [readCheckSecrets]
+	Environ  []string // in a checkout, the environment of this process; see [readCheckSecrets]
 	VarFiles []string // the absolute paths of the stack's var files, in a checkout
 
 	CopyBase  func(ctx context.Context, dir string) error // writes Root as the base commit has it; nil unless a checkout compares with one
-	FormerDir string                                      // of a renamed stack, in that copy
-	onBase    bool                                        // Root is that copy
+	FormerDir string                                      // the directory that a renamed stack has in the base commit
+	onBase    bool                                        // Root is a copy of the base commit
 }
 
 const (
 	checkGrace      = 2 * time.Second // between the interrupt and the kill
-	checkErrorLines = 10              // of the output, in the error of a check
+	checkErrorLines = 10              // how many lines of output the error of a check quotes
 	checkStderrMax  = 1 << 20
 	checkPlanFile   = "plan.json"
 )
@@ -255,7 +255,7 @@ func (c CheckRun) readReport(script checkScript, text []byte, code int, secrets 
 			WithHint("run checkov with -o cli to see the file; rewrite it, or exclude it with --skip-path")
 	}
 	scratch := script.scratch
-	var printed []byte                                                                   // beside a file
+	var printed []byte                                                                   // a second report on standard output
 	if _, err := (check.Report{Format: check.ExitCode}).WithExitCode(code); err != nil { // a missing program explains a missing report
 		return check.Report{}, err
 	}

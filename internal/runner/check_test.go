@@ -158,7 +158,7 @@ esac`
 		"checkov -d broken": true, "checkov --soft-fail -d broken || true": true,
 	} {
 		r := runCheckIn(t, t.TempDir(), checkspec.Definition{Format: check.SARIF, Command: command})
-		if strings.Contains(r.Error, "could not parse") != fails || !fails && len(r.Report.Results) != 1 {
+		if strings.Contains(r.Error, "could not parse") != fails || (!fails && len(r.Report.Results) != 1) {
 			t.Errorf("%s: got %+v", command, r)
 		}
 	}
@@ -197,7 +197,9 @@ echo '{"version": "2.1.0", "runs": [{"tool": {"driver": {"name": "'${0##*/}'"}},
 		"for d in . m; do (cd $d && tflint); done": "", "cd m && other": "", "cd .. && tflint": "",
 	} {
 		r := runCheckIn(t, root, checkspec.Definition{Format: check.SARIF, Command: command})
-		if got := r.Report.Results; len(got) == 0 || got[0].Located != (want != "") || got[0].Located && got[0].File != want {
+		got := r.Report.Results
+		asExpected := len(got) > 0 && got[0].Located == (want != "")
+		if !asExpected || (got[0].Located && got[0].File != want) {
 			t.Errorf("%s: got %+v, want %q", command, r, want)
 		}
 	}
@@ -209,7 +211,7 @@ func TestBackgroundProcessIsNoTimeout(t *testing.T) {
 		c := CheckRun{Spec: checkspec.Spec{Name: "c"}, Root: t.TempDir(), Dir: "."}
 		c.Command, c.Format, c.Timeout = command, check.ExitCode, 900*time.Millisecond
 		c.Tool.Name, c.Tool.Path = "tofu", "/bin/sh"
-		if r := c.Run(t.Context(), t.TempDir()); strings.Contains(r.Error, "did not finish") != timesOut || !timesOut && r.Error != "" {
+		if r := c.Run(t.Context(), t.TempDir()); strings.Contains(r.Error, "did not finish") != timesOut || (!timesOut && r.Error != "") {
 			t.Errorf("%s: got %+v", command, r)
 		}
 	}

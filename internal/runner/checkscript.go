@@ -53,7 +53,7 @@ func (s checkScript) buildCommand() (shell string, args []string) {
 	if _, err := os.Stat("/bin/bash"); err == nil {
 		shell = "/bin/bash"
 		args = []string{"--norc"}
-		prelude += `shopt -s xpg_echo inherit_errexit 2>/dev/null || :; ` + // as in sh
+		prelude += `shopt -s xpg_echo inherit_errexit 2>/dev/null || :; ` + // echo and set -e then work as in sh
 			`command_not_found_handle() { echo "$1: not found" >&2; : >"$assize_scratch/` + missingFile + `"; return 127; }; `
 	}
 	tested := strings.ReplaceAll(s.command, "\\\n", " ")
@@ -80,7 +80,7 @@ func (s checkScript) hasTrace(name string) bool {
 
 // endedBefore reports whether the shell exited in time, though a background process kept its output open.
 func (s checkScript) endedBefore(deadline time.Time) bool {
-	const clockLag = 100 * time.Millisecond // of file times; an interrupted shell leaves the trace too
+	const clockLag = 100 * time.Millisecond // file times lag, and an interrupted shell leaves the trace too
 	info, err := os.Lstat(filepath.Join(s.scratch, endedFile))
 	// Some file systems keep only whole seconds.
 	return err == nil && info.ModTime().Nanosecond() != 0 && info.ModTime().Add(clockLag).Before(deadline)

@@ -55,7 +55,7 @@ func digestOwnFiles(files map[string]ownFile, outputs []string) string {
 // readOwnFiles returns the files that a server would take from the default branch, and those that
 // the command names outside the root. A file that cannot be read is left out, as if deleted.
 func (c CheckRun) readOwnFiles() map[string]ownFile {
-	root := filepath.Join(c.Root, filepath.Dir(c.Name)) // as $ASSIZE_ROOT
+	root := filepath.Join(c.Root, filepath.Dir(c.Name)) // the command gets this as $ASSIZE_ROOT
 	c.Scans = nil                                       // a script may be scanned too
 	files := map[string]ownFile{}
 	owns := c.Owner()

@@ -35,7 +35,7 @@ var (
 // An inputWatch finds the inputs of a plan that have changed while a check ran. It restores
 // none of them, because the change may be the user's own edit.
 type inputWatch struct {
-	dir      string   // of the stack
+	dir      string   // the stack's directory
 	modules  []string // the directories of the root module and its local modules, relative to dir
 	files    []string // the absolute paths of var files and of the files that the code reads
 	digests  map[string][sha256.Size]byte
@@ -56,12 +56,15 @@ func (c CheckRun) watchInputs() inputWatch {
 		// Code that cannot be scanned has no known reads. An apply still verifies those of its plan.
 		reads, _ := scan.FileInputs(scan.InputOptions{Dir: w.dir, Tool: c.Tool.Name, Modules: map[string]string{"": filepath.Join(w.dir, module)}})
 		for _, in := range reads {
-			if !in.Guessed && in.Pattern == "" && (!in.Mentioned || in.Script) {
+			namesOneFile := !in.Guessed && in.Pattern == ""
+			isRead := !in.Mentioned || in.Script
+			if namesOneFile && isRead {
 				w.files = append(w.files, in.Path)
 			}
 		}
 	}
-	w.digests, w.versions = w.hashInputs(), w.readVersions()
+	w.digests = w.hashInputs()
+	w.versions = w.readVersions()
 	return w
 }
 
@@ -158,7 +161,8 @@ func (c CheckRun) unlocateGenerated(results []check.Result, before map[string]fi
 			file := realPath(filepath.Join(c.Root, filepath.FromSlash(r.File)))
 			info, err := os.Stat(file)
 			_, byHook := slices.BinarySearch(c.Generated, r.File)
-			generated[r.File] = byHook || (before != nil && (err != nil || stampOf(info) != before[file]))
+			byCommand := before != nil && (err != nil || stampOf(info) != before[file])
+			generated[r.File] = byHook || byCommand
 		}
 		results[i].Located = r.Located && !generated[r.File]
 	}

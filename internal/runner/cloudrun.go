@@ -151,21 +151,27 @@ func (s *Stack) checkCloudTool(planFile, output, workspace string) error {
 	tool := s.Session.Tool.Name
 	var pin selection.Requirement
 	for _, c := range s.tool.choice.Candidates {
-		if r := c.Requirements; c.Tool == tool && len(r) > 0 && (r[0].Kind == selection.FromSetting || r[0].Kind == selection.FromVersionFile) {
-			pin = r[0]
+		if c.Tool != tool || len(c.Requirements) == 0 {
+			continue
+		}
+		if first := c.Requirements[0]; first.Kind == selection.FromSetting || first.Kind == selection.FromVersionFile {
+			pin = first
 		}
 	}
 	requirement := ""
 	fix := ""
+	asksForTool := s.tool.choice.Explicit || (pin.Text != "" && s.tool.choice.Tool() != "")
 	switch {
-	case banner[1] != selection.Product(tool) && (s.tool.choice.Explicit || (pin.Text != "" && s.tool.choice.Tool() != "")):
-		requirement, fix = s.tool.choice.Reason+" asks for "+selection.Product(tool), "--tool "+tool+" --tool-version "+versionSetting(pin)
+	case banner[1] != selection.Product(tool) && asksForTool:
+		requirement = s.tool.choice.Reason + " asks for " + selection.Product(tool)
+		fix = "--tool " + tool + " --tool-version " + versionSetting(pin)
 	case pin.Text == "" || banner[1] != selection.Product(tool) || (selection.Candidate{Requirements: []selection.Requirement{pin}}).Allows(banner[2]):
 		return nil
 	case pin.Kind == selection.FromVersionFile && strings.Contains(output, ", "+selection.OverridesMarker): // the server saw the file
 		return nil
 	default:
-		requirement, fix = pin.Source+" asks for "+pin.Text, "--tool-version "+versionSetting(pin)
+		requirement = pin.Source + " asks for " + pin.Text
+		fix = "--tool-version " + versionSetting(pin)
 	}
 	if named, err := s.ServerStack(workspace); err == nil {
 		workspace = named.Name

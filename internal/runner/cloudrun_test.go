@@ -27,7 +27,7 @@ func TestCloudRunVersion(t *testing.T) {
 		"OpenTofu v1.12.6\non linux_amd64\nUsing tofu 1.12.6: version 1.12.6 from the stack's settings, which overrides .opentofu-version\n": "",
 	} {
 		err := s.checkCloudTool(file, "Waiting for the plan to start...\n\n"+output, "app")
-		if (err == nil) != (want == "") || err != nil && !strings.HasSuffix(problem.Hint(err), want) {
+		if (err == nil) != (want == "") || (err != nil && !strings.HasSuffix(problem.Hint(err), want)) {
 			t.Errorf("%q: got %v, want the hint %q", output, err, want)
 		}
 	}

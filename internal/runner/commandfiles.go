@@ -26,7 +26,13 @@ func (s *Stack) isCommandInput(in scan.FileInput, started time.Time, outputs fun
 }
 
 func isReadByCommand(in scan.FileInput, started time.Time, outputs func() map[string]bool) bool {
-	return !modifiedSince(in.Path, started) && (in.Script || (in.Use == scan.UseRead && filepath.Ext(in.Path) != ".log" && !outputs()[realPath(in.Path)]))
+	if modifiedSince(in.Path, started) {
+		return false
+	}
+	if in.Script {
+		return true
+	}
+	return in.Use == scan.UseRead && filepath.Ext(in.Path) != ".log" && !outputs()[realPath(in.Path)]
 }
 
 // BindRemoteFiles adds the files that a unit's hooks could write again for the apply: those
@@ -43,8 +49,9 @@ func (s *Stack) BindRemoteFiles(b *api.Binding) error {
 	}
 	outputs := sync.OnceValue(func() map[string]bool { return s.findOutputFiles(nil, inputs) }) // no resource has written here
 	for _, in := range inputs {
+		namesOneFile := !in.Guessed && in.Pattern == ""
 		switch {
-		case in.Guessed || in.Pattern != "" || !pathExists(in.Path) || isWorkingFile(filepath.Dir(in.Path), filepath.Base(in.Path)):
+		case !namesOneFile || !pathExists(in.Path) || isWorkingFile(filepath.Dir(in.Path), filepath.Base(in.Path)):
 		case isInside(s.Session.DataDir(), in.Path): // the plan brings its modules
 		case in.Mentioned && isInside(s.root, in.Path) && isReadByCommand(in, s.unit.calledAt, outputs),
 			!in.Mentioned && isInside(s.copyRoot(), in.Path) && !modifiedSince(in.Path, s.unit.calledAt):

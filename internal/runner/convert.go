@@ -21,10 +21,10 @@ const importedName = "estate.cue"
 // An Imported is a specification converted from a stack.
 type Imported struct {
 	*convert.Converted
-	Dir     string // where it is
+	Dir     string // the new specification's directory
 	Backend string // the backend type; local for a file
-	State   string // that file, absolute; "" for any other backend
-	Wrong   error  // its evaluation error, if any
+	State   string // the absolute path of a local state; "" for any other backend
+	Wrong   error  // the error from evaluating the specification, if any
 }
 
 // Convert converts the stack to a specification in a new directory, with the lock file, and
@@ -37,7 +37,9 @@ func (s *Stack) Convert(ctx context.Context, dir string) (*Imported, error) {
 	if s.unit != nil {
 		return nil, problem.New(api.Invalid, "%s is a Terragrunt unit, which cannot be converted", s.keyString()).WithHint("convert a stack that calls its module")
 	}
-	if entries, err := os.ReadDir(dir); (err == nil && len(entries) > 0) || (err != nil && !errors.Is(err, fs.ErrNotExist)) {
+	entries, err := os.ReadDir(dir)
+	isEmpty := err == nil && len(entries) == 0
+	if !isEmpty && !errors.Is(err, fs.ErrNotExist) {
 		return nil, problem.New(api.Invalid, "output directory %s already exists", dir).WithHint("choose a new or empty directory with --out")
 	}
 	if err := s.ResolveTool(ctx); err != nil {

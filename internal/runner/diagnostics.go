@@ -35,9 +35,11 @@ func (s *Stack) annotateDiagnostics(session *tofu.Session) (note func(error) err
 // help, and the tool's own advice to narrow the plan only postpones the error.
 func (s *Stack) explainProtected(err error, args []string) error {
 	r := s.Session.Recorder
-	if err == nil || r == nil || problem.Hint(err) != "" || !slices.ContainsFunc(r.Report.Errors(), func(d api.Diagnostic) bool {
-		return strings.HasSuffix(d.Summary, "nstance cannot be destroyed")
-	}) {
+	if err == nil || r == nil || problem.Hint(err) != "" {
+		return err
+	}
+	isProtected := func(d api.Diagnostic) bool { return strings.HasSuffix(d.Summary, "nstance cannot be destroyed") }
+	if !slices.ContainsFunc(r.Report.Errors(), isProtected) {
 		return err
 	}
 	keep := "undo the change that replaces it or drops its count or for_each key, or add a moved block if only the key changes"

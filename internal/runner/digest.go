@@ -80,7 +80,8 @@ const filesMax = 300
 // isConfiguration reports whether the tools load the file as configuration. They skip hidden files and
 // editor backups.
 func isConfiguration(name string) bool {
-	if strings.HasPrefix(name, ".") || strings.HasSuffix(name, "~") || (strings.HasPrefix(name, "#") && strings.HasSuffix(name, "#")) {
+	isBackup := strings.HasSuffix(name, "~") || (strings.HasPrefix(name, "#") && strings.HasSuffix(name, "#"))
+	if strings.HasPrefix(name, ".") || isBackup {
 		return false
 	}
 	return slices.ContainsFunc(configurationSuffixes, func(suffix string) bool { return strings.HasSuffix(name, suffix) })

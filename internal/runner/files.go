@@ -120,7 +120,8 @@ func candidateFiles(in scan.FileInput, started time.Time) ([]string, error) {
 	names = slices.DeleteFunc(names, func(name string) bool {
 		file := filepath.Join(in.Path, name)
 		info, err := os.Stat(file)
-		return err != nil || info.Size() == 0 || path.Ext(name) == ".log" || modifiedSince(file, started)
+		isEmpty := err != nil || info.Size() == 0
+		return isEmpty || path.Ext(name) == ".log" || modifiedSince(file, started)
 	})
 	return slices.DeleteFunc(append(names, tracked...), func(name string) bool {
 		return !doublestar.MatchUnvalidated(in.Pattern, name) || isWorkingFile(in.Path, name) || isConfiguration(path.Base(name))
@@ -218,7 +219,7 @@ func (f sourceFS) ReadDir(name string) ([]fs.DirEntry, error) {
 func (f sourceFS) Stat(name string) (fs.FileInfo, error) { return fs.Stat(f.FS, name) }
 
 func isWorkingDir(name string) bool {
-	return name == ".git" || name == ".terraform" || name == dirName || name == "__pycache__" || name == terragrunt.CacheDir
+	return slices.Contains([]string{".git", ".terraform", dirName, "__pycache__", terragrunt.CacheDir}, name)
 }
 
 // isWorkingFile reports whether a file below dir is written by Git, the tool or Assize.

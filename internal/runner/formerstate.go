@@ -41,7 +41,8 @@ func (s *Stack) pullFormerState(ctx context.Context, key string, backend statemo
 		return s.Upstreams.StoredState(key)
 	}
 	err = s.inFormerState(key, backend, func(session *tofu.Session, _ string) (err error) {
-		session.Err, session.Recorder = io.Discard, nil // the failure need not be the plan's
+		session.Err = io.Discard // the failure need not be the plan's
+		session.Recorder = nil
 		file, err = session.PullUninitialised(ctx)
 		return err
 	})

@@ -52,9 +52,11 @@ func (s *Stack) setHookVariables(hook, file string) (invalid error) {
 	for i, line := range strings.Split(text, "\n") {
 		line = strings.TrimPrefix(strings.TrimSuffix(line, "\r"), "export ")
 		name, _, isPair := strings.Cut(line, "=")
+		wellFormed := isPair && !strings.Contains(line, "\x00")
+		isReserved := !settings.CanSetVariable(name) || (controlsTool().MatchString(name) && !feedsTool().MatchString(name))
 		switch {
 		case strings.TrimSpace(line) == "" || strings.HasPrefix(line, "#"):
-		case !isPair || strings.Contains(line, "\x00") || !settings.CanSetVariable(name) || (controlsTool().MatchString(name) && !feedsTool().MatchString(name)):
+		case !wellFormed || isReserved:
 			invalid = problem.New(api.Invalid, "the hook %s wrote an invalid line %d to $ASSIZE_ENV: must be NAME=VALUE, with a name that is not reserved", hook, i+1).
 				WithHint("see docs/guides/configuration.md#hooks")
 		case steersBackend(name): // an apply compares them before any hook runs

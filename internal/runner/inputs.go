@@ -34,7 +34,8 @@ type Upstreams struct {
 
 	// StoredOutputs is set in a remote run. It returns nil for a state that the tool must read.
 	StoredOutputs func(key string) ([]byte, error)
-	StoredState   func(key string) ([]byte, error) // likewise
+	// StoredState is like StoredOutputs, but returns the whole state.
+	StoredState func(key string) ([]byte, error)
 }
 
 // inputValues is the result of [Stack.ReadInputs].

@@ -75,7 +75,8 @@ func (s *Stack) openUpstream(ctx context.Context, source settings.Effective) (*S
 	own := s.environFor(s.mode)[len(s.process):]
 	shared := slices.DeleteFunc(slices.Clone(s.Session.Tool.Environ()), func(entry string) bool {
 		name, _, _ := strings.Cut(entry, "=")
-		isCredential := slices.Contains(s.hookEnv, entry) && (!strings.HasPrefix(name, "TF_") || settings.IsSecret(name) || name == "TF_HTTP_USERNAME")
+		mayLogIn := !strings.HasPrefix(name, "TF_") || settings.IsSecret(name) || name == "TF_HTTP_USERNAME"
+		isCredential := mayLogIn && slices.Contains(s.hookEnv, entry)
 		return slices.Contains(own, entry) && !isCredential
 	})
 	up, err := Open(Setup{Root: s.root, Settings: source, Mode: s.mode, Environ: slices.Concat(s.process, shared), Options: s.Session.Options, Digests: s.digests})
@@ -92,7 +93,8 @@ func (s *Stack) openUpstream(ctx context.Context, source settings.Effective) (*S
 	session.Kill = s.Session.Kill
 	session.Recorder = s.Session.Recorder
 	session.Options = up.withoutAbsentFiles(slices.Clone(session.Options.Without("-upgrade")))
-	up.Remote, up.ownSecrets = s.Remote, s.Secrets().Texts()
+	up.Remote = s.Remote
+	up.ownSecrets = s.Secrets().Texts()
 	if s.Upstreams.StoredOutputs == nil {
 		err = up.FindTool(ctx)
 	} else { // a sandbox has one tool
@@ -126,7 +128,9 @@ func (s *Stack) AttachState(ctx context.Context, scratch string) error {
 	s.maskSecrets()
 
 	name, content, declared := rootmodule.StateConfiguration(s.Session.Dir, s.Session.Tool.Name)
-	if !declared || (len(flags) == 0 && !s.Session.Options.Enabled("-reconfigure", false) && pathExists(filepath.Join(s.Session.DataDir(), "terraform.tfstate"))) {
+	reconfigures := len(flags) > 0 || s.Session.Options.Enabled("-reconfigure", false)
+	isAttached := !reconfigures && pathExists(filepath.Join(s.Session.DataDir(), "terraform.tfstate"))
+	if !declared || isAttached {
 		return nil
 	}
 

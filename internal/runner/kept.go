@@ -23,7 +23,7 @@ const evaluatedPlanName = "plan.judged.json"
 // A KeptPlan is a stored conditional plan.
 type KeptPlan struct {
 	Warrant []byte `json:"warrant"`
-	Plan    []byte `json:"plan"` // its JSON, with secrets in clear text; nil for a stack that uses encryption
+	Plan    []byte `json:"plan"` // the plan's JSON, with secrets in clear text; nil for a stack that uses encryption
 
 	// Such a stack has the tool's plan file instead, and the copy of the root that it was planned in.
 	File   []byte `json:"file,omitempty"`

@@ -32,7 +32,7 @@ func (s *Stack) Log(e identity.Entry) error {
 	if err != nil {
 		return writeError(path, err)
 	}
-	defer f.Close() // and with it the lock
+	defer f.Close() // closing releases the lock
 	if info, err := f.Stat(); err != nil || !info.Mode().IsRegular() {
 		return writeError(path, errors.Join(err, errIrregular))
 	}

@@ -141,7 +141,8 @@ func (s *Stack) hashModules(b api.Binding) (map[string]string, error) {
 // isRemote reports whether the tool copies the module into its data directory. The root module has no
 // source.
 func (m module) isRemote() bool {
-	return m.Source != "" && !strings.HasPrefix(m.Source, "./") && !strings.HasPrefix(m.Source, "../") && !filepath.IsAbs(m.Source)
+	isPath := strings.HasPrefix(m.Source, "./") || strings.HasPrefix(m.Source, "../") || filepath.IsAbs(m.Source)
+	return m.Source != "" && !isPath
 }
 
 // isDownloaded distinguishes a module installed under its key in the tool's own directory from a

@@ -15,17 +15,17 @@ import (
 
 // A moveReader reads the states and configurations that a stack's moves concern, each at most once.
 type moveReader struct {
-	ctx   context.Context // of the one step that uses the reader
+	ctx   context.Context // a reader lasts for only one step
 	stack *Stack
 
 	states       map[statemove.Side]readState
-	declarations map[string]*rootmodule.Declarations // by key
+	declarations map[string]*rootmodule.Declarations // the configurations that were read, by stack key
 	located      map[string]statemove.Backend        // the former states that were read, by key
-	encrypted    []string                            // the partners whose states are
+	encrypted    []string                            // the keys of the partners whose states are encrypted
 }
 
 type readState struct {
-	file  []byte // with its secrets
+	file  []byte // the state file, with its secrets
 	state *statemove.State
 	err   error
 }

@@ -177,9 +177,10 @@ func (m *movePlan) planStaged() (bool, error) {
 
 	// Only a refresh shows that the destination's provider reaches the objects.
 	args := append(tofu.Options(m.args).Without(tofu.MinimalRefresh, "-refresh"), more...)
-	env, session.Tool.Env = session.Tool.Env, env
-	changes, err := s.planState(m.ctx, session, m.file, args)
+	ownEnv := session.Tool.Env
 	session.Tool.Env = env
+	changes, err := s.planState(m.ctx, session, m.file, args)
+	session.Tool.Env = ownEnv
 	if err == nil {
 		note, _ := json.Marshal(moveNote{Entries: r.Unfinished, Moves: r.Moves, Premises: r.Premises(), Former: m.located}) // it has only plain values
 		err = session.Unstage(m.file, note, r.Retain)
@@ -203,7 +204,8 @@ func (m *moveReader) checkTurnover(p *plan.Plan) error {
 // redactError masks the secrets that instance keys can hold.
 func redactError(err error, p *plan.Plan) error {
 	if e, ok := errors.AsType[*problem.Error](err); ok {
-		e.Message, e.Hint = p.Redact(e.Message), p.Redact(e.Hint)
+		e.Message = p.Redact(e.Message)
+		e.Hint = p.Redact(e.Hint)
 	}
 	return err
 }

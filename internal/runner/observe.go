@@ -32,7 +32,8 @@ func (s *Stack) observeBinding(ctx context.Context, b api.Binding) (now api.Bind
 	if len(s.Moves.Declared) > 0 {
 		s.Moves.observed = file
 	}
-	now.State, now.Commit = state.State, Commit(s.Dir())
+	now.State = state.State
+	now.Commit = Commit(s.Dir())
 	if state.Digest != "" {
 		now.StateDigest = hashValue(b.Salt, state.Digest)
 	}
@@ -62,7 +63,10 @@ func (s *Stack) observeForPlan(ctx context.Context, b api.Binding, verified *api
 	}
 	if verified != nil && s.unit == nil { // the hooks of a unit have run since
 		now, err := s.HashInputs(b)
-		now.Tool.Version, now.State, now.StateDigest, now.Commit = verified.Tool.Version, verified.State, verified.StateDigest, Commit(s.Dir())
+		now.Tool.Version = verified.Tool.Version
+		now.State = verified.State
+		now.StateDigest = verified.StateDigest
+		now.Commit = Commit(s.Dir())
 		return now, err
 	}
 	s.reportStep("reading the state")

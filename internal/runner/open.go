@@ -21,11 +21,11 @@ import (
 
 // A Setup is one stack as it is configured.
 type Setup struct {
-	Root     string             // absolute: of assize.yaml, or of the checkout
+	Root     string             // the absolute directory of assize.yaml, or the top of the checkout
 	Settings settings.Effective // merged, rendered, after Override
 	Mode     settings.Mode      // the operation that the tool runs for
-	Environ  []string           // of this process, all of it
-	Options  tofu.Options       // from the command line
+	Environ  []string           // the whole environment of this process
+	Options  tofu.Options       // the tool's options from the command line
 	Destroy  bool               // the command is destroy, which has its own TF_CLI_ARGS
 	Private  string             // an existing directory to use instead of the stack's .assize; may be ""
 	Digests  *tofu.Digests      // shared by the stacks of a command; may be nil

@@ -24,9 +24,12 @@ func (s *Stack) PlanFlags(given plan.Flags) (plan.Flags, error) {
 		return given, err
 	}
 	f := given
-	f.Targets, f.Exclude = unionStrings(added.Targets, f.Targets), unionStrings(added.Exclude, f.Exclude)
-	if s.mode != settings.Drift { // which compares the configuration with the real objects
-		f.Destroy, f.RefreshOnly, f.Replace = f.Destroy || added.Destroy, f.RefreshOnly || added.RefreshOnly, unionStrings(added.Replace, f.Replace)
+	f.Targets = unionStrings(added.Targets, f.Targets)
+	f.Exclude = unionStrings(added.Exclude, f.Exclude)
+	if s.mode != settings.Drift { // a drift check always compares the configuration with the real objects
+		f.Destroy = f.Destroy || added.Destroy
+		f.RefreshOnly = f.RefreshOnly || added.RefreshOnly
+		f.Replace = unionStrings(added.Replace, f.Replace)
 		f.SkipRefresh = (f.SkipRefresh || added.SkipRefresh) && !f.RefreshOnly
 	}
 	refreshesAll := s.mode == settings.Drift || f.Destroy || f.RefreshOnly

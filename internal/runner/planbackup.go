@@ -94,5 +94,8 @@ func (s *Stack) LockWasHeld() bool {
 func (s *Stack) Repeats(earlier api.Binding, given plan.Flags) bool {
 	flags, errFlags := s.PlanFlags(given)
 	now, errInputs := s.HashInputs(earlier)
-	return errFlags == nil && errInputs == nil && slices.Equal(Arguments(flags), earlier.Flags) && now.Variables == earlier.Variables && now.Workspace == earlier.Workspace
+	if errFlags != nil || errInputs != nil {
+		return false
+	}
+	return slices.Equal(Arguments(flags), earlier.Flags) && now.Variables == earlier.Variables && now.Workspace == earlier.Workspace
 }

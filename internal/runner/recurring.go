@@ -27,7 +27,7 @@ func (s *Stack) explainRefusal(err error, planned, now api.Binding, hooksRan boo
 	concerns := func(what ...string) bool {
 		return slices.ContainsFunc(refused.Refusals, func(n problem.Notice) bool { return slices.Contains(what, n.What) })
 	}
-	if concerns("upstream", "unit") { // which explains other values
+	if concerns("upstream", "unit") { // such a change explains the other differences
 		return err
 	}
 

@@ -28,7 +28,9 @@ type refreshRecord struct {
 // how long a refresh stays valid (docs/guides/spec.md#refresh). Refresh-only and drift plans always
 // refresh.
 func (s *Stack) needsRefresh(f plan.Flags, state api.State) bool {
-	if !s.Specified() || f.RefreshOnly || s.mode == settings.Drift || s.refresh == (spec.Refresh{}) {
+	limitsRefresh := s.Specified() && s.refresh != (spec.Refresh{})
+	looksForDrift := f.RefreshOnly || s.mode == settings.Drift
+	if !limitsRefresh || looksForDrift {
 		return true
 	}
 	if s.refresh.Never {

@@ -139,8 +139,9 @@ func (s *Stack) privateOwners(in scan.FileInput, others []string) (dirs []string
 func (s *Stack) exposesPrivateDir(in scan.FileInput, dir string) bool {
 	private := filepath.Join(dir, dirName)
 	rel, err := filepath.Rel(in.Path, private)
+	isListed := err == nil && filepath.IsLocal(rel)
 	// A specification's tool works inside that directory, with paths relative to it.
-	if err != nil || !filepath.IsLocal(rel) || PrivateDir(dir) != private || spec.In(dir) {
+	if !isListed || PrivateDir(dir) != private || spec.In(dir) {
 		return false
 	}
 	names := runningFiles

@@ -61,9 +61,9 @@ func (s *Stack) Backend() (kind string, config map[string]any, err error) { retu
 // A RemotePlan is a saved plan for which a server grants the apply, once.
 type RemotePlan struct {
 	File      string
-	Document  []byte // its JSON
+	Document  []byte // the plan's JSON
 	Flags     plan.Flags
-	Mode      string   // of the settings that it was planned with
+	Mode      string   // the mode of the settings that the plan was made with
 	Arguments []string // override the session's options
 }
 

@@ -130,7 +130,8 @@ func (s *Stack) RecordApply(ctx context.Context, v *Saved, p *plan.Plan, applyEr
 	for _, d := range r.Report.Errors() {
 		result.blamed[d.Address] = true
 	}
-	if !v.stateRead && mayReadState && (result.failed || result.needsOutputs() || s.HasHook("post-apply")) {
+	needsState := result.failed || result.needsOutputs() || s.HasHook("post-apply")
+	if needsState && mayReadState && !v.stateRead {
 		_, _ = s.stateAfterApply(ctx, v) // on failure, the result reports it as unknown
 	}
 	result.state = v.state

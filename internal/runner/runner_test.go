@@ -127,8 +127,11 @@ func TestPlan(t *testing.T) {
 	if diff := cmp.Diff(flags, p.Plan.Flags); diff != "" {
 		t.Error(diff)
 	}
-	if b.Document != p.Plan.Digest || b.Tool.Version != "1.12.6" || b.Workspace != "default" || !p.Changes {
+	if b.Document != p.Plan.Digest || b.Tool.Version != "1.12.6" || b.Workspace != "default" {
 		t.Errorf("got %+v", b)
+	}
+	if !p.Changes {
+		t.Error("the plan has no changes")
 	}
 	if diff := cmp.Diff([]string{"initialising", "reading the state", "planning", "reading the plan"}, steps); diff != "" {
 		t.Error(diff)

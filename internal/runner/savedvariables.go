@@ -46,18 +46,22 @@ func (s *Stack) RestoreVariables(b api.Binding, stored rootmodule.Values) error 
 		if s.wasTemporary(b, b.Values[name].File) {
 			source = api.FromArgument
 		}
-		if b.Values == nil && known && set && now.Source == api.FromFile && !now.Equal(planned) {
+		fromFile := set && now.Source == api.FromFile
+		overrodeFile := known && fromFile && !now.Equal(planned)
+		if b.Values == nil && overrodeFile {
 			source = api.FromArgument // such a warrant has no source, but it binds the files
 		}
 		if _, isRepeated := repeated[name]; isRepeated || m.Variables[name].Ephemeral {
 			continue
 		}
+		lacksArgument := source == api.FromArgument && now.Source != api.FromArgument
+		lacksEnvironment := source == api.FromEnvironment && !set
 		if b.Values[name].Hook && (!set || now.Source == api.FromEnvironment) {
 			s.inherited = append(s.inherited, name)
 			if text, ok := m.Text(name, planned); known && ok {
 				s.restoreHookVariable(name, text)
 			}
-		} else if (source == api.FromArgument && now.Source != api.FromArgument) || (source == api.FromEnvironment && !set) {
+		} else if lacksArgument || lacksEnvironment {
 			s.inherited = append(s.inherited, name)
 			if text, ok := m.Text(name, planned); known && ok && source == api.FromArgument {
 				s.Session.Variables = append(s.Session.Variables, "-var="+name+"="+text)
@@ -214,7 +218,8 @@ func (s *Stack) requireEphemeral(b api.Binding, hookFollows bool) error {
 			continue
 		}
 		// OpenTofu falls back to the default, which a per-mode env setting may rely on.
-		if v.Ephemeral && !set && (v.Required || s.Session.Tool.Name == "terraform" || b.Values[name].Source != api.FromEnvironment) {
+		usesDefault := !v.Required && s.Session.Tool.Name != "terraform" && b.Values[name].Source == api.FromEnvironment
+		if v.Ephemeral && !set && !usesDefault {
 			missing = append(missing, v)
 			names = append(names, name)
 		}

@@ -25,7 +25,8 @@ func (s *Stack) ServerStack(workspace string) (ServerStack, error) {
 	found := ServerStack{text(config, "hostname"), text(config, "organization"), cmp.Or(text(workspaces, "name"), text(workspaces, "prefix")+workspace)}
 	switch kind {
 	case "cloud":
-		found.Host, found.Organisation = cmp.Or(found.Host, getenv("TF_CLOUD_HOSTNAME")), cmp.Or(found.Organisation, getenv("TF_CLOUD_ORGANIZATION"))
+		found.Host = cmp.Or(found.Host, getenv("TF_CLOUD_HOSTNAME"))
+		found.Organisation = cmp.Or(found.Organisation, getenv("TF_CLOUD_ORGANIZATION"))
 	case "http":
 		if address, err := url.Parse(cmp.Or(text(config, "address"), getenv("TF_HTTP_ADDRESS"))); err == nil {
 			if parts := strings.Split(address.Path, "/"); len(parts) == 4 && parts[1] == "state" {

@@ -22,7 +22,7 @@ func TestInitSelectsAnotherWorkspace(t *testing.T) {
 		if err == nil {
 			p.Close()
 		}
-		if refused != (err != nil) || refused && !strings.Contains(err.Error(), `uses the workspace "other", but the stack's is "prod"`) {
+		if refused != (err != nil) || (refused && !strings.Contains(err.Error(), `uses the workspace "other", but the stack's is "prod"`)) {
 			t.Errorf("%s: got %v", backend, err)
 		}
 	}

@@ -127,7 +127,8 @@ func (s *Stack) FindTool(ctx context.Context) error {
 		}
 	}
 	_, err = os.Lstat(s.resolvePath(lockFileName))
-	s.tool.choice, s.tool.unlocked = choice, os.IsNotExist(err)
+	s.tool.choice = choice
+	s.tool.unlocked = os.IsNotExist(err)
 	s.Session.Tool = tool
 	s.Session.Release = ""
 	s.Session.Plugins = tool.PluginCache()
@@ -177,7 +178,9 @@ func (s *Stack) warnOfGuess(snapshot tofu.Snapshot) {
 		return
 	}
 	warning := s.tool.choice.StateWarning(s.Session.Tool.Name, selection.State{Providers: snapshot.Providers})
-	if kind, _, _ := s.recordedBackend(); warning == "" || kind == "local" || snapshot.Lineage == "" || s.Session.Tool.Name != selection.Tofu {
+	kind, _, _ := s.recordedBackend()
+	hasRemoteState := kind != "local" && snapshot.Lineage != ""
+	if warning == "" || !hasRemoteState || s.Session.Tool.Name != selection.Tofu {
 		return
 	}
 	if _, err := tofu.Find(selection.Terraform, s.Session.Tool.Getenv); err == nil {

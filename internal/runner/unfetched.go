@@ -62,7 +62,7 @@ func (u unfetched) checkPlan(p *Planned) error {
 		return nil
 	}
 	s := u.stack
-	dirs, err := s.localModules() // with sources that depend on variables
+	dirs, err := s.localModules() // init has also found those whose sources depend on variables
 	if err != nil {
 		return err
 	}
@@ -106,7 +106,9 @@ func readsDirectory(in scan.FileInput, dir string) bool {
 		return true
 	}
 	rel, err := filepath.Rel(base, dir)
-	if err != nil || !filepath.IsLocal(rel) || in.Pattern == "" || (in.Guessed && in.Pattern == "**") {
+	isBelow := err == nil && filepath.IsLocal(rel)
+	whollyComputed := in.Guessed && in.Pattern == "**"
+	if !isBelow || in.Pattern == "" || whollyComputed {
 		return false
 	}
 	patterns := strings.Split(in.Pattern, "/")

@@ -223,7 +223,11 @@ func (s *Stack) fromUsersDir(name string) string {
 // recorded error becomes a warning, which reviewers still see.
 func (s *Stack) deferFailure(ctx context.Context, err error) error {
 	failure, ok := errors.AsType[*unitrun.Failure](err)
-	if !ok || ctx.Err() != nil || errors.Is(err, tofu.ErrInterrupted) || s.unit.forecast == nil || !s.unit.forecast.MayHaveCaused(failure) {
+	interrupted := ctx.Err() != nil || errors.Is(err, tofu.ErrInterrupted)
+	if !ok || interrupted {
+		return err
+	}
+	if s.unit.forecast == nil || !s.unit.forecast.MayHaveCaused(failure) {
 		return err
 	}
 	d := s.diagnoseFailure(failure)

@@ -133,7 +133,8 @@ func (s *Stack) compareUnitOutputs(planned api.Binding) error {
 // hooksMayRestore reports whether a unit differs from its plan only in what before hooks write or
 // select. In a new checkout, those of the plan have not run.
 func (s *Stack) hooksMayRestore(planned api.Binding, refusals []problem.Notice) bool {
-	if s.unit == nil || s.unit.run == nil || s.unit.atCommand || len(refusals) == 0 || !s.unit.scanned.HasHooks() {
+	pausedAtInit := s.unit != nil && s.unit.run != nil && !s.unit.atCommand
+	if !pausedAtInit || len(refusals) == 0 || !s.unit.scanned.HasHooks() {
 		return false
 	}
 	lacksFile := slices.ContainsFunc(slices.Collect(maps.Values(planned.Values)), func(v api.BoundVariable) bool {

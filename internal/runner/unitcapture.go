@@ -15,7 +15,7 @@ import (
 const capturedMax = 256 << 10
 
 type toolOutput struct {
-	mu       sync.Mutex // also for the writes, because both streams may have one destination
+	mu       sync.Mutex // guards the writes too, because both streams may have one destination
 	out, err []byte
 }
 
@@ -23,7 +23,10 @@ type toolOutput struct {
 func (o *toolOutput) take(result error) (out, diagnostics []byte) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	out, diagnostics, o.out, o.err = o.out, o.err, nil, nil
+	out = o.out
+	diagnostics = o.err
+	o.out = nil
+	o.err = nil
 	return out, append(diagnostics, result.Error()+"\n"...)
 }
 
@@ -46,7 +49,11 @@ func (w capturingWriter) Write(p []byte) (int, error) {
 // matchesOutput reports whether the unit has patterns for the output of the paused call. An errors
 // block alone does not count for an apply or import, which is never repeated.
 func (u *unit) matchesOutput() bool {
-	return u != nil && u.run != nil && (u.scanned.HasErrorHooks() || (u.scanned.HandlesErrors() && (!u.atCommand || u.command[0] == "plan")))
+	if u == nil || u.run == nil {
+		return false
+	}
+	mayRepeat := !u.atCommand || u.command[0] == "plan"
+	return u.scanned.HasErrorHooks() || (u.scanned.HandlesErrors() && mayRepeat)
 }
 
 // captureOutput copies what a session prints until restore is called.

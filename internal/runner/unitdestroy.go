@@ -50,7 +50,10 @@ func (s *Stack) guardMocks(ctx context.Context, session *tofu.Session, args []st
 func hasResources(ctx context.Context, session *tofu.Session) bool {
 	_, raw, err := session.Pull(ctx)
 	var state struct{ Resources []struct{} }
-	return err != nil || (len(raw) > 0 && json.Unmarshal(raw, &state) != nil) || len(state.Resources) > 0
+	if err == nil && len(raw) > 0 {
+		err = json.Unmarshal(raw, &state)
+	}
+	return err != nil || len(state.Resources) > 0
 }
 
 // explainDestroyMock adds the reason why a destroy cannot use a mock.

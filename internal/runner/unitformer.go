@@ -25,7 +25,7 @@ func (s *Stack) SetFormerInputs(names []string) {
 // formerUses are the parts of a unit's module whose values in the state may hold a secret.
 type formerUses struct {
 	Anywhere  bool                `json:"anywhere,omitempty"`
-	Arguments map[string][]string `json:"arguments,omitempty"` // by resource block
+	Arguments map[string][]string `json:"arguments,omitempty"` // the names of the arguments, by resource block
 	Outputs   []string            `json:"outputs,omitempty"`
 }
 

@@ -27,7 +27,7 @@ func (s *Stack) adoptCall(call *unitrun.Call) error {
 	switch command {
 	case "destroy":
 		command = "apply"
-	case "state": // of [Stack.State], which takes no options from the unit
+	case "state": // reading the state takes no options from the unit
 		return nil
 	}
 	options, err := parseUnitOptions("extra_arguments for "+command+" in "+s.unit.scanned.Config, command, s.withoutOutputOptions(words))

@@ -183,7 +183,7 @@ func (s *Stack) HookUpdate() (string, error) {
 	if hooked, err := s.unit.scanned.HasHookFor(command); !hooked {
 		return "", err
 	}
-	if s.unit.scanned.CheckMocks(s.unit.outputs, s.settings.Terragrunt.AllowsMock) != nil { // of a destroy; the hooks could get the mock
+	if s.unit.scanned.CheckMocks(s.unit.outputs, s.settings.Terragrunt.AllowsMock) != nil { // only a destroy gets this far with a mock, which its hooks could read
 		if _, confined := s.unit.scanned.MockedInputs(s.unit.outputs, s.settings.Terragrunt.AllowsMock, nil); !confined {
 			return "", nil
 		}
@@ -294,7 +294,8 @@ func (s *Stack) Locate(file string) string {
 	absolute := filepath.Join(s.root, located)
 	for _, origin := range [][2]string{{s.Session.Dir, u.Dir}, {unitrun.CopyRoot(s.unit.dir, s.Session.Dir), u.Source.Copied}} {
 		rel, err := filepath.Rel(origin[0], absolute)
-		if original := filepath.Join(origin[1], rel); err == nil && filepath.IsLocal(rel) && origin[1] != "" && pathExists(filepath.Join(s.root, original)) {
+		isCopy := err == nil && filepath.IsLocal(rel) && origin[1] != ""
+		if original := filepath.Join(origin[1], rel); isCopy && pathExists(filepath.Join(s.root, original)) {
 			return filepath.ToSlash(original)
 		}
 	}

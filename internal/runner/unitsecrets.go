@@ -68,7 +68,8 @@ func markParts(text []byte, parts []rootmodule.Part, isOutput bool) []byte {
 	after := change.AfterSensitive
 	isSet := func(leaf any) bool { return leaf != "" }
 	for _, part := range parts {
-		before, after = markLeaves(change.Before, before, part, isSet), markLeaves(change.After, after, part, isSet)
+		before = markLeaves(change.Before, before, part, isSet)
+		after = markLeaves(change.After, after, part, isSet)
 	}
 	if isOutput && mark.Any(change.AfterUnknown) {
 		after = true
@@ -100,7 +101,7 @@ func markLeaves(value, marks any, part rootmodule.Part, selects func(leaf any) b
 	case map[string]any:
 		all := map[string]any{}
 		existing, _ := marks.(map[string]any)
-		maps.Copy(all, existing) // those of unknown values have no counterpart
+		maps.Copy(all, existing) // the marks of unknown values have no counterpart in value
 		for name, item := range value {
 			if len(part) == 0 || part[0] == name {
 				all[name] = markLeaves(item, existing[name], part[min(1, len(part)):], selects)

@@ -19,9 +19,9 @@ import (
 // SensitiveUses are the parts of a unit's module that get a sensitive output without the tool's knowing.
 type SensitiveUses struct {
 	Variables []string                     `json:"variables"`
-	Arguments map[string][]string          `json:"arguments"` // by resource block
+	Arguments map[string][]string          `json:"arguments"` // the names of the arguments, by resource block
 	Outputs   []string                     `json:"outputs"`
-	Parts     map[string][]rootmodule.Part `json:"parts,omitempty"`   // of both; see [rootmodule.InputTracer.Parts]
+	Parts     map[string][]rootmodule.Part `json:"parts,omitempty"`   // the parts of arguments and outputs; see [rootmodule.InputTracer.Parts]
 	Secrets   []string                     `json:"secrets,omitempty"` // the texts of all sensitive outputs, used or not
 	Former    formerUses                   `json:"former,omitzero"`
 }
@@ -78,7 +78,8 @@ func (s *Stack) findInputSecrets() (texts []string) {
 	}
 	for name, text := range s.unitInputs() {
 		isObject := json.Valid([]byte(text)) && strings.ContainsAny(text, "{[")
-		if s.unit.scanned.GetsSecret(name, s.unit.outputs) && !isObject && !strings.Contains(text, "\n") && !secret.IsCommon(text) {
+		hasPublicParts := isObject || strings.Contains(text, "\n")
+		if s.unit.scanned.GetsSecret(name, s.unit.outputs) && !hasPublicParts && !secret.IsCommon(text) {
 			texts = append(texts, text)
 		}
 	}

@@ -19,13 +19,15 @@ var (
 func followsBranch(address string) bool {
 	base, query, _ := strings.Cut(address, "?")
 	values, _ := url.ParseQuery(query) // Terragrunt reports an invalid one
-	return gitSource().MatchString(address) && !pinnedRef().MatchString(values.Get("ref")) && (query != "" || !strings.HasSuffix(base, "*"))
+	endIsUnknown := query == "" && strings.HasSuffix(base, "*")
+	return gitSource().MatchString(address) && !pinnedRef().MatchString(values.Get("ref")) && !endIsUnknown
 }
 
 // sourceWarnings warns that a checkout may plan older code than a remote run, which has no cache.
 func (s *Stack) sourceWarnings() []UnitWarning {
 	updates, _ := strconv.ParseBool(s.Session.Tool.Getenv("TG_SOURCE_UPDATE"))
-	if !s.unit.hadCache || updates || s.Remote.Reserved != nil || !slices.ContainsFunc(s.unit.scanned.Source.Addresses, followsBranch) {
+	usesCachedCopy := s.unit.hadCache && !updates && s.Remote.Reserved == nil
+	if !usesCachedCopy || !slices.ContainsFunc(s.unit.scanned.Source.Addresses, followsBranch) {
 		return nil
 	}
 	return []UnitWarning{{"The unit's source seems to follow a Git branch, and Terragrunt does not update its cached copy",

@@ -46,7 +46,8 @@ func (s *Stack) unitTool() selection.Claim {
 // identifyUnitProgram finds the unit's program, unless that is just the name of a tool, and asks which tool it is.
 func (s *Stack) identifyUnitProgram(ctx context.Context) error {
 	claim := s.unitProgram()
-	if claim.Value == "" || claim.Value == selection.Tofu || claim.Value == selection.Terraform || s.unit.named.Path != "" {
+	isToolName := claim.Value == selection.Tofu || claim.Value == selection.Terraform
+	if claim.Value == "" || isToolName || s.unit.named.Path != "" {
 		return nil
 	}
 	if strings.Contains(claim.Value, "/") && !filepath.IsAbs(claim.Value) {

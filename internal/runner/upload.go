@@ -20,8 +20,8 @@ func (s *Stack) ReadOutside(root string, edited ...string) (*scan.FileInput, err
 	inputs, dirs, err := s.scanInputs(workspace, m.WithDefaults(m.Resolve(s.Session.Tool.Variables(), s.Session.Variables)))
 	available := append(slices.Collect(maps.Values(dirs)), root) // an installed module can be a link
 	for _, in := range inputs {
-		readsEdited := in.Pattern == "" && !in.Guessed && !in.Mentioned &&
-			filepath.Dir(in.Path) == realPath(s.Session.Dir) && slices.Contains(edited, filepath.Base(in.Path))
+		readsOneFile := in.Pattern == "" && !in.Guessed && !in.Mentioned
+		readsEdited := readsOneFile && filepath.Dir(in.Path) == realPath(s.Session.Dir) && slices.Contains(edited, filepath.Base(in.Path))
 		if readsEdited || (in.Relative && !slices.ContainsFunc(available, func(dir string) bool { return isInside(dir, in.Path) })) {
 			in.Path, err = filepath.Rel(realPath(s.Session.Dir), in.Path)
 			return &in, err

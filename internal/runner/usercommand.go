@@ -49,9 +49,9 @@ func (s *Stack) enterForCommand(ctx context.Context, c tofu.CommandLine, initial
 		return nil
 	}
 	unitCommand := []string{"state", "pull"}
-	if slices.Contains([]string{"console", "import", "plan", "test"}, c.Subcommand) { // for its extra_arguments
+	if slices.Contains([]string{"console", "import", "plan", "test"}, c.Subcommand) { // these need the extra_arguments of a plan
 		unitCommand = []string{"plan"}
-	} else if c.Subcommand == "validate" { // for its mocks
+	} else if c.Subcommand == "validate" { // a unit may allow mocks only for validate
 		unitCommand = []string{"validate"}
 	}
 	if err := s.StartUnit(ctx, unitCommand); err != nil {
@@ -109,7 +109,8 @@ func (s *Stack) RunCommand(ctx context.Context, c tofu.CommandLine, run func(*ex
 		c.Program = s.Session.Tool.Path
 	}
 	cmd := exec.Command(c.Program, c.Args...)
-	cmd.Dir, cmd.Env = s.Session.Dir, append(env, search, "PWD="+s.Session.Dir)
+	cmd.Dir = s.Session.Dir
+	cmd.Env = append(env, search, "PWD="+s.Session.Dir)
 
 	// A unit or specification keeps its lock file outside the tool's directory.
 	lockFile := s.resolvePath(lockFileName)

@@ -37,7 +37,8 @@ func (s *Stack) SetVariables(base ...string) error {
 func (s *Stack) setVariables(base []string) error {
 	fromEnvironment, err := s.Session.EnvironmentOptions("plan")
 	options := slices.Concat(base, fromEnvironment.Of(tofu.Variables))
-	if s.unit != nil && s.unit.run != nil && s.unit.command[0] == "import" && err == nil {
+	unitImports := s.unit != nil && s.unit.run != nil && s.unit.command[0] == "import"
+	if unitImports && err == nil {
 		fromEnvironment, err = s.Session.EnvironmentOptions("import")
 		options = append(options, fromEnvironment.Of(tofu.Variables)...)
 	}
@@ -228,8 +229,8 @@ func (s *Stack) hashVariableSources(b api.Binding) (string, error) {
 
 // isVariables reports whether both tools read a file without being told to.
 func isVariables(name string) bool {
-	return name == "terraform.tfvars" || name == "terraform.tfvars.json" ||
-		strings.HasSuffix(name, ".auto.tfvars") || strings.HasSuffix(name, ".auto.tfvars.json")
+	name = strings.TrimSuffix(name, ".json")
+	return name == "terraform.tfvars" || strings.HasSuffix(name, ".auto.tfvars")
 }
 
 // applyEnviron returns the environment of an apply.

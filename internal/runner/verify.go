@@ -44,7 +44,7 @@ func (s *Stack) Verify(ctx context.Context, planned api.Binding, planDigest stri
 		var observed api.Binding
 		if observed, err = s.Observe(ctx, query); err == nil {
 			refusals := gate.Compare(planned, observed)
-			if !s.hasApplyHooks() { // which may log in
+			if !s.hasApplyHooks() { // a hook may still log in
 				refusals = append(refusals, gate.CompareTargets(planned.Targets, observed.Targets)...)
 			}
 			return observed, s.explainRefusal(run.Refuse(refusals), planned, observed, s.unit != nil && s.unit.atCommand)

@@ -255,7 +255,9 @@ func (s *Stack) watchedReads(l listing, w scan.WatchedPath, written []string, st
 	byFile := w.Pattern == "" || holdsStack
 	hasSource := false
 	for file, state := range files {
-		guessed := (w.Source == scan.FromCommand && (w.Pattern == "" || holdsStack)) || (holdsStack && state == gitUntracked)
+		mayBeCommandOutput := w.Source == scan.FromCommand && (w.Pattern == "" || holdsStack)
+		mayBeReport := holdsStack && state == gitUntracked
+		guessed := mayBeCommandOutput || mayBeReport
 		if state != gitTracked && (guessed || modifiedSince(file, started)) {
 			byFile = true
 			continue
@@ -307,9 +309,10 @@ func (s *Stack) hashWatched(b api.Binding, digests map[string]string, applies *F
 		for file, state := range files {
 			name := strings.ToValidUTF8(s.portablePath(file), "?")
 			planned, existed := b.Inputs[name]
+			isSource := state == gitTracked || (state == outsideGit && existed)
 			switch {
 			case digests[name] != "" || (!existed && isUnbound(file, state)):
-			case !applies.mayHaveWritten(file) || state == gitTracked || (state == outsideGit && existed):
+			case isSource || !applies.mayHaveWritten(file):
 				err = addDigest(digests, name, file, b.Salt)
 			case existed:
 				digests[name] = planned

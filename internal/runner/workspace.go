@@ -34,7 +34,8 @@ func (s *Stack) configuredTarget(mode settings.Mode) stack.Target {
 // currentTarget returns the target after the choices that hooks, Terragrunt and a server have made so far.
 func (s *Stack) currentTarget() stack.Target {
 	facts := s.settings.TargetFacts(s.mode)
-	facts.Instance, facts.Process = "", s.Session.Tool.Getenv // it already has an instance's data directory
+	facts.Instance = "" // the tool's environment already has an instance's data directory
+	facts.Process = s.Session.Tool.Getenv
 	delete(facts.Env, stack.DataDirVariable)
 	facts.Selection = func(string) string { return s.usersSelection() }
 	facts.UnitWorkspace = s.unitVariables()[workspaceVariable]
@@ -52,8 +53,11 @@ func (s *Stack) unitVariables() map[string]string {
 // checkWorkspace refuses a directory that init has left in another workspace than the target's.
 func (s *Stack) checkWorkspace(want stack.Target) error {
 	got, err := s.Session.Workspace()
-	if err != nil || got == want.Workspace || (want.ChosenBy <= stack.BySelection && s.backendSelects()) {
+	if err != nil || got == want.Workspace {
 		return err
+	}
+	if want.ChosenBy <= stack.BySelection && s.backendSelects() {
+		return nil
 	}
 
 	refusal := problem.New(api.Conflict, "%s: after init the tool uses the workspace %q, but the stack's is %q", s.keyString(), got, want.Workspace)
@@ -66,7 +70,9 @@ func (s *Stack) checkWorkspace(want stack.Target) error {
 // ScanSettings returns the settings with which a scan of dir names states as the graph does.
 func (s *Stack) ScanSettings(dir string) settings.Effective {
 	e := s.settings
-	e.Path, e.Workspace, e.Env = filepath.ToSlash(dir), s.currentTarget().Named(), s.addressEnv()
+	e.Path = filepath.ToSlash(dir)
+	e.Workspace = s.currentTarget().Named()
+	e.Env = s.addressEnv()
 	for name, value := range s.settings.Env {
 		if _, resolved := e.Env[name]; !resolved {
 			e.Env[name] = value
