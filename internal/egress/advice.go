@@ -6,9 +6,6 @@ import (
 	"github.com/assize-iac/assize/internal/lazy"
 )
 
-// SandboxHostname is the host name inside a sandbox whose connections the rules restrict.
-const SandboxHostname = "assize-sandbox"
-
 var failedConnection = lazy.Regexp(`([\d.]+:\d+|\[[\da-f:]+\]:\d+): \w+: (connection re(fused|set)|network is unreachable|broken pipe)`)
 
 // AdviseOnConnection returns advice for an error from inside a sandbox about an address that is blocked

@@ -70,6 +70,9 @@ type Bootstrap struct {
 	ProviderHost   string `json:"provider_host,omitempty"` // the executor's auto, on or off
 	StopReason     string `json:"stop_reason"`             // explains a SIGTERM, or ""
 
+	// RestrictedNetwork says that the sandbox blocks the private addresses that --allow-network does not list.
+	RestrictedNetwork bool `json:"restricted_network,omitempty"`
+
 	Env []string `json:"env,omitempty"` // the operator's NAME=VALUE entries for plans and applies
 }
 

@@ -71,6 +71,7 @@ func (l *Local) Create(ctx context.Context, s Sandbox, boot attempt.Bootstrap, _
 		return err
 	}
 	boot.ToolStamp = l.Tools.Stamp(boot.Tool)
+	boot.RestrictedNetwork = l.Sandboxes.RestrictsNetwork()
 	mounts, err := l.mountProviders(ctx, s, needs.Providers, &boot)
 	if err != nil {
 		return err

@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"os"
 	"path/filepath"
 
 	"github.com/assize-iac/assize/api"
@@ -78,7 +77,7 @@ func (j *job) addAdvice(err error) error {
 		return nil
 	}
 	advice := cmp.Or(problem.Advice(err), j.stack.AdviseOnFailure())
-	if host, _ := os.Hostname(); host == egress.SandboxHostname {
+	if j.boot.RestrictedNetwork {
 		for _, d := range j.stack.Report().Errors() {
 			advice = cmp.Or(advice, egress.AdviseOnConnection(diagnostic.Message(d)))
 		}

@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/egress"
 )
 
-const hostname = egress.SandboxHostname
+const hostname = "assize-sandbox"
 
 // Addresses inside the sandbox, whose only interface is loopback.
 var (

@@ -91,6 +91,9 @@ func (l *Local) Check(ctx context.Context) error {
 // CheckDisk returns an error while the disk is too full to start a sandbox.
 func (l *Local) CheckDisk() error { return machine.CheckDisk(l.opts.Dir, l.opts.DiskReserve) }
 
+// RestrictsNetwork reports whether the egress rules apply to the connections of a sandbox.
+func (l *Local) RestrictsNetwork() bool { return !l.opts.Unconfined }
+
 // Create starts a sandbox, unless one of that name exists in any state. It does not
 // wait for the command: Inspect reports a failed setup as an exit.
 func (l *Local) Create(ctx context.Context, spec Spec) error {

@@ -14,6 +14,7 @@ func New(Options) *Local { return &Local{} }
 
 func (*Local) Check(context.Context) error                       { return errUnsupported }
 func (*Local) CheckDisk() error                                  { return nil }
+func (*Local) RestrictsNetwork() bool                            { return false }
 func (*Local) Enforcement() string                               { return errUnsupported.Error() }
 func (*Local) Create(context.Context, Spec) error                { return errUnsupported }
 func (*Local) Inspect(context.Context, string) (Status, error)   { return Status{}, errUnsupported }

@@ -1,0 +1,27 @@
+package job
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/remote/attempt"
+	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/tofu"
+)
+
+func TestOnlyARestrictedSandboxIsBlamedForAConnection(t *testing.T) {
+	for _, restricted := range []bool{false, true} {
+		j := &job{boot: attempt.Bootstrap{RestrictedNetwork: restricted}}
+		j.stack = &runner.Stack{Session: tofu.Session{}}
+		j.stack.Record()
+		j.stack.Session.Recorder.Report.Diagnostics = []api.Diagnostic{
+			{Severity: api.SeverityError, Summary: "dial tcp 127.0.0.1:5432: connect: connection refused"},
+		}
+		err := j.addAdvice(errors.New("the plan failed"))
+		if strings.Contains(err.Error(), "--allow-network") != restricted {
+			t.Errorf("restricted %t: got %q", restricted, err)
+		}
+	}
+}
