@@ -19,7 +19,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/privatedir"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
@@ -216,7 +216,7 @@ func listWork(r *repo.Repository, s ciSelection, planned api.Rollout) rollout.Pi
 
 func (c *ciCommand) savePlans(r *rolloutCommand, m ci.Manifest, before ci.Stamps) error {
 	top := c.job.Top
-	if private, _ := filepath.Rel(top, runner.PrivateDir(top)); !filepath.IsLocal(private) {
+	if private, _ := filepath.Rel(top, privatedir.Of(top)); !filepath.IsLocal(private) {
 		return problem.New(api.Invalid, "the plans are outside the checkout, because a stack reads all of its files").WithHint("narrow that stack's pattern")
 	}
 

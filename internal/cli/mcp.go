@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
-	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/privatedir"
 )
 
 const mcpHelp = `Run a Model Context Protocol server on standard input and output. An AI assistant can
@@ -43,7 +43,7 @@ func newMCPCmd(g *globals) *cobra.Command {
 			if err != nil {
 				return problem.New(api.Invalid, "%w", err)
 			}
-			err = mcp.Serve(cmd.Context(), mcp.Options{Program: program, Dir: at, Policies: policies, Version: g.Version, PrivateDir: runner.PrivateDir,
+			err = mcp.Serve(cmd.Context(), mcp.Options{Program: program, Dir: at, Policies: policies, Version: g.Version, PrivateDir: privatedir.Of,
 				LastRollout: func() (string, error) { return findRolloutID(at) },
 				Usable: func(paths []string) error {
 					policies, err := g.loadPolicies(at, command.PolicyFlags{PolicyOptions: repo.PolicyOptions{Any: paths}})

@@ -14,6 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/state/document"
 )
@@ -186,7 +187,7 @@ func serialOf(s *api.State) string {
 // line, where an instance key or ID can be a secret.
 func (e *stateEdit) logEntry() identity.Entry {
 	detail := map[string]string{"command": "assize " + e.action + quoteAll(e.words...) + quoteAll(e.at.key) + inDir(e.at.dir)}
-	detail["commit"], detail["to"] = runner.Commit(e.stack.Dir()), e.to
+	detail["commit"], detail["to"] = disk.Commit(e.stack.Dir()), e.to
 	object := e.words[0]
 	if e.action == "state rm" {
 		object = strings.Join(e.words, ", ")

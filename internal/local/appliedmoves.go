@@ -10,7 +10,8 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/repo"
-	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/privatedir"
 	"github.com/assize-iac/assize/internal/statemove"
 )
 
@@ -30,7 +31,7 @@ type arrival struct {
 }
 
 func readArrivals(root string) (all []arrival) {
-	if data, err := runner.ReadPrivate(root, appliedMovesName); err == nil {
+	if data, err := privatedir.ReadFile(root, appliedMovesName); err == nil {
 		_ = json.Unmarshal(data, &all) // the next move replaces a damaged file
 	}
 	return all
@@ -61,12 +62,12 @@ func (j *Job) recordMoves(ctx context.Context, b api.Binding) error {
 		return err
 	}
 
-	lock, err := runner.LockPrivate(j.Config.Root, appliedMovesName+".lock")
+	lock, err := privatedir.Lock(j.Config.Root, appliedMovesName+".lock")
 	if err != nil {
 		return err
 	}
 	defer lock.Close()
 	all := append(readArrivals(j.Config.Root), a)
 	data, _ := json.Marshal(all[max(0, len(all)-appliedMovesMax):]) // it has only plain values
-	return runner.WriteFile(filepath.Join(runner.PrivateDir(j.Config.Root), appliedMovesName), data)
+	return disk.WriteFile(filepath.Join(privatedir.Of(j.Config.Root), appliedMovesName), data)
 }

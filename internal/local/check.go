@@ -14,6 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/checkrun"
 )
 
 // checkResults holds the results of one plan's checks, by [resultKey].
@@ -66,8 +67,8 @@ func (j *Job) runCheck(ctx context.Context, spec checkspec.Spec, p *plan.Plan) c
 	return j.Stack.RunCheck(ctx, c)
 }
 
-func (j *Job) newCheckRun(spec checkspec.Spec) runner.CheckRun {
-	return runner.CheckRun{Spec: spec, Root: j.Config.Root, Dir: j.Key.Path, Key: j.Key.String(), Tool: j.Stack.Session.Tool, Environ: j.driver.Environ}
+func (j *Job) newCheckRun(spec checkspec.Spec) checkrun.Check {
+	return checkrun.Check{Spec: spec, Root: j.Config.Root, Dir: j.Key.Path, Key: j.Key.String(), Tool: j.Stack.Session.Tool, Environ: j.driver.Environ}
 }
 
 // dropOutdated removes the results of checks whose scripts or configuration have changed, so that they run again.

@@ -8,6 +8,8 @@ import (
 	"github.com/assize-iac/assize/internal/inventory"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/privatedir"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
@@ -60,14 +62,14 @@ func (j *Job) NoteStateEdit() error {
 
 func (j *Job) writeFootprint(f footprint) error {
 	data, _ := json.Marshal(f) // it has only plain values
-	return runner.WriteFile(footprintFile(j.Config.Root, j.Key), data)
+	return disk.WriteFile(footprintFile(j.Config.Root, j.Key), data)
 }
 
 // readFootprint returns the zero value if the stack has no usable footprint.
 func readFootprint(root string, k stack.Key) (f footprint) {
 	dir := filepath.Join(root, k.Path)
-	name, _ := filepath.Rel(runner.PrivateDir(dir), footprintFile(root, k))
-	data, err := runner.ReadPrivate(dir, name)
+	name, _ := filepath.Rel(privatedir.Of(dir), footprintFile(root, k))
+	data, err := privatedir.ReadFile(dir, name)
 	if err != nil || json.Unmarshal(data, &f) != nil || f.Stack != k.String() {
 		return footprint{}
 	}

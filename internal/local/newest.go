@@ -6,7 +6,8 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/privatedir"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -25,12 +26,12 @@ type newestPlan struct {
 
 func writeNewest(root string, n newestPlan) error {
 	data, _ := json.Marshal(n) // it has only strings
-	return runner.WriteFile(filepath.Join(runner.PrivateDir(root), newestName), data)
+	return disk.WriteFile(filepath.Join(privatedir.Of(root), newestName), data)
 }
 
 // readNewest reports false if nothing was recorded since the rollout began.
 func readNewest(root string, last api.Rollout) (n newestPlan, ok bool) {
-	data, err := runner.ReadPrivate(root, newestName)
+	data, err := privatedir.ReadFile(root, newestName)
 	if err != nil || json.Unmarshal(data, &n) != nil || n.Rollout != last.ID {
 		return newestPlan{}, false
 	}

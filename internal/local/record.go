@@ -13,7 +13,8 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/privatedir"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
@@ -36,7 +37,7 @@ type record struct {
 // lockRecord takes the record without reading it. The error is [api.Locked] while
 // another process holds it.
 func lockRecord(root string) (*record, error) {
-	lock, err := runner.LockPrivate(root, lockName)
+	lock, err := privatedir.Lock(root, lockName)
 	if problem.Code(err) == api.Locked {
 		err = problem.New(api.Locked, "another assize process is running a rollout in %s", root).WithHint("wait for it to finish")
 	}
@@ -47,14 +48,14 @@ func lockRecord(root string) (*record, error) {
 }
 
 // filePath is looked up for each use, because the private directory can be relocated.
-func (r *record) filePath() string { return filepath.Join(runner.PrivateDir(r.root), recordName) }
+func (r *record) filePath() string { return filepath.Join(privatedir.Of(r.root), recordName) }
 
 func (r *record) close() { r.lock.Close() }
 
 // LastRollout reads the record without locking it. The error is [api.NotFound] if
 // there is none.
 func LastRollout(root string) (api.Rollout, error) {
-	data, err := runner.ReadPrivate(root, recordName)
+	data, err := privatedir.ReadFile(root, recordName)
 	if errors.Is(err, fs.ErrNotExist) {
 		err = problem.New(api.NotFound, "no rollout has been planned in this repository").
 			WithAction(problem.Plan.Action().Between("", "; a stack that was planned alone must be named, as in assize apply KEY"))
@@ -66,7 +67,7 @@ func LastRollout(root string) (api.Rollout, error) {
 }
 
 // Busy reports whether a process holds the record.
-func Busy(root string) bool { return runner.PrivateLocked(root, lockName) }
+func Busy(root string) bool { return privatedir.IsLocked(root, lockName) }
 
 // openOwnRecord takes the record if it includes the job's stack, and otherwise returns nil.
 // The error is that of [lockRecord].
@@ -169,5 +170,5 @@ func (r *record) write() error {
 	if err != nil {
 		return problem.New(api.Internal, "cannot encode the rollout record: %w", err)
 	}
-	return runner.WriteFile(r.filePath(), append(text, '\n'))
+	return disk.WriteFile(r.filePath(), append(text, '\n'))
 }

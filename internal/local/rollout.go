@@ -15,6 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/unitrun"
@@ -69,7 +70,7 @@ func (r *Rollout) Close() {
 func (r *Rollout) newRecord(kind api.RolloutKind) api.Rollout {
 	return api.Rollout{
 		Format: api.RolloutFormat, ID: newID("rollout_"), Created: r.Driver.timestamp(),
-		Kind: kind, Base: r.Repository.Base.Name, BaseRef: r.BaseRef, Commit: runner.Commit(r.Repository.Config.Root), Stacks: []api.StackResult{},
+		Kind: kind, Base: r.Repository.Base.Name, BaseRef: r.BaseRef, Commit: disk.Commit(r.Repository.Config.Root), Stacks: []api.StackResult{},
 	}
 }
 

@@ -10,6 +10,8 @@ import (
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/hashing"
 )
 
 // This file binds a plan to the places that its apply writes to (docs/concepts/warrant.md#addresses-and-logins).
@@ -41,18 +43,7 @@ func (s *Stack) hashAddress(b api.Binding) (map[string]string, error) {
 			address[gate.ProviderVariablePrefix+name] = value
 		}
 	}
-	return hashParts(b.Salt, address), nil
-}
-
-// hashParts returns a digest of each part of an address that is set.
-func hashParts(salt string, address map[string]string) map[string]string {
-	digests := map[string]string{}
-	for name, value := range address {
-		if value != "" {
-			digests[name] = hashValue(salt, name, value)
-		}
-	}
-	return digests
+	return hashing.Parts(b.Salt, address), nil
 }
 
 // readAddress returns the address of the initialised backend.
@@ -70,7 +61,7 @@ func (s *Stack) readAddress(getenv func(string) string) (map[string]string, erro
 
 // lockedProviders returns the types of the providers in the lock file, such as aws.
 func (s *Stack) lockedProviders() (types []string) {
-	locked, _ := readRegular(s.resolvePath(lockFileName)) // hashing the lock file reports an unreadable one
+	locked, _ := disk.ReadRegular(s.resolvePath(disk.LockFileName)) // hashing the lock file reports an unreadable one
 	for _, match := range lockedProvider().FindAllSubmatch(locked, -1) {
 		types = append(types, path.Base(string(match[1])))
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/state/statediff"
 	"github.com/assize-iac/assize/internal/tofu"
 )
@@ -94,7 +95,7 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 		return nil, err
 	}
 	session := s.Session
-	session.Spool = v.private.path
+	session.Spool = v.private.Path
 	session.Tool.Env = env
 	if v.remote == nil { // see [Stack.CaptureApply]
 		s.captureOutput(&session)
@@ -106,7 +107,7 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 		return nil, session.Apply(ctx, v.copy, v.remote.Arguments...)
 	}
 	if err := s.Session.UseCurrentLogin(v.copy); err != nil {
-		return nil, writeError(v.copy, err)
+		return nil, disk.WriteError(v.copy, err)
 	}
 	s.usesOwnLogin = !s.EncryptsPlans()
 	backup := newPlanBackup(v.private, v.plan, v.beside, v.warrant) // closed with v

@@ -16,6 +16,8 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rootmodule"
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/hashing"
 )
 
 // steering lists the variables that can change a backend's state location regardless of its
@@ -58,7 +60,7 @@ func (s *Stack) backendDigest(b api.Binding) (string, error) {
 			fmt.Fprintf(h, "%q=%q\n", name, vars[name])
 		}
 	}
-	return formatDigest(h), nil
+	return hashing.Format(h), nil
 }
 
 func (s *Stack) recordedBackend() (kind string, config map[string]any, err error) {
@@ -93,16 +95,16 @@ const defaultLocalRecord = `{"version": 3, "backend": {"type": "local", "config"
 // which would stop every instance that is added later, because each has its own data directory.
 func (s *Stack) recordLocalBackend() error {
 	record := filepath.Join(s.Session.DataDir(), "terraform.tfstate")
-	if pathExists(record) || !pathExists(filepath.Join(s.Session.Dir, "terraform.tfstate.d")) {
+	if disk.Exists(record) || !disk.Exists(filepath.Join(s.Session.Dir, "terraform.tfstate.d")) {
 		return nil
 	}
 	if !rootmodule.HasEmptyLocalBackend(os.DirFS(s.Session.Dir), s.Session.Tool.Name) {
 		return nil
 	}
 	if err := os.MkdirAll(s.Session.DataDir(), 0o755); err != nil {
-		return writeError(s.Session.DataDir(), err)
+		return disk.WriteError(s.Session.DataDir(), err)
 	}
-	return WriteFile(record, []byte(defaultLocalRecord))
+	return disk.WriteFile(record, []byte(defaultLocalRecord))
 }
 
 // UnlockCommand returns the shell command that releases a lock of this instance's state.
@@ -125,7 +127,7 @@ func (s *Stack) checkStateIsDurable() error {
 	if err != nil || kind != "local" {
 		return err
 	}
-	private := filepath.Join(s.specified, dirName)
+	private := filepath.Join(s.specified, disk.PrivateName)
 	for _, name := range []string{"path", "workspace_dir"} {
 		file, configured := config[name].(string)
 		if !configured {

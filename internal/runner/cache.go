@@ -17,6 +17,8 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/rootmodule"
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/hashing"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
@@ -55,7 +57,7 @@ func (s *Stack) initFingerprint(flags []string) (string, error) {
 	}
 	contents := map[string]string{}
 	for _, file := range files {
-		contents[file], _ = fileDigest(s.resolvePath(file)) // "" if it is absent
+		contents[file], _ = hashing.File(s.resolvePath(file)) // "" if it is absent
 	}
 	installed, _ := fs.Glob(os.DirFS(data), "providers/*/*/*/*/*/*")
 	for i, name := range installed { // so that init replaces a changed provider
@@ -64,7 +66,7 @@ func (s *Stack) initFingerprint(flags []string) (string, error) {
 		}
 	}
 	for _, m := range modules {
-		names, _ := s.listFiles(m.Dir, isConfiguration)
+		names, _ := s.listFiles(m.Dir, disk.IsConfiguration)
 		installed = append(installed, names...)
 	}
 	env := tool.Matching(func(name string) bool {
@@ -73,9 +75,9 @@ func (s *Stack) initFingerprint(flags []string) (string, error) {
 	inputs.Mode = ""
 	inputs.Values = nil
 	if s.unit != nil { // Terragrunt names the variable files only after init
-		inputs.Variables = hashValue(tool.Variables())
+		inputs.Variables = hashing.Values(tool.Variables())
 	}
-	return hashValue(s.Session.Dir, options, env, inputs, contents, modules, installed, pathExists(data)), nil
+	return hashing.Values(s.Session.Dir, options, env, inputs, contents, modules, installed, disk.Exists(data)), nil
 }
 
 func isTestFile(name string) bool {
@@ -83,7 +85,7 @@ func isTestFile(name string) bool {
 }
 
 func (s *Stack) isInitialised(flags []string) bool {
-	stored, err := readRegular(filepath.Join(s.homeDir(), initMarker))
+	stored, err := disk.ReadRegular(filepath.Join(s.homeDir(), initMarker))
 	if err != nil {
 		return false
 	}
@@ -97,7 +99,7 @@ func (s *Stack) markInitialised(flags []string) {
 		return
 	}
 	if current, err := s.initFingerprint(flags); err == nil {
-		_ = WriteFile(filepath.Join(s.homeDir(), initMarker), []byte(current))
+		_ = disk.WriteFile(filepath.Join(s.homeDir(), initMarker), []byte(current))
 	}
 }
 
@@ -135,10 +137,10 @@ func cacheKey(dir string) []byte {
 	}
 	file := filepath.Join(dir, "plan-key")
 	fresh := []byte(rand.Text())
-	if key, err := readRegular(file); err == nil && len(key) >= len(fresh) {
+	if key, err := disk.ReadRegular(file); err == nil && len(key) >= len(fresh) {
 		return key
 	}
-	if WriteFile(file, fresh) != nil {
+	if disk.WriteFile(file, fresh) != nil {
 		return nil
 	}
 	return fresh
@@ -150,7 +152,7 @@ func (s *Stack) storeRendered(p *Planned) {
 		return
 	}
 	if mac := renderedMAC(p.Binding.Plan, p.Binding, p.Plan.Raw); mac != nil {
-		_ = WriteFile(filepath.Join(s.homeDir(), renderedName), slices.Concat(mac, []byte("\n"), p.Plan.Raw))
+		_ = disk.WriteFile(filepath.Join(s.homeDir(), renderedName), slices.Concat(mac, []byte("\n"), p.Plan.Raw))
 	}
 }
 
@@ -170,7 +172,7 @@ func (s *Stack) CachedPlan(v *Saved, b api.Binding) *plan.Plan {
 
 // loadRendered returns the cached JSON of a saved plan, or nil.
 func (s *Stack) loadRendered(v *Saved, b api.Binding) []byte {
-	data, err := readRegular(filepath.Join(s.homeDir(), renderedName))
+	data, err := disk.ReadRegular(filepath.Join(s.homeDir(), renderedName))
 	stored, raw, _ := bytes.Cut(data, []byte("\n"))
 	if err != nil || len(stored) == 0 || !hmac.Equal(stored, renderedMAC(v.Digest, b, raw)) {
 		return nil

@@ -10,29 +10,30 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/runner/disk"
 )
 
 // isCommandInput reports whether a file that a local command names is its input. Commands also
 // name their outputs, which another stack's apply may change. A file that Git tracks is never one.
 func (s *Stack) isCommandInput(in scan.FileInput, started time.Time, outputs func() map[string]bool) bool {
-	if !isInside(s.checkoutRoot(), in.Path) || isWorkingFile(filepath.Dir(in.Path), filepath.Base(in.Path)) {
+	if !disk.IsInside(s.checkoutRoot(), in.Path) || disk.IsWorkingFile(filepath.Dir(in.Path), filepath.Base(in.Path)) {
 		return false
 	}
 	if isReadByCommand(in, started, outputs) {
 		return true
 	}
-	tracked, _ := gitFiles(filepath.Dir(in.Path), "--cached")
+	tracked, _ := disk.GitFiles(filepath.Dir(in.Path), "--cached")
 	return slices.Contains(tracked, filepath.Base(in.Path))
 }
 
 func isReadByCommand(in scan.FileInput, started time.Time, outputs func() map[string]bool) bool {
-	if modifiedSince(in.Path, started) {
+	if disk.ModifiedSince(in.Path, started) {
 		return false
 	}
 	if in.Script {
 		return true
 	}
-	return in.Use == scan.UseRead && filepath.Ext(in.Path) != ".log" && !outputs()[realPath(in.Path)]
+	return in.Use == scan.UseRead && filepath.Ext(in.Path) != ".log" && !outputs()[disk.RealPath(in.Path)]
 }
 
 // BindRemoteFiles adds the files that a unit's hooks could write again for the apply: those
@@ -51,10 +52,10 @@ func (s *Stack) BindRemoteFiles(b *api.Binding) error {
 	for _, in := range inputs {
 		namesOneFile := !in.Guessed && in.Pattern == ""
 		switch {
-		case !namesOneFile || !pathExists(in.Path) || isWorkingFile(filepath.Dir(in.Path), filepath.Base(in.Path)):
-		case isInside(s.Session.DataDir(), in.Path): // the plan brings its modules
-		case in.Mentioned && isInside(s.root, in.Path) && isReadByCommand(in, s.unit.calledAt, outputs),
-			!in.Mentioned && isInside(s.copyRoot(), in.Path) && !modifiedSince(in.Path, s.unit.calledAt):
+		case !namesOneFile || !disk.Exists(in.Path) || disk.IsWorkingFile(filepath.Dir(in.Path), filepath.Base(in.Path)):
+		case disk.IsInside(s.Session.DataDir(), in.Path): // the plan brings its modules
+		case in.Mentioned && disk.IsInside(s.root, in.Path) && isReadByCommand(in, s.unit.calledAt, outputs),
+			!in.Mentioned && disk.IsInside(s.copyRoot(), in.Path) && !disk.ModifiedSince(in.Path, s.unit.calledAt):
 			b.Reads = append(b.Reads, api.FileRead{Path: s.portablePath(in.Path)})
 		}
 	}
@@ -90,7 +91,7 @@ func (s *Stack) findOutputFiles(document []byte, inputs []scan.FileInput) map[st
 	outputs := map[string]bool{}
 	for _, in := range inputs {
 		if in.Use == scan.UseOverwrite {
-			outputs[realPath(in.Path)] = true
+			outputs[disk.RealPath(in.Path)] = true
 		}
 	}
 	var p struct {
@@ -109,9 +110,9 @@ func (s *Stack) findOutputFiles(document []byte, inputs []scan.FileInput) map[st
 		switch after := c.Change.After; {
 		case c.Mode != "managed":
 		case c.Type == "local_file", c.Type == "local_sensitive_file":
-			outputs[realPath(s.resolvePath(after.Filename))] = true
+			outputs[disk.RealPath(s.resolvePath(after.Filename))] = true
 		case c.Type == "archive_file":
-			outputs[realPath(s.resolvePath(after.OutputPath))] = true
+			outputs[disk.RealPath(s.resolvePath(after.OutputPath))] = true
 		}
 	}
 	return outputs

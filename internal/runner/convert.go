@@ -10,6 +10,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/spec"
 	"github.com/assize-iac/assize/internal/spec/convert"
@@ -59,12 +60,12 @@ func (s *Stack) Convert(ctx context.Context, dir string) (*Imported, error) {
 		out.State = s.resolvePath(localState(from.Backend))
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return nil, writeError(dir, err)
+		return nil, disk.WriteError(dir, err)
 	}
 	if err := os.WriteFile(filepath.Join(dir, importedName), converted.Text, 0o644); err != nil {
-		return nil, writeError(dir, err)
+		return nil, disk.WriteError(dir, err)
 	}
-	if err := copyOver(filepath.Join(s.Session.Dir, lockFileName), filepath.Join(dir, lockFileName)); err != nil {
+	if err := disk.CopyOver(filepath.Join(s.Session.Dir, disk.LockFileName), filepath.Join(dir, disk.LockFileName)); err != nil {
 		return nil, err
 	}
 	out.Wrong = checkEvaluates(ctx, spec.Root{Dir: dir, Name: dir}, tools)

@@ -1,6 +1,9 @@
 package runner
 
-import "github.com/assize-iac/assize/internal/plan"
+import (
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/runner/unitmarks"
+)
 
 // decodePlan decodes the tool's JSON of a plan and adds the flags, which not every tool records.
 func (s *Stack) decodePlan(raw []byte, flags plan.Flags) (*plan.Plan, error) {
@@ -14,7 +17,7 @@ func (s *Stack) decodeMarkedPlan(marked []byte, flags plan.Flags) (*plan.Plan, e
 	return s.decodeDocument(marked, flags, s.SensitiveUses())
 }
 
-func (s *Stack) decodeDocument(marked []byte, flags plan.Flags, sensitive SensitiveUses) (*plan.Plan, error) {
+func (s *Stack) decodeDocument(marked []byte, flags plan.Flags, sensitive unitmarks.Uses) (*plan.Plan, error) {
 	p, err := plan.Decode(marked)
 	if err != nil {
 		return nil, err

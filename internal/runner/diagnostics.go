@@ -11,6 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/diagnostic/ansi"
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/spec"
 	"github.com/assize-iac/assize/internal/tofu"
 )
@@ -174,6 +175,6 @@ func (h *diagnosticWriter) writePositions() {
 	}
 	if h.lost {
 		fmt.Fprintf(h.to, "assize: note: relative paths are resolved from %s; for a file next to the specification, use \"%s\" with import tofu %q\n",
-			dirName+"/"+specName, `\(tofu.#root)/NAME`, spec.Functions)
+			disk.PrivateName+"/"+specName, `\(tofu.#root)/NAME`, spec.Functions)
 	}
 }

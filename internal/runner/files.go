@@ -23,6 +23,8 @@ import (
 	"github.com/assize-iac/assize/internal/repo/git"
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/hashing"
 )
 
 // maxInputFiles limits the files that one plan can be bound to.
@@ -39,11 +41,11 @@ func (s *Stack) bindFiles(p *Planned, started time.Time) error {
 	outputs := sync.OnceValue(func() map[string]bool { return s.findOutputFiles(p.Plan.Raw, inputs) })
 	for _, in := range inputs {
 		switch {
-		case isInside(s.modulesDir(), in.Path) && s.Session.DataDir() != s.Session.Dir: // bound as a module
+		case disk.IsInside(s.modulesDir(), in.Path) && s.Session.DataDir() != s.Session.Dir: // bound as a module
 		case in.Mentioned && !s.isCommandInput(in, started, outputs):
 		case !in.Guessed:
 			reads[api.FileRead{Path: s.portablePath(in.Path), Pattern: in.Pattern}] = true
-		case !isInside(s.checkoutRoot(), in.Path):
+		case !disk.IsInside(s.checkoutRoot(), in.Path):
 			p.Warnings = append(p.Warnings, in.Position+": this path is computed and outside the repository, so the plan is not bound to the file")
 		default:
 			candidates, err := candidateFiles(in, started)
@@ -95,12 +97,12 @@ func (s *Stack) fileInputs(p *Planned) ([]scan.FileInput, scan.Watched, error) {
 	if err != nil { // the tool accepted syntax that the scanner does not know
 		p.Warnings = append(p.Warnings, "cannot find the files that the configuration reads, so the plan is bound to its module directories: "+err.Error())
 		for _, dir := range o.Modules {
-			inputs = append(inputs, scan.FileInput{Path: realPath(dir), Pattern: "**", Guessed: true, Position: dir})
+			inputs = append(inputs, scan.FileInput{Path: disk.RealPath(dir), Pattern: "**", Guessed: true, Position: dir})
 		}
 	}
 	for i, in := range inputs {
-		if in.Guessed && s.unit == nil && in.Path == realPath(s.Session.Dir) { // a specification's files are not where the tool runs
-			inputs[i].Path = realPath(s.Dir())
+		if in.Guessed && s.unit == nil && in.Path == disk.RealPath(s.Session.Dir) { // a specification's files are not where the tool runs
+			inputs[i].Path = disk.RealPath(s.Dir())
 		}
 	}
 	return inputs, watched, nil
@@ -109,8 +111,8 @@ func (s *Stack) fileInputs(p *Planned) ([]scan.FileInput, scan.Watched, error) {
 // candidateFiles lists the files that a computed path may name. Untracked files are left
 // out if Git ignores them or they look like this command's own output.
 func candidateFiles(in scan.FileInput, started time.Time) ([]string, error) {
-	tracked, inGit := gitFiles(in.Path, "--cached", "--recurse-submodules")
-	names, _ := gitFiles(in.Path, "--others", "--exclude-standard")
+	tracked, inGit := disk.GitFiles(in.Path, "--cached", "--recurse-submodules")
+	names, _ := disk.GitFiles(in.Path, "--others", "--exclude-standard")
 	if !inGit || strings.Contains(in.Path, terragrunt.CacheDir) {
 		var err error
 		if names, err = globFiles(in.Path, in.Pattern); err != nil {
@@ -121,10 +123,10 @@ func candidateFiles(in scan.FileInput, started time.Time) ([]string, error) {
 		file := filepath.Join(in.Path, name)
 		info, err := os.Stat(file)
 		isEmpty := err != nil || info.Size() == 0
-		return isEmpty || path.Ext(name) == ".log" || modifiedSince(file, started)
+		return isEmpty || path.Ext(name) == ".log" || disk.ModifiedSince(file, started)
 	})
 	return slices.DeleteFunc(append(names, tracked...), func(name string) bool {
-		return !doublestar.MatchUnvalidated(in.Pattern, name) || isWorkingFile(in.Path, name) || isConfiguration(path.Base(name))
+		return !doublestar.MatchUnvalidated(in.Pattern, name) || disk.IsWorkingFile(in.Path, name) || disk.IsConfiguration(path.Base(name))
 	}), nil
 }
 
@@ -159,13 +161,13 @@ func (s *Stack) hashFiles(b api.Binding) (digests map[string]string, err error) 
 
 // addDigest adds the salted digest of a file, if it is a regular one.
 func addDigest(digests map[string]string, name, file, salt string) error {
-	digest, err := fileDigest(file)
+	digest, err := hashing.File(file)
 	switch {
-	case errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ENOTDIR), errors.Is(err, errIrregular):
+	case errors.Is(err, fs.ErrNotExist), errors.Is(err, syscall.ENOTDIR), errors.Is(err, disk.ErrIrregular):
 	case err != nil && !errors.Is(err, fs.ErrPermission): // the tool cannot read it either
 		return err
 	default:
-		digests[strings.ToValidUTF8(name, "?")] = hashValue(salt, digest)
+		digests[strings.ToValidUTF8(name, "?")] = hashing.Values(salt, digest)
 	}
 	return nil
 }
@@ -175,7 +177,7 @@ func addDigest(digests map[string]string, name, file, salt string) error {
 func (s *Stack) refuseEditedFiles(b api.Binding, started time.Time) error {
 	for _, name := range slices.Sorted(maps.Keys(b.Inputs)) {
 		file := s.inputPath(name)
-		if filepath.IsAbs(name) || !modifiedSince(file, started) || slices.Contains([]string{".zip", ".gz", ".tgz"}, path.Ext(name)) {
+		if filepath.IsAbs(name) || !disk.ModifiedSince(file, started) || slices.Contains([]string{".zip", ".gz", ".tgz"}, path.Ext(name)) {
 			continue
 		}
 		if readsDirectly(b, name) && !git.Ignored(context.Background(), file) {
@@ -195,7 +197,7 @@ func readsDirectly(b api.Binding, name string) bool {
 // globFiles returns the sorted regular files below dir that match pattern.
 func globFiles(dir, pattern string) (names []string, err error) {
 	err = doublestar.GlobWalk(sourceFS{os.DirFS(dir)}, pattern, func(name string, _ fs.DirEntry) error {
-		if info, err := os.Stat(filepath.Join(dir, name)); err == nil && info.Mode().IsRegular() && !isWorkingFile(dir, name) {
+		if info, err := os.Stat(filepath.Join(dir, name)); err == nil && info.Mode().IsRegular() && !disk.IsWorkingFile(dir, name) {
 			names = append(names, name)
 		}
 		if len(names) > maxInputFiles {
@@ -212,44 +214,24 @@ type sourceFS struct{ fs.FS }
 
 func (f sourceFS) ReadDir(name string) ([]fs.DirEntry, error) {
 	entries, err := fs.ReadDir(f.FS, name)
-	return slices.DeleteFunc(entries, func(e fs.DirEntry) bool { return isWorkingDir(e.Name()) }), err
+	return slices.DeleteFunc(entries, func(e fs.DirEntry) bool { return disk.IsWorkingDir(e.Name()) }), err
 }
 
 // Stat avoids opening the file, which would block on a pipe.
 func (f sourceFS) Stat(name string) (fs.FileInfo, error) { return fs.Stat(f.FS, name) }
-
-func isWorkingDir(name string) bool {
-	return slices.Contains([]string{".git", ".terraform", dirName, "__pycache__", terragrunt.CacheDir}, name)
-}
-
-// isWorkingFile reports whether a file below dir is written by Git, the tool or Assize.
-func isWorkingFile(dir, name string) bool {
-	if slices.ContainsFunc(strings.Split(name, "/"), isWorkingDir) ||
-		doublestar.MatchUnvalidated("{*.tfstate,*.tfstate.*,*.warrant.json,.terragrunt-*,"+lockFileName+"}", path.Base(name)) {
-		return true
-	}
-	_, err := os.Lstat(filepath.Join(dir, strings.TrimSuffix(strings.TrimSuffix(name, ".override.json"), ".checks.json")+".warrant.json"))
-	return err == nil
-}
 
 func tooManyFiles(dir string) error {
 	return problem.New(api.TooLarge, "%s: the configuration may read more than %d files", dir, maxInputFiles).
 		WithHint("narrow the path or pattern that refers to this directory")
 }
 
-// modifiedSince ignores times in the future, which archives can carry.
-func modifiedSince(file string, t time.Time) bool {
-	info, err := os.Stat(file)
-	return err == nil && info.ModTime().After(t) && !info.ModTime().After(time.Now())
-}
-
 // portablePath names a file so that the name holds in another checkout.
 func (s *Stack) portablePath(file string) string {
-	if root := s.copyRoot(); root != "" && isInside(root, file) {
+	if root := s.copyRoot(); root != "" && disk.IsInside(root, file) {
 		rel, _ := filepath.Rel(root, file)
 		return path.Join(terragrunt.CacheDir, filepath.ToSlash(rel))
 	}
-	if rel, err := filepath.Rel(realPath(s.Dir()), file); err == nil && isInside(s.checkoutRoot(), file) {
+	if rel, err := filepath.Rel(disk.RealPath(s.Dir()), file); err == nil && disk.IsInside(s.checkoutRoot(), file) {
 		file = rel
 	}
 	return filepath.ToSlash(file)
@@ -263,28 +245,10 @@ func (s *Stack) inputPath(name string) string {
 	if rest, ok := strings.CutPrefix(name+"/", terragrunt.CacheDir+"/"); ok && s.inTerragruntDir() {
 		return filepath.Join(s.copyRoot(), rest)
 	}
-	return filepath.Join(realPath(s.Dir()), name)
+	return filepath.Join(disk.RealPath(s.Dir()), name)
 }
 
 // checkoutRoot returns the top of the Git checkout, or else the directory of assize.yaml.
 func (s *Stack) checkoutRoot() string {
-	return gitTop(cmp.Or(s.root, s.Dir()))
-}
-
-func isInside(dir, file string) bool {
-	rel, err := filepath.Rel(realPath(dir), file)
-	return err == nil && filepath.IsLocal(rel)
-}
-
-func realPath(file string) string {
-	if real, err := filepath.EvalSymlinks(file); err == nil {
-		return real
-	}
-	return file
-}
-
-// gitFiles runs git ls-files in dir. ok is false outside a checkout.
-func gitFiles(dir string, flags ...string) (names []string, ok bool) {
-	names, err := git.At(dir).Files(context.Background(), flags...)
-	return names, err == nil
+	return disk.GitTop(cmp.Or(s.root, s.Dir()))
 }

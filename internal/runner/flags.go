@@ -9,6 +9,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
@@ -68,7 +69,7 @@ func FlagsOf(b api.Binding) (plan.Flags, error) {
 }
 
 // reserved lists names that a saved plan may not have, because the tools or warrants use them.
-var reserved = []string{"*.warrant.json", ".gitignore", "*.tf", "*.tofu", "*.tf.json", "*.tofu.json", "*.tfvars", "*.tfvars.json", "*.tfstate", "*.tfstate.*", lockFileName}
+var reserved = []string{"*.warrant.json", ".gitignore", "*.tf", "*.tofu", "*.tf.json", "*.tofu.json", "*.tfvars", "*.tfvars.json", "*.tfstate", "*.tfstate.*", disk.LockFileName}
 
 // checkSavable rejects an unusable destination before the plan is created.
 func (s *Stack) checkSavable(file string) error {

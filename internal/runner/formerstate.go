@@ -59,7 +59,7 @@ func (s *Stack) inFormerState(key string, backend statemove.Backend, use func(se
 	if err != nil {
 		return err
 	}
-	defer private.close()
+	defer private.Close()
 
 	var session *tofu.Session
 	switch {
@@ -67,16 +67,16 @@ func (s *Stack) inFormerState(key string, backend statemove.Backend, use func(se
 		err = problem.New(api.Conflict, "this branch lacks that stack, and its files do not give the address").
 			WithHint("if this branch is behind, merge or rebase; for a new object, choose another name")
 	case backend.ID == "":
-		session, err = s.openByFormerPath(key, private.path)
+		session, err = s.openByFormerPath(key, private.Path)
 	case backend.Type == "local":
-		session, err = s.openStateFile(backend.ID, private.path)
+		session, err = s.openStateFile(backend.ID, private.Path)
 	default:
-		session, err = s.openBackend(backend, private.path)
+		session, err = s.openBackend(backend, private.Path)
 	}
 	if session == nil || err != nil {
 		return err
 	}
-	return use(session, private.path)
+	return use(session, private.Path)
 }
 
 // openBackend takes the settings that former lacks, such as credentials, from the stack's own backend of that type.

@@ -15,6 +15,8 @@ import (
 	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/hashing"
 )
 
 // A HookRun holds a hook's inputs besides the tool's environment.
@@ -39,10 +41,10 @@ func (s *Stack) Hook(ctx context.Context, name string, h HookRun) error {
 	if err != nil {
 		return err
 	}
-	defer p.close()
-	search, err := s.Session.Tool.OnPath(filepath.Join(p.path, "bin"))
+	defer p.Close()
+	search, err := s.Session.Tool.OnPath(filepath.Join(p.Path, "bin"))
 	if err != nil {
-		return writeError(p.path, err)
+		return disk.WriteError(p.Path, err)
 	}
 	env := slices.Clone(s.Session.Tool.Env)
 	env = append(env, search, "ASSIZE_RUN_ID="+h.RunID)
@@ -51,20 +53,20 @@ func (s *Stack) Hook(ctx context.Context, name string, h HookRun) error {
 	shown := ""
 	planned := ""
 	if h.PlanJSON != nil {
-		shown = filepath.Join(p.path, "plan.json")
+		shown = filepath.Join(p.Path, "plan.json")
 		if err := os.WriteFile(shown, h.PlanJSON, 0o600); err != nil {
-			return writeError(shown, err)
+			return disk.WriteError(shown, err)
 		}
 	}
 	if h.PlanFile != "" {
-		planned = filepath.Join(p.path, "plan.tfplan")
-		if _, err := copyFile(h.PlanFile, planned); err != nil {
+		planned = filepath.Join(p.Path, "plan.tfplan")
+		if _, err := hashing.CopyFile(h.PlanFile, planned); err != nil {
 			return err
 		}
 	}
 	env = append(env, "ASSIZE_PLAN_JSON="+shown, "ASSIZE_PLAN_FILE="+planned)
-	variables := filepath.Join(p.path, "env")
-	section := filepath.Join(p.path, "comment")
+	variables := filepath.Join(p.Path, "env")
+	section := filepath.Join(p.Path, "comment")
 	env = append(env, "ASSIZE_ENV="+variables, "ASSIZE_COMMENT="+section)
 	s.reportStep("running the hook " + name)
 	session := s.Session
@@ -77,7 +79,7 @@ func (s *Stack) Hook(ctx context.Context, name string, h HookRun) error {
 	// The variables come first, and also after a failure: the section may quote a secret one.
 	errVariables := s.setHookVariables(name, variables)
 	errSection := s.recordSection(name, section)
-	if err != nil || pathExists(section) {
+	if err != nil || disk.Exists(section) {
 		if h.PlanJSON == nil && name != "post-apply" {
 			readable = readable.With(s.stateSecrets(ctx))
 		}
@@ -110,7 +112,7 @@ func (s *Stack) runPostApply(ctx context.Context, h HookRun) error {
 	if s.unit != nil {
 		dir = s.unit.dir
 	}
-	script := filepath.Join(s.root, dirName, "hooks", "post-apply.sh")
+	script := filepath.Join(s.root, disk.PrivateName, "hooks", "post-apply.sh")
 	if relative, err := filepath.Rel(dir, script); err == nil {
 		script = filepath.ToSlash(relative)
 	}
@@ -125,13 +127,13 @@ func (s *Stack) HookWarnings() (warnings []string) {
 		return nil
 	}
 	separators := strings.NewReplacer("-", "", "_", "", ".", "", " ", "")
-	entries, _ := os.ReadDir(filepath.Join(s.root, dirName, "hooks")) // [Stack.Hook] reports an unreadable hook
+	entries, _ := os.ReadDir(filepath.Join(s.root, disk.PrivateName, "hooks")) // [Stack.Hook] reports an unreadable hook
 	for _, e := range entries {
 		name := strings.ToLower(e.Name())
 		for _, hook := range []string{"pre-plan", "post-plan", "pre-apply", "post-apply"} {
 			stem := strings.TrimSuffix(strings.TrimSuffix(name, ".sh"), ".bash")
 			if separators.Replace(stem) == separators.Replace(hook) && !e.IsDir() && !s.HasHook(hook) {
-				warnings = append(warnings, dirName+"/hooks/"+e.Name()+" does not run as a hook; rename it to "+hook+".sh")
+				warnings = append(warnings, disk.PrivateName+"/hooks/"+e.Name()+" does not run as a hook; rename it to "+hook+".sh")
 			}
 		}
 	}
@@ -140,24 +142,24 @@ func (s *Stack) HookWarnings() (warnings []string) {
 
 // hookScript returns the hook's script, or "". A link must stay within the root.
 func (s *Stack) hookScript(name string) (string, error) {
-	path := filepath.Join(s.root, dirName, "hooks", name+".sh")
+	path := filepath.Join(s.root, disk.PrivateName, "hooks", name+".sh")
 	if _, err := os.Lstat(path); errors.Is(err, fs.ErrNotExist) {
 		return "", nil
 	}
 	real, err := filepath.EvalSymlinks(path)
 	if err != nil {
-		return "", readError(path, err)
+		return "", disk.ReadError(path, err)
 	}
 	root, err := filepath.EvalSymlinks(s.root)
 	if err != nil {
-		return "", readError(s.root, err)
+		return "", disk.ReadError(s.root, err)
 	}
 	if rel, err := filepath.Rel(root, real); err != nil || !filepath.IsLocal(rel) {
 		return "", problem.New(api.Invalid, "the hook %s is a symbolic link to a file outside %s", path, s.root).WithHint("replace the link with the script")
 	}
 	info, err := os.Stat(real)
 	if err != nil {
-		return "", readError(path, err)
+		return "", disk.ReadError(path, err)
 	}
 	if !info.Mode().IsRegular() {
 		return "", problem.New(api.Invalid, "the hook %s is not a regular file", path).WithHint("remove it, or put a script there")

@@ -13,6 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rootmodule"
+	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/settings"
 )
 
@@ -25,7 +26,7 @@ func readHookOutput(hook, variable, file string) (string, error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return "", nil
 	} else if err != nil {
-		return "", readError(file, err)
+		return "", disk.ReadError(file, err)
 	}
 	if !info.Mode().IsRegular() || info.Size() > hookOutputMax {
 		return "", problem.New(api.Invalid, "the hook %s wrote an invalid $%s: must be a regular file of at most 64 KiB", hook, variable).

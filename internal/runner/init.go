@@ -15,6 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
@@ -176,7 +177,7 @@ func (s *Stack) unselectWorkspace() error {
 	}
 	path := s.selectionFile()
 	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return writeError(path, err)
+		return disk.WriteError(path, err)
 	}
 	return nil
 }

@@ -15,6 +15,8 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
 	"github.com/assize-iac/assize/internal/rootmodule"
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/hashing"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/strict"
@@ -127,7 +129,7 @@ func (s *Stack) readInput(ctx context.Context, m *rootmodule.Module, in stack.In
 func (s *Stack) mayDeclare(dir, output string) bool {
 	dir = filepath.Join(s.root, dir)
 	names := rootmodule.DeclaredOutputs(dir)
-	return names == nil || slices.Contains(names, output) || pathExists(filepath.Join(dir, terragrunt.ConfigName))
+	return names == nil || slices.Contains(names, output) || disk.Exists(filepath.Join(dir, terragrunt.ConfigName))
 }
 
 // setInput refuses a declaration that would lose the output's type or sensitivity.
@@ -179,7 +181,7 @@ func (s *Stack) checkInputs() error {
 			continue
 		}
 		source := cmp.Or(value.File, "a hook or TF_CLI_ARGS")
-		if s.privateDir != "" && isInside(s.privateDir, source) {
+		if s.privateDir != "" && disk.IsInside(s.privateDir, source) {
 			source = "a variable on the server"
 		}
 		return in.Errorf(api.Conflict, "%s sets this variable too", source).WithHint("remove one of the two")
@@ -196,7 +198,7 @@ func (s *Stack) InputDigests(salt string) map[string]string {
 	variables := s.Module().Variables
 	for name, text := range s.inputs.texts {
 		if _, unknown := s.inputs.unknown[name]; !unknown && !variables[name].Ephemeral {
-			digests["inputs."+name] = hashValue(salt, text)
+			digests["inputs."+name] = hashing.Values(salt, text)
 		}
 	}
 	return digests

@@ -16,6 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/rootmodule"
+	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/unitrun"
@@ -55,7 +56,7 @@ func (s *Stack) readWithTool(ctx context.Context, source settings.Effective) ([]
 	if err != nil {
 		return nil, err
 	}
-	defer private.close()
+	defer private.Close()
 
 	up, err := s.openUpstream(ctx, source)
 	if err != nil {
@@ -63,7 +64,7 @@ func (s *Stack) readWithTool(ctx context.Context, source settings.Effective) ([]
 	}
 	defer up.StopUnit()
 
-	if err := up.AttachState(ctx, private.path); err != nil {
+	if err := up.AttachState(ctx, private.Path); err != nil {
 		return nil, err
 	}
 	s.inputs.states[up.keyString()] = up.initialisedState()
@@ -129,14 +130,14 @@ func (s *Stack) AttachState(ctx context.Context, scratch string) error {
 
 	name, content, declared := rootmodule.StateConfiguration(s.Session.Dir, s.Session.Tool.Name)
 	reconfigures := len(flags) > 0 || s.Session.Options.Enabled("-reconfigure", false)
-	isAttached := !reconfigures && pathExists(filepath.Join(s.Session.DataDir(), "terraform.tfstate"))
+	isAttached := !reconfigures && disk.Exists(filepath.Join(s.Session.DataDir(), "terraform.tfstate"))
 	if !declared || isAttached {
 		return nil
 	}
 
 	data := filepath.Join(scratch, "data")
 	if err := os.Mkdir(data, 0o700); err != nil {
-		return writeError(data, err)
+		return disk.WriteError(data, err)
 	}
 	s.Session.Tool.Env = append(s.Session.Tool.Env, stack.DataDirVariable+"="+data)
 	if workspace != stack.DefaultWorkspace {
@@ -147,7 +148,7 @@ func (s *Stack) AttachState(ctx context.Context, scratch string) error {
 	if content != nil { // Terraform 1.15 installs a configuration's providers before its backend
 		session.Dir = scratch
 		session.Variables = nil
-		if err := WriteFile(filepath.Join(scratch, name), content); err != nil {
+		if err := disk.WriteFile(filepath.Join(scratch, name), content); err != nil {
 			return err
 		}
 	}

@@ -15,6 +15,8 @@ import (
 	"github.com/assize-iac/assize/internal/preview"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rootmodule"
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/hashing"
 )
 
 // evaluatedPlanName is the file in a stack's home that stores a conditional plan.
@@ -38,7 +40,7 @@ func (s *Stack) Keep(p *Planned, warrant []byte) error {
 	if s.EncryptsState() {
 		file, err := os.ReadFile(p.file)
 		if err != nil {
-			return readError(p.file, err)
+			return disk.ReadError(p.file, err)
 		}
 		kept = KeptPlan{Warrant: warrant, File: file, Mirror: p.mirrorDir()}
 	}
@@ -46,18 +48,18 @@ func (s *Stack) Keep(p *Planned, warrant []byte) error {
 	if err != nil {
 		return problem.New(api.Internal, "the plan cannot be written: %w", err)
 	}
-	return writePrivateFile(bytes.NewReader(text), s.evaluatedPlanFile())
+	return disk.WriteFrom(bytes.NewReader(text), s.evaluatedPlanFile())
 }
 
 // Kept returns the stored conditional plan. The error has code [api.NotFound] if there is none.
 func (s *Stack) Kept() (kept KeptPlan, err error) {
 	path := s.evaluatedPlanFile()
-	f, err := openRegular(path)
+	f, err := disk.OpenRegular(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return kept, problem.New(api.NotFound, "there is no conditional plan: %s does not exist", path).WithAction(problem.Plan.Action())
 	}
 	if err != nil {
-		return kept, readError(path, err)
+		return kept, disk.ReadError(path, err)
 	}
 	defer f.Close()
 	err = json.NewDecoder(io.LimitReader(f, evaluatedPlanMax)).Decode(&kept)
@@ -78,12 +80,12 @@ func (s *Stack) RenderKept(ctx context.Context, b api.Binding, prepare func(root
 	if err != nil {
 		return nil, err
 	}
-	defer private.close()
-	file := filepath.Join(private.path, planName)
-	if err := WriteFile(file, kept.File); err != nil {
+	defer private.Close()
+	file := filepath.Join(private.Path, planName)
+	if err := disk.WriteFile(file, kept.File); err != nil {
 		return nil, err
 	}
-	if digest, _ := fileDigest(file); digest != b.Plan {
+	if digest, _ := hashing.File(file); digest != b.Plan {
 		return nil, problem.New(api.Stale, "the conditional plan does not match its warrant").WithAction(problem.Plan.Action())
 	}
 

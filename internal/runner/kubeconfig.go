@@ -9,6 +9,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/assize-iac/assize/internal/runner/disk"
 )
 
 // A kubeconfig has the parts of such a file that lead to an API server.
@@ -75,7 +77,7 @@ func (s *Stack) readServer(files []string, context, cluster string) string {
 			file = filepath.Join(home, below)
 		}
 		var config kubeconfig
-		data, err := readRegular(s.resolvePath(file))
+		data, err := disk.ReadRegular(s.resolvePath(file))
 		if err != nil || yaml.Unmarshal(data, &config) != nil { // the tool skips or reports it
 			continue
 		}

@@ -8,26 +8,27 @@ import (
 	"path/filepath"
 
 	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/runner/disk"
 )
 
 // returnGained copies back the lock file entries that the tool added while fetching schemas in dir.
 // The tool had no state there, so it dropped providers that only the state needs.
 func (s *Stack) returnGained(dir string) error {
-	path := filepath.Join(s.specified, lockFileName)
+	path := filepath.Join(s.specified, disk.LockFileName)
 	was, err := os.ReadFile(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return readError(path, err)
+		return disk.ReadError(path, err)
 	}
-	from := filepath.Join(dir, lockFileName)
+	from := filepath.Join(dir, disk.LockFileName)
 	now, err := os.ReadFile(from)
 	if errors.Is(err, fs.ErrNotExist) { // only built-in providers
 		return nil
 	}
 	if err != nil {
-		return readError(from, err)
+		return disk.ReadError(from, err)
 	}
 	if gained := mergeLockFile(was, now); !bytes.Equal(was, gained) {
-		return writeFileWithMode(0o644, bytes.NewReader(gained), path)
+		return disk.WriteWithMode(0o644, bytes.NewReader(gained), path)
 	}
 	return nil
 }

@@ -15,6 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/filelock"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/runner/disk"
 )
 
 // logName is the log of what was applied, in a stack's home (docs/operations/audit.md#local-stack-log).
@@ -30,11 +31,11 @@ func (s *Stack) Log(e identity.Entry) error {
 	path := filepath.Join(home, logName)
 	f, err := filelock.Create(path, syscall.O_NONBLOCK)
 	if err != nil {
-		return writeError(path, err)
+		return disk.WriteError(path, err)
 	}
 	defer f.Close() // closing releases the lock
 	if info, err := f.Stat(); err != nil || !info.Mode().IsRegular() {
-		return writeError(path, errors.Join(err, errIrregular))
+		return disk.WriteError(path, errors.Join(err, disk.ErrIrregular))
 	}
 	// Without file locks, the state lock still serialises applies of one stack.
 	_ = filelock.Lock(f, filelock.Exclusive)
@@ -51,7 +52,7 @@ func (s *Stack) Log(e identity.Entry) error {
 		err = errors.Join(f.Truncate(size+int64(len(line))+1), f.Sync())
 	}
 	if err != nil {
-		return writeError(path, err)
+		return disk.WriteError(path, err)
 	}
 	return nil
 }
@@ -61,7 +62,7 @@ func (s *Stack) Log(e identity.Entry) error {
 func lastEntry(f *os.File) (identity.Entry, int64, error) {
 	data, err := io.ReadAll(f)
 	if err != nil {
-		return identity.Entry{}, 0, readError(f.Name(), err)
+		return identity.Entry{}, 0, disk.ReadError(f.Name(), err)
 	}
 	end := bytes.LastIndexByte(data, '\n')
 	if end < 0 {
@@ -79,7 +80,7 @@ func lastEntry(f *os.File) (identity.Entry, int64, error) {
 // Entries verifies the stack's whole log and returns its entries.
 func (s *Stack) Entries() ([]identity.Entry, error) {
 	path := filepath.Join(s.homeDir(), logName)
-	data, err := readRegular(path)
+	data, err := disk.ReadRegular(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}

@@ -13,6 +13,8 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/hashing"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
@@ -103,10 +105,10 @@ func (s *Stack) bindModules(p *Planned, started time.Time) error {
 	for key, names := range packages {
 		p.Binding.Modules[key] = "" // set by hashModules
 		for _, name := range names {
-			if !modifiedSince(filepath.Join(s.modulesDir(), name), started) {
+			if !disk.ModifiedSince(filepath.Join(s.modulesDir(), name), started) {
 				continue
 			}
-			if isConfiguration(path.Base(name)) {
+			if disk.IsConfiguration(path.Base(name)) {
 				return changedDuringPlan("module " + key)
 			}
 			p.Binding.Generated = append(p.Binding.Generated, name)
@@ -129,11 +131,11 @@ func (s *Stack) hashModules(b api.Binding) (map[string]string, error) {
 			if slices.Contains(b.Generated, name) {
 				continue
 			}
-			if files[name], err = fileDigest(filepath.Join(s.modulesDir(), name)); err != nil {
+			if files[name], err = hashing.File(filepath.Join(s.modulesDir(), name)); err != nil {
 				return nil, err
 			}
 		}
-		digests[key] = hashValue(files)
+		digests[key] = hashing.Values(files)
 	}
 	return digests, err
 }
@@ -169,16 +171,16 @@ func (s *Stack) isDownloaded(dir string, installed map[string]bool) bool {
 func configurationIn(dir string) (map[string][]byte, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
-		return nil, readError(dir, err)
+		return nil, disk.ReadError(dir, err)
 	}
 	files := map[string][]byte{}
 	for _, e := range entries {
 		name := e.Name()
-		if e.IsDir() || !isConfiguration(name) {
+		if e.IsDir() || !disk.IsConfiguration(name) {
 			continue
 		}
 		if files[name], err = os.ReadFile(filepath.Join(dir, name)); err != nil {
-			return nil, readError(name, err)
+			return nil, disk.ReadError(name, err)
 		}
 	}
 	return files, nil

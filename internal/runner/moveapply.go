@@ -13,6 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/statemove"
 	"github.com/assize-iac/assize/internal/tofu"
 )
@@ -100,7 +101,7 @@ func (s *Stack) backUpState(key string, data []byte) error {
 		return s.Moves.BackUp(data)
 	}
 	name := url.QueryEscape(key) + time.Now().UTC().Format("-20060102T150405.000") + ".tfstate.backup"
-	return WriteFile(filepath.Join(s.homeDir(), name), data)
+	return disk.WriteFile(filepath.Join(s.homeDir(), name), data)
 }
 
 // ReleaseMoved removes the objects of applied moves from the stack's state, once their destinations have them.
@@ -132,8 +133,8 @@ func (s *Stack) ReleaseMoved(ctx context.Context, applied []api.StateMove) error
 	if err != nil {
 		return err
 	}
-	defer private.close()
-	return s.Session.ReleaseObjects(ctx, filepath.Join(private.path, "backup"), addresses)
+	defer private.Close()
+	return s.Session.ReleaseObjects(ctx, filepath.Join(private.Path, "backup"), addresses)
 }
 
 // releaseRenamed empties the former states whose objects an apply has taken over. No stack is left to do that.
@@ -162,7 +163,7 @@ func (s *Stack) vacateState(ctx context.Context, e statemove.Entry, former map[s
 	}
 	return s.inFormerState(e.Source, former[e.Source], func(session *tofu.Session, scratch string) error {
 		file := filepath.Join(scratch, "vacated")
-		if err := WriteFile(file, m.states[source].state.Vacate(addresses)); err != nil {
+		if err := disk.WriteFile(file, m.states[source].state.Vacate(addresses)); err != nil {
 			return err
 		}
 		return session.ReplaceState(ctx, file)

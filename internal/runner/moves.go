@@ -169,8 +169,8 @@ func (m *movePlan) planStaged() (bool, error) {
 	if err != nil {
 		return false, err
 	}
-	defer private.close()
-	env, more, err := session.Stage(private.path, r.StagedState())
+	defer private.Close()
+	env, more, err := session.Stage(private.Path, r.StagedState())
 	if err != nil {
 		return false, r.Explain(err)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/tofu"
 )
@@ -20,8 +21,8 @@ func (s *Stack) pullPartnerState(ctx context.Context, partner *Stack) ([]byte, e
 	if err != nil {
 		return nil, err
 	}
-	defer private.close()
-	if err := s.attachPartner(ctx, partner, private.path); err != nil {
+	defer private.Close()
+	if err := s.attachPartner(ctx, partner, private.Path); err != nil {
 		return nil, err
 	}
 	if partner.unit != nil {
@@ -36,10 +37,10 @@ func (s *Stack) pullPartnerState(ctx context.Context, partner *Stack) ([]byte, e
 
 	// The tool reads no state while a module is missing. Elsewhere it cannot notice an outdated backend record.
 	partner.Session.Options = append(partner.Session.Options, "-reconfigure")
-	if err := s.attachPartner(ctx, partner, private.path); err != nil {
+	if err := s.attachPartner(ctx, partner, private.Path); err != nil {
 		return nil, err
 	}
-	alone, err := partner.isolateState(ctx, private.path)
+	alone, err := partner.isolateState(ctx, private.Path)
 	if alone == nil || err != nil {
 		return nil, err
 	}
@@ -81,7 +82,7 @@ func (s *Stack) isolateState(ctx context.Context, scratch string) (*tofu.Session
 	session := s.Session
 	session.Dir = scratch
 	session.Variables = nil
-	if err := WriteFile(filepath.Join(scratch, "backend.tf.json"), text); err != nil {
+	if err := disk.WriteFile(filepath.Join(scratch, "backend.tf.json"), text); err != nil {
 		return nil, err
 	}
 	_, err = session.InitBackend(ctx, nil)

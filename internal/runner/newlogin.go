@@ -13,6 +13,8 @@ import (
 
 	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/gate"
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/hashing"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/tofu"
 )
@@ -38,12 +40,12 @@ func (s *Stack) initWithLogin(session tofu.Session, init func(session tofu.Sessi
 	if !slices.Contains(loginBackends, kind) {
 		return init(session)
 	}
-	salt := hashValue(config)
+	salt := hashing.Values(config)
 	was := s.loadAddress(session, salt)
 	recordFile := filepath.Join(s.Session.DataDir(), stack.BackendFile)
-	record, err := readRegular(recordFile)
+	record, err := disk.ReadRegular(recordFile)
 	if err != nil {
-		return readError(recordFile, err)
+		return disk.ReadError(recordFile, err)
 	}
 	var earlier diagnostic.Report
 	if session.Recorder != nil {
@@ -67,7 +69,7 @@ func (s *Stack) initWithLogin(session tofu.Session, init func(session tofu.Sessi
 	now := s.digestAddress(session, salt)
 	forApply := s.verifying.Address != nil // then the plan's address counts, and no state must be migrated
 	if errReconfigure != nil || (!forApply && !maps.Equal(was, now)) {
-		return errors.Join(nameNewAddress(err, was, now), WriteFile(recordFile, record)) // a migration needs the old record
+		return errors.Join(nameNewAddress(err, was, now), disk.WriteFile(recordFile, record)) // a migration needs the old record
 	}
 	errs.Reset()
 	if session.Recorder != nil {
@@ -77,7 +79,7 @@ func (s *Stack) initWithLogin(session tofu.Session, init func(session tofu.Sessi
 		return nil
 	}
 	if err := s.verifyAddress(s.verifying); err != nil {
-		return cmp.Or(WriteFile(recordFile, record), err)
+		return cmp.Or(disk.WriteFile(recordFile, record), err)
 	}
 	return nil
 }
@@ -85,15 +87,15 @@ func (s *Stack) initWithLogin(session tofu.Session, init func(session tofu.Sessi
 // digestAddress returns a digest of each part of the initialised backend's address, or none if that is unreadable.
 func (s *Stack) digestAddress(session tofu.Session, salt string) map[string]string {
 	address, _ := s.readAddress(session.Tool.Getenv)
-	return hashParts(salt, address)
+	return hashing.Parts(salt, address)
 }
 
 // storeAddress ignores errors: without the file, the next login may need --reconfigure.
 func (s *Stack) storeAddress(session tofu.Session) {
 	kind, config, _ := s.recordedBackend()
 	if slices.Contains(indirectBackends, kind) {
-		text, _ := json.Marshal(s.digestAddress(session, hashValue(config)))
-		_ = WriteFile(filepath.Join(s.Session.DataDir(), addressName), text)
+		text, _ := json.Marshal(s.digestAddress(session, hashing.Values(config)))
+		_ = disk.WriteFile(filepath.Join(s.Session.DataDir(), addressName), text)
 	}
 }
 
@@ -101,7 +103,7 @@ func (s *Stack) storeAddress(session tofu.Session) {
 // settings, so a stored address no longer counts after the bare tool has changed them.
 func (s *Stack) loadAddress(session tofu.Session, salt string) map[string]string {
 	current := s.digestAddress(session, salt)
-	text, _ := readRegular(filepath.Join(s.Session.DataDir(), addressName))
+	text, _ := disk.ReadRegular(filepath.Join(s.Session.DataDir(), addressName))
 	var stored map[string]string
 	if json.Unmarshal(text, &stored) != nil || stored["type"] != current["type"] {
 		return current

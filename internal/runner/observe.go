@@ -8,7 +8,8 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/repo/git"
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/hashing"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
@@ -33,9 +34,9 @@ func (s *Stack) observeBinding(ctx context.Context, b api.Binding) (now api.Bind
 		s.Moves.observed = file
 	}
 	now.State = state.State
-	now.Commit = Commit(s.Dir())
+	now.Commit = disk.Commit(s.Dir())
 	if state.Digest != "" {
-		now.StateDigest = hashValue(b.Salt, state.Digest)
+		now.StateDigest = hashing.Values(b.Salt, state.Digest)
 	}
 	return now, state, nil
 }
@@ -66,7 +67,7 @@ func (s *Stack) observeForPlan(ctx context.Context, b api.Binding, verified *api
 		now.Tool.Version = verified.Tool.Version
 		now.State = verified.State
 		now.StateDigest = verified.StateDigest
-		now.Commit = Commit(s.Dir())
+		now.Commit = disk.Commit(s.Dir())
 		return now, err
 	}
 	s.reportStep("reading the state")
@@ -96,11 +97,11 @@ const stateProvidersName = "state-providers"
 // a provider that is not locked, or has lost one since the last plan.
 func (s *Stack) stateProvidersChanged(providers []string) bool {
 	file := filepath.Join(s.homeDir(), stateProvidersName)
-	earlier, _ := readRegular(file)
+	earlier, _ := disk.ReadRegular(file)
 	if text := strings.Join(providers, "\n"); text != string(earlier) {
-		_ = WriteFile(file, []byte(text)) // without it, only an unused entry stays locked
+		_ = disk.WriteFile(file, []byte(text)) // without it, only an unused entry stays locked
 	}
-	locked, _ := readRegular(s.resolvePath(lockFileName))
+	locked, _ := disk.ReadRegular(s.resolvePath(disk.LockFileName))
 	isLocked := func(source string) bool { return bytes.Contains(locked, []byte(`"`+source+`"`)) }
 	gained := slices.ContainsFunc(providers, func(source string) bool { return !isLocked(source) })
 	lost := slices.ContainsFunc(strings.Fields(string(earlier)), func(source string) bool {
@@ -152,11 +153,4 @@ func (s *Stack) HashInputs(b api.Binding) (api.Binding, error) {
 		return api.Binding{}, err
 	}
 	return now, nil
-}
-
-// Commit returns the commit of the checkout that contains dir, or "". It is only displayed, never
-// compared, so a git failure is not an error.
-func Commit(dir string) string {
-	head, _ := git.At(dir).Head(context.Background())
-	return head
 }

@@ -13,6 +13,8 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/runner/checkrun"
+	"github.com/assize-iac/assize/internal/runner/hashing"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/statemove"
@@ -44,7 +46,7 @@ func Open(o Setup) (*Stack, error) {
 	s := &Stack{root: o.Root, settings: e, mode: o.Mode, digests: o.Digests, opened: time.Now()}
 	s.Session.Defaults = defaultOptions(e, o.Mode)
 	s.Session.Options = o.Options
-	environ, withheld := withholdCheckSecrets(o.Environ, o.CheckSecrets)
+	environ, withheld := checkrun.WithholdSecrets(o.Environ, o.CheckSecrets)
 	s.process, s.ownSecrets = tofu.StripSecrets(environ)
 	s.ownSecrets = append(s.ownSecrets, withheld...)
 	s.Session.Dir = filepath.Join(o.Root, filepath.FromSlash(e.Path))
@@ -133,5 +135,5 @@ func (s *Stack) settingsDigest(salt string) (string, error) {
 	}
 	h := sha256.New()
 	fmt.Fprintf(h, "assize.settings/v1\n%q\n%s\n", salt, text)
-	return formatDigest(h), nil
+	return hashing.Format(h), nil
 }

@@ -1,13 +1,13 @@
 package runner
 
 import (
-	"os"
 	"slices"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/tofu"
 )
@@ -69,7 +69,7 @@ func (s *Stack) scopeFlags(options tofu.Options) (f plan.Flags, err error) {
 func (s *Stack) optionAddresses(options tofu.Options, name string) ([]string, error) {
 	addresses := options.Values(name)
 	for _, file := range options.Values(name + "-file") {
-		data, err := readRegular(s.resolvePath(file))
+		data, err := disk.ReadRegular(s.resolvePath(file))
 		if err != nil {
 			return nil, err
 		}
@@ -114,9 +114,4 @@ func defaultOptions(e settings.Effective, mode settings.Mode) tofu.Options {
 		return append(tofu.Options{"-lock=false"}, e.ToolOptions...)
 	}
 	return slices.Clone(e.ToolOptions)
-}
-
-func pathExists(path string) bool {
-	_, err := os.Lstat(path)
-	return err == nil
 }

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/internal/redact"
+	"github.com/assize-iac/assize/internal/runner/privatedir"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
@@ -70,7 +71,7 @@ func (l *OutputLog) createFile() error {
 		return err
 	}
 	dir := filepath.Join(home, "logs")
-	if err := makePrivate(dir); err != nil {
+	if err := privatedir.Mkdir(dir); err != nil {
 		return err
 	}
 	old, _ := fs.Glob(os.DirFS(dir), "*Z-*.log")

@@ -13,18 +13,20 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/privatedir"
 )
 
 // A PlanBackup holds links to the files of a saved or conditional plan, so that the plan can be
 // given back if the state's lock stops the tool before it begins.
 type PlanBackup struct {
 	files   []string // the plan first and the warrant last
-	private *privateDir
+	private *privatedir.Scratch
 	// incomplete is set if a file could not be linked, as on another file system.
 	incomplete bool
 }
 
-func newPlanBackup(private *privateDir, plan string, companions []string, warrant string) *PlanBackup {
+func newPlanBackup(private *privatedir.Scratch, plan string, companions []string, warrant string) *PlanBackup {
 	b := &PlanBackup{files: slices.Concat([]string{plan}, companions, []string{warrant}), private: private}
 	for i, path := range b.files {
 		if err := os.Link(path, b.linkPath(i)); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -45,10 +47,10 @@ func (s *Stack) BackUpPlan(file string) (*PlanBackup, error) {
 }
 
 // Close removes the links.
-func (b *PlanBackup) Close() { b.private.close() }
+func (b *PlanBackup) Close() { b.private.Close() }
 
 func (b *PlanBackup) linkPath(i int) string {
-	return filepath.Join(b.private.path, "backup-"+strconv.Itoa(i))
+	return filepath.Join(b.private.Path, "backup-"+strconv.Itoa(i))
 }
 
 // Restore puts the files back and reports whether all of them are. It never replaces a newer plan's.
@@ -57,7 +59,7 @@ func (b *PlanBackup) Restore() (restored bool) {
 		return false
 	}
 	for i, path := range b.files {
-		if !pathExists(b.linkPath(i)) {
+		if !disk.Exists(b.linkPath(i)) {
 			continue
 		}
 		if os.Link(b.linkPath(i), path) != nil {

@@ -4,6 +4,9 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/privatedir"
 )
 
 func TestPlanBackupRestoresAllFilesOrNone(t *testing.T) {
@@ -22,7 +25,7 @@ func TestPlanBackupRestoresAllFilesOrNone(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			backup := newPlanBackup(&privateDir{path: t.TempDir()}, plan, []string{companion, filepath.Join(dir, "absent")}, warrant)
+			backup := newPlanBackup(&privatedir.Scratch{Path: t.TempDir()}, plan, []string{companion, filepath.Join(dir, "absent")}, warrant)
 			for _, file := range []string{plan, companion, warrant} {
 				if err := os.Remove(file); err != nil {
 					t.Fatal(err)
@@ -32,7 +35,7 @@ func TestPlanBackupRestoresAllFilesOrNone(t *testing.T) {
 			if got := backup.Restore(); got != linkable {
 				t.Errorf("Restore() = %v, want %v", got, linkable)
 			}
-			if got := pathExists(warrant); got != linkable {
+			if got := disk.Exists(warrant); got != linkable {
 				t.Errorf("the warrant exists: %v, want %v", got, linkable)
 			}
 		})

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/privatedir"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/tofu"
 )
@@ -256,7 +257,7 @@ func TestCacheSelection(t *testing.T) {
 func TestInterruptedWhileWaiting(t *testing.T) {
 	t.Parallel()
 	e := newCheckout(t, map[string]string{"s/main.tf": ""})
-	home, err := runner.Private(e.pathOf("s"))
+	home, err := privatedir.Create(e.pathOf("s"))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/spec"
 )
@@ -70,8 +71,10 @@ func (s *Stack) noteRefreshed(p *Planned, began time.Time) {
 	}
 	data, err := json.Marshal(refreshRecord{p.Binding.State, began})
 	if err == nil {
-		_ = writePrivateFile(bytes.NewReader(data), s.refreshedFile())
+		_ = disk.WriteFrom(bytes.NewReader(data), s.refreshedFile())
 	}
 }
 
-func (s *Stack) refreshedFile() string { return filepath.Join(s.Dir(), dirName, refreshedName) }
+func (s *Stack) refreshedFile() string {
+	return filepath.Join(s.Dir(), disk.PrivateName, refreshedName)
+}

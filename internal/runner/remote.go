@@ -9,6 +9,9 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/hashing"
+	"github.com/assize-iac/assize/internal/runner/privatedir"
 )
 
 // A remote run spreads the steps of [Stack.Plan] over sandboxes, and its server binds
@@ -70,14 +73,14 @@ type RemotePlan struct {
 // TakeRemote prepares a plan for [Stack.Apply], which then returns no state. It refuses
 // a plan whose upstream outputs have changed.
 func (s *Stack) TakeRemote(ctx context.Context, p RemotePlan) (*Saved, error) {
-	dir, err := os.MkdirTemp(filepath.Dir(p.File), temporaryPrefix)
+	dir, err := os.MkdirTemp(filepath.Dir(p.File), privatedir.ScratchPrefix)
 	if err != nil {
-		return nil, writeError(filepath.Dir(p.File), err)
+		return nil, disk.WriteError(filepath.Dir(p.File), err)
 	}
-	v := &Saved{remote: &p, copy: p.File, flags: p.Flags, private: holdPrivate(dir),
+	v := &Saved{remote: &p, copy: p.File, flags: p.Flags, private: privatedir.HoldScratch(dir),
 		binding: api.Binding{Flags: Arguments(p.Flags), Mode: p.Mode}}
 	if err = s.readRemote(ctx, v); err == nil {
-		v.Digest, err = fileDigest(p.File) // last, because reading outputs can run providers
+		v.Digest, err = hashing.File(p.File) // last, because reading outputs can run providers
 	}
 	if err != nil {
 		v.Close()

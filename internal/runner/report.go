@@ -10,6 +10,8 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/redact"
 	"github.com/assize-iac/assize/internal/rootmodule"
+	"github.com/assize-iac/assize/internal/runner/applyresult"
+	"github.com/assize-iac/assize/internal/runner/disk"
 )
 
 // Record makes the stack collect the diagnostics of its commands for [Stack.Report].
@@ -36,7 +38,7 @@ func (s *Stack) Report() diagnostic.Report {
 	return r.Limit(diagnostic.RunBytes)
 }
 
-// RedactWithoutPlan masks the report of a plan that has failed: a provider's error
+// RedactWithoutPlan masks the report of a plan that has Failed: a provider's error
 // can quote any sensitive value. show returns the JSON of the plan file, if the tool left one.
 func (s *Stack) RedactWithoutPlan(ctx context.Context, file string, show func(context.Context) ([]byte, error)) {
 	r := s.Session.Recorder
@@ -62,7 +64,7 @@ func (s *Stack) redactPartialPlan(ctx context.Context, file string, show func(co
 	if len(r.Report.Errors()) == 0 {
 		return
 	}
-	unread := pathExists(file) // a plan that fails before it reads anything leaves none
+	unread := disk.Exists(file) // a plan that fails before it reads anything leaves none
 	if unread {
 		document, _ := show(ctx)
 		if secrets, err := plan.ReadSecrets(document, s.SensitiveReads); err == nil {
@@ -126,24 +128,24 @@ func (s *Stack) RecordApply(ctx context.Context, v *Saved, p *plan.Plan, applyEr
 		return
 	}
 	p = p.WithSensitiveReads(s.SensitiveReads)
-	result := applyResult{plan: p, progress: &r.Progress, failed: applyErr != nil, blamed: map[string]bool{}}
+	result := applyresult.Facts{Plan: p, Progress: &r.Progress, Failed: applyErr != nil, Blamed: map[string]bool{}}
 	for _, d := range r.Report.Errors() {
-		result.blamed[d.Address] = true
+		result.Blamed[d.Address] = true
 	}
-	needsState := result.failed || result.needsOutputs() || s.HasHook("post-apply")
+	needsState := result.Failed || result.NeedsOutputs() || s.HasHook("post-apply")
 	if needsState && mayReadState && !v.stateRead {
 		_, _ = s.stateAfterApply(ctx, v) // on failure, the result reports it as unknown
 	}
-	result.state = v.state
+	result.State = v.state
 	s.found = p.Secrets().With(v.state.Secrets().Distinctive())
 	s.redactReport()
-	if result.failed && len(p.Invocations) > 0 {
+	if result.Failed && len(p.Invocations) > 0 {
 		r.Report.Diagnostics = append(r.Report.Diagnostics, api.Diagnostic{Severity: api.SeverityWarning, Step: diagnostic.StepApply,
 			Summary: "Some of the plan's actions may not have run",
 			Detail:  "A new plan does not repeat the action of a resource whose change is complete. Check the log, and run it with -invoke."})
 	}
-	r.Report.Apply = result.toAPI()
-	v.untouched = mayReadState && result.changedNothing(r.Report.Apply, r.Report.Errors())
+	r.Report.Apply = result.Result()
+	v.untouched = mayReadState && result.ChangedNothing(r.Report.Apply, r.Report.Errors())
 	r.Report = r.Report.Redact(r.Secrets().Text).Limit(diagnostic.RunBytes)
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/assize-iac/assize/internal/repo/git"
+	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
@@ -14,7 +15,7 @@ type Revision struct{ Commit, Branch string }
 func (s *Stack) revisionEnv(ctx context.Context) []string {
 	r := s.Revision
 	if r == nil {
-		r = &Revision{Commit: Commit(s.root), Branch: git.At(s.root).Branch(ctx, tofu.Tool{Env: s.process}.Getenv)}
+		r = &Revision{Commit: disk.Commit(s.root), Branch: git.At(s.root).Branch(ctx, tofu.Tool{Env: s.process}.Getenv)}
 	}
 	return []string{"ASSIZE_COMMIT=" + r.Commit, "ASSIZE_BRANCH=" + r.Branch}
 }

@@ -19,6 +19,8 @@ import (
 	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rootmodule"
+	"github.com/assize-iac/assize/internal/runner/hashing"
+	"github.com/assize-iac/assize/internal/runner/privatedir"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/spec"
 	"github.com/assize-iac/assize/internal/tofu"
@@ -132,19 +134,19 @@ type Planned struct {
 
 	reads   []plan.StateRead
 	file    string
-	private *privateDir
+	private *privatedir.Scratch
 }
 
 // File returns the plan file in the private directory.
 func (p *Planned) File() string { return p.file }
 
 // mirrorDir returns the directory for the overlay of a conditional plan.
-func (p *Planned) mirrorDir() string { return filepath.Join(p.private.path, "mirror") }
+func (p *Planned) mirrorDir() string { return filepath.Join(p.private.Path, "mirror") }
 
 // Close removes the plan from the private directory.
 func (p *Planned) Close() {
 	if p.private != nil {
-		p.private.close()
+		p.private.Close()
 	}
 }
 
@@ -195,7 +197,7 @@ func (s *Stack) Plan(ctx context.Context, o Options) (_ *Planned, err error) {
 	if !looks {
 		at.args = append(at.args, "-refresh=false")
 	}
-	p.file = filepath.Join(p.private.path, "plan.tfplan")
+	p.file = filepath.Join(p.private.Path, "plan.tfplan")
 	if err := s.runPlan(ctx, at, p); err != nil {
 		s.RedactWithoutPlan(ctx, p.file, func(ctx context.Context) ([]byte, error) { return at.session.Show(ctx, p.file) })
 		return nil, err
@@ -318,7 +320,7 @@ func (s *Stack) prepareStage(into string, o Options) (stage, error) {
 
 // renderPlan decodes the new plan file.
 func (s *Stack) renderPlan(ctx context.Context, at stage, p *Planned, flags plan.Flags) (err error) {
-	if p.Binding.Plan, err = fileDigest(p.file); err != nil {
+	if p.Binding.Plan, err = hashing.File(p.file); err != nil {
 		return err
 	}
 	flags.Unrefreshed = at.session.Unrefreshed()
@@ -383,7 +385,7 @@ func checkInputsUnchanged(before, after api.Binding) error {
 		{"the configuration", before.Configuration, after.Configuration},
 		{"the lock file", before.LockFile, after.LockFile},
 		{"a variable file", before.Variables, after.Variables},
-		{"the backend", hashValue(before.Address), hashValue(after.Address)},
+		{"the backend", hashing.Values(before.Address), hashing.Values(after.Address)},
 		{"the workspace", before.Workspace, after.Workspace},
 		{"the tool", before.Tool.Digest, after.Tool.Digest},
 	} {

@@ -3,7 +3,6 @@ package runner
 import (
 	"bytes"
 	"crypto/rand"
-	"crypto/sha256"
 	"errors"
 	"io"
 	"io/fs"
@@ -16,6 +15,9 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/planfile"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/hashing"
+	"github.com/assize-iac/assize/internal/runner/privatedir"
 	"github.com/assize-iac/assize/internal/state/statediff"
 )
 
@@ -23,7 +25,7 @@ import (
 const warrantMax = 64 << 20
 
 // DefaultFile is the default plan file of a stack without an instance.
-const DefaultFile = dirName + "/" + planName
+const DefaultFile = disk.PrivateName + "/" + planName
 
 const planName = "plan.tfplan"
 
@@ -40,16 +42,16 @@ func (s *Stack) DefaultFile() string {
 // PlanFile returns the default plan file of the stack in dir, for an instance that may be "".
 func PlanFile(dir, instance string) string {
 	if instance != "" {
-		return filepath.Join(PrivateDir(dir), instancesName, instance, planName)
+		return filepath.Join(privatedir.Of(dir), instancesName, instance, planName)
 	}
-	return filepath.Join(PrivateDir(dir), planName)
+	return filepath.Join(privatedir.Of(dir), planName)
 }
 
 // PlannedInstances returns the instances of the stack in dir that have a default plan file.
 func PlannedInstances(dir string) (names []string) {
-	entries, _ := os.ReadDir(filepath.Join(PrivateDir(dir), instancesName)) // most stacks have none
+	entries, _ := os.ReadDir(filepath.Join(privatedir.Of(dir), instancesName)) // most stacks have none
 	for _, entry := range entries {
-		if pathExists(PlanFile(dir, entry.Name())) {
+		if disk.Exists(PlanFile(dir, entry.Name())) {
 			names = append(names, entry.Name())
 		}
 	}
@@ -88,7 +90,7 @@ func overrideBeside(warrant string) string {
 
 // SaveOverride writes an overrides document, readable only by the owner.
 func (s *Stack) SaveOverride(path string, doc []byte) error {
-	return writePrivateFile(bytes.NewReader(doc), s.displayPath(path))
+	return disk.WriteFrom(bytes.NewReader(doc), s.displayPath(path))
 }
 
 // Void removes the plan that was saved in file before, and reports whether there was one. A new
@@ -104,7 +106,7 @@ func (s *Stack) Void(file string) (bool, error) {
 		return false, err
 	}
 	plan, warrant := s.Files(file)
-	sweepBeside(warrant)
+	privatedir.SweepBeside(warrant)
 	_, err := os.Lstat(plan)
 	hasPlan := err == nil
 	_, err = os.Lstat(warrant)
@@ -115,7 +117,7 @@ func (s *Stack) Void(file string) (bool, error) {
 	}
 	for _, path := range append([]string{warrant, plan}, s.companionFiles(file)...) { // the warrant first: without it the plan cannot be applied
 		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return false, writeError(path, err)
+			return false, disk.WriteError(path, err)
 		}
 	}
 	return hasPlan && hasWarrant, nil
@@ -129,41 +131,17 @@ func (s *Stack) Save(p *Planned, file string, warrant []byte) error {
 	planPath, warrantPath := s.Files(file)
 	f, err := os.Open(p.file)
 	if err != nil {
-		return readError(p.file, err)
+		return disk.ReadError(p.file, err)
 	}
 	defer f.Close()
-	if err := writePrivateFile(f, planPath); err != nil {
+	if err := disk.WriteFrom(f, planPath); err != nil {
 		return err
 	}
-	if err := writePrivateFile(bytes.NewReader(warrant), warrantPath); err != nil {
+	if err := disk.WriteFrom(bytes.NewReader(warrant), warrantPath); err != nil {
 		_ = os.Remove(planPath) // it holds secrets and is useless without its warrant
 		return err
 	}
 	s.storeRendered(p)
-	return nil
-}
-
-// writePrivateFile atomically writes a file that only its owner can read. It does not follow a link at path.
-func writePrivateFile(r io.Reader, path string) error { return writeFileWithMode(0o600, r, path) }
-
-// writeFileWithMode writes a file with the given mode, for files that other users may read.
-func writeFileWithMode(mode fs.FileMode, r io.Reader, path string) error {
-	tmp, err := filelock.Create(filepath.Join(filepath.Dir(path), tempFilePrefix+rand.Text()), os.O_EXCL)
-	if err != nil {
-		return writeError(path, err)
-	}
-	defer tmp.Close() // also unlocks, which must wait until the file is in place
-	// The lock protects the file from sweeps, which do not run without lock support.
-	_ = filelock.TryLock(tmp, filelock.Exclusive)
-	_, err = io.Copy(tmp, r)
-	err = errors.Join(err, tmp.Chmod(mode), tmp.Sync())
-	if err == nil {
-		err = filelock.Rename(tmp.Name(), path)
-	}
-	if err != nil {
-		_ = os.Remove(tmp.Name())
-		return writeError(path, err)
-	}
 	return nil
 }
 
@@ -181,7 +159,7 @@ type Saved struct {
 	frozen        []string   // the variables whose values it holds, known once it was read
 	copy          string
 	binding       api.Binding // of the plan; [Stack.Read] fills it in
-	private       *privateDir
+	private       *privatedir.Scratch
 	remote        *RemotePlan // from [Stack.TakeRemote]
 
 	started, stateRead bool                // by [Stack.Apply]
@@ -191,7 +169,7 @@ type Saved struct {
 }
 
 // Close removes the private copy.
-func (v *Saved) Close() { v.private.close() }
+func (v *Saved) Close() { v.private.Close() }
 
 // Take opens the plan saved in file.
 func (s *Stack) Take(file string) (*Saved, error) {
@@ -202,7 +180,7 @@ func (s *Stack) Take(file string) (*Saved, error) {
 	case errors.Is(err, fs.ErrNotExist):
 		return nil, problem.New(api.NotFound, "there is no saved plan: %s does not exist", v.plan).WithAction(problem.Plan.Action())
 	case err != nil:
-		return nil, readError(v.plan, err)
+		return nil, disk.ReadError(v.plan, err)
 	case !info.Mode().IsRegular():
 		return nil, problem.New(api.Invalid, "%s is not a plan file", v.plan).WithAction(problem.Plan.Action())
 	}
@@ -215,8 +193,8 @@ func (s *Stack) Take(file string) (*Saved, error) {
 	if v.private, err = s.newPrivate(); err != nil {
 		return nil, err
 	}
-	v.copy = filepath.Join(v.private.path, "plan.tfplan")
-	if v.Digest, err = copyFile(v.plan, v.copy); err != nil {
+	v.copy = filepath.Join(v.private.Path, "plan.tfplan")
+	if v.Digest, err = hashing.CopyFile(v.plan, v.copy); err != nil {
 		v.Close()
 		return nil, err
 	}
@@ -225,43 +203,23 @@ func (s *Stack) Take(file string) (*Saved, error) {
 
 // readWarrant reads a warrant's bytes. The gate parses them.
 func readWarrant(path string) ([]byte, error) {
-	f, err := openRegular(path)
+	f, err := disk.OpenRegular(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, problem.New(api.Stale, "the saved plan has no warrant: %s does not exist", path).
 			WithAction(problem.Plan.Action().Between("", " creates a new plan and its warrant"))
 	}
 	if err != nil {
-		return nil, readError(path, err)
+		return nil, disk.ReadError(path, err)
 	}
 	defer f.Close()
 	data, err := io.ReadAll(io.LimitReader(f, warrantMax+1))
 	if err != nil {
-		return nil, readError(path, err)
+		return nil, disk.ReadError(path, err)
 	}
 	if len(data) > warrantMax {
 		return nil, problem.New(api.Stale, "%s is too large for a warrant: the limit is 64 MiB", path).WithAction(problem.Plan.Action())
 	}
 	return data, nil
-}
-
-// copyFile hashes the bytes as it writes them, so that the digest matches the copy even if the
-// source changes.
-func copyFile(from, to string) (digest string, err error) {
-	src, err := os.Open(from)
-	if err != nil {
-		return "", readError(from, err)
-	}
-	defer src.Close()
-	dst, err := os.OpenFile(to, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
-	if err != nil {
-		return "", writeError(to, err)
-	}
-	h := sha256.New()
-	_, err = io.Copy(io.MultiWriter(dst, h), src)
-	if err = errors.Join(err, dst.Close()); err != nil {
-		return "", writeError(to, err)
-	}
-	return formatDigest(h), nil
 }
 
 // Claim consumes the saved plan: only one of several concurrent applies gets it, and a warrant under
@@ -279,7 +237,7 @@ func (v *Saved) Claim() error {
 		return problem.New(api.Conflict, "the saved plan has been applied or removed meanwhile: %s is gone", v.warrant).WithAction(problem.Plan.Action())
 	}
 	if err != nil {
-		return problem.New(api.Unavailable, "the saved plan cannot be marked as used; nothing was applied: %w", writeError(v.warrant, err)).
+		return problem.New(api.Unavailable, "the saved plan cannot be marked as used; nothing was applied: %w", disk.WriteError(v.warrant, err)).
 			WithHint("a saved plan is applied once; make its directory writable")
 	}
 	data, err := readWarrant(claimed)
@@ -300,3 +258,17 @@ func (v *Saved) Claim() error {
 	}
 	return nil
 }
+
+// checksBeside returns the file in which the results of a saved plan's checks are kept.
+func checksBeside(warrant string) string {
+	return strings.TrimSuffix(warrant, ".warrant.json") + ".checks.json"
+}
+
+// SaveChecks stores the results of checks beside the plan in file.
+func (s *Stack) SaveChecks(file string, results []byte) error {
+	_, warrant := s.Files(file)
+	return disk.WriteFile(checksBeside(warrant), results)
+}
+
+// ReadChecks returns what [Stack.SaveChecks] stored.
+func (v *Saved) ReadChecks() ([]byte, error) { return disk.ReadRegular(checksBeside(v.warrant)) }

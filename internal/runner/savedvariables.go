@@ -12,6 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
@@ -110,7 +111,7 @@ func (s *Stack) scopeOptions(b api.Binding) (options []string) {
 
 // wasTemporary reports whether a plan's variable file was named on its command line and is gone.
 func (s *Stack) wasTemporary(b api.Binding, file string) bool {
-	return slices.Contains(b.VarFiles, file) && !slices.Contains(s.settings.VarFiles, file) && !pathExists(s.resolvePath(file))
+	return slices.Contains(b.VarFiles, file) && !slices.Contains(s.settings.VarFiles, file) && !disk.Exists(s.resolvePath(file))
 }
 
 // reuseVarFiles sets the variables to those of TF_CLI_ARGS_plan, an earlier plan's files,
@@ -136,7 +137,7 @@ func (s *Stack) reuseVarFiles(files []string) (given tofu.Options, err error) {
 func (s *Stack) withoutAbsentFiles(options tofu.Options) tofu.Options {
 	return slices.DeleteFunc(options, func(option string) bool {
 		file, ok := strings.CutPrefix(option, varFileOption)
-		return ok && !pathExists(s.resolvePath(file))
+		return ok && !disk.Exists(s.resolvePath(file))
 	})
 }
 
@@ -165,7 +166,7 @@ func (s *Stack) SetRemoteVariables(stored rootmodule.Values, file string, base .
 		if err != nil {
 			return err
 		}
-		if err := WriteFile(file, data); err != nil {
+		if err := disk.WriteFile(file, data); err != nil {
 			return err
 		}
 		s.Session.Variables = append(s.Session.Variables, varFileOption+file)

@@ -8,11 +8,10 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/rootmodule"
-	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/runner/masking"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/state/statediff"
 	"github.com/assize-iac/assize/internal/tofu"
@@ -29,17 +28,9 @@ func (s *Stack) Secrets() secret.Catalog {
 		options = append(options, fromEnvironment...)
 	}
 
-	named := s.settings.NamedValues(holdsSecret, slices.Concat(options.Values("-var"), options.Values("-backend-config"))...)
-	named = slices.AppendSeq(named, maps.Values(s.Session.Tool.Matching(holdsSecret)))
+	named := s.settings.NamedValues(masking.HoldsSecret, slices.Concat(options.Values("-var"), options.Values("-backend-config"))...)
+	named = slices.AppendSeq(named, maps.Values(s.Session.Tool.Matching(masking.HoldsSecret)))
 	return secret.Given(slices.Concat(named, s.ownSecrets, s.dependencySecrets())...)
-}
-
-var secretProperty = lazy.Regexp(`(?i)_(ttl|cidrs?|arns?|names?|length|count|days|hours|minutes|seconds|enabled)$|kms_encryption_key$`)
-
-// holdsSecret is [settings.IsSecret], except for names such as token_ttl. Masking their values
-// would hide changes.
-func holdsSecret(name string) bool {
-	return settings.IsSecret(name) && !secretProperty().MatchString(name)
 }
 
 // maskSecrets keeps the current [Stack.Secrets] and more out of the output of later commands.

@@ -17,6 +17,8 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/privatedir"
 	"github.com/assize-iac/assize/internal/spec"
 	"github.com/assize-iac/assize/internal/tofu"
 )
@@ -31,7 +33,7 @@ const (
 // WorkingDir returns the tool's working directory for the stack in dir.
 func WorkingDir(dir string) string {
 	if spec.In(dir) {
-		return filepath.Join(dir, dirName, specName)
+		return filepath.Join(dir, disk.PrivateName, specName)
 	}
 	return dir
 }
@@ -58,12 +60,12 @@ func (s *Stack) setUpWorkDir() error {
 	if s.unit != nil || !spec.In(s.Session.Dir) {
 		return nil
 	}
-	if names, err := s.listFiles(".", isConfiguration); err != nil || len(names) > 0 {
+	if names, err := s.listFiles(".", disk.IsConfiguration); err != nil || len(names) > 0 {
 		return cmp.Or(err, error(problem.New(api.Conflict, "%s contains both a CUE specification and Terraform configuration: %s", s.keyString(), strings.Join(names, ", ")).
 			WithHint("move these files to another directory, or rename CUE package %s", spec.Package)))
 	}
 	s.specified = s.Session.Dir
-	s.Session.Dir = filepath.Join(s.specified, dirName, specName)
+	s.Session.Dir = filepath.Join(s.specified, disk.PrivateName, specName)
 	return nil
 }
 
@@ -163,13 +165,13 @@ func vendorFile(name string, data []byte) error {
 	for _, step := range append([]string{""}, strings.Split(filepath.Dir(rel), string(filepath.Separator))...) {
 		dir = filepath.Join(dir, step)
 		if err := os.Mkdir(dir, 0o755); err != nil && !errors.Is(err, fs.ErrExist) {
-			return writeError(dir, err)
+			return disk.WriteError(dir, err)
 		}
-		if err := refuseLink(dir); err != nil {
+		if err := privatedir.RefuseLink(dir); err != nil {
 			return err
 		}
 	}
-	return writeFileWithMode(0o644, bytes.NewReader(data), name)
+	return disk.WriteWithMode(0o644, bytes.NewReader(data), name)
 }
 
 // writeConfiguration stores the compiled configuration.
@@ -181,7 +183,7 @@ func (s *Stack) writeConfiguration(config []byte) error {
 	if was, err := os.ReadFile(path); err == nil && bytes.Equal(was, config) {
 		return nil
 	}
-	return writePrivateFile(bytes.NewReader(config), path)
+	return disk.WriteFrom(bytes.NewReader(config), path)
 }
 
 // refuseOthers rejects foreign files in the tool's working directory, which may have come with a
@@ -189,10 +191,10 @@ func (s *Stack) writeConfiguration(config []byte) error {
 // through (docs/guides/spec.md#working-directory).
 func (s *Stack) refuseOthers(dir string) error {
 	data := filepath.Join(dir, ".terraform")
-	if err := cmp.Or(refuseLink(data), refuseLink(filepath.Join(data, "providers"))); err != nil {
+	if err := cmp.Or(privatedir.RefuseLink(data), privatedir.RefuseLink(filepath.Join(data, "providers"))); err != nil {
 		return err
 	}
-	names, err := s.listFiles(dir, isConfiguration)
+	names, err := s.listFiles(dir, disk.IsConfiguration)
 	others := slices.DeleteFunc(names, func(name string) bool { return name == configName })
 	if err != nil || len(others) == 0 {
 		return err
@@ -202,10 +204,10 @@ func (s *Stack) refuseOthers(dir string) error {
 }
 
 func (s *Stack) makeSpec() error {
-	if _, err := Private(s.Dir()); err != nil {
+	if _, err := privatedir.Create(s.Dir()); err != nil {
 		return err
 	}
-	if err := makePrivate(s.Session.Dir); err != nil {
+	if err := privatedir.Mkdir(s.Session.Dir); err != nil {
 		return err
 	}
 	return s.refuseOthers(s.Session.Dir)
@@ -217,7 +219,7 @@ func (s *Stack) lendLock(dir string) error {
 	if !s.Specified() {
 		return nil
 	}
-	return copyOver(filepath.Join(s.specified, lockFileName), filepath.Join(dir, lockFileName))
+	return disk.CopyOver(filepath.Join(s.specified, disk.LockFileName), filepath.Join(dir, disk.LockFileName))
 }
 
 // returnLock copies the updated lock file back.
@@ -225,25 +227,7 @@ func (s *Stack) returnLock() error {
 	if !s.Specified() {
 		return nil
 	}
-	return copyOver(filepath.Join(s.Session.Dir, lockFileName), filepath.Join(s.specified, lockFileName))
-}
-
-// copyOver makes to match from, removing it if from does not exist.
-func copyOver(from, to string) error {
-	data, err := os.ReadFile(from)
-	if errors.Is(err, fs.ErrNotExist) {
-		if err := os.Remove(to); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return writeError(to, err)
-		}
-		return nil
-	}
-	if err != nil {
-		return readError(from, err)
-	}
-	if was, err := os.ReadFile(to); err == nil && bytes.Equal(was, data) {
-		return nil
-	}
-	return writeFileWithMode(0o644, bytes.NewReader(data), to)
+	return disk.CopyOver(filepath.Join(s.Session.Dir, disk.LockFileName), filepath.Join(s.specified, disk.LockFileName))
 }
 
 // provideSchemas gives an evaluation its [spec.Tools] and returns them: the imported providers' schemas at
@@ -295,14 +279,14 @@ func (s *Stack) fetchSchemas(ctx context.Context, required spec.Required) (print
 	session := s.Session
 	session.Dir = s.schemaWorkDir()
 	session.Variables = nil
-	if err := makePrivate(session.Dir); err != nil {
+	if err := privatedir.Mkdir(session.Dir); err != nil {
 		return printed, err
 	}
 	if err := s.refuseOthers(session.Dir); err != nil {
 		return printed, err
 	}
 	session.Tool.Env = append(slices.Clone(session.Tool.Environ()), "TF_DATA_DIR="+filepath.Join(session.Dir, ".terraform"))
-	if err := errors.Join(writePrivateFile(bytes.NewReader(required.Config), filepath.Join(session.Dir, configName)), s.lendLock(session.Dir)); err != nil {
+	if err := errors.Join(disk.WriteFrom(bytes.NewReader(required.Config), filepath.Join(session.Dir, configName)), s.lendLock(session.Dir)); err != nil {
 		return printed, err
 	}
 	note := (&diagnosticWriter{imports: required.Imports}).attachTo(&session)
@@ -317,7 +301,7 @@ func (s *Stack) fetchSchemas(ctx context.Context, required spec.Required) (print
 }
 
 // schemaWorkDir returns the tool's working directory for fetching schemas.
-func (s *Stack) schemaWorkDir() string { return filepath.Join(s.Dir(), dirName, "schemas") }
+func (s *Stack) schemaWorkDir() string { return filepath.Join(s.Dir(), disk.PrivateName, "schemas") }
 
 // providersFetched reports whether providers were already fetched and the user was told.
 func (s *Stack) providersFetched() bool {
@@ -340,14 +324,14 @@ func (s *Stack) cachedSchemas(required spec.Required) ([]byte, bool) {
 func (s *Stack) cacheSchemas(required spec.Required, data []byte) {
 	path, err := s.schemaCacheFile(required)
 	if err == nil {
-		_ = writePrivateFile(bytes.NewReader(data), path)
+		_ = disk.WriteFrom(bytes.NewReader(data), path)
 	}
 }
 
 // schemaCacheFile returns the cache file for the schemas of this tool, lock file and requirements. If
 // providers are required, a lock file must exist to determine their versions.
 func (s *Stack) schemaCacheFile(required spec.Required) (string, error) {
-	lock, err := os.ReadFile(filepath.Join(s.specified, lockFileName))
+	lock, err := os.ReadFile(filepath.Join(s.specified, disk.LockFileName))
 	if err != nil && (!errors.Is(err, fs.ErrNotExist) || required.Locked) {
 		return "", err
 	}

@@ -8,6 +8,7 @@ import (
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/runner/hashing"
 )
 
 // This file binds a plan to the cluster or the project that a provider finds when it starts (docs/concepts/warrant.md#addresses-and-logins).
@@ -48,7 +49,7 @@ func (s *Stack) hashTargets(salt string) map[string]string {
 	if len(targets) == 0 {
 		return nil
 	}
-	return hashParts(salt, targets)
+	return hashing.Parts(salt, targets)
 }
 
 func (s *Stack) findGoogleDefault(config map[string]any, argument string) string {

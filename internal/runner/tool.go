@@ -10,6 +10,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/diagnostic"
+	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/state"
 	"github.com/assize-iac/assize/internal/tofu"
 	"github.com/assize-iac/assize/internal/toolchain"
@@ -126,7 +127,7 @@ func (s *Stack) FindTool(ctx context.Context) error {
 			return err
 		}
 	}
-	_, err = os.Lstat(s.resolvePath(lockFileName))
+	_, err = os.Lstat(s.resolvePath(disk.LockFileName))
 	s.tool.choice = choice
 	s.tool.unlocked = os.IsNotExist(err)
 	s.Session.Tool = tool
@@ -162,7 +163,7 @@ func (s *Stack) followState(ctx context.Context, snapshot tofu.Snapshot) (change
 	}
 	s.forgetInit()
 	if s.tool.unlocked { // the wrong tool's lock file would count as evidence
-		_ = os.Remove(s.resolvePath(lockFileName))
+		_ = os.Remove(s.resolvePath(disk.LockFileName))
 	}
 	if s.tool.choice.Reason != "" || s.Specified() {
 		return false, conflict

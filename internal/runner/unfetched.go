@@ -16,6 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo/git"
 	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/runner/disk"
 )
 
 // unfetched lists the content missing from the checkout. The tool takes a submodule that is not checked out for
@@ -29,13 +30,13 @@ type unfetched struct {
 // checks the plan for missing content that only it can reveal.
 func (s *Stack) checkFetched(ctx context.Context) (u unfetched, err error) {
 	u.stack = s
-	root := realPath(s.checkoutRoot())
+	root := disk.RealPath(s.checkoutRoot())
 	if _, err := os.Lstat(filepath.Join(root, ".git")); err != nil {
 		return u, nil
 	}
 	if u.Unfetched, err = git.At(root).Unfetched(ctx); err != nil {
 		// Git may be absent, or distrust the directory's owner. That matters only with submodules or LFS.
-		attributes, _ := readRegular(filepath.Join(root, ".gitattributes"))
+		attributes, _ := disk.ReadRegular(filepath.Join(root, ".gitattributes"))
 		if _, absent := os.Lstat(filepath.Join(root, ".gitmodules")); absent != nil && !strings.Contains(string(attributes), "filter=lfs") {
 			return u, nil
 		}
@@ -49,7 +50,7 @@ func (s *Stack) checkFetched(ctx context.Context) (u unfetched, err error) {
 
 func (u unfetched) checkModules(dirs []string) error {
 	for _, submodule := range u.Submodules {
-		if slices.ContainsFunc(dirs, func(dir string) bool { return isInside(submodule, resolveExisting(dir)) }) {
+		if slices.ContainsFunc(dirs, func(dir string) bool { return disk.IsInside(submodule, resolveExisting(dir)) }) {
 			return u.missingSubmodule("calls a module in", submodule)
 		}
 	}
@@ -85,7 +86,7 @@ func (u unfetched) checkPlan(p *Planned) error {
 	}
 	names := map[string][]string{}
 	for name := range p.Binding.Inputs {
-		file := realPath(s.inputPath(name))
+		file := disk.RealPath(s.inputPath(name))
 		names[file] = append(names[file], name)
 	}
 	for _, file := range u.Pointers {
@@ -102,7 +103,7 @@ func (u unfetched) checkPlan(p *Planned) error {
 // path counts only inside dir, or a root stack could not have an unrelated submodule.
 func readsDirectory(in scan.FileInput, dir string) bool {
 	base := resolveExisting(in.Path)
-	if isInside(dir, base) {
+	if disk.IsInside(dir, base) {
 		return true
 	}
 	rel, err := filepath.Rel(base, dir)
@@ -147,6 +148,6 @@ func (u unfetched) missingSubmodule(use, dir string) error {
 }
 
 func (u unfetched) relativePath(name string) string {
-	rel, _ := filepath.Rel(realPath(u.stack.checkoutRoot()), name) // both are absolute
+	rel, _ := filepath.Rel(disk.RealPath(u.stack.checkoutRoot()), name) // both are absolute
 	return filepath.ToSlash(rel)
 }

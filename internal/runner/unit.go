@@ -15,6 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
 	"github.com/assize-iac/assize/internal/rootmodule"
+	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/tofu"
 	"github.com/assize-iac/assize/internal/toolchain"
 	"github.com/assize-iac/assize/internal/toolchain/selection"
@@ -75,7 +76,7 @@ func (s *Stack) detectUnit() bool {
 	if !s.settings.Terragrunt.Enabled || !terragrunt.IsUnit(os.DirFS(s.root), filepath.ToSlash(filepath.Clean(s.settings.Path))) {
 		return false
 	}
-	s.unit = &unit{dir: s.Session.Dir, hadCache: pathExists(filepath.Join(s.Session.Dir, terragrunt.CacheDir))}
+	s.unit = &unit{dir: s.Session.Dir, hadCache: disk.Exists(filepath.Join(s.Session.Dir, terragrunt.CacheDir))}
 	s.Session.Options = slices.Clone(s.Session.Options)
 	for i, option := range s.Session.Options {
 		if file, ok := strings.CutPrefix(option, varFileOption); ok {
@@ -268,7 +269,7 @@ func (s *Stack) nextCall() error {
 // enterCall gives the session the directory, environment and arguments of the paused call.
 func (s *Stack) enterCall(call *unitrun.Call) error {
 	u := s.unit
-	rel, err := filepath.Rel(realPath(u.dir), call.Dir)
+	rel, err := filepath.Rel(disk.RealPath(u.dir), call.Dir)
 	if err != nil {
 		return err
 	}

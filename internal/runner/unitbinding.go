@@ -17,6 +17,8 @@ import (
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
 	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/hashing"
 	"github.com/assize-iac/assize/internal/unitrun"
 )
 
@@ -38,9 +40,9 @@ func (s *Stack) unitOrigin() *api.BoundUnit {
 	if len(named) == 0 {
 		return bound
 	}
-	tracked, _ := gitFiles(s.root, append([]string{"--cached", "--"}, named...)...)
+	tracked, _ := disk.GitFiles(s.root, append([]string{"--cached", "--"}, named...)...)
 	for _, name := range tracked {
-		if !isWorkingFile(s.root, name) {
+		if !disk.IsWorkingFile(s.root, name) {
 			bound.Files[name] = ""
 		}
 	}
@@ -61,16 +63,16 @@ func (s *Stack) hashUnit(b api.Binding) (*api.BoundUnit, error) {
 		return nil, err
 	}
 	configuration := slices.DeleteFunc(slices.Concat(u.Files, u.Includes), func(name string) bool {
-		return path.Ext(strings.TrimSuffix(name, ".json")) != ".hcl" || path.Base(name) == lockFileName || strings.Contains(name, terragrunt.StackDir+"/")
+		return path.Ext(strings.TrimSuffix(name, ".json")) != ".hcl" || path.Base(name) == disk.LockFileName || strings.Contains(name, terragrunt.StackDir+"/")
 	})
 	for _, name := range slices.AppendSeq(configuration, maps.Keys(b.Unit.Files)) {
-		digest, err := fileDigest(filepath.Join(s.root, filepath.FromSlash(name)))
+		digest, err := hashing.File(filepath.Join(s.root, filepath.FromSlash(name)))
 		switch {
-		case errors.Is(err, fs.ErrNotExist), errors.Is(err, errIrregular):
+		case errors.Is(err, fs.ErrNotExist), errors.Is(err, disk.ErrIrregular):
 		case err != nil:
 			return nil, err
 		default:
-			now.Files[strings.ToValidUTF8(name, "?")] = hashValue(b.Salt, digest)
+			now.Files[strings.ToValidUTF8(name, "?")] = hashing.Values(b.Salt, digest)
 		}
 	}
 	return now, nil
@@ -85,7 +87,7 @@ func (s *Stack) unitOutputs(salt string) (digests map[string]string) {
 		if digests == nil {
 			digests = map[string]string{}
 		}
-		digests[name] = hashValue(salt, value)
+		digests[name] = hashing.Values(salt, value)
 	}
 	return digests
 }
@@ -138,7 +140,7 @@ func (s *Stack) hooksMayRestore(planned api.Binding, refusals []problem.Notice) 
 		return false
 	}
 	lacksFile := slices.ContainsFunc(slices.Collect(maps.Values(planned.Values)), func(v api.BoundVariable) bool {
-		return v.File != "" && !pathExists(s.resolvePath(v.File))
+		return v.File != "" && !disk.Exists(s.resolvePath(v.File))
 	})
 	return !slices.ContainsFunc(refusals, func(r problem.Notice) bool {
 		return !slices.Contains([]string{"configuration", "file", "workspace"}, r.What) && (r.What != "variables" || !lacksFile)
@@ -168,7 +170,7 @@ func (s *Stack) BindRemoteUnit(salt string) (b api.Binding, err error) {
 	b = api.Binding{Salt: salt, Outputs: s.unitOutputs(salt), Values: map[string]api.BoundVariable{}, Unit: &api.BoundUnit{}}
 	for name, value := range s.unitInputs() {
 		if !slices.Contains(s.unit.volatile.Inputs, name) {
-			b.Values[name] = api.BoundVariable{Digest: hashValue(salt, name, value)}
+			b.Values[name] = api.BoundVariable{Digest: hashing.Values(salt, name, value)}
 		}
 	}
 	if b.Unit.Terragrunt, err = s.unit.program.Digest(); err != nil {
@@ -232,5 +234,5 @@ func (s *Stack) copyRoot() string {
 	if !s.inTerragruntDir() {
 		return ""
 	}
-	return realPath(unitrun.CopyRoot(s.unit.dir, s.Session.Dir))
+	return disk.RealPath(unitrun.CopyRoot(s.unit.dir, s.Session.Dir))
 }

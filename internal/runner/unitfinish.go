@@ -9,6 +9,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/tofu"
 	"github.com/assize-iac/assize/internal/unitrun"
 )
@@ -60,9 +61,9 @@ func (s *Stack) FinishPlan(planFile string) error {
 	}
 	defer s.StopUnit()
 	if file := s.unit.planCopy; file != "" {
-		data, err := readRegular(planFile)
+		data, err := disk.ReadRegular(planFile)
 		if err == nil {
-			err = WriteFile(s.resolvePath(file), data)
+			err = disk.WriteFile(s.resolvePath(file), data)
 		}
 		if err != nil {
 			return err

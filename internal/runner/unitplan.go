@@ -17,6 +17,7 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/rootmodule"
+	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/tofu"
@@ -150,7 +151,7 @@ func (s *Stack) planState(ctx context.Context, session *tofu.Session, file strin
 // which only the finished plan reveals. The text of a failed plan is dropped; its errors are not.
 func (s *Stack) planMasked(ctx context.Context, session *tofu.Session, file string, args []string) (changes bool, err error) {
 	sensitive := s.SensitiveUses()
-	if len(sensitive.Variables) == 0 && sensitive.Former.isEmpty() {
+	if len(sensitive.Variables) == 0 && sensitive.Former.IsEmpty() {
 		return session.Plan(ctx, file, args)
 	}
 	var text strings.Builder
@@ -295,7 +296,7 @@ func (s *Stack) Locate(file string) string {
 	for _, origin := range [][2]string{{s.Session.Dir, u.Dir}, {unitrun.CopyRoot(s.unit.dir, s.Session.Dir), u.Source.Copied}} {
 		rel, err := filepath.Rel(origin[0], absolute)
 		isCopy := err == nil && filepath.IsLocal(rel) && origin[1] != ""
-		if original := filepath.Join(origin[1], rel); isCopy && pathExists(filepath.Join(s.root, original)) {
+		if original := filepath.Join(origin[1], rel); isCopy && disk.Exists(filepath.Join(s.root, original)) {
 			return filepath.ToSlash(original)
 		}
 	}

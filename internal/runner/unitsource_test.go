@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/runner/disk"
 )
 
 func TestFollowsBranch(t *testing.T) {
@@ -29,7 +30,7 @@ func TestExplainUnplanned(t *testing.T) {
 
 func TestFindOutputFiles(t *testing.T) {
 	s := &Stack{}
-	s.Session.Dir = realPath(t.TempDir())
+	s.Session.Dir = disk.RealPath(t.TempDir())
 	at := func(name string) string { return filepath.Join(s.Session.Dir, name) }
 	if err := os.WriteFile(at("hosts.ini"), nil, 0o600); err != nil {
 		t.Fatal(err)

@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/runner/disk"
 )
 
 // ReadOutside returns a read of the initialised configuration whose relative path leaves
@@ -21,9 +22,9 @@ func (s *Stack) ReadOutside(root string, edited ...string) (*scan.FileInput, err
 	available := append(slices.Collect(maps.Values(dirs)), root) // an installed module can be a link
 	for _, in := range inputs {
 		readsOneFile := in.Pattern == "" && !in.Guessed && !in.Mentioned
-		readsEdited := readsOneFile && filepath.Dir(in.Path) == realPath(s.Session.Dir) && slices.Contains(edited, filepath.Base(in.Path))
-		if readsEdited || (in.Relative && !slices.ContainsFunc(available, func(dir string) bool { return isInside(dir, in.Path) })) {
-			in.Path, err = filepath.Rel(realPath(s.Session.Dir), in.Path)
+		readsEdited := readsOneFile && filepath.Dir(in.Path) == disk.RealPath(s.Session.Dir) && slices.Contains(edited, filepath.Base(in.Path))
+		if readsEdited || (in.Relative && !slices.ContainsFunc(available, func(dir string) bool { return disk.IsInside(dir, in.Path) })) {
+			in.Path, err = filepath.Rel(disk.RealPath(s.Session.Dir), in.Path)
 			return &in, err
 		}
 	}

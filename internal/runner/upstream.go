@@ -3,8 +3,6 @@ package runner
 import (
 	"cmp"
 	"context"
-	"crypto/rand"
-	"crypto/sha256"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -23,6 +21,8 @@ import (
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/repo/usage"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/hashing"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/tofu"
 )
@@ -44,20 +44,11 @@ func (s *Stack) hashOutputs(reads []plan.StateRead, salt string) (map[string]str
 		used := usedOutputs(index, r)
 		for name, value := range r.Outputs {
 			if used(name) {
-				digests[r.Address+".outputs."+name] = hashValue(salt, value)
+				digests[r.Address+".outputs."+name] = hashing.Values(salt, value)
 			}
 		}
 	}
 	return digests, nil
-}
-
-// hashValue returns the digest of values that can be encoded as JSON.
-func hashValue(values ...any) string {
-	h := sha256.New()
-	if err := json.NewEncoder(h).Encode(values); err != nil {
-		return rand.Text() // equal to no other digest
-	}
-	return formatDigest(h)
 }
 
 // VerifyUpstream reads the upstream states that p read, and returns the current digests
@@ -126,7 +117,7 @@ func (s *Stack) readDirectly(ctx context.Context, v *Saved, reads []plan.StateRe
 	})
 	session := s.Session
 	session.Variables = nil
-	session.Dir = filepath.Join(v.private.path, "upstream")
+	session.Dir = filepath.Join(v.private.Path, "upstream")
 	session.Err = io.Discard
 	session.Tool.Env = slices.Concat(session.Tool.Environ(), []string{"TF_DATA_DIR=", workspaceVariable + "="})
 	if err != nil {
@@ -173,13 +164,13 @@ func (s *Stack) readByPlanning(ctx context.Context, v *Saved, p *plan.Plan) ([]p
 		args = append(args, "-refresh=false")
 	}
 	if len(p.Variables) > 0 {
-		file := filepath.Join(v.private.path, "planned.tfvars.json")
+		file := filepath.Join(v.private.Path, "planned.tfvars.json")
 		values, err := json.Marshal(p.Variables)
 		if err != nil {
-			return nil, writeError(file, err)
+			return nil, disk.WriteError(file, err)
 		}
 		if err := os.WriteFile(file, values, 0o600); err != nil {
-			return nil, writeError(file, err)
+			return nil, disk.WriteError(file, err)
 		}
 		args = append(args, "-var-file="+file)
 	}
@@ -187,7 +178,7 @@ func (s *Stack) readByPlanning(ctx context.Context, v *Saved, p *plan.Plan) ([]p
 }
 
 func planReads(ctx context.Context, session tofu.Session, v *Saved, args []string) ([]plan.StateRead, error) {
-	file := filepath.Join(v.private.path, "upstream.tfplan")
+	file := filepath.Join(v.private.Path, "upstream.tfplan")
 	session.Out = io.Discard
 	if _, err := session.Plan(ctx, file, append(args, "-lock=false")); err != nil {
 		return nil, err

@@ -9,6 +9,8 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/hashing"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/tofu"
 )
@@ -100,10 +102,10 @@ func (s *Stack) RunCommand(ctx context.Context, c tofu.CommandLine, run func(*ex
 	if err != nil {
 		return err
 	}
-	defer private.close()
-	search, err := s.Session.Tool.OnPath(filepath.Join(private.path, "bin"))
+	defer private.Close()
+	search, err := s.Session.Tool.OnPath(filepath.Join(private.Path, "bin"))
 	if err != nil {
-		return writeError(private.path, err)
+		return disk.WriteError(private.Path, err)
 	}
 	if c.Program == c.ToolName() {
 		c.Program = s.Session.Tool.Path
@@ -113,11 +115,11 @@ func (s *Stack) RunCommand(ctx context.Context, c tofu.CommandLine, run func(*ex
 	cmd.Env = append(env, search, "PWD="+s.Session.Dir)
 
 	// A unit or specification keeps its lock file outside the tool's directory.
-	lockFile := s.resolvePath(lockFileName)
-	before, _ := fileDigest(lockFile) // "" if it is absent
+	lockFile := s.resolvePath(disk.LockFileName)
+	before, _ := hashing.File(lockFile) // "" if it is absent
 	err = run(cmd)
-	if after, _ := fileDigest(lockFile); err == nil && after != before && s.Dir() != s.Session.Dir {
-		return copyOver(lockFile, filepath.Join(s.Dir(), lockFileName))
+	if after, _ := hashing.File(lockFile); err == nil && after != before && s.Dir() != s.Session.Dir {
+		return disk.CopyOver(lockFile, filepath.Join(s.Dir(), disk.LockFileName))
 	}
 	return err
 }

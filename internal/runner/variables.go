@@ -15,6 +15,8 @@ import (
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rootmodule"
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/hashing"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
@@ -77,7 +79,7 @@ func (s *Stack) checkGivenFiles() error {
 		}
 	}
 	for _, file := range s.Session.Options.Values("-var-file") {
-		if !pathExists(s.resolvePath(file)) {
+		if !disk.Exists(s.resolvePath(file)) {
 			return problem.New(api.NotFound, "%s: --var-file %s does not exist", s.keyString(), file).
 				WithHint("name it relative to the stack's directory, %s, or by an absolute path", s.Dir())
 		}
@@ -181,7 +183,7 @@ func (s *Stack) hashVariables(b api.Binding) (digest string, bound map[string]ap
 		key := rootmodule.EnvPrefix + name
 		v.Hook = value.Source == api.FromEnvironment && slices.Contains(s.hookEnv, key+"="+env[key])
 		if !m.Variables[name].Ephemeral {
-			v.Digest = hashValue(b.Salt, name, value)
+			v.Digest = hashing.Values(b.Salt, name, value)
 		}
 		bound[name] = v
 	}
@@ -200,13 +202,13 @@ func (s *Stack) hashVariables(b api.Binding) (digest string, bound map[string]ap
 			digests[name] = v.Digest
 		}
 	}
-	return hashValue(b.Salt, digests), bound, nil
+	return hashing.Values(b.Salt, digests), bound, nil
 }
 
 // hashVariableSources returns the digest of all variable files and TF_VAR_* entries, which
 // is what warrants without Values bind.
 func (s *Stack) hashVariableSources(b api.Binding) (string, error) {
-	auto, err := s.listFiles(".", isVariables)
+	auto, err := s.listFiles(".", disk.IsVariables)
 	if err != nil {
 		return "", err
 	}
@@ -224,13 +226,7 @@ func (s *Stack) hashVariableSources(b api.Binding) (string, error) {
 	for _, name := range slices.Sorted(maps.Keys(vars)) {
 		fmt.Fprintf(h, "%q=%q\n", name, vars[name])
 	}
-	return formatDigest(h), nil
-}
-
-// isVariables reports whether both tools read a file without being told to.
-func isVariables(name string) bool {
-	name = strings.TrimSuffix(name, ".json")
-	return name == "terraform.tfvars" || strings.HasSuffix(name, ".auto.tfvars")
+	return hashing.Format(h), nil
 }
 
 // applyEnviron returns the environment of an apply.

@@ -11,6 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/runner/hashing"
 )
 
 // Verify initialises the directory and returns its current inputs, or a
@@ -130,7 +131,7 @@ func (s *Stack) PreApply(ctx context.Context, v *Saved, p *plan.Plan, d gate.Dec
 		return err
 	}
 	if v.remote != nil {
-		digest, err := fileDigest(v.copy)
+		digest, err := hashing.File(v.copy)
 		if err != nil {
 			return err
 		}

@@ -3,7 +3,6 @@ package runner
 import (
 	"cmp"
 	"maps"
-	"os"
 	"path"
 	"path/filepath"
 	"slices"
@@ -15,6 +14,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -36,7 +36,7 @@ func (f *FirstApply) begin() {
 
 // mayHaveWritten reports whether a file has changed since then.
 func (f *FirstApply) mayHaveWritten(file string) bool {
-	return f != nil && f.at.Load() != nil && modifiedSince(file, *f.at.Load())
+	return f != nil && f.at.Load() != nil && disk.ModifiedSince(file, *f.at.Load())
 }
 
 // A tracking says whether Git tracks a file.
@@ -53,8 +53,8 @@ type listing map[string]map[string]tracking
 
 // filesBelow returns slash-separated names. It follows links to directories, as providers do.
 func (l listing) filesBelow(dir string) (map[string]tracking, error) {
-	dir = realPath(dir)
-	if files, listed := l[dir]; listed || !isDirectory(dir) {
+	dir = disk.RealPath(dir)
+	if files, listed := l[dir]; listed || !disk.IsDirectory(dir) {
 		return files, nil
 	}
 	l[dir] = nil // ends a cycle of links
@@ -64,7 +64,7 @@ func (l listing) filesBelow(dir string) (map[string]tracking, error) {
 		return nil, err
 	}
 	for _, name := range slices.Sorted(maps.Keys(files)) {
-		if inner := filepath.Join(dir, name); isDirectory(inner) && isInside(gitTop(dir), realPath(inner)) {
+		if inner := filepath.Join(dir, name); disk.IsDirectory(inner) && disk.IsInside(disk.GitTop(dir), disk.RealPath(inner)) {
 			below, err := l.filesBelow(inner)
 			if err != nil {
 				return nil, err
@@ -80,10 +80,10 @@ func (l listing) filesBelow(dir string) (map[string]tracking, error) {
 
 func listSources(dir string) (files map[string]tracking, err error) {
 	files = map[string]tracking{}
-	tagged, inGit := gitFiles(dir, "-t", "--cached", "--others", "--exclude-standard")
+	tagged, inGit := disk.GitFiles(dir, "-t", "--cached", "--others", "--exclude-standard")
 	for _, entry := range tagged {
 		switch tag, name, _ := strings.Cut(entry, " "); {
-		case isWorkingFile(dir, name):
+		case disk.IsWorkingFile(dir, name):
 		case tag == "?":
 			files[name] = gitUntracked
 		default:
@@ -121,11 +121,6 @@ func (l listing) match(name, pattern string) (map[string]tracking, error) {
 	return found, err
 }
 
-func isDirectory(name string) bool {
-	info, err := os.Stat(name)
-	return err == nil && info.IsDir()
-}
-
 // bindWatched records the watched paths of a new plan, and their files.
 func (s *Stack) bindWatched(p *Planned, watched scan.Watched, started time.Time) error {
 	b := &p.Binding
@@ -160,20 +155,20 @@ func (s *Stack) bindWatched(p *Planned, watched scan.Watched, started time.Time)
 // watchedPaths completes w, and returns its paths in the checkout. A directory has a pattern.
 func (s *Stack) watchedPaths(w *scan.Watched) (paths []scan.WatchedPath) {
 	if s.unit != nil {
-		w.AddUnit(realPath(s.root), s.unit.scanned.Unit)
+		w.AddUnit(disk.RealPath(s.root), s.unit.scanned.Unit)
 	}
-	w.AddGlobs(realPath(s.root), s.settings.Watch...)
+	w.AddGlobs(disk.RealPath(s.root), s.settings.Watch...)
 
-	top := realPath(s.checkoutRoot())
+	top := disk.RealPath(s.checkoutRoot())
 	for _, p := range w.Paths {
 		for _, p.Path = range s.originalPaths(p.Path) {
 			rel, _ := filepath.Rel(top, p.Path)
 			switch {
-			case !filepath.IsLocal(rel) || slices.ContainsFunc(strings.Split(filepath.ToSlash(rel), "/"), isWorkingDir):
-			case p.Source != scan.FromSetting && p.Path != realPath(s.Dir()) && isInside(p.Path, realPath(s.Dir())): // a working directory
-			case p.Pattern != "" || isDirectory(p.Path):
+			case !filepath.IsLocal(rel) || slices.ContainsFunc(strings.Split(filepath.ToSlash(rel), "/"), disk.IsWorkingDir):
+			case p.Source != scan.FromSetting && p.Path != disk.RealPath(s.Dir()) && disk.IsInside(p.Path, disk.RealPath(s.Dir())): // a working directory
+			case p.Pattern != "" || disk.IsDirectory(p.Path):
 				paths = append(paths, scan.WatchedPath{Path: p.Path, Pattern: cmp.Or(p.Pattern, "**"), Source: p.Source})
-			case pathExists(p.Path):
+			case disk.Exists(p.Path):
 				paths = append(paths, p)
 			case p.Source == scan.FromSetting: // it may become a file or a directory
 				paths = append(paths, scan.WatchedPath{Path: filepath.Dir(p.Path), Pattern: settings.QuoteGlob(filepath.Base(p.Path)), Source: p.Source})
@@ -185,18 +180,18 @@ func (s *Stack) watchedPaths(w *scan.Watched) (paths []scan.WatchedPath) {
 
 // originalPaths returns name, or the paths from which Terragrunt copies it into its cache.
 func (s *Stack) originalPaths(name string) (originals []string) {
-	if root := s.copyRoot(); root == "" || !isInside(root, name) {
+	if root := s.copyRoot(); root == "" || !disk.IsInside(root, name) {
 		return []string{name}
 	}
 
 	u := s.unit.scanned
-	origins := [][2]string{{realPath(s.Session.Dir), u.Dir}, {s.copyRoot(), u.Source.Copied}}
+	origins := [][2]string{{disk.RealPath(s.Session.Dir), u.Dir}, {s.copyRoot(), u.Source.Copied}}
 	if u.Generated != nil {
 		origins[0][1] = u.Generated.Template
 	}
 	for _, origin := range origins {
 		if rel, _ := filepath.Rel(origin[0], name); filepath.IsLocal(rel) && origin[1] != "" {
-			originals = append(originals, filepath.Join(realPath(s.root), origin[1], rel))
+			originals = append(originals, filepath.Join(disk.RealPath(s.root), origin[1], rel))
 		}
 	}
 	return originals
@@ -211,12 +206,12 @@ func (s *Stack) findWritten(paths []scan.WatchedPath, own []string, document []b
 
 	watched := map[string]bool{}
 	for _, p := range paths {
-		watched[realPath(p.Path)] = true
+		watched[disk.RealPath(p.Path)] = true
 	}
 	for _, glob := range all {
 		name, pattern := stack.SplitGlob(glob)
 		name = filepath.FromSlash(name)
-		overlaps := pattern != "" && slices.ContainsFunc(paths, func(p scan.WatchedPath) bool { return isInside(name, p.Path) })
+		overlaps := pattern != "" && slices.ContainsFunc(paths, func(p scan.WatchedPath) bool { return disk.IsInside(name, p.Path) })
 		for dir := name; !overlaps && dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
 			overlaps = watched[dir]
 		}
@@ -233,7 +228,7 @@ func (s *Stack) writtenByStacks() (globs []string) {
 	if s.Written == nil {
 		return nil
 	}
-	root := quotePath(realPath(s.root))
+	root := quotePath(disk.RealPath(s.root))
 	for _, glob := range s.Written() {
 		globs = append(globs, path.Join(root, glob))
 	}
@@ -251,14 +246,14 @@ func (s *Stack) watchedReads(l listing, w scan.WatchedPath, written []string, st
 	}
 	maps.DeleteFunc(files, s.unboundFilter(written))
 
-	holdsStack := w.Pattern == "**" && isInside(w.Path, realPath(s.Dir())) // users save reports there
+	holdsStack := w.Pattern == "**" && disk.IsInside(w.Path, disk.RealPath(s.Dir())) // users save reports there
 	byFile := w.Pattern == "" || holdsStack
 	hasSource := false
 	for file, state := range files {
 		mayBeCommandOutput := w.Source == scan.FromCommand && (w.Pattern == "" || holdsStack)
 		mayBeReport := holdsStack && state == gitUntracked
 		guessed := mayBeCommandOutput || mayBeReport
-		if state != gitTracked && (guessed || modifiedSince(file, started)) {
+		if state != gitTracked && (guessed || disk.ModifiedSince(file, started)) {
 			byFile = true
 			continue
 		}
@@ -278,17 +273,17 @@ func (s *Stack) watchedReads(l listing, w scan.WatchedPath, written []string, st
 // unboundFilter returns a test for outputs, and for the stack's files that are bound in another way.
 // A file that Git tracks is an output only if its whole name is known.
 func (s *Stack) unboundFilter(written []string) func(file string, state tracking) bool {
-	dir := realPath(s.Dir())
-	data := realPath(s.Session.DataDir()) + string(filepath.Separator)
+	dir := disk.RealPath(s.Dir())
+	data := disk.RealPath(s.Session.DataDir()) + string(filepath.Separator)
 	return func(file string, state tracking) bool {
-		if name := filepath.Base(file); filepath.Dir(file) == dir && (isConfiguration(name) || isVariables(name)) {
+		if name := filepath.Base(file); filepath.Dir(file) == dir && (disk.IsConfiguration(name) || disk.IsVariables(name)) {
 			return true
 		}
 		if state != gitTracked && (filepath.Ext(file) == ".log" || strings.HasPrefix(file, data)) {
 			return true
 		}
 
-		real := filepath.ToSlash(realPath(file))
+		real := filepath.ToSlash(disk.RealPath(file))
 		return slices.ContainsFunc(written, func(glob string) bool {
 			glob = path.Join(quotePath(dir), glob)
 			return glob == quotePath(real) || (state != gitTracked && doublestar.MatchUnvalidated(glob, real))

@@ -11,6 +11,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/tofu"
@@ -109,7 +110,7 @@ func (s *Stack) backendSelects() bool {
 
 // ownsDataDir reports whether Assize provides the data directory. Only the settings select a workspace there.
 func (s *Stack) ownsDataDir() bool {
-	return s.settings.Instance != "" && isInside(s.homeDir(), realPath(s.Session.DataDir()))
+	return s.settings.Instance != "" && disk.IsInside(s.homeDir(), disk.RealPath(s.Session.DataDir()))
 }
 
 func (s *Stack) selectionFile() string {
@@ -121,7 +122,7 @@ func (s *Stack) usersSelection() string {
 	if s.ownsDataDir() || s.backendSelects() {
 		return ""
 	}
-	data, _ := readRegular(s.selectionFile()) // there is none for the default workspace
+	data, _ := disk.ReadRegular(s.selectionFile()) // there is none for the default workspace
 	return strings.TrimSpace(string(data))
 }
 

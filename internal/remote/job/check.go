@@ -19,7 +19,7 @@ import (
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/run"
-	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/checkrun"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -33,7 +33,7 @@ func (j *job) checkPhase(ctx context.Context) (err error) {
 	if j.Check.BeforePlan { // a later line would become part of the plan's text in comments
 		fmt.Fprintf(j.log, "Running the check %s...\n", j.Check.Name)
 	}
-	c := runner.CheckRun{Spec: *j.Check, Dir: path.Clean(strings.Trim(j.Directory, "/")), Key: j.Stack, ServerStack: j.Stack}
+	c := checkrun.Check{Spec: *j.Check, Dir: path.Clean(strings.Trim(j.Directory, "/")), Key: j.Stack, ServerStack: j.Stack}
 	if j.Repository != nil {
 		c.Key = j.Repository.Key
 	}
@@ -106,7 +106,7 @@ func (j *job) selectCheckWorkspace() error {
 }
 
 // findWithheldFile returns a file in the stack that a pull request adds and the check does not get, or "".
-func findWithheldFile(c runner.CheckRun, inputs attempt.Inputs) string {
+func findWithheldFile(c checkrun.Check, inputs attempt.Inputs) string {
 	owns := c.Owner()
 	for _, name := range slices.Sorted(maps.Keys(inputs.Changed)) {
 		inStack := c.Dir == "." || strings.HasPrefix(name, c.Dir+"/")
@@ -118,7 +118,7 @@ func findWithheldFile(c runner.CheckRun, inputs attempt.Inputs) string {
 }
 
 // runCheck runs a check once, in a tree that [job.installForCheck] has just filled.
-func (j *job) runCheck(ctx context.Context, c runner.CheckRun, prepared []byte, ignores *ignoreFilter) checkspec.Result {
+func (j *job) runCheck(ctx context.Context, c checkrun.Check, prepared []byte, ignores *ignoreFilter) checkspec.Result {
 	scratch := j.privatePath("check")
 	if err := os.RemoveAll(scratch); err != nil {
 		return checkspec.Failure(err)
@@ -158,7 +158,7 @@ func (j *job) prepareCheckTree(spec checkspec.Spec, prepared []byte, ignores *ig
 }
 
 // reinstallForCheck replaces the tree, so that a second run sees nothing that the first has written.
-func (j *job) reinstallForCheck(c *runner.CheckRun, configuration run.File) error {
+func (j *job) reinstallForCheck(c *checkrun.Check, configuration run.File) error {
 	entries, err := fs.ReadDir(j.tree.FS(), ".")
 	if err != nil {
 		return err
@@ -173,7 +173,7 @@ func (j *job) reinstallForCheck(c *runner.CheckRun, configuration run.File) erro
 
 // installForCheck extracts the configuration and, after the plan, its modules and JSON. The
 // rest of the dependency bundle can hold the backend's credentials.
-func (j *job) installForCheck(c *runner.CheckRun, configuration run.File) (err error) {
+func (j *job) installForCheck(c *checkrun.Check, configuration run.File) (err error) {
 	if err := j.extractArchive(configuration, j.tree, nil); err != nil {
 		return err
 	}

@@ -15,12 +15,12 @@ import (
 	"github.com/assize-iac/assize/internal/check/checkspec"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/run"
-	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/checkrun"
 )
 
 // runCheckOnBase runs a check on the base branch's code. That gets the plan's downloaded modules,
 // because a check cannot run init, but no file of a hook, which the pull request can influence.
-func (j *job) runCheckOnBase(ctx context.Context, c runner.CheckRun) checkspec.Result {
+func (j *job) runCheckOnBase(ctx context.Context, c checkrun.Check) checkspec.Result {
 	c.Dir = cmp.Or(j.Inputs.FormerDir, c.Dir)
 	if err := j.reinstallForCheck(&c, run.FileBase); err != nil {
 		return checkspec.Failure(err)

@@ -23,6 +23,7 @@ import (
 	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/unitmarks"
 	"github.com/assize-iac/assize/internal/tofu"
 	"github.com/assize-iac/assize/internal/unitrun"
 )
@@ -44,7 +45,7 @@ type unitRecord struct {
 	Copy    string      `json:"copy"`  // the copy of the source, in the tree
 	Flags   []string    `json:"flags"` // of the plan
 
-	sensitive runner.SensitiveUses // of sensitiveFile, which the policy phase reads too
+	sensitive unitmarks.Uses // of sensitiveFile, which the policy phase reads too
 }
 
 // offerTerragrunt tells a unit where the executor's Terragrunt and the mirror are.

@@ -1,15 +1,12 @@
-package runner
+package applyresult
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 	"testing"
 
-	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/plan"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/state/statediff"
 )
 
@@ -30,19 +27,9 @@ func TestTaintedReplacements(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		a := applyResult{progress: &diagnostic.Progress{}, state: state, failed: true, blamed: map[string]bool{"a.b": true}}
+		a := Facts{Progress: &diagnostic.Progress{}, State: state, Failed: true, Blamed: map[string]bool{"a.b": true}}
 		if o, note := a.outcomeOf(&plan.Change{Address: "a.b", Action: plan.Replace, Actions: strings.Fields(c.actions), Reason: c.reason}, nil); o != failed || note != c.want {
 			t.Errorf("%v: got %v, %q", c, o, note)
-		}
-	}
-}
-
-func TestProtectedResourceHint(t *testing.T) {
-	var s Stack
-	s.Session.Recorder = &diagnostic.Recorder{Report: diagnostic.Report{Diagnostics: []api.Diagnostic{{Severity: api.SeverityError, Summary: "Instance cannot be destroyed"}}}}
-	for arg, want := range map[string]string{"-destroy": "state rm", "-replace=a.b": "do not request", "-refresh=false": "moved block"} {
-		if hint := problem.Hint(s.explainProtected(errors.New("failed"), []string{arg})); !strings.Contains(hint, want) {
-			t.Errorf("%s: got %q", arg, hint)
 		}
 	}
 }

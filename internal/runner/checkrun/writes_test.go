@@ -1,6 +1,6 @@
 //go:build unix
 
-package runner
+package checkrun
 
 import (
 	"errors"
@@ -14,9 +14,9 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 )
 
-func newCheckRun(t *testing.T, format check.Format, command string) CheckRun {
+func newCheckRun(t *testing.T, format check.Format, command string) Check {
 	t.Helper()
-	c := CheckRun{Root: t.TempDir(), Dir: "app"}
+	c := Check{Root: t.TempDir(), Dir: "app"}
 	c.Name, c.Command, c.Format, c.Timeout = "c", command, format, time.Minute
 	c.Tool.Name, c.Tool.Path, c.VarFiles = "tofu", "/bin/sh", []string{filepath.Join(c.Root, "prod.tfvars")}
 	for name, text := range map[string]string{

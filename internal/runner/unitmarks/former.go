@@ -1,4 +1,4 @@
-package runner
+package unitmarks
 
 import (
 	"encoding/json"
@@ -9,44 +9,23 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/mark"
 	"github.com/assize-iac/assize/internal/plan/secret"
-	"github.com/assize-iac/assize/internal/repo/scan"
 )
 
 // A unit's state may hold a sensitive output that Terragrunt no longer reads, or that has been rotated
 // since. That value is therefore masked by its position.
 
-// SetFormerInputs names the inputs of a unit that earlier commits gave a sensitive output.
-func (s *Stack) SetFormerInputs(names []string) {
-	if s.unit != nil {
-		s.unit.formerInputs = names
-	}
-}
-
-// formerUses are the parts of a unit's module whose values in the state may hold a secret.
-type formerUses struct {
+// FormerUses are the parts of a unit's module whose values in the state may hold a secret.
+type FormerUses struct {
 	Anywhere  bool                `json:"anywhere,omitempty"`
 	Arguments map[string][]string `json:"arguments,omitempty"` // the names of the arguments, by resource block
 	Outputs   []string            `json:"outputs,omitempty"`
 }
 
-func (f formerUses) isEmpty() bool { return !f.Anywhere && len(f.Arguments)+len(f.Outputs) == 0 }
-
-func (s *Stack) formerUses() formerUses {
-	if s.unit == nil || len(s.unit.formerInputs) == 0 {
-		return formerUses{Anywhere: s.generatesSecrets()}
-	}
-	tracer := s.traceInputs(s.unit.formerInputs)
-	return formerUses{Anywhere: slices.Contains(s.unit.formerInputs, scan.AnyInput) || s.generatesSecrets(), Arguments: tracer.Arguments(), Outputs: tracer.Outputs()}
-}
-
-// generatesSecrets reports whether the state may hold an earlier value of a secret in a generated file.
-func (s *Stack) generatesSecrets() bool {
-	return s.unit != nil && s.unit.scanned != nil && s.unit.scanned.GeneratesSecrets(s.unit.outputs)
-}
+func (f FormerUses) IsEmpty() bool { return !f.Anywhere && len(f.Arguments)+len(f.Outputs) == 0 }
 
 // markReplaced marks the strings and long numbers that a value loses. Unless it is known to have had the secret,
 // the common ones stay readable.
-func (f formerUses) markReplaced(before, after, marks any, traced bool) any {
+func (f FormerUses) markReplaced(before, after, marks any, traced bool) any {
 	if !traced && !f.Anywhere {
 		return nil
 	}
@@ -60,12 +39,12 @@ func (f formerUses) markReplaced(before, after, marks any, traced bool) any {
 	})
 }
 
-func (f formerUses) markResource(text []byte) []byte {
+func (f FormerUses) markResource(text []byte) []byte {
 	var resource struct {
 		Address string
 		Change  valueChange
 	}
-	if f.isEmpty() || json.Unmarshal(text, &resource) != nil || resource.Change.BeforeSensitive == true {
+	if f.IsEmpty() || json.Unmarshal(text, &resource) != nil || resource.Change.BeforeSensitive == true {
 		return text
 	}
 	before, _ := resource.Change.Before.(map[string]any)
@@ -90,9 +69,9 @@ func (f formerUses) markResource(text []byte) []byte {
 	return editPath(text, []string{"change"}, func(change []byte) []byte { return setMember(change, "before_sensitive", all) })
 }
 
-func (f formerUses) markOutput(name string, text []byte) []byte {
+func (f FormerUses) markOutput(name string, text []byte) []byte {
 	var output valueChange
-	if f.isEmpty() || json.Unmarshal(text, &output) != nil {
+	if f.IsEmpty() || json.Unmarshal(text, &output) != nil {
 		return text
 	}
 	if marks := f.markReplaced(output.Before, output.After, output.BeforeSensitive, slices.Contains(f.Outputs, name)); mark.Any(marks) {

@@ -1,4 +1,4 @@
-package runner
+package unitmarks
 
 import (
 	"bytes"
@@ -122,17 +122,4 @@ func markLeaves(value, marks any, part rootmodule.Part, selects func(leaf any) b
 		return marks
 	}
 	return false
-}
-
-func (s *Stack) noteOutputs() {
-	s.unit.outputs, s.unit.secrets = s.unit.run.Outputs()
-	s.maskSecrets()
-}
-
-// dependencySecrets returns the strings in the sensitive outputs of a unit's dependencies.
-func (s *Stack) dependencySecrets() []string {
-	if s.unit == nil {
-		return nil
-	}
-	return rootmodule.Strings(s.unit.secrets)
 }

@@ -1,4 +1,4 @@
-package runner
+package applyresult
 
 import (
 	"testing"
@@ -9,7 +9,7 @@ import (
 )
 
 func TestChangedNothingNeedsProof(t *testing.T) {
-	a := applyResult{plan: &plan.Plan{}, progress: &diagnostic.Progress{}, failed: true}
+	a := Facts{Plan: &plan.Plan{}, Progress: &diagnostic.Progress{}, Failed: true}
 	for _, c := range []struct {
 		summary string
 		done    int
@@ -20,7 +20,7 @@ func TestChangedNothingNeedsProof(t *testing.T) {
 		{summary: "Error acquiring the state lock", done: 1, want: false},
 		{summary: "Plugin did not respond", done: 0, want: false}, // and the state is unknown
 	} {
-		if got := a.changedNothing(&api.ApplyResult{Done: api.AddressList{Count: c.done}}, []api.Diagnostic{{Summary: c.summary}}); got != c.want {
+		if got := a.ChangedNothing(&api.ApplyResult{Done: api.AddressList{Count: c.done}}, []api.Diagnostic{{Summary: c.summary}}); got != c.want {
 			t.Errorf("%+v: got %t", c, got)
 		}
 	}

@@ -1,4 +1,4 @@
-package runner
+package checkrun
 
 import (
 	"os"
@@ -7,6 +7,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/check"
 	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/runner/disk"
 )
 
 // scannerWrappers holds the end of the script that stands in for each known scanner.
@@ -55,7 +56,7 @@ func wrapScanners(scratch, search string, format check.Format) (string, error) {
 }
 
 // readOrigin returns where the scanners of a finished command have started.
-func (c CheckRun) readOrigin(scratch string) check.Origin {
+func (c Check) readOrigin(scratch string) check.Origin {
 	origin := check.Origin{Dirs: map[string][]string{}, ChangesDir: changesDirectory().MatchString(c.Command)}
 	for _, f := range c.Files {
 		origin.ChangesDir = origin.ChangesDir || changesDirectory().Match(f.Data)
@@ -66,7 +67,7 @@ func (c CheckRun) readOrigin(scratch string) check.Origin {
 	stack, _ := filepath.EvalSymlinks(filepath.Join(given, filepath.FromSlash(c.Dir)))
 	origin.Roots = []string{filepath.ToSlash(given), filepath.ToSlash(root)}
 	for name := range scannerWrappers {
-		recorded, _ := readRegular(filepath.Join(scratch, wrappersDir, name+".dirs")) // absent if it did not run
+		recorded, _ := disk.ReadRegular(filepath.Join(scratch, wrappersDir, name+".dirs")) // absent if it did not run
 		for line := range strings.Lines(string(recorded)) {
 			started := strings.TrimSuffix(line, "\n")
 			dir, err := filepath.Rel(root, started)

@@ -1,4 +1,4 @@
-package runner
+package checkrun
 
 import (
 	"bytes"
@@ -15,6 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/runner/disk"
 )
 
 // tflintWrapper refuses --fix before it can rewrite a file.
@@ -42,13 +43,13 @@ type inputWatch struct {
 	versions map[string]string
 }
 
-func (c CheckRun) watchInputs() inputWatch {
+func (c Check) watchInputs() inputWatch {
 	dir, _ := filepath.Abs(filepath.Join(c.Root, filepath.FromSlash(c.Dir))) // if it fails, the command cannot start
-	w := inputWatch{dir: realPath(dir), files: slices.Clone(c.VarFiles)}
+	w := inputWatch{dir: disk.RealPath(dir), files: slices.Clone(c.VarFiles)}
 	w.modules = check.ListLocalModules(func(module string) map[string][]byte {
 		code := map[string][]byte{}
-		for _, name := range w.listFiles(module, isConfiguration) {
-			code[name], _ = readRegular(name)
+		for _, name := range w.listFiles(module, disk.IsConfiguration) {
+			code[name], _ = disk.ReadRegular(name)
 		}
 		return code
 	})
@@ -81,12 +82,12 @@ func (w inputWatch) listFiles(module string, match func(name string) bool) (file
 func (w inputWatch) hashInputs() map[string][sha256.Size]byte {
 	files := slices.Concat(w.files, w.listFiles(".", inputName().MatchString))
 	for _, module := range w.modules {
-		files = append(files, w.listFiles(module, isConfiguration)...)
+		files = append(files, w.listFiles(module, disk.IsConfiguration)...)
 	}
 	digests := map[string][sha256.Size]byte{}
 	for _, file := range files {
-		if data, err := readRegular(file); err == nil && !generatedByTerragrunt().Match(data) {
-			digests[realPath(file)] = sha256.Sum256(data)
+		if data, err := disk.ReadRegular(file); err == nil && !generatedByTerragrunt().Match(data) {
+			digests[disk.RealPath(file)] = sha256.Sum256(data)
 		}
 	}
 	return digests
@@ -94,7 +95,7 @@ func (w inputWatch) hashInputs() map[string][sha256.Size]byte {
 
 func (w inputWatch) readVersions() map[string]string {
 	versions := map[string]string{}
-	text, _ := readRegular(filepath.Join(w.dir, lockFileName)) // it may not exist yet
+	text, _ := disk.ReadRegular(filepath.Join(w.dir, disk.LockFileName)) // it may not exist yet
 	for _, m := range lockedVersion().FindAllStringSubmatch(string(text), -1) {
 		versions[m[1]] = m[2]
 	}
@@ -114,13 +115,13 @@ func (w inputWatch) listChanges() (names []string) {
 	}
 	for provider, version := range w.readVersions() {
 		if old, locked := w.versions[provider]; locked && old != version {
-			names = append(names, lockFileName)
+			names = append(names, disk.LockFileName)
 		}
 	}
 	return slices.Compact(slices.Sorted(slices.Values(names)))
 }
 
-func (c CheckRun) changedInputsError(names []string) error {
+func (c Check) changedInputsError(names []string) error {
 	const shown = 10
 	if more := len(names) - shown; more > 0 {
 		names = append(names[:shown:shown], "and "+problem.Count(more, "more file", "more files"))
@@ -141,7 +142,7 @@ func stampOf(info fs.FileInfo) fileStamp { return fileStamp{info.Size(), info.Mo
 // stampFiles returns the stamp of each file below root, by its real path.
 func stampFiles(root string) map[string]fileStamp {
 	stamps := map[string]fileStamp{}
-	_ = filepath.WalkDir(realPath(root), func(name string, entry fs.DirEntry, err error) error {
+	_ = filepath.WalkDir(disk.RealPath(root), func(name string, entry fs.DirEntry, err error) error {
 		if err == nil && entry.Type().IsRegular() { // a file without a stamp counts as written
 			if info, err := entry.Info(); err == nil {
 				stamps[name] = stampOf(info)
@@ -154,11 +155,11 @@ func stampFiles(root string) map[string]fileStamp {
 
 // unlocateGenerated marks the results in files that a hook or the command has written, such as
 // a copy of the plan. The base commit says nothing about those. before is from [stampFiles].
-func (c CheckRun) unlocateGenerated(results []check.Result, before map[string]fileStamp) {
+func (c Check) unlocateGenerated(results []check.Result, before map[string]fileStamp) {
 	generated := map[string]bool{}
 	for i, r := range results {
 		if _, seen := generated[r.File]; !seen && r.Located {
-			file := realPath(filepath.Join(c.Root, filepath.FromSlash(r.File)))
+			file := disk.RealPath(filepath.Join(c.Root, filepath.FromSlash(r.File)))
 			info, err := os.Stat(file)
 			_, byHook := slices.BinarySearch(c.Generated, r.File)
 			byCommand := before != nil && (err != nil || stampOf(info) != before[file])
@@ -170,7 +171,7 @@ func (c CheckRun) unlocateGenerated(results []check.Result, before map[string]fi
 
 // verifyPlanLines returns shown, or no lines if the command has rewritten the plan's file.
 func verifyPlanLines(shown check.PlanLines, scratch string) check.PlanLines {
-	if now, err := readRegular(filepath.Join(scratch, checkPlanFile)); err == nil && !bytes.Equal(now, shown.JSON) {
+	if now, err := disk.ReadRegular(filepath.Join(scratch, checkPlanFile)); err == nil && !bytes.Equal(now, shown.JSON) {
 		return check.PlanLines{}
 	}
 	return shown

@@ -1,4 +1,4 @@
-package runner
+package unitmarks
 
 import (
 	"encoding/json"
@@ -11,7 +11,7 @@ func TestMarkReplaced(t *testing.T) {
 		false: `{"kept":false,"pin":true,"port":false,"pw":true,"word":false}`,
 		true:  `{"kept":false,"pin":true,"port":false,"pw":true,"word":true}`,
 	} {
-		got, _ := json.Marshal(formerUses{Anywhere: true}.markReplaced(before, []any{12345678.0}, nil, traced))
+		got, _ := json.Marshal(FormerUses{Anywhere: true}.markReplaced(before, []any{12345678.0}, nil, traced))
 		if string(got) != want {
 			t.Errorf("traced %t: got %s, want %s", traced, got, want)
 		}

@@ -1,4 +1,4 @@
-package runner
+package checkrun
 
 import (
 	"cmp"
@@ -11,11 +11,12 @@ import (
 
 	"github.com/assize-iac/assize/internal/check"
 	"github.com/assize-iac/assize/internal/check/checkspec"
+	"github.com/assize-iac/assize/internal/runner/disk"
 )
 
 // Run executes the check and returns its report. scratch is an empty, private directory.
 // An estimator that prices a single state runs again for the prior one.
-func (c CheckRun) Run(ctx context.Context, scratch string) checkspec.Result {
+func (c Check) Run(ctx context.Context, scratch string) checkspec.Result {
 	result := c.runOnce(ctx, scratch)
 	if !result.Report.Cost.LacksPrior() {
 		return result
@@ -36,7 +37,7 @@ func (c CheckRun) Run(ctx context.Context, scratch string) checkspec.Result {
 }
 
 // RunWithoutChanges executes the command with a plan of the prior state, in a new directory inside scratch.
-func (c CheckRun) RunWithoutChanges(ctx context.Context, scratch string) checkspec.Result {
+func (c Check) RunWithoutChanges(ctx context.Context, scratch string) checkspec.Result {
 	scratch, err := os.MkdirTemp(scratch, "prior")
 	if err == nil && c.PlanJSON != nil {
 		c.PlanJSON, err = check.PriorPlan(c.PlanJSON)
@@ -48,7 +49,7 @@ func (c CheckRun) RunWithoutChanges(ctx context.Context, scratch string) checksp
 }
 
 // runOnCopyOfBase gives the base the checkout's downloaded modules, because a check cannot run init.
-func (c CheckRun) runOnCopyOfBase(ctx context.Context, scratch string) checkspec.Result {
+func (c Check) runOnCopyOfBase(ctx context.Context, scratch string) checkspec.Result {
 	top, err := os.MkdirTemp("", "assize-base-") // scanners skip hidden directories, such as scratch
 	if err != nil {
 		return checkspec.Failure(err)
@@ -56,8 +57,8 @@ func (c CheckRun) runOnCopyOfBase(ctx context.Context, scratch string) checkspec
 	defer os.RemoveAll(top)
 
 	// The copy is as deep as the root, so that no ../ leads to the shared temporary directory.
-	root := realPath(c.Root)
-	base := filepath.Join(realPath(top), root[len(filepath.VolumeName(root)):])
+	root := disk.RealPath(c.Root)
+	base := filepath.Join(disk.RealPath(top), root[len(filepath.VolumeName(root)):])
 	if err := c.CopyBase(ctx, base); err != nil {
 		return checkspec.Failure(err)
 	}

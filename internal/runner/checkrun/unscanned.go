@@ -1,4 +1,4 @@
-package runner
+package checkrun
 
 import (
 	"io/fs"
@@ -32,7 +32,7 @@ exit $code
 `
 
 // addUnscanned adds a result for each .tofu file, which tflint and checkov skip without a message.
-func (c CheckRun) addUnscanned(report check.Report, root *os.Root) check.Report {
+func (c Check) addUnscanned(report check.Report, root *os.Root) check.Report {
 	dirs := map[string]string{"": path.Clean(c.Dir)}
 	switch {
 	case strings.HasPrefix(report.Tool, "tflint"):

@@ -1,6 +1,6 @@
 //go:build unix
 
-package runner
+package checkrun
 
 import (
 	"errors"
@@ -25,7 +25,7 @@ const fakeScanner = `scan() { printf '{"version": "2.1.0", "runs": [{"tool": {"d
 func runCheckIn(t *testing.T, root string, d checkspec.Definition) checkspec.Result {
 	t.Helper()
 	d.Timeout = time.Minute
-	c := CheckRun{Spec: checkspec.Spec{Name: "c", Definition: d}, Root: root, Dir: "."}
+	c := Check{Spec: checkspec.Spec{Name: "c", Definition: d}, Root: root, Dir: "."}
 	c.Tool.Name, c.Tool.Path = "tofu", "/bin/sh"
 	return c.Run(t.Context(), t.TempDir())
 }
@@ -208,7 +208,7 @@ echo '{"version": "2.1.0", "runs": [{"tool": {"driver": {"name": "'${0##*/}'"}},
 func TestBackgroundProcessIsNoTimeout(t *testing.T) {
 	t.Parallel()
 	for command, timesOut := range map[string]bool{"sleep 1 & echo started": false, "trap 'exit 0' INT; sleep 5": true} {
-		c := CheckRun{Spec: checkspec.Spec{Name: "c"}, Root: t.TempDir(), Dir: "."}
+		c := Check{Spec: checkspec.Spec{Name: "c"}, Root: t.TempDir(), Dir: "."}
 		c.Command, c.Format, c.Timeout = command, check.ExitCode, 900*time.Millisecond
 		c.Tool.Name, c.Tool.Path = "tofu", "/bin/sh"
 		if r := c.Run(t.Context(), t.TempDir()); strings.Contains(r.Error, "did not finish") != timesOut || (!timesOut && r.Error != "") {
@@ -228,7 +228,7 @@ func TestChangedFilesOutdateAResult(t *testing.T) {
 				t.Fatal(err)
 			}
 		}
-		c := CheckRun{Spec: checkspec.Spec{Name: "c", Definition: d}, Root: filepath.Join(dir, "repo"), Dir: "app"}
+		c := Check{Spec: checkspec.Spec{Name: "c", Definition: d}, Root: filepath.Join(dir, "repo"), Dir: "app"}
 		write("repo/app/check.sh", "old")
 		before := c.readOwnFiles()
 		write("repo/app/out", "old")

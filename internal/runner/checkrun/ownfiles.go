@@ -1,4 +1,4 @@
-package runner
+package checkrun
 
 import (
 	"crypto/sha256"
@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/internal/check/checkspec"
+	"github.com/assize-iac/assize/internal/runner/disk"
 )
 
 // An ownFile is the version of a script or configuration file of a check.
@@ -25,12 +26,12 @@ type ownFile struct {
 var cacheDirs = []string{".git", ".terraform", ".terragrunt-cache", ".infracost"}
 
 // HasSameFiles reports whether a check's scripts and configuration are still those of a result.
-func (c CheckRun) HasSameFiles(r checkspec.Result) bool {
+func (c Check) HasSameFiles(r checkspec.Result) bool {
 	return digestOwnFiles(c.readOwnFiles(), r.Files.Outputs) == r.Files.Digest
 }
 
 // describeOwnFiles returns the state of the files that a finished command has started with.
-func (c CheckRun) describeOwnFiles(before map[string]ownFile) checkspec.FileState {
+func (c Check) describeOwnFiles(before map[string]ownFile) checkspec.FileState {
 	var outputs []string
 	isCertain := c.CertainOwner()
 	for name, now := range c.readOwnFiles() {
@@ -54,7 +55,7 @@ func digestOwnFiles(files map[string]ownFile, outputs []string) string {
 
 // readOwnFiles returns the files that a server would take from the default branch, and those that
 // the command names outside the root. A file that cannot be read is left out, as if deleted.
-func (c CheckRun) readOwnFiles() map[string]ownFile {
+func (c Check) readOwnFiles() map[string]ownFile {
 	root := filepath.Join(c.Root, filepath.Dir(c.Name)) // the command gets this as $ASSIZE_ROOT
 	c.Scans = nil                                       // a script may be scanned too
 	files := map[string]ownFile{}
@@ -71,7 +72,7 @@ func (c CheckRun) readOwnFiles() map[string]ownFile {
 			return
 		}
 		if !mode.IsDir() { // only a link to rules is followed, and only once
-			if file = realPath(file); walked[file] || !checkspec.OwnsDirectory(owns, name) {
+			if file = disk.RealPath(file); walked[file] || !checkspec.OwnsDirectory(owns, name) {
 				return
 			}
 			walked[file] = true
@@ -104,7 +105,7 @@ func readOwnFile(file string) (ownFile, bool) {
 	}
 	own := ownFile{stamp: stampOf(info), content: fmt.Sprint(stampOf(info)), executable: info.Mode()&0o111 != 0}
 	if info.Size() <= maxHashed {
-		data, err := readRegular(realPath(file))
+		data, err := disk.ReadRegular(disk.RealPath(file))
 		if err != nil {
 			return ownFile{}, false
 		}

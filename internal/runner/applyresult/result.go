@@ -1,4 +1,5 @@
-package runner
+// Package applyresult tells how far an apply got (docs/guides/runs.md#apply-results).
+package applyresult
 
 import (
 	"slices"
@@ -10,13 +11,13 @@ import (
 	"github.com/assize-iac/assize/internal/state/statediff"
 )
 
-// An applyResult compares a plan with what its apply printed and stored (docs/guides/runs.md#apply-results).
-type applyResult struct {
-	plan     *plan.Plan
-	progress *diagnostic.Progress
-	state    *statediff.Contents // nil if it was not read
-	failed   bool
-	blamed   map[string]bool // addresses in errors
+// Facts are a plan and what its apply has printed and stored.
+type Facts struct {
+	Plan     *plan.Plan
+	Progress *diagnostic.Progress
+	State    *statediff.Contents // the state after the apply; nil if it was not read
+	Failed   bool
+	Blamed   map[string]bool // the addresses that errors name
 }
 
 type outcome int
@@ -27,20 +28,21 @@ const (
 	done
 )
 
-func (a applyResult) toAPI() *api.ApplyResult {
-	r := &api.ApplyResult{Complete: !a.failed, Outputs: a.changedOutputs()}
+// Result lists the changes that are done, have failed or were not started.
+func (a Facts) Result() *api.ApplyResult {
+	r := &api.ApplyResult{Complete: !a.Failed, Outputs: a.changedOutputs()}
 	lists := map[outcome]*api.AddressList{notStarted: &r.NotStarted, failed: &r.Failed, done: &r.Done}
 	deposed := map[string][]string{}
-	for _, c := range a.plan.Changes {
+	for _, c := range a.Plan.Changes {
 		if c.Deposed != "" {
 			deposed[c.Address] = append(deposed[c.Address], c.Deposed)
 		}
 	}
-	for i := range a.plan.Changes {
-		c := &a.plan.Changes[i]
+	for i := range a.Plan.Changes {
+		c := &a.Plan.Changes[i]
 		o := done
 		note := ""
-		if a.failed {
+		if a.Failed {
 			o, note = a.outcomeOf(c, deposed[c.Address])
 		}
 		staysAsItIs := c.Action == plan.NoOp && c.Importing == nil && c.PreviousAddress == ""
@@ -51,15 +53,15 @@ func (a applyResult) toAPI() *api.ApplyResult {
 			note = " (deposed object " + c.Deposed + ")"
 		}
 		lists[o].Count++
-		lists[o].Addresses = append(lists[o].Addresses, a.plan.RedactAddress(c.Address)+note)
+		lists[o].Addresses = append(lists[o].Addresses, a.Plan.RedactAddress(c.Address)+note)
 	}
 	return r
 }
 
 // outcomeOf returns how far a failed apply got with a change, and a note about half a
 // replacement. deposed are the keys that the plan has under the same address.
-func (a applyResult) outcomeOf(c *plan.Change, deposed []string) (outcome, string) {
-	operations := slices.DeleteFunc(slices.Clone(a.progress.Of(c.Address)), func(o diagnostic.Operation) bool {
+func (a Facts) outcomeOf(c *plan.Change, deposed []string) (outcome, string) {
+	operations := slices.DeleteFunc(slices.Clone(a.Progress.Of(c.Address)), func(o diagnostic.Operation) bool {
 		// Creating before destroying deposes the old object under a new key.
 		return o.Deposed != c.Deposed && (c.Deposed != "" || slices.Contains(deposed, o.Deposed))
 	})
@@ -68,16 +70,16 @@ func (a applyResult) outcomeOf(c *plan.Change, deposed []string) (outcome, strin
 	}
 	calls := slices.DeleteFunc(slices.Clone(c.Actions), func(verb string) bool { return verb == "no-op" || verb == "forget" })
 	complete := !slices.ContainsFunc(calls, func(verb string) bool { return !completed(verb) })
-	if len(calls) == 0 || a.progress.Empty() {
+	if len(calls) == 0 || a.Progress.Empty() {
 		complete = a.stateShowsChange(c)
 	}
 	// A condition fails before or after the provider is called. With deposed objects, the
 	// error could be about any of them.
-	silentlyIncomplete := a.progress.Empty() && !complete
-	blamed := a.blamed[c.Address] && (len(deposed) == 0 || silentlyIncomplete)
-	tainted := a.state != nil && a.state.IsTainted(c.Address) && slices.Contains(calls, "create")
+	silentlyIncomplete := a.Progress.Empty() && !complete
+	blamed := a.Blamed[c.Address] && (len(deposed) == 0 || silentlyIncomplete)
+	tainted := a.State != nil && a.State.IsTainted(c.Address) && slices.Contains(calls, "create")
 	if tainted && c.Reason == "replace_because_tainted" { // the mark may still be that of the old object
-		tainted = completed("delete") || a.state.HasOtherDeposed(c.Address, deposed)
+		tainted = completed("delete") || a.State.HasOtherDeposed(c.Address, deposed)
 	}
 	switch {
 	case complete && !blamed:
@@ -98,7 +100,7 @@ func (a applyResult) outcomeOf(c *plan.Change, deposed []string) (outcome, strin
 		return failed, " (its replacement is not complete; the old object is not destroyed)"
 	case blamed || len(operations) > 0:
 		return failed, ""
-	case c.Importing != nil && a.state != nil && a.state.Has(c.Address, ""):
+	case c.Importing != nil && a.State != nil && a.State.Has(c.Address, ""):
 		return notStarted, diagnostic.NoteImported
 	}
 	return notStarted, ""
@@ -106,23 +108,23 @@ func (a applyResult) outcomeOf(c *plan.Change, deposed []string) (outcome, strin
 
 // stateShowsChange reports whether the state shows a change. The tools print no progress for moves
 // and forgotten objects, and none at all with -concise.
-func (a applyResult) stateShowsChange(c *plan.Change) bool {
+func (a Facts) stateShowsChange(c *plan.Change) bool {
 	switch {
-	case a.state == nil:
+	case a.State == nil:
 		return false
 	case c.Action == plan.NoOp:
-		return a.state.Has(c.Address, c.Deposed)
+		return a.State.Has(c.Address, c.Deposed)
 	case c.Action == plan.Delete || c.Action == plan.Forget:
-		return !a.state.Has(c.Address, c.Deposed)
+		return !a.State.Has(c.Address, c.Deposed)
 	}
-	return a.state.Matches(c.Address, c.After) && (c.Before == nil || !a.state.Matches(c.Address, c.Before))
+	return a.State.Matches(c.Address, c.After) && (c.Before == nil || !a.State.Matches(c.Address, c.Before))
 }
 
-// changedNothing reports whether the apply, whose result is r, certainly changed no resource.
+// ChangedNothing reports whether the apply, whose result is r, certainly changed no resource.
 // Missing progress does not prove that, so the tool must have refused the plan, or the
 // state must be as it was planned from.
-func (a applyResult) changedNothing(r *api.ApplyResult, errs []api.Diagnostic) bool {
-	if !a.failed || !a.progress.Empty() || r.Done.Count+r.Failed.Count > 0 {
+func (a Facts) ChangedNothing(r *api.ApplyResult, errs []api.Diagnostic) bool {
+	if !a.Failed || !a.Progress.Empty() || r.Done.Count+r.Failed.Count > 0 {
 		return false
 	}
 	if slices.ContainsFunc(errs, func(d api.Diagnostic) bool {
@@ -130,42 +132,42 @@ func (a applyResult) changedNothing(r *api.ApplyResult, errs []api.Diagnostic) b
 	}) {
 		return true
 	}
-	if a.state == nil || len(a.plan.Invocations)+len(r.Outputs) > 0 {
+	if a.State == nil || len(a.Plan.Invocations)+len(r.Outputs) > 0 {
 		return false
 	}
-	for i := range a.plan.Changes {
-		switch c := &a.plan.Changes[i]; {
+	for i := range a.Plan.Changes {
+		switch c := &a.Plan.Changes[i]; {
 		case c.Mode != "managed" || c.Action == plan.NoOp: // r counts moves and imports
 		case c.Before == nil || c.Importing != nil || c.PreviousAddress != "":
-			if a.state.Has(c.Address, c.Deposed) {
+			if a.State.Has(c.Address, c.Deposed) {
 				return false
 			}
-		case !a.state.Matches(c.Address, c.Before):
+		case !a.State.Matches(c.Address, c.Before):
 			return false
 		}
 	}
 	return true
 }
 
-// needsOutputs reports whether a successful apply has outputs that only the state knows.
-func (a applyResult) needsOutputs() bool {
-	return slices.ContainsFunc(a.plan.Outputs, func(o plan.Output) bool {
+// NeedsOutputs reports whether a successful apply has outputs that only the state knows.
+func (a Facts) NeedsOutputs() bool {
+	return slices.ContainsFunc(a.Plan.Outputs, func(o plan.Output) bool {
 		return o.Action != plan.NoOp && mark.Any(o.AfterUnknown) && !mark.Any(o.AfterSensitive)
 	})
 }
 
 // changedOutputs returns the root outputs that the apply changed.
-func (a applyResult) changedOutputs() (changed []api.OutputResult) {
-	secrets := a.plan.Secrets().With(a.state.Secrets()).ForIndex()
-	for _, o := range a.plan.Outputs {
-		if o.Action == plan.NoOp || (a.failed && a.state == nil) {
+func (a Facts) changedOutputs() (changed []api.OutputResult) {
+	secrets := a.Plan.Secrets().With(a.State.Secrets()).ForIndex()
+	for _, o := range a.Plan.Outputs {
+		if o.Action == plan.NoOp || (a.Failed && a.State == nil) {
 			continue
 		}
 		value := o.After
 		mask := false
-		if a.state != nil {
-			value, mask = a.state.Output(o.Name)
-			if (a.failed || mark.Any(o.AfterUnknown)) && plan.Quote(value) == plan.Quote(o.Before) {
+		if a.State != nil {
+			value, mask = a.State.Output(o.Name)
+			if (a.Failed || mark.Any(o.AfterUnknown)) && plan.Quote(value) == plan.Quote(o.Before) {
 				continue
 			}
 		}
@@ -176,9 +178,9 @@ func (a applyResult) changedOutputs() (changed []api.OutputResult) {
 			text = "(removed)"
 		case !mask && o.Public && mark.Any(o.AfterSensitive): // the plan still treats its value as a secret
 			text = "(no longer sensitive; see the stack's outputs)"
-		case marked || a.plan.HasSecret(value) || secrets.HoldsEncoded(text):
+		case marked || a.Plan.HasSecret(value) || secrets.HoldsEncoded(text):
 			text = "(sensitive)"
-		case a.state == nil && mark.Any(o.AfterUnknown):
+		case a.State == nil && mark.Any(o.AfterUnknown):
 			text = "(unknown: the state could not be read)"
 		}
 		changed = append(changed, api.OutputResult{Name: o.Name, Value: text})

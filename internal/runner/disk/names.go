@@ -1,0 +1,54 @@
+package disk
+
+import (
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/bmatcuk/doublestar/v4"
+
+	"github.com/assize-iac/assize/internal/repo/terragrunt"
+)
+
+// PrivateName is the subdirectory of a stack that holds plans. They contain secrets in clear text, so
+// it is private to its owner and ignored by git (docs/concepts/warrant.md#files).
+const PrivateName = ".assize"
+
+// LockFileName is the dependency lock file of both tools.
+const LockFileName = ".terraform.lock.hcl"
+
+// configurationSuffixes are the extensions of the files that the tools read. Terraform ignores the
+// last two, but hashing extra files is only stricter.
+var configurationSuffixes = []string{".tf", ".tf.json", ".tofu", ".tofu.json"}
+
+// IsConfiguration reports whether the tools load the file as configuration. They skip hidden files and
+// editor backups.
+func IsConfiguration(name string) bool {
+	isBackup := strings.HasSuffix(name, "~") || (strings.HasPrefix(name, "#") && strings.HasSuffix(name, "#"))
+	if strings.HasPrefix(name, ".") || isBackup {
+		return false
+	}
+	return slices.ContainsFunc(configurationSuffixes, func(suffix string) bool { return strings.HasSuffix(name, suffix) })
+}
+
+// IsVariables reports whether both tools read a file without being told to.
+func IsVariables(name string) bool {
+	name = strings.TrimSuffix(name, ".json")
+	return name == "terraform.tfvars" || strings.HasSuffix(name, ".auto.tfvars")
+}
+
+func IsWorkingDir(name string) bool {
+	return slices.Contains([]string{".git", ".terraform", PrivateName, "__pycache__", terragrunt.CacheDir}, name)
+}
+
+// IsWorkingFile reports whether a file below dir is written by Git, the tool or Assize.
+func IsWorkingFile(dir, name string) bool {
+	if slices.ContainsFunc(strings.Split(name, "/"), IsWorkingDir) ||
+		doublestar.MatchUnvalidated("{*.tfstate,*.tfstate.*,*.warrant.json,.terragrunt-*,"+LockFileName+"}", path.Base(name)) {
+		return true
+	}
+	_, err := os.Lstat(filepath.Join(dir, strings.TrimSuffix(strings.TrimSuffix(name, ".override.json"), ".checks.json")+".warrant.json"))
+	return err == nil
+}

@@ -1,0 +1,61 @@
+package disk
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/assize-iac/assize/internal/repo/git"
+)
+
+func Exists(path string) bool {
+	_, err := os.Lstat(path)
+	return err == nil
+}
+
+func IsDirectory(name string) bool {
+	info, err := os.Stat(name)
+	return err == nil && info.IsDir()
+}
+
+func IsInside(dir, file string) bool {
+	rel, err := filepath.Rel(RealPath(dir), file)
+	return err == nil && filepath.IsLocal(rel)
+}
+
+func RealPath(file string) string {
+	if real, err := filepath.EvalSymlinks(file); err == nil {
+		return real
+	}
+	return file
+}
+
+// ModifiedSince ignores times in the future, which archives can carry.
+func ModifiedSince(file string, t time.Time) bool {
+	info, err := os.Stat(file)
+	return err == nil && info.ModTime().After(t) && !info.ModTime().After(time.Now())
+}
+
+// GitTop returns the top of the Git checkout that holds dir, or else dir.
+func GitTop(dir string) string {
+	for top := dir; top != filepath.Dir(top); top = filepath.Dir(top) {
+		if Exists(filepath.Join(top, ".git")) {
+			return top
+		}
+	}
+	return dir
+}
+
+// GitFiles runs git ls-files in dir. ok is false outside a checkout.
+func GitFiles(dir string, flags ...string) (names []string, ok bool) {
+	names, err := git.At(dir).Files(context.Background(), flags...)
+	return names, err == nil
+}
+
+// Commit returns the commit of the checkout that contains dir, or "". It is only displayed, never
+// compared, so a git failure is not an error.
+func Commit(dir string) string {
+	head, _ := git.At(dir).Head(context.Background())
+	return head
+}

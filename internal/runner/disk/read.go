@@ -1,0 +1,62 @@
+// Package disk reads and writes the files of a checkout, which may hold links, pipes and devices
+// in their place, and tells configuration from the files that tools write.
+package disk
+
+import (
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"syscall"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+var ErrIrregular = errors.New("not a regular file")
+
+// OpenRegular rejects a pipe or device without opening it, since its content differs between
+// readers and may never end. If the file becomes one after the check, the open does not block.
+func OpenRegular(path string) (*os.File, error) {
+	info, err := os.Stat(path)
+	if err == nil && !info.Mode().IsRegular() {
+		err = ErrIrregular
+	}
+	if err != nil {
+		return nil, err
+	}
+	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
+	if err != nil {
+		return nil, err
+	}
+	if info, err = f.Stat(); err == nil && !info.Mode().IsRegular() {
+		err = ErrIrregular
+	}
+	if err != nil {
+		f.Close()
+		return nil, err
+	}
+	return f, nil
+}
+
+// ReadRegular reads a file, and refuses a pipe or device.
+func ReadRegular(path string) ([]byte, error) {
+	f, err := OpenRegular(path)
+	if err != nil {
+		return nil, ReadError(path, err)
+	}
+	defer f.Close()
+	data, err := io.ReadAll(f)
+	if err != nil {
+		return nil, ReadError(path, err)
+	}
+	return data, nil
+}
+
+func ReadError(name string, err error) error {
+	var pe *fs.PathError
+	if errors.As(err, &pe) {
+		err = pe.Err // its path is not the one the user knows
+	}
+	return problem.New(api.Unavailable, "%s cannot be read: %w", name, err)
+}

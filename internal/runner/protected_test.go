@@ -1,0 +1,21 @@
+package runner
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/diagnostic"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+func TestProtectedResourceHint(t *testing.T) {
+	var s Stack
+	s.Session.Recorder = &diagnostic.Recorder{Report: diagnostic.Report{Diagnostics: []api.Diagnostic{{Severity: api.SeverityError, Summary: "Instance cannot be destroyed"}}}}
+	for arg, want := range map[string]string{"-destroy": "state rm", "-replace=a.b": "do not request", "-refresh=false": "moved block"} {
+		if hint := problem.Hint(s.explainProtected(errors.New("failed"), []string{arg})); !strings.Contains(hint, want) {
+			t.Errorf("%s: got %q", arg, hint)
+		}
+	}
+}
