@@ -19,7 +19,7 @@ import (
 	"github.com/assize-iac/assize/internal/policy/set"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report"
-	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/workdir"
 	"github.com/assize-iac/assize/internal/spec"
 	"github.com/assize-iac/assize/internal/tofu"
 )
@@ -216,10 +216,10 @@ func (g *globals) showPlan(ctx context.Context, planFile string) ([]byte, error)
 		return nil, err
 	}
 	s.Session.Err = g.Err
-	if err := s.FindTool(ctx); err != nil {
+	if err := s.Tool.Find(ctx); err != nil {
 		return nil, err
 	}
-	dir := runner.WorkingDir(".")
+	dir := workdir.Of(".")
 	if abs, err := filepath.Abs(planFile); err == nil && dir != "." {
 		planFile = abs
 	}

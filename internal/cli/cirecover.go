@@ -142,7 +142,7 @@ func (c *ciRecovery) restoreState(ctx context.Context, key string, unsaved ci.Un
 	if err != nil {
 		return "", err
 	}
-	j.Stack.LeaveUnit()
+	j.Stack.Wrapper.Leave()
 	id := unsaved.Choose(states, current)
 	if id == "" {
 		return "", problem.New(api.Conflict, "the unsaved state may be that of another instance of %s", j.Key.Path).

@@ -56,5 +56,5 @@ func selectTool(root string, e settings.Effective) (selection.Choice, error) {
 	if err != nil {
 		return selection.Choice{}, err
 	}
-	return s.SelectTool()
+	return s.Tool.Select()
 }

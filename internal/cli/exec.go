@@ -93,7 +93,7 @@ func (g *globals) execEach(ctx context.Context, c stackSelection, line tofu.Comm
 }
 
 func (g *globals) execIn(ctx context.Context, j *local.Job, line tofu.CommandLine, initialise bool) error {
-	defer j.Stack.StopUnit()
+	defer j.Stack.Wrapper.Stop()
 	ctx, printer, stop := g.attachJob(ctx, j, true)
 	defer stop()
 	j.Stack.Session.Terse = true

@@ -51,7 +51,7 @@ func (e *stateEdit) toolAddress(name string) (string, error) {
 	if !e.stack.Specified() {
 		return name, nil
 	}
-	for address, position := range e.stack.SourcePositions() {
+	for address, position := range e.stack.Spec.Positions() {
 		if !position.Is(name) && address != name {
 			continue
 		}

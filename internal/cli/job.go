@@ -45,7 +45,7 @@ func (g *globals) attachJob(ctx context.Context, j *local.Job, json bool) (conte
 	session := &j.Stack.Session
 	session.Out, session.Err = p.progress.WrapWriter(out), p.progress.WrapWriter(g.Err)
 	session.Plain, session.Force = g.isColorless(out), force
-	j.Stack.Prompt = g.variablePrompter(ctx, j, p.progress.Pause)
+	j.Stack.Variables.Prompt = g.variablePrompter(ctx, j, p.progress.Pause)
 	j.Stack.Step, j.Emit = p.progress.StartStep, p.printEvent
 	return ctx, p, func() {
 		p.progress.Stop()

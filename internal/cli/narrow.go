@@ -80,7 +80,7 @@ func (g *globals) openSelected(ctx context.Context, c stackSelection) (jobs []*l
 			if err != nil {
 				return err
 			}
-			j.Stack.DropUndeclared()
+			j.Stack.Variables.DropUndeclared()
 			jobs = append(jobs, j)
 		}
 		return g.finishScan(r.Repository, nil)

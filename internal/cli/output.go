@@ -132,7 +132,7 @@ func (g *globals) printOutputs(ctx context.Context, c stackSelection, o outputOp
 }
 
 func (g *globals) readOutputs(ctx context.Context, j *local.Job) (stackOutputs, error) {
-	defer j.Stack.StopUnit()
+	defer j.Stack.Wrapper.Stop()
 	scratch, err := os.MkdirTemp("", "assize-output-")
 	if err != nil {
 		return nil, err
@@ -145,7 +145,7 @@ func (g *globals) readOutputs(ctx context.Context, j *local.Job) (stackOutputs, 
 	if err := j.Stack.AttachState(ctx, scratch); err != nil {
 		return nil, err
 	}
-	if kind, _, err := j.Stack.Backend(); err == nil && kind == "local" {
+	if kind, _, err := j.Stack.Work.Backend(); err == nil && kind == "local" {
 		if outputs, err := g.readServerOutputs(ctx, j); outputs != nil || err != nil {
 			return outputs, err
 		}

@@ -21,7 +21,7 @@ import (
 	drawing "github.com/assize-iac/assize/internal/report/board"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/planstore"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -110,7 +110,7 @@ func newPlanCmd(g *globals) *cobra.Command {
 	o.from.addFlags(cmd)
 	registerLabels(cmd, &o.flags.Labels)
 	flags := cmd.Flags()
-	flags.StringVar(&o.out, "out", "", "save the plan in `FILE` and its warrant in FILE.warrant.json (default "+runner.DefaultFile+")")
+	flags.StringVar(&o.out, "out", "", "save the plan in `FILE` and its warrant in FILE.warrant.json (default "+planstore.DefaultFile+")")
 	flags.BoolVar(&o.flags.Destroy, "destroy", false, "plan to destroy everything")
 	flags.BoolVar(&o.flags.RefreshOnly, "refresh-only", false, "plan only to update the state")
 	flags.StringArrayVar(&o.flags.Targets, "target", nil, "plan only `ADDRESS` and its dependencies (repeatable)")
@@ -157,7 +157,7 @@ func runPlan(ctx context.Context, g *globals, o planOptions) error {
 	if r.Refusal != nil {
 		return r.Refusal
 	}
-	file := o.at.fromHere(j, cmp.Or(o.out, j.Stack.DefaultFile()))
+	file := o.at.fromHere(j, cmp.Or(o.out, j.Stack.Plans.DefaultFile()))
 	if err != nil {
 		return errors.Join(printSoft(g, r.SoftFailures(), file, o), asExitCode(err))
 	}

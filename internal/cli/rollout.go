@@ -95,7 +95,7 @@ func (r *rolloutCommand) Attach(j *local.Job, output io.Writer) {
 	session.Out, session.Err = output, output
 	session.Plain, session.Terse, session.Force = r.g.isColorless(r.g.Out), true, r.force
 	j.PublicLog = r.publish != nil || r.kind == api.RolloutDrift // mostly a scheduled job
-	j.Stack.Prompt = r.g.variablePrompter(r.interrupted, j, r.pauseOutput)
+	j.Stack.Variables.Prompt = r.g.variablePrompter(r.interrupted, j, r.pauseOutput)
 	j.Emit = (&jobPrinter{job: j, look: r.g.ReportOptions()}).printEvent
 	if r.choice.quiet && !r.json {
 		r.notes.watchJob(j)

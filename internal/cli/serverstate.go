@@ -54,7 +54,7 @@ func (g *globals) warnServerState(ctx context.Context, cfg repo.Config, keys ...
 
 // warnJobServerState is warnServerState for an initialised stack.
 func (g *globals) warnJobServerState(ctx context.Context, j *local.Job) {
-	if kind, _, err := j.Stack.Backend(); err == nil && kind == "local" {
+	if kind, _, err := j.Stack.Work.Backend(); err == nil && kind == "local" {
 		g.warnServerState(ctx, j.Config, j.Key)
 	}
 }

@@ -84,7 +84,7 @@ func newSpecWork(g *globals, use, short, long, example string, do func(*cobra.Co
 }
 
 func specInit(cmd *cobra.Command, g *globals, s *runner.Stack) error {
-	if _, err := s.Specification(cmd.Context()); err != nil {
+	if _, err := s.Spec.Evaluate(cmd.Context()); err != nil {
 		return err
 	}
 	_, err := fmt.Fprintln(g.Out, `The specification is initialised. Run "assize plan" to preview changes.`)
@@ -92,7 +92,7 @@ func specInit(cmd *cobra.Command, g *globals, s *runner.Stack) error {
 }
 
 func specCheck(cmd *cobra.Command, g *globals, s *runner.Stack) error {
-	compiled, err := s.Specification(cmd.Context())
+	compiled, err := s.Spec.Evaluate(cmd.Context())
 	if err != nil {
 		return err
 	}
@@ -101,7 +101,7 @@ func specCheck(cmd *cobra.Command, g *globals, s *runner.Stack) error {
 }
 
 func specShow(cmd *cobra.Command, g *globals, s *runner.Stack) error {
-	compiled, err := s.Specification(cmd.Context())
+	compiled, err := s.Spec.Evaluate(cmd.Context())
 	if err != nil {
 		return err
 	}
@@ -110,7 +110,7 @@ func specShow(cmd *cobra.Command, g *globals, s *runner.Stack) error {
 }
 
 func specVendor(cmd *cobra.Command, g *globals, s *runner.Stack) error {
-	files, err := s.Vendor(cmd.Context())
+	files, err := s.Spec.Vendor(cmd.Context())
 	for _, name := range files {
 		fmt.Fprintln(g.Out, name)
 	}

@@ -127,7 +127,7 @@ func (j *Job) warnOfPendingDependencies(own api.StackResult) {
 }
 
 func (j *Job) hasWarrant(file string) bool {
-	_, warrant := j.Stack.Files(file)
+	_, warrant := j.Stack.Plans.Files(file)
 	_, err := os.Lstat(warrant)
 	return err == nil
 }
@@ -166,7 +166,7 @@ func (j *Job) applyPlan(ctx context.Context, o ApplyOptions) (result api.Applied
 	if err := o.Provenance.refuseSpeculative(); err != nil {
 		return result, err
 	}
-	if names := j.Stack.DropUndeclared(); len(names) > 0 { // before the tool's error uses up the plan
+	if names := j.Stack.Variables.DropUndeclared(); len(names) > 0 { // before the tool's error uses up the plan
 		return result, undeclaredVariable(names[0])
 	}
 	a := attempt{Job: j, options: o, result: &result}
@@ -274,7 +274,7 @@ func (j *Job) verifyWarrant(ctx context.Context, w api.Warrant, planDigest strin
 	if err := j.Stack.ResumeUnit(ctx, w.Binding, apply); err != nil {
 		return api.Binding{}, err
 	}
-	if err := j.Stack.ReadInputs(ctx, nil, w.Binding.Values); err != nil {
+	if err := j.Stack.Inputs.Read(ctx, nil, w.Binding.Values); err != nil {
 		return api.Binding{}, err
 	}
 	if err := j.Stack.RestoreVariables(w.Binding, stored); err != nil {

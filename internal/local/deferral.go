@@ -13,6 +13,8 @@ import (
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/cloudrun"
+	"github.com/assize-iac/assize/internal/runner/inputs"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/tofu"
 	"github.com/assize-iac/assize/internal/unitrun"
@@ -26,8 +28,8 @@ func (p *planner) findDeferral(j *Job, pending preview.Pending, use runner.Outpu
 	if deferred, ok := errors.AsType[*unitrun.DeferError](err); ok {
 		return pending.Keys(), deferred.Error()
 	}
-	if errors.Is(err, runner.ErrRemotePreview) {
-		return pending.Keys(), "deferred because " + runner.ErrRemotePreview.Error()
+	if errors.Is(err, cloudrun.ErrRemotePreview) {
+		return pending.Keys(), "deferred because " + cloudrun.ErrRemotePreview.Error()
 	}
 	if reason := pending.DeferralReason(tofu.Errors(j.output.String())); reason != "" {
 		return pending.Keys(), reason
@@ -65,11 +67,11 @@ func (p *planner) hasNothingToDestroy(ctx context.Context, j *Job, err error) bo
 	if !p.options.Flags.Destroy || !slices.ContainsFunc(p.stacks.Dependencies(j.Key), isSelected) {
 		return false
 	}
-	if len(j.failureReport(err).Errors()) == 0 && !errors.Is(err, runner.ErrNoOutput) || j.Stack.LockWasHeld() { // the holder may be creating resources
+	if len(j.failureReport(err).Errors()) == 0 && !errors.Is(err, inputs.ErrNoOutput) || j.Stack.LockWasHeld() { // the holder may be creating resources
 		return false
 	}
 
-	j.Stack.LeaveUnit()
+	j.Stack.Wrapper.Leave()
 	contents, err := j.readContents(ctx)
 	return err == nil && contents.Resources+contents.Outputs == 0
 }

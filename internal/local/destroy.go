@@ -75,10 +75,10 @@ func (r *Rollout) checkOneWorkspace(keys []stack.Key) error {
 	var expected string
 	for _, k := range keys {
 		j, err := r.Driver.Open(r.Repository.Config, k, settings.Plan)
-		if err != nil || j.Stack.ConfiguresWorkspace() { // its plan reports the error
+		if err != nil || j.Stack.Env.ConfiguresWorkspace() { // its plan reports the error
 			continue
 		}
-		name, _ := j.Stack.ExternalWorkspace()
+		name, _ := j.Stack.Env.ExternalWorkspace()
 		name = cmp.Or(name, "default")
 		if expected == "" {
 			first, expected = k, name

@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/planstore"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -50,7 +50,7 @@ func (r *Rollout) DiscardAll() (Discarded, error) {
 		if dir.Instance != "" {
 			continue
 		}
-		for _, workspace := range runner.PlannedInstances(filepath.Join(r.Repository.Config.Root, dir.Path)) { // as PATH:WORKSPACE
+		for _, workspace := range planstore.PlannedInstances(filepath.Join(r.Repository.Config.Root, dir.Path)) { // as PATH:WORKSPACE
 			keys = append(keys, stack.Key{Path: dir.Path, Instance: workspace})
 		}
 	}
@@ -121,7 +121,7 @@ func (r *Rollout) voidPlans(keys []stack.Key) (warnings []string, failure error)
 			if id := j.Stack.CloudRun(""); id != "" {
 				warnings = append(warnings, k.String()+": "+remoteRunWarning(id))
 			}
-			_, err = j.Stack.Void("")
+			_, err = j.Stack.Plans.Void("")
 		}
 		if err != nil && failure == nil && hasPlanFile(root, k) {
 			failure = problem.New(problem.Code(err), "cannot remove the saved plan of %s: %w", k, err).

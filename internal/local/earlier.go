@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/run"
-	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/planstore"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -18,7 +18,7 @@ import (
 // An earlierPlan is a saved plan that a new one replaces. Nil stands for none.
 type earlierPlan struct {
 	warrant   api.Warrant
-	backup    *runner.PlanBackup
+	backup    *planstore.Backup
 	overrides []api.Override
 	plan      *plan.Plan // only with overrides; nil if it cannot be read
 }
@@ -36,12 +36,12 @@ func (j *Job) holdPlan(file string) *earlierPlan {
 	}
 
 	e := &earlierPlan{warrant: r.Warrant}
-	if e.backup, err = j.Stack.BackUpPlan(file); err != nil {
+	if e.backup, err = j.Stack.Plans.BackUp(file); err != nil {
 		return nil
 	}
 	var noSecrets input.Canaries // the apply checks them
 	if e.overrides, _ = j.readOverrides(ApplyOptions{File: file}, noSecrets); len(e.overrides) > 0 {
-		e.plan = j.Stack.CachedPlan(saved, r.Warrant.Binding)
+		e.plan = j.Stack.Plans.CachedPlan(saved.Taken, r.Warrant.Binding)
 	}
 	return e
 }
@@ -88,7 +88,7 @@ func (j *Job) inheritOverrides(ctx context.Context, r PlanResult, verdicts []api
 	if e == nil || len(e.overrides) == 0 {
 		return false
 	}
-	if j.Stack.EncryptsState() { // its plans are not cached
+	if j.Stack.Work.EncryptsState() { // its plans are not cached
 		e.plan = j.Stack.RenderBackup(ctx, e.backup, e.warrant.Binding)
 	}
 	if e.plan == nil || r.Status == run.Conditional || !run.HasSameChanges(e.plan, r.Plan) {
@@ -99,7 +99,7 @@ func (j *Job) inheritOverrides(ctx context.Context, r PlanResult, verdicts []api
 		return false
 	}
 	data, err := gate.EncodeOverrides(doc)
-	if err != nil || j.Stack.SaveOverride(j.OverrideFile(o.File), data) != nil {
+	if err != nil || j.Stack.Plans.SaveOverride(j.OverrideFile(o.File), data) != nil {
 		return false
 	}
 

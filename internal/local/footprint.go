@@ -7,8 +7,8 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/inventory"
 	"github.com/assize-iac/assize/internal/plan"
-	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/planstore"
 	"github.com/assize-iac/assize/internal/runner/privatedir"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -41,7 +41,7 @@ func footprintFile(root string, k stack.Key) string {
 }
 
 func defaultPlanFile(root string, k stack.Key) string {
-	return runner.PlanFile(filepath.Join(root, k.Path), k.Instance)
+	return planstore.PlanFile(filepath.Join(root, k.Path), k.Instance)
 }
 
 func (j *Job) saveFootprint(r PlanResult) error {

@@ -26,6 +26,7 @@ import (
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/binding"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/tofu"
@@ -49,7 +50,7 @@ type Driver struct {
 	graph      lazyGraph
 	moves      lazyMoves
 	turns      instanceTurns
-	firstApply runner.FirstApply
+	firstApply binding.FirstApply
 }
 
 // A Job is one stack, opened for planning, applying or drift detection.
@@ -98,9 +99,10 @@ func (d *Driver) openWith(cfg repo.Config, key stack.Key, mode settings.Mode, op
 	s.Session.Stopwatch = diagnostic.NewStopwatch(d.Now)
 	key.Instance = effective.Instance
 	j := &Job{Config: cfg, Key: key, Stack: s, Warnings: warnings, Emit: func(Event) error { return nil }, driver: d, settings: effective}
-	s.Upstreams.Settings = func(in stack.Input) (settings.Effective, error) { return cfg.InputSource(key, in) }
-	s.SensitiveReads = sync.OnceValue(j.sensitiveReads)
-	s.Written, s.FirstApply = func() []string { return d.graph.get(cfg).Written() }, &d.firstApply
+	s.Inputs.Upstreams.Settings = func(in stack.Input) (settings.Effective, error) { return cfg.InputSource(key, in) }
+	s.Secrets.SensitiveReads = sync.OnceValue(j.sensitiveReads)
+	s.Binder.Written = func() []string { return d.graph.get(cfg).Written() }
+	s.Binder.FirstApply = &d.firstApply
 	return j, nil
 }
 
@@ -154,7 +156,7 @@ func (j *Job) runAlone(ctx context.Context, work func() error) error {
 func (j *Job) runLogged(work func() error) (string, error) {
 	log := j.Stack.OpenLog()
 	err := work()
-	j.Stack.StopUnit()
+	j.Stack.Wrapper.Stop()
 	file, failed := log.Close(err)
 	j.report = j.publishedReport()
 	if err == nil { // such as the errors of a deferred preview
@@ -188,7 +190,7 @@ func (j *Job) addUnlockHint(err error) {
 	if i < 0 || j.Key.Instance == "" {
 		return
 	}
-	if unlock := j.Stack.UnlockCommand(diagnostic.LockID(j.report.Diagnostics[i])); unlock != "" {
+	if unlock := j.Stack.Work.UnlockCommand(diagnostic.LockID(j.report.Diagnostics[i])); unlock != "" {
 		appendHint(err, "if the lock's holder has ended, release it with: "+unlock)
 	}
 }

@@ -71,7 +71,7 @@ func (j *Job) findMoves(ctx context.Context, thorough bool) error {
 	if err != nil {
 		return err
 	}
-	own := &j.Stack.Moves
+	own := &j.Stack.Moves.Config
 	own.Declared, own.Related = statemove.Select(j.Key.String(), all.Entries)
 	own.Locate = func(side statemove.Side) iter.Seq2[statemove.Backend, error] { return all.Locate(ctx, side) }
 	return nil
@@ -88,7 +88,7 @@ func (j *Job) prepareMoves(ctx context.Context) error {
 	}
 
 	if slices.ContainsFunc(j.Stack.Moves.Declared, statemove.Entry.TakesFormerState) {
-		j.Stack.AcceptState(scanned.State)
+		j.Stack.Init.AcceptState(scanned.State)
 	}
 	return nil
 }
@@ -114,7 +114,7 @@ func (j *Job) recheckMoves(ctx context.Context, p *plan.Plan) error {
 	if err := j.findMoves(ctx, summary.Destroy > 0); err != nil {
 		return err
 	}
-	if err := j.Stack.RecheckMoves(ctx, p); err != nil {
+	if err := j.Stack.Moves.Recheck(ctx, p); err != nil {
 		return run.RefuseAs(err, []problem.Notice{{Code: rollout.IncompleteMove, What: "rollout", Message: err.Error(), Hint: problem.Hint(err)}})
 	}
 	return nil
@@ -153,12 +153,12 @@ func (j *Job) checkLeftState(ctx context.Context, planned *plan.Plan) error {
 	if err != nil {
 		return fmt.Errorf("cannot tell whether its state had another address at the base: %w", err)
 	}
-	if left.ID == "" || j.Stack.IsFormerStateEmpty(ctx, former, left) {
+	if left.ID == "" || j.Stack.Moves.IsFormerStateEmpty(ctx, former, left) {
 		return nil
 	}
 
 	v := rollout.Violation{Code: rollout.LostState, Stack: j.Key.String(), State: left.ID}
-	if !j.Stack.EncryptsState() {
+	if !j.Stack.Work.EncryptsState() {
 		v.Others = []string{former}
 	}
 	return problem.New(api.Conflict, "%s", v.Message()).WithHint("%s", v.SharingHint())

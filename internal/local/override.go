@@ -49,7 +49,7 @@ func (j *Job) Override(r run.Run, o OverrideOptions) ([]api.Override, error) {
 	if data, err = gate.EncodeOverrides(doc); err != nil {
 		return nil, err
 	}
-	if err := j.Stack.SaveOverride(file, data); err != nil {
+	if err := j.Stack.Plans.SaveOverride(file, data); err != nil {
 		return nil, err
 	}
 	if o.File == "" && o.PlanFile == "" && j.hasOverrides(r, ApplyOptions{}) {
@@ -112,7 +112,7 @@ func overridesSpent(data []byte, runID string, now time.Time) bool {
 // OverrideFile returns the default location of a plan's overrides, relative to the
 // stack if it is inside it.
 func (j *Job) OverrideFile(planFile string) string {
-	file := j.Stack.OverrideFile(planFile)
+	file := j.Stack.Plans.OverrideFile(planFile)
 	if rel, err := filepath.Rel(j.Stack.Dir(), file); err == nil && filepath.IsLocal(rel) {
 		return rel
 	}
@@ -124,7 +124,7 @@ func (j *Job) OverrideFile(planFile string) string {
 func (j *Job) readOverrides(o ApplyOptions, secrets input.Canaries) ([]api.Override, error) {
 	files := o.Overrides
 	if len(files) == 0 {
-		if _, err := os.Lstat(j.Stack.OverrideFile(o.File)); errors.Is(err, fs.ErrNotExist) {
+		if _, err := os.Lstat(j.Stack.Plans.OverrideFile(o.File)); errors.Is(err, fs.ErrNotExist) {
 			return nil, nil
 		}
 		files = []string{j.OverrideFile(o.File)}

@@ -28,7 +28,7 @@ type PlanOptions struct {
 	Flags       plan.Flags
 	File        string   // where to save the plan; "" for the default
 	Reserve     Reserver // nil to take no reservation
-	BackUpMoves bool     // see [runner.Moves.BackUpAtPlan]
+	BackUpMoves bool     // see [moves.Config.BackUpAtPlan]
 
 	known    *api.Provenance   // of an earlier plan that this one replaces
 	verified *api.Binding      // see [runner.Options]
@@ -142,7 +142,7 @@ func (j *Job) recordLostPlan(p PlanResult, cause error) {
 
 func (j *Job) planStack(ctx context.Context, o PlanOptions) (r PlanResult, err error) {
 	j.warnOfRemoteDestroy(o.File)
-	if r.Voided, err = j.Stack.Void(o.File); err != nil {
+	if r.Voided, err = j.Stack.Plans.Void(o.File); err != nil {
 		return r, err
 	}
 	source, err := o.resolveSource(j.Stack.Dir())
@@ -227,7 +227,7 @@ func (j *Job) finishPlan(ctx context.Context, r PlanResult, planned *runner.Plan
 			return err
 		}
 	}
-	if err := j.Stack.FinishPlan(planned.File()); err != nil {
+	if err := j.Stack.Wrapper.FinishPlan(planned.File()); err != nil {
 		return err
 	}
 	return j.saveFootprint(r)
@@ -238,7 +238,7 @@ func (j *Job) prePlan(ctx context.Context, runID string) error {
 	if err := j.prepareMoves(ctx); err != nil {
 		return err
 	}
-	for _, warning := range j.Stack.HookWarnings() {
+	for _, warning := range j.Stack.Hooks.Warnings() {
 		j.warn(warning)
 	}
 	return j.Stack.PrePlan(ctx, runID)
@@ -281,7 +281,7 @@ func (j *Job) savePlan(r run.Run, planned *runner.Planned, results checkResults,
 		return j.Stack.Keep(planned, warrant)
 	}
 	if len(results) > 0 {
-		if err := j.Stack.SaveChecks(file, results.encode()); err != nil {
+		if err := j.Stack.Plans.SaveChecks(file, results.encode()); err != nil {
 			return err
 		}
 	}

@@ -12,6 +12,8 @@ import (
 	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/planflags"
+	"github.com/assize-iac/assize/internal/runner/variables"
 )
 
 // replanStack plans a stack again after its dependencies were applied, and applies the new
@@ -35,7 +37,7 @@ func (j *Job) replanStack(ctx context.Context, reviewed *plan.Plan, inputs api.B
 	options.verified = &inputs
 	options.earlier = j.holdPlan("")
 	defer options.earlier.close()
-	backup, err := j.Stack.BackUpPlan("")
+	backup, err := j.Stack.Plans.BackUp("")
 	if err != nil {
 		return j.record.findResult(j.Key), err
 	}
@@ -88,7 +90,7 @@ func (j *Job) planDeferred(ctx context.Context, last api.StackResult, o ApplyOpt
 
 // planOptions returns the options for repeating an earlier plan during an apply.
 func (o ApplyOptions) planOptions(earlier api.Binding) (PlanOptions, error) {
-	flags, err := runner.FlagsOf(earlier)
+	flags, err := planflags.Of(earlier)
 	return PlanOptions{Policies: o.Policies, Provenance: o.Provenance, Flags: flags, known: &earlier.Provenance}, err
 }
 
@@ -107,7 +109,7 @@ func (j *Job) reviewedPlan(ctx context.Context, step rollout.Step) (*plan.Plan, 
 		if err == nil && p == nil {
 			p, err = j.Stack.RenderKept(ctx, w.Binding, verify)
 		} else if err == nil {
-			err = verify(runner.PlanVariables(p))
+			err = verify(variables.OfPlan(p))
 		}
 		return p, w.Binding, err
 	}
@@ -138,7 +140,7 @@ func (j *Job) verifyInputs(ctx context.Context, w api.Warrant, stored rootmodule
 // savedPreview returns the stored preview, after checking it against its warrant. The plan is nil
 // if the stack uses encryption: only the tool can read it.
 func (j *Job) savedPreview() (*plan.Plan, api.Warrant, error) {
-	kept, err := j.Stack.Kept()
+	kept, err := j.Stack.Plans.Kept()
 	if err != nil {
 		return nil, api.Warrant{}, err
 	}
@@ -151,12 +153,12 @@ func (j *Job) savedPreview() (*plan.Plan, api.Warrant, error) {
 		return nil, r.Warrant, problem.New(api.Stale, "the conditional plan does not match its warrant").WithAction(problem.Plan.Action())
 	}
 	p.Flags.Moves = r.Warrant.Binding.Moves
-	return p.WithSensitiveReads(j.Stack.SensitiveReads), r.Warrant, nil
+	return p.WithSensitiveReads(j.Stack.Secrets.SensitiveReads), r.Warrant, nil
 }
 
 // SavedPlan returns the stack's preview or saved plan, for display.
 func (j *Job) SavedPlan(ctx context.Context) (p *plan.Plan, preview bool, err error) {
-	defer j.Stack.StopUnit()
+	defer j.Stack.Wrapper.Stop()
 	p, w, err := j.savedPreview()
 	if err == nil && p == nil {
 		p, err = j.decryptPreview(ctx, w.Binding)

@@ -5,17 +5,17 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/workdir"
 )
 
 // A Reserver reserves a stack on its server and returns the expiry (docs/guides/state.md#reservations).
-type Reserver func(context.Context, runner.ServerStack) (time.Time, error)
+type Reserver func(context.Context, workdir.ServerStack) (time.Time, error)
 
 func (j *Job) reserveStack(ctx context.Context, reserve Reserver, workspace string) error {
 	if reserve == nil {
 		return nil
 	}
-	target, err := j.Stack.ServerStack(workspace)
+	target, err := j.Stack.Work.ServerStack(workspace)
 	if err != nil {
 		return err
 	}

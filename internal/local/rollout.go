@@ -177,7 +177,7 @@ func (r *Rollout) prepareDirectories(t task) error {
 		if err != nil {
 			continue // reported as the stack's result
 		}
-		for _, name := range slices.Compact(slices.Sorted(slices.Values(j.Stack.DropUndeclared()))) {
+		for _, name := range slices.Compact(slices.Sorted(slices.Values(j.Stack.Variables.DropUndeclared()))) {
 			undeclared[name]++
 			if undeclared[name] == len(t.keys) {
 				return undeclaredVariable(name)
@@ -204,7 +204,7 @@ func (r *Rollout) openJob(t task, k stack.Key, phase func(string)) (*Job, error)
 	}
 	j.record, j.freshness, j.shared = r.record, t.freshness, r.Repository.Scan.Warnings
 	j.formerDir = r.Repository.FormerDirs[k.Path]
-	j.Stack.DropUndeclared() // they are for other stacks
+	j.Stack.Variables.DropUndeclared() // they are for other stacks
 	j.warn(j.freshness.Warning(k.String()))
 	j.Stack.Step = func(doing string) {
 		if doing != "" {
@@ -241,10 +241,10 @@ func (r *Rollout) concludeJob(j *Job, result api.StackResult, err error) api.Sta
 	report := j.report.Limit(reportBytes)
 	result.Diagnostics, result.DiagnosticsOmitted, result.Apply = report.Diagnostics, report.Omitted, report.Apply
 	result.Timings, result.Sections = report.Timings, report.Sections
-	result.Encrypted = j.Stack.EncryptsState()
+	result.Encrypted = j.Stack.Work.EncryptsState()
 	output := j.output.Bytes()
 	if j.PublicLog {
-		output = []byte(j.Stack.MaskLog(string(output)))
+		output = []byte(j.Stack.Secrets.MaskLog(string(output)))
 	}
 	r.Observer.Done(result, output)
 	return result
@@ -299,5 +299,5 @@ func detectDrift(ctx context.Context, j *Job) (api.StackResult, error) {
 	if err := j.Stack.PostPlan(ctx, runID, planned); err != nil {
 		return r, err
 	}
-	return r, j.Stack.FinishPlan(planned.File())
+	return r, j.Stack.Wrapper.FinishPlan(planned.File())
 }

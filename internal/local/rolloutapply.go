@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/planstore"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -123,7 +123,7 @@ func hasSeparatePlan(root string, k stack.Key, result api.StackResult) bool {
 	if !hasPlanFile(root, k) {
 		return false
 	}
-	return result.Status != api.StackUnchanged || runner.SavedRunID(filepath.Join(root, k.Path), k.Instance) != result.Run
+	return result.Status != api.StackUnchanged || planstore.SavedRunID(filepath.Join(root, k.Path), k.Instance) != result.Run
 }
 
 // Unfinished reports whether a stack has work left, including a plan that was made
@@ -226,7 +226,7 @@ func (r *Rollout) readSavedPlans(keys []stack.Key) applyStart {
 // chooseStep returns the stack's next step, and the warrant of its saved plan, if any.
 func (r *Rollout) chooseStep(j *Job, g stack.Graph, start applyStart) (rollout.Step, *api.Warrant, error) {
 	last := r.record.findResult(j.Key)
-	if now, _ := j.Stack.ExternalWorkspace(); last.Workspace != "" && last.Workspace != now && rollout.Unfinished(last) {
+	if now, _ := j.Stack.Env.ExternalWorkspace(); last.Workspace != "" && last.Workspace != now && rollout.Unfinished(last) {
 		return rollout.Skip, nil, problem.New(api.Stale, "the workspace is %q, and the rollout was planned in %q", cmp.Or(now, "default"), last.Workspace).
 			WithHint("apply again with TF_WORKSPACE=%s", problem.ShellWord(last.Workspace))
 	}

@@ -13,7 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/run"
-	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/variables"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -218,20 +218,20 @@ func (j *Job) checkCurrent(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		w, p = planned.Warrant, j.Stack.CachedPlan(saved, planned.Warrant.Binding)
+		w, p = planned.Warrant, j.Stack.Plans.CachedPlan(saved.Taken, planned.Warrant.Binding)
 	}
 
 	var err error
 	if noPreview == nil || j.Stack.IsUnit() { // their other inputs need upstream outputs, or would run hooks
 		err = j.Stack.VerifyFiles(ctx, w.Binding)
 		if err == nil && p != nil && noPreview == nil {
-			err = j.Stack.VerifyPreviewAddress(ctx, w.Binding, runner.PlanVariables(p))
+			err = j.Stack.VerifyPreviewAddress(ctx, w.Binding, variables.OfPlan(p))
 		}
 	} else {
 		uncached := p == nil // as in another job of a pipeline
 		p, w.Binding, err = j.reviewedPlan(ctx, rollout.ReplanSaved)
 		if err == nil && uncached {
-			j.Stack.CachePlan(p, w.Binding)
+			j.Stack.Plans.CachePlan(p, w.Binding)
 		}
 	}
 	if err != nil || p == nil { // the stack's own apply checks the entries too

@@ -114,7 +114,7 @@ type planner struct {
 
 // planInWorkspace is planStack, and records a workspace that the apply will need again.
 func (p *planner) planInWorkspace(ctx context.Context, j *Job) (api.StackResult, error) {
-	workspace, fromVariable := j.Stack.ExternalWorkspace()
+	workspace, fromVariable := j.Stack.Env.ExternalWorkspace()
 	if workspace != "" && !fromVariable && len(p.keys) > 1 {
 		j.warn(fmt.Sprintf("it uses the workspace %q, which is selected in its directory; TF_WORKSPACE selects one for all stacks", workspace))
 	}
@@ -160,7 +160,7 @@ func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error
 	}
 	if planned.Plan != nil { // also if a policy denies the destroy
 		turnover := statemove.TurnoverOf(j.Key.String(), planned.Plan)
-		turnover.Encrypted = j.Stack.EncryptsState()
+		turnover.Encrypted = j.Stack.Work.EncryptsState()
 		p.mu.Lock()
 		p.turnover = append(p.turnover, turnover)
 		p.mu.Unlock()
@@ -192,12 +192,12 @@ func (p *planner) stateReads(ctx context.Context, j *Job) (dir string, reading s
 	if dir, err = filepath.Rel(j.Config.Root, j.Stack.Session.Dir); err != nil {
 		return "", reading, err
 	}
-	effective := j.Stack.ScanSettings(dir)
+	effective := j.Stack.Env.ScanSettings(dir)
 	if reading, err = scan.Reads(p.files, effective, j.Stack.Session.Tool.Name); err != nil || !j.Stack.Specified() {
 		return effective.Path, reading, err
 	}
 	for i, read := range reading.Reads { // report positions in the CUE source
-		if at := j.Stack.SourcePositions()[read.Block+"."+read.Kind+"."+read.Name]; at.File != "" {
+		if at := j.Stack.Spec.Positions()[read.Block+"."+read.Kind+"."+read.Name]; at.File != "" {
 			reading.Reads[i].Position = fmt.Sprintf("%s:%d", path.Join(j.Key.Path, at.File), at.Line)
 		}
 	}
@@ -249,14 +249,14 @@ func (p *planner) overlayFunc(j *Job, m preview.Mirroring, memory *preview.Memor
 			return nil, err
 		}
 		if j.Stack.IsUnit() {
-			if m.Path, m.Reading, err = j.Stack.UnitReads(); err != nil {
+			if m.Path, m.Reading, err = j.Stack.Unit.Reads(); err != nil {
 				return nil, err
 			}
 		}
-		if j.Stack.EncryptsState() {
+		if j.Stack.Work.EncryptsState() {
 			m.Memory = memory
 		}
-		m.Inputs = j.Stack.UnknownInputs()
+		m.Inputs = j.Stack.Passed.Unknown()
 		m.Root, m.Into, m.Tool, m.DataDir = j.Config.Root, into, tool.Name, j.Stack.Session.DataDir()
 		dir, warnings, err := preview.Mirror(m)
 		j.Warnings = append(j.Warnings, warnings...)

@@ -91,8 +91,8 @@ func (s *survey) addJob(j *Job) *surveyedStack {
 	st.Applies = true
 	st.Named = slices.Contains(s.driver.Named, j.Key) || slices.Contains(s.driver.Named, stack.Key{Path: j.Key.Path}) // of its only instance
 	st.SharesWith, st.IgnoreDependents = j.settings.SharesWith, s.driver.IgnoreDependents
-	st.workspace, _ = j.Stack.ExternalWorkspace()
-	st.configured = j.Stack.ConfiguresWorkspace()
+	st.workspace, _ = j.Stack.Env.ExternalWorkspace()
+	st.configured = j.Stack.Env.ConfiguresWorkspace()
 	return st
 }
 
@@ -150,7 +150,7 @@ func (s *survey) openSilently(k stack.Key) (*Job, error) {
 		return nil, err
 	}
 
-	j.Stack.DropUndeclared()
+	j.Stack.Variables.DropUndeclared()
 	j.Stack.Session.Out, j.Stack.Session.Err, j.Stack.Session.Terse = io.Discard, io.Discard, true
 	return j, nil
 }

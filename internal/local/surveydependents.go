@@ -82,7 +82,7 @@ func (s *survey) isEmpty(ctx context.Context, dependent, destroyed *surveyedStac
 	}
 
 	// A leftover selection would show the state of another environment.
-	if name, _ := j.Stack.ExternalWorkspace(); name != destroyed.workspace && !j.Stack.ConfiguresWorkspace() && !destroyed.configured {
+	if name, _ := j.Stack.Env.ExternalWorkspace(); name != destroyed.workspace && !j.Stack.Env.ConfiguresWorkspace() && !destroyed.configured {
 		return false, problem.New(api.Conflict, "it has selected another workspace, %q", cmp.Or(name, "default"))
 	}
 

@@ -21,7 +21,7 @@ func (p *planner) passedUpstreams(j *Job) (keys []string) {
 	if !j.Stack.IsUnit() {
 		return p.stacks.InputSources(j.Key)
 	}
-	unit, err := j.Stack.Unit()
+	unit, err := j.Stack.Unit.Scan()
 	if err != nil { // the plan reports it
 		return nil
 	}
@@ -44,9 +44,9 @@ func (j *Job) noteFormerInputs(ctx context.Context, o PlanOptions) {
 	switch {
 	case !j.Stack.IsUnit():
 	case o.verified != nil && o.verified.Unit != nil: // the plans are compared with their marks
-		j.Stack.SetFormerInputs(o.verified.Unit.FormerInputs)
+		j.Stack.UnitDetails.SetFormerInputs(o.verified.Unit.FormerInputs)
 	default:
-		j.Stack.SetFormerInputs(j.Config.FormerSecretInputs(ctx, j.Key.Path))
+		j.Stack.UnitDetails.SetFormerInputs(j.Config.FormerSecretInputs(ctx, j.Key.Path))
 	}
 }
 

@@ -74,7 +74,7 @@ func TestAddressesAndLogins(t *testing.T) {
 			bind := func(j job) api.Binding {
 				st.writeFile(".terraform/terraform.tfstate", fmt.Sprintf(`{"backend":{"type":%q,"config":{%s}}}`, tc.backend, j.config))
 				st.Session.Tool.Env = slices.Concat(env, strings.Fields(j.env))
-				b, err := st.HashInputs(api.Binding{Salt: "s", Address: map[string]string{}})
+				b, err := st.Binder.HashInputs(api.Binding{Salt: "s", Address: map[string]string{}})
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -131,7 +131,7 @@ locals {
 			st.Session.Tool.Env = append(st.Session.Tool.Env, strings.Fields(tc.env)...)
 			bind := func(context string) map[string]string {
 				st.writeFile("config", "current-context: "+context+contexts)
-				b, err := st.HashInputs(api.Binding{Salt: "s"})
+				b, err := st.Binder.HashInputs(api.Binding{Salt: "s"})
 				if err != nil {
 					t.Fatal(err)
 				}

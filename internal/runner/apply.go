@@ -5,79 +5,30 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"time"
+	"io"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/gate"
-	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/runner/cloudrun"
 	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/hooks"
+	"github.com/assize-iac/assize/internal/runner/planflags"
 	"github.com/assize-iac/assize/internal/state/statediff"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
-// stateReadTimeout limits reading the state after an interrupted apply. The user wants to exit, but also
-// needs to know the result.
-const stateReadTimeout = 30 * time.Second
-
 // Prepare initialises the directory for an apply, with exactly the locked modules and providers.
-func (s *Stack) Prepare(ctx context.Context) error {
+func (s *Stack) Prepare(ctx context.Context) error { return s.prepareFor(ctx, api.Binding{}) }
+
+// prepareFor is [Stack.Prepare], and accepts a new login for the backend at the planned address.
+func (s *Stack) prepareFor(ctx context.Context, planned api.Binding) error {
 	if err := s.refuseErrored(); err != nil {
 		return err
 	}
-	return s.initialiseDirectory(ctx, true)
-}
-
-// Read shows the saved plan with the flags its warrant names.
-func (s *Stack) Read(ctx context.Context, v *Saved, b api.Binding) (*plan.Plan, error) {
-	flags, err := FlagsOf(b)
-	if err != nil {
-		return nil, err
-	}
-	s.reportStep("reading the plan")
-	raw := s.loadRendered(v, b)
-	decode := s.decodeMarkedPlan
-	if raw == nil {
-		decode = s.decodePlan
-		if raw, err = s.Session.Show(ctx, v.copy); err != nil {
-			return nil, s.explainEncrypted(err)
-		}
-	}
-	if b.Unit != nil {
-		s.SetFormerInputs(b.Unit.FormerInputs)
-	}
-	p, err := decode(raw, flags)
-	if err != nil {
-		return nil, err
-	}
-	v.binding = b
-	v.flags = flags
-	v.freezeVariables(p, s.Module())
-	return p, nil
-}
-
-// Text returns the tool's own text of a saved plan.
-func (s *Stack) Text(ctx context.Context, v *Saved, color bool) ([]byte, error) {
-	text, err := s.Session.ShowText(ctx, v.copy, color)
-	if err != nil {
-		return nil, s.explainEncrypted(err)
-	}
-	if s.unit != nil && s.unit.redactPlan != nil {
-		text = []byte(s.unit.redactPlan(string(text)))
-	}
-	return text, nil
-}
-
-// freezeVariables records the variables whose values the plan stores. Its JSON also lists the
-// defaults of ephemeral ones, which it does not store.
-func (v *Saved) freezeVariables(p *plan.Plan, m *rootmodule.Module) {
-	for name := range p.Variables {
-		if !m.Variables[name].Ephemeral {
-			v.frozen = append(v.frozen, rootmodule.EnvPrefix+name)
-		}
-	}
+	return s.Init.RunLocked(ctx, planned)
 }
 
 // Apply consumes the saved plan and applies it, if d allows that plan. The returned
@@ -90,43 +41,43 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 	if ctx.Err() != nil {
 		return nil, &problem.Error{Code: api.Unavailable, Message: "interrupted; nothing was applied", Cause: tofu.ErrInterrupted}
 	}
-	env, err := s.applyEnviron(ctx, v)
-	if err := cmp.Or(err, s.CheckApplyOptions(v.flags)); err != nil { // before the warrant is used up for nothing
+	env, err := s.Variables.ApplyEnviron(ctx, v.binding, v.frozen)
+	if err := cmp.Or(err, planflags.CheckApplyOptions(s.Work, v.flags)); err != nil { // before the warrant is used up for nothing
 		return nil, err
 	}
 	session := s.Session
-	session.Spool = v.private.Path
+	session.Spool = v.Scratch.Path
 	session.Tool.Env = env
 	if v.remote == nil { // see [Stack.CaptureApply]
-		s.captureOutput(&session)
+		s.Wrapper.CaptureOutput(&session)
 	}
-	flush := s.maskAppliedOutputs(&session)
+	flush := s.Secrets.MaskAppliedOutputs(&session)
 	if v.remote != nil {
 		defer flush()
 		v.started = true
-		return nil, session.Apply(ctx, v.copy, v.remote.Arguments...)
+		return nil, session.Apply(ctx, v.File, v.remote.Arguments...)
 	}
-	if err := s.Session.UseCurrentLogin(v.copy); err != nil {
-		return nil, disk.WriteError(v.copy, err)
+	if err := s.Session.UseCurrentLogin(v.File); err != nil {
+		return nil, disk.WriteError(v.File, err)
 	}
-	s.usesOwnLogin = !s.EncryptsPlans()
-	backup := newPlanBackup(v.private, v.plan, v.beside, v.warrant) // closed with v
+	s.usesOwnLogin = !s.Work.EncryptsPlans()
+	backup := v.BackUp()
 	if err := v.Claim(); err != nil {
 		return nil, err
 	}
-	s.reportStep("applying")
+	s.Work.ReportStep("applying")
 	v.started = true
 	session.Relay = s.log.relaySettings()
-	note := s.annotateDiagnostics(&session)
+	note := s.Spec.AnnotateDiagnostics(&session)
 	stopWatching := s.watchErroredState()
-	err = note(applySaved(ctx, session, v, d.Warrant().Summary))
+	err = note(cloudrun.Apply(ctx, session, v.File, d.Warrant().Summary))
 	stopWatching()
 	flush()
-	defer s.FinishUnit(ctx, err) // last, because a hook may close the way to the state
+	defer s.Wrapper.Finish(ctx, err) // last, because a hook may close the way to the state
 	if err != nil && ctx.Err() != nil {
-		if id := cloudRunID(v.copy); id != "" {
+		if id := cloudrun.ID(v.File); id != "" {
 			v.detached = true
-			return nil, cloudRunContinues(id)
+			return nil, cloudrun.ExplainInterrupt(id)
 		}
 	}
 	if err == nil && s.SkipFinalState {
@@ -138,12 +89,12 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 		return after, problem.New(api.Unavailable, "%w; nothing was applied", err).
 			WithHint("the plan is still saved; apply it again when the lock is released")
 	}
-	if id := cloudRunID(v.copy); err != nil && id != "" {
+	if id := cloudrun.ID(v.File); err != nil && id != "" {
 		return after, problem.New(api.Unavailable, "%w; if only the connection failed, the remote run %s is still applying", err, id).
 			WithHint("see its result with assize run show %s before you plan again", id)
 	}
 	if err != nil {
-		return after, s.stateWriteError(s.addOptionsHint(applyEndedError(err, was, after), v.binding))
+		return after, s.stateWriteError(s.Variables.AddOptionsHint(applyEndedError(err, was, after), v.binding))
 	}
 	if stateErr != nil {
 		return nil, nil // the apply succeeded even if the new serial is unknown
@@ -151,28 +102,14 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 	return after, nil
 }
 
-// stateAfterApply is [Stack.stateAfter], and keeps the contents for [Stack.RecordApply].
+// stateAfterApply is [workdir.Dir.ReadState], and keeps the contents for [Stack.RecordApply].
 func (s *Stack) stateAfterApply(ctx context.Context, v *Saved) (*api.State, error) {
-	state, raw, err := s.stateAfter(ctx)
+	state, raw, err := s.Work.ReadState(ctx, s.Session)
 	v.stateRead = true
 	if err == nil && s.Session.Recorder != nil {
 		v.state, _ = statediff.Read(raw) // nil if its format is unknown
 	}
 	return state, err
-}
-
-// stateAfter reads the state even when the command before was interrupted.
-func (s *Stack) stateAfter(ctx context.Context) (*api.State, []byte, error) {
-	s.reportStep("reading the state")
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stateReadTimeout)
-	defer cancel()
-	session := s.Session
-	session.Force = nil // a user who insisted has already had that
-	snapshot, raw, err := session.Pull(ctx)
-	if err != nil {
-		return nil, nil, err
-	}
-	return &snapshot.State, raw, nil
 }
 
 // applyEndedError describes a failed apply. It never claims that nothing changed, because the tool may have
@@ -205,4 +142,27 @@ func formatSerial(s api.State) string {
 		return ": there is still none"
 	}
 	return fmt.Sprintf(" (serial %d)", s.Serial)
+}
+
+// PostApply runs the post-apply hook, and fails if that or a unit's after hook has. Its error must
+// not read as that of the apply.
+func (s *Stack) PostApply(ctx context.Context, runID string, v *Saved, planJSON []byte) error {
+	if err := s.Moves.ReleaseRenamed(ctx); err != nil {
+		return err
+	}
+	unitErr := s.Wrapper.LateHookError(diagnostic.AppliedBut, "fix the hook, then plan and apply again: a unit's hooks also run without changes")
+	// The apply succeeded, so the hook runs even if the unit's hook failed.
+	hookErr := s.Hooks.RunPostApply(ctx, hooks.Input{RunID: runID, PlanJSON: planJSON, PlanFile: v.File})
+	if err := cmp.Or(unitErr, hookErr); err != nil {
+		return &run.AfterApplyError{Err: err}
+	}
+	return nil
+}
+
+// CaptureApply returns a writer that copies the log of a remote apply for the unit's error hooks.
+// The caller has withheld any state that the tool has printed.
+func (s *Stack) CaptureApply(log io.Writer) io.Writer {
+	session := tofu.Session{Out: log, Err: log}
+	s.Wrapper.CaptureOutput(&session)
+	return session.Err
 }

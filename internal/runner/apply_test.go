@@ -14,6 +14,8 @@ import (
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/planflags"
+	"github.com/assize-iac/assize/internal/runner/planstore"
 	"github.com/assize-iac/assize/internal/tofu/tofutest"
 )
 
@@ -41,7 +43,7 @@ func TestApply(t *testing.T) {
 		t.Errorf("loaded %s with %q, but saved %s", saved.Digest, saved.Warrant, b.Plan)
 	}
 	// The claimed plan is applied, even if its file changes now.
-	st.writeFile(runner.DefaultFile, "another plan")
+	st.writeFile(planstore.DefaultFile, "another plan")
 	p, err := st.Read(context.Background(), saved, b)
 	if err != nil {
 		t.Fatal(err)
@@ -110,10 +112,10 @@ func TestTake(t *testing.T) {
 		do   func(*stage)
 		code api.Code
 	}{
-		{name: "no plan", do: func(st *stage) { os.Remove(filepath.Join(st.dir, runner.DefaultFile)) }, code: api.NotFound},
+		{name: "no plan", do: func(st *stage) { os.Remove(filepath.Join(st.dir, planstore.DefaultFile)) }, code: api.NotFound},
 		{name: "no warrant", do: func(st *stage) { os.Remove(filepath.Join(st.dir, ".assize", "plan.warrant.json")) }, code: api.Stale},
 		{name: "a directory", do: func(st *stage) {
-			path := filepath.Join(st.dir, runner.DefaultFile)
+			path := filepath.Join(st.dir, planstore.DefaultFile)
 			os.Remove(path)
 			os.Mkdir(path, 0o700)
 		}, code: api.Invalid},
@@ -239,7 +241,7 @@ func TestPrepareMayNotChangeTheLockFile(t *testing.T) {
 
 func TestUnknownFlag(t *testing.T) {
 	t.Parallel()
-	if _, err := runner.FlagsOf(api.Binding{Flags: []string{"-state=elsewhere"}}); problem.Code(err) != api.Stale {
+	if _, err := planflags.Of(api.Binding{Flags: []string{"-state=elsewhere"}}); problem.Code(err) != api.Stale {
 		t.Errorf("got %v", err)
 	}
 }

@@ -36,13 +36,13 @@ func TestBackend(t *testing.T) {
 			t.Parallel()
 			st := newStage(t, nil)
 			st.writeFile(".terraform/terraform.tfstate", record)
-			was, err := st.HashInputs(api.Binding{Salt: "s"})
+			was, err := st.Binder.HashInputs(api.Binding{Salt: "s"})
 			if err != nil {
 				t.Fatal(err)
 			}
 			st.writeFile(".terraform/terraform.tfstate", tc.record)
 			st.Session.Tool.Env = append(slices.Clone(st.Session.Tool.Env), tc.env)
-			now, err := st.HashInputs(api.Binding{Salt: "s"})
+			now, err := st.Binder.HashInputs(api.Binding{Salt: "s"})
 			if err != nil {
 				t.Fatal(err)
 			}
@@ -57,7 +57,7 @@ func TestBackendIsUnreadable(t *testing.T) {
 	t.Parallel()
 	st := newStage(t, nil)
 	st.writeFile(".terraform/terraform.tfstate", `{"backend": "hunter2"`)
-	_, err := st.HashInputs(api.Binding{})
+	_, err := st.Binder.HashInputs(api.Binding{})
 	if problem.Code(err) != api.Unavailable || problem.Hint(err) == "" || strings.Contains(err.Error(), "hunter2") {
 		t.Errorf("got %v", err)
 	}

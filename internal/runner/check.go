@@ -9,14 +9,14 @@ import (
 
 // RunCheck runs a check in the stack's private directory.
 func (s *Stack) RunCheck(ctx context.Context, c checkrun.Check) checkspec.Result {
-	p, err := s.newPrivate()
+	p, err := s.Work.NewScratch()
 	if err != nil {
 		return checkspec.Failure(err)
 	}
 	defer p.Close()
-	s.reportStep("running the check " + c.Name)
-	for _, file := range s.VarFiles() {
-		c.VarFiles = append(c.VarFiles, s.resolvePath(file))
+	s.Work.ReportStep("running the check " + c.Name)
+	for _, file := range s.Work.VarFiles() {
+		c.VarFiles = append(c.VarFiles, s.Work.ResolvePath(file))
 	}
 	return c.RunInCheckout(ctx, p.Path)
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/specdir"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/spec"
 	"github.com/assize-iac/assize/internal/spec/convert"
@@ -33,10 +34,10 @@ type Imported struct {
 // it.
 func (s *Stack) Convert(ctx context.Context, dir string) (*Imported, error) {
 	if s.Specified() {
-		return nil, problem.New(api.Invalid, "%s is already a specification", s.keyString())
+		return nil, problem.New(api.Invalid, "%s is already a specification", s.Work.Key())
 	}
-	if s.unit != nil {
-		return nil, problem.New(api.Invalid, "%s is a Terragrunt unit, which cannot be converted", s.keyString()).WithHint("convert a stack that calls its module")
+	if s.IsUnit() {
+		return nil, problem.New(api.Invalid, "%s is a Terragrunt unit, which cannot be converted", s.Work.Key()).WithHint("convert a stack that calls its module")
 	}
 	entries, err := os.ReadDir(dir)
 	isEmpty := err == nil && len(entries) == 0
@@ -50,14 +51,14 @@ func (s *Stack) Convert(ctx context.Context, dir string) (*Imported, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.reportStep("writing the specification")
+	s.Work.ReportStep("writing the specification")
 	converted, err := convert.Convert(from)
 	if err != nil {
 		return nil, err
 	}
 	out := &Imported{Converted: converted, Dir: dir, Backend: from.Backend.Kind}
 	if from.Backend.Kind == "local" {
-		out.State = s.resolvePath(localState(from.Backend))
+		out.State = s.Work.ResolvePath(localState(from.Backend))
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return nil, disk.WriteError(dir, err)
@@ -68,7 +69,7 @@ func (s *Stack) Convert(ctx context.Context, dir string) (*Imported, error) {
 	if err := disk.CopyOver(filepath.Join(s.Session.Dir, disk.LockFileName), filepath.Join(dir, disk.LockFileName)); err != nil {
 		return nil, err
 	}
-	out.Wrong = checkEvaluates(ctx, spec.Root{Dir: dir, Name: dir}, tools)
+	out.Wrong = specdir.CheckEvaluates(ctx, spec.Root{Dir: dir, Name: dir}, tools)
 	return out, nil
 }
 
@@ -81,21 +82,6 @@ func localState(b convert.Backend) string {
 		return filepath.Join(cmp.Or(dir, "terraform.tfstate.d"), b.Workspace, "terraform.tfstate")
 	}
 	return cmp.Or(path, "terraform.tfstate")
-}
-
-// checkEvaluates returns a specification's evaluation error, if any.
-func checkEvaluates(ctx context.Context, root spec.Root, printed spec.Tools) error {
-	tools, err := packSchemas(printed)
-	if err != nil {
-		return err
-	}
-	return evaluateSpecification(ctx, root, func(e *spec.Evaluation) error {
-		if err := e.SetTools(tools); err != nil {
-			return err
-		}
-		_, err := e.Compile()
-		return err
-	})
 }
 
 // describeForConversion gathers the inputs of a conversion. The plan file holds secrets and is removed before
@@ -121,12 +107,12 @@ func (s *Stack) describeForConversion(ctx context.Context) (tools spec.Tools, fr
 		return tools, from, err
 	}
 	from.Providers = toolbox.Providers
-	if from.Backend.Kind, from.Backend.Config, err = s.recordedBackend(); err != nil {
+	if from.Backend.Kind, from.Backend.Config, err = s.Work.Backend(); err != nil {
 		return tools, from, err
 	}
 	if from.Backend.Workspace, err = s.Session.Workspace(); err != nil {
 		return tools, from, err
 	}
-	from.Sources, err = s.Sources()
+	from.Sources, err = s.Work.Sources()
 	return tools, from, err
 }

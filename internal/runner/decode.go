@@ -7,14 +7,14 @@ import (
 
 // decodePlan decodes the tool's JSON of a plan and adds the flags, which not every tool records.
 func (s *Stack) decodePlan(raw []byte, flags plan.Flags) (*plan.Plan, error) {
-	sensitive := s.SensitiveUses()
+	sensitive := s.UnitDetails.SensitiveUses()
 	return s.decodeDocument(sensitive.Mark(raw), flags, sensitive)
 }
 
 // decodeMarkedPlan is [Stack.decodePlan] for the Raw of a decoded plan. Marking that again could
 // change its digest.
 func (s *Stack) decodeMarkedPlan(marked []byte, flags plan.Flags) (*plan.Plan, error) {
-	return s.decodeDocument(marked, flags, s.SensitiveUses())
+	return s.decodeDocument(marked, flags, s.UnitDetails.SensitiveUses())
 }
 
 func (s *Stack) decodeDocument(marked []byte, flags plan.Flags, sensitive unitmarks.Uses) (*plan.Plan, error) {
@@ -22,13 +22,8 @@ func (s *Stack) decodeDocument(marked []byte, flags plan.Flags, sensitive unitma
 	if err != nil {
 		return nil, err
 	}
-	p = p.WithSensitiveReads(s.SensitiveReads)
-	s.found = p.Secrets()
-	if !sensitive.IsEmpty() {
-		s.unit.redactPlan = p.Redact
-		s.unit.secretOutputs = sensitive.Outputs
-		s.maskSecrets(s.found.Texts()...)
-	}
+	p = p.WithSensitiveReads(s.Secrets.SensitiveReads)
+	s.Secrets.NotePlan(p, sensitive)
 	p.Flags = flags
 	p.Flags.Specification = s.Specified()
 	return p, nil

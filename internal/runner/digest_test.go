@@ -11,7 +11,7 @@ import (
 
 func (st *stage) mustHashInputs() api.Binding {
 	st.t.Helper()
-	b, err := st.HashInputs(api.Binding{Salt: "salt", VarFiles: []string{"prod.tfvars"}})
+	b, err := st.Binder.HashInputs(api.Binding{Salt: "salt", VarFiles: []string{"prod.tfvars"}})
 	if err != nil {
 		st.t.Fatal(err)
 	}
@@ -138,7 +138,7 @@ func TestVariablesAreSalted(t *testing.T) {
 	t.Parallel()
 	st := newFullStage(t)
 	digest := func(salt string) string {
-		b, err := st.HashInputs(api.Binding{Salt: salt})
+		b, err := st.Binder.HashInputs(api.Binding{Salt: salt})
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -11,7 +11,7 @@ import (
 
 // State reads the current state, in a directory that is ready for the tool.
 func (s *Stack) State(ctx context.Context) (*document.State, error) {
-	defer s.StopUnit()
+	defer s.Wrapper.Stop()
 	if err := s.openState(ctx); err != nil {
 		return nil, err
 	}
@@ -20,7 +20,7 @@ func (s *Stack) State(ctx context.Context) (*document.State, error) {
 
 // PullState returns the state file, with its secrets. It is empty if the stack has none.
 func (s *Stack) PullState(ctx context.Context) ([]byte, error) {
-	defer s.StopUnit()
+	defer s.Wrapper.Stop()
 	if err := s.openState(ctx); err != nil {
 		return nil, err
 	}
@@ -30,35 +30,35 @@ func (s *Stack) PullState(ctx context.Context) ([]byte, error) {
 
 // openState prepares the directory for commands that read the state.
 func (s *Stack) openState(ctx context.Context) error {
-	if err := s.StartUnit(ctx, []string{"state", "pull"}); err != nil {
+	if err := s.Wrapper.Start(ctx, []string{"state", "pull"}); err != nil {
 		return err
 	}
-	if err := s.SetVariables(); err != nil {
+	if err := s.Variables.Load(); err != nil {
 		return err
 	}
-	s.maskSecrets()
-	s.forgetInit() // the state may need providers that the configuration does not
-	if err := s.initialiseDirectory(ctx, false); err != nil {
+	s.Secrets.Mask()
+	s.Init.Forget() // the state may need providers that the configuration does not
+	if err := s.Init.Run(ctx); err != nil {
 		return err
 	}
-	return s.ContinueUnit() // a hook may select the workspace
+	return s.Wrapper.Continue() // a hook may select the workspace
 }
 
 // readState reads the state through the tool. The tool shows it without a serial, so the serial is
 // read before and after and must match.
 func (s *Stack) readState(ctx context.Context) (*document.State, error) {
-	s.reportStep("reading the state")
+	s.Work.ReportStep("reading the state")
 	snapshot, err := s.Session.Snapshot(ctx)
 	if err != nil {
 		return nil, err
 	}
-	if changed, err := s.followState(ctx, snapshot); err != nil {
+	if changed, err := s.Tool.FollowState(ctx, snapshot); err != nil {
 		return nil, err
 	} else if changed {
 		return s.State(ctx)
 	}
 	before := snapshot.State
-	from := document.Source{At: before, Specification: s.Specified(), Secrets: s.Secrets()}
+	from := document.Source{At: before, Specification: s.Specified(), Secrets: s.Secrets.Given()}
 	if before == (api.State{}) {
 		return document.Read(nil, from)
 	}
@@ -92,19 +92,23 @@ func (s *Stack) Forget(addresses ...string) Edit {
 // Import adopts an object under an address of the tool. The ID may be a secret, so it is
 // kept out of the tool's output.
 func (s *Stack) Import(address, id string) Edit {
+	adopt := func(ctx context.Context) error {
+		if err := s.Inputs.Read(ctx, nil, nil); err != nil {
+			return err
+		}
+		if err := s.Variables.CollectForImport(); err != nil {
+			return err
+		}
+		session := s.Session
+		session.Secrets = s.Secrets.Given().With(secret.Given(id)).ForLog()
+		note := s.Spec.AnnotateDiagnostics(&session)
+		return note(session.Import(ctx, address, id))
+	}
+	if !s.IsUnit() {
+		return adopt
+	}
 	return func(ctx context.Context) error {
-		return s.importIntoUnit(ctx, func() error {
-			if err := s.ReadInputs(ctx, nil, nil); err != nil {
-				return err
-			}
-			if err := s.collectVariables(); err != nil {
-				return err
-			}
-			session := s.Session
-			session.Secrets = s.Secrets().With(secret.Given(id)).ForLog()
-			note := s.annotateDiagnostics(&session)
-			return note(session.Import(ctx, address, id))
-		})
+		return s.Unit.Import(ctx, s.Init, func() error { return adopt(ctx) })
 	}
 }
 
@@ -114,13 +118,22 @@ func (s *Stack) Edit(ctx context.Context, edit Edit) (*api.State, error) {
 	if err := s.refuseErrored(); err != nil {
 		return nil, err
 	}
-	s.reportStep("changing the state")
+	s.Work.ReportStep("changing the state")
 	if err := edit(ctx); err != nil {
 		return nil, s.stateWriteError(err)
 	}
-	state, _, err := s.stateAfter(ctx)
+	state, _, err := s.Work.ReadState(ctx, s.Session)
 	if err != nil {
 		return nil, nil // the edit succeeded even if the new serial is unknown
 	}
 	return state, nil
+}
+
+// ReleaseMoved removes the objects of applied moves from the stack's state, once their destinations have them.
+func (s *Stack) ReleaseMoved(ctx context.Context, applied []api.StateMove) error {
+	defer s.Wrapper.Stop()
+	if err := s.openState(ctx); err != nil {
+		return err
+	}
+	return s.Moves.Release(ctx, applied)
 }

@@ -32,7 +32,7 @@ func (s *Stack) watchErroredState() (stop func()) {
 	}
 	rename := func() {
 		name := strings.Replace(erroredPattern, "*", strings.ToLower(rand.Text()[:8]), 1)
-		_ = os.Rename(s.resolvePath(erroredName), s.resolvePath(name)) // it rarely exists
+		_ = os.Rename(s.Work.ResolvePath(erroredName), s.Work.ResolvePath(name)) // it rarely exists
 	}
 	done := make(chan struct{})
 	var watching sync.WaitGroup
@@ -55,11 +55,11 @@ func (s *Stack) watchErroredState() (stop func()) {
 	}
 }
 
-func (s *Stack) sharesDirectory() bool { return s.settings.Instance != "" && s.unit == nil }
+func (s *Stack) sharesDirectory() bool { return s.Work.Settings.Instance != "" && !s.IsUnit() }
 
 // erroredFiles returns the unwritten states, and assumes one if that cannot be checked.
 func (s *Stack) erroredFiles() (names []string) {
-	if _, err := os.Lstat(s.resolvePath(erroredName)); !errors.Is(err, fs.ErrNotExist) {
+	if _, err := os.Lstat(s.Work.ResolvePath(erroredName)); !errors.Is(err, fs.ErrNotExist) {
 		names = append(names, erroredName)
 	}
 	renamed, _ := fs.Glob(os.DirFS(s.Session.Dir), erroredPattern) // the pattern is valid
@@ -69,7 +69,7 @@ func (s *Stack) erroredFiles() (names []string) {
 // UnsavedStates returns the paths of the unwritten states in the tool's directory.
 func (s *Stack) UnsavedStates() (paths []string) {
 	for _, name := range s.erroredFiles() {
-		paths = append(paths, s.resolvePath(name))
+		paths = append(paths, s.Work.ResolvePath(name))
 	}
 	return paths
 }
@@ -103,11 +103,11 @@ func (s *Stack) refuseErrored() error {
 func (s *Stack) pushHint(files []string) string {
 	if s.sharesDirectory() {
 		return fmt.Sprintf("before anything else: see which instance's resources are in %s; for those of %s, run `%s state push FILE`, and remove the file once it has worked",
-			strings.Join(files, " and "), s.keyString(), s.Session.CommandWithDirs())
+			strings.Join(files, " and "), s.Work.Key(), s.Session.CommandWithDirs())
 	}
 	file := "that file"
-	if s.unit != nil { // it is in Terragrunt's cache
-		file = s.fromUsersDir(s.resolvePath(files[0]))
+	if s.IsUnit() { // it is in Terragrunt's cache
+		file = s.Unit.FromUsersDir(s.Work.ResolvePath(files[0]))
 	}
 	return fmt.Sprintf("before anything else: `%s state push %s`, and remove %s once it has worked", s.Session.UserCommand(), files[0], file)
 }

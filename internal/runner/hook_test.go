@@ -16,6 +16,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/hooks"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/tofu"
 )
@@ -48,7 +49,7 @@ echo "$API_TOKEN" >&2
 		"ROLE": {Plan: stringPointer("reader"), Apply: stringPointer("deployer")}, "API_TOKEN": forEachMode("canary-4f1e"),
 	}}
 	st := e.openStack(settings.Apply, s)
-	if err := st.Hook(context.Background(), "pre-apply", runner.HookRun{RunID: "run_1", PlanJSON: []byte(`{"json": 1} `), PlanFile: e.pathOf("plan")}); err != nil {
+	if err := st.Hooks.Run(context.Background(), "pre-apply", hooks.Input{RunID: "run_1", PlanJSON: []byte(`{"json": 1} `), PlanFile: e.pathOf("plan")}); err != nil {
 		t.Fatal(err)
 	}
 	dir, err := filepath.EvalSymlinks(e.pathOf("infra/network"))
@@ -68,7 +69,7 @@ echo "$API_TOKEN" >&2
 	}
 	st = e.openStack(settings.Plan, s, "ASSIZE_PLAN_FILE=/of/another/run")
 	for _, name := range []string{"pre-plan", "post-plan"} { // one of them does not exist
-		if err := st.Hook(context.Background(), name, runner.HookRun{}); err != nil {
+		if err := st.Hooks.Run(context.Background(), name, hooks.Input{}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -130,7 +131,7 @@ func TestFailingHooksGiveHints(t *testing.T) {
 			if err := tc.do(e, path); err != nil {
 				t.Fatal(err)
 			}
-			err := e.openStack(settings.Plan, settings.Effective{Path: "s"}).Hook(context.Background(), "pre-plan", runner.HookRun{})
+			err := e.openStack(settings.Plan, settings.Effective{Path: "s"}).Hooks.Run(context.Background(), "pre-plan", hooks.Input{})
 			short := strings.NewReplacer(path, "PATH", e.root, "ROOT")
 			if err == nil || short.Replace(err.Error()) != tc.want || short.Replace(problem.Hint(err)) != tc.hint {
 				t.Errorf("got %v (%s), want %s (%s)", err, problem.Hint(err), tc.want, tc.hint)
@@ -158,7 +159,7 @@ func TestInterruptedHook(t *testing.T) {
 		interrupted <- time.Now()
 		cancel()
 	}()
-	err := e.openStack(settings.Plan, settings.Effective{Path: "s"}).Hook(ctx, "pre-plan", runner.HookRun{})
+	err := e.openStack(settings.Plan, settings.Effective{Path: "s"}).Hooks.Run(ctx, "pre-plan", hooks.Input{})
 	if !errors.Is(err, tofu.ErrInterrupted) || err.Error() != "the hook pre-plan was interrupted" {
 		t.Fatalf("got %v", err)
 	}
@@ -201,7 +202,7 @@ func TestConditionalPlan(t *testing.T) {
 		"mirror/s/.assize/x": "",
 	})
 	st := e.openStack(settings.Plan, settings.Effective{Path: "s", Instance: "prod", VarFiles: []string{"prod.tfvars"}})
-	if _, err := st.Kept(); problem.Code(err) != api.NotFound {
+	if _, err := st.Plans.Kept(); problem.Code(err) != api.NotFound {
 		t.Errorf("no plan is saved, but got %v", err)
 	}
 	p, err := st.Plan(context.Background(), runner.Options{Overlay: func(string) (*runner.Overlay, error) {
@@ -226,13 +227,13 @@ func TestConditionalPlan(t *testing.T) {
 	if info, err := os.Stat(e.pathOf("s/.assize/instances/prod/plan.judged.json")); err != nil || info.Mode().Perm() != 0o600 {
 		t.Errorf("%v, %v", info, err)
 	}
-	kept, err := st.Kept()
+	kept, err := st.Plans.Kept()
 	raw, warrant := kept.Plan, kept.Warrant
 	if err != nil || string(raw) != string(p.Plan.Raw) || string(warrant) != "sealed" {
 		t.Errorf("kept %q, %v", warrant, err)
 	}
 	// A new plan voids it, and so does an apply.
-	if voided, err := st.Void(""); voided || err != nil {
+	if voided, err := st.Plans.Void(""); voided || err != nil {
 		t.Errorf("voided %t, %v", voided, err)
 	}
 	e.assertNotKept(st)
@@ -249,14 +250,14 @@ func TestConditionalPlan(t *testing.T) {
 	}
 	e.assertNotKept(st)
 	e.writeFile("s/.assize/instances/prod/plan.judged.json", `{"plan": "canary"}`)
-	if _, err := st.Kept(); problem.Code(err) != api.Stale || strings.Contains(err.Error(), "canary") {
+	if _, err := st.Plans.Kept(); problem.Code(err) != api.Stale || strings.Contains(err.Error(), "canary") {
 		t.Errorf("got %v", err)
 	}
 }
 
 func (e *checkout) assertNotKept(st *opened) {
 	e.t.Helper()
-	if _, err := st.Kept(); problem.Code(err) != api.NotFound {
+	if _, err := st.Plans.Kept(); problem.Code(err) != api.NotFound {
 		e.t.Errorf("the plan is still saved: %v", err)
 	}
 }
@@ -265,7 +266,7 @@ func (e *checkout) assertNotKept(st *opened) {
 func TestVoidElsewhere(t *testing.T) {
 	t.Parallel()
 	e := newCheckout(t, map[string]string{"s/main.tf": "", "s/x.judged.json": "mine"})
-	if _, err := e.openStack(settings.Plan, settings.Effective{Path: "s"}).Void("x"); err != nil || e.readFile("s/x.judged.json") != "mine" {
+	if _, err := e.openStack(settings.Plan, settings.Effective{Path: "s"}).Plans.Void("x"); err != nil || e.readFile("s/x.judged.json") != "mine" {
 		t.Errorf("got %v", err)
 	}
 }

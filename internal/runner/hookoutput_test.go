@@ -9,7 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/hooks"
 	"github.com/assize-iac/assize/internal/settings"
 )
 
@@ -22,10 +22,10 @@ func TestHookSetsVariablesAndAddsASection(t *testing.T) {
 	st.Record()
 	planned := `{"format_version": "1.2", "terraform_version": "1.9.0", "planned_values": {}, "resource_changes": [{"address": "a.b",
 		"change": {"actions": ["create"], "after": {"k": "planned-secret-9"}, "after_sensitive": {"k": true}}}]}`
-	if err := st.Hook(t.Context(), "pre-plan", runner.HookRun{}); err != nil {
+	if err := st.Hooks.Run(t.Context(), "pre-plan", hooks.Input{}); err != nil {
 		t.Fatal(err)
 	}
-	if err := st.Hook(t.Context(), "post-plan", runner.HookRun{PlanJSON: []byte(planned)}); err != nil {
+	if err := st.Hooks.Run(t.Context(), "post-plan", hooks.Input{PlanJSON: []byte(planned)}); err != nil {
 		t.Fatal(err)
 	}
 	if diff := cmp.Diff("─── From the pre-plan hook:\ngot (sensitive)\n[a=b c] (sensitive)\n─── From the post-plan hook:\na=b c (sensitive)\n", st.output.String()); diff != "" {
@@ -52,7 +52,7 @@ func TestInvalidHookOutput(t *testing.T) {
 	} {
 		e := newCheckout(t, map[string]string{"s/main.tf": ""})
 		e.writeHook("pre-plan", script)
-		err := e.openStack(settings.Plan, settings.Effective{Path: "s"}).Hook(t.Context(), "pre-plan", runner.HookRun{})
+		err := e.openStack(settings.Plan, settings.Effective{Path: "s"}).Hooks.Run(t.Context(), "pre-plan", hooks.Input{})
 		if err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "canary") {
 			t.Errorf("%s: got %v, want %q", script, err, want)
 		}

@@ -1,86 +1,57 @@
 package runner
 
 import (
-	"bytes"
 	"cmp"
 	"context"
-	"encoding/json"
 	"io"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 
-	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/plan"
-	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/initdir"
+	"github.com/assize-iac/assize/internal/runner/moves"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
-	"github.com/assize-iac/assize/internal/unitrun"
 )
 
-// readUpstream returns the current outputs of another stack. It runs none of Assize's hooks, which
-// could change the files of that stack's saved plan.
-func (s *Stack) readUpstream(ctx context.Context, key string, source settings.Effective) (_ map[string]plan.Output, err error) {
-	var text []byte
-	if s.Upstreams.StoredOutputs != nil {
-		text, err = s.Upstreams.StoredOutputs(key)
-	}
-	if text == nil && err == nil {
-		text, err = s.readWithTool(ctx, source)
-	}
+// readWithTool is the stack's [inputs.OutputReader].
+func (s *Stack) readWithTool(ctx context.Context, source settings.Effective) (outputs []byte, from stack.State, err error) {
+	private, err := s.Work.NewScratch()
 	if err != nil {
-		return nil, err
-	}
-
-	var stored map[string]unitrun.Output
-	decoder := json.NewDecoder(bytes.NewReader(text))
-	decoder.UseNumber()
-	if decoder.Decode(&stored) != nil { // its error may quote a secret
-		return nil, problem.New(api.Unavailable, "they are not JSON")
-	}
-	outputs := map[string]plan.Output{}
-	for name, o := range stored {
-		if o.Value != nil {
-			outputs[name] = plan.Output{After: o.Value, AfterSensitive: o.Sensitive}
-		}
-	}
-	return outputs, nil
-}
-
-func (s *Stack) readWithTool(ctx context.Context, source settings.Effective) ([]byte, error) {
-	private, err := s.newPrivate()
-	if err != nil {
-		return nil, err
+		return nil, from, err
 	}
 	defer private.Close()
+	up, err := s.openUpstream(ctx, source)
+	if err != nil {
+		return nil, from, err
+	}
+	defer up.Wrapper.Stop()
+	if err := up.AttachState(ctx, private.Path); err != nil {
+		return nil, from, err
+	}
+	from = up.Work.InitialisedState()
+	outputs, err = up.Session.ReadOutputs(ctx)
+	return outputs, from, err
+}
 
+// openMovePartner opens the other stack of a move.
+func (s *Stack) openMovePartner(ctx context.Context, key string) (*moves.Partner, error) {
+	source, err := s.Inputs.Upstreams.Settings(stack.Input{Reference: stack.Reference{Stack: key}})
+	if err != nil {
+		return nil, err
+	}
 	up, err := s.openUpstream(ctx, source)
 	if err != nil {
 		return nil, err
 	}
-	defer up.StopUnit()
-
-	if err := up.AttachState(ctx, private.Path); err != nil {
-		return nil, err
-	}
-	s.inputs.states[up.keyString()] = up.initialisedState()
-	return up.Session.ReadOutputs(ctx)
+	return &moves.Partner{Work: up.Work, AttachState: up.AttachState, Close: up.Wrapper.Stop}, nil
 }
 
 // openUpstream returns another stack with its own settings and the credentials of this one.
 func (s *Stack) openUpstream(ctx context.Context, source settings.Effective) (*Stack, error) {
-	own := s.environFor(s.mode)[len(s.process):]
-	shared := slices.DeleteFunc(slices.Clone(s.Session.Tool.Environ()), func(entry string) bool {
-		name, _, _ := strings.Cut(entry, "=")
-		mayLogIn := !strings.HasPrefix(name, "TF_") || settings.IsSecret(name) || name == "TF_HTTP_USERNAME"
-		isCredential := mayLogIn && slices.Contains(s.hookEnv, entry)
-		return slices.Contains(own, entry) && !isCredential
-	})
-	up, err := Open(Setup{Root: s.root, Settings: source, Mode: s.mode, Environ: slices.Concat(s.process, shared), Options: s.Session.Options, Digests: s.digests})
+	up, err := Open(Setup{Root: s.Work.Root, Settings: source, Mode: s.Work.Mode, Environ: s.Env.ForUpstream(), Options: s.Session.Options, Digests: s.Tool.Digests})
 	if err != nil {
 		return nil, err
 	}
@@ -93,11 +64,11 @@ func (s *Stack) openUpstream(ctx context.Context, source settings.Effective) (*S
 	session.Force = s.Session.Force
 	session.Kill = s.Session.Kill
 	session.Recorder = s.Session.Recorder
-	session.Options = up.withoutAbsentFiles(slices.Clone(session.Options.Without("-upgrade")))
+	session.Options = up.Work.WithoutAbsentFiles(slices.Clone(session.Options.Without("-upgrade")))
 	up.Remote = s.Remote
-	up.ownSecrets = s.Secrets().Texts()
-	if s.Upstreams.StoredOutputs == nil {
-		err = up.FindTool(ctx)
+	up.Secrets.Mask(s.Secrets.Given().Texts()...)
+	if s.Inputs.Upstreams.StoredOutputs == nil {
+		err = up.Tool.Find(ctx)
 	} else { // a sandbox has one tool
 		env := session.Tool.Env
 		session.Tool = s.Session.Tool
@@ -108,25 +79,25 @@ func (s *Stack) openUpstream(ctx context.Context, source settings.Effective) (*S
 		return nil, err
 	}
 
-	up.DropUndeclared()
-	up.maskSecrets()
-	return up, up.Compile(ctx)
+	up.Variables.DropUndeclared()
+	up.Secrets.Mask()
+	return up, up.Spec.Compile(ctx)
 }
 
 // AttachState lets the tool read the outputs. Unless the stack is a unit, it needs neither modules nor
 // providers, and writes only to the directory scratch, because the stack may be running.
 func (s *Stack) AttachState(ctx context.Context, scratch string) error {
-	if s.unit != nil {
+	if s.IsUnit() {
 		return s.openState(ctx)
 	}
 
-	flags, errFlags := s.backendFlags()
+	flags, errFlags := s.Init.BackendFlags()
 	workspace, errWorkspace := s.Session.Workspace()
-	if err := cmp.Or(errFlags, errWorkspace, s.checkImpliedWorkspace(), s.setVariables(nil)); err != nil {
+	if err := cmp.Or(errFlags, errWorkspace, s.Init.CheckImpliedWorkspace(), s.Variables.LoadUnchecked(nil)); err != nil {
 		return err
 	}
-	s.Session.Variables = s.withoutAbsentFiles(s.Session.Variables)
-	s.maskSecrets()
+	s.Session.Variables = s.Work.WithoutAbsentFiles(s.Session.Variables)
+	s.Secrets.Mask()
 
 	name, content, declared := rootmodule.StateConfiguration(s.Session.Dir, s.Session.Tool.Name)
 	reconfigures := len(flags) > 0 || s.Session.Options.Enabled("-reconfigure", false)
@@ -141,7 +112,7 @@ func (s *Stack) AttachState(ctx context.Context, scratch string) error {
 	}
 	s.Session.Tool.Env = append(s.Session.Tool.Env, stack.DataDirVariable+"="+data)
 	if workspace != stack.DefaultWorkspace {
-		s.Session.Tool.Env = append(s.Session.Tool.Env, workspaceVariable+"="+workspace)
+		s.Session.Tool.Env = append(s.Session.Tool.Env, stack.WorkspaceVariable+"="+workspace)
 	}
 
 	session := s.Session
@@ -153,8 +124,8 @@ func (s *Stack) AttachState(ctx context.Context, scratch string) error {
 		}
 	}
 	output, err := session.InitBackend(ctx, flags)
-	if err != nil && aboutWorkspace().Match(output) { // it is new, or a local one in the stack's own directory
-		session.Tool.Env = append(slices.Clone(session.Tool.Env), workspaceVariable+"=")
+	if err != nil && initdir.AboutWorkspace().Match(output) { // it is new, or a local one in the stack's own directory
+		session.Tool.Env = append(slices.Clone(session.Tool.Env), stack.WorkspaceVariable+"=")
 		output, err = session.InitBackend(ctx, flags)
 	}
 	if err != nil && content != nil { // the backend may name a file by a relative path
@@ -164,28 +135,4 @@ func (s *Stack) AttachState(ctx context.Context, scratch string) error {
 	}
 	s.Session.Print(output)
 	return err
-}
-
-// backendFlags returns the backend settings of every source, with absolute paths.
-func (s *Stack) backendFlags() (flags []string, _ error) {
-	given, errGiven := s.Session.Effective("init")
-	configured, errConfigured := s.initFlags()
-	for _, entry := range slices.Concat(given, configured).Values("-backend-config") {
-		if !strings.Contains(entry, "=") {
-			entry = s.resolvePath(entry)
-		}
-		flags = append(flags, "-backend-config="+entry)
-	}
-	return flags, cmp.Or(errGiven, errConfigured)
-}
-
-// initialisedState returns the state that the tool now uses, or the zero value if it cannot be named.
-func (s *Stack) initialisedState() stack.State {
-	kind, config, errBackend := s.recordedBackend()
-	workspace, errWorkspace := s.Session.Workspace()
-	dir, errDir := filepath.Rel(s.root, s.Session.Dir)
-	if cmp.Or(errBackend, errWorkspace, errDir) != nil {
-		return stack.State{}
-	}
-	return s.fromRoot(scan.StateOf(kind, config, workspace, filepath.ToSlash(dir), s.Session.Tool.Getenv))
 }

@@ -24,7 +24,7 @@ const logName = "log"
 // Log appends an entry to the stack's log and syncs it to disk. It sets the current time and
 // continues the log's hash chain.
 func (s *Stack) Log(e identity.Entry) error {
-	home, err := s.prepareHome()
+	home, err := s.Work.PrepareHome()
 	if err != nil {
 		return err
 	}
@@ -79,7 +79,7 @@ func lastEntry(f *os.File) (identity.Entry, int64, error) {
 
 // Entries verifies the stack's whole log and returns its entries.
 func (s *Stack) Entries() ([]identity.Entry, error) {
-	path := filepath.Join(s.homeDir(), logName)
+	path := filepath.Join(s.Work.Home(), logName)
 	data, err := disk.ReadRegular(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil

@@ -17,6 +17,7 @@ import (
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/report/review"
 	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/hooks"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/tofu/tofutest"
 )
@@ -33,7 +34,7 @@ func TestMasking(t *testing.T) {
 			}
 			checkTool := func(step string, st *stage) {
 				source.Check(t, "the report of "+step, fmt.Sprint(st.Report().Diagnostics))
-				source.Check(t, "the CI log of "+step, st.MaskLog(st.output.String()))
+				source.Check(t, "the CI log of "+step, st.Secrets.MaskLog(st.output.String()))
 				if source == secrettest.Environment {
 					source.Check(t, "the log of "+step, st.output.String())
 				}
@@ -64,7 +65,7 @@ func TestMasking(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				given := copies.ExceptClearText(st.Secrets())
+				given := copies.ExceptClearText(st.Secrets.Given())
 				source.Check(t, "the diff", fmt.Sprint(review.Items(copies.WithSecrets(given), nil, review.Options{Scrub: given.ForDiff()})))
 				source.Check(t, "the JSON", string(copies.WithSecrets(given).MaskedJSON(plan.Labels{})))
 			}
@@ -125,7 +126,7 @@ func runPrintingHook(t *testing.T, hook, text, state string, planJSON []byte) *s
 	st.writeFile("terraform.tfstate", state)
 	st.writeFile("text", text)
 	st.writeScript(".assize/hooks/"+hook+".sh", `tee "$ASSIZE_COMMENT" < text; exit 1`)
-	if err := st.Hook(t.Context(), hook, runner.HookRun{PlanJSON: planJSON}); err == nil {
+	if err := st.Hooks.Run(t.Context(), hook, hooks.Input{PlanJSON: planJSON}); err == nil {
 		t.Fatal("the hook succeeded")
 	}
 	return st

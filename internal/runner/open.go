@@ -1,23 +1,28 @@
 package runner
 
 import (
-	"cmp"
-	"crypto/sha256"
-	"encoding/json"
-	"fmt"
-	"maps"
-	"os"
-	"path/filepath"
-	"slices"
+	"context"
 	"time"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/runner/binding"
 	"github.com/assize-iac/assize/internal/runner/checkrun"
-	"github.com/assize-iac/assize/internal/runner/hashing"
+	"github.com/assize-iac/assize/internal/runner/hooks"
+	"github.com/assize-iac/assize/internal/runner/initdir"
+	"github.com/assize-iac/assize/internal/runner/inputs"
+	"github.com/assize-iac/assize/internal/runner/masking"
+	"github.com/assize-iac/assize/internal/runner/moves"
+	"github.com/assize-iac/assize/internal/runner/planflags"
+	"github.com/assize-iac/assize/internal/runner/planstore"
+	"github.com/assize-iac/assize/internal/runner/specdir"
+	"github.com/assize-iac/assize/internal/runner/toolchoice"
+	"github.com/assize-iac/assize/internal/runner/toolenv"
+	"github.com/assize-iac/assize/internal/runner/unit"
+	"github.com/assize-iac/assize/internal/runner/variables"
+	"github.com/assize-iac/assize/internal/runner/workdir"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
-	"github.com/assize-iac/assize/internal/statemove"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
@@ -39,101 +44,95 @@ type Setup struct {
 	HostProviders bool
 }
 
+// New returns a stack that uses the directory of a session as it is, without settings.
+func New(session tofu.Session) *Stack {
+	s := &Stack{Session: session}
+	s.Work = &workdir.Dir{Session: &s.Session}
+	s.addParts(nil, nil)
+	return s
+}
+
 // Open returns a configured stack. It writes nothing, and [Stack.ResolveTool] must be
 // called before the tool can run (docs/guides/configuration.md#running-the-tool).
 func Open(o Setup) (*Stack, error) {
 	e := o.Settings
-	s := &Stack{root: o.Root, settings: e, mode: o.Mode, digests: o.Digests, opened: time.Now()}
-	s.Session.Defaults = defaultOptions(e, o.Mode)
-	s.Session.Options = o.Options
-	environ, withheld := checkrun.WithholdSecrets(o.Environ, o.CheckSecrets)
-	s.process, s.ownSecrets = tofu.StripSecrets(environ)
-	s.ownSecrets = append(s.ownSecrets, withheld...)
-	s.Session.Dir = filepath.Join(o.Root, filepath.FromSlash(e.Path))
-	if info, err := os.Stat(s.Session.Dir); !s.detectUnit() && (err != nil || !info.IsDir()) {
-		return nil, problem.New(api.NotFound, "the stack %s has no directory %s", s.keyString(), s.Session.Dir)
-	}
-	if err := s.setUpWorkDir(); err != nil {
+	s := &Stack{Session: tofu.Session{Defaults: planflags.Defaults(e, o.Mode), Options: o.Options, Destroying: o.Destroy}}
+	s.Work = &workdir.Dir{Session: &s.Session, Root: o.Root, Settings: e, Mode: o.Mode, Private: o.Private}
+	if err := s.Work.Enter(); err != nil {
 		return nil, err
 	}
-	if !s.Specified() {
-		s.privateDir = o.Private
-	}
-	if _, twice := e.Env[workspaceVariable]; twice && e.Workspace != "" {
-		return nil, problem.New(api.Invalid, "%s: workspace is %q, and env sets %s as well", s.keyString(), e.Workspace, workspaceVariable).
+	if _, twice := e.Env[stack.WorkspaceVariable]; twice && e.Workspace != "" {
+		return nil, problem.New(api.Invalid, "%s: workspace is %q, and env sets %s as well", s.Work.Key(), e.Workspace, stack.WorkspaceVariable).
 			WithHint("set only one of them")
 	}
-	s.Session.Tool.Env = s.environFor(o.Mode)
-	s.Session.Destroying = o.Destroy
+
+	environ, withheld := checkrun.WithholdSecrets(o.Environ, o.CheckSecrets)
+	process, stripped := tofu.StripSecrets(environ)
+	s.addParts(process, append(stripped, withheld...))
+	s.Tool.Digests = o.Digests
+	s.Binder.Opened = time.Now()
+
+	s.Session.Tool.Env = s.Env.ForMode(o.Mode)
 	if o.HostProviders {
 		s.Session.Host = tofu.NewHosting(e.ProviderHost, s.Session.Tool)
 	}
 	return s, nil
 }
 
-// workspaceVariable is the tools' own variable, which overrides the selected workspace.
-const workspaceVariable = stack.WorkspaceVariable
-
-// keyString returns the stack's key.
-func (s *Stack) keyString() string {
-	return stack.Key{Path: cmp.Or(s.settings.Path, "."), Instance: s.settings.Instance}.String()
+// unitRoles is what the stack and its parts need from a [unit.Unit] or from [unit.None].
+type unitRoles interface {
+	Wrapper
+	UnitDetails
+	toolchoice.Unit
+	binding.Unit
+	initdir.Unit
 }
 
-// environFor returns the environment of the tool and of the hooks in a mode: the process's own, then
-// the settings' variables, and last the fixed values that override both
-// (docs/guides/configuration.md#environment-variables).
-func (s *Stack) environFor(mode settings.Mode) []string {
-	e := s.settings
-	env := slices.Clone(s.process)
-	configured := e.EnvFor(mode)
-	for _, name := range slices.Sorted(maps.Keys(configured)) {
-		env = append(env, name+"="+configured[name])
+// addParts creates the parts for s.Work and connects them. secrets are the values that were
+// removed from process, the environment.
+func (s *Stack) addParts(process, secrets []string) {
+	work := s.Work
+	work.Step = func(doing string) {
+		if s.Step != nil {
+			s.Step(doing)
+		}
 	}
-	env = append(env, s.hookEnv...)
-	if mode == settings.Apply {
-		env = append(env, s.applyVars...)
+	s.Env = toolenv.New(work, process)
+	s.Secrets = masking.New(work, secrets)
+	s.Hooks = hooks.New(work, s.Env, s.Secrets)
+	s.Variables = variables.New(work, s.Env, s.Secrets)
+	s.Inputs = inputs.New(work, s.Env, s.Secrets, s.readWithTool)
+
+	var roles unitRoles = unit.None{}
+	s.Passed = s.Inputs
+	if work.IsUnit() {
+		s.Unit = unit.New(work, s.Env, s.Secrets, s.Variables, &s.Remote)
+		work.UnitSource = s.Unit.LocalSource
+		roles = s.Unit
+		s.Passed = s.Unit
 	}
-	env = append(env, "ASSIZE_STACK="+s.keyString(), "ASSIZE_STACK_PATH="+cmp.Or(e.Path, "."), "ASSIZE_INSTANCE="+e.Instance)
-	target := s.configuredTarget(mode)
-	if e.Instance != "" && s.unit == nil { // the instances of a unit have their own working directories
-		env = append(env, stack.DataDirVariable+"="+s.resolvePath(target.DataDir))
-	}
-	if name := target.Enforced(); name != "" {
-		env = append(env, workspaceVariable+"="+name)
-	}
-	if s.unit != nil {
-		env = append(env, s.unit.env...)
-	}
-	return slices.Concat(env, s.inputs.environ(), s.restoredVars)
+	s.Wrapper = roles
+	s.UnitDetails = roles
+
+	s.Tool = toolchoice.New(work, s.Env, s.Secrets, roles, func() { s.Init.Forget() })
+	s.Spec = specdir.New(work, s.Tool)
+	s.Binder = binding.New(work, s.Env, binding.Sources{Variables: s.Variables, Passed: s.Passed, Spec: s.Spec, Unit: roles})
+	s.Init = initdir.New(work, s.Env, s.Binder, s.Spec, roles)
+	s.Moves = moves.New(work, s.planState, s.openMovePartner)
+	s.Plans = planstore.New(work)
 }
 
-// asPlanned returns the tool with the environment of the plan's mode. An apply compares those values,
-// because they are frozen in the plan file. The tool itself runs with the apply's environment, which
-// affects only ephemeral variables and providers (docs/concepts/warrant.md#bound-inputs).
-func (s *Stack) asPlanned(b api.Binding) tofu.Tool {
-	tool := s.Session.Tool
-	if s.process != nil {
-		tool.Env = s.environFor(settings.Mode(b.Mode))
+// ResolveTool finds the tool of the stack, and compiles a specification.
+func (s *Stack) ResolveTool(ctx context.Context) error {
+	if err := s.Tool.Find(ctx); err != nil {
+		return err
 	}
-	return tool
+	return s.Spec.Compile(ctx)
 }
 
-// settingsDigest returns the digest of the stack's assize.yaml settings for all modes. The tool,
-// its version and backend settings from the environment are bound separately.
-func (s *Stack) settingsDigest(salt string) (string, error) {
-	e := s.settings
-	text, err := json.Marshal(struct {
-		Path, Instance, Workspace string
-		BackendConfig, VarFiles   []string
-		Env                       map[string]settings.PerMode
-		Scope                     []string          `json:",omitempty"`
-		Inputs                    []stack.Input     `json:",omitempty"`
-		Moved                     []statemove.Entry `json:",omitempty"`
-	}{e.Path, e.Instance, e.Workspace, e.BackendConfig, e.VarFiles, e.Env, tofu.Options(e.ToolOptions).Of(tofu.Scope), e.Inputs, e.Moved})
-	if err != nil {
-		return "", problem.New(api.Internal, "cannot encode the settings: %w", err)
-	}
-	h := sha256.New()
-	fmt.Fprintf(h, "assize.settings/v1\n%q\n%s\n", salt, text)
-	return hashing.Format(h), nil
+// ResolvePlannedTool is [Stack.ResolveTool] for an apply. It prefers the tool and the
+// version that made the plan, unless a setting rules them out.
+func (s *Stack) ResolvePlannedTool(ctx context.Context, planned api.Tool) error {
+	s.Tool.Prefer(planned)
+	return s.ResolveTool(ctx)
 }

@@ -116,7 +116,7 @@ func (o *opened) applySaved(was api.Binding) []problem.Notice {
 	if err := o.RestoreVariables(was, saved.Variables()); err != nil {
 		o.t.Fatal(err)
 	}
-	now, err := o.HashInputs(api.Binding{Plan: saved.Digest, Mode: was.Mode, Salt: was.Salt, VarFiles: was.VarFiles, Values: was.Values, Flags: was.Flags, Address: was.Address})
+	now, err := o.Binder.HashInputs(api.Binding{Plan: saved.Digest, Mode: was.Mode, Salt: was.Salt, VarFiles: was.VarFiles, Values: was.Values, Flags: was.Flags, Address: was.Address})
 	if err != nil {
 		o.t.Fatal(err)
 	}
@@ -184,8 +184,8 @@ func TestInstancesOfOneDirectory(t *testing.T) {
 	stacks, bindings := make([]*opened, len(names)), make([]api.Binding, len(names))
 	for i, name := range names {
 		stacks[i] = e.openStack(settings.Plan, instanceSettings(name))
-		if want := ".assize/instances/" + name + "/plan.tfplan"; stacks[i].DefaultFile() != want {
-			t.Errorf("it is saved in %s, want %s", stacks[i].DefaultFile(), want)
+		if want := ".assize/instances/" + name + "/plan.tfplan"; stacks[i].Plans.DefaultFile() != want {
+			t.Errorf("it is saved in %s, want %s", stacks[i].Plans.DefaultFile(), want)
 		}
 	}
 	var wg sync.WaitGroup

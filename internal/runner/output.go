@@ -66,7 +66,7 @@ func (l *OutputLog) writeBytes(p []byte) {
 }
 
 func (l *OutputLog) createFile() error {
-	home, err := l.stack.prepareHome()
+	home, err := l.stack.Work.PrepareHome()
 	if err != nil {
 		return err
 	}
@@ -78,11 +78,11 @@ func (l *OutputLog) createFile() error {
 	for _, name := range old[:max(0, len(old)-keptLogs+1)] {
 		_ = os.Remove(filepath.Join(dir, name))
 	}
-	name := time.Now().UTC().Format("20060102T150405.000000Z-") + string(l.stack.mode) + ".log"
+	name := time.Now().UTC().Format("20060102T150405.000000Z-") + string(l.stack.Work.Mode) + ".log"
 	if l.file, err = os.OpenFile(filepath.Join(dir, name), os.O_CREATE|os.O_EXCL|os.O_WRONLY|os.O_APPEND, 0o600); err != nil {
 		return err
 	}
-	l.clean = l.stack.Secrets().ForLog().Writer(l.file)
+	l.clean = l.stack.Secrets.Given().ForLog().Writer(l.file)
 	return nil
 }
 
@@ -108,7 +108,7 @@ func (l *OutputLog) relaySettings() *tofu.Relay {
 	if l.err != nil {
 		return nil
 	}
-	return &tofu.Relay{Log: l.file, Secrets: l.stack.Secrets().Texts()}
+	return &tofu.Relay{Log: l.file, Secrets: l.stack.Secrets.Given().Texts()}
 }
 
 // Close appends the job's error, if any, and returns the path of the file, or "" if
@@ -129,7 +129,7 @@ func (l *OutputLog) Close(result error) (string, error) {
 
 // dropDecrypted empties the log of a stack that uses encryption, because the tool prints values of its state.
 func (l *OutputLog) dropDecrypted() error {
-	if !l.stack.EncryptsState() {
+	if !l.stack.Work.EncryptsState() {
 		return nil
 	}
 	return os.WriteFile(l.file.Name(), []byte("The output is not kept, because the stack uses encryption.\n"), 0o600)

@@ -3,7 +3,6 @@ package runner
 import (
 	"maps"
 	"slices"
-	"strings"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/diagnostic"
@@ -11,7 +10,6 @@ import (
 	"github.com/assize-iac/assize/internal/preview"
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/repo/usage"
-	"github.com/assize-iac/assize/internal/stack"
 )
 
 // An OutputUse says how the upstream outputs that a stack refers to will change.
@@ -31,9 +29,9 @@ func (s *Stack) ClassifyOutputUse(reading scan.Reading, pending preview.Pending)
 	if len(pending) == 0 || !slices.ContainsFunc(s.Report().Errors(), isOfPlan) {
 		return UsesAltered
 	}
-	sources, err := s.Sources()
-	if err == nil && s.unit != nil {
-		_, reading, err = s.UnitReads()
+	sources, err := s.Work.Sources()
+	if err == nil && s.IsUnit() {
+		_, reading, err = s.Unit.Reads()
 	}
 	if err != nil {
 		return UsesAltered
@@ -42,7 +40,7 @@ func (s *Stack) ClassifyOutputUse(reading scan.Reading, pending preview.Pending)
 	use := UsesUnchanged
 	index := usage.New(sources)
 	for key, upstream := range pending {
-		names, all := s.listPassedOutputs(key)
+		names, all := s.Passed.UsedNames(key)
 		for _, r := range reading.Reads {
 			if slices.Contains(slices.Collect(maps.Values(r.States)), upstream.State) {
 				read, readsAll := index.OutputsOfBlocks(r.Kind, r.Name)
@@ -63,22 +61,4 @@ func (s *Stack) ClassifyOutputUse(reading scan.Reading, pending preview.Pending)
 		}
 	}
 	return use
-}
-
-// listPassedOutputs returns the outputs of a stack that inputs or Terragrunt pass to this one, or all if any may be.
-func (s *Stack) listPassedOutputs(key string) (names []string, all bool) {
-	if s.unit != nil {
-		dir, _, _ := strings.Cut(key, ":")
-		return s.unit.scanned.UsedNames(dir)
-	}
-	for _, in := range s.settings.Inputs {
-		source, err := s.Upstreams.Settings(in)
-		if err != nil {
-			return nil, true
-		}
-		if (stack.Key{Path: source.Path, Instance: source.Instance}).String() == key {
-			names = append(names, in.Output)
-		}
-	}
-	return names, false
 }

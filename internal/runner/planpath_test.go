@@ -13,6 +13,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/planstore"
 	"github.com/assize-iac/assize/internal/tofu/tofutest"
 )
 
@@ -66,7 +67,7 @@ func TestPipeIsRefused(t *testing.T) {
 			if err := syscall.Mkfifo(pipe, 0o600); err != nil {
 				t.Fatal(err)
 			}
-			_, err := st.HashInputs(api.Binding{VarFiles: []string{"prod.tfvars"}})
+			_, err := st.Binder.HashInputs(api.Binding{VarFiles: []string{"prod.tfvars"}})
 			if err == nil || err.Error() != name+" cannot be read: not a regular file" {
 				t.Errorf("got %v", err)
 			}
@@ -158,7 +159,7 @@ func TestSweepFiles(t *testing.T) {
 	if err := syscall.Flock(int(live.Fd()), syscall.LOCK_EX); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := st.Void("x.plan"); err != nil {
+	if _, err := st.Plans.Void("x.plan"); err != nil {
 		t.Fatal(err)
 	}
 	st.planAndSave()
@@ -177,7 +178,7 @@ func TestSweepFiles(t *testing.T) {
 func TestInvalidPlanPaths(t *testing.T) {
 	t.Parallel()
 	for _, tc := range []struct{ file, want string }{
-		{file: "review.tfplan", want: ""}, {file: "./-x", want: ""}, {file: ".assize/other", want: ""}, {file: "", want: ""}, {file: runner.DefaultFile, want: ""},
+		{file: "review.tfplan", want: ""}, {file: "./-x", want: ""}, {file: ".assize/other", want: ""}, {file: "", want: ""}, {file: planstore.DefaultFile, want: ""},
 		{file: "-x", want: "--out -x looks like a flag"},
 		{file: ".assize/.gitignore", want: "--out .assize/.gitignore: a plan cannot have the name of a .gitignore file"},
 		{file: ".assize/plan.warrant.json", want: "--out .assize/plan.warrant.json: a plan cannot have the name of a .warrant.json file"},
@@ -187,7 +188,7 @@ func TestInvalidPlanPaths(t *testing.T) {
 		{file: "nowhere/x", want: "--out nowhere/x: there is no directory DIR/nowhere"},
 	} {
 		st := newStage(t, nil)
-		_, err := st.Void(tc.file)
+		_, err := st.Plans.Void(tc.file)
 		got := ""
 		if err != nil {
 			got = strings.ReplaceAll(err.Error(), st.dir, "DIR")

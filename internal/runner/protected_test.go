@@ -8,10 +8,11 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/tofu"
 )
 
 func TestProtectedResourceHint(t *testing.T) {
-	var s Stack
+	s := New(tofu.Session{})
 	s.Session.Recorder = &diagnostic.Recorder{Report: diagnostic.Report{Diagnostics: []api.Diagnostic{{Severity: api.SeverityError, Summary: "Instance cannot be destroyed"}}}}
 	for arg, want := range map[string]string{"-destroy": "state rm", "-replace=a.b": "do not request", "-refresh=false": "moved block"} {
 		if hint := problem.Hint(s.explainProtected(errors.New("failed"), []string{arg})); !strings.Contains(hint, want) {

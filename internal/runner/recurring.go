@@ -31,17 +31,17 @@ func (s *Stack) explainRefusal(err error, planned, now api.Binding, hooksRan boo
 		return err
 	}
 
-	if file := s.findRegeneratedFile(planned, now); file != "" && concerns("configuration") {
+	if file := s.UnitDetails.FindRegeneratedFile(planned, now); file != "" && concerns("configuration") {
 		return refused.WithAdvice("Terragrunt generates " + file + ", which must be the same for the plan and the apply: " +
 			"if it holds a login, pass that in the provider's or backend's environment variables instead")
 	}
 	if hooksRan && concerns("file", "configuration") {
-		if s.unit != nil && s.unit.scanned.HasHooks() {
+		if s.UnitDetails.HasHooks() {
 			return refused.WithAdvice(`if a before_hook rewrites the file, every plan is refused: make it write the same bytes each time, or remove "apply" from its commands`)
 		}
 		return refused.WithAdvice("if the pre-apply hook rewrites the file, every plan is refused: write it only in pre-plan, or write the same bytes each time")
 	}
-	if concerns("file") && s.HasHook("post-plan") {
+	if concerns("file") && s.Hooks.Has("post-plan") {
 		return refused.WithAdvice("if the post-plan hook rewrites the file, every plan is refused: write it in pre-plan instead")
 	}
 	if concerns("variables") {
@@ -57,25 +57,11 @@ func (s *Stack) explainRefusal(err error, planned, now api.Binding, hooksRan boo
 	return err
 }
 
-// findRegeneratedFile returns a file that Terragrunt has generated differently than for the plan, or "".
-func (s *Stack) findRegeneratedFile(planned, now api.Binding) string {
-	if s.unit == nil {
-		return ""
-	}
-	names, _ := s.unit.scanned.GeneratedNames()
-	for _, name := range names {
-		if planned.Files[name] != now.Files[name] {
-			return name
-		}
-	}
-	return ""
-}
-
 var shortLivedLogin = lazy.Regexp(`(?i)token|credentials|config_path|kubeconfig`)
 
 // listStoredLogins returns the sources of providers' logins whose values a plan file stores.
 func (s *Stack) listStoredLogins() (logins []rootmodule.ProviderSource) {
-	variables := s.Module().Variables
+	variables := s.Work.Module().Variables
 	for _, source := range rootmodule.ProviderSources(s.Session.Dir, s.Session.DataDir(), s.Session.Tool.Name) {
 		isLogin := shortLivedLogin().MatchString(source.Argument + " " + source.Path[len(source.Path)-1])
 		isEphemeral := source.Path[0] == "var" && variables[source.Path[1]].Ephemeral
@@ -128,7 +114,7 @@ func (s *Stack) adviseOnBackendLogin(rejection api.Diagnostic) string {
 	if s.usesOwnLogin || rejection.Address != "" {
 		return ""
 	}
-	kind, config, _ := s.recordedBackend()
+	kind, config, _ := s.Work.Backend()
 	for _, name := range slices.Sorted(maps.Keys(loginVariables[kind])) {
 		if config[name] != nil {
 			return fmt.Sprintf("the apply used the backend's %s from the saved plan, which may have expired: set %s instead, for the plan and the apply",
@@ -140,10 +126,10 @@ func (s *Stack) adviseOnBackendLogin(rejection api.Diagnostic) string {
 
 // adviseOnBackendVariable is for a changed input variable whose value is the backend's login.
 func (s *Stack) adviseOnBackendVariable(planned, now api.Binding) string {
-	kind, config, _ := s.recordedBackend()
-	module := s.Module()
-	for name, value := range module.Resolve(s.Session.Tool.Variables(), s.Session.Variables) {
-		text, _ := module.Text(name, value)
+	kind, config, _ := s.Work.Backend()
+	m := s.Work.Module()
+	for name, value := range m.Resolve(s.Session.Tool.Variables(), s.Session.Variables) {
+		text, _ := m.Text(name, value)
 		for setting, replacement := range loginVariables[kind] {
 			if config[setting] == text && planned.Values[name].Digest != now.Values[name].Digest {
 				return fmt.Sprintf("the backend logs in with the variable %s, which the plan stores: remove %s from its block, and set %s in each job", name, setting, replacement)

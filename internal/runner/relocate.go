@@ -15,6 +15,8 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/initdir"
+	"github.com/assize-iac/assize/internal/runner/planstore"
 	"github.com/assize-iac/assize/internal/runner/privatedir"
 	"github.com/assize-iac/assize/internal/spec"
 )
@@ -24,8 +26,8 @@ import (
 
 // Examples of the files in a private directory while its stack's tool runs, and at other times.
 var (
-	runningFiles = []string{".gitignore", logName, initMarker, "logs/plan.log", privatedir.ScratchPrefix + "1/" + planName}
-	savedFiles   = []string{planName, "plan.warrant.json", renderedName, "instances/a/plan.warrant.json", "instances/a/terraform/terraform.tfstate"}
+	runningFiles = []string{".gitignore", logName, initdir.MarkerName, "logs/plan.log", privatedir.ScratchPrefix + "1/" + planstore.PlanName}
+	savedFiles   = []string{planstore.PlanName, "plan.warrant.json", planstore.RenderedName, "instances/a/plan.warrant.json", "instances/a/terraform/terraform.tfstate"}
 )
 
 // HidePrivate relocates the private directories that the configuration would read: those
@@ -45,30 +47,23 @@ func (s *Stack) HidePrivate(others ...string) (warnings []string, err error) {
 			warnings = append(warnings, fmt.Sprintf("%s would read Assize's own files in %s; they are kept in %s from now on", in.Position, filepath.Join(dir, disk.PrivateName), privatedir.Of(dir)))
 		}
 	}
-	s.FollowPrivate()
+	s.Env.FollowPrivate()
 	return warnings, nil
-}
-
-// FollowPrivate updates an instance's data directory after its files were relocated.
-func (s *Stack) FollowPrivate() {
-	if s.process != nil && s.settings.Instance != "" {
-		s.Session.Tool.Env = s.environFor(s.mode)
-	}
 }
 
 // listedDirectories returns the directories that the configuration lists, as far as they are known
 // before it is planned.
 func (s *Stack) listedDirectories() []scan.FileInput {
-	if s.Specified() || s.unit != nil { // the tool works in another directory
+	if s.Specified() || s.IsUnit() { // the tool works in another directory
 		return nil
 	}
 	if s.Session.Variables == nil {
 		defer func() { s.Session.Variables = nil }()
-		_ = s.setVariables(nil) // the command itself reports an error
+		_ = s.Variables.LoadUnchecked(nil) // the command itself reports an error
 	}
-	m := s.Module()
+	m := s.Work.Module()
 	workspace, _ := s.Session.Workspace()
-	inputs, _, _ := s.scanInputs(workspace, m.WithDefaults(m.Resolve(s.Session.Tool.Variables(), s.Session.Variables)))
+	inputs, _, _ := s.Binder.ScanInputs(workspace, m.WithDefaults(m.Resolve(s.Session.Tool.Variables(), s.Session.Variables)))
 	return slices.DeleteFunc(inputs, func(in scan.FileInput) bool { return in.Pattern == "" || in.Guessed })
 }
 
@@ -102,7 +97,7 @@ func (s *Stack) exposesPrivateDir(in scan.FileInput, dir string) bool {
 		return false
 	}
 	names := runningFiles
-	if dir != disk.RealPath(s.Dir()) || s.settings.Instance != "" || disk.Exists(filepath.Join(private, "rollout.lock")) {
+	if dir != disk.RealPath(s.Dir()) || s.Work.Settings.Instance != "" || disk.Exists(filepath.Join(private, "rollout.lock")) {
 		names = slices.Concat(names, savedFiles)
 	}
 	return slices.ContainsFunc(names, func(name string) bool {

@@ -11,55 +11,37 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/runner/hashing"
+	"github.com/assize-iac/assize/internal/runner/planflags"
+	"github.com/assize-iac/assize/internal/runner/planstore"
 	"github.com/assize-iac/assize/internal/runner/privatedir"
 )
 
 // A remote run spreads the steps of [Stack.Plan] over sandboxes, and its server binds
 // the inputs. This file exposes those steps.
 
-// Compile writes the configuration of a specification, using the session's tool.
-func (s *Stack) Compile(ctx context.Context) error {
-	if !s.Specified() {
-		return nil
-	}
-	return s.generateConfiguration(ctx)
-}
-
 // Configure sets the variables of a plan and returns all its flags. base is as in
-// [Stack.SetVariables]. Unless the plan is speculative, options and variables that would
+// [variables.Set.Load]. Unless the plan is speculative, options and variables that would
 // keep it from being applied are refused now.
 func (s *Stack) Configure(ctx context.Context, given plan.Flags, speculative bool, base ...string) (plan.Flags, error) {
-	flags, err := s.PlanFlags(given)
-	setErr := s.SetVariables(base...)
+	flags, err := planflags.Resolve(s.Work, given)
+	setErr := s.Variables.Load(base...)
 	if err := cmp.Or(err, setErr); err != nil {
 		return flags, err
 	}
-	s.upgrade = slices.Contains(flags.Options, "-upgrade") && s.unit == nil
+	s.Init.SetUpgrade(slices.Contains(flags.Options, "-upgrade") && !s.IsUnit())
 	if speculative {
 		return flags, nil
 	}
-	_, errVariables := s.CheckApplyVariables()
-	_, errEncryption := s.encryptionEnviron(ctx)
-	return flags, cmp.Or(s.CheckApplyOptions(flags), errVariables, errEncryption)
+	_, errVariables := s.Variables.CheckApply()
+	_, errEncryption := s.Variables.EncryptionEnviron(ctx)
+	return flags, cmp.Or(planflags.CheckApplyOptions(s.Work, flags), errVariables, errEncryption)
 }
-
-// Init initialises the directory with the stack's backend settings and workspace.
-func (s *Stack) Init(ctx context.Context) error { return s.initialiseDirectory(ctx, false) }
 
 // PlanArguments returns the tool's arguments for the flags that [Stack.Configure] returned.
 func (s *Stack) PlanArguments(f plan.Flags) []string {
-	f.SkipRefresh = f.SkipRefresh || !s.needsRefresh(f, api.State{})
-	return Arguments(f)
+	f.SkipRefresh = f.SkipRefresh || !s.Spec.NeedsRefresh(f, api.State{})
+	return planflags.Arguments(f)
 }
-
-// HasHook reports whether [Stack.Hook] would do anything.
-func (s *Stack) HasHook(name string) bool {
-	script, err := s.hookScript(name)
-	return s.root != "" && (script != "" || err != nil)
-}
-
-// Backend returns the type and settings of the initialised backend.
-func (s *Stack) Backend() (kind string, config map[string]any, err error) { return s.recordedBackend() }
 
 // A RemotePlan is a saved plan for which a server grants the apply, once.
 type RemotePlan struct {
@@ -77,8 +59,8 @@ func (s *Stack) TakeRemote(ctx context.Context, p RemotePlan) (*Saved, error) {
 	if err != nil {
 		return nil, disk.WriteError(filepath.Dir(p.File), err)
 	}
-	v := &Saved{remote: &p, copy: p.File, flags: p.Flags, private: privatedir.HoldScratch(dir),
-		binding: api.Binding{Flags: Arguments(p.Flags), Mode: p.Mode}}
+	v := &Saved{remote: &p, flags: p.Flags, Taken: &planstore.Taken{File: p.File, Scratch: privatedir.HoldScratch(dir)},
+		binding: api.Binding{Flags: planflags.Arguments(p.Flags), Mode: p.Mode}}
 	if err = s.readRemote(ctx, v); err == nil {
 		v.Digest, err = hashing.File(p.File) // last, because reading outputs can run providers
 	}
@@ -91,15 +73,15 @@ func (s *Stack) TakeRemote(ctx context.Context, p RemotePlan) (*Saved, error) {
 
 func (s *Stack) readRemote(ctx context.Context, v *Saved) error {
 	reads, err := plan.StateReads(v.remote.Document)
-	if err != nil || (len(reads)+len(s.settings.Env) == 0 && s.unit == nil) {
+	if err != nil || (len(reads)+len(s.Work.Settings.Env) == 0 && !s.IsUnit()) {
 		return err
 	}
-	if v.binding.Outputs, err = s.hashOutputs(reads, v.binding.Salt); err != nil {
+	if v.binding.Outputs, err = s.Binder.HashOutputs(reads, v.binding.Salt); err != nil {
 		return err
 	}
 	p, err := s.decodePlan(v.remote.Document, v.remote.Flags)
 	if err == nil {
-		v.freezeVariables(p, s.Module())
+		v.freezeVariables(p, s.Work.Module())
 		_, err = s.VerifyUpstream(ctx, v, p)
 	}
 	return err

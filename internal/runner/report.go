@@ -9,15 +9,13 @@ import (
 	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/redact"
-	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/runner/applyresult"
-	"github.com/assize-iac/assize/internal/runner/disk"
 )
 
 // Record makes the stack collect the diagnostics of its commands for [Stack.Report].
 func (s *Stack) Record() {
 	s.Session.Recorder = &diagnostic.Recorder{
-		Secrets: func() *redact.Set { return s.Secrets().ForLog() },
+		Secrets: func() *redact.Set { return s.Secrets.Given().ForLog() },
 		Locate:  s.Locate,
 	}
 }
@@ -30,65 +28,12 @@ func (s *Stack) Report() diagnostic.Report {
 	}
 	r := s.Session.Recorder.Report.Merge(diagnostic.Report{Timings: s.Session.Stopwatch.Timings()}) // a copy
 	for i, d := range r.Diagnostics {
-		if position := s.positions[d.Address]; position.File != "" {
-			r.Diagnostics[i].File = diagnostic.Relative(s.root, s.Dir())(position.File)
+		if position := s.Spec.Positions()[d.Address]; position.File != "" {
+			r.Diagnostics[i].File = diagnostic.Relative(s.Work.Root, s.Dir())(position.File)
 			r.Diagnostics[i].Line = position.Line
 		}
 	}
 	return r.Limit(diagnostic.RunBytes)
-}
-
-// RedactWithoutPlan masks the report of a plan that has Failed: a provider's error
-// can quote any sensitive value. show returns the JSON of the plan file, if the tool left one.
-func (s *Stack) RedactWithoutPlan(ctx context.Context, file string, show func(context.Context) ([]byte, error)) {
-	r := s.Session.Recorder
-	if r == nil || len(r.Report.Diagnostics)+len(r.Report.Sections) == 0 {
-		return
-	}
-	s.redactPartialPlan(ctx, file, show)
-	secrets := s.SensitiveVariables()
-	if ctx.Err() == nil {
-		secrets = secrets.With(s.stateSecrets(ctx))
-	}
-	s.found = s.found.With(secrets)
-	s.redactReport()
-	if secrets.Incomplete {
-		r.Report = r.Report.WithoutValues()
-	}
-}
-
-// redactPartialPlan notes the secrets that a failed plan had read, and withholds the messages
-// about arguments whose secrets it does not record.
-func (s *Stack) redactPartialPlan(ctx context.Context, file string, show func(context.Context) ([]byte, error)) {
-	r := s.Session.Recorder
-	if len(r.Report.Errors()) == 0 {
-		return
-	}
-	unread := disk.Exists(file) // a plan that fails before it reads anything leaves none
-	if unread {
-		document, _ := show(ctx)
-		if secrets, err := plan.ReadSecrets(document, s.SensitiveReads); err == nil {
-			s.found = s.found.With(secrets)
-			unread = false
-		}
-	}
-	tracer := rootmodule.NewSecretTracer(s.Session.Dir, s.Session.DataDir(), s.Session.Tool.Name, unread)
-	for i, d := range r.Report.Diagnostics {
-		isFile := func(path string) bool { return r.Locate != nil && r.Locate(path) == d.File }
-		if d.File != "" && !r.IsFromProvider(d) && tracer.HasSecretExpression(isFile, d.Line) {
-			r.Report.Diagnostics[i] = diagnostic.WithoutQuotedValues(d)
-		}
-	}
-	aboutSecret := func(d api.Diagnostic) bool { return r.IsFromProvider(d) && tracer.HasSecretArgument(d.Address, d.Line) }
-	if !slices.ContainsFunc(r.Report.Diagnostics, aboutSecret) {
-		return
-	}
-	for i, d := range r.Report.Diagnostics {
-		// Some providers repeat their error without a position.
-		if aboutSecret(d) || (d.Severity == api.SeverityError && d.Address+d.File+d.Snippet == "") {
-			r.Report.Diagnostics[i] = diagnostic.WithoutMessage(d)
-		}
-	}
 }
 
 // RecordPlanScope warns of the options that leave changes out of a plan. They can come from a
@@ -127,18 +72,18 @@ func (s *Stack) RecordApply(ctx context.Context, v *Saved, p *plan.Plan, applyEr
 	if r == nil || !v.started || v.detached {
 		return
 	}
-	p = p.WithSensitiveReads(s.SensitiveReads)
+	p = p.WithSensitiveReads(s.Secrets.SensitiveReads)
 	result := applyresult.Facts{Plan: p, Progress: &r.Progress, Failed: applyErr != nil, Blamed: map[string]bool{}}
 	for _, d := range r.Report.Errors() {
 		result.Blamed[d.Address] = true
 	}
-	needsState := result.Failed || result.NeedsOutputs() || s.HasHook("post-apply")
+	needsState := result.Failed || result.NeedsOutputs() || s.Hooks.Has("post-apply")
 	if needsState && mayReadState && !v.stateRead {
 		_, _ = s.stateAfterApply(ctx, v) // on failure, the result reports it as unknown
 	}
 	result.State = v.state
-	s.found = p.Secrets().With(v.state.Secrets().Distinctive())
-	s.redactReport()
+	s.Secrets.NoteApply(p, v.state)
+	s.Secrets.RedactReport()
 	if result.Failed && len(p.Invocations) > 0 {
 		r.Report.Diagnostics = append(r.Report.Diagnostics, api.Diagnostic{Severity: api.SeverityWarning, Step: diagnostic.StepApply,
 			Summary: "Some of the plan's actions may not have run",
@@ -149,5 +94,18 @@ func (s *Stack) RecordApply(ctx context.Context, v *Saved, p *plan.Plan, applyEr
 	r.Report = r.Report.Redact(r.Secrets().Text).Limit(diagnostic.RunBytes)
 }
 
-// Untouched reports whether the tool never started the apply, or [Stack.RecordApply] found that it changed nothing.
-func (v *Saved) Untouched() bool { return !v.started || v.untouched }
+// Locate converts a path in the tool's output to one from the root. A file in a unit's working
+// directory gets the path of its original, if it has one in the repository.
+func (s *Stack) Locate(file string) string {
+	located := diagnostic.Relative(s.Work.Root, s.Session.Dir)(file)
+	if !s.Work.InTerragruntDir() {
+		return located
+	}
+	return s.Unit.FindOriginal(located)
+}
+
+// LockWasHeld reports whether the tool ended on the state's lock before any change.
+func (s *Stack) LockWasHeld() bool {
+	r := s.Session.Recorder
+	return r != nil && r.Progress.Empty() && slices.ContainsFunc(r.Report.Errors(), diagnostic.IsLockConflict)
+}

@@ -17,6 +17,8 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/planflags"
+	"github.com/assize-iac/assize/internal/runner/planstore"
 	"github.com/assize-iac/assize/internal/tofu"
 	"github.com/assize-iac/assize/internal/tofu/tofutest"
 )
@@ -48,10 +50,10 @@ func newStage(t *testing.T, faults map[string]tofutest.Fault) *stage {
 		t.Fatal(err)
 	}
 	st := &stage{t: t, fake: tofutest.New(t, tofutest.Script{Plan: string(raw), Faults: faults}), output: &bytes.Buffer{}, dir: t.TempDir()}
-	st.Stack = &runner.Stack{Session: tofu.Session{
+	st.Stack = runner.New(tofu.Session{
 		Tool: tofu.Tool{Name: "tofu", Path: st.fake.Path, Env: st.fake.Env},
 		Dir:  st.dir, Out: st.output, Err: st.output,
-	}}
+	})
 	st.writeFile("main.tf", "resource {}\n")
 	return st
 }
@@ -117,7 +119,7 @@ func TestPlan(t *testing.T) {
 	if diff := cmp.Diff([]string{"-destroy", "-refresh-only", `-target=a.b["x=y"]`, "-replace=c.d"}, b.Flags); diff != "" {
 		t.Errorf("variables must not be among the flags: %s", diff)
 	}
-	back, err := runner.FlagsOf(b)
+	back, err := planflags.Of(b)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -199,7 +201,7 @@ func TestPrivateFollowsNoLink(t *testing.T) {
 	if _, err := st.Plan(context.Background(), runner.Options{}); problem.Code(err) != api.Conflict {
 		t.Errorf("a link for a directory: %v", err)
 	}
-	if _, err := st.Void(""); problem.Code(err) != api.Conflict {
+	if _, err := st.Plans.Void(""); problem.Code(err) != api.Conflict {
 		t.Errorf("a link for a directory: %v", err)
 	}
 	if err := os.Remove(filepath.Join(st.dir, ".assize")); err != nil {
@@ -306,18 +308,18 @@ func TestSweep(t *testing.T) {
 func TestVoid(t *testing.T) {
 	t.Parallel()
 	st := newStage(t, nil)
-	if voided, err := st.Void(""); voided || err != nil {
+	if voided, err := st.Plans.Void(""); voided || err != nil {
 		t.Errorf("nothing to void: %t, %v", voided, err)
 	}
 	st.planAndSave()
-	if voided, err := st.Void(runner.DefaultFile); !voided || err != nil {
+	if voided, err := st.Plans.Void(planstore.DefaultFile); !voided || err != nil {
 		t.Errorf("got %t, %v", voided, err)
 	}
 	if diff := cmp.Diff([]string{".gitignore"}, st.privateFiles()); diff != "" {
 		t.Error(diff)
 	}
 	st.writeFile("notes.txt", "somebody else's")
-	if _, err := st.Void("notes.txt"); problem.Code(err) != api.Conflict {
+	if _, err := st.Plans.Void("notes.txt"); problem.Code(err) != api.Conflict {
 		t.Errorf("--out notes.txt: %v", err)
 	}
 	if _, err := os.Stat(filepath.Join(st.dir, "notes.txt")); err != nil {

@@ -25,7 +25,7 @@ data "terraform_remote_state" "up" {
 resource "terraform_data" "a" { input = tonumber(data.terraform_remote_state.up.outputs.master) }
 `})
 	st := e.openStack(settings.Plan, settings.Effective{Path: "s"})
-	st.SensitiveReads = func() []string { return []string{"master"} }
+	st.Secrets.SensitiveReads = func() []string { return []string{"master"} }
 	st.Record()
 	if _, err := st.Plan(t.Context(), runner.Options{}); err == nil {
 		t.Fatal("the plan succeeded")

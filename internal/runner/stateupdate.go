@@ -3,18 +3,17 @@ package runner
 import (
 	"context"
 
-	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/statemove"
 )
 
 // StateUpdate says why a saved plan without changes must be applied all the same, or
 // returns "" (docs/guides/runs.md#plans-that-only-update-the-state).
 func (s *Stack) StateUpdate(ctx context.Context, saved []byte) (string, error) {
-	if statemove.NeedsApply(s.PlannedMoves(), s.keyString()) { // the review describes them itself
+	if statemove.NeedsApply(s.Moves.Planned(), s.Work.Key()) { // the review describes them itself
 		return "", nil
 	}
 	// The tool does not reveal which method decrypted the state.
-	if s.HasStateFallback() {
+	if s.Work.HasStateFallback() {
 		return "The plan changes no resources, but the state's encryption has a fallback method. " +
 			"Apply the plan to encrypt the state with the primary method, and only then remove the fallback.", nil
 	}
@@ -23,15 +22,4 @@ func (s *Stack) StateUpdate(ctx context.Context, saved []byte) (string, error) {
 	}
 	return "The plan changes no resources, but applying it updates their metadata in the state, " +
 		"such as their provider configuration, dependencies, create_before_destroy or schema version, or drops those that no longer exist. Later plans rely on that.", nil
-}
-
-// HasStateFallback reports whether the state may still be encrypted with a former method.
-func (s *Stack) HasStateFallback() bool {
-	tool := s.Session.Tool
-	return tool.Name == "tofu" && (s.Module().StateFallback || rootmodule.HasStateFallback(tool.Getenv(rootmodule.EncryptionVariable)))
-}
-
-// EncryptsPlans reports whether the stack's encryption settings have a plan block.
-func (s *Stack) EncryptsPlans() bool {
-	return s.Module().PlanEncrypted || rootmodule.EncryptsPlans(s.Session.Tool.Getenv(rootmodule.EncryptionVariable))
 }

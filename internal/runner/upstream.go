@@ -19,37 +19,11 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo/scan"
-	"github.com/assize-iac/assize/internal/repo/usage"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner/disk"
-	"github.com/assize-iac/assize/internal/runner/hashing"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/tofu"
 )
-
-// hashOutputs returns a salted digest of each upstream output that the configuration
-// refers to. Outputs that are unknown in a preview are left out.
-func (s *Stack) hashOutputs(reads []plan.StateRead, salt string) (map[string]string, error) {
-	if len(reads) == 0 {
-		return s.passedOutputs(salt), nil
-	}
-	sources, err := s.Sources()
-	if err != nil {
-		return nil, err
-	}
-	index := usage.New(sources)
-	digests := map[string]string{}
-	maps.Copy(digests, s.passedOutputs(salt))
-	for _, r := range reads {
-		used := usedOutputs(index, r)
-		for name, value := range r.Outputs {
-			if used(name) {
-				digests[r.Address+".outputs."+name] = hashing.Values(salt, value)
-			}
-		}
-	}
-	return digests, nil
-}
 
 // VerifyUpstream reads the upstream states that p read, and returns the current digests
 // of the outputs that it uses. If they differ, the error is a [run.RefusedError].
@@ -58,13 +32,13 @@ func (s *Stack) VerifyUpstream(ctx context.Context, v *Saved, p *plan.Plan) (map
 	reads, err := plan.StateReads(p.Raw)
 	reads = slices.DeleteFunc(reads, func(r plan.StateRead) bool { return r.Outputs == nil })
 	if err != nil || len(reads) == 0 {
-		return s.passedOutputs(planned.Salt), err
+		return s.Passed.Digests(planned.Salt), err
 	}
-	s.reportStep("reading upstream outputs")
+	s.Work.ReportStep("reading upstream outputs")
 	var digests map[string]string
 	current, err := s.readDirectly(ctx, v, reads)
 	if err == nil {
-		digests, err = s.hashOutputs(current, planned.Salt)
+		digests, err = s.Binder.HashOutputs(current, planned.Salt)
 	}
 	// With flags such as -target, a plan may hold old values that it did not read.
 	if err != nil || (len(narrowingFlags(planned)) > 0 && !maps.Equal(digests, planned.Outputs)) {
@@ -72,7 +46,7 @@ func (s *Stack) VerifyUpstream(ctx context.Context, v *Saved, p *plan.Plan) (map
 			current = slices.DeleteFunc(current, func(c plan.StateRead) bool {
 				return !slices.ContainsFunc(reads, func(r plan.StateRead) bool { return r.Address == c.Address })
 			})
-			digests, err = s.hashOutputs(current, planned.Salt)
+			digests, err = s.Binder.HashOutputs(current, planned.Salt)
 		}
 	}
 	if err == nil || ctx.Err() != nil {
@@ -117,16 +91,16 @@ func (s *Stack) readDirectly(ctx context.Context, v *Saved, reads []plan.StateRe
 	})
 	session := s.Session
 	session.Variables = nil
-	session.Dir = filepath.Join(v.private.Path, "upstream")
+	session.Dir = filepath.Join(v.Scratch.Path, "upstream")
 	session.Err = io.Discard
-	session.Tool.Env = slices.Concat(session.Tool.Environ(), []string{"TF_DATA_DIR=", workspaceVariable + "="})
+	session.Tool.Env = slices.Concat(session.Tool.Environ(), []string{"TF_DATA_DIR=", stack.WorkspaceVariable + "="})
 	if err != nil {
 		return nil, err
 	}
 	if err := os.MkdirAll(session.Dir, 0o700); err != nil {
 		return nil, err
 	}
-	if err := os.WriteFile(filepath.Join(session.Dir, configName), config, 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(session.Dir, "main.tf.json"), config, 0o600); err != nil {
 		return nil, err
 	}
 	found, err := planReads(ctx, session, v, nil)
@@ -151,7 +125,7 @@ func (s *Stack) absoluteConfig(r plan.StateRead) map[string]any {
 	if r.Backend == "local" {
 		for key, fallback := range map[string]string{"path": "terraform.tfstate", "workspace_dir": "terraform.tfstate.d"} {
 			value, _ := config[key].(string)
-			config[key] = s.resolvePath(cmp.Or(value, fallback))
+			config[key] = s.Work.ResolvePath(cmp.Or(value, fallback))
 		}
 	}
 	return config
@@ -160,11 +134,11 @@ func (s *Stack) absoluteConfig(r plan.StateRead) map[string]any {
 // readByPlanning reads the states with a throwaway plan of the stack itself.
 func (s *Stack) readByPlanning(ctx context.Context, v *Saved, p *plan.Plan) ([]plan.StateRead, error) {
 	args := narrowingFlags(v.binding)
-	if len(args) == 0 || !s.needsRefresh(p.Flags, v.binding.State) {
+	if len(args) == 0 || !s.Spec.NeedsRefresh(p.Flags, v.binding.State) {
 		args = append(args, "-refresh=false")
 	}
 	if len(p.Variables) > 0 {
-		file := filepath.Join(v.private.Path, "planned.tfvars.json")
+		file := filepath.Join(v.Scratch.Path, "planned.tfvars.json")
 		values, err := json.Marshal(p.Variables)
 		if err != nil {
 			return nil, disk.WriteError(file, err)
@@ -178,7 +152,7 @@ func (s *Stack) readByPlanning(ctx context.Context, v *Saved, p *plan.Plan) ([]p
 }
 
 func planReads(ctx context.Context, session tofu.Session, v *Saved, args []string) ([]plan.StateRead, error) {
-	file := filepath.Join(v.private.Path, "upstream.tfplan")
+	file := filepath.Join(v.Scratch.Path, "upstream.tfplan")
 	session.Out = io.Discard
 	if _, err := session.Plan(ctx, file, append(args, "-lock=false")); err != nil {
 		return nil, err
@@ -193,13 +167,13 @@ func planReads(ctx context.Context, session tofu.Session, v *Saved, args []strin
 // ObservedStates returns the state that the stack really uses and those that a plan
 // really read, for comparison with the graph.
 func (s *Stack) ObservedStates(p *Planned) (o stack.Observed) {
-	dir, _ := filepath.Rel(s.root, s.Session.Dir) // both are absolute
+	dir, _ := filepath.Rel(s.Work.Root, s.Session.Dir) // both are absolute
 	dir = filepath.ToSlash(dir)
-	o.State = s.initialisedState()
+	o.State = s.Work.InitialisedState()
 	o.Incomplete = len(narrowingFlags(p.Binding)) > 0
-	for _, r := range p.reads {
+	for _, r := range p.Reads {
 		if state := scan.StateOf(r.Backend, r.Config, r.Workspace, dir, s.Session.Tool.Getenv).Address(); state != (stack.State{}) && r.Backend != "" {
-			o.Reads = append(o.Reads, s.fromRoot(state))
+			o.Reads = append(o.Reads, s.Work.StateFromRoot(state))
 		} else {
 			o.Incomplete = true
 		}

@@ -15,7 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
-// PrepareCommand readies the stack for a user's command. The caller must call [Stack.StopUnit].
+// PrepareCommand readies the stack for a user's command. The caller must call [unit.Unit.Stop].
 func (s *Stack) PrepareCommand(ctx context.Context, c tofu.CommandLine, initialise bool) error {
 	if err := s.PrePlan(ctx, ""); err != nil { // the hook may supply credentials or the backend
 		return err
@@ -27,7 +27,7 @@ func (s *Stack) PrepareCommand(ctx context.Context, c tofu.CommandLine, initiali
 		return err
 	}
 	if named, own := c.ToolName(), s.Session.Tool.Name; named != "" && named != own {
-		return problem.New(api.Invalid, "%s uses %s, not %s", s.keyString(), own, named).WithHint("leave out the program's name, as in: -- %s", c.Subcommand)
+		return problem.New(api.Invalid, "%s uses %s, not %s", s.Work.Key(), own, named).WithHint("leave out the program's name, as in: -- %s", c.Subcommand)
 	}
 	return nil
 }
@@ -37,9 +37,9 @@ func (s *Stack) PrepareCommand(ctx context.Context, c tofu.CommandLine, initiali
 func (s *Stack) readCommandInputs(ctx context.Context, c tofu.CommandLine) error {
 	switch c.Subcommand {
 	case "console", "import", "plan":
-		return s.ReadInputs(ctx, nil, nil)
+		return s.Inputs.Read(ctx, nil, nil)
 	case "test", "":
-		if err := s.ReadInputs(ctx, nil, nil); err != nil {
+		if err := s.Inputs.Read(ctx, nil, nil); err != nil {
 			s.Session.Print([]byte("assize: warning: the command runs without inputs: " + err.Error() + "\n"))
 		}
 	}
@@ -56,24 +56,24 @@ func (s *Stack) enterForCommand(ctx context.Context, c tofu.CommandLine, initial
 	} else if c.Subcommand == "validate" { // a unit may allow mocks only for validate
 		unitCommand = []string{"validate"}
 	}
-	if err := s.StartUnit(ctx, unitCommand); err != nil {
+	if err := s.Wrapper.Start(ctx, unitCommand); err != nil {
 		return err
 	}
-	if err := s.SetVariables(); err != nil {
+	if err := s.Variables.Load(); err != nil {
 		return err
 	}
-	s.maskSecrets()
+	s.Secrets.Mask()
 	if !initialise {
-		return s.lendLock(s.Session.Dir)
+		return s.Spec.LendLock(s.Session.Dir)
 	}
 
 	if _, err := s.initialiseForPlan(ctx); err != nil {
 		return err
 	}
-	if err := s.ContinueUnit(); err != nil {
+	if err := s.Wrapper.Continue(); err != nil {
 		return err
 	}
-	if err := s.SetVariables(); err != nil || s.tool.choice.Reason != "" {
+	if err := s.Variables.Load(); err != nil || s.Tool.Choice().Reason != "" {
 		return err
 	}
 
@@ -82,7 +82,7 @@ func (s *Stack) enterForCommand(ctx context.Context, c tofu.CommandLine, initial
 	if err != nil {
 		return err
 	}
-	if changed, err := s.followState(ctx, snapshot); !changed || err != nil {
+	if changed, err := s.Tool.FollowState(ctx, snapshot); !changed || err != nil {
 		return err
 	}
 	return s.enterForCommand(ctx, c, initialise)
@@ -98,7 +98,7 @@ func (s *Stack) RunCommand(ctx context.Context, c tofu.CommandLine, run func(*ex
 		return err
 	}
 
-	private, err := s.newPrivate()
+	private, err := s.Work.NewScratch()
 	if err != nil {
 		return err
 	}
@@ -115,7 +115,7 @@ func (s *Stack) RunCommand(ctx context.Context, c tofu.CommandLine, run func(*ex
 	cmd.Env = append(env, search, "PWD="+s.Session.Dir)
 
 	// A unit or specification keeps its lock file outside the tool's directory.
-	lockFile := s.resolvePath(disk.LockFileName)
+	lockFile := s.Work.ResolvePath(disk.LockFileName)
 	before, _ := hashing.File(lockFile) // "" if it is absent
 	err = run(cmd)
 	if after, _ := hashing.File(lockFile); err == nil && after != before && s.Dir() != s.Session.Dir {
@@ -128,7 +128,7 @@ func (s *Stack) RunCommand(ctx context.Context, c tofu.CommandLine, run func(*ex
 func (s *Stack) userEnviron(ctx context.Context, c tofu.CommandLine) (env []string, err error) {
 	var flags tofu.Options
 	if c.Subcommand == "init" {
-		if flags, err = s.initFlags(); err != nil {
+		if flags, err = s.Init.Flags(); err != nil {
 			return nil, err
 		}
 	}
@@ -139,9 +139,9 @@ func (s *Stack) userEnviron(ctx context.Context, c tofu.CommandLine) (env []stri
 		return nil, err
 	}
 
-	data := s.relativePath(s.Session.DataDir())
+	data := s.Work.RelativePath(s.Session.DataDir())
 	if !filepath.IsLocal(data) && c.Subcommand == "" {
-		return nil, problem.New(api.Conflict, "the data directory of %s is outside it, so a script could use its state in any directory", s.keyString()).
+		return nil, problem.New(api.Conflict, "the data directory of %s is outside it, so a script could use its state in any directory", s.Work.Key()).
 			WithHint("run the script directly, with assize exec for each command of the tool")
 	}
 	if s.Session.Tool.Getenv(stack.DataDirVariable) != "" && filepath.IsLocal(data) {
@@ -158,7 +158,7 @@ func (s *Stack) checkGeneratedFile(c tofu.CommandLine) error {
 			file = c.Args[i+1]
 		}
 		if name == "generate-config-out" && s.Dir() != s.Session.Dir && !filepath.IsAbs(file) {
-			return problem.New(api.Invalid, "%s would be written to a working copy of %s", file, s.keyString()).WithHint("give -generate-config-out an absolute path")
+			return problem.New(api.Invalid, "%s would be written to a working copy of %s", file, s.Work.Key()).WithHint("give -generate-config-out an absolute path")
 		}
 	}
 	return nil

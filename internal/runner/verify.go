@@ -10,8 +10,10 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner/hashing"
+	"github.com/assize-iac/assize/internal/runner/hooks"
 )
 
 // Verify initialises the directory and returns its current inputs, or a
@@ -22,12 +24,11 @@ func (s *Stack) Verify(ctx context.Context, planned api.Binding, planDigest stri
 	query.Plan = planDigest
 	query.Document = ""
 	query.Provenance = from
-	s.verifying = planned
-	defer func() { s.verifying = api.Binding{} }()
+
 	if err := s.runHooksFirst(ctx, planned, query); err != nil {
 		return api.Binding{}, err
 	}
-	now, err := s.HashInputs(query)
+	now, err := s.Binder.HashInputs(query)
 	if err != nil {
 		return now, err
 	}
@@ -35,8 +36,8 @@ func (s *Stack) Verify(ctx context.Context, planned api.Binding, planDigest stri
 	if gate.Unsafe(early) {
 		return now, run.Refuse(early)
 	}
-	if err = s.Prepare(ctx); err == nil {
-		err = s.verifyAddress(planned) // reading a state at another address may create one
+	if err = s.prepareFor(ctx, planned); err == nil {
+		err = s.Binder.VerifyAddress(planned) // reading a state at another address may create one
 	}
 	if refused, ok := errors.AsType[*run.RefusedError](err); ok {
 		return now, run.Refuse(append(early, refused.Refusals...))
@@ -48,7 +49,7 @@ func (s *Stack) Verify(ctx context.Context, planned api.Binding, planDigest stri
 			if !s.hasApplyHooks() { // a hook may still log in
 				refusals = append(refusals, gate.CompareTargets(planned.Targets, observed.Targets)...)
 			}
-			return observed, s.explainRefusal(run.Refuse(refusals), planned, observed, s.unit != nil && s.unit.atCommand)
+			return observed, s.explainRefusal(run.Refuse(refusals), planned, observed, s.UnitDetails.AtCommand())
 		}
 	}
 	// A changed input is the more useful explanation of a failed init.
@@ -56,12 +57,12 @@ func (s *Stack) Verify(ctx context.Context, planned api.Binding, planDigest stri
 	if len(early) > 0 && ctx.Err() == nil {
 		return now, run.Refuse(early)
 	}
-	return now, s.explainEncrypted(err)
+	return now, s.Variables.ExplainEncrypted(err)
 }
 
 // hasApplyHooks reports whether a hook may run between the verification of a plan and its apply.
 func (s *Stack) hasApplyHooks() bool {
-	return s.HasHook("pre-apply") || (s.unit != nil && s.unit.scanned.HasHooks())
+	return s.Hooks.Has("pre-apply") || s.UnitDetails.HasHooks()
 }
 
 // VerifyFiles is the part of [Stack.Verify] that needs no variables and runs no hook.
@@ -69,14 +70,14 @@ func (s *Stack) VerifyFiles(ctx context.Context, planned api.Binding) (err error
 	if err := s.ResolvePlannedTool(ctx, planned.Tool); err != nil {
 		return err
 	}
-	if s.unit != nil {
+	if s.IsUnit() {
 		return s.verifyUnitFiles(ctx, planned)
 	}
 	now := planned
-	if now.Settings, err = s.settingsDigest(planned.Salt); err != nil {
+	if now.Settings, err = s.Binder.SettingsDigest(planned.Salt); err != nil {
 		return err
 	}
-	digest, files, err := s.hashConfiguration(planned)
+	digest, files, err := s.Binder.HashConfiguration(planned)
 	if err != nil {
 		return err
 	}
@@ -101,7 +102,7 @@ func hasEditedFile(was, now map[string]string) bool {
 // Recheck compares the inputs again without running the tool. The tool's version and
 // the state are taken from observed.
 func (s *Stack) Recheck(planned, observed api.Binding) error {
-	now, err := s.HashInputs(planned)
+	now, err := s.Binder.HashInputs(planned)
 	if err != nil {
 		return err
 	}
@@ -116,33 +117,33 @@ func (s *Stack) PreApply(ctx context.Context, v *Saved, p *plan.Plan, d gate.Dec
 	if err := run.Authorize(d, v.Digest); err != nil {
 		return err
 	}
-	s.FirstApply.begin()
+	s.Binder.FirstApply.Begin()
 	w := d.Warrant()
-	if err := s.Hook(ctx, "pre-apply", HookRun{RunID: w.Run, PlanJSON: p.Raw, PlanFile: v.copy}); err != nil {
+	if err := s.Hooks.Run(ctx, "pre-apply", hooks.Input{RunID: w.Run, PlanJSON: p.Raw, PlanFile: v.File}); err != nil {
 		return err
 	}
-	if err := s.ContinueUnit(); err != nil {
+	if err := s.Wrapper.Continue(); err != nil {
 		return err
 	}
-	if err := s.checkUnitApply(v); err != nil {
+	if err := s.Wrapper.CheckApply(v.flags, v.File); err != nil {
 		return err
 	}
-	if err := s.verifyMoves(ctx, v); err != nil {
+	if err := s.Moves.Verify(ctx, v.File); err != nil {
 		return err
 	}
 	if v.remote != nil {
-		digest, err := hashing.File(v.copy)
+		digest, err := hashing.File(v.File)
 		if err != nil {
 			return err
 		}
 		return run.Authorize(d, digest)
 	}
-	if s.HasHook("pre-apply") {
-		if err := s.requireEphemeral(w.Binding, false); err != nil {
+	if s.Hooks.Has("pre-apply") {
+		if err := s.Variables.RequireEphemeral(w.Binding, false); err != nil {
 			return err
 		}
 	}
-	if err := s.verifyTargets(w.Binding); err != nil {
+	if err := s.Binder.VerifyTargets(w.Binding); err != nil {
 		return err
 	}
 	err := s.Recheck(w.Binding, w.Binding) // the tool itself compares the state's serial
@@ -154,11 +155,35 @@ func (s *Stack) PrePlan(ctx context.Context, runID string) error {
 	if err := s.ResolveTool(ctx); err != nil {
 		return err
 	}
-	s.dropRestoredVariables()
-	return s.Hook(ctx, "pre-plan", HookRun{RunID: runID})
+	s.Env.DropRestoredVariables()
+	return s.Hooks.Run(ctx, "pre-plan", hooks.Input{RunID: runID})
 }
 
 // PostPlan runs the post-plan hook.
 func (s *Stack) PostPlan(ctx context.Context, runID string, p *Planned) error {
-	return s.Hook(ctx, "post-plan", HookRun{RunID: runID, PlanJSON: p.Plan.Raw, PlanFile: p.file})
+	return s.Hooks.Run(ctx, "post-plan", hooks.Input{RunID: runID, PlanJSON: p.Plan.Raw, PlanFile: p.file})
+}
+
+// VerifyPreviewAddress refuses a preview whose apply would reach another place, as far as that is certain
+// before its upstreams are applied. Any other failure is left to that apply.
+func (s *Stack) VerifyPreviewAddress(ctx context.Context, planned api.Binding, stored rootmodule.Values) error {
+	needsUpstream := s.IsUnit() || len(s.Work.Settings.Inputs) > 0
+	if needsUpstream || planned.Address == nil || s.RestoreVariables(planned, stored) != nil {
+		return nil
+	}
+	now, err := s.Binder.HashInputs(planned)
+	if err != nil || gate.Unsafe(gate.CompareWithoutTool(planned, now)) {
+		return nil
+	}
+
+	if err = s.prepareFor(ctx, planned); err == nil {
+		err = s.Binder.VerifyAddress(planned)
+	}
+	if err == nil && !s.hasApplyHooks() {
+		err = s.Binder.VerifyTargets(planned)
+	}
+	if _, refused := errors.AsType[*run.RefusedError](err); refused {
+		return err
+	}
+	return nil
 }

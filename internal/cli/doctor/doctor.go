@@ -52,7 +52,7 @@ func Tool(ctx context.Context) Result {
 	if err != nil {
 		return FromError(Failed, err, "correct "+repo.ConfigName)
 	}
-	if err := s.FindTool(ctx); err != nil {
+	if err := s.Tool.Find(ctx); err != nil {
 		return FromError(Failed, err, fix)
 	}
 	tool := s.Session.Tool
@@ -61,7 +61,7 @@ func Tool(ctx context.Context) Result {
 	if err != nil {
 		return FromError(Failed, err, fix)
 	}
-	return Result{Status: OK, Detail: strings.TrimSuffix(fmt.Sprintf("%s %s (%s): %s", tool.Name, version, tool.Path, s.ToolReason()), ": ")}
+	return Result{Status: OK, Detail: strings.TrimSuffix(fmt.Sprintf("%s %s (%s): %s", tool.Name, version, tool.Path, s.Tool.Reason()), ": ")}
 }
 
 // ProviderHost says whether plans in the working directory use the provider host. They work without it.
@@ -71,7 +71,7 @@ func ProviderHost(ctx context.Context) Result {
 		return Result{Status: Skipped, Detail: "the settings cannot be read"}
 	}
 	s.Session.Tool.Name = "tofu"
-	if choice, err := s.SelectTool(); err == nil {
+	if choice, err := s.Tool.Select(); err == nil {
 		s.Session.Tool.Name = choice.Candidates[0].Tool
 	}
 	use, err := s.Session.DescribeHost(ctx)

@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/workdir"
 	"github.com/assize-iac/assize/internal/state"
 )
 
@@ -33,7 +33,7 @@ func (f ReserveFlag) NewReserver(g *command.Globals) local.Reserver {
 	if f == "" {
 		return nil
 	}
-	return func(ctx context.Context, target runner.ServerStack) (time.Time, error) {
+	return func(ctx context.Context, target workdir.ServerStack) (time.Time, error) {
 		r := newConnection(&globals{g})
 		if err := r.Connect(); err != nil {
 			return time.Time{}, err

@@ -34,7 +34,7 @@ func (j *job) restoreWorkspace(ctx context.Context) error {
 	if err := j.addStateEdits(); err != nil {
 		return err
 	}
-	if err := j.stack.RestoreBoundFiles(j.unit.Binding, func() error { return j.inPlannedDir(j.restoreGenerated) }); err != nil {
+	if err := j.stack.Binder.RestoreBoundFiles(j.unit.Binding, func() error { return j.inPlannedDir(j.restoreGenerated) }); err != nil {
 		return err
 	}
 	return j.verifyUnit()
@@ -112,14 +112,14 @@ func (j *job) applyGranted(ctx context.Context, saved *runner.Saved, grant attem
 	if err := j.verifyUnit(); err != nil { // after its hooks
 		return err
 	}
-	if j.stack.HasHook("pre-apply") || j.stack.IsUnit() { // it may have written a variable file
+	if j.stack.Hooks.Has("pre-apply") || j.stack.IsUnit() { // it may have written a variable file
 		if err := j.configureApply(document); err != nil {
 			return err
 		}
 	}
 	err := j.runApply(ctx, saved, decision)
 	j.recordApply(ctx, saved, document, err)
-	j.stack.FinishUnit(ctx, err)
+	j.stack.Wrapper.Finish(ctx, err)
 	if err != nil {
 		return err
 	}
@@ -128,13 +128,14 @@ func (j *job) applyGranted(ctx context.Context, saved *runner.Saved, grant attem
 }
 
 func (j *job) runApply(ctx context.Context, saved *runner.Saved, decision gate.Decision) error {
-	guard, stack := &stateGuard{to: j.stack.CaptureApply(j.log)}, *j.stack
-	stack.Session.Out, stack.Session.Err = guard, guard
+	guard := &stateGuard{to: j.stack.CaptureApply(j.log)}
 	reencrypt, err := j.prepareReencryption(ctx)
 	if err != nil {
 		return err
 	}
-	_, err = stack.Apply(ctx, saved, decision)
+	j.session.Out, j.session.Err = guard, guard
+	_, err = j.stack.Apply(ctx, saved, decision)
+	j.session.Out, j.session.Err = j.log, j.log
 	guard.finishOutput()
 	var errEncrypt error
 	if err == nil {

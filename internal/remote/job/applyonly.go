@@ -35,7 +35,7 @@ func (j *job) prepareWithVariables(ctx context.Context, variables []attempt.Vari
 // dropPlannedVariables removes the input variables that are not ephemeral, with a warning.
 // OpenTofu would let them replace a default that the plan was made with.
 func (j *job) dropPlannedVariables(variables []attempt.Variable) (kept []attempt.Variable) {
-	module := j.stack.Module()
+	module := j.stack.Work.Module()
 	for _, v := range variables {
 		name, prefixed := strings.CutPrefix(v.Key, rootmodule.EnvPrefix)
 		if declared, ok := module.Variables[name]; ok && v.Env == prefixed && !declared.Ephemeral {
@@ -49,8 +49,8 @@ func (j *job) dropPlannedVariables(variables []attempt.Variable) (kept []attempt
 
 // discardWorkspace undoes [job.prepareApply], but keeps the downloaded tool and providers.
 func (j *job) discardWorkspace() error {
-	j.stack.StopUnit()
-	*j.stack = runner.Stack{Session: tofu.Session{Stopwatch: j.session.Stopwatch, Recorder: j.session.Recorder, Kill: j.session.Kill}}
+	j.stack.Wrapper.Stop()
+	j.useStack(runner.New(tofu.Session{Stopwatch: j.session.Stopwatch, Recorder: j.session.Recorder, Kill: j.session.Kill}))
 	j.module, j.edited, j.local, j.unit = nil, nil, localState{}, unitRecord{}
 	j.result.OwnBackend = false
 

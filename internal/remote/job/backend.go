@@ -30,7 +30,7 @@ func (j *job) attachState() error {
 	if err := j.fetchUpstreamStates(); err != nil {
 		return err
 	}
-	kind, config, err := j.stack.Backend()
+	kind, config, err := j.stack.Work.Backend()
 	if err != nil {
 		return err
 	}
@@ -38,7 +38,7 @@ func (j *job) attachState() error {
 	if err != nil {
 		return err
 	}
-	switch named, _ := j.stack.ServerStack(workspace); {
+	switch named, _ := j.stack.Work.ServerStack(workspace); {
 	case kind == "local":
 		j.local.path = j.inTree(scan.StateOf(kind, config, workspace, j.dir, j.session.Tool.Getenv).ID)
 		j.local.before, err = j.fetchState(j.local.path, j.Stack)
@@ -115,7 +115,7 @@ func (j *job) backUpState(state []byte) error {
 
 // initRepository initialises a repository stack and records the state that the plan starts from.
 func (j *job) initRepository(ctx context.Context) error {
-	if err := j.stack.Init(ctx); err != nil {
+	if err := j.stack.Init.Run(ctx); err != nil {
 		if e, ok := errors.AsType[*problem.Error](err); ok && errors.Is(err, tofu.ErrMigration) {
 			e.Hint = `init wants to migrate a committed state file: for local state, remove the backend "local" block and list the directory in stacks.include; ` +
 				"for another backend, migrate the state in a clone and remove the file from Git"

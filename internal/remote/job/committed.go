@@ -42,7 +42,7 @@ func (j *job) checkCommittedData() error {
 		return fmt.Errorf("the committed file %s selects the workspace %.100q, but the stack's settings do not; "+
 			"set workspace in the stack's .assize.yaml, or remove the file from Git to use the default workspace", path.Join(j.dir, dataDir, "environment"), name)
 	}
-	kind, config, err := j.stack.Backend()
+	kind, config, err := j.stack.Work.Backend()
 	if err != nil || kind != j.committed.Backend.Type || len(j.settings.BackendConfig) > 0 {
 		return err
 	}

@@ -15,7 +15,7 @@ func (j *job) checkDirectoryName(ctx context.Context) error {
 	if j.Request.Destroy {
 		return nil
 	}
-	sources, err := j.stack.Sources()
+	sources, err := j.stack.Work.Sources()
 	if err != nil {
 		return err
 	}

@@ -19,7 +19,7 @@ func (j *job) encryptPlan() {
 	if j.Tool.Name != "tofu" {
 		return
 	}
-	if j.stack.EncryptsPlans() {
+	if j.stack.Work.EncryptsPlans() {
 		j.planKey = rand.Text() + rand.Text()
 		j.usePlanKey()
 	}
@@ -60,7 +60,7 @@ func (j *job) checkPlanFile(saved []byte) error {
 // its fallback method to the primary one. If nothing else changed, the cloud backend does
 // not write the state, and the local backend keeps its serial, which the server refuses.
 func (j *job) prepareReencryption(ctx context.Context) (func() error, error) {
-	if j.result.OwnBackend || !j.stack.HasStateFallback() {
+	if j.result.OwnBackend || !j.stack.Work.HasStateFallback() {
 		return func() error { return nil }, nil
 	}
 	before, err := j.session.Snapshot(ctx)

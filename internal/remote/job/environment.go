@@ -27,8 +27,8 @@ func (j *job) setEnvironment() error {
 	tool := &j.session.Tool
 	tool.Env = append(tool.Environ(), j.boot.Env...)
 	if len(j.boot.Env) > 0 {
-		exposed := runner.Stack{Session: tofu.Session{Tool: tofu.Tool{Env: j.boot.Env}}}
-		j.addSecrets(exposed.Secrets().Texts())
+		exposed := runner.New(tofu.Session{Tool: tofu.Tool{Env: j.boot.Env}})
+		j.addSecrets(exposed.Secrets.Given().Texts())
 	}
 	for _, v := range j.Inputs.Variables {
 		switch {

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/internal/remote/attempt"
-	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/cloudrun"
 )
 
 // withGitCredentials runs init with access to private Git modules, and explains a failure for lack of it.
@@ -37,7 +37,7 @@ func (j *job) withGitCredentials(initialise func() error) error {
 		return err
 	}
 	defer stop()
-	var output runner.OutputHead
+	var output cloudrun.OutputHead
 	output.Watch(session)
 	err = initialise()
 	session.Out, session.Err = j.log, j.log

@@ -17,7 +17,7 @@ import (
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/run"
-	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/moves"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/statemove"
@@ -28,9 +28,9 @@ const inputsFile = dataDir + "/assize-inputs.json"
 
 // offerUpstreams gives the stack access to those that its inputs or moves name.
 func (j *job) offerUpstreams(config repo.Config, key stack.Key) {
-	j.stack.Moves = runner.Moves{Declared: j.Repository.Moved, Related: j.Repository.PastMoves, Locate: j.locateState, BackUp: j.backUpState}
-	j.stack.Upstreams.StoredOutputs, j.stack.Upstreams.StoredState = j.fetchOutputs, j.fetchStoredState
-	j.stack.Upstreams.Settings = func(in stack.Input) (settings.Effective, error) {
+	j.stack.Moves.Config = moves.Config{Declared: j.Repository.Moved, Related: j.Repository.PastMoves, Locate: j.locateState, BackUp: j.backUpState, StoredState: j.fetchStoredState}
+	j.stack.Inputs.Upstreams.StoredOutputs = j.fetchOutputs
+	j.stack.Inputs.Upstreams.Settings = func(in stack.Input) (settings.Effective, error) {
 		source, err := config.InputSource(key, in)
 		maps.DeleteFunc(source.Env, func(name string, _ settings.PerMode) bool { return attempt.IsReservedEnv(name) })
 		return source, err
@@ -50,7 +50,7 @@ func (j *job) locateState(side statemove.Side) iter.Seq2[statemove.Backend, erro
 // leavesNothing reports whether the stack's state has a new address, and the former one has no objects.
 func (j *job) leavesNothing(ctx context.Context) bool {
 	r := j.Repository
-	return r != nil && r.Locations.Left.ID != "" && j.stack.IsFormerStateEmpty(ctx, r.Key, r.Locations.Left)
+	return r != nil && r.Locations.Left.ID != "" && j.stack.Moves.IsFormerStateEmpty(ctx, r.Key, r.Locations.Left)
 }
 
 // fetchStoredState returns a local state that the server stores, or nil.
@@ -85,12 +85,12 @@ func (j *job) readInputs(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := j.stack.ReadInputs(ctx, pending.ByKey(), nil); err != nil {
+	if err := j.stack.Inputs.Read(ctx, pending.ByKey(), nil); err != nil {
 		return cmp.Or(ctx.Err(), j.reportInputError(err))
 	}
 
 	salt := rand.Text()
-	return j.writeJSON(inputsFile, api.Binding{Salt: salt, Outputs: j.stack.InputDigests(salt)})
+	return j.writeJSON(inputsFile, api.Binding{Salt: salt, Outputs: j.stack.Inputs.Digests(salt)})
 }
 
 // reportInputError adds a diagnostic, which keeps the rollout from deferring the stack.
@@ -102,10 +102,10 @@ func (j *job) reportInputError(err error) error {
 
 // verifyInputs refuses a plan whose inputs have other values now.
 func (j *job) verifyInputs(ctx context.Context) error {
-	if err := j.stack.ReadInputs(ctx, nil, nil); err != nil {
+	if err := j.stack.Inputs.Read(ctx, nil, nil); err != nil {
 		return err
 	}
-	return run.Refuse(gate.CompareOutputs(j.plannedInputs.Outputs, j.stack.InputDigests(j.plannedInputs.Salt)))
+	return run.Refuse(gate.CompareOutputs(j.plannedInputs.Outputs, j.stack.Inputs.Digests(j.plannedInputs.Salt)))
 }
 
 // usesUnits reports whether Terragrunt runs a stack, or one that its inputs or moves name.

@@ -119,8 +119,8 @@ func (j *job) run() (err error) {
 	if err := ProtectProcess(); err != nil {
 		return fmt.Errorf("cannot protect the runner's memory: %w", err)
 	}
-	j.stack, j.verified = &runner.Stack{}, map[string]string{}
-	j.session = &j.stack.Session
+	j.verified = map[string]string{}
+	j.useStack(runner.New(tofu.Session{}))
 	j.session.Stopwatch = diagnostic.NewStopwatch(time.Now)
 	j.session.Recorder = &diagnostic.Recorder{Secrets: func() *redact.Set { return j.secrets }, Locate: j.locateFile}
 	if j.server, j.Manifest, err = connectServer(j.boot); err != nil {
@@ -132,7 +132,7 @@ func (j *job) run() (err error) {
 	j.addSecrets(nil)
 	ctx := j.watchAttempt()
 	err = j.executePhase(ctx)
-	j.stack.StopUnit()
+	j.stack.Wrapper.Stop()
 	j.markDeferred(err)
 	// A plan whose log was lost must not be approved.
 	if lost := cmp.Or(j.log.Close(), j.spool.Close()); lost != nil && err == nil && !j.granted {
@@ -145,6 +145,12 @@ func (j *job) run() (err error) {
 	j.result.Error = describeError(j.addAdvice(err), j.secrets)
 	j.result.Report = j.result.Report.Merge(j.stack.Report())
 	return j.server.callAPI(attempt.ResultRoute, j.result, nil)
+}
+
+// useStack replaces the job's stack, and with it the session.
+func (j *job) useStack(s *runner.Stack) {
+	j.stack = s
+	j.session = &s.Session
 }
 
 // addSecrets keeps the run's secrets and the extra ones out of further output. Once the configuration

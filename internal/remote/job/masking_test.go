@@ -27,7 +27,7 @@ func TestMasking(t *testing.T) {
 
 	var log bytes.Buffer
 	j := &job{module: module, server: &client{}, spool: &spooledLog{full: true}, host: &Host{Log: &log}}
-	j.stack = &runner.Stack{Session: tofu.Session{Dir: dir, Tool: tofu.Tool{Name: "tofu", Env: secrettest.Environ()}}}
+	j.stack = runner.New(tofu.Session{Dir: dir, Tool: tofu.Tool{Name: "tofu", Env: secrettest.Environ()}})
 	j.session = &j.stack.Session
 	j.Inputs.Variables = []attempt.Variable{
 		{Key: "a", Value: secrettest.Server.Value(), Sensitive: true},

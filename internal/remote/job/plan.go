@@ -77,7 +77,7 @@ func (j *job) planPhase(ctx context.Context) error {
 		}
 		j.explainStringVariables()
 	} else {
-		j.flags.Unrefreshed, j.flags.Moves = j.session.Unrefreshed(), j.stack.PlannedMoves()
+		j.flags.Unrefreshed, j.flags.Moves = j.session.Unrefreshed(), j.stack.Moves.Planned()
 		j.stack.RecordPlanScope(j.flags)
 		j.warnOfUnit()
 		j.result.HostUse = j.hostUse()
@@ -85,7 +85,7 @@ func (j *job) planPhase(ctx context.Context) error {
 		err = j.savePlan(ctx, before)
 	}
 	if err != nil { // the server redacts with the plan, and gets none
-		j.stack.RedactWithoutPlan(ctx, j.planFile(), j.showPlan)
+		j.stack.Secrets.RedactWithoutPlan(ctx, j.planFile(), j.showPlan)
 	}
 	return err
 }
@@ -129,7 +129,7 @@ func (j *job) savePlan(ctx context.Context, before map[string]fileVersion) error
 	if err := j.postPlan(ctx); err != nil {
 		return err
 	}
-	if err := j.stack.FinishPlan(j.planFile()); err != nil {
+	if err := j.stack.Wrapper.FinishPlan(j.planFile()); err != nil {
 		return err
 	}
 	if err := j.saveGenerated(before, plain); err != nil {
@@ -151,8 +151,8 @@ func (j *job) runPlan(ctx context.Context) (changes bool, err error) {
 	if len(pending) > 0 {
 		return j.planPreview(ctx, pending, flags)
 	}
-	if changes, err = j.stack.RunPlan(ctx, j.session, j.planFile(), flags); err != nil {
-		j.stack.FinishUnit(ctx, err)
+	if changes, err = j.stack.Moves.Plan(ctx, j.session, j.planFile(), flags); err != nil {
+		j.stack.Wrapper.Finish(ctx, err)
 	}
 	return changes, err
 }
@@ -169,7 +169,7 @@ func (j *job) detectStateUpdate(ctx context.Context, saved []byte) error {
 	if err != nil || j.result.UpdatesState {
 		return err
 	}
-	reason, err = j.stack.HookUpdate()
+	reason, err = j.stack.UnitDetails.HookUpdate()
 	if j.result.UpdatesState = reason != ""; j.result.UpdatesState {
 		j.reportWarning("Only hooks run", reason)
 	}

@@ -37,10 +37,10 @@ func (j *job) pendingOutputs() (pending preview.Pending, err error) {
 // stateReads returns the states that the configuration reads.
 func (j *job) stateReads() (scan.Reading, error) {
 	if j.stack.IsUnit() {
-		_, reading, err := j.stack.UnitReads()
+		_, reading, err := j.stack.Unit.Reads()
 		return reading, err
 	}
-	return scan.Reads(j.tree.FS(), j.stack.ScanSettings(j.dir), j.Tool.Name)
+	return scan.Reads(j.tree.FS(), j.stack.Env.ScanSettings(j.dir), j.Tool.Name)
 }
 
 // planPreview plans against the planned outputs of upstream stacks (docs/concepts/preview.md).
@@ -51,7 +51,7 @@ func (j *job) planPreview(ctx context.Context, pending preview.Pending, flags []
 		return false, err
 	}
 	dir, warnings, err := preview.Mirror(preview.Mirroring{Root: j.tree.Name(), Into: filepath.Join(j.work, previewDir), Path: j.dir,
-		Tool: j.Tool.Name, DataDir: session.DataDir(), Reading: reading, Upstreams: pending.Upstreams(), Inputs: j.stack.UnknownInputs()})
+		Tool: j.Tool.Name, DataDir: session.DataDir(), Reading: reading, Upstreams: pending.Upstreams(), Inputs: j.stack.Passed.Unknown()})
 	if err != nil {
 		return false, err
 	}
@@ -63,7 +63,7 @@ func (j *job) planPreview(ctx context.Context, pending preview.Pending, flags []
 	defer provider.Close()
 	var diagnostics fileBuffer
 	session.Dir, session.Err = dir, &diagnostics
-	changes, err = j.stack.RunPlan(ctx, &session, j.planFile(), flags)
+	changes, err = j.stack.Moves.Plan(ctx, &session, j.planFile(), flags)
 	if !j.stack.IsUnit() && len(j.settings.Inputs) == 0 {
 		pending = pending.ReadBy(reading)
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/remote/attempt/archive"
 	"github.com/assize-iac/assize/internal/run"
-	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/binding"
 )
 
 // renderPhase is the policy phase: it converts the stored plan to JSON. The plan file holds
@@ -41,7 +41,7 @@ func (j *job) renderPhase(ctx context.Context) error {
 		return err
 	}
 	if j.Request.Source == run.FromRollout {
-		j.result.UnusedOutputs = runner.UnusedOutputs(j.planFile(), document)
+		j.result.UnusedOutputs = binding.UnusedOutputs(j.planFile(), document)
 	}
 	switch {
 	case j.Request.SavePlan || j.Request.GenerateConfig:

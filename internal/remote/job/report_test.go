@@ -14,7 +14,7 @@ import (
 func TestOnlyARestrictedSandboxIsBlamedForAConnection(t *testing.T) {
 	for _, restricted := range []bool{false, true} {
 		j := &job{boot: attempt.Bootstrap{RestrictedNetwork: restricted}}
-		j.stack = &runner.Stack{Session: tofu.Session{}}
+		j.stack = runner.New(tofu.Session{})
 		j.stack.Record()
 		j.stack.Session.Recorder.Report.Diagnostics = []api.Diagnostic{
 			{Severity: api.SeverityError, Summary: "dial tcp 127.0.0.1:5432: connect: connection refused"},

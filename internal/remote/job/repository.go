@@ -10,6 +10,8 @@ import (
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/hooks"
+	"github.com/assize-iac/assize/internal/runner/workdir"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -55,12 +57,12 @@ func (j *job) openRepository() error {
 	}
 	j.session.Defaults = opened.Session.Defaults
 	opened.Session = *j.session
-	opened.Revision = &runner.Revision{Commit: j.Request.Commit, Branch: j.Repository.Branch}
-	*j.stack = *opened
-	j.stack.SensitiveReads = func() []string { return j.Repository.SensitiveReads }
-	j.stack.SetFormerInputs(j.Repository.FormerInputs)
+	opened.Work.Revision = &workdir.Revision{Commit: j.Request.Commit, Branch: j.Repository.Branch}
+	j.useStack(opened)
+	j.stack.Secrets.SensitiveReads = func() []string { return j.Repository.SensitiveReads }
+	j.stack.UnitDetails.SetFormerInputs(j.Repository.FormerInputs)
 	j.keepPublicRoots()
-	j.addSecrets(opened.Secrets().Texts())
+	j.addSecrets(opened.Secrets.Given().Texts())
 	j.offerUpstreams(config, key)
 	if withUnits {
 		if err := j.offerTerragrunt(); err != nil {
@@ -78,7 +80,7 @@ func (j *job) printWarnings(warnings ...string) {
 
 // prePlan runs all that precedes the plan's init, and returns the files that hooks wrote.
 func (j *job) prePlan(ctx context.Context) ([]string, error) {
-	for _, warning := range j.stack.HookWarnings() {
+	for _, warning := range j.stack.Hooks.Warnings() {
 		j.reportWarning("Misnamed hook", warning)
 	}
 	written, err := j.runPrePlanHook(ctx)
@@ -92,14 +94,14 @@ func (j *job) prePlan(ctx context.Context) ([]string, error) {
 // runPrePlanHook compiles a specification and runs the pre-plan hook. It returns the files
 // that the hook wrote.
 func (j *job) runPrePlanHook(ctx context.Context) ([]string, error) {
-	if err := j.stack.Compile(ctx); err != nil || !j.stack.HasHook("pre-plan") {
+	if err := j.stack.Spec.Compile(ctx); err != nil || !j.stack.Hooks.Has("pre-plan") {
 		return nil, err
 	}
 	before, err := j.listTree()
 	if err != nil {
 		return nil, err
 	}
-	if err := j.stack.Hook(ctx, "pre-plan", runner.HookRun{RunID: j.Run}); err != nil {
+	if err := j.stack.Hooks.Run(ctx, "pre-plan", hooks.Input{RunID: j.Run}); err != nil {
 		return nil, err
 	}
 	if j.ChecksFollow {
@@ -111,12 +113,12 @@ func (j *job) runPrePlanHook(ctx context.Context) ([]string, error) {
 }
 
 func (j *job) postPlan(ctx context.Context) error {
-	if !j.stack.HasHook("post-plan") {
+	if !j.stack.Hooks.Has("post-plan") {
 		return nil
 	}
 	document, err := j.showPlan(ctx)
 	if err != nil {
 		return err
 	}
-	return j.stack.Hook(ctx, "post-plan", runner.HookRun{RunID: j.Run, PlanJSON: document, PlanFile: j.planFile()})
+	return j.stack.Hooks.Run(ctx, "post-plan", hooks.Input{RunID: j.Run, PlanJSON: document, PlanFile: j.planFile()})
 }

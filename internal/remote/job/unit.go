@@ -22,7 +22,8 @@ import (
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
 	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/run"
-	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/planflags"
+	"github.com/assize-iac/assize/internal/runner/unit"
 	"github.com/assize-iac/assize/internal/runner/unitmarks"
 	"github.com/assize-iac/assize/internal/tofu"
 	"github.com/assize-iac/assize/internal/unitrun"
@@ -50,7 +51,7 @@ type unitRecord struct {
 
 // offerTerragrunt tells a unit where the executor's Terragrunt and the mirror are.
 func (j *job) offerTerragrunt() error {
-	j.stack.Remote = runner.RemoteUnit{Reserved: attempt.IsReservedEnv}
+	j.stack.Remote = unit.Remote{Reserved: attempt.IsReservedEnv}
 	if err := j.offerGit(); err != nil {
 		return err
 	}
@@ -71,7 +72,7 @@ func (j *job) startUnit(ctx context.Context, command []string) error {
 	if err := j.fetchUpstreamStates(); err != nil {
 		return err
 	}
-	if err := j.stack.StartUnit(ctx, command); err != nil {
+	if err := j.stack.Wrapper.Start(ctx, command); err != nil {
 		return err
 	}
 	dir, err := filepath.Rel(j.tree.Name(), j.session.Dir)
@@ -83,7 +84,7 @@ func (j *job) startUnit(ctx context.Context, command []string) error {
 		return err
 	}
 	j.dir, j.module = dir, module
-	j.addSecrets(j.stack.Secrets().Texts())
+	j.addSecrets(j.stack.Secrets.Given().Texts())
 	return j.module.MkdirAll(dataDir, 0o755)
 }
 
@@ -96,21 +97,21 @@ func (j *job) enterUnit(ctx context.Context) (written []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := j.stack.PreviewUnit(pending.ByKey()); err != nil {
+	if err := j.stack.Unit.Preview(pending.ByKey()); err != nil {
 		return nil, err
 	}
 	reviewed := map[string]any{}
 	for name, value := range j.Inputs.Reviewed {
 		reviewed[name] = value
 	}
-	j.stack.PinVolatile(rootmodule.JSONValues(reviewed))
+	j.stack.UnitDetails.PinVolatile(rootmodule.JSONValues(reviewed))
 
-	flags, err := j.stack.PlanFlags(j.Request.Flags())
+	flags, err := planflags.Resolve(j.stack.Work, j.Request.Flags())
 	if err != nil {
 		return nil, err
 	}
-	err = j.withModuleAccess(func() error { return j.initUnit(ctx, runner.UnitCommand(runner.Arguments(flags), false)) })
-	j.stack.RestoreUnitEnv()
+	err = j.withModuleAccess(func() error { return j.initUnit(ctx, unit.Command(planflags.Arguments(flags), false)) })
+	j.stack.Env.RestoreUnit()
 	if err != nil {
 		return nil, err
 	}
@@ -118,14 +119,14 @@ func (j *job) enterUnit(ctx context.Context) (written []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := j.stack.ContinueUnit(); err != nil {
+	if err := j.stack.Wrapper.Continue(); err != nil {
 		return nil, err
 	}
 	return j.changedFiles(before)
 }
 
 func (j *job) warnOfUnit() {
-	for _, w := range j.stack.UnitWarnings() {
+	for _, w := range j.stack.UnitDetails.Warnings() {
 		j.reportWarning(w.Summary, w.Detail)
 	}
 }
@@ -173,13 +174,13 @@ func (j *job) initUnit(ctx context.Context, command []string) error {
 	if err != nil {
 		return err
 	}
-	if err := j.stack.SetVariables(base...); err != nil {
+	if err := j.stack.Variables.Load(base...); err != nil {
 		return err
 	}
 	if err := j.linkStoredProviders(); err != nil {
 		return err
 	}
-	return j.stack.InitUnit(ctx)
+	return j.stack.Unit.Init(ctx, j.stack.Init)
 }
 
 // removeCaches removes committed caches, whose files are unreviewed.
@@ -197,7 +198,7 @@ func (j *job) removeCaches() error {
 
 // recordUnit writes the unit's entries of the dependency bundle.
 func (j *job) recordUnit() error {
-	if j.unit.sensitive = j.stack.SensitiveUses(); !j.unit.sensitive.IsEmpty() {
+	if j.unit.sensitive = j.stack.UnitDetails.SensitiveUses(); !j.unit.sensitive.IsEmpty() {
 		if err := j.writeJSON(sensitiveFile, j.unit.sensitive); err != nil {
 			return err
 		}
@@ -205,15 +206,15 @@ func (j *job) recordUnit() error {
 	if !j.stack.IsUnit() || j.Request.PlanOnly {
 		return nil
 	}
-	unit, err := j.stack.Unit()
+	unit, err := j.stack.Unit.Scan()
 	if err != nil {
 		return err
 	}
-	record := unitRecord{Dir: j.dir, Copy: unitrun.CopyRoot(unit.Dir, j.dir), Flags: runner.Arguments(j.flags)}
+	record := unitRecord{Dir: j.dir, Copy: unitrun.CopyRoot(unit.Dir, j.dir), Flags: planflags.Arguments(j.flags)}
 	if record.Binding, err = j.stack.BindRemoteUnit(rand.Text()); err != nil {
 		return err
 	}
-	if err := j.stack.BindRemoteFiles(&record.Binding); err != nil {
+	if err := j.stack.Binder.BindRemoteFiles(&record.Binding, j.stack.Unit.PausedAt()); err != nil {
 		return err
 	}
 	if err := j.writeJSON(unitFile, record); err != nil || !unit.Source.Remote {
@@ -263,16 +264,16 @@ func (j *job) resumeUnit(ctx context.Context) error {
 	if err := j.useEntry(sourceFile, j.restoreSource); err != nil {
 		return fmt.Errorf("cannot restore the unit's source: %w", err)
 	}
-	if err := j.stack.CheckRemoteTerragrunt(ctx, j.unit.Binding); err != nil {
+	if err := j.stack.Unit.CheckRemoteTerragrunt(ctx, j.unit.Binding); err != nil {
 		return err
 	}
 	return j.startUnitApply(ctx)
 }
 
 func (j *job) startUnitApply(ctx context.Context) error {
-	command := runner.UnitCommand(runner.Arguments(j.Request.Flags()), true)
+	command := unit.Command(planflags.Arguments(j.Request.Flags()), true)
 	err := j.withModuleAccess(func() error { return j.startUnit(ctx, command) })
-	j.stack.RestoreUnitEnv()
+	j.stack.Env.RestoreUnit()
 	return err
 }
 
@@ -324,7 +325,7 @@ func (j *job) installApplyCredentials(ctx context.Context) error {
 	if !j.stack.IsUnit() || j.Inputs.Credentials == "" {
 		return j.installCredentials()
 	}
-	j.stack.LeaveUnit()
+	j.stack.Wrapper.Leave()
 	if err := j.installCredentials(); err != nil {
 		return err
 	}

@@ -34,7 +34,7 @@ func (j *job) checkApplicable(ctx context.Context) error {
 	if !j.result.Changes || j.Request.PlanOnly && (j.Repository == nil || j.Repository.Mode == "drift") {
 		return nil
 	}
-	sources, err := j.stack.Sources()
+	sources, err := j.stack.Work.Sources()
 	if err != nil {
 		return err
 	}

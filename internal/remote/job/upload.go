@@ -16,7 +16,7 @@ func (j *job) checkUploadedReads() error {
 	if j.Repository != nil || j.Request.Destroy {
 		return nil
 	}
-	read, err := j.stack.ReadOutside(j.tree.Name(), j.edited...)
+	read, err := j.stack.Binder.ReadOutside(j.tree.Name(), j.edited...)
 	if read != nil && slices.Contains(j.edited, read.Path) {
 		return fmt.Errorf("%s reads %.200q, which a remote run edits to set the backend; put the cloud block in a file of its own that the configuration does not read",
 			read.Position, read.Path)

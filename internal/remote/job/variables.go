@@ -18,7 +18,7 @@ import (
 	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/rootmodule"
-	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/variables"
 	"github.com/assize-iac/assize/internal/state/statediff"
 )
 
@@ -47,7 +47,7 @@ func (j *job) explainEphemeralVariables() {
 		return
 	}
 	var names []string
-	for name, v := range j.stack.Module().Variables {
+	for name, v := range j.stack.Work.Module().Variables {
 		if v.Ephemeral {
 			names = append(names, name)
 		}
@@ -71,9 +71,10 @@ func (j *job) configureApply(document []byte) error {
 		if err != nil {
 			return err
 		}
-		stored = runner.PlanVariables(p)
+		stored = variables.OfPlan(p)
 	}
-	err = j.stack.SetRemoteVariables(stored, j.privatePath(plannedValues), base...)
+	j.stack.UnitDetails.PinVolatile(stored)
+	err = j.stack.Variables.RestoreRemote(stored, j.privatePath(plannedValues), base...)
 	j.addStackSecrets()
 	return err
 }
@@ -81,8 +82,8 @@ func (j *job) configureApply(document []byte) error {
 // addStackSecrets also masks the sensitive variables whose values come from files or defaults,
 // because the tool quotes them in some errors and every reader sees the log.
 func (j *job) addStackSecrets() {
-	j.declaredSecrets = j.stack.SensitiveVariables()
-	j.addSecrets(j.stack.Secrets().Texts())
+	j.declaredSecrets = j.stack.Secrets.SensitiveVariables()
+	j.addSecrets(j.stack.Secrets.Given().Texts())
 }
 
 // stateSecretsMax bounds the bytes of a state's secrets that the log is searched for, each in every encoding.

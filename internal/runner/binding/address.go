@@ -1,0 +1,103 @@
+package binding
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/gate"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/runner/hashing"
+	"github.com/assize-iac/assize/internal/runner/toolenv"
+)
+
+// This file binds a plan to the places that its apply writes to (docs/concepts/warrant.md#addresses-and-logins).
+
+// providerVariables direct a provider to an account or a server, which a plan file does not record.
+var providerVariables = map[string][]string{
+	"aws":        {"AWS_PROFILE", "AWS_REGION", "AWS_DEFAULT_REGION", "AWS_ENDPOINT_URL*"},
+	"awscc":      {"AWS_PROFILE", "AWS_REGION", "AWS_DEFAULT_REGION"},
+	"azapi":      {"ARM_SUBSCRIPTION_ID", "ARM_TENANT_ID", "ARM_ENVIRONMENT"},
+	"azuread":    {"ARM_TENANT_ID", "ARM_ENVIRONMENT"},
+	"azurerm":    {"ARM_SUBSCRIPTION_ID", "ARM_TENANT_ID", "ARM_ENVIRONMENT"},
+	"consul":     {"CONSUL_HTTP_ADDR"},
+	"postgresql": {"PGHOST", "PGPORT", "PGDATABASE"},
+}
+
+// hashAddress returns the current value of [api.Binding.Address], or nil if b has none.
+func (bd *Binder) hashAddress(b api.Binding) (map[string]string, error) {
+	if b.Address == nil {
+		return nil, nil
+	}
+	tool := bd.env.AsPlanned(b)
+	address, err := bd.ReadAddress(tool.Getenv)
+	if err != nil {
+		return nil, err
+	}
+	for _, provider := range bd.work.LockedProviders() {
+		directs := func(name string) bool { return toolenv.MatchesVariable(providerVariables[provider], name) }
+		for name, value := range tool.Matching(directs) {
+			address[gate.ProviderVariablePrefix+name] = value
+		}
+	}
+	return hashing.Parts(b.Salt, address), nil
+}
+
+// ReadAddress returns the address of the initialised backend.
+func (bd *Binder) ReadAddress(getenv func(string) string) (map[string]string, error) {
+	kind, config, err := bd.work.Backend()
+	if err != nil {
+		return nil, err
+	}
+	address := scan.BoundAddress(kind, config, getenv)
+	if kind == "kubernetes" {
+		address["cluster"] = bd.findCluster(config)
+	}
+	return address, nil
+}
+
+// VerifyAddress refuses a plan that was made for another address than the initialised one.
+func (bd *Binder) VerifyAddress(planned api.Binding) (err error) {
+	now := planned
+	if now.Address, err = bd.hashAddress(planned); err != nil {
+		return err
+	}
+	return run.Refuse(gate.CompareBackend(planned, now))
+}
+
+// credentials are backend settings that vary between jobs and do not affect the state's location.
+var credentials = []string{
+	"username", "password", "token", "access_key", "secret_key", "access_token", "client_secret", "sas_token",
+	"oidc_token", "oidc_request_token", "credentials", "secret_id", "security_token",
+	"headers", "client_certificate_pem", "client_private_key_pem",
+}
+
+// backendDigest returns [api.Binding.Backend], which only the plans of earlier releases are compared by.
+// It, [credentials] and [toolenv.SteersBackend] must therefore stay as they are; see [Binder.hashAddress].
+func (bd *Binder) backendDigest(b api.Binding) (string, error) {
+	kind, config, err := bd.work.Backend()
+	if err != nil {
+		return "", err
+	}
+	for _, name := range credentials {
+		delete(config, name)
+	}
+	settings, err := json.Marshal(config) // sorted by key
+	if err != nil {
+		return "", problem.New(api.Internal, "cannot encode the backend settings: %w", err)
+	}
+	h := sha256.New()
+	fmt.Fprintf(h, "assize.backend/v1\n%q\n%q %q\n", b.Salt, kind, settings)
+	vars := bd.env.AsPlanned(b).Matching(toolenv.SteersBackend)
+	for _, name := range slices.Sorted(maps.Keys(vars)) {
+		if vars[name] != "" { // empty is unset, to every backend
+			fmt.Fprintf(h, "%q=%q\n", name, vars[name])
+		}
+	}
+	return hashing.Format(h), nil
+}

@@ -1,0 +1,120 @@
+package binding
+
+import (
+	"encoding/json"
+	"maps"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/runner/disk"
+)
+
+// isCommandInput reports whether a file that a local command names is its input. Commands also
+// name their outputs, which another stack's apply may change. A file that Git tracks is never one.
+func (bd *Binder) isCommandInput(in scan.FileInput, started time.Time, outputs func() map[string]bool) bool {
+	if !disk.IsInside(bd.work.CheckoutRoot(), in.Path) || disk.IsWorkingFile(filepath.Dir(in.Path), filepath.Base(in.Path)) {
+		return false
+	}
+	if isReadByCommand(in, started, outputs) {
+		return true
+	}
+	tracked, _ := disk.GitFiles(filepath.Dir(in.Path), "--cached")
+	return slices.Contains(tracked, filepath.Base(in.Path))
+}
+
+func isReadByCommand(in scan.FileInput, started time.Time, outputs func() map[string]bool) bool {
+	if disk.ModifiedSince(in.Path, started) {
+		return false
+	}
+	if in.Script {
+		return true
+	}
+	return in.Use == scan.UseRead && filepath.Ext(in.Path) != ".log" && !outputs()[disk.RealPath(in.Path)]
+}
+
+// BindRemoteFiles adds the files that a unit's hooks could write again for the apply: those
+// that its commands read, and those that its module reads in Terragrunt's cache.
+// pausedAt is when Terragrunt called the tool.
+func (bd *Binder) BindRemoteFiles(b *api.Binding, pausedAt time.Time) error {
+	workspace, err := bd.session.Workspace()
+	if err != nil {
+		return err
+	}
+	m := bd.work.Module()
+	inputs, dirs, err := bd.ScanInputs(workspace, m.WithDefaults(m.Resolve(bd.session.Tool.Variables(), bd.session.Variables)))
+	if dirs == nil { // syntax that only the tool knows leaves the other inputs
+		return err
+	}
+	outputs := sync.OnceValue(func() map[string]bool { return bd.findOutputFiles(nil, inputs) }) // no resource has written here
+	for _, in := range inputs {
+		namesOneFile := !in.Guessed && in.Pattern == ""
+		switch {
+		case !namesOneFile || !disk.Exists(in.Path) || disk.IsWorkingFile(filepath.Dir(in.Path), filepath.Base(in.Path)):
+		case disk.IsInside(bd.session.DataDir(), in.Path): // the plan brings its modules
+		case in.Mentioned && disk.IsInside(bd.work.Root, in.Path) && isReadByCommand(in, pausedAt, outputs),
+			!in.Mentioned && disk.IsInside(bd.work.CopyRoot(), in.Path) && !disk.ModifiedSince(in.Path, pausedAt):
+			b.Reads = append(b.Reads, api.FileRead{Path: bd.portablePath(in.Path)})
+		}
+	}
+	b.Inputs, err = bd.HashFiles(*b)
+	return err
+}
+
+// RestoreBoundFiles calls restore, which brings back the files that planning wrote, and binds b
+// to their restored content: [Binder.BindRemoteFiles] runs before the tool plans.
+func (bd *Binder) RestoreBoundFiles(b api.Binding, restore func() error) error {
+	before, err := bd.HashFiles(b)
+	if err != nil {
+		return err
+	}
+	if err := restore(); err != nil {
+		return err
+	}
+	after, err := bd.HashFiles(b)
+	if err != nil {
+		return err
+	}
+	for name := range b.Inputs {
+		if after[name] != before[name] {
+			b.Inputs[name] = after[name]
+		}
+	}
+	maps.DeleteFunc(b.Inputs, func(_, digest string) bool { return digest == "" })
+	return nil
+}
+
+// findOutputFiles returns the real paths of the files that a plan's commands and resources write.
+func (bd *Binder) findOutputFiles(document []byte, inputs []scan.FileInput) map[string]bool {
+	outputs := map[string]bool{}
+	for _, in := range inputs {
+		if in.Use == scan.UseOverwrite {
+			outputs[disk.RealPath(in.Path)] = true
+		}
+	}
+	var p struct {
+		Changes []struct {
+			Mode, Type string
+			Change     struct {
+				After struct {
+					Filename   string
+					OutputPath string `json:"output_path"`
+				}
+			}
+		} `json:"resource_changes"`
+	}
+	_ = json.Unmarshal(document, &p) // it skips the attributes that have other types in other resources
+	for _, c := range p.Changes {
+		switch after := c.Change.After; {
+		case c.Mode != "managed":
+		case c.Type == "local_file", c.Type == "local_sensitive_file":
+			outputs[disk.RealPath(bd.work.ResolvePath(after.Filename))] = true
+		case c.Type == "archive_file":
+			outputs[disk.RealPath(bd.work.ResolvePath(after.OutputPath))] = true
+		}
+	}
+	return outputs
+}

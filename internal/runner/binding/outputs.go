@@ -1,0 +1,95 @@
+package binding
+
+import (
+	"archive/zip"
+	"io/fs"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/repo/usage"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/runner/hashing"
+)
+
+// HashOutputs returns a salted digest of each upstream output that the configuration
+// refers to. Outputs that are unknown in a preview are left out.
+func (bd *Binder) HashOutputs(reads []plan.StateRead, salt string) (map[string]string, error) {
+	if len(reads) == 0 {
+		return bd.sources.Passed.Digests(salt), nil
+	}
+	sources, err := bd.work.Sources()
+	if err != nil {
+		return nil, err
+	}
+	index := usage.New(sources)
+	digests := map[string]string{}
+	maps.Copy(digests, bd.sources.Passed.Digests(salt))
+	for _, r := range reads {
+		used := usedOutputs(index, r)
+		for name, value := range r.Outputs {
+			if used(name) {
+				digests[r.Address+".outputs."+name] = hashing.Values(salt, value)
+			}
+		}
+	}
+	return digests, nil
+}
+
+// unusedOutputsMax keeps the list within a runner's result. Outputs beyond it count as used.
+const unusedOutputsMax = 800
+
+// usedOutputs returns a test for the outputs of a state read that the configuration refers to.
+func usedOutputs(index *usage.Index, r plan.StateRead) func(name string) bool {
+	names, all := index.Outputs(usage.Source{Module: r.Module, Type: r.Type, Name: r.Name, Key: r.Key})
+	return func(name string) bool { return all || slices.Contains(names, name) }
+}
+
+// UnusedOutputs returns the [run.OutputID] of each upstream output that a plan read and its
+// configuration does not refer to. It returns none for a plan file that it cannot open,
+// such as an encrypted one.
+func UnusedOutputs(planFile string, document []byte) (ids []string) {
+	reads, err := plan.StateReads(document)
+	if err != nil || len(reads) == 0 {
+		return nil
+	}
+	sources, err := plannedSources(planFile)
+	if err != nil {
+		return nil
+	}
+	index := usage.New(sources)
+	for _, r := range reads {
+		used := usedOutputs(index, r)
+		for _, name := range slices.Sorted(maps.Keys(r.Outputs)) {
+			if sources[r.Module] != nil && !used(name) && len(ids) < unusedOutputsMax {
+				ids = append(ids, run.OutputID(r.Address, name))
+			}
+		}
+	}
+	return ids
+}
+
+// plannedSources is [workdir.Dir.Sources] for the copy of the configuration in a plan file.
+func plannedSources(planFile string) (map[string]map[string][]byte, error) {
+	archive, err := zip.OpenReader(planFile)
+	if err != nil {
+		return nil, err
+	}
+	defer archive.Close()
+	sources := map[string]map[string][]byte{}
+	for _, f := range archive.File {
+		key, ok := strings.CutPrefix(path.Dir(f.Name), "tfconfig/m-")
+		if !ok {
+			continue
+		}
+		if sources[key] == nil {
+			sources[key] = map[string][]byte{}
+		}
+		if sources[key][path.Base(f.Name)], err = fs.ReadFile(archive, f.Name); err != nil {
+			return nil, err
+		}
+	}
+	return sources, nil
+}

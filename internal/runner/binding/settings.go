@@ -1,0 +1,72 @@
+package binding
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/hashing"
+	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/statemove"
+	"github.com/assize-iac/assize/internal/tofu"
+)
+
+// SettingsDigest returns the digest of the stack's assize.yaml settings for all modes. The tool,
+// its version and backend settings from the environment are bound separately.
+func (bd *Binder) SettingsDigest(salt string) (string, error) {
+	e := bd.work.Settings
+	text, err := json.Marshal(struct {
+		Path, Instance, Workspace string
+		BackendConfig, VarFiles   []string
+		Env                       map[string]settings.PerMode
+		Scope                     []string          `json:",omitempty"`
+		Inputs                    []stack.Input     `json:",omitempty"`
+		Moved                     []statemove.Entry `json:",omitempty"`
+	}{e.Path, e.Instance, e.Workspace, e.BackendConfig, e.VarFiles, e.Env, tofu.Options(e.ToolOptions).Of(tofu.Scope), e.Inputs, e.Moved})
+	if err != nil {
+		return "", problem.New(api.Internal, "cannot encode the settings: %w", err)
+	}
+	h := sha256.New()
+	fmt.Fprintf(h, "assize.settings/v1\n%q\n%s\n", salt, text)
+	return hashing.Format(h), nil
+}
+
+// bindVariables returns the current variables in the form that b has them.
+func (bd *Binder) bindVariables(b api.Binding) (digest string, bound map[string]api.BoundVariable, err error) {
+	if b.Values == nil {
+		digest, err = bd.hashVariableSources(b)
+		return digest, nil, err
+	}
+	digest, bound = bd.sources.Variables.Hash(b)
+	return digest, bound, nil
+}
+
+// hashVariableSources returns the digest of all variable files and TF_VAR_* entries, which
+// is what warrants without Values bind.
+func (bd *Binder) hashVariableSources(b api.Binding) (string, error) {
+	auto, err := bd.work.ListFiles(".", disk.IsVariables)
+	if err != nil {
+		return "", err
+	}
+	h := sha256.New()
+	fmt.Fprintf(h, "assize.variables/v1\n%q\n", b.Salt)
+	for _, group := range [][]string{auto, b.VarFiles} {
+		fmt.Fprintf(h, "%d\n", len(group))
+		for _, name := range group {
+			if err := bd.hashFile(h, name); err != nil {
+				return "", err
+			}
+		}
+	}
+	vars := bd.env.AsPlanned(b).Variables()
+	for _, name := range slices.Sorted(maps.Keys(vars)) {
+		fmt.Fprintf(h, "%q=%q\n", name, vars[name])
+	}
+	return hashing.Format(h), nil
+}

@@ -1,0 +1,66 @@
+package binding
+
+import (
+	"cmp"
+	"sync"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/gate"
+	"github.com/assize-iac/assize/internal/rootmodule"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/runner/hashing"
+)
+
+// This file binds a plan to the cluster or the project that a provider finds when it starts (docs/concepts/warrant.md#addresses-and-logins).
+
+// clusterArguments select the API server, as they do for the kubernetes backend.
+var clusterArguments = []string{"host", "config_path", "config_paths", "config_context", "config_context_cluster"}
+
+// googleVariables supply an unset argument. The first one that is set counts.
+var googleVariables = map[string][]string{
+	"project": {"GOOGLE_PROJECT", "GOOGLE_CLOUD_PROJECT", "GCLOUD_PROJECT", "CLOUDSDK_CORE_PROJECT"},
+	"region":  {"GOOGLE_REGION", "GCLOUD_REGION", "CLOUDSDK_COMPUTE_REGION"},
+	"zone":    {"GOOGLE_ZONE", "GCLOUD_ZONE", "CLOUDSDK_COMPUTE_ZONE"},
+}
+
+// hashTargets returns the current value of [api.Binding.Targets].
+func (bd *Binder) hashTargets(salt string) map[string]string {
+	blocks := sync.OnceValue(func() *rootmodule.ProviderSettings {
+		m := bd.work.Module()
+		tool := bd.session.Tool
+		return m.ProviderSettings(bd.session.DataDir(), tool.Name, m.Resolve(tool.Variables(), bd.session.Variables))
+	})
+
+	targets := map[string]string{}
+	for _, provider := range bd.work.LockedProviders() {
+		switch provider {
+		case "helm", "kubectl", "kubernetes":
+			for name, config := range blocks().Read(provider, clusterArguments...) {
+				targets[name+" cluster"] = bd.findCluster(config)
+			}
+		case "google", "google-beta":
+			for argument := range googleVariables {
+				for name, config := range blocks().Read(provider, argument) {
+					targets[name+" "+argument] = bd.findGoogleDefault(config, argument)
+				}
+			}
+		}
+	}
+	if len(targets) == 0 {
+		return nil
+	}
+	return hashing.Parts(salt, targets)
+}
+
+func (bd *Binder) findGoogleDefault(config map[string]any, argument string) string {
+	value, _ := config[argument].(string)
+	for _, variable := range googleVariables[argument] {
+		value = cmp.Or(value, bd.session.Tool.Getenv(variable))
+	}
+	return value
+}
+
+// VerifyTargets refuses a plan whose providers would reach another place. Hooks that may log in must have run.
+func (bd *Binder) VerifyTargets(planned api.Binding) error {
+	return run.Refuse(gate.CompareTargets(planned.Targets, bd.hashTargets(planned.Salt)))
+}

@@ -1,0 +1,304 @@
+package binding
+
+import (
+	"cmp"
+	"maps"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/bmatcuk/doublestar/v4"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// This file binds a plan to the paths that the scan watches for its stack. Unlike the argument of
+// a file function, such a path may also hold outputs (docs/concepts/warrant.md#watched-paths).
+
+// A FirstApply records when a command began to apply. Its stacks share one.
+type FirstApply struct{ at atomic.Pointer[time.Time] }
+
+// fileClockLag is how far the time that a kernel gives to a file may be behind the real one.
+const fileClockLag = 10 * time.Millisecond
+
+// Begin records the time, unless an apply has begun before.
+func (f *FirstApply) Begin() {
+	if f != nil {
+		f.at.CompareAndSwap(nil, new(time.Now().Add(-fileClockLag)))
+	}
+}
+
+// mayHaveWritten reports whether a file has changed since then.
+func (f *FirstApply) mayHaveWritten(file string) bool {
+	return f != nil && f.at.Load() != nil && disk.ModifiedSince(file, *f.at.Load())
+}
+
+// A tracking says whether Git tracks a file.
+type tracking int
+
+const (
+	outsideGit tracking = iota
+	gitUntracked
+	gitTracked
+)
+
+// A listing caches the files below directories, other than those that Git ignores.
+type listing map[string]map[string]tracking
+
+// filesBelow returns slash-separated names. It follows links to directories, as providers do.
+func (l listing) filesBelow(dir string) (map[string]tracking, error) {
+	dir = disk.RealPath(dir)
+	if files, listed := l[dir]; listed || !disk.IsDirectory(dir) {
+		return files, nil
+	}
+	l[dir] = nil // ends a cycle of links
+
+	files, err := listSources(dir)
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range slices.Sorted(maps.Keys(files)) {
+		if inner := filepath.Join(dir, name); disk.IsDirectory(inner) && disk.IsInside(disk.GitTop(dir), disk.RealPath(inner)) {
+			below, err := l.filesBelow(inner)
+			if err != nil {
+				return nil, err
+			}
+			for rest, state := range below {
+				files[path.Join(name, rest)] = state
+			}
+		}
+	}
+	l[dir] = files
+	return files, nil
+}
+
+func listSources(dir string) (files map[string]tracking, err error) {
+	files = map[string]tracking{}
+	tagged, inGit := disk.GitFiles(dir, "-t", "--cached", "--others", "--exclude-standard")
+	for _, entry := range tagged {
+		switch tag, name, _ := strings.Cut(entry, " "); {
+		case disk.IsWorkingFile(dir, name):
+		case tag == "?":
+			files[name] = gitUntracked
+		default:
+			files[name] = gitTracked
+		}
+	}
+	if inGit {
+		return files, nil
+	}
+
+	names, err := globFiles(dir, "**")
+	for _, name := range names {
+		files[name] = outsideGit
+	}
+	return files, err
+}
+
+// match returns the file at name, or the files below it that match a pattern, by absolute path.
+func (l listing) match(name, pattern string) (map[string]tracking, error) {
+	found := map[string]tracking{}
+	if pattern == "" {
+		files, err := l.filesBelow(filepath.Dir(name))
+		if state, listed := files[filepath.Base(name)]; listed {
+			found[name] = state
+		}
+		return found, err
+	}
+
+	files, err := l.filesBelow(name)
+	for rest, state := range files {
+		if doublestar.MatchUnvalidated(pattern, rest) || doublestar.MatchUnvalidated(pattern+"/**", rest) {
+			found[filepath.Join(name, rest)] = state
+		}
+	}
+	return found, err
+}
+
+// bindWatched records the watched paths of a new plan, and their files.
+func (bd *Binder) bindWatched(p *Result, watched scan.Watched, started time.Time) error {
+	b := &p.Binding
+	paths := bd.watchedPaths(&watched)
+	if len(paths) == 0 {
+		return nil
+	}
+	b.Written = bd.findWritten(paths, watched.Written, p.Plan.Raw)
+	if !bd.Opened.IsZero() { // hooks ran before the tool
+		started = bd.Opened
+	}
+
+	files := listing{}
+	reads := map[api.FileRead]bool{}
+	for _, w := range paths {
+		some, err := bd.watchedReads(files, w, b.Written, started)
+		if err != nil {
+			return err
+		}
+		for _, read := range some {
+			reads[read] = true
+		}
+	}
+	for _, read := range b.Reads {
+		delete(reads, read)
+	}
+	b.Watched = sortedReads(reads)
+	b.Inputs = map[string]string{}
+	return bd.hashWatched(*b, b.Inputs, nil)
+}
+
+// watchedPaths completes w, and returns its paths in the checkout. A directory has a pattern.
+func (bd *Binder) watchedPaths(w *scan.Watched) (paths []scan.WatchedPath) {
+	bd.sources.Unit.AddWatched(w)
+	w.AddGlobs(disk.RealPath(bd.work.Root), bd.work.Settings.Watch...)
+
+	top := disk.RealPath(bd.work.CheckoutRoot())
+	for _, p := range w.Paths {
+		for _, p.Path = range bd.sources.Unit.OriginalPaths(p.Path) {
+			rel, _ := filepath.Rel(top, p.Path)
+			switch {
+			case !filepath.IsLocal(rel) || slices.ContainsFunc(strings.Split(filepath.ToSlash(rel), "/"), disk.IsWorkingDir):
+			case p.Source != scan.FromSetting && p.Path != disk.RealPath(bd.work.Own()) && disk.IsInside(p.Path, disk.RealPath(bd.work.Own())): // a working directory
+			case p.Pattern != "" || disk.IsDirectory(p.Path):
+				paths = append(paths, scan.WatchedPath{Path: p.Path, Pattern: cmp.Or(p.Pattern, "**"), Source: p.Source})
+			case disk.Exists(p.Path):
+				paths = append(paths, p)
+			case p.Source == scan.FromSetting: // it may become a file or a directory
+				paths = append(paths, scan.WatchedPath{Path: filepath.Dir(p.Path), Pattern: settings.QuoteGlob(filepath.Base(p.Path)), Source: p.Source})
+			}
+		}
+	}
+	return paths
+}
+
+// findWritten returns the globs, relative to the stack, of the outputs of any stack that paths may hold.
+func (bd *Binder) findWritten(paths []scan.WatchedPath, own []string, document []byte) (globs []string) {
+	all := slices.Concat(own, bd.writtenByStacks())
+	for file := range bd.findOutputFiles(document, nil) {
+		all = append(all, quotePath(file))
+	}
+
+	watched := map[string]bool{}
+	for _, p := range paths {
+		watched[disk.RealPath(p.Path)] = true
+	}
+	for _, glob := range all {
+		name, pattern := stack.SplitGlob(glob)
+		name = filepath.FromSlash(name)
+		overlaps := pattern != "" && slices.ContainsFunc(paths, func(p scan.WatchedPath) bool { return disk.IsInside(name, p.Path) })
+		for dir := name; !overlaps && dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
+			overlaps = watched[dir]
+		}
+		if overlaps {
+			globs = append(globs, path.Join(quotePath(bd.portablePath(name)), pattern))
+		}
+	}
+	slices.Sort(globs)
+	return slices.Compact(globs)
+}
+
+// writtenByStacks returns [Binder.Written] as absolute globs.
+func (bd *Binder) writtenByStacks() (globs []string) {
+	if bd.Written == nil {
+		return nil
+	}
+	root := quotePath(disk.RealPath(bd.work.Root))
+	for _, glob := range bd.Written() {
+		globs = append(globs, path.Join(root, glob))
+	}
+	return globs
+}
+
+func quotePath(name string) string { return settings.QuoteGlob(filepath.ToSlash(name)) }
+
+// watchedReads returns the reads that bind a path. A pattern also notices new files, so a
+// directory that receives outputs is bound file by file.
+func (bd *Binder) watchedReads(l listing, w scan.WatchedPath, written []string, started time.Time) (reads []api.FileRead, err error) {
+	files, err := l.match(w.Path, w.Pattern)
+	if err != nil {
+		return nil, err
+	}
+	maps.DeleteFunc(files, bd.unboundFilter(written))
+
+	holdsStack := w.Pattern == "**" && disk.IsInside(w.Path, disk.RealPath(bd.work.Own())) // users save reports there
+	byFile := w.Pattern == "" || holdsStack
+	hasSource := false
+	for file, state := range files {
+		mayBeCommandOutput := w.Source == scan.FromCommand && (w.Pattern == "" || holdsStack)
+		mayBeReport := holdsStack && state == gitUntracked
+		guessed := mayBeCommandOutput || mayBeReport
+		if state != gitTracked && (guessed || disk.ModifiedSince(file, started)) {
+			byFile = true
+			continue
+		}
+		hasSource = hasSource || state != gitUntracked || w.Source != scan.FromCommand
+		reads = append(reads, api.FileRead{Path: bd.portablePath(file)})
+	}
+
+	switch {
+	case !hasSource && w.Source != scan.FromSetting:
+		return nil, nil
+	case byFile:
+		return reads, nil
+	}
+	return []api.FileRead{{Path: bd.portablePath(w.Path), Pattern: w.Pattern}}, nil
+}
+
+// unboundFilter returns a test for outputs, and for the stack's files that are bound in another way.
+// A file that Git tracks is an output only if its whole name is known.
+func (bd *Binder) unboundFilter(written []string) func(file string, state tracking) bool {
+	dir := disk.RealPath(bd.work.Own())
+	data := disk.RealPath(bd.session.DataDir()) + string(filepath.Separator)
+	return func(file string, state tracking) bool {
+		if name := filepath.Base(file); filepath.Dir(file) == dir && (disk.IsConfiguration(name) || disk.IsVariables(name)) {
+			return true
+		}
+		if state != gitTracked && (filepath.Ext(file) == ".log" || strings.HasPrefix(file, data)) {
+			return true
+		}
+
+		real := filepath.ToSlash(disk.RealPath(file))
+		return slices.ContainsFunc(written, func(glob string) bool {
+			glob = path.Join(quotePath(dir), glob)
+			return glob == quotePath(real) || (state != gitTracked && doublestar.MatchUnvalidated(glob, real))
+		})
+	}
+}
+
+// hashWatched adds the files that b's watched paths match now. An untracked file that the
+// applies of this command may have written counts as it was at the plan.
+func (bd *Binder) hashWatched(b api.Binding, digests map[string]string, applies *FirstApply) error {
+	l := listing{}
+	isUnbound := bd.unboundFilter(b.Written)
+	for _, read := range b.Watched {
+		files, err := l.match(bd.inputPath(read.Path), read.Pattern)
+		if err != nil {
+			return err
+		}
+		for file, state := range files {
+			name := strings.ToValidUTF8(bd.portablePath(file), "?")
+			planned, existed := b.Inputs[name]
+			isSource := state == gitTracked || (state == outsideGit && existed)
+			switch {
+			case digests[name] != "" || (!existed && isUnbound(file, state)):
+			case isSource || !applies.mayHaveWritten(file):
+				err = addDigest(digests, name, file, b.Salt)
+			case existed:
+				digests[name] = planned
+			}
+			if err != nil {
+				return err
+			}
+		}
+		if len(digests) > maxInputFiles {
+			return tooManyFiles(read.Path)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,100 @@
+package hooks
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/plan/secret"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/toolenv"
+	"github.com/assize-iac/assize/internal/settings"
+)
+
+// hookOutputMax limits each file that a hook writes for Assize, in bytes.
+const hookOutputMax = 64 << 10
+
+// readHookOutput returns the text of such a file, or "" if the hook did not write it.
+func readHookOutput(hook, variable, file string) (string, error) {
+	info, err := os.Lstat(file)
+	if errors.Is(err, fs.ErrNotExist) {
+		return "", nil
+	} else if err != nil {
+		return "", disk.ReadError(file, err)
+	}
+	if !info.Mode().IsRegular() || info.Size() > hookOutputMax {
+		return "", problem.New(api.Invalid, "the hook %s wrote an invalid $%s: must be a regular file of at most 64 KiB", hook, variable).
+			WithHint("append less text to it")
+	}
+	data, err := os.ReadFile(file)
+	return strings.TrimPrefix(string(data), "\ufeff"), err
+}
+
+var (
+	// controlsTool matches the variables that select options, providers, a workspace or files,
+	// which are checked before any hook runs.
+	controlsTool = lazy.Regexp(`(?i)^((TF|TFE|TG|TOFU|TERRAFORM|TERRAGRUNT|LD)_\w*|TMPDIR|SSL_CERT_DIR)$`)
+	feedsTool    = lazy.Regexp(`^TF_(VAR|TOKEN)_\w+$`)
+)
+
+// setHookVariables gives later commands the NAME=VALUE lines of a file. An error names only
+// the line, because any part of an invalid one may be a secret.
+func (s *Scripts) setHookVariables(hook, file string) (invalid error) {
+	text, err := readHookOutput(hook, "ASSIZE_ENV", file)
+	if text == "" || err != nil {
+		return err
+	}
+	for i, line := range strings.Split(text, "\n") {
+		line = strings.TrimPrefix(strings.TrimSuffix(line, "\r"), "export ")
+		name, _, isPair := strings.Cut(line, "=")
+		wellFormed := isPair && !strings.Contains(line, "\x00")
+		isReserved := !settings.CanSetVariable(name) || (controlsTool().MatchString(name) && !feedsTool().MatchString(name))
+		switch {
+		case strings.TrimSpace(line) == "" || strings.HasPrefix(line, "#"):
+		case !wellFormed || isReserved:
+			invalid = problem.New(api.Invalid, "the hook %s wrote an invalid line %d to $ASSIZE_ENV: must be NAME=VALUE, with a name that is not reserved", hook, i+1).
+				WithHint("see docs/guides/configuration.md#hooks")
+		case toolenv.SteersBackend(name): // an apply compares them before any hook runs
+			invalid = problem.New(api.Invalid, "the hook %s cannot set the variable in line %d of $ASSIZE_ENV, because it selects the backend", hook, i+1).
+				WithHint("set it under env in assize.yaml")
+		default:
+			s.env.SetFromHook(hook, line)
+		}
+	}
+	s.secrets.Mask()
+	return invalid
+}
+
+// recordSection adds the text of a file to the report. [Scripts.redactHookText] must follow.
+func (s *Scripts) recordSection(hook, file string) error {
+	text, err := readHookOutput(hook, "ASSIZE_COMMENT", file)
+	if r := s.session.Recorder; text != "" && r != nil {
+		r.Report.Sections = append(r.Report.Sections, api.HookSection{Hook: hook, Text: text})
+	}
+	return err
+}
+
+// redactHookText removes secrets from a hook's section and quoted output. A hook can print
+// anything in the plan or the state.
+func (s *Scripts) redactHookText(hook string, readable secret.Catalog) {
+	r := s.session.Recorder
+	if r == nil {
+		return
+	}
+	// The hook may have set variables.
+	r.Report = r.Report.Redact(s.secrets.Given().ForMessage()).Redact(r.Secrets().Text).Redact(readable.With(s.secrets.SensitiveVariables()).ForMessage())
+
+	// The log has the whole section, of which the report keeps the start. The rule ends the part
+	// of the log that comments quote as the plan.
+	if n := len(r.Report.Sections); n > 0 && r.Report.Sections[n-1].Hook == hook && s.session.Err != nil {
+		fmt.Fprintf(s.session.Err, "─── From the %s hook:\n%s\n", hook, strings.TrimRight(r.Report.Sections[n-1].Text, "\n"))
+	}
+	if readable.Incomplete {
+		r.Report = r.Report.WithoutHookText(hook)
+	}
+}

@@ -1,0 +1,267 @@
+// Package initdir runs the tool's init and selects the stack's workspace. It skips an init that would
+// do nothing (docs/concepts/warrant.md#tool-calls).
+package initdir
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/diagnostic"
+	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/rootmodule"
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/toolenv"
+	"github.com/assize-iac/assize/internal/runner/workdir"
+	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/tofu"
+)
+
+// An Initialiser prepares one stack's working directory for the tool.
+type Initialiser struct {
+	work    *workdir.Dir
+	session *tofu.Session
+	env     *toolenv.Layers
+	binder  Binder
+	spec    Spec
+	unit    Unit
+
+	upgrade          bool        // the next init upgrades modules and providers
+	createdWorkspace bool        // the last init has created the workspace
+	verifying        api.Binding // the saved plan's binding, during [Initialiser.RunLocked]
+}
+
+// A Binder hashes what init depends on, and knows the backend's address.
+type Binder interface {
+	HashInputs(api.Binding) (api.Binding, error)
+	ReadAddress(getenv func(string) string) (map[string]string, error)
+	VerifyAddress(planned api.Binding) error
+}
+
+// A Spec connects the tool's directory to the specification, if the stack is one.
+type Spec interface {
+	LendLock(dir string) error
+	ReturnLock() error
+	ProvidersFetched() bool
+	AnnotateDiagnostics(*tofu.Session) (note func(error) error)
+	CheckStateIsDurable() error
+}
+
+// A Unit keeps the state out of Terragrunt's cache.
+type Unit interface{ RefuseCachedState() error }
+
+// New returns the Initialiser of the stack in work.
+func New(work *workdir.Dir, env *toolenv.Layers, binder Binder, spec Spec, unit Unit) *Initialiser {
+	return &Initialiser{work: work, session: work.Session, env: env, binder: binder, spec: spec, unit: unit}
+}
+
+// Run initialises the directory with the stack's backend settings and workspace, unless it still is.
+func (in *Initialiser) Run(ctx context.Context) error { return in.initialiseDirectory(ctx, false) }
+
+// RunLocked initialises the directory for an apply, with exactly the locked modules and providers.
+// If planned has an address, a backend with a new login must have that address.
+func (in *Initialiser) RunLocked(ctx context.Context, planned api.Binding) error {
+	in.verifying = planned
+	defer func() { in.verifying = api.Binding{} }()
+	return in.initialiseDirectory(ctx, true)
+}
+
+// SetUpgrade says whether the next init upgrades modules and providers.
+func (in *Initialiser) SetUpgrade(upgrade bool) { in.upgrade = upgrade }
+
+// AcceptState lets init switch to the configured state without migrating the one that it last used.
+func (in *Initialiser) AcceptState(configured stack.State) {
+	if configured.ID != "" && in.work.InitialisedState().Address() != configured.Address() {
+		in.session.Options = append(slices.Clone(in.session.Options), "-reconfigure")
+	}
+}
+
+// initialiseDirectory runs init and selects the configured workspace. locked is for an apply, which may
+// neither change the lock file nor create a workspace, since both have existed since the plan.
+func (in *Initialiser) initialiseDirectory(ctx context.Context, locked bool) (err error) {
+	if !locked { // a saved plan names its workspace
+		if err := in.CheckImpliedWorkspace(); err != nil {
+			return err
+		}
+	}
+	in.work.ReportStep("initialising")
+	flags, err := in.Flags()
+	if err != nil {
+		return err
+	}
+	unlock, err := in.work.LockInit(ctx)
+	if err != nil {
+		return err
+	}
+	defer unlock()
+	target := in.env.CurrentTarget()
+	restore := in.keepSelection()
+	defer func() { err = cmp.Or(err, restore()) }()
+	session := *in.session
+	workspace := in.env.ConfiguredTarget(in.work.Mode).Enforced()
+	session.Terse = session.Terse || in.spec.ProvidersFetched()
+	if workspace != "" { // the tools do not select a workspace while the variable is set
+		session.Tool.Env = append(slices.Clone(session.Tool.Env), stack.WorkspaceVariable+"=")
+	}
+	if err := in.spec.LendLock(session.Dir); err != nil {
+		return err
+	}
+	if workspace == "" && in.work.OwnsDataDir() {
+		if err := in.unselectWorkspace(); err != nil {
+			return err
+		}
+	}
+	current := !in.upgrade && in.isInitialised(flags)
+	if workspace != "" { // so that init and select both notice a deleted workspace
+		err = in.unselectWorkspace()
+	}
+	if err == nil && !current && len(flags) == 0 { // backend settings may move the state
+		err = in.recordLocalBackend()
+	}
+	if err == nil && !current {
+		err = in.initInWorkspace(ctx, session, flags, locked)
+	}
+	if err == nil && workspace != "" && workspace != "default" {
+		in.createdWorkspace, err = session.Select(ctx, workspace, !locked)
+	}
+	if err == nil {
+		err = in.checkWorkspace(target)
+	}
+	if err == nil && !current {
+		in.markInitialised(flags)
+	}
+	return err
+}
+
+// AboutWorkspace matches the errors of backends about a workspace, but not a path such as /workspace.
+var AboutWorkspace = lazy.Regexp(`(?i)\s(TF_)?workspaces?\b[^/]`)
+
+// initInWorkspace runs init in the configured workspace, whose state may need providers that the
+// configuration no longer has. If the workspace does not exist yet, it uses the default one.
+func (in *Initialiser) initInWorkspace(ctx context.Context, session tofu.Session, flags []string, locked bool) error {
+	workspace := in.env.ConfiguredTarget(in.work.Mode).Enforced()
+	if workspace == "" || workspace == "default" {
+		return in.runInit(ctx, session, flags, locked)
+	}
+	var out, errs bytes.Buffer
+	attempt := session
+	upgrade := in.upgrade
+	attempt.Tool.Env = append(slices.Clone(session.Tool.Env), stack.WorkspaceVariable+"="+workspace)
+	attempt.Out = &out
+	attempt.Err = &errs
+	var earlier diagnostic.Report
+	if session.Recorder != nil {
+		earlier = session.Recorder.Report
+	}
+	err := in.runInit(ctx, attempt, flags, locked)
+	if err != nil && ctx.Err() == nil && AboutWorkspace().Match(errs.Bytes()) {
+		if session.Recorder != nil {
+			session.Recorder.Report = earlier
+		}
+		in.upgrade = upgrade
+		return in.runInit(ctx, session, flags, locked)
+	}
+	_, _ = out.WriteTo(session.Out) // the tool's output never fails a command
+	_, _ = errs.WriteTo(session.Err)
+	return err
+}
+
+func (in *Initialiser) runInit(ctx context.Context, session tofu.Session, flags []string, locked bool) (err error) {
+	in.Forget()
+	note := in.spec.AnnotateDiagnostics(&session)
+	if in.upgrade && !locked {
+		flags = append(slices.Clip(flags), "-upgrade")
+		in.upgrade = false
+	}
+	err = in.initWithLogin(session, func(session tofu.Session, more ...string) error {
+		if locked {
+			return session.InitLocked(ctx, slices.Concat(flags, more)...)
+		}
+		return errors.Join(session.Init(ctx, slices.Concat(flags, more)...), in.spec.ReturnLock())
+	})
+	if err == nil {
+		err = in.spec.CheckStateIsDurable()
+	}
+	if err == nil {
+		err = in.unit.RefuseCachedState()
+	}
+	return note(err)
+}
+
+// Flags returns the init flags for the settings. Two instances may share a user-set data
+// directory, so the backend is taken as it is configured now, and no state is migrated.
+func (in *Initialiser) Flags() ([]string, error) {
+	var flags []string
+	for _, entry := range slices.Concat(in.work.Settings.BackendConfig, in.work.Settings.ExtraBackendConfig) {
+		if !strings.Contains(entry, "=") {
+			file := entry
+			if !filepath.IsAbs(file) {
+				file = filepath.Join(in.work.Root, filepath.FromSlash(file))
+			}
+			if _, err := os.Stat(file); err != nil {
+				return nil, problem.New(api.NotFound, "%s: the file %s of backend_config does not exist", in.work.Key(), entry).
+					WithHint("files in backend_config are relative to %s", in.work.Root)
+			}
+			entry = file
+		}
+		flags = append(flags, "-backend-config="+entry)
+	}
+	if len(in.work.Settings.BackendConfig) > 0 {
+		flags = append(flags, "-reconfigure")
+	}
+	return flags, nil
+}
+
+// unselectWorkspace reselects the default workspace. A previously selected one may have been deleted, which
+// would make init prompt for input. HCP Terraform has no default workspace.
+func (in *Initialiser) unselectWorkspace() error {
+	if in.work.BackendSelects() {
+		return nil
+	}
+	path := in.work.SelectionFile()
+	if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return disk.WriteError(path, err)
+	}
+	return nil
+}
+
+// BackendFlags returns the backend settings of every source, with absolute paths.
+func (in *Initialiser) BackendFlags() (flags []string, _ error) {
+	given, errGiven := in.session.Effective("init")
+	configured, errConfigured := in.Flags()
+	for _, entry := range slices.Concat(given, configured).Values("-backend-config") {
+		if !strings.Contains(entry, "=") {
+			entry = in.work.ResolvePath(entry)
+		}
+		flags = append(flags, "-backend-config="+entry)
+	}
+	return flags, cmp.Or(errGiven, errConfigured)
+}
+
+// defaultLocalRecord is the backend record of an empty backend "local" block. init corrects the hash.
+const defaultLocalRecord = `{"version": 3, "backend": {"type": "local", "config": {"path": null, "workspace_dir": null}, "hash": 0}}`
+
+// recordLocalBackend tells a first init that existing local workspaces already belong to the
+// module's empty backend "local" block. Otherwise the tool asks to migrate them onto themselves,
+// which would stop every instance that is added later, because each has its own data directory.
+func (in *Initialiser) recordLocalBackend() error {
+	record := filepath.Join(in.session.DataDir(), "terraform.tfstate")
+	if disk.Exists(record) || !disk.Exists(filepath.Join(in.session.Dir, "terraform.tfstate.d")) {
+		return nil
+	}
+	if !rootmodule.HasEmptyLocalBackend(os.DirFS(in.session.Dir), in.session.Tool.Name) {
+		return nil
+	}
+	if err := os.MkdirAll(in.session.DataDir(), 0o755); err != nil {
+		return disk.WriteError(in.session.DataDir(), err)
+	}
+	return disk.WriteFile(record, []byte(defaultLocalRecord))
+}

@@ -1,0 +1,121 @@
+package initdir
+
+import (
+	"bytes"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/rootmodule"
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/hashing"
+	"github.com/assize-iac/assize/internal/tofu"
+)
+
+// MarkerName holds the fingerprint of the last successful init, in the stack's home.
+const MarkerName = "assize-init"
+
+// initFingerprint hashes the inputs and results of init. While it is unchanged, another
+// init would do nothing (docs/concepts/warrant.md#tool-calls).
+func (in *Initialiser) initFingerprint(flags []string) (string, error) {
+	inputs, err := in.binder.HashInputs(api.Binding{Mode: string(in.work.Mode), Values: map[string]api.BoundVariable{}})
+	if err != nil {
+		return "", err
+	}
+	options, err := in.session.Effective("init")
+	if err != nil {
+		return "", err
+	}
+	modules, err := in.work.InstalledModules()
+	if err != nil {
+		return "", err
+	}
+	data := in.session.DataDir()
+	tool := in.session.Tool
+	files := append(tool.ConfigFiles(), filepath.Join(data, "terraform.tfstate"), filepath.Join(data, "environment"))
+	options = slices.Concat(options.Of(tofu.Setup), options.Except(in.session.Options).Of(tofu.Variables), flags)
+	for _, file := range append(options.Values("-backend-config"), options.Values("-var-file")...) {
+		if !strings.Contains(file, "=") {
+			files = append(files, file)
+		}
+	}
+	for _, dir := range []string{".", "tests"} { // init also installs what the tests need
+		names, _ := in.work.ListFiles(dir, isTestFile)
+		for _, name := range names {
+			files = append(files, filepath.Join(dir, name))
+		}
+	}
+	contents := map[string]string{}
+	for _, file := range files {
+		contents[file], _ = hashing.File(in.work.ResolvePath(file)) // "" if it is absent
+	}
+	installed, _ := fs.Glob(os.DirFS(data), "providers/*/*/*/*/*/*")
+	for i, name := range installed { // so that init replaces a changed provider
+		if info, err := os.Stat(filepath.Join(data, name)); err == nil {
+			installed[i] = fmt.Sprint(name, info.Size(), info.Mode(), info.ModTime().UnixNano(), tofu.FileVersion(info))
+		}
+	}
+	for _, m := range modules {
+		names, _ := in.work.ListFiles(m.Dir, disk.IsConfiguration)
+		installed = append(installed, names...)
+	}
+	env := tool.Matching(func(name string) bool {
+		return strings.HasPrefix(name, "TF_") && !strings.HasPrefix(name, rootmodule.EnvPrefix) && !strings.HasPrefix(name, "TF_CLI_ARGS")
+	})
+	inputs.Mode = ""
+	inputs.Values = nil
+	if in.work.IsUnit() { // Terragrunt names the variable files only after init
+		inputs.Variables = hashing.Values(tool.Variables())
+	}
+	return hashing.Values(in.session.Dir, options, env, inputs, contents, modules, installed, disk.Exists(data)), nil
+}
+
+func isTestFile(name string) bool {
+	return strings.Contains(name, ".tftest.") || strings.Contains(name, ".tofutest.")
+}
+
+func (in *Initialiser) isInitialised(flags []string) bool {
+	stored, err := disk.ReadRegular(filepath.Join(in.work.Home(), MarkerName))
+	if err != nil {
+		return false
+	}
+	current, err := in.initFingerprint(flags)
+	return err == nil && current == string(stored)
+}
+
+// markInitialised ignores errors: without the marker, init runs again.
+func (in *Initialiser) markInitialised(flags []string) {
+	if _, err := in.work.PrepareHome(); err != nil || os.MkdirAll(in.session.DataDir(), 0o755) != nil {
+		return
+	}
+	if current, err := in.initFingerprint(flags); err == nil {
+		_ = disk.WriteFile(filepath.Join(in.work.Home(), MarkerName), []byte(current))
+	}
+}
+
+// Forget makes the next init run even if nothing has changed.
+func (in *Initialiser) Forget() { _ = os.Remove(filepath.Join(in.work.Home(), MarkerName)) }
+
+// stateProvidersName is the file with the providers of the last plan's state, in the stack's home.
+const stateProvidersName = "state-providers"
+
+// StateProvidersChanged reports whether init could change the lock file, because the state has
+// a provider that is not locked, or has lost one since the last plan.
+func (in *Initialiser) StateProvidersChanged(providers []string) bool {
+	file := filepath.Join(in.work.Home(), stateProvidersName)
+	earlier, _ := disk.ReadRegular(file)
+	if text := strings.Join(providers, "\n"); text != string(earlier) {
+		_ = disk.WriteFile(file, []byte(text)) // without it, only an unused entry stays locked
+	}
+	locked, _ := disk.ReadRegular(in.work.ResolvePath(disk.LockFileName))
+	isLocked := func(source string) bool { return bytes.Contains(locked, []byte(`"`+source+`"`)) }
+	gained := slices.ContainsFunc(providers, func(source string) bool { return !isLocked(source) })
+	lost := slices.ContainsFunc(strings.Fields(string(earlier)), func(source string) bool {
+		return isLocked(source) && !slices.Contains(providers, source)
+	})
+	return gained || lost
+}

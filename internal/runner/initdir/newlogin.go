@@ -1,0 +1,121 @@
+package initdir
+
+import (
+	"bytes"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"path/filepath"
+	"slices"
+
+	"github.com/assize-iac/assize/internal/diagnostic"
+	"github.com/assize-iac/assize/internal/gate"
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/hashing"
+	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/tofu"
+)
+
+// loginBackends often have a short-lived login among their settings.
+var loginBackends = []string{"azurerm", "consul", "gcs", "kubernetes", "pg", "s3"}
+
+// indirectBackends can take their address from a login: a kubeconfig or a connection string. That may be
+// gone by the next init, so addressName in the data directory keeps digests of the address.
+var indirectBackends = []string{"kubernetes", "pg"}
+
+const addressName = "assize-address.json"
+
+// initWithLogin runs init. The tools take a new login for a new backend, and ask to migrate the
+// state. If the address is still the same, the directory is reconfigured instead.
+func (in *Initialiser) initWithLogin(session tofu.Session, init func(session tofu.Session, flags ...string) error) (err error) {
+	defer func() {
+		if err == nil {
+			in.storeAddress(session)
+		}
+	}()
+	kind, config, _ := in.work.Backend() // init reports an unreadable record
+	if !slices.Contains(loginBackends, kind) {
+		return init(session)
+	}
+	salt := hashing.Values(config)
+	was := in.loadAddress(session, salt)
+	recordFile := filepath.Join(in.session.DataDir(), stack.BackendFile)
+	record, err := disk.ReadRegular(recordFile)
+	if err != nil {
+		return disk.ReadError(recordFile, err)
+	}
+	var earlier diagnostic.Report
+	if session.Recorder != nil {
+		earlier = session.Recorder.Report
+	}
+
+	var errs bytes.Buffer
+	defer errs.WriteTo(session.Err) // the tool's output never fails a command
+	session.Err = &errs
+	err = init(session)
+	asksToMigrate := func(d tofu.Diagnostic) bool { return d.Summary == "Backend configuration changed" }
+	if err == nil || !slices.ContainsFunc(tofu.Errors(errs.String()), asksToMigrate) {
+		return err
+	}
+
+	quiet := session
+	quiet.Out = io.Discard
+	quiet.Err = io.Discard
+	quiet.Recorder = nil
+	errReconfigure := init(quiet, "-reconfigure")
+	now := in.digestAddress(session, salt)
+	forApply := in.verifying.Address != nil // then the plan's address counts, and no state must be migrated
+	if errReconfigure != nil || (!forApply && !maps.Equal(was, now)) {
+		return errors.Join(nameNewAddress(err, was, now), disk.WriteFile(recordFile, record)) // a migration needs the old record
+	}
+	errs.Reset()
+	if session.Recorder != nil {
+		session.Recorder.Report = earlier
+	}
+	if !forApply {
+		return nil
+	}
+	if err := in.binder.VerifyAddress(in.verifying); err != nil {
+		return cmp.Or(disk.WriteFile(recordFile, record), err)
+	}
+	return nil
+}
+
+// digestAddress returns a digest of each part of the initialised backend's address, or none if that is unreadable.
+func (in *Initialiser) digestAddress(session tofu.Session, salt string) map[string]string {
+	address, _ := in.binder.ReadAddress(session.Tool.Getenv)
+	return hashing.Parts(salt, address)
+}
+
+// storeAddress ignores errors: without the file, the next login may need --reconfigure.
+func (in *Initialiser) storeAddress(session tofu.Session) {
+	kind, config, _ := in.work.Backend()
+	if slices.Contains(indirectBackends, kind) {
+		text, _ := json.Marshal(in.digestAddress(session, hashing.Values(config)))
+		_ = disk.WriteFile(filepath.Join(in.session.DataDir(), addressName), text)
+	}
+}
+
+// loadAddress returns the digests of the address at the last init. salt is the digest of the recorded
+// settings, so a stored address no longer counts after the bare tool has changed them.
+func (in *Initialiser) loadAddress(session tofu.Session, salt string) map[string]string {
+	current := in.digestAddress(session, salt)
+	text, _ := disk.ReadRegular(filepath.Join(in.session.DataDir(), addressName))
+	var stored map[string]string
+	if json.Unmarshal(text, &stored) != nil || stored["type"] != current["type"] {
+		return current
+	}
+	return stored
+}
+
+// nameNewAddress adds the settings that differ to the error of init.
+func nameNewAddress(err error, was, now map[string]string) error {
+	changed := gate.DescribeDifferences(was, now)
+	if changed == "" {
+		return err
+	}
+	return fmt.Errorf("%w; the backend differs from that of the last init: %s", err, changed)
+}

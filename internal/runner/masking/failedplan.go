@@ -1,0 +1,65 @@
+package masking
+
+import (
+	"context"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/diagnostic"
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/rootmodule"
+	"github.com/assize-iac/assize/internal/runner/disk"
+)
+
+// RedactWithoutPlan masks the report of a plan that has Failed: a provider's error
+// can quote any sensitive value. show returns the JSON of the plan file, if the tool left one.
+func (s *Secrets) RedactWithoutPlan(ctx context.Context, file string, show func(context.Context) ([]byte, error)) {
+	r := s.session.Recorder
+	if r == nil || len(r.Report.Diagnostics)+len(r.Report.Sections) == 0 {
+		return
+	}
+	s.redactPartialPlan(ctx, file, show)
+	secrets := s.SensitiveVariables()
+	if ctx.Err() == nil {
+		secrets = secrets.With(s.OfState(ctx))
+	}
+	s.found = s.found.With(secrets)
+	s.RedactReport()
+	if secrets.Incomplete {
+		r.Report = r.Report.WithoutValues()
+	}
+}
+
+// redactPartialPlan notes the secrets that a failed plan had read, and withholds the messages
+// about arguments whose secrets it does not record.
+func (s *Secrets) redactPartialPlan(ctx context.Context, file string, show func(context.Context) ([]byte, error)) {
+	r := s.session.Recorder
+	if len(r.Report.Errors()) == 0 {
+		return
+	}
+	unread := disk.Exists(file) // a plan that fails before it reads anything leaves none
+	if unread {
+		document, _ := show(ctx)
+		if secrets, err := plan.ReadSecrets(document, s.SensitiveReads); err == nil {
+			s.found = s.found.With(secrets)
+			unread = false
+		}
+	}
+	tracer := rootmodule.NewSecretTracer(s.session.Dir, s.session.DataDir(), s.session.Tool.Name, unread)
+	for i, d := range r.Report.Diagnostics {
+		isFile := func(path string) bool { return r.Locate != nil && r.Locate(path) == d.File }
+		if d.File != "" && !r.IsFromProvider(d) && tracer.HasSecretExpression(isFile, d.Line) {
+			r.Report.Diagnostics[i] = diagnostic.WithoutQuotedValues(d)
+		}
+	}
+	aboutSecret := func(d api.Diagnostic) bool { return r.IsFromProvider(d) && tracer.HasSecretArgument(d.Address, d.Line) }
+	if !slices.ContainsFunc(r.Report.Diagnostics, aboutSecret) {
+		return
+	}
+	for i, d := range r.Report.Diagnostics {
+		// Some providers repeat their error without a position.
+		if aboutSecret(d) || (d.Severity == api.SeverityError && d.Address+d.File+d.Snippet == "") {
+			r.Report.Diagnostics[i] = diagnostic.WithoutMessage(d)
+		}
+	}
+}

@@ -1,0 +1,174 @@
+package moves
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"regexp"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/repo/terragrunt"
+	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/statemove"
+	"github.com/assize-iac/assize/internal/tofu"
+)
+
+// This file reaches the states that no stack uses any more, with the credentials of a stack that exists.
+
+// IsFormerStateEmpty reports whether the state that a key had at another address is known to have no objects.
+func (mv *Mover) IsFormerStateEmpty(ctx context.Context, key string, backend statemove.Backend) bool {
+	read := parseState(mv.pullFormerState(ctx, key, backend))
+	return read.err == nil && !read.state.Has("")
+}
+
+func (mv *Mover) pullFormerState(ctx context.Context, key string, backend statemove.Backend) (file []byte, err error) {
+	if backend.Type == "local" && mv.StoredState != nil {
+		return mv.StoredState(key)
+	}
+	err = mv.inFormerState(key, backend, func(session *tofu.Session, _ string) (err error) {
+		session.Err = io.Discard // the failure need not be the plan's
+		session.Recorder = nil
+		file, err = session.PullUninitialised(ctx)
+		return err
+	})
+	if err != nil && backend.ID != "" {
+		return nil, problem.New(api.Unavailable, "%s %s: %w", backend.Type, backend.ID, err).
+			WithHint("give this stack access to it; if it no longer exists, list its address under abandon_states")
+	}
+	return file, err
+}
+
+// inFormerState calls use with a session for the state and a private directory, unless there is no such state.
+func (mv *Mover) inFormerState(key string, backend statemove.Backend, use func(session *tofu.Session, scratch string) error) error {
+	private, err := mv.work.NewScratch()
+	if err != nil {
+		return err
+	}
+	defer private.Close()
+
+	var session *tofu.Session
+	switch {
+	case backend.Unknown:
+		err = problem.New(api.Conflict, "this branch lacks that stack, and its files do not give the address").
+			WithHint("if this branch is behind, merge or rebase; for a new object, choose another name")
+	case backend.ID == "":
+		session, err = mv.openByFormerPath(key, private.Path)
+	case backend.Type == "local":
+		session, err = openStateFile(mv.work, backend.ID, private.Path)
+	default:
+		session, err = mv.openBackend(backend, private.Path)
+	}
+	if session == nil || err != nil {
+		return err
+	}
+	return use(session, private.Path)
+}
+
+// openBackend takes the settings that former lacks, such as credentials, from the stack's own backend of that type.
+func (mv *Mover) openBackend(former statemove.Backend, scratch string) (*tofu.Session, error) {
+	kind, config, err := mv.work.Backend()
+	if err != nil {
+		return nil, err
+	}
+	if kind != former.Type {
+		config = map[string]any{}
+	}
+	for name, text := range former.Settings {
+		setBackendAttribute(config, name, text)
+	}
+	if scan.StateOf(former.Type, config, former.Workspace, mv.work.Settings.Path, mv.session.Tool.Getenv).ID != former.ID {
+		return nil, errors.New("its address contains credentials, or comes from other environment variables")
+	}
+
+	session, err := mv.session.WithBackend(filepath.Join(scratch, "data"), former.Type, config)
+	if err != nil {
+		return nil, err
+	}
+	workspace := cmp.Or(former.Workspace, stack.DefaultWorkspace)
+	if former.Type == "cloud" { // it has no default workspace
+		workspace = cmp.Or(former.Settings["workspaces.name"], workspace)
+	}
+	session.Tool.Env = append(session.Tool.Env, stack.WorkspaceVariable+"="+workspace)
+	return session, nil
+}
+
+func setBackendAttribute(config map[string]any, name, text string) {
+	if outer, inner, nested := strings.Cut(name, "."); nested {
+		block, _ := config[outer].(map[string]any)
+		if block == nil && text != "" {
+			block = map[string]any{}
+			config[outer] = block
+		}
+		config = block
+		name = inner
+	}
+	switch {
+	case text == "":
+		delete(config, name)
+	case name == "config_paths":
+		config[name] = strings.Split(text, ":")
+	default:
+		config[name] = text // the tools convert it to the attribute's type
+	}
+}
+
+// addressSettings are the backend settings in which a stack's path can stand.
+var addressSettings = []string{"key", "prefix", "path", "address", "lock_address", "unlock_address"}
+
+// openByFormerPath is for a former key whose address no commit gives. It opens the stack's own backend
+// with the former path in place of its own, and returns nil if that gives no other state.
+func (mv *Mover) openByFormerPath(key, scratch string) (*tofu.Session, error) {
+	former, errKey := stack.ParseKey(key)
+	kind, config, errBackend := mv.work.Backend()
+	if err := cmp.Or(errKey, errBackend); err != nil || former.Instance != mv.work.Settings.Instance || former.Path == mv.work.Settings.Path {
+		return nil, err
+	}
+	for _, pattern := range []string{"*.tf", "*.tf.json", "*.tofu", terragrunt.ConfigName} {
+		if found, _ := fs.Glob(os.DirFS(filepath.Join(mv.work.Root, former.Path)), pattern); len(found) > 0 {
+			return nil, problem.New(api.Invalid, "its directory has configuration, but it is not a stack").WithHint("name a stack that assize stacks lists")
+		}
+	}
+
+	if kind == "local" {
+		file, _ := replacePath(mv.work.InitialisedState().ID, mv.work.Settings.Path, former.Path)
+		return openStateFile(mv.work, file, scratch)
+	}
+
+	follows := false
+	for _, name := range addressSettings {
+		value, _ := config[name].(string)
+		if replaced, ok := replacePath(value, mv.work.Settings.Path, former.Path); ok {
+			config[name] = replaced
+			follows = true
+		}
+	}
+	if !follows {
+		return nil, nil
+	}
+	return mv.session.WithBackend(filepath.Join(scratch, "data"), kind, config)
+}
+
+// replacePath replaces the one occurrence of dir in a state's address. The address may start below a
+// directory that both paths share, as with Terragrunt's root configuration.
+func replacePath(address, dir, former string) (string, bool) {
+	for {
+		found := regexp.MustCompile(`(?:^|^/|[^/]/)(`+regexp.QuoteMeta(dir)+`)(?:$|/|\.tfstate$)`).FindAllStringSubmatchIndex(address, 2)
+		if len(found) == 1 {
+			return address[:found[0][2]] + former + address[found[0][3]:], true
+		}
+		parent, below, nested := strings.Cut(dir, "/")
+		formerBelow, shared := strings.CutPrefix(former, parent+"/")
+		if len(found) > 1 || !nested || !shared {
+			return "", false
+		}
+		dir = below
+		former = formerBelow
+	}
+}

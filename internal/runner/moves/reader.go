@@ -1,0 +1,157 @@
+package moves
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/rootmodule"
+	"github.com/assize-iac/assize/internal/statemove"
+	"github.com/assize-iac/assize/internal/tofu"
+	"github.com/assize-iac/assize/internal/unitrun"
+)
+
+// A moveReader reads the states and configurations that a stack's moves concern, each at most once.
+type moveReader struct {
+	ctx   context.Context // a reader lasts for only one step
+	mover *Mover
+
+	states       map[statemove.Side]ReadState
+	declarations map[string]*rootmodule.Declarations // the configurations that were read, by stack key
+	located      map[string]statemove.Backend        // the former states that were read, by key
+	encrypted    []string                            // the keys of the partners whose states are encrypted
+}
+
+type ReadState struct {
+	file  []byte // the state file, with its secrets
+	state *statemove.State
+	err   error
+}
+
+func (mv *Mover) newMoveReader(ctx context.Context) *moveReader {
+	return &moveReader{
+		ctx: ctx, mover: mv,
+		states: map[statemove.Side]ReadState{}, declarations: map[string]*rootmodule.Declarations{}, located: map[string]statemove.Backend{},
+	}
+}
+
+func parseState(file []byte, err error) ReadState {
+	if err != nil {
+		return ReadState{err: err}
+	}
+	state, err := statemove.ParseState(file)
+	return ReadState{file: file, state: state, err: err}
+}
+
+func (m *moveReader) ownSide() statemove.Side { return statemove.Side{Key: m.mover.work.Key()} }
+
+// ReadState implements [statemove.Stacks].
+func (m *moveReader) ReadState(side statemove.Side) (*statemove.State, error) {
+	read, known := m.states[side]
+	switch {
+	case known:
+	case side == m.ownSide():
+		_, file, err := m.mover.session.Pull(m.ctx)
+		read = parseState(file, err)
+	case side.Former:
+		read = m.readFormerState(side)
+	default:
+		read = parseState(m.readPartnerState(side))
+	}
+	m.states[side] = read
+	return read.state, read.err
+}
+
+// readFormerState returns the newest of a key's former states. For a stack without objects, which may
+// have missed several changes of address, it returns the newest that has some.
+func (m *moveReader) readFormerState(side statemove.Side) ReadState {
+	if backend, planned := m.located[side.Key]; planned {
+		return parseState(m.mover.pullFormerState(m.ctx, side.Key, backend))
+	}
+	own, err := m.ReadState(m.ownSide())
+	if err != nil {
+		return ReadState{err: err}
+	}
+
+	read := parseState(nil, nil)
+	for backend, err := range m.mover.Locate(side) {
+		if err != nil {
+			return ReadState{err: err}
+		}
+		m.located[side.Key] = backend
+		read = parseState(m.mover.pullFormerState(m.ctx, side.Key, backend))
+		if read.err != nil || read.state.Has("") || own.Has("") {
+			break
+		}
+	}
+	return read
+}
+
+func (m *moveReader) readPartnerState(side statemove.Side) ([]byte, error) {
+	if stored := m.mover.StoredState; stored != nil {
+		if file, err := stored(side.Key); len(file) > 0 || err != nil {
+			return file, err
+		}
+	}
+	partner, err := m.mover.openPartner(m.ctx, side.Key)
+	if err != nil {
+		return nil, err
+	}
+	defer partner.Close()
+
+	file, err := m.mover.pullPartnerState(m.ctx, partner)
+	if err == nil {
+		m.declarations[side.Key] = readDeclarations(partner.Work.Session)
+	}
+	if partner.Work.EncryptsState() {
+		m.encrypted = append(m.encrypted, side.Key)
+	}
+	if failure, ok := errors.AsType[*unitrun.Failure](err); ok && failure.LacksOutputs() { // as in a new environment
+		for backend := range m.mover.Locate(side) {
+			if backend.ID != "" {
+				return m.mover.pullFormerState(m.ctx, side.Key, backend)
+			}
+		}
+	}
+	return file, err
+}
+
+// FindDeclaration implements [statemove.Stacks].
+func (m *moveReader) FindDeclaration(key, address string) statemove.Presence {
+	if d := m.loadDeclarations(key); d != nil {
+		return d.Find(d.FindRenamed(address))
+	}
+	return statemove.Possible
+}
+
+// FindRenamed implements [statemove.Stacks].
+func (m *moveReader) FindRenamed(key, address string) string {
+	if d := m.loadDeclarations(key); d != nil {
+		return d.FindRenamed(address)
+	}
+	return address
+}
+
+// loadDeclarations returns nil if the stack cannot be opened.
+func (m *moveReader) loadDeclarations(key string) *rootmodule.Declarations {
+	if d, known := m.declarations[key]; known {
+		return d
+	}
+	m.declarations[key] = nil
+	if key == m.mover.work.Key() {
+		m.declarations[key] = readDeclarations(m.mover.session)
+	} else if partner, err := m.mover.openPartner(m.ctx, key); err == nil {
+		defer partner.Close()
+		if !partner.Work.IsUnit() || partner.AttachState(m.ctx, "") == nil { // Terragrunt fetches a unit's configuration
+			m.declarations[key] = readDeclarations(partner.Work.Session)
+		}
+	}
+	return m.declarations[key]
+}
+
+func readDeclarations(session *tofu.Session) *rootmodule.Declarations {
+	top := filepath.VolumeName(session.Dir) + string(filepath.Separator) // modules can be outside the root
+	return rootmodule.ReadDeclarations(os.DirFS(top), filepath.ToSlash(strings.TrimPrefix(session.Dir, top)), session.Tool.Name)
+}

@@ -1,0 +1,59 @@
+package planstore
+
+import (
+	"bytes"
+	"encoding/json"
+	"errors"
+	"io"
+	"io/fs"
+	"path/filepath"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/runner/disk"
+)
+
+// evaluatedPlanName is the file in a stack's home that stores a conditional plan.
+const evaluatedPlanName = "plan.judged.json"
+
+// A KeptPlan is a stored conditional plan.
+type KeptPlan struct {
+	Warrant []byte `json:"warrant"`
+	Plan    []byte `json:"plan"` // the plan's JSON, with secrets in clear text; nil for a stack that uses encryption
+
+	// Such a stack has the tool's plan file instead, and the copy of the root that it was planned in.
+	File   []byte `json:"file,omitempty"`
+	Mirror string `json:"mirror,omitempty"`
+}
+
+// Keep stores a conditional plan, readable only by the owner.
+func (s *Store) Keep(kept KeptPlan) error {
+	text, err := json.Marshal(kept)
+	if err != nil {
+		return problem.New(api.Internal, "the plan cannot be written: %w", err)
+	}
+	return disk.WriteFrom(bytes.NewReader(text), s.evaluatedPlanFile())
+}
+
+// Kept returns the stored conditional plan. The error has code [api.NotFound] if there is none.
+func (s *Store) Kept() (kept KeptPlan, err error) {
+	path := s.evaluatedPlanFile()
+	f, err := disk.OpenRegular(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return kept, problem.New(api.NotFound, "there is no conditional plan: %s does not exist", path).WithAction(problem.Plan.Action())
+	}
+	if err != nil {
+		return kept, disk.ReadError(path, err)
+	}
+	defer f.Close()
+	err = json.NewDecoder(io.LimitReader(f, evaluatedPlanMax)).Decode(&kept)
+	if err != nil || len(kept.Plan)+len(kept.File) == 0 || len(kept.Warrant) == 0 {
+		return KeptPlan{}, problem.New(api.Stale, "%s is not a valid conditional plan", path).WithAction(problem.Plan.Action()) // the content may be a secret
+	}
+	return kept, nil
+}
+
+// evaluatedPlanMax limits the stored file's size: the plan plus a third for base64.
+const evaluatedPlanMax = 2 << 30
+
+func (s *Store) evaluatedPlanFile() string { return filepath.Join(s.work.Home(), evaluatedPlanName) }

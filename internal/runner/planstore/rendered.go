@@ -1,0 +1,89 @@
+package planstore
+
+import (
+	"bytes"
+	"context"
+	"crypto/hmac"
+	"crypto/rand"
+	"crypto/sha256"
+	"encoding/hex"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/tofu"
+)
+
+// RenderedName caches the JSON of the saved plan, after a line with its MAC. Rendering
+// loads every provider and costs almost as much as planning.
+const RenderedName = "rendered"
+
+// renderedMAC ties a plan's JSON to its plan file, tool and providers. Warrants are not
+// signed, so their digests cannot vouch for that; the key stays outside the checkout.
+// It returns nil if there is no key.
+func renderedMAC(planDigest string, b api.Binding, raw []byte) []byte {
+	dir := tofu.CacheDir("")
+	if dir == "" {
+		return nil
+	}
+	key := cacheKey(dir)
+	if key == nil {
+		return nil
+	}
+	mac := hmac.New(sha256.New, key)
+	// A CI cache may carry the key to another machine, where it must not count.
+	host, _ := os.Hostname()
+	boot, _ := os.ReadFile("/proc/sys/kernel/random/boot_id")
+	fmt.Fprintf(mac, "%q %q %q %q %q\n", host, boot, planDigest, b.Tool, b.LockFile)
+	mac.Write(raw)
+	return hex.AppendEncode(nil, mac.Sum(nil))
+}
+
+// cacheKey returns the user's random key, creating it if needed.
+func cacheKey(dir string) []byte {
+	if unlock, err := tofu.Lock(context.Background(), dir); err == nil {
+		defer unlock()
+	}
+	file := filepath.Join(dir, "plan-key")
+	fresh := []byte(rand.Text())
+	if key, err := disk.ReadRegular(file); err == nil && len(key) >= len(fresh) {
+		return key
+	}
+	if disk.WriteFile(file, fresh) != nil {
+		return nil
+	}
+	return fresh
+}
+
+// CachePlan keeps the JSON of the saved plan. It ignores errors: the apply then renders the plan again.
+func (s *Store) CachePlan(p *plan.Plan, b api.Binding) {
+	if s.work.EncryptsState() { // the JSON has the whole state
+		return
+	}
+	if mac := renderedMAC(b.Plan, b, p.Raw); mac != nil {
+		_ = disk.WriteFile(filepath.Join(s.work.Home(), RenderedName), slices.Concat(mac, []byte("\n"), p.Raw))
+	}
+}
+
+// CachedPlan returns a saved plan without running the tool, or nil.
+func (s *Store) CachedPlan(v *Taken, b api.Binding) *plan.Plan {
+	p, err := plan.Decode(s.LoadRendered(v, b))
+	if err != nil || p.Digest != b.Document {
+		return nil
+	}
+	return p
+}
+
+// LoadRendered returns the cached JSON of a saved plan, or nil.
+func (s *Store) LoadRendered(v *Taken, b api.Binding) []byte {
+	data, err := disk.ReadRegular(filepath.Join(s.work.Home(), RenderedName))
+	stored, raw, _ := bytes.Cut(data, []byte("\n"))
+	if err != nil || len(stored) == 0 || !hmac.Equal(stored, renderedMAC(v.Digest, b, raw)) {
+		return nil
+	}
+	return raw
+}

@@ -1,0 +1,115 @@
+// Package runner executes one phase of a run in one directory: it drives the tool
+// through init, plan, show and apply, hashes a plan's inputs, and keeps saved plans
+// private. It evaluates no policy, and applies only with a gate decision (docs/concepts/warrant.md).
+package runner
+
+import (
+	"context"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/rootmodule"
+	"github.com/assize-iac/assize/internal/runner/binding"
+	"github.com/assize-iac/assize/internal/runner/hooks"
+	"github.com/assize-iac/assize/internal/runner/initdir"
+	"github.com/assize-iac/assize/internal/runner/inputs"
+	"github.com/assize-iac/assize/internal/runner/masking"
+	"github.com/assize-iac/assize/internal/runner/moves"
+	"github.com/assize-iac/assize/internal/runner/planstore"
+	"github.com/assize-iac/assize/internal/runner/specdir"
+	"github.com/assize-iac/assize/internal/runner/toolchoice"
+	"github.com/assize-iac/assize/internal/runner/toolenv"
+	"github.com/assize-iac/assize/internal/runner/unit"
+	"github.com/assize-iac/assize/internal/runner/unitmarks"
+	"github.com/assize-iac/assize/internal/runner/variables"
+	"github.com/assize-iac/assize/internal/runner/workdir"
+	"github.com/assize-iac/assize/internal/tofu"
+	"github.com/assize-iac/assize/internal/unitrun"
+)
+
+// A Stack is one directory of configuration, or one instance of it, and the tool that runs in it.
+// Its parts keep their own data, and its methods put their steps in order. Create one with [Open]
+// or [New], and do not copy it: the parts point to its Session.
+type Stack struct {
+	Session tofu.Session
+	Step    func(doing string) // receives the current activity for the progress line; may be nil
+	Remote  unit.Remote        // set in a remote run, for this unit and those that the stack reads
+
+	SkipFinalState bool // do not read the state after a successful apply
+
+	// The other parts build on these.
+	Work    *workdir.Dir
+	Env     *toolenv.Layers
+	Secrets *masking.Secrets
+
+	// A plan uses these, in about this order.
+	Tool      *toolchoice.Selector
+	Spec      *specdir.Source
+	Hooks     *hooks.Scripts
+	Inputs    *inputs.Set
+	Variables *variables.Set
+	Init      *initdir.Initialiser
+	Binder    *binding.Binder
+	Moves     *moves.Mover
+	Plans     *planstore.Store
+
+	// Unit is nil unless Terragrunt runs the stack. The interfaces are never nil: without a unit,
+	// Wrapper and UnitDetails are [unit.None], and Passed is Inputs.
+	Unit        *unit.Unit
+	Wrapper     Wrapper
+	UnitDetails UnitDetails
+	Passed      PassedOutputs
+
+	log          *OutputLog
+	usesOwnLogin bool // the apply has replaced the login that the plan stores for the backend
+}
+
+// A Wrapper runs around the tool's commands, as Terragrunt does. [unit.Unit] documents the methods.
+type Wrapper interface {
+	// These lead to the pause at init, and from there to the pause at the command.
+	Start(ctx context.Context, command []string) error
+	Continue() error
+
+	// These are for the pause at the command.
+	Plan(ctx context.Context, session *tofu.Session, file string, args []string) (changes bool, err error)
+	CheckApply(flags plan.Flags, planFile string) error
+	CaptureOutput(session *tofu.Session) (restore func())
+
+	// These run the hooks that follow the command, and report their failure.
+	FinishPlan(planFile string) error
+	Finish(ctx context.Context, result error)
+	LateHookError(prefix, hint string) error
+
+	// These end the wrapper without running another hook.
+	Stop()
+	Leave()
+}
+
+// UnitDetails are the ways in which a unit's hooks and inputs bear on a plan. None of them runs Terragrunt.
+type UnitDetails interface {
+	HasHooks() bool
+	AtCommand() bool
+	HookUpdate() (reason string, err error)
+	Warnings() []unit.Warning
+	FindRegeneratedFile(planned, now api.Binding) string
+
+	SensitiveUses() unitmarks.Uses
+	SetFormerInputs(names []string)
+	PinVolatile(planned rootmodule.Values)
+}
+
+// PassedOutputs are the upstream outputs that reach a stack as variables, through its inputs or through Terragrunt.
+type PassedOutputs interface {
+	Digests(salt string) map[string]string
+	Unknown() map[string]unitrun.UnknownInput
+	UsedNames(key string) (names []string, all bool)
+}
+
+// Dir returns the stack's own directory.
+func (s *Stack) Dir() string { return s.Work.Own() }
+
+// IsUnit reports whether the stack is a Terragrunt unit.
+func (s *Stack) IsUnit() bool { return s.Work.IsUnit() }
+
+// Specified reports whether the stack is a specification.
+func (s *Stack) Specified() bool { return s.Work.Specified() }

@@ -1,0 +1,207 @@
+// Package toolchoice collects the facts by which toolchain/selection chooses a stack's tool, and gives
+// the stack's session that program.
+package toolchoice
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/diagnostic"
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/masking"
+	"github.com/assize-iac/assize/internal/runner/toolenv"
+	"github.com/assize-iac/assize/internal/runner/workdir"
+	"github.com/assize-iac/assize/internal/state"
+	"github.com/assize-iac/assize/internal/tofu"
+	"github.com/assize-iac/assize/internal/toolchain"
+	"github.com/assize-iac/assize/internal/toolchain/selection"
+)
+
+// A Selector finds the tool of one stack.
+type Selector struct {
+	Digests *tofu.Digests // shared by the stacks of a command; may be nil
+
+	work        *workdir.Dir
+	session     *tofu.Session
+	env         *toolenv.Layers
+	secrets     *masking.Secrets
+	unit        Unit
+	discardInit func()
+
+	choice   selection.Choice
+	planned  api.Tool         // the tool of the saved plan that is about to be applied
+	backend  *selection.State // the backend's state, if the other tool has written it
+	unlocked bool             // the stack had no lock file
+}
+
+// A Unit may name the program that plain Terragrunt would run.
+type Unit interface {
+	IdentifyProgram(context.Context) error
+	NamedTool() selection.Claim
+	FindProgram(context.Context, toolchain.Local, selection.Choice) (tofu.Tool, error)
+}
+
+// New returns the Selector of the stack in work. It calls discardInit if the wrong tool has run init.
+func New(work *workdir.Dir, env *toolenv.Layers, secrets *masking.Secrets, unit Unit, discardInit func()) *Selector {
+	return &Selector{work: work, session: work.Session, env: env, secrets: secrets, unit: unit, discardInit: discardInit}
+}
+
+// Select returns the tool and versions that the stack asks for. It runs nothing.
+func (s *Selector) Select() (selection.Choice, error) {
+	in := selection.Input{Tool: s.toolSetting(s.work.Settings.Tool, "ASSIZE_TOOL", "the tool setting"), Version: s.toolSetting(s.work.Settings.ToolVersion, "ASSIZE_TOOL_VERSION", "tool_version")}
+	top := s.work.CheckoutRoot() // version files above it are personal, and a pull request would not see them
+	if dir, err := filepath.Rel(top, s.work.Own()); err == nil {
+		in.Files = selection.FS(os.DirFS(top))
+		in.Dir = filepath.ToSlash(dir)
+	}
+	switch name := s.planned.Name; {
+	case in.Tool.Value != "":
+	case name == selection.Tofu || name == selection.Terraform:
+		in.Tool = selection.Claim{Value: name, Source: "the saved plan"}
+	case s.unit.NamedTool().Value != "":
+		in.Tool = s.unit.NamedTool()
+	case s.backend != nil:
+		in.State = *s.backend
+	default:
+		in.State = s.describeLocalState()
+	}
+	return selection.Select(in)
+}
+
+// Reason says why the stack's tool was selected, or "" if nothing asks for one.
+func (s *Selector) Reason() string { return s.choice.Explain(s.session.Tool.Name) }
+
+func (s *Selector) toolSetting(value, variable, key string) selection.Claim {
+	if value == "" {
+		return selection.Claim{}
+	}
+	if s.env.ProcessValue(variable) != "" {
+		key = variable
+	}
+	return selection.Claim{Value: value, Source: key}
+}
+
+// describeLocalState describes the state file in the stack's directory, if that is in use.
+func (s *Selector) describeLocalState() selection.State {
+	kind, config, _ := s.work.Backend()
+	name := "terraform.tfstate"
+	if workspace, _ := s.session.Workspace(); workspace != "default" {
+		name = filepath.Join("terraform.tfstate.d", workspace, name)
+	} else if path, ok := config["path"].(string); ok {
+		name = path
+	}
+	if info, err := os.Stat(s.work.ResolvePath(name)); err != nil || !info.Mode().IsRegular() || kind != "local" {
+		return selection.State{}
+	}
+	f, err := os.Open(s.work.ResolvePath(name))
+	if err != nil {
+		return selection.State{}
+	}
+	defer f.Close()
+	contents, _ := state.Read(f) // the tool reports a damaged state
+	return selection.State{Version: contents.Tool, Providers: selection.Providers(contents.Resources), Encrypted: contents.Encrypted}
+}
+
+// Find selects the stack's tool and finds or downloads its program.
+func (s *Selector) Find(ctx context.Context) error {
+	defer s.session.Stopwatch.Start(diagnostic.Init)()
+	if err := s.unit.IdentifyProgram(ctx); err != nil {
+		return err
+	}
+	choice, err := s.Select()
+	if err != nil {
+		return err
+	}
+	local := toolchain.Local{Env: s.session.Tool.Env, Dir: s.work.Own(), Digests: s.Digests, Notify: func(text string) {
+		if strings.HasPrefix(text, "Downloading ") {
+			s.session.Stopwatch.Switch(diagnostic.Download)
+		}
+		if s.session.Err != nil {
+			fmt.Fprintln(s.session.Err, text)
+		}
+	}}
+	tool, err := s.unit.FindProgram(ctx, local, choice)
+	if err != nil {
+		return err
+	}
+	ok := tool.Path != ""
+	if !ok {
+		tool, ok = s.findPlannedTool(ctx, local, choice)
+	}
+	if !ok {
+		if tool, err = local.Find(ctx, choice); err != nil {
+			return err
+		}
+	}
+	_, err = os.Lstat(s.work.ResolvePath(disk.LockFileName))
+	s.choice = choice
+	s.unlocked = os.IsNotExist(err)
+	s.session.Tool = tool
+	s.session.Release = ""
+	s.session.Plugins = tool.PluginCache()
+	s.secrets.Mask()
+	return nil
+}
+
+// findPlannedTool looks for the plan's exact version. Without it, the gate explains
+// the difference.
+func (s *Selector) findPlannedTool(ctx context.Context, local toolchain.Local, choice selection.Choice) (tofu.Tool, bool) {
+	planned := s.planned
+	candidate := choice.Candidates[0]
+	if planned.Name != candidate.Tool || !selection.IsExact(planned.Version) || !candidate.Allows(planned.Version) {
+		return tofu.Tool{}, false
+	}
+	exact := selection.Requirement{Text: planned.Version, Source: "the saved plan", Kind: selection.FromVersionFile}
+	candidate.Requirements = slices.Concat([]selection.Requirement{exact}, candidate.Requirements)
+	choice.Candidates = []selection.Candidate{candidate}
+	tool, err := local.Find(ctx, choice)
+	return tool, err == nil
+}
+
+// FollowState checks the tool against a state that could be read only after init. If
+// nothing else named a tool, it changes to the state's and reports true.
+func (s *Selector) FollowState(ctx context.Context, snapshot tofu.Snapshot) (changed bool, err error) {
+	written := selection.State{Providers: snapshot.Providers}
+	conflict := s.choice.CheckState(s.session.Tool.Name, written)
+	if conflict == nil {
+		s.warnOfGuess(snapshot)
+		return false, nil
+	}
+	s.discardInit()
+	if s.unlocked { // the wrong tool's lock file would count as evidence
+		_ = os.Remove(s.work.ResolvePath(disk.LockFileName))
+	}
+	if s.choice.Reason != "" || s.work.Specified() {
+		return false, conflict
+	}
+	s.backend = &written
+	return true, s.Find(ctx)
+}
+
+// warnOfGuess warns if both tools are installed and nothing tells which wrote a backend's state.
+// For a unit that is no guess: plain Terragrunt prefers OpenTofu too.
+func (s *Selector) warnOfGuess(snapshot tofu.Snapshot) {
+	if s.work.IsUnit() {
+		return
+	}
+	warning := s.choice.StateWarning(s.session.Tool.Name, selection.State{Providers: snapshot.Providers})
+	kind, _, _ := s.work.Backend()
+	hasRemoteState := kind != "local" && snapshot.Lineage != ""
+	if warning == "" || !hasRemoteState || s.session.Tool.Name != selection.Tofu {
+		return
+	}
+	if _, err := tofu.Find(selection.Terraform, s.session.Tool.Getenv); err == nil {
+		fmt.Fprintln(s.session.Err, "Warning: "+warning)
+	}
+}
+
+// Prefer makes the tool and the version of a saved plan the first choice.
+func (s *Selector) Prefer(planned api.Tool) { s.planned = planned }
+
+// Choice returns the selection by which the tool was found.
+func (s *Selector) Choice() selection.Choice { return s.choice }

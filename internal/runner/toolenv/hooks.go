@@ -1,0 +1,45 @@
+package toolenv
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/rootmodule"
+)
+
+// SetFromHook gives the tool a NAME=VALUE entry that a hook has written.
+func (l *Layers) SetFromHook(hook, entry string) {
+	if strings.HasSuffix(hook, "-apply") && strings.HasPrefix(entry, rootmodule.EnvPrefix) {
+		l.applyVars = append(l.applyVars, entry)
+	} else {
+		l.hookEnv = append(l.hookEnv, entry)
+	}
+	l.session.Tool.Env = append(slices.Clip(l.session.Tool.Environ()), entry)
+}
+
+// IsFromHook reports whether a hook has set a NAME=VALUE entry that counts for a plan.
+func (l *Layers) IsFromHook(entry string) bool { return slices.Contains(l.hookEnv, entry) }
+
+// RestoreHookVariable gives a variable the value that the pre-plan hook gave it. As in the
+// plan, it overrides the environment and the settings.
+func (l *Layers) RestoreHookVariable(name, text string) {
+	entry := rootmodule.EnvPrefix + name + "=" + text
+	l.session.Tool.Env = append(slices.Clip(l.session.Tool.Environ()), entry)
+	l.restoredVars = append(l.restoredVars, entry)
+}
+
+// DropRestoredVariables lets the hook of a replan start from the same values as the first time.
+func (l *Layers) DropRestoredVariables() {
+	restored := l.restoredVars
+	l.restoredVars = nil
+	for _, entry := range restored {
+		name, _, _ := strings.Cut(entry, "=")
+		isNamed := func(other string) bool { return strings.HasPrefix(other, name+"=") }
+		l.session.Tool.Env = slices.DeleteFunc(slices.Clone(l.session.Tool.Environ()), isNamed)
+		for _, original := range l.ForMode(l.work.Mode) {
+			if isNamed(original) {
+				l.session.Tool.Env = append(l.session.Tool.Env, original)
+			}
+		}
+	}
+}

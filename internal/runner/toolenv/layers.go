@@ -1,0 +1,117 @@
+// Package toolenv builds the environment of the tool and the hooks, and remembers where each variable
+// came from (docs/guides/configuration.md#environment-variables).
+package toolenv
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/rootmodule"
+	"github.com/assize-iac/assize/internal/runner/workdir"
+	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/tofu"
+)
+
+// Layers are the sources of a stack's environment. process is that of this process, or nil for a
+// directory without settings, whose environment is the same in every mode.
+type Layers struct {
+	work    *workdir.Dir
+	session *tofu.Session
+	process []string
+
+	// These override process and the settings, in rising precedence.
+	hookEnv      []string          // the entries that hooks have set
+	applyVars    []string          // the TF_VAR_ entries of an apply's hooks, which cannot change the plan's values
+	unitEnv      []string          // the entries that Terragrunt has set
+	inputTexts   map[string]string // upstream outputs, by variable
+	restoredVars []string          // the TF_VAR_ entries that the hook of an earlier plan has set
+}
+
+// New returns the Layers of the stack in work.
+func New(work *workdir.Dir, process []string) *Layers {
+	return &Layers{work: work, session: work.Session, process: process, inputTexts: map[string]string{}}
+}
+
+// EntryMax is a little less than Linux allows for one environment variable.
+const EntryMax = 120 << 10
+
+// ForMode returns the environment of the tool and of the hooks in a mode: the process's own, then
+// the settings' variables, and last the fixed values that override both
+// (docs/guides/configuration.md#environment-variables).
+func (l *Layers) ForMode(mode settings.Mode) []string {
+	e := l.work.Settings
+	env := slices.Clone(l.process)
+	configured := e.EnvFor(mode)
+	for _, name := range slices.Sorted(maps.Keys(configured)) {
+		env = append(env, name+"="+configured[name])
+	}
+	env = append(env, l.hookEnv...)
+	if mode == settings.Apply {
+		env = append(env, l.applyVars...)
+	}
+	env = append(env, "ASSIZE_STACK="+l.work.Key(), "ASSIZE_STACK_PATH="+cmp.Or(e.Path, "."), "ASSIZE_INSTANCE="+e.Instance)
+	target := l.ConfiguredTarget(mode)
+	if e.Instance != "" && !l.work.IsUnit() { // the instances of a unit have their own working directories
+		env = append(env, stack.DataDirVariable+"="+l.work.ResolvePath(target.DataDir))
+	}
+	if name := target.Enforced(); name != "" {
+		env = append(env, stack.WorkspaceVariable+"="+name)
+	}
+	return slices.Concat(env, l.unitEnv, l.inputEntries(), l.restoredVars)
+}
+
+// AsPlanned returns the tool with the environment of the plan's mode. An apply compares those values,
+// because they are frozen in the plan file. The tool itself runs with the apply's environment, which
+// affects only ephemeral variables and providers (docs/concepts/warrant.md#bound-inputs).
+func (l *Layers) AsPlanned(b api.Binding) tofu.Tool {
+	tool := l.session.Tool
+	if l.process != nil {
+		tool.Env = l.ForMode(settings.Mode(b.Mode))
+	}
+	return tool
+}
+
+// ForUpstream returns the environment in which another stack's state is read. It has this stack's
+// credentials, but not its settings and variables.
+func (l *Layers) ForUpstream() []string {
+	own := l.ForMode(l.work.Mode)[len(l.process):]
+	shared := slices.DeleteFunc(slices.Clone(l.session.Tool.Environ()), func(entry string) bool {
+		name, _, _ := strings.Cut(entry, "=")
+		mayLogIn := !strings.HasPrefix(name, "TF_") || settings.IsSecret(name) || name == "TF_HTTP_USERNAME"
+		isCredential := mayLogIn && slices.Contains(l.hookEnv, entry)
+		return slices.Contains(own, entry) && !isCredential
+	})
+	return slices.Concat(l.process, shared)
+}
+
+// FollowPrivate updates an instance's data directory after its files were relocated.
+func (l *Layers) FollowPrivate() {
+	if l.process != nil && l.work.Settings.Instance != "" {
+		l.session.Tool.Env = l.ForMode(l.work.Mode)
+	}
+}
+
+// InheritedValue returns a variable of this process.
+func (l *Layers) InheritedValue(name string) string {
+	return tofu.Tool{Env: append([]string{}, l.process...)}.Getenv(name) // a nil Env would mean the real environment
+}
+
+// ProcessValue returns a variable of this process. For a directory without settings, it reads the real environment.
+func (l *Layers) ProcessValue(name string) string { return tofu.Tool{Env: l.process}.Getenv(name) }
+
+// ExportVariable sets an input variable as if this process had it in its environment.
+func (l *Layers) ExportVariable(name, text string) {
+	entry := rootmodule.EnvPrefix + name + "=" + text
+	if l.process != nil {
+		l.process = append(slices.Clip(l.process), entry)
+	}
+	l.session.Tool.Env = append(slices.Clip(l.session.Tool.Environ()), entry)
+}
+
+func withoutEntries(env, dropped []string) []string {
+	return slices.DeleteFunc(slices.Clone(env), func(entry string) bool { return slices.Contains(dropped, entry) })
+}

@@ -1,0 +1,61 @@
+package unit
+
+import (
+	"context"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/tofu"
+)
+
+// A complete destroy takes its objects from the state, so it can do without a dependency's outputs
+// (docs/guides/terragrunt-runs.md#mocks). Its refresh would still give the mocks to resources, data
+// sources and outputs, and store the results, so such a plan has none.
+
+// guardMocks runs before the tool plans. It returns the plan's arguments, and the error for a plan
+// that turns out to have changes.
+func (u *Unit) guardMocks(ctx context.Context, session *tofu.Session, args []string) (_ []string, ifChanges, err error) {
+	allows := u.work.Settings.Terragrunt.AllowsMock
+	u.mockedInputs = nil
+	mocked := u.scanned.CheckMocks(u.outputs, allows)
+	if mocked == nil || !slices.Contains(u.command, "-destroy") {
+		return args, nil, mocked
+	}
+	isPartial := func(arg string) bool { return strings.HasPrefix(arg, "-target") || strings.HasPrefix(arg, "-exclude") }
+	inputs, confined := u.scanned.MockedInputs(u.outputs, allows, slices.Sorted(maps.Keys(u.work.Module().Variables)))
+	withoutRefresh := append(slices.Clip(args), "-refresh=false")
+	switch {
+	case slices.ContainsFunc(args, isPartial):
+		ifChanges = explainDestroyMock(mocked, "the destroy is limited to some resources")
+	case !confined || u.traceInputs(inputs).ConfiguresAccess():
+		ifChanges = explainDestroyMock(mocked, "it may reach a provider, the backend or another block than inputs")
+	case len(inputs) == 0:
+		return args, nil, nil
+	default:
+		u.mockedInputs = inputs
+		return withoutRefresh, nil, nil
+	}
+	if hasResources(ctx, session) { // the plan itself would configure their providers
+		return nil, nil, ifChanges
+	}
+	return withoutRefresh, ifChanges, nil
+}
+
+// hasResources reports whether the state has any, assuming so if it cannot be read.
+func hasResources(ctx context.Context, session *tofu.Session) bool {
+	_, raw, err := session.Pull(ctx)
+	var state struct{ Resources []struct{} }
+	if err == nil && len(raw) > 0 {
+		err = json.Unmarshal(raw, &state)
+	}
+	return err != nil || len(state.Resources) > 0
+}
+
+// explainDestroyMock adds the reason why a destroy cannot use a mock.
+func explainDestroyMock(err error, reason string) error {
+	return problem.New(api.Conflict, "%w, and %s", err, reason).WithHintOf(err)
+}

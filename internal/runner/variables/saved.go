@@ -1,0 +1,275 @@
+package variables
+
+import (
+	"cmp"
+	"encoding/json"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/rootmodule"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/planflags"
+	"github.com/assize-iac/assize/internal/runner/workdir"
+	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/tofu"
+)
+
+// This file gives the commands that follow a plan the variables that it was made with.
+
+// OfPlan returns the values in a plan's JSON.
+func OfPlan(p *plan.Plan) rootmodule.Values { return rootmodule.JSONValues(p.Variables) }
+
+// Restore gives later commands the variables of an earlier plan. Files are read
+// again, so that an edit is noticed. A value that came from -var or the environment and
+// is not given again is taken from stored, which is nil until an encrypted plan is readable.
+func (s *Set) Restore(b api.Binding, stored rootmodule.Values) error {
+	defer s.secrets.Mask()
+	given, err := s.reuseVarFiles(b.VarFiles)
+	if err != nil {
+		return err
+	}
+	m := s.work.Module()
+	current := m.Resolve(s.env.AsPlanned(b).Variables(), s.session.Variables)
+	repeated := m.Arguments(given)
+	for _, name := range slices.Sorted(maps.Keys(m.Variables)) {
+		now, set := current[name]
+		planned, known := stored[name]
+		source := b.Values[name].Source
+		if s.wasTemporary(b, b.Values[name].File) {
+			source = api.FromArgument
+		}
+		fromFile := set && now.Source == api.FromFile
+		overrodeFile := known && fromFile && !now.Equal(planned)
+		if b.Values == nil && overrodeFile {
+			source = api.FromArgument // such a warrant has no source, but it binds the files
+		}
+		if _, isRepeated := repeated[name]; isRepeated || m.Variables[name].Ephemeral {
+			continue
+		}
+		lacksArgument := source == api.FromArgument && now.Source != api.FromArgument
+		lacksEnvironment := source == api.FromEnvironment && !set
+		if b.Values[name].Hook && (!set || now.Source == api.FromEnvironment) {
+			s.inherited = append(s.inherited, name)
+			if text, ok := m.Text(name, planned); known && ok {
+				s.env.RestoreHookVariable(name, text)
+			}
+		} else if lacksArgument || lacksEnvironment {
+			s.inherited = append(s.inherited, name)
+			if text, ok := m.Text(name, planned); known && ok && source == api.FromArgument {
+				s.session.Variables = append(s.session.Variables, "-var="+name+"="+text)
+			} else if known && ok {
+				s.env.ExportVariable(name, text)
+			}
+		}
+	}
+	if stored == nil && s.Prompt != nil { // any of them may hold the key
+		return s.promptVariables(m.Missing(m.Resolve(s.session.Tool.Variables(), s.session.Variables)))
+	}
+	return nil
+}
+
+// AddOptionsHint extends the advice to plan again with the variables and the scope that only the
+// command line gave. A new plan without them would make other changes.
+func (s *Set) AddOptionsHint(err *problem.Error, b api.Binding) error {
+	var flags []string
+	for _, name := range slices.Sorted(maps.Keys(b.Values)) {
+		switch v := b.Values[name]; {
+		case v.Source == api.FromArgument:
+			flags = append(flags, "--var "+name)
+		case slices.Contains(b.VarFiles, v.File) && !slices.Contains(s.work.Settings.VarFiles, v.File):
+			flags = append(flags, "--var-file "+v.File)
+		}
+	}
+	flags = append(slices.Compact(slices.Sorted(slices.Values(flags))), s.scopeOptions(b)...)
+	return run.WithRepeatOptions(err, flags)
+}
+
+// scopeOptions returns the options and the variable without which a new plan would cover other resources.
+func (s *Set) scopeOptions(b api.Binding) (options []string) {
+	for _, flag := range b.Flags {
+		if name, address, _ := strings.Cut(flag, "="); name == "-target" || name == "-exclude" {
+			options = append(options, "-"+name+" "+problem.ShellWord(address))
+		}
+	}
+	if len(options) > 0 && slices.Contains(b.Flags, "-destroy") {
+		options = append(options, "--destroy")
+	}
+	if name, fromVariable := s.env.ExternalWorkspace(); fromVariable {
+		options = append(options, stack.WorkspaceVariable+"="+problem.ShellWord(name))
+	}
+	return options
+}
+
+// wasTemporary reports whether a plan's variable file was named on its command line and is gone.
+func (s *Set) wasTemporary(b api.Binding, file string) bool {
+	return slices.Contains(b.VarFiles, file) && !slices.Contains(s.work.Settings.VarFiles, file) && !disk.Exists(s.work.ResolvePath(file))
+}
+
+// reuseVarFiles sets the variables to those of TF_CLI_ARGS_plan, an earlier plan's files,
+// and those given for the apply, which it also returns.
+func (s *Set) reuseVarFiles(files []string) (given tofu.Options, err error) {
+	earlier, err := s.session.EnvironmentOptions("plan")
+	if err != nil {
+		return nil, err
+	}
+	var reused tofu.Options
+	for _, file := range files {
+		reused = append(reused, workdir.VarFileOption+file)
+	}
+	earlier = s.work.WithoutAbsentFiles(append(earlier.Of(tofu.Variables), reused.Except(earlier)...))
+	given, err = s.applyVariables(earlier)
+	given = s.work.WithoutAbsentFiles(given) // any value that it held is then reported as missing
+	given = append(given, s.session.Options.Of(tofu.Variables)...)
+	s.session.Variables = slices.Concat(earlier, given)
+	s.inherited = nil
+	return given, cmp.Or(err, s.checkGivenFiles())
+}
+
+// applyVariables returns the variable options of TF_CLI_ARGS_apply. Those that the plan had
+// too keep their place in the plan's order.
+func (s *Set) applyVariables(ofPlan tofu.Options) (tofu.Options, error) {
+	options, err := s.session.EnvironmentOptions("apply")
+	return options.Of(tofu.Variables).Except(ofPlan), err
+}
+
+// RestoreRemote is [Set.Restore] for a remote run, whose sources cannot
+// have changed. base is as in [Set.Load]. The plan's values are written to
+// file and come last, because variable files that a hook generated are not stored.
+// TF_CLI_ARGS_apply may change only ephemeral variables.
+func (s *Set) RestoreRemote(stored rootmodule.Values, file string, base ...string) error {
+	if err := s.LoadUnchecked(base); err != nil {
+		return err
+	}
+	s.session.Variables = s.work.WithoutAbsentFiles(s.session.Variables)
+	m := s.work.Module()
+	stored = maps.Clone(stored)
+	maps.DeleteFunc(stored, func(name string, _ rootmodule.Value) bool { return m.Variables[name].Ephemeral })
+	if len(stored) > 0 {
+		data, err := json.Marshal(stored)
+		if err != nil {
+			return err
+		}
+		if err := disk.WriteFile(file, data); err != nil {
+			return err
+		}
+		s.session.Variables = append(s.session.Variables, workdir.VarFileOption+file)
+	}
+	given, err := s.CheckApply()
+	s.session.Variables = append(s.session.Variables, given...)
+	return err
+}
+
+// CheckApply returns the variables that TF_CLI_ARGS_apply adds to the session's,
+// or an error if they change one that a plan stores.
+func (s *Set) CheckApply() (tofu.Options, error) {
+	given, err := s.applyVariables(s.session.Variables)
+	if err != nil || len(given) == 0 {
+		return nil, err
+	}
+	m := s.work.Module()
+	planned := m.Resolve(s.session.Tool.Variables(), s.session.Variables)
+	changed := m.Arguments(given)
+	for _, name := range slices.Sorted(maps.Keys(changed)) {
+		if was, set := planned[name]; !m.Variables[name].Ephemeral && (!set || !was.Equal(changed[name])) {
+			return nil, problem.New(api.Invalid, "TF_CLI_ARGS_apply gives the variable %s another value than the plan has", name).
+				WithHint("set it in TF_CLI_ARGS_plan too")
+		}
+	}
+	return given, nil
+}
+
+// RequireEphemeral asks for the plan's ephemeral variables that have no value, or refuses the apply.
+// If hookFollows, it leaves out those that came from a hook, which pre-apply may set again.
+func (s *Set) RequireEphemeral(b api.Binding, hookFollows bool) error {
+	m := s.work.Module()
+	current := m.Resolve(s.session.Tool.Variables(), s.session.Variables)
+	var missing []rootmodule.Variable
+	var names []string
+	for _, name := range slices.Sorted(maps.Keys(b.Values)) {
+		v := m.Variables[name]
+		_, set := current[name]
+		if hookFollows && b.Values[name].Hook {
+			continue
+		}
+		// OpenTofu falls back to the default, which a per-mode env setting may rely on.
+		usesDefault := !v.Required && s.session.Tool.Name != "terraform" && b.Values[name].Source == api.FromEnvironment
+		if v.Ephemeral && !set && !usesDefault {
+			missing = append(missing, v)
+			names = append(names, name)
+		}
+	}
+	if len(missing) == 0 || s.Prompt != nil {
+		defer s.secrets.Mask()
+		return s.promptVariables(missing)
+	}
+	hint := "set TF_VAR_" + names[0] + ", or pass --var or --var-file to assize apply"
+	if b.Values[names[0]].Hook {
+		hint = "set TF_VAR_" + names[0] + " in the pre-apply hook, as pre-plan does"
+	}
+	return run.Refuse([]problem.Notice{{
+		What: "variables", Message: "a plan does not store ephemeral variables, and these have no value now: " + strings.Join(names, ", "),
+		Hint: hint,
+	}})
+}
+
+// ExplainEncrypted adds a hint to the failure of a command that may have lacked a value
+// which only the encrypted plan stores.
+func (s *Set) ExplainEncrypted(err error) error {
+	m := s.work.Module()
+	current := m.Resolve(s.session.Tool.Variables(), s.session.Variables)
+	missing := slices.DeleteFunc(slices.Clone(s.inherited), func(name string) bool { _, set := current[name]; return set })
+	if len(missing) == 0 {
+		return err
+	}
+	hint := "the plan is encrypted, so pass the variables of its key and backend again with --var or TF_VAR_; without a value: " + strings.Join(missing, ", ")
+	return &problem.Error{Code: problem.Code(err), Message: err.Error(), Hint: cmp.Or(problem.Hint(err), hint), Actions: problem.Actions(err), Cause: err}
+}
+
+// DescribeDeferred names the variables that [Set.ResumeDeferred] needs again. It holds no value.
+func (s *Set) DescribeDeferred() api.DeferredPlan {
+	d := api.DeferredPlan{VarFiles: s.work.VarFiles()}
+	values := s.work.Module().Resolve(s.session.Tool.Variables(), s.session.Variables)
+	for _, name := range slices.Sorted(maps.Keys(values)) {
+		_, configured := s.work.Settings.Env[rootmodule.EnvPrefix+name]
+		_, isInput := s.env.Inputs()[name]
+		switch source := values[name].Source; {
+		case source == api.FromArgument:
+			d.Vars = append(d.Vars, name)
+		case source == api.FromEnvironment && !configured && !isInput:
+			d.EnvVars = append(d.EnvVars, name)
+		}
+	}
+	return d
+}
+
+// ResumeDeferred gives a deferred stack's plan the variables that were chosen for it.
+func (s *Set) ResumeDeferred(d *api.DeferredPlan) error {
+	defer s.secrets.Mask()
+	files := planflags.Union(d.VarFiles, s.work.Settings.VarFiles)
+	for i, file := range files {
+		files[i] = s.work.VarFile(file)
+	}
+	if _, err := s.reuseVarFiles(files); err != nil {
+		return err
+	}
+	if err := s.checkVarFiles(files); err != nil {
+		return err
+	}
+	m := s.work.Module()
+	current := m.Resolve(s.session.Tool.Variables(), s.session.Variables)
+	for _, name := range slices.Concat(d.Vars, d.EnvVars) {
+		if now, set := current[name]; !set || (slices.Contains(d.Vars, name) && now.Source != api.FromArgument) {
+			return problem.New(api.Refused, "the variable %s was set for assize plan, but this deferred stack has no plan yet that stores it", name).
+				WithHint("set it again: assize apply --var %s=VALUE", name)
+		}
+	}
+	if s.Prompt == nil {
+		return nil
+	}
+	return s.promptVariables(m.Missing(current))
+}

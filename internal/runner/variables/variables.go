@@ -1,0 +1,257 @@
+// Package variables decides which input variables the tool's commands get, and which of them bind a
+// plan (docs/reference/tool-options.md#variables).
+package variables
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/rootmodule"
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/hashing"
+	"github.com/assize-iac/assize/internal/runner/masking"
+	"github.com/assize-iac/assize/internal/runner/toolenv"
+	"github.com/assize-iac/assize/internal/runner/workdir"
+	"github.com/assize-iac/assize/internal/tofu"
+)
+
+// A Set manages the input variables of a stack's session.
+type Set struct {
+	// Prompt, if set, returns the value of a required variable that has none.
+	Prompt func(rootmodule.Variable) (string, error)
+
+	work    *workdir.Dir
+	session *tofu.Session
+	env     *toolenv.Layers
+	secrets *masking.Secrets
+
+	inherited []string // the variables that keep the value in the saved plan
+	dropLater bool     // [Set.DropUndeclared] was called before a unit's module was known
+}
+
+// New returns the Set of the stack in work.
+func New(work *workdir.Dir, env *toolenv.Layers, secrets *masking.Secrets) *Set {
+	return &Set{work: work, session: work.Session, env: env, secrets: secrets}
+}
+
+// Load gives later commands the variables of a new plan. In rising precedence
+// they are base, those of TF_CLI_ARGS_plan, var_files, and the session's options.
+func (s *Set) Load(base ...string) error {
+	return cmp.Or(s.LoadUnchecked(base), s.checkFiles())
+}
+
+func (s *Set) checkFiles() error {
+	return cmp.Or(s.checkVarFiles(s.work.Settings.VarFiles), s.checkGivenFiles())
+}
+
+// LoadUnchecked is [Set.Load] without requiring that the files exist.
+func (s *Set) LoadUnchecked(base []string) error { return s.loadFor(base, "plan") }
+
+// loadFor sets the variables, with those in the TF_CLI_ARGS of some commands.
+func (s *Set) loadFor(base []string, commands ...string) (err error) {
+	options := slices.Concat(base)
+	for _, command := range commands {
+		fromEnvironment, invalid := s.session.EnvironmentOptions(command)
+		options = append(options, fromEnvironment.Of(tofu.Variables)...)
+		err = cmp.Or(err, invalid)
+	}
+	for _, file := range s.work.Settings.VarFiles {
+		options = append(options, workdir.VarFileOption+s.work.VarFile(file))
+	}
+	s.session.Variables = append(options, s.session.Options.Of(tofu.Variables)...)
+	s.inherited = nil
+	return err
+}
+
+func (s *Set) checkVarFiles(files []string) error {
+	for _, file := range files {
+		if s.work.Specified() {
+			return problem.New(api.Conflict, "%s: a specification has no variables, so the var file %s cannot be used", s.work.Key(), file).
+				WithHint("remove it from var_files, and set the values in the specification")
+		}
+		if _, err := os.Stat(s.work.ResolvePath(s.work.VarFile(file))); err != nil {
+			return problem.New(api.NotFound, "%s: the var file %s does not exist", s.work.Key(), file).
+				WithHint("create it in %s, or take it out of var_files", s.work.Own())
+		}
+	}
+	return nil
+}
+
+// descriptorPath matches the names of a process's own open files.
+var descriptorPath = lazy.Regexp(`^/(dev/stdin$|dev/fd/|proc/self/fd/)`)
+
+// checkGivenFiles requires the files that the command line names. It refuses any var file that
+// names a file descriptor, which is another file for the tool.
+func (s *Set) checkGivenFiles() error {
+	for _, file := range s.session.Variables.Values("-var-file") {
+		if descriptorPath().MatchString(filepath.Clean(file)) {
+			return problem.New(api.Invalid, "%s: the var file %s is not a regular file that several commands can read", s.work.Key(), file).
+				WithHint("write the values to a file, or pass them as TF_VAR_NAME")
+		}
+	}
+	for _, file := range s.session.Options.Values("-var-file") {
+		if !disk.Exists(s.work.ResolvePath(file)) {
+			return problem.New(api.NotFound, "%s: --var-file %s does not exist", s.work.Key(), file).
+				WithHint("name it relative to the stack's directory, %s, or by an absolute path", s.work.Own())
+		}
+	}
+	return nil
+}
+
+// Collect is [Set.Load] for a local command, which can ask for the
+// required variables that have no value.
+func (s *Set) Collect() error { return s.collectFor("plan") }
+
+// CollectForImport is [Set.Collect], and adds the variables that a unit gives only to an import.
+func (s *Set) CollectForImport() error {
+	if s.work.IsUnit() {
+		return s.collectFor("plan", "import")
+	}
+	return s.Collect()
+}
+
+func (s *Set) collectFor(commands ...string) error {
+	if err := cmp.Or(s.loadFor(nil, commands...), s.checkFiles()); err != nil {
+		return err
+	}
+	defer s.secrets.Mask()
+	if s.Prompt == nil {
+		return nil
+	}
+	m := s.work.Module()
+	return s.promptVariables(m.Missing(m.Resolve(s.session.Tool.Variables(), s.session.Variables)))
+}
+
+// promptVariables asks for variables and puts the answers into the environment, which keeps them
+// out of the process list.
+func (s *Set) promptVariables(missing []rootmodule.Variable) error {
+	for _, v := range missing {
+		text, err := s.Prompt(v)
+		if err != nil {
+			return err
+		}
+		s.env.ExportVariable(v.Name, text)
+		if v.Sensitive || v.Ephemeral {
+			s.secrets.Mask(text)
+		}
+	}
+	return nil
+}
+
+// DropUndeclared removes the command line's -var options for variables that the stack does
+// not declare, and returns their names. The tool would fail on them.
+func (s *Set) DropUndeclared() (names []string) {
+	assignments := s.session.Options.Values("-var")
+	if len(assignments) == 0 {
+		return nil
+	}
+	if s.work.IsUnit() && !s.work.InTerragruntDir() {
+		s.dropLater = true
+		return nil
+	}
+	m := s.work.Module()
+	for _, assignment := range assignments {
+		name, _, _ := strings.Cut(assignment, "=")
+		if _, declared := m.Variables[name]; !declared && (!m.Partial || s.work.Specified()) {
+			names = append(names, name)
+			s.session.Options = s.session.Options.Except(tofu.Options{"-var=" + assignment})
+		}
+	}
+	return names
+}
+
+// DropPostponed repeats a [Set.DropUndeclared] that came before Terragrunt had fetched the module.
+func (s *Set) DropPostponed() {
+	if s.dropLater {
+		s.DropUndeclared()
+	}
+}
+
+// Hash returns the current variables in the form of a binding. Digests are
+// salted, because a value may be a short secret.
+func (s *Set) Hash(b api.Binding) (digest string, bound map[string]api.BoundVariable) {
+	m := s.work.Module()
+	bound = map[string]api.BoundVariable{}
+	digests := map[string]string{}
+	env := s.env.AsPlanned(b).Variables()
+	for name, value := range m.Resolve(env, s.session.Variables) {
+		if _, isInput := s.env.Inputs()[name]; isInput && value.Source == api.FromEnvironment {
+			continue // bound as an upstream output
+		}
+		v := api.BoundVariable{Source: value.Source, File: s.work.RelativePath(value.File)}
+		key := rootmodule.EnvPrefix + name
+		v.Hook = value.Source == api.FromEnvironment && s.env.IsFromHook(key+"="+env[key])
+		if !m.Variables[name].Ephemeral {
+			v.Digest = hashing.Values(b.Salt, name, value)
+		}
+		bound[name] = v
+	}
+	for _, name := range s.inherited {
+		if planned, ok := b.Values[name]; ok {
+			bound[name] = planned
+		}
+	}
+	if b.Unit != nil {
+		maps.DeleteFunc(bound, func(name string, v api.BoundVariable) bool {
+			return slices.Contains(b.Unit.Unknown, name) || (slices.Contains(b.Unit.Volatile, name) && v.Source == api.FromEnvironment)
+		})
+	}
+	for name, v := range bound {
+		if v.Digest != "" {
+			digests[name] = v.Digest
+		}
+	}
+	return hashing.Values(b.Salt, digests), bound
+}
+
+// ApplyEnviron returns the environment of an apply. stored has the TF_VAR_ names of the plan's variables.
+//
+// OpenTofu refuses a TF_VAR_ entry that differs from the plan's value, so the apply mode's
+// entries reach only the variables that the plan does not store. Before 1.11 it also
+// rejects -var and -var-file with a saved plan, but needs the variables of its encryption block.
+func (s *Set) ApplyEnviron(ctx context.Context, b api.Binding, stored []string) ([]string, error) {
+	frozen := func(name string) bool { return slices.Contains(stored, name) }
+	env := slices.DeleteFunc(slices.Clone(s.session.Tool.Environ()), func(entry string) bool {
+		name, _, _ := strings.Cut(entry, "=")
+		return frozen(name)
+	})
+	for name, value := range s.env.AsPlanned(b).Matching(frozen) {
+		env = append(env, name+"="+value)
+	}
+	exported, err := s.EncryptionEnviron(ctx)
+	return append(env, exported...), err
+}
+
+// EncryptionEnviron returns the variables that the apply of an encrypted stack can get only
+// from the environment. It fails if an automatic file would override one of them.
+func (s *Set) EncryptionEnviron(ctx context.Context) (env []string, err error) {
+	if len(s.session.Variables) == 0 || s.session.Tool.Name != "tofu" {
+		return nil, nil
+	}
+	m := s.work.Module()
+	if !m.Encrypted {
+		return nil, nil
+	}
+	if accepted, err := s.session.TakesVariables(ctx, "apply"); accepted || err != nil {
+		return nil, err
+	}
+	automatic := m.Resolve(nil, nil)
+	for name, value := range m.Arguments(s.session.Variables) {
+		if other, set := automatic[name]; set && !other.Equal(value) && m.EncryptsWith(name) {
+			return nil, problem.New(api.Invalid, "OpenTofu %s cannot override the encryption variable %s when it applies a saved plan", s.session.Release, name).
+				WithHint("remove the variable from terraform.tfvars and *.auto.tfvars, or use OpenTofu 1.11 or later")
+		}
+		if text, ok := m.Text(name, value); ok && len(text) < toolenv.EntryMax {
+			env = append(env, rootmodule.EnvPrefix+name+"="+text)
+		}
+	}
+	return env, nil
+}

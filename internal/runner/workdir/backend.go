@@ -1,0 +1,115 @@
+package workdir
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/tofu"
+)
+
+// Backend returns the type and settings of the initialised backend.
+func (w *Dir) Backend() (kind string, config map[string]any, err error) {
+	var record struct {
+		Backend *struct {
+			Type   string
+			Config map[string]any
+		}
+	}
+	data, err := os.ReadFile(filepath.Join(w.Session.DataDir(), "terraform.tfstate"))
+	if errors.Is(err, fs.ErrNotExist) {
+		return "local", nil, nil
+	}
+	if err == nil {
+		err = json.Unmarshal(data, &record)
+	}
+	if err != nil { // the content may be a secret
+		return "", nil, problem.New(api.Unavailable, "the backend configuration in %s cannot be read", w.Session.DataDir()).
+			WithHint("%s init -reconfigure", w.Session.UserCommand())
+	}
+	if record.Backend == nil {
+		return "local", nil, nil
+	}
+	return record.Backend.Type, record.Backend.Config, nil
+}
+
+// InitialisedState returns the state that the tool now uses, or the zero value if it cannot be named.
+func (w *Dir) InitialisedState() stack.State {
+	kind, config, errBackend := w.Backend()
+	workspace, errWorkspace := w.Session.Workspace()
+	dir, errDir := filepath.Rel(w.Root, w.Session.Dir)
+	if cmp.Or(errBackend, errWorkspace, errDir) != nil {
+		return stack.State{}
+	}
+	return w.StateFromRoot(scan.StateOf(kind, config, workspace, filepath.ToSlash(dir), w.Session.Tool.Getenv))
+}
+
+// StateFromRoot names a unit's local state as the graph does. Units use absolute paths, because they run in a cache.
+func (w *Dir) StateFromRoot(state stack.State) stack.State {
+	if rel, inside := strings.CutPrefix(state.ID, filepath.ToSlash(w.Root)+"/"); inside && w.IsUnit() && state.Type == "local" {
+		state.ID = rel
+	}
+	return state
+}
+
+// stateReadTimeout limits reading the state after an interrupted apply. The user wants to exit, but also
+// needs to know the result.
+const stateReadTimeout = 30 * time.Second
+
+// ReadState reads the state of a session even when the command before was interrupted.
+func (w *Dir) ReadState(ctx context.Context, session tofu.Session) (*api.State, []byte, error) {
+	w.ReportStep("reading the state")
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stateReadTimeout)
+	defer cancel()
+	session.Force = nil // a user who insisted has already had that
+	snapshot, raw, err := session.Pull(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	return &snapshot.State, raw, nil
+}
+
+// UnlockCommand returns the shell command that releases a lock of this instance's state.
+// id is "" if it is not known. The result is "" for a local state, whose lock ends with its holder.
+func (w *Dir) UnlockCommand(id string) string {
+	if kind, _, _ := w.Backend(); kind == "local" {
+		return ""
+	}
+	return w.Session.CommandWithDirs() + " force-unlock " + cmp.Or(id, "LOCK_ID")
+}
+
+// BackendSelects reports whether init chooses the workspace from the backend's settings.
+func (w *Dir) BackendSelects() bool {
+	kind, _, _ := w.Backend()
+	return kind == "cloud" || kind == "remote"
+}
+
+// OwnsDataDir reports whether Assize provides the data directory. Only the settings select a workspace there.
+func (w *Dir) OwnsDataDir() bool {
+	return w.Settings.Instance != "" && disk.IsInside(w.Home(), disk.RealPath(w.Session.DataDir()))
+}
+
+// SelectionFile returns the file in which the tool records the selected workspace.
+func (w *Dir) SelectionFile() string {
+	return filepath.Join(w.Session.DataDir(), stack.SelectionFile)
+}
+
+// UsersSelection returns the workspace that the user has selected with the tool, or "".
+func (w *Dir) UsersSelection() string {
+	if w.OwnsDataDir() || w.BackendSelects() {
+		return ""
+	}
+	data, _ := disk.ReadRegular(w.SelectionFile()) // there is none for the default workspace
+	return strings.TrimSpace(string(data))
+}

@@ -1,0 +1,115 @@
+// Package workdir describes the directory in which the tool runs for a stack: its paths, and the modules,
+// backend and workspace that init has recorded there. Every part of a runner.Stack builds on it.
+package workdir
+
+import (
+	"cmp"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/tofu"
+)
+
+// A Dir is the working directory of one stack or instance. Only Session is required.
+type Dir struct {
+	// Session runs the tool. The stack's parts share it, so copy it to change a single command.
+	Session *tofu.Session
+
+	Root     string // the directory of assize.yaml or the top of the checkout; "" without settings
+	Settings settings.Effective
+	Mode     settings.Mode
+	Revision *Revision // nil in a checkout, where Git knows it
+	Private  string    // a directory that replaces the stack's .assize, or ""
+
+	Step       func(doing string) // receives the current activity
+	UnitSource func() string      // returns the directory of a unit's local module, or ""; a unit requires it
+
+	// The tool runs outside the own directory of a Terragrunt unit or a CUE specification.
+	// At most one of these is set.
+	unitDir, specDir string
+}
+
+// Enter finds out what kind of stack the settings name, and gives the session its directory.
+func (w *Dir) Enter() error {
+	w.Session.Dir = filepath.Join(w.Root, filepath.FromSlash(w.Settings.Path))
+	if w.detectUnit() {
+		return nil
+	}
+	if !disk.IsDirectory(w.Session.Dir) {
+		return problem.New(api.NotFound, "the stack %s has no directory %s", w.Key(), w.Session.Dir)
+	}
+	return w.detectSpecification()
+}
+
+// A Revision is the commit and branch that a stack's files come from. Either can be "".
+type Revision struct{ Commit, Branch string }
+
+// Key returns the stack's key.
+func (w *Dir) Key() string {
+	return stack.Key{Path: cmp.Or(w.Settings.Path, "."), Instance: w.Settings.Instance}.String()
+}
+
+// ReportStep updates the progress line, if any.
+func (w *Dir) ReportStep(doing string) {
+	if w.Step != nil {
+		w.Step(doing)
+	}
+}
+
+// Own returns the stack's own directory, in which the tool need not run.
+func (w *Dir) Own() string { return cmp.Or(w.unitDir, w.specDir, w.Session.Dir) }
+
+// ResolvePath resolves a name against the tool's working directory.
+func (w *Dir) ResolvePath(name string) string {
+	if filepath.IsAbs(name) {
+		return name
+	}
+	return filepath.Join(w.Session.Dir, name)
+}
+
+// RelativePath returns a slash-separated path from the tool's working directory.
+func (w *Dir) RelativePath(file string) string {
+	if rel, err := filepath.Rel(w.Session.Dir, file); filepath.IsAbs(file) && err == nil {
+		file = rel
+	}
+	return filepath.ToSlash(file)
+}
+
+// DisplayPath returns a file's display name, relative to the stack's own directory.
+func (w *Dir) DisplayPath(name string) string {
+	if filepath.IsAbs(name) {
+		return name
+	}
+	if below, ok := strings.CutPrefix(filepath.Clean(name), disk.PrivateName+string(filepath.Separator)); ok {
+		return filepath.Join(w.PrivateDir(), below)
+	}
+	return filepath.Join(w.Own(), name)
+}
+
+// CheckoutRoot returns the top of the Git checkout, or else the directory of assize.yaml.
+func (w *Dir) CheckoutRoot() string {
+	return disk.GitTop(cmp.Or(w.Root, w.Own()))
+}
+
+// ListFiles names the files in a directory of the stack that match, sorted. Directories are excluded.
+func (w *Dir) ListFiles(dir string, match func(name string) bool) ([]string, error) {
+	entries, err := os.ReadDir(w.ResolvePath(dir))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, disk.ReadError(dir, err)
+	}
+	var names []string
+	for _, e := range entries {
+		if match(e.Name()) && !e.IsDir() {
+			names = append(names, e.Name())
+		}
+	}
+	return names, nil
+}

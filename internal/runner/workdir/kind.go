@@ -1,0 +1,86 @@
+package workdir
+
+import (
+	"cmp"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/repo/terragrunt"
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/spec"
+	"github.com/assize-iac/assize/internal/unitrun"
+)
+
+// IsUnit reports whether the stack is a Terragrunt unit.
+func (w *Dir) IsUnit() bool { return w.unitDir != "" }
+
+// detectUnit reports whether the stack is a unit, whose directory may not be generated yet.
+func (w *Dir) detectUnit() bool {
+	if !w.Settings.Terragrunt.Enabled || !terragrunt.IsUnit(os.DirFS(w.Root), filepath.ToSlash(filepath.Clean(w.Settings.Path))) {
+		return false
+	}
+	w.unitDir = w.Session.Dir
+	w.Session.Options = slices.Clone(w.Session.Options)
+	for i, option := range w.Session.Options {
+		if file, ok := strings.CutPrefix(option, VarFileOption); ok {
+			w.Session.Options[i] = VarFileOption + w.VarFile(file)
+		}
+	}
+	return true
+}
+
+// MakeUnitDir creates the directory of a unit that is not generated yet. Its first use reports a failure.
+func (w *Dir) MakeUnitDir() {
+	if w.IsUnit() {
+		_ = os.MkdirAll(w.unitDir, 0o755)
+	}
+}
+
+// InTerragruntDir reports whether the session is in Terragrunt's working directory.
+func (w *Dir) InTerragruntDir() bool { return w.IsUnit() && w.Session.Dir != w.unitDir }
+
+// CopyRoot returns the directory with Terragrunt's copy of the source, or "". Its name depends on the checkout's path.
+func (w *Dir) CopyRoot() string {
+	if !w.InTerragruntDir() {
+		return ""
+	}
+	return disk.RealPath(unitrun.CopyRoot(w.unitDir, w.Session.Dir))
+}
+
+// SpecName is the subdirectory of a stack's private directory that holds a specification's compiled
+// configuration. The tool runs there (docs/guides/spec.md#working-directory).
+const (
+	SpecName   = "spec"
+	ConfigName = "main.tf.json"
+)
+
+// Of returns the tool's working directory for the stack in dir.
+func Of(dir string) string {
+	if spec.In(dir) {
+		return filepath.Join(dir, disk.PrivateName, SpecName)
+	}
+	return dir
+}
+
+// Specified reports whether the stack is a specification.
+func (w *Dir) Specified() bool { return w.specDir != "" }
+
+// detectSpecification sets a separate working directory for a specification, whose files the tool cannot read. A
+// directory with both kinds of files is rejected, since one kind would be silently ignored.
+func (w *Dir) detectSpecification() error {
+	if !spec.In(w.Session.Dir) {
+		return nil
+	}
+	if names, err := w.ListFiles(".", disk.IsConfiguration); err != nil || len(names) > 0 {
+		return cmp.Or(err, error(problem.New(api.Conflict, "%s contains both a CUE specification and Terraform configuration: %s", w.Key(), strings.Join(names, ", ")).
+			WithHint("move these files to another directory, or rename CUE package %s", spec.Package)))
+	}
+	w.specDir = w.Session.Dir
+	w.Private = "" // the tool runs below the specification's own private directory
+	w.Session.Dir = filepath.Join(w.specDir, disk.PrivateName, SpecName)
+	return nil
+}

@@ -1,0 +1,145 @@
+package workdir
+
+import (
+	"cmp"
+	"errors"
+	"io/fs"
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/rootmodule"
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/tofu"
+)
+
+// Module reads the stack's root module.
+func (w *Dir) Module() *rootmodule.Module {
+	return rootmodule.Load(w.ModuleDir(), w.Session.Tool.Name)
+}
+
+// ModuleDir returns the directory of the root module. Before Terragrunt has run, that of a unit is its local source.
+func (w *Dir) ModuleDir() string {
+	if w.IsUnit() && !w.InTerragruntDir() {
+		return cmp.Or(w.UnitSource(), w.Session.Dir)
+	}
+	return w.Session.Dir
+}
+
+// A Module is one that init has found.
+type Module struct {
+	tofu.Module
+	Downloaded bool // it lies in a package that init fetched
+}
+
+// InstalledModules returns the root module and every module that the last init found.
+func (w *Dir) InstalledModules() ([]Module, error) {
+	recorded, err := tofu.ReadModules(w.Session.DataDir())
+	if err != nil {
+		return nil, problem.New(api.Unavailable, "the module manifest cannot be read: %w", err).WithHint("%s init", w.Session.UserCommand())
+	}
+	installed := map[string]bool{}
+	for _, m := range recorded {
+		installed[m.Key] = Module{Module: m}.IsRemote()
+	}
+	all := []Module{{Module: tofu.Module{Dir: "."}}}
+	for _, m := range recorded {
+		if m.Dir = filepath.Clean(m.Dir); m.Key != "" || m.Dir != "." {
+			all = append(all, Module{m, w.isDownloaded(m.Dir, installed)})
+		}
+	}
+	return all, nil
+}
+
+// ModulesDir returns the directory to which init downloads modules.
+func (w *Dir) ModulesDir() string { return filepath.Join(w.Session.DataDir(), "modules") }
+
+// LocalModules returns the sorted directories of the stack and its local modules.
+func (w *Dir) LocalModules() (dirs []string, err error) {
+	modules, err := w.InstalledModules()
+	for _, m := range modules {
+		if !m.Downloaded {
+			dirs = append(dirs, m.Dir)
+		}
+	}
+	slices.Sort(dirs)
+	return slices.Compact(dirs), err
+}
+
+// Sources returns the configuration files by module key and name.
+func (w *Dir) Sources() (map[string]map[string][]byte, error) {
+	modules, err := w.InstalledModules()
+	if err != nil {
+		return nil, err
+	}
+	all := map[string]map[string][]byte{}
+	for _, m := range modules {
+		if all[m.Key], err = configurationIn(w.ResolvePath(m.Dir)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+// IsRemote reports whether the tool copies the module into its data directory. The root module has no
+// source.
+func (m Module) IsRemote() bool {
+	isPath := strings.HasPrefix(m.Source, "./") || strings.HasPrefix(m.Source, "../") || filepath.IsAbs(m.Source)
+	return m.Source != "" && !isPath
+}
+
+// isDownloaded distinguishes a module installed under its key in the tool's own directory from a
+// local one. Links are followed first: a module with an absolute path is a link there to files that
+// the user can edit. The key is needed where TF_DATA_DIR is the stack itself, whose own modules may
+// lie in the same place. When in doubt it is local, and bound.
+func (w *Dir) isDownloaded(dir string, installed map[string]bool) bool {
+	home, err := filepath.EvalSymlinks(filepath.Join(w.Session.DataDir(), "modules"))
+	if err != nil {
+		return false
+	}
+	path, err := filepath.EvalSymlinks(w.ResolvePath(dir))
+	if err != nil {
+		return false
+	}
+	below, err := filepath.Rel(home, path)
+	if err != nil || !filepath.IsLocal(below) {
+		return false
+	}
+	key, _, _ := strings.Cut(filepath.ToSlash(below), "/")
+	return installed[key]
+}
+
+func configurationIn(dir string) (map[string][]byte, error) {
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return nil, disk.ReadError(dir, err)
+	}
+	files := map[string][]byte{}
+	for _, e := range entries {
+		name := e.Name()
+		if e.IsDir() || !disk.IsConfiguration(name) {
+			continue
+		}
+		if files[name], err = os.ReadFile(filepath.Join(dir, name)); err != nil {
+			return nil, disk.ReadError(name, err)
+		}
+	}
+	return files, nil
+}
+
+// LockedProvider matches one provider block of a lock file, as the tools format it.
+var LockedProvider = lazy.Regexp(`(?ms)^provider "([^"]+)" \{$.*?^\}\n`)
+
+// LockedProviders returns the types of the providers in the lock file, such as aws.
+func (w *Dir) LockedProviders() (types []string) {
+	locked, _ := disk.ReadRegular(w.ResolvePath(disk.LockFileName)) // hashing the lock file reports an unreadable one
+	for _, match := range LockedProvider().FindAllSubmatch(locked, -1) {
+		types = append(types, path.Base(string(match[1])))
+	}
+	return types
+}
