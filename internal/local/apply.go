@@ -132,7 +132,7 @@ func (j *Job) hasWarrant(file string) bool {
 	return err == nil
 }
 
-// An attempt is one try at applying a saved plan.
+// An attempt is one try at applying a saved plan. It is the [runner.ApplySite] of a checkout.
 type attempt struct {
 	*Job
 	options ApplyOptions
@@ -140,6 +140,9 @@ type attempt struct {
 	plan    *plan.Plan
 	current run.Run
 	result  *api.Applied
+
+	decision     gate.Decision
+	notEvaluated *NotEvaluated // set if no policy has checked the plan
 
 	forecast bool // it ends with the gate's decision, before any hook of the apply
 }
@@ -186,16 +189,16 @@ func (j *Job) applyPlan(ctx context.Context, o ApplyOptions) (result api.Applied
 		return result, problem.New(api.Conflict, "another plan was saved meanwhile").WithAction(problem.Apply.Action())
 	}
 	result.Warrant, result.Run, result.Summary = w.Seal, w.Run, w.Summary
-	decision, err := a.decideApply(ctx)
+	a.decision, err = a.decideApply(ctx)
 	if err == nil {
-		err = a.executeApply(ctx, decision)
+		err = j.Stack.ApplyAt(ctx, &a, runner.ApplyRequest{RunID: w.Run, Saved: a.saved, PlanJSON: a.plan.Raw, Decision: a.decision})
 	}
 	j.appliedMoves = statemove.WithoutAddresses(w.Binding.Moves)
 	j.appliedChanges = result.Outcome == api.ApplyDone && affectsDependents(a.plan, w.Summary)
 	return result, err
 }
 
-// decideApply collects the facts, asks the gate and runs the pre-apply hook. A stale plan is
+// decideApply collects the facts and asks the gate. A stale plan is
 // refused before any policy is read.
 func (a *attempt) decideApply(ctx context.Context) (refused gate.Decision, err error) {
 	o, planned := a.options, a.current.Warrant.Binding
@@ -252,11 +255,8 @@ func (a *attempt) decideApply(ctx context.Context) (refused gate.Decision, err e
 			return refused, err
 		}
 	}
-	if err := a.Stack.PreApply(ctx, a.saved, p, decision); err != nil {
-		return refused, err
-	}
 	if len(facts.Verdicts) == 0 {
-		a.notify(NotEvaluated{Reason: policies.EmptyReason, CloudRun: a.saved.IsCloudRun()})
+		a.notEvaluated = &NotEvaluated{Reason: policies.EmptyReason, CloudRun: a.saved.IsCloudRun()}
 	}
 	return decision, nil
 }
@@ -292,8 +292,11 @@ func (j *Job) readForApply(ctx context.Context, saved *runner.Saved, b api.Bindi
 	return p, j.Stack.CompleteVariables(b, p)
 }
 
-// executeApply applies a plan that the gate allowed.
-func (a *attempt) executeApply(ctx context.Context, decision gate.Decision) error {
+// Prepare reports the verdicts, and records that the apply begins.
+func (a *attempt) Prepare(ctx context.Context) error {
+	if a.notEvaluated != nil {
+		a.notify(*a.notEvaluated)
+	}
 	if !reflect.DeepEqual(a.options.reported, a.result.Policies) {
 		if err := a.Emit(Evaluated{Verdicts: a.result.Policies, Overrides: a.result.Overrides}); err != nil {
 			return err
@@ -302,14 +305,16 @@ func (a *attempt) executeApply(ctx context.Context, decision gate.Decision) erro
 	if err := a.recordMoves(ctx, a.current.Warrant.Binding); err != nil {
 		return err
 	}
-	if err := a.current.BeginApply(decision); err != nil {
-		return err
-	}
+	return a.current.BeginApply(a.decision)
+}
+
+// Execute runs the tool, and adds the apply to the audit log.
+func (a *attempt) Execute(ctx context.Context) error {
 	w := a.current.Warrant
 	detail := map[string]string{"plan": w.Binding.Plan, "warrant": w.Seal, "command": a.options.Command, "commit": w.Binding.Commit, "policies": describeVerdicts(a.result.Policies)}
 	err := a.Audit(identity.Entry{Action: "apply", Object: w.Run, Detail: detail}, a.options.Labels, func() (err error) {
 		a.notify(Applying{})
-		a.result.State, err = a.Stack.Apply(ctx, a.saved, decision)
+		a.result.State, err = a.Stack.Apply(ctx, a.saved, a.decision)
 		a.Stack.RecordApply(ctx, a.saved, a.plan, err, true)
 		return err
 	})
@@ -318,7 +323,7 @@ func (a *attempt) executeApply(ctx context.Context, decision gate.Decision) erro
 	}
 	a.result.Outcome = api.ApplyDone
 	a.notify(Applied{w, *a.result})
-	return a.Stack.PostApply(ctx, w.Run, a.saved, a.plan.Raw)
+	return nil
 }
 
 // explainMissingPlan improves the error for an apply without a saved plan.

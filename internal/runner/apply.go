@@ -3,166 +3,124 @@ package runner
 import (
 	"cmp"
 	"context"
-	"errors"
-	"fmt"
-	"io"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/run"
-	"github.com/assize-iac/assize/internal/runner/cloudrun"
-	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/hashing"
 	"github.com/assize-iac/assize/internal/runner/hooks"
 	"github.com/assize-iac/assize/internal/runner/planflags"
-	"github.com/assize-iac/assize/internal/state/statediff"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
-// Prepare initialises the directory for an apply, with exactly the locked modules and providers.
-func (s *Stack) Prepare(ctx context.Context) error { return s.prepareFor(ctx, api.Binding{}) }
+// An ApplySite is the place where a plan is applied: a checkout (package local), or a remote run
+// (package remote/job).
+type ApplySite interface {
+	// Prepare follows the last hook before the tool. If it fails, nothing is applied.
+	Prepare(ctx context.Context) error
+	// Execute runs the tool with [Stack.Apply] or [Stack.ApplyRemote], and records the result.
+	// A unit's after hooks have run when it returns.
+	Execute(ctx context.Context) error
+}
 
-// prepareFor is [Stack.Prepare], and accepts a new login for the backend at the planned address.
-func (s *Stack) prepareFor(ctx context.Context, planned api.Binding) error {
-	if err := s.refuseErrored(); err != nil {
+// An ApplyRequest is a verified plan, with the gate's decision on it.
+type ApplyRequest struct {
+	RunID    string
+	Saved    *Saved
+	PlanJSON []byte
+	Decision gate.Decision
+}
+
+// ApplyAt is the sequence of every apply, in a checkout, in CI and on a server
+// (docs/concepts/warrant.md#apply-steps).
+func (s *Stack) ApplyAt(ctx context.Context, site ApplySite, r ApplyRequest) error {
+	v := r.Saved
+	if err := run.Authorize(r.Decision, v.Digest); err != nil {
 		return err
 	}
-	return s.Init.RunLocked(ctx, planned)
-}
+	s.Binder.FirstApply.Begin()
 
-// Apply consumes the saved plan and applies it, if d allows that plan. The returned
-// state is nil if it is unknown. The error of a failed apply describes the state.
-func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.State, error) {
-	if err := run.Authorize(d, v.Digest); err != nil {
-		return nil, err
+	// The repository's hook runs before those of a unit.
+	if err := s.Hooks.Run(ctx, "pre-apply", hooks.Input{RunID: r.Decision.Warrant().Run, PlanJSON: r.PlanJSON, PlanFile: v.File}); err != nil {
+		return err
 	}
-	was := d.Warrant().Binding.State
-	if ctx.Err() != nil {
-		return nil, &problem.Error{Code: api.Unavailable, Message: "interrupted; nothing was applied", Cause: tofu.ErrInterrupted}
+	if err := s.Wrapper.Continue(); err != nil {
+		return err
 	}
-	env, err := s.Variables.ApplyEnviron(ctx, v.binding, v.frozen)
-	if err := cmp.Or(err, planflags.CheckApplyOptions(s.Work, v.flags)); err != nil { // before the warrant is used up for nothing
-		return nil, err
-	}
-	session := s.Session
-	session.Spool = v.Scratch.Path
-	session.Tool.Env = env
-	if v.remote == nil { // see [Stack.CaptureApply]
-		s.Wrapper.CaptureOutput(&session)
-	}
-	flush := s.Secrets.MaskAppliedOutputs(&session)
-	if v.remote != nil {
-		defer flush()
-		v.started = true
-		return nil, session.Apply(ctx, v.File, v.remote.Arguments...)
-	}
-	if err := s.Session.UseCurrentLogin(v.File); err != nil {
-		return nil, disk.WriteError(v.File, err)
-	}
-	s.usesOwnLogin = !s.Work.EncryptsPlans()
-	backup := v.BackUp()
-	if err := v.Claim(); err != nil {
-		return nil, err
-	}
-	s.Work.ReportStep("applying")
-	v.started = true
-	session.Relay = s.log.relaySettings()
-	note := s.Spec.AnnotateDiagnostics(&session)
-	stopWatching := s.watchErroredState()
-	err = note(cloudrun.Apply(ctx, session, v.File, d.Warrant().Summary))
-	stopWatching()
-	flush()
-	defer s.Wrapper.Finish(ctx, err) // last, because a hook may close the way to the state
-	if err != nil && ctx.Err() != nil {
-		if id := cloudrun.ID(v.File); id != "" {
-			v.detached = true
-			return nil, cloudrun.ExplainInterrupt(id)
-		}
-	}
-	if err == nil && s.SkipFinalState {
-		return nil, nil
-	}
-	after, stateErr := s.stateAfterApply(ctx, v)
-	stoppedByLock := err != nil && ctx.Err() == nil && s.LockWasHeld()
-	if stoppedByLock && !v.IsCloudRun() && backup.Restore() {
-		return after, problem.New(api.Unavailable, "%w; nothing was applied", err).
-			WithHint("the plan is still saved; apply it again when the lock is released")
-	}
-	if id := cloudrun.ID(v.File); err != nil && id != "" {
-		return after, problem.New(api.Unavailable, "%w; if only the connection failed, the remote run %s is still applying", err, id).
-			WithHint("see its result with assize run show %s before you plan again", id)
-	}
-	if err != nil {
-		return after, s.stateWriteError(s.Variables.AddOptionsHint(applyEndedError(err, was, after), v.binding))
-	}
-	if stateErr != nil {
-		return nil, nil // the apply succeeded even if the new serial is unknown
-	}
-	return after, nil
-}
 
-// stateAfterApply is [workdir.Dir.ReadState], and keeps the contents for [Stack.RecordApply].
-func (s *Stack) stateAfterApply(ctx context.Context, v *Saved) (*api.State, error) {
-	state, raw, err := s.Work.ReadState(ctx, s.Session)
-	v.stateRead = true
-	if err == nil && s.Session.Recorder != nil {
-		v.state, _ = statediff.Read(raw) // nil if its format is unknown
+	// The hooks, or another stack's apply, may have changed what the plan relies on.
+	if err := s.Wrapper.CheckApply(v.flags, v.File); err != nil {
+		return err
 	}
-	return state, err
-}
+	if err := s.Moves.Verify(ctx, v.File); err != nil {
+		return err
+	}
+	if err := s.verifyAfterHooks(v, r.Decision); err != nil {
+		return err
+	}
 
-// applyEndedError describes a failed apply. It never claims that nothing changed, because the tool may have
-// made changes before saving the state.
-func applyEndedError(err error, was api.State, after *api.State) *problem.Error {
-	known := "the state cannot be read, so the outcome is unknown"
-	switch {
-	case after == nil:
-	case *after == was && errors.Is(err, tofu.ErrKilled):
-		known = "the state has not changed, but the tool may have changed something that the state does not show"
-	case *after == was:
-		known = "the state has not changed" + formatSerial(was)
-	case was.Lineage == "":
-		known = fmt.Sprintf("there is a state now, with serial %d: part of the plan may have been applied", after.Serial)
-	case after.Lineage == "":
-		known = "the state is gone"
-	default:
-		known = fmt.Sprintf("the state has changed from serial %d to %d: part of the plan may have been applied", was.Serial, after.Serial)
+	if err := site.Prepare(ctx); err != nil {
+		return err
 	}
-	next := problem.Plan.Action().Between("", " shows the remaining changes; the saved plan cannot be applied again")
-	if errors.Is(err, tofu.ErrLockLeft) {
-		next.After += "; " + problem.Hint(err)
+	if err := site.Execute(ctx); err != nil {
+		return err
 	}
-	return problem.New(api.Unavailable, "%w; %s", err, known).WithAction(next)
-}
 
-// formatSerial formats the serial, omitting it if there is no state so that 0 is not misread.
-func formatSerial(s api.State) string {
-	if s.Lineage == "" {
-		return ": there is still none"
+	// The plan is applied, so no later error may read as that of the apply.
+	if v.remote != nil { // a cancellation that came too late must not relabel the run
+		ctx = context.WithoutCancel(ctx)
 	}
-	return fmt.Sprintf(" (serial %d)", s.Serial)
-}
-
-// PostApply runs the post-apply hook, and fails if that or a unit's after hook has. Its error must
-// not read as that of the apply.
-func (s *Stack) PostApply(ctx context.Context, runID string, v *Saved, planJSON []byte) error {
 	if err := s.Moves.ReleaseRenamed(ctx); err != nil {
 		return err
 	}
 	unitErr := s.Wrapper.LateHookError(diagnostic.AppliedBut, "fix the hook, then plan and apply again: a unit's hooks also run without changes")
-	// The apply succeeded, so the hook runs even if the unit's hook failed.
-	hookErr := s.Hooks.RunPostApply(ctx, hooks.Input{RunID: runID, PlanJSON: planJSON, PlanFile: v.File})
+	hookErr := s.Hooks.RunPostApply(ctx, hooks.Input{RunID: r.RunID, PlanJSON: r.PlanJSON, PlanFile: v.File})
 	if err := cmp.Or(unitErr, hookErr); err != nil {
 		return &run.AfterApplyError{Err: err}
 	}
 	return nil
 }
 
-// CaptureApply returns a writer that copies the log of a remote apply for the unit's error hooks.
-// The caller has withheld any state that the tool has printed.
-func (s *Stack) CaptureApply(log io.Writer) io.Writer {
-	session := tofu.Session{Out: log, Err: log}
-	s.Wrapper.CaptureOutput(&session)
-	return session.Err
+// verifyAfterHooks refuses a plan whose inputs have changed since the gate's decision.
+func (s *Stack) verifyAfterHooks(v *Saved, d gate.Decision) error {
+	if v.remote != nil { // the server has bound the inputs, but a hook can reach the plan file
+		digest, err := hashing.File(v.File)
+		if err != nil {
+			return err
+		}
+		return run.Authorize(d, digest)
+	}
+
+	planned := d.Warrant().Binding
+	if s.Hooks.Has("pre-apply") {
+		if err := s.Variables.RequireEphemeral(planned, false); err != nil {
+			return err
+		}
+	}
+	if err := s.Binder.VerifyTargets(planned); err != nil {
+		return err
+	}
+	err := s.Recheck(planned, planned) // the tool itself compares the state's serial
+	return s.explainRefusal(err, planned, planned, s.hasApplyHooks())
+}
+
+// openApplySession returns the session for the tool's apply command, if d allows the plan.
+// Its errors come before the warrant is used up.
+func (s *Stack) openApplySession(ctx context.Context, v *Saved, d gate.Decision) (tofu.Session, error) {
+	if err := run.Authorize(d, v.Digest); err != nil {
+		return tofu.Session{}, err
+	}
+	if ctx.Err() != nil {
+		return tofu.Session{}, &problem.Error{Code: api.Unavailable, Message: "interrupted; nothing was applied", Cause: tofu.ErrInterrupted}
+	}
+	env, err := s.Variables.ApplyEnviron(ctx, v.binding, v.frozen)
+	if err := cmp.Or(err, planflags.CheckApplyOptions(s.Work, v.flags)); err != nil {
+		return tofu.Session{}, err
+	}
+	session := s.Session
+	session.Spool = v.Scratch.Path
+	session.Tool.Env = env
+	return session, nil
 }

@@ -3,310 +3,175 @@ package runner
 import (
 	"cmp"
 	"context"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
-	"time"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/runner/binding"
-	"github.com/assize-iac/assize/internal/runner/cloudrun"
-	"github.com/assize-iac/assize/internal/runner/hashing"
 	"github.com/assize-iac/assize/internal/runner/planflags"
-	"github.com/assize-iac/assize/internal/runner/privatedir"
 	"github.com/assize-iac/assize/internal/runner/unit"
-	"github.com/assize-iac/assize/internal/runner/workdir"
-	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/statemove"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
-// Options configure a plan.
-type Options struct {
-	Flags plan.Flags
-	Salt  string // the salt of another binding, to make their digests comparable; "" for a new one
-
-	Provenance api.Provenance // asserted by the caller; stored in the binding unchecked
-
-	// Verified is, for a replan, the earlier binding that [Stack.Verify] has just accepted.
-	// The plan keeps the variables that were restored for it.
-	Verified *api.Binding
-	// Deferred is, for a deferred stack's first plan, the result of [Stack.Defer].
-	Deferred *api.DeferredPlan
-
-	// BeforePlan, if set, is called after init with the selected workspace.
-	BeforePlan func(workspace string) error
-
-	// Overlay, if set, is called after init and after inputs are observed, and the plan is made in
-	// the overlay it returns. It may create the directory into, which is removed when the plan is
-	// closed. Such a plan is conditional: it previews the plan after another stack's apply, and is
-	// never applied itself.
-	Overlay func(into string) (*Overlay, error)
-	// Upstream has, for a preview, the planned outputs by stack key.
-	Upstream map[string]map[string]plan.Output
+// A PlanSite is the place where a plan is made: a checkout (plancheckout.go), or a remote run
+// (package remote/job). [Stack.PlanAt] calls these methods in order, and stops at the first error.
+type PlanSite interface {
+	// EnterUnit takes Terragrunt through init and the before hooks. It is called only for a unit.
+	EnterUnit(ctx context.Context, command []string) error
+	// PrepareDirectory checks or edits the directory in which the tool will run.
+	PrepareDirectory() error
+	// SetVariables gives the session its variables, and refuses those that the apply could not use.
+	SetVariables(ctx context.Context, flags plan.Flags) error
+	// Init installs the modules and providers, and connects the state.
+	Init(ctx context.Context) error
+	// Bind records what the apply must find unchanged. It returns the state's version, if it has read that.
+	Bind(ctx context.Context) (api.State, error)
+	// OpenStage says where the tool plans.
+	OpenStage(ctx context.Context) (Stage, error)
+	// Inspect checks the new plan. It returns the content of the plan file, which may be nil if the
+	// plan has changes or is speculative.
+	Inspect(ctx context.Context, made PlanOutcome) ([]byte, error)
 }
 
-// An Overlay is a mirror of the stack's directory.
-type Overlay struct {
-	Dir     string   // absolute
-	Environ []string // additional environment for the tool
+// A PlanRequest says which plan to make.
+type PlanRequest struct {
+	Flags    plan.Flags
+	Upstream map[string]map[string]plan.Output // the planned outputs that a preview uses, by stack key
 
-	// Native rewrites the plan JSON as if the plan had been made in the stack's own directory.
-	Native func(raw []byte) ([]byte, error)
+	Speculative bool // the plan is never applied
+	KeepsScope  bool // Flags are those of an earlier plan, whatever the environment says now
+	KeepsInputs bool // the inputs have just been read and verified
 }
 
-// A Planned is a plan in a private directory, with its binding. Close removes it unless it was
-// saved.
-type Planned struct {
-	binding.Result
-	Changes bool // the tool reports changes
+// A Stage is the place of the tool's plan command: the stack's directory, or a preview's mirror of it.
+type Stage struct {
+	Session *tofu.Session
+	File    string   // where the tool writes the plan
+	Args    []string // options besides those of the plan's flags
+	Preview bool
+
+	// Close gets the result of the command, even nil, and returns the error to report.
+	Close func(result error) error
+	// Show returns the JSON of File.
+	Show func(ctx context.Context) ([]byte, error)
+}
+
+// A PlanOutcome describes a new plan.
+type PlanOutcome struct {
+	Flags        plan.Flags // combined from every source
+	Changes      bool       // the tool reports changes
+	RefreshedAll bool       // the tool has skipped no refresh
 
 	StateUpdate string // why a plan without changes still updates the state, or ""
 	HookUpdate  string // why a plan that leaves the state as it is still runs hooks, or ""
-
-	Conditional bool // planned in an overlay
-
-	file    string
-	private *privatedir.Scratch
 }
 
-// File returns the plan file in the private directory.
-func (p *Planned) File() string { return p.file }
+// An InputError is a failure to read the upstream outputs that a stack's inputs name.
+type InputError struct{ error }
 
-// mirrorDir returns the directory for the overlay of a conditional plan.
-func (p *Planned) mirrorDir() string { return filepath.Join(p.private.Path, "mirror") }
+func (e InputError) Unwrap() error { return e.error }
 
-// Close removes the plan from the private directory.
-func (p *Planned) Close() {
-	if p.private != nil {
-		p.private.Close()
+// PlanAt is the sequence of every plan, in a checkout, in CI and on a server. The caller has run
+// the pre-plan hook. Once it accepts the plan, it runs the post-plan hook and [Wrapper.FinishPlan].
+func (s *Stack) PlanAt(ctx context.Context, site PlanSite, r PlanRequest) (made PlanOutcome, err error) {
+	// Terragrunt comes first, because it chooses the directory and adds options.
+	if s.IsUnit() {
+		if err := s.enterUnit(ctx, site, r); err != nil {
+			return made, err
+		}
 	}
-}
+	if err := site.PrepareDirectory(); err != nil {
+		return made, err
+	}
 
-// Plan creates a plan. Its inputs are hashed before and after the tool runs. If they differ the
-// plan is refused, because neither digest would match the inputs that the tool read
-// (docs/concepts/warrant.md#bound-inputs).
-func (s *Stack) Plan(ctx context.Context, o Options) (_ *Planned, err error) {
-	missing, err := s.Binder.CheckFetched(ctx)
+	// Init may need the inputs and variables, for the backend and the sources of modules.
+	if !r.KeepsInputs {
+		if err := s.Inputs.Read(ctx, r.Upstream, nil); err != nil {
+			return made, InputError{err}
+		}
+	}
+	resolveFlags := planflags.Resolve
+	if r.KeepsScope {
+		resolveFlags = planflags.Repeat
+	}
+	if made.Flags, err = resolveFlags(s.Work, r.Flags); err != nil {
+		return made, err
+	}
+	if err := site.SetVariables(ctx, made.Flags); err != nil {
+		return made, err
+	}
+
+	// A unit was upgraded at Terragrunt's own init.
+	s.Init.SetUpgrade(slices.Contains(made.Flags.Options, "-upgrade") && !s.IsUnit())
+	if err := site.Init(ctx); err != nil {
+		return made, err
+	}
+
+	// The inputs are bound before a provider or a data source can change them.
+	state, err := site.Bind(ctx)
 	if err != nil {
-		return nil, err
+		return made, err
 	}
-	if o.Flags, err = s.configurePlan(ctx, o); err != nil {
-		return nil, err
+
+	refreshes := s.Spec.NeedsRefresh(made.Flags, state)
+	stage, err := site.OpenStage(ctx)
+	if err != nil {
+		return made, err
 	}
-	origin := s.Binder.Origin(o.Flags, o.Salt, o.Provenance)
-	if err := s.Binder.RefusePipes(origin.VarFiles); err != nil {
-		return nil, err
-	}
-	p := &Planned{Conditional: o.Overlay != nil}
 	defer func() {
-		if err != nil { // remove the working copy on any failure
-			p.Close()
-			if o.Overlay == nil { // a damaged data directory may be the cause
-				s.Init.Forget()
-			}
+		if err != nil { // from here on, the report may quote secrets that only the plan reveals
+			s.Secrets.RedactWithoutPlan(ctx, stage.File, stage.Show)
 		}
 	}()
-	if p.Warnings, err = s.initialiseForPlan(ctx); err != nil {
-		return nil, err
+	if made, err = s.runPlan(ctx, stage, made.Flags, refreshes); err != nil {
+		return made, err
 	}
-	if p.private, err = s.Work.NewScratch(); err != nil {
-		return nil, err
+	saved, err := site.Inspect(ctx, made)
+	if err != nil || made.Changes || r.Speculative {
+		return made, err
 	}
-	if p.Binding, err = s.observeForPlan(ctx, origin, o.Verified); err != nil {
-		return nil, err
-	}
-	if o.BeforePlan != nil {
-		if err := o.BeforePlan(p.Binding.Workspace); err != nil {
-			return nil, err
-		}
-	}
-	began := time.Now()
-	looks := s.Spec.NeedsRefresh(o.Flags, p.Binding.State)
-	at, err := s.prepareStage(p.mirrorDir(), o)
-	if err != nil {
-		return nil, err
-	}
-	if !looks {
-		at.args = append(at.args, "-refresh=false")
-	}
-	p.file = filepath.Join(p.private.Path, "plan.tfplan")
-	if err := s.runPlan(ctx, at, p); err != nil {
-		s.Secrets.RedactWithoutPlan(ctx, p.file, func(ctx context.Context) ([]byte, error) { return at.session.Show(ctx, p.file) })
-		return nil, err
-	}
-	if err := s.renderPlan(ctx, at, p, o.Flags); err != nil {
-		return nil, err
-	}
-	if err := s.Binder.Complete(&p.Result, began); err != nil {
-		return nil, err
-	}
-	if err := missing.CheckPlan(&p.Result); err != nil {
-		return nil, err
-	}
-	refreshedAll := looks && !o.Flags.SkipRefresh && p.Binding.Unrefreshed == 0
-	if refreshedAll && !p.Conditional {
-		s.Spec.NoteRefreshed(p.Plan, p.Binding.State, began)
-	}
-	return p, nil
-}
 
-// runPlan has the tool write p's file.
-func (s *Stack) runPlan(ctx context.Context, at stage, p *Planned) (err error) {
-	s.Work.ReportStep("planning")
-	note := s.Spec.AnnotateDiagnostics(&at.session)
-	output := cloudrun.Watch(s.Work, &at.session)
-	if p.Changes, err = s.Moves.Plan(ctx, &at.session, p.file, at.args); err != nil {
-		if !p.Conditional { // a preview may only be deferred
-			s.Wrapper.Finish(ctx, err)
-		} else if cloudrun.WasKeptLocal(output) {
-			return cloudrun.ErrRemotePreview
-		}
-		return cloudrun.ExplainFailure(note(err), output)
+	// A plan without changes may have to be applied all the same.
+	made.StateUpdate, err = s.findStateUpdate(ctx, saved)
+	if err == nil && made.StateUpdate == "" {
+		made.HookUpdate, err = s.UnitDetails.HookUpdate()
 	}
-	p.Warnings = append(p.Warnings, s.Init.NewWorkspaceWarnings(p.Binding)...)
-	if s.Work.EncryptsState() && !s.Work.EncryptsPlans() && s.Work.Mode != settings.Drift {
-		p.Warnings = append(p.Warnings, "OpenTofu writes the state into the plan file unencrypted; add a plan block to the encryption settings")
-	}
-	for _, w := range s.UnitDetails.Warnings() {
-		p.Warnings = append(p.Warnings, w.Summary+". "+w.Detail)
-	}
-	if err := os.Chmod(p.file, 0o600); err != nil {
-		return problem.New(api.Internal, "%s saved no plan: %w", s.Session.Tool.Name, err)
-	}
-	if !p.Changes && !p.Conditional && s.Work.Mode != settings.Drift {
-		saved, err := os.ReadFile(p.file)
-		if err != nil {
-			return err
-		}
-		if p.StateUpdate, err = s.StateUpdate(ctx, saved); err == nil && p.StateUpdate == "" {
-			p.HookUpdate, err = s.UnitDetails.HookUpdate()
-		}
-		if err != nil {
-			return err
-		}
-	}
-	return cloudrun.CheckTool(s.Work, s.Tool.Choice(), p.file, output.String(), p.Binding.Workspace)
-}
-
-// configurePlan enters the working directory, sets the variables of a plan and returns all its flags.
-func (s *Stack) configurePlan(ctx context.Context, o Options) (flags plan.Flags, err error) {
-	if err := s.enterUnit(ctx, o); err != nil {
-		return flags, err
-	}
-	if err := s.refuseErrored(); err != nil {
-		return flags, err
-	}
-	if o.Verified != nil {
-		return planflags.Repeat(s.Work, o.Flags)
-	}
-	if err := s.Inputs.Read(ctx, o.Upstream, nil); err != nil {
-		return flags, err
-	}
-	switch {
-	case o.Deferred != nil:
-		if flags, err = planflags.Repeat(s.Work, o.Flags); err == nil {
-			err = s.Variables.ResumeDeferred(o.Deferred)
-		}
-	default:
-		if flags, err = planflags.Resolve(s.Work, o.Flags); err == nil {
-			err = s.Variables.Collect()
-		}
-	}
-	s.Init.SetUpgrade(slices.Contains(flags.Options, "-upgrade") && !s.IsUnit())
-	if err == nil && s.Work.Mode != settings.Drift {
-		_, err = s.Variables.EncryptionEnviron(ctx) // refuses a plan that could not be applied
-	}
-	return flags, err
-}
-
-// A stage holds the tool's directory, its flags and a plan JSON converter. A nil native means no
-// conversion.
-type stage struct {
-	session tofu.Session
-	args    []string
-	native  func(raw []byte) ([]byte, error)
-}
-
-// prepareStage returns where a plan is made. In an overlay it uses the real directory's providers, modules
-// and variable files, and takes no lock because the plan is never applied.
-func (s *Stack) prepareStage(into string, o Options) (stage, error) {
-	at := stage{session: s.Session, args: planflags.Arguments(o.Flags)}
-	if o.Overlay == nil {
-		return at, nil
-	}
-	over, err := o.Overlay(into)
-	if err != nil {
-		return at, err
-	}
-	at.native = over.Native
-	at.session.Dir = over.Dir
-	at.session.Tool.Env = slices.Concat(at.session.Tool.Environ(), over.Environ, []string{"TF_DATA_DIR=" + s.Session.DataDir()})
-	at.session.Variables = slices.Clone(at.session.Variables)
-	for i, option := range at.session.Variables {
-		if file, ok := strings.CutPrefix(option, workdir.VarFileOption); ok {
-			at.session.Variables[i] = workdir.VarFileOption + s.Work.ResolvePath(file)
-		}
-	}
-	at.args = slices.Concat(at.args, []string{"-lock=false"}, cloudrun.LocalOnlyOptions(s.Work, o.Flags.Options))
-	return at, nil
-}
-
-// renderPlan decodes the new plan file.
-func (s *Stack) renderPlan(ctx context.Context, at stage, p *Planned, flags plan.Flags) (err error) {
-	if p.Binding.Plan, err = hashing.File(p.file); err != nil {
-		return err
-	}
-	flags.Unrefreshed = at.session.Unrefreshed()
-	flags.Moves = s.Moves.Planned()
-	p.Binding.Unrefreshed = flags.Unrefreshed
-	p.Binding.Moves = flags.Moves
-	s.Work.ReportStep("reading the plan")
-	raw, err := at.session.Show(ctx, p.file)
-	shown := raw
-	if err == nil && at.native != nil {
-		shown, err = at.native(raw)
-	}
-	if err != nil {
-		return err
-	}
-	if p.Plan, err = s.decodePlan(shown, flags); err != nil {
-		return err
-	}
-	s.RecordPlanScope(flags)
-	s.Secrets.RedactReport()
-	p.Binding.Document = p.Plan.Digest
-	p.Plan.Flags.Labels.GitRevision = p.Binding.Commit
-	p.Reads, err = plan.StateReads(raw) // native removes the previewed reads
-	return err
+	return made, err
 }
 
 // enterUnit takes a unit to the point where the tool plans.
-func (s *Stack) enterUnit(ctx context.Context, o Options) error {
-	if !s.IsUnit() {
-		return nil
+func (s *Stack) enterUnit(ctx context.Context, site PlanSite, r PlanRequest) error {
+	if err := s.Unit.Preview(r.Upstream); err != nil {
+		return err
 	}
-	flags, err := planflags.Resolve(s.Work, o.Flags)
+	flags, err := planflags.Resolve(s.Work, r.Flags)
 	if err != nil {
 		return err
 	}
-	if err := s.Unit.Preview(o.Upstream); err != nil {
-		return err
+	return site.EnterUnit(ctx, unit.Command(planflags.Arguments(flags), false))
+}
+
+// runPlan has the tool write the stage's file. The moves call [Stack.planState], with the state that they will leave.
+func (s *Stack) runPlan(ctx context.Context, stage Stage, flags plan.Flags, refreshes bool) (PlanOutcome, error) {
+	s.Work.ReportStep("planning")
+	args := append(planflags.Arguments(flags), stage.Args...)
+	if !refreshes {
+		args = append(args, "-refresh=false")
 	}
-	if err := s.Wrapper.Start(ctx, unit.Command(planflags.Arguments(flags), false)); err != nil {
-		return err
+	changes, err := s.Moves.Plan(ctx, stage.Session, stage.File, args)
+	if err != nil && !stage.Preview { // a failed preview may only be deferred, so it runs no error hook
+		s.Wrapper.Finish(ctx, err)
 	}
-	if o.Verified == nil {
-		if err := s.Variables.LoadUnchecked(nil); err != nil { // for init
-			return err
-		}
+	if err := stage.Close(err); err != nil {
+		return PlanOutcome{}, err
 	}
-	if err := s.Unit.Init(ctx, s.Init); err != nil {
-		return err
-	}
-	return s.Wrapper.Continue()
+
+	flags.Unrefreshed = stage.Session.Unrefreshed()
+	flags.Moves = s.Moves.Planned()
+	refreshedAll := refreshes && !flags.SkipRefresh && flags.Unrefreshed == 0
+	return PlanOutcome{Flags: flags, Changes: changes, RefreshedAll: refreshedAll}, nil
 }
 
 // planState has the tool plan against the state of a session.
@@ -340,28 +205,20 @@ func (s *Stack) explainProtected(err error, args []string) error {
 		WithHint("prevent_destroy protects the resource; to keep the object, %s; to destroy it, first remove prevent_destroy from its lifecycle", keep)
 }
 
-// CloudRun returns the run on a server that made the plan, or "".
-func (p *Planned) CloudRun() string { return cloudrun.ID(p.file) }
-
-// Defer returns the options with which a stack is planned later.
-func (s *Stack) Defer(given plan.Flags) (d api.DeferredPlan, err error) {
-	s.Wrapper.Leave()
-	flags, err := planflags.Resolve(s.Work, given)
-	setErr := s.Variables.Load()
-	if err := cmp.Or(err, setErr); err != nil {
-		return d, err
+// findStateUpdate says why a saved plan without changes must be applied all the same, or
+// returns "" (docs/guides/runs.md#plans-that-only-update-the-state).
+func (s *Stack) findStateUpdate(ctx context.Context, saved []byte) (string, error) {
+	if statemove.NeedsApply(s.Moves.Planned(), s.Work.Key()) { // the review describes them itself
+		return "", nil
 	}
-	d = s.Variables.DescribeDeferred()
-	d.Flags = planflags.Arguments(flags)
-	return d, nil
-}
-
-// Repeats reports whether the session's last plan had the scope, workspace and variables of an earlier one.
-func (s *Stack) Repeats(earlier api.Binding, given plan.Flags) bool {
-	flags, errFlags := planflags.Resolve(s.Work, given)
-	now, errInputs := s.Binder.HashInputs(earlier)
-	if errFlags != nil || errInputs != nil {
-		return false
+	// The tool does not reveal which method decrypted the state.
+	if s.Work.HasStateFallback() {
+		return "The plan changes no resources, but the state's encryption has a fallback method. " +
+			"Apply the plan to encrypt the state with the primary method, and only then remove the fallback.", nil
 	}
-	return slices.Equal(planflags.Arguments(flags), earlier.Flags) && now.Variables == earlier.Variables && now.Workspace == earlier.Workspace
+	if updates, err := s.Session.UpdatesState(ctx, saved); err != nil || !updates {
+		return "", err
+	}
+	return "The plan changes no resources, but applying it updates their metadata in the state, " +
+		"such as their provider configuration, dependencies, create_before_destroy or schema version, or drops those that no longer exist. Later plans rely on that.", nil
 }

@@ -1,6 +1,8 @@
 // Package runner executes one phase of a run in one directory: it drives the tool
 // through init, plan, show and apply, hashes a plan's inputs, and keeps saved plans
 // private. It evaluates no policy, and applies only with a gate decision (docs/concepts/warrant.md).
+//
+// Start with [Stack.PlanAt] and [Stack.ApplyAt]. The packages below this one are the parts that they call.
 package runner
 
 import (

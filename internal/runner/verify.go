@@ -9,11 +9,8 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/gate"
-	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/run"
-	"github.com/assize-iac/assize/internal/runner/hashing"
-	"github.com/assize-iac/assize/internal/runner/hooks"
 )
 
 // Verify initialises the directory and returns its current inputs, or a
@@ -110,58 +107,6 @@ func (s *Stack) Recheck(planned, observed api.Binding) error {
 	now.State = observed.State
 	now.StateDigest = observed.StateDigest
 	return run.Refuse(gate.Compare(planned, now))
-}
-
-// PreApply runs the pre-apply hook and those of a unit, and refuses the plan if an input changed meanwhile.
-func (s *Stack) PreApply(ctx context.Context, v *Saved, p *plan.Plan, d gate.Decision) error {
-	if err := run.Authorize(d, v.Digest); err != nil {
-		return err
-	}
-	s.Binder.FirstApply.Begin()
-	w := d.Warrant()
-	if err := s.Hooks.Run(ctx, "pre-apply", hooks.Input{RunID: w.Run, PlanJSON: p.Raw, PlanFile: v.File}); err != nil {
-		return err
-	}
-	if err := s.Wrapper.Continue(); err != nil {
-		return err
-	}
-	if err := s.Wrapper.CheckApply(v.flags, v.File); err != nil {
-		return err
-	}
-	if err := s.Moves.Verify(ctx, v.File); err != nil {
-		return err
-	}
-	if v.remote != nil {
-		digest, err := hashing.File(v.File)
-		if err != nil {
-			return err
-		}
-		return run.Authorize(d, digest)
-	}
-	if s.Hooks.Has("pre-apply") {
-		if err := s.Variables.RequireEphemeral(w.Binding, false); err != nil {
-			return err
-		}
-	}
-	if err := s.Binder.VerifyTargets(w.Binding); err != nil {
-		return err
-	}
-	err := s.Recheck(w.Binding, w.Binding) // the tool itself compares the state's serial
-	return s.explainRefusal(err, w.Binding, w.Binding, s.hasApplyHooks())
-}
-
-// PrePlan resolves the tool and runs the pre-plan hook.
-func (s *Stack) PrePlan(ctx context.Context, runID string) error {
-	if err := s.ResolveTool(ctx); err != nil {
-		return err
-	}
-	s.Env.DropRestoredVariables()
-	return s.Hooks.Run(ctx, "pre-plan", hooks.Input{RunID: runID})
-}
-
-// PostPlan runs the post-plan hook.
-func (s *Stack) PostPlan(ctx context.Context, runID string, p *Planned) error {
-	return s.Hooks.Run(ctx, "post-plan", hooks.Input{RunID: runID, PlanJSON: p.Plan.Raw, PlanFile: p.file})
 }
 
 // VerifyPreviewAddress refuses a preview whose apply would reach another place, as far as that is certain

@@ -10,7 +10,6 @@ import (
 	"syscall"
 
 	"github.com/assize-iac/assize/internal/gate"
-	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner"
@@ -105,26 +104,33 @@ func (j *job) applyGranted(ctx context.Context, saved *runner.Saved, grant attem
 
 	now := &grant.Facts.Now // all of these were verified above
 	now.Plan, now.Tool, now.Configuration, now.LockFile = saved.Digest, j.Tool, j.Files[run.FileConfiguration], j.Files[run.FileDependencies]
-	decision := gate.Decide(grant.Facts)
-	if err := j.stack.PreApply(ctx, saved, &plan.Plan{Raw: document}, decision); err != nil {
+	request := runner.ApplyRequest{RunID: j.Run, Saved: saved, PlanJSON: document, Decision: gate.Decide(grant.Facts)}
+	return j.stack.ApplyAt(ctx, applySite{job: j, request: request}, request)
+}
+
+// An applySite is the [runner.ApplySite] of a remote run.
+type applySite struct {
+	job     *job
+	request runner.ApplyRequest
+}
+
+func (a applySite) Prepare(context.Context) error {
+	j := a.job
+	if err := j.verifyUnit(); err != nil {
 		return err
 	}
-	if err := j.verifyUnit(); err != nil { // after its hooks
-		return err
+	if j.stack.Hooks.Has("pre-apply") || j.stack.IsUnit() { // a hook may have written a variable file
+		return j.configureApply(a.request.PlanJSON)
 	}
-	if j.stack.Hooks.Has("pre-apply") || j.stack.IsUnit() { // it may have written a variable file
-		if err := j.configureApply(document); err != nil {
-			return err
-		}
-	}
-	err := j.runApply(ctx, saved, decision)
-	j.recordApply(ctx, saved, document, err)
-	j.stack.Wrapper.Finish(ctx, err)
-	if err != nil {
-		return err
-	}
-	// A cancellation that came too late must not relabel a complete apply.
-	return j.stack.PostApply(context.WithoutCancel(ctx), j.Run, saved, document)
+	return nil
+}
+
+func (a applySite) Execute(ctx context.Context) error {
+	r := a.request
+	err := a.job.runApply(ctx, r.Saved, r.Decision)
+	a.job.recordApply(ctx, r.Saved, r.PlanJSON, err)
+	a.job.stack.Wrapper.Finish(ctx, err)
+	return err
 }
 
 func (j *job) runApply(ctx context.Context, saved *runner.Saved, decision gate.Decision) error {
@@ -133,9 +139,7 @@ func (j *job) runApply(ctx context.Context, saved *runner.Saved, decision gate.D
 	if err != nil {
 		return err
 	}
-	j.session.Out, j.session.Err = guard, guard
-	_, err = j.stack.Apply(ctx, saved, decision)
-	j.session.Out, j.session.Err = j.log, j.log
+	err = j.stack.ApplyRemote(ctx, saved, decision, guard)
 	guard.finishOutput()
 	var errEncrypt error
 	if err == nil {

@@ -1,7 +1,6 @@
 package job
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"encoding/json"
@@ -76,19 +75,11 @@ func (j *job) fetchOutputs(key string) ([]byte, error) {
 	return state.Outputs, nil
 }
 
-// readInputs sets the inputs of a plan, and records them for its apply.
-func (j *job) readInputs(ctx context.Context) error {
+// recordInputs binds the apply to the inputs that the plan has read.
+func (j *job) recordInputs() error {
 	if len(j.settings.Inputs) == 0 {
 		return nil
 	}
-	pending, err := j.pendingOutputs()
-	if err != nil {
-		return err
-	}
-	if err := j.stack.Inputs.Read(ctx, pending.ByKey(), nil); err != nil {
-		return cmp.Or(ctx.Err(), j.reportInputError(err))
-	}
-
 	salt := rand.Text()
 	return j.writeJSON(inputsFile, api.Binding{Salt: salt, Outputs: j.stack.Inputs.Digests(salt)})
 }

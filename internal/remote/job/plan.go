@@ -11,11 +11,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/assize-iac/assize/internal/redact/hclmask"
-	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/toolchain/selection"
-	"github.com/assize-iac/assize/internal/unitrun"
 )
 
 const generatedConfig = "assize_generated.tf"
@@ -37,92 +35,45 @@ func (j *job) planPhase(ctx context.Context) error {
 		return err
 	}
 	written, err := j.prePlan(ctx)
-	if errors.Is(err, unitrun.ErrExcluded) {
+	if err != nil {
+		return err
+	}
+	pending, err := j.pendingOutputs()
+	if err != nil {
+		return err
+	}
+
+	site := &planSite{job: j, pending: pending, writtenByHooks: written}
+	made, err := j.stack.PlanAt(ctx, site, runner.PlanRequest{Flags: j.Request.Flags(), Upstream: pending.ByKey(), Speculative: j.Request.PlanOnly})
+	switch {
+	case errors.As(err, new(runner.InputError)):
+		return cmp.Or(ctx.Err(), j.reportInputError(err))
+	case site.excluded:
 		return j.skipUnit(ctx, err)
-	}
-	if err != nil {
+	case err != nil:
 		return err
 	}
-	if err := j.addStateEdits(); err != nil {
-		return err
-	}
-	if err := j.readInputs(ctx); err != nil {
-		return err
-	}
-	if err := j.configurePlan(ctx); err != nil {
-		return err
-	}
-	if err := j.initAndCheck(ctx); err != nil {
-		return err
-	}
-	if err := j.forceUnlock(ctx); err != nil {
-		return err
-	}
-	j.result.ExtraSteps, j.result.KnowsMoves = true, true
-	// Before any provider or data source can change them.
-	if err := j.saveDependencies(); err != nil {
-		return fmt.Errorf("cannot store the modules and providers: %w", err)
-	}
-	before, err := j.listFiles()
-	if err != nil {
-		return err
-	}
-	for _, name := range written {
-		delete(before, name)
-	}
-	if j.result.Changes, err = j.runPlan(ctx); err != nil {
-		// Generated configuration often needs editing, and a failed run has no plan to carry it.
-		if text, _ := readFile(j.module, generatedConfig); j.Request.GenerateConfig && len(text) > 0 {
-			fmt.Fprintf(j.log, "\nGenerated configuration:\n\n%s", hclmask.Apply(string(text), j.secrets.Text))
-		}
-		j.explainStringVariables()
-	} else {
-		j.flags.Unrefreshed, j.flags.Moves = j.session.Unrefreshed(), j.stack.Moves.Planned()
-		j.stack.RecordPlanScope(j.flags)
-		j.warnOfUnit()
-		j.result.HostUse = j.hostUse()
-		j.result.LeavesNothing = j.leavesNothing(ctx)
-		err = j.savePlan(ctx, before)
-	}
-	if err != nil { // the server redacts with the plan, and gets none
+
+	j.reportUpdate(made)
+	if err = j.savePlan(ctx, site); err != nil { // the server redacts with the plan, and gets none
 		j.stack.Secrets.RedactWithoutPlan(ctx, j.planFile(), j.showPlan)
 	}
 	return err
 }
 
-// initAndCheck runs init, then the checks that need the backend and the installed modules.
-func (j *job) initAndCheck(ctx context.Context) error {
-	if err := j.withModuleAccess(func() error { return j.runInit(ctx) }); err != nil {
-		return err
+// reportUpdate says why a plan without changes has to be applied all the same.
+func (j *job) reportUpdate(made runner.PlanOutcome) {
+	j.result.UpdatesState = made.StateUpdate != "" || made.HookUpdate != ""
+	if made.StateUpdate != "" {
+		j.reportWarning("Only the state changes", made.StateUpdate)
 	}
-	j.addSecrets(nil) // with the text of the modules that init installed
-	if err := j.checkStateTool(ctx); err != nil {
-		return err
+	if made.HookUpdate != "" {
+		j.reportWarning("Only hooks run", made.HookUpdate)
 	}
-	return j.checkUploadedReads()
 }
 
-// savePlan checks the new plan and uploads it, with the files that changed since before.
-func (j *job) savePlan(ctx context.Context, before map[string]fileVersion) error {
-	saved, err := j.readPlanFile()
-	if err != nil {
-		return err
-	}
-	plain := saved
-	if j.planKey != "" && !j.Request.PlanOnly {
-		if plain, err = rootmodule.DecryptPlan(saved, j.Run, j.planKey); err != nil {
-			return fmt.Errorf("cannot decrypt the plan: %w", err)
-		}
-	}
-	if err := j.checkDirectoryName(ctx); err != nil {
-		return err
-	}
-	if err := j.checkApplicable(ctx); err != nil {
-		return err
-	}
-	if err := j.detectStateUpdate(ctx, plain); err != nil {
-		return err
-	}
+// savePlan runs the hooks that follow a plan, and uploads it with the files that it has changed.
+func (j *job) savePlan(ctx context.Context, site *planSite) error {
 	if err := j.warnOfUnusedAddresses(ctx); err != nil {
 		return err
 	}
@@ -132,48 +83,10 @@ func (j *job) savePlan(ctx context.Context, before map[string]fileVersion) error
 	if err := j.stack.Wrapper.FinishPlan(j.planFile()); err != nil {
 		return err
 	}
-	if err := j.saveGenerated(before, plain); err != nil {
+	if err := j.saveGenerated(site.filesBefore, site.decrypted); err != nil {
 		return fmt.Errorf("cannot store the files that the plan generated: %w", err)
 	}
-	return j.uploadFile(run.FilePlan, saved)
-}
-
-func (j *job) runPlan(ctx context.Context) (changes bool, err error) {
-	flags := append(j.stack.PlanArguments(j.flags), j.lockArguments()...)
-	j.result.Flags = &j.flags
-	if j.Request.GenerateConfig {
-		flags = append(flags, "-generate-config-out="+generatedConfig)
-	}
-	pending, err := j.pendingOutputs()
-	if err != nil {
-		return false, err
-	}
-	if len(pending) > 0 {
-		return j.planPreview(ctx, pending, flags)
-	}
-	if changes, err = j.stack.Moves.Plan(ctx, j.session, j.planFile(), flags); err != nil {
-		j.stack.Wrapper.Finish(ctx, err)
-	}
-	return changes, err
-}
-
-// detectStateUpdate finds out whether a plan without changes has to be applied all the same.
-func (j *job) detectStateUpdate(ctx context.Context, saved []byte) error {
-	if j.result.Changes || j.Request.PlanOnly {
-		return nil
-	}
-	reason, err := j.stack.StateUpdate(ctx, saved)
-	if j.result.UpdatesState = reason != ""; j.result.UpdatesState {
-		j.reportWarning("Only the state changes", reason)
-	}
-	if err != nil || j.result.UpdatesState {
-		return err
-	}
-	reason, err = j.stack.UnitDetails.HookUpdate()
-	if j.result.UpdatesState = reason != ""; j.result.UpdatesState {
-		j.reportWarning("Only hooks run", reason)
-	}
-	return err
+	return j.uploadFile(run.FilePlan, site.saved)
 }
 
 func (j *job) readPlanFile() ([]byte, error) {

@@ -43,39 +43,50 @@ func (j *job) stateReads() (scan.Reading, error) {
 	return scan.Reads(j.tree.FS(), j.stack.Env.ScanSettings(j.dir), j.Tool.Name)
 }
 
-// planPreview plans against the planned outputs of upstream stacks (docs/concepts/preview.md).
-func (j *job) planPreview(ctx context.Context, pending preview.Pending, flags []string) (changes bool, err error) {
+// enterPreview moves a stage to a mirror with the planned outputs of upstream stacks (docs/concepts/preview.md).
+func (j *job) enterPreview(stage *runner.Stage, pending preview.Pending) error {
 	session := *j.session
 	reading, err := j.stateReads()
 	if err != nil {
-		return false, err
+		return err
 	}
 	dir, warnings, err := preview.Mirror(preview.Mirroring{Root: j.tree.Name(), Into: filepath.Join(j.work, previewDir), Path: j.dir,
 		Tool: j.Tool.Name, DataDir: session.DataDir(), Reading: reading, Upstreams: pending.Upstreams(), Inputs: j.stack.Passed.Unknown()})
 	if err != nil {
-		return false, err
+		return err
 	}
 	j.printWarnings(warnings...)
 	provider, err := preview.Attach(&session)
 	if err != nil {
-		return false, err
+		return err
 	}
-	defer provider.Close()
+
 	var diagnostics fileBuffer
-	session.Dir, session.Err = dir, &diagnostics
-	changes, err = j.stack.Moves.Plan(ctx, &session, j.planFile(), flags)
+	session.Dir = dir
+	session.Err = &diagnostics
+	stage.Session = &session
+	stage.Preview = true
+	stage.Close = func(result error) error {
+		defer provider.Close()
+		return j.explainPlanFailure(j.concludePreview(result, diagnostics, reading, pending))
+	}
+	return nil
+}
+
+// concludePreview defers a stack whose plan has failed on an unknown output. Otherwise it logs the tool's diagnostics.
+func (j *job) concludePreview(err error, diagnostics []byte, reading scan.Reading, pending preview.Pending) error {
 	if !j.stack.IsUnit() && len(j.settings.Inputs) == 0 {
 		pending = pending.ReadBy(reading)
 	}
 	if reason := pending.DeferralReason(tofu.Errors(string(diagnostics))); err != nil && reason != "" {
 		j.result.Deferred = true // the tool's advice does not apply
-		return false, errors.New(reason)
+		return errors.New(reason)
 	}
 	_, _ = j.log.Write(diagnostics)
 	if err != nil {
 		j.reportOutputUse(j.stack.ClassifyOutputUse(reading, pending))
 	}
-	return changes, pending.Annotate(err, string(diagnostics))
+	return pending.Annotate(err, string(diagnostics))
 }
 
 // reportOutputUse tells reviewers, and the server, if no altered output can have failed a preview.

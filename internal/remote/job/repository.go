@@ -78,17 +78,12 @@ func (j *job) printWarnings(warnings ...string) {
 	}
 }
 
-// prePlan runs all that precedes the plan's init, and returns the files that hooks wrote.
+// prePlan warns of misnamed hooks and runs the pre-plan hook. It returns the files that the hook wrote.
 func (j *job) prePlan(ctx context.Context) ([]string, error) {
 	for _, warning := range j.stack.Hooks.Warnings() {
 		j.reportWarning("Misnamed hook", warning)
 	}
-	written, err := j.runPrePlanHook(ctx)
-	if err != nil {
-		return nil, err
-	}
-	byUnit, err := j.enterUnit(ctx)
-	return append(written, byUnit...), err
+	return j.runPrePlanHook(ctx)
 }
 
 // runPrePlanHook compiles a specification and runs the pre-plan hook. It returns the files

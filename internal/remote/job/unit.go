@@ -89,28 +89,14 @@ func (j *job) startUnit(ctx context.Context, command []string) error {
 }
 
 // enterUnit takes a unit to the point where the tool plans. It returns the files that its hooks wrote.
-func (j *job) enterUnit(ctx context.Context) (written []string, err error) {
-	if !j.stack.IsUnit() {
-		return nil, nil
-	}
-	pending, err := j.pendingOutputs()
-	if err != nil {
-		return nil, err
-	}
-	if err := j.stack.Unit.Preview(pending.ByKey()); err != nil {
-		return nil, err
-	}
+func (j *job) enterUnit(ctx context.Context, command []string) (written []string, err error) {
 	reviewed := map[string]any{}
 	for name, value := range j.Inputs.Reviewed {
 		reviewed[name] = value
 	}
 	j.stack.UnitDetails.PinVolatile(rootmodule.JSONValues(reviewed))
 
-	flags, err := planflags.Resolve(j.stack.Work, j.Request.Flags())
-	if err != nil {
-		return nil, err
-	}
-	err = j.withModuleAccess(func() error { return j.initUnit(ctx, unit.Command(planflags.Arguments(flags), false)) })
+	err = j.withModuleAccess(func() error { return j.initUnit(ctx, command) })
 	j.stack.Env.RestoreUnit()
 	if err != nil {
 		return nil, err

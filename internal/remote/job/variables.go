@@ -18,6 +18,7 @@ import (
 	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/rootmodule"
+	"github.com/assize-iac/assize/internal/runner/planflags"
 	"github.com/assize-iac/assize/internal/runner/variables"
 	"github.com/assize-iac/assize/internal/state/statediff"
 )
@@ -25,14 +26,22 @@ import (
 // plannedValues names the private file with the variables that the saved plan stores.
 const plannedValues = "planned.tfvars.json"
 
-// configurePlan sets the variables, flags and encryption of the plan phase.
+// configurePlan sets the variables and encryption of the plan phase. Unless the plan is speculative,
+// it refuses the options and variables that would keep it from being applied.
 func (j *job) configurePlan(ctx context.Context) error {
 	base, err := j.installVariables()
 	if err != nil {
 		return err
 	}
-	if j.flags, err = j.stack.Configure(ctx, j.Request.Flags(), j.Request.PlanOnly, base...); err != nil {
+	if err := j.stack.Variables.Load(base...); err != nil {
 		return err
+	}
+	if !j.Request.PlanOnly {
+		_, errVariables := j.stack.Variables.CheckApply()
+		_, errEncryption := j.stack.Variables.EncryptionEnviron(ctx)
+		if err := cmp.Or(planflags.CheckApplyOptions(j.stack.Work, j.flags), errVariables, errEncryption); err != nil {
+			return err
+		}
 	}
 	j.addStackSecrets()
 	j.encryptPlan()

@@ -1,47 +1,21 @@
 package runner
 
 import (
-	"cmp"
 	"context"
+	"io"
 	"os"
 	"path/filepath"
-	"slices"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/runner/hashing"
 	"github.com/assize-iac/assize/internal/runner/planflags"
 	"github.com/assize-iac/assize/internal/runner/planstore"
 	"github.com/assize-iac/assize/internal/runner/privatedir"
+	"github.com/assize-iac/assize/internal/tofu"
 )
-
-// A remote run spreads the steps of [Stack.Plan] over sandboxes, and its server binds
-// the inputs. This file exposes those steps.
-
-// Configure sets the variables of a plan and returns all its flags. base is as in
-// [variables.Set.Load]. Unless the plan is speculative, options and variables that would
-// keep it from being applied are refused now.
-func (s *Stack) Configure(ctx context.Context, given plan.Flags, speculative bool, base ...string) (plan.Flags, error) {
-	flags, err := planflags.Resolve(s.Work, given)
-	setErr := s.Variables.Load(base...)
-	if err := cmp.Or(err, setErr); err != nil {
-		return flags, err
-	}
-	s.Init.SetUpgrade(slices.Contains(flags.Options, "-upgrade") && !s.IsUnit())
-	if speculative {
-		return flags, nil
-	}
-	_, errVariables := s.Variables.CheckApply()
-	_, errEncryption := s.Variables.EncryptionEnviron(ctx)
-	return flags, cmp.Or(planflags.CheckApplyOptions(s.Work, flags), errVariables, errEncryption)
-}
-
-// PlanArguments returns the tool's arguments for the flags that [Stack.Configure] returned.
-func (s *Stack) PlanArguments(f plan.Flags) []string {
-	f.SkipRefresh = f.SkipRefresh || !s.Spec.NeedsRefresh(f, api.State{})
-	return planflags.Arguments(f)
-}
 
 // A RemotePlan is a saved plan for which a server grants the apply, once.
 type RemotePlan struct {
@@ -52,7 +26,7 @@ type RemotePlan struct {
 	Arguments []string // override the session's options
 }
 
-// TakeRemote prepares a plan for [Stack.Apply], which then returns no state. It refuses
+// TakeRemote prepares a plan for [Stack.ApplyRemote]. It refuses
 // a plan whose upstream outputs have changed.
 func (s *Stack) TakeRemote(ctx context.Context, p RemotePlan) (*Saved, error) {
 	dir, err := os.MkdirTemp(filepath.Dir(p.File), privatedir.ScratchPrefix)
@@ -85,4 +59,28 @@ func (s *Stack) readRemote(ctx context.Context, v *Saved) error {
 		_, err = s.VerifyUpstream(ctx, v, p)
 	}
 	return err
+}
+
+// CaptureApply returns a writer that copies the log of a remote apply for the unit's error hooks.
+// The caller has withheld any state that the tool has printed.
+func (s *Stack) CaptureApply(log io.Writer) io.Writer {
+	session := tofu.Session{Out: log, Err: log}
+	s.Wrapper.CaptureOutput(&session)
+	return session.Err
+}
+
+// ApplyRemote applies a plan from [Stack.TakeRemote], if d allows it. The tool writes to output.
+// The caller stores the state, and then calls [Wrapper.Finish].
+func (s *Stack) ApplyRemote(ctx context.Context, v *Saved, d gate.Decision, output io.Writer) error {
+	session, err := s.openApplySession(ctx, v, d)
+	if err != nil {
+		return err
+	}
+	session.Out = output
+	session.Err = output
+	flush := s.Secrets.MaskAppliedOutputs(&session)
+	defer flush()
+
+	v.started = true
+	return session.Apply(ctx, v.File, v.remote.Arguments...)
 }

@@ -1,0 +1,359 @@
+package runner
+
+import (
+	"cmp"
+	"context"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/runner/binding"
+	"github.com/assize-iac/assize/internal/runner/cloudrun"
+	"github.com/assize-iac/assize/internal/runner/hashing"
+	"github.com/assize-iac/assize/internal/runner/hooks"
+	"github.com/assize-iac/assize/internal/runner/planflags"
+	"github.com/assize-iac/assize/internal/runner/planstore"
+	"github.com/assize-iac/assize/internal/runner/privatedir"
+	"github.com/assize-iac/assize/internal/runner/workdir"
+	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/tofu"
+)
+
+// Options configure a plan.
+type Options struct {
+	Flags plan.Flags
+	Salt  string // the salt of another binding, to make their digests comparable; "" for a new one
+
+	Provenance api.Provenance // asserted by the caller; stored in the binding unchecked
+
+	// Verified is, for a replan, the earlier binding that [Stack.Verify] has just accepted.
+	// The plan keeps the variables that were restored for it.
+	Verified *api.Binding
+	// Deferred is, for a deferred stack's first plan, the result of [Stack.Defer].
+	Deferred *api.DeferredPlan
+
+	// BeforePlan, if set, is called after init with the selected workspace.
+	BeforePlan func(workspace string) error
+
+	// Overlay, if set, is called after init and after inputs are observed, and the plan is made in
+	// the overlay it returns. It may create the directory into, which is removed when the plan is
+	// closed. Such a plan is conditional: it previews the plan after another stack's apply, and is
+	// never applied itself.
+	Overlay func(into string) (*Overlay, error)
+	// Upstream has, for a preview, the planned outputs by stack key.
+	Upstream map[string]map[string]plan.Output
+}
+
+// An Overlay is a mirror of the stack's directory.
+type Overlay struct {
+	Dir     string   // the absolute path of the mirror
+	Environ []string // additional environment for the tool
+
+	// Native rewrites the plan JSON as if the plan had been made in the stack's own directory.
+	Native func(raw []byte) ([]byte, error)
+}
+
+// A Planned is a plan in a private directory, with its binding. Close removes it unless it was
+// saved.
+type Planned struct {
+	binding.Result
+	PlanOutcome
+
+	Conditional bool // planned in an overlay
+
+	file    string
+	private *privatedir.Scratch
+}
+
+// File returns the plan file in the private directory.
+func (p *Planned) File() string { return p.file }
+
+// CloudRun returns the run on a server that made the plan, or "".
+func (p *Planned) CloudRun() string { return cloudrun.ID(p.file) }
+
+// mirrorDir returns the directory for the overlay of a conditional plan.
+func (p *Planned) mirrorDir() string { return filepath.Join(p.private.Path, "mirror") }
+
+// Close removes the plan from the private directory.
+func (p *Planned) Close() {
+	if p.private != nil {
+		p.private.Close()
+	}
+}
+
+// PrePlan resolves the tool and runs the pre-plan hook.
+func (s *Stack) PrePlan(ctx context.Context, runID string) error {
+	if err := s.ResolveTool(ctx); err != nil {
+		return err
+	}
+	s.Env.DropRestoredVariables()
+	return s.Hooks.Run(ctx, "pre-plan", hooks.Input{RunID: runID})
+}
+
+// Plan creates a plan in a checkout. Its inputs are hashed before and after the tool runs. If they
+// differ the plan is refused, because neither digest would match the inputs that the tool read
+// (docs/concepts/warrant.md#bound-inputs).
+func (s *Stack) Plan(ctx context.Context, o Options) (_ *Planned, err error) {
+	missing, err := s.Binder.CheckFetched(ctx)
+	if err != nil {
+		return nil, err
+	}
+	p := &Planned{Conditional: o.Overlay != nil}
+	site := &checkoutSite{stack: s, options: o, planned: p}
+	defer func() {
+		if err != nil {
+			site.discard()
+		}
+	}()
+
+	p.PlanOutcome, err = s.PlanAt(ctx, site, PlanRequest{
+		Flags:       o.Flags,
+		Upstream:    o.Upstream,
+		Speculative: p.Conditional || s.Work.Mode == settings.Drift,
+		KeepsScope:  o.Verified != nil || o.Deferred != nil,
+		KeepsInputs: o.Verified != nil,
+	})
+	if err != nil {
+		return nil, err
+	}
+	if err := site.renderPlan(ctx); err != nil {
+		return nil, err
+	}
+	if err := s.Binder.Complete(&p.Result, site.boundAt); err != nil {
+		return nil, err
+	}
+	if err := missing.CheckPlan(&p.Result); err != nil {
+		return nil, err
+	}
+	if p.RefreshedAll && !p.Conditional {
+		s.Spec.NoteRefreshed(p.Plan, p.Binding.State, site.boundAt)
+	}
+	return p, nil
+}
+
+// PostPlan runs the post-plan hook.
+func (s *Stack) PostPlan(ctx context.Context, runID string, p *Planned) error {
+	return s.Hooks.Run(ctx, "post-plan", hooks.Input{RunID: runID, PlanJSON: p.Plan.Raw, PlanFile: p.file})
+}
+
+// Defer returns the options with which a stack is planned later.
+func (s *Stack) Defer(given plan.Flags) (d api.DeferredPlan, err error) {
+	s.Wrapper.Leave()
+	flags, err := planflags.Resolve(s.Work, given)
+	setErr := s.Variables.Load()
+	if err := cmp.Or(err, setErr); err != nil {
+		return d, err
+	}
+	d = s.Variables.DescribeDeferred()
+	d.Flags = planflags.Arguments(flags)
+	return d, nil
+}
+
+// Repeats reports whether the session's last plan had the scope, workspace and variables of an earlier one.
+func (s *Stack) Repeats(earlier api.Binding, given plan.Flags) bool {
+	flags, errFlags := planflags.Resolve(s.Work, given)
+	now, errInputs := s.Binder.HashInputs(earlier)
+	if errFlags != nil || errInputs != nil {
+		return false
+	}
+	return slices.Equal(planflags.Arguments(flags), earlier.Flags) && now.Variables == earlier.Variables && now.Workspace == earlier.Workspace
+}
+
+// A checkoutSite is the [PlanSite] of one plan on a laptop or in CI.
+type checkoutSite struct {
+	stack   *Stack
+	options Options
+	planned *Planned
+
+	origin    api.Binding // the choices that determine which inputs are bound
+	initBegan bool
+	boundAt   time.Time
+
+	// OpenStage sets these.
+	session     tofu.Session
+	native      func(raw []byte) ([]byte, error) // nil without an overlay; see [Overlay.Native]
+	cloudOutput *cloudrun.OutputHead
+}
+
+func (c *checkoutSite) EnterUnit(ctx context.Context, command []string) error {
+	s := c.stack
+	if err := s.Unit.Start(ctx, command); err != nil {
+		return err
+	}
+	if c.options.Verified == nil { // init needs variables, and a replan already has them
+		if err := s.Variables.LoadUnchecked(nil); err != nil {
+			return err
+		}
+	}
+	if err := s.Unit.Init(ctx, s.Init); err != nil {
+		return err
+	}
+	return s.Unit.Continue()
+}
+
+func (c *checkoutSite) PrepareDirectory() error { return c.stack.refuseErrored() }
+
+func (c *checkoutSite) SetVariables(ctx context.Context, flags plan.Flags) error {
+	if c.options.Verified == nil {
+		if err := c.collectVariables(ctx); err != nil {
+			return err
+		}
+	}
+	c.origin = c.stack.Binder.Origin(flags, c.options.Salt, c.options.Provenance)
+	return nil
+}
+
+func (c *checkoutSite) collectVariables(ctx context.Context) (err error) {
+	s := c.stack
+	if c.options.Deferred != nil {
+		err = s.Variables.ResumeDeferred(c.options.Deferred)
+	} else {
+		err = s.Variables.Collect()
+	}
+	if err == nil && s.Work.Mode != settings.Drift {
+		_, err = s.Variables.EncryptionEnviron(ctx) // refuses a plan that could not be applied
+	}
+	return err
+}
+
+func (c *checkoutSite) Init(ctx context.Context) (err error) {
+	if err := c.stack.Binder.RefusePipes(c.origin.VarFiles); err != nil {
+		return err
+	}
+	c.initBegan = true
+	c.planned.Warnings, err = c.stack.initialiseForPlan(ctx)
+	return err
+}
+
+func (c *checkoutSite) Bind(ctx context.Context) (_ api.State, err error) {
+	p := c.planned
+	if p.private, err = c.stack.Work.NewScratch(); err != nil {
+		return api.State{}, err
+	}
+	if p.Binding, err = c.stack.observeForPlan(ctx, c.origin, c.options.Verified); err != nil {
+		return api.State{}, err
+	}
+	if c.options.BeforePlan != nil {
+		if err := c.options.BeforePlan(p.Binding.Workspace); err != nil {
+			return api.State{}, err
+		}
+	}
+	c.boundAt = time.Now()
+	return p.Binding.State, nil
+}
+
+func (c *checkoutSite) OpenStage(context.Context) (stage Stage, err error) {
+	p := c.planned
+	p.file = filepath.Join(p.private.Path, planstore.PlanName)
+	c.session = c.stack.Session
+	stage = Stage{Session: &c.session, File: p.file, Preview: p.Conditional, Show: c.showPlan}
+	if p.Conditional {
+		if stage.Args, err = c.enterOverlay(); err != nil {
+			return Stage{}, err
+		}
+	}
+
+	note := c.stack.Spec.AnnotateDiagnostics(&c.session)
+	c.cloudOutput = cloudrun.Watch(c.stack.Work, &c.session)
+	stage.Close = func(result error) error {
+		switch {
+		case result == nil:
+			return nil
+		case p.Conditional && cloudrun.WasKeptLocal(c.cloudOutput):
+			return cloudrun.ErrRemotePreview
+		}
+		return cloudrun.ExplainFailure(note(result), c.cloudOutput)
+	}
+	return stage, nil
+}
+
+// enterOverlay moves the session to a preview's mirror, and returns the options for its plan. It uses the
+// real directory's providers, modules and variable files, and takes no lock because the plan is never applied.
+func (c *checkoutSite) enterOverlay() (args []string, err error) {
+	s := c.stack
+	over, err := c.options.Overlay(c.planned.mirrorDir())
+	if err != nil {
+		return nil, err
+	}
+	c.native = over.Native
+	c.session.Dir = over.Dir
+	c.session.Tool.Env = slices.Concat(c.session.Tool.Environ(), over.Environ, []string{"TF_DATA_DIR=" + s.Session.DataDir()})
+	c.session.Variables = slices.Clone(c.session.Variables)
+	for i, option := range c.session.Variables {
+		if file, ok := strings.CutPrefix(option, workdir.VarFileOption); ok {
+			c.session.Variables[i] = workdir.VarFileOption + s.Work.ResolvePath(file)
+		}
+	}
+	return append([]string{"-lock=false"}, cloudrun.LocalOnlyOptions(s.Work, c.origin.Options)...), nil
+}
+
+func (c *checkoutSite) Inspect(_ context.Context, made PlanOutcome) ([]byte, error) {
+	s := c.stack
+	p := c.planned
+	p.Warnings = append(p.Warnings, s.Init.NewWorkspaceWarnings(p.Binding)...)
+	if s.Work.EncryptsState() && !s.Work.EncryptsPlans() && s.Work.Mode != settings.Drift {
+		p.Warnings = append(p.Warnings, "OpenTofu writes the state into the plan file unencrypted; add a plan block to the encryption settings")
+	}
+	for _, w := range s.UnitDetails.Warnings() {
+		p.Warnings = append(p.Warnings, w.Summary+". "+w.Detail)
+	}
+
+	if err := os.Chmod(p.file, 0o600); err != nil {
+		return nil, problem.New(api.Internal, "%s saved no plan: %w", s.Session.Tool.Name, err)
+	}
+	if err := cloudrun.CheckTool(s.Work, s.Tool.Choice(), p.file, c.cloudOutput.String(), p.Binding.Workspace); err != nil {
+		return nil, err
+	}
+	if made.Changes {
+		return nil, nil
+	}
+	return os.ReadFile(p.file)
+}
+
+func (c *checkoutSite) showPlan(ctx context.Context) ([]byte, error) {
+	return c.session.Show(ctx, c.planned.file)
+}
+
+// renderPlan decodes the new plan file.
+func (c *checkoutSite) renderPlan(ctx context.Context) (err error) {
+	s := c.stack
+	p := c.planned
+	if p.Binding.Plan, err = hashing.File(p.file); err != nil {
+		return err
+	}
+	p.Binding.Unrefreshed = p.Flags.Unrefreshed
+	p.Binding.Moves = p.Flags.Moves
+
+	s.Work.ReportStep("reading the plan")
+	raw, err := c.showPlan(ctx)
+	shown := raw
+	if err == nil && c.native != nil {
+		shown, err = c.native(raw)
+	}
+	if err != nil {
+		return err
+	}
+	if p.Plan, err = s.decodePlan(shown, p.Flags); err != nil {
+		return err
+	}
+	s.RecordPlanScope(p.Flags)
+	s.Secrets.RedactReport()
+
+	p.Binding.Document = p.Plan.Digest
+	p.Plan.Flags.Labels.GitRevision = p.Binding.Commit
+	p.Reads, err = plan.StateReads(raw) // native removes the previewed reads
+	return err
+}
+
+// discard removes the working copy of a plan that has failed.
+func (c *checkoutSite) discard() {
+	c.planned.Close()
+	if c.initBegan && !c.planned.Conditional { // a damaged data directory may be the cause
+		c.stack.Init.Forget()
+	}
+}
