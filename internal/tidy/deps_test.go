@@ -37,6 +37,7 @@ var impurePackages = []string{
 	"internal/runner/moves",
 	"internal/runner/planstore",
 	"internal/runner/privatedir",
+	"internal/runner/runnertest",
 	"internal/runner/specdir",
 	"internal/runner/toolchoice",
 	"internal/runner/unit",
