@@ -198,8 +198,7 @@ func (j *Job) applyPlan(ctx context.Context, o ApplyOptions) (result api.Applied
 	return result, err
 }
 
-// decideApply collects the facts and asks the gate. A stale plan is
-// refused before any policy is read.
+// decideApply collects the facts and asks the gate. A stale plan is refused before any policy is read.
 func (a *attempt) decideApply(ctx context.Context) (refused gate.Decision, err error) {
 	o, planned := a.options, a.current.Warrant.Binding
 	source, err := o.Provenance.mergeKnown(planned.Provenance)

@@ -21,6 +21,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/workdir"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/tofu"
 )
@@ -100,7 +101,7 @@ func (s *Stack) readDirectly(ctx context.Context, v *Saved, reads []plan.StateRe
 	if err := os.MkdirAll(session.Dir, 0o700); err != nil {
 		return nil, err
 	}
-	if err := os.WriteFile(filepath.Join(session.Dir, "main.tf.json"), config, 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(session.Dir, workdir.ConfigName), config, 0o600); err != nil {
 		return nil, err
 	}
 	found, err := planReads(ctx, session, v, nil)

@@ -39,6 +39,7 @@ func IsVariables(name string) bool {
 	return name == "terraform.tfvars" || strings.HasSuffix(name, ".auto.tfvars")
 }
 
+// IsWorkingDir reports whether Git, a tool or Assize writes the directories with this name.
 func IsWorkingDir(name string) bool {
 	return slices.Contains([]string{".git", ".terraform", PrivateName, "__pycache__", terragrunt.CacheDir}, name)
 }

@@ -9,21 +9,25 @@ import (
 	"github.com/assize-iac/assize/internal/repo/git"
 )
 
+// Exists reports whether there is anything at path, even a broken link.
 func Exists(path string) bool {
 	_, err := os.Lstat(path)
 	return err == nil
 }
 
+// IsDirectory reports whether name is a directory or a link to one.
 func IsDirectory(name string) bool {
 	info, err := os.Stat(name)
 	return err == nil && info.IsDir()
 }
 
+// IsInside reports whether file is dir or below it. Only the links in dir are resolved.
 func IsInside(dir, file string) bool {
 	rel, err := filepath.Rel(RealPath(dir), file)
 	return err == nil && filepath.IsLocal(rel)
 }
 
+// RealPath resolves the links in a path, or returns it unchanged if that fails.
 func RealPath(file string) string {
 	if real, err := filepath.EvalSymlinks(file); err == nil {
 		return real

@@ -13,6 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 )
 
+// ErrIrregular is the error for a directory, pipe or device in the place of a file.
 var ErrIrregular = errors.New("not a regular file")
 
 // OpenRegular rejects a pipe or device without opening it, since its content differs between
@@ -53,6 +54,7 @@ func ReadRegular(path string) ([]byte, error) {
 	return data, nil
 }
 
+// ReadError explains a failed read of the file that the user knows as name.
 func ReadError(name string, err error) error {
 	var pe *fs.PathError
 	if errors.As(err, &pe) {

@@ -63,6 +63,7 @@ func CopyOver(from, to string) error {
 	return WriteWithMode(0o644, bytes.NewReader(data), to)
 }
 
+// WriteError explains a failed write, and names no other file than path.
 func WriteError(path string, err error) error {
 	var pe *fs.PathError
 	if errors.As(err, &pe) {

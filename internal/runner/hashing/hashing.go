@@ -69,4 +69,5 @@ func CopyFile(from, to string) (digest string, err error) {
 	return Format(h), nil
 }
 
+// Format returns a SHA-256 sum in the form that a warrant stores.
 func Format(h hash.Hash) string { return "sha256:" + hex.EncodeToString(h.Sum(nil)) }

@@ -18,13 +18,13 @@ type moveReader struct {
 	ctx   context.Context // a reader lasts for only one step
 	mover *Mover
 
-	states       map[statemove.Side]ReadState
+	states       map[statemove.Side]readState
 	declarations map[string]*rootmodule.Declarations // the configurations that were read, by stack key
 	located      map[string]statemove.Backend        // the former states that were read, by key
 	encrypted    []string                            // the keys of the partners whose states are encrypted
 }
 
-type ReadState struct {
+type readState struct {
 	file  []byte // the state file, with its secrets
 	state *statemove.State
 	err   error
@@ -33,16 +33,16 @@ type ReadState struct {
 func (mv *Mover) newMoveReader(ctx context.Context) *moveReader {
 	return &moveReader{
 		ctx: ctx, mover: mv,
-		states: map[statemove.Side]ReadState{}, declarations: map[string]*rootmodule.Declarations{}, located: map[string]statemove.Backend{},
+		states: map[statemove.Side]readState{}, declarations: map[string]*rootmodule.Declarations{}, located: map[string]statemove.Backend{},
 	}
 }
 
-func parseState(file []byte, err error) ReadState {
+func parseState(file []byte, err error) readState {
 	if err != nil {
-		return ReadState{err: err}
+		return readState{err: err}
 	}
 	state, err := statemove.ParseState(file)
-	return ReadState{file: file, state: state, err: err}
+	return readState{file: file, state: state, err: err}
 }
 
 func (m *moveReader) ownSide() statemove.Side { return statemove.Side{Key: m.mover.work.Key()} }
@@ -66,19 +66,19 @@ func (m *moveReader) ReadState(side statemove.Side) (*statemove.State, error) {
 
 // readFormerState returns the newest of a key's former states. For a stack without objects, which may
 // have missed several changes of address, it returns the newest that has some.
-func (m *moveReader) readFormerState(side statemove.Side) ReadState {
+func (m *moveReader) readFormerState(side statemove.Side) readState {
 	if backend, planned := m.located[side.Key]; planned {
 		return parseState(m.mover.pullFormerState(m.ctx, side.Key, backend))
 	}
 	own, err := m.ReadState(m.ownSide())
 	if err != nil {
-		return ReadState{err: err}
+		return readState{err: err}
 	}
 
 	read := parseState(nil, nil)
 	for backend, err := range m.mover.Locate(side) {
 		if err != nil {
-			return ReadState{err: err}
+			return readState{err: err}
 		}
 		m.located[side.Key] = backend
 		read = parseState(m.mover.pullFormerState(m.ctx, side.Key, backend))

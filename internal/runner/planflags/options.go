@@ -83,6 +83,7 @@ func optionAddresses(work *workdir.Dir, options tofu.Options, name string) ([]st
 	return addresses, nil
 }
 
+// Union returns each item of the lists once, in order.
 func Union(lists ...[]string) (all []string) {
 	for _, item := range slices.Concat(lists...) {
 		if !slices.Contains(all, item) {

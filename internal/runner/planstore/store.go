@@ -32,6 +32,7 @@ func New(work *workdir.Dir) *Store {
 // DefaultFile is the default plan file of a stack without an instance.
 const DefaultFile = disk.PrivateName + "/" + PlanName
 
+// PlanName is the name of a plan file in a private directory.
 const PlanName = "plan.tfplan"
 
 // DefaultFile returns this stack's default plan file. It is relative to the stack's directory,

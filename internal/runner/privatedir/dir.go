@@ -33,6 +33,7 @@ func Create(dir string) (string, error) {
 	return home, keepFromGit(filepath.Join(home, ".gitignore"))
 }
 
+// Mkdir creates a directory or restricts an existing one to its owner. It refuses a link.
 func Mkdir(home string) error {
 	if err := os.Mkdir(home, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
 		return disk.WriteError(home, err)

@@ -10,6 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/runner/disk"
 )
 
+// ScratchPrefix starts the name of each [Scratch].
 const ScratchPrefix = "tmp-"
 
 // A Scratch is one process's temporary directory. It is locked while in use, which distinguishes it

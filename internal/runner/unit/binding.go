@@ -109,7 +109,7 @@ func (u *Unit) HooksMayRestore(planned api.Binding, refusals []problem.Notice) b
 // BindValues returns the digests of Terragrunt itself, and of the outputs and inputs that it has passed on.
 func (u *Unit) BindValues(salt string) (b api.Binding, err error) {
 	b = api.Binding{Salt: salt, Outputs: u.Digests(salt), Values: map[string]api.BoundVariable{}, Unit: &api.BoundUnit{}}
-	for name, value := range u.unitInputs() {
+	for name, value := range u.storedInputs() {
 		if !slices.Contains(u.volatile.Inputs, name) {
 			b.Values[name] = api.BoundVariable{Digest: hashing.Values(salt, name, value)}
 		}
@@ -118,8 +118,8 @@ func (u *Unit) BindValues(salt string) (b api.Binding, err error) {
 	return b, err
 }
 
-// unitInputs returns the inputs that Terragrunt has set and that a plan stores.
-func (u *Unit) unitInputs() map[string]string {
+// storedInputs returns the inputs that Terragrunt has set and that a plan stores.
+func (u *Unit) storedInputs() map[string]string {
 	variables := u.work.Module().Variables
 	inputs := map[string]string{}
 	for _, entry := range u.env.UnitEntries() {

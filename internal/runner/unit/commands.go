@@ -35,7 +35,7 @@ func (u *Unit) Init(ctx context.Context, directory Initialiser) error {
 	if err != nil {
 		return err
 	}
-	err = u.retryUnit(ctx, u.session, func() error {
+	err = u.retry(ctx, u.session, func() error {
 		directory.SetUpgrade(options.Enabled("-upgrade", false)) // now, because Terragrunt copies the lock file next
 		return directory.Run(ctx)
 	})
@@ -52,7 +52,7 @@ func (u *Unit) Plan(ctx context.Context, session *tofu.Session, file string, arg
 	if err != nil {
 		return false, err
 	}
-	err = u.retryUnit(ctx, session, func() (err error) {
+	err = u.retry(ctx, session, func() (err error) {
 		changes, err = u.planMasked(ctx, session, file, args)
 		return err
 	})
@@ -139,9 +139,9 @@ func (u *Unit) Import(ctx context.Context, directory Initialiser, run func() err
 	return cmp.Or(err, hookErr)
 }
 
-// retryUnit runs the init or plan at which Terragrunt has paused, and repeats it for as long as
+// retry runs the init or plan at which Terragrunt has paused, and repeats it for as long as
 // Terragrunt's errors block asks for that. session is the one that attempt uses.
-func (u *Unit) retryUnit(ctx context.Context, session *tofu.Session, attempt func() error) error {
+func (u *Unit) retry(ctx context.Context, session *tofu.Session, attempt func() error) error {
 	capture := func() error {
 		defer u.CaptureOutput(session)()
 		return attempt()

@@ -37,7 +37,7 @@ func (u *Unit) sensitiveInputs() (names []string) {
 		return nil
 	}
 	variables := u.work.Module().Variables
-	inputs := u.unitInputs()
+	inputs := u.storedInputs()
 	for _, name := range slices.Sorted(maps.Keys(inputs)) {
 		holds := func(secret string) bool {
 			quoted, _ := json.Marshal(secret) // a string always encodes
@@ -57,7 +57,7 @@ func (u *Unit) findInputSecrets() (texts []string) {
 	if !u.outputs.HasSensitive() {
 		return nil
 	}
-	for name, text := range u.unitInputs() {
+	for name, text := range u.storedInputs() {
 		isObject := json.Valid([]byte(text)) && strings.ContainsAny(text, "{[")
 		hasPublicParts := isObject || strings.Contains(text, "\n")
 		if u.scanned.GetsSecret(name, u.outputs) && !hasPublicParts && !secret.IsCommon(text) {

@@ -15,8 +15,8 @@ import (
 	"github.com/assize-iac/assize/internal/toolchain/selection"
 )
 
-// unitProgram returns the program that plain Terragrunt is told to run, if any.
-func (u *Unit) unitProgram() selection.Claim {
+// namedProgram returns the program that plain Terragrunt is told to run, if any.
+func (u *Unit) namedProgram() selection.Claim {
 	for _, variable := range []string{"TG_TF_PATH", "TERRAGRUNT_TFPATH"} {
 		if program := u.session.Tool.Getenv(variable); program != "" {
 			return selection.Claim{Value: program, Source: variable}
@@ -28,10 +28,10 @@ func (u *Unit) unitProgram() selection.Claim {
 	return selection.Claim{}
 }
 
-// NamedTool returns the tool behind [Unit.unitProgram]. Until the program has run, the tool is
+// NamedTool returns the tool behind [Unit.namedProgram]. Until the program has run, the tool is
 // inferred from its name.
 func (u *Unit) NamedTool() selection.Claim {
-	claim := u.unitProgram()
+	claim := u.namedProgram()
 	for _, tool := range []string{selection.Tofu, selection.Terraform} {
 		if claim.Value != "" && strings.HasPrefix(cmp.Or(u.named.Name, filepath.Base(claim.Value)), tool) {
 			return selection.Claim{Value: tool, Source: claim.Source}
@@ -42,7 +42,7 @@ func (u *Unit) NamedTool() selection.Claim {
 
 // IdentifyProgram finds the unit's program, unless that is just the name of a tool, and asks which tool it is.
 func (u *Unit) IdentifyProgram(ctx context.Context) error {
-	claim := u.unitProgram()
+	claim := u.namedProgram()
 	isToolName := claim.Value == selection.Tofu || claim.Value == selection.Terraform
 	if claim.Value == "" || isToolName || u.named.Path != "" {
 		return nil
@@ -87,7 +87,7 @@ func (u *Unit) FindProgram(ctx context.Context, local toolchain.Local, choice se
 	local.Env = append(slices.Clip(u.session.Tool.Environ()), variable+"="+u.named.Path)
 	tool, err := local.Find(ctx, choice)
 	if err != nil {
-		return tofu.Tool{}, problem.New(problem.Code(err), "%s", err).WithHint("change that version, or %s", u.unitProgram().Source)
+		return tofu.Tool{}, problem.New(problem.Code(err), "%s", err).WithHint("change that version, or %s", u.namedProgram().Source)
 	}
 	tool.Env = u.session.Tool.Env
 	return tool, nil

@@ -82,7 +82,7 @@ type Remote struct {
 	Planned  []string               // in the apply phase, the [planflags.Arguments] of the plan, with those of extra_arguments
 }
 
-// Scan returns the scanned unit.
+// Scan reads the unit's configuration once, without running Terragrunt.
 func (u *Unit) Scan() (*unitrun.Unit, error) {
 	if u.scanned != nil {
 		return u.scanned, nil

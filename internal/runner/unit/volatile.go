@@ -24,7 +24,7 @@ func (u *Unit) restoreVolatile() {
 	}
 
 	m := u.work.Module()
-	inputs := u.unitInputs()
+	inputs := u.storedInputs()
 	for _, name := range names {
 		_, isInput := inputs[name]
 		if value, stored := u.pinned[name]; stored && isInput {

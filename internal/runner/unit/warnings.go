@@ -52,7 +52,7 @@ func (u *Unit) Warnings() (warnings []Warning) {
 // overrideWarnings names the parts of a unit's configuration that do not take effect.
 func (u *Unit) overrideWarnings() (warnings []Warning) {
 	tool := u.session.Tool
-	claim := u.unitProgram()
+	claim := u.namedProgram()
 	running := "The unit runs with " + selection.Product(tool.Name) + " " + u.session.Release
 	const howToSelect = "set tool and tool_version in the unit's .assize.yaml."
 	switch {

@@ -21,6 +21,7 @@ type FormerUses struct {
 	Outputs   []string            `json:"outputs,omitempty"`
 }
 
+// IsEmpty reports whether there is nothing to mark.
 func (f FormerUses) IsEmpty() bool { return !f.Anywhere && len(f.Arguments)+len(f.Outputs) == 0 }
 
 // markReplaced marks the strings and long numbers that a value loses. Unless it is known to have had the secret,

@@ -53,10 +53,10 @@ func (w *Dir) CopyRoot() string {
 
 // SpecName is the subdirectory of a stack's private directory that holds a specification's compiled
 // configuration. The tool runs there (docs/guides/spec.md#working-directory).
-const (
-	SpecName   = "spec"
-	ConfigName = "main.tf.json"
-)
+const SpecName = "spec"
+
+// ConfigName is the file of a configuration that Assize generates.
+const ConfigName = "main.tf.json"
 
 // Of returns the tool's working directory for the stack in dir.
 func Of(dir string) string {
