@@ -53,7 +53,7 @@ func (s *stackOutput) captureDenial(write func() error) error {
 func (s *stackOutput) endJob(j *local.Job, err error) {
 	s.denial = s.captured.String()
 	if j.PublicLog && s.denial != "" {
-		s.denial = j.Stack.MaskLog(s.denial)
+		s.denial = j.Stack.Secrets.MaskLog(s.denial)
 	}
 	s.onlyDenied = s.denial != "" && isDenial(err)
 }

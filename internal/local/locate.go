@@ -20,7 +20,7 @@ func (j *Job) NewLocator() func(address string) string {
 
 func (j *Job) locateInSpecification(address string) string {
 	resource, _, _ := strings.Cut(address, "[")
-	at := j.Stack.SourcePositions()[resource]
+	at := j.Stack.Spec.Positions()[resource]
 	if at.File == "" {
 		return ""
 	}

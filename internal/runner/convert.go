@@ -10,6 +10,8 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/specdir"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/spec"
 	"github.com/assize-iac/assize/internal/spec/convert"
@@ -21,10 +23,10 @@ const importedName = "estate.cue"
 // An Imported is a specification converted from a stack.
 type Imported struct {
 	*convert.Converted
-	Dir     string // where it is
+	Dir     string // the new specification's directory
 	Backend string // the backend type; local for a file
-	State   string // that file, absolute; "" for any other backend
-	Wrong   error  // its evaluation error, if any
+	State   string // the absolute path of a local state; "" for any other backend
+	Wrong   error  // the error from evaluating the specification, if any
 }
 
 // Convert converts the stack to a specification in a new directory, with the lock file, and
@@ -32,12 +34,14 @@ type Imported struct {
 // it.
 func (s *Stack) Convert(ctx context.Context, dir string) (*Imported, error) {
 	if s.Specified() {
-		return nil, problem.New(api.Invalid, "%s is already a specification", s.keyString())
+		return nil, problem.New(api.Invalid, "%s is already a specification", s.Work.Key())
 	}
-	if s.unit != nil {
-		return nil, problem.New(api.Invalid, "%s is a Terragrunt unit, which cannot be converted", s.keyString()).WithHint("convert a stack that calls its module")
+	if s.IsUnit() {
+		return nil, problem.New(api.Invalid, "%s is a Terragrunt unit, which cannot be converted", s.Work.Key()).WithHint("convert a stack that calls its module")
 	}
-	if entries, err := os.ReadDir(dir); (err == nil && len(entries) > 0) || (err != nil && !errors.Is(err, fs.ErrNotExist)) {
+	entries, err := os.ReadDir(dir)
+	isEmpty := err == nil && len(entries) == 0
+	if !isEmpty && !errors.Is(err, fs.ErrNotExist) {
 		return nil, problem.New(api.Invalid, "output directory %s already exists", dir).WithHint("choose a new or empty directory with --out")
 	}
 	if err := s.ResolveTool(ctx); err != nil {
@@ -47,25 +51,25 @@ func (s *Stack) Convert(ctx context.Context, dir string) (*Imported, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.reportStep("writing the specification")
+	s.Work.ReportStep("writing the specification")
 	converted, err := convert.Convert(from)
 	if err != nil {
 		return nil, err
 	}
 	out := &Imported{Converted: converted, Dir: dir, Backend: from.Backend.Kind}
 	if from.Backend.Kind == "local" {
-		out.State = s.resolvePath(localState(from.Backend))
+		out.State = s.Work.ResolvePath(localState(from.Backend))
 	}
 	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return nil, writeError(dir, err)
+		return nil, disk.WriteError(dir, err)
 	}
 	if err := os.WriteFile(filepath.Join(dir, importedName), converted.Text, 0o644); err != nil {
-		return nil, writeError(dir, err)
+		return nil, disk.WriteError(dir, err)
 	}
-	if err := copyOver(filepath.Join(s.Session.Dir, lockFileName), filepath.Join(dir, lockFileName)); err != nil {
+	if err := disk.CopyOver(filepath.Join(s.Session.Dir, disk.LockFileName), filepath.Join(dir, disk.LockFileName)); err != nil {
 		return nil, err
 	}
-	out.Wrong = checkEvaluates(ctx, spec.Root{Dir: dir, Name: dir}, tools)
+	out.Wrong = specdir.CheckEvaluates(ctx, spec.Root{Dir: dir, Name: dir}, tools)
 	return out, nil
 }
 
@@ -78,21 +82,6 @@ func localState(b convert.Backend) string {
 		return filepath.Join(cmp.Or(dir, "terraform.tfstate.d"), b.Workspace, "terraform.tfstate")
 	}
 	return cmp.Or(path, "terraform.tfstate")
-}
-
-// checkEvaluates returns a specification's evaluation error, if any.
-func checkEvaluates(ctx context.Context, root spec.Root, printed spec.Tools) error {
-	tools, err := packSchemas(printed)
-	if err != nil {
-		return err
-	}
-	return evaluateSpecification(ctx, root, func(e *spec.Evaluation) error {
-		if err := e.SetTools(tools); err != nil {
-			return err
-		}
-		_, err := e.Compile()
-		return err
-	})
 }
 
 // describeForConversion gathers the inputs of a conversion. The plan file holds secrets and is removed before
@@ -118,12 +107,12 @@ func (s *Stack) describeForConversion(ctx context.Context) (tools spec.Tools, fr
 		return tools, from, err
 	}
 	from.Providers = toolbox.Providers
-	if from.Backend.Kind, from.Backend.Config, err = s.recordedBackend(); err != nil {
+	if from.Backend.Kind, from.Backend.Config, err = s.Work.Backend(); err != nil {
 		return tools, from, err
 	}
 	if from.Backend.Workspace, err = s.Session.Workspace(); err != nil {
 		return tools, from, err
 	}
-	from.Sources, err = s.Sources()
+	from.Sources, err = s.Work.Sources()
 	return tools, from, err
 }

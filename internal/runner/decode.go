@@ -1,31 +1,29 @@
 package runner
 
-import "github.com/assize-iac/assize/internal/plan"
+import (
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/runner/unitmarks"
+)
 
 // decodePlan decodes the tool's JSON of a plan and adds the flags, which not every tool records.
 func (s *Stack) decodePlan(raw []byte, flags plan.Flags) (*plan.Plan, error) {
-	sensitive := s.SensitiveUses()
+	sensitive := s.UnitDetails.SensitiveUses()
 	return s.decodeDocument(sensitive.Mark(raw), flags, sensitive)
 }
 
 // decodeMarkedPlan is [Stack.decodePlan] for the Raw of a decoded plan. Marking that again could
 // change its digest.
 func (s *Stack) decodeMarkedPlan(marked []byte, flags plan.Flags) (*plan.Plan, error) {
-	return s.decodeDocument(marked, flags, s.SensitiveUses())
+	return s.decodeDocument(marked, flags, s.UnitDetails.SensitiveUses())
 }
 
-func (s *Stack) decodeDocument(marked []byte, flags plan.Flags, sensitive SensitiveUses) (*plan.Plan, error) {
+func (s *Stack) decodeDocument(marked []byte, flags plan.Flags, sensitive unitmarks.Uses) (*plan.Plan, error) {
 	p, err := plan.Decode(marked)
 	if err != nil {
 		return nil, err
 	}
-	p = p.WithSensitiveReads(s.SensitiveReads)
-	s.found = p.Secrets()
-	if !sensitive.IsEmpty() {
-		s.unit.redactPlan = p.Redact
-		s.unit.secretOutputs = sensitive.Outputs
-		s.maskSecrets(s.found.Texts()...)
-	}
+	p = p.WithSensitiveReads(s.Secrets.SensitiveReads)
+	s.Secrets.NotePlan(p, sensitive)
 	p.Flags = flags
 	p.Flags.Specification = s.Specified()
 	return p, nil

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/internal/redact"
+	"github.com/assize-iac/assize/internal/runner/privatedir"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
@@ -65,23 +66,23 @@ func (l *OutputLog) writeBytes(p []byte) {
 }
 
 func (l *OutputLog) createFile() error {
-	home, err := l.stack.prepareHome()
+	home, err := l.stack.Work.PrepareHome()
 	if err != nil {
 		return err
 	}
 	dir := filepath.Join(home, "logs")
-	if err := makePrivate(dir); err != nil {
+	if err := privatedir.Mkdir(dir); err != nil {
 		return err
 	}
 	old, _ := fs.Glob(os.DirFS(dir), "*Z-*.log")
 	for _, name := range old[:max(0, len(old)-keptLogs+1)] {
 		_ = os.Remove(filepath.Join(dir, name))
 	}
-	name := time.Now().UTC().Format("20060102T150405.000000Z-") + string(l.stack.mode) + ".log"
+	name := time.Now().UTC().Format("20060102T150405.000000Z-") + string(l.stack.Work.Mode) + ".log"
 	if l.file, err = os.OpenFile(filepath.Join(dir, name), os.O_CREATE|os.O_EXCL|os.O_WRONLY|os.O_APPEND, 0o600); err != nil {
 		return err
 	}
-	l.clean = l.stack.Secrets().ForLog().Writer(l.file)
+	l.clean = l.stack.Secrets.Given().ForLog().Writer(l.file)
 	return nil
 }
 
@@ -107,7 +108,7 @@ func (l *OutputLog) relaySettings() *tofu.Relay {
 	if l.err != nil {
 		return nil
 	}
-	return &tofu.Relay{Log: l.file, Secrets: l.stack.Secrets().Texts()}
+	return &tofu.Relay{Log: l.file, Secrets: l.stack.Secrets.Given().Texts()}
 }
 
 // Close appends the job's error, if any, and returns the path of the file, or "" if
@@ -128,7 +129,7 @@ func (l *OutputLog) Close(result error) (string, error) {
 
 // dropDecrypted empties the log of a stack that uses encryption, because the tool prints values of its state.
 func (l *OutputLog) dropDecrypted() error {
-	if !l.stack.EncryptsState() {
+	if !l.stack.Work.EncryptsState() {
 		return nil
 	}
 	return os.WriteFile(l.file.Name(), []byte("The output is not kept, because the stack uses encryption.\n"), 0o600)

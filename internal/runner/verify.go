@@ -9,7 +9,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/gate"
-	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/run"
 )
 
@@ -21,12 +21,11 @@ func (s *Stack) Verify(ctx context.Context, planned api.Binding, planDigest stri
 	query.Plan = planDigest
 	query.Document = ""
 	query.Provenance = from
-	s.verifying = planned
-	defer func() { s.verifying = api.Binding{} }()
+
 	if err := s.runHooksFirst(ctx, planned, query); err != nil {
 		return api.Binding{}, err
 	}
-	now, err := s.HashInputs(query)
+	now, err := s.Binder.HashInputs(query)
 	if err != nil {
 		return now, err
 	}
@@ -34,8 +33,8 @@ func (s *Stack) Verify(ctx context.Context, planned api.Binding, planDigest stri
 	if gate.Unsafe(early) {
 		return now, run.Refuse(early)
 	}
-	if err = s.Prepare(ctx); err == nil {
-		err = s.verifyAddress(planned) // reading a state at another address may create one
+	if err = s.prepareFor(ctx, planned); err == nil {
+		err = s.Binder.VerifyAddress(planned) // reading a state at another address may create one
 	}
 	if refused, ok := errors.AsType[*run.RefusedError](err); ok {
 		return now, run.Refuse(append(early, refused.Refusals...))
@@ -44,10 +43,10 @@ func (s *Stack) Verify(ctx context.Context, planned api.Binding, planDigest stri
 		var observed api.Binding
 		if observed, err = s.Observe(ctx, query); err == nil {
 			refusals := gate.Compare(planned, observed)
-			if !s.hasApplyHooks() { // which may log in
+			if !s.hasApplyHooks() { // a hook may still log in
 				refusals = append(refusals, gate.CompareTargets(planned.Targets, observed.Targets)...)
 			}
-			return observed, s.explainRefusal(run.Refuse(refusals), planned, observed, s.unit != nil && s.unit.atCommand)
+			return observed, s.explainRefusal(run.Refuse(refusals), planned, observed, s.UnitDetails.AtCommand())
 		}
 	}
 	// A changed input is the more useful explanation of a failed init.
@@ -55,12 +54,12 @@ func (s *Stack) Verify(ctx context.Context, planned api.Binding, planDigest stri
 	if len(early) > 0 && ctx.Err() == nil {
 		return now, run.Refuse(early)
 	}
-	return now, s.explainEncrypted(err)
+	return now, s.Variables.ExplainEncrypted(err)
 }
 
 // hasApplyHooks reports whether a hook may run between the verification of a plan and its apply.
 func (s *Stack) hasApplyHooks() bool {
-	return s.HasHook("pre-apply") || (s.unit != nil && s.unit.scanned.HasHooks())
+	return s.Hooks.Has("pre-apply") || s.UnitDetails.HasHooks()
 }
 
 // VerifyFiles is the part of [Stack.Verify] that needs no variables and runs no hook.
@@ -68,14 +67,14 @@ func (s *Stack) VerifyFiles(ctx context.Context, planned api.Binding) (err error
 	if err := s.ResolvePlannedTool(ctx, planned.Tool); err != nil {
 		return err
 	}
-	if s.unit != nil {
+	if s.IsUnit() {
 		return s.verifyUnitFiles(ctx, planned)
 	}
 	now := planned
-	if now.Settings, err = s.settingsDigest(planned.Salt); err != nil {
+	if now.Settings, err = s.Binder.SettingsDigest(planned.Salt); err != nil {
 		return err
 	}
-	digest, files, err := s.hashConfiguration(planned)
+	digest, files, err := s.Binder.HashConfiguration(planned)
 	if err != nil {
 		return err
 	}
@@ -100,7 +99,7 @@ func hasEditedFile(was, now map[string]string) bool {
 // Recheck compares the inputs again without running the tool. The tool's version and
 // the state are taken from observed.
 func (s *Stack) Recheck(planned, observed api.Binding) error {
-	now, err := s.HashInputs(planned)
+	now, err := s.Binder.HashInputs(planned)
 	if err != nil {
 		return err
 	}
@@ -110,54 +109,26 @@ func (s *Stack) Recheck(planned, observed api.Binding) error {
 	return run.Refuse(gate.Compare(planned, now))
 }
 
-// PreApply runs the pre-apply hook and those of a unit, and refuses the plan if an input changed meanwhile.
-func (s *Stack) PreApply(ctx context.Context, v *Saved, p *plan.Plan, d gate.Decision) error {
-	if err := run.Authorize(d, v.Digest); err != nil {
-		return err
+// VerifyPreviewAddress refuses a preview whose apply would reach another place, as far as that is certain
+// before its upstreams are applied. Any other failure is left to that apply.
+func (s *Stack) VerifyPreviewAddress(ctx context.Context, planned api.Binding, stored rootmodule.Values) error {
+	needsUpstream := s.IsUnit() || len(s.Work.Settings.Inputs) > 0
+	if needsUpstream || planned.Address == nil || s.RestoreVariables(planned, stored) != nil {
+		return nil
 	}
-	s.FirstApply.begin()
-	w := d.Warrant()
-	if err := s.Hook(ctx, "pre-apply", HookRun{RunID: w.Run, PlanJSON: p.Raw, PlanFile: v.copy}); err != nil {
-		return err
+	now, err := s.Binder.HashInputs(planned)
+	if err != nil || gate.Unsafe(gate.CompareWithoutTool(planned, now)) {
+		return nil
 	}
-	if err := s.ContinueUnit(); err != nil {
-		return err
-	}
-	if err := s.checkUnitApply(v); err != nil {
-		return err
-	}
-	if err := s.verifyMoves(ctx, v); err != nil {
-		return err
-	}
-	if v.remote != nil {
-		digest, err := fileDigest(v.copy)
-		if err != nil {
-			return err
-		}
-		return run.Authorize(d, digest)
-	}
-	if s.HasHook("pre-apply") {
-		if err := s.requireEphemeral(w.Binding, false); err != nil {
-			return err
-		}
-	}
-	if err := s.verifyTargets(w.Binding); err != nil {
-		return err
-	}
-	err := s.Recheck(w.Binding, w.Binding) // the tool itself compares the state's serial
-	return s.explainRefusal(err, w.Binding, w.Binding, s.hasApplyHooks())
-}
 
-// PrePlan resolves the tool and runs the pre-plan hook.
-func (s *Stack) PrePlan(ctx context.Context, runID string) error {
-	if err := s.ResolveTool(ctx); err != nil {
+	if err = s.prepareFor(ctx, planned); err == nil {
+		err = s.Binder.VerifyAddress(planned)
+	}
+	if err == nil && !s.hasApplyHooks() {
+		err = s.Binder.VerifyTargets(planned)
+	}
+	if _, refused := errors.AsType[*run.RefusedError](err); refused {
 		return err
 	}
-	s.dropRestoredVariables()
-	return s.Hook(ctx, "pre-plan", HookRun{RunID: runID})
-}
-
-// PostPlan runs the post-plan hook.
-func (s *Stack) PostPlan(ctx context.Context, runID string, p *Planned) error {
-	return s.Hook(ctx, "post-plan", HookRun{RunID: runID, PlanJSON: p.Plan.Raw, PlanFile: p.file})
+	return nil
 }

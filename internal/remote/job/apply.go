@@ -10,7 +10,6 @@ import (
 	"syscall"
 
 	"github.com/assize-iac/assize/internal/gate"
-	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner"
@@ -34,7 +33,7 @@ func (j *job) restoreWorkspace(ctx context.Context) error {
 	if err := j.addStateEdits(); err != nil {
 		return err
 	}
-	if err := j.stack.RestoreBoundFiles(j.unit.Binding, func() error { return j.inPlannedDir(j.restoreGenerated) }); err != nil {
+	if err := j.stack.Binder.RestoreBoundFiles(j.unit.Binding, func() error { return j.inPlannedDir(j.restoreGenerated) }); err != nil {
 		return err
 	}
 	return j.verifyUnit()
@@ -105,36 +104,42 @@ func (j *job) applyGranted(ctx context.Context, saved *runner.Saved, grant attem
 
 	now := &grant.Facts.Now // all of these were verified above
 	now.Plan, now.Tool, now.Configuration, now.LockFile = saved.Digest, j.Tool, j.Files[run.FileConfiguration], j.Files[run.FileDependencies]
-	decision := gate.Decide(grant.Facts)
-	if err := j.stack.PreApply(ctx, saved, &plan.Plan{Raw: document}, decision); err != nil {
+	request := runner.ApplyRequest{RunID: j.Run, Saved: saved, PlanJSON: document, Decision: gate.Decide(grant.Facts)}
+	return j.stack.ApplyAt(ctx, applySite{job: j, request: request}, request)
+}
+
+// An applySite is the [runner.ApplySite] of a remote run.
+type applySite struct {
+	job     *job
+	request runner.ApplyRequest
+}
+
+func (a applySite) Prepare(context.Context) error {
+	j := a.job
+	if err := j.verifyUnit(); err != nil {
 		return err
 	}
-	if err := j.verifyUnit(); err != nil { // after its hooks
-		return err
+	if j.stack.Hooks.Has("pre-apply") || j.stack.IsUnit() { // a hook may have written a variable file
+		return j.configureApply(a.request.PlanJSON)
 	}
-	if j.stack.HasHook("pre-apply") || j.stack.IsUnit() { // it may have written a variable file
-		if err := j.configureApply(document); err != nil {
-			return err
-		}
-	}
-	err := j.runApply(ctx, saved, decision)
-	j.recordApply(ctx, saved, document, err)
-	j.stack.FinishUnit(ctx, err)
-	if err != nil {
-		return err
-	}
-	// A cancellation that came too late must not relabel a complete apply.
-	return j.stack.PostApply(context.WithoutCancel(ctx), j.Run, saved, document)
+	return nil
+}
+
+func (a applySite) Execute(ctx context.Context) error {
+	r := a.request
+	err := a.job.runApply(ctx, r.Saved, r.Decision)
+	a.job.recordApply(ctx, r.Saved, r.PlanJSON, err)
+	a.job.stack.Wrapper.Finish(ctx, err)
+	return err
 }
 
 func (j *job) runApply(ctx context.Context, saved *runner.Saved, decision gate.Decision) error {
-	guard, stack := &stateGuard{to: j.stack.CaptureApply(j.log)}, *j.stack
-	stack.Session.Out, stack.Session.Err = guard, guard
+	guard := &stateGuard{to: j.stack.CaptureApply(j.log)}
 	reencrypt, err := j.prepareReencryption(ctx)
 	if err != nil {
 		return err
 	}
-	_, err = stack.Apply(ctx, saved, decision)
+	err = j.stack.ApplyRemote(ctx, saved, decision, guard)
 	guard.finishOutput()
 	var errEncrypt error
 	if err == nil {

@@ -1,0 +1,141 @@
+package checkrun
+
+import (
+	"bytes"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"mvdan.cc/sh/v3/syntax"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/check"
+	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/problem"
+)
+
+// A checkScript runs a check's command so that a failure cannot pass for a finished scan.
+// Scanners exit with a nonzero code when they have results, so that code alone says nothing.
+type checkScript struct {
+	command string
+	format  check.Format
+	scratch string
+}
+
+// The traces that a script leaves: files in its scratch directory, and a line of its output.
+const (
+	missingFile    = "missing"     // a program was not found
+	unparsedFile   = "unparsed"    // checkov could not parse a file
+	fixFile        = "fix"         // tflint was asked to rewrite files
+	lastFile       = "last"        // the last command has started
+	earlyFile      = "early"       // $ASSIZE_REPORT was written before that
+	endedFile      = "ended"       // the shell has exited
+	lastOutputMark = "assize-last" // precedes the last command's output, between two 0x1e bytes
+)
+
+var (
+	// testedPipeline matches a pipeline that is a condition. With pipefail,
+	// `scan | grep -q HIGH && exit 1` would pass whenever scan fails because it found something.
+	testedPipeline = lazy.Regexp(`(^|[\s;&({])(!|if|elif|while|until)\s[^;\n]*[^|]\|[^|]|[^|]\|\s*[^|\s][^;\n]*(&&|\|\|)`)
+	// copyingStage matches a stage of a pipeline that tests nothing.
+	copyingStage = lazy.Regexp(`([^|])\|&?\s*(tee|cat)\b`)
+	// severalCommands matches a simple command that may stop halfway through others.
+	severalCommands = lazy.Regexp(`^(eval|source|\.)\s|(^|[\s/])((ba|da|z)?sh|make|xargs|-exec)\s|\.(sh|bash)\b`)
+	exitCommand     = lazy.Regexp(`^exit\b`)
+)
+
+// buildCommand returns the shell and its arguments. It prefers bash, because dash has no pipefail.
+func (s checkScript) buildCommand() (shell string, args []string) {
+	// The prelude has no line break, so that the shell's messages have the command's line numbers.
+	shell = "/bin/sh"
+	prelude := `assize_scratch=${ASSIZE_REPORT%/*}; trap ': >"$assize_scratch/` + endedFile + `"' EXIT; `
+	if _, err := os.Stat("/bin/bash"); err == nil {
+		shell = "/bin/bash"
+		args = []string{"--norc"}
+		prelude += `shopt -s xpg_echo inherit_errexit 2>/dev/null || :; ` + // echo and set -e then work as in sh
+			`command_not_found_handle() { echo "$1: not found" >&2; : >"$assize_scratch/` + missingFile + `"; return 127; }; `
+	}
+	tested := strings.ReplaceAll(s.command, "\\\n", " ")
+	if s.format == check.ExitCode { // with a report, a nonzero code may only mean that it has results
+		tested = copyingStage().ReplaceAllString(tested, "$1 ")
+	}
+	if !testedPipeline().MatchString(tested) {
+		prelude += "if (set -o pipefail) 2>/dev/null; then set -o pipefail; fi; "
+	}
+	command := s.command
+	if at, ok := findLastCommand(command); ok && s.format == check.SARIF {
+		prelude += `assize_mark() { set -- $?; : >"$assize_scratch/` + lastFile + `"; ` +
+			`if [ -s "$ASSIZE_REPORT" ]; then : >"$assize_scratch/` + earlyFile + `"; fi; ` +
+			`printf '\036` + lastOutputMark + `\036'; return $1; }; `
+		command = command[:at] + "{ assize_mark && :; " + command[at:] + "\n}" // && keeps $? without ending the script
+	}
+	return shell, append(args, "-e", "-c", prelude+command)
+}
+
+func (s checkScript) hasTrace(name string) bool {
+	_, err := os.Lstat(filepath.Join(s.scratch, name))
+	return err == nil
+}
+
+// endedBefore reports whether the shell exited in time, though a background process kept its output open.
+func (s checkScript) endedBefore(deadline time.Time) bool {
+	const clockLag = 100 * time.Millisecond // file times lag, and an interrupted shell leaves the trace too
+	info, err := os.Lstat(filepath.Join(s.scratch, endedFile))
+	// Some file systems keep only whole seconds.
+	return err == nil && info.ModTime().Nanosecond() != 0 && info.ModTime().Add(clockLag).Before(deadline)
+}
+
+// splitOutput returns a report without the mark, and its part that follows the mark.
+func splitOutput(text []byte) (whole, last []byte) {
+	before, after, marked := bytes.Cut(text, []byte("\x1e"+lastOutputMark+"\x1e"))
+	if !marked {
+		return text, text
+	}
+	return append(before[:len(before):len(before)], after...), after
+}
+
+// checkFinished returns an error unless a nonzero code comes from the script's last command,
+// and that command reported results or is exit. last is the end of the report, from [splitOutput].
+func (s checkScript) checkFinished(code int, last []byte) error {
+	const hint = "only a scanner that is the last command may exit with a nonzero code; " +
+		"elsewhere, use an option such as tflint's --force or checkov's --soft-fail"
+	at, known := findLastCommand(s.command)
+	switch {
+	case !known:
+		return problem.New(api.Invalid, "the command exited with code %d, and may have stopped early", code).WithHint(hint)
+	case !s.hasTrace(lastFile):
+		return problem.New(api.Invalid, "the command stopped early with exit code %d", code).WithHint(hint)
+	case exitCommand().MatchString(s.command[at:]):
+		return nil
+	}
+	report, err := check.Parse(s.format, bytes.NewReader(last))
+	if err != nil || len(report.Results) == 0 || s.hasTrace(earlyFile) {
+		return problem.New(api.Invalid, "the command failed with exit code %d after its report", code).WithHint(hint)
+	}
+	return nil
+}
+
+// findLastCommand returns the offset of a script's last pipeline. ok is false if that is
+// a compound command or another script, or if the syntax leaves a doubt.
+func findLastCommand(script string) (at int, ok bool) {
+	file, err := syntax.NewParser().Parse(strings.NewReader(script), "")
+	if err != nil || len(file.Stmts) == 0 {
+		return 0, false
+	}
+
+	last := file.Stmts[len(file.Stmts)-1]
+	if list, ok := last.Cmd.(*syntax.BinaryCmd); ok && (list.Op == syntax.AndStmt || list.Op == syntax.OrStmt) {
+		last = list.Y
+	}
+	at = int(last.Pos().Offset())
+	return at, isSimplePipeline(last) && !severalCommands().MatchString(script[at:])
+}
+
+func isSimplePipeline(s *syntax.Stmt) bool {
+	if pipe, ok := s.Cmd.(*syntax.BinaryCmd); ok {
+		return isSimplePipeline(pipe.X) && isSimplePipeline(pipe.Y)
+	}
+	_, isCall := s.Cmd.(*syntax.CallExpr)
+	return isCall
+}

@@ -1,0 +1,224 @@
+package runner
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/runner/planflags"
+	"github.com/assize-iac/assize/internal/runner/unit"
+	"github.com/assize-iac/assize/internal/statemove"
+	"github.com/assize-iac/assize/internal/tofu"
+)
+
+// A PlanSite is the place where a plan is made: a checkout (plancheckout.go), or a remote run
+// (package remote/job). [Stack.PlanAt] calls these methods in order, and stops at the first error.
+type PlanSite interface {
+	// EnterUnit takes Terragrunt through init and the before hooks. It is called only for a unit.
+	EnterUnit(ctx context.Context, command []string) error
+	// PrepareDirectory checks or edits the directory in which the tool will run.
+	PrepareDirectory() error
+	// SetVariables gives the session its variables, and refuses those that the apply could not use.
+	SetVariables(ctx context.Context, flags plan.Flags) error
+	// Init installs the modules and providers, and connects the state.
+	Init(ctx context.Context) error
+	// Bind records what the apply must find unchanged. It returns the state's version, if it has read that.
+	Bind(ctx context.Context) (api.State, error)
+	// OpenStage says where the tool plans.
+	OpenStage(ctx context.Context) (Stage, error)
+	// Inspect checks the new plan. It returns the content of the plan file, which may be nil if the
+	// plan has changes or is speculative.
+	Inspect(ctx context.Context, made PlanOutcome) ([]byte, error)
+}
+
+// A PlanRequest says which plan to make.
+type PlanRequest struct {
+	Flags    plan.Flags
+	Upstream map[string]map[string]plan.Output // the planned outputs that a preview uses, by stack key
+
+	Speculative bool // the plan is never applied
+	KeepsScope  bool // Flags are those of an earlier plan, whatever the environment says now
+	KeepsInputs bool // the inputs have just been read and verified
+}
+
+// A Stage is the place of the tool's plan command: the stack's directory, or a preview's mirror of it.
+type Stage struct {
+	Session *tofu.Session
+	File    string   // where the tool writes the plan
+	Args    []string // options besides those of the plan's flags
+	Preview bool
+
+	// Close gets the result of the command, even nil, and returns the error to report.
+	Close func(result error) error
+	// Show returns the JSON of File.
+	Show func(ctx context.Context) ([]byte, error)
+}
+
+// A PlanOutcome describes a new plan.
+type PlanOutcome struct {
+	Flags        plan.Flags // combined from every source
+	Changes      bool       // the tool reports changes
+	RefreshedAll bool       // the tool has skipped no refresh
+
+	StateUpdate string // why a plan without changes still updates the state, or ""
+	HookUpdate  string // why a plan that leaves the state as it is still runs hooks, or ""
+}
+
+// An InputError is a failure to read the upstream outputs that a stack's inputs name.
+type InputError struct{ error }
+
+func (e InputError) Unwrap() error { return e.error }
+
+// PlanAt is the sequence of every plan, in a checkout, in CI and on a server. The caller has run
+// the pre-plan hook. Once it accepts the plan, it runs the post-plan hook and [Wrapper.FinishPlan].
+func (s *Stack) PlanAt(ctx context.Context, site PlanSite, r PlanRequest) (made PlanOutcome, err error) {
+	// Terragrunt comes first, because it chooses the directory and adds options.
+	if s.IsUnit() {
+		if err := s.enterUnit(ctx, site, r); err != nil {
+			return made, err
+		}
+	}
+	if err := site.PrepareDirectory(); err != nil {
+		return made, err
+	}
+
+	// Init may need the inputs and variables, for the backend and the sources of modules.
+	if !r.KeepsInputs {
+		if err := s.Inputs.Read(ctx, r.Upstream, nil); err != nil {
+			return made, InputError{err}
+		}
+	}
+	resolveFlags := planflags.Resolve
+	if r.KeepsScope {
+		resolveFlags = planflags.Repeat
+	}
+	if made.Flags, err = resolveFlags(s.Work, r.Flags); err != nil {
+		return made, err
+	}
+	if err := site.SetVariables(ctx, made.Flags); err != nil {
+		return made, err
+	}
+
+	// A unit was upgraded at Terragrunt's own init.
+	s.Init.SetUpgrade(slices.Contains(made.Flags.Options, "-upgrade") && !s.IsUnit())
+	if err := site.Init(ctx); err != nil {
+		return made, err
+	}
+
+	// The inputs are bound before a provider or a data source can change them.
+	state, err := site.Bind(ctx)
+	if err != nil {
+		return made, err
+	}
+
+	refreshes := s.Spec.NeedsRefresh(made.Flags, state)
+	stage, err := site.OpenStage(ctx)
+	if err != nil {
+		return made, err
+	}
+	defer func() {
+		if err != nil { // from here on, the report may quote secrets that only the plan reveals
+			s.Secrets.RedactWithoutPlan(ctx, stage.File, stage.Show)
+		}
+	}()
+	if made, err = s.runPlan(ctx, stage, made.Flags, refreshes); err != nil {
+		return made, err
+	}
+	saved, err := site.Inspect(ctx, made)
+	if err != nil || made.Changes || r.Speculative {
+		return made, err
+	}
+
+	// A plan without changes may have to be applied all the same.
+	made.StateUpdate, err = s.findStateUpdate(ctx, saved)
+	if err == nil && made.StateUpdate == "" {
+		made.HookUpdate, err = s.UnitDetails.HookUpdate()
+	}
+	return made, err
+}
+
+// enterUnit takes a unit to the point where the tool plans.
+func (s *Stack) enterUnit(ctx context.Context, site PlanSite, r PlanRequest) error {
+	if err := s.Unit.Preview(r.Upstream); err != nil {
+		return err
+	}
+	flags, err := planflags.Resolve(s.Work, r.Flags)
+	if err != nil {
+		return err
+	}
+	return site.EnterUnit(ctx, unit.Command(planflags.Arguments(flags), false))
+}
+
+// runPlan has the tool write the stage's file. The moves call [Stack.planState], with the state that they will leave.
+func (s *Stack) runPlan(ctx context.Context, stage Stage, flags plan.Flags, refreshes bool) (PlanOutcome, error) {
+	s.Work.ReportStep("planning")
+	args := append(planflags.Arguments(flags), stage.Args...)
+	if !refreshes {
+		args = append(args, "-refresh=false")
+	}
+	changes, err := s.Moves.Plan(ctx, stage.Session, stage.File, args)
+	if err != nil && !stage.Preview { // a failed preview may only be deferred, so it runs no error hook
+		s.Wrapper.Finish(ctx, err)
+	}
+	if err := stage.Close(err); err != nil {
+		return PlanOutcome{}, err
+	}
+
+	flags.Unrefreshed = stage.Session.Unrefreshed()
+	flags.Moves = s.Moves.Planned()
+	refreshedAll := refreshes && !flags.SkipRefresh && flags.Unrefreshed == 0
+	return PlanOutcome{Flags: flags, Changes: changes, RefreshedAll: refreshedAll}, nil
+}
+
+// planState has the tool plan against the state of a session.
+func (s *Stack) planState(ctx context.Context, session *tofu.Session, file string, args []string) (changes bool, err error) {
+	defer func() { err = s.explainProtected(err, args) }()
+	if err := cmp.Or(s.Inputs.Check(), s.Secrets.MaskFormerInputs(ctx, session)); err != nil {
+		return false, err
+	}
+	return s.Wrapper.Plan(ctx, session, file, args)
+}
+
+// explainProtected adds a hint to a plan that prevent_destroy has stopped. Planning again cannot
+// help, and the tool's own advice to narrow the plan only postpones the error.
+func (s *Stack) explainProtected(err error, args []string) error {
+	r := s.Session.Recorder
+	if err == nil || r == nil || problem.Hint(err) != "" {
+		return err
+	}
+	isProtected := func(d api.Diagnostic) bool { return strings.HasSuffix(d.Summary, "nstance cannot be destroyed") }
+	if !slices.ContainsFunc(r.Report.Errors(), isProtected) {
+		return err
+	}
+	keep := "undo the change that replaces it or drops its count or for_each key, or add a moved block if only the key changes"
+	switch {
+	case slices.Contains(args, "-destroy"):
+		keep = "remove it from the state with assize state rm before the destroy"
+	case slices.ContainsFunc(args, func(arg string) bool { return strings.HasPrefix(arg, "-replace") }):
+		keep = "do not request its replacement, or " + keep
+	}
+	return problem.New(problem.Code(err), "%w", err).
+		WithHint("prevent_destroy protects the resource; to keep the object, %s; to destroy it, first remove prevent_destroy from its lifecycle", keep)
+}
+
+// findStateUpdate says why a saved plan without changes must be applied all the same, or
+// returns "" (docs/reference/runs.md#plans-that-only-update-the-state).
+func (s *Stack) findStateUpdate(ctx context.Context, saved []byte) (string, error) {
+	if statemove.NeedsApply(s.Moves.Planned(), s.Work.Key()) { // the review describes them itself
+		return "", nil
+	}
+	// The tool does not reveal which method decrypted the state.
+	if s.Work.HasStateFallback() {
+		return "The plan changes no resources, but the state's encryption has a fallback method. " +
+			"Apply the plan to encrypt the state with the primary method, and only then remove the fallback.", nil
+	}
+	if updates, err := s.Session.UpdatesState(ctx, saved); err != nil || !updates {
+		return "", err
+	}
+	return "The plan changes no resources, but applying it updates their metadata in the state, " +
+		"such as their provider configuration, dependencies, create_before_destroy or schema version, or drops those that no longer exist. Later plans rely on that.", nil
+}
