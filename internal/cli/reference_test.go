@@ -64,7 +64,7 @@ func TestCommandReference(t *testing.T) {
 func TestSettingsReference(t *testing.T) {
 	t.Parallel()
 	var b strings.Builder
-	b.WriteString("# Settings reference\n\n" + generated + "\n[Configuration](../reference/configuration.md) explains how settings are merged.\n")
+	b.WriteString("# Settings reference\n\n" + generated + "\n[Configuration](configuration.md) explains how settings are merged.\n")
 	for i, data := range [][]byte{settings.RootSchema(), settings.DirectorySchema()} {
 		var schema map[string]any
 		if err := json.Unmarshal(data, &schema); err != nil {

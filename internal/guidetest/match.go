@@ -17,6 +17,7 @@ func endsInFailure(lines []string) bool {
 
 // varying matches text that differs between runs or machines.
 var varying = regexp.MustCompile(strings.Join([]string{
+	`\bsv_\w+  \d+  \d+`,                                 // a state version with its serial and size
 	`\b\d{4}-\d\d-\d\d[T ][0-9:]+Z?`,                     // a time
 	`\b(\d+m)?\d+(\.\d+)?s\b`,                            // a duration
 	`\b[0-9a-f]{8}(-[0-9a-f]{4,12}){4}\b`,                // a UUID

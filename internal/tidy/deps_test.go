@@ -23,6 +23,7 @@ var impurePackages = []string{
 	"internal/unitrun",
 	"internal/tofu/tofutest",
 	"internal/tooltest",
+	"internal/guidetest",
 	"internal/rootmodule",
 	"internal/runner",
 	"internal/spec",
