@@ -33,6 +33,9 @@ type PlanSite interface {
 	// Inspect checks the new plan. It returns the content of the plan file, which may be nil if the
 	// plan has changes or is speculative.
 	Inspect(ctx context.Context, made PlanOutcome) ([]byte, error)
+
+	// Warn shows a warning wherever the plan is shown. Any step may call it.
+	Warn(summary, detail string)
 }
 
 // A PlanRequest says which plan to make.
@@ -127,6 +130,9 @@ func (s *Stack) PlanAt(ctx context.Context, site PlanSite, r PlanRequest) (made 
 	}()
 	if made, err = s.runPlan(ctx, stage, made.Flags, refreshes); err != nil {
 		return made, err
+	}
+	for _, w := range s.UnitDetails.Warnings() {
+		site.Warn(w.Summary, w.Detail)
 	}
 	saved, err := site.Inspect(ctx, made)
 	if err != nil || made.Changes || r.Speculative {

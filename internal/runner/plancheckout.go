@@ -226,8 +226,13 @@ func (c *checkoutSite) Init(ctx context.Context) (err error) {
 		return err
 	}
 	c.initBegan = true
-	c.planned.Warnings, err = c.stack.initialiseForPlan(ctx)
+	warnings, err := c.stack.initialiseForPlan(ctx)
+	c.planned.Warnings = append(c.planned.Warnings, warnings...)
 	return err
+}
+
+func (c *checkoutSite) Warn(summary, detail string) {
+	c.planned.Warnings = append(c.planned.Warnings, summary+". "+detail)
 }
 
 func (c *checkoutSite) Bind(ctx context.Context) (_ api.State, err error) {
@@ -298,9 +303,6 @@ func (c *checkoutSite) Inspect(_ context.Context, made PlanOutcome) ([]byte, err
 	p.Warnings = append(p.Warnings, s.Init.NewWorkspaceWarnings(p.Binding)...)
 	if s.Work.EncryptsState() && !s.Work.EncryptsPlans() && s.Work.Mode != settings.Drift {
 		p.Warnings = append(p.Warnings, "OpenTofu writes the state into the plan file unencrypted; add a plan block to the encryption settings")
-	}
-	for _, w := range s.UnitDetails.Warnings() {
-		p.Warnings = append(p.Warnings, w.Summary+". "+w.Detail)
 	}
 
 	if err := os.Chmod(p.file, 0o600); err != nil {

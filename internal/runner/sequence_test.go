@@ -37,6 +37,7 @@ func (r *recordingSite) PrepareDirectory() error                        { return
 func (r *recordingSite) SetVariables(context.Context, plan.Flags) error { return r.take("variables") }
 func (r *recordingSite) Init(context.Context) error                     { return r.take("init") }
 func (r *recordingSite) Bind(context.Context) (api.State, error)        { return api.State{}, r.take("bind") }
+func (r *recordingSite) Warn(string, string)                            { _ = r.take("warn") }
 func (r *recordingSite) Prepare(context.Context) error                  { return r.take("prepare") }
 func (r *recordingSite) Execute(context.Context) error                  { return r.take("execute") }
 

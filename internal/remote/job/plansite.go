@@ -108,7 +108,6 @@ func (p *planSite) Inspect(ctx context.Context, made runner.PlanOutcome) (_ []by
 	j := p.job
 	j.flags = made.Flags
 	j.stack.RecordPlanScope(j.flags)
-	j.warnOfUnit()
 	j.result.Changes = made.Changes
 	j.result.HostUse = j.hostUse()
 	j.result.LeavesNothing = j.leavesNothing(ctx)
@@ -127,3 +126,5 @@ func (p *planSite) Inspect(ctx context.Context, made runner.PlanOutcome) (_ []by
 	}
 	return p.decrypted, j.checkApplicable(ctx)
 }
+
+func (p *planSite) Warn(summary, detail string) { p.job.reportWarning(summary, detail) }

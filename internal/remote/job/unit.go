@@ -111,12 +111,6 @@ func (j *job) enterUnit(ctx context.Context, command []string) (written []string
 	return j.changedFiles(before)
 }
 
-func (j *job) warnOfUnit() {
-	for _, w := range j.stack.UnitDetails.Warnings() {
-		j.reportWarning(w.Summary, w.Detail)
-	}
-}
-
 // skipUnit gives an excluded unit the plan of an empty configuration, so that its rollout goes on.
 func (j *job) skipUnit(ctx context.Context, reason error) error {
 	j.reportCodedWarning(diagnostic.UnitSkipped, run.SkipWarning, reason.Error())
