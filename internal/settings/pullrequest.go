@@ -5,8 +5,6 @@ import (
 	"strings"
 	"time"
 
-	"github.com/bmatcuk/doublestar/v4"
-
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/strict"
 )
@@ -14,45 +12,11 @@ import (
 // entriesMax bounds the entries of branches, trusted_bots and apply.require_checks.
 const entriesMax = 100
 
-// Requirements are the conditions that a pull request must meet before a stack is planned or applied.
-// In a [Layer], a value whose At is zero is inherited.
-type Requirements struct {
-	Approvals    Positioned[int]           // apply.require_approvals
-	Mergeable    Positioned[bool]          // apply.require_mergeable
-	Checks       Positioned[[]string]      // apply.require_checks
-	AllChecks    Positioned[bool]          // apply.require_all_checks
-	ChecksWait   Positioned[time.Duration] // apply.wait_for_checks
-	PlanApproval Positioned[bool]          // plan.require_approval
-	PlanComment  Positioned[bool]          // plan.require_comment
-	KeepFor      Positioned[time.Duration] // plan.keep_for
-}
-
 // A Branch is an environment branch: its stacks are applied from pull requests into it.
 type Branch struct {
 	Name   string
 	Stacks []string // keys, directories or globs
 	At     Position
-}
-
-// layerApplyKeys are the keys of apply that every level can set.
-func layerApplyKeys(more ...string) []string {
-	return append([]string{"allowed_teams", "require_all_checks", "require_approvals", "require_checks", "require_mergeable", "wait_for_checks"}, more...)
-}
-
-// readRequirements reads the plan section, and the keys of apply that every level can set.
-func (r *reader) readRequirements(apply *reader) Requirements {
-	plan := r.childReader("plan", "keep_for", "require_approval", "require_comment")
-	q := Requirements{
-		Approvals:    apply.readCount("require_approvals", 0, 0),
-		Mergeable:    apply.readFlag("require_mergeable", false),
-		AllChecks:    apply.readFlag("require_all_checks", false),
-		PlanApproval: plan.readFlag("require_approval", false),
-		PlanComment:  plan.readFlag("require_comment", false),
-	}
-	q.Checks = apply.readNames("require_checks", doublestar.ValidatePattern, "a check's name, or a glob such as ci/*")
-	q.ChecksWait = apply.readDuration("wait_for_checks", 6)
-	q.KeepFor = plan.readDuration("keep_for", 168)
-	return q
 }
 
 func (r *reader) readDuration(key string, hoursMax int) Positioned[time.Duration] {
@@ -83,21 +47,6 @@ func (r *reader) readNames(key string, valid func(string) bool, want string) Pos
 		}
 	}
 	return Positioned[[]string]{Value: names, At: r.positionOf(v)}
-}
-
-// inheritRequirements takes the most specific value of each requirement.
-func inheritRequirements(layers []Layer) (q Requirements) {
-	for _, layer := range layers {
-		q.Approvals.overrideWith(layer.Requirements.Approvals)
-		q.AllChecks.overrideWith(layer.Requirements.AllChecks)
-		q.Mergeable.overrideWith(layer.Requirements.Mergeable)
-		q.Checks.overrideWith(layer.Requirements.Checks)
-		q.ChecksWait.overrideWith(layer.Requirements.ChecksWait)
-		q.KeepFor.overrideWith(layer.Requirements.KeepFor)
-		q.PlanApproval.overrideWith(layer.Requirements.PlanApproval)
-		q.PlanComment.overrideWith(layer.Requirements.PlanComment)
-	}
-	return q
 }
 
 func (p *Positioned[T]) overrideWith(other Positioned[T]) {

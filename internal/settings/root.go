@@ -54,14 +54,15 @@ type ApplyPolicy struct {
 // Unenforced returns the configured keys that only a server can enforce, because it tracks
 // approvals (docs/reference/configuration.md#server-settings).
 func (r *Root) Unenforced() (keys []string) {
+	for _, requirement := range r.Requirements.List() {
+		if requirement.Refuses {
+			keys = append(keys, requirement.Key)
+		}
+	}
 	for _, k := range []struct {
 		name string
 		set  bool
 	}{
-		{"apply.require_approvals", r.Requirements.Approvals.Value > 0},
-		{"apply.require_checks", len(r.Requirements.Checks.Value) > 0},
-		{"apply.require_all_checks", r.Requirements.AllChecks.Value},
-		{"apply.require_mergeable", r.Requirements.Mergeable.Value},
 		{"apply.require_codeowner_review", r.Apply.RequireCodeownerReview.Value},
 		{"apply.allowed_teams", len(r.AllowedTeams) > 0},
 		{"apply.four_eyes", r.Apply.FourEyes.Value},

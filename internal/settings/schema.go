@@ -19,7 +19,7 @@ func (s *shape) Set(name string, value map[string]any) {
 	if s == nil {
 		return
 	}
-	if text := meanings[s.keyPath(name)]; text != "" {
+	if text := describeKey(s.keyPath(name)); text != "" {
 		value["description"] = text
 	}
 	s.Schema["properties"].(map[string]any)[name] = value
@@ -93,7 +93,17 @@ func (s *shape) Document(title, description string) []byte {
 	return append(data, '\n')
 }
 
-// meanings are the descriptions shown in editors and in docs/reference/settings.md.
+// describeKey returns the description that editors and docs/reference/settings.md show, or "".
+func describeKey(path string) string {
+	for _, requirement := range (Requirements{}).List() {
+		if requirement.Key == path {
+			return requirement.Meaning
+		}
+	}
+	return meanings[path]
+}
+
+// meanings describes the keys that are not [Requirements].
 var meanings = map[string]string{
 	"version":                           "File format version. Must be `1`.",
 	"stacks":                            "Stack discovery.",
@@ -124,21 +134,13 @@ var meanings = map[string]string{
 	"watch":                             "Additional files, directories or globs whose changes affect the stack, relative to this file.",
 	"plan_output":                       "Level of plan detail to publish. Server only.",
 	"plan":                              "Requirements for planning a pull request. Server only.",
-	"plan.keep_for":                     "Keep a plan of at most this age, such as `2h`, when a push does not affect its stack. Server only.",
-	"plan.require_approval":             "Plan a commit only after it has an approving review. Server only.",
-	"plan.require_comment":              "Plan a commit only after the comment `assize plan`. Server only.",
 	"branches":                          "Environment branches: for each branch, the keys, directories or globs of the stacks that are applied from pull requests into it. Server only.",
 	"trusted_bots":                      "Logins of bots whose merges, commands and approvals count like a writer's, such as `renovate[bot]`. Server only.",
 	"apply.auto_merge":                  "Method with which a pull request is merged after its apply. Server only.",
-	"apply.require_checks":              "Names or globs of the pull request's other checks that must pass. Server only.",
-	"apply.require_all_checks":          "Require every other check that the pull request has to pass. Server only.",
-	"apply.wait_for_checks":             "How long `assize apply` waits for required checks that have not finished, such as `20m`. Without it, the apply is refused. Server only.",
 	"hooks":                             "Settings of the scripts in `.assize/hooks`.",
 	"hooks.source":                      "Where a pull request's runs get `.assize/hooks` from. Server only.",
-	"apply.require_mergeable":           "Require the base branch's protection rules to be met, apart from Assize's own checks. Server only.",
 	"apply":                             "Requirements for applying plans.",
 	"apply.mode":                        "Whether a pull request is applied before or on merge. Server only.",
-	"apply.require_approvals":           "Number of approving reviews required. Server only.",
 	"apply.require_codeowner_review":    "Require approval by a code owner of each stack. Server only.",
 	"apply.require_up_to_date":          "Refuse to apply a plan when the branch is behind its base for that stack.",
 	"apply.keep_approvals":              "Keep an approval after a push, for the stacks whose code and planned changes stay the same.",

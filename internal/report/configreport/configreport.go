@@ -99,14 +99,12 @@ func (l *lister) listRoot(root *settings.Root) {
 	l.addSetting("apply.max_parallel", a.MaxParallel.Value, a.MaxParallel.At.String())
 	addIfSet(l, "apply.require_up_to_date", a.RequireUpToDate.At, a.RequireUpToDate.Value)
 	addIfSet(l, "apply.keep_approvals", a.KeepApprovals.At, a.KeepApprovals.Value)
-	addIfSet(l, "apply.require_mergeable", q.Mergeable.At, q.Mergeable.Value)
-	addIfSet(l, "apply.require_all_checks", q.AllChecks.At, q.AllChecks.Value)
-	addIfSet(l, "apply.require_checks", q.Checks.At, q.Checks.Value...)
-	addIfSet(l, "apply.wait_for_checks", q.ChecksWait.At, q.ChecksWait.Value.String())
 	addIfSet(l, "apply.auto_merge", a.AutoMerge.At, a.AutoMerge.Value)
-	addIfSet(l, "plan.require_approval", q.PlanApproval.At, q.PlanApproval.Value)
-	addIfSet(l, "plan.require_comment", q.PlanComment.At, q.PlanComment.Value)
-	addIfSet(l, "plan.keep_for", q.KeepFor.At, q.KeepFor.Value.String())
+	for _, requirement := range q.List() {
+		if requirement.Key != "apply.require_approvals" { // it is listed above, even with its default
+			addIfSet(l, requirement.Key, requirement.At, requirement.Values...)
+		}
+	}
 	addIfSet(l, "hooks.source", root.HooksSource.At, root.HooksSource.Value)
 	addIfSet(l, "trusted_bots", root.TrustedBots.At, root.TrustedBots.Value...)
 	for _, b := range root.Branches {

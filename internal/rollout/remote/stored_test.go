@@ -24,7 +24,10 @@ const releasedConsent = `{"stacks": {"db": {
 	"approvals": 2, "mergeable": true, "checks": ["ci"], "all_checks": true, "four_eyes": true, "teams": ["ops"],
 	"code_owner": true, "owners": [["eve"]], "invalid_line": "CODEOWNERS:1"}}}`
 
-func newFullRequirements() require.Set {
+// newFullRequirements adds a value for each field that is newer than the released forms.
+func newFullRequirements() require.Set { return newReleasedRequirements() }
+
+func newReleasedRequirements() require.Set {
 	return require.Set{
 		Approvals: 2, Teams: []string{"ops"}, FourEyes: true,
 		Mergeable: true, Checks: []string{"ci"}, AllChecks: true, ChecksWait: time.Minute,
@@ -84,13 +87,13 @@ func TestReleasedKeysAreRead(t *testing.T) {
 	r := mustDecode[*Rollout](t, releasedRollout)
 	r.DecodeLegacy()
 	m := r.Member("db")
-	if diff := cmp.Diff(newFullRequirements(), m.Requires); diff != "" || m.AppliedFrom != "live" || !m.NeedsSecrets {
+	if diff := cmp.Diff(newReleasedRequirements(), m.Requires); diff != "" || m.AppliedFrom != "live" || !m.NeedsSecrets {
 		t.Errorf("branch %q, secrets %t (-want +got):\n%s", m.AppliedFrom, m.NeedsSecrets, diff)
 	}
 }
 
 func TestReleasedKeysAreWritten(t *testing.T) {
-	m := memberRequiring("db", newFullRequirements())
+	m := memberRequiring("db", newReleasedRequirements())
 	m.AppliedFrom, m.NeedsSecrets = "live", true
 	// Only the stack has four eyes, but the release reads them from the rules.
 	r := &Rollout{Rules: Rules{Root: require.Set{Approvals: 1, CodeOwner: true}}, Members: []*Member{m}}
