@@ -61,13 +61,15 @@ func (j *Job) failureReport(err error) diagnostic.Report {
 }
 
 // hasNothingToDestroy reports whether a dependent whose destroy plan failed has an empty state. Its
-// lookups may fail just because it was never applied.
+// lookups may fail just because its dependencies were never applied, or are destroyed already.
 func (p *planner) hasNothingToDestroy(ctx context.Context, j *Job, err error) bool {
 	isSelected := func(k stack.Key) bool { return slices.Contains(p.keys, k) }
-	if !p.options.Flags.Destroy || !slices.ContainsFunc(p.stacks.Dependencies(j.Key), isSelected) {
+	lookupFailed := slices.ContainsFunc(p.stacks.Dependencies(j.Key), isSelected) && len(j.failureReport(err).Errors()) > 0
+	lacksUpstream := lookupFailed || errors.Is(err, inputs.ErrNoOutput)
+	if !p.options.Flags.Destroy || !lacksUpstream {
 		return false
 	}
-	if len(j.failureReport(err).Errors()) == 0 && !errors.Is(err, inputs.ErrNoOutput) || j.Stack.LockWasHeld() { // the holder may be creating resources
+	if j.Stack.LockWasHeld() { // the holder may be creating resources
 		return false
 	}
 

@@ -53,7 +53,10 @@ func (w *world) rememberPlanning(c *command) {
 		w.outside = c.selected[0]
 	}
 	if !c.alone {
-		for _, key := range w.rollout { // only its plans outlive a rollout
+		for _, key := range w.rollout { // only its plans outlive a rollout, and not those of a destroy
+			if p := w.shown[key]; p != nil && p.destroy && !p.madeBy.alone {
+				delete(w.shown, key)
+			}
 			w.left[key] = w.left[key] && w.shown[key] != nil
 		}
 		w.rollout, w.broken = c.selected, c.broken

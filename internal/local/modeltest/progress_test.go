@@ -75,12 +75,22 @@ func (w *world) isSensible(c *command) bool {
 
 	switch last := w.previous; {
 	case c.verb == "apply":
-		return last != nil && last.verb == "plan" && w.isHarmless(last) && last.alone == c.alone && slices.Equal(last.selected, c.selected)
+		if last == nil || last.verb != "plan" || (last.destroy && c.isAmbiguous()) {
+			return false
+		}
+		return w.isHarmless(last) && last.alone == c.alone && slices.Equal(last.selected, c.selected)
 	case c.destroy:
-		looksRelative := len(c.fromHere) > 0 || slices.ContainsFunc(c.names, func(name string) bool { return name[0] == '*' })
-		return (!looksRelative || slices.Equal(c.fromHere, c.selected)) && !w.leavesDependent(c, c.selected)
+		// A rollout skips an empty stack. Any other plan needs a value for each variable, as the tool does.
+		needsInput := func(key string) bool { return w.lacksInput(c, key) && (c.alone || len(w.objectsOf(key)) > 0) }
+		return !c.isAmbiguous() && !slices.ContainsFunc(c.selected, needsInput) && !w.leavesDependent(c, c.selected)
 	}
 	return c.verb == "plan" && !slices.ContainsFunc(c.selected, func(key string) bool { return w.lacksInput(c, key) })
+}
+
+// isAmbiguous reports whether the names would select other stacks if they were relative to the working directory.
+func (c *command) isAmbiguous() bool {
+	looksRelative := len(c.fromHere) > 0 || slices.ContainsFunc(c.names, func(name string) bool { return name[0] == '*' })
+	return looksRelative && !slices.Equal(c.fromHere, c.selected)
 }
 
 // lacksInput reports whether a stack's inputs setting names an output that neither a state nor the command supplies.
