@@ -153,8 +153,8 @@ scenarios: go-version ## run the long integration tests: data of releases, pull 
 	$(INTEGRATION) -parallel 6 -run '$(SCENARIO_TESTS)' ./cmd/assize
 	$(INTEGRATION) -parallel 4 -run '$(SCENARIO_SCRIPTS)' ./cmd/assize
 
-# These count attempts or round trips, or coordinate from inside a transaction.
-COUNTING_TESTS := ^Test(LostCommitResponse|ConnectionLostDuringCommit|HiddenConflictIsRetried|Retried|StackUpdatesOverlap|ChainOfManyWriters|CostOfWrite)$$
+# These count attempts or round trips, or coordinate or log from inside a transaction.
+COUNTING_TESTS := ^Test(LostCommitResponse|ConnectionLostDuringCommit|HiddenConflictIsRetried|Retried|StackUpdatesOverlap|ChainOfManyWriters|CostOfWrite|SameOnPostgres)$$
 
 retries: TOOLS := $(OTHER_TOOLS) tofu conftest cue
 retries: go-version ## run the server's tests with every transaction rolled back and repeated once
