@@ -19,5 +19,17 @@ func PossibleSecrets(environ []string) secret.Catalog {
 			values = append(values, value)
 		}
 	}
-	return secret.Given(values...).Distinctive()
+	return secret.Given(values...)
+}
+
+// ExceptStackNames drops the values that name a stack's directory or instance. A comment shows these
+// anyway, and its hints need them.
+func ExceptStackNames(possible secret.Catalog, keys []string) secret.Catalog {
+	names := map[string]bool{}
+	for _, key := range keys {
+		for name := range strings.FieldsFuncSeq(key, func(r rune) bool { return r == '/' || r == ':' }) {
+			names[name] = true
+		}
+	}
+	return possible.Except(func(value string) bool { return names[value] }).Keeping(keys)
 }

@@ -18,6 +18,7 @@ import (
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/machine"
+	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/report"
@@ -41,6 +42,8 @@ type ciCommand struct {
 	holds  ci.HoldOptions
 	report ci.Report
 	silent bool // the comment belongs to another job
+
+	withheld secret.Catalog // values that the comment and the reports must omit
 }
 
 func newCICmd(g *globals) *cobra.Command {
@@ -100,7 +103,7 @@ func (c *ciCommand) run(ctx context.Context, failed string, work func(context.Co
 		}
 	}
 
-	r.MaskMessages(ci.PossibleSecrets(os.Environ()).ForMessage())
+	r.MaskMessages(c.withheld.ForMessage())
 	if !c.silent {
 		if err := c.job.Comment(context.WithoutCancel(ctx), *r); err != nil {
 			c.g.printWarnings("cannot comment on the pull request: " + err.Error())
@@ -113,6 +116,7 @@ func (c *ciCommand) prepare(ctx context.Context) error {
 	if err := c.job.Detect(os.Getenv); err != nil {
 		return err
 	}
+	c.withheld = ci.PossibleSecrets(os.Environ())
 	c.plans = ci.PlanFile{Path: filepath.Join(c.out, ci.PlansName), Key: strings.TrimSpace(os.Getenv(ci.KeyVariable))}
 	// Providers and hooks inherit the environment.
 	if err := errors.Join(os.Unsetenv(ci.KeyVariable), os.Unsetenv(ci.TokenVariable), os.MkdirAll(c.out, 0o755)); err != nil {
@@ -150,7 +154,8 @@ func (c *ciCommand) unsavedStates(h *ci.History) ci.UnsavedStates {
 func (c *ciCommand) withRollout(ctx context.Context, do func(context.Context, *rolloutCommand) error) error {
 	return c.g.withRollout(ctx, c.choice, false, func(ctx context.Context, r *rolloutCommand) error {
 		r.publish, r.explain = c.addResults, explainInPipeline
-		r.overview.withheld = ci.PossibleSecrets(os.Environ())
+		c.withheld = ci.ExceptStackNames(c.withheld, keyNames(r.Repository.Keys()))
+		r.overview.withheld = c.withheld
 		r.PreviewHint = "correct the failed preview; to change the outputs regardless, name their stack in a manual run after the merge"
 		return do(ctx, r)
 	})

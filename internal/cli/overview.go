@@ -60,7 +60,7 @@ func (o *overview) watchJob(j *local.Job, changes, published bool) {
 	next := j.Emit
 	j.Emit = func(event local.Event) error {
 		if e, ok := event.(local.Planned); ok && changes {
-			secrets := e.Plan.ExceptClearText(j.Stack.Secrets.Given().With(o.withheld))
+			secrets := e.Plan.ExceptClearText(j.Stack.Secrets.Given()).With(o.withheld)
 			items := review.Items(e.Plan.WithSecrets(secrets), nil, review.Options{State: !published, Folds: true, Scrub: secrets.ForDiff()})
 			if published {
 				s.outline = shown.Outline(e.Plan, items, s.summaryOnly)
