@@ -5,6 +5,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
@@ -39,6 +40,18 @@ func Issue(run string, b api.Binding, stackDir string, verdicts []api.Verdict, s
 	}
 	w.Seal = checksum
 	return w, nil
+}
+
+// OmitMessages returns the warrant without the free text of its verdicts, which may quote a plan's values.
+// The composition still binds that text, as it does the findings.
+func OmitMessages(w api.Warrant) (_ api.Warrant, err error) {
+	w.Verdicts = slices.Clone(w.Verdicts)
+	for i := range w.Verdicts {
+		w.Verdicts[i].Notes = []string{}
+		w.Verdicts[i].Error = ""
+	}
+	w.Seal, err = warrantDigest(w)
+	return w, err
 }
 
 // Encode serialises a warrant.

@@ -230,7 +230,7 @@ func (a *attempt) decideApply(ctx context.Context) (refused gate.Decision, err e
 	if facts.Overrides, err = a.readOverrides(o, source.From.Secrets); err != nil {
 		return refused, &run.PolicyError{Err: err}
 	}
-	results := savedResults(a.saved, planned)
+	results := savedResults(a.saved, planned, p)
 	a.dropOutdated(policies, results)
 	if err := a.runChecks(ctx, policies, p, results); err != nil {
 		return refused, err

@@ -13,7 +13,6 @@ import (
 	"github.com/assize-iac/assize/internal/policy/set"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/run"
-	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/runner/checkrun"
 )
 
@@ -104,14 +103,3 @@ func (r checkResults) computeDigest() string {
 }
 
 func digestOfResults(data []byte) string { return fmt.Sprintf("sha256:%x", sha256.Sum256(data)) }
-
-// savedResults returns the results that a warrant binds. If they are missing or have
-// changed, it returns none, and the checks run again.
-func savedResults(saved *runner.Saved, b api.Binding) checkResults {
-	results := checkResults{}
-	data, err := saved.ReadChecks()
-	if err != nil || digestOfResults(data) != b.Checks || json.Unmarshal(data, &results) != nil {
-		return checkResults{}
-	}
-	return results
-}

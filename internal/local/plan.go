@@ -200,7 +200,7 @@ func (j *Job) planStack(ctx context.Context, o PlanOptions) (r PlanResult, err e
 	if err := j.finishPlan(ctx, r, planned, o); err != nil {
 		return r, notSaved(err)
 	}
-	if err := j.savePlan(r.Run, planned, results, o.File); err != nil {
+	if err := j.savePlan(&r.Run, planned, results, o.File); err != nil {
 		return r, err
 	}
 	r.Saved = true
@@ -260,7 +260,7 @@ func (o PlanOptions) resolveSource(dir string) (policy.Run, error) {
 }
 
 // savePlan reports the plan and its verdicts, and stores the plan unless it was denied.
-func (j *Job) savePlan(r run.Run, planned *runner.Planned, results checkResults, file string) error {
+func (j *Job) savePlan(r *run.Run, planned *runner.Planned, results checkResults, file string) (err error) {
 	if err := j.Emit(Planned{planned.Plan}); err != nil {
 		return err
 	}
@@ -273,6 +273,11 @@ func (j *Job) savePlan(r run.Run, planned *runner.Planned, results checkResults,
 	if err := j.Emit(Evaluated{Verdicts: r.Warrant.Verdicts}); err != nil {
 		return err
 	}
+	if j.Stack.Work.EncryptsState() {
+		if r.Warrant, err = gate.OmitMessages(r.Warrant); err != nil {
+			return err
+		}
+	}
 	warrant, err := gate.Encode(r.Warrant)
 	if err != nil {
 		return err
@@ -280,10 +285,8 @@ func (j *Job) savePlan(r run.Run, planned *runner.Planned, results checkResults,
 	if r.Status == run.Conditional {
 		return j.Stack.Keep(planned, warrant)
 	}
-	if len(results) > 0 {
-		if err := j.Stack.Plans.SaveChecks(file, results.encode()); err != nil {
-			return err
-		}
+	if err := j.saveResults(file, results, planned.Plan); err != nil {
+		return err
 	}
 	return j.Stack.Save(planned, file, warrant)
 }

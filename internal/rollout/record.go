@@ -68,10 +68,7 @@ func Put(r *api.Rollout, result api.StackResult) {
 	}
 	result.Findings = nil
 	if result.Encrypted {
-		report := diagnostic.Report{Diagnostics: result.Diagnostics, Apply: result.Apply}.WithoutValues()
-		result.Diagnostics = report.Diagnostics
-		result.Apply = report.Apply
-		result.Sections = nil
+		result = omitValues(result)
 	}
 	result.Workspace = cmp.Or(result.Workspace, r.Stacks[i].Workspace)
 	if result.Status == api.StackApplied {
@@ -81,6 +78,19 @@ func Put(r *api.Rollout, result api.StackResult) {
 	}
 	assignVersion(r, &result)
 	r.Stacks[i] = result
+}
+
+// omitValues returns a result without the output of the tool and the hooks that may show the state's values.
+func omitValues(result api.StackResult) api.StackResult {
+	whole := diagnostic.Report{Diagnostics: result.Diagnostics, Apply: result.Apply}
+	kept := whole.WithoutValues()
+	if quote := whole.Quote(); quote != "" {
+		result.Error = strings.ReplaceAll(result.Error, quote, cmp.Or(kept.Quote(), diagnostic.Withheld))
+	}
+	result.Diagnostics = kept.Diagnostics
+	result.Apply = kept.Apply
+	result.Sections = nil
+	return result
 }
 
 func indexOf(r *api.Rollout, key string) int {

@@ -46,6 +46,7 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 
 	s.Work.ReportStep("applying")
 	v.started = true
+	s.log.discardIfEncrypted()
 	session.Relay = s.log.relaySettings()
 	note := s.Spec.AnnotateDiagnostics(&session)
 	stopWatching := s.watchErroredState()

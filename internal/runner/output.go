@@ -23,16 +23,18 @@ type OutputLog struct {
 	stack     *Stack
 	out, errs io.Writer // the session's own streams
 
-	mu    sync.Mutex
-	file  *os.File
-	clean *redact.Writer
-	err   error
+	mu        sync.Mutex
+	file      *os.File
+	clean     *redact.Writer
+	err       error
+	discarded bool
 }
 
 // OpenLog starts copying the session's streams. Call [OutputLog.Close] to restore them.
 func (s *Stack) OpenLog() *OutputLog {
 	l := &OutputLog{stack: s, out: s.Session.Out, errs: s.Session.Err}
 	s.log = l
+	l.discardIfEncrypted()
 	s.Session.Out = &tee{l, l.out}
 	s.Session.Err = &tee{l, l.errs}
 	if tofu.SameStream(l.out, l.errs) { // one writer keeps the order
@@ -57,6 +59,9 @@ func (t *tee) Write(p []byte) (int, error) {
 func (l *OutputLog) writeBytes(p []byte) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
+	if l.discarded {
+		return
+	}
 	if l.file == nil && l.err == nil {
 		l.err = l.createFile()
 	}
@@ -86,6 +91,21 @@ func (l *OutputLog) createFile() error {
 	return nil
 }
 
+// discardIfEncrypted ends and removes the log of a stack that uses encryption, because the tool prints
+// values of its state. A hook or Terragrunt can turn encryption on, so it is called again before a plan or an apply.
+func (l *OutputLog) discardIfEncrypted() {
+	if l == nil || !l.stack.Work.EncryptsState() {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.discarded = true
+	if l.file != nil {
+		l.err = cmp.Or(l.clean.Close(), l.file.Close(), os.Remove(l.file.Name()))
+		l.file = nil
+	}
+}
+
 // releaseFile closes the file before its directory moves. The next write starts a new one.
 func (l *OutputLog) releaseFile() {
 	if l == nil {
@@ -105,32 +125,25 @@ func (l *OutputLog) relaySettings() *tofu.Relay {
 		return nil
 	}
 	l.writeBytes(nil)
-	if l.err != nil {
+	if l.discarded || l.err != nil {
 		return nil
 	}
 	return &tofu.Relay{Log: l.file, Secrets: l.stack.Secrets.Given().Texts()}
 }
 
 // Close appends the job's error, if any, and returns the path of the file, or "" if
-// there was no output.
+// there is none.
 func (l *OutputLog) Close(result error) (string, error) {
 	s := l.stack
 	s.log = nil
 	s.Session.Out = l.out
 	s.Session.Err = l.errs
+	l.discardIfEncrypted()
 	if l.file == nil {
 		return "", l.err
 	}
 	if result != nil && result.Error() != "" {
 		l.writeBytes([]byte("assize: error: " + result.Error() + "\n"))
 	}
-	return l.file.Name(), cmp.Or(l.err, l.clean.Close(), l.file.Close(), l.dropDecrypted())
-}
-
-// dropDecrypted empties the log of a stack that uses encryption, because the tool prints values of its state.
-func (l *OutputLog) dropDecrypted() error {
-	if !l.stack.Work.EncryptsState() {
-		return nil
-	}
-	return os.WriteFile(l.file.Name(), []byte("The output is not kept, because the stack uses encryption.\n"), 0o600)
+	return l.file.Name(), cmp.Or(l.err, l.clean.Close(), l.file.Close())
 }

@@ -88,6 +88,7 @@ func (s *Stack) PlanAt(ctx context.Context, site PlanSite, r PlanRequest) (made 
 	if err := site.PrepareDirectory(); err != nil {
 		return made, err
 	}
+	s.log.discardIfEncrypted()
 
 	// Init may need the inputs and variables, for the backend and the sources of modules.
 	if !r.KeepsInputs {
