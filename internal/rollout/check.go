@@ -12,21 +12,21 @@ import (
 // StackFacts describe one stack to [Check], whether or not it belongs to the rollout.
 type StackFacts struct {
 	Key       string
-	DependsOn []string // directly
+	DependsOn []string // the keys of the direct dependencies
 
 	// Applies is true if the apply being checked would run the stack's plan, or make one.
 	Applies bool
-	Named   bool        // by its key, and not by a pattern or by default
-	Changes api.Summary // of that plan
+	Named   bool        // the request names the stack by its key, and not by a pattern or by default
+	Changes api.Summary // the changes of the stack's plan
 
 	StateSharers []string // the other stacks that have its state
-	SharesWith   []string // the setting
+	SharesWith   []string // the setting shares_with
 	LostState    string   // see [StateChange.LostState]
 
 	// Objects have the same key in every stack.
 	Destroys  map[string]string // the objects that its plan destroys or replaces, with their addresses
-	Keeps     []string          // those that its plan imports or keeps; without a plan, those of its state
-	MayImport []Import          // if it belongs to the rollout and has no plan
+	Keeps     []string          // the objects that its plan imports or keeps; without a plan, those of its state
+	MayImport []Import          // the import blocks of a stack that belongs to the rollout and has no plan
 	Names     []inventory.Name  // the objects with only a plain name that its plan in the rollout imports or destroys
 
 	// FailedPreview lists the stacks against whose planned outputs it has no acceptable preview.
@@ -92,7 +92,8 @@ func (s StackFacts) sharesWith(other string) bool {
 	return slices.ContainsFunc(s.SharesWith, func(entry string) bool { return stack.Selects(entry, other) })
 }
 
-// checkStates also refuses two plans that only add to one state: the first apply makes the second stale.
+// checkStates refuses a plan that alters objects in a shared state. It also refuses two plans that
+// only add to one state: the first apply makes the second stale.
 func (c checker) checkStates() (violations []Violation) {
 	for _, s := range c.stacks {
 		if !s.writesState() {

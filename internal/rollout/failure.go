@@ -13,8 +13,8 @@ import (
 // A Failure is a plan that failed while a dependency had unapplied changes.
 type Failure struct {
 	Errors    []api.Diagnostic
-	Previewed bool // it read planned outputs
-	Altered   bool // their plans change or remove an existing output that it may use
+	Previewed bool // the plan read planned upstream outputs
+	Altered   bool // an upstream plan changes or removes an existing output that the stack may use
 }
 
 // Deferrable reports whether the dependency's apply could correct the failure

@@ -11,7 +11,7 @@ import (
 // new address. In a new clone, the tool cannot know that.
 type StateChange struct {
 	Was        stack.State `json:"was,omitzero"`
-	Abandons   []string    `json:"abandons,omitempty"`    // the setting
+	Abandons   []string    `json:"abandons,omitempty"`    // the setting abandon_states
 	CreatesAll bool        `json:"creates_all,omitempty"` // see [CreatesAll]
 	Emptied    bool        `json:"emptied,omitempty"`     // Was has no objects, or the plan moves them
 }

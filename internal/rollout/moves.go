@@ -11,8 +11,8 @@ import (
 
 // MoveFacts describe a stack's part in moves between stacks to [Check].
 type MoveFacts struct {
-	Moves    []api.StateMove // of its latest plan
-	Policies []string        // the mandatory ones that evaluated it; nil if it was applied and they are no longer known
+	Moves    []api.StateMove // the moves of the stack's latest plan
+	Policies []string        // the stack's mandatory policies; nil if it was applied and they are no longer known
 	// Joins is true if the apply includes the stack and it has not failed, or if it has done its part.
 	Joins bool
 }

@@ -22,10 +22,10 @@ type PipelineRecord struct {
 
 // StackProgress is one stack's entry in a [PipelineRecord].
 type StackProgress struct {
-	Applied string   `json:"applied,omitempty"` // the last commit that left it nothing to do
-	Started string   `json:"started,omitempty"` // the commit of the last apply job that selected it
-	Rollout string   `json:"rollout,omitempty"` // the last one that started to change it
-	Pending bool     `json:"pending,omitempty"` // it needs a plan even if no diff shows that, as after a revert
+	Applied string   `json:"applied,omitempty"` // the last commit that left the stack nothing to do
+	Started string   `json:"started,omitempty"` // the commit of the last apply job that selected the stack
+	Rollout string   `json:"rollout,omitempty"` // the last rollout that started to change the stack
+	Pending bool     `json:"pending,omitempty"` // the stack needs a plan even if no diff shows that, as after a revert
 	Unsaved []string `json:"unsaved,omitempty"` // IDs of the states that an apply could not write
 }
 
@@ -37,7 +37,7 @@ func (r PipelineRecord) Of(key string) StackProgress {
 	if progress, listed := r.Stacks[key]; listed {
 		return progress
 	}
-	return StackProgress{Applied: r.Started, Started: r.Started, Pending: true} // that commit did not have the stack
+	return StackProgress{Applied: r.Started, Started: r.Started, Pending: true} // the commit r.Started did not have the stack
 }
 
 // Keys returns the stacks that the record lists, sorted.
@@ -89,7 +89,7 @@ type PipelineFacts struct {
 // Selected, Planned, Ready and Changing is a part of the one before.
 type PipelineWork struct {
 	Branch   []string `json:"branch"`   // all stacks of the branch
-	Selected []string `json:"selected"` // those that the job answers for
+	Selected []string `json:"selected"` // the stacks that the job is responsible for
 	Planned  []string `json:"planned"`
 	Ready    []string `json:"ready"` // neither failed nor held
 	Changing []string `json:"changing"`

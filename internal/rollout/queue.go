@@ -31,7 +31,7 @@ type queueEntry struct {
 	key       stack.Key
 	wave      int
 	waiting   int // unfinished stacks that must go first
-	blockedBy int // the first of them that did not succeed, or -1
+	blockedBy int // the index of the first predecessor that did not succeed, or -1
 	skip      bool
 }
 

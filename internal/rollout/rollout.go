@@ -41,7 +41,7 @@ func NewSchedule(g stack.Graph, kind api.RolloutKind, keys []stack.Key) Schedule
 		g = g.Ordered()
 	}
 	s := Schedule{Waves: stack.Waves(g, keys), Blocks: func(k stack.Key) []stack.Key { return g.Dependents(k) }, Cyclic: g.Blocked(keys...)}
-	if len(s.Cyclic) > 0 { // they fail in a wave of their own
+	if len(s.Cyclic) > 0 { // the stacks that a cycle blocks fail in a wave of their own
 		s.Waves = append(s.Waves, slices.Collect(maps.Keys(s.Cyclic)))
 	}
 	if kind == api.RolloutDestroy {

@@ -17,11 +17,11 @@ type PlanKind int
 
 // The kinds of plan.
 const (
-	AbsentPlan   PlanKind = iota // it is applied, or has no usable plan
+	AbsentPlan   PlanKind = iota // the stack is applied, or has no usable plan
 	EmptyPlan                    // a plan without changes
 	SavedPlan                    // a plan that can be applied
 	PreviewPlan                  // a plan against upstream outputs that were not applied yet
-	DeferredPlan                 // none is possible until its dependencies are applied
+	DeferredPlan                 // no plan is possible until the stack's dependencies are applied
 )
 
 // StepFacts decide a stack's [Step], in a checkout and in a pull request alike.

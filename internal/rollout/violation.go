@@ -28,11 +28,11 @@ const (
 type Violation struct {
 	Code      problem.NoticeCode
 	Stack     string
-	Others    []string // the stacks that it would harm, sorted
-	Addresses []string // in Stack, of shared objects
-	Policies  []string // that moved objects would lose
-	Files     []string // the unreadable ones
-	State     string   // the ID of a lost one
+	Others    []string // the stacks that the apply would harm, sorted
+	Addresses []string // the addresses of the shared objects in Stack
+	Policies  []string // the policies that moved objects would lose
+	Files     []string // the unreadable settings files
+	State     string   // the ID of the lost state
 }
 
 // NamesMax is the number of stacks or addresses that a violation's text lists.

@@ -9,12 +9,12 @@ import (
 
 // The codes of warnings.
 const (
-	NoMatch       problem.NoticeCode = "no_match"       // its subject is a requested pattern
-	Claimed       problem.NoticeCode = "claimed"        // its subject is the directory of a linked stack
-	PassesExpired problem.NoticeCode = "passes_expired" // its subject is a stack's key
-	UndoesApply   problem.NoticeCode = "undoes_apply"   // likewise
-	LeavesState   problem.NoticeCode = "leaves_state"   // likewise
-	MayMove       problem.NoticeCode = "may_move"       // likewise
+	NoMatch       problem.NoticeCode = "no_match"       // the subject is a requested pattern
+	Claimed       problem.NoticeCode = "claimed"        // the subject is the directory of a linked stack
+	PassesExpired problem.NoticeCode = "passes_expired" // the subject is a stack's key
+	UndoesApply   problem.NoticeCode = "undoes_apply"   // the subject is a stack's key
+	LeavesState   problem.NoticeCode = "leaves_state"   // the subject is a stack's key
+	MayMove       problem.NoticeCode = "may_move"       // the subject is a stack's key
 )
 
 // ListRisks returns the warnings about changes that may lose resources, or lose track of them.

@@ -11,20 +11,20 @@ type Plan struct {
 	// Heads are the commits that have this code of the stack: the pull request's head, and with
 	// apply.keep_approvals also earlier ones.
 	Heads      []string
-	Operations []string // as in [View]
+	Operations []string // digests of the parts of the stack's operation
 
 	Run    string          // "" if the stack has no changes that wait for an apply
-	Within map[string]bool // by earlier run: its plan showed every change of this one
+	Within map[string]bool // by earlier run: whether that run's plan showed every change of this plan
 
-	Addresses []string // of its changes; nil if they are too many
-	Destroys  bool     // it destroys or replaces something
+	Addresses []string // the addresses that the plan changes; nil if there are too many
+	Destroys  bool     // the plan destroys or replaces something
 }
 
 // Spent is what applies have used of an approval of one stack.
 type Spent struct {
 	All       bool     `json:"all,omitempty"`
-	Addresses []string `json:"addresses,omitempty"` // that a failed apply has completed
-	Unknown   bool     `json:"unknown,omitempty"`   // it may have completed others
+	Addresses []string `json:"addresses,omitempty"` // the addresses that a failed apply has completed
+	Unknown   bool     `json:"unknown,omitempty"`   // the apply may have completed more than Addresses
 }
 
 // Spend takes the changes of an apply from the approvals so far, including those that are not read yet.
@@ -71,7 +71,8 @@ func (v View) hasOperations(p Plan) bool {
 	return !slices.ContainsFunc(p.Operations, func(part string) bool { return !slices.Contains(v.Operations[p.Key], part) })
 }
 
-// isRepeatedBy accepts, if the addresses are not all known, a plan that only sets the approved values.
+// isRepeatedBy reports whether a plan repeats a change that was already applied. If some addresses
+// are unknown, any plan that destroys or replaces counts as a repeat.
 func (s Spent) isRepeatedBy(p Plan) bool {
 	if p.Run == "" {
 		return false

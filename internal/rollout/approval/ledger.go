@@ -24,17 +24,17 @@ type Ledger struct {
 	Read  View `json:"read,omitzero"`  // what was shown when the reviews were last read
 	Merge View `json:"merge,omitzero"` // what was shown at the merge
 
-	// VoidFirst is the number of leading reviews that a release has voided, until the reviews are read.
+	// VoidFirst is the number of leading reviews that an older release has voided. [Ledger.Record] resets it.
 	VoidFirst int `json:"void_first,omitempty"`
 }
 
 // An Entry is one approval. It is void if its commit is not the head of its view.
 type Entry struct {
 	View
-	Review   string `json:"review,omitempty"`   // identifies it on the forge; "" for an approval by comment
+	Review   string `json:"review,omitempty"`   // identifies the review on the forge; "" for an approval by comment
 	Position int    `json:"position,omitempty"` // among the reviews, from 1
 	Reviewer string `json:"reviewer"`
-	Commit   string `json:"commit,omitempty"` // as first read: after a rebase, GitHub can report the new head
+	Commit   string `json:"commit,omitempty"` // the approved commit as first read: after a rebase, GitHub can report the new head
 }
 
 // IsVoid reports whether the entry can never count.
@@ -82,7 +82,7 @@ func (l *Ledger) RecordComment(reviewer string, v View) bool {
 	return true
 }
 
-// add voids the reviewer's earlier entries of the same kind, whose plans then need no room.
+// add appends an entry. It voids the reviewer's earlier entries of the same kind, so that their views are not stored.
 func (l *Ledger) add(e Entry) {
 	for i, earlier := range l.Entries {
 		if strings.EqualFold(earlier.Reviewer, e.Reviewer) && (earlier.Review == "") == (e.Review == "") {
@@ -120,7 +120,7 @@ func (l *Ledger) VoidComments() {
 	}
 }
 
-// VoidAll follows a restore. The lost server may have spent the approvals, and shown other plans.
+// VoidAll voids every approval after a restore. The lost server may have spent them, and shown other plans.
 func (l *Ledger) VoidAll() {
 	for i := range l.Entries {
 		l.Entries[i].View = View{}

@@ -12,9 +12,9 @@ type View struct {
 	Head    string    `json:"head,omitempty"`
 	Rollout string    `json:"rollout,omitempty"`
 
-	Runs       map[string]string   `json:"runs,omitempty"`       // that made the plans, by stack key; "" for a stack that ended without changes to apply
-	Operations map[string][]string `json:"operations,omitempty"` // digests of their parts, by stack key
-	Spent      map[string]Spent    `json:"spent,omitempty"`      // of those plans, by stack key
+	Runs       map[string]string   `json:"runs,omitempty"`       // the run that made each plan, by stack key; "" for a stack that ended without changes to apply
+	Operations map[string][]string `json:"operations,omitempty"` // digests of the parts of each operation, by stack key
+	Spent      map[string]Spent    `json:"spent,omitempty"`      // the applied changes of the plans in Runs, by stack key
 
 	// Unfinished means that the head's first plans, or those that wait for an approval, are still to come.
 	Unfinished bool `json:"unfinished,omitempty"`
@@ -25,7 +25,7 @@ type View struct {
 // Progress lists the stacks of a view that have no plan yet.
 type Progress struct {
 	Planning []string
-	Held     bool // one of them waits for a user
+	Held     bool // a stack's plan waits for an approval or a comment
 }
 
 // Show notes that the comment now has a view. While a stack is planned again, a reviewer has read its last plan.

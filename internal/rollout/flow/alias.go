@@ -54,7 +54,7 @@ func (index aliasIndex) countUnlocks(m *remote.Member) (n int) {
 	return n
 }
 
-// wasLastHolder reports whether nothing but own has held a member's stack since its rollout began.
+// wasLastHolder reports whether no lock holder other than own has held a member's stack since its rollout began.
 func (index aliasIndex) wasLastHolder(m *remote.Member, own int) bool {
 	sameUnlocks := index.stacks[m.Key].Unlocks == m.Unlocks && index.countUnlocks(m) == m.AliasUnlocks
 	return sameUnlocks && index.findHolder(m, own) == 0

@@ -182,7 +182,7 @@ func (st *State) matchesMergedCommit(m *remote.Member) bool {
 	if m.Incomplete || !slices.Contains(r.Finished(), m.Key) {
 		return false
 	}
-	if departsFromCommit(m) && m.Operation.BaseCommit == "" { // a deleted stack's destroy does not
+	if departsFromCommit(m) && m.Operation.BaseCommit == "" { // the destroy of a deleted stack does match the commit
 		return false
 	}
 	return !pr.Merged || r.Head == pr.Head

@@ -31,7 +31,7 @@ type Approvals struct {
 	reviewOffsets
 }
 
-// SettleApprovals ends a divergence, once the requests that may predate it are refused.
+// SettleApprovals clears Diverged. Call it after refusing the requests that may predate the changed plan.
 func (rv Reviews) SettleApprovals() { rv.state.Diverged = false }
 
 // listRequesters returns the users who asked for an operation.
@@ -142,7 +142,7 @@ func (rv Reviews) acceptMergedPlans() {
 		return
 	}
 	isCurrent := !r.Busy() && r.Head == st.PullRequest.Head
-	reviewersSawIt := len(r.Voided) == 0 // otherwise they still need the difference
+	reviewersSawIt := len(r.Voided) == 0 // reviewers with a voided approval still need to see the difference
 	if st.Approved == "" || (isCurrent && reviewersSawIt) {
 		rv.markApproved()
 	}

@@ -13,11 +13,11 @@ import (
 
 // A pendingMerge is the merge that an apply has asked for with apply.auto_merge.
 type pendingMerge struct {
-	Head     string    `json:"head"` // that was applied
+	Head     string    `json:"head"` // the commit that was applied
 	Attempts int       `json:"attempts,omitempty"`
 	Next     time.Time `json:"next,omitzero"`
-	Refused  string    `json:"refused,omitempty"`  // digest of the last attempt's reasons
-	Reported string    `json:"reported,omitempty"` // digest of those in the last reply
+	Refused  string    `json:"refused,omitempty"`  // digest of the last attempt's refusals
+	Reported string    `json:"reported,omitempty"` // digest of the refusals in the last reply
 }
 
 // awaitsMerge reports whether the head is completely applied and should now be merged.
@@ -41,7 +41,7 @@ func (g Gate) DecideMerge() (due bool, refusals []problem.Notice) {
 	if !st.awaitsMerge() {
 		return false, nil
 	}
-	if st.review == nil { // this pass has not read the forge; one that is due will
+	if st.review == nil { // this pass has not read the forge; the pass at Merge.Next will
 		st.ScheduleAfter(st.Merge.Next.Sub(st.Now))
 		return false, nil
 	}
@@ -72,7 +72,7 @@ func (g Gate) mergeRefusals() []problem.Notice {
 	return nil
 }
 
-// ObserveMergeAttempt schedules another one, because no webhook announces that a merge has become possible.
+// ObserveMergeAttempt schedules another attempt, because no webhook announces that a merge has become possible.
 func (g Gate) ObserveMergeAttempt(refusals []problem.Notice) {
 	st := g.state
 	m := &st.Merge

@@ -17,8 +17,8 @@ type CommandEffect struct {
 	Apply       *Command // for [Gate.DecideApply], once the gate has its facts
 	Skip        *Command // for [Dispatcher.DecideSkip]
 	Unlock      *Unlock
-	Override    []*remote.Member // whose runs go to [Dispatcher.SelectOverrides]
-	ForceUnlock *remote.Member   // whose live run goes to [Dispatcher.DecideForceUnlock]
+	Override    []*remote.Member // the stacks whose runs go to [Dispatcher.SelectOverrides]
+	ForceUnlock *remote.Member   // the stack whose live run goes to [Dispatcher.DecideForceUnlock]
 }
 
 // An Unlock releases stacks.

@@ -25,12 +25,12 @@ type Command struct {
 	Account int64    // the forge's ID of login
 	Aliased []string // set by the driver: the keys whose alias on the default branch is Project.Name
 
-	login   string // "" unless it is a comment
+	login   string // the comment's author; "" for a command that is not a comment
 	audit   int    // for a comment, its index in the pass's audited commands
 	written remote.CommentTime
 	unseen  []string // stacks whose plans are newer than the comment
 	seen    approval.View
-	resumed *waitingApply // set if an earlier pass read it
+	resumed *waitingApply // set if the command has waited since an earlier pass
 }
 
 // ReadCommands consumes the new commands, and returns the permitted ones.

@@ -40,7 +40,7 @@ func (rv Reviews) SelectComparison(m *remote.Member, x *run.Remote, approved *re
 	switch {
 	case m.Linked: // no approval on the forge covers its apply
 		return nil
-	case m.AppliedAt > 0 && !x.HasChanges: // it only releases what its destinations have taken
+	case m.AppliedAt > 0 && !x.HasChanges: // the plan only forgets the objects that have moved to other stacks
 		return nil
 	case m.FollowsApply() && (x.HasChanges || x.MovesObjects()):
 		return &Comparison{Run: m.Reviewed}

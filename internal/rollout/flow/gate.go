@@ -171,7 +171,7 @@ func (g Gate) refuseApply(refusals []problem.Notice) {
 	g.state.queueReply("**Apply refused.**\n\n" + report.GateRefusals(problem.Refusals(refusals)))
 }
 
-// StartApply starts an apply, unless another subject has got its locks first. A merge then tries again.
+// StartApply starts an apply, unless another subject has locked its stacks first. The apply of a merge is then retried.
 func (g Gate) StartApply(a *Apply, locked bool) {
 	st := g.state
 	r := st.Rollout

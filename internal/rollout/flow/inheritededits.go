@@ -33,7 +33,7 @@ func (rf Refresh) ObserveBaseBranch(branch *Record, others []Contributor) {
 		}
 	}
 
-	if st.Rollout != nil { // it may have been resolved before the branch's subject had read the tip
+	if st.Rollout != nil { // the rollout may have been resolved before the branch's subject had read the tip
 		st.InheritPending(st.Rollout)
 	}
 
@@ -84,7 +84,7 @@ func (rf Refresh) inheritEdits(r *remote.Rollout) {
 		if m.Operation != nil {
 			own = *m.Operation
 		}
-		own = mergeStateEdits(own, mergeStateEdits(inherited, own)) // its own import of an address wins
+		own = mergeStateEdits(own, mergeStateEdits(inherited, own)) // the pull request's own import of an address wins
 		m.Operation = &own
 		m.InheritedEdits = digest
 		r.Warn(problem.Notice{Stacks: []string{m.Key}, Message: "the plan of " + m.Key + " includes the imports and state removals that a merged pull request left unapplied; " +

@@ -43,7 +43,7 @@ func (st *State) ReleasePlans() bool {
 func (rs Runs) OfferPlans(next *remote.Rollout, affected []*remote.Member) {
 	last := rs.state.Rollout
 	push := remote.Rollout{Members: affected}
-	if !rs.state.PullRequest.Open || next.PolicyChange != nil { // its settings could hide a change from the comparison
+	if !rs.state.PullRequest.Open || next.PolicyChange != nil { // changed settings could hide a change from the comparison
 		return
 	}
 	for _, m := range next.Members {

@@ -38,7 +38,7 @@ func (st *State) HeldStacks() (keys []string) {
 	return keys
 }
 
-// appliedStacks returns the held stacks whose infrastructure it may have changed.
+// appliedStacks returns the held stacks whose infrastructure the subject may have changed.
 func (st *State) appliedStacks() []string {
 	return slices.DeleteFunc(st.HeldStacks(), func(key string) bool { return !st.Stacks[key].Applied })
 }
@@ -64,7 +64,7 @@ func (st *State) SelectLateLocks(due []*remote.Member) *Apply {
 	return &Apply{Selected: st.Rollout.Selected}
 }
 
-// HaltWithoutLocks stops that apply, because another subject has got them first.
+// HaltWithoutLocks stops the apply in progress, because another subject has locked its stacks first.
 func (st *State) HaltWithoutLocks() {
 	st.haltApply([]problem.Notice{justLocked()})
 	st.ScheduleAfter(time.Second)
@@ -103,7 +103,7 @@ func (st *State) ObserveUnlock(keys []string) {
 		if st.Rollout == nil {
 			continue
 		}
-		for _, m := range st.Rollout.Members { // its own plans still hold
+		for _, m := range st.Rollout.Members { // the subject's own unlock does not outdate its plans
 			if s.State.ID != "" && s.State == m.State && s.Stack != m.Stack {
 				m.AliasUnlocks++
 			}

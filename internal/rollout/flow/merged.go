@@ -68,7 +68,7 @@ func (d Dispatcher) HandsOver() bool {
 const verbRecheck = "recheck"
 
 // SelectRechecks returns the commands for the base branch's subject that precede the release of stacks.
-// It may have found them up to date before the merged pull request's operation was applied.
+// That subject may have found the stacks up to date before the merged pull request's operation was applied.
 func (d Dispatcher) SelectRechecks(released []string) (commands []remote.Command) {
 	r := d.state.Rollout
 	if r == nil || !r.Rules.OnMerge || d.MergedSubject() == "" {

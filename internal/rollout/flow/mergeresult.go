@@ -84,7 +84,7 @@ func (rf Refresh) ObserveOtherMerges(others []Contributor, later []string) {
 	}
 }
 
-// IsInTurn reports whether the merge's apply is followed by commits, none of which has had its own yet.
+// IsInTurn reports whether the merge is next to be applied: later commits follow it, but none has applied one of its stacks.
 func (rf Refresh) IsInTurn() bool {
 	st := rf.state
 	merge := st.PullRequest.MergeCommit

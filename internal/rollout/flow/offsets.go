@@ -18,8 +18,8 @@ import (
 const allReviews = math.MaxInt32
 
 type reviewOffsets struct {
-	SeenReviews int  `json:"seen_reviews,omitempty"` // the first n have been read
-	VoidReviews int  `json:"void_reviews,omitempty"` // the first n do not count
+	SeenReviews int  `json:"seen_reviews,omitempty"` // the number of leading reviews that have been read
+	VoidReviews int  `json:"void_reviews,omitempty"` // the number of leading reviews that do not count
 	Replanning  bool `json:"replanning,omitempty"`   // no review counts until the plans are complete
 	LostPlans   bool `json:"lost_plans,omitempty"`   // new reviews may be of plans that a restore has lost
 
@@ -27,7 +27,7 @@ type reviewOffsets struct {
 	ShownHead string `json:"shown_head,omitempty"`
 }
 
-// countVoid returns the number of leading reviews that a release does not count.
+// countVoid returns the number of leading reviews that a release without a ledger does not count.
 func (a Approvals) countVoid() int {
 	if a.Diverged || a.Replanning || a.LostPlans {
 		return allReviews
@@ -38,8 +38,8 @@ func (a Approvals) countVoid() int {
 // NeedsLedger reports whether [State.OpenLedger] must precede all other decisions.
 func (st *State) NeedsLedger() bool { return st.Kind == v1.RolloutPullRequest && st.Ledger == nil }
 
-// OpenLedger starts the ledger. shown is the rollout that the offsets name, or empty. A release voids the reviews
-// whenever a plan exceeds the approved one, so the others cover the stored plans.
+// OpenLedger starts the ledger. shown is the rollout that the offsets name, or empty. An older release voids the reviews
+// whenever a plan exceeds the approved one, so the remaining reviews cover the stored plans.
 func (st *State) OpenLedger(shown *remote.Rollout) {
 	l := &approval.Ledger{VoidFirst: st.countVoid()}
 	if shown.ID != "" {
@@ -78,7 +78,7 @@ func (s *mergedSource) openLedger(m *remote.Member) *approval.Ledger {
 	return &approval.Ledger{Shown: shown, VoidFirst: s.VoidReviews}
 }
 
-// writeOffsets voids, for a release, every review up to the last one that does not cover all plans.
+// writeOffsets voids, for releases without a ledger, every review up to the last one that does not cover all plans.
 func (st *State) writeOffsets() {
 	if r := st.Rollout; r.Status == v1.RolloutPlanned && !r.Stale { // a missing plan proves no cover
 		st.VoidReviews = st.Ledger.VoidFirst
@@ -98,7 +98,7 @@ func (st *State) writeOffsets() {
 	}
 }
 
-// countsForRelease reports whether a release may count an approval for all that the rollout shows. It
+// countsForRelease reports whether a release without a ledger may count an approval for the whole rollout. Such a release
 // would know nothing of a denied plan's changes, or of those that a failed apply has spent.
 func (st *State) countsForRelease(e approval.Entry) bool {
 	return st.coversAll(e) && !slices.ContainsFunc(st.Rollout.Members, func(m *remote.Member) bool {

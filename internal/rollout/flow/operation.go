@@ -19,7 +19,7 @@ import (
 // (docs/reference/comment-commands.md#operations).
 type pendingOperation struct {
 	api.Operation
-	Destroyed bool `json:"destroyed,omitempty"` // the whole stack has been
+	Destroyed bool `json:"destroyed,omitempty"` // the whole stack has been destroyed
 
 	Unknown []string `json:"unknown,omitempty"` // as in [run.PartialOperation]
 }
@@ -308,7 +308,7 @@ func (d Dispatcher) CompleteOperations() {
 		switch {
 		case o.DestroysAll():
 			o.Destroyed = true
-		case m.Targeted(): // which may have left out imports and removals; they are safe to repeat
+		case m.Targeted(): // -target may have left out imports and removals, which are safe to repeat
 			o.Targets = nil
 			o.Replace = nil
 			o.Destroy = false

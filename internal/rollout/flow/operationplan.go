@@ -59,7 +59,7 @@ func (rf Refresh) WithdrawImpossible(r *remote.Rollout) (withdrawn bool) {
 			o.BaseCommit = cmp.Or(r.EnvBranch.Base, r.BaseCommit)
 			st.Operations[key] = o
 		case o.Destroyed: // this pull request added the stack too, so no commit is left to plan
-		case o.Destroy && own.Added && own.Commit != "": // only its own earlier commit has the stack
+		case o.Destroy && own.Added && own.Commit != "": // only an earlier commit of the pull request has the stack
 			o.BaseCommit = own.Commit
 			st.Operations[key] = o
 		default:

@@ -11,7 +11,7 @@ import (
 // When a merge outdates several pull requests of one stack, the next apply will outdate all but one again.
 // This file lets the oldest approved one plan first (docs/reference/pull-requests.md#what-is-planned).
 
-// yieldMax is how long the others wait, so that a forgotten pull request holds up nobody.
+// yieldMax is how long a replan waits for other pull requests, so that a forgotten one holds up nobody.
 const yieldMax = 2 * time.Minute
 
 // IsAutomaticReplan reports whether a new rollout follows only from the work of others.
@@ -58,7 +58,7 @@ func (rs Runs) ObserveFirstInLine(first *Record) (waits bool) {
 		return true
 	default:
 		r.YieldsTo = r.YieldsTo[1:]
-		st.Hinted = true // it may have been merged
+		st.Hinted = true // the awaited pull request may have been merged
 	}
 	return false
 }

@@ -52,7 +52,7 @@ func (p Poller) ObservePoll() {
 	st.OnTrial = st.Repository.PlanOnly
 }
 
-// ObserveBranchTips does the same for the environment branches.
+// ObserveBranchTips records the tips of the environment branches, so that the next poll can detect a change.
 func (p Poller) ObserveBranchTips(tips map[string]string) {
 	st := p.state
 	first := map[string]string{}

@@ -24,7 +24,7 @@ func (rf Refresh) rereadInterval() time.Duration {
 	return rereadPolls * st.Poll
 }
 
-// NeedsForge is false for mere progress of plans, which would use up the rate limit.
+// NeedsForge reports whether the pass must read the forge. Doing so for mere progress of plans would use up the rate limit.
 func (rf Refresh) NeedsForge() bool {
 	st := rf.state
 	r := st.Rollout
@@ -86,7 +86,7 @@ func (rf Refresh) invitesCommands() bool {
 	return r.Appliable() && len(r.Unapplied())+len(r.Members.SkippedKeys()) > 0
 }
 
-// ObservePullRequest takes the forge's view, and returns the time of the last one.
+// ObservePullRequest records the pull request as the forge reports it, and returns the time of the previous read.
 func (rf Refresh) ObservePullRequest(pr forge.PullRequest) (lastRead time.Time) {
 	st := rf.state
 	if pr.Pipeline != 0 && pr.Pipeline != st.PullRequest.Pipeline {
@@ -132,7 +132,7 @@ func (rf Refresh) OnlyDisplays(applies []Command) bool {
 	pr := st.PullRequest
 	r := st.Rollout
 	if r == nil || rf.isMergeOutdated() || slices.ContainsFunc(r.Members, func(m *remote.Member) bool { return !m.Inherits.IsZero() }) {
-		return false // its commit may have to be resolved again
+		return false // the rollout's commit may have to be resolved again
 	}
 	current := !r.Stale && r.Head == pr.Head && r.Links == st.Links
 	idle := r.Selected == nil && len(applies) == 0 && !st.awaitsMerge()

@@ -16,7 +16,7 @@ import (
 )
 
 const (
-	CommitsMax = 500 // in which merged pull requests are looked for
+	CommitsMax = 500 // the number of commits that are searched for merged pull requests
 	allStacks  = "**"
 )
 
@@ -32,9 +32,9 @@ type pushRecord struct {
 	// For the next rollout.
 	Removed   []api.RemovedStack `json:"removed,omitempty"`
 	Warning   string             `json:"warning,omitempty"`
-	Requested bool               `json:"requested,omitempty"` // a user waits for it, even if it is empty
+	Requested bool               `json:"requested,omitempty"` // a user waits for the next rollout, even if it is empty
 
-	// Since nothing was pending.
+	// The commits and merges since Pending was last empty.
 	Commits []string `json:"commits,omitempty"`
 	Merges  []int    `json:"merges,omitempty"` // pull requests whose stacks have been added
 
@@ -44,7 +44,7 @@ type pushRecord struct {
 	WaitsFor int `json:"waits_for,omitempty"` // a merged pull request whose own apply waits
 
 	Status    string          `json:"status,omitempty"`    // digest of the commit status
-	Unsettled bool            `json:"unsettled,omitempty"` // it is not a success
+	Unsettled bool            `json:"unsettled,omitempty"` // the commit status is not a success
 	Notices   map[int]*notice `json:"notices,omitempty"`   // by merged pull request
 	Replies   []pushReply     `json:"replies,omitempty"`   // not sent yet
 }
@@ -58,12 +58,12 @@ type pendingStack struct {
 	RenamedFrom   string                 `json:"renamed_from,omitempty"`
 	FormerState   stack.State            `json:"former_state,omitzero"` // before the first change of its address
 	Source        *mergedSource          `json:"source,omitempty"`
-	Spent         map[int]approval.Spent `json:"spent,omitempty"` // by the branch's applies, of each source's approvals
+	Spent         map[int]approval.Spent `json:"spent,omitempty"` // what the branch's applies have used of the approvals, by merged pull request
 
-	Requested bool          `json:"requested,omitempty"` // by a user, so no pull request stands in for it
-	By        *run.Actor    `json:"by,omitempty"`        // that user
+	Requested bool          `json:"requested,omitempty"` // a user asked for the plan, so no pull request's apply replaces it
+	By        *run.Actor    `json:"by,omitempty"`        // the user who asked for the plan
 	Operation api.Operation `json:"operation,omitzero"`
-	// Unknown are its replacements that a failed apply may have made.
+	// Unknown are the replacements of Operation that a failed apply may have made.
 	Unknown []string `json:"unknown,omitempty"`
 
 	// Edits are the imports and state removals that merged pull requests have left unapplied.
@@ -78,7 +78,7 @@ func (p *pendingStack) spend(used approval.Spent) {
 	}
 }
 
-// pushNeedsForge is false for mere progress of plans.
+// pushNeedsForge reports whether the pass must read the forge. Mere progress of plans is no reason to.
 func (br Branch) pushNeedsForge() bool {
 	st := br.state
 	r := st.Rollout
@@ -139,7 +139,7 @@ func (br Branch) addPending(key string) *pendingStack {
 	}
 	if s.Pending[key] == nil {
 		s.Pending[key] = &pendingStack{}
-		br.state.outdateStack(key, baseChanged) // or its earlier result would finish the stack
+		br.state.outdateStack(key, baseChanged) // otherwise the stack's earlier result would count as finishing it
 	}
 	return s.Pending[key]
 }
@@ -206,7 +206,7 @@ func (st *State) combinePending(aliases aliasIndex, r *remote.Rollout, m *remote
 	return all
 }
 
-// hasEndedRequirements reports whether the rollout has inherited one from a change that is no longer pending.
+// hasEndedRequirements reports whether the rollout has inherited a requirement from a change that is no longer pending.
 func (st *State) hasEndedRequirements() bool {
 	aliases := st.indexAliases()
 	return slices.ContainsFunc(st.Rollout.Members, func(m *remote.Member) bool {
@@ -231,5 +231,5 @@ func (st *State) pushedBranch() string {
 	return cmp.Or(st.EnvBranch.Name, st.DefaultBranch)
 }
 
-// PushedTip returns that branch's fetched commit.
+// PushedTip returns the fetched tip of the subject's environment branch, or else of the default branch.
 func (st *State) PushedTip() string { return cmp.Or(st.EnvBranch.Tip, st.FetchedTip) }

@@ -15,8 +15,8 @@ import (
 
 // PushFacts are what the gate of a branch needs to know of its merged pull requests.
 type PushFacts struct {
-	Reviews map[int]ReviewFacts     // for each of [Branch.ListSources]
-	Checks  map[int][]v1.NamedCheck // likewise
+	Reviews map[int]ReviewFacts     // by number, for each pull request of [Branch.ListSources]
+	Checks  map[int][]v1.NamedCheck // the named checks, by pull request number
 	Within  map[string]bool         // by key, for each [Branch.SourceRunToCompare]: the stack's plan stays within that run's
 }
 
@@ -73,7 +73,7 @@ func (br Branch) CheckPushGate(facts PushFacts, users People) {
 	}
 }
 
-// SettlePushGate follows the requests of a pass.
+// SettlePushGate updates the refusals that apply to every requester. Call it after answering the requests of a pass.
 func (br Branch) SettlePushGate(users People) {
 	st := br.state
 	r := st.Rollout
@@ -94,7 +94,7 @@ func (br Branch) DecidePushRequest(c remote.Command, users People) *Apply {
 	r := st.Rollout
 	keys := st.Rollout.Keys()
 	if c.Push.Login == "" && c.Push.Rollout != r.ID {
-		return nil // the user sees that theirs is superseded
+		return nil // the user sees that the requested rollout is superseded
 	}
 	if n := s.Notices[c.Push.PullRequest]; n != nil && len(c.Stacks) == 0 {
 		keys = slices.DeleteFunc(keys, func(key string) bool { return !slices.Contains(n.Keys, key) })
@@ -120,7 +120,8 @@ func (br Branch) DecidePushRequest(c remote.Command, users People) *Apply {
 	return st.Gate().admitApply(&Apply{Selected: selected, requester: cmp.Or(c.Push.Login, c.Push.User.Name), request: c.Push}, refusals)
 }
 
-// listMergedReviews has two entries for each source: for the stacks within its plans, and for those beyond them.
+// listMergedReviews returns two entries for each merged pull request: one for the stacks that stay within
+// its plans, and one for the stacks that exceed them.
 func (br Branch) listMergedReviews(facts PushFacts, users People) (all []remote.MergedReview) {
 	st := br.state
 	index := map[int]int{}
@@ -139,7 +140,7 @@ func (br Branch) listMergedReviews(facts PushFacts, users People) (all []remote.
 			exceeded := review
 
 			failures := slices.DeleteFunc(slices.Clone(review.Checks), func(c v1.NamedCheck) bool { return c.Status != "fail" })
-			exceeded.Checks = append(failures, st.Rollout.Checks...) // its passes were about another plan
+			exceeded.Checks = append(failures, st.Rollout.Checks...) // the pull request's checks passed for another plan
 			all = append(all, review, exceeded)
 		}
 
@@ -179,5 +180,5 @@ func (br Branch) staysWithin(m *remote.Member) bool {
 		br.state.Push.Within[m.Key] = true
 		return true
 	}
-	return m.Is(api.StackDeferred) || (m.WasDeferred && m.Is(v1.StackPlanning)) // its first plan stops the apply if it has changes
+	return m.Is(api.StackDeferred) || (m.WasDeferred && m.Is(v1.StackPlanning)) // a deferred stack's first plan stops the apply if it has changes
 }

@@ -19,18 +19,18 @@ type mergedSource struct {
 	PullRequest int    `json:"pull_request"`
 	Author      string `json:"author"`
 	Head        string `json:"head"`
-	Run         string `json:"run,omitempty"` // its plan of the stack
+	Run         string `json:"run,omitempty"` // the run of the pull request's plan of the stack
 	VoidReviews int    `json:"void_reviews,omitempty"`
 
 	Standing   []forge.Review   `json:"standing,omitempty"`
-	Ledger     *approval.Ledger `json:"ledger,omitempty"`    // nil if a release without one has read the merge
-	SameCode   []string         `json:"same_code,omitempty"` // the heads that have its code of the stack
+	Ledger     *approval.Ledger `json:"ledger,omitempty"`    // nil if a release without ledgers has read the merge
+	SameCode   []string         `json:"same_code,omitempty"` // the heads with the same code of the stack as Head
 	Pushers    []string         `json:"pushers,omitempty"`
-	Requesters []string         `json:"requesters,omitempty"` // of its operations
+	Requesters []string         `json:"requesters,omitempty"` // the users who asked for the pull request's operations
 
-	// Of that plan.
+	// The operation that Run was planned with.
 	Edits   string `json:"edits,omitempty"`   // digest of the imports and state removals
-	Deletes bool   `json:"deletes,omitempty"` // it had -replace or -destroy, which a merge does not carry over
+	Deletes bool   `json:"deletes,omitempty"` // the plan had -replace or -destroy, which a merge does not carry over
 }
 
 // hasOperationOf reports whether the reviewed plan is of the same kind as one with o. The
@@ -47,7 +47,7 @@ type Contributor struct {
 	Failures  int
 
 	// The driver adds these for [Branch.DeductPullRequests].
-	Rollout *remote.Rollout // empty if it has none
+	Rollout *remote.Rollout // empty if the pull request has no rollout
 	Merged  []string        // the keys that its merge commit affects, if [Branch.IsUnplannedMerge]
 	Same    []string        // the keys of its rollout that are the same at the tip
 }
@@ -103,7 +103,7 @@ func (br Branch) AwaitsMerges(contributors []Contributor) (awaits bool) {
 			continue
 		}
 		awaits = true
-		st.ScheduleAfter(st.Poll) // in case it fails; otherwise it announces its end
+		st.ScheduleAfter(st.Poll) // poll in case the merge's subject fails before it announces its end
 		if c.Rollout.Members.Waits() {
 			st.Push.WaitsFor = c.PullRequest.Number
 		}
@@ -130,7 +130,7 @@ func (br Branch) DeductPullRequests(contributors []Contributor) {
 	s := &br.state.Push
 	applied := map[string]bool{}
 	sources := map[string]*mergedSource{}
-	moved := map[string]bool{} // what its key applied earlier says nothing about its state now
+	moved := map[string]bool{} // keys with an unfinished rename, whose earlier applies say nothing about their present state
 	aliases := br.state.indexAliases()
 	for _, c := range contributors {
 		pr := c.PullRequest
@@ -158,7 +158,7 @@ func (br Branch) DeductPullRequests(contributors []Contributor) {
 		if pending.Requested || moved[key] {
 			delete(applied, key)
 		}
-		if pending.Operation.HasOptions() { // no pull request has reviewed it
+		if pending.Operation.HasOptions() { // no pull request has reviewed the operation
 			continue
 		}
 		if old, found := pending.Source, sources[key]; old == nil || found == nil || !reflect.DeepEqual(old, found) {
@@ -198,13 +198,13 @@ func (br Branch) AddMerge(c Contributor) {
 	if br.IsUnplannedMerge(c) {
 		keys = rollout.Union(keys, slices.Concat(c.Merged, c.AppliedAtMerge))
 	}
-	for _, key := range c.AppliedAtMerge { // its last commit may lack a stack that the branch has
+	for _, key := range c.AppliedAtMerge { // the pull request's last commit may lack a stack that the branch has
 		if !slices.Contains(keys, key) && !slices.ContainsFunc(c.Rollout.Members, func(m *remote.Member) bool { return m.MovedFrom == key }) {
 			keys = append(keys, key)
 		}
 	}
 	for key, o := range c.Operations {
-		if o.EditsState() && !slices.Contains(keys, key) { // the merge came before its plan
+		if o.EditsState() && !slices.Contains(keys, key) { // the merge came before the operation was planned
 			keys = append(keys, key)
 		}
 	}
@@ -212,7 +212,7 @@ func (br Branch) AddMerge(c Contributor) {
 		pending := br.addPending(key)
 		pending.Approvals = max(pending.Approvals, c.Consent.Stacks[key].Approvals)
 		before := digestEdits(&pending.Edits)
-		if before == c.DeclinedEdits[key] { // or an import whose resource it deletes would fail every plan
+		if before == c.DeclinedEdits[key] { // drop declined edits: the import of a deleted resource would fail every plan
 			pending.Edits = api.Operation{}
 		}
 		o := c.Operations[key]
@@ -224,7 +224,7 @@ func (br Branch) AddMerge(c Contributor) {
 		}
 	}
 	s.Merges, _ = rollout.Limit(append([]int{pr.Number}, s.Merges...), CommitsMax)
-	s.Removed = slices.DeleteFunc(s.Removed, func(gone api.RemovedStack) bool { // its comment has reported them
+	s.Removed = slices.DeleteFunc(s.Removed, func(gone api.RemovedStack) bool { // drop the removals that the pull request's comment has reported
 		if c.Rollout.Head != pr.Head {
 			return false
 		}

@@ -43,7 +43,7 @@ func (br Branch) ObserveTips() (newTip, newSettings bool) {
 
 // TipChanges are the differences between the last readable tip and the fetched one.
 type TipChanges struct {
-	Unknown bool     // so every stack counts
+	Unknown bool     // the comparison failed, so every stack counts as changed
 	Commits []string // newest first
 	Members []*remote.Member
 	Renamed map[string]string // former keys
@@ -82,7 +82,7 @@ func (br Branch) AddTipChanges(found TipChanges) {
 		}
 		st.outdateStack(m.Key, baseChanged)
 	}
-	for _, gone := range found.Removed { // or the older commit's plan could still be applied
+	for _, gone := range found.Removed { // the older commit's plan of a removed stack must not be applied
 		for key := range s.Pending {
 			if stack.Selects(gone.Key, key) {
 				st.outdateStack(key, baseChanged)
@@ -98,7 +98,7 @@ func (br Branch) AddTipChanges(found TipChanges) {
 // keptRequirements returns the requirements that stay with a branch's change of a stack until it is applied.
 func keptRequirements(m *remote.Member) require.Set {
 	kept := m.Lowers
-	if slices.Equal(m.Reasons, []api.Reason{api.ReasonSettings}) { // or a retired check or team would block older changes for ever
+	if slices.Equal(m.Reasons, []api.Reason{api.ReasonSettings}) { // keep only the approvals: a retired check or team would block older changes for ever
 		kept = require.Set{Approvals: kept.Approvals}
 	}
 	kept.Owners = m.Requires.Owners
@@ -127,7 +127,7 @@ func (br Branch) NeedsRebase() bool {
 // RebasePush takes next, the rollout's own stacks and commit under the new settings.
 func (br Branch) RebasePush(next *remote.Rollout) {
 	for _, m := range next.Members {
-		m.Behind = false // the comparison of the tips has found no change to it
+		m.Behind = false // the comparison of the tips has found no change to the stack
 	}
 	br.state.Refresh().rebase(next)
 }

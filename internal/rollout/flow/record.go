@@ -26,21 +26,21 @@ type Record struct {
 
 type pullRequestRecord struct {
 	PullRequest forge.PullRequest `json:"pull_request,omitzero"`
-	EnvBase     string            `json:"env_base,omitempty"` // its base, if that is an environment branch
+	EnvBase     string            `json:"env_base,omitempty"` // the base branch, if it is an environment branch
 	Read        time.Time         `json:"read,omitzero"`
 	Pushers     []string          `json:"pushers,omitempty"` // besides the author; read only with apply.four_eyes
 
 	ChecksBlock   bool          `json:"checks_block,omitempty"` // the gate waits for other checks, which must be polled
 	Waiting       *waitingApply `json:"waiting,omitempty"`
 	AwaitsRelease bool          `json:"awaits_release,omitempty"` // another subject held one of its stacks
-	Intends       []string      `json:"intends,omitempty"`        // keys of the approved stacks that it has yet to apply or merge
+	Intends       []string      `json:"intends,omitempty"`        // keys of the approved stacks that the pull request has yet to apply or merge
 
 	Merge      pendingMerge `json:"merge,omitzero"`
-	Renames    bool         `json:"renames,omitempty"` // its merge swaps stacks
+	Renames    bool         `json:"renames,omitempty"` // the merge renames stacks on the server
 	MergeSeen  bool         `json:"merge_seen,omitempty"`
 	MergeApply bool         `json:"merge_apply,omitempty"` // the merge's apply waits for plans or locks
 
-	AppliedAtMerge []string       `json:"applied_at_merge,omitempty"` // keys, which its last rollout may lack
+	AppliedAtMerge []string       `json:"applied_at_merge,omitempty"` // keys of the stacks applied before the merge, which the last rollout may lack
 	EarlierMerges  map[string]int `json:"earlier_merges,omitempty"`   // pull requests whose merges are applied first, by key
 }
 
@@ -49,7 +49,7 @@ type commentRecord struct {
 	LastComment      int64       `json:"last_comment,omitempty"`
 	Edited           []int64     `json:"edited,omitempty"`   // comments whose edit has been answered
 	Reviewed         []int64     `json:"reviewed,omitempty"` // reviews whose command has been answered
-	Recent           []time.Time `json:"recent,omitempty"`   // of commands
+	Recent           []time.Time `json:"recent,omitempty"`   // the times of recent commands, for the rate limit
 	Denied           []string    `json:"denied,omitempty"`   // a login for each reply about missing access
 	AtlantisAnswered bool        `json:"atlantis_answered,omitempty"`
 }
@@ -70,14 +70,14 @@ type requestRecord struct {
 // A repositoryRecord belongs to the subject that polls the repository itself.
 type repositoryRecord struct {
 	Tip       string    `json:"tip,omitempty"`
-	FirstTip  string    `json:"first_tip,omitempty"` // from which the default branch's subject starts
+	FirstTip  string    `json:"first_tip,omitempty"` // the commit from which the default branch's subject starts
 	OnTrial   bool      `json:"on_trial,omitempty"`
 	Schedule  string    `json:"schedule,omitempty"`
 	NextDrift time.Time `json:"next_drift,omitzero"`
 
 	BranchTips map[string]string `json:"branch_tips,omitempty"` // of the environment branches; "" if one does not exist
-	BranchesAt string            `json:"branches_at,omitempty"` // the tip that lists them
-	FirstTips  map[string]string `json:"first_tips,omitempty"`  // from which their subjects start
+	BranchesAt string            `json:"branches_at,omitempty"` // the default branch's commit whose settings list the environment branches
+	FirstTips  map[string]string `json:"first_tips,omitempty"`  // the commit from which each environment branch's subject starts
 	StatesAt   map[string]string `json:"states_at,omitempty"`   // the tips whose stacks' states are recorded
 
 	MergeGroups map[string]string `json:"merge_groups,omitempty"` // commits that polling has scheduled, by ref
@@ -91,7 +91,7 @@ type published struct {
 	Body     string    `json:"body,omitempty"` // digest
 	At       time.Time `json:"at,omitzero"`
 	Headline string    `json:"headline,omitempty"`
-	Since    time.Time `json:"since,omitzero"` // of the headline
+	Since    time.Time `json:"since,omitzero"` // when Headline last changed
 
 	Checks map[string]string `json:"checks,omitempty"` // digests by name
 	Issues map[string]issue  `json:"issues,omitempty"` // open ones, by stack key
@@ -102,5 +102,5 @@ type published struct {
 	// What the pull requests with the same commit were last told.
 	Announced     string `json:"announced,omitempty"` // digest of the results
 	AnnouncedHead string `json:"announced_head,omitempty"`
-	Reset         string `json:"reset,omitempty"` // a commit whose checks were made pending, until they are told
+	Reset         string `json:"reset,omitempty"` // a commit whose checks were made pending, until its other pull requests are told
 }

@@ -144,7 +144,7 @@ func (st *State) HasPendingRename(r *remote.Rollout) bool {
 	return slices.ContainsFunc(r.Members, func(m *remote.Member) bool { return st.pendingOf(m.Key).RenamedFrom != "" })
 }
 
-// FailUnmovedStacks fails those that have not got their state, because an apply would create every
+// FailUnmovedStacks fails the renamed stacks that have not got their state, because an apply would create every
 // resource again. withState are the keys whose state the server holds.
 func (st *State) FailUnmovedStacks(r *remote.Rollout, withState []string) {
 	for _, m := range r.Members {

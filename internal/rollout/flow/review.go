@@ -15,9 +15,9 @@ import (
 type ReviewFacts struct {
 	Reviews      []forge.Review
 	Pushers      []string           // only with apply.four_eyes
-	PushersError error              // why the forge withholds them
+	PushersError error              // why Pushers could not be read
 	Status       *forge.MergeStatus // nil if the gate does not depend on it now
-	StatusError  error              // likewise
+	StatusError  error              // why Status could not be read
 }
 
 type reviewFacts struct {

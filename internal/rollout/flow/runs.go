@@ -83,9 +83,9 @@ func (rs Runs) SettleRuns() {
 		r.SuggestMoves()
 	}
 	if st.PullRequest.Open || st.MergeApply {
-		st.checkBasis() // a release during an apply counts now
+		st.checkBasis() // a lock that was released during the apply outdates the plans now
 	}
-	if st.PullRequest.Open && !r.Rules.OnMerge { // a merge waits by itself
+	if st.PullRequest.Open && !r.Rules.OnMerge { // the apply of a merge waits for its locks, and needs no new command
 		st.announceRelease()
 	}
 	if st.TakeoverAllowed {

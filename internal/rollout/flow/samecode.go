@@ -69,7 +69,7 @@ func (rv Reviews) ListApprovedHeads(reviews []forge.Review) (heads []string) {
 // A CodeChange is the difference between an approved head and the current one. The zero value means that it is unknown.
 type CodeChange struct {
 	None     bool
-	Stacks   []api.Stack // those that were compared: a deleted or renamed one is not among them
+	Stacks   []api.Stack // the stacks that were compared, which excludes deleted and renamed ones
 	Affected []*remote.Member
 }
 

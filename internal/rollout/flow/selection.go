@@ -39,7 +39,7 @@ func (rf Refresh) SelectHead() remote.Selection {
 	return remote.Selection{Commit: pr.Head, Trusted: st.FetchedTip, Diff: true, Named: st.Requested, Tracked: st.ownApplies(), Fork: pr.Fork && !pr.Merged, EnvBranch: st.EnvBranch}
 }
 
-// SelectMerged selects them afterwards. parent is the base branch's commit before the merge.
+// SelectMerged selects the stacks of a merged pull request. parent is the base branch's commit before the merge.
 func (rf Refresh) SelectMerged(parent string) remote.Selection {
 	s := rf.SelectHead()
 	switch r := rf.LastRollout(); {
@@ -65,7 +65,7 @@ func (rf Refresh) NoteMergeRequirements(s remote.Selection, next *remote.Rollout
 	if last != nil && last.Head == st.PullRequest.Head && st.Consent.Stacks == nil {
 		st.Consent.Require(last)
 	}
-	if s.Diff { // no earlier rollout had its changed files
+	if s.Diff { // no earlier rollout had the pull request's changed files
 		st.Consent.Require(next)
 	}
 
@@ -78,7 +78,7 @@ func (rf Refresh) NoteMergeRequirements(s remote.Selection, next *remote.Rollout
 	return raised, st.MergeApply && (raised.Trusted != s.Trusted || raised.EnvBranch != s.EnvBranch)
 }
 
-// ObserveMergeParent takes the resolution of that selection. Its policies do not simply replace those
+// ObserveMergeParent takes raised, the resolved selection of [Refresh.NoteMergeRequirements]. Its policies do not replace those
 // of next: after a rebase, the merge's parent is one of the pull request's own commits.
 func (rf Refresh) ObserveMergeParent(next, raised *remote.Rollout) {
 	st := rf.state

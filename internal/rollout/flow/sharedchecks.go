@@ -76,7 +76,7 @@ func (pub Publisher) ResultsDigest() string {
 	pr := st.PullRequest
 	plan, apply := r.CheckStates()
 	parts := []any{r.ID, pr.Open, pr.Head, pr.Base, plan, apply, r.Checks}
-	if pub.mayYieldChecks() { // it never corrects a write that raced with a new sibling's
+	if pub.mayYieldChecks() { // a fork or a closed pull request never corrects a write that raced with a new sibling's
 		parts = append(parts, r.Verdict, st.Published.Checks)
 	}
 	return rollout.ShortDigest(parts...)

@@ -63,7 +63,7 @@ func (st *State) checkBasis() {
 		}
 		s := st.Stacks[m.Key]
 		unlocks := m.Unlocks
-		if m.MovedFrom != "" && st.PullRequest.Open { // until the merge, others lock its state under that key
+		if m.MovedFrom != "" && st.PullRequest.Open { // until the merge, other subjects lock a renamed stack under its former key
 			s = st.Stacks[m.MovedFrom]
 			unlocks = m.FormerUnlocks
 		}

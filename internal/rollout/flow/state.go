@@ -17,7 +17,7 @@ import (
 // A State is one subject during one pass.
 type State struct {
 	Record
-	Rollout *remote.Rollout // nil before the first one
+	Rollout *remote.Rollout // nil before the subject's first rollout
 
 	Facts
 	Effects
@@ -26,7 +26,7 @@ type State struct {
 	review      *reviewFacts
 	edits       unappliedEdits
 	basePending map[string]*pendingStack // of a pull request's base branch
-	baseSkips   map[string]int           // the merged pull requests that have left stacks pending there
+	baseSkips   map[string]int           // by key, the merged pull request that skipped a stack of basePending
 	newPlans    []string                 // stacks whose plans this pass is the first to read
 	commanded   bool                     // a user has asked for new plans
 	overtaken   bool                     // a later merge may have applied one of the stacks
@@ -34,16 +34,16 @@ type State struct {
 
 // Facts are those that many decisions need. The driver sets them as it reads them.
 type Facts struct {
-	Subject    string // its name
-	Kind       string // of its rollouts
+	Subject    string // the subject's name
+	Kind       string // the kind of the subject's rollouts
 	Repository forge.Repository
 	Now        time.Time
 	Poll       time.Duration // between searches for lost events
 
 	Commands    []remote.Command // from the API and other subjects
 	Hinted      bool             // an event has announced a change on the forge
-	Failures    int              // of the last passes
-	SavedStatus string           // of the rollout
+	Failures    int              // the number of recent passes that failed
+	SavedStatus string           // the rollout's status as last saved
 
 	Stacks          map[string]remote.ServerStack // by key
 	TakeoverAllowed bool                          // for a stack that the rollout waits for
@@ -55,7 +55,7 @@ type Facts struct {
 
 // Effects are those that any decision can have. Replies are stored in the [Record] until they are sent.
 type Effects struct {
-	Consumed   int // of the commands
+	Consumed   int // the number of Facts.Commands that the pass has handled
 	Audit      []remote.AuditedCommand
 	Accepted   []int64       // comments to acknowledge
 	Duplicates []int64       // sticky comments to overwrite with [DuplicateComment]
@@ -71,7 +71,7 @@ type People interface {
 // attemptsMax ends the retries for something that the forge says does not exist.
 const attemptsMax = 5
 
-// MayRetry reports whether the subject should try again after such a failure.
+// MayRetry reports whether the subject should look again for something that the forge says does not exist.
 func (st *State) MayRetry() bool { return st.Failures < attemptsMax }
 
 // ScheduleAfter schedules another pass within d.

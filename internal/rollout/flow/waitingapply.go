@@ -17,7 +17,7 @@ type waitingApply struct {
 	Login    string    `json:"login"`
 	Stacks   []string  `json:"stacks,omitempty"`
 	KeepOpen bool      `json:"keep_open,omitempty"`
-	Plans    string    `json:"plans"` // digest of the runs that it is for
+	Plans    string    `json:"plans"` // digest of the runs to apply
 	Until    time.Time `json:"until"`
 
 	Seen *approval.View `json:"seen,omitempty"` // instead of Plans: the earlier plans, which must show every change

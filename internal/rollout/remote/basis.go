@@ -64,7 +64,7 @@ func (r *Rollout) Rebase(next *Rollout) bool {
 		members[i].SharesState = members[i].SharesState || m.SharesState
 		members[i].Added = members[i].Added || m.Added
 	}
-	if r.Links != next.Links { // they determine the merge's effect
+	if r.Links != next.Links { // the warnings describe the merge's effect on the linked stacks
 		r.Links = next.Links
 		r.Warnings = next.Warnings
 		r.Notices = next.Notices

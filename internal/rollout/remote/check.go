@@ -17,8 +17,8 @@ import (
 // Ties are a member's relations to other stacks, for [rollout.Check].
 type Ties struct {
 	StateSharers    []string         `json:"state_sharers,omitempty"`
-	PossibleSharers []string         `json:"possible_sharers,omitempty"` // they count for a destroy
-	SharesWith      []string         `json:"shares_with,omitempty"`      // from the default branch
+	PossibleSharers []string         `json:"possible_sharers,omitempty"` // stacks that may have the same state; they count only for a destroy
+	SharesWith      []string         `json:"shares_with,omitempty"`      // the setting shares_with, from the default branch
 	Dependents      []Dependent      `json:"dependents,omitempty"`
 	ImportBlocks    []rollout.Import `json:"import_blocks,omitempty"`
 
@@ -27,7 +27,7 @@ type Ties struct {
 	AltersOutputs bool     `json:"alters_outputs,omitempty"`
 	Policies      []string `json:"policies,omitempty"` // as in [rollout.MoveFacts]
 
-	UnreadableSettings []string `json:"unreadable_settings,omitempty"` // of its commit
+	UnreadableSettings []string `json:"unreadable_settings,omitempty"` // the commit's invalid settings files
 	Remaining          []string `json:"remaining,omitempty"`           // as in [statemove.Turnover]
 	Encrypted          bool     `json:"encrypted,omitempty"`           // as in [statemove.Turnover]
 
@@ -42,8 +42,8 @@ type Ties struct {
 // A Dependent is a stack that depends directly on a member.
 type Dependent struct {
 	Key        string `json:"key"`
-	OnlyServer bool   `json:"only_server,omitempty"` // it can have a state nowhere else
-	Empty      bool   `json:"empty,omitempty"`       // as last read; only for a destroy
+	OnlyServer bool   `json:"only_server,omitempty"` // only the server can hold the dependent's state
+	Empty      bool   `json:"empty,omitempty"`       // the dependent's state was empty when last read; set only for a destroy
 }
 
 // DestroysAll reports whether the stack's plan destroys all of it.

@@ -46,10 +46,10 @@ type Command struct {
 	By   *run.Actor   `json:"by,omitempty"` // the user of the server who asked for a plan
 
 	Project   Project       `json:"-"`
-	Except    []string      `json:"-"` // of --skip
+	Except    []string      `json:"-"` // the values of --skip
 	Operation api.Operation `json:"-"`
 	Override  Override      `json:"-"`
-	KeepOpen  bool          `json:"-"` // despite apply.auto_merge
+	KeepOpen  bool          `json:"-"` // leave the pull request open despite apply.auto_merge
 
 	// Err says why the comment is not a valid command. Verb is then help.
 	Err error `json:"-"`

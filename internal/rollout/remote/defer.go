@@ -12,8 +12,8 @@ import (
 
 // progress sums up how far some stacks have come.
 type progress struct {
-	planning  bool // one has no plan yet
-	unapplied bool // one has changes to apply
+	planning  bool // a stack has no plan yet
+	unapplied bool // a stack has changes to apply
 	failed    bool
 	appliedAt int // the latest [Member.AppliedAt]
 }

@@ -53,7 +53,7 @@ func failedCheck(c v1.NamedCheck) problem.Notice {
 	return problem.Notice{What: LayerCheck, Stacks: []string{c.Key}, Message: "check " + c.Name + " failed for " + c.Key}
 }
 
-// StackRefusals are the last three layers, which need no facts from the forge.
+// StackRefusals evaluates the gate's plan, check and lock layers, which need no facts from the forge.
 func (r *Rollout) StackRefusals() []problem.Notice { return r.StackRefusalsFor(r.Selected) }
 
 // StackRefusalsFor is [Rollout.StackRefusals] for an apply of the selected stacks, which
@@ -131,7 +131,7 @@ func (r *Rollout) lockRefusals(needed []*Member) (out refusals) {
 			name = "the branch " + r.EnvBranch.Name
 		}
 		hint := r.subjectName() + " is queued, and is planned again when " + name + " releases them"
-		if n != v1.HeldByDefaultBranch && !r.Rules.OnMerge { // the others hold them only for an apply
+		if n != v1.HeldByDefaultBranch && !r.Rules.OnMerge { // branches and merges hold locks only during an apply
 			hint += ": merge or close it, or comment `assize unlock` there"
 		}
 		out.addForStacks(keysOf(needed, func(m *Member) bool { return m.LockedBy == n }), LayerLock, "locked by "+name, hint)

@@ -10,7 +10,7 @@ import (
 // Shown is a rollout as one reader sees it.
 type Shown struct {
 	Document           v1.Rollout
-	Blockers, Refusals []problem.Notice // the typed form of the document's
+	Blockers, Refusals []problem.Notice // the typed form of Document.Blockers and Document.Refusals
 }
 
 // HideStacks returns the rollout without the plans and results of some stacks. Their keys may remain

@@ -12,7 +12,7 @@ import (
 // An OfferedPlan is a plan of the previous rollout that the push has not affected.
 type OfferedPlan struct {
 	Run     string    `json:"run"`
-	Commit  string    `json:"commit"` // that it was made at
+	Commit  string    `json:"commit"` // the commit that was planned
 	Started time.Time `json:"started"`
 }
 
@@ -21,7 +21,7 @@ func (r *Rollout) MayKeep(m *Member) bool {
 	heldElsewhere := m.Linked || m.LockedBy != 0
 	ordinary := m.Operation == nil && !m.FollowsApply() && !heldElsewhere
 	outdated := len(m.After) > 0 && r.Applies > m.PlannedAt
-	// Its job may have reported them, and they belong to one commit.
+	// The plan's job may have reported named checks, which belong to one commit.
 	hasNamedChecks := slices.ContainsFunc(r.Checks, func(c v1.NamedCheck) bool { return c.Key == m.Key })
 	finished := m.HasPlan() || m.Is(api.StackUnchanged)
 	reusable := ordinary && !outdated && !hasNamedChecks

@@ -18,7 +18,7 @@ func (r *Rollout) LoweringRefusals(people require.People, approvers Approvers) [
 	for _, key := range slices.Sorted(maps.Keys(r.Lowered)) {
 		need := r.Lowered[key]
 		logins := approvers.Of(key)
-		if m := r.Member(key); m != nil { // it has refusals of its own
+		if m := r.Member(key); m != nil { // ReviewRefusals already checks a member's owners and approvals
 			need.CodeOwner = false
 			need.Approvals = need.LoweredBy(m.Requires).Approvals
 		}

@@ -11,7 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/statemove"
 )
 
-// awaitsRelease is [rollout.AwaitsRelease] on a server, where a further plan and apply release them.
+// awaitsRelease reports whether an applied stack still has objects that move to another. A further plan and apply release them.
 func (m *Member) awaitsRelease() bool {
 	return m.Is(api.StackApplied) && statemove.Retains(m.Moves, m.Key)
 }
@@ -35,7 +35,7 @@ func (m *Member) observeMoves(x *run.Remote) {
 	takesState := slices.ContainsFunc(m.Moves, func(move api.StateMove) bool { return move.Renamed })
 	foundEmpty := x.Rollout != nil && x.Rollout.LeavesNothing && x.Rollout.Locations.Left.ID == m.Ties.StateChange.Was.ID
 	m.Ties.StateChange.Emptied = takesState || foundEmpty
-	if m.AppliedAt > 0 && m.Is(api.StackPlanned) && statemove.Retains(m.Moves, m.Key) { // or it would be applied for ever
+	if m.AppliedAt > 0 && m.Is(api.StackPlanned) && statemove.Retains(m.Moves, m.Key) { // without a failure, the stack would be planned and applied for ever
 		m.Status = api.StackFailed
 		m.Error = "it cannot see the moved objects in their new state, so it keeps them too; give it read access to that state"
 	}

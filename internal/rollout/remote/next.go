@@ -53,7 +53,7 @@ func (r *Rollout) admitPlan(m *Member, earlier map[string]*Member) bool {
 		m.Status = api.StackBlocked
 		m.Error = "it depends on " + m.After[failed]
 	case r.SpareReader(m):
-	case r.Holds(m): // before it can be deferred, because a deferred stack is planned without asking
+	case r.Holds(m): // checked before deferring, because a deferred stack is planned without asking
 	case find(m.Reads, func(d *Member) bool { return !d.Status.Good() }) >= 0:
 	case find(m.Reads, func(d *Member) bool { return d.Is(api.StackDeferred) }) >= 0:
 		m.Status = api.StackDeferred
@@ -167,7 +167,7 @@ func (r *Rollout) dueStacks(steps remoteSteps) (due []*Member, running int) {
 		switch m := byKey[action.Stack.Path]; {
 		case m.IsSkipped():
 			queue.Finish(action.Stack, api.StackUnchanged)
-		case m.awaitsRelease() && !r.Members.mayRelease(m): // a destination may depend on it
+		case m.awaitsRelease() && !r.Members.mayRelease(m): // a destination of the moved objects may depend on this stack
 			queue.Finish(action.Stack, m.Status)
 		case !m.Status.Good(): // its dependents wait
 		case steps.of(m) != rollout.Skip && slices.Contains(r.Selected, m.Key):

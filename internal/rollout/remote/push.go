@@ -15,7 +15,7 @@ type PushRequest struct {
 	Since string `json:"since,omitempty"` // the previous tip, if the branch has changed
 
 	// From the API.
-	Rollout string      `json:"rollout,omitempty"` // the one that the user has read
+	Rollout string      `json:"rollout,omitempty"` // the ID of the rollout that the user has read
 	User    v1.Approver `json:"user,omitzero"`     // without an ID for a team or organisation token
 
 	// From a stack's page: plan the command's one stack with this, which may be empty.
@@ -30,7 +30,7 @@ type PushRequest struct {
 // A CommentTime says when a comment was written.
 type CommentTime struct {
 	Created time.Time `json:"created"` // by the forge's clock
-	After   time.Time `json:"after"`   // by the server's: when it last read the comments without this one
+	After   time.Time `json:"after"`   // by the server's clock: the last read of the comments that lacked this one
 }
 
 // Predates reports whether the comment's author cannot have seen something that the server had at a time. The forge's clock

@@ -16,7 +16,7 @@ type MergedReview struct {
 	Author    string
 	Pushers   []string
 	Approvers Approvers
-	Voided    []string // whose approval does not cover a plan
+	Voided    []string // the users whose approval does not cover a plan
 	Checks    []v1.NamedCheck
 	Status    *forge.MergeStatus // nil if unknown
 	Keys      []string

@@ -10,7 +10,7 @@ import (
 // This file keeps a rollout from holding, or waiting for, the readers that it does not change.
 
 // IsUnchangedReader reports whether a stack is planned only because it depends on another, and neither it nor an
-// output that it reads has changes. If its plan after that apply has some, it is locked then.
+// output that it reads has changes. Such a stack is locked only if it has changes after its dependency's apply.
 func (members Members) IsUnchangedReader(m *Member) bool {
 	if len(m.Reasons) == 0 || m.HasEditedInput() || !m.Is(api.StackUnchanged) {
 		return false

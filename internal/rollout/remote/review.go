@@ -26,7 +26,7 @@ func (r *Rollout) explainPushers() string {
 	return ", " + reopenHint + "; apply.four_eyes ignores the approvals of those who pushed: " + stack.Abbreviate(r.Pushers, 5)
 }
 
-// RequesterRefusals is the first layer: login must be allowed to apply the selected stacks.
+// RequesterRefusals is the gate's requester layer: login must be allowed to apply the selected stacks.
 func (r *Rollout) RequesterRefusals(people require.People, login string, selected []string) []problem.Notice {
 	var out refusals
 	if login == "" || !people.CanPush(login) {
@@ -53,7 +53,7 @@ type Approvers struct {
 	ByStack map[string][]string // by key
 }
 
-// Of returns those of one stack.
+// Of returns the approvers of one stack.
 func (a Approvers) Of(key string) []string {
 	if logins, found := a.ByStack[key]; found {
 		return logins
@@ -73,7 +73,7 @@ func (a Approvers) filter(keep func(login string) bool) Approvers {
 	return kept
 }
 
-// HasApproval reports whether each selected stack has an approver. Without any, the head needs one.
+// HasApproval reports whether each selected stack has an approver. If no stack is selected, the head needs one.
 func (members Members) HasApproval(a Approvers, selected []string) bool {
 	keys := members.matchingKeys(func(m *Member) bool { return m.selectedBy(selected) })
 	if len(keys) == 0 {
@@ -96,18 +96,18 @@ func Objectors(people require.People, reviews []forge.Review) (logins []string) 
 	return slices.DeleteFunc(rollout.Union(logins, nil), func(login string) bool { return !people.CanPush(login) })
 }
 
-// PullRequestRefusals begins the second layer: the pull request must be in a state to be applied.
+// PullRequestRefusals begins the gate's review layer: the pull request must be in a state to be applied.
 func (r *Rollout) PullRequestRefusals(pr forge.PullRequest, defaultBranch string) []problem.Notice {
 	var out refusals
 	switch base := r.BaseBranch(defaultBranch); {
 	case pr.Base != base:
 		out.add(LayerReview, "change its base branch", "the pull request does not target %s", base)
-	case pr.Merged && r.Rules.OnMerge: // it still needs its approvals
+	case pr.Merged && r.Rules.OnMerge: // allowed here; ReviewRefusals still checks the approvals
 	case !pr.Open:
 		out.add(LayerReview, "open a pull request", "the pull request is closed")
 	case pr.Draft:
 		out.add(LayerReview, "mark it as ready for review", "the pull request is a draft")
-	case r.Error != "": // that refusal names any conflicts
+	case r.Error != "": // the rollout's error names any conflicts
 	case pr.Mergeable != nil && !*pr.Mergeable:
 		out.add(LayerReview, "resolve any conflicts", "the pull request has conflicts, or is still being checked for them")
 	}
@@ -144,7 +144,7 @@ func (r *Rollout) ownerRefusals(unmet shortfalls) (out refusals) {
 	}
 
 	correctLine := "correct it on the default branch"
-	if r.isMerged() { // its requirements are those at the merge
+	if r.isMerged() { // a merged pull request keeps the requirements that it had at the merge
 		correctLine += ", then " + catchUpHint
 	}
 	for _, line := range rollout.Union(lines, nil) {

@@ -22,9 +22,9 @@ type Rollout struct {
 	v1.Rollout
 	Members Members `json:"members"`          // by wave and key; they replace Stacks
 	Head    string  `json:"head"`             // of the pull request; after a merge, Commit can differ
-	Branch  string  `json:"branch,omitempty"` // that Commit was read from
+	Branch  string  `json:"branch,omitempty"` // the branch that Commit was read from
 	Tip     string  `json:"tip"`              // of the default branch when it was last compared
-	Archive string  `json:"archive"`          // digest
+	Archive string  `json:"archive"`          // digest of the archive of the files to plan
 	Rules   Rules   `json:"rules"`
 
 	// For checks.
@@ -51,7 +51,7 @@ type Rollout struct {
 	Target string `json:"target,omitempty"`
 	// Footprint tells which pushes to the base can matter to the pull request.
 	Footprint *stack.Footprint `json:"footprint,omitempty"`
-	// Automatic means that it plans a head again, although no user has asked for that.
+	// Automatic means that the rollout plans a head again, although no user has asked for that.
 	Automatic bool `json:"automatic,omitempty"`
 	// YieldsTo are the pull requests whose applies would outdate its plans, which do not start while there are any.
 	YieldsTo []int `json:"yields_to,omitempty"`
@@ -68,7 +68,7 @@ type Rollout struct {
 	// AppliedBefore are the stacks that earlier rollouts of the pull request have applied.
 	AppliedBefore []string `json:"applied_before,omitempty"`
 
-	// Recorded means that a reply has listed what it applied.
+	// Recorded means that a reply has listed what the rollout applied.
 	Recorded bool `json:"recorded,omitempty"`
 	// Pushers count as authors of the pull request under apply.four_eyes.
 	Pushers []string `json:"pushers,omitempty"`
@@ -90,11 +90,11 @@ type Rollout struct {
 
 	// Selected are the keys of the apply in progress, or nil.
 	Selected []string `json:"selected"`
-	Applies  int      `json:"applies"` // completed ones
+	Applies  int      `json:"applies"` // the number of completed applies
 	// Stale means that a new rollout replaces this one once its applies have ended.
 	Stale      bool             `json:"stale"`
 	StaleCause string           `json:"stale_cause,omitempty"`
-	Reviews    []problem.Notice `json:"reviews"` // the gate's second layer, as last read
+	Reviews    []problem.Notice `json:"reviews"` // the refusals of the gate's review layer, as last read
 
 	// These replace the fields of Rollout, whose JSON they extend.
 	Blockers []problem.Notice `json:"blockers"`
@@ -105,7 +105,7 @@ type Rollout struct {
 	// Typed is false in a record that a release without notices has stored; see [Rollout.DecodeLegacy].
 	Typed bool `json:"typed,omitempty"`
 
-	PlanOnly bool `json:"plan_only,omitempty"` // its repository was on trial
+	PlanOnly bool `json:"plan_only,omitempty"` // the repository was connected only for plans
 }
 
 // Rules are the settings of the default branch that govern a rollout.
@@ -126,7 +126,7 @@ type Rules struct {
 	TrustedBots []string `json:"trusted_bots,omitempty"`
 	Branches    []string `json:"branches,omitempty"` // names of the environment branches
 
-	BranchStacks map[string][]string `json:"branch_stacks,omitempty"` // their patterns, by name
+	BranchStacks map[string][]string `json:"branch_stacks,omitempty"` // the stack patterns of each environment branch, by name
 }
 
 // A Member is one stack of a [Rollout].
@@ -136,75 +136,75 @@ type Member struct {
 	// From the commit.
 	Tool     api.Tool       `json:"tool"`
 	State    stack.State    `json:"state"`
-	Upstream []run.Upstream `json:"upstream"`          // affected or not
+	Upstream []run.Upstream `json:"upstream"`          // the upstream stacks, whether or not the change affects them
 	Unit     string         `json:"unit,omitempty"`    // see [stack.Stack.Unit]
 	Reads    []string       `json:"reads"`             // keys of the stacks whose state it reads
 	Follows  []string       `json:"follows,omitempty"` // keys of the nearest stacks that only after settings put first
 	PerMode  []string       `json:"per_mode"`          // variables that may differ between plan and apply
 
-	SensitiveReads []string `json:"sensitive_reads,omitempty"` // as in [run.Membership]
-	CheckSecrets   []string `json:"check_secrets,omitempty"`   // likewise
-	FormerInputs   []string `json:"former_inputs,omitempty"`   // likewise
+	SensitiveReads []string `json:"sensitive_reads,omitempty"` // the outputs that upstream stacks declare sensitive
+	CheckSecrets   []string `json:"check_secrets,omitempty"`   // the names of the secrets of the repository's checks
+	FormerInputs   []string `json:"former_inputs,omitempty"`   // the inputs of a unit that earlier commits gave a sensitive output
 
-	NewOptions   bool   `json:"new_options,omitempty"`   // the change edits its plan options, and more than those
+	NewOptions   bool   `json:"new_options,omitempty"`   // the change edits the stack's plan options along with something else
 	CommitsState bool   `json:"commits_state,omitempty"` // the change adds or edits its local state file
-	Unreadable   bool   `json:"unreadable,omitempty"`    // the scan found errors in it or its modules, so it has no run
-	SharesState  bool   `json:"shares_state,omitempty"`  // it reads another state, or did before the change
+	Unreadable   bool   `json:"unreadable,omitempty"`    // the scan found errors in the stack or its modules, so it has no run
+	SharesState  bool   `json:"shares_state,omitempty"`  // the stack reads another state, or did before the change
 	Added        bool   `json:"added,omitempty"`         // the base branch has no stack with its key
-	HasHistory   bool   `json:"has_history,omitempty"`   // that or the default branch has, or once had, one
-	LeavesState  bool   `json:"leaves_state,omitempty"`  // the change gives it another state
+	HasHistory   bool   `json:"has_history,omitempty"`   // the base or default branch has, or once had, a stack with this key
+	LeavesState  bool   `json:"leaves_state,omitempty"`  // the change gives the stack another state
 	RenamedFrom  string `json:"renamed_from,omitempty"`  // its key before an unapplied change of the branch
 
-	// Takeover names the existing server stack that the repository may not use yet, so it has no run.
+	// Takeover names the existing server stack that the repository may not use yet. The member then has no run.
 	Takeover string `json:"takeover,omitempty"`
 
 	Lowers   require.Set `json:"lowers,omitzero"`   // what the change's own settings no longer require
 	Inherits require.Set `json:"inherits,omitzero"` // what its branch's unapplied changes still require
 
-	Moved        []statemove.Entry   `json:"moved,omitempty"`         // the entries that name it
+	Moved        []statemove.Entry   `json:"moved,omitempty"`         // the declared moves that name the stack
 	DroppedMoves []statemove.Entry   `json:"dropped_moves,omitempty"` // the related entries of [statemove.Select]
 	Locations    statemove.Locations `json:"locations,omitzero"`
-	// Renames means that it succeeds MovedFrom, whose requirements and lock its apply needs too.
+	// Renames means that the stack succeeds MovedFrom, whose requirements and lock its apply needs too.
 	Renames     bool `json:"renames,omitempty"`
-	LocksFormer bool `json:"locks_former,omitempty"` // it runs in the server's stack of MovedFrom
+	LocksFormer bool `json:"locks_former,omitempty"` // the member runs in the server's stack of MovedFrom
 
 	Ties Ties `json:"ties,omitzero"`
 
-	// Why it is refused.
-	OnlyChecks  bool `json:"only_checks,omitempty"` // no policy blocks it
+	// Why the plan is refused.
+	OnlyChecks  bool `json:"only_checks,omitempty"` // checks block the plan, and no policy does
 	OnlySoft    bool `json:"only_soft,omitempty"`   // a linked stack whose run after the merge can be overridden
 	Unevaluated bool `json:"unevaluated,omitempty"` // a policy or check has an error
 
-	Starters []run.Actor `json:"starters,omitempty"` // as in [run.Membership]
+	Starters []run.Actor `json:"starters,omitempty"` // the users who asked for the plan, the latest one last
 
 	// With an operation.
 	Archive        string `json:"archive,omitempty"`         // digest of its base commit, if it has one
-	OperationDone  bool   `json:"operation_done,omitempty"`  // its pull request knows that it was applied
+	OperationDone  bool   `json:"operation_done,omitempty"`  // the subject has noted that the operation was applied
 	InheritedEdits string `json:"inherited_edits,omitempty"` // digest of the parts that merged pull requests left unapplied
 
 	Partial *run.PartialOperation `json:"partial,omitempty"` // after a failed apply
 
 	// From the default branch.
 	Policies    []run.Policy `json:"policies"`
-	MovedFrom   string       `json:"moved_from"`           // the other key that has its state there
-	StateFile   string       `json:"state_file,omitempty"` // there, with the local backend
+	MovedFrom   string       `json:"moved_from"`           // the other key that has this stack's state on the default branch
+	StateFile   string       `json:"state_file,omitempty"` // the path of the local backend's state on the default branch
 	SummaryOnly bool         `json:"summary_only"`
 
 	// stored.go stores these.
 	Requires     require.Set `json:"-"`
 	AppliedFrom  string      `json:"-"` // its environment branch; "" for the default one
 	NeedsSecrets bool        `json:"-"` // its plan would get a secret that is withheld until an approval
-	lacksCount   bool        // it was stored without its own number of approvals
+	lacksCount   bool        // the member was stored without its own number of approvals
 
 	MinimalRefresh bool          `json:"minimal_refresh,omitempty"`
 	KeepFor        time.Duration `json:"keep_for,omitempty"`    // 0 if the scan does not know all its inputs
-	KnowsFiles     bool          `json:"knows_files,omitempty"` // the scan knows every file that it reads
+	KnowsFiles     bool          `json:"knows_files,omitempty"` // the scan knows every file that the stack reads
 
 	Offered     *OfferedPlan `json:"offered,omitempty"`
 	PlanStarted time.Time    `json:"plan_started,omitzero"`
 
 	Plans  int `json:"plans"`  // runs started
-	Events int `json:"events"` // of Run, when it was last read
+	Events int `json:"events"` // the number of events of Run, when it was last read
 
 	RunBlockers   []problem.Notice `json:"run_blockers"`         // such as a missing override
 	NewOutputs    bool             `json:"new_outputs"`          // dependents must be previewed
@@ -213,13 +213,13 @@ type Member struct {
 	Provisions    bool             `json:"provisions,omitempty"` // its plan runs provisioners, whose commands it does not show
 	Replanned     bool             `json:"replanned"`
 	Reviewed      string           `json:"reviewed"`                 // the run that a replan is compared with
-	Within        map[string]bool  `json:"within,omitempty"`         // by earlier run: its plan showed every change of this one
-	Spent         bool             `json:"spent,omitempty"`          // the approvals have been charged with its apply
-	PlannedAt     int              `json:"planned_at"`               // Applies when Run was created
-	AppliedAt     int              `json:"applied_at"`               // Applies after its own apply
-	Unlocks       int              `json:"unlocks"`                  // of the stack, when the rollout was created
-	FormerUnlocks int              `json:"former_unlocks,omitempty"` // likewise, of MovedFrom
-	AliasUnlocks  int              `json:"alias_unlocks,omitempty"`  // likewise, of all other keys with its state
+	Within        map[string]bool  `json:"within,omitempty"`         // by earlier run: whether that run's plan showed every change of this plan
+	Spent         bool             `json:"spent,omitempty"`          // the applied changes have been deducted from the approvals
+	PlannedAt     int              `json:"planned_at"`               // Rollout.Applies when Run was created
+	AppliedAt     int              `json:"applied_at"`               // Rollout.Applies after this stack's apply
+	Unlocks       int              `json:"unlocks"`                  // the stack's unlock count when the rollout was created
+	FormerUnlocks int              `json:"former_unlocks,omitempty"` // the unlock count of MovedFrom when the rollout was created
+	AliasUnlocks  int              `json:"alias_unlocks,omitempty"`  // the total unlock count of the other keys with this state when the rollout was created
 
 	Spared bool `json:"spared,omitempty"` // see [Rollout.SpareReader]
 
@@ -227,11 +227,11 @@ type Member struct {
 	Undoes []int           `json:"undoes,omitempty"` // pull requests whose unmerged applies its plan changes
 
 	Overridden []string  `json:"overridden,omitempty"` // policies whose soft failures are waived
-	PlanRead   time.Time `json:"plan_read,omitzero"`   // the forge cannot have shown its plan earlier
+	PlanRead   time.Time `json:"plan_read,omitzero"`   // when a pass first read the plan; the forge cannot have shown it earlier
 
 	PartlyApplied bool `json:"partly_applied,omitempty"` // its apply failed after it may have made changes
 	Undecided     bool `json:"undecided,omitempty"`      // its plan failed; it counts as planning until it is failed or deferred
-	WasDeferred   bool `json:"was_deferred,omitempty"`   // Run is its first plan since, which no approval covers
+	WasDeferred   bool `json:"was_deferred,omitempty"`   // Run is the first plan of a deferred stack, which no approval covers
 }
 
 // predecessors returns the keys of the nearest stacks that are applied before it.
@@ -339,7 +339,7 @@ const (
 	reportBytesMax = 20 << 10
 )
 
-// ReportBytes returns each stack's share of that room.
+// ReportBytes returns the bytes that each stack of a rollout may store for diagnostics and apply results.
 func ReportBytes(stacks int) int {
 	return min(max(reportsBytes/max(stacks, 1), reportBytesMin), reportBytesMax)
 }

@@ -17,7 +17,7 @@ const ForkMessage = "pull requests from forks are not planned, because a plan ru
 // A Selection says which stacks of which commit to plan.
 type Selection struct {
 	Commit    string
-	MergeWith string   // a commit of the base to merge it into first, or ""
+	MergeWith string   // a commit of the base to merge Commit into first, or ""
 	Trusted   string   // the commit that supplies settings and policies
 	Diff      bool     // select the stacks that differ from trusted
 	Named     []string // further keys or patterns

@@ -15,7 +15,7 @@ import (
 // commit, so both show the same ones (docs/reference/pull-requests.md#pull-requests-with-the-same-commit).
 type Sibling struct {
 	Number  int
-	Rollout *Rollout // nil until it has one for its current head and base
+	Rollout *Rollout // nil until the sibling has a rollout for its current head and base
 }
 
 // SelectSiblings returns the open pull requests that a check of own on a commit must also hold for.
@@ -25,7 +25,7 @@ func SelectSiblings(own forge.PullRequest, commit string, open []forge.PullReque
 		switch {
 		case pr.Head != commit:
 		case pr.Number == own.Number && pr.Base == own.Base: // with another base, its results are unknown
-		case pr.Fork && !own.Fork: // anyone can fork a commit, which must not block it
+		case pr.Fork && !own.Fork: // anyone can fork a commit, so a fork must not block the original
 		case own.Fork && !pr.Fork, own.Number != 0 && !own.Open:
 			return nil, true
 		default:

@@ -13,7 +13,7 @@ import (
 // It is still planned, and still needs its approvals.
 func (m *Member) IsSkipped() bool { return m.Skip != nil }
 
-// SkippedKeys returns the keys of those stacks.
+// SkippedKeys returns the keys of the stacks that the pull request skips.
 func (members Members) SkippedKeys() []string { return members.matchingKeys((*Member).IsSkipped) }
 
 // ApplicableKeys returns the keys that an apply can select.

@@ -9,7 +9,7 @@ import (
 // A ServerStack is a stack of a repository with its pull request lock.
 type ServerStack struct {
 	v1.RepositoryStack
-	Applied bool // by the lock's holder
+	Applied bool // the lock's holder has applied the stack
 	Unlocks int
 
 	// Unmerged is by pull request. It outlasts the lock, until the merge or another complete apply.

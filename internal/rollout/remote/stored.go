@@ -6,7 +6,7 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/require"
 )
 
-// Releases store a stack's requirements under several keys of the stack and of its rollout. This file reads
+// Older releases store a stack's requirements under several keys of the stack and of its rollout. This file reads
 // those keys, and writes them for the older replicas of a rolling upgrade.
 
 type plainMember Member // without its methods
@@ -82,7 +82,7 @@ func (r *Rollout) Encode() ([]byte, error) {
 	return json.Marshal(stored)
 }
 
-// decodeRequirements gives each stack the requirements that releases store once for the rollout.
+// decodeRequirements gives each stack the requirements that older releases store once for the rollout.
 func (r *Rollout) decodeRequirements() {
 	root := r.Rules.Root
 	for _, m := range r.Members.ownMembers() {

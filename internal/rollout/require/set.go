@@ -16,7 +16,7 @@ import (
 type Set struct {
 	Approvals int      `json:"approvals,omitempty"`
 	Teams     []string `json:"teams,omitempty"`     // the requester must be in one of them
-	FourEyes  bool     `json:"four_eyes,omitempty"` // it covers every stack of the same rollout
+	FourEyes  bool     `json:"four_eyes,omitempty"` // if one stack requires four eyes, its whole rollout does
 
 	Mergeable  bool          `json:"mergeable,omitempty"`
 	Checks     []string      `json:"checks,omitempty"` // names or globs

@@ -17,23 +17,23 @@ type People interface {
 type Evidence struct {
 	People    People // nil if the requester and the approvers are no users of the forge
 	Requester string
-	Approvers []string // whose approval counts
+	Approvers []string // the users whose approval counts
 
-	Status *forge.MergeStatus  // nil if no pull request has one
+	Status *forge.MergeStatus  // a pull request's checks and branch protection; nil if unknown
 	Named  []forge.CheckResult // the stack's results of assize rollout check, as assize/NAME
 }
 
 // A Shortfall lists the requirements that are not met.
 type Shortfall struct {
 	Team      bool // the requester is in none of the teams
-	Approvals int  // how many are missing
+	Approvals int  // the number of missing approvals
 
-	InvalidLine string     // it leaves the code owners unknown
-	NoOwner     bool       // none is defined
+	InvalidLine string     // the line of CODEOWNERS that leaves the code owners unknown
+	NoOwner     bool       // the stack has no code owner
 	Owners      [][]string // the lists that have not approved
 
-	NoStatus   bool     // the evidence lacks one, so the next two fields are unknown
-	Checks     Checks   // on the forge
+	NoStatus   bool     // Evidence.Status is needed but nil, so Checks and Protection are unknown
+	Checks     Checks   // the forge's required checks that have not passed
 	Protection []string // as in [forge.MergeStatus].Unmet
 
 	Named Checks // patterns of named checks

@@ -44,7 +44,7 @@ func (c Check) addUnscanned(report check.Report, root *os.Root) check.Report {
 		}
 	}
 	isTofu := func(name string) bool { return path.Ext(strings.TrimSuffix(name, ".json")) == ".tofu" }
-	if slices.ContainsFunc(report.Results, func(r check.Result) bool { return r.Located && isTofu(r.File) }) { // this version reads them
+	if slices.ContainsFunc(report.Results, func(r check.Result) bool { return r.Located && isTofu(r.File) }) { // this version of the scanner reads OpenTofu's own files
 		return report
 	}
 	for _, dir := range slices.Compact(slices.Sorted(maps.Values(dirs))) {

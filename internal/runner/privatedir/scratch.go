@@ -57,7 +57,7 @@ func sweepLeftovers(home string) {
 	})
 }
 
-// SweepBeside does the same in the --out directory. That belongs to the user, so only names unique
+// SweepBeside removes leftovers from the --out directory. That belongs to the user, so only names unique
 // to Assize are removed.
 func SweepBeside(warrant string) {
 	base := filepath.Base(warrant)

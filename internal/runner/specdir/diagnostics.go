@@ -53,7 +53,7 @@ type diagnosticWriter struct {
 	line    []byte // the incomplete last line
 	wrong   bool   // inside an error diagnostic
 	seen    []string
-	lost    bool // it did not find a file
+	lost    bool // the tool did not find a file
 }
 
 func (h *diagnosticWriter) Write(p []byte) (int, error) {

@@ -34,7 +34,7 @@ func (w *Dir) ModuleDir() string {
 // A Module is one that init has found.
 type Module struct {
 	tofu.Module
-	Downloaded bool // it lies in a package that init fetched
+	Downloaded bool // the module lies in a package that init fetched
 }
 
 // InstalledModules returns the root module and every module that the last init found.

@@ -140,7 +140,7 @@ func RunWarnings(r *remote.Rollout, policies []run.Policy) []string {
 		warnings = append(warnings, unlistedChanges)
 	} else if slices.ContainsFunc(policies, func(each run.Policy) bool { return each.IsCheck() && each.SetName != repo.ConfigName }) {
 		changed := slices.Collect(maps.Keys(r.Changed))
-		if r.Hooks != "" { // those of the default branch
+		if r.Hooks != "" { // the hooks come from the default branch
 			changed = repo.DropHooks(changed)
 		}
 		warnings = append(warnings, repo.SetCheckWarnings(changed)...)

@@ -34,7 +34,7 @@ func (rd *reader) withBranches(ctx context.Context, fn func(*mirror) error) erro
 		return err
 	}
 	for _, name := range missing {
-		if rd.otherTips[name] == "" { // it does not exist yet
+		if rd.otherTips[name] == "" { // the branch does not exist yet
 			continue
 		}
 		if rd.otherTips[name], err = rd.FetchRef(ctx, "refs/heads/"+name); err != nil {

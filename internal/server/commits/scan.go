@@ -36,7 +36,7 @@ const scanHint = "reproduce it with assize graph, and list generated directories
 type scanRequest struct {
 	remote.Selection
 	Repository       string            // owner/name
-	Forge            string            // its kind
+	Forge            string            // the kind of forge
 	BaseDir, HeadDir string            // work trees at Trusted and Commit
 	BranchDir        string            // work tree at EnvBranch.Base, if any
 	OtherTips        map[string]string // of further environment branches; "" if one does not exist
@@ -46,8 +46,8 @@ type scanRequest struct {
 	External         repo.External // what the server's variables give to plans
 	Claims           Claims
 	Tip              string
-	Open             bool     // it is for an open pull request
-	Drift            bool     // it is for a drift check, which needs no order and no policies
+	Open             bool     // the scan is for an open pull request
+	Drift            bool     // the scan is for a drift check, which needs no order and no policies
 	Applied, Skip    []string // keys that must exist, and keys to leave out
 	Repair           bool     // BaseDir has older settings than Trusted, so no stack may be planned
 }
@@ -59,7 +59,7 @@ type Result struct {
 	Notices   []problem.Notice // as in [remote.Rollout]
 	Removed   []api.RemovedStack
 	Replaced  []string               // as in [remote.Rollout]
-	Lowered   map[string]require.Set // likewise
+	Lowered   map[string]require.Set // what the merge needs for each stack whose requirements the change lowers
 	Footprint *stack.Footprint
 	Members   []*remote.Member
 	States    map[string]stack.State // of the keys that need a stack on the server
@@ -77,8 +77,8 @@ type Result struct {
 
 	ChangesPolicies bool           // assize.yaml, or a file that it lists for a policy
 	ChangesHooks    bool           // a hook, or a file that one may run
-	ChangesGate     bool           // that, or it corrects a .assize.yaml of the default branch
-	NoRepair        string         // what else such a change does
+	ChangesGate     bool           // the change edits assize.yaml or a policy, or corrects a .assize.yaml of the default branch
+	NoRepair        string         // why a change with ChangesGate does not count as a repair
 	BaseError       *problem.Error // the default branch's settings of a member cannot be read
 }
 
@@ -170,7 +170,7 @@ func (s *scanner) scanInChild(ctx context.Context, task confine.Task, q scanRequ
 	case !stop():
 		s.close()
 		return found, ctx.Err()
-	case problem.Code(err) == api.Limited: // that code would be retried
+	case problem.Code(err) == api.Limited: // an error with the code Limited would be retried
 		return found, problem.New(api.TooLarge, "%w", err).WithHint(scanHint)
 	case err != nil:
 		return found, err

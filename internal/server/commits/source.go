@@ -75,7 +75,7 @@ type reader struct {
 	repository forge.Repository
 	client     forge.Client
 	failures   int
-	request    Request           // that is being resolved
+	request    Request           // the request that is being resolved
 	otherTips  map[string]string // as in [scanRequest]
 }
 

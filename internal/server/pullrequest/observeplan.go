@@ -136,7 +136,7 @@ func (p *planReader) storeReview(ctx context.Context, m *remote.Member, planned 
 		m.Review = &v1.StackReview{}
 	} else {
 		m.Review = &v1.StackReview{SinceApproval: m.Review.SinceApproval}
-		p.trimDiffs() // or its earlier changes would count as repeated
+		p.trimDiffs() // otherwise the stack's earlier changes would count as repeated
 	}
 	if r.Diffs == nil {
 		r.Diffs = group.Diffs{}

@@ -135,7 +135,7 @@ func (p *pass) startRun(ctx context.Context, m *remote.Member, outputs preview.P
 	}
 	applyOperation(&n, m)
 	addCheckInputs(&n, r, m)
-	if m.Linked { // it runs where its other runs do
+	if m.Linked { // a linked stack is planned where its other runs execute
 		n.Rollout.Linked = true
 		n.Rollout.Executor = forge.Sandbox
 	}

@@ -60,7 +60,7 @@ func (k *stackKeeper) lockAndApply(ctx context.Context, a *flow.Apply) error {
 }
 
 func (k *stackKeeper) lockStacks(ctx context.Context, a *flow.Apply) (locked bool, err error) {
-	if len(k.state.Rollout.Members.Lockable(a.Selected)) == 0 { // it only plans unchanged readers again
+	if len(k.state.Rollout.Members.Lockable(a.Selected)) == 0 { // the apply only plans unchanged readers again
 		return true, nil
 	}
 	if err := k.recordStates(ctx, k.state.SelectLockedStates(a)); err != nil {

@@ -58,7 +58,7 @@ func (p *planReader) observeDependents(ctx context.Context, r *remote.Rollout) e
 		}
 
 		for i, d := range m.Ties.Dependents {
-			if r.Member(d.Key) != nil { // its plan decides
+			if r.Member(d.Key) != nil { // the dependent's own plan decides
 				continue
 			}
 			empty, err := p.isEmpty(ctx, d)
