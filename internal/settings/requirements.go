@@ -26,6 +26,8 @@ type Requirement struct {
 	At      Position // zero if it has its default
 	Values  []any
 	Refuses bool // with these values, a server can refuse an apply that a checkout would make
+
+	AlwaysShown bool // assize config lists the key even if it has its default
 }
 
 // List describes every field.
@@ -41,6 +43,8 @@ func (q Requirements) List() []Requirement {
 			At:      q.Approvals.At,
 			Values:  []any{q.Approvals.Value},
 			Refuses: q.Approvals.Value > 0,
+
+			AlwaysShown: true,
 		},
 		{
 			Key:     "apply.require_mergeable",

@@ -91,7 +91,11 @@ func (l *lister) listReferences() {
 func (l *lister) listRoot(root *settings.Root) {
 	a, p, d, q := root.Apply, root.Propagate, root.Drift, l.e.Requirements
 	l.addSetting("apply.mode", a.Mode.Value, a.Mode.At.String())
-	l.addSetting("apply.require_approvals", q.Approvals.Value, q.Approvals.At.String())
+	for _, requirement := range q.List() {
+		if requirement.AlwaysShown {
+			addValues(l, requirement.Key, requirement.At, requirement.Values...)
+		}
+	}
 	l.addSetting("apply.require_codeowner_review", a.RequireCodeownerReview.Value, a.RequireCodeownerReview.At.String())
 	l.addList("apply.allowed_teams", l.e.AllowedTeams)
 	l.addSetting("apply.four_eyes", a.FourEyes.Value, a.FourEyes.At.String())
@@ -101,7 +105,7 @@ func (l *lister) listRoot(root *settings.Root) {
 	addIfSet(l, "apply.keep_approvals", a.KeepApprovals.At, a.KeepApprovals.Value)
 	addIfSet(l, "apply.auto_merge", a.AutoMerge.At, a.AutoMerge.Value)
 	for _, requirement := range q.List() {
-		if requirement.Key != "apply.require_approvals" { // it is listed above, even with its default
+		if !requirement.AlwaysShown {
 			addIfSet(l, requirement.Key, requirement.At, requirement.Values...)
 		}
 	}
@@ -118,9 +122,12 @@ func (l *lister) listRoot(root *settings.Root) {
 
 // addIfSet lists the values of a key unless it has its default.
 func addIfSet[T any](l *lister, key string, at settings.Position, values ...T) {
-	if at == (settings.Position{}) {
-		return
+	if at != (settings.Position{}) {
+		addValues(l, key, at, values...)
 	}
+}
+
+func addValues[T any](l *lister, key string, at settings.Position, values ...T) {
 	for _, value := range values {
 		l.addSetting(key, value, at.String())
 	}
