@@ -132,8 +132,12 @@ func (br Branch) listMergedReviews(facts PushFacts, users People) (all []remote.
 		}
 		if _, listed := index[source.PullRequest]; !listed {
 			read := facts.Reviews[source.PullRequest]
-			review := remote.MergedReview{Author: source.Author, Pushers: st.Reviews().listPushers(source.Author, source.Pushers, read.Pushers),
-				Checks: facts.Checks[source.PullRequest], Status: read.Status}
+			review := remote.MergedReview{
+				PullRequest: v1.PullRequest{Number: source.PullRequest, Title: source.Title, URL: source.URL, Author: source.Author},
+				Pushers:     st.Reviews().listPushers(source.Author, source.Pushers, read.Pushers),
+				Checks:      facts.Checks[source.PullRequest],
+				Status:      read.Status,
+			}
 			review.Approvers.ByStack = map[string][]string{}
 
 			index[source.PullRequest] = len(all)

@@ -17,6 +17,8 @@ import (
 // A mergedSource is the merged pull request that has a pending stack exactly as the tip does.
 type mergedSource struct {
 	PullRequest int    `json:"pull_request"`
+	Title       string `json:"title,omitempty"`
+	URL         string `json:"url,omitempty"`
 	Author      string `json:"author"`
 	Head        string `json:"head"`
 	Run         string `json:"run,omitempty"` // the run of the pull request's plan of the stack
@@ -55,10 +57,20 @@ type Contributor struct {
 // describeSource returns what the default branch's gate needs to know of the review of m.
 func (c Contributor) describeSource(m *remote.Member) *mergedSource {
 	pr := c.PullRequest
-	s := &mergedSource{PullRequest: pr.Number, Author: pr.Author, Head: pr.Head, Run: m.Run, VoidReviews: c.countVoid(), Pushers: c.Pushers,
-		Edits: digestEdits(m.Operation), Deletes: m.Destroys() || (m.Operation != nil && len(m.Operation.Replace) > 0)}
-	s.Requesters = c.listRequesters()
-	s.Standing = c.Standing
+	s := &mergedSource{
+		PullRequest: pr.Number,
+		Title:       pr.Title,
+		URL:         pr.URL,
+		Author:      pr.Author,
+		Head:        pr.Head,
+		Run:         m.Run,
+		VoidReviews: c.countVoid(),
+		Pushers:     c.Pushers,
+		Edits:       digestEdits(m.Operation),
+		Deletes:     m.Destroys() || (m.Operation != nil && len(m.Operation.Replace) > 0),
+		Requesters:  c.listRequesters(),
+		Standing:    c.Standing,
+	}
 	if c.Ledger != nil {
 		s.Ledger = c.Ledger.ForStack(m.Key)
 		s.SameCode = c.listHeads(m.Key)

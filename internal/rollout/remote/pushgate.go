@@ -13,7 +13,10 @@ import (
 // A MergedReview holds the review data that a merged pull request contributes to the gate of the
 // default branch, for the stacks that nothing else has changed since.
 type MergedReview struct {
-	Author    string
+	// PullRequest is empty after a direct push. Its Merged is unset, because the hints
+	// for a merged pull request do not help on a branch.
+	PullRequest v1.PullRequest
+
 	Pushers   []string
 	Approvers Approvers
 	Voided    []string // the users whose approval does not cover a plan
@@ -36,7 +39,7 @@ func (r *Rollout) PushRefusals(people require.People, requester *PushRequest, se
 		part.Rules.Root.FourEyes = r.NeedsFourEyes() // a stack of another part may require it
 		part.Pushers = review.Pushers
 		part.Voided = review.Voided
-		part.PullRequest = &v1.PullRequest{Author: review.Author}
+		part.PullRequest = &review.PullRequest
 		part.Checks = review.Checks
 		part.Members = slices.DeleteFunc(slices.Clone(r.Members), func(m *Member) bool {
 			return !slices.Contains(left, m.Key) || !slices.Contains(review.Keys, m.Key)
@@ -97,10 +100,14 @@ func (r *Rollout) pushReviewRefusals(people require.People, requester *PushReque
 	if len(approvers) > len(review.Approvers.Of(r.Members[0].Key)) {
 		out = onServer
 	}
+	// Users of the server can add approvals, but they own no code and meet no other requirement.
+	needsPullRequest := r.Members.combineRequirements(nil).CodeOwner ||
+		slices.ContainsFunc(out, func(n problem.Notice) bool { return n.Code != ApprovalsMissing })
 	for i := range out {
-		out[i] = out[i].WithAction(r.approveAction())
-		if r.Members.combineRequirements(nil).CodeOwner { // users of the server own no code
+		if needsPullRequest {
 			out[i] = out[i].WithHint(catchUpHint)
+		} else {
+			out[i] = out[i].WithAction(r.approveAction())
 		}
 	}
 	return out

@@ -17,7 +17,7 @@ func TestPushRefusals(t *testing.T) {
 	one, two := require.Set{Approvals: 1}, require.Set{Approvals: 2}
 	fourEyes, ops := require.Set{FourEyes: true}, require.Set{Teams: []string{"ops"}}
 	dns := []string{"dns"}
-	reviewed := MergedReview{Author: "ann", Pushers: []string{"pat"}, Approvers: ofHead("eve"), Keys: dns, Status: &forge.MergeStatus{}}
+	reviewed := MergedReview{PullRequest: v1.PullRequest{Author: "ann"}, Pushers: []string{"pat"}, Approvers: ofHead("eve"), Keys: dns, Status: &forge.MergeStatus{}}
 	withCheck := func(key, status string) MergedReview {
 		return MergedReview{Keys: dns, Checks: []v1.NamedCheck{{Key: key, Name: "cost", Status: status}}}
 	}
