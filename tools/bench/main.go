@@ -41,6 +41,7 @@ func main() {
 	sections := []section{
 		{"pipeline", "Plan and apply", flag.String("pipeline", "4", "numbers of independent AWS stacks"), 1, aws.forEachTool(measureIndependent)},
 		{"chain", "Plan and apply a chain", flag.String("chain", "4", "numbers of AWS stacks in a chain"), 2, aws.forEachTool(measureChain)},
+		{"aws-release", "Beside the last release", flag.String("aws-release", "2", "numbers of AWS stacks to compare with the last release"), 2, aws.forEachTool(measureAgainstRelease)},
 		{"clouds", "Azure and Google Cloud", flag.String("clouds", "", "numbers of resources in a stack; needs tools/loopback-only"), 1, aws.measureClouds},
 		{"aws-ci", "CI jobs", flag.String("aws-ci", "4", "numbers of AWS stacks in a pipeline"), 1, aws.forEachTool(measureCI)},
 		{"unit-runs", "Plan and apply Terragrunt units", flag.String("unit-runs", "2", "numbers of AWS units"), 2, aws.forEachTool(measureUnitRuns)},

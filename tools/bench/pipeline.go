@@ -39,6 +39,7 @@ const (
 const (
 	pluginCache    = "export TF_PLUGIN_CACHE_DIR=~/plugins; "
 	bareSteps      = "$TOOL init -input=false; $TOOL plan -out=plan; $TOOL show -json plan >plan.json; $TOOL apply plan"
+	warmScript     = `"$BIN/assize" plan --quiet`
 	assizeScript   = `"$BIN/assize" plan --all --quiet; "$BIN/assize" apply --quiet`
 	oneStackAtOnce = `"$BIN/assize" plan --all --quiet --parallel 1; "$BIN/assize" apply --quiet --parallel 1`
 )
@@ -66,7 +67,7 @@ func measureChain(a *awsBench, n, runs int) (string, error) {
 
 func (a *awsBench) warmBare() error { return a.warmCaches(bareHome, pluginCache+"$TOOL init") }
 
-func (a *awsBench) warmAssize() error { return a.warmCaches(assizeHome, `"$BIN/assize" plan --quiet`) }
+func (a *awsBench) warmAssize() error { return a.warmCaches(assizeHome, warmScript) }
 
 // warmCaches fills the caches of a home directory with a configuration that has only the provider.
 func (a *awsBench) warmCaches(home, script string) error {

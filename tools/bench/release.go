@@ -1,0 +1,46 @@
+package main
+
+import (
+	"fmt"
+	"path/filepath"
+	"strings"
+)
+
+// measureAgainstRelease runs the AWS workloads of a checkout with the last release and with this build.
+func measureAgainstRelease(a *awsBench, n, runs int) (text string, err error) {
+	release, err := buildBaseline(a.dir, a.bin, headOnlyCommit)
+	if err != nil {
+		return "", err
+	}
+	const releaseHome = "release"
+	withRelease := strings.NewReplacer(`"$BIN/assize"`, `"$BIN/`+filepath.Base(release)+`"`).Replace
+	if err := a.warmCaches(releaseHome, withRelease(warmScript)); err != nil {
+		return "", err
+	}
+	if err := a.warmAssize(); err != nil {
+		return "", err
+	}
+
+	for _, chain := range []bool{false, true} {
+		p := pipeline{awsBench: a, stacks: n, chain: chain}
+		title := plural(n, "independent stack")
+		if chain {
+			title = fmt.Sprint(n, " stacks in a chain")
+		}
+		table, err := p.compareTable(title, n, []program{
+			p.newProgram(headOnlyCommit, releaseHome, withRelease(oneStackAtOnce), false),
+			p.newProgram("assize", assizeHome, oneStackAtOnce, false),
+		}, runs)
+		if err != nil {
+			return "", err
+		}
+		text += table
+	}
+
+	units := pipeline{awsBench: a, stacks: n}
+	table, err := units.compareTable(plural(n, "independent unit"), n, []program{
+		units.assizeOnUnits(headOnlyCommit, releaseHome, withRelease(oneStackAtOnce)),
+		units.assizeOnUnits("assize", assizeHome, oneStackAtOnce),
+	}, runs)
+	return text + table, err
+}
