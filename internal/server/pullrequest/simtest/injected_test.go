@@ -27,8 +27,8 @@ var injectedFaults = []struct{ name, file, old, new string }{
 	{
 		name: "no review at the merge",
 		file: "remote/review.go",
-		old:  "case pr.Merged && r.Rules.OnMerge:",
-		new:  "case FAULT && pr.Merged: return nil; case pr.Merged && r.Rules.OnMerge:",
+		old:  "unmet := shortfalls{}",
+		new:  "if FAULT && r.isMerged() { return nil }; unmet := shortfalls{}",
 	},
 	{name: "a restore repeats applies", file: "flow/recovery.go", old: "resumed == nil ||", new: "FAULT || resumed == nil ||"},
 	{
