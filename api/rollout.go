@@ -90,7 +90,7 @@ type StackResult struct {
 
 	OutputChanges int         `json:"output_changes,omitempty"` // outputs that the plan adds, changes or removes
 	Moves         []StateMove `json:"moves,omitempty"`
-	MayMove       bool        `json:"may_move,omitempty"` // it creates resources that another stack destroys; a warning says how to move them
+	MayMoveTo     []string    `json:"may_move_to,omitempty"` // the stacks that create resources which this one destroys; their warnings say how to move them
 
 	OnlyHooks  bool   `json:"only_hooks,omitempty"`  // planned: no changes, but the apply runs a Terragrunt unit's hooks
 	SkipReason string `json:"skip_reason,omitempty"` // unchanged: why the stack was not planned

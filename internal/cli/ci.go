@@ -210,6 +210,9 @@ func (c *ciCommand) addResults(results []api.StackResult, o *overview) {
 		if s.Status == api.StackRefused && result.Exit != command.ExitPolicy { // a comment would call it denied
 			s.Status = api.StackFailed
 		}
+		if len(result.MayMoveTo) > 0 && c.job.Branch == "" {
+			r.NextStep = "Declare the move as the warning says, and push. Merge only to destroy the objects and create new ones."
+		}
 		if result.Behind != nil {
 			r.Risks = append(r.Risks, s.Key+" lacks newer commits of "+result.Behind.Base+", so this is not the plan that the merge will apply")
 			r.NextStep = "Update the branch, and review the new plans."

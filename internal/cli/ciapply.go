@@ -135,6 +135,7 @@ func (c *ciApply) applyReady(ctx context.Context) (finished []string, _ error) {
 			return err
 		}
 		r.Driver.Named = c.manifest.Named
+		r.Driver.LossesReviewed = true
 		r.explain = func(j *local.Job, result *api.StackResult, err error) error {
 			return c.concludeStack(ctx, j, explainInPipeline(j, result, err))
 		}

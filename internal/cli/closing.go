@@ -123,7 +123,7 @@ const (
 )
 
 func suspectsMove(r api.Rollout) bool {
-	return slices.ContainsFunc(r.Stacks, func(s api.StackResult) bool { return s.MayMove })
+	return slices.ContainsFunc(r.Stacks, func(s api.StackResult) bool { return len(s.MayMoveTo) > 0 && rollout.Unfinished(s) })
 }
 
 // chooseNextStep returns the last line of a plan. It suggests applyCommand only if nothing speaks against any stack.

@@ -46,6 +46,7 @@ type Driver struct {
 	Named            []stack.Key // by key on the command line
 	OneStack         bool        // the command selects a single stack, by key or by directory
 	IgnoreDependents bool
+	LossesReviewed   bool // the caller has compared the destroys with the reviews of pull requests
 
 	graph      lazyGraph
 	moves      lazyMoves

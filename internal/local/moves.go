@@ -209,12 +209,21 @@ func (r *Rollout) releaseStack(ctx context.Context, result api.StackResult) erro
 	return err
 }
 
-// suggestMoves warns the stacks that create what others destroy.
+// suggestMoves warns the stacks that create what others destroy, and marks those others for the rollout check.
 func (p *planner) suggestMoves(results []api.StackResult) {
 	advice := statemove.Suggest(p.turnover)
+	destinations := map[string][]string{}
 	for i, result := range results {
-		if text := advice[result.Stack]; text != "" {
-			results[i].Warnings, results[i].MayMove = append(result.Warnings, text), true
+		suggestion, suspected := advice[result.Stack]
+		if !suspected {
+			continue
 		}
+		results[i].Warnings = append(result.Warnings, suggestion.Message)
+		for _, source := range suggestion.Sources {
+			destinations[source] = append(destinations[source], result.Stack)
+		}
+	}
+	for i, result := range results {
+		results[i].MayMoveTo = destinations[result.Stack]
 	}
 }

@@ -91,6 +91,9 @@ func (s *survey) addJob(j *Job) *surveyedStack {
 	st.Applies = true
 	st.Named = slices.Contains(s.driver.Named, j.Key) || slices.Contains(s.driver.Named, stack.Key{Path: j.Key.Path}) // of its only instance
 	st.SharesWith, st.IgnoreDependents = j.settings.SharesWith, s.driver.IgnoreDependents
+	if s.mode == settings.Apply && !s.driver.LossesReviewed { // a plan only warns
+		st.MayMoveTo = st.result.MayMoveTo
+	}
 	st.workspace, _ = j.Stack.Env.ExternalWorkspace()
 	st.configured = j.Stack.Env.ConfiguresWorkspace()
 	return st

@@ -25,6 +25,9 @@ func (s *survey) explain(violations []rollout.Violation) error {
 		switch v.Code {
 		case rollout.BrokenReader:
 			hint = previewHint(s.last, []string{v.Stack})
+		case rollout.UndeclaredMove:
+			hint = "declare the move as the plan's warning says, and plan again; to destroy the objects regardless: assize apply" +
+				shellWords(append([]string{v.Stack}, v.Others...))
 		case rollout.IncompleteMove:
 			hint = "plan and apply them together: assize plan" + shellWords(append([]string{v.Stack}, v.Others...)) + "; assize apply"
 		case rollout.RemainingDependent:

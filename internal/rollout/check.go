@@ -32,6 +32,10 @@ type StackFacts struct {
 	// FailedPreview lists the stacks against whose planned outputs it has no acceptable preview.
 	FailedPreview []string
 
+	// MayMoveTo lists the stacks that create resources with the type and name of ones that it destroys.
+	// It is empty if a pull request's review has shown that.
+	MayMoveTo []string
+
 	DestroysAll      bool
 	IgnoreDependents bool
 	Empty            bool // its state is known to hold nothing
@@ -57,7 +61,8 @@ func Check(stacks []StackFacts) []Violation {
 		c.byKey[stacks[i].Key] = i
 	}
 
-	violations := slices.Concat(c.checkStates(), c.checkLostStates(), c.checkObjects(), c.checkReaders(), c.checkDependents(), c.checkReadiness(), c.checkMoves(), c.checkSettings())
+	violations := slices.Concat(c.checkStates(), c.checkLostStates(), c.checkObjects(), c.checkReaders(), c.checkDependents(), c.checkReadiness(),
+		c.checkMoves(), c.checkSuspectedMoves(), c.checkSettings())
 	for i, v := range violations {
 		violations[i].Others = sortedSet(v.Others)
 		violations[i].Addresses = sortedSet(v.Addresses)
@@ -200,6 +205,17 @@ func (c checker) checkReaders() (violations []Violation) {
 	for _, s := range c.stacks {
 		if s.Applies && !s.Named && len(readers[s.Key]) > 0 {
 			violations = append(violations, Violation{Code: BrokenReader, Stack: s.Key, Others: readers[s.Key]})
+		}
+	}
+	return violations
+}
+
+// checkSuspectedMoves keeps a script that plans and applies from running past the plan's warning.
+func (c checker) checkSuspectedMoves() (violations []Violation) {
+	for _, s := range c.stacks {
+		destroysUnasked := s.Applies && !s.Named && s.Changes.Destroy > 0
+		if destroysUnasked && len(s.MayMoveTo) > 0 {
+			violations = append(violations, Violation{Code: UndeclaredMove, Stack: s.Key, Others: s.MayMoveTo})
 		}
 	}
 	return violations

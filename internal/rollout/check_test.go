@@ -99,6 +99,12 @@ func TestCheck(t *testing.T) {
 			correct: func(s stacks) { s[1].MayImport = []Import{{Type: "aws_sqs_queue"}} },
 		},
 
+		{
+			name:    "a suspected move by default, or by name",
+			harmful: stacks{{Key: "a", Applies: true, Changes: api.Summary{Destroy: 1}, MayMoveTo: []string{"b"}}},
+			want:    "undeclared_move a [b]",
+			correct: func(s stacks) { s[0].Named = true },
+		},
 		{name: "upstream by default, or by name", harmful: breaking, want: "broken_reader a [b]", correct: func(s stacks) { s[0].Named = true }},
 		{name: "upstream pending, or applied", harmful: breaking, want: "broken_reader a [b]", correct: func(s stacks) { s[0].Applies = false }},
 		{name: "reader planned alone, or previewed again", harmful: edit(breaking, func(s stacks) { s[1].Applies, s[1].Named = true, true }),

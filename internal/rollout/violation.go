@@ -21,6 +21,7 @@ const (
 	IncompleteMove     problem.NoticeCode = "incomplete_move"
 	UnreadableSettings problem.NoticeCode = "unreadable_settings"
 	OutdatedPlan       problem.NoticeCode = "outdated_plan"
+	UndeclaredMove     problem.NoticeCode = "undeclared_move"
 	UnprotectedMove    problem.NoticeCode = "unprotected_move"
 )
 
@@ -52,6 +53,8 @@ func (v Violation) Message() string {
 		return fmt.Sprintf("%s changes its outputs, and the preview of %s with them did not pass", v.Stack, others)
 	case IncompleteMove:
 		return fmt.Sprintf("objects move between %s and %s, and the apply has no plan for the other side of that move", v.Stack, others)
+	case UndeclaredMove:
+		return fmt.Sprintf("%s would destroy resources that %s creates again, and no entry moves them", v.Stack, others)
 	case UnreadableSettings:
 		return fmt.Sprintf("%s would destroy objects while %s cannot be read, which may declare a move for them", v.Stack, stack.Abbreviate(v.Files, NamesMax))
 	case OutdatedPlan:

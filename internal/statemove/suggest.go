@@ -86,9 +86,15 @@ func (b *batch) placeOf(key any) place {
 	return place{Side{Key: b.Stack}, a.String()}
 }
 
+// A Suggestion tells a stack how to take resources from other stacks, instead of creating them again.
+type Suggestion struct {
+	Message string
+	Sources []string // the stacks that destroy them, sorted
+}
+
 // Suggest returns advice, by key, for each stack that creates resources of the same type and name as
 // one other stack destroys. The instances of a stack are only matched with those of the same name.
-func Suggest(stacks []Turnover) map[string]string {
+func Suggest(stacks []Turnover) map[string]Suggestion {
 	destroyed := map[string][]*batch{}
 	for _, s := range stacks {
 		for _, b := range s.groupByResource(s.Destroyed) {
@@ -96,17 +102,22 @@ func Suggest(stacks []Turnover) map[string]string {
 		}
 	}
 
-	advice := map[string]string{}
+	advice := map[string]Suggestion{}
 	for _, s := range stacks {
-		if step := suggestStep(s, destroyed); step != "" {
-			advice[s.Stack] = s.Stack + " creates resources that another stack destroys; to move them instead, " + step
+		if step, sources := suggestStep(s, destroyed); step != "" {
+			slices.Sort(sources)
+			advice[s.Stack] = Suggestion{
+				Message: s.Stack + " creates resources that another stack destroys; to move them instead, " + step,
+				Sources: slices.Compact(sources),
+			}
 		}
 	}
 	return advice
 }
 
-func suggestStep(s Turnover, destroyed map[string][]*batch) string {
+func suggestStep(s Turnover, destroyed map[string][]*batch) (step string, sources []string) {
 	var entries []string
+	needsImport := false
 	for _, to := range s.groupByResource(s.Created) {
 		candidates := destroyed[to.name()]
 		found := slices.DeleteFunc(slices.Clone(candidates), func(from *batch) bool {
@@ -117,19 +128,26 @@ func suggestStep(s Turnover, destroyed map[string][]*batch) string {
 			continue
 		}
 		from, kind := found[0], to.resource.Type
-		if from.Encrypted || to.Encrypted || from.Providers[kind] != to.Providers[kind] {
-			return "use import and removed blocks, because a moved entry needs unencrypted states and the same provider source"
+		matching := listEntries(from, to)
+		if len(matching) == 0 {
+			continue
 		}
-		entries = append(entries, listEntries(from, to)...)
+		if from.Encrypted || to.Encrypted || from.Providers[kind] != to.Providers[kind] {
+			needsImport = true
+		}
+		entries = append(entries, matching...)
+		sources = append(sources, from.Stack)
 	}
 
 	switch more := len(entries) - suggestedMax; {
 	case len(entries) == 0:
-		return ""
+		return "", nil
+	case needsImport:
+		return "use import and removed blocks, because a moved entry needs unencrypted states and the same provider source", sources
 	case more > 0:
-		return describeEntries(s.Stack, entries[:suggestedMax]) + fmt.Sprintf(", and %d more; one entry can name a whole module", more)
+		return describeEntries(s.Stack, entries[:suggestedMax]) + fmt.Sprintf(", and %d more; one entry can name a whole module", more), sources
 	}
-	return describeEntries(s.Stack, entries)
+	return describeEntries(s.Stack, entries), sources
 }
 
 // listEntries names a whole resource only if all its instances leave one stack and arrive in the other.

@@ -79,7 +79,7 @@ func TestSuggestsOnlyAcceptedEntries(t *testing.T) {
 		{source: Turnover{Destroyed: both, Providers: map[string]string{"t": "fork"}}, created: both, want: "use import and removed"},
 	} {
 		tt.source.Stack = "a"
-		if got := Suggest([]Turnover{tt.source, {Stack: "b", Created: tt.created}})["b"]; !strings.Contains(got, tt.want) {
+		if got := Suggest([]Turnover{tt.source, {Stack: "b", Created: tt.created}})["b"].Message; !strings.Contains(got, tt.want) {
 			t.Errorf("%+v: got %s", tt, got)
 		}
 	}

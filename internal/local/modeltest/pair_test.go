@@ -71,6 +71,7 @@ type pair struct {
 
 	output  string // of the last command
 	planned string // the selection of a harmless plan, if that was the last step
+	warned  bool   // the last step was a plan that suspects a move
 	excused bool   // an apply has done harm that nothing in its clone foretold, so the history is over
 }
 
@@ -168,6 +169,7 @@ func (t *pair) step(line string) {
 	verb, argument, _ := strings.Cut(line, " ")
 	if verb != "apply" {
 		t.planned = ""
+		t.warned = false
 	}
 
 	switch verb {

@@ -138,8 +138,12 @@ func (t *pair) runCommand(verb, selection string) (exit int) {
 	t.output, exit = t.execute([]string{verb, selection})
 	fmt.Fprintf(&t.transcript, "$ assize %s %s\n%sexit %d\n\n", verb, selection, t.output, exit)
 
+	ignoresWarning := t.warned && verb == "apply" && selection == "--all"
+	t.warned = verb == "plan" && strings.Contains(t.output, "Next: declare the move")
 	t.planned = ""
 	switch {
+	case ignoresWarning && exit == 0:
+		t.violate("ownership: suspected move applied", "the apply names no stack")
 	case t.excused:
 	case harmless && exit != 0:
 		t.violate("progress: harmless "+verb+" refused", "it exited with %d", exit)

@@ -72,7 +72,7 @@ func (r *Rollout) SuggestMoves() {
 
 	advice := statemove.Suggest(all)
 	for _, key := range slices.Sorted(maps.Keys(advice)) {
-		r.Warn(problem.Notice{Code: rollout.MayMove, Subject: key, Stacks: rollout.Union(destroyers, []string{key}), Message: advice[key]})
+		r.Warn(problem.Notice{Code: rollout.MayMove, Subject: key, Stacks: rollout.Union(destroyers, []string{key}), Message: advice[key].Message})
 	}
 }
 
