@@ -34,12 +34,15 @@ var (
 	padding = regexp.MustCompile(` {2,}`) // the width of a column depends on varying text
 )
 
+// omittedCell matches a table's cell that a page leaves out, because it has varying text.
+var omittedCell = regexp.MustCompile(`(\S  )\.\.\.(  |$)`)
+
 // progress matches the progress lines of a rollout. Pages leave them out, because their order
 // varies and the closing table repeats them.
 var progress = regexp.MustCompile(`^wave \d+ of \d+: |^\S+  (planned|conditional|unchanged|applied|destroyed|drifted|refused|blocked)(  |$)`)
 
-// noise matches lines that come from the tests' own Git host and provider mirror.
-var noise = regexp.MustCompile(`^remote:|Incomplete lock file information`)
+// noise matches lines that come from the tests' own Git host and provider mirror, or from a slow server.
+var noise = regexp.MustCompile(`^remote:|^assize: note: waiting up to |Incomplete lock file information`)
 
 // cleanLines removes colours, empty lines, progress, noise, padding and varying text.
 func cleanLines(lines []string) []string {
@@ -50,6 +53,7 @@ func cleanLines(lines []string) []string {
 			continue
 		}
 		line = padding.ReplaceAllString(line, "  ")
+		line = omittedCell.ReplaceAllString(line, "${1}…${2}")
 		out = append(out, varying.ReplaceAllString(line, "…"))
 	}
 	return out

@@ -2,6 +2,7 @@
 //
 // An indented line that begins with "$ " is a command. The lines below it are its output, both
 // streams in one: "..." stands for any lines, and a last line "(exit code N)" shows a failure.
+// In a table's cell, "..." stands for a value that varies, such as the elapsed time.
 //
 // A fenced block is a file if the text before it ends with the file's name, as in
 // "Create `app/main.tf`:". A block in the language diff edits that file.
@@ -33,6 +34,10 @@ func parseSteps(page string) []step {
 		var body []string
 		switch {
 		case strings.HasPrefix(line, commandPrefix):
+			for strings.HasSuffix(line, `\`) && len(lines) > 0 { // the command continues
+				line += "\n" + lines[0]
+				lines = lines[1:]
+			}
 			body, lines = cutOutput(lines)
 			steps = append(steps, step{command: strings.TrimPrefix(line, commandPrefix), lines: body})
 		case strings.HasPrefix(line, fence):
