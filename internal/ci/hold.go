@@ -40,6 +40,7 @@ func (h *Holds) Check(ctx context.Context, k stack.Key, result api.StackResult, 
 	for _, key := range []string{k.String(), former.String()} {
 		if len(h.History.Record.Of(key).Unsaved) > 0 {
 			return problem.New(api.Refused, "an earlier apply could not write the state of %s, so this plan may create its resources again", key).
+				WithRefusal("unsaved_state").
 				WithHint("%s", h.Job.RecoverHint(key))
 		}
 	}
@@ -60,7 +61,9 @@ func (h *Holds) checkOrder(k stack.Key, changing bool) error {
 	s, _ := g.Stack(k)
 	references := len(s.Reads) + len(s.PartialReads) + len(s.DependsOn) + len(s.MayDependOn) + len(s.OutputInputs) + len(s.After)
 	if len(h.Repository.TreeProblems()) > 0 || len(h.Repository.Scan.Problems) > 0 && references > 0 {
-		return problem.New(api.Refused, "it may depend on configuration that cannot be read").WithHint("merge a fix for that error")
+		return problem.New(api.Refused, "it may depend on configuration that cannot be read").
+			WithRefusal("unreadable_dependency").
+			WithHint("merge a fix for that error")
 	}
 	if err := h.Repository.CheckReferences([]stack.Key{k}); err != nil {
 		return err
@@ -76,6 +79,7 @@ func (h *Holds) checkOrder(k stack.Key, changing bool) error {
 			h.Notes = append(h.Notes, fmt.Sprintf("%s is named, so it does not wait for the unapplied %s", k, first))
 		default:
 			return problem.New(api.Refused, "it waits for %s, which is not applied yet", first).
+				WithRefusal("order").
 				WithHint("run the pipeline again once that can be applied; to go first, start a manual run with stacks set to %s", k)
 		}
 	}
@@ -115,6 +119,7 @@ func (h *Holds) checkReviewed(ctx context.Context, k stack.Key, changes []shown.
 		alternative = "no given code is for these changes; " + alternative
 	}
 	return problem.New(api.Refused, "%s this: %s", cause, listChanges(losses)).
+		WithRefusal("unreviewed_destroy").
 		WithHint("%s; or, to accept exactly this, start a manual run with accept set to %s (%s=%[2]s)", alternative, code, AcceptVariable)
 }
 
@@ -151,6 +156,7 @@ func (j *Job) checkStateOutlives(state stack.State) error {
 		return nil
 	}
 	return problem.New(api.Refused, "its state is the file %s, and would be lost with the runner", where).
+		WithRefusal("local_state").
 		WithHint("give it a remote backend, or list it under stacks.exclude; if your pipeline saves that file itself, pass --allow-local-state to assize ci plan")
 }
 

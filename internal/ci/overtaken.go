@@ -47,6 +47,7 @@ func (j *Job) CheckLossesStand(ctx context.Context, m Manifest) error {
 			continue
 		}
 		return problem.New(api.Stale, "the plan of %s destroys objects, but %s has newer changes to that stack or its dependencies", k, j.Branch).
+			WithRefusal("outdated_pipeline").
 			WithHint("use the pipeline of the newest commit, %.8s, which includes this one", j.Tip)
 	}
 	return nil

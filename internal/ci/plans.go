@@ -131,14 +131,22 @@ func (f PlanFile) Verify(j *Job) (Manifest, error) {
 	case errors.Is(err, fs.ErrNotExist):
 		return m, problem.New(api.NotFound, "there are no plans at %s", f.Path).WithHint("assize ci plan writes that file unless it fails as a whole; pass it on from that job")
 	case wrongKey:
-		return m, problem.New(api.Refused, "%s was encrypted with another key", f.Path).WithHint("give both jobs the same %s", KeyVariable)
+		return m, problem.New(api.Refused, "%s was encrypted with another key", f.Path).
+			WithRefusal("plan_artifact").
+			WithHint("give both jobs the same %s", KeyVariable)
 	case err != nil:
-		return m, problem.New(api.Refused, "%s is damaged: %w", f.Path, err).WithHint(again)
+		return m, problem.New(api.Refused, "%s is damaged: %w", f.Path, err).
+			WithRefusal("plan_artifact").
+			WithHint(again)
 	case m.Format != plansFormat && !m.LacksWork():
-		return m, problem.New(api.Refused, "%s has the unknown format %d", f.Path, m.Format).WithHint("use one version of Assize in both jobs")
+		return m, problem.New(api.Refused, "%s has the unknown format %d", f.Path, m.Format).
+			WithRefusal("plan_artifact").
+			WithHint("use one version of Assize in both jobs")
 	case m.Rollout.Commit != j.Commit || m.Branch != j.Branch || m.Dir != j.Dir:
 		return m, problem.New(api.Stale, "the plans are for commit %.8s of %s in %q, but this job has commit %.8s of %s in %q",
-			m.Rollout.Commit, m.Branch, m.Dir, j.Commit, j.Branch, j.Dir).WithHint(again)
+			m.Rollout.Commit, m.Branch, m.Dir, j.Commit, j.Branch, j.Dir).
+			WithRefusal("plan_artifact").
+			WithHint(again)
 	}
 	return m, nil
 }

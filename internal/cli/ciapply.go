@@ -96,6 +96,7 @@ func (c *ciApply) readPlans(ctx context.Context) (err error) {
 	}
 	if others := slices.DeleteFunc(slices.Clone(c.manifest.Work.Changing), c.selects); len(others) > 0 {
 		return problem.New(api.Refused, "the plans include %s, which this job does not select", stack.Abbreviate(others, 10)).
+			WithRefusal("plan_artifact").
 			WithHint("give the plan job and the apply job the same selection")
 	}
 	c.history, err = c.job.ReadHistory(ctx)

@@ -333,6 +333,7 @@ func (j *Job) explainMissingPlan(err error, o ApplyOptions) error {
 			command += " '**:" + j.Key.Instance + "'"
 		}
 		return problem.New(api.Stale, "the plan is conditional on the planned outputs of %s", strings.Join(w.Upstream, " and ")).
+			WithRefusal("upstream").
 			WithHint("%s at the root, which replans it after the upstream apply", command)
 	}
 	if j.record != nil && o.File == "" {

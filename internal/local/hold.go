@@ -44,7 +44,9 @@ func (r *Rollout) applyHolds(ctx context.Context, keys []stack.Key, results []ap
 		errs := s.explainByStack(violations)
 		for _, v := range violations {
 			if v.Code == rollout.BrokenReader {
-				errs[v.Stack] = problem.New(api.Refused, "%s", v.Message()).WithHint("%s", r.PreviewHint)
+				errs[v.Stack] = problem.New(api.Refused, "%s", v.Message()).
+					WithRefusal(v.Code).
+					WithHint("%s", r.PreviewHint)
 			}
 		}
 		changed = slices.ContainsFunc(ready, func(k stack.Key) bool { return errs[k.String()] != nil })

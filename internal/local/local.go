@@ -261,7 +261,9 @@ func (j *Job) SavedRun(file string) (run.Run, error) {
 func resumeRun(saved *runner.Saved) (run.Run, error) {
 	r, err := run.Resume(saved.Warrant)
 	if err == nil && r.Warrant.Binding.Plan != saved.Digest {
-		err = problem.New(api.Stale, "the plan file does not match its warrant").WithAction(problem.Plan.Action())
+		err = problem.New(api.Stale, "the plan file does not match its warrant").
+			WithRefusal("plan").
+			WithAction(problem.Plan.Action())
 	}
 	return r, err
 }

@@ -127,7 +127,9 @@ func (j *Job) reviewedPlan(ctx context.Context, step rollout.Step) (*plan.Plan, 
 	}
 	p, err := j.Stack.Read(ctx, saved, r.Warrant.Binding)
 	if err == nil && p.Digest != r.Warrant.Binding.Document {
-		err = problem.New(api.Stale, "the plan's JSON does not match its warrant").WithAction(problem.Plan.Action())
+		err = problem.New(api.Stale, "the plan's JSON does not match its warrant").
+			WithRefusal("document").
+			WithAction(problem.Plan.Action())
 	}
 	return p, r.Warrant.Binding, err
 }
@@ -150,7 +152,9 @@ func (j *Job) savedPreview() (*plan.Plan, api.Warrant, error) {
 	}
 	p, err := plan.Decode(kept.Plan)
 	if err != nil || p.Digest != r.Warrant.Binding.Document {
-		return nil, r.Warrant, problem.New(api.Stale, "the conditional plan does not match its warrant").WithAction(problem.Plan.Action())
+		return nil, r.Warrant, problem.New(api.Stale, "the conditional plan does not match its warrant").
+			WithRefusal("plan").
+			WithAction(problem.Plan.Action())
 	}
 	p.Flags.Moves = r.Warrant.Binding.Moves
 	return p.WithSensitiveReads(j.Stack.Secrets.SensitiveReads), r.Warrant, nil

@@ -228,6 +228,7 @@ func (r *Rollout) chooseStep(j *Job, g stack.Graph, start applyStart) (rollout.S
 	last := r.record.findResult(j.Key)
 	if now, _ := j.Stack.Env.ExternalWorkspace(); last.Workspace != "" && last.Workspace != now && rollout.Unfinished(last) {
 		return rollout.Skip, nil, problem.New(api.Stale, "the workspace is %q, and the rollout was planned in %q", cmp.Or(now, "default"), last.Workspace).
+			WithRefusal("workspace").
 			WithHint("apply again with TF_WORKSPACE=%s", problem.ShellWord(last.Workspace))
 	}
 	var warrant *api.Warrant

@@ -25,6 +25,9 @@ type Error struct {
 
 	// Advice is the part of the hint that says what to change before a new plan. It names no command.
 	Advice string
+
+	// Refusal names the manual's entry for a refusal that has no [Notice]. It appears in no JSON.
+	Refusal NoticeCode
 }
 
 // New returns an Error with a formatted message.
@@ -36,6 +39,12 @@ func New(code api.Code, format string, args ...any) *Error {
 // WithHint returns e with a hint for the next step.
 func (e *Error) WithHint(format string, args ...any) *Error {
 	e.Hint, e.Actions = fmt.Sprintf(format, args...), nil
+	return e
+}
+
+// WithRefusal returns e with the code of its entry in docs/reference/refusals.md.
+func (e *Error) WithRefusal(code NoticeCode) *Error {
+	e.Refusal = code
 	return e
 }
 

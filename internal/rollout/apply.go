@@ -74,6 +74,7 @@ func CheckReplacement(last api.StackResult, saved api.Warrant) error {
 		return nil
 	case last.Workspace != "" && last.Workspace != saved.Binding.Workspace:
 		return problem.New(api.Stale, "its saved plan is for the workspace %q, but the rollout is for %q", saved.Binding.Workspace, last.Workspace).
+			WithRefusal("workspace").
 			WithAction(problem.Plan.Action().Between("", ", with TF_WORKSPACE="+problem.ShellWord(last.Workspace)))
 	case IsPartial(saved):
 		return problem.New(api.Stale, "its saved plan is targeted or refresh-only, so it cannot replace the rollout's plan").
@@ -105,7 +106,9 @@ func CheckPredecessors(g stack.Graph, r *api.Rollout, k stack.Key) error {
 	}
 	for _, p := range predecessors {
 		if status := Find(r, p).Status; status != "" && !status.Good() {
-			return problem.New(api.Conflict, format, p, status).WithHint("%s must succeed first", p)
+			return problem.New(api.Conflict, format, p, status).
+				WithRefusal("order").
+				WithHint("%s must succeed first", p)
 		}
 	}
 	return nil
@@ -130,6 +133,7 @@ func CheckOrder(g stack.Graph, r *api.Rollout, keys ...stack.Key) error {
 	for _, k := range earlier {
 		if left[k.String()] && !slices.Contains(dependencies, k) {
 			return problem.New(api.Refused, "an after setting puts %s first, and the rollout has not applied it", k).
+				WithRefusal("order").
 				WithHint("apply it first, or plan again with --skip %s", problem.ShellWord(k.String()))
 		}
 	}

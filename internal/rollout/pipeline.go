@@ -114,11 +114,14 @@ func (f PipelineFacts) Base(key string) string {
 func (f PipelineFacts) CheckOrder(selected []string) error {
 	const hint = "run the pipeline of the branch's newest commit"
 	if !f.OnBranch {
-		return problem.New(api.Stale, "commit %.8s is not on the branch", f.Commit).WithHint(hint)
+		return problem.New(api.Stale, "commit %.8s is not on the branch", f.Commit).
+			WithRefusal("outdated_pipeline").
+			WithHint(hint)
 	}
 	for _, key := range selected {
 		if started := f.Record.Of(key).Started; f.Positions[started] == Newer {
 			return problem.New(api.Stale, "a job of the newer commit %.8s has taken over %s, and this older pipeline would undo it", started, key).
+				WithRefusal("outdated_pipeline").
 				WithHint("if anything is left, " + hint)
 		}
 	}
@@ -139,7 +142,9 @@ func (f PipelineFacts) CheckApply(id string, seen PipelineRecord, selected []str
 
 	const hint = "run the plan job again, and then the apply job"
 	if attempted {
-		return false, problem.New(api.Stale, "an earlier attempt has started to apply these plans").WithHint(hint)
+		return false, problem.New(api.Stale, "an earlier attempt has started to apply these plans").
+			WithRefusal("outdated_pipeline").
+			WithHint(hint)
 	}
 	for _, key := range selected {
 		was := seen.Of(key)
@@ -147,7 +152,9 @@ func (f PipelineFacts) CheckApply(id string, seen PipelineRecord, selected []str
 		settledHere := now.Applied == f.Commit && !now.Pending // as by an earlier attempt that had nothing to change
 		pendingChanged := was.Pending != now.Pending && !settledHere
 		if was.Rollout != now.Rollout || !slices.Equal(was.Unsaved, now.Unsaved) || pendingChanged {
-			return false, problem.New(api.Stale, "another job has worked on %s or its dependencies since these plans were made", key).WithHint(hint)
+			return false, problem.New(api.Stale, "another job has worked on %s or its dependencies since these plans were made", key).
+				WithRefusal("outdated_pipeline").
+				WithHint(hint)
 		}
 	}
 	return false, nil

@@ -97,6 +97,9 @@ func RefusalCodes(err error) (codes []string) {
 	if refused, ok := errors.AsType[*RefusedError](err); ok {
 		refusals = slices.Concat(refusals, refused.Refusals)
 	}
+	if worded, ok := errors.AsType[*problem.Error](err); ok && len(refusals) == 0 {
+		refusals = []problem.Notice{{Code: worded.Refusal}}
+	}
 
 	for _, r := range refusals {
 		if code := r.RefusalCode(); code != "" && !slices.Contains(codes, code) {

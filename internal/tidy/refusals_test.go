@@ -19,6 +19,7 @@ var warningCodes = []string{
 var codeDeclarations = []struct{ files, pattern string }{
 	{files: "**/*.go", pattern: `\bNoticeCode(?: += |\()"(\w+)"`},
 	{files: "**/*.go", pattern: `\bWhat(?::| =) +"(\w+)"`},
+	{files: "**/*.go", pattern: `\bWithRefusal\("(\w+)"`},
 	{files: "gate/*.go", pattern: `\b(?:newRefusal\(|add\(|what :?= )"(\w+)"`},
 	{files: "rollout/remote/*.go", pattern: `\bLayer\w+ += "(\w+)"`},
 }
