@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"io"
 	"maps"
 	"slices"
@@ -57,6 +58,10 @@ func listQuietNotes(verdicts []api.Verdict) []string {
 	notes := report.CoverageNotes(verdicts)
 	for _, v := range verdicts {
 		name := strings.TrimPrefix(v.Path, "./")
+		for _, note := range describeExcepted(v.Findings) {
+			notes = append(notes, name+": "+note)
+		}
+
 		counted := slices.DeleteFunc(slices.Clone(v.Findings), func(f api.Finding) bool { return f.Excepted })
 		switch {
 		case v.Enforcement != api.Advisory || v.Outcome != api.Failed || len(counted) == 0:
@@ -68,4 +73,23 @@ func listQuietNotes(verdicts []api.Verdict) []string {
 		}
 	}
 	return notes
+}
+
+// describeExcepted returns one line for the findings of each rule that share an exception.
+func describeExcepted(findings []api.Finding) (lines []string) {
+	type waiver struct{ rule, terms string }
+	addresses := map[waiver][]string{}
+	for _, f := range findings {
+		if f.Excepted {
+			w := waiver{rule: f.Rule, terms: cmp.Or(report.ExceptionNote(f), "excepted")}
+			addresses[w] = append(addresses[w], cmp.Or(f.Address, "the plan"))
+		}
+	}
+
+	for w, all := range addresses {
+		slices.Sort(all)
+		lines = append(lines, w.rule+": "+stack.Abbreviate(slices.Compact(all), 3)+": "+w.terms)
+	}
+	slices.Sort(lines)
+	return lines
 }
