@@ -19,10 +19,7 @@ func TestPullRequestGuide(t *testing.T) {
 	j.run("/bin/bash", "-ec", "cd estate; assize plan --all; assize apply")
 
 	names := strings.NewReplacer("https://git.example.com", g.url, "acme/infra", repositoryName, "infra-", "estate-")
-	connect, upload, _ := strings.Cut(names.Replace(j.readFile("../docs/guides/forges.md")), "Wait a moment")
-	j.followGuide(connect)
-	j.expectText(func() string { return j.run(*assize, "stack", "list") }, "network", "app", "logs")
-	j.followGuide(upload)
+	j.followGuide(names.Replace(j.readFile("../docs/guides/forges.md")))
 
 	page := j.readFile("../docs/guides/pull-requests.md")
 	j.followGuide(page)

@@ -194,8 +194,8 @@ func (im *stateImport) resolveTarget(ctx context.Context, target string) (string
 	case problem.Code(err) != api.NotFound:
 		return "", err
 	case strings.Contains(target, "//"):
-		return "", problem.New(api.NotFound, "%w", err).
-			WithHint("connect its repository, and wait until assize stack list shows the stack")
+		known, err = im.awaitDiscovery(ctx, target)
+		return known.Name, err
 	}
 	im.standalone = append(im.standalone, target)
 	return target, nil
