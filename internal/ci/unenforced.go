@@ -27,9 +27,7 @@ func DescribeUnenforced(cfg repo.Config, keys []stack.Key) string {
 
 	for _, k := range keys {
 		own, _ := cfg.Declared(k) // its plan reports the error
-		root.Requirements = own.Requirements
-		names = append(names, root.Unenforced()...)
-		add("apply.allowed_teams", len(own.AllowedTeams) > 0)
+		names = append(names, root.UnenforcedFor(own)...)
 		add("plan.require_approval", own.Requirements.PlanApproval.Value)
 		add("plan.require_comment", own.Requirements.PlanComment.Value)
 	}

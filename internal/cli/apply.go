@@ -159,7 +159,7 @@ func applyAlone(ctx context.Context, g *globals, o applyOptions) (api.Applied, e
 	if err != nil {
 		return run.NewResult(), err
 	}
-	g.warnUnenforced(j.Config)
+	g.warnUnenforced(j.Config, j.Key)
 	ctx, printer, stop := g.attachJob(ctx, j, o.json)
 	defer stop()
 	j.Stack.SkipFinalState = !o.json
@@ -239,7 +239,7 @@ func applyMany(cmd *cobra.Command, g *globals, c stackSelection, o applyOptions)
 }
 
 func (r *rolloutCommand) applyStacks(ctx context.Context, keys []stack.Key, o applyOptions) error {
-	r.g.warnUnenforced(r.Repository.Config)
+	r.g.warnUnenforced(r.Repository.Config, keys...)
 	r.hints = o
 	return r.finishRollout(r.Apply(ctx, keys, o.toLocal()))
 }

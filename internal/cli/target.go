@@ -134,11 +134,23 @@ func (w stackRef) withArgs(args []string) stackRef {
 	return w
 }
 
-// warnUnenforced warns about apply requirements in assize.yaml that cannot be checked locally.
-func (g *globals) warnUnenforced(cfg repo.Config) {
-	if keys := cfg.Settings.Unenforced(); len(keys) > 0 {
-		report.Problem(g.Err, "warning", fmt.Sprintf("%s: %s is not enforced here: approvals need a server", repo.ConfigName, strings.Join(keys, ", ")))
+// warnUnenforced warns about the stacks' apply requirements that cannot be checked locally.
+func (g *globals) warnUnenforced(cfg repo.Config, keys ...stack.Key) {
+	var names []string
+	for _, k := range keys {
+		if own, err := cfg.Declared(k); err == nil {
+			names = append(names, cfg.Settings.UnenforcedFor(own)...)
+		} else { // the apply reports invalid settings
+			names = append(names, cfg.Settings.Unenforced()...)
+		}
 	}
+	if len(names) == 0 {
+		return
+	}
+
+	slices.Sort(names)
+	list := strings.Join(slices.Compact(names), ", ")
+	report.Problem(g.Err, "warning", fmt.Sprintf("a local apply does not enforce %s; that needs a server", list))
 }
 
 // fromHere returns the path of a stack's file relative to the working directory.

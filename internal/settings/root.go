@@ -75,6 +75,18 @@ func (r *Root) Unenforced() (keys []string) {
 	return keys
 }
 
+// UnenforcedFor is [Root.Unenforced] for a stack, whose own settings may add or lower requirements.
+func (r *Root) UnenforcedFor(e Effective) []string {
+	own := *r
+	own.Requirements = e.Requirements
+	own.AllowedTeams = nil
+	keys := own.Unenforced()
+	if len(e.AllowedTeams) > 0 {
+		keys = append(keys, "apply.allowed_teams")
+	}
+	return keys
+}
+
 // Propagate is the propagate section of assize.yaml.
 type Propagate struct {
 	Dependents Positioned[bool]
