@@ -82,14 +82,21 @@ func TestRemoteAWS(t *testing.T) {
 // addProfile sets up and verifies a credential profile for all stacks.
 func (d *deployment) addProfile(cloud *federationtest.Cloud) (p v1.CredentialProfile) {
 	const role = "arn:aws:iam::123456789012:role/"
-	added := d.run(*assize, "credential", "add", "aws", "--cloud", "aws", "--everywhere", "--plan", role+"plan", "--apply", role+"apply", "--json")
-	d.check(json.Unmarshal([]byte(added), &p))
+	d.run(*assize, "credential", "add", "aws", "--cloud", "aws", "--everywhere", "--plan", role+"plan", "--apply", role+"apply")
+	p = d.trustProfile(cloud, "aws")
+	d.run(*assize, "credential", "verify", "aws")
+	cloud.Assumed()
+	return p
+}
+
+// trustProfile installs a profile's trust policies in the cloud, and returns the profile.
+func (d *deployment) trustProfile(cloud *federationtest.Cloud, name string) (p v1.CredentialProfile) {
+	shown := d.run(*assize, "credential", "show", name, "--json")
+	d.check(json.Unmarshal([]byte(shown), &p))
 	d.check(cloud.Register(d.client, "https://"+d.host))
 	for _, policy := range p.Trust {
 		cloud.Trust(policy.Identity, policy.Document)
 	}
-	d.run(*assize, "credential", "verify", "aws")
-	cloud.Assumed()
 	return p
 }
 
