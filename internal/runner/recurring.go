@@ -41,7 +41,7 @@ func (s *Stack) explainRefusal(err error, planned, now api.Binding, hooksRan boo
 		}
 		return refused.WithAdvice("if the pre-apply hook rewrites the file, every plan is refused: write it only in pre-plan, or write the same bytes each time")
 	}
-	if concerns("file") && s.Hooks.Has("post-plan") {
+	if concerns("file", "configuration") && s.Hooks.Has("post-plan") {
 		return refused.WithAdvice("if the post-plan hook rewrites the file, every plan is refused: write it in pre-plan instead")
 	}
 	if concerns("variables") {

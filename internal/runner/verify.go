@@ -82,7 +82,8 @@ func (s *Stack) VerifyFiles(ctx context.Context, planned api.Binding) (err error
 		now.Configuration = digest
 		now.Files = files
 	}
-	return run.Refuse(append(gate.CompareWithoutTool(planned, now), gate.CompareConfiguration(planned, now)...))
+	refusal := run.Refuse(append(gate.CompareWithoutTool(planned, now), gate.CompareConfiguration(planned, now)...))
+	return s.explainRefusal(refusal, planned, now, false)
 }
 
 // hasEditedFile ignores a module's files that only one side has, because init may not have listed the modules yet.
