@@ -167,15 +167,15 @@ func addInitSection(out *page.Page, title string, lines []string) {
 	}
 }
 
-// printInitReport prints the notes, and ends with the table of projects.
+// printInitReport prints the notes, the table of projects and the next steps.
 func printInitReport(w io.Writer, p setup.Proposal, next []string) error {
 	out := page.New(page.Options{})
 	addInitSection(out, "Not converted:", p.Unconverted)
 	addInitSection(out, "Left out:", p.LeftOut)
 	addInitSection(out, "To review:", p.Review)
 	addInitSection(out, "The starter pack has no rules for these providers, except its limit on deletes:", p.Uncovered)
-	addInitSection(out, "Next:", next)
 	addInitSection(out, "Projects:", formatAccounts(p.Accounts))
+	addInitSection(out, "Next:", next)
 	_, err := out.WriteTo(w)
 	return err
 }

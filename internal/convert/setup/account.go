@@ -3,9 +3,7 @@ package setup
 import (
 	"cmp"
 	"maps"
-	"os"
 	"path"
-	"path/filepath"
 	"slices"
 	"strings"
 
@@ -33,6 +31,11 @@ type loadedStack struct {
 	backend []string // compared but never shown, because it may hold secrets
 	rule    rule
 	address stack.State // zero if it is set at run time
+
+	dir           string
+	configured    bool // its settings select its state or environment
+	backendConfig []string
+	varFiles      []string // relative to dir
 }
 
 // accountForProjects compares each project with the settings that are in force after this run.
@@ -133,9 +136,9 @@ func (d *draft) renderModel() map[string][]byte {
 // loadResult loads the existing files and those that will be created. With an assize.yaml, none are.
 func (d *draft) loadResult(files []File) (map[string]loadedStack, error) {
 	if files[0].Exists {
-		root, err := readLimited(filepath.Join(d.root.Name(), repo.ConfigName), os.Stat, os.ReadFile) // it may link above the root
+		root, err := d.readRoot()
 		if err != nil {
-			return nil, cannotConvert(repo.ConfigName, err)
+			return nil, err
 		}
 		return d.loadStacks(root, nil)
 	}
@@ -181,6 +184,11 @@ func (d *draft) loadStacks(rootText []byte, directories map[string][]byte) (map[
 			afterMerge:   root.Apply.Mode.Value == "on_merge",
 			teams:        e.AllowedTeams,
 		}}
+		loaded.dir, loaded.configured = s.Key.Path, choosesState(e, own)
+		loaded.backendConfig, loaded.varFiles = e.BackendConfig, e.VarFiles
+		if whole, _, err := cfg.Effective(s.Key); err == nil { // with the file of from_var_files
+			loaded.varFiles = whole.VarFiles
+		}
 		if s.State.ID == "" {
 			workspace := cmp.Or(e.Env["TF_WORKSPACE"].Plan, &e.Workspace)
 			loaded.state, loaded.backend = "set at run time, workspace "+cmp.Or(*workspace, "default"), e.BackendConfig

@@ -168,6 +168,14 @@ func (d *draft) noteUnusedFiles() {
 			}
 		}
 	}
+	for _, s := range d.configured {
+		for _, name := range s.backendConfig {
+			used[path.Clean(name)] = true
+		}
+		for _, name := range s.varFiles {
+			used[path.Join(s.dir, name)] = true
+		}
+	}
 	for scope, candidates := range d.candidates {
 		for _, c := range candidates {
 			if !used[c.path] && d.copied[scope] == nil && !d.isUnitInput(c.path) {

@@ -16,9 +16,10 @@ import (
 )
 
 // diffFile returns a patch that adds a proposed file's settings to the checkout, or "" if it has them.
-func (d *draft) diffFile(f File) string {
+// It also returns the result of that patch.
+func (d *draft) diffFile(f File) (patch string, patched []byte) {
 	if !f.Exists {
-		return udiff.Unified("/dev/null", patchName("b/"+f.Path), "", string(f.Data))
+		return udiff.Unified("/dev/null", patchName("b/"+f.Path), "", string(f.Data)), f.Data
 	}
 
 	data, err := d.readFile(f.Path)
@@ -28,14 +29,14 @@ func (d *draft) diffFile(f File) string {
 	}
 	if err != nil {
 		d.review.add("cannot be read, so the difference leaves it out; `assize init --dry-run` prints the proposed settings", f.Path)
-		return ""
+		return "", nil
 	}
 
 	if merged != present && holdsSecret(present) {
 		d.review.add("differs but may hold a secret, so the difference leaves it out; `assize init --dry-run` prints the proposed settings", f.Path)
-		return ""
+		return "", nil
 	}
-	return udiff.Unified(patchName("a/"+f.Path), patchName("b/"+f.Path), present, merged)
+	return udiff.Unified(patchName("a/"+f.Path), patchName("b/"+f.Path), present, merged), []byte(merged)
 }
 
 // patchName quotes a path that could break a patch's header.

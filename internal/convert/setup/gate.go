@@ -133,7 +133,7 @@ func (d *draft) convertRequirements(root *pullRequestKeys, projects []*project, 
 			setKey(&p.settings.Plan, "require_approval", false)
 		}
 		if r.unknown {
-			p.warn("its requirements are inherited or cannot all be converted, so it gets " + strictestRule)
+			p.warn("inherited or unconvertible requirements are replaced by " + strictestRule)
 			continue
 		}
 

@@ -47,6 +47,8 @@ type File struct {
 	Data   []byte
 	Exists bool   // something is already there, and stays
 	Patch  string // a unified diff that adds the settings which the checkout lacks
+
+	patched []byte // the file after Patch
 }
 
 // A draft is a proposal under construction.
@@ -62,8 +64,9 @@ type draft struct {
 	workspaces    []scan.Workspace
 	candidates    map[string][]candidate // by scope
 	directories   map[string]*directoryFile
-	copied        map[string][]byte // .assize.yaml converted from .stackorder.yaml, by directory
-	rootKeys      *yaml.Node        // the mapping of assize.yaml
+	copied        map[string][]byte      // .assize.yaml converted from .stackorder.yaml, by directory
+	configured    map[string]loadedStack // the stacks whose existing settings choose their states, by key
+	rootKeys      *yaml.Node             // the mapping of assize.yaml
 	include       []string
 	exclude       []string
 	policies      []policyEntry
@@ -81,7 +84,7 @@ type draft struct {
 	sharedTool, sharedVersion string                 // of all stacks
 }
 
-// Propose inspects the repository at root as if it had no assize.yaml.
+// Propose inspects the repository at root. Of its existing settings, only those that choose states limit the proposal.
 func Propose(root string, o Options) (Proposal, error) {
 	t, err := readTree(root)
 	if err != nil {
@@ -96,7 +99,7 @@ func Propose(root string, o Options) (Proposal, error) {
 	} else {
 		steps = append(steps, d.discoverStacks, d.inferSettings, d.readSources, d.convertProjects)
 	}
-	for _, step := range append(steps, d.checkResult) {
+	for _, step := range append(steps, d.findConfigured, d.checkResult) {
 		if err := step(); err != nil {
 			return Proposal{}, err
 		}
@@ -118,8 +121,11 @@ func Propose(root string, o Options) (Proposal, error) {
 	for i := range files {
 		f := &files[i]
 		if f.Exists = t.exists(f.Path); !f.Exists || path.Dir(f.Path) != StarterDir {
-			f.Patch = d.diffFile(*f)
+			f.Patch, f.patched = d.diffFile(*f)
 		}
+	}
+	if err := d.withholdStateChanges(files); err != nil {
+		return Proposal{}, err
 	}
 
 	accounts, err := d.accountForProjects(files)

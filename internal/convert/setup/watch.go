@@ -56,7 +56,7 @@ func (d *draft) dropScannedPatterns(p *project) {
 		if !d.scanCovers(p.Dir, pattern) {
 			kept = append(kept, pattern)
 		} else if strings.Contains(path.Clean(pattern), "/") {
-			d.review.add("its file patterns for Terragrunt and module code are replaced by the files that the unit reads; add any others to watch", p.Dir)
+			d.review.add("file patterns for Terragrunt and module code are replaced by the files that each unit reads; add any others to watch", p.Dir)
 		}
 	}
 	p.watch = kept
