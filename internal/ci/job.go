@@ -80,7 +80,7 @@ func (j *Job) Detect(getenv func(string) string) error {
 	}
 	if j.Branch == "" && j.Target == "" {
 		return problem.New(api.Invalid, "cannot tell what this job is for").
-			WithHint("pass --target BRANCH in a pull request, or --branch BRANCH after the merge")
+			WithHint("pass --branch BRANCH after a merge; a pull request is only planned, with assize ci plan --target BRANCH")
 	}
 
 	f, link := detectForge(getenv)

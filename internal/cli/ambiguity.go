@@ -39,5 +39,7 @@ func (g *globals) chooseApply(ctx context.Context, a local.Ambiguity, dir, rollo
 			return true, nil
 		}
 	}
-	return false, problem.New(api.Refused, "nothing was applied: %s", situation).WithHint("%s", hint)
+	return false, problem.New(api.Refused, "nothing was applied: %s", situation).
+		WithRefusal("ambiguous_apply").
+		WithHint("%s", hint)
 }

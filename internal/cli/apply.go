@@ -16,6 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
+	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
@@ -170,11 +171,27 @@ func applyAlone(ctx context.Context, g *globals, o applyOptions) (api.Applied, e
 	result, err := j.Apply(ctx, o.toLocal())
 	summarize(err)
 	printer.releaseOutput(err)
+	if problem.Code(err) == api.NotFound && o.file == "" {
+		err = explainNoPlan(j, err)
+	}
 	err = o.explainOverrides(renderAction(problem.Apply, o.command, err))
 	if isDenial(err) { // it becomes a bare exit code
 		g.printRefusalLinks(err)
 	}
 	return result, asExitCode(err)
+}
+
+// explainNoPlan links the error of a stack without a saved plan to its cause, as far as the last rollout knows it.
+func explainNoPlan(j *local.Job, err error) error {
+	if _, missing := j.SavedRun(""); problem.Code(missing) != api.NotFound {
+		return err
+	}
+	explained := problem.New(api.NotFound, "%w", err)
+	last, _ := local.LastRollout(j.Config.Root) // without one, the cause is unknown
+	if rollout.WasDenied(rollout.Find(&last, j.Key)) {
+		return rollout.AdviseAfterDenial(explained)
+	}
+	return explained.WithRefusal("no_plan").WithHintOf(err)
 }
 
 // applyMany applies the last rollout, or the named stacks of it.

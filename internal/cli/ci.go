@@ -43,6 +43,8 @@ type ciCommand struct {
 	report ci.Report
 	silent bool // the comment belongs to another job
 
+	applyCommand string // that applies the plans of this job
+
 	withheld secret.Catalog // values that the comment and the reports must omit
 }
 
@@ -141,7 +143,9 @@ func (c *ciCommand) prepare(ctx context.Context) error {
 
 func (c *ciCommand) requireBranch() error {
 	if c.job.Branch == "" {
-		return problem.New(api.Refused, "only a pipeline of the branch %s applies", c.job.Target).WithHint("merge the change first")
+		return problem.New(api.Refused, "only a pipeline of the branch %s applies", c.job.Target).
+			WithRefusal("wrong_branch").
+			WithHint("merge the change first")
 	}
 	return nil
 }

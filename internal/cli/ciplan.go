@@ -42,6 +42,7 @@ func newCIPlanCmd(g *globals) *cobra.Command {
 		Example: "  assize ci plan\n  assize ci plan --affected '**:dev'\n  assize ci plan --target main",
 		RunE: func(cmd *cobra.Command, args []string) error {
 			c.choice.args = args
+			c.applyCommand = ciApplyCommandLine(cmd, args)
 			c.stacks = cmp.Or(c.stacks, os.Getenv(ci.StacksVariable))
 			c.holds.Accepted = splitList(strings.ReplaceAll(cmp.Or(accept, os.Getenv(ci.AcceptVariable)), ",", " "))
 			if !cmd.Flags().Changed("lock") { // its credentials may be read-only, and the apply checks the state
@@ -68,6 +69,23 @@ func newCIPlanCmd(g *globals) *cobra.Command {
 	flags.StringVar(&c.job.Target, "target", "", "plan a change that is to be merged into `BRANCH`")
 	flags.IntVar(&c.job.PullRequest, "pull-request", 0, "`NUMBER` of the pull request to comment on")
 	return cmd
+}
+
+// ciApplyCommandLine returns the apply command for a plan command. It only names the options that may hold secrets.
+func ciApplyCommandLine(cmd *cobra.Command, stacks []string) string {
+	line := "assize ci apply" + quoteAll(stacks...)
+	line += repeatFlags(cmd, []string{"skip", "chdir", "out", "branch", "forge", "api-url", "repository"})
+
+	var options []string
+	for _, name := range []string{"var", "var-file", "backend-config"} {
+		if cmd.Flags().Changed(name) {
+			options = append(options, "--"+name)
+		}
+	}
+	if len(options) > 0 {
+		line += ", with the same " + strings.Join(options, " and ")
+	}
+	return line
 }
 
 func (c *ciCommand) planMerge(ctx context.Context, r *rolloutCommand) error {
@@ -236,7 +254,7 @@ func (c *ciCommand) savePlans(r *rolloutCommand, m ci.Manifest, before ci.Stamps
 		return err
 	}
 
-	next := "assize ci apply"
+	next := c.applyCommand
 	if len(m.Work.Changing) == 0 {
 		next += ", which changes nothing and only records the result"
 	} else if len(m.Work.Ready) < len(m.Work.Planned) {

@@ -44,7 +44,9 @@ func (c *ciCommand) selectStacks(r *repo.Repository) (s ciSelection, err error) 
 		case other == "":
 			s.branch = append(s.branch, k)
 		case slices.Contains(s.named, k):
-			return s, problem.New(api.Refused, "%s is applied from the branch %s", k, other).WithHint("run the pipeline of that branch")
+			return s, problem.New(api.Refused, "%s is applied from the branch %s", k, other).
+				WithRefusal("wrong_branch").
+				WithHint("run the pipeline of that branch")
 		case selected:
 			elsewhere[other] = append(elsewhere[other], k.String())
 		}

@@ -2,9 +2,11 @@ package cli
 
 import (
 	"context"
+	"fmt"
 
 	"github.com/spf13/cobra"
 
+	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/cli/command"
 )
 
@@ -48,7 +50,7 @@ func runDrift(ctx context.Context, g *globals, c stackSelection, json bool) erro
 			keys = r.selectUnits(r.Repository.Keys())
 		}
 		if len(keys) == 0 {
-			return r.finishEmpty(noStacksFound)
+			return r.finishEmpty(explainNoStacks(r.Repository))
 		}
 		if keys, err = g.narrow(c, r.Repository, keys); err != nil {
 			return err
@@ -61,6 +63,20 @@ func runDrift(ctx context.Context, g *globals, c stackSelection, json bool) erro
 		if err := r.finishRollout(result, err); err != nil || result.Counts.Drifted == 0 {
 			return err
 		}
+		if !json {
+			fmt.Fprintln(g.Out, driftNextStep(result, c.dir))
+		}
 		return &command.Exit{Code: command.ExitUnknown}
 	})
+}
+
+// driftNextStep names the drifted stacks, because no edit in Git may select them.
+func driftNextStep(r api.Rollout, dir string) string {
+	var drifted []string
+	for _, s := range r.Stacks {
+		if s.Status == api.StackDrifted {
+			drifted = append(drifted, s.Stack)
+		}
+	}
+	return "Next: put any change that you want to keep into the code, then run assize plan" + quoteAll(drifted...) + inDir(dir)
 }

@@ -158,7 +158,7 @@ const pipelineSteps = `Next (docs/guides/ci.md):
   2. %s
   3. Add credentials under each of the prefixes %s:
      %s.
-  4. Set tool and tool_version in assize.yaml (assize init writes it).
+  4. Set tool and tool_version in assize.yaml, so that all jobs run the same version.
   5. %s, or a denied change can be merged.
   6. Open a pull request. The first one plans every stack.
 `

@@ -88,11 +88,26 @@ func runOverride(g *globals, o overrideOptions) error {
 	}
 	next := applyCommandLine(o.file, o.at, o.out)
 	if o.out == "" && sharesPendingRollout(j, saved.Warrant) {
-		next = "assize apply --all" + inDir(o.at.dir)
+		next = cmp.Or(remainingOverrideCommand(j.Config.Root, o.at.dir), "assize apply --all"+inDir(o.at.dir))
 	}
 	fmt.Fprintf(g.Out, "Next: %s\n", next)
 	o.printApplyHint(g, j, saved.Warrant)
 	return nil
+}
+
+// remainingOverrideCommand returns the next step while stacks of the last rollout still need an override, or "".
+func remainingOverrideCommand(root, dir string) string {
+	last, _ := local.LastRollout(root) // without one, there are none
+	var waiting []string
+	for _, result := range last.Stacks {
+		if result.NeedsOverride {
+			waiting = append(waiting, result.Stack)
+		}
+	}
+	if len(waiting) == 0 || last.Discarded {
+		return ""
+	}
+	return "fix the remaining denials, or accept them with assize override" + quoteAll(waiting...) + inDir(dir) + " --justification TEXT"
 }
 
 // sharesPendingRollout reports whether a plan belongs to the last rollout, and another of its stacks is unfinished.
@@ -162,7 +177,7 @@ func overrideMany(cmd *cobra.Command, g *globals, c stackSelection, o overrideOp
 	if done == 0 {
 		return problem.New(api.Refused, "none of these %s has a saved plan that needs an override", problem.Count(len(keys), "stack", "stacks"))
 	}
-	fmt.Fprintf(g.Out, "Next: assize apply%s\n", inDir(c.dir))
+	fmt.Fprintf(g.Out, "Next: %s\n", cmp.Or(remainingOverrideCommand(e.Config.Root, c.dir), "assize apply"+inDir(c.dir)))
 	return g.finishScan(e, nil)
 }
 
@@ -310,8 +325,10 @@ func printSoft(g *globals, failures []api.Result, file string, o planOptions) er
 	if err := report.Results(&b, failures); err != nil {
 		return err
 	}
-	fmt.Fprintf(&b, "To accept them: %s\nThen: %s%s\n", overrideCommandLine(o.out, o.at), applyCommandLine(o.out, o.at.withoutDir()), o.apply)
-	fmt.Fprintln(&b, "Next: unless you accept them, fix the errors above and run this command again.")
+	if o.apply != inDir(o.at.dir) { // assize override cannot repeat these flags
+		fmt.Fprintf(&b, "The apply of this plan needs the same flags:%s\n", o.apply)
+	}
+	fmt.Fprintf(&b, "Next: fix the failures and plan again, or accept them with %s\n", overrideCommandLine(o.out, o.at))
 	_, err := g.Err.Write(b.Bytes())
 	return err
 }

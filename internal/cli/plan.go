@@ -206,7 +206,12 @@ func planMany(cmd *cobra.Command, g *globals, c stackSelection, o planOptions) e
 	})
 }
 
-const noStacksFound = "No stacks found.\nA stack needs a backend block, a cloud block or a lock file, or an entry in stacks.include of assize.yaml."
+func explainNoStacks(r *repo.Repository) string {
+	if len(r.Scan.Terragrunt) > 0 && !r.Config.Settings.Terragrunt.Enabled.Value {
+		return "No stacks found.\nRun assize init, which makes the Terragrunt units stacks."
+	}
+	return "No stacks found.\nA stack needs a backend block, a cloud block or a lock file, or an entry in stacks.include of assize.yaml."
+}
 
 func (r *rolloutCommand) planStacks(ctx context.Context, keys []stack.Key, o planOptions) (api.Rollout, error) {
 	r.planning = true
@@ -221,7 +226,7 @@ func (r *rolloutCommand) planStacks(ctx context.Context, keys []stack.Key, o pla
 	case len(r.Repository.Scan.Problems) > 0:
 		return planned, r.finishEmpty("Nothing was planned, and the scan is incomplete.")
 	case len(r.Repository.Keys()) == 0:
-		return planned, r.finishEmpty(noStacksFound)
+		return planned, r.finishEmpty(explainNoStacks(r.Repository))
 	case len(r.choice.skip) > 0 || r.choice.filtersAffected():
 		return planned, r.finishEmpty("The selection leaves no stack; there is nothing to plan.")
 	case r.publish != nil:

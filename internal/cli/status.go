@@ -67,7 +67,9 @@ func (g *globals) showStatus(dir string, json bool) (api.Rollout, error) {
 	if busy {
 		report.Problem(g.Err, "warning", "another assize process is running this rollout; these are its results so far")
 	}
+	status := local.Status{Rollout: r}
 	if !json && !busy {
+		status = g.newDriver().ReadStatus(cfg, r)
 		for _, k := range local.PlannedAgain(cfg.Root, r) {
 			g.printWarnings(fmt.Sprintf("%s has a newer saved plan, which this status does not show; to apply it, run assize apply%s", k, stackRef{dir, k.String()}.commandArgs()))
 		}
@@ -75,7 +77,7 @@ func (g *globals) showStatus(dir string, json bool) (api.Rollout, error) {
 	if json {
 		err = page.JSON(g.Out, r)
 	} else {
-		err = g.printStatus(r, multiStackDir(dir, cfg.Root), local.PlannedOutside(cfg.Root, r), busy)
+		err = g.printStatus(status, multiStackDir(dir, cfg.Root), local.PlannedOutside(cfg.Root, r), busy)
 	}
 	if err != nil {
 		return r, problem.New(api.Internal, "the result could not be written: %w", err)
@@ -99,7 +101,8 @@ func multiStackDir(dir, root string) string {
 	return here
 }
 
-func (g *globals) printStatus(r api.Rollout, dir string, plannedOutside, busy bool) error {
+func (g *globals) printStatus(status local.Status, dir string, plannedOutside, busy bool) error {
+	r := status.Rollout
 	o := drawing.Options{Options: g.PageOptions()}
 	if err := drawing.Record(g.Out, r, o); err != nil {
 		return err
@@ -108,11 +111,18 @@ func (g *globals) printStatus(r api.Rollout, dir string, plannedOutside, busy bo
 	advised.Stacks = slices.Clone(r.Stacks)
 	for i := range advised.Stacks {
 		printStackHint(&advised.Stacks[i], r.Kind, dir)
+		if s := &advised.Stacks[i]; s.Stack == status.AbandonedBy {
+			s.Hint = "to destroy it after all: assize plan --destroy" + stackRef{dir, s.Stack}.commandArgs()
+		}
 	}
 	if err := drawing.RecordClosing(g.Out, advised, o); err != nil || busy {
 		return err
 	}
-	_, err := fmt.Fprintln(g.Out, nextStepHint(r, dir, plannedOutside))
+	next := nextStepHint(r, dir, plannedOutside)
+	if status.AbandonedBy != "" {
+		next = fmt.Sprintf(abandonedDestroyHint, page.Visible(status.AbandonedBy), inDir(dir))
+	}
+	_, err := fmt.Fprintln(g.Out, next)
 	return err
 }
 
@@ -126,10 +136,16 @@ func printStackHint(r *api.StackResult, kind api.RolloutKind, dir string) {
 		plan += " --destroy"
 	}
 	r.Hint = plan + stackRef{dir, r.Stack}.commandArgs()
+	if rollout.WasDenied(*r) {
+		r.Hint = rollout.CorrectDenial + r.Hint
+	}
 	if r.Via != "" {
 		r.Hint += ", when " + r.Via + " has its own plan"
 	}
 }
+
+const abandonedDestroyHint = `This destroy cannot continue, because %s has since been planned without --destroy.
+Next: assize discard%s, which drops only the destroy plans`
 
 const incompleteRollout = "stacks may be missing, because the plan could not read every directory; correct the errors and plan again"
 

@@ -37,6 +37,17 @@ func printVerdicts(out, why io.Writer, verdicts []api.Verdict, granted []api.Ove
 			return err
 		}
 	}
+	if against.Len() > 0 { // an expired exception may be the cause of the denial
+		for _, v := range rest {
+			if !warnsOfExceptions(v) {
+				continue
+			}
+			if err := report.NonBlocking(&against, v.Findings); err != nil {
+				return err
+			}
+		}
+		rest = slices.DeleteFunc(rest, warnsOfExceptions)
+	}
 	if err := printRest(out, rest, against.Len() > 0 || len(granted) > 0, o); err != nil {
 		return err
 	}
@@ -45,6 +56,11 @@ func printVerdicts(out, why io.Writer, verdicts []api.Verdict, granted []api.Ove
 	}
 	_, err := why.Write(against.Bytes())
 	return err
+}
+
+func warnsOfExceptions(v api.Verdict) bool {
+	isWarning := func(f api.Finding) bool { return f.Level == api.Warn }
+	return v.Engine == api.Exceptions && slices.ContainsFunc(v.Findings, isWarning)
 }
 
 // withSourceLines returns a copy of the verdicts in which the findings of blocking policies say

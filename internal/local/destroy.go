@@ -18,7 +18,11 @@ import (
 
 // savedWarrant returns the warrant of a stack's saved plan.
 func (r *Rollout) savedWarrant(k stack.Key) (api.Warrant, error) {
-	j, err := r.Driver.Open(r.Repository.Config, k, settings.Apply)
+	return r.Driver.savedWarrant(r.Repository.Config, k)
+}
+
+func (d *Driver) savedWarrant(cfg repo.Config, k stack.Key) (api.Warrant, error) {
+	j, err := d.Open(cfg, k, settings.Apply)
 	if err != nil {
 		return api.Warrant{}, err
 	}
@@ -46,13 +50,15 @@ func (r *Rollout) pendingDestroys() []stack.Key {
 // findOrdinaryPlan returns a stack of a destroy whose latest plan, saved or applied, is not a
 // destroy, or "". It also returns the kept stacks before it that have a destroy plan again.
 func (r *Rollout) findOrdinaryPlan() (ordinary string, replanned []stack.Key) {
-	for _, k := range r.Repository.Keys() {
-		if r.record.findResult(k).Status == "" {
-			continue
-		}
-		w, err := r.savedWarrant(k)
+	keys := slices.DeleteFunc(r.Repository.Keys(), func(k stack.Key) bool { return r.record.findResult(k).Status == "" })
+	return r.Driver.findOrdinaryPlan(r.Repository.Config, r.record.state, keys)
+}
+
+func (d *Driver) findOrdinaryPlan(cfg repo.Config, last api.Rollout, keys []stack.Key) (ordinary string, replanned []stack.Key) {
+	for _, k := range keys {
+		w, err := d.savedWarrant(cfg, k)
 		saved := err == nil // the stack's own apply refuses an unreadable plan
-		kept := slices.Contains(r.record.state.Kept, k.String())
+		kept := slices.Contains(last.Kept, k.String())
 		switch {
 		case saved && !rollout.Destroys(w), !saved && kept:
 			return k.String(), replanned
@@ -65,6 +71,7 @@ func (r *Rollout) findOrdinaryPlan() (ordinary string, replanned []stack.Key) {
 
 func abandonedDestroyError(kept string) error {
 	return problem.New(api.Stale, "the last rollout is a destroy, but %s has since been planned without --destroy", kept).
+		WithRefusal("replaced_plan").
 		WithHint("to continue the destroy, first run assize plan --destroy %s; to drop it, run assize discard", kept)
 }
 

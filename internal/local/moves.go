@@ -99,7 +99,7 @@ func (j *Job) checkFormerPolicies(moves []api.StateMove) error {
 		former, _ := stack.ParseKey(m.Source)
 		if lost := j.Config.LostPolicy(former.Path, j.Key.Path); m.Renamed && lost != "" {
 			v := rollout.Violation{Code: rollout.UnprotectedMove, Stack: m.Destination, Others: []string{m.Source}, Policies: []string{lost}}
-			return problem.New(api.Conflict, "%s", v.Message()).WithHint("%s", v.SharingHint())
+			return problem.New(api.Conflict, "%s", v.Message()).WithRefusal(v.Code).WithHint("%s", v.SharingHint())
 		}
 	}
 	return nil
@@ -161,7 +161,7 @@ func (j *Job) checkLeftState(ctx context.Context, planned *plan.Plan) error {
 	if !j.Stack.Work.EncryptsState() {
 		v.Others = []string{former}
 	}
-	return problem.New(api.Conflict, "%s", v.Message()).WithHint("%s", v.SharingHint())
+	return problem.New(api.Conflict, "%s", v.Message()).WithRefusal(v.Code).WithHint("%s", v.SharingHint())
 }
 
 // releaseMoved is the last step of an apply: each source gives up the objects that its destinations now have.

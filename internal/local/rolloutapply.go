@@ -32,7 +32,9 @@ func (r *Rollout) Resume(patterns []string) (keys []stack.Key, err error) {
 		return r.selectPlanned(patterns)
 	}
 	if r.record.state.Discarded {
-		return nil, problem.New(api.Stale, "the last rollout is a destroy that was discarded, and it replaced any earlier rollout").WithHint("plan the earlier rollout again, or the destroy with --destroy")
+		return nil, problem.New(api.Stale, "the last rollout is a destroy that was discarded, and it replaced any earlier rollout").
+			WithRefusal("no_plan").
+			WithHint("plan the earlier rollout again, or the destroy with --destroy")
 	}
 	for _, result := range r.record.state.Stacks {
 		k, err := stack.ParseKey(result.Stack)
@@ -40,7 +42,9 @@ func (r *Rollout) Resume(patterns []string) (keys []stack.Key, err error) {
 			return nil, err
 		}
 		if _, ok := r.Repository.Graph.Stack(k); !ok {
-			return nil, problem.New(api.Stale, "%s was planned but is no longer a stack", k).WithAction(problem.Plan.Action())
+			return nil, problem.New(api.Stale, "%s was planned but is no longer a stack", k).
+				WithRefusal("outdated_plan").
+				WithAction(problem.Plan.Action())
 		}
 		keys = append(keys, k)
 	}
@@ -248,7 +252,9 @@ func (r *Rollout) chooseStep(j *Job, g stack.Graph, start applyStart) (rollout.S
 	case start.kept != "":
 		err = abandonedDestroyError(start.kept)
 	case warrant != nil && warrant.Seal != start.checksums[j.Key]:
-		err = problem.New(api.Conflict, "it was planned again after this apply started").WithHint("review that plan, then assize apply")
+		err = problem.New(api.Conflict, "it was planned again after this apply started").
+			WithRefusal("replaced_plan").
+			WithHint("review that plan, then assize apply")
 	}
 	return step, warrant, err
 }

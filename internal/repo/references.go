@@ -31,7 +31,9 @@ func (r *Repository) CheckReferences(keys []stack.Key) error {
 				outputs[key.Path] = rootmodule.DeclaredOutputs(filepath.Join(r.Config.Root, key.Path))
 			}
 			if names := outputs[key.Path]; names != nil && !slices.Contains(names, in.Output) {
-				return in.Errorf(api.Invalid, "%s declares no output %q%s", key, in.Output, strict.Near(in.Output, names)).WithHint("declare it there, or change the input")
+				return in.Errorf(api.Invalid, "%s declares no output %q%s", key, in.Output, strict.Near(in.Output, names)).
+					WithRefusal("dangling_reference").
+					WithHint("declare it there, or change the input")
 			}
 		}
 	}
@@ -40,10 +42,14 @@ func (r *Repository) CheckReferences(keys []stack.Key) error {
 
 func (r *Repository) explainDangling(ref stack.Reference) error {
 	if instances := r.Graph.In(path.Clean(ref.Stack)); len(instances) > 0 {
-		return problem.New(api.Invalid, "%s: %s has several instances", ref.Position, ref.Stack).WithHint("name one, such as %s", instances[0])
+		return problem.New(api.Invalid, "%s: %s has several instances", ref.Position, ref.Stack).
+			WithRefusal("dangling_reference").
+			WithHint("name one, such as %s", instances[0])
 	}
 	err := r.explainNoMatch(ref.Stack)
-	return problem.New(api.Invalid, "%s: %w", ref.Position, err).WithHint("%s", problem.Hint(err))
+	return problem.New(api.Invalid, "%s: %w", ref.Position, err).
+		WithRefusal("dangling_reference").
+		WithHint("%s", problem.Hint(err))
 }
 
 // InputSource returns the settings of the stack that an input of from names, without a scan.

@@ -40,7 +40,7 @@ func NextStep(g stack.Graph, r *api.Rollout, k stack.Key, saved *api.Warrant, re
 	case saved == nil:
 		return Skip, NoPlan(last)
 	default:
-		if err := checkSaved(r, last, *saved); err != nil {
+		if err := CheckSaved(r, last, *saved); err != nil {
 			return Skip, err
 		}
 		facts.Plan = SavedPlan
@@ -49,8 +49,8 @@ func NextStep(g stack.Graph, r *api.Rollout, k stack.Key, saved *api.Warrant, re
 	return facts.NextStep(), nil
 }
 
-// checkSaved refuses a saved plan that the rollout must not use.
-func checkSaved(r *api.Rollout, last api.StackResult, saved api.Warrant) error {
+// CheckSaved refuses a saved plan that the rollout must not use.
+func CheckSaved(r *api.Rollout, last api.StackResult, saved api.Warrant) error {
 	if err := checkDirection(r, saved); err != nil {
 		return err
 	}
@@ -62,6 +62,7 @@ func checkSaved(r *api.Rollout, last api.StackResult, saved api.Warrant) error {
 		return NoPlan(last)
 	case saved.Run != last.Run && saved.Binding.Mode == "apply":
 		return problem.New(api.Stale, "its replan was interrupted before it was compared with the reviewed plan").
+			WithRefusal("replaced_plan").
 			WithAction(problem.Plan.Action())
 	}
 	return nil
@@ -78,6 +79,7 @@ func CheckReplacement(last api.StackResult, saved api.Warrant) error {
 			WithAction(problem.Plan.Action().Between("", ", with TF_WORKSPACE="+problem.ShellWord(last.Workspace)))
 	case IsPartial(saved):
 		return problem.New(api.Stale, "its saved plan is targeted or refresh-only, so it cannot replace the rollout's plan").
+			WithRefusal("replaced_plan").
 			WithAction(problem.Plan.Action().Between("", ", without those options; or name the stack to apply this plan alone"))
 	}
 	return nil
@@ -155,9 +157,13 @@ func IsPartial(w api.Warrant) bool {
 func checkDirection(r *api.Rollout, w api.Warrant) error {
 	switch destroy := r.Kind == api.RolloutDestroy; {
 	case Destroys(w) && !destroy:
-		return problem.New(api.Stale, "its saved plan is a destroy plan, but the rollout is not a destroy").WithAction(problem.Plan.Action())
+		return problem.New(api.Stale, "its saved plan is a destroy plan, but the rollout is not a destroy").
+			WithRefusal("replaced_plan").
+			WithAction(problem.Plan.Action())
 	case !Destroys(w) && destroy:
-		return problem.New(api.Stale, "its saved plan is not a destroy plan, but the rollout is a destroy").WithAction(problem.Plan.Action())
+		return problem.New(api.Stale, "its saved plan is not a destroy plan, but the rollout is a destroy").
+			WithRefusal("replaced_plan").
+			WithAction(problem.Plan.Action())
 	}
 	return nil
 }
@@ -187,9 +193,11 @@ func NoPlan(last api.StackResult) error {
 			WithAction(problem.Plan.Action())
 	case last.Deferred != nil:
 		return problem.New(api.Stale, "it was deferred until after the apply of %s, and has no plan", strings.Join(last.Upstream, " and ")).
+			WithRefusal("upstream").
 			WithHint("assize apply, without naming stacks")
 	case len(last.Upstream) > 0:
 		return problem.New(api.Stale, "its plan is conditional on upstream stacks that have not been applied").
+			WithRefusal("upstream").
 			WithHint("assize apply, without naming stacks")
 	case last.Status != "" && !last.Status.Good():
 		cause := cmp.Or(last.Cause, last.Error, "planning was interrupted")
@@ -198,8 +206,29 @@ func NoPlan(last api.StackResult) error {
 			cause = last.Via + " blocked it"
 			next.After = "; to plan all blocked stacks at once, repeat the rollout's plan command"
 		}
-		err := problem.New(api.Conflict, "it has no plan: %w", earlierError(cause)).WithAction(next)
+		err := problem.New(api.Conflict, "it has no plan: %w", earlierError(cause)).
+			WithRefusal("no_plan").
+			WithAction(next)
+		if WasDenied(last) {
+			err = AdviseAfterDenial(err)
+		}
 		return run.WithRepeatOptions(err, last.RepeatOptions)
 	}
-	return problem.New(api.NotFound, "it has no saved plan").WithAction(problem.Plan.Action())
+	return problem.New(api.NotFound, "it has no saved plan").
+		WithRefusal("no_plan").
+		WithAction(problem.Plan.Action())
+}
+
+// CorrectDenial precedes the plan command in the hint for a denied stack.
+const CorrectDenial = "correct the configuration or the policy, then run "
+
+// WasDenied reports whether a policy kept a recorded stack's plan from being saved.
+func WasDenied(last api.StackResult) bool {
+	deniedEarlier := last.Cause != "" && last.Denied > 0 // a refused apply has replaced the exit code
+	return last.Warrant == "" && last.Via == "" && (last.Exit == exitPolicy || deniedEarlier)
+}
+
+// AdviseAfterDenial returns the error about a denied stack's missing plan, with its next step.
+func AdviseAfterDenial(err *problem.Error) *problem.Error {
+	return err.WithRefusal("policy").WithAction(problem.Plan.Action().Between(CorrectDenial, ""))
 }

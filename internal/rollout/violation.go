@@ -75,7 +75,7 @@ func (v Violation) SharingHint() string {
 	if v.Code == LostState {
 		keep := "keep the former address, declare a move, or copy the state and plan again"
 		if len(v.Others) > 0 { // the state's former key
-			keep = "to move the state, " + statemove.SuggestRename(v.Others[0], v.Stack)
+			keep = "if the new address is a mistake, keep the former one; to move the state, " + statemove.SuggestRename(v.Others[0], v.Stack)
 		}
 		return keep + "; to leave its resources behind, list the former address under abandon_states in " + file
 	}

@@ -1,6 +1,7 @@
 package run
 
 import (
+	"cmp"
 	"errors"
 	"slices"
 	"strings"
@@ -97,8 +98,8 @@ func RefusalCodes(err error) (codes []string) {
 	if refused, ok := errors.AsType[*RefusedError](err); ok {
 		refusals = slices.Concat(refusals, refused.Refusals)
 	}
-	if worded, ok := errors.AsType[*problem.Error](err); ok && len(refusals) == 0 {
-		refusals = []problem.Notice{{Code: worded.Refusal}}
+	if len(refusals) == 0 {
+		refusals = []problem.Notice{{Code: findRefusal(err)}}
 	}
 
 	for _, r := range refusals {
@@ -107,6 +108,14 @@ func RefusalCodes(err error) (codes []string) {
 		}
 	}
 	return codes
+}
+
+// findRefusal returns the first refusal code in err's tree, so that a new hint does not hide it.
+func findRefusal(err error) problem.NoticeCode {
+	if e, ok := errors.AsType[*problem.Error](err); ok {
+		return cmp.Or(e.Refusal, findRefusal(e.Cause))
+	}
+	return ""
 }
 
 // NewResult returns the result of an apply that has not started.

@@ -76,7 +76,8 @@ func groupWarnings(warnings []Warning) []string {
 	var out []string
 	for cause, members := range byCause {
 		texts := Texts(members)
-		if len(texts) < groupMin || cause == (Cause{}) {
+		isFrequent := len(texts) >= groupMin || cause == Terragrunt && len(texts) > 1 // one setting enables all units
+		if !isFrequent || cause == (Cause{}) {
 			out = append(out, texts...)
 			continue
 		}

@@ -224,7 +224,7 @@ func (r *row) findingsText() string {
 	var parts []string
 	if r.Denied > 0 {
 		text := fmt.Sprintf("%d denied", r.Denied)
-		if r.Status == api.StackApplied {
+		if r.Status.Good() {
 			text += " (overridden or advisory)"
 		}
 		parts = append(parts, text)

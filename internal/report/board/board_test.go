@@ -270,3 +270,12 @@ func BenchmarkTable(b *testing.B) {
 		})
 	}
 }
+
+func TestClosingMarksFindingsThatDoNotBlock(t *testing.T) {
+	planned := api.Rollout{Stacks: []api.StackResult{{Stack: "app", Status: api.StackPlanned, Denied: 2}}}
+	var out strings.Builder
+	err := board.Closing(&out, planned, board.Details{}, board.Options{})
+	if err != nil || !strings.Contains(out.String(), "advisory") {
+		t.Error(err, out.String())
+	}
+}

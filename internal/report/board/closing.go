@@ -143,7 +143,11 @@ func writeTotals(p *page.Page, rows []*row) {
 	if len(rows) > 0 {
 		stacks += ": " + tallyRows(rows)
 	}
-	parts := []string{stacks, done.Describe(true), left.Describe(false)}
+	applied := done.Describe(true)
+	if applied != "" && rows[0].destroying { // the stacks are "destroyed" too
+		applied = "resources: " + applied
+	}
+	parts := []string{stacks, applied, left.Describe(false)}
 	parts = slices.DeleteFunc(parts, func(part string) bool { return part == "" })
 	p.Line(0, p.Paint(color, strings.Join(parts, "; ")))
 }

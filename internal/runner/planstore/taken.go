@@ -122,6 +122,7 @@ func readWarrant(path string) ([]byte, error) {
 	f, err := disk.OpenRegular(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, problem.New(api.Stale, "the saved plan has no warrant: %s does not exist", path).
+			WithRefusal("warrant").
 			WithAction(problem.Plan.Action().Between("", " creates a new plan and its warrant"))
 	}
 	if err != nil {
