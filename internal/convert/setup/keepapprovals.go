@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/repo"
 )
 
 // discardFlag matches Atlantis's server flag, its configuration key and its variable, in lower case.
@@ -14,6 +15,9 @@ var discardFlag = lazy.Regexp(`discard[-_]approval[-_]on[-_]plan(\W+(?:value\W+)
 
 // keepApprovals sets apply.keep_approvals, unless the repository deploys an Atlantis that discards approvals.
 func (d *draft) keepApprovals(root *pullRequestKeys) {
+	if d.exists(repo.ConfigName) { // a patch must not loosen the reviews that a team already has
+		return
+	}
 	if i := slices.IndexFunc(d.files, d.discardsApprovals); i >= 0 {
 		d.review.add("makes Atlantis discard approvals with each plan, so apply.keep_approvals stays off", d.files[i])
 		return

@@ -24,3 +24,14 @@ func TestKeepApprovals(t *testing.T) {
 		}
 	}
 }
+
+func TestExistingSettingsKeepTheirReviews(t *testing.T) {
+	archive := txtar.Parse([]byte("-- assize.yaml --\nversion: 1\n"))
+	p, err := Propose(writeCheckout(t, archive), Options{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if patch := p.Files[0].Patch; patch != "" {
+		t.Errorf("got the patch:\n%s", patch)
+	}
+}
