@@ -164,7 +164,7 @@ func runPlan(ctx context.Context, g *globals, o planOptions) error {
 	if err != nil {
 		return errors.Join(printSoft(g, r.SoftFailures(), file, o), asExitCode(err))
 	}
-	fmt.Fprintf(j.Stack.Session.Out, "\n%s\n", planConclusion(r, file, o))
+	fmt.Fprintf(j.Stack.Session.Out, "\n%s\n%s\n", planConclusion(r, file, o), nextStepAlone(j, r, o))
 	if o.detailed && r.Changes {
 		return &command.Exit{Code: command.ExitUnknown}
 	}
@@ -262,7 +262,7 @@ func printDocument(g *globals, p *plan.Plan, timings *api.Timings, o planOptions
 	return nil
 }
 
-// planConclusion returns the last line: the saved file, the evaluated policies and the next step.
+// planConclusion names the saved file and the evaluated policies.
 func planConclusion(m local.PlanResult, file string, o planOptions) string {
 	message := m.EmptyReason + ": the plan was not checked"
 	if m.CloudRun {
@@ -281,9 +281,16 @@ func planConclusion(m local.PlanResult, file string, o planOptions) string {
 	if o.quiet && m.Changes { // the tool's own summary is hidden
 		message += ".\nChanges: " + drawing.ChangeCounts(m.Warrant.Summary)
 	}
-	next := "There is nothing to apply."
-	if m.NeedsApply() {
-		next = "Next: " + applyCommandLine(o.out, o.at.withoutDir()) + o.apply
+	return fmt.Sprintf("The plan is saved in %s; %s.", file, message)
+}
+
+// nextStepAlone returns the last line of the plan of one stack.
+func nextStepAlone(j *local.Job, m local.PlanResult, o planOptions) string {
+	if advice := j.AdviseAfterSeparatePlan(m); advice != "" {
+		return "Next: " + page.Visible(advice) + inDir(o.at.dir)
 	}
-	return fmt.Sprintf("The plan is saved in %s; %s.\n%s", file, message, next)
+	if m.NeedsApply() {
+		return "Next: " + applyCommandLine(o.out, o.at.withoutDir()) + o.apply
+	}
+	return "There is nothing to apply."
 }

@@ -83,6 +83,7 @@ func (j *Job) planDeferred(ctx context.Context, last api.StackResult, o ApplyOpt
 	}
 	if err == nil && planned.NeedsApply() {
 		err = problem.New(api.Refused, "this deferred stack is now planned and needs confirmation").
+			WithRefusal("unreviewed_plan").
 			WithHint("review it with assize show %s, then run assize apply again", j.Key)
 	}
 	return planned.stackResult(), err

@@ -109,6 +109,10 @@ func previewHint(r api.Rollout, upstreams []string) string {
 
 // correctPreviewHint gives the safe way to go on after a failed preview. Only a new rollout previews again.
 func correctPreviewHint(r api.Rollout) string {
+	return "correct the failed preview, and " + planTogetherHint(r)
+}
+
+func planTogetherHint(r api.Rollout) string {
 	command := "the same plan command"
 	if len(r.Stacks) <= hintKeysMax {
 		command = "assize plan"
@@ -116,7 +120,7 @@ func correctPreviewHint(r api.Rollout) string {
 			command += shellWords([]string{result.Stack})
 		}
 	}
-	return "correct the failed preview, and plan the stacks together again with " + command
+	return "plan the stacks together again with " + command
 }
 
 // HeldByReaders returns the next step for a rollout that failed previews keep from being applied, or "".
@@ -126,6 +130,30 @@ func HeldByReaders(r api.Rollout) string {
 		if rollout.Unfinished(result) && slices.Contains(upstreams, result.Stack) {
 			return correctPreviewHint(r)
 		}
+	}
+	return ""
+}
+
+// AdviseAfterSeparatePlan returns the next step if a plan of one stack hides what the last rollout has
+// found about it, or "". Applying that stack by name would pass the rollout's guards.
+func (j *Job) AdviseAfterSeparatePlan(p PlanResult) string {
+	last, _ := LastRollout(j.Config.Root) // without one, nothing is pending
+	own := rollout.Find(&last, j.Key)
+	if !rollout.Unfinished(own) || rollout.Destroys(p.Warrant) {
+		return ""
+	}
+
+	brokenBy := slices.Concat(slices.Collect(maps.Values(last.FailedPreviews))...)
+	isPendingUpstream := func(other api.StackResult) bool {
+		return slices.Contains(own.Upstream, other.Stack) && rollout.Unfinished(other)
+	}
+	switch {
+	case len(own.MayMoveTo) > 0 && p.Warrant.Summary.Destroy > 0:
+		return "declare the move to " + stack.Abbreviate(own.MayMoveTo, rollout.NamesMax) + ", and " + planTogetherHint(last)
+	case slices.Contains(brokenBy, j.Key.String()) && rollout.CountOutputChanges(p.Plan) > 0:
+		return correctPreviewHint(last)
+	case slices.ContainsFunc(last.Stacks, isPendingUpstream):
+		return "to include the unapplied changes of its dependencies, " + planTogetherHint(last)
 	}
 	return ""
 }

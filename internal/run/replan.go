@@ -49,6 +49,7 @@ func explainDifference(d compare.Result, reviewed, replanned *plan.Plan) (compar
 		return d, nil
 	}
 	return d, problem.New(api.Stale, "the new plan differs from the reviewed plan").
+		WithRefusal("unreviewed_plan").
 		WithHint("review the difference; assize apply continues with the new plan")
 }
 
