@@ -52,7 +52,8 @@ func (h *Holds) Check(ctx context.Context, k stack.Key, result api.StackResult, 
 	if err := h.Job.checkStateOutlives(state); err != nil && !h.AllowLocalState {
 		return err
 	}
-	return h.checkReviewed(ctx, k, changes)
+	needsRecord := h.RequireReview || len(result.MayMoveTo) > 0
+	return h.checkReviewed(ctx, k, changes, needsRecord)
 }
 
 // checkOrder keeps a stack behind those of other jobs, and behind any that could not be read.
@@ -86,13 +87,13 @@ func (h *Holds) checkOrder(k stack.Key, changing bool) error {
 	return nil
 }
 
-func (h *Holds) checkReviewed(ctx context.Context, k stack.Key, changes []shown.Change) error {
+func (h *Holds) checkReviewed(ctx context.Context, k stack.Key, changes []shown.Change, needsRecord bool) error {
 	if len(changes) == 0 {
 		return nil
 	}
 	base := h.History.Base(k.String())
 	reviewed, recorded, err := h.Reviews.Since(ctx, base, k)
-	if err == nil && !recorded && !h.RequireReview {
+	if err == nil && !recorded && !needsRecord {
 		return nil
 	}
 

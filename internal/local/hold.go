@@ -49,6 +49,16 @@ func (r *Rollout) applyHolds(ctx context.Context, keys []stack.Key, results []ap
 					WithHint("%s", r.PreviewHint)
 			}
 		}
+		for _, source := range results {
+			if source.Status.Good() {
+				continue
+			}
+			for _, destination := range source.MayMoveTo {
+				errs[destination] = problem.New(api.Refused, "it would create resources again that %s still has", source.Stack).
+					WithRefusal(rollout.UndeclaredMove).
+					WithHint("merge the entry that the warning gives, or follow the hint of %s", source.Stack)
+			}
+		}
 		changed = slices.ContainsFunc(ready, func(k stack.Key) bool { return errs[k.String()] != nil })
 		for _, k := range ready {
 			refuse(k.String(), errs[k.String()])
