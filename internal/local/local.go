@@ -244,7 +244,9 @@ func (j *Job) evaluatePolicies(ctx context.Context, policies set.Set, p *plan.Pl
 		step("checking policies")
 		defer step("")
 	}
-	return policies.EvaluatePlan(ctx, policies.WithCost(p))
+	verdicts := policies.EvaluatePlan(ctx, policies.WithCost(p))
+	policy.MaskGiven(verdicts, p, j.Stack.Secrets.Given())
+	return verdicts
 }
 
 // SavedRun returns the run of the plan saved in file, or in the default location if

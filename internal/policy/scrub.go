@@ -11,6 +11,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/secret"
 )
 
 // A literalLister is an [Engine] that knows which texts of a policy its verdicts
@@ -121,6 +122,36 @@ func (s scrubber) declaresRule(rule string) bool {
 func Scrub(v api.Verdict, p *plan.Plan) api.Verdict {
 	redactVerdict(&v, p, p.DistinctiveRedactor(), nil)
 	return v
+}
+
+// MaskGiven removes the secrets that a run was given from the free text of verdicts. The plan may hold
+// them without a mark. A common word is masked only if it is a variable's value.
+func MaskGiven(verdicts []api.Verdict, p *plan.Plan, given secret.Catalog) {
+	ofVariables := map[string]bool{}
+	for _, value := range p.Variables {
+		if text, ok := value.(string); ok {
+			ofVariables[text] = true
+		}
+	}
+	given = given.Except(func(text string) bool { return secret.IsCommon(text) && !ofVariables[text] })
+	if len(verdicts) == 0 || len(given.Texts()) == 0 {
+		return
+	}
+
+	mask := given.Keeping(p.Names()).ForMessage()
+	for i := range verdicts {
+		v := &verdicts[i]
+		v.Error = mask(v.Error)
+		for n := range v.Notes {
+			v.Notes[n] = mask(v.Notes[n])
+		}
+		for n := range v.Findings {
+			f := &v.Findings[n]
+			f.Title = mask(f.Title)
+			f.Message = mask(f.Message)
+			f.Details, _ = scrubValue(f.Details, mask).(map[string]any)
+		}
+	}
 }
 
 // redactVerdict applies redact to every text of v except the declared rule names.
