@@ -13,6 +13,7 @@ func (s *Stack) RunCheck(ctx context.Context, c checkrun.Check) checkspec.Result
 	if err != nil {
 		return checkspec.Failure(err)
 	}
+	defer s.Work.GuardDecrypted(p.Path)()
 	defer p.Close()
 	s.Work.ReportStep("running the check " + c.Name)
 	for _, file := range s.Work.VarFiles() {

@@ -60,6 +60,7 @@ func (s *Scripts) Run(ctx context.Context, name string, h Input) error {
 	if err != nil {
 		return err
 	}
+	defer s.work.GuardDecrypted(p.Path)()
 	defer p.Close()
 	search, err := s.session.Tool.OnPath(filepath.Join(p.Path, "bin"))
 	if err != nil {

@@ -2,6 +2,7 @@ package workdir
 
 import (
 	"github.com/assize-iac/assize/internal/rootmodule"
+	"github.com/assize-iac/assize/internal/tofu"
 )
 
 // EncryptsState reports whether the stack uses OpenTofu's encryption.
@@ -18,4 +19,13 @@ func (w *Dir) EncryptsPlans() bool {
 func (w *Dir) HasStateFallback() bool {
 	tool := w.Session.Tool
 	return tool.Name == "tofu" && (w.Module().StateFallback || rootmodule.HasStateFallback(tool.Getenv(rootmodule.EncryptionVariable)))
+}
+
+// GuardDecrypted is for a directory that gets a plan's JSON. If the stack uses encryption, the
+// directory does not outlast a kill of this process. Call stop when the JSON is no longer needed.
+func (w *Dir) GuardDecrypted(dir string) (stop func()) {
+	if !w.EncryptsState() {
+		return func() {}
+	}
+	return tofu.RemoveAfterKill(dir)
 }
