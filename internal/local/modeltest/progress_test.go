@@ -78,6 +78,9 @@ func (w *world) isSensible(c *command) bool {
 		if last == nil || last.verb != "plan" || (last.destroy && c.isAmbiguous()) {
 			return false
 		}
+		if slices.ContainsFunc(last.listLookalikeSources(), func(key string) bool { return !slices.Contains(c.names, key) }) {
+			return false
+		}
 		return w.isHarmless(last) && last.alone == c.alone && slices.Equal(last.selected, c.selected)
 	case c.destroy:
 		// A rollout skips an empty stack. Any other plan needs a value for each variable, as the tool does.
@@ -85,6 +88,23 @@ func (w *world) isSensible(c *command) bool {
 		return !c.isAmbiguous() && !slices.ContainsFunc(c.selected, needsInput) && !w.leavesDependent(c, c.selected)
 	}
 	return c.verb == "plan" && !slices.ContainsFunc(c.selected, func(key string) bool { return w.lacksInput(c, key) })
+}
+
+// listLookalikeSources returns the stacks whose plans delete a resource that another plan creates under
+// the same name. That may be an undeclared move, so the apply must name them.
+func (c *command) listLookalikeSources() (keys []string) {
+	created := map[string]bool{}
+	for _, p := range c.plans {
+		for _, ch := range p.changes {
+			created[ch.name] = created[ch.name] || ch.action == "create"
+		}
+	}
+	for key, p := range c.plans {
+		if slices.ContainsFunc(p.changes, func(ch change) bool { return ch.action == "delete" && created[ch.name] }) {
+			keys = append(keys, key)
+		}
+	}
+	return keys
 }
 
 // isAmbiguous reports whether the names would select other stacks if they were relative to the working directory.
@@ -138,7 +158,12 @@ func (w *world) checkConvergence() {
 		w.edit(edit[0], edit[1], edit[2:])
 	}
 
-	if w.runCommand("plan", "--all").exit != 0 || w.runCommand("apply").exit != 0 {
+	planned := w.runCommand("plan", "--all")
+	apply := []string{"apply"}
+	if len(planned.listLookalikeSources()) > 0 {
+		apply = append(apply, w.order...)
+	}
+	if planned.exit != 0 || w.runCommand(apply...).exit != 0 {
 		w.violate("progress: no convergence", "a command failed after every mistake was corrected")
 		return
 	}
