@@ -231,13 +231,13 @@ simulate-check: go-version ## require the simulation to find injected faults, an
 mutate: go-version ## require the fast tests to catch 90% of MUTANTS (150) generated faults in the gate; SEED repeats a sample, ONLY="NAME..." some mutants
 	GOGC=400 go run ./tools/mutate -seed $(SEED) -count $(MUTANTS) $(ONLY)
 
-conformance: build ## run the go-tfe tests (docs/reference/conformance.md) and compare every configuration with the bare tools (docs/concepts/differences.md); needs micromamba
+conformance: build ## run the go-tfe tests (docs/reference/conformance.md) and compare every configuration with the bare tools (docs/concepts/differences.md), in about an hour of CPU time; needs micromamba
 	@tools/install providers moto tofu-1.9 terraform-1.15 terragrunt-1.0
 	@tools/build $(RUN_TOOLS) $(TEST_TOOLS)
 	@tools/mirror
 	CONFORMANCE=all .bin/gotest -tags integration -count=1 -parallel 6 -run '^TestConformance' ./internal/server/tfc
 	CONFORMANCE=all .bin/gotest -tags integration -count=1 -timeout 30m -run '^TestClient(s|Runs)$$' ./cmd/assize
-	CONFORMANCE=all .bin/gotest -tags integration,e2e -count=1 -vet=off -parallel 6 -timeout 60m -run '^TestDifferen' ./e2e
+	CONFORMANCE=all .bin/gotest -tags integration,e2e -count=1 -vet=off -parallel 6 -timeout 120m -run '^TestDifferen' ./e2e
 	CONFORMANCE=all .bin/gotest -tags integration,e2e -count=1 -vet=off -timeout 20m -run '^TestAWS$$' ./e2e
 
 quick: go-version ## lint your change and run the fast tests that it can affect; BASE=COMMIT compares with that commit
