@@ -123,6 +123,7 @@ func (c *ciCommand) planMerge(ctx context.Context, r *rolloutCommand) error {
 		return cmp.Or(failure, ctx.Err())
 	}
 
+	c.report.MaskMessages(c.withheld.ForMessage()) // the apply job repeats them, and may lack the variables
 	m := ci.Manifest{Branch: c.job.Branch, Dir: c.job.Dir, Selection: c.job.Selection, Named: s.named, Seen: h.Record, Rollout: c.report.Rollout}
 	m.Work = listWork(r.Repository, s, planned)
 	return cmp.Or(c.savePlans(r, m, before), failure)

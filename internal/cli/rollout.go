@@ -44,6 +44,8 @@ type rolloutCommand struct {
 	notes      quietNotes
 	publish    func([]api.StackResult, *overview)              // reports the outcome elsewhere; may be nil
 	explain    func(*local.Job, *api.StackResult, error) error // replaces the hints for a checkout; may be nil
+
+	mayBeSecret func(value string) bool // selects the variables to mask that only the plan's job had; may be nil
 }
 
 // withRollout scans the repository and calls do with an interruptible context.
@@ -106,6 +108,7 @@ func (r *rolloutCommand) Attach(j *local.Job, output io.Writer) {
 	session.Plain, session.Terse, session.Force = r.g.isColorless(r.g.Out), true, r.force
 	j.PublicLog = r.publish != nil || r.kind == api.RolloutDrift // mostly a scheduled job
 	j.Stack.Variables.Prompt = r.g.variablePrompter(r.interrupted, j, r.pauseOutput)
+	j.Stack.Variables.MayBeSecret = r.mayBeSecret
 	j.Emit = printer.printEvent
 	if r.choice.quiet && !r.json {
 		r.notes.watchJob(j)
