@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"slices"
 	"sync"
 
 	"github.com/assize-iac/assize/api"
@@ -15,6 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/plan/secret"
+	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/comment"
 	grouping "github.com/assize-iac/assize/internal/report/group"
@@ -75,15 +75,13 @@ func (o *overview) watchJob(j *local.Job, changes, published bool) {
 	}
 }
 
-func maskVerdicts(verdicts []api.Verdict, mask func(string) string) (masked []api.Verdict) {
-	for _, v := range verdicts {
-		v.Error = mask(v.Error)
-		v.Findings = slices.Clone(v.Findings)
+// maskVerdicts also masks the addresses, because a variable's value may be an instance key.
+func maskVerdicts(verdicts []api.Verdict, mask func(string) string) []api.Verdict {
+	masked := policy.MaskText(verdicts, mask)
+	for _, v := range masked {
 		for i, f := range v.Findings {
 			v.Findings[i].Address = mask(f.Address)
-			v.Findings[i].Message = mask(f.Message)
 		}
-		masked = append(masked, v)
 	}
 	return masked
 }

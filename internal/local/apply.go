@@ -87,7 +87,7 @@ func (j *Job) applyAlone(ctx context.Context, o ApplyOptions) (api.Applied, erro
 	if w := saved.Warrant; o.File == "" && w.Run != before.Run { // the details describe the plan that this one replaced
 		after = api.StackResult{Stack: before.Stack, Run: w.Run, Warrant: w.Seal, Summary: &w.Summary}
 	}
-	after = rollout.Applying(after, j.driver.timestamp())
+	after = j.markApplying(after)
 	if err := j.record.putResult(after); err != nil {
 		return run.NewResult(), err
 	}

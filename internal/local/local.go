@@ -173,7 +173,11 @@ func (j *Job) runLogged(work func() error) (string, error) {
 	if failed != nil {
 		j.warn("cannot write the output log: " + failed.Error())
 	}
-	return filepath.ToSlash(strings.TrimPrefix(file, j.Config.Root+string(filepath.Separator))), err
+	return j.pathFromRoot(file), err
+}
+
+func (j *Job) pathFromRoot(file string) string {
+	return filepath.ToSlash(strings.TrimPrefix(file, j.Config.Root+string(filepath.Separator)))
 }
 
 // publishedReport returns the diagnostics so far, as a result may show them.
@@ -245,8 +249,7 @@ func (j *Job) evaluatePolicies(ctx context.Context, policies set.Set, p *plan.Pl
 		defer step("")
 	}
 	verdicts := policies.EvaluatePlan(ctx, policies.WithCost(p))
-	policy.MaskGiven(verdicts, p, j.Stack.Secrets.Given())
-	return verdicts
+	return policy.MaskGiven(verdicts, p, j.Stack.Secrets.Given())
 }
 
 // SavedRun returns the run of the plan saved in file, or in the default location if

@@ -287,10 +287,16 @@ func (r *Rollout) applyStack(ctx context.Context, j *Job, o ApplyOptions, start 
 	return j.replanStack(ctx, reviewed, binding, o)
 }
 
+// markApplying returns the result that remains if the apply is killed. It names the log of the apply, not of the plan.
+func (j *Job) markApplying(last api.StackResult) api.StackResult {
+	last.Log = j.pathFromRoot(j.Stack.StartLog())
+	return rollout.Applying(last, j.driver.timestamp())
+}
+
 // applyRecorded records that the apply has begun, then applies (docs/reference/rollouts.md#resuming).
 func (j *Job) applyRecorded(ctx context.Context, last api.StackResult, o ApplyOptions) (api.StackResult, error) {
 	last.Stack = j.Key.String()
-	if err := j.record.putResult(rollout.Applying(last, j.driver.timestamp())); err != nil {
+	if err := j.record.putResult(j.markApplying(last)); err != nil {
 		return last, err
 	}
 	applied, err := j.applyPlan(ctx, o)

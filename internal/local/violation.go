@@ -123,9 +123,14 @@ func planTogetherHint(r api.Rollout) string {
 	return "plan the stacks together again with " + command
 }
 
+// listBreakingUpstreams returns the stacks whose planned outputs have made a reader's preview fail.
+func listBreakingUpstreams(r api.Rollout) []string {
+	return slices.Concat(slices.Collect(maps.Values(r.FailedPreviews))...)
+}
+
 // HeldByReaders returns the next step for a rollout that failed previews keep from being applied, or "".
 func HeldByReaders(r api.Rollout) string {
-	upstreams := slices.Concat(slices.Collect(maps.Values(r.FailedPreviews))...)
+	upstreams := listBreakingUpstreams(r)
 	for _, result := range r.Stacks {
 		if rollout.Unfinished(result) && slices.Contains(upstreams, result.Stack) {
 			return correctPreviewHint(r)
@@ -143,14 +148,13 @@ func (j *Job) AdviseAfterSeparatePlan(p PlanResult) string {
 		return ""
 	}
 
-	brokenBy := slices.Concat(slices.Collect(maps.Values(last.FailedPreviews))...)
 	isPendingUpstream := func(other api.StackResult) bool {
 		return slices.Contains(own.Upstream, other.Stack) && rollout.Unfinished(other)
 	}
 	switch {
 	case len(own.MayMoveTo) > 0 && p.Warrant.Summary.Destroy > 0:
 		return "declare the move to " + stack.Abbreviate(own.MayMoveTo, rollout.NamesMax) + ", and " + planTogetherHint(last)
-	case slices.Contains(brokenBy, j.Key.String()) && rollout.CountOutputChanges(p.Plan) > 0:
+	case slices.Contains(listBreakingUpstreams(last), j.Key.String()) && rollout.CountOutputChanges(p.Plan) > 0:
 		return correctPreviewHint(last)
 	case slices.ContainsFunc(last.Stacks, isPendingUpstream):
 		return "to include the unapplied changes of its dependencies, " + planTogetherHint(last)

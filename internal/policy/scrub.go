@@ -124,9 +124,9 @@ func Scrub(v api.Verdict, p *plan.Plan) api.Verdict {
 	return v
 }
 
-// MaskGiven removes the secrets that a run was given from the free text of verdicts. The plan may hold
+// MaskGiven is [MaskText] for the secrets that a run was given. The plan may hold
 // them without a mark. A common word is masked only if it is a variable's value.
-func MaskGiven(verdicts []api.Verdict, p *plan.Plan, given secret.Catalog) {
+func MaskGiven(verdicts []api.Verdict, p *plan.Plan, given secret.Catalog) []api.Verdict {
 	ofVariables := map[string]bool{}
 	for _, value := range p.Variables {
 		if text, ok := value.(string); ok {
@@ -135,22 +135,34 @@ func MaskGiven(verdicts []api.Verdict, p *plan.Plan, given secret.Catalog) {
 	}
 	given = given.Except(func(text string) bool { return secret.IsCommon(text) && !ofVariables[text] })
 	if len(verdicts) == 0 || len(given.Texts()) == 0 {
-		return
+		return verdicts
 	}
+	return MaskText(verdicts, given.Keeping(p.Names()).ForMessage())
+}
 
-	mask := given.Keeping(p.Names()).ForMessage()
+// MaskText returns a copy of the verdicts with mask applied to their free text.
+func MaskText(verdicts []api.Verdict, mask func(string) string) []api.Verdict {
+	verdicts = slices.Clone(verdicts)
 	for i := range verdicts {
-		v := &verdicts[i]
-		v.Error = mask(v.Error)
-		for n := range v.Notes {
-			v.Notes[n] = mask(v.Notes[n])
-		}
-		for n := range v.Findings {
-			f := &v.Findings[n]
-			f.Title = mask(f.Title)
-			f.Message = mask(f.Message)
-			f.Details, _ = scrubValue(f.Details, mask).(map[string]any)
-		}
+		verdicts[i].Findings = slices.Clone(verdicts[i].Findings)
+		maskFreeText(&verdicts[i], mask)
+	}
+	return verdicts
+}
+
+// maskFreeText applies mask to the texts of v that a policy composes.
+func maskFreeText(v *api.Verdict, mask func(string) string) {
+	v.Error = mask(v.Error)
+	v.Hint = mask(v.Hint)
+	v.Notes = append([]string{}, v.Notes...)
+	for i := range v.Notes {
+		v.Notes[i] = mask(v.Notes[i])
+	}
+	for i := range v.Findings {
+		f := &v.Findings[i]
+		f.Title = mask(f.Title)
+		f.Message = mask(f.Message)
+		f.Details, _ = scrubValue(f.Details, mask).(map[string]any)
 	}
 }
 
@@ -162,11 +174,8 @@ func redactVerdict(v *api.Verdict, p *plan.Plan, redact func(string) string, dec
 		}
 		return redact(name)
 	}
-	v.Error, v.Hint = redact(v.Error), redact(v.Hint)
-	v.Notes, v.Rules = append([]string{}, v.Notes...), append([]api.RuleCount{}, v.Rules...)
-	for i := range v.Notes {
-		v.Notes[i] = redact(v.Notes[i])
-	}
+	maskFreeText(v, redact)
+	v.Rules = append([]api.RuleCount{}, v.Rules...)
 	for i := range v.Rules {
 		v.Rules[i].Rule = rule(v.Rules[i].Rule)
 	}
@@ -174,14 +183,13 @@ func redactVerdict(v *api.Verdict, p *plan.Plan, redact func(string) string, dec
 	for i := range v.Findings {
 		f := &v.Findings[i]
 		f.Address, f.Rule = p.RedactAddress(f.Address), rule(f.Rule)
-		f.Message, f.Path, f.Title = redact(f.Message), redact(f.Path), redact(f.Title)
+		f.Path = redact(f.Path)
 		for j, position := range f.Positions {
 			if p.HasSecret(position) {
 				suffix := lineAndColumn().FindString(position)
 				f.Positions[j] = redact(strings.TrimSuffix(position, suffix)) + suffix
 			}
 		}
-		f.Details, _ = scrubValue(f.Details, redact).(map[string]any)
 		if f.Exception != nil {
 			e := *f.Exception // shared by every finding that it covers
 			e.Reason, e.Owner = distinctive()(e.Reason), distinctive()(e.Owner)

@@ -131,6 +131,14 @@ func (l *OutputLog) relaySettings() *tofu.Relay {
 	return &tofu.Relay{Log: l.file, Secrets: l.stack.Secrets.Given().Texts()}
 }
 
+// StartLog creates the open log's file, and returns its path, or "" if the stack has no log.
+func (s *Stack) StartLog() string {
+	if relay := s.log.relaySettings(); relay != nil {
+		return relay.Log.Name()
+	}
+	return ""
+}
+
 // Close appends the job's error, if any, and returns the path of the file, or "" if
 // there is none.
 func (l *OutputLog) Close(result error) (string, error) {
