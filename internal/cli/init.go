@@ -40,7 +40,6 @@ type initFlags struct {
 	setup.Options
 	dir      string
 	dryRun   bool
-	diff     bool
 	pipeline pipelineFlags
 }
 
@@ -56,7 +55,7 @@ func newInitCmd(g *globals) *cobra.Command {
 	}
 	cmd.Flags().StringVarP(&f.dir, "chdir", "C", ".", "configure the repository that contains `DIR`")
 	cmd.Flags().BoolVar(&f.dryRun, "dry-run", false, "print the files instead of writing them")
-	cmd.Flags().BoolVar(&f.diff, "diff", false, "print a patch that adds the missing settings, and write nothing")
+	cmd.Flags().BoolVar(&f.AsPatch, "diff", false, "print a patch that adds the missing settings, and write nothing")
 	cmd.MarkFlagsMutuallyExclusive("dry-run", "diff")
 	cmd.Flags().BoolVar(&f.StarterPack, "starter-pack", false, "write rules for the providers in use to "+setup.StarterDir+"/")
 	cmd.Flags().StringVar(&f.AtlantisRepos, "atlantis-repos", "", "also convert the Atlantis server's repos.yaml at `FILE`")
@@ -89,7 +88,7 @@ func runInit(ctx context.Context, g *globals, f initFlags) error {
 		}
 		return printInitReport(g.Err, p, nil)
 	}
-	if f.diff {
+	if f.AsPatch {
 		printPatches(g.Out, p.Files)
 		return printInitReport(g.Err, p, nil)
 	}

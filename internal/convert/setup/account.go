@@ -133,8 +133,11 @@ func (d *draft) renderModel() map[string][]byte {
 	return texts
 }
 
-// loadResult loads the existing files and those that will be created. With an assize.yaml, none are.
+// loadResult loads the existing files and those that will be created. With an assize.yaml, only a patch creates any.
 func (d *draft) loadResult(files []File) (map[string]loadedStack, error) {
+	if d.options.AsPatch {
+		return d.loadPatched(files)
+	}
 	if files[0].Exists {
 		root, err := d.readRoot()
 		if err != nil {
@@ -150,6 +153,16 @@ func (d *draft) loadResult(files []File) (map[string]loadedStack, error) {
 		}
 	}
 	return d.loadStacks(files[0].Data, created)
+}
+
+func (d *draft) loadPatched(files []File) (_ map[string]loadedStack, err error) {
+	root := files[0].patched
+	if files[0].Patch == "" {
+		if root, err = d.readRoot(); err != nil {
+			return nil, err
+		}
+	}
+	return d.loadStacks(root, patchDirectories(files))
 }
 
 // loadStacks scans the repository with the given settings, and returns the stacks by key.

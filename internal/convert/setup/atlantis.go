@@ -81,8 +81,11 @@ func (d *draft) readAtlantis(s *source) error {
 	}
 
 	d.noteUnusedWorkflows(c.Workflows, s.file)
-	for key := range c.Other {
-		d.unconverted.add(atlantisAdvice(key), s.file+" "+key)
+	for key, value := range c.Other {
+		isDefault := (key == "parallel_plan" || key == "parallel_apply") && value == true
+		if !isDefault {
+			d.unconverted.add(atlantisAdvice(key), s.file+" "+key)
+		}
 	}
 	d.noteMissingServer(s)
 	return nil

@@ -93,13 +93,7 @@ func (d *draft) withholdStateChanges(files []File) error {
 		}
 	}
 
-	directories := map[string][]byte{}
-	for _, f := range files {
-		if f.Patch != "" && path.Base(f.Path) == repo.DirectoryConfigName {
-			directories[path.Dir(f.Path)] = f.patched
-		}
-	}
-	moved, err := d.findMovedStates(root, directories)
+	moved, err := d.findMovedStates(root, patchDirectories(files))
 	for i, f := range files {
 		if moved[path.Dir(f.Path)] && path.Base(f.Path) == repo.DirectoryConfigName {
 			withhold(&files[i])
@@ -141,4 +135,15 @@ func (s loadedStack) keepsStateAs(next loadedStack) bool {
 		return true
 	}
 	return s.state == next.state && slices.Equal(s.backend, next.backend)
+}
+
+// patchDirectories returns the patched .assize.yaml of each directory that has a patch.
+func patchDirectories(files []File) map[string][]byte {
+	directories := map[string][]byte{}
+	for _, f := range files {
+		if f.Patch != "" && path.Base(f.Path) == repo.DirectoryConfigName {
+			directories[path.Dir(f.Path)] = f.patched
+		}
+	}
+	return directories
 }

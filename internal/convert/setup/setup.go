@@ -26,6 +26,7 @@ const StarterDir = "policy-starter"
 // Options choose the optional parts of a proposal.
 type Options struct {
 	StarterPack bool
+	AsPatch     bool // the accounts describe the settings after each file's Patch
 
 	AtlantisRepos  string // path of the Atlantis server's repos.yaml; "" looks for one at the root
 	AtlantisRepoID string // host/owner/name, which selects that file's entries
