@@ -225,7 +225,8 @@ const CorrectDenial = "correct the configuration or the policy, then run "
 // WasDenied reports whether a policy kept a recorded stack's plan from being saved.
 func WasDenied(last api.StackResult) bool {
 	deniedEarlier := last.Cause != "" && last.Denied > 0 // a refused apply has replaced the exit code
-	return last.Warrant == "" && last.Via == "" && (last.Exit == exitPolicy || deniedEarlier)
+	denied := last.Exit == exitPolicy || deniedEarlier
+	return denied && last.Warrant == "" && last.Via == ""
 }
 
 // AdviseAfterDenial returns the error about a denied stack's missing plan, with its next step.

@@ -58,7 +58,8 @@ func (rv Reviews) SelectComparison(m *remote.Member, x *run.Remote, approved *re
 		// After the merge, the question is only whether the plan stays within the approved one.
 		return &Comparison{Run: was.Run, Edited: rv.isEditedSince(approved, m) && st.PullRequest.Open}
 	}
-	if sameUpdate := x.UpdatesState && was.Summary != nil && *was.Summary == (api.Summary{}); hasUnappliedChanges(was) && !sameUpdate {
+	sameUpdate := x.UpdatesState && was.Summary != nil && *was.Summary == (api.Summary{})
+	if hasUnappliedChanges(was) && !sameUpdate {
 		m.ApprovalNote = "The plan has no changes now: the approved ones will not be applied."
 	}
 	return nil

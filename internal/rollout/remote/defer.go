@@ -19,7 +19,12 @@ type progress struct {
 }
 
 func (p progress) add(other progress) progress {
-	return progress{p.planning || other.planning, p.unapplied || other.unapplied, p.failed || other.failed, max(p.appliedAt, other.appliedAt)}
+	return progress{
+		planning:  p.planning || other.planning,
+		unapplied: p.unapplied || other.unapplied,
+		failed:    p.failed || other.failed,
+		appliedAt: max(p.appliedAt, other.appliedAt),
+	}
 }
 
 func (p progress) isDone() bool { return !p.planning && !p.unapplied && !p.failed }
@@ -36,12 +41,13 @@ func (m *Member) ownProgress(before progress) progress {
 func (r *Rollout) mayDefer(m *Member, x *run.Remote) bool {
 	neverApplied := r.Kind == v1.RolloutDrift || r.Kind == v1.RolloutUpstream
 	firstPlan := m.Is(v1.StackPlanning, api.StackDeferred) && !m.Replanned
+	canWait := !neverApplied && firstPlan && len(m.After) > 0
 
 	upstreams := r.Members.previewedUpstreams(m)
 	usesAltered := !diagnostic.HasCode(x.Report.Diagnostics, diagnostic.OutputsUnchanged, diagnostic.OutputsNew)
 	failure := rollout.Failure{Errors: x.Report.Errors(), Previewed: len(upstreams) > 0,
 		Altered: usesAltered && slices.ContainsFunc(upstreams, func(upstream *Member) bool { return upstream.Ties.AltersOutputs })}
-	return !neverApplied && firstPlan && len(m.After) > 0 && x.Stage == run.StageFailed && failure.Deferrable()
+	return canWait && x.Stage == run.StageFailed && failure.Deferrable()
 }
 
 // decideFailure defers or fails a stack whose plan failed, as soon as the plans of its

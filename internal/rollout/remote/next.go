@@ -209,13 +209,14 @@ func (r *Rollout) Settle() {
 	if due, running := r.dueStacks(r.applySteps()); len(due)+running == 0 {
 		r.Selected = nil
 	}
+	failsRollout := func(m *Member) bool { return m.hasFailed() && !m.IsSkipped() }
 	switch {
 	case r.Retired():
 	case r.Selected != nil || len(r.Keys(api.StackApplying)) > 0:
 		r.Status = v1.RolloutApplying
 	case len(r.Members.activeKeys(v1.StackPending, v1.StackPlanning)) > 0:
 		r.Status = v1.RolloutPlanning
-	case r.Error != "" || r.breaksPolicies() || slices.ContainsFunc(r.Members, func(m *Member) bool { return m.hasFailed() && !m.IsSkipped() }):
+	case r.Error != "" || r.breaksPolicies() || slices.ContainsFunc(r.Members, failsRollout):
 		r.Status = v1.RolloutFailed
 	case r.Applies > 0 && len(r.Unapplied()) == 0:
 		r.Status = v1.RolloutApplied

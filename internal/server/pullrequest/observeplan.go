@@ -180,7 +180,8 @@ func (p *planReader) changesOf(planned *plan.Plan) (changes []v1.PlannedChange) 
 	}
 	for _, destructive := range []bool{true, false} {
 		for _, c := range planned.Changes {
-			if c.Mode == "managed" && c.Action != plan.NoOp && destructive == (c.Action == plan.Delete || c.Action == plan.Replace) {
+			destroys := c.Action == plan.Delete || c.Action == plan.Replace
+			if c.Mode == "managed" && c.Action != plan.NoOp && destroys == destructive {
 				add(planned.RedactAddress(c.Address), string(c.Action))
 			}
 		}

@@ -56,7 +56,7 @@ const (
 	lostResponse    = "lost-response" // the forge makes a write, and reports an error
 	crash           = "crash"
 	race            = "race"  // the next action, and a second replica's work on it, come in the middle of a pass
-	stall           = "stall" // likewise, after the first replica's lease has expired
+	stall           = "stall" // a second replica takes over in the middle of a pass, because the first replica's lease has expired
 )
 
 var faults = []string{lostWebhook, repeatedWebhook, failedApply, uncertainApply, forgeError, lostResponse, crash, race, stall}
