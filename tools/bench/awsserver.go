@@ -20,16 +20,16 @@ import (
 )
 
 // withServer calls use with a new server whose runs can reach the emulator and the hosts in allow.
-func (a *awsBench) withServer(providerHost string, allow []string, use func(*server, *apiclient.Client) error) error {
+func (a *awsBench) withServer(binary, providerHost string, allow []string, use func(*server, *apiclient.Client) error) error {
 	mirror, err := filepath.EvalSymlinks(filepath.Join(a.bin, "e2e", "providers"))
 	if err != nil {
 		return err
 	}
 	allow = append(allow, strings.TrimPrefix(a.aws.URL(), "http://"))
-	cmd := exec.Command(filepath.Join(a.bin, "assize"), "server", "--default-execution-mode=remote", "--poll-interval=24h", "--provider-host="+providerHost,
+	cmd := exec.Command(filepath.Join(a.bin, binary), "server", "--default-execution-mode=remote", "--poll-interval=24h", "--provider-host="+providerHost,
 		"--provider-mirror="+mirror, "--allow-network="+strings.Join(allow, ","), "--tool-mirror="+a.aws.URL()) // the tool on PATH is the only one
-	cmd.Env = a.environ("server")
-	s, err := startServerCommand(cmd, filepath.Join(a.dir, "data"))
+	cmd.Env = a.environ("server-" + binary)
+	s, err := startServerCommand(cmd, filepath.Join(a.dir, "data-"+binary))
 	if err != nil {
 		return err
 	}
@@ -45,41 +45,55 @@ func measureRemoteRun(a *awsBench, n, runs int) (text string, err error) {
 	if err := a.warmBare(); err != nil {
 		return "", err
 	}
-	err = a.withServer("auto", nil, func(s *server, api *apiclient.Client) error {
-		withoutServer := *a
-		withoutServer.idle = []int{s.cmd.Process.Pid}
-		bare := pipeline{awsBench: &withoutServer, stacks: n}.bareProgram()
-		c, created, stacks := s.newClient(), 0, make([]string, n)
-		prepare := func() (err error) {
-			for i := 0; i < n && err == nil; i++ {
-				created++
-				stacks[i], err = a.createStack(c, api, fmt.Sprint("s", created))
-			}
-			return errors.Join(err, a.resetAWS())
-		}
-		apply := func() error {
-			for i, stack := range stacks {
-				r, err := c.startRun(stack, map[string]string{"main.tf": vpcConfiguration(i+1, `"none"`), ".terraform.lock.hcl": a.lock})
-				if err == nil {
-					err = c.awaitApplied(r)
-				}
-				if err != nil {
-					return err
-				}
-			}
-			return nil
-		}
-		if err := prepare(); err != nil {
+	err = a.withServer("assize", "auto", nil, func(s *server, api *apiclient.Client) error {
+		bare := pipeline{awsBench: a.ignoring(s), stacks: n}.bareProgram()
+		remote, err := a.remoteProgram("remote run", s, api, n)
+		if err != nil {
 			return err
 		}
-		if err := apply(); err != nil { // fills the server's caches
-			return err
-		}
-		remote := program{name: "remote run", before: prepare, measure: a.measureWork(apply), found: a.createdTags, want: bare.want}
 		text, err = a.compareTable("Remote runs of "+plural(n, "stack"), n, []program{bare, remote}, runs)
 		return err
 	})
 	return text, err
+}
+
+// remoteProgram returns a program that has a warm server apply n new stacks in turn.
+func (a *awsBench) remoteProgram(name string, s *server, api *apiclient.Client, n int) (program, error) {
+	c, created, stacks := s.newClient(), 0, make([]string, n)
+	prepare := func() (err error) {
+		for i := 0; i < n && err == nil; i++ {
+			created++
+			stacks[i], err = a.createStack(c, api, fmt.Sprint("s", created))
+		}
+		return errors.Join(err, a.resetAWS())
+	}
+	apply := func() error {
+		for i, stack := range stacks {
+			r, err := c.startRun(stack, map[string]string{"main.tf": vpcConfiguration(i+1, `"none"`), ".terraform.lock.hcl": a.lock})
+			if err == nil {
+				err = c.awaitApplied(r)
+			}
+			if err != nil {
+				return err
+			}
+		}
+		return nil
+	}
+	if err := prepare(); err != nil {
+		return program{}, err
+	}
+	if err := apply(); err != nil { // fills the server's caches
+		return program{}, err
+	}
+	_, tags := pipeline{awsBench: a, stacks: n}.repositoryFiles(false)
+	return program{name: name, before: prepare, measure: a.measureWork(apply), found: a.createdTags, want: tags}, nil
+}
+
+// ignoring returns a copy of a whose measurements leave out a server.
+func (a *awsBench) ignoring(s *server) *awsBench {
+	other := *a
+	other.idle = []int{s.cmd.Process.Pid}
+	return &other
 }
 
 // createStack returns the ID of a new stack whose runs use the emulator.
@@ -137,7 +151,7 @@ func (a *awsBench) planPullRequests(providerHost string, n, runs int) (first, se
 		files[fmt.Sprintf("s%d/.terraform.lock.hcl", i)] = a.lock
 	}
 	costs, pushes := make([]cost, runs), make([]cost, runs)
-	err = a.withServer(providerHost, []string{gh.Host}, func(s *server, api *apiclient.Client) error {
+	err = a.withServer("assize", providerHost, []string{gh.Host}, func(s *server, api *apiclient.Client) error {
 		b := pullRequestBench{client: s.newClient(), Repository: gh.Repository("acme/infra")}
 		b.Commit("main", files)
 		b.id = gh.Connect(api, &b.http, s.url, organisation, "acme/infra", forge.Sandbox).ID

@@ -4,9 +4,11 @@ import (
 	"fmt"
 	"path/filepath"
 	"strings"
+
+	apiclient "github.com/assize-iac/assize/api/client"
 )
 
-// measureAgainstRelease runs the AWS workloads of a checkout with the last release and with this build.
+// measureAgainstRelease runs the AWS workloads of a checkout and a server with the last release and with this build.
 func measureAgainstRelease(a *awsBench, n, runs int) (text string, err error) {
 	release, err := buildBaseline(a.dir, a.bin, headOnlyCommit)
 	if err != nil {
@@ -42,5 +44,28 @@ func measureAgainstRelease(a *awsBench, n, runs int) (text string, err error) {
 		units.assizeOnUnits(headOnlyCommit, releaseHome, withRelease(oneStackAtOnce)),
 		units.assizeOnUnits("assize", assizeHome, oneStackAtOnce),
 	}, runs)
-	return text + table, err
+	if err != nil {
+		return "", err
+	}
+	remote, err := a.compareServers(filepath.Base(release), n, runs)
+	return text + table + remote, err
+}
+
+// compareServers alternates remote runs between a server of the release and one of this build.
+func (a *awsBench) compareServers(release string, n, runs int) (table string, err error) {
+	err = a.withServer(release, "auto", nil, func(released *server, releasedAPI *apiclient.Client) error {
+		return a.withServer("assize", "auto", nil, func(current *server, currentAPI *apiclient.Client) error {
+			before, err := a.ignoring(current).remoteProgram(headOnlyCommit, released, releasedAPI, n)
+			if err != nil {
+				return err
+			}
+			after, err := a.ignoring(released).remoteProgram("assize", current, currentAPI, n)
+			if err != nil {
+				return err
+			}
+			table, err = a.compareTable("Remote runs of "+plural(n, "stack"), n, []program{before, after}, runs)
+			return err
+		})
+	})
+	return table, err
 }
