@@ -93,7 +93,7 @@ func stackKey(cfg repo.Config, dir string, args []string) (stack.Key, error) {
 		if cfg.IsUnit(key.Path) { // a stack file has yet to generate it
 			return key, nil
 		}
-		return key, problem.New(api.NotFound, "%s is not a directory", key.Path).
+		return key, problem.New(api.NotFound, "%s is not a directory%s", key.Path, suggestDirectory(cfg.Root, key.Path)).
 			WithHint("use PATH or PATH:INSTANCE, relative to the directory of %s", repo.ConfigName)
 	}
 	key.Path = storedCase(cfg.Root, key.Path)

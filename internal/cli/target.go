@@ -16,6 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/strict"
 )
 
 // This file resolves the target of a single-stack command.
@@ -182,4 +183,24 @@ func stackDir(dir string) (string, error) {
 		return "", problem.New(api.NotFound, "%s is not a directory", dir).WithHint("-C names the stack's directory")
 	}
 	return abs, nil
+}
+
+// suggestDirectory returns a remark about the directory below root that a misspelt path may mean, or "".
+func suggestDirectory(root, misspelt string) string {
+	meant := "."
+	for name := range strings.SplitSeq(misspelt, "/") {
+		entries, _ := os.ReadDir(filepath.Join(root, filepath.FromSlash(meant))) // an unreadable one suggests nothing
+		var dirs []string
+		for _, entry := range entries {
+			if entry.IsDir() && !strings.HasPrefix(entry.Name(), ".") {
+				dirs = append(dirs, entry.Name())
+			}
+		}
+		nearest := strict.Nearest(name, dirs)
+		if nearest == "" {
+			return ""
+		}
+		meant = path.Join(meant, nearest)
+	}
+	return strict.Near(misspelt, []string{meant})
 }

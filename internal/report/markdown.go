@@ -177,7 +177,7 @@ func (g group) codeSpan() string {
 
 // markdownItem formats one finding with at most five positions, which mainly help the policy's author.
 func markdownItem(f api.Finding) string {
-	text := fmt.Sprintf("  - **%s** %s: %s", levelLabel(f), codeSpan(f.Rule, nameMax), codeSpan(joinOutput(f.Engine, messageBeforePositions(f)), messageMax))
+	text := fmt.Sprintf("  - **%s** %s: %s", levelLabel(f), codeSpan(f.Rule, nameMax), codeSpan(JoinOutput(f.Engine, messageBeforePositions(f)), messageMax))
 	for i, at := range f.Positions {
 		if i == 5 {
 			text += ", ..."

@@ -68,14 +68,14 @@ func FindingLines(verdicts []api.Verdict) (lines []string) {
 		if v.Error == "" {
 			continue
 		}
-		line := shortenText("ERROR "+v.Path+": "+joinOutput(v.Engine, v.Error), spanMax)
+		line := shortenText("ERROR "+v.Path+": "+JoinOutput(v.Engine, v.Error), spanMax)
 		if v.Engine == api.Checks && v.Hint != "" {
 			line += "; hint: " + v.Hint
 		}
 		lines = append(lines, line)
 	}
 	for _, f := range rankFindings(findings) {
-		line := shortenText(strings.TrimSpace(levelLabel(f)+" "+f.Rule+") "+f.Address)+": "+joinOutput(f.Engine, f.Message), spanMax)
+		line := shortenText(strings.TrimSpace(levelLabel(f)+" "+f.Rule+") "+f.Address)+": "+JoinOutput(f.Engine, f.Message), spanMax)
 		lines = append(lines, line+shortenText(f.PositionSuffix(), spanMax))
 	}
 	for _, note := range CoverageNotes(verdicts) {
@@ -84,8 +84,8 @@ func FindingLines(verdicts []api.Verdict) (lines []string) {
 	return lines
 }
 
-// joinOutput puts the lines that a check printed on one line, where breaks would be shown as escapes.
-func joinOutput(engine api.Language, text string) string {
+// JoinOutput puts the lines that a check printed on one line, where breaks would be shown as escapes.
+func JoinOutput(engine api.Language, text string) string {
 	if engine != api.Checks {
 		return text
 	}

@@ -97,7 +97,7 @@ func (r *Remote) beginReview(by Actor, now Conditions, url string) {
 	}
 	r.LogEnds[PhasePlan] = ""
 	if n := now.Rule.Required; n > 0 {
-		r.LogEnds[PhasePlan] = fmt.Sprintf("\nThis run needs %s before it applies:\n  %s\n  assize run approve %s\n", problem.Count(n, "approval", "approvals"), url, r.ID)
+		r.LogEnds[PhasePlan] = fmt.Sprintf("\nThis run needs %s before it applies:\n  %s\nAn approver can also run:\n  assize run approve %s\n", problem.Count(n, "approval", "approvals"), url, r.ID)
 	} else if r.AutoApply && r.Shared.Destroys {
 		r.LogEnds[PhasePlan] = fmt.Sprintf("\nThis run needs confirmation, because %s:\n  %s\n  assize run approve %s\n", heldForSharedObjects, url, r.ID)
 	}

@@ -211,8 +211,8 @@ func (s *Session) init(ctx context.Context, quiet bool, flags ...string) error {
 		e.Hint = "Assize does not migrate state: run " + s.migrateCommand() + ` yourself, or for workspaces with backend "local", ` +
 			"remove that block and the stack's .assize/instances/*/terraform, and list the directory in stacks.include"
 	} else if ok && bytes.Contains(diagnostics.held.Bytes(), []byte("Backend configuration changed")) {
-		e.Hint = "add --reconfigure to use the new backend as it is; to keep the resources, declare the move (docs/guides/rename-or-remove.md), " +
-			"or move the state with " + s.migrateCommand()
+		e.Hint = "add --reconfigure if this directory is a copy of another stack, or the new backend already has its state; " +
+			"otherwise declare the move (docs/guides/rename-or-remove.md), or move the state with " + s.migrateCommand()
 	}
 	return err
 }

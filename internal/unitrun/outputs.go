@@ -222,5 +222,6 @@ func (u *Unit) mockError(d terragrunt.Dependency, name string, outputs map[strin
 	}
 	label := d.Name[strings.LastIndex(d.Name, "#")+1:]
 	return problem.New(api.Conflict, "%s: %s would come from mock_outputs, because %s", d.Position, outputReference(label, name), reason).
+		WithRefusal("mock_outputs").
 		WithHint("%s; if the mock is a deliberate constant, list %s.%s under terragrunt.constant_mocks in assize.yaml", next, label, name)
 }

@@ -43,12 +43,14 @@ func (u *Unit) checkUnseen(given Outputs) error {
 	for _, unread := range u.Unread {
 		if u.mayUseDependency(unread) {
 			return problem.New(api.Conflict, "%s: cannot rule out mock_outputs, because Assize cannot tell which configuration Terragrunt reads here", unread.Position).
+				WithRefusal("mock_outputs").
 				WithHint(unseenHint)
 		}
 	}
 	for _, dir := range slices.Sorted(maps.Keys(given)) {
 		if !u.accountsFor(dir) {
 			return problem.New(api.Conflict, "%s: cannot rule out mock_outputs, because Terragrunt has read the outputs of %s for a dependency that Assize cannot find", u.Incomplete, dir).
+				WithRefusal("mock_outputs").
 				WithHint(unseenHint)
 		}
 	}

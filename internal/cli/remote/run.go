@@ -172,14 +172,14 @@ func showPolicyResults(checks v1.RunPolicy, field func(name, value string)) {
 				}
 			}
 			field("policy", fmt.Sprintf("%s (%s): %s", v.Path, v.Enforcement, outcome))
-			field("", v.Error)
+			field("", report.JoinOutput(v.Engine, v.Error))
 		}
 		for _, f := range result.Findings {
 			level := string(f.Level)
 			if f.Excepted {
 				level = "excepted"
 			}
-			field("", fmt.Sprintf("%s %s %s: %s", level, f.Rule, f.Address, f.Message+f.PositionSuffix()))
+			field("", fmt.Sprintf("%s %s %s: %s", level, f.Rule, f.Address, report.JoinOutput(f.Engine, f.Message)+f.PositionSuffix()))
 			field("", report.ExceptionNote(f))
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/report"
 	reportpage "github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
@@ -196,7 +197,7 @@ func verdictLines(runID string, p run.Policy, v api.Verdict) []string {
 	}
 	lines := []string{fmt.Sprintf("%s: %s (%s%s)", p.Name, v.Outcome, p.Enforcement, version)}
 	if v.Error != "" {
-		lines = append(lines, "  error: "+v.Error)
+		lines = append(lines, "  error: "+report.JoinOutput(v.Engine, v.Error))
 	}
 	if v.Hint != "" {
 		lines = append(lines, "  hint: "+v.Hint)
@@ -207,7 +208,8 @@ func verdictLines(runID string, p run.Policy, v api.Verdict) []string {
 		if f.Excepted {
 			label = "EXCEPTED"
 		}
-		byLabel[label] = append(byLabel[label], fmt.Sprintf("  %s %s: %s", label, strings.TrimSpace(f.Rule+" "+f.Address), f.Message+f.PositionSuffix()))
+		message := report.JoinOutput(f.Engine, f.Message) + f.PositionSuffix()
+		byLabel[label] = append(byLabel[label], fmt.Sprintf("  %s %s: %s", label, strings.TrimSpace(f.Rule+" "+f.Address), message))
 	}
 	findings := slices.Concat(byLabel["DENY"], byLabel["WARN"], byLabel["EXCEPTED"])
 	if more := len(findings) - findingsMax; more > 0 {
