@@ -40,6 +40,8 @@ type Manifest struct {
 	Work      rollout.PipelineWork `json:"work"`
 	Selection string               `json:"selection"` // see [Job]
 	Named     []stack.Key          `json:"named"`     // by a manual run
+
+	Withheld []string `json:"withheld,omitempty"` // see [FindInPlan]; the apply job may lack these variables
 }
 
 // LacksWork reports whether an earlier release wrote the manifest.

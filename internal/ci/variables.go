@@ -1,7 +1,6 @@
 package ci
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/assize-iac/assize/internal/plan/secret"
@@ -12,23 +11,37 @@ const maskedMin = 8
 
 // PossibleSecrets returns the values of a job's TF_VAR_ variables, which its comments and reports must omit.
 // A CI service masks only its logs, and does not tell a job which variables are secrets.
-// keys are those of the repository's stacks, if they are known.
-func PossibleSecrets(environ, keys []string) secret.Catalog {
+func PossibleSecrets(environ []string) secret.Catalog {
 	var values []string
 	for _, entry := range environ {
 		name, value, _ := strings.Cut(entry, "=")
-		if strings.HasPrefix(name, "TF_VAR_") && MayBeSecret(value, keys) {
+		if strings.HasPrefix(name, "TF_VAR_") && len(value) >= maskedMin {
 			values = append(values, value)
 		}
 	}
-	return secret.Given(values...).Keeping(keys)
+	return secret.Given(values...)
 }
 
-// MayBeSecret reports whether a job masks a variable's value. It spares the name of a stack's directory
-// or instance, which a comment shows anyway, and which its hints need.
-func MayBeSecret(value string, keys []string) bool {
-	isPartOf := func(key string) bool {
-		return slices.Contains(strings.FieldsFunc(key, func(r rune) bool { return r == '/' || r == ':' }), value)
+// ExceptStackNames drops the values that name a stack's directory or instance. A comment shows these
+// anyway, and its hints need them.
+func ExceptStackNames(possible secret.Catalog, keys []string) secret.Catalog {
+	names := map[string]bool{}
+	for _, key := range keys {
+		for name := range strings.FieldsFuncSeq(key, func(r rune) bool { return r == '/' || r == ':' }) {
+			names[name] = true
+		}
 	}
-	return len(value) >= maskedMin && !slices.ContainsFunc(keys, isPartOf)
+	return possible.Except(func(value string) bool { return names[value] }).Keeping(keys)
+}
+
+// FindInPlan returns the possible secrets that occur in a plan's JSON. The plan file has these
+// anyway, and must not gain others, such as the value of an ephemeral variable.
+func FindInPlan(possible secret.Catalog, planJSON []byte) (found []string) {
+	for _, value := range possible.Texts() {
+		text := string(planJSON)
+		if secret.Given(value).ForMessage()(text) != text {
+			found = append(found, value)
+		}
+	}
+	return found
 }

@@ -46,6 +46,7 @@ type ciCommand struct {
 	applyCommand string // that applies the plans of this job
 
 	withheld secret.Catalog // values that the comment and the reports must omit
+	planned  []string       // those of withheld that occur in a plan
 }
 
 func newCICmd(g *globals) *cobra.Command {
@@ -118,7 +119,7 @@ func (c *ciCommand) prepare(ctx context.Context) error {
 	if err := c.job.Detect(os.Getenv); err != nil {
 		return err
 	}
-	c.withheld = ci.PossibleSecrets(os.Environ(), nil)
+	c.withheld = ci.PossibleSecrets(os.Environ())
 	c.plans = ci.PlanFile{Path: filepath.Join(c.out, ci.PlansName), Key: strings.TrimSpace(os.Getenv(ci.KeyVariable))}
 	// Providers and hooks inherit the environment.
 	if err := errors.Join(os.Unsetenv(ci.KeyVariable), os.Unsetenv(ci.TokenVariable), os.MkdirAll(c.out, 0o755)); err != nil {
@@ -158,9 +159,7 @@ func (c *ciCommand) unsavedStates(h *ci.History) ci.UnsavedStates {
 func (c *ciCommand) withRollout(ctx context.Context, do func(context.Context, *rolloutCommand) error) error {
 	return c.g.withRollout(ctx, c.choice, false, func(ctx context.Context, r *rolloutCommand) error {
 		r.publish, r.explain = c.addResults, explainInPipeline
-		keys := keyNames(r.Repository.Keys())
-		r.mayBeSecret = func(value string) bool { return ci.MayBeSecret(value, keys) }
-		c.withheld = ci.PossibleSecrets(os.Environ(), keys)
+		c.withheld = ci.ExceptStackNames(c.withheld, keyNames(r.Repository.Keys()))
 		r.overview.withheld = c.withheld
 		r.PreviewHint = "correct the failed preview; to change the outputs regardless, name their stack in a manual run after the merge"
 		return do(ctx, r)
@@ -196,6 +195,7 @@ func (c *ciCommand) addResults(results []api.StackResult, o *overview) {
 	r, recorded := &c.report, o.recordedRollout(results, true)
 	if r.Stacks == nil {
 		r.Diffs, r.Cost = recorded.Diffs, recorded.Cost
+		c.planned = slices.Compact(slices.Sorted(slices.Values(o.planned)))
 	}
 
 	r.Verdicts, r.Shown = map[string][]api.Verdict{}, map[string][]shown.Change{}

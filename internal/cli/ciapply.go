@@ -14,6 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/ci"
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/local"
+	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/report/page"
@@ -128,7 +129,13 @@ func (c *ciApply) applyReady(ctx context.Context) (finished []string, _ error) {
 		return nil, err
 	}
 
+	// The CI service masks only the variables of this job in its log.
+	own := c.withheld.Texts()
+	lacking := slices.DeleteFunc(slices.Clone(c.manifest.Withheld), func(value string) bool { return slices.Contains(own, value) })
+	c.withheld = c.withheld.With(secret.Given(lacking...))
+
 	err := c.withRollout(ctx, func(ctx context.Context, r *rolloutCommand) error {
+		r.secrets = lacking
 		if err := r.lockForPolicies(command.PolicyFlags{}); err != nil {
 			return err
 		}

@@ -126,6 +126,7 @@ func (c *ciCommand) planMerge(ctx context.Context, r *rolloutCommand) error {
 	c.report.MaskMessages(c.withheld.ForMessage()) // the apply job repeats them, and may lack the variables
 	m := ci.Manifest{Branch: c.job.Branch, Dir: c.job.Dir, Selection: c.job.Selection, Named: s.named, Seen: h.Record, Rollout: c.report.Rollout}
 	m.Work = listWork(r.Repository, s, planned)
+	m.Withheld = c.planned
 	return cmp.Or(c.savePlans(r, m, before), failure)
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/ci"
 	"github.com/assize-iac/assize/internal/ci/shown"
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/diagnostic"
@@ -34,6 +35,7 @@ type overview struct {
 	stacks map[string]*overviewStack
 
 	withheld secret.Catalog // values that it masks although the tool's own output has them
+	planned  []string       // those of withheld that occur in a plan
 }
 
 type overviewStack struct {
@@ -65,7 +67,9 @@ func (o *overview) watchJob(j *local.Job, changes, published bool) {
 			if published {
 				s.outline = shown.Outline(e.Plan, items, s.summaryOnly)
 			}
+			planned := ci.FindInPlan(o.withheld, e.Plan.Raw)
 			o.mu.Lock()
+			o.planned = append(o.planned, planned...)
 			s.changes = o.diffs.Add(items, s.summaryOnly)
 			o.mu.Unlock()
 		} else if e, ok := event.(local.Evaluated); ok {

@@ -31,6 +31,7 @@ type rolloutCommand struct {
 	force       <-chan struct{} // closed by the second Ctrl-C
 	interrupted context.Context // ends with the first, for prompts
 	hints       applyOptions    // for the commands that hints suggest
+	secrets     []string        // masked in the output of every stack
 
 	board  *board // nil unless stacks are running
 	kind   api.RolloutKind
@@ -44,8 +45,6 @@ type rolloutCommand struct {
 	notes      quietNotes
 	publish    func([]api.StackResult, *overview)              // reports the outcome elsewhere; may be nil
 	explain    func(*local.Job, *api.StackResult, error) error // replaces the hints for a checkout; may be nil
-
-	mayBeSecret func(value string) bool // selects the variables to mask that only the plan's job had; may be nil
 }
 
 // withRollout scans the repository and calls do with an interruptible context.
@@ -108,8 +107,10 @@ func (r *rolloutCommand) Attach(j *local.Job, output io.Writer) {
 	session.Plain, session.Terse, session.Force = r.g.isColorless(r.g.Out), true, r.force
 	j.PublicLog = r.publish != nil || r.kind == api.RolloutDrift // mostly a scheduled job
 	j.Stack.Variables.Prompt = r.g.variablePrompter(r.interrupted, j, r.pauseOutput)
-	j.Stack.Variables.MayBeSecret = r.mayBeSecret
 	j.Emit = printer.printEvent
+	if len(r.secrets) > 0 {
+		j.Stack.Secrets.Mask(r.secrets...)
+	}
 	if r.choice.quiet && !r.json {
 		r.notes.watchJob(j)
 	}

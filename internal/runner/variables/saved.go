@@ -63,7 +63,7 @@ func (s *Set) Restore(b api.Binding, stored rootmodule.Values) error {
 			if text, ok := m.Text(name, planned); known && ok && source == api.FromArgument {
 				s.session.Variables = append(s.session.Variables, "-var="+name+"="+text)
 			} else if known && ok {
-				s.restoreToEnvironment(name, text)
+				s.env.ExportVariable(name, text)
 			}
 		}
 	}
@@ -71,13 +71,6 @@ func (s *Set) Restore(b api.Binding, stored rootmodule.Values) error {
 		return s.promptVariables(m.Missing(m.Resolve(s.session.Tool.Variables(), s.session.Variables)))
 	}
 	return nil
-}
-
-func (s *Set) restoreToEnvironment(name, value string) {
-	s.env.ExportVariable(name, value)
-	if s.MayBeSecret != nil && s.MayBeSecret(value) {
-		s.secrets.Mask(value)
-	}
 }
 
 // AddOptionsHint extends the advice to plan again with the variables and the scope that only the

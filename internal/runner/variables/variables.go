@@ -27,9 +27,6 @@ import (
 type Set struct {
 	// Prompt, if set, returns the value of a required variable that has none.
 	Prompt func(rootmodule.Variable) (string, error)
-	// MayBeSecret, if set, selects values to mask among those that a saved plan took from
-	// its environment, and that the present environment lacks.
-	MayBeSecret func(value string) bool
 
 	work    *workdir.Dir
 	session *tofu.Session
