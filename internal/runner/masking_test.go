@@ -2,6 +2,7 @@ package runner_test
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -98,6 +99,24 @@ func TestMaskingWithUnreadableSource(t *testing.T) {
 		if got := fmt.Sprint(st.Report()); strings.Contains(got, "unknown-secret") || !strings.Contains(got, "only in the log") {
 			t.Errorf("%s: the report is %s", hook, got)
 		}
+	}
+}
+
+func TestLogMasksLaterSecrets(t *testing.T) {
+	t.Parallel()
+	st := newMaskingStage(t, "", tofutest.Fault{})
+	log := st.OpenLog()
+	path := st.StartLog()
+
+	st.Secrets.Mask("restored-secret")
+	fmt.Fprintln(st.Session.Err, "a warning about restored-secret")
+	if _, err := log.Close(errors.New("cannot use restored-secret")); err != nil {
+		t.Fatal(err)
+	}
+
+	const want = "a warning about (sensitive)\nassize: error: cannot use (sensitive)\n"
+	if got, err := os.ReadFile(path); string(got) != want {
+		t.Errorf("the log is %q, %v; want %q", got, err, want)
 	}
 }
 

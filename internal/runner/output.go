@@ -34,6 +34,7 @@ type OutputLog struct {
 func (s *Stack) OpenLog() *OutputLog {
 	l := &OutputLog{stack: s, out: s.Session.Out, errs: s.Session.Err}
 	s.log = l
+	s.Secrets.OnMask = l.useMask
 	l.discardIfEncrypted()
 	s.Session.Out = &tee{l, l.out}
 	s.Session.Err = &tee{l, l.errs}
@@ -91,6 +92,17 @@ func (l *OutputLog) createFile() error {
 	return nil
 }
 
+// useMask redacts the rest of the log with a new mask. A run learns secrets after its log has begun,
+// from a hook or from the variables of a saved plan.
+func (l *OutputLog) useMask(mask *redact.Set) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.file != nil {
+		l.err = cmp.Or(l.err, l.clean.Close())
+		l.clean = mask.Writer(l.file)
+	}
+}
+
 // discardIfEncrypted ends and removes the log of a stack that uses encryption, because the tool prints
 // values of its state. A hook or Terragrunt can turn encryption on, so it is called again before a plan or an apply.
 func (l *OutputLog) discardIfEncrypted() {
@@ -119,13 +131,18 @@ func (l *OutputLog) releaseFile() {
 	}
 }
 
-// relaySettings returns the settings for continuing the log if this process is killed.
-func (l *OutputLog) relaySettings() *tofu.Relay {
+// ensureFile creates the file if it does not exist yet, and reports whether the log can be written.
+func (l *OutputLog) ensureFile() bool {
 	if l == nil {
-		return nil
+		return false
 	}
 	l.writeBytes(nil)
-	if l.discarded || l.err != nil {
+	return !l.discarded && l.err == nil
+}
+
+// relaySettings returns the settings for continuing the log if this process is killed.
+func (l *OutputLog) relaySettings() *tofu.Relay {
+	if !l.ensureFile() {
 		return nil
 	}
 	return &tofu.Relay{Log: l.file, Secrets: l.stack.Secrets.Given().Texts()}
@@ -133,10 +150,10 @@ func (l *OutputLog) relaySettings() *tofu.Relay {
 
 // StartLog creates the open log's file, and returns its path, or "" if the stack has no log.
 func (s *Stack) StartLog() string {
-	if relay := s.log.relaySettings(); relay != nil {
-		return relay.Log.Name()
+	if !s.log.ensureFile() {
+		return ""
 	}
-	return ""
+	return s.log.file.Name()
 }
 
 // Close appends the job's error, if any, and returns the path of the file, or "" if
@@ -144,6 +161,7 @@ func (s *Stack) StartLog() string {
 func (l *OutputLog) Close(result error) (string, error) {
 	s := l.stack
 	s.log = nil
+	s.Secrets.OnMask = nil
 	s.Session.Out = l.out
 	s.Session.Err = l.errs
 	l.discardIfEncrypted()

@@ -12,6 +12,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/secret"
+	"github.com/assize-iac/assize/internal/redact"
 	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/runner/unitmarks"
 	"github.com/assize-iac/assize/internal/runner/workdir"
@@ -26,6 +27,8 @@ type Secrets struct {
 	// SensitiveReads names the outputs of other states whose values stay out of diffs and the
 	// report. It is called only for a plan that reads a state, and may be nil.
 	SensitiveReads func() []string
+	// OnMask, if set, receives the new mask after each [Secrets.Mask].
+	OnMask func(*redact.Set)
 
 	work       *workdir.Dir
 	session    *tofu.Session
@@ -62,6 +65,9 @@ func (s *Secrets) Given() secret.Catalog {
 func (s *Secrets) Mask(more ...string) {
 	s.ownSecrets = append(s.ownSecrets, more...)
 	s.session.Secrets = s.Given().ForLog()
+	if s.OnMask != nil {
+		s.OnMask(s.session.Secrets)
+	}
 }
 
 // SensitiveVariables returns the values of the variables that are declared sensitive or ephemeral.
