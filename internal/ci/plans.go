@@ -41,7 +41,7 @@ type Manifest struct {
 	Selection string               `json:"selection"` // see [Job]
 	Named     []stack.Key          `json:"named"`     // by a manual run
 
-	Withheld []string `json:"withheld,omitempty"` // see [FindInPlan]; the apply job may lack these variables
+	Withheld []string `json:"withheld,omitempty"` // see [SecretSearch]; the apply job may lack these variables
 }
 
 // LacksWork reports whether an earlier release wrote the manifest.

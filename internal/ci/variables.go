@@ -1,7 +1,9 @@
 package ci
 
 import (
+	"slices"
 	"strings"
+	"sync"
 
 	"github.com/assize-iac/assize/internal/plan/secret"
 )
@@ -34,14 +36,43 @@ func ExceptStackNames(possible secret.Catalog, keys []string) secret.Catalog {
 	return possible.Except(func(value string) bool { return names[value] }).Keeping(keys)
 }
 
-// FindInPlan returns the possible secrets that occur in a plan's JSON. The plan file has these
+// A SecretSearch collects the possible secrets that occur in a job's plans. The plan file has these
 // anyway, and must not gain others, such as the value of an ephemeral variable.
-func FindInPlan(possible secret.Catalog, planJSON []byte) (found []string) {
-	for _, value := range possible.Texts() {
-		text := string(planJSON)
-		if secret.Given(value).ForMessage()(text) != text {
-			found = append(found, value)
+// It is safe for concurrent use.
+type SecretSearch struct {
+	mu      sync.Mutex
+	missing []string
+	found   []string
+}
+
+// NewSecretSearch returns a search that has found none of the possible secrets yet.
+func NewSecretSearch(possible secret.Catalog) *SecretSearch {
+	return &SecretSearch{missing: possible.Texts()}
+}
+
+// ScanPlan looks in a plan's JSON for the values that no earlier plan had.
+func (s *SecretSearch) ScanPlan(planJSON []byte) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if len(s.missing) == 0 {
+		return
+	}
+
+	text := string(planJSON)
+	var missing []string
+	for _, value := range s.missing {
+		if secret.Given(value).ForMessage()(text) == text {
+			missing = append(missing, value)
+		} else {
+			s.found = append(s.found, value)
 		}
 	}
-	return found
+	s.missing = missing
+}
+
+// Found returns the values found so far, in sorted order.
+func (s *SecretSearch) Found() []string {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	return slices.Compact(slices.Sorted(slices.Values(s.found)))
 }

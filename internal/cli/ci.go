@@ -46,7 +46,6 @@ type ciCommand struct {
 	applyCommand string // that applies the plans of this job
 
 	withheld secret.Catalog // values that the comment and the reports must omit
-	planned  []string       // those of withheld that occur in a plan
 }
 
 func newCICmd(g *globals) *cobra.Command {
@@ -195,7 +194,6 @@ func (c *ciCommand) addResults(results []api.StackResult, o *overview) {
 	r, recorded := &c.report, o.recordedRollout(results, true)
 	if r.Stacks == nil {
 		r.Diffs, r.Cost = recorded.Diffs, recorded.Cost
-		c.planned = slices.Compact(slices.Sorted(slices.Values(o.planned)))
 	}
 
 	r.Verdicts, r.Shown = map[string][]api.Verdict{}, map[string][]shown.Change{}

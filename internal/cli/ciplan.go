@@ -116,6 +116,8 @@ func (c *ciCommand) planMerge(ctx context.Context, r *rolloutCommand) error {
 	}
 	r.BaseRef, r.Driver.Named = cmp.Or(c.report.BaseCommit, c.job.Commit), s.named
 	c.report.Commit, c.report.NextStep = c.job.Commit, "The pipeline's apply job applies these plans."
+	search := ci.NewSecretSearch(c.withheld)
+	r.overview.scanPlan = search.ScanPlan
 	planned, failure := c.planStacks(ctx, r, keys, planOptions{backUpMoves: true})
 	c.addRisks(holds.Notes...)
 	c.noteUnpreviewed(r.Repository.Graph, planned, awaited)
@@ -126,7 +128,7 @@ func (c *ciCommand) planMerge(ctx context.Context, r *rolloutCommand) error {
 	c.report.MaskMessages(c.withheld.ForMessage()) // the apply job repeats them, and may lack the variables
 	m := ci.Manifest{Branch: c.job.Branch, Dir: c.job.Dir, Selection: c.job.Selection, Named: s.named, Seen: h.Record, Rollout: c.report.Rollout}
 	m.Work = listWork(r.Repository, s, planned)
-	m.Withheld = c.planned
+	m.Withheld = search.Found()
 	return cmp.Or(c.savePlans(r, m, before), failure)
 }
 

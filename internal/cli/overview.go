@@ -9,7 +9,6 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/ci"
 	"github.com/assize-iac/assize/internal/ci/shown"
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/diagnostic"
@@ -34,8 +33,8 @@ type overview struct {
 	diffs  grouping.Diffs
 	stacks map[string]*overviewStack
 
-	withheld secret.Catalog // values that it masks although the tool's own output has them
-	planned  []string       // those of withheld that occur in a plan
+	withheld secret.Catalog        // values that it masks although the tool's own output has them
+	scanPlan func(planJSON []byte) // is called with each plan that it records; may be nil
 }
 
 type overviewStack struct {
@@ -67,9 +66,10 @@ func (o *overview) watchJob(j *local.Job, changes, published bool) {
 			if published {
 				s.outline = shown.Outline(e.Plan, items, s.summaryOnly)
 			}
-			planned := ci.FindInPlan(o.withheld, e.Plan.Raw)
+			if o.scanPlan != nil {
+				o.scanPlan(e.Plan.Raw)
+			}
 			o.mu.Lock()
-			o.planned = append(o.planned, planned...)
 			s.changes = o.diffs.Add(items, s.summaryOnly)
 			o.mu.Unlock()
 		} else if e, ok := event.(local.Evaluated); ok {
