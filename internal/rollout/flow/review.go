@@ -66,14 +66,7 @@ func (rv Reviews) reviewRefusals(users People, selected []string) []problem.Noti
 	r := st.Rollout
 	facts := st.review
 	refusals := r.PullRequestRefusals(st.PullRequest, st.DefaultBranch)
-	refusals = append(refusals, r.ReviewRefusals(users, facts.approvers, selected)...)
-	if selected == nil && st.PullRequest.Open {
-		refusals = append(refusals, r.LoweringRefusals(users, facts.approvers)...)
-	}
-	refusals = rv.requireSecretsApproval(refusals, selected)
-	if last := len(refusals) - 1; last >= 0 {
-		refusals[last].Hint += rv.explainStanding() + rv.suggestKeeping()
-	}
+	refusals = append(refusals, rv.approvalRefusals(users, selected)...)
 	if facts.Status != nil {
 		refusals = append(refusals, r.MergeStatusRefusals(*facts.Status, selected)...)
 		refusals = append(refusals, r.BypassRefusals(*facts.Status, rv.mergeConsent(), facts.approvers, selected)...)
@@ -85,6 +78,20 @@ func (rv Reviews) reviewRefusals(users People, selected []string) []problem.Noti
 	if facts.StatusError != nil {
 		refusals = append(refusals, problem.Notice{What: remote.LayerReview,
 			Message: "cannot read the checks and branch protection: " + facts.StatusError.Error(), Hint: problem.Hint(facts.StatusError)})
+	}
+	return refusals
+}
+
+// approvalRefusals returns the refusals about approvals. The last one says why an earlier approval does not count.
+func (rv Reviews) approvalRefusals(users People, selected []string) []problem.Notice {
+	st := rv.state
+	refusals := st.Rollout.ReviewRefusals(users, st.review.approvers, selected)
+	if selected == nil && st.PullRequest.Open {
+		refusals = append(refusals, st.Rollout.LoweringRefusals(users, st.review.approvers)...)
+	}
+	refusals = rv.requireSecretsApproval(refusals, selected)
+	if last := len(refusals) - 1; last >= 0 {
+		refusals[last].Hint += rv.explainStanding() + rv.suggestKeeping()
 	}
 	return refusals
 }

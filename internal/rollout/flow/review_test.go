@@ -31,6 +31,12 @@ func TestReviewLayer(t *testing.T) {
 		{name: "unapproved", given: setup{needsApproval}, want: "have 0"},
 		{name: "approved by a pusher", given: setup{needsApproval, needsFourEyes}, facts: ReviewFacts{Reviews: approved.Reviews, Pushers: []string{"bob"}}, want: "have 0"},
 		{name: "an outdated approval stands", given: setup{needsApproval, func(st *State) { st.Standing = approvalsOf("old") }}, facts: ReviewFacts{Reviews: approvalsOf("old")}, want: "bob must revoke it"},
+		{
+			name:  "a draft that needs no approval gets no advice about one",
+			given: setup{func(st *State) { st.Standing, st.PullRequest.Draft = approvalsOf("old"), true }},
+			facts: ReviewFacts{Reviews: approvalsOf("old")},
+			want:  "[mark it as ready for review]",
+		},
 		{name: "lower requirements hold the merge", given: setup{lowersOther}, want: "lowers the requirements"},
 		{name: "they hold nothing after it", given: setup{lowersOther, merged}},
 		{name: "protection is not required", facts: protected},
