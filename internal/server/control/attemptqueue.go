@@ -60,6 +60,7 @@ func validateAgent(p attempt.Poll) error {
 func (q Queue) Poll(ctx context.Context, p attempt.Poll) (attempt.Assignments, error) {
 	w := postgres.Worker{Worker: p.Worker, Pool: q.pool, Token: q.token}
 	if q.pool == "" {
+		q.c.store.ReportExecutor(w)
 		select {
 		case <-q.c.runs.Stopping:
 			p.Draining = true

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/internal/identity/mint"
+	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/run/wait"
 	"github.com/assize-iac/assize/internal/server/postgres"
@@ -47,6 +48,8 @@ func TestWaitsNameTheirCause(t *testing.T) {
 	w.expectWait(speculative, wait.NoExecutor, "--run-capacity")
 
 	w.must(w.store.ClaimAttempt(ctx, "host", 1, time.Hour, mint.RunToken()))
+	// A restarted server claims nothing while it is full, but knows its capacity.
+	w.must(w.Queue().Poll(ctx, attempt.Poll{Worker: attempt.Worker{Process: "host", Host: "host", Capacity: 1}, NoWait: true}))
 	w.executeSQL(t, "UPDATE run_attempts SET started_at = started_at - interval '1 minute'")
 	w.expectWait(speculative, wait.Starting, "not connected")
 	w.changeLaunchControls(postgres.LaunchControls{})

@@ -80,9 +80,6 @@ const sqlClaimAttempt = `
 // Claim leases one of a host's slots to the next queued attempt, which the bootstrap token
 // with the digest then identifies. The ID is "" if there is no attempt or no slot.
 func (s *Store) Claim(ctx context.Context, w Worker, digest string) (Attempt, error) {
-	if w.Pool == "" {
-		s.replica.executor.Store(&w)
-	}
 	for {
 		found, err := s.queryAttempts(ctx, sqlClaimAttempt, w.args(digest))
 		if e, ok := errors.AsType[*pgconn.PgError](err); ok && e.ConstraintName == "run_attempts_lease" {

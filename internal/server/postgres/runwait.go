@@ -24,6 +24,9 @@ func (s *Store) ReportDiskSpace(storageLow, sandboxesLow bool) {
 	s.replica.sandboxesLow.Store(sandboxesLow)
 }
 
+// ReportExecutor records the worker that executes this replica's runs, whose capacity a wait may be for.
+func (s *Store) ReportExecutor(w Worker) { s.replica.executor.Store(&w) }
+
 // The object is a wait.Facts. TestEveryConditionIsExplained ties it to the scheduler's statements.
 // An agent whose token was revoked cannot report its exit, so a pool without tokens has none online.
 const sqlWaitFacts = `
