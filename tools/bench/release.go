@@ -2,6 +2,8 @@ package main
 
 import (
 	"fmt"
+	"io/fs"
+	"os"
 	"path/filepath"
 	"strings"
 
@@ -63,9 +65,30 @@ func (a *awsBench) compareServers(release string, n, runs int) (table string, er
 			if err != nil {
 				return err
 			}
+			if err := shareTool(a.tool, released, current); err != nil {
+				return err
+			}
 			table, err = a.compareTable("Remote runs of "+plural(n, "stack"), n, []program{before, after}, runs)
 			return err
 		})
 	})
 	return table, err
+}
+
+// shareTool makes the second server run the first one's copy of a tool. Resident memory includes a
+// program's mapped pages, and the kernel maps up to twice as many of a copy that it cached in large folios.
+func shareTool(tool string, first, second *server) error {
+	copies, err := fs.Glob(os.DirFS(first.data), "runs/tools/*/"+tool)
+	if err != nil {
+		return err
+	}
+	if len(copies) != 1 {
+		return fmt.Errorf("%s has %d copies of %s, want 1", first.data, len(copies), tool)
+	}
+
+	own := filepath.Join(second.data, copies[0])
+	if err := os.Remove(own); err != nil {
+		return err
+	}
+	return os.Link(filepath.Join(first.data, copies[0]), own)
 }
