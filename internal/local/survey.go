@@ -99,13 +99,10 @@ func (s *survey) addJob(j *Job) *surveyedStack {
 	return st
 }
 
-// setPlan describes the plan that the apply would run.
+// setPlan describes the plan that the apply would run. Its moves replace those of the last rollout, even if it has none.
 func (st *surveyedStack) setPlan(w api.Warrant, f footprint) {
 	st.Changes, st.Destroys, st.footprint = w.Summary, f.Destroyed, &f
-	if len(w.Binding.Moves) > 0 {
-		st.MoveFacts = rollout.MoveFacts{Moves: w.Binding.Moves, Policies: rollout.MandatoryPolicies(w.Verdicts)}
-	}
-	st.Joins = true
+	st.MoveFacts = rollout.MoveFacts{Moves: w.Binding.Moves, Policies: rollout.MandatoryPolicies(w.Verdicts), Joins: true}
 	st.complete = f.Run == w.Run && !rollout.IsPartial(w)
 	st.DestroysAll = rollout.Destroys(w) && !rollout.IsPartial(w)
 }
