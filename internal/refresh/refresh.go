@@ -11,6 +11,8 @@ import (
 	"maps"
 	"slices"
 	"strings"
+
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // Key identifies an object both in a plan and in a provider call, which carries no address. It covers
@@ -54,7 +56,10 @@ func (c resourceChange) referenceName() string {
 //
 // The plan's own relevant_attributes would not do. They stop at a data source, and at an unchanged
 // object that a refresh of its own dependencies would replace.
-func (g *Graph) Unneeded(document []byte) ([]string, error) {
+func Unneeded(g *tfconfig.Graph, document []byte) ([]string, error) {
+	if name := g.InvalidFile(); name != "" {
+		return nil, fmt.Errorf("cannot read the references in %s", name)
+	}
 	var planned struct {
 		Resources []resourceChange                     `json:"resource_changes"`
 		Outputs   map[string]struct{ Actions actions } `json:"output_changes"`
@@ -71,7 +76,7 @@ func (g *Graph) Unneeded(document []byte) ([]string, error) {
 			return nil, err
 		}
 		if c.isChange() {
-			w.followReferences(paths[i], c.referenceName())
+			w.followBlock(paths[i], c.referenceName())
 		}
 	}
 	for name, output := range planned.Outputs {

@@ -2,11 +2,12 @@ package refresh
 
 import (
 	"encoding/json"
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 const child = `
@@ -32,14 +33,11 @@ func TestUnneeded(t *testing.T) {
 		"whole module":        {`resource "t" "a" { v = module.m[var.k].o }`, "t.a", strings.Join(objects[3:], " ")},
 		"JSON":                {`{"resource":{"t":{"a":{"n":[{"v":"${t.b.id}"}],"lifecycle":{"replace_triggered_by":["t.c[count.index]"]}}}}}`, "t.a", "t.b t.c"},
 	} {
-		var g Graph
 		file := "main.tf"
 		if name == "JSON" {
 			file += ".json"
 		}
-		if err := errors.Join(g.AddFile("", file, []byte(strings.ReplaceAll(tt.root, ";", "\n"))), g.AddFile("m", "main.tf", []byte(child))); err != nil {
-			t.Fatal(name, err)
-		}
+		g := tfconfig.New(tfconfig.Sources{"": {file: []byte(strings.ReplaceAll(tt.root, ";", "\n"))}, "m": {"main.tf": []byte(child)}})
 		var changes []resourceChange
 		for _, address := range objects {
 			module, name, _ := strings.Cut(address, "t.")
@@ -51,7 +49,7 @@ func TestUnneeded(t *testing.T) {
 			changes = append(changes, c)
 		}
 		list, _ := json.Marshal(changes)
-		unneeded, err := g.Unneeded(fmt.Appendf(nil, `{"resource_changes":%s,"output_changes":{"changed":{"actions":["create"]},"same":{"actions":["no-op"]}}}`, list))
+		unneeded, err := Unneeded(g, fmt.Appendf(nil, `{"resource_changes":%s,"output_changes":{"changed":{"actions":["create"]},"same":{"actions":["no-op"]}}}`, list))
 		for _, address := range objects {
 			read := !slices.Contains(unneeded, Key("t", map[string]any{"id": address}))
 			if want := address == tt.changed || slices.Contains(strings.Fields(tt.alsoRead), address); read != want || err != nil {
@@ -62,7 +60,7 @@ func TestUnneeded(t *testing.T) {
 }
 
 func TestObjectsWithOneKeyAreReadTogether(t *testing.T) {
-	unneeded, err := new(Graph).Unneeded([]byte(`{"resource_changes":[
+	unneeded, err := Unneeded(new(tfconfig.Graph), []byte(`{"resource_changes":[
 		{"mode":"managed","type":"t","name":"a","change":{"actions":["delete"],"before":{"id":"1","n":1}}},
 		{"mode":"managed","type":"t","name":"b","change":{"actions":["no-op"],"before":{"id":"1","n":2}}}]}`))
 	if len(unneeded) > 0 || err != nil {

@@ -7,6 +7,8 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
+
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // A modulePath names some instances of a module.
@@ -58,42 +60,81 @@ func (p modulePath) visitOf(name string) visit {
 	return visit{p.module(), strings.Join(p.keys, "\n"), name}
 }
 
-// A walk collects everything that some declarations refer to, directly or not.
+// setup names what all blocks of a module depend on: its providers, its imports and the
+// meta-arguments of its call.
+const setup = "(setup)"
+
+var metaArguments = []string{"count", "for_each", "depends_on", "providers", "lifecycle"}
+
+// A walk collects everything that some blocks refer to, directly or not.
 type walk struct {
-	graph   *Graph
+	graph   *tfconfig.Graph
 	reached map[visit]bool
 }
 
-func (w *walk) reach(at modulePath, name string) {
-	if v := at.visitOf(name); !w.reached[v] {
+func (w *walk) reach(at modulePath, block string) {
+	if v := at.visitOf(block); !w.reached[v] {
 		w.reached[v] = true
-		w.followReferences(at, name)
+		w.followBlock(at, block)
 	}
 }
 
-// followReferences does not reach the declaration itself: one instance does not feed the others.
-func (w *walk) followReferences(at modulePath, name string) {
+// followBlock does not reach the block itself: one instance does not feed the others.
+func (w *walk) followBlock(at modulePath, block string) {
 	w.reach(at, setup)
-	for _, target := range w.graph.modules[at.module()][name] {
-		w.reach(at, target)
-	}
-
-	switch kind, rest, _ := strings.Cut(name, "."); {
-	case (kind == "var" || name == setup) && len(at.calls) > 0:
-		parent, call := at.parent()
-		w.reach(parent, argumentName(call, name))
-	case kind == "module":
-		call, output, _ := strings.Cut(rest, ".")
-		child := at.child(call)
-		declared := w.graph.modules[child.module()]
-		if _, ok := declared["output."+output]; ok {
-			w.reach(child, "output."+output)
-			return
+	variable, isVariable := strings.CutPrefix(block, "var.")
+	switch {
+	case block == setup:
+		for _, name := range w.graph.Blocks(at.module()) {
+			if name == "import" || strings.HasPrefix(name, "provider.") {
+				w.followArguments(at, name, func(argument string) bool { return name != "import" || argument != "to" })
+			}
 		}
-		for name := range declared { // the whole module, as in depends_on
+		w.followCall(at, metaArguments...)
+	case isVariable:
+		w.followCall(at, variable)
+	case strings.HasPrefix(block, "module."): // the whole module, as in depends_on
+		child := at.child(strings.TrimPrefix(block, "module."))
+		for _, name := range w.graph.Blocks(child.module()) {
 			w.reach(child, name)
 		}
+	default:
+		w.followArguments(at, block, func(string) bool { return true })
 	}
+}
+
+// followCall follows some arguments of the block that calls a module.
+func (w *walk) followCall(at modulePath, arguments ...string) {
+	if len(at.calls) > 0 {
+		parent, call := at.parent()
+		w.followArguments(parent, "module."+call, func(argument string) bool { return slices.Contains(arguments, argument) })
+	}
+}
+
+func (w *walk) followArguments(at modulePath, block string, matches func(argument string) bool) {
+	declarations, _ := w.graph.Declarations(at.module(), block)
+	for _, d := range declarations {
+		if !matches(d.Argument) {
+			continue
+		}
+		for _, r := range d.References {
+			w.followReference(at, r)
+		}
+	}
+}
+
+func (w *walk) followReference(at modulePath, r tfconfig.Reference) {
+	block, _ := r.Target()
+	if call, isModule := strings.CutPrefix(block, "module."); isModule {
+		child := at.child(call)
+		output := "output." + w.graph.Attribute(at.module(), r)
+		if _, found := w.graph.Declarations(child.module(), output); found {
+			w.reach(at, setup)
+			w.reach(child, output)
+			return
+		}
+	}
+	w.reach(at, block)
 }
 
 func (w *walk) hasReached(at modulePath, name string) bool {

@@ -9,7 +9,7 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/preview"
 	"github.com/assize-iac/assize/internal/repo/scan"
-	"github.com/assize-iac/assize/internal/repo/usage"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // An OutputUse says how the upstream outputs that a stack refers to will change.
@@ -38,12 +38,12 @@ func (s *Stack) ClassifyOutputUse(reading scan.Reading, pending preview.Pending)
 	}
 
 	use := UsesUnchanged
-	index := usage.New(sources)
+	graph := tfconfig.New(sources)
 	for key, upstream := range pending {
 		names, all := s.Passed.UsedNames(key)
 		for _, r := range reading.Reads {
 			if slices.Contains(slices.Collect(maps.Values(r.States)), upstream.State) {
-				read, readsAll := index.OutputsOfBlocks(r.Kind, r.Name)
+				read, readsAll := graph.UsedOutputsOfBlocks(r.Kind, r.Name)
 				names = append(names, read...)
 				all = all || readsAll
 			}

@@ -13,6 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/providerhost"
 	"github.com/assize-iac/assize/internal/refresh"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // MinimalRefresh is the option of [Session.Plan] that reads only the objects on which the plan's changes
@@ -121,7 +122,7 @@ func (s *Session) planMinimally(ctx context.Context, c call, file string) (int, 
 
 // confirmPlan has the host read the objects that the finished plan depends on.
 func (s *Session) confirmPlan(ctx context.Context, host *providerhost.Host, pass *minimalPass) error {
-	graph, err := s.readReferences()
+	sources, err := s.readSources()
 	if err != nil {
 		return err
 	}
@@ -131,26 +132,30 @@ func (s *Session) confirmPlan(ctx context.Context, host *providerhost.Host, pass
 		return err
 	}
 
-	unneeded, err := graph.Unneeded(pass.document)
+	unneeded, err := refresh.Unneeded(tfconfig.New(sources), pass.document)
 	if err == nil {
 		pass.result, err = host.Confirm(ctx, unneeded)
 	}
 	return err
 }
 
-func (s *Session) readReferences() (*refresh.Graph, error) {
+func (s *Session) readSources() (tfconfig.Sources, error) {
 	modules, err := s.locateModules()
 	if err != nil {
 		return nil, err
 	}
-	graph := &refresh.Graph{}
+	sources := tfconfig.Sources{}
 	for key, dir := range modules {
-		err := providerhost.ReadModule(dir, func(name string, text []byte) error { return graph.AddFile(key, name, text) })
+		sources[key] = map[string][]byte{}
+		err := providerhost.ReadModule(dir, func(name string, text []byte) error {
+			sources[key][name] = text
+			return nil
+		})
 		if err != nil {
 			return nil, err
 		}
 	}
-	return graph, nil
+	return sources, nil
 }
 
 // planDigest returns "" for an unreadable file.

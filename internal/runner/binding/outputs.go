@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/internal/plan"
-	"github.com/assize-iac/assize/internal/repo/usage"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner/hashing"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // HashOutputs returns a salted digest of each upstream output that the configuration
@@ -24,11 +24,11 @@ func (bd *Binder) HashOutputs(reads []plan.StateRead, salt string) (map[string]s
 	if err != nil {
 		return nil, err
 	}
-	index := usage.New(sources)
+	graph := tfconfig.New(sources)
 	digests := map[string]string{}
 	maps.Copy(digests, bd.sources.Passed.Digests(salt))
 	for _, r := range reads {
-		used := usedOutputs(index, r)
+		used := usedOutputs(graph, r)
 		for name, value := range r.Outputs {
 			if used(name) {
 				digests[r.Address+".outputs."+name] = hashing.Values(salt, value)
@@ -42,8 +42,8 @@ func (bd *Binder) HashOutputs(reads []plan.StateRead, salt string) (map[string]s
 const unusedOutputsMax = 800
 
 // usedOutputs returns a test for the outputs of a state read that the configuration refers to.
-func usedOutputs(index *usage.Index, r plan.StateRead) func(name string) bool {
-	names, all := index.Outputs(usage.Source{Module: r.Module, Type: r.Type, Name: r.Name, Key: r.Key})
+func usedOutputs(graph *tfconfig.Graph, r plan.StateRead) func(name string) bool {
+	names, all := graph.UsedOutputs(tfconfig.StateRead{Module: r.Module, Type: r.Type, Name: r.Name, Key: r.Key})
 	return func(name string) bool { return all || slices.Contains(names, name) }
 }
 
@@ -59,9 +59,9 @@ func UnusedOutputs(planFile string, document []byte) (ids []string) {
 	if err != nil {
 		return nil
 	}
-	index := usage.New(sources)
+	graph := tfconfig.New(sources)
 	for _, r := range reads {
-		used := usedOutputs(index, r)
+		used := usedOutputs(graph, r)
 		for _, name := range slices.Sorted(maps.Keys(r.Outputs)) {
 			if sources[r.Module] != nil && !used(name) && len(ids) < unusedOutputsMax {
 				ids = append(ids, run.OutputID(r.Address, name))

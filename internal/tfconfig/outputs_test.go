@@ -1,11 +1,11 @@
-package usage
+package tfconfig
 
 import (
 	"strings"
 	"testing"
 )
 
-func TestOutputs(t *testing.T) {
+func TestUsedOutputs(t *testing.T) {
 	t.Parallel()
 	use := func(expr string) string { return "\nresource \"a\" \"b\" { x = " + expr + " }\n" }
 	for name, tc := range map[string]struct {
@@ -51,8 +51,8 @@ func TestOutputs(t *testing.T) {
 			}
 			return map[string][]byte{file: []byte(strings.ReplaceAll(text, "NET", "data.terraform_remote_state.net"))}
 		}
-		index := New(map[string]map[string][]byte{"": files(tc.root), "m": files(tc.child)})
-		names, all := index.Outputs(Source{tc.module, "terraform_remote_state", "net", tc.key})
+		g := New(Sources{"": files(tc.root), "m": files(tc.child)})
+		names, all := g.UsedOutputs(StateRead{tc.module, "terraform_remote_state", "net", tc.key})
 		if all {
 			names = []string{"all"}
 		}

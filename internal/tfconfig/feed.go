@@ -1,0 +1,200 @@
+package tfconfig
+
+import (
+	"bytes"
+	"cmp"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/hashicorp/hcl/v2/hclsyntax"
+)
+
+// A Feed is the code from which some attributes of a resource get their values.
+type Feed struct {
+	Declarations []*Declaration // sorted by name; empty for an attribute that the block does not set
+	Variables    []string       // of the root module, sorted
+	ReadsFiles   bool           // it also depends on files other than configuration, such as a template or a script
+}
+
+// Feeds returns the declarations that feed the arguments of a block, directly or not: its own, and those of locals,
+// variables, module calls, outputs, data sources and other resources. Without arguments, it covers the whole block.
+// address has no instance keys, as in module.app.aws_iam_policy.this or output.id.
+//
+// traced is false if the block is missing, or if a module on the way is missing or cannot be parsed.
+func (g *Graph) Feeds(address string, arguments ...string) (f Feed, traced bool) {
+	t := tracer{graph: g, seen: map[*Declaration]bool{}, traced: true}
+	moduleKey, block := splitAddress(address)
+	if len(arguments) == 0 {
+		t.addBlock(moduleKey, block)
+	} else {
+		t.addArguments(moduleKey, block, arguments...)
+	}
+	_, found := g.Declarations(moduleKey, block)
+
+	slices.SortStableFunc(t.feed.Declarations, func(a, b *Declaration) int {
+		return cmp.Or(strings.Compare(a.Module, b.Module), strings.Compare(a.Block, b.Block), strings.Compare(a.Argument, b.Argument),
+			strings.Compare(a.File, b.File), a.Line-b.Line)
+	})
+	slices.Sort(t.feed.Variables)
+	t.feed.Variables = slices.Compact(t.feed.Variables)
+	return t.feed, t.traced && found
+}
+
+// A tracer collects one feed.
+type tracer struct {
+	graph  *Graph
+	seen   map[*Declaration]bool
+	feed   Feed
+	traced bool
+}
+
+// fileSources are the data sources that read files of the checkout, or run a program in it.
+var fileSources = []string{"data.external.", "data.local_file.", "data.local_sensitive_file.", "data.archive_file.", "data.helm_template."}
+
+func (t *tracer) addBlock(moduleKey, block string) {
+	t.addMatching(moduleKey, block, func(d *Declaration) bool { return !d.IsOrdering() })
+	if slices.ContainsFunc(fileSources, func(prefix string) bool { return strings.HasPrefix(block, prefix) }) {
+		t.noteFiles(moduleKey)
+	}
+}
+
+func (t *tracer) addArguments(moduleKey, block string, arguments ...string) {
+	t.addMatching(moduleKey, block, func(d *Declaration) bool { return slices.Contains(arguments, d.Argument) })
+}
+
+func (t *tracer) addMatching(moduleKey, block string, matches func(*Declaration) bool) {
+	m := t.graph.modules[moduleKey]
+	if m == nil || m.invalidFile != "" {
+		t.traced = false
+		return
+	}
+	for _, d := range m.blocks[block] {
+		if t.seen[d] || !matches(d) {
+			continue
+		}
+		t.seen[d] = true
+		t.feed.Declarations = append(t.feed.Declarations, d)
+		if d.readsFiles || d.Argument == "provisioner" {
+			t.noteFiles(moduleKey)
+		}
+		for _, r := range d.References {
+			t.follow(d, r)
+		}
+	}
+}
+
+// noteFiles adds the version of a module that reads files, because they may be part of its package.
+func (t *tracer) noteFiles(moduleKey string) {
+	t.feed.ReadsFiles = true
+	for moduleKey != "" {
+		parent, call := findCall(moduleKey)
+		t.addArguments(parent, call, "source", "version")
+		moduleKey = parent
+	}
+}
+
+func (t *tracer) follow(from *Declaration, r Reference) {
+	if r.bare || r.single {
+		return
+	}
+	block, rest := r.Target()
+	switch kind, name, _ := strings.Cut(block, "."); kind {
+	case "each":
+		if name != "key" { // the key is part of the address
+			t.addArguments(from.Module, from.Block, "for_each")
+		}
+	case "var":
+		t.addVariable(from.Module, name)
+	case "local":
+		isKey := len(rest) > 0 && rest[0] != wildcard
+		t.addMatching(from.Module, block, func(d *Declaration) bool { return !isKey || d.Argument == "" || d.Argument == rest[0] })
+	case "module":
+		t.addInstances(from.Module, block, r)
+		t.addOutputs(childKey(from.Module, block), t.graph.Attribute(from.Module, r))
+	case "data", "ephemeral":
+		t.addBlock(from.Module, block)
+	default:
+		// An ID names an object, whatever its arguments are. Changes to the object itself are reviewed on their own.
+		if attribute := t.graph.Attribute(from.Module, r); attribute == "id" || attribute == "arn" {
+			t.addInstances(from.Module, block, r)
+		} else {
+			t.addBlock(from.Module, block)
+		}
+	}
+}
+
+// addInstances adds what decides which instances a reference gets. A key selects one, whatever others there are.
+func (t *tracer) addInstances(moduleKey, block string, r Reference) {
+	t.addArguments(moduleKey, block, "count")
+	if r.splat || t.graph.Attribute(moduleKey, r) == "" {
+		t.addArguments(moduleKey, block, "for_each")
+	}
+}
+
+func (t *tracer) addVariable(moduleKey, name string) {
+	if moduleKey == "" { // a plan has its value, which may be the default
+		t.feed.Variables = append(t.feed.Variables, name)
+		t.addArguments(moduleKey, "var."+name, "type")
+		return
+	}
+	t.addArguments(moduleKey, "var."+name, "type", "default", "nullable")
+	parent, call := findCall(moduleKey)
+	t.addArguments(parent, call, name)
+}
+
+// addOutputs adds one output of a module, or all if name is "".
+func (t *tracer) addOutputs(moduleKey, name string) {
+	if name != "" || t.graph.modules[moduleKey] == nil {
+		t.addArguments(moduleKey, "output."+name, "value")
+		return
+	}
+	for _, block := range t.graph.Blocks(moduleKey) {
+		if strings.HasPrefix(block, "output.") {
+			t.addArguments(moduleKey, block, "value")
+		}
+	}
+}
+
+// Digest identifies the code of a feed. Comments, formatting, file names and the order of blocks do not change it.
+func (f Feed) Digest() string {
+	h := sha256.New()
+	for _, d := range f.Declarations {
+		fmt.Fprintf(h, "%q %q\n", d.Name(), d.Code())
+	}
+	return fmt.Sprintf("%.12x", h.Sum(nil))
+}
+
+// Code returns the declaration's text without comments and formatting, for comparison.
+func (d *Declaration) Code() string {
+	if d.code == "" {
+		d.code = normalise(d.File, d.Text)
+	}
+	return d.code
+}
+
+func normalise(file, text string) string {
+	var out bytes.Buffer
+	if strings.HasSuffix(file, ".json") {
+		if json.Compact(&out, []byte("{"+text+"}")) != nil {
+			return text
+		}
+		return out.String()
+	}
+
+	tokens, _ := hclsyntax.LexConfig([]byte(text+"\n"), file, hcl.InitialPos) // a heredoc ends with its line
+	tokens = slices.DeleteFunc(tokens, func(t hclsyntax.Token) bool {
+		return t.Type == hclsyntax.TokenComment || t.Type == hclsyntax.TokenNewline
+	})
+	closers := []hclsyntax.TokenType{hclsyntax.TokenCBrack, hclsyntax.TokenCBrace, hclsyntax.TokenCParen}
+	for i, token := range tokens {
+		isTrailingComma := token.Type == hclsyntax.TokenComma && slices.Contains(closers, tokens[i+1].Type) // the last token is EOF
+		if !isTrailingComma {
+			fmt.Fprintf(&out, "%q", token.Bytes)
+		}
+	}
+	return out.String()
+}

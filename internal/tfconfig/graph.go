@@ -1,0 +1,142 @@
+// Package tfconfig is the graph of references in a root module and the modules that it calls. It tells
+// which upstream outputs a configuration uses, and which code feeds an attribute. It parses the files
+// that it is given, evaluates nothing and does no I/O. Each query has its own rule for references that it cannot follow.
+package tfconfig
+
+import (
+	"maps"
+	"slices"
+	"strings"
+)
+
+// Sources holds configuration files by module key and file name. The root module's key is "",
+// and that of module.a.module.b is "a.b", as in the tools' modules.json.
+type Sources = map[string]map[string][]byte
+
+// A Graph holds the declarations of a configuration. The zero value is empty. It is not safe for concurrent use.
+type Graph struct {
+	modules map[string]*module // by key
+}
+
+type module struct {
+	blocks      map[string][]*Declaration // by [Declaration.Block], in the order of the files
+	invalidFile string                    // the name of a file that cannot be parsed, or ""
+}
+
+// A Declaration is one argument or nested block of a top-level block, or one local value.
+// A local value that is an object literal has a declaration for each key.
+type Declaration struct {
+	Module string // its key
+	// Block is the name by which the module refers to the block: aws_vpc.main, data.aws_region.this,
+	// module.vpc, var.name or local.tags. Other blocks are named by type and labels, as in output.id.
+	Block string
+	// Argument is the name of the argument, of the nested block or of the key. For a dynamic
+	// block it is the label. It is "" for a whole local value.
+	Argument string
+
+	File string // without a directory
+	Line int
+	Text string // the source, from the argument's name to the end of its value
+
+	References []Reference
+	readsFiles bool     // it calls a function such as templatefile
+	code       string   // the result of [Declaration.Code], once it is known
+	ignored    []string // for a lifecycle block: see [Graph.IgnoredChanges]
+}
+
+// Name identifies the declaration in every version of a configuration, as in module.app.local.tags.
+// Repeated nested blocks and overrides share a name.
+func (d *Declaration) Name() string {
+	var name strings.Builder
+	for call := range strings.FieldsFuncSeq(d.Module, func(r rune) bool { return r == '.' }) {
+		name.WriteString("module." + call + ".")
+	}
+	name.WriteString(d.Block)
+	if d.Argument != "" {
+		name.WriteString("." + d.Argument)
+	}
+	return name.String()
+}
+
+// New parses a configuration. An override file only adds declarations.
+func New(sources Sources) *Graph {
+	g := &Graph{modules: map[string]*module{}}
+	for key, files := range sources {
+		m := &module{blocks: map[string][]*Declaration{}}
+		for _, name := range slices.Sorted(maps.Keys(files)) {
+			p := parser{module: m, key: key, file: name, text: files[name]}
+			if !p.parseFile() {
+				m.invalidFile = name
+			}
+		}
+		g.modules[key] = m
+	}
+	return g
+}
+
+// InvalidFile returns the name of a file that cannot be parsed, or "".
+func (g *Graph) InvalidFile() string {
+	for _, key := range slices.Sorted(maps.Keys(g.modules)) {
+		if name := g.modules[key].invalidFile; name != "" {
+			return name
+		}
+	}
+	return ""
+}
+
+// Blocks returns the sorted names of a module's blocks.
+func (g *Graph) Blocks(moduleKey string) []string {
+	m := g.modules[moduleKey]
+	if m == nil {
+		return nil
+	}
+	return slices.Sorted(maps.Keys(m.blocks))
+}
+
+// Declarations returns the declarations of a block, and whether the module has that block.
+func (g *Graph) Declarations(moduleKey, block string) (_ []*Declaration, found bool) {
+	m := g.modules[moduleKey]
+	if m == nil {
+		return nil, false
+	}
+	declarations, found := m.blocks[block]
+	return declarations, found
+}
+
+// isRepeated reports whether a block has count or for_each.
+func (g *Graph) isRepeated(moduleKey, block string) bool {
+	declarations, _ := g.Declarations(moduleKey, block)
+	return slices.ContainsFunc(declarations, func(d *Declaration) bool { return d.Argument == "count" || d.Argument == "for_each" })
+}
+
+// IgnoredChanges returns the attributes and nested blocks that the resource at an address without instance keys
+// lists in ignore_changes, or "*" for all. An entry for a part of one, such as tags.owner, is left out.
+func (g *Graph) IgnoredChanges(address string) (paths []string) {
+	declarations, _ := g.Declarations(splitAddress(address))
+	for _, d := range declarations {
+		paths = append(paths, d.ignored...)
+	}
+	return paths
+}
+
+// splitAddress divides an address without instance keys into a module key and a block's name.
+func splitAddress(address string) (moduleKey, block string) {
+	words := strings.Split(address, ".")
+	var calls []string
+	for len(words) > 2 && words[0] == "module" {
+		calls = append(calls, words[1])
+		words = words[2:]
+	}
+	return strings.Join(calls, "."), strings.Join(words, ".")
+}
+
+// childKey returns the key of the module that a module block calls.
+func childKey(parent, block string) string {
+	return strings.TrimPrefix(parent+"."+strings.TrimPrefix(block, "module."), ".")
+}
+
+// findCall returns the module and the module block that call a child module.
+func findCall(moduleKey string) (parent, block string) {
+	dot := strings.LastIndexByte(moduleKey, '.')
+	return moduleKey[:max(dot, 0)], "module." + moduleKey[dot+1:]
+}
