@@ -13,6 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/local"
+	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/report"
@@ -62,9 +63,10 @@ func (o *overview) watchJob(j *local.Job, changes, published bool) {
 	j.Emit = func(event local.Event) error {
 		if e, ok := event.(local.Planned); ok && changes {
 			secrets := e.Plan.ExceptClearText(j.Stack.Secrets.Given()).With(o.withheld)
-			items := review.Items(e.Plan.WithSecrets(secrets), nil, review.Options{State: !published, Folds: true, Scrub: secrets.ForDiff()})
+			masked := e.Plan.WithSecrets(secrets)
+			items := review.Items(masked, nil, review.Options{State: !published, Folds: true, Scrub: plan.Scrubber(secrets, masked)})
 			if published {
-				s.outline = shown.Outline(e.Plan, items, s.summaryOnly)
+				s.outline = shown.Outline(masked, items, s.summaryOnly)
 			}
 			if o.scanPlan != nil {
 				o.scanPlan(e.Plan.Raw)

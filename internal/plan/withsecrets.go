@@ -3,6 +3,7 @@ package plan
 import (
 	"maps"
 	"slices"
+	"sync"
 
 	"github.com/assize-iac/assize/internal/plan/secret"
 )
@@ -24,6 +25,7 @@ func (p *Plan) WithSecrets(given secret.Catalog) *Plan {
 		v.Sensitive = v.Sensitive || extra.In(p.Variables[name])
 		out.config.Variables[name] = v
 	}
+	out.scrubber = sync.OnceValue(func() func(string) string { return Scrubber(out.given, &out) })
 	return &out
 }
 
@@ -73,5 +75,5 @@ func Scrubber(given secret.Catalog, plans ...*Plan) func(string) string {
 	inClear := func(text string) bool {
 		return len(plans) > 0 && !slices.ContainsFunc(plans, func(p *Plan) bool { return !p.clear[text] })
 	}
-	return given.Except(inClear).Keeping(names).ForDiff()
+	return given.ExceptClear(inClear).Keeping(names).ForDiff()
 }

@@ -54,6 +54,12 @@ func (c Catalog) Except(public func(string) bool) Catalog {
 	return Given(redact.Except(c.Texts(), public)...)
 }
 
+// ExceptClear is [Catalog.Except] for the values that are [Catalog.Classified]. Nothing is known about
+// the others, so a copy in clear does not make them public.
+func (c Catalog) ExceptClear(inClear func(string) bool) Catalog {
+	return c.Except(func(text string) bool { return c.classes[text] != 0 && inClear(text) }).Keeping(c.names)
+}
+
 // ExceptLiterals drops the settings that a configuration also has in its literals; see [ClearText].
 func (c Catalog) ExceptLiterals(literals []string) Catalog {
 	search := c.classes.ClearText()

@@ -30,7 +30,10 @@ type Item struct {
 	Findings []api.Finding // that belong to no line
 	// MasksCopy says that a secret is masked where the plan does not mark it, so the tool's text shows it.
 	MasksCopy bool
-	Flagged   int // all findings
+	// MasksAddress says that the Address of a resource's change may stand for several objects. Besides the
+	// cases of [plan.Plan.HidesAddress], a key is masked if a secret replaces it as a value elsewhere.
+	MasksAddress bool
+	Flagged      int // all findings
 }
 
 // Kind returns the item's main kind.
@@ -145,6 +148,8 @@ func (b builder) findingsOf(c *plan.Change) []api.Finding {
 func (b builder) changeItem(c *plan.Change, kinds ...string) Item {
 	findings := b.findingsOf(c)
 	it := Item{Address: b.objectName(c.Address, c.Deposed), Label: c.Label(), Kinds: kinds, Notes: b.changeNotes(c), Flagged: len(findings)}
+	it.MasksAddress = b.masksAddress(c)
+	it.Notes = append(it.Notes, b.maskedLossNotes(c)...)
 	for _, path := range b.plan.ShownReplacePaths(c) {
 		it.ForcedBy = append(it.ForcedBy, cmp.Or(b.safeText(path), "the whole resource"))
 	}

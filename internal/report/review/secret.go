@@ -28,6 +28,21 @@ func (b builder) safeAddress(s string) string {
 	return page.Visible(b.scrubText(s))
 }
 
+func (b builder) masksAddress(c *plan.Change) bool {
+	return b.safeAddress(c.Address) != page.Visible(c.Address)
+}
+
+// maskedLossNotes tell the reader of a destroy or a replacement that its address is masked, and how to see it.
+func (b builder) maskedLossNotes(c *plan.Change) []string {
+	if !c.Has("delete") || !b.masksAddress(c) {
+		return nil
+	}
+	return []string{
+		"its address is masked, so this review does not show which object is destroyed",
+		"if the key holds no secret, declare its variable with sensitive = false; on a server, also set it without --sensitive",
+	}
+}
+
 func (o Options) scrubText(s string) string {
 	if o.Scrub == nil {
 		return s

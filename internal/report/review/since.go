@@ -81,7 +81,7 @@ func (b builder) differenceItem(address string, names [2]string, pair compare.Pa
 	}
 	switch {
 	case pair[0] == nil && pair[1] != nil:
-		it.Kinds, it.Notes = append([]string{"added"}, kindsOf(pair[1])...), append(it.Notes, b.originNotes(pair[1])...)
+		it.Kinds, it.Notes = append([]string{"added"}, kindsOf(pair[1])...), slices.Concat(it.Notes, b.originNotes(pair[1]), b.maskedLossNotes(pair[1]))
 		d.writeResource(pair[1])
 	case pair[0] != nil && pair[1] == nil:
 		it.Kinds = append([]string{"dropped"}, kindsOf(pair[0])...)
