@@ -158,9 +158,9 @@ func (p *planner) planStack(ctx context.Context, j *Job) (api.StackResult, error
 		}
 		_, err = j.restoreAfterLock(o, pending.Annotate(err, j.output.String()))
 	}
-	if planned.Plan != nil { // also if a policy denies the destroy
+	if planned.Plan != nil && len(p.keys) > 1 { // also if a policy denies the destroy
 		turnover := statemove.TurnoverOf(j.Key.String(), planned.Plan)
-		turnover.Encrypted = j.Stack.Work.EncryptsState()
+		turnover.Environment, turnover.Encrypted = j.settings.Environment, j.Stack.Work.EncryptsState()
 		p.mu.Lock()
 		p.turnover = append(p.turnover, turnover)
 		p.mu.Unlock()

@@ -32,7 +32,7 @@ type StackFacts struct {
 	// FailedPreview lists the stacks against whose planned outputs it has no acceptable preview.
 	FailedPreview []string
 
-	// MayMoveTo lists the stacks that create resources with the type and name of ones that it destroys.
+	// MayMoveTo lists the stacks that seem to create objects again that it destroys.
 	// It is empty if a pull request's review has shown that.
 	MayMoveTo []string
 

@@ -100,10 +100,10 @@ func (e Entry) touches(key, address string) bool {
 	return e.Source == key && overlaps(e.From) || e.Destination == key && overlaps(e.To)
 }
 
-// listCorrections returns the new entries of other stacks as they would be if they were meant to name key as their source.
+// listCorrections returns the new entries of the environment's other stacks as they would be if they were meant to name key as their source.
 func listCorrections(key string, all []Entry) (corrected []Entry) {
 	for _, e := range all {
-		if e.MayBeMisspelt() && !e.Dropped && !e.Names(key) && instanceOf(e.Destination) == instanceOf(key) {
+		if e.MayBeMisspelt() && !e.Dropped && !e.Names(key) && newSite(key, "").mayShareEnvironment(newSite(e.Destination, "")) {
 			e.Source, e.Gone, e.Dropped = key, false, true
 			e.Position += " may name the wrong stack"
 			corrected = append(corrected, e)

@@ -63,24 +63,3 @@ func TestOriginalSurvivesItsDuplicate(t *testing.T) {
 		}
 	}
 }
-
-func TestSuggestsOnlyAcceptedEntries(t *testing.T) {
-	both := []string{"t.a[0]", "t.a[1]"}
-	for _, tt := range []struct {
-		source  Turnover
-		created []string
-		want    string
-	}{
-		{source: Turnover{Destroyed: both}, created: both, want: "[{stack: a, from: t.a}]"},
-		{source: Turnover{Destroyed: both}, created: both[:1], want: "[{stack: a, from: 't.a[0]'}]"},
-		{source: Turnover{Destroyed: both[1:], Remaining: []string{"t.a"}}, created: both, want: "[{stack: a, from: 't.a[1]'}]"},
-		{source: Turnover{Destroyed: both[:1]}, created: []string{"t.a"}, want: "[{stack: a, from: 't.a[0]', to: t.a}]"},
-		{source: Turnover{Destroyed: both, Encrypted: true}, created: both, want: "use import and removed"},
-		{source: Turnover{Destroyed: both, Providers: map[string]string{"t": "fork"}}, created: both, want: "use import and removed"},
-	} {
-		tt.source.Stack = "a"
-		if got := Suggest([]Turnover{tt.source, {Stack: "b", Created: tt.created}})["b"].Message; !strings.Contains(got, tt.want) {
-			t.Errorf("%+v: got %s", tt, got)
-		}
-	}
-}

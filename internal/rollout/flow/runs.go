@@ -79,8 +79,8 @@ func (rs Runs) SettleRuns() {
 	if r.Selected != nil {
 		return
 	}
-	if len(st.newPlans) > 0 && !r.Busy() {
-		r.SuggestMoves()
+	if rs.hasFinishedPlanning() {
+		r.RetractEmptiedStates()
 	}
 	if st.PullRequest.Open || st.MergeApply {
 		st.checkBasis() // a lock that was released during the apply outdates the plans now
@@ -91,6 +91,20 @@ func (rs Runs) SettleRuns() {
 	if st.TakeoverAllowed {
 		st.outdate(takenOver)
 	}
+}
+
+// hasFinishedPlanning reports whether this pass has read the last of the plans that await a review.
+func (rs Runs) hasFinishedPlanning() bool {
+	r := rs.state.Rollout
+	return r.Selected == nil && len(rs.state.newPlans) > 0 && !r.Busy()
+}
+
+// SelectMoveCandidates returns the stacks whose plans must now be searched for undeclared moves.
+func (rs Runs) SelectMoveCandidates() remote.Members {
+	if !rs.hasFinishedPlanning() {
+		return nil
+	}
+	return rs.state.Rollout.ListMoveCandidates()
 }
 
 // SelectApplies returns the stacks of the apply in progress that must now be planned again, or applied.

@@ -28,7 +28,6 @@ type Ties struct {
 	Policies      []string `json:"policies,omitempty"` // as in [rollout.MoveFacts]
 
 	UnreadableSettings []string `json:"unreadable_settings,omitempty"` // the commit's invalid settings files
-	Remaining          []string `json:"remaining,omitempty"`           // as in [statemove.Turnover]
 	Encrypted          bool     `json:"encrypted,omitempty"`           // as in [statemove.Turnover]
 
 	// The objects that enter or leave its state with the plan of ObjectsRun.

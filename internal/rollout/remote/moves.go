@@ -5,6 +5,8 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/run"
@@ -41,38 +43,95 @@ func (m *Member) observeMoves(x *run.Remote) {
 	}
 }
 
-// SuggestMoves warns of the stacks that create what others destroy. It withdraws the warnings about states
-// that have turned out to need no move.
-func (r *Rollout) SuggestMoves() {
-	var all []statemove.Turnover
-	var destroyers []string
+// RetractEmptiedStates withdraws the warnings about states that have turned out to need no move.
+func (r *Rollout) RetractEmptiedStates() {
 	for _, m := range r.Members {
 		if m.Ties.StateChange.Emptied {
 			r.Retract(rollout.LeavesState, m.Key)
 		}
+	}
+}
+
+// ListMoveCandidates returns the stacks whose plans [Rollout.SuggestMoves] needs: none, unless one stack may create
+// a type of resource that another destroys.
+func (r *Rollout) ListMoveCandidates() Members {
+	if r.Kind == v1.RolloutDrift {
+		return nil
+	}
+	var shown, sources Members
+	deleted := map[*Member][]string{}
+	for _, m := range r.Members {
 		if m.Linked || m.SummaryOnly {
 			continue
 		}
-		t := statemove.Turnover{Stack: m.Key, Remaining: m.Ties.Remaining, Encrypted: m.Ties.Encrypted}
-		for _, c := range m.Changes {
-			switch c.Action {
-			case "create":
-				t.Created = append(t.Created, c.Address)
-			case "delete":
-				t.Destroyed = append(t.Destroyed, c.Address)
-			}
+		shown = append(shown, m)
+		if m.mayDelete() {
+			sources, deleted[m] = append(sources, m), m.listTypes(plan.Delete)
 		}
-		if all = append(all, t); len(t.Destroyed) > 0 {
-			destroyers = append(destroyers, m.Key)
-		}
-	}
-	if len(destroyers) == 0 {
-		return
 	}
 
-	advice := statemove.Suggest(all)
+	var candidates Members
+	hasDestination := false
+	for _, m := range shown {
+		created := m.listTypes(plan.Create)
+		isDestination := slices.ContainsFunc(sources, func(source *Member) bool {
+			mayHideType := m.ChangesOmitted > 0 || len(created) > 0 && source.ChangesOmitted > 0
+			sharesType := slices.ContainsFunc(created, func(kind string) bool { return slices.Contains(deleted[source], kind) })
+			return source != m && (mayHideType || sharesType)
+		})
+		hasDestination = hasDestination || isDestination
+		if isDestination || slices.Contains(sources, m) {
+			candidates = append(candidates, m)
+		}
+	}
+	if !hasDestination {
+		return nil
+	}
+	return candidates
+}
+
+// mayDelete allows for the changes that a long list omits. It starts with the deletes and replacements.
+func (m *Member) mayDelete() bool {
+	onlyReplacements := len(m.listAddresses(plan.Replace)) == len(m.Changes)
+	return len(m.listAddresses(plan.Delete)) > 0 || onlyReplacements && m.ChangesOmitted > 0
+}
+
+func (m *Member) listAddresses(action plan.Action) (addresses []string) {
+	for _, c := range m.Changes {
+		if c.Action == string(action) {
+			addresses = append(addresses, c.Address)
+		}
+	}
+	return addresses
+}
+
+func (m *Member) listTypes(action plan.Action) (types []string) {
+	for _, text := range m.listAddresses(action) {
+		a, _ := statemove.ParseAddress(text)
+		types = append(types, a.Type)
+	}
+	slices.Sort(types)
+	return slices.Compact(types)
+}
+
+// Turnover returns the objects that the stack's plan creates and destroys. If the plan is gone, and so nil,
+// it has only their stored addresses.
+func (m *Member) Turnover(p *plan.Plan) statemove.Turnover {
+	var t statemove.Turnover
+	if p != nil {
+		t = statemove.TurnoverOf(m.Key, p)
+	} else {
+		t = statemove.TurnoverOfAddresses(m.Key, m.listAddresses(plan.Create), m.listAddresses(plan.Delete))
+	}
+	t.Environment, t.Encrypted = m.Environment, m.Ties.Encrypted
+	return t
+}
+
+// SuggestMoves warns of the stacks that seem to create objects again which others destroy.
+func (r *Rollout) SuggestMoves(stacks []statemove.Turnover) {
+	advice := statemove.Suggest(stacks)
 	for _, key := range slices.Sorted(maps.Keys(advice)) {
-		r.Warn(problem.Notice{Code: rollout.MayMove, Subject: key, Stacks: rollout.Union(destroyers, []string{key}), Message: advice[key].Message})
+		r.Warn(problem.Notice{Code: rollout.MayMove, Subject: key, Stacks: rollout.Union(advice[key].Sources, []string{key}), Message: advice[key].Message})
 	}
 }
 

@@ -25,6 +25,15 @@ func (p *pull) applyAndMerge(parts ...string) {
 	p.awaitIdle()
 }
 
+func TestUnrelatedObjectIsNoMove(t *testing.T) {
+	const queue = `resource "terraform_data" "queue" { triggers_replace = %q }`
+	w := newWorld(t, files{"assize.yaml": "tool: tofu\n"})
+	w.openPull("create", files{"dns/queue.tf": fmt.Sprintf(queue, "legacy")}).applyAndMerge("Applied 1")
+
+	p := w.openPull("swap", files{"dns/queue.tf": "", "data/queue.tf": fmt.Sprintf(queue, "mail"), "data/main.tf": stackFile("x", "")})
+	p.awaitComment("Ready to apply 2", "Review the plans, then")
+}
+
 // The object goes from a local state to an http backend, and on to a cloud block.
 func TestMoveBetweenStacks(t *testing.T) {
 	backend := startHTTPBackend(t)

@@ -57,7 +57,7 @@ func (p *pass) observeRollout(ctx context.Context) error {
 		}
 	}
 	p.state.Runs().SettleRuns()
-	return nil
+	return p.plans.suggestMoves(ctx)
 }
 
 func (p *pass) readRuns(ctx context.Context, members ...*remote.Member) error {

@@ -60,9 +60,6 @@ func (p *planReader) observePlan(ctx context.Context, m *remote.Member, x *postg
 	m.Difference = ""
 	m.OutputChanges = rollout.CountOutputChanges(planned.Plan)
 	m.Ties.StateChange.CreatesAll = rollout.CreatesAll(planned.Plan)
-	if !m.SummaryOnly {
-		m.Ties.Remaining = statemove.TurnoverOf(m.Key, planned.Plan).Remaining
-	}
 	m.Provisions = planned.RunsProvisioners()
 	if err := p.storeReview(ctx, m, planned, verdicts); err != nil {
 		return err

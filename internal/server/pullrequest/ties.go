@@ -11,6 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/statemove"
 )
 
 // This file gathers the facts of the rollout check (docs/reference/rollouts.md#the-rollout-check).
@@ -119,6 +120,32 @@ func (p *planReader) observeObjects(ctx context.Context, m *remote.Member) error
 	t.Imported = objects.Imported
 	t.Forgotten = objects.Forgotten
 	return nil
+}
+
+// suggestMoves reads the plans again, because their values may be secret, and a rollout must not store them.
+// It warns even if it fails, because a new rollout is saved regardless.
+func (p *planReader) suggestMoves(ctx context.Context) (failed error) {
+	var stacks []statemove.Turnover
+	for _, m := range p.state.Runs().SelectMoveCandidates() {
+		turnover, err := p.readTurnover(ctx, m)
+		if isTemporary(ctx, err) {
+			failed = err
+		}
+		stacks = append(stacks, turnover)
+	}
+	p.state.Rollout.SuggestMoves(stacks)
+	return failed
+}
+
+// readTurnover returns the stored addresses together with any error.
+func (p *planReader) readTurnover(ctx context.Context, m *remote.Member) (statemove.Turnover, error) {
+	release, err := p.Control.Heavy(ctx)
+	if err != nil {
+		return m.Turnover(nil), err
+	}
+	defer release()
+	planned, err := p.readPlan(ctx, m.Run)
+	return m.Turnover(planned.Plan), err
 }
 
 // observeKeepers looks the objects up in the Explorer's index.

@@ -1,0 +1,76 @@
+package statemove
+
+import (
+	"slices"
+	"strings"
+	"unicode"
+)
+
+// A site is all that is known of a stack's environment.
+type site struct {
+	instance   string
+	configured string   // "" unless a setting names the environment
+	stages     []string // the environments that its names suggest
+}
+
+// unnamedEnvironment is the environment of a stack without an instance or a setting.
+const unnamedEnvironment = "default"
+
+func newSite(key, environment string) site {
+	dir, instance, _ := strings.Cut(key, ":")
+	s := site{instance: instance}
+	if environment != unnamedEnvironment && environment != instance {
+		s.configured = environment
+	}
+	if s.stages = findStages(s.configured); len(s.stages) == 0 {
+		s.stages = findStages(dir)
+	}
+	return s
+}
+
+// mayShareEnvironment is false only if something tells the environments apart. So objects can move
+// from network to prod/network, and from prod/app to prod/test-runner.
+func (s site) mayShareEnvironment(other site) bool {
+	switch {
+	case s.instance != other.instance:
+		return false
+	case s.configured != "" && other.configured != "":
+		return s.configured == other.configured
+	}
+	return s.includesStages(other) || other.includesStages(s)
+}
+
+func (s site) includesStages(other site) bool {
+	return !slices.ContainsFunc(other.stages, func(stage string) bool { return !slices.Contains(s.stages, stage) })
+}
+
+// stageWords maps the usual names of environments to one spelling.
+var stageWords = map[string]string{
+	"dev": "dev", "develop": "dev", "development": "dev",
+	"test": "test", "testing": "test", "tst": "test",
+	"qa": "qa", "uat": "uat", "sandbox": "sandbox",
+	"stage": "staging", "staging": "staging", "stg": "staging",
+	"nonprod": "nonprod", "nonproduction": "nonprod", "preprod": "preprod", "preproduction": "preprod",
+	"prd": "prod", "prod": "prod", "production": "prod",
+}
+
+// findStages returns the usual names of environments in a path, as in live/dev/data or data-prod2, and any
+// other directory of envs or environments.
+func findStages(dir string) (stages []string) {
+	joined := strings.NewReplacer("non-prod", "nonprod", "non_prod", "nonprod", "pre-prod", "preprod", "pre_prod", "preprod")
+	parent := ""
+	for segment := range strings.SplitSeq(joined.Replace(strings.ToLower(dir)), "/") {
+		before := len(stages)
+		for word := range strings.FieldsFuncSeq(segment, unicode.IsPunct) {
+			name := strings.TrimRightFunc(word, unicode.IsDigit)
+			if stage := stageWords[name]; stage != "" {
+				stages = append(stages, stage+word[len(name):])
+			}
+		}
+		if len(stages) == before && hasWord("environments envs", parent) && !hasWord("common global shared", segment) {
+			stages = append(stages, segment)
+		}
+		parent = segment
+	}
+	return stages
+}

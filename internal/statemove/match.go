@@ -1,0 +1,194 @@
+package statemove
+
+import (
+	"cmp"
+	"slices"
+	"strings"
+)
+
+// A located object is one with its stack.
+type located struct {
+	*profile
+	in *Turnover
+}
+
+func (o located) findModule() moduleIn { return moduleIn{o.in.Stack, o.Module} }
+
+// A match is a destroyed object, and a created one that could be the same.
+type match struct {
+	from, to located
+	rank     [4]int // the evidence, and then the tie-breakers
+}
+
+func newMatch(from, to located, e evidence) match {
+	rank := [4]int{int(e)}
+	if from.resource() == to.resource() {
+		rank[1] = 1
+	}
+	if from.Key == to.Key {
+		rank[2] = 1
+	}
+	destination := strings.Split(to.in.Stack, "/")
+	for segment := range strings.SplitSeq(from.in.Stack, "/") {
+		if slices.Contains(destination, segment) { // as in blue/app and blue/data
+			rank[3]++
+		}
+	}
+	return match{from, to, rank}
+}
+
+func (m match) evidence() evidence { return evidence(m.rank[0]) }
+
+// A matcher finds the undeclared moves of a rollout.
+type matcher struct {
+	created, destroyed     map[string][]located // by type
+	createdIn, destroyedIn map[moduleIn][]*profile
+	handles                map[string][]located // the destroyed objects, by the values that refer to them
+	sites                  map[*Turnover]site
+	kinships               map[[2]moduleIn]kinship
+
+	matches map[*profile][]match // the accepted ones, by either object
+}
+
+// findMatches returns the matches of each created and destroyed object. It has several only if they tie, and lead to different stacks.
+func findMatches(stacks []Turnover) map[*profile][]match {
+	m := newMatcher(stacks)
+	var pending []match
+	for _, objects := range m.destroyed {
+		for _, from := range objects {
+			for _, to := range m.listDestinations(from) {
+				if e := m.findEvidence(from, to); e != noEvidence {
+					pending = append(pending, newMatch(from, to, e))
+				}
+			}
+		}
+	}
+
+	tried := map[*profile]bool{}
+	for {
+		pending = m.acceptReady(pending)
+		needed := m.proposeReferents(pending, tried)
+		if len(needed) == 0 {
+			return m.matches
+		}
+		pending = append(pending, needed...)
+	}
+}
+
+func newMatcher(stacks []Turnover) *matcher {
+	m := &matcher{
+		created: map[string][]located{}, destroyed: map[string][]located{}, handles: map[string][]located{},
+		createdIn: map[moduleIn][]*profile{}, destroyedIn: map[moduleIn][]*profile{},
+		sites: map[*Turnover]site{}, kinships: map[[2]moduleIn]kinship{}, matches: map[*profile][]match{},
+	}
+	for i := range stacks {
+		s := &stacks[i]
+		m.sites[s] = newSite(s.Stack, s.Environment)
+		for _, p := range s.created {
+			o := located{p, s}
+			m.created[o.Type] = append(m.created[o.Type], o)
+			m.createdIn[o.findModule()] = append(m.createdIn[o.findModule()], p)
+		}
+		for _, p := range s.destroyed {
+			o := located{p, s}
+			m.destroyed[o.Type] = append(m.destroyed[o.Type], o)
+			m.destroyedIn[o.findModule()] = append(m.destroyedIn[o.findModule()], p)
+			for _, handle := range o.listHandles() {
+				m.handles[handle] = append(m.handles[handle], o)
+			}
+		}
+	}
+	return m
+}
+
+// listDestinations returns the objects of from's type that the other stacks of its environment create.
+func (m *matcher) listDestinations(from located) (found []located) {
+	for _, to := range m.created[from.Type] {
+		if to.in != from.in && m.sites[from.in].mayShareEnvironment(m.sites[to.in]) {
+			found = append(found, to)
+		}
+	}
+	return found
+}
+
+// findReferents returns the other destroyed objects that a value of from may refer to.
+func (m *matcher) findReferents(from located, t trait) (found []located) {
+	for _, o := range m.handles[t.value] {
+		if o != from && m.sites[from.in].mayShareEnvironment(m.sites[o.in]) {
+			found = append(found, o)
+		}
+	}
+	return found
+}
+
+// listAwaited returns the objects that must move too. A subnet's new vpc_id is unknown, and will be the old one
+// only if the old VPC moves. Otherwise the subnet would be replaced, and its entry refused.
+func (m *matcher) listAwaited(c match) (awaited []located) {
+	for _, t := range c.from.identifying {
+		if t.role == naming || t.role == exact || !c.to.isUnknown(t.at) {
+			continue
+		}
+		referents := m.findReferents(c.from, t)
+		if !slices.ContainsFunc(referents, func(o located) bool { return len(m.matches[o.profile]) > 0 }) {
+			awaited = append(awaited, referents...)
+		}
+	}
+	return awaited
+}
+
+// acceptReady accepts candidates, the best first, and returns those that still await another object.
+func (m *matcher) acceptReady(candidates []match) []match {
+	slices.SortFunc(candidates, func(a, b match) int {
+		return cmp.Or(slices.Compare(b.rank[:], a.rank[:]), compareLocations(a.from, b.from), compareLocations(a.to, b.to))
+	})
+	for before := -1; before != len(candidates); {
+		before = len(candidates)
+		var waiting []match
+		for _, c := range candidates {
+			switch {
+			case m.isTaken(c):
+			case len(m.listAwaited(c)) > 0:
+				waiting = append(waiting, c)
+			default:
+				m.matches[c.from.profile] = append(m.matches[c.from.profile], c)
+				m.matches[c.to.profile] = append(m.matches[c.to.profile], c)
+			}
+		}
+		candidates = waiting
+	}
+	return candidates
+}
+
+func compareLocations(a, b located) int {
+	return cmp.Or(strings.Compare(a.in.Stack, b.in.Stack), strings.Compare(a.shown, b.shown))
+}
+
+// isTaken reports whether either object has a better match, or an equal one between the same stacks.
+func (m *matcher) isTaken(c match) bool {
+	excludes := func(other match) bool {
+		return other.rank != c.rank || other.from.in == c.from.in && other.to.in == c.to.in
+	}
+	return slices.ContainsFunc(m.matches[c.from.profile], excludes) || slices.ContainsFunc(m.matches[c.to.profile], excludes)
+}
+
+// proposeReferents returns candidates for the awaited objects of the waiting ones that have strong evidence.
+// Without them, a VPC with a new label would hide the move of everything in it.
+func (m *matcher) proposeReferents(waiting []match, tried map[*profile]bool) (proposed []match) {
+	for _, c := range waiting {
+		if c.evidence() < byAddress && c.evidence() != byDependent {
+			continue
+		}
+		for _, from := range m.listAwaited(c) {
+			if tried[from.profile] {
+				continue
+			}
+			tried[from.profile] = true
+			for _, to := range m.listDestinations(from) {
+				if from.couldBecome(to.profile) && m.compareModules(from, to) != differentNames {
+					proposed = append(proposed, newMatch(from, to, byDependent))
+				}
+			}
+		}
+	}
+	return proposed
+}

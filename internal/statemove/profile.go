@@ -1,0 +1,201 @@
+package statemove
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"maps"
+	"slices"
+	"strconv"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/plan"
+)
+
+// A Turnover has the objects that a stack's plan creates and destroys, without replacements.
+// It holds their values, including secrets, so it must stay in memory.
+type Turnover struct {
+	Stack       string
+	Environment string // as the settings resolve it
+	Encrypted   bool   // its state is, so no entry can name it
+
+	created, destroyed []*profile
+}
+
+// A profile describes an object that a plan creates or destroys.
+type profile struct {
+	Address
+	shown        string // the masked address
+	provider     string
+	instances    int  // of its resource that are created, or destroyed, with it
+	leavesOthers bool // its resource may keep other instances
+	hasID        bool
+
+	values      map[string]string // by dotted path, without empty ones; nil if only the address is known
+	unknown     map[string]bool   // the paths of unknown values
+	identifying []trait           // the values that are not editable, names first
+	description map[string]string // the values that can stand in for a name, by attribute
+}
+
+// A trait is a value with its dotted path and role.
+type trait struct {
+	at, value string
+	role      role
+}
+
+// TurnoverOf returns the turnover of a stack's plan.
+func TurnoverOf(key string, p *plan.Plan) Turnover {
+	changes := currentChanges(p)
+	kept := map[Address]bool{}
+	for _, c := range changes {
+		if c.Action != plan.Delete {
+			kept[addressOf(c).resource()] = true
+		}
+	}
+
+	t := Turnover{Stack: key}
+	tables := map[string]*roleTable{}
+	for _, address := range slices.Sorted(maps.Keys(changes)) {
+		c := changes[address]
+		if c.Action != plan.Create && c.Action != plan.Delete {
+			continue
+		}
+		if tables[c.Type] == nil {
+			tables[c.Type] = newRoleTable(c.Type)
+		}
+		o := newProfile(c, tables[c.Type])
+		o.shown = p.RedactAddress(address)
+		o.leavesOthers = kept[o.resource()]
+		if c.Action == plan.Create {
+			t.created = append(t.created, o)
+		} else {
+			t.destroyed = append(t.destroyed, o)
+		}
+	}
+	t.countInstances()
+	return t
+}
+
+// TurnoverOfAddresses is [TurnoverOf] for a plan of which only masked addresses are left.
+// No value can then rule a move out.
+func TurnoverOfAddresses(key string, created, destroyed []string) Turnover {
+	describe := func(addresses []string) (objects []*profile) {
+		for _, text := range addresses {
+			if a, valid := ParseAddress(text); valid {
+				objects = append(objects, &profile{Address: a, shown: text, leavesOthers: true})
+			}
+		}
+		return objects
+	}
+	t := Turnover{Stack: key, created: describe(created), destroyed: describe(destroyed)}
+	t.countInstances()
+	return t
+}
+
+func (t Turnover) countInstances() {
+	for _, objects := range [][]*profile{t.created, t.destroyed} {
+		counts := map[Address]int{}
+		for _, o := range objects {
+			counts[o.resource()]++
+		}
+		for _, o := range objects {
+			o.instances = counts[o.resource()]
+		}
+	}
+}
+
+func newProfile(c *plan.Change, roles *roleTable) *profile {
+	attributes, _ := c.After.(map[string]any)
+	if c.Action == plan.Delete {
+		attributes, _ = c.Before.(map[string]any)
+	}
+	o := &profile{
+		Address: addressOf(c), provider: c.Provider, hasID: hasID(attributes),
+		values: map[string]string{}, unknown: map[string]bool{}, description: map[string]string{},
+	}
+	visitLeaves("", c.AfterUnknown, func(at string, mark any) {
+		if mark == true {
+			o.unknown[at] = true
+		}
+	})
+	visitLeaves("", attributes, func(at string, value any) {
+		if value != nil && value != "" {
+			o.values[at] = abridge(fmt.Sprint(value))
+		}
+	})
+
+	var others []trait
+	for _, at := range slices.Sorted(maps.Keys(o.values)) {
+		t := trait{at, o.values[at], roles.findRole(at)}
+		if t.role == naming {
+			o.identifying = append(o.identifying, t)
+		} else if t.role != editable {
+			others = append(others, t)
+		}
+		if t.role == trigger {
+			o.description["triggers"] += fmt.Sprintf("%q=%q ", at, t.value)
+		} else if slices.Contains(describingAttributes, at) && !strings.EqualFold(t.value, defaultDescription) {
+			o.description[at] = t.value
+		}
+	}
+	o.identifying = append(o.identifying, others...)
+	return o
+}
+
+// defaultDescription is the one that the AWS provider gives to many types.
+const defaultDescription = "Managed by Terraform"
+
+func visitLeaves(at string, value any, visit func(at string, leaf any)) {
+	below := func(step string) string { return strings.TrimPrefix(at+"."+step, ".") }
+	switch value := value.(type) {
+	case map[string]any:
+		for key, member := range value {
+			visitLeaves(below(key), member, visit)
+		}
+	case []any:
+		for i, element := range value {
+			visitLeaves(below(strconv.Itoa(i)), element, visit)
+		}
+	default:
+		visit(at, value)
+	}
+}
+
+// valueMax is the length above which a value is a document, of which a digest takes less memory.
+const valueMax = 512
+
+func abridge(value string) string {
+	if len(value) <= valueMax {
+		return value
+	}
+	return fmt.Sprintf("%x", sha256.Sum256([]byte(value)))
+}
+
+// showResource returns the masked address without its instance key.
+func (o *profile) showResource() string {
+	if a, valid := ParseAddress(o.shown); valid {
+		return a.resource().String()
+	}
+	return o.shown
+}
+
+// isUnknown reports whether a value, or one that contains it, is known only after the apply.
+func (o *profile) isUnknown(at string) bool {
+	for end := len(at); end > 0; end = strings.LastIndex(at[:end], ".") {
+		if o.unknown[at[:end]] {
+			return true
+		}
+	}
+	return false
+}
+
+// listHandles returns the values by which other objects refer to this one. A part often has its owner's ID.
+func (o *profile) listHandles() (handles []string) {
+	for _, attribute := range []string{"arn", "id", "name", "self_link", "url"} {
+		value := o.values[attribute]
+		isBorrowed := func(t trait) bool { return t.role != naming && t.role != exact && t.value == value }
+		if value != "" && !slices.ContainsFunc(o.identifying, isBorrowed) {
+			handles = append(handles, value)
+		}
+	}
+	return handles
+}
