@@ -29,6 +29,9 @@ const secondRelease = "a8da9d8"
 // thirdRelease has no GitLab, kept plans, skips, moves or CI pipelines.
 const thirdRelease = "a3e3568"
 
+// fourthRelease has no ledger of approvals, separate pauses, or reviews and unsaved states in CI.
+const fourthRelease = "82f10cc"
+
 // binary is the assize built from -source.
 var binary string
 

@@ -151,7 +151,7 @@ func approveMerge(s gateSession) {
 	p := s.unapprovedMerge()
 	p.expectRefusal(applier, "it has one of two approvals")
 	p.sendCommand(secondReviewer, "assize approve")
-	p.awaitRollout("two approvals", func(r v1.Rollout) bool { return len(r.Blockers) == 0 })
+	p.awaitUnblocked()
 
 	// The plans of a later commit need new approvals, and can take the requirements only from the server's records.
 	later := s.platform.Commit("main", files{"unapproved/main.tf": stackWith("two")})

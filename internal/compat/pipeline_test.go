@@ -27,24 +27,44 @@ func newPipelineSession(t *testing.T) pipelineSession {
 	return pipelineSession{s}
 }
 
-// commitInputs commits one stack for each key. Their states are outside the clone, so they outlast a job.
-func (s pipelineSession) commitInputs(inputs map[string]string) {
-	for key, input := range inputs {
+// git runs a command in origin, and returns its output.
+func (s pipelineSession) git(args ...string) string {
+	s.t.Helper()
+	out, _ := s.exec(0, "git", append([]string{"-C", "origin"}, args...)...)
+	return strings.TrimSpace(out)
+}
+
+func (s pipelineSession) createOrigin() {
+	s.exec(0, "git", "init", "--template=", "--initial-branch=main", "origin")
+	s.writeFile("origin/assize.yaml", "tool: tofu\n")
+}
+
+// commitStacks commits one stack for each key. Their states are outside the clone, so they outlast a job.
+func (s pipelineSession) commitStacks(resources map[string]string) {
+	for key, text := range resources {
 		backend := fmt.Sprintf("terraform {\n  backend \"local\" { path = \"../../%s.tfstate\" }\n}\n", key)
-		s.writeFile("origin/"+key+"/main.tf", backend+resourceWith(input))
+		s.writeFile("origin/"+key+"/main.tf", backend+text)
 	}
-	s.exec(0, "git", "-C", "origin", "add", ".")
-	s.exec(0, "git", "-C", "origin", "commit", "-m", "Change the inputs")
+	s.git("add", ".")
+	s.git("commit", "-m", "Change the stacks")
+}
+
+func (s pipelineSession) commitInputs(inputs map[string]string) {
+	resources := map[string]string{}
+	for key, input := range inputs {
+		resources[key] = resourceWith(input)
+	}
+	s.commitStacks(resources)
 }
 
 // runJob runs assize ci in a fresh clone of a revision, and returns the stacks that have a saved plan afterwards.
-func (s pipelineSession) runJob(code int, verb, revision, pipeline string) (planned []string) {
+func (s pipelineSession) runJob(code int, verb, revision, pipeline string, args ...string) (planned []string) {
 	s.t.Helper()
 	s.exec(0, "git", "clone", "origin", "job")
 	job := *s.session
 	job.dir = filepath.Join(s.dir, "job")
 	job.exec(0, "git", "checkout", "--detach", revision)
-	job.exec(code, binary, "ci", verb, "--branch", "main", "--out", "../"+pipeline)
+	job.exec(code, binary, append([]string{"ci", verb, "--branch", "main", "--out", "../" + pipeline}, args...)...)
 
 	for _, key := range []string{"app", "dns", "net"} {
 		if _, err := os.Stat(filepath.Join(job.dir, key, ".assize/plan.tfplan")); err == nil {
@@ -59,8 +79,7 @@ func (s pipelineSession) runJob(code int, verb, revision, pipeline string) (plan
 // The last reverts net, so only the record shows that net needs an apply.
 func recordPipeline(t *testing.T, release string) {
 	s := newPipelineSession(t)
-	s.exec(0, "git", "init", "--template=", "--initial-branch=main", "origin")
-	s.writeFile("origin/assize.yaml", "tool: tofu\n")
+	s.createOrigin()
 	s.writeFile("origin/app/.assize.yaml", "after: [net]\n")
 	s.writeScript("origin/.assize/hooks/pre-apply.sh", "! grep -q failing main.tf")
 	s.commitInputs(map[string]string{"app": "one", "dns": "one", "net": "one"})

@@ -104,6 +104,11 @@ func (p pull) awaitRollout(what string, done func(v1.Rollout) bool) {
 	})
 }
 
+func (p pull) awaitUnblocked() {
+	p.t.Helper()
+	p.awaitRollout("the end of all blockers", func(r v1.Rollout) bool { return len(r.Blockers) == 0 })
+}
+
 // findStack returns the zero value if the rollout lacks the key.
 func findStack(r v1.Rollout, key string) v1.RolloutStack {
 	for _, stack := range r.Stacks {
