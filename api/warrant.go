@@ -67,6 +67,9 @@ type Binding struct {
 
 	// Unrefreshed counts the objects that a minimal refresh did not read.
 	Unrefreshed int `json:"unrefreshed,omitempty"`
+	// ReadOnly lists, by resource type, the attributes that no configuration can set, where the plan's review needs
+	// them to tell drift from a refresh. It is shown, not compared.
+	ReadOnly map[string][]string `json:"read_only,omitempty"`
 	// Moves are those between stacks that the plan takes part in.
 	Moves []StateMove `json:"moves,omitempty"`
 	// Rollout and RolloutVersion are the ID and [Rollout.Version] of the checkout's last

@@ -202,6 +202,7 @@ func (c *ciCommand) planStacks(ctx context.Context, r *rolloutCommand, keys []st
 		c.addNote(note)
 	}
 
+	o.compared = true
 	planned, err := r.planStacks(ctx, keys, o)
 	report := &c.report
 	report.ID, report.Diagnostics = planned.ID, r.Repository.Diagnostics()

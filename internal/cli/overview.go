@@ -64,9 +64,10 @@ func (o *overview) watchJob(j *local.Job, changes, published bool) {
 		if e, ok := event.(local.Planned); ok && changes {
 			secrets := e.Plan.ExceptClearText(j.Stack.Secrets.Given()).With(o.withheld)
 			masked := e.Plan.WithSecrets(secrets)
-			items := review.Items(masked, nil, review.Options{State: !published, Folds: true, Scrub: plan.Scrubber(secrets, masked)})
+			options := review.Options{State: !published, Folds: true, Scrub: plan.Scrubber(secrets, masked)}
+			items := review.Items(masked, nil, options)
 			if published {
-				s.outline = shown.Outline(masked, items, s.summaryOnly)
+				s.outline = shown.Outline(masked, options, s.summaryOnly)
 			}
 			if o.scanPlan != nil {
 				o.scanPlan(e.Plan.Raw)

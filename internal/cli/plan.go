@@ -55,12 +55,13 @@ type planOptions struct {
 	reserve  local.Reserver
 
 	backUpMoves   bool
+	compared      bool // with the records of reviews
 	showSensitive bool
 	apply         string // apply flags that select the same policies, for the hint
 }
 
 func (o planOptions) toLocal() local.PlanOptions {
-	return local.PlanOptions{Policies: o.policies.PolicyOptions, Provenance: o.from.Provenance, Flags: o.flags, File: o.out, Reserve: o.reserve, BackUpMoves: o.backUpMoves}
+	return local.PlanOptions{Policies: o.policies.PolicyOptions, Provenance: o.from.Provenance, Flags: o.flags, File: o.out, Reserve: o.reserve, BackUpMoves: o.backUpMoves, Compared: o.compared}
 }
 
 func newPlanCmd(g *globals) *cobra.Command {

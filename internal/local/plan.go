@@ -29,6 +29,7 @@ type PlanOptions struct {
 	File        string   // where to save the plan; "" for the default
 	Reserve     Reserver // nil to take no reservation
 	BackUpMoves bool     // see [moves.Config.BackUpAtPlan]
+	Compared    bool     // see [runner.Options]
 
 	known    *api.Provenance   // of an earlier plan that this one replaces
 	verified *api.Binding      // see [runner.Options]
@@ -167,6 +168,7 @@ func (j *Job) planStack(ctx context.Context, o PlanOptions) (r PlanResult, err e
 	rolloutID, version := j.rolloutVersion() // before the tool reads any upstream state
 	r.awaited = j.findAwaitedInputs()
 	planned, err := j.Stack.Plan(ctx, runner.Options{Flags: o.Flags, Salt: r.awaited.Salt, Provenance: recordedProvenance(source.From), Overlay: o.overlay, Upstream: o.outputs, Verified: o.verified, Deferred: o.deferred,
+		Compared:   o.Compared,
 		BeforePlan: func(workspace string) error { return j.reserveStack(ctx, o.Reserve, workspace) }})
 	if err != nil {
 		return r, notSaved(err)

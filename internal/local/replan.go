@@ -7,6 +7,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/compare"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rootmodule"
@@ -35,6 +36,7 @@ func (j *Job) replanStack(ctx context.Context, reviewed *plan.Plan, inputs api.B
 		return cmp.Or(j.Stack.Recheck(inputs, p.Binding), run.CompareVariables(reviewed, p.Plan, mayDiffer))
 	}
 	options.verified = &inputs
+	options.Compared = true
 	options.earlier = j.holdPlan("")
 	defer options.earlier.close()
 	backup, err := j.Stack.Plans.BackUp("")
@@ -51,7 +53,8 @@ func (j *Job) replanStack(ctx context.Context, reviewed *plan.Plan, inputs api.B
 	if !planned.Saved {
 		return r, err
 	}
-	difference, mismatch := run.CompareReplan(reviewed, planned.Plan)
+	verified := compare.Inputs{SameConfiguration: true, SameFiles: true, MayDiffer: mayDiffer}
+	difference, mismatch := run.CompareWithShown(reviewed, planned.Plan, verified)
 	if !difference.Equal {
 		j.notify(Compared{difference})
 	}
@@ -158,6 +161,7 @@ func (j *Job) savedPreview() (*plan.Plan, api.Warrant, error) {
 			WithAction(problem.Plan.Action())
 	}
 	p.Flags.Moves = r.Warrant.Binding.Moves
+	p.Supplement.ReadOnly = r.Warrant.Binding.ReadOnly
 	return p.WithSensitiveReads(j.Stack.Secrets.SensitiveReads), r.Warrant, nil
 }
 

@@ -1,8 +1,6 @@
 package plan
 
 import (
-	"slices"
-
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/plan/planjson"
 )
@@ -60,10 +58,13 @@ func (blocks Configuration) Sets(c *Change, attribute string) (set, found bool) 
 	return set, found
 }
 
-// RunsProvisioners reports whether the plan creates or destroys a resource that has one.
-func (p *Plan) RunsProvisioners() bool {
-	blocks := p.Configuration()
-	return slices.ContainsFunc(p.Changes, func(c Change) bool {
-		return (c.Has("create") || c.Has("delete")) && blocks[c.BlockAddress()].provisions
-	})
+// IsSecretVariable reports whether a variable of the root module is sensitive or ephemeral.
+func (p *Plan) IsSecretVariable(name string) bool {
+	v := p.config.Variables[name]
+	return v.Sensitive || v.Ephemeral
+}
+
+// HasProvisioners reports whether the block of c has a provisioner, whose command no plan shows.
+func (blocks Configuration) HasProvisioners(c *Change) bool {
+	return blocks[c.BlockAddress()].provisions
 }

@@ -254,7 +254,7 @@ func (p *Plan) coverageHints() []string {
 	add(p.Flags.RefreshOnly, "made with -refresh-only: it changes records, not objects")
 	add(p.Complete != nil && !*p.Complete, "the tool says that the plan is not complete: applying it leaves something to do")
 	add(len(p.Deferred) > 0, "changes that are left for a later plan: %d", len(p.Deferred))
-	drifted := len(p.OutsideChanges())
+	drifted := len(p.RefreshedChanges()) // policies must get the same document with and without a supplement
 	add(drifted > 0, "objects that have changed since the last apply: %d", drifted)
 	add(p.FormatVersion == "0.1", "this plan's format marks no sensitive values of resources (Terraform before 0.15)")
 	return append(hints, p.Flags.Warnings...)

@@ -12,9 +12,26 @@ import (
 	"github.com/assize-iac/assize/internal/plan/mark"
 )
 
-// OutsideChanges returns the resources that were changed or deleted outside the stack.
-// It leaves out the differences that any refresh produces (docs/reference/rollouts.md#drift).
-func (p *Plan) OutsideChanges() (out []api.Drift) {
+// OutsideChanges returns the resources that were deleted outside the stack, or changed in an attribute that a
+// configuration could set. It leaves out the differences that any refresh produces (docs/reference/rollouts.md#drift).
+func (p *Plan) OutsideChanges() []api.Drift { return p.listDrifted(p.Settable) }
+
+// RefreshedChanges is [Plan.OutsideChanges] with the read-only attributes too.
+func (p *Plan) RefreshedChanges() []api.Drift {
+	return p.listDrifted(func(c *Change) *Change { return c })
+}
+
+// RecordedChanges returns the outside changes that a review shows. Those of a refresh-only plan are all that it does,
+// so they include the read-only attributes.
+func (p *Plan) RecordedChanges() []api.Drift {
+	if p.Flags.RefreshOnly {
+		return p.RefreshedChanges()
+	}
+	return p.OutsideChanges()
+}
+
+// listDrifted lists the changed attributes that narrow leaves in each drifted resource.
+func (p *Plan) listDrifted(narrow func(*Change) *Change) (out []api.Drift) {
 	if len(p.Drifted) == 0 {
 		return nil
 	}
@@ -36,7 +53,7 @@ func (p *Plan) OutsideChanges() (out []api.Drift) {
 		c := &p.Drifted[i]
 		d := api.Drift{Address: p.RedactAddress(c.Address), Cause: api.DriftOutside, Action: string(c.Action)}
 		reverted := changedPaths(planned[c.Address])
-		for _, at := range changedPaths(c) {
+		for _, at := range changedPaths(narrow(c)) {
 			managed := slices.ContainsFunc(reverted, func(r Path) bool { return r[0] == at[0] })
 			if (managed || !sideEffect(c, at[0].Key, holders, planned[c.Address] != nil)) && !isDefaultTagEdit(c, at[0].Key) {
 				d.Attributes = append(d.Attributes, p.Redact(at.String()))
@@ -79,7 +96,7 @@ func (p *Plan) Drift() []api.Drift {
 		c := &p.Changes[i]
 		d := api.Drift{Address: p.RedactAddress(c.Address), Cause: api.DriftConfiguration, Action: string(c.Action)}
 		change, drifted := outside[d.Address]
-		for _, at := range changedPaths(c) {
+		for _, at := range changedPaths(p.Settable(c)) {
 			if name := p.Redact(at.String()); !slices.Contains(change.Attributes, name) {
 				d.Attributes = append(d.Attributes, name)
 			}

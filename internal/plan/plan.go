@@ -32,9 +32,10 @@ type Plan struct {
 	Outputs       []Output
 	Checks        []Check
 	Modules       []ModuleCall
-	Complete      *bool     // nil if the tool does not report it (OpenTofu, Terraform before 1.8)
-	Flags         Flags     // the caller fills it in
-	Cost          *api.Cost // likewise, from a check; nil without an estimate
+	Complete      *bool      // nil if the tool does not report it (OpenTofu, Terraform before 1.8)
+	Flags         Flags      // the caller fills it in
+	Cost          *api.Cost  // likewise, from a check; nil without an estimate
+	Supplement    Supplement // the caller fills it in, as far as it is needed
 
 	untouched []Output          // state outputs that the plan does not mention
 	providers map[string]string // full name to version constraint, or ""

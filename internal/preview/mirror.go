@@ -3,6 +3,7 @@ package preview
 import (
 	"errors"
 	"io/fs"
+	"maps"
 	"os"
 	"path"
 	"path/filepath"
@@ -12,6 +13,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/tfconfig"
 	"github.com/assize-iac/assize/internal/unitrun"
 )
 
@@ -198,3 +200,18 @@ func (b *mirror) writeAdditions(module string, a addition) error {
 }
 
 func (b *mirror) pathOf(name string) string { return filepath.Join(b.into, filepath.FromSlash(name)) }
+
+// NativeSources returns the configuration of a plan without the files that a preview has added. It returns
+// nil if the preview has rewritten the stack's own files, as it does for an unknown input.
+func NativeSources(planned tfconfig.Sources) tfconfig.Sources {
+	if planned[""][inputsFile] != nil {
+		return nil
+	}
+	native := tfconfig.Sources{}
+	for module, files := range planned {
+		native[module] = maps.Clone(files)
+		delete(native[module], override)
+		delete(native[module], preset)
+	}
+	return native
+}

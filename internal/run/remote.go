@@ -63,10 +63,11 @@ const (
 	FileInputs        File = "inputs"
 	FileDependencies  File = "dependencies" // plan
 	FilePlan          File = "plan"
-	FileObserved      File = "observed"  // optional: what the plan's runner passes on to the apply's
-	FilePrepared      File = "prepared"  // optional: the pre-plan hook's changes to files, for checks
-	FilePlanJSON      File = "plan-json" // policy
-	FileSchemas       File = "schemas"   // only with Request.SavePlan, GenerateConfig or Renderer
+	FileObserved      File = "observed"   // optional: what the plan's runner passes on to the apply's
+	FilePrepared      File = "prepared"   // optional: the pre-plan hook's changes to files, for checks
+	FilePlanJSON      File = "plan-json"  // policy
+	FileSchemas       File = "schemas"    // only with Request.SavePlan, GenerateConfig or Renderer
+	FileSupplement    File = "supplement" // optional: a [plan.Supplement] as JSON
 	FileResults       File = "results"
 	FileEmergency     File = "emergency-state" // apply; goes to the stack's quarantine
 	FileBackup        File = "state-backup"    // likewise: a state of another backend, before a move

@@ -27,22 +27,11 @@ func CompareVariables(reviewed, replanned *plan.Plan, perMode func(name string) 
 	return nil
 }
 
-// A Comparison returns how a plan differs from an earlier one, and an error if it goes beyond that.
-type Comparison func(earlier, later *plan.Plan) (compare.Result, error)
-
-// CompareReplan returns the difference between a reviewed plan and its replan, and an
-// error if the replan needs a review of its own (docs/reference/rollouts.md#applying).
-func CompareReplan(reviewed, replanned *plan.Plan) (compare.Result, error) {
-	return explainDifference(compare.Replan(reviewed, replanned), reviewed, replanned)
-}
-
-// CompareWithApproved returns what a plan changes beyond an approved one, and an error unless the approval covers it.
-func CompareWithApproved(approved, current *plan.Plan) (compare.Result, error) {
-	return explainDifference(compare.Uncovered(approved, current), approved, current)
-}
-
-func explainDifference(d compare.Result, reviewed, replanned *plan.Plan) (compare.Result, error) {
-	if d.Equal && statemove.Exceeds(replanned.Flags.Moves, reviewed.Flags.Moves) {
+// CompareWithShown returns what a plan changes beyond one that was reviewed, and an error
+// if it needs a review of its own (docs/reference/comparison.md).
+func CompareWithShown(reviewed, current *plan.Plan, inputs compare.Inputs) (compare.Result, error) {
+	d := compare.Uncovered(reviewed, current, inputs)
+	if d.Equal && statemove.Exceeds(current.Flags.Moves, reviewed.Flags.Moves) {
 		return d, problem.New(api.Stale, "the new plan moves more objects than the reviewed plan").WithHint("review it; assize apply continues with the new plan")
 	}
 	if d.Equal {
@@ -53,8 +42,12 @@ func explainDifference(d compare.Result, reviewed, replanned *plan.Plan) (compar
 		WithHint("review the difference; assize apply continues with the new plan")
 }
 
-// HasSameChanges reports whether policies see no difference between two plans.
-func HasSameChanges(a, b *plan.Plan) bool { return compare.Plans(a, b).Equal }
+// HasSameChanges reports whether each of two plans covers the other, so that an override of the earlier one holds for the later one.
+func HasSameChanges(earlier, later *plan.Plan) bool {
+	earlier = earlier.WithSupplement(plan.Supplement{ReadOnly: later.Supplement.ReadOnly, Blocks: earlier.Supplement.Blocks})
+	inputs := compare.Inputs{SameConfiguration: true, SameFiles: true} // an override is of findings, whatever the code
+	return compare.Uncovered(earlier, later, inputs).Equal && compare.Uncovered(later, earlier, inputs).Equal
+}
 
 // CompareKnownOutputs stops a replan if an upstream output that the reviewed plan knew
 // has changed. An unknown value elsewhere in an expression can hide that from the diff.

@@ -31,6 +31,9 @@ type Options struct {
 
 	Provenance api.Provenance // asserted by the caller; stored in the binding unchecked
 
+	// Compared says that the plan will be compared with another, so that it needs its whole [plan.Supplement].
+	Compared bool
+
 	// Verified is, for a replan, the earlier binding that [Stack.Verify] has just accepted.
 	// The plan keeps the variables that were restored for it.
 	Verified *api.Binding
@@ -343,6 +346,8 @@ func (c *checkoutSite) renderPlan(ctx context.Context) (err error) {
 	if p.Plan, err = s.decodePlan(shown, p.Flags); err != nil {
 		return err
 	}
+	p.Plan.Supplement = s.supplementPlan(ctx, p.Plan, c.options.Compared)
+	p.Binding.ReadOnly = p.Plan.Supplement.ReadOnly
 	s.RecordPlanScope(p.Flags)
 	s.Secrets.RedactReport()
 

@@ -108,6 +108,7 @@ func (s *Stack) Read(ctx context.Context, v *Saved, b api.Binding) (*plan.Plan, 
 	if err != nil {
 		return nil, err
 	}
+	p.Supplement.ReadOnly = b.ReadOnly
 	v.binding = b
 	v.flags = flags
 	v.freezeVariables(p, s.Work.Module())
@@ -164,7 +165,12 @@ func (s *Stack) RenderKept(ctx context.Context, b api.Binding, prepare func(root
 	if b.Unit != nil {
 		s.UnitDetails.SetFormerInputs(b.Unit.FormerInputs)
 	}
-	return s.decodePlan(raw, plan.Flags{Moves: b.Moves})
+	p, err := s.decodePlan(raw, plan.Flags{Moves: b.Moves})
+	if err != nil {
+		return nil, err
+	}
+	p.Supplement.ReadOnly = b.ReadOnly
+	return p, nil
 }
 
 // RenderBackup has the tool read the plan in a backup. It returns nil unless the result matches b.

@@ -84,6 +84,15 @@ func (f *Footprint) Overlaps(other *Footprint) bool {
 	return sharesCommit || f.edits(other.Changed) || f.edits(other.Read) || other.edits(f.Read)
 }
 
+// EditsOwnInput reports whether the change edits a file that its stacks read, among those that match.
+func (f *Footprint) EditsOwnInput(matches func(name string) bool) bool {
+	if f == nil {
+		return true
+	}
+	matching := Footprint{Changed: slices.DeleteFunc(slices.Clone(f.Changed), func(name string) bool { return !matches(name) })}
+	return matching.edits(f.Read)
+}
+
 func (f *Footprint) edits(paths []string) bool {
 	sorted := sortedPaths(slices.Sorted(slices.Values(paths)))
 	return slices.ContainsFunc(f.Changed, func(name string) bool { return len(sorted.ownersOf(name)) > 0 })

@@ -103,6 +103,18 @@ func (g *Graph) Declarations(moduleKey, block string) (_ []*Declaration, found b
 	return declarations, found
 }
 
+// Arguments returns the sorted names of the arguments and nested blocks of the block at an address
+// without instance keys. found is false if there is no such block, or if its module cannot be parsed.
+func (g *Graph) Arguments(address string) (names []string, found bool) {
+	moduleKey, block := splitAddress(address)
+	declarations, found := g.Declarations(moduleKey, block)
+	for _, d := range declarations {
+		names = append(names, d.Argument)
+	}
+	slices.Sort(names)
+	return slices.Compact(names), found && g.modules[moduleKey].invalidFile == ""
+}
+
 // isRepeated reports whether a block has count or for_each.
 func (g *Graph) isRepeated(moduleKey, block string) bool {
 	declarations, _ := g.Declarations(moduleKey, block)

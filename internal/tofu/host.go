@@ -45,7 +45,7 @@ func (s *Session) run(ctx context.Context, c call) (int, error) {
 	switch command := c.args[0]; {
 	case command == "init":
 		return s.initWithHost(ctx, c)
-	case command == "plan", command == "apply", command == "show" && planOperand(c) != "":
+	case command == "plan", command == "apply", command == "show" && planOperand(c) != "", c.typesInUse:
 		return s.runWithHost(ctx, c)
 	case command == "workspace", command == "state" && (c.args[1] == "pull" || c.args[1] == "rm" && !s.usesCloud()):
 		packages, _ := s.hostedPackages(ctx, s.providersDir())
@@ -56,7 +56,7 @@ func (s *Session) run(ctx context.Context, c call) (int, error) {
 
 // planOperand returns the saved plan that a command reads, or "".
 func planOperand(c call) string {
-	if last := c.args[len(c.args)-1]; c.args[0] != "plan" && !strings.HasPrefix(last, "-") {
+	if last := c.args[len(c.args)-1]; c.args[0] != "plan" && !c.typesInUse && !strings.HasPrefix(last, "-") {
 		return last
 	}
 	return ""
@@ -185,7 +185,7 @@ func (s *Session) startHost(ctx context.Context, c call) (*providerhost.Host, []
 		quiet.Err, quiet.Recorder = io.Discard, nil
 		_, _ = quiet.Snapshot(ctx) // without the state's types, the schemas stay complete
 	}
-	request := providerhost.Request{Packages: packages, Cache: s.Host.hostCache(), Prestart: c.args[0] != "show"}
+	request := providerhost.Request{Packages: packages, Cache: s.Host.hostCache(), Prestart: c.args[0] == "plan" || c.args[0] == "apply"}
 	request.TwoPasses = c.args[0] == "plan" && slices.Contains(c.args, "-destroy")
 	request.Wrapped = !s.Tool.isOriginal()
 	if c.minimal != nil {

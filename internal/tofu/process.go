@@ -36,13 +36,14 @@ var ErrKilled = errors.New("killed")
 
 // A call is one run of a subcommand.
 type call struct {
-	args     []string
-	out, err io.Writer
-	ok       []int         // exit codes besides 0 that are no failure
-	survives bool          // outlives this process
-	quick    bool          // can be killed without losing anything
-	started  func(pid int) // may be nil
-	minimal  *minimalPass  // nil unless it is a plan with a minimal refresh
+	args       []string
+	out, err   io.Writer
+	ok         []int         // exit codes besides 0 that are no failure
+	survives   bool          // outlives this process
+	typesInUse bool          // it prints schemas, and needs only those of the configuration and the state
+	quick      bool          // can be killed without losing anything
+	started    func(pid int) // may be nil
+	minimal    *minimalPass  // nil unless it is a plan with a minimal refresh
 
 	signalsGroup bool // an interrupt also reaches the programs that it has started
 	hostPID      int  // of the provider host, which leads the group of its providers; or 0

@@ -282,6 +282,19 @@ func (s *Session) Schemas(ctx context.Context) ([]byte, error) {
 	return s.runQuery(ctx, "providers schema", "-json")
 }
 
+// SchemasInUse is [Session.Schemas] for a caller that needs only the types of the last plan, and can do without them.
+// With the provider host, it starts no provider and omits the other types. It prints and records no error.
+func (s *Session) SchemasInUse(ctx context.Context) ([]byte, error) {
+	args, err := s.commandArguments(ctx, "providers schema", "-json")
+	if err != nil {
+		return nil, err
+	}
+	defer s.Stopwatch.StartCommand("show")()
+	var out buffer
+	_, err = s.run(ctx, call{args: args, out: &out, err: io.Discard, quick: true, typesInUse: true})
+	return skipWarnings(out.held.Bytes()), err
+}
+
 // Functions returns the signatures of the tool's functions, as JSON.
 func (s *Session) Functions(ctx context.Context) ([]byte, error) {
 	return s.runQuery(ctx, "metadata functions", "-json")

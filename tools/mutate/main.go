@@ -31,6 +31,11 @@ func newGateScope() scope {
 		files: []string{
 			"internal/forge/standing.go",
 			"internal/gate/*.go",
+			"internal/plan/compare/code.go",
+			"internal/plan/compare/cover.go",
+			"internal/plan/compare/edit.go",
+			"internal/plan/compare/elements.go",
+			"internal/plan/settable.go",
 			"internal/rollout/approval/*.go",
 			"internal/rollout/flow/alias.go",
 			"internal/rollout/flow/approvals.go",
@@ -59,6 +64,7 @@ func newGateScope() scope {
 		packages: []string{
 			"./internal/forge",
 			"./internal/gate",
+			"./internal/plan/compare",
 			"./internal/rollout/remote",
 			"./internal/rollout/approval",
 			"./internal/rollout/flow",

@@ -36,7 +36,7 @@ func (r Record) Encode() (line string, whole bool) {
 	for key, changes := range r.Stacks {
 		for _, c := range changes {
 			if c.IsLoss() {
-				losses[key] = append(losses[key], c.withoutValues())
+				losses[key] = append(losses[key], Change{Address: c.Address, Kind: c.Kind, Object: c.Object, Code: c.Code})
 			}
 		}
 	}

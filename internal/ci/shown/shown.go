@@ -1,6 +1,6 @@
 // Package shown records the changes that a pull request's job has shown, and compares a later plan
-// with them (docs/reference/ci.md#reviews). It reads only the published diff, never a plan's values,
-// so that no secret can be guessed from a record.
+// with them (docs/reference/ci.md#reviews). A record is public, so it has digests of the published diff
+// and of the code, but none from which a secret could be guessed.
 package shown
 
 import (
@@ -11,20 +11,34 @@ import (
 
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/compare"
-	"github.com/assize-iac/assize/internal/report/review"
 )
 
-// A Change outlines one item of a diff.
+// A Change outlines one item of a diff. The maps have a digest for each attribute or argument.
 type Change struct {
 	Address string            `json:"address"`
 	Kind    string            `json:"kind"`             // one of [review.Kinds]
 	Object  string            `json:"object,omitempty"` // for a loss: a digest of the ID, if that was shown
-	Values  map[string]string `json:"values,omitempty"` // a digest for each changed attribute; "" if it is unknown
+	Values  map[string]string `json:"values,omitempty"` // the new values; "" for an unknown one
+
+	// Old has the values that the change overwrites, or those of the object that it destroys. It is nil if
+	// they are not recorded, and has "" for one that is masked.
+	Old map[string]string `json:"old,omitzero"`
+	// Code has the code behind the values that the diff does not show. It is nil if that is not recorded.
+	Code map[string]string `json:"code,omitzero"`
 
 	// Retries is set for the loss of a tainted or deposed object. It is the change whose failure leaves such an object.
 	Retries *Change `json:"-"`
 
-	trigger bool // see [isTrigger]
+	planned *facts // nil for a change that was read from a record
+}
+
+// facts describe the resource of a current change. They hold for the reviewed change of its address too.
+type facts struct {
+	resourceType string
+	readOnly     []string
+	ignored      []string
+	code         map[string]string // as [Change.Code], for every argument
+	isMasked     bool              // the diff hides part of the address, so it does not say which object is meant
 }
 
 // IsLoss reports whether the change destroys an object.
@@ -32,81 +46,12 @@ func (c Change) IsLoss() bool { return c.Kind == "destroy" || c.Kind == "replace
 
 func (c Change) String() string { return c.Kind + " " + c.Address }
 
-// Outline returns the changes of a plan's published items. With summaryOnly, their lines are not published.
-func Outline(p *plan.Plan, items []review.Item, summaryOnly bool) (changes []Change) {
-	retries := map[string]*Change{}
-	triggers := map[string]bool{}
-	for _, c := range p.Changes {
-		if isTrigger(c) {
-			triggers[p.ReviewAddress(c.Address)] = true
-		}
-		if c.Deposed != "" {
-			address := p.ReviewAddress(c.Address)
-			retries[review.DeposedName(address, c.Deposed)] = &Change{Address: address, Kind: "replace"}
-		} else if c.Reason == "replace_because_tainted" {
-			address := p.ReviewAddress(c.Address)
-			retries[address] = &Change{Address: address, Kind: "create"}
-		}
-	}
-
-	for _, item := range items {
-		if slices.Contains([]string{"read", "unchanged", "drift", "check", "output"}, item.Kind()) {
-			continue
-		}
-		c := Change{Address: item.Address, Kind: item.Kind(), Retries: retries[item.Address], trigger: triggers[item.Address]}
-		if !summaryOnly && c.IsLoss() {
-			c.Object = digestID(item.Lines)
-		}
-		if !summaryOnly && c.Kind != "destroy" {
-			c.Values = digestValues(item.Lines)
-		}
-		changes = append(changes, c)
-	}
-	return changes
-}
-
-// isTrigger reports whether a change replaces a resource that exists only in the state. Such a resource
-// is often replaced in every apply, with no value that a plan could know.
-func isTrigger(c plan.Change) bool {
-	return c.Action == plan.Replace && (c.Type == "terraform_data" || c.Type == "null_resource")
-}
-
-func digestID(lines []review.Line) string {
-	for _, line := range lines {
-		if line.Indent != "" || line.Key != "id" {
-			continue
-		}
-		if line.Op == review.OpChange {
-			return digest(line.Old.Text)
-		}
-		return digest(line.New.Text)
-	}
-	return ""
-}
-
-func digestValues(lines []review.Line) map[string]string {
-	values := map[string]string{}
-	var attribute string
-	for _, line := range lines {
-		if line.Indent == "" && line.Key != "" {
-			attribute = line.Key
-		}
-		switch sum, started := values[attribute]; {
-		case line.Op == "", started && sum == "":
-		case line.New.Mark == "unknown":
-			values[attribute] = ""
-		default:
-			values[attribute] = digest(sum, line.Key, line.New.Text)
-		}
-	}
-	return values
-}
-
 func digest(texts ...string) string {
 	return fmt.Sprintf("%.6x", sha256.Sum256(fmt.Appendf(nil, "%q", texts)))
 }
 
 // Unreviewed returns the losses that no reviewed change showed, and the other changes that differ from theirs.
+// current is a result of [Outline].
 func Unreviewed(reviewed, current []Change) (losses, others []Change) {
 	byAddress := map[string][]Change{}
 	for _, c := range reviewed {
@@ -119,8 +64,10 @@ func Unreviewed(reviewed, current []Change) (losses, others []Change) {
 			return c.Kind == "replace" || c.Kind == now.Retries.Kind
 		})
 		switch {
-		case slices.ContainsFunc(shown, now.isCoveredBy), slices.ContainsFunc(shown, now.hasResultOf):
-		case now.IsLoss() && !isRetry && !slices.ContainsFunc(shown, now.withoutValues().isCoveredBy):
+		case now.IsLoss() && now.planned.isMasked:
+			losses = append(losses, now)
+		case slices.ContainsFunc(shown, now.isCoveredBy):
+		case now.IsLoss() && !isRetry && !slices.ContainsFunc(shown, now.hasLossOf):
 			losses = append(losses, now)
 		default:
 			others = append(others, now)
@@ -129,31 +76,50 @@ func Unreviewed(reviewed, current []Change) (losses, others []Change) {
 	return losses, others
 }
 
-// hasResultOf reports whether a replacement sets the known values that a shown one did. Its object may
-// be another, if an earlier merge has replaced it since the review.
-func (c Change) hasResultOf(shown Change) bool {
-	recognised := c.trigger
-	for name, sum := range c.Values {
-		if sum != "" && sum == shown.Values[name] {
-			recognised = true
-		}
-	}
-	c.Object = shown.Object
-	return c.Kind == "replace" && recognised && c.isCoveredBy(shown)
-}
-
-func (c Change) withoutValues() Change {
+// hasLossOf reports whether a change gives up the object that a shown one did, whatever takes its place.
+func (c Change) hasLossOf(shown Change) bool {
 	c.Values = nil
-	return c
+	shown.Values = nil
+	return c.isCoveredBy(shown)
 }
 
 func (c Change) isCoveredBy(shown Change) bool {
-	return shown.Kind == c.Kind && compare.Uncovered(shown.asPlan(), c.asPlan()).Equal
+	if shown.Kind != c.Kind {
+		return false
+	}
+	c.Old = selectComparable(c.Old, shown.Old)
+	shown.Old = selectComparable(shown.Old, c.Old)
+	c.Code = c.planned.code
+
+	// A record has no digest of the stack's files, and one of an earlier release has none of its code.
+	// Only unknown values and helpers depend on those, and neither loses an object.
+	inputs := compare.Inputs{SameConfiguration: true, SameFiles: true}
+	return compare.Uncovered(shown.asPlan(c.planned), c.asPlan(c.planned), inputs).Equal
+}
+
+// selectComparable returns old values without those that the other change does not reveal, which become "".
+func selectComparable(own, other map[string]string) map[string]string {
+	if own == nil || other == nil {
+		return nil
+	}
+	selected := map[string]string{}
+	for name, sum := range own {
+		if otherSum, listed := other[name]; listed && otherSum == "" {
+			sum = ""
+		}
+		selected[name] = sum
+	}
+	return selected
 }
 
 // asPlan returns a plan of the one change, with digests for values.
-func (c Change) asPlan() *plan.Plan {
-	after, unknown := map[string]any{}, map[string]any{}
+func (c Change) asPlan(resource *facts) *plan.Plan {
+	before, after, unknown := map[string]any{}, map[string]any{}, map[string]any{}
+	for name, sum := range c.Old {
+		if _, isEdited := c.Values[name]; isEdited || c.Kind == "destroy" {
+			before[name] = "old " + sum
+		}
+	}
 	for name, sum := range c.Values {
 		if sum == "" {
 			unknown[name] = true
@@ -161,17 +127,33 @@ func (c Change) asPlan() *plan.Plan {
 			after[name] = sum
 		}
 	}
-	change := plan.Change{
-		Address:      c.Address,
-		Action:       plan.Update,
-		Before:       map[string]any{"id": c.Object, "values": map[string]any{}},
-		After:        map[string]any{"id": c.Object, "values": after},
-		AfterUnknown: map[string]any{"values": unknown},
-	}
 	if c.IsLoss() {
-		change.Action, change.Actions = plan.Replace, []string{"delete", "create"}
+		before["id"] = c.Object
 	}
-	return &plan.Plan{Changes: []plan.Change{change}}
+	if _, isEdited := c.Values["id"]; !isEdited && c.IsLoss() {
+		after["id"] = c.Object
+	}
+
+	change := plan.Change{Address: "shown.change", Type: resource.resourceType, Action: plan.Update, Before: before, After: after, AfterUnknown: unknown}
+	switch c.Kind {
+	case "create":
+		change.Action, change.Actions = plan.Create, []string{"create"}
+	case "replace":
+		change.Action, change.Actions = plan.Replace, []string{"delete", "create"}
+	case "destroy":
+		change.Action, change.Actions = plan.Delete, []string{"delete"}
+	}
+
+	p := &plan.Plan{Changes: []plan.Change{change}}
+	p.Supplement.ReadOnly = map[string][]string{change.Type: resource.readOnly}
+	if c.Code != nil {
+		block := plan.TracedBlock{Arguments: map[string]plan.Trace{}, Ignored: resource.ignored}
+		for name, sum := range c.Code {
+			block.Arguments[name] = plan.Trace{Digest: sum}
+		}
+		p.Supplement.Blocks = map[string]plan.TracedBlock{change.Address: block}
+	}
+	return p
 }
 
 // AcceptCode returns the code that accepts exactly these losses of a stack, until it is applied beyond base.

@@ -17,7 +17,7 @@ func outlineOf(t *testing.T, kind, fields string, summaryOnly bool) []Change {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return Outline(p, review.Items(p, nil, review.Options{}), summaryOnly)
+	return Outline(p, review.Options{}, summaryOnly)
 }
 
 func change(actions, before, after string) string {
@@ -39,13 +39,17 @@ func TestUnreviewed(t *testing.T) {
 		losses, others int
 	}{
 		"the same destroy":            {shown: destroy(old), now: destroy(old)},
-		"a destroy after drift":       {shown: destroy(old), now: destroy(`{"id":"one","size":5}`)},
+		"a destroy after an edit":     {shown: destroy(old), now: destroy(`{"id":"one","size":5}`), losses: 1},
+		"a destroy after a new value": {shown: destroy(old), now: destroy(`{"id":"one","size":1,"login":true}`), losses: 1},
+		"a destroy after a new tag":   {shown: destroy(old), now: destroy(`{"id":"one","size":1,"tags":{"a":"b"}}`)},
+		"another old value":           {shown: update(`{"id":"one","size":2}`), now: change(`"update"`, `{"id":"one","size":5}`, `{"id":"one","size":2}`), others: 1},
+		"the same create":             {shown: create, now: create},
 		"an unseen destroy":           {shown: nothing, now: destroy(old), losses: 1},
 		"another destroyed object":    {shown: destroy(old), now: destroy(other), losses: 1},
 		"a destroy for a replacement": {shown: resize, now: destroy(old), losses: 1},
 		"the same replacement":        {shown: resize, now: resize},
 		"a spent replacement":         {shown: resize, now: replace(other, `{"size":3}`), losses: 1},
-		"a replacement after another": {shown: resize, now: replace(other, `{"size":2}`)},
+		"a replacement after another": {shown: resize, now: replace(other, `{"size":2}`), losses: 1},
 		"other values of a new one":   {shown: resize, now: replace(old, `{"size":3}`), others: 1},
 		"a replacement for an update": {shown: update(`{"id":"one","size":2}`), now: resize, losses: 1},
 		"another value":               {shown: update(`{"id":"one","size":2}`), now: update(`{"id":"one","size":3}`), others: 1},
@@ -92,7 +96,7 @@ func TestLargeRecordKeepsItsLosses(t *testing.T) {
 func TestTriggerMayHaveAnotherID(t *testing.T) {
 	for kind, want := range map[string]int{"terraform_data": 0, "null_resource": 0, "db": 1} {
 		replace := func(id string) []Change {
-			return outlineOf(t, kind, change(`"delete","create"`, `{"id":"`+id+`","at":"noon"}`, `{},"after_unknown":{"id":true,"at":true}`), false)
+			return outlineOf(t, kind, change(`"delete","create"`, `{"id":"`+id+`","triggers":"`+id+`","triggers_replace":"noon"}`, `{"triggers":"`+id+`"},"after_unknown":{"id":true,"triggers_replace":true}`), false)
 		}
 		if losses, _ := Unreviewed(replace("one"), replace("two")); len(losses) != want {
 			t.Errorf("%s: got the losses %v", kind, losses)

@@ -1,5 +1,5 @@
-// Package compare decides whether two plans of one stack differ, and lists the differences
-// without a sensitive value of either plan.
+// Package compare decides whether a plan that was shown covers another (docs/reference/comparison.md), and
+// lists the differences between two plans of one stack, without a sensitive value of either.
 package compare
 
 import (
@@ -36,26 +36,11 @@ type changeDifference struct {
 // inputs: variables, versions, times (docs/reference/report.md#compare-plans).
 func Plans(first, second *plan.Plan) Result {
 	c := comparison{first: first, second: second}
-	return c.computeDifference(c.compareChanges(first.Drifted, second.Drifted, "drift"))
-}
-
-// Replan compares a replan with the evaluated plan. Unknown values may have become known or turned
-// out to change nothing, and reads and drift are ignored (docs/reference/rollouts.md#applying).
-func Replan(reviewed, replanned *plan.Plan) Result {
-	c := comparison{first: reviewed, second: replanned, replan: true}
-	if r := c.computeDifference(nil); r.Equal {
-		return r
-	}
-	c.listsDropped = true
-	return c.computeDifference(nil)
-}
-
-func (c comparison) computeDifference(drift []changeDifference) Result {
 	changes := slices.Concat(
 		c.compareChanges(c.first.Changes, c.second.Changes, ""),
 		c.compareChanges(c.first.Deferred, c.second.Deferred, "deferred"),
 		c.compareChanges(sortedInvocations(c.first), sortedInvocations(c.second), ""),
-		drift,
+		c.compareChanges(c.first.Drifted, c.second.Drifted, "drift"),
 	)
 	r := c.newResult(changes)
 	r.Facts = c.compareFacts()
@@ -89,8 +74,7 @@ func sortedInvocations(p *plan.Plan) (out []plan.Change) {
 
 type comparison struct {
 	first, second *plan.Plan
-	replan        bool // compare as [Replan] does
-	listsDropped  bool // a reviewer who must look again also sees the changes that were free to vanish
+	covering      bool // compare as [Uncovered] does: an unknown value may have become known, and reads are no changes
 }
 
 // An id identifies a change in a plan. Duplicates, which occur in drift, are numbered.
@@ -124,9 +108,6 @@ func (c comparison) compareChanges(first, second []plan.Change, part string) (ou
 	for _, at := range slices.SortedFunc(maps.Keys(pairs), id.compare) {
 		pair := pairs[at]
 		d := c.describePair(at, pair, part)
-		if pair[1] == nil && c.mayBeNoOp(pair[0].Action, pair[0].AfterUnknown) {
-			continue
-		}
 		if d.First != d.Second || len(d.Facts)+len(d.Attributes) > 0 {
 			out = append(out, changeDifference{d, pair})
 		}
@@ -156,13 +137,7 @@ func (c comparison) describePair(at id, pair Pair, part string) api.ChangeDiffer
 // isNoOp reports whether a change is a no-op that neither moves nor imports.
 func (c comparison) isNoOp(ch *plan.Change) bool {
 	moved := ch.PreviousAddress != "" && ch.PreviousAddress != ch.Address
-	return ch.Action == plan.NoOp && !moved && ch.Importing == nil || c.replan && ch.Action == plan.Read
-}
-
-// mayBeNoOp reports whether a change planned because of an unknown value may have become a no-op. A
-// create never can: its object does not exist, so dropping it makes a different plan.
-func (c comparison) mayBeNoOp(action plan.Action, unknown any) bool {
-	return c.replan && !c.listsDropped && (action == plan.Update || action == plan.Replace) && mark.Any(unknown)
+	return ch.Action == plan.NoOp && !moved && ch.Importing == nil || c.covering && ch.Action == plan.Read
 }
 
 // changeFacts compares the properties of two changes other than their values.
@@ -227,14 +202,9 @@ func (c comparison) compareOutputs() (out []api.OutputDifference, changes []Pair
 		pair := Pair{outputChange(a), outputChange(b)}
 		if pair[0] != nil && pair[1] != nil {
 			d.Values = append(d.Values, c.compareAttributes(pair[0], pair[1])...)
-			// An output that is not declared sensitive is marked only as a copy of a secret, which depends on what is known.
-			markedByValue := c.replan && a.Public && b.Public
-			if was, is := pair[0].AfterSensitive, pair[1].AfterSensitive; len(d.Values) == 0 && was != is && !markedByValue {
+			if was, is := pair[0].AfterSensitive, pair[1].AfterSensitive; len(d.Values) == 0 && was != is {
 				d.Values = append(d.Values, api.ValueDifference{Path: "sensitive", Side: "after", First: was, Second: is})
 			}
-		}
-		if b.Action == "" && c.mayBeNoOp(a.Action, a.AfterUnknown) {
-			continue
 		}
 		if d.First != d.Second || len(d.Values) > 0 {
 			out, changes = append(out, d), append(changes, pair)
@@ -243,12 +213,15 @@ func (c comparison) compareOutputs() (out []api.OutputDifference, changes []Pair
 	return out, changes
 }
 
+// outputMode is the [plan.Change.Mode] of an output that is compared like a resource.
+const outputMode = "output"
+
 // outputChange returns nil for the zero output.
 func outputChange(o plan.Output) *plan.Change {
 	if o.Action == "" {
 		return nil
 	}
-	return &plan.Change{Action: o.Action, Before: o.Before, After: o.After, AfterUnknown: o.AfterUnknown,
+	return &plan.Change{Address: "output." + o.Name, Mode: outputMode, Action: o.Action, Before: o.Before, After: o.After, AfterUnknown: o.AfterUnknown,
 		BeforeSensitive: mark.Any(o.BeforeSensitive), AfterSensitive: mark.Any(o.AfterSensitive)}
 }
 
@@ -261,9 +234,6 @@ func (c comparison) compareFacts() []api.ValueDifference {
 	for _, name := range slices.Sorted(maps.Keys(all)) {
 		a, inFirst := first[name]
 		b, inSecond := second[name]
-		if c.replan && a == "unknown" && b == "pass" { // of a check
-			continue
-		}
 		if a != b || inFirst != inSecond {
 			kind, address, _ := strings.Cut(name, " ")
 			path := strings.TrimSuffix(kind+" "+c.redactAddress(address), " ")

@@ -245,7 +245,7 @@ type tb interface {
 	Fatal(...any)
 }
 
-// TestReplan pins which differences a replan may have from the evaluated plan.
+// TestReplan pins which differences a replan of the same code may have from the evaluated plan.
 func TestReplan(t *testing.T) {
 	t.Parallel()
 	const unknown = `"before": {}, "after": {"y": 1}, "after_unknown": {"x": true}`
@@ -267,9 +267,9 @@ func TestReplan(t *testing.T) {
 		"unknown in a list":         {updateJSON(`"before": {}, "after": {"x": [1, null]}, "after_unknown": {"x": [false, true]}`), "", updateJSON(`"before": {}, "after": {"x": [1, 2]}`), "", true},
 		"another length":            {updateJSON(`"before": {}, "after": {"x": [1, null]}, "after_unknown": {"x": [false, true]}`), "", updateJSON(`"before": {}, "after": {"x": [1, 2, 3]}`), "", false},
 		"turned out to be nothing":  {updateJSON(unknown), "", "", "", true},
-		"is not created any more":   {strings.Replace(updateJSON(unknown), `["update"]`, `["create"]`, 1), "", "", "", false},
-		"a new output is gone":      {"", output(`"actions": ["create"], "before": null, "after_unknown": true`), "", "", false},
-		"was known, and is gone":    {updateJSON(`"before": {}, "after": {"x": "a"}`), "", "", "", false},
+		"is not created any more":   {strings.Replace(updateJSON(unknown), `["update"]`, `["create"]`, 1), "", "", "", true},
+		"a new output is gone":      {"", output(`"actions": ["create"], "before": null, "after_unknown": true`), "", "", true},
+		"was known, and is gone":    {updateJSON(`"before": {}, "after": {"x": "a"}`), "", "", "", true},
 		"one more":                  {"", "", updateJSON(unknown), "", false},
 		"another action":            {updateJSON(unknown), "", strings.Replace(updateJSON(unknown), `["update"]`, `["delete", "create"]`, 1), "", false},
 		"another object is there":   {updateJSON(`"before": {"x": 1}, "after": {"x": 2}`), "", updateJSON(`"before": {"x": 0}, "after": {"x": 2}`), "", false},
@@ -280,14 +280,14 @@ func TestReplan(t *testing.T) {
 		"an output loses its mark":  {"", output(`"actions": ["create"], "after": "canary", "after_sensitive": true`) + public, "", output(`"actions": ["create"], "after": "canary"`) + public, true},
 		"an output is made public":  {"", output(`"actions": ["create"], "after": "canary", "after_sensitive": true`), "", output(`"actions": ["create"], "after": "canary"`) + public, false},
 		"a check passes":            {"", check("unknown"), "", check("pass"), true},
-		"a check fails":             {"", check("unknown"), "", check("fail"), false},
+		"a check fails":             {"", check("unknown"), "", check("fail"), true},
 		"something drifted":         {"", "", "", `, "resource_drift": [` + updateJSON(unknown) + `]`, true},
 		"a secret is known now":     {updateJSON(unknown), "", updateJSON(`"before": {}, "after": {"x": "canary", "y": 1}, "after_sensitive": {"x": true}`), "", true},
 		"only the mark is gone":     {updateJSON(`"before": {}, "after": {"x": "canary"}, "after_sensitive": {"x": true}`), "", updateJSON(`"before": {}, "after": {"x": "canary"}`), "", true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			d := compare.Replan(mustDecode(t, tt.reviewed, tt.rest), mustDecode(t, tt.replanned, tt.restReplanned))
+			d := compare.Uncovered(mustDecode(t, tt.reviewed, tt.rest), mustDecode(t, tt.replanned, tt.restReplanned), sameInputs)
 			if d.Equal != tt.equal {
 				t.Errorf("%+v", d)
 			}

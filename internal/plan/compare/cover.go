@@ -1,6 +1,8 @@
 package compare
 
 import (
+	"maps"
+	"reflect"
 	"slices"
 
 	"github.com/assize-iac/assize/api"
@@ -8,17 +10,18 @@ import (
 	"github.com/assize-iac/assize/internal/plan/mark"
 )
 
-// Uncovered returns what a plan changes beyond a reviewed one. Equal means that the review showed
-// every change: the same address, action and changed attributes, with the same new values unless
-// those were unknown. Missing changes, unchanged attributes, drift, reads, modules and checks are
-// ignored. Targeted plans, spent changes and moves between stacks are left to the caller.
+// Uncovered returns what a plan changes beyond a reviewed one. It is the one comparison for approvals, for replans and
+// for CI's records (docs/reference/comparison.md). Equal means that the review showed every change. Missing changes,
+// unchanged and read-only attributes, drift, reads, modules and checks are ignored. Targeted plans, spent changes and
+// moves between stacks are left to the caller.
 //
 // The first change of each pair is rebased on the current state, so that a diff of the pair shows
 // only the uncovered attributes.
-func Uncovered(reviewed, current *plan.Plan) Result {
+func Uncovered(reviewed, current *plan.Plan, inputs Inputs) Result {
 	c := coverage{
-		comparison: comparison{first: reviewed, second: current, replan: true},
-		drifted:    indexChanges(current.Drifted),
+		comparison:    comparison{first: reviewed, second: current, covering: true},
+		inputs:        inputs,
+		configuration: current.Configuration(),
 	}
 	r := c.newResult(slices.Concat(
 		c.uncoveredChanges(reviewed.Changes, current.Changes, ""),
@@ -34,7 +37,8 @@ func Uncovered(reviewed, current *plan.Plan) Result {
 // A coverage compares a reviewed plan, the first, with the current one.
 type coverage struct {
 	comparison
-	drifted map[id][]*plan.Change // of the current plan
+	inputs        Inputs
+	configuration plan.Configuration // of the current plan
 }
 
 // indexChanges groups changes by object. An action has one for each invocation.
@@ -68,23 +72,68 @@ func (c coverage) uncoveredChanges(reviewed, current []plan.Change, part string)
 	}
 	for _, now := range uncovered {
 		at := objectID(now)
-		pair := Pair{nil, now}
 		if shown := unused[at]; len(shown) > 0 && !c.isNoOp(shown[0]) {
-			pair[0] = c.rebaseChange(shown[0], now)
+			out = append(out, c.describeExcess(shown[0], now, part))
+			continue
 		}
+		pair := Pair{nil, now}
 		out = append(out, changeDifference{c.describePair(at, pair, part), pair})
 	}
 	return out
 }
 
+// describeExcess says how a change goes beyond the one that was shown for its object.
+func (c coverage) describeExcess(shown, now *plan.Change, part string) changeDifference {
+	isSameObject := c.isSameObject(shown, now)
+	shown, now = c.narrowChanges(shown, now)
+	pair := Pair{rebaseFacts(shown, now), now}
+	if isSameObject {
+		pair[0] = c.rebaseChange(shown, now)
+	}
+	d := c.describePair(objectID(now), pair, part)
+	d.Facts = append(d.Facts, c.compareCode(shown, now)...)
+	return changeDifference{d, pair}
+}
+
 func (c coverage) coversChange(shown, now *plan.Change) bool {
-	if len(c.changeFacts(rebaseFacts(shown, now), now)) > 0 || !c.isSameObject(shown, now) {
+	if !c.isSameObject(shown, now) {
+		return false
+	}
+	shown, now = c.narrowChanges(shown, now)
+	if len(c.changeFacts(rebaseFacts(shown, now), now)) > 0 {
 		return false
 	}
 	if now.Action == plan.NoOp { // only the move or import is left
 		return true
 	}
-	return shown.Label() == now.Label() && c.coversValues(shown, now)
+	return shown.Label() == now.Label() && c.coversValues(shown, now) && len(c.compareCode(shown, now)) == 0
+}
+
+// narrowChanges returns two changes of one object without the values that need no review: the read-only
+// attributes, the triggers of a helper, and the old values of attributes that the provider will fill in.
+func (c coverage) narrowChanges(shown, now *plan.Change) (_, _ *plan.Change) {
+	shown, now = c.second.Settable(shown), c.second.Settable(now)
+	if c.isSameHelper(shown, now) {
+		unreviewed := append(now.HelperTriggers(), "id")
+		shown, now = shown.Without(unreviewed), now.Without(unreviewed)
+		shown.ReplacePaths = now.ReplacePaths
+	}
+
+	before, _ := shown.Before.(map[string]any)
+	if before == nil || !c.isSameID(shown, now) {
+		return shown, now
+	}
+	before = maps.Clone(before)
+	e := newEdits(shown, now)
+	for _, step := range fieldSteps(e.now.after) {
+		field := e.at(step)
+		if field.shown.after.unknown == true && field.now.before.exists && c.isLeftToProvider(now, step.Key) {
+			before[step.Key] = field.now.before.value
+		}
+	}
+	narrowed := *shown
+	narrowed.Before = before
+	return &narrowed, now
 }
 
 // coversValues compares the values of two changes with the same action.
@@ -131,40 +180,44 @@ func rebaseFacts(shown, now *plan.Change) *plan.Change {
 // isSameObject reports whether a change gives up the object that the reviewer agreed to lose.
 // It is true for a change that keeps its object.
 func (c coverage) isSameObject(shown, now *plan.Change) bool {
-	if !now.Has("delete") && !now.Has("forget") {
+	if !now.Has("delete") && !now.Has("forget") || c.isSameHelper(shown, now) {
 		return true
 	}
-	was, is := newEdit(shown).before, newEdit(now).before
-	identifier := plan.Step{Key: "id"}
-	if !c.isIdentical(was.at(identifier), is.at(identifier)) {
+	if !c.isSameID(shown, now) {
 		return false
 	}
-	if now.Has("create") && is.at(identifier).value != nil {
+	if now.Has("create") && newEdit(now).before.at(plan.Step{Key: "id"}).value != nil {
 		return true // a replacement carries other edits over, or shows their loss as a change
 	}
-	// An edit may have put the object to a new use, or turned off its final snapshot.
-	for _, step := range fieldSteps(was, is) {
-		if step.Key == "tags" || step.Key == "tags_all" || c.hasDrifted(now, step) {
-			continue
-		}
-		if !c.isIdentical(was.at(step), is.at(step)) {
-			return false
-		}
+
+	// An ID can be a name, which another object may have taken since.
+	arn := plan.Step{Key: "arn"}
+	if !c.isIdentical(newEdit(shown).before.at(arn), newEdit(now).before.at(arn)) {
+		return false
 	}
-	return true
+	// An edit may have put the object to a new use, or turned off its final snapshot.
+	was := newEdit(c.second.Settable(shown)).before
+	is := newEdit(c.second.Settable(now)).before
+	block := c.second.Supplement.Blocks[now.BlockAddress()]
+	return !slices.ContainsFunc(fieldSteps(was, is), func(step plan.Step) bool {
+		isExempt := plan.IsLabelAttribute(step.Key) || block.Ignores(step.Key)
+		return !isExempt && !c.isIdentical(was.at(step), is.at(step))
+	})
 }
 
-func (c coverage) hasDrifted(ch *plan.Change, attribute plan.Step) bool {
-	return slices.ContainsFunc(c.drifted[objectID(ch)], func(drift *plan.Change) bool {
-		return c.changes(newEdit(drift).at(attribute))
-	})
+func (c coverage) isSameID(shown, now *plan.Change) bool {
+	if shown.Identity != nil && now.Identity != nil && !reflect.DeepEqual(shown.Identity, now.Identity) {
+		return false
+	}
+	identifier := plan.Step{Key: "id"}
+	return c.isIdentical(newEdit(shown).before.at(identifier), newEdit(now).before.at(identifier))
 }
 
 // rebaseChange returns a copy of shown that differs from now only where it does not cover it.
 func (c coverage) rebaseChange(shown, now *plan.Change) *plan.Change {
 	rebased := rebaseFacts(shown, now)
 	hasBothSides := shown.Before != nil && shown.After != nil && now.Before != nil && now.After != nil
-	if !hasBothSides || !c.isSameObject(shown, now) {
+	if !hasBothSides {
 		return rebased
 	}
 	after := c.rebaseValue(newEdits(shown, now))
@@ -189,6 +242,7 @@ func (c coverage) uncoveredOutputs() (out []api.OutputDifference, pairs []Pair) 
 		d := api.OutputDifference{Name: c.redactText(now.Name), First: string(shown.Action), Second: string(now.Action), Values: []api.ValueDifference{}}
 		pair := Pair{outputChange(shown), outputChange(now)}
 		if pair[0] != nil {
+			d.Values = append(d.Values, c.compareCode(pair[0], pair[1])...)
 			pair[0] = c.rebaseChange(pair[0], pair[1])
 			pair[0].AfterSensitive = mark.Any(pair[0].AfterSensitive) // an output is marked as a whole
 			d.Values = append(d.Values, c.compareAttributes(pair[0], pair[1])...)
@@ -205,5 +259,6 @@ func (c coverage) coversOutput(shown, now plan.Output) bool {
 	if shown.Action != now.Action || wasSecret != isSecret {
 		return false
 	}
-	return c.coversValues(outputChange(shown), outputChange(now))
+	was, is := outputChange(shown), outputChange(now)
+	return c.coversValues(was, is) && len(c.compareCode(was, is)) == 0
 }

@@ -14,10 +14,12 @@ import (
 	"github.com/assize-iac/assize/internal/plan/compare"
 )
 
+var sameInputs = compare.Inputs{SameConfiguration: true, SameFiles: true}
+
 // checkCovered also checks that the result renders, without secrets or dropped changes.
 func checkCovered(t tb, reviewed, current *plan.Plan, want bool) (rendered string) {
 	t.Helper()
-	found := compare.Uncovered(reviewed, current)
+	found := compare.Uncovered(reviewed, current, sameInputs)
 	rendered = renderDiff(t, found) + plan.Quote(found)
 	if found.Equal != want {
 		t.Fatal("covered is", found.Equal, rendered)
@@ -54,7 +56,8 @@ func TestUncoveredValues(t *testing.T) {
 		return strconv.Quote(`{"Statement":`+before+`}`) + " > " + strconv.Quote(`{"Statement": `+after+`}`)
 	}
 	for name, tt := range map[string]coverCase{
-		"other old value":           {`1 > 3`, `2 > 3`, true},
+		"unknown in a set":          {`[] > [2,null] > [false,true]`, `[] > [1,2]`, true},
+		"known element is missing":  {`[] > [2,null] > [false,true]`, `[] > [1,3]`, false},
 		"other new value":           {`1 > 2`, `1 > 3`, false},
 		"undoes a colleague":        {`1 > 1`, `2 > 1`, false},
 		"no longer needed":          {`1 > 2`, `2 > 2`, true},
@@ -99,6 +102,17 @@ func TestUncoveredValues(t *testing.T) {
 	}
 }
 
+func TestUncoveredOldValues(t *testing.T) {
+	t.Parallel()
+	for _, edits := range [][2]string{{`1 > 3`, `2 > 3`}, {`1 > null > true`, `2 > 3`}} {
+		checkCovered(t, mustDecode(t, updateJSON(editFields(edits[0])), ""), mustDecode(t, updateJSON(editFields(edits[1])), ""), false)
+		output := func(edit string) *plan.Plan {
+			return mustDecode(t, "", `, "output_changes": {"o": {"actions": ["update"], `+editFields(edit)+`}}`)
+		}
+		checkCovered(t, output(edits[0]), output(edits[1]), true)
+	}
+}
+
 func TestUncoveredChanges(t *testing.T) {
 	t.Parallel()
 	change := func(actions, fields string) string {
@@ -123,6 +137,8 @@ func TestUncoveredChanges(t *testing.T) {
 		"replaces another object":   {replace(1, 1), replace(2, 1), false},
 		"deletes a tagged object":   {destroy(`{"tags":{}}`), destroy(`{"tags":{"a":1}}`), true},
 		"deletes an edited object":  {destroy(`{"snapshot":true}`), destroy(`{"snapshot":false}`), false},
+		"deletes a namesake":        {destroy(`{"id":"a","arn":"a:1"}`), destroy(`{"id":"a","arn":"a:2"}`), false},
+		"another identity":          {destroy(`{},"before_identity":{"uid":1}`), destroy(`{},"before_identity":{"uid":2}`), false},
 		"deletes, not forgets":      {change("forget", `"before":{}`), destroy(`{}`), false},
 		"deposed":                   {destroy(`{}`), with(`"deposed":"1"`, destroy(`{}`)), false},
 		"creates with less":         {change("create", `"after":{"x":1}`), change("create", `"after":{"x":null}`), false},
@@ -138,7 +154,7 @@ func TestUncoveredChanges(t *testing.T) {
 	}
 	t.Run("deletes a drifted object", func(t *testing.T) {
 		current := mustDecode(t, destroy(`{"x":2}`), `,"resource_drift":[`+update+`]`)
-		checkCovered(t, mustDecode(t, destroy(`{"x":1}`), ""), current, true)
+		checkCovered(t, mustDecode(t, destroy(`{"x":1}`), ""), current, false)
 	})
 }
 
@@ -170,7 +186,7 @@ func TestUncoveredListsOnlyNewAttributes(t *testing.T) {
 	reviewed := mustDecode(t, updateJSON(editFields(`{"done":1,"undone":1} > {"done":2,"undone":1,"mine":1}`)), "")
 	current := mustDecode(t, updateJSON(editFields(`{"done":2,"undone":5,"theirs":1} > {"done":2,"undone":1,"mine":1,"theirs":1}`)), "")
 	rendered := checkCovered(t, reviewed, current, false)
-	attributes := compare.Uncovered(reviewed, current).Changes[0].Attributes
+	attributes := compare.Uncovered(reviewed, current, sameInputs).Changes[0].Attributes
 	if len(attributes) != 1 || !strings.Contains(rendered, "5 → 1") || strings.Contains(rendered, "in the state") {
 		t.Errorf("want only x.undone:\n%s", rendered)
 	}

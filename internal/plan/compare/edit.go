@@ -24,11 +24,16 @@ func (e edit) at(step plan.Step) edit { return edit{e.before.at(step), e.after.a
 type edits struct {
 	shown, now edit
 	inDocument bool // the path leads into a JSON string
+	ofOutput   bool // the values are those of an output
 }
 
-func newEdits(shown, now *plan.Change) edits { return edits{shown: newEdit(shown), now: newEdit(now)} }
+func newEdits(shown, now *plan.Change) edits {
+	return edits{shown: newEdit(shown), now: newEdit(now), ofOutput: now.Mode == outputMode}
+}
 
-func (e edits) at(step plan.Step) edits { return edits{e.shown.at(step), e.now.at(step), e.inDocument} }
+func (e edits) at(step plan.Step) edits {
+	return edits{e.shown.at(step), e.now.at(step), e.inDocument, e.ofOutput}
+}
 
 func (e edits) sides() []side {
 	return []side{e.shown.before, e.shown.after, e.now.before, e.now.after}
@@ -72,8 +77,33 @@ func (c comparison) matches(shown, now side) bool {
 	if len(steps) == 0 || shown.isUnknown() || now.isUnknown() {
 		return c.sameValue(shown, now)
 	}
-	for _, step := range steps {
-		if !c.matches(shown.at(step), now.at(step)) {
+	if !slices.ContainsFunc(steps, func(step plan.Step) bool { return !c.matches(shown.at(step), now.at(step)) }) {
+		return true
+	}
+	// The tools sort a set by its values, so an element changes its place when it becomes known.
+	_, isList := shown.value.([]any)
+	return isList && mark.Any(shown.unknown) && c.matchesInAnyOrder(shown, now, steps)
+}
+
+// matchesInAnyOrder reports whether each shown element matches a different current one.
+func (c comparison) matchesInAnyOrder(shown, now side, steps []plan.Step) bool {
+	matchedBy := map[int]int{} // the shown element of each current one
+	var assign func(i int, tried map[int]bool) bool
+	assign = func(i int, tried map[int]bool) bool {
+		for j := range steps {
+			if tried[j] || !c.matches(shown.at(steps[i]), now.at(steps[j])) {
+				continue
+			}
+			tried[j] = true
+			if other, taken := matchedBy[j]; !taken || assign(other, tried) {
+				matchedBy[j] = i
+				return true
+			}
+		}
+		return false
+	}
+	for i := range steps {
+		if !assign(i, map[int]bool{}) {
 			return false
 		}
 	}
@@ -89,17 +119,17 @@ func (c comparison) changes(e edit) bool { return !c.isIdentical(e.before, e.aft
 
 // covers reports whether the reviewed edit showed all that the current one changes.
 func (c coverage) covers(e edits) bool {
-	if !c.changes(e.now) || e.shown.after.unknown == true {
+	if !c.changes(e.now) {
 		return true
 	}
 	if !c.changes(e.shown) {
 		return false
 	}
 	sameResult := c.matches(e.shown.after, e.now.after)
-	if sameResult && c.isIdentical(e.shown.before, e.now.before) {
+	if sameResult && c.hasShownOldValue(e) {
 		return true
 	}
-	// The same result is not enough for a collection: it may remove an entry that was added since.
+	// The same result is not enough: it may overwrite a value, or remove an entry, that was set since.
 	if hasParts[map[string]any](e) {
 		return c.coversFields(e)
 	}
@@ -109,7 +139,16 @@ func (c coverage) covers(e edits) bool {
 	if documents, ok := decodeDocuments(e); ok {
 		return c.covers(documents)
 	}
-	return sameResult && isScalar(e.now.before)
+	return false
+}
+
+// hasShownOldValue reports whether the current edit overwrites the value that was shown. An output may
+// overwrite any value, unless it thereby drops entries that its readers use.
+func (c coverage) hasShownOldValue(e edits) bool {
+	if e.ofOutput && (e.shown.after.unknown == true || isScalar(e.now.before)) {
+		return true
+	}
+	return c.isIdentical(e.shown.before, e.now.before)
 }
 
 // isScalar reports whether a value has no entries that overwriting it could remove unseen.

@@ -61,7 +61,7 @@ func (p pair) at(step plan.Step) pair {
 // a whole, because a plan does not match up their elements. So does a wholly sensitive value, whose
 // keys are part of the secret, except for the resource itself, whose keys come from its schema.
 func (c comparison) walkDifferences(at plan.Path, p pair) []api.ValueDifference {
-	if c.replan && p.first.unknown == true {
+	if c.covering && p.first.unknown == true {
 		return nil
 	}
 	p.hide = fittedMarks(fittedMarks(p.hide, p.first.value), p.second.value)
@@ -82,7 +82,7 @@ func (c comparison) walkDifferences(at plan.Path, p pair) []api.ValueDifference 
 	case [2]bool{false, true}:
 		d.Marked = "second"
 	}
-	if (d.Marked == "" || c.replan) && c.sameValue(p.first, p.second) { // a value read from another state loses its mark
+	if (d.Marked == "" || c.covering) && c.sameValue(p.first, p.second) { // a value read from another state loses its mark
 		return nil
 	}
 	d.First, d.Second = c.displaySide(p.first, p.hide), c.displaySide(p.second, p.hide)

@@ -7,11 +7,15 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"sync"
 
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/supplement"
+	"github.com/assize-iac/assize/internal/preview"
 	"github.com/assize-iac/assize/internal/remote/attempt/archive"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner/binding"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // renderPhase is the policy phase: it converts the stored plan to JSON. The plan file holds
@@ -40,17 +44,39 @@ func (j *job) renderPhase(ctx context.Context) error {
 	if err := j.uploadFile(run.FilePlanJSON, document); err != nil {
 		return err
 	}
+	p, err := plan.Decode(document)
+	if err != nil {
+		return nil // the server reports it
+	}
+	readSchemas := sync.OnceValues(func() ([]byte, error) { return j.readSchemas(ctx, providers) })
+	if err := j.uploadSchemas(p, readSchemas); err != nil {
+		return err
+	}
+
+	var sources tfconfig.Sources
 	if j.Request.Source == run.FromRollout {
-		j.result.UnusedOutputs = binding.UnusedOutputs(j.planFile(), document)
+		sources, _ = binding.PlannedSources(j.planFile()) // an encrypted plan stays untraced
+		j.result.UnusedOutputs = binding.UnusedOutputs(sources, document)
 	}
-	switch {
-	case j.Request.SavePlan || j.Request.GenerateConfig:
-		return j.uploadSchemas(ctx, providers, document)
-	case j.Request.RendersPlan(j.Tool) && changesResources(document):
-		j.session.Err = io.Discard
-		_ = j.uploadSchemas(ctx, providers, document) // without them, the client reads the plan in the log
-	}
+	j.uploadSupplement(p, sources, readSchemas)
 	return nil
+}
+
+// uploadSupplement stores the facts with which the server finds drift and compares a rollout's plans. Without
+// them it takes the safe side, so a failure does not fail the run; a server of an earlier release refuses the file.
+func (j *job) uploadSupplement(p *plan.Plan, sources tfconfig.Sources, readSchemas func() ([]byte, error)) {
+	facts := plan.Supplement{Blocks: supplement.TraceBlocks(p, preview.NativeSources(sources))}
+	isCompared := j.Request.Source == run.FromRollout
+	if supplement.DriftNeedsSchemas(p) || isCompared && supplement.ComparisonNeedsSchemas(p) {
+		j.session.Err = io.Discard
+		if schemas, err := readSchemas(); err == nil {
+			facts.ReadOnly, _ = supplement.ReadOnly(p, schemas)
+		}
+	}
+	if len(facts.Blocks)+len(facts.ReadOnly) > 0 {
+		text, _ := json.Marshal(facts) // it has only strings
+		_ = j.uploadFile(run.FileSupplement, text)
+	}
 }
 
 // supplySchemas gives the tool the schemas that it needs to show a plan: the shared ones,
@@ -93,34 +119,39 @@ func (j *job) writeLockFile(providers []provider) error {
 	return j.module.WriteFile(lockFile, lock, 0o600)
 }
 
-// changesResources reports whether a plan is worth running the tool again for its schemas.
-func changesResources(document []byte) bool {
-	p, err := plan.Decode(document)
-	if err != nil {
-		return false
+// uploadSchemas stores the schemas with which a client displays the plan, if one will.
+func (j *job) uploadSchemas(p *plan.Plan, readSchemas func() ([]byte, error)) error {
+	upload := func() error {
+		schemas, err := readSchemas()
+		if err != nil {
+			return err
+		}
+		if schemas, err = trimSchemas(schemas, p.Raw); err != nil {
+			return fmt.Errorf("invalid provider schemas: %w", err)
+		}
+		return j.uploadFile(run.FileSchemas, schemas)
 	}
-	s := p.Summary()
-	return s.Create+s.Update+s.Destroy+s.Import > 0
+	switch s := p.Summary(); {
+	case j.Request.SavePlan || j.Request.GenerateConfig:
+		return upload()
+	case j.Request.RendersPlan(j.Tool) && s.Create+s.Update+s.Destroy+s.Import > 0:
+		j.session.Err = io.Discard
+		_ = upload() // without them, the client reads the plan in the log
+	}
+	return nil
 }
 
-// uploadSchemas stores the schemas with which a client displays the plan.
-func (j *job) uploadSchemas(ctx context.Context, providers []provider, document []byte) error {
+// readSchemas returns the schemas of the plan's providers as JSON.
+func (j *job) readSchemas(ctx context.Context, providers []provider) ([]byte, error) {
 	required := object{"terraform": object{"source": "terraform.io/builtin/terraform"}}
 	for i, p := range providers {
 		required[fmt.Sprint("p", i)] = object{"source": p.Source}
 	}
 	if err := j.writeJSON("providers.tf.json", object{"terraform": object{"required_providers": required}}); err != nil {
-		return err
+		return nil, err
 	}
 	j.session.Variables = nil // that configuration declares none
-	schemas, err := j.session.Schemas(ctx)
-	if err != nil {
-		return err
-	}
-	if schemas, err = trimSchemas(schemas, document); err != nil {
-		return fmt.Errorf("invalid provider schemas: %w", err)
-	}
-	return j.uploadFile(run.FileSchemas, schemas)
+	return j.session.Schemas(ctx)
 }
 
 // trimSchemas keeps the schemas that a client needs to display the plan.

@@ -204,6 +204,11 @@ func configExtension(name string) string {
 	return ""
 }
 
+// IsConfigurationOrVariables reports whether the tool itself reads a file as code or as values.
+func IsConfigurationOrVariables(name string) bool {
+	return configExtension(name) != "" || isVariables(name)
+}
+
 func isVariables(name string) bool {
 	return strings.HasSuffix(name, ".tfvars") || strings.HasSuffix(name, ".tfvars.json") || strings.HasSuffix(name, ".tfbackend")
 }

@@ -27,7 +27,7 @@ const (
 // objectMembers writes an object's changed fields and their context, and counts the rest.
 func (d *differ) objectMembers(at position, members []member) {
 	changed := func(m member) bool { return m.difference == different }
-	onlyLabels := !slices.ContainsFunc(members, func(m member) bool { return changed(m) && !isLabelField(m.name) })
+	onlyLabels := !slices.ContainsFunc(members, func(m member) bool { return changed(m) && !plan.IsLabelAttribute(m.name) })
 	least := leastShown(members)
 	if at.depth < 0 && d.onlyRecomputes(members) {
 		least = normalised
@@ -80,7 +80,7 @@ func (d *differ) onlyRecomputes(members []member) bool {
 func (d *differ) fieldVisibility(parent position, m member, siblings []member) visibility {
 	role := roleOf(m.name)
 	isElement := len(parent.path) > 0 && parent.path[len(parent.path)-1].Kind == plan.Index
-	isLabels := len(parent.path) > 0 && isLabelField(parent.path[len(parent.path)-1].Key)
+	isLabels := len(parent.path) > 0 && plan.IsLabelAttribute(parent.path[len(parent.path)-1].Key)
 	switch {
 	case d.inContext:
 		return identifying

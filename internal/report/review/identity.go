@@ -33,12 +33,3 @@ var roles = func() map[string]role {
 func roleOf(field string) role {
 	return roles[strings.ToLower(strings.ReplaceAll(field, "_", ""))]
 }
-
-// isLabelField reports whether a resource's attribute holds only its tags.
-func isLabelField(name string) bool {
-	switch name {
-	case "tags", "tags_all", "labels", "effective_labels", "terraform_labels":
-		return true
-	}
-	return false
-}

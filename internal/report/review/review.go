@@ -34,6 +34,16 @@ type Item struct {
 	// cases of [plan.Plan.HidesAddress], a key is masked if a secret replaces it as a value elsewhere.
 	MasksAddress bool
 	Flagged      int // all findings
+
+	position int // in the plan's Changes, from 1; 0 for other items
+}
+
+// FindChange returns the resource change of p that the item describes, or nil. The item must come from [Items] of that plan.
+func (it Item) FindChange(p *plan.Plan) *plan.Change {
+	if it.position == 0 {
+		return nil
+	}
+	return &p.Changes[it.position-1]
 }
 
 // Kind returns the item's main kind.
@@ -78,6 +88,7 @@ func Items(p *plan.Plan, verdicts []api.Verdict, o Options) []Item {
 		c := &p.Changes[i]
 		if kinds := kindsOf(c); len(kinds) > 0 {
 			items = append(items, b.changeItem(c, kinds...))
+			items[len(items)-1].position = i + 1
 		} else if len(b.findingsOf(c)) > 0 {
 			items = append(items, b.changeItem(c, "unchanged"))
 		}
@@ -217,7 +228,7 @@ func (b builder) originNotes(c *plan.Change) (notes []string) {
 
 func (b builder) driftItems() (items []Item) {
 	outside := map[string]api.Drift{}
-	for _, d := range b.plan.OutsideChanges() {
+	for _, d := range b.plan.RecordedChanges() {
 		outside[d.Address] = d
 	}
 	for i := range b.plan.Drifted {

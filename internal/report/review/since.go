@@ -19,7 +19,7 @@ var factNames = map[string]string{"previous_addr": "moved from", "importing": "i
 
 // Since describes how a plan differs from an approved one, as added, dropped and changed items.
 func Since(approved, current *plan.Plan, o Options) []Item {
-	return Compare(compare.Plans(approved, current), "approved", "now", o)
+	return Compare(compare.Plans(approved.WithoutReadOnly(), current.WithoutReadOnly()), "approved", "now", o)
 }
 
 // Compare describes the differences between two plans, which its notes call by the given names.
@@ -51,9 +51,9 @@ func Compare(found compare.Result, first, second string, o Options) (items []Ite
 	}
 	for i, c := range found.Outputs {
 		pair := found.OutputPairs[i]
-		var facts []api.ValueDifference
+		facts := slices.DeleteFunc(slices.Clone(c.Values), func(v api.ValueDifference) bool { return v.Side != compare.CodeSide })
 		if pair[0] != nil && pair[1] != nil && pair[0].AfterSensitive != pair[1].AfterSensitive {
-			facts = []api.ValueDifference{{Path: "sensitive", First: pair[0].AfterSensitive, Second: pair[1].AfterSensitive}}
+			facts = append(facts, api.ValueDifference{Path: "sensitive", First: pair[0].AfterSensitive, Second: pair[1].AfterSensitive})
 		}
 		items = append(items, b.differenceItem("output."+b.safeText(c.Name), names, compare.Pair{asAttribute(pair[0]), asAttribute(pair[1])}, facts))
 	}
@@ -134,6 +134,10 @@ func (d *differ) writeDifferences(all []api.ValueDifference) {
 		return literalValue(plan.Quote(v))
 	}
 	for _, v := range all {
+		if v.Side == compare.CodeSide {
+			d.addLine(position{key: d.safeText(v.Path)}, Line{Op: OpChange, New: noteValue("the code behind it has changed"), Note: "no plan showed its value"})
+			continue
+		}
 		if v.Path == "reason" {
 			v.First, v.Second = describeReason(v.First), describeReason(v.Second)
 		}

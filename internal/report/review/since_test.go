@@ -31,7 +31,7 @@ func TestComparisonNamesWhatChanged(t *testing.T) {
 		"sensitivity": {output("true"), output("false"), "sensitive = true → false", "may differ"},
 	} {
 		var parts []string
-		for _, it := range Compare(compare.Replan(mustDecode(t, c.first), mustDecode(t, c.second)), "reviewed", "now", Options{}) {
+		for _, it := range Compare(compare.Plans(mustDecode(t, c.first), mustDecode(t, c.second)), "reviewed", "now", Options{}) {
 			parts = append(parts, strings.Join(it.Kinds, ", "), strings.Join(it.Notes, "; "), renderItem(it))
 		}
 		if got := strings.Join(parts, "; "); !strings.Contains(got, c.want) || strings.Contains(got, c.not) {

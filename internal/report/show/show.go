@@ -131,7 +131,7 @@ func (s planSheet) writeCounts() {
 	if line == "no changes" && slices.ContainsFunc(s.plan.Outputs, func(o plan.Output) bool { return o.Action != plan.NoOp }) {
 		line = "no resource changes, but outputs change"
 	}
-	if n := len(s.plan.OutsideChanges()); n > 0 {
+	if n := len(s.plan.RecordedChanges()); n > 0 {
 		line += "; an apply records " + page.Plural(n, "outside change") + " in the state"
 	}
 	line = strings.ToUpper(line[:1]) + line[1:]

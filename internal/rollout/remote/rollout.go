@@ -210,7 +210,6 @@ type Member struct {
 	NewOutputs    bool             `json:"new_outputs"`          // dependents must be previewed
 	NoChanges     bool             `json:"no_changes,omitempty"` // its plan at most updates the state
 	Incomplete    bool             `json:"incomplete,omitempty"` // options leave changes out of its plan
-	Provisions    bool             `json:"provisions,omitempty"` // its plan runs provisioners, whose commands it does not show
 	Replanned     bool             `json:"replanned"`
 	Reviewed      string           `json:"reviewed"`                 // the run that a replan is compared with
 	Within        map[string]bool  `json:"within,omitempty"`         // by earlier run: whether that run's plan showed every change of this plan

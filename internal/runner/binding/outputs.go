@@ -48,15 +48,10 @@ func usedOutputs(graph *tfconfig.Graph, r plan.StateRead) func(name string) bool
 }
 
 // UnusedOutputs returns the [run.OutputID] of each upstream output that a plan read and its
-// configuration does not refer to. It returns none for a plan file that it cannot open,
-// such as an encrypted one.
-func UnusedOutputs(planFile string, document []byte) (ids []string) {
+// configuration does not refer to. It returns none without sources.
+func UnusedOutputs(sources tfconfig.Sources, document []byte) (ids []string) {
 	reads, err := plan.StateReads(document)
 	if err != nil || len(reads) == 0 {
-		return nil
-	}
-	sources, err := plannedSources(planFile)
-	if err != nil {
 		return nil
 	}
 	graph := tfconfig.New(sources)
@@ -71,14 +66,14 @@ func UnusedOutputs(planFile string, document []byte) (ids []string) {
 	return ids
 }
 
-// plannedSources is [workdir.Dir.Sources] for the copy of the configuration in a plan file.
-func plannedSources(planFile string) (map[string]map[string][]byte, error) {
+// PlannedSources is [workdir.Dir.Sources] for the copy of the configuration in a plan file. It fails for an encrypted one.
+func PlannedSources(planFile string) (tfconfig.Sources, error) {
 	archive, err := zip.OpenReader(planFile)
 	if err != nil {
 		return nil, err
 	}
 	defer archive.Close()
-	sources := map[string]map[string][]byte{}
+	sources := tfconfig.Sources{}
 	for _, f := range archive.File {
 		key, ok := strings.CutPrefix(path.Dir(f.Name), "tfconfig/m-")
 		if !ok {

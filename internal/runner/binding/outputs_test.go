@@ -46,7 +46,9 @@ func TestServerComparesOnlyUsedOutputs(t *testing.T) {
 		return p
 	}
 	reviewed := planWith("a", "a")
-	unused := UnusedOutputs(filepath.Join(dir, "plan"), reviewed.Raw)
+	sources, err := PlannedSources(filepath.Join(dir, "plan"))
+	check(err)
+	unused := UnusedOutputs(sources, reviewed.Raw)
 	otherChanged := planWith("a", "b")
 	if err := run.CompareStateReads(reviewed, otherChanged, unused); err != nil {
 		t.Errorf("an unused output stops the apply: %v", err)
@@ -54,7 +56,7 @@ func TestServerComparesOnlyUsedOutputs(t *testing.T) {
 	if run.CompareStateReads(reviewed, planWith("b", "a"), unused) == nil {
 		t.Error("a used output changed unnoticed")
 	}
-	if run.CompareStateReads(reviewed, otherChanged, UnusedOutputs(filepath.Join(dir, "main.tf"), reviewed.Raw)) == nil {
+	if run.CompareStateReads(reviewed, otherChanged, UnusedOutputs(nil, reviewed.Raw)) == nil {
 		t.Error("without a readable plan file, every output must count")
 	}
 }

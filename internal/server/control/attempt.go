@@ -25,7 +25,7 @@ func phaseFiles(phase run.Phase) (inputs, outputs []run.File) {
 	case run.PhasePlan:
 		return []run.File{run.FileConfiguration}, []run.File{run.FileDependencies, run.FilePlan, run.FileObserved, run.FilePrepared}
 	case run.PhasePolicy:
-		return []run.File{run.FileConfiguration, run.FileDependencies, run.FilePlan}, []run.File{run.FilePlanJSON, run.FileSchemas}
+		return []run.File{run.FileConfiguration, run.FileDependencies, run.FilePlan}, []run.File{run.FilePlanJSON, run.FileSchemas, run.FileSupplement}
 	case run.PhaseCheck:
 		return []run.File{run.FileConfiguration, run.FileBase, run.FileDependencies, run.FilePrepared, run.FilePlanJSON}, []run.File{run.FileCheck}
 	}

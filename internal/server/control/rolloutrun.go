@@ -5,6 +5,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/compare"
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/report/comment"
 	"github.com/assize-iac/assize/internal/report/review"
@@ -32,6 +33,7 @@ func (c *Control) RolloutPlan(ctx context.Context, r *postgres.Run) (*plan.Plan,
 // changed values, but no other state.
 type ForgePlan struct {
 	*plan.Plan
+	Run           string   // its ID
 	UnusedOutputs []string // for [run.CompareStateReads]
 }
 
@@ -41,7 +43,7 @@ func (c *Control) ForgePlan(ctx context.Context, r *postgres.Run) (ForgePlan, er
 	if err != nil {
 		return ForgePlan{}, err
 	}
-	planned := ForgePlan{Plan: p}
+	planned := ForgePlan{Plan: p, Run: r.ID}
 	if r.Rollout != nil {
 		planned.UnusedOutputs = r.Rollout.UnusedOutputs
 	}
@@ -54,10 +56,9 @@ func (p ForgePlan) Items(verdicts []api.Verdict) []review.Item {
 }
 
 // Since returns the masked changes by which the plan exceeds an earlier one.
-func (p ForgePlan) Since(earlier ForgePlan, comparePlans run.Comparison) []review.Item {
+func (p ForgePlan) Since(earlier ForgePlan, inputs compare.Inputs) []review.Item {
 	first, second := earlier.WithSecrets(p.Given()), p.WithSecrets(earlier.Given())
-	found, _ := comparePlans(first, second) // the error only says that they differ
-	return review.Compare(found, "reviewed", "now", forgeOptions(first, second))
+	return review.Compare(compare.Uncovered(first, second, inputs), "reviewed", "now", forgeOptions(first, second))
 }
 
 // Differences is [ForgePlan.Since] for the plan of another commit, in which an unknown value

@@ -55,6 +55,11 @@ func (c *Control) runPlan(ctx context.Context, r *postgres.Run) (p *plan.Plan, s
 	if p, err = plan.Decode(raw); err != nil {
 		return nil, secrets, err
 	}
+	if r.Files[run.FileSupplement] != "" {
+		if err := c.decodeRunFile(ctx, r, run.FileSupplement, &p.Supplement); err != nil {
+			return nil, secrets, err
+		}
+	}
 	if r.Rollout != nil {
 		p = p.WithSensitiveReads(func() []string { return r.Rollout.SensitiveReads })
 	}

@@ -60,7 +60,7 @@ func RunFileKind(f run.File) string {
 	}
 	return map[run.File]string{run.FileConfiguration: "configuration", run.FileInputs: KindRunInput, run.FileDependencies: KindDependencies,
 		run.FilePlan: KindPlan, run.FileObserved: KindPlan, run.FilePrepared: KindPlan,
-		run.FilePlanJSON: KindPlanJSON, run.FileSchemas: KindPlanJSON, run.FileResults: KindPolicyResult}[f]
+		run.FilePlanJSON: KindPlanJSON, run.FileSchemas: KindPlanJSON, run.FileSupplement: KindPlanJSON, run.FileResults: KindPolicyResult}[f]
 }
 
 const sqlInsertRun = `

@@ -3,14 +3,9 @@ package pullrequest
 import (
 	"context"
 	"maps"
-	"slices"
 
-	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout/flow"
-	"github.com/assize-iac/assize/internal/rollout/remote"
-	"github.com/assize-iac/assize/internal/run"
-	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
 func (p *pass) openLedger(ctx context.Context) error {
@@ -51,43 +46,15 @@ func (p *pass) recordMerge(ctx context.Context) (err error) {
 func (p *pass) compareApprovedPlans(ctx context.Context) error {
 	for _, m := range p.state.Rollout.Members {
 		for _, earlier := range p.state.Reviews().ListUncompared(m) {
-			within, err := p.plans.isPlanWithin(ctx, earlier, m.Run, run.CompareWithApproved)
+			within, err := p.plans.isPlanWithin(ctx, m.Key, earlier, m.Run)
 			if err != nil {
 				return err
-			}
-			if within && m.Provisions {
-				if within, err = p.hasCodeOfRun(ctx, m, earlier); err != nil {
-					return err
-				}
-				if !within {
-					m.ApprovalNote = "The plan runs provisioners, which it does not show, and the stack's code has changed. Read the new commits, also those of the base."
-				}
 			}
 			m.Within = maps.Collect(maps.All(m.Within))
 			m.Within[earlier] = within
 		}
 	}
 	return nil
-}
-
-// hasCodeOfRun reports whether an earlier run planned a stack from the same inputs. In doubt, it did not.
-func (p *pass) hasCodeOfRun(ctx context.Context, m *remote.Member, earlier string) (bool, error) {
-	before, errBefore := p.findCommitOfRun(ctx, earlier)
-	now, errNow := p.findCommitOfRun(ctx, m.Run)
-	if errBefore != nil || errNow != nil {
-		return false, ctx.Err()
-	}
-	found, err := p.compareCommits(ctx, before, now)
-	edited := slices.ContainsFunc(found.Members, func(other *remote.Member) bool { return other.Key == m.Key && other.HasEditedInput() })
-	return err == nil && !edited, ctx.Err()
-}
-
-func (p *pass) findCommitOfRun(ctx context.Context, id string) (string, error) {
-	x, err := p.Control.Run(ctx, postgres.Server(), id)
-	if err != nil {
-		return "", err
-	}
-	return p.findPlannedCommit(ctx, &remote.Rollout{Rollout: v1.Rollout{Commit: x.Request.Commit, MergedWith: x.Rollout.MergedWith}})
 }
 
 // compareApprovedCode finds the stacks that no push has changed since an approval.

@@ -12,7 +12,6 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout/flow"
 	"github.com/assize-iac/assize/internal/rollout/remote"
-	"github.com/assize-iac/assize/internal/run"
 )
 
 // evaluateGate checks an apply in progress again, and starts the requested ones.
@@ -126,7 +125,7 @@ func (p *pass) readPushFacts(ctx context.Context) (facts flow.PushFacts, err err
 
 	for _, m := range p.state.Rollout.Members {
 		if reviewed, needed := p.state.Branch().SourceRunToCompare(m); needed {
-			if facts.Within[m.Key], err = p.plans.isPlanWithin(ctx, reviewed, m.Run, run.CompareReplan); err != nil {
+			if facts.Within[m.Key], err = p.plans.isPlanWithin(ctx, m.Key, reviewed, m.Run); err != nil {
 				return facts, err
 			}
 		}

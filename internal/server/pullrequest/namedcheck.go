@@ -1,12 +1,7 @@
 package pullrequest
 
 import (
-	"cmp"
 	"context"
-
-	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/run"
 )
 
 // observeNamedChecks reads the head's named checks, without the passes that a changed plan has ended.
@@ -41,7 +36,7 @@ func (p *planReader) expirePasses(ctx context.Context) (ended bool, err error) {
 		}
 		within := earlier.Run == ""
 		if !within {
-			if within, err = p.isPlanWithin(ctx, earlier.Run, later, run.CompareReplan); err != nil {
+			if within, err = p.isPlanWithin(ctx, earlier.Key, earlier.Run, later); err != nil {
 				return false, err
 			}
 		}
@@ -58,23 +53,4 @@ func (p *planReader) expirePasses(ctx context.Context) (ended bool, err error) {
 		p.state.Runs().ObserveExpiredPasses(earlier.Key)
 	}
 	return ended, nil
-}
-
-// isPlanWithin reports whether a run's plan has only changes that an earlier one had. An expired plan had none.
-func (p *planReader) isPlanWithin(ctx context.Context, earlierRun, laterRun string, comparePlans run.Comparison) (bool, error) {
-	release, err := p.Control.Heavy(ctx)
-	if err != nil {
-		return false, err
-	}
-	defer release()
-	earlier, errEarlier := p.readPlan(ctx, earlierRun)
-	later, errLater := p.readPlan(ctx, laterRun)
-	if err := cmp.Or(errEarlier, errLater); err != nil {
-		if problem.Code(err) == api.NotFound {
-			return false, nil
-		}
-		return false, err
-	}
-	_, exceeds := comparePlans(earlier.Plan, later.Plan)
-	return exceeds == nil, nil
 }

@@ -33,6 +33,8 @@ type planReader struct {
 	subject  *postgres.Subject
 	state    *flow.State
 
+	compareRunInputs func(ctx context.Context, key, earlierRun, laterRun string) (sameConfiguration, sameFiles bool)
+
 	approved *remote.Rollout // read on demand
 }
 
@@ -60,7 +62,6 @@ func (p *planReader) observePlan(ctx context.Context, m *remote.Member, x *postg
 	m.Difference = ""
 	m.OutputChanges = rollout.CountOutputChanges(planned.Plan)
 	m.Ties.StateChange.CreatesAll = rollout.CreatesAll(planned.Plan)
-	m.Provisions = planned.RunsProvisioners()
 	if err := p.storeReview(ctx, m, planned, verdicts); err != nil {
 		return err
 	}
@@ -209,16 +210,15 @@ func (p *planReader) compareWithReviewed(ctx context.Context, m *remote.Member, 
 		}
 		return "", changes, nil
 	}
-	comparePlans := run.CompareWithApproved
-	if m.FollowsApply() {
-		comparePlans = run.CompareReplan
+	inputs, differs := p.comparePlans(ctx, m.Key, reviewed, planned)
+	if ctx.Err() != nil {
+		return "", changes, ctx.Err()
 	}
-	_, differs := comparePlans(reviewed.Plan, planned.Plan)
 	if differs != nil {
-		changes = group.Diffs(p.state.Rollout.Diffs).Add(planned.Since(reviewed, comparePlans), m.SummaryOnly)
+		changes = group.Diffs(p.state.Rollout.Diffs).Add(planned.Since(reviewed, inputs), m.SummaryOnly)
 	} else if m.Replanned { // unknown values in the preview could hide this
 		differs = cmp.Or(run.CompareStateReads(reviewed.Plan, planned.Plan, reviewed.UnusedOutputs),
-			run.CompareVariables(reviewed.Plan, planned.Plan, func(name string) bool { return slices.Contains(m.PerMode, name) }))
+			run.CompareVariables(reviewed.Plan, planned.Plan, inputs.MayDiffer))
 	}
 	if differs != nil {
 		return differs.Error(), changes, nil

@@ -67,7 +67,7 @@ func (p *pass) openRepository(ctx context.Context, id string) (err error) {
 	p.source = p.engine.Mirrors.Open(p.state.Repository, p.client, p.state.Failures)
 
 	p.subjects = &subjectReader{Store: p.Store, repository: id}
-	p.plans = &planReader{Store: p.Store, Control: p.Control, subjects: p.subjects, subject: &p.subject, state: &p.state}
+	p.plans = &planReader{Store: p.Store, Control: p.Control, subjects: p.subjects, subject: &p.subject, state: &p.state, compareRunInputs: p.compareRunInputs}
 	p.stacks = &stackKeeper{Store: p.Store, subject: &p.subject, state: &p.state}
 	p.publisher = &publisher{Store: p.Store, client: p.client, subjects: p.subjects, state: &p.state, saveSubject: p.saveSubject, readClock: p.readClock}
 	return nil

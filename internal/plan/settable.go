@@ -1,0 +1,133 @@
+package plan
+
+import (
+	"reflect"
+	"slices"
+	"strings"
+)
+
+// A Supplement holds the facts about a plan that its JSON lacks (docs/reference/comparison.md).
+// Package supplement derives them. Whatever is missing here counts as settable, or as untraced.
+type Supplement struct {
+	// ReadOnly lists, by resource type, the attributes that no configuration can set. A nested attribute
+	// follows the names of its blocks, as in metadata.uid.
+	ReadOnly map[string][]string `json:"read_only,omitempty"`
+	// Blocks has the traced blocks of the plan's changes, by address without instance keys. An output's is output.NAME.
+	Blocks map[string]TracedBlock `json:"blocks,omitempty"`
+}
+
+// A TracedBlock describes the code of a resource or an output.
+type TracedBlock struct {
+	Arguments map[string]Trace `json:"arguments,omitempty"` // the arguments and nested blocks that it sets
+	Ignored   []string         `json:"ignored,omitempty"`   // the attributes in ignore_changes, or "*"
+}
+
+// Ignores reports whether the block ignores the changes of an attribute.
+func (b TracedBlock) Ignores(attribute string) bool {
+	return slices.Contains(b.Ignored, attribute) || slices.Contains(b.Ignored, "*")
+}
+
+// A Trace identifies the code that feeds one argument. It is zero for an argument that is not set.
+type Trace struct {
+	Digest     string   `json:"digest"`
+	Variables  []string `json:"variables,omitempty"`   // of the root module; the digest omits their values
+	ReadsFiles bool     `json:"reads_files,omitempty"` // the digest omits templates and scripts too
+}
+
+// WithSupplement returns a copy of p that has the given facts.
+func (p *Plan) WithSupplement(s Supplement) *Plan {
+	out := *p
+	out.Supplement = s
+	return &out
+}
+
+// IsLabelAttribute reports whether a resource's attribute holds only its tags.
+func IsLabelAttribute(name string) bool {
+	switch name {
+	case "tags", "tags_all", "labels", "effective_labels", "terraform_labels":
+		return true
+	}
+	return false
+}
+
+// HelperTriggers returns the attributes that make a helper run again, or nil for any other resource.
+// A helper exists only in the state, or as a file on the runner.
+func (c *Change) HelperTriggers() []string {
+	switch c.Type {
+	case "null_resource":
+		return []string{"triggers"}
+	case "terraform_data":
+		return []string{"triggers_replace"}
+	case "local_file", "local_sensitive_file":
+		return []string{"content", "content_base64", "sensitive_content"}
+	}
+	return nil
+}
+
+// Settable returns c without the attributes that no configuration can set. It keeps the id.
+func (p *Plan) Settable(c *Change) *Change {
+	paths := p.Supplement.ReadOnly[c.Type]
+	if c.Type == "terraform_data" { // built into the tools
+		paths = []string{"output"}
+	}
+	if len(paths) == 0 {
+		return c
+	}
+	return c.Without(paths)
+}
+
+// WithoutReadOnly returns a copy of p that lacks the read-only attributes of its supplement, and the drift of only those.
+func (p *Plan) WithoutReadOnly() *Plan {
+	narrow := func(changes []Change) (narrowed []Change) {
+		for _, c := range changes {
+			narrowed = append(narrowed, *c.Without(p.Supplement.ReadOnly[c.Type]))
+		}
+		return narrowed
+	}
+	out := *p
+	out.Changes = narrow(p.Changes)
+	out.Drifted = slices.DeleteFunc(narrow(p.Drifted), func(c Change) bool { return reflect.DeepEqual(c.Before, c.After) })
+	return &out
+}
+
+// Without returns a copy of c that lacks some attributes, which are named as in [Supplement.ReadOnly].
+func (c *Change) Without(paths []string) *Change {
+	out := *c
+	for _, v := range []*any{&out.Before, &out.After, &out.AfterUnknown, &out.BeforeSensitive, &out.AfterSensitive} {
+		*v = withoutPaths(*v, paths)
+	}
+	return &out
+}
+
+// withoutPaths copies a value, or its marks, without the attributes at dotted paths. The paths skip list indices.
+func withoutPaths(v any, paths []string) any {
+	if len(paths) == 0 {
+		return v
+	}
+	switch v := v.(type) {
+	case []any:
+		out := make([]any, len(v))
+		for i, element := range v {
+			out[i] = withoutPaths(element, paths)
+		}
+		return out
+	case map[string]any:
+		out := make(map[string]any, len(v))
+		for name, field := range v {
+			if !slices.Contains(paths, name) {
+				out[name] = withoutPaths(field, pathsBelow(paths, name))
+			}
+		}
+		return out
+	}
+	return v
+}
+
+func pathsBelow(paths []string, name string) (below []string) {
+	for _, path := range paths {
+		if first, rest, nested := strings.Cut(path, "."); nested && first == name {
+			below = append(below, rest)
+		}
+	}
+	return below
+}

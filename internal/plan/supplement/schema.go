@@ -1,0 +1,89 @@
+// Package supplement derives the facts of a [plan.Supplement] from provider schemas and from
+// configuration files. It does no I/O.
+package supplement
+
+import (
+	"encoding/json"
+	"fmt"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/plan"
+)
+
+const builtinProvider = "terraform.io/builtin/terraform"
+
+// DriftNeedsSchemas reports whether provider schemas could show that an outside change is no drift.
+func DriftNeedsSchemas(p *plan.Plan) bool {
+	return slices.ContainsFunc(p.RefreshedChanges(), func(d api.Drift) bool { return len(d.Attributes) > 0 })
+}
+
+// ComparisonNeedsSchemas reports whether a plan changes an existing object of a provider that is not built in.
+func ComparisonNeedsSchemas(p *plan.Plan) bool {
+	return slices.ContainsFunc(p.Changes, func(c plan.Change) bool {
+		return c.Mode == "managed" && c.Action != plan.NoOp && c.Before != nil && c.Provider != builtinProvider
+	})
+}
+
+// A block is the schema of a resource, of a nested block or of a nested attribute.
+type block struct {
+	NestingMode string `json:"nesting_mode"`
+	Attributes  map[string]struct {
+		Computed, Optional, Required bool
+
+		NestedType *block `json:"nested_type"`
+	}
+	BlockTypes map[string]struct {
+		NestingMode string `json:"nesting_mode"`
+		Block       block
+	} `json:"block_types"`
+}
+
+// ReadOnly returns the [plan.Supplement.ReadOnly] of the resource types that a plan changes or finds changed.
+// schemas is the output of providers schema -json.
+func ReadOnly(p *plan.Plan, schemas []byte) (map[string][]string, error) {
+	var all struct {
+		Providers map[string]struct {
+			Resources map[string]json.RawMessage `json:"resource_schemas"`
+		} `json:"provider_schemas"`
+	}
+	if err := json.Unmarshal(schemas, &all); err != nil {
+		return nil, fmt.Errorf("invalid provider schemas: %w", err)
+	}
+
+	byType := map[string][]string{}
+	for _, c := range slices.Concat(p.Changes, p.Deferred, p.Drifted) {
+		text := all.Providers[c.Provider].Resources[c.Type]
+		if c.Mode != "managed" || c.Action == plan.NoOp || text == nil || byType[c.Type] != nil {
+			continue
+		}
+		var resource struct{ Block block }
+		if err := json.Unmarshal(text, &resource); err != nil {
+			return nil, fmt.Errorf("invalid schema of %s: %w", c.Type, err)
+		}
+		// The provider's default tags set some attributes that are computed.
+		paths := slices.DeleteFunc(resource.Block.listReadOnly(""), func(path string) bool { return path == "id" || plan.IsLabelAttribute(path) })
+		if len(paths) > 0 {
+			slices.Sort(paths)
+			byType[c.Type] = paths
+		}
+	}
+	return byType, nil
+}
+
+// listReadOnly leaves out the attributes in maps of blocks, whose keys a path cannot skip.
+func (b block) listReadOnly(prefix string) (paths []string) {
+	for name, a := range b.Attributes {
+		if a.Computed && !a.Optional && !a.Required {
+			paths = append(paths, prefix+name)
+		} else if a.NestedType != nil && a.NestedType.NestingMode != "map" {
+			paths = append(paths, a.NestedType.listReadOnly(prefix+name+".")...)
+		}
+	}
+	for name, nested := range b.BlockTypes {
+		if nested.NestingMode != "map" {
+			paths = append(paths, nested.Block.listReadOnly(prefix+name+".")...)
+		}
+	}
+	return paths
+}
