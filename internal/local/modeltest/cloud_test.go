@@ -49,6 +49,7 @@ func (c change) writes() bool {
 func (c change) hasEffect() bool { return c.action != "no-op" || c.importing }
 
 type plan struct {
+	number    int // in the order of their making
 	stack     string
 	config    *config
 	destroy   bool

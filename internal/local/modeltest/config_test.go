@@ -96,7 +96,7 @@ func (c *config) String() string {
 			fmt.Fprintf(&b, "variable %q { type = string } # %s of %s\n", name, r.value.output, r.value.state)
 			value = "var." + name
 		}
-		fmt.Fprintf(&b, "resource %q %q {\n  value = %s\n  generation = %d\n}\n", resourceType, name, value, r.generation)
+		fmt.Fprintf(&b, "resource %q %q {\n  value = %s\n  generation = %d\n  lifecycle { ignore_changes = [capacity] }\n}\n", resourceType, name, value, r.generation)
 		if r.importID != "" {
 			fmt.Fprintf(&b, "import {\n  to = %s.%s\n  id = %q\n}\n", resourceType, name, r.importID)
 		}

@@ -48,16 +48,19 @@ func shownStateJSON(s state) string {
 }
 
 func planJSON(p *plan) string {
-	prior, planned, changes := []document{}, []document{}, []document{}
+	prior, planned, changes, drifted := []document{}, []document{}, []document{}, []document{}
 	for _, state := range sortedKeys(p.read) {
 		if !p.config.inputs {
 			prior = append(prior, readJSON(label(state), statePath(state), p.read[state]))
 		}
 	}
 	for _, ch := range p.changes {
-		changes = append(changes, resourceJSON(ch.name, "change", changeJSON(ch)))
+		changes = append(changes, resourceJSON(ch.name, "change", changeJSON(p, ch)))
 		if before, _ := ch.before.attributes(); before != nil {
 			prior = append(prior, resourceJSON(ch.name, "values", before))
+			refreshed := maps.Clone(before)
+			refreshed["checked_at"] = p.number
+			drifted = append(drifted, resourceJSON(ch.name, "change", document{"actions": []string{"update"}, "before": before, "after": refreshed}))
 		}
 		if after, _ := ch.after.attributes(); after != nil {
 			planned = append(planned, resourceJSON(ch.name, "values", after))
@@ -69,6 +72,7 @@ func planJSON(p *plan) string {
 		"prior_state":      document{"format_version": "1.0", "values": valuesJSON(prior, p.prior.outputs)},
 		"planned_values":   valuesJSON(planned, p.outputs),
 		"resource_changes": changes,
+		"resource_drift":   drifted,
 		"output_changes":   outputChangesJSON(p.prior.outputs, p.outputs),
 		"configuration":    configJSON(p.config),
 	})
@@ -109,9 +113,37 @@ func readJSON(name, path string, values outputs) document {
 	}
 }
 
-func changeJSON(ch change) document {
+// schemaJSON describes the habits of real resources that the model's have: checked_at advances by itself,
+// capacity is scaled outside under ignore_changes, and the provider chooses the zone on creation.
+func schemaJSON() string {
+	optional := document{"optional": true, "computed": true}
+	attributes := document{
+		"id": optional, "capacity": optional, "zone": optional, "checked_at": document{"computed": true},
+		"value": document{"required": true}, "generation": document{"required": true},
+	}
+	resources := document{resourceType: document{"block": document{"attributes": attributes}}}
+	return encode(document{"provider_schemas": document{provider: document{"resource_schemas": resources}}})
+}
+
+func changeJSON(p *plan, ch change) document {
 	before, _ := ch.before.attributes()
 	after, marks := ch.after.attributes()
+	_, isDeclared := p.config.resources[ch.name]
+	for _, attributes := range []document{before, after} {
+		if attributes == nil {
+			continue
+		}
+		attributes["checked_at"] = p.number
+		if isDeclared { // without its block, nothing says that the changes are ignored
+			attributes["capacity"] = p.number
+		}
+	}
+	if ch.after.id == unknown {
+		for _, name := range []string{"checked_at", "capacity", "zone"} {
+			delete(after, name)
+			marks[name] = true
+		}
+	}
 	d := document{
 		"actions": []string{ch.action}, "before": before, "after": after, "after_unknown": marks,
 		"before_sensitive": document{}, "after_sensitive": document{},

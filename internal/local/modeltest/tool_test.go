@@ -64,6 +64,8 @@ func (w *world) runTool(c call) (output string, exit int, err error) {
 	switch c.args[0] {
 	case "version":
 		return encode(document{"terraform_version": toolVersion}), 0, nil
+	case "providers":
+		return schemaJSON(), 0, nil
 	case "output":
 		return encode(outputsJSON(w.states[w.stacks[c.stack()].state].outputs)), 0, nil
 	case "init":
@@ -102,7 +104,7 @@ func (w *world) toolPlan(c call) (exit int, err error) {
 	}
 
 	p := &plan{
-		stack: c.stack(), config: w.stacks[c.stack()].clone(), madeBy: w.running,
+		number: len(w.plans), stack: c.stack(), config: w.stacks[c.stack()].clone(), madeBy: w.running,
 		destroy: slices.Contains(c.args, "-destroy"), previewed: previewedOutputs(c.dir), staged: readStaged(c.data),
 	}
 	if p.config.inputs {

@@ -129,6 +129,8 @@ func (w *world) edit(t tree, a action) tree {
 		*files = stackFiles{key: slotNames[a.Stack], main: w.newValue(a.Stack, harmless), approvals: a.Variant / 9}
 	case a.Do == "stack-settings":
 		files.approvals = 1 - files.approvals
+	case a.Do == "grant":
+		files.grants = w.newValue(a.Stack, harmless)
 	case a.Do == "delete":
 		*files = stackFiles{}
 	case a.Do == "rename":
@@ -169,7 +171,7 @@ func changeRules(q rules, variant int) rules {
 
 // perform reports whether the action was possible.
 func (w *world) perform(a action) bool {
-	if a.Stack == ext && (!w.Linked || a.Do == "delete" || a.Do == "rename" || a.Do == "stack-settings") || !w.suitsMoves(a) {
+	if a.Stack == ext && (!w.Linked || a.Do == "delete" || a.Do == "rename" || a.Do == "stack-settings" || a.Do == "grant") || !w.suitsMoves(a) {
 		return false
 	}
 
@@ -179,7 +181,7 @@ func (w *world) perform(a action) bool {
 	}
 	tip, isOpen := w.tip(branch), p != nil && p.state().open
 	switch a.Do {
-	case "push", "move", "delete", "rename", "policy", "settings", "stack-settings":
+	case "push", "move", "delete", "rename", "policy", "settings", "stack-settings", "grant":
 		if !isOpen {
 			w.seats[a.Seat] = w.openPull(users[a.Seat], branch, w.addCommit(w.edit(tip.tree, a), tip))
 			return true

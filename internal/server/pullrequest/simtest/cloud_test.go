@@ -2,15 +2,11 @@ package simtest
 
 import (
 	"cmp"
-	"encoding/json"
 	"fmt"
 	"strconv"
-	"strings"
-	"sync"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/diagnostic"
-	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
@@ -32,7 +28,8 @@ func (o objects) matches(files stackFiles) bool {
 // A change is the content of a plan.
 type change struct {
 	before, after objects
-	replaces      bool // main
+	replaces      bool  // main
+	grants        value // the code behind the policy of a new extra, which no plan shows
 }
 
 func (c change) changesMain() bool {
@@ -41,19 +38,13 @@ func (c change) changesMain() bool {
 
 func (c change) changesExtra() bool { return c.before.extra != c.after.extra }
 
-func (c change) withoutUnchanged() change {
-	if !c.changesExtra() {
-		c.before.extra, c.after.extra = 0, 0
-	}
-	return c
-}
-
 func (c change) violatesPolicy() bool { return c.changesMain() && c.after.main.is(forbidden) }
 
 // A savedPlan is a plan as the tool made it.
 type savedPlan struct {
 	change
 	slot, serial       int
+	tick               int // what the attributes that change by themselves were at
 	key                string
 	commit             *commit // that has its files
 	head               *commit // the same, or the one that was merged with its base
@@ -92,54 +83,6 @@ func (c *cloud) planOf(x *postgres.Run) *savedPlan {
 	return c.plans[index]
 }
 
-var documents sync.Map // decoded plans, by change
-
-// document returns the change in the tool's JSON format.
-func (c change) document() *plan.Plan {
-	if known, ok := documents.Load(c); ok {
-		return known.(*plan.Plan)
-	}
-
-	var resources []string
-	add := func(name string, before, after any, replaces bool) {
-		if before != nil || after != nil {
-			resources = append(resources, fmt.Sprintf(`{"address":"thing.%s","mode":"managed","type":"thing","name":"%[1]s","change":%s}`, name, changeJSON(before, after, replaces)))
-		}
-	}
-	b, a := c.before, c.after
-	add("main", attributes(b.main, b.upstream), attributes(a.main, a.upstream), c.replaces)
-	add("extra", attributes(b.extra, 0), attributes(a.extra, 0), false)
-	p, err := plan.Decode(fmt.Appendf(nil, `{"format_version":"1.2","planned_values":{},"output_changes":{"value":%s},"resource_changes":[%s]}`,
-		changeJSON(fmt.Sprint(b.main), fmt.Sprint(a.main), false), strings.Join(resources, ",")))
-	must(err)
-	documents.Store(c, p)
-	return p
-}
-
-func attributes(input, upstream value) any {
-	if input == 0 {
-		return nil
-	}
-	return struct{ Input, Upstream value }{input, upstream}
-}
-
-func changeJSON(before, after any, replaces bool) []byte {
-	actions := []string{"update"}
-	switch {
-	case before == nil:
-		actions = []string{"create"}
-	case after == nil:
-		actions = []string{"delete"}
-	case replaces:
-		actions = []string{"delete", "create"}
-	case before == after:
-		actions = []string{"no-op"}
-	}
-	text, err := json.Marshal(map[string]any{"actions": actions, "before": before, "after": after})
-	must(err)
-	return text
-}
-
 // advanceRun plays runner and tool for the next step of a run.
 func (w *world) advanceRun(id string) {
 	switch x := w.db.readRun(id); x.Stage {
@@ -159,7 +102,7 @@ func (w *world) advanceRun(id string) {
 
 func (w *world) makePlan(x *postgres.Run) (p *savedPlan, failure api.Diagnostic) {
 	q := x.Request
-	p = &savedPlan{slot: ext, key: "ext", commit: w.lookUp(q.Commit), destroys: q.Destroy, targeted: len(q.Targets) > 0, finished: w.nextMoment()}
+	p = &savedPlan{slot: ext, key: "ext", commit: w.lookUp(q.Commit), destroys: q.Destroy, targeted: len(q.Targets) > 0, finished: w.nextMoment(), tick: len(w.plans) % 3}
 	p.head = p.commit
 	if m := x.Rollout; m != nil {
 		p.commit = w.mergeResult(m.MergedWith, p.head)
@@ -178,6 +121,9 @@ func (w *world) makePlan(x *postgres.Run) (p *savedPlan, failure api.Diagnostic)
 	p.moves = w.planMoves(p)
 	if p.targeted {
 		p.after.extra = p.before.extra
+	}
+	if p.before.extra == 0 && p.after.extra != 0 {
+		p.grants = files.grants
 	}
 	if up != noSlot {
 		p.after.upstream = cmp.Or(w.previews[x.ID], w.resources[up].main)

@@ -11,16 +11,18 @@ import (
 // This file and safety_test.go check the guarantees in docs/concepts/guarantees.md. They read
 // only the cloud's record and the forge's history, and call no code of the gate.
 
-// shows reports whether a reader of c has seen all that other does: each changed attribute with its new value.
+// shows reports whether a reader of c has seen all that other does: each changed attribute with its old and
+// new value, and the code behind an unknown one.
 func (c change) shows(other change) bool {
 	shown := func(read func(objects) value) bool {
-		changes := func(c change) bool { return read(c.before) != read(c.after) }
-		return !changes(other) || (changes(c) && read(c.after) == read(other.after))
+		sameEdit := read(c.before) == read(other.before) && read(c.after) == read(other.after)
+		return read(other.before) == read(other.after) || sameEdit
 	}
 	showsMain := shown(func(o objects) value { return o.main }) && (c.replaces || !other.replaces)
 	showsExtra := shown(func(o objects) value { return o.extra })
-	showsInput := other.after.main == 0 || shown(func(o objects) value { return o.upstream })
-	return showsMain && showsExtra && showsInput
+	showsInput := shown(func(o objects) value { return o.upstream })
+	createsExtra := other.before.extra == 0 && other.after.extra != 0
+	return showsMain && showsExtra && showsInput && (!createsExtra || c.grants == other.grants)
 }
 
 // wasShown reports whether a pull request, or a branch for nil, had a plan with all of an apply's changes.
@@ -77,7 +79,7 @@ func (w *world) hasExpiredOverride() bool {
 func (w *world) wasOverridden(a apply) bool {
 	return slices.ContainsFunc(w.overrides, func(o override) bool {
 		p := o.plan
-		if p.slot != a.slot || p.pull != a.pull || p.withoutUnchanged() != a.withoutUnchanged() {
+		if p.slot != a.slot || p.pull != a.pull || !p.showsActions(a.change) || !a.showsActions(p.change) {
 			return false
 		}
 		used := slices.ContainsFunc(w.applies, func(earlier apply) bool {

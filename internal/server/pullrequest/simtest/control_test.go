@@ -103,7 +103,7 @@ func (c controller) ForgePlan(_ context.Context, x *postgres.Run) (control.Forge
 	}
 	document := *c.planOf(x).document()
 	document.Flags.Moves = x.Request.Moves
-	return control.ForgePlan{Plan: &document}, nil
+	return control.ForgePlan{Plan: &document, Run: x.ID}, nil
 }
 
 func (c controller) RunResults(_ context.Context, x *postgres.Run) ([]api.Verdict, error) {

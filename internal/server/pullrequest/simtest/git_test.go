@@ -45,6 +45,7 @@ func (v value) is(behaviour int) bool { return int(v)%10 == behaviour }
 type stackFiles struct {
 	key         string
 	main, extra value // two resources; main is also the stack's output
+	grants      value // a local value that feeds an unknown attribute of a new extra
 	owner       int   // in net and app: the one that declares the moving object
 	approvals   int   // that its .assize.yaml requires beyond those of assize.yaml
 }
@@ -90,7 +91,7 @@ func mergeTrees(base, ours, theirs tree) (t tree, clean bool) {
 			continue
 		}
 		t.stacks[s] = stackFiles{mergeFile(b.key, o.key, th.key, &clean), mergeFile(b.main, o.main, th.main, &clean), mergeFile(b.extra, o.extra, th.extra, &clean),
-			mergeFile(b.owner, o.owner, th.owner, &clean), mergeFile(b.approvals, o.approvals, th.approvals, &clean)}
+			mergeFile(b.grants, o.grants, th.grants, &clean), mergeFile(b.owner, o.owner, th.owner, &clean), mergeFile(b.approvals, o.approvals, th.approvals, &clean)}
 	}
 	return t, clean
 }

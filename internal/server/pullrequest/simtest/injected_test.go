@@ -99,6 +99,7 @@ var injectedFaults = []struct{ name, file, old, new string }{
 		new:  "reason, changes; reason != \"\" && !FAULT",
 	},
 	{name: "approvals survive a different plan", file: "approval/cover.go", old: `e.Shows(p)`, new: `(FAULT || e.Shows(p))`},
+	{name: "an unknown value covers other code", file: "../plan/compare/code.go", old: "if !c.hasSameCode(now, name) {", new: "if !FAULT && !c.hasSameCode(now, name) {"},
 	{name: "a comment applies later plans", file: "flow/comment.go", old: "if m.HasPlan() &&", new: "if !FAULT && m.HasPlan() &&"},
 	{name: "plans survive another holder", file: "flow/staleness.go", old: "case wasHeld &&", new: "case !FAULT && wasHeld &&"},
 	{

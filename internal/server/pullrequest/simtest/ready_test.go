@@ -57,6 +57,8 @@ var conditions = []condition{
 	{name: "approval: of an earlier commit", refusal: "these plans need", setup: onlyApprovals, steps: "push; ci"},
 	{name: "approval: before a rebase", refusal: "these plans need", setup: `{"KeepApprovals":false,"Rules":{"Approvals":1,"Owners":false}}`, steps: "rebase; ci"},
 	{name: "approval: of other plans", refusal: "have changed since the approval", setup: onlyApprovals, steps: "tamper; plan"},
+	{name: "approval: of other code behind an unknown value", refusal: "have changed since the approval", setup: `{"UpToDate":false,"AutoMerge":false,"Rules":{"Approvals":1,"Owners":false}}`,
+		steps: "push variant=5; review; grant author=cat; review author=cat; merge author=cat user=dan"},
 	{name: "approval: lowered by the change", refusal: "these plans need", setup: onlyApprovals, steps: "settings; review; dismiss"},
 	{name: "approval: of a renamed stack", refusal: "these plans need", setup: `{"DNSApprovals":1,"EnvBranch":false,"Rules":{"Owners":false}}`,
 		steps: "rename stack=dns; stack-settings stack=dns; review; dismiss"},
