@@ -28,13 +28,22 @@ func measureBumps(dir, bin string, n, _ int) (string, error) {
 		return "", err
 	}
 	text := fmt.Sprintf("\n### %d bumps on %d stacks\n\n| | `apply.mode` | approvals | branch updates | plans |\n|---|---|---:|---:|---:|\n", n, bumpedStacks)
-	for _, v := range versions {
+	workloads := []struct {
+		version
+		note      string
+		addsQueue bool
+	}{
+		{version: versions[0]},
+		{version: versions[0], note: ", each adding a queue and a policy with its ID", addsQueue: true},
+		{version: versions[1]},
+	}
+	for _, w := range workloads {
 		for _, mode := range []string{"before_merge", "on_merge"} {
-			t := &bumpTeam{mode: mode}
-			if err := t.work(v, dir, bin, n); err != nil {
-				return "", fmt.Errorf("%s, %s: %w", v.name, mode, err)
+			t := &bumpTeam{mode: mode, addsQueue: w.addsQueue}
+			if err := t.work(w.version, dir, bin, n); err != nil {
+				return "", fmt.Errorf("%s%s, %s: %w", w.name, w.note, mode, err)
 			}
-			row := fmt.Sprintf("| %s | `%s` | %d | %d | %d |\n", v.name, mode, t.approvals, t.updates, t.plans.ofPulls+t.plans.ofBranch)
+			row := fmt.Sprintf("| %s%s | `%s` | %d | %d | %d |\n", w.name, w.note, mode, t.approvals, t.updates, t.plans.ofPulls+t.plans.ofBranch)
 			fmt.Fprint(os.Stderr, row) // each takes minutes
 			text += row
 		}
@@ -42,9 +51,19 @@ func measureBumps(dir, bin string, n, _ int) (string, error) {
 	return text, nil
 }
 
+// queueCode has a policy whose text is unknown until the queue exists.
+const queueCode = `
+resource "terraform_data" "queue%[1]d" { input = "queue-%[1]d" }
+resource "terraform_data" "policy%[1]d" {
+  input = jsonencode({ Action = local.actions, Resource = terraform_data.queue%[1]d.id })
+}
+`
+
 // A bumpTeam does only what Assize asks for, and lets it finish before each step. After an error it does nothing.
 type bumpTeam struct {
-	mode   string
+	mode      string
+	addsQueue bool
+
 	server watchedServer
 	gitea  *localgitea.Server
 	id     string // of the connected repository
@@ -103,7 +122,7 @@ func (t *bumpTeam) bumpVersions(n int) {
 	}
 	files := map[string]string{}
 	for i := range n {
-		files[fmt.Sprintf("s%d/main.tf", i%bumpedStacks)] = localBackend
+		files[fmt.Sprintf("s%d/main.tf", i%bumpedStacks)] = localBackend + "\nlocals { actions = [\"sqs:SendMessage\"] }\n"
 		files[name(i)] = code(i, 1)
 	}
 	t.finish(t.open("create", files))
@@ -112,7 +131,11 @@ func (t *bumpTeam) bumpVersions(n int) {
 	start := time.Now()
 	var pulls []int
 	for i := range n {
-		pulls = append(pulls, t.open(fmt.Sprint("bump", i), map[string]string{name(i): code(i, 2)}))
+		bumped := code(i, 2)
+		if t.addsQueue {
+			bumped += fmt.Sprintf(queueCode, i)
+		}
+		pulls = append(pulls, t.open(fmt.Sprint("bump", i), map[string]string{name(i): bumped}))
 	}
 	t.err = cmp.Or(t.err, t.server.awaitQuiet())
 	for _, number := range pulls {
