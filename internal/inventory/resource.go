@@ -49,7 +49,8 @@ func (f Filter) describeResource(o object) Resource {
 	ownSet := own.Index()
 	public := func(name string, v any) string {
 		text, _ := v.(string)
-		if len(text) > valueMax || ownSet.In(text) || f.copies.Holds(text) || secret.LooksLikeCredential(name, text) {
+		isOwn := ownSet.In(text) || own.IsPlain(text) // a marked map has its plain members too
+		if len(text) > valueMax || isOwn || f.copies.Holds(text) || secret.LooksLikeCredential(name, text) {
 			return ""
 		}
 		return sanitizeText(text)

@@ -23,7 +23,7 @@ type State struct {
 func newState() State { return State{objects: map[string]object{}, secrets: secret.Collector{}} }
 
 func (s State) addObject(o object, managed bool) {
-	maps.Copy(s.secrets, o.secrets)
+	s.secrets.Merge(o.secrets)
 	if managed {
 		s.objects[o.address] = o
 	}
@@ -36,7 +36,7 @@ func ReadState(data []byte) (State, error) {
 		return State{}, problem.New(api.Invalid, "the state is not in format version 4")
 	}
 	s := newState()
-	maps.Copy(s.secrets, outputs)
+	s.secrets.Merge(outputs)
 	for _, i := range instances {
 		s.addObject(object{i.Address, i.Type, i.Attributes, i.Secrets}, i.Managed)
 	}

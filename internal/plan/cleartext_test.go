@@ -29,7 +29,8 @@ func (c clearPlan) decode(t *testing.T, sensitive bool) *plan.Plan {
 func TestClearText(t *testing.T) {
 	t.Parallel()
 	const (
-		database = `{"user":"postgres","port":5432,"host":"db-1.example.com","kind":"setting","password":"swordfish"}`
+		// Nothing says that these arguments are no secrets.
+		database = `{"args":["postgres",5432,"db-1.example.com","setting"],"password":"swordfish"}`
 		local    = `"setting":{"references":["local.x"]}`
 		resource = `"setting":{"references":["test.other.output","test.other"]}`
 	)
@@ -49,7 +50,7 @@ func TestClearText(t *testing.T) {
 		"another resource's": {clearPlan{variable: database, value: `5432`, expression: resource}, "5432", "(sensitive)"},
 		"computed":           {clearPlan{variable: database, value: `5432`}, "5432", "(sensitive)"},
 		"marked literal":     {clearPlan{value: `"swordfish"`, marks: "true", expression: constant(`"swordfish"`)}, "swordfish", "(sensitive)"},
-		"sensitive()":        {clearPlan{value: `{"user":"postgres"}`, marks: "true", expression: `"setting":{}`}, "postgres", "(sensitive)"},
+		"sensitive()":        {clearPlan{value: `{"args":"postgres"}`, marks: "true", expression: `"setting":{}`}, "postgres", "(sensitive)"},
 		"password in clear":  {clearPlan{variable: database, value: `"swordfish"`, expression: constant(`"swordfish"`)}, "swordfish", "(sensitive)"},
 		"whole variable":     {clearPlan{variable: `"swordfish"`, value: `"swordfish"`, expression: constant(`"swordfish"`)}, "swordfish", "(sensitive)"},
 		"map of passwords":   {clearPlan{variable: `{"passwords":{"ann":"swordfish"}}`, name: "swordfish"}, "swordfish", "(sensitive)"},
@@ -68,7 +69,7 @@ func TestClearText(t *testing.T) {
 func TestClearTextWithUnmarkedVariable(t *testing.T) {
 	t.Parallel()
 	values := secret.Collector{}
-	values.Part([]string{"db", "port"}, "5432")
+	values.Part([]string{"db", "args"}, "5432")
 	for expression, want := range map[string]string{
 		`{"constant_value":5432}`:                 "5432",
 		`{"references":["var.db.port","var.db"]}`: "(sensitive)",

@@ -83,9 +83,12 @@ func collectMarked(secrets secret.Collector, src *planjson.Plan) {
 	for _, in := range src.Invocations {
 		secrets.Marked(in.Config, in.Sensitive)
 	}
-	for name, d := range src.Outputs {
-		secrets.MarkedAs(name, d.Before, d.BeforeSensitive)
-		secrets.MarkedAs(name, d.After, d.AfterSensitive)
+	untouched, _ := src.Untouched() // decodeChanges reports the error
+	for _, outputs := range []map[string]planjson.Delta{src.Outputs, untouched} {
+		for name, d := range outputs {
+			secrets.MarkedAs(name, d.Before, d.BeforeSensitive)
+			secrets.MarkedAs(name, d.After, d.AfterSensitive)
+		}
 	}
 }
 

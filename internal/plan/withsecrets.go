@@ -62,6 +62,12 @@ func (p *Plan) WithVariables(names []string, values secret.Collector) *Plan {
 // Secrets returns those that [Plan.Redact] removes, and those of [Plan.WithSecrets].
 func (p *Plan) Secrets() secret.Catalog { return p.given.With(secret.Marked(p.secrets)) }
 
+// IsPublic reports whether the plan shows a text that is marked somewhere: a plain member of a
+// secret document, or a text that the configuration has in clear.
+func (p *Plan) IsPublic(text string) bool {
+	return (p.clear[text] || p.collected.IsPlain(text)) && !p.secrets.In(text)
+}
+
 // Given returns the secrets of [Plan.WithSecrets].
 func (p *Plan) Given() secret.Catalog { return p.given }
 

@@ -76,17 +76,15 @@ func isConstant(expression any) bool {
 	return len(parts) > 0 // {} is a function call
 }
 
-// plainParameters returns the values of SSM parameters that are not SecureString. The provider
-// marks them all, but teams publish images, ARNs and IDs in these.
+// plainParameters returns the values of [secret.PlainParameter] that nothing else makes a secret.
 func (p *Plan) plainParameters(collected secret.Collector) map[string]bool {
 	plain, secure := map[string]bool{}, map[string]bool{}
 	for i := range p.Changes {
 		c := &p.Changes[i]
 		for _, side := range [][2]any{{c.Before, c.BeforeSensitive}, {c.After, c.AfterSensitive}} {
-			kind := objectField(side[0], "type")
-			if value, ok := objectField(side[0], "value").(string); ok && c.Type == "aws_ssm_parameter" && (kind == "String" || kind == "StringList") {
-				plain[value] = collected.IsOrdinary(value) && !redact.Member.IsSecret(scalarText(objectField(side[0], "name")))
-			} else if ok {
+			if value, isPlain := secret.PlainParameter(c.Type, side[0]); isPlain {
+				plain[value] = collected.IsOrdinary(value)
+			} else if value != "" {
 				secure[value] = secure[value] || objectField(side[1], "value") == true
 			}
 		}

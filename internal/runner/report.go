@@ -81,8 +81,8 @@ func (s *Stack) RecordApply(ctx context.Context, v *Saved, p *plan.Plan, applyEr
 	if needsState && mayReadState && !v.stateRead {
 		_, _ = s.stateAfterApply(ctx, v) // on failure, the result reports it as unknown
 	}
-	result.State = v.state
-	s.Secrets.NoteApply(p, v.state)
+	result.State = v.state.ExceptPublic(p.IsPublic)
+	s.Secrets.NoteApply(p, result.State)
 	s.Secrets.RedactReport()
 	if result.Failed && len(p.Invocations) > 0 {
 		r.Report.Diagnostics = append(r.Report.Diagnostics, api.Diagnostic{Severity: api.SeverityWarning, Step: diagnostic.StepApply,

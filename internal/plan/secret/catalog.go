@@ -57,7 +57,7 @@ func (c Catalog) Except(public func(string) bool) Catalog {
 // ExceptClear is [Catalog.Except] for the values that are [Catalog.Classified]. Nothing is known about
 // the others, so a copy in clear does not make them public.
 func (c Catalog) ExceptClear(inClear func(string) bool) Catalog {
-	return c.Except(func(text string) bool { return c.classes[text] != 0 && inClear(text) }).Keeping(c.names)
+	return c.Except(func(text string) bool { return c.classes[text].resolve() != 0 && inClear(text) }).Keeping(c.names)
 }
 
 // ExceptLiterals drops the settings that a configuration also has in its literals; see [ClearText].
@@ -77,6 +77,11 @@ func (c Catalog) Collect() Collector {
 	collected := Collector{}
 	for _, value := range c.given {
 		collected.All(value)
+	}
+	for text := range collected { // the classes know the names of the values
+		if c.classes.IsPlain(text) && !slices.Contains(c.given, text) {
+			collected[text] = c.classes[text]
+		}
 	}
 	return collected
 }

@@ -13,7 +13,7 @@ type ClearText struct {
 // ClearText starts a search. It returns nil if none of the texts could be shown.
 func (c Collector) ClearText() *ClearText {
 	candidates := map[string]class{}
-	for text, class := range c {
+	for text, class := range c.secrets() {
 		if class == member || class == fragment || class == scalar && IsCommon(text) {
 			candidates[text] = class
 		}
@@ -29,7 +29,7 @@ func (c Collector) ClearText() *ClearText {
 func CommonText(values []string) *ClearText {
 	c := Collector{}
 	for _, v := range values {
-		c[v] = scalar
+		c.addSecret(v, scalar)
 	}
 	return c.ClearText()
 }

@@ -5,6 +5,7 @@ import (
 	"unicode"
 
 	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/redact"
 )
 
 // An Origin classifies the references in an attribute's expression. It decides whether a secret in the
@@ -88,4 +89,16 @@ func isSyllable(text string, from, to int) bool {
 }
 
 // IsOrdinary reports whether nothing but a mark on the value itself makes text a secret.
-func (c Collector) IsOrdinary(text string) bool { return c[text] <= scalar && !AssignsCredential(text) }
+func (c Collector) IsOrdinary(text string) bool {
+	return c[text].resolve() <= scalar && !AssignsCredential(text)
+}
+
+// PlainParameter returns the value of an SSM parameter that is not a SecureString, nor named like a
+// password. The provider marks every value, but teams publish images, ARNs and IDs in these.
+func PlainParameter(resourceType string, attributes any) (value string, found bool) {
+	object, _ := attributes.(map[string]any)
+	value, isText := object["value"].(string)
+	name, _ := object["name"].(string)
+	isPlainType := object["type"] == "String" || object["type"] == "StringList"
+	return value, resourceType == "aws_ssm_parameter" && isText && isPlainType && !redact.Member.IsSecret(name) && !AssignsCredential(value)
+}

@@ -3,7 +3,9 @@ package secret
 import (
 	"encoding/base64"
 	"encoding/json"
+	"iter"
 	"maps"
+	"slices"
 	"strings"
 
 	"github.com/assize-iac/assize/internal/plan/mark"
@@ -11,9 +13,29 @@ import (
 	"github.com/assize-iac/assize/internal/redact"
 )
 
-// A Collector gathers secret values while a plan is read. It errs towards too many: if a whole object
-// is marked, all its contents are secrets.
-type Collector map[string]class
+// A Collector gathers secret values while a plan is read. If a whole object is marked, all its
+// contents are secrets, except for the members that are plain (see member.go).
+type Collector map[string]evidence
+
+// evidence is what the places of one text say about it.
+type evidence struct {
+	class   class     // the highest; 0 if no place makes it a secret
+	setting class     // of a mark on an attribute that is named like a setting
+	plain   plainness // as a member of a secret document
+}
+
+func (e evidence) with(other evidence) evidence {
+	return evidence{max(e.class, other.class), max(e.setting, other.setting), max(e.plain, other.plain)}
+}
+
+// resolve returns the class of the text, or 0 if it is no secret. The tools mark whatever is read
+// from a secret document, so the mark on host = local.secret.host declares no further secret.
+func (e evidence) resolve() class {
+	if e.plain == plainSetting {
+		return e.class
+	}
+	return max(e.class, e.setting)
+}
 
 // A class says whether a text may be shown if the configuration has it in clear. Of
 // several classes for one text, the highest counts.
@@ -22,7 +44,7 @@ type class uint8
 const (
 	fragment   class = iota + 1 // a line or JSON value of a longer secret, and not like a password: yes
 	scalar                      // marked by itself: only if it is a common value
-	member                      // a setting in a sensitive object: yes
+	member                      // in a sensitive object, and neither plain nor named like a password: yes
 	variable                    // all of a sensitive variable or output: never
 	credential                  // named like a password: never
 )
@@ -30,14 +52,24 @@ const (
 // A position describes the location of a value.
 type position struct {
 	name     string // its nearest key, attribute or variable
+	label    string // of a member: its key, or the name beside it
 	class    class  // unless the name makes it a credential
 	grouped  bool   // below a name such as "passwords"
+	inStore  bool   // below a name such as "secrets", or one that is not known
+	inLogin  bool   // in an object that has a password of its own
 	embedded bool   // in a string that holds JSON
 }
 
 // memberPosition returns the position of an object's member.
 func (p position) memberPosition(key string) position {
-	return position{key, member, p.grouped || key == "" || redact.Group.IsSecret(p.name), p.embedded}
+	return position{
+		name:     key,
+		label:    key,
+		class:    member,
+		grouped:  p.grouped || key == "" || redact.Group.IsSecret(p.name),
+		inStore:  p.inStore || storeName().MatchString(snakeCase(p.name)),
+		embedded: p.embedded,
+	}
 }
 
 func (p position) classify() class {
@@ -48,6 +80,18 @@ func (p position) classify() class {
 		return fragment
 	}
 	return p.class
+}
+
+// evidenceOf returns what the position says about its text.
+func (p position) evidenceOf(text string) evidence {
+	if plain := p.plainnessOf(text); plain != notPlain {
+		return evidence{plain: plain}
+	}
+	class := p.classify()
+	if class == scalar && !p.embedded && namesSetting(p.name) {
+		return evidence{setting: class}
+	}
+	return evidence{class: class}
 }
 
 // Marked collects the parts of v that marks flags as sensitive. If marks does not match v's shape,
@@ -66,9 +110,9 @@ func (c Collector) collectMarked(at position, v, marks any) {
 	switch m := mark.Fitted(marks, v).(type) {
 	case map[string]any:
 		object, _ := v.(map[string]any)
-		inner := at.memberPosition("attribute")
+		grouped := at.grouped || redact.Group.IsSecret(at.name)
 		for k, e := range object {
-			c.collectMarked(position{name: k, class: scalar, grouped: inner.grouped}, e, m[k])
+			c.collectMarked(position{name: k, class: scalar, grouped: grouped}, e, m[k])
 		}
 	case []any:
 		list, _ := v.([]any)
@@ -80,10 +124,10 @@ func (c Collector) collectMarked(at position, v, marks any) {
 	}
 }
 
-// All collects every string and every number of at least three digits in v, and keys other than plain
-// words, since user names and tokens can be keys. It skips words such as "password", booleans, null
-// and blank strings: masking them would hide nothing and make output unreadable.
-func (c Collector) All(v any) { c.collectAll(position{class: credential}, v) }
+// All collects a secret whose name is not known: every string, every number of at least three digits,
+// and the keys that could be tokens. It skips plain members, booleans, null and blank strings: masking
+// them would hide nothing and make output unreadable.
+func (c Collector) All(v any) { c.collectAll(position{class: credential, inStore: true}, v) }
 
 // Replaced collects a text that a secret has replaced.
 func (c Collector) Replaced(text string) { c.collectText(position{class: scalar}, text) }
@@ -93,8 +137,9 @@ func (c Collector) Variable(name string, v any) {
 	c.collectAll(position{name: name, class: variable}, v)
 }
 
-// Part collects one text of a sensitive variable. path is the variable's name and the keys below it.
-func (c Collector) Part(path []string, text string) {
+// Part collects one text of a sensitive variable. path is the variable's name and the keys below it,
+// and siblings are the keys beside the last one.
+func (c Collector) Part(path []string, text string, siblings ...string) {
 	at := position{class: credential}
 	for i, key := range path {
 		if i == 0 {
@@ -103,17 +148,23 @@ func (c Collector) Part(path []string, text string) {
 			at = at.memberPosition(key)
 		}
 	}
+	at.inLogin = isLogin(siblings)
 	c.collectText(at, text)
 }
 
 func (c Collector) collectAll(at position, v any) {
 	switch v := v.(type) {
 	case map[string]any:
+		inLogin := isLogin(slices.Collect(maps.Keys(v)))
 		for k, e := range v {
-			if len(k) >= headLen && !isPlainWord(k) {
-				c.collectText(at.memberPosition("name"), k)
+			if !isPlainKey(k) {
+				key := at.memberPosition("name")
+				key.label = ""
+				c.collectText(key, k)
 			}
-			c.collectAll(at.memberPosition(k), e)
+			inner := at.memberPosition(k)
+			inner.label, inner.inLogin = labelOf(v, k), inLogin
+			c.collectAll(inner, e)
 		}
 	case []any:
 		for _, e := range v {
@@ -123,8 +174,9 @@ func (c Collector) collectAll(at position, v any) {
 		c.collectText(at, v)
 	case json.Number:
 		if len(strings.Trim(string(v), "-.")) >= 3 {
+			found := at.evidenceOf(string(v))
 			for _, text := range planjson.Spellings(v) {
-				c.addSecret(text, at.classify())
+				c.add(text, found)
 			}
 		}
 	}
@@ -136,9 +188,12 @@ func (c Collector) collectText(at position, s string) {
 	if strings.TrimSpace(s) == "" {
 		return
 	}
-	class, isNew := at.classify(), c[s] == 0
-	c.addSecret(s, class)
-	c.addSecret(strings.TrimSpace(s), class)
+	found, isNew := at.evidenceOf(s), c[s].resolve() == 0
+	c.add(s, found)
+	if found.plain != notPlain {
+		return
+	}
+	c.add(strings.TrimSpace(s), found)
 	for line := range strings.Lines(s) {
 		line = strings.TrimSpace(line)
 		if len(line) >= headLen && line != strings.TrimSpace(s) {
@@ -177,21 +232,51 @@ func isPrintable(text string) bool {
 	return !strings.ContainsFunc(text, func(r rune) bool { return (r < ' ' || r > '~') && r != '\n' })
 }
 
-func (c Collector) addSecret(text string, class class) { c[text] = max(c[text], class) }
+func (c Collector) addSecret(text string, class class) { c.add(text, evidence{class: class}) }
+
+func (c Collector) add(text string, found evidence) { c[text] = c[text].with(found) }
+
+// secrets returns the collected secrets with their classes.
+func (c Collector) secrets() iter.Seq2[string, class] {
+	return func(yield func(string, class) bool) {
+		for text, found := range c {
+			if class := found.resolve(); class != 0 && !yield(text, class) {
+				return
+			}
+		}
+	}
+}
+
+// IsPlain reports whether text was collected only as a member of a secret document, and is no secret itself.
+func (c Collector) IsPlain(text string) bool {
+	return c[text].plain != notPlain && c[text].resolve() == 0
+}
 
 // With returns the texts of both collectors.
 func (c Collector) With(other Collector) Collector {
 	both := Collector{}
 	maps.Copy(both, c)
-	for text, class := range other {
-		both.addSecret(text, class)
-	}
+	both.Merge(other)
 	return both
+}
+
+// Merge adds the texts of another collector. A text that is a secret in either stays one.
+func (c Collector) Merge(other Collector) {
+	for text, found := range other {
+		c.add(text, found)
+	}
 }
 
 // Without returns the texts that are not among the given ones.
 func (c Collector) Without(texts map[string]bool) Collector {
 	rest := maps.Clone(c)
-	maps.DeleteFunc(rest, func(text string, _ class) bool { return texts[text] })
+	maps.DeleteFunc(rest, func(text string, _ evidence) bool { return texts[text] })
+	return rest
+}
+
+// ExceptPublic returns the texts that are not public. It keeps all that are named like a password.
+func (c Collector) ExceptPublic(public func(string) bool) Collector {
+	rest := maps.Clone(c)
+	maps.DeleteFunc(rest, func(text string, found evidence) bool { return found.class < variable && public(text) })
 	return rest
 }

@@ -197,13 +197,13 @@ func (c Collector) Guess(v any) {
 func (c Collector) Uncommon(v any) {
 	found := Collector{}
 	found.All(v)
-	maps.DeleteFunc(found, func(text string, _ class) bool { return IsCommon(text) })
+	maps.DeleteFunc(found, func(text string, _ evidence) bool { return IsCommon(text) })
 	c.addCredentials(found)
 }
 
 // addCredentials takes texts that no mark covers, so that a copy never counts as a coincidence.
 func (c Collector) addCredentials(found Collector) {
-	for text, class := range found {
+	for text, class := range found.secrets() {
 		if class != fragment {
 			class = credential
 		}

@@ -36,11 +36,8 @@ type Set struct {
 
 // Index builds the search index for the collected secrets.
 func (c Collector) Index() Set {
-	if len(c) == 0 {
-		return Set{}
-	}
 	forms := map[string]class{}
-	for text, class := range c {
+	for text, class := range c.secrets() {
 		escaped := redact.Forms(text, redact.Escaped)
 		if len(escaped) > 1 && len(text) >= headLen && IsCommon(text) { // 0.0.0.0\/0 would count as distinctive
 			escaped = []string{text}
@@ -48,6 +45,9 @@ func (c Collector) Index() Set {
 		for _, form := range escaped {
 			forms[form] = max(forms[form], class)
 		}
+	}
+	if len(forms) == 0 {
+		return Set{}
 	}
 	return indexForms(forms)
 }

@@ -13,11 +13,16 @@ import (
 )
 
 // Secrets returns the values to redact: the SSH key, every sensitive variable, and the
-// strings and numbers inside those that are HCL or JSON.
+// strings and numbers inside those that are HCL or JSON, except for plain members such as a host.
 func (i Inputs) Secrets() secret.Catalog {
 	var secrets []string
-	i.visitSecrets(func(_ []string, text string) { secrets = append(secrets, text) })
-	return secret.Given(secrets...).Classified(i.CollectSecrets())
+	collected := i.CollectSecrets()
+	i.visitSecrets(func(path []string, text string) {
+		if len(path) <= 1 || !collected.IsPlain(text) {
+			secrets = append(secrets, text)
+		}
+	})
+	return secret.Given(secrets...).Classified(collected)
 }
 
 // CollectSecrets returns the [Inputs.Secrets], classified by the keys they stand under.
@@ -31,8 +36,25 @@ func (i Inputs) CollectSecrets() secret.Collector {
 			others.Variables = append(others.Variables, v)
 		}
 	}
-	others.visitSecrets(collected.Part)
+	siblings := map[string][]string{}
+	others.visitSecrets(func(path []string, _ string) {
+		if parent, key := splitPath(path); !slices.Contains(siblings[parent], key) {
+			siblings[parent] = append(siblings[parent], key)
+		}
+	})
+	others.visitSecrets(func(path []string, text string) {
+		parent, _ := splitPath(path)
+		collected.Part(path, text, siblings[parent]...)
+	})
 	return collected
+}
+
+// splitPath returns an identifier of the object that holds a member, and the member's key.
+func splitPath(path []string) (parent, key string) {
+	if len(path) <= 1 {
+		return "", ""
+	}
+	return strings.Join(path[:len(path)-1], "\x00"), path[len(path)-1]
 }
 
 // SensitiveNames returns the names of the input variables that sensitive variables set.

@@ -23,6 +23,17 @@ func (i Inputs) WithGranted(variables []Variable) Inputs {
 	return i
 }
 
+// WithoutPublished drops the variables that a later run of the stack has as stored plain ones, with the
+// same values. Otherwise a value that was marked sensitive by mistake could not be unmasked.
+func (i Inputs) WithoutPublished(later Inputs) Inputs {
+	i.Variables = slices.DeleteFunc(slices.Clone(i.Variables), func(v Variable) bool {
+		return slices.ContainsFunc(later.Variables, func(now Variable) bool {
+			return !now.Sensitive && !now.OfRun && now.Key == v.Key && now.Env == v.Env && now.Value == v.Value
+		})
+	})
+	return i
+}
+
 func (i Inputs) allVariables() []Variable { return slices.Concat(i.Variables, i.ApplyVariables) }
 
 // PlanHasSecrets reports whether the plan phase gets a sensitive variable or an SSH key.

@@ -39,7 +39,7 @@ func (b builder) maskedLossNotes(c *plan.Change) []string {
 	}
 	return []string{
 		"its address is masked, so this review does not show which object is destroyed",
-		"if the key holds no secret, declare its variable with sensitive = false; on a server, also set it without --sensitive",
+		"if the key holds no secret, declare its variable with sensitive = false; on a server, delete the variable and set it again without --sensitive",
 	}
 }
 

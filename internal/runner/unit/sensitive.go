@@ -72,9 +72,12 @@ func (u *Unit) noteOutputs() {
 	u.secrets.SetFromDependencies(u.dependencySecrets())
 }
 
-// dependencySecrets returns the strings in the sensitive outputs of a unit's dependencies.
+// dependencySecrets returns the strings in the sensitive outputs of a unit's dependencies,
+// except for plain members such as a host.
 func (u *Unit) dependencySecrets() []string {
-	return rootmodule.Strings(u.sensitiveValues)
+	collected := secret.Collector{}
+	collected.All(u.sensitiveValues)
+	return slices.DeleteFunc(rootmodule.Strings(u.sensitiveValues), collected.IsPlain)
 }
 
 // SetFormerInputs names the inputs of a unit that earlier commits gave a sensitive output.

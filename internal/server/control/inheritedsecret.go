@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/internal/plan/secret"
+	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
@@ -15,6 +16,12 @@ func (c *Control) inheritedSecrets(ctx context.Context, r *postgres.Run) (secret
 	ids, err := c.store.SourceRuns(ctx, r)
 	if err != nil {
 		return secrets, err
+	}
+	var current attempt.Inputs
+	if len(ids) > 0 && !r.Expired {
+		if current, err = c.runInputs(ctx, r); err != nil {
+			return secrets, err
+		}
 	}
 	for _, id := range ids {
 		source, err := c.Run(ctx, postgres.Server(), id)
@@ -27,6 +34,9 @@ func (c *Control) inheritedSecrets(ctx context.Context, r *postgres.Run) (secret
 		inputs, err := c.runInputs(ctx, source)
 		if err != nil {
 			return secrets, err
+		}
+		if source.Stack.ID == r.Stack.ID {
+			inputs = inputs.WithoutPublished(current)
 		}
 		secrets = secrets.With(inputs.Secrets().Distinctive())
 	}

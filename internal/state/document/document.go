@@ -88,7 +88,7 @@ func Read(raw []byte, from Source) (*State, error) {
 			return nil, err
 		}
 		outputs[name] = output{v, o.Sensitive}
-		hidden.Marked(v, o.Sensitive)
+		hidden.MarkedAs(name, v, o.Sensitive)
 	}
 	s := &State{specified: from.Specification, secrets: hidden.With(from.Secrets.Collect()).Index()}
 	s.fillDocument(from, resources, outputs)

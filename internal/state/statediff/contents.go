@@ -11,7 +11,8 @@ import (
 type Contents struct {
 	objects map[string]object
 	outputs map[string]any
-	secrets secret.Set
+	found   secret.Collector
+	secrets secret.Set // of found
 }
 
 // Read decodes a state. Empty data is a state without contents.
@@ -39,8 +40,20 @@ func Read(data []byte) (*Contents, error) {
 			c.outputs[name] = sensitive{o.Value}
 		}
 	}
-	c.secrets = found.Index()
+	c.found, c.secrets = found, found.Index()
 	return c, nil
+}
+
+// ExceptPublic returns contents that do not mask the copies of public texts. A state has the marks
+// of a secret variable's members, but not the variable. c may be nil.
+func (c *Contents) ExceptPublic(public func(string) bool) *Contents {
+	if c == nil {
+		return nil
+	}
+	out := *c
+	out.found = c.found.ExceptPublic(public)
+	out.secrets = out.found.Index()
+	return &out
 }
 
 // Output returns the value of a root output, or nil, and whether it must be masked.

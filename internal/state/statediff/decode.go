@@ -72,7 +72,7 @@ func decodeObjects(data []byte, found secret.Collector) (map[string]object, erro
 	all := map[string]object{}
 	for name, o := range doc.Outputs {
 		if o.Sensitive {
-			o.Value = markSensitive(o.Value, nil, found)
+			o.Value = markSensitive(name, o.Value, nil, found)
 		}
 		all["output."+name] = object{}
 		all["output."+name].addLeaves("value", o.Value, found)
@@ -104,8 +104,12 @@ func (r resource) flattenInstance(i instance, found secret.Collector) object {
 	if i.Attributes == nil {
 		i.Attributes = i.Flat
 	}
+	marked := found
+	if _, isPlain := secret.PlainParameter(r.Type, i.Attributes); isPlain { // its copies are no secrets
+		marked = secret.Collector{}
+	}
 	for _, path := range i.Sensitive {
-		i.Attributes = markSensitive(i.Attributes, path, found)
+		i.Attributes = markSensitive("", i.Attributes, path, marked)
 	}
 	o := object{}
 	o.addLeaves("", i.Attributes, found)
@@ -116,8 +120,8 @@ func (r resource) flattenInstance(i instance, found secret.Collector) object {
 }
 
 // markSensitive wraps the value at path. Where the path cannot be followed, as into a set, it
-// wraps all that remains.
-func markSensitive(v any, path []step, found secret.Collector) any {
+// wraps all that remains. name is that of v.
+func markSensitive(name string, v any, path []step, found secret.Collector) any {
 	v = unwrapDynamic(v)
 	if _, done := v.(sensitive); done || v == nil {
 		return v
@@ -126,18 +130,18 @@ func markSensitive(v any, path []step, found secret.Collector) any {
 		key := unwrapDynamic(path[0].Value)
 		switch v := v.(type) {
 		case map[string]any:
-			if name, ok := key.(string); ok {
-				v[name] = markSensitive(v[name], path[1:], found)
+			if field, ok := key.(string); ok {
+				v[field] = markSensitive(field, v[field], path[1:], found)
 				return v
 			}
 		case []any:
 			if i, err := strconv.Atoi(encodeValue(key)); err == nil && i >= 0 && i < len(v) {
-				v[i] = markSensitive(v[i], path[1:], found)
+				v[i] = markSensitive(name, v[i], path[1:], found)
 				return v
 			}
 		}
 	}
-	found.All(v)
+	found.MarkedAs(name, v, true)
 	return sensitive{v}
 }
 
@@ -153,13 +157,13 @@ func unwrapDynamic(v any) any {
 
 func (o object) addLeaves(path string, v any, found secret.Collector) {
 	if len(path) > pathMax {
-		v = markSensitive(v, nil, found)
+		v = markSensitive("", v, nil, found)
 	}
 	switch v := unwrapDynamic(v).(type) {
 	case map[string]any:
 		for key, e := range v {
 			if _, text := unwrapDynamic(e).(string); text && redact.StateAttribute.IsSecret(key) {
-				e = markSensitive(e, nil, found)
+				e = markSensitive(key, e, nil, found)
 			}
 			if identifier().MatchString(key) {
 				o.addLeaves(strings.TrimPrefix(path+"."+key, "."), e, found)

@@ -20,10 +20,8 @@ func Instances(data []byte) ([]Instance, secret.Collector, error) {
 		return nil, nil, err
 	}
 	outputs := secret.Collector{}
-	for _, o := range doc.Outputs {
-		if o.Sensitive {
-			outputs.All(o.Value)
-		}
+	for name, o := range doc.Outputs {
+		outputs.MarkedAs(name, o.Value, o.Sensitive)
 	}
 	var all []Instance
 	for _, r := range doc.Resources {

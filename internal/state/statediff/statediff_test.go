@@ -50,3 +50,20 @@ func TestCompareWholeObjects(t *testing.T) {
 		}
 	}
 }
+
+func TestCopiesOfAParameter(t *testing.T) {
+	for attributes, masked := range map[string]bool{
+		`"type":"String","name":"/shop/queue"`:       false,
+		`"type":"SecureString","name":"/shop/queue"`: true,
+		`"type":"String","name":"/shop/password"`:    true,
+	} {
+		contents, err := Read([]byte(`{"version":4,"outputs":{"o":{"value":"shop-orders"}},"resources":[{"mode":"managed","type":"aws_ssm_parameter","name":"p",
+			"instances":[{"attributes":{` + attributes + `,"value":"shop-orders"},"sensitive_attributes":[[{"type":"get_attr","value":"value"}]]}]}]}`))
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, got := contents.Output("o"); got != masked {
+			t.Errorf("%s: masked is %t", attributes, got)
+		}
+	}
+}

@@ -1,0 +1,195 @@
+package secret
+
+import (
+	"net/netip"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/redact"
+)
+
+// This file decides which members of a secret document are no secrets themselves. It lists the
+// harmless names and forms, so that anything unfamiliar stays hidden (docs/reference/plans.md#members-of-a-secret).
+
+// A plainness says why a member of a secret document is no secret.
+type plainness uint8
+
+const (
+	notPlain     plainness = iota
+	plainValue             // its name says nothing, and its value is no credential
+	plainSetting           // its name says that it is a setting, such as a host
+)
+
+// These match names in the form of [snakeCase].
+var (
+	// settingName matches a name whose value is not a credential.
+	settingName = lazy.Regexp(`(^|_)((db|host|user|bucket)?name|host|domain|fqdn|ip|cidr|port|user|email|arn|bucket|identifier|engine|driver|` +
+		`protocol|scheme|region|zone|namespace|image|version|type|(ssl)?mode|level|enabled|description)s?$`)
+	// locationName matches a setting, unless the rest of the name says that knowing the location grants access.
+	locationName = lazy.Regexp(`(^|_)(url|uri|endpoint|address|addr)$`)
+	identityName = lazy.Regexp(`(^|_)(tenant|subscription|client|application|project|account|zone)_id$`)
+	// objectName matches a name under which either an object's name or its password is kept.
+	objectName = lazy.Regexp(`(^|_)(database|db|schema|table|server|cluster|instance|queue|topic|group|role|project|account|tenant|environment|stage|prefix)$`)
+	// doubtfulName adds to [redact.Member] the names that may hold a credential, or that say nothing about their value.
+	doubtfulName = lazy.Regexp(`hook|licen[cs]e|cookie|session|phrase|mnemonic|bearer|jwt|hmac|nonce|pepper|answer|external_id|community|` +
+		`(^|_)(dsn|connection_string|creds?|login|args?|command|cmd|entrypoint)$|^(value|data|text|content|plaintext|)$`)
+	// storeName matches an object that may keep each credential under the name of its owner.
+	storeName = lazy.Regexp(`(^|_)(secrets?|credentials?|creds|logins|users|accounts|auth)$`)
+	// passwordName matches the member that makes an object one login, whose other members describe it.
+	passwordName = lazy.Regexp(`^((db_|master_|admin_)?(password|passwd|pass|pwd)|private_key|client_secret|secret_access_key)$`)
+
+	wordStart = lazy.Regexp(`([a-z0-9])([A-Z])`)
+)
+
+// snakeCase returns db_host for dbHost, DB_HOST and db-host.
+func snakeCase(name string) string {
+	words := splitWords(wordStart().ReplaceAllString(name, "${1}_${2}"), "-_./ ")
+	return strings.ToLower(strings.Join(words, "_"))
+}
+
+// isLogin reports whether an object with these keys has a password of its own.
+func isLogin(keys []string) bool {
+	return slices.ContainsFunc(keys, func(key string) bool { return passwordName().MatchString(snakeCase(key)) })
+}
+
+// labelOf returns the name that describes a member. That of the value in {name: ..., value: ...} is beside it.
+func labelOf(object map[string]any, key string) string {
+	if strings.EqualFold(key, "value") {
+		for _, sibling := range []string{"name", "Name"} {
+			if label, ok := object[sibling].(string); ok {
+				return label
+			}
+		}
+	}
+	return key
+}
+
+// namesSetting reports whether a marked attribute could have taken its value, and so its mark, from a setting of a document.
+func namesSetting(name string) bool {
+	name = snakeCase(name)
+	return settingName().MatchString(name) || locationName().MatchString(name) || identityName().MatchString(name) || objectName().MatchString(name)
+}
+
+// plainMax is the length of the longest member that can be plain.
+const plainMax = 512
+
+// plainnessOf decides whether the text at a position is a member that is no secret.
+func (p position) plainnessOf(text string) plainness {
+	if p.class != member || len(text) > plainMax {
+		return notPlain
+	}
+	found := p.matchMember(text)
+	if found == notPlain || AssignsCredential(text) {
+		return notPlain
+	}
+	return found
+}
+
+func (p position) matchMember(text string) plainness {
+	name := snakeCase(p.label)
+	suspect := redact.Member.IsSecret(name) || doubtfulName().MatchString(name)
+	isSetting := settingName().MatchString(name)
+	isLocation := locationName().MatchString(name) || p.inLogin && objectName().MatchString(name)
+	switch {
+	case amazonName().MatchString(text):
+		return plainSetting
+	case p.grouped && !p.inLogin, suspect && !isSetting:
+		return notPlain
+	case suspect: // such as secret_name or auth_user
+		return plainIf(isOrdinaryValue(text), plainSetting)
+	case identityName().MatchString(name):
+		return plainIf(uuid().MatchString(text) || isSettingValue(text), plainSetting)
+	case isSetting || isLocation:
+		return plainIf(isSettingValue(text), plainSetting)
+	case p.grouped, p.inStore && !p.inLogin:
+		return notPlain
+	}
+	return plainIf(isOrdinaryValue(text), plainValue)
+}
+
+func plainIf(condition bool, reason plainness) plainness {
+	if condition {
+		return reason
+	}
+	return notPlain
+}
+
+const (
+	lowerWord = `([a-z]{1,16}|\d{1,5}|[a-z]{1,3}\d{1,2}[a-z]?|\d{1,2}[a-z])` // such as orders, 2, ec2 or 1a
+	camelWord = `([A-Z]?[a-z]{2,16}([A-Z][a-z]{2,16}|I[dDpP]|D[bB]|ARN|UR[LI])*)`
+	upperWord = `([A-Z]{1,16}\d?)`
+)
+
+var (
+	amazonName = lazy.Regexp(`^arn:aws[a-z-]*:[a-z0-9-]+:[a-z0-9-]*:(\d{12}|aws)?:[\w/:.*+=@-]+$`)
+	uuid       = lazy.Regexp(`^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}$`)
+	version    = lazy.Regexp(`^v?\d{1,4}(\.\d{1,4}){1,2}$`)
+	// location splits a host, a URL or an image that has no user and no query into its host and its path.
+	location = lazy.Regexp(`^((?:[a-z][a-z0-9+]*:){1,2}//)?([\w*.-]+)(?::\d{1,5})?(/[\w./-]*?(?::(?:latest|v?\d[\d.]{0,9}))?)?$`)
+	hostName = lazy.Regexp(`^(([\w*-]+\.)+(com|net|org|io|dev|cloud|aws|internal|local)|([a-z0-9*-]+\.){2,}[a-z]{2,12})\.?$`)
+	pathWord = lazy.Regexp(`^(` + lowerWord + `|` + camelWord + `|\d{12})$`)
+	// shortName has fewer words than a passphrase.
+	shortName = lazy.Regexp(`^[a-z]{1,16}([-_.]` + lowerWord + `){1,2}$`)
+	// passwordWord matches a value that calls itself a credential.
+	passwordWord = lazy.Regexp(`(?i)passw|secret|token|changeme`)
+
+	settingWord = lazy.Regexp(`^([a-z]{1,32}\d{0,8}|\d{1,32}|` + lowerWord + `|` + camelWord + `\d{0,4}|` + upperWord + `)$`)
+	// uniqueSuffix matches the generated part that makes a name unique. It is too short for a token.
+	uniqueSuffix = lazy.Regexp(`^[a-z0-9]{1,12}$`)
+	plainKey     = lazy.Regexp(`^(` + lowerWord + `([-_./]` + lowerWord + `)*|` + upperWord + `(_` + upperWord + `)*|` + camelWord + `([-_ ]` + camelWord + `)*)$`)
+)
+
+// isOrdinaryValue reports whether a value is no credential, whatever its name.
+func isOrdinaryValue(text string) bool {
+	if isAddress(text) || objectID().MatchString(text) || version().MatchString(text) {
+		return true
+	}
+	return (IsCommon(text) || shortName().MatchString(text)) && !passwordWord().MatchString(text)
+}
+
+// isAddress reports whether text is an IP address, a host, a path, or a URL that grants no access.
+func isAddress(text string) bool {
+	if _, err := netip.ParsePrefix(text); err == nil {
+		return true
+	}
+	if strings.HasPrefix(text, "/") {
+		return isReadablePath(text)
+	}
+	parts := location().FindStringSubmatch(text)
+	if parts == nil {
+		return false
+	}
+	scheme, host, path := parts[1], parts[2], parts[3]
+	_, notIP := netip.ParseAddr(host)
+	isHost := notIP == nil || hostName().MatchString(host) || scheme+path != "" && isReadablePath(host)
+	return isHost && isReadablePath(path)
+}
+
+// isReadablePath reports whether a path has only words. A generated part may be a token, as in a webhook's URL.
+func isReadablePath(path string) bool {
+	return !slices.ContainsFunc(splitWords(path, "/-_.:"), func(word string) bool { return !pathWord().MatchString(word) })
+}
+
+// isSettingValue reports whether a value that is named like a setting has the form of one.
+func isSettingValue(text string) bool {
+	if isOrdinaryValue(text) {
+		return true
+	}
+	if user, host, isEmail := strings.Cut(text, "@"); isEmail && hostName().MatchString(host) {
+		text = user
+	}
+	words := splitWords(text, "-_. ")
+	generated := slices.DeleteFunc(slices.Clone(words), settingWord().MatchString)
+	hasSuffix := len(generated) == 1 && len(words) > 1 && uniqueSuffix().MatchString(generated[0])
+	return len(words) > 0 && (len(generated) == 0 || hasSuffix) && !uuid().MatchString(text)
+}
+
+func splitWords(text, separators string) []string {
+	return strings.FieldsFunc(text, func(r rune) bool { return strings.ContainsRune(separators, r) })
+}
+
+// isPlainKey reports whether a key of a secret document is a name. Tokens can be keys too.
+func isPlainKey(key string) bool {
+	return len(key) < headLen || isPlainWord(key) || plainKey().MatchString(key) || hostName().MatchString(key)
+}
