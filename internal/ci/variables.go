@@ -1,27 +1,105 @@
 package ci
 
 import (
+	"iter"
+	"maps"
+	"path/filepath"
 	"slices"
 	"strings"
 	"sync"
 
 	"github.com/assize-iac/assize/internal/plan/secret"
+	"github.com/assize-iac/assize/internal/redact"
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/rootmodule"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 // maskedMin is the length of the shortest value that GitLab and the GitHub pipelines mask in a log.
 const maskedMin = 8
 
-// PossibleSecrets returns the values of a job's TF_VAR_ variables, which its comments and reports must omit.
-// A CI service masks only its logs, and does not tell a job which variables are secrets.
-func PossibleSecrets(environ []string) secret.Catalog {
-	var values []string
+// PlainVariable holds the NAME=VALUE lines of the variables that a pipeline has exported as no secrets.
+const PlainVariable = "ASSIZE_PLAIN_VARIABLES"
+
+// Variables are the TF_VAR_ values of a job that are long enough to mask. A CI service masks only
+// its logs, and does not tell a job which variables are secrets.
+type Variables struct {
+	values     map[string]string // by the name of the input variable
+	plainLines string            // of [PlainVariable], each between line feeds
+}
+
+// ReadVariables returns the variables in a job's environment.
+func ReadVariables(environ []string) Variables {
+	v := Variables{values: map[string]string{}}
 	for _, entry := range environ {
 		name, value, _ := strings.Cut(entry, "=")
-		if strings.HasPrefix(name, "TF_VAR_") && len(value) >= maskedMin {
-			values = append(values, value)
+		if name == PlainVariable {
+			v.plainLines = "\n" + strings.ReplaceAll(value+"\n", "\r\n", "\n")
+		}
+		if input, found := strings.CutPrefix(name, rootmodule.EnvPrefix); found && len(value) >= maskedMin {
+			v.values[input] = value
 		}
 	}
-	return secret.Given(values...)
+	return v
+}
+
+// PossibleSecrets returns all values. Comments and reports omit them until the configuration is read.
+func (v Variables) PossibleSecrets() secret.Catalog {
+	return secret.Given(slices.Sorted(maps.Values(v.values))...)
+}
+
+// ExceptPlain drops the values that no variable holds as a possible secret. The answer is the same for
+// all modules, because a value reaches the plans of other stacks through outputs.
+func (v Variables) ExceptPlain(possible secret.Catalog, modules iter.Seq[*rootmodule.Module]) secret.Catalog {
+	if len(v.values) == 0 {
+		return possible
+	}
+	declaredPublic, declaredSecret := map[string]bool{}, map[string]bool{}
+	for m := range modules {
+		for name, variable := range m.Variables {
+			declaredPublic[name] = declaredPublic[name] || variable.Public
+			declaredSecret[name] = declaredSecret[name] || variable.Sensitive || variable.Ephemeral
+		}
+	}
+
+	plain, hidden := map[string]bool{}, map[string]bool{}
+	for name, value := range v.values {
+		// The line must have the value too, because a secret of the same name replaces it.
+		isListed := strings.Contains(v.plainLines, "\n"+rootmodule.EnvPrefix+name+"="+value+"\n")
+		if (isListed || declaredPublic[name]) && !declaredSecret[name] && !isCredential(name, value) {
+			plain[value] = true
+		} else {
+			hidden[value] = true
+		}
+	}
+	return possible.Except(func(value string) bool { return plain[value] && !hidden[value] })
+}
+
+// isCredential reports whether a variable is named as a credential, or spells one out.
+func isCredential(name, value string) bool {
+	return redact.Attribute.IsSecret(name) || strings.Contains(value, "PRIVATE KEY-----") || secret.AssignsCredential(value)
+}
+
+// RootModules reads the root module of each stack. That of a Terragrunt unit is its source, if that is local.
+func RootModules(r *repo.Repository) iter.Seq[*rootmodule.Module] {
+	return func(yield func(*rootmodule.Module) bool) {
+		seen := map[[2]string]bool{}
+		for _, s := range r.Scan.Stacks {
+			dirs := []string{s.Key.Path}
+			for _, call := range s.Calls {
+				if s.Unit != "" && call.Name == "source" && call.Kind == stack.LocalModule {
+					dirs = append(dirs, call.Key)
+				}
+			}
+			for _, dir := range dirs {
+				id := [2]string{dir, s.Tool}
+				if !seen[id] && !yield(rootmodule.Load(filepath.Join(r.Config.Root, filepath.FromSlash(dir)), s.Tool)) {
+					return
+				}
+				seen[id] = true
+			}
+		}
+	}
 }
 
 // ExceptStackNames drops the values that name a stack's directory or instance. A comment shows these

@@ -1,10 +1,13 @@
 package ci
 
 import (
+	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 
 	"github.com/assize-iac/assize/internal/plan/secret"
+	"github.com/assize-iac/assize/internal/rootmodule"
 )
 
 func TestSecretSearch(t *testing.T) {
@@ -16,5 +19,41 @@ func TestSecretSearch(t *testing.T) {
 
 	if got := search.Found(); !slices.Equal(got, stored) {
 		t.Errorf("got %q, want %q", got, stored)
+	}
+}
+
+func TestExceptPlain(t *testing.T) {
+	const public, silent, sensitive = "sensitive = false", "", "sensitive = true"
+	for name, c := range map[string]struct {
+		variable, value string
+		declarations    []string // one for each module
+		environ         []string
+		masked          bool
+	}{
+		"no answer":             {"domain", "example.com", []string{silent}, nil, true},
+		"sensitive = false":     {"domain", "example.com", []string{silent, public}, nil, false},
+		"sensitive elsewhere":   {"domain", "example.com", []string{public, sensitive}, nil, true},
+		"ephemeral":             {"domain", "example.com", []string{public + "\nephemeral = true"}, nil, true},
+		"shared with a secret":  {"domain", "example.com", []string{public}, []string{"TF_VAR_licence=example.com"}, true},
+		"named as a credential": {"db_password", "swordfish", []string{public}, nil, true},
+		"named after one":       {"token_issuer", "example.com", []string{public}, nil, false},
+		"URL with a password":   {"url", "pg://shop:swordfish@db", []string{public}, nil, true},
+		"listed":                {"domain", "example.com", nil, []string{PlainVariable + "=A=b\r\nTF_VAR_domain=example.com\r"}, false},
+		"listed and sensitive":  {"domain", "example.com", []string{sensitive}, []string{PlainVariable + "=TF_VAR_domain=example.com"}, true},
+		"replaced by a secret":  {"domain", "example.com", nil, []string{PlainVariable + "=TF_VAR_domain=example.com.test"}, true},
+		"listed in a comment":   {"domain", "example.com", nil, []string{PlainVariable + "=#TF_VAR_domain=example.com"}, true},
+	} {
+		var modules []*rootmodule.Module
+		for _, body := range c.declarations {
+			dir := t.TempDir()
+			if err := os.WriteFile(filepath.Join(dir, "main.tf"), []byte("variable \""+c.variable+"\" {\n"+body+"\n}\n"), 0o644); err != nil {
+				t.Fatal(err)
+			}
+			modules = append(modules, rootmodule.Load(dir, "tofu"))
+		}
+		v := ReadVariables(append(c.environ, "TF_VAR_"+c.variable+"="+c.value))
+		if got := v.ExceptPlain(v.PossibleSecrets(), slices.Values(modules)).Texts(); slices.Contains(got, c.value) != c.masked {
+			t.Errorf("%s: got the secrets %q", name, got)
+		}
 	}
 }

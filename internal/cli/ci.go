@@ -45,7 +45,8 @@ type ciCommand struct {
 
 	applyCommand string // that applies the plans of this job
 
-	withheld secret.Catalog // values that the comment and the reports must omit
+	variables ci.Variables
+	withheld  secret.Catalog // values that the comment and the reports must omit
 }
 
 func newCICmd(g *globals) *cobra.Command {
@@ -118,7 +119,8 @@ func (c *ciCommand) prepare(ctx context.Context) error {
 	if err := c.job.Detect(os.Getenv); err != nil {
 		return err
 	}
-	c.withheld = ci.PossibleSecrets(os.Environ())
+	c.variables = ci.ReadVariables(os.Environ())
+	c.withheld = c.variables.PossibleSecrets()
 	c.plans = ci.PlanFile{Path: filepath.Join(c.out, ci.PlansName), Key: strings.TrimSpace(os.Getenv(ci.KeyVariable))}
 	// Providers and hooks inherit the environment.
 	if err := errors.Join(os.Unsetenv(ci.KeyVariable), os.Unsetenv(ci.TokenVariable), os.MkdirAll(c.out, 0o755)); err != nil {
@@ -158,6 +160,7 @@ func (c *ciCommand) unsavedStates(h *ci.History) ci.UnsavedStates {
 func (c *ciCommand) withRollout(ctx context.Context, do func(context.Context, *rolloutCommand) error) error {
 	return c.g.withRollout(ctx, c.choice, false, func(ctx context.Context, r *rolloutCommand) error {
 		r.publish, r.explain = c.addResults, explainInPipeline
+		c.withheld = c.variables.ExceptPlain(c.withheld, ci.RootModules(r.Repository))
 		c.withheld = ci.ExceptStackNames(c.withheld, keyNames(r.Repository.Keys()))
 		r.overview.withheld = c.withheld
 		r.PreviewHint = "correct the failed preview; to change the outputs regardless, name their stack in a manual run after the merge"

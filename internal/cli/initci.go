@@ -128,7 +128,7 @@ func listPipelineWarnings(r *repo.Repository, p workflow.Pipeline, top string) [
 
 func printPipelineSteps(g *globals, path string, p workflow.Pipeline) {
 	fmt.Fprintf(g.Out, "Created %s.\n", path)
-	var approved, checks, prefixes []string
+	var approved, checks, prefixes, plain []string
 	for _, e := range p.Environments {
 		mode := "unattended"
 		if !e.Unattended {
@@ -137,6 +137,7 @@ func printPipelineSteps(g *globals, path string, p workflow.Pipeline) {
 		fmt.Fprintf(g.Out, "  %s, %s: %s\n", e.Name, mode, page.Visible(cmp.Or(stack.Abbreviate(keyNames(e.Stacks), 5), "no stacks yet")))
 		checks = append(checks, "plan-"+e.Name)
 		prefixes = append(prefixes, p.Login(e, "PLAN").Prefix, p.Login(e, "APPLY").Prefix)
+		plain = append(plain, p.Login(e, "PLAN").Plain)
 	}
 
 	protect := "Add required reviewers to the environment " + strings.Join(approved, " and ") + ", or it is applied unattended."
@@ -150,7 +151,7 @@ func printPipelineSteps(g *globals, path string, p workflow.Pipeline) {
 	if names := p.Clouds.Variables(); len(names) > 0 {
 		credentials = strings.Join(names, ", ") + " for OIDC, or " + credentials
 	}
-	fmt.Fprintf(g.Out, pipelineSteps, protect, strings.Join(prefixes, ", "), credentials, require)
+	fmt.Fprintf(g.Out, pipelineSteps, protect, strings.Join(prefixes, ", "), credentials, strings.Join(plain, ", "), require)
 }
 
 const pipelineSteps = `Next (docs/guides/ci.md):
@@ -158,6 +159,7 @@ const pipelineSteps = `Next (docs/guides/ci.md):
   2. %s
   3. Add credentials under each of the prefixes %s:
      %s.
+     Put values that are no secrets into the variables %s, as NAME=VALUE lines.
   4. Set tool and tool_version in assize.yaml, so that all jobs run the same version.
   5. %s, or a denied change can be merged.
   6. Open a pull request. The first one plans every stack.

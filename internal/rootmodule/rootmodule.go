@@ -42,6 +42,8 @@ type Variable struct {
 
 	Required, Sensitive, Ephemeral, Const, Typed bool
 
+	Public bool // it says sensitive = false, and is not ephemeral
+
 	fallback cty.Value // the default, or null
 	parsed   bool      // -var and TF_VAR_ values are expressions, not strings
 }
@@ -117,6 +119,7 @@ func findBlocks(body hcl.Body, schema *hcl.BodySchema) hcl.Blocks {
 func parseVariable(name string, attrs hcl.Attributes) Variable {
 	v := Variable{Name: name, Required: attrs["default"] == nil, fallback: constantValue(attrs["default"], cty.DynamicPseudoType)}
 	v.Sensitive, v.Ephemeral, v.Const = isTrue(attrs["sensitive"]), isTrue(attrs["ephemeral"]), isTrue(attrs["const"])
+	v.Public = !v.Ephemeral && constantValue(attrs["sensitive"], cty.Bool).RawEquals(cty.False)
 	if text := constantValue(attrs["description"], cty.String); !text.IsNull() {
 		v.Description = strings.TrimSpace(text.AsString())
 	}

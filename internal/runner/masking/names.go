@@ -1,7 +1,12 @@
 package masking
 
 import (
+	"strings"
+	"sync"
+
 	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/redact"
+	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/settings"
 )
 
@@ -11,4 +16,17 @@ var secretProperty = lazy.Regexp(`(?i)_(ttl|cidrs?|arns?|names?|length|count|day
 // would hide changes.
 func HoldsSecret(name string) bool {
 	return settings.IsSecret(name) && !secretProperty().MatchString(name)
+}
+
+// secretNames returns [HoldsSecret] for one stack. It spares a variable such as TF_VAR_token_issuer
+// that says sensitive = false, but not one that is named as the credential itself.
+func (s *Secrets) secretNames() func(name string) bool {
+	module := sync.OnceValue(s.work.Module)
+	return func(name string) bool {
+		if !HoldsSecret(name) {
+			return false
+		}
+		variable, isInput := strings.CutPrefix(name, rootmodule.EnvPrefix)
+		return !isInput || redact.Attribute.IsSecret(variable) || !module().Variables[variable].Public
+	}
 }

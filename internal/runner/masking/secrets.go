@@ -56,8 +56,9 @@ func (s *Secrets) Given() secret.Catalog {
 		options = append(options, fromEnvironment...)
 	}
 
-	named := s.work.Settings.NamedValues(HoldsSecret, slices.Concat(options.Values("-var"), options.Values("-backend-config"))...)
-	named = slices.AppendSeq(named, maps.Values(s.session.Tool.Matching(HoldsSecret)))
+	holdsSecret := s.secretNames()
+	named := s.work.Settings.NamedValues(holdsSecret, slices.Concat(options.Values("-var"), options.Values("-backend-config"))...)
+	named = slices.AppendSeq(named, maps.Values(s.session.Tool.Matching(holdsSecret)))
 	return secret.Given(slices.Concat(named, s.ownSecrets, s.fromDependencies)...)
 }
 
