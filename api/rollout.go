@@ -29,6 +29,9 @@ type Rollout struct {
 	// FailedPreviews maps each stack whose preview failed, was denied or could not start to the stacks
 	// whose planned outputs it reads. Those are applied only by name.
 	FailedPreviews map[string][]string `json:"failed_previews,omitempty"`
+	// FormerDependencies maps stacks to the dependencies that the change takes from them. Those
+	// destroy nothing until the stack is applied.
+	FormerDependencies map[string][]string `json:"former_dependencies,omitempty"`
 }
 
 // A RolloutKind is the operation that a rollout performs on its stacks.
@@ -91,6 +94,8 @@ type StackResult struct {
 	OutputChanges int         `json:"output_changes,omitempty"` // outputs that the plan adds, changes or removes
 	Moves         []StateMove `json:"moves,omitempty"`
 	MayMoveTo     []string    `json:"may_move_to,omitempty"` // the stacks that create resources which this one destroys; their warnings say how to move them
+
+	RemovedOutputs int `json:"removed_outputs,omitempty"` // the part of OutputChanges that the plan removes
 
 	OnlyHooks  bool   `json:"only_hooks,omitempty"`  // planned: no changes, but the apply runs a Terragrunt unit's hooks
 	SkipReason string `json:"skip_reason,omitempty"` // unchanged: why the stack was not planned

@@ -34,7 +34,7 @@ func (r *Rollout) applyHolds(ctx context.Context, keys []stack.Key, results []ap
 
 	last := r.record.state
 	last.Stacks = results
-	for changed := rollout.Exit(results) != 0; changed; {
+	for changed := rollout.Exit(results) != 0 || len(last.FormerDependencies) > 0; changed; {
 		ready := r.blockSuccessors(keys, byKey)
 		s := r.surveyPlans(ctx, last, ready, settings.Plan)
 		violations, err := s.check(ctx)
@@ -43,7 +43,13 @@ func (r *Rollout) applyHolds(ctx context.Context, keys []stack.Key, results []ap
 		}
 		errs := s.explainByStack(violations)
 		for _, v := range violations {
-			if v.Code == rollout.BrokenReader {
+			switch v.Code {
+			case rollout.FormerReader:
+				errs[v.Stack] = problem.New(api.Refused, "%s", v.Message()).
+					WithRefusal(v.Code).
+					WithHint("apply %s, if necessary with a manual run that names it, and run the pipeline again; to go first, start a manual run with stacks set to %s",
+						stack.Abbreviate(v.Others, rollout.NamesMax), v.Stack)
+			case rollout.BrokenReader:
 				errs[v.Stack] = problem.New(api.Refused, "%s", v.Message()).
 					WithRefusal(v.Code).
 					WithHint("%s", r.PreviewHint)

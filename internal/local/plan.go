@@ -318,6 +318,7 @@ func (p PlanResult) stackResult() api.StackResult {
 	}
 	r.Summary, r.Drifted = new(p.Warrant.Summary), len(p.Plan.OutsideChanges())
 	r.OutputChanges, r.Moves = rollout.CountOutputChanges(p.Plan), statemove.WithoutAddresses(p.Plan.Flags.Moves)
+	r.RemovedOutputs = rollout.CountRemovedOutputs(p.Plan)
 	rollout.AddVerdicts(&r, p.Warrant.Verdicts)
 	switch {
 	case p.Status == run.Conditional:

@@ -86,6 +86,7 @@ type task struct {
 	// error that a stack is certain to end with, and changes nothing.
 	forecast func(context.Context, *Job) error
 
+	awaited   map[string][]string // see [rollout.CutoverFacts.AwaitedReaders]
 	freshness repo.Freshness
 	moves     *repo.Moves
 	moving    *sync.Mutex // see [Rollout.takeMoveTurn]
@@ -111,7 +112,7 @@ func (r *Rollout) executeTask(ctx context.Context, t task) (api.Rollout, error) 
 	}
 	t.moves, t.moving = moves, new(sync.Mutex)
 	if t.forecast != nil {
-		if refused, err := r.checkApply(ctx, t); err != nil {
+		if refused, err := r.checkApply(ctx, &t); err != nil {
 			return out, err
 		} else if refused != nil {
 			return *refused, nil
@@ -138,7 +139,7 @@ func (r *Rollout) executeTask(ctx context.Context, t task) (api.Rollout, error) 
 	var reviewErr error
 	if t.review != nil {
 		reviewErr = t.review(out.Stacks)
-		out.FailedPreviews = r.record.state.FailedPreviews
+		out.FailedPreviews, out.FormerDependencies = r.record.state.FailedPreviews, r.record.state.FormerDependencies
 	}
 	out.Counts, out.Cost = rollout.Count(out.Stacks), rollout.TotalCost(out.Stacks)
 	if r.record == nil {
@@ -158,7 +159,7 @@ func (r *Rollout) newScheduler(t task, out api.Rollout) *scheduler {
 		r.Observer.Progress(e)
 	}
 	return &scheduler{
-		Schedule: rollout.NewSchedule(r.Repository.Graph, t.kind, t.keys),
+		Schedule: rollout.NewSchedule(r.Repository.Graph.WithOrder(t.awaited), t.kind, t.keys),
 		parallel: r.Parallel, watch: watch, now: r.Driver.Now, planning: t.mode == settings.Plan,
 	}
 }

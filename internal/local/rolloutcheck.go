@@ -39,6 +39,9 @@ func (r *Rollout) CheckDestroy(ctx context.Context, keys []stack.Key) error {
 		}
 		st.Applies, st.DestroysAll, st.Changes.Destroy, st.footprint = true, true, 1, &footprint{}
 	}
+	if err := s.addStoredReaders(ctx, r.BaseRef); err != nil {
+		return err
+	}
 
 	violations, err := s.check(ctx)
 	if err != nil {
@@ -53,6 +56,7 @@ func (r *Rollout) surveyPlans(ctx context.Context, last api.Rollout, keys []stac
 	jobs, warrants, destroys := map[*surveyedStack]*Job{}, map[*surveyedStack]api.Warrant{}, false
 	for _, k := range keys {
 		st := s.findStack(k)
+		st.Included = true
 		if last.Kind == api.RolloutDestroy { // with or without a plan
 			st.Applies, st.DestroysAll = true, true
 		}
@@ -116,10 +120,17 @@ func (r *Rollout) checkPlanned(ctx context.Context, keys []stack.Key, results []
 	}
 
 	// The reader has the error, and the upstream's plan can still be applied by name.
-	violations = slices.DeleteFunc(violations, func(v rollout.Violation) bool { return v.Code == rollout.BrokenReader })
+	// A former reader may be applied in the meantime, or by another job.
+	violations = slices.DeleteFunc(violations, func(v rollout.Violation) bool {
+		return v.Code == rollout.BrokenReader || v.Code == rollout.FormerReader
+	})
+	awaited := s.listAwaitedReaders()
 	errs := s.explainByStack(violations)
 	for i := range results {
 		result := &results[i]
+		if readers := awaited[result.Stack]; len(readers) > 0 {
+			result.Warnings = append(result.Warnings, rollout.DescribeCutover("it", readers))
+		}
 		if upstreams := last.FailedPreviews[result.Stack]; len(upstreams) > 0 {
 			if result.Hint != "" {
 				result.Hint += "; "
@@ -137,16 +148,17 @@ func (r *Rollout) checkPlanned(ctx context.Context, keys []stack.Key, results []
 }
 
 // checkApply runs before the first change of an apply. If it refuses, it reports a result for every
-// stack and leaves the record as it is. Otherwise it returns nil.
-func (r *Rollout) checkApply(ctx context.Context, t task) (*api.Rollout, error) {
+// stack and leaves the record as it is. Otherwise it completes the task's order, and returns nil.
+func (r *Rollout) checkApply(ctx context.Context, t *task) (*api.Rollout, error) {
 	pending := slices.DeleteFunc(slices.Clone(t.keys), func(k stack.Key) bool { return !r.Unfinished(k) })
 	s := r.surveyPlans(ctx, r.record.state, pending, settings.Apply)
 	if len(pending) > 1 { // a single stack's apply starts with the same checks
-		r.addUnready(ctx, s, t, pending)
+		r.addUnready(ctx, s, *t, pending)
 	}
 
 	violations, err := s.check(ctx)
 	if err != nil || len(violations) == 0 {
+		t.awaited = s.listAwaitedReaders()
 		return nil, err
 	}
 
@@ -154,7 +166,7 @@ func (r *Rollout) checkApply(ctx context.Context, t task) (*api.Rollout, error) 
 	first := slices.Min(slices.Collect(maps.Keys(errs)))
 	out := r.record.state
 	out.Kind = t.kind
-	scheduler := r.newScheduler(t, out).unordered()
+	scheduler := r.newScheduler(*t, out).unordered()
 	scheduler.parallel = 1 // reports in order
 	out.Stacks = scheduler.run(ctx, func(_ context.Context, k stack.Key, _ func(string)) api.StackResult {
 		st := s.findStack(k)
@@ -245,9 +257,10 @@ func (j *Job) checkCurrent(ctx context.Context) error {
 func (j *Job) checkAlone(ctx context.Context, w api.Warrant, p *plan.Plan, mode settings.Mode) error {
 	last, _ := LastRollout(j.Config.Root) // without one, nothing is pending
 	if mode == settings.Plan {
-		last.FailedPreviews = nil // the apply may name the stack
+		last.FailedPreviews = nil     // the apply may name the stack
+		last.FormerDependencies = nil // the readers may be applied first
 	}
-	if !rollout.AltersObjects(w.Summary) && !rollout.Destroys(w) && len(last.FailedPreviews)+len(w.Binding.Moves) == 0 {
+	if !rollout.AltersObjects(w.Summary) && !rollout.Destroys(w) && len(last.FailedPreviews)+len(last.FormerDependencies)+len(w.Binding.Moves) == 0 {
 		return nil
 	}
 
@@ -269,6 +282,7 @@ func (j *Job) checkAlone(ctx context.Context, w api.Warrant, p *plan.Plan, mode 
 		f = newFootprint(j.Key, w, p)
 	}
 	st.setPlan(w, f)
+	st.result.RemovedOutputs = rollout.CountRemovedOutputs(p)
 	st.DestroysAll = st.DestroysAll && affectsDependents(p, w.Summary)
 	s.addWorkspaceDependents(j.Key)
 	s.alone = st.result.Run != w.Run
@@ -277,6 +291,11 @@ func (j *Job) checkAlone(ctx context.Context, w api.Warrant, p *plan.Plan, mode 
 	}
 	if cfg.Destroying && mode == settings.Plan {
 		j.warn(uncertainDependents(repository.Graph, j.Key, w))
+	}
+	if st.DestroysAll {
+		if err := s.addStoredReaders(ctx, j.freshness.Ref); err != nil {
+			return err
+		}
 	}
 
 	violations, err := s.check(ctx)

@@ -47,6 +47,7 @@ func (r *Rollout) Plan(ctx context.Context, keys []stack.Key, o PlanOptions) (ap
 		}
 	}
 	started.Incomplete = len(r.Repository.Scan.Problems) > 0
+	started.FormerDependencies = r.carryFormerDependencies(keys)
 	earlier, release := r.holdPlans(keys)
 	defer release()
 	warnings, err := r.voidPlans(r.pendingDestroys())
@@ -83,6 +84,9 @@ func (r *Rollout) Plan(ctx context.Context, keys []stack.Key, o PlanOptions) (ap
 		r.checkEdges(p.observed, p.pending, results)
 		p.suggestMoves(results)
 		p.noteUnpreviewed(r.record, results)
+		if err := r.recordFormerDependencies(ctx, keys, results, p.observed); err != nil {
+			return err
+		}
 		if err := r.checkPlanned(ctx, keys, results); err != nil || r.Hold == nil {
 			return err
 		}

@@ -126,6 +126,7 @@ func (s *survey) check(ctx context.Context) ([]rollout.Violation, error) {
 	s.addStateSharers()
 	s.addKeptObjects(ctx)
 	s.addNames()
+	s.addAwaitedReaders()
 	s.addEmptyDependents(ctx)
 	return rollout.Check(s.listFacts()), nil
 }
@@ -155,12 +156,16 @@ func (s *survey) openSilently(k stack.Key) (*Job, error) {
 	return j, nil
 }
 
-// readContents reads the stack's state with the tool.
-func (j *Job) readContents(ctx context.Context) (inventory.Contents, error) {
+// pullState reads the stack's state with the tool.
+func (j *Job) pullState(ctx context.Context) ([]byte, error) {
 	if err := j.Stack.ResolveTool(ctx); err != nil {
-		return inventory.Contents{}, err
+		return nil, err
 	}
-	raw, err := j.Stack.PullState(ctx)
+	return j.Stack.PullState(ctx)
+}
+
+func (j *Job) readContents(ctx context.Context) (inventory.Contents, error) {
+	raw, err := j.pullState(ctx)
 	if err != nil {
 		return inventory.Contents{}, err
 	}

@@ -30,6 +30,8 @@ func (s *survey) explain(violations []rollout.Violation) error {
 				shellWords(append([]string{v.Stack}, v.Others...))
 		case rollout.IncompleteMove:
 			hint = "plan and apply them together: assize plan" + shellWords(append([]string{v.Stack}, v.Others...)) + "; assize apply"
+		case rollout.FormerReader:
+			hint = s.formerReaderHint(v)
 		case rollout.RemainingDependent:
 			message, hint = message+s.describeUnread(v.Others), s.dependentsHint(v)
 		}

@@ -83,6 +83,32 @@ func StateReads(raw []byte) ([]StateRead, error) {
 	return slices.SortedFunc(maps.Values(reads), func(a, b StateRead) int { return strings.Compare(a.Address, b.Address) }), nil
 }
 
+// StoredReads returns the instances of terraform_remote_state in a state file, with only their location.
+// Anything but a state file has none.
+func StoredReads(state []byte) (reads []StateRead) {
+	var doc struct {
+		Resources []struct {
+			Mode, Type string
+			Instances  []struct{ Attributes json.RawMessage }
+		}
+	}
+	if !bytes.Contains(state, []byte(`"terraform_remote_state"`)) || json.Unmarshal(state, &doc) != nil {
+		return nil
+	}
+	for _, r := range doc.Resources {
+		if r.Mode != "data" || r.Type != "terraform_remote_state" {
+			continue
+		}
+		for _, instance := range r.Instances {
+			if read, ok := (stateResource{Values: instance.Attributes}).stateRead(); ok {
+				config, _ := read.Config["value"].(map[string]any) // a state has the type beside it
+				reads = append(reads, StateRead{Backend: read.Backend, Workspace: read.Workspace, Config: config})
+			}
+		}
+	}
+	return reads
+}
+
 // moduleStep matches one module call at the start of an address.
 var moduleStep = lazy.Regexp(`^module\.([^.\[]+)(?:\[(?:\d+|"(?:[^"\\]|\\.)*")\])?\.`)
 

@@ -31,6 +31,10 @@ func (r *Repository) AffectedSince(ctx context.Context, groups []BaseGroup) (key
 		maps.Copy(dirs, r.FormerDirs)
 	}
 	r.ownBases, r.FormerDirs = bases, dirs
+	if r.appliedAt == nil {
+		r.appliedAt = map[stack.Key]string{}
+	}
+	maps.Copy(r.appliedAt, bases)
 	return keys, nil
 }
 

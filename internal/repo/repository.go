@@ -42,7 +42,8 @@ type Repository struct {
 	changed  []string    // paths; nil before [Repository.Affected]
 	paths    []string    // likewise, including ignored ones
 
-	ownBases map[stack.Key]string // commits; set by [Repository.AffectedSince]
+	ownBases  map[stack.Key]string // commits; set by the last call of [Repository.AffectedSince]
+	appliedAt map[stack.Key]string // likewise, by all calls
 
 	// Set by [Repository.IncludeUnreadable].
 	unreadable map[string]*unreadableDirectory

@@ -36,6 +36,9 @@ type StackFacts struct {
 	// It is empty if a pull request's review has shown that.
 	MayMoveTo []string
 
+	AwaitedReaders []string // see [CutoverFacts.AwaitedReaders]
+	Included       bool     // the apply selects the stack, whether or not it has a plan
+
 	DestroysAll      bool
 	IgnoreDependents bool
 	Empty            bool // its state is known to hold nothing
@@ -62,7 +65,7 @@ func Check(stacks []StackFacts) []Violation {
 	}
 
 	violations := slices.Concat(c.checkStates(), c.checkLostStates(), c.checkObjects(), c.checkReaders(), c.checkDependents(), c.checkReadiness(),
-		c.checkMoves(), c.checkSuspectedMoves(), c.checkSettings())
+		c.checkFormerReaders(), c.checkMoves(), c.checkSuspectedMoves(), c.checkSettings())
 	for i, v := range violations {
 		violations[i].Others = sortedSet(v.Others)
 		violations[i].Addresses = sortedSet(v.Addresses)

@@ -41,6 +41,18 @@ func TestCheck(t *testing.T) {
 			correct: func(s stacks) { s[0].StateSharers = nil },
 		},
 		{
+			name:    "a former reader is left out, or selected",
+			harmful: stacks{{Key: "a", Applies: true, AwaitedReaders: b}, {Key: "b"}},
+			want:    "former_reader a [b]",
+			correct: func(s stacks) { s[1].Included = true },
+		},
+		{
+			name:    "a former reader is unknown, or its dependency is left out too",
+			harmful: stacks{{Key: "a", Applies: true, AwaitedReaders: b}},
+			want:    "former_reader a [b]",
+			correct: func(s stacks) { s[0].Applies = false },
+		},
+		{
 			name:    "copy updates, or only adds",
 			harmful: sharing(api.Summary{Update: 1}),
 			want:    "shared_state a [b]",

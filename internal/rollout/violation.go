@@ -17,6 +17,7 @@ const (
 	SharedObject       problem.NoticeCode = "shared_object"
 	BrokenReader       problem.NoticeCode = "broken_reader"
 	RemainingDependent problem.NoticeCode = "remaining_dependent"
+	FormerReader       problem.NoticeCode = "former_reader"
 	UnreadyDestroy     problem.NoticeCode = "unready_destroy"
 	IncompleteMove     problem.NoticeCode = "incomplete_move"
 	UnreadableSettings problem.NoticeCode = "unreadable_settings"
@@ -61,6 +62,8 @@ func (v Violation) Message() string {
 		return fmt.Sprintf("the plan of %s is outdated", v.Stack)
 	case UnprotectedMove:
 		return fmt.Sprintf("%s would take objects of %s out of the reach of %s", v.Stack, others, stack.Abbreviate(v.Policies, NamesMax))
+	case FormerReader:
+		return fmt.Sprintf("%s would destroy objects or remove outputs that %s may still use, because the change that ends that dependency is not applied", v.Stack, others)
 	case RemainingDependent:
 		return fmt.Sprintf("%s would lose a dependency if %s were destroyed", others, v.Stack)
 	}

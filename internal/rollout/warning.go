@@ -14,6 +14,7 @@ const (
 	PassesExpired problem.NoticeCode = "passes_expired" // the subject is a stack's key
 	UndoesApply   problem.NoticeCode = "undoes_apply"   // the subject is a stack's key
 	LeavesState   problem.NoticeCode = "leaves_state"   // the subject is a stack's key
+	Cutover       problem.NoticeCode = "cutover"        // the subject is a stack's key
 	MayMove       problem.NoticeCode = "may_move"       // the subject is a stack's key
 )
 

@@ -168,16 +168,27 @@ func planReads(ctx context.Context, session tofu.Session, v *Saved, args []strin
 // ObservedStates returns the state that the stack really uses and those that a plan
 // really read, for comparison with the graph.
 func (s *Stack) ObservedStates(p *Planned) (o stack.Observed) {
+	o.State = s.Work.InitialisedState()
+	o.Reads = s.locateReads(p.Reads)
+	o.Incomplete = len(narrowingFlags(p.Binding)) > 0 || len(o.Reads) < len(p.Reads)
+	previous, _ := tofu.ReadPreviousState(p.File()) // the tool has just read the file
+	o.StoredReads = s.StoredReads(previous)
+	return o
+}
+
+// StoredReads returns the states that the stack had read when it wrote a state file.
+func (s *Stack) StoredReads(state []byte) []stack.State {
+	return s.locateReads(plan.StoredReads(state))
+}
+
+// locateReads omits the reads whose state cannot be named.
+func (s *Stack) locateReads(reads []plan.StateRead) (states []stack.State) {
 	dir, _ := filepath.Rel(s.Work.Root, s.Session.Dir) // both are absolute
 	dir = filepath.ToSlash(dir)
-	o.State = s.Work.InitialisedState()
-	o.Incomplete = len(narrowingFlags(p.Binding)) > 0
-	for _, r := range p.Reads {
+	for _, r := range reads {
 		if state := scan.StateOf(r.Backend, r.Config, r.Workspace, dir, s.Session.Tool.Getenv).Address(); state != (stack.State{}) && r.Backend != "" {
-			o.Reads = append(o.Reads, s.Work.StateFromRoot(state))
-		} else {
-			o.Incomplete = true
+			states = append(states, s.Work.StateFromRoot(state))
 		}
 	}
-	return o
+	return states
 }

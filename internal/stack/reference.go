@@ -153,9 +153,16 @@ func (b *builder) buildOrder() {
 	if len(b.follows) == 0 {
 		return
 	}
-	o := builder{Graph: b.Graph, positions: b.positions}
-	o.needs, o.cycles, o.cycleAt = slices.Clone(b.needs), maps.Clone(b.cycles), maps.Clone(b.cycleAt)
-	for i, earlier := range b.follows {
+	ordered := b.addOrder(b.follows, b.positions)
+	b.ordered, b.warnings = &ordered, ordered.warnings
+}
+
+// addOrder returns a copy of the graph in which each node of follows has an edge to those of its entry.
+func (g Graph) addOrder(follows map[int][]int, positions map[[2]int]string) Graph {
+	o := builder{Graph: g, positions: positions}
+	o.needs, o.cycles, o.cycleAt = slices.Clone(g.needs), maps.Clone(g.cycles), maps.Clone(g.cycleAt)
+	o.warnings = slices.Clip(g.warnings)
+	for i, earlier := range follows {
 		o.needs[i] = slices.Clone(o.needs[i])
 		for _, to := range earlier {
 			o.needs[i] = append(o.needs[i], need{to: to})
@@ -164,5 +171,5 @@ func (b *builder) buildOrder() {
 
 	o.connectEdges()
 	o.arrangeComponents()
-	b.ordered, b.warnings = &o.Graph, o.warnings
+	return o.Graph
 }

@@ -7,6 +7,8 @@ type Observed struct {
 	State      State   // zero if it cannot be named
 	Reads      []State // the states that the plan read
 	Incomplete bool    // some read was deferred or cannot be named
+
+	StoredReads []State // the states that the stack's last apply read
 }
 
 // A Dependency says that From reads State, the state of To.

@@ -21,6 +21,8 @@ import (
 const (
 	planEntry  = "tfplan"
 	stateEntry = "tfstate"
+	// previousStateEntry is the state before the plan has read anything again.
+	previousStateEntry = "tfstate-prev"
 	// schemasEntry has only the types that the plan used. Without it, OpenTofu asks the providers.
 	schemasEntry = "tfschemas"
 
@@ -31,7 +33,7 @@ const (
 
 // findUnknownFormat describes a part of a plan file that no test covers, or returns "".
 func findUnknownFormat(entries map[string][]byte) string {
-	known := []string{planEntry, stateEntry, schemasEntry, "tfstate-prev", lockFileName}
+	known := []string{planEntry, stateEntry, schemasEntry, previousStateEntry, lockFileName}
 	for _, name := range slices.Sorted(maps.Keys(entries)) {
 		if !slices.Contains(known, name) && !strings.HasPrefix(name, "tfconfig/") {
 			return fmt.Sprintf("the entry %.100q", name)
@@ -81,6 +83,9 @@ func writeArchive(file string, entries map[string][]byte) error {
 
 // ReadNote returns the note of a plan that was staged, or nil.
 func ReadNote(file string) ([]byte, error) { return readOwnEntry(file, noteEntry) }
+
+// ReadPreviousState returns the state that a plan started from, or nil if the file does not show it.
+func ReadPreviousState(file string) ([]byte, error) { return readOwnEntry(file, previousStateEntry) }
 
 func readOwnEntry(file, name string) ([]byte, error) {
 	archive, err := zip.OpenReader(file)

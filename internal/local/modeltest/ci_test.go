@@ -51,6 +51,41 @@ func TestRevertWithdrawsADestroyInPipelines(t *testing.T) {
 	}
 }
 
+func TestCutoverInPipelines(t *testing.T) {
+	installToolAndGit(t)
+	w := withNewService(func(s *service) {
+		s.settle()
+		s.merge(s.open([]string{"read prod/app extra dev/net name"}))
+		s.settle()
+
+		// The reader fails in the plan job, and then in the apply job.
+		s.merge(s.open(cutOver("dev")))
+		for _, fault := range []string{"plan", "apply"} {
+			s.step("fail dev/app " + fault)
+			s.runPipeline("dev", nil)
+			clear(s.faults)
+		}
+		s.settle()
+
+		// The reader belongs to another job.
+		before := s.objectsOf("dev/net")["vpc"]
+		s.merge(s.open([]string{"remove prod/app extra", "set prod/app web green", "replace dev/net vpc"}))
+		s.runPipeline("dev", nil)
+		if s.objectsOf("dev/net")["vpc"] != before {
+			s.violate("order: former reader", "dev/net was applied before prod/app")
+		}
+		s.settle()
+	})
+	if w.violation != nil {
+		t.Error(w.describeViolation())
+	}
+}
+
+// cutOver ends app's read of net, which loses an object.
+func cutOver(environment string) []string {
+	return []string{"set " + environment + "/app web green", "replace " + environment + "/net vpc"}
+}
+
 func installToolAndGit(t *testing.T) {
 	git, err := exec.LookPath("git")
 	must(err)
@@ -95,7 +130,7 @@ func (t team) act() {
 	}
 	defer clear(t.faults)
 
-	switch t.random.IntN(14) {
+	switch t.random.IntN(15) {
 	case 0, 1:
 		t.merge(t.open(t.chooseEdits()))
 	case 2:
@@ -114,6 +149,8 @@ func (t team) act() {
 		t.applyJob(pickFrom(t, t.pipelines[max(0, len(t.pipelines)-3):]...), t.random.IntN(4) == 0)
 	case 10: // an old pipeline is run again
 		t.applyJob(t.planJob(t.random.IntN(len(t.commits)), environment, nil), false)
+	case 11:
+		t.merge(t.open(cutOver(environment)))
 	default:
 		t.runPipeline(environment, nil)
 	}
@@ -154,18 +191,23 @@ func (s *service) settle() {
 	for edit := s.findCorrection(); edit != nil; edit = s.findCorrection() {
 		s.push([]string{strings.Join(edit, " ")})
 	}
+	if s.hasStoppedReading("prod/app", "dev/net") { // dev may wait for production
+		s.followHints("prod")
+	}
 	for _, environment := range environments {
-		if s.violation != nil {
-			return
-		}
-		p := s.runPipeline(environment, nil)
-		if p.applyExit != 0 {
-			p = s.runPipeline(environment, p.planned)
-		}
-		if p.applyExit != 0 {
+		if s.violation == nil && !s.followHints(environment) {
 			s.violate("progress: dead end", "the pipeline of %s fails after its hints were followed", environment)
 		}
 	}
+}
+
+// followHints runs a pipeline, and a manual one if that fails. It reports whether the last one has passed.
+func (s *service) followHints(environment string) bool {
+	p := s.runPipeline(environment, nil)
+	if p.applyExit != 0 {
+		p = s.runPipeline(environment, p.planned)
+	}
+	return p.applyExit == 0
 }
 
 func (s *service) findCorrection() []string {

@@ -128,6 +128,28 @@ func (s *service) checkDeployed(p *pipeline, applied *plan) {
 			s.violate("order: predecessor left behind", "commit %d was applied to %s before %s", p.commit, key, first)
 		}
 	}
+	for _, reader := range s.order {
+		lacksRead := func(c commit) bool { return !c.reads(reader, key) }
+		stillReads := !slices.ContainsFunc(s.commits[:s.reached[reader]+1], lacksRead)
+		if len(lossesOf(applied)) > 0 && stillReads && lacksRead(s.commits[p.commit]) {
+			s.violate("order: former reader", "%v was applied before %s had left %s", lossesOf(applied), reader, key)
+		}
+	}
+}
+
+func (c commit) reads(reader, key string) bool { return slices.Contains(c.stacks[reader].reads(), key) }
+
+// hasStoppedReading reports whether only earlier commits of main have a read.
+func (s *service) hasStoppedReading(reader, key string) bool {
+	return !s.commits[s.tip()].reads(reader, key) && slices.ContainsFunc(s.commits, func(c commit) bool { return c.reads(reader, key) })
+}
+
+// awaitsReader reports whether a job may hold a stack for a former reader, which it has not finished.
+func (s *service) awaitsReader(p *pipeline, key string) bool {
+	return slices.ContainsFunc(s.order, func(reader string) bool {
+		unfinished := !p.planned.selects(reader) || s.faults[reader] != "" || !s.matchesCommit(reader, p.commit)
+		return s.hasStoppedReading(reader, key) && unfinished
+	})
 }
 
 func (s *service) hasUnreviewedLoss(p *pipeline, made *plan) bool {
@@ -157,7 +179,7 @@ func (s *service) runPipeline(environment string, held *command) *pipeline {
 
 	hasCause := func(key string) bool {
 		made := p.planned.plans[key]
-		return s.faults[key] != "" || made != nil && !s.isPlainlyReviewed(made)
+		return s.faults[key] != "" || made != nil && (!s.isPlainlyReviewed(made) || s.awaitsReader(p, key))
 	}
 	for _, key := range s.findUnmatched(p) {
 		previewFails := slices.ContainsFunc(s.readers(key), func(reader string) bool { return s.faults[reader] == "plan" })

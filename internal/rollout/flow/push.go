@@ -7,6 +7,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/approval"
 	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/rollout/require"
@@ -59,6 +60,8 @@ type pendingStack struct {
 	FormerState   stack.State            `json:"former_state,omitzero"` // before the first change of its address
 	Source        *mergedSource          `json:"source,omitempty"`
 	Spent         map[int]approval.Spent `json:"spent,omitempty"` // what the branch's applies have used of the approvals, by merged pull request
+
+	FormerDependencies []string `json:"former_dependencies,omitempty"` // of all its unapplied changes
 
 	Requested bool          `json:"requested,omitempty"` // a user asked for the plan, so no pull request's apply replaces it
 	By        *run.Actor    `json:"by,omitempty"`        // the user who asked for the plan
@@ -169,9 +172,10 @@ func (st *State) pendingOf(key string) *pendingStack {
 	return cmp.Or(st.Push.Pending[key], st.basePending[key], &pendingStack{})
 }
 
-// InheritPending gives the stacks of a rollout the requirements, former keys and former states of their
-// branch's unapplied changes.
+// InheritPending gives the stacks of a rollout the requirements, former keys, former states and former
+// dependencies of their branch's unapplied changes.
 func (st *State) InheritPending(r *remote.Rollout) {
+	st.inheritCutovers(r)
 	if st.PullRequest.Merged && st.Rollout != nil { // later rollouts are not compared with its base
 		for _, m := range st.Rollout.Members {
 			if was := m.Ties.StateChange.Was; was.ID != "" && r.Member(m.Key) != nil {
@@ -195,6 +199,31 @@ func (st *State) InheritPending(r *remote.Rollout) {
 		if own.FormerBackend.ID != "" {
 			m.Locations.Left = own.FormerBackend
 		}
+	}
+}
+
+// inheritCutovers also covers the readers that a pull request does not plan. A branch's rollout has every
+// pending stack that still exists.
+func (st *State) inheritCutovers(r *remote.Rollout) {
+	cutovers := map[string][]string{}
+	for key, pending := range st.basePending {
+		isDeleted := slices.ContainsFunc(r.Removed, func(gone api.RemovedStack) bool { return coversRemoved(r, gone, key) })
+		if len(pending.FormerDependencies) > 0 && !isDeleted {
+			cutovers[key] = pending.FormerDependencies
+		}
+	}
+	for _, m := range r.Members {
+		if keys := rollout.Union(st.pendingOf(m.Key).FormerDependencies, st.pendingOf(formerKey(m, r.Removed)).FormerDependencies); len(keys) > 0 {
+			cutovers[m.Key] = keys
+		}
+		if st.PullRequest.Merged && st.Rollout != nil && st.Rollout.Member(m.Key) != nil { // later rollouts are not compared with its base
+			m.FormerDependencies = rollout.Union(m.FormerDependencies, st.Rollout.Member(m.Key).FormerDependencies)
+		}
+	}
+
+	r.PendingCutovers = nil
+	if len(cutovers) > 0 {
+		r.PendingCutovers = cutovers
 	}
 }
 

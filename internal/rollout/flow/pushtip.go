@@ -67,6 +67,7 @@ func (br Branch) AddTipChanges(found TipChanges) {
 	for _, m := range found.Members {
 		pending := br.addPending(m.Key)
 		pending.After = rollout.Union(pending.After, m.After)
+		pending.FormerDependencies = rollout.Union(pending.FormerDependencies, m.FormerDependencies)
 		pending.Set = pending.Strictest(keptRequirements(m))
 		pending.FormerState = cmp.Or(pending.FormerState, m.Ties.StateChange.Was)
 		if m.Locations.Left.ID == pending.FormerState.ID {
@@ -77,6 +78,7 @@ func (br Branch) AddTipChanges(found TipChanges) {
 		}
 		if former := s.Pending[cmp.Or(pending.RenamedFrom, formerKey(m, found.Removed))]; former != nil {
 			pending.Edits = mergeStateEdits(pending.Edits, former.Edits)
+			pending.FormerDependencies = rollout.Union(pending.FormerDependencies, former.FormerDependencies)
 			pending.Set = former.Strictest(pending.Set)
 			pending.FormerState = cmp.Or(former.FormerState, pending.FormerState)
 		}
@@ -106,9 +108,9 @@ func keptRequirements(m *remote.Member) require.Set {
 }
 
 // AddUnreadChanges completes a pull request's copy of its base branch's record, if the changes that
-// the branch's subject has yet to read have lowered a requirement.
+// the branch's subject has yet to read have lowered a requirement or removed a dependency.
 func (r *Record) AddUnreadChanges(found TipChanges) {
-	if slices.ContainsFunc(found.Members, func(m *remote.Member) bool { return !m.Lowers.IsZero() }) {
+	if slices.ContainsFunc(found.Members, func(m *remote.Member) bool { return !m.Lowers.IsZero() || len(m.FormerDependencies) > 0 }) {
 		branch := State{Record: *r}
 		branch.Branch().AddTipChanges(found)
 		r.Push.Pending = branch.Push.Pending

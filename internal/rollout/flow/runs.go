@@ -81,6 +81,7 @@ func (rs Runs) SettleRuns() {
 	}
 	if rs.hasFinishedPlanning() {
 		r.RetractEmptiedStates()
+		r.NoteCutovers()
 	}
 	if st.PullRequest.Open || st.MergeApply {
 		st.checkBasis() // a lock that was released during the apply outdates the plans now

@@ -24,8 +24,9 @@ type Ties struct {
 
 	StateChange rollout.StateChange `json:"state_change,omitzero"`
 
-	AltersOutputs bool     `json:"alters_outputs,omitempty"`
-	Policies      []string `json:"policies,omitempty"` // as in [rollout.MoveFacts]
+	RemovesOutputs bool     `json:"removes_outputs,omitempty"`
+	AltersOutputs  bool     `json:"alters_outputs,omitempty"`
+	Policies       []string `json:"policies,omitempty"` // as in [rollout.MoveFacts]
 
 	UnreadableSettings []string `json:"unreadable_settings,omitempty"` // the commit's invalid settings files
 	Encrypted          bool     `json:"encrypted,omitempty"`           // as in [statemove.Turnover]
@@ -63,6 +64,10 @@ func (r *Rollout) listFacts(selected []string) []rollout.StackFacts {
 		find(key)
 	}
 
+	for key, readers := range r.awaitedReaders() {
+		find(key).AwaitedReaders = readers
+	}
+
 	for _, m := range r.Members {
 		m.describe(find(m.Key), selected == nil || slices.Contains(selected, m.Key))
 		if !m.DestroysAll() {
@@ -90,6 +95,7 @@ func (m *Member) describe(f *rollout.StackFacts, selected bool) {
 	included := selected && !m.IsSkipped()
 	hasWork := m.HasPlan() || unplannedDestroy
 	f.Applies = included && hasWork && !m.Linked
+	f.Included = included && !m.Linked
 	f.StateSharers = m.Ties.StateSharers
 	f.SharesWith = m.Ties.SharesWith
 	f.Destroys = m.Ties.Destroyed
@@ -206,6 +212,8 @@ func (r *Rollout) wordViolation(found rollout.Violation) problem.Notice {
 		} else if r.Member(found.Others[0]).Is(api.StackDeferred) {
 			hint = first + " cannot be planned before the other changes are applied; push a commit that leaves only the move"
 		}
+	case rollout.FormerReader:
+		hint = r.formerReaderHint(v, r.Member(found.Others[0]))
 	case rollout.RemainingDependent:
 		hint = "remove the dependency or list it under ignore_inferred, or " + destroyToo
 	}

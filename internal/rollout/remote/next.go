@@ -151,6 +151,7 @@ func (r *Rollout) dueStacks(steps remoteSteps) (due []*Member, running int) {
 	}
 	needed := r.Members.withPredecessors(r.Selected) // a skipped stack still passes the order on
 	queue := rollout.NewQueue(applySchedule(needed))
+	awaited := r.awaitedReaders()
 	byKey := map[string]*Member{}
 	for _, m := range needed {
 		byKey[m.Key] = m
@@ -169,7 +170,7 @@ func (r *Rollout) dueStacks(steps remoteSteps) (due []*Member, running int) {
 			queue.Finish(action.Stack, api.StackUnchanged)
 		case m.awaitsRelease() && !r.Members.mayRelease(m): // a destination of the moved objects may depend on this stack
 			queue.Finish(action.Stack, m.Status)
-		case !m.Status.Good(): // its dependents wait
+		case !m.Status.Good(), len(awaited[m.Key]) > 0: // its dependents wait
 		case steps.of(m) != rollout.Skip && slices.Contains(r.Selected, m.Key):
 			due = append(due, m)
 		default:

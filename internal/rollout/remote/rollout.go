@@ -83,6 +83,9 @@ type Rollout struct {
 	// for a stack outside the repository.
 	Keepers map[string][]string `json:"keepers,omitempty"`
 
+	// PendingCutovers has the former dependencies of the branch's unapplied changes, by reader, as last read.
+	PendingCutovers map[string][]string `json:"pending_cutovers,omitempty"`
+
 	// Reserved are the runs that outlast this rollout, for the next one to keep.
 	Reserved []string `json:"reserved,omitempty"`
 	// Previous is the rollout before a push, until each of its reserved runs has been kept or ended.
@@ -141,6 +144,8 @@ type Member struct {
 	Reads    []string       `json:"reads"`             // keys of the stacks whose state it reads
 	Follows  []string       `json:"follows,omitempty"` // keys of the nearest stacks that only after settings put first
 	PerMode  []string       `json:"per_mode"`          // variables that may differ between plan and apply
+
+	FormerDependencies []string `json:"former_dependencies,omitempty"` // keys of the stacks that the change takes from its dependencies
 
 	SensitiveReads []string `json:"sensitive_reads,omitempty"` // the outputs that upstream stacks declare sensitive
 	CheckSecrets   []string `json:"check_secrets,omitempty"`   // the names of the secrets of the repository's checks

@@ -12,13 +12,15 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// addTies gives each member its import blocks, its dependents, and the stacks that have its state.
+// addTies gives each member its import blocks, its dependents, its former dependencies, and the stacks that have its state.
 func (r *selector) addTies() {
 	g := r.head.Graph
 	members := map[string]*remote.Member{}
 	unreadable := r.head.ListUnreadableSettings()
+	former := g.FormerDependencies(r.former.Graph, r.head.FormerDirs, nil) // an unreadable stack has a stand-in
 	for _, m := range r.out.Members {
 		members[m.Key] = m
+		m.FormerDependencies = former[m.Key]
 		m.Ties.UnreadableSettings = unreadable
 		k, _ := stack.ParseKey(m.Key)
 		s, _ := g.Stack(k)

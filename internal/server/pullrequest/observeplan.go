@@ -61,6 +61,7 @@ func (p *planReader) observePlan(ctx context.Context, m *remote.Member, x *postg
 	m.Plan = ""
 	m.Difference = ""
 	m.OutputChanges = rollout.CountOutputChanges(planned.Plan)
+	m.Ties.RemovesOutputs = rollout.CountRemovedOutputs(planned.Plan) > 0
 	m.Ties.StateChange.CreatesAll = rollout.CreatesAll(planned.Plan)
 	if err := p.storeReview(ctx, m, planned, verdicts); err != nil {
 		return err
