@@ -89,6 +89,20 @@ func readPosition(d *api.Diagnostic, lines []string) []string {
 	return lines
 }
 
+// Block returns the address of the block that a diagnostic is about, or "". In a child module it
+// lacks the module's address, which the tools do not print.
+func Block(d api.Diagnostic) string {
+	if d.Address != "" {
+		return d.Address
+	}
+	for line := range strings.Lines(d.Snippet) {
+		if header, found := strings.CutPrefix(line, "in "); found {
+			return blockAddress(strings.TrimRight(header, ":\n"))
+		}
+	}
+	return ""
+}
+
 // blockAddress converts `resource "a" "b"` to a.b. It returns "" for a block without an address.
 func blockAddress(header string) string {
 	m := blockName().FindStringSubmatch(header)

@@ -30,7 +30,7 @@ var vocabulary = sync.OnceValue(func() map[string]bool {
 		provisioner query quoted read reference refers releasing remote remote-exec request required requirements resolve resource respond result root
 		save saved schemas self-referential sensitive separator set source sources stale state string syntax targeting template terraform the to too
 		tool type types unable unclosed undeclared undefined unexpected unknown unreadable unresolved unsuitable unsupported unterminated
-		valid validation value values variable variables version warning was with refreshed core cancelled canceled`) {
+		valid validation value values variable variables version warning was with refreshed core cancelled canceled because deferred uses`) {
 		words[word] = true
 	}
 	return words

@@ -31,8 +31,8 @@ func (p *planner) findDeferral(j *Job, pending preview.Pending, use runner.Outpu
 	if errors.Is(err, cloudrun.ErrRemotePreview) {
 		return pending.Keys(), "deferred because " + cloudrun.ErrRemotePreview.Error()
 	}
-	if reason := pending.DeferralReason(tofu.Errors(j.output.String())); reason != "" {
-		return pending.Keys(), reason
+	if pending.Defers(tofu.Errors(j.output.String())) {
+		return pending.Keys(), pending.DeferralReason(j.Stack.Report().Errors())
 	}
 
 	report := j.failureReport(err)

@@ -1,7 +1,6 @@
 package preview
 
 import (
-	"cmp"
 	"maps"
 	"slices"
 	"strings"
@@ -12,7 +11,6 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/stack"
-	"github.com/assize-iac/assize/internal/tofu"
 )
 
 // Pending holds the planned, unapplied outputs of stacks, by stack key. It can be
@@ -85,36 +83,4 @@ func (p Pending) Annotate(err error, output string) error {
 		return err
 	}
 	return problem.New(problem.Code(err), "%w", err).WithHint("%s", hint)
-}
-
-// unknownExpansion matches the summaries of errors about a resource's instances.
-var unknownExpansion = lazy.Regexp(`^Invalid (for_each|count|enabled|import id) (set )?argument`)
-
-// DeferralReason explains why a failed preview has to wait for its upstreams, or returns "" if
-// it has an error that the real plan would have too (docs/concepts/preview.md#deferred-stacks).
-func (p Pending) DeferralReason(diagnostics []tofu.Diagnostic) string {
-	var hasUnknown, hasSensitive bool
-	for _, s := range p {
-		for _, o := range s.Outputs {
-			hasUnknown = hasUnknown || anyMarked(o.AfterUnknown)
-			hasSensitive = hasSensitive || anyMarked(o.AfterSensitive)
-		}
-	}
-	var cause string
-	for _, d := range diagnostics {
-		expands := unknownExpansion().MatchString(d.Summary)
-		switch {
-		case hasUnknown && expands && strings.Contains(d.Detail, "until apply"):
-			cause = "for_each or count uses an unknown value"
-		case hasSensitive && (d.Summary == "Output refers to sensitive values" || expands && strings.Contains(d.Detail, "ensitive")):
-			// A real read drops the mark, which a preview keeps so that the tool does not print the value.
-			cause = cmp.Or(cause, "an output, for_each or count uses a sensitive value")
-		default:
-			return ""
-		}
-	}
-	if cause == "" {
-		return ""
-	}
-	return "deferred because " + cause + "; " + p.Explain()
 }

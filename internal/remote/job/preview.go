@@ -78,9 +78,12 @@ func (j *job) concludePreview(err error, diagnostics []byte, reading scan.Readin
 	if !j.stack.IsUnit() && len(j.settings.Inputs) == 0 {
 		pending = pending.ReadBy(reading)
 	}
-	if reason := pending.DeferralReason(tofu.Errors(string(diagnostics))); err != nil && reason != "" {
+	if err != nil && pending.Defers(tofu.Errors(string(diagnostics))) {
 		j.result.Deferred = true // the tool's advice does not apply
-		return errors.New(reason)
+		failures := j.stack.Report().Errors()
+		warnings := diagnostic.Report{Diagnostics: pending.DeferralWarnings(failures)}
+		j.result.Report = j.result.Report.Merge(warnings.Redact(j.secrets.Text))
+		return errors.New(pending.DeferralReason(failures))
 	}
 	_, _ = j.log.Write(diagnostics)
 	if err != nil {

@@ -86,6 +86,11 @@ func TestRepositoryPreview(t *testing.T) {
 	if !s.result.Deferred {
 		t.Error("the result is not deferred")
 	}
+	assertContains(t, s.result.Error, "for_each of terraform_data.a (app/main.tf:13)")
+	warnings := s.result.Report.WithoutErrors().WithoutValues().Diagnostics
+	if len(warnings) != 1 || warnings[0].Summary != "Deferred because for_each uses an unknown value" || warnings[0].Address == "" || warnings[0].Line == 0 {
+		t.Errorf("the warnings for the comment are %+v", warnings)
+	}
 }
 
 func TestRepositoryBackends(t *testing.T) {
