@@ -164,8 +164,9 @@ func assertText(t rapid.TB, c api.Check) {
 	t.Helper()
 	for _, width := range []int{0, 40} {
 		out := formatOutput(t, "text", c, report.Options{Width: width})
-		if got := len(regexp.MustCompile(`(?m)^(DENY|WARN|EXCEPTED)\b`).FindAllString(out, -1)); got != len(c.Findings) {
-			t.Fatalf("%d lines begin a finding, want %d:\n%s", got, len(c.Findings), out)
+		got := len(regexp.MustCompile(`(?m)^(DENY|WARN|EXCEPTED)\b`).FindAllString(out, -1))
+		if want := len(report.GroupByRule(c.Findings)); got != want {
+			t.Fatalf("%d lines begin a finding or a rule, want %d:\n%s", got, want, out)
 		}
 		if got := len(regexp.MustCompile(`(?m)^Policy\b`).FindAllString(out, -1)); got != len(c.Policies) {
 			t.Fatalf("%d lines begin a policy, want %d:\n%s", got, len(c.Policies), out)

@@ -121,7 +121,7 @@ func (f failure) codeSpans() string {
 	return strings.Join(parts, " on ") + ": "
 }
 
-// findingEntries returns a list of objects for each plan, with a list of findings below each object.
+// findingEntries returns a list for each plan: of rules with many findings, and of objects with their other findings.
 func findingEntries(c api.Check) []*entry {
 	var out []*entry
 	for _, s := range groupByPlan(c) {
@@ -130,12 +130,49 @@ func findingEntries(c api.Check) []*entry {
 			plan.open += fmt.Sprintf("<details open><summary>%s</summary>\n\n", page.Plural(n, "finding"))
 			plan.shut = "\n</details>\n"
 		}
+		objects := map[[2]string]*header{}
 		for _, g := range s.groups {
-			at := &header{open: "- " + g.codeSpan() + "\n"}
-			for _, f := range g.findings {
-				out = append(out, &entry{under: []*header{plan, at}, text: markdownItem(f), noun: "finding", rank: policy.Rank(f)})
-			}
+			objects[[2]string{g.address, g.deposed}] = &header{open: "- " + g.codeSpan() + "\n"}
 		}
+		var groups []*entry
+		for _, g := range s.groupByRule() {
+			if !g.IsSingle() {
+				groups = append(groups, ruleEntries(plan, g)...)
+				continue
+			}
+			f := g.Findings[0]
+			at := objects[[2]string{f.Address, f.Deposed}]
+			text := "  - " + markdownRule(f) + ": " + markdownMessage(f, g.Message) + markdownPositions(f.Positions) + markdownException(f) + "\n"
+			out = append(out, &entry{under: []*header{plan, at}, text: text, noun: "finding", rank: policy.Rank(f)})
+		}
+		slices.SortStableFunc(groups, func(a, b *entry) int { return a.rank - b.rank })
+		out = append(out, groups...)
+	}
+	return out
+}
+
+// ruleEntries returns the findings of a group below their rule. Many are folded.
+func ruleEntries(plan *header, g RuleGroup) (out []*entry) {
+	first := g.Findings[0]
+	shared := g.sharedPositions()
+	count := page.Plural(len(g.Findings), "finding")
+	rule := &header{open: "- " + markdownRule(first) + ", " + count}
+	if g.Message != "" {
+		rule.open += ": " + markdownMessage(first, g.Message)
+	}
+	rule.open += markdownPositions(shared) + markdownException(first) + "\n"
+	if len(g.Findings) > foldAfter {
+		rule.open += "\n  <details><summary>" + count + "</summary>\n\n"
+		rule.shut = "\n  </details>\n\n"
+	}
+
+	for i, f := range g.Findings {
+		text := "  - " + group{address: f.Address, findings: []api.Finding{f}}.codeSpan()
+		if g.Details[i] != "" {
+			text += ": " + markdownMessage(f, g.Details[i])
+		}
+		text += markdownPositions(otherPositions(f, shared)) + "\n"
+		out = append(out, &entry{under: []*header{plan, rule}, text: text, noun: "finding", rank: policy.Rank(f)})
 	}
 	return out
 }
@@ -175,20 +212,30 @@ func (g group) codeSpan() string {
 	return at
 }
 
-// markdownItem formats one finding with at most five positions, which mainly help the policy's author.
-func markdownItem(f api.Finding) string {
-	text := fmt.Sprintf("  - **%s** %s: %s", levelLabel(f), codeSpan(f.Rule, nameMax), codeSpan(JoinOutput(f.Engine, messageBeforePositions(f)), messageMax))
-	for i, at := range f.Positions {
+func markdownRule(f api.Finding) string {
+	return "**" + levelLabel(f) + "** " + codeSpan(f.Rule, nameMax)
+}
+
+func markdownMessage(f api.Finding, text string) string {
+	return codeSpan(JoinOutput(f.Engine, text), messageMax)
+}
+
+// markdownPositions formats at most five positions, which mainly help the policy's author.
+func markdownPositions(positions []string) (text string) {
+	for i, at := range positions {
 		if i == 5 {
-			text += ", ..."
-			break
+			return text + ", ..."
 		}
 		text += [...]string{" at ", ", "}[min(i, 1)] + codeSpan(at, nameMax)
 	}
+	return text
+}
+
+func markdownException(f api.Finding) string {
 	if why := ExceptionNote(f); why != "" {
-		text += "; " + codeSpan(why, messageMax)
+		return "; " + codeSpan(why, messageMax)
 	}
-	return text + "\n"
+	return ""
 }
 
 // describePlan summarises a plan's changes and its outcome.

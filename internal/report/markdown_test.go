@@ -36,7 +36,11 @@ func assertMarkdown(t rapid.TB, c api.Check) {
 			return ast.WalkContinue, nil
 		}
 		switch n := n.(type) {
-		case *ast.Document, *ast.Paragraph, *ast.TextBlock, *ast.List, *ast.ListItem:
+		case *ast.Document, *ast.Paragraph, *ast.TextBlock, *ast.List:
+		case *ast.ListItem:
+			if isBelowRule(n) {
+				reported++
+			}
 		case *ast.CodeSpan:
 			return ast.WalkSkipChildren, nil // untrusted text, shown verbatim
 		case *ast.Text:
@@ -50,7 +54,8 @@ func assertMarkdown(t rapid.TB, c api.Check) {
 			if n.Level != 2 {
 				return ast.WalkStop, fmt.Errorf("emphasis of level %d", n.Level)
 			}
-			if first, ok := n.FirstChild().(*ast.Text); ok && slices.Contains([]string{"DENY", "WARN", "EXCEPTED"}, string(first.Segment.Value(source))) {
+			first, ok := n.FirstChild().(*ast.Text)
+			if ok && slices.Contains([]string{"DENY", "WARN", "EXCEPTED"}, string(first.Segment.Value(source))) && parentItem(n.Parent().Parent()) != nil {
 				reported++
 			}
 		case *ast.HTMLBlock:
@@ -81,8 +86,20 @@ func assertMarkdown(t rapid.TB, c api.Check) {
 	}
 }
 
+// parentItem returns the list item that another one is below, or nil.
+func parentItem(item ast.Node) *ast.ListItem {
+	parent, _ := item.Parent().Parent().(*ast.ListItem)
+	return parent
+}
+
+// isBelowRule reports whether a list item belongs to one that starts with a level.
+func isBelowRule(item ast.Node) bool {
+	parent := parentItem(item)
+	return parent != nil && parent.FirstChild().FirstChild().Kind() == ast.KindEmphasis
+}
+
 var (
-	ourHTML  = regexp.MustCompile(`^(<details( open)?><summary>\d+ [a-z ]+</summary>\n|</details>\n)$`)
+	ourHTML  = regexp.MustCompile(`^ *(<details( open)?><summary>\d+ [a-z ]+</summary>\n|</details>\n)$`)
 	ourWords = regexp.MustCompile(`^[✅❌⚠️ A-Za-z0-9,.:;()-]*$`)
 )
 
@@ -106,7 +123,8 @@ func TestTruncation(t *testing.T) {
 	for name, check := range map[string]api.Check{"findings": collectVerdicts("plan.json", v), "long": collectVerdicts("plan.json", long), "plans": policy.Collect(many)} {
 		out := renderFormat(t, "markdown", check, report.Options{})
 		assertMarkdown(t, check)
-		denies, warns := strings.Count(out, "**DENY**"), strings.Count(out, "**WARN**")
+		denied, warned, _ := strings.Cut(out, "**WARN**")
+		denies, warns := strings.Count(denied, "terraform_data.x["), strings.Count(warned, "terraform_data.x[")
 		if name == "findings" && (denies != 250 || warns == 0 || len(out) < 50_000) {
 			t.Errorf("%s: %d denies and %d warnings in %d bytes, want all 250 denies and as many warnings as fit", name, denies, warns, len(out))
 		}

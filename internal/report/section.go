@@ -79,6 +79,15 @@ func groupByPlan(c api.Check) []section {
 	return out
 }
 
+// groupByRule returns a section's findings, in the order of its objects.
+func (s section) groupByRule() []RuleGroup {
+	var findings []api.Finding
+	for _, g := range s.groups {
+		findings = append(findings, g.findings...)
+	}
+	return GroupByRule(findings)
+}
+
 // describeInvocations names the Terraform actions that a plan runs, or returns "". Every format
 // shows it, because a policy about resources passes whatever an action does.
 func describeInvocations(p api.PlanCheck) string {

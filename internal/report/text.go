@@ -17,7 +17,7 @@ func newWriter(o Options) writer {
 	return writer{page.New(o.pageOptions())}
 }
 
-// Text writes a human-readable result: plan by plan, address by address, denies first, then each
+// Text writes a human-readable result: plan by plan, denies first, a rule with many findings once, then each
 // policy's result, then a summary line (docs/reference/report.md#formats).
 func Text(w io.Writer, c api.Check, o Options) error {
 	p := newWriter(o)
@@ -51,9 +51,9 @@ func (p writer) writeBody(c api.Check) {
 func Violation(w io.Writer, v api.Verdict, findings []api.Finding) error {
 	p := newWriter(Options{})
 	p.Line(0, "Error: the plan violates the "+v.Engine.Noun()+" "+policyLabel(v)+":")
-	for _, f := range findings {
-		if policy.Rank(f) == 0 {
-			p.writeViolation("", f)
+	for _, g := range GroupByRule(findings) {
+		if policy.Rank(g.Findings[0]) == 0 {
+			p.writeViolations("", g)
 		}
 	}
 	p.writeNotes(v)
@@ -63,9 +63,9 @@ func Violation(w io.Writer, v api.Verdict, findings []api.Finding) error {
 // NonBlocking writes the warnings and excepted findings that [Violation] leaves out.
 func NonBlocking(w io.Writer, findings []api.Finding) error {
 	p := newWriter(Options{})
-	for _, f := range findings {
-		if policy.Rank(f) > 0 {
-			p.writeViolation(levelLabel(f)+" ", f)
+	for _, g := range GroupByRule(findings) {
+		if f := g.Findings[0]; policy.Rank(f) > 0 {
+			p.writeViolations(levelLabel(f)+" ", g)
 		}
 	}
 	return p.flushTo(w)
@@ -102,8 +102,24 @@ func (p writer) flushTo(w io.Writer) error {
 	return err
 }
 
-// writeViolation writes one finding. The colon before positions, and none without
-// them, are CUE's own way to print errors.
+// writeViolations writes a rule once, and its findings below it. CUE's errors keep their own form.
+func (p writer) writeViolations(label string, g RuleGroup) {
+	first := g.Findings[0]
+	if g.IsSingle() || first.Engine == api.CUE {
+		for _, f := range g.Findings {
+			p.writeViolation(label, f)
+		}
+		return
+	}
+
+	shared := g.sharedPositions()
+	p.writeWithPositions(0, label+first.Rule+": "+g.Summary()+exceptionSuffix(first), shared)
+	for i, f := range g.Findings {
+		p.writeWithPositions(2, joinText(findingSubject(f), g.Details[i]), otherPositions(f, shared))
+	}
+}
+
+// writeViolation writes one finding.
 func (p writer) writeViolation(label string, f api.Finding) {
 	message := findingMessage(f)
 	// CUE's messages begin with a path into the plan document; other engines' messages do not name
@@ -111,18 +127,27 @@ func (p writer) writeViolation(label string, f api.Finding) {
 	if f.Engine != api.CUE {
 		message = f.Rule + ": " + findingSubject(f) + ": " + messageBeforePositions(f)
 	}
+	p.writeWithPositions(0, label+message+exceptionSuffix(f), f.Positions)
+}
+
+func exceptionSuffix(f api.Finding) string {
 	if note := ExceptionNote(f); note != "" {
-		message += " (" + note + ")"
+		return " (" + note + ")"
 	}
-	lines := page.Paragraphs(label + message)
-	if len(f.Positions) > 0 {
+	return ""
+}
+
+// writeWithPositions writes a colon before positions, and none without them, as CUE prints errors.
+func (p writer) writeWithPositions(indent int, text string, positions []string) {
+	lines := page.Paragraphs(text)
+	if len(positions) > 0 {
 		lines[len(lines)-1] += ":"
 	}
 	for i, line := range lines {
-		p.Line(min(i, 1)*2, line) // indented, so that a message cannot imitate a line of the report
+		p.Line(indent+min(i, 1)*2, line) // indented, so that a message cannot imitate a line of the report
 	}
-	for _, at := range f.Positions {
-		p.Line(4, page.Visible(at))
+	for _, at := range positions {
+		p.Line(indent+4, page.Visible(at))
 	}
 }
 
@@ -136,10 +161,8 @@ func (p writer) writeSection(s section) {
 	if text := describeInvocations(s.plan); text != "" {
 		p.Prose(0, 2, page.Yellow, "Actions: "+text)
 	}
-	for _, g := range s.groups {
-		for _, f := range g.findings {
-			p.writeFinding(f)
-		}
+	for _, g := range s.groupByRule() {
+		p.writeFindings(g)
 	}
 	if len(s.groups) > 0 && len(s.verdicts) > 0 {
 		p.Line(0, "")
@@ -149,21 +172,46 @@ func (p writer) writeSection(s section) {
 	}
 }
 
-// writeFinding writes level, rule, symbol, address and action in columns, and the advice below. A long
-// rule name is not truncated, and shifts only its own line.
-func (p writer) writeFinding(f api.Finding) {
-	color := [...]page.Color{page.Red, page.Yellow, page.Dim}[policy.Rank(f)]
-	word := levelLabel(f)
+// writeFindings writes level, rule, symbol, address and action in columns, and the advice below. A long
+// rule name is not truncated, and shifts only its own line. A group lists its addresses last.
+func (p writer) writeFindings(g RuleGroup) {
+	first := g.Findings[0]
+	color := [...]page.Color{page.Red, page.Yellow, page.Dim}[policy.Rank(first)]
+	word := levelLabel(first)
 	pad := max(0, 5-len(word))
-	rule := fmt.Sprintf("%-*s", 30-len(word)-pad, page.Visible(f.Rule))
-	p.Line(0, fmt.Sprintf("%s%*s %s %-3s %s", p.Paint(color, word), pad, "", rule, page.Symbol(f.Action), findingSubject(f)))
-	p.Prose(6, 6, page.Plain, messageBeforePositions(f))
-	if why := ExceptionNote(f); why != "" {
+	rule := fmt.Sprintf("%-*s", 30-len(word)-pad, page.Visible(first.Rule))
+	subject := subjectColumns(first)
+	if !g.IsSingle() {
+		subject = "    " + page.Plural(len(g.Findings), "finding")
+	}
+	p.Line(0, fmt.Sprintf("%s%*s %s %s", p.Paint(color, word), pad, "", rule, subject))
+	if g.IsSingle() || g.Message != "" {
+		p.Prose(6, 6, page.Plain, g.Message)
+	}
+	if why := ExceptionNote(first); why != "" {
 		p.Prose(6, 6, page.Dim, why)
 	}
-	for _, at := range f.Positions {
+	shared := g.sharedPositions()
+	for _, at := range shared {
 		p.Line(10, page.Visible(at))
 	}
+	if g.IsSingle() {
+		return
+	}
+
+	for i, f := range g.Findings {
+		p.Line(6, subjectColumns(f))
+		if g.Details[i] != "" {
+			p.Prose(12, 12, page.Plain, g.Details[i])
+		}
+		for _, at := range otherPositions(f, shared) {
+			p.Line(14, page.Visible(at))
+		}
+	}
+}
+
+func subjectColumns(f api.Finding) string {
+	return fmt.Sprintf("%-3s %s", page.Symbol(f.Action), findingSubject(f))
 }
 
 // writeVerdict writes the line of one policy (with the first twelve digits of its digest), and below it

@@ -174,12 +174,20 @@ func showPolicyResults(checks v1.RunPolicy, field func(name, value string)) {
 			field("policy", fmt.Sprintf("%s (%s): %s", v.Path, v.Enforcement, outcome))
 			field("", report.JoinOutput(v.Engine, v.Error))
 		}
-		for _, f := range result.Findings {
+		for _, g := range report.GroupByRule(result.Findings) {
+			f := g.Findings[0]
 			level := string(f.Level)
 			if f.Excepted {
 				level = "excepted"
 			}
-			field("", fmt.Sprintf("%s %s %s: %s", level, f.Rule, f.Address, report.JoinOutput(f.Engine, f.Message)+f.PositionSuffix()))
+			if g.IsSingle() {
+				field("", fmt.Sprintf("%s %s %s: %s", level, f.Rule, f.Address, report.JoinOutput(f.Engine, f.Message)+f.PositionSuffix()))
+			} else {
+				field("", fmt.Sprintf("%s %s %s", level, f.Rule, report.JoinOutput(f.Engine, g.Summary())))
+				for _, line := range g.DetailLines() {
+					field("", "  "+line)
+				}
+			}
 			field("", report.ExceptionNote(f))
 		}
 	}

@@ -91,7 +91,7 @@ func (m *markdown) writeSection(p *group.Part, s *section) {
 	if m.IsProse(p) {
 		m.WriteString("\n")
 		for _, e := range shown {
-			m.WriteString("- " + report.Prose(e.head.Lines[0]) + "\n")
+			m.writeFinding(e)
 		}
 	} else {
 		m.writeEntries(shown)
@@ -99,6 +99,24 @@ func (m *markdown) writeSection(p *group.Part, s *section) {
 	entries, lines := s.countOmitted()
 	if omitted := describeOmission(p.Noun, entries, lines); omitted != "" {
 		m.writeParagraph("Not shown: %s. See %s.", omitted, elsewhere)
+	}
+}
+
+// writeFinding writes a list item. The findings of a rule follow it, in a fold if they are many.
+func (m *markdown) writeFinding(e *entry) {
+	m.WriteString("- " + report.Prose(e.head.Lines[0]) + "\n")
+	if e.rows.Shown == 0 {
+		return
+	}
+	folded := !fitsInline(e.rows.Lines)
+	if folded {
+		m.writeParagraph("  <details><summary>Addresses of these %s</summary>\n", page.Plural(len(e.rows.Lines), "finding"))
+	}
+	for _, row := range e.rows.Visible() {
+		m.WriteString("  - " + report.Prose(row) + "\n")
+	}
+	if folded {
+		m.writeParagraph("  </details>\n")
 	}
 }
 

@@ -152,6 +152,9 @@ func Rollout(r v1.Rollout) *Report {
 	for _, p := range g.Parts() {
 		p.arrangeSections(stacks)
 	}
+	for i := range g.Findings.Sections {
+		g.Findings.Sections[i].mergeFindings()
+	}
 	return g
 }
 

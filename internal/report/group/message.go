@@ -53,6 +53,27 @@ func (r *Report) addMessages(stack int, s *v1.RolloutStack) {
 	}
 }
 
+// mergeFindings makes one entry of a rule's findings. Its first row names the rule, and each other row a finding.
+func (s *Section) mergeFindings() {
+	var lines []string
+	for _, e := range s.Entries {
+		lines = append(lines, e.Rows[0])
+	}
+	var merged []Entry
+	for _, g := range report.GroupLines(lines) {
+		e := s.Entries[g.Members[0]]
+		for _, i := range g.Members[1:] {
+			e.Count += s.Entries[i].Count
+		}
+		e.Rows = []string{g.Rows[0]}
+		for _, row := range g.Rows[1:] {
+			e.Rows = append(e.Rows, "  "+row)
+		}
+		merged = append(merged, e)
+	}
+	s.Entries = merged
+}
+
 // OmitTotals removes the totals that a report on one successful stack would give twice.
 func (r *Report) OmitTotals() {
 	r.Cost.Title = costTitle(nil)

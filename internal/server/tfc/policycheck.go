@@ -203,17 +203,25 @@ func verdictLines(runID string, p run.Policy, v api.Verdict) []string {
 		lines = append(lines, "  hint: "+v.Hint)
 	}
 	byLabel := map[string][]string{}
-	for _, f := range v.Findings {
+	for _, g := range report.GroupByRule(v.Findings) {
+		f := g.Findings[0]
 		label := strings.ToUpper(string(f.Level))
 		if f.Excepted {
 			label = "EXCEPTED"
+		}
+		if !g.IsSingle() {
+			byLabel[label] = append(byLabel[label], fmt.Sprintf("  %s %s: %s", label, f.Rule, report.JoinOutput(f.Engine, g.Summary())))
+			for _, line := range g.DetailLines() {
+				byLabel[label] = append(byLabel[label], "    "+line)
+			}
+			continue
 		}
 		message := report.JoinOutput(f.Engine, f.Message) + f.PositionSuffix()
 		byLabel[label] = append(byLabel[label], fmt.Sprintf("  %s %s: %s", label, strings.TrimSpace(f.Rule+" "+f.Address), message))
 	}
 	findings := slices.Concat(byLabel["DENY"], byLabel["WARN"], byLabel["EXCEPTED"])
 	if more := len(findings) - findingsMax; more > 0 {
-		findings = append(findings[:findingsMax], fmt.Sprintf("  and %d more; see GET /v1/runs/%s/policy", more, runID))
+		findings = append(findings[:findingsMax], fmt.Sprintf("  and %d more lines; see GET /v1/runs/%s/policy", more, runID))
 	}
 	return append(lines, findings...)
 }

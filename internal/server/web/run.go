@@ -9,6 +9,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/review"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/control"
@@ -197,6 +198,9 @@ type policyResult struct {
 	Listed   excerpt[api.Finding]
 	Override *api.Override // the latest
 }
+
+// RuleGroups returns the listed findings, those of one rule together.
+func (p policyResult) RuleGroups() []report.RuleGroup { return report.GroupByRule(p.Listed.Shown) }
 
 func policyResults(x *postgres.Run, verdicts []api.Verdict) (results []policyResult) {
 	for i, v := range verdicts {

@@ -1,0 +1,216 @@
+package report
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/policy"
+	"github.com/assize-iac/assize/internal/report/page"
+)
+
+// groupMin is the fewest findings of a rule that are shorter as a group than on their own.
+const groupMin = 3
+
+// A RuleGroup is one entry of a report for people: a finding on its own, or the findings of one
+// rule, with the text that they share said once (docs/reference/report.md#findings-of-one-rule).
+type RuleGroup struct {
+	Findings []api.Finding
+	Message  string   // the start of every message; may be ""
+	Details  []string // by finding: the rest of its message; may be ""
+}
+
+// IsSingle reports whether the entry is a finding on its own.
+func (g RuleGroup) IsSingle() bool { return len(g.Findings) == 1 }
+
+// Summary counts the findings, and gives the text that they share.
+func (g RuleGroup) Summary() string {
+	return joinText(page.Plural(len(g.Findings), "finding"), g.Message)
+}
+
+// DetailLines returns a line of plain text for each finding, without the text of the summary.
+func (g RuleGroup) DetailLines() (lines []string) {
+	for i, f := range g.Findings {
+		subject := f.Address
+		if subject == "" {
+			subject = generalSubject(f)
+		}
+		lines = append(lines, joinText(subject, JoinOutput(f.Engine, g.Details[i]))+checkPosition(f))
+	}
+	return lines
+}
+
+func checkPosition(f api.Finding) string {
+	if f.Engine != api.Checks || len(f.Positions) == 0 {
+		return ""
+	}
+	return " (" + f.Positions[0] + ")"
+}
+
+// sharedPositions returns the positions that every finding has, such as that of the rule.
+func (g RuleGroup) sharedPositions() []string {
+	shared := slices.Clone(g.Findings[0].Positions)
+	for _, f := range g.Findings[1:] {
+		shared = slices.DeleteFunc(shared, func(at string) bool { return !slices.Contains(f.Positions, at) })
+	}
+	return shared
+}
+
+func otherPositions(f api.Finding, shared []string) []string {
+	return slices.DeleteFunc(slices.Clone(f.Positions), func(at string) bool { return slices.Contains(shared, at) })
+}
+
+// GroupByRule keeps the order of findings, except that a group takes the place of its first one.
+func GroupByRule(findings []api.Finding) (groups []RuleGroup) {
+	type key struct {
+		plan, policy, rule, exception string
+		rank                          int
+	}
+	keyOf := func(f api.Finding) key {
+		return key{f.Plan, f.Policy, identifyRule(f.Rule, f.Address, messageBeforePositions(f)), ExceptionNote(f), policy.Rank(f)}
+	}
+	for _, members := range gather(findings, keyOf) {
+		var addresses, messages []string
+		for _, f := range members {
+			addresses = append(addresses, f.Address)
+			messages = append(messages, messageBeforePositions(f))
+		}
+		g := RuleGroup{Findings: members}
+		g.Message, g.Details = splitMessages(addresses, messages)
+		groups = append(groups, g)
+	}
+	return groups
+}
+
+// A LineGroup is a [RuleGroup] of [FindingLines], which is the form in which rollouts store findings.
+type LineGroup struct {
+	Members []int    // indexes of the lines
+	Rows    []string // a line on its own; or a heading, and a row for each member
+}
+
+// findingLine matches the level, rule, policy, address and message of one of the [FindingLines].
+var findingLine = lazy.Regexp(`^([A-Z]+) (.+?) (\(.+?\))(?: ((?:[^\s":]|"(?:[^"\\]|\\.)*")+))?: (.*)$`)
+
+// GroupLines is [GroupByRule] for [FindingLines]. Any other line stays on its own.
+func GroupLines(lines []string) (groups []LineGroup) {
+	type parsed struct {
+		index                        int
+		head, rule, address, message string
+	}
+	var all []parsed
+	for i, line := range lines {
+		p := parsed{index: i}
+		if m := findingLine().FindStringSubmatch(line); m != nil && m[1] != "ERROR" {
+			p = parsed{i, strings.Join(m[1:4], " "), m[2], m[4], m[5]}
+		}
+		all = append(all, p)
+	}
+	keyOf := func(p parsed) [2]string {
+		if p.head == "" {
+			return [2]string{"", lines[p.index]}
+		}
+		return [2]string{p.head, identifyRule(p.rule, p.address, p.message)}
+	}
+
+	for _, members := range gather(all, keyOf) {
+		if members[0].head == "" || len(members) == 1 {
+			for _, p := range members {
+				groups = append(groups, LineGroup{Members: []int{p.index}, Rows: []string{lines[p.index]}})
+			}
+			continue
+		}
+		var g LineGroup
+		var rule RuleGroup
+		var addresses, messages []string
+		for _, p := range members {
+			g.Members = append(g.Members, p.index)
+			rule.Findings = append(rule.Findings, api.Finding{Address: p.address})
+			addresses = append(addresses, p.address)
+			messages = append(messages, p.message)
+		}
+		rule.Message, rule.Details = splitMessages(addresses, messages)
+		g.Rows = append([]string{members[0].head + " " + rule.Summary()}, rule.DetailLines()...)
+		groups = append(groups, g)
+	}
+	return groups
+}
+
+// gather returns the items of each key together if there are at least groupMin, and otherwise alone.
+func gather[T any, K comparable](items []T, keyOf func(T) K) (groups [][]T) {
+	keys := make([]K, len(items))
+	counts := map[K]int{}
+	for i, item := range items {
+		keys[i] = keyOf(item)
+		counts[keys[i]]++
+	}
+	position := map[K]int{}
+	for i, item := range items {
+		if at, started := position[keys[i]]; started && counts[keys[i]] >= groupMin {
+			groups[at] = append(groups[at], item)
+			continue
+		}
+		position[keys[i]] = len(groups)
+		groups = append(groups, []T{item})
+	}
+	return groups
+}
+
+// identifyRule tells apart the Rego rules that share a conventional name, by the start of their message.
+func identifyRule(rule, address, message string) string {
+	if !slices.Contains([]string{"deny", "violation", "warn"}, rule) {
+		return rule
+	}
+	topic, _, _ := strings.Cut(withoutAddress(address, message), ": ")
+	return rule + " " + topic
+}
+
+func withoutAddress(address, message string) string {
+	if address == "" {
+		return message
+	}
+	return strings.ReplaceAll(strings.TrimPrefix(message, address+": "), address, "…")
+}
+
+// splitMessages returns the clauses with which all messages start, and the rest of each.
+func splitMessages(addresses, messages []string) (shared string, rests []string) {
+	rests = make([]string, len(messages))
+	if len(messages) == 1 {
+		return messages[0], rests
+	}
+	shared = withoutAddress(addresses[0], messages[0])
+	alike := true
+	for i, message := range messages {
+		alike = alike && withoutAddress(addresses[i], message) == shared
+	}
+	if alike {
+		return shared, rests
+	}
+
+	shared = messages[0]
+	for _, message := range messages {
+		for shared != "" && !startsWithClauses(message, shared) {
+			shared = shared[:max(0, strings.LastIndex(shared, ": "), strings.LastIndex(shared, " ("))]
+		}
+	}
+	for i, message := range messages {
+		rests[i] = message
+		if shared != "" {
+			rests[i] = strings.TrimLeft(strings.TrimPrefix(message[len(shared):], ":"), " ")
+		}
+	}
+	return shared, rests
+}
+
+func startsWithClauses(message, start string) bool {
+	rest, found := strings.CutPrefix(message, start)
+	return found && (rest == "" || strings.HasPrefix(rest, ": ") || strings.HasPrefix(rest, " ("))
+}
+
+// joinText puts a colon between a subject and its text, if there is any.
+func joinText(subject, text string) string {
+	if text == "" {
+		return subject
+	}
+	return subject + ": " + text
+}
