@@ -75,6 +75,9 @@ func listWeakenings(r rules.Rule) []weakening {
 	if isNarrow(r.Types) {
 		add("widened type to *", func(r *rules.Rule) { r.Types = nil })
 	}
+	if len(r.ExceptTypes) > 0 {
+		add("widened type by dropping except_type", func(r *rules.Rule) { r.ExceptTypes = nil })
+	}
 	if isNarrow(r.Addresses) {
 		add("widened address to *", func(r *rules.Rule) { r.Addresses = nil })
 	}
@@ -131,6 +134,7 @@ func writeRules(loaded []rules.Rule) ([]byte, error) {
 	for _, r := range loaded {
 		fields := map[string]any{"id": r.ID, "level": r.Level, "message": r.Message}
 		setOptional(fields, "type", globTexts(r.Types))
+		setOptional(fields, "except_type", globTexts(r.ExceptTypes))
 		setOptional(fields, "address", globTexts(r.Addresses))
 		if r.UsesMode() {
 			setOptional(fields, "mode", r.Modes)

@@ -47,7 +47,7 @@ func (j *evaluation) checkMoves(r *Rule) {
 	for _, m := range j.plan.Flags.Moves {
 		for _, from := range m.Addresses {
 			a, _ := statemove.ParseAddress(from)
-			if to := statemove.NewAddress(m, from); matchesAny(r.Types, a.Type) && matchesAny(r.Addresses, from) && !matchesAny(r.Addresses, to) {
+			if to := statemove.NewAddress(m, from); r.selectsType(a.Type) && matchesAny(r.Addresses, from) && !matchesAny(r.Addresses, to) {
 				j.addFinding(r, api.Finding{Address: from, Action: "move"}, "the plan would move it to "+to+" in "+m.Destination+", which this rule does not protect")
 			}
 		}
@@ -100,7 +100,7 @@ func (j *evaluation) moduleSource(r *Rule) int {
 func (j *evaluation) noInvoke(r *Rule) int {
 	reported := map[string]bool{}
 	for _, in := range j.plan.Invocations {
-		if matchesAny(r.Types, in.Type) && matchesAny(r.Addresses, in.Address) && !reported[in.Address] {
+		if r.selectsType(in.Type) && matchesAny(r.Addresses, in.Address) && !reported[in.Address] {
 			reported[in.Address] = true
 			j.addFinding(r, api.Finding{Address: in.Address, Action: in.Label()}, "the plan would invoke it; "+in.Reason)
 		}

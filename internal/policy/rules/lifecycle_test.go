@@ -156,7 +156,8 @@ func TestDeposed(t *testing.T) {
 func TestMaxDeletesNarrowed(t *testing.T) {
 	t.Parallel()
 	p := mustDecode(t, planOf(changeEntry("t.a", `"delete"`, ""), changeEntry("module.m.t.b", `"delete","create"`, ""), changeEntry("t.c", `"update"`, ""), changeEntry("t.d", `"forget"`, "")))
-	for fields, want := range map[string]int{"": 2, `"address": "module.*"`: 1, `"type": "t"`: 2, `"type": "u"`: 0, `"mode": "data"`: 0} {
+	for fields, want := range map[string]int{"": 2, `"address": "module.*"`: 1, `"type": "t"`: 2, `"type": "u"`: 0, `"mode": "data"`: 0,
+		`"except_type": "u"`: 2, `"except_type": ["u", "t*"]`: 0, `"type": "t", "except_type": "t"`: 0} {
 		rule := `[{"id": "x", "level": "warn", "message": "m", "check": "max_deletes", "value": 0`
 		if fields != "" {
 			rule += ", " + fields

@@ -108,6 +108,12 @@ func (r *ruleReader) readSelection(rule *Rule) {
 	for _, v := range r.readStrings("type", "glob") {
 		rule.Types = append(rule.Types, plan.NewGlob(v.Text))
 	}
+	for _, v := range r.readStrings("except_type", "glob") {
+		if strings.Trim(v.Text, "*") == "" {
+			r.Fault(v, "except_type %q leaves out every type, so the rule selects nothing", v.Text)
+		}
+		rule.ExceptTypes = append(rule.ExceptTypes, plan.NewGlob(v.Text))
+	}
 	for _, v := range r.readStrings("address", "glob") {
 		rule.Addresses = append(rule.Addresses, plan.NewGlob(v.Text))
 	}

@@ -17,10 +17,11 @@ type Rule struct {
 	Message string
 
 	// Selectors. An empty list of types or addresses selects all.
-	Types     []plan.Glob
-	Addresses []plan.Glob
-	Modes     []string
-	Actions   []plan.Action // attribute rules only
+	Types       []plan.Glob
+	ExceptTypes []plan.Glob // left out, even if Types selects them
+	Addresses   []plan.Glob
+	Modes       []string
+	Actions     []plan.Action // attribute rules only
 
 	// Check.
 	Path         plan.Path
@@ -127,7 +128,12 @@ func (r *Rule) selectsChange(c *plan.Change) bool {
 	if r.Op != "" && !slices.Contains(r.Actions, c.Action) {
 		return false
 	}
-	return slices.Contains(r.Modes, c.Mode) && matchesAny(r.Types, c.Type) && r.selectsAddress(c)
+	return slices.Contains(r.Modes, c.Mode) && r.selectsType(c.Type) && r.selectsAddress(c)
+}
+
+func (r *Rule) selectsType(name string) bool {
+	isExcepted := len(r.ExceptTypes) > 0 && matchesAny(r.ExceptTypes, name)
+	return matchesAny(r.Types, name) && !isExcepted
 }
 
 // selectsAddress checks the previous address too: a moved block must not take a protected resource out
@@ -175,10 +181,13 @@ func usableFields(r *Rule) []string {
 	if r.Check != "" {
 		unused = append(unused, "required", "when")
 	}
+	if slices.Contains(unused, "type") {
+		unused = append(unused, "except_type")
+	}
 	return slices.DeleteFunc(allFields(), func(f string) bool { return slices.Contains(unused, f) })
 }
 
 // allFields lists every field of a rule, sorted.
 func allFields() []string {
-	return []string{"actions", "address", "check", "id", "level", "message", "mode", "op", "path", "required", "type", "unknown", "value", "when"}
+	return []string{"actions", "address", "check", "except_type", "id", "level", "message", "mode", "op", "path", "required", "type", "unknown", "value", "when"}
 }

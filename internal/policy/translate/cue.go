@@ -88,7 +88,7 @@ func beyondCUE(r *rules.Rule) string {
 		return "it allows unknown elements, which CUE cannot tell from empty ones"
 	case len(r.Path) > maxSteps:
 		return fmt.Sprintf("its path has more than %d steps, and each may double the text", maxSteps)
-	case r.Check == rules.MaxDeletes && (len(r.Types)+len(r.Addresses) > 0 || !slices.Equal(r.Modes, []string{"managed"})):
+	case r.Check == rules.MaxDeletes && (len(r.Types)+len(r.ExceptTypes)+len(r.Addresses) > 0 || !slices.Equal(r.Modes, []string{"managed"})):
 		return "it counts some of the changes, and the plan document counts all of them"
 	case tooLarge(r.Value) != "":
 		return "its number is outside the supported range of 1e-30000 to 1e30000"
@@ -181,7 +181,7 @@ func fieldDeclarations(r *rules.Rule) []string {
 	add(len(r.Addresses) > 0 || r.Check == rules.NoInvoke, "addr:", "string")
 	add(len(r.Addresses) > 0 && r.UsesMode(), "previous_addr:", `*"" | string`)
 	add(r.UsesMode(), "mode:", "string")
-	add(len(r.Types) > 0, "type:", "string")
+	add(len(r.Types)+len(r.ExceptTypes) > 0, "type:", "string")
 	add(r.UsesMode(), "action:", "string")
 	add(r.Check == rules.NoImport, "importing?:", "_")
 	add(r.Check == rules.ModuleSource, "source:", "string")
@@ -226,6 +226,9 @@ func selectionConditions(r *rules.Rule) (out []string) {
 	}
 	if len(r.Types) > 0 {
 		out = append(out, oneOfGlobs("type", r.Types))
+	}
+	if len(r.ExceptTypes) > 0 {
+		out = append(out, "!("+oneOfGlobs("type", r.ExceptTypes)+")")
 	}
 	return out
 }

@@ -323,6 +323,7 @@ func randomRule(t *rapid.T, i int, shape any) string {
 		selects(30, "address", []string{"check.*", "check.c1", "?"})
 	case "no_invoke":
 		selects(30, "type", globs)
+		selects(20, "except_type", []string{"t", "u*", "?"})
 		selects(30, "address", globs)
 	case "":
 		selects(40, "actions", words)
@@ -343,6 +344,7 @@ func randomRule(t *rapid.T, i int, shape any) string {
 	}
 	if check != "module_source" && check != "checks_pass" && check != "complete_plan" && check != "no_invoke" {
 		selects(12, "type", globs)
+		selects(12, "except_type", []string{"t", "u*", "?"})
 		selects(15, "address", globs)
 		selects(10, "mode", []string{"managed", "data", "ephemeral"})
 	}

@@ -154,6 +154,9 @@ func regoData(r *rules.Rule) []string {
 	if len(r.Types) > 0 {
 		add("type", toList(r.Types))
 	}
+	if len(r.ExceptTypes) > 0 {
+		add("except_type", toList(r.ExceptTypes))
+	}
 	if len(r.Addresses) > 0 {
 		add("address", toList(r.Addresses))
 	}

@@ -59,8 +59,11 @@ assize_selected(rule) := [rc |
 	assize_mode(rc) in rule.mode
 	assize_acts(rule, rc)
 	assize_globs(object.get(rule, "type", []), [assize_type(rc)])
+	not assize_excepts(rule, assize_type(rc))
 	assize_globs(object.get(rule, "address", []), assize_addresses(rc))
 ]
+
+assize_excepts(rule, name) if assize_globs(rule.except_type, [name])
 
 assize_acts(rule, _) if not rule.actions
 
@@ -587,6 +590,7 @@ assize_deletes(rule) := concat("", ["the plan destroys ", assize_count(n, "resou
 assize_invocations(rule) := [action |
 	some action in input.action_invocations
 	assize_globs(object.get(rule, "type", []), [action.type])
+	not assize_excepts(rule, action.type)
 	assize_globs(object.get(rule, "address", []), [action.address])
 ]
 
