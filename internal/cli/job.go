@@ -15,6 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/report/page"
 	reportshow "github.com/assize-iac/assize/internal/report/show"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/tofu"
@@ -91,6 +92,7 @@ func (p *jobPrinter) printEvent(event local.Event) error {
 		if p.document != nil {
 			return p.document(e.Plan)
 		}
+		return reportshow.CodeDiffs(out, e.Plan, e.CodeDiffs, page.Options{Color: p.look.Color})
 	case local.Evaluated:
 		var denial strings.Builder
 		if err := printVerdicts(out, &denial, withSourceLines(p.job, e.Verdicts), e.Overrides, p.look); err != nil {

@@ -69,6 +69,10 @@ func (o *overview) watchJob(j *local.Job, changes, published bool) {
 			if published {
 				s.outline = shown.Outline(masked, options, s.summaryOnly)
 			}
+			if len(e.CodeDiffs) > 0 { // they depend on the base, so the record of a review must not have them
+				options.CodeDiffs = e.CodeDiffs
+				items = review.Items(masked, nil, options)
+			}
 			if o.scanPlan != nil {
 				o.scanPlan(e.Plan.Raw)
 			}

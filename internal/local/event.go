@@ -2,6 +2,7 @@ package local
 
 import (
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/codeedit"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/compare"
 	"github.com/assize-iac/assize/internal/run"
@@ -15,7 +16,10 @@ type (
 	Warning string
 
 	// Planned carries a new plan, before its verdicts.
-	Planned struct{ Plan *plan.Plan }
+	Planned struct {
+		Plan      *plan.Plan
+		CodeDiffs []codeedit.Diff
+	}
 
 	// Evaluated carries the verdicts on a plan and the overrides that the gate accepted.
 	Evaluated struct {

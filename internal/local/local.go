@@ -50,6 +50,7 @@ type Driver struct {
 
 	graph      lazyGraph
 	moves      lazyMoves
+	formerCode lazyFormerCode
 	turns      instanceTurns
 	firstApply binding.FirstApply
 }

@@ -202,7 +202,7 @@ func (j *Job) planStack(ctx context.Context, o PlanOptions) (r PlanResult, err e
 	if err := j.finishPlan(ctx, r, planned, o); err != nil {
 		return r, notSaved(err)
 	}
-	if err := j.savePlan(&r.Run, planned, results, o.File); err != nil {
+	if err := j.savePlan(ctx, &r.Run, planned, results, o.File); err != nil {
 		return r, err
 	}
 	r.Saved = true
@@ -262,8 +262,8 @@ func (o PlanOptions) resolveSource(dir string) (policy.Run, error) {
 }
 
 // savePlan reports the plan and its verdicts, and stores the plan unless it was denied.
-func (j *Job) savePlan(r *run.Run, planned *runner.Planned, results checkResults, file string) (err error) {
-	if err := j.Emit(Planned{planned.Plan}); err != nil {
+func (j *Job) savePlan(ctx context.Context, r *run.Run, planned *runner.Planned, results checkResults, file string) (err error) {
+	if err := j.Emit(Planned{planned.Plan, j.diffHiddenCode(ctx, planned.Plan)}); err != nil {
 		return err
 	}
 	if r.Status == run.Denied {

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/codeedit"
 	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/identity"
@@ -60,6 +61,7 @@ type File string
 const (
 	FileConfiguration File = "configuration" // creation
 	FileBase          File = "base"          // optional: the files of a pull request's base branch, for checks
+	FileFormerCode    File = "former-code"   // optional: the [codeedit.Former] of a pull request, as JSON
 	FileInputs        File = "inputs"
 	FileDependencies  File = "dependencies" // plan
 	FilePlan          File = "plan"
@@ -123,6 +125,7 @@ type Remote struct {
 	Provenance      api.Provenance     `json:"provenance"`
 	Policies        []Policy           `json:"policies"`
 	Rollout         *Membership        `json:"rollout,omitempty"`
+	CodeDiffs       []codeedit.Diff    `json:"code_diffs,omitempty"` // behind the plan's unknown documents
 	AgentPool       string             `json:"agent_pool,omitempty"` // ID
 
 	Tool api.Tool `json:"tool"` // the selection until Digest pins it

@@ -44,8 +44,21 @@ func (g *Graph) Feeds(address string, arguments ...string) (f Feed, traced bool)
 	return t.feed, t.traced && found
 }
 
+// OwnFeed is the feed of one argument without the code of other managed resources, whose changes a plan
+// shows on their own. It has the declarations that it can trace, unsorted.
+func (g *Graph) OwnFeed(address, argument string) Feed {
+	t := tracer{graph: g, seen: map[*Declaration]bool{}, skipsResources: true}
+	moduleKey, block := splitAddress(address)
+	t.addArguments(moduleKey, block, argument)
+	slices.Sort(t.feed.Variables)
+	t.feed.Variables = slices.Compact(t.feed.Variables)
+	return t.feed
+}
+
 // A tracer collects one feed.
 type tracer struct {
+	skipsResources bool
+
 	graph  *Graph
 	seen   map[*Declaration]bool
 	feed   Feed
@@ -118,6 +131,9 @@ func (t *tracer) follow(from *Declaration, r Reference) {
 	case "data", "ephemeral":
 		t.addBlock(from.Module, block)
 	default:
+		if t.skipsResources {
+			return
+		}
 		// An ID names an object, whatever its arguments are. Changes to the object itself are reviewed on their own.
 		if attribute := t.graph.Attribute(from.Module, r); attribute == "id" || attribute == "arn" {
 			t.addInstances(from.Module, block, r)

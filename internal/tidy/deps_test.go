@@ -134,7 +134,7 @@ var homes = map[string]string{
 	"github.com/zclconf/go-cty/":            "internal/preview internal/providerhost internal/redact/hclmask internal/remote/attempt internal/remote/job internal/repo/scan internal/repo/scan/partial internal/repo/scan/skim internal/repo/terragrunt internal/rootmodule internal/server/moduledoc internal/server/policyset internal/tfconfig internal/toolchain/selection internal/unitrun",
 	"filippo.io/age":                        "internal/ci",
 	"github.com/robfig/cron/":               "internal/settings",
-	"github.com/aymanbagabas/go-udiff":      "internal/convert/setup internal/report/review",
+	"github.com/aymanbagabas/go-udiff":      "internal/codeedit internal/convert/setup internal/report/review",
 	"github.com/rivo/uniseg":                "internal/report/board",
 	"github.com/spf13/cobra":                "internal/cli internal/cli/command internal/cli/remote tools/mangen",
 	"github.com/jackc/pgx/":                 "internal/server/postgres internal/server/postgres/postgrestest tools/bench",

@@ -9,6 +9,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/check"
 	"github.com/assize-iac/assize/internal/check/checkspec"
+	"github.com/assize-iac/assize/internal/codeedit"
 	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/plan"
@@ -222,6 +223,8 @@ type Result struct {
 	Deferred   bool `json:"deferred,omitempty"`    // a preview failed only because of unknown upstream values
 
 	UnusedOutputs []string `json:"unused_outputs,omitempty"` // of the policy phase; see [run.CompareStateReads]
+
+	CodeDiffs []codeedit.Diff `json:"code_diffs,omitempty"` // of the plan phase
 
 	HostUse   run.HostUse `json:"host_use,omitempty"`
 	Extracted bool        `json:"extracted,omitempty"` // the attempt has followed Manifest.Extract

@@ -77,6 +77,7 @@ func (j *job) savePlan(ctx context.Context, site *planSite) error {
 	if err := j.warnOfUnusedAddresses(ctx); err != nil {
 		return err
 	}
+	j.reportHiddenCode(ctx)
 	if err := j.postPlan(ctx); err != nil {
 		return err
 	}

@@ -5,9 +5,11 @@ package job
 import (
 	"encoding/json"
 	"net/http"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/assize-iac/assize/internal/codeedit"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/preview"
 	"github.com/assize-iac/assize/internal/remote/attempt"
@@ -90,6 +92,19 @@ func TestRepositoryPreview(t *testing.T) {
 	warnings := s.result.Report.WithoutErrors().WithoutValues().Diagnostics
 	if len(warnings) != 1 || warnings[0].Summary != "Deferred because for_each uses an unknown value" || warnings[0].Address == "" || warnings[0].Line == 0 {
 		t.Errorf("the warnings for the comment are %+v", warnings)
+	}
+}
+
+func TestRepositoryHiddenCode(t *testing.T) {
+	t.Parallel()
+	const code = "resource \"terraform_data\" \"id\" {}\nresource \"terraform_data\" \"task\" {\n  input = jsonencode([terraform_data.id.id, \"old\"])\n}\n"
+	s := newServer(t, "tofu", map[string]string{"app/main.tf": strings.Replace(code, "old", "new", 1)})
+	s.Directory, s.Repository = "app", &attempt.Repository{Key: "app", Mode: "plan"}
+	s.stored[string(run.FileFormerCode)], _ = json.Marshal(codeedit.Former{"app/main.tf": []byte(code)})
+	s.expectPhase(run.PhasePlan, run.OutcomeSucceeded)
+	want := []string{"#app/main.tf:3", `-input = jsonencode([terraform_data.id.id, "old"])`, `+input = jsonencode([terraform_data.id.id, "new"])`}
+	if got := s.result.CodeDiffs; len(got) != 1 || !slices.Equal(got[0].Rows, want) {
+		t.Errorf("got %+v", got)
 	}
 }
 

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/codeedit"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/mark"
 	"github.com/assize-iac/assize/internal/report/page"
@@ -62,6 +63,8 @@ type Options struct {
 	Scrub     func(string) string // removes secrets that the plan does not know of; may be nil
 	Folds     bool                // fill in [Line.Folded]
 	Unlimited bool                // do not limit the lines of an item or the length of a value
+
+	CodeDiffs []codeedit.Diff // are shown below the attributes that hide them
 }
 
 type builder struct {
@@ -186,7 +189,7 @@ func (b builder) changeItem(c *plan.Change, kinds ...string) Item {
 			it.Findings = append(it.Findings, f)
 		}
 	}
-	it.Lines, it.Omitted, it.MasksCopy = d.lines, d.omitted, d.masksCopy || b.holdsSecret(c.Importing)
+	it.Lines, it.Omitted, it.MasksCopy = b.withCodeDiffs(c, d.lines), d.omitted, d.masksCopy || b.holdsSecret(c.Importing)
 	return it
 }
 

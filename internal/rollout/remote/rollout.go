@@ -27,6 +27,8 @@ type Rollout struct {
 	Archive string  `json:"archive"`          // digest of the archive of the files to plan
 	Rules   Rules   `json:"rules"`
 
+	FormerCode string `json:"former_code,omitempty"` // digest of [run.FileFormerCode]
+
 	// For checks.
 	BaseArchive string             `json:"base_archive,omitempty"` // digest of [run.FileBase]
 	Changed     check.ChangedFiles `json:"changed,omitzero"`

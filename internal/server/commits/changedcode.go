@@ -3,11 +3,13 @@ package commits
 import (
 	"cmp"
 	"context"
+	"encoding/json"
 	"maps"
 	"path"
 	"slices"
 
 	"github.com/assize-iac/assize/internal/check"
+	"github.com/assize-iac/assize/internal/codeedit"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/run"
@@ -77,6 +79,50 @@ func (rd *reader) storeBase(ctx context.Context, m *mirror, r *remote.Rollout) e
 		return nil
 	}
 	return err
+}
+
+// storeFormerCode stores the base's version of the changed source files, with which
+// a plan finds the edits behind its unknown documents.
+func (rd *reader) storeFormerCode(ctx context.Context, m *mirror, r *remote.Rollout) error {
+	former, err := m.readFormerCode(ctx, rd.request.Selection, r.Changed)
+	if err != nil {
+		r.Warnings = append(r.Warnings, "the edits behind unknown values are not shown: "+rd.DescribeFault(err))
+		return ctx.Err()
+	}
+	if len(former) == 0 {
+		return nil
+	}
+	data, err := json.Marshal(former)
+	if err == nil {
+		r.FormerCode, err = rd.Control.StoreRolloutInput(ctx, rd.repository.Organisation, postgres.KindRunInput, data)
+	}
+	return err
+}
+
+func (m *mirror) readFormerCode(ctx context.Context, s remote.Selection, changed check.ChangedFiles) (codeedit.Former, error) {
+	former := codeedit.Former{}
+	var dirs []string
+	for name := range changed {
+		if codeedit.IsSource(name) {
+			former[name] = nil
+			dirs = append(dirs, path.Dir(name))
+		}
+	}
+	if len(former) == 0 {
+		return nil, nil
+	}
+	base, err := m.MergeBase(ctx, cmp.Or(s.EnvBranch.Base, s.Trusted), s.Commit)
+	if err != nil {
+		return nil, err
+	}
+	isChanged := func(name string) bool {
+		_, found := former[name]
+		return found
+	}
+	slices.Sort(dirs)
+	files, err := m.ReadFiles(ctx, base, slices.Compact(dirs), isChanged, changedBytesMax)
+	maps.Copy(former, files)
+	return former, err
 }
 
 // findOtherIgnores returns the new ignore comments in files that are not code, such as a

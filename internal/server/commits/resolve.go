@@ -154,6 +154,9 @@ func (rd *reader) prepareRuns(ctx context.Context, m *mirror, r *remote.Rollout,
 	if err == nil {
 		err = rd.storeBase(ctx, m, r)
 	}
+	if err == nil {
+		err = rd.storeFormerCode(ctx, m, r)
+	}
 	if err != nil || r.Archive != "" {
 		return nil, err
 	}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/codeedit"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/remote/attempt"
@@ -23,7 +24,7 @@ import (
 func phaseFiles(phase run.Phase) (inputs, outputs []run.File) {
 	switch phase {
 	case run.PhasePlan:
-		return []run.File{run.FileConfiguration}, []run.File{run.FileDependencies, run.FilePlan, run.FileObserved, run.FilePrepared}
+		return []run.File{run.FileConfiguration, run.FileFormerCode}, []run.File{run.FileDependencies, run.FilePlan, run.FileObserved, run.FilePrepared}
 	case run.PhasePolicy:
 		return []run.File{run.FileConfiguration, run.FileDependencies, run.FilePlan}, []run.File{run.FilePlanJSON, run.FileSchemas, run.FileSupplement}
 	case run.PhaseCheck:
@@ -207,6 +208,7 @@ func (c *Control) EndAttempt(ctx context.Context, a postgres.Attempt, result att
 	case a.Phase == run.PhasePlan:
 		_, err = c.store.ChangeAttempt(ctx, a, func(r *postgres.Run, by run.Actor) error {
 			r.HasChanges, r.UpdatesState = result.Changes, result.UpdatesState
+			r.CodeDiffs = codeedit.Limit(result.CodeDiffs)
 			if r.Rollout != nil {
 				r.Rollout.OwnBackend, r.Rollout.LeavesNothing = result.OwnBackend, result.LeavesNothing
 			}

@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/codeedit"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/compare"
 	"github.com/assize-iac/assize/internal/remote/attempt"
@@ -35,6 +36,7 @@ type ForgePlan struct {
 	*plan.Plan
 	Run           string   // its ID
 	UnusedOutputs []string // for [run.CompareStateReads]
+	CodeDiffs     []codeedit.Diff
 }
 
 // ForgePlan reads the plan of a rollout's run.
@@ -43,7 +45,7 @@ func (c *Control) ForgePlan(ctx context.Context, r *postgres.Run) (ForgePlan, er
 	if err != nil {
 		return ForgePlan{}, err
 	}
-	planned := ForgePlan{Plan: p, Run: r.ID}
+	planned := ForgePlan{Plan: p, Run: r.ID, CodeDiffs: r.CodeDiffs}
 	if r.Rollout != nil {
 		planned.UnusedOutputs = r.Rollout.UnusedOutputs
 	}
@@ -52,7 +54,9 @@ func (c *Control) ForgePlan(ctx context.Context, r *postgres.Run) (ForgePlan, er
 
 // Items returns the plan's masked changes.
 func (p ForgePlan) Items(verdicts []api.Verdict) []review.Item {
-	return review.Items(p.Plan, verdicts, forgeOptions(p.Plan))
+	options := forgeOptions(p.Plan)
+	options.CodeDiffs = p.CodeDiffs
+	return review.Items(p.Plan, verdicts, options)
 }
 
 // Since returns the masked changes by which the plan exceeds an earlier one.

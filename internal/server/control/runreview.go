@@ -32,7 +32,9 @@ func (c *Control) ReviewPlan(ctx context.Context, r *postgres.Run, verdicts []ap
 	if err != nil {
 		return nil, err
 	}
-	return review.Items(p, verdicts, reviewOptions(r, p)), nil
+	options := reviewOptions(r, p)
+	options.CodeDiffs = r.CodeDiffs
+	return review.Items(p, verdicts, options), nil
 }
 
 // RunChanges returns the masked addresses of a run's changes, destroys and replacements first.

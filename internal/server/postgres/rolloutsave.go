@@ -79,8 +79,10 @@ func withoutNUL(text []byte) json.RawMessage {
 
 func (u *Update) referRollout(organisation string, r *remote.Rollout) {
 	kinds := map[string]string{}
-	if r.BaseArchive != "" {
-		kinds[r.BaseArchive] = KindRunInput
+	for _, digest := range []string{r.BaseArchive, r.FormerCode} {
+		if digest != "" {
+			kinds[digest] = KindRunInput
+		}
 	}
 	for _, m := range r.Members {
 		kinds[cmp.Or(m.Archive, r.Archive)] = KindRunInput

@@ -47,7 +47,7 @@ func (r *Run) Artifact(f run.File) Reference {
 }
 
 func runArtifact(s Stack, inRollout bool, f run.File, digest string) Reference {
-	if f == run.FileConfiguration && inRollout || f == run.FileBase {
+	if f == run.FileConfiguration && inRollout || f == run.FileBase || f == run.FileFormerCode {
 		return Reference{KindRunInput, s.Organisation, digest}
 	}
 	return Reference{RunFileKind(f), s.ID, digest}

@@ -109,6 +109,7 @@ type RolloutInputs struct {
 	run.Membership
 	Archive, Directory string
 	BaseArchive        string // may be ""
+	FormerCode         string // likewise
 	Tool               api.Tool
 	Policies           []run.Policy
 }
@@ -182,6 +183,9 @@ func (u *Update) createRun(ctx context.Context, who identity.Principal, stack, i
 		r.Policies = append(r.Policies, from.Policies...)
 		if from.BaseArchive != "" {
 			r.Files[run.FileBase] = from.BaseArchive
+		}
+		if from.FormerCode != "" {
+			r.Files[run.FileFormerCode] = from.FormerCode
 		}
 		for _, p := range from.Policies {
 			u.addReference(id, KindPolicyBundle, s.Organisation, p.Digest)

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/codeedit"
 	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/identity/mint"
@@ -128,6 +129,11 @@ func (w *world) runAttempt(ctx context.Context, a postgres.Attempt, token identi
 		if err != nil {
 			return err
 		}
+		if after == "computed" {
+			if result.CodeDiffs, err = w.diffFormerCode(ctx, a, m); err != nil {
+				return err
+			}
+		}
 		if err := upload(run.FileDependencies, "none"); err != nil {
 			return err
 		}
@@ -164,6 +170,22 @@ func (w *world) runAttempt(ctx context.Context, a postgres.Attempt, token identi
 	}
 	w.cloud[key], w.applies = after, append(w.applies, key+"="+after)
 	return nil
+}
+
+// diffFormerCode reports the base's input as removed, if the run has that.
+func (w *world) diffFormerCode(ctx context.Context, a postgres.Attempt, m attempt.Manifest) ([]codeedit.Diff, error) {
+	if m.Files[run.FileFormerCode] == "" {
+		return nil, nil
+	}
+	file, err := w.control.OpenAttemptFile(ctx, a, run.FileFormerCode)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	var former codeedit.Former
+	err = json.NewDecoder(file).Decode(&former)
+	input := regexp.MustCompile(`input = "\w*"`).Find(former[m.Directory+"/main.tf"])
+	return []codeedit.Diff{{Block: "terraform_data.x", Argument: "input", Rows: []string{"#main.tf:4", "-" + string(input)}, Omitted: 7}}, err
 }
 
 var errUnknown = errors.New("for_each is unknown")

@@ -280,11 +280,12 @@ func applyOperation(n *control.NewRun, m *remote.Member) {
 	}
 }
 
-// addCheckInputs tells a new run's checks how its code differs from the base.
+// addCheckInputs tells a new run and its checks how its code differs from the base.
 func addCheckInputs(n *control.NewRun, r *remote.Rollout, m *remote.Member) {
 	n.Changed = r.Changed
 	n.Ignores = r.Ignores
 	n.Rollout.BaseArchive = r.BaseArchive
+	n.Rollout.FormerCode = r.FormerCode
 	n.Deleted = m.Destroys() && m.Operation.BaseCommit != ""
 	if former, err := stack.ParseKey(m.MovedFrom); m.MovedFrom != "" && err == nil {
 		n.FormerDir = former.Path

@@ -99,6 +99,18 @@ func TestDeniedRun(t *testing.T) {
 	f.owner.get(pathOfRun(f.planForReview())).expectHas(200, "Denied by policy", "cannot be overridden", "forces replacement").expectAbsent(`id="approve"`, "Override…")
 }
 
+func TestPoliciesTabGroupsFindings(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.attachNoDeletes("hard_mandatory")
+	var changes []string
+	for i := range 3 {
+		changes = append(changes, fmt.Sprintf(`{"address":"a.b[%d]","change":{"actions":["delete"],"before":{}}}`, i))
+	}
+	r := f.planRun(f.stack, run.Request{}, `{"format_version":"1.2","planned_values":{},"resource_changes":[`+strings.Join(changes, ",")+`]}`)
+	f.owner.get(pathOfRun(r) + "?tab=policies").findSubmatch(`(?s)(<details><summary><strong>Deny · [^<]+</strong> 3 findings.*a\.b\[0\].*a\.b\[2\].*</details>)`)
+}
+
 func TestChangesSinceApproval(t *testing.T) {
 	t.Parallel()
 	f := newFixture(t)

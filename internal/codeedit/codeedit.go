@@ -1,0 +1,127 @@
+// Package codeedit finds a change's own edits of the code behind documents, such as a policy, that one
+// unknown value hides from a plan (docs/concepts/review.md#documents-that-are-known-after-apply). It does no I/O.
+package codeedit
+
+import (
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/tfconfig"
+)
+
+// Former holds the base's content of each file that a change edits, by its path from the
+// repository's root. It is nil for a file that the change adds.
+type Former map[string][]byte
+
+var sourceExtensions = []string{".tf", ".tofu", ".tfvars", ".json", ".yaml", ".yml", ".sh", ".tftpl", ".tpl", ".tmpl"}
+
+// IsSource reports whether [Former] needs a file.
+func IsSource(name string) bool { return slices.Contains(sourceExtensions, path.Ext(name)) }
+
+// A Stack is the configuration that was planned. Its paths start at the repository's root.
+type Stack struct {
+	Sources tfconfig.Sources
+	Dirs    map[string]string // by module key; a downloaded module has none
+	// Read returns the current content of a file, or nil.
+	Read func(name string) []byte
+	// IsConfiguration reports whether a file's name is one that Sources would have.
+	IsConfiguration func(name string) bool
+	// IsVarFile reports whether the plan has read variables from a path.
+	IsVarFile func(name string) bool
+}
+
+// An Edit is the changed code behind one argument of a resource. It is not masked; see [Show].
+type Edit struct {
+	block, argument string
+	revisions       []revision
+}
+
+// A revision is one declaration or file, in the base and in the planned configuration.
+type revision struct {
+	before, after []line
+	withheld      bool // it is declared sensitive, or named like a secret
+}
+
+type line struct {
+	text, file string
+	number     int
+}
+
+// Find returns the edits behind the arguments that are built as documents, whether or not they are unknown.
+func Find(s Stack, former Former) (edits []Edit) {
+	baseSources, differs := s.revert(former)
+	f := finder{Stack: s, former: former, files: s.listOtherFiles(former)}
+	if !differs && len(f.files) == 0 {
+		return nil
+	}
+	f.head = tfconfig.New(s.Sources)
+	f.base = f.head
+	if differs {
+		f.base = tfconfig.New(baseSources)
+	}
+
+	for _, key := range slices.Sorted(maps.Keys(s.Sources)) {
+		for _, block := range f.head.Blocks(key) {
+			for _, argument := range f.listArguments(key, block) {
+				e := Edit{block: modulePrefix(key) + block, argument: argument}
+				if e.revisions = f.findRevisions(e.block, argument); len(e.revisions) > 0 {
+					edits = append(edits, e)
+				}
+			}
+		}
+	}
+	return edits
+}
+
+// revert returns the sources with the base's files. Downloaded modules stay at their planned versions.
+func (s Stack) revert(former Former) (base tfconfig.Sources, differs bool) {
+	base = maps.Clone(s.Sources)
+	for key, dir := range s.Dirs {
+		files := map[string][]byte{}
+		maps.Copy(files, s.Sources[key])
+		for name, content := range former {
+			if path.Dir(name) != dir || !s.IsConfiguration(path.Base(name)) {
+				continue
+			}
+			differs = true
+			if files[path.Base(name)] = content; content == nil {
+				delete(files, path.Base(name))
+			}
+		}
+		base[key] = files
+	}
+	return base, differs
+}
+
+func modulePrefix(key string) string {
+	if key == "" {
+		return ""
+	}
+	return "module." + strings.ReplaceAll(key, ".", ".module.") + "."
+}
+
+// linesOf returns the source of declarations, without the indentation of their block.
+func linesOf(declarations []*tfconfig.Declaration, dir string, offset int) (all []line) {
+	for _, d := range declarations {
+		lines := splitLines(d.Text, path.Join(dir, d.File), d.Line+offset)
+		last := lines[len(lines)-1].text
+		margin := last[:indentation(last)]
+		for _, l := range lines {
+			l.text = strings.TrimPrefix(l.text, margin)
+			all = append(all, l)
+		}
+	}
+	return all
+}
+
+func splitLines(text, file string, first int) (lines []line) {
+	for text := range strings.Lines(text) {
+		text = strings.ReplaceAll(strings.TrimRight(text, " \r\n"), "\t", "  ")
+		lines = append(lines, line{text, file, first + len(lines)})
+	}
+	return lines
+}
+
+func indentation(text string) int { return len(text) - len(strings.TrimLeft(text, " ")) }

@@ -1,0 +1,117 @@
+package codeedit
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/plan/secret"
+	"github.com/assize-iac/assize/internal/redact"
+)
+
+// This file masks the secrets that code spells out. A plan knows none of them while their document is unknown.
+
+const masked = "(sensitive)"
+
+const quoted = `"(?:[^"\\]|\\.)*"`
+
+var (
+	literal = lazy.Regexp(quoted)
+	// assignment matches the first key of a line in HCL, JSON or YAML, and the rest of the line.
+	assignment = lazy.Regexp(`^([\s-]*"?([\w.-]+)"?\s*[=:]\s*)(.*)$`)
+	member     = lazy.Regexp(`([\w.-]+)"?\s*[=:]\s*(` + quoted + `)`)
+	// entryName matches the name in a list of names and values, as in a container's environment.
+	entryName = lazy.Regexp(`(?i)\b(?:name|key)"?\s*[=:]\s*"?([\w.-]+)`)
+	heredoc   = lazy.Regexp(`<<-?(\w+)$`)
+	// reference matches a text that only says where a secret is.
+	reference = lazy.Regexp(`^"(arn:.*|\$\{[^}"]*\}|)"$`)
+)
+
+// namesSecret reports whether a name suggests that its text is a secret.
+func namesSecret(name string) bool { return redact.Attribute.IsSecret(name) }
+
+// namesSecrets reports whether a name suggests that the members of its collection are secrets.
+func namesSecrets(name string) bool { return redact.Group.IsSecret(name) && namesSecret(name) }
+
+// maskLines returns the text of each line, without the values that are named or formed like a credential.
+func maskLines(lines []line) []string {
+	texts := make([]string, len(lines))
+	var ends func(text string) bool // of the secret that an earlier line has begun
+	for i, l := range lines {
+		if ends != nil && !ends(l.text) {
+			texts[i] = l.text[:indentation(l.text)] + masked
+			continue
+		}
+		isSecretEntry := slices.ContainsFunc(findEntryNames(lines, i), namesSecret)
+		texts[i] = secret.MaskCredentials(maskValues(l.text, isSecretEntry), masked)
+		ends = findSecretEnd(l.text, isSecretEntry)
+	}
+	return texts
+}
+
+// findEntryNames returns the names on a line, or else those of the lines beside it.
+func findEntryNames(lines []line, i int) (names []string) {
+	near := lines[i : i+1]
+	if !entryName().MatchString(lines[i].text) {
+		near = lines[max(0, i-1):min(len(lines), i+2)]
+	}
+	for _, l := range near {
+		for _, m := range entryName().FindAllStringSubmatch(l.text, -1) {
+			names = append(names, m[1])
+		}
+	}
+	return names
+}
+
+func holdsSecret(key string, isSecretEntry bool) bool {
+	return namesSecret(key) || isSecretEntry && strings.EqualFold(key, "value")
+}
+
+func maskValues(text string, isSecretEntry bool) string {
+	if m := assignment().FindStringSubmatch(text); m != nil && holdsSecret(m[2], isSecretEntry) {
+		isCollection := strings.HasPrefix(m[3], "[") || strings.HasPrefix(m[3], "{")
+		isPlainYAML := strings.Contains(m[1], ":") && m[3] != "" && !strings.ContainsAny(m[3][:1], `"$[{|>`)
+		if isPlainYAML {
+			return m[1] + masked
+		}
+		if !isCollection || namesSecrets(m[2]) {
+			return m[1] + maskLiterals(m[3])
+		}
+	}
+	return member().ReplaceAllStringFunc(text, func(pair string) string {
+		m := member().FindStringSubmatch(pair)
+		if !holdsSecret(m[1], isSecretEntry) {
+			return pair
+		}
+		return strings.TrimSuffix(pair, m[2]) + maskLiterals(m[2])
+	})
+}
+
+func maskLiterals(text string) string {
+	return literal().ReplaceAllStringFunc(text, func(value string) string {
+		if reference().MatchString(value) {
+			return value
+		}
+		return `"` + masked + `"`
+	})
+}
+
+// findSecretEnd returns a test for the end of a secret that continues below a line, or nil.
+func findSecretEnd(text string, isSecretEntry bool) func(string) bool {
+	if strings.Contains(text, "-----BEGIN") && strings.Contains(text, "PRIVATE KEY") && !strings.Contains(text, "-----END") {
+		return func(next string) bool { return strings.Contains(next, "-----END") }
+	}
+	m := assignment().FindStringSubmatch(text)
+	if m == nil || !holdsSecret(m[2], isSecretEntry) {
+		return nil
+	}
+	if marker := heredoc().FindStringSubmatch(text); marker != nil {
+		return func(next string) bool { return strings.TrimSpace(next) == marker[1] }
+	}
+	opensCollection := m[3] == "" || strings.HasSuffix(m[3], "[") || strings.HasSuffix(m[3], "{")
+	if opensCollection && !namesSecrets(m[2]) {
+		return nil
+	}
+	keyColumn := len(text) - len(strings.TrimLeft(text, " -"))
+	return func(next string) bool { return next != "" && indentation(next) <= keyColumn }
+}

@@ -1,0 +1,52 @@
+package repo
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+
+	"github.com/assize-iac/assize/internal/codeedit"
+	"github.com/assize-iac/assize/internal/repo/git"
+	"github.com/assize-iac/assize/internal/repo/scan"
+)
+
+// ReadFormerCode returns the source files that the work tree changes, as the base for ref has them; see [git.Checkout.Base].
+// On the default branch, where no commit differs from that base, they come from the commit applied, unless it is "".
+func (c Config) ReadFormerCode(ctx context.Context, ref, applied string) (codeedit.Former, error) {
+	event, eventErr := git.ReadEvent(os.Getenv)
+	checkout, err := git.Open(ctx, c.Root)
+	if err := cmp.Or(err, eventErr); err != nil {
+		return nil, err
+	}
+	base, err := checkout.Base(ctx, ref, event)
+	if err != nil {
+		return nil, err
+	}
+	if head, _ := checkout.Head(ctx); ref == "" && applied != "" && base.Commits[0] == head {
+		if earlier, err := checkout.Base(ctx, applied, event); err == nil { // the clone may have lost it
+			base = earlier
+		}
+	}
+	changes, err := checkout.Changes(ctx, base)
+	if err != nil || len(changes.Paths) == 0 {
+		return nil, err
+	}
+	tree, err := checkout.Tree(ctx, base.Commits[0])
+	if err != nil {
+		return nil, err
+	}
+	defer tree.Close()
+
+	former := codeedit.Former{}
+	for _, name := range changes.Paths {
+		if !codeedit.IsSource(name) {
+			continue
+		}
+		if content, err := scan.ReadFile(tree, name); err == nil || errors.Is(err, fs.ErrNotExist) {
+			former[name] = content
+		}
+	}
+	return former, nil
+}

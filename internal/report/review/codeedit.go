@@ -1,0 +1,58 @@
+package review
+
+import (
+	"slices"
+
+	"github.com/assize-iac/assize/internal/codeedit"
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/report/page"
+)
+
+// withCodeDiffs puts the edited code behind each unknown document below its attribute.
+func (b builder) withCodeDiffs(c *plan.Change, lines []Line) []Line {
+	for _, d := range b.CodeDiffs {
+		at := slices.IndexFunc(lines, func(l Line) bool { return l.Indent == "" && l.Key == d.Argument })
+		if at < 0 || !d.IsHiddenIn(c) {
+			continue
+		}
+		end := at + 1
+		for end < len(lines) && isPartOf(lines[end], d.Argument) {
+			end++
+		}
+		lines[at].addNote("its code is edited")
+		lines = slices.Insert(lines, end, b.codeLines(d)...)
+	}
+	return lines
+}
+
+// isPartOf reports whether a line continues the attribute above it, as a closing bracket does.
+func isPartOf(l Line, attribute string) bool {
+	return l.Indent != "" || l.Key == attribute || l.Key == "" && !l.Omission
+}
+
+func (b builder) codeLines(d codeedit.Diff) (lines []Line) {
+	note := func(text string) Line { return Line{Indent: indentFor(1), New: noteValue(text), Omission: true} }
+	for _, row := range d.Rows {
+		if row == "" {
+			continue
+		}
+		text := b.safeText(b.redactEncoded(row[1:]))
+		if row[0] == '#' {
+			lines = append(lines, note("code at "+text))
+		} else {
+			lines = append(lines, Line{Op: map[byte]string{'+': OpAdd, '-': OpRemove}[row[0]], Indent: indentFor(1), New: Value{Text: text}})
+		}
+	}
+	if d.Omitted > 0 {
+		l := note(page.Plural(d.Omitted, "more edited line") + " of code; see the change's files")
+		l.cut = true
+		lines = append(lines, l)
+	}
+	return lines
+}
+
+// CodeRows returns the rows that [Items] puts below a diff's attribute.
+func CodeRows(p *plan.Plan, d codeedit.Diff) []Row {
+	b := builder{plan: p, plans: []*plan.Plan{p}}
+	return TextOptions{}.appendRows(nil, b.codeLines(d))
+}

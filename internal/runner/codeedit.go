@@ -1,0 +1,63 @@
+package runner
+
+import (
+	"os"
+	"path"
+	"path/filepath"
+	"slices"
+
+	"github.com/assize-iac/assize/internal/codeedit"
+	"github.com/assize-iac/assize/internal/diagnostic"
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/runner/disk"
+)
+
+// DiffHiddenCode returns the edits of the code behind the documents that are unknown in the stack's new plan.
+// root is the directory of the repository. readPlan is called only if the code of a document has changed.
+func (s *Stack) DiffHiddenCode(root string, former codeedit.Former, readPlan func() (*plan.Plan, error)) ([]codeedit.Diff, error) {
+	if len(former) == 0 {
+		return nil, nil
+	}
+	modules, err := s.Work.InstalledModules()
+	if err != nil {
+		return nil, err
+	}
+	sources, err := s.Work.Sources()
+	if err != nil {
+		return nil, err
+	}
+	files, err := os.OpenRoot(root) // a link must not lead to a file outside the repository
+	if err != nil {
+		return nil, err
+	}
+	defer files.Close()
+
+	fromRoot := diagnostic.Relative(root, s.Session.Dir)
+	dirs := map[string]string{}
+	for _, m := range modules {
+		if !m.Downloaded {
+			dirs[m.Key] = fromRoot(m.Dir)
+		}
+	}
+	isVarFile := func(name string) bool {
+		isNamed := slices.ContainsFunc(s.Work.VarFiles(), func(file string) bool { return fromRoot(file) == name })
+		return isNamed || path.Dir(name) == dirs[""] && disk.IsVariables(path.Base(name))
+	}
+	read := func(name string) []byte {
+		if info, err := files.Stat(filepath.FromSlash(name)); err != nil || !info.Mode().IsRegular() {
+			return nil
+		}
+		content, _ := files.ReadFile(filepath.FromSlash(name)) // it then shows as deleted
+		return content
+	}
+	edits := codeedit.Find(codeedit.Stack{Sources: sources, Dirs: dirs, Read: read, IsConfiguration: disk.IsConfiguration, IsVarFile: isVarFile}, former)
+	if len(edits) == 0 {
+		return nil, nil
+	}
+
+	p, err := readPlan()
+	if err != nil {
+		return nil, err
+	}
+	return codeedit.Show(edits, p, s.Session.Recorder.Secrets().Text), nil
+}
