@@ -94,3 +94,64 @@ resource "google_pubsub_topic_iam_member" "editor" {
   role   = "roles/editor"
   member = "group:ops@example.test"
 }
+
+resource "google_project_iam_member_remove" "editor" {
+  project = "demo"
+  role    = "roles/editor"
+  member  = "group:ops@example.test"
+}
+
+resource "google_storage_bucket_acl" "main" {
+  for_each = {
+    bad-predefined = { predefined = "publicRead" }
+    bad-default    = { default = "authenticatedRead" }
+    bad-entity     = { entities = ["OWNER:group-ops@example.test", "READER:allUsers"] }
+    private        = { predefined = "private", default = "projectPrivate" }
+    group          = { entities = ["OWNER:group-ops@example.test"] }
+  }
+  bucket         = "demo"
+  predefined_acl = try(each.value.predefined, null)
+  default_acl    = try(each.value.default, null)
+  role_entity    = try(each.value.entities, null)
+}
+
+resource "google_storage_object_acl" "main" {
+  for_each       = { bad = "publicRead", private = "private" }
+  bucket         = "demo"
+  object         = "report"
+  predefined_acl = each.value
+}
+
+resource "google_storage_default_object_acl" "bad" {
+  bucket      = "demo"
+  role_entity = ["READER:allAuthenticatedUsers"]
+}
+
+locals {
+  dataset_readers = {
+    bad-group  = { group = "allAuthenticatedUsers" }
+    bad-member = { member = "allUsers" }
+    project    = { group = "projectReaders" }
+    unknown    = { member = "serviceAccount:${google_pubsub_topic.new.id}" }
+  }
+}
+
+resource "google_bigquery_dataset" "main" {
+  for_each   = local.dataset_readers
+  dataset_id = "orders"
+  access {
+    role          = "READER"
+    special_group = try(each.value.group, null)
+    iam_member    = try(each.value.member, null)
+  }
+}
+
+resource "google_bigquery_dataset" "unset" { dataset_id = "unset" }
+
+resource "google_bigquery_dataset_access" "main" {
+  for_each      = local.dataset_readers
+  dataset_id    = "orders"
+  role          = "READER"
+  special_group = try(each.value.group, null)
+  iam_member    = try(each.value.member, null)
+}

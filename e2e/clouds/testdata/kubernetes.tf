@@ -2,6 +2,7 @@ variable "existing" { default = false }
 
 locals {
   rbac = "rbac.authorization.k8s.io"
+  eks  = "service.beta.kubernetes.io/aws-load-balancer"
   bindings = {
     bad-admin    = { role = "cluster-admin", group = "ops" }
     bad-everyone = { role = "view", group = "system:unauthenticated" }
@@ -82,6 +83,13 @@ resource "kubernetes_service_v1" "main" {
     bad-aks   = { port = 5432, annotations = { "service.beta.kubernetes.io/azure-load-balancer-internal" = "false" } }
     gke       = { port = 5432, annotations = { "networking.gke.io/load-balancer-type" = "Internal" } }
     bad-gke   = { port = 5432, annotations = { "networking.gke.io/load-balancer-type" = "External" } }
+
+    earlier-gke     = { port = 5432, annotations = { "cloud.google.com/load-balancer-type" = "Internal" } }
+    bad-earlier-gke = { port = 5432, annotations = { "cloud.google.com/load-balancer-type" = "External" } }
+    eks             = { port = 5432, annotations = { "${local.eks}-scheme" = "internal" } }
+    bad-eks         = { port = 5432, annotations = { "${local.eks}-scheme" = "internet-facing", "${local.eks}-internal" = "true" } }
+    earlier-eks     = { port = 5432, annotations = { "${local.eks}-internal" = "true" } }
+    bad-earlier-eks = { port = 5432, annotations = { "${local.eks}-internal" = "false" } }
   }
   metadata {
     name        = each.key

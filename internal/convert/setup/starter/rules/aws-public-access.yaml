@@ -33,6 +33,7 @@
 
 - id: not-publicly-accessible
   level: deny
+  except_type: aws_docdb_cluster_instance # it is never public, and has no such argument
   when: [{path: publicly_accessible, op: declared}]
   path: publicly_accessible
   op: eq

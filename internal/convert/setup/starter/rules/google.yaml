@@ -33,6 +33,49 @@
   unknown: allow # as with the address of a new service account
   message: this opens the bucket or object to anyone on the internet; name the entity
 
+- &predefined-acl
+  id: google-no-public-predefined-acl
+  level: deny
+  type: google_storage_*_acl
+  path: predefined_acl
+  op: not_in
+  value: [publicRead, publicReadWrite, authenticatedRead]
+  message: this opens the bucket or its objects to anyone on the internet; use private or projectPrivate
+- {<<: *predefined-acl, id: google-no-public-default-acl, type: google_storage_bucket_acl, path: default_acl}
+
+- id: google-no-public-role-entity
+  level: deny
+  type: google_storage_*_acl
+  path: role_entity[*]
+  op: not_matches
+  value: ":all(Authenticated)?Users$"
+  unknown: allow # the provider computes role_entity when it is not set
+  message: this opens the bucket or its objects to anyone on the internet; name the entities
+
+- id: google-no-public-dataset
+  level: deny
+  type: google_bigquery_dataset
+  when:
+    - any:
+        - {path: "access[*].special_group", op: in, value: *everyone}
+        - {path: "access[*].iam_member", op: in, value: *everyone}
+  path: access[*].role
+  op: absent
+  unknown: allow # the provider computes access when it is not set
+  message: this opens the dataset to anyone on the internet; name the members
+
+- id: google-no-public-dataset-access
+  level: deny
+  type: google_bigquery_dataset_access
+  when:
+    - any:
+        - {path: special_group, op: in, value: *everyone}
+        - {path: iam_member, op: in, value: *everyone}
+  path: role
+  op: absent
+  unknown: allow # as with the address of a new service account
+  message: this opens the dataset to anyone on the internet; name the members
+
 - id: google-open-database
   level: deny
   type: google_sql_database_instance
@@ -58,6 +101,7 @@
 - id: google-no-basic-role
   level: deny
   type: [google_project_iam_*, google_folder_iam_*, google_organization_iam_*]
+  except_type: google_*_iam_member_remove # it takes the role away
   path: role
   op: not_in
   value: [roles/owner, roles/editor]

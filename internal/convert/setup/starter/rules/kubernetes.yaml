@@ -31,6 +31,16 @@
     - any: # nor on GKE
         - {path: &gke 'metadata[0].annotations["networking.gke.io/load-balancer-type"]', op: absent}
         - {path: *gke, op: ne, value: Internal}
+    - any: # nor by GKE's earlier annotation
+        - {path: &earlier-gke 'metadata[0].annotations["cloud.google.com/load-balancer-type"]', op: absent}
+        - {path: *earlier-gke, op: ne, value: Internal}
+    - any: # nor on EKS
+        - {path: &eks 'metadata[0].annotations["service.beta.kubernetes.io/aws-load-balancer-scheme"]', op: absent}
+        - {path: *eks, op: ne, value: internal}
+    - any: # nor by EKS's earlier annotation, which a scheme overrides
+        - {path: &earlier-eks 'metadata[0].annotations["service.beta.kubernetes.io/aws-load-balancer-internal"]', op: absent}
+        - {path: *earlier-eks, op: not_in, value: ["true", 0.0.0.0/0]}
+        - {path: *eks, op: exists}
   path: spec[0].load_balancer_source_ranges[*]
   op: not_matches
   value: /0$

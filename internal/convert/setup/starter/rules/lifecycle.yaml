@@ -20,6 +20,8 @@
 
 - id: limit-deletes
   level: deny
+  # These helpers exist only in the state or on the runner's disk. Modules replace them with each release of code.
+  except_type: [archive_file, local_file, local_sensitive_file, null_resource, terraform_data]
   check: max_deletes
   value: 10
   message: the plan deletes or replaces too many resources at once; split the change, or add an exception

@@ -34,8 +34,28 @@ resource "aws_ebs_volume" "replaced" {
 }
 
 # Ten deletes pass. With the volumes, the failing plan has twelve.
-resource "terraform_data" "stateless" {
+resource "aws_cloudwatch_log_group" "stateless" {
   count = local.existing ? 10 : 0
+  name  = "stateless-${count.index}"
+}
+
+# Replaced helpers do not count.
+resource "terraform_data" "package" {
+  triggers_replace = var.scenario
+}
+
+resource "null_resource" "archive" {
+  triggers = { release = var.scenario }
+}
+
+resource "local_file" "recipe" {
+  filename = "recipe-${var.scenario}.json"
+  content  = "{}"
+}
+
+resource "local_sensitive_file" "settings" {
+  filename = "settings-${var.scenario}.json"
+  content  = "{}"
 }
 
 module "new" {

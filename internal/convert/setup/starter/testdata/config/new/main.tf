@@ -47,6 +47,13 @@ resource "aws_rds_cluster" "main" {
   tags              = local.tags
 }
 
+# Its publicly_accessible is unknown, and cannot be set.
+resource "aws_docdb_cluster_instance" "main" {
+  cluster_identifier = "main"
+  instance_class     = "db.t4g.medium"
+  tags               = local.tags
+}
+
 resource "aws_lambda_function_url" "main" {
   function_name      = "main"
   authorization_type = var.ok ? "AWS_IAM" : "NONE"
