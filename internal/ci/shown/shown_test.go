@@ -12,12 +12,17 @@ import (
 // outlineOf returns the outline of a plan with one resource change, given some of its JSON fields.
 func outlineOf(t *testing.T, kind, fields string, summaryOnly bool) []Change {
 	t.Helper()
+	return Outline(decodeChange(t, kind+".a", kind, fields), review.Options{}, summaryOnly)
+}
+
+func decodeChange(t *testing.T, address, kind, fields string) *plan.Plan {
+	t.Helper()
 	p, err := plan.Decode([]byte(`{"format_version":"1.2","terraform_version":"1.11.5","planned_values":{},"resource_changes":[
-		{"address":"` + kind + `.a","mode":"managed","type":"` + kind + `","name":"a","provider_name":"example",` + fields + `}]}`))
+		{"address":"` + address + `","mode":"managed","type":"` + kind + `","name":"a","provider_name":"example",` + fields + `}]}`))
 	if err != nil {
 		t.Fatal(err)
 	}
-	return Outline(p, review.Options{}, summaryOnly)
+	return p
 }
 
 func change(actions, before, after string) string {
