@@ -19,16 +19,6 @@ func (p *Plan) ReviewAddress(address string) string {
 	return secrets.Address(address)
 }
 
-// HidesAddress reports whether a published review masks part of the address of c, so that its reader
-// cannot tell which object changes: several objects can have the same masked address. p must have
-// all secrets of that review; see [Plan.WithSecrets].
-func (p *Plan) HidesAddress(c *Change) bool {
-	if p.ReviewAddress(c.Address) != c.Address {
-		return true
-	}
-	return p.scrubber != nil && p.scrubber()(c.Address) != c.Address
-}
-
 // ShownReplacePaths returns the paths that force a replacement, safe for display. A path into a
 // sensitive value is cut there, because a secret's keys are part of it. The resource's top-level
 // keys come from its schema and are kept.

@@ -43,7 +43,6 @@ type Plan struct {
 	addresses map[string]bool // every address in the plan
 
 	given      secret.Catalog
-	scrubber   func() func(string) string // builds the [Scrubber] of given once; nil without given
 	collected  secret.Collector
 	guessed    secret.Collector // not marked anywhere; only output masks them
 	allSecrets secret.Set       // of collected; a policy's input is sanitised with these

@@ -3,7 +3,6 @@ package plan
 import (
 	"maps"
 	"slices"
-	"sync"
 
 	"github.com/assize-iac/assize/internal/plan/secret"
 )
@@ -25,7 +24,6 @@ func (p *Plan) WithSecrets(given secret.Catalog) *Plan {
 		v.Sensitive = v.Sensitive || extra.In(p.Variables[name])
 		out.config.Variables[name] = v
 	}
-	out.scrubber = sync.OnceValue(func() func(string) string { return Scrubber(out.given, &out) })
 	return &out
 }
 

@@ -39,9 +39,6 @@ func TestMaskedAddress(t *testing.T) {
 		"creation":               {`"create"`, "swordfish", secret.Given("swordfish"), true, false},
 	} {
 		p := mustDecode(t, `"resource_changes":[`+keyedChange(c.action, c.key)+`,`+holders+`]`).WithSecrets(c.given)
-		if got := p.HidesAddress(&p.Changes[0]); got != c.masked {
-			t.Errorf("%s: HidesAddress is %t", name, got)
-		}
 		items := Items(p, nil, Options{Scrub: plan.Scrubber(p.Given(), p)})
 		it := items[slices.IndexFunc(items, func(it Item) bool { return strings.HasPrefix(it.Address, "dns.") })]
 		noted := strings.Contains(strings.Join(it.Notes, "\n"), "sensitive = false")

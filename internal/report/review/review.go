@@ -31,8 +31,7 @@ type Item struct {
 	Findings []api.Finding // that belong to no line
 	// MasksCopy says that a secret is masked where the plan does not mark it, so the tool's text shows it.
 	MasksCopy bool
-	// MasksAddress says that the Address of a resource's change may stand for several objects. Besides the
-	// cases of [plan.Plan.HidesAddress], a key is masked if a secret replaces it as a value elsewhere.
+	// MasksAddress says that the Address of a resource's change may stand for several objects.
 	MasksAddress bool
 	Flagged      int // all findings
 
