@@ -16,6 +16,7 @@ var impurePackages = []string{
 	"internal/confine",
 	"internal/filelock",
 	"internal/plan/planfile",
+	"internal/plan/estatetest",
 	"internal/repo",
 	"internal/repo/scan",
 	"internal/repo/git",

@@ -22,10 +22,10 @@ func (s *Server) CreateZone(domain string) (string, error) {
 	return path.Base(created.ID), err
 }
 
-// CallJSON calls a service that uses the AWS JSON protocol, and decodes the response into out.
+// CallJSON calls a service that uses the AWS JSON protocol, and decodes the response into out, which may be nil.
 func (s *Server) CallJSON(service, target, request string, out any) error {
 	body, err := s.sendRequest(service, http.MethodPost, "/", request, http.Header{"Content-Type": {"application/x-amz-json-1.1"}, "X-Amz-Target": {target}})
-	if err != nil {
+	if err != nil || out == nil {
 		return err
 	}
 	return json.Unmarshal([]byte(body), out)

@@ -1,0 +1,5 @@
+tool: tofu
+
+environments:
+  live/dev: dev
+  live/prod: production

@@ -1,0 +1,2 @@
+def handle(event, context):
+    return {"width": 200}

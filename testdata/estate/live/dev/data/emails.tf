@@ -1,0 +1,6 @@
+module "emails" {
+  source = "../../../modules/queue"
+
+  name = "${local.name}-emails"
+  tags = local.tags
+}

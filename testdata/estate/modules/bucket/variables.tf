@@ -1,0 +1,17 @@
+variable "create" {
+  type    = bool
+  default = true
+}
+
+variable "name" {
+  type = string
+}
+
+variable "key_arn" {
+  type = string
+}
+
+variable "tags" {
+  type    = map(string)
+  default = {}
+}

@@ -1,0 +1,3 @@
+output "arn" {
+  value = try(aws_wafv2_web_acl.this[0].arn, null)
+}

@@ -1,0 +1,3 @@
+output "arn" {
+  value = try(aws_ssm_parameter.this[0].arn, null)
+}

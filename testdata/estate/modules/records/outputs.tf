@@ -1,0 +1,3 @@
+output "names" {
+  value = [for record in aws_route53_record.this : record.fqdn]
+}

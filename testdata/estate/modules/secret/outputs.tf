@@ -1,0 +1,3 @@
+output "arn" {
+  value = try(aws_secretsmanager_secret.this[0].arn, null)
+}

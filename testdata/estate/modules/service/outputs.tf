@@ -1,0 +1,3 @@
+output "name" {
+  value = try(aws_ecs_service.this[0].name, null)
+}
