@@ -116,6 +116,7 @@ func TestEdits(t *testing.T) {
 			"#app/main.tf:11\n   { name = \"LEVEL\", value = var.level },\n   { name = \"MOTTO\", value = var.motto },\n+  { name = \"DEBUG\", value = \"true\" },\n ]"},
 		"module argument":    {root, "shop:1", "shop:2", "#app/main.tf:20\n-image       = \"shop:1\"\n+image       = \"shop:2\""},
 		"removed argument":   {root, "  image       = \"shop:1\"\n", "", "#app/main.tf:20\n-image       = \"shop:1\""},
+		"module version":     {root, "  environment = local", "  version     = \"2.0\"\n  environment = local", "#app/main.tf:18\n+version     = \"2.0\""},
 		"default":            {root, `"info"`, `"debug"`, "#app/main.tf:1\n-default = \"info\"\n+default = \"debug\""},
 		"sensitive default":  {root, "old motto", "new motto", "#app/main.tf:4\n+(sensitive) changes"},
 		"variable file":      {"app/terraform.tfvars", "warn", "debug", "#app/terraform.tfvars:2\n-level = \"warn\"\n+level = \"debug\""},

@@ -57,8 +57,9 @@ func (f finder) findRevisions(address, argument string) (found []revision) {
 	var names []name
 	for _, d := range slices.Concat(feed.Declarations, f.base.OwnFeed(address, argument).Declarations) {
 		names = append(names, name{d.Module, d.Block, d.Argument})
-		if d.Module != "" {
-			parent, call := splitModule(d.Module)
+		// The base's version of a downloaded module is not at hand, so only its call shows that it differs.
+		parent, call := splitModule(d.Module)
+		if _, wasCalled := f.base.Declarations(parent, call); wasCalled {
 			names = append(names, name{parent, call, "source"}, name{parent, call, "version"})
 		}
 	}
