@@ -20,6 +20,8 @@ var (
 	alphanumericRun  = lazy.Regexp(`[A-Za-z0-9+]{7,}`)
 	assignedPassword = lazy.Regexp(`(?i)(` + assignment + `)(?:"[^"]{6,}"|'[^']{6,}'|[^\s${("'` + "`" + `][^\s$;&|]{5,})`)
 	urlPassword      = lazy.Regexp(`(://[^\s/:@]*:)[^\s/$"'][^\s/"',]*(@)`)
+	// passwordWord matches a value that calls itself a credential.
+	passwordWord = lazy.Regexp(`(?i)passw|secret|token|changeme`)
 	// secretARN matches an ARN of AWS Secrets Manager up to the secret's name.
 	secretARN = lazy.Regexp(`arn:[\w-]+:secretsmanager:[^\s:]*:[^\s:]*:secret:$`)
 	// expansion matches the start of a variable or a command. In single quotes, only a template expands one.

@@ -131,8 +131,6 @@ var (
 	pathWord = lazy.Regexp(`^(` + lowerWord + `|` + camelWord + `|\d{12})$`)
 	// shortName has fewer words than a passphrase.
 	shortName = lazy.Regexp(`^[a-z]{1,16}([-_.]` + lowerWord + `){1,2}$`)
-	// passwordWord matches a value that calls itself a credential.
-	passwordWord = lazy.Regexp(`(?i)passw|secret|token|changeme`)
 
 	settingWord = lazy.Regexp(`^([a-z]{1,32}\d{0,8}|\d{1,32}|` + lowerWord + `|` + camelWord + `\d{0,4}|` + upperWord + `)$`)
 	// uniqueSuffix matches the generated part that makes a name unique. It is too short for a token.
