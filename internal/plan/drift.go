@@ -221,10 +221,11 @@ func sideEffect(c *Change, name string, holders map[string][]*Change, compared b
 	if name == "attachment_count" {
 		return after == json.Number(fmt.Sprint(countAttachments(attached)))
 	}
-	// An address gets the network_interface of its NAT gateway, which calls that network_interface_id.
-	namesIt := func(other *Change) bool { return objectField(other.Before, name+"_id") == after }
-	if _, isText := after.(string); isText && isZero(objectField(c.Before, name)) && slices.ContainsFunc(attached, namesIt) {
-		return true
+	if c.Type == "aws_eip" && (name == "network_interface" || name == "instance") { // a NAT gateway or an association fills these in
+		allocates := func(other *Change) bool {
+			return objectField(other.Before, "allocation_id") == objectField(c.After, "id")
+		}
+		return isZero(objectField(c.Before, name)) && slices.ContainsFunc(attached, allocates)
 	}
 	elements, isList := after.([]any)
 	if !isList && embeddedJSON(after) == nil || len(attached) == 0 {

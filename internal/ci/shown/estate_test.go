@@ -1,0 +1,56 @@
+package shown
+
+import (
+	"fmt"
+	"testing"
+
+	"github.com/assize-iac/assize/internal/plan/estatetest"
+	"github.com/assize-iac/assize/internal/plan/secret"
+	"github.com/assize-iac/assize/internal/report/review"
+)
+
+func compareWithRecord(t *testing.T, shown, now []Change) (losses, others []Change) {
+	t.Helper()
+	line, whole := Record{Stacks: map[string][]Change{"stack": shown}}.Encode()
+	record, _, err := Decode(line)
+	if err != nil || !whole {
+		t.Fatalf("the record is whole: %t (%v)", whole, err)
+	}
+	return Unreviewed(record.Stacks["stack"], now)
+}
+
+func TestUnreviewedInEstate(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		shown, now string
+		edits      []estatetest.Edit // of the code behind the second plan
+		want       string            // the losses, and the other changes
+	}{
+		{shown: "app-create", now: "app-create", want: "[] []"},
+		{shown: "data-tag-1", now: "data-tag-2", want: "[] []"},
+		{shown: "app-tag-1", now: "app-tag-2", want: "[] []"},
+		{shown: "data-destroy-database-1", now: "data-destroy-database-2", want: "[] []"},
+		{shown: "data-destroy-database-1", now: "data-destroy-database-resized", want: "[destroy module.database.aws_db_instance.this[0]] [update module.orders.aws_sqs_queue.this[0]]"},
+		{
+			shown: "app-own-arn", now: "app-own-arn", edits: []estatetest.Edit{estatetest.Replace(estatetest.App+"/main.tf", `"debug"`, `"trace"`)},
+			want: "[] [replace module.api.aws_ecs_task_definition.this[0]]",
+		},
+	} {
+		shown := Outline(estatetest.Supplemented(t, tt.shown), review.Options{Folds: true}, false)
+		now := Outline(estatetest.Supplemented(t, tt.now, tt.edits...), review.Options{Folds: true}, false)
+		if got := fmt.Sprint(compareWithRecord(t, shown, now)); got != tt.want {
+			t.Errorf("%s and %s: got %s, want %s", tt.shown, tt.now, got, tt.want)
+		}
+	}
+}
+
+func TestMaskedDestroyIsNotShown(t *testing.T) {
+	t.Parallel()
+	p := decodeChange(t, `db.a[\"legacy.example.com\"]`, "db", change(`"delete"`, `{"id":"one"}`, "null"))
+	for text, want := range map[string]int{"example.com": 1, "another-secret": 0} {
+		outline := Outline(p.WithSecrets(secret.Given(text)), review.Options{}, false)
+		if losses, _ := compareWithRecord(t, outline, outline); len(losses) != want {
+			t.Errorf("with the secret %s: got the losses %v", text, losses)
+		}
+	}
+}
