@@ -27,7 +27,7 @@ func (p *pull) applyAndMerge(parts ...string) {
 
 func TestUnrelatedObjectIsNoMove(t *testing.T) {
 	const queue = `resource "terraform_data" "queue" { triggers_replace = %q }`
-	w := newWorld(t, files{"assize.yaml": "tool: tofu\n"})
+	w := newWorld(t, files{"assize.yaml": "tool: tofu\n"}, func(s *daemon.Settings) { s.Runs.Capacity = 2 })
 	w.openPull("create", files{"dns/queue.tf": fmt.Sprintf(queue, "legacy")}).applyAndMerge("Applied 1")
 
 	p := w.openPull("swap", files{"dns/queue.tf": "", "data/queue.tf": fmt.Sprintf(queue, "mail"), "data/main.tf": stackFile("x", "")})
