@@ -103,7 +103,7 @@ func TestBaseCannotChangeAnApprovedProvisioner(t *testing.T) {
 	p.awaitComment("Ready", tip[:8])
 
 	w.Commit("main", files{"dns/command.tf": `locals { command = "false" }`})
-	p.awaitComment("have 0", "runs provisioners")
+	p.awaitComment("have 0", "provisioner = the code behind it has changed")
 	w.Review(p.number, "bob", "APPROVED")
 	p.awaitComment("Ready")
 }
