@@ -68,6 +68,8 @@ func (g *globals) showSaved(ctx context.Context, j *local.Job, o reportshow.Opti
 	var text []byte
 	if err == nil && raw {
 		text, err = j.SavedPlanText(ctx, preview, o.Color)
+	} else if err == nil {
+		o.CodeDiffs = j.DiffSavedCode(ctx, p)
 	}
 	stop()
 	if refused, ok := errors.AsType[*run.RefusedError](err); ok {

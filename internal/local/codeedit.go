@@ -8,6 +8,7 @@ import (
 	"github.com/assize-iac/assize/internal/codeedit"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/mark"
+	"github.com/assize-iac/assize/internal/rollout"
 )
 
 // lazyFormerCode reads the base's files once for the stacks of a command that were last applied at the same commit.
@@ -41,6 +42,14 @@ func (j *Job) findAppliedCommit() string {
 		}
 	}
 	return ""
+}
+
+// DiffSavedCode is [Job.diffHiddenCode] for the result of [Job.SavedPlan], against the base of the rollout that made it.
+func (j *Job) DiffSavedCode(ctx context.Context, p *plan.Plan) []codeedit.Diff {
+	if last, _ := LastRollout(j.Config.Root); rollout.Unfinished(rollout.Find(&last, j.Key)) {
+		j.freshness.Ref = last.BaseRef
+	}
+	return j.diffHiddenCode(ctx, p)
 }
 
 // diffHiddenCode returns the edits behind a plan's unknown documents.

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/assize-iac/assize/internal/codeedit"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/report/review"
 )
@@ -23,10 +24,12 @@ type Options struct {
 
 	FullCommand string // prints the omitted parts; may be ""
 	ToolCommand string // prints the tool's own text of the plan; "" if there is none
+
+	CodeDiffs []codeedit.Diff // see [review.Options]
 }
 
 func (o Options) reviewOptions() review.Options {
-	return review.Options{State: true, Folds: o.Full, Unlimited: true}
+	return review.Options{State: true, Folds: o.Full, Unlimited: true, CodeDiffs: o.CodeDiffs}
 }
 
 // writeTitle begins a section.
