@@ -158,6 +158,10 @@ func TestMasks(t *testing.T) {
 		"{\n passwords = {\n  shop = \"canary\"\n }\n}":                              false,
 		"<<EOT\n- name: DB_PASSWORD\n  value: canary\nEOT":                           false,
 		"<<EOT\n-----BEGIN PRIVATE KEY-----\ncanary\n-----END PRIVATE KEY-----\nEOT": false,
+		`["--user", "shop", "--password", "canary"]`:                                 false,
+		"[\n\"--api-key\",\n\"canary\",\n]":                                          false,
+		`"serve --token canary --port 80"`:                                           false,
+		`[{ name = "A", value = "x" }, { name = "API_TOKEN", value = "canary" }]`:    false,
 		`sensitive("canary")`:                                                        false,
 
 		`{ name = "DB_HOST", value = "canary" }`:                                               true,
@@ -165,6 +169,9 @@ func TestMasks(t *testing.T) {
 		"{\n secrets = [\n  { name = \"canary\", valueFrom = var.level }\n ]\n}":               true,
 		"{\n password = \"hunter2\"\n host = \"canary\"\n}":                                    true,
 		"[\n{ name = \"API_TOKEN\", value = \"x\" },\n{ name = \"A\", value = \"canary\" }\n]": true,
+		`["--password", "x", "--user", "canary"]`:                                              true,
+		"{\n secret = local.arns[\"/canary\"]\n}":                                              true,
+		`[{ name = "API_TOKEN", value = "x" }, { name = "A", value = "canary" }]`:              true,
 		`{ secret_name = "canary", kms_key_id = "canary" }`:                                    true,
 	} {
 		text := strings.Join(showEdit(t, "app/main.tf", `"shop:1"`, code, hidden), "\n")

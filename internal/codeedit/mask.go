@@ -25,6 +25,11 @@ var (
 	heredoc   = lazy.Regexp(`<<-?(\w+)$`)
 	// reference matches a text that only says where a secret is.
 	reference = lazy.Regexp(`^"(arn:.*|\$\{[^}"]*\}|)"$`)
+	// assignedReference matches a line that only passes another value on.
+	assignedReference = lazy.Regexp(`^\s*"?[\w.-]+"?\s*=\s*(var|local|module|data|each|[a-z]+_\w+)(\.[\w-]+|\[("[\w./-]*"|[\w.*]+)\])+,?$`)
+	// option matches a command's option, and its value in the same string or in the next element of a list.
+	option     = lazy.Regexp(`(?:^|["\s])--?([A-Za-z][\w-]*)(?:",\s*"([^"]+)|[= ]([^\s"-][^\s"]*))`)
+	lastOption = lazy.Regexp(`["\s]--?([A-Za-z][\w-]*)"?,?$`)
 )
 
 // namesSecret reports whether a name suggests that its text is a secret.
@@ -43,10 +48,48 @@ func maskLines(lines []line) []string {
 			continue
 		}
 		isSecretEntry := slices.ContainsFunc(findEntryNames(lines, i), namesSecret)
-		texts[i] = secret.MaskCredentials(maskValues(l.text, isSecretEntry), masked)
+		switch {
+		case i > 0 && endsWithSecretOption(lines[i-1].text):
+			texts[i] = l.text[:indentation(l.text)] + masked
+		case assignedReference().MatchString(l.text):
+			texts[i] = l.text
+		default:
+			texts[i] = secret.MaskCredentials(maskOptions(maskEntries(l.text, isSecretEntry)), masked)
+		}
 		ends = findSecretEnd(l.text, isSecretEntry)
 	}
 	return texts
+}
+
+func endsWithSecretOption(text string) bool {
+	m := lastOption().FindStringSubmatch(text)
+	return m != nil && namesSecret(m[1])
+}
+
+// maskOptions masks the values of options such as --password.
+func maskOptions(text string) string {
+	return option().ReplaceAllStringFunc(text, func(pair string) string {
+		m := option().FindStringSubmatch(pair)
+		value := m[2] + m[3]
+		if !namesSecret(m[1]) || reference().MatchString(`"`+value+`"`) {
+			return pair
+		}
+		return strings.TrimSuffix(pair, value) + masked
+	})
+}
+
+// maskEntries is [maskValues] for a line that may have several entries, each with a name of its own.
+func maskEntries(text string, isSecretEntry bool) string {
+	if !isSecretEntry {
+		return maskValues(text, false)
+	}
+	entries := strings.SplitAfter(text, `" }, {`)
+	for i, entry := range entries {
+		names := entryName().FindAllStringSubmatch(entry, -1)
+		isPlain := len(names) == 1 && !namesSecret(names[0][1])
+		entries[i] = maskValues(entry, !isPlain)
+	}
+	return strings.Join(entries, "")
 }
 
 // findEntryNames returns the names on a line, or else those of the lines beside it.
