@@ -32,8 +32,10 @@ var typeRules = []typeRule{
 	{types: "random_* tls_private_key", exact: "*"},
 
 	{types: "aws_acm_certificate", naming: "domain_name"},
+	{types: "aws_api_gateway_* aws_apigatewayv2_*", fixed: "api_id rest_api_id"},
 	{types: "aws_appautoscaling_*", owning: "resource_id", fixed: "scalable_dimension"},
-	{types: "aws_cloudwatch_event_target", owning: "rule"},
+	{types: "aws_cloudwatch_event_rule aws_cloudwatch_event_target", owning: "rule", fixed: "event_bus_name"},
+	{types: "aws_cloudwatch_log_*_filter aws_cloudwatch_log_stream", owning: "log_group_name"},
 	{types: "aws_db_instance aws_rds_cluster", fixed: "db_name database_name engine storage_encrypted username master_username"},
 	{types: "aws_db_parameter_group aws_rds_cluster_parameter_group", fixed: "family"},
 	{types: "aws_dynamodb_table", fixed: "hash_key range_key"},

@@ -171,6 +171,7 @@ func TestUnrelatedObjectsAreNotSuspected(t *testing.T) {
 		{"aws_s3_bucket", "bucket=logs", "bucket=? bucket_prefix=assets-"},
 		{"aws_iam_role", "name=app-2026 name_prefix=app-", "name=? name_prefix=ci-"},
 		{"aws_iam_role_policy", "name=logs role=app", "name=logs role=ci"},
+		{"aws_cloudwatch_log_metric_filter", "name=errors log_group_name=audit", "name=errors log_group_name=orders"},
 		{"aws_iam_role_policy_attachment", "role=app policy_arn=arn:read", "role=app policy_arn=arn:write"},
 		{"aws_ssm_parameter", "name=/db/password", "name=password"},
 		{"aws_db_instance", "identifier=shop engine=mysql", "identifier=shop engine=postgres"},
