@@ -131,7 +131,8 @@ func (s *Stack) Text(ctx context.Context, v *Saved, color bool) ([]byte, error) 
 	if err != nil {
 		return nil, s.Variables.ExplainEncrypted(err)
 	}
-	return s.Secrets.MaskPlanText(text), nil
+	// The tool prints the copies of secrets that it does not track, such as a sensitive output of another state.
+	return []byte(s.Secrets.MaskLog(string(s.Secrets.MaskPlanText(text)))), nil
 }
 
 // RenderKept has the tool read a conditional plan that is stored as a plan file. prepare must
