@@ -33,7 +33,9 @@ var (
 )
 
 // namesSecret reports whether a name suggests that its text is a secret.
-func namesSecret(name string) bool { return redact.Attribute.IsSecret(name) }
+func namesSecret(name string) bool {
+	return redact.Attribute.IsSecret(strings.ReplaceAll(name, "-", "_"))
+}
 
 // namesSecrets reports whether a name suggests that the members of its collection are secrets.
 func namesSecrets(name string) bool { return redact.Group.IsSecret(name) && namesSecret(name) }
