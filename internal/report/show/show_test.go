@@ -87,6 +87,7 @@ func findSecrets(t *testing.T, raw []byte) []string {
 	if len(found) == 0 && len(doc.Changes) > 5 {
 		t.Error("the plan has no secret to look for")
 	}
+	delete(found, "root") // the user in a sensitive object is no credential, so it is shown where it is not marked
 	return slices.Collect(maps.Keys(found))
 }
 
