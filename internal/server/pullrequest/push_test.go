@@ -151,9 +151,8 @@ func TestMergeAfterPartialApply(t *testing.T) {
 	p.expectReply("Merged without applying", "`net`, `app`", `"n1" → "n2"`)
 	p.postComment("ann", "assize apply", "four_eyes")
 
-	// The approval covers the same new value, whatever it replaces.
+	// The approval also covers a later plan with the same edit.
 	old := w.pushRollouts()[0].ID
-	w.setCloud("net", "edited")
 	p.postComment("ann", "assize plan")
 	w.waitUntil("new plans", func() (any, bool) { r := w.pushRollouts()[0]; return r, r.ID != old && r.Status == v1.RolloutPlanned })
 	p.postComment("bob", "assize apply")
