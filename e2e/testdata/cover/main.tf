@@ -69,5 +69,5 @@ resource "aws_ssm_parameter" "own" {
 }
 
 output "parameters" {
-  value = { for name, parameter in aws_ssm_parameter.own : name => parameter.arn }
+  value = { for name in keys(local.ports) : name => try(aws_ssm_parameter.own[name].arn, null) }
 }
