@@ -30,7 +30,7 @@ func TestNamesStayReadable(t *testing.T) {
 func TestExcept(t *testing.T) {
 	secrets := []string{"5432", "{\n  port = 5432\n  \"port\": \"5432\",\n  pin = 12\n}", "port = 5432", "one\ntwo"}
 	got := redact.Except(secrets, func(text string) bool { return text == "5432" })
-	if want := []string{"{\n", "  pin = 12\n", "}", "port = 5432", "one\ntwo"}; !slices.Equal(got, want) {
+	if want := []string{"{", "pin = 12", "}", "port = 5432", "one\ntwo"}; !slices.Equal(got, want) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }

@@ -61,7 +61,9 @@ func Except(secrets []string, public func(string) bool) (hidden []string) {
 		switch {
 		case public(s):
 		case len(lines) > 1 && len(rest) < len(lines):
-			hidden = append(hidden, rest...)
+			for _, line := range rest {
+				hidden = append(hidden, strings.TrimSpace(line))
+			}
 		default:
 			hidden = append(hidden, s)
 		}

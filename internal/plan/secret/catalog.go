@@ -51,7 +51,7 @@ func (c Catalog) Keeping(names []string) Catalog { return c.With(Catalog{names: 
 
 // Except returns the [Catalog.Texts] that are not public, as given values.
 func (c Catalog) Except(public func(string) bool) Catalog {
-	return Given(redact.Except(c.Texts(), public)...)
+	return Given(redact.Except(c.Texts(), func(text string) bool { return c.isPlain(text) || public(text) })...)
 }
 
 // ExceptClear is [Catalog.Except] for the values that are [Catalog.Classified]. Nothing is known about
@@ -79,11 +79,21 @@ func (c Catalog) Collect() Collector {
 		collected.All(value)
 	}
 	for text := range collected { // the classes know the names of the values
-		if c.classes.IsPlain(text) && !slices.Contains(c.given, text) {
+		if c.isPlain(text) {
 			collected[text] = c.classes[text]
 		}
 	}
 	return collected
+}
+
+// isPlain reports whether text is only a plain member of a given document.
+func (c Catalog) isPlain(text string) bool {
+	return c.classes.IsPlain(text) && !slices.Contains(c.given, text)
+}
+
+// mask returns the mask of the texts. The lines of a document that assign its plain members stay readable.
+func (c Catalog) mask(texts []string) *redact.Set {
+	return redact.New(redact.Except(texts, c.isPlain), c.names...)
 }
 
 // Texts returns the given values and the distinctive marked ones.
@@ -96,17 +106,17 @@ func (c Catalog) Texts() []string {
 }
 
 // ForLog returns the mask of a stream, which has the [Catalog.Texts].
-func (c Catalog) ForLog() *redact.Set { return redact.New(c.Texts(), c.names...) }
+func (c Catalog) ForLog() *redact.Set { return c.mask(c.Texts()) }
 
 // ForMessage returns the mask of a whole text, such as a diagnostic, which has every secret.
 func (c Catalog) ForMessage() func(string) string {
-	given, marked := redact.New(c.given, c.names...), mergeSets(c.marked)
+	given, marked := c.mask(c.given), mergeSets(c.marked)
 	return func(text string) string { return marked.Redact(given.Text(text)) }
 }
 
 // ForDiff returns the mask of a plan's values. It has the given secrets: the plan masks its own.
 func (c Catalog) ForDiff() func(string) string {
-	given := redact.New(c.given, c.names...)
+	given := c.mask(c.given)
 	return func(text string) string {
 		if text != "" && slices.Contains(c.given, text) { // the set ignores short secrets
 			return "(sensitive)"

@@ -56,6 +56,21 @@ func TestCollectSecrets(t *testing.T) {
 	}
 }
 
+func TestLinesOfPlainMembers(t *testing.T) {
+	const document = "{\n  user = \"postgres\"\n  port = 5432\n  password = \"kettle-7731\"\n}"
+	const want = "{\n  user = \"postgres\"\n  port = 5432\n  (sensitive)\n}"
+	secrets := Inputs{Variables: []Variable{{Key: "db", Value: document, Sensitive: true, HCL: true}}}.Secrets()
+	for name, mask := range map[string]func(string) string{
+		"log":                      secrets.ForLog().Text,
+		"message":                  secrets.ForMessage(),
+		"log without the literals": secrets.ExceptLiterals([]string{"other"}).ForLog().Text,
+	} {
+		if got := mask(document); got != want {
+			t.Errorf("%s: got %q, want %q", name, got, want)
+		}
+	}
+}
+
 func TestWithoutPublished(t *testing.T) {
 	earlier := Inputs{Variables: []Variable{{Key: "domain", Value: "example.com", Sensitive: true}}}
 	for name, c := range map[string]struct {
