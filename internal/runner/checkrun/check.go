@@ -219,8 +219,8 @@ func (c Check) executeCommand(ctx context.Context, script checkScript, env []str
 	limited, cancel := context.WithTimeout(ctx, c.Timeout)
 	defer cancel()
 	session := tofu.Session{Dir: filepath.Join(c.Root, filepath.FromSlash(c.Dir)), Out: stdout, Err: stderr, Grace: checkGrace}
-	shell, args := script.buildCommand()
-	err := session.RunProgram(limited, "the command", shell, args, env)
+	sh := findShell(ctx, c.Tool.Getenv("PATH"))
+	err := session.RunProgram(limited, "the command", sh.path, script.buildArguments(sh), env)
 	exit, exited := errors.AsType[*exec.ExitError](err)
 	deadline, _ := limited.Deadline()
 	switch {
@@ -252,6 +252,11 @@ func (c Check) readReport(script checkScript, text []byte, code int, secrets *re
 	var printed []byte                                                                   // a second report on standard output
 	if _, err := (check.Report{Format: check.ExitCode}).WithExitCode(code); err != nil { // a missing program explains a missing report
 		return check.Report{}, err
+	}
+	if code == 0 {
+		if err := script.checkEndReached(); err != nil {
+			return check.Report{}, err
+		}
 	}
 	if _, absent := os.Lstat(reportFile(scratch)); !errors.Is(absent, fs.ErrNotExist) {
 		f, err := disk.OpenRegular(reportFile(scratch))

@@ -45,17 +45,18 @@ var (
 	exitCommand     = lazy.Regexp(`^exit\b`)
 )
 
-// buildCommand returns the shell and its arguments. It prefers bash, because dash has no pipefail.
-func (s checkScript) buildCommand() (shell string, args []string) {
+// buildArguments returns the arguments with which a shell runs the script.
+func (s checkScript) buildArguments(sh shell) (args []string) {
 	// The prelude has no line break, so that the shell's messages have the command's line numbers.
-	shell = "/bin/sh"
 	prelude := `assize_scratch=${ASSIZE_REPORT%/*}; trap ': >"$assize_scratch/` + endedFile + `"' EXIT; `
-	if _, err := os.Stat("/bin/bash"); err == nil {
-		shell = "/bin/bash"
+	if sh.isBash {
 		args = []string{"--norc"}
-		prelude += `shopt -s xpg_echo inherit_errexit 2>/dev/null || :; ` + // echo and set -e then work as in sh
-			`command_not_found_handle() { echo "$1: not found" >&2; : >"$assize_scratch/` + missingFile + `"; return 127; }; `
+		prelude += `shopt -s xpg_echo inherit_errexit 2>/dev/null || :; ` // echo and set -e then work as in sh
 	}
+	if sh.isCurrent {
+		prelude += `command_not_found_handle() { echo "$1: not found" >&2; : >"$assize_scratch/` + missingFile + `"; return 127; }; `
+	}
+	prelude += needFunction
 	tested := strings.ReplaceAll(s.command, "\\\n", " ")
 	if s.format == check.ExitCode { // with a report, a nonzero code may only mean that it has results
 		tested = copyingStage().ReplaceAllString(tested, "$1 ")
@@ -70,7 +71,7 @@ func (s checkScript) buildCommand() (shell string, args []string) {
 			`printf '\036` + lastOutputMark + `\036'; return $1; }; `
 		command = command[:at] + "{ assize_mark && :; " + command[at:] + "\n}" // && keeps $? without ending the script
 	}
-	return shell, append(args, "-e", "-c", prelude+command)
+	return append(args, "-e", "-c", prelude+addTraces(command, sh))
 }
 
 func (s checkScript) hasTrace(name string) bool {
