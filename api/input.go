@@ -57,7 +57,7 @@ type InputSource struct {
 // InputSubject identifies the planned stack.
 type InputSubject struct {
 	ID       string            `json:"id"`
-	Metadata map[string]string `json:"metadata"` // {} when there is none
+	Metadata map[string]string `json:"metadata"` // key, instance and environment, then the tags that are set by hand
 }
 
 // InputPlan describes whether a plan covers the whole change.

@@ -37,6 +37,8 @@ type Document struct {
 	Deferred    []Change    `json:"deferred,omitempty"`     // changes that the tool leaves for a later plan
 
 	Invocations []Invocation `json:"invocations,omitempty"` // Terraform actions that an apply runs
+
+	Stack *InputSubject `json:"stack,omitempty"` // given only to a policy that mentions it
 }
 
 // An Invocation is one run of a Terraform action in a [Document]. Addr repeats

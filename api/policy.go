@@ -1,5 +1,7 @@
 package api
 
+import "cmp"
+
 // A Level is a finding's severity: a deny blocks, a warn is only shown.
 type Level string
 
@@ -60,12 +62,23 @@ type Finding struct {
 	Exception *Exception     `json:"exception,omitempty"` // the matching entry, if it comes from an exceptions file
 	Details   map[string]any `json:"details,omitempty"`   // extra data from the policy, with sensitive values removed
 
-	AddressInferred bool `json:"-"` // Address was taken from the message
+	// RuleID is set for Rego in conftest's style, and then the last of Positions is the rule's definition. It equals Rule,
+	// unless that is a name that rules share: "deny@1a2b3c4d" has the digest of one definition of deny.
+	RuleID string `json:"rule_id,omitempty"`
+
+	AddressInferred bool   `json:"-"` // Address was taken from the message
+	MatchedByName   string `json:"-"` // position of an exception that matches Rule, if that is not RuleID
 }
 
-// PositionSuffix returns the file and line of a check's finding, such as " (main.tf:3)", for output
-// that does not list Positions. The message of a finding without an address already ends with them.
+// RuleName returns the name under which reports show the rule, and by which an exception waives it.
+func (f Finding) RuleName() string { return cmp.Or(f.RuleID, f.Rule) }
+
+// PositionSuffix returns the file and line of a check's finding or a Rego rule, such as " (main.tf:3)", for output
+// that does not list Positions. The message of a check's finding without an address already ends with them.
 func (f Finding) PositionSuffix() string {
+	if f.RuleID != "" && len(f.Positions) > 0 {
+		return " (" + f.Positions[len(f.Positions)-1] + ")"
+	}
 	if f.Engine != Checks || f.Address == "" || len(f.Positions) == 0 {
 		return ""
 	}

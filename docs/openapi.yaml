@@ -7359,6 +7359,8 @@ components:
           type: array
         rule:
           type: string
+        rule_id:
+          type: string
         title:
           type: string
       required:

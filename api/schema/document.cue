@@ -46,6 +46,8 @@
 	skip_refresh?: true
 	unrefreshed?:  int & >0
 	moves?: [...{source: string, destination: string, from?: string, to?: string, objects: int, addresses?: [...string], copied?: true, renamed?: true}]
+	// The planned stack, with its key, instance, environment and tags. Only a policy that mentions it gets it.
+	stack?: {id!: string, metadata!: {[string]: string}}
 	// Other options of the tool, such as -lock=false.
 	options?: [string, ...string]
 	modules?: [#Module, ...#Module]

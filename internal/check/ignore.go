@@ -18,8 +18,8 @@ var ignoreMarker = lazy.Regexp(`(checkov|bridgecrew|cortex|\bts):skip|(checkov|b
 // lineMarker matches the start of a comment that silences one attribute or nested block, and not all of the block around it.
 var lineMarker = lazy.Regexp(`^(tflint-ignore:|trivy:|tfsec:|gitleaks:|(?i:nosem))`)
 
-// hasIgnores reports whether text has an ignore comment. The expression alone is slow on large files.
-func hasIgnores(text []byte) bool {
+// HasIgnores reports whether text has an ignore comment. The expression alone is slow on large files.
+func HasIgnores(text []byte) bool {
 	lower := bytes.ToLower(text)
 	return slices.ContainsFunc([]string{":skip", "/skip", "-ignore", ":ignore", ":exp", ":allow", "kics-scan", "nosem"},
 		func(part string) bool { return bytes.Contains(lower, []byte(part)) }) && ignoreMarker().Match(text)
@@ -84,7 +84,7 @@ func listIgnores(name string, text []byte) (comments []ignoreComment) {
 	for _, skip := range listMetadataSkips(name, text) {
 		comments = append(comments, ignoreComment{ignoreKey{path.Dir(name), path.Base(name) + "\n" + skip.scope, skip.id}, skip.line})
 	}
-	if !hasIgnores(text) {
+	if !HasIgnores(text) {
 		return comments
 	}
 	blocks, _ := parseBlocks(name, text)
@@ -153,7 +153,7 @@ func (n Ignores) isAllNew(name string) bool { return n.Unknown || slices.Contain
 // Disable returns a file's text with the new comments disabled. Lines and columns are preserved.
 func (n Ignores) Disable(name string, text []byte) []byte {
 	skips := listMetadataSkips(name, text)
-	if len(skips) == 0 && !hasIgnores(text) {
+	if len(skips) == 0 && !HasIgnores(text) {
 		return text
 	}
 	isAllNew, isNew := n.isAllNew(name), map[int]bool{}

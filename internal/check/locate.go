@@ -45,7 +45,7 @@ type source struct {
 	blocks  hclsyntax.Blocks // nil unless the file is valid HCL
 	digests map[Lines]Digest
 
-	hasIgnores bool
+	HasIgnores bool
 	unread     bool // it is too large
 }
 
@@ -80,7 +80,7 @@ func (l *locator) locateResult(r *Result) {
 		r.Block, r.Attribute = file.describeLines(r.Lines)
 	}
 	r.Code = file.digestCode(*r)
-	r.Commented = r.Suppressed && file.blocks != nil && (r.Commented || file.hasIgnores)
+	r.Commented = r.Suppressed && file.blocks != nil && (r.Commented || file.HasIgnores)
 }
 
 // listCandidates returns the files that a result may be in, and whether it is known where its path starts.
@@ -195,7 +195,7 @@ func (l *locator) openSource(name string) *source {
 }
 
 func newSource(name string, data []byte) *source {
-	s := &source{path: name, digests: map[Lines]Digest{}, hasIgnores: ignoreMarker().Match(data), unread: data == nil || len(data) > MaxSourceSize}
+	s := &source{path: name, digests: map[Lines]Digest{}, HasIgnores: ignoreMarker().Match(data), unread: data == nil || len(data) > MaxSourceSize}
 	if len(data) > 0 && len(data) <= MaxSourceSize {
 		s.lines = strings.Split(string(data), "\n")
 	}

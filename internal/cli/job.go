@@ -98,6 +98,11 @@ func (p *jobPrinter) printEvent(event local.Event) error {
 		if err := printVerdicts(out, &denial, withSourceLines(p.job, e.Verdicts), e.Overrides, p.look); err != nil {
 			return err
 		}
+		if e.Blocked != "" && p.job != nil {
+			if err := report.ExceptionEntries(&denial, e.Verdicts, p.job.Key.String()); err != nil {
+				return err
+			}
+		}
 		if p.held != nil && e.Blocked == "" {
 			for _, note := range listQuietNotes(e.Verdicts) {
 				report.Problem(p.held.errs, "note", note)

@@ -81,7 +81,7 @@ func describeExcepted(findings []api.Finding) (lines []string) {
 	addresses := map[waiver][]string{}
 	for _, f := range findings {
 		if f.Excepted {
-			w := waiver{rule: f.Rule, terms: cmp.Or(report.ExceptionNote(f), "excepted")}
+			w := waiver{rule: f.RuleName(), terms: cmp.Or(report.ExceptionNote(f), "excepted")}
 			addresses[w] = append(addresses[w], cmp.Or(f.Address, "the plan"))
 		}
 	}

@@ -63,6 +63,10 @@ func ResultDigest(v api.Verdict) (string, error) {
 	}{Verdict: v, Findings: []finding{}}
 	for _, f := range v.Findings {
 		f.Plan = ""
+		if f.RuleID != "" && len(f.Positions) > 0 {
+			// The policy's digest fixes its definitions. Without them, the overrides of earlier releases still match.
+			f.RuleID, f.Positions = "", f.Positions[:len(f.Positions)-1]
+		}
 		details, err := json.Marshal(f.Details)
 		if err != nil {
 			return "", problem.New(api.Internal, "cannot hash the findings of %s: %w", v.Path, err)

@@ -41,9 +41,14 @@ func TestResultDigestCoversEverything(t *testing.T) {
 	for i := range reflect.TypeFor[api.Finding]().NumField() {
 		v := verdictWithFindings()
 		name := changeField(reflect.ValueOf(&v.Findings[0]).Elem(), i)
-		if same := resultDigest(t, v) == was; same != (name == "Plan" || name == "AddressInferred") { // the latter is not serialised
+		if same := resultDigest(t, v) == was; same != (name == "Plan" || name == "AddressInferred" || name == "MatchedByName") { // these two are not serialised
 			t.Errorf("changed finding field %s: digest unchanged = %t", name, same)
 		}
+	}
+	defined := verdictWithFindings()
+	defined.Findings[0].RuleID, defined.Findings[0].Positions = "small@1a2b3c4d", append(defined.Findings[0].Positions, "p.rego:3:1")
+	if resultDigest(t, defined) != was {
+		t.Error("a Rego rule's definition changes the digest that an earlier release's override names")
 	}
 	for name, details := range map[string]map[string]any{
 		"another number that is the same float64": {"limit": json.Number("9007199254740992"), "a": "b"},

@@ -238,7 +238,7 @@ func (a *attempt) decideApply(ctx context.Context) (refused gate.Decision, err e
 	policies = a.withChecks(policies, results)
 	p.Flags.Labels = o.Labels
 	p.Flags.Labels.GitRevision = planned.Commit
-	facts.Verdicts = a.evaluatePolicies(ctx, policies.WithRun(source), p)
+	facts.Verdicts = a.evaluatePolicies(ctx, a.withRun(policies, source, o.Policies.Trusted), p)
 	facts.Now.Document, facts.Policies, facts.StackDir, facts.At = p.Digest, policies.VerdictCount(), policies.StackPath, a.driver.Now()
 	decision, err := a.current.Decide(facts, p, a.result)
 	switch {

@@ -243,6 +243,18 @@ func (j *Job) loadPolicies(ctx context.Context, o repo.PolicyOptions) (set.Set, 
 	return s.policies.WithInstance(j.Key.Instance), nil
 }
 
+// withRun returns the policies for a run of the job's stack. Where the policies are those of a trusted
+// branch, so is the environment, if that branch sets one: a change must not choose its own policies.
+func (j *Job) withRun(policies set.Set, source policy.Run, trusted *repo.Config) set.Set {
+	source.Stack = policy.Stack{Key: j.Key.String(), Instance: j.Key.Instance, Environment: j.settings.Environment}
+	if trusted != nil {
+		if declared, _, err := trusted.Effective(stack.Key{Path: policies.StackPath, Instance: j.Key.Instance}); err == nil && declared.EnvironmentConfigured {
+			source.Stack.Environment = declared.Environment
+		}
+	}
+	return policies.WithRun(source)
+}
+
 func (j *Job) evaluatePolicies(ctx context.Context, policies set.Set, p *plan.Plan) []api.Verdict {
 	defer j.Stack.Session.Stopwatch.Start(diagnostic.Policy)()
 	if step := j.Stack.Step; step != nil {

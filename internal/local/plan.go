@@ -192,7 +192,7 @@ func (j *Job) planStack(ctx context.Context, o PlanOptions) (r PlanResult, err e
 	if err := r.RecordPlan(planned.Binding, planned.Plan.Summary()); err != nil {
 		return r, err
 	}
-	verdicts := j.evaluatePolicies(ctx, j.withChecks(policies, results).WithRun(source), planned.Plan)
+	verdicts := j.evaluatePolicies(ctx, j.withRun(j.withChecks(policies, results), source, o.Policies.Trusted), planned.Plan)
 	if ctx.Err() != nil { // an interrupt also ends the evaluators, which is not a verdict
 		return r, notSaved(problem.New(api.Unavailable, "interrupted"))
 	}

@@ -79,7 +79,7 @@ func (p *Plan) buildDocument(labels Labels, see view) api.Document {
 		Changes: p.documentEntries(p.Changes, see), Outputs: map[string]any{}, Hints: p.coverageHints(), Providers: p.providerTable(),
 		Complete: p.Complete, RefreshOnly: p.Flags.RefreshOnly, Targets: p.Flags.Targets, Replace: p.Flags.Replace,
 		Exclude: p.Flags.Exclude, SkipRefresh: p.Flags.SkipRefresh, Unrefreshed: p.Flags.Unrefreshed, Moves: p.Flags.Moves, Options: p.Flags.Options,
-		Deferred: p.documentEntries(p.Deferred, see), Invocations: p.invocationEntries(see),
+		Deferred: p.documentEntries(p.Deferred, see), Invocations: p.invocationEntries(see), Stack: p.Flags.Stack,
 	}
 	for _, o := range p.Outputs {
 		if o.Action != Delete {

@@ -70,6 +70,8 @@ type Flags struct {
 	// uses the specification's names (docs/reference/spec.md#resource-addresses).
 	Specification bool
 
+	Stack *api.InputSubject // as policies see it; package policy sets it
+
 	Labels   Labels
 	Warnings []string // added to the hints of the document
 }

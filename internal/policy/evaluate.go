@@ -26,7 +26,7 @@ func Evaluate(engines []Engine, src Source, p *plan.Plan, exceptions ...Exceptio
 		if e == nil {
 			return api.Verdict{}, noEngine(src.Language)
 		}
-		return e.Evaluate(src, p)
+		return e.Evaluate(src, src.Run.describeStack(p))
 	})
 }
 
@@ -127,6 +127,7 @@ func completeVerdict(v api.Verdict, src Source, digest string, e Engine, p *plan
 		}
 		applyExceptions(f, exceptions)
 	}
+	revokeAmbiguous(v.Findings, rulesByEntry([]api.Verdict{v}))
 	if src.Language == api.CUE {
 		v.Findings = capFindings(v.Findings)
 	}
@@ -145,18 +146,6 @@ func completeVerdict(v api.Verdict, src Source, digest string, e Engine, p *plan
 
 // IdleNote returns the note for a rule that selected nothing.
 func IdleNote(rule string) string { return "rule " + rule + " looked at nothing in this plan" }
-
-// applyExceptions marks a finding with the first excuse that covers it, unless the policy already excepted
-// it.
-func applyExceptions(f *api.Finding, exceptions []ExceptionMatcher) {
-	for _, covered := range exceptions {
-		if f.Excepted {
-			return
-		}
-		f.Exception = covered(*f)
-		f.Excepted = f.Exception != nil
-	}
-}
 
 // Derive returns the outcome of findings: failed if any deny has no exception.
 func Derive(findings []api.Finding) api.Outcome {

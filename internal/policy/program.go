@@ -34,6 +34,8 @@ type Document struct {
 	UniqueAddresses bool              // no two resource changes share an address
 	Now             time.Time         // zero for the system clock
 	Cost            *api.CostEstimate // for input.run of conftest-style Rego; may be nil
+	Stack           *api.InputSubject // for input.stack of conftest-style Rego; may be nil
+	HasModules      bool              // the plan has resources in modules
 	Notes           []string          `json:"-"` // the plan's blind spots for the policy
 	Copies          input.Copies      `json:"-"` // of a decision's input
 }

@@ -182,6 +182,9 @@ func redactVerdict(v *api.Verdict, p *plan.Plan, redact func(string) string, dec
 	distinctive := sync.OnceValue(p.DistinctiveRedactor)
 	for i := range v.Findings {
 		f := &v.Findings[i]
+		if digests, ok := strings.CutPrefix(f.RuleID, f.Rule); ok && f.RuleID != "" {
+			f.RuleID = rule(f.Rule) + digests
+		}
 		f.Address, f.Rule = p.RedactAddress(f.Address), rule(f.Rule)
 		f.Path = redact(f.Path)
 		for j, position := range f.Positions {

@@ -70,7 +70,7 @@ func (s *Session) Evaluate(p *plan.Plan) api.Verdict {
 		if s.err != nil {
 			return api.Verdict{}, s.err
 		}
-		return s.prepared.Evaluate(p)
+		return s.prepared.Evaluate(s.src.Run.describeStack(p))
 	})
 }
 

@@ -24,7 +24,7 @@ func GitHub(w io.Writer, c api.Check, _ Options) error {
 		if kind == "error" {
 			errors++
 		}
-		b.WriteString(page.Annotation(kind, f.Rule, annotationText(f)))
+		b.WriteString(page.Annotation(kind, f.RuleName(), annotationText(f)))
 	}
 	for _, p := range c.Plans {
 		if text := describeInvocations(p); text != "" {

@@ -213,7 +213,7 @@ func (g group) codeSpan() string {
 }
 
 func markdownRule(f api.Finding) string {
-	return "**" + levelLabel(f) + "** " + codeSpan(f.Rule, nameMax)
+	return "**" + levelLabel(f) + "** " + codeSpan(f.RuleName(), nameMax)
 }
 
 func markdownMessage(f api.Finding, text string) string {

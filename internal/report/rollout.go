@@ -56,7 +56,7 @@ func FindingLines(verdicts []api.Verdict) (lines []string) {
 	var findings []api.Finding
 	for _, v := range verdicts {
 		for _, f := range v.Findings {
-			f.Rule += " (" + strings.TrimPrefix(v.Path, "./")
+			f.Rule = f.RuleName() + " (" + strings.TrimPrefix(v.Path, "./")
 			if v.Enforcement != api.HardMandatory {
 				f.Rule += ", " + string(v.Enforcement)
 			}

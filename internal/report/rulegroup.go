@@ -68,7 +68,7 @@ func GroupByRule(findings []api.Finding) (groups []RuleGroup) {
 		rank                          int
 	}
 	keyOf := func(f api.Finding) key {
-		return key{f.Plan, f.Policy, identifyRule(f.Rule, f.Address, messageBeforePositions(f)), ExceptionNote(f), policy.Rank(f)}
+		return key{f.Plan, f.Policy, identifyRule(f.RuleName(), f.Address, messageBeforePositions(f)), ExceptionNote(f), policy.Rank(f)}
 	}
 	for _, members := range gather(findings, keyOf) {
 		var addresses, messages []string
@@ -157,6 +157,7 @@ func gather[T any, K comparable](items []T, keyOf func(T) K) (groups [][]T) {
 }
 
 // identifyRule tells apart the Rego rules that share a conventional name, by the start of their message.
+// Only findings that earlier releases stored lack the digest of their definition.
 func identifyRule(rule, address, message string) string {
 	if !slices.Contains([]string{"deny", "violation", "warn"}, rule) {
 		return rule

@@ -113,7 +113,7 @@ func (p writer) writeViolations(label string, g RuleGroup) {
 	}
 
 	shared := g.sharedPositions()
-	p.writeWithPositions(0, label+first.Rule+": "+g.Summary()+exceptionSuffix(first), shared)
+	p.writeWithPositions(0, label+first.RuleName()+": "+g.Summary()+exceptionSuffix(first), shared)
 	for i, f := range g.Findings {
 		p.writeWithPositions(2, joinText(findingSubject(f), g.Details[i]), otherPositions(f, shared))
 	}
@@ -125,7 +125,7 @@ func (p writer) writeViolation(label string, f api.Finding) {
 	// CUE's messages begin with a path into the plan document; other engines' messages do not name
 	// their subject.
 	if f.Engine != api.CUE {
-		message = f.Rule + ": " + findingSubject(f) + ": " + messageBeforePositions(f)
+		message = f.RuleName() + ": " + findingSubject(f) + ": " + messageBeforePositions(f)
 	}
 	p.writeWithPositions(0, label+message+exceptionSuffix(f), f.Positions)
 }
@@ -170,6 +170,7 @@ func (p writer) writeSection(s section) {
 	for _, v := range s.verdicts {
 		p.writeVerdict(v)
 	}
+	p.writeExceptionEntries(s.verdicts, "")
 }
 
 // writeFindings writes level, rule, symbol, address and action in columns, and the advice below. A long
@@ -179,7 +180,7 @@ func (p writer) writeFindings(g RuleGroup) {
 	color := [...]page.Color{page.Red, page.Yellow, page.Dim}[policy.Rank(first)]
 	word := levelLabel(first)
 	pad := max(0, 5-len(word))
-	rule := fmt.Sprintf("%-*s", 30-len(word)-pad, page.Visible(first.Rule))
+	rule := fmt.Sprintf("%-*s", 30-len(word)-pad, page.Visible(first.RuleName()))
 	subject := subjectColumns(first)
 	if !g.IsSingle() {
 		subject = "    " + page.Plural(len(g.Findings), "finding")

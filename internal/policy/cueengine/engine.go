@@ -6,6 +6,7 @@ package cueengine
 
 import (
 	"maps"
+	"slices"
 	"sync"
 
 	"github.com/assize-iac/assize/api"
@@ -70,6 +71,11 @@ func prunedDocument(rules []Rule, p *plan.Plan) (*document, error) {
 }
 
 func evaluateRules(rules []Rule, p *plan.Plan) (api.Verdict, error) {
+	if !slices.ContainsFunc(rules, func(r Rule) bool { return r.countMentions("stack") > 0 }) {
+		withoutStack := *p // a policy that closes the document would reject the field
+		withoutStack.Flags.Stack = nil
+		p = &withoutStack
+	}
 	full := sync.OnceValues(func() (*document, error) { return newDocument(p) })
 	pruned := sync.OnceValues(func() (*document, error) { return prunedDocument(rules, p) })
 	v := api.Verdict{}

@@ -136,6 +136,13 @@ func writeRules(loaded []rules.Rule) ([]byte, error) {
 		setOptional(fields, "type", globTexts(r.Types))
 		setOptional(fields, "except_type", globTexts(r.ExceptTypes))
 		setOptional(fields, "address", globTexts(r.Addresses))
+		if len(r.Stack) > 0 {
+			selector := map[string][]string{}
+			for name, globs := range r.Stack {
+				selector[name] = globTexts(globs)
+			}
+			fields["stack"] = selector
+		}
 		if r.UsesMode() {
 			setOptional(fields, "mode", r.Modes)
 		}

@@ -89,6 +89,7 @@ func compilePolicy(src policy.Source) (*compiledPolicy, error) {
 		return nil, err
 	}
 	c.notes = append(c.notes, strictNotes(remarks)...)
+	c.traceDefinitions()
 	addTypeIndex(c.compiler)
 	return c, nil
 }

@@ -74,6 +74,7 @@ func countedFindings(findings []api.Finding) []string {
 
 func findingLine(f api.Finding) string {
 	f.Policy, f.Engine, f.Action = "", "", "" // conftest has nothing like them
+	f.Positions, f.RuleID = nil, ""
 	if f.AddressInferred {
 		f.Address = ""
 	}

@@ -133,7 +133,8 @@ func (c *compiledPolicy) Contract() *api.Contract {
 func documentFor(contract *api.Contract, run policy.Run, p *plan.Plan) (policy.Document, error) {
 	if contract == nil {
 		deposed := slices.ContainsFunc(p.Changes, func(c plan.Change) bool { return c.Deposed != "" })
-		return policy.Document{JSON: p.Raw, UniqueAddresses: !deposed, Now: run.Now, Cost: p.Cost.Amounts()}, nil
+		return policy.Document{JSON: p.Raw, UniqueAddresses: !deposed, Now: run.Now, Cost: p.Cost.Amounts(),
+			Stack: p.Flags.Stack, HasModules: hasModuleResources(p)}, nil
 	}
 	named, err := input.ContractNamed(contract.Name)
 	if err != nil {

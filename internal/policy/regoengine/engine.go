@@ -87,6 +87,7 @@ func (Engine) EvaluateWith(program policy.Program, src policy.Source, p *plan.Pl
 		return api.Verdict{}, err
 	case contract == nil:
 		inferAddresses(v.Findings, p)
+		qualifyDefinitions(v.Findings, src)
 	default:
 		v.Findings = append(v.Findings, hiddenFindings(program, doc, v.Findings)...)
 	}

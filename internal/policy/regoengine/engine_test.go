@@ -44,12 +44,14 @@ deny contains {"msg": "n", "details": {"rule": "nested", "address": "a.b", "depo
 warn_x contains "w"
 `), onePlan)
 	want := []string{
-		`{"policy":"policy","engine":"rego","rule":"deny","level":"deny","address":"","action":"","message":"a"}`,
+		`{"policy":"policy","engine":"rego","rule":"deny","level":"deny","address":"","action":"","message":"a",` +
+			`"positions":["policy/policy.rego:3:1"],"rule_id":"deny@43c18c0d"}`,
 		`{"policy":"policy","engine":"rego","rule":"sizes","level":"deny","address":"a.b","action":"replace","message":"b",` +
-			`"positions":["main.tf:7"],"details":{"cost":12.50}}`,
+			`"positions":["main.tf:7","policy/policy.rego:2:1"],"details":{"cost":12.50},"rule_id":"sizes"}`,
 		`{"policy":"policy","engine":"rego","rule":"nested","level":"deny","address":"a.b","deposed":"0badcafe","action":"","message":"n",` +
-			`"details":{"address":5,"details":{"address":"a.b","deposed":"0badcafe","rule":"nested"}}}`,
-		`{"policy":"policy","engine":"rego","rule":"warn_x","level":"warn","address":"","action":"","message":"w"}`,
+			`"positions":["policy/policy.rego:4:1"],"details":{"address":5,"details":{"address":"a.b","deposed":"0badcafe","rule":"nested"}},"rule_id":"nested"}`,
+		`{"policy":"policy","engine":"rego","rule":"warn_x","level":"warn","address":"","action":"","message":"w",` +
+			`"positions":["policy/policy.rego:5:1"],"rule_id":"warn_x"}`,
 	}
 	var got []string
 	for _, f := range v.Findings {

@@ -44,6 +44,9 @@ func (c *compiledPolicy) Eval(doc policy.Document) (v api.Verdict, err error) {
 		return v, err
 	}
 	v.Findings, v.Notes = append(findings, warnings...), slices.Concat(b.notes, c.notes)
+	if doc.HasModules && b.readsOnlyRootModule() {
+		v.Notes = append(v.Notes, rootModuleNote)
+	}
 	if c.contract != nil {
 		v.Rules = []api.RuleCount{{Rule: c.contract.Rule()}}
 	}
@@ -55,11 +58,12 @@ func (c *compiledPolicy) Eval(doc policy.Document) (v api.Verdict, err error) {
 
 // An evaluation holds the arguments of one run of a policy's query.
 type evaluation struct {
-	input  ast.Value
-	store  storage.Store
-	now    time.Time
-	tracer topdown.QueryTracer // optional
-	cancel topdown.Cancel      // optional
+	input   ast.Value
+	store   storage.Store
+	now     time.Time
+	tracer  topdown.QueryTracer // optional
+	cancel  topdown.Cancel      // optional
+	origins origins             // optional; the run fills it in
 
 	unindexed bool // visit resources of every type, so that coverage sees each comparison
 }
@@ -73,7 +77,7 @@ func (c *compiledPolicy) run(e evaluation) (ruleResults []any, failures []topdow
 		return nil, nil, explainFailure(err)
 	}
 	defer e.store.Abort(ctx, txn)
-	builtins := map[string]*topdown.Builtin{parseConfig: configParsers(nil)[parseConfig], reach.Hint: typeLookup(e.unindexed)}
+	builtins := map[string]*topdown.Builtin{parseConfig: configParsers(nil)[parseConfig], reach.Hint: typeLookup(e.unindexed), reach.Origin: e.origins.builtin()}
 	// OPA's rule index skips a rule whose startswith or glob.match would have failed,
 	// and has skipped rules that hold (OPA 1.21.0). It saves little on a plan.
 	q := topdown.NewQuery(c.compiledQuery).WithQueryCompiler(c.queryCompiler).WithCompiler(c.compiler).
@@ -101,11 +105,12 @@ func (c *compiledPolicy) run(e evaluation) (ruleResults []any, failures []topdow
 
 // queryFindings runs the query and converts its results.
 func (c *compiledPolicy) queryFindings(e evaluation) (found []api.Finding, failures []topdown.Error, err error) {
+	e.origins = origins{}
 	ruleResults, failures, err := c.run(e)
 	switch {
 	case err != nil:
 	case c.contract == nil:
-		found, err = c.convertViolations(ruleResults)
+		found, err = c.convertViolations(ruleResults, e.origins)
 	case len(ruleResults) != 1:
 		err = evaluationError("%s is undefined for this plan", c.contract.EntryPoint).WithHint("%s", example)
 	default:

@@ -30,7 +30,7 @@ func Compare(src policy.Source, plans ...*plan.Plan) (seen, whole, nothing []Out
 		}
 	}()
 	for _, p := range plans {
-		seen = append(seen, c.evaluateOutcome(p, src, c.bindInput(planKeys, false).seen))
+		seen = append(seen, c.evaluateOutcome(p, src, c.bindInput(planKeys, policy.Document{}).seen))
 		whole = append(whole, c.evaluateOutcome(p, src, &reach.Tree{Whole: true}))
 		nothing = append(nothing, c.evaluateOutcome(p, src, &reach.Tree{}))
 	}
@@ -48,7 +48,7 @@ func (c *compiledPolicy) evaluateOutcome(p *plan.Plan, src policy.Source, seen *
 	if err != nil {
 		return Outcome{Error: err.Error()}
 	}
-	input, err := cachedInput(c.bindInput(planKeys, false).layout, p, doc, seen)
+	input, err := cachedInput(c.bindInput(planKeys, policy.Document{}).layout, p, doc, seen)
 	if err != nil {
 		return Outcome{Error: err.Error()}
 	}
@@ -93,7 +93,7 @@ func Seen(src policy.Source) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return c.bindInput(planKeys, false).seen.String(), nil
+	return c.bindInput(planKeys, policy.Document{}).seen.String(), nil
 }
 
 // ConventionBuiltins exports conventionBuiltins.

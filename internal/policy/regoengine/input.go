@@ -43,7 +43,11 @@ func (l layout) convertInput(doc policy.Document, seen *reach.Tree) (ast.Value, 
 		}
 		input.Insert(ast.StringTerm(key), term)
 	}
-	for key, fact := range withCost(l.facts, doc.Cost) {
+	facts := withCost(l.facts, doc.Cost)
+	if l.stack {
+		facts = withStack(facts, doc.Stack)
+	}
+	for key, fact := range facts {
 		value, err := ast.InterfaceToValue(fact)
 		if err != nil {
 			return nil, evaluationError("reading the facts: %w", err)

@@ -15,13 +15,13 @@ import (
 )
 
 // convertViolations converts the results of the query that [compiledPolicy.buildQuery] builds.
-func (c *compiledPolicy) convertViolations(ruleResults []any) ([]api.Finding, error) {
+func (c *compiledPolicy) convertViolations(ruleResults []any, added origins) ([]api.Finding, error) {
 	if len(ruleResults) != len(c.rules) {
 		return nil, evaluationError("the policy is undefined for this plan")
 	}
 	var out []api.Finding
 	for i, r := range c.rules {
-		found, err := r.convertFindings(ruleResults[i])
+		found, err := r.convertFindings(ruleResults[i], func(value any) []int { return added[newElement(i, value)] })
 		if err != nil {
 			return nil, err
 		}
@@ -55,8 +55,8 @@ func (c *compiledPolicy) setQuery(terms ...string) (err error) {
 
 // convertFindings turns the value of a rule into findings. An exception excepts all of them, as in
 // conftest, but they are still shown. A set that nothing was added to is empty and passes; an
-// undefined rule has made no decision.
-func (r rule) convertFindings(ruleResult any) ([]api.Finding, error) {
+// undefined rule has made no decision. originOf returns the indexes of the definitions that added an element.
+func (r rule) convertFindings(ruleResult any, originOf func(any) []int) ([]api.Finding, error) {
 	pair, _ := ruleResult.([]any)
 	if len(pair) != 2 {
 		return nil, evaluationError("%s is undefined for this plan (%s)", r.id(), formatPosition(r.at))
@@ -82,6 +82,7 @@ func (r rule) convertFindings(ruleResult any) ([]api.Finding, error) {
 			return nil, err
 		}
 		f.Excepted = len(exceptions) > 0
+		r.attribute(&f, originOf(e))
 		out = append(out, f)
 	}
 	slices.SortStableFunc(out, byMessage)

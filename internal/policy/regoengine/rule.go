@@ -24,14 +24,15 @@ var (
 	helper    = lazy.Regexp(`(?i)^(deny|violation|warn)`) // unless something uses it
 )
 
-// A rule is all definitions of one name in one package. A policy may add to the same set in many
-// places, and an exception applies to all of them.
+// A rule is all definitions of one name in one package. A policy may add to the same set in many places.
 type rule struct {
 	namespace string
 	name      string
 	ref       ast.Ref
 	level     api.Level
 	at        *ast.Location // its first definition
+
+	definitions []definition
 
 	mayBeHelper bool // another rule uses it, so a value that is no list is a constant
 }

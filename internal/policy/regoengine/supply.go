@@ -78,6 +78,7 @@ type layout struct {
 	combined bool     // the input is a list of {path, contents}
 	keys     []string // top-level keys that the document may have
 	facts    map[string]any
+	stack    bool // input.stack describes the planned stack
 }
 
 // inPlan returns the part of an input path that lies inside the document.
@@ -150,24 +151,24 @@ type binding struct {
 // bindingFor returns the binding for a document. Pipelines add keys to plans with
 // jq, so a key that no tool writes is missing only if this document lacks it too.
 func (c *compiledPolicy) bindingFor(doc policy.Document) (*binding, error) {
-	hasCost := doc.Cost != nil
 	keys := planKeys
 	if c.contract != nil {
 		keys = optionalDecisionKeys
-	} else if b := c.bindInput(keys, hasCost); !b.dependsOnKeys || b.combined {
+	} else if b := c.bindInput(keys, doc); !b.dependsOnKeys || b.combined {
 		return b, b.err
 	}
 	actual, err := topLevelKeys(doc.JSON)
 	if err != nil {
 		return nil, err
 	}
-	b := c.bindInput(dedupeNames(slices.Concat(keys, actual)), hasCost)
+	b := c.bindInput(dedupeNames(slices.Concat(keys, actual)), doc)
 	return b, b.err
 }
 
-// bindInput returns the binding for documents with the given top-level keys.
-func (c *compiledPolicy) bindInput(keys []string, hasCost bool) *binding {
-	id := fmt.Sprint(hasCost, strings.Join(keys, "\x00"))
+// bindInput returns the binding for documents with the given top-level keys, and with the optional parts that doc has.
+func (c *compiledPolicy) bindInput(keys []string, doc policy.Document) *binding {
+	hasCost, hasStack := doc.Cost != nil, doc.Stack != nil
+	id := fmt.Sprint(hasCost, hasStack, strings.Join(keys, "\x00"))
 	if b := c.bindings[id]; b != nil {
 		return b
 	}
@@ -185,6 +186,10 @@ func (c *compiledPolicy) bindInput(keys []string, hasCost bool) *binding {
 	}
 	a := c.analyseGaps(b.layout)
 	b.dependsOnKeys = slices.ContainsFunc(a.gaps, func(g *gap) bool { return g.path[0] == "input" })
+	if hasStack && !b.combined && b.lacksStack(a) {
+		b.stack, b.facts = true, withStack(b.facts, nil)
+		a = c.analyseGaps(b.layout)
+	}
 	for shape == "" && c.contract == nil && !b.combined && b.widenLayout(a) {
 		a = c.analyseGaps(b.layout)
 	}
@@ -234,6 +239,8 @@ func (c *compiledPolicy) missingPathHint(p docPath, l layout) string {
 	case slices.Contains(p, costKey):
 		return "input.run.cost_estimate has prior_monthly_cost, proposed_monthly_cost and delta_monthly_cost, " +
 			"and needs a successful check with format: infracost; see docs/reference/cost.md"
+	case l.stack && p[1] == stackKey:
+		return "input.stack has id and metadata, such as input.stack.metadata.environment; for other keys, supply all of it with --facts FILE"
 	case l.isForeign(p):
 		return "that key belongs to another kind of input, such as a state or HCL, so the rule can never fire on a plan; " +
 			"read input.resource_changes, or supply the key with --facts FILE"

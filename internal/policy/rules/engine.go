@@ -73,7 +73,12 @@ func Evaluate(loaded []Rule, p *plan.Plan) api.Verdict {
 	j := evaluation{plan: p, seen: make([]bool, len(p.Changes)), config: sync.OnceValue(p.Configuration)}
 	v := api.Verdict{Rules: make([]api.RuleCount, len(loaded))}
 	for i := range loaded {
-		v.Rules[i] = api.RuleCount{Rule: loaded[i].ID, Matched: j.run(&loaded[i])}
+		v.Rules[i].Rule = loaded[i].ID
+		if !loaded[i].selectsStack(p) {
+			v.Notes = append(v.Notes, loaded[i].missingTagNotes(p)...)
+			continue
+		}
+		v.Rules[i].Matched = j.run(&loaded[i])
 		v.Notes = append(v.Notes, loaded[i].unmatchedPaths(p)...)
 		v.Notes = append(v.Notes, loaded[i].missedInstances(p)...)
 		v.Notes = append(v.Notes, loaded[i].unpricedNote(p)...)

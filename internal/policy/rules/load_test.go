@@ -53,7 +53,7 @@ func pathError(path string) string {
 	return fmt.Sprint(err)
 }
 
-const allowedFields = `allowed: actions, address, check, except_type, id, level, message, mode, op, path, required, type, unknown, value, when`
+const allowedFields = `allowed: actions, address, check, except_type, id, level, message, mode, op, path, required, stack, type, unknown, value, when`
 
 type refusal struct{ name, text, want string }
 
@@ -87,8 +87,8 @@ func invalidFiles() []refusal {
 		{"empty path", ruleWith("path", `""`), `r.json:1:48: rule "x": path is empty`},
 		{"no value", ruleWith("value", "-"), `r.json:1:2: rule "x": value is missing; op eq needs one`},
 		{"null value", ruleWith("value", "null"), `r.json:1:72: rule "x": value is null, which is never compared; use op absent, or op exists`},
-		{"exists with a value", ruleWith("op", `"exists"`), `r.json:1:76: rule "x": op exists does not accept "value"; allowed: actions, address, except_type, id, level, message, mode, op, path, type, unknown, when`},
-		{"absent with a value", ruleWith("op", `"absent"`), `r.json:1:76: rule "x": op absent does not accept "value"; allowed: actions, address, except_type, id, level, message, mode, op, path, type, unknown, when`},
+		{"exists with a value", ruleWith("op", `"exists"`), `r.json:1:76: rule "x": op exists does not accept "value"; allowed: actions, address, except_type, id, level, message, mode, op, path, stack, type, unknown, when`},
+		{"absent with a value", ruleWith("op", `"absent"`), `r.json:1:76: rule "x": op absent does not accept "value"; allowed: actions, address, except_type, id, level, message, mode, op, path, stack, type, unknown, when`},
 		{"lte without a number", ruleWith("op", `"lte"`, "value", `"500"`), `r.json:1:73: rule "x": value is a string; op lte needs a number`},
 		{"gt with a boolean", ruleWith("op", `"gt"`, "value", `true`), `r.json:1:72: rule "x": value is a boolean; op gt needs a number`},
 		{"lt without a value", ruleWith("op", `"lt"`, "value", `-`), `r.json:1:2: rule "x": value is missing; op lt needs a number`},
@@ -114,10 +114,11 @@ func invalidFiles() []refusal {
 		{"no globs", ruleWith("address", `[]`), `r.json:1:84: rule "x": address is an empty list, which selects nothing; leave it out or name at least one glob`},
 		{"type of a wrong type", ruleWith("type", `{}`), `r.json:1:81: rule "x": type is an object, want a string or a list of strings`},
 		{"type in a list of a wrong type", ruleWith("type", `[1]`), `r.json:1:82: rule "x": type contains a number, want a string`},
-		{"no_delete with a path", checkRule("no_delete", "path", `"a"`), `r.json:1:68: rule "x": check no_delete does not accept "path"; allowed: address, check, except_type, id, level, message, mode, type`},
-		{"no_replace with unknown", checkRule("no_replace", "unknown", `"allow"`), `r.json:1:72: rule "x": check no_replace does not accept "unknown"; allowed: address, check, except_type, id, level, message, mode, type`},
-		{"no_forget with actions", checkRule("no_forget", "actions", `["forget"]`), `r.json:1:71: rule "x": check no_forget does not accept "actions"; allowed: address, check, except_type, id, level, message, mode, type`},
-		{"no_import with a value", checkRule("no_import", "value", `1`), `r.json:1:69: rule "x": check no_import does not accept "value"; allowed: address, check, except_type, id, level, message, mode, type`},
+		{"a stack that is no object", checkRule("no_delete", "stack", `"prod"`), `r.json:1:69: rule "x": stack must be an object such as {environment: production}; its keys are key, instance, environment or a tag`},
+		{"no_delete with a path", checkRule("no_delete", "path", `"a"`), `r.json:1:68: rule "x": check no_delete does not accept "path"; allowed: address, check, except_type, id, level, message, mode, stack, type`},
+		{"no_replace with unknown", checkRule("no_replace", "unknown", `"allow"`), `r.json:1:72: rule "x": check no_replace does not accept "unknown"; allowed: address, check, except_type, id, level, message, mode, stack, type`},
+		{"no_forget with actions", checkRule("no_forget", "actions", `["forget"]`), `r.json:1:71: rule "x": check no_forget does not accept "actions"; allowed: address, check, except_type, id, level, message, mode, stack, type`},
+		{"no_import with a value", checkRule("no_import", "value", `1`), `r.json:1:69: rule "x": check no_import does not accept "value"; allowed: address, check, except_type, id, level, message, mode, stack, type`},
 		{"max_deletes without a value", checkRule("max_deletes"), `r.json:1:2: rule "x": value is missing; check max_deletes needs an integer of 0 or greater`},
 		{"max_deletes below zero", checkRule("max_deletes", "value", `-1`), `r.json:1:71: rule "x": value is -1; check max_deletes needs an integer of 0 or greater`},
 		{"max_deletes and a half", checkRule("max_deletes", "value", `1.5`), `r.json:1:71: rule "x": value is 1.5; check max_deletes needs an integer of 0 or greater`},
@@ -126,10 +127,10 @@ func invalidFiles() []refusal {
 		{"module_source without a value", checkRule("module_source"), `r.json:1:2: rule "x": value is missing; check module_source needs a list of regular expressions`},
 		{"module_source with an empty list", checkRule("module_source", "value", `[]`), `r.json:1:73: rule "x": value is an empty list, which no module source could match`},
 		{"module_source of a number", checkRule("module_source", "value", `[1]`), `r.json:1:73: rule "x": value is a list; check module_source needs a list of regular expressions`},
-		{"module_source with a type", checkRule("module_source", "value", `"^a"`, "type", `"a"`), `r.json:1:85: rule "x": check module_source does not accept "type"; allowed: address, check, id, level, message, value`},
+		{"module_source with a type", checkRule("module_source", "value", `"^a"`, "type", `"a"`), `r.json:1:85: rule "x": check module_source does not accept "type"; allowed: address, check, id, level, message, stack, value`},
 		{"every type excepted", checkRule("no_delete", "except_type", `"*"`), `r.json:1:75: rule "x": except_type "*" leaves out every type, so the rule selects nothing`},
-		{"checks_pass with a mode", checkRule("checks_pass", "mode", `"data"`), `r.json:1:70: rule "x": check checks_pass does not accept "mode"; allowed: address, check, id, level, message, unknown`},
-		{"complete_plan with an address", checkRule("complete_plan", "address", `"a"`), `r.json:1:75: rule "x": check complete_plan does not accept "address"; allowed: check, id, level, message`},
+		{"checks_pass with a mode", checkRule("checks_pass", "mode", `"data"`), `r.json:1:70: rule "x": check checks_pass does not accept "mode"; allowed: address, check, id, level, message, stack, unknown`},
+		{"complete_plan with an address", checkRule("complete_plan", "address", `"a"`), `r.json:1:75: rule "x": check complete_plan does not accept "address"; allowed: check, id, level, message, stack`},
 		{"a rule that is not an object", `["no_delete"]`, `r.json:1:2: rule 1: a string, want an object`},
 		{"no rules", `[]`, `r.json:1:1: no rules; a policy without rules would pass everything`},
 		{"no rules below rules", `{"rules": []}`, `r.json:1:11: no rules; a policy without rules would pass everything`},

@@ -105,6 +105,7 @@ func (r *ruleReader) reportMisplaced(rule *Rule) {
 
 // readSelection reads a rule's selectors and its handling of unknown values.
 func (r *ruleReader) readSelection(rule *Rule) {
+	rule.Stack = r.readStack()
 	for _, v := range r.readStrings("type", "glob") {
 		rule.Types = append(rule.Types, plan.NewGlob(v.Text))
 	}

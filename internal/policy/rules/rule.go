@@ -17,6 +17,7 @@ type Rule struct {
 	Message string
 
 	// Selectors. An empty list of types or addresses selects all.
+	Stack       map[string][]plan.Glob // by the name of the stack's metadata; all must match
 	Types       []plan.Glob
 	ExceptTypes []plan.Glob // left out, even if Types selects them
 	Addresses   []plan.Glob
@@ -189,5 +190,5 @@ func usableFields(r *Rule) []string {
 
 // allFields lists every field of a rule, sorted.
 func allFields() []string {
-	return []string{"actions", "address", "check", "except_type", "id", "level", "message", "mode", "op", "path", "required", "type", "unknown", "value", "when"}
+	return []string{"actions", "address", "check", "except_type", "id", "level", "message", "mode", "op", "path", "required", "stack", "type", "unknown", "value", "when"}
 }

@@ -106,7 +106,7 @@ func TestSchemaWords(t *testing.T) {
 	if got := properties["check"].Enum; !slices.Equal(got, checks) {
 		t.Errorf("checks are %q, in the schema %q", checks, got)
 	}
-	if len(properties) != 15 {
+	if len(properties) != 16 {
 		t.Errorf("the schema has %d fields", len(properties))
 	}
 }

@@ -200,6 +200,9 @@ func ExceptionMatchers(files []except.File, now time.Time) (out []policy.Excepti
 
 // composeVerdicts adds the exception verdicts and each plan's composition digest.
 func (s Set) composeVerdicts(inputs []Input, out []policy.EvaluatedPlan, now time.Time) {
+	for _, evaluated := range out {
+		policy.SettleSharedNames(evaluated.Verdicts)
+	}
 	used := except.Used(out)
 	for i, in := range inputs {
 		if in.Err != nil || len(s.Policies) == 0 {

@@ -74,6 +74,8 @@ func beyondCUE(r *rules.Rule) string {
 	switch {
 	case r.Check == rules.MaxMonthlyIncrease:
 		return needsCost
+	case len(r.Stack) > 0:
+		return needsStack
 	case r.Level == api.Warn:
 		return "it warns, and CUE policies can only deny"
 	case slices.Contains(r.Actions, plan.NoOp):

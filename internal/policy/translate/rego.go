@@ -46,6 +46,9 @@ func Rego(loaded []rules.Rule, pkg string) (string, error) {
 		if loaded[i].Check == rules.MaxMonthlyIncrease {
 			diagnostics = append(diagnostics, formatDiagnostic(&loaded[i], needsCost))
 		}
+		if len(loaded[i].Stack) > 0 {
+			diagnostics = append(diagnostics, formatDiagnostic(&loaded[i], needsStack))
+		}
 		blocks = append(blocks, regoRule(&loaded[i]))
 	}
 	if len(diagnostics) > 0 {

@@ -25,6 +25,8 @@ func untranslatableError(language string, diagnostics []string) error {
 
 const needsCost = "it needs a cost estimate, which is not part of the plan"
 
+const needsStack = "it selects stacks, and the plan does not say which it belongs to"
+
 func formatDiagnostic(r *rules.Rule, format string, args ...any) string {
 	return fmt.Sprintf("%s: rule %q: %s", r.Position, r.ID, fmt.Sprintf(format, args...))
 }

@@ -6,16 +6,19 @@ import (
 	"io"
 	"maps"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/secret"
+	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/artifact"
 	"github.com/assize-iac/assize/internal/server/policyset"
 	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/settings"
 )
 
 // evaluatePolicies returns one verdict per policy, with the results of the run's checks. An
@@ -41,11 +44,31 @@ func (c *Control) evaluatePolicies(ctx context.Context, r *postgres.Run, policie
 		return c.readPolicyArtifact(ctx, name)
 	}
 	e := policyset.Evaluation{Engines: c.runs.Engines, Plan: p, Provenance: r.Provenance, Facts: facts, Secrets: secrets, Now: time.Now(), Read: read, Checks: checks}
+	if e.Stack, err = c.describeStack(ctx, r); err != nil {
+		return nil, err
+	}
 	e.StackName = s.Name
 	if r.OfRepositoryStack() {
 		e.StackKey = r.Rollout.Key
 	}
 	return e.Verdicts(ctx, policies)
+}
+
+// describeStack returns the key and environment that policies see. A run that no rollout started takes
+// them from the stack's last one that a rollout did. A stack without a repository has its name as its key.
+func (c *Control) describeStack(ctx context.Context, r *postgres.Run) (policy.Stack, error) {
+	membership := r.Rollout
+	if !r.OfRepositoryStack() {
+		var err error
+		if membership, err = c.store.FindLastMembership(ctx, r.Stack.ID); err != nil {
+			return policy.Stack{}, err
+		}
+	}
+	if membership == nil {
+		return policy.Stack{Key: r.Stack.Name, Environment: settings.DefaultEnvironment}, nil
+	}
+	_, instance, _ := strings.Cut(membership.Key, ":")
+	return policy.Stack{Key: membership.Key, Instance: instance, Environment: membership.Environment}, nil
 }
 
 func (c *Control) readPolicyArtifact(ctx context.Context, name artifact.Name) ([]byte, error) {

@@ -21,6 +21,7 @@ import (
 	"github.com/assize-iac/assize/internal/policy/suite"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/settings"
 )
 
 // Built is the result of [Build]. The caller stores the artifacts and adds their digests.
@@ -72,7 +73,7 @@ type builder struct {
 
 func (b *builder) compilePolicies(ctx context.Context) (err error) {
 	b.set.Engines = b.engines
-	b.set = b.set.WithRun(policy.Run{From: input.Provenance{Kind: api.ManualRun,
+	b.set = b.set.WithRun(policy.Run{Stack: policy.Stack{Key: ".", Environment: settings.DefaultEnvironment}, From: input.Provenance{Kind: api.ManualRun,
 		Source: api.InputSource{WorkingDirectory: "."}, Subject: api.InputSubject{ID: "."}}})
 	b.linked = b.set.Link(ctx).Policies
 	out, size := bundle{Format: bundleFormat}, 0

@@ -26,6 +26,7 @@ type Evaluation struct {
 	Engines    []policy.Engine
 	Plan       *plan.Plan
 	Provenance api.Provenance
+	Stack      policy.Stack
 	Facts      []byte         // JSON object that supplies input.run
 	Secrets    secret.Catalog // sensitive values that the plan may not mark
 	Now        time.Time
@@ -129,7 +130,7 @@ func (e Evaluation) withFacts(src policy.Source) policy.Source {
 func (e Evaluation) evaluateSet(ctx context.Context, s set.Set) []api.Verdict {
 	s.Engines, s.Now = e.Engines, func() time.Time { return e.Now }
 	from := input.Provenance{Kind: e.Provenance.Kind, Source: e.Provenance.Source, Subject: e.Provenance.Subject}
-	return s.WithRun(policy.Run{From: from}).EvaluatePlan(ctx, e.Plan)
+	return s.WithRun(policy.Run{From: from, Stack: e.Stack}).EvaluatePlan(ctx, e.Plan)
 }
 
 // finishVerdict binds a verdict to its snapshot entry. Secrets are masked even in the

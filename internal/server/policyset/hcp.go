@@ -118,7 +118,7 @@ func (e Evaluation) evaluateOPA(ctx context.Context, src policy.Source, declared
 			return v
 		}
 		for _, f := range v.Findings {
-			f.Rule = d.name
+			f.Rule, f.RuleID, f.Positions = d.name, "", nil // the definition is that of the query
 			out.Findings = append(out.Findings, f)
 		}
 		out.Evaluator, out.Matched = v.Evaluator, v.Matched

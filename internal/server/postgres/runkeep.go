@@ -2,6 +2,7 @@ package postgres
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 
@@ -37,4 +38,19 @@ func (s *Store) IsRunCurrent(ctx context.Context, r *Run, ofRepository []run.Pol
 		return err
 	})
 	return current, err
+}
+
+const sqlLastMembership = `
+	SELECT r.record->'rollout' FROM repository_stacks s JOIN runs r ON r.stack = s.stack
+	WHERE s.stack = @stack AND r.rollout IS NOT NULL ORDER BY r.position DESC LIMIT 1`
+
+// FindLastMembership returns the place of a repository's stack in its latest rollout. It returns nil for any other stack.
+func (s *Store) FindLastMembership(ctx context.Context, stack string) (membership *run.Membership, _ error) {
+	err := s.View(ctx, func(v *View) error {
+		return v.tx.QueryRow(ctx, sqlLastMembership, pgx.NamedArgs{"stack": stack}).Scan(&membership)
+	})
+	if errors.Is(err, pgx.ErrNoRows) {
+		return nil, nil
+	}
+	return membership, err
 }

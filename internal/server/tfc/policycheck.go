@@ -210,14 +210,14 @@ func verdictLines(runID string, p run.Policy, v api.Verdict) []string {
 			label = "EXCEPTED"
 		}
 		if !g.IsSingle() {
-			byLabel[label] = append(byLabel[label], fmt.Sprintf("  %s %s: %s", label, f.Rule, report.JoinOutput(f.Engine, g.Summary())))
+			byLabel[label] = append(byLabel[label], fmt.Sprintf("  %s %s: %s", label, f.RuleName(), report.JoinOutput(f.Engine, g.Summary())))
 			for _, line := range g.DetailLines() {
 				byLabel[label] = append(byLabel[label], "    "+line)
 			}
 			continue
 		}
 		message := report.JoinOutput(f.Engine, f.Message) + f.PositionSuffix()
-		byLabel[label] = append(byLabel[label], fmt.Sprintf("  %s %s: %s", label, strings.TrimSpace(f.Rule+" "+f.Address), message))
+		byLabel[label] = append(byLabel[label], fmt.Sprintf("  %s %s: %s", label, strings.TrimSpace(f.RuleName()+" "+f.Address), message))
 	}
 	findings := slices.Concat(byLabel["DENY"], byLabel["WARN"], byLabel["EXCEPTED"])
 	if more := len(findings) - findingsMax; more > 0 {

@@ -64,7 +64,7 @@ func (a *analysis) callExpr(terms []*ast.Term, s *scope) {
 		a.unifyTerms(args[0], args[1], s)
 		return
 	}
-	if operator.String() == Hint {
+	if name := operator.String(); name == Hint || name == Origin {
 		return
 	}
 	n, ok := a.functionArity(operator)

@@ -22,6 +22,10 @@ import "github.com/open-policy-agent/opa/v1/ast"
 // the loop does not, so the analysis skips it.
 const Hint = "assize.narrow"
 
+// Origin names a built-in that records the element that a rule adds to its set. It sees nothing
+// that the rule's value does not show, so the analysis skips it.
+const Origin = "assize.origin"
+
 // maxSteps limits the analysis of one policy; beyond it, the policy is assumed to read the whole
 // input. The largest policies in the test data take 900 steps.
 const maxSteps = 20_000

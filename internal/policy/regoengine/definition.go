@@ -1,0 +1,139 @@
+package regoengine
+
+import (
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+
+	"github.com/open-policy-agent/opa/v1/ast"
+	"github.com/open-policy-agent/opa/v1/topdown"
+	"github.com/open-policy-agent/opa/v1/types"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/policy"
+	"github.com/assize-iac/assize/internal/policy/regoengine/reach"
+)
+
+// In conftest's style, unrelated rules all add to the set deny, and its value does not say which one
+// added a message. This file attributes each message to its definition, so that an exception waives only that one.
+
+// A definition is one "deny contains msg if { ... }".
+type definition struct {
+	at     *ast.Location
+	digest string // of its code
+}
+
+// traceDefinitions lists the definitions of each rule. If a set has several, each gets a last
+// expression that reports the element that it adds.
+func (c *compiledPolicy) traceDefinitions() {
+	for i := range c.rules {
+		r := &c.rules[i]
+		bodies := c.findBodies(r.ref)
+		for n, body := range bodies {
+			r.definitions = append(r.definitions, definition{body.Location, digestCode(body.Location.Text)})
+			if len(bodies) > 1 && body.Head.RuleKind() == ast.MultiValue {
+				report := origins(nil).builtin().Decl.Expr(ast.InternedTerm(i), ast.InternedTerm(n), body.Head.Key.Copy())
+				body.Body.Append(report.SetLocation(body.Head.Location))
+			}
+		}
+	}
+}
+
+// findBodies returns the compiled definitions of a rule, in the order of their files and lines.
+func (c *compiledPolicy) findBodies(ref ast.Ref) (bodies []*ast.Rule) {
+	for _, file := range slices.Sorted(maps.Keys(c.compiler.Modules)) {
+		for _, r := range c.compiler.Modules[file].Rules {
+			if rulePath(r).Equal(ref) {
+				bodies = append(bodies, r)
+			}
+		}
+	}
+	return bodies
+}
+
+// codeToken matches a string, a comment, a word or any other character of Rego.
+var codeToken = lazy.Regexp(`"(?:[^"\\\n]|\\.)*"|` + "`[^`]*`" + `|#.*|\w+|\S`)
+
+// layoutTokens are added or removed by opa fmt, also when it converts v0 to v1.
+var layoutTokens = []string{"{", "}", "[", "]", ",", ";", "if", "contains"}
+
+// digestCode ignores comments and formatting. Users store the result in their exceptions, so it must never
+// change. That is why it is computed from the text and not from OPA's syntax tree.
+func digestCode(code []byte) string {
+	h := sha256.New()
+	for _, token := range codeToken().FindAllString(string(code), -1) {
+		if token[0] != '#' && !slices.Contains(layoutTokens, token) {
+			fmt.Fprintf(h, "%d:%s", len(token), token)
+		}
+	}
+	return fmt.Sprintf("%x", h.Sum(nil)[:4])
+}
+
+// origins holds, for one evaluation, the indexes of the definitions that added each element.
+type origins map[element][]int
+
+// An element is one member of a rule's set.
+type element struct {
+	rule int // index in compiledPolicy.rules
+	json string
+}
+
+func newElement(rule int, value any) element {
+	text, _ := json.Marshal(value) // it came out of JSON
+	return element{rule, string(text)}
+}
+
+// builtin returns the function through which definitions report their elements. A nil map discards them.
+func (o origins) builtin() *topdown.Builtin {
+	record := func(_ topdown.BuiltinContext, operands []*ast.Term, yield func(*ast.Term) error) error {
+		rule, _ := operands[0].Value.(ast.Number).Int()
+		body, _ := operands[1].Value.(ast.Number).Int()
+		if value, err := ast.JSON(operands[2].Value); err == nil && o != nil {
+			if e := newElement(rule, value); !slices.Contains(o[e], body) {
+				o[e] = append(o[e], body)
+			}
+		}
+		return yield(ast.InternedTerm(true))
+	}
+	decl := &ast.Builtin{Name: reach.Origin, Decl: types.NewFunction(types.Args(types.N, types.N, types.A), types.B)}
+	return &topdown.Builtin{Decl: decl, Func: record}
+}
+
+// attribute gives a finding its identity and the position of its definition. Without indexes, every definition
+// counts. If several add the same message, the identity names them all, so that the exception of one cannot waive another.
+func (r rule) attribute(f *api.Finding, indexes []int) {
+	var sources []definition
+	for i, d := range r.definitions {
+		if len(indexes) == 0 || slices.Contains(indexes, i) {
+			sources = append(sources, d)
+		}
+	}
+	f.RuleID = f.Rule
+	f.Positions = append(f.Positions, formatPosition(sources[0].at))
+	if isUnnamed := r.exceptionName() == "" && f.Rule == r.id(); isUnnamed {
+		var digests []string
+		for _, d := range sources {
+			digests = append(digests, d.digest)
+		}
+		f.RuleID += "@" + strings.Join(dedupeNames(digests), "+")
+	}
+}
+
+// qualifyDefinitions puts the policy's path before the file of each finding's definition.
+func qualifyDefinitions(findings []api.Finding, src policy.Source) {
+	isMerged := strings.Contains(src.Path, ",") // its files are named by their whole paths
+	for _, f := range findings {
+		if f.RuleID == "" || len(f.Positions) == 0 || isMerged {
+			continue
+		}
+		at := &f.Positions[len(f.Positions)-1]
+		lineAndColumn := positionSuffix().FindString(*at)
+		*at = src.FilePath(policy.File{Name: strings.TrimSuffix(*at, lineAndColumn)}) + lineAndColumn
+	}
+}
+
+var positionSuffix = lazy.Regexp(`:\d+:\d+$`)

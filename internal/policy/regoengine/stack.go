@@ -1,0 +1,30 @@
+package regoengine
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+)
+
+const stackKey = "stack"
+
+// lacksStack reports whether the policy reads input.stack, and neither the plan nor the facts have that key.
+// Only such a policy gets the stack, so that all others see what conftest gives them.
+func (l layout) lacksStack(a *analysis) bool {
+	_, isFact := l.facts[stackKey]
+	return !isFact && slices.ContainsFunc(a.gaps, func(g *gap) bool { return g.path.hasPrefix(docPath{"input", stackKey}) })
+}
+
+// withStack returns facts with the stack, in the form that a decision gets. A nil stack
+// stands for any: its metadata is null, so that every key counts as supplied.
+func withStack(facts map[string]any, stack *api.InputSubject) map[string]any {
+	out := map[string]any{}
+	maps.Copy(out, facts)
+	if stack == nil {
+		out[stackKey] = map[string]any{"id": "", "metadata": nil}
+	} else {
+		out[stackKey] = map[string]any{"id": stack.ID, "metadata": stack.Metadata}
+	}
+	return out
+}
