@@ -22,8 +22,9 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-const applyHelp = `Apply the plans saved by assize plan, without a confirmation prompt. Each plan is
-checked against policy again and can be applied once.
+const applyHelp = `Apply the plans saved by assize plan. Each plan is checked against policy again
+and can be applied once. Only a plan made with --destroy asks for confirmation,
+and only on a terminal outside CI.
 
 In a stack's directory, applies that stack's plan. Elsewhere, applies or resumes the
 last rollout. A failed stack blocks only its dependents. If another stack was planned
@@ -47,20 +48,22 @@ type applyOptions struct {
 	labels      plan.Labels
 	json        bool
 	quiet       bool
-	replanFlags string // flags for replanning, used in hints
-	command     string // this command, for hints
+	confirm     func([]local.SavedDestroy) error // may be nil
+	replanFlags string                           // flags for replanning, used in hints
+	command     string                           // this command, for hints
 }
 
 func (o applyOptions) toLocal() local.ApplyOptions {
 	return local.ApplyOptions{
 		Policies: o.policies.PolicyOptions, Provenance: o.from.Provenance, Labels: o.labels,
-		File: o.file, Overrides: o.override, Command: commandLine(),
+		File: o.file, Overrides: o.override, Command: commandLine(), Confirm: o.confirm,
 	}
 }
 
 func newApplyCmd(g *globals) *cobra.Command {
 	var o applyOptions
 	var c stackSelection
+	var yes bool
 	cmd := &cobra.Command{
 		Use:   "apply [FILE [STACK] | STACK...]",
 		Short: "Apply the saved plans in dependency order",
@@ -74,6 +77,7 @@ func newApplyCmd(g *globals) *cobra.Command {
 				c.args = args[1:]
 			}
 			g.selection = c
+			o.confirm = g.confirmDestroy(cmd.Context(), yes || g.tool.Enabled("-auto-approve", false))
 			if !c.isSingleStack() {
 				return applyMany(cmd, g, c, o)
 			}
@@ -91,6 +95,7 @@ func newApplyCmd(g *globals) *cobra.Command {
 	registerLabels(cmd, &o.labels)
 	g.addToolFlags(cmd, append(runningFlags, "auto-approve")...)
 	cmd.Flags().StringArrayVar(&o.override, "override", nil, "read overrides from `FILE` (repeatable; default: the file beside the warrant)")
+	cmd.Flags().BoolVar(&yes, "yes", false, "do not ask before applying a destroy plan")
 	cmd.Flags().BoolVar(&o.json, "json", false, "print only JSON on standard output: the result, or events for several stacks")
 	return cmd
 }

@@ -32,7 +32,7 @@ var toolFlagUsage = map[string]string{
 	"exclude-file":     "read --exclude addresses from `FILE`, one per line",
 	"backend-config":   "pass `SETTING`, NAME=VALUE or a file, to init (repeatable)",
 	"reconfigure":      "let init accept changed backend settings, without migrating the state",
-	"auto-approve":     "accepted for the tool's sake; an apply of a saved plan never asks",
+	"auto-approve":     "same as --yes",
 }
 
 var (

@@ -20,6 +20,7 @@ import (
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/statemove"
 )
 
@@ -31,6 +32,9 @@ type ApplyOptions struct {
 	File       string   // the saved plan; "" for the default
 	Overrides  []string // files; none for the one beside the warrant
 	Command    string   // for the stack's audit log
+
+	// Confirm is called before destroy plans are applied, and stops the apply with an error. It may be nil.
+	Confirm func([]SavedDestroy) error
 
 	warrantChecksum string        // if set, the only acceptable warrant
 	reported        []api.Verdict // already emitted, so not repeated
@@ -49,6 +53,12 @@ func (j *Job) Apply(ctx context.Context, o ApplyOptions) (result api.Applied, er
 }
 
 func (j *Job) applyAlone(ctx context.Context, o ApplyOptions) (api.Applied, error) {
+	if saved, err := j.SavedRun(o.File); o.Confirm != nil && err == nil { // apply reports an unreadable one
+		if err := o.confirmDestroys(map[stack.Key]api.Warrant{j.Key: saved.Warrant}); err != nil {
+			return run.NewResult(), err
+		}
+		o.warrantChecksum = saved.Warrant.Seal
+	}
 	record, lockErr := j.openOwnRecord()
 	if err := j.refuseUnrecordedApply(lockErr); err != nil {
 		return run.NewResult(), err

@@ -172,6 +172,9 @@ func (r *Rollout) Apply(ctx context.Context, keys []stack.Key, o ApplyOptions) (
 		return api.Rollout{}, err
 	}
 	kind, start := api.RolloutApply, r.readSavedPlans(keys)
+	if err := o.confirmDestroys(start.warrants); err != nil {
+		return api.Rollout{}, err
+	}
 	if r.record.isDestroy() {
 		kind = api.RolloutDestroy
 		var replanned []stack.Key
@@ -211,17 +214,17 @@ func (r *Rollout) Apply(ctx context.Context, keys []stack.Key, o ApplyOptions) (
 
 // An applyStart describes the saved plans when an apply began.
 type applyStart struct {
-	checksums map[stack.Key]string // of the warrants
+	warrants map[stack.Key]api.Warrant
 	// kept is a stack of a destroy with a newer ordinary plan. The user may have abandoned the
 	// destroy, so no stack starts.
 	kept string
 }
 
 func (r *Rollout) readSavedPlans(keys []stack.Key) applyStart {
-	start := applyStart{checksums: map[stack.Key]string{}}
+	start := applyStart{warrants: map[stack.Key]api.Warrant{}}
 	for _, k := range keys {
 		if w, err := r.savedWarrant(k); err == nil {
-			start.checksums[k] = w.Seal
+			start.warrants[k] = w
 		}
 	}
 	return start
@@ -251,7 +254,7 @@ func (r *Rollout) chooseStep(j *Job, g stack.Graph, start applyStart) (rollout.S
 	case step == rollout.Skip:
 	case start.kept != "":
 		err = abandonedDestroyError(start.kept)
-	case warrant != nil && warrant.Seal != start.checksums[j.Key]:
+	case warrant != nil && warrant.Seal != start.warrants[j.Key].Seal:
 		err = problem.New(api.Conflict, "it was planned again after this apply started").
 			WithRefusal("replaced_plan").
 			WithHint("review that plan, then assize apply")
