@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"context"
 	"net/url"
+	"strconv"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
@@ -28,8 +29,8 @@ const (
 	AcceptVariable = "ASSIZE_ACCEPT"
 )
 
-// queuedBranch matches a branch of GitHub's merge queue, and captures its target.
-var queuedBranch = lazy.Regexp(`^gh-readonly-queue/(.+)/pr-\d+-\w+$`)
+// queuedBranch matches a branch of GitHub's merge queue, and captures its target and its pull request.
+var queuedBranch = lazy.Regexp(`^gh-readonly-queue/(.+)/pr-(\d+)-\w+$`)
 
 // A Job is what a CI job works on. After [Job.Detect], exactly one of Branch and Target is set.
 type Job struct {
@@ -38,6 +39,7 @@ type Job struct {
 	Stacked bool   // Target is not the branch that is applied
 
 	PullRequest int
+	Queued      []int  // in a merge queue or train: the pull requests that are planned together
 	Head        string // of the pull request, if known
 	URL         string // of its log
 	Selection   string // tells its comments from those of the jobs for other stacks
@@ -77,6 +79,12 @@ func (j *Job) Detect(getenv func(string) string) error {
 		j.Branch, j.Target = "", queued[1]
 	default: // another branch or a tag
 		j.Branch, j.Target, j.pushed = "", applies, e.Branch
+	}
+	if e.InTrain {
+		j.Queued = []int{j.PullRequest}
+	} else if queued != nil && j.Branch == "" && e.PullRequest == 0 {
+		number, _ := strconv.Atoi(queued[2]) // the forge knows no request 0
+		j.Queued = []int{number}
 	}
 	if j.Branch == "" && j.Target == "" {
 		return problem.New(api.Invalid, "cannot tell what this job is for").

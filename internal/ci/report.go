@@ -106,6 +106,7 @@ const markerStart = "<!-- assize:ci "
 func (j *Job) Comment(ctx context.Context, r Report) error {
 	switch {
 	case j.Forge.Token == "":
+	case len(j.Queued) > 0: // the comment keeps the plan that was reviewed
 	case j.PullRequest != 0:
 		return j.commentOnProposal(ctx, r)
 	case j.Branch != "":
@@ -158,10 +159,14 @@ func (j *Job) saveComment(ctx context.Context, number int, commit, record string
 	return j.Forge.SaveComment(ctx, number, marker, text, hasNews)
 }
 
-// commitsSince returns the branch's newest commits after base, or without a base only the job's own.
+// commitsSince returns the branch's newest commits after base, or without a base only the newest.
 func (j *Job) commitsSince(ctx context.Context, base string, limit int) ([]string, error) {
-	if base == "" {
-		return []string{j.Commit}, nil
+	newest := j.Commit
+	if len(j.Queued) > 0 { // its own commit is not merged yet
+		newest = j.Tip
 	}
-	return j.Checkout.FirstParents(ctx, base, limit)
+	if base == "" {
+		return []string{newest}, nil
+	}
+	return j.Checkout.FirstParents(ctx, base, newest, limit)
 }

@@ -1,6 +1,7 @@
 package ci
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -29,8 +30,8 @@ func (j *Job) NewReviews(r *repo.Repository) *Reviews {
 	return &Reviews{job: j, repository: r, byCommit: map[string][]shown.Record{}, byNumber: map[int][]shown.Record{}, affected: map[string][]stack.Key{}}
 }
 
-// Since returns the changes of a stack that the pull requests merged after base have shown. recorded
-// reports that there is a record, and that no commit without one affects the stack.
+// Since returns the changes of a stack that the pull requests merged after base, or queued with the job,
+// have shown. recorded reports that there is a record, and that no commit without one affects the stack.
 func (r *Reviews) Since(ctx context.Context, base string, k stack.Key) (changes []shown.Change, recorded bool, _ error) {
 	if r.job.Forge.Token == "" || r.err != nil {
 		return nil, false, r.err
@@ -60,6 +61,13 @@ func (r *Reviews) Since(ctx context.Context, base string, k stack.Key) (changes 
 		}
 		unrecorded = unrecorded || slices.Contains(r.affected[commit], k)
 	}
+	if len(r.job.Queued) > 0 {
+		var queued []shown.Change
+		if queued, recorded, r.err = r.readQueued(ctx, k); r.err != nil {
+			return nil, false, r.err
+		}
+		changes = append(changes, queued...)
+	}
 	return changes, recorded && !unrecorded, nil
 }
 
@@ -74,12 +82,11 @@ func (r *Reviews) readCommit(ctx context.Context, commit string) error {
 
 	var records []shown.Record
 	for _, n := range numbers {
-		if _, read := r.byNumber[n]; !read {
-			if r.byNumber[n], err = r.job.readRecords(ctx, n); err != nil {
-				return fmt.Errorf("pull request %d: %w", n, err)
-			}
+		own, err := r.readPullRequest(ctx, n)
+		if err != nil {
+			return err
 		}
-		records = append(records, r.byNumber[n]...)
+		records = append(records, own...)
 	}
 	r.byCommit[commit] = records
 	if len(records) == 0 {
@@ -88,7 +95,16 @@ func (r *Reviews) readCommit(ctx context.Context, commit string) error {
 	return err
 }
 
-// readRecords returns the records in the job's own comments on a merged pull request.
+func (r *Reviews) readPullRequest(ctx context.Context, number int) (_ []shown.Record, err error) {
+	if _, read := r.byNumber[number]; !read {
+		if r.byNumber[number], err = r.job.readRecords(ctx, number); err != nil {
+			return nil, fmt.Errorf("pull request %d: %w", number, err)
+		}
+	}
+	return r.byNumber[number], nil
+}
+
+// readRecords returns the records in the job's own comments on a merged or queued pull request.
 func (j *Job) readRecords(ctx context.Context, number int) (records []shown.Record, _ error) {
 	p, err := j.Forge.readPull(ctx, number)
 	if err != nil {
@@ -110,7 +126,7 @@ func (j *Job) readRecords(ctx context.Context, number int) (records []shown.Reco
 		if err != nil {
 			return nil, fmt.Errorf("the record in comment %d is damaged: %w", n.ID, err)
 		}
-		if record.Head != p.head() || record.Target != j.Branch {
+		if record.Head != p.head() || record.Target != cmp.Or(j.Branch, j.Target) {
 			record.Stacks = nil // it shows something other than what was merged
 		}
 		if found && record.Dir == j.Dir {

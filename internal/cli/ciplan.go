@@ -26,6 +26,7 @@ import (
 const ciPlanHelp = `In a pull request, plan the merge result under the policies of its base. After a
 merge, plan the stacks that have changed since their last apply, and save the plans
 for assize ci apply. A destroy that no merged pull request showed holds its stack.
+In a merge queue or train, the job fails on such a destroy, and writes no comment.
 
 Named stacks are planned even if they have not changed, unless --affected is given.`
 

@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/ci"
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/repo"
@@ -17,6 +18,11 @@ import (
 
 // planPullRequest plans the result of the merge, under the policies of the target branch.
 func (c *ciCommand) planPullRequest(ctx context.Context) error {
+	if len(c.job.Queued) > 0 {
+		if err := c.job.ReadQueue(ctx); err != nil {
+			return err
+		}
+	}
 	dir, remove, err := c.job.Checkout.AddWorkTree(ctx, c.job.Tip)
 	if err != nil {
 		return err
@@ -58,7 +64,8 @@ func (c *ciCommand) planProposed(ctx context.Context, r *rolloutCommand, base *r
 	}
 
 	due := r.Repository.KeysOf(affected)
-	if h, err := c.job.ReadHistory(ctx); err != nil {
+	h, err := c.job.ReadHistory(ctx)
+	if err != nil {
 		c.addNote(err.Error())
 	} else {
 		due = append(due, c.findNeverApplied(h, base, s.selected)...)
@@ -76,7 +83,21 @@ func (c *ciCommand) planProposed(ctx context.Context, r *rolloutCommand, base *r
 			c.addRisks(risk)
 		}
 	}
-	return err
+	if err != nil || len(c.job.Queued) == 0 {
+		return err
+	}
+	return c.checkQueued(ctx, r, h, keys, planned)
+}
+
+// checkQueued fails a job of a merge queue or train whose plans lose objects that no review showed.
+func (c *ciCommand) checkQueued(ctx context.Context, r *rolloutCommand, h ci.History, keys []stack.Key, planned api.Rollout) error {
+	holds := ci.Holds{HoldOptions: c.holds, Job: &c.job, Repository: r.Repository, History: h, Reviews: c.job.NewReviews(r.Repository)}
+	for _, k := range keys {
+		if err := holds.CheckQueued(ctx, k, rollout.Find(&planned, k), c.report.Shown[k.String()]); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 // findNeverApplied returns the stacks that the pipeline after the merge will plan for lack of a record.

@@ -20,6 +20,7 @@ type Event struct {
 
 	PullRequest int    // its number; 0 for none
 	Base, Head  string // commits of the pull request
+	InTrain     bool   // GitLab merges the request as soon as this pipeline passes
 
 	Before string // the commit before a push; "" for a new branch
 	First  bool   // the push created the default branch, so it has no base

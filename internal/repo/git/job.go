@@ -58,9 +58,23 @@ func (c *Checkout) Contains(ctx context.Context, tip, commit string) (bool, erro
 	return err == nil, err
 }
 
-// FirstParents returns up to limit of the branch's own commits after base, newest first.
-func (c *Checkout) FirstParents(ctx context.Context, base string, limit int) ([]string, error) {
-	out, err := c.runGit(ctx, "rev-list", "--first-parent", "-n", strconv.Itoa(limit), "--end-of-options", base+"..HEAD")
+// ListRemoteRefs returns the commits of origin's refs that match a pattern, by the ref's name.
+func (c *Checkout) ListRemoteRefs(ctx context.Context, patterns ...string) (map[string]string, error) {
+	out, err := c.runGit(ctx, append([]string{"ls-remote", "--refs", "origin"}, patterns...)...)
+	if err != nil {
+		return nil, problem.New(api.Unavailable, "cannot list the refs of origin: %w", err).WithHint("the job needs read access to the remote origin")
+	}
+	refs := map[string]string{}
+	for line := range strings.Lines(out) {
+		commit, name, _ := strings.Cut(strings.TrimSpace(line), "\t")
+		refs[name] = commit
+	}
+	return refs, nil
+}
+
+// FirstParents returns up to limit of a branch's own commits after base and up to tip, newest first.
+func (c *Checkout) FirstParents(ctx context.Context, base, tip string, limit int) ([]string, error) {
+	out, err := c.runGit(ctx, "rev-list", "--first-parent", "-n", strconv.Itoa(limit), "--end-of-options", base+".."+tip)
 	return strings.Fields(out), err
 }
 

@@ -1,0 +1,56 @@
+package main
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+
+	"github.com/rogpeppe/go-internal/testscript"
+)
+
+// cmdForge starts a forge with the pull requests and comments of both GitHub's and GitLab's API, and sets $FORGE.
+// The file $WORK/head-N has the head of request N, and $WORK/comments-N gets its comments.
+func cmdForge(ts *testscript.TestScript, _ bool, _ []string) {
+	type comment struct {
+		ID           int
+		Body         string
+		User, Author map[string]string
+	}
+	var mu sync.Mutex
+	comments := map[string][]comment{}
+	work := ts.Getenv("WORK")
+	user := map[string]string{"login": "pipeline"}
+
+	mux := http.NewServeMux()
+	mux.HandleFunc("/user", func(w http.ResponseWriter, _ *http.Request) { _ = json.NewEncoder(w).Encode(user) })
+	for _, pattern := range []string{"/repos/a/b/pulls/{n}", "/projects/{project}/merge_requests/{n}"} {
+		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
+			head, _ := os.ReadFile(filepath.Join(work, "head-"+r.PathValue("n")))
+			fmt.Fprintf(w, `{"sha": %q}`, strings.TrimSpace(string(head)))
+		})
+	}
+	for _, pattern := range []string{"/repos/a/b/issues/{n}/comments", "/projects/{project}/merge_requests/{n}/notes", "/projects/{project}/merge_requests/{n}/notes/{id}"} {
+		mux.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
+			mu.Lock()
+			defer mu.Unlock()
+			n := r.PathValue("n")
+			if r.Method == http.MethodGet {
+				_ = json.NewEncoder(w).Encode(comments[n])
+				return
+			}
+			sent := comment{ID: 1, User: user}
+			_ = json.NewDecoder(r.Body).Decode(&sent)
+			comments[n] = []comment{sent}
+			_ = os.WriteFile(filepath.Join(work, "comments-"+n), []byte(sent.Body), 0o600)
+			fmt.Fprint(w, "{}")
+		})
+	}
+	server := httptest.NewServer(mux)
+	ts.Defer(server.Close)
+	ts.Setenv("FORGE", server.URL)
+}

@@ -1,0 +1,96 @@
+package ci
+
+import (
+	"context"
+	"slices"
+	"strconv"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/ci/shown"
+	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// A merge queue or train merges as soon as its job passes, so nobody reads that job's plan. The job
+// writes no record, and checks its plan against the reviews as the pipeline after the merge will.
+
+// queueRef matches the ref of an entry in GitHub's queue or GitLab's train, and captures its pull request.
+var queueRef = lazy.Regexp(`^refs/(?:heads/gh-readonly-queue/.+/pr-(\d+)-\w+|merge-requests/(\d+)/train)$`)
+
+// ReadQueue finds the pull requests that a queued job plans together: its own, and those ahead of it.
+func (j *Job) ReadQueue(ctx context.Context) error {
+	refs, err := j.Checkout.ListRemoteRefs(ctx, "refs/heads/gh-readonly-queue/*", "refs/merge-requests/*/train")
+	if err != nil {
+		return err
+	}
+	// The ref of a merged entry is deleted, so the branch must be read after the refs.
+	if j.Tip, err = j.Checkout.FetchBranch(ctx, j.Target); err != nil {
+		return err
+	}
+	for ref, commit := range refs {
+		match := queueRef().FindStringSubmatch(ref)
+		if match == nil {
+			continue
+		}
+		isPlanned, err := j.Checkout.Contains(ctx, j.Commit, commit)
+		if err != nil {
+			return err
+		}
+		isMerged, err := j.Checkout.Contains(ctx, j.Tip, commit)
+		if err != nil {
+			return err
+		}
+		number, _ := strconv.Atoi(match[1] + match[2]) // the forge knows no request 0
+		if isPlanned && !isMerged && !slices.Contains(j.Queued, number) {
+			j.Queued = append(j.Queued, number)
+		}
+	}
+	slices.Sort(j.Queued)
+	return nil
+}
+
+// readQueued returns the changes of a stack that the queued pull requests have shown. recorded
+// reports that each of them has a record.
+func (r *Reviews) readQueued(ctx context.Context, k stack.Key) (changes []shown.Change, recorded bool, _ error) {
+	recorded = true
+	for _, number := range r.job.Queued {
+		records, err := r.readPullRequest(ctx, number)
+		if err != nil {
+			return nil, false, err
+		}
+		recorded = recorded && len(records) > 0
+		for _, record := range records {
+			changes = append(changes, record.Stacks[k.String()]...)
+		}
+	}
+	return changes, recorded, nil
+}
+
+// CheckQueued returns an error if the plan of a queued job loses an object that no review showed.
+func (h *Holds) CheckQueued(ctx context.Context, k stack.Key, result api.StackResult, changes []shown.Change) error {
+	if !slices.ContainsFunc(changes, shown.Change.IsLoss) {
+		return nil
+	}
+	base := h.History.Base(k.String())
+	reviewed, recorded, err := h.Reviews.Since(ctx, base, k)
+	if err != nil {
+		return problem.New(api.Unavailable, "cannot read the reviews of %s: %w", k, err).WithHint("queue the pull request again")
+	}
+	if !recorded && !h.RequireReview && len(result.MayMoveTo) == 0 {
+		return nil
+	}
+
+	losses, _ := shown.Unreviewed(reviewed, changes)
+	code := shown.AcceptCode(k.String(), base, losses)
+	if len(losses) == 0 || slices.Contains(h.Accepted, code) {
+		return nil
+	}
+	next := "once the pull requests ahead are merged, run this one's pipeline again, review its new plan, and queue it again"
+	if h.Job.Forge.Token == "" {
+		next = "give all jobs " + TokenVariable + ", without which no review is recorded"
+	}
+	return problem.New(api.Refused, "%s: no review of the queued pull requests showed this: %s", k, listChanges(losses)).
+		WithRefusal("unreviewed_destroy").
+		WithHint("%s; or, to accept exactly this, set %s=%s for the job", next, AcceptVariable, code)
+}
