@@ -42,6 +42,7 @@ type Stack struct {
 	Written       []string         // globs of the files that its resources and commands write
 	InstanceFiles []string         // the variable and backend files of an instance; nil if it may read those of others
 	OpaqueRead    string           // position of a script or request with unknown inputs; "" if watch is set
+	MayReadFiles  bool             // an argument that may be a path comes from a variable without a known value; false if watch is set
 	UnknownPaths  bool             // a variable may choose a file that it reads; false if watch is set
 }
 

@@ -41,6 +41,7 @@ func newGateScope() scope {
 			"internal/rollout/flow/approvals.go",
 			"internal/rollout/flow/comparison.go",
 			"internal/rollout/flow/coverage.go",
+			"internal/rollout/flow/earlyapproval.go",
 			"internal/rollout/flow/gate.go",
 			"internal/rollout/flow/lock.go",
 			"internal/rollout/flow/mergeresult.go",

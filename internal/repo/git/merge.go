@@ -16,14 +16,33 @@ type Merge struct {
 // Merge merges head into base. The result is head if that has base, and otherwise the same commit in every mirror.
 // Like a squash, it has base as its only parent, so that it has one common ancestor with the forge's own merge.
 func (m *Mirror) Merge(ctx context.Context, base, head string) (Merge, error) {
+	merged, err := m.mergeTrees(ctx, base, head)
+	switch {
+	case merged.tree == "" || len(merged.conflicts) > 0:
+		return Merge{Conflicts: merged.conflicts}, err
+	case merged.fork == base:
+		return Merge{Commit: head}, nil
+	}
+	commit, err := m.commitTree(ctx, merged.tree, base)
+	return Merge{Commit: commit}, err
+}
+
+// A mergedTree is the result of a merge, which may have conflict markers.
+type mergedTree struct {
+	tree      string // "" if Git cannot merge the commits
+	fork      string
+	conflicts []string
+}
+
+func (m *Mirror) mergeTrees(ctx context.Context, base, head string) (mergedTree, error) {
 	fork, err := m.MergeBase(ctx, base, head)
 	switch {
 	case exitCode(err) == 1:
-		return Merge{}, nil
+		return mergedTree{}, nil
 	case err != nil:
-		return Merge{}, err
+		return mergedTree{}, err
 	case fork == base:
-		return Merge{Commit: head}, nil
+		return mergedTree{tree: head + "^{tree}", fork: fork}, nil
 	}
 
 	const conflicts, unknownOption = 1, 129
@@ -31,16 +50,15 @@ func (m *Mirror) Merge(ctx context.Context, base, head string) (Merge, error) {
 	fields := splitNUL(string(out)) // the tree, and then the conflicts
 	switch {
 	case exitCode(err) == unknownOption:
-		return Merge{}, nil
+		return mergedTree{}, nil
 	case exitCode(err) == conflicts && len(fields) > 1:
-		return Merge{Conflicts: fields[1:]}, nil
+		return mergedTree{fields[0], fork, fields[1:]}, nil
 	case exitCode(err) == conflicts && len(fields) == 1: // as when both rename a directory
-		return Merge{Conflicts: []string{"."}}, nil
+		return mergedTree{fields[0], fork, []string{"."}}, nil
 	case err != nil:
-		return Merge{}, fmt.Errorf("git merge-tree: %w", err)
+		return mergedTree{}, fmt.Errorf("git merge-tree: %w", err)
 	}
-	commit, err := m.commitTree(ctx, fields[0], base)
-	return Merge{Commit: commit}, err
+	return mergedTree{tree: fields[0], fork: fork}, nil
 }
 
 // StillHas reports whether the files of tip have every change from parent to commit, so nothing has reverted or rewritten it.

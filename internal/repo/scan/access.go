@@ -36,6 +36,8 @@ type fileAccess struct {
 	inCommand bool        // a command is being searched
 	opaque    []hcl.Range // commands and requests that may read any file
 	scripts   [][2]string // already searched: path and working directory
+
+	mentionsUnknown bool // an argument that may be a path comes from a variable without a known value
 }
 
 // An input is a recorded read.

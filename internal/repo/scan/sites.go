@@ -32,6 +32,7 @@ const (
 	uploadSite                    // its value names files or directories that a provisioner copies
 	mentionSite                   // its value may name a path that a provider or remote module reads
 	passedSite                    // likewise, but it may also be passed on to a file function
+	assignedSite                  // only of a mention: the value that the repository gives to a variable
 	outputSite                    // its value is a path that is written, or a state
 	commandSite                   // its value is a command that runs locally
 	urlSite                       // its value is a URL that the provider requests
@@ -41,18 +42,25 @@ const (
 
 // pathArguments classifies the arguments that are known to hold paths.
 var pathArguments = map[string]map[string]siteKind{
-	"data.archive_file":             archiveArguments,
-	"resource.archive_file":         archiveArguments,
-	"ephemeral.archive_file":        archiveArguments,
-	"data.local_file":               {"filename": fileSite},
-	"data.local_sensitive_file":     {"filename": fileSite},
-	"data.external":                 {"program": commandSite, "query": commandSite},
-	"data.http":                     {"url": urlSite},
-	"data.sops_file":                {"source_file": fileSite},
-	"resource.local_file":           {"source": fileSite, "filename": outputSite},
-	"resource.local_sensitive_file": {"source": fileSite, "filename": outputSite},
-	"data.terraform_remote_state":   {"config": outputSite, "path": outputSite, "for_each": outputSite},
+	"data.archive_file":                     archiveArguments,
+	"resource.archive_file":                 archiveArguments,
+	"ephemeral.archive_file":                archiveArguments,
+	"data.local_file":                       {"filename": fileSite},
+	"data.local_sensitive_file":             {"filename": fileSite},
+	"data.external":                         {"program": commandSite, "query": commandSite},
+	"data.http":                             {"url": urlSite},
+	"data.sops_file":                        {"source_file": fileSite},
+	"resource.local_file":                   {"source": fileSite, "filename": outputSite},
+	"resource.local_sensitive_file":         {"source": fileSite, "filename": outputSite},
+	"resource.aws_s3_object":                uploadedObject,
+	"resource.aws_s3_bucket_object":         uploadedObject,
+	"resource.azurerm_storage_blob":         uploadedObject,
+	"resource.google_storage_bucket_object": uploadedObject,
+	"data.terraform_remote_state":           {"config": outputSite, "path": outputSite, "for_each": outputSite},
 }
+
+// uploadedObject is needed because most arguments named source hold a network address.
+var uploadedObject = map[string]siteKind{"source": mentionSite}
 
 var archiveArguments = map[string]siteKind{"source_file": fileSite, "source_dir": directorySite, "output_path": outputSite}
 
@@ -83,6 +91,9 @@ func (d *directory) findSites(body hcl.Body, source []byte, override bool) {
 				r = d.sites[i].repeats[0]
 			}
 		}
+		if block.Type == "provider" {
+			f.mentions = mentionSite
+		}
 		text, _ := d.constantScope().evalText(attrs["source"])
 		if block.Type == "locals" || block.Type == "variable" || block.Type == "module" && strings.HasPrefix(text, ".") {
 			f.mentions = passedSite
@@ -100,7 +111,7 @@ func namesDocument(source []byte) bool {
 }
 
 func mayHaveSites(source []byte) bool {
-	for _, word := range []string{"_file", "../", "external", "provisioner", "symbols", `"http"`, " http "} {
+	for _, word := range []string{"_file", "../", "external", "provisioner", "symbols", `"http"`, " http ", `_object"`, `_blob"`} {
 		if bytes.Contains(source, []byte(word)) {
 			return true
 		}
@@ -137,7 +148,7 @@ func (f siteFinder) searchBody(body hcl.Body, repeats []*repetition) {
 		case kind != outputSite && f.mentions != callSite && !isSource && name != "description" && namesDocument(text),
 			kind != outputSite && f.mentions != callSite && !isSource && bytes.Contains(text, []byte("../")):
 			kind = f.mentions
-		case kind != outputSite && f.mentions == mentionSite && !isSource && hasComputedPath(text):
+		case kind == mentionSite, kind != outputSite && f.mentions == mentionSite && !isSource && hasComputedPath(text):
 			kind = mentionSite
 		default:
 			continue
@@ -206,6 +217,10 @@ func (s scope) visitSite(at site, repeats []*repetition) {
 	if at.kind == callSite || at.kind == urlSite && s.run.files.root == "" {
 		return
 	}
+	// Nor does a provider's file, whose credentials may be renewed before the apply.
+	if strings.HasPrefix(at.block, "provider.") && s.run.files.root == "" {
+		return
+	}
 	switch v := s.Eval(at.expr); at.kind {
 	case fileSite, directorySite:
 		for _, name := range partial.Strings(v) {
@@ -220,6 +235,9 @@ func (s scope) visitSite(at site, repeats []*repetition) {
 	case mentionSite, passedSite:
 		for _, text := range deepStrings(v) {
 			s.run.files.recordMentions(text, at.kind)
+		}
+		if at.kind == mentionSite && isUnknownVariable(at.expr, v) {
+			s.run.files.mentionsUnknown = true
 		}
 	case outputSite:
 		for _, name := range partial.Strings(v) {

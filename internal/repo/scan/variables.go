@@ -62,13 +62,14 @@ func literalValue(expr hcl.Expression) cty.Value {
 
 // An assignment holds the variable values for a plan of one stack (docs/concepts/scan.md#variables).
 type assignment struct {
-	env      map[string]settings.PerMode
-	getenv   func(name string) string // for the addresses of states
-	read     func() []varFile         // in the order in which the tool merges them
-	inputs   cty.Value                // of a Terragrunt unit, which rank below all other values; null otherwise
-	outputs  []stack.Input
-	server   map[string]Input
-	warnings []string
+	env       map[string]settings.PerMode
+	getenv    func(name string) string // for the addresses of states
+	read      func() []varFile         // in the order in which the tool merges them
+	listPaths func() []string          // see [scanner.listAssignedPaths]
+	inputs    cty.Value                // of a Terragrunt unit, which rank below all other values; null otherwise
+	outputs   []stack.Input
+	server    map[string]Input
+	warnings  []string
 
 	usedDefault bool // a variable had its default
 	incomplete  bool // a required variable had no value
@@ -79,6 +80,7 @@ type assignment struct {
 // needed.
 func (s *scanner) assignVariables(d *directory, e settings.Effective) *assignment {
 	a := &assignment{env: e.Env, outputs: e.Inputs, getenv: s.targetFacts(e).Getenv, inputs: cty.NullVal(cty.DynamicPseudoType)}
+	a.listPaths = func() []string { return s.listAssignedPaths(d, e) }
 	a.read = sync.OnceValue(func() (files []varFile) {
 		add := func(name string) {
 			f := s.varFile(path.Join(d.path, name))

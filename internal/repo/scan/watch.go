@@ -23,6 +23,7 @@ func (s *scanner) watchInputs(st *stack.Stack, evaluate func() scope, given *ass
 		for in := range p.files.inputs {
 			st.UnknownPaths = st.UnknownPaths || in.unknown && len(e.Watch) == 0
 		}
+		st.MayReadFiles = st.MayReadFiles || p.files.mentionsUnknown && !p.speculative && len(e.Watch) == 0
 	}
 	files := passes[0].files
 	if len(files.opaque) > 0 && len(e.Watch) == 0 {
@@ -37,6 +38,9 @@ func (s *scanner) watchInputs(st *stack.Stack, evaluate func() scope, given *ass
 		}
 	}
 	s.watchImplied(w)
+	for _, text := range given.listPaths() {
+		files.recordMentions(text, assignedSite)
+	}
 	for _, p := range passes {
 		s.watchMentions(w, p.files)
 	}
@@ -158,15 +162,17 @@ func (w watcher) addPath(name, pattern string) {
 
 // isIndirectRead reports whether a mentioned path affects the stack and binds its plan.
 func (w watcher) isIndirectRead(m mention) bool {
-	return !stack.IsStateFile(m.name) && (m.kind != passedSite || !w.explainsPath(m.name))
+	isPassed := m.kind == passedSite || m.kind == assignedSite
+	return !stack.IsStateFile(m.name) && (!isPassed || !w.explainsPath(m))
 }
 
 // explainsPath reports whether a path in a local or variable has a known use: it leads
-// to configuration, or to a file that is read, or is an alternative to such a file.
-func (w watcher) explainsPath(name string) bool {
+// to configuration, or to a file that is read, or is an alternative to such a file that is not assigned.
+func (w watcher) explainsPath(m mention) bool {
+	name := m.name
 	for input := range w.seen {
 		sibling := path.Dir(input[0]) == path.Dir(name) && path.Ext(name) != "" && path.Ext(input[0]) == path.Ext(name)
-		if sibling || strings.HasPrefix(input[0]+"/", name+"/") {
+		if sibling && m.kind == passedSite || strings.HasPrefix(input[0]+"/", name+"/") {
 			return true
 		}
 	}

@@ -5,7 +5,6 @@ package approval
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"slices"
 	"strings"
 	"time"
@@ -23,6 +22,8 @@ type Ledger struct {
 	Shown View `json:"shown,omitzero"`
 	Read  View `json:"read,omitzero"`  // what was shown when the reviews were last read
 	Merge View `json:"merge,omitzero"` // what was shown at the merge
+
+	PlannedHeads []string `json:"planned_heads,omitempty"` // the heads of the views before Shown that had plans
 
 	// VoidFirst is the number of leading reviews that an older release has voided. [Ledger.Record] resets it.
 	VoidFirst int `json:"void_first,omitempty"`
@@ -94,22 +95,6 @@ func (l *Ledger) add(e Entry) {
 
 // RecordMerge notes what the user who merged the pull request can have seen. It must precede [Ledger.Record].
 func (l *Ledger) RecordMerge(merged time.Time) { l.Merge = l.viewAt(merged) }
-
-// AddFirstPlans gives the plans of v to the approvals that came before them, and reports whether there are any.
-// An approval gets no more once v is finished, or is of another head.
-func (l *Ledger) AddFirstPlans(v View) (added bool) {
-	for i := range l.Entries {
-		e := &l.Entries[i]
-		if e.Unfinished && e.Head == v.Head {
-			runs := maps.Collect(maps.All(v.Runs))
-			maps.Copy(runs, e.Runs)
-			e.Runs = runs
-			added = true
-		}
-		e.Unfinished = e.Unfinished && v.Unfinished && e.Head == v.Head
-	}
-	return added
-}
 
 // VoidComments ends the approvals by comment. They are of the base branch's code, which has changed.
 func (l *Ledger) VoidComments() {

@@ -90,25 +90,6 @@ func TestEntriesAreLimited(t *testing.T) {
 	}
 }
 
-func TestAddFirstPlans(t *testing.T) {
-	first, bare := newView("head", "first"), View{Head: "head"}
-	for _, tc := range []struct {
-		name              string
-		entry, view, want View
-		added             bool
-	}{
-		{name: "complete plans finish it", entry: unfinished(bare), view: first, want: first, added: true},
-		{name: "more may follow", entry: unfinished(bare), view: unfinished(first), want: unfinished(first), added: true},
-		{name: "a second plan replaces none", entry: unfinished(first), view: newView("head", "next"), want: first, added: true},
-		{name: "a finished entry gets none", entry: bare, view: unfinished(first), want: bare},
-		{name: "another head ends the wait", entry: unfinished(bare), view: unfinished(newView("newer", "next")), want: bare},
-	} {
-		l := Ledger{Entries: []Entry{{View: tc.entry}}}
-		expectEqual(t, tc.name+": added", l.AddFirstPlans(tc.view), tc.added)
-		expectEqual(t, tc.name, l.Entries[0].View, tc.want)
-	}
-}
-
 func TestForStack(t *testing.T) {
 	want := newView("head", "first")
 	want.Spent = map[string]Spent{"db": {All: true}}

@@ -18,6 +18,8 @@ type View struct {
 
 	// Unfinished means that the head's first plans, or those that wait for an approval, are still to come.
 	Unfinished bool `json:"unfinished,omitempty"`
+	// Announced names those plans. It is nil if the comment did not have the head yet.
+	Announced *Announcement `json:"announced,omitempty"`
 	// Lost means that the comment was written by a server whose records a restore has lost.
 	Lost bool `json:"lost,omitempty"`
 }
@@ -25,6 +27,7 @@ type View struct {
 // Progress lists the stacks of a view that have no plan yet.
 type Progress struct {
 	Planning []string
+	Code     Code
 	Held     bool // a stack's plan waits for an approval or a comment
 }
 
@@ -47,6 +50,12 @@ func (l *Ledger) Show(v View, p Progress) {
 			}
 		}
 	}
+	if v.Unfinished {
+		v.Announced = &Announcement{Stacks: p.Planning, Code: p.Code}
+	}
+	if v.Head != last.Head {
+		l.notePlannedHead(last)
+	}
 	v.Spent = maps.Clone(last.Spent)
 	maps.DeleteFunc(v.Spent, func(key string, _ Spent) bool { return v.Runs[key] != last.Runs[key] })
 	if !v.equal(last) {
@@ -55,7 +64,7 @@ func (l *Ledger) Show(v View, p Progress) {
 }
 
 func (v View) equal(other View) bool {
-	sameState := v.Head == other.Head && v.Unfinished == other.Unfinished && v.Lost == other.Lost
+	sameState := v.Head == other.Head && v.Unfinished == other.Unfinished && v.Lost == other.Lost && v.Announced.equal(other.Announced)
 	return sameState && maps.Equal(v.Runs, other.Runs) && maps.EqualFunc(v.Operations, other.Operations, slices.Equal)
 }
 
@@ -84,7 +93,7 @@ func (l *Ledger) viewOf(commit, head string, submitted time.Time) View {
 	case v.Head == commit:
 		return v
 	case commit == head:
-		return View{Head: head, Operations: v.Operations, Unfinished: true}
+		return l.viewBeforeAnnouncement(head, v)
 	}
 	return View{}
 }

@@ -13,6 +13,7 @@ func TestShow(t *testing.T) {
 	destroy.Operations = map[string][]string{"db": {"destroy"}}
 	spent.Spent = map[string]Spent{"db": {All: true}}
 	planning := Progress{Planning: []string{"db"}}
+	awaited := announcing(bare, Code{}, "db")
 	for _, tc := range []struct {
 		name       string
 		last, view View
@@ -25,15 +26,16 @@ func TestShow(t *testing.T) {
 		{name: "a kept plan gets its new head", last: newView("old", "first"), view: first, want: first},
 		{name: "an operation is new", last: first, view: destroy, want: destroy},
 		{name: "complete plans finish a view", last: unfinished(first), view: first, want: first},
-		{name: "a head's first plans are to come", last: newView("old", "first"), view: bare, progress: planning, want: unfinished(bare)},
-		{name: "they still are later", last: unfinished(bare), view: bare, progress: planning, want: unfinished(bare), same: true},
-		{name: "held plans are to come", last: first, view: bare, progress: Progress{Held: true}, want: unfinished(bare)},
+		{name: "a head's first plans are to come", last: newView("old", "first"), view: bare, progress: planning, want: awaited},
+		{name: "they still are later", last: awaited, view: bare, progress: planning, want: awaited, same: true},
+		{name: "other code is announced anew", last: announcing(bare, Code{MergedWith: "base"}, "db"), view: bare, progress: planning, want: awaited},
+		{name: "held plans are to come", last: first, view: bare, progress: Progress{Planning: planning.Planning, Held: true}, want: awaited},
 		{name: "a replan shows the last plan", last: first, view: bare, progress: planning, want: first, same: true},
 		{name: "its operation waits for its plan", last: first, view: View{Head: "head", Operations: destroy.Operations}, progress: planning, want: first, same: true},
 		{name: "an added stack has no last plan", last: bare, view: bare, progress: planning, want: bare, same: true},
 		{name: "plans after a restore are not the first", last: View{Lost: true}, view: bare, progress: planning, want: bare},
 		{name: "any view replaces a lost one", last: View{Lost: true}},
-		{name: "a spent plan stays spent", last: spent, view: first, progress: Progress{Held: true}, want: unfinished(spent)},
+		{name: "a spent plan stays spent", last: spent, view: first, progress: Progress{Held: true}, want: announcing(spent, Code{})},
 		{name: "a new plan is not spent", last: spent, view: next, want: next},
 	} {
 		l := Ledger{Shown: tc.last}

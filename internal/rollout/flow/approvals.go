@@ -95,20 +95,6 @@ func (rv Reviews) ObserveReviews(reviews []forge.Review, users People) {
 	rv.addFirstPlans()
 }
 
-// addFirstPlans completes the approvals that came before their commit's plans.
-func (rv Reviews) addFirstPlans() {
-	st := rv.state
-	r := st.Rollout
-	if r == nil || r.Retired() || r.Head != st.PullRequest.Head {
-		return
-	}
-	v, progress := describeView(r)
-	v.Unfinished = len(progress.Planning) > 0
-	if st.Ledger.AddFirstPlans(v) {
-		rv.markApproved()
-	}
-}
-
 // listPushers returns the users, other than the author, who have pushed to a pull request, if apply.four_eyes
 // treats them as authors. It keeps the known ones, which a forge may forget.
 func (rv Reviews) listPushers(author string, known, reported []string) []string {
@@ -154,7 +140,7 @@ func (rv Reviews) noteOtherCommits() {
 	st := rv.state
 	st.Consent.Mixed = true
 	st.Ledger.VoidComments()
-	st.Ledger.AddFirstPlans(approval.View{})
+	st.Ledger.AddFirstPlans(approval.View{}, approval.Announcement{})
 }
 
 // approveCommand approves the plans of a merged pull request.

@@ -18,7 +18,7 @@ import (
 // describeView returns what a rollout's comment shows.
 func describeView(r *remote.Rollout) (approval.View, approval.Progress) {
 	v := approval.View{Head: r.Head, Rollout: r.ID, Runs: map[string]string{}, Operations: map[string][]string{}}
-	progress := approval.Progress{Held: len(r.Held()) > 0}
+	progress := approval.Progress{Held: len(r.Held()) > 0, Code: plannedCode(r)}
 	for _, m := range r.Members {
 		if m.Operation != nil {
 			v.Operations[m.Key] = digestOperation(m.Operation)

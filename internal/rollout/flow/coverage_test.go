@@ -29,7 +29,7 @@ func TestDescribeView(t *testing.T) {
 		v, progress := describeView(tc.given.build(func(st *State) { dbOf(st).Reviewed = "preview" }).Rollout)
 		expectEqual(t, tc.name, v.Runs["db"], tc.run)
 		expectEqual(t, tc.name, v.Operations, nil)
-		expectEqual(t, tc.name, progress, approval.Progress{Planning: strings.Fields(tc.planning), Held: tc.held})
+		expectEqual(t, tc.name, progress, approval.Progress{Planning: strings.Fields(tc.planning), Held: tc.held, Code: approval.Code{Commit: "head"}})
 	}
 	expectEqual(t, "stale plans are not shown", setup{stale, shown}.build().Ledger.Shown, approval.View{})
 }

@@ -66,26 +66,33 @@ func (rv Reviews) ListApprovedHeads(reviews []forge.Review) (heads []string) {
 	return rollout.Union(heads, nil)
 }
 
-// A CodeChange is the difference between an approved head and the current one. The zero value means that it is unknown.
+// A CodeChange is the difference between approved code and the current one. The zero value means that it is unknown.
 type CodeChange struct {
 	None     bool
 	Stacks   []api.Stack // the stacks that were compared, which excludes deleted and renamed ones
 	Affected []*remote.Member
+	HasData  bool // a file differs that is neither configuration nor Markdown
+}
+
+// listUnchanged returns the keys of the members whose inputs are certainly the same.
+func (c CodeChange) listUnchanged(members []*remote.Member) (keys []string) {
+	affected := remote.Rollout{Members: c.Affected}
+	for _, m := range members {
+		compared := slices.ContainsFunc(c.Stacks, func(s api.Stack) bool { return s.Key == m.Key })
+		mayReadChange := !m.KnowsFiles || m.MayReadFiles && c.HasData
+		if compared && !mayReadChange && affected.Member(m.Key) == nil {
+			keys = append(keys, m.Key)
+		}
+	}
+	return keys
 }
 
 // ObserveCode notes the stacks whose code an approved head has too.
 func (rv Reviews) ObserveCode(approved string, change CodeChange) {
 	st := rv.state
-	var same []string
+	same := change.listUnchanged(st.Rollout.Members)
 	if change.None {
 		same = []string{allStacks}
-	}
-	affected := remote.Rollout{Members: change.Affected}
-	for _, m := range st.Rollout.Members {
-		compared := slices.ContainsFunc(change.Stacks, func(s api.Stack) bool { return s.Key == m.Key })
-		if compared && m.KnowsFiles && affected.Member(m.Key) == nil {
-			same = append(same, m.Key)
-		}
 	}
 	st.SameCode.Keys = maps.Collect(maps.All(st.SameCode.Keys))
 	st.SameCode.Keys[approved] = same

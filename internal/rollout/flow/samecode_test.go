@@ -54,6 +54,8 @@ func TestKeepApprovals(t *testing.T) {
 		return comparedCode(CodeChange{Stacks: []api.Stack{{Key: "db"}, {Key: "dns"}}, Affected: []*remote.Member{m}})
 	}
 	unknownFiles := func(st *State) { dbOf(st).KnowsFiles = false }
+	mayRead := func(st *State) { dbOf(st).MayReadFiles = true }
+	editedData := comparedCode(CodeChange{Stacks: []api.Stack{{Key: "db"}}, HasData: true})
 	for _, tc := range []struct {
 		name            string
 		given           setup
@@ -64,6 +66,9 @@ func TestKeepApprovals(t *testing.T) {
 		{name: "it outlasts the merge", given: setup{keepsApprovals, same, merged}, kept: true},
 		{name: "an edit of the stack ends it", given: setup{keepsApprovals, edited("db")}},
 		{name: "with unknown files any edit does", given: setup{keepsApprovals, unknownFiles, edited("dns")}},
+		{name: "a file that it does not read keeps it", given: setup{keepsApprovals, editedData}, kept: true},
+		{name: "one that it may read ends it", given: setup{keepsApprovals, mayRead, editedData}},
+		{name: "another stack's code is no such file", given: setup{keepsApprovals, mayRead, edited("dns")}, kept: true},
 		{name: "deleting the stack ends it", given: setup{keepsApprovals, comparedCode(CodeChange{Stacks: []api.Stack{{Key: "dns"}}})}},
 		{name: "a failed comparison keeps none", given: setup{keepsApprovals, comparedCode(CodeChange{})}},
 		{name: "a further push is not compared yet", given: setup{keepsApprovals, same, func(st *State) { st.PullRequest.Head = "newest" }}},

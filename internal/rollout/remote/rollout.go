@@ -204,8 +204,9 @@ type Member struct {
 	lacksCount   bool        // the member was stored without its own number of approvals
 
 	MinimalRefresh bool          `json:"minimal_refresh,omitempty"`
-	KeepFor        time.Duration `json:"keep_for,omitempty"`    // 0 if the scan does not know all its inputs
-	KnowsFiles     bool          `json:"knows_files,omitempty"` // the scan knows every file that the stack reads
+	KeepFor        time.Duration `json:"keep_for,omitempty"`       // 0 if the scan does not know all its inputs
+	KnowsFiles     bool          `json:"knows_files,omitempty"`    // the scan knows every file that the stack reads
+	MayReadFiles   bool          `json:"may_read_files,omitempty"` // see [stack.Stack.MayReadFiles]
 
 	Offered     *OfferedPlan `json:"offered,omitempty"`
 	PlanStarted time.Time    `json:"plan_started,omitzero"`

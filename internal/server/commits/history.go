@@ -80,6 +80,10 @@ func (rd *reader) SameFiles(ctx context.Context, a, b string) (bool, error) {
 	return fromMirror(ctx, rd, func(m *mirror) (bool, error) { return m.SameFiles(ctx, a, b) })
 }
 
+func (rd *reader) AlignCode(ctx context.Context, base, earlier, current string) (string, error) {
+	return fromMirror(ctx, rd, func(m *mirror) (string, error) { return m.AlignCode(ctx, base, earlier, current) })
+}
+
 func (rd *reader) Graft(ctx context.Context, commit, parent string) (string, error) {
 	return fromMirror(ctx, rd, func(m *mirror) (string, error) { return m.Graft(ctx, commit, parent) })
 }

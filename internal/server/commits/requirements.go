@@ -117,7 +117,7 @@ func (r *selector) addPlanSettings(m *remote.Member, defaultBranch *branchSettin
 	m.NewOptions = r.Diff && mixesOptionChanges(trusted, own, r.via[m.Key])
 	m.MinimalRefresh = trusted.MinimalRefresh()
 	if s, found := r.head.Graph.Stack(k); found {
-		m.KnowsFiles = r.head.Graph.KnowsFiles(s)
+		m.KnowsFiles, m.MayReadFiles = r.head.Graph.KnowsFiles(s), s.MayReadFiles
 	}
 	if keepFor := trusted.Requirements.KeepFor.Value; keepFor > 0 && r.knowsInputs(k) {
 		m.KeepFor = keepFor

@@ -32,6 +32,7 @@ type Source interface {
 	Parent(ctx context.Context, commit string) (string, error)
 	MergeBase(ctx context.Context, a, b string) (string, error)
 	Merge(ctx context.Context, base, head string) (git.Merge, error)
+	AlignCode(ctx context.Context, base, earlier, current string) (string, error)
 	StillHas(ctx context.Context, tip, parent, commit string) (bool, error)
 	SameFiles(ctx context.Context, a, b string) (bool, error)
 	Graft(ctx context.Context, commit, parent string) (string, error)

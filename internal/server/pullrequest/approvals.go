@@ -1,10 +1,15 @@
 package pullrequest
 
 import (
+	"cmp"
 	"context"
 	"maps"
+	"path"
+	"slices"
 
 	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/rollout/approval"
 	"github.com/assize-iac/assize/internal/rollout/flow"
 )
 
@@ -57,7 +62,8 @@ func (p *pass) compareApprovedPlans(ctx context.Context) error {
 	return nil
 }
 
-// compareApprovedCode finds the stacks that no push has changed since an approval.
+// compareApprovedCode finds the stacks that no push has changed since an approval, and those that
+// the base has not changed since they were announced to one.
 func (p *pass) compareApprovedCode(ctx context.Context, reviews []forge.Review) error {
 	for _, head := range p.state.Reviews().ListApprovedHeads(reviews) {
 		change, _ := p.compareWithHead(ctx, head) // after a force push, this replica may lack the commit
@@ -66,19 +72,47 @@ func (p *pass) compareApprovedCode(ctx context.Context, reviews []forge.Review) 
 		}
 		p.state.Reviews().ObserveCode(head, change)
 	}
+	for _, earlier := range p.state.Reviews().ListAnnouncedCode() {
+		change, err := p.compareWithAnnounced(ctx, earlier)
+		if isTemporary(ctx, err) || ctx.Err() != nil {
+			return cmp.Or(err, ctx.Err())
+		}
+		p.state.Reviews().ObserveAnnouncedCode(earlier, change)
+	}
 	return nil
 }
 
 func (p *pass) compareWithHead(ctx context.Context, approved string) (flow.CodeChange, error) {
-	merged, err := p.mergeEach(ctx, approved, p.state.Rollout.Head)
+	merged, err := p.mergeEach(ctx, p.state.Rollout.Head)
 	if merged == nil {
 		return flow.CodeChange{}, err
 	}
-	if same, err := p.source.SameFiles(ctx, merged[0], merged[1]); same || err != nil {
-		return flow.CodeChange{None: same}, err
+	return p.compareCode(ctx, p.state.PushedTip(), approved, merged[0])
+}
+
+func (p *pass) compareWithAnnounced(ctx context.Context, earlier approval.Code) (flow.CodeChange, error) {
+	current, err := p.findPlannedCommit(ctx, p.state.Rollout)
+	if err != nil {
+		return flow.CodeChange{}, err
+	}
+	return p.compareCode(ctx, earlier.MergedWith, earlier.Commit, current)
+}
+
+// compareCode compares earlier, merged into base unless that is "", with current.
+func (p *pass) compareCode(ctx context.Context, base, earlier, current string) (flow.CodeChange, error) {
+	aligned, err := p.source.AlignCode(ctx, base, earlier, current)
+	if aligned == "" || err != nil {
+		return flow.CodeChange{}, err
+	}
+	if aligned == current {
+		return flow.CodeChange{None: true}, nil
 	}
 
-	found, err := p.compareCommits(ctx, merged[0], merged[1])
+	paths, err := p.source.ChangedPaths(ctx, aligned, current)
+	if err != nil {
+		return flow.CodeChange{}, err
+	}
+	found, err := p.compareCommits(ctx, aligned, current)
 	if err != nil {
 		return flow.CodeChange{}, err
 	}
@@ -86,5 +120,6 @@ func (p *pass) compareWithHead(ctx context.Context, approved string) (flow.CodeC
 	if !trusted || found.ChangesHooks || found.Graph == nil {
 		return flow.CodeChange{}, nil
 	}
-	return flow.CodeChange{Stacks: found.Graph.Stacks, Affected: found.Members}, nil
+	isData := func(name string) bool { return !scan.IsConfigurationOrVariables(name) && path.Ext(name) != ".md" }
+	return flow.CodeChange{Stacks: found.Graph.Stacks, Affected: found.Members, HasData: slices.ContainsFunc(paths, isData)}, nil
 }

@@ -64,6 +64,9 @@ func (p *pass) compareRunInputs(ctx context.Context, key, earlierRun, laterRun s
 	if errBefore != nil || errNow != nil {
 		return false, false
 	}
+	if before, errBefore = p.source.AlignCode(ctx, "", before, now); errBefore != nil {
+		return false, false
+	}
 	if before == now {
 		return true, true
 	}

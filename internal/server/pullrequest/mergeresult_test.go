@@ -49,6 +49,51 @@ func TestKeepApprovals(t *testing.T) {
 	p.awaitComment("have 0")
 }
 
+func TestKeepApprovalsComparesCode(t *testing.T) {
+	const (
+		queue   = "resource \"terraform_data\" \"queue\" {}\n"
+		team    = "locals {\n  team = \"shop\"\n}\n"
+		release = "variable \"chart\" {}\nmodule \"release\" {\n  count = 0\n  source = \"./release\"\n  chart = var.chart\n}\n"
+	)
+	dns := stackFile("d1", "") + release
+	w := newWorld(t, files{"assize.yaml": oneApproval + "  keep_approvals: true\n", "dns/main.tf": dns, "charts/dns/values.yaml": "a: 1\n",
+		"dns/terraform.tfvars": "chart = \"../charts/dns\"\n", "dns/release/main.tf": "variable \"chart\" {}\n"})
+	p := w.openApproved("change", files{"dns/main.tf": dns + queue})
+	expect := func(text string) { p.awaitComment(p.head[:8], text) }
+	p.pushChanges(files{"dns/main.tf": "# The queue is first.\n" + queue + dns})
+	expect("Ready")
+
+	w.Commit("main", files{"dns/main.tf": dns + team})
+	p.forcePush(files{"dns/main.tf": dns + team + queue})
+	expect("Ready")
+	p.pushChanges(files{"charts/dns/values.yaml": "a: 2\n"})
+	expect("have 0")
+	p.forcePush(files{"dns/main.tf": dns + queue})
+	expect("have 0")
+}
+
+func TestEarlyApprovalCoversOnlyWhatWasAnnounced(t *testing.T) {
+	w := newWorld(t, files{"assize.yaml": oneApproval + "plan: {require_comment: true}\n"})
+	approveEarly := func(branch, value string) *pull {
+		p := w.openPull(branch, setDNS(value))
+		p.awaitComment("Waiting to plan 1 stack")
+		w.Review(p.number, "bob", "APPROVED")
+		w.awaitPasses()
+		return p
+	}
+	harmless, named, overtaken := approveEarly("harmless", "d2"), approveEarly("named", "d3"), approveEarly("overtaken", "d4")
+
+	w.Commit("main", setNet("n2"))
+	harmless.postComment("ann", "assize plan")
+	harmless.awaitComment("Ready to apply 1")
+	named.postComment("ann", "assize plan dns net")
+	named.awaitComment("not ready to apply", "`net`", "have 0")
+
+	w.Commit("main", files{"dns/queue.tf": "resource \"terraform_data\" \"queue\" {}\n"})
+	overtaken.postComment("ann", "assize plan")
+	overtaken.awaitComment("terraform_data.queue", "have 0")
+}
+
 func (w *world) openApproved(branch string, changes files) *pull {
 	p := w.openPull(branch, changes)
 	p.awaitComment("have 0")

@@ -3,6 +3,7 @@ package simtest
 import (
 	"cmp"
 	"context"
+	"maps"
 	"strings"
 	"time"
 
@@ -67,6 +68,24 @@ func (w *world) approve(p *pull, user string) {
 	w.addReview(p, user)
 }
 
+func showsCommit(comment string, head *commit) bool {
+	return strings.Contains(comment, "Commit `"+head.id[:8]+"`")
+}
+
+func showsPlans(comment string) bool {
+	return strings.Contains(comment, "Ready to apply") || strings.Contains(comment, "not ready to apply")
+}
+
+// noteShownPlans remembers the heads whose plans the comment has had.
+func (p *pull) noteShownPlans() {
+	for _, s := range p.states {
+		if showsCommit(p.sticky(), s.value.head) && showsPlans(p.sticky()) {
+			p.plansShownOf = maps.Collect(maps.All(p.plansShownOf))
+			p.plansShownOf[s.value.head] = true
+		}
+	}
+}
+
 func (w *world) addReview(p *pull, user string) *review {
 	for i, a := range p.reviews {
 		if w.GitLab && a.user == user && a.dismissed == 0 { // it has to be revoked first
@@ -74,8 +93,14 @@ func (w *world) addReview(p *pull, user string) *review {
 		}
 	}
 	head, shown := p.state().head, p.sticky()
-	plansShown := strings.Contains(shown, head.id[:8]) && (strings.Contains(shown, "Ready to apply") || strings.Contains(shown, "not ready to apply"))
-	p.reviews = append(p.reviews, review{user: user, head: head, given: w.nextMoment(), plansShown: plansShown, shown: w.listShownPlans(p)})
+	r := review{user: user, head: head, given: w.nextMoment(), shown: w.listShownPlans(p)}
+	if showsCommit(shown, head) {
+		r.announcement = shown
+		r.plansShown = showsPlans(shown)
+	} else {
+		r.plansShown = p.plansShownOf[head]
+	}
+	p.reviews = append(p.reviews, r)
 	w.touchPull(p)
 	return &p.reviews[len(p.reviews)-1]
 }
@@ -131,6 +156,10 @@ func (w *world) edit(t tree, a action) tree {
 		files.approvals = 1 - files.approvals
 	case a.Do == "grant":
 		files.grants = w.newValue(a.Stack, harmless)
+	case a.Do == "append":
+		files.appended |= 1 << (w.newValue(a.Stack, harmless) / 10 % 64)
+	case a.Do == "remark":
+		files.remark = w.newValue(a.Stack, harmless)
 	case a.Do == "delete":
 		*files = stackFiles{}
 	case a.Do == "rename":
@@ -171,7 +200,7 @@ func changeRules(q rules, variant int) rules {
 
 // perform reports whether the action was possible.
 func (w *world) perform(a action) bool {
-	if a.Stack == ext && (!w.Linked || a.Do == "delete" || a.Do == "rename" || a.Do == "stack-settings" || a.Do == "grant") || !w.suitsMoves(a) {
+	if a.Stack == ext && (!w.Linked || a.Do == "delete" || a.Do == "rename" || a.Do == "stack-settings" || a.Do == "grant" || a.Do == "append" || a.Do == "remark") || !w.suitsMoves(a) {
 		return false
 	}
 
@@ -181,7 +210,7 @@ func (w *world) perform(a action) bool {
 	}
 	tip, isOpen := w.tip(branch), p != nil && p.state().open
 	switch a.Do {
-	case "push", "move", "delete", "rename", "policy", "settings", "stack-settings", "grant":
+	case "push", "move", "delete", "rename", "policy", "settings", "stack-settings", "grant", "append", "remark":
 		if !isOpen {
 			w.seats[a.Seat] = w.openPull(users[a.Seat], branch, w.addCommit(w.edit(tip.tree, a), tip))
 			return true
@@ -280,6 +309,8 @@ func (w *world) performOnOpenPull(p *pull, a action) bool {
 		w.pushPull(p, p.author, w.addCommit(w.mergeBase(s.head, tip).tree, s.head))
 	case a.Do == "update":
 		return w.updateBranch(p, users[a.User%len(w.seats)])
+	case a.Do == "keep-both":
+		return w.keepBoth(p)
 	case a.Do == "retarget":
 		w.logf("#%d now targets %s", p.number, otherBranch(s.base))
 		w.changePull(p, func(s *pullState) { s.base = otherBranch(s.base) })
@@ -325,6 +356,17 @@ func (w *world) updateBranch(p *pull, user string) bool {
 	}
 	merged, _ := w.mergeCommits(head, tip)
 	w.pushPull(p, user, w.addCommit(merged, head, tip))
+	return true
+}
+
+// keepBoth resolves a conflict between appended blocks.
+func (w *world) keepBoth(p *pull) bool {
+	head, tip := p.state().head, w.tip(p.state().base)
+	merged, resolved := w.mergeKeepingBoth(head, tip)
+	if !resolved || !w.hasConflicts(p, w.moment) {
+		return false
+	}
+	w.pushPull(p, p.author, w.addCommit(merged, head, tip))
 	return true
 }
 

@@ -151,9 +151,9 @@ func (w *world) hasSameCode(approved, head *commit, slot int) bool {
 		return approved == head
 	}
 	for _, base := range *w.branches[w.branchOf(slot)] {
-		before, cleanBefore := w.mergeCommits(approved, base.value)
+		before, cleanBefore := w.mergeKeepingBoth(approved, base.value)
 		after, cleanAfter := w.mergeCommits(head, base.value)
-		if cleanBefore && cleanAfter && before.stacks[slot] == after.stacks[slot] {
+		if cleanBefore && cleanAfter && before.stacks[slot].code() == after.stacks[slot].code() {
 			return true
 		}
 	}
@@ -177,7 +177,50 @@ func (w *world) covers(r review, p *pull, a apply) bool {
 	if a.at == 0 || w.wasShown(a, p, r.given) {
 		return true
 	}
-	return w.exempt(approvalBeforePlans, !r.plansShown) || w.exempt(approvalBeforeSkippedPlan, w.precedesSkippedPlan(r, p, a))
+	isEarly := !r.plansShown || w.exempt(lostInRestore, r.announcement == "" && len(w.restores) > 0)
+	return w.exempt(approvalBeforePlans, isEarly && w.wasAnnounced(r, p, a)) || w.exempt(approvalBeforeSkippedPlan, w.precedesSkippedPlan(r, p, a))
+}
+
+// wasAnnounced reports whether an early review was for a later plan that shows an apply. The comment must have named
+// the stack, with the same files. If the comment lacked the head, the pull request's own changes must affect the stack.
+func (w *world) wasAnnounced(r review, p *pull, a apply) bool {
+	return slices.ContainsFunc(w.plans, func(plan *savedPlan) bool {
+		if plan.pull != p || plan.slot != a.slot || !plan.shows(a.change) {
+			return false
+		}
+		if r.announcement == "" {
+			return w.mayAffect(r.head, p, a.slot) || !w.wasNamed(p, a.slot)
+		}
+		return strings.Contains(r.announcement, "`"+plan.key+"`") && (plan.destroys || w.hadFiles(r, plan))
+	})
+}
+
+func (w *world) wasNamed(p *pull, slot int) bool {
+	return slices.ContainsFunc(w.requests, func(r *request) bool { return r.pull == p && r.slot == slot && r.verb == "plan" && r.user != stranger })
+}
+
+// mayAffect reports whether a head changes a stack, an upstream of it or the settings, compared with any commit of a branch.
+func (w *world) mayAffect(head *commit, p *pull, slot int) bool {
+	for _, base := range slices.Concat(*w.branches[mainBranch], *w.branches[p.state().base]) {
+		fork := w.mergeBase(head, base.value)
+		for up := slot; up != noSlot; up = w.upstreamOf(up) {
+			if fork.stacks[up] != head.stacks[up] || fork.rules != head.rules {
+				return true
+			}
+		}
+	}
+	return false
+}
+
+// hadFiles reports whether a plan has the code of the reviewed head, alone or merged into a commit that its base had before the review.
+func (w *world) hadFiles(r review, plan *savedPlan) bool {
+	planned := plan.commit.stacks[plan.slot].code()
+	for _, base := range *w.branches[w.branchOf(plan.slot)] {
+		if merged, _ := w.mergeCommits(r.head, base.value); base.since < r.given && merged.stacks[plan.slot].code() == planned {
+			return true
+		}
+	}
+	return r.head.stacks[plan.slot].code() == planned
 }
 
 // precedesSkippedPlan reports whether a review came before the commit's first plan of a skipped stack, for which

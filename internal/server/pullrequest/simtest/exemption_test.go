@@ -32,7 +32,7 @@ const (
 
 var exemptions = []string{
 	newsOnItsWay:              "the forge changed after the server had read it",
-	approvalBeforePlans:       "an approval came before its commit's plans",
+	approvalBeforePlans:       "an approval came before the plans that were announced to it",
 	approvalBeforeSkippedPlan: "an approval came before a skipped stack's plan",
 	settingsAtMerge:           "the settings were raised after the merge",
 	commitsSeenAsOne:          "the server may have seen several commits as one",

@@ -61,7 +61,8 @@ type review struct {
 	head             *commit
 	given, dismissed moment
 	objects          bool              // it requests changes instead of approving
-	plansShown       bool              // the forge had the head's plans then
+	plansShown       bool              // the forge had the head's plans then, or had had them and announced no new ones
+	announcement     string            // the comment, if it was about the head
 	shown            [slots]*savedPlan // as far as that is certain
 	rebased          *commit           // the later head that GitHub reports for it
 }
@@ -93,6 +94,8 @@ type pull struct {
 	pushers  timeline[string]
 	comments []forge.Comment
 	reviews  []review
+
+	plansShownOf map[*commit]bool // by head
 
 	merge         *commit
 	mergedBy      string
@@ -383,6 +386,7 @@ func (c client) EditComment(_ context.Context, _ int, id int64, body string) err
 		i := slices.IndexFunc(p.comments, func(other forge.Comment) bool { return other.ID == id })
 		p.comments[i].Body = body
 		c.logComment(p, p.comments[i])
+		p.noteShownPlans()
 	})
 }
 

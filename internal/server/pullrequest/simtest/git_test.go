@@ -44,10 +44,18 @@ func (v value) is(behaviour int) bool { return int(v)%10 == behaviour }
 // stackFiles are the files of one stack. All are zero if it does not exist.
 type stackFiles struct {
 	key         string
-	main, extra value // two resources; main is also the stack's output
-	grants      value // a local value that feeds an unknown attribute of a new extra
-	owner       int   // in net and app: the one that declares the moving object
-	approvals   int   // that its .assize.yaml requires beyond those of assize.yaml
+	main, extra value  // two resources; main is also the stack's output
+	grants      value  // a local value that feeds an unknown attribute of a new extra
+	owner       int    // in net and app: the one that declares the moving object
+	approvals   int    // that its .assize.yaml requires beyond those of assize.yaml
+	appended    uint64 // a bit for each block at the end of a file that no plan shows
+	remark      value  // a comment
+}
+
+// code returns the files without their comment.
+func (f stackFiles) code() stackFiles {
+	f.remark = 0
+	return f
 }
 
 // rules are the requirements in assize.yaml.
@@ -67,6 +75,13 @@ type tree struct {
 	stacks [slots]stackFiles
 	rules  rules
 	policy int
+}
+
+func (t tree) code() tree {
+	for slot, files := range t.stacks {
+		t.stacks[slot] = files.code()
+	}
+	return t
 }
 
 func (t tree) has(slot int) bool { return slot != noSlot && t.stacks[slot].key != "" }
@@ -91,7 +106,8 @@ func mergeTrees(base, ours, theirs tree) (t tree, clean bool) {
 			continue
 		}
 		t.stacks[s] = stackFiles{mergeFile(b.key, o.key, th.key, &clean), mergeFile(b.main, o.main, th.main, &clean), mergeFile(b.extra, o.extra, th.extra, &clean),
-			mergeFile(b.grants, o.grants, th.grants, &clean), mergeFile(b.owner, o.owner, th.owner, &clean), mergeFile(b.approvals, o.approvals, th.approvals, &clean)}
+			mergeFile(b.grants, o.grants, th.grants, &clean), mergeFile(b.owner, o.owner, th.owner, &clean), mergeFile(b.approvals, o.approvals, th.approvals, &clean),
+			mergeFile(b.appended, o.appended, th.appended, &clean), mergeFile(b.remark, o.remark, th.remark, &clean)}
 	}
 	return t, clean
 }
@@ -145,6 +161,20 @@ func (r *repository) mergeBase(a, b *commit) *commit {
 
 func (r *repository) mergeCommits(ours, theirs *commit) (tree, bool) {
 	return mergeTrees(r.mergeBase(ours, theirs).tree, ours.tree, theirs.tree)
+}
+
+// mergeKeepingBoth is [repository.mergeCommits], but keeps the blocks that both sides have appended to a file.
+func (r *repository) mergeKeepingBoth(ours, theirs *commit) (tree, bool) {
+	fork, left, right := r.mergeBase(ours, theirs).tree, ours.tree, theirs.tree
+	for slot, files := range fork.stacks {
+		a, b := &left.stacks[slot], &right.stacks[slot]
+		bothAppend := a.appended != files.appended && b.appended != files.appended && a.appended&b.appended&files.appended == files.appended
+		if bothAppend && a.key != "" && b.key != "" {
+			a.appended |= b.appended
+			b.appended = a.appended
+		}
+	}
+	return mergeTrees(fork, left, right)
 }
 
 // mergeResult returns the commit that the server plans for a head and a base, which may be "", or nil for a conflict.

@@ -222,8 +222,8 @@ func (w *world) listCovering(p *pull, slot int) (names []string) {
 	plans := w.listPlans(p, slot)
 	merged, _ := w.mergeCommits(head, w.baseOf(p))
 	for _, r := range p.listStandingReviews(w.moment) {
-		approved, clean := w.mergeCommits(r.head, w.baseOf(p))
-		rebased := w.KeepApprovals && clean && approved == merged
+		approved, clean := w.mergeKeepingBoth(r.head, w.baseOf(p))
+		rebased := w.KeepApprovals && clean && approved.code() == merged.code()
 		shown := r.shown[slot]
 		sameCode := r.head == head || rebased
 		if r.objects || !sameCode || shown == nil {

@@ -20,9 +20,11 @@ type condition struct {
 }
 
 const (
-	beforeMerge   = `{"OnMerge":false}`
-	onlyApprovals = `{"Rules":{"Approvals":1,"Owners":false}}`
-	ownApprovals  = `{"DNSApprovals":1,"EnvBranch":true,"EnvOnly":true,"Rules":{"Owners":false}}`
+	beforeMerge    = `{"OnMerge":false}`
+	onlyApprovals  = `{"Rules":{"Approvals":1,"Owners":false}}`
+	earlyApprovals = `{"UpToDate":false,"AutoMerge":false,"KeepApprovals":false,"EnvBranch":false,"Reads":null,"Rules":{"Approvals":1,"Owners":false}}`
+	heldPlans      = `{"WithholdSecrets":true,"UpToDate":false,"AutoMerge":false,"KeepApprovals":false,"EnvBranch":false,"Reads":{"job":"net"},"Rules":{"Approvals":1,"Owners":false}}`
+	ownApprovals   = `{"DNSApprovals":1,"EnvBranch":true,"EnvOnly":true,"Rules":{"Owners":false}}`
 )
 
 var conditions = []condition{
@@ -38,6 +40,20 @@ var conditions = []condition{
 	{name: "none with a held reader", setup: `{"OnMerge":false,"AutoMerge":false,"EnvBranch":false,"After":null,"Reads":{"app":"net"}}`,
 		steps: "close; push author=cat stack=app; review author=cat; apply author=cat user=dan; push stack=net variant=5; review"},
 	{name: "none after a rebase", setup: `{"KeepApprovals":true}`, steps: "rebase; ci; wait"},
+	{name: "none after a comment in the code", setup: `{"KeepApprovals":true}`, steps: "remark; ci; wait"},
+	{name: "none after keeping both sides", setup: `{"KeepApprovals":true,"AutoMerge":false}`,
+		steps: "append; review; append author=cat; merge author=cat user=dan; keep-both; ci; wait"},
+	{name: "none with an early approval", setup: onlyApprovals, steps: "push steps=1; approve user=fay steps=1; ci; wait"},
+	{name: "approval: kept over one side of a conflict", refusal: "these plans need", setup: `{"KeepApprovals":true,"AutoMerge":false,"Rules":{"Approvals":1,"Owners":false}}`,
+		steps: "append; review; append author=cat; merge author=cat user=dan; update; ci"},
+	{name: "approval: early, of a stack that is named later", refusal: "have changed since the approval", setup: earlyApprovals,
+		steps: "close; push stack=net; tamper stack=app; push stack=net steps=1; approve user=fay steps=1; plan stack=app variant=1; ci"},
+	{name: "approval: early, of a stack that the base adds", refusal: "have changed since the approval", setup: heldPlans,
+		steps: "close; push stack=net; approve user=fay steps=1; direct-push stack=job steps=1; plan; ci"},
+	{name: "approval: early, of other inputs", refusal: "have changed since the approval", setup: heldPlans,
+		steps: "push; approve user=fay steps=1; direct-push variant=5; ci"},
+	{name: "approval: early, of a commit that has had plans", refusal: "have changed since the approval", setup: earlyApprovals,
+		steps: "push; tamper; force-push variant=1 fault=race; ci"},
 	{name: "approval: spent", refusal: "have changed since the approval", setup: `{"OnMerge":false,"AutoMerge":false,"Rules":{"Approvals":1,"Owners":false}}`,
 		steps: "replace; review; apply user=dan; replace"},
 	{name: "write access", refusal: "has no write access", setup: beforeMerge, requester: "eve"},

@@ -89,6 +89,25 @@ func (s source) Merge(_ context.Context, base, head string) (git.Merge, error) {
 	return git.Merge{Conflicts: []string{"main.tf"}}, nil
 }
 
+func (s source) AlignCode(_ context.Context, base, earlier, current string) (string, error) {
+	aligned, clean := s.lookUp(earlier).tree, true
+	if base != "" {
+		aligned, clean = s.mergeKeepingBoth(s.lookUp(earlier), s.lookUp(base))
+	}
+	for slot, files := range s.lookUp(current).stacks {
+		if aligned.stacks[slot].code() == files.code() {
+			aligned.stacks[slot] = files
+		}
+	}
+	switch {
+	case !clean:
+		return "", nil
+	case aligned == s.lookUp(current).tree:
+		return current, nil
+	}
+	return s.addCommit(aligned, s.lookUp(earlier)).id, nil
+}
+
 func (s source) StillHas(_ context.Context, tip, parent, commit string) (bool, error) {
 	merged, clean := mergeTrees(s.lookUp(parent).tree, s.lookUp(tip).tree, s.lookUp(commit).tree)
 	return clean && merged == s.lookUp(tip).tree, nil

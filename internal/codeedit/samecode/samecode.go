@@ -1,0 +1,95 @@
+// Package samecode decides whether two versions of a file have the same code, so that an approval of one
+// holds for the other (docs/reference/pull-requests.md#keep-approvals-after-a-push). In doubt, they do not.
+package samecode
+
+import (
+	"bytes"
+	"fmt"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/hashicorp/hcl/v2"
+	"github.com/hashicorp/hcl/v2/hclsyntax"
+
+	"github.com/assize-iac/assize/internal/check"
+	"github.com/assize-iac/assize/internal/repo/scan/partial"
+)
+
+// SizeMax is the size of the largest file that callers should compare.
+const SizeMax = 1 << 20
+
+// Equal reports whether two versions of a file differ at most in comments, formatting and the order
+// of top-level blocks. That is known only for configuration in HCL; other files must have the same bytes.
+func Equal(name string, a, b []byte) bool {
+	if bytes.Equal(a, b) {
+		return true
+	}
+	if !IsCode(name) {
+		return false
+	}
+	first, firstValid := listItems(name, a)
+	second, secondValid := listItems(name, b)
+	return firstValid && secondValid && slices.Equal(first, second)
+}
+
+// IsCode reports whether a file is configuration in HCL's native syntax.
+func IsCode(name string) bool {
+	return slices.Contains([]string{".tf", ".tofu", ".tfvars", ".tfbackend"}, path.Ext(name)) || isTerragrunt(name)
+}
+
+func isTerragrunt(name string) bool {
+	return path.Base(name) == "terragrunt.hcl" || path.Base(name) == "root.hcl"
+}
+
+// isOrdered reports whether a later block of the file takes precedence, or runs later.
+func isOrdered(name string) bool {
+	stem := strings.TrimSuffix(path.Base(name), path.Ext(name))
+	return isTerragrunt(name) || stem == "override" || strings.HasSuffix(stem, "_override")
+}
+
+// listItems returns the tokens of each top-level block or attribute, sorted unless their order matters.
+func listItems(name string, source []byte) (items []string, valid bool) {
+	if _, deep := partial.TooDeep(source, name); deep {
+		return nil, false
+	}
+	file, diagnostics := hclsyntax.ParseConfig(source, name, hcl.InitialPos)
+	if diagnostics.HasErrors() {
+		return nil, false
+	}
+	body := file.Body.(*hclsyntax.Body)
+	isEnd := map[int]bool{}
+	for _, block := range body.Blocks {
+		isEnd[block.Range().End.Byte] = true
+	}
+	for _, attribute := range body.Attributes {
+		isEnd[attribute.SrcRange.End.Byte] = true
+	}
+
+	tokens, _ := hclsyntax.LexConfig(source, name, hcl.InitialPos) // it has been parsed
+	tokens = slices.DeleteFunc(tokens, isLayout)
+	var item strings.Builder
+	for i, token := range tokens {
+		if token.Type != hclsyntax.TokenComma || !closesList(tokens[i+1]) { // the last token is EOF
+			fmt.Fprintf(&item, "%d:%s", len(token.Bytes), token.Bytes)
+		}
+		if isEnd[token.Range.End.Byte] || token.Type == hclsyntax.TokenEOF {
+			items = append(items, item.String())
+			item.Reset()
+		}
+	}
+	items = slices.DeleteFunc(items, func(item string) bool { return item == "0:" })
+	if !isOrdered(name) {
+		slices.Sort(items)
+	}
+	return items, true
+}
+
+// isLayout reports whether a token has no effect. A comment that silences a scanner has one.
+func isLayout(token hclsyntax.Token) bool {
+	return token.Type == hclsyntax.TokenNewline || token.Type == hclsyntax.TokenComment && !check.HasIgnores(token.Bytes)
+}
+
+func closesList(token hclsyntax.Token) bool {
+	return token.Type == hclsyntax.TokenCBrack || token.Type == hclsyntax.TokenCBrace || token.Type == hclsyntax.TokenCParen
+}
