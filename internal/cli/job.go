@@ -11,6 +11,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/cli/command"
+	"github.com/assize-iac/assize/internal/cli/credentials"
 	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/problem"
@@ -22,7 +23,7 @@ import (
 )
 
 func (g *globals) newDriver() *local.Driver {
-	return &local.Driver{Engines: g.Engines, Now: g.Now, Environ: os.Environ(), Options: g.tool, ExitCode: command.ExitCode,
+	return &local.Driver{Engines: g.Engines, Now: g.Now, Environ: os.Environ(), Options: g.tool, ExitCode: command.ExitCode, FindToken: credentials.FindTofuToken,
 		Tools: tofu.Digests{Persistent: true}, Named: g.selection.namedKeys(), OneStack: g.selection.isSingleStack(), IgnoreDependents: g.selection.ignoreDependents}
 }
 

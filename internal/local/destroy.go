@@ -125,14 +125,3 @@ func (j *Job) checkDestroyAlone(ctx context.Context) error {
 	}
 	return nil
 }
-
-// warnOfRemoteDestroy warns that a new plan does not withdraw a destroy plan that a server made.
-func (j *Job) warnOfRemoteDestroy(file string) {
-	id := j.Stack.CloudRun(file)
-	if id == "" {
-		return
-	}
-	if saved, err := j.SavedRun(file); err == nil && rollout.Destroys(saved.Warrant) {
-		j.warn("an earlier destroy plan remains on the server, where it can be applied; remove it with assize run discard " + id)
-	}
-}

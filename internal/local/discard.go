@@ -118,10 +118,11 @@ func (r *Rollout) voidPlans(keys []stack.Key) (warnings []string, failure error)
 	for _, k := range keys {
 		j, err := r.Driver.Open(r.Repository.Config, k, settings.Plan)
 		if err == nil {
-			if id := j.Stack.CloudRun(""); id != "" {
-				warnings = append(warnings, k.String()+": "+remoteRunWarning(id))
+			j.Warnings = nil // about its settings
+			_, err = j.Stack.Void("")
+			for _, warning := range j.Warnings {
+				warnings = append(warnings, k.String()+": "+warning)
 			}
-			_, err = j.Stack.Plans.Void("")
 		}
 		if err != nil && failure == nil && hasPlanFile(root, k) {
 			failure = problem.New(problem.Code(err), "cannot remove the saved plan of %s: %w", k, err).

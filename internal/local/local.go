@@ -41,6 +41,8 @@ type Driver struct {
 	Destroy  bool            // the command is destroy
 	ExitCode func(error) int // for [api.StackResult.Exit]
 	Tools    tofu.Digests
+	// FindToken returns the token that the tool has for a server, or "". It may be nil.
+	FindToken func(host string, getenv func(string) string) string
 
 	// For the rollout check.
 	Named            []stack.Key // by key on the command line
@@ -105,6 +107,7 @@ func (d *Driver) openWith(cfg repo.Config, key stack.Key, mode settings.Mode, op
 	s.Secrets.SensitiveReads = sync.OnceValue(j.sensitiveReads)
 	s.Binder.Written = func() []string { return d.graph.get(cfg).Written() }
 	s.Binder.FirstApply = &d.firstApply
+	s.EndCloudRun = j.endCloudRun
 	return j, nil
 }
 

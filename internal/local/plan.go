@@ -142,8 +142,7 @@ func (j *Job) recordLostPlan(p PlanResult, cause error) {
 }
 
 func (j *Job) planStack(ctx context.Context, o PlanOptions) (r PlanResult, err error) {
-	j.warnOfRemoteDestroy(o.File)
-	if r.Voided, err = j.Stack.Plans.Void(o.File); err != nil {
+	if r.Voided, err = j.Stack.Void(o.File); err != nil {
 		return r, err
 	}
 	source, err := o.resolveSource(j.Stack.Dir())
@@ -184,7 +183,8 @@ func (j *Job) planStack(ctx context.Context, o PlanOptions) (r PlanResult, err e
 	r.states = j.Stack.ObservedStates(planned)
 	planned.Binding.Rollout, planned.Binding.RolloutVersion = rolloutID, version
 	r.Plan, r.Changes, r.EmptyReason = planned.Plan, planned.Changes, policies.EmptyReason
-	r.CloudRun = planned.CloudRun() != ""
+	r.CloudRun = planned.CloudRun().Run != ""
+	j.describeCloudRun(ctx, planned)
 	if err := j.runChecks(ctx, policies, planned.Plan, results); err != nil {
 		return r, notSaved(err)
 	}
@@ -267,9 +267,6 @@ func (j *Job) savePlan(ctx context.Context, r *run.Run, planned *runner.Planned,
 		return err
 	}
 	if r.Status == run.Denied {
-		if id := planned.CloudRun(); id != "" {
-			j.warn(remoteRunWarning(id))
-		}
 		return cmp.Or[error](j.Emit(Evaluated{Verdicts: r.Warrant.Verdicts, Blocked: run.PhasePlan}), &run.PolicyError{})
 	}
 	if err := j.Emit(Evaluated{Verdicts: r.Warrant.Verdicts}); err != nil {
@@ -291,11 +288,6 @@ func (j *Job) savePlan(ctx context.Context, r *run.Run, planned *runner.Planned,
 		return err
 	}
 	return j.Stack.Save(planned, file, warrant)
-}
-
-// remoteRunWarning is for a remote plan that the checkout has dropped.
-func remoteRunWarning(id string) string {
-	return "its plan remains on the server, where it can be applied; remove it with assize run discard " + id
 }
 
 // notSaved adds to an error that no plan was saved. A specification's error is a list of

@@ -69,21 +69,27 @@ type Planned struct {
 
 	Conditional bool // planned in an overlay
 
-	file    string
-	private *privatedir.Scratch
+	file        string
+	private     *privatedir.Scratch
+	endCloudRun func(cloudrun.Bookmark) // nil once the plan is saved
 }
 
 // File returns the plan file in the private directory.
 func (p *Planned) File() string { return p.file }
 
-// CloudRun returns the run on a server that made the plan, or "".
-func (p *Planned) CloudRun() string { return cloudrun.ID(p.file) }
+// CloudRun returns the run on a server that made the plan. It is zero for an ordinary plan.
+func (p *Planned) CloudRun() cloudrun.Bookmark { return cloudrun.ReadBookmark(p.file) }
 
 // mirrorDir returns the directory for the overlay of a conditional plan.
 func (p *Planned) mirrorDir() string { return filepath.Join(p.private.Path, "mirror") }
 
-// Close removes the plan from the private directory.
+// Close removes the plan from the private directory. Unless it was saved, that ends its run on a server.
 func (p *Planned) Close() {
+	if p.endCloudRun != nil {
+		if b := p.CloudRun(); b.Run != "" {
+			p.endCloudRun(b)
+		}
+	}
 	if p.private != nil {
 		p.private.Close()
 	}
@@ -106,7 +112,7 @@ func (s *Stack) Plan(ctx context.Context, o Options) (_ *Planned, err error) {
 	if err != nil {
 		return nil, err
 	}
-	p := &Planned{Conditional: o.Overlay != nil}
+	p := &Planned{Conditional: o.Overlay != nil, endCloudRun: s.EndCloudRun}
 	site := &checkoutSite{stack: s, options: o, planned: p}
 	defer func() {
 		if err != nil {

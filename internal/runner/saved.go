@@ -28,6 +28,7 @@ func (s *Stack) Save(p *Planned, file string, warrant []byte) error {
 	if err := s.Plans.Save(p.File(), file, warrant); err != nil {
 		return err
 	}
+	p.endCloudRun = nil
 	s.Plans.CachePlan(p.Plan, p.Binding)
 	return nil
 }
@@ -47,10 +48,15 @@ func (s *Stack) Keep(p *Planned, warrant []byte) error {
 	return s.Plans.Keep(kept)
 }
 
-// CloudRun returns the run on a server that the plan saved in file refers to, or "".
-func (s *Stack) CloudRun(file string) string {
+// Void removes the plan saved in file, and ends its run on a server. It reports whether there was a plan.
+func (s *Stack) Void(file string) (bool, error) {
 	plan, _ := s.Plans.Files(file)
-	return cloudrun.ID(plan)
+	b := cloudrun.ReadBookmark(plan)
+	voided, err := s.Plans.Void(file)
+	if voided && b.Run != "" && s.EndCloudRun != nil {
+		s.EndCloudRun(b)
+	}
+	return voided, err
 }
 
 // A Saved is a plan that is being verified and applied.

@@ -12,6 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/runner/binding"
+	"github.com/assize-iac/assize/internal/runner/cloudrun"
 	"github.com/assize-iac/assize/internal/runner/hooks"
 	"github.com/assize-iac/assize/internal/runner/initdir"
 	"github.com/assize-iac/assize/internal/runner/inputs"
@@ -38,6 +39,8 @@ type Stack struct {
 	Remote  unit.Remote        // set in a remote run, for this unit and those that the stack reads
 
 	SkipFinalState bool // do not read the state after a successful apply
+
+	EndCloudRun func(cloudrun.Bookmark) // called when a plan that a server made is dropped; may be nil
 
 	// The other parts build on these.
 	Work    *workdir.Dir

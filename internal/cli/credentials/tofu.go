@@ -31,6 +31,27 @@ func TofuPath() (string, error) {
 	return filepath.Join(dir, "credentials.tfrc.json"), nil
 }
 
+// FindTofuToken returns the token that the tools take for a host from the environment or from [TofuPath], or "".
+func FindTofuToken(host string, getenv func(string) string) string {
+	underscored := strings.ReplaceAll(host, ".", "_")
+	for _, name := range []string{strings.ReplaceAll(underscored, "-", "__"), underscored, host} {
+		if token := getenv("TF_TOKEN_" + name); token != "" {
+			return token
+		}
+	}
+	path, err := TofuPath()
+	if err != nil {
+		return ""
+	}
+	var file struct {
+		Credentials map[string]struct{ Token string }
+	}
+	if data, err := os.ReadFile(path); err != nil || json.Unmarshal(data, &file) != nil {
+		return ""
+	}
+	return file.Credentials[host].Token
+}
+
 // Share stores a server's token for OpenTofu, or removes it if token is "". The rest of the file is
 // unchanged.
 func Share(path, address, token string) error {

@@ -181,9 +181,9 @@ func showPolicyResults(checks v1.RunPolicy, field func(name, value string)) {
 				level = "excepted"
 			}
 			if g.IsSingle() {
-				field("", fmt.Sprintf("%s %s %s: %s", level, f.Rule, f.Address, report.JoinOutput(f.Engine, f.Message)+f.PositionSuffix()))
+				field("", fmt.Sprintf("%s %s %s: %s", level, f.RuleName(), f.Address, report.JoinOutput(f.Engine, f.Message)+f.PositionSuffix()))
 			} else {
-				field("", fmt.Sprintf("%s %s %s", level, f.Rule, report.JoinOutput(f.Engine, g.Summary())))
+				field("", fmt.Sprintf("%s %s %s", level, f.RuleName(), report.JoinOutput(f.Engine, g.Summary())))
 				for _, line := range g.DetailLines() {
 					field("", "  "+line)
 				}

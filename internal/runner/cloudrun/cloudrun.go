@@ -22,19 +22,25 @@ import (
 	"github.com/assize-iac/assize/internal/toolchain/selection"
 )
 
-// ID returns the run that a saved plan refers to, or "" for an ordinary plan.
-func ID(planFile string) string {
+// A Bookmark is the content of a plan file that refers to a run on a server.
+type Bookmark struct {
+	Run  string `json:"run_id"` // "" for an ordinary plan
+	Host string `json:"hostname"`
+}
+
+// ReadBookmark returns the run that a saved plan refers to.
+func ReadBookmark(planFile string) (b Bookmark) {
 	f, err := os.Open(planFile)
 	if err != nil {
-		return ""
+		return b
 	}
 	defer f.Close()
-	var bookmark struct {
-		Run string `json:"run_id"`
-	}
-	_ = json.NewDecoder(io.LimitReader(f, 4<<10)).Decode(&bookmark) // an ordinary plan is a zip file
-	return bookmark.Run
+	_ = json.NewDecoder(io.LimitReader(f, 4<<10)).Decode(&b) // an ordinary plan is a zip file
+	return b
 }
+
+// ID returns the ID of the run that a saved plan refers to, or "" for an ordinary plan.
+func ID(planFile string) string { return ReadBookmark(planFile).Run }
 
 // ErrRemotePreview means that a stack cannot be previewed, because a server makes its plans
 // and cannot reach the provider that serves planned outputs.
@@ -119,8 +125,8 @@ func Apply(ctx context.Context, session tofu.Session, planFile string, summary a
 // ExplainInterrupt explains that interrupting the local tool does not stop a remote apply.
 func ExplainInterrupt(id string) error {
 	return &problem.Error{Code: api.Unavailable, Cause: tofu.ErrInterrupted,
-		Message: "interrupted, but the remote run " + id + " may still be applying on the server",
-		Hint:    "see its result with assize run show " + id + ", or stop it with assize run cancel " + id}
+		Message: "interrupted, but the remote run " + id + " may still be applying on the server, or wait there for approval",
+		Hint:    "see it with assize run show " + id + "; stop it with assize run cancel " + id + ", or if it waits, assize run discard " + id}
 }
 
 // remoteBanner matches the start of a remote run's log.

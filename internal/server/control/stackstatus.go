@@ -30,17 +30,29 @@ func (c *Control) Overview(ctx context.Context, who identity.Principal, organisa
 	return o, err
 }
 
+// waitsFor reports whether a user can move a run on.
 func waitsFor(r *postgres.Run, who identity.Principal) bool {
 	switch {
 	case r.Stage == run.StageUncertain:
 		return r.May(identity.StateRecover)
-	case r.Stage == run.StageNeedsOverride:
-		return r.May(identity.PolicyOverrideSoft)
-	case r.Rollout != nil && r.Now.Rule.Required == 0:
-		return r.Rollout.PullRequest == 0 && r.May(identity.RunApply) // a pull request's is applied on the forge
+	case !r.IsRequested() && r.Creator.ID != who.ID:
+		return false
+	case r.Stage == run.StageNeedsOverride && r.May(identity.PolicyOverrideSoft):
+		return true
+	case !r.May(identity.RunApply):
+		return false
 	}
-	approved := slices.ContainsFunc(r.Approvals, func(a gate.Approval) bool { return a.By.ID == who.ID && !a.Automatic })
-	return r.May(identity.RunApply) && !approved && r.Review(r.Now).Ineligible(who) == ""
+
+	review := r.Review(r.Now)
+	approvers, confirmed := review.Count(r.Warrant)
+	switch {
+	case approvers < review.Rule.Required:
+		approved := slices.ContainsFunc(r.Approvals, func(a gate.Approval) bool { return a.By.ID == who.ID && !a.Automatic })
+		return !approved && review.Ineligible(who) == "" || !r.IsRequested()
+	case r.Rollout != nil:
+		return r.Rollout.PullRequest == 0 && r.Stage == run.StageNeedsApproval // a pull request's is applied on the forge
+	}
+	return !confirmed
 }
 
 // StackSource returns a stack's location in its repository, or zero if it has none that the caller can see.

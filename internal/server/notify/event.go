@@ -1,6 +1,7 @@
 package notify
 
 import (
+	"cmp"
 	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/run"
 )
@@ -25,11 +26,16 @@ var transitions = map[run.Stage]Event{
 }
 
 // FromRun returns the notification for an entry of a run's history, if it has one.
-// A drift run notifies only of drift or failure, and a speculative plan never does.
+// A drift run notifies only of drift or failure, and a speculative plan never does. A plan that is
+// saved to a file asks for attention only once its creator applies it.
 func FromRun(r *run.Remote, entry run.Event) (Event, bool) {
 	stage := run.Stage(entry.Action)
 	e, ok := transitions[stage]
 	switch {
+	case !r.IsRequested() && stage.In(run.StageNeedsOverride, run.StageNeedsApproval, run.StageDiscarded):
+		ok = false
+	case r.IsSavedByCLI() && entry.Action == "approved" && entry.By.ID == r.Creator.ID && r.Stage.Reviewable():
+		e, ok = transitions[r.Stage], true
 	case r.Request.Source != run.FromDrift:
 		ok = ok && !r.Request.PlanOnly
 	case stage == run.StageFailed:
@@ -37,7 +43,7 @@ func FromRun(r *run.Remote, entry run.Event) (Event, bool) {
 	default:
 		e.Trigger, ok = Drifted, stage.In(run.StageFinished, run.StageDenied) && r.FoundDrift()
 	}
-	e.Run, e.Message, e.ResourcesDrifted = r.ID, r.Request.Message, r.Drifted
+	e.Run, e.Message, e.ResourcesDrifted = r.ID, cmp.Or(r.Request.Message, r.Title()), r.Drifted
 	e.Created, e.CreatedBy, e.Updated, e.UpdatedBy = r.Time("created"), r.Creator.Name, entry.At, entry.By.Name
 	if stage.In(run.StageFailed, run.StageUncertain) {
 		reason, report := r.Published(r.Rollout != nil && !r.Rollout.ShowValues, reportBytes)

@@ -7,11 +7,13 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/diagnostic"
+	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/run"
 )
 
 func TestTriggersOfRun(t *testing.T) {
 	drift := run.Request{Source: run.FromDrift, PlanOnly: true}
+	saved := run.Request{Source: run.FromCLI, SavePlan: true}
 	for _, c := range []struct {
 		run           run.Remote
 		history, want string
@@ -21,6 +23,9 @@ func TestTriggersOfRun(t *testing.T) {
 		{run.Remote{}, "applying uncertain", "run:applying run:errored"},
 		{run.Remote{Drifted: 1}, "checking denied", "run:errored"},
 		{run.Remote{Request: run.Request{PlanOnly: true}}, "created planning finished", ""},
+		{run.Remote{Request: saved}, "created needs_override needs_approval discarded", "run:created"},
+		{run.Remote{Request: saved, Stage: run.StageNeedsApproval, Approvals: []gate.Approval{{}}}, "approved discarded", "run:needs_attention run:errored"},
+		{run.Remote{Request: saved, Stage: run.StageApplyQueued, Approvals: []gate.Approval{{}}}, "approved apply_queued", ""},
 		{run.Remote{Request: drift}, "created planning finished", ""},
 		{run.Remote{Request: drift, HasChanges: true}, "created planning finished", "assessment:drifted"},
 		{run.Remote{Request: drift, Drifted: 1}, "created planning finished commented", "assessment:drifted"},

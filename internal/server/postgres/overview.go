@@ -24,14 +24,15 @@ type Overview struct {
 	Outdated     []string      // names of the stacks that a surviving state holds
 }
 
-// Planned runs of pull requests come last, so that one large rollout cannot crowd out the rest.
+// Planned runs of pull requests and unapproved saved plans come last, so that they cannot crowd out the rest.
 const sqlOverview = `
 	WITH visible AS NOT MATERIALIZED (
 		SELECT id FROM stacks WHERE organisation = @organisation AND (@whole OR project = ANY (@projects) OR id = ANY (@stacks))),
 	statuses AS MATERIALIZED (SELECT stack, failure, last_check, failed_check, drift FROM stack_statuses JOIN visible ON id = stack)
 	SELECT array(SELECT r.id FROM runs r JOIN visible s ON s.id = r.stack
 			WHERE organisation = @organisation AND ended_at IS NULL AND stage IN ('needs_override', 'needs_approval', 'uncertain')
-			ORDER BY stage = 'needs_approval' AND rollout IS NOT NULL, position DESC LIMIT @limit),
+			ORDER BY stage = 'needs_approval' AND rollout IS NOT NULL,
+				operation = 'save_plan' AND source = 'cli' AND record->'approvals'->0 IS NULL, position DESC LIMIT @limit),
 		array(SELECT id FROM statuses JOIN runs ON id = failure ORDER BY position DESC LIMIT @limit),
 		array(SELECT id FROM statuses JOIN runs ON id = last_check WHERE drift = 'drifted' ORDER BY position DESC LIMIT @limit),
 		array(SELECT id FROM statuses JOIN runs ON id = failed_check ORDER BY position DESC LIMIT @limit),

@@ -118,7 +118,7 @@ func (s *server) renderRun(r *request, x *postgres.Run) error {
 			}
 		}
 	}
-	title, _, _ := strings.Cut(strings.TrimSpace(x.Request.Message), "\n")
+	title := x.Title()
 	if v.Latest, err = s.latestRolloutOfRun(r, x); err != nil {
 		return err
 	}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"slices"
 	"strconv"
+	"strings"
 
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/control"
@@ -120,8 +121,12 @@ func runTitle(x *postgres.Run) string {
 		return "#" + strconv.Itoa(x.Rollout.PullRequest) + " " + x.PullRequestTitle
 	case x.Rollout != nil && x.Request.Source == run.FromDrift:
 		return "Drift check"
+	case x.Request.SavePlan && x.Request.Destroy:
+		return strings.TrimSuffix("Destroy plan: "+x.Title(), ": ")
+	case x.Request.SavePlan:
+		return cmp.Or(x.Title(), "Plan by "+cmp.Or(x.Creator.Name, x.Creator.ID))
 	}
-	return cmp.Or(x.Request.Message, humanize(x.Request.Operation()))
+	return cmp.Or(x.Request.Message, x.Title(), humanize(x.Request.Operation()))
 }
 
 // changeCells returns a run's additions, changes and destroys, which are empty until it has a plan.

@@ -86,6 +86,8 @@ func runHeadline(x *postgres.Run) string {
 	switch status := x.StatusWord(); {
 	case status == "planned" && x.Stage.Reviewable():
 		return "Planned"
+	case x.Stage.Reviewable() && !x.IsRequested():
+		return "Saved plan; its author has not applied it"
 	case status == "previewed":
 		return "Previewed against planned upstream outputs"
 	case status == "deferred":
