@@ -2,6 +2,7 @@ package notify
 
 import (
 	"cmp"
+
 	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/run"
 )
