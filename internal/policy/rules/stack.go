@@ -2,10 +2,11 @@ package rules
 
 import (
 	"fmt"
-	"github.com/assize-iac/assize/internal/plan"
-	"github.com/assize-iac/assize/internal/strict"
 	"maps"
 	"slices"
+
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/strict"
 )
 
 // selectsStack reports whether the metadata of the plan's stack matches the rule's stack selector.
