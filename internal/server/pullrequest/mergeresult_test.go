@@ -55,20 +55,20 @@ func TestKeepApprovalsComparesCode(t *testing.T) {
 		team    = "locals {\n  team = \"shop\"\n}\n"
 		release = "variable \"chart\" {}\nmodule \"release\" {\n  count = 0\n  source = \"./release\"\n  chart = var.chart\n}\n"
 	)
-	dns := stackFile("d1", "") + release
+	dns, edited := stackFile("d1", "")+release, stackFile("d2", "")+release
 	w := newWorld(t, files{"assize.yaml": oneApproval + "  keep_approvals: true\n", "dns/main.tf": dns, "charts/dns/values.yaml": "a: 1\n",
 		"dns/terraform.tfvars": "chart = \"../charts/dns\"\n", "dns/release/main.tf": "variable \"chart\" {}\n"})
-	p := w.openApproved("change", files{"dns/main.tf": dns + queue})
+	p := w.openApproved("change", files{"dns/main.tf": edited + queue})
 	expect := func(text string) { p.awaitComment(p.head[:8], text) }
-	p.pushChanges(files{"dns/main.tf": "# The queue is first.\n" + queue + dns})
+	p.pushChanges(files{"dns/main.tf": "# The queue is first.\n" + queue + edited})
 	expect("Ready")
 
 	w.Commit("main", files{"dns/main.tf": dns + team})
-	p.forcePush(files{"dns/main.tf": dns + team + queue})
+	p.forcePush(files{"dns/main.tf": edited + team + queue})
 	expect("Ready")
 	p.pushChanges(files{"charts/dns/values.yaml": "a: 2\n"})
 	expect("have 0")
-	p.forcePush(files{"dns/main.tf": dns + queue})
+	p.forcePush(files{"dns/main.tf": edited + queue})
 	expect("have 0")
 }
 
@@ -91,7 +91,7 @@ func TestEarlyApprovalCoversOnlyWhatWasAnnounced(t *testing.T) {
 
 	w.Commit("main", files{"dns/queue.tf": "resource \"terraform_data\" \"queue\" {}\n"})
 	overtaken.postComment("ann", "assize plan")
-	overtaken.awaitComment("terraform_data.queue", "have 0")
+	overtaken.awaitComment("have 0", "have changed since the approval by bob")
 }
 
 func (w *world) openApproved(branch string, changes files) *pull {
