@@ -225,7 +225,7 @@ chaos: go-version ## kill applies, moves and the server at random, ROUNDS (200) 
 
 SIMULATION := GOGC=2000 go test -v -count=1 -vet=off -timeout 0 ./$(SCENARIO_PACKAGE)/simtest
 
-simulate: go-version ## check SIMULATED (20000) histories of pull requests, with the seeds from SEED on (about 3 minutes)
+simulate: go-version ## check SIMULATED (20000) histories of pull requests, with the seeds from SEED on (about 7 minutes)
 	$(SIMULATION) -run '^TestSimulation$$' -first $(SEED) -histories $(SIMULATED)
 
 simulate-check: go-version ## require the simulation to find injected faults, and to agree with PostgreSQL (about 15 minutes)
