@@ -53,7 +53,7 @@ var conditions = []condition{
 	{name: "approval: early, of other inputs", refusal: "have changed since the approval", setup: heldPlans,
 		steps: "push; approve user=fay steps=1; direct-push variant=5; ci"},
 	{name: "approval: early, of a commit that has had plans", refusal: "have changed since the approval", setup: earlyApprovals,
-		steps: "push; tamper; force-push variant=1 fault=race; ci"},
+		steps: "push; tamper; force-push variant=1 steps=1; approve user=fay steps=1; ci"},
 	{name: "approval: spent", refusal: "have changed since the approval", setup: `{"OnMerge":false,"AutoMerge":false,"Rules":{"Approvals":1,"Owners":false}}`,
 		steps: "replace; review; apply user=dan; replace"},
 	{name: "write access", refusal: "has no write access", setup: beforeMerge, requester: "eve"},
