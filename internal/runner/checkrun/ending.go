@@ -22,9 +22,6 @@ const (
 // leaveTrace returns a redirection that creates a trace. Unlike a command, it keeps $? and PIPESTATUS.
 func leaveTrace(name string) string { return ` 8>"$assize_scratch/` + name + `"` }
 
-// needFunction notes a missing program where command_not_found_handle does not. It keeps $?.
-const needFunction = `assize_need() { set -- $? "$1"; command -v "$2" >/dev/null 2>&1 || : >"$assize_scratch/` + missingFile + `"; return $1; }; `
-
 // checkEndReached returns an error unless a script that exited with 0 has run to its end.
 func (s checkScript) checkEndReached() error {
 	if s.hasTrace(finishedFile) || s.hasTrace(endingFile) && s.hasTrace(leftFile) {
@@ -61,8 +58,8 @@ func addTraces(script string, sh shell) string {
 				if !isTrap && (i >= ending || isFunction) {
 					edits.wrapNode(call, "", leaveTrace(leftFile))
 				}
-			case !sh.isCurrent || runsPath(node):
-				edits.addGuard(script, node)
+			default:
+				edits.addGuard(script, node, sh)
 			}
 			return true
 		})
@@ -71,18 +68,38 @@ func addTraces(script string, sh shell) string {
 }
 
 // findConditionalExits returns the exits with which a statement skips the rest of the script on purpose,
-// as in "test -f Dockerfile || exit 0". An exit in a subshell ends only that.
+// as in "test -f Dockerfile || exit 0".
 func findConditionalExits(statement *syntax.Stmt) (exits []*syntax.CallExpr) {
-	syntax.Walk(statement, func(node syntax.Node) bool {
+	if statement.Background {
+		return nil
+	}
+	switch command := statement.Cmd.(type) {
+	case *syntax.Block:
+		for _, inner := range command.Stmts {
+			exits = append(exits, findConditionalExits(inner)...)
+		}
+	case *syntax.BinaryCmd:
+		if !isPipeline(command) {
+			exits = append(findConditionalExits(command.X), findExits(command.Y)...)
+		}
+	case *syntax.IfClause, *syntax.CaseClause, *syntax.WhileClause, *syntax.ForClause:
+		exits = findExits(command)
+	}
+	return exits
+}
+
+// findExits returns the exits below a node that end the script. An exit in a subshell ends only that.
+func findExits(root syntax.Node) (exits []*syntax.CallExpr) {
+	syntax.Walk(root, func(node syntax.Node) bool {
 		switch node := node.(type) {
 		case *syntax.Subshell, *syntax.CmdSubst, *syntax.ProcSubst, *syntax.FuncDecl:
 			return false
 		case *syntax.Stmt:
 			return !node.Background
 		case *syntax.BinaryCmd:
-			return node.Op == syntax.AndStmt || node.Op == syntax.OrStmt
+			return !isPipeline(node)
 		case *syntax.CallExpr:
-			if commandName(node) == "exit" && node != statement.Cmd {
+			if commandName(node) == "exit" {
 				exits = append(exits, node)
 			}
 		}
@@ -91,24 +108,23 @@ func findConditionalExits(statement *syntax.Stmt) (exits []*syntax.CallExpr) {
 	return exits
 }
 
-func isTrapHandler(script string, file *syntax.File, function *syntax.FuncDecl) (found bool) {
-	syntax.Walk(file, func(node syntax.Node) bool {
-		if call, isCall := node.(*syntax.CallExpr); isCall && commandName(call) == "trap" && function.Name != nil {
-			found = found || strings.Contains(script[call.Pos().Offset():call.End().Offset()], function.Name.Value)
+func isPipeline(c *syntax.BinaryCmd) bool { return c.Op == syntax.Pipe || c.Op == syntax.PipeAll }
+
+// containsNode reports whether a node of type N below root satisfies match.
+func containsNode[N syntax.Node](root syntax.Node, match func(N) bool) (found bool) {
+	syntax.Walk(root, func(node syntax.Node) bool {
+		if typed, ok := node.(N); ok && match(typed) {
+			found = true
 		}
 		return !found
 	})
 	return found
 }
 
-// runsPath reports whether a node runs a program by its path. No shell calls command_not_found_handle for that.
-func runsPath(node syntax.Node) bool {
-	statement, isStatement := node.(*syntax.Stmt)
-	if !isStatement {
-		return false
-	}
-	call, isCall := statement.Cmd.(*syntax.CallExpr)
-	return isCall && strings.Contains(commandName(call), "/")
+func isTrapHandler(script string, file *syntax.File, function *syntax.FuncDecl) bool {
+	return function.Name != nil && containsNode(file, func(call *syntax.CallExpr) bool {
+		return commandName(call) == "trap" && strings.Contains(script[call.Pos().Offset():call.End().Offset()], function.Name.Value)
+	})
 }
 
 // findEnding returns the index of the last statement that does more than print and exit, as in "scan && exit 0; echo failed; exit 1".
@@ -122,13 +138,8 @@ func findEnding(statements []*syntax.Stmt) int {
 	return len(statements) - 1
 }
 
-func hasSubstitution(s *syntax.Stmt) (found bool) {
-	syntax.Walk(s, func(node syntax.Node) bool {
-		_, isSubstitution := node.(*syntax.CmdSubst)
-		found = found || isSubstitution
-		return !found
-	})
-	return found
+func hasSubstitution(s *syntax.Stmt) bool {
+	return containsNode(s, func(*syntax.CmdSubst) bool { return true })
 }
 
 // commandName returns "" for an assignment and for a name that is computed.
@@ -147,29 +158,6 @@ func mayEndScript(call *syntax.CallExpr) bool {
 		return len(call.Args) > 1
 	}
 	return false
-}
-
-// addGuard makes a shell notice the failure of a node that it would ignore.
-func (edits *insertions) addGuard(script string, node syntax.Node) {
-	switch node := node.(type) {
-	case *syntax.Stmt:
-		// A brace group must not follow a redirection, and a call of assize_need would change PIPESTATUS.
-		call, isCall := node.Cmd.(*syntax.CallExpr)
-		if !isCall || commandName(call) == "" || len(node.Redirs) > 0 && call.Pos().After(node.Redirs[0].Pos()) {
-			return
-		}
-		text := script[call.Pos().Offset():call.End().Offset()]
-		if !mayEndScript(call) && commandName(call) != "exec" && !strings.Contains(text, "PIPESTATUS") && !strings.Contains(text, "PATH=") {
-			edits.wrapNode(call, "{ assize_need "+commandName(call)+" && :; ", "; }")
-		}
-	case *syntax.TestClause, *syntax.ArithmCmd: // set -e ignores these before bash 4.1
-		edits.wrapNode(node, "{ ", " || false; }")
-	case *syntax.CmdSubst:
-		if len(node.Stmts) > 1 && !strings.Contains(script, "set +e") {
-			at := int(node.Stmts[0].Pos().Offset())
-			edits.wrap(at, at, "set -e; ", "")
-		}
-	}
 }
 
 // insertions are texts to add to a script, outer ones first.
