@@ -52,7 +52,7 @@ func (j *Job) ReadQueue(ctx context.Context) error {
 
 // readQueued returns the changes of a stack that the queued pull requests have shown. recorded
 // reports that each of them has a record.
-func (r *Reviews) readQueued(ctx context.Context, k stack.Key) (changes []shown.Change, recorded bool, _ error) {
+func (r *Reviews) readQueued(ctx context.Context, k stack.Key, commits []string) (changes []shown.Change, recorded bool, _ error) {
 	recorded = true
 	for _, number := range r.job.Queued {
 		records, err := r.readPullRequest(ctx, number)
@@ -61,7 +61,7 @@ func (r *Reviews) readQueued(ctx context.Context, k stack.Key) (changes []shown.
 		}
 		recorded = recorded && len(records) > 0
 		for _, record := range records {
-			changes = append(changes, record.Stacks[k.String()]...)
+			changes = append(changes, r.listShown(record, k, commits)...)
 		}
 	}
 	return changes, recorded, nil

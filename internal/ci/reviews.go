@@ -21,13 +21,13 @@ type Reviews struct {
 	repository *repo.Repository
 	byCommit   map[string][]shown.Record
 	byNumber   map[int][]shown.Record
-	affected   map[string][]stack.Key // by a commit without a record
+	edited     map[string][]stack.Key // by a commit that no record describes
 	err        error                  // the forge is not asked again after a failure
 }
 
 // NewReviews returns a reader for the job's branch.
 func (j *Job) NewReviews(r *repo.Repository) *Reviews {
-	return &Reviews{job: j, repository: r, byCommit: map[string][]shown.Record{}, byNumber: map[int][]shown.Record{}, affected: map[string][]stack.Key{}}
+	return &Reviews{job: j, repository: r, byCommit: map[string][]shown.Record{}, byNumber: map[int][]shown.Record{}, edited: map[string][]stack.Key{}}
 }
 
 // Since returns the changes of a stack that the pull requests merged after base, or queued with the job,
@@ -41,6 +41,12 @@ func (r *Reviews) Since(ctx context.Context, base string, k stack.Key) (changes 
 		return nil, false, err
 	}
 
+	for _, commit := range commits {
+		if r.err = r.readCommit(ctx, commit); r.err != nil {
+			return nil, false, r.err
+		}
+	}
+
 	// A pull request's plan includes the unapplied merges before it, so it withdraws the losses that it
 	// no longer shows. It may lack a replacement that an unapplied dependency causes.
 	var bases []string
@@ -48,27 +54,44 @@ func (r *Reviews) Since(ctx context.Context, base string, k stack.Key) (changes 
 	independent := len(r.repository.Graph.Dependencies(k)) == 0
 	isWithdrawn := func(c shown.Change) bool { return superseded && (c.Kind == "destroy" || c.IsLoss() && independent) }
 	for _, commit := range commits {
-		if r.err = r.readCommit(ctx, commit); r.err != nil {
-			return nil, false, r.err
-		}
 		superseded = superseded || slices.Contains(bases, commit)
 		for _, record := range r.byCommit[commit] {
-			own, planned := record.Stacks[k.String()]
-			changes, recorded = append(changes, slices.DeleteFunc(slices.Clone(own), isWithdrawn)...), true
-			if planned {
+			recorded = true
+			changes = append(changes, slices.DeleteFunc(r.listShown(record, k, commits), isWithdrawn)...)
+			if _, planned := record.Stacks[k.String()]; planned {
 				bases = append(bases, record.Base)
 			}
 		}
-		unrecorded = unrecorded || slices.Contains(r.affected[commit], k)
+		unrecorded = unrecorded || len(r.byCommit[commit]) == 0 && r.affects(commit, k)
 	}
 	if len(r.job.Queued) > 0 {
 		var queued []shown.Change
-		if queued, recorded, r.err = r.readQueued(ctx, k); r.err != nil {
+		if queued, recorded, r.err = r.readQueued(ctx, k, commits); r.err != nil {
 			return nil, false, r.err
 		}
 		changes = append(changes, queued...)
 	}
 	return changes, recorded && !unrecorded, nil
+}
+
+// listShown returns a copy of a record's changes of a stack. They are marked if a commit without a review has
+// edited the stack since the record's plan. commits are those of the branch, newest first.
+func (r *Reviews) listShown(record shown.Record, k stack.Key, commits []string) []shown.Change {
+	if end := slices.Index(commits, record.Base); end >= 0 {
+		commits = commits[:end]
+	}
+	isEdited := slices.ContainsFunc(commits, func(commit string) bool { return slices.Contains(r.edited[commit], k) })
+	changes := slices.Clone(record.Stacks[k.String()])
+	for i := range changes {
+		changes[i].PrecedesUnreviewedEdit = isEdited
+	}
+	return changes
+}
+
+// affects reports whether a commit without a review has edited a stack or one of its dependencies.
+func (r *Reviews) affects(commit string, k stack.Key) bool {
+	edited := r.edited[commit]
+	return slices.Contains(edited, k) || slices.Contains(r.repository.Graph.Dependents(edited...), k)
 }
 
 func (r *Reviews) readCommit(ctx context.Context, commit string) error {
@@ -89,8 +112,8 @@ func (r *Reviews) readCommit(ctx context.Context, commit string) error {
 		records = append(records, own...)
 	}
 	r.byCommit[commit] = records
-	if len(records) == 0 {
-		r.affected[commit], err = r.repository.AffectedByCommit(ctx, commit)
+	if !slices.ContainsFunc(records, func(record shown.Record) bool { return record.Stacks != nil }) {
+		r.edited[commit], err = r.repository.EditedByCommit(ctx, commit)
 	}
 	return err
 }

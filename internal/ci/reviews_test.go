@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/internal/ci/shown"
+	"github.com/assize-iac/assize/internal/stack"
 )
 
 func TestOnlyTheJobsOwnRecordCounts(t *testing.T) {
@@ -46,6 +47,27 @@ func TestOnlyTheJobsOwnRecordCounts(t *testing.T) {
 		server.Close()
 		if counts := len(records) > 0 && len(records[0].Stacks) > 0; err != nil || counts != c.counts {
 			t.Errorf("%s: got %v (%v)", name, records, err)
+		}
+	}
+}
+
+func TestOnlyLaterEditsOfTheStackOutdateARecord(t *testing.T) {
+	db, app := stack.Key{Path: "db"}, stack.Key{Path: "app"}
+	commits := []string{"merge", "push", "older"}
+	for name, c := range map[string]struct {
+		base   string
+		edited stack.Key
+		want   bool
+	}{
+		"planned before the push":           {base: "older", edited: db, want: true},
+		"planned before the last apply":     {base: "oldest", edited: db, want: true},
+		"planned with the push":             {base: "push", edited: db},
+		"the push has edited another stack": {base: "older", edited: app},
+	} {
+		r := Reviews{edited: map[string][]stack.Key{"push": {c.edited}}}
+		record := shown.Record{Base: c.base, Stacks: map[string][]shown.Change{"db": {{Address: "null_resource.build", Kind: "replace"}}}}
+		if got := r.listShown(record, db, commits)[0].PrecedesUnreviewedEdit; got != c.want {
+			t.Errorf("%s: got %t", name, got)
 		}
 	}
 }

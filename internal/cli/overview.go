@@ -67,7 +67,7 @@ func (o *overview) watchJob(j *local.Job, changes, published bool) {
 			options := review.Options{State: !published, Folds: true, Scrub: plan.Scrubber(secrets, masked)}
 			items := review.Items(masked, nil, options)
 			if published {
-				s.outline = shown.Outline(masked, options, s.summaryOnly)
+				s.outline = shown.Outline(masked, e.Lineage, options, s.summaryOnly)
 			}
 			if len(e.CodeDiffs) > 0 { // they depend on the base, so the record of a review must not have them
 				options.CodeDiffs = e.CodeDiffs

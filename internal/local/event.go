@@ -19,6 +19,7 @@ type (
 	Planned struct {
 		Plan      *plan.Plan
 		CodeDiffs []codeedit.Diff
+		Lineage   string // of the state that was planned
 	}
 
 	// Evaluated carries the verdicts on a plan and the overrides that the gate accepted.

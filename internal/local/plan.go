@@ -263,7 +263,8 @@ func (o PlanOptions) resolveSource(dir string) (policy.Run, error) {
 
 // savePlan reports the plan and its verdicts, and stores the plan unless it was denied.
 func (j *Job) savePlan(ctx context.Context, r *run.Run, planned *runner.Planned, results checkResults, file string) (err error) {
-	if err := j.Emit(Planned{planned.Plan, j.diffHiddenCode(ctx, planned.Plan)}); err != nil {
+	event := Planned{Plan: planned.Plan, CodeDiffs: j.diffHiddenCode(ctx, planned.Plan), Lineage: r.Warrant.Binding.State.Lineage}
+	if err := j.Emit(event); err != nil {
 		return err
 	}
 	if r.Status == run.Denied {

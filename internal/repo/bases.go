@@ -38,12 +38,11 @@ func (r *Repository) AffectedSince(ctx context.Context, groups []BaseGroup) (key
 	return keys, nil
 }
 
-// AffectedByCommit returns the stacks that one commit has changed, and their dependents.
-func (r *Repository) AffectedByCommit(ctx context.Context, commit string) ([]stack.Key, error) {
+// EditedByCommit returns the stacks whose files one commit has changed.
+func (r *Repository) EditedByCommit(ctx context.Context, commit string) ([]stack.Key, error) {
 	paths, err := r.checkout.ChangedBy(ctx, commit)
 	if err != nil {
 		return nil, err
 	}
-	keys, err := r.touchedBy(paths)
-	return append(keys, r.Graph.Dependents(keys...)...), err
+	return r.touchedBy(paths)
 }

@@ -36,8 +36,8 @@ func TestUnreviewedInEstate(t *testing.T) {
 			want: "[] [replace module.api.aws_ecs_task_definition.this[0]]",
 		},
 	} {
-		shown := Outline(estatetest.Supplemented(t, tt.shown), review.Options{Folds: true}, false)
-		now := Outline(estatetest.Supplemented(t, tt.now, tt.edits...), review.Options{Folds: true}, false)
+		shown := Outline(estatetest.Supplemented(t, tt.shown), "lineage", review.Options{Folds: true}, false)
+		now := Outline(estatetest.Supplemented(t, tt.now, tt.edits...), "lineage", review.Options{Folds: true}, false)
 		if got := fmt.Sprint(compareWithRecord(t, shown, now)); got != tt.want {
 			t.Errorf("%s and %s: got %s, want %s", tt.shown, tt.now, got, tt.want)
 		}
@@ -48,9 +48,57 @@ func TestMaskedDestroyIsNotShown(t *testing.T) {
 	t.Parallel()
 	p := decodeChange(t, `db.a[\"legacy.example.com\"]`, "db", change(`"delete"`, `{"id":"one"}`, "null"))
 	for text, want := range map[string]int{"example.com": 1, "another-secret": 0} {
-		outline := Outline(p.WithSecrets(secret.Given(text)), review.Options{}, false)
+		outline := Outline(p.WithSecrets(secret.Given(text)), "lineage", review.Options{}, false)
 		if losses, _ := compareWithRecord(t, outline, outline); len(losses) != want {
 			t.Errorf("with the secret %s: got the losses %v", text, losses)
+		}
+	}
+}
+
+func TestAcceptCodeNamesOneMaskedObject(t *testing.T) {
+	t.Parallel()
+	code := func(key, lineage string) string {
+		p := decodeChange(t, `db.a[\"`+key+`\"]`, "db", change(`"delete"`, `{"id":"`+key+`"}`, "null"))
+		outline := Outline(p.WithSecrets(secret.Given(key)), lineage, review.Options{}, false)
+		return AcceptCode("db", "base", outline)
+	}
+	first := code("Xk29-first-Qz", "one")
+	if again := code("Xk29-first-Qz", "one"); again != first {
+		t.Errorf("the same destroy has the codes %s and %s", first, again)
+	}
+	if code("Pm47-second-Wy", "one") == first {
+		t.Error("the code accepts the destroy of another object")
+	}
+	if code("Xk29-first-Qz", "two") == first {
+		t.Error("the secret can be guessed from the code without the state")
+	}
+}
+
+func TestHelperAfterUnreviewedEdit(t *testing.T) {
+	t.Parallel()
+	for _, tt := range []struct {
+		isEdited, isReleasedRecord bool
+		wantLosses                 bool
+	}{
+		{},
+		{isReleasedRecord: true},
+		{isEdited: true, wantLosses: true},
+		{isEdited: true, isReleasedRecord: true, wantLosses: true},
+	} {
+		shown := Outline(estatetest.Supplemented(t, "app-tag-1"), "lineage", review.Options{Folds: true}, false)
+		for i := range shown {
+			shown[i].PrecedesUnreviewedEdit = tt.isEdited
+			if shown[i].IsLoss() {
+				shown[i].Object = "before another apply"
+			}
+			if tt.isReleasedRecord {
+				shown[i].Code = nil
+				shown[i].Old = nil
+			}
+		}
+		now := Outline(estatetest.Supplemented(t, "app-tag-2"), "lineage", review.Options{Folds: true}, false)
+		if losses, _ := Unreviewed(shown, now); len(losses) > 0 != tt.wantLosses {
+			t.Errorf("%+v: got the losses %v", tt, losses)
 		}
 	}
 }

@@ -9,8 +9,9 @@ import (
 )
 
 // Outline returns the changes of a plan as a review with the given options publishes them. With
-// summaryOnly, their lines are not published.
-func Outline(p *plan.Plan, o review.Options, summaryOnly bool) (changes []Change) {
+// summaryOnly, their lines are not published. lineage is that of the plan's state. Only readers of the state
+// know it, so it salts the digests of masked addresses.
+func Outline(p *plan.Plan, lineage string, o review.Options, summaryOnly bool) (changes []Change) {
 	// A read-only attribute of a destroyed object may change by itself, also deep inside a block.
 	settable := *p
 	settable.Changes = slices.Clone(p.Changes)
@@ -29,7 +30,10 @@ func Outline(p *plan.Plan, o review.Options, summaryOnly bool) (changes []Change
 			c.addValues(item.Lines)
 		}
 		if planned := item.FindChange(p); planned != nil {
-			c.planned.isMasked = item.MasksAddress
+			if item.MasksAddress {
+				before, _ := planned.Before.(map[string]any)
+				c.planned.maskedObject = digest(lineage, planned.Address, plan.Quote(before["id"]))
+			}
 			isPublic := func(variable string) bool { return !summaryOnly && isPublicVariable(p, variable, o) }
 			c.addResource(p, planned, isPublic)
 		}
@@ -65,6 +69,7 @@ func (c *Change) addResource(p *plan.Plan, planned *plan.Change, isPublic func(v
 	}
 
 	c.planned.code = map[string]string{}
+	c.planned.readsFiles = map[string]bool{}
 	for name, trace := range block.Arguments {
 		texts := []string{trace.Digest}
 		for _, variable := range trace.Variables {
@@ -73,6 +78,7 @@ func (c *Change) addResource(p *plan.Plan, planned *plan.Change, isPublic func(v
 			}
 		}
 		c.planned.code[name] = digest(texts...)
+		c.planned.readsFiles[name] = trace.ReadsFiles
 	}
 	c.Code = maps.Clone(c.planned.code)
 	if planned.HelperTriggers() == nil { // a comment has little room, and only unknown values need their code

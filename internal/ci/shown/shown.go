@@ -29,6 +29,9 @@ type Change struct {
 	// Retries is set for the loss of a tainted or deposed object. It is the change whose failure leaves such an object.
 	Retries *Change `json:"-"`
 
+	// PrecedesUnreviewedEdit is set for a recorded change if its stack was edited afterwards without a review.
+	PrecedesUnreviewedEdit bool `json:"-"`
+
 	planned *facts // nil for a change that was read from a record
 }
 
@@ -38,7 +41,8 @@ type facts struct {
 	readOnly     []string
 	ignored      []string
 	code         map[string]string // as [Change.Code], for every argument
-	isMasked     bool              // the diff hides part of the address, so it does not say which object is meant
+	readsFiles   map[string]bool   // the arguments that templates or scripts feed
+	maskedObject string            // if the diff hides part of the address: a salted digest of the real address and ID
 }
 
 // IsLoss reports whether the change destroys an object.
@@ -64,7 +68,7 @@ func Unreviewed(reviewed, current []Change) (losses, others []Change) {
 			return c.Kind == "replace" || c.Kind == now.Retries.Kind
 		})
 		switch {
-		case now.IsLoss() && now.planned.isMasked:
+		case now.IsLoss() && now.planned.maskedObject != "":
 			losses = append(losses, now)
 		case slices.ContainsFunc(shown, now.isCoveredBy):
 		case now.IsLoss() && !isRetry && !slices.ContainsFunc(shown, now.hasLossOf):
@@ -92,8 +96,9 @@ func (c Change) isCoveredBy(shown Change) bool {
 	c.Code = c.planned.code
 
 	// A record has no digest of the stack's files, and one of an earlier release has none of its code.
-	// Only unknown values and helpers depend on those, and neither loses an object.
-	inputs := compare.Inputs{SameConfiguration: true, SameFiles: true}
+	// Both count as the same while every edit of the stack has had its own review.
+	isReviewed := !shown.PrecedesUnreviewedEdit
+	inputs := compare.Inputs{SameConfiguration: isReviewed, SameFiles: isReviewed}
 	return compare.Uncovered(shown.asPlan(c.planned), c.asPlan(c.planned), inputs).Equal
 }
 
@@ -149,7 +154,7 @@ func (c Change) asPlan(resource *facts) *plan.Plan {
 	if c.Code != nil {
 		block := plan.TracedBlock{Arguments: map[string]plan.Trace{}, Ignored: resource.ignored}
 		for name, sum := range c.Code {
-			block.Arguments[name] = plan.Trace{Digest: sum}
+			block.Arguments[name] = plan.Trace{Digest: sum, ReadsFiles: resource.readsFiles[name]}
 		}
 		p.Supplement.Blocks = map[string]plan.TracedBlock{change.Address: block}
 	}
@@ -160,7 +165,7 @@ func (c Change) asPlan(resource *facts) *plan.Plan {
 func AcceptCode(key, base string, losses []Change) string {
 	var lines []string
 	for _, c := range losses {
-		lines = append(lines, c.String()+" "+c.Object)
+		lines = append(lines, c.String()+" "+c.Object+c.planned.maskedObject)
 	}
 	slices.Sort(lines)
 	return digest(key, base, strings.Join(lines, "\n"))

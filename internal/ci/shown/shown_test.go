@@ -12,7 +12,7 @@ import (
 // outlineOf returns the outline of a plan with one resource change, given some of its JSON fields.
 func outlineOf(t *testing.T, kind, fields string, summaryOnly bool) []Change {
 	t.Helper()
-	return Outline(decodeChange(t, kind+".a", kind, fields), review.Options{}, summaryOnly)
+	return Outline(decodeChange(t, kind+".a", kind, fields), "lineage", review.Options{}, summaryOnly)
 }
 
 func decodeChange(t *testing.T, address, kind, fields string) *plan.Plan {
