@@ -1,13 +1,13 @@
 # Needs Go, git, make and bash; the other tools are built or
 # downloaded on first use and kept outside the checkout (tools/build). Only e2e and bench also need
-# micromamba (tools/install), and apt unless PgBouncer, promtool and Chromium are in PATH. They and check need Node.js;
+# micromamba (tools/install), and apt unless PgBouncer, promtool and Chromium are in PATH. They and lint need Node.js;
 # race needs a C compiler.
 
 SHELL := /bin/bash
 .SHELLFLAGS := -eu -o pipefail -c
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
-.PHONY: help quick build image e2e-k8s cross snapshot e2e-install demo-all tools demo demo-ui screenshot demo-pr test scenarios retries race e2e e2e-pipelines e2e-clouds e2e-estate e2e-fargate docs chaos simulate simulate-check mutate conformance check fmt vet staticcheck lint-js bench microbench fuzz clean go-version
+.PHONY: help quick build image e2e-k8s cross snapshot e2e-install demo-all tools demo demo-ui screenshot demo-pr test scenarios retries race e2e e2e-pipelines e2e-clouds e2e-estate e2e-fargate docs chaos simulate simulate-check mutate conformance check lint fmt vet staticcheck lint-js bench microbench fuzz clean go-version
 
 # One set of flags for build, vet and test: with different flags Go compiles every dependency again,
 # and OPA and CUE take minutes. The caller's own settings must not change what is built.
@@ -16,7 +16,7 @@ export CGO_ENABLED := 0
 export GOWORK := off
 export GOTOOLCHAIN := local
 # The repositories of tests and demos are not those of the CI job that runs them.
-unexport CI GITLAB_CI
+unexport CI GITLAB_CI $(filter GITHUB_% ACTIONS_% RUNNER_%,$(.VARIABLES))
 
 VERSION := $(shell git describe --tags --always --dirty 2>/dev/null || echo devel)
 FUZZTIME ?= 10s
@@ -51,7 +51,7 @@ describe = printf '\n%s\n' '$1'; for target in $2; do \
 	printf '  make %-15s %s\n' $$target "$$(sed -n "s/^$$target:.*\#\# //p" Makefile)"; done
 FIRST_TARGETS := demo build quick test
 DEMO_TARGETS := demo-all demo-ui demo-pr
-CI_TARGETS := check scenarios e2e
+CI_TARGETS := lint scenarios e2e
 BUILD_TARGETS := tools docs screenshot cross image snapshot clean
 ALL_TARGETS = $(shell awk -F: '/^[a-z0-9-]+:.*\043\043 / { print $$1 }' Makefile)
 
@@ -143,7 +143,7 @@ test: go-version ## install the test tools and run the fast and integration test
 	@tools/mirror
 	$(INTEGRATION) -p 3 -parallel 3 -skip '$(SCENARIO_TESTS)|$(SCENARIO_SCRIPTS)|$(NEWER_TESTS)' ./cmd/assize $$(go list -tags integration ./... | grep -Ev '/($(SCENARIO_PACKAGE)|$(COMPAT_PACKAGE))$$')
 
-scenarios: TOOLS := $(OTHER_TOOLS) tofu conftest cue
+scenarios: TOOLS := $(OTHER_TOOLS) $(LARGE_TOOLS)
 scenarios: go-version ## run the long integration tests: data of releases, pull requests, the tools and scripts as clients of a server, and a few rounds of chaos
 	@tools/build $(TOOLS)
 	@tools/mirror
@@ -247,7 +247,9 @@ conformance: build ## run the go-tfe tests (docs/reference/conformance.md) and c
 quick: go-version ## lint your change and run the fast tests that it can affect; BASE=COMMIT compares with that commit
 	@tools/quick $(BASE)
 
-check: fmt vet staticcheck lint-js test scenarios ## linters and tests; CI also runs e2e
+check: lint test scenarios
+
+lint: fmt vet staticcheck lint-js ## gofmt, go vet, staticcheck, ESLint and tsc; needs Node.js
 
 fmt: go-version
 	@files=$$(gofmt -l $$(git ls-files --cached --others --exclude-standard '*.go')); \

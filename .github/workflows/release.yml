@@ -8,7 +8,11 @@ permissions:
   contents: read
 
 jobs:
+  test:
+    uses: ./.github/workflows/test.yml
+
   packages:
+    needs: test
     runs-on: ubuntu-latest
     permissions:
       contents: write
