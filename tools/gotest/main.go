@@ -2,6 +2,8 @@
 // and fails when a test was skipped: a test that did not run proves nothing.
 //
 //	gotest ./...
+//
+// If TIMES names a file, gotest appends a line to it with the seconds, the package and the name of each test that passes.
 package main
 
 import (
@@ -32,7 +34,14 @@ func run(args []string) int {
 		fmt.Fprintln(os.Stderr, "gotest:", err)
 		return 1
 	}
-	r := report{output: map[string][]string{}, out: os.Stdout}
+	r := report{output: map[string][]string{}, out: os.Stdout, times: io.Discard}
+	if name := os.Getenv("TIMES"); name != "" {
+		r.times, err = os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o666)
+		if err != nil {
+			fmt.Fprintln(os.Stderr, "gotest: no times are recorded:", err)
+			r.times = io.Discard
+		}
+	}
 	r.read(out)
 	err = cmd.Wait()
 	if len(r.failed) > 0 {
@@ -59,6 +68,7 @@ type event struct {
 	ImportPath string // of a package that failed to build
 	Test       string
 	Output     string
+	Elapsed    float64 // seconds
 }
 
 // A report buffers each test's output until its result is known. Failed subtests are printed after
@@ -68,6 +78,7 @@ type report struct {
 	failed  []string
 	skipped []string
 	out     io.Writer
+	times   io.Writer
 }
 
 func (r *report) read(events io.Reader) {
@@ -104,6 +115,7 @@ func (r *report) event(e event) {
 		}
 		delete(r.output, key)
 	case "pass":
+		fmt.Fprintf(r.times, "%.2f %s\n", e.Elapsed, key)
 		delete(r.output, key)
 	case "fail":
 		if e.Test == "" {
