@@ -68,10 +68,11 @@ func isToolFree(script string) bool {
 	})
 }
 
-// scenarioScripts are the scenarios that start no server.
-var scenarioScripts = []string{
-	"estate", "spec_estate", // long
-	"spec_vendor", // needs a newer cue than make test has
+// basicScripts show each command working with the real tools. All other scripts that need a tool are scenarios.
+var basicScripts = []string{
+	"apply", "apply_failed", "checks", "ci_pipeline", "cost", "diff", "doctor", "drift", "exceptions", "exec_output", "hook_env", "init",
+	"plan_saved", "plan_violation", "policy_bundle", "policy_compile", "policy_replay", "policy_test", "rollout_deferred", "secrets",
+	"server", "show", "spec_example", "state_local", "status", "tutorial",
 }
 
 // A scriptKind decides which tests run a script.
@@ -79,7 +80,7 @@ type scriptKind int
 
 const (
 	toolFreeScript scriptKind = iota
-	integrationScript
+	basicScript
 	scenarioScript
 )
 
@@ -90,23 +91,18 @@ func findScripts(t *testing.T, kinds ...scriptKind) []string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	return slices.DeleteFunc(paths, func(path string) bool { return !slices.Contains(kinds, classifyScript(t, path)) })
+	return slices.DeleteFunc(paths, func(path string) bool { return !slices.Contains(kinds, classifyScript(path)) })
 }
 
-func classifyScript(t *testing.T, path string) scriptKind {
-	t.Helper()
-	text, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
+func classifyScript(path string) scriptKind {
 	name := strings.TrimSuffix(filepath.Base(path), ".txtar")
 	switch {
 	case isToolFree(name):
 		return toolFreeScript
-	case slices.Contains(scenarioScripts, name), strings.Contains(string(text), "\nserver start "):
-		return scenarioScript
+	case slices.Contains(basicScripts, name):
+		return basicScript
 	default:
-		return integrationScript
+		return scenarioScript
 	}
 }
 
@@ -116,7 +112,7 @@ func TestScript(t *testing.T) {
 	t.Parallel()
 	kinds := []scriptKind{toolFreeScript}
 	if tooltest.Enabled {
-		kinds = append(kinds, integrationScript)
+		kinds = append(kinds, basicScript)
 	}
 	runScripts(t, findScripts(t, kinds...))
 }
@@ -130,6 +126,7 @@ func runScripts(t *testing.T, scripts []string) {
 	if tooltest.Enabled {
 		tools = filepath.Dir(tooltest.Path(t, "tofu"))
 	}
+	caches := tooltest.NewCaches(t)
 	testscript.Run(t, testscript.Params{
 		Files:               scripts,
 		RequireExplicitExec: true,
@@ -147,7 +144,11 @@ func runScripts(t *testing.T, scripts []string) {
 			e.Setenv("CHECKPOINT_DISABLE", "1")
 			e.Setenv("TF_DISABLE_PLUGIN_TLS", "1") // see the Makefile
 			e.Setenv("GOGC", "800")                // short processes spend a third of their time collecting
-			e.Setenv("XDG_CACHE_HOME", t.TempDir())
+			cache, err := caches.Add()
+			if err != nil {
+				return err
+			}
+			e.Setenv("XDG_CACHE_HOME", cache)
 			running := servers{}
 			e.Values[serversKey{}] = running
 			e.Defer(func() {
