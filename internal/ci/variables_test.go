@@ -41,6 +41,7 @@ func TestExceptPlain(t *testing.T) {
 		"listed":                {"domain", "example.com", nil, []string{PlainVariable + "=A=b\r\nTF_VAR_domain=example.com\r"}, false},
 		"listed and sensitive":  {"domain", "example.com", []string{sensitive}, []string{PlainVariable + "=TF_VAR_domain=example.com"}, true},
 		"replaced by a secret":  {"domain", "example.com", nil, []string{PlainVariable + "=TF_VAR_domain=example.com.test"}, true},
+		"another one is listed": {"token_issuer", "login.example.org", []string{silent}, []string{PlainVariable + "=TF_VAR_domain=example.com"}, true},
 		"listed in a comment":   {"domain", "example.com", nil, []string{PlainVariable + "=#TF_VAR_domain=example.com"}, true},
 	} {
 		var modules []*rootmodule.Module
