@@ -215,7 +215,7 @@ func (g *globals) showPlan(ctx context.Context, planFile string) ([]byte, error)
 	if err != nil {
 		return nil, err
 	}
-	s.Session.Err = g.Err
+	s.Console.Err = g.Err
 	if err := s.Tool.Find(ctx); err != nil {
 		return nil, err
 	}
@@ -223,5 +223,5 @@ func (g *globals) showPlan(ctx context.Context, planFile string) ([]byte, error)
 	if abs, err := filepath.Abs(planFile); err == nil && dir != "." {
 		planFile = abs
 	}
-	return s.Session.Tool.Show(ctx, dir, planFile, g.Err, !command.UsesColor(g.Err), g.tool.Of(tofu.Variables)...)
+	return s.Work.Tool().Show(ctx, dir, planFile, g.Err, !command.UsesColor(g.Err), g.tool.Of(tofu.Variables)...)
 }

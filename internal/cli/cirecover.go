@@ -134,7 +134,7 @@ func (c *ciRecovery) restoreState(ctx context.Context, key string, unsaved ci.Un
 	}
 	ctx, _, stop := c.g.attachJob(ctx, j, false)
 	defer stop()
-	j.Stack.Session.Terse = true
+	j.Stack.Console.Terse = true
 	if err := j.Stack.ResolveTool(ctx); err != nil {
 		return "", err
 	}

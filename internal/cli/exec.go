@@ -96,7 +96,7 @@ func (g *globals) execIn(ctx context.Context, j *local.Job, line tofu.CommandLin
 	defer j.Stack.Wrapper.Stop()
 	ctx, printer, stop := g.attachJob(ctx, j, true)
 	defer stop()
-	j.Stack.Session.Terse = true
+	j.Stack.Console.Terse = true
 	if err := j.Stack.PrepareCommand(ctx, line, initialise); err != nil {
 		return err
 	}

@@ -46,9 +46,10 @@ func (g *globals) attachJob(ctx context.Context, j *local.Job, json bool) (conte
 	if json {
 		out, p.look = g.Err, report.Options{}
 	}
-	session := &j.Stack.Session
-	session.Out, session.Err = p.progress.WrapWriter(out), p.progress.WrapWriter(g.Err)
-	session.Plain, session.Force = g.isColorless(out), force
+	console := &j.Stack.Console
+	console.Out, console.Err = p.progress.WrapWriter(out), p.progress.WrapWriter(g.Err)
+	console.Plain = g.isColorless(out)
+	console.Force = force
 	j.Stack.Variables.Prompt = g.variablePrompter(ctx, j, p.progress.Pause)
 	j.Stack.Step, j.Emit = p.progress.StartStep, p.printEvent
 	return ctx, p, func() {
@@ -64,9 +65,9 @@ type heldOutput struct {
 }
 
 func (p *jobPrinter) holdOutput() {
-	session := &p.job.Stack.Session
-	p.held = &heldOutput{out: session.Out, errs: session.Err}
-	session.Out, session.Err = &p.held.text, &p.held.text
+	console := &p.job.Stack.Console
+	p.held = &heldOutput{out: console.Out, errs: console.Err}
+	console.Out, console.Err = &p.held.text, &p.held.text
 }
 
 // releaseOutput restores the streams, and prints any held output if the job has failed.
@@ -74,15 +75,16 @@ func (p *jobPrinter) releaseOutput(failure error) {
 	if p.held == nil {
 		return
 	}
-	session := &p.job.Stack.Session
-	session.Out, session.Err = p.held.out, p.held.errs
+	console := &p.job.Stack.Console
+	console.Out, console.Err = p.held.out, p.held.errs
 	if failure != nil {
-		_, _ = p.held.text.WriteTo(session.Out) // the failure itself is reported
+		_, _ = p.held.text.WriteTo(console.Out) // the failure itself is reported
 	}
 }
 
 func (p *jobPrinter) printEvent(event local.Event) error {
-	out, errs := p.job.Stack.Session.Out, p.job.Stack.Session.Err
+	session := p.job.Stack.Session() // its streams also write to the log
+	out, errs := session.Out(), session.Err()
 	switch e := event.(type) {
 	case local.Warning:
 		if p.held != nil {
@@ -139,7 +141,7 @@ func (p *jobPrinter) printEvent(event local.Event) error {
 // printDenial prints the blocking findings, if there are any, and what they prevented.
 func (p *jobPrinter) printDenial(text string, blocked run.Phase) error {
 	write := func() error {
-		_, err := io.WriteString(p.job.Stack.Session.Err, text)
+		_, err := io.WriteString(p.job.Stack.Session().Err(), text)
 		return err
 	}
 	if p.closing != nil {

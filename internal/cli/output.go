@@ -106,8 +106,11 @@ func (g *globals) printOutputs(ctx context.Context, c stackSelection, o outputOp
 	var group errgroup.Group
 	group.SetLimit(c.parallel)
 	for i, j := range jobs {
-		session := &j.Stack.Session
-		session.Out, session.Err, session.Terse, session.Plain, session.Force = &logs[i], &logs[i], true, g.isColorless(g.Err), force
+		console := &j.Stack.Console
+		console.Out, console.Err = &logs[i], &logs[i]
+		console.Terse = true
+		console.Plain = g.isColorless(g.Err)
+		console.Force = force
 		group.Go(func() (err error) {
 			if found[i], err = g.readOutputs(ctx, j); err != nil {
 				return fmt.Errorf("%s: %w", j.Key, err)
@@ -151,7 +154,7 @@ func (g *globals) readOutputs(ctx context.Context, j *local.Job) (stackOutputs, 
 		}
 	}
 
-	text, err := j.Stack.Session.ReadOutputs(ctx)
+	text, err := j.Stack.Session().ReadOutputs(ctx)
 	if err != nil {
 		return nil, err
 	}

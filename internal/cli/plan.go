@@ -137,7 +137,7 @@ func runPlan(ctx context.Context, g *globals, o planOptions) error {
 	if o.json {
 		printer.document = func(p *plan.Plan) error {
 			p.Flags.Warnings = j.Warnings
-			return printDocument(g, p, j.Stack.Session.Stopwatch.Timings(), o)
+			return printDocument(g, p, j.Stack.Console.Stopwatch.Timings(), o)
 		}
 	}
 	if o.quiet {
@@ -165,7 +165,7 @@ func runPlan(ctx context.Context, g *globals, o planOptions) error {
 	if err != nil {
 		return errors.Join(printSoft(g, r.SoftFailures(), file, o), asExitCode(err))
 	}
-	fmt.Fprintf(j.Stack.Session.Out, "\n%s\n%s\n", planConclusion(r, file, o), nextStepAlone(j, r, o))
+	fmt.Fprintf(j.Stack.Session().Out(), "\n%s\n%s\n", planConclusion(r, file, o), nextStepAlone(j, r, o))
 	if o.detailed && r.Changes {
 		return &command.Exit{Code: command.ExitUnknown}
 	}

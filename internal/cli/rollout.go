@@ -102,9 +102,11 @@ func (r *rolloutCommand) Attach(j *local.Job, output io.Writer) {
 		output = printer.closing
 	}
 
-	session := &j.Stack.Session
-	session.Out, session.Err = output, output
-	session.Plain, session.Terse, session.Force = r.g.isColorless(r.g.Out), true, r.force
+	console := &j.Stack.Console
+	console.Out, console.Err = output, output
+	console.Plain = r.g.isColorless(r.g.Out)
+	console.Terse = true
+	console.Force = r.force
 	j.PublicLog = r.publish != nil || r.kind == api.RolloutDrift // mostly a scheduled job
 	j.Stack.Variables.Prompt = r.g.variablePrompter(r.interrupted, j, r.pauseOutput)
 	j.Emit = printer.printEvent

@@ -74,8 +74,8 @@ func newSpecWork(g *globals, use, short, long, example string, do func(*cobra.Co
 			if err != nil {
 				return err
 			}
-			j.Stack.Session.Out, j.Stack.Session.Err = g.Err, g.Err // tool output is not a result
-			j.Stack.Session.Plain = !command.UsesColor(g.Err)
+			j.Stack.Console.Out, j.Stack.Console.Err = g.Err, g.Err // tool output is not a result
+			j.Stack.Console.Plain = !command.UsesColor(g.Err)
 			return do(cmd, g, j.Stack)
 		},
 	}

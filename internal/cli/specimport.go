@@ -37,8 +37,8 @@ func newSpecImport(g *globals) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			j.Stack.Session.Out, j.Stack.Session.Err = io.Discard, g.Err // only the plan's errors matter
-			j.Stack.Session.Plain = !command.UsesColor(g.Err)
+			j.Stack.Console.Out, j.Stack.Console.Err = io.Discard, g.Err // only the plan's errors matter
+			j.Stack.Console.Plain = !command.UsesColor(g.Err)
 			dir := out
 			if dir == "" {
 				dir = filepath.Join(j.Stack.Dir(), "estate")

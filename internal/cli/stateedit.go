@@ -147,7 +147,7 @@ func (e *stateEdit) run(ctx context.Context, g *globals, prepare func(*document.
 	e.stack = j.Stack
 	ctx, w, stop := g.attachJob(ctx, j, false)
 	defer stop()
-	e.stack.Session.Terse = true
+	e.stack.Console.Terse = true
 	if err := e.stack.ResolveTool(ctx); err != nil {
 		return err
 	}

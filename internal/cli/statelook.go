@@ -142,7 +142,7 @@ func (g *globals) readState(ctx context.Context, at stackRef, do func(*document.
 	}
 	ctx, w, stop := g.attachJob(ctx, j, true)
 	defer stop()
-	j.Stack.Session.Terse = true
+	j.Stack.Console.Terse = true
 	if err := j.Stack.ResolveTool(ctx); err != nil {
 		return err
 	}

@@ -23,7 +23,7 @@ func (r *Rollout) BoundPaths(k stack.Key) (paths []string) {
 		paths = append(paths, filepath.Join(j.Stack.Dir(), name))
 	}
 	if len(warrant.Binding.Generated) > 0 {
-		paths = append(paths, filepath.Join(j.Stack.Session.DataDir(), "modules"))
+		paths = append(paths, filepath.Join(j.Stack.Session().DataDir(), "modules"))
 	}
 	return paths
 }

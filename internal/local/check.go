@@ -54,7 +54,7 @@ func (j *Job) runChecks(ctx context.Context, policies set.Set, p *plan.Plan, res
 }
 
 func (j *Job) runCheck(ctx context.Context, spec checkspec.Spec, p *plan.Plan) checkspec.Result {
-	defer j.Stack.Session.Stopwatch.Start(diagnostic.Policy)()
+	defer j.Stack.Console.Stopwatch.Start(diagnostic.Policy)()
 	c := j.newCheckRun(spec)
 	if !spec.BeforePlan {
 		c.PlanJSON = p.Raw
@@ -67,7 +67,7 @@ func (j *Job) runCheck(ctx context.Context, spec checkspec.Spec, p *plan.Plan) c
 }
 
 func (j *Job) newCheckRun(spec checkspec.Spec) checkrun.Check {
-	return checkrun.Check{Spec: spec, Root: j.Config.Root, Dir: j.Key.Path, Key: j.Key.String(), Tool: j.Stack.Session.Tool, Environ: j.driver.Environ}
+	return checkrun.Check{Spec: spec, Root: j.Config.Root, Dir: j.Key.Path, Key: j.Key.String(), Tool: j.Stack.Work.Tool(), Environ: j.driver.Environ}
 }
 
 // dropOutdated removes the results of checks whose scripts or configuration have changed, so that they run again.

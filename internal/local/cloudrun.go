@@ -50,5 +50,5 @@ func (j *Job) findCloudToken(b cloudrun.Bookmark) string {
 	if j.driver.FindToken == nil {
 		return ""
 	}
-	return j.driver.FindToken(b.Host, j.Stack.Session.Tool.Getenv)
+	return j.driver.FindToken(b.Host, j.Stack.Work.Tool().Getenv)
 }

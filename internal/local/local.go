@@ -100,7 +100,7 @@ func (d *Driver) openWith(cfg repo.Config, key stack.Key, mode settings.Mode, op
 		return nil, err
 	}
 	s.Record()
-	s.Session.Stopwatch = diagnostic.NewStopwatch(d.Now)
+	s.Console.Stopwatch = diagnostic.NewStopwatch(d.Now)
 	key.Instance = effective.Instance
 	j := &Job{Config: cfg, Key: key, Stack: s, Warnings: warnings, Emit: func(Event) error { return nil }, driver: d, settings: effective}
 	s.Inputs.Upstreams.Settings = func(in stack.Input) (settings.Effective, error) { return cfg.InputSource(key, in) }
@@ -224,7 +224,7 @@ type policySnapshot struct {
 
 // loadPolicies returns the job's compiled policy set.
 func (j *Job) loadPolicies(ctx context.Context, o repo.PolicyOptions) (set.Set, error) {
-	defer j.Stack.Session.Stopwatch.Start(diagnostic.Policy)()
+	defer j.Stack.Console.Stopwatch.Start(diagnostic.Policy)()
 	var s policySnapshot
 	if j.snapshot != nil {
 		s = *j.snapshot
@@ -259,7 +259,7 @@ func (j *Job) withRun(policies set.Set, source policy.Run, trusted *repo.Config)
 }
 
 func (j *Job) evaluatePolicies(ctx context.Context, policies set.Set, p *plan.Plan) []api.Verdict {
-	defer j.Stack.Session.Stopwatch.Start(diagnostic.Policy)()
+	defer j.Stack.Console.Stopwatch.Start(diagnostic.Policy)()
 	if step := j.Stack.Step; step != nil {
 		step("checking policies")
 		defer step("")

@@ -15,7 +15,7 @@ func (j *Job) NewLocator() func(address string) string {
 	if j.Stack.Specified() {
 		return j.locateInSpecification
 	}
-	return rootmodule.ReadDeclarations(os.DirFS(j.Config.Root), j.Key.Path, j.Stack.Session.Tool.Name).Locate
+	return rootmodule.ReadDeclarations(os.DirFS(j.Config.Root), j.Key.Path, j.Stack.Work.Tool().Name).Locate
 }
 
 func (j *Job) locateInSpecification(address string) string {

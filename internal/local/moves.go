@@ -197,7 +197,7 @@ func (r *Rollout) releaseStack(ctx context.Context, result api.StackResult) erro
 	if err != nil {
 		return err
 	}
-	j.Stack.Session.Terse = true
+	j.Stack.Console.Terse = true
 	if err := j.prePlan(ctx, result.Run); err != nil { // it may supply the backend's credentials
 		return err
 	}

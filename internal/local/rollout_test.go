@@ -28,7 +28,7 @@ func (*eventLog) Done(api.StackResult, []byte)                        {}
 func (*eventLog) Explain(_ *Job, _ *api.StackResult, err error) error { return err }
 
 func (l *eventLog) Attach(j *Job, output io.Writer) {
-	j.Stack.Session.Out, j.Stack.Session.Err = output, output
+	j.Stack.Console.Out, j.Stack.Console.Err = output, output
 	j.Emit = func(e Event) error {
 		l.mu.Lock()
 		defer l.mu.Unlock()

@@ -193,11 +193,11 @@ func (p *planner) stateReads(ctx context.Context, j *Job) (dir string, reading s
 	if p.provider == nil && !j.Stack.Specified() || j.Stack.ResolveTool(ctx) != nil { // Plan reports the error
 		return "", reading, nil
 	}
-	if dir, err = filepath.Rel(j.Config.Root, j.Stack.Session.Dir); err != nil {
+	if dir, err = filepath.Rel(j.Config.Root, j.Stack.Work.ToolDir()); err != nil {
 		return "", reading, err
 	}
 	effective := j.Stack.Env.ScanSettings(dir)
-	if reading, err = scan.Reads(p.files, effective, j.Stack.Session.Tool.Name); err != nil || !j.Stack.Specified() {
+	if reading, err = scan.Reads(p.files, effective, j.Stack.Work.Tool().Name); err != nil || !j.Stack.Specified() {
 		return effective.Path, reading, err
 	}
 	for i, read := range reading.Reads { // report positions in the CUE source
@@ -247,7 +247,7 @@ func (p *planner) pendingInputs(j *Job, reading scan.Reading) preview.Pending {
 // overlayFunc returns the function that prepares a preview's working directory.
 func (p *planner) overlayFunc(j *Job, m preview.Mirroring, memory *preview.Memory) func(string) (*runner.Overlay, error) {
 	return func(into string) (*runner.Overlay, error) {
-		tool := j.Stack.Session.Tool
+		tool := j.Stack.Work.Tool()
 		environ, err := p.provider.Environ(tool.Name, tool.Getenv)
 		if err != nil {
 			return nil, err
@@ -261,7 +261,7 @@ func (p *planner) overlayFunc(j *Job, m preview.Mirroring, memory *preview.Memor
 			m.Memory = memory
 		}
 		m.Inputs = j.Stack.Passed.Unknown()
-		m.Root, m.Into, m.Tool, m.DataDir = j.Config.Root, into, tool.Name, j.Stack.Session.DataDir()
+		m.Root, m.Into, m.Tool, m.DataDir = j.Config.Root, into, tool.Name, j.Stack.Session().DataDir()
 		dir, warnings, err := preview.Mirror(m)
 		j.Warnings = append(j.Warnings, warnings...)
 		native := func(raw []byte) ([]byte, error) { // abspath and path.cwd name the mirror

@@ -152,7 +152,8 @@ func (s *survey) openSilently(k stack.Key) (*Job, error) {
 	}
 
 	j.Stack.Variables.DropUndeclared()
-	j.Stack.Session.Out, j.Stack.Session.Err, j.Stack.Session.Terse = io.Discard, io.Discard, true
+	j.Stack.Console.Out, j.Stack.Console.Err = io.Discard, io.Discard
+	j.Stack.Console.Terse = true
 	return j, nil
 }
 

@@ -6,28 +6,26 @@ import (
 	"errors"
 	"io"
 	"path/filepath"
-	"slices"
 
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
-// Attach starts the preview provider for a session.
-func Attach(session *tofu.Session) (io.Closer, error) {
+// Attach starts the preview provider and returns a session that uses it.
+func Attach(session tofu.Session) (tofu.Session, io.Closer, error) {
 	provider, err := Serve()
 	if err != nil {
-		return nil, err
+		return session, nil, err
 	}
-	entry, err := provider.Environ(session.Tool.Name, session.Tool.Getenv)
+	entry, err := provider.Environ(session.Tool().Name, session.Tool().Getenv)
 	if err != nil {
-		return nil, errors.Join(err, provider.Close())
+		return session, nil, errors.Join(err, provider.Close())
 	}
-	session.Tool.Env = append(slices.Clone(session.Tool.Env), entry)
-	return provider, nil
+	return session.WithEnv(entry), provider, nil
 }
 
 // Show returns the JSON of a plan that was made in a mirror, as if it had been made in root.
 func Show(ctx context.Context, session tofu.Session, file, mirror, root string) ([]byte, error) {
-	provider, err := Attach(&session)
+	session, provider, err := Attach(session)
 	if err != nil {
 		return nil, err
 	}

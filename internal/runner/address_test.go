@@ -3,7 +3,6 @@ package runner_test
 import (
 	"cmp"
 	"fmt"
-	"slices"
 	"strings"
 	"testing"
 
@@ -70,10 +69,11 @@ func TestAddressesAndLogins(t *testing.T) {
 			st.writeFile("writer", fmt.Sprintf(kubeconfigFormat, "writer", "https://one.test:443/"))
 			st.writeFile("other", fmt.Sprintf(kubeconfigFormat, "other", "https://two.test"))
 			st.writeFile(".terraform.lock.hcl", fmt.Sprintf("provider \"example.test/a/%s\" {\n}\n", cmp.Or(tc.provider, "random")))
-			env := st.Session.Tool.Env
+			resetEnv := st.Env.BeginScope()
 			bind := func(j job) api.Binding {
 				st.writeFile(".terraform/terraform.tfstate", fmt.Sprintf(`{"backend":{"type":%q,"config":{%s}}}`, tc.backend, j.config))
-				st.Session.Tool.Env = slices.Concat(env, strings.Fields(j.env))
+				resetEnv()
+				st.Env.Export(strings.Fields(j.env)...)
 				b, err := st.Binder.HashInputs(api.Binding{Salt: "s", Address: map[string]string{}})
 				if err != nil {
 					t.Fatal(err)
@@ -128,7 +128,7 @@ locals {
 			st.writeFile("app/main.tf", "provider \"helm\" {\n"+tc.inModule+"\n}")
 			st.writeFile("provider.tf", "provider \"helm\" {\n"+tc.arguments+"\n}"+declarations)
 			st.writeFile(".terraform.lock.hcl", "provider \"example.test/a/helm\" {\n}\n")
-			st.Session.Tool.Env = append(st.Session.Tool.Env, strings.Fields(tc.env)...)
+			st.Env.Export(strings.Fields(tc.env)...)
 			bind := func(context string) map[string]string {
 				st.writeFile("config", "current-context: "+context+contexts)
 				b, err := st.Binder.HashInputs(api.Binding{Salt: "s"})

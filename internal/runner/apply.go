@@ -119,8 +119,5 @@ func (s *Stack) openApplySession(ctx context.Context, v *Saved, d gate.Decision)
 	if err := cmp.Or(err, planflags.CheckApplyOptions(s.Work, v.flags)); err != nil {
 		return tofu.Session{}, err
 	}
-	session := s.Session
-	session.Spool = v.Scratch.Path
-	session.Tool.Env = env
-	return session, nil
+	return s.Session().WithSpool(v.Scratch.Path).WithEnviron(env), nil
 }

@@ -199,7 +199,7 @@ func TestForcedApply(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	force := make(chan struct{})
-	st.Session.Force, st.Session.Grace = force, 100*time.Millisecond
+	st.Console.Force, st.Console.Grace = force, 100*time.Millisecond
 	go func() {
 		st.fake.Await(t, "(hangs)")
 		cancel()

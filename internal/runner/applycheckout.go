@@ -33,9 +33,8 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 		return nil, err
 	}
 	was := d.Warrant().Binding.State
-	s.Wrapper.CaptureOutput(&session)
-	flush := s.Secrets.MaskAppliedOutputs(&session)
-	if err := s.Session.UseCurrentLogin(v.File); err != nil {
+	session, flush := s.Secrets.MaskAppliedOutputs(s.Wrapper.CaptureOutput(session))
+	if err := s.Session().UseCurrentLogin(v.File); err != nil {
 		return nil, disk.WriteError(v.File, err)
 	}
 	s.usesOwnLogin = !s.Work.EncryptsPlans()
@@ -47,8 +46,8 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 	s.Work.ReportStep("applying")
 	v.started = true
 	s.log.discardIfEncrypted()
-	session.Relay = s.log.relaySettings()
-	note := s.Spec.AnnotateDiagnostics(&session)
+	session = session.WithRelay(s.log.relaySettings())
+	session, note := s.Spec.AnnotateDiagnostics(session)
 	stopWatching := s.watchErroredState()
 	err = note(cloudrun.Apply(ctx, session, v.File, d.Warrant().Summary))
 	stopWatching()
@@ -85,9 +84,9 @@ func (s *Stack) Apply(ctx context.Context, v *Saved, d gate.Decision) (*api.Stat
 
 // stateAfterApply is [workdir.Dir.ReadState], and keeps the contents for [Stack.RecordApply].
 func (s *Stack) stateAfterApply(ctx context.Context, v *Saved) (*api.State, error) {
-	state, raw, err := s.Work.ReadState(ctx, s.Session)
+	state, raw, err := s.Work.ReadState(ctx, s.Session())
 	v.stateRead = true
-	if err == nil && s.Session.Recorder != nil {
+	if err == nil && s.Console.Recorder != nil {
 		v.state, _ = statediff.Read(raw) // nil if its format is unknown
 	}
 	return state, err

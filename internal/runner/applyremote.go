@@ -14,7 +14,6 @@ import (
 	"github.com/assize-iac/assize/internal/runner/planflags"
 	"github.com/assize-iac/assize/internal/runner/planstore"
 	"github.com/assize-iac/assize/internal/runner/privatedir"
-	"github.com/assize-iac/assize/internal/tofu"
 )
 
 // A RemotePlan is a saved plan for which a server grants the apply, once.
@@ -64,9 +63,7 @@ func (s *Stack) readRemote(ctx context.Context, v *Saved) error {
 // CaptureApply returns a writer that copies the log of a remote apply for the unit's error hooks.
 // The caller has withheld any state that the tool has printed.
 func (s *Stack) CaptureApply(log io.Writer) io.Writer {
-	session := tofu.Session{Out: log, Err: log}
-	s.Wrapper.CaptureOutput(&session)
-	return session.Err
+	return s.Wrapper.CaptureOutput(s.Session().WithErr(log)).Err()
 }
 
 // ApplyRemote applies a plan from [Stack.TakeRemote], if d allows it. The tool writes to output.
@@ -76,9 +73,7 @@ func (s *Stack) ApplyRemote(ctx context.Context, v *Saved, d gate.Decision, outp
 	if err != nil {
 		return err
 	}
-	session.Out = output
-	session.Err = output
-	flush := s.Secrets.MaskAppliedOutputs(&session)
+	session, flush := s.Secrets.MaskAppliedOutputs(session.WithOut(output).WithErr(output))
 	defer flush()
 
 	v.started = true

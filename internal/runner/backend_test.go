@@ -2,7 +2,6 @@ package runner_test
 
 import (
 	"context"
-	"slices"
 	"strings"
 	"testing"
 
@@ -41,7 +40,7 @@ func TestBackend(t *testing.T) {
 				t.Fatal(err)
 			}
 			st.writeFile(".terraform/terraform.tfstate", tc.record)
-			st.Session.Tool.Env = append(slices.Clone(st.Session.Tool.Env), tc.env)
+			st.Env.Export(tc.env)
 			now, err := st.Binder.HashInputs(api.Binding{Salt: "s"})
 			if err != nil {
 				t.Fatal(err)
@@ -69,7 +68,7 @@ func TestHiddenApplyFlags(t *testing.T) {
 	st := newStage(t, nil)
 	b := st.planAndSave()
 	saved := st.takeSaved()
-	st.Session.Tool.Env = append(slices.Clone(st.Session.Tool.Env), "TF_CLI_ARGS_apply=-state=x")
+	st.Env.Export("TF_CLI_ARGS_apply=-state=x")
 	_, err := st.Apply(context.Background(), saved, allowDecision(t, b))
 	if problem.Code(err) != api.Invalid || !strings.Contains(err.Error(), "TF_CLI_ARGS_apply has the option -state") {
 		t.Errorf("got %v, hint %q", err, problem.Hint(err))

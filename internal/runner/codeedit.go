@@ -32,7 +32,7 @@ func (s *Stack) DiffHiddenCode(root string, former codeedit.Former, readPlan fun
 	}
 	defer files.Close()
 
-	fromRoot := diagnostic.Relative(root, s.Session.Dir)
+	fromRoot := diagnostic.Relative(root, s.Work.ToolDir())
 	dirs := map[string]string{}
 	for _, m := range modules {
 		if !m.Downloaded {
@@ -59,5 +59,5 @@ func (s *Stack) DiffHiddenCode(root string, former codeedit.Former, readPlan fun
 	if err != nil {
 		return nil, err
 	}
-	return codeedit.Show(edits, p, s.Session.Recorder.Secrets().Text), nil
+	return codeedit.Show(edits, p, s.Console.Recorder.Secrets().Text), nil
 }

@@ -66,7 +66,7 @@ func (s *Stack) Convert(ctx context.Context, dir string) (*Imported, error) {
 	if err := os.WriteFile(filepath.Join(dir, importedName), converted.Text, 0o644); err != nil {
 		return nil, disk.WriteError(dir, err)
 	}
-	if err := disk.CopyOver(filepath.Join(s.Session.Dir, disk.LockFileName), filepath.Join(dir, disk.LockFileName)); err != nil {
+	if err := disk.CopyOver(filepath.Join(s.Work.ToolDir(), disk.LockFileName), filepath.Join(dir, disk.LockFileName)); err != nil {
 		return nil, err
 	}
 	out.Wrong = specdir.CheckEvaluates(ctx, spec.Root{Dir: dir, Name: dir}, tools)
@@ -93,13 +93,13 @@ func (s *Stack) describeForConversion(ctx context.Context) (tools spec.Tools, fr
 	}
 	defer planned.Close()
 	from.Secret = settings.IsSecret
-	if from.Plan, err = s.Session.Show(ctx, planned.file); err != nil {
+	if from.Plan, err = s.Session().Show(ctx, planned.file); err != nil {
 		return tools, from, err
 	}
-	if tools.Schemas, err = s.Session.Schemas(ctx); err != nil {
+	if tools.Schemas, err = s.Session().Schemas(ctx); err != nil {
 		return tools, from, err
 	}
-	if tools.Functions, err = s.Session.Functions(ctx); err != nil {
+	if tools.Functions, err = s.Session().Functions(ctx); err != nil {
 		return tools, from, err
 	}
 	toolbox, err := tools.Decode(nil)
@@ -110,7 +110,7 @@ func (s *Stack) describeForConversion(ctx context.Context) (tools spec.Tools, fr
 	if from.Backend.Kind, from.Backend.Config, err = s.Work.Backend(); err != nil {
 		return tools, from, err
 	}
-	if from.Backend.Workspace, err = s.Session.Workspace(); err != nil {
+	if from.Backend.Workspace, err = s.Session().Workspace(); err != nil {
 		return tools, from, err
 	}
 	from.Sources, err = s.Work.Sources()

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/tofu"
 )
 
 func (st *stage) mustHashInputs() api.Binding {
@@ -29,7 +30,7 @@ func TestEachInputChangesItsOwnDigest(t *testing.T) {
 	}
 	write := func(name, text string) func(*stage) { return func(st *stage) { st.writeFile(name, text) } }
 	env := func(entry string) func(*stage) {
-		return func(st *stage) { st.Session.Tool.Env = append(st.Session.Tool.Env, entry) }
+		return func(st *stage) { st.Env.Export(entry) }
 	}
 	for _, tc := range []struct {
 		name string
@@ -59,8 +60,8 @@ func TestEachInputChangesItsOwnDigest(t *testing.T) {
 		{name: "another environment variable", do: env("HOME=/nowhere"), want: ""},
 		{name: "TF_WORKSPACE", do: env("TF_WORKSPACE=prod"), want: "workspace"},
 		{name: "the chosen workspace", do: write(".terraform/environment", "prod"), want: "workspace"},
-		{name: "the tool", do: func(st *stage) { st.Session.Tool.Path = filepath.Join(st.dir, "main.tf") }, want: "tool"},
-		{name: "the tool's name", do: func(st *stage) { st.Session.Tool.Name = "terraform" }, want: "tool"},
+		{name: "the tool", do: func(st *stage) { st.Tool.Pin(tofu.Tool{Name: "tofu", Path: filepath.Join(st.dir, "main.tf")}, "") }, want: "tool"},
+		{name: "the tool's name", do: func(st *stage) { st.Tool.Pin(tofu.Tool{Name: "terraform", Path: st.fake.Path}, "") }, want: "tool"},
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
@@ -116,7 +117,7 @@ func newFullStage(t *testing.T) *stage {
 	t.Helper()
 	st := newStage(t, nil)
 	st.dir = filepath.Join(st.dir, "stack")
-	st.Session.Dir = st.dir
+	st.Work.MoveTo(st.dir)
 	st.writeFile("main.tf", "resource {}\n")
 	st.writeFile("other.tf", "")
 	st.writeFile("../shared.tf", "shared")

@@ -24,7 +24,7 @@ func (s *Stack) PullState(ctx context.Context) ([]byte, error) {
 	if err := s.openState(ctx); err != nil {
 		return nil, err
 	}
-	_, raw, err := s.Session.Pull(ctx)
+	_, raw, err := s.Work.PullState(ctx)
 	return raw, err
 }
 
@@ -48,7 +48,7 @@ func (s *Stack) openState(ctx context.Context) error {
 // read before and after and must match.
 func (s *Stack) readState(ctx context.Context) (*document.State, error) {
 	s.Work.ReportStep("reading the state")
-	snapshot, err := s.Session.Snapshot(ctx)
+	snapshot, _, err := s.Work.PullState(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -62,11 +62,11 @@ func (s *Stack) readState(ctx context.Context) (*document.State, error) {
 	if before == (api.State{}) {
 		return document.Read(nil, from)
 	}
-	raw, err := s.Session.ShowState(ctx)
+	raw, err := s.Session().ShowState(ctx)
 	if err != nil {
 		return nil, err
 	}
-	after, err := s.Session.State(ctx)
+	after, err := s.Session().State(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -81,12 +81,12 @@ type Edit func(ctx context.Context) error
 
 // Move returns an edit that moves an object to another tool address.
 func (s *Stack) Move(from, to string) Edit {
-	return func(ctx context.Context) error { return s.Session.MoveState(ctx, from, to) }
+	return func(ctx context.Context) error { return s.Session().MoveState(ctx, from, to) }
 }
 
 // Forget removes addresses of the tool from the state.
 func (s *Stack) Forget(addresses ...string) Edit {
-	return func(ctx context.Context) error { return s.Session.ForgetState(ctx, addresses...) }
+	return func(ctx context.Context) error { return s.Session().ForgetState(ctx, addresses...) }
 }
 
 // Import adopts an object under an address of the tool. The ID may be a secret, so it is
@@ -99,9 +99,8 @@ func (s *Stack) Import(address, id string) Edit {
 		if err := s.Variables.CollectForImport(); err != nil {
 			return err
 		}
-		session := s.Session
-		session.Secrets = s.Secrets.Given().With(secret.Given(id)).ForLog()
-		note := s.Spec.AnnotateDiagnostics(&session)
+		session := s.Session().WithSecrets(s.Secrets.Given().With(secret.Given(id)).ForLog())
+		session, note := s.Spec.AnnotateDiagnostics(session)
 		return note(session.Import(ctx, address, id))
 	}
 	if !s.IsUnit() {
@@ -122,7 +121,7 @@ func (s *Stack) Edit(ctx context.Context, edit Edit) (*api.State, error) {
 	if err := edit(ctx); err != nil {
 		return nil, s.stateWriteError(err)
 	}
-	state, _, err := s.Work.ReadState(ctx, s.Session)
+	state, _, err := s.Work.ReadState(ctx, s.Session())
 	if err != nil {
 		return nil, nil // the edit succeeded even if the new serial is unknown
 	}

@@ -62,7 +62,7 @@ func (s *Stack) erroredFiles() (names []string) {
 	if _, err := os.Lstat(s.Work.ResolvePath(erroredName)); !errors.Is(err, fs.ErrNotExist) {
 		names = append(names, erroredName)
 	}
-	renamed, _ := fs.Glob(os.DirFS(s.Session.Dir), erroredPattern) // the pattern is valid
+	renamed, _ := fs.Glob(os.DirFS(s.Work.ToolDir()), erroredPattern) // the pattern is valid
 	return append(names, renamed...)
 }
 
@@ -103,11 +103,11 @@ func (s *Stack) refuseErrored() error {
 func (s *Stack) pushHint(files []string) string {
 	if s.sharesDirectory() {
 		return fmt.Sprintf("before anything else: see which instance's resources are in %s; for those of %s, run `%s state push FILE`, and remove the file once it has worked",
-			strings.Join(files, " and "), s.Work.Key(), s.Session.CommandWithDirs())
+			strings.Join(files, " and "), s.Work.Key(), s.Session().CommandWithDirs())
 	}
 	file := "that file"
 	if s.IsUnit() { // it is in Terragrunt's cache
 		file = s.Unit.FromUsersDir(s.Work.ResolvePath(files[0]))
 	}
-	return fmt.Sprintf("before anything else: `%s state push %s`, and remove %s once it has worked", s.Session.UserCommand(), files[0], file)
+	return fmt.Sprintf("before anything else: `%s state push %s`, and remove %s once it has worked", s.Session().UserCommand(), files[0], file)
 }

@@ -237,7 +237,7 @@ func TestConditionalPlan(t *testing.T) {
 		t.Errorf("voided %t, %v", voided, err)
 	}
 	e.assertNotKept(st)
-	st.Session.Tool.Env = append(st.Session.Tool.Env, "TF_VAR_from=x")
+	st.Env.Export("TF_VAR_from=x")
 	st.planAndSave(runner.Options{})
 	keep()
 	saved, err := st.Take("")

@@ -6,7 +6,6 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
 
 	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/runner/disk"
@@ -14,6 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/runner/moves"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/tofu"
 )
 
 // readWithTool is the stack's [inputs.OutputReader].
@@ -32,7 +32,7 @@ func (s *Stack) readWithTool(ctx context.Context, source settings.Effective) (ou
 		return nil, from, err
 	}
 	from = up.Work.InitialisedState()
-	outputs, err = up.Session.ReadOutputs(ctx)
+	outputs, err = up.Session().ReadOutputs(ctx)
 	return outputs, from, err
 }
 
@@ -46,34 +46,34 @@ func (s *Stack) openMovePartner(ctx context.Context, key string) (*moves.Partner
 	if err != nil {
 		return nil, err
 	}
-	return &moves.Partner{Work: up.Work, AttachState: up.AttachState, Close: up.Wrapper.Stop}, nil
+	return &moves.Partner{Work: up.Work, AttachState: up.AttachState, Reconfigure: up.Init.Reconfigure, Close: up.Wrapper.Stop}, nil
 }
 
 // openUpstream returns another stack with its own settings and the credentials of this one.
 func (s *Stack) openUpstream(ctx context.Context, source settings.Effective) (*Stack, error) {
-	up, err := Open(Setup{Root: s.Work.Root, Settings: source, Mode: s.Work.Mode, Environ: s.Env.ForUpstream(), Options: s.Session.Options, Digests: s.Tool.Digests})
+	session := s.Session()
+	options := session.Options().Without("-upgrade")
+	up, err := Open(Setup{Root: s.Work.Root, Settings: source, Mode: s.Work.Mode, Environ: s.Env.ForUpstream(), Options: options, Digests: s.Tool.Digests})
 	if err != nil {
 		return nil, err
 	}
 
-	session := &up.Session
-	session.Out = io.Discard
-	session.Err = s.Session.Err
-	session.Terse = true
-	session.Plain = s.Session.Plain
-	session.Force = s.Session.Force
-	session.Kill = s.Session.Kill
-	session.Recorder = s.Session.Recorder
-	session.Options = up.Work.WithoutAbsentFiles(slices.Clone(session.Options.Without("-upgrade")))
+	up.Console = tofu.Console{
+		Out:      io.Discard,
+		Err:      session.Err(),
+		Terse:    true,
+		Plain:    s.Console.Plain,
+		Force:    s.Console.Force,
+		Kill:     s.Console.Kill,
+		Recorder: s.Console.Recorder,
+	}
+	up.Variables.DropAbsentOptions()
 	up.Remote = s.Remote
 	up.Secrets.Mask(s.Secrets.Given().Texts()...)
 	if s.Inputs.Upstreams.StoredOutputs == nil {
 		err = up.Tool.Find(ctx)
 	} else { // a sandbox has one tool
-		env := session.Tool.Env
-		session.Tool = s.Session.Tool
-		session.Release = s.Session.Release
-		session.Tool.Env = env
+		up.Tool.Pin(session.Tool(), session.KnownVersion())
 	}
 	if err != nil {
 		return nil, err
@@ -92,16 +92,16 @@ func (s *Stack) AttachState(ctx context.Context, scratch string) error {
 	}
 
 	flags, errFlags := s.Init.BackendFlags()
-	workspace, errWorkspace := s.Session.Workspace()
+	workspace, errWorkspace := s.Session().Workspace()
 	if err := cmp.Or(errFlags, errWorkspace, s.Init.CheckImpliedWorkspace(), s.Variables.LoadUnchecked(nil)); err != nil {
 		return err
 	}
-	s.Session.Variables = s.Work.WithoutAbsentFiles(s.Session.Variables)
+	s.Variables.UnloadAbsentFiles()
 	s.Secrets.Mask()
 
-	name, content, declared := rootmodule.StateConfiguration(s.Session.Dir, s.Session.Tool.Name)
-	reconfigures := len(flags) > 0 || s.Session.Options.Enabled("-reconfigure", false)
-	isAttached := !reconfigures && disk.Exists(filepath.Join(s.Session.DataDir(), "terraform.tfstate"))
+	name, content, declared := rootmodule.StateConfiguration(s.Work.ToolDir(), s.Work.Tool().Name)
+	reconfigures := len(flags) > 0 || s.Session().Options().Enabled("-reconfigure", false)
+	isAttached := !reconfigures && disk.Exists(filepath.Join(s.Session().DataDir(), "terraform.tfstate"))
 	if !declared || isAttached {
 		return nil
 	}
@@ -110,29 +110,27 @@ func (s *Stack) AttachState(ctx context.Context, scratch string) error {
 	if err := os.Mkdir(data, 0o700); err != nil {
 		return disk.WriteError(data, err)
 	}
-	s.Session.Tool.Env = append(s.Session.Tool.Env, stack.DataDirVariable+"="+data)
+	s.Env.Export(stack.DataDirVariable + "=" + data)
 	if workspace != stack.DefaultWorkspace {
-		s.Session.Tool.Env = append(s.Session.Tool.Env, stack.WorkspaceVariable+"="+workspace)
+		s.Env.Export(stack.WorkspaceVariable + "=" + workspace)
 	}
 
-	session := s.Session
+	session := s.Session()
 	if content != nil { // Terraform 1.15 installs a configuration's providers before its backend
-		session.Dir = scratch
-		session.Variables = nil
+		session = session.WithDir(scratch).WithVariables(nil)
 		if err := disk.WriteFile(filepath.Join(scratch, name), content); err != nil {
 			return err
 		}
 	}
 	output, err := session.InitBackend(ctx, flags)
 	if err != nil && initdir.AboutWorkspace().Match(output) { // it is new, or a local one in the stack's own directory
-		session.Tool.Env = append(slices.Clone(session.Tool.Env), stack.WorkspaceVariable+"=")
-		output, err = session.InitBackend(ctx, flags)
+		output, err = session.WithEnv(stack.WorkspaceVariable+"=").InitBackend(ctx, flags)
 	}
 	if err != nil && content != nil { // the backend may name a file by a relative path
-		if _, retryErr := s.Session.InitBackend(ctx, flags); retryErr == nil {
+		if _, retryErr := s.Session().InitBackend(ctx, flags); retryErr == nil {
 			return nil
 		}
 	}
-	s.Session.Print(output)
+	s.Session().Print(output)
 	return err
 }

@@ -20,6 +20,7 @@ import (
 	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/runner/hooks"
 	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/tofu"
 	"github.com/assize-iac/assize/internal/tofu/tofutest"
 )
 
@@ -109,7 +110,7 @@ func TestLogMasksLaterSecrets(t *testing.T) {
 	path := st.StartLog()
 
 	st.Secrets.Mask("restored-secret")
-	fmt.Fprintln(st.Session.Err, "a warning about restored-secret")
+	fmt.Fprintln(st.Session().Err(), "a warning about restored-secret")
 	if _, err := log.Close(errors.New("cannot use restored-secret")); err != nil {
 		t.Fatal(err)
 	}
@@ -132,8 +133,8 @@ func newMaskingStage(t *testing.T, command string, fault tofutest.Fault) *stage 
 	if st.Stack, err = runner.Open(runner.Setup{Root: st.dir, Settings: settings.Effective{Path: "."}, Mode: settings.Plan, Environ: environ}); err != nil {
 		t.Fatal(err)
 	}
-	st.Session.Tool.Name, st.Session.Tool.Path = "tofu", st.writeScript("tofu", "exec '"+fake.Path+`' "$@"`) // quick to hash
-	st.Session.Out, st.Session.Err = st.output, st.output
+	st.Tool.Pin(tofu.Tool{Name: "tofu", Path: st.writeScript("tofu", "exec '"+fake.Path+`' "$@"`)}, "") // quick to hash
+	st.Console.Out, st.Console.Err = st.output, st.output
 	st.Record()
 	return st
 }

@@ -21,10 +21,10 @@ func (s *Stack) observeBinding(ctx context.Context, b api.Binding) (now api.Bind
 	if now, err = s.Binder.HashInputs(b); err != nil {
 		return now, state, err
 	}
-	if now.Tool.Version, err = s.Session.Version(ctx); err != nil {
+	if now.Tool.Version, err = s.Session().Version(ctx); err != nil {
 		return now, state, err
 	}
-	state, file, err := s.Session.Pull(ctx)
+	state, file, err := s.Work.PullState(ctx)
 	if err != nil {
 		return now, state, err
 	}
@@ -45,8 +45,8 @@ func (s *Stack) initialiseForPlan(ctx context.Context) (warnings []string, err e
 	if modules, _ := s.Work.InstalledModules(); !slices.ContainsFunc(modules, func(m workdir.Module) bool { return m.Downloaded }) {
 		return nil, nil
 	}
-	data := s.Session.DataDir()
-	if warnings, err = s.HidePrivate(); err == nil && s.Session.DataDir() != data {
+	data := s.Session().DataDir()
+	if warnings, err = s.HidePrivate(); err == nil && s.Session().DataDir() != data {
 		err = s.Init.Run(ctx)
 	}
 	return warnings, err

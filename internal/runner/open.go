@@ -40,15 +40,17 @@ type Setup struct {
 	CheckSecrets []string // the variables of Environ that only checks get
 
 	// HostProviders allows the provider host, with the user's cache. A remote run sets
-	// Session.Host instead, because its code must not write what other runs read.
+	// [Stack.Host] instead, because its code must not write what other runs read.
 	HostProviders bool
 }
 
-// New returns a stack that uses the directory of a session as it is, without settings.
-func New(session tofu.Session) *Stack {
-	s := &Stack{Session: session}
-	s.Work = &workdir.Dir{Session: &s.Session}
-	s.addParts(nil, nil)
+// New returns a stack that runs tool in dir, without settings.
+func New(tool tofu.Tool, dir string) *Stack {
+	s := &Stack{}
+	s.Work = &workdir.Dir{Session: s.Session}
+	s.Work.MoveTo(dir)
+	s.addParts(toolenv.WithoutSettings(s.Work, tool.Env), nil, nil)
+	s.Tool.Pin(tool, "")
 	return s
 }
 
@@ -56,8 +58,8 @@ func New(session tofu.Session) *Stack {
 // called before the tool can run (docs/reference/configuration.md#running-the-tool).
 func Open(o Setup) (*Stack, error) {
 	e := o.Settings
-	s := &Stack{Session: tofu.Session{Defaults: planflags.Defaults(e, o.Mode), Options: o.Options, Destroying: o.Destroy}}
-	s.Work = &workdir.Dir{Session: &s.Session, Root: o.Root, Settings: e, Mode: o.Mode, Private: o.Private}
+	s := &Stack{Defaults: planflags.Defaults(e, o.Mode), destroying: o.Destroy}
+	s.Work = &workdir.Dir{Session: s.Session, Root: o.Root, Settings: e, Mode: o.Mode, Private: o.Private}
 	if err := s.Work.Enter(); err != nil {
 		return nil, err
 	}
@@ -68,13 +70,12 @@ func Open(o Setup) (*Stack, error) {
 
 	environ, withheld := checkrun.WithholdSecrets(o.Environ, o.CheckSecrets)
 	process, stripped := tofu.StripSecrets(environ)
-	s.addParts(process, append(stripped, withheld...))
+	s.addParts(toolenv.New(s.Work, process), append(stripped, withheld...), o.Options)
 	s.Tool.Digests = o.Digests
 	s.Binder.Opened = time.Now()
 
-	s.Session.Tool.Env = s.Env.ForMode(o.Mode)
 	if o.HostProviders {
-		s.Session.Host = tofu.NewHosting(e.ProviderHost, s.Session.Tool)
+		s.Host = tofu.NewHosting(e.ProviderHost, s.Work.Tool())
 	}
 	return s, nil
 }
@@ -89,18 +90,18 @@ type unitRoles interface {
 }
 
 // addParts creates the parts for s.Work and connects them. secrets are the values that were
-// removed from process, the environment.
-func (s *Stack) addParts(process, secrets []string) {
+// removed from the environment, and options are those of the command line.
+func (s *Stack) addParts(env *toolenv.Layers, secrets []string, options tofu.Options) {
 	work := s.Work
 	work.Step = func(doing string) {
 		if s.Step != nil {
 			s.Step(doing)
 		}
 	}
-	s.Env = toolenv.New(work, process)
+	s.Env = env
 	s.Secrets = masking.New(work, secrets)
 	s.Hooks = hooks.New(work, s.Env, s.Secrets)
-	s.Variables = variables.New(work, s.Env, s.Secrets)
+	s.Variables = variables.New(work, s.Env, s.Secrets, options...)
 	s.Inputs = inputs.New(work, s.Env, s.Secrets, s.readWithTool)
 
 	var roles unitRoles = unit.None{}
@@ -118,7 +119,7 @@ func (s *Stack) addParts(process, secrets []string) {
 	s.Spec = specdir.New(work, s.Tool)
 	s.Binder = binding.New(work, s.Env, binding.Sources{Variables: s.Variables, Passed: s.Passed, Spec: s.Spec, Unit: roles})
 	s.Init = initdir.New(work, s.Env, s.Binder, s.Spec, roles)
-	s.Moves = moves.New(work, s.planState, s.openMovePartner)
+	s.Moves = moves.New(work, s.openMovePartner)
 	s.Plans = planstore.New(work)
 }
 

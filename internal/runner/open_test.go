@@ -87,7 +87,7 @@ func (e *checkout) openStack(mode settings.Mode, s settings.Effective, environ .
 		e.t.Fatal(err)
 	}
 	o := &opened{Stack: st, t: e.t, output: &bytes.Buffer{}}
-	st.Session.Out, st.Session.Err, st.Session.Plain = o.output, o.output, true
+	st.Console.Out, st.Console.Err, st.Console.Plain = o.output, o.output, true
 	return o
 }
 
@@ -335,13 +335,13 @@ output "both" { value = "${var.api_token} ${var.db_password}" }
 `})
 	s := settings.Effective{Path: "s", Env: map[string]settings.PerMode{"TF_VAR_api_token": {Plan: stringPointer("canary-plan"), Apply: stringPointer("canary-apply")}}}
 	st := e.openStack(settings.Plan, s)
-	st.Session.Options = []string{"-var=db_password=canary-var"}
+	st.Variables.Override([]string{"-var=db_password=canary-var"})
 	st.planAndSave(runner.Options{})
 	if output := st.output.String(); strings.Contains(output, "canary") || !strings.Contains(output, "both") {
 		t.Error(output)
 	}
 	var clean bytes.Buffer
-	w := st.Session.Secrets.Writer(&clean)
+	w := st.Session().Secrets().Writer(&clean)
 	fmt.Fprint(w, "canary-apply")
 	w.Close()
 	if strings.Contains(clean.String(), "canary") {
@@ -382,7 +382,7 @@ func TestOwnSecretsAreNotInherited(t *testing.T) {
 	e := newCheckout(t, map[string]string{"s/main.tf": ""})
 	st := e.openStack(settings.Plan, settings.Effective{Path: "s"}, "ASSIZE_API_KEY=hunter2", "ASSIZE_ARTIFACT_KEY=hunter2", "OTHER=kept")
 	for name, want := range map[string]string{"ASSIZE_API_KEY": "", "ASSIZE_ARTIFACT_KEY": "", "OTHER": "kept"} {
-		if got := st.Session.Tool.Getenv(name); got != want {
+		if got := st.Session().Tool().Getenv(name); got != want {
 			t.Errorf("%s is %q", name, got)
 		}
 	}

@@ -21,7 +21,7 @@ const keptLogs = 20
 // (docs/reference/rollouts.md#logs). The file is created by the first write.
 type OutputLog struct {
 	stack     *Stack
-	out, errs io.Writer // the session's own streams
+	out, errs io.Writer // the streams of the stack's console, each with a copy to the log
 
 	mu        sync.Mutex
 	file      *os.File
@@ -30,18 +30,27 @@ type OutputLog struct {
 	discarded bool
 }
 
-// OpenLog starts copying the session's streams. Call [OutputLog.Close] to restore them.
+// OpenLog starts copying the streams that the stack's console has now, until [OutputLog.Close].
 func (s *Stack) OpenLog() *OutputLog {
-	l := &OutputLog{stack: s, out: s.Session.Out, errs: s.Session.Err}
+	l := &OutputLog{stack: s}
 	s.log = l
 	s.Secrets.OnMask = l.useMask
 	l.discardIfEncrypted()
-	s.Session.Out = &tee{l, l.out}
-	s.Session.Err = &tee{l, l.errs}
-	if tofu.SameStream(l.out, l.errs) { // one writer keeps the order
-		s.Session.Err = s.Session.Out
+	l.out = &tee{l, s.Console.Out}
+	l.errs = &tee{l, s.Console.Err}
+	if tofu.SameStream(s.Console.Out, s.Console.Err) { // one writer keeps the order
+		l.errs = l.out
 	}
 	return l
+}
+
+// wrapConsole returns a console whose output also goes to the log. l is nil if no log is open.
+func (l *OutputLog) wrapConsole(console tofu.Console) tofu.Console {
+	if l != nil {
+		console.Out = l.out
+		console.Err = l.errs
+	}
+	return console
 }
 
 // A tee keeps logging after its reader has gone.
@@ -162,8 +171,6 @@ func (l *OutputLog) Close(result error) (string, error) {
 	s := l.stack
 	s.log = nil
 	s.Secrets.OnMask = nil
-	s.Session.Out = l.out
-	s.Session.Err = l.errs
 	l.discardIfEncrypted()
 	if l.file == nil {
 		return "", l.err

@@ -9,6 +9,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/runner/moves"
 	"github.com/assize-iac/assize/internal/runner/planflags"
 	"github.com/assize-iac/assize/internal/runner/unit"
 	"github.com/assize-iac/assize/internal/statemove"
@@ -22,7 +23,7 @@ type PlanSite interface {
 	EnterUnit(ctx context.Context, command []string) error
 	// PrepareDirectory checks or edits the directory in which the tool will run.
 	PrepareDirectory() error
-	// SetVariables gives the session its variables, and refuses those that the apply could not use.
+	// SetVariables loads the stack's variables, and refuses those that the apply could not use.
 	SetVariables(ctx context.Context, flags plan.Flags) error
 	// Init installs the modules and providers, and connects the state.
 	Init(ctx context.Context) error
@@ -50,10 +51,14 @@ type PlanRequest struct {
 
 // A Stage is the place of the tool's plan command: the stack's directory, or a preview's mirror of it.
 type Stage struct {
-	Session *tofu.Session
+	Session tofu.Session
 	File    string   // where the tool writes the plan
 	Args    []string // options besides those of the plan's flags
 	Preview bool
+
+	// MasksStagedState says that the earlier values of sensitive inputs are read from the state that
+	// the stack's moves will leave. Otherwise they are read from the stored state.
+	MasksStagedState bool
 
 	// Close gets the result of the command, even nil, and returns the error to report.
 	Close func(result error) error
@@ -160,14 +165,14 @@ func (s *Stack) enterUnit(ctx context.Context, site PlanSite, r PlanRequest) err
 	return site.EnterUnit(ctx, unit.Command(planflags.Arguments(flags), false))
 }
 
-// runPlan has the tool write the stage's file. The moves call [Stack.planState], with the state that they will leave.
+// runPlan has the tool write the stage's file. The plan starts from the state that the stack's moves will leave.
 func (s *Stack) runPlan(ctx context.Context, stage Stage, flags plan.Flags, refreshes bool) (PlanOutcome, error) {
 	s.Work.ReportStep("planning")
 	args := append(planflags.Arguments(flags), stage.Args...)
 	if !refreshes {
 		args = append(args, "-refresh=false")
 	}
-	changes, err := s.Moves.Plan(ctx, stage.Session, stage.File, args)
+	changes, err := s.Moves.Plan(ctx, s.newPlanner(stage), stage.Session, stage.File, args)
 	if err != nil && !stage.Preview { // a failed preview may only be deferred, so it runs no error hook
 		s.Wrapper.Finish(ctx, err)
 	}
@@ -181,19 +186,25 @@ func (s *Stack) runPlan(ctx context.Context, stage Stage, flags plan.Flags, refr
 	return PlanOutcome{Flags: flags, Changes: changes, RefreshedAll: refreshedAll}, nil
 }
 
-// planState has the tool plan against the state of a session.
-func (s *Stack) planState(ctx context.Context, session *tofu.Session, file string, args []string) (changes bool, err error) {
-	defer func() { err = s.explainProtected(err, args) }()
-	if err := cmp.Or(s.Inputs.Check(), s.Secrets.MaskFormerInputs(ctx, session)); err != nil {
-		return false, err
+// newPlanner returns the function with which the moves have the tool plan, against the state of a session.
+func (s *Stack) newPlanner(stage Stage) moves.Planner {
+	return func(ctx context.Context, session tofu.Session, file string, args []string) (changes bool, err error) {
+		defer func() { err = s.explainProtected(err, args) }()
+		formerState := s.Session()
+		if stage.MasksStagedState {
+			formerState = session
+		}
+		if err := cmp.Or(s.Inputs.Check(), s.Secrets.MaskFormerInputs(ctx, formerState)); err != nil {
+			return false, err
+		}
+		return s.Wrapper.Plan(ctx, session.WithSecrets(s.Secrets.CurrentMask()), file, args)
 	}
-	return s.Wrapper.Plan(ctx, session, file, args)
 }
 
 // explainProtected adds a hint to a plan that prevent_destroy has stopped. Planning again cannot
 // help, and the tool's own advice to narrow the plan only postpones the error.
 func (s *Stack) explainProtected(err error, args []string) error {
-	r := s.Session.Recorder
+	r := s.Console.Recorder
 	if err == nil || r == nil || problem.Hint(err) != "" {
 		return err
 	}
@@ -223,7 +234,7 @@ func (s *Stack) findStateUpdate(ctx context.Context, saved []byte) (string, erro
 		return "The plan changes no resources, but the state's encryption has a fallback method. " +
 			"Apply the plan to encrypt the state with the primary method, and only then remove the fallback.", nil
 	}
-	if updates, err := s.Session.UpdatesState(ctx, saved); err != nil || !updates {
+	if updates, err := s.Work.UpdatesState(ctx, saved); err != nil || !updates {
 		return "", err
 	}
 	return "The plan changes no resources, but applying it updates their metadata in the state, " +

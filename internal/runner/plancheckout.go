@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/assize-iac/assize/api"
@@ -163,7 +162,7 @@ func (s *Stack) Defer(given plan.Flags) (d api.DeferredPlan, err error) {
 	return d, nil
 }
 
-// Repeats reports whether the session's last plan had the scope, workspace and variables of an earlier one.
+// Repeats reports whether the stack's last plan had the scope, workspace and variables of an earlier one.
 func (s *Stack) Repeats(earlier api.Binding, given plan.Flags) bool {
 	flags, errFlags := planflags.Resolve(s.Work, given)
 	now, errInputs := s.Binder.HashInputs(earlier)
@@ -264,16 +263,17 @@ func (c *checkoutSite) Bind(ctx context.Context) (_ api.State, err error) {
 func (c *checkoutSite) OpenStage(context.Context) (stage Stage, err error) {
 	p := c.planned
 	p.file = filepath.Join(p.private.Path, planstore.PlanName)
-	c.session = c.stack.Session
-	stage = Stage{Session: &c.session, File: p.file, Preview: p.Conditional, Show: c.showPlan}
+	c.session = c.stack.Session()
+	stage = Stage{File: p.file, Preview: p.Conditional, Show: c.showPlan}
 	if p.Conditional {
 		if stage.Args, err = c.enterOverlay(); err != nil {
 			return Stage{}, err
 		}
 	}
 
-	note := c.stack.Spec.AnnotateDiagnostics(&c.session)
-	c.cloudOutput = cloudrun.Watch(c.stack.Work, &c.session)
+	annotated, note := c.stack.Spec.AnnotateDiagnostics(c.session)
+	c.session, c.cloudOutput = cloudrun.Watch(c.stack.Work, annotated)
+	stage.Session = c.session
 	stage.Close = func(result error) error {
 		switch {
 		case result == nil:
@@ -295,14 +295,8 @@ func (c *checkoutSite) enterOverlay() (args []string, err error) {
 		return nil, err
 	}
 	c.native = over.Native
-	c.session.Dir = over.Dir
-	c.session.Tool.Env = slices.Concat(c.session.Tool.Environ(), over.Environ, []string{"TF_DATA_DIR=" + s.Session.DataDir()})
-	c.session.Variables = slices.Clone(c.session.Variables)
-	for i, option := range c.session.Variables {
-		if file, ok := strings.CutPrefix(option, workdir.VarFileOption); ok {
-			c.session.Variables[i] = workdir.VarFileOption + s.Work.ResolvePath(file)
-		}
-	}
+	variables := workdir.MapVarFiles(c.session.Variables(), s.Work.ResolvePath)
+	c.session = c.session.WithDir(over.Dir).WithVariables(variables).WithEnv(over.Environ...).WithEnv("TF_DATA_DIR=" + s.Session().DataDir())
 	return append([]string{"-lock=false"}, cloudrun.LocalOnlyOptions(s.Work, c.origin.Options)...), nil
 }
 
@@ -315,7 +309,7 @@ func (c *checkoutSite) Inspect(_ context.Context, made PlanOutcome) ([]byte, err
 	}
 
 	if err := os.Chmod(p.file, 0o600); err != nil {
-		return nil, problem.New(api.Internal, "%s saved no plan: %w", s.Session.Tool.Name, err)
+		return nil, problem.New(api.Internal, "%s saved no plan: %w", s.Work.Tool().Name, err)
 	}
 	if err := cloudrun.CheckTool(s.Work, s.Tool.Choice(), p.file, c.cloudOutput.String(), p.Binding.Workspace); err != nil {
 		return nil, err
@@ -327,7 +321,8 @@ func (c *checkoutSite) Inspect(_ context.Context, made PlanOutcome) ([]byte, err
 }
 
 func (c *checkoutSite) showPlan(ctx context.Context) ([]byte, error) {
-	return c.session.Show(ctx, c.planned.file)
+	session := c.session.WithSecrets(c.stack.Secrets.CurrentMask()) // the plan may have found more secrets
+	return session.Show(ctx, c.planned.file)
 }
 
 // renderPlan decodes the new plan file.

@@ -29,7 +29,7 @@ func TestAbsoluteModuleIsBound(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			t.Parallel()
 			st := newStage(t, nil)
-			st.Session.Tool.Env = append(st.Session.Tool.Env, "TF_DATA_DIR="+tc.data)
+			st.Env.Export("TF_DATA_DIR=" + tc.data)
 			source, edited := "./"+tc.dir, tc.dir
 			if tc.data == ".terraform" {
 				source, edited = filepath.Join(st.dir, "elsewhere", "m"), "elsewhere/m"
@@ -92,7 +92,7 @@ func TestPipeIsNotInitialised(t *testing.T) {
 			}
 			ctx, cancel := context.WithTimeout(context.Background(), time.Minute)
 			defer cancel()
-			st.Session.Options = []string{"-var-file=prod.tfvars"}
+			st.Variables.Override([]string{"-var-file=prod.tfvars"})
 			_, err := st.Plan(ctx, runner.Options{})
 			if err == nil || !strings.Contains(err.Error(), "not a regular file") {
 				t.Errorf("got %v", err)

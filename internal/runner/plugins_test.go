@@ -249,7 +249,12 @@ func TestCacheSelection(t *testing.T) {
 		}
 	}
 	st := e.openStack(settings.Plan, settings.Effective{Path: "s"})
-	st.Session.Plugins = "/proc" // not writable
+	endScope := st.Env.BeginScope()
+	st.Env.Export("TF_PLUGIN_CACHE_DIR=/proc") // not writable
+	if err := st.Tool.Find(t.Context()); err != nil || st.Tool.Plugins() != "/proc" {
+		t.Fatalf("got the cache %q and %v", st.Tool.Plugins(), err)
+	}
+	endScope()
 	e.prepareAndPlan(st)
 }
 

@@ -12,8 +12,8 @@ import (
 )
 
 func TestProtectedResourceHint(t *testing.T) {
-	s := New(tofu.Session{})
-	s.Session.Recorder = &diagnostic.Recorder{Report: diagnostic.Report{Diagnostics: []api.Diagnostic{{Severity: api.SeverityError, Summary: "Instance cannot be destroyed"}}}}
+	s := New(tofu.Tool{}, "")
+	s.Console.Recorder = &diagnostic.Recorder{Report: diagnostic.Report{Diagnostics: []api.Diagnostic{{Severity: api.SeverityError, Summary: "Instance cannot be destroyed"}}}}
 	for arg, want := range map[string]string{"-destroy": "state rm", "-replace=a.b": "do not request", "-refresh=false": "moved block"} {
 		if hint := problem.Hint(s.explainProtected(errors.New("failed"), []string{arg})); !strings.Contains(hint, want) {
 			t.Errorf("%s: got %q", arg, hint)

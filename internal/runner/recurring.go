@@ -62,7 +62,7 @@ var shortLivedLogin = lazy.Regexp(`(?i)token|credentials|config_path|kubeconfig`
 // listStoredLogins returns the sources of providers' logins whose values a plan file stores.
 func (s *Stack) listStoredLogins() (logins []rootmodule.ProviderSource) {
 	variables := s.Work.Module().Variables
-	for _, source := range rootmodule.ProviderSources(s.Session.Dir, s.Session.DataDir(), s.Session.Tool.Name) {
+	for _, source := range rootmodule.ProviderSources(s.Work.ToolDir(), s.Session().DataDir(), s.Work.Tool().Name) {
 		isLogin := shortLivedLogin().MatchString(source.Argument + " " + source.Path[len(source.Path)-1])
 		isEphemeral := source.Path[0] == "var" && variables[source.Path[1]].Ephemeral
 		if isLogin && !isEphemeral {
@@ -128,7 +128,7 @@ func (s *Stack) adviseOnBackendLogin(rejection api.Diagnostic) string {
 func (s *Stack) adviseOnBackendVariable(planned, now api.Binding) string {
 	kind, config, _ := s.Work.Backend()
 	m := s.Work.Module()
-	for name, value := range m.Resolve(s.Session.Tool.Variables(), s.Session.Variables) {
+	for name, value := range m.Resolve(s.Work.Tool().Variables(), s.Session().Variables()) {
 		text, _ := m.Text(name, value)
 		for setting, replacement := range loginVariables[kind] {
 			if config[setting] == text && planned.Values[name].Digest != now.Values[name].Digest {

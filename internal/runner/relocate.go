@@ -57,13 +57,10 @@ func (s *Stack) listedDirectories() []scan.FileInput {
 	if s.Specified() || s.IsUnit() { // the tool works in another directory
 		return nil
 	}
-	if s.Session.Variables == nil {
-		defer func() { s.Session.Variables = nil }()
-		_ = s.Variables.LoadUnchecked(nil) // the command itself reports an error
-	}
+	defer s.Variables.LoadTemporarily()()
 	m := s.Work.Module()
-	workspace, _ := s.Session.Workspace()
-	inputs, _, _ := s.Binder.ScanInputs(workspace, m.WithDefaults(m.Resolve(s.Session.Tool.Variables(), s.Session.Variables)))
+	workspace, _ := s.Session().Workspace()
+	inputs, _, _ := s.Binder.ScanInputs(workspace, m.WithDefaults(m.Resolve(s.Work.Tool().Variables(), s.Session().Variables())))
 	return slices.DeleteFunc(inputs, func(in scan.FileInput) bool { return in.Pattern == "" || in.Guessed })
 }
 

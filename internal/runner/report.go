@@ -14,7 +14,7 @@ import (
 
 // Record makes the stack collect the diagnostics of its commands for [Stack.Report].
 func (s *Stack) Record() {
-	s.Session.Recorder = &diagnostic.Recorder{
+	s.Console.Recorder = &diagnostic.Recorder{
 		Secrets: func() *redact.Set { return s.Secrets.Given().ForLog() },
 		Locate:  s.Locate,
 	}
@@ -23,10 +23,10 @@ func (s *Stack) Record() {
 // Report returns the diagnostics, the apply's result and the timings so far. Positions in a
 // compiled specification refer to its CUE source.
 func (s *Stack) Report() diagnostic.Report {
-	if s.Session.Recorder == nil {
+	if s.Console.Recorder == nil {
 		return diagnostic.Report{}
 	}
-	r := s.Session.Recorder.Report.Merge(diagnostic.Report{Timings: s.Session.Stopwatch.Timings()}) // a copy
+	r := s.Console.Recorder.Report.Merge(diagnostic.Report{Timings: s.Console.Stopwatch.Timings()}) // a copy
 	for i, d := range r.Diagnostics {
 		if position := s.Spec.Positions()[d.Address]; position.File != "" {
 			r.Diagnostics[i].File = diagnostic.Relative(s.Work.Root, s.Dir())(position.File)
@@ -39,7 +39,7 @@ func (s *Stack) Report() diagnostic.Report {
 // RecordPlanScope warns of the options that leave changes out of a plan. They can come from a
 // file or an environment that the reviewer does not see.
 func (s *Stack) RecordPlanScope(flags plan.Flags) {
-	r := s.Session.Recorder
+	r := s.Console.Recorder
 	if r == nil {
 		return
 	}
@@ -53,7 +53,7 @@ func (s *Stack) RecordPlanScope(flags plan.Flags) {
 	if len(flags.Exclude) > 0 {
 		warn("The plan is incomplete", "It leaves out "+strings.Join(flags.Exclude, ", ")+" and their dependents.")
 	}
-	fromEnvironment, _ := s.Session.EnvironmentOptions("plan") // the plan was made with them
+	fromEnvironment, _ := s.Session().EnvironmentOptions("plan") // the plan was made with them
 	if flags.RefreshOnly && fromEnvironment.Enabled("-refresh-only", false) {
 		warn("The plan only refreshes the state", "TF_CLI_ARGS has -refresh-only, so changes to the configuration are not planned.")
 	}
@@ -68,7 +68,7 @@ func (s *Stack) RecordPlanScope(flags plan.Flags) {
 // RecordApply adds the result of applying p to the report, unless the tool never started.
 // It reads the state if it needs to and may, and if [Stack.Apply] has not done so.
 func (s *Stack) RecordApply(ctx context.Context, v *Saved, p *plan.Plan, applyErr error, mayReadState bool) {
-	r := s.Session.Recorder
+	r := s.Console.Recorder
 	if r == nil || !v.started || v.detached {
 		return
 	}
@@ -97,7 +97,7 @@ func (s *Stack) RecordApply(ctx context.Context, v *Saved, p *plan.Plan, applyEr
 // Locate converts a path in the tool's output to one from the root. A file in a unit's working
 // directory gets the path of its original, if it has one in the repository.
 func (s *Stack) Locate(file string) string {
-	located := diagnostic.Relative(s.Work.Root, s.Session.Dir)(file)
+	located := diagnostic.Relative(s.Work.Root, s.Work.ToolDir())(file)
 	if !s.Work.InTerragruntDir() {
 		return located
 	}
@@ -106,6 +106,6 @@ func (s *Stack) Locate(file string) string {
 
 // LockWasHeld reports whether the tool ended on the state's lock before any change.
 func (s *Stack) LockWasHeld() bool {
-	r := s.Session.Recorder
+	r := s.Console.Recorder
 	return r != nil && r.Progress.Empty() && slices.ContainsFunc(r.Report.Errors(), diagnostic.IsLockConflict)
 }

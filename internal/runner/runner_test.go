@@ -50,10 +50,8 @@ func newStage(t *testing.T, faults map[string]tofutest.Fault) *stage {
 		t.Fatal(err)
 	}
 	st := &stage{t: t, fake: tofutest.New(t, tofutest.Script{Plan: string(raw), Faults: faults}), output: &bytes.Buffer{}, dir: t.TempDir()}
-	st.Stack = runner.New(tofu.Session{
-		Tool: tofu.Tool{Name: "tofu", Path: st.fake.Path, Env: st.fake.Env},
-		Dir:  st.dir, Out: st.output, Err: st.output,
-	})
+	st.Stack = runner.New(tofu.Tool{Name: "tofu", Path: st.fake.Path, Env: st.fake.Env}, st.dir)
+	st.Console = tofu.Console{Out: st.output, Err: st.output}
 	st.writeFile("main.tf", "resource {}\n")
 	return st
 }
@@ -106,7 +104,7 @@ func TestPlan(t *testing.T) {
 	st.Step = func(doing string) { steps = append(steps, doing) }
 	flags := plan.Flags{Destroy: true, RefreshOnly: true, Targets: []string{`a.b["x=y"]`}, Replace: []string{"c.d"}}
 	st.writeFile("prod.tfvars", "")
-	st.Session.Options = []string{"-var=token=hunter2", "-var-file=prod.tfvars"}
+	st.Variables.Override([]string{"-var=token=hunter2", "-var-file=prod.tfvars"})
 	p, err := st.Plan(context.Background(), runner.Options{Flags: flags})
 	if err != nil {
 		t.Fatal(err)

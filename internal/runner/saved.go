@@ -2,7 +2,6 @@ package runner
 
 import (
 	"context"
-	"io"
 	"os"
 	"path/filepath"
 
@@ -103,7 +102,7 @@ func (s *Stack) Read(ctx context.Context, v *Saved, b api.Binding) (*plan.Plan, 
 	decode := s.decodeMarkedPlan
 	if raw == nil {
 		decode = s.decodePlan
-		if raw, err = s.Session.Show(ctx, v.File); err != nil {
+		if raw, err = s.Session().Show(ctx, v.File); err != nil {
 			return nil, s.Variables.ExplainEncrypted(err)
 		}
 	}
@@ -133,7 +132,7 @@ func (v *Saved) freezeVariables(p *plan.Plan, m *rootmodule.Module) {
 
 // Text returns the tool's own text of a saved plan.
 func (s *Stack) Text(ctx context.Context, v *Saved, color bool) ([]byte, error) {
-	text, err := s.Session.ShowText(ctx, v.File, color)
+	text, err := s.Session().ShowText(ctx, v.File, color)
 	if err != nil {
 		return nil, s.Variables.ExplainEncrypted(err)
 	}
@@ -165,7 +164,7 @@ func (s *Stack) RenderKept(ctx context.Context, b api.Binding, prepare func(root
 	if err := prepare(stored); err != nil {
 		return nil, err
 	}
-	raw, err := preview.Show(ctx, s.Session, file, kept.Mirror, s.Work.Root)
+	raw, err := preview.Show(ctx, s.Session(), file, kept.Mirror, s.Work.Root)
 	if err != nil {
 		return nil, s.Variables.ExplainEncrypted(err)
 	}
@@ -182,10 +181,7 @@ func (s *Stack) RenderKept(ctx context.Context, b api.Binding, prepare func(root
 
 // RenderBackup has the tool read the plan in a backup. It returns nil unless the result matches b.
 func (s *Stack) RenderBackup(ctx context.Context, backup *planstore.Backup, b api.Binding) *plan.Plan {
-	quiet := s.Session
-	quiet.Recorder = nil
-	quiet.Err = io.Discard
-	raw, err := quiet.Show(ctx, backup.File())
+	raw, err := s.Session().WithoutDiagnostics().Show(ctx, backup.File())
 	if err != nil {
 		return nil
 	}

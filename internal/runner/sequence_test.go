@@ -43,7 +43,7 @@ func (r *recordingSite) Execute(context.Context) error                  { return
 
 func (r *recordingSite) OpenStage(context.Context) (runner.Stage, error) {
 	closeStage := func(result error) error { return errors.Join(result, r.take("close")) }
-	return runner.Stage{Session: &r.stage.Session, File: filepath.Join(r.stage.dir, "plan"), Close: closeStage}, r.take("open")
+	return runner.Stage{Session: r.stage.Session(), File: filepath.Join(r.stage.dir, "plan"), Close: closeStage}, r.take("open")
 }
 
 func (r *recordingSite) Inspect(context.Context, runner.PlanOutcome) ([]byte, error) {
@@ -59,7 +59,7 @@ type recordingWrapper struct {
 func (w recordingWrapper) Continue() error               { return w.site.take("before hooks") }
 func (w recordingWrapper) Finish(context.Context, error) { _ = w.site.take("error hooks") }
 
-func (w recordingWrapper) Plan(context.Context, *tofu.Session, string, []string) (bool, error) {
+func (w recordingWrapper) Plan(context.Context, tofu.Session, string, []string) (bool, error) {
 	return true, w.site.take("plan")
 }
 

@@ -7,6 +7,7 @@ package runner
 
 import (
 	"context"
+	"slices"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
@@ -31,12 +32,15 @@ import (
 )
 
 // A Stack is one directory of configuration, or one instance of it, and the tool that runs in it.
-// Its parts keep their own data, and its methods put their steps in order. Create one with [Open]
-// or [New], and do not copy it: the parts point to its Session.
+// Its parts keep their own data, and its methods put their steps in order. Create one with [Open] or [New].
 type Stack struct {
-	Session tofu.Session
-	Step    func(doing string) // receives the current activity for the progress line; may be nil
-	Remote  unit.Remote        // set in a remote run, for this unit and those that the stack reads
+	// The driver of the stack, a checkout or a remote job, owns these fields. No part can write them.
+	Console  tofu.Console
+	Step     func(doing string) // receives the current activity for the progress line; may be nil
+	Defaults tofu.Options       // the options that every other source overrides
+	Withheld []string           // the names of the options that no command gets
+	Host     *tofu.Hosting      // nil runs commands without the provider host
+	Remote   unit.Remote        // set in a remote run, for this unit and those that the stack reads
 
 	SkipFinalState bool // do not read the state after a successful apply
 
@@ -66,19 +70,44 @@ type Stack struct {
 	Passed      PassedOutputs
 
 	log          *OutputLog
+	destroying   bool // see [Setup.Destroy]
 	usesOwnLogin bool // the apply has replaced the login that the plan stores for the backend
+}
+
+// Session returns the session for a command that starts now. The stack stores no session: each value
+// comes from the one part that owns it. The result does not follow later changes.
+func (s *Stack) Session() tofu.Session {
+	return tofu.NewSession(tofu.Config{
+		Console:    s.Wrapper.WrapConsole(s.log.wrapConsole(s.Console)),
+		Tool:       s.Tool.Program(s.Env.Current()),
+		Version:    s.Tool.Version(),
+		Plugins:    s.Tool.Plugins(),
+		Dir:        s.Work.ToolDir(),
+		Options:    slices.Concat(s.Variables.Options(), s.Init.Options()),
+		Variables:  s.Variables.Loaded(),
+		Secrets:    s.Secrets.CurrentMask(),
+		Wrapper:    s.Wrapper.UserCommand(),
+		Defaults:   s.Defaults,
+		Withheld:   s.Withheld,
+		Destroying: s.destroying,
+		Host:       s.Host,
+	})
 }
 
 // A Wrapper runs around the tool's commands, as Terragrunt does. [unit.Unit] documents the methods.
 type Wrapper interface {
+	// These are the wrapper's share of [Stack.Session()].
+	WrapConsole(tofu.Console) tofu.Console
+	UserCommand() string
+
 	// These lead to the pause at init, and from there to the pause at the command.
 	Start(ctx context.Context, command []string) error
 	Continue() error
 
 	// These are for the pause at the command.
-	Plan(ctx context.Context, session *tofu.Session, file string, args []string) (changes bool, err error)
+	Plan(ctx context.Context, session tofu.Session, file string, args []string) (changes bool, err error)
 	CheckApply(flags plan.Flags, planFile string) error
-	CaptureOutput(session *tofu.Session) (restore func())
+	CaptureOutput(tofu.Session) tofu.Session
 
 	// These run the hooks that follow the command, and report their failure.
 	FinishPlan(planFile string) error

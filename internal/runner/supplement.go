@@ -11,7 +11,7 @@ import (
 // is compared, those for that too. A fact that cannot be read is left out, which is the safe side.
 func (s *Stack) supplementPlan(ctx context.Context, p *plan.Plan, compared bool) (facts plan.Supplement) {
 	if supplement.DriftNeedsSchemas(p) || compared && supplement.ComparisonNeedsSchemas(p) {
-		if schemas, err := s.Session.SchemasInUse(ctx); err == nil {
+		if schemas, err := s.Session().SchemasInUse(ctx); err == nil {
 			facts.ReadOnly, _ = supplement.ReadOnly(p, schemas)
 		}
 	}

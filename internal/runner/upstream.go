@@ -90,18 +90,15 @@ func (s *Stack) readDirectly(ctx context.Context, v *Saved, reads []plan.StateRe
 		"variable": map[string]any{"assize_reads": map[string]any{"default": arguments}},
 		"data":     map[string]any{"terraform_remote_state": blocks},
 	})
-	session := s.Session
-	session.Variables = nil
-	session.Dir = filepath.Join(v.Scratch.Path, "upstream")
-	session.Err = io.Discard
-	session.Tool.Env = slices.Concat(session.Tool.Environ(), []string{"TF_DATA_DIR=", stack.WorkspaceVariable + "="})
+	session := s.Session().WithDir(filepath.Join(v.Scratch.Path, "upstream")).WithVariables(nil).WithErr(io.Discard)
+	session = session.WithEnv("TF_DATA_DIR=", stack.WorkspaceVariable+"=")
 	if err != nil {
 		return nil, err
 	}
-	if err := os.MkdirAll(session.Dir, 0o700); err != nil {
+	if err := os.MkdirAll(session.Dir(), 0o700); err != nil {
 		return nil, err
 	}
-	if err := os.WriteFile(filepath.Join(session.Dir, workdir.ConfigName), config, 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(session.Dir(), workdir.ConfigName), config, 0o600); err != nil {
 		return nil, err
 	}
 	found, err := planReads(ctx, session, v, nil)
@@ -149,12 +146,12 @@ func (s *Stack) readByPlanning(ctx context.Context, v *Saved, p *plan.Plan) ([]p
 		}
 		args = append(args, "-var-file="+file)
 	}
-	return planReads(ctx, s.Session, v, args)
+	return planReads(ctx, s.Session(), v, args)
 }
 
 func planReads(ctx context.Context, session tofu.Session, v *Saved, args []string) ([]plan.StateRead, error) {
 	file := filepath.Join(v.Scratch.Path, "upstream.tfplan")
-	session.Out = io.Discard
+	session = session.WithOut(io.Discard)
 	if _, err := session.Plan(ctx, file, append(args, "-lock=false")); err != nil {
 		return nil, err
 	}
@@ -183,10 +180,10 @@ func (s *Stack) StoredReads(state []byte) []stack.State {
 
 // locateReads omits the reads whose state cannot be named.
 func (s *Stack) locateReads(reads []plan.StateRead) (states []stack.State) {
-	dir, _ := filepath.Rel(s.Work.Root, s.Session.Dir) // both are absolute
+	dir, _ := filepath.Rel(s.Work.Root, s.Work.ToolDir()) // both are absolute
 	dir = filepath.ToSlash(dir)
 	for _, r := range reads {
-		if state := scan.StateOf(r.Backend, r.Config, r.Workspace, dir, s.Session.Tool.Getenv).Address(); state != (stack.State{}) && r.Backend != "" {
+		if state := scan.StateOf(r.Backend, r.Config, r.Workspace, dir, s.Work.Tool().Getenv).Address(); state != (stack.State{}) && r.Backend != "" {
 			states = append(states, s.Work.StateFromRoot(state))
 		}
 	}

@@ -26,7 +26,7 @@ func (s *Stack) PrepareCommand(ctx context.Context, c tofu.CommandLine, initiali
 	if err := s.enterForCommand(ctx, c, initialise && c.NeedsInit()); err != nil {
 		return err
 	}
-	if named, own := c.ToolName(), s.Session.Tool.Name; named != "" && named != own {
+	if named, own := c.ToolName(), s.Work.Tool().Name; named != "" && named != own {
 		return problem.New(api.Invalid, "%s uses %s, not %s", s.Work.Key(), own, named).WithHint("leave out the program's name, as in: -- %s", c.Subcommand)
 	}
 	return nil
@@ -40,7 +40,7 @@ func (s *Stack) readCommandInputs(ctx context.Context, c tofu.CommandLine) error
 		return s.Inputs.Read(ctx, nil, nil)
 	case "test", "":
 		if err := s.Inputs.Read(ctx, nil, nil); err != nil {
-			s.Session.Print([]byte("assize: warning: the command runs without inputs: " + err.Error() + "\n"))
+			s.Session().Print([]byte("assize: warning: the command runs without inputs: " + err.Error() + "\n"))
 		}
 	}
 	return nil
@@ -64,7 +64,7 @@ func (s *Stack) enterForCommand(ctx context.Context, c tofu.CommandLine, initial
 	}
 	s.Secrets.Mask()
 	if !initialise {
-		return s.Spec.LendLock(s.Session.Dir)
+		return s.Spec.LendLock(s.Work.ToolDir())
 	}
 
 	if _, err := s.initialiseForPlan(ctx); err != nil {
@@ -78,7 +78,7 @@ func (s *Stack) enterForCommand(ctx context.Context, c tofu.CommandLine, initial
 	}
 
 	// Nothing names a tool, and the wrong one would rewrite the state's providers.
-	snapshot, err := s.Session.Snapshot(ctx)
+	snapshot, _, err := s.Work.PullState(ctx)
 	if err != nil {
 		return err
 	}
@@ -103,22 +103,22 @@ func (s *Stack) RunCommand(ctx context.Context, c tofu.CommandLine, run func(*ex
 		return err
 	}
 	defer private.Close()
-	search, err := s.Session.Tool.OnPath(filepath.Join(private.Path, "bin"))
+	search, err := s.Work.Tool().OnPath(filepath.Join(private.Path, "bin"))
 	if err != nil {
 		return disk.WriteError(private.Path, err)
 	}
 	if c.Program == c.ToolName() {
-		c.Program = s.Session.Tool.Path
+		c.Program = s.Work.Tool().Path
 	}
 	cmd := exec.Command(c.Program, c.Args...)
-	cmd.Dir = s.Session.Dir
-	cmd.Env = append(env, search, "PWD="+s.Session.Dir)
+	cmd.Dir = s.Work.ToolDir()
+	cmd.Env = append(env, search, "PWD="+s.Work.ToolDir())
 
 	// A unit or specification keeps its lock file outside the tool's directory.
 	lockFile := s.Work.ResolvePath(disk.LockFileName)
 	before, _ := hashing.File(lockFile) // "" if it is absent
 	err = run(cmd)
-	if after, _ := hashing.File(lockFile); err == nil && after != before && s.Dir() != s.Session.Dir {
+	if after, _ := hashing.File(lockFile); err == nil && after != before && s.Dir() != s.Work.ToolDir() {
 		return disk.CopyOver(lockFile, filepath.Join(s.Dir(), disk.LockFileName))
 	}
 	return err
@@ -135,16 +135,16 @@ func (s *Stack) userEnviron(ctx context.Context, c tofu.CommandLine) (env []stri
 	if slices.Contains(c.Args, "-migrate-state") || slices.Contains(c.Args, "-force-copy") {
 		flags = flags.Without("-reconfigure")
 	}
-	if env, err = s.Session.UserEnviron(ctx, flags); err != nil {
+	if env, err = s.Session().UserEnviron(ctx, flags); err != nil {
 		return nil, err
 	}
 
-	data := s.Work.RelativePath(s.Session.DataDir())
+	data := s.Work.RelativePath(s.Session().DataDir())
 	if !filepath.IsLocal(data) && c.Subcommand == "" {
 		return nil, problem.New(api.Conflict, "the data directory of %s is outside it, so a script could use its state in any directory", s.Work.Key()).
 			WithHint("run the script directly, with assize exec for each command of the tool")
 	}
-	if s.Session.Tool.Getenv(stack.DataDirVariable) != "" && filepath.IsLocal(data) {
+	if s.Work.Tool().Getenv(stack.DataDirVariable) != "" && filepath.IsLocal(data) {
 		env = append(env, stack.DataDirVariable+"="+data)
 	}
 	return env, nil
@@ -157,7 +157,7 @@ func (s *Stack) checkGeneratedFile(c tofu.CommandLine) error {
 		if !hasValue && i+1 < len(c.Args) {
 			file = c.Args[i+1]
 		}
-		if name == "generate-config-out" && s.Dir() != s.Session.Dir && !filepath.IsAbs(file) {
+		if name == "generate-config-out" && s.Dir() != s.Work.ToolDir() && !filepath.IsAbs(file) {
 			return problem.New(api.Invalid, "%s would be written to a working copy of %s", file, s.Work.Key()).WithHint("give -generate-config-out an absolute path")
 		}
 	}

@@ -35,14 +35,14 @@ func (s *Stack) verifyUnitFiles(ctx context.Context, planned api.Binding) (err e
 	if now.Unit, err = s.Unit.Hash(planned); err != nil {
 		return err
 	}
-	if now.Tool.Digest, err = s.Session.Tool.Digest(); err != nil {
+	if now.Tool.Digest, err = s.Work.Tool().Digest(); err != nil {
 		return err
 	}
 	if now.Settings, err = s.Binder.SettingsDigest(planned.Salt); err != nil {
 		return err
 	}
 	now.Unit = cmp.Or(now.Unit, &api.BoundUnit{})
-	now.Tool.Name = s.Session.Tool.Name
+	now.Tool.Name = s.Work.Tool().Name
 	return run.Refuse(gate.CompareWithoutTool(planned, now))
 }
 

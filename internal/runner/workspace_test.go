@@ -138,7 +138,7 @@ func TestDataDirOfTheUser(t *testing.T) {
 		{instance: "prod", variable: "TF_DATA_DIR=" + e.pathOf("all"), want: "all/prod"},
 	} {
 		st := e.openStack(settings.Plan, settings.Effective{Path: "s", Instance: tc.instance}, tc.variable)
-		if got := st.Session.DataDir(); got != e.pathOf(tc.want) {
+		if got := st.Session().DataDir(); got != e.pathOf(tc.want) {
 			t.Errorf("%q with %q: %s", tc.instance, tc.variable, got)
 		}
 	}

@@ -24,8 +24,8 @@ func CacheDir(name string) string {
 }
 
 // versionJSON returns the output of version -json, cached by the binary's digest.
-func (s *Session) versionJSON(ctx context.Context) ([]byte, error) {
-	file := s.Tool.versionCache()
+func (s Session) versionJSON(ctx context.Context) ([]byte, error) {
+	file := s.tool.versionCache()
 	if out, err := os.ReadFile(file); err == nil && json.Valid(out) {
 		return out, nil
 	}
@@ -49,3 +49,24 @@ func (t Tool) versionCache() string {
 	}
 	return filepath.Join(dir, strings.TrimPrefix(digest, "sha256:"))
 }
+
+// A VersionCache remembers the version of one program, so that its sessions ask for the version only once.
+type VersionCache struct{ version string }
+
+// NewVersionCache returns a cache that starts with a known version, or with "".
+func NewVersionCache(known string) *VersionCache { return &VersionCache{version: known} }
+
+// CachedVersion is [Session.Version], but runs the tool only if the version is not known yet.
+func (s Session) CachedVersion(ctx context.Context) (string, error) {
+	if s.version.version == "" {
+		version, err := s.Version(ctx)
+		if err != nil {
+			return "", err
+		}
+		s.version.version = version
+	}
+	return s.version.version, nil
+}
+
+// KnownVersion returns the tool's version if it was given or [Session.CachedVersion] has asked for it, and otherwise "".
+func (s Session) KnownVersion() string { return s.version.version }

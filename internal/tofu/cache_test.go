@@ -18,12 +18,16 @@ func TestVersionCache(t *testing.T) {
 		t.Fatal(err)
 	}
 	// A missing CLI configuration makes the tool print a warning before its JSON.
-	s := Session{Tool: Tool{Name: "tofu", Path: binary, Env: []string{"TF_CLI_CONFIG_FILE=absent"}, Digests: &Digests{}}, Dir: t.TempDir(), Err: io.Discard}
+	s := NewSession(Config{
+		Tool:    Tool{Name: "tofu", Path: binary, Env: []string{"TF_CLI_CONFIG_FILE=absent"}, Digests: &Digests{}},
+		Dir:     t.TempDir(),
+		Console: Console{Err: io.Discard},
+	})
 	first, err := s.Version(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.Dir = filepath.Join(s.Dir, "absent") // the tool cannot start there
+	s = s.WithDir(filepath.Join(s.dir, "absent")) // the tool cannot start there
 	if second, err := s.Version(t.Context()); err != nil || second != first {
 		t.Errorf("cached version %q, error %v, want %q", second, err, first)
 	}

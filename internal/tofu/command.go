@@ -35,35 +35,32 @@ var variablesSince = map[string]map[string]release{
 
 // TakesVariables reports whether the session's tool accepts variables for a command.
 // For apply, that is with a saved plan.
-func (s *Session) TakesVariables(ctx context.Context, command string) (bool, error) {
-	since, ok := variablesSince[s.Tool.Name][command]
+func (s Session) TakesVariables(ctx context.Context, command string) (bool, error) {
+	since, ok := variablesSince[s.tool.Name][command]
 	if !ok || since == (release{}) {
 		return ok, nil
 	}
-	if s.Release == "" {
-		version, err := s.Version(ctx)
-		if err != nil {
-			return false, err
-		}
-		s.Release = version
+	version, err := s.CachedVersion(ctx)
+	if err != nil {
+		return false, err
 	}
 	var have release
-	_, _ = fmt.Sscanf(s.Release, "%d.%d", &have.major, &have.minor) // an unknown form counts as old
+	_, _ = fmt.Sscanf(version, "%d.%d", &have.major, &have.minor) // an unknown form counts as old
 	return have.major > since.major || have.major == since.major && have.minor >= since.minor, nil
 }
 
 // EnvironmentOptions returns the options that TF_CLI_ARGS and its forms add to a command.
 // The plan and the apply of a destroy also get those of the tool's destroy command.
-func (s *Session) EnvironmentOptions(command string) (Options, error) {
-	if s.Destroying && (command == "plan" || command == "apply") {
-		return s.Tool.EnvironmentOptions(command, "destroy")
+func (s Session) EnvironmentOptions(command string) (Options, error) {
+	if s.destroying && (command == "plan" || command == "apply") {
+		return s.tool.EnvironmentOptions(command, "destroy")
 	}
-	return s.Tool.EnvironmentOptions(command)
+	return s.tool.EnvironmentOptions(command)
 }
 
 // Effective returns the options for a command from every source: the session's defaults,
 // then TF_CLI_ARGS, then the session's options.
-func (s *Session) Effective(command string) (Options, error) {
+func (s Session) Effective(command string) (Options, error) {
 	var fromEnvironment Options
 	if slices.Contains(strings.Split("init,"+writers, ","), command) { // the others print only for Assize
 		var err error
@@ -71,11 +68,11 @@ func (s *Session) Effective(command string) (Options, error) {
 			return nil, err
 		}
 	}
-	return slices.Concat(s.Defaults, fromEnvironment, s.Options).Without(s.Withheld...).Compact(), nil
+	return slices.Concat(s.defaults, fromEnvironment, s.options).Without(s.withheld...).Compact(), nil
 }
 
 // commandArguments returns a command's words, the options and variables that it accepts, and then own.
-func (s *Session) commandArguments(ctx context.Context, command string, own ...string) ([]string, error) {
+func (s Session) commandArguments(ctx context.Context, command string, own ...string) ([]string, error) {
 	effective, err := s.Effective(command)
 	if err != nil {
 		return nil, err
@@ -83,12 +80,12 @@ func (s *Session) commandArguments(ctx context.Context, command string, own ...s
 	options := effective.filterByName(func(name string) bool {
 		return slices.Contains(strings.Split(knownOptions[name].commands, ","), command)
 	})
-	if s.Plain && command != "state pull" && !slices.Contains(options, "-no-color") {
+	if s.plain && command != "state pull" && !slices.Contains(options, "-no-color") {
 		options = append(options, "-no-color")
 	}
-	variables := s.Variables
+	variables := s.variables
 	if command != "plan" && command != "apply" { // as in TF_CLI_ARGS_init=-var-file=backend.tfvars
-		variables = slices.Concat(effective.Of(Variables).Except(s.Options).Except(variables), variables)
+		variables = slices.Concat(effective.Of(Variables).Except(s.options).Except(variables), variables)
 	}
 	if len(variables) > 0 {
 		if ok, err := s.TakesVariables(ctx, command); err != nil {
@@ -101,7 +98,7 @@ func (s *Session) commandArguments(ctx context.Context, command string, own ...s
 }
 
 // runQuery runs a command whose output is for Assize alone.
-func (s *Session) runQuery(ctx context.Context, command string, own ...string) ([]byte, error) {
+func (s Session) runQuery(ctx context.Context, command string, own ...string) ([]byte, error) {
 	args, err := s.commandArguments(ctx, command, own...)
 	if err != nil {
 		return nil, err

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -20,11 +19,11 @@ import (
 // same checksums (docs/concepts/provider-host.md#verification).
 
 // downloadSource identifies all that decides, besides the lock file, which checksums a download adds.
-func (s *Session) downloadSource(ctx context.Context) string {
-	quiet := *s
-	quiet.Err, quiet.Recorder, quiet.Stopwatch = io.Discard, nil, nil
+func (s Session) downloadSource(ctx context.Context) string {
+	quiet := s.WithoutDiagnostics()
+	quiet.stopwatch = nil
 	version, _ := quiet.Version(ctx) // init reports a broken tool
-	return fmt.Sprintln(s.Tool.Name, version, s.Tool.configText())
+	return fmt.Sprintln(s.tool.Name, version, s.tool.configText())
 }
 
 func (t Tool) configText() (text string) {
@@ -36,8 +35,8 @@ func (t Tool) configText() (text string) {
 }
 
 // mayRepeatDownloads reports whether an init would download in the usual way, and lock the result.
-func (s *Session) mayRepeatDownloads(args []string) bool {
-	return !slices.Contains(args, "-lockfile=readonly") && !s.usesPluginDir(args) && !s.Tool.trustsCache()
+func (s Session) mayRepeatDownloads(args []string) bool {
+	return !slices.Contains(args, "-lockfile=readonly") && !s.usesPluginDir(args) && !s.tool.trustsCache()
 }
 
 // recallChecksums returns the checksums that downloading a cached package would lock, or nil.
@@ -70,7 +69,7 @@ func (f *initCache) recordDownloads(locks []providerhost.Lock) {
 }
 
 // completeLocks adds the checksums of cached packages to a lock file from another platform.
-func (s *Session) completeLocks(ctx context.Context, f *initCache) error {
+func (s Session) completeLocks(ctx context.Context, f *initCache) error {
 	text := f.lockFile
 	for _, lock := range providerhost.ParseLocks(text) {
 		if slices.Contains(lock.Hashes, checksumOf(ctx, filepath.Join(f.cache, lock.Path()))) {
@@ -86,13 +85,13 @@ func (s *Session) completeLocks(ctx context.Context, f *initCache) error {
 	return s.writeLockFile(text)
 }
 
-func (s *Session) writeLockFile(text []byte) error {
-	return atomicfile.Write(filepath.Join(s.Dir, lockFileName), 0o644, text)
+func (s Session) writeLockFile(text []byte) error {
+	return atomicfile.Write(filepath.Join(s.dir, lockFileName), 0o644, text)
 }
 
 // initWithCache runs init. Without a lock file, it lets the tool choose among the packages that were
 // downloaded without one, and then adds the checksums that only a download gives.
-func (s *Session) initWithCache(ctx context.Context, c call, f *initCache) error {
+func (s Session) initWithCache(ctx context.Context, c call, f *initCache) error {
 	offered := s.offerDownloads(ctx, f)
 	if len(offered) == 0 {
 		_, err := s.run(ctx, c)
@@ -104,7 +103,7 @@ func (s *Session) initWithCache(ctx context.Context, c call, f *initCache) error
 
 	var out, errs buffer
 	_, err := s.executeCall(ctx, call{args: c.args, out: &out, err: &errs, env: []string{"TF_PLUGIN_CACHE_MAY_BREAK_DEPENDENCY_LOCK_FILE=1"}})
-	written, _ := os.ReadFile(filepath.Join(s.Dir, lockFileName))
+	written, _ := os.ReadFile(filepath.Join(s.dir, lockFileName))
 	text := written
 	for _, lock := range providerhost.ParseLocks(written) {
 		if checksums := offered[lock.Path()]; checksums != nil && isLink(filepath.Join(f.path, lock.Path())) {
@@ -123,7 +122,7 @@ func (s *Session) initWithCache(ctx context.Context, c call, f *initCache) error
 }
 
 // offerDownloads links those packages into the private cache, and returns their checksums by path.
-func (s *Session) offerDownloads(ctx context.Context, f *initCache) map[string][]string {
+func (s Session) offerDownloads(ctx context.Context, f *initCache) map[string][]string {
 	if f == nil || f.lockFile != nil || s.hasLocalMirror() {
 		return nil
 	}
@@ -141,11 +140,11 @@ func (s *Session) offerDownloads(ctx context.Context, f *initCache) map[string][
 
 // hasLocalMirror reports whether providers may come from a directory. A version can be rebuilt there,
 // and without a lock file nothing would tell the builds apart.
-func (s *Session) hasLocalMirror() bool {
-	home := s.Tool.Getenv("HOME")
-	data := cmp.Or(s.Tool.Getenv("XDG_DATA_HOME"), filepath.Join(home, ".local/share"))
-	return strings.Contains(s.Tool.configText(), "filesystem_mirror") || slices.ContainsFunc([]string{
-		filepath.Join(s.Dir, "terraform.d"), filepath.Join(home, ".terraform.d"), filepath.Join(data, "terraform"), filepath.Join(data, "opentofu"),
+func (s Session) hasLocalMirror() bool {
+	home := s.tool.Getenv("HOME")
+	data := cmp.Or(s.tool.Getenv("XDG_DATA_HOME"), filepath.Join(home, ".local/share"))
+	return strings.Contains(s.tool.configText(), "filesystem_mirror") || slices.ContainsFunc([]string{
+		filepath.Join(s.dir, "terraform.d"), filepath.Join(home, ".terraform.d"), filepath.Join(data, "terraform"), filepath.Join(data, "opentofu"),
 		"/usr/local/share/terraform", "/usr/share/terraform",
 		filepath.Join(home, "Library/Application Support/io.terraform"), "/Library/Application Support/io.terraform",
 	}, func(dir string) bool { return pathExists(filepath.Join(dir, "plugins")) })

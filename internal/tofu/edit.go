@@ -3,43 +3,42 @@ package tofu
 import (
 	"context"
 	"io"
-	"slices"
 )
 
 // ShowState returns the current state as JSON, with secrets in clear text. It is not displayed.
-func (s *Session) ShowState(ctx context.Context) ([]byte, error) {
+func (s Session) ShowState(ctx context.Context) ([]byte, error) {
 	return s.runQuery(ctx, "show", "-json")
 }
 
 // MoveState moves an object to another address in the state.
-func (s *Session) MoveState(ctx context.Context, from, to string) error {
+func (s Session) MoveState(ctx context.Context, from, to string) error {
 	return s.editState(ctx, "state mv", "--", from, to)
 }
 
 // ForgetState removes addresses from the state in one write. The objects stay.
-func (s *Session) ForgetState(ctx context.Context, addresses ...string) error {
+func (s Session) ForgetState(ctx context.Context, addresses ...string) error {
 	return s.editState(ctx, "state rm", append([]string{"--"}, addresses...)...)
 }
 
 // PushState replaces the state with an unencrypted file. The caller holds the state's lock.
-func (s *Session) PushState(ctx context.Context, file string) error {
+func (s Session) PushState(ctx context.Context, file string) error {
 	return s.editState(ctx, "state push", "-lock=false", "-ignore-remote-version", "--", file)
 }
 
 // ReplaceState is [Session.PushState] under the tool's own lock. The tool refuses another lineage, and a serial that is taken.
-func (s *Session) ReplaceState(ctx context.Context, file string) error {
+func (s Session) ReplaceState(ctx context.Context, file string) error {
 	return s.editState(ctx, "state push", "-ignore-remote-version", "--", file)
 }
 
 // Import adopts an object under an address.
-func (s *Session) Import(ctx context.Context, address, id string) error {
+func (s Session) Import(ctx context.Context, address, id string) error {
 	return s.editState(ctx, "import", "-input=false", "--", address, id)
 }
 
 // editState runs a command that writes the state, under its lock. The double dash stops user-supplied
 // names from being parsed as flags. The tool does not mask its arguments, so the session's secrets
 // are redacted from all its output.
-func (s *Session) editState(ctx context.Context, command string, own ...string) error {
+func (s Session) editState(ctx context.Context, command string, own ...string) error {
 	args, err := s.commandArguments(ctx, command, own...)
 	if err != nil {
 		return err
@@ -51,21 +50,18 @@ func (s *Session) editState(ctx context.Context, command string, own ...string) 
 }
 
 // ReleaseObjects is [Session.ForgetState] without output. A local backend's backup goes to a file of the caller's.
-func (s *Session) ReleaseObjects(ctx context.Context, backup string, addresses []string) error {
-	quiet := *s
-	quiet.Out = io.Discard
-	return quiet.editState(ctx, "state rm", append([]string{"-backup=" + backup, "--"}, addresses...)...)
+func (s Session) ReleaseObjects(ctx context.Context, backup string, addresses []string) error {
+	return s.WithOut(io.Discard).editState(ctx, "state rm", append([]string{"-backup=" + backup, "--"}, addresses...)...)
 }
 
 // PullUninitialised returns the state, with its secrets, in a directory that may lack its providers.
-func (s *Session) PullUninitialised(ctx context.Context) ([]byte, error) {
-	bare := *s
-	bare.Host, bare.Tool.Env = nil, slices.Concat(s.Tool.Environ(), s.withoutProviders(call{}, s.unverifiedPackages()).env)
+func (s Session) PullUninitialised(ctx context.Context) ([]byte, error) {
+	bare := s.WithHost(nil).WithEnv(s.withoutProviders(call{}, s.unverifiedPackages()).env...)
 	return bare.runQuery(ctx, "state pull")
 }
 
 // LockedProviders returns the source addresses in the lock file.
-func (s *Session) LockedProviders() (sources []string) {
+func (s Session) LockedProviders() (sources []string) {
 	for _, lock := range s.providerLocks() {
 		sources = append(sources, lock.Address)
 	}

@@ -8,7 +8,7 @@ import (
 
 // ForceUnlock releases the backend's lock that has the given ID, and passes the tool's
 // output on like that of a plan.
-func (s *Session) ForceUnlock(ctx context.Context, id string) error {
+func (s Session) ForceUnlock(ctx context.Context, id string) error {
 	args, err := s.commandArguments(ctx, "force-unlock", "-force", "--", id)
 	if err != nil {
 		return err

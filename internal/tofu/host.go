@@ -28,7 +28,7 @@ const unhostedMarker = "assize-unhosted"
 var ErrHostBypassed = errors.New("the plan succeeded only without it")
 
 // HostBypassed reports whether the last plan succeeded only without the host.
-func (s *Session) HostBypassed() bool { return pathExists(filepath.Join(s.DataDir(), unhostedMarker)) }
+func (s Session) HostBypassed() bool { return pathExists(filepath.Join(s.DataDir(), unhostedMarker)) }
 
 // hostSymptom matches the errors that a missing or outdated schema or a lost provider can cause.
 // Only their summaries count: a detail can quote any program's output.
@@ -37,9 +37,9 @@ var hostSymptom = lazy.Regexp(`(?im)^panic:|^[│ ]*Error: .*(?:schema|plugin|in
 	`Unsupported (argument|attribute|block type)|(Insufficient|Too many) \S+ blocks)`)
 
 // run runs a command to its end, with the provider host where that saves time.
-func (s *Session) run(ctx context.Context, c call) (int, error) {
+func (s Session) run(ctx context.Context, c call) (int, error) {
 	defer s.holdPackages()()
-	if s.Host == nil || c.script != "" {
+	if s.host == nil || c.script != "" {
 		return s.executeCall(ctx, c)
 	}
 	switch command := c.args[0]; {
@@ -64,7 +64,7 @@ func planOperand(c call) string {
 
 // withoutProviders keeps the tool from hashing verified packages in a command that
 // starts no provider. They are reattached to a socket that cannot exist.
-func (s *Session) withoutProviders(c call, packages []providerhost.Package) call {
+func (s Session) withoutProviders(c call, packages []providerhost.Package) call {
 	endpoints := map[string]providerrpc.Endpoint{}
 	for _, pkg := range packages {
 		endpoints[pkg.Address] = providerrpc.Endpoint{Socket: os.DevNull + "/provider", Protocol: 5, PID: os.Getpid()}
@@ -72,14 +72,14 @@ func (s *Session) withoutProviders(c call, packages []providerhost.Package) call
 	return s.withReattach(c, endpoints)
 }
 
-func (s *Session) withReattach(c call, endpoints map[string]providerrpc.Endpoint) call {
-	if entry, err := providerrpc.Reattach(s.Tool.Getenv(providerrpc.Variable), endpoints); err == nil && len(endpoints) > 0 {
+func (s Session) withReattach(c call, endpoints map[string]providerrpc.Endpoint) call {
+	if entry, err := providerrpc.Reattach(s.tool.Getenv(providerrpc.Variable), endpoints); err == nil && len(endpoints) > 0 {
 		c.env = []string{entry}
 	}
 	return c
 }
 
-func (s *Session) runWithHost(ctx context.Context, c call) (int, error) {
+func (s Session) runWithHost(ctx context.Context, c call) (int, error) {
 	if c.args[0] == "plan" {
 		_ = os.Remove(filepath.Join(s.DataDir(), unhostedMarker))
 	}
@@ -135,12 +135,12 @@ func (s *Session) runWithHost(ctx context.Context, c call) (int, error) {
 	return exit, err
 }
 
-func (s *Session) reportSchemas(c call, packages []providerhost.Package) {
-	if s.Host.Planned == nil {
+func (s Session) reportSchemas(c call, packages []providerhost.Package) {
+	if s.host.Planned == nil {
 		return
 	}
 	for _, pkg := range packages {
-		s.Host.Planned(pkg, s.Host.hostCache().Served(pkg, s.environFor(c)))
+		s.host.Planned(pkg, s.host.hostCache().Served(pkg, s.environFor(c)))
 	}
 }
 
@@ -154,13 +154,13 @@ func quoteFirstError(output string) string {
 	return ""
 }
 
-func (s *Session) repeatWithoutHost(ctx context.Context, c call, report providerhost.Report) (int, error) {
+func (s Session) repeatWithoutHost(ctx context.Context, c call, report providerhost.Report) (int, error) {
 	if captured, ok := c.out.(*buffer); ok {
 		*captured = buffer{}
 	}
 	exit, err := s.executeCall(ctx, c)
 	if err == nil {
-		s.Host.hostCache().ForgetSchemas(report)
+		s.host.hostCache().ForgetSchemas(report)
 		_ = os.WriteFile(filepath.Join(s.DataDir(), unhostedMarker), nil, 0o600)
 	}
 	return exit, err
@@ -172,7 +172,7 @@ func printNote(c call, format string, args ...any) {
 }
 
 // startHost returns no host and no error if there is nothing to host.
-func (s *Session) startHost(ctx context.Context, c call) (*providerhost.Host, []providerhost.Package, error) {
+func (s Session) startHost(ctx context.Context, c call) (*providerhost.Host, []providerhost.Package, error) {
 	packages, err := s.hostedPackages(ctx, s.providersDir())
 	if len(packages) == 0 {
 		return nil, nil, err
@@ -180,14 +180,12 @@ func (s *Session) startHost(ctx context.Context, c call) (*providerhost.Host, []
 	if c.args[0] != "plan" && s.HostBypassed() {
 		return nil, nil, ErrHostBypassed
 	}
-	if c.args[0] == "plan" && !s.Host.stateRead {
-		quiet := *s
-		quiet.Err, quiet.Recorder = io.Discard, nil
-		_, _ = quiet.Snapshot(ctx) // without the state's types, the schemas stay complete
+	if c.args[0] == "plan" && !s.host.stateRead {
+		_, _ = s.WithoutDiagnostics().Snapshot(ctx) // without the state's types, the schemas stay complete
 	}
-	request := providerhost.Request{Packages: packages, Cache: s.Host.hostCache(), Prestart: c.args[0] == "plan" || c.args[0] == "apply"}
+	request := providerhost.Request{Packages: packages, Cache: s.host.hostCache(), Prestart: c.args[0] == "plan" || c.args[0] == "apply"}
 	request.TwoPasses = c.args[0] == "plan" && slices.Contains(c.args, "-destroy")
-	request.Wrapped = !s.Tool.isOriginal()
+	request.Wrapped = !s.tool.isOriginal()
 	if c.minimal != nil {
 		request.Minimal = &c.minimal.request
 	}
@@ -195,27 +193,27 @@ func (s *Session) startHost(ctx context.Context, c call) (*providerhost.Host, []
 	located, _ := s.locateModules()
 	modules := slices.Compact(slices.Sorted(maps.Values(located))) // nil if they are unknown
 	if plan := planOperand(c); plan != "" {
-		request.Types = &providerhost.TypeSources{Plan: plan, State: s.Host.stateTypes}
-	} else if s.Host.stateRead && modules != nil {
-		request.Types = &providerhost.TypeSources{Modules: modules, State: s.Host.stateTypes}
+		request.Types = &providerhost.TypeSources{Plan: plan, State: s.host.stateTypes}
+	} else if s.host.stateRead && modules != nil {
+		request.Types = &providerhost.TypeSources{Modules: modules, State: s.host.stateTypes}
 	}
 	// A provisioner inherits the tool's environment. If it ran a tool, that would use this host too.
 	if c.survives && (modules == nil || (&providerhost.TypeSources{Modules: modules}).Mentions("local-exec")) {
 		return nil, nil, errors.New("the configuration has a local-exec provisioner")
 	}
-	if s.Host.Shared != nil {
+	if s.host.Shared != nil {
 		for _, pkg := range packages {
-			request.Cache.Adopt(pkg, s.environFor(c), func() *providerhost.SharedSchema { return s.Host.Shared(pkg) })
+			request.Cache.Adopt(pkg, s.environFor(c), func() *providerhost.SharedSchema { return s.host.Shared(pkg) })
 		}
 	}
-	host, err := providerhost.Start(ctx, request, s.Dir, s.environFor(c))
+	host, err := providerhost.Start(ctx, request, s.dir, s.environFor(c))
 	return host, packages, err
 }
 
 // locateModules returns the absolute directories of all modules, by key.
-func (s *Session) locateModules() (map[string]string, error) {
+func (s Session) locateModules() (map[string]string, error) {
 	modules, err := ReadModules(s.DataDir())
-	root, absErr := filepath.Abs(s.Dir)
+	root, absErr := filepath.Abs(s.dir)
 	if err := cmp.Or(err, absErr); err != nil {
 		return nil, err
 	}

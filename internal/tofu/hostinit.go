@@ -17,18 +17,18 @@ import (
 // initWithHost spares init from hashing the hosted packages, if the lock file already has
 // all that the configuration needs. Anything else is left to an ordinary init, so only the
 // tool ever selects versions and writes the lock file (docs/concepts/provider-host.md#verification).
-func (s *Session) initWithHost(ctx context.Context, c call) (int, error) {
+func (s Session) initWithHost(ctx context.Context, c call) (int, error) {
 	reselects := slices.ContainsFunc(c.args, func(arg string) bool {
 		return arg == "-upgrade" || arg == "-backend=false"
 	})
 	// A download can add checksums to the lock file.
 	downloads := slices.ContainsFunc(s.providerLocks(), func(lock providerhost.Lock) bool {
-		return findPackage(lock, s.providersDir(), s.Plugins) == "" || s.extendsLock(lock)
+		return findPackage(lock, s.providersDir(), s.plugins) == "" || s.extendsLock(lock)
 	})
 	if reselects || downloads || s.usesPluginDir(c.args) {
 		return s.executeCall(ctx, c)
 	}
-	packages, _ := s.hostedPackages(ctx, s.providersDir(), s.Plugins) // the plan gives the reason
+	packages, _ := s.hostedPackages(ctx, s.providersDir(), s.plugins) // the plan gives the reason
 	if len(packages) == 0 || slices.ContainsFunc(s.providerLocks(), s.isUnavailable) {
 		return s.executeCall(ctx, c)
 	}
@@ -55,22 +55,22 @@ func (s *Session) initWithHost(ctx context.Context, c call) (int, error) {
 }
 
 // usesPluginDir reports whether an init has -plugin-dir, or an earlier one has stored it.
-func (s *Session) usesPluginDir(args []string) bool {
+func (s Session) usesPluginDir(args []string) bool {
 	isPluginDir := func(arg string) bool { return strings.HasPrefix(arg, "-plugin-dir=") }
 	return slices.ContainsFunc(args, isPluginDir) || pathExists(filepath.Join(s.DataDir(), "plugin_path"))
 }
 
 // isUnavailable reports whether the CLI configuration may offer no way to install a provider.
-func (s *Session) isUnavailable(lock providerhost.Lock) bool {
-	return slices.ContainsFunc(s.Tool.allConfigFiles(), func(file string) bool {
+func (s Session) isUnavailable(lock providerhost.Lock) bool {
+	return slices.ContainsFunc(s.tool.allConfigFiles(), func(file string) bool {
 		config, _ := os.ReadFile(file) // the tool reports an unreadable one
-		return !providerhost.Installable(config, s.Dir, lock)
+		return !providerhost.Installable(config, s.dir, lock)
 	})
 }
 
 // installHosted does what init skips for reattached providers: it checks their version
 // constraints and links them into the data directory. It reports whether both succeeded.
-func (s *Session) installHosted(ctx context.Context, packages []providerhost.Package) bool {
+func (s Session) installHosted(ctx context.Context, packages []providerhost.Package) bool {
 	args, err := s.commandArguments(ctx, "providers")
 	if err != nil {
 		return false
@@ -91,7 +91,7 @@ func (s *Session) installHosted(ctx context.Context, packages []providerhost.Pac
 			return false
 		}
 		_ = os.Remove(link) // a link into a cache that has moved
-		if os.MkdirAll(filepath.Dir(link), 0o755) != nil || os.Symlink(filepath.Join(s.Plugins, lock.Path()), link) != nil {
+		if os.MkdirAll(filepath.Dir(link), 0o755) != nil || os.Symlink(filepath.Join(s.plugins, lock.Path()), link) != nil {
 			return false
 		}
 	}

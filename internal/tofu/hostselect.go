@@ -55,7 +55,7 @@ func (h *Hosting) hostCache() providerhost.Cache {
 	return HostCache()
 }
 
-func (s *Session) providersDir() string { return filepath.Join(s.DataDir(), "providers") }
+func (s Session) providersDir() string { return filepath.Join(s.DataDir(), "providers") }
 
 // findPackage returns the package's directory in the first of roots that has it, or "".
 func findPackage(lock providerhost.Lock, roots ...string) string {
@@ -85,11 +85,11 @@ func (h *Hosting) chooseProviders(all []providerhost.Lock, roots []string) (lock
 
 // hostedPackages returns the verified packages to host. An error says why none is hosted although some
 // would benefit.
-func (s *Session) hostedPackages(ctx context.Context, roots ...string) (packages []providerhost.Package, err error) {
-	if s.Host.mode == "off" || runtime.GOOS != "linux" && s.Host.mode != "on" {
+func (s Session) hostedPackages(ctx context.Context, roots ...string) (packages []providerhost.Package, err error) {
+	if s.host.mode == "off" || runtime.GOOS != "linux" && s.host.mode != "on" {
 		return nil, nil
 	}
-	locks, dirs := s.Host.chooseProviders(s.providerLocks(), roots)
+	locks, dirs := s.host.chooseProviders(s.providerLocks(), roots)
 	if len(locks) == 0 {
 		return nil, nil
 	}
@@ -97,7 +97,7 @@ func (s *Session) hostedPackages(ctx context.Context, roots ...string) (packages
 		return nil, err
 	}
 	for i, lock := range locks {
-		pkg, err := s.Host.hostCache().Verify(ctx, lock, dirs[i])
+		pkg, err := s.host.hostCache().Verify(ctx, lock, dirs[i])
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", lock.Address, err)
 		}
@@ -107,28 +107,28 @@ func (s *Session) hostedPackages(ctx context.Context, roots ...string) (packages
 }
 
 // CheckHost returns the reason why the host is off, or could change the result.
-func (s *Session) CheckHost() error {
+func (s Session) CheckHost() error {
 	const turnOn = "set provider_host in assize.yaml, or ASSIZE_PROVIDER_HOST, to "
 	switch {
-	case s.Host == nil || s.Host.mode == "off":
+	case s.host == nil || s.host.mode == "off":
 		return problem.New(api.Invalid, "it is turned off").WithHint(turnOn + "auto or on")
-	case s.Host.Refusal != nil:
-		return s.Host.Refusal
+	case s.host.Refusal != nil:
+		return s.host.Refusal
 	case !providerhost.Supported:
 		return problem.New(api.Invalid, "it needs Linux or macOS").WithHint("on Windows, use WSL")
-	case runtime.GOOS != "linux" && s.Host.mode != "on":
+	case runtime.GOOS != "linux" && s.host.mode != "on":
 		return problem.New(api.Invalid, "it is off by default on macOS").WithHint(turnOn + "on")
-	case s.Host.reattached:
+	case s.host.reattached:
 		return problem.New(api.Invalid, "%s is set", providerrpc.Variable).WithHint("unset it")
-	case s.Host.hostCache() == "":
+	case s.host.hostCache() == "":
 		return problem.New(api.Invalid, "there is no cache directory").WithHint("set XDG_CACHE_HOME")
 	}
 	for _, name := range []string{"TF_LOG", "TF_LOG_PROVIDER", "TF_TEMP_LOG_PATH"} {
-		if level := s.Tool.Getenv(name); level != "" && !strings.EqualFold(level, "off") {
+		if level := s.tool.Getenv(name); level != "" && !strings.EqualFold(level, "off") {
 			return problem.New(api.Invalid, "%s is set, and the tool logs only the providers that it starts", name).WithHint("unset it, or use TF_LOG_CORE")
 		}
 	}
-	for _, file := range s.Tool.allConfigFiles() {
+	for _, file := range s.tool.allConfigFiles() {
 		text, _ := os.ReadFile(file)
 		for line := range strings.Lines(string(text)) {
 			if line = strings.TrimSpace(line); strings.Contains(line, "dev_overrides") && line[0] != '#' && !strings.HasPrefix(line, "//") {
@@ -140,7 +140,7 @@ func (s *Session) CheckHost() error {
 }
 
 // DescribeHost says when this directory's commands use the host, or returns why they do not.
-func (s *Session) DescribeHost(ctx context.Context) (string, error) {
+func (s Session) DescribeHost(ctx context.Context) (string, error) {
 	if err := s.CheckHost(); err != nil {
 		return "", err
 	}
@@ -149,10 +149,10 @@ func (s *Session) DescribeHost(ctx context.Context) (string, error) {
 	case err != nil:
 		return "", problem.New(api.Invalid, "%w", err).WithHint("run assize plan, whose init completes the lock file")
 	case s.HostBypassed():
-		return "", problem.New(api.Invalid, "%w", ErrHostBypassed).WithHint("run assize plan, whose note gives the cause; for a wrapper, name the tool itself in %s", binVariable(s.Tool.Name))
+		return "", problem.New(api.Invalid, "%w", ErrHostBypassed).WithHint("run assize plan, whose note gives the cause; for a wrapper, name the tool itself in %s", binVariable(s.tool.Name))
 	case len(packages) > 0:
 		return "serves this stack's providers", nil
-	case s.Host.mode == "on":
+	case s.host.mode == "on":
 		return "serves every provider", nil
 	}
 	return fmt.Sprintf("serves minimal refreshes, and stacks with a provider of %d MiB or more", hostedSize>>20), nil

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"os"
 	"slices"
 	"strconv"
@@ -42,22 +41,22 @@ type shownPlan struct {
 }
 
 // Unrefreshed returns the number of objects that the last plan left unread because of [MinimalRefresh].
-func (s *Session) Unrefreshed() int {
-	if s.Host == nil {
+func (s Session) Unrefreshed() int {
+	if s.host == nil {
 		return 0
 	}
-	return s.Host.unrefreshed
+	return s.host.unrefreshed
 }
 
 // refreshLine is printed for every object, read or not.
 var refreshLine = lazy.Regexp(`(?m)^\S.*: Refreshing state\.\.\..*\n`)
 
 // runPlan runs a plan that writes file.
-func (s *Session) runPlan(ctx context.Context, c call, file string) (int, error) {
+func (s Session) runPlan(ctx context.Context, c call, file string) (int, error) {
 	minimal := slices.Contains(c.args, MinimalRefresh) && !slices.Contains(c.args, "-refresh=false")
 	c.args = Options(c.args).Without(MinimalRefresh)
-	if s.Host != nil {
-		s.Host.unrefreshed, s.Host.shown = 0, shownPlan{}
+	if s.host != nil {
+		s.host.unrefreshed, s.host.shown = 0, shownPlan{}
 	}
 	if !minimal || len(s.providerLocks()) == 0 {
 		return s.run(ctx, c)
@@ -77,12 +76,12 @@ func (s *Session) runPlan(ctx context.Context, c call, file string) (int, error)
 type fullRefreshError struct{ error }
 
 // planMinimally plans until the objects that the plan depends on were read in it, or equal their stored states.
-func (s *Session) planMinimally(ctx context.Context, c call, file string) (int, error) {
+func (s Session) planMinimally(ctx context.Context, c call, file string) (int, error) {
 	if err := s.CheckHost(); err != nil {
 		return 0, fullRefreshError{fmt.Errorf("a minimal refresh needs the provider host: %w", err)}
 	}
-	s.Host.required = true
-	defer func() { s.Host.required = false }()
+	s.host.required = true
+	defer func() { s.host.required = false }()
 
 	request := providerhost.MinimalRefresh{Parallelism: 10}
 	for _, value := range Options(c.args).Values("-parallelism") {
@@ -114,20 +113,20 @@ func (s *Session) planMinimally(ctx context.Context, c call, file string) (int, 
 		}
 		_, _ = c.out.Write(text)
 		_, _ = errs.held.WriteTo(c.err)
-		s.Host.unrefreshed, s.Host.shown = pass.result.Unread, shownPlan{planDigest(file), pass.document}
+		s.host.unrefreshed, s.host.shown = pass.result.Unread, shownPlan{planDigest(file), pass.document}
 		return exit, err
 	}
 	return 0, fullRefreshError{fmt.Errorf("each of %d plans found more outside changes", minimalPassesMax)}
 }
 
 // confirmPlan has the host read the objects that the finished plan depends on.
-func (s *Session) confirmPlan(ctx context.Context, host *providerhost.Host, pass *minimalPass) error {
+func (s Session) confirmPlan(ctx context.Context, host *providerhost.Host, pass *minimalPass) error {
 	sources, err := s.readSources()
 	if err != nil {
 		return err
 	}
-	quiet := *s
-	quiet.Err, quiet.Recorder, quiet.Stopwatch = io.Discard, nil, nil
+	quiet := s.WithoutDiagnostics()
+	quiet.stopwatch = nil
 	if pass.document, err = quiet.Show(ctx, pass.file); err != nil {
 		return err
 	}
@@ -139,7 +138,7 @@ func (s *Session) confirmPlan(ctx context.Context, host *providerhost.Host, pass
 	return err
 }
 
-func (s *Session) readSources() (tfconfig.Sources, error) {
+func (s Session) readSources() (tfconfig.Sources, error) {
 	modules, err := s.locateModules()
 	if err != nil {
 		return nil, err
@@ -170,10 +169,10 @@ func planDigest(file string) string {
 }
 
 // ShowAhead is [Session.Show], and keeps the result for the next one.
-func (s *Session) ShowAhead(ctx context.Context, file string) ([]byte, error) {
+func (s Session) ShowAhead(ctx context.Context, file string) ([]byte, error) {
 	document, err := s.Show(ctx, file)
-	if s.Host != nil {
-		s.Host.shown = shownPlan{planDigest(file), document}
+	if s.host != nil {
+		s.host.shown = shownPlan{planDigest(file), document}
 	}
 	return document, err
 }

@@ -45,11 +45,11 @@ func TestInvalidEnvironmentOptions(t *testing.T) {
 
 func TestOptionPrecedence(t *testing.T) {
 	t.Parallel()
-	s := Session{
+	s := NewSession(Config{
 		Tool:     Tool{Name: "tofu", Env: []string{"TF_CLI_ARGS=-parallelism=3", "TF_CLI_ARGS_plan=-parallelism=2 -lock=false -target=a.b", "TF_CLI_ARGS_show=-unheard-of"}},
 		Defaults: Options{"-parallelism=1", "-lock=true", "-lock-timeout=1s", "-upgrade"},
 		Options:  Options{"-lock-timeout=9s"},
-	}
+	})
 	for command, want := range map[string]string{
 		"plan":     "plan -lock=false -parallelism=3 -lock-timeout=9s",
 		"apply":    "apply -lock=true -parallelism=3 -lock-timeout=9s",
@@ -61,7 +61,7 @@ func TestOptionPrecedence(t *testing.T) {
 			t.Errorf("got %q, %v; want %q", got, err, want)
 		}
 	}
-	if env := s.Tool.commandEnviron(); len(env) > 0 {
+	if env := s.tool.commandEnviron(); len(env) > 0 {
 		t.Errorf("the tool would add %q again", env)
 	}
 }
@@ -77,8 +77,8 @@ func TestCommandsThatGetVariables(t *testing.T) {
 		"terraform 1.15.5":       "init,plan,show,apply,state pull",
 		"terraform 2.0.0-alpha1": "init,plan,show,apply,state pull",
 	} {
-		s := Session{Tool: Tool{Env: []string{}}, Variables: Options{"-var=a=b"}}
-		s.Tool.Name, s.Release, _ = strings.Cut(tool, " ")
+		name, version, _ := strings.Cut(tool, " ")
+		s := NewSession(Config{Tool: Tool{Name: name, Env: []string{}}, Version: NewVersionCache(version), Variables: Options{"-var=a=b"}})
 		var got []string
 		for _, command := range []string{"init", "plan", "show", "apply", "state pull", "workspace select", "metadata functions"} {
 			if args, err := s.commandArguments(context.Background(), command); err != nil {

@@ -104,7 +104,7 @@ func readOwnEntry(file, name string) ([]byte, error) {
 
 // showPlan renders a plan with the state that the tool planned against. The records that a move has
 // put back can be of an older schema, which show refuses.
-func (s *Session) showPlan(ctx context.Context, file string, flags ...string) ([]byte, error) {
+func (s Session) showPlan(ctx context.Context, file string, flags ...string) ([]byte, error) {
 	if planned, _ := readOwnEntry(file, plannedStateEntry); planned != nil { // the tool reports an unreadable file
 		entries, err := readArchive(file)
 		if err != nil {

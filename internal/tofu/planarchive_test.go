@@ -15,8 +15,8 @@ func TestUnstageEditsOnlyKnownFormats(t *testing.T) {
 		{name: "unknown entry", entry: "tfsignature", content: "x"},
 		{name: "version 4", entry: planEntry, content: "\x08\x04"},
 	} {
-		s := Session{Dir: t.TempDir()}
-		file := filepath.Join(s.Dir, "plan")
+		s := NewSession(Config{Dir: t.TempDir()})
+		file := filepath.Join(s.dir, "plan")
 		written := map[string][]byte{planEntry: []byte("\x08\x03"), stateEntry: []byte("planned")}
 		written[tt.entry] = []byte(tt.content)
 		if err := writeArchive(file, written); err != nil {

@@ -22,7 +22,7 @@ const (
 // UseCurrentLogin gives a plan file the settings of the initialised backend, which must have the plan's
 // address. The tools would use the login that the plan was made with. A file that is encrypted or
 // has an unknown format keeps that login.
-func (s *Session) UseCurrentLogin(file string) error {
+func (s Session) UseCurrentLogin(file string) error {
 	_, backend, _ := s.readBackendRecord() // a state store has no such record
 	if backend == nil || backend["type"] == "local" || s.usesCloud() {
 		return nil

@@ -27,8 +27,8 @@ func checksumOf(ctx context.Context, dir string) string {
 
 // usablePackages returns the locked packages that the cache has with a locked checksum. It
 // removes the stack's links to the others, so that init installs them again.
-func (s *Session) usablePackages(ctx context.Context, cache string) (usable []string) {
-	unchecked := s.Plugins != DownloadCache().Dir && s.Tool.trustsCache() // the setting is about the user's cache
+func (s Session) usablePackages(ctx context.Context, cache string) (usable []string) {
+	unchecked := s.plugins != DownloadCache().Dir && s.tool.trustsCache() // the setting is about the user's cache
 	for _, lock := range s.providerLocks() {
 		cached, installed := filepath.Join(cache, lock.Path()), filepath.Join(s.providersDir(), lock.Path())
 		target := providerhost.LinkTarget(installed)
@@ -37,7 +37,7 @@ func (s *Session) usablePackages(ctx context.Context, cache string) (usable []st
 		}
 		// OpenTofu takes a cached package without asking any installation method. The user has
 		// not chosen Assize's own cache, so it must not get around their CLI configuration.
-		if !pathExists(cached) || s.Plugins == DownloadCache().Dir && s.isUnavailable(lock) || s.extendsLock(lock) {
+		if !pathExists(cached) || s.plugins == DownloadCache().Dir && s.isUnavailable(lock) || s.extendsLock(lock) {
 			continue
 		}
 		if unchecked || slices.Contains(lock.Hashes, checksumOf(ctx, cached)) {
@@ -50,8 +50,8 @@ func (s *Session) usablePackages(ctx context.Context, cache string) (usable []st
 }
 
 // extendsLock reports whether the bare tool would now download a package, and add to its checksums.
-func (s *Session) extendsLock(lock providerhost.Lock) bool {
-	return findPackage(lock, s.providersDir()) == "" && providerhost.LacksArchiveChecksums(filepath.Join(s.Plugins, lock.Path()), lock)
+func (s Session) extendsLock(lock providerhost.Lock) bool {
+	return findPackage(lock, s.providersDir()) == "" && providerhost.LacksArchiveChecksums(filepath.Join(s.plugins, lock.Path()), lock)
 }
 
 // trustsCache reports whether the user lets init take packages that the lock file does not list.

@@ -64,7 +64,7 @@ func DownloadCache() providerhost.PackageCache {
 }
 
 // holdPackages keeps the locked providers from being pruned, until release is called.
-func (s *Session) holdPackages() (release func()) {
+func (s Session) holdPackages() (release func()) {
 	var held []func()
 	for _, p := range s.lockedPackages() {
 		installed := filepath.Join(s.providersDir(), p)
@@ -72,10 +72,10 @@ func (s *Session) holdPackages() (release func()) {
 			installed = cmp.Or(providerhost.LinkTarget(installed), installed)
 		}
 		held = append(held, providerhost.Hold(installed))
-		if s.Plugins == "" || s.Plugins != DownloadCache().Dir {
+		if s.plugins == "" || s.plugins != DownloadCache().Dir {
 			continue
 		}
-		dir := filepath.Join(s.Plugins, p)
+		dir := filepath.Join(s.plugins, p)
 		if info, err := os.Lstat(dir); err == nil && info.IsDir() { // a link leads into a mirror
 			providerhost.MarkUsed(dir)
 			if user, err := filepath.Abs(s.providersDir()); err == nil {
@@ -92,12 +92,12 @@ func (s *Session) holdPackages() (release func()) {
 
 // linkFiles leaves the directory ready for a bare Terraform that knows nothing of Assize's own
 // cache. A cache that the user names, or a mirror, gets the same links from the bare tool.
-func (s *Session) linkFiles() {
-	if s.Tool.Name != "terraform" || s.Plugins != DownloadCache().Dir {
+func (s Session) linkFiles() {
+	if s.tool.Name != "terraform" || s.plugins != DownloadCache().Dir {
 		return
 	}
 	for _, installed := range packagesIn(s.providersDir()) {
-		if leadsInto(installed, s.Plugins) {
+		if leadsInto(installed, s.plugins) {
 			_ = providerhost.LinkFiles(installed) // a link serves Assize as well
 		}
 	}
@@ -152,17 +152,17 @@ type initCache struct {
 
 // newInitCache creates the private cache for one init. It returns nil if there is no writable cache,
 // and an error only on interruption.
-func (s *Session) newInitCache(ctx context.Context, args []string) (*initCache, error) {
-	if s.Plugins == "" {
+func (s Session) newInitCache(ctx context.Context, args []string) (*initCache, error) {
+	if s.plugins == "" {
 		return nil, nil
 	}
-	cache, err := filepath.EvalSymlinks(s.Plugins) // as the tools resolve it
+	cache, err := filepath.EvalSymlinks(s.plugins) // as the tools resolve it
 	if err != nil {
 		return nil, nil
 	}
-	f := &initCache{cache: cache, providers: filepath.Join(s.DataDir(), "providers"), stack: s.Dir, bounded: s.Plugins == DownloadCache().Dir, unlock: func() {}}
+	f := &initCache{cache: cache, providers: filepath.Join(s.DataDir(), "providers"), stack: s.dir, bounded: s.plugins == DownloadCache().Dir, unlock: func() {}}
 	defer s.holdPackages()()
-	f.lockFile, _ = os.ReadFile(filepath.Join(s.Dir, lockFileName))
+	f.lockFile, _ = os.ReadFile(filepath.Join(s.dir, lockFileName))
 	if s.mayRepeatDownloads(args) {
 		f.source = sync.OnceValue(func() string { return s.downloadSource(ctx) })
 	}
@@ -170,7 +170,7 @@ func (s *Session) newInitCache(ctx context.Context, args []string) (*initCache, 
 	packages := s.lockedPackages()
 	// Wait for any init that is fetching the same packages. Without a lock file, they are unknown.
 	if !f.hasPackages(packages) {
-		stop := s.Stopwatch.Start(diagnostic.Download)
+		stop := s.stopwatch.Start(diagnostic.Download)
 		unlock, err := Lock(ctx, filepath.Join(f.cache, ".assize-lock"))
 		stop()
 		switch {
@@ -335,8 +335,8 @@ func packagesIn(dir string) []string {
 var lockedProvider = lazy.Regexp(`(?m)^provider "([^"\\]+/[^"\\]+/[^"\\]+)" \{\n\s*version\s*=\s*"([^"\\/]+)"`)
 
 // lockedPackages returns the cache paths of the packages in the lock file.
-func (s *Session) lockedPackages() []string {
-	text, err := os.ReadFile(filepath.Join(s.Dir, lockFileName))
+func (s Session) lockedPackages() []string {
+	text, err := os.ReadFile(filepath.Join(s.dir, lockFileName))
 	if err != nil {
 		return nil
 	}
@@ -352,10 +352,10 @@ func (s *Session) lockedPackages() []string {
 
 // checkDataDir refuses a wrapper that has installed the providers elsewhere. Assize would not
 // see the backend, workspace and modules that the tool uses.
-func (s *Session) checkDataDir(f *initCache) error {
-	if s.Tool.isOriginal() || pathExists(f.providers) || len(packagesIn(f.path)) == 0 || len(s.providerLocks()) == 0 {
+func (s Session) checkDataDir(f *initCache) error {
+	if s.tool.isOriginal() || pathExists(f.providers) || len(packagesIn(f.path)) == 0 || len(s.providerLocks()) == 0 {
 		return nil
 	}
-	return problem.New(api.Invalid, "the wrapper of %s does not use the data directory %s", s.Tool.Name, s.DataDir()).
+	return problem.New(api.Invalid, "the wrapper of %s does not use the data directory %s", s.tool.Name, s.DataDir()).
 		WithHint("set %s to the wrapper's value, in the environment or under env in assize.yaml", stack.DataDirVariable)
 }

@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	// graceDefault is the default for [Session.Grace].
+	// graceDefault is the default for [Console.Grace].
 	graceDefault = 10 * time.Second
 	// outputGrace is how long a provider that outlives the tool may hold its
 	// output open.
@@ -55,8 +55,8 @@ type call struct {
 
 // captureOutput runs a command and returns its output without displaying it, since it may contain
 // secrets. The tool's diagnostics mask secrets and are shown only on failure.
-func (s *Session) captureOutput(ctx context.Context, args ...string) ([]byte, error) {
-	defer s.Stopwatch.StartCommand(args[0])()
+func (s Session) captureOutput(ctx context.Context, args ...string) ([]byte, error) {
+	defer s.stopwatch.StartCommand(args[0])()
 	var out, stderr buffer
 	_, err := s.run(ctx, call{args: args, out: &out, err: &stderr, quick: true})
 	if err != nil {
@@ -85,7 +85,7 @@ func skipWarnings(out []byte) []byte {
 
 // executeCall runs the tool and waits for it to exit. It interrupts the tool when ctx is done, and
 // again if the user forces it.
-func (s *Session) executeCall(ctx context.Context, c call) (int, error) {
+func (s Session) executeCall(ctx context.Context, c call) (int, error) {
 	if ctx.Err() != nil {
 		return -1, s.interruptedError(c, "was not started", nil)
 	}
@@ -122,27 +122,27 @@ func (s *Session) executeCall(ctx context.Context, c call) (int, error) {
 	return exit, err
 }
 
-func (s *Session) buildCommand(c call) *exec.Cmd {
-	cmd := exec.Command(s.Tool.Path, c.args...)
+func (s Session) buildCommand(c call) *exec.Cmd {
+	cmd := exec.Command(s.tool.Path, c.args...)
 	if c.script != "" {
 		cmd = scriptCommand(c.script)
 		cmd.Args = append(cmd.Args, c.operands...)
 	}
-	cmd.Dir, cmd.Env = s.Dir, s.environFor(c)
+	cmd.Dir, cmd.Env = s.dir, s.environFor(c)
 	cmd.Stdout, cmd.Stderr = c.unbreakableStreams()
 	return cmd
 }
 
-func (s *Session) environFor(c call) (env []string) {
+func (s Session) environFor(c call) (env []string) {
 	if c.script == "" {
-		env = s.Tool.commandEnviron()
+		env = s.tool.commandEnviron()
 	}
 	return slices.Concat(env, c.env, []string{"TF_IN_AUTOMATION=1"})
 }
 
 // Hook runs a hook's script in the directory and with the streams of the session. It is
 // interrupted like a read-only command, together with its children.
-func (s *Session) Hook(ctx context.Context, name, path string, env []string) error {
+func (s Session) Hook(ctx context.Context, name, path string, env []string) error {
 	out, errs, finish := s.redactedStreams()
 	defer finish()
 	c := call{args: []string{"the hook " + name}, script: path, env: env, out: out, err: errs, quick: true}
@@ -152,7 +152,7 @@ func (s *Session) Hook(ctx context.Context, name, path string, env []string) err
 	return err
 }
 
-func (s *Session) interpretExit(c call, stopRequested bool, err error) (int, error) {
+func (s Session) interpretExit(c call, stopRequested bool, err error) (int, error) {
 	name := s.callName(c)
 	var exit *exec.ExitError
 	switch {
@@ -174,11 +174,11 @@ func (s *Session) interpretExit(c call, stopRequested bool, err error) (int, err
 	return exit.ExitCode(), &problem.Error{Code: api.Unavailable, Message: fmt.Sprintf("%s ended with exit code %d", name, exit.ExitCode()), Cause: exit}
 }
 
-func (s *Session) interruptedError(c call, what string, cause error) error {
+func (s Session) interruptedError(c call, what string, cause error) error {
 	return &problem.Error{Code: api.Unavailable, Message: s.callName(c) + " " + what, Cause: errors.Join(ErrInterrupted, cause)}
 }
 
-func (s *Session) callName(c call) string {
+func (s Session) callName(c call) string {
 	if c.script != "" {
 		return c.args[0]
 	}
@@ -186,8 +186,8 @@ func (s *Session) callName(c call) string {
 }
 
 // commandName names a command without its flags, which may hold secrets.
-func (s *Session) commandName(args []string) string {
-	name := s.Tool.Name + " " + args[0]
+func (s Session) commandName(args []string) string {
+	name := s.tool.Name + " " + args[0]
 	if args[0] == "state" || args[0] == "workspace" {
 		name += " " + args[1]
 	}

@@ -17,8 +17,8 @@ import (
 
 // RunProgram runs another program than the tool, in the directory and with the streams of the
 // session. It is interrupted like a hook.
-func (s *Session) RunProgram(ctx context.Context, name, path string, args, env []string) error {
-	_, err := s.executeCall(ctx, call{args: []string{name}, script: path, operands: args, env: env, out: s.Out, err: s.Err, quick: true})
+func (s Session) RunProgram(ctx context.Context, name, path string, args, env []string) error {
+	_, err := s.executeCall(ctx, call{args: []string{name}, script: path, operands: args, env: env, out: s.out, err: s.err, quick: true})
 	if errors.Is(err, exec.ErrWaitDelay) { // it has succeeded, and left a process such as a tunnel
 		return nil
 	}
@@ -26,18 +26,18 @@ func (s *Session) RunProgram(ctx context.Context, name, path string, args, env [
 }
 
 // Print shows another program's output without the session's secrets.
-func (s *Session) Print(output []byte) { s.printStderr(output) }
+func (s Session) Print(output []byte) { s.printStderr(output) }
 
 // InitForOutputs initialises a directory only as far as [Session.Outputs] needs. If possible, it
 // installs no provider.
-func (s *Session) InitForOutputs(ctx context.Context, flags []string) error {
+func (s Session) InitForOutputs(ctx context.Context, flags []string) error {
 	flags = Options(flags).Without("-upgrade", "-lockfile")
 	own := slices.Concat([]string{"-input=false", "-lockfile=readonly"}, flags)
 	// With -get=false, Terragrunt's directory has only the backend. The state's providers are then looked
 	// up after the backend is ready, and need not be found.
 	backendOnly := slices.Contains(flags, "-get=false")
 	if backendOnly {
-		own = append(own, "-plugin-dir="+s.Dir)
+		own = append(own, "-plugin-dir="+s.dir)
 	}
 	if packages := s.unverifiedPackages(); len(packages) > 0 || backendOnly {
 		args, err := s.commandArguments(ctx, "init", own...)
@@ -58,9 +58,9 @@ func (s *Session) InitForOutputs(ctx context.Context, flags []string) error {
 
 // InitBackend records the backend in a new data directory, and downloads nothing. The tool may fail
 // after that, for want of modules and providers. output is set only with an error.
-func (s *Session) InitBackend(ctx context.Context, flags []string) (output []byte, err error) {
-	at := *s
-	at.Withheld = []string{"-backend-config", "-upgrade", "-lockfile", "-plugin-dir", "-get"}
+func (s Session) InitBackend(ctx context.Context, flags []string) (output []byte, err error) {
+	at := s
+	at.withheld = []string{"-backend-config", "-upgrade", "-lockfile", "-plugin-dir", "-get"}
 	args, err := at.commandArguments(ctx, "init", append([]string{"-input=false", "-get=false", "-lockfile=readonly", "-plugin-dir=" + s.DataDir()}, flags...)...)
 	if err != nil {
 		return nil, err
@@ -80,7 +80,7 @@ func lacksOnlyProviders(output string) bool {
 }
 
 // Outputs returns the root outputs as JSON, in which secrets are in clear.
-func (s *Session) Outputs(ctx context.Context, flags []string) ([]byte, error) {
+func (s Session) Outputs(ctx context.Context, flags []string) ([]byte, error) {
 	var out, diagnostics buffer
 	c := call{args: append([]string{"output"}, flags...), out: &out, err: &diagnostics, quick: true}
 	if _, err := s.executeCall(ctx, s.withoutProviders(c, s.unverifiedPackages())); err != nil {
@@ -91,7 +91,7 @@ func (s *Session) Outputs(ctx context.Context, flags []string) ([]byte, error) {
 }
 
 // ReadOutputs is [Session.Outputs] with the session's variables, which a backend may need.
-func (s *Session) ReadOutputs(ctx context.Context) ([]byte, error) {
+func (s Session) ReadOutputs(ctx context.Context) ([]byte, error) {
 	args, err := s.commandArguments(ctx, "output", "-json")
 	if err != nil {
 		return nil, err
@@ -100,7 +100,7 @@ func (s *Session) ReadOutputs(ctx context.Context) ([]byte, error) {
 }
 
 // unverifiedPackages returns the locked providers, for a command that starts none of them.
-func (s *Session) unverifiedPackages() (packages []providerhost.Package) {
+func (s Session) unverifiedPackages() (packages []providerhost.Package) {
 	for _, lock := range s.providerLocks() {
 		packages = append(packages, providerhost.Package{Address: lock.Address})
 	}

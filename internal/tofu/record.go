@@ -9,8 +9,8 @@ import (
 
 // recordOutput copies a call's output to the session's recorder. Call end with the call's
 // error once all output has been written.
-func (s *Session) recordOutput(step string, c *call) (end func(error)) {
-	if s.Recorder == nil {
+func (s Session) recordOutput(step string, c *call) (end func(error)) {
+	if s.recorder == nil {
 		return func(error) {}
 	}
 	// The tool frames its diagnostics only with colours. Without frames, a message that quotes
@@ -20,7 +20,7 @@ func (s *Session) recordOutput(step string, c *call) (end func(error)) {
 		c.args = slices.Delete(slices.Clone(c.args), i, i+1)
 		flush = convertToPlain(c)
 	}
-	command := s.Recorder.Begin(step, false)
+	command := s.recorder.Begin(step, false)
 	same := SameStream(c.out, c.err)
 	c.err = io.MultiWriter(command.Stream(), ignoreWriteErrors(c.err))
 	if same { // two writers would change the order
@@ -35,8 +35,8 @@ func (s *Session) recordOutput(step string, c *call) (end func(error)) {
 }
 
 // withStopwatch shows a call's output to the stopwatch as it is printed, before anything buffers it.
-func (s *Session) withStopwatch(c call) call {
-	lines := s.Stopwatch.Watch(c.args[0])
+func (s Session) withStopwatch(c call) call {
+	lines := s.stopwatch.Watch(c.args[0])
 	if lines == nil {
 		return c
 	}
@@ -49,15 +49,15 @@ func (s *Session) withStopwatch(c call) call {
 }
 
 // recordFailure records the output of a failed auxiliary command, such as state pull.
-func (s *Session) recordFailure(args []string, output []byte) {
-	if s.Recorder == nil {
+func (s Session) recordFailure(args []string, output []byte) {
+	if s.recorder == nil {
 		return
 	}
 	step := diagnostic.StepInit
 	if args[0] == "show" {
 		step = diagnostic.StepPlan
 	}
-	command := s.Recorder.Begin(step, slices.Contains(args, "-no-color"))
+	command := s.recorder.Begin(step, slices.Contains(args, "-no-color"))
 	_, _ = command.Stream().Write(output)
 	command.End(true)
 }

@@ -9,8 +9,8 @@ import (
 	"github.com/assize-iac/assize/internal/providerhost"
 )
 
-func (s *Session) providerLocks() []providerhost.Lock {
-	text, _ := os.ReadFile(filepath.Join(s.Dir, lockFileName))
+func (s Session) providerLocks() []providerhost.Lock {
+	text, _ := os.ReadFile(filepath.Join(s.dir, lockFileName))
 	return providerhost.ParseLocks(text)
 }
 

@@ -10,79 +10,30 @@ import (
 	"io"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
-	"time"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/redact"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// A Session runs one tool in one directory. Its methods run one at a time.
-type Session struct {
-	Tool  Tool
-	Dir   string
-	Out   io.Writer       // the tool's standard output, streamed
-	Err   io.Writer       // its standard error
-	Force <-chan struct{} // closed by a second Ctrl-C; may be nil
-	Plain bool            // no colours
-	Terse bool            // show init's output only on failure
-	Spool string          // directory for the output of an apply on its way; "" is the system's own
-
-	// Defaults and Options go to every command that accepts them; see [Session.Effective].
-	Defaults, Options Options
-	// Withheld names options that no command gets.
-	Withheld []string
-	// Destroying says that the plan and the apply stand for the tool's destroy command.
-	Destroying bool
-	// Variables go to every command that evaluates variables.
-	Variables Options
-	// Wrapper is the command that the user runs instead of the tool, for hints; it may be "".
-	Wrapper string
-	// Release is the tool's version, if known. Otherwise it is asked for when needed.
-	Release string
-
-	// Plugins is a directory of providers that stacks share (see
-	// [Tool.PluginCache]); "" leaves that to the tool.
-	Plugins string
-	// Host lets commands use the provider host; nil runs them without it.
-	Host *Hosting
-
-	Secrets *redact.Set // redacted from tool output that passes through this process; may be nil
-	Relay   *Relay      // continues the log of an apply; may be nil
-
-	Recorder  *diagnostic.Recorder  // collects errors and warnings; may be nil
-	Stopwatch *diagnostic.Stopwatch // times the commands; may be nil
-
-	// Grace is how long the tool has after the second interrupt, which tells
-	// it to exit at once, before it is killed; 0 is ten seconds.
-	Grace time.Duration
-	// Kill is set where no user can send a second interrupt. Closing it kills an interrupted
-	// command. One that holds no lock and writes no state has only Grace.
-	Kill <-chan struct{}
-
-	stateMetadata string // of the state that was last pulled; see [metadataDigest]
-}
-
 // UserCommand returns the start of a command with which the user runs the tool in this directory.
-func (s *Session) UserCommand() string { return cmp.Or(s.Wrapper, s.Tool.Name) }
+func (s Session) UserCommand() string { return cmp.Or(s.wrapper, s.tool.Name) }
 
 // DataDir returns the directory in which the tool stores modules and the selected workspace.
-func (s *Session) DataDir() string {
-	name := stack.ResolveTarget(stack.TargetFacts{Process: s.Tool.Getenv}).DataDir
+func (s Session) DataDir() string {
+	name := stack.ResolveTarget(stack.TargetFacts{Process: s.tool.Getenv}).DataDir
 	if filepath.IsAbs(name) {
 		return name
 	}
-	return filepath.Join(s.Dir, name)
+	return filepath.Join(s.dir, name)
 }
 
 // Workspace returns the workspace that the tool uses with the session's environment.
-func (s *Session) Workspace() (_ string, err error) {
-	target := stack.ResolveTarget(stack.TargetFacts{Process: s.Tool.Getenv, Selection: func(string) string {
+func (s Session) Workspace() (_ string, err error) {
+	target := stack.ResolveTarget(stack.TargetFacts{Process: s.tool.Getenv, Selection: func(string) string {
 		var data []byte
 		data, err = os.ReadFile(filepath.Join(s.DataDir(), stack.SelectionFile))
 		return strings.TrimSpace(string(data))
@@ -94,7 +45,7 @@ func (s *Session) Workspace() (_ string, err error) {
 }
 
 // Version returns the tool's version. It rejects a program that does not respond like either tool.
-func (s *Session) Version(ctx context.Context) (string, error) {
+func (s Session) Version(ctx context.Context) (string, error) {
 	out, err := s.versionJSON(ctx)
 	if err != nil {
 		return "", err
@@ -103,32 +54,32 @@ func (s *Session) Version(ctx context.Context) (string, error) {
 		Version string `json:"terraform_version"` // both tools
 	}
 	if json.Unmarshal(out, &v) != nil || v.Version == "" {
-		return "", problem.New(api.Unavailable, "%s did not report a version; is it %s?", s.Tool.Path, s.Tool.Name)
+		return "", problem.New(api.Unavailable, "%s did not report a version; is it %s?", s.tool.Path, s.tool.Name)
 	}
 	// The version is displayed, and a user-selected program can print anything.
 	if strings.ContainsFunc(v.Version, func(r rune) bool { return r <= ' ' || r > '~' }) {
-		return "", problem.New(api.Unavailable, "%s reported an invalid version: %q", s.Tool.Path, v.Version)
+		return "", problem.New(api.Unavailable, "%s reported an invalid version: %q", s.tool.Path, v.Version)
 	}
 	return v.Version, nil
 }
 
 // Init initialises the directory. If it was initialised before, output is shown only on failure,
 // and a note names the providers whose locked version has changed.
-func (s *Session) Init(ctx context.Context, flags ...string) error {
+func (s Session) Init(ctx context.Context, flags ...string) error {
 	quiet, before := pathExists(s.DataDir()), s.providerLocks()
 	err := s.init(ctx, quiet, flags...)
-	if changes := describeSelections(before, s.providerLocks()); err == nil && (quiet || s.Terse) && len(before) > 0 && changes != "" {
+	if changes := describeSelections(before, s.providerLocks()); err == nil && (quiet || s.terse) && len(before) > 0 && changes != "" {
 		s.printStderr(fmt.Appendf(nil, "assize: note: init changed %s: %s; review and commit it\n", lockFileName, changes))
 	}
 	return err
 }
 
 // InitLocked is like Init but must not change the lock file.
-func (s *Session) InitLocked(ctx context.Context, flags ...string) error {
-	quiet := pathExists(s.DataDir()) || !pathExists(filepath.Join(s.Dir, lockFileName)) // otherwise providers must be fetched
-	file := filepath.Join(s.Dir, lockFileName)
+func (s Session) InitLocked(ctx context.Context, flags ...string) error {
+	quiet := pathExists(s.DataDir()) || !pathExists(filepath.Join(s.dir, lockFileName)) // otherwise providers must be fetched
+	file := filepath.Join(s.dir, lockFileName)
 	locked, _ := os.ReadFile(file)
-	if s.Tool.Name != "tofu" || !bytes.Contains(locked, []byte(`provider "registry.terraform.io/hashicorp/`)) {
+	if s.tool.Name != "tofu" || !bytes.Contains(locked, []byte(`provider "registry.terraform.io/hashicorp/`)) {
 		return s.init(ctx, quiet, append([]string{"-lockfile=readonly"}, flags...)...)
 	}
 	// OpenTofu adds entries for its own registry to such a lock file, even unused ones,
@@ -143,7 +94,7 @@ func (s *Session) InitLocked(ctx context.Context, flags ...string) error {
 
 // Select selects a workspace, creating a missing one if create is set. Output is shown only on
 // failure.
-func (s *Session) Select(ctx context.Context, name string, create bool) (created bool, err error) {
+func (s Session) Select(ctx context.Context, name string, create bool) (created bool, err error) {
 	operands := []string{name}
 	if create {
 		operands = []string{"-or-create", name}
@@ -152,7 +103,7 @@ func (s *Session) Select(ctx context.Context, name string, create bool) (created
 	if err != nil {
 		return false, err
 	}
-	defer s.Stopwatch.StartCommand(args[0])()
+	defer s.stopwatch.StartCommand(args[0])()
 	var output buffer
 	_, err = s.run(ctx, call{args: args, out: &output, err: &output})
 	if err != nil {
@@ -166,7 +117,7 @@ func (s *Session) Select(ctx context.Context, name string, create bool) (created
 // lockFileName is the dependency lock file of both tools.
 const lockFileName = ".terraform.lock.hcl"
 
-func (s *Session) init(ctx context.Context, quiet bool, flags ...string) error {
+func (s Session) init(ctx context.Context, quiet bool, flags ...string) error {
 	args, err := s.commandArguments(ctx, "init", append([]string{"-input=false"}, flags...)...)
 	if err != nil {
 		return err
@@ -175,7 +126,7 @@ func (s *Session) init(ctx context.Context, quiet bool, flags ...string) error {
 	defer finish()
 	var stderr buffer
 	c := call{args: args, out: out, err: errs}
-	if quiet || s.Terse {
+	if quiet || s.terse {
 		c.out, c.err = &stderr, &stderr
 	}
 	var diagnostics buffer
@@ -184,10 +135,10 @@ func (s *Session) init(ctx context.Context, quiet bool, flags ...string) error {
 	if same { // two writers would change the order
 		c.out = c.err
 	}
-	defer s.Stopwatch.StartCommand(diagnostic.StepInit)()
-	at := *s
-	if s.usesPluginDir(args) && s.Plugins == DownloadCache().Dir { // the user has named the only source
-		at.Plugins = ""
+	defer s.stopwatch.StartCommand(diagnostic.StepInit)()
+	at := s
+	if s.usesPluginDir(args) && s.plugins == DownloadCache().Dir { // the user has named the only source
+		at.plugins = ""
 	}
 	cache, err := at.newInitCache(ctx, args)
 	if err != nil {
@@ -196,7 +147,7 @@ func (s *Session) init(ctx context.Context, quiet bool, flags ...string) error {
 	if cache != nil {
 		defer s.linkFiles()
 		defer cache.close()
-		at.Tool.Env = append(slices.Clone(s.Tool.Environ()), cacheVariable+"="+cache.path)
+		at = at.WithEnv(cacheVariable + "=" + cache.path)
 	}
 	end := s.recordOutput(diagnostic.StepInit, &c)
 	err = at.initWithCache(ctx, c, cache)
@@ -219,16 +170,16 @@ func (s *Session) init(ctx context.Context, quiet bool, flags ...string) error {
 
 // migrateCommand returns the command that moves the state to a changed backend. The former backend
 // is recorded in the data directory, and an instance has its own.
-func (s *Session) migrateCommand() string {
-	if s.Wrapper == "" && s.Tool.Getenv("TF_DATA_DIR") != "" {
+func (s Session) migrateCommand() string {
+	if s.wrapper == "" && s.tool.Getenv("TF_DATA_DIR") != "" {
 		return s.CommandWithDirs() + " init -migrate-state"
 	}
 	return s.UserCommand() + " init -migrate-state"
 }
 
 // CommandWithDirs returns the start of a shell command that runs the tool on this session's state, from any directory.
-func (s *Session) CommandWithDirs() string {
-	return fmt.Sprintf("TF_DATA_DIR=%s %s -chdir=%s", problem.ShellWord(s.DataDir()), s.Tool.Name, problem.ShellWord(s.Dir))
+func (s Session) CommandWithDirs() string {
+	return fmt.Sprintf("TF_DATA_DIR=%s %s -chdir=%s", problem.ShellWord(s.DataDir()), s.tool.Name, problem.ShellWord(s.dir))
 }
 
 var migrationPrompt = lazy.Regexp(`asking for state migration action|ask approval for state migration`)
@@ -239,7 +190,7 @@ func pathExists(path string) bool {
 }
 
 // Plan creates a plan and saves it in file; it reports whether anything changes.
-func (s *Session) Plan(ctx context.Context, file string, flags []string) (changes bool, err error) {
+func (s Session) Plan(ctx context.Context, file string, flags []string) (changes bool, err error) {
 	args, err := s.commandArguments(ctx, "plan", append([]string{"-input=false", "-detailed-exitcode", "-out=" + file}, flags...)...)
 	if err != nil {
 		return false, err
@@ -247,7 +198,7 @@ func (s *Session) Plan(ctx context.Context, file string, flags []string) (change
 	out, errs, finish := s.redactedStreams()
 	defer finish()
 	c := call{args: args, out: out, err: errs, ok: []int{2}}
-	defer s.Stopwatch.StartCommand(diagnostic.StepPlan)()
+	defer s.stopwatch.StartCommand(diagnostic.StepPlan)()
 	end := s.recordOutput(diagnostic.StepPlan, &c)
 	exit, err := s.runPlan(ctx, c, file)
 	end(err)
@@ -260,49 +211,49 @@ func (s *Session) Plan(ctx context.Context, file string, flags []string) (change
 }
 
 // Show returns a saved plan as JSON. That contains plaintext secrets, so it is never printed.
-func (s *Session) Show(ctx context.Context, file string) ([]byte, error) {
-	if document := s.Host.takeShown(file); document != nil {
+func (s Session) Show(ctx context.Context, file string) ([]byte, error) {
+	if document := s.host.takeShown(file); document != nil {
 		return document, nil
 	}
 	return s.showPlan(ctx, file, "-json")
 }
 
 // ShowText returns a saved plan as the tool prints it, without the session's secrets.
-func (s *Session) ShowText(ctx context.Context, file string, color bool) ([]byte, error) {
+func (s Session) ShowText(ctx context.Context, file string, color bool) ([]byte, error) {
 	var flags []string
 	if !color {
 		flags = append(flags, "-no-color")
 	}
 	text, err := s.showPlan(ctx, file, flags...)
-	return []byte(s.Secrets.Text(string(text))), err
+	return []byte(s.secrets.Text(string(text))), err
 }
 
 // Schemas returns the schemas of the directory's providers as JSON.
-func (s *Session) Schemas(ctx context.Context) ([]byte, error) {
+func (s Session) Schemas(ctx context.Context) ([]byte, error) {
 	return s.runQuery(ctx, "providers schema", "-json")
 }
 
 // SchemasInUse is [Session.Schemas] for a caller that needs only the types of the last plan, and can do without them.
 // With the provider host, it starts no provider and omits the other types. It prints and records no error.
-func (s *Session) SchemasInUse(ctx context.Context) ([]byte, error) {
+func (s Session) SchemasInUse(ctx context.Context) ([]byte, error) {
 	args, err := s.commandArguments(ctx, "providers schema", "-json")
 	if err != nil {
 		return nil, err
 	}
-	defer s.Stopwatch.StartCommand("show")()
+	defer s.stopwatch.StartCommand("show")()
 	var out buffer
 	_, err = s.run(ctx, call{args: args, out: &out, err: io.Discard, quick: true, typesInUse: true})
 	return skipWarnings(out.held.Bytes()), err
 }
 
 // Functions returns the signatures of the tool's functions, as JSON.
-func (s *Session) Functions(ctx context.Context) ([]byte, error) {
+func (s Session) Functions(ctx context.Context) ([]byte, error) {
 	return s.runQuery(ctx, "metadata functions", "-json")
 }
 
 // Apply applies a saved plan. The tool keeps running if this process or the readers of its output
 // exit.
-func (s *Session) Apply(ctx context.Context, file string, flags ...string) (err error) {
+func (s Session) Apply(ctx context.Context, file string, flags ...string) (err error) {
 	args, err := s.commandArguments(ctx, "apply", append([]string{"-input=false"}, flags...)...)
 	if err != nil {
 		return err
@@ -310,15 +261,15 @@ func (s *Session) Apply(ctx context.Context, file string, flags ...string) (err 
 	out, errs, finish := s.redactedStreams()
 	defer finish() // after the spool has been shown
 	c := call{args: append(args, file), out: out, err: errs, survives: true}
-	defer s.Stopwatch.StartCommand(diagnostic.StepApply)()
+	defer s.stopwatch.StartCommand(diagnostic.StepApply)()
 	end := s.recordOutput(diagnostic.StepApply, &c)
 	defer func() { end(err) }()
 	shown := newSpool()
-	if c, err = shown.redirectCall(s.Spool, c); err != nil {
+	if c, err = shown.redirectCall(s.spool, c); err != nil {
 		return problem.New(api.Unavailable, "cannot create a temporary file for the output of %s, which was not started: %w", s.commandName(args), err)
 	}
 	go shown.forwardUntilClosed()
-	defer s.Relay.startProcess(shown, &c)()
+	defer s.relay.startProcess(shown, &c)()
 	defer shown.close()
 	_, err = s.run(ctx, c)
 	return err

@@ -8,7 +8,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
@@ -24,7 +23,7 @@ import (
 const backendRecordName = "terraform.tfstate"
 
 // readBackendRecord returns nil if the configuration has no backend.
-func (s *Session) readBackendRecord() (record, backend map[string]any, err error) {
+func (s Session) readBackendRecord() (record, backend map[string]any, err error) {
 	data, err := os.ReadFile(filepath.Join(s.DataDir(), backendRecordName))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil, nil
@@ -39,60 +38,55 @@ func (s *Session) readBackendRecord() (record, backend map[string]any, err error
 }
 
 // usesCloud reports whether a write of the state may need the providers' schemas.
-func (s *Session) usesCloud() bool {
+func (s Session) usesCloud() bool {
 	_, backend, err := s.readBackendRecord()
 	return err != nil || backend["type"] == "cloud" || backend["type"] == "remote"
 }
 
 // WithBackend returns the session with another backend, recorded in the new directory dir. The tools
 // use a recorded backend for as long as the configuration's block has the recorded hash.
-func (s *Session) WithBackend(dir, kind string, config map[string]any) (*Session, error) {
+func (s Session) WithBackend(dir, kind string, config map[string]any) (Session, error) {
 	record, backend, err := s.readBackendRecord()
 	if backend == nil {
-		return nil, cmp.Or(err, errors.New("the stack has no backend"))
+		return Session{}, cmp.Or(err, errors.New("the stack has no backend"))
 	}
 	backend["type"], backend["config"] = kind, config
 	if err := errors.Join(os.Mkdir(dir, 0o700), os.WriteFile(filepath.Join(dir, backendRecordName), []byte(jsonText(record)), 0o600)); err != nil {
-		return nil, err
+		return Session{}, err
 	}
 	for _, name := range []string{"modules", "providers", stack.SelectionFile} {
 		if target, _ := filepath.Abs(filepath.Join(s.DataDir(), name)); pathExists(target) {
 			if err := os.Symlink(target, filepath.Join(dir, name)); err != nil {
-				return nil, err
+				return Session{}, err
 			}
 		}
 	}
 
-	other := *s
-	other.Tool.Env = append(slices.Clone(s.Tool.Environ()), stack.DataDirVariable+"="+dir)
-	return &other, nil
+	return s.WithEnv(stack.DataDirVariable + "=" + dir), nil
 }
 
-// Stage writes state into the directory dir, and returns the environment and the arguments of a plan against it.
-func (s *Session) Stage(dir string, state []byte) (env, args []string, _ error) {
+// Stage writes state into the directory dir, and returns the session and the arguments of a plan against it.
+func (s Session) Stage(dir string, state []byte) (staged Session, args []string, err error) {
 	_, backend, errBackend := s.readBackendRecord()
 	workspace, errWorkspace := s.Workspace()
 	if err := cmp.Or(errBackend, errWorkspace); err != nil {
-		return nil, nil, err
+		return Session{}, nil, err
 	}
 	states := filepath.Join(dir, "states")
 	file := filepath.Join(states, filepath.Base(workspace), "terraform.tfstate")
 	if err := errors.Join(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, state, 0o600)); err != nil {
-		return nil, nil, err
+		return Session{}, nil, err
 	}
 	if backend == nil { // a plan does not store this option
-		return s.Tool.Env, []string{"-state=" + file}, nil
+		return s, []string{"-state=" + file}, nil
 	}
 
-	staged, err := s.WithBackend(filepath.Join(dir, "data"), "local", map[string]any{"path": file, "workspace_dir": states})
-	if err != nil {
-		return nil, nil, err
-	}
-	return staged.Tool.Env, nil, nil
+	staged, err = s.WithBackend(filepath.Join(dir, "data"), "local", map[string]any{"path": file, "workspace_dir": states})
+	return staged, nil, err
 }
 
 // Unstage gives a staged plan the session's backend, a note, and an edited state to start from.
-func (s *Session) Unstage(file string, note []byte, editState func([]byte) ([]byte, error)) error {
+func (s Session) Unstage(file string, note []byte, editState func([]byte) ([]byte, error)) error {
 	entries, err := readArchive(file)
 	if err != nil {
 		return err
@@ -116,13 +110,13 @@ func (s *Session) Unstage(file string, note []byte, editState func([]byte) ([]by
 	return writeArchive(file, entries)
 }
 
-func (s *Session) unknownFormatError(part string) error {
-	return problem.New(api.Invalid, "this version of %s writes a plan file with %s, which Assize cannot edit for a move", s.Tool.Name, part).
+func (s Session) unknownFormatError(part string) error {
+	return problem.New(api.Invalid, "this version of %s writes a plan file with %s, which Assize cannot edit for a move", s.tool.Name, part).
 		WithHint("upgrade Assize, set an earlier tool_version for the move, or use import and removed blocks")
 }
 
 // restoreBackend replaces the local backend in an encoded plan.
-func (s *Session) restoreBackend(planned []byte) ([]byte, error) {
+func (s Session) restoreBackend(planned []byte) ([]byte, error) {
 	_, backend, err := s.readBackendRecord()
 	if backend == nil {
 		return planned, err

@@ -2,7 +2,6 @@ package tofu
 
 import (
 	"bytes"
-	"cmp"
 	"context"
 	"encoding/json"
 	"slices"
@@ -23,19 +22,19 @@ type Snapshot struct {
 }
 
 // State returns the lineage and serial of the current state.
-func (s *Session) State(ctx context.Context) (api.State, error) {
+func (s Session) State(ctx context.Context) (api.State, error) {
 	snapshot, err := s.Snapshot(ctx)
 	return snapshot.State, err
 }
 
 // Snapshot pulls the current state.
-func (s *Session) Snapshot(ctx context.Context) (Snapshot, error) {
+func (s Session) Snapshot(ctx context.Context) (Snapshot, error) {
 	snapshot, _, err := s.Pull(ctx)
 	return snapshot, err
 }
 
 // Pull is [Session.Snapshot] with the state itself, whose secrets are in clear.
-func (s *Session) Pull(ctx context.Context) (Snapshot, []byte, error) {
+func (s Session) Pull(ctx context.Context) (Snapshot, []byte, error) {
 	out, err := s.runQuery(ctx, "state pull")
 	if err != nil {
 		return Snapshot{}, nil, err
@@ -44,16 +43,13 @@ func (s *Session) Pull(ctx context.Context) (Snapshot, []byte, error) {
 	if out = bytes.TrimSpace(out); len(out) > 0 {
 		snapshot, err = s.describeState(out)
 	}
-	if err == nil {
-		s.stateMetadata = cmp.Or(snapshot.metadata, metadataDigest(nil))
-	}
-	if s.Host != nil {
-		s.Host.stateRead, s.Host.stateTypes = err == nil, snapshot.types
+	if s.host != nil {
+		s.host.stateRead, s.host.stateTypes = err == nil, snapshot.types
 	}
 	return snapshot, out, err
 }
 
-func (s *Session) describeState(out []byte) (Snapshot, error) {
+func (s Session) describeState(out []byte) (Snapshot, error) {
 	var state struct { // check_results is left out: the tools print it in random order
 		Lineage   string
 		Serial    *int64

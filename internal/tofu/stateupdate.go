@@ -3,7 +3,7 @@ package tofu
 import (
 	"archive/zip"
 	"bytes"
-	"context"
+	"cmp"
 	"crypto/sha256"
 	"encoding/json"
 	"fmt"
@@ -21,7 +21,7 @@ const plannedStateMax = 1 << 30
 //
 // The archive's entry tfstate is the state that an apply starts from. It is compared with
 // the stored state, because tfstate-prev already has the new providers and schema versions.
-func (s *Session) UpdatesState(ctx context.Context, saved []byte) (bool, error) {
+func UpdatesState(saved []byte, readStored func() (Snapshot, error)) (bool, error) {
 	if !bytes.HasPrefix(saved, []byte("PK\x03\x04")) {
 		return false, nil
 	}
@@ -29,12 +29,11 @@ func (s *Session) UpdatesState(ctx context.Context, saved []byte) (bool, error) 
 	if err != nil {
 		return false, fmt.Errorf("cannot read the state in the saved plan: %w", err)
 	}
-	if s.stateMetadata == "" {
-		if _, err := s.Snapshot(ctx); err != nil {
-			return false, err
-		}
+	stored, err := readStored()
+	if err != nil {
+		return false, err
 	}
-	return planned != s.stateMetadata, nil
+	return planned != cmp.Or(stored.metadata, metadataDigest(nil)), nil
 }
 
 func plannedMetadata(saved []byte) (string, error) {

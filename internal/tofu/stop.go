@@ -30,9 +30,9 @@ func (c call) mayLock() bool {
 //
 // The process leads its own group, so a Ctrl-C at the terminal does not reach it directly.
 // It gets exactly one interrupt. A command that can lose state or
-// a lock is killed only on [Session.Force] or [Session.Kill].
-func (s *Session) waitForExit(ctx context.Context, group processGroup, ended <-chan error, c call) (interrupts int, err error) {
-	done, force, grace := ctx.Done(), s.Force, cmp.Or(s.Grace, graceDefault)
+// a lock is killed only on [Console.Force] or [Console.Kill].
+func (s Session) waitForExit(ctx context.Context, group processGroup, ended <-chan error, c call) (interrupts int, err error) {
+	done, force, grace := ctx.Done(), s.force, cmp.Or(s.grace, graceDefault)
 	var graceOver <-chan time.Time
 	var kill <-chan struct{}
 	for {
@@ -43,11 +43,11 @@ func (s *Session) waitForExit(ctx context.Context, group processGroup, ended <-c
 			}
 			return interrupts, err
 		case <-done:
-			done, kill = nil, s.Kill
+			done, kill = nil, s.kill
 			interrupts++
 			c.signalsGroup = s.signalsGroup(c)
 			group.interrupt(c)
-			if c.quick || s.Kill != nil && !c.survives && !c.mayLock() {
+			if c.quick || s.kill != nil && !c.survives && !c.mayLock() {
 				graceOver = time.After(grace)
 			}
 		case <-force:
@@ -66,12 +66,12 @@ func (s *Session) waitForExit(ctx context.Context, group processGroup, ended <-c
 // signalsGroup reports whether an interrupt goes to a command's descendants too, as Ctrl-C does:
 // a shell waits for its child, and a provider for its script. A wrapper would pass on a second
 // interrupt, which makes the tool exit at once. A sandbox ends all its processes anyway.
-func (s *Session) signalsGroup(c call) bool {
-	return c.script != "" || s.Kill == nil && s.Tool.isOriginal()
+func (s Session) signalsGroup(c call) bool {
+	return c.script != "" || s.kill == nil && s.tool.isOriginal()
 }
 
 // warnOfLock adds to the error of a command that had no time to clean up.
-func (s *Session) warnOfLock(c call, err error) {
+func (s Session) warnOfLock(c call, err error) {
 	if e, ok := errors.AsType[*problem.Error](err); ok && c.mayLock() {
 		e.Cause = errors.Join(e.Cause, ErrLockLeft)
 		e.Hint = "the state may still be locked; if the next run reports a lock, release it with: " + s.UserCommand() + " force-unlock LOCK_ID"

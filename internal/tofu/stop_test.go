@@ -25,7 +25,7 @@ func TestUnattendedStop(t *testing.T) {
 		}
 		ctx, cancel := context.WithCancel(t.Context())
 		ended := make(chan error, 1)
-		go func() { _, err := st.Plan(ctx, "p", []string{flag}); ended <- err }()
+		go func() { _, err := st.session().Plan(ctx, "p", []string{flag}); ended <- err }()
 		st.fake.Await(t, "(hangs)")
 		cancel()
 		if locks {
@@ -57,7 +57,7 @@ func TestPlanSurvivesItsReader(t *testing.T) {
 	defer writer.Close()
 	reader.Close()
 	st.Out, st.Err = writer, writer
-	if changes, err := st.Plan(t.Context(), "p", nil); err != nil || !changes {
+	if changes, err := st.session().Plan(t.Context(), "p", nil); err != nil || !changes {
 		t.Errorf("got %t, %v", changes, err)
 	}
 }

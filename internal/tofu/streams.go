@@ -9,18 +9,18 @@ import (
 
 // redactedStreams returns the session's writers with its secrets redacted. finish flushes text
 // that could have begun a secret (docs/concepts/warrant.md#secrets).
-func (s *Session) redactedStreams() (out, err io.Writer, finish func()) {
-	out, endOut := redactedWriter(s.Secrets, s.Out)
-	if SameStream(s.Out, s.Err) { // two writers would change the order
+func (s Session) redactedStreams() (out, err io.Writer, finish func()) {
+	out, endOut := redactedWriter(s.secrets, s.out)
+	if SameStream(s.out, s.err) { // two writers would change the order
 		return out, out, endOut
 	}
-	err, endErr := redactedWriter(s.Secrets, s.Err)
+	err, endErr := redactedWriter(s.secrets, s.err)
 	return out, err, func() { endOut(); endErr() }
 }
 
 // printStderr prints the output of a failed command.
-func (s *Session) printStderr(stderr []byte) {
-	_, _ = io.WriteString(s.Err, s.Secrets.Text(string(stderr)))
+func (s Session) printStderr(stderr []byte) {
+	_, _ = io.WriteString(s.err, s.secrets.Text(string(stderr)))
 }
 
 func redactedWriter(secrets *redact.Set, w io.Writer) (_ io.Writer, finish func()) {

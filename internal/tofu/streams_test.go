@@ -28,17 +28,17 @@ func TestSecrets(t *testing.T) {
 		out    string
 		err    string
 	}{
-		{"init", tofutest.Script{Faults: map[string]tofutest.Fault{"init": description}}, func(st *stage) error { return st.Init(t.Context()) }, out, errs},
+		{"init", tofutest.Script{Faults: map[string]tofutest.Fault{"init": description}}, func(st *stage) error { return st.session().Init(t.Context()) }, out, errs},
 		{"plan", tofutest.Script{Faults: map[string]tofutest.Fault{"plan": description}}, func(st *stage) error {
-			_, err := st.Plan(t.Context(), filepath.Join(st.Dir, "p"), nil)
+			_, err := st.session().Plan(t.Context(), filepath.Join(st.Dir, "p"), nil)
 			return err
 		}, out, errs},
-		{"apply", tofutest.Script{Faults: map[string]tofutest.Fault{"apply": description}}, func(st *stage) error { return st.Apply(t.Context(), "p") }, out, errs},
+		{"apply", tofutest.Script{Faults: map[string]tofutest.Fault{"apply": description}}, func(st *stage) error { return st.session().Apply(t.Context(), "p") }, out, errs},
 		{"a complaint", tofutest.Script{Faults: map[string]tofutest.Fault{"show": failed}}, func(st *stage) error {
 			if err := os.WriteFile(filepath.Join(st.Dir, "p"), nil, 0o600); err != nil {
 				return err
 			}
-			if _, err := st.Show(t.Context(), "p"); err == nil {
+			if _, err := st.session().Show(t.Context(), "p"); err == nil {
 				t.Error("Show did not fail")
 			}
 			return nil
@@ -47,7 +47,7 @@ func TestSecrets(t *testing.T) {
 			if err := os.WriteFile(filepath.Join(st.Dir, "p"), []byte("plan\n"+secret), 0o600); err != nil {
 				return err
 			}
-			raw, err := st.Show(t.Context(), "p")
+			raw, err := st.session().Show(t.Context(), "p")
 			if string(raw) != secret {
 				t.Errorf("got %q", raw)
 			}
@@ -99,7 +99,7 @@ func TestSecretsInFile(t *testing.T) {
 	}
 	defer file.Close()
 	st.Out = file
-	if err := st.Apply(t.Context(), "p"); err != nil {
+	if err := st.session().Apply(t.Context(), "p"); err != nil {
 		t.Fatal(err)
 	}
 	if text, err := os.ReadFile(file.Name()); err != nil || string(text) != "(sensitive)" {

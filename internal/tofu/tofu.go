@@ -114,7 +114,7 @@ func (t Tool) Show(ctx context.Context, dir, planFile string, stderr io.Writer, 
 		return nil, problem.New(api.Invalid, "%s is a directory, not a plan", planFile).
 			WithHint("name the file that `%s plan -out=FILE` wrote", t.Name)
 	}
-	s := Session{Tool: t, Dir: dir, Out: io.Discard, Err: stderr, Plain: plain, Variables: variables}
+	s := NewSession(Config{Tool: t, Dir: dir, Variables: variables, Console: Console{Out: io.Discard, Err: stderr, Plain: plain}})
 	raw, err := s.Show(ctx, planFile)
 	if err == nil || errors.Is(err, ErrInterrupted) {
 		return raw, err

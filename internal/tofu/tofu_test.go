@@ -24,9 +24,9 @@ func TestMain(m *testing.M) {
 	os.Exit(m.Run())
 }
 
-// A stage is a session of the fake tool and what it printed.
+// A stage describes a session of the fake tool, and holds what the tool printed.
 type stage struct {
-	tofu.Session
+	tofu.Config
 	fake     *tofutest.Fake
 	out, err *bytes.Buffer
 }
@@ -35,12 +35,14 @@ func newStage(t *testing.T, s tofutest.Script, env ...string) *stage {
 	t.Helper()
 	fake := tofutest.New(t, s)
 	st := &stage{fake: fake, out: &bytes.Buffer{}, err: &bytes.Buffer{}}
-	st.Session = tofu.Session{
+	st.Config = tofu.Config{
 		Tool: tofu.Tool{Name: "tofu", Path: fake.Path, Env: append(slices.Clone(fake.Env), env...)},
-		Dir:  t.TempDir(), Out: st.out, Err: st.err,
+		Dir:  t.TempDir(), Console: tofu.Console{Out: st.out, Err: st.err},
 	}
 	return st
 }
+
+func (st *stage) session() tofu.Session { return tofu.NewSession(st.Config) }
 
 func TestFind(t *testing.T) {
 	t.Parallel()
@@ -91,24 +93,24 @@ func TestRoundTrip(t *testing.T) {
 	st := newStage(t, tofutest.Script{Plan: `{"format_version":"1.2"}`})
 	ctx := context.Background()
 	file := filepath.Join(st.Dir, "p")
-	if err := st.Init(ctx); err != nil {
+	if err := st.session().Init(ctx); err != nil {
 		t.Fatal(err)
 	}
-	if changes, err := st.Plan(ctx, file, []string{"-destroy"}); err != nil || !changes {
+	if changes, err := st.session().Plan(ctx, file, []string{"-destroy"}); err != nil || !changes {
 		t.Fatalf("changes %t, error %v", changes, err)
 	}
-	raw, err := st.Show(ctx, file)
+	raw, err := st.session().Show(ctx, file)
 	if err != nil || string(raw) != `{"format_version":"1.2"}` {
 		t.Fatalf("show gave %s, %v", raw, err)
 	}
-	before, err := st.State(ctx)
+	before, err := st.session().State(ctx)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := st.Apply(ctx, file); err != nil {
+	if err := st.session().Apply(ctx, file); err != nil {
 		t.Fatal(err)
 	}
-	after, err := st.State(ctx)
+	after, err := st.session().State(ctx)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -136,7 +138,7 @@ func TestInitIsQuiet(t *testing.T) {
 	t.Parallel()
 	st := newStage(t, tofutest.Script{})
 	for range 2 {
-		if err := st.Init(context.Background()); err != nil {
+		if err := st.session().Init(context.Background()); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -144,7 +146,7 @@ func TestInitIsQuiet(t *testing.T) {
 		t.Errorf("two inits printed %q", got)
 	}
 	st.fake.Follow(t, tofutest.Script{Faults: map[string]tofutest.Fault{"init": {Exit: 1, Err: "no such provider\n"}}})
-	err := st.InitLocked(context.Background())
+	err := st.session().InitLocked(context.Background())
 	if err == nil || !strings.Contains(st.err.String(), "no such provider") {
 		t.Errorf("a failing init returned %v and printed %q", err, st.err.String())
 	}
@@ -154,13 +156,13 @@ func TestFaults(t *testing.T) {
 	t.Parallel()
 	const secret = `{"lineage": 7, "outputs": "hunter2"`
 	run := map[string]func(*stage) error{
-		"version":    func(st *stage) error { _, err := st.Version(context.Background()); return err },
-		"state pull": func(st *stage) error { _, err := st.State(context.Background()); return err },
+		"version":    func(st *stage) error { _, err := st.session().Version(context.Background()); return err },
+		"state pull": func(st *stage) error { _, err := st.session().State(context.Background()); return err },
 		"plan": func(st *stage) error {
-			_, err := st.Plan(context.Background(), filepath.Join(st.Dir, "p"), nil)
+			_, err := st.session().Plan(context.Background(), filepath.Join(st.Dir, "p"), nil)
 			return err
 		},
-		"apply": func(st *stage) error { return st.Apply(context.Background(), "p") },
+		"apply": func(st *stage) error { return st.session().Apply(context.Background(), "p") },
 	}
 	for _, tc := range []struct {
 		name, command string
@@ -205,7 +207,7 @@ func TestNoStateYet(t *testing.T) {
 	t.Parallel()
 	out := `{"version":4,"terraform_version":"1.12.6","serial":0,"lineage":"","outputs":{},"resources":[],"check_results":null}`
 	st := newStage(t, tofutest.Script{Faults: map[string]tofutest.Fault{"state pull": {Out: out}}})
-	if got, err := st.State(context.Background()); err != nil || got != (api.State{}) {
+	if got, err := st.session().State(context.Background()); err != nil || got != (api.State{}) {
 		t.Errorf("got %+v, %v", got, err)
 	}
 }
@@ -219,11 +221,12 @@ func TestApplySurvivesClosedOutput(t *testing.T) {
 	}
 	defer w.Close()
 	r.Close()
-	st.Out, st.Session.Err, st.Spool = w, w, t.TempDir()
-	if err := st.Apply(context.Background(), "p"); err != nil {
+	st.Out, st.Err = w, w
+	spool := t.TempDir()
+	if err := st.session().WithSpool(spool).Apply(context.Background(), "p"); err != nil {
 		t.Error(err)
 	}
-	if left, err := os.ReadDir(st.Spool); err != nil || len(left) > 0 {
+	if left, err := os.ReadDir(spool); err != nil || len(left) > 0 {
 		t.Errorf("output was left behind: %v, %v", left, err)
 	}
 }
@@ -234,7 +237,7 @@ func TestInterruptWakes(t *testing.T) {
 	st := newStage(t, tofutest.Script{Faults: map[string]tofutest.Fault{"apply": {Hang: true, Stop: true}}})
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
-	go func() { ended <- st.Apply(ctx, "p") }()
+	go func() { ended <- st.session().Apply(ctx, "p") }()
 	st.fake.Await(t, "(hangs)")
 	time.Sleep(50 * time.Millisecond) // it stops itself in a moment; either way it must end
 	cancel()
@@ -248,7 +251,7 @@ func TestOneInterrupt(t *testing.T) {
 	st := newStage(t, tofutest.Script{Faults: map[string]tofutest.Fault{"apply": {Hang: true}}})
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
-	go func() { ended <- st.Apply(ctx, "p") }()
+	go func() { ended <- st.session().Apply(ctx, "p") }()
 	st.fake.Await(t, "(hangs)")
 	cancel()
 	err := <-ended
@@ -259,7 +262,7 @@ func TestOneInterrupt(t *testing.T) {
 	if diff := cmp.Diff(want, st.fake.Calls(t)); diff != "" {
 		t.Error(diff)
 	}
-	if err := st.Apply(ctx, "p"); !errors.Is(err, tofu.ErrInterrupted) || err.Error() != "tofu apply was not started" {
+	if err := st.session().Apply(ctx, "p"); !errors.Is(err, tofu.ErrInterrupted) || err.Error() != "tofu apply was not started" {
 		t.Errorf("after the interrupt: %v", err)
 	}
 }
@@ -269,7 +272,7 @@ func TestInterruptedPlanIsNotASuccess(t *testing.T) {
 	st := newStage(t, tofutest.Script{Faults: map[string]tofutest.Fault{"plan": {Hang: true, Exit: 2}}})
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
-	go func() { _, err := st.Plan(ctx, "p", nil); ended <- err }()
+	go func() { _, err := st.session().Plan(ctx, "p", nil); ended <- err }()
 	st.fake.Await(t, "(hangs)")
 	cancel()
 	if err := <-ended; !errors.Is(err, tofu.ErrInterrupted) {
@@ -285,7 +288,7 @@ func TestForce(t *testing.T) {
 	st.Force, st.Grace = force, 200*time.Millisecond
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
-	go func() { ended <- st.Apply(ctx, "p") }()
+	go func() { ended <- st.session().Apply(ctx, "p") }()
 	st.fake.Await(t, "(hangs)")
 	cancel()
 	st.fake.Await(t, "(interrupt)")
@@ -313,7 +316,7 @@ func TestTimeOut(t *testing.T) {
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
 	go func() {
-		_, err := st.State(ctx)
+		_, err := st.session().State(ctx)
 		ended <- err
 	}()
 	st.fake.Await(t, "(hangs)")
@@ -328,7 +331,7 @@ func TestWorkspace(t *testing.T) {
 	st := newStage(t, tofutest.Script{}, "TF_DATA_DIR=data")
 	check := func(want string) {
 		t.Helper()
-		if got, err := st.Workspace(); err != nil || got != want {
+		if got, err := st.session().Workspace(); err != nil || got != want {
 			t.Errorf("got %q, %v; want %q", got, err, want)
 		}
 	}

@@ -62,10 +62,10 @@ func (c CommandLine) NeedsInit() bool { return !slices.Contains(standaloneComman
 
 // UserEnviron returns the environment in which each command of the tool gets the session's options and
 // variables, even from a script. The commands that apply fail there on an unknown option.
-func (s *Session) UserEnviron(ctx context.Context, initFlags []string) ([]string, error) {
-	session, env := *s, s.Tool.commandEnviron()
-	session.Plain = false
-	for _, command := range slices.Sorted(maps.Keys(variablesSince[s.Tool.Name])) {
+func (s Session) UserEnviron(ctx context.Context, initFlags []string) ([]string, error) {
+	session, env := s, s.tool.commandEnviron()
+	session.plain = false
+	for _, command := range slices.Sorted(maps.Keys(variablesSince[s.tool.Name])) {
 		if command == "apply" {
 			continue
 		}
@@ -82,7 +82,7 @@ func (s *Session) UserEnviron(ctx context.Context, initFlags []string) ([]string
 	}
 
 	// The user's options for commands that Assize never runs are passed on unread.
-	for name, value := range s.Tool.Matching(func(name string) bool { return strings.HasPrefix(name, argsVariable+"_") }) {
+	for name, value := range s.tool.Matching(func(name string) bool { return strings.HasPrefix(name, argsVariable+"_") }) {
 		if !slices.ContainsFunc(strings.Split("init,"+writers, ","), func(command string) bool { return argsVariableOf(command) == name }) {
 			env = append(env, name+"="+Tool{Env: env}.Getenv(name)+" "+value)
 		}

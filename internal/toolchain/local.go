@@ -42,7 +42,7 @@ func (l Local) Find(ctx context.Context, choice selection.Choice) (tofu.Tool, er
 	}
 	programs, failures := make([]selection.Program, len(tools)), make([]error, len(tools))
 	for i, tool := range tools {
-		session := tofu.Session{Tool: tool, Dir: l.Dir, Out: io.Discard, Err: io.Discard}
+		session := tofu.NewSession(tofu.Config{Tool: tool, Dir: l.Dir, Console: tofu.Console{Out: io.Discard, Err: io.Discard}})
 		// A shim fails if its version is not installed. It then matches no candidate.
 		if programs[i].Version, failures[i] = session.Version(ctx); failures[i] == nil {
 			programs[i].Tool = tool.Name

@@ -78,7 +78,7 @@ var (
 // so its package record counts.
 func (l Local) terragruntVersion(ctx context.Context, program tofu.Tool) string {
 	var out bytes.Buffer
-	session := tofu.Session{Dir: l.Dir, Out: &out, Err: &out}
+	session := tofu.NewSession(tofu.Config{Dir: l.Dir, Console: tofu.Console{Out: &out, Err: &out}})
 	if session.RunProgram(ctx, "terragrunt --version", program.Path, []string{"--version"}, program.Environ()) != nil {
 		return ""
 	}

@@ -82,8 +82,7 @@ func planArguments(args []string) []string {
 // findExclusion has Terragrunt evaluate an exclude block that depends on a command or a secret.
 func (r *Run) findExclusion(ctx context.Context) (exclusion terragrunt.Exclusion, err error) {
 	var out bytes.Buffer
-	session := r.session
-	session.Out = &out
+	session := r.session.WithOut(&out)
 	if err := session.RunProgram(ctx, "terragrunt find", r.Program, []string{"find", "--json", "--exclude"}, r.env); err != nil {
 		return exclusion, r.explainFailure(err)
 	}

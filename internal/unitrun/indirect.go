@@ -39,7 +39,7 @@ func (r *Run) readIndirectOutputs(ctx context.Context) error {
 		}
 	}
 	maps.Copy(known, r.Planned)
-	r.inheritance = &inheritance{unit: r.unit, tool: r.session.Tool.Name, sources: map[string]*rootmodule.Source{}}
+	r.inheritance = &inheritance{unit: r.unit, tool: r.session.Tool().Name, sources: map[string]*rootmodule.Source{}}
 	r.inheritance.reset(known)
 	dirs := slices.DeleteFunc(r.inheritance.findUnread(), func(dir string) bool { _, planned := r.Planned[dir]; return planned })
 	if len(dirs) == 0 {
@@ -60,8 +60,8 @@ func (r *Run) readIndirectOutputs(ctx context.Context) error {
 // finds their backends and roles as usual. The result lacks those that cannot be read: the unit
 // need not have access to them.
 func (r *Run) readOutputs(ctx context.Context, dirs []string) (Outputs, error) {
-	reader := &Run{Options: r.Options, unit: r.unit, session: r.session, kill: make(chan struct{}), given: Outputs{}, skipsUnreadable: true}
-	reader.session.Out, reader.session.Err, reader.session.Kill = io.Discard, io.Discard, reader.kill
+	reader := &Run{Options: r.Options, unit: r.unit, kill: make(chan struct{}), given: Outputs{}, skipsUnreadable: true}
+	reader.session = r.session.WithOut(io.Discard).WithErr(io.Discard).WithKill(reader.kill)
 	ctx, reader.cancel = context.WithCancel(ctx)
 	defer reader.Close()
 	if err := reader.lockDirs(ctx, r.unit.findLockModes(dirs)); err != nil {
@@ -78,8 +78,9 @@ func (r *Run) readOutputs(ctx context.Context, dirs []string) (Outputs, error) {
 		literal := strings.NewReplacer("${", "$${", "%{", "%%{").Replace(strconv.Quote(r.unit.absolutePath(dir)))
 		fmt.Fprintf(&config, "dependency \"d%d\" {\n  config_path = %s\n  mock_outputs = { none = true }\n}\n", i, literal)
 	}
-	reader.session.Dir, reader.env = filepath.Dir(shim), append(slices.Clip(r.env), "TG_TF_PATH="+shim)
-	if err := os.WriteFile(filepath.Join(reader.session.Dir, terragrunt.ConfigName), []byte(config.String()), 0o600); err != nil {
+	reader.session = reader.session.WithDir(filepath.Dir(shim))
+	reader.env = append(slices.Clip(r.env), "TG_TF_PATH="+shim)
+	if err := os.WriteFile(filepath.Join(reader.session.Dir(), terragrunt.ConfigName), []byte(config.String()), 0o600); err != nil {
 		return nil, unpreparedError(err)
 	}
 	if err := reader.session.RunProgram(ctx, "terragrunt render", r.Program, []string{"render", "--json"}, reader.env); err != nil && ctx.Err() != nil {

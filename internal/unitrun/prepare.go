@@ -76,9 +76,8 @@ func (r *Run) generateUnits(ctx context.Context) error {
 		}
 	}
 	for _, file := range slices.Sorted(maps.Keys(files)) {
-		session := r.session
-		session.Dir = r.unit.absolutePath(path.Dir(file))
-		once, _ := generations.LoadOrStore(session.Dir, sync.OnceValue(func() error {
+		session := r.session.WithDir(r.unit.absolutePath(path.Dir(file)))
+		once, _ := generations.LoadOrStore(session.Dir(), sync.OnceValue(func() error {
 			r.unit.removeValues(file)
 			return session.RunProgram(ctx, "terragrunt stack generate", r.Program, []string{"stack", "generate"}, r.env)
 		}))

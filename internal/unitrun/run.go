@@ -93,10 +93,16 @@ func (u *Unit) Start(ctx context.Context, session tofu.Session, o Options) (*Run
 	} else if o.Command[0] == "plan" {
 		u.commands = append(u.commands, "apply")
 	}
-	r := &Run{Options: o, unit: u, env: terragruntEnvironment(session.Tool), cache: filepath.Join(resolveLinks(u.absolutePath(u.Dir)), terragrunt.CacheDir),
+	r := &Run{Options: o, unit: u, env: terragruntEnvironment(session.Tool()), cache: filepath.Join(resolveLinks(u.absolutePath(u.Dir)), terragrunt.CacheDir),
 		calls: make(chan *Call), kill: make(chan struct{}), given: Outputs{}}
-	r.session = tofu.Session{Tool: session.Tool, Dir: u.absolutePath(u.Dir), Out: &r.output, Err: &r.output, Force: session.Force, Kill: r.kill,
-		Plugins: session.Plugins, Release: o.Version, Withheld: session.Withheld, Plain: true}
+	r.session = tofu.NewSession(tofu.Config{
+		Tool:     session.Tool(),
+		Dir:      u.absolutePath(u.Dir),
+		Plugins:  session.Plugins(),
+		Version:  tofu.NewVersionCache(o.Version),
+		Withheld: session.Withheld(),
+		Console:  tofu.Console{Out: &r.output, Err: &r.output, Force: session.Force(), Kill: r.kill, Plain: true},
+	})
 	ctx, r.cancel = context.WithCancel(ctx)
 	if err := r.startTerragrunt(ctx); err != nil {
 		r.Close()
@@ -170,7 +176,7 @@ func (r *Run) listenForShim(ctx context.Context) (shim string, err error) {
 	if shim, err = filepath.Abs(filepath.Join(dir, filepath.Base(program))); err != nil {
 		return "", err
 	}
-	if err := errors.Join(os.Symlink(program, shim), os.Symlink(r.session.Tool.Path, filepath.Join(dir, toolLink))); err != nil {
+	if err := errors.Join(os.Symlink(program, shim), os.Symlink(r.session.Tool().Path, filepath.Join(dir, toolLink))); err != nil {
 		return "", err
 	}
 	listener, err := net.Listen("unix", filepath.Join(dir, socketName))
@@ -334,7 +340,7 @@ func (r *Run) printOutput(all bool) {
 	text := o.pending[:end:end]
 	o.pending = o.pending[end:]
 	o.mu.Unlock()
-	if text = o.tidyText(text, r.session.Tool.Name); len(text) == 0 {
+	if text = o.tidyText(text, r.session.Tool().Name); len(text) == 0 {
 		return
 	}
 	r.Print(text)

@@ -63,7 +63,7 @@ func (r *Run) handleCall(ctx context.Context, call *Call) (response, error) {
 	owner, _, inCache := strings.Cut(call.Dir, string(filepath.Separator)+terragrunt.CacheDir+string(filepath.Separator))
 	switch command := call.Args[0]; {
 	case strings.TrimLeft(command, "-") == "version":
-		return response{Out: fmt.Appendf(nil, "%s v%s\non %s_%s\n", selection.Product(r.session.Tool.Name), r.Version, runtime.GOOS, runtime.GOARCH)}, nil
+		return response{Out: fmt.Appendf(nil, "%s v%s\non %s_%s\n", selection.Product(r.session.Tool().Name), r.Version, runtime.GOOS, runtime.GOARCH)}, nil
 	case !inCache:
 		return response{}, problem.New(api.Invalid, "terragrunt runs the tool in %s, outside %s", call.Dir, terragrunt.CacheDir).
 			WithHint("remove download_dir from the unit and its dependencies, and use Terragrunt 1.0 or later")
@@ -108,13 +108,12 @@ func (r *Run) upstreamDir(absolute string) string {
 // readUpstream handles the calls with which Terragrunt reads the outputs of another unit.
 func (r *Run) readUpstream(ctx context.Context, dir string, call *Call) (reply response, err error) {
 	outputs, planned := r.Planned[dir]
-	session := r.session
 	var diagnostics bytes.Buffer
-	session.Dir, session.Out, session.Err = call.Dir, io.Discard, &diagnostics
-	session.Tool.Env = slices.Concat(session.Tool.Environ(), slices.DeleteFunc(call.Env, func(entry string) bool {
+	session := r.session.WithDir(call.Dir).WithOut(io.Discard).WithErr(&diagnostics)
+	session = session.WithEnv(slices.DeleteFunc(call.Env, func(entry string) bool {
 		name, _, _ := strings.Cut(entry, "=")
 		return r.Reserved != nil && r.Reserved(name)
-	}))
+	})...)
 	switch {
 	case planned:
 	case call.Args[0] == "init":

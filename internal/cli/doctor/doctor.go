@@ -55,8 +55,8 @@ func Tool(ctx context.Context) Result {
 	if err := s.Tool.Find(ctx); err != nil {
 		return FromError(Failed, err, fix)
 	}
-	tool := s.Session.Tool
-	session := tofu.Session{Tool: tool, Out: io.Discard, Err: io.Discard}
+	tool := s.Work.Tool()
+	session := tofu.NewSession(tofu.Config{Tool: tool, Console: tofu.Console{Out: io.Discard, Err: io.Discard}})
 	version, err := session.Version(ctx)
 	if err != nil {
 		return FromError(Failed, err, fix)
@@ -70,11 +70,12 @@ func ProviderHost(ctx context.Context) Result {
 	if err != nil {
 		return Result{Status: Skipped, Detail: "the settings cannot be read"}
 	}
-	s.Session.Tool.Name = "tofu"
+	name := "tofu"
 	if choice, err := s.Tool.Select(); err == nil {
-		s.Session.Tool.Name = choice.Candidates[0].Tool
+		name = choice.Candidates[0].Tool
 	}
-	use, err := s.Session.DescribeHost(ctx)
+	s.Tool.Pin(tofu.Tool{Name: name}, "")
+	use, err := s.Session().DescribeHost(ctx)
 	if err != nil {
 		return FromError(Skipped, fmt.Errorf("the provider host is not used: %w", err), "")
 	}

@@ -50,7 +50,7 @@ func (j *job) dropPlannedVariables(variables []attempt.Variable) (kept []attempt
 // discardWorkspace undoes [job.prepareApply], but keeps the downloaded tool and providers.
 func (j *job) discardWorkspace() error {
 	j.stack.Wrapper.Stop()
-	j.useStack(runner.New(tofu.Session{Stopwatch: j.session.Stopwatch, Recorder: j.session.Recorder, Kill: j.session.Kill}))
+	j.useStack(runner.New(tofu.Tool{}, ""))
 	j.module, j.edited, j.local, j.unit = nil, nil, localState{}, unitRecord{}
 	j.result.OwnBackend = false
 

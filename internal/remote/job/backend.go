@@ -34,13 +34,13 @@ func (j *job) attachState() error {
 	if err != nil {
 		return err
 	}
-	workspace, err := j.session.Workspace()
+	workspace, err := j.stack.Session().Workspace()
 	if err != nil {
 		return err
 	}
 	switch named, _ := j.stack.Work.ServerStack(workspace); {
 	case kind == "local":
-		j.local.path = j.inTree(scan.StateOf(kind, config, workspace, j.dir, j.session.Tool.Getenv).ID)
+		j.local.path = j.inTree(scan.StateOf(kind, config, workspace, j.dir, j.getenv).ID)
 		j.local.before, err = j.fetchState(j.local.path, j.Stack)
 	case kind == "http" || !strings.EqualFold(named.Host, j.server.url.Host):
 		j.result.OwnBackend = true
@@ -128,7 +128,7 @@ func (j *job) initRepository(ctx context.Context) error {
 	if err := j.attachState(); err != nil {
 		return err
 	}
-	state, raw, err := j.session.Pull(ctx)
+	state, raw, err := j.stack.Work.PullState(ctx)
 	j.addStateSecrets(raw)
 	if err != nil {
 		return err
@@ -136,7 +136,7 @@ func (j *job) initRepository(ctx context.Context) error {
 	// Init ran before the state was fetched and its workspace selected.
 	locked, _ := readFile(j.tree, path.Join(j.dir, lockFile))
 	if slices.ContainsFunc(state.Providers, func(source string) bool { return !bytes.Contains(locked, []byte(`"`+source+`"`)) }) {
-		err = j.session.Init(ctx)
+		err = j.stack.Session().Init(ctx)
 	}
 	if err != nil || !j.result.OwnBackend {
 		return err
@@ -154,7 +154,7 @@ func (j *job) verifyState(ctx context.Context) error {
 		j.addStateSecrets(j.local.before)
 		return err
 	}
-	state, raw, err := j.session.Pull(ctx)
+	state, raw, err := j.stack.Work.PullState(ctx)
 	j.addStateSecrets(raw)
 	if err == nil && j.result.OwnBackend && state.Digest != j.plannedState {
 		return errors.New("the state has changed since the plan was made; start a new run")

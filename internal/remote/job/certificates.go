@@ -95,15 +95,14 @@ func (j *job) setCertificateEnvironment() error {
 	if err != nil {
 		return err
 	}
-	tool := &j.session.Tool
-	tool.Env = append(tool.Env, "SSL_CERT_DIR="+strings.TrimSuffix(dir+":"+os.Getenv("SSL_CERT_DIR"), ":"))
-	if bundle != "" && tool.Getenv("SSL_CERT_FILE") == os.Getenv("SSL_CERT_FILE") {
-		tool.Env = append(tool.Env, "SSL_CERT_FILE="+bundle)
+	j.stack.Env.Export("SSL_CERT_DIR=" + strings.TrimSuffix(dir+":"+os.Getenv("SSL_CERT_DIR"), ":"))
+	if bundle != "" && j.getenv("SSL_CERT_FILE") == os.Getenv("SSL_CERT_FILE") {
+		j.stack.Env.Export("SSL_CERT_FILE=" + bundle)
 	}
 	for _, name := range bundleVariables {
 		// A CI job has configured its own programs, possibly in files that the variables would override.
-		if bundle != "" && j.host == nil && tool.Getenv(name) == "" {
-			tool.Env = append(tool.Env, name+"="+bundle)
+		if bundle != "" && j.host == nil && j.getenv(name) == "" {
+			j.stack.Env.Export(name + "=" + bundle)
 		}
 	}
 	j.keepPublicRoots()
@@ -113,10 +112,9 @@ func (j *job) setCertificateEnvironment() error {
 // keepPublicRoots restores the default directories if a user's SSL_CERT_FILE has replaced the
 // bundle. Otherwise they stay out, because each provider would parse every root again.
 func (j *job) keepPublicRoots() {
-	tool := &j.session.Tool
-	dirs := tool.Getenv("SSL_CERT_DIR")
-	if dirs != "" && tool.Getenv("SSL_CERT_FILE") != j.bundlePath() && !strings.HasSuffix(dirs, systemCertificateDirs) {
-		tool.Env = append(tool.Env, "SSL_CERT_DIR="+dirs+":"+systemCertificateDirs)
+	dirs := j.getenv("SSL_CERT_DIR")
+	if dirs != "" && j.getenv("SSL_CERT_FILE") != j.bundlePath() && !strings.HasSuffix(dirs, systemCertificateDirs) {
+		j.stack.Env.Export("SSL_CERT_DIR=" + dirs + ":" + systemCertificateDirs)
 	}
 }
 

@@ -49,7 +49,7 @@ func (j *job) checkPhase(ctx context.Context) (err error) {
 	if err := j.selectCheckWorkspace(); err != nil {
 		return err
 	}
-	c.Root, c.Tool = j.tree.Name(), j.session.Tool
+	c.Root, c.Tool = j.tree.Name(), j.stack.Work.Tool()
 	ignores := new(ignoreFilter)
 	result := j.runCheck(ctx, c, prepared, ignores)
 	if ignores.disabled && result.NeedsCommittedRun() && ctx.Err() == nil { // a check may forbid the comments themselves
@@ -100,7 +100,7 @@ func (j *job) selectCheckWorkspace() error {
 		name = stack.ResolveTarget(own.TargetFacts(settings.Mode(j.Repository.Mode))).Named()
 	}
 	if name != "" {
-		j.session.Tool.Env = append(j.session.Tool.Env, "TF_WORKSPACE="+name)
+		j.stack.Env.Export("TF_WORKSPACE=" + name)
 	}
 	return nil
 }

@@ -33,7 +33,7 @@ func (j *job) checkCommittedData() error {
 	if j.settings.Instance != "" { // it has its own data directory in a clone too
 		return nil
 	}
-	workspace, err := j.session.Workspace()
+	workspace, err := j.stack.Session().Workspace()
 	if err != nil {
 		return err
 	}

@@ -38,7 +38,7 @@ func (j *job) installCredentials() error {
 	j.addSecrets(secrets)
 	// Outside the configuration, whose new files are stored with the plan.
 	dir := filepath.Join(j.work, "home", "credentials")
-	relative, err := filepath.Rel(j.session.Dir, dir)
+	relative, err := filepath.Rel(j.stack.Work.ToolDir(), dir)
 	if err != nil {
 		return err
 	}
@@ -56,9 +56,8 @@ func (j *job) installCredentials() error {
 
 // setCredentialEnvironment replaces the host's values, but refuses to override a user's.
 func (j *job) setCredentialEnvironment(env map[string]string) error {
-	tool := &j.session.Tool
 	for _, name := range slices.Sorted(maps.Keys(env)) {
-		if old := tool.Getenv(name); old != "" && old != env[name] {
+		if old := j.getenv(name); old != "" && old != env[name] {
 			_, configured := j.settings.Env[name]
 			if configured || slices.ContainsFunc(j.Inputs.Variables, func(v attempt.Variable) bool { return v.Env && v.Key == name && v.Value == old }) {
 				return fmt.Errorf("environment variable %s conflicts with the stack's short-lived cloud credentials; remove it", name)
@@ -67,9 +66,9 @@ func (j *job) setCredentialEnvironment(env map[string]string) error {
 				j.printWarnings("the stack's short-lived cloud credentials replace the host's " + name)
 			}
 		}
-		tool.Env = slices.DeleteFunc(tool.Env, func(entry string) bool { return strings.HasPrefix(entry, name+"=") })
+		j.stack.Env.Unset(name)
 		if env[name] != "" {
-			tool.Env = append(tool.Env, name+"="+env[name])
+			j.stack.Env.Export(name + "=" + env[name])
 		}
 	}
 	return nil

@@ -29,7 +29,7 @@ func (j *job) removeRecords() {
 // saveDependencies uploads everything that init produced, so that later phases need
 // neither init nor a registry (docs/concepts/execution.md#dependencies).
 func (j *job) saveDependencies() error {
-	defer j.session.Stopwatch.Start(diagnostic.Init)()
+	defer j.stack.Console.Stopwatch.Start(diagnostic.Init)()
 	providers, err := j.storeProviders()
 	if err != nil {
 		return err

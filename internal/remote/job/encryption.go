@@ -31,9 +31,8 @@ func (j *job) usePlanKey() {
 	if j.planKey == "" {
 		return
 	}
-	tool := &j.session.Tool
-	settings := rootmodule.WithPlanKey(tool.Getenv(rootmodule.EncryptionVariable), j.Run, j.planKey)
-	tool.Env = append(tool.Env, rootmodule.EncryptionVariable+"="+settings)
+	settings := rootmodule.WithPlanKey(j.getenv(rootmodule.EncryptionVariable), j.Run, j.planKey)
+	j.stack.Env.Export(rootmodule.EncryptionVariable + "=" + settings)
 	j.addSecrets([]string{j.planKey})
 }
 
@@ -63,7 +62,7 @@ func (j *job) prepareReencryption(ctx context.Context) (func() error, error) {
 	if j.result.OwnBackend || !j.stack.Work.HasStateFallback() {
 		return func() error { return nil }, nil
 	}
-	before, err := j.session.Snapshot(ctx)
+	before, _, err := j.stack.Work.PullState(ctx)
 	return func() error {
 		if err := j.rewriteUnchangedState(context.WithoutCancel(ctx), before.Serial); err != nil {
 			return fmt.Errorf("the plan was applied, but the state may still need its fallback encryption method: %w", err)
@@ -74,7 +73,7 @@ func (j *job) prepareReencryption(ctx context.Context) (func() error, error) {
 
 // rewriteUnchangedState stores the state as a new version if it still has the given serial.
 func (j *job) rewriteUnchangedState(ctx context.Context, serial int64) error {
-	now, data, err := j.session.Pull(ctx)
+	now, data, err := j.stack.Work.PullState(ctx)
 	if err != nil || now.Lineage == "" || now.Serial != serial {
 		return err
 	}
@@ -92,5 +91,5 @@ func (j *job) rewriteUnchangedState(ctx context.Context, serial int64) error {
 	if err := os.WriteFile(file, data, 0o600); err != nil {
 		return err
 	}
-	return j.session.PushState(ctx, file)
+	return j.stack.Session().PushState(ctx, file)
 }

@@ -24,10 +24,10 @@ func (j *job) ignoresVariable(name string) bool {
 // setEnvironment combines the sandbox's environment, the operator's, the run's and the runner's own.
 // The last entry of a name wins.
 func (j *job) setEnvironment() error {
-	tool := &j.session.Tool
-	tool.Env = append(tool.Environ(), j.boot.Env...)
+	env := j.stack.Env
+	env.Export(j.boot.Env...)
 	if len(j.boot.Env) > 0 {
-		exposed := runner.New(tofu.Session{Tool: tofu.Tool{Env: j.boot.Env}})
+		exposed := runner.New(tofu.Tool{Env: j.boot.Env}, "")
 		j.addSecrets(exposed.Secrets.Given().Texts())
 	}
 	for _, v := range j.Inputs.Variables {
@@ -36,14 +36,14 @@ func (j *job) setEnvironment() error {
 		case v.Key == "" || strings.ContainsAny(v.Key, "=\x00") || strings.Contains(v.Value, "\x00") || len(v.Key)+len(v.Value) > attempt.EnvSizeMax:
 			return fmt.Errorf("invalid environment variable %q: must be at most 128,000 bytes, without NUL or = in its name", v.Key)
 		case v.Key != attempt.GitCredentialsVariable && !j.ignoresVariable(v.Key):
-			tool.Env = append(tool.Env, v.Key+"="+v.Value)
+			env.Export(v.Key + "=" + v.Value)
 		}
 	}
 	home := filepath.Join(j.work, "home")
 	config := filepath.Join(home, ".terraformrc")
-	tool.Env = append(tool.Env, "TF_CLI_CONFIG_FILE="+config, "TF_DATA_DIR=", "CHECKPOINT_DISABLE=1", "TF_INPUT=0", "GIT_TERMINAL_PROMPT=0")
+	env.Export("TF_CLI_CONFIG_FILE="+config, "TF_DATA_DIR=", "CHECKPOINT_DISABLE=1", "TF_INPUT=0", "GIT_TERMINAL_PROMPT=0")
 	if j.host == nil {
-		tool.Env = append(tool.Env, "HOME="+home)
+		env.Export("HOME=" + home)
 	}
 	if err := os.MkdirAll(home, 0o700); err != nil {
 		return err
@@ -54,27 +54,27 @@ func (j *job) setEnvironment() error {
 	if j.Phase == run.PhaseCheck {
 		return j.setCertificateEnvironment()
 	}
-	search, err := tool.OnPath(j.privatePath("bin")) // for provisioners and external data sources
+	search, err := j.stack.Work.Tool().OnPath(j.privatePath("bin")) // for provisioners and external data sources
 	if err != nil {
 		return err
 	}
-	tool.Env = append(tool.Env, search)
+	env.Export(search)
 	if err := j.setCertificateEnvironment(); err != nil {
 		return err
 	}
 	host, id := j.server.url.Host, strings.Replace(j.Run, "_", "-", 1) // as /api/v2 writes it
-	tool.Env = append(tool.Env,
+	env.Export(
 		"TF_TOKEN_"+strings.NewReplacer(".", "_", "-", "__").Replace(host)+"="+j.server.toolToken,
 		"TF_FORCE_LOCAL_BACKEND=1")
 	if j.Repository == nil {
-		tool.Env = append(tool.Env, "TF_CLOUD_HOSTNAME="+host, "TF_WORKSPACE="+j.Stack, "TFE_RUN_ID="+id)
+		env.Export("TF_CLOUD_HOSTNAME="+host, "TF_WORKSPACE="+j.Stack, "TFE_RUN_ID="+id)
 	}
 	for _, entry := range []string{"RUN_ID=" + id, "WORKSPACE_NAME=" + j.Stack, "WORKSPACE_ID=" + j.StackID, "PROJECT_NAME=" + j.Project,
 		"WORKSPACE_SLUG=" + j.Organisation + "/" + j.Stack, "CONFIGURATION_VERSION_GIT_COMMIT_SHA=" + j.Request.Commit} {
-		tool.Env = append(tool.Env, "TFC_"+entry, "TF_VAR_TFC_"+entry)
+		env.Export("TFC_"+entry, "TF_VAR_TFC_"+entry)
 	}
 	// With TFC_RUN_ID set, the tools reject import blocks below this version.
-	tool.Env = append(tool.Env, "TFC_AGENT_VERSION=1.10.0")
+	env.Export("TFC_AGENT_VERSION=1.10.0")
 	own, err := j.hostCLIConfig()
 	if err != nil {
 		return err
@@ -94,3 +94,6 @@ func (j *job) cliConfig() string {
 	}
 	return config
 }
+
+// getenv returns the value that the tool would get for an environment variable now.
+func (j *job) getenv(name string) string { return j.stack.Work.Tool().Getenv(name) }

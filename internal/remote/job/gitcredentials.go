@@ -18,9 +18,7 @@ func (j *job) withGitCredentials(initialise func() error) error {
 	if err != nil {
 		return err
 	}
-	session := j.session
-	defer func(env []string) { session.Tool.Env = env }(session.Tool.Env)
-	session.Tool.Env = slices.Clone(session.Tool.Env)
+	defer j.stack.Env.BeginScope()()
 	if store != "" {
 		j.addSecrets(passwords)
 		file := j.privatePath("git-credentials")
@@ -28,7 +26,7 @@ func (j *job) withGitCredentials(initialise func() error) error {
 			return err
 		}
 		defer os.Remove(file)
-		session.Tool.Env = append(session.Tool.Env, "ASSIZE_GIT_STORE="+file)
+		j.stack.Env.Export("ASSIZE_GIT_STORE=" + file)
 		j.addGitConfig("credential.helper", "") // removes the host's, which would store the password
 		j.addGitConfig("credential.helper", `store --file "$ASSIZE_GIT_STORE"`)
 	}
@@ -38,9 +36,10 @@ func (j *job) withGitCredentials(initialise func() error) error {
 	}
 	defer stop()
 	var output cloudrun.OutputHead
-	output.Watch(session)
+	console := &j.stack.Console
+	console.Out, console.Err = output.Watch(console.Out, console.Err)
 	err = initialise()
-	session.Out, session.Err = j.log, j.log
+	console.Out, console.Err = j.log, j.log
 	if err != nil {
 		return j.explainGitFailure(err, output.String())
 	}
@@ -48,9 +47,8 @@ func (j *job) withGitCredentials(initialise func() error) error {
 }
 
 func (j *job) addGitConfig(key, value string) {
-	tool := &j.session.Tool
-	n, _ := strconv.Atoi(tool.Getenv("GIT_CONFIG_COUNT"))
-	tool.Env = append(tool.Env, fmt.Sprintf("GIT_CONFIG_COUNT=%d", n+1), fmt.Sprintf("GIT_CONFIG_KEY_%d=%s", n, key), fmt.Sprintf("GIT_CONFIG_VALUE_%d=%s", n, value))
+	n, _ := strconv.Atoi(j.getenv("GIT_CONFIG_COUNT"))
+	j.stack.Env.Export(fmt.Sprintf("GIT_CONFIG_COUNT=%d", n+1), fmt.Sprintf("GIT_CONFIG_KEY_%d=%s", n, key), fmt.Sprintf("GIT_CONFIG_VALUE_%d=%s", n, value))
 }
 
 // explainGitFailure looks for Git's messages in a diagnostic, which the tool has wrapped and framed.

@@ -72,7 +72,7 @@ func (j *job) checkStateTool(ctx context.Context) error {
 	if !j.result.OwnBackend || j.ToolChoice == nil || j.ToolChoice.Explicit {
 		return nil
 	}
-	snapshot, err := j.session.Snapshot(ctx)
+	snapshot, _, err := j.stack.Work.PullState(ctx)
 	if err != nil {
 		return err
 	}

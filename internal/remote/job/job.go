@@ -51,7 +51,6 @@ type job struct {
 	log     *redact.Writer // to spool
 	secrets *redact.Set
 	stack   *runner.Stack
-	session *tofu.Session // of stack
 
 	work   string   // the runner's own directory
 	tree   *os.Root // the configuration
@@ -120,9 +119,9 @@ func (j *job) run() (err error) {
 		return fmt.Errorf("cannot protect the runner's memory: %w", err)
 	}
 	j.verified = map[string]string{}
-	j.useStack(runner.New(tofu.Session{}))
-	j.session.Stopwatch = diagnostic.NewStopwatch(time.Now)
-	j.session.Recorder = &diagnostic.Recorder{Secrets: func() *redact.Set { return j.secrets }, Locate: j.locateFile}
+	j.stack = runner.New(tofu.Tool{}, "")
+	j.stack.Console.Stopwatch = diagnostic.NewStopwatch(time.Now)
+	j.stack.Console.Recorder = &diagnostic.Recorder{Secrets: func() *redact.Set { return j.secrets }, Locate: j.locateFile}
 	if j.server, j.Manifest, err = connectServer(j.boot); err != nil {
 		return err
 	}
@@ -147,10 +146,10 @@ func (j *job) run() (err error) {
 	return j.server.callAPI(attempt.ResultRoute, j.result, nil)
 }
 
-// useStack replaces the job's stack, and with it the session.
+// useStack replaces the job's stack, whose console stays the same.
 func (j *job) useStack(s *runner.Stack) {
+	s.Console = j.stack.Console
 	j.stack = s
-	j.session = &s.Session
 }
 
 // addSecrets keeps the run's secrets and the extra ones out of further output. Once the configuration
@@ -163,7 +162,7 @@ func (j *job) addSecrets(extra []string) {
 	j.redacted = append(j.redacted, extra...)
 	secrets := j.Inputs.Secrets().With(j.declaredSecrets).With(j.storedSecrets)
 	if j.module != nil && len(secrets.Texts())+len(j.redacted) > 0 {
-		configuration := rootmodule.ReadClearText(j.session.Dir, j.Tool.Name)
+		configuration := rootmodule.ReadClearText(j.stack.Work.ToolDir(), j.Tool.Name)
 		secrets = secrets.ExceptLiterals(configuration.Literals).Keeping(configuration.Names)
 	}
 	j.secrets = secrets.With(secret.Given(j.redacted...)).With(secret.Given(j.boot.Token, j.server.token, j.server.toolToken)).ForLog()
@@ -173,7 +172,7 @@ func (j *job) addSecrets(extra []string) {
 		to = io.MultiWriter(to, j.host.Log)
 	}
 	j.log = j.secrets.Writer(to)
-	j.session.Out, j.session.Err = j.log, j.log
+	j.stack.Console.Out, j.stack.Console.Err = j.log, j.log
 }
 
 func (j *job) executePhase(ctx context.Context) error {
@@ -181,7 +180,7 @@ func (j *job) executePhase(ctx context.Context) error {
 		return j.extractSchema(ctx)
 	}
 	if j.boot.Tool == "" {
-		stop := j.session.Stopwatch.Start(diagnostic.Download)
+		stop := j.stack.Console.Stopwatch.Start(diagnostic.Download)
 		err := j.installTool(ctx)
 		stop()
 		if errors.Is(err, toolchain.ErrUnavailable) && j.host == nil {
@@ -194,10 +193,10 @@ func (j *job) executePhase(ctx context.Context) error {
 	case run.PhasePlan:
 		return j.planPhase(ctx)
 	case run.PhasePolicy:
-		defer j.session.Stopwatch.Start(diagnostic.Policy)()
-		return j.renderPhase(ctx)
+		defer j.stack.Console.Stopwatch.Start(diagnostic.Policy)()
+		return (&renderPhase{job: j}).execute(ctx)
 	case run.PhaseCheck:
-		defer j.session.Stopwatch.Start(diagnostic.Policy)()
+		defer j.stack.Console.Stopwatch.Start(diagnostic.Policy)()
 		return j.checkPhase(ctx)
 	case run.PhaseApply:
 		return j.applyPhase(ctx)

@@ -27,8 +27,7 @@ func TestMasking(t *testing.T) {
 
 	var log bytes.Buffer
 	j := &job{module: module, server: &client{}, spool: &spooledLog{full: true}, host: &Host{Log: &log}}
-	j.stack = runner.New(tofu.Session{Dir: dir, Tool: tofu.Tool{Name: "tofu", Env: secrettest.Environ()}})
-	j.session = &j.stack.Session
+	j.stack = runner.New(tofu.Tool{Name: "tofu", Env: secrettest.Environ()}, dir)
 	j.Inputs.Variables = []attempt.Variable{
 		{Key: "a", Value: secrettest.Server.Value(), Sensitive: true},
 		{Key: "b", Value: `{ user = "postgres", port = 5432 }`, HCL: true, Sensitive: true},
@@ -38,7 +37,7 @@ func TestMasking(t *testing.T) {
 
 	for _, source := range []secrettest.Source{secrettest.Environment, secrettest.Server, secrettest.Declared, secrettest.Ephemeral, secrettest.Stored} {
 		log.Reset()
-		fmt.Fprint(j.session.Out, source.Text())
+		fmt.Fprint(j.stack.Session().Out(), source.Text())
 		source.Check(t, "the log", log.String())
 		source.Check(t, "the run's error", describeError(errors.New(source.Text()), j.secrets))
 	}

@@ -41,9 +41,9 @@ func (j *job) startModuleRelay() (stop func(), err error) {
 	server := &http.Server{ReadHeaderTimeout: 10 * time.Second, Handler: http.StripPrefix("/"+secret, moduleRelay{j.server, j.Repository.Forge})}
 	go func() { _ = server.Serve(listener) }() // Git reports a failure
 
-	tool, base := &j.session.Tool, "url.http://"+listener.Addr().String()+"/"+secret
+	base := "url.http://" + listener.Addr().String() + "/" + secret
 	j.addGitConfig(base+"/.insteadOf", j.Repository.Forge+"/")
-	if j.Inputs.SSHKey == "" && tool.Getenv("GIT_SSH_COMMAND") == "" && tool.Getenv("SSH_AUTH_SOCK") == "" {
+	if j.Inputs.SSHKey == "" && j.getenv("GIT_SSH_COMMAND") == "" && j.getenv("SSH_AUTH_SOCK") == "" {
 		for _, user := range []string{"git@", "gitea@", ""} {
 			host := user + forge.Hostname()
 			j.addGitConfig(base+"/.insteadOf", "ssh://"+host+"/")
@@ -51,8 +51,8 @@ func (j *job) startModuleRelay() (stop func(), err error) {
 			j.addGitConfig(base+"/.insteadOf", host+":")
 		}
 	}
-	if direct := cmp.Or(tool.Getenv("no_proxy"), tool.Getenv("NO_PROXY")); direct != "*" {
-		tool.Env = append(tool.Env, "no_proxy="+strings.TrimPrefix(direct+",127.0.0.1", ","))
+	if direct := cmp.Or(j.getenv("no_proxy"), j.getenv("NO_PROXY")); direct != "*" {
+		j.stack.Env.Export("no_proxy=" + strings.TrimPrefix(direct+",127.0.0.1", ","))
 	}
 	return func() { _ = server.Close() }, nil
 }

@@ -52,7 +52,7 @@ func (j *job) forceUnlock(ctx context.Context) error {
 	case j.LiveRun != "":
 		return fmt.Errorf("the lock was not released, because run %s of this stack may hold it; ask again when that run has ended", j.LiveRun)
 	}
-	if err := j.session.ForceUnlock(ctx, id); err != nil {
+	if err := j.stack.Session().ForceUnlock(ctx, id); err != nil {
 		return fmt.Errorf("cannot release the lock %s: %w", id, err)
 	}
 	j.reportWarning("A state lock was released", "The backend has released the lock "+id+".")

@@ -23,13 +23,13 @@ func (j *job) setOptions() error {
 			defaults = append(defaults, "-lock=false")
 		}
 	}
-	if value := j.session.Tool.Getenv("TFE_PARALLELISM"); value != "" {
+	if value := j.getenv("TFE_PARALLELISM"); value != "" {
 		if n, err := strconv.Atoi(value); err != nil || n < 1 || n > 256 {
 			return fmt.Errorf("invalid TFE_PARALLELISM %q: must be between 1 and 256", value)
 		}
 		defaults = append(defaults, "-parallelism="+value)
 	}
-	j.session.Defaults = slices.Concat(defaults, j.session.Defaults)
+	j.stack.Defaults = slices.Concat(defaults, j.stack.Defaults)
 	err := j.reserveInitOptions()
 	j.reserveMinimalRefresh()
 	return err
@@ -41,24 +41,24 @@ func (j *job) reserveMinimalRefresh() {
 	if j.Repository == nil && j.Request.Source != run.FromDrift {
 		return
 	}
-	options, _ := j.session.Effective("plan") // the plan reports invalid ones
+	options, _ := j.stack.Session().Effective("plan") // the plan reports invalid ones
 	if options.Enabled(tofu.MinimalRefresh, false) && !j.Request.MinimalRefresh && j.Phase == run.PhasePlan && j.Request.Source != run.FromDrift {
 		fmt.Fprintln(j.log, "Note: refreshing every object. A minimal refresh needs tool_options.minimal_refresh on the default branch, and skips stacks that were named or have drifted.")
 	}
-	j.session.Withheld = append(j.session.Withheld, tofu.MinimalRefresh)
+	j.stack.Withheld = append(j.stack.Withheld, tofu.MinimalRefresh)
 }
 
 // reserveInitOptions keeps init from bypassing the operator's provider mirror, and an
 // upload from choosing another backend.
 func (j *job) reserveInitOptions() error {
-	options, err := j.session.Tool.EnvironmentOptions("init")
+	options, err := j.stack.Work.Tool().EnvironmentOptions("init")
 	if j.Repository == nil {
-		j.session.Withheld = []string{"-backend-config", "-reconfigure"}
+		j.stack.Withheld = []string{"-backend-config", "-reconfigure"}
 	}
 	if j.host == nil {
-		j.session.Withheld = append(j.session.Withheld, "-plugin-dir")
+		j.stack.Withheld = append(j.stack.Withheld, "-plugin-dir")
 	}
-	for _, name := range j.session.Withheld {
+	for _, name := range j.stack.Withheld {
 		if len(options.Values(name)) > 0 && j.Phase == run.PhasePlan {
 			j.printWarnings("the option " + name + " of init is reserved in remote runs and was ignored")
 		}

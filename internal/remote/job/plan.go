@@ -111,16 +111,16 @@ func (j *job) withSSHKey(download func() error) error {
 	if j.Inputs.SSHKey == "" {
 		return download()
 	}
-	session, key := j.session, filepath.Join(j.work, "home", "ssh-key")
+	key := filepath.Join(j.work, "home", "ssh-key")
 	// OpenSSH rejects a key with CRLF or without a final newline.
 	if err := os.WriteFile(key, []byte(strings.ReplaceAll(strings.TrimSpace(j.Inputs.SSHKey), "\r", "")+"\n"), 0o600); err != nil {
 		return err
 	}
 	defer os.Remove(key)
-	command := cmp.Or(session.Tool.Getenv("GIT_SSH_COMMAND"), "ssh") + ` -i "$ASSIZE_SSH_IDENTITY" -o IdentitiesOnly=yes -o BatchMode=yes` +
+	command := cmp.Or(j.getenv("GIT_SSH_COMMAND"), "ssh") + ` -i "$ASSIZE_SSH_IDENTITY" -o IdentitiesOnly=yes -o BatchMode=yes` +
 		` -o StrictHostKeyChecking=accept-new -o UserKnownHostsFile=/dev/null`
-	defer func(env []string) { session.Tool.Env = env }(session.Tool.Env)
-	session.Tool.Env = append(slices.Clone(session.Tool.Env), "GIT_SSH_COMMAND="+command, "ASSIZE_SSH_IDENTITY="+key)
+	defer j.stack.Env.BeginScope()()
+	j.stack.Env.Export("GIT_SSH_COMMAND="+command, "ASSIZE_SSH_IDENTITY="+key)
 	return download()
 }
 
@@ -136,7 +136,7 @@ func (j *job) runInit(ctx context.Context) error {
 	if slices.Contains(j.flags.Options, "-upgrade") {
 		flags = []string{"-upgrade"}
 	}
-	err := j.session.Init(ctx, flags...)
+	err := j.stack.Session().Init(ctx, flags...)
 	if err == nil {
 		return nil
 	}

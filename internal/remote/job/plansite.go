@@ -77,7 +77,8 @@ func (p *planSite) Bind(context.Context) (_ api.State, err error) {
 func (p *planSite) OpenStage(ctx context.Context) (runner.Stage, error) {
 	j := p.job
 	j.result.Flags = &j.flags
-	stage := runner.Stage{Session: j.session, File: j.planFile(), Args: j.lockArguments(), Close: j.explainPlanFailure, Show: j.showPlan}
+	stage := runner.Stage{Session: j.stack.Session(), File: j.planFile(), Args: j.lockArguments(), Close: j.explainPlanFailure, Show: j.showPlan}
+	stage.MasksStagedState = len(p.pending) == 0
 	if j.Request.GenerateConfig {
 		stage.Args = append(stage.Args, "-generate-config-out="+generatedConfig)
 	}

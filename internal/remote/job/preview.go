@@ -45,7 +45,7 @@ func (j *job) stateReads() (scan.Reading, error) {
 
 // enterPreview moves a stage to a mirror with the planned outputs of upstream stacks (docs/concepts/preview.md).
 func (j *job) enterPreview(stage *runner.Stage, pending preview.Pending) error {
-	session := *j.session
+	session := j.stack.Session()
 	reading, err := j.stateReads()
 	if err != nil {
 		return err
@@ -56,15 +56,13 @@ func (j *job) enterPreview(stage *runner.Stage, pending preview.Pending) error {
 		return err
 	}
 	j.printWarnings(warnings...)
-	provider, err := preview.Attach(&session)
+	session, provider, err := preview.Attach(session)
 	if err != nil {
 		return err
 	}
 
 	var diagnostics fileBuffer
-	session.Dir = dir
-	session.Err = &diagnostics
-	stage.Session = &session
+	stage.Session = session.WithDir(dir).WithErr(&diagnostics)
 	stage.Preview = true
 	stage.Close = func(result error) error {
 		defer provider.Close()
@@ -108,11 +106,11 @@ func (j *job) showPlan(ctx context.Context) ([]byte, error) {
 	if j.planJSON != nil {
 		return j.planJSON, nil
 	}
-	document, err := j.runShow(ctx)
+	document, err := j.runShow(ctx, j.stack.Session())
 	if err != nil {
 		return nil, err
 	}
-	j.planJSON = j.unit.sensitive.Mark(document)
+	j.planJSON = document
 	return j.planJSON, nil
 }
 
@@ -125,10 +123,15 @@ func (j *job) decodePlan(ctx context.Context) (*plan.Plan, error) {
 	return plan.Decode(document)
 }
 
-// runShow converts the plan file to JSON, without the traces of a preview.
-func (j *job) runShow(ctx context.Context) ([]byte, error) {
-	if !j.mayPreview() {
-		return j.session.Show(ctx, j.planFile())
+// runShow converts the plan file to JSON, with the marks of a unit's secrets and without the traces of a preview.
+func (j *job) runShow(ctx context.Context, session tofu.Session) (document []byte, err error) {
+	if j.mayPreview() {
+		document, err = preview.Show(ctx, session, j.planFile(), filepath.Join(j.work, previewDir), j.tree.Name())
+	} else {
+		document, err = session.Show(ctx, j.planFile())
 	}
-	return preview.Show(ctx, *j.session, j.planFile(), filepath.Join(j.work, previewDir), j.tree.Name())
+	if err != nil {
+		return nil, err
+	}
+	return j.unit.sensitive.Mark(document), nil
 }

@@ -47,7 +47,7 @@ func (j *job) operatorRefusal() error {
 
 // stackHostMode returns the mode that the stack asks for, or "", and the name of its source.
 func (j *job) stackHostMode() (mode, source string, err error) {
-	if mode = j.session.Tool.Getenv(hostVariable); mode != "" {
+	if mode = j.getenv(hostVariable); mode != "" {
 		if !slices.Contains([]string{hostAuto, hostOn, hostOff}, mode) {
 			err = fmt.Errorf("invalid %s %q: must be auto, on or off", hostVariable, mode)
 		}
@@ -79,13 +79,13 @@ func (j *job) hostMode() (mode string, refusal, err error) {
 	return cmp.Or(mode, hostAuto), refusal, nil
 }
 
-// configureHost lets the session's commands use the provider host.
+// configureHost lets the stack's commands use the provider host.
 func (j *job) configureHost() error {
 	mode, refusal, err := j.hostMode()
 	if err != nil {
 		return err
 	}
-	host := tofu.NewHosting(mode, j.session.Tool)
+	host := tofu.NewHosting(mode, j.stack.Work.Tool())
 	host.Cache, host.Refusal = j.hostCache(), refusal
 	host.Shared = func(pkg providerhost.Package) *providerhost.SharedSchema {
 		return j.sharedSchema(pkg.Address, archive.ProviderDigest(pkg.Hash))
@@ -95,16 +95,16 @@ func (j *job) configureHost() error {
 			j.host.Schemas[archive.ProviderDigest(pkg.Hash)] = schema
 		}
 	}
-	j.session.Host = host
+	j.stack.Host = host
 	return nil
 }
 
 // hostUse returns the provider host's outcome in the plan, for later phases.
 func (j *job) hostUse() run.HostUse {
 	switch {
-	case j.session.Host.Refusal != nil:
+	case j.stack.Host.Refusal != nil:
 		return ""
-	case j.session.HostBypassed():
+	case j.stack.Session().HostBypassed():
 		return run.HostBypassed
 	}
 	return run.HostEnabled
@@ -124,28 +124,28 @@ func (j *job) sharedSchema(address, digest string) (shared *providerhost.SharedS
 
 // serveSchemas lets the policy phase show the plan without starting a provider. It returns
 // nil if the host is off or a schema is missing.
-func (j *job) serveSchemas(providers []provider) *providerhost.SchemaServer {
-	if j.HostUse == "" || j.operatorRefusal() != nil {
+func (r *renderPhase) serveSchemas(providers []provider) *providerhost.SchemaServer {
+	if r.HostUse == "" || r.operatorRefusal() != nil {
 		return nil
 	}
 	schemas := map[string]*providerhost.SharedSchema{}
 	for _, p := range providers {
-		schema := j.sharedSchema(p.Source, p.Digest)
-		if schema == nil && j.host != nil { // the server trusts a CI job's plan JSON anyway
-			schema = j.host.Schemas[p.Digest]
+		schema := r.sharedSchema(p.Source, p.Digest)
+		if schema == nil && r.host != nil { // the server trusts a CI job's plan JSON anyway
+			schema = r.host.Schemas[p.Digest]
 		}
 		if schema == nil {
 			return nil
 		}
 		schemas[p.Source] = schema
 	}
-	server, err := providerhost.ServeSchemas(schemas, &providerhost.TypeSources{Plan: j.planFile()})
+	server, err := providerhost.ServeSchemas(schemas, &providerhost.TypeSources{Plan: r.planFile()})
 	if err != nil {
-		j.printWarnings("cannot serve the stored schemas: " + err.Error())
+		r.printWarnings("cannot serve the stored schemas: " + err.Error())
 		return nil
 	}
 	entry, _ := providerrpc.Reattach("", server.Endpoints) // only a current value can be invalid
-	j.session.Tool.Env = append(j.session.Tool.Env, entry)
+	r.session = r.session.WithEnv(entry)
 	return server
 }
 
@@ -159,7 +159,7 @@ func (j *job) extractSchema(ctx context.Context) error {
 	defer providerhost.Hold(dir)()
 	limited, cancel := context.WithTimeout(ctx, extractionTime)
 	defer cancel()
-	schema, err := providerhost.Extract(limited, dir, j.session.Tool.Environ())
+	schema, err := providerhost.Extract(limited, dir, j.stack.Work.Tool().Environ())
 	if err == nil && len(schema) > attempt.SchemaMax {
 		err = fmt.Errorf("it exceeds %d MiB", attempt.SchemaMax>>20)
 	}

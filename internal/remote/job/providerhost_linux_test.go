@@ -15,6 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/remote/attempt/archive"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
@@ -136,7 +137,7 @@ func TestHostSwitches(t *testing.T) {
 			must(t, tree.WriteFile("assize.yaml", []byte("provider_host: "+c.setting), 0o644))
 		}
 		j := &job{Manifest: attempt.Manifest{ProviderHost: c.server}, boot: attempt.Bootstrap{ProviderHost: c.agent}, tree: tree,
-			session: &tofu.Session{Tool: tofu.Tool{Env: []string{hostVariable + "=" + c.variable}}}}
+			stack: runner.New(tofu.Tool{Env: []string{hostVariable + "=" + c.variable}}, "")}
 		got, refusal, err := j.hostMode()
 		if err = cmp.Or(err, refusal); err != nil {
 			got += ": " + err.Error()

@@ -202,7 +202,7 @@ func (j *job) storeProviders() ([]provider, error) {
 }
 
 func (j *job) storeProvider(p provider) (digest string, err error) {
-	dir, err := filepath.EvalSymlinks(filepath.Join(j.session.Dir, p.packageDir()))
+	dir, err := filepath.EvalSymlinks(filepath.Join(j.stack.Work.ToolDir(), p.packageDir()))
 	if err != nil {
 		return "", err
 	}

@@ -16,111 +16,121 @@ import (
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner/binding"
 	"github.com/assize-iac/assize/internal/tfconfig"
+	"github.com/assize-iac/assize/internal/tofu"
 )
 
-// renderPhase is the policy phase: it converts the stored plan to JSON. The plan file holds
+// A renderPhase is the policy phase: it converts the stored plan to JSON. The plan file holds
 // its own configuration, so with shared schemas no user code runs here.
-func (j *job) renderPhase(ctx context.Context) error {
+type renderPhase struct {
+	*job
+	session tofu.Session // the stack's session, with the schemas and variables that the plan file needs
+}
+
+func (r *renderPhase) execute(ctx context.Context) error {
 	var providers []provider
-	err := j.prepareWorkspace(func() (err error) {
-		providers, err = j.restorePlan(func(name string) bool { return name == providersFile || name == planKeyFile || name == sensitiveFile })
+	err := r.prepareWorkspace(func() (err error) {
+		providers, err = r.restorePlan(func(name string) bool { return name == providersFile || name == planKeyFile || name == sensitiveFile })
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	release, err := j.supplySchemas(providers)
+	r.session = r.stack.Session()
+	release, err := r.supplySchemas(providers)
 	if err != nil {
 		return err
 	}
 	defer release()
-	if err := j.configureShow(ctx); err != nil {
+	if err := r.configureShow(ctx); err != nil {
 		return err
 	}
-	document, err := j.showPlan(ctx)
+	document, err := r.runShow(ctx, r.session)
 	if err != nil {
 		return err
 	}
-	if err := j.uploadFile(run.FilePlanJSON, document); err != nil {
+	if err := r.uploadFile(run.FilePlanJSON, document); err != nil {
 		return err
 	}
 	p, err := plan.Decode(document)
 	if err != nil {
 		return nil // the server reports it
 	}
-	readSchemas := sync.OnceValues(func() ([]byte, error) { return j.readSchemas(ctx, providers) })
-	if err := j.uploadSchemas(p, readSchemas); err != nil {
+	readSchemas := sync.OnceValues(func() ([]byte, error) { return r.readSchemas(ctx, providers) })
+	if err := r.uploadSchemas(p, readSchemas); err != nil {
 		return err
 	}
 
 	var sources tfconfig.Sources
-	if j.Request.Source == run.FromRollout {
-		sources, _ = binding.PlannedSources(j.planFile()) // an encrypted plan stays untraced
-		j.result.UnusedOutputs = binding.UnusedOutputs(sources, document)
+	if r.Request.Source == run.FromRollout {
+		sources, _ = binding.PlannedSources(r.planFile()) // an encrypted plan stays untraced
+		r.result.UnusedOutputs = binding.UnusedOutputs(sources, document)
 	}
-	j.uploadSupplement(p, sources, readSchemas)
+	r.uploadSupplement(p, sources, readSchemas)
 	return nil
 }
 
 // uploadSupplement stores the facts with which the server finds drift and compares a rollout's plans. Without
 // them it takes the safe side, so a failure does not fail the run; a server of an earlier release refuses the file.
-func (j *job) uploadSupplement(p *plan.Plan, sources tfconfig.Sources, readSchemas func() ([]byte, error)) {
+func (r *renderPhase) uploadSupplement(p *plan.Plan, sources tfconfig.Sources, readSchemas func() ([]byte, error)) {
 	facts := plan.Supplement{Blocks: supplement.TraceBlocks(p, preview.NativeSources(sources))}
-	isCompared := j.Request.Source == run.FromRollout
+	isCompared := r.Request.Source == run.FromRollout
 	if supplement.DriftNeedsSchemas(p) || isCompared && supplement.ComparisonNeedsSchemas(p) {
-		j.session.Err = io.Discard
+		r.session = r.session.WithErr(io.Discard)
 		if schemas, err := readSchemas(); err == nil {
 			facts.ReadOnly, _ = supplement.ReadOnly(p, schemas)
 		}
 	}
 	if len(facts.Blocks)+len(facts.ReadOnly) > 0 {
 		text, _ := json.Marshal(facts) // it has only strings
-		_ = j.uploadFile(run.FileSupplement, text)
+		_ = r.uploadFile(run.FileSupplement, text)
 	}
 }
 
 // supplySchemas gives the tool the schemas that it needs to show a plan: the shared ones,
 // or else the providers themselves.
-func (j *job) supplySchemas(providers []provider) (release func(), err error) {
+func (r *renderPhase) supplySchemas(providers []provider) (release func(), err error) {
 	release = func() {}
 	if len(providers) == 0 {
 		return release, nil
 	}
-	if server := j.serveSchemas(providers); server != nil {
-		return server.Close, j.writeLockFile(providers)
+	if server := r.serveSchemas(providers); server != nil {
+		return server.Close, r.writeLockFile(providers)
 	}
-	if j.host == nil {
-		if j.session.Tool.Path, err = protectProgram(j.boot.Tool); err != nil {
-			return nil, fmt.Errorf("cannot isolate %s from its providers: %w", j.Tool.Name, err)
+	if r.host == nil {
+		tool := r.session.Tool()
+		if tool.Path, err = protectProgram(r.boot.Tool); err != nil {
+			return nil, fmt.Errorf("cannot isolate %s from its providers: %w", r.Tool.Name, err)
 		}
-	} else if j.HostUse == run.HostEnabled { // in a CI job, the plan's code has already run unconfined
-		err = j.configureHost()
+		r.session = r.session.WithTool(tool)
+	} else if r.HostUse == run.HostEnabled { // in a CI job, the plan's code has already run unconfined
+		err = r.configureHost()
+		r.session = r.session.WithHost(r.stack.Host)
 	}
 	if err != nil {
 		return release, err
 	}
-	if err := j.writeLockFile(providers); err != nil {
+	if err := r.writeLockFile(providers); err != nil {
 		return release, err
 	}
-	return release, j.installProviders(providers)
+	return release, r.installProviders(providers)
 }
 
 // writeLockFile gives checksums only for the provider host. The packages were verified
 // when unpacked, and without checksums the tool does not hash them again.
-func (j *job) writeLockFile(providers []provider) error {
+func (r *renderPhase) writeLockFile(providers []provider) error {
 	var lock []byte
 	for _, p := range providers {
 		lock = fmt.Appendf(lock, "provider %q {\n  version = %q\n", p.Source, p.Version)
-		if j.session.Host != nil {
+		if r.stack.Host != nil {
 			lock = fmt.Appendf(lock, "  hashes = [%q]\n", archive.ProviderChecksum(p.Digest))
 		}
 		lock = append(lock, "}\n"...)
 	}
-	return j.module.WriteFile(lockFile, lock, 0o600)
+	return r.module.WriteFile(lockFile, lock, 0o600)
 }
 
 // uploadSchemas stores the schemas with which a client displays the plan, if one will.
-func (j *job) uploadSchemas(p *plan.Plan, readSchemas func() ([]byte, error)) error {
+func (r *renderPhase) uploadSchemas(p *plan.Plan, readSchemas func() ([]byte, error)) error {
 	upload := func() error {
 		schemas, err := readSchemas()
 		if err != nil {
@@ -129,29 +139,28 @@ func (j *job) uploadSchemas(p *plan.Plan, readSchemas func() ([]byte, error)) er
 		if schemas, err = trimSchemas(schemas, p.Raw); err != nil {
 			return fmt.Errorf("invalid provider schemas: %w", err)
 		}
-		return j.uploadFile(run.FileSchemas, schemas)
+		return r.uploadFile(run.FileSchemas, schemas)
 	}
 	switch s := p.Summary(); {
-	case j.Request.SavePlan || j.Request.GenerateConfig:
+	case r.Request.SavePlan || r.Request.GenerateConfig:
 		return upload()
-	case j.Request.RendersPlan(j.Tool) && s.Create+s.Update+s.Destroy+s.Import > 0:
-		j.session.Err = io.Discard
+	case r.Request.RendersPlan(r.Tool) && s.Create+s.Update+s.Destroy+s.Import > 0:
+		r.session = r.session.WithErr(io.Discard)
 		_ = upload() // without them, the client reads the plan in the log
 	}
 	return nil
 }
 
 // readSchemas returns the schemas of the plan's providers as JSON.
-func (j *job) readSchemas(ctx context.Context, providers []provider) ([]byte, error) {
+func (r *renderPhase) readSchemas(ctx context.Context, providers []provider) ([]byte, error) {
 	required := object{"terraform": object{"source": "terraform.io/builtin/terraform"}}
 	for i, p := range providers {
 		required[fmt.Sprint("p", i)] = object{"source": p.Source}
 	}
-	if err := j.writeJSON("providers.tf.json", object{"terraform": object{"required_providers": required}}); err != nil {
+	if err := r.writeJSON("providers.tf.json", object{"terraform": object{"required_providers": required}}); err != nil {
 		return nil, err
 	}
-	j.session.Variables = nil // that configuration declares none
-	return j.session.Schemas(ctx)
+	return r.session.WithVariables(nil).Schemas(ctx) // that configuration declares no variables
 }
 
 // trimSchemas keeps the schemas that a client needs to display the plan.

@@ -14,9 +14,9 @@ import (
 func TestOnlyARestrictedSandboxIsBlamedForAConnection(t *testing.T) {
 	for _, restricted := range []bool{false, true} {
 		j := &job{boot: attempt.Bootstrap{RestrictedNetwork: restricted}}
-		j.stack = runner.New(tofu.Session{})
+		j.stack = runner.New(tofu.Tool{}, "")
 		j.stack.Record()
-		j.stack.Session.Recorder.Report.Diagnostics = []api.Diagnostic{
+		j.stack.Console.Recorder.Report.Diagnostics = []api.Diagnostic{
 			{Severity: api.SeverityError, Summary: "dial tcp 127.0.0.1:5432: connect: connection refused"},
 		}
 		err := j.addAdvice(errors.New("the plan failed"))

@@ -46,17 +46,17 @@ func (j *job) openRepository() error {
 	if j.Phase == run.PhaseApply && !j.awaitsVariables() {
 		mode = settings.Apply
 	}
-	opened, err := runner.Open(runner.Setup{Root: j.tree.Name(), Settings: j.settings, Mode: mode, Environ: j.session.Tool.Env, Private: j.privatePath()})
+	opened, err := runner.Open(runner.Setup{Root: j.tree.Name(), Settings: j.settings, Mode: mode, Environ: j.stack.Env.Current(), Private: j.privatePath()})
 	if err != nil {
 		return err
 	}
 	// An instance has the sandbox to itself, so it needs no separate data directory.
-	j.session.Tool.Env = append(opened.Session.Tool.Env, "TF_DATA_DIR=")
-	if j.dir, err = filepath.Rel(j.tree.Name(), opened.Session.Dir); err != nil {
+	opened.Env.Export("TF_DATA_DIR=")
+	if j.dir, err = filepath.Rel(j.tree.Name(), opened.Work.ToolDir()); err != nil {
 		return err
 	}
-	j.session.Defaults = opened.Session.Defaults
-	opened.Session = *j.session
+	opened.Tool.Pin(j.stack.Work.Tool(), j.Tool.Version)
+	opened.Work.MoveTo(j.tree.Name()) // the stack's own directory may not exist yet
 	opened.Work.Revision = &workdir.Revision{Commit: j.Request.Commit, Branch: j.Repository.Branch}
 	j.useStack(opened)
 	j.stack.Secrets.SensitiveReads = func() []string { return j.Repository.SensitiveReads }

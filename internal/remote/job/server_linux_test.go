@@ -89,7 +89,7 @@ func newServer(t *testing.T, tool string, files map[string]string) *fakeServer {
 	must(t, err)
 	digest, err := tofu.Tool{Path: path, Digests: &toolDigests}.Digest()
 	must(t, err)
-	version, err := (&tofu.Session{Tool: tofu.Tool{Name: tool, Path: path, Digests: &toolDigests}, Err: io.Discard}).Version(t.Context())
+	version, err := tofu.NewSession(tofu.Config{Tool: tofu.Tool{Name: tool, Path: path, Digests: &toolDigests}, Console: tofu.Console{Err: io.Discard}}).Version(t.Context())
 	must(t, err)
 	s := &fakeServer{t: t, schemas: map[string][]byte{}, stored: map[string][]byte{"configuration": packFiles(t, files)}, Manifest: attempt.Manifest{
 		Run: "run_1", Organisation: "acme", Stack: "app", Tool: api.Tool{Name: tool, Version: version, Digest: digest}}}

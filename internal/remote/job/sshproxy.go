@@ -11,19 +11,18 @@ import (
 
 // withSSHProxy runs a step in which Git's SSH connections use the run's HTTPS_PROXY.
 func (j *job) withSSHProxy(download func() error) error {
-	tool := &j.session.Tool
-	command := tool.Getenv("GIT_SSH_COMMAND")
-	if cmp.Or(tool.Getenv("HTTPS_PROXY"), tool.Getenv("https_proxy")) == "" || !takesProxyOption(command) {
+	command := j.getenv("GIT_SSH_COMMAND")
+	if cmp.Or(j.getenv("HTTPS_PROXY"), j.getenv("https_proxy")) == "" || !takesProxyOption(command) {
 		return download()
 	}
 	self, err := os.Executable()
 	if err != nil {
 		return err
 	}
-	defer func(env []string) { tool.Env = env }(tool.Env)
+	defer j.stack.Env.BeginScope()()
 	// The shell that ssh starts expands the variable, so the path needs no quoting.
 	command += ` -o 'ProxyCommand="$ASSIZE_SSH_PROXY" ` + attempt.ConnectArgument + ` %h %p'`
-	tool.Env = append(slices.Clone(tool.Env), "GIT_SSH_COMMAND="+command, "ASSIZE_SSH_PROXY="+self)
+	j.stack.Env.Export("GIT_SSH_COMMAND="+command, "ASSIZE_SSH_PROXY="+self)
 	return download()
 }
 

@@ -22,7 +22,7 @@ func (j *job) watchAttempt() context.Context {
 		signal.Notify(signals, syscall.SIGHUP)
 	}
 	j.watchDisk(interrupt)
-	j.session.Kill = j.killAfter(ctx)
+	j.stack.Console.Kill = j.killAfter(ctx)
 	go func() {
 		<-signals
 		interrupt(errStopped)

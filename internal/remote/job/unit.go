@@ -62,8 +62,8 @@ func (j *job) offerTerragrunt() error {
 		return nil
 	}
 	j.stack.Remote.Environ = append(j.stack.Remote.Environ, "ASSIZE_TERRAGRUNT_BIN="+j.boot.Terragrunt)
-	search, err := tofu.Tool{Name: "terragrunt", Path: j.boot.Terragrunt, Env: j.session.Tool.Env}.OnPath(j.privatePath("bin")) // for hooks
-	j.session.Tool.Env = append(j.session.Tool.Env, search)
+	search, err := tofu.Tool{Name: "terragrunt", Path: j.boot.Terragrunt, Env: j.stack.Env.Current()}.OnPath(j.privatePath("bin")) // for hooks
+	j.stack.Env.Export(search)
 	return err
 }
 
@@ -75,7 +75,7 @@ func (j *job) startUnit(ctx context.Context, command []string) error {
 	if err := j.stack.Wrapper.Start(ctx, command); err != nil {
 		return err
 	}
-	dir, err := filepath.Rel(j.tree.Name(), j.session.Dir)
+	dir, err := filepath.Rel(j.tree.Name(), j.stack.Work.ToolDir())
 	if err != nil {
 		return err
 	}
@@ -115,12 +115,17 @@ func (j *job) enterUnit(ctx context.Context, command []string) (written []string
 func (j *job) skipUnit(ctx context.Context, reason error) error {
 	j.reportCodedWarning(diagnostic.UnitSkipped, run.SkipWarning, reason.Error())
 	j.result.ExtraSteps = true
-	session := tofu.Session{Tool: j.session.Tool, Release: j.session.Release, Dir: j.privatePath("empty"), Out: io.Discard, Err: j.log}
-	session.Tool.Env = []string{"CHECKPOINT_DISABLE=1"} // without the stack's options, workspace and encryption
-	if err := os.MkdirAll(session.Dir, 0o700); err != nil {
+	tool := j.stack.Tool.Program([]string{"CHECKPOINT_DISABLE=1"}) // without the stack's options, workspace and encryption
+	session := tofu.NewSession(tofu.Config{
+		Tool:    tool,
+		Version: tofu.NewVersionCache(j.Tool.Version),
+		Dir:     j.privatePath("empty"),
+		Console: tofu.Console{Out: io.Discard, Err: j.log},
+	})
+	if err := os.MkdirAll(session.Dir(), 0o700); err != nil {
 		return err
 	}
-	if err := os.WriteFile(filepath.Join(session.Dir, "main.tf"), []byte("terraform {}\n"), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(session.Dir(), "main.tf"), []byte("terraform {}\n"), 0o600); err != nil {
 		return err
 	}
 	if _, err := session.Plan(ctx, j.planFile(), nil); err != nil {
@@ -259,7 +264,7 @@ func (j *job) startUnitApply(ctx context.Context) error {
 
 // restoreSource fills Terragrunt's cache, whose first level is named after the unit's absolute path.
 func (j *job) restoreSource(packed []byte) error {
-	sum := sha1.Sum([]byte(j.session.Dir))
+	sum := sha1.Sum([]byte(j.stack.Work.ToolDir()))
 	dir := path.Join(j.dir, terragrunt.CacheDir, base64.RawURLEncoding.EncodeToString(sum[:]), path.Base(j.unit.Copy))
 	if err := j.tree.MkdirAll(dir, 0o755); err != nil {
 		return err

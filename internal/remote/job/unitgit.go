@@ -67,18 +67,19 @@ func (j *job) nameTree() error {
 	if err != nil {
 		return err
 	}
-	j.tree, j.module, j.session.Dir = tree, tree, dir
+	j.tree, j.module = tree, tree
+	j.stack.Work.MoveTo(dir)
 	return os.Symlink(dir, former)
 }
 
 // offerGit puts [gitScript] on the PATH.
 func (j *job) offerGit() error {
-	dir, search := j.privatePath("git-bin"), j.session.Tool.Getenv("PATH")
+	dir, search := j.privatePath("git-bin"), j.getenv("PATH")
 	// From 1.1.5, Terragrunt finds the root by this entry instead of asking Git, which ignores an empty one.
 	if err := errors.Join(os.MkdirAll(dir, 0o700), j.tree.MkdirAll(".git", 0o755)); err != nil {
 		return err
 	}
-	j.session.Tool.Env = append(j.session.Tool.Env, "PATH="+dir+string(filepath.ListSeparator)+search)
+	j.stack.Env.Export("PATH=" + dir + string(filepath.ListSeparator) + search)
 	c := checkout{root: j.tree.Name(), commit: j.Request.Commit, branch: j.Repository.Branch}
 	if j.Repository.Forge != "" {
 		c.origin = j.Repository.Forge + "/" + j.Repository.Name + ".git"

@@ -118,7 +118,7 @@ func (j *job) configuresOtherStack(c plan.Change) bool {
 		return false
 	}
 	if filepath.IsAbs(name) {
-		name, _ = filepath.Rel(j.session.Dir, name)
+		name, _ = filepath.Rel(j.stack.Work.ToolDir(), name)
 	}
 	name = path.Join(j.dir, name)
 	if path.Dir(name) == j.dir || !autoLoadedFile().MatchString("/"+name) {

@@ -6,6 +6,7 @@ import (
 	"testing/fstest"
 
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
@@ -19,7 +20,7 @@ func TestConfiguresOtherStack(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer tree.Close()
-	j := &job{tree: tree, dir: "up", session: &tofu.Session{Dir: dir + "/up"}}
+	j := &job{tree: tree, dir: "up", stack: runner.New(tofu.Tool{}, dir+"/up")}
 	for _, c := range []struct {
 		name    string
 		content any

@@ -117,18 +117,18 @@ func (j *job) addStateSecrets(state []byte) {
 
 // configureShow gives Terraform the const variables that it needs to load the plan's
 // configuration. They come from the plan, because the policy phase has no variables.
-func (j *job) configureShow(ctx context.Context) error {
-	if accepted, err := j.session.TakesVariables(ctx, "show"); !accepted || j.Tool.Name != "terraform" {
+func (r *renderPhase) configureShow(ctx context.Context) error {
+	if accepted, err := r.session.TakesVariables(ctx, "show"); !accepted || r.Tool.Name != "terraform" {
 		return err
 	}
-	stored, _ := rootmodule.PlanFileValues(j.planFile())
-	option, err := writeValues(j.privatePath(plannedValues), stored)
-	j.session.Variables = option
+	stored, _ := rootmodule.PlanFileValues(r.planFile())
+	option, err := writeValues(r.privatePath(plannedValues), stored)
+	r.session = r.session.WithVariables(option)
 	return err
 }
 
 // installVariables writes the run's input variables to files. It returns the options for
-// those that TF_CLI_ARGS_plan overrides, as in HCP Terraform, and adds the others to the session.
+// those that TF_CLI_ARGS_plan overrides, as in HCP Terraform, and adds the others to the stack's options.
 func (j *job) installVariables() (base []string, err error) {
 	stored, overriding := object{}, object{}
 	for _, v := range j.Inputs.Variables {
@@ -147,7 +147,7 @@ func (j *job) installVariables() (base []string, err error) {
 	}
 	base, err = writeValues(j.privatePath("stack.tfvars.json"), stored)
 	last, errLast := writeValues(j.privatePath("run.tfvars.json"), overriding)
-	j.session.Options = slices.Concat(j.session.Options.Except(last), last)
+	j.stack.Variables.Override(last)
 	return base, cmp.Or(err, errLast)
 }
 

@@ -41,7 +41,7 @@ type object = map[string]any
 // prepareWorkspace verifies the tool and sets up its environment. Meanwhile populate fills the
 // empty configuration directory.
 func (j *job) prepareWorkspace(populate func() error) (err error) {
-	defer j.session.Stopwatch.Start(diagnostic.Download)()
+	defer j.stack.Console.Stopwatch.Start(diagnostic.Download)()
 	if j.Phase == run.PhasePlan || j.Phase == run.PhaseApply {
 		product := map[string]string{"tofu": "OpenTofu", "terraform": "Terraform"}[j.Tool.Name]
 		fmt.Fprintf(j.log, "%s v%s\non %s\nInitializing plugins and modules...\n", product, j.Tool.Version, platform)
@@ -56,15 +56,16 @@ func (j *job) prepareWorkspace(populate func() error) (err error) {
 		}
 		verified <- err
 	}()
-	j.session.Tool, j.session.Dir, j.session.Terse = tool, filepath.Join(j.work, configDir), true
-	j.session.Release = j.Tool.Version
-	if err := os.Mkdir(j.session.Dir, 0o755); err != nil {
+	j.stack.Tool.Pin(tool, j.Tool.Version)
+	j.stack.Work.MoveTo(filepath.Join(j.work, configDir))
+	j.stack.Console.Terse = true
+	if err := os.Mkdir(j.stack.Work.ToolDir(), 0o755); err != nil {
 		return err
 	}
 	if err := os.MkdirAll(string(j.hostCache()), 0o700); err != nil {
 		return err
 	}
-	if j.tree, err = os.OpenRoot(j.session.Dir); err != nil {
+	if j.tree, err = os.OpenRoot(j.stack.Work.ToolDir()); err != nil {
 		return err
 	}
 	j.module = j.tree
@@ -98,7 +99,7 @@ func (j *job) installConfiguration() (err error) {
 	if j.module, err = j.tree.OpenRoot(j.dir); err != nil {
 		return fmt.Errorf("the configuration has no directory %q; correct the stack's working directory", j.dir)
 	}
-	j.session.Dir = filepath.Join(j.tree.Name(), j.dir)
+	j.stack.Work.MoveTo(filepath.Join(j.tree.Name(), j.dir))
 	j.committed = j.readCommittedData()
 	for _, name := range stale {
 		if err := j.module.RemoveAll(name); err != nil {
@@ -122,11 +123,11 @@ func (j *job) installConfiguration() (err error) {
 // allowCloudRemoteState selects the run's workspace by file instead of TF_WORKSPACE if the
 // configuration may read a state with backend = "cloud", which would reject that variable.
 func (j *job) allowCloudRemoteState() error {
-	text := rootmodule.ReadClearText(j.session.Dir, j.Tool.Name)
+	text := rootmodule.ReadClearText(j.stack.Work.ToolDir(), j.Tool.Name)
 	if !slices.Contains(text.Literals, "terraform_remote_state") || !slices.Contains(text.Literals, "cloud") {
 		return nil
 	}
-	j.session.Tool.Env = slices.DeleteFunc(j.session.Tool.Env, func(entry string) bool { return strings.HasPrefix(entry, "TF_WORKSPACE=") })
+	j.stack.Env.Unset("TF_WORKSPACE")
 	return j.module.WriteFile(path.Join(dataDir, "environment"), []byte(j.Stack), 0o644)
 }
 

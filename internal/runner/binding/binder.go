@@ -16,7 +16,6 @@ import (
 	"github.com/assize-iac/assize/internal/runner/planflags"
 	"github.com/assize-iac/assize/internal/runner/toolenv"
 	"github.com/assize-iac/assize/internal/runner/workdir"
-	"github.com/assize-iac/assize/internal/tofu"
 )
 
 // A Binder hashes the inputs of one stack.
@@ -28,7 +27,6 @@ type Binder struct {
 	Opened     time.Time // a time before any hook ran, or zero
 
 	work    *workdir.Dir
-	session *tofu.Session
 	env     *toolenv.Layers
 	sources Sources
 }
@@ -66,7 +64,7 @@ type Result struct {
 
 // New returns the Binder of the stack in work.
 func New(work *workdir.Dir, env *toolenv.Layers, sources Sources) *Binder {
-	return &Binder{work: work, session: work.Session, env: env, sources: sources}
+	return &Binder{work: work, env: env, sources: sources}
 }
 
 // Origin returns the caller's choices, which determine the inputs that [Binder.HashInputs] hashes.
@@ -82,10 +80,10 @@ func (bd *Binder) Origin(flags plan.Flags, salt string, from api.Provenance) api
 func (bd *Binder) HashInputs(b api.Binding) (api.Binding, error) {
 	now := api.Binding{
 		Plan: b.Plan, Document: b.Document, Mode: b.Mode, Salt: b.Salt, VarFiles: b.VarFiles, Flags: b.Flags, Options: b.Options, Provenance: b.Provenance,
-		Tool: api.Tool{Name: bd.session.Tool.Name}, Reads: b.Reads, Watched: b.Watched, Written: b.Written, Generated: b.Generated, Unrefreshed: b.Unrefreshed, Moves: b.Moves,
+		Tool: api.Tool{Name: bd.work.Tool().Name}, Reads: b.Reads, Watched: b.Watched, Written: b.Written, Generated: b.Generated, Unrefreshed: b.Unrefreshed, Moves: b.Moves,
 	}
 	var err error
-	if now.Tool.Digest, err = bd.session.Tool.Digest(); err != nil {
+	if now.Tool.Digest, err = bd.work.Tool().Digest(); err != nil {
 		return api.Binding{}, err
 	}
 	if now.Configuration, now.Files, err = bd.HashConfiguration(b); err != nil {
@@ -116,7 +114,7 @@ func (bd *Binder) HashInputs(b api.Binding) (api.Binding, error) {
 	if now.Settings, err = bd.SettingsDigest(b.Salt); err != nil {
 		return api.Binding{}, err
 	}
-	if now.Workspace, err = bd.session.Workspace(); err != nil {
+	if now.Workspace, err = bd.work.Session().Workspace(); err != nil {
 		return api.Binding{}, err
 	}
 	return now, nil

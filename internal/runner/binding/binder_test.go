@@ -14,6 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/runner/unit"
 	"github.com/assize-iac/assize/internal/runner/variables"
 	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/tofu"
 )
 
 func TestBoundInputs(t *testing.T) {
@@ -34,8 +35,10 @@ func TestBoundInputs(t *testing.T) {
 			"app/motd.txt":         "hello",
 			"app/terraform.tfvars": `size = "large"`,
 		})
-		work.Session.Tool.Path = filepath.Join(work.Root, "tofu")
-		env := toolenv.New(work, nil)
+		runnertest.Derive(work, func(s tofu.Session) tofu.Session {
+			return s.WithTool(tofu.Tool{Name: "tofu", Path: filepath.Join(work.Root, "tofu"), Env: []string{}})
+		})
+		env := toolenv.WithoutSettings(work, []string{})
 		binder := New(work, env, Sources{Variables: variables.New(work, env, nil), Passed: inputs.New(work, env, nil, nil), Unit: unit.None{}})
 		before, err := binder.HashInputs(binder.Origin(plan.Flags{}, "", api.Provenance{}))
 		if err != nil {

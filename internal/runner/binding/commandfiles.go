@@ -40,12 +40,12 @@ func isReadByCommand(in scan.FileInput, started time.Time, outputs func() map[st
 // that its commands read, and those that its module reads in Terragrunt's cache.
 // pausedAt is when Terragrunt called the tool.
 func (bd *Binder) BindRemoteFiles(b *api.Binding, pausedAt time.Time) error {
-	workspace, err := bd.session.Workspace()
+	workspace, err := bd.work.Session().Workspace()
 	if err != nil {
 		return err
 	}
 	m := bd.work.Module()
-	inputs, dirs, err := bd.ScanInputs(workspace, m.WithDefaults(m.Resolve(bd.session.Tool.Variables(), bd.session.Variables)))
+	inputs, dirs, err := bd.ScanInputs(workspace, m.WithDefaults(m.Resolve(bd.work.Tool().Variables(), bd.work.Session().Variables())))
 	if dirs == nil { // syntax that only the tool knows leaves the other inputs
 		return err
 	}
@@ -54,7 +54,7 @@ func (bd *Binder) BindRemoteFiles(b *api.Binding, pausedAt time.Time) error {
 		namesOneFile := !in.Guessed && in.Pattern == ""
 		switch {
 		case !namesOneFile || !disk.Exists(in.Path) || disk.IsWorkingFile(filepath.Dir(in.Path), filepath.Base(in.Path)):
-		case disk.IsInside(bd.session.DataDir(), in.Path): // the plan brings its modules
+		case disk.IsInside(bd.work.Session().DataDir(), in.Path): // the plan brings its modules
 		case in.Mentioned && disk.IsInside(bd.work.Root, in.Path) && isReadByCommand(in, pausedAt, outputs),
 			!in.Mentioned && disk.IsInside(bd.work.CopyRoot(), in.Path) && !disk.ModifiedSince(in.Path, pausedAt):
 			b.Reads = append(b.Reads, api.FileRead{Path: bd.portablePath(in.Path)})

@@ -6,15 +6,13 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/internal/repo/scan"
-	"github.com/assize-iac/assize/internal/runner/disk"
-	"github.com/assize-iac/assize/internal/runner/workdir"
-	"github.com/assize-iac/assize/internal/tofu"
+	"github.com/assize-iac/assize/internal/runner/runnertest"
+	"github.com/assize-iac/assize/internal/settings"
 )
 
 func TestFindOutputFiles(t *testing.T) {
-	s := New(&workdir.Dir{Session: &tofu.Session{}}, nil, Sources{})
-	s.session.Dir = disk.RealPath(t.TempDir())
-	at := func(name string) string { return filepath.Join(s.session.Dir, name) }
+	s := New(runnertest.NewDir(t, settings.Effective{Path: "."}, nil), nil, Sources{})
+	at := func(name string) string { return filepath.Join(s.work.ToolDir(), name) }
 	if err := os.WriteFile(at("hosts.ini"), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}

@@ -41,7 +41,7 @@ func (bd *Binder) bindFiles(p *Result, started time.Time) error {
 	outputs := sync.OnceValue(func() map[string]bool { return bd.findOutputFiles(p.Plan.Raw, inputs) })
 	for _, in := range inputs {
 		switch {
-		case disk.IsInside(bd.work.ModulesDir(), in.Path) && bd.session.DataDir() != bd.session.Dir: // bound as a module
+		case disk.IsInside(bd.work.ModulesDir(), in.Path) && bd.work.Session().DataDir() != bd.work.ToolDir(): // bound as a module
 		case in.Mentioned && !bd.isCommandInput(in, started, outputs):
 		case !in.Guessed:
 			reads[api.FileRead{Path: bd.portablePath(in.Path), Pattern: in.Pattern}] = true
@@ -85,7 +85,7 @@ func (bd *Binder) inputOptions(workspace string, variables map[string]any) (scan
 	for _, m := range modules {
 		dirs[m.Key] = bd.work.ResolvePath(m.Dir)
 	}
-	return scan.InputOptions{Dir: bd.session.Dir, Tool: bd.session.Tool.Name, Workspace: workspace, Variables: variables, Modules: dirs}, nil
+	return scan.InputOptions{Dir: bd.work.ToolDir(), Tool: bd.work.Tool().Name, Workspace: workspace, Variables: variables, Modules: dirs}, nil
 }
 
 func (bd *Binder) fileInputs(p *Result) ([]scan.FileInput, scan.Watched, error) {
@@ -101,7 +101,7 @@ func (bd *Binder) fileInputs(p *Result) ([]scan.FileInput, scan.Watched, error) 
 		}
 	}
 	for i, in := range inputs {
-		if in.Guessed && !bd.work.IsUnit() && in.Path == disk.RealPath(bd.session.Dir) { // a specification's files are not where the tool runs
+		if in.Guessed && !bd.work.IsUnit() && in.Path == disk.RealPath(bd.work.ToolDir()) { // a specification's files are not where the tool runs
 			inputs[i].Path = disk.RealPath(bd.work.Own())
 		}
 	}
@@ -252,18 +252,18 @@ func (bd *Binder) inputPath(name string) string {
 // root, or nil. Its path is relative to the stack's directory.
 // A read of one of the edited files, which are in the working directory, counts too.
 func (bd *Binder) ReadOutside(root string, edited ...string) (*scan.FileInput, error) {
-	workspace, err := bd.session.Workspace()
+	workspace, err := bd.work.Session().Workspace()
 	if err != nil {
 		return nil, err
 	}
 	m := bd.work.Module()
-	inputs, dirs, err := bd.ScanInputs(workspace, m.WithDefaults(m.Resolve(bd.session.Tool.Variables(), bd.session.Variables)))
+	inputs, dirs, err := bd.ScanInputs(workspace, m.WithDefaults(m.Resolve(bd.work.Tool().Variables(), bd.work.Session().Variables())))
 	available := append(slices.Collect(maps.Values(dirs)), root) // an installed module can be a link
 	for _, in := range inputs {
 		readsOneFile := in.Pattern == "" && !in.Guessed && !in.Mentioned
-		readsEdited := readsOneFile && filepath.Dir(in.Path) == disk.RealPath(bd.session.Dir) && slices.Contains(edited, filepath.Base(in.Path))
+		readsEdited := readsOneFile && filepath.Dir(in.Path) == disk.RealPath(bd.work.ToolDir()) && slices.Contains(edited, filepath.Base(in.Path))
 		if readsEdited || (in.Relative && !slices.ContainsFunc(available, func(dir string) bool { return disk.IsInside(dir, in.Path) })) {
-			in.Path, err = filepath.Rel(disk.RealPath(bd.session.Dir), in.Path)
+			in.Path, err = filepath.Rel(disk.RealPath(bd.work.ToolDir()), in.Path)
 			return &in, err
 		}
 	}

@@ -29,7 +29,7 @@ type kubeconfig struct {
 // findCluster returns the API server that the kubernetes backend reaches with these settings, or "".
 // It uses the environment of the present mode, because a job has only its own kubeconfig.
 func (bd *Binder) findCluster(config map[string]any) string {
-	getenv := bd.session.Tool.Getenv
+	getenv := bd.work.Tool().Getenv
 	setting := func(name, variable string) string {
 		if config[name] == nil {
 			return getenv(variable)
@@ -58,7 +58,7 @@ func (bd *Binder) listKubeconfigs(single string, several any) (files []string) {
 	}
 	listed, _ := several.([]any)
 	if len(listed) == 0 {
-		return filepath.SplitList(bd.session.Tool.Getenv("KUBE_CONFIG_PATHS"))
+		return filepath.SplitList(bd.work.Tool().Getenv("KUBE_CONFIG_PATHS"))
 	}
 	for _, file := range listed {
 		files = append(files, fmt.Sprint(file))
@@ -69,7 +69,7 @@ func (bd *Binder) listKubeconfigs(single string, several any) (files []string) {
 // readServer returns the server of a cluster, or else of a context, or else of the current context.
 // The first file that defines a name counts.
 func (bd *Binder) readServer(files []string, context, cluster string) string {
-	home := cmp.Or(bd.session.Tool.Getenv("HOME"), bd.session.Tool.Getenv("USERPROFILE"))
+	home := cmp.Or(bd.work.Tool().Getenv("HOME"), bd.work.Tool().Getenv("USERPROFILE"))
 	clusters := map[string]string{}
 	servers := map[string]string{}
 	for _, file := range files {

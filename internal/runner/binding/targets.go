@@ -27,8 +27,8 @@ var googleVariables = map[string][]string{
 func (bd *Binder) hashTargets(salt string) map[string]string {
 	blocks := sync.OnceValue(func() *rootmodule.ProviderSettings {
 		m := bd.work.Module()
-		tool := bd.session.Tool
-		return m.ProviderSettings(bd.session.DataDir(), tool.Name, m.Resolve(tool.Variables(), bd.session.Variables))
+		tool := bd.work.Tool()
+		return m.ProviderSettings(bd.work.Session().DataDir(), tool.Name, m.Resolve(tool.Variables(), bd.work.Session().Variables()))
 	})
 
 	targets := map[string]string{}
@@ -55,7 +55,7 @@ func (bd *Binder) hashTargets(salt string) map[string]string {
 func (bd *Binder) findGoogleDefault(config map[string]any, argument string) string {
 	value, _ := config[argument].(string)
 	for _, variable := range googleVariables[argument] {
-		value = cmp.Or(value, bd.session.Tool.Getenv(variable))
+		value = cmp.Or(value, bd.work.Tool().Getenv(variable))
 	}
 	return value
 }

@@ -45,7 +45,7 @@ func (bd *Binder) CheckFetched(ctx context.Context) (u Unfetched, err error) {
 	if len(u.Submodules) == 0 {
 		return u, nil
 	}
-	dirs := scan.LocalModules(bd.work.ModuleDir(), bd.session.Tool.Name)
+	dirs := scan.LocalModules(bd.work.ModuleDir(), bd.work.Tool().Name)
 	if bd.work.IsUnit() { // if its source were empty, the generated files alone would be planned
 		dirs = append(dirs, bd.work.ModuleDir())
 	}

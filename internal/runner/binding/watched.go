@@ -254,7 +254,7 @@ func (bd *Binder) watchedReads(l listing, w scan.WatchedPath, written []string, 
 // A file that Git tracks is an output only if its whole name is known.
 func (bd *Binder) unboundFilter(written []string) func(file string, state tracking) bool {
 	dir := disk.RealPath(bd.work.Own())
-	data := disk.RealPath(bd.session.DataDir()) + string(filepath.Separator)
+	data := disk.RealPath(bd.work.Session().DataDir()) + string(filepath.Separator)
 	return func(file string, state tracking) bool {
 		if name := filepath.Base(file); filepath.Dir(file) == dir && (disk.IsConfiguration(name) || disk.IsVariables(name)) {
 			return true

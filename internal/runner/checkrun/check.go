@@ -218,7 +218,7 @@ func reportFile(scratch string) string { return filepath.Join(scratch, "report.j
 func (c Check) executeCommand(ctx context.Context, script checkScript, env []string, stdout, stderr io.Writer) (int, error) {
 	limited, cancel := context.WithTimeout(ctx, c.Timeout)
 	defer cancel()
-	session := tofu.Session{Dir: filepath.Join(c.Root, filepath.FromSlash(c.Dir)), Out: stdout, Err: stderr, Grace: checkGrace}
+	session := tofu.NewSession(tofu.Config{Dir: filepath.Join(c.Root, filepath.FromSlash(c.Dir)), Console: tofu.Console{Out: stdout, Err: stderr, Grace: checkGrace}})
 	sh := findShell(ctx, c.Tool.Getenv("PATH"))
 	err := session.RunProgram(limited, "the command", sh.path, script.buildArguments(sh), env)
 	exit, exited := errors.AsType[*exec.ExitError](err)

@@ -20,7 +20,7 @@ import (
 func runInShell(t *testing.T, sh shell, command string) string {
 	t.Helper()
 	script := checkScript{command: command, format: check.ExitCode, scratch: t.TempDir()}
-	session := tofu.Session{Dir: t.TempDir(), Out: io.Discard, Err: io.Discard}
+	session := tofu.NewSession(tofu.Config{Dir: t.TempDir(), Console: tofu.Console{Out: io.Discard, Err: io.Discard}})
 	env := []string{"PATH=" + os.Getenv("PATH"), "ASSIZE_REPORT=" + reportFile(script.scratch)}
 	code := 0
 	err := session.RunProgram(t.Context(), "the command", sh.path, script.buildArguments(sh), env)

@@ -43,6 +43,6 @@ func chooseShell(ctx context.Context, dirs []string) shell {
 
 func isCurrentBash(ctx context.Context, path string) bool {
 	const versionTest = `(( BASH_VERSINFO[0] * 100 + BASH_VERSINFO[1] >= 404 ))`
-	session := tofu.Session{Dir: filepath.Dir(path), Out: io.Discard, Err: io.Discard, Grace: checkGrace}
+	session := tofu.NewSession(tofu.Config{Dir: filepath.Dir(path), Console: tofu.Console{Out: io.Discard, Err: io.Discard, Grace: checkGrace}})
 	return session.RunProgram(ctx, "bash", path, []string{"--norc", "-c", versionTest}, []string{}) == nil
 }

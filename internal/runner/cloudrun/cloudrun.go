@@ -105,20 +105,18 @@ func Apply(ctx context.Context, session tofu.Session, planFile string, summary a
 		return session.Apply(ctx, planFile)
 	}
 	var earlier diagnostic.Report
-	if session.Recorder != nil {
-		earlier = session.Recorder.Report
+	if session.Recorder() != nil {
+		earlier = session.Recorder().Report
 	}
 	var stderr bytes.Buffer
-	held := session
-	held.Err = &stderr
-	err := held.Apply(ctx, planFile)
+	err := session.WithErr(&stderr).Apply(ctx, planFile)
 	if err != nil && ctx.Err() == nil && strings.Contains(stderr.String(), "Saved plan has no changes") {
-		if session.Recorder != nil {
-			session.Recorder.Report = earlier
+		if session.Recorder() != nil {
+			session.Recorder().Report = earlier
 		}
 		return nil
 	}
-	_, _ = stderr.WriteTo(session.Err) // the tool's output never fails a command
+	_, _ = stderr.WriteTo(session.Err()) // the tool's output never fails a command
 	return err
 }
 
@@ -132,13 +130,14 @@ func ExplainInterrupt(id string) error {
 // remoteBanner matches the start of a remote run's log.
 var remoteBanner = lazy.Regexp(`(?m)^(OpenTofu|Terraform) v(\d\S*)\r?\non \w+`)
 
-// Watch keeps the start and end of a plan's output, if the stack has a cloud block.
-func Watch(work *workdir.Dir, session *tofu.Session) *OutputHead {
+// Watch returns a session that keeps the start and end of a plan's output, if the stack has a cloud block.
+func Watch(work *workdir.Dir, session tofu.Session) (tofu.Session, *OutputHead) {
 	head := &OutputHead{}
 	if kind, _, _ := work.Backend(); kind == "cloud" {
-		head.Watch(session)
+		out, errs := head.Watch(session.Out(), session.Err())
+		session = session.WithOut(out).WithErr(errs)
 	}
-	return head
+	return session, head
 }
 
 // CheckTool refuses a remote plan by another tool or version than the stack's settings
@@ -148,7 +147,7 @@ func CheckTool(work *workdir.Dir, choice selection.Choice, planFile, output, wor
 	if banner == nil || ID(planFile) == "" {
 		return nil
 	}
-	tool := work.Session.Tool.Name
+	tool := work.Tool().Name
 	var pin selection.Requirement
 	for _, c := range choice.Candidates {
 		if c.Tool != tool || len(c.Requirements) == 0 {

@@ -7,16 +7,15 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/runner/workdir"
-	"github.com/assize-iac/assize/internal/tofu"
+	"github.com/assize-iac/assize/internal/runner/runnertest"
+	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/toolchain/selection"
 )
 
 func TestCloudRunVersion(t *testing.T) {
 	t.Parallel()
-	s := &workdir.Dir{Session: &tofu.Session{}}
-	s.Session.Dir, s.Session.Tool.Name = t.TempDir(), "tofu"
-	file := filepath.Join(s.Session.Dir, "plan")
+	s := runnertest.NewDir(t, settings.Effective{Path: "."}, nil)
+	file := filepath.Join(s.ToolDir(), "plan")
 	if err := os.WriteFile(file, []byte(`{"remote_plan_format":1,"run_id":"run-1"}`), 0o600); err != nil {
 		t.Fatal(err)
 	}

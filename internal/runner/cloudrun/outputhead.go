@@ -5,7 +5,6 @@ import (
 	"sync"
 
 	"github.com/assize-iac/assize/internal/diagnostic/ansi"
-	"github.com/assize-iac/assize/internal/tofu"
 )
 
 const (
@@ -20,15 +19,13 @@ type OutputHead struct {
 	tail []byte
 }
 
-// Watch copies a session's output to h.
-func (h *OutputHead) Watch(session *tofu.Session) {
-	shared := session.Out == session.Err // two writers would change the order
-	session.Out = h.tee(session.Out)
-	if shared {
-		session.Err = session.Out
-	} else {
-		session.Err = h.tee(session.Err)
+// Watch returns the two streams of a command, each with a copy to h.
+func (h *OutputHead) Watch(out, errs io.Writer) (watchedOut, watchedErrs io.Writer) {
+	watchedOut = h.tee(out)
+	if out == errs { // two writers would change the order
+		return watchedOut, watchedOut
 	}
+	return watchedOut, h.tee(errs)
 }
 
 func (h *OutputHead) tee(w io.Writer) io.Writer {

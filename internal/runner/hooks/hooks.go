@@ -10,7 +10,6 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
-	"slices"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
@@ -22,20 +21,18 @@ import (
 	"github.com/assize-iac/assize/internal/runner/masking"
 	"github.com/assize-iac/assize/internal/runner/toolenv"
 	"github.com/assize-iac/assize/internal/runner/workdir"
-	"github.com/assize-iac/assize/internal/tofu"
 )
 
 // Scripts runs the repository's hooks for one stack.
 type Scripts struct {
 	work    *workdir.Dir
-	session *tofu.Session
 	env     *toolenv.Layers
 	secrets *masking.Secrets
 }
 
 // New returns the Scripts of the stack in work.
 func New(work *workdir.Dir, env *toolenv.Layers, secrets *masking.Secrets) *Scripts {
-	return &Scripts{work: work, session: work.Session, env: env, secrets: secrets}
+	return &Scripts{work: work, env: env, secrets: secrets}
 }
 
 // An Input is what a hook gets besides the tool's environment.
@@ -62,11 +59,11 @@ func (s *Scripts) Run(ctx context.Context, name string, h Input) error {
 	}
 	defer s.work.GuardDecrypted(p.Path)()
 	defer p.Close()
-	search, err := s.session.Tool.OnPath(filepath.Join(p.Path, "bin"))
+	search, err := s.work.Tool().OnPath(filepath.Join(p.Path, "bin"))
 	if err != nil {
 		return disk.WriteError(p.Path, err)
 	}
-	env := slices.Clone(s.session.Tool.Env)
+	env := s.env.Current()
 	env = append(env, search, "ASSIZE_RUN_ID="+h.RunID)
 	env = append(env, s.revisionEnv(ctx)...)
 	// A hook gets copies, so that it cannot change the evaluated plan.
@@ -89,12 +86,12 @@ func (s *Scripts) Run(ctx context.Context, name string, h Input) error {
 	section := filepath.Join(p.Path, "comment")
 	env = append(env, "ASSIZE_ENV="+variables, "ASSIZE_COMMENT="+section)
 	s.work.ReportStep("running the hook " + name)
-	session := *s.session
+	session := s.work.Session()
 	if s.work.IsUnit() {
-		session.Dir = s.work.Own()
+		session = session.WithDir(s.work.Own())
 	}
 	readable := s.secrets.ReadableByHook(name, h.PlanJSON)
-	session.Secrets = s.secrets.Given().With(readable).ForLog()
+	session = session.WithSecrets(s.secrets.Given().With(readable).ForLog())
 	err = session.Hook(ctx, name, script, env)
 	// The variables come first, and also after a failure: the section may quote a secret one.
 	errVariables := s.setHookVariables(name, variables)

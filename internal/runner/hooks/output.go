@@ -73,7 +73,7 @@ func (s *Scripts) setHookVariables(hook, file string) (invalid error) {
 // recordSection adds the text of a file to the report. [Scripts.redactHookText] must follow.
 func (s *Scripts) recordSection(hook, file string) error {
 	text, err := readHookOutput(hook, "ASSIZE_COMMENT", file)
-	if r := s.session.Recorder; text != "" && r != nil {
+	if r := s.work.Session().Recorder(); text != "" && r != nil {
 		r.Report.Sections = append(r.Report.Sections, api.HookSection{Hook: hook, Text: text})
 	}
 	return err
@@ -82,7 +82,7 @@ func (s *Scripts) recordSection(hook, file string) error {
 // redactHookText removes secrets from a hook's section and quoted output. A hook can print
 // anything in the plan or the state.
 func (s *Scripts) redactHookText(hook string, readable secret.Catalog) {
-	r := s.session.Recorder
+	r := s.work.Session().Recorder()
 	if r == nil {
 		return
 	}
@@ -91,8 +91,8 @@ func (s *Scripts) redactHookText(hook string, readable secret.Catalog) {
 
 	// The log has the whole section, of which the report keeps the start. The rule ends the part
 	// of the log that comments quote as the plan.
-	if n := len(r.Report.Sections); n > 0 && r.Report.Sections[n-1].Hook == hook && s.session.Err != nil {
-		fmt.Fprintf(s.session.Err, "─── From the %s hook:\n%s\n", hook, strings.TrimRight(r.Report.Sections[n-1].Text, "\n"))
+	if n := len(r.Report.Sections); n > 0 && r.Report.Sections[n-1].Hook == hook && s.work.Session().Err() != nil {
+		fmt.Fprintf(s.work.Session().Err(), "─── From the %s hook:\n%s\n", hook, strings.TrimRight(r.Report.Sections[n-1].Text, "\n"))
 	}
 	if readable.Incomplete {
 		r.Report = r.Report.WithoutHookText(hook)

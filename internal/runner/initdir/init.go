@@ -27,14 +27,14 @@ import (
 
 // An Initialiser prepares one stack's working directory for the tool.
 type Initialiser struct {
-	work    *workdir.Dir
-	session *tofu.Session
-	env     *toolenv.Layers
-	binder  Binder
-	spec    Spec
-	unit    Unit
+	work   *workdir.Dir
+	env    *toolenv.Layers
+	binder Binder
+	spec   Spec
+	unit   Unit
 
 	upgrade          bool        // the next init upgrades modules and providers
+	reconfigures     bool        // see [Initialiser.Reconfigure]
 	createdWorkspace bool        // the last init has created the workspace
 	verifying        api.Binding // the saved plan's binding, during [Initialiser.RunLocked]
 }
@@ -51,7 +51,7 @@ type Spec interface {
 	LendLock(dir string) error
 	ReturnLock() error
 	ProvidersFetched() bool
-	AnnotateDiagnostics(*tofu.Session) (note func(error) error)
+	AnnotateDiagnostics(tofu.Session) (_ tofu.Session, note func(error) error)
 	CheckStateIsDurable() error
 }
 
@@ -60,7 +60,7 @@ type Unit interface{ RefuseCachedState() error }
 
 // New returns the Initialiser of the stack in work.
 func New(work *workdir.Dir, env *toolenv.Layers, binder Binder, spec Spec, unit Unit) *Initialiser {
-	return &Initialiser{work: work, session: work.Session, env: env, binder: binder, spec: spec, unit: unit}
+	return &Initialiser{work: work, env: env, binder: binder, spec: spec, unit: unit}
 }
 
 // Run initialises the directory with the stack's backend settings and workspace, unless it still is.
@@ -80,8 +80,19 @@ func (in *Initialiser) SetUpgrade(upgrade bool) { in.upgrade = upgrade }
 // AcceptState lets init switch to the configured state without migrating the one that it last used.
 func (in *Initialiser) AcceptState(configured stack.State) {
 	if configured.ID != "" && in.work.InitialisedState().Address() != configured.Address() {
-		in.session.Options = append(slices.Clone(in.session.Options), "-reconfigure")
+		in.Reconfigure()
 	}
+}
+
+// Reconfigure makes every later init ignore the backend that the directory has recorded.
+func (in *Initialiser) Reconfigure() { in.reconfigures = true }
+
+// Options returns the options that later commands get in addition to those of the command line.
+func (in *Initialiser) Options() tofu.Options {
+	if in.reconfigures {
+		return tofu.Options{"-reconfigure"}
+	}
+	return nil
 }
 
 // initialiseDirectory runs init and selects the configured workspace. locked is for an apply, which may
@@ -105,13 +116,15 @@ func (in *Initialiser) initialiseDirectory(ctx context.Context, locked bool) (er
 	target := in.env.CurrentTarget()
 	restore := in.keepSelection()
 	defer func() { err = cmp.Or(err, restore()) }()
-	session := *in.session
+	session := in.work.Session()
 	workspace := in.env.ConfiguredTarget(in.work.Mode).Enforced()
-	session.Terse = session.Terse || in.spec.ProvidersFetched()
-	if workspace != "" { // the tools do not select a workspace while the variable is set
-		session.Tool.Env = append(slices.Clone(session.Tool.Env), stack.WorkspaceVariable+"=")
+	if in.spec.ProvidersFetched() {
+		session = session.WithTerseInit()
 	}
-	if err := in.spec.LendLock(session.Dir); err != nil {
+	if workspace != "" { // the tools do not select a workspace while the variable is set
+		session = session.WithEnv(stack.WorkspaceVariable + "=")
+	}
+	if err := in.spec.LendLock(session.Dir()); err != nil {
 		return err
 	}
 	if workspace == "" && in.work.OwnsDataDir() {
@@ -152,31 +165,28 @@ func (in *Initialiser) initInWorkspace(ctx context.Context, session tofu.Session
 		return in.runInit(ctx, session, flags, locked)
 	}
 	var out, errs bytes.Buffer
-	attempt := session
 	upgrade := in.upgrade
-	attempt.Tool.Env = append(slices.Clone(session.Tool.Env), stack.WorkspaceVariable+"="+workspace)
-	attempt.Out = &out
-	attempt.Err = &errs
+	attempt := session.WithEnv(stack.WorkspaceVariable + "=" + workspace).WithOut(&out).WithErr(&errs)
 	var earlier diagnostic.Report
-	if session.Recorder != nil {
-		earlier = session.Recorder.Report
+	if session.Recorder() != nil {
+		earlier = session.Recorder().Report
 	}
 	err := in.runInit(ctx, attempt, flags, locked)
 	if err != nil && ctx.Err() == nil && AboutWorkspace().Match(errs.Bytes()) {
-		if session.Recorder != nil {
-			session.Recorder.Report = earlier
+		if session.Recorder() != nil {
+			session.Recorder().Report = earlier
 		}
 		in.upgrade = upgrade
 		return in.runInit(ctx, session, flags, locked)
 	}
-	_, _ = out.WriteTo(session.Out) // the tool's output never fails a command
-	_, _ = errs.WriteTo(session.Err)
+	_, _ = out.WriteTo(session.Out()) // the tool's output never fails a command
+	_, _ = errs.WriteTo(session.Err())
 	return err
 }
 
 func (in *Initialiser) runInit(ctx context.Context, session tofu.Session, flags []string, locked bool) (err error) {
 	in.Forget()
-	note := in.spec.AnnotateDiagnostics(&session)
+	session, note := in.spec.AnnotateDiagnostics(session)
 	if in.upgrade && !locked {
 		flags = append(slices.Clip(flags), "-upgrade")
 		in.upgrade = false
@@ -235,7 +245,7 @@ func (in *Initialiser) unselectWorkspace() error {
 
 // BackendFlags returns the backend settings of every source, with absolute paths.
 func (in *Initialiser) BackendFlags() (flags []string, _ error) {
-	given, errGiven := in.session.Effective("init")
+	given, errGiven := in.work.Session().Effective("init")
 	configured, errConfigured := in.Flags()
 	for _, entry := range slices.Concat(given, configured).Values("-backend-config") {
 		if !strings.Contains(entry, "=") {
@@ -253,15 +263,15 @@ const defaultLocalRecord = `{"version": 3, "backend": {"type": "local", "config"
 // module's empty backend "local" block. Otherwise the tool asks to migrate them onto themselves,
 // which would stop every instance that is added later, because each has its own data directory.
 func (in *Initialiser) recordLocalBackend() error {
-	record := filepath.Join(in.session.DataDir(), "terraform.tfstate")
-	if disk.Exists(record) || !disk.Exists(filepath.Join(in.session.Dir, "terraform.tfstate.d")) {
+	record := filepath.Join(in.work.Session().DataDir(), "terraform.tfstate")
+	if disk.Exists(record) || !disk.Exists(filepath.Join(in.work.ToolDir(), "terraform.tfstate.d")) {
 		return nil
 	}
-	if !rootmodule.HasEmptyLocalBackend(os.DirFS(in.session.Dir), in.session.Tool.Name) {
+	if !rootmodule.HasEmptyLocalBackend(os.DirFS(in.work.ToolDir()), in.work.Tool().Name) {
 		return nil
 	}
-	if err := os.MkdirAll(in.session.DataDir(), 0o755); err != nil {
-		return disk.WriteError(in.session.DataDir(), err)
+	if err := os.MkdirAll(in.work.Session().DataDir(), 0o755); err != nil {
+		return disk.WriteError(in.work.Session().DataDir(), err)
 	}
 	return disk.WriteFile(record, []byte(defaultLocalRecord))
 }

@@ -26,7 +26,7 @@ func (in *Initialiser) initFingerprint(flags []string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	options, err := in.session.Effective("init")
+	options, err := in.work.Session().Effective("init")
 	if err != nil {
 		return "", err
 	}
@@ -34,10 +34,10 @@ func (in *Initialiser) initFingerprint(flags []string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	data := in.session.DataDir()
-	tool := in.session.Tool
+	data := in.work.Session().DataDir()
+	tool := in.work.Tool()
 	files := append(tool.ConfigFiles(), filepath.Join(data, "terraform.tfstate"), filepath.Join(data, "environment"))
-	options = slices.Concat(options.Of(tofu.Setup), options.Except(in.session.Options).Of(tofu.Variables), flags)
+	options = slices.Concat(options.Of(tofu.Setup), options.Except(in.work.Session().Options()).Of(tofu.Variables), flags)
 	for _, file := range append(options.Values("-backend-config"), options.Values("-var-file")...) {
 		if !strings.Contains(file, "=") {
 			files = append(files, file)
@@ -71,7 +71,7 @@ func (in *Initialiser) initFingerprint(flags []string) (string, error) {
 	if in.work.IsUnit() { // Terragrunt names the variable files only after init
 		inputs.Variables = hashing.Values(tool.Variables())
 	}
-	return hashing.Values(in.session.Dir, options, env, inputs, contents, modules, installed, disk.Exists(data)), nil
+	return hashing.Values(in.work.ToolDir(), options, env, inputs, contents, modules, installed, disk.Exists(data)), nil
 }
 
 func isTestFile(name string) bool {
@@ -89,7 +89,7 @@ func (in *Initialiser) isInitialised(flags []string) bool {
 
 // markInitialised ignores errors: without the marker, init runs again.
 func (in *Initialiser) markInitialised(flags []string) {
-	if _, err := in.work.PrepareHome(); err != nil || os.MkdirAll(in.session.DataDir(), 0o755) != nil {
+	if _, err := in.work.PrepareHome(); err != nil || os.MkdirAll(in.work.Session().DataDir(), 0o755) != nil {
 		return
 	}
 	if current, err := in.initFingerprint(flags); err == nil {

@@ -42,29 +42,26 @@ func (in *Initialiser) initWithLogin(session tofu.Session, init func(session tof
 	}
 	salt := hashing.Values(config)
 	was := in.loadAddress(session, salt)
-	recordFile := filepath.Join(in.session.DataDir(), stack.BackendFile)
+	recordFile := filepath.Join(in.work.Session().DataDir(), stack.BackendFile)
 	record, err := disk.ReadRegular(recordFile)
 	if err != nil {
 		return disk.ReadError(recordFile, err)
 	}
 	var earlier diagnostic.Report
-	if session.Recorder != nil {
-		earlier = session.Recorder.Report
+	if session.Recorder() != nil {
+		earlier = session.Recorder().Report
 	}
 
 	var errs bytes.Buffer
-	defer errs.WriteTo(session.Err) // the tool's output never fails a command
-	session.Err = &errs
+	defer errs.WriteTo(session.Err()) // the tool's output never fails a command
+	session = session.WithErr(&errs)
 	err = init(session)
 	asksToMigrate := func(d tofu.Diagnostic) bool { return d.Summary == "Backend configuration changed" }
 	if err == nil || !slices.ContainsFunc(tofu.Errors(errs.String()), asksToMigrate) {
 		return err
 	}
 
-	quiet := session
-	quiet.Out = io.Discard
-	quiet.Err = io.Discard
-	quiet.Recorder = nil
+	quiet := session.WithOut(io.Discard).WithoutDiagnostics()
 	errReconfigure := init(quiet, "-reconfigure")
 	now := in.digestAddress(session, salt)
 	forApply := in.verifying.Address != nil // then the plan's address counts, and no state must be migrated
@@ -72,8 +69,8 @@ func (in *Initialiser) initWithLogin(session tofu.Session, init func(session tof
 		return errors.Join(nameNewAddress(err, was, now), disk.WriteFile(recordFile, record)) // a migration needs the old record
 	}
 	errs.Reset()
-	if session.Recorder != nil {
-		session.Recorder.Report = earlier
+	if session.Recorder() != nil {
+		session.Recorder().Report = earlier
 	}
 	if !forApply {
 		return nil
@@ -86,7 +83,7 @@ func (in *Initialiser) initWithLogin(session tofu.Session, init func(session tof
 
 // digestAddress returns a digest of each part of the initialised backend's address, or none if that is unreadable.
 func (in *Initialiser) digestAddress(session tofu.Session, salt string) map[string]string {
-	address, _ := in.binder.ReadAddress(session.Tool.Getenv)
+	address, _ := in.binder.ReadAddress(session.Tool().Getenv)
 	return hashing.Parts(salt, address)
 }
 
@@ -95,7 +92,7 @@ func (in *Initialiser) storeAddress(session tofu.Session) {
 	kind, config, _ := in.work.Backend()
 	if slices.Contains(indirectBackends, kind) {
 		text, _ := json.Marshal(in.digestAddress(session, hashing.Values(config)))
-		_ = disk.WriteFile(filepath.Join(in.session.DataDir(), addressName), text)
+		_ = disk.WriteFile(filepath.Join(in.work.Session().DataDir(), addressName), text)
 	}
 }
 
@@ -103,7 +100,7 @@ func (in *Initialiser) storeAddress(session tofu.Session) {
 // settings, so a stored address no longer counts after the bare tool has changed them.
 func (in *Initialiser) loadAddress(session tofu.Session, salt string) map[string]string {
 	current := in.digestAddress(session, salt)
-	text, _ := disk.ReadRegular(filepath.Join(in.session.DataDir(), addressName))
+	text, _ := disk.ReadRegular(filepath.Join(in.work.Session().DataDir(), addressName))
 	var stored map[string]string
 	if json.Unmarshal(text, &stored) != nil || stored["type"] != current["type"] {
 		return current

@@ -12,7 +12,7 @@ import (
 
 // checkWorkspace refuses a directory that init has left in another workspace than the target's.
 func (in *Initialiser) checkWorkspace(want stack.Target) error {
-	got, err := in.session.Workspace()
+	got, err := in.work.Session().Workspace()
 	if err != nil || got == want.Workspace {
 		return err
 	}
@@ -54,7 +54,7 @@ func (in *Initialiser) CheckImpliedWorkspace() error {
 	undo := "unset " + stack.WorkspaceVariable
 	if bare.ChosenBy == stack.BySelection {
 		source = "the tool"
-		undo = "run " + in.session.UserCommand() + " workspace select default"
+		undo = "run " + in.work.Session().UserCommand() + " workspace select default"
 	}
 	if name == "" || (bare.ChosenBy == stack.BySelection && in.work.Settings.Instance != "") { // the bare tool has another data directory
 		return nil

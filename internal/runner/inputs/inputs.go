@@ -36,7 +36,6 @@ type Set struct {
 	Upstreams Upstreams
 
 	work        *workdir.Dir
-	session     *tofu.Session
 	env         *toolenv.Layers
 	secrets     *masking.Secrets
 	readOutputs OutputReader
@@ -50,7 +49,7 @@ type OutputReader func(ctx context.Context, source settings.Effective) ([]byte, 
 
 // New returns the Set of the stack in work.
 func New(work *workdir.Dir, env *toolenv.Layers, secrets *masking.Secrets, readOutputs OutputReader) *Set {
-	return &Set{work: work, session: work.Session, env: env, secrets: secrets, readOutputs: readOutputs}
+	return &Set{work: work, env: env, secrets: secrets, readOutputs: readOutputs}
 }
 
 // ErrNoOutput marks the error of an input whose output does not exist.
@@ -78,7 +77,7 @@ func (s *Set) Read(ctx context.Context, planned map[string]map[string]plan.Outpu
 	m := s.work.Module()
 	outputs := map[string]map[string]plan.Output{}
 	maps.Copy(outputs, planned)
-	given := m.Arguments(s.session.Options.Of(tofu.Variables))
+	given := m.Arguments(s.work.Session().Options().Of(tofu.Variables))
 	for _, in := range s.work.Settings.Inputs {
 		if given[in.Variable].Source == api.FromArgument || bound[in.Variable].Source == api.FromArgument {
 			continue
@@ -182,8 +181,8 @@ func (s *Set) Check() error {
 		}
 	}
 
-	env := s.session.Tool.Variables()
-	values := s.work.Module().Resolve(env, s.session.Variables)
+	env := s.work.Tool().Variables()
+	values := s.work.Module().Resolve(env, s.work.Session().Variables())
 	for _, in := range s.work.Settings.Inputs {
 		text, set := s.env.Inputs()[in.Variable]
 		value := values[in.Variable]

@@ -11,6 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/runner/toolenv"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/tofu"
 )
 
 // newSet returns a stack whose variable id gets the output id of the stack net.
@@ -20,7 +21,7 @@ func newSet(t *testing.T, declaration, outputs string) *Set {
 	read := func(context.Context, settings.Effective) ([]byte, stack.State, error) {
 		return []byte(outputs), stack.State{}, nil
 	}
-	s := New(work, toolenv.New(work, nil), masking.New(work, nil), read)
+	s := New(work, toolenv.WithoutSettings(work, []string{}), masking.New(work, nil), read)
 	s.Upstreams.Settings = func(stack.Input) (settings.Effective, error) { return settings.Effective{Path: "net"}, nil }
 	return s
 }
@@ -36,7 +37,7 @@ func TestRead(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			s := newSet(t, tc.declaration, tc.outputs)
 			runnertest.CheckError(t, s.Read(t.Context(), nil, nil), tc.wantErr)
-			if got := s.session.Tool.Getenv("TF_VAR_id"); got != tc.want {
+			if got := (tofu.Tool{Env: s.env.Current()}).Getenv("TF_VAR_id"); got != tc.want {
 				t.Errorf("got %q, want %q", got, tc.want)
 			}
 		})

@@ -14,7 +14,7 @@ import (
 // RedactWithoutPlan masks the report of a plan that has Failed: a provider's error
 // can quote any sensitive value. show returns the JSON of the plan file, if the tool left one.
 func (s *Secrets) RedactWithoutPlan(ctx context.Context, file string, show func(context.Context) ([]byte, error)) {
-	r := s.session.Recorder
+	r := s.work.Session().Recorder()
 	if r == nil || len(r.Report.Diagnostics)+len(r.Report.Sections) == 0 {
 		return
 	}
@@ -33,7 +33,7 @@ func (s *Secrets) RedactWithoutPlan(ctx context.Context, file string, show func(
 // redactPartialPlan notes the secrets that a failed plan had read, and withholds the messages
 // about arguments whose secrets it does not record.
 func (s *Secrets) redactPartialPlan(ctx context.Context, file string, show func(context.Context) ([]byte, error)) {
-	r := s.session.Recorder
+	r := s.work.Session().Recorder()
 	if len(r.Report.Errors()) == 0 {
 		return
 	}
@@ -45,7 +45,7 @@ func (s *Secrets) redactPartialPlan(ctx context.Context, file string, show func(
 			unread = false
 		}
 	}
-	tracer := rootmodule.NewSecretTracer(s.session.Dir, s.session.DataDir(), s.session.Tool.Name, unread)
+	tracer := rootmodule.NewSecretTracer(s.work.ToolDir(), s.work.Session().DataDir(), s.work.Tool().Name, unread)
 	for i, d := range r.Report.Diagnostics {
 		isFile := func(path string) bool { return r.Locate != nil && r.Locate(path) == d.File }
 		if d.File != "" && !r.IsFromProvider(d) && tracer.HasSecretExpression(isFile, d.Line) {

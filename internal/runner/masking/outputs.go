@@ -11,18 +11,17 @@ import (
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
-// MaskAppliedOutputs hides the outputs that derive from a dependency's secret in the list that ends
-// an apply. A value that was unknown in the plan cannot be searched for.
-func (s *Secrets) MaskAppliedOutputs(session *tofu.Session) (flush func()) {
+// MaskAppliedOutputs returns a session that hides the outputs that derive from a dependency's secret
+// in the list that ends an apply. A value that was unknown in the plan cannot be searched for.
+func (s *Secrets) MaskAppliedOutputs(session tofu.Session) (_ tofu.Session, flush func()) {
 	if len(s.secretOutputs) == 0 {
-		return func() {}
+		return session, func() {}
 	}
-	w := &outputListWriter{to: session.Out, hidden: s.secretOutputs}
-	if tofu.SameStream(session.Out, session.Err) { // two writers would change the order
-		session.Err = w
+	w := &outputListWriter{to: session.Out(), hidden: s.secretOutputs}
+	if tofu.SameStream(session.Out(), session.Err()) { // two writers would change the order
+		session = session.WithErr(w)
 	}
-	session.Out = w
-	return func() { _ = w.writeLine(w.partial) }
+	return session.WithOut(w), func() { _ = w.writeLine(w.partial) }
 }
 
 // An outputListWriter replaces some values in the tool's list of outputs.

@@ -5,7 +5,6 @@ package masking
 import (
 	"context"
 	"encoding/json"
-	"io"
 	"maps"
 	"slices"
 
@@ -31,8 +30,8 @@ type Secrets struct {
 	OnMask func(*redact.Set)
 
 	work       *workdir.Dir
-	session    *tofu.Session
 	ownSecrets []string
+	mask       *redact.Set // the result of the last [Secrets.Mask]
 
 	found secret.Catalog // the secrets of the latest plan, and of the state if it was read since
 
@@ -44,32 +43,35 @@ type Secrets struct {
 
 // New returns the Secrets of the stack in work.
 func New(work *workdir.Dir, ownSecrets []string) *Secrets {
-	return &Secrets{work: work, session: work.Session, ownSecrets: ownSecrets}
+	return &Secrets{work: work, ownSecrets: ownSecrets}
 }
 
 // Given returns the values to keep out of the tool's output: those of environment variables, env
 // settings of every mode, backend settings and -var options with secret-like names, and of sensitive inputs.
 func (s *Secrets) Given() secret.Catalog {
-	options := slices.Concat(s.session.Variables, s.session.Options)
+	options := slices.Concat(s.work.Session().Variables(), s.work.Session().Options())
 	for _, command := range []string{"init", "plan", "apply"} {
-		fromEnvironment, _ := s.session.EnvironmentOptions(command) // invalid ones never reach the tool
+		fromEnvironment, _ := s.work.Session().EnvironmentOptions(command) // invalid ones never reach the tool
 		options = append(options, fromEnvironment...)
 	}
 
 	holdsSecret := s.secretNames()
 	named := s.work.Settings.NamedValues(holdsSecret, slices.Concat(options.Values("-var"), options.Values("-backend-config"))...)
-	named = slices.AppendSeq(named, maps.Values(s.session.Tool.Matching(holdsSecret)))
+	named = slices.AppendSeq(named, maps.Values(s.work.Tool().Matching(holdsSecret)))
 	return secret.Given(slices.Concat(named, s.ownSecrets, s.fromDependencies)...)
 }
 
 // Mask keeps the current [Secrets.Given] and more out of the output of later commands.
 func (s *Secrets) Mask(more ...string) {
 	s.ownSecrets = append(s.ownSecrets, more...)
-	s.session.Secrets = s.Given().ForLog()
+	s.mask = s.Given().ForLog()
 	if s.OnMask != nil {
-		s.OnMask(s.session.Secrets)
+		s.OnMask(s.mask)
 	}
 }
+
+// CurrentMask returns the mask for the output of the next command. It is nil before the first [Secrets.Mask].
+func (s *Secrets) CurrentMask() *redact.Set { return s.mask }
 
 // SensitiveVariables returns the values of the variables that are declared sensitive or ephemeral.
 func (s *Secrets) SensitiveVariables() secret.Catalog {
@@ -79,7 +81,7 @@ func (s *Secrets) SensitiveVariables() secret.Catalog {
 func (s *Secrets) variableSecrets(selects func(rootmodule.Variable) bool) secret.Catalog {
 	m := s.work.Module()
 	collected := secret.Collector{}
-	for name, value := range m.WithDefaults(m.Resolve(s.session.Tool.Variables(), s.session.Variables)) {
+	for name, value := range m.WithDefaults(m.Resolve(s.work.Tool().Variables(), s.work.Session().Variables())) {
 		if selects(m.Variables[name]) {
 			var decoded any
 			if text, err := json.Marshal(value); err == nil && json.Unmarshal(text, &decoded) == nil {
@@ -92,16 +94,13 @@ func (s *Secrets) variableSecrets(selects func(rootmodule.Variable) bool) secret
 
 // OfState returns the secrets of the current state. They are incomplete if its format is unknown.
 func (s *Secrets) OfState(ctx context.Context) secret.Catalog {
-	contents, _ := s.readStateContents(ctx)
+	contents, _ := s.readStateContents(ctx, s.work.Session())
 	return contents.Secrets().Distinctive()
 }
 
-func (s *Secrets) readStateContents(ctx context.Context) (*statediff.Contents, error) {
-	quiet := *s.session // before init, the failure is expected
-	quiet.Recorder = nil
-	quiet.Err = io.Discard
-	state, raw, err := s.work.ReadState(ctx, quiet)
-	if err != nil || *state == (api.State{}) { // then no plan or hook has read one either
+func (s *Secrets) readStateContents(ctx context.Context, session tofu.Session) (*statediff.Contents, error) {
+	state, raw, err := s.work.ReadState(ctx, session.WithoutDiagnostics()) // before init, the failure is expected
+	if err != nil || *state == (api.State{}) {                             // then no plan or hook has read one either
 		raw = nil
 	}
 	return statediff.Read(raw)
@@ -109,14 +108,14 @@ func (s *Secrets) readStateContents(ctx context.Context) (*statediff.Contents, e
 
 // MaskFormerInputs keeps the earlier values of sensitive inputs out of the tool's text, which shows
 // their unmarked copies. That text is streamed, so it cannot wait for the plan as [Secrets.MaskLog] does.
-func (s *Secrets) MaskFormerInputs(ctx context.Context, session *tofu.Session) error {
+// The earlier values are read from the state of session.
+func (s *Secrets) MaskFormerInputs(ctx context.Context, session tofu.Session) error {
 	if !slices.ContainsFunc(s.work.Settings.Inputs, func(in stack.Input) bool { return s.work.Module().Variables[in.Variable].Sensitive }) {
 		return nil
 	}
 
-	contents, err := s.readStateContents(ctx)
+	contents, err := s.readStateContents(ctx, session)
 	s.Mask(contents.Secrets().Texts()...)
-	session.Secrets = s.session.Secrets
 	return err
 }
 
@@ -128,7 +127,7 @@ func (s *Secrets) markedSecrets() secret.Catalog {
 
 // RedactReport removes the [Secrets.markedSecrets] from the report. The recorder has removed the others.
 func (s *Secrets) RedactReport() {
-	if r := s.session.Recorder; r != nil && len(r.Report.Diagnostics)+len(r.Report.Sections) > 0 {
+	if r := s.work.Session().Recorder(); r != nil && len(r.Report.Diagnostics)+len(r.Report.Sections) > 0 {
 		r.Report = r.Report.Redact(s.markedSecrets().ForMessage())
 	}
 }

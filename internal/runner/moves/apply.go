@@ -130,7 +130,7 @@ func (mv *Mover) Release(ctx context.Context, applied []api.StateMove) error {
 		return err
 	}
 	defer private.Close()
-	return mv.session.ReleaseObjects(ctx, filepath.Join(private.Path, "backup"), addresses)
+	return mv.work.Session().ReleaseObjects(ctx, filepath.Join(private.Path, "backup"), addresses)
 }
 
 // ReleaseRenamed empties the former states whose objects an apply has taken over. No stack is left to do that.
@@ -157,7 +157,7 @@ func (mv *Mover) vacateState(ctx context.Context, e statemove.Entry, former map[
 	if err != nil {
 		return err
 	}
-	return mv.inFormerState(e.Source, former[e.Source], func(session *tofu.Session, scratch string) error {
+	return mv.inFormerState(e.Source, former[e.Source], func(session tofu.Session, scratch string) error {
 		file := filepath.Join(scratch, "vacated")
 		if err := disk.WriteFile(file, m.states[source].state.Vacate(addresses)); err != nil {
 			return err

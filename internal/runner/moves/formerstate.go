@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"io"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -32,10 +31,8 @@ func (mv *Mover) pullFormerState(ctx context.Context, key string, backend statem
 	if backend.Type == "local" && mv.StoredState != nil {
 		return mv.StoredState(key)
 	}
-	err = mv.inFormerState(key, backend, func(session *tofu.Session, _ string) (err error) {
-		session.Err = io.Discard // the failure need not be the plan's
-		session.Recorder = nil
-		file, err = session.PullUninitialised(ctx)
+	err = mv.inFormerState(key, backend, func(session tofu.Session, _ string) (err error) {
+		file, err = session.WithoutDiagnostics().PullUninitialised(ctx) // the plan may succeed without this state
 		return err
 	})
 	if err != nil && backend.ID != "" {
@@ -46,7 +43,7 @@ func (mv *Mover) pullFormerState(ctx context.Context, key string, backend statem
 }
 
 // inFormerState calls use with a session for the state and a private directory, unless there is no such state.
-func (mv *Mover) inFormerState(key string, backend statemove.Backend, use func(session *tofu.Session, scratch string) error) error {
+func (mv *Mover) inFormerState(key string, backend statemove.Backend, use func(session tofu.Session, scratch string) error) error {
 	private, err := mv.work.NewScratch()
 	if err != nil {
 		return err
@@ -68,7 +65,7 @@ func (mv *Mover) inFormerState(key string, backend statemove.Backend, use func(s
 	if session == nil || err != nil {
 		return err
 	}
-	return use(session, private.Path)
+	return use(*session, private.Path)
 }
 
 // openBackend takes the settings that former lacks, such as credentials, from the stack's own backend of that type.
@@ -83,11 +80,11 @@ func (mv *Mover) openBackend(former statemove.Backend, scratch string) (*tofu.Se
 	for name, text := range former.Settings {
 		setBackendAttribute(config, name, text)
 	}
-	if scan.StateOf(former.Type, config, former.Workspace, mv.work.Settings.Path, mv.session.Tool.Getenv).ID != former.ID {
+	if scan.StateOf(former.Type, config, former.Workspace, mv.work.Settings.Path, mv.work.Tool().Getenv).ID != former.ID {
 		return nil, errors.New("its address contains credentials, or comes from other environment variables")
 	}
 
-	session, err := mv.session.WithBackend(filepath.Join(scratch, "data"), former.Type, config)
+	session, err := mv.work.Session().WithBackend(filepath.Join(scratch, "data"), former.Type, config)
 	if err != nil {
 		return nil, err
 	}
@@ -95,8 +92,7 @@ func (mv *Mover) openBackend(former statemove.Backend, scratch string) (*tofu.Se
 	if former.Type == "cloud" { // it has no default workspace
 		workspace = cmp.Or(former.Settings["workspaces.name"], workspace)
 	}
-	session.Tool.Env = append(session.Tool.Env, stack.WorkspaceVariable+"="+workspace)
-	return session, nil
+	return new(session.WithEnv(stack.WorkspaceVariable + "=" + workspace)), nil
 }
 
 func setBackendAttribute(config map[string]any, name, text string) {
@@ -152,7 +148,8 @@ func (mv *Mover) openByFormerPath(key, scratch string) (*tofu.Session, error) {
 	if !follows {
 		return nil, nil
 	}
-	return mv.session.WithBackend(filepath.Join(scratch, "data"), kind, config)
+	session, err := mv.work.Session().WithBackend(filepath.Join(scratch, "data"), kind, config)
+	return &session, err
 }
 
 // replacePath replaces the one occurrence of dir in a state's address. The address may start below a

@@ -17,8 +17,6 @@ type Mover struct {
 	Config
 
 	work        *workdir.Dir
-	session     *tofu.Session
-	planner     Planner
 	openPartner Opener
 
 	observed []byte          // the stack's state file, from its binding until its plan
@@ -27,7 +25,7 @@ type Mover struct {
 }
 
 // A Planner has the tool plan against the state of a session, and write the plan to file.
-type Planner func(ctx context.Context, session *tofu.Session, file string, args []string) (changes bool, err error)
+type Planner func(ctx context.Context, session tofu.Session, file string, args []string) (changes bool, err error)
 
 // An Opener opens the other stack of a move, with the credentials of this one.
 type Opener func(ctx context.Context, key string) (*Partner, error)
@@ -37,12 +35,14 @@ type Partner struct {
 	Work *workdir.Dir
 	// AttachState lets the session of Work read the state. It may write to the directory scratch, which a unit does not need.
 	AttachState func(ctx context.Context, scratch string) error
+	// Reconfigure makes the next AttachState ignore the backend that the stack has recorded.
+	Reconfigure func()
 	Close       func()
 }
 
 // New returns the Mover of the stack in work.
-func New(work *workdir.Dir, planner Planner, openPartner Opener) *Mover {
-	return &Mover{work: work, session: work.Session, planner: planner, openPartner: openPartner}
+func New(work *workdir.Dir, openPartner Opener) *Mover {
+	return &Mover{work: work, openPartner: openPartner}
 }
 
 // Config has the entries of moved settings that concern a stack, as [statemove.Select] returns them.

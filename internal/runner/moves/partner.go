@@ -3,10 +3,8 @@ package moves
 import (
 	"context"
 	"encoding/json"
-	"io"
 	"os"
 	"path/filepath"
-	"slices"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
@@ -27,17 +25,15 @@ func (mv *Mover) pullPartnerState(ctx context.Context, partner *Partner) ([]byte
 		return nil, err
 	}
 	if partner.Work.IsUnit() {
-		return partner.Work.Session.PullUninitialised(ctx)
+		return partner.Work.Session().PullUninitialised(ctx)
 	}
-	quiet := *partner.Work.Session
-	quiet.Err = io.Discard
-	quiet.Recorder = nil
+	quiet := partner.Work.Session().WithoutDiagnostics()
 	if data, err := quiet.PullUninitialised(ctx); err == nil {
 		return data, nil
 	}
 
 	// The tool reads no state while a module is missing. Elsewhere it cannot notice an outdated backend record.
-	partner.Work.Session.Options = append(partner.Work.Session.Options, "-reconfigure")
+	partner.Reconfigure()
 	if err := mv.attachPartner(ctx, partner, private.Path); err != nil {
 		return nil, err
 	}
@@ -80,9 +76,7 @@ func isolateState(ctx context.Context, work *workdir.Dir, scratch string) (*tofu
 		block = map[string]any{"backend": block}
 	}
 	text, _ := json.Marshal(map[string]any{"terraform": block}) // decoded JSON always encodes
-	session := *work.Session
-	session.Dir = scratch
-	session.Variables = nil
+	session := work.Session().WithDir(scratch).WithVariables(nil)
 	if err := disk.WriteFile(filepath.Join(scratch, "backend.tf.json"), text); err != nil {
 		return nil, err
 	}
@@ -98,9 +92,7 @@ func openStateFile(work *workdir.Dir, file, scratch string) (*tofu.Session, erro
 	if info, err := os.Stat(file); err != nil || info.IsDir() {
 		return nil, nil
 	}
-	session := *work.Session
-	session.Dir = scratch
-	session.Variables = nil
-	session.Tool.Env = slices.Concat(session.Tool.Environ(), []string{stack.DataDirVariable + "=", stack.WorkspaceVariable + "="})
+	session := work.Session().WithDir(scratch).WithVariables(nil)
+	session = session.WithEnv(stack.DataDirVariable+"=", stack.WorkspaceVariable+"=")
 	return &session, os.Symlink(file, filepath.Join(scratch, "terraform.tfstate"))
 }

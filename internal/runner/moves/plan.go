@@ -36,13 +36,13 @@ func (mv *Mover) NoteState(file []byte) {
 // Planned returns the moves of the last plan.
 func (mv *Mover) Planned() []api.StateMove { return mv.planned }
 
-// Plan has the tool plan in a session of the stack, against the state that its moves will leave.
-func (mv *Mover) Plan(ctx context.Context, session *tofu.Session, file string, args []string) (changes bool, err error) {
+// Plan calls planner with a session of the stack, against the state that its moves will leave.
+func (mv *Mover) Plan(ctx context.Context, planner Planner, session tofu.Session, file string, args []string) (changes bool, err error) {
 	mv.planned = nil
 	if len(mv.Declared)+len(mv.Related) == 0 {
-		return mv.planner(ctx, session, file, args)
+		return planner(ctx, session, file, args)
 	}
-	m := movePlan{moveReader: mv.newMoveReader(ctx), session: session, file: file, args: args}
+	m := movePlan{moveReader: mv.newMoveReader(ctx), planner: planner, session: session, file: file, args: args}
 	if mv.observed != nil {
 		m.states[m.ownSide()] = parseState(mv.observed, nil)
 		mv.observed = nil
@@ -61,7 +61,7 @@ func (mv *Mover) Plan(ctx context.Context, session *tofu.Session, file string, a
 	}
 	mv.planned = m.resolution.Moves
 	for _, line := range statemove.Describe(mv.planned) {
-		fmt.Fprintf(session.Out, "\n%s.\n", line)
+		fmt.Fprintf(session.Out(), "\n%s.\n", line)
 	}
 	if mv.BackUpAtPlan {
 		err = m.backUpStates(m.resolution)
@@ -72,7 +72,8 @@ func (mv *Mover) Plan(ctx context.Context, session *tofu.Session, file string, a
 // A movePlan is one plan of a stack that entries concern.
 type movePlan struct {
 	*moveReader
-	session *tofu.Session
+	planner Planner
+	session tofu.Session
 	file    string
 	args    []string
 
@@ -107,7 +108,7 @@ func (m *movePlan) makePlan() error {
 	if err != nil || len(complete.Moves) == len(m.resolution.Moves) {
 		return err
 	}
-	fmt.Fprintln(m.session.Out, "\nAnother stack has some of these objects. The following plan moves them instead.")
+	fmt.Fprintln(m.session.Out(), "\nAnother stack has some of these objects. The following plan moves them instead.")
 	m.resolution = complete
 	return m.runTool()
 }
@@ -117,13 +118,14 @@ func (m *movePlan) runTool() (err error) {
 	if moves {
 		m.changes, err = m.planStaged()
 	} else {
-		m.changes, err = m.mover.planner(m.ctx, m.session, m.file, m.args)
+		m.changes, err = m.planner(m.ctx, m.session, m.file, m.args)
 	}
 	if err != nil || (!m.changes && !moves) {
 		return err
 	}
 
-	document, err := m.session.ShowAhead(m.ctx, m.file)
+	session := m.session.WithSecrets(m.mover.work.Session().Secrets()) // the planner may have found more secrets
+	document, err := session.ShowAhead(m.ctx, m.file)
 	if err != nil {
 		return err
 	}
@@ -159,17 +161,14 @@ func (m *movePlan) planStaged() (bool, error) {
 		return false, err
 	}
 	defer private.Close()
-	env, more, err := session.Stage(private.Path, r.StagedState())
+	staged, more, err := session.Stage(private.Path, r.StagedState())
 	if err != nil {
 		return false, r.Explain(err)
 	}
 
 	// Only a refresh shows that the destination's provider reaches the objects.
 	args := append(tofu.Options(m.args).Without(tofu.MinimalRefresh, "-refresh"), more...)
-	ownEnv := session.Tool.Env
-	session.Tool.Env = env
-	changes, err := mv.planner(m.ctx, session, m.file, args)
-	session.Tool.Env = ownEnv
+	changes, err := m.planner(m.ctx, staged, m.file, args)
 	if err == nil {
 		note, _ := json.Marshal(moveNote{Entries: r.Unfinished, Moves: r.Moves, Premises: r.Premises(), Former: m.located}) // it has only plain values
 		err = session.Unstage(m.file, note, r.Retain)

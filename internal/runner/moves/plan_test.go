@@ -31,18 +31,18 @@ func TestPlan(t *testing.T) {
 	} {
 		t.Run(tc.name, func(t *testing.T) {
 			work := runnertest.NewDir(t, settings.Effective{Path: "new"}, map[string]string{"new/main.tf": `resource "terraform_data" "db" {}`})
-			work.Session.Tool.Env = append(work.Session.Tool.Env, tc.env...)
+			runnertest.Derive(work, func(s tofu.Session) tofu.Session { return s.WithEnv(tc.env...) })
 			planned := false
-			planner := func(context.Context, *tofu.Session, string, []string) (bool, error) {
+			planner := func(context.Context, tofu.Session, string, []string) (bool, error) {
 				planned = true
 				return false, nil
 			}
-			mover := New(work, planner, func(context.Context, string) (*Partner, error) { return nil, errors.New("no access") })
+			mover := New(work, func(context.Context, string) (*Partner, error) { return nil, errors.New("no access") })
 			mover.Declared = []statemove.Entry{{Source: "old", Destination: "new", From: "terraform_data.db", To: "terraform_data.db", Settled: true}}
 			mover.StoredState = func(string) ([]byte, error) { return []byte(tc.source), nil }
 			mover.NoteState([]byte(tc.own))
 
-			_, err := mover.Plan(t.Context(), work.Session, "", tc.args)
+			_, err := mover.Plan(t.Context(), planner, work.Session(), "", tc.args)
 			runnertest.CheckError(t, err, tc.wantErr)
 			if planned != (err == nil) {
 				t.Errorf("the tool has planned: %t", planned)

@@ -53,7 +53,7 @@ func (m *moveReader) ReadState(side statemove.Side) (*statemove.State, error) {
 	switch {
 	case known:
 	case side == m.ownSide():
-		_, file, err := m.mover.session.Pull(m.ctx)
+		_, file, err := m.mover.work.PullState(m.ctx)
 		read = parseState(file, err)
 	case side.Former:
 		read = m.readFormerState(side)
@@ -103,7 +103,7 @@ func (m *moveReader) readPartnerState(side statemove.Side) ([]byte, error) {
 
 	file, err := m.mover.pullPartnerState(m.ctx, partner)
 	if err == nil {
-		m.declarations[side.Key] = readDeclarations(partner.Work.Session)
+		m.declarations[side.Key] = readDeclarations(partner.Work.Session())
 	}
 	if partner.Work.EncryptsState() {
 		m.encrypted = append(m.encrypted, side.Key)
@@ -141,17 +141,17 @@ func (m *moveReader) loadDeclarations(key string) *rootmodule.Declarations {
 	}
 	m.declarations[key] = nil
 	if key == m.mover.work.Key() {
-		m.declarations[key] = readDeclarations(m.mover.session)
+		m.declarations[key] = readDeclarations(m.mover.work.Session())
 	} else if partner, err := m.mover.openPartner(m.ctx, key); err == nil {
 		defer partner.Close()
 		if !partner.Work.IsUnit() || partner.AttachState(m.ctx, "") == nil { // Terragrunt fetches a unit's configuration
-			m.declarations[key] = readDeclarations(partner.Work.Session)
+			m.declarations[key] = readDeclarations(partner.Work.Session())
 		}
 	}
 	return m.declarations[key]
 }
 
-func readDeclarations(session *tofu.Session) *rootmodule.Declarations {
-	top := filepath.VolumeName(session.Dir) + string(filepath.Separator) // modules can be outside the root
-	return rootmodule.ReadDeclarations(os.DirFS(top), filepath.ToSlash(strings.TrimPrefix(session.Dir, top)), session.Tool.Name)
+func readDeclarations(session tofu.Session) *rootmodule.Declarations {
+	top := filepath.VolumeName(session.Dir()) + string(filepath.Separator) // modules can be outside the root
+	return rootmodule.ReadDeclarations(os.DirFS(top), filepath.ToSlash(strings.TrimPrefix(session.Dir(), top)), session.Tool().Name)
 }

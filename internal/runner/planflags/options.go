@@ -16,7 +16,7 @@ import (
 // Resolve returns the flags of a new plan: those given, plus those of the settings,
 // TF_CLI_ARGS and the session (docs/reference/tool-options.md).
 func Resolve(work *workdir.Dir, given plan.Flags) (plan.Flags, error) {
-	options, err := work.Session.Effective("plan")
+	options, err := work.Session().Effective("plan")
 	if err != nil {
 		return given, err
 	}
@@ -35,10 +35,10 @@ func Resolve(work *workdir.Dir, given plan.Flags) (plan.Flags, error) {
 	}
 	refreshesAll := work.Mode == settings.Drift || f.Destroy || f.RefreshOnly
 	f.MinimalRefresh = options.Enabled(tofu.MinimalRefresh, f.MinimalRefresh) && !refreshesAll && !f.SkipRefresh
-	if len(f.Exclude) > 0 && work.Session.Tool.Name == "terraform" {
+	if len(f.Exclude) > 0 && work.Tool().Name == "terraform" {
 		return f, problem.New(api.Invalid, "Terraform has no -exclude option").WithHint("use --target instead, or OpenTofu 1.9 or later")
 	}
-	forInit, err := work.Session.Effective("init")
+	forInit, err := work.Session().Effective("init")
 	f.Options = options.Of(tofu.Execution).Without("-upgrade")
 	if forInit.Enabled("-upgrade", false) {
 		f.Options = append(f.Options, "-upgrade")
@@ -49,7 +49,7 @@ func Resolve(work *workdir.Dir, given plan.Flags) (plan.Flags, error) {
 // Repeat returns the flags for repeating a plan, which must cover the same objects
 // whatever the environment says now.
 func Repeat(work *workdir.Dir, earlier plan.Flags) (plan.Flags, error) {
-	options, err := work.Session.Effective("plan")
+	options, err := work.Session().Effective("plan")
 	earlier.Options = options.Of(tofu.Execution).Without("-upgrade")
 	return earlier, err
 }
@@ -96,7 +96,7 @@ func Union(lists ...[]string) (all []string) {
 // CheckApplyOptions refuses options in TF_CLI_ARGS_apply that ask for another plan than
 // the one made with planned. The tools would ignore them for a saved plan.
 func CheckApplyOptions(work *workdir.Dir, planned plan.Flags) error {
-	options, err := work.Session.EnvironmentOptions("apply")
+	options, err := work.Session().EnvironmentOptions("apply")
 	if err != nil {
 		return err
 	}

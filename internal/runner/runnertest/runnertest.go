@@ -18,13 +18,23 @@ import (
 // NewDir writes files below a new root, and returns the directory of the stack that e names.
 func NewDir(t testing.TB, e settings.Effective, files map[string]string) *workdir.Dir {
 	t.Helper()
-	session := &tofu.Session{Tool: tofu.Tool{Name: "tofu", Env: []string{}}, Out: io.Discard, Err: io.Discard}
-	work := &workdir.Dir{Session: session, Root: disk.RealPath(t.TempDir()), Settings: e, Mode: settings.Plan}
+	work := &workdir.Dir{Root: disk.RealPath(t.TempDir()), Settings: e, Mode: settings.Plan}
+	work.Session = func() tofu.Session {
+		tool := tofu.Tool{Name: "tofu", Env: []string{}}
+		return tofu.NewSession(tofu.Config{Tool: tool, Dir: work.ToolDir(), Console: tofu.Console{Out: io.Discard, Err: io.Discard}})
+	}
 	WriteFiles(t, work, files)
 	if err := work.Enter(); err != nil {
 		t.Fatal(err)
 	}
 	return work
+}
+
+// Derive passes every later session of work through derive. With it, a test connects the parts that own
+// the environment or the variables, as a stack does.
+func Derive(work *workdir.Dir, derive func(tofu.Session) tofu.Session) {
+	base := work.Session
+	work.Session = func() tofu.Session { return derive(base()) }
 }
 
 // WriteFiles creates or replaces files, which are named from the root.

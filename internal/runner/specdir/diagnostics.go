@@ -18,23 +18,22 @@ import (
 // lineMax is the number of bytes examined per line.
 const lineMax = 4 << 10
 
-// AnnotateDiagnostics maps addresses in the tool's errors to CUE source positions. The
-// returned function prints them if the command failed (docs/guides/spec.md#catch-a-mistake).
-func (s *Source) AnnotateDiagnostics(session *tofu.Session) (note func(error) error) {
+// AnnotateDiagnostics returns a session that maps addresses in the tool's errors to CUE source positions.
+// The function note prints the positions if the command failed (docs/guides/spec.md#catch-a-mistake).
+func (s *Source) AnnotateDiagnostics(session tofu.Session) (_ tofu.Session, note func(error) error) {
 	if !s.work.Specified() {
-		return func(err error) error { return err }
+		return session, func(err error) error { return err }
 	}
 	return (&diagnosticWriter{positions: s.positions}).attachTo(session)
 }
 
-// attachTo makes h observe a session's tool output.
-func (h *diagnosticWriter) attachTo(session *tofu.Session) (note func(error) error) {
-	h.to = session.Err
-	if session.Out == session.Err { // two writers would change the order
-		session.Out = h
+// attachTo returns a session whose errors pass through h.
+func (h *diagnosticWriter) attachTo(session tofu.Session) (_ tofu.Session, note func(error) error) {
+	h.to = session.Err()
+	if session.Out() == session.Err() { // two writers would change the order
+		session = session.WithOut(h)
 	}
-	session.Err = h
-	return func(err error) error {
+	return session.WithErr(h), func(err error) error {
 		if err != nil {
 			h.writePositions()
 		}

@@ -25,7 +25,7 @@ func (s *Source) ReturnLock() error {
 	if !s.work.Specified() {
 		return nil
 	}
-	return disk.CopyOver(filepath.Join(s.session.Dir, disk.LockFileName), filepath.Join(s.work.Own(), disk.LockFileName))
+	return disk.CopyOver(filepath.Join(s.work.ToolDir(), disk.LockFileName), filepath.Join(s.work.Own(), disk.LockFileName))
 }
 
 // returnGained copies back the lock file entries that the tool added while fetching schemas in dir.

@@ -41,7 +41,7 @@ func (s *Source) NeedsRefresh(f plan.Flags, state api.State) bool {
 	if since < 0 || since >= s.refresh.Age {
 		return true
 	}
-	fmt.Fprintf(s.session.Err, "assize: note: skipping refresh: a plan found no drift %s ago, and $settings.refresh is %s\n",
+	fmt.Fprintf(s.work.Session().Err(), "assize: note: skipping refresh: a plan found no drift %s ago, and $settings.refresh is %s\n",
 		since.Round(time.Second), s.refresh.Age)
 	return false
 }

@@ -10,7 +10,6 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"slices"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
@@ -67,21 +66,19 @@ func (s *Source) fetchSchemas(ctx context.Context, required spec.Required) (prin
 		return printed, err
 	}
 	defer unlock()
-	session := *s.session
-	session.Dir = s.schemaWorkDir()
-	session.Variables = nil
-	if err := privatedir.Mkdir(session.Dir); err != nil {
+	session := s.work.Session().WithDir(s.schemaWorkDir()).WithVariables(nil)
+	if err := privatedir.Mkdir(session.Dir()); err != nil {
 		return printed, err
 	}
-	if err := s.refuseOthers(session.Dir); err != nil {
+	if err := s.refuseOthers(session.Dir()); err != nil {
 		return printed, err
 	}
-	session.Tool.Env = append(slices.Clone(session.Tool.Environ()), "TF_DATA_DIR="+filepath.Join(session.Dir, ".terraform"))
-	if err := errors.Join(disk.WriteFrom(bytes.NewReader(required.Config), filepath.Join(session.Dir, workdir.ConfigName)), s.LendLock(session.Dir)); err != nil {
+	session = session.WithEnv("TF_DATA_DIR=" + filepath.Join(session.Dir(), ".terraform"))
+	if err := errors.Join(disk.WriteFrom(bytes.NewReader(required.Config), filepath.Join(session.Dir(), workdir.ConfigName)), s.LendLock(session.Dir())); err != nil {
 		return printed, err
 	}
-	note := (&diagnosticWriter{imports: required.Imports}).attachTo(&session)
-	if err := errors.Join(note(session.Init(ctx, "-backend=false")), s.returnGained(session.Dir)); err != nil {
+	session, note := (&diagnosticWriter{imports: required.Imports}).attachTo(session)
+	if err := errors.Join(note(session.Init(ctx, "-backend=false")), s.returnGained(session.Dir())); err != nil {
 		return printed, err
 	}
 	if printed.Schemas, err = session.Schemas(ctx); err != nil {
@@ -128,7 +125,7 @@ func (s *Source) schemaCacheFile(required spec.Required) (string, error) {
 	if err != nil && (!errors.Is(err, fs.ErrNotExist) || required.Locked) {
 		return "", err
 	}
-	tool, err := s.session.Tool.Digest()
+	tool, err := s.work.Tool().Digest()
 	if err != nil {
 		return "", err
 	}

@@ -26,9 +26,8 @@ import (
 
 // A Source is a stack's specification. For any other stack, its steps of a plan or an apply do nothing.
 type Source struct {
-	work    *workdir.Dir
-	session *tofu.Session
-	tool    ToolFinder
+	work *workdir.Dir
+	tool ToolFinder
 
 	// These are known once it is compiled.
 	refresh   spec.Refresh             // when the state is refreshed
@@ -36,15 +35,15 @@ type Source struct {
 	texts     map[string]string        // the digests of its files
 }
 
-// A ToolFinder gives the session its tool.
+// A ToolFinder finds the stack's tool.
 type ToolFinder interface{ Find(context.Context) error }
 
 // New returns the Source of the stack in work.
 func New(work *workdir.Dir, tool ToolFinder) *Source {
-	return &Source{work: work, session: work.Session, tool: tool}
+	return &Source{work: work, tool: tool}
 }
 
-// Compile writes the configuration of a specification, using the session's tool.
+// Compile writes the configuration of a specification, using the stack's tool.
 func (s *Source) Compile(ctx context.Context) error {
 	if !s.work.Specified() {
 		return nil
@@ -174,7 +173,7 @@ func (s *Source) writeConfiguration(config []byte) error {
 	if err := s.makeSpec(); err != nil {
 		return err
 	}
-	path := filepath.Join(s.session.Dir, workdir.ConfigName)
+	path := filepath.Join(s.work.ToolDir(), workdir.ConfigName)
 	if was, err := os.ReadFile(path); err == nil && bytes.Equal(was, config) {
 		return nil
 	}
@@ -202,10 +201,10 @@ func (s *Source) makeSpec() error {
 	if _, err := privatedir.Create(s.work.Own()); err != nil {
 		return err
 	}
-	if err := privatedir.Mkdir(s.session.Dir); err != nil {
+	if err := privatedir.Mkdir(s.work.ToolDir()); err != nil {
 		return err
 	}
-	return s.refuseOthers(s.session.Dir)
+	return s.refuseOthers(s.work.ToolDir())
 }
 
 // CheckStateIsDurable refuses to keep the state of a specification in its private directory, which may be
@@ -226,7 +225,7 @@ func (s *Source) CheckStateIsDurable() error {
 			continue
 		}
 		if !filepath.IsAbs(file) {
-			file = filepath.Join(s.session.Dir, file)
+			file = filepath.Join(s.work.ToolDir(), file)
 		}
 		if below, err := filepath.Rel(private, file); err != nil || !filepath.IsLocal(below) {
 			continue

@@ -1,5 +1,5 @@
-// Package toolchoice collects the facts by which toolchain/selection chooses a stack's tool, and gives
-// the stack's session that program.
+// Package toolchoice collects the facts by which toolchain/selection chooses a stack's tool, and finds
+// that program.
 package toolchoice
 
 import (
@@ -22,16 +22,19 @@ import (
 	"github.com/assize-iac/assize/internal/toolchain/selection"
 )
 
-// A Selector finds the tool of one stack.
+// A Selector finds and owns the tool of one stack.
 type Selector struct {
 	Digests *tofu.Digests // shared by the stacks of a command; may be nil
 
 	work        *workdir.Dir
-	session     *tofu.Session
 	env         *toolenv.Layers
 	secrets     *masking.Secrets
 	unit        Unit
 	discardInit func()
+
+	program tofu.Tool          // without an environment, which toolenv owns
+	version *tofu.VersionCache // of program
+	plugins string             // the directory of shared providers, or ""
 
 	choice   selection.Choice
 	planned  api.Tool         // the tool of the saved plan that is about to be applied
@@ -48,7 +51,7 @@ type Unit interface {
 
 // New returns the Selector of the stack in work. It calls discardInit if the wrong tool has run init.
 func New(work *workdir.Dir, env *toolenv.Layers, secrets *masking.Secrets, unit Unit, discardInit func()) *Selector {
-	return &Selector{work: work, session: work.Session, env: env, secrets: secrets, unit: unit, discardInit: discardInit}
+	return &Selector{work: work, env: env, secrets: secrets, unit: unit, discardInit: discardInit, version: tofu.NewVersionCache("")}
 }
 
 // Select returns the tool and versions that the stack asks for. It runs nothing.
@@ -74,7 +77,7 @@ func (s *Selector) Select() (selection.Choice, error) {
 }
 
 // Reason says why the stack's tool was selected, or "" if nothing asks for one.
-func (s *Selector) Reason() string { return s.choice.Explain(s.session.Tool.Name) }
+func (s *Selector) Reason() string { return s.choice.Explain(s.program.Name) }
 
 func (s *Selector) toolSetting(value, variable, key string) selection.Claim {
 	if value == "" {
@@ -90,7 +93,7 @@ func (s *Selector) toolSetting(value, variable, key string) selection.Claim {
 func (s *Selector) describeLocalState() selection.State {
 	kind, config, _ := s.work.Backend()
 	name := "terraform.tfstate"
-	if workspace, _ := s.session.Workspace(); workspace != "default" {
+	if workspace, _ := s.work.Session().Workspace(); workspace != "default" {
 		name = filepath.Join("terraform.tfstate.d", workspace, name)
 	} else if path, ok := config["path"].(string); ok {
 		name = path
@@ -109,7 +112,7 @@ func (s *Selector) describeLocalState() selection.State {
 
 // Find selects the stack's tool and finds or downloads its program.
 func (s *Selector) Find(ctx context.Context) error {
-	defer s.session.Stopwatch.Start(diagnostic.Init)()
+	defer s.work.Session().Stopwatch().Start(diagnostic.Init)()
 	if err := s.unit.IdentifyProgram(ctx); err != nil {
 		return err
 	}
@@ -117,12 +120,12 @@ func (s *Selector) Find(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	local := toolchain.Local{Env: s.session.Tool.Env, Dir: s.work.Own(), Digests: s.Digests, Notify: func(text string) {
+	local := toolchain.Local{Env: s.env.Current(), Dir: s.work.Own(), Digests: s.Digests, Notify: func(text string) {
 		if strings.HasPrefix(text, "Downloading ") {
-			s.session.Stopwatch.Switch(diagnostic.Download)
+			s.work.Session().Stopwatch().Switch(diagnostic.Download)
 		}
-		if s.session.Err != nil {
-			fmt.Fprintln(s.session.Err, text)
+		if s.work.Session().Err() != nil {
+			fmt.Fprintln(s.work.Session().Err(), text)
 		}
 	}}
 	tool, err := s.unit.FindProgram(ctx, local, choice)
@@ -141,12 +144,32 @@ func (s *Selector) Find(ctx context.Context) error {
 	_, err = os.Lstat(s.work.ResolvePath(disk.LockFileName))
 	s.choice = choice
 	s.unlocked = os.IsNotExist(err)
-	s.session.Tool = tool
-	s.session.Release = ""
-	s.session.Plugins = tool.PluginCache()
+	s.Pin(tool, "")
+	s.plugins = tool.PluginCache()
 	s.secrets.Mask()
 	return nil
 }
+
+// Pin makes the stack run a program that the caller has found, as in a sandbox. It ignores the
+// environment of program. version may be "".
+func (s *Selector) Pin(program tofu.Tool, version string) {
+	program.Env = nil
+	s.program = program
+	s.version = tofu.NewVersionCache(version)
+}
+
+// Program returns the stack's program with an environment. It has no name and path until it is found or pinned.
+func (s *Selector) Program(environ []string) tofu.Tool {
+	program := s.program
+	program.Env = environ
+	return program
+}
+
+// Version returns the cache for the version of the stack's program.
+func (s *Selector) Version() *tofu.VersionCache { return s.version }
+
+// Plugins returns the directory of providers that stacks share, or "".
+func (s *Selector) Plugins() string { return s.plugins }
 
 // findPlannedTool looks for the plan's exact version. Without it, the gate explains
 // the difference.
@@ -167,7 +190,7 @@ func (s *Selector) findPlannedTool(ctx context.Context, local toolchain.Local, c
 // nothing else named a tool, it changes to the state's and reports true.
 func (s *Selector) FollowState(ctx context.Context, snapshot tofu.Snapshot) (changed bool, err error) {
 	written := selection.State{Providers: snapshot.Providers}
-	conflict := s.choice.CheckState(s.session.Tool.Name, written)
+	conflict := s.choice.CheckState(s.program.Name, written)
 	if conflict == nil {
 		s.warnOfGuess(snapshot)
 		return false, nil
@@ -189,14 +212,14 @@ func (s *Selector) warnOfGuess(snapshot tofu.Snapshot) {
 	if s.work.IsUnit() {
 		return
 	}
-	warning := s.choice.StateWarning(s.session.Tool.Name, selection.State{Providers: snapshot.Providers})
+	warning := s.choice.StateWarning(s.program.Name, selection.State{Providers: snapshot.Providers})
 	kind, _, _ := s.work.Backend()
 	hasRemoteState := kind != "local" && snapshot.Lineage != ""
-	if warning == "" || !hasRemoteState || s.session.Tool.Name != selection.Tofu {
+	if warning == "" || !hasRemoteState || s.program.Name != selection.Tofu {
 		return
 	}
-	if _, err := tofu.Find(selection.Terraform, s.session.Tool.Getenv); err == nil {
-		fmt.Fprintln(s.session.Err, "Warning: "+warning)
+	if _, err := tofu.Find(selection.Terraform, s.work.Tool().Getenv); err == nil {
+		fmt.Fprintln(s.work.Session().Err(), "Warning: "+warning)
 	}
 }
 

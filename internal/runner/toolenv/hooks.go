@@ -14,7 +14,7 @@ func (l *Layers) SetFromHook(hook, entry string) {
 	} else {
 		l.hookEnv = append(l.hookEnv, entry)
 	}
-	l.session.Tool.Env = append(slices.Clip(l.session.Tool.Environ()), entry)
+	l.Export(entry)
 }
 
 // IsFromHook reports whether a hook has set a NAME=VALUE entry that counts for a plan.
@@ -24,7 +24,7 @@ func (l *Layers) IsFromHook(entry string) bool { return slices.Contains(l.hookEn
 // plan, it overrides the environment and the settings.
 func (l *Layers) RestoreHookVariable(name, text string) {
 	entry := rootmodule.EnvPrefix + name + "=" + text
-	l.session.Tool.Env = append(slices.Clip(l.session.Tool.Environ()), entry)
+	l.Export(entry)
 	l.restoredVars = append(l.restoredVars, entry)
 }
 
@@ -34,11 +34,10 @@ func (l *Layers) DropRestoredVariables() {
 	l.restoredVars = nil
 	for _, entry := range restored {
 		name, _, _ := strings.Cut(entry, "=")
-		isNamed := func(other string) bool { return strings.HasPrefix(other, name+"=") }
-		l.session.Tool.Env = slices.DeleteFunc(slices.Clone(l.session.Tool.Environ()), isNamed)
+		l.Unset(name)
 		for _, original := range l.ForMode(l.work.Mode) {
-			if isNamed(original) {
-				l.session.Tool.Env = append(l.session.Tool.Env, original)
+			if strings.HasPrefix(original, name+"=") {
+				l.Export(original)
 			}
 		}
 	}

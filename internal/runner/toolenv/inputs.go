@@ -12,7 +12,7 @@ func (l *Layers) Inputs() map[string]string { return l.inputTexts }
 
 // DropInputs takes the upstream outputs away from the tool.
 func (l *Layers) DropInputs() {
-	l.session.Tool.Env = withoutEntries(l.session.Tool.Environ(), l.inputEntries())
+	l.current = withoutEntries(l.tool().Environ(), l.inputEntries())
 	clear(l.inputTexts)
 }
 
@@ -20,7 +20,7 @@ func (l *Layers) DropInputs() {
 func (l *Layers) AddInput(variable, text string) { l.inputTexts[variable] = text }
 
 // ExportInputs gives the tool the recorded upstream outputs.
-func (l *Layers) ExportInputs() { l.session.Tool.Env = append(l.session.Tool.Env, l.inputEntries()...) }
+func (l *Layers) ExportInputs() { l.Export(l.inputEntries()...) }
 
 func (l *Layers) inputEntries() (env []string) {
 	for _, name := range slices.Sorted(maps.Keys(l.inputTexts)) {

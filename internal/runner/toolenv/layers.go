@@ -16,12 +16,12 @@ import (
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
-// Layers are the sources of a stack's environment. process is that of this process, or nil for a
-// directory without settings, whose environment is the same in every mode.
+// Layers own a stack's environment, and know its sources. The field process is the environment of this
+// process. It is nil for a directory without settings, whose environment is the same in every mode.
 type Layers struct {
 	work    *workdir.Dir
-	session *tofu.Session
 	process []string
+	current []string // the environment of the next command; it is replaced, and never edited in place
 
 	// These override process and the settings, in rising precedence.
 	hookEnv      []string          // the entries that hooks have set
@@ -31,9 +31,41 @@ type Layers struct {
 	restoredVars []string          // the TF_VAR_ entries that the hook of an earlier plan has set
 }
 
-// New returns the Layers of the stack in work.
+// New returns the Layers of the stack in work. process is the environment of this process, and must not be nil.
 func New(work *workdir.Dir, process []string) *Layers {
-	return &Layers{work: work, session: work.Session, process: process, inputTexts: map[string]string{}}
+	l := &Layers{work: work, process: process, inputTexts: map[string]string{}}
+	l.current = l.ForMode(work.Mode)
+	return l
+}
+
+// WithoutSettings returns the Layers of a directory that has no settings. The tool's environment starts as
+// environ, or as that of this process if environ is nil.
+func WithoutSettings(work *workdir.Dir, environ []string) *Layers {
+	return &Layers{work: work, current: slices.Clone(environ), inputTexts: map[string]string{}}
+}
+
+// Current returns the environment that a command gets now, in the form of [tofu.Tool.Env].
+func (l *Layers) Current() []string { return slices.Clone(l.current) }
+
+// tool returns a tool that has only the current environment.
+func (l *Layers) tool() tofu.Tool { return tofu.Tool{Env: l.current} }
+
+// Export gives later commands NAME=VALUE entries that belong to no layer, such as a sandbox's credentials.
+// [Layers.ForMode] does not return them, so they are not bound to a plan.
+func (l *Layers) Export(entries ...string) {
+	l.current = append(slices.Clone(l.tool().Environ()), entries...)
+}
+
+// Unset takes a variable away from later commands.
+func (l *Layers) Unset(name string) {
+	isNamed := func(entry string) bool { return strings.HasPrefix(entry, name+"=") }
+	l.current = slices.DeleteFunc(slices.Clone(l.tool().Environ()), isNamed)
+}
+
+// BeginScope returns a function that gives later commands the present environment again.
+func (l *Layers) BeginScope() (end func()) {
+	before := l.current
+	return func() { l.current = before }
 }
 
 // EntryMax is a little less than Linux allows for one environment variable.
@@ -68,7 +100,7 @@ func (l *Layers) ForMode(mode settings.Mode) []string {
 // because they are frozen in the plan file. The tool itself runs with the apply's environment, which
 // affects only ephemeral variables and providers (docs/concepts/warrant.md#bound-inputs).
 func (l *Layers) AsPlanned(b api.Binding) tofu.Tool {
-	tool := l.session.Tool
+	tool := l.work.Tool()
 	if l.process != nil {
 		tool.Env = l.ForMode(settings.Mode(b.Mode))
 	}
@@ -79,7 +111,7 @@ func (l *Layers) AsPlanned(b api.Binding) tofu.Tool {
 // credentials, but not its settings and variables.
 func (l *Layers) ForUpstream() []string {
 	own := l.ForMode(l.work.Mode)[len(l.process):]
-	shared := slices.DeleteFunc(slices.Clone(l.session.Tool.Environ()), func(entry string) bool {
+	shared := slices.DeleteFunc(slices.Clone(l.tool().Environ()), func(entry string) bool {
 		name, _, _ := strings.Cut(entry, "=")
 		mayLogIn := !strings.HasPrefix(name, "TF_") || settings.IsSecret(name) || name == "TF_HTTP_USERNAME"
 		isCredential := mayLogIn && slices.Contains(l.hookEnv, entry)
@@ -91,7 +123,7 @@ func (l *Layers) ForUpstream() []string {
 // FollowPrivate updates an instance's data directory after its files were relocated.
 func (l *Layers) FollowPrivate() {
 	if l.process != nil && l.work.Settings.Instance != "" {
-		l.session.Tool.Env = l.ForMode(l.work.Mode)
+		l.current = l.ForMode(l.work.Mode)
 	}
 }
 
@@ -109,7 +141,7 @@ func (l *Layers) ExportVariable(name, text string) {
 	if l.process != nil {
 		l.process = append(slices.Clip(l.process), entry)
 	}
-	l.session.Tool.Env = append(slices.Clip(l.session.Tool.Environ()), entry)
+	l.Export(entry)
 }
 
 func withoutEntries(env, dropped []string) []string {

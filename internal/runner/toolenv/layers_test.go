@@ -12,7 +12,6 @@ import (
 func TestPrecedence(t *testing.T) {
 	work := runnertest.NewDir(t, settings.Effective{Path: "."}, nil)
 	l := New(work, []string{"TF_VAR_a=process"})
-	work.Session.Tool.Env = l.ForMode(settings.Plan)
 	for _, step := range []struct {
 		name         string
 		change       func()
@@ -26,7 +25,7 @@ func TestPrecedence(t *testing.T) {
 		{name: "an apply's hook", change: func() { l.SetFromHook("pre-apply", "TF_VAR_a=late") }, now: "late", planned: "hook"},
 	} {
 		step.change()
-		now := work.Session.Tool.Getenv("TF_VAR_a")
+		now := l.tool().Getenv("TF_VAR_a")
 		planned := l.AsPlanned(api.Binding{Mode: string(settings.Plan)}).Getenv("TF_VAR_a")
 		if now != step.now || planned != step.planned {
 			t.Errorf("%s: got %q, and %q as planned; want %q and %q", step.name, now, planned, step.now, step.planned)

@@ -25,7 +25,7 @@ func (l *Layers) ConfiguredTarget(mode settings.Mode) stack.Target {
 func (l *Layers) CurrentTarget() stack.Target {
 	facts := l.work.Settings.TargetFacts(l.work.Mode)
 	facts.Instance = "" // the tool's environment already has an instance's data directory
-	facts.Process = l.session.Tool.Getenv
+	facts.Process = l.tool().Getenv
 	delete(facts.Env, stack.DataDirVariable)
 	facts.Selection = func(string) string { return l.work.UsersSelection() }
 	facts.UnitWorkspace = l.unitVariables()[stack.WorkspaceVariable]

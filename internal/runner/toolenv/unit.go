@@ -1,15 +1,13 @@
 package toolenv
 
 import (
-	"slices"
-
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
 // SetFromUnit gives the tool a NAME=VALUE entry from Terragrunt.
 func (l *Layers) SetFromUnit(entry string) {
 	l.unitEnv = append(l.unitEnv, entry)
-	l.session.Tool.Env = append(slices.Clip(l.session.Tool.Environ()), entry)
+	l.Export(entry)
 }
 
 // UnitEntries returns the NAME=VALUE entries that Terragrunt has set.
@@ -23,13 +21,13 @@ func (l *Layers) unitVariables() map[string]string {
 	return tofu.Tool{Env: l.unitEnv}.Matching(func(string) bool { return true })
 }
 
-// RestoreUnit reapplies the unit's variables to the session, after the caller has reset its environment.
+// RestoreUnit gives later commands the unit's variables again, after the end of the scope in which Terragrunt set them.
 func (l *Layers) RestoreUnit() {
-	l.session.Tool.Env = slices.Concat(l.session.Tool.Environ(), l.unitEnv)
+	l.Export(l.unitEnv...)
 }
 
 // DropUnit takes Terragrunt's entries away from the tool.
 func (l *Layers) DropUnit() {
-	l.session.Tool.Env = withoutEntries(l.session.Tool.Env, l.unitEnv)
+	l.current = withoutEntries(l.current, l.unitEnv)
 	l.unitEnv = nil
 }

@@ -159,7 +159,7 @@ func (u *Unit) OriginalPaths(name string) (originals []string) {
 		return []string{name}
 	}
 
-	origins := [][2]string{{disk.RealPath(u.session.Dir), u.scanned.Dir}, {u.work.CopyRoot(), u.scanned.Source.Copied}}
+	origins := [][2]string{{disk.RealPath(u.work.ToolDir()), u.scanned.Dir}, {u.work.CopyRoot(), u.scanned.Source.Copied}}
 	if u.scanned.Generated != nil {
 		origins[0][1] = u.scanned.Generated.Template
 	}

@@ -30,6 +30,14 @@ func (o *toolOutput) take(result error) (out, diagnostics []byte) {
 	return out, append(diagnostics, result.Error()+"\n"...)
 }
 
+func (o *toolOutput) reset() {
+	o.out = nil
+	o.err = nil
+}
+
+func (o *toolOutput) teeOut(to io.Writer) io.Writer { return capturingWriter{&o.mu, &o.out, to} }
+func (o *toolOutput) teeErr(to io.Writer) io.Writer { return capturingWriter{&o.mu, &o.err, to} }
+
 type capturingWriter struct {
 	mu   *sync.Mutex
 	kept *[]byte
@@ -56,19 +64,31 @@ func (u *Unit) matchesOutput() bool {
 	return u.scanned.HasErrorHooks() || (u.scanned.HandlesErrors() && mayRepeat)
 }
 
-// CaptureOutput copies what a session prints until restore is called.
-func (u *Unit) CaptureOutput(session *tofu.Session) (restore func()) {
-	out := session.Out
-	errs := session.Err
+// CaptureOutput returns a session whose output is copied for Terragrunt. It discards the earlier copy.
+func (u *Unit) CaptureOutput(session tofu.Session) tofu.Session {
+	if !u.matchesOutput() {
+		return session
+	}
+	u.printed.reset()
+	return session.WithOut(u.printed.teeOut(session.Out())).WithErr(u.printed.teeErr(session.Err()))
+}
+
+// captureCommands is [Unit.CaptureOutput] for all the commands that the stack's parts run during step.
+func (u *Unit) captureCommands(step func() error) error {
 	if u.matchesOutput() {
-		o := &u.printed
-		o.out = nil
-		o.err = nil
-		session.Out = capturingWriter{&o.mu, &o.out, out}
-		session.Err = capturingWriter{&o.mu, &o.err, errs}
+		u.printed.reset()
+		u.capturing = true
+		defer func() { u.capturing = false }()
 	}
-	return func() {
-		session.Out = out
-		session.Err = errs
+	return step()
+}
+
+// WrapConsole returns the console for a command of the stack. While Terragrunt waits for the result of
+// an init or an import, that console also copies the output.
+func (u *Unit) WrapConsole(console tofu.Console) tofu.Console {
+	if u.capturing {
+		console.Out = u.printed.teeOut(console.Out)
+		console.Err = u.printed.teeErr(console.Err)
 	}
+	return console
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/unitrun"
 )
 
-// An Initialiser runs init in the session's directory.
+// An Initialiser runs init in the tool's directory.
 type Initialiser interface {
 	SetUpgrade(upgrade bool)
 	Run(ctx context.Context) error
@@ -31,13 +31,13 @@ func (u *Unit) Init(ctx context.Context, directory Initialiser) error {
 	} else if err := u.scanned.CheckStateMocks(u.outputs, u.work.Settings.Terragrunt.AllowsMock); err != nil {
 		return explainDestroyMock(err, "it may select the state")
 	}
-	options, err := u.session.Effective("init")
+	options, err := u.work.Session().Effective("init")
 	if err != nil {
 		return err
 	}
-	err = u.retry(ctx, u.session, func() error {
+	err = u.retry(ctx, func() error {
 		directory.SetUpgrade(options.Enabled("-upgrade", false)) // now, because Terragrunt copies the lock file next
-		return directory.Run(ctx)
+		return u.captureCommands(func() error { return directory.Run(ctx) })
 	})
 	if err != nil {
 		u.Finish(ctx, err)
@@ -47,13 +47,14 @@ func (u *Unit) Init(ctx context.Context, directory Initialiser) error {
 
 // Plan has the tool plan. The plan is retried as the unit's errors block says, and refused if
 // a mock would take effect.
-func (u *Unit) Plan(ctx context.Context, session *tofu.Session, file string, args []string) (changes bool, err error) {
+func (u *Unit) Plan(ctx context.Context, session tofu.Session, file string, args []string) (changes bool, err error) {
 	args, ifChanges, err := u.guardMocks(ctx, session, args)
 	if err != nil {
 		return false, err
 	}
-	err = u.retry(ctx, session, func() (err error) {
-		changes, err = u.planMasked(ctx, session, file, args)
+	err = u.retry(ctx, func() (err error) {
+		attempt := session.WithSecrets(u.secrets.CurrentMask()) // Terragrunt may have read more secrets before a retry
+		changes, err = u.planMasked(ctx, u.CaptureOutput(attempt), file, args)
 		return err
 	})
 	u.hasChanges = changes
@@ -65,16 +66,13 @@ func (u *Unit) Plan(ctx context.Context, session *tofu.Session, file string, arg
 
 // planMasked holds the tool's text back if it may show the former value of a sensitive output,
 // which only the finished plan reveals. The text of a failed plan is dropped; its errors are not.
-func (u *Unit) planMasked(ctx context.Context, session *tofu.Session, file string, args []string) (changes bool, err error) {
+func (u *Unit) planMasked(ctx context.Context, session tofu.Session, file string, args []string) (changes bool, err error) {
 	sensitive := u.SensitiveUses()
 	if len(sensitive.Variables) == 0 && sensitive.Former.IsEmpty() {
 		return session.Plan(ctx, file, args)
 	}
 	var text strings.Builder
-	out := session.Out
-	session.Out = &text
-	changes, err = session.Plan(ctx, file, args)
-	session.Out = out
+	changes, err = session.WithOut(&text).Plan(ctx, file, args)
 	if err != nil {
 		return false, err
 	}
@@ -86,7 +84,7 @@ func (u *Unit) planMasked(ctx context.Context, session *tofu.Session, file strin
 	if err != nil {
 		return false, err
 	}
-	_, err = io.WriteString(out, p.Redact(text.String()))
+	_, err = io.WriteString(session.Out(), p.Redact(text.String()))
 	return changes, err
 }
 
@@ -109,7 +107,7 @@ func (u *Unit) HookUpdate() (string, error) {
 // Both paths are from the root.
 func (u *Unit) FindOriginal(located string) string {
 	absolute := filepath.Join(u.work.Root, located)
-	for _, origin := range [][2]string{{u.session.Dir, u.scanned.Dir}, {unitrun.CopyRoot(u.dir, u.session.Dir), u.scanned.Source.Copied}} {
+	for _, origin := range [][2]string{{u.work.ToolDir(), u.scanned.Dir}, {unitrun.CopyRoot(u.dir, u.work.ToolDir()), u.scanned.Source.Copied}} {
 		rel, err := filepath.Rel(origin[0], absolute)
 		isCopy := err == nil && filepath.IsLocal(rel) && origin[1] != ""
 		if original := filepath.Join(origin[1], rel); isCopy && disk.Exists(filepath.Join(u.work.Root, original)) {
@@ -131,30 +129,24 @@ func (u *Unit) Import(ctx context.Context, directory Initialiser, run func() err
 	if err := u.Continue(); err != nil {
 		return err
 	}
-	restore := u.CaptureOutput(u.session)
-	err := run()
-	restore()
+	err := u.captureCommands(run)
 	u.Finish(ctx, err)
 	hookErr := u.LateHookError("the object was imported, but ", "fix the hook and run its command yourself; do not repeat the import")
 	return cmp.Or(err, hookErr)
 }
 
 // retry runs the init or plan at which Terragrunt has paused, and repeats it for as long as
-// Terragrunt's errors block asks for that. session is the one that attempt uses.
-func (u *Unit) retry(ctx context.Context, session *tofu.Session, attempt func() error) error {
-	capture := func() error {
-		defer u.CaptureOutput(session)()
+// Terragrunt's errors block asks for that. attempt must capture its output.
+func (u *Unit) retry(ctx context.Context, attempt func() error) error {
+	if u.run == nil || !u.scanned.HandlesErrors() {
 		return attempt()
 	}
-	if u.run == nil || !u.scanned.HandlesErrors() {
-		return capture()
-	}
 	var recorded []api.Diagnostic
-	if r := session.Recorder; r != nil {
+	if r := u.work.Session().Recorder(); r != nil {
 		recorded = slices.Clone(r.Report.Diagnostics)
 	}
 	for {
-		err := capture()
+		err := attempt()
 		if err == nil || ctx.Err() != nil {
 			return err
 		}
@@ -168,9 +160,9 @@ func (u *Unit) retry(ctx context.Context, session *tofu.Session, attempt func() 
 				return err
 			}
 		}
-		if r := session.Recorder; r != nil {
+		if r := u.work.Session().Recorder(); r != nil {
 			r.Report.Diagnostics = slices.Clone(recorded)
 		}
-		fmt.Fprintln(u.session.Err, "Retrying, because the error matches a retry block of the unit.")
+		fmt.Fprintln(u.work.Session().Err(), "Retrying, because the error matches a retry block of the unit.")
 	}
 }

@@ -18,7 +18,7 @@ import (
 
 // guardMocks runs before the tool plans. It returns the plan's arguments, and the error for a plan
 // that turns out to have changes.
-func (u *Unit) guardMocks(ctx context.Context, session *tofu.Session, args []string) (_ []string, ifChanges, err error) {
+func (u *Unit) guardMocks(ctx context.Context, session tofu.Session, args []string) (_ []string, ifChanges, err error) {
 	allows := u.work.Settings.Terragrunt.AllowsMock
 	u.mockedInputs = nil
 	mocked := u.scanned.CheckMocks(u.outputs, allows)
@@ -46,7 +46,7 @@ func (u *Unit) guardMocks(ctx context.Context, session *tofu.Session, args []str
 }
 
 // hasResources reports whether the state has any, assuming so if it cannot be read.
-func hasResources(ctx context.Context, session *tofu.Session) bool {
+func hasResources(ctx context.Context, session tofu.Session) bool {
 	_, raw, err := session.Pull(ctx)
 	var state struct{ Resources []struct{} }
 	if err == nil && len(raw) > 0 {

@@ -19,7 +19,7 @@ import (
 // explainTerragrunt records the end of a failed Terragrunt's output as a diagnostic.
 func (u *Unit) explainTerragrunt(err error) error {
 	failure, ok := errors.AsType[*unitrun.Failure](err)
-	if r := u.session.Recorder; ok && r != nil && !errors.Is(err, tofu.ErrInterrupted) {
+	if r := u.work.Session().Recorder(); ok && r != nil && !errors.Is(err, tofu.ErrInterrupted) {
 		r.Report.Diagnostics = append(r.Report.Diagnostics, u.diagnoseFailure(failure))
 	}
 	return err
@@ -28,8 +28,8 @@ func (u *Unit) explainTerragrunt(err error) error {
 // diagnoseFailure returns a failure of Terragrunt as a redacted error.
 func (u *Unit) diagnoseFailure(failure *unitrun.Failure) api.Diagnostic {
 	summary := "The " + describeFailure(failure)
-	output := u.session.Secrets.Text(failure.Output)
-	if r := u.session.Recorder; r != nil {
+	output := u.work.Session().Secrets().Text(failure.Output)
+	if r := u.work.Session().Recorder(); r != nil {
 		output = r.Secrets().Text(output)
 	}
 	code := ""
@@ -83,7 +83,7 @@ func (u *Unit) Finish(ctx context.Context, result error) {
 	case ctx.Err() != nil:
 	case result != nil:
 		if u.scanned.HandlesErrors() {
-			fmt.Fprintln(u.session.Err, "Warning: the unit's errors block neither retries nor ignores a failed apply or import under Assize; plan and apply again")
+			fmt.Fprintln(u.work.Session().Err(), "Warning: the unit's errors block neither retries nor ignores a failed apply or import under Assize; plan and apply again")
 		}
 		u.run.Fail(u.printed.take(result))
 	default:
@@ -99,10 +99,10 @@ func (u *Unit) LateHookError(prefix, hint string) error {
 	}
 	failure := u.lateFailure
 	u.lateFailure = nil
-	if r := u.session.Recorder; r != nil {
+	if r := u.work.Session().Recorder(); r != nil {
 		output, _, _ := strings.Cut("\n"+failure.Output, "\nterragrunt: Hook ") // Terragrunt repeats it there
 		r.Report.Diagnostics = append(r.Report.Diagnostics, api.Diagnostic{Severity: api.SeverityError, Step: "post-apply",
-			Summary: "The " + describeFailure(failure), Detail: r.Secrets().Text(u.session.Secrets.Text(strings.TrimSpace(output)))})
+			Summary: "The " + describeFailure(failure), Detail: r.Secrets().Text(u.work.Session().Secrets().Text(strings.TrimSpace(output)))})
 		u.secrets.RedactReport()
 	}
 	return &problem.Error{Code: api.Unavailable, Message: prefix + "the " + describeFailure(failure), Hint: hint, Cause: failure.Err}

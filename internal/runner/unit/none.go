@@ -17,7 +17,7 @@ import (
 type None struct{}
 
 // Plan has the tool plan directly.
-func (None) Plan(ctx context.Context, session *tofu.Session, file string, args []string) (bool, error) {
+func (None) Plan(ctx context.Context, session tofu.Session, file string, args []string) (bool, error) {
 	return session.Plan(ctx, file, args)
 }
 
@@ -27,11 +27,16 @@ func (None) Start(context.Context, []string) error { return nil }
 func (None) Continue() error                       { return nil }
 func (None) FinishPlan(string) error               { return nil }
 func (None) CheckApply(plan.Flags, string) error   { return nil }
-func (None) CaptureOutput(*tofu.Session) func()    { return func() {} }
 func (None) Finish(context.Context, error)         {}
 func (None) LateHookError(string, string) error    { return nil }
 func (None) Stop()                                 {}
 func (None) Leave()                                {}
+
+// Commands print directly, and the user runs the tool itself.
+
+func (None) CaptureOutput(session tofu.Session) tofu.Session { return session }
+func (None) WrapConsole(console tofu.Console) tofu.Console   { return console }
+func (None) UserCommand() string                             { return "" }
 
 // There are no hooks, inputs or cache.
 

@@ -14,13 +14,13 @@ import (
 	"github.com/assize-iac/assize/internal/unitrun"
 )
 
-// adoptCall gives the session the environment and the arguments of Terragrunt's call. The arguments
+// adoptCall gives later commands the environment and the arguments of Terragrunt's call. The arguments
 // join TF_CLI_ARGS, so they are checked, recorded and bound like the user's own.
 func (u *Unit) adoptCall(call *unitrun.Call) error {
 	for _, entry := range call.Env {
 		name, value, _ := strings.Cut(entry, "=")
 		switch {
-		case u.session.Tool.Getenv(name) == value && slices.Contains(u.session.Tool.Env, entry):
+		case u.work.Tool().Getenv(name) == value && slices.Contains(u.work.Tool().Env, entry):
 		case u.remote.Reserved == nil || !u.remote.Reserved(name):
 			u.env.SetFromUnit(entry)
 		}
@@ -45,7 +45,7 @@ func (u *Unit) adoptCall(call *unitrun.Call) error {
 		return nil
 	}
 	name := "TF_CLI_ARGS_" + command
-	u.env.SetFromUnit(name + "=" + u.session.Tool.Getenv(name) + " " + options.Quote())
+	u.env.SetFromUnit(name + "=" + u.work.Tool().Getenv(name) + " " + options.Quote())
 	return nil
 }
 
@@ -71,8 +71,8 @@ func (u *Unit) CheckApply(flags plan.Flags, planFile string) error {
 	}
 	saved, _ := rootmodule.PlanFileValues(planFile) // an encrypted plan shows none
 	m := u.work.Module()
-	planned := m.Resolve(u.session.Tool.Variables(), u.session.Variables)
-	given := m.Arguments(u.work.WithoutAbsentFiles(options.Of(tofu.Variables).Except(u.session.Variables)))
+	planned := m.Resolve(u.work.Tool().Variables(), u.work.Session().Variables())
+	given := m.Arguments(u.work.WithoutAbsentFiles(options.Of(tofu.Variables).Except(u.work.Session().Variables())))
 	for _, name := range slices.Sorted(maps.Keys(given)) {
 		if was, set := planned[name]; set && was.Equal(given[name]) {
 			continue

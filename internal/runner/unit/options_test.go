@@ -21,7 +21,8 @@ func pauseAt(t *testing.T, remote Remote, call unitrun.Call) *Unit {
 	e := settings.Effective{Path: "app"}
 	e.Terragrunt.Enabled = true
 	work := runnertest.NewDir(t, e, map[string]string{"app/terragrunt.hcl": "inputs = {}", "app/main.tf": `variable "size" {}`})
-	env := toolenv.New(work, nil)
+	env := toolenv.WithoutSettings(work, []string{})
+	runnertest.Derive(work, func(s tofu.Session) tofu.Session { return s.WithEnviron(env.Current()) })
 	secrets := masking.New(work, nil)
 	u := New(work, env, secrets, variables.New(work, env, secrets), &remote)
 	work.UnitSource = u.LocalSource
@@ -43,20 +44,20 @@ func TestSessionFollowsTheCallUntilItLeaves(t *testing.T) {
 		Args: []string{"plan", "-parallelism=2", "-out", "copy.tfplan"},
 		Env:  []string{"TF_VAR_size=large", "HOME=/elsewhere"},
 	})
-	options, err := u.session.EnvironmentOptions("plan")
+	options, err := u.work.Session().EnvironmentOptions("plan")
 	if err != nil || !slices.Equal(options, tofu.Options{"-parallelism=2"}) || u.planCopy != "copy.tfplan" {
 		t.Errorf("got the options %q, the copy %q and %v", options, u.planCopy, err)
 	}
-	if tool := u.session.Tool; tool.Getenv("TF_VAR_size") != "large" || tool.Getenv("HOME") != "" {
+	if tool := u.work.Tool(); tool.Getenv("TF_VAR_size") != "large" || tool.Getenv("HOME") != "" {
 		t.Errorf("the environment is %q", tool.Env)
 	}
 	if !u.AtCommand() || !u.work.InTerragruntDir() {
-		t.Errorf("the session is in %s; at the command: %t", u.session.Dir, u.AtCommand())
+		t.Errorf("the session is in %s; at the command: %t", u.work.ToolDir(), u.AtCommand())
 	}
 
 	u.Leave()
-	if len(u.session.Tool.Env) > 0 || u.work.InTerragruntDir() {
-		t.Errorf("the session stays in %s with %q", u.session.Dir, u.session.Tool.Env)
+	if len(u.work.Tool().Env) > 0 || u.work.InTerragruntDir() {
+		t.Errorf("the session stays in %s with %q", u.work.ToolDir(), u.work.Tool().Env)
 	}
 }
 

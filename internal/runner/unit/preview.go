@@ -51,7 +51,7 @@ func (u *Unit) deferFailure(ctx context.Context, err error) error {
 		return err
 	}
 	d := u.diagnoseFailure(failure)
-	if r := u.session.Recorder; r != nil {
+	if r := u.work.Session().Recorder(); r != nil {
 		if i := slices.IndexFunc(r.Report.Diagnostics, func(other api.Diagnostic) bool { return other.Summary == d.Summary }); i >= 0 {
 			r.Report.Diagnostics[i].Severity = api.SeverityWarning
 			r.Report.Diagnostics[i].Summary = "Deferred while an output is unknown. " + d.Summary
@@ -66,9 +66,9 @@ func (u *Unit) watchHooks() (check func() error) {
 	if u.forecast == nil || !u.forecast.HooksGetPlaceholders() {
 		return func() error { return nil }
 	}
-	before := modificationTimes(u.session.Dir)
+	before := modificationTimes(u.work.ToolDir())
 	return func() error {
-		after := modificationTimes(u.session.Dir)
+		after := modificationTimes(u.work.ToolDir())
 		for _, name := range slices.Sorted(maps.Keys(after)) {
 			if !after[name].Equal(before[name]) {
 				return &unitrun.DeferError{Reason: "a hook writes " + name + " and uses an output that is known only after the apply"}
@@ -99,8 +99,8 @@ func (u *Unit) Unknown() map[string]unitrun.UnknownInput {
 		return nil
 	}
 	m := u.work.Module()
-	env := u.session.Tool.Variables()
-	values := m.Resolve(env, u.session.Variables)
+	env := u.work.Tool().Variables()
+	values := m.Resolve(env, u.work.Session().Variables())
 	inputs := map[string]unitrun.UnknownInput{}
 	for name := range m.Variables {
 		text := env[rootmodule.EnvPrefix+name]
@@ -116,17 +116,17 @@ func (u *Unit) Unknown() map[string]unitrun.UnknownInput {
 
 // Reads returns a unit's working directory, relative to the root, and the states that its module reads.
 func (u *Unit) Reads() (dir string, reading scan.Reading, err error) {
-	if dir, err = filepath.Rel(u.work.Root, u.session.Dir); err != nil {
+	if dir, err = filepath.Rel(u.work.Root, u.work.ToolDir()); err != nil {
 		return "", reading, err
 	}
 	e := settings.Effective{Path: filepath.ToSlash(dir), Workspace: u.env.CurrentTarget().Named(), VarFiles: u.work.VarFiles(), Env: u.env.AddressEnv()}
 	unknown := u.Unknown()
-	for name, value := range u.session.Tool.Variables() {
+	for name, value := range u.work.Tool().Variables() {
 		if unknown[strings.TrimPrefix(name, rootmodule.EnvPrefix)].Unknown == nil {
 			e.Env[name] = settings.PerMode{Plan: &value, Apply: &value, Drift: &value}
 		}
 	}
-	reading, err = scan.Reads(os.DirFS(u.work.Root), e, u.session.Tool.Name)
+	reading, err = scan.Reads(os.DirFS(u.work.Root), e, u.work.Tool().Name)
 	for _, read := range reading.Reads {
 		for key, state := range read.States {
 			read.States[key] = u.work.StateFromRoot(state)

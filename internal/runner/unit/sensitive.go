@@ -24,7 +24,7 @@ func (u *Unit) SensitiveUses() unitmarks.Uses {
 }
 
 func (u *Unit) traceInputs(names []string) *rootmodule.InputTracer {
-	return rootmodule.NewInputTracer(u.session.Dir, u.session.DataDir(), u.session.Tool.Name, names)
+	return rootmodule.NewInputTracer(u.work.ToolDir(), u.work.Session().DataDir(), u.work.Tool().Name, names)
 }
 
 // sensitiveInputs returns the sorted variables that get a sensitive output and are not declared sensitive.

@@ -18,7 +18,7 @@ import (
 // namedProgram returns the program that plain Terragrunt is told to run, if any.
 func (u *Unit) namedProgram() selection.Claim {
 	for _, variable := range []string{"TG_TF_PATH", "TERRAGRUNT_TFPATH"} {
-		if program := u.session.Tool.Getenv(variable); program != "" {
+		if program := u.work.Tool().Getenv(variable); program != "" {
 			return selection.Claim{Value: program, Source: variable}
 		}
 	}
@@ -52,7 +52,7 @@ func (u *Unit) IdentifyProgram(ctx context.Context) error {
 	}
 	program, err := tofu.Find(selection.Tofu, func(string) string { return claim.Value })
 	if err != nil {
-		if u.session.Tool.Getenv("ASSIZE_TOFU_BIN")+u.session.Tool.Getenv("ASSIZE_TERRAFORM_BIN") != "" {
+		if u.work.Tool().Getenv("ASSIZE_TOFU_BIN")+u.work.Tool().Getenv("ASSIZE_TERRAFORM_BIN") != "" {
 			return nil
 		}
 		return problem.New(api.NotFound, "%s names %s, which is not an executable file", claim.Source, claim.Value).
@@ -60,8 +60,8 @@ func (u *Unit) IdentifyProgram(ctx context.Context) error {
 	}
 	u.work.MakeUnitDir()
 	var text strings.Builder
-	program.Env = u.session.Tool.Env
-	session := tofu.Session{Tool: program, Dir: u.dir, Out: &text, Err: io.Discard, Plain: true}
+	program.Env = u.work.Tool().Env
+	session := tofu.NewSession(tofu.Config{Tool: program, Dir: u.dir, Console: tofu.Console{Out: &text, Err: io.Discard, Plain: true}})
 	if err := session.RunProgram(ctx, claim.Value+" -version", program.Path, []string{"-version"}, append(slices.Clip(program.Environ()), "CHECKPOINT_DISABLE=1")); err != nil {
 		return problem.New(api.Unavailable, "cannot use the program that %s names: %w", claim.Source, err)
 	}
@@ -81,14 +81,14 @@ func (u *Unit) FindProgram(ctx context.Context, local toolchain.Local, choice se
 		return tofu.Tool{}, nil
 	}
 	variable := "ASSIZE_" + strings.ToUpper(choice.Tool()) + "_BIN"
-	if u.session.Tool.Getenv(variable) != "" {
+	if u.work.Tool().Getenv(variable) != "" {
 		return tofu.Tool{}, nil
 	}
-	local.Env = append(slices.Clip(u.session.Tool.Environ()), variable+"="+u.named.Path)
+	local.Env = append(slices.Clip(u.work.Tool().Environ()), variable+"="+u.named.Path)
 	tool, err := local.Find(ctx, choice)
 	if err != nil {
 		return tofu.Tool{}, problem.New(problem.Code(err), "%s", err).WithHint("change that version, or %s", u.namedProgram().Source)
 	}
-	tool.Env = u.session.Tool.Env
+	tool.Env = u.work.Tool().Env
 	return tool, nil
 }

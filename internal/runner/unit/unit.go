@@ -1,7 +1,7 @@
 // Package unit runs Terragrunt around the tool, in three steps (docs/reference/terragrunt.md).
 // After [Unit.Start], Terragrunt pauses at init. After [Unit.Continue], it has run the before hooks
-// and pauses at its command. [Unit.Finish] lets it run the after hooks. At each pause the stack's
-// session takes over its directory, environment and arguments, and Assize runs the tool itself.
+// and pauses at its command. [Unit.Finish] lets it run the after hooks. At each pause the stack
+// takes over its directory, environment and arguments, and Assize runs the tool itself.
 package unit
 
 import (
@@ -31,7 +31,6 @@ import (
 // A Unit is a stack that Terragrunt runs. Every other stack has [None].
 type Unit struct {
 	work      *workdir.Dir
-	session   *tofu.Session
 	env       *toolenv.Layers
 	secrets   *masking.Secrets
 	variables Variables
@@ -43,6 +42,8 @@ type Unit struct {
 	program  tofu.Tool     // Terragrunt itself
 	named    tofu.Tool     // the tool that the unit names; see [Unit.IdentifyProgram]
 
+	userCommand string // see [Unit.UserCommand]
+
 	// These describe the paused Terragrunt.
 	run         *unitrun.Run // nil unless it is paused
 	command     []string
@@ -51,6 +52,7 @@ type Unit struct {
 	ofApply     tofu.Options     // the variables and scope that extra_arguments give to the apply
 	planCopy    string           // where extra_arguments ask for the plan file, for a hook
 	printed     toolOutput       // the tool's output, if Terragrunt may match it
+	capturing   bool             // see [Unit.captureCommands]
 	lateFailure *unitrun.Failure // a hook has failed after the tool succeeded
 
 	// These are the outputs of the unit's dependencies.
@@ -71,7 +73,7 @@ type Variables interface{ DropPostponed() }
 
 // New returns the Unit of the stack in work.
 func New(work *workdir.Dir, env *toolenv.Layers, secrets *masking.Secrets, variables Variables, remote *Remote) *Unit {
-	return &Unit{work: work, session: work.Session, env: env, secrets: secrets, variables: variables, remote: remote,
+	return &Unit{work: work, env: env, secrets: secrets, variables: variables, remote: remote,
 		dir: work.Own(), hadCache: disk.Exists(filepath.Join(work.Own(), terragrunt.CacheDir))}
 }
 
@@ -87,7 +89,7 @@ func (u *Unit) Scan() (*unitrun.Unit, error) {
 	if u.scanned != nil {
 		return u.scanned, nil
 	}
-	env := u.session.Tool.Matching(func(string) bool { return true })
+	env := u.work.Tool().Matching(func(string) bool { return true })
 	options := terragrunt.Options{Root: u.work.Root, Env: func(name string) (string, bool) {
 		value, set := env[name]
 		return value, set
@@ -105,8 +107,8 @@ func (u *Unit) FindTerragrunt(ctx context.Context) (err error) {
 	if u.program.Path != "" {
 		return nil
 	}
-	local := toolchain.Local{Env: slices.Concat(u.session.Tool.Environ(), u.remote.Environ), Dir: u.work.Root, Digests: u.session.Tool.Digests,
-		Notify: func(text string) { fmt.Fprintln(u.session.Err, text) }}
+	local := toolchain.Local{Env: slices.Concat(u.work.Tool().Environ(), u.remote.Environ), Dir: u.work.Root, Digests: u.work.Tool().Digests,
+		Notify: func(text string) { fmt.Fprintln(u.work.Session().Err(), text) }}
 	program, err := local.FindTerragrunt(ctx, u.work.Settings.Terragrunt.Version)
 	if err == nil {
 		u.program = program
@@ -139,35 +141,38 @@ func (u *Unit) Start(ctx context.Context, command []string) error {
 		return err
 	}
 	u.work.ReportStep("running Terragrunt")
-	defer u.session.Stopwatch.Start(diagnostic.Init)()
+	defer u.work.Session().Stopwatch().Start(diagnostic.Init)()
 	if err := u.FindTerragrunt(ctx); err != nil {
 		return err
 	}
 	u.work.MakeUnitDir()
-	u.session.Wrapper = u.terragruntCommand()
-	if u.session.Release == "" {
-		if u.session.Release, err = u.session.Version(ctx); err != nil {
-			return err
-		}
+	u.userCommand = u.terragruntCommand()
+	version, err := u.work.Session().CachedVersion(ctx)
+	if err != nil {
+		return err
 	}
-	options := unitrun.Options{Program: u.program.Path, Command: command, Version: u.session.Release, Reserved: u.remote.Reserved, Print: u.printTerragrunt}
+	options := unitrun.Options{Program: u.program.Path, Command: command, Version: version, Reserved: u.remote.Reserved, Print: u.printTerragrunt}
 	if u.remote.Reserved == nil {
 		options.Instance = u.work.Settings.Instance
 	}
 	if u.forecast != nil {
 		options.Planned = u.forecast.Outputs
 	}
-	if u.run, err = scanned.Start(ctx, *u.session, options); err != nil {
+	if u.run, err = scanned.Start(ctx, u.work.Session(), options); err != nil {
 		return u.explainTerragrunt(err)
 	}
 	u.command = command
 	return u.deferFailure(ctx, u.nextCall())
 }
 
+// UserCommand returns the start of a command with which the user runs the tool through Terragrunt.
+// It is "" until Terragrunt has been started.
+func (u *Unit) UserCommand() string { return u.userCommand }
+
 // terragruntCommand returns the start of a command with which the user can run the tool for the unit.
 func (u *Unit) terragruntCommand() string {
 	command := "terragrunt run --working-dir " + u.FromUsersDir(u.dir)
-	if u.session.Tool.Name == selection.Terraform {
+	if u.work.Tool().Name == selection.Terraform {
 		command += " --tf-path terraform"
 	}
 	return command + " --"
@@ -208,13 +213,13 @@ func (u *Unit) nextCall() error {
 	return u.enterCall(call)
 }
 
-// enterCall gives the session the directory, environment and arguments of the paused call.
+// enterCall gives later commands the directory, environment and arguments of the paused call.
 func (u *Unit) enterCall(call *unitrun.Call) error {
 	rel, err := filepath.Rel(disk.RealPath(u.dir), call.Dir)
 	if err != nil {
 		return err
 	}
-	u.session.Dir = filepath.Join(u.dir, rel)
+	u.work.MoveTo(filepath.Join(u.dir, rel))
 	u.atCommand = call.Args[0] != "init"
 	u.calledAt = time.Now()
 	if err := u.adoptCall(call); err != nil {
@@ -237,10 +242,10 @@ func (u *Unit) printTerragrunt(text []byte) {
 	if u.run != nil {
 		u.noteOutputs()
 	}
-	u.session.Print(text)
+	u.work.Session().Print(text)
 }
 
-// Stop ends Terragrunt without running another hook. The session stays in its working directory.
+// Stop ends Terragrunt without running another hook. Later commands still run in Terragrunt's working directory.
 func (u *Unit) Stop() {
 	if u.run != nil {
 		u.run.Close()
@@ -249,11 +254,11 @@ func (u *Unit) Stop() {
 	}
 }
 
-// Leave is [Unit.Stop], and gives the session its own directory and environment again.
+// Leave is [Unit.Stop], and gives later commands the unit's own directory and environment again.
 func (u *Unit) Leave() {
 	u.Stop()
 	u.env.DropUnit()
-	u.session.Dir = u.dir
+	u.work.MoveTo(u.dir)
 	u.planCopy = ""
 	u.ofApply = nil
 }
@@ -264,7 +269,7 @@ func (u *Unit) RefuseCachedState() error {
 	if err != nil || kind != "local" {
 		return err
 	}
-	workspace, err := u.session.Workspace()
+	workspace, err := u.work.Session().Workspace()
 	setting := "path"
 	if workspace != "default" {
 		setting = "workspace_dir"

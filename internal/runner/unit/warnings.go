@@ -51,9 +51,9 @@ func (u *Unit) Warnings() (warnings []Warning) {
 
 // overrideWarnings names the parts of a unit's configuration that do not take effect.
 func (u *Unit) overrideWarnings() (warnings []Warning) {
-	tool := u.session.Tool
+	tool := u.work.Tool()
 	claim := u.namedProgram()
-	running := "The unit runs with " + selection.Product(tool.Name) + " " + u.session.Release
+	running := "The unit runs with " + selection.Product(tool.Name) + " " + u.work.Session().KnownVersion()
 	const howToSelect = "set tool and tool_version in the unit's .assize.yaml."
 	switch {
 	case claim.Value == "" && u.scanned.BinaryUnknown:
@@ -87,7 +87,7 @@ func followsBranch(address string) bool {
 
 // sourceWarnings warns that a checkout may plan older code than a remote run, which has no cache.
 func (u *Unit) sourceWarnings() []Warning {
-	updates, _ := strconv.ParseBool(u.session.Tool.Getenv("TG_SOURCE_UPDATE"))
+	updates, _ := strconv.ParseBool(u.work.Tool().Getenv("TG_SOURCE_UPDATE"))
 	usesCachedCopy := u.hadCache && !updates && u.remote.Reserved == nil
 	if !usesCachedCopy || !slices.ContainsFunc(u.scanned.Source.Addresses, followsBranch) {
 		return nil

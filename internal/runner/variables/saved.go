@@ -34,7 +34,7 @@ func (s *Set) Restore(b api.Binding, stored rootmodule.Values) error {
 		return err
 	}
 	m := s.work.Module()
-	current := m.Resolve(s.env.AsPlanned(b).Variables(), s.session.Variables)
+	current := m.Resolve(s.env.AsPlanned(b).Variables(), s.loaded)
 	repeated := m.Arguments(given)
 	for _, name := range slices.Sorted(maps.Keys(m.Variables)) {
 		now, set := current[name]
@@ -61,14 +61,14 @@ func (s *Set) Restore(b api.Binding, stored rootmodule.Values) error {
 		} else if lacksArgument || lacksEnvironment {
 			s.inherited = append(s.inherited, name)
 			if text, ok := m.Text(name, planned); known && ok && source == api.FromArgument {
-				s.session.Variables = append(s.session.Variables, "-var="+name+"="+text)
+				s.loaded = append(s.loaded, "-var="+name+"="+text)
 			} else if known && ok {
 				s.env.ExportVariable(name, text)
 			}
 		}
 	}
 	if stored == nil && s.Prompt != nil { // any of them may hold the key
-		return s.promptVariables(m.Missing(m.Resolve(s.session.Tool.Variables(), s.session.Variables)))
+		return s.promptVariables(m.Missing(m.Resolve(s.work.Tool().Variables(), s.loaded)))
 	}
 	return nil
 }
@@ -113,7 +113,7 @@ func (s *Set) wasTemporary(b api.Binding, file string) bool {
 // reuseVarFiles sets the variables to those of TF_CLI_ARGS_plan, an earlier plan's files,
 // and those given for the apply, which it also returns.
 func (s *Set) reuseVarFiles(files []string) (given tofu.Options, err error) {
-	earlier, err := s.session.EnvironmentOptions("plan")
+	earlier, err := s.work.Session().EnvironmentOptions("plan")
 	if err != nil {
 		return nil, err
 	}
@@ -124,8 +124,8 @@ func (s *Set) reuseVarFiles(files []string) (given tofu.Options, err error) {
 	earlier = s.work.WithoutAbsentFiles(append(earlier.Of(tofu.Variables), reused.Except(earlier)...))
 	given, err = s.applyVariables(earlier)
 	given = s.work.WithoutAbsentFiles(given) // any value that it held is then reported as missing
-	given = append(given, s.session.Options.Of(tofu.Variables)...)
-	s.session.Variables = slices.Concat(earlier, given)
+	given = append(given, s.options.Of(tofu.Variables)...)
+	s.loaded = slices.Concat(earlier, given)
 	s.inherited = nil
 	return given, cmp.Or(err, s.checkGivenFiles())
 }
@@ -133,7 +133,7 @@ func (s *Set) reuseVarFiles(files []string) (given tofu.Options, err error) {
 // applyVariables returns the variable options of TF_CLI_ARGS_apply. Those that the plan had
 // too keep their place in the plan's order.
 func (s *Set) applyVariables(ofPlan tofu.Options) (tofu.Options, error) {
-	options, err := s.session.EnvironmentOptions("apply")
+	options, err := s.work.Session().EnvironmentOptions("apply")
 	return options.Of(tofu.Variables).Except(ofPlan), err
 }
 
@@ -145,7 +145,7 @@ func (s *Set) RestoreRemote(stored rootmodule.Values, file string, base ...strin
 	if err := s.LoadUnchecked(base); err != nil {
 		return err
 	}
-	s.session.Variables = s.work.WithoutAbsentFiles(s.session.Variables)
+	s.UnloadAbsentFiles()
 	m := s.work.Module()
 	stored = maps.Clone(stored)
 	maps.DeleteFunc(stored, func(name string, _ rootmodule.Value) bool { return m.Variables[name].Ephemeral })
@@ -157,22 +157,22 @@ func (s *Set) RestoreRemote(stored rootmodule.Values, file string, base ...strin
 		if err := disk.WriteFile(file, data); err != nil {
 			return err
 		}
-		s.session.Variables = append(s.session.Variables, workdir.VarFileOption+file)
+		s.loaded = append(s.loaded, workdir.VarFileOption+file)
 	}
 	given, err := s.CheckApply()
-	s.session.Variables = append(s.session.Variables, given...)
+	s.loaded = append(s.loaded, given...)
 	return err
 }
 
-// CheckApply returns the variables that TF_CLI_ARGS_apply adds to the session's,
+// CheckApply returns the variables that TF_CLI_ARGS_apply adds to the loaded variables,
 // or an error if they change one that a plan stores.
 func (s *Set) CheckApply() (tofu.Options, error) {
-	given, err := s.applyVariables(s.session.Variables)
+	given, err := s.applyVariables(s.loaded)
 	if err != nil || len(given) == 0 {
 		return nil, err
 	}
 	m := s.work.Module()
-	planned := m.Resolve(s.session.Tool.Variables(), s.session.Variables)
+	planned := m.Resolve(s.work.Tool().Variables(), s.loaded)
 	changed := m.Arguments(given)
 	for _, name := range slices.Sorted(maps.Keys(changed)) {
 		if was, set := planned[name]; !m.Variables[name].Ephemeral && (!set || !was.Equal(changed[name])) {
@@ -187,7 +187,7 @@ func (s *Set) CheckApply() (tofu.Options, error) {
 // If hookFollows, it leaves out those that came from a hook, which pre-apply may set again.
 func (s *Set) RequireEphemeral(b api.Binding, hookFollows bool) error {
 	m := s.work.Module()
-	current := m.Resolve(s.session.Tool.Variables(), s.session.Variables)
+	current := m.Resolve(s.work.Tool().Variables(), s.loaded)
 	var missing []rootmodule.Variable
 	var names []string
 	for _, name := range slices.Sorted(maps.Keys(b.Values)) {
@@ -197,7 +197,7 @@ func (s *Set) RequireEphemeral(b api.Binding, hookFollows bool) error {
 			continue
 		}
 		// OpenTofu falls back to the default, which a per-mode env setting may rely on.
-		usesDefault := !v.Required && s.session.Tool.Name != "terraform" && b.Values[name].Source == api.FromEnvironment
+		usesDefault := !v.Required && s.work.Tool().Name != "terraform" && b.Values[name].Source == api.FromEnvironment
 		if v.Ephemeral && !set && !usesDefault {
 			missing = append(missing, v)
 			names = append(names, name)
@@ -221,7 +221,7 @@ func (s *Set) RequireEphemeral(b api.Binding, hookFollows bool) error {
 // which only the encrypted plan stores.
 func (s *Set) ExplainEncrypted(err error) error {
 	m := s.work.Module()
-	current := m.Resolve(s.session.Tool.Variables(), s.session.Variables)
+	current := m.Resolve(s.work.Tool().Variables(), s.loaded)
 	missing := slices.DeleteFunc(slices.Clone(s.inherited), func(name string) bool { _, set := current[name]; return set })
 	if len(missing) == 0 {
 		return err
@@ -233,7 +233,7 @@ func (s *Set) ExplainEncrypted(err error) error {
 // DescribeDeferred names the variables that [Set.ResumeDeferred] needs again. It holds no value.
 func (s *Set) DescribeDeferred() api.DeferredPlan {
 	d := api.DeferredPlan{VarFiles: s.work.VarFiles()}
-	values := s.work.Module().Resolve(s.session.Tool.Variables(), s.session.Variables)
+	values := s.work.Module().Resolve(s.work.Tool().Variables(), s.loaded)
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		_, configured := s.work.Settings.Env[rootmodule.EnvPrefix+name]
 		_, isInput := s.env.Inputs()[name]
@@ -261,7 +261,7 @@ func (s *Set) ResumeDeferred(d *api.DeferredPlan) error {
 		return err
 	}
 	m := s.work.Module()
-	current := m.Resolve(s.session.Tool.Variables(), s.session.Variables)
+	current := m.Resolve(s.work.Tool().Variables(), s.loaded)
 	for _, name := range slices.Concat(d.Vars, d.EnvVars) {
 		if now, set := current[name]; !set || (slices.Contains(d.Vars, name) && now.Source != api.FromArgument) {
 			return problem.New(api.Refused, "the variable %s was set for assize plan, but this deferred stack has no plan yet that stores it", name).

@@ -23,27 +23,56 @@ import (
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
-// A Set manages the input variables of a stack's session.
+// A Set owns the input variables of a stack, and the options from the command line, which can name variables.
 type Set struct {
 	// Prompt, if set, returns the value of a required variable that has none.
 	Prompt func(rootmodule.Variable) (string, error)
 
 	work    *workdir.Dir
-	session *tofu.Session
 	env     *toolenv.Layers
 	secrets *masking.Secrets
+
+	options tofu.Options // the tool's options from the command line
+	loaded  tofu.Options // the -var and -var-file options that the next command gets
 
 	inherited []string // the variables that keep the value in the saved plan
 	dropLater bool     // [Set.DropUndeclared] was called before a unit's module was known
 }
 
-// New returns the Set of the stack in work.
-func New(work *workdir.Dir, env *toolenv.Layers, secrets *masking.Secrets) *Set {
-	return &Set{work: work, session: work.Session, env: env, secrets: secrets}
+// New returns the Set of the stack in work. options are those of the command line.
+func New(work *workdir.Dir, env *toolenv.Layers, secrets *masking.Secrets, options ...string) *Set {
+	return &Set{work: work, env: env, secrets: secrets, options: workdir.MapVarFiles(options, work.VarFile)}
+}
+
+// Options returns the tool's options from the command line.
+func (s *Set) Options() tofu.Options { return slices.Clone(s.options) }
+
+// Loaded returns the -var and -var-file options that a command gets now.
+func (s *Set) Loaded() tofu.Options { return slices.Clone(s.loaded) }
+
+// Override puts variable options last on the command line, so that they win in the next [Set.Load].
+func (s *Set) Override(options tofu.Options) {
+	s.options = slices.Concat(s.options.Except(options), options)
+}
+
+// DropAbsentOptions removes the command line's options that name a missing variable file.
+func (s *Set) DropAbsentOptions() { s.options = s.work.WithoutAbsentFiles(s.options) }
+
+// UnloadAbsentFiles keeps later commands from getting a variable file that is missing.
+func (s *Set) UnloadAbsentFiles() { s.loaded = s.work.WithoutAbsentFiles(s.loaded) }
+
+// LoadTemporarily loads the variables of a new plan until unload is called, unless some are loaded already.
+// It ignores errors, which the next [Set.Load] reports.
+func (s *Set) LoadTemporarily() (unload func()) {
+	if s.loaded != nil {
+		return func() {}
+	}
+	_ = s.LoadUnchecked(nil)
+	return func() { s.loaded = nil }
 }
 
 // Load gives later commands the variables of a new plan. In rising precedence
-// they are base, those of TF_CLI_ARGS_plan, var_files, and the session's options.
+// they are base, those of TF_CLI_ARGS_plan, var_files, and the command line's options.
 func (s *Set) Load(base ...string) error {
 	return cmp.Or(s.LoadUnchecked(base), s.checkFiles())
 }
@@ -59,14 +88,14 @@ func (s *Set) LoadUnchecked(base []string) error { return s.loadFor(base, "plan"
 func (s *Set) loadFor(base []string, commands ...string) (err error) {
 	options := slices.Concat(base)
 	for _, command := range commands {
-		fromEnvironment, invalid := s.session.EnvironmentOptions(command)
+		fromEnvironment, invalid := s.work.Session().EnvironmentOptions(command)
 		options = append(options, fromEnvironment.Of(tofu.Variables)...)
 		err = cmp.Or(err, invalid)
 	}
 	for _, file := range s.work.Settings.VarFiles {
 		options = append(options, workdir.VarFileOption+s.work.VarFile(file))
 	}
-	s.session.Variables = append(options, s.session.Options.Of(tofu.Variables)...)
+	s.loaded = append(options, s.options.Of(tofu.Variables)...)
 	s.inherited = nil
 	return err
 }
@@ -91,13 +120,13 @@ var descriptorPath = lazy.Regexp(`^/(dev/stdin$|dev/fd/|proc/self/fd/)`)
 // checkGivenFiles requires the files that the command line names. It refuses any var file that
 // names a file descriptor, which is another file for the tool.
 func (s *Set) checkGivenFiles() error {
-	for _, file := range s.session.Variables.Values("-var-file") {
+	for _, file := range s.loaded.Values("-var-file") {
 		if descriptorPath().MatchString(filepath.Clean(file)) {
 			return problem.New(api.Invalid, "%s: the var file %s is not a regular file that several commands can read", s.work.Key(), file).
 				WithHint("write the values to a file, or pass them as TF_VAR_NAME")
 		}
 	}
-	for _, file := range s.session.Options.Values("-var-file") {
+	for _, file := range s.options.Values("-var-file") {
 		if !disk.Exists(s.work.ResolvePath(file)) {
 			return problem.New(api.NotFound, "%s: --var-file %s does not exist", s.work.Key(), file).
 				WithHint("name it relative to the stack's directory, %s, or by an absolute path", s.work.Own())
@@ -127,7 +156,7 @@ func (s *Set) collectFor(commands ...string) error {
 		return nil
 	}
 	m := s.work.Module()
-	return s.promptVariables(m.Missing(m.Resolve(s.session.Tool.Variables(), s.session.Variables)))
+	return s.promptVariables(m.Missing(m.Resolve(s.work.Tool().Variables(), s.loaded)))
 }
 
 // promptVariables asks for variables and puts the answers into the environment, which keeps them
@@ -149,7 +178,7 @@ func (s *Set) promptVariables(missing []rootmodule.Variable) error {
 // DropUndeclared removes the command line's -var options for variables that the stack does
 // not declare, and returns their names. The tool would fail on them.
 func (s *Set) DropUndeclared() (names []string) {
-	assignments := s.session.Options.Values("-var")
+	assignments := s.options.Values("-var")
 	if len(assignments) == 0 {
 		return nil
 	}
@@ -162,7 +191,7 @@ func (s *Set) DropUndeclared() (names []string) {
 		name, _, _ := strings.Cut(assignment, "=")
 		if _, declared := m.Variables[name]; !declared && (!m.Partial || s.work.Specified()) {
 			names = append(names, name)
-			s.session.Options = s.session.Options.Except(tofu.Options{"-var=" + assignment})
+			s.options = s.options.Except(tofu.Options{"-var=" + assignment})
 		}
 	}
 	return names
@@ -182,7 +211,7 @@ func (s *Set) Hash(b api.Binding) (digest string, bound map[string]api.BoundVari
 	bound = map[string]api.BoundVariable{}
 	digests := map[string]string{}
 	env := s.env.AsPlanned(b).Variables()
-	for name, value := range m.Resolve(env, s.session.Variables) {
+	for name, value := range m.Resolve(env, s.loaded) {
 		if _, isInput := s.env.Inputs()[name]; isInput && value.Source == api.FromEnvironment {
 			continue // bound as an upstream output
 		}
@@ -219,7 +248,7 @@ func (s *Set) Hash(b api.Binding) (digest string, bound map[string]api.BoundVari
 // rejects -var and -var-file with a saved plan, but needs the variables of its encryption block.
 func (s *Set) ApplyEnviron(ctx context.Context, b api.Binding, stored []string) ([]string, error) {
 	frozen := func(name string) bool { return slices.Contains(stored, name) }
-	env := slices.DeleteFunc(slices.Clone(s.session.Tool.Environ()), func(entry string) bool {
+	env := slices.DeleteFunc(slices.Clone(s.work.Tool().Environ()), func(entry string) bool {
 		name, _, _ := strings.Cut(entry, "=")
 		return frozen(name)
 	})
@@ -233,20 +262,20 @@ func (s *Set) ApplyEnviron(ctx context.Context, b api.Binding, stored []string) 
 // EncryptionEnviron returns the variables that the apply of an encrypted stack can get only
 // from the environment. It fails if an automatic file would override one of them.
 func (s *Set) EncryptionEnviron(ctx context.Context) (env []string, err error) {
-	if len(s.session.Variables) == 0 || s.session.Tool.Name != "tofu" {
+	if len(s.loaded) == 0 || s.work.Tool().Name != "tofu" {
 		return nil, nil
 	}
 	m := s.work.Module()
 	if !m.Encrypted {
 		return nil, nil
 	}
-	if accepted, err := s.session.TakesVariables(ctx, "apply"); accepted || err != nil {
+	if accepted, err := s.work.Session().TakesVariables(ctx, "apply"); accepted || err != nil {
 		return nil, err
 	}
 	automatic := m.Resolve(nil, nil)
-	for name, value := range m.Arguments(s.session.Variables) {
+	for name, value := range m.Arguments(s.loaded) {
 		if other, set := automatic[name]; set && !other.Equal(value) && m.EncryptsWith(name) {
-			return nil, problem.New(api.Invalid, "OpenTofu %s cannot override the encryption variable %s when it applies a saved plan", s.session.Release, name).
+			return nil, problem.New(api.Invalid, "OpenTofu %s cannot override the encryption variable %s when it applies a saved plan", s.work.Session().KnownVersion(), name).
 				WithHint("remove the variable from terraform.tfvars and *.auto.tfvars, or use OpenTofu 1.11 or later")
 		}
 		if text, ok := m.Text(name, value); ok && len(text) < toolenv.EntryMax {

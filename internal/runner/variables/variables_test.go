@@ -9,12 +9,14 @@ import (
 	"github.com/assize-iac/assize/internal/runner/runnertest"
 	"github.com/assize-iac/assize/internal/runner/toolenv"
 	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/tofu"
 )
 
 func newSet(t *testing.T, options ...string) *Set {
 	work := runnertest.NewDir(t, settings.Effective{Path: "."}, map[string]string{"main.tf": `variable "size" {}`})
-	work.Session.Options = options
-	return New(work, toolenv.New(work, nil), masking.New(work, nil))
+	env := toolenv.WithoutSettings(work, []string{})
+	runnertest.Derive(work, func(s tofu.Session) tofu.Session { return s.WithEnviron(env.Current()) })
+	return New(work, env, masking.New(work, nil), options...)
 }
 
 func TestApplyInheritsAnArgumentUnlessItGivesAnother(t *testing.T) {

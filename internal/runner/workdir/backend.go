@@ -27,7 +27,7 @@ func (w *Dir) Backend() (kind string, config map[string]any, err error) {
 			Config map[string]any
 		}
 	}
-	data, err := os.ReadFile(filepath.Join(w.Session.DataDir(), "terraform.tfstate"))
+	data, err := os.ReadFile(filepath.Join(w.Session().DataDir(), "terraform.tfstate"))
 	if errors.Is(err, fs.ErrNotExist) {
 		return "local", nil, nil
 	}
@@ -35,8 +35,8 @@ func (w *Dir) Backend() (kind string, config map[string]any, err error) {
 		err = json.Unmarshal(data, &record)
 	}
 	if err != nil { // the content may be a secret
-		return "", nil, problem.New(api.Unavailable, "the backend configuration in %s cannot be read", w.Session.DataDir()).
-			WithHint("%s init -reconfigure", w.Session.UserCommand())
+		return "", nil, problem.New(api.Unavailable, "the backend configuration in %s cannot be read", w.Session().DataDir()).
+			WithHint("%s init -reconfigure", w.Session().UserCommand())
 	}
 	if record.Backend == nil {
 		return "local", nil, nil
@@ -47,12 +47,12 @@ func (w *Dir) Backend() (kind string, config map[string]any, err error) {
 // InitialisedState returns the state that the tool now uses, or the zero value if it cannot be named.
 func (w *Dir) InitialisedState() stack.State {
 	kind, config, errBackend := w.Backend()
-	workspace, errWorkspace := w.Session.Workspace()
-	dir, errDir := filepath.Rel(w.Root, w.Session.Dir)
+	workspace, errWorkspace := w.Session().Workspace()
+	dir, errDir := filepath.Rel(w.Root, w.toolDir)
 	if cmp.Or(errBackend, errWorkspace, errDir) != nil {
 		return stack.State{}
 	}
-	return w.StateFromRoot(scan.StateOf(kind, config, workspace, filepath.ToSlash(dir), w.Session.Tool.Getenv))
+	return w.StateFromRoot(scan.StateOf(kind, config, workspace, filepath.ToSlash(dir), w.Tool().Getenv))
 }
 
 // StateFromRoot names a unit's local state as the graph does. Units use absolute paths, because they run in a cache.
@@ -61,6 +61,26 @@ func (w *Dir) StateFromRoot(state stack.State) stack.State {
 		state.ID = rel
 	}
 	return state
+}
+
+// PullState returns the stack's current state, whose secrets are in clear, and remembers its snapshot for [Dir.UpdatesState].
+func (w *Dir) PullState(ctx context.Context) (tofu.Snapshot, []byte, error) {
+	snapshot, raw, err := w.Session().Pull(ctx)
+	if err == nil {
+		w.pulled = &snapshot
+	}
+	return snapshot, raw, err
+}
+
+// UpdatesState is [tofu.UpdatesState] for the state that was last pulled. It pulls the state if none was.
+func (w *Dir) UpdatesState(ctx context.Context, saved []byte) (bool, error) {
+	return tofu.UpdatesState(saved, func() (tofu.Snapshot, error) {
+		if w.pulled != nil {
+			return *w.pulled, nil
+		}
+		snapshot, _, err := w.PullState(ctx)
+		return snapshot, err
+	})
 }
 
 // stateReadTimeout limits reading the state after an interrupted apply. The user wants to exit, but also
@@ -72,8 +92,7 @@ func (w *Dir) ReadState(ctx context.Context, session tofu.Session) (*api.State, 
 	w.ReportStep("reading the state")
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), stateReadTimeout)
 	defer cancel()
-	session.Force = nil // a user who insisted has already had that
-	snapshot, raw, err := session.Pull(ctx)
+	snapshot, raw, err := session.WithoutForce().Pull(ctx) // an earlier second Ctrl-C was meant for the previous command
 	if err != nil {
 		return nil, nil, err
 	}
@@ -86,7 +105,7 @@ func (w *Dir) UnlockCommand(id string) string {
 	if kind, _, _ := w.Backend(); kind == "local" {
 		return ""
 	}
-	return w.Session.CommandWithDirs() + " force-unlock " + cmp.Or(id, "LOCK_ID")
+	return w.Session().CommandWithDirs() + " force-unlock " + cmp.Or(id, "LOCK_ID")
 }
 
 // BackendSelects reports whether init chooses the workspace from the backend's settings.
@@ -97,12 +116,12 @@ func (w *Dir) BackendSelects() bool {
 
 // OwnsDataDir reports whether Assize provides the data directory. Only the settings select a workspace there.
 func (w *Dir) OwnsDataDir() bool {
-	return w.Settings.Instance != "" && disk.IsInside(w.Home(), disk.RealPath(w.Session.DataDir()))
+	return w.Settings.Instance != "" && disk.IsInside(w.Home(), disk.RealPath(w.Session().DataDir()))
 }
 
 // SelectionFile returns the file in which the tool records the selected workspace.
 func (w *Dir) SelectionFile() string {
-	return filepath.Join(w.Session.DataDir(), stack.SelectionFile)
+	return filepath.Join(w.Session().DataDir(), stack.SelectionFile)
 }
 
 // UsersSelection returns the workspace that the user has selected with the tool, or "".

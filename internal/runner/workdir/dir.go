@@ -20,8 +20,9 @@ import (
 
 // A Dir is the working directory of one stack or instance. Only Session is required.
 type Dir struct {
-	// Session runs the tool. The stack's parts share it, so copy it to change a single command.
-	Session *tofu.Session
+	// Session returns a session with the stack's present tool, environment, variables and mask.
+	// The result does not follow later changes, so call Session again for each command.
+	Session func() tofu.Session
 
 	Root     string // the directory of assize.yaml or the top of the checkout; "" without settings
 	Settings settings.Effective
@@ -35,19 +36,31 @@ type Dir struct {
 	// The tool runs outside the own directory of a Terragrunt unit or a CUE specification.
 	// At most one of these is set.
 	unitDir, specDir string
+
+	toolDir string         // the directory in which the tool runs now
+	pulled  *tofu.Snapshot // the result of the last successful [Dir.PullState]
 }
 
-// Enter finds out what kind of stack the settings name, and gives the session its directory.
+// Enter finds out what kind of stack the settings name, and in which directory the tool runs.
 func (w *Dir) Enter() error {
-	w.Session.Dir = filepath.Join(w.Root, filepath.FromSlash(w.Settings.Path))
+	w.toolDir = filepath.Join(w.Root, filepath.FromSlash(w.Settings.Path))
 	if w.detectUnit() {
 		return nil
 	}
-	if !disk.IsDirectory(w.Session.Dir) {
-		return problem.New(api.NotFound, "the stack %s has no directory %s", w.Key(), w.Session.Dir)
+	if !disk.IsDirectory(w.toolDir) {
+		return problem.New(api.NotFound, "the stack %s has no directory %s", w.Key(), w.toolDir)
 	}
 	return w.detectSpecification()
 }
+
+// ToolDir returns the directory in which the tool runs now.
+func (w *Dir) ToolDir() string { return w.toolDir }
+
+// MoveTo makes later commands run in dir, such as the working directory that Terragrunt has chosen.
+func (w *Dir) MoveTo(dir string) { w.toolDir = dir }
+
+// Tool returns the stack's program, with the environment that a command would get now.
+func (w *Dir) Tool() tofu.Tool { return w.Session().Tool() }
 
 // A Revision is the commit and branch that a stack's files come from. Either can be "".
 type Revision struct{ Commit, Branch string }
@@ -65,19 +78,19 @@ func (w *Dir) ReportStep(doing string) {
 }
 
 // Own returns the stack's own directory, in which the tool need not run.
-func (w *Dir) Own() string { return cmp.Or(w.unitDir, w.specDir, w.Session.Dir) }
+func (w *Dir) Own() string { return cmp.Or(w.unitDir, w.specDir, w.toolDir) }
 
 // ResolvePath resolves a name against the tool's working directory.
 func (w *Dir) ResolvePath(name string) string {
 	if filepath.IsAbs(name) {
 		return name
 	}
-	return filepath.Join(w.Session.Dir, name)
+	return filepath.Join(w.toolDir, name)
 }
 
 // RelativePath returns a slash-separated path from the tool's working directory.
 func (w *Dir) RelativePath(file string) string {
-	if rel, err := filepath.Rel(w.Session.Dir, file); filepath.IsAbs(file) && err == nil {
+	if rel, err := filepath.Rel(w.toolDir, file); filepath.IsAbs(file) && err == nil {
 		file = rel
 	}
 	return filepath.ToSlash(file)

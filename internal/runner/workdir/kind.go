@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
@@ -23,13 +22,7 @@ func (w *Dir) detectUnit() bool {
 	if !w.Settings.Terragrunt.Enabled || !terragrunt.IsUnit(os.DirFS(w.Root), filepath.ToSlash(filepath.Clean(w.Settings.Path))) {
 		return false
 	}
-	w.unitDir = w.Session.Dir
-	w.Session.Options = slices.Clone(w.Session.Options)
-	for i, option := range w.Session.Options {
-		if file, ok := strings.CutPrefix(option, VarFileOption); ok {
-			w.Session.Options[i] = VarFileOption + w.VarFile(file)
-		}
-	}
+	w.unitDir = w.toolDir
 	return true
 }
 
@@ -40,15 +33,15 @@ func (w *Dir) MakeUnitDir() {
 	}
 }
 
-// InTerragruntDir reports whether the session is in Terragrunt's working directory.
-func (w *Dir) InTerragruntDir() bool { return w.IsUnit() && w.Session.Dir != w.unitDir }
+// InTerragruntDir reports whether the tool runs in Terragrunt's working directory.
+func (w *Dir) InTerragruntDir() bool { return w.IsUnit() && w.toolDir != w.unitDir }
 
 // CopyRoot returns the directory with Terragrunt's copy of the source, or "". Its name depends on the checkout's path.
 func (w *Dir) CopyRoot() string {
 	if !w.InTerragruntDir() {
 		return ""
 	}
-	return disk.RealPath(unitrun.CopyRoot(w.unitDir, w.Session.Dir))
+	return disk.RealPath(unitrun.CopyRoot(w.unitDir, w.toolDir))
 }
 
 // SpecName is the subdirectory of a stack's private directory that holds a specification's compiled
@@ -72,15 +65,15 @@ func (w *Dir) Specified() bool { return w.specDir != "" }
 // detectSpecification sets a separate working directory for a specification, whose files the tool cannot read. A
 // directory with both kinds of files is rejected, since one kind would be silently ignored.
 func (w *Dir) detectSpecification() error {
-	if !spec.In(w.Session.Dir) {
+	if !spec.In(w.toolDir) {
 		return nil
 	}
 	if names, err := w.ListFiles(".", disk.IsConfiguration); err != nil || len(names) > 0 {
 		return cmp.Or(err, error(problem.New(api.Conflict, "%s contains both a CUE specification and Terraform configuration: %s", w.Key(), strings.Join(names, ", ")).
 			WithHint("move these files to another directory, or rename CUE package %s", spec.Package)))
 	}
-	w.specDir = w.Session.Dir
+	w.specDir = w.toolDir
 	w.Private = "" // the tool runs below the specification's own private directory
-	w.Session.Dir = filepath.Join(w.specDir, disk.PrivateName, SpecName)
+	w.toolDir = filepath.Join(w.specDir, disk.PrivateName, SpecName)
 	return nil
 }

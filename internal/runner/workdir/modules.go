@@ -20,15 +20,15 @@ import (
 
 // Module reads the stack's root module.
 func (w *Dir) Module() *rootmodule.Module {
-	return rootmodule.Load(w.ModuleDir(), w.Session.Tool.Name)
+	return rootmodule.Load(w.ModuleDir(), w.Tool().Name)
 }
 
 // ModuleDir returns the directory of the root module. Before Terragrunt has run, that of a unit is its local source.
 func (w *Dir) ModuleDir() string {
 	if w.IsUnit() && !w.InTerragruntDir() {
-		return cmp.Or(w.UnitSource(), w.Session.Dir)
+		return cmp.Or(w.UnitSource(), w.toolDir)
 	}
-	return w.Session.Dir
+	return w.toolDir
 }
 
 // A Module is one that init has found.
@@ -39,9 +39,9 @@ type Module struct {
 
 // InstalledModules returns the root module and every module that the last init found.
 func (w *Dir) InstalledModules() ([]Module, error) {
-	recorded, err := tofu.ReadModules(w.Session.DataDir())
+	recorded, err := tofu.ReadModules(w.Session().DataDir())
 	if err != nil {
-		return nil, problem.New(api.Unavailable, "the module manifest cannot be read: %w", err).WithHint("%s init", w.Session.UserCommand())
+		return nil, problem.New(api.Unavailable, "the module manifest cannot be read: %w", err).WithHint("%s init", w.Session().UserCommand())
 	}
 	installed := map[string]bool{}
 	for _, m := range recorded {
@@ -57,7 +57,7 @@ func (w *Dir) InstalledModules() ([]Module, error) {
 }
 
 // ModulesDir returns the directory to which init downloads modules.
-func (w *Dir) ModulesDir() string { return filepath.Join(w.Session.DataDir(), "modules") }
+func (w *Dir) ModulesDir() string { return filepath.Join(w.Session().DataDir(), "modules") }
 
 // LocalModules returns the sorted directories of the stack and its local modules.
 func (w *Dir) LocalModules() (dirs []string, err error) {
@@ -98,7 +98,7 @@ func (m Module) IsRemote() bool {
 // the user can edit. The key is needed where TF_DATA_DIR is the stack itself, whose own modules may
 // lie in the same place. When in doubt it is local, and bound.
 func (w *Dir) isDownloaded(dir string, installed map[string]bool) bool {
-	home, err := filepath.EvalSymlinks(filepath.Join(w.Session.DataDir(), "modules"))
+	home, err := filepath.EvalSymlinks(filepath.Join(w.Session().DataDir(), "modules"))
 	if err != nil {
 		return false
 	}

@@ -20,7 +20,7 @@ func (w *Dir) ServerStack(workspace string) (ServerStack, error) {
 		return ServerStack{}, err
 	}
 	text := func(object map[string]any, key string) string { value, _ := object[key].(string); return value }
-	getenv := w.Session.Tool.Getenv
+	getenv := w.Tool().Getenv
 	workspaces, _ := config["workspaces"].(map[string]any)
 	found := ServerStack{text(config, "hostname"), text(config, "organization"), cmp.Or(text(workspaces, "name"), text(workspaces, "prefix")+workspace)}
 	switch kind {

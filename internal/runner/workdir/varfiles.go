@@ -20,19 +20,30 @@ func (w *Dir) VarFile(name string) string {
 	return filepath.Join(w.unitDir, name)
 }
 
+// MapVarFiles returns a copy of options in which rename has replaced the name of each variable file.
+func MapVarFiles(options tofu.Options, rename func(file string) string) tofu.Options {
+	options = slices.Clone(options)
+	for i, option := range options {
+		if file, ok := strings.CutPrefix(option, VarFileOption); ok {
+			options[i] = VarFileOption + rename(file)
+		}
+	}
+	return options
+}
+
 // VarFiles returns the variable files that later commands get, relative to the stack where
 // possible, so that a warrant holds in another checkout.
 func (w *Dir) VarFiles() []string {
 	files := []string{}
-	for _, file := range w.Session.Variables.Values("-var-file") {
+	for _, file := range w.Session().Variables().Values("-var-file") {
 		files = append(files, w.RelativePath(file))
 	}
 	return files
 }
 
-// WithoutAbsentFiles removes, in place, the options that name a missing variable file.
+// WithoutAbsentFiles returns the options, except those that name a missing variable file.
 func (w *Dir) WithoutAbsentFiles(options tofu.Options) tofu.Options {
-	return slices.DeleteFunc(options, func(option string) bool {
+	return slices.DeleteFunc(slices.Clone(options), func(option string) bool {
 		file, ok := strings.CutPrefix(option, VarFileOption)
 		return ok && !disk.Exists(w.ResolvePath(file))
 	})
