@@ -185,54 +185,17 @@ func (j *Job) planStack(ctx context.Context, o PlanOptions) (r PlanResult, err e
 	r.Plan, r.Changes, r.EmptyReason = planned.Plan, planned.Changes, policies.EmptyReason
 	r.CloudRun = planned.CloudRun().Run != ""
 	j.describeCloudRun(ctx, planned)
-	if err := j.runChecks(ctx, policies, planned.Plan, results); err != nil {
-		return r, notSaved(err)
-	}
-	planned.Binding.Checks = results.computeDigest()
-	if err := r.RecordPlan(planned.Binding, planned.Plan.Summary()); err != nil {
-		return r, err
-	}
-	verdicts := j.evaluatePolicies(ctx, j.withRun(j.withChecks(policies, results), source, o.Policies.Trusted), planned.Plan)
-	if ctx.Err() != nil { // an interrupt also ends the evaluators, which is not a verdict
-		return r, notSaved(problem.New(api.Unavailable, "interrupted"))
-	}
-	if err := r.RecordVerdicts(policies.StackPath, verdicts); err != nil {
-		return r, err
-	}
-	if err := j.finishPlan(ctx, r, planned, o); err != nil {
-		return r, notSaved(err)
-	}
-	if err := j.savePlan(ctx, &r.Run, planned, results, o.File); err != nil {
+
+	review := &planReview{job: j, options: o, source: source, policies: policies, results: results, planned: planned, result: &r}
+	if err := j.Stack.FinishPlan(ctx, review.steps()); err != nil {
 		return r, err
 	}
 	r.Saved = true
-	r.Overridden = len(r.SoftFailures()) > 0 && j.inheritOverrides(ctx, r, verdicts, o)
+	r.Overridden = len(r.SoftFailures()) > 0 && j.inheritOverrides(ctx, r, review.verdicts, o)
 	if len(r.SoftFailures()) > 0 && !r.Overridden {
 		return r, &run.PolicyError{}
 	}
 	return r, nil
-}
-
-// finishPlan takes the last steps that can keep a plan from being saved.
-func (j *Job) finishPlan(ctx context.Context, r PlanResult, planned *runner.Planned, o PlanOptions) error {
-	if err := j.Stack.PostPlan(ctx, r.Warrant.Run, planned); err != nil {
-		return err
-	}
-	if err := j.checkFormerPolicies(planned.Binding.Moves); err != nil {
-		return err
-	}
-	if err := j.checkLeftState(ctx, planned.Plan); err != nil {
-		return err
-	}
-	if o.verify != nil {
-		if err := o.verify(planned); err != nil {
-			return err
-		}
-	}
-	if err := j.Stack.Wrapper.FinishPlan(planned.File()); err != nil {
-		return err
-	}
-	return j.saveFootprint(r)
 }
 
 // prePlan finds the stack's moves, warns of misnamed hooks and runs the pre-plan hook.

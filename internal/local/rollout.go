@@ -297,8 +297,5 @@ func detectDrift(ctx context.Context, j *Job) (api.StackResult, error) {
 	if (run.DriftCheck{Outside: r.Drifted, HasChanges: planned.Changes && !planned.Plan.OnlyReads()}).Drifted() {
 		r.Status = api.StackDrifted
 	}
-	if err := j.Stack.PostPlan(ctx, runID, planned); err != nil {
-		return r, err
-	}
-	return r, j.Stack.Wrapper.FinishPlan(planned.File())
+	return r, j.Stack.FinishPlan(ctx, runner.AfterPlan{RunID: runID, File: planned.File(), Show: planned.Show})
 }

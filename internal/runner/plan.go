@@ -82,7 +82,7 @@ type InputError struct{ error }
 func (e InputError) Unwrap() error { return e.error }
 
 // PlanAt is the sequence of every plan, in a checkout, in CI and on a server. The caller has run
-// the pre-plan hook. Once it accepts the plan, it runs the post-plan hook and [Wrapper.FinishPlan].
+// the pre-plan hook. After a successful plan, it calls [Stack.FinishPlan].
 func (s *Stack) PlanAt(ctx context.Context, site PlanSite, r PlanRequest) (made PlanOutcome, err error) {
 	// Terragrunt comes first, because it chooses the directory and adds options.
 	if s.IsUnit() {

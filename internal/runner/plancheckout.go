@@ -76,6 +76,9 @@ type Planned struct {
 // File returns the plan file in the private directory.
 func (p *Planned) File() string { return p.file }
 
+// Show returns the plan's JSON, as [AfterPlan.Show] does. It never fails.
+func (p *Planned) Show(context.Context) ([]byte, error) { return p.Plan.Raw, nil }
+
 // CloudRun returns the run on a server that made the plan. It is zero for an ordinary plan.
 func (p *Planned) CloudRun() cloudrun.Bookmark { return cloudrun.ReadBookmark(p.file) }
 
@@ -142,11 +145,6 @@ func (s *Stack) Plan(ctx context.Context, o Options) (_ *Planned, err error) {
 		s.Spec.NoteRefreshed(p.Plan, p.Binding.State, site.boundAt)
 	}
 	return p, nil
-}
-
-// PostPlan runs the post-plan hook.
-func (s *Stack) PostPlan(ctx context.Context, runID string, p *Planned) error {
-	return s.Hooks.Run(ctx, "post-plan", hooks.Input{RunID: runID, PlanJSON: p.Plan.Raw, PlanFile: p.file})
 }
 
 // Defer returns the options with which a stack is planned later.

@@ -56,6 +56,7 @@ type recordingWrapper struct {
 	site *recordingSite
 }
 
+func (w recordingWrapper) FinishPlan(string) error       { return w.site.take("after hooks") }
 func (w recordingWrapper) Continue() error               { return w.site.take("before hooks") }
 func (w recordingWrapper) Finish(context.Context, error) { _ = w.site.take("error hooks") }
 
@@ -78,6 +79,41 @@ func TestPlanSequence(t *testing.T) {
 		_, err := st.PlanAt(t.Context(), site, runner.PlanRequest{})
 		if got := strings.Join(site.steps, ", "); got != tc.want || (err != nil) != (tc.failAt != "") {
 			t.Errorf("failing at %q: got %s and %v, want %s", tc.failAt, got, err, tc.want)
+		}
+	}
+}
+
+func TestSequenceAfterPlan(t *testing.T) {
+	t.Parallel()
+	for _, tc := range []struct{ failAt, postPlan, want string }{
+		{want: "check, evaluate, post-plan, accept, after hooks, store"},
+		{failAt: "check", want: "check"},
+		{failAt: "evaluate", want: "check, evaluate"},
+		{postPlan: "exit 1", want: "check, evaluate, post-plan, explain"},
+		{failAt: "accept", want: "check, evaluate, post-plan, accept"},
+		{failAt: "after hooks", want: "check, evaluate, post-plan, accept, after hooks, explain"},
+	} {
+		st := newMaskingStage(t, "", tofutest.Fault{})
+		st.writeScript(".assize/hooks/post-plan.sh", tc.postPlan)
+		site := &recordingSite{stage: st, failAt: tc.failAt}
+		st.Wrapper = recordingWrapper{site: site}
+		st.Step = func(doing string) {
+			if hook, ok := strings.CutPrefix(doing, "running the hook "); ok {
+				site.steps = append(site.steps, hook)
+			}
+		}
+		step := func(name string) runner.Step { return func(context.Context) error { return site.take(name) } }
+
+		err := st.FinishPlan(t.Context(), runner.AfterPlan{
+			Show:             func(context.Context) ([]byte, error) { return []byte("{}"), nil },
+			Check:            step("check"),
+			Evaluate:         step("evaluate"),
+			Accept:           step("accept"),
+			Store:            step("store"),
+			ExplainHookError: func(err error) error { return errors.Join(err, site.take("explain")) },
+		})
+		if got := strings.Join(site.steps, ", "); got != tc.want || (err == nil) != (tc.failAt+tc.postPlan == "") {
+			t.Errorf("got %s and %v, want %s", got, err, tc.want)
 		}
 	}
 }

@@ -2,7 +2,8 @@
 // through init, plan, show and apply, hashes a plan's inputs, and keeps saved plans
 // private. It evaluates no policy, and applies only with a gate decision (docs/concepts/warrant.md).
 //
-// Start with [Stack.PlanAt] and [Stack.ApplyAt]. The packages below this one are the parts that they call.
+// Start with [Stack.PlanAt], [Stack.FinishPlan] and [Stack.ApplyAt]. The packages below this one
+// are the parts that they call.
 package runner
 
 import (

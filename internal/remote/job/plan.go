@@ -55,7 +55,8 @@ func (j *job) planPhase(ctx context.Context) error {
 	}
 
 	j.reportUpdate(made)
-	if err = j.savePlan(ctx, site); err != nil { // the server redacts with the plan, and gets none
+	steps := runner.AfterPlan{RunID: j.Run, File: j.planFile(), Show: j.showPlan, Check: j.reportUnseen, Store: site.uploadPlan}
+	if err = j.stack.FinishPlan(ctx, steps); err != nil { // the server redacts with the plan, and gets none
 		j.stack.Secrets.RedactWithoutPlan(ctx, j.planFile(), j.showPlan)
 	}
 	return err
@@ -72,22 +73,22 @@ func (j *job) reportUpdate(made runner.PlanOutcome) {
 	}
 }
 
-// savePlan runs the hooks that follow a plan, and uploads it with the files that it has changed.
-func (j *job) savePlan(ctx context.Context, site *planSite) error {
+// reportUnseen tells reviewers what the plan itself does not show. Later attempts run the checks and the policies.
+func (j *job) reportUnseen(ctx context.Context) error {
 	if err := j.warnOfUnusedAddresses(ctx); err != nil {
 		return err
 	}
 	j.reportHiddenCode(ctx)
-	if err := j.postPlan(ctx); err != nil {
-		return err
-	}
-	if err := j.stack.Wrapper.FinishPlan(j.planFile()); err != nil {
-		return err
-	}
-	if err := j.saveGenerated(site.filesBefore, site.decrypted); err != nil {
+	return nil
+}
+
+// uploadPlan uploads the plan, with the files that the plan and its hooks have changed.
+func (p *planSite) uploadPlan(context.Context) error {
+	j := p.job
+	if err := j.saveGenerated(p.filesBefore, p.decrypted); err != nil {
 		return fmt.Errorf("cannot store the files that the plan generated: %w", err)
 	}
-	return j.uploadFile(run.FilePlan, site.saved)
+	return j.uploadFile(run.FilePlan, p.saved)
 }
 
 func (j *job) readPlanFile() ([]byte, error) {

@@ -106,14 +106,3 @@ func (j *job) runPrePlanHook(ctx context.Context) ([]string, error) {
 	}
 	return j.changedFiles(before)
 }
-
-func (j *job) postPlan(ctx context.Context) error {
-	if !j.stack.Hooks.Has("post-plan") {
-		return nil
-	}
-	document, err := j.showPlan(ctx)
-	if err != nil {
-		return err
-	}
-	return j.stack.Hooks.Run(ctx, "post-plan", hooks.Input{RunID: j.Run, PlanJSON: document, PlanFile: j.planFile()})
-}
