@@ -21,6 +21,7 @@ import (
 	"github.com/assize-iac/assize/internal/runner/variables"
 	"github.com/assize-iac/assize/internal/runner/workdir"
 	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/tofu"
 )
 
 // A checkout is a Git repository with the stack app. Its tests bind plans without running a tool.
@@ -36,9 +37,11 @@ func newCheckout(t *testing.T, files map[string]string, watch ...string) *checko
 	all := map[string]string{"tofu": "a program"}
 	maps.Copy(all, files)
 	work := runnertest.NewDir(t, settings.Effective{Path: "app", Watch: watch}, all)
-	work.Session.Tool.Path = filepath.Join(work.Root, "tofu")
+	runnertest.Derive(work, func(s tofu.Session) tofu.Session {
+		return s.WithTool(tofu.Tool{Name: "tofu", Path: filepath.Join(work.Root, "tofu"), Env: []string{}})
+	})
 
-	env := toolenv.New(work, nil)
+	env := toolenv.WithoutSettings(work, []string{})
 	sources := Sources{Variables: variables.New(work, env, nil), Passed: inputs.New(work, env, nil, nil), Unit: unit.None{}}
 	c := &checkout{Binder: New(work, env, sources), t: t, work: work}
 	c.run("git init -q && git add -A && git commit -qm first")
