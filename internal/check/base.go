@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // ChangedFiles has the paths that a pull request changes as its keys. It is empty for a merged
@@ -41,7 +42,7 @@ func (r Result) withoutPosition() Result {
 
 // counts reports whether a result is a finding for one of its targets.
 func (s Subject) counts(r Result, t target) bool {
-	if s.Deleted && (r.Located || IsCode(r.File)) {
+	if s.Deleted && (r.Located || tfconfig.HasExtension(r.File)) {
 		return false
 	}
 

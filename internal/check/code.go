@@ -6,30 +6,20 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
-	"github.com/assize-iac/assize/internal/repo/scan/partial"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
-// IsCode reports whether a file is part of a module's configuration.
-func IsCode(name string) bool {
-	ext := path.Ext(strings.TrimSuffix(name, ".json"))
-	return ext == ".tf" || ext == ".tofu"
-}
-
 func parseBlocks(name string, data []byte) (blocks hclsyntax.Blocks, valid bool) {
-	if ext := path.Ext(name); ext != ".tf" && ext != ".tofu" || len(data) > MaxSourceSize {
+	if !tfconfig.IsNative(name) || len(data) > MaxSourceSize {
 		return nil, false
 	}
-	if _, tooDeep := partial.TooDeep(data, name); tooDeep {
-		return nil, false
-	}
-	file, diagnostics := hclsyntax.ParseConfig(data, name, hcl.InitialPos)
+	body, diagnostics := tfconfig.Parse(data, name)
 	if diagnostics.HasErrors() {
 		return nil, false
 	}
-	return file.Body.(*hclsyntax.Body).Blocks, true
+	return body.(*hclsyntax.Body).Blocks, true
 }
 
 // ListLocalModules returns the directories of a root module and of the local modules that it calls,
@@ -51,7 +41,7 @@ func ListLocalModules(read func(dir string) map[string][]byte) []string {
 				if a == nil || b.Type != "module" {
 					continue
 				}
-				if source := strings.Trim(string(a.Expr.Range().SliceBytes(text)), `"`); isLocalSource(source) {
+				if source := strings.Trim(string(a.Expr.Range().SliceBytes(text)), `"`); tfconfig.IsLocalSource(source) {
 					queue = append(queue, path.Join(dir, source))
 				}
 			}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // A Subject is the stack that a report is about.
@@ -175,15 +176,11 @@ func (index planIndex) listDeclaringModules() map[string][]string {
 func ModuleDirs(p *plan.Plan, root string) map[string]string {
 	dirs := map[string]string{"": root}
 	for _, call := range p.Modules { // sorted, so parents come first
-		if parent, isLocal := dirs[moduleOf(call.Address)]; isLocal && isLocalSource(call.Source) {
+		if parent, isLocal := dirs[moduleOf(call.Address)]; isLocal && tfconfig.IsLocalSource(call.Source) {
 			dirs[call.Address] = path.Join(parent, call.Source)
 		}
 	}
 	return dirs
-}
-
-func isLocalSource(source string) bool {
-	return strings.HasPrefix(source, "./") || strings.HasPrefix(source, "../")
 }
 
 // moduleOf returns the module call in a block's address, or "" for the root module.

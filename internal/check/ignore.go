@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // ignoreMarker matches the comments that silence common scanners. Only checkov and Semgrep
@@ -101,7 +102,7 @@ func listIgnores(name string, text []byte) (comments []ignoreComment) {
 		if len(blocks) > 0 && !strings.Contains(line, fileWideIgnore) { // the block around or below the comment
 			scope = fmt.Sprint(blocks[0].Type, blocks[0].Labels)
 		}
-		if !IsCode(name) {
+		if !tfconfig.HasExtension(name) {
 			scope += "\n" + findCommentedLine(line[:at[0]], lines[i+1:])
 		} else if lineMarker().MatchString(line[at[0]:]) {
 			scope += "\n" + findCommentedName(line[:at[0]], lines[i+1:])
@@ -250,6 +251,5 @@ func followRenamedFiles(before, after map[string][]byte) map[string][]byte {
 
 // hidesOtherCode reports whether a file's name can give it precedence over other files.
 func hidesOtherCode(name string) bool {
-	name = strings.TrimSuffix(name, ".json")
-	return path.Ext(name) == ".tofu" || strings.HasSuffix(name, "override.tf")
+	return tfconfig.IsTofuOnly(name) || strings.HasSuffix(strings.TrimSuffix(name, ".json"), "override.tf")
 }

@@ -8,6 +8,8 @@ import (
 	"strings"
 
 	"go.yaml.in/yaml/v3"
+
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // skipOwners are the keys below which checkov reads suppressions in a CloudFormation or ARM template.
@@ -31,7 +33,7 @@ type templateReader struct {
 
 // listMetadataSkips returns the suppressions in a YAML or JSON template.
 func listMetadataSkips(name string, text []byte) []metadataSkip {
-	if IsCode(name) || !slices.Contains([]string{".yaml", ".yml", ".json", ".template"}, strings.ToLower(path.Ext(name))) ||
+	if tfconfig.HasExtension(name) || !slices.Contains([]string{".yaml", ".yml", ".json", ".template"}, strings.ToLower(path.Ext(name))) ||
 		!slices.ContainsFunc(skipOwners, func(owner string) bool { return bytes.Contains(text, []byte(owner)) }) {
 		return nil
 	}

@@ -3,6 +3,8 @@ package check
 import (
 	"math/big"
 	"slices"
+
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // A scannedResource is a resource in a report of Infracost 2, which prices a single state.
@@ -38,7 +40,7 @@ func (r *infracostReport) readScan(cost *Cost) error {
 			}
 		}
 		for _, resource := range project.Resources {
-			if IsCode(resource.Metadata.File) { // a directory would cost the same in both scans
+			if tfconfig.HasExtension(resource.Metadata.File) { // a directory would cost the same in both scans
 				return NoPriorCost()
 			}
 			if resource.Free || resource.hasPrice() {

@@ -15,9 +15,9 @@ import (
 	"github.com/assize-iac/assize/internal/machine"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
-	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/spec"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // A stackSelection is the stack selection given on the command line.
@@ -99,7 +99,7 @@ func (c stackSelection) isSingleStack() bool {
 func holdsConfiguration(dir string) bool {
 	entries, err := os.ReadDir(dir)
 	return err != nil || spec.In(dir) || isInnermostUnit(dir) ||
-		slices.ContainsFunc(entries, func(e os.DirEntry) bool { return !e.IsDir() && scan.Configures(e.Name()) })
+		slices.ContainsFunc(entries, func(e os.DirEntry) bool { return !e.IsDir() && tfconfig.IsConfiguration(e.Name()) })
 }
 
 // includeDeployed makes a stack of the current or named directory if it has a local state.

@@ -15,10 +15,13 @@ import (
 // repository's root. It is nil for a file that the change adds.
 type Former map[string][]byte
 
-var sourceExtensions = []string{".tf", ".tofu", ".tfvars", ".json", ".yaml", ".yml", ".sh", ".tftpl", ".tpl", ".tmpl"}
+// otherExtensions are the extensions of variable files, templates and configuration in JSON syntax.
+var otherExtensions = []string{".tfvars", ".json", ".yaml", ".yml", ".sh", ".tftpl", ".tpl", ".tmpl"}
 
 // IsSource reports whether [Former] needs a file.
-func IsSource(name string) bool { return slices.Contains(sourceExtensions, path.Ext(name)) }
+func IsSource(name string) bool {
+	return tfconfig.IsNative(name) || slices.Contains(otherExtensions, path.Ext(name))
+}
 
 // A Stack is the configuration that was planned. Its paths start at the repository's root.
 type Stack struct {
@@ -26,8 +29,6 @@ type Stack struct {
 	Dirs    map[string]string // by module key; a downloaded module has none
 	// Read returns the current content of a file, or nil.
 	Read func(name string) []byte
-	// IsConfiguration reports whether a file's name is one that Sources would have.
-	IsConfiguration func(name string) bool
 	// IsVarFile reports whether the plan has read variables from a path.
 	IsVarFile func(name string) bool
 }
@@ -65,7 +66,7 @@ func Find(s Stack, former Former) (edits []Edit) {
 	for _, key := range slices.Sorted(maps.Keys(s.Sources)) {
 		for _, block := range f.head.Blocks(key) {
 			for _, argument := range f.listArguments(key, block) {
-				e := Edit{block: modulePrefix(key) + block, argument: argument}
+				e := Edit{block: tfconfig.ModulePrefix(key) + block, argument: argument}
 				if e.revisions = f.findRevisions(e.block, argument); len(e.revisions) > 0 {
 					edits = append(edits, e)
 				}
@@ -82,7 +83,7 @@ func (s Stack) revert(former Former) (base tfconfig.Sources, differs bool) {
 		files := map[string][]byte{}
 		maps.Copy(files, s.Sources[key])
 		for name, content := range former {
-			if path.Dir(name) != dir || !s.IsConfiguration(path.Base(name)) {
+			if path.Dir(name) != dir || !tfconfig.IsConfiguration(path.Base(name)) {
 				continue
 			}
 			differs = true
@@ -93,13 +94,6 @@ func (s Stack) revert(former Former) (base tfconfig.Sources, differs bool) {
 		base[key] = files
 	}
 	return base, differs
-}
-
-func modulePrefix(key string) string {
-	if key == "" {
-		return ""
-	}
-	return "module." + strings.ReplaceAll(key, ".", ".module.") + "."
 }
 
 // linesOf returns the source of declarations, without the indentation of their block.

@@ -73,15 +73,14 @@ func showEdit(t *testing.T, file, old, replacement, marks string) (rows []string
 		former[file] = []byte(content)
 	}
 	s := codeedit.Stack{
-		Sources:         tfconfig.Sources{"": {}, "service": {}},
-		Dirs:            map[string]string{"": "app", "service": "modules/service"},
-		Read:            func(name string) []byte { return []byte(files[name]) },
-		IsConfiguration: func(name string) bool { return path.Ext(name) == ".tf" },
-		IsVarFile:       func(name string) bool { return path.Ext(name) == ".tfvars" },
+		Sources:   tfconfig.Sources{"": {}, "service": {}},
+		Dirs:      map[string]string{"": "app", "service": "modules/service"},
+		Read:      func(name string) []byte { return []byte(files[name]) },
+		IsVarFile: func(name string) bool { return path.Ext(name) == ".tfvars" },
 	}
 	for key, dir := range s.Dirs {
 		for name, content := range files {
-			if path.Dir(name) == dir && s.IsConfiguration(name) {
+			if path.Dir(name) == dir && tfconfig.IsConfiguration(path.Base(name)) {
 				s.Sources[key][path.Base(name)] = []byte(content)
 			}
 		}

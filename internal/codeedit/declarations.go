@@ -58,7 +58,7 @@ func (f finder) findRevisions(address, argument string) (found []revision) {
 	for _, d := range slices.Concat(feed.Declarations, f.base.OwnFeed(address, argument).Declarations) {
 		names = append(names, name{d.Module, d.Block, d.Argument})
 		// The base's version of a downloaded module is not at hand, so only its call shows that it differs.
-		parent, call := splitModule(d.Module)
+		parent, call := tfconfig.FindCall(d.Module)
 		if _, wasCalled := f.base.Declarations(parent, call); wasCalled {
 			names = append(names, name{parent, call, "source"}, name{parent, call, "version"})
 		}
@@ -75,11 +75,6 @@ func (f finder) findRevisions(address, argument string) (found []revision) {
 		}
 	}
 	return slices.Concat(found, f.compareVariables(feed.Variables), f.compareTemplates(feed))
-}
-
-func splitModule(key string) (parent, call string) {
-	dot := strings.LastIndexByte(key, '.')
-	return key[:max(dot, 0)], "module." + key[dot+1:]
 }
 
 func selectDeclarations(g *tfconfig.Graph, n name) []*tfconfig.Declaration {
@@ -104,7 +99,7 @@ func (f finder) compareDeclarations(n name) []revision {
 	case "var":
 		r.withheld = r.withheld || n.argument == "default" && (f.isSensitive(n.module, label) || namesSecret(label))
 	case "module":
-		r.withheld = r.withheld || f.isSensitive(strings.TrimPrefix(n.module+"."+label, "."), n.argument)
+		r.withheld = r.withheld || f.isSensitive(tfconfig.ChildKey(n.module, n.block), n.argument)
 	case "local":
 		r.withheld = r.withheld || n.argument != "" && namesSecrets(label)
 	}

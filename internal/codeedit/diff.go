@@ -8,7 +8,6 @@ import (
 
 	"github.com/aymanbagabas/go-udiff/lcs"
 
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/mark"
 )
@@ -49,8 +48,6 @@ func jsonSize(text string) int {
 	return len(data) + 1
 }
 
-var instanceKey = lazy.Regexp(`\[(?:\d+|"(?:[^"\\]|\\.)*")\]`)
-
 // IsHiddenIn reports whether a change has the diff's argument, and its value is unknown. One that is sensitive
 // does not count, because its code may spell the secret out.
 func (d Diff) IsHiddenIn(c *plan.Change) bool {
@@ -61,7 +58,7 @@ func (d Diff) IsHiddenIn(c *plan.Change) bool {
 	if !isMarked(c.AfterUnknown) || isMarked(c.AfterSensitive) || isMarked(c.BeforeSensitive) {
 		return false
 	}
-	return instanceKey().ReplaceAllString(c.Address, "") == d.Block
+	return c.BlockAddress() == d.Block
 }
 
 // Show returns the diffs of the edits that a plan hides. mask removes the secrets that the plan does not know.

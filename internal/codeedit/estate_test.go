@@ -24,11 +24,10 @@ func readEstate(t *testing.T, r estatetest.Recording, p *plan.Plan) (codeedit.St
 		return content
 	}
 	s := codeedit.Stack{
-		Sources:         tfconfig.Sources{},
-		Dirs:            map[string]string{"": r.Stack},
-		Read:            func(name string) []byte { return read(head, name) },
-		IsConfiguration: func(name string) bool { return path.Ext(name) == ".tf" },
-		IsVarFile:       func(string) bool { return false },
+		Sources:   tfconfig.Sources{},
+		Dirs:      map[string]string{"": r.Stack},
+		Read:      func(name string) []byte { return read(head, name) },
+		IsVarFile: func(string) bool { return false },
 	}
 	for _, m := range p.Modules { // a parent comes first
 		key := strings.ReplaceAll(m.Address, "module.", "")
@@ -44,7 +43,7 @@ func readEstate(t *testing.T, r estatetest.Recording, p *plan.Plan) (codeedit.St
 		}
 		s.Sources[key] = map[string][]byte{}
 		for _, e := range entries {
-			if name := path.Join(dir, e.Name()); s.IsConfiguration(name) {
+			if name := path.Join(dir, e.Name()); tfconfig.IsConfiguration(path.Base(name)) {
 				s.Sources[key][e.Name()] = read(head, name)
 				if string(read(base, name)) != string(read(head, name)) {
 					former[name] = read(base, name)

@@ -14,7 +14,7 @@ import (
 // is left out, because it may be a secret that was never committed.
 func (s Stack) listOtherFiles(former Former) (names []string) {
 	for _, name := range slices.Sorted(maps.Keys(former)) {
-		if former[name] != nil && isText(former[name]) && !s.IsConfiguration(path.Base(name)) {
+		if former[name] != nil && isText(former[name]) && !tfconfig.IsConfiguration(path.Base(name)) {
 			names = append(names, name)
 		}
 	}

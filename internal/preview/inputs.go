@@ -17,7 +17,7 @@ import (
 	"github.com/zclconf/go-cty/cty/convert"
 	ctyjson "github.com/zclconf/go-cty/cty/json"
 
-	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/tfconfig"
 	"github.com/assize-iac/assize/internal/unitrun"
 )
 
@@ -47,7 +47,7 @@ func (m *Mirroring) rewriteInputs(dir string) error {
 		return mirrorError(err)
 	}
 	declared := map[string]hclsyntax.Attributes{}
-	for _, name := range scan.ConfigurationFiles(entries, m.Tool) {
+	for _, name := range tfconfig.Files(tfconfig.FileNames(entries), m.Tool) {
 		file := filepath.Join(dir, name)
 		text, err := os.ReadFile(file)
 		if err != nil {
@@ -83,7 +83,7 @@ func replaceLink(file string, content []byte) error {
 
 // inputEdits returns the edits of one file, and adds its declarations of unknown inputs to declared.
 func (m *Mirroring) inputEdits(name string, text []byte, declared map[string]hclsyntax.Attributes) (edits []edit, err error) {
-	if strings.HasSuffix(name, ".json") {
+	if tfconfig.IsJSON(name) {
 		for input := range m.Inputs {
 			if bytes.Contains(text, []byte("var."+input)) || bytes.Contains(text, []byte(`"variable"`)) && bytes.Contains(text, []byte(`"`+input+`"`)) {
 				return nil, &unitrun.DeferError{Reason: name + " uses the unknown input " + input + " in JSON syntax"}
@@ -91,11 +91,11 @@ func (m *Mirroring) inputEdits(name string, text []byte, declared map[string]hcl
 		}
 		return nil, nil
 	}
-	file, diags := hclsyntax.ParseConfig(text, name, hcl.InitialPos)
+	body, diags := tfconfig.ParseUnbounded(text, name)
 	if diags.HasErrors() {
 		return nil, &unitrun.DeferError{Reason: "the preview cannot parse " + name}
 	}
-	for _, block := range file.Body.(*hclsyntax.Body).Blocks {
+	for _, block := range body.(*hclsyntax.Body).Blocks {
 		if input := strings.Join(block.Labels, "."); block.Type == "variable" && m.Inputs[input].Unknown != nil {
 			if declared[input] == nil {
 				declared[input] = hclsyntax.Attributes{}

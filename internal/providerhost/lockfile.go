@@ -6,34 +6,32 @@ import (
 	"strings"
 
 	"github.com/hashicorp/go-version"
-	"github.com/hashicorp/hcl/v2"
-	"github.com/hashicorp/hcl/v2/gohcl"
-	"github.com/hashicorp/hcl/v2/hclsyntax"
+
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // A Lock is one provider in a dependency lock file.
 type Lock struct {
-	Address     string   `hcl:"address,label"`
-	Version     string   `hcl:"version"`
-	Constraints string   `hcl:"constraints,optional"`
-	Hashes      []string `hcl:"hashes,optional"`
+	Address string
+	Version string
+	Hashes  []string
 }
 
-// ParseLocks returns the providers of a lock file, or none if it is invalid.
-func ParseLocks(text []byte) []Lock {
-	var content struct {
-		Providers []Lock `hcl:"provider,block"`
-	}
-	file, diagnostics := hclsyntax.ParseConfig(text, "", hcl.InitialPos)
-	if diagnostics.HasErrors() || gohcl.DecodeBody(file.Body, nil, &content).HasErrors() {
+// ParseLocks returns the providers of a lock file. It returns none if any part of the file is
+// invalid or unknown, or if an address or a version would lead out of a plugin cache.
+func ParseLocks(text []byte) (locks []Lock) {
+	file, err := tfconfig.ParseLock(text)
+	if err != nil || file.Partial {
 		return nil
 	}
-	for _, l := range content.Providers {
-		if !filepath.IsLocal(l.Path()) || strings.Count(l.Path(), string(filepath.Separator)) != 4 {
+	for _, p := range file.Providers {
+		l := Lock{Address: p.Address, Version: p.Version, Hashes: p.Hashes}
+		if l.Version == "" || !filepath.IsLocal(l.Path()) || strings.Count(l.Path(), string(filepath.Separator)) != 4 {
 			return nil
 		}
+		locks = append(locks, l)
 	}
-	return content.Providers
+	return locks
 }
 
 // Path returns the package's directory, relative to a plugin cache.

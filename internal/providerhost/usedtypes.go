@@ -8,9 +8,9 @@ import (
 	"os"
 	"slices"
 	"strconv"
-	"strings"
 
 	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // sourceMax bounds a file that is searched for types. A larger one gets complete schemas.
@@ -61,8 +61,7 @@ func ReadModule(dir string, use func(name string, text []byte) error) error {
 		return err
 	}
 	for _, entry := range entries {
-		name := strings.TrimSuffix(entry.Name(), ".json")
-		if entry.IsDir() || strings.HasPrefix(name, ".") || !strings.HasSuffix(name, ".tf") && !strings.HasSuffix(name, ".tofu") {
+		if entry.IsDir() || !tfconfig.IsConfiguration(entry.Name()) {
 			continue
 		}
 		if err := readSource(os.DirFS(dir), entry.Name(), use); err != nil {

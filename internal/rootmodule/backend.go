@@ -5,10 +5,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io/fs"
-	"os"
-	"path/filepath"
 	"slices"
-	"strings"
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
@@ -16,7 +13,7 @@ import (
 	"github.com/zclconf/go-cty/cty"
 
 	"github.com/assize-iac/assize/internal/lazy"
-	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // stateBlocks are the blocks inside a terraform block that say where the state is.
@@ -25,6 +22,17 @@ var stateBlocks = []string{"backend", "cloud", "state_store"}
 var stateSchema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{
 	{Type: "backend", LabelNames: []string{"type"}}, {Type: "cloud"}, {Type: "state_store", LabelNames: []string{"type"}},
 }}
+
+var terraformSchema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "terraform"}}}
+
+// findStateBlocks returns the blocks of a file that say where the state is. valid is false for an unreadable or invalid file.
+func findStateBlocks(file tfconfig.File) (blocks hcl.Blocks, valid bool) {
+	outer, valid := file.Blocks(terraformSchema)
+	for _, terraform := range outer {
+		blocks = append(blocks, tfconfig.MatchBlocks(terraform.Body, stateSchema)...)
+	}
+	return blocks, valid
+}
 
 // UseCloud returns the new content of the files to change so that the module in dir keeps
 // its state in a cloud workspace, on the host that TF_CLOUD_HOSTNAME names. It edits
@@ -35,9 +43,10 @@ func UseCloud(dir fs.FS, tool, organisation, workspace string) (map[string][]byt
 	if err != nil {
 		return nil, err
 	}
-	edited, target := map[string][]byte{}, ""
+	edited := map[string][]byte{}
+	var target string // the file that gets the cloud block
 	var content []byte
-	for _, name := range scan.ConfigurationFiles(entries, tool) {
+	for _, name := range tfconfig.Files(tfconfig.FileNames(entries), tool) {
 		data, err := fs.ReadFile(dir, name)
 		if err != nil {
 			return nil, err
@@ -64,18 +73,12 @@ func HasEmptyLocalBackend(dir fs.FS, tool string) bool {
 		return false
 	}
 	var blocks []*hcl.Block
-	for _, name := range scan.ConfigurationFiles(entries, tool) {
-		data, err := fs.ReadFile(dir, name)
-		if err != nil {
+	for _, file := range tfconfig.Load(entries, tool, func(name string) ([]byte, error) { return fs.ReadFile(dir, name) }) {
+		found, valid := findStateBlocks(file)
+		if !valid {
 			return false
 		}
-		body, diags := scan.Parse(data, name)
-		if diags.HasErrors() {
-			return false
-		}
-		for _, terraform := range findBlocks(body, &hcl.BodySchema{Blocks: fileSchema.Blocks[:1]}) {
-			blocks = append(blocks, findBlocks(terraform.Body, stateSchema)...)
-		}
+		blocks = append(blocks, found...)
 	}
 	if len(blocks) != 1 || blocks[0].Type != "backend" || blocks[0].Labels[0] != "local" {
 		return false
@@ -87,14 +90,10 @@ func HasEmptyLocalBackend(dir fs.FS, tool string) bool {
 // StateConfiguration returns a file with nothing but the block that says where the module in dir keeps
 // its state. The file is nil if the block could mean another state in another directory.
 func StateConfiguration(dir, tool string) (name string, content []byte, declared bool) {
-	entries, _ := os.ReadDir(dir)
-	for _, file := range scan.ConfigurationFiles(entries, tool) { // overrides come last
-		data, _ := readFile(filepath.Join(dir, file)) // the tool reports an unreadable one
-		body, _ := scan.Parse(data, file)
-		for _, terraform := range findBlocks(body, &hcl.BodySchema{Blocks: fileSchema.Blocks[:1]}) {
-			for _, block := range findBlocks(terraform.Body, stateSchema) {
-				name, content = isolateStateBlock(block, data)
-			}
+	for _, file := range loadFiles(dir, tool) { // the block of the last file overrides the others
+		blocks, _ := findStateBlocks(file) // the tool reports an unreadable or invalid file
+		for _, block := range blocks {
+			name, content = isolateStateBlock(block, file.Text)
 		}
 	}
 
@@ -122,15 +121,10 @@ func WithoutBackend(name string, data []byte) []byte {
 	if !bytes.Contains(data, []byte("backend")) {
 		return data
 	}
-	body, diags := scan.Parse(data, name)
-	if diags.HasErrors() {
-		return data
-	}
-	for _, terraform := range findBlocks(body, &hcl.BodySchema{Blocks: fileSchema.Blocks[:1]}) {
-		for _, block := range findBlocks(terraform.Body, stateSchema) {
-			if block.Type == "backend" {
-				return slices.Concat(data[:block.DefRange.Start.Byte], data[bodyEnd(block.Body).End.Byte:])
-			}
+	blocks, valid := findStateBlocks(tfconfig.File{Name: name, Text: data})
+	for _, block := range blocks {
+		if valid && block.Type == "backend" {
+			return slices.Concat(data[:block.DefRange.Start.Byte], data[bodyEnd(block.Body).End.Byte:])
 		}
 	}
 	return data
@@ -138,10 +132,10 @@ func WithoutBackend(name string, data []byte) []byte {
 
 // removeStateBlocks leaves a file with invalid syntax as it is, for the tool to report.
 func removeStateBlocks(name string, data []byte) (_ []byte, removed bool) {
-	if strings.HasSuffix(name, ".json") {
+	if tfconfig.IsJSON(name) {
 		return removeJSONStateBlocks(data)
 	}
-	parsed, diags := scan.Parse(data, name)
+	parsed, diags := tfconfig.Parse(data, name)
 	if diags.HasErrors() {
 		return data, false
 	}
@@ -169,7 +163,7 @@ func blankRange(data []byte, r hcl.Range) {
 // removeJSONStateBlocks renames the blocks to "//", which marks a comment. Decoding and
 // encoding the file would lose duplicate keys and the order of provisioners.
 func removeJSONStateBlocks(data []byte) (_ []byte, removed bool) {
-	body, diags := scan.Parse(data, "configuration.json")
+	body, diags := tfconfig.Parse(data, "configuration.json")
 	if diags.HasErrors() {
 		return data, false
 	}
@@ -178,8 +172,8 @@ func removeJSONStateBlocks(data []byte) (_ []byte, removed bool) {
 		schema.Blocks = append(schema.Blocks, hcl.BlockHeaderSchema{Type: name})
 	}
 	data = slices.Clone(data)
-	for _, terraform := range findBlocks(body, &hcl.BodySchema{Blocks: fileSchema.Blocks[:1]}) {
-		for _, block := range findBlocks(terraform.Body, schema) {
+	for _, terraform := range tfconfig.FindBlocks(body, "terraform") {
+		for _, block := range tfconfig.MatchBlocks(terraform.Body, schema) {
 			blankRange(data, block.TypeRange)
 			copy(data[block.TypeRange.Start.Byte:], `"//"`)
 			removed = true
@@ -189,7 +183,7 @@ func removeJSONStateBlocks(data []byte) (_ []byte, removed bool) {
 }
 
 func addCloud(name string, data []byte, organisation, workspace string) ([]byte, error) {
-	if !strings.HasSuffix(name, ".json") {
+	if !tfconfig.IsJSON(name) {
 		quote := func(text string) []byte { return hclwrite.TokensForValue(cty.StringVal(text)).Bytes() }
 		const block = "\nterraform {\n  cloud {\n    organization = %s\n    workspaces {\n      name = %s\n    }\n  }\n}\n"
 		return fmt.Appendf(slices.Clip(data), block, quote(organisation), quote(workspace)), nil

@@ -3,7 +3,6 @@ package rootmodule
 import (
 	"encoding/json"
 	"fmt"
-	"os"
 	"path/filepath"
 	"strings"
 
@@ -12,7 +11,6 @@ import (
 	"github.com/zclconf/go-cty/cty"
 
 	"github.com/assize-iac/assize/internal/redact"
-	"github.com/assize-iac/assize/internal/repo/scan"
 )
 
 // clearModulesMax limits the modules that are read. The text of further ones stays masked.
@@ -60,13 +58,8 @@ func (r *clearReader) readModule(dir, key string) *Module {
 	}
 	m := Load(dir, r.tool)
 	r.modules[dir] = m
-	entries, _ := os.ReadDir(dir)
-	for _, name := range scan.ConfigurationFiles(entries, r.tool) {
-		data, _ := readFile(filepath.Join(dir, name))
-		body, _ := scan.Parse(data, name)
-		for _, block := range findBlocks(body, clearSchema) {
-			r.readBlock(m, key, block)
-		}
+	for _, block := range loadBlocks(dir, r.tool, clearSchema) {
+		r.readBlock(m, key, block)
 	}
 	for name, value := range m.Resolve(nil, nil) { // the tool ignores those of other modules
 		if key == "" && isPublicVariable(m, name) {

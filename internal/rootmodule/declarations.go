@@ -1,7 +1,6 @@
 package rootmodule
 
 import (
-	"cmp"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -18,6 +17,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/statemove"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 var declarationSchema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{
@@ -31,35 +31,34 @@ var declarationSchema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{
 type Declarations struct {
 	files     fs.FS
 	dir, tool string
-	complete  bool                      // it has files, and all could be parsed
+	complete  bool                      // the module has files, and all of them could be parsed
 	blocks    map[string]hcl.Attributes // by TYPE.NAME or module.NAME
-	renamed   map[string]string         // likewise, by moved blocks
-	positions map[string]hcl.Range      // of the blocks
+	renamed   map[string]string         // the new addresses that moved blocks give, by old address
+	positions map[string]hcl.Range      // where each block starts, by the keys of blocks
 	locals    map[string]cty.Value
-	modules   map[string]*Declarations // by source, once they are needed
+	modules   map[string]*Declarations // the local modules that have been read so far, by source
 }
 
 // ReadDeclarations reads the module in dir.
 func ReadDeclarations(files fs.FS, dir, tool string) *Declarations {
-	entries, _ := fs.ReadDir(files, dir) // then it is incomplete
-	names := scan.ConfigurationFiles(entries, cmp.Or(tool, "tofu"))
+	entries, _ := fs.ReadDir(files, dir) // an unreadable directory has no files, so its declarations are incomplete
+	loaded := tfconfig.Load(entries, tool, func(name string) ([]byte, error) { return scan.ReadFile(files, path.Join(dir, name)) })
 	d := &Declarations{
-		files: files, dir: dir, tool: tool, complete: len(names) > 0,
+		files: files, dir: dir, tool: tool, complete: len(loaded) > 0,
 		blocks: map[string]hcl.Attributes{}, renamed: map[string]string{}, locals: map[string]cty.Value{}, modules: map[string]*Declarations{},
 		positions: map[string]hcl.Range{},
 	}
-	for _, name := range names {
-		data, err := scan.ReadFile(files, path.Join(dir, name))
-		body, diagnostics := scan.Parse(data, name)
-		d.complete = d.complete && err == nil && !diagnostics.HasErrors()
-		for _, block := range findBlocks(body, declarationSchema) {
+	for _, file := range loaded {
+		blocks, valid := file.Blocks(declarationSchema)
+		d.complete = d.complete && valid
+		for _, block := range blocks {
 			d.addBlock(block)
 		}
 	}
 	return d
 }
 
-// addBlock forgets the values that are declared twice, as in an override file.
+// addBlock records a top-level block. A block or local value that is declared twice, as by an override file, gets unknown values.
 func (d *Declarations) addBlock(block *hcl.Block) {
 	attributes := attributesOf(block.Body)
 	switch block.Type {
@@ -98,18 +97,14 @@ func (d *Declarations) Find(address string) statemove.Presence {
 	return d.findSteps(steps)
 }
 
-// Locate returns the file and line of a resource's block, or "". For a resource of a module that
-// cannot be read, such as a remote one, it returns those of the call.
+// Locate returns the file and line of a resource's block, or "". If the resource is in a module that
+// cannot be read, such as a remote module, it returns the file and line of the module call.
 func (d *Declarations) Locate(address string) string {
 	steps, diagnostics := hclsyntax.ParseTraversalAbs([]byte(address), "", hcl.InitialPos)
 	if diagnostics.HasErrors() {
 		return ""
 	}
-	steps = slices.DeleteFunc(steps, func(step hcl.Traverser) bool {
-		_, isKey := step.(hcl.TraverseIndex)
-		return isKey
-	})
-	return d.locateNames(addressNames(&hclsyntax.ScopeTraversalExpr{Traversal: steps}))
+	return d.locateNames(namesOf(steps))
 }
 
 func (d *Declarations) locateNames(names []string) string {
@@ -151,8 +146,7 @@ func (d *Declarations) findSteps(steps hcl.Traversal) statemove.Presence {
 	var attributes hcl.Attributes
 	declared := false
 	if len(steps) >= 2 {
-		names := addressNames(&hclsyntax.ScopeTraversalExpr{Traversal: steps[:2]})
-		attributes, declared = d.blocks[strings.Join(names, ".")]
+		attributes, declared = d.blocks[strings.Join(namesOf(steps[:2]), ".")]
 	}
 	switch {
 	case !declared && !d.complete:

@@ -2,7 +2,6 @@ package rootmodule
 
 import (
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -12,7 +11,7 @@ import (
 	"github.com/zclconf/go-cty/cty"
 
 	"github.com/assize-iac/assize/internal/redact"
-	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // A SecretTracer finds the arguments whose sensitive values only a successful plan would
@@ -55,12 +54,7 @@ type tracedModule struct {
 
 func (t *SecretTracer) loadModule(dir string) *tracedModule {
 	m := &tracedModule{dir: dir, locals: hcl.Attributes{}, outputs: hcl.Attributes{}, children: map[string]*tracedModule{}}
-	entries, _ := os.ReadDir(dir)
-	for _, name := range scan.ConfigurationFiles(entries, t.tool) {
-		data, _ := readFile(filepath.Join(dir, name))
-		body, _ := scan.Parse(data, name)
-		m.blocks = append(m.blocks, findBlocks(body, tracedSchema)...)
-	}
+	m.blocks = loadBlocks(dir, t.tool, tracedSchema)
 	for _, block := range m.blocks {
 		switch block.Type {
 		case "locals":
@@ -97,7 +91,7 @@ func (t *SecretTracer) childModule(m *tracedModule, name string) *tracedModule {
 // calledDir returns the directory of a module call: its local source, or else installed.
 func calledDir(callerDir string, arguments hcl.Attributes, installed string) string {
 	if source := constantValue(arguments["source"], cty.String); !source.IsNull() {
-		if text := source.AsString(); strings.HasPrefix(text, "./") || strings.HasPrefix(text, "../") {
+		if text := source.AsString(); tfconfig.IsLocalSource(text) {
 			return filepath.Join(callerDir, text)
 		}
 	}

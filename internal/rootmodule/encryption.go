@@ -8,7 +8,7 @@ import (
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
-	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // EncryptionVariable holds OpenTofu encryption settings that override the configuration's.
@@ -17,7 +17,7 @@ const EncryptionVariable = "TF_ENCRYPTION"
 // EncryptsPlans reports whether the value of [EncryptionVariable] has a plan block.
 func EncryptsPlans(settings string) bool {
 	body, _ := parseEncryption(settings)
-	return len(findBlocks(body, encryptionSchema)) > 0
+	return len(tfconfig.FindBlocks(body, "plan")) > 0
 }
 
 // HasStateFallback reports whether the value of [EncryptionVariable] has a fallback method for the state.
@@ -27,8 +27,8 @@ func HasStateFallback(settings string) bool {
 }
 
 func hasStateFallback(encryption hcl.Body) bool {
-	for _, state := range findBlocks(encryption, &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "state"}}}) {
-		if len(findBlocks(state.Body, &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "fallback"}}})) > 0 {
+	for _, state := range tfconfig.FindBlocks(encryption, "state") {
+		if len(tfconfig.FindBlocks(state.Body, "fallback")) > 0 {
 			return true
 		}
 	}
@@ -40,7 +40,7 @@ func parseEncryption(settings string) (body hcl.Body, isJSON bool) {
 	if isJSON = strings.HasPrefix(strings.TrimSpace(settings), "{"); isJSON {
 		name += ".json"
 	}
-	body, _ = scan.Parse([]byte(settings), name)
+	body, _ = tfconfig.Parse([]byte(settings), name)
 	return body, isJSON
 }
 
@@ -54,7 +54,7 @@ func WithPlanKey(settings, name, passphrase string) string {
 	body, isJSON := parseEncryption(settings)
 	data := []byte(settings)
 	if isJSON {
-		for _, block := range findBlocks(body, encryptionSchema) {
+		for _, block := range tfconfig.FindBlocks(body, "plan") {
 			blankRange(data, block.TypeRange)
 			copy(data[block.TypeRange.Start.Byte:], `"//"`)
 		}

@@ -2,14 +2,10 @@ package rootmodule
 
 import (
 	"bytes"
-	"os"
-	"path/filepath"
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/zclconf/go-cty/cty"
-
-	"github.com/assize-iac/assize/internal/repo/scan"
 )
 
 // An Import is an import block.
@@ -23,15 +19,12 @@ var importSchema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "impor
 // ReadImports returns the import blocks of the module in dir. It skips the files that it cannot read,
 // which the tool reports.
 func ReadImports(dir string) (imports []Import) {
-	entries, _ := os.ReadDir(dir)
-	for _, name := range scan.ConfigurationFiles(entries, "tofu") { // which reads both tools' files
-		data, _ := readFile(filepath.Join(dir, name))
-		if !bytes.Contains(data, []byte("import")) {
+	for _, file := range loadFiles(dir, "tofu") { // OpenTofu reads both tools' files
+		if !bytes.Contains(file.Text, []byte("import")) {
 			continue
 		}
-
-		body, _ := scan.Parse(data, name)
-		for _, block := range findBlocks(body, importSchema) {
+		blocks, _ := file.Blocks(importSchema)
+		for _, block := range blocks {
 			imports = append(imports, readImport(attributesOf(block.Body)))
 		}
 	}
@@ -51,24 +44,13 @@ func readImport(attributes hcl.Attributes) (i Import) {
 }
 
 // addressNames returns the steps of an address without its instance keys, which may be expressions.
-func addressNames(e hcl.Expression) (names []string) {
-	var steps hcl.Traversal
+func addressNames(e hcl.Expression) []string {
 	switch e := e.(type) {
 	case *hclsyntax.IndexExpr:
 		return addressNames(e.Collection)
 	case *hclsyntax.RelativeTraversalExpr:
-		names, steps = addressNames(e.Source), e.Traversal
-	default:
-		steps, _ = hcl.AbsTraversalForExpr(e)
+		return append(addressNames(e.Source), namesOf(e.Traversal)...)
 	}
-
-	for _, step := range steps {
-		switch step := step.(type) {
-		case hcl.TraverseRoot:
-			names = append(names, step.Name)
-		case hcl.TraverseAttr:
-			names = append(names, step.Name)
-		}
-	}
-	return names
+	steps, _ := hcl.AbsTraversalForExpr(e)
+	return namesOf(steps)
 }

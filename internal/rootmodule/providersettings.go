@@ -8,9 +8,9 @@ import (
 	"github.com/hashicorp/hcl/v2"
 	"github.com/zclconf/go-cty/cty"
 	ctyjson "github.com/zclconf/go-cty/cty/json"
-)
 
-var helmSchema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "kubernetes"}}}
+	"github.com/assize-iac/assize/internal/tfconfig"
+)
 
 // ProviderSettings reads provider blocks, as far as variables and local values decide them.
 type ProviderSettings struct {
@@ -70,7 +70,7 @@ func inheritsProvider(m *tracedModule, block *hcl.Block) bool {
 func findProviderArgument(body hcl.Body, name string) hcl.Expression {
 	attributes := hcl.Attributes{}
 	maps.Copy(attributes, attributesOf(body))
-	for _, nested := range findBlocks(body, helmSchema) {
+	for _, nested := range tfconfig.FindBlocks(body, "kubernetes") {
 		maps.Copy(attributes, attributesOf(nested.Body))
 	}
 	if attribute := attributes[name]; attribute != nil {

@@ -18,7 +18,7 @@ import (
 	"github.com/zclconf/go-cty/cty"
 	"github.com/zclconf/go-cty/cty/convert"
 
-	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // A Module is the part of a root module that decides how the tool is run.
@@ -28,12 +28,12 @@ type Module struct {
 	// Partial means that a file could not be parsed, so Variables may lack some.
 	Partial bool
 
-	Encrypted     bool // it has an encryption block
-	PlanEncrypted bool // with a plan block
-	StateFallback bool // with a fallback method for the state
+	Encrypted     bool // the module has an encryption block
+	PlanEncrypted bool // an encryption block has a plan block
+	StateFallback bool // an encryption block has a fallback method for the state
 
-	entries    []fs.DirEntry
-	encryption []byte // the source of its encryption blocks
+	autoVarFiles []string // the variable files that the tool loads by itself, lowest precedence first
+	encryption   []byte   // the source of the module's encryption blocks
 }
 
 // A Variable is the declaration of an input variable.
@@ -42,17 +42,15 @@ type Variable struct {
 
 	Required, Sensitive, Ephemeral, Const, Typed bool
 
-	Public bool // it says sensitive = false, and is not ephemeral
+	Public bool // the declaration says sensitive = false, and the variable is not ephemeral
 
 	fallback cty.Value // the default, or null
 	parsed   bool      // -var and TF_VAR_ values are expressions, not strings
 }
 
 var (
-	fileSchema       = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "terraform"}, {Type: "variable", LabelNames: []string{"name"}}}}
-	terraformSchema  = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "encryption"}}}
-	encryptionSchema = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "plan"}}}
-	variableSchema   = &hcl.BodySchema{Attributes: []hcl.AttributeSchema{
+	fileSchema     = &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "terraform"}, {Type: "variable", LabelNames: []string{"name"}}}}
+	variableSchema = &hcl.BodySchema{Attributes: []hcl.AttributeSchema{
 		{Name: "type"}, {Name: "default"}, {Name: "description"}, {Name: "sensitive"}, {Name: "ephemeral"}, {Name: "const"},
 	}}
 )
@@ -60,18 +58,17 @@ var (
 // Load reads the module in dir as tool, tofu or terraform, would.
 func Load(dir, tool string) *Module {
 	entries, err := os.ReadDir(dir)
-	m := &Module{Dir: dir, Variables: map[string]Variable{}, Partial: err != nil, entries: entries}
+	m := &Module{Dir: dir, Variables: map[string]Variable{}, Partial: err != nil, autoVarFiles: tfconfig.AutoVarFiles(tfconfig.FileNames(entries))}
 	declared := map[string]hcl.Attributes{}
-	for _, name := range scan.ConfigurationFiles(entries, tool) {
-		data, err := readFile(filepath.Join(dir, name))
-		if err == nil && !bytes.Contains(data, []byte("variable")) && !bytes.Contains(data, []byte("encryption")) {
+	for _, file := range tfconfig.Load(entries, tool, readerIn(dir)) {
+		if file.Err == nil && !bytes.Contains(file.Text, []byte("variable")) && !bytes.Contains(file.Text, []byte("encryption")) {
 			continue
 		}
-		body, diags := scan.Parse(data, name)
-		m.Partial = m.Partial || err != nil || diags.HasErrors()
-		for _, block := range findBlocks(body, fileSchema) {
+		blocks, valid := file.Blocks(fileSchema)
+		m.Partial = m.Partial || !valid
+		for _, block := range blocks {
 			if block.Type == "terraform" {
-				m.noteEncryption(block.Body, data)
+				m.noteEncryption(block.Body, file.Text)
 				continue
 			}
 			content, _, _ := block.Body.PartialContent(variableSchema)
@@ -89,10 +86,11 @@ func Load(dir, tool string) *Module {
 }
 
 func (m *Module) noteEncryption(terraform hcl.Body, source []byte) {
-	for _, encryption := range findBlocks(terraform, terraformSchema) {
-		m.Encrypted, m.StateFallback = true, m.StateFallback || hasStateFallback(encryption.Body)
+	for _, encryption := range tfconfig.FindBlocks(terraform, "encryption") {
+		m.Encrypted = true
+		m.StateFallback = m.StateFallback || hasStateFallback(encryption.Body)
 		m.encryption = append(m.encryption, hcl.RangeBetween(encryption.DefRange, bodyEnd(encryption.Body)).SliceBytes(source)...)
-		m.PlanEncrypted = m.PlanEncrypted || len(findBlocks(encryption.Body, encryptionSchema)) > 0
+		m.PlanEncrypted = m.PlanEncrypted || len(tfconfig.FindBlocks(encryption.Body, "plan")) > 0
 	}
 }
 
@@ -108,17 +106,11 @@ func (m *Module) EncryptsWith(name string) bool {
 	return regexp.MustCompile(`\bvar\.` + regexp.QuoteMeta(name) + `([^\w-]|$)`).Match(m.encryption)
 }
 
-func findBlocks(body hcl.Body, schema *hcl.BodySchema) hcl.Blocks {
-	if body == nil {
-		return nil
-	}
-	content, _, _ := body.PartialContent(schema)
-	return content.Blocks
-}
-
 func parseVariable(name string, attrs hcl.Attributes) Variable {
 	v := Variable{Name: name, Required: attrs["default"] == nil, fallback: constantValue(attrs["default"], cty.DynamicPseudoType)}
-	v.Sensitive, v.Ephemeral, v.Const = isTrue(attrs["sensitive"]), isTrue(attrs["ephemeral"]), isTrue(attrs["const"])
+	v.Sensitive = isTrue(attrs["sensitive"])
+	v.Ephemeral = isTrue(attrs["ephemeral"])
+	v.Const = isTrue(attrs["const"])
 	v.Public = !v.Ephemeral && constantValue(attrs["sensitive"], cty.Bool).RawEquals(cty.False)
 	if text := constantValue(attrs["description"], cty.String); !text.IsNull() {
 		v.Description = strings.TrimSpace(text.AsString())
@@ -143,7 +135,28 @@ func constantValue(attr *hcl.Attribute, kind cty.Type) cty.Value {
 	return cty.NullVal(kind)
 }
 
-// readFile refuses pipes and devices, which could block.
+// loadFiles reads the files that tool loads from dir. An unreadable directory has no files; the tool reports it.
+func loadFiles(dir, tool string) []tfconfig.File {
+	entries, _ := os.ReadDir(dir)
+	return tfconfig.Load(entries, tool, readerIn(dir))
+}
+
+// loadBlocks returns the top-level blocks of the module in dir that schema lists. The blocks of override files come last.
+// It leaves out whatever cannot be read or parsed, which the tool reports.
+func loadBlocks(dir, tool string, schema *hcl.BodySchema) (all hcl.Blocks) {
+	for _, file := range loadFiles(dir, tool) {
+		blocks, _ := file.Blocks(schema)
+		all = append(all, blocks...)
+	}
+	return all
+}
+
+// readerIn returns a function that reads a file of dir by its base name.
+func readerIn(dir string) func(name string) ([]byte, error) {
+	return func(name string) ([]byte, error) { return readFile(filepath.Join(dir, name)) }
+}
+
+// readFile reads a regular file. It refuses pipes and devices, because reading them could block.
 func readFile(path string) ([]byte, error) {
 	info, err := os.Stat(path)
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 	"github.com/hashicorp/hcl/v2"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 func writeFiles(t *testing.T, files map[string]string) string {
@@ -127,13 +127,13 @@ func TestUseCloud(t *testing.T) {
 
 func stateBlocksIn(t *testing.T, name string, text []byte) (found []string) {
 	t.Helper()
-	body, diags := scan.Parse(text, name)
+	body, diags := tfconfig.Parse(text, name)
 	if diags.HasErrors() {
 		t.Fatalf("%s: %v", text, diags)
 	}
 	schema := &hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: "cloud"}, {Type: "backend", LabelNames: []string{"type"}}}}
-	for _, terraform := range findBlocks(body, fileSchema) {
-		for _, block := range findBlocks(terraform.Body, schema) {
+	for _, terraform := range tfconfig.MatchBlocks(body, fileSchema) {
+		for _, block := range tfconfig.MatchBlocks(terraform.Body, schema) {
 			found = append(found, block.Type)
 		}
 	}
@@ -149,7 +149,7 @@ func TestWithPlanKey(t *testing.T) {
 	} {
 		got := WithPlanKey(settings, "run_1", "secret")
 		body, _ := parseEncryption(got)
-		plans := findBlocks(body, encryptionSchema)
+		plans := tfconfig.FindBlocks(body, "plan")
 		if len(plans) != 1 || strings.Contains(settings, ".own") != strings.Contains(got, ".own") {
 			t.Fatalf("%q became %s", settings, got)
 		}

@@ -12,7 +12,7 @@ import (
 	"github.com/zclconf/go-cty/cty"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // AddStateEdits returns the name and new content of one of the module's files, with an
@@ -29,7 +29,7 @@ func AddStateEdits(dir fs.FS, tool api.Tool, o api.Operation) (name string, cont
 	if err != nil {
 		return "", nil, err
 	}
-	names := scan.ConfigurationFiles(entries, tool.Name)
+	names := tfconfig.Files(tfconfig.FileNames(entries), tool.Name)
 	if len(names) == 0 {
 		return "", nil, errors.New("the stack has no configuration file for the import or removed blocks")
 	}
@@ -40,7 +40,7 @@ func AddStateEdits(dir fs.FS, tool api.Tool, o api.Operation) (name string, cont
 	// Terraform destroys a removed resource by default. OpenTofu never did before 1.10,
 	// and rejects the argument there.
 	keep := tool.Name != "tofu" || !olderThan(tool, 10)
-	if strings.HasSuffix(name, ".json") {
+	if tfconfig.IsJSON(name) {
 		blocks, err := jsonStateEdits(o, keep)
 		return name, appendJSONBody(content, blocks), err
 	}

@@ -8,8 +8,8 @@ import (
 	"github.com/hashicorp/hcl/v2"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/rootmodule"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 func TestStateEditsAreLiteralAndNeverDestroy(t *testing.T) {
@@ -23,7 +23,7 @@ func TestStateEditsAreLiteralAndNeverDestroy(t *testing.T) {
 			if err != nil || name != file || strings.Contains(string(edited), "destroy") != keeps {
 				t.Fatalf("%v: got %s, %v:\n%s", tool, name, err, edited)
 			}
-			body, diags := scan.Parse(edited, name)
+			body, diags := tfconfig.Parse(edited, name)
 			if diags.HasErrors() {
 				t.Fatal(diags)
 			}

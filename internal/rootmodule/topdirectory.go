@@ -14,6 +14,8 @@ import (
 	"github.com/zclconf/go-cty/cty"
 	"github.com/zclconf/go-cty/cty/function"
 	"github.com/zclconf/go-cty/cty/function/stdlib"
+
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 const (
@@ -67,9 +69,9 @@ func parsePathUsers(files map[string][]byte) (nodes []hclsyntax.Node, locals hcl
 		return nil
 	}
 	for _, name := range slices.Sorted(maps.Keys(files)) {
-		if path.Ext(name) != ".json" {
-			if file, diags := hclsyntax.ParseConfig(files[name], name, hcl.InitialPos); !diags.HasErrors() {
-				_ = hclsyntax.VisitAll(file.Body.(*hclsyntax.Body), collect)
+		if !tfconfig.IsJSON(name) {
+			if body, diags := tfconfig.ParseUnbounded(files[name], name); !diags.HasErrors() {
+				_ = hclsyntax.VisitAll(body.(*hclsyntax.Body), collect)
 			}
 			continue
 		}

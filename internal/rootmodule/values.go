@@ -16,7 +16,7 @@ import (
 	ctyjson "github.com/zclconf/go-cty/cty/json"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // EnvPrefix starts the names of the environment variables that set input variables.
@@ -43,7 +43,7 @@ func (m *Module) Resolve(env map[string]string, args []string) Values {
 			values[name] = m.parseValue(name, text, api.FromEnvironment)
 		}
 	}
-	for _, name := range scan.AutomaticVarFiles(m.entries) {
+	for _, name := range m.autoVarFiles {
 		m.readValues(name, values)
 	}
 	maps.Copy(values, m.Arguments(args))
@@ -112,7 +112,7 @@ func (m *Module) readValues(name string, into Values) {
 	if strings.HasPrefix(strings.TrimSpace(string(data)), "{") {
 		syntax += ".json" // OpenTofu recognises JSON by its content too
 	}
-	body, diags := scan.Parse(data, syntax)
+	body, diags := tfconfig.Parse(data, syntax)
 	if body != nil {
 		attrs, more := body.JustAttributes()
 		diags = diags.Extend(more)

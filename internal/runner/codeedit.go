@@ -9,7 +9,7 @@ import (
 	"github.com/assize-iac/assize/internal/codeedit"
 	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/plan"
-	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // DiffHiddenCode returns the edits of the code behind the documents that are unknown in the stack's new plan.
@@ -41,7 +41,7 @@ func (s *Stack) DiffHiddenCode(root string, former codeedit.Former, readPlan fun
 	}
 	isVarFile := func(name string) bool {
 		isNamed := slices.ContainsFunc(s.Work.VarFiles(), func(file string) bool { return fromRoot(file) == name })
-		return isNamed || path.Dir(name) == dirs[""] && disk.IsVariables(path.Base(name))
+		return isNamed || path.Dir(name) == dirs[""] && tfconfig.IsAutoVarFile(path.Base(name))
 	}
 	read := func(name string) []byte {
 		if info, err := files.Stat(filepath.FromSlash(name)); err != nil || !info.Mode().IsRegular() {
@@ -50,7 +50,7 @@ func (s *Stack) DiffHiddenCode(root string, former codeedit.Former, readPlan fun
 		content, _ := files.ReadFile(filepath.FromSlash(name)) // it then shows as deleted
 		return content
 	}
-	edits := codeedit.Find(codeedit.Stack{Sources: sources, Dirs: dirs, Read: read, IsConfiguration: disk.IsConfiguration, IsVarFile: isVarFile}, former)
+	edits := codeedit.Find(codeedit.Stack{Sources: sources, Dirs: dirs, Read: read, IsVarFile: isVarFile}, former)
 	if len(edits) == 0 {
 		return nil, nil
 	}

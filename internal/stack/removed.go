@@ -10,6 +10,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/statemove"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // removedStacks lists the stacks that are gone, and marks the stacks that still declare a dependency on
@@ -109,7 +110,8 @@ func (c Changes) keepsConfiguration(dir, to string) bool {
 	renamed, deleted := 0, 0
 	for _, name := range c.Paths {
 		base := path.Base(name)
-		if path.Dir(name) != dir || base == ".terraform.lock.hcl" || !slices.Contains([]string{".tf", ".tofu", ".tfvars", ".hcl", ".cue"}, path.Ext(base)) {
+		isCode := tfconfig.IsNative(base) || slices.Contains([]string{".tfvars", ".hcl", ".cue"}, path.Ext(base))
+		if path.Dir(name) != dir || base == tfconfig.LockFileName || !isCode {
 			continue
 		}
 		switch {

@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // A Warning is a problem that does not stop a command (docs/concepts/stacks.md#warnings).
@@ -119,7 +121,7 @@ func (g Graph) Warnings(keys []Key, changed []string) []string {
 		for _, dir := range ancestorsOf(name) {
 			dirs[dir] = true
 		}
-		native := strings.HasSuffix(name, ".tf") || strings.HasSuffix(name, ".tofu")
+		native := tfconfig.IsNative(name)
 		code, data = code || native, data || !native
 	}
 	return groupWarnings(slices.DeleteFunc(slices.Clone(g.warnings), func(w Warning) bool {

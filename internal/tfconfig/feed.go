@@ -104,7 +104,7 @@ func (t *tracer) addMatching(moduleKey, block string, matches func(*Declaration)
 func (t *tracer) noteFiles(moduleKey string) {
 	t.feed.ReadsFiles = true
 	for moduleKey != "" {
-		parent, call := findCall(moduleKey)
+		parent, call := FindCall(moduleKey)
 		t.addArguments(parent, call, "source", "version")
 		moduleKey = parent
 	}
@@ -127,7 +127,7 @@ func (t *tracer) follow(from *Declaration, r Reference) {
 		t.addMatching(from.Module, block, func(d *Declaration) bool { return !isKey || d.Argument == "" || d.Argument == rest[0] })
 	case "module":
 		t.addInstances(from.Module, block, r)
-		t.addOutputs(childKey(from.Module, block), t.graph.Attribute(from.Module, r))
+		t.addOutputs(ChildKey(from.Module, block), t.graph.Attribute(from.Module, r))
 	case "data", "ephemeral":
 		t.addBlock(from.Module, block)
 	default:
@@ -158,7 +158,7 @@ func (t *tracer) addVariable(moduleKey, name string) {
 		return
 	}
 	t.addArguments(moduleKey, "var."+name, "type", "default", "nullable")
-	parent, call := findCall(moduleKey)
+	parent, call := FindCall(moduleKey)
 	t.addArguments(parent, call, name)
 }
 
@@ -194,7 +194,7 @@ func (d *Declaration) Code() string {
 
 func normalise(file, text string) string {
 	var out bytes.Buffer
-	if strings.HasSuffix(file, ".json") {
+	if IsJSON(file) {
 		if json.Compact(&out, []byte("{"+text+"}")) != nil {
 			return text
 		}

@@ -1,6 +1,11 @@
-// Package tfconfig is the graph of references in a root module and the modules that it calls. It tells
-// which upstream outputs a configuration uses, and which code feeds an attribute. It parses the files
-// that it is given, evaluates nothing and does no I/O. Each query has its own rule for references that it cannot follow.
+// Package tfconfig loads the configuration of OpenTofu and Terraform modules. [Files] decides which files
+// make a module, [Load] reads them, [Parse] parses a file, and [ParseLock] parses the dependency lock file.
+//
+// A [Graph] holds the references in a root module and in the modules that it calls. It tells which upstream
+// outputs a configuration uses, and which code feeds an attribute.
+//
+// The package evaluates only literals and does no I/O of its own. Each caller has its own rule
+// for invalid files and for references that cannot be followed.
 package tfconfig
 
 import (
@@ -47,15 +52,11 @@ type Declaration struct {
 // Name identifies the declaration in every version of a configuration, as in module.app.local.tags.
 // Repeated nested blocks and overrides share a name.
 func (d *Declaration) Name() string {
-	var name strings.Builder
-	for call := range strings.FieldsFuncSeq(d.Module, func(r rune) bool { return r == '.' }) {
-		name.WriteString("module." + call + ".")
-	}
-	name.WriteString(d.Block)
+	name := ModulePrefix(d.Module) + d.Block
 	if d.Argument != "" {
-		name.WriteString("." + d.Argument)
+		name += "." + d.Argument
 	}
-	return name.String()
+	return name
 }
 
 // New parses a configuration. An override file only adds declarations.
@@ -142,13 +143,21 @@ func splitAddress(address string) (moduleKey, block string) {
 	return strings.Join(calls, "."), strings.Join(words, ".")
 }
 
-// childKey returns the key of the module that a module block calls.
-func childKey(parent, block string) string {
+// ModulePrefix returns the start of the addresses in a module: "module.a.module.b." for the key a.b, and "" for the root module.
+func ModulePrefix(moduleKey string) string {
+	if moduleKey == "" {
+		return ""
+	}
+	return "module." + strings.ReplaceAll(moduleKey, ".", ".module.") + "."
+}
+
+// ChildKey returns the key of the module that a block, such as module.vpc, calls from the module with the key parent.
+func ChildKey(parent, block string) string {
 	return strings.TrimPrefix(parent+"."+strings.TrimPrefix(block, "module."), ".")
 }
 
-// findCall returns the module and the module block that call a child module.
-func findCall(moduleKey string) (parent, block string) {
+// FindCall returns the key of a module's parent, and the name of the parent's block that calls the module, such as module.vpc.
+func FindCall(moduleKey string) (parent, block string) {
 	dot := strings.LastIndexByte(moduleKey, '.')
 	return moduleKey[:max(dot, 0)], "module." + moduleKey[dot+1:]
 }

@@ -89,9 +89,9 @@ func (d *Declaration) aliasesOf(r Reference) []alias {
 	case kind == "local":
 		return []alias{{d.Module, []string{"local", label}}}
 	case kind == "module" && d.Argument != "count" && d.Argument != "for_each":
-		return []alias{{childKey(d.Module, d.Block), []string{"var", d.Argument}}}
+		return []alias{{ChildKey(d.Module, d.Block), []string{"var", d.Argument}}}
 	case kind == "output" && d.Argument == "value" && d.Module != "":
-		parent, call := findCall(d.Module)
+		parent, call := FindCall(d.Module)
 		name := strings.TrimPrefix(call, "module.")
 		return []alias{{parent, []string{"module", name, label}}, {parent, []string{"module", name, wildcard, label}}}
 	}

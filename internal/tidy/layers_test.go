@@ -13,7 +13,7 @@ var layers = []struct{ name, packages string }{
 	{name: "basics", packages: `api atomicfile confine diagnostic executable filelock lazy loopback machine problem
 		redact remote/retry strict tarwalk textfile`},
 	{name: "domain", packages: `check codeedit evidence forge gate identity inventory plan policy remote/attempt remote/workload
-		repo/scan/partial rollout run settings spec/naming stack state statemove tfconfig toolchain/selection vcs`},
+		rollout run settings spec/naming stack state statemove tfconfig toolchain/selection vcs`},
 	{name: "output", packages: "report rollout/flow"},
 	{name: "reading a checkout", packages: "convert/setup repo rootmodule"},
 	{name: "run pipeline", packages: "local preview providerhost providerrpc refresh runner spec tofu toolchain tooltest unitrun"},

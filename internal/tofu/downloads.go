@@ -12,6 +12,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/atomicfile"
 	"github.com/assize-iac/assize/internal/providerhost"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // The tools download a cached provider again unless the lock file has its h1 checksum. This file
@@ -76,7 +77,7 @@ func (s Session) completeLocks(ctx context.Context, f *initCache) error {
 			continue
 		}
 		if checksums := f.recallChecksums(ctx, lock); checksums != nil {
-			text, f.completed = providerhost.SetChecksums(text, lock.Address, checksums), true
+			text, f.completed = tfconfig.SetChecksums(text, lock.Address, checksums), true
 		}
 	}
 	if !f.completed {
@@ -107,7 +108,7 @@ func (s Session) initWithCache(ctx context.Context, c call, f *initCache) error 
 	text := written
 	for _, lock := range providerhost.ParseLocks(written) {
 		if checksums := offered[lock.Path()]; checksums != nil && isLink(filepath.Join(f.path, lock.Path())) {
-			text = providerhost.SetChecksums(text, lock.Address, checksums)
+			text = tfconfig.SetChecksums(text, lock.Address, checksums)
 		}
 	}
 	if !bytes.Equal(text, written) {

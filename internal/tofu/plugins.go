@@ -332,20 +332,10 @@ func packagesIn(dir string) []string {
 	})
 }
 
-var lockedProvider = lazy.Regexp(`(?m)^provider "([^"\\]+/[^"\\]+/[^"\\]+)" \{\n\s*version\s*=\s*"([^"\\/]+)"`)
-
 // lockedPackages returns the cache paths of the packages in the lock file.
-func (s Session) lockedPackages() []string {
-	text, err := os.ReadFile(filepath.Join(s.dir, lockFileName))
-	if err != nil {
-		return nil
-	}
-	var packages []string
-	for _, m := range lockedProvider().FindAllSubmatch(text, -1) {
-		p := filepath.Join(filepath.FromSlash(string(m[1])), string(m[2]), runtime.GOOS+"_"+runtime.GOARCH)
-		if filepath.IsLocal(p) && strings.Count(p, string(filepath.Separator)) == 4 {
-			packages = append(packages, p)
-		}
+func (s Session) lockedPackages() (packages []string) {
+	for _, lock := range s.providerLocks() {
+		packages = append(packages, lock.Path())
 	}
 	return packages
 }

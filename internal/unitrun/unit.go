@@ -17,6 +17,7 @@ import (
 	ctyjson "github.com/zclconf/go-cty/cty/json"
 
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // A Unit is a scanned unit, with the details that only a run needs.
@@ -77,11 +78,11 @@ func parseBody(files fs.FS, name string) *hclsyntax.Body {
 	if err != nil {
 		return nil
 	}
-	file, diags := hclsyntax.ParseConfig(text, name, hcl.InitialPos)
-	if diags.HasErrors() {
+	body, diags := tfconfig.ParseUnbounded(text, name)
+	if diags.HasErrors() || tfconfig.IsJSON(name) {
 		return nil
 	}
-	return file.Body.(*hclsyntax.Body)
+	return body.(*hclsyntax.Body)
 }
 
 // absolutePath returns the absolute form of a path in the repository.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // Clouds says which logins the jobs have. A login without its variables does nothing.
@@ -30,7 +31,7 @@ func FindClouds(root fs.FS) (c Clouds, _ error) {
 		if entry.IsDir() && name != "." && strings.HasPrefix(entry.Name(), ".") {
 			return fs.SkipDir
 		}
-		isConfiguration := slices.Contains([]string{".tf", ".tofu", ".hcl", ".cue"}, path.Ext(strings.TrimSuffix(name, ".json")))
+		isConfiguration := tfconfig.HasExtension(name) || slices.Contains([]string{".hcl", ".cue"}, path.Ext(strings.TrimSuffix(name, ".json")))
 		if info, err := entry.Info(); err != nil || !isConfiguration || !info.Mode().IsRegular() || info.Size() > searchedFileMax {
 			return err
 		}

@@ -13,6 +13,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/remote/attempt/archive"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 const moduleArchiveMax = 100 << 20
@@ -21,7 +22,6 @@ var (
 	// unpublishedFiles are no part of a module, and often hold secrets.
 	unpublishedFiles = []string{".git", ".terraform", ".terragrunt-cache", ".assize", "terraform.tfstate.d", "*.tfstate", "*.tfstate.*", "*.tfvars", "*.tfvars.json",
 		"*.env", ".env.*", ".envrc", ".envrc.*", ".direnv", "*.tfplan", "tfplan", "*.tfbackend", ".terraformrc", "terraform.rc", ".tofurc", "*.tfrc", "*.tfrc.json", "assize-secrets*.yaml"}
-	moduleFiles = []string{"*.tf", "*.tf.json", "*.tofu", "*.tofu.json"}
 )
 
 func matchesAnyName(patterns []string, name string) bool {
@@ -38,7 +38,7 @@ func packModule(dir string) (io.Reader, int, error) {
 	if err != nil {
 		return nil, 0, problem.New(api.Invalid, "cannot read the module in %s: %w", dir, err).WithHint("%s", problem.Hint(err))
 	}
-	if !slices.ContainsFunc(names, func(name string) bool { return matchesAnyName(moduleFiles, path.Base(name)) }) {
+	if !slices.ContainsFunc(names, tfconfig.HasExtension) {
 		return nil, 0, problem.New(api.Invalid, "%s has no .tf or .tofu files", dir).WithHint("name the module's directory after the version")
 	}
 	var packed moduleBuffer

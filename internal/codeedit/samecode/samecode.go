@@ -13,7 +13,7 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 
 	"github.com/assize-iac/assize/internal/check"
-	"github.com/assize-iac/assize/internal/repo/scan/partial"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // SizeMax is the size of the largest file that callers should compare.
@@ -35,7 +35,7 @@ func Equal(name string, a, b []byte) bool {
 
 // IsCode reports whether a file is configuration in HCL's native syntax.
 func IsCode(name string) bool {
-	return slices.Contains([]string{".tf", ".tofu", ".tfvars", ".tfbackend"}, path.Ext(name)) || isTerragrunt(name)
+	return tfconfig.IsNative(name) || slices.Contains([]string{".tfvars", ".tfbackend"}, path.Ext(name)) || isTerragrunt(name)
 }
 
 func isTerragrunt(name string) bool {
@@ -44,20 +44,16 @@ func isTerragrunt(name string) bool {
 
 // isOrdered reports whether a later block of the file takes precedence, or runs later.
 func isOrdered(name string) bool {
-	stem := strings.TrimSuffix(path.Base(name), path.Ext(name))
-	return isTerragrunt(name) || stem == "override" || strings.HasSuffix(stem, "_override")
+	return isTerragrunt(name) || tfconfig.IsOverride(name)
 }
 
 // listItems returns the tokens of each top-level block or attribute, sorted unless their order matters.
 func listItems(name string, source []byte) (items []string, valid bool) {
-	if _, deep := partial.TooDeep(source, name); deep {
-		return nil, false
-	}
-	file, diagnostics := hclsyntax.ParseConfig(source, name, hcl.InitialPos)
+	parsed, diagnostics := tfconfig.Parse(source, name)
 	if diagnostics.HasErrors() {
 		return nil, false
 	}
-	body := file.Body.(*hclsyntax.Body)
+	body := parsed.(*hclsyntax.Body)
 	isEnd := map[int]bool{}
 	for _, block := range body.Blocks {
 		isEnd[block.Range().End.Byte] = true

@@ -9,6 +9,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // A candidate is a var file or backend file that the tool loads only when told to.
@@ -54,8 +55,7 @@ func isVarFile(name string) bool { return path.Ext(strings.TrimSuffix(name, ".js
 
 // autoLoaded reports whether the tool reads the var file without being told to.
 func (t *tree) autoLoaded(name string) bool {
-	base := strings.TrimSuffix(path.Base(name), ".json")
-	return t.sources[path.Dir(name)] != nil && (base == "terraform.tfvars" || strings.HasSuffix(base, ".auto.tfvars"))
+	return t.sources[path.Dir(name)] != nil && tfconfig.IsAutoVarFile(path.Base(name))
 }
 
 // findCandidates groups the files by scope: the nearest directory above the

@@ -7,6 +7,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // discardFlag matches Atlantis's server flag, its configuration key and its variable, in lower case.
@@ -26,7 +27,7 @@ func (d *draft) keepApprovals(root *pullRequestKeys) {
 }
 
 func (d *draft) discardsApprovals(name string) bool {
-	if !slices.Contains([]string{"", ".env", ".hcl", ".json", ".service", ".sh", ".tf", ".tfvars", ".tofu", ".yaml", ".yml"}, path.Ext(name)) {
+	if !tfconfig.IsNative(name) && !slices.Contains([]string{"", ".env", ".hcl", ".json", ".service", ".sh", ".tfvars", ".yaml", ".yml"}, path.Ext(name)) {
 		return false
 	}
 	data, _ := d.readFile(name) // an unreadable file sets nothing

@@ -11,6 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // checkResult scans the repository with the proposed settings, and notes the
@@ -71,7 +72,7 @@ func configurationDirs(files fs.FS) []string {
 		case err != nil: // the scan reports unreadable directories
 		case e.IsDir() && (scan.Generated(e.Name()) || e.Name() == "node_modules"):
 			return fs.SkipDir
-		case !e.IsDir() && scan.Configures(e.Name()):
+		case !e.IsDir() && tfconfig.IsConfiguration(e.Name()):
 			dirs[path.Dir(name)] = true
 		}
 		return nil

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/internal/lazy"
-	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // providerMention matches text, so that it also finds the blocks that Terragrunt generates. It takes google-beta for google.
@@ -20,7 +20,7 @@ var providerMention = lazy.Regexp(`(?m)^\s*resource\s+"([a-z0-9]+)_` +
 func (t *tree) listProviders() []string {
 	found := map[string]bool{}
 	for _, name := range t.files {
-		if !scan.Configures(path.Base(name)) && !slices.Contains([]string{".hcl", ".cue"}, path.Ext(name)) {
+		if !tfconfig.IsConfiguration(path.Base(name)) && !slices.Contains([]string{".hcl", ".cue"}, path.Ext(name)) {
 			continue
 		}
 		data, _ := t.readFile(name) // the scan reports an unreadable one

@@ -14,6 +14,8 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/tfconfig"
+	"github.com/assize-iac/assize/internal/toolchain/selection"
 )
 
 // maxFileSize bounds every file that is read, like the scan's limit.
@@ -24,7 +26,7 @@ const maxFileSize = 16 << 20
 type tree struct {
 	root    *os.Root
 	files   []string
-	sources map[string][]string // configuration files by directory
+	sources map[string][]string // the base names of both tools' configuration files, by directory
 	layouts map[string]*scan.Layout
 }
 
@@ -44,8 +46,8 @@ func readTree(dir string) (*tree, error) {
 			return fs.SkipDir // the scan reports unreadable directories
 		case !e.IsDir():
 			t.files = append(t.files, name)
-			if ext := path.Ext(strings.TrimSuffix(name, ".json")); (ext == ".tf" || ext == ".tofu") && e.Name()[0] != '.' {
-				t.sources[path.Dir(name)] = append(t.sources[path.Dir(name)], name)
+			if tfconfig.IsConfiguration(e.Name()) {
+				t.sources[path.Dir(name)] = append(t.sources[path.Dir(name)], e.Name())
 			}
 		case e.Name()[0] == '.' || e.Name() == "node_modules" || t.exists(path.Join(name, repo.ConfigName)):
 			return fs.SkipDir
@@ -82,24 +84,33 @@ func readLimited(name string, stat func(string) (fs.FileInfo, error), read func(
 	return read(name)
 }
 
-// readLayout reads a directory's configuration, override files last.
+// readLayout reads the configuration files that a directory's tool loads.
 func (t *tree) readLayout(dir string) *scan.Layout {
 	if t.layouts[dir] != nil {
 		return t.layouts[dir]
 	}
 	l := new(scan.Layout)
-	for _, overrides := range []bool{false, true} {
-		for _, name := range t.sources[dir] {
-			if strings.Contains("_"+path.Base(name), "_override.") != overrides {
-				continue
-			}
-			if data, err := t.readFile(name); err == nil { // the scan reports unreadable files
-				l.Add(name, data)
-			}
+	for _, base := range tfconfig.Files(t.sources[dir], t.guessTool(dir)) {
+		name := path.Join(dir, base)
+		if data, err := t.readFile(name); err == nil { // the scan reports unreadable files
+			l.Add(name, data)
 		}
 	}
 	t.layouts[dir] = l
 	return l
+}
+
+// guessTool returns the tool whose rule decides which of a directory's files count. The rules differ only for .tofu files.
+// Like the scan, it assumes OpenTofu unless a file, such as the lock file, names Terraform.
+func (t *tree) guessTool(dir string) string {
+	if !slices.ContainsFunc(t.sources[dir], tfconfig.IsTofuOnly) {
+		return selection.Tofu
+	}
+	choice, err := selection.Select(selection.Input{Files: selection.FS(t.root.FS()), Dir: dir})
+	if err != nil || choice.Reason == "" { // detectTool reports files that name different tools
+		return selection.Tofu
+	}
+	return choice.Tool()
 }
 
 // Write creates the files that do not exist, and removes them again if one

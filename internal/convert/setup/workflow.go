@@ -16,6 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // A stage is the steps of one command, such as plan.
@@ -354,10 +355,7 @@ func (c stepConverter) varFilesSet(name string) bool {
 
 func (c stepConverter) hasAutomaticVarFile() bool {
 	entries, _ := fs.ReadDir(c.root.FS(), c.project.Dir)
-	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool {
-		name := strings.TrimSuffix(e.Name(), ".json")
-		return name == "terraform.tfvars" || strings.HasSuffix(name, ".auto.tfvars")
-	})
+	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return tfconfig.IsAutoVarFile(e.Name()) })
 }
 
 // expandVariables substitutes the variables whose values the tool's file determines.

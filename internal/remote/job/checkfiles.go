@@ -17,6 +17,7 @@ import (
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/remote/attempt"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // replaceCheckFiles removes the configuration's own version of a check's files, and any
@@ -185,5 +186,5 @@ func isChangedLink(tree *os.Root, link string, changed check.ChangedFiles) bool 
 	target = strings.TrimPrefix(filepath.ToSlash(target), filepath.ToSlash(root)+"/")
 	_, linkChanged := changed[link]
 	_, targetChanged := changed[target]
-	return linkChanged || targetChanged && check.IsCode(link) && !check.IsCode(target)
+	return linkChanged || targetChanged && tfconfig.HasExtension(link) && !tfconfig.HasExtension(target)
 }

@@ -15,14 +15,14 @@ import (
 	"github.com/assize-iac/assize/internal/remote/attempt/archive"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 var (
 	// toolFile matches the paths that control the tool or the runner in any directory.
 	toolFile = lazy.Regexp(`/(\.terraform\.lock\.hcl|errored\.tfstate|\.assize|\.terraform(/modules)?)$|` +
 		`/(\.assize/hooks|\.terraform/(providers|plugins|plugin_path|environment|terraform\.tfstate|assize-[^/]*|modules/modules\.json))(/|$)`)
-	configurationFile = lazy.Regexp(`\.(tf|tofu)(\.json)?$`)
-	variableFile      = lazy.Regexp(`\.tfvars(\.json)?$`)
+	variableFile = lazy.Regexp(`\.tfvars(\.json)?$`)
 )
 
 // Entries of the archive of generated files that are the runner's own, in the working directory.
@@ -39,7 +39,7 @@ func (j *job) reachesApply(name string) bool {
 // configuresModule reports whether a path is a configuration or variable file of a module.
 func (j *job) configuresModule(name string) bool {
 	dir := path.Dir(name)
-	return (configurationFile().MatchString(name) || variableFile().MatchString(name)) &&
+	return (tfconfig.HasExtension(name) || variableFile().MatchString(name)) &&
 		(dir == j.dir || j.moduleDirs[dir] || strings.Contains("/"+name, "/"+dataDir+"/"))
 }
 
@@ -78,7 +78,7 @@ func (j *job) listOriginal() (err error) {
 	j.original, err = j.listFiles()
 	j.moduleDirs = map[string]bool{}
 	for name := range j.original {
-		if configurationFile().MatchString(name) {
+		if tfconfig.HasExtension(name) {
 			j.moduleDirs[path.Dir(name)] = true
 		}
 	}

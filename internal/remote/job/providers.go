@@ -16,13 +16,10 @@ import (
 	"runtime/debug"
 	"slices"
 
-	"github.com/hashicorp/hcl/v2"
-	"github.com/hashicorp/hcl/v2/hclsyntax"
-	"github.com/zclconf/go-cty/cty"
-
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/remote/attempt/archive"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // A provider is an entry of the lock file, or of the dependency bundle.
@@ -50,34 +47,23 @@ func (j *job) lockedProviders(dir string) (providers []provider, err error) {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
-	file, diags := hclsyntax.ParseConfig(data, lockFile, hcl.InitialPos)
-	if err != nil || diags.HasErrors() {
-		return nil, fmt.Errorf("invalid lock file: %w", cmp.Or[error](err, diags))
+	lock, parseErr := tfconfig.ParseLock(data)
+	if err := cmp.Or(err, parseErr); err != nil {
+		return nil, fmt.Errorf("invalid lock file: %w", err)
 	}
-	for _, block := range file.Body.(*hclsyntax.Body).Blocks {
-		version, hashes := block.Body.Attributes["version"], block.Body.Attributes["hashes"]
-		if block.Type != "provider" || len(block.Labels) != 1 || version == nil {
+	for _, locked := range lock.Providers {
+		if locked.Version == "" {
 			continue
 		}
-		p := provider{Source: block.Labels[0], Version: literalString(version.Expr)}
-		if hashes != nil {
-			list, _ := hcl.ExprList(hashes.Expr)
-			for _, hash := range list {
-				if digest := archive.ProviderDigest(literalString(hash)); digest != "" {
-					p.allowed = append(p.allowed, digest)
-				}
+		p := provider{Source: locked.Address, Version: locked.Version}
+		for _, hash := range locked.Hashes {
+			if digest := archive.ProviderDigest(hash); digest != "" {
+				p.allowed = append(p.allowed, digest)
 			}
 		}
 		providers = append(providers, p)
 	}
 	return providers, nil
-}
-
-func literalString(e hcl.Expression) string {
-	if value, diags := e.Value(nil); !diags.HasErrors() && value.Type() == cty.String && !value.IsNull() {
-		return value.AsString()
-	}
-	return ""
 }
 
 // cachedPackage returns the directory of a package in the shared cache, or "".

@@ -15,6 +15,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 var (
@@ -22,7 +23,6 @@ var (
 	readsRepository = lazy.Regexp(`\bgit\s+(rev-parse|rev-list|describe|log|show|status|branch|symbolic-ref|ls-files)\b`)
 	// hasOwnRepository matches the commands after which Git may run in another one.
 	hasOwnRepository = lazy.Regexp(`\bgit\s+(clone|init)\b|\b(ssh|docker|kubectl)\s[^\n;&|]*\bgit\s|\bGIT_DIR\b`)
-	autoLoadedFile   = lazy.Regexp(`\.(tf|tofu|auto\.tfvars)(\.json)?$|/terraform\.tfvars(\.json)?$`)
 	moduleCall       = lazy.Regexp(`\.?module\.([^.\[]+)(\[("(\\.|[^"\\])*"|\d+)\])?`)
 )
 
@@ -74,12 +74,12 @@ func inspectResources(sources map[string]map[string][]byte) (gitUsers map[resour
 		}
 		for name, text := range files {
 			writesFiles = writesFiles || bytes.Contains(text, []byte("local_file")) || bytes.Contains(text, []byte("local_sensitive_file"))
-			if !bytes.Contains(text, []byte("git")) || path.Ext(name) == ".json" {
+			if !bytes.Contains(text, []byte("git")) || tfconfig.IsJSON(name) {
 				continue
 			}
 			ownRepository = ownRepository || hasOwnRepository().Match(text)
-			parsed, _ := hclsyntax.ParseConfig(text, name, hcl.InitialPos) // the tool has accepted it
-			for _, b := range parsed.Body.(*hclsyntax.Body).Blocks {
+			body, _ := tfconfig.ParseUnbounded(text, name) // the tool has accepted it
+			for _, b := range body.(*hclsyntax.Body).Blocks {
 				if actions := gitActions(b, text); b.Type == "resource" && len(b.Labels) == 2 && len(actions) > 0 {
 					gitUsers[resourceKey{module, b.Labels[0], b.Labels[1]}] = actions
 				}
@@ -121,11 +121,12 @@ func (j *job) configuresOtherStack(c plan.Change) bool {
 		name, _ = filepath.Rel(j.stack.Work.ToolDir(), name)
 	}
 	name = path.Join(j.dir, name)
-	if path.Dir(name) == j.dir || !autoLoadedFile().MatchString("/"+name) {
+	isLoaded := tfconfig.HasExtension(name) || tfconfig.IsAutoVarFile(path.Base(name))
+	if path.Dir(name) == j.dir || !isLoaded {
 		return false
 	}
 	entries, _ := fs.ReadDir(j.tree.FS(), path.Dir(name))
-	if !slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return configurationFile().MatchString(e.Name()) }) {
+	if !slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return tfconfig.HasExtension(e.Name()) }) {
 		return false
 	}
 	committed, err := readFile(j.tree, name)

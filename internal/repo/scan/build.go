@@ -13,6 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // resolveCalls resolves a directory's module calls. A local module outside the repository is
@@ -282,7 +283,7 @@ func (d *directory) stackPosition() string {
 	case d.backend != nil:
 		return fmt.Sprintf("%s:%d", quotePath(d.backend.at.Filename), d.backend.at.Start.Line)
 	case d.locked:
-		return quotePath(path.Join(d.path, lockName)) + ":1"
+		return quotePath(path.Join(d.path, tfconfig.LockFileName)) + ":1"
 	}
 	for _, f := range slices.Concat(d.files, d.extra) {
 		return quotePath(f.name) + ":1"

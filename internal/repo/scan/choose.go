@@ -9,6 +9,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // chooseStacks decides which directories are stacks (docs/concepts/scan.md#stack-discovery).
@@ -21,7 +22,7 @@ func (s *scanner) chooseStacks() {
 		switch {
 		case s.belongsToUnit(dir):
 		case d == nil:
-			if names := s.dirs[dir]; slices.Contains(names, settingsName) && !slices.ContainsFunc(names, isConfiguration) && !s.isExcluded(dir) {
+			if names := s.dirs[dir]; slices.Contains(names, settingsName) && !slices.ContainsFunc(names, tfconfig.IsConfiguration) && !s.isExcluded(dir) {
 				s.addWarning(stack.UnusedSettings, dir, IgnoredSettingsWarning(dir))
 			}
 		case included && len(d.files) == 0 && !d.hasSpecification && len(d.problems) == 0:

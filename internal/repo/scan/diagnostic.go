@@ -11,6 +11,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // Diagnostics returns the problems of a scan of files in the form of the tool's diagnostics.
@@ -23,7 +24,7 @@ func Diagnostics(files fs.FS, problems []*problem.Error) []api.Diagnostic {
 		if cause, ok := errors.AsType[*hcl.Diagnostic](p); ok && cause.Subject != nil {
 			d.Summary, d.Detail = cause.Summary, cause.Detail
 			d.File, d.Line = cause.Subject.Filename, cause.Subject.Start.Line
-			if _, read := sources[d.File]; !read && isConfiguration(d.File) {
+			if _, read := sources[d.File]; !read && tfconfig.IsConfiguration(d.File) {
 				data, _ := fs.ReadFile(files, d.File) // without it, there is no snippet
 				sources[d.File] = strings.Split(string(data), "\n")
 			}

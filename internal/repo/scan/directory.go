@@ -15,6 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // A directory holds the graph-relevant configuration of one directory, as one tool reads it.
@@ -135,12 +136,12 @@ func (t *tree) readDirectory(dir, tool string, cache *Cache) *directory {
 		entries, _ := fs.ReadDir(t.files, dir)
 		names = relevantNames(entries)
 	}
-	d.locked = slices.Contains(names, lockName)
+	d.locked = slices.Contains(names, tfconfig.LockFileName)
 	from := t.openDirectory(dir)
 	defer from.close()
-	d.loadAll(t, from, chosenFiles(names, tool), tool, cache)
+	d.loadAll(t, from, tfconfig.Files(names, tool), tool, cache)
 	for _, name := range names {
-		if !isConfiguration(name) {
+		if !tfconfig.IsConfiguration(name) {
 			d.loadExtra(t, from, path.Join(dir, name))
 		}
 	}
@@ -222,42 +223,13 @@ func (d *directory) addProblem(err error) {
 	d.problems = append(d.problems, p)
 }
 
-// chosenFiles returns the names of the files that tool reads, in the order in which it merges them.
-// OpenTofu prefers main.tofu to main.tf; Terraform ignores main.tofu
-// (docs/concepts/scan.md#parsing-and-errors).
-func chosenFiles(names []string, tool string) []string {
-	var files, overrides []string
-	for _, name := range names {
-		ext := configExtension(name)
-		base := strings.TrimSuffix(name, ext)
-		switch {
-		case !isConfiguration(name), tool == "terraform" && strings.HasPrefix(ext, ".tofu"):
-			continue
-		case tool != "terraform" && ext == ".tf" && slices.Contains(names, base+".tofu"),
-			tool != "terraform" && ext == ".tf.json" && slices.Contains(names, base+".tofu.json"):
-			continue
-		}
-		if base == "override" || strings.HasSuffix(base, "_override") {
-			overrides = append(overrides, name)
-		} else {
-			files = append(files, name)
-		}
-	}
-	return append(files, overrides...)
-}
-
 func (d *directory) loadFile(data []byte, name string) {
 	body, diags := parseRelevant(data, name)
 	d.recordDiagnostics(diags)
 	if body != nil {
-		d.mergeFile(body, isOverride(name))
-		d.findSites(body, data, isOverride(name))
+		d.mergeFile(body, tfconfig.IsOverride(name))
+		d.findSites(body, data, tfconfig.IsOverride(name))
 	}
-}
-
-func isOverride(name string) bool {
-	base := strings.TrimSuffix(path.Base(name), configExtension(name))
-	return base == "override" || strings.HasSuffix(base, "_override")
 }
 
 // errorsMax limits the errors reported per file. A file that is not configuration at all has one at

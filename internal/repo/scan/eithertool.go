@@ -2,15 +2,15 @@ package scan
 
 import (
 	"slices"
-	"strings"
 
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // hasTofuFile reports whether the tools read different files in dir.
 func (s *scanner) hasTofuFile(dir string) bool {
-	return slices.ContainsFunc(s.dirs[dir], func(name string) bool { return strings.HasPrefix(configExtension(name), ".tofu") })
+	return slices.ContainsFunc(s.dirs[dir], tfconfig.IsTofuOnly)
 }
 
 // addTerraformInputs makes a stack without a tool setting depend on what Terraform reads too.

@@ -12,6 +12,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // texts has every kind of expression that a fact can represent, and some that it cannot.
@@ -107,7 +108,7 @@ func TestFactOfCases(t *testing.T) {
 		dirs := map[string]map[string]string{}
 		for _, f := range archive.Files {
 			dir, base := filepath.Split(f.Name)
-			if isConfiguration(base) {
+			if tfconfig.IsConfiguration(base) {
 				if dirs[dir] == nil {
 					dirs[dir] = map[string]string{}
 				}
@@ -140,7 +141,7 @@ func sameFact(t interface {
 	}
 	parsed := func() (*directory, map[string][]byte) {
 		d, data := newDirectory("x/y"), map[string][]byte{}
-		for _, name := range chosenFiles(s.dirs["x/y"], "tofu") {
+		for _, name := range tfconfig.Files(s.dirs["x/y"], "tofu") {
 			name = "x/y/" + name
 			data[name] = []byte(files[filepath.Base(name)])
 			d.loadFile(data[name], name)

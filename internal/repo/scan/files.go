@@ -18,6 +18,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // This file handles a stack's inputs outside its directory: the files that it is given or watches,
@@ -66,7 +67,7 @@ func (s *scanner) readConfig(entry string) config {
 	if err != nil {
 		return config{err: err}
 	}
-	body, diags := parseFile(data, name)
+	body, diags := tfconfig.Parse(data, name)
 	if diags.HasErrors() {
 		// Report only the position: such a file may hold credentials.
 		return config{err: problem.New(api.Invalid, "%s: invalid syntax", formatPosition(*diags[0].Subject))}

@@ -13,6 +13,8 @@ import (
 	"github.com/hashicorp/hcl/v2"
 	"github.com/zclconf/go-cty/cty"
 	ctyjson "github.com/zclconf/go-cty/cty/json"
+
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // InputOptions describe an initialized stack at plan time.
@@ -124,7 +126,7 @@ func (l *moduleLoader) loadDirectory(dir string) *directory {
 		return nil
 	}
 	d := newDirectory(path.Join(".", filepath.ToSlash(real)))
-	d.loadAll(l.tree, openDir{}, chosenFiles(relevantNames(entries), l.options.Tool), l.options.Tool, nil)
+	d.loadAll(l.tree, openDir{}, tfconfig.Files(tfconfig.FileNames(entries), l.options.Tool), l.options.Tool, nil)
 	if len(d.problems) > 0 && l.err == nil {
 		l.err = d.problems[0]
 	}

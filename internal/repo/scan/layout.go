@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/hashicorp/hcl/v2"
-	"github.com/hashicorp/hcl/v2/hclsyntax"
-	"github.com/zclconf/go-cty/cty"
+
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // A Layout describes the inputs that a directory's configuration expects from its caller: variables,
@@ -32,7 +32,7 @@ type ManagedWorkspace struct {
 
 // Add reads one configuration file. Syntax errors are left for Scan to report.
 func (l *Layout) Add(name string, data []byte) {
-	body, _ := parseFile(data, name)
+	body, _ := tfconfig.Parse(data, name)
 	if body == nil {
 		return
 	}
@@ -40,20 +40,20 @@ func (l *Layout) Add(name string, data []byte) {
 		l.Variables = map[string]bool{}
 	}
 	l.UsesWorkspace = l.UsesWorkspace || bytes.Contains(data, []byte("terraform.workspace"))
-	l.HasProvider = l.HasProvider || len(layoutBlocks(body, "provider", "name")) > 0
-	for _, b := range layoutBlocks(body, "variable", "name") {
+	l.HasProvider = l.HasProvider || len(tfconfig.FindBlocks(body, "provider", "name")) > 0
+	for _, b := range tfconfig.FindBlocks(body, "variable", "name") {
 		required, seen := l.Variables[b.Labels[0]]
 		l.Variables[b.Labels[0]] = (required || !seen) && layoutAttributes(b.Body)["default"] == nil
 	}
-	for _, t := range layoutBlocks(body, "terraform") {
-		for _, b := range layoutBlocks(t.Body, "backend", "type") {
+	for _, t := range tfconfig.FindBlocks(body, "terraform") {
+		for _, b := range tfconfig.FindBlocks(t.Body, "backend", "type") {
 			l.setBackend(b.Labels[0], b.Body)
 		}
-		for _, b := range layoutBlocks(t.Body, "cloud") {
+		for _, b := range tfconfig.FindBlocks(t.Body, "cloud") {
 			l.setBackend("cloud", b.Body)
 		}
 	}
-	for _, b := range slices.Concat(layoutBlocks(body, "module", "name"), layoutBlocks(body, "resource", "type", "name")) {
+	for _, b := range slices.Concat(tfconfig.FindBlocks(body, "module", "name"), tfconfig.FindBlocks(body, "resource", "type", "name")) {
 		if b.Type == "module" || b.Labels[0] == "tfe_workspace" {
 			l.addManaged(layoutAttributes(b.Body))
 		}
@@ -100,16 +100,11 @@ func (l *Layout) addManaged(attrs hcl.Attributes) {
 // AssignedNames returns the sorted names that a var file or backend file sets.
 // ok is false if the file does not parse.
 func AssignedNames(name string, data []byte) (names []string, ok bool) {
-	body, diags := parseFile(data, name)
+	body, diags := tfconfig.Parse(data, name)
 	if diags.HasErrors() {
 		return nil, false
 	}
 	return slices.Sorted(maps.Keys(layoutAttributes(body))), true
-}
-
-func layoutBlocks(body hcl.Body, kind string, labels ...string) hcl.Blocks {
-	content, _, _ := body.PartialContent(&hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: kind, LabelNames: labels}}})
-	return content.Blocks
 }
 
 // layoutAttributes returns a body's attributes, with those of its workspaces block.
@@ -117,7 +112,7 @@ func layoutAttributes(body hcl.Body) hcl.Attributes {
 	all := hcl.Attributes{}
 	attrs, _ := body.JustAttributes() // nested blocks are reported, and the attributes still returned
 	maps.Copy(all, attrs)
-	for _, b := range layoutBlocks(body, "workspaces") {
+	for _, b := range tfconfig.FindBlocks(body, "workspaces") {
 		attrs, _ := b.Body.JustAttributes()
 		for name, attr := range attrs {
 			all["workspaces."+name] = attr
@@ -126,17 +121,11 @@ func layoutAttributes(body hcl.Body) hcl.Attributes {
 	return all
 }
 
-// layoutLiteral returns a plain string. Anything else is not evaluated: nested
-// loops could take unbounded time.
+// layoutLiteral returns the value of a plain string. A JSON string that refers to other values is not plain.
 func layoutLiteral(expr hcl.Expression) (string, bool) {
-	if _, native := expr.(hclsyntax.Expression); native {
-		if t, ok := expr.(*hclsyntax.TemplateExpr); !ok || !t.IsStringLiteral() {
-			return "", false
-		}
-	}
-	v, diags := expr.Value(nil)
-	if diags.HasErrors() || v.Type() != cty.String || len(expr.Variables()) > 0 {
+	text, isLiteral := tfconfig.LiteralString(expr)
+	if !isLiteral || len(expr.Variables()) > 0 {
 		return "", false
 	}
-	return v.AsString(), true
+	return text, true
 }

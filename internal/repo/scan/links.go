@@ -3,6 +3,8 @@ package scan
 import (
 	"path"
 	"slices"
+
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // linkedPaths returns the targets of links in a stack's and its modules' directories, and the intermediate
@@ -51,7 +53,7 @@ func (t *tree) linksIn(dir string) []string {
 // call modules, and a caller watches only the module it calls.
 func (t *tree) markConfiguredDirs() {
 	for dir, names := range t.dirs {
-		if !slices.ContainsFunc(names, isConfiguration) {
+		if !slices.ContainsFunc(names, tfconfig.IsConfiguration) {
 			continue
 		}
 		for ; !t.configured[dir]; dir = path.Dir(dir) {

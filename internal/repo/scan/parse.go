@@ -1,42 +1,24 @@
 package scan
 
 import (
-	"strings"
-
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
-	"github.com/hashicorp/hcl/v2/json"
 
-	"github.com/assize-iac/assize/internal/repo/scan/partial"
 	"github.com/assize-iac/assize/internal/repo/scan/skim"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
-// parseFile reads one file of either syntax. The body is nil if none of it is usable.
-func parseFile(data []byte, name string) (hcl.Body, hcl.Diagnostics) {
-	if at, ok := partial.TooDeep(data, name); ok {
-		return nil, hcl.Diagnostics{{Severity: hcl.DiagError, Summary: "Nested too deep", Subject: &at}}
-	}
-	var file *hcl.File
-	var diags hcl.Diagnostics
-	if strings.HasSuffix(name, ".json") {
-		file, diags = json.Parse(data, name)
-	} else {
-		file, diags = hclsyntax.ParseConfig(data, name, hcl.InitialPos)
-	}
-	if file == nil {
+// parseRelevant is like [tfconfig.Parse], but faster: it may omit content that neither mergeFile nor findSites reads.
+func parseRelevant(data []byte, name string) (hcl.Body, hcl.Diagnostics) {
+	if diags := tfconfig.CheckNesting(data, name); diags.HasErrors() {
 		return nil, diags
 	}
-	return file.Body, diags
-}
-
-// parseRelevant is like parseFile, but may omit content that neither mergeFile nor findSites reads.
-func parseRelevant(data []byte, name string) (hcl.Body, hcl.Diagnostics) {
-	if _, deep := partial.TooDeep(data, name); !deep && !strings.HasSuffix(name, ".json") && !isOverride(name) {
+	if !tfconfig.IsJSON(name) && !tfconfig.IsOverride(name) {
 		if body, ok := skim.Parse(data, name, selectRelevant); ok {
 			return body, nil
 		}
 	}
-	return parseFile(data, name)
+	return tfconfig.ParseUnbounded(data, name)
 }
 
 var blockFilters = map[string]skim.Filter{

@@ -11,6 +11,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // FolderPatternError is the error for a pattern that matches only a folder above the
@@ -27,7 +28,7 @@ func (s *scanner) checkPatterns() {
 		return
 	}
 	configured := slices.DeleteFunc(slices.Sorted(maps.Keys(s.dirs)), func(dir string) bool {
-		return !slices.ContainsFunc(s.dirs[dir], func(name string) bool { return isConfiguration(name) || path.Ext(name) == ".cue" })
+		return !slices.ContainsFunc(s.dirs[dir], func(name string) bool { return tfconfig.IsConfiguration(name) || path.Ext(name) == ".cue" })
 	})
 	configured = slices.AppendSeq(configured, maps.Keys(s.units))
 	configured = sortedSet(slices.AppendSeq(configured, maps.Keys(s.generates)))

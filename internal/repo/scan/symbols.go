@@ -8,6 +8,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/repo/scan/partial"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // libraryFiles matches the files of a symbol library, an experiment of OpenTofu 1.13.
@@ -34,7 +35,7 @@ func (s scope) visitLibrary(from string, source cty.Value, at hcl.Range, seen ma
 	names, _ := s.Files.Glob(dir, libraryFiles) // the tool reports a missing or invalid library
 	for _, name := range names {
 		data, _ := s.Files.Read(path.Join(dir, name))
-		body, _ := parseFile([]byte(data), name)
+		body, _ := tfconfig.Parse([]byte(data), name)
 		if body == nil {
 			continue
 		}

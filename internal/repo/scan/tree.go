@@ -19,6 +19,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // fileSizeMax limits the size of a file that is read. A stack's source files are far smaller.
@@ -170,43 +171,19 @@ func (r Rules) entersDirectory(dir string) bool {
 // a stack or a module.
 func Matters(name string) bool { return isStackFile(path.Base(name)) }
 
-// Configures reports whether a tool would read the file of that name as
-// configuration.
-func Configures(name string) bool { return isConfiguration(name) }
-
 // isStackFile reports whether a file of that name is part of a stack.
 func isStackFile(name string) bool {
-	return isConfiguration(name) || isVariables(name) || name == lockName || name == settingsName || path.Ext(name) == ".cue"
+	return tfconfig.IsConfiguration(name) || isVariables(name) || name == tfconfig.LockFileName || name == settingsName || path.Ext(name) == ".cue"
 }
 
 const (
-	lockName     = ".terraform.lock.hcl"
 	rootName     = "assize.yaml"
 	settingsName = ".assize.yaml"
 )
 
-// isConfiguration reports whether a tool reads a file of that name as configuration. Editor backups
-// and hidden files are skipped.
-func isConfiguration(name string) bool {
-	if strings.HasPrefix(name, ".") || strings.HasPrefix(name, "#") && strings.HasSuffix(name, "#") {
-		return false
-	}
-	return configExtension(name) != ""
-}
-
-// configExtension returns a configuration file's extension, or "" for other files.
-func configExtension(name string) string {
-	for _, ext := range []string{".tf", ".tf.json", ".tofu", ".tofu.json"} {
-		if strings.HasSuffix(name, ext) {
-			return ext
-		}
-	}
-	return ""
-}
-
 // IsConfigurationOrVariables reports whether the tool itself reads a file as code or as values.
 func IsConfigurationOrVariables(name string) bool {
-	return configExtension(name) != "" || isVariables(name)
+	return tfconfig.HasExtension(name) || isVariables(name)
 }
 
 func isVariables(name string) bool {

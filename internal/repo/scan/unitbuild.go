@@ -13,6 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo/scan/partial"
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 var (
@@ -29,7 +30,7 @@ func (s *scanner) readGenerated(u *unit) {
 		mayMatter := strings.Contains(f.Contents, "backend") || strings.Contains(f.Contents, "cloud") ||
 			strings.Contains(f.Contents, "module") || strings.Contains(f.Contents, "_state") || strings.Contains(f.Contents, "tfe_")
 		inGraph := mayMatter && graphBlock().MatchString(f.Contents)
-		if !isConfiguration(path.Base(f.Path)) || !inGraph && !mayHaveSites([]byte(f.Contents)) {
+		if !tfconfig.IsConfiguration(path.Base(f.Path)) || !inGraph && !mayHaveSites([]byte(f.Contents)) {
 			continue
 		}
 		d := newDirectory(cmp.Or(u.Source.Module, u.overlayDir()))

@@ -11,6 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/redact"
 	"github.com/assize-iac/assize/internal/repo/scan/partial"
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // AnyInput stands for a secret that may be anywhere in a unit's state.
@@ -147,7 +148,7 @@ func (t *FormerTree) declaredOutputs(dir string) map[string]bool {
 	}
 	for _, module := range sortedSet([]string{dir, u.Source.Module}) {
 		for name, data := range readModule(t.files, module) {
-			body, _ := Parse([]byte(data), name)
+			body, _ := tfconfig.Parse([]byte(data), name)
 			if body == nil {
 				continue
 			}
@@ -169,7 +170,7 @@ func (t *FormerTree) hasSameModule(was *terragrunt.Unit) bool {
 func readModule(files fs.FS, dir string) map[string]string {
 	texts := map[string]string{}
 	entries, _ := fs.ReadDir(files, dir)
-	for _, name := range ConfigurationFiles(entries, "tofu") { // which reads both tools' files
+	for _, name := range tfconfig.Files(tfconfig.FileNames(entries), "tofu") { // which reads both tools' files
 		if data, err := ReadFile(files, path.Join(dir, name)); err == nil {
 			texts[name] = string(data)
 		}

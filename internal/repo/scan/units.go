@@ -15,6 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // This file finds the Terragrunt units that are stacks (docs/reference/terragrunt.md#units).
@@ -183,7 +184,7 @@ func (s *scanner) isShared(u *unit, includers []string, isRead bool) bool {
 
 // hasCode reports whether the unit's own directory has configuration.
 func (s *scanner) hasCode(u *unit) bool {
-	return slices.ContainsFunc(s.dirs[u.overlayDir()], isConfiguration)
+	return slices.ContainsFunc(s.dirs[u.overlayDir()], tfconfig.IsConfiguration)
 }
 
 // Why a unit is not a stack, besides the reasons for any directory.
@@ -266,7 +267,7 @@ func (s *scanner) modulesMatching(pattern string) []string {
 		return dirs
 	}
 	for dir, names := range s.dirs {
-		if s.units[dir] != nil || !slices.ContainsFunc(names, isConfiguration) || !doublestar.MatchUnvalidated(pattern, dir) {
+		if s.units[dir] != nil || !slices.ContainsFunc(names, tfconfig.IsConfiguration) || !doublestar.MatchUnvalidated(pattern, dir) {
 			continue
 		}
 		if b := s.readDirectory(dir, s.Tool, s.Cache).backend; b == nil || len(b.fields.attrs)+len(b.fields.workspaces) == 0 {

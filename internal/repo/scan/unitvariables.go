@@ -12,6 +12,7 @@ import (
 	"github.com/zclconf/go-cty/cty"
 
 	"github.com/assize-iac/assize/internal/repo/scan/partial"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // assignUnit is [scanner.assignVariables] for the root module d of a unit.
@@ -36,10 +37,10 @@ func (s *scanner) assignUnit(u *unit, home, d *directory) *assignment {
 func (u *unit) generatedVariables() varFile {
 	options := map[string][]cty.Value{}
 	for _, f := range u.Evaluated.Generate {
-		if len(autoVarFiles([]file{{name: f.Path}})) == 0 {
+		if !tfconfig.IsAutoVarFile(path.Base(f.Path)) {
 			continue
 		}
-		body, _ := parseFile([]byte(f.Contents), f.Path) // the tool reports invalid syntax
+		body, _ := tfconfig.Parse([]byte(f.Contents), f.Path) // the tool reports invalid syntax
 		if body == nil {
 			continue
 		}

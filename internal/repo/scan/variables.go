@@ -16,6 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo/scan/partial"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // A variable is a variable's declaration. Few are ever needed, so their blocks are not decoded in
@@ -107,21 +108,13 @@ func (s *scanner) assignVariables(d *directory, e settings.Effective) *assignmen
 	return a
 }
 
-// autoVarFiles returns the names of the var files that a tool finds itself, in its order.
-func autoVarFiles(files []file) (names []string) {
+// autoVarFiles returns the base names of the var files that a tool loads by itself, lowest precedence first.
+func autoVarFiles(files []file) []string {
+	var names []string
 	for _, f := range files {
-		name := path.Base(f.name)
-		if strings.HasSuffix(name, ".auto.tfvars") || strings.HasSuffix(name, ".auto.tfvars.json") {
-			names = append(names, name)
-		}
+		names = append(names, path.Base(f.name))
 	}
-	slices.Sort(names)
-	for _, name := range []string{"terraform.tfvars.json", "terraform.tfvars"} { // the last comes first
-		if slices.ContainsFunc(files, func(f file) bool { return path.Base(f.name) == name }) {
-			names = slices.Insert(names, 0, name)
-		}
-	}
-	return names
+	return tfconfig.AutoVarFiles(names)
 }
 
 // evalVariable returns the value of an input variable, converted to its type.
@@ -233,7 +226,7 @@ func fromText(text string, attrs map[string]hcl.Expression) cty.Value {
 }
 
 func parseValue(text string) cty.Value {
-	if _, deep := partial.TooDeep([]byte(text), ""); deep {
+	if tfconfig.CheckNesting([]byte(text), "").HasErrors() {
 		return cty.DynamicVal
 	}
 	expr, diags := hclsyntax.ParseExpression([]byte(text), "", hcl.InitialPos)
@@ -258,7 +251,7 @@ func (s *scanner) varFile(name string) varFile {
 		if err != nil {
 			return f
 		}
-		body, diags := parseFile(data, name)
+		body, diags := tfconfig.Parse(data, name)
 		if diags.HasErrors() { // only the position: it may hold secrets
 			f.wrong = formatPosition(*diags[0].Subject) + ": invalid var file syntax; dependencies that use its values may be missed"
 		}

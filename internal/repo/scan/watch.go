@@ -11,6 +11,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // watchInputs adds the files that a stack reads and those that its settings
@@ -54,7 +55,7 @@ func (s *scanner) noteInstanceFiles(st *stack.Stack, d *directory, given []file,
 	if st.Key.Instance == "" || unknown || st.OpaqueRead != "" || s.External.Unknown {
 		return
 	}
-	automatic := slices.DeleteFunc(slices.Clone(d.extra), func(f file) bool { return len(autoVarFiles([]file{f})) == 0 })
+	automatic := slices.DeleteFunc(slices.Clone(d.extra), func(f file) bool { return !tfconfig.IsAutoVarFile(path.Base(f.name)) })
 	for _, f := range slices.Concat(given, automatic) {
 		st.InstanceFiles = append(append(st.InstanceFiles, f.name), f.also...)
 	}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/repo/scan/partial"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 const workspaceType = "tfe_workspace"
@@ -39,7 +40,7 @@ func workspaceResources(body hcl.Body) (bodies []hcl.Body) {
 		}
 		return bodies
 	}
-	for _, b := range layoutBlocks(body, "resource", "type", "name") {
+	for _, b := range tfconfig.FindBlocks(body, "resource", "type", "name") {
 		if b.Labels[0] == workspaceType {
 			bodies = append(bodies, b.Body)
 		}

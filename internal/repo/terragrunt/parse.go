@@ -15,6 +15,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo/scan/partial"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // A file is a parsed configuration. Terragrunt accepts most blocks as attributes too, and
@@ -72,17 +73,17 @@ func syntaxProblems(name string, diags hcl.Diagnostics) (problems []*problem.Err
 }
 
 func parseObject(data []byte, name string) (*hclsyntax.ObjectConsExpr, hcl.Diagnostics) {
-	if at, deep := partial.TooDeep(data, name); deep {
-		return nil, hcl.Diagnostics{{Severity: hcl.DiagError, Summary: "Nested too deep", Subject: &at}}
+	if diags := tfconfig.CheckNesting(data, name); diags.HasErrors() {
+		return nil, diags
 	}
-	if strings.HasSuffix(name, ".json") {
+	if tfconfig.IsJSON(name) {
 		return parseJSON(data, name)
 	}
-	parsed, diags := hclsyntax.ParseConfig(data, name, hcl.InitialPos)
+	body, diags := tfconfig.ParseUnbounded(data, name)
 	if diags.HasErrors() {
 		return nil, diags
 	}
-	return bodyObject(parsed.Body.(*hclsyntax.Body)), nil
+	return bodyObject(body.(*hclsyntax.Body)), nil
 }
 
 // bodyObject converts a body. Blocks of one type become one member.

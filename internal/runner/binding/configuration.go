@@ -16,6 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/runner/hashing"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // HashConfiguration returns the digest of every configuration file in the stack's directory and in the
@@ -33,7 +34,7 @@ func (bd *Binder) HashConfiguration(b api.Binding) (digest string, files map[str
 	h := sha256.New()
 	fmt.Fprintln(h, "assize.configuration/v1")
 	for _, dir := range dirs {
-		names, err := bd.work.ListFiles(dir, disk.IsConfiguration)
+		names, err := bd.work.ListFiles(dir, tfconfig.IsConfiguration)
 		if err != nil {
 			return "", nil, err
 		}
@@ -118,7 +119,7 @@ func (bd *Binder) RefusePipes(varFiles []string) error {
 		dirs = []string{"."} // init will rewrite this record
 	}
 	for _, dir := range dirs {
-		names, err := bd.work.ListFiles(dir, func(name string) bool { return disk.IsConfiguration(name) || disk.IsVariables(name) })
+		names, err := bd.work.ListFiles(dir, func(name string) bool { return tfconfig.IsConfiguration(name) || tfconfig.IsAutoVarFile(name) })
 		if err != nil {
 			return err
 		}

@@ -25,6 +25,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
 	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/runner/hashing"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // maxInputFiles limits the files that one plan can be bound to.
@@ -126,7 +127,7 @@ func candidateFiles(in scan.FileInput, started time.Time) ([]string, error) {
 		return isEmpty || path.Ext(name) == ".log" || disk.ModifiedSince(file, started)
 	})
 	return slices.DeleteFunc(append(names, tracked...), func(name string) bool {
-		return !doublestar.MatchUnvalidated(in.Pattern, name) || disk.IsWorkingFile(in.Path, name) || disk.IsConfiguration(path.Base(name))
+		return !doublestar.MatchUnvalidated(in.Pattern, name) || disk.IsWorkingFile(in.Path, name) || tfconfig.IsConfiguration(path.Base(name))
 	}), nil
 }
 

@@ -4,13 +4,13 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/runner/hashing"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // packageFiles lists the files of each downloaded package that the configuration calls,
@@ -40,8 +40,8 @@ func (bd *Binder) packageFiles(called func(key string) bool) (map[string][]strin
 // wrote into them, such as archives, are excluded: a new download does not have them.
 func (bd *Binder) bindModules(p *Result, started time.Time) error {
 	packages, err := bd.packageFiles(func(key string) bool { // modules.json keeps removed calls
-		address := "module." + strings.ReplaceAll(key, ".", ".module.")
-		return slices.ContainsFunc(p.Plan.Modules, func(c plan.ModuleCall) bool { return c.Address == address })
+		prefix := tfconfig.ModulePrefix(key)
+		return slices.ContainsFunc(p.Plan.Modules, func(c plan.ModuleCall) bool { return c.Address+"." == prefix })
 	})
 	p.Binding.Modules = map[string]string{}
 	for key, names := range packages {
@@ -50,7 +50,7 @@ func (bd *Binder) bindModules(p *Result, started time.Time) error {
 			if !disk.ModifiedSince(filepath.Join(bd.work.ModulesDir(), name), started) {
 				continue
 			}
-			if disk.IsConfiguration(path.Base(name)) {
+			if tfconfig.IsConfiguration(path.Base(name)) {
 				return changedDuringPlan("module " + key)
 			}
 			p.Binding.Generated = append(p.Binding.Generated, name)

@@ -9,11 +9,11 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/runner/hashing"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/statemove"
+	"github.com/assize-iac/assize/internal/tfconfig"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
@@ -50,7 +50,7 @@ func (bd *Binder) bindVariables(b api.Binding) (digest string, bound map[string]
 // hashVariableSources returns the digest of all variable files and TF_VAR_* entries, which
 // is what warrants without Values bind.
 func (bd *Binder) hashVariableSources(b api.Binding) (string, error) {
-	auto, err := bd.work.ListFiles(".", disk.IsVariables)
+	auto, err := bd.work.ListFiles(".", tfconfig.IsAutoVarFile)
 	if err != nil {
 		return "", err
 	}

@@ -17,6 +17,7 @@ import (
 	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // This file binds a plan to the paths that the scan watches for its stack. Unlike the argument of
@@ -256,7 +257,7 @@ func (bd *Binder) unboundFilter(written []string) func(file string, state tracki
 	dir := disk.RealPath(bd.work.Own())
 	data := disk.RealPath(bd.work.Session().DataDir()) + string(filepath.Separator)
 	return func(file string, state tracking) bool {
-		if name := filepath.Base(file); filepath.Dir(file) == dir && (disk.IsConfiguration(name) || disk.IsVariables(name)) {
+		if name := filepath.Base(file); filepath.Dir(file) == dir && (tfconfig.IsConfiguration(name) || tfconfig.IsAutoVarFile(name)) {
 			return true
 		}
 		if state != gitTracked && (filepath.Ext(file) == ".log" || strings.HasPrefix(file, data)) {

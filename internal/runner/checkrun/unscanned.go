@@ -11,6 +11,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/check"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // checkovWrapper runs checkov so that results never set its exit code. Its SARIF omits the files
@@ -43,14 +44,13 @@ func (c Check) addUnscanned(report check.Report, root *os.Root) check.Report {
 			dirs = check.ModuleDirs(p, dirs[""])
 		}
 	}
-	isTofu := func(name string) bool { return path.Ext(strings.TrimSuffix(name, ".json")) == ".tofu" }
-	if slices.ContainsFunc(report.Results, func(r check.Result) bool { return r.Located && isTofu(r.File) }) { // this version of the scanner reads OpenTofu's own files
+	if slices.ContainsFunc(report.Results, func(r check.Result) bool { return r.Located && tfconfig.IsTofuOnly(r.File) }) { // this version of the scanner reads OpenTofu's own files
 		return report
 	}
 	for _, dir := range slices.Compact(slices.Sorted(maps.Values(dirs))) {
 		entries, _ := fs.ReadDir(root.FS(), dir) // a module may lie outside the root
 		for _, entry := range entries {
-			if isTofu(entry.Name()) {
+			if tfconfig.IsTofuOnly(entry.Name()) {
 				report.Results = append(report.Results, check.Result{Rule: "not-scanned", Level: api.Deny, File: path.Join(dir, entry.Name()), Located: true,
 					Message: "the scanner does not read .tofu files; rename the file to .tf, scan the plan's JSON, or add an exception"})
 			}

@@ -19,26 +19,6 @@ const PrivateName = ".assize"
 // LockFileName is the dependency lock file of both tools.
 const LockFileName = ".terraform.lock.hcl"
 
-// configurationSuffixes are the extensions of the files that the tools read. Terraform ignores the
-// last two, but hashing extra files is only stricter.
-var configurationSuffixes = []string{".tf", ".tf.json", ".tofu", ".tofu.json"}
-
-// IsConfiguration reports whether the tools load the file as configuration. They skip hidden files and
-// editor backups.
-func IsConfiguration(name string) bool {
-	isBackup := strings.HasSuffix(name, "~") || (strings.HasPrefix(name, "#") && strings.HasSuffix(name, "#"))
-	if strings.HasPrefix(name, ".") || isBackup {
-		return false
-	}
-	return slices.ContainsFunc(configurationSuffixes, func(suffix string) bool { return strings.HasSuffix(name, suffix) })
-}
-
-// IsVariables reports whether both tools read a file without being told to.
-func IsVariables(name string) bool {
-	name = strings.TrimSuffix(name, ".json")
-	return name == "terraform.tfvars" || strings.HasSuffix(name, ".auto.tfvars")
-}
-
 // IsWorkingDir reports whether Git, a tool or Assize writes the directories with this name.
 func IsWorkingDir(name string) bool {
 	return slices.Contains([]string{".git", ".terraform", PrivateName, "__pycache__", terragrunt.CacheDir}, name)

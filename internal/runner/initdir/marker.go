@@ -13,6 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/runner/hashing"
+	"github.com/assize-iac/assize/internal/tfconfig"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
@@ -60,7 +61,7 @@ func (in *Initialiser) initFingerprint(flags []string) (string, error) {
 		}
 	}
 	for _, m := range modules {
-		names, _ := in.work.ListFiles(m.Dir, disk.IsConfiguration)
+		names, _ := in.work.ListFiles(m.Dir, tfconfig.IsConfiguration)
 		installed = append(installed, names...)
 	}
 	env := tool.Matching(func(name string) bool {

@@ -4,10 +4,10 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"io/fs"
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/assize-iac/assize/api"
@@ -16,6 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/statemove"
+	"github.com/assize-iac/assize/internal/tfconfig"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
@@ -126,10 +127,10 @@ func (mv *Mover) openByFormerPath(key, scratch string) (*tofu.Session, error) {
 	if err := cmp.Or(errKey, errBackend); err != nil || former.Instance != mv.work.Settings.Instance || former.Path == mv.work.Settings.Path {
 		return nil, err
 	}
-	for _, pattern := range []string{"*.tf", "*.tf.json", "*.tofu", terragrunt.ConfigName} {
-		if found, _ := fs.Glob(os.DirFS(filepath.Join(mv.work.Root, former.Path)), pattern); len(found) > 0 {
-			return nil, problem.New(api.Invalid, "its directory has configuration, but it is not a stack").WithHint("name a stack that assize stacks lists")
-		}
+	entries, _ := os.ReadDir(filepath.Join(mv.work.Root, former.Path)) // the directory is usually gone
+	isCode := func(e os.DirEntry) bool { return tfconfig.HasExtension(e.Name()) || e.Name() == terragrunt.ConfigName }
+	if slices.ContainsFunc(entries, isCode) {
+		return nil, problem.New(api.Invalid, "its directory has configuration, but it is not a stack").WithHint("name a stack that assize stacks lists")
 	}
 
 	if kind == "local" {

@@ -6,9 +6,10 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
 	"github.com/assize-iac/assize/internal/runner/disk"
-	"github.com/assize-iac/assize/internal/runner/workdir"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // LendLock copies a specification's lock file, which is kept next to its source, to the tool's
@@ -50,27 +51,23 @@ func (s *Source) returnGained(dir string) error {
 	return nil
 }
 
-// mergeLockFile returns was if now changes no provider, and otherwise now plus the entries that only was
-// has. The tool sorts them on its next write.
+// mergeLockFile returns the lock file was if the lock file now adds or changes no provider. Otherwise it returns
+// now, followed by the providers that only was has. The tool sorts the providers when it next writes the file.
 func mergeLockFile(was, now []byte) []byte {
-	old := map[string]string{}
-	rest := [][]byte{now}
-	for _, m := range workdir.LockedProvider().FindAllSubmatch(was, -1) {
-		old[string(m[1])] = string(m[0])
+	before, _ := tfconfig.ParseLock(was) // the tool has accepted both files
+	after, _ := tfconfig.ParseLock(now)
+	isNew := func(p tfconfig.LockedProvider) bool {
+		return !slices.ContainsFunc(before.Providers, func(old tfconfig.LockedProvider) bool { return old.Text == p.Text })
 	}
-	news := false
-	kept := map[string]bool{}
-	for _, m := range workdir.LockedProvider().FindAllSubmatch(now, -1) {
-		kept[string(m[1])] = true
-		news = news || old[string(m[1])] != string(m[0])
-	}
-	if !news {
+	if !slices.ContainsFunc(after.Providers, isNew) {
 		return was
 	}
-	for _, m := range workdir.LockedProvider().FindAllSubmatch(was, -1) {
-		if !kept[string(m[1])] {
-			rest = append(rest, m[0])
+
+	merged := slices.Clone(now)
+	for _, old := range before.Providers {
+		if !slices.ContainsFunc(after.Providers, func(p tfconfig.LockedProvider) bool { return p.Address == old.Address }) {
+			merged = append(merged, "\n"+old.Text+"\n"...)
 		}
 	}
-	return bytes.Join(rest, []byte("\n"))
+	return merged
 }

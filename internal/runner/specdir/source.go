@@ -21,6 +21,7 @@ import (
 	"github.com/assize-iac/assize/internal/runner/privatedir"
 	"github.com/assize-iac/assize/internal/runner/workdir"
 	"github.com/assize-iac/assize/internal/spec"
+	"github.com/assize-iac/assize/internal/tfconfig"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
@@ -188,7 +189,7 @@ func (s *Source) refuseOthers(dir string) error {
 	if err := cmp.Or(privatedir.RefuseLink(data), privatedir.RefuseLink(filepath.Join(data, "providers"))); err != nil {
 		return err
 	}
-	names, err := s.work.ListFiles(dir, disk.IsConfiguration)
+	names, err := s.work.ListFiles(dir, tfconfig.IsConfiguration)
 	others := slices.DeleteFunc(names, func(name string) bool { return name == workdir.ConfigName })
 	if err != nil || len(others) == 0 {
 		return err

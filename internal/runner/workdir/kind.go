@@ -11,6 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
 	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/spec"
+	"github.com/assize-iac/assize/internal/tfconfig"
 	"github.com/assize-iac/assize/internal/unitrun"
 )
 
@@ -68,7 +69,7 @@ func (w *Dir) detectSpecification() error {
 	if !spec.In(w.toolDir) {
 		return nil
 	}
-	if names, err := w.ListFiles(".", disk.IsConfiguration); err != nil || len(names) > 0 {
+	if names, err := w.ListFiles(".", tfconfig.IsConfiguration); err != nil || len(names) > 0 {
 		return cmp.Or(err, error(problem.New(api.Conflict, "%s contains both a CUE specification and Terraform configuration: %s", w.Key(), strings.Join(names, ", ")).
 			WithHint("move these files to another directory, or rename CUE package %s", spec.Package)))
 	}

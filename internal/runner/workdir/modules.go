@@ -15,6 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/tfconfig"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
@@ -122,7 +123,7 @@ func configurationIn(dir string) (map[string][]byte, error) {
 	files := map[string][]byte{}
 	for _, e := range entries {
 		name := e.Name()
-		if e.IsDir() || !disk.IsConfiguration(name) {
+		if e.IsDir() || !tfconfig.IsConfiguration(name) {
 			continue
 		}
 		if files[name], err = os.ReadFile(filepath.Join(dir, name)); err != nil {
@@ -132,13 +133,14 @@ func configurationIn(dir string) (map[string][]byte, error) {
 	return files, nil
 }
 
-// LockedProvider matches one provider block of a lock file, as the tools format it.
-var LockedProvider = lazy.Regexp(`(?ms)^provider "([^"]+)" \{$.*?^\}\n`)
+// lockedProvider matches one provider block of a lock file, as the tools format it. Its matches decide which digests
+// a saved plan has. [tfconfig.ParseLock] would change those digests, because it also reads files with CRLF line ends.
+var lockedProvider = lazy.Regexp(`(?ms)^provider "([^"]+)" \{$.*?^\}\n`)
 
 // LockedProviders returns the types of the providers in the lock file, such as aws.
 func (w *Dir) LockedProviders() (types []string) {
 	locked, _ := disk.ReadRegular(w.ResolvePath(disk.LockFileName)) // hashing the lock file reports an unreadable one
-	for _, match := range LockedProvider().FindAllSubmatch(locked, -1) {
+	for _, match := range lockedProvider().FindAllSubmatch(locked, -1) {
 		types = append(types, path.Base(string(match[1])))
 	}
 	return types

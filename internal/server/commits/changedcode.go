@@ -16,6 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // Limits of the changed code that a rollout stores.
@@ -39,8 +40,8 @@ func (m *mirror) changedCode(ctx context.Context, s remote.Selection) (check.Cha
 	if err != nil || len(files) > changedFilesMax {
 		return nil, unknown
 	}
-	code := slices.DeleteFunc(slices.Clone(files), func(name string) bool { return !check.IsCode(name) })
-	before, after, err := m.readDirectories(ctx, base, s.Commit, code, check.IsCode)
+	code := slices.DeleteFunc(slices.Clone(files), func(name string) bool { return !tfconfig.HasExtension(name) })
+	before, after, err := m.readDirectories(ctx, base, s.Commit, code, tfconfig.HasExtension)
 	if err != nil {
 		return nil, unknown
 	}
@@ -49,7 +50,7 @@ func (m *mirror) changedCode(ctx context.Context, s remote.Selection) (check.Cha
 	for _, name := range files {
 		changed[name] = nil
 	}
-	ignores := m.findOtherIgnores(ctx, base, s.Commit, slices.DeleteFunc(slices.Clone(files), check.IsCode))
+	ignores := m.findOtherIgnores(ctx, base, s.Commit, slices.DeleteFunc(slices.Clone(files), tfconfig.HasExtension))
 	maps.Copy(ignores.Lines, check.FindNewIgnores(before, after).Lines)
 	return changed, ignores
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/repo/git"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // trustedHooks returns the default branch's hooks if they replace those of a commit, or nil.
@@ -40,7 +41,7 @@ func (r *selector) changesHooks() bool {
 	_, absent := os.Lstat(filepath.Join(r.HeadDir, stack.HooksDir))
 	return slices.ContainsFunc(r.head.ChangedPaths(), func(name string) bool {
 		isHook := strings.HasPrefix(name+"/", path.Dir(stack.HooksDir)+"/")
-		mayBeScript := !slices.Contains([]string{".md", ".tf", ".tofu", ".tfvars"}, path.Ext(name))
+		mayBeScript := !tfconfig.IsNative(name) && !slices.Contains([]string{".md", ".tfvars"}, path.Ext(name))
 		return isHook || (absent == nil && mayBeScript)
 	})
 }

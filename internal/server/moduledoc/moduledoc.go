@@ -12,12 +12,11 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
-	hcljson "github.com/hashicorp/hcl/v2/json"
 	"github.com/yuin/goldmark"
 	"github.com/yuin/goldmark/extension"
 	"github.com/zclconf/go-cty/cty"
 
-	"github.com/assize-iac/assize/internal/repo/scan/partial"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // Limits in bytes.
@@ -44,9 +43,8 @@ type Value struct {
 // Add reads a file of the module's archive, if it is a README or configuration at the root.
 func (m *Module) Add(name string, content io.Reader) error {
 	name = path.Clean(name)
-	ext := path.Ext(strings.TrimSuffix(name, ".json"))
 	isReadme := strings.EqualFold(name, "README.md")
-	if strings.Contains(name, "/") || strings.HasPrefix(name, ".") || !isReadme && ext != ".tf" && ext != ".tofu" {
+	if strings.Contains(name, "/") || !isReadme && !tfconfig.IsConfiguration(name) {
 		return nil
 	}
 
@@ -69,12 +67,12 @@ func (m *Module) Add(name string, content io.Reader) error {
 }
 
 func (m *Module) addDeclarations(name string, text []byte) (valid bool) {
-	file, ok := parse(name, text)
+	body, ok := parse(name, text)
 	if !ok {
 		return false
 	}
 
-	content, _, problems := file.Body.PartialContent(&hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{
+	content, _, problems := body.PartialContent(&hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{
 		{Type: "variable", LabelNames: []string{"name"}}, {Type: "output", LabelNames: []string{"name"}}}})
 	for _, block := range content.Blocks {
 		list := &m.Outputs
@@ -90,20 +88,16 @@ func (m *Module) addDeclarations(name string, text []byte) (valid bool) {
 	return !problems.HasErrors()
 }
 
-func parse(name string, text []byte) (*hcl.File, bool) {
-	if path.Ext(name) == ".json" {
-		if !json.Valid(text) { // which also limits the nesting
-			return nil, false
-		}
-		file, problems := hcljson.Parse(text, name)
-		return file, !problems.HasErrors()
+// parse returns the body of a configuration file. valid is false if the file has a syntax error or is nested too deeply.
+func parse(name string, text []byte) (body hcl.Body, valid bool) {
+	var problems hcl.Diagnostics
+	switch {
+	case !tfconfig.IsJSON(name):
+		body, problems = tfconfig.Parse(text, name)
+	case json.Valid(text): // json.Valid also limits the nesting
+		body, problems = tfconfig.ParseUnbounded(text, name)
 	}
-
-	if _, tooDeep := partial.TooDeep(text, name); tooDeep {
-		return nil, false
-	}
-	file, problems := hclsyntax.ParseConfig(text, name, hcl.InitialPos)
-	return file, !problems.HasErrors()
+	return body, body != nil && !problems.HasErrors()
 }
 
 func (v *Value) read(body hcl.Body, text []byte) {

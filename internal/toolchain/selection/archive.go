@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/internal/tarwalk"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 const (
@@ -42,8 +43,8 @@ func ReadArchive(r io.Reader, dir string) (Files, error) {
 	err := tarwalk.Limits{Entries: 200_000, Bytes: 2 << 30}.WalkGzip(r, func(h *tar.Header, content io.Reader) error {
 		name := path.Clean(h.Name)
 		base := path.Base(name)
-		isConfiguration := configurationName().MatchString(base)
-		named := isConfiguration || base == lockFile || slices.ContainsFunc(VersionFiles(), func(f VersionFile) bool { return path.Base(f.Name) == base })
+		isConfiguration := tfconfig.IsConfiguration(base)
+		named := isConfiguration || base == tfconfig.LockFileName || slices.ContainsFunc(VersionFiles(), func(f VersionFile) bool { return path.Base(f.Name) == base })
 		if h.Typeflag != tar.TypeSymlink && (h.Typeflag != tar.TypeReg || !named && h.Size > smallFile) {
 			return nil
 		}

@@ -10,12 +10,9 @@ import (
 	"strings"
 
 	"github.com/hashicorp/hcl/v2"
-	"github.com/hashicorp/hcl/v2/hclsyntax"
-	hcljson "github.com/hashicorp/hcl/v2/json"
-	"github.com/zclconf/go-cty/cty"
 
 	"github.com/assize-iac/assize/internal/lazy"
-	"github.com/assize-iac/assize/internal/repo/scan/partial"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 const (
@@ -23,10 +20,7 @@ const (
 	listMax    = 200  // distinct requirements, and qualified providers
 )
 
-var (
-	configurationName = lazy.Regexp(`^([^.].*)\.(tf|tofu)(\.json)?$`)
-	qualifiedSource   = lazy.Regexp(`"(registry\.(?:terraform\.io|opentofu\.org)/[\w-]{1,64}/[\w-]{1,64})"`)
-)
+var qualifiedSource = lazy.Regexp(`"(registry\.(?:terraform\.io|opentofu\.org)/[\w-]{1,64}/[\w-]{1,64})"`)
 
 // A configFile is the part of a configuration file that matters for the selection.
 type configFile struct {
@@ -37,15 +31,15 @@ type configFile struct {
 	encrypts   bool
 }
 
-// mayMatter avoids parsing most files.
+// mayMatter reports whether a file has a word that can affect the choice of a tool. Most files have none, and are not parsed.
 func mayMatter(src []byte) bool {
 	return slices.ContainsFunc([]string{"required_version", "compatible_with", "encryption", `"./`, `"../`, `"registry.`}, func(word string) bool {
 		return bytes.Contains(src, []byte(word))
 	})
 }
 
-// readConfiguration parses a file once. It skips what it cannot read: the tool reports
-// that, and enforces every constraint itself.
+// readConfiguration parses a file and caches the result. It ignores an unreadable or invalid file,
+// because the tool reports such a file, and enforces every version constraint itself.
 func (r *reader) readConfiguration(name string) *configFile {
 	if f, ok := r.parsed[name]; ok {
 		return f
@@ -60,47 +54,25 @@ func (r *reader) readConfiguration(name string) *configFile {
 	for _, match := range qualifiedSource().FindAllStringSubmatch(text, listMax) {
 		f.qualified = append(f.qualified, strings.ToLower(match[1]))
 	}
-	body := parseFile(src, name)
-	if body == nil {
+	body, diagnostics := tfconfig.Parse(src, name)
+	if diagnostics.HasErrors() {
 		return f
 	}
-	for _, block := range findBlocks(body, "terraform") {
+	for _, block := range tfconfig.FindBlocks(body, "terraform") {
 		f.required = append(f.required, readConstraint(block.Body, "required_version")...)
-		f.encrypts = f.encrypts || len(findBlocks(block.Body, "encryption")) > 0
+		f.encrypts = f.encrypts || len(tfconfig.FindBlocks(block.Body, "encryption")) > 0
 	}
-	for _, language := range findBlocks(body, "language") {
-		for _, block := range findBlocks(language.Body, "compatible_with") {
+	for _, language := range tfconfig.FindBlocks(body, "language") {
+		for _, block := range tfconfig.FindBlocks(language.Body, "compatible_with") {
 			f.compatible = append(f.compatible, readConstraint(block.Body, "opentofu")...)
 		}
 	}
-	for _, block := range findBlocks(body, "module", "name") {
+	for _, block := range tfconfig.FindBlocks(body, "module", "name") {
 		if source, _ := literalString(block.Body, "source"); source != "" {
 			f.modules[block.Labels[0]] = source
 		}
 	}
 	return f
-}
-
-func parseFile(src []byte, name string) hcl.Body {
-	if _, deep := partial.TooDeep(src, name); deep {
-		return nil
-	}
-	var file *hcl.File
-	var diagnostics hcl.Diagnostics
-	if strings.HasSuffix(name, ".json") {
-		file, diagnostics = hcljson.Parse(src, name)
-	} else {
-		file, diagnostics = hclsyntax.ParseConfig(src, name, hcl.InitialPos)
-	}
-	if diagnostics.HasErrors() {
-		return nil
-	}
-	return file.Body
-}
-
-func findBlocks(body hcl.Body, kind string, labels ...string) hcl.Blocks {
-	content, _, _ := body.PartialContent(&hcl.BodySchema{Blocks: []hcl.BlockHeaderSchema{{Type: kind, LabelNames: labels}}})
-	return content.Blocks
 }
 
 // literalString returns an attribute that is a constant string.
@@ -110,16 +82,11 @@ func literalString(body hcl.Body, name string) (string, hcl.Range) {
 	if attribute == nil {
 		return "", hcl.Range{}
 	}
-	if _, native := attribute.Expr.(hclsyntax.Expression); native { // evaluating others has no cost limit
-		if template, ok := attribute.Expr.(*hclsyntax.TemplateExpr); !ok || !template.IsStringLiteral() {
-			return "", hcl.Range{}
-		}
-	}
-	value, diagnostics := attribute.Expr.Value(nil)
-	if diagnostics.HasErrors() || value.Type() != cty.String || value.IsNull() || !value.IsKnown() {
+	text, isLiteral := tfconfig.LiteralString(attribute.Expr)
+	if !isLiteral {
 		return "", hcl.Range{}
 	}
-	return value.AsString(), attribute.Range
+	return text, attribute.Range
 }
 
 func readConstraint(body hcl.Body, name string) []Requirement {
@@ -131,27 +98,12 @@ func readConstraint(body hcl.Body, name string) []Requirement {
 	return []Requirement{{text, fmt.Sprintf("%s:%d", displayName(at.Filename), at.Start.Line), FromConfiguration}}
 }
 
-// moduleFiles lists the files that a tool loads from a directory, overrides last.
-func (r *reader) moduleFiles(dir, tool string) []string {
-	var primary, overrides []string
-	names := r.fileNames(dir)
-	for _, name := range names {
-		match := configurationName().FindStringSubmatch(name)
-		switch {
-		case match == nil, match[2] == "tofu" && tool != Tofu:
-		case match[2] == "tf" && tool == Tofu && slices.Contains(names, match[1]+".tofu"+match[3]):
-		case isOverride(name):
-			overrides = append(overrides, path.Join(dir, name))
-		default:
-			primary = append(primary, path.Join(dir, name))
-		}
+// moduleFiles returns the paths of the files that a tool loads from a directory. Override files come last.
+func (r *reader) moduleFiles(dir, tool string) (files []string) {
+	for _, name := range tfconfig.Files(r.fileNames(dir), tool) {
+		files = append(files, path.Join(dir, name))
 	}
-	return append(primary, overrides...)
-}
-
-func isOverride(file string) bool {
-	stem := configurationName().FindStringSubmatch(path.Base(file))[1]
-	return stem == "override" || strings.HasSuffix(stem, "_override")
+	return files
 }
 
 // moduleDirs lists the stack's directory and the local modules that it calls, at any depth.
@@ -164,8 +116,7 @@ func (r *reader) moduleDirs(tool string) []string {
 		}
 		for _, source := range slices.Sorted(maps.Values(sources)) {
 			dir := path.Join(dirs[i], source)
-			local := strings.HasPrefix(source, "./") || strings.HasPrefix(source, "../")
-			if local && fs.ValidPath(dir) && len(dirs) < modulesMax && !slices.Contains(dirs, dir) {
+			if tfconfig.IsLocalSource(source) && fs.ValidPath(dir) && len(dirs) < modulesMax && !slices.Contains(dirs, dir) {
 				dirs = append(dirs, dir)
 			}
 		}
@@ -191,11 +142,11 @@ func (r *reader) moduleRequirements(dir, tool string) []Requirement {
 	var required, compatible []Requirement
 	for _, name := range r.moduleFiles(dir, tool) {
 		f := r.readConfiguration(name)
-		if isOverride(name) && len(f.required) > 0 {
+		if tfconfig.IsOverride(name) && len(f.required) > 0 {
 			required = nil
 		}
 		for _, next := range f.required {
-			if tool == Tofu && path.Ext(strings.TrimSuffix(name, ".json")) == ".tf" {
+			if tool == Tofu && !tfconfig.IsTofuOnly(name) {
 				next.Kind = FromTerraformFile
 			}
 			required = append(required, next)
@@ -220,13 +171,12 @@ func (r *reader) qualifiedProviders() []string {
 	return sources[:min(len(sources), listMax)]
 }
 
-// tofuFile returns a file of the stack that only OpenTofu loads. One that replaces a
-// .tf file does not count, because that is how a module supports both tools.
+// tofuFile returns a claim for OpenTofu if the stack has a .tofu file. A .tofu file that replaces a
+// .tf file does not count, because a module uses such a pair to support both tools.
 func (r *reader) tofuFile() Claim {
 	names := r.fileNames(r.dir)
 	for _, name := range names {
-		match := configurationName().FindStringSubmatch(name)
-		if match != nil && match[2] == "tofu" && !slices.Contains(names, match[1]+".tf"+match[3]) {
+		if tfconfig.IsConfiguration(name) && tfconfig.IsTofuOnly(name) && !slices.Contains(names, tfconfig.Counterpart(name)) {
 			return Claim{Tofu, displayName(path.Join(r.dir, name))}
 		}
 	}

@@ -4,31 +4,34 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"unicode"
 
 	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
-const lockFile = ".terraform.lock.hcl"
+// addressMax limits the length of a locked provider's address, which may appear in a warning.
+const addressMax = 300
 
-var (
-	lockHeader   = lazy.Regexp(`(?m)^#.*maintained automatically by "(tofu|terraform) init"`)
-	lockProvider = lazy.Regexp(`(?m)^\s*provider\s+"([^"\n]{1,300})"`)
-)
+var lockHeader = lazy.Regexp(`(?m)^#.*maintained automatically by "(tofu|terraform) init"`)
 
 // lockFileTool returns the tool that wrote the lock file, and the locked providers that
 // come from the other tool's registry.
 func (r *reader) lockFileTool() (tool Claim, foreign []string, err error) {
-	file := path.Join(r.dir, lockFile)
+	file := path.Join(r.dir, tfconfig.LockFileName)
 	text, err := r.readText(file)
 	if err != nil {
 		return Claim{}, nil, err
 	}
 	var ofTofu, ofTerraform []string
-	for _, match := range lockProvider().FindAllStringSubmatch(text, listMax) {
-		if strings.HasPrefix(match[1], tofuRegistry) {
-			ofTofu = append(ofTofu, match[1])
-		} else if strings.HasPrefix(match[1], terraformRegistry) {
-			ofTerraform = append(ofTerraform, match[1])
+	lock, _ := tfconfig.ParseLock([]byte(text)) // the tool reports an invalid lock file
+	for _, provider := range lock.Providers[:min(len(lock.Providers), listMax)] {
+		switch address := provider.Address; {
+		case len(address) > addressMax || strings.ContainsFunc(address, unicode.IsControl):
+		case strings.HasPrefix(address, tofuRegistry):
+			ofTofu = append(ofTofu, address)
+		case strings.HasPrefix(address, terraformRegistry):
+			ofTerraform = append(ofTerraform, address)
 		}
 	}
 	qualified := r.qualifiedProviders()

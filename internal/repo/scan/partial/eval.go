@@ -8,6 +8,8 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/zclconf/go-cty/cty"
 	"github.com/zclconf/go-cty/cty/convert"
+
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // A Budget limits the work of related evaluations. Once it is exhausted, loops
@@ -174,7 +176,7 @@ func (s Scope) evalCollection(expr hcl.Expression) cty.Value {
 	if !isKnownOfType(v, cty.String) || !strings.Contains(v.AsString(), "{") {
 		return v
 	}
-	if template := parseTemplate(v.AsString(), expr.Range().Filename, expr.Range().Start); template != nil {
+	if template := tfconfig.ParseTemplate(v.AsString(), expr.Range().Filename, expr.Range().Start); template != nil {
 		return s.Eval(template)
 	}
 	return unknown

@@ -3,6 +3,8 @@ package partial
 import (
 	"github.com/hashicorp/hcl/v2"
 	"github.com/zclconf/go-cty/cty"
+
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // Functions adds the functions of a language that extends Terraform's, or replaces some.
@@ -34,7 +36,7 @@ func Truth(v cty.Value) (value, known bool) { return truthValue(v) }
 
 // ParseTemplate returns nil for a template that is invalid or nested too deeply.
 func ParseTemplate(text string, at hcl.Range) hcl.Expression {
-	return parseTemplate(text, at.Filename, at.Start)
+	return tfconfig.ParseTemplate(text, at.Filename, at.Start)
 }
 
 // Apply calls one of the pure functions.

@@ -9,6 +9,7 @@ import (
 	"github.com/zclconf/go-cty/cty"
 
 	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // Files gives file functions their results and records their arguments. Paths
@@ -142,7 +143,7 @@ func (s Scope) renderTemplate(text string, vars cty.Value, at hcl.Range) cty.Val
 		}
 		s.templates[text], vars = true, unknown
 	}
-	template := parseTemplate(text, at.Filename, at.Start)
+	template := tfconfig.ParseTemplate(text, at.Filename, at.Start)
 	if template == nil {
 		if templateMayReadFiles(text) {
 			s.Files.Use(Hole, "", at)

@@ -18,6 +18,7 @@ import (
 	"github.com/zclconf/go-cty/cty/function/stdlib"
 
 	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // functions are called with completely known arguments only.
@@ -176,7 +177,7 @@ func tooCostly(name string, args []cty.Value) bool {
 	first := stringPattern(args[0])
 	switch name {
 	case "jsondecode", "yamldecode":
-		_, deep := TooDeep([]byte(first), ".json")
+		deep := tfconfig.CheckNesting([]byte(first), ".json").HasErrors()
 		return deep || name == "yamldecode" && strings.Contains(first, "&") && len(yamlAlias().FindAllString(first, aliasesMax+1)) > aliasesMax
 	case "replace", "regex", "regexall":
 		return len(first)*len(stringPattern(args[len(args)-1])) > 16*textMax

@@ -9,7 +9,8 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
-	"github.com/hashicorp/hcl/v2/json"
+
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // A Source holds details that are in a module's files but not in a plan: local values, lifecycle
@@ -45,32 +46,13 @@ func Read(modules map[string]map[string][]byte) map[string]*Source {
 	for module, files := range modules {
 		s := &Source{Locals: map[string][]string{}, Lifecycles: map[string]*Lifecycle{}, Providers: map[string]bool{}}
 		for _, name := range slices.Sorted(maps.Keys(files)) {
-			if body := parseFile(files[name], name); body != nil {
+			if body, diags := tfconfig.ParseUnbounded(files[name], name); !diags.HasErrors() {
 				s.readBody(body, module)
 			}
 		}
 		all[module] = s
 	}
 	return all
-}
-
-func moduleAddress(module, what string) string {
-	if module == "" {
-		return what
-	}
-	return "module." + strings.ReplaceAll(module, ".", ".module.") + "." + what
-}
-
-// parseFile parses a file in HCL or JSON syntax, and returns nil if it is invalid.
-func parseFile(data []byte, name string) hcl.Body {
-	f, diags := hclsyntax.ParseConfig(data, name, hcl.InitialPos)
-	if strings.HasSuffix(name, ".json") {
-		f, diags = json.Parse(data, name)
-	}
-	if diags.HasErrors() {
-		return nil
-	}
-	return f.Body
 }
 
 // ofFile, ofResource and ofLifecycle are the schemas for reading a file. Both syntaxes need one.
@@ -95,7 +77,7 @@ func (s *Source) readBody(body hcl.Body, module string) {
 		case "provider":
 			s.readProvider(b)
 		case "check":
-			s.Others = append(s.Others, moduleAddress(module, "check."+b.Labels[0]))
+			s.Others = append(s.Others, tfconfig.ModulePrefix(module)+"check."+b.Labels[0])
 		}
 	}
 }

@@ -1,21 +1,29 @@
-package partial
+package tfconfig
 
 import (
 	"bytes"
-	"strings"
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 )
 
-// nestingMax limits the nesting of brackets and recursive operators in one expression. The parser
-// recurses for each, and a stack overflow cannot be recovered from.
+// nestingMax limits the nesting of brackets and recursive operators in one expression. HCL's parser
+// recurses for each level, and a Go program cannot recover from a stack overflow.
 const nestingMax = 1000
 
-// TooDeep detects nesting that would exhaust the parser's stack. It tokenises only files that could
-// contain it.
-func TooDeep(data []byte, name string) (hcl.Range, bool) {
-	depth, row, line := 0, 0, 1
+// CheckNesting returns an error with a position if a file is nested so deeply that it could exhaust the parser's stack.
+func CheckNesting(text []byte, name string) hcl.Diagnostics {
+	if at, deep := textTooDeep(text, name); deep {
+		return hcl.Diagnostics{{Severity: hcl.DiagError, Summary: "Nested too deep", Subject: &at}}
+	}
+	return nil
+}
+
+// textTooDeep finds excessive nesting. For speed, it first counts characters, and tokenises
+// a file only if it has enough brackets or operators to exceed [nestingMax].
+func textTooDeep(data []byte, name string) (hcl.Range, bool) {
+	var depth, row int // open brackets, and operators in a row
+	line := 1
 	for i, c := range data {
 		switch c {
 		case '[', '(', '{':
@@ -30,7 +38,7 @@ func TooDeep(data []byte, name string) (hcl.Range, bool) {
 		if depth <= nestingMax && row <= nestingMax {
 			continue
 		}
-		if !strings.HasSuffix(name, ".json") {
+		if !IsJSON(name) {
 			tokens, _ := hclsyntax.LexConfig(data, name, hcl.InitialPos)
 			return tokensTooDeep(tokens)
 		}
@@ -54,8 +62,9 @@ func tokensTooDeep(tokens hclsyntax.Tokens) (hcl.Range, bool) {
 			open = open[:max(len(open)-1, 0)]
 		case hclsyntax.TokenBang, hclsyntax.TokenMinus, hclsyntax.TokenQuestion:
 			row++
-		case hclsyntax.TokenTemplateControl: // an if in an if nests without a bracket
-			open, row = append(open, token.Type), row+1
+		case hclsyntax.TokenTemplateControl: // template directives, such as %{ if }, nest without an open bracket
+			open = append(open, token.Type)
+			row++
 		case hclsyntax.TokenComma, hclsyntax.TokenEqual:
 			row = 0
 		case hclsyntax.TokenNewline:
@@ -70,8 +79,9 @@ func tokensTooDeep(tokens hclsyntax.Tokens) (hcl.Range, bool) {
 	return hcl.Range{}, false
 }
 
-// parseTemplate returns nil for a template that is invalid or nested too deeply.
-func parseTemplate(text, name string, start hcl.Pos) hcl.Expression {
+// ParseTemplate parses a string template that starts at a position of a file. It returns nil if the template
+// is invalid or nested too deeply.
+func ParseTemplate(text, name string, start hcl.Pos) hcl.Expression {
 	if len(text) > nestingMax {
 		tokens, _ := hclsyntax.LexTemplate([]byte(text), name, start)
 		if _, deep := tokensTooDeep(tokens); deep {

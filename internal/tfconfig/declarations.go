@@ -6,7 +6,6 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
-	hcljson "github.com/hashicorp/hcl/v2/json"
 	"github.com/zclconf/go-cty/cty"
 
 	"github.com/assize-iac/assize/internal/lazy"
@@ -20,13 +19,13 @@ type parser struct {
 	text   []byte
 }
 
-// parseFile reports whether the whole file is valid.
+// parseFile adds the declarations that it can read, and reports whether the whole file is valid.
 func (p parser) parseFile() bool {
-	if strings.HasSuffix(p.file, ".json") {
-		return p.parseJSON()
+	body, diags := ParseUnbounded(p.text, p.file)
+	if IsJSON(p.file) {
+		return !diags.HasErrors() && p.addJSONBody(body)
 	}
-	file, diags := hclsyntax.ParseConfig(p.text, p.file, hcl.InitialPos)
-	for _, b := range file.Body.(*hclsyntax.Body).Blocks {
+	for _, b := range body.(*hclsyntax.Body).Blocks {
 		if b.Type == "locals" {
 			for _, a := range sortedAttributes(b.Body) {
 				p.addLocal(a)
@@ -105,7 +104,8 @@ func findNestedReferences(body *hclsyntax.Body) (found []Reference) {
 	return found
 }
 
-// addLocal declares an object literal key by key, so that an edit of one key does not concern the readers of another.
+// addLocal declares a local value. An object literal gets a declaration for each key, so that
+// an edit of one key does not affect the code that reads only other keys.
 func (p parser) addLocal(a *hclsyntax.Attribute) {
 	name := p.declareBlock("local", []string{a.Name})
 	object, isObject := a.Expr.(*hclsyntax.ObjectConsExpr)
@@ -133,7 +133,7 @@ func listIgnored(list hcl.Expression) (names []string) {
 	return names
 }
 
-// jsonSchema lists the blocks that can refer to others. JSON syntax cannot be read without one.
+// jsonSchema lists the types of blocks that can contain references. In JSON syntax, only a schema tells blocks from arguments.
 func jsonSchema() *hcl.BodySchema {
 	schema := &hcl.BodySchema{}
 	for labels, kinds := range []string{"locals import removed", "module output provider variable check", "resource data ephemeral action"} {
@@ -144,12 +144,9 @@ func jsonSchema() *hcl.BodySchema {
 	return schema
 }
 
-func (p parser) parseJSON() bool {
-	file, diags := hcljson.Parse(p.text, p.file)
-	if diags.HasErrors() {
-		return false
-	}
-	content, _, diags := file.Body.PartialContent(jsonSchema())
+// addJSONBody adds the declarations of a file in JSON syntax, and reports whether all its blocks are well formed.
+func (p parser) addJSONBody(body hcl.Body) bool {
+	content, _, diags := body.PartialContent(jsonSchema())
 	for _, b := range content.Blocks {
 		attributes, more := b.Body.JustAttributes()
 		diags = diags.Extend(more)
