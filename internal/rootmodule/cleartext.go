@@ -1,7 +1,6 @@
 package rootmodule
 
 import (
-	"encoding/json"
 	"fmt"
 	"path/filepath"
 	"strings"
@@ -11,9 +10,10 @@ import (
 	"github.com/zclconf/go-cty/cty"
 
 	"github.com/assize-iac/assize/internal/redact"
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
-// clearModulesMax limits the modules that are read. The text of further ones stays masked.
+// clearModulesMax limits the modules that are read. The text of any further module stays masked.
 const clearModulesMax = 1000
 
 // ClearText is the text that a configuration shows to anyone who can read it.
@@ -38,20 +38,6 @@ type clearReader struct {
 	installed map[string]string  // directories by module key, such as "network.subnets"
 }
 
-func installedModules(dir, dataDir string) map[string]string {
-	var manifest struct{ Modules []struct{ Key, Dir string } }
-	data, _ := readFile(filepath.Join(dataDir, "modules", "modules.json"))
-	_ = json.Unmarshal(data, &manifest) // there is none before init
-	dirs := map[string]string{}
-	for _, m := range manifest.Modules {
-		dirs[m.Key] = m.Dir
-		if !filepath.IsAbs(m.Dir) {
-			dirs[m.Key] = filepath.Join(dir, m.Dir)
-		}
-	}
-	return dirs
-}
-
 func (r *clearReader) readModule(dir, key string) *Module {
 	if m, read := r.modules[dir]; read || len(r.modules) >= clearModulesMax {
 		return m
@@ -61,7 +47,7 @@ func (r *clearReader) readModule(dir, key string) *Module {
 	for _, block := range loadBlocks(dir, r.tool, clearSchema) {
 		r.readBlock(m, key, block)
 	}
-	for name, value := range m.Resolve(nil, nil) { // the tool ignores those of other modules
+	for name, value := range m.Resolve(nil, nil) { // the tool reads the variable files of the root module only
 		if key == "" && isPublicVariable(m, name) {
 			r.readValue(value.value)
 		}
@@ -97,7 +83,7 @@ func (r *clearReader) readBlock(m *Module, key string, block *hcl.Block) {
 			r.readBody(block.Body)
 		}
 	case "module":
-		r.readCall(m, strings.TrimPrefix(key+"."+block.Labels[0], "."), attributes)
+		r.readCall(m, tfconfig.ChildKey(key, "module."+block.Labels[0]), attributes)
 		r.Names = append(r.Names, "module."+block.Labels[0])
 	case "locals":
 		r.readBody(block.Body)
@@ -120,7 +106,7 @@ func (r *clearReader) readCall(parent *Module, key string, arguments hcl.Attribu
 	}
 }
 
-// attributesOf ignores the error that nested blocks cause.
+// attributesOf returns the arguments of a body, without its nested blocks.
 func attributesOf(body hcl.Body) hcl.Attributes {
 	attributes, _ := body.JustAttributes()
 	return attributes

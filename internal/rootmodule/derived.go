@@ -8,102 +8,38 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
-	"github.com/zclconf/go-cty/cty"
 
 	"github.com/assize-iac/assize/internal/redact"
-	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
-// A SecretTracer finds the arguments whose sensitive values only a successful plan would
-// record: those computed from sensitive(), an ephemeral resource, or a module's sensitive
-// variable or output, and those that a function has made from a known secret.
+// A SecretTracer finds the arguments whose sensitive values cannot be masked after a failed plan, because only a
+// successful plan records them. Such an argument is computed from sensitive(), from an ephemeral resource, from
+// a called module's sensitive variable or output, or from a known secret that a function has transformed.
 type SecretTracer struct {
-	root        *tracedModule
-	tool        string
-	installed   map[string]string
+	modules     *moduleTree
 	dataSources bool
 	visited     map[visit]bool
 }
 
 type visit struct {
 	attribute   *hcl.Attribute
-	transformed bool // a function gets its value
+	transformed bool // the attribute's value passes through a function before it is used
 }
 
-// NewSecretTracer reads the root module in dir. If dataSources is set, every data source counts
-// as a source of such values.
+// NewSecretTracer reads the root module in dir. If dataSources is set, every value
+// of a data source counts as sensitive.
 func NewSecretTracer(dir, dataDir, tool string, dataSources bool) *SecretTracer {
-	t := &SecretTracer{tool: tool, installed: installedModules(dir, dataDir), dataSources: dataSources}
-	t.root = t.loadModule(dir)
-	return t
+	return &SecretTracer{modules: readTree(dir, dataDir, tool), dataSources: dataSources}
 }
 
-var tracedSchema = &hcl.BodySchema{Blocks: append(slices.Clip(clearSchema.Blocks), hcl.BlockHeaderSchema{Type: "terraform"},
-	hcl.BlockHeaderSchema{Type: "provider", LabelNames: []string{"name"}}, hcl.BlockHeaderSchema{Type: "ephemeral", LabelNames: []string{"type", "name"}})}
-
-// A tracedModule is one call of a module.
-type tracedModule struct {
-	dir, key  string
-	blocks    hcl.Blocks
-	locals    hcl.Attributes
-	outputs   hcl.Attributes // their values
-	parent    *tracedModule
-	arguments hcl.Attributes
-	children  map[string]*tracedModule
-}
-
-func (t *SecretTracer) loadModule(dir string) *tracedModule {
-	m := &tracedModule{dir: dir, locals: hcl.Attributes{}, outputs: hcl.Attributes{}, children: map[string]*tracedModule{}}
-	m.blocks = loadBlocks(dir, t.tool, tracedSchema)
-	for _, block := range m.blocks {
-		switch block.Type {
-		case "locals":
-			maps.Copy(m.locals, attributesOf(block.Body))
-		case "output":
-			m.outputs[block.Labels[0]] = attributesOf(block.Body)["value"]
-		}
-	}
-	return m
-}
-
-func (m *tracedModule) findBlock(kind string, labels ...string) *hcl.Block {
-	for _, block := range m.blocks {
-		if block.Type == kind && slices.Equal(block.Labels, labels) {
-			return block
-		}
-	}
-	return nil
-}
-
-// childModule returns a module that m calls, or nil.
-func (t *SecretTracer) childModule(m *tracedModule, name string) *tracedModule {
-	call := m.findBlock("module", name)
-	if known := m.children[name]; known != nil || call == nil || strings.Count(m.key, ".") > 32 {
-		return known
-	}
-	key, arguments := strings.TrimPrefix(m.key+"."+name, "."), attributesOf(call.Body)
-	child := t.loadModule(calledDir(m.dir, arguments, t.installed[key]))
-	child.key, child.parent, child.arguments = key, m, arguments
-	m.children[name] = child
-	return child
-}
-
-// calledDir returns the directory of a module call: its local source, or else installed.
-func calledDir(callerDir string, arguments hcl.Attributes, installed string) string {
-	if source := constantValue(arguments["source"], cty.String); !source.IsNull() {
-		if text := source.AsString(); tfconfig.IsLocalSource(text) {
-			return filepath.Join(callerDir, text)
-		}
-	}
-	return installed
-}
-
-// HasSecretArgument reports whether the resource at address has such an argument on a line.
+// HasSecretArgument reports whether the resource at address has an argument with a sensitive value on a line of its file.
 func (t *SecretTracer) HasSecretArgument(address string, line int) bool {
 	traversal, _ := hclsyntax.ParseTraversalAbs([]byte(address), "", hcl.InitialPos)
-	m, names := t.root, namesOf(traversal)
+	names := namesOf(traversal)
+	m := t.modules.root
 	for len(names) > 2 && names[0] == "module" && m != nil {
-		m, names = t.childModule(m, names[1]), names[2:]
+		m = t.modules.childModule(m, names[1])
+		names = names[2:]
 	}
 	if m == nil {
 		return false
@@ -135,23 +71,14 @@ func allArguments(body hcl.Body) []*hcl.Attribute {
 	return found
 }
 
-// HasSecretExpression reports whether any expression on a line uses a secret, also a known one,
-// of which the tool's own errors can quote parts. isFile gets the paths of the modules' files.
+// HasSecretExpression reports whether any expression on a line of a file uses a secret. Known secrets count too,
+// because the tool's errors can quote parts of them. isFile reports whether a path is the file in question.
 func (t *SecretTracer) HasSecretExpression(isFile func(path string) bool, line int) bool {
 	t.visited = map[visit]bool{}
-	queue := []*tracedModule{t.root}
-	for i := 0; i < len(queue) && i < clearModulesMax; i++ {
-		m := queue[i]
-		for _, block := range m.blocks {
-			if block.Type == "module" {
-				if child := t.childModule(m, block.Labels[0]); child != nil {
-					queue = append(queue, child)
-				}
-			}
-			isSecret := func(a *hcl.Attribute) bool { return t.isSecret(m, a, true) }
-			if isFile(filepath.Join(m.dir, block.DefRange.Filename)) && slices.ContainsFunc(argumentsAt(block.Body, line), isSecret) {
-				return true
-			}
+	for m, block := range t.modules.allBlocks() {
+		isSecret := func(a *hcl.Attribute) bool { return t.isSecret(m, a, true) }
+		if isFile(filepath.Join(m.dir, block.DefRange.Filename)) && slices.ContainsFunc(argumentsAt(block.Body, line), isSecret) {
+			return true
 		}
 	}
 	return false
@@ -218,7 +145,7 @@ func (t *SecretTracer) refersToSecret(m *tracedModule, names []string, transform
 		return t.isSecret(m, m.locals[names[1]], transformed)
 	case "var":
 		declared := isDeclaredSecret(m.findBlock("variable", names[1]))
-		if m.parent == nil { // its value is known
+		if m.parent == nil { // a root variable's value is known, and masked unless it is transformed
 			return declared && transformed
 		}
 		if !transformed && m.receivesRootSecret(names[1]) {
@@ -226,7 +153,7 @@ func (t *SecretTracer) refersToSecret(m *tracedModule, names []string, transform
 		}
 		return declared || t.isSecret(m.parent, m.arguments[names[1]], transformed)
 	case "module":
-		child := t.childModule(m, names[1])
+		child := t.modules.childModule(m, names[1])
 		return child != nil && slices.ContainsFunc(child.blocks, func(block *hcl.Block) bool {
 			isRead := block.Type == "output" && (len(names) == 2 || block.Labels[0] == names[2])
 			return isRead && (isDeclaredSecret(block) || t.isSecret(child, child.outputs[block.Labels[0]], transformed))
@@ -235,7 +162,7 @@ func (t *SecretTracer) refersToSecret(m *tracedModule, names []string, transform
 	return transformed && namesSecret(names)
 }
 
-// namesSecret reports whether a reference to a resource or an iterator looks like one to a secret.
+// namesSecret reports whether the names in a reference to a resource or an iterator suggest that its value is a secret.
 func namesSecret(names []string) bool {
 	switch {
 	case len(names) == 2 && names[1] == "key" && !strings.Contains(names[0], "_"): // such as each.key
@@ -261,7 +188,8 @@ func (m *tracedModule) receivesRootSecret(name string) bool {
 	return len(names) == 2 && names[0] == "var" && m.parent.receivesRootSecret(names[1])
 }
 
-// isSecretName stands in for the provider's schema, as with random_password or secret_string.
+// isSecretName guesses from a name, such as random_password or secret_string, that a value is sensitive.
+// The provider's schema would say so, but it is not available.
 func isSecretName(name string) bool {
 	return redact.Member.IsSecret(name) || strings.Contains(name, "sensitive") || strings.HasPrefix(name, "random_password")
 }

@@ -107,7 +107,7 @@ func (t *InputTracer) narrowValue(m *tracedModule, owner *hcl.Block, e hcl.Expre
 		case names[0] == "local":
 			parts = t.findInValues(m, nil, expressionOf(m.locals[names[1]])...)
 		case names[0] == "var" && m.parent != nil:
-			parts = t.findInValues(m.parent, m.parent.findCall(m), expressionOf(m.arguments[names[1]])...)
+			parts = t.findInValues(m.parent, m.call, expressionOf(m.arguments[names[1]])...)
 		}
 	}
 	for _, item := range inner {

@@ -6,15 +6,17 @@ import (
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
+
+	"github.com/assize-iac/assize/internal/tfconfig"
 )
 
 // An InputTracer finds the parts of a configuration that depend on some of its root variables.
 type InputTracer struct {
-	modules  *SecretTracer
-	inputs   []string
-	computed bool // every attribute of a resource depends on all its arguments
+	modules  *moduleTree
+	inputs   []string // the names of the root variables that are traced
+	computed bool     // while set, every attribute of a resource counts as depending on all its arguments
 	visited  map[tracedExpression]bool
-	steps    int // see [partStepsMax]
+	steps    int // the expressions of the current block that have been taken apart, up to [partStepsMax]
 }
 
 type tracedExpression struct {
@@ -24,7 +26,7 @@ type tracedExpression struct {
 
 // NewInputTracer reads the initialised root module in dir.
 func NewInputTracer(dir, dataDir, tool string, inputs []string) *InputTracer {
-	return &InputTracer{modules: NewSecretTracer(dir, dataDir, tool, false), inputs: inputs}
+	return &InputTracer{modules: readTree(dir, dataDir, tool), inputs: inputs}
 }
 
 // Arguments returns the sorted arguments and nested blocks that depend on the inputs, by the
@@ -56,38 +58,25 @@ func (t *InputTracer) Outputs() (names []string) {
 }
 
 // ConfiguresAccess reports whether a provider, an ephemeral resource or the backend may depend on the inputs.
-func (t *InputTracer) ConfiguresAccess() (found bool) {
+func (t *InputTracer) ConfiguresAccess() bool {
 	t.computed = true
-	t.visitBlocks(func(_ string, m *tracedModule, block *hcl.Block) {
-		if block.Type == "provider" || block.Type == "terraform" || block.Type == "ephemeral" {
-			found = found || t.trace(m, block, allExpressions(block))
+	for m, block := range t.modules.allBlocks() {
+		givesAccess := block.Type == "provider" || block.Type == "terraform" || block.Type == "ephemeral"
+		if givesAccess && t.trace(m, block, allExpressions(block)) {
+			return true
 		}
-	})
-	return found
+	}
+	return false
 }
 
+// visitResources calls visit for each resource and data source of every module. The address has no instance keys.
 func (t *InputTracer) visitResources(visit func(address string, m *tracedModule, block *hcl.Block)) {
-	t.visitBlocks(func(prefix string, m *tracedModule, block *hcl.Block) {
-		switch block.Type {
+	for m, block := range t.modules.allBlocks() {
+		switch prefix := tfconfig.ModulePrefix(m.key); block.Type {
 		case "data":
 			visit(prefix+"data."+block.Labels[0]+"."+block.Labels[1], m, block)
 		case "resource":
 			visit(prefix+block.Labels[0]+"."+block.Labels[1], m, block)
-		}
-	})
-}
-
-func (t *InputTracer) visitBlocks(visit func(prefix string, m *tracedModule, block *hcl.Block)) {
-	queue, prefixes := []*tracedModule{t.modules.root}, []string{""}
-	for i := 0; i < len(queue) && i < clearModulesMax; i++ {
-		for _, block := range queue[i].blocks {
-			visit(prefixes[i], queue[i], block)
-			if block.Type != "module" {
-				continue
-			}
-			if child := t.modules.childModule(queue[i], block.Labels[0]); child != nil {
-				queue, prefixes = append(queue, child), append(prefixes, prefixes[i]+"module."+block.Labels[0]+".")
-			}
 		}
 	}
 }
@@ -129,7 +118,8 @@ func (t *InputTracer) trace(m *tracedModule, owner *hcl.Block, expressions []hcl
 	return t.usesInput(m, owner, expressions)
 }
 
-// usesInput reports whether expressions of a block depend on an input. owner may be nil.
+// usesInput reports whether any of the expressions depends on an input. owner is the block that
+// contains the expressions, whose for_each gives each.value its meaning. It may be nil.
 func (t *InputTracer) usesInput(m *tracedModule, owner *hcl.Block, expressions []hcl.Expression) bool {
 	for _, e := range expressions {
 		key := tracedExpression{m, e.Range()}
@@ -157,7 +147,7 @@ func (t *InputTracer) refersToInput(m *tracedModule, owner *hcl.Block, names []s
 		if m.parent == nil {
 			return slices.Contains(t.inputs, names[1])
 		}
-		return t.usesInput(m.parent, m.parent.findCall(m), expressionOf(m.arguments[names[1]]))
+		return t.usesInput(m.parent, m.call, expressionOf(m.arguments[names[1]]))
 	case "module":
 		child := t.modules.childModule(m, names[1])
 		if child == nil {
@@ -182,14 +172,4 @@ func (t *InputTracer) refersToInput(m *tracedModule, owner *hcl.Block, names []s
 		argument = "input"
 	}
 	return t.usesInput(m, block, argumentExpressions(block.Body)[argument])
-}
-
-// findCall returns the module block that calls child.
-func (m *tracedModule) findCall(child *tracedModule) *hcl.Block {
-	for name, called := range m.children {
-		if called == child {
-			return m.findBlock("module", name)
-		}
-	}
-	return nil
 }

@@ -14,26 +14,26 @@ import (
 
 // ProviderSettings reads provider blocks, as far as variables and local values decide them.
 type ProviderSettings struct {
-	tracer    *InputTracer
+	modules   *moduleTree
 	root      *Module
 	variables Values
 	evaluated map[tracedPath]cty.Value // variables and local values
 }
 
-// ProviderSettings reads the initialised module and those that it calls.
+// ProviderSettings reads the initialised root module and the modules that it calls.
 func (m *Module) ProviderSettings(dataDir, tool string, variables Values) *ProviderSettings {
-	return &ProviderSettings{tracer: NewInputTracer(m.Dir, dataDir, tool, nil), root: m, variables: variables, evaluated: map[tracedPath]cty.Value{}}
+	return &ProviderSettings{modules: readTree(m.Dir, dataDir, tool), root: m, variables: variables, evaluated: map[tracedPath]cty.Value{}}
 }
 
 // Read returns some arguments, as decoded JSON, for each configuration of a provider, such as helm.west.
-// It omits one with an unknown argument. A provider without a block has an empty configuration.
+// It omits a configuration with an unknown argument. A provider without a block has an empty configuration.
 func (p *ProviderSettings) Read(provider string, arguments ...string) map[string]map[string]any {
 	configurations := map[string]map[string]cty.Value{}
-	p.tracer.visitBlocks(func(prefix string, m *tracedModule, block *hcl.Block) {
+	for m, block := range p.modules.allBlocks() {
 		if block.Type != "provider" || block.Labels[0] != provider || inheritsProvider(m, block) {
-			return
+			continue
 		}
-		name := prefix + provider
+		name := tfconfig.ModulePrefix(m.key) + provider
 		if alias := constantValue(attributesOf(block.Body)["alias"], cty.String); isText(alias) {
 			name += "." + alias.AsString()
 		}
@@ -45,7 +45,7 @@ func (p *ProviderSettings) Read(provider string, arguments ...string) map[string
 				configurations[name][argument] = p.evaluate(m, expression)
 			}
 		}
-	})
+	}
 	if len(configurations) == 0 {
 		configurations[provider] = nil
 	}
@@ -66,7 +66,8 @@ func inheritsProvider(m *tracedModule, block *hcl.Block) bool {
 	return m.parent != nil && len(arguments) == 0
 }
 
-// findProviderArgument returns nil for an argument that is not set. Version 2 of helm has them in a block, and version 3 in an object.
+// findProviderArgument returns the expression of a provider's argument, or nil if it is not set. It also looks
+// in kubernetes, which is a nested block in version 2 of the helm provider and an object in version 3.
 func findProviderArgument(body hcl.Body, name string) hcl.Expression {
 	attributes := hcl.Attributes{}
 	maps.Copy(attributes, attributesOf(body))
@@ -96,7 +97,8 @@ func decodeSettings(values map[string]cty.Value) (settings map[string]any, known
 	return settings, err == nil
 }
 
-// evaluate returns an unknown value if it fails. Its pathexpand leaves the tilde to the reader of the file.
+// evaluate returns the value of an expression, or an unknown value if the evaluation fails.
+// The function pathexpand keeps a leading tilde here, because the code that opens the file expands it.
 func (p *ProviderSettings) evaluate(m *tracedModule, expression hcl.Expression) cty.Value {
 	named := map[string]map[string]cty.Value{"var": {}, "local": {}}
 	for _, reference := range expression.Variables() {

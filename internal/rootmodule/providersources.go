@@ -19,26 +19,26 @@ type ProviderSource struct {
 
 // ProviderSources returns the sources of every provider block of the initialised root module in dir.
 func ProviderSources(dir, dataDir, tool string) (sources []ProviderSource) {
-	tracer := NewInputTracer(dir, dataDir, tool, nil)
-	tracer.visitBlocks(func(_ string, m *tracedModule, block *hcl.Block) {
+	modules := readTree(dir, dataDir, tool)
+	for m, block := range modules.allBlocks() {
 		if block.Type != "provider" {
-			return
+			continue
 		}
 		arguments := argumentExpressions(block.Body)
 		for _, name := range slices.Sorted(maps.Keys(arguments)) {
-			finder := sourceFinder{modules: tracer.modules, visited: map[tracedPath]bool{}}
+			finder := sourceFinder{modules: modules, visited: map[tracedPath]bool{}}
 			finder.followExpressions(m, arguments[name], nil)
 			for _, path := range finder.found {
 				sources = append(sources, ProviderSource{Provider: block.Labels[0], Argument: name, Path: path})
 			}
 		}
-	})
+	}
 	return sources
 }
 
-// A sourceFinder follows references backwards.
+// A sourceFinder follows the references in a provider's argument back to root variables and data sources.
 type sourceFinder struct {
-	modules *SecretTracer
+	modules *moduleTree
 	visited map[tracedPath]bool
 	found   [][]string
 }
@@ -48,7 +48,8 @@ type tracedPath struct {
 	path   string
 }
 
-// sourcePathMax ends a cycle of references that grow longer. A shorter path covers more.
+// sourcePathMax limits the steps of a path, which ends a cycle of references whose paths keep growing.
+// Cutting a path is safe, because the shorter path stands for a larger part of the value.
 const sourcePathMax = 12
 
 // followExpressions follows the part of each value that the keys in part select.

@@ -10,12 +10,12 @@ import (
 type Source struct {
 	Variables, Outputs map[string]bool // whether each is declared sensitive
 
-	modules *SecretTracer
+	modules *moduleTree
 }
 
-// ReadSource reads a root module whose files are in several directories. Calls are relative to the first.
+// ReadSource reads a root module whose files are in several directories. Local module sources are relative to the first directory.
 func ReadSource(tool string, dirs []string) *Source {
-	s := &Source{Variables: map[string]bool{}, Outputs: map[string]bool{}, modules: &SecretTracer{tool: tool}}
+	s := &Source{Variables: map[string]bool{}, Outputs: map[string]bool{}, modules: &moduleTree{tool: tool}}
 	if len(dirs) == 0 {
 		return s
 	}
