@@ -71,7 +71,8 @@ func TestParseLocks(t *testing.T) {
 	if len(locks) != 1 || len(locks[0].Hashes) != 1 || locks[0].Hashes[0] != "h1:new" || locks[0].Type() != "b" {
 		t.Errorf("got %+v", locks)
 	}
-	for _, invalid := range []string{"<<<<<<<", `provider "r.test/a/b" {}`, `provider "../../.." { version = "1" }`, `provider "r.test/a/b" { version = "../1" }`} {
+	for _, invalid := range []string{"<<<<<<<", `provider "r.test/a/b" {}`, `provider "../../.." { version = "1" }`, `provider "r.test/a/b" { version = "../1" }`,
+		"provider \"r.test/a/b\" {\n version = \"1.2.3\"\n hashes = [var.hash]\n}\n"} {
 		if locks := ParseLocks([]byte(invalid)); locks != nil {
 			t.Errorf("%s: got %+v", invalid, locks)
 		}
