@@ -294,6 +294,6 @@ clean: ## remove .bin; cached tools remain
 # fetch no other version by itself.
 go-version:
 	@command -v go >/dev/null || { echo 'make: Go is not installed or not in PATH; see https://go.dev/dl' >&2; exit 1; }
-	@want=$$(sed -n 's/^go //p' go.mod tools/*/go.mod | sort -V | tail -1); have=$$(go env GOVERSION); have=$${have#go}; \
+	@want=$$(sed -n 's/^go //p' go.mod tools/*/go.mod tools/pins/*/go.mod | sort -V | tail -1); have=$$(go env GOVERSION); have=$${have#go}; \
 	[ "$$(printf '%s\n' "$$want" "$$have" | sort -V | head -1)" = "$$want" ] || \
 	{ echo "make: this needs Go $$want or later, and $$(command -v go) is $$have; see https://go.dev/dl" >&2; exit 1; }

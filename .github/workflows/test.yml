@@ -44,7 +44,7 @@ jobs:
         uses: actions/cache@v4
         with:
           path: ~/.cache/assize/tools
-          key: tools-${{ matrix.target }}-${{ hashFiles('go.mod', 'tools/*/go.sum', 'tools/build') }}
+          key: tools-${{ matrix.target }}-${{ hashFiles('go.mod', 'tools/**/go.sum', 'tools/build') }}
       - name: Restore Go's modules and build cache
         id: go-cache
         uses: actions/cache/restore@v4
