@@ -9,59 +9,73 @@ import (
 	"os/exec"
 	"syscall"
 
+	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner"
 )
 
+// An applyPhase restores the directory of a plan, asks for the grant and applies the plan.
+// It is the [runner.ApplySite] of a remote run.
+type applyPhase struct {
+	*stackWorkspace
+
+	// The plan phase has stored these in the dependency bundle.
+	unit          unitRecord  // zero unless the stack is a Terragrunt unit
+	plannedState  string      // the digest of the state, if the stack has its own backend
+	plannedInputs api.Binding // the digests of the upstream outputs that the plan read
+
+	request runner.ApplyRequest // set once the apply is granted
+}
+
 // restoreWorkspace recreates the directory in which the plan was made.
-func (j *job) restoreWorkspace(ctx context.Context) error {
-	if err := j.installConfiguration(); err != nil {
+func (ph *applyPhase) restoreWorkspace(ctx context.Context) error {
+	if err := ph.installConfiguration(); err != nil {
 		return err
 	}
-	if err := j.resumeUnit(ctx); err != nil {
+	if err := ph.resumeUnit(ctx); err != nil {
 		return err
 	}
-	providers, err := j.restorePlan(nil)
+	providers, err := ph.restorePlan(nil, map[string]any{stateFile: &ph.plannedState, inputsFile: &ph.plannedInputs})
 	if err != nil {
 		return err
 	}
-	if err := j.installProviders(providers); err != nil {
+	if err := ph.installProviders(providers); err != nil {
 		return err
 	}
-	if err := j.addStateEdits(); err != nil {
+	if err := ph.addStateEdits(); err != nil {
 		return err
 	}
-	if err := j.stack.Binder.RestoreBoundFiles(j.unit.Binding, func() error { return j.inPlannedDir(j.restoreGenerated) }); err != nil {
+	if err := ph.stack.Binder.RestoreBoundFiles(ph.unit.Binding, func() error { return ph.inPlannedDir(ph.restoreGenerated) }); err != nil {
 		return err
 	}
-	return j.verifyUnit()
+	return ph.verifyUnit()
 }
 
 // prepareApply restores the workspace and verifies the plan against it. document is the plan's JSON.
-func (j *job) prepareApply(ctx context.Context, document []byte) (*runner.Saved, error) {
-	if err := j.prepareWorkspace(func() error { return j.restoreWorkspace(ctx) }); err != nil {
+func (ph *applyPhase) prepareApply(ctx context.Context, document []byte) (*runner.Saved, error) {
+	if err := ph.prepareWorkspace(func() error { return ph.restoreWorkspace(ctx) }); err != nil {
 		return nil, err
 	}
-	if err := j.configureHost(); err != nil {
+	if err := ph.configureHost(); err != nil {
 		return nil, err
 	}
-	if err := j.verifyInputs(ctx); err != nil {
+	if err := ph.verifyInputs(ctx); err != nil {
 		return nil, err
 	}
-	if err := j.configureApply(document); err != nil {
+	if err := ph.configureApply(document); err != nil {
 		return nil, err
 	}
-	if err := j.verifyState(ctx); err != nil {
+	if err := ph.verifyState(ctx); err != nil {
 		return nil, err
 	}
 
-	remote := runner.RemotePlan{File: j.planFile(), Document: document, Flags: j.Request.Flags(), Arguments: j.lockArguments()}
-	if j.Repository != nil {
-		remote.Mode = j.Repository.Mode
+	remote := runner.RemotePlan{File: ph.planFile(), Document: document, Flags: ph.Request.Flags(), Arguments: ph.lockArguments()}
+	if ph.Repository != nil {
+		remote.Mode = ph.Repository.Mode
 	}
-	saved, err := j.stack.TakeRemote(ctx, remote)
+	saved, err := ph.stack.TakeRemote(ctx, remote)
 	if err == nil && ctx.Err() != nil {
 		saved.Close()
 		return nil, ctx.Err()
@@ -69,84 +83,77 @@ func (j *job) prepareApply(ctx context.Context, document []byte) (*runner.Saved,
 	return saved, err
 }
 
-func (j *job) applyPhase(ctx context.Context) error {
-	document, err := j.downloadFile(run.FilePlanJSON)
+func (ph *applyPhase) execute(ctx context.Context) error {
+	document, err := ph.downloadFile(run.FilePlanJSON)
 	if err != nil {
 		return err
 	}
-	saved, err := j.prepareApply(ctx, document)
+	saved, err := ph.prepareApply(ctx, document)
 	if err != nil {
 		return err
 	}
 	defer saved.Close()
 
 	var grant attempt.Grant
-	if err := j.server.callAPI(attempt.GrantRoute, struct{}{}, &grant); err != nil {
+	if err := ph.server.callAPI(attempt.GrantRoute, struct{}{}, &grant); err != nil {
 		return err
 	}
-	j.granted, j.result.Untouched = true, true
+	ph.granted, ph.result.Untouched = true, true
 
-	if j.GrantHasVariables { // the new workspace gets the apply's credentials too
-		if saved, err = j.prepareWithVariables(ctx, grant.Variables, document); err != nil {
+	if ph.GrantHasVariables { // the new workspace gets the apply's credentials too
+		if saved, err = ph.prepareWithVariables(ctx, grant.Variables, document); err != nil {
 			return err
 		}
 		defer saved.Close()
-	} else if err := j.installApplyCredentials(ctx); err != nil {
+	} else if err := ph.installApplyCredentials(ctx); err != nil {
 		return err
 	}
-	return j.applyGranted(ctx, saved, grant, document)
+	return ph.applyGranted(ctx, saved, grant, document)
 }
 
 // applyGranted runs the apply and its hooks.
-func (j *job) applyGranted(ctx context.Context, saved *runner.Saved, grant attempt.Grant, document []byte) error {
-	defer func() { j.result.Untouched = saved.Untouched() }()
-	j.explainEphemeralVariables()
+func (ph *applyPhase) applyGranted(ctx context.Context, saved *runner.Saved, grant attempt.Grant, document []byte) error {
+	defer func() { ph.result.Untouched = saved.Untouched() }()
+	ph.explainEphemeralVariables()
 
 	now := &grant.Facts.Now // all of these were verified above
-	now.Plan, now.Tool, now.Configuration, now.LockFile = saved.Digest, j.Tool, j.Files[run.FileConfiguration], j.Files[run.FileDependencies]
-	request := runner.ApplyRequest{RunID: j.Run, Saved: saved, PlanJSON: document, Decision: gate.Decide(grant.Facts)}
-	return j.stack.ApplyAt(ctx, applySite{job: j, request: request}, request)
+	now.Plan, now.Tool, now.Configuration, now.LockFile = saved.Digest, ph.Tool, ph.Files[run.FileConfiguration], ph.Files[run.FileDependencies]
+	ph.request = runner.ApplyRequest{RunID: ph.Run, Saved: saved, PlanJSON: document, Decision: gate.Decide(grant.Facts)}
+	return ph.stack.ApplyAt(ctx, ph, ph.request)
 }
 
-// An applySite is the [runner.ApplySite] of a remote run.
-type applySite struct {
-	job     *job
-	request runner.ApplyRequest
-}
-
-func (a applySite) Prepare(context.Context) error {
-	j := a.job
-	if err := j.verifyUnit(); err != nil {
+func (ph *applyPhase) Prepare(context.Context) error {
+	if err := ph.verifyUnit(); err != nil {
 		return err
 	}
-	if j.stack.Hooks.Has("pre-apply") || j.stack.IsUnit() { // a hook may have written a variable file
-		return j.configureApply(a.request.PlanJSON)
+	if ph.stack.Hooks.Has("pre-apply") || ph.stack.IsUnit() { // a hook may have written a variable file
+		return ph.configureApply(ph.request.PlanJSON)
 	}
 	return nil
 }
 
-func (a applySite) Execute(ctx context.Context) error {
-	r := a.request
-	err := a.job.runApply(ctx, r.Saved, r.Decision)
-	a.job.recordApply(ctx, r.Saved, r.PlanJSON, err)
-	a.job.stack.Wrapper.Finish(ctx, err)
+func (ph *applyPhase) Execute(ctx context.Context) error {
+	r := ph.request
+	err := ph.runApply(ctx, r.Saved, r.Decision)
+	ph.recordApply(ctx, r.Saved, r.PlanJSON, err)
+	ph.stack.Wrapper.Finish(ctx, err)
 	return err
 }
 
-func (j *job) runApply(ctx context.Context, saved *runner.Saved, decision gate.Decision) error {
-	guard := &stateGuard{to: j.stack.CaptureApply(j.log)}
-	reencrypt, err := j.prepareReencryption(ctx)
+func (ph *applyPhase) runApply(ctx context.Context, saved *runner.Saved, decision gate.Decision) error {
+	guard := &stateGuard{to: ph.stack.CaptureApply(ph.log)}
+	reencrypt, err := ph.prepareReencryption(ctx)
 	if err != nil {
 		return err
 	}
-	err = j.stack.ApplyRemote(ctx, saved, decision, guard)
+	err = ph.stack.ApplyRemote(ctx, saved, decision, guard)
 	guard.finishOutput()
 	var errEncrypt error
 	if err == nil {
 		errEncrypt = reencrypt()
 	}
-	rescueErr := j.rescueState(guard)
-	storeErr := j.storeLocalState()
+	rescueErr := ph.rescueState(guard)
+	storeErr := ph.storeLocalState()
 	if err := cmp.Or(rescueErr, storeErr); err != nil {
 		return uncertainError{err}
 	}
@@ -155,8 +162,8 @@ func (j *job) runApply(ctx context.Context, saved *runner.Saved, decision gate.D
 
 // rescueState uploads a state that the tool could not save. It returns nil only if
 // there is no sign of one.
-func (j *job) rescueState(guard *stateGuard) error {
-	state, err := readFile(j.module, erroredFile)
+func (ph *applyPhase) rescueState(guard *stateGuard) error {
+	state, err := readFile(ph.module, erroredFile)
 	switch {
 	case guard.state != nil: // the tool prints it after failing to write the file
 		state, err = guard.state, nil
@@ -166,7 +173,7 @@ func (j *job) rescueState(guard *stateGuard) error {
 		return nil
 	}
 	if err == nil {
-		err = j.uploadFile(run.FileEmergency, state)
+		err = ph.uploadFile(run.FileEmergency, state)
 	}
 	if err != nil {
 		return fmt.Errorf("the tool may not have saved its state: %w", err)

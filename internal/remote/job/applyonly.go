@@ -10,36 +10,37 @@ import (
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/unitmarks"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
 // awaitsVariables reports whether the apply still lacks its apply-only variables. Until then it uses
 // the plan's settings too, because those of the apply may name an identity that needs them.
-func (j *job) awaitsVariables() bool { return j.GrantHasVariables && !j.granted }
+func (w *stackWorkspace) awaitsVariables() bool { return w.GrantHasVariables && !w.granted }
 
-// prepareWithVariables repeats [job.prepareApply] with the grant's variables. Adding them to the
+// prepareWithVariables repeats [applyPhase.prepareApply] with the grant's variables. Adding them to the
 // prepared session would not do: they can change the options, the backend and Terragrunt's
 // inputs, which must all be verified again (docs/reference/secrets.md#apply-only-variables).
-func (j *job) prepareWithVariables(ctx context.Context, variables []attempt.Variable, document []byte) (*runner.Saved, error) {
-	variables = j.dropPlannedVariables(variables)
-	if err := j.discardWorkspace(); err != nil {
+func (ph *applyPhase) prepareWithVariables(ctx context.Context, variables []attempt.Variable, document []byte) (*runner.Saved, error) {
+	variables = ph.dropPlannedVariables(variables)
+	if err := ph.discardWorkspace(); err != nil {
 		return nil, fmt.Errorf("cannot clear the working directory for the apply-only variables: %w", err)
 	}
 
-	j.Inputs = j.Inputs.WithGranted(variables)
-	j.addSecrets(nil)
-	fmt.Fprintln(j.log, "The apply is granted. Preparing it again with the apply-only variables...")
-	return j.prepareApply(ctx, document)
+	ph.Inputs = ph.Inputs.WithGranted(variables)
+	ph.addSecrets(nil)
+	fmt.Fprintln(ph.log, "The apply is granted. Preparing it again with the apply-only variables...")
+	return ph.prepareApply(ctx, document)
 }
 
 // dropPlannedVariables removes the input variables that are not ephemeral, with a warning.
 // OpenTofu would let them replace a default that the plan was made with.
-func (j *job) dropPlannedVariables(variables []attempt.Variable) (kept []attempt.Variable) {
-	module := j.stack.Work.Module()
+func (ph *applyPhase) dropPlannedVariables(variables []attempt.Variable) (kept []attempt.Variable) {
+	module := ph.stack.Work.Module()
 	for _, v := range variables {
 		name, prefixed := strings.CutPrefix(v.Key, rootmodule.EnvPrefix)
 		if declared, ok := module.Variables[name]; ok && v.Env == prefixed && !declared.Ephemeral {
-			j.reportWarning("The apply uses the plan's value of "+name, "To give an input variable an apply-only value, declare it with ephemeral = true.")
+			ph.reportWarning("The apply uses the plan's value of "+name, "To give an input variable an apply-only value, declare it with ephemeral = true.")
 			continue
 		}
 		kept = append(kept, v)
@@ -47,15 +48,19 @@ func (j *job) dropPlannedVariables(variables []attempt.Variable) (kept []attempt
 	return kept
 }
 
-// discardWorkspace undoes [job.prepareApply], but keeps the downloaded tool and providers.
-func (j *job) discardWorkspace() error {
-	j.stack.Wrapper.Stop()
-	j.useStack(runner.New(tofu.Tool{}, ""))
-	j.module, j.edited, j.local, j.unit = nil, nil, localState{}, unitRecord{}
-	j.result.OwnBackend = false
+// discardWorkspace undoes [applyPhase.prepareApply], but keeps the downloaded tool and providers.
+func (ph *applyPhase) discardWorkspace() error {
+	ph.stack.Wrapper.Stop()
+	ph.useStack(runner.New(tofu.Tool{}, ""))
+	ph.module = nil
+	ph.sensitive = unitmarks.Uses{}
+	ph.edited = nil
+	ph.local = localState{}
+	ph.unit = unitRecord{}
+	ph.result.OwnBackend = false
 
 	for _, dir := range []string{configDir, checkoutDir, privateDir} {
-		if err := os.RemoveAll(filepath.Join(j.work, dir)); err != nil {
+		if err := os.RemoveAll(filepath.Join(ph.work, dir)); err != nil {
 			return err
 		}
 	}

@@ -83,38 +83,38 @@ func (j *job) trustBundle() error {
 
 // setCertificateEnvironment makes the tool, its providers and Git trust both the public roots
 // and the private CAs. It overrides no choice of a user.
-func (j *job) setCertificateEnvironment() error {
-	dir := filepath.Join(j.work, "home", "certs")
+func (w *workspace) setCertificateEnvironment() error {
+	dir := filepath.Join(w.work, "home", "certs")
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return err
 	}
-	if err := os.WriteFile(filepath.Join(dir, "server.pem"), []byte(j.boot.CA), 0o600); err != nil {
+	if err := os.WriteFile(filepath.Join(dir, "server.pem"), []byte(w.boot.CA), 0o600); err != nil {
 		return err
 	}
-	bundle, err := j.writeBundle()
+	bundle, err := w.writeBundle()
 	if err != nil {
 		return err
 	}
-	j.stack.Env.Export("SSL_CERT_DIR=" + strings.TrimSuffix(dir+":"+os.Getenv("SSL_CERT_DIR"), ":"))
-	if bundle != "" && j.getenv("SSL_CERT_FILE") == os.Getenv("SSL_CERT_FILE") {
-		j.stack.Env.Export("SSL_CERT_FILE=" + bundle)
+	w.stack.Env.Export("SSL_CERT_DIR=" + strings.TrimSuffix(dir+":"+os.Getenv("SSL_CERT_DIR"), ":"))
+	if bundle != "" && w.getenv("SSL_CERT_FILE") == os.Getenv("SSL_CERT_FILE") {
+		w.stack.Env.Export("SSL_CERT_FILE=" + bundle)
 	}
 	for _, name := range bundleVariables {
 		// A CI job has configured its own programs, possibly in files that the variables would override.
-		if bundle != "" && j.host == nil && j.getenv(name) == "" {
-			j.stack.Env.Export(name + "=" + bundle)
+		if bundle != "" && w.host == nil && w.getenv(name) == "" {
+			w.stack.Env.Export(name + "=" + bundle)
 		}
 	}
-	j.keepPublicRoots()
+	w.keepPublicRoots()
 	return nil
 }
 
 // keepPublicRoots restores the default directories if a user's SSL_CERT_FILE has replaced the
 // bundle. Otherwise they stay out, because each provider would parse every root again.
-func (j *job) keepPublicRoots() {
-	dirs := j.getenv("SSL_CERT_DIR")
-	if dirs != "" && j.getenv("SSL_CERT_FILE") != j.bundlePath() && !strings.HasSuffix(dirs, systemCertificateDirs) {
-		j.stack.Env.Export("SSL_CERT_DIR=" + dirs + ":" + systemCertificateDirs)
+func (w *workspace) keepPublicRoots() {
+	dirs := w.getenv("SSL_CERT_DIR")
+	if dirs != "" && w.getenv("SSL_CERT_FILE") != w.bundlePath() && !strings.HasSuffix(dirs, systemCertificateDirs) {
+		w.stack.Env.Export("SSL_CERT_DIR=" + dirs + ":" + systemCertificateDirs)
 	}
 }
 

@@ -24,50 +24,55 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// checkPhase is the check phase: it runs one check on a new copy of the configuration. A failure
+// A checkPhase runs one check on a new copy of the configuration. A failure
 // of the check is its result, and not that of the attempt.
-func (j *job) checkPhase(ctx context.Context) (err error) {
-	if j.Check == nil {
+type checkPhase struct {
+	*workspace
+	check    checkrun.Check
+	prepared []byte // the files that the pre-plan hook wrote ([run.FilePrepared]), or nil
+}
+
+func (ph *checkPhase) execute(ctx context.Context) (err error) {
+	if ph.Check == nil {
 		return errors.New("the server named no check")
 	}
-	if j.Check.BeforePlan { // a later line would become part of the plan's text in comments
-		fmt.Fprintf(j.log, "Running the check %s...\n", j.Check.Name)
+	if ph.Check.BeforePlan { // a later line would become part of the plan's text in comments
+		fmt.Fprintf(ph.log, "Running the check %s...\n", ph.Check.Name)
 	}
-	c := checkrun.Check{Spec: *j.Check, Dir: path.Clean(strings.Trim(j.Directory, "/")), Key: j.Stack, ServerStack: j.Stack}
-	if j.Repository != nil {
-		c.Key = j.Repository.Key
+	ph.check = checkrun.Check{Spec: *ph.Check, Dir: path.Clean(strings.Trim(ph.Directory, "/")), Key: ph.Stack, ServerStack: ph.Stack}
+	if ph.Repository != nil {
+		ph.check.Key = ph.Repository.Key
 	}
-	var prepared []byte
-	if err := j.prepareWorkspace(func() error { return j.installForCheck(&c, run.FileConfiguration) }); err != nil {
+	if err := ph.prepareWorkspace(func() error { return ph.installForCheck(&ph.check, run.FileConfiguration) }); err != nil {
 		return err
 	}
-	if j.Files[run.FilePrepared] != "" && !c.BeforePlan {
-		if prepared, err = j.downloadFile(run.FilePrepared); err != nil {
+	if ph.Files[run.FilePrepared] != "" && !ph.check.BeforePlan {
+		if ph.prepared, err = ph.downloadFile(run.FilePrepared); err != nil {
 			return err
 		}
 	}
-	if err := j.selectCheckWorkspace(); err != nil {
+	if err := ph.selectCheckWorkspace(); err != nil {
 		return err
 	}
-	c.Root, c.Tool = j.tree.Name(), j.stack.Work.Tool()
+	ph.check.Root, ph.check.Tool = ph.tree.Name(), ph.stack.Work.Tool()
 	ignores := new(ignoreFilter)
-	result := j.runCheck(ctx, c, prepared, ignores)
+	result := ph.runCheck(ctx, ignores)
 	if ignores.disabled && result.NeedsCommittedRun() && ctx.Err() == nil { // a check may forbid the comments themselves
-		if err := j.reinstallForCheck(&c, run.FileConfiguration); err != nil {
+		if err := ph.reinstallForCheck(&ph.check, run.FileConfiguration); err != nil {
 			return err
 		}
-		result = result.WithCommitted(j.runCheck(ctx, c, prepared, &ignoreFilter{keep: true}))
+		result = result.WithCommitted(ph.runCheck(ctx, &ignoreFilter{keep: true}))
 	}
-	if j.Files[run.FileBase] != "" && result.Report.NeedsBase() && ctx.Err() == nil {
-		result = result.WithBase(j.runCheckOnBase(ctx, c))
+	if ph.Files[run.FileBase] != "" && result.Report.NeedsBase() && ctx.Err() == nil {
+		result = result.WithBase(ph.runCheckOnBase(ctx))
 	}
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
 	}
 	if result.Error != "" {
-		result.Hint = addWithheldHint(result.Hint, findWithheldFile(c, j.Inputs))
+		result.Hint = addWithheldHint(result.Hint, findWithheldFile(ph.check, ph.Inputs))
 	}
-	return j.uploadCheckResult(result)
+	return ph.uploadCheckResult(result)
 }
 
 // addWithheldHint extends a failed check's hint. The withheld file is only a possible cause, so it comes last.
@@ -82,14 +87,14 @@ func addWithheldHint(hint, withheld string) string {
 }
 
 // selectCheckWorkspace gives a check the plan's TF_WORKSPACE, with which scanners evaluate terraform.workspace.
-func (j *job) selectCheckWorkspace() error {
-	name := j.Stack
-	if j.Repository != nil {
-		key, err := stack.ParseKey(j.Repository.Key)
+func (ph *checkPhase) selectCheckWorkspace() error {
+	name := ph.Stack
+	if ph.Repository != nil {
+		key, err := stack.ParseKey(ph.Repository.Key)
 		if err != nil {
 			return err
 		}
-		config, err := repo.Settings(j.tree.Name())
+		config, err := repo.Settings(ph.tree.Name())
 		if err != nil {
 			return err
 		}
@@ -97,10 +102,10 @@ func (j *job) selectCheckWorkspace() error {
 		if err != nil {
 			return err
 		}
-		name = stack.ResolveTarget(own.TargetFacts(settings.Mode(j.Repository.Mode))).Named()
+		name = stack.ResolveTarget(own.TargetFacts(settings.Mode(ph.Repository.Mode))).Named()
 	}
 	if name != "" {
-		j.stack.Env.Export("TF_WORKSPACE=" + name)
+		ph.stack.Env.Export("TF_WORKSPACE=" + name)
 	}
 	return nil
 }
@@ -117,70 +122,71 @@ func findWithheldFile(c checkrun.Check, inputs attempt.Inputs) string {
 	return ""
 }
 
-// runCheck runs a check once, in a tree that [job.installForCheck] has just filled.
-func (j *job) runCheck(ctx context.Context, c checkrun.Check, prepared []byte, ignores *ignoreFilter) checkspec.Result {
-	scratch := j.privatePath("check")
+// runCheck runs a check once, in a tree that [checkPhase.installForCheck] has just filled.
+func (ph *checkPhase) runCheck(ctx context.Context, ignores *ignoreFilter) checkspec.Result {
+	scratch := ph.privatePath("check")
 	if err := os.RemoveAll(scratch); err != nil {
 		return checkspec.Failure(err)
 	}
 	if err := os.MkdirAll(scratch, 0o700); err != nil {
 		return checkspec.Failure(err)
 	}
-	generated, err := j.prepareCheckTree(c.Spec, prepared, ignores)
+	generated, err := ph.prepareCheckTree(ph.check.Spec, ph.prepared, ignores)
 	if err != nil {
 		return checkspec.Failure(err)
 	}
+	c := ph.check
 	c.Generated = generated
 	return c.Run(ctx, scratch)
 }
 
 // prepareCheckTree restores the configuration that the plan read, without a pull request's changes
 // to the check. prepared is [run.FilePrepared], or nil. It returns the files that the hook changed.
-func (j *job) prepareCheckTree(spec checkspec.Spec, prepared []byte, ignores *ignoreFilter) (generated []string, err error) {
-	if err := refuseEscapingLinks(j.tree, j.Inputs); err != nil {
+func (ph *checkPhase) prepareCheckTree(spec checkspec.Spec, prepared []byte, ignores *ignoreFilter) (generated []string, err error) {
+	if err := refuseEscapingLinks(ph.tree, ph.Inputs); err != nil {
 		return nil, err
 	}
-	if err := ignores.disableNew(j.tree, j.Inputs); err != nil {
+	if err := ignores.disableNew(ph.tree, ph.Inputs); err != nil {
 		return nil, fmt.Errorf("cannot disable the pull request's ignore comments: %w", err)
 	}
 	if prepared != nil {
-		if generated, err = restorePrepared(j.tree, prepared, spec, j.Inputs, ignores); err != nil {
+		if generated, err = restorePrepared(ph.tree, prepared, spec, ph.Inputs, ignores); err != nil {
 			return nil, err
 		}
 	}
-	if err := j.revertUnscanned(spec); err != nil {
+	if err := ph.revertUnscanned(spec); err != nil {
 		return nil, err
 	}
-	if err := replaceCheckFiles(j.tree, spec); err != nil {
+	if err := replaceCheckFiles(ph.tree, spec); err != nil {
 		return nil, fmt.Errorf("cannot install the check's scripts and configuration: %w", err)
 	}
 	return generated, nil
 }
 
 // reinstallForCheck replaces the tree, so that a second run sees nothing that the first has written.
-func (j *job) reinstallForCheck(c *checkrun.Check, configuration run.File) error {
-	entries, err := fs.ReadDir(j.tree.FS(), ".")
+func (ph *checkPhase) reinstallForCheck(c *checkrun.Check, configuration run.File) error {
+	entries, err := fs.ReadDir(ph.tree.FS(), ".")
 	if err != nil {
 		return err
 	}
 	for _, entry := range entries {
-		if err := j.tree.RemoveAll(entry.Name()); err != nil {
+		if err := ph.tree.RemoveAll(entry.Name()); err != nil {
 			return err
 		}
 	}
-	return j.installForCheck(c, configuration)
+	return ph.installForCheck(c, configuration)
 }
 
 // installForCheck extracts the configuration and, after the plan, its modules and JSON. The
 // rest of the dependency bundle can hold the backend's credentials.
-func (j *job) installForCheck(c *checkrun.Check, configuration run.File) (err error) {
-	if err := j.extractArchive(configuration, j.tree, nil); err != nil {
+func (ph *checkPhase) installForCheck(c *checkrun.Check, configuration run.File) (err error) {
+	if err := ph.extractArchive(configuration, ph.tree, nil); err != nil {
 		return err
 	}
-	if err := j.tree.MkdirAll(c.Dir, 0o755); err != nil { // a generated unit has no directory
+	if err := ph.tree.MkdirAll(c.Dir, 0o755); err != nil { // a generated unit has no directory
 		return err
 	}
-	dir, err := j.tree.OpenRoot(c.Dir)
+	dir, err := ph.tree.OpenRoot(c.Dir)
 	if err != nil {
 		return err
 	}
@@ -191,14 +197,14 @@ func (j *job) installForCheck(c *checkrun.Check, configuration run.File) (err er
 	isReadable := func(name string) bool {
 		return strings.HasPrefix(name, modulesDir+"/") || name == dataDir+"/environment" // the workspace of a cloud block
 	}
-	if err := j.extractArchive(run.FileDependencies, dir, isReadable); err != nil {
+	if err := ph.extractArchive(run.FileDependencies, dir, isReadable); err != nil {
 		return err
 	}
-	c.PlanJSON, err = j.downloadFile(run.FilePlanJSON)
+	c.PlanJSON, err = ph.downloadFile(run.FilePlanJSON)
 	return err
 }
 
-func (j *job) uploadCheckResult(result checkspec.Result) error {
+func (ph *checkPhase) uploadCheckResult(result checkspec.Result) error {
 	data, err := json.Marshal(result)
 	if err == nil && len(data) > attempt.FileMax {
 		tooLarge := problem.New(api.TooLarge, "the check's results exceed %d MB", attempt.FileMax/1_000_000).WithHint("scan fewer files")
@@ -207,5 +213,5 @@ func (j *job) uploadCheckResult(result checkspec.Result) error {
 	if err != nil {
 		return err
 	}
-	return j.uploadFile(run.FileCheck, data)
+	return ph.uploadFile(run.FileCheck, data)
 }

@@ -15,39 +15,39 @@ import (
 	"github.com/assize-iac/assize/internal/check/checkspec"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/run"
-	"github.com/assize-iac/assize/internal/runner/checkrun"
 )
 
 // runCheckOnBase runs a check on the base branch's code. That gets the plan's downloaded modules,
 // because a check cannot run init, but no file of a hook, which the pull request can influence.
-func (j *job) runCheckOnBase(ctx context.Context, c checkrun.Check) checkspec.Result {
-	c.Dir = cmp.Or(j.Inputs.FormerDir, c.Dir)
-	if err := j.reinstallForCheck(&c, run.FileBase); err != nil {
+func (ph *checkPhase) runCheckOnBase(ctx context.Context) checkspec.Result {
+	c := ph.check
+	c.Dir = cmp.Or(ph.Inputs.FormerDir, c.Dir)
+	if err := ph.reinstallForCheck(&c, run.FileBase); err != nil {
 		return checkspec.Failure(err)
 	}
-	entries, _ := fs.ReadDir(j.tree.FS(), c.Dir)
+	entries, _ := fs.ReadDir(ph.tree.FS(), c.Dir)
 	if !slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return e.Name() != dataDir }) { // the stack is new
 		return checkspec.Result{}
 	}
 
-	if err := replaceCheckFiles(j.tree, c.Spec); err != nil {
+	if err := replaceCheckFiles(ph.tree, c.Spec); err != nil {
 		return checkspec.Failure(err)
 	}
-	return c.RunWithoutChanges(ctx, j.privatePath("check"))
+	return c.RunWithoutChanges(ctx, ph.privatePath("check"))
 }
 
 // revertUnscanned gives a check with scans the base branch's version of every other file.
-func (j *job) revertUnscanned(spec checkspec.Spec) error {
-	if spec.Scans == nil || len(j.Inputs.Changed) == 0 && !j.Inputs.Ignores.Unknown {
+func (ph *checkPhase) revertUnscanned(spec checkspec.Spec) error {
+	if spec.Scans == nil || len(ph.Inputs.Changed) == 0 && !ph.Inputs.Ignores.Unknown {
 		return nil
 	}
-	if j.Files[run.FileBase] == "" {
+	if ph.Files[run.FileBase] == "" {
 		return problem.New(api.Invalid, "the run lacks the base branch's files, which a check with scans needs").WithHint("push a commit to plan again")
 	}
 
-	downloads := path.Join(strings.Trim(j.Directory, "/"), dataDir) + "/"
+	downloads := path.Join(strings.Trim(ph.Directory, "/"), dataDir) + "/"
 	isUnscanned := func(name string) bool { return !spec.IsScanned(name) && !strings.HasPrefix(name+"/", downloads) }
-	return revertFiles(j.tree, isUnscanned, func() error { return j.extractArchive(run.FileBase, j.tree, isUnscanned) })
+	return revertFiles(ph.tree, isUnscanned, func() error { return ph.extractArchive(run.FileBase, ph.tree, isUnscanned) })
 }
 
 // revertFiles removes some files, and calls restore. It fails if that changes the code behind a link.

@@ -64,7 +64,7 @@ func TestLinksCannotConfigureACheck(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		j := &job{tree: openTreeWith(t, tc.head)}
+		j := &checkPhase{workspace: &workspace{job: &job{}, tree: openTreeWith(t, tc.head)}}
 		j.Inputs = attempt.Inputs{Changed: map[string][]check.Lines{"a/new.txt": nil}}
 		_, err = j.prepareCheckTree(spec, nil, new(ignoreFilter))
 		text, _ := j.tree.ReadFile(tc.read)
@@ -81,7 +81,7 @@ func TestHookCannotAddIgnoresOutsideTheCode(t *testing.T) {
 	if err := archive.Pack(&prepared, written.FS(), []string{name, preparedDeletions}); err != nil {
 		t.Fatal(err)
 	}
-	j := &job{tree: openTreeWith(t, map[string]string{name: old})}
+	j := &checkPhase{workspace: &workspace{job: &job{}, tree: openTreeWith(t, map[string]string{name: old})}}
 	j.Inputs = attempt.Inputs{Changed: map[string][]check.Lines{"a/main.tf": nil}}
 	_, err := j.prepareCheckTree(checkspec.Spec{}, prepared.Bytes(), new(ignoreFilter))
 	if text, _ := j.tree.ReadFile(name); err != nil || string(text) != old+"#xxxxxxxxxxxx=B" {

@@ -10,22 +10,22 @@ import (
 )
 
 // reportHiddenCode adds the edits behind the plan's unknown documents to the result.
-func (j *job) reportHiddenCode(ctx context.Context) {
+func (ph *planPhase) reportHiddenCode(ctx context.Context) {
 	const summary = "Some edits behind unknown values are not shown"
-	diffs, err := j.diffHiddenCode(ctx)
-	j.result.CodeDiffs = codeedit.Limit(diffs)
+	diffs, err := ph.diffHiddenCode(ctx)
+	ph.result.CodeDiffs = codeedit.Limit(diffs)
 	if err != nil {
-		j.reportWarning(summary, "They cannot be read: "+err.Error())
-	} else if len(j.result.CodeDiffs) < len(diffs) {
-		j.reportWarning(summary, "There are too many. Review them in the pull request's files.")
+		ph.reportWarning(summary, "They cannot be read: "+err.Error())
+	} else if len(ph.result.CodeDiffs) < len(diffs) {
+		ph.reportWarning(summary, "There are too many. Review them in the pull request's files.")
 	}
 }
 
-func (j *job) diffHiddenCode(ctx context.Context) ([]codeedit.Diff, error) {
-	if j.Files[run.FileFormerCode] == "" || !j.result.Changes {
+func (ph *planPhase) diffHiddenCode(ctx context.Context) ([]codeedit.Diff, error) {
+	if ph.Files[run.FileFormerCode] == "" || !ph.result.Changes {
 		return nil, nil
 	}
-	data, err := j.downloadFile(run.FileFormerCode)
+	data, err := ph.downloadFile(run.FileFormerCode)
 	if err != nil {
 		return nil, err
 	}
@@ -33,5 +33,5 @@ func (j *job) diffHiddenCode(ctx context.Context) ([]codeedit.Diff, error) {
 	if err := json.Unmarshal(data, &former); err != nil {
 		return nil, err
 	}
-	return j.stack.DiffHiddenCode(j.tree.Name(), former, func() (*plan.Plan, error) { return j.decodePlan(ctx) })
+	return ph.stack.DiffHiddenCode(ph.tree.Name(), former, func() (*plan.Plan, error) { return ph.decodePlan(ctx) })
 }

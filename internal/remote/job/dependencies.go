@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"io/fs"
+	"maps"
 	"os"
 	"slices"
 	"strings"
@@ -20,45 +21,45 @@ const (
 	planKeyFile   = dataDir + "/assize-plan-key.json" // the passphrase of an encrypted plan
 )
 
-func (j *job) removeRecords() {
+func (w *workspace) removeRecords() {
 	for _, name := range []string{providersFile, stateFile, planKeyFile, unitFile, sensitiveFile, sourceFile, inputsFile} {
-		_ = j.module.Remove(name) // most runs lack some
+		_ = w.module.Remove(name) // most runs lack some
 	}
 }
 
 // saveDependencies uploads everything that init produced, so that later phases need
 // neither init nor a registry (docs/concepts/execution.md#dependencies).
-func (j *job) saveDependencies() error {
-	defer j.stack.Console.Stopwatch.Start(diagnostic.Init)()
-	providers, err := j.storeProviders()
+func (ph *planPhase) saveDependencies() error {
+	defer ph.stack.Console.Stopwatch.Start(diagnostic.Init)()
+	providers, err := ph.storeProviders()
 	if err != nil {
 		return err
 	}
-	defer j.removeRecords()
-	if j.planKey != "" {
-		err = j.writeJSON(planKeyFile, j.planKey)
+	defer ph.removeRecords()
+	if ph.planKey != "" {
+		err = ph.writeJSON(planKeyFile, ph.planKey)
 	}
 	if err != nil {
 		return err
 	}
-	if err := j.writeJSON(providersFile, providers); err != nil {
+	if err := ph.writeJSON(providersFile, providers); err != nil {
 		return err
 	}
-	if err := j.normaliseInit(); err != nil {
+	if err := ph.normaliseInit(); err != nil {
 		return err
 	}
-	if err := j.recordUnit(); err != nil {
+	if err := ph.recordUnit(); err != nil {
 		return err
 	}
 	names := []string{providersFile}
-	if j.stack.Specified() {
+	if ph.stack.Specified() {
 		names = append(names, specFile)
 	}
-	if _, err := j.module.Lstat(lockFile); err == nil { // may link out of the directory
+	if _, err := ph.module.Lstat(lockFile); err == nil { // may link out of the directory
 		names = append(names, lockFile)
 	}
 	for _, top := range []string{backendFile, dataDir + "/environment", stateFile, planKeyFile, unitFile, sensitiveFile, sourceFile, inputsFile, modulesDir} {
-		err := fs.WalkDir(j.module.FS(), top, func(name string, entry fs.DirEntry, err error) error {
+		err := fs.WalkDir(ph.module.FS(), top, func(name string, entry fs.DirEntry, err error) error {
 			if err != nil {
 				return err
 			}
@@ -72,29 +73,29 @@ func (j *job) saveDependencies() error {
 			return err
 		}
 	}
-	return j.uploadArchive(run.FileDependencies, j.module, names)
+	return ph.uploadArchive(run.FileDependencies, ph.module, names)
 }
 
 // normaliseInit removes the random parts of init's records: the backend's lineage and
 // the order of modules.
-func (j *job) normaliseInit() error {
+func (ph *planPhase) normaliseInit() error {
 	var backend map[string]json.RawMessage
-	if j.readJSON(backendFile, &backend) == nil {
+	if ph.readJSON(backendFile, &backend) == nil {
 		delete(backend, "lineage")
-		if err := j.writeJSON(backendFile, backend); err != nil {
+		if err := ph.writeJSON(backendFile, backend); err != nil {
 			return err
 		}
 	}
 	var manifest struct{ Modules []map[string]string }
-	if j.readJSON(modulesDir+"/modules.json", &manifest) != nil {
+	if ph.readJSON(modulesDir+"/modules.json", &manifest) != nil {
 		return nil
 	}
 	slices.SortFunc(manifest.Modules, func(a, b map[string]string) int { return strings.Compare(a["Key"], b["Key"]) })
-	return j.writeJSON(modulesDir+"/modules.json", manifest)
+	return ph.writeJSON(modulesDir+"/modules.json", manifest)
 }
 
-func (j *job) readJSON(name string, value any) error {
-	data, err := readFile(j.module, name)
+func (w *workspace) readJSON(name string, value any) error {
+	data, err := readFile(w.module, name)
 	if err != nil {
 		return err
 	}
@@ -102,30 +103,32 @@ func (j *job) readJSON(name string, value any) error {
 }
 
 // restorePlan installs the saved plan and the files of the dependency bundle that keep
-// accepts. It returns the plan's providers.
-func (j *job) restorePlan(keep func(name string) bool) (providers []provider, err error) {
-	if err := j.extractArchive(run.FileDependencies, j.module, keep); err != nil {
+// accepts. It decodes each entry that records names into its value, and returns the plan's providers.
+func (w *workspace) restorePlan(keep func(name string) bool, records map[string]any) (providers []provider, err error) {
+	if err := w.extractArchive(run.FileDependencies, w.module, keep); err != nil {
 		return nil, err
 	}
-	defer j.removeRecords()
-	if err := j.readJSON(providersFile, &providers); err != nil {
+	defer w.removeRecords()
+	if err := w.readJSON(providersFile, &providers); err != nil {
 		return nil, err
 	}
-	for name, value := range map[string]any{stateFile: &j.plannedState, planKeyFile: &j.planKey, sensitiveFile: &j.unit.sensitive, inputsFile: &j.plannedInputs} {
-		if err := j.readJSON(name, value); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	all := map[string]any{planKeyFile: &w.planKey, sensitiveFile: &w.sensitive}
+	maps.Copy(all, records)
+	for name, value := range all {
+		if err := w.readJSON(name, value); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return nil, err
 		}
 	}
 	if slices.ContainsFunc(providers, func(p provider) bool { return !p.isValid() }) {
 		return nil, errors.New("invalid provider in the dependency bundle")
 	}
-	saved, err := j.downloadFile(run.FilePlan)
+	saved, err := w.downloadFile(run.FilePlan)
 	if err != nil {
 		return nil, err
 	}
-	if err := j.checkPlanFile(saved); err != nil {
+	if err := w.checkPlanFile(saved); err != nil {
 		return nil, err
 	}
-	j.usePlanKey()
-	return providers, os.WriteFile(j.planFile(), saved, 0o600)
+	w.usePlanKey()
+	return providers, os.WriteFile(w.planFile(), saved, 0o600)
 }

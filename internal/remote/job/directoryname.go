@@ -11,33 +11,33 @@ import (
 
 // checkDirectoryName refuses a plan that depends on the name of the upload's or the clone's
 // own directory, which the server does not know (docs/concepts/differences.md#the-name-of-the-top-directory).
-func (j *job) checkDirectoryName(ctx context.Context) error {
-	if j.Request.Destroy {
+func (ph *planPhase) checkDirectoryName(ctx context.Context) error {
+	if ph.Request.Destroy {
 		return nil
 	}
-	sources, err := j.stack.Work.Sources()
+	sources, err := ph.stack.Work.Sources()
 	if err != nil {
 		return err
 	}
-	position, fallback := rootmodule.TopDirectoryUse(sources, j.dir)
+	position, fallback := rootmodule.TopDirectoryUse(sources, ph.dir)
 	if position == "" {
 		return nil
 	}
 	if fallback {
-		if used, err := j.planContains(ctx, filepath.Base(j.tree.Name())); !used {
+		if used, err := ph.planContains(ctx, filepath.Base(ph.tree.Name())); !used {
 			return err
 		}
 	}
 	fix := "write the name in the configuration, or pass it as a variable"
-	if j.Repository == nil {
-		fix += ", or upload the directory with its parent: assize stack set " + j.Stack + " --working-directory DIR"
+	if ph.Repository == nil {
+		fix += ", or upload the directory with its parent: assize stack set " + ph.Stack + " --working-directory DIR"
 	}
 	return fmt.Errorf("%s uses the name of a directory that has another name on the server; %s", position, fix)
 }
 
 // planContains reports whether text occurs in a planned string of a resource or an output.
-func (j *job) planContains(ctx context.Context, text string) (bool, error) {
-	p, err := j.decodePlan(ctx)
+func (ph *planPhase) planContains(ctx context.Context, text string) (bool, error) {
+	p, err := ph.decodePlan(ctx)
 	if err != nil {
 		return false, err
 	}

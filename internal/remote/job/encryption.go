@@ -15,31 +15,31 @@ import (
 // encryptPlan gives a plan that OpenTofu is configured to encrypt a key of its own. The
 // policy phase must read the plan, but has neither the variables nor the credentials
 // for the configured key (docs/concepts/execution.md#encryption).
-func (j *job) encryptPlan() {
-	if j.Tool.Name != "tofu" {
+func (ph *planPhase) encryptPlan() {
+	if ph.Tool.Name != "tofu" {
 		return
 	}
-	if j.stack.Work.EncryptsPlans() {
-		j.planKey = rand.Text() + rand.Text()
-		j.usePlanKey()
+	if ph.stack.Work.EncryptsPlans() {
+		ph.planKey = rand.Text() + rand.Text()
+		ph.usePlanKey()
 	}
 }
 
 // usePlanKey makes the tool use the run's key for plan files, if there is one. The key is
 // named after the run, so that no configuration can redefine it.
-func (j *job) usePlanKey() {
-	if j.planKey == "" {
+func (w *workspace) usePlanKey() {
+	if w.planKey == "" {
 		return
 	}
-	settings := rootmodule.WithPlanKey(j.getenv(rootmodule.EncryptionVariable), j.Run, j.planKey)
-	j.stack.Env.Export(rootmodule.EncryptionVariable + "=" + settings)
-	j.addSecrets([]string{j.planKey})
+	settings := rootmodule.WithPlanKey(w.getenv(rootmodule.EncryptionVariable), w.Run, w.planKey)
+	w.stack.Env.Export(rootmodule.EncryptionVariable + "=" + settings)
+	w.addSecrets([]string{w.planKey})
 }
 
 // checkPlanFile refuses a file that is not a plan. The tools also accept a state, or a
 // reference to another run, in its place.
-func (j *job) checkPlanFile(saved []byte) error {
-	if j.planKey == "" && bytes.HasPrefix(saved, []byte("PK\x03\x04")) {
+func (w *workspace) checkPlanFile(saved []byte) error {
+	if w.planKey == "" && bytes.HasPrefix(saved, []byte("PK\x03\x04")) {
 		return nil
 	}
 	var envelope struct {
@@ -49,7 +49,7 @@ func (j *job) checkPlanFile(saved []byte) error {
 	}
 	decoder := json.NewDecoder(bytes.NewReader(saved))
 	decoder.DisallowUnknownFields()
-	if j.planKey != "" && decoder.Decode(&envelope) == nil && envelope.Data != "" && !decoder.More() {
+	if w.planKey != "" && decoder.Decode(&envelope) == nil && envelope.Data != "" && !decoder.More() {
 		return nil
 	}
 	return errors.New("the plan file is damaged or was replaced during the plan; start a new run")
@@ -58,13 +58,13 @@ func (j *job) checkPlanFile(saved []byte) error {
 // prepareReencryption returns the step after an apply that moves a state on the server from
 // its fallback method to the primary one. If nothing else changed, the cloud backend does
 // not write the state, and the local backend keeps its serial, which the server refuses.
-func (j *job) prepareReencryption(ctx context.Context) (func() error, error) {
-	if j.result.OwnBackend || !j.stack.Work.HasStateFallback() {
+func (ph *applyPhase) prepareReencryption(ctx context.Context) (func() error, error) {
+	if ph.result.OwnBackend || !ph.stack.Work.HasStateFallback() {
 		return func() error { return nil }, nil
 	}
-	before, _, err := j.stack.Work.PullState(ctx)
+	before, _, err := ph.stack.Work.PullState(ctx)
 	return func() error {
-		if err := j.rewriteUnchangedState(context.WithoutCancel(ctx), before.Serial); err != nil {
+		if err := ph.rewriteUnchangedState(context.WithoutCancel(ctx), before.Serial); err != nil {
 			return fmt.Errorf("the plan was applied, but the state may still need its fallback encryption method: %w", err)
 		}
 		return nil
@@ -72,8 +72,8 @@ func (j *job) prepareReencryption(ctx context.Context) (func() error, error) {
 }
 
 // rewriteUnchangedState stores the state as a new version if it still has the given serial.
-func (j *job) rewriteUnchangedState(ctx context.Context, serial int64) error {
-	now, data, err := j.stack.Work.PullState(ctx)
+func (ph *applyPhase) rewriteUnchangedState(ctx context.Context, serial int64) error {
+	now, data, err := ph.stack.Work.PullState(ctx)
 	if err != nil || now.Lineage == "" || now.Serial != serial {
 		return err
 	}
@@ -83,7 +83,7 @@ func (j *job) rewriteUnchangedState(ctx context.Context, serial int64) error {
 	}
 	state["serial"] = fmt.Append(nil, serial+1)
 	data, err = json.Marshal(state)
-	file := j.privatePath("rewritten.tfstate")
+	file := ph.privatePath("rewritten.tfstate")
 	defer os.Remove(file)
 	if err != nil {
 		return err
@@ -91,5 +91,5 @@ func (j *job) rewriteUnchangedState(ctx context.Context, serial int64) error {
 	if err := os.WriteFile(file, data, 0o600); err != nil {
 		return err
 	}
-	return j.stack.Session().PushState(ctx, file)
+	return ph.stack.Session().PushState(ctx, file)
 }

@@ -32,15 +32,15 @@ const (
 )
 
 // reachesApply reports whether a change that the plan made to a file may reach the apply.
-func (j *job) reachesApply(name string) bool {
-	return !toolFile().MatchString("/"+name) && !j.configuresModule(name)
+func (w *stackWorkspace) reachesApply(name string) bool {
+	return !toolFile().MatchString("/"+name) && !w.configuresModule(name)
 }
 
 // configuresModule reports whether a path is a configuration or variable file of a module.
-func (j *job) configuresModule(name string) bool {
+func (w *stackWorkspace) configuresModule(name string) bool {
 	dir := path.Dir(name)
 	return (tfconfig.HasExtension(name) || variableFile().MatchString(name)) &&
-		(dir == j.dir || j.moduleDirs[dir] || strings.Contains("/"+name, "/"+dataDir+"/"))
+		(dir == w.dir || w.moduleDirs[dir] || strings.Contains("/"+name, "/"+dataDir+"/"))
 }
 
 type fileVersion struct {
@@ -49,17 +49,17 @@ type fileVersion struct {
 }
 
 // listFiles returns the files of the configuration, if there can be an apply.
-func (j *job) listFiles() (map[string]fileVersion, error) {
-	if j.Request.PlanOnly {
+func (w *stackWorkspace) listFiles() (map[string]fileVersion, error) {
+	if w.Request.PlanOnly {
 		return nil, nil
 	}
-	return j.listTree()
+	return w.listTree()
 }
 
 // listTree returns the files of the configuration, without those that control the tool.
-func (j *job) listTree() (map[string]fileVersion, error) {
+func (w *stackWorkspace) listTree() (map[string]fileVersion, error) {
 	files := map[string]fileVersion{}
-	return files, fs.WalkDir(j.tree.FS(), ".", func(name string, entry fs.DirEntry, err error) error {
+	return files, fs.WalkDir(w.tree.FS(), ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || toolFile().MatchString("/"+name) {
 			return err
 		}
@@ -74,12 +74,12 @@ func (j *job) listTree() (map[string]fileVersion, error) {
 }
 
 // listOriginal records the files and module directories before any user code has run.
-func (j *job) listOriginal() (err error) {
-	j.original, err = j.listFiles()
-	j.moduleDirs = map[string]bool{}
-	for name := range j.original {
+func (w *stackWorkspace) listOriginal() (err error) {
+	w.original, err = w.listFiles()
+	w.moduleDirs = map[string]bool{}
+	for name := range w.original {
 		if tfconfig.HasExtension(name) {
-			j.moduleDirs[path.Dir(name)] = true
+			w.moduleDirs[path.Dir(name)] = true
 		}
 	}
 	return err
@@ -87,109 +87,109 @@ func (j *job) listOriginal() (err error) {
 
 // saveGenerated uploads the plan's file changes, such as the output of an archive_file data source.
 // saved is the plan's archive.
-func (j *job) saveGenerated(before map[string]fileVersion, saved []byte) error {
-	if j.Request.PlanOnly {
+func (ph *planPhase) saveGenerated(before map[string]fileVersion, saved []byte) error {
+	if ph.Request.PlanOnly {
 		return nil
 	}
-	files, err := j.listFiles()
+	files, err := ph.listFiles()
 	if err != nil {
 		return err
 	}
 	var names, dropped, deleted []string
 	for _, name := range slices.Sorted(maps.Keys(files)) {
 		switch {
-		case before[name] == files[name] || name == path.Join(j.dir, generatedConfig):
-		case j.reachesApply(name):
+		case before[name] == files[name] || name == path.Join(ph.dir, generatedConfig):
+		case ph.reachesApply(name):
 			names = append(names, name)
 		default:
 			dropped = append(dropped, name)
 		}
 	}
 	if len(dropped) > 0 {
-		j.reportWarning("The plan changed configuration or variable files", "The apply does not see the changes to "+
+		ph.reportWarning("The plan changed configuration or variable files", "The apply does not see the changes to "+
 			stack.Abbreviate(dropped, 5)+". If it needs them, write them to a directory that is not a module.")
 	}
-	for _, name := range slices.Sorted(maps.Keys(j.original)) {
-		if now, exists := files[name]; !exists || now.mode.IsDir() != j.original[name].mode.IsDir() {
+	for _, name := range slices.Sorted(maps.Keys(ph.original)) {
+		if now, exists := files[name]; !exists || now.mode.IsDir() != ph.original[name].mode.IsDir() {
 			deleted = append(deleted, name)
 		}
 	}
 	if len(deleted) > 0 {
-		if err := j.writeJSON(deletedEntry, deleted); err != nil {
+		if err := ph.writeJSON(deletedEntry, deleted); err != nil {
 			return err
 		}
-		names = append(names, path.Join(j.dir, deletedEntry))
+		names = append(names, path.Join(ph.dir, deletedEntry))
 	}
-	if packed, err := j.packTemporary(saved); err != nil {
+	if packed, err := ph.packTemporary(saved); err != nil {
 		return err
 	} else if packed {
-		names = append(names, path.Join(j.dir, temporaryEntry))
+		names = append(names, path.Join(ph.dir, temporaryEntry))
 	}
 	if len(names) == 0 {
 		return nil
 	}
-	return j.uploadArchive(run.FileObserved, j.tree, names)
+	return ph.uploadArchive(run.FileObserved, ph.tree, names)
 }
 
 // changedFiles returns the files that differ from a listing and can reach the apply.
-func (j *job) changedFiles(before map[string]fileVersion) ([]string, error) {
-	files, err := j.listFiles()
-	maps.DeleteFunc(files, func(name string, now fileVersion) bool { return before[name] == now || !j.reachesApply(name) })
+func (ph *planPhase) changedFiles(before map[string]fileVersion) ([]string, error) {
+	files, err := ph.listFiles()
+	maps.DeleteFunc(files, func(name string, now fileVersion) bool { return before[name] == now || !ph.reachesApply(name) })
 	return slices.Sorted(maps.Keys(files)), err
 }
 
-func (j *job) restoreGenerated() error {
-	if j.Files[run.FileObserved] == "" {
+func (ph *applyPhase) restoreGenerated() error {
+	if ph.Files[run.FileObserved] == "" {
 		return nil
 	}
-	data, err := j.downloadFile(run.FileObserved)
+	data, err := ph.downloadFile(run.FileObserved)
 	if err != nil {
 		return err
 	}
-	if err := j.listOriginal(); err != nil {
+	if err := ph.listOriginal(); err != nil {
 		return err
 	}
 	own := func(name string) bool {
-		return name == path.Join(j.dir, deletedEntry) || name == path.Join(j.dir, temporaryEntry)
+		return name == path.Join(ph.dir, deletedEntry) || name == path.Join(ph.dir, temporaryEntry)
 	}
-	if err = archive.Unpack(bytes.NewReader(data), j.tree, own); err == nil {
-		err = j.useEntry(deletedEntry, j.repeatDeletions)
+	if err = archive.Unpack(bytes.NewReader(data), ph.tree, own); err == nil {
+		err = ph.useEntry(deletedEntry, ph.repeatDeletions)
 		if err == nil {
-			err = j.useEntry(temporaryEntry, j.unpackTemporary)
+			err = ph.useEntry(temporaryEntry, ph.unpackTemporary)
 		}
 	}
 	if err != nil {
 		return fmt.Errorf("cannot restore the files that the plan generated: %w", err)
 	}
-	if err = archive.Unpack(bytes.NewReader(data), j.tree, j.reachesApply); err != nil {
+	if err = archive.Unpack(bytes.NewReader(data), ph.tree, ph.reachesApply); err != nil {
 		return fmt.Errorf("cannot restore the files that the plan generated: %w", err)
 	}
 	return nil
 }
 
 // useEntry passes one of the runner's entries to use, if it exists, and removes it.
-func (j *job) useEntry(name string, use func([]byte) error) error {
-	data, err := readFile(j.module, name)
+func (ph *applyPhase) useEntry(name string, use func([]byte) error) error {
+	data, err := readFile(ph.module, name)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	} else if err != nil {
 		return err
 	}
-	if err := j.module.Remove(name); err != nil {
+	if err := ph.module.Remove(name); err != nil {
 		return err
 	}
 	return use(data)
 }
 
-func (j *job) repeatDeletions(list []byte) error {
+func (ph *applyPhase) repeatDeletions(list []byte) error {
 	var names []string
 	if err := json.Unmarshal(list, &names); err != nil {
 		return err
 	}
 	for _, name := range slices.Backward(names) { // files before their directory
-		if was, ok := j.original[name]; ok && j.reachesApply(name) {
+		if was, ok := ph.original[name]; ok && ph.reachesApply(name) {
 			// A directory stays if it holds a file that is not carried.
-			if err := j.tree.Remove(name); err != nil && !was.mode.IsDir() {
+			if err := ph.tree.Remove(name); err != nil && !was.mode.IsDir() {
 				return err
 			}
 		}

@@ -13,66 +13,66 @@ import (
 )
 
 // withGitCredentials runs init with access to private Git modules, and explains a failure for lack of it.
-func (j *job) withGitCredentials(initialise func() error) error {
-	store, passwords, err := j.gitCredentials()
+func (w *stackWorkspace) withGitCredentials(initialise func() error) error {
+	store, passwords, err := w.gitCredentials()
 	if err != nil {
 		return err
 	}
-	defer j.stack.Env.BeginScope()()
+	defer w.stack.Env.BeginScope()()
 	if store != "" {
-		j.addSecrets(passwords)
-		file := j.privatePath("git-credentials")
+		w.addSecrets(passwords)
+		file := w.privatePath("git-credentials")
 		if err := os.WriteFile(file, []byte(store), 0o600); err != nil {
 			return err
 		}
 		defer os.Remove(file)
-		j.stack.Env.Export("ASSIZE_GIT_STORE=" + file)
-		j.addGitConfig("credential.helper", "") // removes the host's, which would store the password
-		j.addGitConfig("credential.helper", `store --file "$ASSIZE_GIT_STORE"`)
+		w.stack.Env.Export("ASSIZE_GIT_STORE=" + file)
+		w.addGitConfig("credential.helper", "") // removes the host's, which would store the password
+		w.addGitConfig("credential.helper", `store --file "$ASSIZE_GIT_STORE"`)
 	}
-	stop, err := j.startModuleRelay()
+	stop, err := w.startModuleRelay()
 	if err != nil {
 		return err
 	}
 	defer stop()
 	var output cloudrun.OutputHead
-	console := &j.stack.Console
+	console := &w.stack.Console
 	console.Out, console.Err = output.Watch(console.Out, console.Err)
 	err = initialise()
-	console.Out, console.Err = j.log, j.log
+	console.Out, console.Err = w.log, w.log
 	if err != nil {
-		return j.explainGitFailure(err, output.String())
+		return w.explainGitFailure(err, output.String())
 	}
 	return nil
 }
 
-func (j *job) addGitConfig(key, value string) {
-	n, _ := strconv.Atoi(j.getenv("GIT_CONFIG_COUNT"))
-	j.stack.Env.Export(fmt.Sprintf("GIT_CONFIG_COUNT=%d", n+1), fmt.Sprintf("GIT_CONFIG_KEY_%d=%s", n, key), fmt.Sprintf("GIT_CONFIG_VALUE_%d=%s", n, value))
+func (w *stackWorkspace) addGitConfig(key, value string) {
+	n, _ := strconv.Atoi(w.getenv("GIT_CONFIG_COUNT"))
+	w.stack.Env.Export(fmt.Sprintf("GIT_CONFIG_COUNT=%d", n+1), fmt.Sprintf("GIT_CONFIG_KEY_%d=%s", n, key), fmt.Sprintf("GIT_CONFIG_VALUE_%d=%s", n, value))
 }
 
 // explainGitFailure looks for Git's messages in a diagnostic, which the tool has wrapped and framed.
-func (j *job) explainGitFailure(err error, output string) error {
+func (w *stackWorkspace) explainGitFailure(err error, output string) error {
 	text := strings.Join(strings.Fields(strings.ReplaceAll(output, "│", " ")), " ")
 	mentions := func(messages ...string) bool {
 		return slices.ContainsFunc(messages, func(message string) bool { return strings.Contains(text, message) })
 	}
 	unauthenticated := mentions("could not read Username", "could not read Password", "Authentication failed for")
-	module := j.failedForgeModule(text)
+	module := w.failedForgeModule(text)
 	switch {
 	case module != "" && (unauthenticated || mentions("Could not read from remote repository", "cannot run ssh", "Repository not found")):
 		return fmt.Errorf("%w; to read a private module, the forge's App or account needs access to it, and an organisation administrator must run: assize repo allow %s %s",
-			err, j.Repository.Name, module)
+			err, w.Repository.Name, module)
 	case unauthenticated:
 		return fmt.Errorf("%w; a Git module needs valid credentials, so write https://USER:TOKEN@HOST to FILE and run: assize variable set %s %s --env --sensitive < FILE",
-			err, j.Stack, attempt.GitCredentialsVariable)
+			err, w.Stack, attempt.GitCredentialsVariable)
 	}
 	return err
 }
 
 // gitCredentials returns the content of a file for git credential-store, and its passwords.
-func (j *job) gitCredentials() (store string, passwords []string, err error) {
-	for _, v := range j.Inputs.Variables {
+func (w *stackWorkspace) gitCredentials() (store string, passwords []string, err error) {
+	for _, v := range w.Inputs.Variables {
 		if !v.Env || v.Key != attempt.GitCredentialsVariable {
 			continue
 		}

@@ -57,35 +57,35 @@ func (j *job) installTool(ctx context.Context) (err error) {
 }
 
 // explainTool logs why the run's tool was selected.
-func (j *job) explainTool() {
-	if j.ToolChoice == nil {
+func (w *workspace) explainTool() {
+	if w.ToolChoice == nil {
 		return
 	}
-	if reason := j.ToolChoice.Explain(j.Tool.Name); reason != "" {
-		fmt.Fprintf(j.log, "Using %s %s: %s\n", j.Tool.Name, j.Tool.Version, reason)
+	if reason := w.ToolChoice.Explain(w.Tool.Name); reason != "" {
+		fmt.Fprintf(w.log, "Using %s %s: %s\n", w.Tool.Name, w.Tool.Version, reason)
 	}
 }
 
 // checkStateTool refuses a state that the other tool wrote to the stack's own backend,
 // which the server could not read when it selected the tool.
-func (j *job) checkStateTool(ctx context.Context) error {
-	if !j.result.OwnBackend || j.ToolChoice == nil || j.ToolChoice.Explicit {
+func (ph *planPhase) checkStateTool(ctx context.Context) error {
+	if !ph.result.OwnBackend || ph.ToolChoice == nil || ph.ToolChoice.Explicit {
 		return nil
 	}
-	snapshot, _, err := j.stack.Work.PullState(ctx)
+	snapshot, _, err := ph.stack.Work.PullState(ctx)
 	if err != nil {
 		return err
 	}
 	written := selection.State{Providers: snapshot.Providers}
-	if warning := j.ToolChoice.StateWarning(j.Tool.Name, written); warning != "" && snapshot.Lineage != "" && j.result.OwnBackend {
-		j.printWarnings(warning)
+	if warning := ph.ToolChoice.StateWarning(ph.Tool.Name, written); warning != "" && snapshot.Lineage != "" && ph.result.OwnBackend {
+		ph.printWarnings(warning)
 	}
-	return j.ToolChoice.CheckState(j.Tool.Name, written)
+	return ph.ToolChoice.CheckState(ph.Tool.Name, written)
 }
 
 // hostCLIConfig returns the CLI configuration that the tool would read on a host.
-func (j *job) hostCLIConfig() (string, error) {
-	if j.host == nil {
+func (w *workspace) hostCLIConfig() (string, error) {
+	if w.host == nil {
 		return "", nil
 	}
 	if file := cmp.Or(os.Getenv("TF_CLI_CONFIG_FILE"), os.Getenv("TERRAFORM_CONFIG")); file != "" {
@@ -95,7 +95,7 @@ func (j *job) hostCLIConfig() (string, error) {
 		}
 		return string(text) + "\n", nil
 	}
-	for _, name := range []string{"." + j.Tool.Name + "rc", ".terraformrc"} {
+	for _, name := range []string{"." + w.Tool.Name + "rc", ".terraformrc"} {
 		if text, err := os.ReadFile(filepath.Join(os.Getenv("HOME"), name)); !os.IsNotExist(err) {
 			return string(text) + "\n", err
 		}

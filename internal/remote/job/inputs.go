@@ -26,19 +26,19 @@ import (
 const inputsFile = dataDir + "/assize-inputs.json"
 
 // offerUpstreams gives the stack access to those that its inputs or moves name.
-func (j *job) offerUpstreams(config repo.Config, key stack.Key) {
-	j.stack.Moves.Config = moves.Config{Declared: j.Repository.Moved, Related: j.Repository.PastMoves, Locate: j.locateState, BackUp: j.backUpState, StoredState: j.fetchStoredState}
-	j.stack.Inputs.Upstreams.StoredOutputs = j.fetchOutputs
-	j.stack.Inputs.Upstreams.Settings = func(in stack.Input) (settings.Effective, error) {
+func (w *stackWorkspace) offerUpstreams(config repo.Config, key stack.Key) {
+	w.stack.Moves.Config = moves.Config{Declared: w.Repository.Moved, Related: w.Repository.PastMoves, Locate: w.locateState, BackUp: w.backUpState, StoredState: w.fetchStoredState}
+	w.stack.Inputs.Upstreams.StoredOutputs = w.fetchOutputs
+	w.stack.Inputs.Upstreams.Settings = func(in stack.Input) (settings.Effective, error) {
 		source, err := config.InputSource(key, in)
 		maps.DeleteFunc(source.Env, func(name string, _ settings.PerMode) bool { return attempt.IsReservedEnv(name) })
 		return source, err
 	}
 }
 
-func (j *job) locateState(side statemove.Side) iter.Seq2[statemove.Backend, error] {
+func (w *stackWorkspace) locateState(side statemove.Side) iter.Seq2[statemove.Backend, error] {
 	return func(yield func(statemove.Backend, error) bool) {
-		for _, backend := range j.Repository.Locations.Find(side) {
+		for _, backend := range w.Repository.Locations.Find(side) {
 			if !yield(backend, nil) {
 				return
 			}
@@ -47,56 +47,56 @@ func (j *job) locateState(side statemove.Side) iter.Seq2[statemove.Backend, erro
 }
 
 // leavesNothing reports whether the stack's state has a new address, and the former one has no objects.
-func (j *job) leavesNothing(ctx context.Context) bool {
-	r := j.Repository
-	return r != nil && r.Locations.Left.ID != "" && j.stack.Moves.IsFormerStateEmpty(ctx, r.Key, r.Locations.Left)
+func (ph *planPhase) leavesNothing(ctx context.Context) bool {
+	r := ph.Repository
+	return r != nil && r.Locations.Left.ID != "" && ph.stack.Moves.IsFormerStateEmpty(ctx, r.Key, r.Locations.Left)
 }
 
 // fetchStoredState returns a local state that the server stores, or nil.
-func (j *job) fetchStoredState(key string) ([]byte, error) {
-	if name := j.Repository.LocalStacks[key]; name != "" {
-		return j.downloadState(name)
+func (w *stackWorkspace) fetchStoredState(key string) ([]byte, error) {
+	if name := w.Repository.LocalStacks[key]; name != "" {
+		return w.downloadState(name)
 	}
 	return nil, nil
 }
 
 // fetchOutputs returns the outputs in a local state that the server stores. Otherwise, and if the
 // state is encrypted, the tool has to read them.
-func (j *job) fetchOutputs(key string) ([]byte, error) {
-	data, err := j.fetchStoredState(key)
+func (w *stackWorkspace) fetchOutputs(key string) ([]byte, error) {
+	data, err := w.fetchStoredState(key)
 	if err != nil || len(data) == 0 {
 		return nil, err
 	}
 
 	var state struct{ Outputs json.RawMessage }
 	if json.Unmarshal(data, &state) != nil || state.Outputs == nil {
-		return nil, j.fetchUpstreamStates()
+		return nil, w.fetchUpstreamStates()
 	}
 	return state.Outputs, nil
 }
 
 // recordInputs binds the apply to the inputs that the plan has read.
-func (j *job) recordInputs() error {
-	if len(j.settings.Inputs) == 0 {
+func (ph *planPhase) recordInputs() error {
+	if len(ph.settings.Inputs) == 0 {
 		return nil
 	}
 	salt := rand.Text()
-	return j.writeJSON(inputsFile, api.Binding{Salt: salt, Outputs: j.stack.Inputs.Digests(salt)})
+	return ph.writeJSON(inputsFile, api.Binding{Salt: salt, Outputs: ph.stack.Inputs.Digests(salt)})
 }
 
 // reportInputError adds a diagnostic, which keeps the rollout from deferring the stack.
-func (j *job) reportInputError(err error) error {
-	j.result.Report.Diagnostics = append(j.result.Report.Diagnostics,
-		api.Diagnostic{Code: diagnostic.InputFailed, Severity: api.SeverityError, Step: diagnostic.StepPlan, Summary: j.secrets.Text(err.Error()), Detail: problem.Hint(err)})
+func (ph *planPhase) reportInputError(err error) error {
+	ph.result.Report.Diagnostics = append(ph.result.Report.Diagnostics,
+		api.Diagnostic{Code: diagnostic.InputFailed, Severity: api.SeverityError, Step: diagnostic.StepPlan, Summary: ph.secrets.Text(err.Error()), Detail: problem.Hint(err)})
 	return errors.New("cannot set the stack's inputs")
 }
 
 // verifyInputs refuses a plan whose inputs have other values now.
-func (j *job) verifyInputs(ctx context.Context) error {
-	if err := j.stack.Inputs.Read(ctx, nil, nil); err != nil {
+func (ph *applyPhase) verifyInputs(ctx context.Context) error {
+	if err := ph.stack.Inputs.Read(ctx, nil, nil); err != nil {
 		return err
 	}
-	return run.Refuse(gate.CompareOutputs(j.plannedInputs.Outputs, j.stack.Inputs.Digests(j.plannedInputs.Salt)))
+	return run.Refuse(gate.CompareOutputs(ph.plannedInputs.Outputs, ph.stack.Inputs.Digests(ph.plannedInputs.Salt)))
 }
 
 // usesUnits reports whether Terragrunt runs a stack, or one that its inputs or moves name.

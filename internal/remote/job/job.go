@@ -15,9 +15,7 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/diagnostic"
-	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/redact"
@@ -25,7 +23,6 @@ import (
 	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner"
-	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/tofu"
 	"github.com/assize-iac/assize/internal/toolchain"
 )
@@ -41,46 +38,27 @@ var (
 // keep the stack locked.
 type uncertainError struct{ error }
 
-// A job is one attempt in progress.
+// A job is one attempt in progress. It has only the data that every phase needs. Each phase is a type
+// of its own; see [job.executePhase].
 type job struct {
 	attempt.Manifest
-	boot    attempt.Bootstrap
-	host    *Host // nil in a sandbox
-	server  *client
+	boot   attempt.Bootstrap
+	host   *Host // nil in a sandbox
+	server *client
+	work   string // the runner's own directory
+	stack  *runner.Stack
+
 	spool   *spooledLog
-	log     *redact.Writer // to spool
-	secrets *redact.Set
-	stack   *runner.Stack
+	log     *redact.Writer // redacts text on its way to spool
+	secrets *redact.Set    // the mask of log
 
-	work   string   // the runner's own directory
-	tree   *os.Root // the configuration
-	module *os.Root // the tool's working directory
-	dir    string   // of module, in tree
-	pinned []string // provider digests in the uploaded lock file
-
-	verified   map[string]string // the digests of the packages from the server or its cache, by directory
-	edited     []string          // in module, to replace the backend
-	committed  committedData
-	original   map[string]fileVersion // see [job.listOriginal]
-	moduleDirs map[string]bool
-	started    time.Time // of the plan phase's user code
-
-	flags    plan.Flags         // of the plan phase, from every source
-	planKey  string             // see [job.encryptPlan]
-	planJSON []byte             // see [job.showPlan]
-	settings settings.Effective // of a repository stack
-	local    localState
-	unit     unitRecord // in the apply of a Terragrunt unit
-
-	plannedState  string      // the digest of an own backend's state when the plan was made
-	plannedInputs api.Binding // of inputsFile
-
-	redacted []string // secrets besides the run's inputs
-
+	// [job.addSecrets] builds the mask from these secrets and from the run's inputs.
+	redacted        []string       // the secrets that the attempt has created or received
 	declaredSecrets secret.Catalog // the values of the configuration's sensitive variables
-	storedSecrets   secret.Catalog // of the state
-	granted         bool
-	result          attempt.Result
+	storedSecrets   secret.Catalog // the values that the state marks as sensitive
+
+	granted bool // the server has granted the apply
+	result  attempt.Result
 }
 
 // Main executes the attempt on standard input, or in the file that follows the first
@@ -118,10 +96,9 @@ func (j *job) run() (err error) {
 	if err := ProtectProcess(); err != nil {
 		return fmt.Errorf("cannot protect the runner's memory: %w", err)
 	}
-	j.verified = map[string]string{}
 	j.stack = runner.New(tofu.Tool{}, "")
 	j.stack.Console.Stopwatch = diagnostic.NewStopwatch(time.Now)
-	j.stack.Console.Recorder = &diagnostic.Recorder{Secrets: func() *redact.Set { return j.secrets }, Locate: j.locateFile}
+	j.stack.Console.Recorder = &diagnostic.Recorder{Secrets: func() *redact.Set { return j.secrets }}
 	if j.server, j.Manifest, err = connectServer(j.boot); err != nil {
 		return err
 	}
@@ -161,7 +138,7 @@ func (j *job) addSecrets(extra []string) {
 
 	j.redacted = append(j.redacted, extra...)
 	secrets := j.Inputs.Secrets().With(j.declaredSecrets).With(j.storedSecrets)
-	if j.module != nil && len(secrets.Texts())+len(j.redacted) > 0 {
+	if j.stack.Work.ToolDir() != "" && len(secrets.Texts())+len(j.redacted) > 0 {
 		configuration := rootmodule.ReadClearText(j.stack.Work.ToolDir(), j.Tool.Name)
 		secrets = secrets.ExceptLiterals(configuration.Literals).Keeping(configuration.Names)
 	}
@@ -175,9 +152,10 @@ func (j *job) addSecrets(extra []string) {
 	j.stack.Console.Out, j.stack.Console.Err = j.log, j.log
 }
 
+// executePhase installs the tool if the phase needs it, and runs the phase that the manifest names.
 func (j *job) executePhase(ctx context.Context) error {
 	if j.Extract != "" {
-		return j.extractSchema(ctx)
+		return (&schemaPhase{job: j, digest: j.Extract}).execute(ctx)
 	}
 	if j.boot.Tool == "" {
 		stop := j.stack.Console.Stopwatch.Start(diagnostic.Download)
@@ -191,15 +169,15 @@ func (j *job) executePhase(ctx context.Context) error {
 	}
 	switch j.Phase {
 	case run.PhasePlan:
-		return j.planPhase(ctx)
+		return (&planPhase{stackWorkspace: newStackWorkspace(j)}).execute(ctx)
 	case run.PhasePolicy:
 		defer j.stack.Console.Stopwatch.Start(diagnostic.Policy)()
-		return (&renderPhase{job: j}).execute(ctx)
+		return (&renderPhase{workspace: newWorkspace(j)}).execute(ctx)
 	case run.PhaseCheck:
 		defer j.stack.Console.Stopwatch.Start(diagnostic.Policy)()
-		return j.checkPhase(ctx)
+		return (&checkPhase{workspace: newWorkspace(j)}).execute(ctx)
 	case run.PhaseApply:
-		return j.applyPhase(ctx)
+		return (&applyPhase{stackWorkspace: newStackWorkspace(j)}).execute(ctx)
 	}
 	return fmt.Errorf("unknown phase %q", j.Phase)
 }

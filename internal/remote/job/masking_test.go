@@ -26,7 +26,8 @@ func TestMasking(t *testing.T) {
 	defer module.Close()
 
 	var log bytes.Buffer
-	j := &job{module: module, server: &client{}, spool: &spooledLog{full: true}, host: &Host{Log: &log}}
+	base := &job{server: &client{}, spool: &spooledLog{full: true}, host: &Host{Log: &log}}
+	j := &stackWorkspace{workspace: &workspace{job: base, module: module}}
 	j.stack = runner.New(tofu.Tool{Name: "tofu", Env: secrettest.Environ()}, dir)
 	j.Inputs.Variables = []attempt.Variable{
 		{Key: "a", Value: secrettest.Server.Value(), Sensitive: true},

@@ -24,11 +24,11 @@ type moduleRelay struct {
 }
 
 // startModuleRelay points Git at a new relay. The caller restores the tool's environment.
-func (j *job) startModuleRelay() (stop func(), err error) {
-	if j.Repository == nil || !j.Repository.RelaysModules {
+func (w *stackWorkspace) startModuleRelay() (stop func(), err error) {
+	if w.Repository == nil || !w.Repository.RelaysModules {
 		return func() {}, nil
 	}
-	forge, err := url.Parse(j.Repository.Forge)
+	forge, err := url.Parse(w.Repository.Forge)
 	if err != nil {
 		return nil, err
 	}
@@ -37,22 +37,22 @@ func (j *job) startModuleRelay() (stop func(), err error) {
 		return nil, err
 	}
 	secret := rand.Text() // without a sandbox, other processes share the loopback interface
-	j.addSecrets([]string{secret})
-	server := &http.Server{ReadHeaderTimeout: 10 * time.Second, Handler: http.StripPrefix("/"+secret, moduleRelay{j.server, j.Repository.Forge})}
+	w.addSecrets([]string{secret})
+	server := &http.Server{ReadHeaderTimeout: 10 * time.Second, Handler: http.StripPrefix("/"+secret, moduleRelay{w.server, w.Repository.Forge})}
 	go func() { _ = server.Serve(listener) }() // Git reports a failure
 
 	base := "url.http://" + listener.Addr().String() + "/" + secret
-	j.addGitConfig(base+"/.insteadOf", j.Repository.Forge+"/")
-	if j.Inputs.SSHKey == "" && j.getenv("GIT_SSH_COMMAND") == "" && j.getenv("SSH_AUTH_SOCK") == "" {
+	w.addGitConfig(base+"/.insteadOf", w.Repository.Forge+"/")
+	if w.Inputs.SSHKey == "" && w.getenv("GIT_SSH_COMMAND") == "" && w.getenv("SSH_AUTH_SOCK") == "" {
 		for _, user := range []string{"git@", "gitea@", ""} {
 			host := user + forge.Hostname()
-			j.addGitConfig(base+"/.insteadOf", "ssh://"+host+"/")
-			j.addGitConfig(base+"/:.insteadOf", "ssh://"+host+":")
-			j.addGitConfig(base+"/.insteadOf", host+":")
+			w.addGitConfig(base+"/.insteadOf", "ssh://"+host+"/")
+			w.addGitConfig(base+"/:.insteadOf", "ssh://"+host+":")
+			w.addGitConfig(base+"/.insteadOf", host+":")
 		}
 	}
-	if direct := cmp.Or(j.getenv("no_proxy"), j.getenv("NO_PROXY")); direct != "*" {
-		j.stack.Env.Export("no_proxy=" + strings.TrimPrefix(direct+",127.0.0.1", ","))
+	if direct := cmp.Or(w.getenv("no_proxy"), w.getenv("NO_PROXY")); direct != "*" {
+		w.stack.Env.Export("no_proxy=" + strings.TrimPrefix(direct+",127.0.0.1", ","))
 	}
 	return func() { _ = server.Close() }, nil
 }
@@ -101,11 +101,11 @@ func (m moduleRelay) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 }
 
 // failedForgeModule returns OWNER/NAME if init failed to download a repository on the run's forge.
-func (j *job) failedForgeModule(output string) string {
-	if j.Repository == nil {
+func (w *stackWorkspace) failedForgeModule(output string) string {
+	if w.Repository == nil {
 		return ""
 	}
-	forge, err := url.Parse(j.Repository.Forge)
+	forge, err := url.Parse(w.Repository.Forge)
 	if err != nil || forge.Host == "" {
 		return ""
 	}

@@ -14,53 +14,53 @@ import (
 const lockTimeout = "-lock-timeout=30s"
 
 // setOptions adds the defaults of remote runs to the stack's options (docs/reference/tool-options.md).
-func (j *job) setOptions() error {
+func (w *stackWorkspace) setOptions() error {
 	var defaults tofu.Options
-	if j.Repository != nil {
+	if w.Repository != nil {
 		defaults = append(defaults, lockTimeout)
 		// Several plans of a stack can run at once. The apply refuses a plan whose state has changed.
-		if j.Phase == run.PhasePlan {
+		if w.Phase == run.PhasePlan {
 			defaults = append(defaults, "-lock=false")
 		}
 	}
-	if value := j.getenv("TFE_PARALLELISM"); value != "" {
+	if value := w.getenv("TFE_PARALLELISM"); value != "" {
 		if n, err := strconv.Atoi(value); err != nil || n < 1 || n > 256 {
 			return fmt.Errorf("invalid TFE_PARALLELISM %q: must be between 1 and 256", value)
 		}
 		defaults = append(defaults, "-parallelism="+value)
 	}
-	j.stack.Defaults = slices.Concat(defaults, j.stack.Defaults)
-	err := j.reserveInitOptions()
-	j.reserveMinimalRefresh()
+	w.stack.Defaults = slices.Concat(defaults, w.stack.Defaults)
+	err := w.reserveInitOptions()
+	w.reserveMinimalRefresh()
 	return err
 }
 
 // reserveMinimalRefresh leaves that option to the server in a drift check, and in a repository, whose
 // pull requests must not choose it themselves.
-func (j *job) reserveMinimalRefresh() {
-	if j.Repository == nil && j.Request.Source != run.FromDrift {
+func (w *stackWorkspace) reserveMinimalRefresh() {
+	if w.Repository == nil && w.Request.Source != run.FromDrift {
 		return
 	}
-	options, _ := j.stack.Session().Effective("plan") // the plan reports invalid ones
-	if options.Enabled(tofu.MinimalRefresh, false) && !j.Request.MinimalRefresh && j.Phase == run.PhasePlan && j.Request.Source != run.FromDrift {
-		fmt.Fprintln(j.log, "Note: refreshing every object. A minimal refresh needs tool_options.minimal_refresh on the default branch, and skips stacks that were named or have drifted.")
+	options, _ := w.stack.Session().Effective("plan") // the plan reports invalid ones
+	if options.Enabled(tofu.MinimalRefresh, false) && !w.Request.MinimalRefresh && w.Phase == run.PhasePlan && w.Request.Source != run.FromDrift {
+		fmt.Fprintln(w.log, "Note: refreshing every object. A minimal refresh needs tool_options.minimal_refresh on the default branch, and skips stacks that were named or have drifted.")
 	}
-	j.stack.Withheld = append(j.stack.Withheld, tofu.MinimalRefresh)
+	w.stack.Withheld = append(w.stack.Withheld, tofu.MinimalRefresh)
 }
 
 // reserveInitOptions keeps init from bypassing the operator's provider mirror, and an
 // upload from choosing another backend.
-func (j *job) reserveInitOptions() error {
-	options, err := j.stack.Work.Tool().EnvironmentOptions("init")
-	if j.Repository == nil {
-		j.stack.Withheld = []string{"-backend-config", "-reconfigure"}
+func (w *stackWorkspace) reserveInitOptions() error {
+	options, err := w.stack.Work.Tool().EnvironmentOptions("init")
+	if w.Repository == nil {
+		w.stack.Withheld = []string{"-backend-config", "-reconfigure"}
 	}
-	if j.host == nil {
-		j.stack.Withheld = append(j.stack.Withheld, "-plugin-dir")
+	if w.host == nil {
+		w.stack.Withheld = append(w.stack.Withheld, "-plugin-dir")
 	}
-	for _, name := range j.stack.Withheld {
-		if len(options.Values(name)) > 0 && j.Phase == run.PhasePlan {
-			j.printWarnings("the option " + name + " of init is reserved in remote runs and was ignored")
+	for _, name := range w.stack.Withheld {
+		if len(options.Values(name)) > 0 && w.Phase == run.PhasePlan {
+			w.printWarnings("the option " + name + " of init is reserved in remote runs and was ignored")
 		}
 	}
 	return err
@@ -68,8 +68,8 @@ func (j *job) reserveInitOptions() error {
 
 // lockArguments overrides the lock option where the server holds the state's lock, or
 // where nothing will be applied.
-func (j *job) lockArguments() []string {
-	if !j.result.OwnBackend || j.Request.PlanOnly {
+func (w *stackWorkspace) lockArguments() []string {
+	if !w.result.OwnBackend || w.Request.PlanOnly {
 		return []string{"-lock=false"}
 	}
 	return nil

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/preview"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/toolchain/selection"
@@ -18,131 +20,144 @@ import (
 
 const generatedConfig = "assize_generated.tf"
 
-func (j *job) planPhase(ctx context.Context) error {
-	defer j.explainDefaultTool()
-	if err := j.prepareWorkspace(j.installConfiguration); err != nil {
+// A planPhase makes the run's plan, and uploads it with the files that later phases need.
+type planPhase struct {
+	*stackWorkspace
+	started time.Time       // when the first user code could run
+	pending preview.Pending // the planned outputs that the run previews
+	flags   plan.Flags      // the plan's flags from every source
+	pinned  []string        // the provider digests in the uploaded lock file
+
+	excluded       bool                   // the unit's own configuration skips it
+	writtenByHooks []string               // the files that hooks wrote before the plan
+	filesBefore    map[string]fileVersion // the tree before the tool plans, without writtenByHooks
+
+	saved     []byte // the plan file
+	decrypted []byte // the plan file without the run's encryption, if there can be an apply
+	planJSON  []byte // see [planPhase.showPlan]
+}
+
+func (ph *planPhase) execute(ctx context.Context) (err error) {
+	defer ph.explainDefaultTool()
+	if err := ph.prepareWorkspace(ph.installConfiguration); err != nil {
 		return err
 	}
-	j.started = time.Now()
-	if err := j.checkUploadedTool(); err != nil {
+	ph.started = time.Now()
+	if err := ph.checkUploadedTool(); err != nil {
 		return err
 	}
-	if err := j.listOriginal(); err != nil {
+	if err := ph.listOriginal(); err != nil {
 		return err
 	}
-	j.noteUploadedPolicies()
-	if err := j.configureHost(); err != nil {
+	ph.noteUploadedPolicies()
+	if err := ph.configureHost(); err != nil {
 		return err
 	}
-	written, err := j.prePlan(ctx)
-	if err != nil {
+	if ph.writtenByHooks, err = ph.prePlan(ctx); err != nil {
 		return err
 	}
-	pending, err := j.pendingOutputs()
-	if err != nil {
+	if ph.pending, err = ph.pendingOutputs(); err != nil {
 		return err
 	}
 
-	site := &planSite{job: j, pending: pending, writtenByHooks: written}
-	made, err := j.stack.PlanAt(ctx, site, runner.PlanRequest{Flags: j.Request.Flags(), Upstream: pending.ByKey(), Speculative: j.Request.PlanOnly})
+	made, err := ph.stack.PlanAt(ctx, ph, runner.PlanRequest{Flags: ph.Request.Flags(), Upstream: ph.pending.ByKey(), Speculative: ph.Request.PlanOnly})
 	switch {
 	case errors.As(err, new(runner.InputError)):
-		return cmp.Or(ctx.Err(), j.reportInputError(err))
-	case site.excluded:
-		return j.skipUnit(ctx, err)
+		return cmp.Or(ctx.Err(), ph.reportInputError(err))
+	case ph.excluded:
+		return ph.skipUnit(ctx, err)
 	case err != nil:
 		return err
 	}
 
-	j.reportUpdate(made)
-	steps := runner.AfterPlan{RunID: j.Run, File: j.planFile(), Show: j.showPlan, Check: j.reportUnseen, Store: site.uploadPlan}
-	if err = j.stack.FinishPlan(ctx, steps); err != nil { // the server redacts with the plan, and gets none
-		j.stack.Secrets.RedactWithoutPlan(ctx, j.planFile(), j.showPlan)
+	ph.reportUpdate(made)
+	steps := runner.AfterPlan{RunID: ph.Run, File: ph.planFile(), Show: ph.showPlan, Check: ph.reportUnseen, Store: ph.uploadPlan}
+	if err = ph.stack.FinishPlan(ctx, steps); err != nil { // the server redacts with the plan, and gets none
+		ph.stack.Secrets.RedactWithoutPlan(ctx, ph.planFile(), ph.showPlan)
 	}
 	return err
 }
 
 // reportUpdate says why a plan without changes has to be applied all the same.
-func (j *job) reportUpdate(made runner.PlanOutcome) {
-	j.result.UpdatesState = made.StateUpdate != "" || made.HookUpdate != ""
+func (ph *planPhase) reportUpdate(made runner.PlanOutcome) {
+	ph.result.UpdatesState = made.StateUpdate != "" || made.HookUpdate != ""
 	if made.StateUpdate != "" {
-		j.reportWarning("Only the state changes", made.StateUpdate)
+		ph.reportWarning("Only the state changes", made.StateUpdate)
 	}
 	if made.HookUpdate != "" {
-		j.reportWarning("Only hooks run", made.HookUpdate)
+		ph.reportWarning("Only hooks run", made.HookUpdate)
 	}
 }
 
 // reportUnseen tells reviewers what the plan itself does not show. Later attempts run the checks and the policies.
-func (j *job) reportUnseen(ctx context.Context) error {
-	if err := j.warnOfUnusedAddresses(ctx); err != nil {
+func (ph *planPhase) reportUnseen(ctx context.Context) error {
+	if err := ph.warnOfUnusedAddresses(ctx); err != nil {
 		return err
 	}
-	j.reportHiddenCode(ctx)
+	ph.reportHiddenCode(ctx)
 	return nil
 }
 
 // uploadPlan uploads the plan, with the files that the plan and its hooks have changed.
-func (p *planSite) uploadPlan(context.Context) error {
-	j := p.job
-	if err := j.saveGenerated(p.filesBefore, p.decrypted); err != nil {
+func (ph *planPhase) uploadPlan(context.Context) error {
+	if err := ph.saveGenerated(ph.filesBefore, ph.decrypted); err != nil {
 		return fmt.Errorf("cannot store the files that the plan generated: %w", err)
 	}
-	return j.uploadFile(run.FilePlan, p.saved)
+	return ph.uploadFile(run.FilePlan, ph.saved)
 }
 
-func (j *job) readPlanFile() ([]byte, error) {
-	dir, err := os.OpenRoot(j.privatePath())
+func (ph *planPhase) readPlanFile() ([]byte, error) {
+	dir, err := os.OpenRoot(ph.privatePath())
 	if err != nil {
 		return nil, err
 	}
 	defer dir.Close()
-	return readFile(dir, filepath.Base(j.planFile()))
+	return readFile(dir, filepath.Base(ph.planFile()))
 }
 
 // withModuleAccess runs a step with the credentials for private modules.
-func (j *job) withModuleAccess(download func() error) error {
-	return j.withGitCredentials(func() error {
-		return j.withSSHKey(func() error { return j.withSSHProxy(download) })
+func (w *stackWorkspace) withModuleAccess(download func() error) error {
+	return w.withGitCredentials(func() error {
+		return w.withSSHKey(func() error { return w.withSSHProxy(download) })
 	})
 }
 
 // withSSHKey runs a step that downloads modules. No other gets the SSH key.
-func (j *job) withSSHKey(download func() error) error {
-	if j.Inputs.SSHKey == "" {
+func (w *stackWorkspace) withSSHKey(download func() error) error {
+	if w.Inputs.SSHKey == "" {
 		return download()
 	}
-	key := filepath.Join(j.work, "home", "ssh-key")
+	key := filepath.Join(w.work, "home", "ssh-key")
 	// OpenSSH rejects a key with CRLF or without a final newline.
-	if err := os.WriteFile(key, []byte(strings.ReplaceAll(strings.TrimSpace(j.Inputs.SSHKey), "\r", "")+"\n"), 0o600); err != nil {
+	if err := os.WriteFile(key, []byte(strings.ReplaceAll(strings.TrimSpace(w.Inputs.SSHKey), "\r", "")+"\n"), 0o600); err != nil {
 		return err
 	}
 	defer os.Remove(key)
-	command := cmp.Or(j.getenv("GIT_SSH_COMMAND"), "ssh") + ` -i "$ASSIZE_SSH_IDENTITY" -o IdentitiesOnly=yes -o BatchMode=yes` +
+	command := cmp.Or(w.getenv("GIT_SSH_COMMAND"), "ssh") + ` -i "$ASSIZE_SSH_IDENTITY" -o IdentitiesOnly=yes -o BatchMode=yes` +
 		` -o StrictHostKeyChecking=accept-new -o UserKnownHostsFile=/dev/null`
-	defer j.stack.Env.BeginScope()()
-	j.stack.Env.Export("GIT_SSH_COMMAND="+command, "ASSIZE_SSH_IDENTITY="+key)
+	defer w.stack.Env.BeginScope()()
+	w.stack.Env.Export("GIT_SSH_COMMAND="+command, "ASSIZE_SSH_IDENTITY="+key)
 	return download()
 }
 
 // runInit runs init.
-func (j *job) runInit(ctx context.Context) error {
-	if err := j.linkStoredProviders(); err != nil {
+func (ph *planPhase) runInit(ctx context.Context) error {
+	if err := ph.linkStoredProviders(); err != nil {
 		return err
 	}
-	if j.Repository != nil {
-		return j.initRepository(ctx)
+	if ph.Repository != nil {
+		return ph.initRepository(ctx)
 	}
 	var flags []string
-	if slices.Contains(j.flags.Options, "-upgrade") {
+	if slices.Contains(ph.flags.Options, "-upgrade") {
 		flags = []string{"-upgrade"}
 	}
-	err := j.stack.Session().Init(ctx, flags...)
+	err := ph.stack.Session().Init(ctx, flags...)
 	if err == nil {
 		return nil
 	}
-	if source := selection.OutsideModule(selection.FS(j.tree.FS()), j.dir, j.Tool.Name); source != "" {
-		return fmt.Errorf("%w; the module %.200q is outside the upload, so give the stack's path from a directory that contains both: assize stack set %s --working-directory DIR", err, source, j.Stack)
+	if source := selection.OutsideModule(selection.FS(ph.tree.FS()), ph.dir, ph.Tool.Name); source != "" {
+		return fmt.Errorf("%w; the module %.200q is outside the upload, so give the stack's path from a directory that contains both: assize stack set %s --working-directory DIR", err, source, ph.Stack)
 	}
 	return err
 }

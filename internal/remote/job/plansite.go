@@ -7,125 +7,110 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
-	"github.com/assize-iac/assize/internal/preview"
 	"github.com/assize-iac/assize/internal/redact/hclmask"
 	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/unitrun"
 )
 
-// A planSite is the [runner.PlanSite] of a remote run. Later phases run in other sandboxes, so it
-// uploads what a checkout would only hash.
-type planSite struct {
-	job     *job
-	pending preview.Pending // the planned outputs that the run previews
+// This file makes [planPhase] the [runner.PlanSite] of a remote run. Later phases run in other sandboxes,
+// so it uploads the files that a checkout would only hash.
 
-	excluded       bool // the unit's own configuration skips it
-	writtenByHooks []string
-	filesBefore    map[string]fileVersion // the tree before the tool plans, without writtenByHooks
-	saved          []byte                 // the plan file
-	decrypted      []byte                 // the plan file without the run's encryption, if there can be an apply
-}
-
-func (p *planSite) EnterUnit(ctx context.Context, command []string) error {
-	written, err := p.job.enterUnit(ctx, command)
-	p.writtenByHooks = append(p.writtenByHooks, written...)
-	p.excluded = errors.Is(err, unitrun.ErrExcluded)
+func (ph *planPhase) EnterUnit(ctx context.Context, command []string) error {
+	written, err := ph.enterUnit(ctx, command)
+	ph.writtenByHooks = append(ph.writtenByHooks, written...)
+	ph.excluded = errors.Is(err, unitrun.ErrExcluded)
 	return err
 }
 
-func (p *planSite) PrepareDirectory() error { return p.job.addStateEdits() }
+func (ph *planPhase) PrepareDirectory() error { return ph.addStateEdits() }
 
-func (p *planSite) SetVariables(ctx context.Context, flags plan.Flags) error {
-	p.job.flags = flags
-	if err := p.job.recordInputs(); err != nil {
+func (ph *planPhase) SetVariables(ctx context.Context, flags plan.Flags) error {
+	ph.flags = flags
+	if err := ph.recordInputs(); err != nil {
 		return err
 	}
-	return p.job.configurePlan(ctx)
+	return ph.configurePlan(ctx)
 }
 
 // Init also makes the checks that need the backend and the installed modules.
-func (p *planSite) Init(ctx context.Context) error {
-	j := p.job
-	if err := j.withModuleAccess(func() error { return j.runInit(ctx) }); err != nil {
+func (ph *planPhase) Init(ctx context.Context) error {
+	if err := ph.withModuleAccess(func() error { return ph.runInit(ctx) }); err != nil {
 		return err
 	}
-	j.addSecrets(nil) // the masks now spare the text of the installed modules
-	if err := j.checkStateTool(ctx); err != nil {
+	ph.addSecrets(nil) // the masks now spare the text of the installed modules
+	if err := ph.checkStateTool(ctx); err != nil {
 		return err
 	}
-	if err := j.checkUploadedReads(); err != nil {
+	if err := ph.checkUploadedReads(); err != nil {
 		return err
 	}
-	return j.forceUnlock(ctx)
+	return ph.forceUnlock(ctx)
 }
 
-func (p *planSite) Bind(context.Context) (_ api.State, err error) {
-	j := p.job
-	j.result.ExtraSteps = true
-	j.result.KnowsMoves = true
-	if err := j.saveDependencies(); err != nil {
+func (ph *planPhase) Bind(context.Context) (_ api.State, err error) {
+	ph.result.ExtraSteps = true
+	ph.result.KnowsMoves = true
+	if err := ph.saveDependencies(); err != nil {
 		return api.State{}, fmt.Errorf("cannot store the modules and providers: %w", err)
 	}
-	p.filesBefore, err = j.listFiles()
-	for _, name := range p.writtenByHooks {
-		delete(p.filesBefore, name)
+	ph.filesBefore, err = ph.listFiles()
+	for _, name := range ph.writtenByHooks {
+		delete(ph.filesBefore, name)
 	}
 	return api.State{}, err
 }
 
-func (p *planSite) OpenStage(ctx context.Context) (runner.Stage, error) {
-	j := p.job
-	j.result.Flags = &j.flags
-	stage := runner.Stage{Session: j.stack.Session(), File: j.planFile(), Args: j.lockArguments(), Close: j.explainPlanFailure, Show: j.showPlan}
-	stage.MasksStagedState = len(p.pending) == 0
-	if j.Request.GenerateConfig {
+func (ph *planPhase) OpenStage(ctx context.Context) (runner.Stage, error) {
+	ph.result.Flags = &ph.flags
+	stage := runner.Stage{Session: ph.stack.Session(), File: ph.planFile(), Args: ph.lockArguments(), Close: ph.explainPlanFailure, Show: ph.showPlan}
+	stage.MasksStagedState = len(ph.pending) == 0
+	if ph.Request.GenerateConfig {
 		stage.Args = append(stage.Args, "-generate-config-out="+generatedConfig)
 	}
-	if len(p.pending) == 0 {
+	if len(ph.pending) == 0 {
 		return stage, nil
 	}
-	err := j.enterPreview(&stage, p.pending)
+	err := ph.enterPreview(&stage, ph.pending)
 	if err != nil { // the server redacts with the plan, and gets none
-		j.stack.Secrets.RedactWithoutPlan(ctx, j.planFile(), j.showPlan)
+		ph.stack.Secrets.RedactWithoutPlan(ctx, ph.planFile(), ph.showPlan)
 	}
 	return stage, err
 }
 
 // explainPlanFailure logs what helps to correct a failed plan. It returns result, which may be nil.
-func (j *job) explainPlanFailure(result error) error {
+func (ph *planPhase) explainPlanFailure(result error) error {
 	if result == nil {
 		return nil
 	}
 	// Generated configuration often needs editing, and a failed run has no plan to carry it.
-	if text, _ := readFile(j.module, generatedConfig); j.Request.GenerateConfig && len(text) > 0 {
-		fmt.Fprintf(j.log, "\nGenerated configuration:\n\n%s", hclmask.Apply(string(text), j.secrets.Text))
+	if text, _ := readFile(ph.module, generatedConfig); ph.Request.GenerateConfig && len(text) > 0 {
+		fmt.Fprintf(ph.log, "\nGenerated configuration:\n\n%s", hclmask.Apply(string(text), ph.secrets.Text))
 	}
-	j.explainStringVariables()
+	ph.explainStringVariables()
 	return result
 }
 
-func (p *planSite) Inspect(ctx context.Context, made runner.PlanOutcome) (_ []byte, err error) {
-	j := p.job
-	j.flags = made.Flags
-	j.stack.RecordPlanScope(j.flags)
-	j.result.Changes = made.Changes
-	j.result.HostUse = j.hostUse()
-	j.result.LeavesNothing = j.leavesNothing(ctx)
+func (ph *planPhase) Inspect(ctx context.Context, made runner.PlanOutcome) (_ []byte, err error) {
+	ph.flags = made.Flags
+	ph.stack.RecordPlanScope(ph.flags)
+	ph.result.Changes = made.Changes
+	ph.result.HostUse = ph.hostUse()
+	ph.result.LeavesNothing = ph.leavesNothing(ctx)
 
-	if p.saved, err = j.readPlanFile(); err != nil {
+	if ph.saved, err = ph.readPlanFile(); err != nil {
 		return nil, err
 	}
-	p.decrypted = p.saved
-	if j.planKey != "" && !j.Request.PlanOnly {
-		if p.decrypted, err = rootmodule.DecryptPlan(p.saved, j.Run, j.planKey); err != nil {
+	ph.decrypted = ph.saved
+	if ph.planKey != "" && !ph.Request.PlanOnly {
+		if ph.decrypted, err = rootmodule.DecryptPlan(ph.saved, ph.Run, ph.planKey); err != nil {
 			return nil, fmt.Errorf("cannot decrypt the plan: %w", err)
 		}
 	}
-	if err := j.checkDirectoryName(ctx); err != nil {
+	if err := ph.checkDirectoryName(ctx); err != nil {
 		return nil, err
 	}
-	return p.decrypted, j.checkApplicable(ctx)
+	return ph.decrypted, ph.checkApplicable(ctx)
 }
 
-func (p *planSite) Warn(summary, detail string) { p.job.reportWarning(summary, detail) }
+func (ph *planPhase) Warn(summary, detail string) { ph.reportWarning(summary, detail) }

@@ -25,8 +25,8 @@ const preparedDeletions = ".assize-deleted.json"
 
 // savePrepared uploads the pre-plan hook's file changes, so that checks see the code that is planned,
 // as they do in a checkout.
-func (j *job) savePrepared(before map[string]fileVersion) error {
-	after, err := j.listTree()
+func (ph *planPhase) savePrepared(before map[string]fileVersion) error {
+	after, err := ph.listTree()
 	if err != nil {
 		return err
 	}
@@ -45,14 +45,14 @@ func (j *job) savePrepared(before map[string]fileVersion) error {
 		return nil
 	}
 	list, _ := json.Marshal(deleted) // strings cannot fail
-	if err := j.tree.RemoveAll(preparedDeletions); err != nil {
+	if err := ph.tree.RemoveAll(preparedDeletions); err != nil {
 		return err
 	}
-	if err := j.tree.WriteFile(preparedDeletions, list, 0o600); err != nil {
+	if err := ph.tree.WriteFile(preparedDeletions, list, 0o600); err != nil {
 		return err
 	}
-	err = j.uploadArchive(run.FilePrepared, j.tree, append(written, preparedDeletions))
-	return errors.Join(err, j.tree.Remove(preparedDeletions))
+	err = ph.uploadArchive(run.FilePrepared, ph.tree, append(written, preparedDeletions))
+	return errors.Join(err, ph.tree.Remove(preparedDeletions))
 }
 
 // restorePrepared repeats the hook's changes, and returns the files whose content they change.

@@ -136,9 +136,9 @@ func TestHostSwitches(t *testing.T) {
 		if c.setting != "" {
 			must(t, tree.WriteFile("assize.yaml", []byte("provider_host: "+c.setting), 0o644))
 		}
-		j := &job{Manifest: attempt.Manifest{ProviderHost: c.server}, boot: attempt.Bootstrap{ProviderHost: c.agent}, tree: tree,
+		j := &job{Manifest: attempt.Manifest{ProviderHost: c.server}, boot: attempt.Bootstrap{ProviderHost: c.agent},
 			stack: runner.New(tofu.Tool{Env: []string{hostVariable + "=" + c.variable}}, "")}
-		got, refusal, err := j.hostMode()
+		got, refusal, err := (&workspace{job: j, tree: tree}).hostMode()
 		if err = cmp.Or(err, refusal); err != nil {
 			got += ": " + err.Error()
 		}

@@ -42,8 +42,8 @@ func (p provider) packageDir() string {
 }
 
 // lockedProviders reads the lock file in dir. The tool reports invalid entries.
-func (j *job) lockedProviders(dir string) (providers []provider, err error) {
-	data, err := readFile(j.tree, path.Join(".", dir, lockFile))
+func (ph *planPhase) lockedProviders(dir string) (providers []provider, err error) {
+	data, err := readFile(ph.tree, path.Join(".", dir, lockFile))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, nil
 	}
@@ -82,43 +82,50 @@ func (j *job) fetchProvider(digest string) (string, error) {
 		return dir, nil
 	}
 	dir := filepath.Join(j.work, digest)
-	if resolved, err := filepath.EvalSymlinks(dir); err == nil && j.verified[resolved] == digest {
-		return dir, nil
-	}
 	unpack := func(r io.Reader) error { return archive.UnpackProvider(r, digest, dir) }
 	return dir, j.server.doWithRetry(request{route: attempt.ProviderDownloadRoute, name: digest, receive: unpack})
 }
 
-// linkProvider installs a package from [job.fetchProvider], which need not be hashed again.
-func (j *job) linkProvider(p provider, target string) error {
+// obtainProvider is [job.fetchProvider], but does not download a package that the workspace has already linked.
+func (w *workspace) obtainProvider(digest string) (string, error) {
+	dir := filepath.Join(w.work, digest)
+	resolved, err := filepath.EvalSymlinks(dir)
+	if err == nil && w.verified[resolved] == digest && w.cachedPackage(digest) == "" {
+		return dir, nil
+	}
+	return w.fetchProvider(digest)
+}
+
+// linkProvider installs a package from [workspace.obtainProvider], which need not be hashed again.
+func (w *workspace) linkProvider(p provider, target string) error {
 	resolved, err := filepath.EvalSymlinks(target)
 	if err != nil {
 		return err
 	}
-	j.verified[resolved] = p.Digest
-	j.hostCache().Record(resolved, archive.ProviderChecksum(p.Digest))
-	if err := j.module.MkdirAll(path.Dir(p.packageDir()), 0o755); err != nil {
+	w.verified[resolved] = p.Digest
+	w.hostCache().Record(resolved, archive.ProviderChecksum(p.Digest))
+	if err := w.module.MkdirAll(path.Dir(p.packageDir()), 0o755); err != nil {
 		return err
 	}
-	if err := j.module.RemoveAll(p.packageDir()); err != nil {
+	if err := w.module.RemoveAll(p.packageDir()); err != nil {
 		return err
 	}
-	return j.module.Symlink(target, p.packageDir())
+	return w.module.Symlink(target, p.packageDir())
 }
 
 // linkStoredProviders saves init from downloading the packages that the lock file names
 // by checksum. Names and versions select nothing, so no run can plant a package for another.
-func (j *job) linkStoredProviders() error {
-	dir := j.Directory
-	if j.stack.IsUnit() {
-		dir = j.dir
+func (ph *planPhase) linkStoredProviders() error {
+	dir := ph.Directory
+	if ph.stack.IsUnit() {
+		dir = ph.dir
 	}
-	providers, err := j.lockedProviders(dir)
+	providers, err := ph.lockedProviders(dir)
 	for _, p := range providers {
-		j.pinned = append(j.pinned, p.allowed...)
+		ph.pinned = append(ph.pinned, p.allowed...)
 		for _, p.Digest = range p.allowed {
-			if dir := j.findStored(p); dir != "" && isNative(dir) {
-				linkErr := j.linkProvider(p, dir)
+			if dir := ph.findStored(p); dir != "" && isNative(dir) {
+				linkErr := ph.linkProvider(p, dir)
 				err = cmp.Or(err, linkErr)
 				break
 			}
@@ -128,19 +135,19 @@ func (j *job) linkStoredProviders() error {
 }
 
 // findStored returns the directory of a package that the cache or the server has, or "".
-func (j *job) findStored(p provider) string {
+func (ph *planPhase) findStored(p provider) string {
 	if !p.isValid() {
 		return ""
 	}
-	if !j.downloadsFromServer() {
-		return j.cachedPackage(p.Digest)
+	if !ph.downloadsFromServer() {
+		return ph.cachedPackage(p.Digest)
 	}
-	if j.server.doWithRetry(request{route: attempt.ProviderUseRoute, name: p.Digest}) != nil {
+	if ph.server.doWithRetry(request{route: attempt.ProviderUseRoute, name: p.Digest}) != nil {
 		return ""
 	}
-	dir, err := j.fetchProvider(p.Digest)
+	dir, err := ph.obtainProvider(p.Digest)
 	if err != nil {
-		j.printWarnings(fmt.Sprintf("cannot get provider %s from the server, so init installs it: %v", p.Source, err))
+		ph.printWarnings(fmt.Sprintf("cannot get provider %s from the server, so init installs it: %v", p.Source, err))
 		return ""
 	}
 	return dir
@@ -148,8 +155,8 @@ func (j *job) findStored(p provider) string {
 
 // downloadsFromServer reports whether a plan has no closer source of providers than the
 // server. A CI job has its own CLI configuration, and is closer to the registries.
-func (j *job) downloadsFromServer() bool {
-	return j.boot.ProviderCache == "" && j.host == nil && !filepath.IsAbs(j.boot.ProviderMirror)
+func (ph *planPhase) downloadsFromServer() bool {
+	return ph.boot.ProviderCache == "" && ph.host == nil && !filepath.IsAbs(ph.boot.ProviderMirror)
 }
 
 // isNative reports whether a package is for this platform, which a checksum does not say.
@@ -177,37 +184,37 @@ func isNativeELF(file string) bool {
 }
 
 // storeProviders makes sure that the server has every provider that init installed.
-func (j *job) storeProviders() ([]provider, error) {
-	providers, err := j.lockedProviders(j.dir)
+func (ph *planPhase) storeProviders() ([]provider, error) {
+	providers, err := ph.lockedProviders(ph.dir)
 	for i, p := range providers {
-		if providers[i].Digest, err = j.storeProvider(p); err != nil {
+		if providers[i].Digest, err = ph.storeProvider(p); err != nil {
 			return nil, fmt.Errorf("provider %s %s: %w", p.Source, p.Version, err)
 		}
 	}
 	return providers, err
 }
 
-func (j *job) storeProvider(p provider) (digest string, err error) {
-	dir, err := filepath.EvalSymlinks(filepath.Join(j.stack.Work.ToolDir(), p.packageDir()))
+func (ph *planPhase) storeProvider(p provider) (digest string, err error) {
+	dir, err := filepath.EvalSymlinks(filepath.Join(ph.stack.Work.ToolDir(), p.packageDir()))
 	if err != nil {
 		return "", err
 	}
 	// Init has just hashed the package, so the lock file usually identifies it.
 	if len(p.allowed) == 1 {
 		digest = p.allowed[0]
-	} else if digest = j.verified[dir]; digest == "" {
+	} else if digest = ph.verified[dir]; digest == "" {
 		if digest, err = archive.HashProvider(dir); err != nil {
 			return "", err
 		}
 	}
-	if _, err := j.module.Readlink(p.packageDir()); err != nil && (j.boot.ProviderCache != "" || j.downloadsFromServer()) && !slices.Contains(j.pinned, digest) {
-		fmt.Fprintf(j.log, "Note: every plan downloads %s. To use the server's cache, run: %s providers lock -platform=%s\n", p.Source, j.Tool.Name, platform)
+	if _, err := ph.module.Readlink(p.packageDir()); err != nil && (ph.boot.ProviderCache != "" || ph.downloadsFromServer()) && !slices.Contains(ph.pinned, digest) {
+		fmt.Fprintf(ph.log, "Note: every plan downloads %s. To use the server's cache, run: %s providers lock -platform=%s\n", p.Source, ph.Tool.Name, platform)
 	}
-	if err := j.server.doWithRetry(request{route: attempt.ProviderUseRoute, name: digest}); !hasStatus(err, http.StatusNotFound) {
+	if err := ph.server.doWithRetry(request{route: attempt.ProviderUseRoute, name: digest}); !hasStatus(err, http.StatusNotFound) {
 		return digest, err
 	}
-	fmt.Fprintf(j.log, "Storing provider %s %s for later runs...\n", p.Source, p.Version)
-	packed, err := unnamedFile(j.work)
+	fmt.Fprintf(ph.log, "Storing provider %s %s for later runs...\n", p.Source, p.Version)
+	packed, err := unnamedFile(ph.work)
 	if err != nil {
 		return "", err
 	}
@@ -219,15 +226,15 @@ func (j *job) storeProvider(p provider) (digest string, err error) {
 	if err != nil {
 		return "", err
 	}
-	return digest, j.server.doWithRetry(request{route: attempt.ProviderUploadRoute, name: digest, body: io.NewSectionReader(packed, 0, size)})
+	return digest, ph.server.doWithRetry(request{route: attempt.ProviderUploadRoute, name: digest, body: io.NewSectionReader(packed, 0, size)})
 }
 
 // installProviders links a plan's packages.
-func (j *job) installProviders(providers []provider) error {
+func (w *workspace) installProviders(providers []provider) error {
 	for _, p := range providers {
-		dir, err := j.fetchProvider(p.Digest)
+		dir, err := w.obtainProvider(p.Digest)
 		if err == nil {
-			err = j.linkProvider(p, dir)
+			err = w.linkProvider(p, dir)
 		}
 		if err != nil {
 			return fmt.Errorf("cannot install provider %s %s: %w", p.Source, p.Version, err)

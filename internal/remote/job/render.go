@@ -22,115 +22,115 @@ import (
 // A renderPhase is the policy phase: it converts the stored plan to JSON. The plan file holds
 // its own configuration, so with shared schemas no user code runs here.
 type renderPhase struct {
-	*job
+	*workspace
 	session tofu.Session // the stack's session, with the schemas and variables that the plan file needs
 }
 
-func (r *renderPhase) execute(ctx context.Context) error {
+func (ph *renderPhase) execute(ctx context.Context) error {
 	var providers []provider
-	err := r.prepareWorkspace(func() (err error) {
-		providers, err = r.restorePlan(func(name string) bool { return name == providersFile || name == planKeyFile || name == sensitiveFile })
+	err := ph.prepareWorkspace(func() (err error) {
+		providers, err = ph.restorePlan(func(name string) bool { return name == providersFile || name == planKeyFile || name == sensitiveFile }, nil)
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	r.session = r.stack.Session()
-	release, err := r.supplySchemas(providers)
+	ph.session = ph.stack.Session()
+	release, err := ph.supplySchemas(providers)
 	if err != nil {
 		return err
 	}
 	defer release()
-	if err := r.configureShow(ctx); err != nil {
+	if err := ph.configureShow(ctx); err != nil {
 		return err
 	}
-	document, err := r.runShow(ctx, r.session)
+	document, err := ph.runShow(ctx, ph.session)
 	if err != nil {
 		return err
 	}
-	if err := r.uploadFile(run.FilePlanJSON, document); err != nil {
+	if err := ph.uploadFile(run.FilePlanJSON, document); err != nil {
 		return err
 	}
 	p, err := plan.Decode(document)
 	if err != nil {
 		return nil // the server reports it
 	}
-	readSchemas := sync.OnceValues(func() ([]byte, error) { return r.readSchemas(ctx, providers) })
-	if err := r.uploadSchemas(p, readSchemas); err != nil {
+	readSchemas := sync.OnceValues(func() ([]byte, error) { return ph.readSchemas(ctx, providers) })
+	if err := ph.uploadSchemas(p, readSchemas); err != nil {
 		return err
 	}
 
 	var sources tfconfig.Sources
-	if r.Request.Source == run.FromRollout {
-		sources, _ = binding.PlannedSources(r.planFile()) // an encrypted plan stays untraced
-		r.result.UnusedOutputs = binding.UnusedOutputs(sources, document)
+	if ph.Request.Source == run.FromRollout {
+		sources, _ = binding.PlannedSources(ph.planFile()) // an encrypted plan stays untraced
+		ph.result.UnusedOutputs = binding.UnusedOutputs(sources, document)
 	}
-	r.uploadSupplement(p, sources, readSchemas)
+	ph.uploadSupplement(p, sources, readSchemas)
 	return nil
 }
 
 // uploadSupplement stores the facts with which the server finds drift and compares a rollout's plans. Without
 // them it takes the safe side, so a failure does not fail the run; a server of an earlier release refuses the file.
-func (r *renderPhase) uploadSupplement(p *plan.Plan, sources tfconfig.Sources, readSchemas func() ([]byte, error)) {
+func (ph *renderPhase) uploadSupplement(p *plan.Plan, sources tfconfig.Sources, readSchemas func() ([]byte, error)) {
 	facts := plan.Supplement{Blocks: supplement.TraceBlocks(p, preview.NativeSources(sources))}
-	isCompared := r.Request.Source == run.FromRollout
+	isCompared := ph.Request.Source == run.FromRollout
 	if supplement.DriftNeedsSchemas(p) || isCompared && supplement.ComparisonNeedsSchemas(p) {
-		r.session = r.session.WithErr(io.Discard)
+		ph.session = ph.session.WithErr(io.Discard)
 		if schemas, err := readSchemas(); err == nil {
 			facts.ReadOnly, _ = supplement.ReadOnly(p, schemas)
 		}
 	}
 	if len(facts.Blocks)+len(facts.ReadOnly) > 0 {
 		text, _ := json.Marshal(facts) // it has only strings
-		_ = r.uploadFile(run.FileSupplement, text)
+		_ = ph.uploadFile(run.FileSupplement, text)
 	}
 }
 
 // supplySchemas gives the tool the schemas that it needs to show a plan: the shared ones,
 // or else the providers themselves.
-func (r *renderPhase) supplySchemas(providers []provider) (release func(), err error) {
+func (ph *renderPhase) supplySchemas(providers []provider) (release func(), err error) {
 	release = func() {}
 	if len(providers) == 0 {
 		return release, nil
 	}
-	if server := r.serveSchemas(providers); server != nil {
-		return server.Close, r.writeLockFile(providers)
+	if server := ph.serveSchemas(providers); server != nil {
+		return server.Close, ph.writeLockFile(providers)
 	}
-	if r.host == nil {
-		tool := r.session.Tool()
-		if tool.Path, err = protectProgram(r.boot.Tool); err != nil {
-			return nil, fmt.Errorf("cannot isolate %s from its providers: %w", r.Tool.Name, err)
+	if ph.host == nil {
+		tool := ph.session.Tool()
+		if tool.Path, err = protectProgram(ph.boot.Tool); err != nil {
+			return nil, fmt.Errorf("cannot isolate %s from its providers: %w", ph.Tool.Name, err)
 		}
-		r.session = r.session.WithTool(tool)
-	} else if r.HostUse == run.HostEnabled { // in a CI job, the plan's code has already run unconfined
-		err = r.configureHost()
-		r.session = r.session.WithHost(r.stack.Host)
+		ph.session = ph.session.WithTool(tool)
+	} else if ph.HostUse == run.HostEnabled { // in a CI job, the plan's code has already run unconfined
+		err = ph.configureHost()
+		ph.session = ph.session.WithHost(ph.stack.Host)
 	}
 	if err != nil {
 		return release, err
 	}
-	if err := r.writeLockFile(providers); err != nil {
+	if err := ph.writeLockFile(providers); err != nil {
 		return release, err
 	}
-	return release, r.installProviders(providers)
+	return release, ph.installProviders(providers)
 }
 
 // writeLockFile gives checksums only for the provider host. The packages were verified
 // when unpacked, and without checksums the tool does not hash them again.
-func (r *renderPhase) writeLockFile(providers []provider) error {
+func (ph *renderPhase) writeLockFile(providers []provider) error {
 	var lock []byte
 	for _, p := range providers {
 		lock = fmt.Appendf(lock, "provider %q {\n  version = %q\n", p.Source, p.Version)
-		if r.stack.Host != nil {
+		if ph.stack.Host != nil {
 			lock = fmt.Appendf(lock, "  hashes = [%q]\n", archive.ProviderChecksum(p.Digest))
 		}
 		lock = append(lock, "}\n"...)
 	}
-	return r.module.WriteFile(lockFile, lock, 0o600)
+	return ph.module.WriteFile(lockFile, lock, 0o600)
 }
 
 // uploadSchemas stores the schemas with which a client displays the plan, if one will.
-func (r *renderPhase) uploadSchemas(p *plan.Plan, readSchemas func() ([]byte, error)) error {
+func (ph *renderPhase) uploadSchemas(p *plan.Plan, readSchemas func() ([]byte, error)) error {
 	upload := func() error {
 		schemas, err := readSchemas()
 		if err != nil {
@@ -139,28 +139,28 @@ func (r *renderPhase) uploadSchemas(p *plan.Plan, readSchemas func() ([]byte, er
 		if schemas, err = trimSchemas(schemas, p.Raw); err != nil {
 			return fmt.Errorf("invalid provider schemas: %w", err)
 		}
-		return r.uploadFile(run.FileSchemas, schemas)
+		return ph.uploadFile(run.FileSchemas, schemas)
 	}
 	switch s := p.Summary(); {
-	case r.Request.SavePlan || r.Request.GenerateConfig:
+	case ph.Request.SavePlan || ph.Request.GenerateConfig:
 		return upload()
-	case r.Request.RendersPlan(r.Tool) && s.Create+s.Update+s.Destroy+s.Import > 0:
-		r.session = r.session.WithErr(io.Discard)
+	case ph.Request.RendersPlan(ph.Tool) && s.Create+s.Update+s.Destroy+s.Import > 0:
+		ph.session = ph.session.WithErr(io.Discard)
 		_ = upload() // without them, the client reads the plan in the log
 	}
 	return nil
 }
 
 // readSchemas returns the schemas of the plan's providers as JSON.
-func (r *renderPhase) readSchemas(ctx context.Context, providers []provider) ([]byte, error) {
+func (ph *renderPhase) readSchemas(ctx context.Context, providers []provider) ([]byte, error) {
 	required := object{"terraform": object{"source": "terraform.io/builtin/terraform"}}
 	for i, p := range providers {
 		required[fmt.Sprint("p", i)] = object{"source": p.Source}
 	}
-	if err := r.writeJSON("providers.tf.json", object{"terraform": object{"required_providers": required}}); err != nil {
+	if err := ph.writeJSON("providers.tf.json", object{"terraform": object{"required_providers": required}}); err != nil {
 		return nil, err
 	}
-	return r.session.WithVariables(nil).Schemas(ctx) // that configuration declares no variables
+	return ph.session.WithVariables(nil).Schemas(ctx) // that configuration declares no variables
 }
 
 // trimSchemas keeps the schemas that a client needs to display the plan.

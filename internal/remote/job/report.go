@@ -17,18 +17,18 @@ import (
 )
 
 // locateFile converts a path in the tool's output to one from the root of the configuration.
-func (j *job) locateFile(file string) string {
-	if j.stack.IsUnit() {
-		return j.stack.Locate(file)
+func (w *workspace) locateFile(file string) string {
+	if w.stack.IsUnit() {
+		return w.stack.Locate(file)
 	}
-	return diagnostic.Relative(j.tree.Name(), filepath.Join(j.tree.Name(), j.dir))(file)
+	return diagnostic.Relative(w.tree.Name(), filepath.Join(w.tree.Name(), w.dir))(file)
 }
 
 // recordApply adds the result of an apply to the report. After an uncertain one the
 // stored state may be outdated, so it is not read.
-func (j *job) recordApply(ctx context.Context, saved *runner.Saved, document []byte, applyErr error) {
+func (ph *applyPhase) recordApply(ctx context.Context, saved *runner.Saved, document []byte, applyErr error) {
 	if p, err := plan.Decode(document); err == nil { // the server has decoded it before
-		j.stack.RecordApply(ctx, saved, p, applyErr, !errors.As(applyErr, new(uncertainError)))
+		ph.stack.RecordApply(ctx, saved, p, applyErr, !errors.As(applyErr, new(uncertainError)))
 	}
 }
 
@@ -43,30 +43,30 @@ func (j *job) reportCodedWarning(code, summary, detail string) {
 
 // explainDefaultTool names the tool after its errors if the repository did not choose it,
 // because the configuration may be written for the other one.
-func (j *job) explainDefaultTool() {
-	if j.Repository != nil && j.ToolChoice != nil && j.ToolChoice.Reason == "" && !j.ToolChoice.Explicit && len(j.stack.Report().Errors()) > 0 {
-		j.reportWarning("The stack ran with "+selection.Product(j.Tool.Name)+" "+j.Tool.Version,
+func (ph *planPhase) explainDefaultTool() {
+	if ph.Repository != nil && ph.ToolChoice != nil && ph.ToolChoice.Reason == "" && !ph.ToolChoice.Explicit && len(ph.stack.Report().Errors()) > 0 {
+		ph.reportWarning("The stack ran with "+selection.Product(ph.Tool.Name)+" "+ph.Tool.Version,
 			"Nothing in the repository selects a tool. To use another, set tool and tool_version in assize.yaml.")
 	}
 }
 
 // noteUploadedPolicies names the policies that check the stack locally and not in this run.
-func (j *job) noteUploadedPolicies() {
-	if j.Repository != nil {
+func (ph *planPhase) noteUploadedPolicies() {
+	if ph.Repository != nil {
 		return
 	}
-	config, err := j.uploadedSettings()
+	config, err := ph.uploadedSettings()
 	if err != nil { // checkUploadedTool reports it
 		return
 	}
 	for _, p := range config.Settings.Policies {
-		if p.Binds(j.dir) {
-			j.printWarnings("the server ignores the policy " + p.Path + " in the uploaded assize.yaml; to enforce it here, use assize policy publish and assize policy attach")
+		if p.Binds(ph.dir) {
+			ph.printWarnings("the server ignores the policy " + p.Path + " in the uploaded assize.yaml; to enforce it here, use assize policy publish and assize policy attach")
 		}
 	}
 	for _, c := range config.Settings.Checks {
-		if c.Binds(j.dir) {
-			j.printWarnings("the server ignores the check " + c.Name + " in the uploaded assize.yaml; to enforce it here, use assize policy publish and assize policy attach")
+		if c.Binds(ph.dir) {
+			ph.printWarnings("the server ignores the check " + c.Name + " in the uploaded assize.yaml; to enforce it here, use assize policy publish and assize policy attach")
 		}
 	}
 }

@@ -10,19 +10,19 @@ import (
 )
 
 // withSSHProxy runs a step in which Git's SSH connections use the run's HTTPS_PROXY.
-func (j *job) withSSHProxy(download func() error) error {
-	command := j.getenv("GIT_SSH_COMMAND")
-	if cmp.Or(j.getenv("HTTPS_PROXY"), j.getenv("https_proxy")) == "" || !takesProxyOption(command) {
+func (w *stackWorkspace) withSSHProxy(download func() error) error {
+	command := w.getenv("GIT_SSH_COMMAND")
+	if cmp.Or(w.getenv("HTTPS_PROXY"), w.getenv("https_proxy")) == "" || !takesProxyOption(command) {
 		return download()
 	}
 	self, err := os.Executable()
 	if err != nil {
 		return err
 	}
-	defer j.stack.Env.BeginScope()()
+	defer w.stack.Env.BeginScope()()
 	// The shell that ssh starts expands the variable, so the path needs no quoting.
 	command += ` -o 'ProxyCommand="$ASSIZE_SSH_PROXY" ` + attempt.ConnectArgument + ` %h %p'`
-	j.stack.Env.Export("GIT_SSH_COMMAND="+command, "ASSIZE_SSH_PROXY="+self)
+	w.stack.Env.Export("GIT_SSH_COMMAND="+command, "ASSIZE_SSH_PROXY="+self)
 	return download()
 }
 

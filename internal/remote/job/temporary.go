@@ -49,7 +49,7 @@ func planContents(saved []byte) ([]byte, error) {
 
 // packTemporary writes temporaryEntry with the files in /tmp that this attempt has written
 // and that its plan names, if there are any.
-func (j *job) packTemporary(saved []byte) (packed bool, err error) {
+func (ph *planPhase) packTemporary(saved []byte) (packed bool, err error) {
 	contents, err := planContents(saved)
 	if err != nil {
 		return false, err
@@ -59,7 +59,7 @@ func (j *job) packTemporary(saved []byte) (packed bool, err error) {
 		mentioned[string(match[1])] = true
 	}
 	var names []string
-	files, since := os.DirFS(temporaryDir), j.started.Add(-time.Second) // file times are coarse
+	files, since := os.DirFS(temporaryDir), ph.started.Add(-time.Second) // file times are coarse
 	for _, top := range slices.Sorted(maps.Keys(mentioned)) {
 		if info, err := fs.Lstat(files, top); err != nil || top == "." || info.Mode().Type() == fs.ModeSymlink {
 			continue
@@ -68,10 +68,10 @@ func (j *job) packTemporary(saved []byte) (packed bool, err error) {
 			if err != nil {
 				return nil // unreadable, so the plan did not write it
 			}
-			if entry.IsDir() && j.usesTemporary(name) {
+			if entry.IsDir() && ph.usesTemporary(name) {
 				return fs.SkipDir
 			}
-			if info, err := entry.Info(); err == nil && info.ModTime().After(since) && !j.usesTemporary(name) {
+			if info, err := entry.Info(); err == nil && info.ModTime().After(since) && !ph.usesTemporary(name) {
 				names = append(names, name)
 			}
 			return nil
@@ -84,23 +84,23 @@ func (j *job) packTemporary(saved []byte) (packed bool, err error) {
 	if err := archive.Pack(&data, files, names); err != nil {
 		return false, err
 	}
-	return true, j.module.WriteFile(temporaryEntry, data, 0o600)
+	return true, ph.module.WriteFile(temporaryEntry, data, 0o600)
 }
 
 // usesTemporary reports whether an entry of /tmp holds files of the runner or its executor.
-func (j *job) usesTemporary(name string) bool {
+func (w *stackWorkspace) usesTemporary(name string) bool {
 	top, _, _ := strings.Cut(name, "/")
 	self, _ := os.Executable()
-	return slices.ContainsFunc([]string{j.work, j.boot.Tool, j.boot.ProviderCache, j.boot.ProviderMirror, self}, func(own string) bool {
+	return slices.ContainsFunc([]string{w.work, w.boot.Tool, w.boot.ProviderCache, w.boot.ProviderMirror, self}, func(own string) bool {
 		return strings.HasPrefix(own+"/", path.Join(temporaryDir, top)+"/")
 	})
 }
 
-func (j *job) unpackTemporary(data []byte) error {
+func (ph *applyPhase) unpackTemporary(data []byte) error {
 	root, err := os.OpenRoot(temporaryDir)
 	if err != nil {
 		return err
 	}
 	defer root.Close()
-	return archive.Unpack(bytes.NewReader(data), root, func(name string) bool { return !j.usesTemporary(name) })
+	return archive.Unpack(bytes.NewReader(data), root, func(name string) bool { return !ph.usesTemporary(name) })
 }

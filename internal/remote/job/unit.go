@@ -24,7 +24,6 @@ import (
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner/planflags"
 	"github.com/assize-iac/assize/internal/runner/unit"
-	"github.com/assize-iac/assize/internal/runner/unitmarks"
 	"github.com/assize-iac/assize/internal/tofu"
 	"github.com/assize-iac/assize/internal/unitrun"
 )
@@ -45,82 +44,80 @@ type unitRecord struct {
 	Dir     string      `json:"dir"`   // the working directory, in the tree
 	Copy    string      `json:"copy"`  // the copy of the source, in the tree
 	Flags   []string    `json:"flags"` // of the plan
-
-	sensitive unitmarks.Uses // of sensitiveFile, which the policy phase reads too
 }
 
 // offerTerragrunt tells a unit where the executor's Terragrunt and the mirror are.
-func (j *job) offerTerragrunt() error {
-	j.stack.Remote = unit.Remote{Reserved: attempt.IsReservedEnv}
-	if err := j.offerGit(); err != nil {
+func (w *stackWorkspace) offerTerragrunt() error {
+	w.stack.Remote = unit.Remote{Reserved: attempt.IsReservedEnv}
+	if err := w.offerGit(); err != nil {
 		return err
 	}
-	if j.boot.ToolMirror != "" {
-		j.stack.Remote.Environ = []string{"ASSIZE_TOOL_MIRROR=" + j.boot.ToolMirror, "ASSIZE_TOOL_KEYRING=" + j.boot.ToolKeyring}
+	if w.boot.ToolMirror != "" {
+		w.stack.Remote.Environ = []string{"ASSIZE_TOOL_MIRROR=" + w.boot.ToolMirror, "ASSIZE_TOOL_KEYRING=" + w.boot.ToolKeyring}
 	}
-	if j.boot.Terragrunt == "" {
+	if w.boot.Terragrunt == "" {
 		return nil
 	}
-	j.stack.Remote.Environ = append(j.stack.Remote.Environ, "ASSIZE_TERRAGRUNT_BIN="+j.boot.Terragrunt)
-	search, err := tofu.Tool{Name: "terragrunt", Path: j.boot.Terragrunt, Env: j.stack.Env.Current()}.OnPath(j.privatePath("bin")) // for hooks
-	j.stack.Env.Export(search)
+	w.stack.Remote.Environ = append(w.stack.Remote.Environ, "ASSIZE_TERRAGRUNT_BIN="+w.boot.Terragrunt)
+	search, err := tofu.Tool{Name: "terragrunt", Path: w.boot.Terragrunt, Env: w.stack.Env.Current()}.OnPath(w.privatePath("bin")) // for hooks
+	w.stack.Env.Export(search)
 	return err
 }
 
 // startUnit runs Terragrunt until it calls init, and moves the job to its working directory.
-func (j *job) startUnit(ctx context.Context, command []string) error {
-	if err := j.fetchUpstreamStates(); err != nil {
+func (w *stackWorkspace) startUnit(ctx context.Context, command []string) error {
+	if err := w.fetchUpstreamStates(); err != nil {
 		return err
 	}
-	if err := j.stack.Wrapper.Start(ctx, command); err != nil {
+	if err := w.stack.Wrapper.Start(ctx, command); err != nil {
 		return err
 	}
-	dir, err := filepath.Rel(j.tree.Name(), j.stack.Work.ToolDir())
+	dir, err := filepath.Rel(w.tree.Name(), w.stack.Work.ToolDir())
 	if err != nil {
 		return err
 	}
-	module, err := j.tree.OpenRoot(dir)
+	module, err := w.tree.OpenRoot(dir)
 	if err != nil {
 		return err
 	}
-	j.dir, j.module = dir, module
-	j.addSecrets(j.stack.Secrets.Given().Texts())
-	return j.module.MkdirAll(dataDir, 0o755)
+	w.dir, w.module = dir, module
+	w.addSecrets(w.stack.Secrets.Given().Texts())
+	return w.module.MkdirAll(dataDir, 0o755)
 }
 
 // enterUnit takes a unit to the point where the tool plans. It returns the files that its hooks wrote.
-func (j *job) enterUnit(ctx context.Context, command []string) (written []string, err error) {
+func (ph *planPhase) enterUnit(ctx context.Context, command []string) (written []string, err error) {
 	reviewed := map[string]any{}
-	for name, value := range j.Inputs.Reviewed {
+	for name, value := range ph.Inputs.Reviewed {
 		reviewed[name] = value
 	}
-	j.stack.UnitDetails.PinVolatile(rootmodule.JSONValues(reviewed))
+	ph.stack.UnitDetails.PinVolatile(rootmodule.JSONValues(reviewed))
 
-	err = j.withModuleAccess(func() error { return j.initUnit(ctx, command) })
-	j.stack.Env.RestoreUnit()
+	err = ph.withModuleAccess(func() error { return ph.initUnit(ctx, command) })
+	ph.stack.Env.RestoreUnit()
 	if err != nil {
 		return nil, err
 	}
-	before, err := j.listFiles()
+	before, err := ph.listFiles()
 	if err != nil {
 		return nil, err
 	}
-	if err := j.stack.Wrapper.Continue(); err != nil {
+	if err := ph.stack.Wrapper.Continue(); err != nil {
 		return nil, err
 	}
-	return j.changedFiles(before)
+	return ph.changedFiles(before)
 }
 
 // skipUnit gives an excluded unit the plan of an empty configuration, so that its rollout goes on.
-func (j *job) skipUnit(ctx context.Context, reason error) error {
-	j.reportCodedWarning(diagnostic.UnitSkipped, run.SkipWarning, reason.Error())
-	j.result.ExtraSteps = true
-	tool := j.stack.Tool.Program([]string{"CHECKPOINT_DISABLE=1"}) // without the stack's options, workspace and encryption
+func (ph *planPhase) skipUnit(ctx context.Context, reason error) error {
+	ph.reportCodedWarning(diagnostic.UnitSkipped, run.SkipWarning, reason.Error())
+	ph.result.ExtraSteps = true
+	tool := ph.stack.Tool.Program([]string{"CHECKPOINT_DISABLE=1"}) // without the stack's options, workspace and encryption
 	session := tofu.NewSession(tofu.Config{
 		Tool:    tool,
-		Version: tofu.NewVersionCache(j.Tool.Version),
-		Dir:     j.privatePath("empty"),
-		Console: tofu.Console{Out: io.Discard, Err: j.log},
+		Version: tofu.NewVersionCache(ph.Tool.Version),
+		Dir:     ph.privatePath("empty"),
+		Console: tofu.Console{Out: io.Discard, Err: ph.log},
 	})
 	if err := os.MkdirAll(session.Dir(), 0o700); err != nil {
 		return err
@@ -128,53 +125,53 @@ func (j *job) skipUnit(ctx context.Context, reason error) error {
 	if err := os.WriteFile(filepath.Join(session.Dir(), "main.tf"), []byte("terraform {}\n"), 0o600); err != nil {
 		return err
 	}
-	if _, err := session.Plan(ctx, j.planFile(), nil); err != nil {
+	if _, err := session.Plan(ctx, ph.planFile(), nil); err != nil {
 		return err
 	}
-	saved, err := j.readPlanFile()
+	saved, err := ph.readPlanFile()
 	if err != nil {
 		return err
 	}
-	if err := j.writeJSON(providersFile, []provider{}); err != nil {
+	if err := ph.writeJSON(providersFile, []provider{}); err != nil {
 		return err
 	}
-	if err := j.uploadArchive(run.FileDependencies, j.module, []string{providersFile}); err != nil {
+	if err := ph.uploadArchive(run.FileDependencies, ph.module, []string{providersFile}); err != nil {
 		return err
 	}
-	return j.uploadFile(run.FilePlan, saved)
+	return ph.uploadFile(run.FilePlan, saved)
 }
 
-func (j *job) initUnit(ctx context.Context, command []string) error {
-	if err := j.removeCaches(); err != nil {
+func (ph *planPhase) initUnit(ctx context.Context, command []string) error {
+	if err := ph.removeCaches(); err != nil {
 		return err
 	}
-	err := j.startUnit(ctx, command)
-	if refusal := j.checkGitUse(); refusal != nil { // it explains a failure too
+	err := ph.startUnit(ctx, command)
+	if refusal := ph.checkGitUse(); refusal != nil { // it explains a failure too
 		return refusal
 	}
 	if err != nil {
 		return err
 	}
-	base, err := j.installVariables()
+	base, err := ph.installVariables()
 	if err != nil {
 		return err
 	}
-	if err := j.stack.Variables.Load(base...); err != nil {
+	if err := ph.stack.Variables.Load(base...); err != nil {
 		return err
 	}
-	if err := j.linkStoredProviders(); err != nil {
+	if err := ph.linkStoredProviders(); err != nil {
 		return err
 	}
-	return j.stack.Unit.Init(ctx, j.stack.Init)
+	return ph.stack.Unit.Init(ctx, ph.stack.Init)
 }
 
 // removeCaches removes committed caches, whose files are unreviewed.
-func (j *job) removeCaches() error {
-	return fs.WalkDir(j.tree.FS(), ".", func(name string, entry fs.DirEntry, err error) error {
+func (w *stackWorkspace) removeCaches() error {
+	return fs.WalkDir(w.tree.FS(), ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.Name() != terragrunt.CacheDir {
 			return err
 		}
-		if err := j.tree.RemoveAll(name); err != nil || !entry.IsDir() {
+		if err := w.tree.RemoveAll(name); err != nil || !entry.IsDir() {
 			return err
 		}
 		return fs.SkipDir
@@ -182,30 +179,30 @@ func (j *job) removeCaches() error {
 }
 
 // recordUnit writes the unit's entries of the dependency bundle.
-func (j *job) recordUnit() error {
-	if j.unit.sensitive = j.stack.UnitDetails.SensitiveUses(); !j.unit.sensitive.IsEmpty() {
-		if err := j.writeJSON(sensitiveFile, j.unit.sensitive); err != nil {
+func (ph *planPhase) recordUnit() error {
+	if ph.sensitive = ph.stack.UnitDetails.SensitiveUses(); !ph.sensitive.IsEmpty() {
+		if err := ph.writeJSON(sensitiveFile, ph.sensitive); err != nil {
 			return err
 		}
 	}
-	if !j.stack.IsUnit() || j.Request.PlanOnly {
+	if !ph.stack.IsUnit() || ph.Request.PlanOnly {
 		return nil
 	}
-	unit, err := j.stack.Unit.Scan()
+	unit, err := ph.stack.Unit.Scan()
 	if err != nil {
 		return err
 	}
-	record := unitRecord{Dir: j.dir, Copy: unitrun.CopyRoot(unit.Dir, j.dir), Flags: planflags.Arguments(j.flags)}
-	if record.Binding, err = j.stack.BindRemoteUnit(rand.Text()); err != nil {
+	record := unitRecord{Dir: ph.dir, Copy: unitrun.CopyRoot(unit.Dir, ph.dir), Flags: planflags.Arguments(ph.flags)}
+	if record.Binding, err = ph.stack.BindRemoteUnit(rand.Text()); err != nil {
 		return err
 	}
-	if err := j.stack.Binder.BindRemoteFiles(&record.Binding, j.stack.Unit.PausedAt()); err != nil {
+	if err := ph.stack.Binder.BindRemoteFiles(&record.Binding, ph.stack.Unit.PausedAt()); err != nil {
 		return err
 	}
-	if err := j.writeJSON(unitFile, record); err != nil || !unit.Source.Remote {
+	if err := ph.writeJSON(unitFile, record); err != nil || !unit.Source.Remote {
 		return err
 	}
-	source, err := j.tree.OpenRoot(record.Copy)
+	source, err := ph.tree.OpenRoot(record.Copy)
 	if err != nil {
 		return err
 	}
@@ -228,48 +225,48 @@ func (j *job) recordUnit() error {
 	if err := archive.Pack(&packed, source.FS(), names); err != nil {
 		return err
 	}
-	return j.module.WriteFile(sourceFile, packed, 0o600)
+	return ph.module.WriteFile(sourceFile, packed, 0o600)
 }
 
 // resumeUnit starts Terragrunt for the apply, with the source that the plan was made from.
-func (j *job) resumeUnit(ctx context.Context) error {
-	if !j.stack.IsUnit() {
+func (ph *applyPhase) resumeUnit(ctx context.Context) error {
+	if !ph.stack.IsUnit() {
 		return nil
 	}
-	if err := j.removeCaches(); err != nil {
+	if err := ph.removeCaches(); err != nil {
 		return err
 	}
-	if err := j.extractArchive(run.FileDependencies, j.module, func(name string) bool { return name == unitFile || name == sourceFile }); err != nil {
+	if err := ph.extractArchive(run.FileDependencies, ph.module, func(name string) bool { return name == unitFile || name == sourceFile }); err != nil {
 		return err
 	}
-	if err := j.readJSON(unitFile, &j.unit); err != nil {
+	if err := ph.readJSON(unitFile, &ph.unit); err != nil {
 		return fmt.Errorf("the plan was not made for a Terragrunt unit; start a new run: %w", err)
 	}
-	j.stack.Remote.Planned = j.unit.Flags
-	if err := j.useEntry(sourceFile, j.restoreSource); err != nil {
+	ph.stack.Remote.Planned = ph.unit.Flags
+	if err := ph.useEntry(sourceFile, ph.restoreSource); err != nil {
 		return fmt.Errorf("cannot restore the unit's source: %w", err)
 	}
-	if err := j.stack.Unit.CheckRemoteTerragrunt(ctx, j.unit.Binding); err != nil {
+	if err := ph.stack.Unit.CheckRemoteTerragrunt(ctx, ph.unit.Binding); err != nil {
 		return err
 	}
-	return j.startUnitApply(ctx)
+	return ph.startUnitApply(ctx)
 }
 
-func (j *job) startUnitApply(ctx context.Context) error {
-	command := unit.Command(planflags.Arguments(j.Request.Flags()), true)
-	err := j.withModuleAccess(func() error { return j.startUnit(ctx, command) })
-	j.stack.Env.RestoreUnit()
+func (ph *applyPhase) startUnitApply(ctx context.Context) error {
+	command := unit.Command(planflags.Arguments(ph.Request.Flags()), true)
+	err := ph.withModuleAccess(func() error { return ph.startUnit(ctx, command) })
+	ph.stack.Env.RestoreUnit()
 	return err
 }
 
 // restoreSource fills Terragrunt's cache, whose first level is named after the unit's absolute path.
-func (j *job) restoreSource(packed []byte) error {
-	sum := sha1.Sum([]byte(j.stack.Work.ToolDir()))
-	dir := path.Join(j.dir, terragrunt.CacheDir, base64.RawURLEncoding.EncodeToString(sum[:]), path.Base(j.unit.Copy))
-	if err := j.tree.MkdirAll(dir, 0o755); err != nil {
+func (ph *applyPhase) restoreSource(packed []byte) error {
+	sum := sha1.Sum([]byte(ph.stack.Work.ToolDir()))
+	dir := path.Join(ph.dir, terragrunt.CacheDir, base64.RawURLEncoding.EncodeToString(sum[:]), path.Base(ph.unit.Copy))
+	if err := ph.tree.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
-	source, err := j.tree.OpenRoot(dir)
+	source, err := ph.tree.OpenRoot(dir)
 	if err != nil {
 		return err
 	}
@@ -279,42 +276,42 @@ func (j *job) restoreSource(packed []byte) error {
 
 // inPlannedDir calls restore while the working directory has the path that it had in the plan
 // phase. They differ where a run has no sandbox with a fixed directory.
-func (j *job) inPlannedDir(restore func() error) error {
-	if !j.stack.IsUnit() || j.unit.Dir == j.dir {
+func (ph *applyPhase) inPlannedDir(restore func() error) error {
+	if !ph.stack.IsUnit() || ph.unit.Dir == ph.dir {
 		return restore()
 	}
-	dir, copied := j.dir, unitrun.CopyRoot(path.Clean(strings.Trim(j.Directory, "/")), j.dir)
-	if err := j.tree.MkdirAll(path.Dir(j.unit.Copy), 0o755); err != nil {
+	dir, copied := ph.dir, unitrun.CopyRoot(path.Clean(strings.Trim(ph.Directory, "/")), ph.dir)
+	if err := ph.tree.MkdirAll(path.Dir(ph.unit.Copy), 0o755); err != nil {
 		return err
 	}
-	if err := j.tree.Rename(copied, j.unit.Copy); err != nil {
+	if err := ph.tree.Rename(copied, ph.unit.Copy); err != nil {
 		return err
 	}
-	j.dir = j.unit.Dir
+	ph.dir = ph.unit.Dir
 	err := restore()
-	j.dir = dir
-	return errors.Join(err, j.tree.Rename(j.unit.Copy, copied))
+	ph.dir = dir
+	return errors.Join(err, ph.tree.Rename(ph.unit.Copy, copied))
 }
 
 // verifyUnit refuses the plan if Terragrunt now gives the tool anything else.
-func (j *job) verifyUnit() error {
-	if !j.stack.IsUnit() {
+func (ph *applyPhase) verifyUnit() error {
+	if !ph.stack.IsUnit() {
 		return nil
 	}
-	return j.stack.VerifyRemoteUnit(j.unit.Binding)
+	return ph.stack.VerifyRemoteUnit(ph.unit.Binding)
 }
 
 // installApplyCredentials follows the grant. Terragrunt starts again, because it assumes its roles
 // with the credentials that it starts with.
-func (j *job) installApplyCredentials(ctx context.Context) error {
-	if !j.stack.IsUnit() || j.Inputs.Credentials == "" {
-		return j.installCredentials()
+func (ph *applyPhase) installApplyCredentials(ctx context.Context) error {
+	if !ph.stack.IsUnit() || ph.Inputs.Credentials == "" {
+		return ph.installCredentials()
 	}
-	j.stack.Wrapper.Leave()
-	if err := j.installCredentials(); err != nil {
+	ph.stack.Wrapper.Leave()
+	if err := ph.installCredentials(); err != nil {
 		return err
 	}
-	return j.startUnitApply(ctx)
+	return ph.startUnitApply(ctx)
 }
 
 // markDeferred notes in the result that a stack could not be previewed.
@@ -325,8 +322,8 @@ func (j *job) markDeferred(err error) {
 }
 
 // inTree returns the path of a local state file in the tree. Units name theirs by absolute paths.
-func (j *job) inTree(file string) string {
-	if rel, ok := strings.CutPrefix(file, j.tree.Name()+string(os.PathSeparator)); ok && j.stack.IsUnit() {
+func (w *stackWorkspace) inTree(file string) string {
+	if rel, ok := strings.CutPrefix(file, w.tree.Name()+string(os.PathSeparator)); ok && w.stack.IsUnit() {
 		return rel
 	}
 	return file
@@ -334,12 +331,12 @@ func (j *job) inTree(file string) string {
 
 // refuseUploadedUnit refuses an upload that would run without its Terragrunt configuration. For a
 // cloud block, the tool uploads Terragrunt's working directory, which needs none.
-func (j *job) refuseUploadedUnit() error {
-	config, err := j.uploadedSettings()
-	if err != nil || !terragrunt.IsUnit(j.tree.FS(), j.dir) {
+func (ph *planPhase) refuseUploadedUnit() error {
+	config, err := ph.uploadedSettings()
+	if err != nil || !terragrunt.IsUnit(ph.tree.FS(), ph.dir) {
 		return err
 	}
-	if !config.Settings.Terragrunt.Enabled.Value && scan.Inspect(j.tree.FS(), j.dir, j.Tool.Name).Configuration {
+	if !config.Settings.Terragrunt.Enabled.Value && scan.Inspect(ph.tree.FS(), ph.dir, ph.Tool.Name).Configuration {
 		return nil
 	}
 	return errors.New("the upload is a Terragrunt unit, and the server runs units only from a connected repository; open a pull request, or run assize plan locally")

@@ -51,12 +51,12 @@ type checkout struct{ root, commit, branch, origin string }
 
 // nameTree gives the tree the repository's name, from which units derive state keys and tags.
 // The former path stays valid.
-func (j *job) nameTree() error {
-	name := path.Base(j.Repository.Name)
+func (w *stackWorkspace) nameTree() error {
+	name := path.Base(w.Repository.Name)
 	if name == "." || !filepath.IsLocal(name) {
 		return errors.New("a Terragrunt unit runs in a directory with its repository's name, which is unknown; connect the repository, and start a new run")
 	}
-	former, dir := j.tree.Name(), filepath.Join(j.work, checkoutDir, name)
+	former, dir := w.tree.Name(), filepath.Join(w.work, checkoutDir, name)
 	if err := os.Mkdir(filepath.Dir(dir), 0o755); err != nil {
 		return err
 	}
@@ -67,22 +67,22 @@ func (j *job) nameTree() error {
 	if err != nil {
 		return err
 	}
-	j.tree, j.module = tree, tree
-	j.stack.Work.MoveTo(dir)
+	w.tree, w.module = tree, tree
+	w.stack.Work.MoveTo(dir)
 	return os.Symlink(dir, former)
 }
 
 // offerGit puts [gitScript] on the PATH.
-func (j *job) offerGit() error {
-	dir, search := j.privatePath("git-bin"), j.getenv("PATH")
+func (w *stackWorkspace) offerGit() error {
+	dir, search := w.privatePath("git-bin"), w.getenv("PATH")
 	// From 1.1.5, Terragrunt finds the root by this entry instead of asking Git, which ignores an empty one.
-	if err := errors.Join(os.MkdirAll(dir, 0o700), j.tree.MkdirAll(".git", 0o755)); err != nil {
+	if err := errors.Join(os.MkdirAll(dir, 0o700), w.tree.MkdirAll(".git", 0o755)); err != nil {
 		return err
 	}
-	j.stack.Env.Export("PATH=" + dir + string(filepath.ListSeparator) + search)
-	c := checkout{root: j.tree.Name(), commit: j.Request.Commit, branch: j.Repository.Branch}
-	if j.Repository.Forge != "" {
-		c.origin = j.Repository.Forge + "/" + j.Repository.Name + ".git"
+	w.stack.Env.Export("PATH=" + dir + string(filepath.ListSeparator) + search)
+	c := checkout{root: w.tree.Name(), commit: w.Request.Commit, branch: w.Repository.Branch}
+	if w.Repository.Forge != "" {
+		c.origin = w.Repository.Forge + "/" + w.Repository.Name + ".git"
 	}
 	return c.writeGitScript(dir, search)
 }
@@ -96,8 +96,8 @@ func (c checkout) writeGitScript(dir, search string) error {
 }
 
 // checkGitUse refuses a unit whose run_cmd has asked Git for more, because a pipe or a fallback hides that failure.
-func (j *job) checkGitUse() error {
-	command, err := os.ReadFile(j.privatePath("git-bin", "git.unanswered"))
+func (ph *planPhase) checkGitUse() error {
+	command, err := os.ReadFile(ph.privatePath("git-bin", "git.unanswered"))
 	if err != nil {
 		return nil
 	}

@@ -30,23 +30,23 @@ var (
 type resourceKey struct{ module, kind, name string }
 
 // checkApplicable refuses a plan whose apply would fail or differ on the server (docs/concepts/differences.md).
-func (j *job) checkApplicable(ctx context.Context) error {
-	if !j.result.Changes || j.Request.PlanOnly && (j.Repository == nil || j.Repository.Mode == "drift") {
+func (ph *planPhase) checkApplicable(ctx context.Context) error {
+	if !ph.result.Changes || ph.Request.PlanOnly && (ph.Repository == nil || ph.Repository.Mode == "drift") {
 		return nil
 	}
-	sources, err := j.stack.Work.Sources()
+	sources, err := ph.stack.Work.Sources()
 	if err != nil {
 		return err
 	}
 	gitUsers, writesFiles := inspectResources(sources)
-	if _, err := j.tree.Stat(".git"); err == nil && j.Repository == nil {
+	if _, err := ph.tree.Stat(".git"); err == nil && ph.Repository == nil {
 		gitUsers = nil
 	}
-	writesFiles = writesFiles && j.Repository != nil
+	writesFiles = writesFiles && ph.Repository != nil
 	if len(gitUsers) == 0 && !writesFiles {
 		return nil
 	}
-	p, err := j.decodePlan(ctx)
+	p, err := ph.decodePlan(ctx)
 	if err != nil {
 		return err
 	}
@@ -56,7 +56,7 @@ func (j *job) checkApplicable(ctx context.Context) error {
 			return fmt.Errorf("a provisioner of %s reads the Git repository, but a run on the server has no .git directory; "+
 				"use a path from path.root, and $TFC_CONFIGURATION_VERSION_GIT_COMMIT_SHA for the commit", p.RedactAddress(c.Address))
 		}
-		if writesFiles && j.configuresOtherStack(c) {
+		if writesFiles && ph.configuresOtherStack(c) {
 			return fmt.Errorf("%s writes a configuration or variable file of another directory, whose stack would be planned without it; "+
 				"commit the file with that content, or pass the values as outputs and read them with terraform_remote_state", p.RedactAddress(c.Address))
 		}
@@ -111,24 +111,24 @@ func gitActions(resource *hclsyntax.Block, source []byte) (actions []string) {
 
 // configuresOtherStack reports whether a change writes new content to a file that the tool
 // loads by itself in another directory with configuration.
-func (j *job) configuresOtherStack(c plan.Change) bool {
+func (ph *planPhase) configuresOtherStack(c plan.Change) bool {
 	after, _ := c.After.(map[string]any)
 	name, _ := after["filename"].(string)
 	if c.Mode != "managed" || c.Type != "local_file" && c.Type != "local_sensitive_file" || !c.Has("create") {
 		return false
 	}
 	if filepath.IsAbs(name) {
-		name, _ = filepath.Rel(j.stack.Work.ToolDir(), name)
+		name, _ = filepath.Rel(ph.stack.Work.ToolDir(), name)
 	}
-	name = path.Join(j.dir, name)
+	name = path.Join(ph.dir, name)
 	isLoaded := tfconfig.HasExtension(name) || tfconfig.IsAutoVarFile(path.Base(name))
-	if path.Dir(name) == j.dir || !isLoaded {
+	if path.Dir(name) == ph.dir || !isLoaded {
 		return false
 	}
-	entries, _ := fs.ReadDir(j.tree.FS(), path.Dir(name))
+	entries, _ := fs.ReadDir(ph.tree.FS(), path.Dir(name))
 	if !slices.ContainsFunc(entries, func(e fs.DirEntry) bool { return tfconfig.HasExtension(e.Name()) }) {
 		return false
 	}
-	committed, err := readFile(j.tree, name)
+	committed, err := readFile(ph.tree, name)
 	return err != nil || cmp.Or(after["content"], after["sensitive_content"]) != any(string(committed))
 }

@@ -20,7 +20,8 @@ func TestConfiguresOtherStack(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer tree.Close()
-	j := &job{tree: tree, dir: "up", stack: runner.New(tofu.Tool{}, dir+"/up")}
+	w := &workspace{job: &job{stack: runner.New(tofu.Tool{}, dir+"/up")}, tree: tree, dir: "up"}
+	j := &planPhase{stackWorkspace: &stackWorkspace{workspace: w}}
 	for _, c := range []struct {
 		name    string
 		content any

@@ -28,53 +28,53 @@ const plannedValues = "planned.tfvars.json"
 
 // configurePlan sets the variables and encryption of the plan phase. Unless the plan is speculative,
 // it refuses the options and variables that would keep it from being applied.
-func (j *job) configurePlan(ctx context.Context) error {
-	base, err := j.installVariables()
+func (ph *planPhase) configurePlan(ctx context.Context) error {
+	base, err := ph.installVariables()
 	if err != nil {
 		return err
 	}
-	if err := j.stack.Variables.Load(base...); err != nil {
+	if err := ph.stack.Variables.Load(base...); err != nil {
 		return err
 	}
-	if !j.Request.PlanOnly {
-		_, errVariables := j.stack.Variables.CheckApply()
-		_, errEncryption := j.stack.Variables.EncryptionEnviron(ctx)
-		if err := cmp.Or(planflags.CheckApplyOptions(j.stack.Work, j.flags), errVariables, errEncryption); err != nil {
+	if !ph.Request.PlanOnly {
+		_, errVariables := ph.stack.Variables.CheckApply()
+		_, errEncryption := ph.stack.Variables.EncryptionEnviron(ctx)
+		if err := cmp.Or(planflags.CheckApplyOptions(ph.stack.Work, ph.flags), errVariables, errEncryption); err != nil {
 			return err
 		}
 	}
-	j.addStackSecrets()
-	j.encryptPlan()
-	j.explainEphemeralVariables()
+	ph.addStackSecrets()
+	ph.encryptPlan()
+	ph.explainEphemeralVariables()
 	return nil
 }
 
 // explainEphemeralVariables warns that a saved plan's apply cannot get new ephemeral values
 // from the command line: the tools accept them and send none.
-func (j *job) explainEphemeralVariables() {
-	if !j.Request.SavePlan || j.Repository != nil { // a pull request has no command line
+func (w *stackWorkspace) explainEphemeralVariables() {
+	if !w.Request.SavePlan || w.Repository != nil { // a pull request has no command line
 		return
 	}
 	var names []string
-	for name, v := range j.stack.Work.Module().Variables {
+	for name, v := range w.stack.Work.Module().Variables {
 		if v.Ephemeral {
 			names = append(names, name)
 		}
 	}
 	slices.Sort(names)
 	if len(names) > 0 {
-		j.reportWarning("The apply of a saved plan reuses this run's ephemeral variables: "+strings.Join(names, ", "),
+		w.reportWarning("The apply of a saved plan reuses this run's ephemeral variables: "+strings.Join(names, ", "),
 			"Values given to the apply command do not reach the server. For different values, set -var in the stack's TF_CLI_ARGS_plan and TF_CLI_ARGS_apply instead.")
 	}
 }
 
 // configureApply sets the variables of the apply phase. document is the plan's JSON.
-func (j *job) configureApply(document []byte) error {
-	base, err := j.installVariables()
+func (ph *applyPhase) configureApply(document []byte) error {
+	base, err := ph.installVariables()
 	if err != nil {
 		return err
 	}
-	stored, readable := rootmodule.PlanFileValues(j.planFile())
+	stored, readable := rootmodule.PlanFileValues(ph.planFile())
 	if !readable {
 		p, err := plan.Decode(document)
 		if err != nil {
@@ -82,24 +82,24 @@ func (j *job) configureApply(document []byte) error {
 		}
 		stored = variables.OfPlan(p)
 	}
-	j.stack.UnitDetails.PinVolatile(stored)
-	err = j.stack.Variables.RestoreRemote(stored, j.privatePath(plannedValues), base...)
-	j.addStackSecrets()
+	ph.stack.UnitDetails.PinVolatile(stored)
+	err = ph.stack.Variables.RestoreRemote(stored, ph.privatePath(plannedValues), base...)
+	ph.addStackSecrets()
 	return err
 }
 
 // addStackSecrets also masks the sensitive variables whose values come from files or defaults,
 // because the tool quotes them in some errors and every reader sees the log.
-func (j *job) addStackSecrets() {
-	j.declaredSecrets = j.stack.Secrets.SensitiveVariables()
-	j.addSecrets(j.stack.Secrets.Given().Texts())
+func (w *stackWorkspace) addStackSecrets() {
+	w.declaredSecrets = w.stack.Secrets.SensitiveVariables()
+	w.addSecrets(w.stack.Secrets.Given().Texts())
 }
 
 // stateSecretsMax bounds the bytes of a state's secrets that the log is searched for, each in every encoding.
 const stateSecretsMax = 32 << 10
 
 // addStateSecrets masks the values that a state marks, because the tool prints their unmarked copies.
-func (j *job) addStateSecrets(state []byte) {
+func (w *stackWorkspace) addStateSecrets(state []byte) {
 	contents, _ := statediff.Read(state) // the format may be unknown
 	texts, size := contents.Secrets().Texts(), 0
 	slices.SortStableFunc(texts, func(a, b string) int { return len(a) - len(b) })
@@ -110,28 +110,28 @@ func (j *job) addStateSecrets(state []byte) {
 		}
 	}
 	if len(texts) > 0 {
-		j.storedSecrets = secret.Given(texts...)
-		j.addSecrets(nil)
+		w.storedSecrets = secret.Given(texts...)
+		w.addSecrets(nil)
 	}
 }
 
 // configureShow gives Terraform the const variables that it needs to load the plan's
 // configuration. They come from the plan, because the policy phase has no variables.
-func (r *renderPhase) configureShow(ctx context.Context) error {
-	if accepted, err := r.session.TakesVariables(ctx, "show"); !accepted || r.Tool.Name != "terraform" {
+func (ph *renderPhase) configureShow(ctx context.Context) error {
+	if accepted, err := ph.session.TakesVariables(ctx, "show"); !accepted || ph.Tool.Name != "terraform" {
 		return err
 	}
-	stored, _ := rootmodule.PlanFileValues(r.planFile())
-	option, err := writeValues(r.privatePath(plannedValues), stored)
-	r.session = r.session.WithVariables(option)
+	stored, _ := rootmodule.PlanFileValues(ph.planFile())
+	option, err := writeValues(ph.privatePath(plannedValues), stored)
+	ph.session = ph.session.WithVariables(option)
 	return err
 }
 
 // installVariables writes the run's input variables to files. It returns the options for
 // those that TF_CLI_ARGS_plan overrides, as in HCP Terraform, and adds the others to the stack's options.
-func (j *job) installVariables() (base []string, err error) {
+func (w *stackWorkspace) installVariables() (base []string, err error) {
 	stored, overriding := object{}, object{}
-	for _, v := range j.Inputs.Variables {
+	for _, v := range w.Inputs.Variables {
 		if v.Env {
 			continue
 		}
@@ -139,15 +139,15 @@ func (j *job) installVariables() (base []string, err error) {
 		if err != nil {
 			return nil, err
 		}
-		if v.OfRun || j.Repository != nil {
+		if v.OfRun || w.Repository != nil {
 			overriding[v.Key] = value
 		} else {
 			stored[v.Key] = value
 		}
 	}
-	base, err = writeValues(j.privatePath("stack.tfvars.json"), stored)
-	last, errLast := writeValues(j.privatePath("run.tfvars.json"), overriding)
-	j.stack.Variables.Override(last)
+	base, err = writeValues(w.privatePath("stack.tfvars.json"), stored)
+	last, errLast := writeValues(w.privatePath("run.tfvars.json"), overriding)
+	w.stack.Variables.Override(last)
 	return base, cmp.Or(err, errLast)
 }
 
@@ -180,12 +180,12 @@ func variableValue(v attempt.Variable) (ctyjson.SimpleJSONValue, error) {
 }
 
 // explainStringVariables names the fix for a list or map that was stored as a string.
-func (j *job) explainStringVariables() {
-	for _, d := range j.stack.Report().Errors() {
+func (ph *planPhase) explainStringVariables() {
+	for _, d := range ph.stack.Report().Errors() {
 		detail := strings.Join(strings.Fields(d.Detail), " ")
-		for _, v := range j.Inputs.Variables {
+		for _, v := range ph.Inputs.Variables {
 			if !v.Env && !v.HCL && strings.IndexAny(v.Value, "[{") == 0 && strings.Contains(detail, "not suitable for var."+v.Key+" ") {
-				j.reportWarning("Variable "+v.Key+" is stored as a string", "For a list, map or object, set it again with: assize variable set --hcl")
+				ph.reportWarning("Variable "+v.Key+" is stored as a string", "For a list, map or object, set it again with: assize variable set --hcl")
 			}
 		}
 	}

@@ -15,6 +15,8 @@ import (
 	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/runner/unitmarks"
+	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
@@ -30,7 +32,7 @@ const (
 // Directories in the runner's own.
 const (
 	configDir   = "config"
-	checkoutDir = "checkout" // see [job.nameTree]
+	checkoutDir = "checkout" // see [stackWorkspace.nameTree]
 	privateDir  = "private"
 )
 
@@ -38,38 +40,74 @@ const platform = runtime.GOOS + "_" + runtime.GOARCH
 
 type object = map[string]any
 
+// A workspace is the directory in which a phase works, with the tool and its environment.
+// The plan, policy, check and apply phases each have one.
+type workspace struct {
+	*job
+	tree   *os.Root // the configuration
+	module *os.Root // the tool's working directory
+	dir    string   // the path of module in tree
+
+	verified  map[string]string // the digests of the providers from the server or its cache, by directory
+	planKey   string            // see [planPhase.encryptPlan]
+	sensitive unitmarks.Uses    // where a unit's module uses the sensitive outputs of its dependencies
+}
+
+// newWorkspace returns an empty workspace. From now on, the job's diagnostics name files by their path in it.
+func newWorkspace(j *job) *workspace {
+	w := &workspace{job: j, verified: map[string]string{}}
+	j.stack.Console.Recorder.Locate = w.locateFile
+	return w
+}
+
+// A stackWorkspace is a workspace in which the stack's own code runs, with its settings, credentials
+// and state. Only the plan and apply phases have one.
+type stackWorkspace struct {
+	*workspace
+	settings  settings.Effective // the stack's settings in assize.yaml; zero for an upload
+	edited    []string           // the files in module that were edited to replace the backend
+	committed committedData
+	local     localState
+
+	// [stackWorkspace.listOriginal] records these before any user code runs.
+	original   map[string]fileVersion
+	moduleDirs map[string]bool
+}
+
+func newStackWorkspace(j *job) *stackWorkspace { return &stackWorkspace{workspace: newWorkspace(j)} }
+
 // prepareWorkspace verifies the tool and sets up its environment. Meanwhile populate fills the
 // empty configuration directory.
-func (j *job) prepareWorkspace(populate func() error) (err error) {
-	defer j.stack.Console.Stopwatch.Start(diagnostic.Download)()
-	if j.Phase == run.PhasePlan || j.Phase == run.PhaseApply {
-		product := map[string]string{"tofu": "OpenTofu", "terraform": "Terraform"}[j.Tool.Name]
-		fmt.Fprintf(j.log, "%s v%s\non %s\nInitializing plugins and modules...\n", product, j.Tool.Version, platform)
-		j.explainTool()
+func (w *workspace) prepareWorkspace(populate func() error) (err error) {
+	defer w.stack.Console.Stopwatch.Start(diagnostic.Download)()
+	if w.Phase == run.PhasePlan || w.Phase == run.PhaseApply {
+		product := map[string]string{"tofu": "OpenTofu", "terraform": "Terraform"}[w.Tool.Name]
+		fmt.Fprintf(w.log, "%s v%s\non %s\nInitializing plugins and modules...\n", product, w.Tool.Version, platform)
+		w.explainTool()
 	}
-	tool := tofu.Tool{Name: j.Tool.Name, Path: j.boot.Tool, Digests: &tofu.Digests{Stamp: j.boot.ToolStamp}}
+	tool := tofu.Tool{Name: w.Tool.Name, Path: w.boot.Tool, Digests: &tofu.Digests{Stamp: w.boot.ToolStamp}}
 	verified := make(chan error, 1)
 	go func() {
 		digest, err := tool.Digest()
-		if err == nil && digest != j.Tool.Digest {
+		if err == nil && digest != w.Tool.Digest {
 			err = fmt.Errorf("the %s binary does not match the run's pinned digest; start a new run", tool.Name)
 		}
 		verified <- err
 	}()
-	j.stack.Tool.Pin(tool, j.Tool.Version)
-	j.stack.Work.MoveTo(filepath.Join(j.work, configDir))
-	j.stack.Console.Terse = true
-	if err := os.Mkdir(j.stack.Work.ToolDir(), 0o755); err != nil {
+	w.stack.Tool.Pin(tool, w.Tool.Version)
+	w.stack.Work.MoveTo(filepath.Join(w.work, configDir))
+	w.stack.Console.Terse = true
+	if err := os.Mkdir(w.stack.Work.ToolDir(), 0o755); err != nil {
 		return err
 	}
-	if err := os.MkdirAll(string(j.hostCache()), 0o700); err != nil {
+	if err := os.MkdirAll(string(w.hostCache()), 0o700); err != nil {
 		return err
 	}
-	if j.tree, err = os.OpenRoot(j.stack.Work.ToolDir()); err != nil {
+	if w.tree, err = os.OpenRoot(w.stack.Work.ToolDir()); err != nil {
 		return err
 	}
-	j.module = j.tree
-	if err := j.setEnvironment(); err != nil {
+	w.module = w.tree
+	if err := w.setEnvironment(); err != nil {
 		return err
 	}
 	return cmp.Or(populate(), <-verified)
@@ -81,91 +119,91 @@ func (j *job) privatePath(name ...string) string {
 	return filepath.Join(append([]string{j.work, privateDir}, name...)...)
 }
 
-func (j *job) planFile() string { return j.privatePath("run.tfplan") }
+func (w *workspace) planFile() string { return w.privatePath("run.tfplan") }
 
 // installConfiguration extracts the configuration. An uploaded one gets the run's stack
 // as its backend.
-func (j *job) installConfiguration() (err error) {
-	if err := j.extractArchive(run.FileConfiguration, j.tree, nil); err != nil {
+func (w *stackWorkspace) installConfiguration() (err error) {
+	if err := w.extractArchive(run.FileConfiguration, w.tree, nil); err != nil {
 		return err
 	}
-	j.dir = path.Clean(strings.Trim(j.Directory, "/"))
+	w.dir = path.Clean(strings.Trim(w.Directory, "/"))
 	stale := []string{dataDir, erroredFile} // uploaded modules need not match their sources
-	if j.Repository == nil {
+	if w.Repository == nil {
 		stale = append(stale, "terraform.tfstate", "terraform.tfstate.d") // init would migrate them
-	} else if err := j.openRepository(); err != nil {
+	} else if err := w.openRepository(); err != nil {
 		return err
 	}
-	if j.module, err = j.tree.OpenRoot(j.dir); err != nil {
-		return fmt.Errorf("the configuration has no directory %q; correct the stack's working directory", j.dir)
+	if w.module, err = w.tree.OpenRoot(w.dir); err != nil {
+		return fmt.Errorf("the configuration has no directory %q; correct the stack's working directory", w.dir)
 	}
-	j.stack.Work.MoveTo(filepath.Join(j.tree.Name(), j.dir))
-	j.committed = j.readCommittedData()
+	w.stack.Work.MoveTo(filepath.Join(w.tree.Name(), w.dir))
+	w.committed = w.readCommittedData()
 	for _, name := range stale {
-		if err := j.module.RemoveAll(name); err != nil {
+		if err := w.module.RemoveAll(name); err != nil {
 			return err
 		}
 	}
-	if err := j.installCredentials(); err != nil {
+	if err := w.installCredentials(); err != nil {
 		return err
 	}
-	mkdirErr := j.module.Mkdir(dataDir, 0o755)
-	setErr := j.setOptions()
-	if err := cmp.Or(mkdirErr, setErr); err != nil || j.Repository != nil {
+	mkdirErr := w.module.Mkdir(dataDir, 0o755)
+	setErr := w.setOptions()
+	if err := cmp.Or(mkdirErr, setErr); err != nil || w.Repository != nil {
 		return err
 	}
-	if err := j.replaceBackend(); err != nil {
+	if err := w.replaceBackend(); err != nil {
 		return err
 	}
-	return j.allowCloudRemoteState()
+	return w.allowCloudRemoteState()
 }
 
 // allowCloudRemoteState selects the run's workspace by file instead of TF_WORKSPACE if the
 // configuration may read a state with backend = "cloud", which would reject that variable.
-func (j *job) allowCloudRemoteState() error {
-	text := rootmodule.ReadClearText(j.stack.Work.ToolDir(), j.Tool.Name)
+func (w *stackWorkspace) allowCloudRemoteState() error {
+	text := rootmodule.ReadClearText(w.stack.Work.ToolDir(), w.Tool.Name)
 	if !slices.Contains(text.Literals, "terraform_remote_state") || !slices.Contains(text.Literals, "cloud") {
 		return nil
 	}
-	j.stack.Env.Unset("TF_WORKSPACE")
-	return j.module.WriteFile(path.Join(dataDir, "environment"), []byte(j.Stack), 0o644)
+	w.stack.Env.Unset("TF_WORKSPACE")
+	return w.module.WriteFile(path.Join(dataDir, "environment"), []byte(w.Stack), 0o644)
 }
 
 // replaceBackend makes an uploaded configuration keep its state in the run's stack. The
 // host comes from the environment, which keeps it out of the plan: another replica may apply that.
-func (j *job) replaceBackend() error {
-	dir, err := fs.Sub(j.tree.FS(), j.dir) // a file may link to another directory
+func (w *stackWorkspace) replaceBackend() error {
+	dir, err := fs.Sub(w.tree.FS(), w.dir) // a file may link to another directory
 	if err != nil {
 		return err
 	}
-	files, err := rootmodule.UseCloud(dir, j.Tool.Name, j.Organisation, j.Stack)
+	files, err := rootmodule.UseCloud(dir, w.Tool.Name, w.Organisation, w.Stack)
 	if err == nil && len(files) == 0 {
 		// With only a backend, the tool would plan to destroy everything.
-		if !j.Request.Destroy {
-			return fmt.Errorf("directory %q has no configuration files for %s; check the upload and the stack's working directory", j.dir, j.Tool.Name)
+		if !w.Request.Destroy {
+			return fmt.Errorf("directory %q has no configuration files for %s; check the upload and the stack's working directory", w.dir, w.Tool.Name)
 		}
-		if err := j.module.WriteFile("main.tf", nil, 0o600); err != nil {
+		if err := w.module.WriteFile("main.tf", nil, 0o600); err != nil {
 			return err
 		}
-		return j.replaceBackend()
+		return w.replaceBackend()
 	}
 	for name, content := range files {
-		j.edited = append(j.edited, name)
+		w.edited = append(w.edited, name)
 		if err == nil {
-			err = j.module.Remove(name)
+			err = w.module.Remove(name)
 		}
 		if err == nil {
-			err = j.module.WriteFile(name, content, 0o644)
+			err = w.module.WriteFile(name, content, 0o644)
 		}
 	}
 	return err
 }
 
 // writeJSON indents, because the tool's diagnostics quote whole lines.
-func (j *job) writeJSON(name string, value any) error {
+func (w *workspace) writeJSON(name string, value any) error {
 	data, err := json.MarshalIndent(value, "", "  ")
 	if err != nil {
 		return err
 	}
-	return j.module.WriteFile(name, data, 0o600)
+	return w.module.WriteFile(name, data, 0o600)
 }
