@@ -42,7 +42,7 @@ func (s *Stack) ApplyAt(ctx context.Context, site ApplySite, r ApplyRequest) err
 	}
 	s.Binder.FirstApply.Begin()
 
-	// The repository's hook runs before those of a unit.
+	// The repository's hook runs before a unit's before hooks.
 	if err := s.Hooks.Run(ctx, "pre-apply", hooks.Input{RunID: r.Decision.Warrant().Run, PlanJSON: r.PlanJSON, PlanFile: v.File}); err != nil {
 		return err
 	}
@@ -50,7 +50,7 @@ func (s *Stack) ApplyAt(ctx context.Context, site ApplySite, r ApplyRequest) err
 		return err
 	}
 
-	// The hooks, or another stack's apply, may have changed what the plan relies on.
+	// The hooks, or another stack's apply, may have changed a file or a state that the plan relies on.
 	if err := s.Wrapper.CheckApply(v.flags, v.File); err != nil {
 		return err
 	}
@@ -68,7 +68,7 @@ func (s *Stack) ApplyAt(ctx context.Context, site ApplySite, r ApplyRequest) err
 		return err
 	}
 
-	// The plan is applied, so no later error may read as that of the apply.
+	// The plan is applied, so no later error may look like a failure of the apply.
 	if v.remote != nil { // a cancellation that came too late must not relabel the run
 		ctx = context.WithoutCancel(ctx)
 	}

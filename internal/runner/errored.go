@@ -57,7 +57,7 @@ func (s *Stack) watchErroredState() (stop func()) {
 
 func (s *Stack) sharesDirectory() bool { return s.Work.Settings.Instance != "" && !s.IsUnit() }
 
-// erroredFiles returns the unwritten states, and assumes one if that cannot be checked.
+// erroredFiles returns the names of the unwritten states. It assumes that errored.tfstate exists if it cannot check.
 func (s *Stack) erroredFiles() (names []string) {
 	if _, err := os.Lstat(s.Work.ResolvePath(erroredName)); !errors.Is(err, fs.ErrNotExist) {
 		names = append(names, erroredName)

@@ -49,7 +49,7 @@ func (s *Stack) openMovePartner(ctx context.Context, key string) (*moves.Partner
 	return &moves.Partner{Work: up.Work, AttachState: up.AttachState, Reconfigure: up.Init.Reconfigure, Close: up.Wrapper.Stop}, nil
 }
 
-// openUpstream returns another stack with its own settings and the credentials of this one.
+// openUpstream returns another stack with its own settings and this stack's credentials.
 func (s *Stack) openUpstream(ctx context.Context, source settings.Effective) (*Stack, error) {
 	session := s.Session()
 	options := session.Options().Without("-upgrade")
@@ -72,7 +72,7 @@ func (s *Stack) openUpstream(ctx context.Context, source settings.Effective) (*S
 	up.Secrets.Mask(s.Secrets.Given().Texts()...)
 	if s.Inputs.Upstreams.StoredOutputs == nil {
 		err = up.Tool.Find(ctx)
-	} else { // a sandbox has one tool
+	} else { // a sandbox has only the run's tool
 		up.Tool.Pin(session.Tool(), session.KnownVersion())
 	}
 	if err != nil {
@@ -123,7 +123,7 @@ func (s *Stack) AttachState(ctx context.Context, scratch string) error {
 		}
 	}
 	output, err := session.InitBackend(ctx, flags)
-	if err != nil && initdir.AboutWorkspace().Match(output) { // it is new, or a local one in the stack's own directory
+	if err != nil && initdir.AboutWorkspace().Match(output) { // the workspace is new, or its state is a file in the stack's own directory
 		output, err = session.WithEnv(stack.WorkspaceVariable+"=").InitBackend(ctx, flags)
 	}
 	if err != nil && content != nil { // the backend may name a file by a relative path

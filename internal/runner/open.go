@@ -40,7 +40,7 @@ type Setup struct {
 	CheckSecrets []string // the variables of Environ that only checks get
 
 	// HostProviders allows the provider host, with the user's cache. A remote run sets
-	// [Stack.Host] instead, because its code must not write what other runs read.
+	// [Stack.Host] instead, because its code must not write to a cache that other runs read.
 	HostProviders bool
 }
 
@@ -80,7 +80,7 @@ func Open(o Setup) (*Stack, error) {
 	return s, nil
 }
 
-// unitRoles is what the stack and its parts need from a [unit.Unit] or from [unit.None].
+// unitRoles has the methods that the stack and its parts need from a [unit.Unit] or from [unit.None].
 type unitRoles interface {
 	Wrapper
 	UnitDetails
@@ -90,7 +90,7 @@ type unitRoles interface {
 }
 
 // addParts creates the parts for s.Work and connects them. secrets are the values that were
-// removed from the environment, and options are those of the command line.
+// removed from the environment, and options come from the command line.
 func (s *Stack) addParts(env *toolenv.Layers, secrets []string, options tofu.Options) {
 	work := s.Work
 	work.Step = func(doing string) {

@@ -127,7 +127,7 @@ func (l *OutputLog) discardIfEncrypted() {
 	}
 }
 
-// releaseFile closes the file before its directory moves. The next write starts a new one.
+// releaseFile closes the file before its directory moves. The next write starts a new file.
 func (l *OutputLog) releaseFile() {
 	if l == nil {
 		return

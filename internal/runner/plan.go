@@ -23,11 +23,11 @@ type PlanSite interface {
 	EnterUnit(ctx context.Context, command []string) error
 	// PrepareDirectory checks or edits the directory in which the tool will run.
 	PrepareDirectory() error
-	// SetVariables loads the stack's variables, and refuses those that the apply could not use.
+	// SetVariables loads the stack's variables, and refuses any variable that the apply could not use.
 	SetVariables(ctx context.Context, flags plan.Flags) error
 	// Init installs the modules and providers, and connects the state.
 	Init(ctx context.Context) error
-	// Bind records what the apply must find unchanged. It returns the state's version, if it has read that.
+	// Bind records the inputs that the apply must find unchanged. It returns the state's version, if it has read the state.
 	Bind(ctx context.Context) (api.State, error)
 	// OpenStage says where the tool plans.
 	OpenStage(ctx context.Context) (Stage, error)
@@ -45,7 +45,7 @@ type PlanRequest struct {
 	Upstream map[string]map[string]plan.Output // the planned outputs that a preview uses, by stack key
 
 	Speculative bool // the plan is never applied
-	KeepsScope  bool // Flags are those of an earlier plan, whatever the environment says now
+	KeepsScope  bool // Flags come from an earlier plan, and the environment does not add to them
 	KeepsInputs bool // the inputs have just been read and verified
 }
 
@@ -53,7 +53,7 @@ type PlanRequest struct {
 type Stage struct {
 	Session tofu.Session
 	File    string   // where the tool writes the plan
-	Args    []string // options besides those of the plan's flags
+	Args    []string // options in addition to the plan's flags
 	Preview bool
 
 	// MasksStagedState says that the earlier values of sensitive inputs are read from the state that

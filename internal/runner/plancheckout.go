@@ -26,7 +26,7 @@ import (
 // Options configure a plan.
 type Options struct {
 	Flags plan.Flags
-	Salt  string // the salt of another binding, to make their digests comparable; "" for a new one
+	Salt  string // the salt of another binding, to make their digests comparable; "" for a new salt
 
 	Provenance api.Provenance // asserted by the caller; stored in the binding unchecked
 
@@ -160,7 +160,7 @@ func (s *Stack) Defer(given plan.Flags) (d api.DeferredPlan, err error) {
 	return d, nil
 }
 
-// Repeats reports whether the stack's last plan had the scope, workspace and variables of an earlier one.
+// Repeats reports whether the stack's last plan had the scope, workspace and variables of an earlier plan.
 func (s *Stack) Repeats(earlier api.Binding, given plan.Flags) bool {
 	flags, errFlags := planflags.Resolve(s.Work, given)
 	now, errInputs := s.Binder.HashInputs(earlier)

@@ -18,7 +18,8 @@ import (
 
 // This file advises on refusals and failures that a new plan would run into again (docs/guides/troubleshoot.md#plans-and-applies).
 
-// explainRefusal adds advice to the refusal of a plan whose inputs are now different. hooksRan is about those of the apply.
+// explainRefusal adds advice to the refusal of a plan whose inputs are now different.
+// hooksRan says that the hooks of the apply have run.
 func (s *Stack) explainRefusal(err error, planned, now api.Binding, hooksRan bool) error {
 	refused, ok := errors.AsType[*run.RefusedError](err)
 	if !ok {
@@ -72,7 +73,7 @@ func (s *Stack) listStoredLogins() (logins []rootmodule.ProviderSource) {
 	return logins
 }
 
-// AdviseOnFailure returns what to change before planning again, given the tool's errors, or "".
+// AdviseOnFailure returns the change to make before planning again, given the tool's errors, or "".
 func (s *Stack) AdviseOnFailure() string {
 	for _, d := range s.Report().Errors() {
 		if plugin := diagnostic.MissingPlugin(d); plugin != "" {

@@ -94,8 +94,8 @@ func (s *Stack) RecordApply(ctx context.Context, v *Saved, p *plan.Plan, applyEr
 	r.Report = r.Report.Redact(r.Secrets().Text).Limit(diagnostic.RunBytes)
 }
 
-// Locate converts a path in the tool's output to one from the root. A file in a unit's working
-// directory gets the path of its original, if it has one in the repository.
+// Locate converts a path in the tool's output to a path from the root. A file in a unit's working
+// directory gets the path of its original, if the repository has that original.
 func (s *Stack) Locate(file string) string {
 	located := diagnostic.Relative(s.Work.Root, s.Work.ToolDir())(file)
 	if !s.Work.InTerragruntDir() {

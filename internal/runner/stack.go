@@ -41,7 +41,7 @@ type Stack struct {
 	Defaults tofu.Options       // the options that every other source overrides
 	Withheld []string           // the names of the options that no command gets
 	Host     *tofu.Hosting      // nil runs commands without the provider host
-	Remote   unit.Remote        // set in a remote run, for this unit and those that the stack reads
+	Remote   unit.Remote        // set in a remote run, for this unit and for the units whose outputs the stack reads
 
 	SkipFinalState bool // do not read the state after a successful apply
 
@@ -97,11 +97,11 @@ func (s *Stack) Session() tofu.Session {
 
 // A Wrapper runs around the tool's commands, as Terragrunt does. [unit.Unit] documents the methods.
 type Wrapper interface {
-	// These are the wrapper's share of [Stack.Session()].
+	// These are the wrapper's share of [Stack.Session].
 	WrapConsole(tofu.Console) tofu.Console
 	UserCommand() string
 
-	// These lead to the pause at init, and from there to the pause at the command.
+	// Start leads to the pause at init, and Continue to the pause at the command.
 	Start(ctx context.Context, command []string) error
 	Continue() error
 

@@ -64,7 +64,7 @@ func (s *Stack) runHooksFirst(ctx context.Context, planned, query api.Binding) e
 	return s.Wrapper.Continue()
 }
 
-// BindRemoteUnit returns what the apply of a remote run compares: the server has bound the files.
+// BindRemoteUnit returns the digests that the apply of a remote unit compares. The server has bound the committed files.
 func (s *Stack) BindRemoteUnit(salt string) (b api.Binding, err error) {
 	if b, err = s.Unit.BindValues(salt); err != nil {
 		return b, err

@@ -13,7 +13,7 @@ import (
 type release struct{ major, minor int }
 
 // variablesSince holds the first release of each tool in which a command accepts -var
-// and -var-file. Earlier ones reject the options, or evaluate no variables there. A
+// and -var-file. Earlier releases reject the options, or evaluate no variables in that command. A
 // command that is not listed for a tool never gets them.
 var variablesSince = map[string]map[string]release{
 	"tofu": {
@@ -50,7 +50,7 @@ func (s Session) TakesVariables(ctx context.Context, command string) (bool, erro
 }
 
 // EnvironmentOptions returns the options that TF_CLI_ARGS and its forms add to a command.
-// The plan and the apply of a destroy also get those of the tool's destroy command.
+// The plan and the apply of a destroy also get the options of the tool's destroy command.
 func (s Session) EnvironmentOptions(command string) (Options, error) {
 	if s.destroying && (command == "plan" || command == "apply") {
 		return s.tool.EnvironmentOptions(command, "destroy")
@@ -62,7 +62,7 @@ func (s Session) EnvironmentOptions(command string) (Options, error) {
 // then TF_CLI_ARGS, then the session's options.
 func (s Session) Effective(command string) (Options, error) {
 	var fromEnvironment Options
-	if slices.Contains(strings.Split("init,"+writers, ","), command) { // the others print only for Assize
+	if slices.Contains(strings.Split("init,"+writers, ","), command) { // the other commands print only for Assize
 		var err error
 		if fromEnvironment, err = s.EnvironmentOptions(command); err != nil {
 			return nil, err

@@ -161,7 +161,7 @@ func (ph *applyPhase) runApply(ctx context.Context, saved *runner.Saved, decisio
 }
 
 // rescueState uploads a state that the tool could not save. It returns nil only if
-// there is no sign of one.
+// nothing points to an unsaved state.
 func (ph *applyPhase) rescueState(guard *stateGuard) error {
 	state, err := readFile(ph.module, erroredFile)
 	switch {

@@ -15,7 +15,7 @@ import (
 )
 
 // awaitsVariables reports whether the apply still lacks its apply-only variables. Until then it uses
-// the plan's settings too, because those of the apply may name an identity that needs them.
+// the plan's settings too, because the apply's settings may name an identity that needs those variables.
 func (w *stackWorkspace) awaitsVariables() bool { return w.GrantHasVariables && !w.granted }
 
 // prepareWithVariables repeats [applyPhase.prepareApply] with the grant's variables. Adding them to the

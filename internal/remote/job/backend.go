@@ -59,7 +59,7 @@ func (w *stackWorkspace) fetchUpstreamStates() error {
 	return nil
 }
 
-// fetchState writes a server stack's state to file. If there is none, a committed file stays.
+// fetchState writes a server stack's state to file. If the server has no state, a committed file stays.
 func (w *stackWorkspace) fetchState(file, stack string) (state fileBuffer, err error) {
 	if !filepath.IsLocal(file) {
 		return nil, errors.New("a local state file is outside the repository; use a relative path or another backend")

@@ -23,7 +23,7 @@ const systemCertificateDirs = "/etc/ssl/certs:/etc/pki/tls/certs"
 // Python with the AWS and Azure CLIs, gcloud and Node.js.
 var bundleVariables = []string{"GIT_SSL_CAINFO", "CURL_CA_BUNDLE", "REQUESTS_CA_BUNDLE", "CLOUDSDK_CORE_CUSTOM_CA_CERTS_FILE", "NODE_EXTRA_CA_CERTS"}
 
-// writeBundle stores the system's roots together with those of the operator and the server.
+// writeBundle stores the system's roots together with the operator's and the server's certificates.
 // It returns "" if the system has no bundle, as the file would then hide the public roots.
 func (j *job) writeBundle() (string, error) {
 	var text []byte

@@ -25,7 +25,7 @@ import (
 )
 
 // A checkPhase runs one check on a new copy of the configuration. A failure
-// of the check is its result, and not that of the attempt.
+// of the check is uploaded as the check's result, and does not fail the attempt.
 type checkPhase struct {
 	*workspace
 	check    checkrun.Check

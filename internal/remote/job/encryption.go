@@ -25,7 +25,7 @@ func (ph *planPhase) encryptPlan() {
 	}
 }
 
-// usePlanKey makes the tool use the run's key for plan files, if there is one. The key is
+// usePlanKey makes the tool use the run's key for plan files, if the run has a key. The key is
 // named after the run, so that no configuration can redefine it.
 func (w *workspace) usePlanKey() {
 	if w.planKey == "" {

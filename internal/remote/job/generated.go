@@ -48,7 +48,7 @@ type fileVersion struct {
 	size, modified int64
 }
 
-// listFiles returns the files of the configuration, if there can be an apply.
+// listFiles returns the files of the configuration, or nil in a run that is never applied.
 func (w *stackWorkspace) listFiles() (map[string]fileVersion, error) {
 	if w.Request.PlanOnly {
 		return nil, nil
@@ -56,7 +56,7 @@ func (w *stackWorkspace) listFiles() (map[string]fileVersion, error) {
 	return w.listTree()
 }
 
-// listTree returns the files of the configuration, without those that control the tool.
+// listTree returns the files of the configuration, except the files that control the tool.
 func (w *stackWorkspace) listTree() (map[string]fileVersion, error) {
 	files := map[string]fileVersion{}
 	return files, fs.WalkDir(w.tree.FS(), ".", func(name string, entry fs.DirEntry, err error) error {

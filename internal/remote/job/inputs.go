@@ -25,7 +25,7 @@ import (
 // inputsFile is the entry of the dependency bundle that binds the stack's inputs.
 const inputsFile = dataDir + "/assize-inputs.json"
 
-// offerUpstreams gives the stack access to those that its inputs or moves name.
+// offerUpstreams gives the stack access to the other stacks that its inputs or moves name.
 func (w *stackWorkspace) offerUpstreams(config repo.Config, key stack.Key) {
 	w.stack.Moves.Config = moves.Config{Declared: w.Repository.Moved, Related: w.Repository.PastMoves, Locate: w.locateState, BackUp: w.backUpState, StoredState: w.fetchStoredState}
 	w.stack.Inputs.Upstreams.StoredOutputs = w.fetchOutputs
@@ -46,7 +46,7 @@ func (w *stackWorkspace) locateState(side statemove.Side) iter.Seq2[statemove.Ba
 	}
 }
 
-// leavesNothing reports whether the stack's state has a new address, and the former one has no objects.
+// leavesNothing reports whether the stack's state has a new address, and the former state has no objects.
 func (ph *planPhase) leavesNothing(ctx context.Context) bool {
 	r := ph.Repository
 	return r != nil && r.Locations.Left.ID != "" && ph.stack.Moves.IsFormerStateEmpty(ctx, r.Key, r.Locations.Left)
@@ -99,7 +99,7 @@ func (ph *applyPhase) verifyInputs(ctx context.Context) error {
 	return run.Refuse(gate.CompareOutputs(ph.plannedInputs.Outputs, ph.stack.Inputs.Digests(ph.plannedInputs.Salt)))
 }
 
-// usesUnits reports whether Terragrunt runs a stack, or one that its inputs or moves name.
+// usesUnits reports whether Terragrunt runs a stack, or any stack that its inputs or moves name.
 func usesUnits(config repo.Config, key stack.Key, moved []statemove.Entry) bool {
 	for _, e := range moved {
 		source, _ := stack.ParseKey(e.Source)

@@ -129,7 +129,7 @@ func (j *job) useStack(s *runner.Stack) {
 	j.stack = s
 }
 
-// addSecrets keeps the run's secrets and the extra ones out of further output. Once the configuration
+// addSecrets keeps the run's secrets and the extra secrets out of further output. Once the configuration
 // is installed, the text that it has in clear is spared (docs/reference/plans.md#sensitive-values).
 func (j *job) addSecrets(extra []string) {
 	if j.log != nil {

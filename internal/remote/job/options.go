@@ -41,7 +41,7 @@ func (w *stackWorkspace) reserveMinimalRefresh() {
 	if w.Repository == nil && w.Request.Source != run.FromDrift {
 		return
 	}
-	options, _ := w.stack.Session().Effective("plan") // the plan reports invalid ones
+	options, _ := w.stack.Session().Effective("plan") // the plan reports invalid options
 	if options.Enabled(tofu.MinimalRefresh, false) && !w.Request.MinimalRefresh && w.Phase == run.PhasePlan && w.Request.Source != run.FromDrift {
 		fmt.Fprintln(w.log, "Note: refreshing every object. A minimal refresh needs tool_options.minimal_refresh on the default branch, and skips stacks that were named or have drifted.")
 	}

@@ -89,7 +89,8 @@ func (ph *planPhase) reportUpdate(made runner.PlanOutcome) {
 	}
 }
 
-// reportUnseen tells reviewers what the plan itself does not show. Later attempts run the checks and the policies.
+// reportUnseen reports the addresses that the plan ignores, and the edits behind its unknown values.
+// Later attempts run the checks and the policies.
 func (ph *planPhase) reportUnseen(ctx context.Context) error {
 	if err := ph.warnOfUnusedAddresses(ctx); err != nil {
 		return err
@@ -122,7 +123,7 @@ func (w *stackWorkspace) withModuleAccess(download func() error) error {
 	})
 }
 
-// withSSHKey runs a step that downloads modules. No other gets the SSH key.
+// withSSHKey runs a step that downloads modules. No other step gets the SSH key.
 func (w *stackWorkspace) withSSHKey(download func() error) error {
 	if w.Inputs.SSHKey == "" {
 		return download()
@@ -140,7 +141,7 @@ func (w *stackWorkspace) withSSHKey(download func() error) error {
 	return download()
 }
 
-// runInit runs init.
+// runInit installs the modules and providers. For a repository stack, it also attaches the state.
 func (ph *planPhase) runInit(ctx context.Context) error {
 	if err := ph.linkStoredProviders(); err != nil {
 		return err

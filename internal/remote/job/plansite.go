@@ -33,7 +33,7 @@ func (ph *planPhase) SetVariables(ctx context.Context, flags plan.Flags) error {
 	return ph.configurePlan(ctx)
 }
 
-// Init also makes the checks that need the backend and the installed modules.
+// Init runs init, and makes the checks that need the backend and the installed modules.
 func (ph *planPhase) Init(ctx context.Context) error {
 	if err := ph.withModuleAccess(func() error { return ph.runInit(ctx) }); err != nil {
 		return err
@@ -78,7 +78,8 @@ func (ph *planPhase) OpenStage(ctx context.Context) (runner.Stage, error) {
 	return stage, err
 }
 
-// explainPlanFailure logs what helps to correct a failed plan. It returns result, which may be nil.
+// explainPlanFailure logs the generated configuration and hints about variables after a failed plan.
+// It returns result, which may be nil.
 func (ph *planPhase) explainPlanFailure(result error) error {
 	if result == nil {
 		return nil

@@ -86,7 +86,7 @@ func (ph *renderPhase) uploadSupplement(p *plan.Plan, sources tfconfig.Sources, 
 	}
 }
 
-// supplySchemas gives the tool the schemas that it needs to show a plan: the shared ones,
+// supplySchemas gives the tool the schemas that it needs to show a plan: the schemas that the server stores,
 // or else the providers themselves.
 func (ph *renderPhase) supplySchemas(providers []provider) (release func(), err error) {
 	release = func() {}
@@ -129,7 +129,7 @@ func (ph *renderPhase) writeLockFile(providers []provider) error {
 	return ph.module.WriteFile(lockFile, lock, 0o600)
 }
 
-// uploadSchemas stores the schemas with which a client displays the plan, if one will.
+// uploadSchemas stores the schemas that a client needs to display the plan, if the run has such a client.
 func (ph *renderPhase) uploadSchemas(p *plan.Plan, readSchemas func() ([]byte, error)) error {
 	upload := func() error {
 		schemas, err := readSchemas()

@@ -16,7 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/toolchain/selection"
 )
 
-// locateFile converts a path in the tool's output to one from the root of the configuration.
+// locateFile converts a path in the tool's output to a path from the root of the configuration.
 func (w *workspace) locateFile(file string) string {
 	if w.stack.IsUnit() {
 		return w.stack.Locate(file)
@@ -24,7 +24,7 @@ func (w *workspace) locateFile(file string) string {
 	return diagnostic.Relative(w.tree.Name(), filepath.Join(w.tree.Name(), w.dir))(file)
 }
 
-// recordApply adds the result of an apply to the report. After an uncertain one the
+// recordApply adds the result of an apply to the report. After an uncertain apply, the
 // stored state may be outdated, so it is not read.
 func (ph *applyPhase) recordApply(ctx context.Context, saved *runner.Saved, document []byte, applyErr error) {
 	if p, err := plan.Decode(document); err == nil { // the server has decoded it before
@@ -42,7 +42,7 @@ func (j *job) reportCodedWarning(code, summary, detail string) {
 }
 
 // explainDefaultTool names the tool after its errors if the repository did not choose it,
-// because the configuration may be written for the other one.
+// because the configuration may be written for the other tool.
 func (ph *planPhase) explainDefaultTool() {
 	if ph.Repository != nil && ph.ToolChoice != nil && ph.ToolChoice.Reason == "" && !ph.ToolChoice.Explicit && len(ph.stack.Report().Errors()) > 0 {
 		ph.reportWarning("The stack ran with "+selection.Product(ph.Tool.Name)+" "+ph.Tool.Version,
@@ -71,7 +71,7 @@ func (ph *planPhase) noteUploadedPolicies() {
 	}
 }
 
-// addAdvice adds to a phase's error what must change before a new run can succeed.
+// addAdvice adds to a phase's error the change that a new run needs in order to succeed.
 func (j *job) addAdvice(err error) error {
 	if err == nil {
 		return nil

@@ -21,7 +21,7 @@ import (
 var (
 	// readsRepository matches the Git commands that describe the current repository.
 	readsRepository = lazy.Regexp(`\bgit\s+(rev-parse|rev-list|describe|log|show|status|branch|symbolic-ref|ls-files)\b`)
-	// hasOwnRepository matches the commands after which Git may run in another one.
+	// hasOwnRepository matches the commands after which Git may run in another repository.
 	hasOwnRepository = lazy.Regexp(`\bgit\s+(clone|init)\b|\b(ssh|docker|kubectl)\s[^\n;&|]*\bgit\s|\bGIT_DIR\b`)
 	moduleCall       = lazy.Regexp(`\.?module\.([^.\[]+)(\[("(\\.|[^"\\])*"|\d+)\])?`)
 )

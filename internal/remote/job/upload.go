@@ -11,7 +11,7 @@ import (
 )
 
 // checkUploadedReads refuses a configuration that reads above its upload. fileset and
-// fileexists would find nothing there, and the plan would destroy what depends on them.
+// fileexists would find no files above it, and the plan would destroy the resources that depend on those files.
 func (ph *planPhase) checkUploadedReads() error {
 	if ph.Repository != nil || ph.Request.Destroy {
 		return nil
@@ -32,7 +32,7 @@ func (ph *planPhase) checkUploadedReads() error {
 }
 
 // checkUploadedTool refuses a run whose tool differs from the settings in its upload. The
-// server's settings select the tool, so that an upload cannot move a state to the other one.
+// server's settings select the tool, so that an upload cannot move a state to the other tool.
 func (ph *planPhase) checkUploadedTool() error {
 	if ph.Repository != nil {
 		return nil

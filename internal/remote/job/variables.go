@@ -128,7 +128,8 @@ func (ph *renderPhase) configureShow(ctx context.Context) error {
 }
 
 // installVariables writes the run's input variables to files. It returns the options for
-// those that TF_CLI_ARGS_plan overrides, as in HCP Terraform, and adds the others to the stack's options.
+// the variables that TF_CLI_ARGS_plan may override, as in HCP Terraform. The variables of the run or of a
+// repository stack become the stack's last options, so they always win.
 func (w *stackWorkspace) installVariables() (base []string, err error) {
 	stored, overriding := object{}, object{}
 	for _, v := range w.Inputs.Variables {

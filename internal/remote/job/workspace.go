@@ -41,7 +41,7 @@ const platform = runtime.GOOS + "_" + runtime.GOARCH
 type object = map[string]any
 
 // A workspace is the directory in which a phase works, with the tool and its environment.
-// The plan, policy, check and apply phases each have one.
+// The plan, policy, check and apply phases each have a workspace.
 type workspace struct {
 	*job
 	tree   *os.Root // the configuration
@@ -61,7 +61,7 @@ func newWorkspace(j *job) *workspace {
 }
 
 // A stackWorkspace is a workspace in which the stack's own code runs, with its settings, credentials
-// and state. Only the plan and apply phases have one.
+// and state. Only the plan and apply phases need it.
 type stackWorkspace struct {
 	*workspace
 	settings  settings.Effective // the stack's settings in assize.yaml; zero for an upload
@@ -121,7 +121,7 @@ func (j *job) privatePath(name ...string) string {
 
 func (w *workspace) planFile() string { return w.privatePath("run.tfplan") }
 
-// installConfiguration extracts the configuration. An uploaded one gets the run's stack
+// installConfiguration extracts the configuration. An uploaded configuration gets the run's stack
 // as its backend.
 func (w *stackWorkspace) installConfiguration() (err error) {
 	if err := w.extractArchive(run.FileConfiguration, w.tree, nil); err != nil {

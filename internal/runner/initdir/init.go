@@ -39,14 +39,14 @@ type Initialiser struct {
 	verifying        api.Binding // the saved plan's binding, during [Initialiser.RunLocked]
 }
 
-// A Binder hashes what init depends on, and knows the backend's address.
+// A Binder hashes the inputs of init, and knows the backend's address.
 type Binder interface {
 	HashInputs(api.Binding) (api.Binding, error)
 	ReadAddress(getenv func(string) string) (map[string]string, error)
 	VerifyAddress(planned api.Binding) error
 }
 
-// A Spec connects the tool's directory to the specification, if the stack is one.
+// A Spec connects the tool's directory to the specification, if the stack is a specification.
 type Spec interface {
 	LendLock(dir string) error
 	ReturnLock() error
@@ -77,7 +77,7 @@ func (in *Initialiser) RunLocked(ctx context.Context, planned api.Binding) error
 // SetUpgrade says whether the next init upgrades modules and providers.
 func (in *Initialiser) SetUpgrade(upgrade bool) { in.upgrade = upgrade }
 
-// AcceptState lets init switch to the configured state without migrating the one that it last used.
+// AcceptState lets init switch to the configured state without migrating the state that it last used.
 func (in *Initialiser) AcceptState(configured stack.State) {
 	if configured.ID != "" && in.work.InitialisedState().Address() != configured.Address() {
 		in.Reconfigure()
@@ -87,7 +87,7 @@ func (in *Initialiser) AcceptState(configured stack.State) {
 // Reconfigure makes every later init ignore the backend that the directory has recorded.
 func (in *Initialiser) Reconfigure() { in.reconfigures = true }
 
-// Options returns the options that later commands get in addition to those of the command line.
+// Options returns the options that later commands get in addition to the command line's options.
 func (in *Initialiser) Options() tofu.Options {
 	if in.reconfigures {
 		return tofu.Options{"-reconfigure"}

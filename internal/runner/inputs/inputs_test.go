@@ -21,7 +21,9 @@ func newSet(t *testing.T, declaration, outputs string) *Set {
 	read := func(context.Context, settings.Effective) ([]byte, stack.State, error) {
 		return []byte(outputs), stack.State{}, nil
 	}
-	s := New(work, toolenv.WithoutSettings(work, []string{}), masking.New(work, nil), read)
+	env := toolenv.WithoutSettings(work, []string{})
+	runnertest.Derive(work, func(s tofu.Session) tofu.Session { return s.WithEnviron(env.Current()) })
+	s := New(work, env, masking.New(work, nil), read)
 	s.Upstreams.Settings = func(stack.Input) (settings.Effective, error) { return settings.Effective{Path: "net"}, nil }
 	return s
 }
@@ -37,7 +39,7 @@ func TestRead(t *testing.T) {
 		t.Run(tc.name, func(t *testing.T) {
 			s := newSet(t, tc.declaration, tc.outputs)
 			runnertest.CheckError(t, s.Read(t.Context(), nil, nil), tc.wantErr)
-			if got := (tofu.Tool{Env: s.env.Current()}).Getenv("TF_VAR_id"); got != tc.want {
+			if got := s.work.Tool().Getenv("TF_VAR_id"); got != tc.want {
 				t.Errorf("got %q, want %q", got, tc.want)
 			}
 		})

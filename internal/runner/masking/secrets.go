@@ -20,8 +20,8 @@ import (
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
-// Secrets are those that a stack's run has met so far. ownSecrets has the ones that the environment
-// and the settings do not show.
+// Secrets holds the secrets that a stack's run has met so far, and owns the mask of its output.
+// ownSecrets has the secrets that the environment and the settings do not show.
 type Secrets struct {
 	// SensitiveReads names the outputs of other states whose values stay out of diffs and the
 	// report. It is called only for a plan that reads a state, and may be nil.
@@ -100,7 +100,7 @@ func (s *Secrets) OfState(ctx context.Context) secret.Catalog {
 
 func (s *Secrets) readStateContents(ctx context.Context, session tofu.Session) (*statediff.Contents, error) {
 	state, raw, err := s.work.ReadState(ctx, session.WithoutDiagnostics()) // before init, the failure is expected
-	if err != nil || *state == (api.State{}) {                             // then no plan or hook has read one either
+	if err != nil || *state == (api.State{}) {                             // then no plan or hook has read a state either
 		raw = nil
 	}
 	return statediff.Read(raw)
@@ -125,7 +125,7 @@ func (s *Secrets) markedSecrets() secret.Catalog {
 	return s.found.With(s.variableSecrets(func(v rootmodule.Variable) bool { return v.Ephemeral }))
 }
 
-// RedactReport removes the [Secrets.markedSecrets] from the report. The recorder has removed the others.
+// RedactReport removes the [Secrets.markedSecrets] from the report. The recorder has removed the given secrets.
 func (s *Secrets) RedactReport() {
 	if r := s.work.Session().Recorder(); r != nil && len(r.Report.Diagnostics)+len(r.Report.Sections) > 0 {
 		r.Report = r.Report.Redact(s.markedSecrets().ForMessage())

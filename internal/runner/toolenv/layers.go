@@ -39,7 +39,7 @@ func New(work *workdir.Dir, process []string) *Layers {
 }
 
 // WithoutSettings returns the Layers of a directory that has no settings. The tool's environment starts as
-// environ, or as that of this process if environ is nil.
+// environ, or as the environment of this process if environ is nil.
 func WithoutSettings(work *workdir.Dir, environ []string) *Layers {
 	return &Layers{work: work, current: slices.Clone(environ), inputTexts: map[string]string{}}
 }

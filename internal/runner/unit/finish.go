@@ -54,7 +54,7 @@ func describeFailure(failure *unitrun.Failure) string {
 	}
 }
 
-// FinishPlan runs the after hooks of a successful plan. If one fails, so does the plan: it may be a check.
+// FinishPlan runs the after hooks of a successful plan. A hook may be a check, so its failure fails the plan.
 func (u *Unit) FinishPlan(planFile string) error {
 	if u.run == nil {
 		return nil

@@ -37,7 +37,7 @@ func (u *Unit) adoptCall(call *unitrun.Call) error {
 	if err != nil {
 		return err
 	}
-	if command == "apply" { // the saved plan must have the others
+	if command == "apply" { // the saved plan must already have the variables and the scope
 		u.ofApply = slices.Concat(options.Of(tofu.Variables), options.Of(tofu.Scope))
 		options = slices.Concat(options.Of(tofu.Execution), options.Of(tofu.Display))
 	}
@@ -50,7 +50,7 @@ func (u *Unit) adoptCall(call *unitrun.Call) error {
 }
 
 // CheckApply refuses extra_arguments that ask the apply for another plan than the saved one.
-// Those that the plan had too do not count, because a flag or var_files may have overridden them.
+// Arguments that the plan had too do not count, because a flag or var_files may have overridden them.
 func (u *Unit) CheckApply(flags plan.Flags, planFile string) error {
 	if len(u.ofApply) == 0 {
 		return nil

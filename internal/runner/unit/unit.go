@@ -81,7 +81,7 @@ func New(work *workdir.Dir, env *toolenv.Layers, secrets *masking.Secrets, varia
 type Remote struct {
 	Reserved func(name string) bool // reports a variable that the configuration may not set
 	Environ  []string               // variables that help to find Terragrunt; user code does not get them
-	Planned  []string               // in the apply phase, the [planflags.Arguments] of the plan, with those of extra_arguments
+	Planned  []string               // in the apply phase, the [planflags.Arguments] of the plan, including its extra_arguments
 }
 
 // Scan reads the unit's configuration once, without running Terragrunt.

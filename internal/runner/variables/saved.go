@@ -110,8 +110,8 @@ func (s *Set) wasTemporary(b api.Binding, file string) bool {
 	return slices.Contains(b.VarFiles, file) && !slices.Contains(s.work.Settings.VarFiles, file) && !disk.Exists(s.work.ResolvePath(file))
 }
 
-// reuseVarFiles sets the variables to those of TF_CLI_ARGS_plan, an earlier plan's files,
-// and those given for the apply, which it also returns.
+// reuseVarFiles loads the variables of TF_CLI_ARGS_plan, then an earlier plan's files, and last
+// the variable options that are given for the apply. It returns these last options.
 func (s *Set) reuseVarFiles(files []string) (given tofu.Options, err error) {
 	earlier, err := s.work.Session().EnvironmentOptions("plan")
 	if err != nil {
@@ -130,8 +130,8 @@ func (s *Set) reuseVarFiles(files []string) (given tofu.Options, err error) {
 	return given, cmp.Or(err, s.checkGivenFiles())
 }
 
-// applyVariables returns the variable options of TF_CLI_ARGS_apply. Those that the plan had
-// too keep their place in the plan's order.
+// applyVariables returns the variable options of TF_CLI_ARGS_apply. It omits the options that the plan had
+// too, which keep their place in the plan's order.
 func (s *Set) applyVariables(ofPlan tofu.Options) (tofu.Options, error) {
 	options, err := s.work.Session().EnvironmentOptions("apply")
 	return options.Of(tofu.Variables).Except(ofPlan), err
@@ -165,7 +165,7 @@ func (s *Set) RestoreRemote(stored rootmodule.Values, file string, base ...strin
 }
 
 // CheckApply returns the variables that TF_CLI_ARGS_apply adds to the loaded variables,
-// or an error if they change one that a plan stores.
+// or an error if they change a variable that a plan stores.
 func (s *Set) CheckApply() (tofu.Options, error) {
 	given, err := s.applyVariables(s.loaded)
 	if err != nil || len(given) == 0 {
@@ -184,7 +184,7 @@ func (s *Set) CheckApply() (tofu.Options, error) {
 }
 
 // RequireEphemeral asks for the plan's ephemeral variables that have no value, or refuses the apply.
-// If hookFollows, it leaves out those that came from a hook, which pre-apply may set again.
+// If hookFollows, it leaves out the variables that came from a hook, which pre-apply may set again.
 func (s *Set) RequireEphemeral(b api.Binding, hookFollows bool) error {
 	m := s.work.Module()
 	current := m.Resolve(s.work.Tool().Variables(), s.loaded)

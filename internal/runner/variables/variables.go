@@ -39,7 +39,7 @@ type Set struct {
 	dropLater bool     // [Set.DropUndeclared] was called before a unit's module was known
 }
 
-// New returns the Set of the stack in work. options are those of the command line.
+// New returns the Set of the stack in work. options come from the command line.
 func New(work *workdir.Dir, env *toolenv.Layers, secrets *masking.Secrets, options ...string) *Set {
 	return &Set{work: work, env: env, secrets: secrets, options: workdir.MapVarFiles(options, work.VarFile)}
 }
@@ -72,7 +72,7 @@ func (s *Set) LoadTemporarily() (unload func()) {
 }
 
 // Load gives later commands the variables of a new plan. In rising precedence
-// they are base, those of TF_CLI_ARGS_plan, var_files, and the command line's options.
+// they are base, TF_CLI_ARGS_plan, var_files, and the command line's options.
 func (s *Set) Load(base ...string) error {
 	return cmp.Or(s.LoadUnchecked(base), s.checkFiles())
 }
@@ -84,7 +84,7 @@ func (s *Set) checkFiles() error {
 // LoadUnchecked is [Set.Load] without requiring that the files exist.
 func (s *Set) LoadUnchecked(base []string) error { return s.loadFor(base, "plan") }
 
-// loadFor sets the variables, with those in the TF_CLI_ARGS of some commands.
+// loadFor loads the variables, including the variable options in the TF_CLI_ARGS of the given commands.
 func (s *Set) loadFor(base []string, commands ...string) (err error) {
 	options := slices.Concat(base)
 	for _, command := range commands {

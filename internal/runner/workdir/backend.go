@@ -114,7 +114,7 @@ func (w *Dir) BackendSelects() bool {
 	return kind == "cloud" || kind == "remote"
 }
 
-// OwnsDataDir reports whether Assize provides the data directory. Only the settings select a workspace there.
+// OwnsDataDir reports whether Assize provides the data directory. Only the settings select a workspace in such a directory.
 func (w *Dir) OwnsDataDir() bool {
 	return w.Settings.Instance != "" && disk.IsInside(w.Home(), disk.RealPath(w.Session().DataDir()))
 }
@@ -129,6 +129,6 @@ func (w *Dir) UsersSelection() string {
 	if w.OwnsDataDir() || w.BackendSelects() {
 		return ""
 	}
-	data, _ := disk.ReadRegular(w.SelectionFile()) // there is none for the default workspace
+	data, _ := disk.ReadRegular(w.SelectionFile()) // the default workspace has no such file
 	return strings.TrimSpace(string(data))
 }

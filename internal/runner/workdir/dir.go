@@ -41,7 +41,7 @@ type Dir struct {
 	pulled  *tofu.Snapshot // the result of the last successful [Dir.PullState]
 }
 
-// Enter finds out what kind of stack the settings name, and in which directory the tool runs.
+// Enter detects a Terragrunt unit or a CUE specification, and sets the directory in which the tool runs.
 func (w *Dir) Enter() error {
 	w.toolDir = filepath.Join(w.Root, filepath.FromSlash(w.Settings.Path))
 	if w.detectUnit() {

@@ -24,7 +24,7 @@ func (w *Dir) Module() *rootmodule.Module {
 	return rootmodule.Load(w.ModuleDir(), w.Tool().Name)
 }
 
-// ModuleDir returns the directory of the root module. Before Terragrunt has run, that of a unit is its local source.
+// ModuleDir returns the directory of the root module. Before Terragrunt has run, a unit's root module is its local source.
 func (w *Dir) ModuleDir() string {
 	if w.IsUnit() && !w.InTerragruntDir() {
 		return cmp.Or(w.UnitSource(), w.toolDir)
@@ -32,7 +32,7 @@ func (w *Dir) ModuleDir() string {
 	return w.toolDir
 }
 
-// A Module is one that init has found.
+// A Module is an installed module, as init has recorded it.
 type Module struct {
 	tofu.Module
 	Downloaded bool // the module lies in a package that init fetched
