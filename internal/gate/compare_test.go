@@ -76,3 +76,14 @@ func TestOneCauseGivesOneRefusal(t *testing.T) {
 		}
 	}
 }
+
+func TestCompareTargets(t *testing.T) {
+	t.Parallel()
+	const key = "kubernetes cluster"
+	for target, wantRefusals := range map[string]int{"dev": 0, "": 0, "prod": 1} {
+		refusals := gate.CompareTargets(map[string]string{key: "dev"}, map[string]string{key: target})
+		if len(refusals) != wantRefusals {
+			t.Errorf("planned for dev, and now %q: got %v", target, refusals)
+		}
+	}
+}

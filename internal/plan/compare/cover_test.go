@@ -229,3 +229,13 @@ func TestUncoveredConcurrentEdits(t *testing.T) {
 		}
 	})
 }
+
+func TestUncoveredCauseOfReplacement(t *testing.T) {
+	t.Parallel()
+	replace := func(paths string) *plan.Plan {
+		update := updateJSON(`"before": {"id": "i", "x": 1, "y": 1}, "after": {"x": 2, "y": 2}, "replace_paths": ` + paths)
+		return mustDecode(t, strings.Replace(update, `"update"`, `"delete", "create"`, 1), "")
+	}
+	checkCovered(t, replace(`[["x"], ["y"]]`), replace(`[["x"]]`), true)
+	checkCovered(t, replace(`[["x"]]`), replace(`[["x"], ["y"]]`), false)
+}
