@@ -136,14 +136,6 @@ func (members Members) waveOf(m *Member, known map[string]int) int {
 	return wave
 }
 
-// CommitOf returns the commit from which a stack is planned.
-func (r *Rollout) CommitOf(m *Member) string {
-	if m.Operation == nil {
-		return r.Commit
-	}
-	return cmp.Or(m.Operation.BaseCommit, r.Commit)
-}
-
 // overrideHint names the comment that can lift one of a run's blockers, if there is one.
 func overrideHint(b problem.Notice) string {
 	if b.What != "override" {
