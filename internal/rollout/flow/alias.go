@@ -18,10 +18,12 @@ type aliasIndex struct {
 	keys   map[stack.State][]string
 }
 
-func (st *State) indexAliases() aliasIndex {
-	index := aliasIndex{stacks: st.Stacks, keys: map[stack.State][]string{}}
-	for _, key := range st.KnownKeys() {
-		if state := st.Stacks[key].State; state.ID != "" {
+func (st *State) indexAliases() aliasIndex { return newAliasIndex(st.Stacks) }
+
+func newAliasIndex(stacks map[string]remote.ServerStack) aliasIndex {
+	index := aliasIndex{stacks: stacks, keys: map[stack.State][]string{}}
+	for _, key := range slices.Sorted(maps.Keys(stacks)) {
+		if state := stacks[key].State; state.ID != "" {
 			index.keys[state] = append(index.keys[state], key)
 		}
 	}

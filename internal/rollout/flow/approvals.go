@@ -1,7 +1,6 @@
 package flow
 
 import (
-	"cmp"
 	"slices"
 	"strings"
 
@@ -18,98 +17,135 @@ import (
 
 const approversMax = 100
 
-// Approvals tie a pull request's reviews to the plans that their authors could see.
-type Approvals struct {
-	Ledger   *approval.Ledger    `json:"ledger,omitempty"`   // nil until [State.OpenLedger]
-	Standing []forge.Review      `json:"standing,omitempty"` // every approval so far, if the forge forgets the revoked ones
+// Reviews is the part of a [Record] that ties a pull request's approvals to the plans that the reviewers could see.
+type Reviews struct {
+	Ledger   *approval.Ledger    `json:"ledger,omitempty"`   // nil until [Reviews.OpenLedger], and for subjects other than pull requests
+	Standing []forge.Review      `json:"standing,omitempty"` // every approval read so far; kept only for a forge that forgets revoked approvals
 	Consent  remote.MergeConsent `json:"consent,omitzero"`
 	SameCode sameCode            `json:"same_code,omitzero"`
+	Pushers  []string            `json:"pushers,omitempty"` // the users besides the author who have pushed to the pull request; read only with apply.four_eyes
 
-	Approved string `json:"approved,omitempty"` // the rollout that was last approved or merged; the comment shows what is new since
-	Diverged bool   `json:"diverged,omitempty"` // a plan has exceeded its preview since the requests were last read
+	Approved string `json:"approved,omitempty"` // the ID of the rollout that was last approved or merged; the sticky comment shows what is new since that rollout
+	Diverged bool   `json:"diverged,omitempty"` // a plan made during an apply has exceeded its reviewed preview, and the gate has not run since
 
 	reviewOffsets
+
+	counted *reviewFacts // the approvals as counted in this pass; nil if the pass has not read the forge
 }
+
+// noteDivergence makes the gate refuse the requests that it answers next, because a plan has changed after it was reviewed.
+func (rv *Reviews) noteDivergence() { rv.Diverged = true }
+
+// voidAll voids every approval of the pull request.
+func (rv *Reviews) voidAll() {
+	if rv.Ledger != nil {
+		rv.Ledger.VoidAll()
+	}
+}
+
+// requireAtMerge adds the requirements of a rollout's stacks to the requirements that the apply of the merge must meet.
+func (rv *Reviews) requireAtMerge(r *remote.Rollout) { rv.Consent.Require(r) }
 
 // SettleApprovals clears Diverged. Call it after refusing the requests that may predate the changed plan.
-func (rv Reviews) SettleApprovals() { rv.state.Diverged = false }
+func (rv *Reviews) SettleApprovals() { rv.Diverged = false }
 
-// listRequesters returns the users who asked for an operation.
-func (r *Record) listRequesters() (logins []string) {
-	for _, o := range r.Operations {
-		logins = rollout.Union(logins, o.RequestedBy)
-	}
-	return logins
-}
-
-// TrackReviews returns the decisions among the forge's reviews, oldest first.
-func (rv Reviews) TrackReviews(listed []forge.Review) []forge.Review {
-	st := rv.state
-	all := forge.TrackReviews(st.Standing, listed)
-	if len(all) == 0 || !all[0].Standing {
-		return all
-	}
-
-	for _, r := range all[len(st.Standing):] {
+// TrackReviews returns the approvals, dismissals and requests for changes among the forge's reviews, oldest first.
+// It replies to a new approval for which the forge gives no time, because the approved commit is then unknown.
+func (st *State) TrackReviews(listed []forge.Review) []forge.Review {
+	all, added := st.Reviews.trackStanding(listed)
+	for _, r := range added {
 		if r.Submitted.IsZero() {
 			st.queueReply("**Approval ignored:** the forge does not say when " + report.Code(r.Author) + " approved, so the commit is unknown. Upgrade the forge.")
 		}
 	}
-	st.Standing = all
 	return all
 }
 
+// trackStanding returns all review decisions. For a forge that lists only its current approvals, such as
+// GitLab, it stores the decisions, and also returns the decisions that are new in this pass.
+func (rv *Reviews) trackStanding(listed []forge.Review) (all, added []forge.Review) {
+	all = forge.TrackReviews(rv.Standing, listed)
+	if len(all) == 0 || !all[0].Standing {
+		return all, nil
+	}
+	added = all[len(rv.Standing):]
+	rv.Standing = all
+	return all, added
+}
+
 // explainStanding completes the hint for a missing approval that the forge still shows.
-func (rv Reviews) explainStanding() string {
-	st := rv.state
+func (rv *Reviews) explainStanding(r *remote.Rollout, pr forge.PullRequest) string {
 	var outdated []string
-	for _, e := range st.review.standing {
-		if len(st.Standing) > 0 && !st.coversAll(e) {
+	for _, e := range rv.counted.standing {
+		if len(rv.Standing) > 0 && !rv.coversAll(r, pr.Head, e) {
 			outdated = append(outdated, e.Reviewer)
 		}
 	}
-	if len(outdated) == 0 || st.PullRequest.Merged {
+	if len(outdated) == 0 || pr.Merged {
 		return ""
 	}
 	return "; an approval of earlier plans does not count, so " + stack.Abbreviate(outdated, 5) + " must revoke it and approve again"
 }
 
-// ObserveReviews records the new approvals. It must precede a change of the rollout.
-func (rv Reviews) ObserveReviews(reviews []forge.Review, users People) {
-	st := rv.state
-	if st.Ledger.Shown.Lost && st.Published.Comment == 0 && len(st.Ledger.Entries) == 0 {
-		st.Ledger = &approval.Ledger{VoidFirst: st.Ledger.VoidFirst} // no server has shown anything
+// ObserveReviews records the new approvals together with the plans that their reviewers could see.
+// Call it before the pass replaces the rollout, or an approval would be tied to plans that did not exist yet.
+func (st *State) ObserveReviews(reviews []forge.Review, users People) {
+	if st.Published.Comment == 0 {
+		st.Reviews.forgetRestore()
 	}
+	st.Reviews.recordApprovals(st.Rollout, st.PullRequest.Head, reviews, users)
+	st.addFirstPlans()
+}
 
-	r := cmp.Or(st.Rollout, &remote.Rollout{})
-	for _, e := range st.Ledger.Record(reviews, st.PullRequest.Head) {
+// forgetRestore lets new approvals count after a restore from a backup, provided that the ledger has no approvals yet.
+// Call it only if the pull request has no sticky comment, which proves that the lost server showed no plans.
+func (rv *Reviews) forgetRestore() {
+	if rv.Ledger.Shown.Lost && len(rv.Ledger.Entries) == 0 {
+		rv.Ledger = &approval.Ledger{VoidFirst: rv.Ledger.VoidFirst}
+	}
+}
+
+// recordApprovals adds the new approvals to the ledger, and notes which rollout a user with write access approved last.
+func (rv *Reviews) recordApprovals(r *remote.Rollout, head string, reviews []forge.Review, users People) {
+	for _, e := range rv.Ledger.Record(reviews, head) {
 		switch {
 		case e.Rollout == "" || reviews[e.Position-1].State != forge.Approved || !users.CanPush(e.Reviewer):
-		case e.Rollout == r.ID:
-			rv.markApproved()
+		case r != nil && e.Rollout == r.ID:
+			rv.markApproved(r)
 		default:
-			st.Approved = e.Rollout
+			rv.Approved = e.Rollout
 		}
 	}
-	st.SeenReviews = len(reviews)
-	rv.addFirstPlans()
+	rv.SeenReviews = len(reviews)
+}
+
+// recordComment records a user's assize approve comment as an approval of the rollout's plans.
+// It reports false if the ledger is full.
+func (rv *Reviews) recordComment(r *remote.Rollout, login string) bool {
+	if v, _ := describeView(r); !rv.Ledger.RecordComment(login, v) {
+		return false
+	}
+	if rv.Consent.Stacks == nil && r.Commit == r.Head { // an older release handled the merge, and stored no requirements for it
+		rv.Consent.Require(r)
+	}
+	rv.markApproved(r)
+	return true
 }
 
 // listPushers returns the users, other than the author, who have pushed to a pull request, if apply.four_eyes
 // treats them as authors. It keeps the known ones, which a forge may forget.
-func (rv Reviews) listPushers(author string, known, reported []string) []string {
-	if !rv.state.Rollout.NeedsFourEyes() {
+func listPushers(r *remote.Rollout, author string, known, reported []string) []string {
+	if !r.NeedsFourEyes() {
 		return nil
 	}
 	return slices.DeleteFunc(rollout.Union(known, reported), func(login string) bool { return login == "" || strings.EqualFold(login, author) })
 }
 
-func (rv Reviews) markApproved() {
-	st := rv.state
-	if st.Rollout != nil {
-		st.Approved = st.Rollout.ID
-		st.Rollout.Dropped = nil
-		for _, m := range st.Rollout.Members {
+func (rv *Reviews) markApproved(r *remote.Rollout) {
+	if r != nil {
+		rv.Approved = r.ID
+		r.Dropped = nil
+		for _, m := range r.Members {
 			m.SinceApproval = ""
 			m.ApprovalNote = ""
 			if m.Review != nil {
@@ -120,32 +156,28 @@ func (rv Reviews) markApproved() {
 }
 
 // acceptMergedPlans records the plans that the merge's apply must stay within.
-func (rv Reviews) acceptMergedPlans() {
-	st := rv.state
-	st.Ledger.RecordMerge(st.PullRequest.MergedAt)
-	r := st.Rollout
+func (rv *Reviews) acceptMergedPlans(r *remote.Rollout, pr forge.PullRequest) {
+	rv.Ledger.RecordMerge(pr.MergedAt)
 	if r == nil || len(r.Held()) > 0 {
 		return
 	}
-	isCurrent := !r.Busy() && r.Head == st.PullRequest.Head
+	isCurrent := !r.Busy() && r.Head == pr.Head
 	reviewersSawIt := len(r.Voided) == 0 // reviewers with a voided approval still need to see the difference
-	if st.Approved == "" || (isCurrent && reviewersSawIt) {
-		rv.markApproved()
+	if rv.Approved == "" || (isCurrent && reviewersSawIt) {
+		rv.markApproved(r)
 	}
 }
 
 // noteOtherCommits records that other commits have changed the merged stacks. An approval that still waits
 // for its first plans does not get these.
-func (rv Reviews) noteOtherCommits() {
-	st := rv.state
-	st.Consent.Mixed = true
-	st.Ledger.VoidComments()
-	st.Ledger.AddFirstPlans(approval.View{}, approval.Announcement{})
+func (rv *Reviews) noteOtherCommits() {
+	rv.Consent.Mixed = true
+	rv.Ledger.VoidComments()
+	rv.Ledger.AddFirstPlans(approval.View{}, approval.Announcement{})
 }
 
 // approveCommand approves the plans of a merged pull request.
-func (rv Reviews) approveCommand(c Command) {
-	st := rv.state
+func (st *State) approveCommand(c Command) {
 	r := st.Rollout
 	current := r != nil && r.Head == st.PullRequest.Head && !st.Diverged
 	seen := current && len(c.unseen) == 0
@@ -157,28 +189,22 @@ func (rv Reviews) approveCommand(c Command) {
 		st.refuseCommand(c, "the plans were not approved.\n\n"+report.GateRefusals(problem.Refusals(refusals)))
 		return
 	}
-	if v, _ := describeView(r); !st.Ledger.RecordComment(c.login, v) {
+	if !st.Reviews.recordComment(r, c.login) {
 		st.refuseCommand(c, "a pull request can have at most 1,000 approvals.")
 		return
 	}
-
-	if st.Consent.Stacks == nil && r.Commit == r.Head { // an older release handled the merge
-		st.Consent.Require(r)
-	}
-
-	rv.markApproved()
 	st.queueReply("**Approved** by " + report.Code(c.login) + ". Once the plans have no blockers, comment `assize apply`.")
 }
 
-func (rv Reviews) approvePush(request *remote.PushRequest) {
-	r := rv.state.Rollout
+func (st *State) approvePush(request *remote.PushRequest) {
+	r := st.Rollout
 	if request.Rollout != r.ID {
 		return
 	}
 	r.Requests++
 	r.Refusals = nil
 	switch {
-	case r.Stale || r.Busy() || rv.state.Diverged:
+	case r.Stale || r.Busy() || st.Diverged:
 		r.Refusals = []problem.Notice{{What: remote.LayerPlan, Message: "the plans have changed", Hint: "review them again"}}
 	case slices.ContainsFunc(r.Approvers, func(a v1.Approver) bool { return a.ID == request.User.ID }):
 	case len(r.Approvers) >= approversMax:
@@ -190,11 +216,10 @@ func (rv Reviews) approvePush(request *remote.PushRequest) {
 
 // recordReview notes in a run who approved its stack, for the Explorer's history. The forge
 // can dismiss or delete a review later.
-func (rv Reviews) recordReview(m *run.Membership) {
-	st := rv.state
+func (st *State) recordReview(m *run.Membership) {
 	var reviewers []string
-	if st.review != nil {
-		reviewers = slices.Clone(st.review.approvers.Of(m.Key))
+	if st.counted != nil {
+		reviewers = slices.Clone(st.counted.approvers.Of(m.Key))
 	}
 	for _, merged := range st.Push.reviews {
 		if slices.Contains(merged.Keys, m.Key) {

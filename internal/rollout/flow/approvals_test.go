@@ -30,10 +30,10 @@ func TestTrackReviews(t *testing.T) {
 		{name: "one without a time", review: forge.Review{Standing: true}, standing: 1, reply: "Approval ignored"},
 	} {
 		st := setup{}.build()
-		expectEqual(t, "no reviews", st.Reviews().TrackReviews(nil), nil)
+		expectEqual(t, "no reviews", st.TrackReviews(nil), nil)
 		for _, commit := range []string{"first", "rebased"} {
 			tc.review.State, tc.review.Commit = forge.Approved, commit
-			st.Reviews().ObserveReviews(st.Reviews().TrackReviews([]forge.Review{tc.review}), staff{})
+			st.ObserveReviews(st.TrackReviews([]forge.Review{tc.review}), staff{})
 			expectEqual(t, tc.name, st.Ledger.Entries[0].Commit, "first")
 		}
 		expectEqual(t, tc.name, len(st.Standing), tc.standing)
@@ -55,12 +55,12 @@ func TestExplainStanding(t *testing.T) {
 	} {
 		st := tc.given.build(func(st *State) { st.Standing = approvalsOf("head") })
 		listApprovers(st, st.Standing)
-		expectEqual(t, tc.name, st.Reviews().explainStanding() != "", tc.mustRevoke)
+		expectEqual(t, tc.name, st.Reviews.explainStanding(st.Rollout, st.PullRequest) != "", tc.mustRevoke)
 	}
 
 	st := setup{firstVoid}.build()
 	listApprovers(st, approvalsOf("head"))
-	expectEqual(t, "other forges take a second approval", st.Reviews().explainStanding(), "")
+	expectEqual(t, "other forges take a second approval", st.Reviews.explainStanding(st.Rollout, st.PullRequest), "")
 }
 
 func TestCountApprovals(t *testing.T) {
@@ -90,8 +90,8 @@ func TestCountApprovals(t *testing.T) {
 
 func TestListPushers(t *testing.T) {
 	known, reported := []string{"pat"}, []string{"", "Ann", "eve"}
-	expectEqual(t, "without four eyes", setup{}.build().Reviews().listPushers("ann", known, reported), nil)
-	expectEqual(t, "with four eyes", setup{needsFourEyes}.build().Reviews().listPushers("ann", known, reported), []string{"eve", "pat"})
+	expectEqual(t, "without four eyes", listPushers(setup{}.build().Rollout, "ann", known, reported), nil)
+	expectEqual(t, "with four eyes", listPushers(setup{needsFourEyes}.build().Rollout, "ann", known, reported), []string{"eve", "pat"})
 }
 
 func TestApprovalClearsTheDifferences(t *testing.T) {
@@ -118,7 +118,7 @@ func TestAcceptMergedPlans(t *testing.T) {
 		{name: "no rollout", given: setup{noRollout}},
 	} {
 		st := tc.given.build()
-		st.Reviews().acceptMergedPlans()
+		st.Reviews.acceptMergedPlans(st.Rollout, st.PullRequest)
 		expectEqual(t, tc.name, st.Approved, tc.want)
 	}
 }
@@ -149,9 +149,9 @@ func TestApproveCommand(t *testing.T) {
 		{name: "one approver too many", given: setup{merged, atApproverLimit}, reply: "at most 1,000"},
 	} {
 		st := tc.given.build()
-		st.Reviews().approveCommand(Command{login: "bob", unseen: tc.unseen})
+		st.approveCommand(Command{login: "bob", unseen: tc.unseen})
 		expectText(t, tc.name, st.Published.Replies, tc.reply)
-		expectEqual(t, tc.name+": counted", slices.Contains(st.Reviews().mergeConsent().Approvers, "bob"), tc.reply == accepted)
+		expectEqual(t, tc.name+": counted", slices.Contains(st.Reviews.mergeConsent().Approvers, "bob"), tc.reply == accepted)
 		expectEqual(t, tc.name+": recorded", len(st.Consent.Stacks) > 0, tc.records)
 	}
 }
@@ -176,7 +176,7 @@ func TestApprovePush(t *testing.T) {
 	} {
 		st := tc.given.build(onBranch)
 		c := remote.Command{Verb: remote.VerbApprove, Push: &remote.PushRequest{Rollout: "current", User: v1.Approver{ID: "uma"}}}
-		if st.Branch().DecidePushRequest(c, staff{}) != nil {
+		if st.DecidePushRequest(c, staff{}) != nil {
 			t.Errorf("%s: the approval starts an apply", tc.name)
 		}
 		expectEqual(t, tc.name, len(st.Rollout.Approvers), tc.approvers)
@@ -200,7 +200,7 @@ func TestRecordReview(t *testing.T) {
 		{name: "a direct push", given: setup{onBranch, fromPush, func(st *State) { st.Rollout.Approvers = []v1.Approver{{Name: "uma"}} }}, reviewers: "uma"},
 	} {
 		m := run.Membership{Key: "db"}
-		tc.given.build().Reviews().recordReview(&m)
+		tc.given.build().recordReview(&m)
 		expectEqual(t, tc.name, m.Reviewers, strings.Fields(tc.reviewers))
 		expectEqual(t, tc.name, m.Merged, tc.merged)
 	}
@@ -208,7 +208,7 @@ func TestRecordReview(t *testing.T) {
 
 func TestSettleApprovals(t *testing.T) {
 	st := setup{diverged}.build()
-	st.Reviews().SettleApprovals()
+	st.Reviews.SettleApprovals()
 	expectEqual(t, "diverged", st.Diverged, false)
 }
 
@@ -234,14 +234,14 @@ func TestObserveReviews(t *testing.T) {
 	} {
 		st := tc.given.build(approvedEarlier)
 		reviews := approvalsOf(strings.Fields(tc.commits)...)
-		st.Reviews().ObserveReviews(reviews, staff{})
+		st.ObserveReviews(reviews, staff{})
 		expectEqual(t, tc.name, st.Approved, tc.approved)
 		expectEqual(t, tc.name+": seen", st.SeenReviews, len(reviews))
 	}
 }
 
 func TestApprovalBeforeTheFirstPlans(t *testing.T) {
-	read := func(st *State) { st.Reviews().ObserveReviews(approvalsOf("head"), staff{}) }
+	read := func(st *State) { st.ObserveReviews(approvalsOf("head"), staff{}) }
 	for _, tc := range []struct {
 		name  string
 		given setup
@@ -252,7 +252,7 @@ func TestApprovalBeforeTheFirstPlans(t *testing.T) {
 		{name: "it gets no stack that is added later", given: setup{read, withDNS}, run: "run-db"},
 		{name: "it gets no superseded plan", given: setup{func(st *State) { st.Rollout.Status = v1.RolloutSuperseded }}},
 		{name: "it gets none after a push", given: setup{pushedTo}},
-		{name: "it gets none with other commits", given: setup{merged, func(st *State) { st.Reviews().noteOtherCommits() }}},
+		{name: "it gets none with other commits", given: setup{merged, func(st *State) { st.Reviews.noteOtherCommits() }}},
 	} {
 		st := tc.given.build(held, bobApproved, func(st *State) { st.Rollout.Members[0] = newMember("db") })
 		read(st)

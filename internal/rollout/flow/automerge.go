@@ -36,20 +36,19 @@ func (st *State) awaitsMerge() bool {
 }
 
 // DecideMerge reports whether an attempt to merge is due, and returns the reasons against it.
-func (g Gate) DecideMerge() (due bool, refusals []problem.Notice) {
-	st := g.state
+func (st *State) DecideMerge() (due bool, refusals []problem.Notice) {
 	if !st.awaitsMerge() {
 		return false, nil
 	}
-	if st.review == nil { // this pass has not read the forge; the pass at Merge.Next will
+	if st.counted == nil { // this pass has not read the forge; the pass at Merge.Next will
 		st.ScheduleAfter(st.Merge.Next.Sub(st.Now))
 		return false, nil
 	}
-	return true, g.mergeRefusals()
+	return true, st.mergeRefusals()
 }
 
-func (g Gate) mergeRefusals() []problem.Notice {
-	r := g.state.Rollout
+func (st *State) mergeRefusals() []problem.Notice {
+	r := st.Rollout
 	if len(r.Reviews) > 0 {
 		return r.Reviews
 	}
@@ -72,18 +71,27 @@ func (g Gate) mergeRefusals() []problem.Notice {
 	return nil
 }
 
-// ObserveMergeAttempt schedules another attempt, because no webhook announces that a merge has become possible.
-func (g Gate) ObserveMergeAttempt(refusals []problem.Notice) {
-	st := g.state
-	m := &st.Merge
-	m.Next = st.Now.Add(min(time.Second<<min(m.Attempts, 16), rereadPolls*st.Poll))
-	m.Attempts++
-	st.ScheduleAfter(m.Next.Sub(st.Now))
-	// The forge may need a moment to notice the check, so only a repeated refusal is reported.
-	reasons := rollout.ShortDigest(problem.Refusals(refusals))
-	if len(refusals) > 0 && reasons == m.Refused && reasons != m.Reported {
-		m.Reported = reasons
+// ObserveMergeAttempt schedules another attempt to merge, because no webhook announces that a merge has become possible.
+// It replies with the refusals once two attempts in a row have met them.
+func (st *State) ObserveMergeAttempt(refusals []problem.Notice) {
+	needsReply := st.Gate.countMergeAttempt(st.Facts, refusals)
+	st.ScheduleAfter(st.Merge.Next.Sub(st.Now))
+	if needsReply {
 		st.queueReply("**Applied, but not merged.** Assize keeps trying until the next push; you can also merge it yourself.\n\n" + report.GateRefusals(problem.Refusals(refusals)))
 	}
+}
+
+// countMergeAttempt doubles the delay before the next attempt to merge, and reports whether the refusals need a reply.
+// The forge may need a moment to notice that assize/apply has passed, so only a repeated refusal needs a reply.
+func (g *Gate) countMergeAttempt(f Facts, refusals []problem.Notice) (needsReply bool) {
+	m := &g.Merge
+	m.Next = f.Now.Add(min(time.Second<<min(m.Attempts, 16), rereadPolls*f.Poll))
+	m.Attempts++
+	reasons := rollout.ShortDigest(problem.Refusals(refusals))
+	needsReply = len(refusals) > 0 && reasons == m.Refused && reasons != m.Reported
+	if needsReply {
+		m.Reported = reasons
+	}
 	m.Refused = reasons
+	return needsReply
 }

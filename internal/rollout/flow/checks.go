@@ -9,12 +9,12 @@ import (
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/rollout/require"
 )
 
 // ListChecks returns the checks of the rollout's head, or nil if they must stay as they are.
-func (pub Publisher) ListChecks() []forge.Check {
-	st := pub.state
+func (st *State) ListChecks() []forge.Check {
 	r := st.Rollout
 	if (r.Stale && !st.PullRequest.Open) || r.PlanOnly != st.Repository.PlanOnly {
 		return nil
@@ -30,7 +30,7 @@ func (pub Publisher) ListChecks() []forge.Check {
 		checks[0].Summary = report.RolloutHeading(r.Rollout)
 		annotateCheck(&checks[0], r)
 	}
-	return slices.Concat(checks, namedChecks(r.ReportedChecks()), pub.stackChecks())
+	return slices.Concat(checks, namedChecks(r.ReportedChecks()), st.Published.stackChecks(st.Rollout))
 }
 
 // checkDigest identifies a check's content. The heading in the summary of assize/plan follows the
@@ -67,19 +67,17 @@ const stackChecksMax = 10 // per commit; one for every stack would use up the ra
 
 // stackChecks names the stacks that have failed. A check cannot be deleted, so it keeps
 // following its stack when the commit is planned again.
-func (pub Publisher) stackChecks() (checks []forge.Check) {
-	r := pub.state.Rollout
-	s := &pub.state.Published
-	if s.Commit != r.Head {
-		s.Commit = r.Head
-		s.Stacks = nil
+func (pub *Publisher) stackChecks(r *remote.Rollout) (checks []forge.Check) {
+	if pub.Commit != r.Head {
+		pub.Commit = r.Head
+		pub.Stacks = nil
 	}
 	for _, key := range r.Keys(api.StackFailed, api.StackRefused, v1.StackUncertain) {
-		if len(s.Stacks) < stackChecksMax && !slices.Contains(s.Stacks, key) {
-			s.Stacks = append(s.Stacks, key)
+		if len(pub.Stacks) < stackChecksMax && !slices.Contains(pub.Stacks, key) {
+			pub.Stacks = append(pub.Stacks, key)
 		}
 	}
-	for _, key := range s.Stacks {
+	for _, key := range pub.Stacks {
 		c := forge.Check{Name: require.StackCheckPrefix + page.Clip(page.Visible(key), 200), State: forge.Failure, Title: "Failed"}
 		m := r.Member(key)
 		switch {

@@ -14,23 +14,22 @@ import (
 
 // A CommandEffect is what a command asks of the driver. At most one field is set.
 type CommandEffect struct {
-	Apply       *Command // for [Gate.DecideApply], once the gate has its facts
-	Skip        *Command // for [Dispatcher.DecideSkip]
+	Apply       *Command // for [State.DecideApply], once the gate has its facts
+	Skip        *Command // for [State.DecideSkip]
 	Unlock      *Unlock
-	Override    []*remote.Member // the stacks whose runs go to [Dispatcher.SelectOverrides]
-	ForceUnlock *remote.Member   // the stack whose live run goes to [Dispatcher.DecideForceUnlock]
+	Override    []*remote.Member // the stacks whose runs go to [State.SelectOverrides]
+	ForceUnlock *remote.Member   // the stack whose live run goes to [State.DecideForceUnlock]
 }
 
 // An Unlock releases stacks.
 type Unlock struct{ Keys, applied []string }
 
 // RunCommand carries out a command as far as it can without the driver.
-func (d Dispatcher) RunCommand(c Command) (e CommandEffect) {
-	st := d.state
+func (st *State) RunCommand(c Command) (e CommandEffect) {
 	switch r := st.Rollout; {
 	case c.Verb == remote.VerbHelp:
 		st.queueReply(helpText(c.Err))
-	case d.refuseInTrial(c), !d.resolveProject(&c), !d.resolveExclusions(&c):
+	case st.refuseInTrial(c), !st.resolveProject(&c), !st.resolveExclusions(&c):
 	case c.Verb == remote.VerbApply:
 		e.Apply = &c
 	case r != nil && r.Status == v1.RolloutApplying && len(r.Blockers) > 0:
@@ -38,7 +37,7 @@ func (d Dispatcher) RunCommand(c Command) (e CommandEffect) {
 	case r != nil && r.Status == v1.RolloutApplying:
 		st.refuseCommand(c, "an apply is in progress. Wait for it to end.")
 	case c.Verb == remote.VerbApprove:
-		st.Reviews().approveCommand(c)
+		st.approveCommand(c)
 	case c.Verb == remote.VerbUnlock:
 		e.Unlock = &Unlock{Keys: st.chooseAliased(st.HeldStacks(), c.Stacks), applied: st.chooseAliased(st.appliedStacks(), c.Stacks)}
 	case len(c.Stacks) > requestedMax:
@@ -46,26 +45,26 @@ func (d Dispatcher) RunCommand(c Command) (e CommandEffect) {
 	case c.Verb == remote.VerbSkip:
 		e.Skip = &c
 	case c.Verb == remote.VerbOverride:
-		e.Override = d.overrideCommand(c)
+		e.Override = st.overrideCommand(c)
 	case c.Verb == remote.VerbForceUnlock:
-		e.ForceUnlock = d.forceUnlockCommand(c)
+		e.ForceUnlock = st.forceUnlockCommand(c)
 	case c.Verb == remote.VerbReset:
-		d.resetCommand(c)
+		st.resetCommand(c)
 	case c.Operation.HasOptions() || c.Operation.EditsState():
-		d.operationCommand(c)
+		st.operationCommand(c)
 	default:
-		d.planCommand(c)
+		st.planCommand(c)
 	}
 	return e
 }
 
 // RefuseUnevaluated answers the applies of a pass that has failed, and reports whether it had any.
 // Trying them again could apply long after they were asked for.
-func (d Dispatcher) RefuseUnevaluated(commands []Command) bool {
+func (st *State) RefuseUnevaluated(commands []Command) bool {
 	if !slices.ContainsFunc(commands, func(c Command) bool { return c.Verb == remote.VerbApply }) {
 		return false
 	}
-	d.state.queueReply("**Apply refused:** the forge or the server could not be read, so the gate was not evaluated. Comment again later.")
+	st.queueReply("**Apply refused:** the forge or the server could not be read, so the gate was not evaluated. Comment again later.")
 	return true
 }
 
@@ -93,8 +92,7 @@ func explainError(err error) string {
 }
 
 // ConfirmUnlock replies to an unlock command once its stacks are released.
-func (d Dispatcher) ConfirmUnlock(u *Unlock) {
-	st := d.state
+func (st *State) ConfirmUnlock(u *Unlock) {
 	keys := u.Keys
 	applied := u.applied
 	reply := "Unlocked " + report.StackList(keys) + "."
@@ -103,23 +101,21 @@ func (d Dispatcher) ConfirmUnlock(u *Unlock) {
 	}
 	st.queueReply(reply)
 	if r := st.Rollout; r != nil && r.Error != "" {
-		st.outdate(requested) // the lock may have been the cause
+		outdate(st.Rollout, requested) // the lock may have been the cause
 	}
 }
 
 // requestReplan makes this pass start a new rollout, as a maintainer has asked for.
 func (st *State) requestReplan() {
-	st.ForkScanned = st.PullRequest.Head
-	st.commanded = true
-	st.outdate(requested)
+	st.Requests.noteReplan(st.PullRequest.Head)
+	outdate(st.Rollout, requested)
 }
 
 // KnownKeys returns the stacks of the default branch and of all planned pull requests.
 func (st *State) KnownKeys() []string { return slices.Sorted(maps.Keys(st.Stacks)) }
 
 // projectKey looks for -w alone among the planned stacks, because every directory may have that workspace.
-func (d Dispatcher) projectKey(c Command) (string, error) {
-	st := d.state
+func (st *State) projectKey(c Command) (string, error) {
 	switch project := c.Project; {
 	case len(c.Aliased) > 1:
 		return "", problem.New(api.Invalid, "-p %s matches several stacks: %s", project.Name, stack.Abbreviate(c.Aliased, 10)).WithHint("name them by key instead")
@@ -132,17 +128,17 @@ func (d Dispatcher) projectKey(c Command) (string, error) {
 }
 
 // resolveProject replaces the flags of Atlantis with a key, or refuses the command.
-func (d Dispatcher) resolveProject(c *Command) bool {
+func (st *State) resolveProject(c *Command) bool {
 	if c.Project == (remote.Project{}) {
 		return true
 	}
-	key, err := d.projectKey(*c)
+	key, err := st.projectKey(*c)
 	if err != nil {
-		d.state.refuseCommand(*c, explainError(err))
+		st.refuseCommand(*c, explainError(err))
 		return false
 	}
 	c.Stacks = []string{key}
-	d.state.auditOf(*c).Stacks = c.Stacks
+	st.auditOf(*c).Stacks = c.Stacks
 	return true
 }
 
@@ -159,8 +155,7 @@ func chooseKeys(keys, patterns []string) (chosen, unknown []string) {
 
 // currentStacks returns the planned stacks that a command names. It refuses the command if
 // there is no such stack, or if the plans are about to be replaced.
-func (d Dispatcher) currentStacks(c Command) (keys []string, ok bool) {
-	st := d.state
+func (st *State) currentStacks(c Command) (keys []string, ok bool) {
 	r := st.Rollout
 	if !r.IsLive() || r.Head != st.PullRequest.Head {
 		st.refuseCommand(c, "the plans are out of date. Comment again when the new ones are ready.")

@@ -29,7 +29,7 @@ func TestPlannedAfter(t *testing.T) {
 	} {
 		st := stateWithPlan(time.UnixMilli(100_500))
 		st.newPlans = c.newPlans
-		got := st.Dispatcher().plannedAfter(remote.CommentTime{Created: time.Unix(c.written, 0), After: time.Unix(c.lastRead, 0)})
+		got := st.plannedAfter(remote.CommentTime{Created: time.Unix(c.written, 0), After: time.Unix(c.lastRead, 0)})
 		if (len(got) > 0) != c.want {
 			t.Errorf("%s: got %q, want dns: %t", c.name, got, c.want)
 		}
@@ -38,7 +38,7 @@ func TestPlannedAfter(t *testing.T) {
 
 func TestOverrideDoesNotCoverLaterPlans(t *testing.T) {
 	st := stateWithPlan(time.Now())
-	st.Dispatcher().overrideCommand(Command{unseen: []string{"dns"}})
+	st.overrideCommand(Command{unseen: []string{"dns"}})
 	if got := strings.Join(st.Published.Replies, "\n"); !strings.Contains(got, "before the plans were ready") {
 		t.Errorf("got the reply %q, want a refusal", got)
 	}

@@ -19,6 +19,23 @@ const (
 	requestedMax      = 100
 )
 
+// Inbox is the part of a [Record] that remembers which comments and reviews have been read or answered, so that none is answered twice.
+type Inbox struct {
+	LastComment      int64       `json:"last_comment,omitempty"` // the ID of the newest comment that has been read
+	Edited           []int64     `json:"edited,omitempty"`       // the IDs of the edited comments that have got the reply that edits are ignored
+	Reviewed         []int64     `json:"reviewed,omitempty"`     // the IDs of the reviews that have got the reply that commands in reviews are ignored
+	Recent           []time.Time `json:"recent,omitempty"`       // the times of recent commands, for the rate limit
+	Denied           []string    `json:"denied,omitempty"`       // one login for each reply that has told a commenter that they lack write access
+	AtlantisAnswered bool        `json:"atlantis_answered,omitempty"`
+}
+
+// markRead notes that a comment has been read, and reports whether the comment is new.
+func (in *Inbox) markRead(id int64) (isNew bool) {
+	isNew = id > in.LastComment
+	in.LastComment = max(in.LastComment, id)
+	return isNew
+}
+
 // A Command is a permitted request of a comment or the API.
 type Command struct {
 	remote.Command
@@ -34,10 +51,9 @@ type Command struct {
 }
 
 // ReadCommands consumes the new commands, and returns the permitted ones.
-func (d Dispatcher) ReadCommands(comments []forge.Comment, users People, lastRead time.Time) (commands []Command) {
-	st := d.state
+func (st *State) ReadCommands(comments []forge.Comment, users People, lastRead time.Time) (commands []Command) {
 	authorise := func(c remote.Command, from forge.Comment) bool {
-		accepted := d.admitCommand(users, from)
+		accepted := st.Inbox.admitCommand(st, users, from)
 		st.Audit = append(st.Audit, remote.AuditedCommand{Command: c, Login: from.Author, Accepted: accepted})
 		return accepted
 	}
@@ -47,13 +63,12 @@ func (d Dispatcher) ReadCommands(comments []forge.Comment, users People, lastRea
 		}
 	}
 	st.Consumed = len(st.Commands)
-	st.Publisher().observeSticky(comments)
+	st.observeSticky(comments)
 	for _, comment := range comments {
-		isNew := comment.ID > st.LastComment
+		isNew := st.Inbox.markRead(comment.ID)
 		if !isNew && !comment.Edited {
 			continue
 		}
-		st.LastComment = max(st.LastComment, comment.ID)
 		c, ok := remote.ParseCommand(comment.Body)
 		old := st.Now.Sub(comment.Created) > commandAgeMax
 		hasFurther := ok && remote.HasLaterCommand(comment.Body)
@@ -63,19 +78,19 @@ func (d Dispatcher) ReadCommands(comments []forge.Comment, users People, lastRea
 		}
 		switch {
 		case !ok && isNew && !old:
-			d.replyToAtlantis(comment.Body)
+			st.Inbox.replyToAtlantis(st, st.Repository, comment.Body)
 		case !ok || (old && !isNew):
 		case isNew && st.predatesResume(comment.Created):
 			st.queueReply(restoredCommandReply)
 		case old:
 			st.queueReply("**Command ignored:** the server first read it after more than 24 hours. Comment again if you still want it.")
 		case comment.Edited || comment.Touched:
-			d.replyToEdit(comment.ID)
+			st.Inbox.replyToEdit(st, comment.ID)
 		case authorise(c, comment):
 			written := remote.CommentTime{Created: comment.Created, After: lastRead}
 			commands = append(commands, Command{
 				Command: c, login: comment.Author, Account: comment.AuthorID, audit: len(st.Audit) - 1,
-				written: written, unseen: d.plannedAfter(written), seen: st.Ledger.SeenBy(written.Predates),
+				written: written, unseen: st.plannedAfter(written), seen: st.Ledger.SeenBy(written.Predates),
 			})
 			if c.Verb == remote.VerbPlan || c.Verb == remote.VerbApply {
 				st.Accepted = append(st.Accepted, comment.ID)
@@ -89,8 +104,7 @@ func (d Dispatcher) ReadCommands(comments []forge.Comment, users People, lastRea
 }
 
 // plannedAfter returns the stacks whose plans the author of a new comment cannot have seen.
-func (d Dispatcher) plannedAfter(written remote.CommentTime) (keys []string) {
-	st := d.state
+func (st *State) plannedAfter(written remote.CommentTime) (keys []string) {
 	if st.Rollout == nil {
 		return nil
 	}
@@ -108,61 +122,60 @@ func (c Command) predatesPlans(keys []string) bool {
 }
 
 // replyToEdit replies once that edited comments are not run as commands, because other users can edit them.
-func (d Dispatcher) replyToEdit(id int64) {
-	st := d.state
-	if len(st.Edited) < editRepliesMax && !slices.Contains(st.Edited, id) {
-		st.Edited = append(st.Edited, id)
-		st.queueReply("**Edit ignored:** an edited comment is never a command. Write a new one.")
+func (in *Inbox) replyToEdit(out outbox, id int64) {
+	if len(in.Edited) < editRepliesMax && !slices.Contains(in.Edited, id) {
+		in.Edited = append(in.Edited, id)
+		out.queueReply("**Edit ignored:** an edited comment is never a command. Write a new one.")
 	}
 }
 
 // AnswerReviews replies once to each review that starts with a command. It does not run them: a review
 // may have been drafted before the plans, and the forges do not say whether another user has edited it.
-func (d Dispatcher) AnswerReviews(reviews []forge.Review) {
-	st := d.state
+func (st *State) AnswerReviews(reviews []forge.Review) {
 	for _, review := range reviews {
 		c, ok := remote.ParseCommand(review.Body)
 		if !ok || c.Err != nil {
 			continue
 		}
-		old := st.Now.Sub(review.Submitted) > commandAgeMax
-		answered := slices.Contains(st.Reviewed, review.ID)
-		if old || answered || len(st.Reviewed) >= editRepliesMax {
-			continue
+		if st.Now.Sub(review.Submitted) <= commandAgeMax {
+			st.Inbox.replyToReview(st, review)
 		}
-		st.Reviewed = append(st.Reviewed, review.ID)
-		st.queueReply("**Command ignored:** " + report.Code(review.Author) + " wrote it in a review. Write it as a comment on the pull request. The review itself counts.")
+	}
+}
+
+func (in *Inbox) replyToReview(out outbox, review forge.Review) {
+	if len(in.Reviewed) < editRepliesMax && !slices.Contains(in.Reviewed, review.ID) {
+		in.Reviewed = append(in.Reviewed, review.ID)
+		out.queueReply("**Command ignored:** " + report.Code(review.Author) + " wrote it in a review. Write it as a comment on the pull request. The review itself counts.")
 	}
 }
 
 // replyToAtlantis points to Assize's commands only once, because Atlantis may still be running too.
-func (d Dispatcher) replyToAtlantis(body string) {
-	st := d.state
+func (in *Inbox) replyToAtlantis(out outbox, repository forge.Repository, body string) {
 	words := strings.Fields(strings.ToLower(body))
 	verbs := []string{"plan", "apply", "unlock", "import", "state", "help"}
 	isCommand := len(words) >= 2 && words[0] == "atlantis" && slices.Contains(verbs, words[1])
-	if !isCommand || st.Repository.PlanOnly || st.AtlantisAnswered {
+	if !isCommand || repository.PlanOnly || in.AtlantisAnswered {
 		return
 	}
-	st.AtlantisAnswered = true
-	st.queueReply("**Command ignored:** it is addressed to Atlantis. To address Assize, start the comment with " + report.Code("assize "+words[1]) + ".")
+	in.AtlantisAnswered = true
+	out.queueReply("**Command ignored:** it is addressed to Atlantis. To address Assize, start the comment with " + report.Code("assize "+words[1]) + ".")
 }
 
 // admitCommand checks the permission first, so that strangers cannot use up the rate limit.
-func (d Dispatcher) admitCommand(users People, c forge.Comment) bool {
-	st := d.state
+func (in *Inbox) admitCommand(out outbox, users People, c forge.Comment) bool {
 	switch {
 	case users.CanPush(c.Author):
-		st.Recent = append(slices.DeleteFunc(st.Recent, func(t time.Time) bool { return c.Created.Sub(t) >= time.Minute }), c.Created)
-		if len(st.Recent) == commandsPerMinute+1 {
-			st.queueReply("**Command refused:** a pull request accepts 10 commands a minute. Further ones are ignored until it has had fewer.")
+		in.Recent = append(slices.DeleteFunc(in.Recent, func(t time.Time) bool { return c.Created.Sub(t) >= time.Minute }), c.Created)
+		if len(in.Recent) == commandsPerMinute+1 {
+			out.queueReply("**Command refused:** a pull request accepts 10 commands a minute. Further ones are ignored until it has had fewer.")
 		}
-		return len(st.Recent) <= commandsPerMinute
+		return len(in.Recent) <= commandsPerMinute
 	case users.Err() != nil:
-		st.queueReply("**Command refused:** the forge did not confirm your permissions. Comment again later.")
-	case len(st.Denied) < deniedRepliesMax:
-		st.Denied = append(st.Denied, c.Author)
-		st.queueReply("**Command refused:** " + report.Code(c.Author) + " has no write access to this repository.")
+		out.queueReply("**Command refused:** the forge did not confirm your permissions. Comment again later.")
+	case len(in.Denied) < deniedRepliesMax:
+		in.Denied = append(in.Denied, c.Author)
+		out.queueReply("**Command refused:** " + report.Code(c.Author) + " has no write access to this repository.")
 	}
 	return false
 }

@@ -22,13 +22,13 @@ func TestMistypedCommandIsAnsweredOnce(t *testing.T) {
 		{ID: 2, Body: "assise plan", Created: st.Now, Own: true},
 		{ID: 3, Body: "LGTM\nassize apply", Created: st.Now},
 	}
-	for _, c := range st.Dispatcher().ReadCommands(comments, allWriters{}, st.Now) {
-		if st.Dispatcher().RunCommand(c).Apply != nil {
+	for _, c := range st.ReadCommands(comments, allWriters{}, st.Now) {
+		if st.RunCommand(c).Apply != nil {
 			t.Error("the comment applies")
 		}
 	}
 	comments[2].Edited = true
-	again := st.Dispatcher().ReadCommands(comments, allWriters{}, st.Now)
+	again := st.ReadCommands(comments, allWriters{}, st.Now)
 	if got := st.Published.Replies; len(again) > 0 || len(got) != 1 || !strings.Contains(got[0], "must be the first line") {
 		t.Errorf("got the replies %q, and then %d commands", got, len(again))
 	}

@@ -35,8 +35,7 @@ type Comparison struct {
 
 // SelectComparison returns the comparison that a new plan needs, or nil. approved is the
 // rollout that [Approvals] names, and empty if there is none.
-func (rv Reviews) SelectComparison(m *remote.Member, x *run.Remote, approved *remote.Rollout) *Comparison {
-	st := rv.state
+func (st *State) SelectComparison(m *remote.Member, x *run.Remote, approved *remote.Rollout) *Comparison {
 	switch {
 	case m.Linked: // no approval on the forge covers its apply
 		return nil
@@ -56,7 +55,7 @@ func (rv Reviews) SelectComparison(m *remote.Member, x *run.Remote, approved *re
 	was := cmp.Or(approved.Member(m.Key), &remote.Member{})
 	if x.HasChanges || x.MovesObjects() {
 		// After the merge, the question is only whether the plan stays within the approved one.
-		return &Comparison{Run: was.Run, Edited: rv.isEditedSince(approved, m) && st.PullRequest.Open}
+		return &Comparison{Run: was.Run, Edited: st.isEditedSince(approved, m) && st.PullRequest.Open}
 	}
 	sameUpdate := x.UpdatesState && was.Summary != nil && *was.Summary == (api.Summary{})
 	if hasUnappliedChanges(was) && !sameUpdate {
@@ -65,23 +64,23 @@ func (rv Reviews) SelectComparison(m *remote.Member, x *run.Remote, approved *re
 	return nil
 }
 
-func (rv Reviews) isEditedSince(approved *remote.Rollout, m *remote.Member) bool {
-	return approved.ID != "" && !slices.Contains(rv.state.listHeads(m.Key), approved.Head)
+func (st *State) isEditedSince(approved *remote.Rollout, m *remote.Member) bool {
+	return approved.ID != "" && !slices.Contains(st.Reviews.listHeads(st.PullRequest.Head, m.Key), approved.Head)
 }
 
 // ObserveComparison takes the result of a [Comparison]. reason is "" if the plan stays within the earlier one.
-func (rv Reviews) ObserveComparison(m *remote.Member, approved *remote.Rollout, reason string, changes v1.ChangeList) {
+func (st *State) ObserveComparison(m *remote.Member, approved *remote.Rollout, reason string, changes v1.ChangeList) {
 	if m.FollowsApply() {
 		if m.Difference, m.Review.Difference = reason, changes; reason != "" {
-			rv.state.Diverged = true
-			rv.state.haltApply([]problem.Notice{unreviewedPlan(m)})
+			st.Reviews.noteDivergence()
+			st.haltApply([]problem.Notice{unreviewedPlan(m)})
 		}
 		return
 	}
 
 	m.SinceApproval = reason
 	m.Review.SinceApproval = changes
-	if !rv.isEditedSince(approved, m) {
+	if !st.isEditedSince(approved, m) {
 		return
 	}
 	if approved.Member(m.Key) != nil {

@@ -56,7 +56,7 @@ func TestSelectComparison(t *testing.T) {
 		{name: "a merge need only stay within", approved: setup{ofOldCommit}, given: setup{merged}, plan: changes, want: &Comparison{Run: "approved"}},
 		{name: "a lost rollout has approved nothing", approved: setup{func(st *State) { st.Rollout = &remote.Rollout{} }}, plan: changes, want: &Comparison{}},
 		{name: "no approval", given: setup{func(st *State) { st.Approved = "" }}, plan: changes},
-		{name: "this rollout is approved", given: setup{func(st *State) { st.Reviews().markApproved() }}, plan: changes},
+		{name: "this rollout is approved", given: setup{func(st *State) { st.Reviews.markApproved(st.Rollout) }}, plan: changes},
 		{name: "a linked stack", given: setup{linked}, plan: changes},
 
 		{name: "a replan's changes", given: setup{replanned}, plan: changes, want: &Comparison{Run: "preview"}},
@@ -74,7 +74,7 @@ func TestSelectComparison(t *testing.T) {
 		st := tc.given.build(approvedEarlier)
 		db := dbOf(st)
 		db.Reviewed = "preview"
-		expectEqual(t, tc.name, st.Reviews().SelectComparison(db, &tc.plan, tc.approved.buildApproved()), tc.want)
+		expectEqual(t, tc.name, st.SelectComparison(db, &tc.plan, tc.approved.buildApproved()), tc.want)
 		expectEqual(t, tc.name+": noted", db.ApprovalNote != "", tc.noted)
 	}
 }
@@ -101,7 +101,7 @@ func TestObserveComparison(t *testing.T) {
 		st := tc.given.build()
 		db := dbOf(st)
 		db.Review = &v1.StackReview{}
-		st.Reviews().ObserveComparison(db, tc.approved.buildApproved(), tc.reason, v1.ChangeList{})
+		st.ObserveComparison(db, tc.approved.buildApproved(), tc.reason, v1.ChangeList{})
 		expectEqual(t, tc.name, st.Diverged, tc.diverges)
 		expectText(t, tc.name, st.Published.Replies, tc.stop)
 		if !strings.HasPrefix(db.ApprovalNote, tc.note) || (db.ApprovalNote == "") != (tc.note == "") {

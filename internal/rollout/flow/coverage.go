@@ -3,6 +3,7 @@ package flow
 import (
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
@@ -58,12 +59,11 @@ func digestOperation(o *api.Operation) (parts []string) {
 }
 
 // observeShown notes that the pull request's comment is up to date.
-func (rv Reviews) observeShown() {
-	st := rv.state
-	if r := st.Rollout; !r.Stale {
+func (rv *Reviews) observeShown(r *remote.Rollout, now time.Time) {
+	if !r.Stale {
 		v, progress := describeView(r)
-		v.Since = st.Now
-		st.Ledger.Show(v, progress)
+		v.Since = now
+		rv.Ledger.Show(v, progress)
 	}
 }
 
@@ -95,13 +95,14 @@ func describePlan(m *remote.Member, heads []string) approval.Plan {
 	return p
 }
 
-func (st *State) planOf(m *remote.Member) approval.Plan { return describePlan(m, st.listHeads(m.Key)) }
+func (rv *Reviews) planOf(head string, m *remote.Member) approval.Plan {
+	return describePlan(m, rv.listHeads(head, m.Key))
+}
 
 // ListUncompared returns the earlier runs that the driver must compare with a stack's plan, for [remote.Member.Within].
-func (rv Reviews) ListUncompared(m *remote.Member) (runs []string) {
-	st := rv.state
+func (st *State) ListUncompared(m *remote.Member) (runs []string) {
 	ledger := st.Ledger
-	if source := st.sourceOf(m); source != nil {
+	if source := st.Push.sourceOf(st.Rollout, m); source != nil {
 		ledger = source.openLedger(m)
 		runs = append(runs, ledger.Shown.Runs[m.Key])
 	}
@@ -123,8 +124,7 @@ func (rv Reviews) ListUncompared(m *remote.Member) (runs []string) {
 }
 
 // spendApprovals takes the changes of a stack's ended apply from the approvals.
-func (rv Reviews) spendApprovals(m *remote.Member) {
-	st := rv.state
+func (st *State) spendApprovals(m *remote.Member) {
 	ended := m.Is(api.StackApplied) || m.PartlyApplied
 	if !ended || m.Spent {
 		return
@@ -135,12 +135,15 @@ func (rv Reviews) spendApprovals(m *remote.Member) {
 		used = approval.Spent{All: a.Complete, Addresses: a.Done.Addresses, Unknown: !listsAllDone(a)}
 	}
 	if st.Ledger != nil {
-		st.Ledger.Spend(m.Key, used)
+		st.Reviews.spend(m.Key, used)
 	} else {
-		st.pendingOf(m.Key).spend(used)
+		st.Push.spend(m.Key, used)
 	}
 	m.Spent = true
 }
+
+// spend marks changes of a stack as applied, so that no approval so far covers the same changes a second time.
+func (rv *Reviews) spend(key string, used approval.Spent) { rv.Ledger.Spend(key, used) }
 
 // listsAllDone is false if a list is cut, or if a resource failed after its change was made.
 func listsAllDone(a *api.ApplyResult) bool {
@@ -169,12 +172,11 @@ func splitApprovers(standing []approval.Entry, p approval.Plan) (covering, voide
 }
 
 // countApprovals is [splitApprovers] for each stack of the pull request.
-func (rv Reviews) countApprovals(standing []approval.Entry) (approvers remote.Approvers, voided []string) {
-	st := rv.state
-	approvers.OfHead, voided = splitApprovers(standing, approval.Plan{Heads: st.listHeads(allStacks)})
+func (rv *Reviews) countApprovals(r *remote.Rollout, head string, standing []approval.Entry) (approvers remote.Approvers, voided []string) {
+	approvers.OfHead, voided = splitApprovers(standing, approval.Plan{Heads: rv.listHeads(head, allStacks)})
 	approvers.ByStack = map[string][]string{}
-	for _, m := range st.Rollout.Members {
-		covering, others := splitApprovers(standing, st.planOf(m))
+	for _, m := range r.Members {
+		covering, others := splitApprovers(standing, rv.planOf(head, m))
 		approvers.ByStack[m.Key] = covering
 		voided = rollout.Union(voided, others)
 	}
@@ -182,18 +184,18 @@ func (rv Reviews) countApprovals(standing []approval.Entry) (approvers remote.Ap
 }
 
 // coversAll reports whether an approval counts for the whole rollout.
-func (st *State) coversAll(e approval.Entry) bool {
-	if len(st.Rollout.Members) == 0 {
-		return e.Covers(approval.Plan{Heads: st.listHeads(allStacks)})
+func (rv *Reviews) coversAll(r *remote.Rollout, head string, e approval.Entry) bool {
+	if len(r.Members) == 0 {
+		return e.Covers(approval.Plan{Heads: rv.listHeads(head, allStacks)})
 	}
-	return !slices.ContainsFunc(st.Rollout.Members, func(m *remote.Member) bool { return !e.Covers(st.planOf(m)) })
+	return !slices.ContainsFunc(r.Members, func(m *remote.Member) bool { return !e.Covers(rv.planOf(head, m)) })
 }
 
 // mergeConsent returns the consent with everyone whose approval by comment stands.
-func (rv Reviews) mergeConsent() remote.MergeConsent {
-	c := rv.state.Consent
+func (rv *Reviews) mergeConsent() remote.MergeConsent {
+	c := rv.Consent
 	c.Approvers = nil
-	for _, e := range rv.state.Ledger.Standing(nil) {
+	for _, e := range rv.Ledger.Standing(nil) {
 		c.Approvers = append(c.Approvers, e.Reviewer)
 	}
 	return c

@@ -118,7 +118,7 @@ func TestListUncompared(t *testing.T) {
 		{name: "not for a direct push", given: setup{onBranch, fromPush}},
 	} {
 		st := tc.given.build()
-		expectEqual(t, tc.name, st.Reviews().ListUncompared(dbOf(st)), strings.Fields(tc.want))
+		expectEqual(t, tc.name, st.ListUncompared(dbOf(st)), strings.Fields(tc.want))
 	}
 }
 
@@ -151,18 +151,18 @@ func TestSpendApprovals(t *testing.T) {
 	} {
 		st := tc.given.build(bobApproved)
 		for range 2 {
-			st.Reviews().spendApprovals(dbOf(st))
+			st.spendApprovals(dbOf(st))
 			expectEqual(t, tc.name, st.Ledger.Entries[0].Spent["db"], tc.want)
 		}
 	}
 
 	st := setup{onBranch, fromPush, withStatus(api.StackApplied)}.build()
-	st.Reviews().spendApprovals(dbOf(st))
+	st.spendApprovals(dbOf(st))
 	expectEqual(t, "a direct push has none to spend", len(st.pendingOf("db").Spent), 0)
 
 	dbOf(st).Spent = false
-	pending := st.Branch().addPending("db")
+	pending := st.Push.addPending(st.Rollout, "db")
 	pending.Source = &mergedSource{PullRequest: 1}
-	st.Reviews().spendApprovals(dbOf(st))
+	st.spendApprovals(dbOf(st))
 	expectEqual(t, "a branch spends those of its merge", pending.Spent[pending.Source.PullRequest].All, true)
 }

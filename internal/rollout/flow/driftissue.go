@@ -30,8 +30,7 @@ type IssueUpdate struct {
 	key, changes string
 }
 
-func (pub Publisher) issueUpdates() []IssueUpdate {
-	st := pub.state
+func (st *State) issueUpdates() []IssueUpdate {
 	r := st.Rollout
 	updates := []IssueUpdate{{key: wholeCheck, changes: rollout.ShortDigest(r.Error),
 		Issue: forge.Issue{Title: "Drift check failed", Body: report.DriftCheckIssue(r.Rollout), Closed: r.Error == ""}}}
@@ -59,9 +58,8 @@ func (pub Publisher) issueUpdates() []IssueUpdate {
 }
 
 // SelectIssueUpdates returns the issues to write now. ignored are the keys whose drift is to be ignored.
-func (pub Publisher) SelectIssueUpdates(ignored []string) (updates []IssueUpdate) {
-	st := pub.state
-	for _, u := range pub.issueUpdates() {
+func (st *State) SelectIssueUpdates(ignored []string) (updates []IssueUpdate) {
+	for _, u := range st.issueUpdates() {
 		known := st.Published.Issues[u.key]
 		switch u.Number = known.Number; {
 		case u.Closed && known.Number == 0:
@@ -70,15 +68,15 @@ func (pub Publisher) SelectIssueUpdates(ignored []string) (updates []IssueUpdate
 		case len(updates) == issuesPerPoll:
 			st.ScheduleAfter(st.Poll)
 		default:
-			u.Body += pub.renderDriftDiff(u)
+			u.Body += st.renderDriftDiff(u)
 			updates = append(updates, u)
 		}
 	}
 	return updates
 }
 
-func (pub Publisher) renderDriftDiff(u IssueUpdate) string {
-	r := pub.state.Rollout.Document()
+func (st *State) renderDriftDiff(u IssueUpdate) string {
+	r := st.Rollout.Document()
 	r.Stacks = slices.DeleteFunc(r.Stacks, func(s v1.RolloutStack) bool { return s.Key != u.key || s.Status != api.StackDrifted })
 	room := comment.PullRequestMax - len(u.Body)
 	if len(r.Stacks) == 0 || room < 4000 {
@@ -88,14 +86,13 @@ func (pub Publisher) renderDriftDiff(u IssueUpdate) string {
 }
 
 // ObserveIssue notes that an issue has been written, or is gone from the forge.
-func (pub Publisher) ObserveIssue(u IssueUpdate, gone bool) {
-	st := pub.state
-	if st.Published.Issues == nil {
-		st.Published.Issues = map[string]issue{}
+func (pub *Publisher) ObserveIssue(u IssueUpdate, gone bool) {
+	if pub.Issues == nil {
+		pub.Issues = map[string]issue{}
 	}
-	st.Published.Issues[u.key] = issue{u.Number, u.changes}
+	pub.Issues[u.key] = issue{u.Number, u.changes}
 	if gone || u.Closed {
-		delete(st.Published.Issues, u.key)
+		delete(pub.Issues, u.key)
 	}
 }
 

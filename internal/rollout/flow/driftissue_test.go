@@ -19,7 +19,7 @@ func TestIssueOfAnAbsentStack(t *testing.T) {
 	} {
 		st := State{Rollout: &c.check}
 		st.Published.Issues = map[string]issue{"old": {Number: 7, Changes: "digest"}}
-		closed := slices.ContainsFunc(st.Publisher().SelectIssueUpdates(nil), func(u IssueUpdate) bool { return u.Number == 7 && u.Closed })
+		closed := slices.ContainsFunc(st.SelectIssueUpdates(nil), func(u IssueUpdate) bool { return u.Number == 7 && u.Closed })
 		if closed != c.closed {
 			t.Errorf("%s: closed is %t, want %t", name, closed, c.closed)
 		}

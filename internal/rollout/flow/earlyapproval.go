@@ -21,21 +21,27 @@ func (st *State) plansHead() bool {
 	return r != nil && !r.Retired() && r.Head == st.PullRequest.Head
 }
 
-func (rv Reviews) addFirstPlans() {
-	st := rv.state
+// addFirstPlans extends the approvals that were given before any plan was ready to the rollout's first plans.
+// A stack that only a comment has added is left out, because the reviewers did not expect its plan.
+func (st *State) addFirstPlans() {
 	if !st.plansHead() {
 		return
 	}
-	v, progress := describeView(st.Rollout)
-	v.Unfinished = len(progress.Planning) > 0
-	affected := approval.Announcement{Code: progress.Code}
+	var affected []string
 	for _, m := range st.Rollout.Members {
 		if !st.isOnlyNamed(m) {
-			affected.Stacks = append(affected.Stacks, m.Key)
+			affected = append(affected, m.Key)
 		}
 	}
-	if st.Ledger.AddFirstPlans(v, affected) {
-		rv.markApproved()
+	st.Reviews.coverFirstPlans(st.Rollout, affected)
+}
+
+// coverFirstPlans gives each approval that still waits for plans the finished plans of the affected stacks.
+func (rv *Reviews) coverFirstPlans(r *remote.Rollout, affected []string) {
+	v, progress := describeView(r)
+	v.Unfinished = len(progress.Planning) > 0
+	if rv.Ledger.AddFirstPlans(v, approval.Announcement{Code: progress.Code, Stacks: affected}) {
+		rv.markApproved(r)
 	}
 }
 
@@ -45,19 +51,22 @@ func (st *State) isOnlyNamed(m *remote.Member) bool {
 	return isNamed && !slices.ContainsFunc(m.Reasons, func(why api.Reason) bool { return why != api.ReasonRequested })
 }
 
-// ListAnnouncedCode returns the earlier merges that the driver must compare with the rollout's, for [Reviews.ObserveAnnouncedCode].
-func (rv Reviews) ListAnnouncedCode() []approval.Code {
-	st := rv.state
+// ListAnnouncedCode returns the earlier merges that the driver must compare with the rollout's, for [State.ObserveAnnouncedCode].
+func (st *State) ListAnnouncedCode() []approval.Code {
 	if !st.plansHead() {
 		return nil
 	}
 	return st.Ledger.ListAnnouncedCode(st.Rollout.Head, plannedCode(st.Rollout))
 }
 
-// ObserveAnnouncedCode takes the stacks whose inputs have changed from the approvals that await their plans.
-func (rv Reviews) ObserveAnnouncedCode(earlier approval.Code, change CodeChange) {
-	st := rv.state
-	same := change.listUnchanged(st.Rollout.Members)
-	st.Ledger.FollowCode(earlier, plannedCode(st.Rollout), func(key string) bool { return change.None || slices.Contains(same, key) })
-	rv.addFirstPlans()
+// ObserveAnnouncedCode takes the difference between the code that was announced to early approvals and the code
+// that is now planned. Those approvals then cover the first plans only of the stacks whose inputs are unchanged.
+func (st *State) ObserveAnnouncedCode(earlier approval.Code, change CodeChange) {
+	st.Reviews.followCode(st.Rollout, earlier, change)
+	st.addFirstPlans()
+}
+
+func (rv *Reviews) followCode(r *remote.Rollout, earlier approval.Code, change CodeChange) {
+	same := change.listUnchanged(r.Members)
+	rv.Ledger.FollowCode(earlier, plannedCode(r), func(key string) bool { return change.None || slices.Contains(same, key) })
 }

@@ -23,8 +23,8 @@ func TestEarlyApprovalCoversWhatWasAnnounced(t *testing.T) {
 	}
 	compared := func(change CodeChange) func(*State) {
 		return func(st *State) {
-			for _, earlier := range st.Reviews().ListAnnouncedCode() {
-				st.Reviews().ObserveAnnouncedCode(earlier, change)
+			for _, earlier := range st.ListAnnouncedCode() {
+				st.ObserveAnnouncedCode(earlier, change)
 			}
 		}
 	}
@@ -52,7 +52,7 @@ func TestEarlyApprovalCoversWhatWasAnnounced(t *testing.T) {
 		{name: "unannounced, one that is both", given: setup{unannounced, named(api.ReasonChanged)}, want: "db dns"},
 	} {
 		st := tc.given.build(held, bobApproved, planned)
-		st.Reviews().addFirstPlans()
+		st.addFirstPlans()
 		expectEqual(t, tc.name, slices.Sorted(maps.Keys(st.Ledger.Entries[0].Runs)), strings.Fields(tc.want))
 	}
 }

@@ -11,21 +11,20 @@ import (
 
 // forceUnlockCommand makes a stack's next plan begin by releasing a lock of its backend,
 // because only a runner has the backend's credentials. The runner checks for live runs again.
-func (d Dispatcher) forceUnlockCommand(c Command) *remote.Member {
-	keys, ok := d.currentStacks(c)
+func (st *State) forceUnlockCommand(c Command) *remote.Member {
+	keys, ok := st.currentStacks(c)
 	if !ok {
 		return nil
 	}
 	if len(keys) != 1 {
-		d.state.refuseCommand(c, "name one planned stack: `assize force-unlock STACK LOCK_ID`.")
+		st.refuseCommand(c, "name one planned stack: `assize force-unlock STACK LOCK_ID`.")
 		return nil
 	}
-	return d.state.Rollout.Member(keys[0])
+	return st.Rollout.Member(keys[0])
 }
 
 // DecideForceUnlock completes a force-unlock command. live is a run of m that may hold the lock, or "".
-func (d Dispatcher) DecideForceUnlock(c Command, m *remote.Member, live string, users People) error {
-	st := d.state
+func (st *State) DecideForceUnlock(c Command, m *remote.Member, live string, users People) error {
 	keys := []string{m.Key}
 	refusals := st.Rollout.RequesterRefusals(users, c.login, keys)
 	if users.Err() != nil {
@@ -47,7 +46,7 @@ func (d Dispatcher) DecideForceUnlock(c Command, m *remote.Member, live string, 
 		st.refuseCommand(c, "run "+report.Code(live)+" of "+report.Code(m.Key)+" may hold the lock. Comment again when it has ended; "+
 			"an interrupted apply first needs "+report.Code("assize run recover "+live)+".")
 	default:
-		st.ForceUnlocks = map[string]string{m.Key: c.Operation.ForceUnlock}
+		st.Requests.setForceUnlock(m.Key, c.Operation.ForceUnlock)
 		st.auditOf(c).Stacks = keys
 		st.requestReplan()
 		st.queueReply("Releasing the lock " + report.Code(c.Operation.ForceUnlock) + " of " + report.Code(m.Key) + ", then planning again. The plan's comment shows the result.")

@@ -11,7 +11,30 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// An Apply has passed the gate. The driver tries to lock its stacks, and then calls [Gate.StartApply].
+// Gate is the part of a [Record] that holds the applies and the merge that users have asked for, but that cannot start yet.
+type Gate struct {
+	Waiting    *waitingApply `json:"waiting,omitempty"`
+	Merge      pendingMerge  `json:"merge,omitzero"`
+	MergeApply bool          `json:"merge_apply,omitempty"` // the pull request is merged, and the apply that follows the merge still waits for plans or locks
+}
+
+func (g *Gate) setMergeApply(waits bool) { g.MergeApply = waits }
+
+func (g *Gate) cancelWaitingApply() { g.Waiting = nil }
+
+func (g *Gate) cancelAutoMerge() { g.Merge = pendingMerge{} }
+
+// observeStart notes that an apply has started. With apply.auto_merge, the apply of a pull request asks for the merge of its head.
+func (g *Gate) observeStart(r *remote.Rollout, a *Apply) {
+	if a.ofMerge {
+		g.MergeApply = false
+	}
+	if a.request == nil && r.Rules.AutoMerge != "" && !a.keepOpen {
+		g.Merge = pendingMerge{Head: r.Head}
+	}
+}
+
+// An Apply has passed the gate. The driver tries to lock its stacks, and then calls [State.StartApply].
 type Apply struct {
 	Selected []string
 
@@ -23,32 +46,30 @@ type Apply struct {
 
 // CheckGate evaluates the review layer, and the whole gate for an apply in progress. It returns
 // the merge's apply when that is due.
-func (g Gate) CheckGate(facts ReviewFacts, users People) (*Apply, error) {
-	st := g.state
+func (st *State) CheckGate(facts ReviewFacts, users People) (*Apply, error) {
 	r := st.Rollout
-	st.Reviews().observeReviewFacts(facts, users)
-	st.Reviews().releasePlans()
-	r.Reviews = st.Reviews().reviewRefusals(users, nil)
+	st.observeReviewFacts(facts, users)
+	st.allowPlans()
+	r.Reviews = st.reviewRefusals(users, nil)
 	var refusals []problem.Notice
 	if r.Selected != nil {
-		refusals = slices.Concat(r.RequesterRefusals(users, r.AppliedBy, r.Selected), st.Reviews().reviewRefusals(users, r.Selected), r.StackRefusals())
+		refusals = slices.Concat(r.RequesterRefusals(users, r.AppliedBy, r.Selected), st.reviewRefusals(users, r.Selected), r.StackRefusals())
 	}
 	if users.Err() != nil {
 		return nil, users.Err()
 	}
 	st.haltApply(refusals)
 
-	if !g.IsMergeApplyDue() {
+	if !st.IsMergeApplyDue() {
 		return nil, nil
 	}
-	a, err := g.decideMergeApply(users)
-	st.MergeApply = a != nil || err != nil
+	a, err := st.decideMergeApply(users)
+	st.Gate.setMergeApply(a != nil || err != nil)
 	return a, err
 }
 
 // IsMergeApplyDue reports whether the merge's apply has its plans, and waits for no lock.
-func (g Gate) IsMergeApplyDue() bool {
-	st := g.state
+func (st *State) IsMergeApplyDue() bool {
 	r := st.Rollout
 	if !st.MergeApply {
 		return false
@@ -69,9 +90,8 @@ func (st *State) haltApply(refusals []problem.Notice) {
 }
 
 // DecideApply answers an apply command. It returns nil unless the gate allows it.
-func (g Gate) DecideApply(c Command, users People) (*Apply, error) {
-	st := g.state
-	if g.endWait(c) || g.refuseLinkedApply(c) {
+func (st *State) DecideApply(c Command, users People) (*Apply, error) {
+	if st.Gate.endWait(st.Rollout, st.Now, st, c) || st.refuseLinkedApply(c) {
 		return nil, nil
 	}
 	r := st.Rollout
@@ -107,29 +127,28 @@ func (g Gate) DecideApply(c Command, users People) (*Apply, error) {
 		refusals = append(refusals, earlyComment())
 	}
 
-	refusals = g.applyRefusals(users, c.login, selected, refusals)
-	if users.Err() != nil || g.waitForPlans(c, refusals) || g.waitForChecks(c, selected, refusals) {
+	refusals = st.applyRefusals(users, c.login, selected, refusals)
+	if users.Err() != nil || st.Gate.waitForPlans(r, st.Now, st, c, refusals) || st.Gate.waitForChecks(r, st.Now, st, c, selected, refusals) {
 		return nil, users.Err()
 	}
 	if c.KeepOpen {
-		st.Merge = pendingMerge{}
+		st.Gate.cancelAutoMerge()
 	}
-	return g.admitApply(&Apply{Selected: selected, requester: c.login, keepOpen: c.KeepOpen}, refusals), nil
+	return st.admitApply(&Apply{Selected: selected, requester: c.login, keepOpen: c.KeepOpen}, refusals), nil
 }
 
 func earlyComment() problem.Notice {
 	return problem.Notice{Code: remote.PlansPending, What: remote.LayerPlan, Message: "the comment was written before the plans were ready", Hint: "review them, then comment again"}
 }
 
-func (g Gate) decideMergeApply(users People) (*Apply, error) {
-	st := g.state
+func (st *State) decideMergeApply(users People) (*Apply, error) {
 	r := st.Rollout
 	if len(r.StackRefusals())+len(r.Unapplied()) == 0 {
 		return nil, nil
 	}
 
 	var refusals []problem.Notice
-	if slices.ContainsFunc(r.Members.Needed(nil), func(m *remote.Member) bool { return !st.Ledger.Merge.Shows(st.planOf(m)) }) {
+	if slices.ContainsFunc(r.Members.Needed(nil), func(m *remote.Member) bool { return !st.Ledger.Merge.Shows(st.Reviews.planOf(st.PullRequest.Head, m)) }) {
 		refusals = []problem.Notice{{What: remote.LayerPlan, Message: "these plans differ from those before the merge", Hint: "review them, then comment `assize apply`"}}
 	}
 	if len(st.Ledger.Merge.Runs) == 0 && len(refusals) > 0 {
@@ -140,64 +159,60 @@ func (g Gate) decideMergeApply(users People) (*Apply, error) {
 	}
 
 	a := &Apply{Selected: r.Members.ApplicableKeys(), requester: st.PullRequest.MergedBy, ofMerge: true}
-	if refusals = g.applyRefusals(users, a.requester, a.Selected, refusals); users.Err() != nil {
+	if refusals = st.applyRefusals(users, a.requester, a.Selected, refusals); users.Err() != nil {
 		return nil, users.Err()
 	}
-	return g.admitApply(a, refusals), nil
+	return st.admitApply(a, refusals), nil
 }
 
 // applyRefusals evaluates all five layers of the gate.
-func (g Gate) applyRefusals(users People, login string, selected []string, more []problem.Notice) []problem.Notice {
-	st := g.state
+func (st *State) applyRefusals(users People, login string, selected []string, more []problem.Notice) []problem.Notice {
 	r := st.Rollout
-	return slices.Concat(r.RequesterRefusals(users, login, selected), r.SelfApprovalRefusals(users, st.Reviews().mergeConsent(), login, st.review.approvers, selected),
-		st.Reviews().reviewRefusals(users, selected), more, r.StartRefusals(selected), r.StackRefusalsFor(selected))
+	return slices.Concat(r.RequesterRefusals(users, login, selected), r.SelfApprovalRefusals(users, st.Reviews.mergeConsent(), login, st.counted.approvers, selected),
+		st.reviewRefusals(users, selected), more, r.StartRefusals(selected), r.StackRefusalsFor(selected))
 }
 
 // admitApply returns a, or answers with the refusals and returns nil.
-func (g Gate) admitApply(a *Apply, refusals []problem.Notice) *Apply {
+func (st *State) admitApply(a *Apply, refusals []problem.Notice) *Apply {
 	if a.request != nil {
-		g.state.Rollout.Refusals = refusals
-		defer g.state.RedirectReplies(a.request)
+		st.Rollout.Refusals = refusals
+		defer st.RedirectReplies(a.request)
 	}
 	if len(refusals) == 0 {
 		return a
 	}
-	g.refuseApply(refusals)
+	st.refuseApply(refusals)
 	return nil
 }
 
-func (g Gate) refuseApply(refusals []problem.Notice) {
-	g.state.queueReply("**Apply refused.**\n\n" + report.GateRefusals(problem.Refusals(refusals)))
+func (st *State) refuseApply(refusals []problem.Notice) {
+	st.queueReply("**Apply refused.**\n\n" + report.GateRefusals(problem.Refusals(refusals)))
 }
 
 // StartApply starts an apply, unless another subject has locked its stacks first. The apply of a merge is then retried.
-func (g Gate) StartApply(a *Apply, locked bool) {
-	st := g.state
+func (st *State) StartApply(a *Apply, locked bool) {
 	r := st.Rollout
 	if !locked {
 		st.ScheduleAfter(time.Second)
 		if !a.ofMerge {
-			g.admitApply(a, []problem.Notice{justLocked()})
+			st.admitApply(a, []problem.Notice{justLocked()})
 		}
 		return
 	}
 
 	r.Selected = a.Selected
 	r.AppliedBy = a.requester
-	st.MergeApply = st.MergeApply && !a.ofMerge
+	st.Gate.observeStart(r, a)
 	if a.request != nil {
-		st.Push.Requester = a.request
-	} else if r.Rules.AutoMerge != "" && !a.keepOpen {
-		st.Merge = pendingMerge{Head: r.Head}
+		st.Push.observeStart(a.request)
 	}
 	r.Settle()
 }
 
 // refuseLinkedApply rejects an apply command that selects nothing but linked stacks. Write access to the
 // repository does not grant permission to apply those.
-func (g Gate) refuseLinkedApply(c Command) (refused bool) {
-	r := g.state.Rollout
+func (st *State) refuseLinkedApply(c Command) (refused bool) {
+	r := st.Rollout
 	own, _ := chooseKeys(r.Members.OwnKeys(), c.Stacks)
 	var linked []string
 	for _, m := range r.Members {
@@ -209,6 +224,6 @@ func (g Gate) refuseLinkedApply(c Command) (refused bool) {
 	if len(own) > 0 || len(linked) == 0 {
 		return false
 	}
-	g.state.queueReply("**Apply refused:** linked stacks run after the merge: " + report.StackList(linked) + ".")
+	st.queueReply("**Apply refused:** linked stacks run after the merge: " + report.StackList(linked) + ".")
 	return true
 }

@@ -36,7 +36,7 @@ func TestGateDuringAnApply(t *testing.T) {
 		{name: "a failed lookup decides nothing", users: staff{errForge}},
 	} {
 		st := tc.given.build(applying)
-		_, err := st.Gate().CheckGate(ReviewFacts{}, tc.users)
+		_, err := st.CheckGate(ReviewFacts{}, tc.users)
 		expectEqual(t, tc.name, err, tc.users.err)
 		expectEqual(t, tc.name+": stopped", st.Rollout.Selected == nil, tc.stop != "")
 		expectText(t, tc.name, st.Published.Replies, tc.stop)
@@ -86,7 +86,7 @@ func TestDecideApply(t *testing.T) {
 		mustCheckGate(t, st, ReviewFacts{Status: &forge.MergeStatus{}})
 		c := Command{login: "bob", unseen: strings.Fields(tc.unseen), resumed: tc.resumed}
 		c.Stacks = strings.Fields(tc.stacks)
-		a, err := st.Gate().DecideApply(c, tc.users)
+		a, err := st.DecideApply(c, tc.users)
 		expectEqual(t, tc.name, err, tc.users.err)
 		expectEqual(t, tc.name, listSelected(a), strings.Fields(tc.applies))
 		expectText(t, tc.name, st.Published.Replies, tc.reply)
@@ -96,7 +96,7 @@ func TestDecideApply(t *testing.T) {
 func shownAtMerge(st *State) {
 	shown(st)
 	st.PullRequest.MergedAt = st.Now
-	st.Reviews().acceptMergedPlans()
+	st.Reviews.acceptMergedPlans(st.Rollout, st.PullRequest)
 }
 
 func TestMergeApply(t *testing.T) {
@@ -126,7 +126,7 @@ func TestMergeApply(t *testing.T) {
 		{name: "a merge before a restore", given: setup{func(st *State) { st.Resumed = st.Now.Add(time.Hour) }}, reply: "restored from a backup"},
 	} {
 		st := tc.given.build(merged, mergeWaits, shownAtMerge)
-		a, err := st.Gate().CheckGate(tc.facts, staff{})
+		a, err := st.CheckGate(tc.facts, staff{})
 		expectEqual(t, tc.name, err, nil)
 		expectEqual(t, tc.name+": applies", a != nil, tc.applies)
 		expectEqual(t, tc.name+": still due", st.MergeApply, tc.applies || tc.waits)
@@ -145,7 +145,7 @@ func (s *failingStaff) CanPush(string) bool {
 
 func TestMergeApplyOutlastsAFailedLookup(t *testing.T) {
 	st := setup{merged, mergeWaits, approvedEarlier}.build()
-	a, err := st.Gate().CheckGate(ReviewFacts{}, &failingStaff{})
+	a, err := st.CheckGate(ReviewFacts{}, &failingStaff{})
 	if a != nil || err == nil || !st.MergeApply || len(st.Published.Replies) > 0 {
 		t.Errorf("apply %+v, error %v, still due %t, replies %q", a, err, st.MergeApply, st.Published.Replies)
 	}
@@ -154,7 +154,7 @@ func TestMergeApplyOutlastsAFailedLookup(t *testing.T) {
 func TestEndedApplyNeedsNoLookupOfItsRequester(t *testing.T) {
 	st := setup{}.build()
 	st.Rollout.AppliedBy = "bob"
-	_, err := st.Gate().CheckGate(ReviewFacts{}, &failingStaff{})
+	_, err := st.CheckGate(ReviewFacts{}, &failingStaff{})
 	expectEqual(t, "error", err, nil)
 }
 
@@ -163,7 +163,7 @@ func TestKeepOpenWithdrawsAMerge(t *testing.T) {
 		st := setup{}.build()
 		st.Merge.Head = "head"
 		mustCheckGate(t, st, ReviewFacts{})
-		_, err := st.Gate().DecideApply(Command{Command: remote.Command{KeepOpen: keepOpen}, login: "bob"}, staff{})
+		_, err := st.DecideApply(Command{Command: remote.Command{KeepOpen: keepOpen}, login: "bob"}, staff{})
 		expectEqual(t, "error", err, nil)
 		expectEqual(t, "head to merge", st.Merge.Head, want)
 	}
@@ -190,7 +190,7 @@ func TestStartApply(t *testing.T) {
 	} {
 		st := tc.given.build()
 		tc.apply.Selected = []string{"db"}
-		st.Gate().StartApply(&tc.apply, !tc.lostLocks)
+		st.StartApply(&tc.apply, !tc.lostLocks)
 		expectEqual(t, tc.name+": started", st.Rollout.Status == v1.RolloutApplying, !tc.lostLocks)
 		expectEqual(t, tc.name+": merges", st.Merge.Head == "head", tc.merges)
 		expectEqual(t, tc.name+": the merge's apply is due", st.MergeApply, tc.mergeDue)

@@ -16,8 +16,7 @@ import (
 type unappliedEdits map[string]api.Operation
 
 // ObserveBaseBranch notes what a pull request would apply along with its own changes.
-func (rf Refresh) ObserveBaseBranch(branch *Record, others []Contributor) {
-	st := rf.state
+func (st *State) ObserveBaseBranch(branch *Record, others []Contributor) {
 	st.edits = unappliedEdits{}
 	st.basePending = branch.Push.Pending
 	for key, pending := range branch.Push.Pending {
@@ -74,9 +73,9 @@ func digestEdits(o *api.Operation) string {
 }
 
 // inheritEdits adds the unapplied edits to the operations of a new rollout.
-func (rf Refresh) inheritEdits(r *remote.Rollout) {
+func (st *State) inheritEdits(r *remote.Rollout) {
 	for _, m := range r.Members {
-		inherited, digest := rf.state.editsToInherit(m)
+		inherited, digest := st.editsToInherit(m)
 		if digest == "" {
 			continue
 		}
@@ -94,8 +93,7 @@ func (rf Refresh) inheritEdits(r *remote.Rollout) {
 
 // declineEdits drops the inherited edits of the named stacks, and reports whether there were
 // any. A reset that can mean one of the pull request's own operations never does.
-func (rf Refresh) declineEdits(patterns []string) bool {
-	st := rf.state
+func (st *State) declineEdits(patterns []string) bool {
 	own, _ := chooseKeys(st.operationKeys(), patterns)
 	if st.Rollout == nil || len(patterns) == 0 || len(own) > 0 {
 		return false
@@ -105,11 +103,8 @@ func (rf Refresh) declineEdits(patterns []string) bool {
 	if len(keys) == 0 {
 		return false
 	}
-	if st.DeclinedEdits == nil {
-		st.DeclinedEdits = map[string]string{}
-	}
 	for _, key := range keys {
-		st.DeclinedEdits[key] = st.Rollout.Member(key).InheritedEdits
+		st.Requests.declineEditsOf(st.Rollout.Member(key))
 	}
 
 	st.requestReplan()

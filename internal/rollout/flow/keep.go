@@ -11,9 +11,9 @@ import (
 // This file decides which plans outlast a push (docs/reference/large-stacks.md#keep-plans-after-a-push).
 
 // reservePlans spares the finished plans when nothing but a push outdates the rollout.
-func (rs Runs) reservePlans() {
-	pr := rs.state.PullRequest
-	r := rs.state.Rollout
+func (st *State) reservePlans() {
+	pr := st.PullRequest
+	r := st.Rollout
 	if r == nil || r.Stale {
 		return
 	}
@@ -31,19 +31,19 @@ func (rs Runs) reservePlans() {
 }
 
 // ReleasePlans gives up the reserved plans, and reports whether there were any.
-func (st *State) ReleasePlans() bool {
-	if st.Rollout == nil || len(st.Rollout.Reserved) == 0 {
+func ReleasePlans(r *remote.Rollout) bool {
+	if r == nil || len(r.Reserved) == 0 {
 		return false
 	}
-	st.Rollout.Reserved = nil
+	r.Reserved = nil
 	return true
 }
 
 // OfferPlans lets the stacks of next take the reserved plans, unless the push affects them.
-func (rs Runs) OfferPlans(next *remote.Rollout, affected []*remote.Member) {
-	last := rs.state.Rollout
+func (st *State) OfferPlans(next *remote.Rollout, affected []*remote.Member) {
+	last := st.Rollout
 	push := remote.Rollout{Members: affected}
-	if !rs.state.PullRequest.Open || next.PolicyChange != nil { // changed settings could hide a change from the comparison
+	if !st.PullRequest.Open || next.PolicyChange != nil { // changed settings could hide a change from the comparison
 		return
 	}
 	for _, m := range next.Members {
@@ -62,17 +62,16 @@ func (rs Runs) OfferPlans(next *remote.Rollout, affected []*remote.Member) {
 
 // WantsOffered reports whether a stack should keep its offered plan, provided that its states and
 // variables are unchanged.
-func (rs Runs) WantsOffered(m *remote.Member) bool {
+func (st *State) WantsOffered(m *remote.Member) bool {
 	if m.Offered == nil || !m.Is(v1.StackPending) {
 		return false
 	}
-	recent := rs.state.Now.Sub(m.Offered.Started) < m.KeepFor
-	return recent && !rs.state.Stacks[m.Key].Drifted
+	recent := st.Now.Sub(m.Offered.Started) < m.KeepFor
+	return recent && !st.Stacks[m.Key].Drifted
 }
 
 // MayRefreshMinimally is false for a stack that is planned in order to see outside changes.
-func (rs Runs) MayRefreshMinimally(m *remote.Member) bool {
-	st := rs.state
+func (st *State) MayRefreshMinimally(m *remote.Member) bool {
 	named := slices.ContainsFunc(st.Requested, func(pattern string) bool { return stack.Selects(pattern, m.Key) }) || st.pendingOf(m.Key).Requested
 	looksForDrift := st.Kind == v1.RolloutDrift || named || st.Stacks[m.Key].Drifted
 	return m.MinimalRefresh && !looksForDrift

@@ -34,13 +34,12 @@ func (st *State) AdoptRollout(r *remote.Rollout, id, url string) {
 	st.Rollout = r
 	st.SavedStatus = ""
 	st.Propagated = 0
-	st.ForceUnlocks = nil
-	st.Starter = nil
+	st.Requests.observeNewRollout()
 	st.TakeoverAllowed = false
 	if st.Kind == v1.RolloutPullRequest {
 		r.Head = st.PullRequest.Head
 		st.Renames = slices.ContainsFunc(r.Members, func(m *remote.Member) bool { return m.Renames })
-		st.followSkips(r)
+		st.Requests.followSkips(st.Stacks, r)
 		r.Members.SetSkips(st.Skips)
 		st.describePullRequest()
 	}
@@ -56,7 +55,7 @@ func (st *State) StopRollout(status string) bool {
 		st.queueReply("**Apply stopped:** the rollout was " + status + ". Running applies finish, and no others start.")
 	}
 	r.Selected = nil
-	st.outdate(replaced)
+	outdate(st.Rollout, replaced)
 	return true
 }
 
@@ -95,13 +94,13 @@ func (st *State) branchOf(r *remote.Rollout) string {
 }
 
 // NoteStarter remembers who asked for the next rollout, which may begin in a later pass.
-func (st *State) NoteStarter() {
-	if st.Rollout != nil && st.Rollout.Status == v1.RolloutApplying {
+func (rq *Requests) NoteStarter(r *remote.Rollout, commands []remote.Command) {
+	if r != nil && r.Status == v1.RolloutApplying {
 		return // the request is refused
 	}
-	for _, c := range st.Commands {
+	for _, c := range commands {
 		if c.By != nil && c.Push == nil {
-			st.Starter = c.By
+			rq.Starter = c.By
 		}
 	}
 }

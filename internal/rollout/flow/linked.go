@@ -35,16 +35,16 @@ func (l LinkedStack) NewMember(trusted settings.Effective, archive string) *remo
 }
 
 // TargetsLink reports whether the pull request's base is the branch that a link follows.
-func (rf Refresh) TargetsLink(l vcs.Link) bool {
-	return cmp.Or(l.Branch, rf.state.DefaultBranch) == rf.state.PullRequest.Base
+func (st *State) TargetsLink(l vcs.Link) bool {
+	return cmp.Or(l.Branch, st.DefaultBranch) == st.PullRequest.Base
 }
 
 // SelectLinks returns the links to plan, and warns about those that cannot be. If the changed
 // paths are not known, every link is triggered.
-func (rf Refresh) SelectLinks(r *remote.Rollout, links []LinkedStack, changed []string, known bool) (selected []LinkedStack) {
+func (st *State) SelectLinks(r *remote.Rollout, links []LinkedStack, changed []string, known bool) (selected []LinkedStack) {
 	notes := map[string][]string{}
 	for _, l := range links {
-		requested := rf.isRequested(r, l)
+		requested := st.isRequested(r, l)
 		if !requested && known && !l.Spec.Triggers(vcs.Stack, changed) {
 			continue
 		}
@@ -95,8 +95,8 @@ func mergeNote(l LinkedStack, triggered bool) string {
 
 // isRequested reports whether a plan command has named a link, and takes back the scan's
 // warning about that name.
-func (rf Refresh) isRequested(r *remote.Rollout, l LinkedStack) (requested bool) {
-	for _, pattern := range rf.state.Requested {
+func (st *State) isRequested(r *remote.Rollout, l LinkedStack) (requested bool) {
+	for _, pattern := range st.Requested {
 		if pattern == l.Name || stack.Selects(pattern, l.key()) {
 			requested = true
 			r.Retract(rollout.NoMatch, pattern)

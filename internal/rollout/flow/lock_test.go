@@ -130,7 +130,7 @@ func TestReplyOnRelease(t *testing.T) {
 		{name: "a merge needs no reply", given: setup{onServer("db", "", 7), func(st *State) { st.Rollout.Rules.OnMerge = true }}},
 	} {
 		st := tc.given.build(onServer("db", "", 0))
-		st.Runs().SettleRuns()
+		st.SettleRuns()
 		expectEqual(t, tc.name, st.AwaitsRelease, tc.waits)
 		expectText(t, tc.name, st.Published.Replies, tc.reply)
 	}

@@ -11,22 +11,21 @@ const closedReply = "This pull request is closed. Open another one to plan or ap
 
 // ForwardCommands answers the commands of an ended pull request. It returns those for its base
 // branch's subject, which plans what the merge left unapplied.
-func (d Dispatcher) ForwardCommands(commands []Command) (forwarded []remote.Command) {
-	st := d.state
+func (st *State) ForwardCommands(commands []Command) (forwarded []remote.Command) {
 	for _, c := range commands {
-		if d.refuseInTrial(c) {
+		if st.refuseInTrial(c) {
 			continue
 		}
-		if c.Verb == remote.VerbApprove && d.MergedSubject() != "" {
+		if c.Verb == remote.VerbApprove && st.MergedSubject() != "" {
 			st.refuseCommand(c, "this pull request does not apply on merge. To approve the plans of its base branch, run `assize rollout approve ROLLOUT`.")
 			continue
 		}
 		plain := (c.Verb == remote.VerbPlan || c.Verb == remote.VerbApply) && !c.Operation.HasOptions()
-		if d.MergedSubject() == "" || c.login == "" || !plain {
-			st.queueReply(d.describeClosed())
+		if st.MergedSubject() == "" || c.login == "" || !plain {
+			st.queueReply(st.describeClosed())
 			continue
 		}
-		if d.resolveProject(&c) && d.resolveExclusions(&c) {
+		if st.resolveProject(&c) && st.resolveExclusions(&c) {
 			c.Push = &remote.PushRequest{PullRequest: st.PullRequest.Number, Login: c.login, Written: c.written}
 			forwarded = append(forwarded, c.Command)
 		}
@@ -34,8 +33,8 @@ func (d Dispatcher) ForwardCommands(commands []Command) (forwarded []remote.Comm
 	return forwarded
 }
 
-func (d Dispatcher) describeClosed() string {
-	if d.MergedSubject() != "" {
+func (st *State) describeClosed() string {
+	if st.MergedSubject() != "" {
 		return "This pull request is closed. Only a plain `assize plan` or `assize apply` works here, for what the merge left unapplied. For anything else, open another one."
 	}
 	return closedReply
@@ -43,8 +42,7 @@ func (d Dispatcher) describeClosed() string {
 
 // MergedSubject returns the subject that plans what the pull request's merge has left unapplied,
 // or "". In doubt it is the default branch's: a pull request that was never planned does not know that name.
-func (d Dispatcher) MergedSubject() string {
-	st := d.state
+func (st *State) MergedSubject() string {
 	switch pr := st.PullRequest; {
 	case !pr.Merged:
 		return ""
@@ -58,10 +56,10 @@ func (d Dispatcher) MergedSubject() string {
 
 // HandsOver reports whether a merged pull request has news for its base branch's subject: it has
 // nothing left to do, or must wait.
-func (d Dispatcher) HandsOver() bool {
-	r := cmp.Or(d.state.Rollout, &remote.Rollout{})
-	finished := !d.state.MergeApply && !r.Busy()
-	return d.MergedSubject() != "" && (finished || r.Members.Waits())
+func (st *State) HandsOver() bool {
+	r := cmp.Or(st.Rollout, &remote.Rollout{})
+	finished := !st.MergeApply && !r.Busy()
+	return st.MergedSubject() != "" && (finished || r.Members.Waits())
 }
 
 // verbRecheck makes stacks pending on a branch again.
@@ -69,9 +67,9 @@ const verbRecheck = "recheck"
 
 // SelectRechecks returns the commands for the base branch's subject that precede the release of stacks.
 // That subject may have found the stacks up to date before the merged pull request's operation was applied.
-func (d Dispatcher) SelectRechecks(released []string) (commands []remote.Command) {
-	r := d.state.Rollout
-	if r == nil || !r.Rules.OnMerge || d.MergedSubject() == "" {
+func (st *State) SelectRechecks(released []string) (commands []remote.Command) {
+	r := st.Rollout
+	if r == nil || !r.Rules.OnMerge || st.MergedSubject() == "" {
 		return nil
 	}
 	for _, key := range released {

@@ -8,14 +8,15 @@ import (
 	"github.com/assize-iac/assize/api"
 
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
 // This file decides which merge of a pull request is planned, and in which order merges are applied.
 
 // MayKeepMerge reports whether the rollout's merge of the head and the base may still hold.
-func (rf Refresh) MayKeepMerge() bool {
-	r := rf.LastRollout()
+func (st *State) MayKeepMerge() bool {
+	r := st.LastRollout()
 	if r == nil || r.Stale || r.Error != "" {
 		return false
 	}
@@ -26,22 +27,21 @@ func (rf Refresh) MayKeepMerge() bool {
 
 // NeedsNewMerge reports whether the base has changed a stack of next, and its new plan could be used.
 // The end of an apply, or the release of a lock, would outdate it again.
-func (rf Refresh) NeedsNewMerge(next *remote.Rollout) bool {
-	st := rf.state
+func (st *State) NeedsNewMerge(next *remote.Rollout) bool {
 	aliases := st.indexAliases()
 	isDue := func(m *remote.Member) bool { return m.Behind && st.findHolder(aliases, m) == 0 }
 	return st.Rollout.Status != v1.RolloutApplying && slices.ContainsFunc(next.Members, isDue)
 }
 
 // NoteNewMerge records that the next plans have other commits' changes to the pull request's stacks.
-func (rf Refresh) NoteNewMerge() { rf.state.Consent.Mixed = true }
+func (rv *Reviews) NoteNewMerge() { rv.Consent.Mixed = true }
 
 // isMergeOutdated reports whether an open pull request must be merged again, although no branch may have moved.
-func (rf Refresh) isMergeOutdated() bool {
-	r := rf.state.Rollout
-	pr := rf.state.PullRequest
+func (st *State) isMergeOutdated() bool {
+	r := st.Rollout
+	pr := st.PullRequest
 	retargeted := r.Target != "" && r.Target != pr.Base
-	overdue := !r.HeadOnly && isBehind(r) && rf.NeedsNewMerge(r)
+	overdue := !r.HeadOnly && isBehind(r) && st.NeedsNewMerge(r)
 	return pr.Open && (retargeted || overdue)
 }
 
@@ -50,11 +50,18 @@ func (st *State) findHolder(aliases aliasIndex, m *remote.Member) int {
 	return cmp.Or(aliases.findHolder(m, st.LockHolder()), st.EarlierMerges[m.Key])
 }
 
+// AssumeRead updates this pass's copy of another pull request's record, whose own subject has not yet read
+// that the pull request has ended. A merged pull request is assumed to wait for the apply of its merge.
+func (c Contributor) AssumeRead(pr forge.PullRequest) {
+	c.PullRequest = pr
+	c.Gate.setMergeApply(pr.Merged)
+}
+
 // SelectOtherMerges keeps the merges into the same branch that wait for their apply, or are among the later commits.
-func (rf Refresh) SelectOtherMerges(all []Contributor, later []string) []Contributor {
+func (st *State) SelectOtherMerges(all []Contributor, later []string) []Contributor {
 	return slices.DeleteFunc(all, func(c Contributor) bool {
 		pr := c.PullRequest
-		isOther := pr.Merged && pr.Number != rf.state.PullRequest.Number && pr.Base == rf.state.PullRequest.Base
+		isOther := pr.Merged && pr.Number != st.PullRequest.Number && pr.Base == st.PullRequest.Base
 		waits := c.MergeApply && c.Failures < attemptsMax
 		return !isOther || !(waits || slices.Contains(later, pr.MergeCommit))
 	})
@@ -64,8 +71,7 @@ func (rf Refresh) SelectOtherMerges(all []Contributor, later []string) []Contrib
 const turnPoll = 10 * time.Second
 
 // ObserveOtherMerges queues the merge behind the earlier ones that share a stack with it.
-func (rf Refresh) ObserveOtherMerges(others []Contributor, later []string) {
-	st := rf.state
+func (st *State) ObserveOtherMerges(others []Contributor, later []string) {
 	st.EarlierMerges = map[string]int{}
 	st.overtaken = len(later) >= CommitsMax
 	for _, c := range others {
@@ -85,15 +91,14 @@ func (rf Refresh) ObserveOtherMerges(others []Contributor, later []string) {
 }
 
 // IsInTurn reports whether the merge is next to be applied: later commits follow it, but none has applied one of its stacks.
-func (rf Refresh) IsInTurn() bool {
-	st := rf.state
+func (st *State) IsInTurn() bool {
 	merge := st.PullRequest.MergeCommit
 	followed := merge != "" && merge != st.PushedTip()
-	plain := rf.LastRollout() != nil && len(st.Operations) == 0
+	plain := st.LastRollout() != nil && len(st.Operations) == 0
 	return st.MergeApply && followed && plain && !st.overtaken
 }
 
 // waitsForTurn reports whether new plans of a merge would be outdated before it can apply them.
-func (rf Refresh) waitsForTurn() bool {
-	return rf.state.MergeApply && isLocked(rf.state.Rollout.Members.Needed(nil))
+func (st *State) waitsForTurn() bool {
+	return st.MergeApply && isLocked(st.Rollout.Members.Needed(nil))
 }

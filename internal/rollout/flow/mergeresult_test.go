@@ -8,10 +8,10 @@ import (
 func unresolved(st *State) { st.Rollout.Error = "conflicts" }
 
 func TestMayKeepMerge(t *testing.T) {
-	expectEqual(t, "current plans", setup{}.build().Refresh().MayKeepMerge(), true)
-	expectEqual(t, "no rollout", setup{noRollout}.build().Refresh().MayKeepMerge(), false)
-	expectEqual(t, "stale plans", setup{stale}.build().Refresh().MayKeepMerge(), false)
-	expectEqual(t, "a failed merge", setup{unresolved}.build().Refresh().MayKeepMerge(), false)
+	expectEqual(t, "current plans", setup{}.build().MayKeepMerge(), true)
+	expectEqual(t, "no rollout", setup{noRollout}.build().MayKeepMerge(), false)
+	expectEqual(t, "stale plans", setup{stale}.build().MayKeepMerge(), false)
+	expectEqual(t, "a failed merge", setup{unresolved}.build().MayKeepMerge(), false)
 }
 
 func TestNeedsNewMerge(t *testing.T) {
@@ -29,7 +29,7 @@ func TestNeedsNewMerge(t *testing.T) {
 		{name: "its apply ends first", given: setup{behind, applying}},
 	} {
 		st := tc.given.build()
-		expectEqual(t, tc.name, st.Refresh().NeedsNewMerge(st.Rollout), tc.want)
+		expectEqual(t, tc.name, st.NeedsNewMerge(st.Rollout), tc.want)
 	}
 }
 
@@ -66,10 +66,10 @@ func TestOtherMerges(t *testing.T) {
 		other := tc.other.build(followedMerge, func(st *State) { st.PullRequest.Number, st.PullRequest.MergeCommit = 7, "other" })
 		all := []Contributor{{Record: &other.Record, Rollout: other.Rollout, Failures: tc.failures}}
 		st := setup{followedMerge}.build()
-		st.Refresh().ObserveOtherMerges(st.Refresh().SelectOtherMerges(all, tc.later), tc.later)
+		st.ObserveOtherMerges(st.SelectOtherMerges(all, tc.later), tc.later)
 		expectEqual(t, tc.name, st.EarlierMerges["db"], tc.waitsFor)
 		expectEqual(t, tc.name+": polls", st.Next == turnPoll, tc.waitsFor != 0)
-		expectEqual(t, tc.name+": in turn", st.Refresh().IsInTurn(), !tc.overtaken)
+		expectEqual(t, tc.name+": in turn", st.IsInTurn(), !tc.overtaken)
 	}
 }
 
@@ -86,12 +86,12 @@ func TestIsInTurn(t *testing.T) {
 		{name: "not without plans", given: setup{noRollout}},
 		{name: "not with an operation", given: setup{bobRequestedOperation}},
 	} {
-		expectEqual(t, tc.name, tc.given.build(followedMerge).Refresh().IsInTurn(), tc.want)
+		expectEqual(t, tc.name, tc.given.build(followedMerge).IsInTurn(), tc.want)
 	}
 }
 
 func TestWaitsForTurn(t *testing.T) {
-	expectEqual(t, "a merge behind a lock", setup{mergeWaits, lockedByOther}.build().Refresh().waitsForTurn(), true)
-	expectEqual(t, "no lock", setup{mergeWaits}.build().Refresh().waitsForTurn(), false)
-	expectEqual(t, "no merge", setup{lockedByOther}.build().Refresh().waitsForTurn(), false)
+	expectEqual(t, "a merge behind a lock", setup{mergeWaits, lockedByOther}.build().waitsForTurn(), true)
+	expectEqual(t, "no lock", setup{mergeWaits}.build().waitsForTurn(), false)
+	expectEqual(t, "no merge", setup{lockedByOther}.build().waitsForTurn(), false)
 }

@@ -28,11 +28,11 @@ type reviewOffsets struct {
 }
 
 // countVoid returns the number of leading reviews that a release without a ledger does not count.
-func (a Approvals) countVoid() int {
-	if a.Diverged || a.Replanning || a.LostPlans {
+func (rv *Reviews) countVoid() int {
+	if rv.Diverged || rv.Replanning || rv.LostPlans {
 		return allReviews
 	}
-	return a.VoidReviews
+	return rv.VoidReviews
 }
 
 // NeedsLedger reports whether [State.OpenLedger] must precede all other decisions.
@@ -40,27 +40,27 @@ func (st *State) NeedsLedger() bool { return st.Kind == v1.RolloutPullRequest &&
 
 // OpenLedger starts the ledger. shown is the rollout that the offsets name, or empty. An older release voids the reviews
 // whenever a plan exceeds the approved one, so the remaining reviews cover the stored plans.
-func (st *State) OpenLedger(shown *remote.Rollout) {
-	l := &approval.Ledger{VoidFirst: st.countVoid()}
+func (rv *Reviews) OpenLedger(r *remote.Rollout, mergeSeen bool, shown *remote.Rollout) {
+	l := &approval.Ledger{VoidFirst: rv.countVoid()}
 	if shown.ID != "" {
 		l.Show(describeView(shown))
 	}
-	if st.MergeSeen {
+	if mergeSeen {
 		l.Merge = l.Shown
 	}
-	if r := st.Rollout; r != nil && (r.Status != v1.RolloutPlanning || st.ShownHead != r.Head) {
+	if r != nil && (r.Status != v1.RolloutPlanning || rv.ShownHead != r.Head) {
 		l.Show(describeView(r))
 	}
 	l.Read = l.Shown
 
-	if !st.Diverged {
-		for _, login := range st.Consent.Approvers {
+	if !rv.Diverged {
+		for _, login := range rv.Consent.Approvers {
 			l.RecordComment(login, l.Shown)
 		}
 	}
-	st.Ledger = l
-	st.Replanning = false
-	st.LostPlans = false
+	rv.Ledger = l
+	rv.Replanning = false
+	rv.LostPlans = false
 }
 
 // openLedger returns the approvals of a merged pull request for its stack m.
@@ -79,29 +79,29 @@ func (s *mergedSource) openLedger(m *remote.Member) *approval.Ledger {
 }
 
 // writeOffsets voids, for releases without a ledger, every review up to the last one that does not cover all plans.
-func (st *State) writeOffsets() {
-	if r := st.Rollout; r.Status == v1.RolloutPlanned && !r.Stale { // a missing plan proves no cover
-		st.VoidReviews = st.Ledger.VoidFirst
+func (rv *Reviews) writeOffsets(r *remote.Rollout, head string, mergeSeen bool) {
+	if r.Status == v1.RolloutPlanned && !r.Stale { // a missing plan proves no cover
+		rv.VoidReviews = rv.Ledger.VoidFirst
 	}
-	st.LostPlans = st.Ledger.Read.Lost
-	st.Consent.Approvers = nil
-	for _, e := range st.Ledger.Entries {
-		if !st.countsForRelease(e) {
-			st.VoidReviews = max(st.VoidReviews, e.Position)
+	rv.LostPlans = rv.Ledger.Read.Lost
+	rv.Consent.Approvers = nil
+	for _, e := range rv.Ledger.Entries {
+		if !rv.countsForRelease(r, head, e) {
+			rv.VoidReviews = max(rv.VoidReviews, e.Position)
 		} else if e.Review == "" {
-			st.Consent.Approvers = append(st.Consent.Approvers, e.Reviewer)
+			rv.Consent.Approvers = append(rv.Consent.Approvers, e.Reviewer)
 		}
 	}
-	if v := st.Ledger.Shown; !st.MergeSeen && !v.Unfinished {
-		st.Shown = v.Rollout
-		st.ShownHead = v.Head
+	if v := rv.Ledger.Shown; !mergeSeen && !v.Unfinished {
+		rv.Shown = v.Rollout
+		rv.ShownHead = v.Head
 	}
 }
 
 // countsForRelease reports whether a release without a ledger may count an approval for the whole rollout. Such a release
 // would know nothing of a denied plan's changes, or of those that a failed apply has spent.
-func (st *State) countsForRelease(e approval.Entry) bool {
-	return st.coversAll(e) && !slices.ContainsFunc(st.Rollout.Members, func(m *remote.Member) bool {
+func (rv *Reviews) countsForRelease(r *remote.Rollout, head string, e approval.Entry) bool {
+	return rv.coversAll(r, head, e) && !slices.ContainsFunc(r.Members, func(m *remote.Member) bool {
 		_, spent := e.Spent[m.Key]
 		if spent {
 			return !m.Is(api.StackApplied, api.StackUnchanged)

@@ -49,14 +49,14 @@ func TestOpenLedger(t *testing.T) {
 		if st.Shown != "" {
 			named = setup{}.build().Rollout
 		}
-		st.OpenLedger(named)
+		st.Reviews.OpenLedger(st.Rollout, st.MergeSeen, named)
 		for _, step := range tc.later {
 			step(st)
 		}
 
 		for range 2 { // the second pass no longer has the release's flags
 			expectEqual(t, tc.name, listApprovers(st, approvalsOf("head")), strings.Fields(tc.approvers))
-			st.Reviews().SettleApprovals()
+			st.Reviews.SettleApprovals()
 			st.Settle()
 			shown(st)
 		}
@@ -65,7 +65,7 @@ func TestOpenLedger(t *testing.T) {
 	}
 
 	st := setup{noRollout}.build()
-	st.OpenLedger(&remote.Rollout{})
+	st.Reviews.OpenLedger(st.Rollout, st.MergeSeen, &remote.Rollout{})
 	expectEqual(t, "a new pull request", st.Ledger, &approval.Ledger{})
 }
 

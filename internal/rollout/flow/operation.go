@@ -26,8 +26,7 @@ type pendingOperation struct {
 
 // planCommand adds the named stacks and plans them without options. Without names it does
 // that for all stacks, and drops those that were named earlier.
-func (d Dispatcher) planCommand(c Command) {
-	st := d.state
+func (st *State) planCommand(c Command) {
 	if c.login == "" { // a button repeats the plans as they are
 		st.requestReplan()
 		return
@@ -37,18 +36,18 @@ func (d Dispatcher) planCommand(c Command) {
 		return st.Rollout != nil && st.Rollout.Warns(rollout.NoMatch, pattern)
 	})
 	requested = append(requested, c.Stacks...)
-	if !d.checkRequested(c, requested) {
+	if !st.checkRequested(c, requested) {
 		return
 	}
-	notes := d.dropOptions(c.Stacks)
+	notes := st.Requests.dropOptions(c.Stacks)
 	if len(c.Stacks) == 0 {
-		dropped := slices.DeleteFunc(slices.Clone(requested), func(pattern string) bool { return !d.isOnlyRequested(pattern) })
+		dropped := slices.DeleteFunc(slices.Clone(requested), func(pattern string) bool { return !st.isOnlyRequested(pattern) })
 		if len(dropped) > 0 {
 			notes = append(notes, "Planning without the stacks that were only named: "+report.StackList(dropped)+". Name them again to keep them.")
 		}
 		requested = nil
 	}
-	d.setRequested(requested)
+	st.Requests.setRequested(requested)
 	noStacks := len(st.Requested) == 0 && st.Rollout != nil && len(st.Rollout.Members) == 0
 	silent := len(notes) == 0 && st.Published.Comment == 0
 	if noStacks && silent {
@@ -61,8 +60,7 @@ func (d Dispatcher) planCommand(c Command) {
 }
 
 // isOnlyRequested reports whether a name is the only reason to plan one of the stacks.
-func (d Dispatcher) isOnlyRequested(pattern string) bool {
-	st := d.state
+func (st *State) isOnlyRequested(pattern string) bool {
 	r := st.Rollout
 	kept := slices.Concat(st.operationKeys(), st.ownApplies())
 	if r == nil || r.Stale || r.Error != "" {
@@ -74,28 +72,28 @@ func (d Dispatcher) isOnlyRequested(pattern string) bool {
 }
 
 // checkRequested refuses a command that would leave too many names.
-func (d Dispatcher) checkRequested(c Command, requested []string) bool {
+func (st *State) checkRequested(c Command, requested []string) bool {
 	if len(slices.Compact(slices.Sorted(slices.Values(requested)))) <= requestedMax {
 		return true
 	}
-	d.state.refuseCommand(c, "a pull request can name at most 100 stacks. Plan a glob instead, or comment `assize reset`.")
+	st.refuseCommand(c, "a pull request can name at most 100 stacks. Plan a glob instead, or comment `assize reset`.")
 	return false
 }
 
 // setRequested stores the names to plan, which always include the stacks with operations.
-func (d Dispatcher) setRequested(names []string) {
-	d.state.Requested = slices.Compact(slices.Sorted(slices.Values(slices.Concat(names, d.state.operationKeys()))))
+func (rq *Requests) setRequested(names []string) {
+	rq.Requested = slices.Compact(slices.Sorted(slices.Values(slices.Concat(names, rq.operationKeys()))))
 }
 
-func (st *State) operationKeys() []string { return slices.Sorted(maps.Keys(st.Operations)) }
+func (rq *Requests) operationKeys() []string { return slices.Sorted(maps.Keys(rq.Operations)) }
 
 // dropOptions removes -target, -replace and -destroy from the matching stacks, and returns notes for the reply. A
 // deleted stack can only have a destroy plan.
-func (d Dispatcher) dropOptions(patterns []string) (notes []string) {
-	keys, _ := chooseKeys(d.state.operationKeys(), patterns)
+func (rq *Requests) dropOptions(patterns []string) (notes []string) {
+	keys, _ := chooseKeys(rq.operationKeys(), patterns)
 	var dropped []string
 	for _, key := range keys {
-		o := d.state.Operations[key]
+		o := rq.Operations[key]
 		if !o.HasOptions() || (o.BaseCommit != "" && o.DestroysAll()) {
 			continue
 		}
@@ -103,7 +101,7 @@ func (d Dispatcher) dropOptions(patterns []string) (notes []string) {
 		o.Replace = nil
 		o.Destroy = false
 		o.Destroyed = false
-		d.setOperation(key, o)
+		rq.setOperation(key, o)
 		dropped = append(dropped, key)
 	}
 	if len(dropped) == 0 {
@@ -113,26 +111,24 @@ func (d Dispatcher) dropOptions(patterns []string) (notes []string) {
 	return []string{"Planning " + report.StackList(dropped) + " without the earlier options."}
 }
 
-func (d Dispatcher) setOperation(key string, o pendingOperation) {
-	st := d.state
-	if st.Operations == nil {
-		st.Operations = map[string]pendingOperation{}
+func (rq *Requests) setOperation(key string, o pendingOperation) {
+	if rq.Operations == nil {
+		rq.Operations = map[string]pendingOperation{}
 	}
-	st.Operations[key] = o
+	rq.Operations[key] = o
 	if len(o.Parts()) == 0 {
-		delete(st.Operations, key)
+		delete(rq.Operations, key)
 	}
 }
 
 // operationCommand adds a command's options, import or removals to the stacks that it names.
-func (d Dispatcher) operationCommand(c Command) {
-	st := d.state
+func (st *State) operationCommand(c Command) {
 	// A directory such as example.com reads like an address.
 	if remove := c.Operation.Remove; len(c.Stacks) == 0 && len(remove) > 1 && slices.Contains(st.KnownKeys(), remove[0]) {
 		c.Stacks = remove[:1]
 		c.Operation.Remove = remove[1:]
 	}
-	keys, err := d.operationStacks(c)
+	keys, err := st.operationStacks(c)
 	if err != nil {
 		st.refuseCommand(c, explainError(err))
 		return
@@ -145,14 +141,14 @@ func (d Dispatcher) operationCommand(c Command) {
 			return
 		}
 	}
-	if !d.checkRequested(c, slices.Concat(st.Requested, keys)) {
+	if !st.checkRequested(c, slices.Concat(st.Requested, keys)) {
 		return
 	}
 	for key, o := range changed {
-		d.setOperation(key, o)
+		st.Requests.setOperation(key, o)
 	}
 	st.auditOf(c).Stacks = keys
-	d.setRequested(st.Requested)
+	st.Requests.setRequested(st.Requested)
 
 	st.requestReplan()
 	st.queueReply("Planning " + report.StackList(keys) + " with " + report.Operation(c.Operation) +
@@ -161,17 +157,17 @@ func (d Dispatcher) operationCommand(c Command) {
 
 // operationStacks returns the keys that an operation is for. Its patterns are matched only
 // now, so that a later push cannot extend a destroy.
-func (d Dispatcher) operationStacks(c Command) ([]string, error) {
-	r := d.state.Rollout
+func (st *State) operationStacks(c Command) ([]string, error) {
+	r := st.Rollout
 	switch {
-	case d.state.PullRequest.Merged:
+	case st.PullRequest.Merged:
 		return nil, problem.New(api.Refused, "nobody can review an operation on a merged pull request").WithHint("open another one")
 	case r != nil && r.Rules.OnMerge && len(c.Operation.Targets) > 0:
 		return nil, problem.New(api.Refused, "with apply.mode: on_merge, -target would leave merged changes unapplied").WithHint("split the pull request instead")
 	}
-	keys, err := d.namedStacks(c)
+	keys, err := st.namedStacks(c)
 	if err == nil {
-		keys, err = d.narrowOperation(c, keys)
+		keys, err = st.narrowOperation(c, keys)
 	}
 	if err == nil && len(keys) > 1 && len(c.Operation.Imports) > 0 {
 		return nil, problem.New(api.Invalid, "an import is for one stack, but %d match", len(keys)).WithHint("name one by its key, such as %s", keys[0])
@@ -181,8 +177,7 @@ func (d Dispatcher) operationStacks(c Command) ([]string, error) {
 
 // narrowOperation drops the keys that a name matches without meaning them: the stacks of
 // other branches, and the instances that replace a removed stack with the directory's key.
-func (d Dispatcher) narrowOperation(c Command, keys []string) ([]string, error) {
-	st := d.state
+func (st *State) narrowOperation(c Command, keys []string) ([]string, error) {
 	r := st.Rollout
 	if r == nil || len(c.Stacks) == 0 {
 		return keys, nil
@@ -207,8 +202,7 @@ func (d Dispatcher) narrowOperation(c Command, keys []string) ([]string, error) 
 }
 
 // namedStacks returns the keys that a command names, or else the only planned stack.
-func (d Dispatcher) namedStacks(c Command) ([]string, error) {
-	st := d.state
+func (st *State) namedStacks(c Command) ([]string, error) {
 	if len(c.Stacks) == 0 {
 		if r := st.Rollout; r != nil && len(r.Members) == 1 && r.Head == st.PullRequest.Head {
 			return r.Keys(), nil
@@ -256,10 +250,9 @@ func mergeStateEdits(o, add api.Operation) api.Operation {
 }
 
 // resetCommand withdraws the operations and names that match.
-func (d Dispatcher) resetCommand(c Command) {
-	st := d.state
-	unskipped := d.withdrawSkips(c.Stacks)
-	if !unskipped && st.Refresh().declineEdits(c.Stacks) {
+func (st *State) resetCommand(c Command) {
+	unskipped := st.withdrawSkips(c.Stacks)
+	if !unskipped && st.declineEdits(c.Stacks) {
 		return
 	}
 	keys, _ := chooseKeys(st.operationKeys(), c.Stacks)
@@ -270,29 +263,35 @@ func (d Dispatcher) resetCommand(c Command) {
 		}
 		return
 	}
-	for _, key := range keys {
-		delete(st.Operations, key)
-	}
-	d.setRequested(slices.DeleteFunc(st.Requested, func(name string) bool { return slices.Contains(names, name) }))
+	st.Requests.reset(keys, names)
 	st.requestReplan()
 	st.queueReply("Withdrew the requests for " + report.StackList(names) + ". Planning again.")
 }
 
 // CompleteOperations forgets what has been applied, so that the next plan does not replace
 // a resource again. After a targeted apply, it asks for the plan of everything else.
-func (d Dispatcher) CompleteOperations() {
-	st := d.state
+func (st *State) CompleteOperations() {
 	r := st.Rollout
 	if r == nil || r.Retired() {
 		return
 	}
-	var targeted []string
+	targeted := st.Requests.deductApplied(r)
+	succeeded := !r.Stale && !r.Busy() && r.Status != v1.RolloutFailed
+	if len(targeted) > 0 && succeeded && st.PullRequest.Open {
+		outdate(st.Rollout, targetsApplied)
+		st.queueReply("**Applied the targets in** " + report.StackList(targeted) + ". Planning again without `-target`, to show what is left.")
+	}
+}
+
+// deductApplied removes from each stack's operation the parts that the rollout has applied.
+// It returns the keys of the stacks that were applied with -target.
+func (rq *Requests) deductApplied(r *remote.Rollout) (targeted []string) {
 	for _, m := range r.Members {
-		if o, pending := st.Operations[m.Key]; pending && m.Partial != nil && !m.OperationDone {
+		if o, pending := rq.Operations[m.Key]; pending && m.Partial != nil && !m.OperationDone {
 			m.OperationDone = true
 			o.Operation = m.Partial.Deduct(o.Operation)
 			o.Unknown = rollout.Union(o.Unknown, m.Partial.Unknown)
-			d.setOperation(m.Key, o)
+			rq.setOperation(m.Key, o)
 		}
 		if m.Operation == nil || !m.Is(api.StackApplied) {
 			continue
@@ -300,7 +299,7 @@ func (d Dispatcher) CompleteOperations() {
 		if m.Targeted() {
 			targeted = append(targeted, m.Key)
 		}
-		o, pending := st.Operations[m.Key]
+		o, pending := rq.Operations[m.Key]
 		if m.OperationDone || !pending {
 			continue
 		}
@@ -316,11 +315,7 @@ func (d Dispatcher) CompleteOperations() {
 		default:
 			o = pendingOperation{}
 		}
-		d.setOperation(m.Key, o)
+		rq.setOperation(m.Key, o)
 	}
-	succeeded := !r.Stale && !r.Busy() && r.Status != v1.RolloutFailed
-	if len(targeted) > 0 && succeeded && st.PullRequest.Open {
-		st.outdate(targetsApplied)
-		st.queueReply("**Applied the targets in** " + report.StackList(targeted) + ". Planning again without `-target`, to show what is left.")
-	}
+	return targeted
 }

@@ -13,8 +13,7 @@ import (
 )
 
 // AddOperations gives the members of a pull request's new rollout their operations.
-func (rf Refresh) AddOperations(r *remote.Rollout) {
-	st := rf.state
+func (st *State) AddOperations(r *remote.Rollout) {
 	for _, m := range r.Members {
 		o := st.Operations[m.Key].Operation
 		o.ForceUnlock = st.ForceUnlocks[m.Key]
@@ -38,8 +37,7 @@ func warnOfRepeats(r *remote.Rollout, m *remote.Member, unknown []string, remedy
 
 // WithdrawImpossible ends the operations that no longer fit the commit, and reports whether
 // there were any. It notes the base commit of the deleted stacks.
-func (rf Refresh) WithdrawImpossible(r *remote.Rollout) (withdrawn bool) {
-	st := rf.state
+func (st *State) WithdrawImpossible(r *remote.Rollout) (withdrawn bool) {
 	for _, key := range st.operationKeys() {
 		o := st.Operations[key]
 		present := r.Member(key) != nil
@@ -56,12 +54,10 @@ func (rf Refresh) WithdrawImpossible(r *remote.Rollout) (withdrawn bool) {
 			reason = "another stack takes over its state"
 		case o.Destroy && st.PullRequest.Merged && o.BaseCommit != "":
 		case o.Destroy && removed:
-			o.BaseCommit = cmp.Or(r.EnvBranch.Base, r.BaseCommit)
-			st.Operations[key] = o
+			st.Requests.destroyFrom(key, cmp.Or(r.EnvBranch.Base, r.BaseCommit))
 		case o.Destroyed: // this pull request added the stack too, so no commit is left to plan
 		case o.Destroy && own.Added && own.Commit != "": // only an earlier commit of the pull request has the stack
-			o.BaseCommit = own.Commit
-			st.Operations[key] = o
+			st.Requests.destroyFrom(key, own.Commit)
 		default:
 			reason = "this pull request does not have it"
 			if o.Destroy {
@@ -69,8 +65,7 @@ func (rf Refresh) WithdrawImpossible(r *remote.Rollout) (withdrawn bool) {
 			}
 		}
 		if reason != "" {
-			delete(st.Operations, key)
-			st.Requested = slices.DeleteFunc(st.Requested, func(name string) bool { return name == key })
+			st.Requests.withdrawOperation(key)
 			st.queueReply("**Withdrew** " + report.Operation(o.Operation) + " for " + report.Code(key) + ": " + reason + "." + advice)
 			withdrawn = true
 		} else if !present {
@@ -84,13 +79,12 @@ const destroyDeletedAdvice = "To destroy a stack that the default branch no long
 	"comment `assize destroy STACK`, apply that, and delete the directory again."
 
 // RequiredKeys returns the applied stacks that a commit must still contain.
-func (rf Refresh) RequiredKeys(s remote.Selection) []string {
-	return slices.DeleteFunc(rf.state.appliedStacks(), func(key string) bool { return s.OfDeleted || rf.state.Operations[key].Destroy })
+func (st *State) RequiredKeys(s remote.Selection) []string {
+	return slices.DeleteFunc(st.appliedStacks(), func(key string) bool { return s.OfDeleted || st.Operations[key].Destroy })
 }
 
 // SelectDeleted selects the stacks to destroy from the commits that still have them.
-func (rf Refresh) SelectDeleted(r *remote.Rollout) (all []remote.Selection) {
-	st := rf.state
+func (st *State) SelectDeleted(r *remote.Rollout) (all []remote.Selection) {
 	for _, key := range st.operationKeys() {
 		commit := st.Operations[key].BaseCommit
 		if commit != "" && !slices.ContainsFunc(all, func(s remote.Selection) bool { return s.Commit == commit }) {
@@ -102,9 +96,9 @@ func (rf Refresh) SelectDeleted(r *remote.Rollout) (all []remote.Selection) {
 	return all
 }
 
-// AddDeletedStacks adds the stacks to destroy from base, a resolution of [Refresh.SelectDeleted].
-func (rf Refresh) AddDeletedStacks(r, base *remote.Rollout) {
-	deleted := slices.DeleteFunc(rf.state.operationKeys(), func(key string) bool { return rf.state.Operations[key].BaseCommit != base.Commit })
+// AddDeletedStacks adds the stacks to destroy from base, a resolution of [State.SelectDeleted].
+func (st *State) AddDeletedStacks(r, base *remote.Rollout) {
+	deleted := slices.DeleteFunc(st.operationKeys(), func(key string) bool { return st.Operations[key].BaseCommit != base.Commit })
 	if base.Error != "" {
 		r.Fail("cannot plan the destroy of " + deleted[0] + " from the base commit: " + base.Error + "; to withdraw it, comment: assize reset " + deleted[0])
 		return
@@ -127,12 +121,11 @@ func (rf Refresh) AddDeletedStacks(r, base *remote.Rollout) {
 		r.Members = append(r.Members, m)
 	}
 	r.Dropped = slices.DeleteFunc(r.Dropped, func(key string) bool { return slices.Contains(deleted, key) })
-	rf.dropRemovalNotes(r)
+	st.dropRemovalNotes(r)
 }
 
 // dropRemovalNotes takes back the warnings that the resources of deleted stacks are left behind.
-func (rf Refresh) dropRemovalNotes(r *remote.Rollout) {
-	st := rf.state
+func (st *State) dropRemovalNotes(r *remote.Rollout) {
 	r.Removed = slices.DeleteFunc(r.Removed, func(s api.RemovedStack) bool {
 		keys := slices.DeleteFunc(st.KnownKeys(), func(key string) bool { return !coversRemoved(r, s, key) || st.otherBranchOf(r, key) != "" })
 		if len(keys) == 0 || slices.ContainsFunc(keys, func(key string) bool { return !st.Operations[key].DestroysAll() }) {

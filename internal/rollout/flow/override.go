@@ -26,26 +26,26 @@ type Override struct {
 }
 
 // overrideCommand returns the blocked stacks that a command names.
-func (d Dispatcher) overrideCommand(c Command) []*remote.Member {
-	keys, ok := d.currentStacks(c)
+func (st *State) overrideCommand(c Command) []*remote.Member {
+	keys, ok := st.currentStacks(c)
 	if !ok {
 		return nil
 	}
 	if c.predatesPlans(keys) {
-		d.state.refuseCommand(c, "it was written before the plans were ready. Review them, then comment again.")
+		st.refuseCommand(c, "it was written before the plans were ready. Review them, then comment again.")
 		return nil
 	}
 
-	blocked := slices.DeleteFunc(d.BlockedStacks(), func(m *remote.Member) bool { return !slices.Contains(keys, m.Key) })
+	blocked := slices.DeleteFunc(st.BlockedStacks(), func(m *remote.Member) bool { return !slices.Contains(keys, m.Key) })
 	if len(blocked) == 0 {
-		d.state.refuseCommand(c, nothingToOverride)
+		st.refuseCommand(c, nothingToOverride)
 	}
 	return blocked
 }
 
 // BlockedStacks returns the stacks whose runs wait for an override or an approval on the server.
-func (d Dispatcher) BlockedStacks() []*remote.Member {
-	r := d.state.Rollout
+func (st *State) BlockedStacks() []*remote.Member {
+	r := st.Rollout
 	if r == nil || r.Retired() || r.Stale {
 		return nil
 	}
@@ -54,8 +54,7 @@ func (d Dispatcher) BlockedStacks() []*remote.Member {
 
 // SelectOverrides returns the overrides that a command asks of some runs. They are made as the commenter's
 // own user on the server, so that write access to the repository gives no authority that assize run override would refuse.
-func (d Dispatcher) SelectOverrides(c Command, runs []*run.Remote, hasUser bool) (all []Override) {
-	st := d.state
+func (st *State) SelectOverrides(c Command, runs []*run.Remote, hasUser bool) (all []Override) {
 	policy := c.Override.Policy
 	for _, x := range runs {
 		results := slices.DeleteFunc(x.SoftFailures(), func(soft api.Result) bool { return policy != "" && path.Clean(soft.Policy) != path.Clean(policy) })
@@ -75,13 +74,13 @@ func (d Dispatcher) SelectOverrides(c Command, runs []*run.Remote, hasUser bool)
 }
 
 // ReportOverrides replies that the first n overrides were made, and why the next one was not.
-func (d Dispatcher) ReportOverrides(c Command, all []Override, n int, failure error) {
+func (st *State) ReportOverrides(c Command, all []Override, n int, failure error) {
 	var refusal string
 	if failure != nil {
 		refusal = "cannot override in " + report.Code(all[n].Member.Key) + ": " + explainError(failure)
 	}
 	if n == 0 {
-		d.state.refuseCommand(c, refusal)
+		st.refuseCommand(c, refusal)
 		return
 	}
 
@@ -99,13 +98,13 @@ func (d Dispatcher) ReportOverrides(c Command, all []Override, n int, failure er
 	if refusal != "" {
 		text += "\n\n**Stopped:** " + refusal
 	}
-	d.state.queueReply(text)
+	st.queueReply(text)
 }
 
 // SelectOverriddenRun returns the earlier run whose overrides a new plan may inherit, or "".
-func (d Dispatcher) SelectOverriddenRun(m *remote.Member, x *run.Remote) string {
+func (st *State) SelectOverriddenRun(m *remote.Member, x *run.Remote) string {
 	if x.Stage != run.StageNeedsOverride || len(x.Overrides) > 0 {
 		return ""
 	}
-	return d.state.Overridden[m.Key]
+	return st.Overridden[m.Key]
 }

@@ -11,14 +11,13 @@ import (
 // that follow another repository's apply.
 
 // TakePlanRequests consumes the commands, and reports whether even an unchanged commit needs a new rollout.
-func (rf Refresh) TakePlanRequests() (wanted bool) {
-	st := rf.state
+func (st *State) TakePlanRequests() (wanted bool) {
 	r := st.Rollout
 	requested := false
 	for _, c := range st.Commands {
 		if c.Verb == remote.VerbPlan {
 			requested = true
-			st.Requested = append(st.Requested, c.Stacks...)
+			st.Requests.addRequested(c.Stacks)
 		}
 	}
 	st.Consumed = len(st.Commands)
@@ -30,8 +29,7 @@ func (rf Refresh) TakePlanRequests() (wanted bool) {
 }
 
 // ListPlannedRefs returns the refs to fetch besides the default branch, and whether to fetch at all.
-func (rf Refresh) ListPlannedRefs(ref string, wanted bool) (refs []string, needed bool) {
-	st := rf.state
+func (st *State) ListPlannedRefs(ref string, wanted bool) (refs []string, needed bool) {
 	if st.Kind != v1.RolloutMergeGroup {
 		return nil, wanted
 	}
@@ -40,8 +38,7 @@ func (rf Refresh) ListPlannedRefs(ref string, wanted bool) (refs []string, neede
 }
 
 // SelectPlanned selects the stacks to plan at a commit.
-func (rf Refresh) SelectPlanned(commit string) remote.Selection {
-	st := rf.state
+func (st *State) SelectPlanned(commit string) remote.Selection {
 	s := remote.Selection{Commit: commit, Trusted: st.FetchedTip, Diff: st.Kind == v1.RolloutMergeGroup, Named: st.Requested}
 	if st.Kind == v1.RolloutDrift {
 		s.Named = []string{"**"}
@@ -50,8 +47,8 @@ func (rf Refresh) SelectPlanned(commit string) remote.Selection {
 }
 
 // KeepDriftIssues gives next the last rollout's drift.open_issue if its own settings could not be read.
-func (pub Publisher) KeepDriftIssues(next *remote.Rollout) {
-	if pub.state.Rollout != nil && next.Error != "" && next.Rules.MaxParallel == 0 {
-		next.Rules.DriftIssues = pub.state.Rollout.Rules.DriftIssues
+func (st *State) KeepDriftIssues(next *remote.Rollout) {
+	if st.Rollout != nil && next.Error != "" && next.Rules.MaxParallel == 0 {
+		next.Rules.DriftIssues = st.Rollout.Rules.DriftIssues
 	}
 }

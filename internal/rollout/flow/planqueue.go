@@ -15,8 +15,7 @@ import (
 const yieldMax = 2 * time.Minute
 
 // IsAutomaticReplan reports whether a new rollout follows only from the work of others.
-func (rs Runs) IsAutomaticReplan() bool {
-	st := rs.state
+func (st *State) IsAutomaticReplan() bool {
 	last := st.Rollout
 	if last == nil || st.commanded || !st.PullRequest.Open {
 		return false
@@ -25,8 +24,7 @@ func (rs Runs) IsAutomaticReplan() bool {
 }
 
 // QueuePlans makes an automatic replan yield to the merged and the older pull requests that are about to apply one of its stacks.
-func (rs Runs) QueuePlans(next *remote.Rollout, others []Contributor) {
-	st := rs.state
+func (st *State) QueuePlans(next *remote.Rollout, others []Contributor) {
 	next.Automatic = true
 	if len(st.HeldStacks()) > 0 || st.Waiting != nil {
 		return
@@ -46,8 +44,7 @@ func (r *Record) intendsToApply(other *remote.Rollout) bool {
 }
 
 // ObserveFirstInLine takes the record of the first pull request that the rollout yields to, and reports whether the wait goes on.
-func (rs Runs) ObserveFirstInLine(first *Record) (waits bool) {
-	st := rs.state
+func (st *State) ObserveFirstInLine(first *Record) (waits bool) {
 	r := st.Rollout
 	holds := slices.ContainsFunc(r.Members, func(m *remote.Member) bool { return m.LockedBy == r.YieldsTo[0] })
 	switch {
@@ -76,11 +73,11 @@ func (st *State) noteIntent() {
 	switch {
 	case !st.mayApply() && !r.Busy():
 		st.Intends = nil
-	case st.review == nil || r.Busy() || r.Stale:
+	case st.counted == nil || r.Busy() || r.Stale:
 	case len(r.Reviews) > 0:
 		st.Intends = nil
 	default:
-		isUnapproved := func(key string) bool { return len(st.review.approvers.Of(key)) == 0 }
+		isUnapproved := func(key string) bool { return len(st.counted.approvers.Of(key)) == 0 }
 		st.Intends = slices.DeleteFunc(rollout.Union(r.Unapplied(), st.HeldStacks()), isUnapproved)
 	}
 }

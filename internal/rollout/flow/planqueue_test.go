@@ -16,14 +16,14 @@ func TestPlansYieldForALimitedTime(t *testing.T) {
 	st.PullRequest.Number = 5
 	r := st.Rollout
 	r.Created = st.Now
-	st.Runs().QueuePlans(r, []Contributor{
+	st.QueuePlans(r, []Contributor{
 		other(forge.PullRequest{Number: 7, Merged: true}, "db"),
 		other(forge.PullRequest{Number: 6}, "db"),
 		other(forge.PullRequest{Number: 3}, "dns"),
 		older,
 	})
 	expect := func(when string, first *Record, want ...int) {
-		st.Runs().ObserveFirstInLine(first)
+		st.ObserveFirstInLine(first)
 		if !slices.Equal(r.YieldsTo, want) {
 			t.Fatalf("%s: yields to %v, want %v", when, r.YieldsTo, want)
 		}

@@ -4,15 +4,39 @@ import (
 	"cmp"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/settings"
 )
 
+// Poller is the part of a [Record] that remembers what the last poll of the repository saw, so that the next poll can
+// make up for lost webhooks. It also schedules the drift checks. Only the subject that stands for the whole repository uses it.
+type Poller struct {
+	Tip       string    `json:"tip,omitempty"`       // the default branch's commit at the last poll
+	FirstTip  string    `json:"first_tip,omitempty"` // the first commit of the default branch that the server saw; only later commits count as pushes
+	OnTrial   bool      `json:"on_trial,omitempty"`  // at the last poll, the repository was connected for plans only
+	Schedule  string    `json:"schedule,omitempty"`
+	NextDrift time.Time `json:"next_drift,omitzero"`
+
+	BranchTips map[string]string `json:"branch_tips,omitempty"` // by environment branch, its commit at the last poll, or "" if the branch does not exist
+	BranchesAt string            `json:"branches_at,omitempty"` // the default branch's commit whose settings gave the list of environment branches
+	FirstTips  map[string]string `json:"first_tips,omitempty"`  // by environment branch, the first commit that the server saw
+	StatesAt   map[string]string `json:"states_at,omitempty"`   // by environment branch, the commit from which the state addresses of its stacks were recorded
+
+	MergeGroups map[string]string `json:"merge_groups,omitempty"` // by ref, the commit of each merge group for which a poll has scheduled a pass
+}
+
+// ObserveMergeGroups records the merge groups for which a poll has scheduled a pass. commits are by ref.
+func (p *Poller) ObserveMergeGroups(commits map[string]string) { p.MergeGroups = commits }
+
+// ObserveRecordedStates notes, for each environment branch, the commit from which the state addresses of its stacks were recorded.
+func (p *Poller) ObserveRecordedStates(tips map[string]string) { p.StatesAt = tips }
+
 // ListChangedPullRequests returns the pull requests that have changed since the last read. At the end of a
 // trial that includes every open one, and after a push to the default branch all but the unaffected ones.
-func (p Poller) ListChangedPullRequests(known, open []forge.PullRequest, unaffected map[int]bool) (changed []int) {
+func (p *Poller) ListChangedPullRequests(f Facts, known, open []forge.PullRequest, unaffected map[int]bool) (changed []int) {
 	unlisted := map[int]forge.PullRequest{}
 	for _, pr := range known {
 		unlisted[pr.Number] = pr
@@ -21,8 +45,8 @@ func (p Poller) ListChangedPullRequests(known, open []forge.PullRequest, unaffec
 		last := unlisted[pr.Number]
 		delete(unlisted, pr.Number)
 		updated := last.Head != pr.Head || !last.Updated.Equal(pr.Updated)
-		affected := p.HasNewTip() && !unaffected[pr.Number]
-		if updated || affected || p.state.OnTrial != p.state.Repository.PlanOnly {
+		affected := p.HasNewTip(f) && !unaffected[pr.Number]
+		if updated || affected || p.OnTrial != f.Repository.PlanOnly {
 			changed = append(changed, pr.Number)
 		}
 	}
@@ -32,8 +56,8 @@ func (p Poller) ListChangedPullRequests(known, open []forge.PullRequest, unaffec
 }
 
 // HasNewTip reports whether the default branch has changed since the last poll.
-func (p Poller) HasNewTip() bool {
-	return p.state.FetchedTip != "" && p.state.FetchedTip != p.state.Tip
+func (p *Poller) HasNewTip(f Facts) bool {
+	return f.FetchedTip != "" && f.FetchedTip != p.Tip
 }
 
 // DependsOnlyOnFootprint reports whether a push to the default branch matters to an open pull request only if their footprints overlap.
@@ -45,41 +69,38 @@ func (c Contributor) DependsOnlyOnFootprint() bool {
 }
 
 // ObservePoll records the default branch's tip and the trial mode, so that the next poll can detect a change.
-func (p Poller) ObservePoll() {
-	st := p.state
-	st.FirstTip = cmp.Or(st.FirstTip, st.Tip, st.FetchedTip)
-	st.Tip = st.FetchedTip
-	st.OnTrial = st.Repository.PlanOnly
+func (p *Poller) ObservePoll(f Facts) {
+	p.FirstTip = cmp.Or(p.FirstTip, p.Tip, f.FetchedTip)
+	p.Tip = f.FetchedTip
+	p.OnTrial = f.Repository.PlanOnly
 }
 
 // ObserveBranchTips records the tips of the environment branches, so that the next poll can detect a change.
-func (p Poller) ObserveBranchTips(tips map[string]string) {
-	st := p.state
+func (p *Poller) ObserveBranchTips(f Facts, tips map[string]string) {
 	first := map[string]string{}
 	for name, tip := range tips {
-		first[name] = cmp.Or(st.FirstTipOf(name), tip)
+		first[name] = cmp.Or(p.FirstTipOf(name), tip)
 	}
-	st.FirstTips = first
-	st.BranchTips = tips
-	st.BranchesAt = st.FetchedTip
+	p.FirstTips = first
+	p.BranchTips = tips
+	p.BranchesAt = f.FetchedTip
 }
 
 // FirstTipOf returns the first tip that the server saw of an environment branch, or of the default branch for "".
-func (r *Record) FirstTipOf(envBranch string) string {
+func (p *Poller) FirstTipOf(envBranch string) string {
 	if envBranch == "" {
-		return cmp.Or(r.FirstTip, r.Tip)
+		return cmp.Or(p.FirstTip, p.Tip)
 	}
-	return cmp.Or(r.FirstTips[envBranch], r.BranchTips[envBranch])
+	return cmp.Or(p.FirstTips[envBranch], p.BranchTips[envBranch])
 }
 
 // IsDriftDue reports whether the scheduled drift check must start.
-func (p Poller) IsDriftDue() bool {
-	return !p.state.NextDrift.IsZero() && !p.state.Now.Before(p.state.NextDrift)
+func (p *Poller) IsDriftDue(f Facts) bool {
+	return !p.NextDrift.IsZero() && !f.Now.Before(p.NextDrift)
 }
 
 // ScheduleDrift sets the time of the next drift check.
-func (p Poller) ScheduleDrift(schedule string) {
-	st := p.state
-	st.Schedule = schedule
-	st.NextDrift = settings.NextDrift(schedule, st.Now)
+func (p *Poller) ScheduleDrift(f Facts, schedule string) {
+	p.Schedule = schedule
+	p.NextDrift = settings.NextDrift(schedule, f.Now)
 }

@@ -14,8 +14,7 @@ import (
 // Not every event changes a pull request's update time, so it is also read every so many polls.
 const rereadPolls = 15
 
-func (rf Refresh) rereadInterval() time.Duration {
-	st := rf.state
+func (st *State) rereadInterval() time.Duration {
 	r := st.Rollout
 	applyWaits := r != nil && r.Selected != nil && r.Members.Waits()
 	if st.ChecksBlock || st.Waiting != nil || applyWaits {
@@ -25,14 +24,13 @@ func (rf Refresh) rereadInterval() time.Duration {
 }
 
 // NeedsForge reports whether the pass must read the forge. Doing so for mere progress of plans would use up the rate limit.
-func (rf Refresh) NeedsForge() bool {
-	st := rf.state
+func (st *State) NeedsForge() bool {
 	r := st.Rollout
 	needsPlans := r == nil || r.Stale || st.Diverged
-	if needsPlans || st.Hinted || st.Now.Sub(st.Read) >= rf.rereadInterval() {
+	if needsPlans || st.Hinted || st.Now.Sub(st.Read) >= st.rereadInterval() {
 		return true
 	}
-	if rf.isMergeOutdated() || st.Gate().hasAwaitedPlans() {
+	if st.isMergeOutdated() || st.hasAwaitedPlans() {
 		return true
 	}
 	if st.awaitsMerge() && !st.Now.Before(st.Merge.Next) {
@@ -53,8 +51,7 @@ func (st *State) describePullRequest() {
 }
 
 // UnscannedFork reports whether the head is a fork's, and no maintainer has asked to scan it.
-func (rf Refresh) UnscannedFork() bool {
-	st := rf.state
+func (st *State) UnscannedFork() bool {
 	return st.PullRequest.Fork && !st.PullRequest.Merged && st.ForkScanned != st.PullRequest.Head
 }
 
@@ -64,19 +61,17 @@ func (st *State) HasApplyBase() bool {
 }
 
 // ScheduleReread keeps reading a pull request for as long as it can lead to an apply.
-func (rf Refresh) ScheduleReread() {
-	st := rf.state
+func (st *State) ScheduleReread() {
 	applyPending := st.MergeApply || st.Waiting != nil
-	if st.PullRequest.Open || applyPending || rf.invitesCommands() {
-		st.ScheduleAfter(rf.rereadInterval())
+	if st.PullRequest.Open || applyPending || st.invitesCommands() {
+		st.ScheduleAfter(st.rereadInterval())
 	}
 }
 
 // mergedWatch is how long a merged pull request is polled for commands whose webhook was lost.
 const mergedWatch = 14 * 24 * time.Hour
 
-func (rf Refresh) invitesCommands() bool {
-	st := rf.state
+func (st *State) invitesCommands() bool {
 	pr := st.PullRequest
 	r := st.Rollout
 	mergedRecently := pr.Merged && st.Now.Sub(pr.MergedAt) < mergedWatch
@@ -87,10 +82,9 @@ func (rf Refresh) invitesCommands() bool {
 }
 
 // ObservePullRequest records the pull request as the forge reports it, and returns the time of the previous read.
-func (rf Refresh) ObservePullRequest(pr forge.PullRequest) (lastRead time.Time) {
-	st := rf.state
+func (st *State) ObservePullRequest(pr forge.PullRequest) (lastRead time.Time) {
 	if pr.Pipeline != 0 && pr.Pipeline != st.PullRequest.Pipeline {
-		st.Published.Checks = nil
+		st.Published.forgetChecks()
 	}
 	lastRead = st.Read
 	st.PullRequest = pr
@@ -99,21 +93,20 @@ func (rf Refresh) ObservePullRequest(pr forge.PullRequest) (lastRead time.Time) 
 	return lastRead
 }
 
-// IsNewlyMerged reports whether [Refresh.ObserveMerge] is due.
-func (rf Refresh) IsNewlyMerged() bool { return rf.state.PullRequest.Merged && !rf.state.MergeSeen }
+// IsNewlyMerged reports whether [State.ObserveMerge] is due.
+func (st *State) IsNewlyMerged() bool { return st.PullRequest.Merged && !st.MergeSeen }
 
 // ObserveMerge asks for the merge's apply, unless the repository is known to apply before it.
-func (rf Refresh) ObserveMerge() {
-	st := rf.state
+func (st *State) ObserveMerge() {
 	r := st.Rollout
 	appliesBeforeMerge := r != nil && r.Error == "" && !r.Rules.OnMerge
-	st.MergeApply = !st.wasTrial() && !appliesBeforeMerge
+	st.Gate.setMergeApply(!st.wasTrial() && !appliesBeforeMerge)
 	st.MergeSeen = true
 	st.AppliedAtMerge = st.ownApplies()
 	st.stopYielding()
-	st.Reviews().acceptMergedPlans()
-	if rf.comparedWithOwnMerge() {
-		st.outdate(baseChanged)
+	st.Reviews.acceptMergedPlans(st.Rollout, st.PullRequest)
+	if st.comparedWithOwnMerge() {
+		outdate(st.Rollout, baseChanged)
 	}
 }
 
@@ -127,11 +120,10 @@ func (st *State) HasEnded() bool {
 }
 
 // OnlyDisplays reports whether the pass can neither plan, apply nor merge if the default branch is unchanged.
-func (rf Refresh) OnlyDisplays(applies []Command) bool {
-	st := rf.state
+func (st *State) OnlyDisplays(applies []Command) bool {
 	pr := st.PullRequest
 	r := st.Rollout
-	if r == nil || rf.isMergeOutdated() || slices.ContainsFunc(r.Members, func(m *remote.Member) bool { return !m.Inherits.IsZero() }) {
+	if r == nil || st.isMergeOutdated() || slices.ContainsFunc(r.Members, func(m *remote.Member) bool { return !m.Inherits.IsZero() }) {
 		return false // the rollout's commit may have to be resolved again
 	}
 	current := !r.Stale && r.Head == pr.Head && r.Links == st.Links
@@ -142,19 +134,18 @@ func (rf Refresh) OnlyDisplays(applies []Command) bool {
 
 // FollowsCommits reports whether the rollout must be kept up to date. After the merge, that holds
 // while it has plans to apply, and when someone asks for it.
-func (rf Refresh) FollowsCommits(applies []Command) bool {
-	st := rf.state
+func (st *State) FollowsCommits(applies []Command) bool {
 	if st.PullRequest.Open || st.MergeApply || st.Rollout.Stale {
 		return true
 	}
-	return rf.ShowsOutdatedMerge(st.Rollout) || (len(applies) > 0 && !st.Rollout.Busy())
+	return st.ShowsOutdatedMerge(st.Rollout) || (len(applies) > 0 && !st.Rollout.Busy())
 }
 
 // ShowsOutdatedMerge reports whether a merged pull request asks for the review or apply of plans from before the fetched tip.
-func (rf Refresh) ShowsOutdatedMerge(r *remote.Rollout) bool {
+func (st *State) ShowsOutdatedMerge(r *remote.Rollout) bool {
 	takesCommands := r.Rules.OnMerge && r.Appliable() && !r.Stale
 	waits := takesCommands && r.Status == v1.RolloutPlanned && len(r.Unapplied()) > 0
-	return waits && cmp.Or(r.EnvBranch.Tip, r.Tip) != rf.state.PushedTip()
+	return waits && cmp.Or(r.EnvBranch.Tip, r.Tip) != st.PushedTip()
 }
 
 // A Transition is what becomes of a pull request's rollout.
@@ -168,10 +159,9 @@ const (
 )
 
 // DecideTransition completes next, a new resolution of the pull request, and compares it with the rollout.
-func (rf Refresh) DecideTransition(next *remote.Rollout, f Freshness) Transition {
-	st := rf.state
+func (st *State) DecideTransition(next *remote.Rollout, f Freshness) Transition {
 	next.Target = st.PullRequest.Base
-	rf.inheritEdits(next)
+	st.inheritEdits(next)
 	st.noteEarlierApplies(next)
 	st.noteEarlierSkips(next)
 	if st.PullRequest.Merged {
@@ -180,18 +170,17 @@ func (rf Refresh) DecideTransition(next *remote.Rollout, f Freshness) Transition
 		}
 		st.Consent.Enforce(next)
 	}
-	if f != Outdated && rf.rebase(next) {
+	if f != Outdated && st.rebase(next) {
 		return Keep
 	}
 	return Supersede
 }
 
 // BeginClose drops the waiting requests, and returns the deleted stacks whose planned destroy a merge has skipped.
-func (rf Refresh) BeginClose() (undestroyed []string) {
-	st := rf.state
-	st.MergeApply = false
-	st.Merge = pendingMerge{}
-	st.Waiting = nil
+func (st *State) BeginClose() (undestroyed []string) {
+	st.Gate.setMergeApply(false)
+	st.Gate.cancelAutoMerge()
+	st.Gate.cancelWaitingApply()
 	st.describePullRequest()
 	r := st.Rollout
 	if r == nil || r.Retired() || !st.PullRequest.Merged {
@@ -204,8 +193,7 @@ func (rf Refresh) BeginClose() (undestroyed []string) {
 }
 
 // FinishClose says what the ended rollout leaves behind, and returns the stacks to unlock.
-func (rf Refresh) FinishClose(undestroyed []string) []string {
-	st := rf.state
+func (st *State) FinishClose(undestroyed []string) []string {
 	if len(undestroyed) > 0 {
 		st.queueReply("**Merged without destroying** " + report.StackList(undestroyed) + ", whose resources still exist. " + destroyDeletedAdvice)
 	}

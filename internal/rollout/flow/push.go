@@ -21,8 +21,8 @@ const (
 	allStacks  = "**"
 )
 
-// A pushRecord tracks changes on the default branch, or an environment branch, that may not be applied yet.
-type pushRecord struct {
+// A Branch tracks changes on the default branch, or an environment branch, that may not be applied yet.
+type Branch struct {
 	Tip     string                   `json:"tip,omitempty"`
 	Scanned string                   `json:"scanned,omitempty"` // the last tip that could be read
 	Pending map[string]*pendingStack `json:"pending,omitempty"` // by key
@@ -50,6 +50,18 @@ type pushRecord struct {
 	Replies   []pushReply     `json:"replies,omitempty"`   // not sent yet
 }
 
+// observeStart remembers the request that has started the branch's apply, so that later replies go to its author.
+func (b *Branch) observeStart(request *remote.PushRequest) { b.Requester = request }
+
+// observeRestore voids the approvals of all pending stacks after a restore from a backup, because the lost server may have used them.
+// A subject that follows a branch must also read its tip again: the lost server may have written the status of a newer commit.
+func (b *Branch) observeRestore(followsBranch bool) {
+	for key := range b.Pending {
+		b.spend(key, approval.Spent{All: true})
+	}
+	b.Due = followsBranch
+}
+
 // A pendingStack has changed on the default branch, and is not known to be applied.
 type pendingStack struct {
 	require.Set // the owners of its changed files, and the requirements that those changes have lowered
@@ -74,16 +86,19 @@ type pendingStack struct {
 	Edits api.Operation `json:"edits,omitzero"`
 }
 
-func (p *pendingStack) spend(used approval.Spent) {
-	if p.Source != nil {
+// spend marks changes of a pending stack as applied, so that the approvals of its merged pull request do not cover them a second time.
+func (b *Branch) spend(key string, used approval.Spent) {
+	if p := b.pendingOf(key); p.Source != nil {
 		p.Spent = maps.Collect(maps.All(p.Spent))
 		p.Spent[p.Source.PullRequest] = p.Spent[p.Source.PullRequest].Add(used)
 	}
 }
 
+// pendingOf returns what the branch has pending for a stack. The result is empty if the stack is not pending.
+func (b *Branch) pendingOf(key string) *pendingStack { return cmp.Or(b.Pending[key], &pendingStack{}) }
+
 // pushNeedsForge reports whether the pass must read the forge. Mere progress of plans is no reason to.
-func (br Branch) pushNeedsForge() bool {
-	st := br.state
+func (st *State) pushNeedsForge() bool {
 	r := st.Rollout
 	hasNews := st.Hinted || len(st.Commands) > 0
 	if hasNews || st.Push.Due || st.Diverged {
@@ -98,21 +113,16 @@ func (br Branch) pushNeedsForge() bool {
 }
 
 // readPushCommands consumes the commands, and returns those for the gate.
-func (br Branch) readPushCommands() (requests []remote.Command) {
-	st := br.state
+func (st *State) readPushCommands() (requests []remote.Command) {
 	s := &st.Push
 	r := st.Rollout
 	for _, c := range st.Commands {
 		fromPullRequest := c.Push != nil && c.Push.PullRequest != 0
 		switch {
 		case c.Push != nil && c.Push.Since != "":
-			if s.Scanned == "" {
-				s.Tip = c.Push.Since
-				s.Scanned = c.Push.Since
-			}
+			s.startFrom(c.Push.Since)
 		case c.Verb == verbRecheck:
-			br.addPending(c.Stacks[0])
-			s.Due = true
+			s.recheck(r, c.Stacks[0])
 		case c.Push != nil && c.Push.Operation != nil:
 			requests = append(requests, c)
 		case fromPullRequest && (r == nil || s.Notices[c.Push.PullRequest] == nil):
@@ -120,11 +130,7 @@ func (br Branch) readPushCommands() (requests []remote.Command) {
 		case c.Verb == remote.VerbPlan && r != nil && r.Status == v1.RolloutApplying:
 			st.queueReply("**Command refused:** an apply is in progress. Wait for it to end.")
 		case c.Verb == remote.VerbPlan && r != nil:
-			for _, key := range r.Keys() {
-				br.addPending(key)
-			}
-			st.outdate(requested)
-			s.Tip = s.Scanned // a tip that could not be read is read again
+			s.replan(r)
 		case c.Push != nil:
 			requests = append(requests, c)
 		}
@@ -134,22 +140,52 @@ func (br Branch) readPushCommands() (requests []remote.Command) {
 	return requests
 }
 
+// startFrom sets the commit with which the branch's first push is compared. It does nothing once the branch has such a commit.
+func (b *Branch) startFrom(commit string) {
+	if b.Scanned == "" {
+		b.Tip = commit
+		b.Scanned = commit
+	}
+}
+
+// recheck makes a stack pending again, so that the branch plans it unless a pull request has applied its current code.
+func (b *Branch) recheck(r *remote.Rollout, key string) {
+	b.addPending(r, key)
+	b.Due = true
+}
+
+// replan has every stack of the branch's rollout planned again. A tip that could not be scanned is tried again too.
+func (b *Branch) replan(r *remote.Rollout) {
+	for _, key := range r.Keys() {
+		b.addPending(r, key)
+	}
+	outdate(r, requested)
+	b.Tip = b.Scanned
+}
+
+// dropFinished removes the pending stacks that the branch's current rollout has applied or found unchanged.
+func (b *Branch) dropFinished(r *remote.Rollout) {
+	if r != nil && !r.Stale {
+		for _, key := range r.Finished() {
+			delete(b.Pending, key)
+		}
+	}
+}
+
 // addPending returns the pending stack with a key, which it adds if necessary.
-func (br Branch) addPending(key string) *pendingStack {
-	s := &br.state.Push
-	if s.Pending == nil {
-		s.Pending = map[string]*pendingStack{}
+func (b *Branch) addPending(r *remote.Rollout, key string) *pendingStack {
+	if b.Pending == nil {
+		b.Pending = map[string]*pendingStack{}
 	}
-	if s.Pending[key] == nil {
-		s.Pending[key] = &pendingStack{}
-		br.state.outdateStack(key, baseChanged) // otherwise the stack's earlier result would count as finishing it
+	if b.Pending[key] == nil {
+		b.Pending[key] = &pendingStack{}
+		outdateStack(r, key, baseChanged) // otherwise the stack's earlier result would count as finishing it
 	}
-	return s.Pending[key]
+	return b.Pending[key]
 }
 
 // ObservePush forgets the finished stacks and consumes the commands. It returns those for the gate.
-func (br Branch) ObservePush() (requests []remote.Command, needsForge bool) {
-	st := br.state
+func (st *State) ObservePush() (requests []remote.Command, needsForge bool) {
 	if st.Repository.PlanOnly { // the other tool applies these commits
 		st.Consumed = len(st.Commands)
 		return nil, false
@@ -157,14 +193,10 @@ func (br Branch) ObservePush() (requests []remote.Command, needsForge bool) {
 
 	s := &st.Push
 	st.RedirectReplies(s.Requester)
-	br.completeRequests()
-	if r := st.Rollout; r != nil && !r.Stale {
-		for _, key := range r.Finished() {
-			delete(s.Pending, key)
-		}
-	}
-	requests = br.readPushCommands()
-	return requests, s.Scanned != "" && br.pushNeedsForge()
+	s.completeRequests(st.Rollout)
+	s.dropFinished(st.Rollout)
+	requests = st.readPushCommands()
+	return requests, s.Scanned != "" && st.pushNeedsForge()
 }
 
 // pendingOf returns what the subject's branch, or a pull request's base, has pending for a stack. It may be empty.
@@ -189,7 +221,7 @@ func (st *State) InheritPending(r *remote.Rollout) {
 	}
 	aliases := st.indexAliases()
 	for _, m := range r.Members {
-		m.Inherits = m.Inherits.Strictest(st.combinePending(aliases, r, m))
+		m.Inherits = m.Inherits.Strictest(combinePending(st.pendingOf, aliases, r, m))
 		m.Requires = m.Inherits.Strictest(m.Requires)
 		own := st.pendingOf(m.Key)
 		former := st.pendingOf(formerKey(m, r.Removed))
@@ -228,9 +260,9 @@ func (st *State) inheritCutovers(r *remote.Rollout) {
 }
 
 // combinePending returns what the branch's unapplied changes require of a stack, under any of its keys.
-func (st *State) combinePending(aliases aliasIndex, r *remote.Rollout, m *remote.Member) (all require.Set) {
+func combinePending(pendingOf func(key string) *pendingStack, aliases aliasIndex, r *remote.Rollout, m *remote.Member) (all require.Set) {
 	for _, key := range append(aliases.listKeys(m), formerKey(m, r.Removed)) {
-		all = all.Strictest(st.pendingOf(key).Set)
+		all = all.Strictest(pendingOf(key).Set)
 	}
 	return all
 }
@@ -239,7 +271,7 @@ func (st *State) combinePending(aliases aliasIndex, r *remote.Rollout, m *remote
 func (st *State) hasEndedRequirements() bool {
 	aliases := st.indexAliases()
 	return slices.ContainsFunc(st.Rollout.Members, func(m *remote.Member) bool {
-		left := st.combinePending(aliases, st.Rollout, m)
+		left := combinePending(st.pendingOf, aliases, st.Rollout, m)
 		return !m.Inherits.LoweredBy(left).IsZero() || len(left.Owners) < len(m.Inherits.Owners)
 	})
 }
@@ -261,4 +293,4 @@ func (st *State) pushedBranch() string {
 }
 
 // PushedTip returns the fetched tip of the subject's environment branch, or else of the default branch.
-func (st *State) PushedTip() string { return cmp.Or(st.EnvBranch.Tip, st.FetchedTip) }
+func (f Facts) PushedTip() string { return cmp.Or(f.EnvBranch.Tip, f.FetchedTip) }

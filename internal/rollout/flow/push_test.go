@@ -23,6 +23,6 @@ func TestHasEndedRequirements(t *testing.T) {
 		dbOf(st).Inherits = tc.inherited
 		st.basePending = map[string]*pendingStack{"db": {Set: tc.pending}}
 		expectEqual(t, tc.name, st.hasEndedRequirements(), tc.want)
-		expectEqual(t, tc.name+": resolved again", st.Refresh().CheckFreshness() == Unconfirmed, tc.want)
+		expectEqual(t, tc.name+": resolved again", st.CheckFreshness() == Unconfirmed, tc.want)
 	}
 }

@@ -64,10 +64,10 @@ func TestSources(t *testing.T) {
 		{name: "a destroy does not carry over", given: setup{func(st *State) { st.Push.Pending["db"].Source.Deletes = true }}, sources: 1},
 	} {
 		st := tc.given.build(onBranch, withDNS, fromMerge)
-		_, compares := st.Branch().SourceRunToCompare(dbOf(st))
+		_, compares := st.Push.SourceRunToCompare(st.Rollout, dbOf(st))
 		expectEqual(t, tc.name+": compares", compares, tc.compares)
-		expectEqual(t, tc.name+": sources", len(st.Branch().ListSources()), tc.sources)
-		expectEqual(t, tc.name+": reviews", len(st.Branch().listMergedReviews(newPushFacts(), staff{})), 2*tc.sources)
+		expectEqual(t, tc.name+": sources", len(st.ListSources()), tc.sources)
+		expectEqual(t, tc.name+": reviews", len(st.Push.listMergedReviews(st.Rollout, newPushFacts(), staff{})), 2*tc.sources)
 	}
 }
 
@@ -101,15 +101,15 @@ func TestMergedReviewCoversOnlyItsPlans(t *testing.T) {
 		{name: "a failed check stays", given: setup{beyondSource, approvedOnServer}, cost: "fail", want: "cost failed"},
 	} {
 		st := tc.given.build(onBranch, fromMerge, needsApproval)
-		st.Branch().CheckPushGate(newPushFacts(v1.NamedCheck{Key: "db", Name: "cost", Status: tc.cost}), staff{})
-		st.Branch().SettlePushGate(staff{})
+		st.CheckPushGate(newPushFacts(v1.NamedCheck{Key: "db", Name: "cost", Status: tc.cost}), staff{})
+		st.SettlePushGate(staff{})
 		expectText(t, tc.name, describeNotices(st.Rollout.Reviews), tc.want)
 	}
 }
 
 func TestUnchangedStackStaysWithinItsSource(t *testing.T) {
 	st := setup{onBranch, fromMerge, unchanged}.build()
-	st.Branch().CheckPushGate(newPushFacts(), staff{})
+	st.CheckPushGate(newPushFacts(), staff{})
 	expectEqual(t, "within", st.Push.Within, map[string]bool{"db": true})
 }
 
@@ -124,7 +124,7 @@ func TestPushGateDuringAnApply(t *testing.T) {
 		{name: "no apply is refused", given: setup{stale}},
 	} {
 		st := tc.given.build(onBranch)
-		st.Branch().CheckPushGate(newPushFacts(), staff{})
+		st.CheckPushGate(newPushFacts(), staff{})
 		expectEqual(t, tc.name, st.Rollout.Selected, strings.Fields(tc.applies))
 		expectText(t, tc.name, describeNotices(st.Rollout.Refusals), tc.refusal)
 	}
@@ -158,7 +158,7 @@ func TestDecidePushRequest(t *testing.T) {
 		{name: "a missing approval", given: setup{needsApproval}, request: user, refusal: "have 0"},
 	} {
 		st := tc.given.build(onBranch, withDNS, fromMerge)
-		a := st.Branch().DecidePushRequest(remote.Command{Verb: remote.VerbApply, Stacks: strings.Fields(tc.stacks), Push: &tc.request}, tc.users)
+		a := st.DecidePushRequest(remote.Command{Verb: remote.VerbApply, Stacks: strings.Fields(tc.stacks), Push: &tc.request}, tc.users)
 		expectEqual(t, tc.name, listSelected(a), strings.Fields(tc.applies))
 		expectText(t, tc.name, describeNotices(st.Rollout.Refusals), tc.refusal)
 	}

@@ -48,9 +48,9 @@ type Contributor struct {
 	Due       bool // a pass is running, or an event waits for one
 	Failures  int
 
-	// The driver adds these for [Branch.DeductPullRequests].
+	// The driver adds these for [State.DeductPullRequests].
 	Rollout *remote.Rollout // empty if the pull request has no rollout
-	Merged  []string        // the keys that its merge commit affects, if [Branch.IsUnplannedMerge]
+	Merged  []string        // the keys that its merge commit affects, if [State.IsUnplannedMerge]
 	Same    []string        // the keys of its rollout that are the same at the tip
 }
 
@@ -73,19 +73,19 @@ func (c Contributor) describeSource(m *remote.Member) *mergedSource {
 	}
 	if c.Ledger != nil {
 		s.Ledger = c.Ledger.ForStack(m.Key)
-		s.SameCode = c.listHeads(m.Key)
+		s.SameCode = c.listHeads(pr.Head, m.Key)
 	}
 	return s
 }
 
 // FindUnread returns a pull request that may have been merged without the server having read that yet, or nil.
-func (br Branch) FindUnread(all []Contributor, open []forge.PullRequest) *Contributor {
+func (st *State) FindUnread(all []Contributor, open []forge.PullRequest) *Contributor {
 	for i, c := range all {
 		pr := c.PullRequest
 		unread := pr.Number == 0 || (pr.Open && !slices.ContainsFunc(open, func(other forge.PullRequest) bool { return other.Number == pr.Number }))
 		mergeDue := pr.Merged && c.Due
 		if c.Failures < attemptsMax && (unread || mergeDue) {
-			br.state.ScheduleAfter(time.Second)
+			st.ScheduleAfter(time.Second)
 			return &all[i]
 		}
 	}
@@ -94,8 +94,7 @@ func (br Branch) FindUnread(all []Contributor, open []forge.PullRequest) *Contri
 
 // SelectContributors keeps the branch's merged pull requests, and the open ones that hold a
 // pending stack: the forge may report a push before its merge.
-func (br Branch) SelectContributors(all []Contributor) []Contributor {
-	st := br.state
+func (st *State) SelectContributors(all []Contributor) []Contributor {
 	holders := map[int]bool{}
 	for key := range st.Push.Pending {
 		holders[st.Stacks[key].LockedBy] = true
@@ -105,55 +104,62 @@ func (br Branch) SelectContributors(all []Contributor) []Contributor {
 	})
 }
 
-// AwaitsMerges reports whether a merge is still being planned or applied.
-func (br Branch) AwaitsMerges(contributors []Contributor) (awaits bool) {
-	st := br.state
-	st.Push.WaitsFor = 0
+// AwaitsMerges reports whether the branch must wait, because a merged pull request is still planning or applying its own stacks.
+func (st *State) AwaitsMerges(contributors []Contributor) bool {
+	awaits := st.Push.observeMerges(contributors)
+	if awaits {
+		st.ScheduleAfter(st.Poll) // poll, in case the merged pull request's pass fails before it wakes the branch
+	}
+	return awaits
+}
+
+// observeMerges reports whether a merged pull request is still planning or applying. If the runs of such a pull request
+// are held up, it notes the pull request's number for the branch's commit status.
+func (b *Branch) observeMerges(contributors []Contributor) (awaits bool) {
+	b.WaitsFor = 0
 	for _, c := range contributors {
 		working := c.Failures < attemptsMax && c.PullRequest.Merged
 		if !working || (!c.MergeApply && !c.Rollout.Busy()) {
 			continue
 		}
 		awaits = true
-		st.ScheduleAfter(st.Poll) // poll in case the merge's subject fails before it announces its end
 		if c.Rollout.Members.Waits() {
-			st.Push.WaitsFor = c.PullRequest.Number
+			b.WaitsFor = c.PullRequest.Number
 		}
 	}
 	return awaits
 }
 
-func (br Branch) isNewMerge(c Contributor) bool {
-	return c.PullRequest.Merged && !slices.Contains(br.state.Push.Merges, c.PullRequest.Number)
+func (b *Branch) isNewMerge(c Contributor) bool {
+	return c.PullRequest.Merged && !slices.Contains(b.Merges, c.PullRequest.Number)
 }
 
 // IsUnplannedMerge reports whether a new merge's stacks must be read from its commit.
-func (br Branch) IsUnplannedMerge(c Contributor) bool {
-	return br.isNewMerge(c) && (c.Rollout.Head != c.PullRequest.Head || c.Rollout.Error != "")
+func (b *Branch) IsUnplannedMerge(c Contributor) bool {
+	return b.isNewMerge(c) && (c.Rollout.Head != c.PullRequest.Head || c.Rollout.Error != "")
 }
 
 // HasPending reports whether one of a rollout's stacks is pending.
-func (br Branch) HasPending(r *remote.Rollout) bool {
-	return slices.ContainsFunc(r.Members, func(m *remote.Member) bool { return br.state.Push.Pending[m.Key] != nil })
+func (b *Branch) HasPending(r *remote.Rollout) bool {
+	return slices.ContainsFunc(r.Members, func(m *remote.Member) bool { return b.Pending[m.Key] != nil })
 }
 
 // DeductPullRequests drops the pending stacks that pull requests have applied, and finds the reviews of the others.
-func (br Branch) DeductPullRequests(contributors []Contributor) {
-	s := &br.state.Push
+func (b *Branch) DeductPullRequests(stacks map[string]remote.ServerStack, contributors []Contributor) {
 	applied := map[string]bool{}
 	sources := map[string]*mergedSource{}
 	moved := map[string]bool{} // keys with an unfinished rename, whose earlier applies say nothing about their present state
-	aliases := br.state.indexAliases()
+	aliases := newAliasIndex(stacks)
 	for _, c := range contributors {
 		pr := c.PullRequest
 		finished := c.Rollout.Finished()
 		for _, m := range c.Rollout.Members {
-			if s.Pending[m.Key] == nil || !slices.Contains(c.Same, m.Key) {
+			if b.Pending[m.Key] == nil || !slices.Contains(c.Same, m.Key) {
 				continue
 			}
 			if pr.Merged && c.Rollout.Commit == pr.Head {
 				found := c.describeSource(m)
-				edits := &s.Pending[m.Key].Edits
+				edits := &b.Pending[m.Key].Edits
 				if first := sources[m.Key]; first == nil || (!first.hasOperationOf(edits) && found.hasOperationOf(edits)) {
 					sources[m.Key] = found
 				}
@@ -166,7 +172,7 @@ func (br Branch) DeductPullRequests(contributors []Contributor) {
 			applied[m.Key] = applied[m.Key] || (lastHolder && slices.Contains(finished, m.Key))
 		}
 	}
-	for key, pending := range s.Pending {
+	for key, pending := range b.Pending {
 		if pending.Requested || moved[key] {
 			delete(applied, key)
 		}
@@ -175,39 +181,38 @@ func (br Branch) DeductPullRequests(contributors []Contributor) {
 		}
 		if old, found := pending.Source, sources[key]; old == nil || found == nil || !reflect.DeepEqual(old, found) {
 			pending.Source = found
-			delete(s.Within, key)
+			delete(b.Within, key)
 		}
 	}
-	s.dropApplied(applied)
+	b.dropApplied(applied)
 }
 
 // dropApplied keeps an applied stack pending while one of its dependencies is.
-func (s *pushRecord) dropApplied(applied map[string]bool) {
-	for _, n := range s.Notices {
+func (b *Branch) dropApplied(applied map[string]bool) {
+	for _, n := range b.Notices {
 		n.Keys = slices.DeleteFunc(n.Keys, func(key string) bool { return applied[key] && n.Comment == 0 })
 	}
 	for changed := true; changed; {
 		changed = false
-		for key, pending := range s.Pending {
-			if applied[key] && slices.ContainsFunc(pending.After, func(up string) bool { return s.Pending[up] != nil && !applied[up] }) {
+		for key, pending := range b.Pending {
+			if applied[key] && slices.ContainsFunc(pending.After, func(up string) bool { return b.Pending[up] != nil && !applied[up] }) {
 				applied[key] = false
 				changed = true
 			}
 		}
 	}
-	maps.DeleteFunc(s.Pending, func(key string, _ *pendingStack) bool { return applied[key] })
+	maps.DeleteFunc(b.Pending, func(key string, _ *pendingStack) bool { return applied[key] })
 }
 
 // AddMerge adds the stacks of a newly merged pull request. They include those that it only
 // named, or applied and then reverted.
-func (br Branch) AddMerge(c Contributor) {
-	if !br.isNewMerge(c) {
+func (b *Branch) AddMerge(r *remote.Rollout, c Contributor) {
+	if !b.isNewMerge(c) {
 		return
 	}
-	s := &br.state.Push
 	pr := c.PullRequest
 	keys := c.Rollout.Members.OwnKeys()
-	if br.IsUnplannedMerge(c) {
+	if b.IsUnplannedMerge(c) {
 		keys = rollout.Union(keys, slices.Concat(c.Merged, c.AppliedAtMerge))
 	}
 	for _, key := range c.AppliedAtMerge { // the pull request's last commit may lack a stack that the branch has
@@ -221,7 +226,7 @@ func (br Branch) AddMerge(c Contributor) {
 		}
 	}
 	for _, key := range keys {
-		pending := br.addPending(key)
+		pending := b.addPending(r, key)
 		pending.Approvals = max(pending.Approvals, c.Consent.Stacks[key].Approvals)
 		before := digestEdits(&pending.Edits)
 		if before == c.DeclinedEdits[key] { // drop declined edits: the import of a deleted resource would fail every plan
@@ -232,11 +237,11 @@ func (br Branch) AddMerge(c Contributor) {
 			pending.Edits = mergeStateEdits(pending.Edits, o.Operation)
 		}
 		if o.EditsState() || before != digestEdits(&pending.Edits) {
-			br.state.outdateStack(key, editsLeft)
+			outdateStack(r, key, editsLeft)
 		}
 	}
-	s.Merges, _ = rollout.Limit(append([]int{pr.Number}, s.Merges...), CommitsMax)
-	s.Removed = slices.DeleteFunc(s.Removed, func(gone api.RemovedStack) bool { // drop the removals that the pull request's comment has reported
+	b.Merges, _ = rollout.Limit(append([]int{pr.Number}, b.Merges...), CommitsMax)
+	b.Removed = slices.DeleteFunc(b.Removed, func(gone api.RemovedStack) bool { // drop the removals that the pull request's comment has reported
 		if c.Rollout.Head != pr.Head {
 			return false
 		}
@@ -247,9 +252,9 @@ func (br Branch) AddMerge(c Contributor) {
 	})
 	takesCommands := c.Rollout.Rules.OnMerge && !c.Rollout.Retired()
 	if len(keys) > 0 && !takesCommands {
-		if s.Notices == nil {
-			s.Notices = map[int]*notice{}
+		if b.Notices == nil {
+			b.Notices = map[int]*notice{}
 		}
-		s.Notices[pr.Number] = &notice{Keys: keys}
+		b.Notices[pr.Number] = &notice{Keys: keys}
 	}
 }

@@ -32,50 +32,63 @@ type pushReply struct {
 	Text        string `json:"text"`
 }
 
-// RedirectReplies addresses the replies so far to the pull request that a request came from.
-// Users of the API read the rollout instead.
+// RedirectReplies addresses a branch's unsent replies to the merged pull request on which the request was written.
+// It drops the replies to a request through the API, whose author reads the rollout instead.
 func (st *State) RedirectReplies(request *remote.PushRequest) {
-	for _, text := range st.Published.Replies {
-		if request != nil && request.PullRequest != 0 && len(st.Push.Replies) < pushRepliesMax {
-			st.Push.Replies = append(st.Push.Replies, pushReply{request.PullRequest, text})
+	replies := st.Published.takeReplies()
+	if request != nil && request.PullRequest != 0 {
+		st.Push.queueReplies(request.PullRequest, replies)
+	}
+}
+
+func (b *Branch) queueReplies(pullRequest int, texts []string) {
+	for _, text := range texts {
+		if len(b.Replies) < pushRepliesMax {
+			b.Replies = append(b.Replies, pushReply{pullRequest, text})
 		}
 	}
-	st.Published.Replies = nil
+}
+
+// ObserveReplySent removes the oldest unsent reply.
+func (b *Branch) ObserveReplySent() { b.Replies = b.Replies[1:] }
+
+// forgetStatus makes the pass write the branch's commit status again, even if it is unchanged.
+func (b *Branch) forgetStatus() {
+	b.Status = ""
+	b.Unsettled = true
 }
 
 // showsTip reports whether the branch's rollout describes its tip.
-func (pub Publisher) showsTip() bool {
-	r := pub.state.Rollout
-	return r != nil && !r.Stale && cmp.Or(r.EnvBranch.Tip, r.Tip) == pub.state.Push.Tip
+func (b *Branch) showsTip(r *remote.Rollout) bool {
+	return r != nil && !r.Stale && cmp.Or(r.EnvBranch.Tip, r.Tip) == b.Tip
 }
 
 // RenderPushStatus returns the status of the branch's tip, and whether it must be written. It has a name of its
 // own: the commit may also be the head of a pull request, which a passing assize/apply would let merge.
-func (pub Publisher) RenderPushStatus() (c forge.Check, due bool) {
-	st := pub.state
+func (st *State) RenderPushStatus() (c forge.Check, due bool) {
 	s := &st.Push
 	r := st.Rollout
 	switch {
 	case s.Due && s.WaitsFor != 0:
 		title := "Waiting for the apply of " + remote.HolderName(s.WaitsFor)
 		c = forge.Check{State: forge.Pending, Title: title, Summary: title + ", whose comment gives the cause."}
-	case pub.showsTip():
+	case st.Push.showsTip(st.Rollout):
 		c = forge.Check{State: r.PushState(), Title: r.Verdict, Summary: report.RolloutHeading(r.Rollout), URL: r.URL}
 	default:
 		return c, false
 	}
 	c.Name = require.ApplyCheck + ": " + page.Clip(page.Visible(st.pushedBranch()), 200)
-	return c, pub.digestStatus(c) != s.Status && (c.State != forge.Success || !s.Due)
+	return c, st.Push.digestStatus(c) != s.Status && (c.State != forge.Success || !s.Due)
 }
 
-func (pub Publisher) digestStatus(c forge.Check) string {
-	return checkDigest(pub.state.Push.Tip+c.URL, c)
+func (b *Branch) digestStatus(c forge.Check) string {
+	return checkDigest(b.Tip+c.URL, c)
 }
 
 // ObservePushStatus notes that the status has been written.
-func (pub Publisher) ObservePushStatus(c forge.Check) {
-	pub.state.Push.Status = pub.digestStatus(c)
-	pub.state.Push.Unsettled = c.State != forge.Success
+func (b *Branch) ObservePushStatus(c forge.Check) {
+	b.Status = b.digestStatus(c)
+	b.Unsettled = c.State != forge.Success
 }
 
 // A NoticeUpdate is a comment to write on a merged pull request.
@@ -88,30 +101,28 @@ type NoticeUpdate struct {
 }
 
 // RenderNotices comments only once a plan confirms that a merge left changes behind.
-func (pub Publisher) RenderNotices() (updates []NoticeUpdate) {
-	s := &pub.state.Push
-	r := pub.state.Rollout
-	if len(s.Pending) == 0 && !s.Due {
-		maps.DeleteFunc(s.Notices, func(_ int, n *notice) bool { return n.Comment == 0 })
+func (b *Branch) RenderNotices(r *remote.Rollout) (updates []NoticeUpdate) {
+	if len(b.Pending) == 0 && !b.Due {
+		maps.DeleteFunc(b.Notices, func(_ int, n *notice) bool { return n.Comment == 0 })
 	}
-	if len(s.Notices) == 0 {
+	if len(b.Notices) == 0 {
 		return nil
 	}
-	if !pub.showsTip() || r.Busy() || s.Due {
+	if !b.showsTip(r) || r.Busy() || b.Due {
 		return nil
 	}
 
 	// The marker belongs to the pull request's own comment.
 	plans := strings.TrimPrefix(comment.PullRequest(r.Document()), report.StickyMarker)
 	unfinished := r.Unfinished()
-	for i, number := range slices.SortedFunc(maps.Keys(s.Notices), func(a, b int) int { return b - a }) {
-		n := s.Notices[number]
+	for i, number := range slices.SortedFunc(maps.Keys(b.Notices), func(x, y int) int { return y - x }) {
+		n := b.Notices[number]
 		left := slices.DeleteFunc(slices.Clone(n.Keys), func(key string) bool { return r.Error == "" && !slices.Contains(unfinished, key) })
 		if n.Comment == 0 && len(left) == 0 {
-			delete(s.Notices, number)
+			delete(b.Notices, number)
 			continue
 		}
-		body := pub.renderNotice(left, plans)
+		body := renderNotice(r, left, plans)
 		needsEdit := i < noticesMax && rollout.ShortDigest(body) != n.Body
 		if len(left) == 0 || n.Comment == 0 || needsEdit {
 			updates = append(updates, NoticeUpdate{number, n.Comment, body, len(left) == 0})
@@ -120,24 +131,24 @@ func (pub Publisher) RenderNotices() (updates []NoticeUpdate) {
 	return updates
 }
 
-func (pub Publisher) renderNotice(left []string, plans string) string {
+func renderNotice(r *remote.Rollout, left []string, plans string) string {
 	body := "**Merged without applying**, but nothing of its plans is left to apply now."
 	if len(left) > 0 {
 		body = "**Merged without applying** " + report.StackList(left) + ". The base branch is planned below."
-		if len(pub.state.Rollout.Blockers) == 0 {
+		if len(r.Blockers) == 0 {
 			body += " Comment `assize apply` here to apply these stacks."
 		}
 	}
 	if len(body)+len(plans) > comment.PullRequestMax {
-		plans = "\n" + report.RolloutHeading(pub.state.Rollout.Rollout)
+		plans = "\n" + report.RolloutHeading(r.Rollout)
 	}
 	return body + "\n" + plans
 }
 
 // ObserveNotice notes that a comment has been written, or cannot be.
-func (pub Publisher) ObserveNotice(u NoticeUpdate, written bool) {
-	if n := pub.state.Push.Notices[u.PullRequest]; u.last {
-		delete(pub.state.Push.Notices, u.PullRequest)
+func (b *Branch) ObserveNotice(u NoticeUpdate, written bool) {
+	if n := b.Notices[u.PullRequest]; u.last {
+		delete(b.Notices, u.PullRequest)
 	} else if written {
 		n.Comment = u.Comment
 		n.Body = rollout.ShortDigest(u.Body)

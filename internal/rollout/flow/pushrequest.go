@@ -11,10 +11,7 @@ import (
 
 // AddRequestedStacks marks as pending the stacks that users have asked to plan, and returns the other requests. A
 // request replaces the stack's earlier operation.
-func (br Branch) AddRequestedStacks(requests []remote.Command) (others []remote.Command) {
-	st := br.state
-	s := &st.Push
-	r := st.Rollout
+func (b *Branch) AddRequestedStacks(r *remote.Rollout, requests []remote.Command) (others []remote.Command) {
 	for _, c := range requests {
 		switch {
 		case c.Push.Operation == nil:
@@ -22,33 +19,32 @@ func (br Branch) AddRequestedStacks(requests []remote.Command) (others []remote.
 		case r != nil && r.Status == v1.RolloutApplying:
 			r.Warnings = append(r.Warnings, c.Stacks[0]+" was not planned as requested, because this apply had started")
 		default:
-			pending := br.addPending(c.Stacks[0])
+			pending := b.addPending(r, c.Stacks[0])
 			pending.Requested = true
 			pending.Operation = *c.Push.Operation
 			pending.Source = nil
 			pending.By = c.By
 			pending.Unknown = nil
-			s.Due = true
-			s.Requested = true
-			st.outdate(requested)
+			b.Due = true
+			b.Requested = true
+			outdate(r, requested)
 		}
 	}
 	return others
 }
 
 // completeRequests forgets the replacements that are applied, so that no later plan repeats them.
-func (br Branch) completeRequests() {
-	st := br.state
-	if st.Rollout == nil {
+func (b *Branch) completeRequests(r *remote.Rollout) {
+	if r == nil {
 		return
 	}
-	for _, m := range st.Rollout.Members {
+	for _, m := range r.Members {
 		tookEffect := m.Is(api.StackApplied) || m.Partial != nil
 		if m.Operation == nil || m.OperationDone || !tookEffect {
 			continue
 		}
 		m.OperationDone = true
-		switch pending := st.Push.Pending[m.Key]; {
+		switch pending := b.Pending[m.Key]; {
 		case pending == nil:
 		case m.Partial != nil:
 			pending.Operation = m.Partial.Deduct(pending.Operation)
@@ -61,23 +57,22 @@ func (br Branch) completeRequests() {
 
 // withdrawRequests ends the replacements and destroys when the branch changes. Otherwise they
 // would become part of the rollout of a later push, whose author does not expect them.
-func (br Branch) withdrawRequests() {
-	st := br.state
-	for key, pending := range st.Push.Pending {
+func (b *Branch) withdrawRequests(r *remote.Rollout) {
+	for key, pending := range b.Pending {
 		pending.Requested = false
 		if !pending.Operation.HasOptions() {
 			continue
 		}
 		pending.Operation = api.Operation{}
-		st.Push.Warning = "a push has withdrawn the request to replace or destroy resources of " + key
-		st.outdate(baseChanged)
+		b.Warning = "a push has withdrawn the request to replace or destroy resources of " + key
+		outdate(r, baseChanged)
 	}
 }
 
 // AddRequestedOperations gives the members of a default branch's rollout their operations.
-func (br Branch) AddRequestedOperations(r *remote.Rollout) {
+func (b *Branch) AddRequestedOperations(r *remote.Rollout) {
 	for _, m := range r.Members {
-		pending := br.state.Push.Pending[m.Key]
+		pending := b.Pending[m.Key]
 		if pending == nil {
 			continue
 		}

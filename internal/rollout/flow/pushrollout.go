@@ -9,48 +9,41 @@ import (
 )
 
 // IsTipReadable reports whether the fetched tip has been compared. If not, it stays unreadable until the next push.
-func (br Branch) IsTipReadable() bool {
-	st := br.state
-	s := &st.Push
-	if s.Scanned != st.PushedTip() {
-		s.Due = s.Tip != st.PushedTip()
+func (b *Branch) IsTipReadable(r *remote.Rollout, tip string) bool {
+	if b.Scanned != tip {
+		b.Due = b.Tip != tip
 		return false
 	}
-	s.Due = s.Due || (st.Rollout != nil && st.Rollout.Stale)
+	b.Due = b.Due || (r != nil && r.Stale)
 	return true
 }
 
 // IsPushDue reports whether the pending stacks must be worked out again. Further ones wait for an apply.
-func (br Branch) IsPushDue() bool {
-	st := br.state
-	return st.Push.Due && (st.Rollout == nil || st.Rollout.Status != v1.RolloutApplying)
+func (b *Branch) IsPushDue(r *remote.Rollout) bool {
+	return b.Due && (r == nil || r.Status != v1.RolloutApplying)
 }
 
 // isQuiet reports whether nobody would miss a rollout without stacks.
-func (br Branch) isQuiet() bool {
-	s := &br.state.Push
-	r := br.state.Rollout
-	hasNews := len(s.Removed) > 0 || s.Requested || s.Unsettled
+func (b *Branch) isQuiet(r *remote.Rollout) bool {
+	hasNews := len(b.Removed) > 0 || b.Requested || b.Unsettled
 	showsWork := r != nil && !r.Retired() && len(r.Unfinished()) > 0
 	return !hasNews && !showsWork
 }
 
 // SelectPending returns the pending stacks, and whether they need a new rollout.
-func (br Branch) SelectPending() (keys []string, needed bool) {
-	s := &br.state.Push
-	keys = slices.Sorted(maps.Keys(s.Pending))
-	alreadyPlanned := len(s.Removed) == 0 && br.plansExactly(keys)
-	nothingToShow := len(keys) == 0 && br.isQuiet()
+func (b *Branch) SelectPending(r *remote.Rollout, f Facts) (keys []string, needed bool) {
+	keys = slices.Sorted(maps.Keys(b.Pending))
+	alreadyPlanned := len(b.Removed) == 0 && plansExactly(r, f, keys)
+	nothingToShow := len(keys) == 0 && b.isQuiet(r)
 	if alreadyPlanned || nothingToShow {
-		s.Due = false
+		b.Due = false
 	}
-	return keys, s.Due
+	return keys, b.Due
 }
 
 // plansExactly reports whether the current rollout is that of the tip and of these stacks.
-func (br Branch) plansExactly(keys []string) bool {
-	r := br.state.Rollout
-	if r == nil || r.Stale || !br.state.Refresh().HasCurrentTips() {
+func plansExactly(r *remote.Rollout, f Facts, keys []string) bool {
+	if r == nil || r.Stale || !f.HasCurrentTips(r) {
 		return false
 	}
 	if r.Error != "" {
@@ -60,37 +53,38 @@ func (br Branch) plansExactly(keys []string) bool {
 }
 
 // AcceptsPush reports whether next should replace the rollout. It need not if the pending stacks no longer exist.
-func (br Branch) AcceptsPush(next *remote.Rollout) bool {
-	st := br.state
-	if br.isQuiet() && next.Error == "" && len(next.Members) == 0 {
-		st.Push.Pending = nil
-		st.Push.Due = false
+func (b *Branch) AcceptsPush(r, next *remote.Rollout) bool {
+	if b.isQuiet(r) && next.Error == "" && len(next.Members) == 0 {
+		b.Pending = nil
+		b.Due = false
 	}
-	return st.Push.Due
+	return b.Due
 }
 
 // CompletePush hands the pending stacks to their new rollout.
-func (br Branch) CompletePush(next *remote.Rollout) {
-	st := br.state
-	s := &st.Push
+func (st *State) CompletePush(next *remote.Rollout) {
+	st.Push.handOver(st.indexAliases(), next)
+	st.Reviews.SettleApprovals()
+}
+
+// handOver keeps as pending only the stacks that the new rollout has, and moves the branch's warning and removed stacks to that rollout.
+func (b *Branch) handOver(aliases aliasIndex, next *remote.Rollout) {
 	if next.Error == "" { // some pending stacks may no longer exist
 		pending := map[string]*pendingStack{}
-		aliases := st.indexAliases()
 		for _, m := range next.Members {
-			kept := st.pendingOf(m.Key)
-			kept.Set = st.combinePending(aliases, next, m)
+			kept := b.pendingOf(m.Key)
+			kept.Set = combinePending(b.pendingOf, aliases, next, m)
 			pending[m.Key] = kept
 		}
-		s.Pending = pending
+		b.Pending = pending
 	}
-	if s.Warning != "" {
-		next.Warnings = append(next.Warnings, s.Warning)
+	if b.Warning != "" {
+		next.Warnings = append(next.Warnings, b.Warning)
 	}
-	next.Removed = s.Removed
-	s.Requested = false
-	s.Removed = nil
-	s.Warning = ""
-	s.Within = nil
-	s.Due = false
-	st.Reviews().SettleApprovals()
+	next.Removed = b.Removed
+	b.Requested = false
+	b.Removed = nil
+	b.Warning = ""
+	b.Within = nil
+	b.Due = false
 }

@@ -14,8 +14,7 @@ import (
 )
 
 // SelectChanges selects the stacks of the subject's branch that commit has changed since an ancestor.
-func (br Branch) SelectChanges(from, commit string) remote.Selection {
-	st := br.state
+func (st *State) SelectChanges(from, commit string) remote.Selection {
 	s := remote.Selection{Commit: commit, Trusted: from, Diff: true, States: st.ListStates()}
 	if st.EnvBranch.Name != "" {
 		s.Trusted = st.FetchedTip
@@ -26,17 +25,14 @@ func (br Branch) SelectChanges(from, commit string) remote.Selection {
 
 // ObserveTips reports whether the fetched tip must be compared with the last one, or whether only an
 // environment branch's settings and policies may have changed.
-func (br Branch) ObserveTips() (newTip, newSettings bool) {
-	st := br.state
-	s := &st.Push
-	r := st.Rollout
-	newSettings = r != nil && st.EnvBranch.Name != "" && r.Tip != st.FetchedTip
+func (b *Branch) ObserveTips(r *remote.Rollout, f Facts) (newTip, newSettings bool) {
+	newSettings = r != nil && f.EnvBranch.Name != "" && r.Tip != f.FetchedTip
 	if newSettings { // the default branch may have been the reason that the tip could not be read
-		s.Tip = s.Scanned
+		b.Tip = b.Scanned
 	}
-	s.Due = s.Due || st.Hinted
-	if newTip = st.PushedTip() != s.Tip; newTip {
-		br.withdrawRequests()
+	b.Due = b.Due || f.Hinted
+	if newTip = f.PushedTip() != b.Tip; newTip {
+		b.withdrawRequests(r)
 	}
 	return newTip, newSettings
 }
@@ -51,21 +47,19 @@ type TipChanges struct {
 }
 
 // AddTipChanges makes the changed stacks pending.
-func (br Branch) AddTipChanges(found TipChanges) {
-	st := br.state
-	s := &st.Push
+func (b *Branch) AddTipChanges(r *remote.Rollout, tip string, found TipChanges) {
 	if found.Unknown {
-		s.Warning = fmt.Sprintf("every stack is planned, because the changes since commit %.8s could not be determined", s.Scanned)
+		b.Warning = fmt.Sprintf("every stack is planned, because the changes since commit %.8s could not be determined", b.Scanned)
 		found.Members = []*remote.Member{{RolloutStack: v1.RolloutStack{Key: allStacks}}}
 	}
-	if len(s.Pending) == 0 && !s.Due {
-		s.Commits = nil
-		s.Merges = nil
+	if len(b.Pending) == 0 && !b.Due {
+		b.Commits = nil
+		b.Merges = nil
 	}
-	s.Commits, _ = rollout.Limit(append(found.Commits, s.Commits...), CommitsMax)
+	b.Commits, _ = rollout.Limit(append(found.Commits, b.Commits...), CommitsMax)
 
 	for _, m := range found.Members {
-		pending := br.addPending(m.Key)
+		pending := b.addPending(r, m.Key)
 		pending.After = rollout.Union(pending.After, m.After)
 		pending.FormerDependencies = rollout.Union(pending.FormerDependencies, m.FormerDependencies)
 		pending.Set = pending.Strictest(keptRequirements(m))
@@ -76,25 +70,25 @@ func (br Branch) AddTipChanges(found TipChanges) {
 		if from := found.Renamed[m.Key]; from != "" {
 			pending.RenamedFrom = from
 		}
-		if former := s.Pending[cmp.Or(pending.RenamedFrom, formerKey(m, found.Removed))]; former != nil {
+		if former := b.Pending[cmp.Or(pending.RenamedFrom, formerKey(m, found.Removed))]; former != nil {
 			pending.Edits = mergeStateEdits(pending.Edits, former.Edits)
 			pending.FormerDependencies = rollout.Union(pending.FormerDependencies, former.FormerDependencies)
 			pending.Set = former.Strictest(pending.Set)
 			pending.FormerState = cmp.Or(former.FormerState, pending.FormerState)
 		}
-		st.outdateStack(m.Key, baseChanged)
+		outdateStack(r, m.Key, baseChanged)
 	}
 	for _, gone := range found.Removed { // the older commit's plan of a removed stack must not be applied
-		for key := range s.Pending {
+		for key := range b.Pending {
 			if stack.Selects(gone.Key, key) {
-				st.outdateStack(key, baseChanged)
+				outdateStack(r, key, baseChanged)
 			}
 		}
 	}
-	s.Tip = st.PushedTip()
-	s.Scanned = st.PushedTip()
-	s.Due = true
-	s.Removed = append(s.Removed, found.Removed...)
+	b.Tip = tip
+	b.Scanned = tip
+	b.Due = true
+	b.Removed = append(b.Removed, found.Removed...)
 }
 
 // keptRequirements returns the requirements that stay with a branch's change of a stack until it is applied.
@@ -107,29 +101,35 @@ func keptRequirements(m *remote.Member) require.Set {
 	return kept
 }
 
-// AddUnreadChanges completes a pull request's copy of its base branch's record, if the changes that
-// the branch's subject has yet to read have lowered a requirement or removed a dependency.
-func (r *Record) AddUnreadChanges(found TipChanges) {
+// AddUnreadChanges completes a pull request's copy of its base branch's record with commits that the branch's own subject has
+// not read yet. It does so only if those commits have lowered a requirement or removed a dependency.
+func (b *Branch) AddUnreadChanges(found TipChanges) {
 	if slices.ContainsFunc(found.Members, func(m *remote.Member) bool { return !m.Lowers.IsZero() || len(m.FormerDependencies) > 0 }) {
-		branch := State{Record: *r}
-		branch.Branch().AddTipChanges(found)
-		r.Push.Pending = branch.Push.Pending
+		updated := *b
+		updated.AddTipChanges(nil, "", found)
+		b.Pending = updated.Pending
 	}
 }
 
+// ObserveUnreadableTip notes that a failed rollout reports why the tip cannot be scanned, so that later passes do not scan the same tip.
+func (b *Branch) ObserveUnreadableTip(tip string) { b.Tip = tip }
+
+// PostponeTip makes a later pass read the tip again, because the current rollout cannot be replaced yet.
+func (b *Branch) PostponeTip() { b.Due = true }
+
 // NeedsRebase reports whether the rollout has plans and approvals that may survive a new tip.
-func (br Branch) NeedsRebase() bool {
-	r := br.state.Rollout
+func (st *State) NeedsRebase() bool {
+	r := st.Rollout
 	if r != nil && r.Error != "" {
-		br.state.outdate(baseChanged)
+		outdate(st.Rollout, baseChanged)
 	}
 	return r != nil && !r.Stale && len(r.Unfinished()) > 0
 }
 
 // RebasePush takes next, the rollout's own stacks and commit under the new settings.
-func (br Branch) RebasePush(next *remote.Rollout) {
+func (st *State) RebasePush(next *remote.Rollout) {
 	for _, m := range next.Members {
 		m.Behind = false // the comparison of the tips has found no change to the stack
 	}
-	br.state.Refresh().rebase(next)
+	st.rebase(next)
 }

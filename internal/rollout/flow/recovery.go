@@ -6,7 +6,6 @@ import (
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/rollout/approval"
 	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
@@ -23,11 +22,10 @@ func (st *State) Recover(resumed *time.Time, abandoned bool) {
 }
 
 func (st *State) forgetPublished() {
-	st.Published.Body = ""
-	st.Published.Checks = nil
+	st.Published.forgetComment()
+	st.Published.forgetChecks()
 	if st.Kind == v1.RolloutPush {
-		st.Push.Status = ""
-		st.Push.Unsettled = true
+		st.Push.forgetStatus()
 	}
 }
 
@@ -46,13 +44,8 @@ func (st *State) dropRestoredRequests(resumed *time.Time) {
 		return
 	}
 	st.Resumed = *resumed
-	if st.Ledger != nil {
-		st.Ledger.VoidAll()
-	}
-	for _, pending := range st.Push.Pending {
-		pending.spend(approval.Spent{All: true})
-	}
-	st.Push.Due = st.Kind == v1.RolloutPush // a newer tip may have a status from the lost server
+	st.Reviews.voidAll()
+	st.Push.observeRestore(st.Kind == v1.RolloutPush)
 
 	if st.Rollout != nil {
 		st.haltApply([]problem.Notice{restoredRefusal()})
@@ -63,11 +56,11 @@ func (st *State) dropRestoredRequests(resumed *time.Time) {
 	if st.awaitsMerge() {
 		st.queueReply("**Automatic merge cancelled:** the server was restored from a backup. If the pull request is still open, merge it yourself.")
 	}
-	st.Waiting = nil
-	st.Merge = pendingMerge{}
+	st.Gate.cancelWaitingApply()
+	st.Gate.cancelAutoMerge()
 
 	if r := st.Rollout; r != nil && r.Appliable() && len(r.Unfinished()) > 0 {
-		st.outdate(restored)
+		outdate(st.Rollout, restored)
 	}
 	st.forgetPublished()
 }

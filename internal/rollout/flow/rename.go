@@ -119,7 +119,7 @@ func (st *State) ObserveRenames() {
 	}
 	for _, m := range st.Rollout.Members {
 		if m.Renames && st.Rollout.Rules.OnMerge && len(st.Rollout.Unapplied()) > 0 {
-			st.outdate(replaced)
+			outdate(st.Rollout, replaced)
 		}
 	}
 }

@@ -27,14 +27,14 @@ type reviewFacts struct {
 }
 
 // ObserveObjections notes the standing requests for changes. listed are the reviews as the forge has them.
-func (rv Reviews) ObserveObjections(listed []forge.Review, users People) error {
-	rv.state.Rollout.ChangesRequestedBy = remote.Objectors(users, listed)
+func (st *State) ObserveObjections(listed []forge.Review, users People) error {
+	st.Rollout.ChangesRequestedBy = remote.Objectors(users, listed)
 	return users.Err()
 }
 
 // NeedsMergeStatus reports whether the gate depends on [ReviewFacts].Status now.
-func (rv Reviews) NeedsMergeStatus(applies []Command) bool {
-	r := rv.state.Rollout
+func (st *State) NeedsMergeStatus(applies []Command) bool {
+	r := st.Rollout
 	if !r.NeedsMergeStatus() && !r.ChecksBypass(nil) {
 		return false
 	}
@@ -44,16 +44,21 @@ func (rv Reviews) NeedsMergeStatus(applies []Command) bool {
 	return applying || (hasWork && needsVerdict)
 }
 
-func (rv Reviews) observeReviewFacts(facts ReviewFacts, users People) {
-	st := rv.state
+func (st *State) observeReviewFacts(facts ReviewFacts, users People) {
 	r := st.Rollout
 	pr := st.PullRequest
-	r.Pushers = rv.listPushers(pr.Author, st.Pushers, facts.Pushers)
-	st.Pushers = rollout.Union(st.Pushers, r.Pushers)
-	st.review = &reviewFacts{ReviewFacts: facts}
-	st.review.standing = listStanding(st.Ledger, facts.Reviews, users, slices.Concat(st.listRequesters(), r.Pushers, []string{pr.Author})...)
-	st.review.approvers, r.Voided = rv.countApprovals(st.review.standing)
+	st.Reviews.count(r, pr, facts, st.listRequesters(), users)
 	st.ChecksBlock = facts.Status != nil && len(r.MergeStatusRefusals(*facts.Status, nil)) > 0 && st.Now.Sub(pr.Updated) < checksPollTime
+}
+
+// count works out whose approvals count for each stack in this pass. The author cannot approve, and neither can the users who
+// requested an operation or, with apply.four_eyes, the users who pushed.
+func (rv *Reviews) count(r *remote.Rollout, pr forge.PullRequest, facts ReviewFacts, requesters []string, users People) {
+	r.Pushers = listPushers(r, pr.Author, rv.Pushers, facts.Pushers)
+	rv.Pushers = rollout.Union(rv.Pushers, r.Pushers)
+	rv.counted = &reviewFacts{ReviewFacts: facts}
+	rv.counted.standing = listStanding(rv.Ledger, facts.Reviews, users, slices.Concat(requesters, r.Pushers, []string{pr.Author})...)
+	rv.counted.approvers, r.Voided = rv.countApprovals(r, pr.Head, rv.counted.standing)
 }
 
 // checksPollTime is how long after a pull request's last change its other checks are read
@@ -61,15 +66,14 @@ func (rv Reviews) observeReviewFacts(facts ReviewFacts, users People) {
 const checksPollTime = time.Hour
 
 // reviewRefusals is the review layer for the selected stacks, or for all if selected is nil.
-func (rv Reviews) reviewRefusals(users People, selected []string) []problem.Notice {
-	st := rv.state
+func (st *State) reviewRefusals(users People, selected []string) []problem.Notice {
 	r := st.Rollout
-	facts := st.review
+	facts := st.counted
 	refusals := r.PullRequestRefusals(st.PullRequest, st.DefaultBranch)
-	refusals = append(refusals, rv.approvalRefusals(users, selected)...)
+	refusals = append(refusals, st.approvalRefusals(users, selected)...)
 	if facts.Status != nil {
 		refusals = append(refusals, r.MergeStatusRefusals(*facts.Status, selected)...)
-		refusals = append(refusals, r.BypassRefusals(*facts.Status, rv.mergeConsent(), facts.approvers, selected)...)
+		refusals = append(refusals, r.BypassRefusals(*facts.Status, st.Reviews.mergeConsent(), facts.approvers, selected)...)
 	}
 	if facts.PushersError != nil {
 		refusals = append(refusals, problem.Notice{What: remote.LayerReview,
@@ -83,31 +87,29 @@ func (rv Reviews) reviewRefusals(users People, selected []string) []problem.Noti
 }
 
 // approvalRefusals returns the refusals about approvals. The last one says why an earlier approval does not count.
-func (rv Reviews) approvalRefusals(users People, selected []string) []problem.Notice {
-	st := rv.state
-	refusals := st.Rollout.ReviewRefusals(users, st.review.approvers, selected)
+func (st *State) approvalRefusals(users People, selected []string) []problem.Notice {
+	refusals := st.Rollout.ReviewRefusals(users, st.counted.approvers, selected)
 	if selected == nil && st.PullRequest.Open {
-		refusals = append(refusals, st.Rollout.LoweringRefusals(users, st.review.approvers)...)
+		refusals = append(refusals, st.Rollout.LoweringRefusals(users, st.counted.approvers)...)
 	}
-	refusals = rv.requireSecretsApproval(refusals, selected)
+	refusals = st.requireSecretsApproval(refusals, selected)
 	if last := len(refusals) - 1; last >= 0 {
-		refusals[last].Hint += rv.explainStanding() + rv.suggestKeeping()
+		refusals[last].Hint += st.Reviews.explainStanding(st.Rollout, st.PullRequest) + st.Reviews.suggestKeeping(st.Rollout, st.PullRequest)
 	}
 	return refusals
 }
 
-// releasePlans lets the plans start that wait for an approval or a comment. Merged code
+// allowPlans lets the plans start that wait for an approval or a comment. Merged code
 // needs neither.
-func (rv Reviews) releasePlans() {
-	st := rv.state
+func (st *State) allowPlans() {
 	r := st.Rollout
 	pr := st.PullRequest
 	if r.Head == pr.Head {
-		r.PlanApproved = r.PlanApproved || pr.Merged || slices.ContainsFunc(st.review.standing, rv.hasAllCode)
+		r.PlanApproved = r.PlanApproved || pr.Merged || slices.ContainsFunc(st.counted.standing, st.hasAllCode)
 		r.PlanRequested = r.PlanRequested || pr.Merged || st.ForkScanned == pr.Head
 	}
 }
 
-func (rv Reviews) hasAllCode(e approval.Entry) bool {
-	return !slices.ContainsFunc(rv.state.Rollout.Members, func(m *remote.Member) bool { return !e.HasCode(rv.state.planOf(m)) })
+func (st *State) hasAllCode(e approval.Entry) bool {
+	return !slices.ContainsFunc(st.Rollout.Members, func(m *remote.Member) bool { return !e.HasCode(st.Reviews.planOf(st.PullRequest.Head, m)) })
 }

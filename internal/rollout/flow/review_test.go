@@ -11,8 +11,8 @@ func lowersOther(st *State) { st.Rollout.Lowered = map[string]require.Set{"live"
 
 func mustCheckGate(t *testing.T, st *State, facts ReviewFacts) {
 	t.Helper()
-	st.Reviews().ObserveReviews(facts.Reviews, staff{})
-	if a, err := st.Gate().CheckGate(facts, staff{}); a != nil || err != nil {
+	st.ObserveReviews(facts.Reviews, staff{})
+	if a, err := st.CheckGate(facts, staff{}); a != nil || err != nil {
 		t.Fatalf("got the apply %+v and the error %v", a, err)
 	}
 }
@@ -75,7 +75,7 @@ func TestNeedsMergeStatus(t *testing.T) {
 		{name: "a command during the plans", given: setup{needsCheck, planning}, applies: []Command{{}}, want: true},
 		{name: "an apply in progress", given: setup{needsCheck, applying}, want: true},
 	} {
-		expectEqual(t, tc.name, tc.given.build().Reviews().NeedsMergeStatus(tc.applies), tc.want)
+		expectEqual(t, tc.name, tc.given.build().NeedsMergeStatus(tc.applies), tc.want)
 	}
 }
 

@@ -11,8 +11,7 @@ import (
 )
 
 // SelectChangedRuns returns the stacks whose runs must be read again.
-func (rs Runs) SelectChangedRuns(runs []remote.RunProgress) (changed []*remote.Member) {
-	st := rs.state
+func (st *State) SelectChangedRuns(runs []remote.RunProgress) (changed []*remote.Member) {
 	r := st.Rollout
 	events := map[string]int{}
 	for _, x := range runs {
@@ -43,8 +42,7 @@ func HasNewPlan(m *remote.Member, x *run.Remote) bool {
 }
 
 // ObserveRun updates a stack from its run.
-func (rs Runs) ObserveRun(m *remote.Member, x *run.Remote, conditions run.Conditions) {
-	st := rs.state
+func (st *State) ObserveRun(m *remote.Member, x *run.Remote, conditions run.Conditions) {
 	if HasNewPlan(m, x) {
 		m.PlanRead = st.Now
 		st.newPlans = append(st.newPlans, m.Key)
@@ -53,22 +51,18 @@ func (rs Runs) ObserveRun(m *remote.Member, x *run.Remote, conditions run.Condit
 	m.Overridden = x.OverriddenPolicies(conditions, st.Now)
 	report.MarkOverridden(m.Findings, m.Overridden)
 	if len(x.Overrides) > 0 {
-		if st.Overridden == nil {
-			st.Overridden = map[string]string{}
-		}
-		st.Overridden[m.Key] = x.ID
+		st.Requests.noteOverride(m.Key, x.ID)
 	}
 	st.Rollout.Observe(m, x)
-	st.Reviews().spendApprovals(m)
+	st.spendApprovals(m)
 }
 
 // SettleRuns draws the consequences of the observed runs, locks and named checks.
-func (rs Runs) SettleRuns() {
-	st := rs.state
+func (st *State) SettleRuns() {
 	r := st.Rollout
 	if r.Selected != nil && !r.Stale {
 		if slices.ContainsFunc(r.Members.Needed(r.Selected), func(m *remote.Member) bool { return m.HasPlan() && st.isRelinked(m) }) {
-			st.outdate(baseChanged)
+			outdate(st.Rollout, baseChanged)
 		}
 		st.haltApply(r.StackRefusals())
 	}
@@ -79,7 +73,7 @@ func (rs Runs) SettleRuns() {
 	if r.Selected != nil {
 		return
 	}
-	if rs.hasFinishedPlanning() {
+	if st.hasFinishedPlanning() {
 		r.RetractEmptiedStates()
 		r.NoteCutovers()
 	}
@@ -90,28 +84,27 @@ func (rs Runs) SettleRuns() {
 		st.announceRelease()
 	}
 	if st.TakeoverAllowed {
-		st.outdate(takenOver)
+		outdate(st.Rollout, takenOver)
 	}
 }
 
 // hasFinishedPlanning reports whether this pass has read the last of the plans that await a review.
-func (rs Runs) hasFinishedPlanning() bool {
-	r := rs.state.Rollout
-	return r.Selected == nil && len(rs.state.newPlans) > 0 && !r.Busy()
+func (st *State) hasFinishedPlanning() bool {
+	r := st.Rollout
+	return r.Selected == nil && len(st.newPlans) > 0 && !r.Busy()
 }
 
 // SelectMoveCandidates returns the stacks whose plans must now be searched for undeclared moves.
-func (rs Runs) SelectMoveCandidates() remote.Members {
-	if !rs.hasFinishedPlanning() {
+func (st *State) SelectMoveCandidates() remote.Members {
+	if !st.hasFinishedPlanning() {
 		return nil
 	}
-	return rs.state.Rollout.ListMoveCandidates()
+	return st.Rollout.ListMoveCandidates()
 }
 
 // SelectApplies returns the stacks of the apply in progress that must now be planned again, or applied.
-func (rs Runs) SelectApplies() (replan, apply []*remote.Member) {
-	st := rs.state
-	st.Reviews().releaseSecrets()
+func (st *State) SelectApplies() (replan, apply []*remote.Member) {
+	st.releaseSecrets()
 	if st.Rollout.Selected != nil {
 		st.haltApply(st.Rollout.StackRefusals())
 	}
@@ -119,10 +112,10 @@ func (rs Runs) SelectApplies() (replan, apply []*remote.Member) {
 }
 
 // ReleaseRun lets a run apply.
-func (rs Runs) ReleaseRun(x *run.Remote, by run.Actor, conditions run.Conditions) {
+func (st *State) ReleaseRun(x *run.Remote, by run.Actor, conditions run.Conditions) {
 	if x.Stage.Reviewable() {
-		rs.state.Reviews().recordReview(x.Rollout)
-		rs.state.recordUnmerged(x)
+		st.recordReview(x.Rollout)
+		st.recordUnmerged(x)
 	}
 	x.Release(by, conditions)
 }
@@ -134,8 +127,8 @@ type Stop struct {
 }
 
 // SelectStops returns the runs to stop.
-func (rs Runs) SelectStops(runs []remote.RunProgress) (stops []Stop) {
-	r := rs.state.Rollout
+func (st *State) SelectStops(runs []remote.RunProgress) (stops []Stop) {
+	r := st.Rollout
 	current := map[string]bool{}
 	for _, m := range r.Members {
 		current[m.Run] = !r.Stale

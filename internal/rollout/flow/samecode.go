@@ -22,11 +22,11 @@ type sameCode struct {
 }
 
 // listHeads returns the commits whose approvals can count for a stack.
-func (r *Record) listHeads(key string) []string {
-	if !r.SameCode.Counts {
-		return []string{r.PullRequest.Head}
+func (rv *Reviews) listHeads(head, key string) []string {
+	if !rv.SameCode.Counts {
+		return []string{head}
 	}
-	return r.SameCode.listHeads(r.PullRequest.Head, key)
+	return rv.SameCode.listHeads(head, key)
 }
 
 func (c sameCode) listHeads(head, key string) []string {
@@ -40,26 +40,24 @@ func (c sameCode) listHeads(head, key string) []string {
 	return heads
 }
 
-// ListApprovedHeads returns the earlier heads that the driver must compare with the rollout's, for [Reviews.ObserveCode].
-func (rv Reviews) ListApprovedHeads(reviews []forge.Review) (heads []string) {
-	st := rv.state
-	r := st.Rollout
-	if !st.PullRequest.Open || r.Stale || r.Error != "" {
+// ListApprovedHeads returns the earlier heads that the driver must compare with the rollout's, for [State.ObserveCode].
+func (rv *Reviews) ListApprovedHeads(r *remote.Rollout, pr forge.PullRequest, baseTip string, reviews []forge.Review) (heads []string) {
+	if !pr.Open || r.Stale || r.Error != "" {
 		return nil
 	}
-	if st.SameCode.Rollout != r.ID {
-		st.SameCode = sameCode{Head: r.Head, Rollout: r.ID}
+	if rv.SameCode.Rollout != r.ID {
+		rv.SameCode = sameCode{Head: r.Head, Rollout: r.ID}
 	}
-	if st.SameCode.Base != st.PushedTip() { // the base may have caught up with a difference, or ended a conflict
-		st.SameCode.Base = st.PushedTip()
-		maps.DeleteFunc(st.SameCode.Keys, func(_ string, same []string) bool {
+	if rv.SameCode.Base != baseTip { // the base may have caught up with a difference, or ended a conflict
+		rv.SameCode.Base = baseTip
+		maps.DeleteFunc(rv.SameCode.Keys, func(_ string, same []string) bool {
 			return !slices.Contains(same, allStacks) && len(same) < max(1, len(r.Members))
 		})
 	}
-	st.SameCode.Counts = r.Rules.KeepApprovals
+	rv.SameCode.Counts = r.Rules.KeepApprovals
 
-	for _, e := range st.Ledger.Standing(reviews) {
-		if _, compared := st.SameCode.Keys[e.Head]; !compared && !e.IsVoid() && e.Head != r.Head {
+	for _, e := range rv.Ledger.Standing(reviews) {
+		if _, compared := rv.SameCode.Keys[e.Head]; !compared && !e.IsVoid() && e.Head != r.Head {
 			heads = append(heads, e.Head)
 		}
 	}
@@ -88,27 +86,25 @@ func (c CodeChange) listUnchanged(members []*remote.Member) (keys []string) {
 }
 
 // ObserveCode notes the stacks whose code an approved head has too.
-func (rv Reviews) ObserveCode(approved string, change CodeChange) {
-	st := rv.state
-	same := change.listUnchanged(st.Rollout.Members)
+func (rv *Reviews) ObserveCode(r *remote.Rollout, approved string, change CodeChange) {
+	same := change.listUnchanged(r.Members)
 	if change.None {
 		same = []string{allStacks}
 	}
-	st.SameCode.Keys = maps.Collect(maps.All(st.SameCode.Keys))
-	st.SameCode.Keys[approved] = same
+	rv.SameCode.Keys = maps.Collect(maps.All(rv.SameCode.Keys))
+	rv.SameCode.Keys[approved] = same
 }
 
 // suggestKeeping completes the hint for a missing approval, if apply.keep_approvals would have saved a review.
-func (rv Reviews) suggestKeeping() string {
-	st := rv.state
-	if st.SameCode.Counts || !st.PullRequest.Open {
+func (rv *Reviews) suggestKeeping(r *remote.Rollout, pr forge.PullRequest) string {
+	if rv.SameCode.Counts || !pr.Open {
 		return ""
 	}
-	for _, e := range st.review.standing {
+	for _, e := range rv.counted.standing {
 		isLost := func(m *remote.Member) bool {
-			return !e.Covers(describePlan(m, st.SameCode.listHeads(st.PullRequest.Head, m.Key)))
+			return !e.Covers(describePlan(m, rv.SameCode.listHeads(pr.Head, m.Key)))
 		}
-		if len(st.SameCode.Keys[e.Head]) > 0 && !slices.ContainsFunc(st.Rollout.Members, isLost) {
+		if len(rv.SameCode.Keys[e.Head]) > 0 && !slices.ContainsFunc(r.Members, isLost) {
 			return "; the push changed neither the stacks nor their plans, so `apply.keep_approvals` would have kept the approval"
 		}
 	}

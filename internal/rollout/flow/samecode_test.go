@@ -20,8 +20,8 @@ func plannedPush(st *State) {
 
 func comparedCode(change CodeChange) func(*State) {
 	return func(st *State) {
-		for _, head := range st.Reviews().ListApprovedHeads(approvalsOf("head")) {
-			st.Reviews().ObserveCode(head, change)
+		for _, head := range st.Reviews.ListApprovedHeads(st.Rollout, st.PullRequest, st.PushedTip(), approvalsOf("head")) {
+			st.Reviews.ObserveCode(st.Rollout, head, change)
 		}
 	}
 }
@@ -42,7 +42,8 @@ func TestListApprovedHeads(t *testing.T) {
 		{name: "not for stale plans", given: setup{plannedPush, stale}},
 		{name: "not for a failed scan", given: setup{plannedPush, unresolved}},
 	} {
-		expectEqual(t, tc.name, tc.given.build(bobApproved).Reviews().ListApprovedHeads(approvalsOf("head")), strings.Fields(tc.want))
+		st := tc.given.build(bobApproved)
+		expectEqual(t, tc.name, st.Reviews.ListApprovedHeads(st.Rollout, st.PullRequest, st.PushedTip(), approvalsOf("head")), strings.Fields(tc.want))
 	}
 }
 
@@ -80,7 +81,7 @@ func TestKeepApprovals(t *testing.T) {
 	} {
 		st := tc.given.build(bobApproved, plannedPush)
 		expectEqual(t, tc.name+": kept", len(listApprovers(st, approvalsOf("head"))) > 0, tc.kept)
-		expectEqual(t, tc.name+": suggested", st.Reviews().suggestKeeping() != "", tc.suggested)
+		expectEqual(t, tc.name+": suggested", st.Reviews.suggestKeeping(st.Rollout, st.PullRequest) != "", tc.suggested)
 	}
 }
 
@@ -99,7 +100,7 @@ func TestNewBaseRepeatsFailedComparisons(t *testing.T) {
 		st.Rollout.Head = "newer"
 		st.FetchedTip = tc.tip
 		st.SameCode = sameCode{Head: "newer", Rollout: "current", Keys: map[string][]string{"head": tc.same}}
-		if got := st.Reviews().ListApprovedHeads(approvalsOf("head")); (len(got) > 0) != tc.repeats {
+		if got := st.Reviews.ListApprovedHeads(st.Rollout, st.PullRequest, st.PushedTip(), approvalsOf("head")); (len(got) > 0) != tc.repeats {
 			t.Errorf("%s: got %q", tc.name, got)
 		}
 	}

@@ -20,8 +20,8 @@ func TestWithholdsSecrets(t *testing.T) {
 	} {
 		st := tc.given.build()
 		dbOf(st).NeedsSecrets = true
-		st.Reviews().releaseSecrets()
-		expectEqual(t, tc.name, st.Reviews().WithholdsSecrets(), tc.want)
+		st.releaseSecrets()
+		expectEqual(t, tc.name, st.WithholdsSecrets(), tc.want)
 		expectEqual(t, tc.name+": the stack waits", dbOf(st).NeedsSecrets, tc.want)
 	}
 }
@@ -46,6 +46,6 @@ func TestMayReadOtherState(t *testing.T) {
 		st := setup{}.build()
 		st.Stacks["db"] = remote.ServerStack{Applied: tc.applied}
 		tc.member.Key = "db"
-		expectEqual(t, tc.name, st.Reviews().MayReadOtherState(&tc.member, tc.shared, tc.hasState), tc.want)
+		expectEqual(t, tc.name, st.MayReadOtherState(&tc.member, tc.shared, tc.hasState), tc.want)
 	}
 }

@@ -15,8 +15,7 @@ import (
 const forkHint = "review it and push it to a branch of this repository; if it affects no stack, comment: assize plan"
 
 // RefuseFork returns the failed rollout of a fork that no maintainer has asked to scan.
-func (rf Refresh) RefuseFork() *remote.Rollout {
-	st := rf.state
+func (st *State) RefuseFork() *remote.Rollout {
 	return &remote.Rollout{Tip: st.FetchedTip, EnvBranch: st.EnvBranch, Rollout: v1.Rollout{Commit: st.PullRequest.Head, BaseCommit: st.FetchedTip, Error: remote.ForkMessage + "; " + forkHint}}
 }
 
@@ -24,25 +23,24 @@ func (rf Refresh) RefuseFork() *remote.Rollout {
 func (st *State) IsMergedIntoApplyBase() bool { return st.PullRequest.Merged && st.HasApplyBase() }
 
 // LastRollout returns the pull request's rollout, or nil if that has planned the wrong stacks.
-func (rf Refresh) LastRollout() *remote.Rollout {
-	if r := rf.state.Rollout; r != nil && r.EnvBranch.Name == rf.state.EnvBranch.Name && !rf.comparedWithOwnMerge() {
+func (st *State) LastRollout() *remote.Rollout {
+	if r := st.Rollout; r != nil && r.EnvBranch.Name == st.EnvBranch.Name && !st.comparedWithOwnMerge() {
 		return r
 	}
 	return nil
 }
 
 // SelectHead selects the stacks of a pull request before its merge.
-func (rf Refresh) SelectHead() remote.Selection {
-	st := rf.state
+func (st *State) SelectHead() remote.Selection {
 	pr := st.PullRequest
 	// A stack that an earlier commit applied is planned even if the change was reverted.
 	return remote.Selection{Commit: pr.Head, Trusted: st.FetchedTip, Diff: true, Named: st.Requested, Tracked: st.ownApplies(), Fork: pr.Fork && !pr.Merged, EnvBranch: st.EnvBranch}
 }
 
 // SelectMerged selects the stacks of a merged pull request. parent is the base branch's commit before the merge.
-func (rf Refresh) SelectMerged(parent string) remote.Selection {
-	s := rf.SelectHead()
-	switch r := rf.LastRollout(); {
+func (st *State) SelectMerged(parent string) remote.Selection {
+	s := st.SelectHead()
+	switch r := st.LastRollout(); {
 	case r == nil && s.EnvBranch.Name != "":
 		s.EnvBranch.Base = parent
 	case r == nil:
@@ -51,7 +49,7 @@ func (rf Refresh) SelectMerged(parent string) remote.Selection {
 		s.Trusted = r.BaseCommit
 		s.EnvBranch.Base = r.EnvBranch.Base
 	default:
-		s = remote.Selection{Commit: r.Commit, MergeWith: r.MergedWith, Trusted: r.BaseCommit, Named: append(r.Members.OwnKeys(), rf.state.Requested...), EnvBranch: rf.state.EnvBranch}
+		s = remote.Selection{Commit: r.Commit, MergeWith: r.MergedWith, Trusted: r.BaseCommit, Named: append(r.Members.OwnKeys(), st.Requested...), EnvBranch: st.EnvBranch}
 		s.EnvBranch.Base = r.EnvBranch.Base
 	}
 	return s
@@ -59,14 +57,13 @@ func (rf Refresh) SelectMerged(parent string) remote.Selection {
 
 // NoteMergeRequirements records what the merge has to meet. next has been resolved from s. If the default
 // branch may have raised the requirements since the pull request was last read, it selects those too.
-func (rf Refresh) NoteMergeRequirements(s remote.Selection, next *remote.Rollout, parent string) (raised remote.Selection, needed bool) {
-	st := rf.state
-	last := rf.LastRollout()
+func (st *State) NoteMergeRequirements(s remote.Selection, next *remote.Rollout, parent string) (raised remote.Selection, needed bool) {
+	last := st.LastRollout()
 	if last != nil && last.Head == st.PullRequest.Head && st.Consent.Stacks == nil {
-		st.Consent.Require(last)
+		st.Reviews.requireAtMerge(last)
 	}
 	if s.Diff { // no earlier rollout had the pull request's changed files
-		st.Consent.Require(next)
+		st.Reviews.requireAtMerge(next)
 	}
 
 	raised = remote.Selection{Commit: s.Commit, MergeWith: s.MergeWith, Trusted: st.FetchedTip, Named: next.Keys(), EnvBranch: s.EnvBranch}
@@ -78,17 +75,16 @@ func (rf Refresh) NoteMergeRequirements(s remote.Selection, next *remote.Rollout
 	return raised, st.MergeApply && (raised.Trusted != s.Trusted || raised.EnvBranch != s.EnvBranch)
 }
 
-// ObserveMergeParent takes raised, the resolved selection of [Refresh.NoteMergeRequirements]. Its policies do not replace those
+// ObserveMergeParent takes raised, the resolved selection of [State.NoteMergeRequirements]. Its policies do not replace those
 // of next: after a rebase, the merge's parent is one of the pull request's own commits.
-func (rf Refresh) ObserveMergeParent(next, raised *remote.Rollout) {
-	st := rf.state
-	st.Consent.Require(raised)
+func (st *State) ObserveMergeParent(next, raised *remote.Rollout) {
+	st.Reviews.requireAtMerge(raised)
 	for _, m := range raised.Members {
 		planned := next.Member(m.Key)
 		hasOtherPolicies := planned != nil && len(m.Policies) > 0 && !reflect.DeepEqual(planned.Policies, m.Policies)
 		if st.MergeApply && hasOtherPolicies {
-			st.MergeApply = false
-			st.Gate().refuseApply([]problem.Notice{{What: remote.LayerCheck, Message: "the policies changed between the plans and the merge",
+			st.Gate.setMergeApply(false)
+			st.refuseApply([]problem.Notice{{What: remote.LayerCheck, Message: "the policies changed between the plans and the merge",
 				Hint: "review the new plans, then comment `assize apply`"}})
 			return
 		}
@@ -97,8 +93,7 @@ func (rf Refresh) ObserveMergeParent(next, raised *remote.Rollout) {
 
 // MayHideRevert reports whether a commit after the merge can have undone a change of next without
 // making it behind. After a squash or a rebase, the branch then looks as if it had never been merged.
-func (rf Refresh) MayHideRevert(next *remote.Rollout) bool {
-	st := rf.state
+func (st *State) MayHideRevert(next *remote.Rollout) bool {
 	pr := st.PullRequest
 	overtaken := pr.MergeCommit != "" && pr.MergeCommit != st.PushedTip()
 	if !st.MergeApply || !overtaken {
@@ -118,8 +113,8 @@ func MarkBehind(next *remote.Rollout, affected []*remote.Member, removed []api.R
 }
 
 // MayKeepCommit reports whether a merged pull request keeps its plans if their stacks are the same at the tip.
-func (rf Refresh) MayKeepCommit(next *remote.Rollout) bool {
-	last := rf.LastRollout()
+func (st *State) MayKeepCommit(next *remote.Rollout) bool {
+	last := st.LastRollout()
 	if last == nil || last.Stale {
 		return false
 	}
@@ -132,19 +127,18 @@ func isBehind(r *remote.Rollout) bool {
 
 // SelectBaseBranch selects the stacks of next at the tip, unless the merged commit's own plans hold.
 // A merged branch cannot catch up, and may have been reverted.
-func (rf Refresh) SelectBaseBranch(s remote.Selection, next *remote.Rollout) (_ remote.Selection, needed bool) {
-	st := rf.state
+func (st *State) SelectBaseBranch(s remote.Selection, next *remote.Rollout) (_ remote.Selection, needed bool) {
 	if next.Error != "" {
 		return s, false
 	}
-	last := rf.LastRollout()
+	last := st.LastRollout()
 	current := last != nil && last.Head == st.PullRequest.Head && !last.Stale
-	if current && rf.waitsForTurn() {
+	if current && st.waitsForTurn() {
 		return s, false
 	}
 	behind := isBehind(next)
 	if behind {
-		st.Reviews().noteOtherCommits()
+		st.Reviews.noteOtherCommits()
 	}
 	if !st.MergeApply || last == nil {
 		s.Trusted = st.FetchedTip

@@ -12,27 +12,35 @@ import (
 
 // DependsOnSiblings reports whether a check has changed, and may be written only as the other
 // pull requests with the same commit allow.
-func (pub Publisher) DependsOnSiblings(c forge.Check) bool {
-	return checkDigest(pub.state.Rollout.ID, c) != pub.state.Published.Checks[c.Name] && (c.State == forge.Success || pub.mayYieldChecks())
+func (st *State) DependsOnSiblings(c forge.Check) bool {
+	return checkDigest(st.Rollout.ID, c) != st.Published.Checks[c.Name] && (c.State == forge.Success || st.mayYieldChecks())
 }
 
-func (pub Publisher) mayYieldChecks() bool {
-	return pub.state.PullRequest.Fork || !pub.state.PullRequest.Open
+func (st *State) mayYieldChecks() bool {
+	return st.PullRequest.Fork || !st.PullRequest.Open
 }
 
-// DecideChecks returns the checks to write, and counts them as published. Passes come last: GitLab
-// requires no check by name, so one that stood alone for a moment would allow the merge.
-func (pub Publisher) DecideChecks(checks []forge.Check, siblings []remote.Sibling) (changed []forge.Check) {
-	st := pub.state
-	r := st.Rollout
-	digests := map[string]string{}
-	var passes []forge.Check
+// DecideChecks returns the checks to write to the forge, and counts them as published. siblings are the other pull
+// requests with the same head commit. They share its checks, so their results can keep a check from passing.
+func (st *State) DecideChecks(checks []forge.Check, siblings []remote.Sibling) []forge.Check {
+	var shared []forge.Check
 	for _, own := range checks {
 		c := remote.ShareCheck(own, siblings)
 		if c.State != own.State {
-			st.ScheduleAfter(st.Poll) // a sibling that is closed before it is read announces nothing
+			st.ScheduleAfter(st.Poll) // poll, because no event comes from a sibling that is closed before the server has read it
 		}
-		if digests[c.Name] = checkDigest(r.ID, c); digests[c.Name] == st.Published.Checks[c.Name] {
+		shared = append(shared, c)
+	}
+	return st.Published.replaceChecks(st.Rollout, shared)
+}
+
+// replaceChecks counts the checks as published, and returns the checks that have changed. Passing checks come last:
+// GitLab requires no check by name, so it would allow the merge if a passing check stood alone for a moment.
+func (pub *Publisher) replaceChecks(r *remote.Rollout, checks []forge.Check) (changed []forge.Check) {
+	digests := map[string]string{}
+	var passes []forge.Check
+	for _, c := range checks {
+		if digests[c.Name] = checkDigest(r.ID, c); digests[c.Name] == pub.Checks[c.Name] {
 			continue
 		}
 
@@ -44,24 +52,24 @@ func (pub Publisher) DecideChecks(checks []forge.Check, siblings []remote.Siblin
 			changed = append(changed, c)
 		}
 	}
-	st.Published.Checks = digests
+	pub.Checks = digests
 	return append(changed, passes...)
 }
 
 // ObserveUnwrittenCheck has the next pass write a check again.
-func (pub Publisher) ObserveUnwrittenCheck(c forge.Check) { pub.state.Published.Checks[c.Name] = "" }
+func (pub *Publisher) ObserveUnwrittenCheck(c forge.Check) { pub.Checks[c.Name] = "" }
 
 // MayInheritChecks reports whether a pull request has just been opened, reopened, retargeted or pushed.
-func (pub Publisher) MayInheritChecks(pr forge.PullRequest) bool {
-	last := pub.state.PullRequest
+func (st *State) MayInheritChecks(pr forge.PullRequest) bool {
+	last := st.PullRequest
 	changed := !last.Open || last.Head != pr.Head || last.Base != pr.Base
 	return pr.Open && !pr.Fork && changed
 }
 
 // ResetChecks returns a pending check for each one that the head already has.
-func (pub Publisher) ResetChecks(pr forge.PullRequest, names []string) (pending []forge.Check) {
-	pub.state.Published.Checks = nil
-	pub.state.Published.Reset = pr.Head
+func (pub *Publisher) ResetChecks(pr forge.PullRequest, names []string) (pending []forge.Check) {
+	pub.Checks = nil
+	pub.Reset = pr.Head
 	for _, name := range names {
 		pending = append(pending, forge.Check{Name: "assize/" + name, State: forge.Pending, Title: "No result yet for #" + strconv.Itoa(pr.Number),
 			Summary: "The earlier results of this commit do not count for this pull request."})
@@ -70,14 +78,22 @@ func (pub Publisher) ResetChecks(pr forge.PullRequest, names []string) (pending 
 }
 
 // ResultsDigest changes whenever the siblings must write their checks again.
-func (pub Publisher) ResultsDigest() string {
-	st := pub.state
+func (st *State) ResultsDigest() string {
 	r := st.Rollout
 	pr := st.PullRequest
 	plan, apply := r.CheckStates()
 	parts := []any{r.ID, pr.Open, pr.Head, pr.Base, plan, apply, r.Checks}
-	if pub.mayYieldChecks() { // a fork or a closed pull request never corrects a write that raced with a new sibling's
+	if st.mayYieldChecks() { // a fork or a closed pull request never corrects a write that raced with a new sibling's
 		parts = append(parts, r.Verdict, st.Published.Checks)
 	}
 	return rollout.ShortDigest(parts...)
 }
+
+// ObserveResultsAnnounced notes that the other pull requests with the same head commit have been told of this pull request's results.
+func (pub *Publisher) ObserveResultsAnnounced(digest, head string) {
+	pub.Announced = digest
+	pub.AnnouncedHead = head
+}
+
+// ObserveResetAnnounced notes that the other pull requests with the same head commit have been told that its checks were made pending.
+func (pub *Publisher) ObserveResetAnnounced() { pub.Reset = "" }

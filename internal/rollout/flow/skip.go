@@ -18,8 +18,7 @@ import (
 
 // DecideSkip answers a skip command. Its author must be allowed to apply every stack that it holds back.
 // Outdated plans are no reason to refuse it, or a merge could apply the stack meanwhile.
-func (d Dispatcher) DecideSkip(c Command, users People) error {
-	st := d.state
+func (st *State) DecideSkip(c Command, users People) error {
 	r := cmp.Or(st.Rollout, &remote.Rollout{})
 	keys, unknown := chooseKeys(r.Members.OwnKeys(), c.Stacks)
 	if len(unknown) > 0 {
@@ -42,12 +41,7 @@ func (d Dispatcher) DecideSkip(c Command, users People) error {
 		return nil
 	}
 
-	if st.Skips == nil {
-		st.Skips = map[string]v1.StackSkip{}
-	}
-	for _, key := range keys {
-		st.Skips[key] = v1.StackSkip{By: c.login, Reason: c.Override.Reason}
-	}
+	st.Requests.addSkips(keys, v1.StackSkip{By: c.login, Reason: c.Override.Reason})
 	r.Members.SetSkips(st.Skips)
 	r.Settle()
 	st.auditOf(c).Stacks = held
@@ -57,10 +51,10 @@ func (d Dispatcher) DecideSkip(c Command, users People) error {
 }
 
 // followSkips extends each skip to the key that its stack has in r, as after a rename on the base branch.
-func (st *State) followSkips(r *remote.Rollout) {
-	for _, key := range slices.Sorted(maps.Keys(st.Skips)) {
-		if m := findMember(r, st.Stacks[key]); m != nil && m.Key != key {
-			st.Skips[m.Key] = st.Skips[key]
+func (rq *Requests) followSkips(stacks map[string]remote.ServerStack, r *remote.Rollout) {
+	for _, key := range slices.Sorted(maps.Keys(rq.Skips)) {
+		if m := findMember(r, stacks[key]); m != nil && m.Key != key {
+			rq.Skips[m.Key] = rq.Skips[key]
 		}
 	}
 }
@@ -81,17 +75,16 @@ func (st *State) noteEarlierSkips(r *remote.Rollout) {
 }
 
 // withdrawSkips reports whether any skip matched.
-func (d Dispatcher) withdrawSkips(patterns []string) bool {
-	st := d.state
+func (st *State) withdrawSkips(patterns []string) bool {
 	keys := st.chooseAliased(slices.Sorted(maps.Keys(st.Skips)), patterns)
-	for _, key := range keys {
-		delete(st.Skips, key)
-	}
+	st.Requests.dropSkips(keys)
 	if len(keys) == 0 {
 		return false
 	}
 
-	st.MergeApply = st.MergeApply && !st.PullRequest.Merged // the merge did not ask for these stacks
+	if st.PullRequest.Merged { // the user who merged did not ask for an apply of the skipped stacks
+		st.Gate.setMergeApply(false)
+	}
 	st.requestReplan()
 	st.queueReply("No longer skipping " + report.StackList(keys) + ". Planning again.")
 	return true
@@ -109,8 +102,7 @@ func (st *State) refuseSkippedApply(unknown []string) bool {
 }
 
 // resolveExclusions replaces a command's --skip with the stacks that remain, or refuses the command.
-func (d Dispatcher) resolveExclusions(c *Command) bool {
-	st := d.state
+func (st *State) resolveExclusions(c *Command) bool {
 	if len(c.Except) == 0 {
 		return true
 	}

@@ -26,20 +26,20 @@ const (
 	targetsApplied cause = "the targets were applied"
 )
 
-func (st *State) outdate(why cause) {
+func outdate(r *remote.Rollout, why cause) {
 	if why != replaced {
-		st.ReleasePlans()
+		ReleasePlans(r)
 	}
-	if r := st.Rollout; r != nil && !r.Stale {
+	if r != nil && !r.Stale {
 		r.Stale = true
 		r.StaleCause = string(why)
 	}
 }
 
 // outdateStack is [State.outdate] if the rollout has that stack.
-func (st *State) outdateStack(key string, why cause) {
-	if r := st.Rollout; r != nil && (key == allStacks || r.Member(key) != nil) {
-		st.outdate(why)
+func outdateStack(r *remote.Rollout, key string, why cause) {
+	if r != nil && (key == allStacks || r.Member(key) != nil) {
+		outdate(r, why)
 	}
 }
 
@@ -51,7 +51,7 @@ func (st *State) checkBasis() {
 		return
 	}
 	if r.PlanOnly != st.Repository.PlanOnly {
-		st.outdate(trialEnded)
+		outdate(st.Rollout, trialEnded)
 	}
 
 	aliases := st.indexAliases()
@@ -78,9 +78,9 @@ func (st *State) checkBasis() {
 		lacksEdits := edits != "" && edits != m.InheritedEdits
 		switch {
 		case wasHeld && (r.Selected == nil || slices.Contains(r.Members.Needed(r.Selected), m)):
-			st.outdate(released)
+			outdate(st.Rollout, released)
 		case lacksEdits && !m.Is(api.StackApplied) && r.Status != v1.RolloutApplying:
-			st.outdate(editsLeft)
+			outdate(st.Rollout, editsLeft)
 		}
 	}
 }
@@ -96,9 +96,9 @@ func (st *State) isRelinked(m *remote.Member) bool {
 
 // rebase compares the plans with a newer resolution of the same change. If they still hold, the
 // rollout takes over its requirements.
-func (rf Refresh) rebase(next *remote.Rollout) (holds bool) {
-	if holds = rf.state.Rollout.Rebase(next); !holds {
-		rf.state.outdate(baseChanged)
+func (st *State) rebase(next *remote.Rollout) (holds bool) {
+	if holds = st.Rollout.Rebase(next); !holds {
+		outdate(st.Rollout, baseChanged)
 	}
 	return holds
 }
@@ -114,10 +114,9 @@ const (
 )
 
 // CheckFreshness compares the rollout with the fetched commits.
-func (rf Refresh) CheckFreshness() Freshness {
-	st := rf.state
+func (st *State) CheckFreshness() Freshness {
 	st.checkBasis()
-	st.Runs().reservePlans()
+	st.reservePlans()
 	pr := st.PullRequest
 	r := st.Rollout
 	if r == nil || r.Stale || r.Head != pr.Head {
@@ -126,9 +125,9 @@ func (rf Refresh) CheckFreshness() Freshness {
 
 	followsTip := pr.Merged && !st.MergeApply && st.PushedTip() != pr.MergeCommit
 	plansTip := st.PushedTip() == r.Commit && st.FetchedTip == r.BaseCommit
-	sameSources := rf.HasCurrentTips() && r.Links == st.Links
+	sameSources := st.HasCurrentTips(r) && r.Links == st.Links
 	switch {
-	case rf.isMergeOutdated():
+	case st.isMergeOutdated():
 		return Unconfirmed
 	case followsTip && !plansTip:
 		return Unconfirmed // the merge's own apply keeps the settings from before the merge
@@ -141,16 +140,13 @@ func (rf Refresh) CheckFreshness() Freshness {
 }
 
 // HasCurrentTips reports whether the rollout has seen the fetched base and default branches.
-func (rf Refresh) HasCurrentTips() bool {
-	st := rf.state
-	r := st.Rollout
-	return r.Tip == st.FetchedTip && r.EnvBranch.Name == st.EnvBranch.Name && r.EnvBranch.Tip == st.EnvBranch.Tip
+func (f Facts) HasCurrentTips(r *remote.Rollout) bool {
+	return r.Tip == f.FetchedTip && r.EnvBranch.Name == f.EnvBranch.Name && r.EnvBranch.Tip == f.EnvBranch.Tip
 }
 
 // comparedWithOwnMerge reports whether the rollout took the pull request's merge for its base, and so
 // found no change. A forge updates the branch before it marks the pull request as merged.
-func (rf Refresh) comparedWithOwnMerge() bool {
-	st := rf.state
+func (st *State) comparedWithOwnMerge() bool {
 	r := st.Rollout
 	merge := st.PullRequest.MergeCommit
 	if !st.MergeApply || r == nil || merge == "" {

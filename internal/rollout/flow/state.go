@@ -6,7 +6,6 @@ package flow
 
 import (
 	"cmp"
-	"slices"
 	"time"
 
 	"github.com/assize-iac/assize/internal/forge"
@@ -23,12 +22,10 @@ type State struct {
 	Effects
 
 	// What earlier decisions of the pass have derived.
-	review      *reviewFacts
 	edits       unappliedEdits
 	basePending map[string]*pendingStack // of a pull request's base branch
 	baseSkips   map[string]int           // by key, the merged pull request that skipped a stack of basePending
 	newPlans    []string                 // stacks whose plans this pass is the first to read
-	commanded   bool                     // a user has asked for new plans
 	overtaken   bool                     // a later merge may have applied one of the stacks
 }
 
@@ -79,11 +76,13 @@ func (st *State) ScheduleAfter(d time.Duration) {
 	st.Next = min(cmp.Or(st.Next, d), max(d, time.Millisecond))
 }
 
-func (st *State) queueReply(text string) {
-	if replies := st.Published.Replies; len(replies) < 20 && !slices.Contains(replies, text) {
-		st.Published.Replies = append(replies, text)
-	}
+// An outbox takes the replies and the schedule that follow from a part's decision. [State] implements it.
+type outbox interface {
+	queueReply(text string)
+	ScheduleAfter(d time.Duration)
 }
+
+func (st *State) queueReply(text string) { st.Published.queueReply(text) }
 
 // Settle derives the rollout's status and verdict before it is saved.
 func (st *State) Settle() {
@@ -92,7 +91,7 @@ func (st *State) Settle() {
 		r.Settle()
 	}
 	if st.Rollout != nil && st.Ledger != nil {
-		st.writeOffsets()
+		st.Reviews.writeOffsets(st.Rollout, st.PullRequest.Head, st.MergeSeen)
 		st.noteIntent()
 	}
 }

@@ -132,12 +132,12 @@ func plannedBeyond(st *State) {
 
 // Steps that change the ledger.
 
-func shown(st *State)     { st.Reviews().observeShown() }
+func shown(st *State)     { st.Reviews.observeShown(st.Rollout, st.Now) }
 func firstVoid(st *State) { st.Ledger.VoidFirst = 1 }
 
 func bobApproved(st *State) {
 	shown(st)
-	st.Reviews().ObserveReviews(approvalsOf("head"), staff{})
+	st.ObserveReviews(approvalsOf("head"), staff{})
 }
 
 func bobCommented(st *State) {
@@ -147,9 +147,9 @@ func bobCommented(st *State) {
 
 // listApprovers reads the reviews, and returns the users whose approval counts for db.
 func listApprovers(st *State, reviews []forge.Review) []string {
-	st.Reviews().ObserveReviews(reviews, staff{})
-	st.Reviews().observeReviewFacts(ReviewFacts{Reviews: reviews}, staff{})
-	return st.review.approvers.Of("db")
+	st.ObserveReviews(reviews, staff{})
+	st.observeReviewFacts(ReviewFacts{Reviews: reviews}, staff{})
+	return st.counted.approvers.Of("db")
 }
 
 // approvalsOf returns bob's approval of each commit.

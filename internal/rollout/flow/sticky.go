@@ -8,14 +8,15 @@ import (
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/comment"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
 // Servers can share a repository and a bot account, as during a migration. The second line
 // of a sticky comment therefore says whose it is.
 const ownerPrefix = report.StickyMarker + "\n<!-- assize:owner "
 
-func (pub Publisher) ownerMarker() string {
-	return ownerPrefix + rollout.ShortDigest(pub.state.Repository.ID) + " -->"
+func (st *State) ownerMarker() string {
+	return ownerPrefix + rollout.ShortDigest(st.Repository.ID) + " -->"
 }
 
 // findSticky returns the ID of the comment to keep up to date, or 0. Without the known one, it takes
@@ -37,10 +38,9 @@ func findSticky(comments []forge.Comment, known int64, marker string) (id int64)
 // DuplicateComment replaces a second sticky comment, which a replica can create after it has lost its lease.
 const DuplicateComment = "This comment is no longer updated. Another comment of Assize has the current plans."
 
-func (pub Publisher) observeSticky(comments []forge.Comment) {
-	st := pub.state
-	marker := pub.ownerMarker()
-	st.Published.Comment = findSticky(comments, st.Published.Comment, marker)
+func (st *State) observeSticky(comments []forge.Comment) {
+	marker := st.ownerMarker()
+	st.Published.SetCommentID(findSticky(comments, st.Published.Comment, marker))
 	for _, c := range comments {
 		if c.Own && c.ID != st.Published.Comment && strings.HasPrefix(c.Body, marker) {
 			st.Duplicates = append(st.Duplicates, c.ID)
@@ -50,8 +50,7 @@ func (pub Publisher) observeSticky(comments []forge.Comment) {
 
 // RenderComment returns the sticky comment if it must be written, or "". A new verdict is written
 // at once, and progress at growing intervals: about 25 times in an hour.
-func (pub Publisher) RenderComment() string {
-	st := pub.state
+func (st *State) RenderComment() string {
 	r := st.Rollout
 	s := &st.Published
 	now := st.Now
@@ -64,25 +63,25 @@ func (pub Publisher) RenderComment() string {
 		st.ScheduleAfter(wait)
 		return ""
 	}
-	body := pub.ownerMarker() + strings.TrimPrefix(comment.PullRequest(r.Document()), report.StickyMarker)
+	body := st.ownerMarker() + strings.TrimPrefix(comment.PullRequest(r.Document()), report.StickyMarker)
 	if s.Comment != 0 && rollout.ShortDigest(body) == s.Body {
-		st.Reviews().observeShown()
+		st.Reviews.observeShown(st.Rollout, st.Now)
 		return ""
 	}
 	return body
 }
 
-// ObserveComment notes that the sticky comment has been written.
-func (pub Publisher) ObserveComment(body string) {
-	st := pub.state
-	r := st.Rollout
-	s := &st.Published
-	now := st.Now
-	st.Reviews().observeShown()
-	s.Body = rollout.ShortDigest(body)
-	s.At = now
-	if s.Headline != r.ID+r.Verdict {
-		s.Headline = r.ID + r.Verdict
-		s.Since = now
+// ObserveComment notes that the sticky comment has been written, so that reviewers can now see its plans.
+func (st *State) ObserveComment(body string) {
+	st.Reviews.observeShown(st.Rollout, st.Now)
+	st.Published.observeComment(st.Rollout, st.Now, body)
+}
+
+func (pub *Publisher) observeComment(r *remote.Rollout, now time.Time, body string) {
+	pub.Body = rollout.ShortDigest(body)
+	pub.At = now
+	if pub.Headline != r.ID+r.Verdict {
+		pub.Headline = r.ID + r.Verdict
+		pub.Since = now
 	}
 }

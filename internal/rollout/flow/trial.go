@@ -19,8 +19,7 @@ func ReplaceInTrial(c forge.Check) (_ forge.Check, write bool) {
 }
 
 // refuseInTrial refuses every command that could change or lock something.
-func (d Dispatcher) refuseInTrial(c Command) (refused bool) {
-	st := d.state
+func (st *State) refuseInTrial(c Command) (refused bool) {
 	plainPlan := c.Verb == remote.VerbPlan && !c.Operation.HasOptions() && !c.Operation.EditsState()
 	plans := plainPlan || c.Verb == remote.VerbReset
 	if !st.Repository.PlanOnly || (plans && st.PullRequest.Open) {

@@ -23,24 +23,23 @@ type waitingApply struct {
 	Seen *approval.View `json:"seen,omitempty"` // instead of Plans: the earlier plans, which must show every change
 }
 
-func (g Gate) plansDigest() string {
+func plansDigest(r *remote.Rollout) string {
 	var runs []string
-	for _, m := range g.state.Rollout.Members {
+	for _, m := range r.Members {
 		runs = append(runs, m.Run)
 	}
-	return rollout.ShortDigest(g.state.Rollout.ID, runs)
+	return rollout.ShortDigest(r.ID, runs)
 }
 
 // ResumeWaitingApply returns the applies to evaluate. A waiting one goes through the whole gate
 // again, like a new comment. Any other command but help cancels it.
-func (g Gate) ResumeWaitingApply(commands, applies []Command) []Command {
-	st := g.state
+func (st *State) ResumeWaitingApply(commands, applies []Command) []Command {
 	w := st.Waiting
 	switch {
 	case w == nil:
 		return applies
 	case slices.ContainsFunc(commands, func(c Command) bool { return c.Verb != remote.VerbHelp }):
-		st.Waiting = nil
+		st.Gate.cancelWaitingApply()
 		st.queueReply("**Apply cancelled:** a later command replaces the apply that was waiting.")
 		return applies
 	}
@@ -48,18 +47,17 @@ func (g Gate) ResumeWaitingApply(commands, applies []Command) []Command {
 }
 
 // endWait clears the waiting apply, and reports whether c is one that may no longer start.
-func (g Gate) endWait(c Command) bool {
-	st := g.state
-	st.Waiting = nil
+func (g *Gate) endWait(r *remote.Rollout, now time.Time, out outbox, c Command) bool {
+	g.Waiting = nil
 	switch w := c.resumed; {
 	case w == nil:
 		return false
-	case !g.hasPlansOf(w):
-		st.queueReply("**Apply cancelled:** the plans changed while it was waiting. Review them, then comment `assize apply`.")
-	case st.Now.After(w.Until) && w.Seen != nil:
-		st.queueReply("**Apply cancelled:** the new plans took more than an hour. Comment `assize apply` again.")
-	case st.Now.After(w.Until):
-		st.queueReply("**Apply refused:** the time limit for required checks has passed (`apply.wait_for_checks`). Comment `assize apply` to wait again.")
+	case !hasPlansOf(r, w):
+		out.queueReply("**Apply cancelled:** the plans changed while it was waiting. Review them, then comment `assize apply`.")
+	case now.After(w.Until) && w.Seen != nil:
+		out.queueReply("**Apply cancelled:** the new plans took more than an hour. Comment `assize apply` again.")
+	case now.After(w.Until):
+		out.queueReply("**Apply refused:** the time limit for required checks has passed (`apply.wait_for_checks`). Comment `assize apply` to wait again.")
 	default:
 		return false
 	}
@@ -67,57 +65,53 @@ func (g Gate) endWait(c Command) bool {
 }
 
 // waitForChecks stores c as the waiting apply if its refusals allow that, and reports whether it did.
-func (g Gate) waitForChecks(c Command, selected []string, refusals []problem.Notice) bool {
-	st := g.state
-	wait := st.Rollout.Members.ChecksWait(selected, refusals)
+func (g *Gate) waitForChecks(r *remote.Rollout, now time.Time, out outbox, c Command, selected []string, refusals []problem.Notice) bool {
+	wait := r.Members.ChecksWait(selected, refusals)
 	if wait == 0 {
 		return false
 	}
-	st.Waiting = c.resumed
-	if st.Waiting == nil || st.Waiting.Seen != nil {
-		st.Waiting = &waitingApply{Login: c.login, Stacks: c.Stacks, KeepOpen: c.KeepOpen, Plans: g.plansDigest(), Until: st.Now.Add(wait)}
-		st.queueReply("**Apply waiting** until " + st.Waiting.Until.UTC().Format("15:04 MST") + ": " + report.Prose(refusals[0].Message) +
+	g.Waiting = c.resumed
+	if g.Waiting == nil || g.Waiting.Seen != nil {
+		g.Waiting = &waitingApply{Login: c.login, Stacks: c.Stacks, KeepOpen: c.KeepOpen, Plans: plansDigest(r), Until: now.Add(wait)}
+		out.queueReply("**Apply waiting** until " + g.Waiting.Until.UTC().Format("15:04 MST") + ": " + report.Prose(refusals[0].Message) +
 			". It starts when they pass. A push or another command cancels it.")
 	}
 	return true
 }
 
 // hasPlansOf reports whether the rollout would do only what the author of a waiting apply has seen.
-func (g Gate) hasPlansOf(w *waitingApply) bool {
-	r := g.state.Rollout
+func hasPlansOf(r *remote.Rollout, w *waitingApply) bool {
 	if w.Seen == nil {
-		return w.Plans == g.plansDigest() && !r.Stale
+		return w.Plans == plansDigest(r) && !r.Stale
 	}
 	seen := approval.Entry{View: *w.Seen, Commit: w.Seen.Head}
 	selected, _ := chooseKeys(r.Members.ApplicableKeys(), w.Stacks)
 	return !slices.ContainsFunc(r.Members.Needed(selected), func(m *remote.Member) bool { return !seen.Covers(describePlan(m, []string{r.Head})) })
 }
 
-// waitForPlans is [Gate.waitForChecks] for an apply that only an automatic replan holds up. Its author could not foresee that.
-func (g Gate) waitForPlans(c Command, refusals []problem.Notice) bool {
-	st := g.state
+// waitForPlans is [State.waitForChecks] for an apply that only an automatic replan holds up. Its author could not foresee that.
+func (g *Gate) waitForPlans(r *remote.Rollout, now time.Time, out outbox, c Command, refusals []problem.Notice) bool {
 	hasOtherCause := slices.ContainsFunc(refusals, func(n problem.Notice) bool { return n.Code != remote.PlansPending })
-	if !st.Rollout.Automatic || len(refusals) == 0 || hasOtherCause {
+	if !r.Automatic || len(refusals) == 0 || hasOtherCause {
 		return false
 	}
 	if c.resumed != nil {
-		st.Waiting = c.resumed
+		g.Waiting = c.resumed
 		return true
 	}
-	if c.seen.Head != st.Rollout.Head {
+	if c.seen.Head != r.Head {
 		return false
 	}
-	st.Waiting = &waitingApply{Login: c.login, Stacks: c.Stacks, KeepOpen: c.KeepOpen, Seen: &c.seen, Until: st.Now.Add(time.Hour)}
-	if !st.Rollout.Busy() { // the next pass compares the plans
-		st.ScheduleAfter(1)
+	g.Waiting = &waitingApply{Login: c.login, Stacks: c.Stacks, KeepOpen: c.KeepOpen, Seen: &c.seen, Until: now.Add(time.Hour)}
+	if !r.Busy() { // the next pass compares the plans
+		out.ScheduleAfter(1)
 		return true
 	}
-	st.queueReply("**Apply waiting** for new plans, because other work has outdated the earlier ones. It starts if they have no further changes. A push or another command cancels it.")
+	out.queueReply("**Apply waiting** for new plans, because other work has outdated the earlier ones. It starts if they have no further changes. A push or another command cancels it.")
 	return true
 }
 
 // hasAwaitedPlans reports whether the replan that an apply waits for has ended.
-func (g Gate) hasAwaitedPlans() bool {
-	st := g.state
+func (st *State) hasAwaitedPlans() bool {
 	return st.Waiting != nil && st.Waiting.Seen != nil && !st.Rollout.Busy()
 }

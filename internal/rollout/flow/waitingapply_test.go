@@ -48,14 +48,14 @@ func TestApplyWaitsForAReplan(t *testing.T) {
 		dbOf(st).Requires.ChecksWait = time.Hour
 		decide := func(c Command) bool {
 			mustCheckGate(t, st, ReviewFacts{Status: &forge.MergeStatus{}})
-			a, _ := st.Gate().DecideApply(c, staff{})
+			a, _ := st.DecideApply(c, staff{})
 			return a != nil
 		}
-		applies := decide(st.Dispatcher().ReadCommands([]forge.Comment{{ID: 1, Author: "bob", Body: "assize apply", Created: st.Now}}, staff{}, time.Time{})[0])
+		applies := decide(st.ReadCommands([]forge.Comment{{ID: 1, Author: "bob", Body: "assize apply", Created: st.Now}}, staff{}, time.Time{})[0])
 		for _, step := range tc.then {
 			step(st)
 		}
-		applies = applies || slices.ContainsFunc(st.Gate().ResumeWaitingApply(nil, nil), decide)
+		applies = applies || slices.ContainsFunc(st.ResumeWaitingApply(nil, nil), decide)
 
 		replies := strings.Join(st.Published.Replies, "\n")
 		if applies != tc.applies || (st.Waiting != nil) != tc.waits || !strings.Contains(replies, tc.reply) {
@@ -67,6 +67,6 @@ func TestApplyWaitsForAReplan(t *testing.T) {
 func TestWaitForChecksKeepsItsDeadline(t *testing.T) {
 	st := setup{}.build()
 	dbOf(st).Requires.ChecksWait = time.Hour
-	st.Gate().waitForChecks(Command{resumed: &waitingApply{Until: st.Now}}, nil, []problem.Notice{{Code: remote.ChecksPending}})
+	st.Gate.waitForChecks(st.Rollout, st.Now, st, Command{resumed: &waitingApply{Until: st.Now}}, nil, []problem.Notice{{Code: remote.ChecksPending}})
 	expectEqual(t, "deadline", st.Waiting.Until, st.Now)
 }

@@ -19,7 +19,7 @@ func (p *pass) openLedger(ctx context.Context) error {
 	}
 	shown, err := p.subjects.readRolloutOrEmpty(ctx, p.state.Shown)
 	if err == nil {
-		p.state.OpenLedger(shown)
+		p.state.Reviews.OpenLedger(p.state.Rollout, p.state.MergeSeen, shown)
 	}
 	return err
 }
@@ -29,8 +29,8 @@ func (p *pass) recordReviews(ctx context.Context) (listed, decisions []forge.Rev
 	if listed, err = p.client.Reviews(ctx, p.state.PullRequest.Number); err != nil {
 		return nil, nil, err
 	}
-	decisions = p.state.Reviews().TrackReviews(listed)
-	p.state.Reviews().ObserveReviews(decisions, p.newPeople(ctx))
+	decisions = p.state.TrackReviews(listed)
+	p.state.ObserveReviews(decisions, p.newPeople(ctx))
 	return listed, decisions, nil
 }
 
@@ -39,7 +39,7 @@ func (p *pass) recordMerge(ctx context.Context) (err error) {
 	if err := p.stacks.completeRenames(ctx); err != nil {
 		return err
 	}
-	p.state.Refresh().ObserveMerge()
+	p.state.ObserveMerge()
 	p.state.ObserveRenames()
 	if p.state.HasEnded() {
 		_, _, err = p.recordReviews(ctx)
@@ -50,7 +50,7 @@ func (p *pass) recordMerge(ctx context.Context) (err error) {
 // compareApprovedPlans finds out which of the approved plans show all changes of the current ones.
 func (p *pass) compareApprovedPlans(ctx context.Context) error {
 	for _, m := range p.state.Rollout.Members {
-		for _, earlier := range p.state.Reviews().ListUncompared(m) {
+		for _, earlier := range p.state.ListUncompared(m) {
 			within, err := p.plans.isPlanWithin(ctx, m.Key, earlier, m.Run)
 			if err != nil {
 				return err
@@ -65,19 +65,19 @@ func (p *pass) compareApprovedPlans(ctx context.Context) error {
 // compareApprovedCode finds the stacks that no push has changed since an approval, and those that
 // the base has not changed since they were announced to one.
 func (p *pass) compareApprovedCode(ctx context.Context, reviews []forge.Review) error {
-	for _, head := range p.state.Reviews().ListApprovedHeads(reviews) {
+	for _, head := range p.state.Reviews.ListApprovedHeads(p.state.Rollout, p.state.PullRequest, p.state.PushedTip(), reviews) {
 		change, _ := p.compareWithHead(ctx, head) // after a force push, this replica may lack the commit
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
-		p.state.Reviews().ObserveCode(head, change)
+		p.state.Reviews.ObserveCode(p.state.Rollout, head, change)
 	}
-	for _, earlier := range p.state.Reviews().ListAnnouncedCode() {
+	for _, earlier := range p.state.ListAnnouncedCode() {
 		change, err := p.compareWithAnnounced(ctx, earlier)
 		if isTemporary(ctx, err) || ctx.Err() != nil {
 			return cmp.Or(err, ctx.Err())
 		}
-		p.state.Reviews().ObserveAnnouncedCode(earlier, change)
+		p.state.ObserveAnnouncedCode(earlier, change)
 	}
 	return nil
 }

@@ -31,7 +31,7 @@ func (p *pass) readBaseBranch(ctx context.Context, forApply bool) error {
 		err = p.findUnreadRename(ctx, others)
 	}
 	if err == nil {
-		p.state.Refresh().ObserveBaseBranch(branch, slices.DeleteFunc(others, func(c flow.Contributor) bool { return !c.PullRequest.Merged }))
+		p.state.ObserveBaseBranch(branch, slices.DeleteFunc(others, func(c flow.Contributor) bool { return !c.PullRequest.Merged }))
 	}
 	return err
 }
@@ -75,6 +75,6 @@ func (p *pass) readNewCommits(ctx context.Context, branch *flow.Record) error {
 	if isTemporary(ctx, err) {
 		return err
 	}
-	branch.AddUnreadChanges(flow.TipChanges{Members: found.Members, Renamed: found.Renamed, Removed: found.Removed})
+	branch.Push.AddUnreadChanges(flow.TipChanges{Members: found.Members, Renamed: found.Renamed, Removed: found.Removed})
 	return nil
 }

@@ -33,13 +33,13 @@ func (p *pass) reconcileRepository(ctx context.Context) error {
 	if err := p.announcePush(ctx); err != nil {
 		return err
 	}
-	if p.state.Poller().IsDriftDue() {
+	if p.state.Poller.IsDriftDue(p.state.Facts) {
 		if err := p.Store.QueueSubject(ctx, p.state.Repository.ID, v1.RolloutDrift, remote.Command{Verb: "plan"}); err != nil {
 			return err
 		}
-		p.state.Poller().ScheduleDrift(p.state.Schedule)
+		p.state.Poller.ScheduleDrift(p.state.Facts, p.state.Schedule)
 	}
-	p.state.Poller().ObservePoll()
+	p.state.Poller.ObservePoll(p.state.Facts)
 	unannounced := p.announceEnvPushes(ctx)
 	unrecorded := p.recordEnvStates(ctx)
 	if err := p.saveSubject(ctx); err != nil {
@@ -58,7 +58,7 @@ func (p *pass) scanDefaultBranch(ctx context.Context) error {
 		return err
 	}
 	if branch.DriftSchedule != p.state.Schedule {
-		p.state.Poller().ScheduleDrift(branch.DriftSchedule)
+		p.state.Poller.ScheduleDrift(p.state.Facts, branch.DriftSchedule)
 	}
 
 	wanted := p.engine.workspaceNames(branch.States)
@@ -82,8 +82,8 @@ func (p *pass) scanDefaultBranch(ctx context.Context) error {
 // reconcileBranch starts the rollouts that only plan: those of a merge group's ref, and
 // of the default branch. For drift, ref can name an environment branch instead.
 func (p *pass) reconcileBranch(ctx context.Context, ref string) error {
-	wanted := p.state.Refresh().TakePlanRequests()
-	refs, needed := p.state.Refresh().ListPlannedRefs(ref, wanted)
+	wanted := p.state.TakePlanRequests()
+	refs, needed := p.state.ListPlannedRefs(ref, wanted)
 	if !needed {
 		return nil
 	}
@@ -92,7 +92,7 @@ func (p *pass) reconcileBranch(ctx context.Context, ref string) error {
 		return err
 	}
 
-	s := p.state.Refresh().SelectPlanned(fetched[0])
+	s := p.state.SelectPlanned(fetched[0])
 	if ok, err := p.selectEnvBranch(ctx, &s, ref); !ok || err != nil {
 		return err
 	}
@@ -100,7 +100,7 @@ func (p *pass) reconcileBranch(ctx context.Context, ref string) error {
 	if err != nil {
 		return err
 	}
-	p.state.Publisher().KeepDriftIssues(next)
+	p.state.KeepDriftIssues(next)
 	if _, err := p.retireRollout(ctx, v1.RolloutSuperseded); err != nil {
 		return err
 	}

@@ -13,23 +13,23 @@ import (
 
 // publishChecks writes the checks that have changed, as the commit's other pull requests allow.
 func (p *publisher) publishChecks(ctx context.Context) (err error) {
-	checks := p.state.Publisher().ListChecks()
+	checks := p.state.ListChecks()
 	if checks == nil {
 		return nil
 	}
 	var siblings []remote.Sibling
 	var yield bool
-	if slices.ContainsFunc(checks, p.state.Publisher().DependsOnSiblings) {
+	if slices.ContainsFunc(checks, p.state.DependsOnSiblings) {
 		if siblings, yield, err = p.readSiblings(ctx); yield {
 			return nil
 		} else if err != nil { // only a pass can do harm
-			checks = slices.DeleteFunc(checks, p.state.Publisher().DependsOnSiblings)
+			checks = slices.DeleteFunc(checks, p.state.DependsOnSiblings)
 		}
 	}
 
-	for _, c := range p.state.Publisher().DecideChecks(checks, siblings) {
+	for _, c := range p.state.DecideChecks(checks, siblings) {
 		if failed := p.setCheck(ctx, p.state.Rollout.Head, c); failed != nil {
-			p.state.Publisher().ObserveUnwrittenCheck(c)
+			p.state.Published.ObserveUnwrittenCheck(c)
 			err = cmp.Or(err, failed)
 		}
 	}
@@ -77,7 +77,7 @@ func (p *publisher) resetInheritedChecks(ctx context.Context, pr forge.PullReque
 	if err := p.announceReset(ctx, pr.Number); err != nil { // by a pass that was interrupted
 		return err
 	}
-	if !p.state.Publisher().MayInheritChecks(pr) {
+	if !p.state.MayInheritChecks(pr) {
 		return nil
 	}
 	names, err := p.Store.CommitCheckNames(ctx, p.state.Repository.ID, pr.Head)
@@ -85,7 +85,7 @@ func (p *publisher) resetInheritedChecks(ctx context.Context, pr forge.PullReque
 		return err
 	}
 
-	pending := p.state.Publisher().ResetChecks(pr, names)
+	pending := p.state.Published.ResetChecks(pr, names)
 	if err := p.saveSubject(ctx); err != nil {
 		return err
 	}
@@ -103,7 +103,7 @@ func (p *publisher) announceReset(ctx context.Context, own int) error {
 	}
 	err := p.wakeSiblings(ctx, own, p.state.Published.Reset)
 	if err == nil {
-		p.state.Published.Reset = ""
+		p.state.Published.ObserveResetAnnounced()
 	}
 	return err
 }
@@ -114,15 +114,14 @@ func (p *publisher) announceResults(ctx context.Context) error {
 	r := p.state.Rollout
 	pr := p.state.PullRequest
 	s := &p.state.Published
-	results := p.state.Publisher().ResultsDigest()
+	results := p.state.ResultsDigest()
 	if results == s.Announced {
 		return nil
 	}
 	if err := p.wakeSiblings(ctx, pr.Number, r.Head, s.AnnouncedHead); err != nil {
 		return err
 	}
-	s.Announced = results
-	s.AnnouncedHead = r.Head
+	s.ObserveResultsAnnounced(results, r.Head)
 	return nil
 }
 

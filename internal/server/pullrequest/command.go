@@ -21,7 +21,7 @@ func (p *pass) fetchCommands(ctx context.Context, lastRead time.Time) ([]flow.Co
 	if err != nil {
 		return nil, err
 	}
-	commands := p.state.Dispatcher().ReadCommands(comments, p.newPeople(ctx), lastRead)
+	commands := p.state.ReadCommands(comments, p.newPeople(ctx), lastRead)
 	for _, c := range p.state.Audit {
 		p.engine.Metrics.commands.WithLabelValues(c.Verb, strconv.FormatBool(c.Accepted)).Inc()
 	}
@@ -47,21 +47,21 @@ func (p *pass) findAliases(ctx context.Context, commands []flow.Command) (err er
 // runCommands carries out all commands but applies, which it returns.
 func (p *pass) runCommands(ctx context.Context, commands []flow.Command) (applies []flow.Command, err error) {
 	for _, c := range commands {
-		switch e := p.state.Dispatcher().RunCommand(c); {
+		switch e := p.state.RunCommand(c); {
 		case e.Apply != nil:
 			applies = append(applies, *e.Apply)
 		case e.Skip != nil:
-			err = p.state.Dispatcher().DecideSkip(*e.Skip, p.newPeople(ctx))
+			err = p.state.DecideSkip(*e.Skip, p.newPeople(ctx))
 		case e.Unlock != nil:
 			if err = p.stacks.unlockStacks(ctx, e.Unlock.Keys); err == nil {
-				p.state.Dispatcher().ConfirmUnlock(e.Unlock)
+				p.state.ConfirmUnlock(e.Unlock)
 			}
 		case len(e.Override) > 0:
 			err = p.overrideRuns(ctx, c, e.Override)
 		case e.ForceUnlock != nil:
 			var live string
 			if live, err = p.Store.LiveRun(ctx, e.ForceUnlock.Stack, ""); err == nil {
-				err = p.state.Dispatcher().DecideForceUnlock(c, e.ForceUnlock, live, p.newPeople(ctx))
+				err = p.state.DecideForceUnlock(c, e.ForceUnlock, live, p.newPeople(ctx))
 			}
 		}
 		if err != nil {
@@ -71,7 +71,7 @@ func (p *pass) runCommands(ctx context.Context, commands []flow.Command) (applie
 
 	// A pass reads runs before comments, so an override may have come after the former and still before an apply command.
 	if len(applies) > 0 {
-		err = p.readRuns(ctx, p.state.Dispatcher().BlockedStacks()...)
+		err = p.readRuns(ctx, p.state.BlockedStacks()...)
 	}
 	return applies, err
 }
@@ -91,17 +91,17 @@ func (p *pass) overrideRuns(ctx context.Context, c flow.Command, members []*remo
 		return err
 	}
 
-	overrides := p.state.Dispatcher().SelectOverrides(c, runs, who.ID != "")
+	overrides := p.state.SelectOverrides(c, runs, who.ID != "")
 	for i, o := range overrides {
 		if err := p.overrideRun(ctx, who, o, c.Override.Reason); isTemporary(ctx, err) {
 			return err
 		} else if err != nil {
-			p.state.Dispatcher().ReportOverrides(c, overrides, i, err)
+			p.state.ReportOverrides(c, overrides, i, err)
 			return nil
 		}
 	}
 	if len(overrides) > 0 {
-		p.state.Dispatcher().ReportOverrides(c, overrides, len(overrides), nil)
+		p.state.ReportOverrides(c, overrides, len(overrides), nil)
 	}
 	return nil
 }

@@ -19,7 +19,7 @@ func (p *pass) evaluateGate(ctx context.Context, reviews []forge.Review, applies
 	if len(applies) > 0 {
 		p.awaitMergeable(ctx)
 	}
-	facts, err := p.readReviewFacts(ctx, p.state.PullRequest, reviews, p.state.Reviews().NeedsMergeStatus(applies))
+	facts, err := p.readReviewFacts(ctx, p.state.PullRequest, reviews, p.state.NeedsMergeStatus(applies))
 	if err == nil {
 		err = p.compareApprovedCode(ctx, reviews)
 	}
@@ -32,17 +32,17 @@ func (p *pass) evaluateGate(ctx context.Context, reviews []forge.Review, applies
 
 	users := p.newPeople(ctx)
 	p.readClock()
-	a, err := p.state.Gate().CheckGate(facts, users)
+	a, err := p.state.CheckGate(facts, users)
 	if err := cmp.Or(err, p.stacks.lockAndApply(ctx, a)); err != nil {
 		return err
 	}
 	for _, c := range applies {
-		a, err := p.state.Gate().DecideApply(c, users)
+		a, err := p.state.DecideApply(c, users)
 		if err := cmp.Or(err, p.stacks.lockAndApply(ctx, a)); err != nil {
 			return err
 		}
 	}
-	p.state.Reviews().SettleApprovals()
+	p.state.Reviews.SettleApprovals()
 	return nil
 }
 
@@ -93,20 +93,20 @@ func (p *pass) evaluatePushGate(ctx context.Context, requests []remote.Command) 
 	}
 
 	users := p.newPeople(ctx)
-	p.state.Branch().CheckPushGate(facts, users)
+	p.state.CheckPushGate(facts, users)
 	for _, c := range requests {
-		if err := p.stacks.lockAndApply(ctx, p.state.Branch().DecidePushRequest(c, users)); err != nil {
+		if err := p.stacks.lockAndApply(ctx, p.state.DecidePushRequest(c, users)); err != nil {
 			return err
 		}
 	}
-	p.state.Branch().SettlePushGate(users)
+	p.state.SettlePushGate(users)
 	return users.err
 }
 
 // readPushFacts reads the reviews and plans of the pending stacks' merged pull requests.
 func (p *pass) readPushFacts(ctx context.Context) (facts flow.PushFacts, err error) {
 	facts = flow.PushFacts{Reviews: map[int]flow.ReviewFacts{}, Checks: map[int][]v1.NamedCheck{}, Within: map[string]bool{}}
-	for _, pr := range p.state.Branch().ListSources() {
+	for _, pr := range p.state.ListSources() {
 		reviews, err := p.client.Reviews(ctx, pr.Number)
 		if err != nil {
 			return facts, err
@@ -124,7 +124,7 @@ func (p *pass) readPushFacts(ctx context.Context) (facts flow.PushFacts, err err
 	}
 
 	for _, m := range p.state.Rollout.Members {
-		if reviewed, needed := p.state.Branch().SourceRunToCompare(m); needed {
+		if reviewed, needed := p.state.Push.SourceRunToCompare(p.state.Rollout, m); needed {
 			if facts.Within[m.Key], err = p.plans.isPlanWithin(ctx, m.Key, reviewed, m.Run); err != nil {
 				return facts, err
 			}

@@ -23,14 +23,14 @@ func (p *pass) offerPlans(ctx context.Context, next *remote.Rollout) error {
 		return err
 	}
 	if found, err := p.compareWithPlanned(ctx, last, planned); err == nil && !found.ChangesPolicies {
-		p.state.Runs().OfferPlans(next, found.Members)
+		p.state.OfferPlans(next, found.Members)
 	}
 	return ctx.Err()
 }
 
 // keepPlan gives a stack its offered plan instead of the new run n, if that would start from the same inputs.
 func (p *pass) keepPlan(ctx context.Context, m *remote.Member, n control.NewRun) (kept bool, _ error) {
-	if !p.state.Runs().WantsOffered(m) {
+	if !p.state.WantsOffered(m) {
 		return false, nil
 	}
 	x, err := p.Control.Run(ctx, postgres.Server(), m.Offered.Run)

@@ -47,7 +47,7 @@ func (p *pass) addLinkedStacks(ctx context.Context, r *remote.Rollout) error {
 func (p *pass) selectLinks(ctx context.Context, r *remote.Rollout) ([]flow.LinkedStack, error) {
 	var links []flow.LinkedStack
 	for _, l := range p.linkedStacks() {
-		if p.state.Refresh().TargetsLink(l.Spec) {
+		if p.state.TargetsLink(l.Spec) {
 			links = append(links, flow.LinkedStack{ID: l.Target, Name: l.Name, Spec: l.Spec, Obstacle: l.Obstacle(),
 				Speculative: l.Speculative, AutoApply: l.AutoApply, TakesRuns: l.TakesRuns})
 		}
@@ -59,7 +59,7 @@ func (p *pass) selectLinks(ctx context.Context, r *remote.Rollout) ([]flow.Linke
 	if err != nil {
 		return nil, err
 	}
-	return p.state.Refresh().SelectLinks(r, links, changed, known), nil
+	return p.state.SelectLinks(r, links, changed, known), nil
 }
 
 // readPullRequestPaths returns the paths that the pull request changes. Unrelated histories leave them unknown.

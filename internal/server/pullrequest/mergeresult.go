@@ -18,7 +18,7 @@ import (
 // resolveHead resolves a pull request as merged into its base. The merge that is already planned stays, until
 // the base changes the inputs of one of its stacks.
 func (p *pass) resolveHead(ctx context.Context) (*remote.Rollout, error) {
-	s := p.state.Refresh().SelectHead()
+	s := p.state.SelectHead()
 	rules, err := p.readRules(ctx)
 	if err != nil {
 		return nil, err
@@ -31,13 +31,13 @@ func (p *pass) resolveHead(ctx context.Context) (*remote.Rollout, error) {
 		return next, err
 	}
 
-	if p.state.Refresh().MayKeepMerge() && p.bringsSameChange(ctx) {
+	if p.state.MayKeepMerge() && p.bringsSameChange(ctx) {
 		s.MergeWith = p.state.Rollout.MergedWith
 		next, err := p.resolveRollout(ctx, s)
-		if err != nil || (next.Error == "" && !p.state.Refresh().NeedsNewMerge(next)) {
+		if err != nil || (next.Error == "" && !p.state.NeedsNewMerge(next)) {
 			return next, err
 		}
-		p.state.Refresh().NoteNewMerge()
+		p.state.Reviews.NoteNewMerge()
 	}
 	s.MergeWith = p.state.PushedTip()
 	return p.resolveRollout(ctx, s)
@@ -122,7 +122,7 @@ const mergesBefore = "~100"
 // readOtherMerges reads the pull requests that were merged around this one, while its merge's apply waits.
 func (p *pass) readOtherMerges(ctx context.Context) error {
 	if !p.state.MergeApply || p.state.Rollout == nil || p.state.PullRequest.MergeCommit == "" {
-		p.state.Refresh().ObserveOtherMerges(nil, nil)
+		p.state.ObserveOtherMerges(nil, nil)
 		return nil
 	}
 	recent, err := p.source.CommitsSince(ctx, p.state.PullRequest.MergeCommit+mergesBefore, p.state.PushedTip(), flow.CommitsMax)
@@ -141,13 +141,13 @@ func (p *pass) readOtherMerges(ctx context.Context) error {
 		return err
 	}
 
-	others = p.state.Refresh().SelectOtherMerges(others, later)
+	others = p.state.SelectOtherMerges(others, later)
 	for i, c := range others {
 		if others[i].Rollout, err = p.subjects.readRolloutOrEmpty(ctx, c.RolloutID); err != nil {
 			return err
 		}
 	}
-	p.state.Refresh().ObserveOtherMerges(others, later)
+	p.state.ObserveOtherMerges(others, later)
 	return nil
 }
 
@@ -169,8 +169,7 @@ func (p *pass) addUnreadMerges(ctx context.Context, others []flow.Contributor) e
 		if forgehttp.IgnoreNotFound(err) != nil {
 			return err
 		}
-		c.PullRequest = pr
-		c.MergeApply = pr.Merged
+		c.AssumeRead(pr)
 		if err := p.Store.QueueReconcile(ctx, p.state.Repository.ID, forge.Hint{PullRequest: number}); err != nil {
 			return err
 		}
@@ -182,7 +181,7 @@ func (p *pass) addUnreadMerges(ctx context.Context, others []flow.Contributor) e
 // and are still to be applied. Its plans then have only the changes that its reviewers saw.
 func (p *pass) resolveInTurn(ctx context.Context, atTip remote.Selection, parent string) (*remote.Rollout, error) {
 	own := p.state.PullRequest.MergeCommit
-	if !p.state.Refresh().IsInTurn() || parent == "" || atTip.Commit != p.state.PushedTip() {
+	if !p.state.IsInTurn() || parent == "" || atTip.Commit != p.state.PushedTip() {
 		return p.resolveRollout(ctx, atTip)
 	}
 	kept := false

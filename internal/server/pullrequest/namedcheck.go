@@ -10,7 +10,7 @@ func (p *planReader) observeNamedChecks(ctx context.Context) (err error) {
 	if r.Checks, err = p.Store.NamedChecks(ctx, r); err != nil {
 		return err
 	}
-	if !p.state.Runs().MayExpirePasses() {
+	if !p.state.MayExpirePasses() {
 		return nil
 	}
 	ended, err := p.expirePasses(ctx)
@@ -30,7 +30,7 @@ func (p *planReader) expirePasses(ctx context.Context) (ended bool, err error) {
 		return false, err
 	}
 	for _, earlier := range passed {
-		later := p.state.Runs().FindLaterPlan(earlier.Key, earlier.Run)
+		later := p.state.FindLaterPlan(earlier.Key, earlier.Run)
 		if later == "" {
 			continue
 		}
@@ -50,7 +50,7 @@ func (p *planReader) expirePasses(ctx context.Context) (ended bool, err error) {
 			return false, err
 		}
 		ended = true
-		p.state.Runs().ObserveExpiredPasses(earlier.Key)
+		p.state.ObserveExpiredPasses(earlier.Key)
 	}
 	return ended, nil
 }

@@ -23,9 +23,9 @@ func (p *pass) observeSubject(ctx context.Context) error {
 	if err := p.observeRollout(ctx); err != nil {
 		return err
 	}
-	p.state.NoteStarter()
+	p.state.Requests.NoteStarter(p.state.Rollout, p.state.Commands)
 	if p.state.Kind == v1.RolloutPullRequest {
-		p.state.Dispatcher().CompleteOperations()
+		p.state.CompleteOperations()
 	}
 	return nil
 }
@@ -42,7 +42,7 @@ func (p *pass) observeRollout(ctx context.Context) error {
 	}
 
 	applying := len(r.Keys(api.StackApplying)) > 0
-	if err := p.readRuns(ctx, p.state.Runs().SelectChangedRuns(runs)...); err != nil {
+	if err := p.readRuns(ctx, p.state.SelectChangedRuns(runs)...); err != nil {
 		return err
 	}
 	if applying { // an apply may have been granted since the stacks were read
@@ -56,7 +56,7 @@ func (p *pass) observeRollout(ctx context.Context) error {
 			return err
 		}
 	}
-	p.state.Runs().SettleRuns()
+	p.state.SettleRuns()
 	return p.plans.suggestMoves(ctx)
 }
 
@@ -73,7 +73,7 @@ func (p *pass) readRuns(ctx context.Context, members ...*remote.Member) error {
 			return err
 		}
 		p.readClock()
-		p.state.Runs().ObserveRun(m, &x.Remote, x.Now)
+		p.state.ObserveRun(m, &x.Remote, x.Now)
 	}
 	return nil
 }

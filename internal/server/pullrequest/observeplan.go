@@ -85,20 +85,20 @@ func (p *planReader) observePlan(ctx context.Context, m *remote.Member, x *postg
 	if err != nil {
 		return err
 	}
-	comparison := p.state.Reviews().SelectComparison(m, &x.Remote, approved)
+	comparison := p.state.SelectComparison(m, &x.Remote, approved)
 	if comparison == nil {
 		return nil
 	}
 	reason, changes, err := p.compareWithReviewed(ctx, m, comparison.Run, planned, comparison.Edited)
 	if err == nil {
-		p.state.Reviews().ObserveComparison(m, approved, reason, changes)
+		p.state.ObserveComparison(m, approved, reason, changes)
 	}
 	return err
 }
 
 // inheritOverrides updates x if an overridden plan of its stack had the same changes.
 func (p *planReader) inheritOverrides(ctx context.Context, m *remote.Member, x *postgres.Run, planned control.ForgePlan, verdicts []api.Verdict) error {
-	id := p.state.Dispatcher().SelectOverriddenRun(m, &x.Remote)
+	id := p.state.SelectOverriddenRun(m, &x.Remote)
 	if id == "" {
 		return nil
 	}

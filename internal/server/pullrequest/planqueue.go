@@ -9,11 +9,11 @@ import (
 )
 
 func (p *pass) queuePlans(ctx context.Context, next *remote.Rollout) error {
-	if !p.state.Runs().IsAutomaticReplan() {
+	if !p.state.IsAutomaticReplan() {
 		return nil
 	}
 	others, err := p.subjects.readPullRequests(ctx, []string{p.state.PushedTip()})
-	p.state.Runs().QueuePlans(next, others)
+	p.state.QueuePlans(next, others)
 	return err
 }
 
@@ -21,7 +21,7 @@ func (p *pass) queuePlans(ctx context.Context, next *remote.Rollout) error {
 func (p *pass) observeQueue(ctx context.Context) error {
 	for r := p.state.Rollout; len(r.YieldsTo) > 0; {
 		first, err := p.subjects.readRecord(ctx, subjectOf(r.YieldsTo[0]))
-		if err != nil || p.state.Runs().ObserveFirstInLine(first) {
+		if err != nil || p.state.ObserveFirstInLine(first) {
 			return err
 		}
 	}

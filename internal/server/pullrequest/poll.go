@@ -20,7 +20,7 @@ func (p *pass) pollPullRequests(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, number := range p.state.Poller().ListChangedPullRequests(known, open, unaffected) {
+	for _, number := range p.state.Poller.ListChangedPullRequests(p.state.Facts, known, open, unaffected) {
 		hintErr := p.Store.QueueReconcile(ctx, p.state.Repository.ID, forge.Hint{PullRequest: number})
 		err = cmp.Or(err, hintErr)
 	}
@@ -48,7 +48,7 @@ func (p *pass) pollMergeQueue(ctx context.Context, queue forge.MergeQueue) error
 		}
 	}
 	if err == nil {
-		p.state.MergeGroups = branches
+		p.state.Poller.ObserveMergeGroups(branches)
 	}
 	return err
 }
@@ -59,7 +59,7 @@ const comparedTipsMax = 20
 // findUnaffected returns the pull requests that a push to the default branch need not wake.
 // They still see the new tip when they are next read, and always before an apply.
 func (p *pass) findUnaffected(ctx context.Context) (map[int]bool, error) {
-	if !p.state.Poller().HasNewTip() {
+	if !p.state.Poller.HasNewTip(p.state.Facts) {
 		return nil, nil
 	}
 	all, err := p.subjects.readPullRequests(ctx, nil)

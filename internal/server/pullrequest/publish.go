@@ -42,7 +42,7 @@ func (p *publisher) publishToForge(ctx context.Context) (err error) {
 }
 
 func (p *publisher) publishReplies(ctx context.Context) error {
-	for s := &p.state.Published; len(s.Replies) > 0; s.Replies = s.Replies[1:] {
+	for s := &p.state.Published; len(s.Replies) > 0; s.ObserveReplySent() {
 		if _, err := p.client.CreateComment(ctx, p.state.PullRequest.Number, s.Replies[0]); err != nil {
 			return err
 		}
@@ -51,14 +51,16 @@ func (p *publisher) publishReplies(ctx context.Context) error {
 }
 
 func (p *publisher) publishComment(ctx context.Context) error {
-	body := p.state.Publisher().RenderComment()
+	body := p.state.RenderComment()
 	if body == "" {
 		return nil
 	}
-	err := p.writeComment(ctx, p.state.PullRequest.Number, &p.state.Published.Comment, body)
+	id := p.state.Published.Comment
+	err := p.writeComment(ctx, p.state.PullRequest.Number, &id, body)
+	p.state.Published.SetCommentID(id)
 	if err == nil {
 		p.readClock()
-		p.state.Publisher().ObserveComment(body)
+		p.state.ObserveComment(body)
 	}
 	return err
 }
@@ -82,31 +84,31 @@ func (p *publisher) writeComment(ctx context.Context, number int, id *int64, bod
 }
 
 func (p *publisher) announceMerge(ctx context.Context) error {
-	if !p.state.Dispatcher().HandsOver() {
+	if !p.state.HandsOver() {
 		return nil
 	}
-	return p.Store.QueueSubject(ctx, p.state.Repository.ID, p.state.Dispatcher().MergedSubject())
+	return p.Store.QueueSubject(ctx, p.state.Repository.ID, p.state.MergedSubject())
 }
 
 // publishPush writes the branch's commit status, and the comments on merged pull requests.
 func (p *publisher) publishPush(ctx context.Context) (err error) {
 	s := &p.state.Push
 	p.state.RedirectReplies(s.Requester)
-	if status, due := p.state.Publisher().RenderPushStatus(); due {
+	if status, due := p.state.RenderPushStatus(); due {
 		if err = p.setCheck(ctx, s.Tip, status); err == nil {
-			p.state.Publisher().ObservePushStatus(status)
+			p.state.Push.ObservePushStatus(status)
 		}
 	}
-	for _, n := range p.state.Publisher().RenderNotices() {
+	for _, n := range p.state.Push.RenderNotices(p.state.Rollout) {
 		failed := p.writeComment(ctx, n.PullRequest, &n.Comment, n.Body)
 		if p.worthRetrying(failed) {
 			err = errors.Join(err, failed)
 			break
 		}
-		p.state.Publisher().ObserveNotice(n, failed == nil)
+		p.state.Push.ObserveNotice(n, failed == nil)
 	}
 
-	for ; len(s.Replies) > 0; s.Replies = s.Replies[1:] {
+	for ; len(s.Replies) > 0; s.ObserveReplySent() {
 		if _, failed := p.client.CreateComment(ctx, s.Replies[0].PullRequest, s.Replies[0].Text); p.worthRetrying(failed) {
 			return errors.Join(err, failed)
 		}
@@ -134,10 +136,10 @@ func (p *publisher) publishIssues(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, u := range p.state.Publisher().SelectIssueUpdates(ignored) {
+	for _, u := range p.state.SelectIssueUpdates(ignored) {
 		u.Number, err = p.client.SaveIssue(ctx, u.Issue)
 		if gone := errors.Is(err, forge.ErrNotFound); gone || err == nil {
-			p.state.Publisher().ObserveIssue(u, gone)
+			p.state.Published.ObserveIssue(u, gone)
 		}
 		if err := errors.Join(err, p.saveSubject(ctx)); err != nil {
 			return err

@@ -14,8 +14,8 @@ import (
 )
 
 func (p *pass) reconcilePullRequest(ctx context.Context, argument string) error {
-	defer p.state.Refresh().ScheduleReread()
-	if !p.state.Refresh().NeedsForge() {
+	defer p.state.ScheduleReread()
+	if !p.state.NeedsForge() {
 		return nil
 	}
 
@@ -39,7 +39,7 @@ func (p *pass) reconcilePullRequest(ctx context.Context, argument string) error 
 		return err
 	}
 	p.readClock()
-	lastRead := p.state.Refresh().ObservePullRequest(pr)
+	lastRead := p.state.ObservePullRequest(pr)
 
 	// Comments are read after the head and before its plans start. An apply that was
 	// meant for an earlier commit is therefore refused.
@@ -47,7 +47,7 @@ func (p *pass) reconcilePullRequest(ctx context.Context, argument string) error 
 	if err != nil {
 		return err
 	}
-	if err = p.syncRollout(ctx, commands); err != nil && ctx.Err() == nil && p.state.Dispatcher().RefuseUnevaluated(commands) {
+	if err = p.syncRollout(ctx, commands); err != nil && ctx.Err() == nil && p.state.RefuseUnevaluated(commands) {
 		return errors.Join(err, p.saveSubject(ctx), p.publisher.publishReplies(ctx), p.saveSubject(ctx))
 	}
 	return err
@@ -55,7 +55,7 @@ func (p *pass) reconcilePullRequest(ctx context.Context, argument string) error 
 
 // syncRollout brings the rollout up to date with the forge, and evaluates the gate.
 func (p *pass) syncRollout(ctx context.Context, commands []flow.Command) error {
-	if p.state.Refresh().IsNewlyMerged() {
+	if p.state.IsNewlyMerged() {
 		if err := p.recordMerge(ctx); err != nil {
 			return err
 		}
@@ -64,8 +64,8 @@ func (p *pass) syncRollout(ctx context.Context, commands []flow.Command) error {
 		return err
 	}
 	if p.state.HasEnded() {
-		if forwarded := p.state.Dispatcher().ForwardCommands(commands); len(forwarded) > 0 {
-			if err := p.Store.QueueSubject(ctx, p.state.Repository.ID, p.state.Dispatcher().MergedSubject(), forwarded...); err != nil {
+		if forwarded := p.state.ForwardCommands(commands); len(forwarded) > 0 {
+			if err := p.Store.QueueSubject(ctx, p.state.Repository.ID, p.state.MergedSubject(), forwarded...); err != nil {
 				return err
 			}
 		}
@@ -76,17 +76,17 @@ func (p *pass) syncRollout(ctx context.Context, commands []flow.Command) error {
 	if err != nil {
 		return err
 	}
-	applies = p.state.Gate().ResumeWaitingApply(commands, applies)
+	applies = p.state.ResumeWaitingApply(commands, applies)
 	listed, reviews, err := p.recordReviews(ctx)
 	if err != nil {
 		return err
 	}
-	p.state.Dispatcher().AnswerReviews(listed)
+	p.state.AnswerReviews(listed)
 
 	if err := p.fetchPullRequest(ctx, applies); err != nil {
 		return err
 	}
-	if p.state.Refresh().FollowsCommits(applies) {
+	if p.state.FollowsCommits(applies) {
 		if err := p.readBaseBranch(ctx, len(applies) > 0 || p.state.MergeApply); err != nil {
 			return err
 		}
@@ -97,7 +97,7 @@ func (p *pass) syncRollout(ctx context.Context, commands []flow.Command) error {
 			return err
 		}
 	}
-	if err := p.state.Reviews().ObserveObjections(listed, p.newPeople(ctx)); err != nil {
+	if err := p.state.ObserveObjections(listed, p.newPeople(ctx)); err != nil {
 		return err
 	}
 	return p.evaluateGate(ctx, reviews, applies)
@@ -118,7 +118,7 @@ func (p *pass) fetchPullRequest(ctx context.Context, applies []flow.Command) (er
 		return err
 	}
 	p.state.EnvBase = p.state.EnvBranch.Name
-	if pr.Merged || (r != nil && p.state.Refresh().HasCurrentTips()) {
+	if pr.Merged || (r != nil && p.state.HasCurrentTips(r)) {
 		return nil
 	}
 	// The new tip may be this pull request's own merge, which must not supply its settings.
@@ -131,7 +131,7 @@ func (p *pass) fetchPullRequest(ctx context.Context, applies []flow.Command) (er
 
 // findBaseTip fetches the head and the default branch, unless the tip that the repository's own pass saw is recent enough.
 func (p *pass) findBaseTip(ctx context.Context, applies []flow.Command) (err error) {
-	if r := p.state.Rollout; p.state.Refresh().OnlyDisplays(applies) {
+	if r := p.state.Rollout; p.state.OnlyDisplays(applies) {
 		p.state.FetchedTip, err = p.Store.GraphCommit(ctx, p.state.Repository.ID)
 		if err != nil || p.state.FetchedTip == r.Tip {
 			return err
@@ -143,7 +143,7 @@ func (p *pass) findBaseTip(ctx context.Context, applies []flow.Command) (err err
 	}
 
 	var refs []string
-	if !p.state.Refresh().UnscannedFork() {
+	if !p.state.UnscannedFork() {
 		refs = []string{p.client.HeadRef(p.state.PullRequest)}
 	}
 	_, err = p.fetchRefs(ctx, refs...)
@@ -152,7 +152,7 @@ func (p *pass) findBaseTip(ctx context.Context, applies []flow.Command) (err err
 
 // refreshRollout supersedes the rollout if its head, stacks or policies have changed.
 func (p *pass) refreshRollout(ctx context.Context) error {
-	freshness := p.state.Refresh().CheckFreshness()
+	freshness := p.state.CheckFreshness()
 	switch freshness {
 	case flow.Current:
 		return nil
@@ -174,7 +174,7 @@ func (p *pass) refreshRollout(ctx context.Context) error {
 	}
 	p.noteUselessBots(next)
 
-	switch p.state.Refresh().DecideTransition(next, freshness) {
+	switch p.state.DecideTransition(next, freshness) {
 	case flow.Keep:
 		return nil
 	case flow.Close:
@@ -197,8 +197,8 @@ func (p *pass) refreshRollout(ctx context.Context) error {
 
 // close ends the rollout and releases the locks.
 func (p *pass) close(ctx context.Context) error {
-	undestroyed := p.state.Refresh().BeginClose()
-	if p.state.ReleasePlans() {
+	undestroyed := p.state.BeginClose()
+	if flow.ReleasePlans(p.state.Rollout) {
 		if err := p.stopRuns(ctx); err != nil {
 			return err
 		}
@@ -206,14 +206,14 @@ func (p *pass) close(ctx context.Context) error {
 	if ended, err := p.retireRollout(ctx, v1.RolloutClosed); !ended || err != nil {
 		return err
 	}
-	unlockErr := p.stacks.releaseStacks(ctx, p.state.Refresh().FinishClose(undestroyed))
+	unlockErr := p.stacks.releaseStacks(ctx, p.state.FinishClose(undestroyed))
 	dropErr := p.stacks.dropLinks(ctx)
 	return cmp.Or(unlockErr, dropErr)
 }
 
 // autoMerge runs after the checks are published, because branch protection waits for assize/apply.
 func (p *pass) autoMerge(ctx context.Context) error {
-	due, refusals := p.state.Gate().DecideMerge()
+	due, refusals := p.state.DecideMerge()
 	if !due {
 		return nil
 	}
@@ -224,6 +224,6 @@ func (p *pass) autoMerge(ctx context.Context) error {
 			return err
 		}
 	}
-	p.state.Gate().ObserveMergeAttempt(refusals)
+	p.state.ObserveMergeAttempt(refusals)
 	return errors.Join(p.publisher.publishReplies(ctx), p.saveSubject(ctx))
 }

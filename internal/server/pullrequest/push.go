@@ -13,7 +13,7 @@ import (
 // reconcilePush keeps one rollout for the stacks that a branch has changed and no pull request
 // has applied. envBranch is "" for the default branch.
 func (p *pass) reconcilePush(ctx context.Context, envBranch string) (err error) {
-	requests, needsForge := p.state.Branch().ObservePush()
+	requests, needsForge := p.state.ObservePush()
 	if !needsForge {
 		return nil
 	}
@@ -21,7 +21,7 @@ func (p *pass) reconcilePush(ctx context.Context, envBranch string) (err error) 
 		return err
 	}
 
-	if newTip, newSettings := p.state.Branch().ObserveTips(); newTip {
+	if newTip, newSettings := p.state.Push.ObserveTips(p.state.Rollout, p.state.Facts); newTip {
 		err = p.followTip(ctx)
 	} else if newSettings {
 		err = p.followSettings(ctx)
@@ -29,7 +29,7 @@ func (p *pass) reconcilePush(ctx context.Context, envBranch string) (err error) 
 	if err != nil {
 		return err
 	}
-	requests = p.state.Branch().AddRequestedStacks(requests)
+	requests = p.state.Push.AddRequestedStacks(p.state.Rollout, requests)
 	if err := p.refreshPush(ctx); err != nil {
 		return err
 	}
@@ -55,25 +55,25 @@ func (p *pass) followTip(ctx context.Context) error {
 	if _, err := p.stacks.completeLateRenames(ctx, p.state.PushedTip(), changes.Members); err != nil {
 		return err
 	}
-	p.state.Branch().AddTipChanges(changes)
+	p.state.Push.AddTipChanges(p.state.Rollout, p.state.PushedTip(), changes)
 	return p.followSettings(ctx)
 }
 
 // followSettings gives the rollout the default branch's new settings and policies.
 func (p *pass) followSettings(ctx context.Context) error {
-	if !p.state.Branch().NeedsRebase() {
+	if !p.state.NeedsRebase() {
 		return nil
 	}
 	next, err := p.resolvePush(ctx, p.state.Rollout.Commit, p.state.Rollout.Keys())
 	if err == nil {
-		p.state.Branch().RebasePush(next)
+		p.state.RebasePush(next)
 	}
 	return err
 }
 
 // refreshPush replaces the rollout if it does not hold exactly the pending stacks.
 func (p *pass) refreshPush(ctx context.Context) error {
-	if !p.state.Branch().IsTipReadable() {
+	if !p.state.Push.IsTipReadable(p.state.Rollout, p.state.PushedTip()) {
 		return nil
 	}
 	if r := p.state.Rollout; r != nil && r.Stale {
@@ -81,26 +81,26 @@ func (p *pass) refreshPush(ctx context.Context) error {
 			return err
 		}
 	}
-	if !p.state.Branch().IsPushDue() {
+	if !p.state.Push.IsPushDue(p.state.Rollout) {
 		return nil
 	}
 	if settled, err := p.readMerges(ctx); !settled || err != nil {
 		return err
 	}
 
-	keys, needed := p.state.Branch().SelectPending()
+	keys, needed := p.state.Push.SelectPending(p.state.Rollout, p.state.Facts)
 	if !needed {
 		return nil
 	}
 	next, err := p.resolvePush(ctx, p.state.PushedTip(), keys)
-	if err != nil || !p.state.Branch().AcceptsPush(next) {
+	if err != nil || !p.state.Push.AcceptsPush(p.state.Rollout, next) {
 		return err
 	}
 	if ended, err := p.retirePush(ctx); !ended || err != nil {
 		return err
 	}
 
-	p.state.Branch().CompletePush(next)
+	p.state.CompletePush(next)
 	return p.beginRollout(ctx, next)
 }
 
@@ -120,7 +120,7 @@ func (p *pass) resolvePush(ctx context.Context, commit string, keys []string) (*
 	if err != nil {
 		return nil, err
 	}
-	p.state.Branch().AddRequestedOperations(next)
+	p.state.Push.AddRequestedOperations(next)
 	return next, p.plans.checkDestroys(ctx, next)
 }
 
@@ -128,7 +128,7 @@ func (p *pass) resolvePush(ctx context.Context, commit string, keys []string) (*
 // one, so no change is missed.
 func (p *pass) reportUnreadableTip(ctx context.Context, brokenDefault bool) error {
 	head, err := p.source.Graft(ctx, p.state.PushedTip(), p.state.Push.Scanned)
-	chosen := p.state.Branch().SelectChanges(p.state.Push.Scanned, head)
+	chosen := p.state.SelectChanges(p.state.Push.Scanned, head)
 	if err != nil || (brokenDefault && p.state.EnvBranch.Name != "") {
 		chosen = remote.Selection{Commit: p.state.PushedTip(), Trusted: p.state.FetchedTip, EnvBranch: p.state.EnvBranch}
 	}
@@ -140,14 +140,14 @@ func (p *pass) reportUnreadableTip(ctx context.Context, brokenDefault bool) erro
 		return errors.New("the branch could not be read at first")
 	}
 	if ended, err := p.retirePush(ctx); !ended || err != nil {
-		p.state.Push.Due = true
+		p.state.Push.PostponeTip()
 		return err
 	}
 	tip := p.state.PushedTip()
 	next.Commit = tip
 	next.Head = tip
 	next.EnvBranch = p.state.EnvBranch
-	p.state.Push.Tip = tip
+	p.state.Push.ObserveUnreadableTip(tip)
 	return p.beginRollout(ctx, next)
 }
 
@@ -164,5 +164,5 @@ func (p *pass) compareCommits(ctx context.Context, from, to string) (found commi
 	if err != nil {
 		return found, err
 	}
-	return p.source.Compare(ctx, p.state.Branch().SelectChanges(from, commit), p.state.DefaultBranch, claims)
+	return p.source.Compare(ctx, p.state.SelectChanges(from, commit), p.state.DefaultBranch, claims)
 }

@@ -44,7 +44,7 @@ func (p *pass) announceEnvPushes(ctx context.Context) error {
 			}
 		}
 	}
-	p.state.Poller().ObserveBranchTips(tips)
+	p.state.Poller.ObserveBranchTips(p.state.Facts, tips)
 	return nil
 }
 
@@ -60,7 +60,7 @@ func (p *pass) recordEnvStates(ctx context.Context) error {
 		}
 		recorded[name] = tip
 	}
-	p.state.StatesAt = recorded
+	p.state.Poller.ObserveRecordedStates(recorded)
 	return nil
 }
 

@@ -24,30 +24,30 @@ func (p *pass) readMerges(ctx context.Context) (settled bool, err error) {
 	}
 
 	for _, c := range contributors {
-		if merge := c.PullRequest.MergeCommit; p.state.Branch().IsUnplannedMerge(c) {
+		if merge := c.PullRequest.MergeCommit; p.state.Push.IsUnplannedMerge(c) {
 			found, err := p.compareCommits(ctx, merge+"^", merge)
 			if isTemporary(ctx, err) {
 				return false, err
 			}
 			c.Merged = (&remote.Rollout{Members: found.Members}).Keys()
 		}
-		p.state.Branch().AddMerge(c)
+		p.state.Push.AddMerge(p.state.Rollout, c)
 	}
 	for i, c := range contributors {
-		if p.state.Branch().HasPending(c.Rollout) {
+		if p.state.Push.HasPending(c.Rollout) {
 			if contributors[i].Same, err = p.unchangedSince(ctx, c.Rollout); err != nil {
 				return false, err
 			}
 		}
 	}
-	p.state.Branch().DeductPullRequests(contributors)
+	p.state.Push.DeductPullRequests(p.state.Stacks, contributors)
 	return true, p.wakeOutdatedMerges(ctx, contributors)
 }
 
 // wakeOutdatedMerges keeps reviewers from approving plans that the branch has left behind.
 func (p *pass) wakeOutdatedMerges(ctx context.Context, contributors []flow.Contributor) (err error) {
 	for _, c := range contributors {
-		if c.Failures == 0 && c.PullRequest.Merged && p.state.Refresh().ShowsOutdatedMerge(c.Rollout) {
+		if c.Failures == 0 && c.PullRequest.Merged && p.state.ShowsOutdatedMerge(c.Rollout) {
 			err = errors.Join(err, p.Store.QueueReconcile(ctx, p.state.Repository.ID, forge.Hint{PullRequest: c.PullRequest.Number}))
 		}
 	}
@@ -63,20 +63,20 @@ func (p *pass) readContributors(ctx context.Context) (_ []flow.Contributor, sett
 	if err != nil {
 		return nil, false, err
 	}
-	if c := p.state.Branch().FindUnread(all, open); c != nil {
+	if c := p.state.FindUnread(all, open); c != nil {
 		if !c.Due {
 			err = p.Store.QueueReconcile(ctx, p.state.Repository.ID, forge.Hint{PullRequest: c.PullRequest.Number})
 		}
 		return nil, false, err
 	}
 
-	found := p.state.Branch().SelectContributors(all)
+	found := p.state.SelectContributors(all)
 	for i, c := range found {
 		if found[i].Rollout, err = p.subjects.readRolloutOrEmpty(ctx, c.RolloutID); err != nil {
 			return nil, false, err
 		}
 	}
-	return found, !p.state.Branch().AwaitsMerges(found), nil
+	return found, !p.state.AwaitsMerges(found), nil
 }
 
 // unchangedSince returns the keys of a rollout's stacks that are the same at the tip.

@@ -21,7 +21,7 @@ func (p *pass) resolveRollout(ctx context.Context, s remote.Selection) (*remote.
 	}
 	s.States = p.state.ListStates()
 	request := commits.Request{Selection: s, Kind: p.state.Kind, DefaultBranch: p.state.DefaultBranch, Tip: p.state.FetchedTip, PullRequest: p.state.PullRequest,
-		Applied: p.state.Refresh().RequiredKeys(s), Claims: claims, Last: p.state.Rollout,
+		Applied: p.state.RequiredKeys(s), Claims: claims, Last: p.state.Rollout,
 		Link: func(r *remote.Rollout, found commits.Result) error { return p.linkStacks(ctx, r, found) }}
 	for key, linked := range p.state.Stacks {
 		// A stack that a pull request has applied is expected to differ from the default branch.

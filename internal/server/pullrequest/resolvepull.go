@@ -19,36 +19,36 @@ func (p *pass) resolveWithOperations(ctx context.Context) (*remote.Rollout, erro
 	if r.Error != "" || r.Repair || !hasOperations {
 		return r, nil
 	}
-	if p.state.Refresh().WithdrawImpossible(r) {
+	if p.state.WithdrawImpossible(r) {
 		return p.resolveWithOperations(ctx)
 	}
 
-	for _, s := range p.state.Refresh().SelectDeleted(r) {
+	for _, s := range p.state.SelectDeleted(r) {
 		base, err := p.resolveRollout(ctx, s)
 		if err != nil {
 			return nil, err
 		}
-		if p.state.Refresh().AddDeletedStacks(r, base); r.Error != "" {
+		if p.state.AddDeletedStacks(r, base); r.Error != "" {
 			return r, nil
 		}
 	}
-	p.state.Refresh().AddOperations(r)
+	p.state.AddOperations(r)
 	return r, p.plans.checkDestroys(ctx, r)
 }
 
 func (p *pass) resolvePullRequest(ctx context.Context) (*remote.Rollout, error) {
 	switch {
-	case p.state.Refresh().UnscannedFork():
-		return p.state.Refresh().RefuseFork(), nil
+	case p.state.UnscannedFork():
+		return p.state.RefuseFork(), nil
 	case !p.state.IsMergedIntoApplyBase():
 		return p.resolveHead(ctx)
 	}
 
 	parent, err := p.source.Parent(ctx, cmp.Or(p.state.PullRequest.MergeCommit, p.state.PullRequest.Head))
-	if err != nil && (ctx.Err() != nil || p.state.Refresh().LastRollout() == nil) {
+	if err != nil && (ctx.Err() != nil || p.state.LastRollout() == nil) {
 		return nil, err
 	}
-	s := p.state.Refresh().SelectMerged(parent)
+	s := p.state.SelectMerged(parent)
 	next, err := p.resolveRollout(ctx, s)
 	if err != nil {
 		return nil, err
@@ -57,7 +57,7 @@ func (p *pass) resolvePullRequest(ctx context.Context) (*remote.Rollout, error) 
 		return next, nil
 	}
 
-	if atMerge, needed := p.state.Refresh().NoteMergeRequirements(s, next, parent); needed {
+	if atMerge, needed := p.state.NoteMergeRequirements(s, next, parent); needed {
 		if err := p.readMergeParent(ctx, next, atMerge); err != nil {
 			return nil, err
 		}
@@ -66,11 +66,11 @@ func (p *pass) resolvePullRequest(ctx context.Context) (*remote.Rollout, error) 
 	if err := p.findReverts(ctx, next); err != nil {
 		return nil, err
 	}
-	atTip, needed := p.state.Refresh().SelectBaseBranch(s, next)
+	atTip, needed := p.state.SelectBaseBranch(s, next)
 	if !needed {
 		return next, nil
 	}
-	if p.state.Refresh().MayKeepCommit(next) {
+	if p.state.MayKeepCommit(next) {
 		same, err := p.unchangedSince(ctx, p.state.Rollout)
 		if err != nil {
 			return nil, err
@@ -89,9 +89,9 @@ func (p *pass) readMergeParent(ctx context.Context, next *remote.Rollout, atMerg
 	if err != nil {
 		return err
 	}
-	p.state.Refresh().ObserveMergeParent(next, raised)
+	p.state.ObserveMergeParent(next, raised)
 
-	for _, s := range p.state.Refresh().SelectDeleted(next) {
+	for _, s := range p.state.SelectDeleted(next) {
 		deleted, err := p.resolveRollout(ctx, s)
 		if err != nil {
 			return err
@@ -101,14 +101,14 @@ func (p *pass) readMergeParent(ctx context.Context, next *remote.Rollout, atMerg
 		if raised, err = p.resolveRollout(ctx, s); err != nil {
 			return err
 		}
-		p.state.Refresh().ObserveMergeParent(deleted, raised)
+		p.state.ObserveMergeParent(deleted, raised)
 	}
 	return nil
 }
 
 // findReverts marks the stacks of a merge as behind if they have changed since.
 func (p *pass) findReverts(ctx context.Context, next *remote.Rollout) error {
-	if !p.state.Refresh().MayHideRevert(next) {
+	if !p.state.MayHideRevert(next) {
 		return nil
 	}
 	later, err := p.compareCommits(ctx, p.state.PullRequest.MergeCommit, p.state.PushedTip())

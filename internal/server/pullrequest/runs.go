@@ -30,7 +30,7 @@ func (p *pass) advanceRuns(ctx context.Context) error {
 	if r == nil || r.Retired() {
 		return p.saveSubject(ctx)
 	}
-	replan, apply := p.state.Runs().SelectApplies()
+	replan, apply := p.state.SelectApplies()
 	if a := p.state.SelectLateLocks(apply); a != nil {
 		if locked, err := p.stacks.lockStacks(ctx, a); err != nil {
 			return err
@@ -47,7 +47,7 @@ func (p *pass) advanceRuns(ctx context.Context) error {
 	}
 	for _, m := range apply {
 		err := p.Store.ChangeRolloutRun(ctx, p.subject, p.applyRequester(), m.Stack, m.Run, func(x *postgres.Run, by run.Actor) {
-			p.state.Runs().ReleaseRun(&x.Remote, by, x.Now)
+			p.state.ReleaseRun(&x.Remote, by, x.Now)
 		})
 		if err != nil {
 			return err
@@ -142,11 +142,11 @@ func (p *pass) startRun(ctx context.Context, m *remote.Member, outputs preview.P
 	n.SavePlan = r.Appliable() && n.Upstream == nil && !m.Linked
 	n.PlanOnly = !n.SavePlan
 	n.Rollout.RecordsDrift = n.SavePlan && p.state.Stacks[m.Key].Drifted
-	n.WithholdSecrets = p.state.Reviews().WithholdsSecrets()
+	n.WithholdSecrets = p.state.WithholdsSecrets()
 	n.Rollout.Moved = m.Moved
 	n.Rollout.PastMoves = p.state.ListPastMoves(m)
 	n.Rollout.Locations = m.Locations
-	n.MinimalRefresh = p.state.Runs().MayRefreshMinimally(m)
+	n.MinimalRefresh = p.state.MayRefreshMinimally(m)
 	if kept, err := p.keepPlan(ctx, m, n); kept || err != nil {
 		return err
 	}
@@ -238,7 +238,7 @@ func (p *pass) stopRunsOf(ctx context.Context, id string) error {
 	if err != nil {
 		return err
 	}
-	for _, stop := range p.state.Runs().SelectStops(runs) {
+	for _, stop := range p.state.SelectStops(runs) {
 		err := p.Store.ChangeRolloutRun(ctx, p.subject, postgres.Server(), stop.Stack, stop.ID, func(x *postgres.Run, by run.Actor) {
 			if stop.KeepPlan {
 				x.Hold(by, x.Now)
@@ -300,7 +300,7 @@ func (p *pass) checkStates(ctx context.Context, m *remote.Member) error {
 			return err
 		}
 	}
-	if !p.state.Reviews().WithholdsSecrets() {
+	if !p.state.WithholdsSecrets() {
 		return nil
 	}
 
@@ -309,7 +309,7 @@ func (p *pass) checkStates(ctx context.Context, m *remote.Member) error {
 	if err == nil && m.Added {
 		withState, err = p.Store.KeysWithState(ctx, p.state.Repository.ID)
 	}
-	if err == nil && p.state.Reviews().MayReadOtherState(m, shared, slices.Contains(withState, m.Key)) {
+	if err == nil && p.state.MayReadOtherState(m, shared, slices.Contains(withState, m.Key)) {
 		return control.ErrSecretsWithheld
 	}
 	return err

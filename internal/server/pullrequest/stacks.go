@@ -54,7 +54,7 @@ func (k *stackKeeper) lockAndApply(ctx context.Context, a *flow.Apply) error {
 	}
 	locked, err := k.lockStacks(ctx, a)
 	if err == nil {
-		k.state.Gate().StartApply(a, locked)
+		k.state.StartApply(a, locked)
 	}
 	return err
 }
@@ -127,8 +127,8 @@ func (k *stackKeeper) completeLateRenames(ctx context.Context, commit string, me
 
 // releaseStacks unlocks the stacks of a subject that has finished with them.
 func (k *stackKeeper) releaseStacks(ctx context.Context, keys []string) error {
-	if rechecks := k.state.Dispatcher().SelectRechecks(keys); len(rechecks) > 0 {
-		if err := k.Store.QueueSubject(ctx, k.state.Repository.ID, k.state.Dispatcher().MergedSubject(), rechecks...); err != nil {
+	if rechecks := k.state.SelectRechecks(keys); len(rechecks) > 0 {
+		if err := k.Store.QueueSubject(ctx, k.state.Repository.ID, k.state.MergedSubject(), rechecks...); err != nil {
 			return err
 		}
 	}

@@ -126,7 +126,7 @@ func (p *planReader) observeObjects(ctx context.Context, m *remote.Member) error
 // It warns even if it fails, because a new rollout is saved regardless.
 func (p *planReader) suggestMoves(ctx context.Context) (failed error) {
 	var stacks []statemove.Turnover
-	for _, m := range p.state.Runs().SelectMoveCandidates() {
+	for _, m := range p.state.SelectMoveCandidates() {
 		turnover, err := p.readTurnover(ctx, m)
 		if isTemporary(ctx, err) {
 			failed = err

@@ -201,7 +201,7 @@ var injectedFaults = []struct{ name, file, old, new string }{
 	{name: "an applied change is not spent", file: "approval/cover.go", old: `if p.Run == "" {`, new: `if FAULT || p.Run == "" {`},
 	{name: "every new plan needs a new approval", file: "approval/cover.go", old: "p.Within[shown]", new: "p.Within[shown] && !FAULT"},
 	{name: "a push wakes no pull request", file: "flow/poll.go", old: "!unaffected[pr.Number]", new: "!unaffected[pr.Number] && !FAULT"},
-	{name: "an apply does not wait for a replan", file: "flow/waitingapply.go", old: "!st.Rollout.Automatic", new: "FAULT || !st.Rollout.Automatic"},
+	{name: "an apply does not wait for a replan", file: "flow/waitingapply.go", old: "!r.Automatic", new: "FAULT || !r.Automatic"},
 	{name: "a draft is applied", file: "remote/review.go", old: "case pr.Draft:", new: "case pr.Draft && !FAULT:"},
 	{
 		name: "an objection is merged over",
