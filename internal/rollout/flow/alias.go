@@ -9,10 +9,11 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// The server has one stack for each key, and swaps two when a planned rename is merged. After any other rename,
-// or a deletion and an addition, several keys have one state. They are aliases, and share a lock and their records.
+// The server has one stack for each key. When a planned rename is merged, the server swaps the stacks of
+// the old and the new key. After any other rename, or after a deletion and an addition, several keys have
+// the same state address. Such keys are aliases: they share one lock, and the records of unmerged applies.
 
-// An aliasIndex finds the server's stacks by their state.
+// An aliasIndex finds the keys of the server's stacks by their state address.
 type aliasIndex struct {
 	stacks map[string]remote.ServerStack
 	keys   map[stack.State][]string
@@ -30,13 +31,15 @@ func newAliasIndex(stacks map[string]remote.ServerStack) aliasIndex {
 	return index
 }
 
-// listKeys returns every key of a member's stack, its own last. A rename may have changed its state too.
+// listKeys returns every key under which the server may know a member's stack: its aliases, its keys before a rename,
+// and last its own key. The former keys are listed separately because a rename may have changed the state address too.
 func (index aliasIndex) listKeys(m *remote.Member) []string {
 	keys := slices.Concat(index.keys[m.State], []string{m.RenamedFrom, m.MovedFrom})
 	return append(slices.DeleteFunc(keys, func(key string) bool { return key == "" || key == m.Key }), m.Key)
 }
 
-// findHolder returns the holder of a member's stack, other than own, or 0.
+// findHolder returns the number of the subject that has locked a member's stack under any of
+// its keys. It ignores the holder own, and returns 0 if no other subject has the lock.
 func (index aliasIndex) findHolder(m *remote.Member, own int) int {
 	for _, key := range index.listKeys(m) {
 		if holder := index.stacks[key].LockedBy; holder != 0 && holder != own {
@@ -46,7 +49,8 @@ func (index aliasIndex) findHolder(m *remote.Member, own int) int {
 	return 0
 }
 
-// countUnlocks returns the present value of [remote.Member.AliasUnlocks].
+// countUnlocks returns how often the aliases of a member's stack have been unlocked in
+// total. [remote.Member.AliasUnlocks] is the same count from when the rollout began.
 func (index aliasIndex) countUnlocks(m *remote.Member) (n int) {
 	for _, key := range index.keys[m.State] {
 		if s := index.stacks[key]; s.Stack != m.Stack {
@@ -56,13 +60,13 @@ func (index aliasIndex) countUnlocks(m *remote.Member) (n int) {
 	return n
 }
 
-// wasLastHolder reports whether no lock holder other than own has held a member's stack since its rollout began.
+// wasLastHolder reports whether a member's stack has been locked by no subject except the holder own since the member's rollout began.
 func (index aliasIndex) wasLastHolder(m *remote.Member, own int) bool {
 	sameUnlocks := index.stacks[m.Key].Unlocks == m.Unlocks && index.countUnlocks(m) == m.AliasUnlocks
 	return sameUnlocks && index.findHolder(m, own) == 0
 }
 
-// collectUnmerged returns the unmerged applies of a member's stack, by pull request.
+// collectUnmerged returns what pull requests have applied to a member's stack without being merged, by pull request number.
 func (index aliasIndex) collectUnmerged(m *remote.Member) map[int]run.UnmergedApply {
 	all := map[int]run.UnmergedApply{}
 	for _, key := range index.listKeys(m) {
@@ -71,7 +75,8 @@ func (index aliasIndex) collectUnmerged(m *remote.Member) map[int]run.UnmergedAp
 	return all
 }
 
-// findMember returns the member that has a server stack's key or else its state, or nil.
+// findMember returns the rollout's member that has a server stack's key. Failing that, it
+// returns a member with the same state address, or nil.
 func findMember(r *remote.Rollout, s remote.ServerStack) *remote.Member {
 	if m := r.Member(s.Key); m != nil || s.State.ID == "" {
 		return m
@@ -82,7 +87,8 @@ func findMember(r *remote.Rollout, s remote.ServerStack) *remote.Member {
 	return nil
 }
 
-// chooseAliased is [chooseKeys] for patterns that may name a stack by any of its keys.
+// chooseAliased returns the keys that a pattern matches, either directly or through an alias
+// of the key. Without patterns, it returns all keys.
 func (st *State) chooseAliased(keys, patterns []string) []string {
 	index := st.indexAliases()
 	return slices.DeleteFunc(keys, func(key string) bool {
@@ -91,7 +97,7 @@ func (st *State) chooseAliased(keys, patterns []string) []string {
 	})
 }
 
-// ListStates returns the recorded states.
+// ListStates returns the state address that the server has recorded for each stack, by key.
 func (st *State) ListStates() remote.States {
 	states := remote.States{}
 	for key, s := range st.Stacks {
@@ -100,7 +106,7 @@ func (st *State) ListStates() remote.States {
 	return states
 }
 
-// SelectChangedStates returns those of the states that differ from the recorded ones, by their stack's ID.
+// SelectChangedStates returns the given state addresses that differ from the addresses that the server has recorded, by stack ID.
 func (st *State) SelectChangedStates(states remote.States) map[string]stack.State {
 	changed := map[string]stack.State{}
 	for key, state := range states {
@@ -111,7 +117,8 @@ func (st *State) SelectChangedStates(states remote.States) map[string]stack.Stat
 	return changed
 }
 
-// SelectNewStates selects the states of the members that have none recorded. An unreviewed commit changes no record.
+// SelectNewStates returns the state addresses of the members for which the server has recorded none yet, by
+// stack ID. It leaves out the other members, because an unreviewed commit must not change a recorded address.
 func (st *State) SelectNewStates(members []*remote.Member) map[string]stack.State {
 	states := remote.States{}
 	for _, m := range members {
@@ -122,7 +129,8 @@ func (st *State) SelectNewStates(members []*remote.Member) map[string]stack.Stat
 	return st.SelectChangedStates(states)
 }
 
-// SelectLockedStates selects the states that the locks of an apply must cover.
+// SelectLockedStates returns the state addresses that the server must record before an apply
+// locks its stacks, by stack ID. The locks then cover the states that the apply will write.
 func (st *State) SelectLockedStates(a *Apply) map[string]stack.State {
 	states := remote.States{}
 	for _, m := range st.Rollout.Members.Lockable(a.Selected) {

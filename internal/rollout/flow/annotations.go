@@ -12,10 +12,10 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
-const checkTitleMax = 140 // characters
+const checkTitleMax = 140 // the most characters in the title of a check
 
-// annotateCheck gives a check the diagnostics of a rollout, errors first. Stacks that share a
-// module repeat them, so each appears once.
+// annotateCheck adds a rollout's diagnostics to a check as annotations, errors first. Stacks
+// that share a module report the same diagnostics, so duplicates are dropped.
 func annotateCheck(c *forge.Check, r *remote.Rollout) {
 	all := slices.Clone(r.Diagnostics)
 	for _, m := range r.Members {
@@ -46,7 +46,7 @@ func annotateCheck(c *forge.Check, r *remote.Rollout) {
 	}
 }
 
-// errorTitle returns the title of a check that quotes an error.
+// errorTitle returns a check title that names the outcome, and quotes a diagnostic with its file and line.
 func errorTitle(outcome string, d api.Diagnostic) string {
 	where := ""
 	if d.File != "" {
@@ -55,8 +55,8 @@ func errorTitle(outcome string, d api.Diagnostic) string {
 	return page.Clip(outcome+": "+where+page.Visible(d.Summary), checkTitleMax)
 }
 
-// explainFailure puts a stack's first error in the title of its check, which is all that
-// Gitea shows, and all of them in the summary.
+// explainFailure puts a stack's first error in the title of the stack's check, because Gitea
+// shows only the title. It puts all the errors in the check's summary.
 func explainFailure(c *forge.Check, m *remote.Member) {
 	if len(m.Diagnostics) > 0 && m.Diagnostics[0].Severity == api.SeverityError {
 		c.Title = errorTitle("Failed", m.Diagnostics[0])
@@ -65,7 +65,7 @@ func explainFailure(c *forge.Check, m *remote.Member) {
 		c.Title = "Applied, but a later step failed"
 	}
 	if lines := report.ResultLines(m.Diagnostics, m.DiagnosticsOmitted, m.Apply); len(lines) > 0 {
-		// No text can end an indented code block.
+		// Quote the errors in an indented code block: unlike a fenced block, it cannot be ended by the quoted text.
 		c.Summary = page.Clip("    "+page.Visible(m.Error)+"\n\n    "+strings.Join(lines, "\n    "), 16_000)
 	}
 }

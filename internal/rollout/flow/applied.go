@@ -19,14 +19,15 @@ import (
 	"github.com/assize-iac/assize/internal/statemove"
 )
 
-// This file follows what pull requests have applied without being merged (docs/reference/pull-requests.md#unmerged-applies).
+// This file tracks the changes that pull requests have applied without being merged (docs/reference/pull-requests.md#unmerged-applies).
 
 const (
-	unmergedAddressesMax = 200 // of one pull request and stack
+	unmergedAddressesMax = 200 // the most resource addresses that are stored for one pull request's applies to one stack
 	recordedStacksMax    = 30
 )
 
-// recordUnmerged has the grant of an open pull request's apply leave a record on its stack.
+// recordUnmerged adds to a run of an open pull request the commit, resource addresses and moves that the pull request
+// will have applied. When the server grants the run's apply, it stores them on the stack as an unmerged apply.
 func (st *State) recordUnmerged(x *run.Remote) {
 	if !st.PullRequest.Open {
 		return
@@ -50,7 +51,8 @@ func (st *State) recordUnmerged(x *run.Remote) {
 	}
 }
 
-// ListPastMoves returns a stack's related entries, and those that pull requests have applied without being merged.
+// ListPastMoves returns the moves between stacks that concern a member although its commit does not declare them
+// for it. They are the member's DroppedMoves, and the moves that pull requests have applied without being merged.
 func (st *State) ListPastMoves(m *remote.Member) (entries []statemove.Entry) {
 	for _, s := range st.Stacks {
 		for number, applied := range s.Unmerged {
@@ -59,7 +61,7 @@ func (st *State) ListPastMoves(m *remote.Member) (entries []statemove.Entry) {
 				if !e.Names(m.Key) || slices.ContainsFunc(m.Moved, func(own statemove.Entry) bool { return own.Bare() == e.Bare() }) {
 					continue
 				}
-				if e.Gone && e.Source == m.Key { // this commit still has the former state, and not the new one
+				if e.Gone && e.Source == m.Key { // the planned commit still has the move's source stack, and lacks its destination
 					e.Gone = false
 					e.Missing = true
 				}
@@ -80,7 +82,8 @@ func listAddresses(m *remote.Member) (addresses []string) {
 	return addresses
 }
 
-// ownApplies returns the stacks that still have changes of the pull request, whether or not it holds them.
+// ownApplies returns the keys of the stacks to which the pull request has applied unmerged
+// changes, whether or not it still holds their locks.
 func (st *State) ownApplies() []string {
 	keys := st.appliedStacks()
 	for key, s := range st.Stacks {
@@ -91,7 +94,8 @@ func (st *State) ownApplies() []string {
 	return rollout.Union(keys, nil)
 }
 
-// noteEarlierApplies tells a new rollout what the pull request has applied, which its plans no longer show.
+// noteEarlierApplies lists in a new rollout the stacks that the pull request has already
+// applied. It also warns the reviewers, because the new plans no longer show those changes.
 func (st *State) noteEarlierApplies(r *remote.Rollout) {
 	if r.AppliedBefore = st.ownApplies(); len(r.AppliedBefore) > 0 {
 		r.Warnings = append(r.Warnings, "this pull request has already applied changes to "+stack.Abbreviate(r.AppliedBefore, 10)+"; these plans show only what is left")
@@ -101,7 +105,7 @@ func (st *State) noteEarlierApplies(r *remote.Rollout) {
 	}
 }
 
-// noteUndoneApplies warns of each plan that touches a resource which another pull request has applied and not merged.
+// noteUndoneApplies adds a warning for each plan that changes a resource which another pull request has applied without being merged.
 func (st *State) noteUndoneApplies() {
 	r := st.Rollout
 	aliases := st.indexAliases()
@@ -141,14 +145,16 @@ func (st *State) isMergedFor(key string) bool {
 	return st.PullRequest.Merged && st.PullRequest.Base == cmp.Or(branch, st.DefaultBranch)
 }
 
-// departsFromCommit reports whether a stack's operation leaves it different from its configuration.
+// departsFromCommit reports whether a stack's operation, such as a destroy, -target or a
+// state removal, leaves the stack's resources different from its configuration.
 func departsFromCommit(m *remote.Member) bool {
 	o := m.Operation
 	return o != nil && (o.Destroy || len(o.Targets)+len(o.Remove) > 0)
 }
 
-// SelectMergedApplies returns, by key, the pull requests whose applies a stack's branch now accounts
-// for: a merged one's own, and all others once the stack matches a merged commit.
+// SelectMergedApplies returns the records of unmerged applies that the server can now forget,
+// as pull request numbers by stack key. A merged pull request's own record ends with the merge.
+// The records of all other pull requests end once the stack matches a merged commit.
 func (st *State) SelectMergedApplies() map[string][]int {
 	r := st.Rollout
 	pr := st.PullRequest
@@ -175,20 +181,22 @@ func (st *State) SelectMergedApplies() map[string][]int {
 	return merged
 }
 
-// matchesMergedCommit reports whether the rollout has left a stack as its branch declares it.
+// matchesMergedCommit reports whether the rollout has finished a stack, and left its resources as the merged commit declares them.
 func (st *State) matchesMergedCommit(m *remote.Member) bool {
 	r := st.Rollout
 	pr := st.PullRequest
 	if m.Incomplete || !slices.Contains(r.Finished(), m.Key) {
 		return false
 	}
-	if departsFromCommit(m) && m.Operation.BaseCommit == "" { // the destroy of a deleted stack does match the commit
+	// A stack that the commit deletes has a BaseCommit; destroying such a stack does match the commit.
+	if departsFromCommit(m) && m.Operation.BaseCommit == "" {
 		return false
 	}
 	return !pr.Merged || r.Head == pr.Head
 }
 
-// recordApplies keeps what a pull request's rollout has applied in the thread, before the next one takes over the comment.
+// recordApplies replies with a permanent summary of what a pull request's rollout has
+// applied, because the next rollout will overwrite the sticky comment.
 func (st *State) recordApplies() {
 	r := st.Rollout
 	if r.Recorded || st.Kind != v1.RolloutPullRequest {

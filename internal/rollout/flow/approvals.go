@@ -46,7 +46,8 @@ func (rv *Reviews) voidAll() {
 // requireAtMerge adds the requirements of a rollout's stacks to the requirements that the apply of the merge must meet.
 func (rv *Reviews) requireAtMerge(r *remote.Rollout) { rv.Consent.Require(r) }
 
-// SettleApprovals clears Diverged. Call it after refusing the requests that may predate the changed plan.
+// SettleApprovals ends the effect of a plan that exceeded its preview, so that later requests to approve or apply count
+// again. Call it after the gate has refused this pass's requests, whose authors may not have seen the changed plan.
 func (rv *Reviews) SettleApprovals() { rv.Diverged = false }
 
 // TrackReviews returns the approvals, dismissals and requests for changes among the forge's reviews, oldest first.
@@ -73,7 +74,8 @@ func (rv *Reviews) trackStanding(listed []forge.Review) (all, added []forge.Revi
 	return all, added
 }
 
-// explainStanding completes the hint for a missing approval that the forge still shows.
+// explainStanding returns an addition to the hint for a missing approval, or "". It names the reviewers whose approval
+// the forge still shows although it was given to earlier plans: they must revoke it before they can approve again.
 func (rv *Reviews) explainStanding(r *remote.Rollout, pr forge.PullRequest) string {
 	var outdated []string
 	for _, e := range rv.counted.standing {
@@ -132,8 +134,8 @@ func (rv *Reviews) recordComment(r *remote.Rollout, login string) bool {
 	return true
 }
 
-// listPushers returns the users, other than the author, who have pushed to a pull request, if apply.four_eyes
-// treats them as authors. It keeps the known ones, which a forge may forget.
+// listPushers returns the users other than the author who have pushed to a pull request, or nil without apply.four_eyes.
+// It combines the pushers that the forge reports now with the known ones, because a forge may forget a push.
 func listPushers(r *remote.Rollout, author string, known, reported []string) []string {
 	if !r.NeedsFourEyes() {
 		return nil
@@ -155,28 +157,29 @@ func (rv *Reviews) markApproved(r *remote.Rollout) {
 	}
 }
 
-// acceptMergedPlans records the plans that the merge's apply must stay within.
+// acceptMergedPlans records which plans the user who merged the pull request could see. The
+// apply that follows the merge must stay within those plans.
 func (rv *Reviews) acceptMergedPlans(r *remote.Rollout, pr forge.PullRequest) {
 	rv.Ledger.RecordMerge(pr.MergedAt)
 	if r == nil || len(r.Held()) > 0 {
 		return
 	}
 	isCurrent := !r.Busy() && r.Head == pr.Head
-	reviewersSawIt := len(r.Voided) == 0 // reviewers with a voided approval still need to see the difference
+	reviewersSawIt := len(r.Voided) == 0 // a reviewer whose approval was voided must still be shown what has changed since that approval
 	if rv.Approved == "" || (isCurrent && reviewersSawIt) {
 		rv.markApproved(r)
 	}
 }
 
-// noteOtherCommits records that other commits have changed the merged stacks. An approval that still waits
-// for its first plans does not get these.
+// noteOtherCommits records that other commits on the base branch have changed the stacks of a merged pull request. It
+// voids the approvals by comment, and an approval that was given before any plan was ready will not cover the next plans.
 func (rv *Reviews) noteOtherCommits() {
 	rv.Consent.Mixed = true
 	rv.Ledger.VoidComments()
 	rv.Ledger.AddFirstPlans(approval.View{}, approval.Announcement{})
 }
 
-// approveCommand approves the plans of a merged pull request.
+// approveCommand answers the comment assize approve, which approves the plans of a merged pull request.
 func (st *State) approveCommand(c Command) {
 	r := st.Rollout
 	current := r != nil && r.Head == st.PullRequest.Head && !st.Diverged
@@ -214,8 +217,8 @@ func (st *State) approvePush(request *remote.PushRequest) {
 	}
 }
 
-// recordReview notes in a run who approved its stack, for the Explorer's history. The forge
-// can dismiss or delete a review later.
+// recordReview stores in a run the users who approved its stack, for the Explorer's history.
+// The run needs its own copy, because a review on the forge can later be dismissed or deleted.
 func (st *State) recordReview(m *run.Membership) {
 	var reviewers []string
 	if st.counted != nil {

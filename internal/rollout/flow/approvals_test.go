@@ -136,7 +136,7 @@ func TestApproveCommand(t *testing.T) {
 		given   setup
 		unseen  []string
 		reply   string
-		records bool // the requirements, which an older release did not at the merge
+		records bool // the command stores the merge's requirements, because an older release handled the merge without storing them
 	}{
 		{name: "plans of the head", given: setup{merged}, reply: accepted, records: true},
 		{name: "plans of a later commit", given: setup{merged, func(st *State) { st.Rollout.Commit = "tip" }}, reply: accepted},
@@ -216,7 +216,7 @@ func TestObserveReviews(t *testing.T) {
 	noComment := func(st *State) { st.Published.Comment = 0 }
 	superseded := func(st *State) { st.Rollout.ID = "next" }
 	for _, tc := range []struct {
-		name, commits string // that bob has approved
+		name, commits string // commits are the commits that bob has approved
 		given         setup
 		approved      string
 	}{

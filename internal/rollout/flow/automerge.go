@@ -11,16 +11,16 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// A pendingMerge is the merge that an apply has asked for with apply.auto_merge.
+// A pendingMerge is the merge that Assize attempts with apply.auto_merge, once the pull request's apply has succeeded.
 type pendingMerge struct {
-	Head     string    `json:"head"` // the commit that was applied
+	Head     string    `json:"head"` // the head commit that was applied, and is to be merged
 	Attempts int       `json:"attempts,omitempty"`
 	Next     time.Time `json:"next,omitzero"`
-	Refused  string    `json:"refused,omitempty"`  // digest of the last attempt's refusals
-	Reported string    `json:"reported,omitempty"` // digest of the refusals in the last reply
+	Refused  string    `json:"refused,omitempty"`  // the digest of the reasons for which the last attempt to merge was refused
+	Reported string    `json:"reported,omitempty"` // the digest of the reasons that were last reported in a reply
 }
 
-// awaitsMerge reports whether the head is completely applied and should now be merged.
+// awaitsMerge reports whether the pull request's head is completely applied, so that apply.auto_merge should now merge it.
 func (st *State) awaitsMerge() bool {
 	r := st.Rollout
 	pr := st.PullRequest
@@ -35,12 +35,12 @@ func (st *State) awaitsMerge() bool {
 	return apply == forge.Success
 }
 
-// DecideMerge reports whether an attempt to merge is due, and returns the reasons against it.
+// DecideMerge reports whether an attempt at the automatic merge is due, and returns the reasons against merging.
 func (st *State) DecideMerge() (due bool, refusals []problem.Notice) {
 	if !st.awaitsMerge() {
 		return false, nil
 	}
-	if st.counted == nil { // this pass has not read the forge; the pass at Merge.Next will
+	if st.counted == nil { // this pass has not read the reviews from the forge, so leave the attempt to the pass at Merge.Next
 		st.ScheduleAfter(st.Merge.Next.Sub(st.Now))
 		return false, nil
 	}

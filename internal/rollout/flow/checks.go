@@ -13,7 +13,8 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/require"
 )
 
-// ListChecks returns the checks of the rollout's head, or nil if they must stay as they are.
+// ListChecks returns the checks that the forge should show on the rollout's head commit, or
+// nil if the existing checks must stay as they are.
 func (st *State) ListChecks() []forge.Check {
 	r := st.Rollout
 	if (r.Stale && !st.PullRequest.Open) || r.PlanOnly != st.Repository.PlanOnly {
@@ -26,15 +27,15 @@ func (st *State) ListChecks() []forge.Check {
 	} else if len(r.Diagnostics) > 0 {
 		checks[0].Title = errorTitle(r.Verdict, r.Diagnostics[0])
 	}
-	if plan != forge.Pending { // assize/apply can stay pending, and then shows no annotations
+	if plan != forge.Pending { // annotate assize/plan, because assize/apply can stay pending and a pending check shows no annotations
 		checks[0].Summary = report.RolloutHeading(r.Rollout)
 		annotateCheck(&checks[0], r)
 	}
 	return slices.Concat(checks, namedChecks(r.ReportedChecks()), st.Published.stackChecks(st.Rollout))
 }
 
-// checkDigest identifies a check's content. The heading in the summary of assize/plan follows the
-// verdict, which is no reason to write it again.
+// checkDigest returns a digest of a check's content, to tell whether the check must be written again. It
+// ignores the summary of assize/plan, which changes with every verdict and is not worth another write.
 func checkDigest(rolloutID string, c forge.Check) string {
 	if c.Name == require.PlanCheck {
 		c.Summary = ""
@@ -45,7 +46,8 @@ func checkDigest(rolloutID string, c forge.Check) string {
 	return rollout.ShortDigest(rolloutID, c.State, c.Title, c.Summary)
 }
 
-// namedChecks returns one check per name. all is sorted by name.
+// namedChecks combines the named checks that were reported for single stacks into one check
+// on the forge for each name. The argument must be sorted by name.
 func namedChecks(all []v1.NamedCheck) (checks []forge.Check) {
 	for len(all) > 0 {
 		n := slices.IndexFunc(all, func(c v1.NamedCheck) bool { return c.Name != all[0].Name })
@@ -63,10 +65,10 @@ func namedChecks(all []v1.NamedCheck) (checks []forge.Check) {
 	return checks
 }
 
-const stackChecksMax = 10 // per commit; one for every stack would use up the rate limit
+const stackChecksMax = 10 // the most stacks that get their own check on one commit; a check for every stack would use up the forge's rate limit
 
-// stackChecks names the stacks that have failed. A check cannot be deleted, so it keeps
-// following its stack when the commit is planned again.
+// stackChecks returns a check for each stack that has failed on the head commit. A forge cannot
+// delete a check, so the check goes on showing its stack's status when the commit is planned again.
 func (pub *Publisher) stackChecks(r *remote.Rollout) (checks []forge.Check) {
 	if pub.Commit != r.Head {
 		pub.Commit = r.Head

@@ -12,19 +12,19 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// A CommandEffect is what a command asks of the driver. At most one field is set.
+// A CommandEffect is the work that a command leaves to the driver. At most one field is set.
 type CommandEffect struct {
-	Apply       *Command // for [State.DecideApply], once the gate has its facts
-	Skip        *Command // for [State.DecideSkip]
+	Apply       *Command // the driver passes this command to [State.DecideApply], once it has read the gate's facts
+	Skip        *Command // the driver passes this command to [State.DecideSkip]
 	Unlock      *Unlock
-	Override    []*remote.Member // the stacks whose runs go to [State.SelectOverrides]
-	ForceUnlock *remote.Member   // the stack whose live run goes to [State.DecideForceUnlock]
+	Override    []*remote.Member // the driver reads the runs of these stacks, and passes them to [State.SelectOverrides]
+	ForceUnlock *remote.Member   // the driver looks for an unfinished run of this stack, and passes it to [State.DecideForceUnlock]
 }
 
-// An Unlock releases stacks.
+// An Unlock asks the driver to release the pull request's locks on the stacks with these Keys.
 type Unlock struct{ Keys, applied []string }
 
-// RunCommand carries out a command as far as it can without the driver.
+// RunCommand carries out a command as far as it can without I/O, and returns the work that is left to the driver.
 func (st *State) RunCommand(c Command) (e CommandEffect) {
 	switch r := st.Rollout; {
 	case c.Verb == remote.VerbHelp:
@@ -58,8 +58,8 @@ func (st *State) RunCommand(c Command) (e CommandEffect) {
 	return e
 }
 
-// RefuseUnevaluated answers the applies of a pass that has failed, and reports whether it had any.
-// Trying them again could apply long after they were asked for.
+// RefuseUnevaluated replies that the apply commands of a failed pass are refused, and reports whether the pass
+// had any. They are not retried, because a retry could start an apply long after the user asked for it.
 func (st *State) RefuseUnevaluated(commands []Command) bool {
 	if !slices.ContainsFunc(commands, func(c Command) bool { return c.Verb == remote.VerbApply }) {
 		return false
@@ -68,7 +68,8 @@ func (st *State) RefuseUnevaluated(commands []Command) bool {
 	return true
 }
 
-// auditOf returns a comment's unsaved audit entry. For other commands, changes to the result are lost.
+// auditOf returns the unsaved audit entry of a command from a comment, so that the caller
+// can amend it. For any other command it returns a dummy entry, which is not saved.
 func (st *State) auditOf(c Command) *remote.AuditedCommand {
 	if c.login == "" || c.audit >= len(st.Audit) {
 		return &remote.AuditedCommand{}
@@ -82,7 +83,7 @@ func (st *State) refuseCommand(c Command, reason string) {
 	st.queueReply("**Command refused:** " + reason)
 }
 
-// explainError returns an error and its hint in Markdown. Both can quote a comment.
+// explainError returns an error and its hint as Markdown. It escapes both, because they can quote a user's comment.
 func explainError(err error) string {
 	text := report.Prose(err.Error())
 	if hint := problem.Hint(err); hint != "" {
@@ -96,25 +97,28 @@ func (st *State) ConfirmUnlock(u *Unlock) {
 	keys := u.Keys
 	applied := u.applied
 	reply := "Unlocked " + report.StackList(keys) + "."
-	if len(applied) > 0 && !st.PullRequest.Merged { // without the lock, closing gives no such warning
+	// Warn now, because closing the pull request warns only about the applied stacks that it still has locked.
+	if len(applied) > 0 && !st.PullRequest.Merged {
 		reply += " **This pull request has applied** " + report.StackList(applied) + ". Unless it is merged first, the next apply of these stacks may revert the changes."
 	}
 	st.queueReply(reply)
 	if r := st.Rollout; r != nil && r.Error != "" {
-		outdate(st.Rollout, requested) // the lock may have been the cause
+		outdate(st.Rollout, requested) // plan again, because the released lock may have caused the rollout's error
 	}
 }
 
-// requestReplan makes this pass start a new rollout, as a maintainer has asked for.
+// requestReplan makes this pass start a new rollout, because a maintainer has asked for new plans.
 func (st *State) requestReplan() {
 	st.Requests.noteReplan(st.PullRequest.Head)
 	outdate(st.Rollout, requested)
 }
 
-// KnownKeys returns the stacks of the default branch and of all planned pull requests.
+// KnownKeys returns the sorted keys of all stacks that the server knows: the default
+// branch's stacks, and the stacks that any pull request has planned.
 func (st *State) KnownKeys() []string { return slices.Sorted(maps.Keys(st.Stacks)) }
 
-// projectKey looks for -w alone among the planned stacks, because every directory may have that workspace.
+// projectKey returns the key of the stack that the Atlantis flags -p, -d and -w select. If only -w is
+// given, it searches only the planned stacks, because every directory may have a workspace of that name.
 func (st *State) projectKey(c Command) (string, error) {
 	switch project := c.Project; {
 	case len(c.Aliased) > 1:
@@ -127,7 +131,8 @@ func (st *State) projectKey(c Command) (string, error) {
 	return c.Project.Key(st.KnownKeys())
 }
 
-// resolveProject replaces the flags of Atlantis with a key, or refuses the command.
+// resolveProject replaces a command's Atlantis flags (-p, -d and -w) with the key of the stack
+// that they select. If they select no single stack, it refuses the command and reports false.
 func (st *State) resolveProject(c *Command) bool {
 	if c.Project == (remote.Project{}) {
 		return true
@@ -142,8 +147,8 @@ func (st *State) resolveProject(c *Command) bool {
 	return true
 }
 
-// chooseKeys returns the keys that match a pattern, or all of them if there is none, and the
-// patterns that match nothing.
+// chooseKeys returns the keys that match at least one pattern, or all keys if there are no
+// patterns. It also returns the patterns that match no key.
 func chooseKeys(keys, patterns []string) (chosen, unknown []string) {
 	unknown = slices.DeleteFunc(slices.Clone(patterns), func(pattern string) bool {
 		return slices.ContainsFunc(keys, func(key string) bool { return stack.Selects(pattern, key) })

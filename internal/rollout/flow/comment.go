@@ -14,8 +14,8 @@ import (
 const (
 	commandsPerMinute = 10
 	commandAgeMax     = 24 * time.Hour
-	deniedRepliesMax  = 10 // per pull request
-	editRepliesMax    = 10 // per pull request
+	deniedRepliesMax  = 10 // the most replies about missing write access on one pull request
+	editRepliesMax    = 10 // the most replies about edited comments on one pull request, and likewise about commands in reviews
 	requestedMax      = 100
 )
 
@@ -36,21 +36,22 @@ func (in *Inbox) markRead(id int64) (isNew bool) {
 	return isNew
 }
 
-// A Command is a permitted request of a comment or the API.
+// A Command is a request from a comment or from the API, whose author is allowed to give commands.
 type Command struct {
 	remote.Command
-	Account int64    // the forge's ID of login
+	Account int64    // the forge's ID of the comment's author
 	Aliased []string // set by the driver: the keys whose alias on the default branch is Project.Name
 
 	login   string // the comment's author; "" for a command that is not a comment
-	audit   int    // for a comment, its index in the pass's audited commands
+	audit   int    // for a command from a comment, the index of its entry in Effects.Audit
 	written remote.CommentTime
-	unseen  []string // stacks whose plans are newer than the comment
+	unseen  []string // the keys of the stacks whose plans are newer than the comment, so that its author cannot have seen them
 	seen    approval.View
-	resumed *waitingApply // set if the command has waited since an earlier pass
+	resumed *waitingApply // set if the command is an apply that has been waiting since an earlier pass
 }
 
-// ReadCommands consumes the new commands, and returns the permitted ones.
+// ReadCommands consumes the queued commands and the pull request's new comments, and returns the
+// commands whose authors may give them. lastRead is when the previous pass read the pull request.
 func (st *State) ReadCommands(comments []forge.Comment, users People, lastRead time.Time) (commands []Command) {
 	authorise := func(c remote.Command, from forge.Comment) bool {
 		accepted := st.Inbox.admitCommand(st, users, from)
@@ -116,12 +117,13 @@ func (st *State) plannedAfter(written remote.CommentTime) (keys []string) {
 	return keys
 }
 
-// predatesPlans reports whether the comment is older than the plan of one of the stacks.
+// predatesPlans reports whether the command's comment was written before the plan of any of the given stacks was ready.
 func (c Command) predatesPlans(keys []string) bool {
 	return slices.ContainsFunc(c.unseen, func(key string) bool { return slices.Contains(keys, key) })
 }
 
-// replyToEdit replies once that edited comments are not run as commands, because other users can edit them.
+// replyToEdit replies, once for each comment, that an edited comment is not run as a
+// command. The reason is that users other than the author can edit a comment.
 func (in *Inbox) replyToEdit(out outbox, id int64) {
 	if len(in.Edited) < editRepliesMax && !slices.Contains(in.Edited, id) {
 		in.Edited = append(in.Edited, id)
@@ -129,8 +131,8 @@ func (in *Inbox) replyToEdit(out outbox, id int64) {
 	}
 }
 
-// AnswerReviews replies once to each review that starts with a command. It does not run them: a review
-// may have been drafted before the plans, and the forges do not say whether another user has edited it.
+// AnswerReviews replies once to each review whose text starts with a command, saying that the command is ignored. A review
+// may have been drafted before the plans were ready, and the forges do not say whether another user has edited it.
 func (st *State) AnswerReviews(reviews []forge.Review) {
 	for _, review := range reviews {
 		c, ok := remote.ParseCommand(review.Body)
@@ -150,7 +152,8 @@ func (in *Inbox) replyToReview(out outbox, review forge.Review) {
 	}
 }
 
-// replyToAtlantis points to Assize's commands only once, because Atlantis may still be running too.
+// replyToAtlantis answers a comment such as "atlantis plan" with the matching Assize command.
+// It does so only once for each pull request, because Atlantis may still be running too.
 func (in *Inbox) replyToAtlantis(out outbox, repository forge.Repository, body string) {
 	words := strings.Fields(strings.ToLower(body))
 	verbs := []string{"plan", "apply", "unlock", "import", "state", "help"}
@@ -162,7 +165,8 @@ func (in *Inbox) replyToAtlantis(out outbox, repository forge.Repository, body s
 	out.queueReply("**Command ignored:** it is addressed to Atlantis. To address Assize, start the comment with " + report.Code("assize "+words[1]) + ".")
 }
 
-// admitCommand checks the permission first, so that strangers cannot use up the rate limit.
+// admitCommand reports whether a comment's author has write access and is within the rate limit
+// for commands. It checks the access first, so that strangers cannot use up the rate limit.
 func (in *Inbox) admitCommand(out outbox, users People, c forge.Comment) bool {
 	switch {
 	case users.CanPush(c.Author):

@@ -18,7 +18,7 @@ func TestMistypedCommandIsAnsweredOnce(t *testing.T) {
 	st.Now = time.Now()
 	st.Ledger = &approval.Ledger{}
 	comments := []forge.Comment{
-		{ID: 1, Body: "asize plan"}, // too old
+		{ID: 1, Body: "asize plan"}, // this comment is too old to get a reply
 		{ID: 2, Body: "assise plan", Created: st.Now, Own: true},
 		{ID: 3, Body: "LGTM\nassize apply", Created: st.Now},
 	}

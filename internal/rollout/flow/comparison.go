@@ -12,12 +12,12 @@ import (
 	"github.com/assize-iac/assize/internal/run"
 )
 
-// hasUnappliedChanges reports whether an approval of m covered changes that are still to be made.
+// hasUnappliedChanges reports whether a member of an approved rollout has planned changes that have not been applied yet.
 func hasUnappliedChanges(m *remote.Member) bool {
 	return m.Summary != nil && !m.Linked && !m.Is(api.StackUnchanged, api.StackApplied)
 }
 
-// ListDropped returns the keys of the stacks whose approved changes r lacks altogether.
+// ListDropped returns the keys of the stacks that have unapplied changes in the approved rollout, but are missing from the new rollout r.
 func ListDropped(approved, r *remote.Rollout) (keys []string) {
 	for _, m := range approved.Members {
 		if r.Member(m.Key) == nil && hasUnappliedChanges(m) {
@@ -27,19 +27,20 @@ func ListDropped(approved, r *remote.Rollout) (keys []string) {
 	return keys
 }
 
-// A Comparison asks the driver how a stack's new plan exceeds an earlier one.
+// A Comparison asks the driver to find out whether a stack's new plan has changes that an earlier plan did not show.
 type Comparison struct {
-	Run    string // of the earlier plan; "" if there is none
-	Edited bool   // the plans are of different commits, so any difference counts
+	Run    string // the ID of the run that made the earlier plan; "" if the stack had no earlier plan
+	Edited bool   // the two plans are of different commits, so every difference is reported, not only additional changes
 }
 
-// SelectComparison returns the comparison that a new plan needs, or nil. approved is the
-// rollout that [Approvals] names, and empty if there is none.
+// SelectComparison returns the earlier plan with which the driver must compare a stack's new plan, or nil if
+// no comparison is needed. approved is the rollout that was last approved, and is empty if there is none.
 func (st *State) SelectComparison(m *remote.Member, x *run.Remote, approved *remote.Rollout) *Comparison {
 	switch {
-	case m.Linked: // no approval on the forge covers its apply
+	case m.Linked: // an approval on the forge never covers the apply of a linked stack
 		return nil
-	case m.AppliedAt > 0 && !x.HasChanges: // the plan only forgets the objects that have moved to other stacks
+	// The stack is already applied, and this plan only forgets the objects that have moved to other stacks.
+	case m.AppliedAt > 0 && !x.HasChanges:
 		return nil
 	case m.FollowsApply() && (x.HasChanges || x.MovesObjects()):
 		return &Comparison{Run: m.Reviewed}
@@ -54,7 +55,7 @@ func (st *State) SelectComparison(m *remote.Member, x *run.Remote, approved *rem
 	}
 	was := cmp.Or(approved.Member(m.Key), &remote.Member{})
 	if x.HasChanges || x.MovesObjects() {
-		// After the merge, the question is only whether the plan stays within the approved one.
+		// After the merge, it only matters whether the new plan stays within the approved plan, even if the commits differ.
 		return &Comparison{Run: was.Run, Edited: st.isEditedSince(approved, m) && st.PullRequest.Open}
 	}
 	sameUpdate := x.UpdatesState && was.Summary != nil && *was.Summary == (api.Summary{})
@@ -68,7 +69,8 @@ func (st *State) isEditedSince(approved *remote.Rollout, m *remote.Member) bool 
 	return approved.ID != "" && !slices.Contains(st.Reviews.listHeads(st.PullRequest.Head, m.Key), approved.Head)
 }
 
-// ObserveComparison takes the result of a [Comparison]. reason is "" if the plan stays within the earlier one.
+// ObserveComparison takes the result of a [Comparison]. reason says how the new plan exceeds the earlier
+// plan, and is "" if it does not. During an apply, a plan that exceeds its preview stops the apply.
 func (st *State) ObserveComparison(m *remote.Member, approved *remote.Rollout, reason string, changes v1.ChangeList) {
 	if m.FollowsApply() {
 		if m.Difference, m.Review.Difference = reason, changes; reason != "" {

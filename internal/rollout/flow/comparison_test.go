@@ -48,7 +48,7 @@ func TestSelectComparison(t *testing.T) {
 		approved, given setup
 		plan            run.Remote
 		want            *Comparison
-		noted           bool // that the approved changes are gone
+		noted           bool // the stack gets a note that its approved changes will not be applied
 	}{
 		{name: "changes are compared", plan: changes, want: &Comparison{Run: "approved"}},
 		{name: "moves are compared", plan: moves, want: &Comparison{Run: "approved"}},

@@ -14,9 +14,10 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
-// This file describes a rollout to the ledger of approvals, and counts those that cover its plans.
+// This file describes a rollout's plans to the ledger of approvals, and counts the approvals that cover those plans.
 
-// describeView returns what a rollout's comment shows.
+// describeView returns the plans that a rollout's sticky comment shows to reviewers, and the
+// progress of the plans that are not ready yet.
 func describeView(r *remote.Rollout) (approval.View, approval.Progress) {
 	v := approval.View{Head: r.Head, Rollout: r.ID, Runs: map[string]string{}, Operations: map[string][]string{}}
 	progress := approval.Progress{Held: len(r.Held()) > 0, Code: plannedCode(r)}
@@ -38,7 +39,8 @@ func describeView(r *remote.Rollout) (approval.View, approval.Progress) {
 	return v, progress
 }
 
-// digestOperation identifies the parts of an operation. Fewer parts need no new approval, but fewer targets do.
+// digestOperation returns one digest for each part of an operation, such as one import or one replacement, so that dropping a part needs
+// no new approval. The destroy flag and all targets form a single part, because a plan with fewer targets does need a new approval.
 func digestOperation(o *api.Operation) (parts []string) {
 	if o == nil {
 		return nil
@@ -58,7 +60,7 @@ func digestOperation(o *api.Operation) (parts []string) {
 	return parts
 }
 
-// observeShown notes that the pull request's comment is up to date.
+// observeShown tells the ledger that the sticky comment now shows the rollout's plans, so that later approvals are tied to those plans.
 func (rv *Reviews) observeShown(r *remote.Rollout, now time.Time) {
 	if !r.Stale {
 		v, progress := describeView(r)
@@ -67,8 +69,9 @@ func (rv *Reviews) observeShown(r *remote.Rollout, now time.Time) {
 	}
 }
 
-// needsCover reports whether a stack has changes that an approval must have shown. The plan that
-// follows a stack's own apply releases moved objects, and is compared with the applied one instead.
+// needsCover reports whether a stack's plan has changes that reviewers must have seen for their
+// approval to count. One plan is exempt: after a stack's own apply, a further plan releases the
+// objects that moved away, and that plan is compared with the applied plan instead.
 func needsCover(m *remote.Member) bool {
 	if m.Linked || m.NoChanges {
 		return false
@@ -77,7 +80,8 @@ func needsCover(m *remote.Member) bool {
 	return (m.HasPlan() || m.Is(api.StackApplying)) && !releases
 }
 
-// describePlan returns a stack's plan. heads are the commits that have its code.
+// describePlan returns what the ledger needs to know to decide whether an approval covers a
+// stack's plan. heads are the commits in which the stack has the same code.
 func describePlan(m *remote.Member, heads []string) approval.Plan {
 	p := approval.Plan{Key: m.Key, Heads: heads, Operations: digestOperation(m.Operation)}
 	if !needsCover(m) {
@@ -86,7 +90,8 @@ func describePlan(m *remote.Member, heads []string) approval.Plan {
 
 	p.Run = m.Run
 	p.Destroys = m.Summary == nil || m.Summary.Destroy+m.Summary.Invoke > 0
-	if m.Difference == "" { // otherwise an unknown value may hide what exceeds its preview
+	// If the plan exceeds its preview, ignore the comparisons with earlier plans: an unknown value in those plans may hide the excess.
+	if m.Difference == "" {
 		p.Within = m.Within
 	}
 	if m.ChangesOmitted == 0 {
@@ -99,7 +104,8 @@ func (rv *Reviews) planOf(head string, m *remote.Member) approval.Plan {
 	return describePlan(m, rv.listHeads(head, m.Key))
 }
 
-// ListUncompared returns the earlier runs that the driver must compare with a stack's plan, for [remote.Member.Within].
+// ListUncompared returns the IDs of the earlier runs that users have seen for a stack, and that have not been compared
+// with the stack's current plan yet. The driver compares them, and stores the results in [remote.Member.Within].
 func (st *State) ListUncompared(m *remote.Member) (runs []string) {
 	ledger := st.Ledger
 	if source := st.Push.sourceOf(st.Rollout, m); source != nil {
@@ -123,7 +129,8 @@ func (st *State) ListUncompared(m *remote.Member) (runs []string) {
 	})
 }
 
-// spendApprovals takes the changes of a stack's ended apply from the approvals.
+// spendApprovals marks the changes that a stack's ended apply has made as used, so that the
+// existing approvals do not cover the same changes a second time.
 func (st *State) spendApprovals(m *remote.Member) {
 	ended := m.Is(api.StackApplied) || m.PartlyApplied
 	if !ended || m.Spent {
@@ -145,13 +152,15 @@ func (st *State) spendApprovals(m *remote.Member) {
 // spend marks changes of a stack as applied, so that no approval so far covers the same changes a second time.
 func (rv *Reviews) spend(key string, used approval.Spent) { rv.Ledger.Spend(key, used) }
 
-// listsAllDone is false if a list is cut, or if a resource failed after its change was made.
+// listsAllDone reports whether a failed apply's result names every change that was made. It does
+// not if one of its address lists is truncated, or if a resource failed after its change was made.
 func listsAllDone(a *api.ApplyResult) bool {
 	listed := len(a.Done.Addresses) == a.Done.Count && len(a.Failed.Addresses) == a.Failed.Count
 	return listed && !slices.ContainsFunc(a.Failed.Addresses, func(address string) bool { return strings.HasSuffix(address, diagnostic.NoteComplete) })
 }
 
-// listStanding returns the standing approvals of those who may approve. Authors cannot.
+// listStanding returns the approvals that have not been withdrawn, from the reviewers who
+// have write access and are not among the authors.
 func listStanding(ledger *approval.Ledger, reviews []forge.Review, users People, authors ...string) []approval.Entry {
 	return slices.DeleteFunc(ledger.Standing(reviews), func(e approval.Entry) bool {
 		isAuthor := slices.ContainsFunc(authors, func(login string) bool { return strings.EqualFold(login, e.Reviewer) })
@@ -159,7 +168,8 @@ func listStanding(ledger *approval.Ledger, reviews []forge.Review, users People,
 	})
 }
 
-// splitApprovers returns the users whose approval covers a plan, and the others who have approved its code.
+// splitApprovers returns the users whose approval covers a plan, and the users who approved
+// the same code but whose approval does not cover the plan.
 func splitApprovers(standing []approval.Entry, p approval.Plan) (covering, voided []string) {
 	for _, e := range standing {
 		if e.Covers(p) {
@@ -171,7 +181,8 @@ func splitApprovers(standing []approval.Entry, p approval.Plan) (covering, voide
 	return covering, voided
 }
 
-// countApprovals is [splitApprovers] for each stack of the pull request.
+// countApprovals returns, for each stack of the pull request, the users whose approval covers its plan.
+// It also returns the users who approved the current code, but whose approval does not cover every plan.
 func (rv *Reviews) countApprovals(r *remote.Rollout, head string, standing []approval.Entry) (approvers remote.Approvers, voided []string) {
 	approvers.OfHead, voided = splitApprovers(standing, approval.Plan{Heads: rv.listHeads(head, allStacks)})
 	approvers.ByStack = map[string][]string{}
@@ -191,7 +202,7 @@ func (rv *Reviews) coversAll(r *remote.Rollout, head string, e approval.Entry) b
 	return !slices.ContainsFunc(r.Members, func(m *remote.Member) bool { return !e.Covers(rv.planOf(head, m)) })
 }
 
-// mergeConsent returns the consent with everyone whose approval by comment stands.
+// mergeConsent returns the requirements that were recorded at the merge, together with the users whose approval by comment still stands.
 func (rv *Reviews) mergeConsent() remote.MergeConsent {
 	c := rv.Consent
 	c.Approvers = nil

@@ -14,17 +14,17 @@ import (
 )
 
 const (
-	issuesPerPoll = 5  // leaves most of the hourly limit to pull requests
-	wholeCheck    = "" // the key of the issue about a check that planned no stack
+	issuesPerPoll = 5  // the most drift issues that one pass writes; this leaves most of the forge's hourly rate limit to pull requests
+	wholeCheck    = "" // stands in for the stack key of the issue about a drift check that failed before it planned any stack
 	checkFailed   = "failed"
 )
 
 type issue struct {
 	Number  int    `json:"number"`
-	Changes string `json:"changes"` // digest, or checkFailed
+	Changes string `json:"changes"` // the digest of the drift that the issue reports, or checkFailed
 }
 
-// An IssueUpdate is the desired content of the issue with a key.
+// An IssueUpdate is the content that the drift issue of one stack should have on the forge.
 type IssueUpdate struct {
 	forge.Issue
 	key, changes string
@@ -57,7 +57,8 @@ func (st *State) issueUpdates() []IssueUpdate {
 	return updates
 }
 
-// SelectIssueUpdates returns the issues to write now. ignored are the keys whose drift is to be ignored.
+// SelectIssueUpdates returns the drift issues to create, edit or close now. ignored are the
+// keys of the stacks whose drift users have chosen to ignore.
 func (st *State) SelectIssueUpdates(ignored []string) (updates []IssueUpdate) {
 	for _, u := range st.issueUpdates() {
 		known := st.Published.Issues[u.key]
@@ -85,7 +86,7 @@ func (st *State) renderDriftDiff(u IssueUpdate) string {
 	return "\n" + comment.JobSummary(r, "[the run]("+r.Stacks[0].RunURL+")", room)
 }
 
-// ObserveIssue notes that an issue has been written, or is gone from the forge.
+// ObserveIssue notes that a drift issue has been written, or that the forge no longer has the issue.
 func (pub *Publisher) ObserveIssue(u IssueUpdate, gone bool) {
 	if pub.Issues == nil {
 		pub.Issues = map[string]issue{}

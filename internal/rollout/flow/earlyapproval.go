@@ -9,13 +9,14 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// This file gives the approvals that came before their plans the first plans of the announced stacks.
+// This file handles early approvals, which reviewers give before the plans are ready. An early
+// approval covers the first plan of each stack that Assize had announced it would plan.
 
 func plannedCode(r *remote.Rollout) approval.Code {
 	return approval.Code{Commit: r.Commit, MergedWith: r.MergedWith}
 }
 
-// plansHead reports whether the rollout is the current one of the pull request's head.
+// plansHead reports whether the subject has a rollout of the pull request's current head commit, and that rollout has not ended.
 func (st *State) plansHead() bool {
 	r := st.Rollout
 	return r != nil && !r.Retired() && r.Head == st.PullRequest.Head
@@ -51,7 +52,8 @@ func (st *State) isOnlyNamed(m *remote.Member) bool {
 	return isNamed && !slices.ContainsFunc(m.Reasons, func(why api.Reason) bool { return why != api.ReasonRequested })
 }
 
-// ListAnnouncedCode returns the earlier merges that the driver must compare with the rollout's, for [State.ObserveAnnouncedCode].
+// ListAnnouncedCode returns the code that was announced to early approvals and that differs from the code now planned, because the head
+// was merged with another base commit. The driver compares each entry with the planned code, and calls [State.ObserveAnnouncedCode].
 func (st *State) ListAnnouncedCode() []approval.Code {
 	if !st.plansHead() {
 		return nil

@@ -9,8 +9,9 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
-// forceUnlockCommand makes a stack's next plan begin by releasing a lock of its backend,
-// because only a runner has the backend's credentials. The runner checks for live runs again.
+// forceUnlockCommand returns the one planned stack that a force-unlock command names, or refuses the command
+// and returns nil. The backend's lock is released at the start of the stack's next plan, because only a runner
+// has the backend's credentials. The runner checks again that no unfinished run holds the lock.
 func (st *State) forceUnlockCommand(c Command) *remote.Member {
 	keys, ok := st.currentStacks(c)
 	if !ok {
@@ -23,7 +24,8 @@ func (st *State) forceUnlockCommand(c Command) *remote.Member {
 	return st.Rollout.Member(keys[0])
 }
 
-// DecideForceUnlock completes a force-unlock command. live is a run of m that may hold the lock, or "".
+// DecideForceUnlock accepts or refuses a force-unlock command for the stack m. live is the
+// ID of an unfinished run of that stack, which may hold the backend's lock, or "".
 func (st *State) DecideForceUnlock(c Command, m *remote.Member, live string, users People) error {
 	keys := []string{m.Key}
 	refusals := st.Rollout.RequesterRefusals(users, c.login, keys)

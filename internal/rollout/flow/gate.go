@@ -34,18 +34,19 @@ func (g *Gate) observeStart(r *remote.Rollout, a *Apply) {
 	}
 }
 
-// An Apply has passed the gate. The driver tries to lock its stacks, and then calls [State.StartApply].
+// An Apply is a request to apply stacks that the gate has allowed. The driver tries to lock
+// the stacks, and then calls [State.StartApply].
 type Apply struct {
 	Selected []string
 
 	requester string
 	keepOpen  bool
 	ofMerge   bool
-	request   *remote.PushRequest // for a branch
+	request   *remote.PushRequest // set only for the apply of a branch's rollout
 }
 
-// CheckGate evaluates the review layer, and the whole gate for an apply in progress. It returns
-// the merge's apply when that is due.
+// CheckGate updates the rollout's refusals about reviews, and stops an apply in progress that the gate
+// no longer allows. If a merged pull request's apply is due and allowed, CheckGate returns that apply.
 func (st *State) CheckGate(facts ReviewFacts, users People) (*Apply, error) {
 	r := st.Rollout
 	st.observeReviewFacts(facts, users)
@@ -68,7 +69,8 @@ func (st *State) CheckGate(facts ReviewFacts, users People) (*Apply, error) {
 	return a, err
 }
 
-// IsMergeApplyDue reports whether the merge's apply has its plans, and waits for no lock.
+// IsMergeApplyDue reports whether the apply that follows a merge can go to the gate: its
+// plans are ready, and no other subject has locked its stacks.
 func (st *State) IsMergeApplyDue() bool {
 	r := st.Rollout
 	if !st.MergeApply {
@@ -78,18 +80,20 @@ func (st *State) IsMergeApplyDue() bool {
 	return hasPlans && st.UnreadRename == 0 && !isLocked(r.Members.Needed(nil))
 }
 
-// haltApply stops the apply in progress if there is a reason.
+// haltApply stops the apply in progress from starting more stacks, and replies with the refusals. It does nothing without refusals.
 func (st *State) haltApply(refusals []problem.Notice) {
 	if len(refusals) > 0 && st.Rollout.Selected != nil {
 		st.Rollout.Selected = nil
-		if isBehind(st.Rollout) { // the new merge has waited for this apply
+		// The base branch has changed a stack, and planning the new merge result had to wait for this apply; do that soon.
+		if isBehind(st.Rollout) {
 			st.ScheduleAfter(time.Second)
 		}
 		st.queueReply("**Apply stopped.**\n\n" + report.GateRefusals(problem.Refusals(refusals)))
 	}
 }
 
-// DecideApply answers an apply command. It returns nil unless the gate allows it.
+// DecideApply evaluates the gate for an apply command. It returns the apply if the gate
+// allows it, and nil if the command is refused or must wait.
 func (st *State) DecideApply(c Command, users People) (*Apply, error) {
 	if st.Gate.endWait(st.Rollout, st.Now, st, c) || st.refuseLinkedApply(c) {
 		return nil, nil
@@ -165,14 +169,15 @@ func (st *State) decideMergeApply(users People) (*Apply, error) {
 	return st.admitApply(a, refusals), nil
 }
 
-// applyRefusals evaluates all five layers of the gate.
+// applyRefusals returns the refusals of all five layers of the gate (requester, review, plan, check
+// and lock) for an apply of the selected stacks by a user. more are the caller's own refusals.
 func (st *State) applyRefusals(users People, login string, selected []string, more []problem.Notice) []problem.Notice {
 	r := st.Rollout
 	return slices.Concat(r.RequesterRefusals(users, login, selected), r.SelfApprovalRefusals(users, st.Reviews.mergeConsent(), login, st.counted.approvers, selected),
 		st.reviewRefusals(users, selected), more, r.StartRefusals(selected), r.StackRefusalsFor(selected))
 }
 
-// admitApply returns a, or answers with the refusals and returns nil.
+// admitApply returns the apply if there are no refusals. Otherwise it replies with the refusals and returns nil.
 func (st *State) admitApply(a *Apply, refusals []problem.Notice) *Apply {
 	if a.request != nil {
 		st.Rollout.Refusals = refusals
@@ -189,7 +194,8 @@ func (st *State) refuseApply(refusals []problem.Notice) {
 	st.queueReply("**Apply refused.**\n\n" + report.GateRefusals(problem.Refusals(refusals)))
 }
 
-// StartApply starts an apply, unless another subject has locked its stacks first. The apply of a merge is then retried.
+// StartApply starts an apply whose stacks the driver has locked. If another subject took the
+// locks first, a user's apply is refused, and the apply that follows a merge is retried.
 func (st *State) StartApply(a *Apply, locked bool) {
 	r := st.Rollout
 	if !locked {
@@ -209,8 +215,8 @@ func (st *State) StartApply(a *Apply, locked bool) {
 	r.Settle()
 }
 
-// refuseLinkedApply rejects an apply command that selects nothing but linked stacks. Write access to the
-// repository does not grant permission to apply those.
+// refuseLinkedApply rejects an apply command that selects only linked stacks, because write
+// access to the repository gives no permission to apply a linked stack.
 func (st *State) refuseLinkedApply(c Command) (refused bool) {
 	r := st.Rollout
 	own, _ := chooseKeys(r.Members.OwnKeys(), c.Stacks)

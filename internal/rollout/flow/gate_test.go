@@ -135,7 +135,7 @@ func TestMergeApply(t *testing.T) {
 	}
 }
 
-// failingStaff has no error until its first lookup.
+// failingStaff reports no error before its first lookup of a user, and an error afterwards.
 type failingStaff struct{ staff }
 
 func (s *failingStaff) CanPush(string) bool {

@@ -11,11 +11,12 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
-// unappliedEdits are the imports and state removals that merged pull requests have left, by
-// stack key. A plan of their base branch without them would create or destroy those resources.
+// unappliedEdits are the imports and state removals that merged pull requests requested but did not apply, by stack key.
+// Later plans on the same base branch must include them, or those plans would create or destroy the resources concerned.
 type unappliedEdits map[string]api.Operation
 
-// ObserveBaseBranch notes what a pull request would apply along with its own changes.
+// ObserveBaseBranch notes the unapplied work of the base branch that the pull request would apply along with its
+// own changes: pending stacks, skipped stacks, imports and state removals. others are the merged pull requests.
 func (st *State) ObserveBaseBranch(branch *Record, others []Contributor) {
 	st.edits = unappliedEdits{}
 	st.basePending = branch.Push.Pending
@@ -32,11 +33,13 @@ func (st *State) ObserveBaseBranch(branch *Record, others []Contributor) {
 		}
 	}
 
-	if st.Rollout != nil { // the rollout may have been resolved before the branch's subject had read the tip
+	// The rollout may have begun before the base branch's subject had read its newest commit, so update what it inherits.
+	if st.Rollout != nil {
 		st.InheritPending(st.Rollout)
 	}
 
-	// The branch's subject takes over a merge only later, such as after its own apply.
+	// Add the operations of the merged pull requests that the base branch's subject has not
+	// taken over yet. That subject may lag behind, for example while its own apply runs.
 	for _, other := range others {
 		pr := other.PullRequest
 		mergedIntoBase := pr.Merged && pr.Base == st.PullRequest.Base
@@ -49,8 +52,9 @@ func (st *State) ObserveBaseBranch(branch *Record, others []Contributor) {
 	}
 }
 
-// editsToInherit returns the unapplied edits that a stack's plan must have, and their digest
-// or "". A branch that is behind may lack the configuration that they need.
+// editsToInherit returns the imports and state removals of merged pull requests that concern a
+// stack, and their digest. The digest is "" if the stack's plan must not include them, for example
+// because the pull request is behind its base and may lack the configuration that they need.
 func (st *State) editsToInherit(m *remote.Member) (o api.Operation, digest string) {
 	o = mergeStateEdits(st.edits[m.MovedFrom], st.edits[m.Key])
 	inherits := !m.Linked && !m.Behind && !m.Destroys()
@@ -63,7 +67,7 @@ func (st *State) editsToInherit(m *remote.Member) (o api.Operation, digest strin
 	return o, digest
 }
 
-// digestEdits identifies the imports and state removals of an operation; "" means none.
+// digestEdits returns a digest of an operation's imports and state removals, or "" if it has neither.
 func digestEdits(o *api.Operation) string {
 	if o == nil || !o.EditsState() {
 		return ""
@@ -72,7 +76,8 @@ func digestEdits(o *api.Operation) string {
 	return rollout.ShortDigest(rollout.Union(o.Remove, nil), imports)
 }
 
-// inheritEdits adds the unapplied edits to the operations of a new rollout.
+// inheritEdits adds the imports and state removals that merged pull requests left unapplied
+// to the stacks of a new rollout, with a warning.
 func (st *State) inheritEdits(r *remote.Rollout) {
 	for _, m := range r.Members {
 		inherited, digest := st.editsToInherit(m)
@@ -83,7 +88,7 @@ func (st *State) inheritEdits(r *remote.Rollout) {
 		if m.Operation != nil {
 			own = *m.Operation
 		}
-		own = mergeStateEdits(own, mergeStateEdits(inherited, own)) // the pull request's own import of an address wins
+		own = mergeStateEdits(own, mergeStateEdits(inherited, own)) // if both import the same address, the pull request's own import wins
 		m.Operation = &own
 		m.InheritedEdits = digest
 		r.Warn(problem.Notice{Stacks: []string{m.Key}, Message: "the plan of " + m.Key + " includes the imports and state removals that a merged pull request left unapplied; " +
@@ -91,8 +96,9 @@ func (st *State) inheritEdits(r *remote.Rollout) {
 	}
 }
 
-// declineEdits drops the inherited edits of the named stacks, and reports whether there were
-// any. A reset that can mean one of the pull request's own operations never does.
+// declineEdits handles assize reset for stacks that have inherited imports or state removals from
+// merged pull requests. It plans them again without those edits, and reports whether any stack
+// matched. It does nothing if a pattern also matches one of the pull request's own operations.
 func (st *State) declineEdits(patterns []string) bool {
 	own, _ := chooseKeys(st.operationKeys(), patterns)
 	if st.Rollout == nil || len(patterns) == 0 || len(own) > 0 {

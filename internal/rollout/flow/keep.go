@@ -10,7 +10,8 @@ import (
 
 // This file decides which plans outlast a push (docs/reference/large-stacks.md#keep-plans-after-a-push).
 
-// reservePlans spares the finished plans when nothing but a push outdates the rollout.
+// reservePlans keeps the runs of finished plans from being stopped when only a push has
+// outdated the rollout, so that the next rollout can reuse those plans.
 func (st *State) reservePlans() {
 	pr := st.PullRequest
 	r := st.Rollout
@@ -30,7 +31,7 @@ func (st *State) reservePlans() {
 	}
 }
 
-// ReleasePlans gives up the reserved plans, and reports whether there were any.
+// ReleasePlans gives up the plans that a rollout has reserved for reuse after a push, and reports whether it had any. r may be nil.
 func ReleasePlans(r *remote.Rollout) bool {
 	if r == nil || len(r.Reserved) == 0 {
 		return false
@@ -39,11 +40,13 @@ func ReleasePlans(r *remote.Rollout) bool {
 	return true
 }
 
-// OfferPlans lets the stacks of next take the reserved plans, unless the push affects them.
+// OfferPlans offers each stack of the next rollout the plan that the current rollout has
+// reserved for it, unless the stack is among those that the push affects.
 func (st *State) OfferPlans(next *remote.Rollout, affected []*remote.Member) {
 	last := st.Rollout
 	push := remote.Rollout{Members: affected}
-	if !st.PullRequest.Open || next.PolicyChange != nil { // changed settings could hide a change from the comparison
+	// If the pull request changes settings or policies, the list of affected stacks cannot be trusted.
+	if !st.PullRequest.Open || next.PolicyChange != nil {
 		return
 	}
 	for _, m := range next.Members {
@@ -60,8 +63,8 @@ func (st *State) OfferPlans(next *remote.Rollout, affected []*remote.Member) {
 	}
 }
 
-// WantsOffered reports whether a stack should keep its offered plan, provided that its states and
-// variables are unchanged.
+// WantsOffered reports whether a stack should reuse the plan from before a push: the plan must be recent, and the
+// stack must not have drifted. The driver must still check that the plan's states and variables are unchanged.
 func (st *State) WantsOffered(m *remote.Member) bool {
 	if m.Offered == nil || !m.Is(v1.StackPending) {
 		return false
@@ -70,7 +73,8 @@ func (st *State) WantsOffered(m *remote.Member) bool {
 	return recent && !st.Stacks[m.Key].Drifted
 }
 
-// MayRefreshMinimally is false for a stack that is planned in order to see outside changes.
+// MayRefreshMinimally reports whether a stack's plan may use a minimal refresh. It may not if the plan's purpose is
+// to find changes made outside Assize: in a drift check, for a drifted stack, or when a user has named the stack.
 func (st *State) MayRefreshMinimally(m *remote.Member) bool {
 	named := slices.ContainsFunc(st.Requested, func(pattern string) bool { return stack.Selects(pattern, m.Key) }) || st.pendingOf(m.Key).Requested
 	looksForDrift := st.Kind == v1.RolloutDrift || named || st.Stacks[m.Key].Drifted

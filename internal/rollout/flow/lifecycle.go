@@ -11,7 +11,8 @@ import (
 	"github.com/assize-iac/assize/internal/run/wait"
 )
 
-// AdoptRollout makes r the subject's rollout.
+// AdoptRollout makes r the subject's current rollout. It records each stack's unlock counts,
+// so that later passes can tell whether another subject has held the stack since.
 func (st *State) AdoptRollout(r *remote.Rollout, id, url string) {
 	r.ID = id
 	r.URL = url
@@ -45,7 +46,8 @@ func (st *State) AdoptRollout(r *remote.Rollout, id, url string) {
 	}
 }
 
-// StopRollout keeps the rollout from starting more runs. It reports false if there is none to end.
+// StopRollout keeps the current rollout from starting more runs. It reports false if the
+// subject has no rollout, or if the rollout has already ended.
 func (st *State) StopRollout(status string) bool {
 	r := st.Rollout
 	if r == nil || r.Retired() {
@@ -59,8 +61,8 @@ func (st *State) StopRollout(status string) bool {
 	return true
 }
 
-// EndRollout follows [State.StopRollout]. It reports false while an apply is running, because
-// interrupting that could lose state.
+// EndRollout gives a rollout its final status, after [State.StopRollout] has stopped it. It does nothing
+// and reports false while an apply is running, because interrupting an apply could lose state.
 func (st *State) EndRollout(status string) bool {
 	r := st.Rollout
 	if len(r.Keys(api.StackApplying)) > 0 {
@@ -93,10 +95,10 @@ func (st *State) branchOf(r *remote.Rollout) string {
 	return r.BaseBranch(st.DefaultBranch)
 }
 
-// NoteStarter remembers who asked for the next rollout, which may begin in a later pass.
+// NoteStarter remembers the user who asked through the API for the next rollout, because that rollout may begin only in a later pass.
 func (rq *Requests) NoteStarter(r *remote.Rollout, commands []remote.Command) {
 	if r != nil && r.Status == v1.RolloutApplying {
-		return // the request is refused
+		return // a request for new plans is refused during an apply
 	}
 	for _, c := range commands {
 		if c.By != nil && c.Push == nil {
@@ -105,7 +107,7 @@ func (rq *Requests) NoteStarter(r *remote.Rollout, commands []remote.Command) {
 	}
 }
 
-// startersOf returns the users who asked for a stack's plan, the latest one last.
+// startersOf returns the users who asked for a stack's plan. The user who asked most recently comes last.
 func (st *State) startersOf(m *remote.Member) (all []run.Actor) {
 	if pending := st.Push.Pending[m.Key]; pending != nil && pending.Requested && pending.By != nil {
 		all = append(all, *pending.By)

@@ -13,11 +13,11 @@ import (
 	"github.com/assize-iac/assize/internal/vcs"
 )
 
-// A LinkedStack is a stack of the server that takes its files from the repository.
+// A LinkedStack is a stack that is defined on the server, and whose link takes its files from the repository (docs/reference/vcs.md).
 type LinkedStack struct {
 	ID, Name string
 	Spec     vcs.Link
-	Obstacle string // why it cannot run, or ""
+	Obstacle string // the reason why the stack cannot run, or ""
 
 	Speculative, AutoApply, TakesRuns bool
 }
@@ -26,7 +26,8 @@ func (l LinkedStack) key() string {
 	return stack.Key{Path: l.Spec.Directory, Instance: l.Name}.String()
 }
 
-// NewMember returns the stack's speculative member. trusted are the base's settings for its directory.
+// NewMember returns the rollout member for a speculative plan of the linked stack. trusted
+// are the settings that the base branch has for the stack's directory.
 func (l LinkedStack) NewMember(trusted settings.Effective, archive string) *remote.Member {
 	return &remote.Member{Archive: archive, SummaryOnly: trusted.PlanOutput == "summary",
 		Requires: require.ForPlans(trusted),
@@ -39,8 +40,8 @@ func (st *State) TargetsLink(l vcs.Link) bool {
 	return cmp.Or(l.Branch, st.DefaultBranch) == st.PullRequest.Base
 }
 
-// SelectLinks returns the links to plan, and warns about those that cannot be. If the changed
-// paths are not known, every link is triggered.
+// SelectLinks returns the linked stacks that a pull request's changed paths trigger and that can be planned. It adds warnings about the
+// triggered stacks that cannot be planned, and about what the merge will do. If the changed paths are not known, every link is triggered.
 func (st *State) SelectLinks(r *remote.Rollout, links []LinkedStack, changed []string, known bool) (selected []LinkedStack) {
 	notes := map[string][]string{}
 	for _, l := range links {
@@ -69,7 +70,7 @@ func (st *State) SelectLinks(r *remote.Rollout, links []LinkedStack, changed []s
 	return selected
 }
 
-// Notes for reviewers about a merge's effect on a linked stack.
+// These notes tell reviewers what merging the pull request will do to a linked stack.
 const (
 	noteNoPlans     = "not planned, because speculative-enabled is false"
 	noteAutoApply   = "if its policies and approval rule allow it, the merge applies without confirmation"
@@ -93,8 +94,8 @@ func mergeNote(l LinkedStack, triggered bool) string {
 	return noteConfirm
 }
 
-// isRequested reports whether a plan command has named a link, and takes back the scan's
-// warning about that name.
+// isRequested reports whether a plan command has named a linked stack. If so, it removes the
+// rollout's warning that the name matches no stack.
 func (st *State) isRequested(r *remote.Rollout, l LinkedStack) (requested bool) {
 	for _, pattern := range st.Requested {
 		if pattern == l.Name || stack.Selects(pattern, l.key()) {

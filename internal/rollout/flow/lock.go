@@ -9,7 +9,8 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
-// LockHolder returns the number under which the subject locks stacks.
+// LockHolder returns the number under which the subject locks stacks: a pull request's own
+// number, or the one number that all branches share.
 func (st *State) LockHolder() int {
 	if st.Kind == v1.RolloutPush {
 		return v1.HeldByDefaultBranch
@@ -17,20 +18,21 @@ func (st *State) LockHolder() int {
 	return st.PullRequest.Number
 }
 
-// mayApply reports whether the subject may still take locks.
+// mayApply reports whether the subject can still start an apply, and so may still lock stacks.
 func (st *State) mayApply() bool {
 	return st.PullRequest.Open || st.MergeApply || len(st.Push.Pending) > 0
 }
 
-// HeldStacks returns the keys of the stacks that the pull request has locked.
+// HeldStacks returns the sorted keys of the stacks that the subject has locked.
 func (st *State) HeldStacks() (keys []string) {
 	for key, s := range st.Stacks {
-		isMember := func(m *remote.Member) bool { return m.Key == key || m.Stack == s.Stack } // a lock follows a renamed stack
+		// Match by stack ID too, because a lock stays with a stack whose key is renamed.
+		isMember := func(m *remote.Member) bool { return m.Key == key || m.Stack == s.Stack }
 		if s.LockedBy == 0 || s.LockedBy != st.LockHolder() {
 			continue
 		}
 		if st.Kind == v1.RolloutPush && (st.Rollout == nil || !slices.ContainsFunc(st.Rollout.Members, isMember)) {
-			continue // all branches lock under one number
+			continue // all branches lock under one number, so a stack outside this rollout is another branch's
 		}
 		keys = append(keys, key)
 	}
@@ -38,17 +40,19 @@ func (st *State) HeldStacks() (keys []string) {
 	return keys
 }
 
-// appliedStacks returns the held stacks whose infrastructure the subject may have changed.
+// appliedStacks returns the keys of the stacks that the subject has locked and whose infrastructure it may have changed.
 func (st *State) appliedStacks() []string {
 	return slices.DeleteFunc(st.HeldStacks(), func(key string) bool { return !st.Stacks[key].Applied })
 }
 
-// UnappliedLocks returns the held stacks that a new rollout has no claim to.
+// UnappliedLocks returns the keys of the stacks that the subject has locked but not applied.
+// The driver releases these locks when a new rollout begins.
 func (st *State) UnappliedLocks() []string {
 	return slices.DeleteFunc(st.HeldStacks(), func(key string) bool { return st.Stacks[key].Applied })
 }
 
-// FinishedLocks returns the held stacks that no merge has to be awaited for.
+// FinishedLocks returns the keys of the locked stacks that can be released because the rollout
+// has finished. A pull request that is not merged keeps its locks, so for it the result is nil.
 func (st *State) FinishedLocks() []string {
 	if st.Rollout.Busy() || (!st.PullRequest.Merged && st.Kind != v1.RolloutPush) {
 		return nil
@@ -56,7 +60,8 @@ func (st *State) FinishedLocks() []string {
 	return st.HeldStacks()
 }
 
-// SelectLateLocks returns the apply in progress if it has come to a stack that it did not lock, or nil.
+// SelectLateLocks returns the apply in progress if one of the stacks that are due to be applied
+// is not locked by the subject yet, so that the driver can lock it. Otherwise it returns nil.
 func (st *State) SelectLateLocks(due []*remote.Member) *Apply {
 	if !slices.ContainsFunc(due, func(m *remote.Member) bool { return st.serverStackOf(m).LockedBy != st.LockHolder() }) {
 		return nil
@@ -74,8 +79,8 @@ func justLocked() problem.Notice {
 	return problem.Notice{What: remote.LayerLock, Message: "another pull request has just locked these stacks", Hint: "they are planned again on release"}
 }
 
-// announceRelease replies once a pull request that has waited for a lock has its new plans.
-// A forge notifies nobody of an edit to the comment.
+// announceRelease replies when a pull request that was waiting for another subject's lock has its
+// new plans. A reply is needed because a forge notifies nobody of an edit to the sticky comment.
 func (st *State) announceRelease() {
 	r := st.Rollout
 	if r.Busy() || r.Stale || r.Error != "" {
@@ -92,7 +97,7 @@ func isLocked(members []*remote.Member) bool {
 	return slices.ContainsFunc(members, func(m *remote.Member) bool { return m.LockedBy != 0 })
 }
 
-// ObserveUnlock notes that the subject has released stacks.
+// ObserveUnlock updates the pass's copy of the server's stacks after the subject has released its locks on some of them.
 func (st *State) ObserveUnlock(keys []string) {
 	for _, key := range keys {
 		s := st.Stacks[key]
@@ -103,7 +108,8 @@ func (st *State) ObserveUnlock(keys []string) {
 		if st.Rollout == nil {
 			continue
 		}
-		for _, m := range st.Rollout.Members { // the subject's own unlock does not outdate its plans
+		// Count the unlock in the members too, so that the subject's own unlock does not outdate its plans.
+		for _, m := range st.Rollout.Members {
 			if s.State.ID != "" && s.State == m.State && s.Stack != m.Stack {
 				m.AliasUnlocks++
 			}

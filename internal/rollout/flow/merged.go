@@ -9,8 +9,8 @@ import (
 
 const closedReply = "This pull request is closed. Open another one to plan or apply."
 
-// ForwardCommands answers the commands of an ended pull request. It returns those for its base
-// branch's subject, which plans what the merge left unapplied.
+// ForwardCommands handles the commands on a closed or merged pull request. It returns the plain plan and apply commands
+// of a merged pull request, which the driver forwards to the base branch's subject. It replies to all other commands.
 func (st *State) ForwardCommands(commands []Command) (forwarded []remote.Command) {
 	for _, c := range commands {
 		if st.refuseInTrial(c) {
@@ -40,8 +40,9 @@ func (st *State) describeClosed() string {
 	return closedReply
 }
 
-// MergedSubject returns the subject that plans what the pull request's merge has left unapplied,
-// or "". In doubt it is the default branch's: a pull request that was never planned does not know that name.
+// MergedSubject returns the name of the branch subject that plans what the pull request's merge
+// has left unapplied, or "" if there is none. A pull request that was never planned does not
+// know the default branch's name, and is assumed to have been merged into the default branch.
 func (st *State) MergedSubject() string {
 	switch pr := st.PullRequest; {
 	case !pr.Merged:
@@ -54,19 +55,20 @@ func (st *State) MergedSubject() string {
 	return ""
 }
 
-// HandsOver reports whether a merged pull request has news for its base branch's subject: it has
-// nothing left to do, or must wait.
+// HandsOver reports whether a merged pull request must wake its base branch's subject. It
+// must once it has nothing left to plan or apply, and also while its runs are held up.
 func (st *State) HandsOver() bool {
 	r := cmp.Or(st.Rollout, &remote.Rollout{})
 	finished := !st.MergeApply && !r.Busy()
 	return st.MergedSubject() != "" && (finished || r.Members.Waits())
 }
 
-// verbRecheck makes stacks pending on a branch again.
+// verbRecheck is the command that tells a branch's subject to treat a stack as pending again.
 const verbRecheck = "recheck"
 
-// SelectRechecks returns the commands for the base branch's subject that precede the release of stacks.
-// That subject may have found the stacks up to date before the merged pull request's operation was applied.
+// SelectRechecks returns the commands that make the base branch's subject plan stacks again, to be
+// sent before those stacks are unlocked. They are needed after a merged pull request has applied an
+// operation such as a destroy: the branch may have found the stack up to date before that apply.
 func (st *State) SelectRechecks(released []string) (commands []remote.Command) {
 	r := st.Rollout
 	if r == nil || !r.Rules.OnMerge || st.MergedSubject() == "" {

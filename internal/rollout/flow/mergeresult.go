@@ -12,31 +12,34 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
-// This file decides which merge of a pull request is planned, and in which order merges are applied.
+// This file decides with which base commit a pull request is merged for its plans, and in which order merged pull requests are applied.
 
-// MayKeepMerge reports whether the rollout's merge of the head and the base may still hold.
+// MayKeepMerge reports whether an open pull request may keep the merge result that its
+// rollout has planned, instead of being merged with the base branch's new tip.
 func (st *State) MayKeepMerge() bool {
 	r := st.LastRollout()
 	if r == nil || r.Stale || r.Error != "" {
 		return false
 	}
-	// Any commit can give a stack a new dependent, which forbids its destroy.
+	// A planned destroy always needs the new tip, because any new commit can give the stack a dependent, which forbids the destroy.
 	destroys := slices.ContainsFunc(r.Members, func(m *remote.Member) bool { return m.Destroys() && !m.Is(api.StackApplied, api.StackUnchanged) })
 	return !destroys || r.Status == v1.RolloutApplying
 }
 
-// NeedsNewMerge reports whether the base has changed a stack of next, and its new plan could be used.
-// The end of an apply, or the release of a lock, would outdate it again.
+// NeedsNewMerge reports whether the pull request should now be merged with the base branch's tip
+// and planned again, because the base has changed one of its stacks. It is false during an apply,
+// and for a stack that another subject holds, because the new plan would soon be outdated again.
 func (st *State) NeedsNewMerge(next *remote.Rollout) bool {
 	aliases := st.indexAliases()
 	isDue := func(m *remote.Member) bool { return m.Behind && st.findHolder(aliases, m) == 0 }
 	return st.Rollout.Status != v1.RolloutApplying && slices.ContainsFunc(next.Members, isDue)
 }
 
-// NoteNewMerge records that the next plans have other commits' changes to the pull request's stacks.
+// NoteNewMerge records that the next plans include changes that other commits have made to the pull request's stacks.
 func (rv *Reviews) NoteNewMerge() { rv.Consent.Mixed = true }
 
-// isMergeOutdated reports whether an open pull request must be merged again, although no branch may have moved.
+// isMergeOutdated reports whether an open pull request needs a new merge result even if no branch has a new commit.
+// That is so if its base branch was changed, or if a new merge result had been postponed and is now possible.
 func (st *State) isMergeOutdated() bool {
 	r := st.Rollout
 	pr := st.PullRequest
@@ -45,7 +48,8 @@ func (st *State) isMergeOutdated() bool {
 	return pr.Open && (retargeted || overdue)
 }
 
-// findHolder returns the other subject that holds a stack, or whose earlier merge is to be applied first, or 0.
+// findHolder returns the number of the other subject that a stack must wait for, or 0. That
+// subject either has locked the stack, or was merged earlier and must apply the stack first.
 func (st *State) findHolder(aliases aliasIndex, m *remote.Member) int {
 	return cmp.Or(aliases.findHolder(m, st.LockHolder()), st.EarlierMerges[m.Key])
 }
@@ -57,7 +61,8 @@ func (c Contributor) AssumeRead(pr forge.PullRequest) {
 	c.Gate.setMergeApply(pr.Merged)
 }
 
-// SelectOtherMerges keeps the merges into the same branch that wait for their apply, or are among the later commits.
+// SelectOtherMerges returns the other pull requests that were merged into the same base branch and that matter to the order of
+// applies. They either still wait for their apply, or their merge commit is among later, the commits after this pull request's merge.
 func (st *State) SelectOtherMerges(all []Contributor, later []string) []Contributor {
 	return slices.DeleteFunc(all, func(c Contributor) bool {
 		pr := c.PullRequest
@@ -67,10 +72,12 @@ func (st *State) SelectOtherMerges(all []Contributor, later []string) []Contribu
 	})
 }
 
-// turnPoll is the interval at which a merge looks whether the earlier ones have ended. A refusal sends no event.
+// turnPoll is the interval at which a pull request checks whether the pull requests ahead of
+// it have finished. It must poll, because a refused apply sends no event.
 const turnPoll = 10 * time.Second
 
-// ObserveOtherMerges queues the merge behind the earlier ones that share a stack with it.
+// ObserveOtherMerges makes a merged pull request wait for the earlier merges that share a stack with it. It also notes
+// whether a later merge may already have applied one of its stacks. later are the commits after this pull request's merge.
 func (st *State) ObserveOtherMerges(others []Contributor, later []string) {
 	st.EarlierMerges = map[string]int{}
 	st.overtaken = len(later) >= CommitsMax
@@ -81,7 +88,8 @@ func (st *State) ObserveOtherMerges(others []Contributor, later []string) {
 				continue
 			}
 			if key := st.Rollout.Members[i].Key; slices.Contains(later, c.PullRequest.MergeCommit) {
-				st.overtaken = st.overtaken || !c.MergeApply || key != other.Key // a rename takes the server's stack along
+				// A later rename also overtakes this merge, because the rename takes the server's stack to the new key.
+				st.overtaken = st.overtaken || !c.MergeApply || key != other.Key
 			} else {
 				st.EarlierMerges[key] = max(st.EarlierMerges[key], c.PullRequest.Number)
 				st.ScheduleAfter(turnPoll)
@@ -90,7 +98,8 @@ func (st *State) ObserveOtherMerges(others []Contributor, later []string) {
 	}
 }
 
-// IsInTurn reports whether the merge is next to be applied: later commits follow it, but none has applied one of its stacks.
+// IsInTurn reports whether a merged pull request may be planned at its own merge commit instead of the branch's
+// tip. That requires that later commits follow the merge, and that none of them has applied one of its stacks.
 func (st *State) IsInTurn() bool {
 	merge := st.PullRequest.MergeCommit
 	followed := merge != "" && merge != st.PushedTip()
@@ -98,7 +107,7 @@ func (st *State) IsInTurn() bool {
 	return st.MergeApply && followed && plain && !st.overtaken
 }
 
-// waitsForTurn reports whether new plans of a merge would be outdated before it can apply them.
+// waitsForTurn reports whether the apply of a merged pull request waits for another subject, whose apply would outdate any new plans.
 func (st *State) waitsForTurn() bool {
 	return st.MergeApply && isLocked(st.Rollout.Members.Needed(nil))
 }

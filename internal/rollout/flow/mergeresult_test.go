@@ -33,7 +33,7 @@ func TestNeedsNewMerge(t *testing.T) {
 	}
 }
 
-// followedMerge is a merge that waits for its apply, and is no longer the tip.
+// followedMerge makes the subject a merged pull request that waits for its apply, and whose merge commit is no longer the branch's tip.
 func followedMerge(st *State) {
 	merged(st)
 	mergeWaits(st)

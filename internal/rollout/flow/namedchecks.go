@@ -6,14 +6,14 @@ import (
 	"github.com/assize-iac/assize/internal/rollout"
 )
 
-// MayExpirePasses reports whether the rollout's plans can end the passes of named checks.
+// MayExpirePasses reports whether the rollout has named checks whose passing results a changed plan could invalidate.
 func (st *State) MayExpirePasses() bool {
 	r := st.Rollout
 	return len(r.Checks) > 0 && !r.Stale && r.Kind != v1.RolloutDrift
 }
 
-// FindLaterPlan returns the run that has planned a stack since its checks passed, or "".
-// A pass for the current plan withdraws the warning about expired ones.
+// FindLaterPlan returns the ID of a stack's current run, if that run's plan is newer than the plan for which the stack's named checks
+// passed. Otherwise it returns "". If the checks passed for the current plan, it also removes the warning that they have expired.
 func (st *State) FindLaterPlan(key, passedRun string) string {
 	m := st.Rollout.Member(key)
 	if m == nil || !m.HasPlan() {
@@ -26,7 +26,7 @@ func (st *State) FindLaterPlan(key, passedRun string) string {
 	return m.Run
 }
 
-// ObserveExpiredPasses asks for a stack's named checks again.
+// ObserveExpiredPasses warns that a stack's plan has changed since its named checks passed, so that they must be reported again.
 func (st *State) ObserveExpiredPasses(key string) {
 	st.Rollout.Warn(problem.Notice{Code: rollout.PassesExpired, Subject: key, Stacks: []string{key},
 		Message: "the plan of " + key + " has changed since its named checks passed; report them again"})

@@ -11,23 +11,24 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
-// Releases without a ledger store approvals as offsets into the list of reviews. This file reads them once, and
-// keeps writing them for the older replicas of a rolling upgrade. No decision depends on them.
+// Older releases have no ledger of approvals, and store offsets into the forge's list of reviews
+// instead. This file converts those offsets into a ledger once. It also keeps writing them, for the
+// older replicas during a rolling upgrade. Once the ledger exists, no decision reads the offsets.
 
-// allReviews is more than a pull request can have.
+// allReviews is an offset beyond any number of reviews that a pull request can have.
 const allReviews = math.MaxInt32
 
 type reviewOffsets struct {
-	SeenReviews int  `json:"seen_reviews,omitempty"` // the number of leading reviews that have been read
-	VoidReviews int  `json:"void_reviews,omitempty"` // the number of leading reviews that do not count
-	Replanning  bool `json:"replanning,omitempty"`   // no review counts until the plans are complete
-	LostPlans   bool `json:"lost_plans,omitempty"`   // new reviews may be of plans that a restore has lost
+	SeenReviews int  `json:"seen_reviews,omitempty"` // the number of reviews that have been read, counted from the oldest
+	VoidReviews int  `json:"void_reviews,omitempty"` // the number of reviews that do not count as approvals, counted from the oldest
+	Replanning  bool `json:"replanning,omitempty"`   // an older release was planning again, and counts no review until the new plans are complete
+	LostPlans   bool `json:"lost_plans,omitempty"`   // a restore from a backup has lost plans, which new reviews may refer to
 
-	Shown     string `json:"shown,omitempty"` // the last rollout whose plans were complete before the merge
+	Shown     string `json:"shown,omitempty"` // the ID of the last rollout whose plans were complete before the merge
 	ShownHead string `json:"shown_head,omitempty"`
 }
 
-// countVoid returns the number of leading reviews that a release without a ledger does not count.
+// countVoid returns how many reviews, counted from the oldest, an older release without a ledger would not count as approvals.
 func (rv *Reviews) countVoid() int {
 	if rv.Diverged || rv.Replanning || rv.LostPlans {
 		return allReviews
@@ -35,11 +36,13 @@ func (rv *Reviews) countVoid() int {
 	return rv.VoidReviews
 }
 
-// NeedsLedger reports whether [State.OpenLedger] must precede all other decisions.
+// NeedsLedger reports whether the subject is a pull request that has no ledger of approvals
+// yet. If so, the driver must call [Reviews.OpenLedger] before any other decision.
 func (st *State) NeedsLedger() bool { return st.Kind == v1.RolloutPullRequest && st.Ledger == nil }
 
-// OpenLedger starts the ledger. shown is the rollout that the offsets name, or empty. An older release voids the reviews
-// whenever a plan exceeds the approved one, so the remaining reviews cover the stored plans.
+// OpenLedger creates the ledger of approvals from the offsets that an older release has stored, if any. r is the current
+// rollout or nil, and shown is the rollout that the field Shown names, or an empty rollout. An older release voids all
+// reviews whenever a plan exceeds the approved plan, so the reviews that it left valid cover the stored plans.
 func (rv *Reviews) OpenLedger(r *remote.Rollout, mergeSeen bool, shown *remote.Rollout) {
 	l := &approval.Ledger{VoidFirst: rv.countVoid()}
 	if shown.ID != "" {
@@ -63,7 +66,8 @@ func (rv *Reviews) OpenLedger(r *remote.Rollout, mergeSeen bool, shown *remote.R
 	rv.LostPlans = false
 }
 
-// openLedger returns the approvals of a merged pull request for its stack m.
+// openLedger returns a copy of a merged pull request's ledger of approvals for the stack m. If an older
+// release read the merge and stored no ledger, it builds a ledger from the stored run and offset.
 func (s *mergedSource) openLedger(m *remote.Member) *approval.Ledger {
 	if s.Ledger != nil {
 		copied := *s.Ledger
@@ -78,9 +82,11 @@ func (s *mergedSource) openLedger(m *remote.Member) *approval.Ledger {
 	return &approval.Ledger{Shown: shown, VoidFirst: s.VoidReviews}
 }
 
-// writeOffsets voids, for releases without a ledger, every review up to the last one that does not cover all plans.
+// writeOffsets stores the approvals in the form that older releases without a ledger read.
+// It voids every review up to and including the last review that does not cover all plans.
 func (rv *Reviews) writeOffsets(r *remote.Rollout, head string, mergeSeen bool) {
-	if r.Status == v1.RolloutPlanned && !r.Stale { // a missing plan proves no cover
+	// Lower the offset only when all plans are ready, because a missing plan does not prove that an approval covers the stack.
+	if r.Status == v1.RolloutPlanned && !r.Stale {
 		rv.VoidReviews = rv.Ledger.VoidFirst
 	}
 	rv.LostPlans = rv.Ledger.Read.Lost
@@ -98,8 +104,9 @@ func (rv *Reviews) writeOffsets(r *remote.Rollout, head string, mergeSeen bool) 
 	}
 }
 
-// countsForRelease reports whether a release without a ledger may count an approval for the whole rollout. Such a release
-// would know nothing of a denied plan's changes, or of those that a failed apply has spent.
+// countsForRelease reports whether an older release without a ledger may count an approval for the
+// whole rollout. It may not if the approval did not see a plan that policy denies, or if a failed
+// apply has used up part of the approval, because such a release cannot track either case.
 func (rv *Reviews) countsForRelease(r *remote.Rollout, head string, e approval.Entry) bool {
 	return rv.coversAll(r, head, e) && !slices.ContainsFunc(r.Members, func(m *remote.Member) bool {
 		_, spent := e.Spent[m.Key]

@@ -17,7 +17,8 @@ func TestNeedsLedger(t *testing.T) {
 	expectEqual(t, "a branch", setup{onBranch}.build().NeedsLedger(), false)
 }
 
-// The records have the fields of release 82f10ccc. bob has approved on the forge, and eve at most by comment.
+// The stored records in this test have the fields that release 82f10ccc wrote. bob has
+// approved on the forge. eve has approved by comment, or not at all.
 func TestOpenLedger(t *testing.T) {
 	const wasShown = `"shown": "current", "shown_head": "head"`
 	const commented = `"merge_seen": true, "consent": {"approvers": ["eve"]}`
@@ -54,7 +55,7 @@ func TestOpenLedger(t *testing.T) {
 			step(st)
 		}
 
-		for range 2 { // the second pass no longer has the release's flags
+		for range 2 { // repeat the check, because the second pass no longer has the flags that the older release stored
 			expectEqual(t, tc.name, listApprovers(st, approvalsOf("head")), strings.Fields(tc.approvers))
 			st.Reviews.SettleApprovals()
 			st.Settle()

@@ -15,23 +15,23 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// A pendingOperation applies to every plan of a stack until it is applied or withdrawn
-// (docs/reference/comment-commands.md#operations).
+// A pendingOperation holds the options, imports and state removals that commands have requested for a stack. Every plan
+// of the stack includes them until they are applied or withdrawn (docs/reference/comment-commands.md#operations).
 type pendingOperation struct {
 	api.Operation
 	Destroyed bool `json:"destroyed,omitempty"` // the whole stack has been destroyed
 
-	Unknown []string `json:"unknown,omitempty"` // as in [run.PartialOperation]
+	Unknown []string `json:"unknown,omitempty"` // the addresses of the requested replacements that a failed apply may already have made
 }
 
-// planCommand adds the named stacks and plans them without options. Without names it does
-// that for all stacks, and drops those that were named earlier.
+// planCommand handles assize plan without options. It adds the named stacks to the plans, and drops their earlier options. Without
+// names, it drops the options of all stacks, and stops planning the stacks that were included only because a command had named them.
 func (st *State) planCommand(c Command) {
-	if c.login == "" { // a button repeats the plans as they are
+	if c.login == "" { // the command comes from a button or the API, which repeats the plans with their current options
 		st.requestReplan()
 		return
 	}
-	// A misspelt name is reported only until the next command.
+	// Drop the earlier names that match no stack, so that a misspelt name is reported only until the next command.
 	requested := slices.DeleteFunc(slices.Clone(st.Requested), func(pattern string) bool {
 		return st.Rollout != nil && st.Rollout.Warns(rollout.NoMatch, pattern)
 	})
@@ -59,7 +59,7 @@ func (st *State) planCommand(c Command) {
 	st.requestReplan()
 }
 
-// isOnlyRequested reports whether a name is the only reason to plan one of the stacks.
+// isOnlyRequested reports whether a pattern matches a stack that is planned for no other reason than that a command has named it.
 func (st *State) isOnlyRequested(pattern string) bool {
 	r := st.Rollout
 	kept := slices.Concat(st.operationKeys(), st.ownApplies())
@@ -71,7 +71,7 @@ func (st *State) isOnlyRequested(pattern string) bool {
 	})
 }
 
-// checkRequested refuses a command that would leave too many names.
+// checkRequested reports whether the pull request may have this many requested stack names. If not, it refuses the command.
 func (st *State) checkRequested(c Command, requested []string) bool {
 	if len(slices.Compact(slices.Sorted(slices.Values(requested)))) <= requestedMax {
 		return true
@@ -80,15 +80,16 @@ func (st *State) checkRequested(c Command, requested []string) bool {
 	return false
 }
 
-// setRequested stores the names to plan, which always include the stacks with operations.
+// setRequested replaces the names of the stacks that commands have added to the plans. It
+// always includes the stacks that have an operation.
 func (rq *Requests) setRequested(names []string) {
 	rq.Requested = slices.Compact(slices.Sorted(slices.Values(slices.Concat(names, rq.operationKeys()))))
 }
 
 func (rq *Requests) operationKeys() []string { return slices.Sorted(maps.Keys(rq.Operations)) }
 
-// dropOptions removes -target, -replace and -destroy from the matching stacks, and returns notes for the reply. A
-// deleted stack can only have a destroy plan.
+// dropOptions removes -target, -replace and -destroy from the matching stacks, and returns notes for the
+// reply. A stack that the pull request deletes keeps its -destroy, because no other plan of it is possible.
 func (rq *Requests) dropOptions(patterns []string) (notes []string) {
 	keys, _ := chooseKeys(rq.operationKeys(), patterns)
 	var dropped []string
@@ -123,7 +124,8 @@ func (rq *Requests) setOperation(key string, o pendingOperation) {
 
 // operationCommand adds a command's options, import or removals to the stacks that it names.
 func (st *State) operationCommand(c Command) {
-	// A directory such as example.com reads like an address.
+	// In assize state rm, a first argument such as example.com parses as a resource address.
+	// Treat it as the stack if a stack has that key.
 	if remove := c.Operation.Remove; len(c.Stacks) == 0 && len(remove) > 1 && slices.Contains(st.KnownKeys(), remove[0]) {
 		c.Stacks = remove[:1]
 		c.Operation.Remove = remove[1:]
@@ -155,8 +157,8 @@ func (st *State) operationCommand(c Command) {
 		". Nothing changes until the plan is applied, and earlier approvals do not cover it. To withdraw it, comment `assize reset`.")
 }
 
-// operationStacks returns the keys that an operation is for. Its patterns are matched only
-// now, so that a later push cannot extend a destroy.
+// operationStacks returns the keys of the stacks to which a command's operation applies. The command's
+// patterns are resolved to keys only once, so that a later push cannot extend a destroy to further stacks.
 func (st *State) operationStacks(c Command) ([]string, error) {
 	r := st.Rollout
 	switch {
@@ -175,8 +177,8 @@ func (st *State) operationStacks(c Command) ([]string, error) {
 	return keys, err
 }
 
-// narrowOperation drops the keys that a name matches without meaning them: the stacks of
-// other branches, and the instances that replace a removed stack with the directory's key.
+// narrowOperation drops the keys that a command's pattern matches although the user cannot have meant them. These are the stacks that
+// are applied from another branch and, in a destroy, the new instances of a directory whose former single stack is being destroyed.
 func (st *State) narrowOperation(c Command, keys []string) ([]string, error) {
 	r := st.Rollout
 	if r == nil || len(c.Stacks) == 0 {
@@ -201,7 +203,8 @@ func (st *State) narrowOperation(c Command, keys []string) ([]string, error) {
 	return meant, nil
 }
 
-// namedStacks returns the keys that a command names, or else the only planned stack.
+// namedStacks returns the keys of the stacks that a command names. If the command names none
+// and the pull request plans exactly one stack, it returns that stack's key.
 func (st *State) namedStacks(c Command) ([]string, error) {
 	if len(c.Stacks) == 0 {
 		if r := st.Rollout; r != nil && len(r.Members) == 1 && r.Head == st.PullRequest.Head {
@@ -216,8 +219,8 @@ func (st *State) namedStacks(c Command) ([]string, error) {
 	return keys, nil
 }
 
-// addOperation returns o with a command's parts. Options replace the earlier ones, as on a
-// command line. Imports and removals add up.
+// addOperation returns a stack's pending operation with a command's options, imports and state removals added.
+// New options replace the earlier options, as on a command line, whereas imports and state removals accumulate.
 func addOperation(o pendingOperation, c Command) pendingOperation {
 	add := c.Operation
 	if add.HasOptions() {
@@ -236,7 +239,8 @@ func addOperation(o pendingOperation, c Command) pendingOperation {
 	return o
 }
 
-// mergeStateEdits returns o with the imports and removals of add, and with their requesters.
+// mergeStateEdits returns the operation o with the imports, state removals and requesters of
+// the operation add. If both import the same address, the import in add wins.
 func mergeStateEdits(o, add api.Operation) api.Operation {
 	for _, i := range add.Imports {
 		others := slices.DeleteFunc(slices.Clone(o.Imports), func(earlier api.Import) bool { return earlier.Address == i.Address })
@@ -249,7 +253,8 @@ func mergeStateEdits(o, add api.Operation) api.Operation {
 	return o
 }
 
-// resetCommand withdraws the operations and names that match.
+// resetCommand handles assize reset. It withdraws the skips, operations and requested names
+// that match the command's patterns, and plans again.
 func (st *State) resetCommand(c Command) {
 	unskipped := st.withdrawSkips(c.Stacks)
 	if !unskipped && st.declineEdits(c.Stacks) {
@@ -268,8 +273,8 @@ func (st *State) resetCommand(c Command) {
 	st.queueReply("Withdrew the requests for " + report.StackList(names) + ". Planning again.")
 }
 
-// CompleteOperations forgets what has been applied, so that the next plan does not replace
-// a resource again. After a targeted apply, it asks for the plan of everything else.
+// CompleteOperations forgets the operations that have been applied, so that the next plan does not, for example, replace a
+// resource again. After an apply with -target, it starts new plans without -target, to show the remaining changes.
 func (st *State) CompleteOperations() {
 	r := st.Rollout
 	if r == nil || r.Retired() {
@@ -307,7 +312,7 @@ func (rq *Requests) deductApplied(r *remote.Rollout) (targeted []string) {
 		switch {
 		case o.DestroysAll():
 			o.Destroyed = true
-		case m.Targeted(): // -target may have left out imports and removals, which are safe to repeat
+		case m.Targeted(): // keep the imports and state removals: -target may have left them out, and they are safe to repeat
 			o.Targets = nil
 			o.Replace = nil
 			o.Destroy = false

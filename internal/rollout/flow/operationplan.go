@@ -12,7 +12,8 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// AddOperations gives the members of a pull request's new rollout their operations.
+// AddOperations gives each stack of a pull request's new rollout the operation that commands
+// have requested for it, such as a destroy or an import.
 func (st *State) AddOperations(r *remote.Rollout) {
 	for _, m := range r.Members {
 		o := st.Operations[m.Key].Operation
@@ -24,7 +25,8 @@ func (st *State) AddOperations(r *remote.Rollout) {
 	}
 }
 
-// warnOfRepeats names the replacements of a stack that a failed apply may have made already.
+// warnOfRepeats warns if a stack's plan uses -replace for resources that a failed apply may
+// already have replaced. unknown are the addresses of those resources.
 func warnOfRepeats(r *remote.Rollout, m *remote.Member, unknown []string, remedy string) {
 	repeated := slices.DeleteFunc(slices.Clone(unknown), func(address string) bool {
 		return m.Operation == nil || !slices.Contains(m.Operation.Replace, address)
@@ -35,8 +37,8 @@ func warnOfRepeats(r *remote.Rollout, m *remote.Member, unknown []string, remedy
 	}
 }
 
-// WithdrawImpossible ends the operations that no longer fit the commit, and reports whether
-// there were any. It notes the base commit of the deleted stacks.
+// WithdrawImpossible withdraws, with a reply, each operation whose stack the new rollout can no longer plan, and reports whether
+// it withdrew any. For the destroy of a stack that the pull request deletes, it records a commit that still has the stack.
 func (st *State) WithdrawImpossible(r *remote.Rollout) (withdrawn bool) {
 	for _, key := range st.operationKeys() {
 		o := st.Operations[key]
@@ -55,8 +57,9 @@ func (st *State) WithdrawImpossible(r *remote.Rollout) (withdrawn bool) {
 		case o.Destroy && st.PullRequest.Merged && o.BaseCommit != "":
 		case o.Destroy && removed:
 			st.Requests.destroyFrom(key, cmp.Or(r.EnvBranch.Base, r.BaseCommit))
-		case o.Destroyed: // this pull request added the stack too, so no commit is left to plan
-		case o.Destroy && own.Added && own.Commit != "": // only an earlier commit of the pull request has the stack
+		case o.Destroyed: // the pull request both added and destroyed the stack, so nothing is left to plan
+		// The stack exists only in an earlier commit of the pull request, so plan the destroy from that commit.
+		case o.Destroy && own.Added && own.Commit != "":
 			st.Requests.destroyFrom(key, own.Commit)
 		default:
 			reason = "this pull request does not have it"
@@ -78,17 +81,19 @@ func (st *State) WithdrawImpossible(r *remote.Rollout) (withdrawn bool) {
 const destroyDeletedAdvice = "To destroy a stack that the default branch no longer has, restore its directory in a pull request, " +
 	"comment `assize destroy STACK`, apply that, and delete the directory again."
 
-// RequiredKeys returns the applied stacks that a commit must still contain.
+// RequiredKeys returns the keys of the stacks that the pull request has applied and still holds,
+// except for stacks that it destroys. The commit that is planned next must still contain them.
 func (st *State) RequiredKeys(s remote.Selection) []string {
 	return slices.DeleteFunc(st.appliedStacks(), func(key string) bool { return s.OfDeleted || st.Operations[key].Destroy })
 }
 
-// SelectDeleted selects the stacks to destroy from the commits that still have them.
+// SelectDeleted returns the selections that plan the destroys of deleted stacks: one
+// selection for each earlier commit that still has such a stack.
 func (st *State) SelectDeleted(r *remote.Rollout) (all []remote.Selection) {
 	for _, key := range st.operationKeys() {
 		commit := st.Operations[key].BaseCommit
 		if commit != "" && !slices.ContainsFunc(all, func(s remote.Selection) bool { return s.Commit == commit }) {
-			// The other stacks are named too, to learn their order.
+			// Select the rollout's other stacks too, to learn how they are ordered relative to the deleted stacks.
 			all = append(all, remote.Selection{Commit: commit, Trusted: r.BaseCommit, Named: slices.Concat(st.operationKeys(), r.Keys()),
 				Fork: st.PullRequest.Fork && !st.PullRequest.Merged, EnvBranch: r.EnvBranch, OfDeleted: true})
 		}
@@ -96,7 +101,8 @@ func (st *State) SelectDeleted(r *remote.Rollout) (all []remote.Selection) {
 	return all
 }
 
-// AddDeletedStacks adds the stacks to destroy from base, a resolution of [State.SelectDeleted].
+// AddDeletedStacks adds the deleted stacks that are to be destroyed to the rollout r. It takes them
+// from base, the rollout that the driver has resolved from one selection of [State.SelectDeleted].
 func (st *State) AddDeletedStacks(r, base *remote.Rollout) {
 	deleted := slices.DeleteFunc(st.operationKeys(), func(key string) bool { return st.Operations[key].BaseCommit != base.Commit })
 	if base.Error != "" {
@@ -112,7 +118,7 @@ func (st *State) AddDeletedStacks(r, base *remote.Rollout) {
 		}
 		updateSharers(m, changed)
 		m.Archive = base.Archive
-		m.Behind = false // after the merge, the default branch is ahead by this deletion
+		m.Behind = false // after the merge, the deletion itself is a newer change on the default branch, which must not count as being behind
 		for _, kept := range r.Members {
 			if was := base.Member(kept.Key); was != nil && was != kept && slices.Contains(was.After, key) {
 				kept.After = append(kept.After, key)
@@ -124,7 +130,8 @@ func (st *State) AddDeletedStacks(r, base *remote.Rollout) {
 	st.dropRemovalNotes(r)
 }
 
-// dropRemovalNotes takes back the warnings that the resources of deleted stacks are left behind.
+// dropRemovalNotes removes a rollout's warnings that a deleted stack's resources are left
+// behind, for the deleted stacks that the pull request destroys.
 func (st *State) dropRemovalNotes(r *remote.Rollout) {
 	r.Removed = slices.DeleteFunc(r.Removed, func(s api.RemovedStack) bool {
 		keys := slices.DeleteFunc(st.KnownKeys(), func(key string) bool { return !coversRemoved(r, s, key) || st.otherBranchOf(r, key) != "" })
@@ -136,13 +143,13 @@ func (st *State) dropRemovalNotes(r *remote.Rollout) {
 	})
 }
 
-// coversRemoved reports whether a key is a removed stack, or an instance of a removed directory.
+// coversRemoved reports whether a key names the removed stack, or an instance of the removed stack's directory.
 func coversRemoved(r *remote.Rollout, gone api.RemovedStack, key string) bool {
 	return key == gone.Key || (stack.Selects(gone.Key, key) && !slices.Contains(r.Replaced, gone.Key))
 }
 
-// updateSharers corrects the ties of a deleted stack, which are the base commit's, for the stacks that
-// the change has added or given another state.
+// updateSharers corrects the list of stacks that share a deleted stack's state. That list comes from the base
+// commit, so it is wrong for the stacks that the pull request has added or given another state address.
 func updateSharers(deleted *remote.Member, changed []*remote.Member) {
 	deleted.Ties.StateSharers = slices.Concat(deleted.Ties.StateSharers, deleted.Ties.PossibleSharers)
 	deleted.Ties.PossibleSharers = nil

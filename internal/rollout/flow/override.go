@@ -14,18 +14,19 @@ import (
 	"github.com/assize-iac/assize/internal/run"
 )
 
-const overrideLifetime = time.Hour // as with assize run override
+const overrideLifetime = time.Hour // how long an override lasts by default; the command assize run override has the same default
 
 const nothingToOverride = "no matching plan waits for an override. A hard-mandatory failure cannot be overridden, and a preview only after its real plan."
 
-// An Override waives soft failures of a stack's run.
+// An Override waives the soft-mandatory policy failures of one stack's run until it expires.
 type Override struct {
 	Member  *remote.Member
 	Results []api.Result
 	Expires time.Time
 }
 
-// overrideCommand returns the blocked stacks that a command names.
+// overrideCommand returns the stacks that an override command names and whose runs are blocked.
+// If there are none, or the comment is older than their plans, it refuses the command.
 func (st *State) overrideCommand(c Command) []*remote.Member {
 	keys, ok := st.currentStacks(c)
 	if !ok {
@@ -52,13 +53,15 @@ func (st *State) BlockedStacks() []*remote.Member {
 	return slices.DeleteFunc(slices.Clone(r.Members), func(m *remote.Member) bool { return !m.Is(api.StackPlanned) || len(m.RunBlockers) == 0 })
 }
 
-// SelectOverrides returns the overrides that a command asks of some runs. They are made as the commenter's
-// own user on the server, so that write access to the repository gives no authority that assize run override would refuse.
+// SelectOverrides returns the overrides that a command asks for in the given runs. The driver makes
+// them as the commenter's own user on the server, and hasUser says whether such a user exists. Write
+// access to the repository therefore grants nothing that assize run override would refuse.
 func (st *State) SelectOverrides(c Command, runs []*run.Remote, hasUser bool) (all []Override) {
 	policy := c.Override.Policy
 	for _, x := range runs {
 		results := slices.DeleteFunc(x.SoftFailures(), func(soft api.Result) bool { return policy != "" && path.Clean(soft.Policy) != path.Clean(policy) })
-		if x.Stage.Reviewable() && len(results) > 0 { // its stage stays when an override expires
+		// Accept every reviewable stage, because a run does not return to needing an override when its override expires.
+		if x.Stage.Reviewable() && len(results) > 0 {
 			all = append(all, Override{st.Rollout.Member(x.Rollout.Key), results, st.Now.Add(cmp.Or(c.Override.Lifetime, overrideLifetime))})
 		}
 	}
@@ -73,7 +76,7 @@ func (st *State) SelectOverrides(c Command, runs []*run.Remote, hasUser bool) (a
 	return all
 }
 
-// ReportOverrides replies that the first n overrides were made, and why the next one was not.
+// ReportOverrides replies that the first n overrides were made. If failure is not nil, the reply also says why the next override failed.
 func (st *State) ReportOverrides(c Command, all []Override, n int, failure error) {
 	var refusal string
 	if failure != nil {
@@ -101,7 +104,7 @@ func (st *State) ReportOverrides(c Command, all []Override, n int, failure error
 	st.queueReply(text)
 }
 
-// SelectOverriddenRun returns the earlier run whose overrides a new plan may inherit, or "".
+// SelectOverriddenRun returns the ID of the stack's earlier run whose policy overrides the new run x may inherit, or "".
 func (st *State) SelectOverriddenRun(m *remote.Member, x *run.Remote) string {
 	if x.Stage != run.StageNeedsOverride || len(x.Overrides) > 0 {
 		return ""

@@ -7,10 +7,11 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
-// This file decides on the rollouts that never apply: merge groups, drift checks and the plans
-// that follow another repository's apply.
+// This file has the decisions for the rollouts that only plan and never apply: merge groups,
+// drift checks, and the plans that follow an apply in another repository.
 
-// TakePlanRequests consumes the commands, and reports whether even an unchanged commit needs a new rollout.
+// TakePlanRequests consumes the queued commands of a subject that only plans, and reports
+// whether it needs a new rollout even if its commit is unchanged.
 func (st *State) TakePlanRequests() (wanted bool) {
 	r := st.Rollout
 	requested := false
@@ -28,16 +29,18 @@ func (st *State) TakePlanRequests() (wanted bool) {
 	return requested && !checkingDrift
 }
 
-// ListPlannedRefs returns the refs to fetch besides the default branch, and whether to fetch at all.
+// ListPlannedRefs returns the refs that a subject which only plans must fetch besides the default
+// branch, and whether it must fetch at all. wanted is the result of [State.TakePlanRequests].
 func (st *State) ListPlannedRefs(ref string, wanted bool) (refs []string, needed bool) {
 	if st.Kind != v1.RolloutMergeGroup {
 		return nil, wanted
 	}
-	// The branch is deleted when its pull request leaves the queue.
+	// Limit the retries, because the forge deletes a merge group's branch when its pull request leaves the merge queue.
 	return []string{ref}, st.Hinted && st.MayRetry() && strings.HasPrefix(ref, "refs/heads/")
 }
 
-// SelectPlanned selects the stacks to plan at a commit.
+// SelectPlanned returns which stacks to plan at a commit: all stacks in a drift check, the
+// changed stacks in a merge group, and otherwise the requested stacks.
 func (st *State) SelectPlanned(commit string) remote.Selection {
 	s := remote.Selection{Commit: commit, Trusted: st.FetchedTip, Diff: st.Kind == v1.RolloutMergeGroup, Named: st.Requested}
 	if st.Kind == v1.RolloutDrift {
@@ -46,7 +49,8 @@ func (st *State) SelectPlanned(commit string) remote.Selection {
 	return s
 }
 
-// KeepDriftIssues gives next the last rollout's drift.open_issue if its own settings could not be read.
+// KeepDriftIssues copies the setting drift.open_issue from the current rollout to the next
+// rollout, if the next rollout failed before it could read its settings.
 func (st *State) KeepDriftIssues(next *remote.Rollout) {
 	if st.Rollout != nil && next.Error != "" && next.Rules.MaxParallel == 0 {
 		next.Rules.DriftIssues = st.Rollout.Rules.DriftIssues

@@ -8,13 +8,16 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
-// When a merge outdates several pull requests of one stack, the next apply will outdate all but one again.
-// This file lets the oldest approved one plan first (docs/reference/pull-requests.md#what-is-planned).
+// When a merge outdates several pull requests that change the same stack, planning them all
+// again wastes runs: the next apply will outdate all but one of them again. This file lets the
+// oldest approved pull request plan first (docs/reference/pull-requests.md#what-is-planned).
 
-// yieldMax is how long a replan waits for other pull requests, so that a forgotten one holds up nobody.
+// yieldMax is the longest time that an automatic replan waits for other pull requests, so
+// that a forgotten pull request does not block the others.
 const yieldMax = 2 * time.Minute
 
-// IsAutomaticReplan reports whether a new rollout follows only from the work of others.
+// IsAutomaticReplan reports whether the next rollout plans the same head again only because
+// of other subjects' work, and not because of a push or a command.
 func (st *State) IsAutomaticReplan() bool {
 	last := st.Rollout
 	if last == nil || st.commanded || !st.PullRequest.Open {
@@ -23,7 +26,8 @@ func (st *State) IsAutomaticReplan() bool {
 	return last.Head == st.PullRequest.Head && last.Error == "" && !st.Ledger.Shown.Unfinished
 }
 
-// QueuePlans makes an automatic replan yield to the merged and the older pull requests that are about to apply one of its stacks.
+// QueuePlans marks the next rollout as an automatic replan, and makes it wait for the merged or older pull requests
+// that are about to apply one of its stacks. It does not wait if the pull request holds locks or has a waiting apply.
 func (st *State) QueuePlans(next *remote.Rollout, others []Contributor) {
 	next.Automatic = true
 	if len(st.HeldStacks()) > 0 || st.Waiting != nil {
@@ -43,7 +47,8 @@ func (r *Record) intendsToApply(other *remote.Rollout) bool {
 	return slices.ContainsFunc(r.Intends, func(key string) bool { return other.Member(key) != nil })
 }
 
-// ObserveFirstInLine takes the record of the first pull request that the rollout yields to, and reports whether the wait goes on.
+// ObserveFirstInLine takes the record of the first pull request that the rollout's plans wait for, and
+// reports whether they must go on waiting for it. If not, it removes that pull request from the queue.
 func (st *State) ObserveFirstInLine(first *Record) (waits bool) {
 	r := st.Rollout
 	holds := slices.ContainsFunc(r.Members, func(m *remote.Member) bool { return m.LockedBy == r.YieldsTo[0] })
@@ -55,19 +60,20 @@ func (st *State) ObserveFirstInLine(first *Record) (waits bool) {
 		return true
 	default:
 		r.YieldsTo = r.YieldsTo[1:]
-		st.Hinted = true // the awaited pull request may have been merged
+		st.Hinted = true // read the forge again, because the awaited pull request may have been merged
 	}
 	return false
 }
 
-// stopYielding starts the plans, because a user waits for them.
+// stopYielding ends the rollout's wait for other pull requests, because a user now needs its plans.
 func (st *State) stopYielding() {
 	if st.Rollout != nil {
 		st.Rollout.YieldsTo = nil
 	}
 }
 
-// noteIntent updates the stacks that the pull request is about to apply. They stay while it plans or applies.
+// noteIntent updates the list of approved stacks that the pull request is about to apply, for which other pull
+// requests delay their automatic replans. The list stays as it is while the pull request plans or applies.
 func (st *State) noteIntent() {
 	r := st.Rollout
 	switch {

@@ -34,8 +34,9 @@ func (p *Poller) ObserveMergeGroups(commits map[string]string) { p.MergeGroups =
 // ObserveRecordedStates notes, for each environment branch, the commit from which the state addresses of its stacks were recorded.
 func (p *Poller) ObserveRecordedStates(tips map[string]string) { p.StatesAt = tips }
 
-// ListChangedPullRequests returns the pull requests that have changed since the last read. At the end of a
-// trial that includes every open one, and after a push to the default branch all but the unaffected ones.
+// ListChangedPullRequests returns the numbers of the pull requests that need a pass, because they have been
+// updated or closed since they were last read. It adds every open pull request when a trial starts or ends.
+// After a push to the default branch, it adds every open pull request that is not in unaffected.
 func (p *Poller) ListChangedPullRequests(f Facts, known, open []forge.PullRequest, unaffected map[int]bool) (changed []int) {
 	unlisted := map[int]forge.PullRequest{}
 	for _, pr := range known {
@@ -60,7 +61,8 @@ func (p *Poller) HasNewTip(f Facts) bool {
 	return f.FetchedTip != "" && f.FetchedTip != p.Tip
 }
 
-// DependsOnlyOnFootprint reports whether a push to the default branch matters to an open pull request only if their footprints overlap.
+// DependsOnlyOnFootprint reports whether a push to the default branch can affect an open pull request only through the paths
+// that its plans depend on (its footprint). If so, a push that touches none of those paths need not wake the pull request.
 func (c Contributor) DependsOnlyOnFootprint() bool {
 	r := c.Rollout
 	settled := !c.Due && !r.Stale && r.Error == ""
@@ -86,7 +88,8 @@ func (p *Poller) ObserveBranchTips(f Facts, tips map[string]string) {
 	p.BranchesAt = f.FetchedTip
 }
 
-// FirstTipOf returns the first tip that the server saw of an environment branch, or of the default branch for "".
+// FirstTipOf returns the first commit that the server saw on an environment branch. For "",
+// it returns the first commit that it saw on the default branch.
 func (p *Poller) FirstTipOf(envBranch string) string {
 	if envBranch == "" {
 		return cmp.Or(p.FirstTip, p.Tip)
@@ -99,7 +102,7 @@ func (p *Poller) IsDriftDue(f Facts) bool {
 	return !p.NextDrift.IsZero() && !f.Now.Before(p.NextDrift)
 }
 
-// ScheduleDrift sets the time of the next drift check.
+// ScheduleDrift stores the schedule of drift checks, and sets the time of the next check from it.
 func (p *Poller) ScheduleDrift(f Facts, schedule string) {
 	p.Schedule = schedule
 	p.NextDrift = settings.NextDrift(schedule, f.Now)

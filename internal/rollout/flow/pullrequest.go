@@ -11,7 +11,8 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
-// Not every event changes a pull request's update time, so it is also read every so many polls.
+// rereadPolls is the number of polls after which a pull request is read again even if it
+// looks unchanged, because not every event changes its update time.
 const rereadPolls = 15
 
 func (st *State) rereadInterval() time.Duration {
@@ -23,7 +24,8 @@ func (st *State) rereadInterval() time.Duration {
 	return rereadPolls * st.Poll
 }
 
-// NeedsForge reports whether the pass must read the forge. Doing so for mere progress of plans would use up the rate limit.
+// NeedsForge reports whether the pass must read the pull request from the forge. The mere progress
+// of plans is no reason to, because that many reads would use up the forge's rate limit.
 func (st *State) NeedsForge() bool {
 	r := st.Rollout
 	needsPlans := r == nil || r.Stale || st.Diverged
@@ -36,7 +38,8 @@ func (st *State) NeedsForge() bool {
 	if st.awaitsMerge() && !st.Now.Before(st.Merge.Next) {
 		return true
 	}
-	if !r.Busy() && (st.SavedStatus != r.Status || len(st.newPlans) > 0) { // the verdict needs current reviews and conflicts
+	// The plans have just finished, and their verdict needs the current reviews and merge conflicts.
+	if !r.Busy() && (st.SavedStatus != r.Status || len(st.newPlans) > 0) {
 		return true
 	}
 	replan, apply := r.NextApplies()
@@ -50,17 +53,18 @@ func (st *State) describePullRequest() {
 	}
 }
 
-// UnscannedFork reports whether the head is a fork's, and no maintainer has asked to scan it.
+// UnscannedFork reports whether the pull request comes from a fork, and no maintainer has yet asked to plan its current head.
 func (st *State) UnscannedFork() bool {
 	return st.PullRequest.Fork && !st.PullRequest.Merged && st.ForkScanned != st.PullRequest.Head
 }
 
-// HasApplyBase reports whether stacks are applied from the pull request's base branch.
+// HasApplyBase reports whether the pull request's base is a branch from which stacks are
+// applied: the default branch or an environment branch.
 func (st *State) HasApplyBase() bool {
 	return st.PullRequest.Base == cmp.Or(st.EnvBranch.Name, st.DefaultBranch)
 }
 
-// ScheduleReread keeps reading a pull request for as long as it can lead to an apply.
+// ScheduleReread schedules a pass that reads the pull request again, for as long as the pull request can still lead to an apply.
 func (st *State) ScheduleReread() {
 	applyPending := st.MergeApply || st.Waiting != nil
 	if st.PullRequest.Open || applyPending || st.invitesCommands() {
@@ -93,10 +97,11 @@ func (st *State) ObservePullRequest(pr forge.PullRequest) (lastRead time.Time) {
 	return lastRead
 }
 
-// IsNewlyMerged reports whether [State.ObserveMerge] is due.
+// IsNewlyMerged reports whether the pull request is merged, and [State.ObserveMerge] has not handled the merge yet.
 func (st *State) IsNewlyMerged() bool { return st.PullRequest.Merged && !st.MergeSeen }
 
-// ObserveMerge asks for the merge's apply, unless the repository is known to apply before it.
+// ObserveMerge handles the merge of the pull request, once. It requests an apply of the
+// merged changes, unless the repository is on trial or is known to apply before merging.
 func (st *State) ObserveMerge() {
 	r := st.Rollout
 	appliesBeforeMerge := r != nil && r.Error == "" && !r.Rules.OnMerge
@@ -119,12 +124,13 @@ func (st *State) HasEnded() bool {
 	return !pr.Open && !st.MergeApply && !takesCommands
 }
 
-// OnlyDisplays reports whether the pass can neither plan, apply nor merge if the default branch is unchanged.
+// OnlyDisplays reports whether the pass only updates what the forge shows: as long as the default
+// branch is unchanged, it will neither plan, apply nor merge. The driver can then avoid a fetch.
 func (st *State) OnlyDisplays(applies []Command) bool {
 	pr := st.PullRequest
 	r := st.Rollout
 	if r == nil || st.isMergeOutdated() || slices.ContainsFunc(r.Members, func(m *remote.Member) bool { return !m.Inherits.IsZero() }) {
-		return false // the rollout's commit may have to be resolved again
+		return false // the pass may have to scan the pull request's commit again
 	}
 	current := !r.Stale && r.Head == pr.Head && r.Links == st.Links
 	idle := r.Selected == nil && len(applies) == 0 && !st.awaitsMerge()
@@ -132,8 +138,8 @@ func (st *State) OnlyDisplays(applies []Command) bool {
 	return current && idle && targetsDefault
 }
 
-// FollowsCommits reports whether the rollout must be kept up to date. After the merge, that holds
-// while it has plans to apply, and when someone asks for it.
+// FollowsCommits reports whether the pass must check the rollout against the newest commits. For an open pull request it always
+// must. For a merged pull request, it must only while plans wait to be applied, or when a user asks for an apply or for new plans.
 func (st *State) FollowsCommits(applies []Command) bool {
 	if st.PullRequest.Open || st.MergeApply || st.Rollout.Stale {
 		return true
@@ -141,24 +147,26 @@ func (st *State) FollowsCommits(applies []Command) bool {
 	return st.ShowsOutdatedMerge(st.Rollout) || (len(applies) > 0 && !st.Rollout.Busy())
 }
 
-// ShowsOutdatedMerge reports whether a merged pull request asks for the review or apply of plans from before the fetched tip.
+// ShowsOutdatedMerge reports whether a merged pull request's rollout r still invites users
+// to approve or apply plans that were made before the branch's newest commit.
 func (st *State) ShowsOutdatedMerge(r *remote.Rollout) bool {
 	takesCommands := r.Rules.OnMerge && r.Appliable() && !r.Stale
 	waits := takesCommands && r.Status == v1.RolloutPlanned && len(r.Unapplied()) > 0
 	return waits && cmp.Or(r.EnvBranch.Tip, r.Tip) != st.PushedTip()
 }
 
-// A Transition is what becomes of a pull request's rollout.
+// A Transition says what happens to a pull request's current rollout after its commit has been scanned again.
 type Transition int
 
-// The transitions.
+// The rollout is either kept, superseded by a new rollout, or closed without a successor.
 const (
 	Keep Transition = iota
 	Supersede
 	Close
 )
 
-// DecideTransition completes next, a new resolution of the pull request, and compares it with the rollout.
+// DecideTransition decides whether next, a rollout from a new scan of the pull request, must replace the current rollout.
+// It first adds to next the inherited imports and state removals, and the warnings about earlier applies and skips.
 func (st *State) DecideTransition(next *remote.Rollout, f Freshness) Transition {
 	next.Target = st.PullRequest.Base
 	st.inheritEdits(next)
@@ -176,7 +184,8 @@ func (st *State) DecideTransition(next *remote.Rollout, f Freshness) Transition 
 	return Supersede
 }
 
-// BeginClose drops the waiting requests, and returns the deleted stacks whose planned destroy a merge has skipped.
+// BeginClose cancels the waiting applies and the automatic merge of a pull request that has ended. If it
+// was merged, BeginClose returns the keys of the deleted stacks whose planned destroy was never applied.
 func (st *State) BeginClose() (undestroyed []string) {
 	st.Gate.setMergeApply(false)
 	st.Gate.cancelAutoMerge()
@@ -192,7 +201,8 @@ func (st *State) BeginClose() (undestroyed []string) {
 	})
 }
 
-// FinishClose says what the ended rollout leaves behind, and returns the stacks to unlock.
+// FinishClose replies with what a closed pull request leaves behind: deleted stacks that were not
+// destroyed, and applied changes that were not merged. It returns the keys of the stacks to unlock.
 func (st *State) FinishClose(undestroyed []string) []string {
 	if len(undestroyed) > 0 {
 		st.queueReply("**Merged without destroying** " + report.StackList(undestroyed) + ", whose resources still exist. " + destroyDeletedAdvice)

@@ -17,37 +17,38 @@ import (
 )
 
 const (
-	CommitsMax = 500 // the number of commits that are searched for merged pull requests
+	CommitsMax = 500 // the most commits of a branch that are searched for merged pull requests
 	allStacks  = "**"
 )
 
-// A Branch tracks changes on the default branch, or an environment branch, that may not be applied yet.
+// Branch is the part of a [Record] that tracks the changes on the default branch, or on an environment
+// branch, that may not be applied yet. Only a subject that follows the pushes to a branch uses it.
 type Branch struct {
 	Tip     string                   `json:"tip,omitempty"`
-	Scanned string                   `json:"scanned,omitempty"` // the last tip that could be read
-	Pending map[string]*pendingStack `json:"pending,omitempty"` // by key
-	Due     bool                     `json:"due,omitempty"`     // Pending may differ from the rollout
+	Scanned string                   `json:"scanned,omitempty"` // the branch's newest commit that could be scanned; the next push is compared with it
+	Pending map[string]*pendingStack `json:"pending,omitempty"` // the stacks that have changed and are not known to be applied, by key
+	Due     bool                     `json:"due,omitempty"`     // the pending stacks may differ from the rollout's stacks, so the branch may need a new rollout
 
-	reviews []remote.MergedReview // as read by this pass; not stored
+	reviews []remote.MergedReview // the approvals and checks of the merged pull requests, as counted in this pass; not stored
 
-	// For the next rollout.
+	// These fields are handed to the branch's next rollout.
 	Removed   []api.RemovedStack `json:"removed,omitempty"`
 	Warning   string             `json:"warning,omitempty"`
-	Requested bool               `json:"requested,omitempty"` // a user waits for the next rollout, even if it is empty
+	Requested bool               `json:"requested,omitempty"` // a user has asked for the next rollout, so it begins even if it has no stacks
 
-	// The commits and merges since Pending was last empty.
+	// These fields list the commits and merges since the branch last had no pending stacks.
 	Commits []string `json:"commits,omitempty"`
-	Merges  []int    `json:"merges,omitempty"` // pull requests whose stacks have been added
+	Merges  []int    `json:"merges,omitempty"` // the numbers of the merged pull requests whose stacks have been made pending
 
-	Within    map[string]bool     `json:"within,omitempty"`    // by key: the plan stays within its merged pull request's
-	Requester *remote.PushRequest `json:"requester,omitempty"` // of the last apply
+	Within    map[string]bool     `json:"within,omitempty"`    // by stack key, whether the branch's plan stays within the plan of the merged pull request
+	Requester *remote.PushRequest `json:"requester,omitempty"` // the request that started the branch's last apply
 
-	WaitsFor int `json:"waits_for,omitempty"` // a merged pull request whose own apply waits
+	WaitsFor int `json:"waits_for,omitempty"` // the number of a merged pull request whose own runs are held up, and for which the branch waits
 
-	Status    string          `json:"status,omitempty"`    // digest of the commit status
-	Unsettled bool            `json:"unsettled,omitempty"` // the commit status is not a success
-	Notices   map[int]*notice `json:"notices,omitempty"`   // by merged pull request
-	Replies   []pushReply     `json:"replies,omitempty"`   // not sent yet
+	Status    string          `json:"status,omitempty"`    // the digest of the branch's commit status as last written
+	Unsettled bool            `json:"unsettled,omitempty"` // the commit status as last written is not a success, so a later rollout must replace it
+	Notices   map[int]*notice `json:"notices,omitempty"`   // the comments about unapplied changes, by the number of the merged pull request
+	Replies   []pushReply     `json:"replies,omitempty"`   // the replies to merged pull requests that have not been sent yet
 }
 
 // observeStart remembers the request that has started the branch's apply, so that later replies go to its author.
@@ -62,27 +63,27 @@ func (b *Branch) observeRestore(followsBranch bool) {
 	b.Due = followsBranch
 }
 
-// A pendingStack has changed on the default branch, and is not known to be applied.
+// A pendingStack is a stack that has changed on the branch, and is not known to be applied.
 type pendingStack struct {
-	require.Set // the owners of its changed files, and the requirements that those changes have lowered
+	require.Set // the code owners of the stack's changed files, and the requirements that those changes have lowered
 
 	After         []string               `json:"after,omitempty"`
-	FormerBackend statemove.Backend      `json:"former_backend,omitzero"` // of FormerState, if a runner can read it
+	FormerBackend statemove.Backend      `json:"former_backend,omitzero"` // the backend that holds FormerState, if a runner can read that backend
 	RenamedFrom   string                 `json:"renamed_from,omitempty"`
-	FormerState   stack.State            `json:"former_state,omitzero"` // before the first change of its address
+	FormerState   stack.State            `json:"former_state,omitzero"` // the stack's state address before the first unapplied change to that address
 	Source        *mergedSource          `json:"source,omitempty"`
-	Spent         map[int]approval.Spent `json:"spent,omitempty"` // what the branch's applies have used of the approvals, by merged pull request
+	Spent         map[int]approval.Spent `json:"spent,omitempty"` // by merged pull request, the approved changes that the branch's applies have already made
 
-	FormerDependencies []string `json:"former_dependencies,omitempty"` // of all its unapplied changes
+	FormerDependencies []string `json:"former_dependencies,omitempty"` // the keys of the stacks that this stack depended on before its unapplied changes
 
-	Requested bool          `json:"requested,omitempty"` // a user asked for the plan, so no pull request's apply replaces it
+	Requested bool          `json:"requested,omitempty"` // a user asked to plan the stack on the branch, so it stays pending even if a pull request has applied it
 	By        *run.Actor    `json:"by,omitempty"`        // the user who asked for the plan
 	Operation api.Operation `json:"operation,omitzero"`
-	// Unknown are the replacements of Operation that a failed apply may have made.
+	// Unknown are the addresses that Operation replaces, and that a failed apply may have replaced already.
 	Unknown []string `json:"unknown,omitempty"`
 
-	// Edits are the imports and state removals that merged pull requests have left unapplied.
-	// Without them, the plan would create or destroy those resources.
+	// Edits are the imports and state removals that merged pull requests have left unapplied. Without them, the branch's plan
+	// would create the resources that were to be imported, and destroy the resources that were to be removed from the state.
 	Edits api.Operation `json:"edits,omitzero"`
 }
 
@@ -97,7 +98,7 @@ func (b *Branch) spend(key string, used approval.Spent) {
 // pendingOf returns what the branch has pending for a stack. The result is empty if the stack is not pending.
 func (b *Branch) pendingOf(key string) *pendingStack { return cmp.Or(b.Pending[key], &pendingStack{}) }
 
-// pushNeedsForge reports whether the pass must read the forge. Mere progress of plans is no reason to.
+// pushNeedsForge reports whether a branch's pass must read the forge. The mere progress of plans is no reason to read it.
 func (st *State) pushNeedsForge() bool {
 	r := st.Rollout
 	hasNews := st.Hinted || len(st.Commands) > 0
@@ -112,7 +113,8 @@ func (st *State) pushNeedsForge() bool {
 	return r.Stale || justFinished || len(replan)+len(apply) > 0
 }
 
-// readPushCommands consumes the commands, and returns those for the gate.
+// readPushCommands consumes a branch's queued commands. It returns the requests that later
+// steps of the pass must answer: approvals, applies and requests to plan one stack.
 func (st *State) readPushCommands() (requests []remote.Command) {
 	s := &st.Push
 	r := st.Rollout
@@ -172,21 +174,22 @@ func (b *Branch) dropFinished(r *remote.Rollout) {
 	}
 }
 
-// addPending returns the pending stack with a key, which it adds if necessary.
+// addPending makes a stack pending if it is not yet, and returns its entry. r is the branch's current rollout, or nil.
 func (b *Branch) addPending(r *remote.Rollout, key string) *pendingStack {
 	if b.Pending == nil {
 		b.Pending = map[string]*pendingStack{}
 	}
 	if b.Pending[key] == nil {
 		b.Pending[key] = &pendingStack{}
-		outdateStack(r, key, baseChanged) // otherwise the stack's earlier result would count as finishing it
+		outdateStack(r, key, baseChanged) // without a new plan, the stack's earlier result in the rollout would count as finishing it
 	}
 	return b.Pending[key]
 }
 
-// ObservePush forgets the finished stacks and consumes the commands. It returns those for the gate.
+// ObservePush begins a branch's pass. It forgets the pending stacks that are finished, and consumes the queued
+// commands. It returns the requests that later steps must answer, and whether the pass must read the forge.
 func (st *State) ObservePush() (requests []remote.Command, needsForge bool) {
-	if st.Repository.PlanOnly { // the other tool applies these commits
+	if st.Repository.PlanOnly { // during a trial, the repository's other tool applies the branch's commits
 		st.Consumed = len(st.Commands)
 		return nil, false
 	}
@@ -199,16 +202,19 @@ func (st *State) ObservePush() (requests []remote.Command, needsForge bool) {
 	return requests, s.Scanned != "" && st.pushNeedsForge()
 }
 
-// pendingOf returns what the subject's branch, or a pull request's base, has pending for a stack. It may be empty.
+// pendingOf returns what the subject's branch, or a pull request's base branch, has pending
+// for a stack. The result is empty if the stack is not pending.
 func (st *State) pendingOf(key string) *pendingStack {
 	return cmp.Or(st.Push.Pending[key], st.basePending[key], &pendingStack{})
 }
 
-// InheritPending gives the stacks of a rollout the requirements, former keys, former states and former
-// dependencies of their branch's unapplied changes.
+// InheritPending gives a rollout's stacks what follows from the unapplied changes on their
+// branch: stricter requirements, and their former keys, state addresses and dependencies.
 func (st *State) InheritPending(r *remote.Rollout) {
 	st.inheritCutovers(r)
-	if st.PullRequest.Merged && st.Rollout != nil { // later rollouts are not compared with its base
+	// A merged pull request's later rollouts are no longer compared with its base, so copy the
+	// former state addresses from the current rollout.
+	if st.PullRequest.Merged && st.Rollout != nil {
 		for _, m := range st.Rollout.Members {
 			if was := m.Ties.StateChange.Was; was.ID != "" && r.Member(m.Key) != nil {
 				r.Member(m.Key).Ties.StateChange.Was = was
@@ -234,8 +240,9 @@ func (st *State) InheritPending(r *remote.Rollout) {
 	}
 }
 
-// inheritCutovers also covers the readers that a pull request does not plan. A branch's rollout has every
-// pending stack that still exists.
+// inheritCutovers records in a rollout the dependencies that the branch's unapplied changes take
+// away from stacks. For a pull request, it includes the base branch's pending stacks that the pull
+// request does not plan. A branch's own rollout already has every pending stack that still exists.
 func (st *State) inheritCutovers(r *remote.Rollout) {
 	cutovers := map[string][]string{}
 	for key, pending := range st.basePending {
@@ -248,7 +255,9 @@ func (st *State) inheritCutovers(r *remote.Rollout) {
 		if keys := rollout.Union(st.pendingOf(m.Key).FormerDependencies, st.pendingOf(formerKey(m, r.Removed)).FormerDependencies); len(keys) > 0 {
 			cutovers[m.Key] = keys
 		}
-		if st.PullRequest.Merged && st.Rollout != nil && st.Rollout.Member(m.Key) != nil { // later rollouts are not compared with its base
+		// A merged pull request's later rollouts are no longer compared with its base, so copy the
+		// former dependencies from the current rollout.
+		if st.PullRequest.Merged && st.Rollout != nil && st.Rollout.Member(m.Key) != nil {
 			m.FormerDependencies = rollout.Union(m.FormerDependencies, st.Rollout.Member(m.Key).FormerDependencies)
 		}
 	}
@@ -259,7 +268,8 @@ func (st *State) inheritCutovers(r *remote.Rollout) {
 	}
 }
 
-// combinePending returns what the branch's unapplied changes require of a stack, under any of its keys.
+// combinePending returns the strictest requirements that the branch's unapplied changes put
+// on a stack, under its own key, its aliases and its former keys.
 func combinePending(pendingOf func(key string) *pendingStack, aliases aliasIndex, r *remote.Rollout, m *remote.Member) (all require.Set) {
 	for _, key := range append(aliases.listKeys(m), formerKey(m, r.Removed)) {
 		all = all.Strictest(pendingOf(key).Set)
@@ -267,7 +277,8 @@ func combinePending(pendingOf func(key string) *pendingStack, aliases aliasIndex
 	return all
 }
 
-// hasEndedRequirements reports whether the rollout has inherited a requirement from a change that is no longer pending.
+// hasEndedRequirements reports whether the rollout has inherited a requirement from a change
+// on the base branch that is no longer pending.
 func (st *State) hasEndedRequirements() bool {
 	aliases := st.indexAliases()
 	return slices.ContainsFunc(st.Rollout.Members, func(m *remote.Member) bool {
@@ -276,7 +287,8 @@ func (st *State) hasEndedRequirements() bool {
 	})
 }
 
-// PushSubject names the subject that follows an environment branch, or the default branch for "".
+// PushSubject returns the name of the subject that follows the pushes to an environment
+// branch. For "", it returns the default branch's subject.
 func PushSubject(envBranch string) string {
 	if envBranch == "" {
 		return v1.RolloutPush
@@ -284,7 +296,7 @@ func PushSubject(envBranch string) string {
 	return v1.RolloutPush + "/" + envBranch
 }
 
-// pushedBranch returns the name of the branch that a push subject follows.
+// pushedBranch returns the name of the branch whose pushes the subject follows.
 func (st *State) pushedBranch() string {
 	if st.Rollout != nil && st.Rollout.EnvBranch.Name != "" {
 		return st.Rollout.EnvBranch.Name
@@ -292,5 +304,6 @@ func (st *State) pushedBranch() string {
 	return cmp.Or(st.EnvBranch.Name, st.DefaultBranch)
 }
 
-// PushedTip returns the fetched tip of the subject's environment branch, or else of the default branch.
+// PushedTip returns the newest fetched commit of the subject's environment branch, or of the
+// default branch if the subject has no environment branch.
 func (f Facts) PushedTip() string { return cmp.Or(f.EnvBranch.Tip, f.FetchedTip) }

@@ -13,14 +13,15 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
-// PushFacts are what the gate of a branch needs to know of its merged pull requests.
+// PushFacts are what the gate needs to know about a branch's merged pull requests, before it allows an apply of the branch.
 type PushFacts struct {
-	Reviews map[int]ReviewFacts     // by number, for each pull request of [State.ListSources]
+	Reviews map[int]ReviewFacts     // by pull request number, for each pull request that [State.ListSources] returns
 	Checks  map[int][]v1.NamedCheck // the named checks, by pull request number
-	Within  map[string]bool         // by key, for each [State.SourceRunToCompare]: the stack's plan stays within that run's
+	Within  map[string]bool         // by stack key, whether the branch's plan stays within the plan of the run that [Branch.SourceRunToCompare] returns
 }
 
-// sourceOf returns the merged pull request that has reviewed a stack, or nil.
+// sourceOf returns the merged pull request in which a pending stack's code was reviewed. It
+// returns nil if there is none, or if the rollout r is stale.
 func (b *Branch) sourceOf(r *remote.Rollout, m *remote.Member) *mergedSource {
 	if pending := b.Pending[m.Key]; pending != nil && !r.Stale {
 		return pending.Source
@@ -28,7 +29,7 @@ func (b *Branch) sourceOf(r *remote.Rollout, m *remote.Member) *mergedSource {
 	return nil
 }
 
-// ListSources returns the merged pull requests whose reviews can count for the branch.
+// ListSources returns the merged pull requests whose approvals can count for the plans of the branch's rollout.
 func (st *State) ListSources() (all []forge.PullRequest) {
 	for _, m := range st.Rollout.Members {
 		s := st.Push.sourceOf(st.Rollout, m)
@@ -39,7 +40,8 @@ func (st *State) ListSources() (all []forge.PullRequest) {
 	return all
 }
 
-// SourceRunToCompare returns the reviewed run that a stack's plan has yet to be compared with.
+// SourceRunToCompare returns the ID of the run that planned a stack in its merged pull
+// request, if the branch's plan of the stack has yet to be compared with that run's plan.
 func (b *Branch) SourceRunToCompare(r *remote.Rollout, m *remote.Member) (id string, needed bool) {
 	source := b.sourceOf(r, m)
 	_, compared := b.Within[m.Key]
@@ -78,15 +80,16 @@ func (b *Branch) countReviews(r *remote.Rollout, facts PushFacts, diverged bool,
 	b.reviews = b.listMergedReviews(r, facts, users)
 }
 
-// SettlePushGate updates the refusals that apply to every requester. Call it after answering the requests of a pass.
+// SettlePushGate stores in a branch's rollout the refusals that any user's apply would meet.
+// Call it after the pass has answered its requests to approve or apply.
 func (st *State) SettlePushGate(users People) {
 	r := st.Rollout
 	r.Reviews = r.PushRefusals(users, nil, r.Keys(), st.Push.reviews)
 	st.Reviews.SettleApprovals()
 }
 
-// DecidePushRequest answers an approval or an apply of a branch, and returns nil unless the gate allows
-// an apply. A comment applies its own pull request's stacks.
+// DecidePushRequest answers a request to approve or apply a branch's rollout. It returns an apply only if the gate
+// allows one. A comment on a merged pull request that names no stacks applies only that pull request's stacks.
 func (st *State) DecidePushRequest(c remote.Command, users People) *Apply {
 	if c.Verb == remote.VerbApprove {
 		st.approvePush(c.Push)
@@ -97,7 +100,7 @@ func (st *State) DecidePushRequest(c remote.Command, users People) *Apply {
 	r := st.Rollout
 	keys := st.Rollout.Keys()
 	if c.Push.Login == "" && c.Push.Rollout != r.ID {
-		return nil // the user sees that the requested rollout is superseded
+		return nil // the request is for an earlier rollout; no reply is needed, because the user sees that this rollout is superseded
 	}
 	if n := s.Notices[c.Push.PullRequest]; n != nil && len(c.Stacks) == 0 {
 		keys = slices.DeleteFunc(keys, func(key string) bool { return !slices.Contains(n.Keys, key) })
@@ -123,8 +126,8 @@ func (st *State) DecidePushRequest(c remote.Command, users People) *Apply {
 	return st.admitApply(&Apply{Selected: selected, requester: cmp.Or(c.Push.Login, c.Push.User.Name), request: c.Push}, refusals)
 }
 
-// listMergedReviews returns two entries for each merged pull request: one for the stacks that stay within
-// its plans, and one for the stacks that exceed them.
+// listMergedReviews returns the approvals and checks that count for the branch's stacks, in two entries for each merged pull request. The
+// first entry has the stacks whose plans stay within the pull request's plans, and the second has the stacks whose plans exceed them.
 func (b *Branch) listMergedReviews(r *remote.Rollout, facts PushFacts, users People) (all []remote.MergedReview) {
 	index := map[int]int{}
 	for _, m := range r.Members {
@@ -146,7 +149,8 @@ func (b *Branch) listMergedReviews(r *remote.Rollout, facts PushFacts, users Peo
 			exceeded := review
 
 			failures := slices.DeleteFunc(slices.Clone(review.Checks), func(c v1.NamedCheck) bool { return c.Status != "fail" })
-			exceeded.Checks = append(failures, r.Checks...) // the pull request's checks passed for another plan
+			// The pull request's named checks passed for a different plan, so only their failures carry over.
+			exceeded.Checks = append(failures, r.Checks...)
 			all = append(all, review, exceeded)
 		}
 
@@ -162,7 +166,8 @@ func (b *Branch) listMergedReviews(r *remote.Rollout, facts PushFacts, users Peo
 	return all
 }
 
-// splitApprovers counts the merged pull request's approvals for the branch's plan of a stack.
+// splitApprovers returns the users whose approval of the merged pull request covers the
+// branch's plan of a stack, and the users whose approval does not cover that plan.
 func (p *pendingStack) splitApprovers(m *remote.Member, listed []forge.Review, pushers []string, users People) (covering, voided []string) {
 	s := p.Source
 	if s.Deletes {
@@ -176,8 +181,9 @@ func (p *pendingStack) splitApprovers(m *remote.Member, listed []forge.Review, p
 	return splitApprovers(standing, describePlan(m, append([]string{s.Head}, s.SameCode...)))
 }
 
-// staysWithin reports whether the named checks of a merged pull request saw all of a stack's
-// changes. A plan during the apply is compared with this one in turn.
+// staysWithin reports whether the branch's plan of a stack has only changes that the merged pull
+// request's plan had too, so that the pull request's named checks still count. A later plan during
+// the apply is compared with the branch's plan, so the result holds for that plan too.
 func (b *Branch) staysWithin(m *remote.Member) bool {
 	if within, compared := b.Within[m.Key]; compared {
 		return within
@@ -186,5 +192,6 @@ func (b *Branch) staysWithin(m *remote.Member) bool {
 		b.Within[m.Key] = true
 		return true
 	}
-	return m.Is(api.StackDeferred) || (m.WasDeferred && m.Is(v1.StackPlanning)) // a deferred stack's first plan stops the apply if it has changes
+	// A deferred stack counts as within, because its first plan stops the apply anyway if that plan has changes.
+	return m.Is(api.StackDeferred) || (m.WasDeferred && m.Is(v1.StackPlanning))
 }

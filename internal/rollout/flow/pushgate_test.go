@@ -11,10 +11,10 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/require"
 )
 
-// fromPush leaves db pending after a direct push.
+// fromPush makes the stack db pending on the branch, as after a direct push.
 func fromPush(st *State) { st.Push.Pending = map[string]*pendingStack{"db": {}} }
 
-// fromMerge leaves db pending after the merge of ann's pull request #5.
+// fromMerge makes the stack db pending on the branch, as after the merge of ann's pull request #5.
 func fromMerge(st *State) {
 	source := &mergedSource{PullRequest: 5, Author: "ann", Head: "head", Run: "reviewed", Edits: digestEdits(nil)}
 	st.Push.Pending = map[string]*pendingStack{"db": {Source: source}}
@@ -35,7 +35,7 @@ func withSourceLedger(st *State) {
 	st.Push.Pending["db"].Source.Ledger = setup{bobApproved}.build().Ledger.ForStack("db")
 }
 
-// newPushFacts has bob's approval of #5, and its named checks.
+// newPushFacts returns facts in which bob has approved pull request #5, and that pull request has the given named checks.
 func newPushFacts(checks ...v1.NamedCheck) PushFacts {
 	return PushFacts{
 		Reviews: map[int]ReviewFacts{5: {Reviews: approvalsOf("head"), Status: &forge.MergeStatus{}}},
@@ -52,7 +52,7 @@ func TestSources(t *testing.T) {
 		name     string
 		given    setup
 		sources  int
-		compares bool // the plan of db
+		compares bool // the branch's plan of db must be compared with the pull request's plan
 	}{
 		{name: "one merge", sources: 1, compares: true},
 		{name: "one merge of two stacks", given: setup{dnsFrom(5)}, sources: 1, compares: true},

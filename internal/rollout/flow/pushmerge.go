@@ -14,47 +14,49 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// A mergedSource is the merged pull request that has a pending stack exactly as the tip does.
+// A mergedSource is the merged pull request in which a pending stack had exactly the code that
+// it has at the branch's tip. That pull request's approvals can count for the branch's plan.
 type mergedSource struct {
 	PullRequest int    `json:"pull_request"`
 	Title       string `json:"title,omitempty"`
 	URL         string `json:"url,omitempty"`
 	Author      string `json:"author"`
 	Head        string `json:"head"`
-	Run         string `json:"run,omitempty"` // the run of the pull request's plan of the stack
+	Run         string `json:"run,omitempty"` // the ID of the run that planned the stack in the pull request
 	VoidReviews int    `json:"void_reviews,omitempty"`
 
 	Standing   []forge.Review   `json:"standing,omitempty"`
-	Ledger     *approval.Ledger `json:"ledger,omitempty"`    // nil if a release without ledgers has read the merge
-	SameCode   []string         `json:"same_code,omitempty"` // the heads with the same code of the stack as Head
+	Ledger     *approval.Ledger `json:"ledger,omitempty"`    // nil if the merge was read by an older release that had no ledger of approvals
+	SameCode   []string         `json:"same_code,omitempty"` // the pull request's head commits in which the stack has the same code as in Head
 	Pushers    []string         `json:"pushers,omitempty"`
 	Requesters []string         `json:"requesters,omitempty"` // the users who asked for the pull request's operations
 
-	// The operation that Run was planned with.
+	// These fields describe the operation with which the pull request planned the stack.
 	Edits   string `json:"edits,omitempty"`   // digest of the imports and state removals
-	Deletes bool   `json:"deletes,omitempty"` // the plan had -replace or -destroy, which a merge does not carry over
+	Deletes bool   `json:"deletes,omitempty"` // the plan used -replace or -destroy, which the branch's plan does not inherit from a merge
 }
 
-// hasOperationOf reports whether the reviewed plan is of the same kind as one with o. The
-// effect of -target shows when the plans are compared.
+// hasOperationOf reports whether the pull request's plan had the same imports and state removals as the operation
+// o, and neither -replace nor -destroy. It ignores -target, whose effect shows when the two plans are compared.
 func (s *mergedSource) hasOperationOf(o *api.Operation) bool {
 	return !s.Deletes && s.Edits == digestEdits(o)
 }
 
-// A Contributor is a pull request that may have applied pending stacks.
+// A Contributor is the stored record of another pull request, as read by a subject that
+// needs to know what that pull request has applied or is about to apply.
 type Contributor struct {
 	*Record
 	RolloutID string
-	Due       bool // a pass is running, or an event waits for one
+	Due       bool // a pass of that pull request is running or queued, so its record may be out of date
 	Failures  int
 
-	// The driver adds these for [State.DeductPullRequests].
+	// The driver fills in the following fields when a decision needs them, such as [Branch.DeductPullRequests].
 	Rollout *remote.Rollout // empty if the pull request has no rollout
-	Merged  []string        // the keys that its merge commit affects, if [State.IsUnplannedMerge]
-	Same    []string        // the keys of its rollout that are the same at the tip
+	Merged  []string        // the keys of the stacks that the merge commit affects; read only if [Branch.IsUnplannedMerge]
+	Same    []string        // the keys of the stacks in Rollout whose code is the same at the branch's tip
 }
 
-// describeSource returns what the default branch's gate needs to know of the review of m.
+// describeSource returns what a branch's gate needs to know about how this pull request reviewed the stack m.
 func (c Contributor) describeSource(m *remote.Member) *mergedSource {
 	pr := c.PullRequest
 	s := &mergedSource{
@@ -78,7 +80,8 @@ func (c Contributor) describeSource(m *remote.Member) *mergedSource {
 	return s
 }
 
-// FindUnread returns a pull request that may have been merged without the server having read that yet, or nil.
+// FindUnread returns a pull request that may have been merged although the server has not
+// handled the merge yet, or nil. If it finds one, it schedules another pass.
 func (st *State) FindUnread(all []Contributor, open []forge.PullRequest) *Contributor {
 	for i, c := range all {
 		pr := c.PullRequest
@@ -92,8 +95,9 @@ func (st *State) FindUnread(all []Contributor, open []forge.PullRequest) *Contri
 	return nil
 }
 
-// SelectContributors keeps the branch's merged pull requests, and the open ones that hold a
-// pending stack: the forge may report a push before its merge.
+// SelectContributors returns the pull requests that may have applied the branch's pending stacks: the
+// pull requests merged into the branch, and the unmerged pull requests that hold a pending stack's
+// lock. The latter count because a forge may report a merge's push before the merge itself.
 func (st *State) SelectContributors(all []Contributor) []Contributor {
 	holders := map[int]bool{}
 	for key := range st.Push.Pending {
@@ -134,21 +138,24 @@ func (b *Branch) isNewMerge(c Contributor) bool {
 	return c.PullRequest.Merged && !slices.Contains(b.Merges, c.PullRequest.Number)
 }
 
-// IsUnplannedMerge reports whether a new merge's stacks must be read from its commit.
+// IsUnplannedMerge reports whether a newly merged pull request has no valid rollout of its
+// last head. The driver must then find the affected stacks from the merge commit.
 func (b *Branch) IsUnplannedMerge(c Contributor) bool {
 	return b.isNewMerge(c) && (c.Rollout.Head != c.PullRequest.Head || c.Rollout.Error != "")
 }
 
-// HasPending reports whether one of a rollout's stacks is pending.
+// HasPending reports whether any stack of a rollout is pending on the branch.
 func (b *Branch) HasPending(r *remote.Rollout) bool {
 	return slices.ContainsFunc(r.Members, func(m *remote.Member) bool { return b.Pending[m.Key] != nil })
 }
 
-// DeductPullRequests drops the pending stacks that pull requests have applied, and finds the reviews of the others.
+// DeductPullRequests drops the pending stacks that pull requests have already applied. For each remaining pending
+// stack, it finds the merged pull request whose approvals can count. stacks are the server's stacks, by key.
 func (b *Branch) DeductPullRequests(stacks map[string]remote.ServerStack, contributors []Contributor) {
 	applied := map[string]bool{}
 	sources := map[string]*mergedSource{}
-	moved := map[string]bool{} // keys with an unfinished rename, whose earlier applies say nothing about their present state
+	// The keys whose rename is unfinished; an earlier apply under such a key says nothing about the stack's present state.
+	moved := map[string]bool{}
 	aliases := newAliasIndex(stacks)
 	for _, c := range contributors {
 		pr := c.PullRequest
@@ -176,7 +183,7 @@ func (b *Branch) DeductPullRequests(stacks map[string]remote.ServerStack, contri
 		if pending.Requested || moved[key] {
 			delete(applied, key)
 		}
-		if pending.Operation.HasOptions() { // no pull request has reviewed the operation
+		if pending.Operation.HasOptions() { // a user requested this replace or destroy on the server, so no pull request has reviewed it
 			continue
 		}
 		if old, found := pending.Source, sources[key]; old == nil || found == nil || !reflect.DeepEqual(old, found) {
@@ -187,7 +194,8 @@ func (b *Branch) DeductPullRequests(stacks map[string]remote.ServerStack, contri
 	b.dropApplied(applied)
 }
 
-// dropApplied keeps an applied stack pending while one of its dependencies is.
+// dropApplied removes the applied stacks from the pending stacks. An applied stack stays
+// pending while a stack that it depends on is pending.
 func (b *Branch) dropApplied(applied map[string]bool) {
 	for _, n := range b.Notices {
 		n.Keys = slices.DeleteFunc(n.Keys, func(key string) bool { return applied[key] && n.Comment == 0 })
@@ -204,8 +212,8 @@ func (b *Branch) dropApplied(applied map[string]bool) {
 	maps.DeleteFunc(b.Pending, func(key string, _ *pendingStack) bool { return applied[key] })
 }
 
-// AddMerge adds the stacks of a newly merged pull request. They include those that it only
-// named, or applied and then reverted.
+// AddMerge makes the stacks of a newly merged pull request pending, and takes over its unapplied imports and state removals.
+// This includes the stacks that only a command had named, and the stacks that the pull request applied and then reverted.
 func (b *Branch) AddMerge(r *remote.Rollout, c Contributor) {
 	if !b.isNewMerge(c) {
 		return
@@ -215,13 +223,13 @@ func (b *Branch) AddMerge(r *remote.Rollout, c Contributor) {
 	if b.IsUnplannedMerge(c) {
 		keys = rollout.Union(keys, slices.Concat(c.Merged, c.AppliedAtMerge))
 	}
-	for _, key := range c.AppliedAtMerge { // the pull request's last commit may lack a stack that the branch has
+	for _, key := range c.AppliedAtMerge { // add the stacks that earlier commits of the pull request applied, which its last rollout may lack
 		if !slices.Contains(keys, key) && !slices.ContainsFunc(c.Rollout.Members, func(m *remote.Member) bool { return m.MovedFrom == key }) {
 			keys = append(keys, key)
 		}
 	}
 	for key, o := range c.Operations {
-		if o.EditsState() && !slices.Contains(keys, key) { // the merge came before the operation was planned
+		if o.EditsState() && !slices.Contains(keys, key) { // the pull request was merged before this import or state removal was planned
 			keys = append(keys, key)
 		}
 	}
@@ -229,7 +237,8 @@ func (b *Branch) AddMerge(r *remote.Rollout, c Contributor) {
 		pending := b.addPending(r, key)
 		pending.Approvals = max(pending.Approvals, c.Consent.Stacks[key].Approvals)
 		before := digestEdits(&pending.Edits)
-		if before == c.DeclinedEdits[key] { // drop declined edits: the import of a deleted resource would fail every plan
+		// Drop the edits that the pull request declined: the import of a resource that no longer exists would fail every plan.
+		if before == c.DeclinedEdits[key] {
 			pending.Edits = api.Operation{}
 		}
 		o := c.Operations[key]
@@ -241,7 +250,8 @@ func (b *Branch) AddMerge(r *remote.Rollout, c Contributor) {
 		}
 	}
 	b.Merges, _ = rollout.Limit(append([]int{pr.Number}, b.Merges...), CommitsMax)
-	b.Removed = slices.DeleteFunc(b.Removed, func(gone api.RemovedStack) bool { // drop the removals that the pull request's comment has reported
+	// Do not report again the deleted stacks that the pull request has already reported, renamed or destroyed.
+	b.Removed = slices.DeleteFunc(b.Removed, func(gone api.RemovedStack) bool {
 		if c.Rollout.Head != pr.Head {
 			return false
 		}

@@ -16,15 +16,15 @@ import (
 )
 
 const (
-	noticesMax     = 10 // merged pull requests whose comments follow the rollout, newest first
+	noticesMax     = 10 // the number of merged pull requests, newest first, whose notices are edited whenever the branch's plans change
 	pushRepliesMax = 20
 )
 
-// A notice is the comment on a pull request that was merged without a complete apply.
+// A notice is Assize's comment on a pull request that was merged before all its stacks were applied. It shows the branch's plans.
 type notice struct {
 	Keys    []string `json:"keys"`
 	Comment int64    `json:"comment,omitempty"`
-	Body    string   `json:"body,omitempty"` // digest
+	Body    string   `json:"body,omitempty"` // the digest of the comment's text
 }
 
 type pushReply struct {
@@ -58,13 +58,13 @@ func (b *Branch) forgetStatus() {
 	b.Unsettled = true
 }
 
-// showsTip reports whether the branch's rollout describes its tip.
+// showsTip reports whether r is a current rollout of the branch's newest commit.
 func (b *Branch) showsTip(r *remote.Rollout) bool {
 	return r != nil && !r.Stale && cmp.Or(r.EnvBranch.Tip, r.Tip) == b.Tip
 }
 
-// RenderPushStatus returns the status of the branch's tip, and whether it must be written. It has a name of its
-// own: the commit may also be the head of a pull request, which a passing assize/apply would let merge.
+// RenderPushStatus returns the commit status for the branch's tip, and whether the status must be written. The status is not named
+// plain assize/apply: the same commit may be the head of a pull request, which a passing assize/apply would allow to merge.
 func (st *State) RenderPushStatus() (c forge.Check, due bool) {
 	s := &st.Push
 	r := st.Rollout
@@ -85,22 +85,23 @@ func (b *Branch) digestStatus(c forge.Check) string {
 	return checkDigest(b.Tip+c.URL, c)
 }
 
-// ObservePushStatus notes that the status has been written.
+// ObservePushStatus notes that the branch's commit status has been written to the forge.
 func (b *Branch) ObservePushStatus(c forge.Check) {
 	b.Status = b.digestStatus(c)
 	b.Unsettled = c.State != forge.Success
 }
 
-// A NoticeUpdate is a comment to write on a merged pull request.
+// A NoticeUpdate is a comment about unapplied changes, to be created or edited on a merged pull request.
 type NoticeUpdate struct {
 	PullRequest int
-	Comment     int64 // 0 until it is created
+	Comment     int64 // the ID of the comment, or 0 if it must be created
 	Body        string
 
 	last bool
 }
 
-// RenderNotices comments only once a plan confirms that a merge left changes behind.
+// RenderNotices returns the comments to create or edit on pull requests that were merged without a complete
+// apply. It creates a comment only once the branch's plans confirm that the merge left changes unapplied.
 func (b *Branch) RenderNotices(r *remote.Rollout) (updates []NoticeUpdate) {
 	if len(b.Pending) == 0 && !b.Due {
 		maps.DeleteFunc(b.Notices, func(_ int, n *notice) bool { return n.Comment == 0 })
@@ -112,7 +113,7 @@ func (b *Branch) RenderNotices(r *remote.Rollout) (updates []NoticeUpdate) {
 		return nil
 	}
 
-	// The marker belongs to the pull request's own comment.
+	// Remove the marker, because it identifies the pull request's sticky comment, which this notice must not be taken for.
 	plans := strings.TrimPrefix(comment.PullRequest(r.Document()), report.StickyMarker)
 	unfinished := r.Unfinished()
 	for i, number := range slices.SortedFunc(maps.Keys(b.Notices), func(x, y int) int { return y - x }) {
@@ -145,7 +146,7 @@ func renderNotice(r *remote.Rollout, left []string, plans string) string {
 	return body + "\n" + plans
 }
 
-// ObserveNotice notes that a comment has been written, or cannot be.
+// ObserveNotice notes that a comment on a merged pull request has been written, or that the driver has given up writing it.
 func (b *Branch) ObserveNotice(u NoticeUpdate, written bool) {
 	if n := b.Notices[u.PullRequest]; u.last {
 		delete(b.Notices, u.PullRequest)

@@ -9,8 +9,8 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
-// AddRequestedStacks marks as pending the stacks that users have asked to plan, and returns the other requests. A
-// request replaces the stack's earlier operation.
+// AddRequestedStacks makes the stacks pending that users have asked to plan on the branch,
+// and returns the remaining requests. A new request replaces the stack's earlier operation.
 func (b *Branch) AddRequestedStacks(r *remote.Rollout, requests []remote.Command) (others []remote.Command) {
 	for _, c := range requests {
 		switch {
@@ -33,7 +33,8 @@ func (b *Branch) AddRequestedStacks(r *remote.Rollout, requests []remote.Command
 	return others
 }
 
-// completeRequests forgets the replacements that are applied, so that no later plan repeats them.
+// completeRequests forgets the requested replacements (-replace) that the branch's rollout
+// has applied, so that no later plan repeats them.
 func (b *Branch) completeRequests(r *remote.Rollout) {
 	if r == nil {
 		return
@@ -55,8 +56,8 @@ func (b *Branch) completeRequests(r *remote.Rollout) {
 	}
 }
 
-// withdrawRequests ends the replacements and destroys when the branch changes. Otherwise they
-// would become part of the rollout of a later push, whose author does not expect them.
+// withdrawRequests withdraws the replacements and destroys that users have requested, because the branch has a
+// new commit. Otherwise they would become part of the rollout of that push, whose author does not expect them.
 func (b *Branch) withdrawRequests(r *remote.Rollout) {
 	for key, pending := range b.Pending {
 		pending.Requested = false
@@ -69,7 +70,8 @@ func (b *Branch) withdrawRequests(r *remote.Rollout) {
 	}
 }
 
-// AddRequestedOperations gives the members of a default branch's rollout their operations.
+// AddRequestedOperations gives each stack of a branch's new rollout the operation that a user has
+// requested for it, and the imports and state removals that merged pull requests have left unapplied.
 func (b *Branch) AddRequestedOperations(r *remote.Rollout) {
 	for _, m := range r.Members {
 		pending := b.Pending[m.Key]
@@ -87,7 +89,7 @@ func (b *Branch) AddRequestedOperations(r *remote.Rollout) {
 	}
 }
 
-// hasOperation reports whether one of the stacks is planned with a replace or destroy.
+// hasOperation reports whether any of the stacks with the given keys is planned with an option such as -replace or -destroy.
 func hasOperation(r *remote.Rollout, keys []string) bool {
 	return slices.ContainsFunc(r.Members, func(m *remote.Member) bool {
 		return m.Operation != nil && m.Operation.HasOptions() && slices.Contains(keys, m.Key)

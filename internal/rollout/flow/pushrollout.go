@@ -8,7 +8,8 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
-// IsTipReadable reports whether the fetched tip has been compared. If not, it stays unreadable until the next push.
+// IsTipReadable reports whether the branch's fetched tip has been scanned successfully, and updates whether a new
+// rollout is due. A tip that could not be scanned is not tried again before the next push or request to plan.
 func (b *Branch) IsTipReadable(r *remote.Rollout, tip string) bool {
 	if b.Scanned != tip {
 		b.Due = b.Tip != tip
@@ -18,19 +19,21 @@ func (b *Branch) IsTipReadable(r *remote.Rollout, tip string) bool {
 	return true
 }
 
-// IsPushDue reports whether the pending stacks must be worked out again. Further ones wait for an apply.
+// IsPushDue reports whether the pass must work out the pending stacks again and check that
+// the rollout has them. While the rollout is applying, newly pending stacks wait.
 func (b *Branch) IsPushDue(r *remote.Rollout) bool {
 	return b.Due && (r == nil || r.Status != v1.RolloutApplying)
 }
 
-// isQuiet reports whether nobody would miss a rollout without stacks.
+// isQuiet reports whether the branch can do without a new rollout if it has no pending stacks. It cannot if it
+// must report deleted stacks, answer a user's request, or replace an unfinished rollout or commit status.
 func (b *Branch) isQuiet(r *remote.Rollout) bool {
 	hasNews := len(b.Removed) > 0 || b.Requested || b.Unsettled
 	showsWork := r != nil && !r.Retired() && len(r.Unfinished()) > 0
 	return !hasNews && !showsWork
 }
 
-// SelectPending returns the pending stacks, and whether they need a new rollout.
+// SelectPending returns the sorted keys of the pending stacks, and whether the branch needs a new rollout for them.
 func (b *Branch) SelectPending(r *remote.Rollout, f Facts) (keys []string, needed bool) {
 	keys = slices.Sorted(maps.Keys(b.Pending))
 	alreadyPlanned := len(b.Removed) == 0 && plansExactly(r, f, keys)
@@ -41,7 +44,8 @@ func (b *Branch) SelectPending(r *remote.Rollout, f Facts) (keys []string, neede
 	return keys, b.Due
 }
 
-// plansExactly reports whether the current rollout is that of the tip and of these stacks.
+// plansExactly reports whether the rollout r is current for the fetched commits, and its
+// unfinished stacks are exactly the stacks with the given sorted keys.
 func plansExactly(r *remote.Rollout, f Facts, keys []string) bool {
 	if r == nil || r.Stale || !f.HasCurrentTips(r) {
 		return false
@@ -52,7 +56,8 @@ func plansExactly(r *remote.Rollout, f Facts, keys []string) bool {
 	return slices.Equal(keys, slices.Sorted(slices.Values(r.Unfinished())))
 }
 
-// AcceptsPush reports whether next should replace the rollout. It need not if the pending stacks no longer exist.
+// AcceptsPush reports whether the rollout next should replace the branch's current rollout r. It need
+// not if none of the pending stacks exists any more, and the branch has nothing else to report.
 func (b *Branch) AcceptsPush(r, next *remote.Rollout) bool {
 	if b.isQuiet(r) && next.Error == "" && len(next.Members) == 0 {
 		b.Pending = nil
@@ -61,7 +66,7 @@ func (b *Branch) AcceptsPush(r, next *remote.Rollout) bool {
 	return b.Due
 }
 
-// CompletePush hands the pending stacks to their new rollout.
+// CompletePush prepares next to become the branch's rollout for the pending stacks.
 func (st *State) CompletePush(next *remote.Rollout) {
 	st.Push.handOver(st.indexAliases(), next)
 	st.Reviews.SettleApprovals()
@@ -69,7 +74,7 @@ func (st *State) CompletePush(next *remote.Rollout) {
 
 // handOver keeps as pending only the stacks that the new rollout has, and moves the branch's warning and removed stacks to that rollout.
 func (b *Branch) handOver(aliases aliasIndex, next *remote.Rollout) {
-	if next.Error == "" { // some pending stacks may no longer exist
+	if next.Error == "" { // keep only the pending stacks that the scan has found, because the others no longer exist
 		pending := map[string]*pendingStack{}
 		for _, m := range next.Members {
 			kept := b.pendingOf(m.Key)

@@ -13,7 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// SelectChanges selects the stacks of the subject's branch that commit has changed since an ancestor.
+// SelectChanges returns the selection of the branch's stacks that differ between commit and its ancestor from.
 func (st *State) SelectChanges(from, commit string) remote.Selection {
 	s := remote.Selection{Commit: commit, Trusted: from, Diff: true, States: st.ListStates()}
 	if st.EnvBranch.Name != "" {
@@ -23,11 +23,11 @@ func (st *State) SelectChanges(from, commit string) remote.Selection {
 	return s
 }
 
-// ObserveTips reports whether the fetched tip must be compared with the last one, or whether only an
-// environment branch's settings and policies may have changed.
+// ObserveTips reports whether the branch has a new commit that must be compared with the last scanned commit (newTip). For an
+// environment branch, it also reports whether the default branch has changed, from which its settings and policies come (newSettings).
 func (b *Branch) ObserveTips(r *remote.Rollout, f Facts) (newTip, newSettings bool) {
 	newSettings = r != nil && f.EnvBranch.Name != "" && r.Tip != f.FetchedTip
-	if newSettings { // the default branch may have been the reason that the tip could not be read
+	if newSettings { // scan an unreadable tip again, because a fault on the default branch may have been the cause
 		b.Tip = b.Scanned
 	}
 	b.Due = b.Due || f.Hinted
@@ -37,16 +37,17 @@ func (b *Branch) ObserveTips(r *remote.Rollout, f Facts) (newTip, newSettings bo
 	return newTip, newSettings
 }
 
-// TipChanges are the differences between the last readable tip and the fetched one.
+// TipChanges are the differences between a branch's last scanned commit and its newly fetched tip.
 type TipChanges struct {
 	Unknown bool     // the comparison failed, so every stack counts as changed
-	Commits []string // newest first
+	Commits []string // the new commits, newest first
 	Members []*remote.Member
-	Renamed map[string]string // former keys
+	Renamed map[string]string // the former key of each renamed stack, by its new key
 	Removed []api.RemovedStack
 }
 
-// AddTipChanges makes the changed stacks pending.
+// AddTipChanges makes the stacks pending that have changed up to the branch's new tip, and
+// outdates the rollout r if it has planned one of them. r may be nil.
 func (b *Branch) AddTipChanges(r *remote.Rollout, tip string, found TipChanges) {
 	if found.Unknown {
 		b.Warning = fmt.Sprintf("every stack is planned, because the changes since commit %.8s could not be determined", b.Scanned)
@@ -78,7 +79,7 @@ func (b *Branch) AddTipChanges(r *remote.Rollout, tip string, found TipChanges) 
 		}
 		outdateStack(r, m.Key, baseChanged)
 	}
-	for _, gone := range found.Removed { // the older commit's plan of a removed stack must not be applied
+	for _, gone := range found.Removed { // a stack that the new commits delete must not be applied from its plan of an older commit
 		for key := range b.Pending {
 			if stack.Selects(gone.Key, key) {
 				outdateStack(r, key, baseChanged)
@@ -91,10 +92,13 @@ func (b *Branch) AddTipChanges(r *remote.Rollout, tip string, found TipChanges) 
 	b.Removed = append(b.Removed, found.Removed...)
 }
 
-// keptRequirements returns the requirements that stay with a branch's change of a stack until it is applied.
+// keptRequirements returns the requirements that hold for a stack until its change on the branch is
+// applied: the code owners of the changed files, and any requirements that the change itself has lowered.
 func keptRequirements(m *remote.Member) require.Set {
 	kept := m.Lowers
-	if slices.Equal(m.Reasons, []api.Reason{api.ReasonSettings}) { // keep only the approvals: a retired check or team would block older changes for ever
+	// If only the stack's settings changed, keep only the number of approvals: a check or team
+	// that no longer exists would block the stack for ever.
+	if slices.Equal(m.Reasons, []api.Reason{api.ReasonSettings}) {
 		kept = require.Set{Approvals: kept.Approvals}
 	}
 	kept.Owners = m.Requires.Owners
@@ -117,7 +121,8 @@ func (b *Branch) ObserveUnreadableTip(tip string) { b.Tip = tip }
 // PostponeTip makes a later pass read the tip again, because the current rollout cannot be replaced yet.
 func (b *Branch) PostponeTip() { b.Due = true }
 
-// NeedsRebase reports whether the rollout has plans and approvals that may survive a new tip.
+// NeedsRebase reports whether the branch's rollout has unfinished plans that may stay valid,
+// with their approvals, under the new tip's settings. It outdates a rollout that has failed.
 func (st *State) NeedsRebase() bool {
 	r := st.Rollout
 	if r != nil && r.Error != "" {
@@ -126,10 +131,11 @@ func (st *State) NeedsRebase() bool {
 	return r != nil && !r.Stale && len(r.Unfinished()) > 0
 }
 
-// RebasePush takes next, the rollout's own stacks and commit under the new settings.
+// RebasePush keeps the branch's plans if they still hold under the new settings and policies, and outdates
+// them otherwise. next has the current rollout's stacks and commit, resolved under the new settings.
 func (st *State) RebasePush(next *remote.Rollout) {
 	for _, m := range next.Members {
-		m.Behind = false // the comparison of the tips has found no change to the stack
+		m.Behind = false // comparing the old and the new tip has already shown that the stack is unchanged
 	}
 	st.rebase(next)
 }

@@ -9,11 +9,12 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
-// VerbRewrite tells a subject that something else may have overwritten its checks or comments: a
-// pull request with the same commit, or a replica that had lost its lease.
+// VerbRewrite is the command that tells a subject to write its checks and comments again. Another writer may
+// have overwritten them: a pull request with the same head commit, or a replica that had lost its lease.
 const VerbRewrite = "rewrite"
 
-// Recover makes up for a restore, and for a pass that may have written to the forge without saving that.
+// Recover handles two failures at the start of a pass. After a restore from a backup, it cancels the requests that the backup had
+// under way. After a pass that may have written to the forge without saving its record, it has the checks and comments written again.
 func (st *State) Recover(resumed *time.Time, abandoned bool) {
 	st.dropRestoredRequests(resumed)
 	if abandoned || st.Failures > 0 || slices.ContainsFunc(st.Commands, func(c remote.Command) bool { return c.Verb == VerbRewrite }) {
@@ -37,8 +38,8 @@ func restoredRefusal() problem.Notice {
 		Hint: "check that the states are current, review the plans, then comment `assize apply` or apply on the rollout's page"}
 }
 
-// dropRestoredRequests ends the applies and merges that the backup had under way. It acts in a
-// subject's first pass after each restore.
+// dropRestoredRequests cancels the applies and merges that were under way in a restored backup, and voids the
+// approvals, because the lost server may have acted on them. It acts only in a subject's first pass after each restore.
 func (st *State) dropRestoredRequests(resumed *time.Time) {
 	if resumed == nil || st.Resumed.Equal(*resumed) {
 		return
@@ -65,7 +66,8 @@ func (st *State) dropRestoredRequests(resumed *time.Time) {
 	st.forgetPublished()
 }
 
-// predatesResume reports whether a lost server may have acted on an event. A forge's times have whole seconds.
+// predatesResume reports whether an event on the forge happened before the server resumed work after a restore, so
+// that the lost server may have acted on it. It compares whole seconds, because a forge's times have no fractions.
 func (st *State) predatesResume(event time.Time) bool {
 	return event.Before(st.Resumed.Truncate(time.Second))
 }

@@ -13,13 +13,14 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-// PreviewRenames returns the server stacks by key as they will be after the merge: a
-// renamed key without state takes over the stack of its former key.
+// PreviewRenames returns the server's stacks by key, as they will be after the pull request's renames are merged. A new key that
+// has no state of its own takes over the server stack of its former key. It adds a warning to the rollout for each such takeover.
 func (st *State) PreviewRenames(r *remote.Rollout, renamed map[string]string, withState []string) map[string]remote.ServerStack {
 	stacks := maps.Clone(st.Stacks)
 	for _, m := range r.Members {
 		from := renamed[m.Key]
-		// In another backend, nothing tells after the merge whether the stacks have been swapped.
+		// If the state is not local, preview the rename only while the pull request is open: after
+		// the merge, nothing tells whether the two server stacks have been swapped already.
 		renamesRemote := m.Renames && m.State.Type != "local" && st.PullRequest.Open
 		takesStack := renamesRemote && stacks[m.Key].Stack != "" && !slices.Contains(withState, from)
 		takesState := m.State.Type == "local" && slices.Contains(withState, from)
@@ -51,7 +52,8 @@ func (st *State) PreviewRenames(r *remote.Rollout, renamed map[string]string, wi
 	return stacks
 }
 
-// SelectRenames returns the stacks of a merged pull request that now take over the state of their former key.
+// SelectRenames returns the renamed stacks of a merged pull request that must now take over the
+// server stack of their former key. It replies about each rename that cannot be completed safely.
 func (st *State) SelectRenames() (renamed []*remote.Member) {
 	r := st.Rollout
 	if r == nil || st.PullRequest.Base != r.BaseBranch(st.DefaultBranch) {
@@ -61,8 +63,9 @@ func (st *State) SelectRenames() (renamed []*remote.Member) {
 		switch {
 		case m.Renames && r.Head == st.PullRequest.Head && st.usesFormerStack(m):
 			renamed = append(renamed, m)
-		case !st.awaitsRename(m), m.DeclaresRename(): // see [State.SelectLateRenames]
-		case r.Head != st.PullRequest.Head || m.HasPlan() || m.Is(api.StackRefused): // changes suggest that the state is another stack's
+		case !st.awaitsRename(m), m.DeclaresRename(): // nothing to do, or a declared rename, which [State.SelectLateRenames] completes
+		// The merged commit was not planned, or its plan has changes, which suggests that the state belongs to a different stack.
+		case r.Head != st.PullRequest.Head || m.HasPlan() || m.Is(api.StackRefused):
 			st.ReportUnmoved(m)
 		default:
 			renamed = append(renamed, m)
@@ -71,8 +74,9 @@ func (st *State) SelectRenames() (renamed []*remote.Member) {
 	return renamed
 }
 
-// SelectLateRenames returns the declared renames of local states in a commit that has reached its branch. After a direct
-// push or an unplanned merge, nothing else completes them. A commit before the tip may have been reverted.
+// SelectLateRenames returns the members whose declared rename of a local state must be completed because their commit
+// has reached its branch. After a direct push or an unplanned merge, nothing else would complete these renames. It
+// returns none unless the commit is the branch's tip, because a later commit may have reverted the rename.
 func (st *State) SelectLateRenames(commit string, members []*remote.Member) []*remote.Member {
 	if (st.Kind != v1.RolloutPush && !st.IsMergedIntoApplyBase()) || commit != st.PushedTip() {
 		return nil
@@ -80,20 +84,20 @@ func (st *State) SelectLateRenames(commit string, members []*remote.Member) []*r
 	return slices.DeleteFunc(slices.Clone(members), func(m *remote.Member) bool { return m.State.Type != "local" || !m.DeclaresRename() })
 }
 
-// MayHaveRenamed reports whether another pull request's merge would leave a new key without its stack's
-// variables, locks and records until it is read.
+// MayHaveRenamed reports whether another pull request renames stacks, and may have been merged without the server
+// having handled the merge. Until the server has, the new keys lack their stacks' variables, locks and records.
 func (st *State) MayHaveRenamed(c Contributor) bool {
 	mergeUnread := !c.MergeSeen && c.Failures < attemptsMax
 	return c.Renames && mergeUnread && c.PullRequest.Number != st.PullRequest.Number
 }
 
-// ReportUnmoved says that a stack has not got the state of its former key.
+// ReportUnmoved replies that a renamed stack has not received the state of its former key, and says how to copy that state.
 func (st *State) ReportUnmoved(m *remote.Member) {
 	st.queueReply("**The state of " + report.Code(m.MovedFrom) + " was not moved:** the merged commit was not planned, its plan had changes, or " + report.Code(m.Key) +
 		" has its own state. Copy it with `assize state pull` and `assize state push`.")
 }
 
-// awaitsRename reports whether a member's state still belongs to its former key.
+// awaitsRename reports whether a renamed member has a local state that the server still stores under the member's former key.
 func (st *State) awaitsRename(m *remote.Member) bool {
 	return m.State.Type == "local" && st.usesFormerStack(m)
 }
@@ -103,7 +107,8 @@ func (st *State) usesFormerStack(m *remote.Member) bool {
 	return hasFormerStack && (m.State.Type == "local" || st.Stacks[m.Key].Stack != "")
 }
 
-// serverStackOf returns the stack in which a member runs.
+// serverStackOf returns the server stack in which a member's runs execute. Until a rename is
+// completed, that is the stack of the member's former key.
 func (st *State) serverStackOf(m *remote.Member) remote.ServerStack {
 	if former := st.Stacks[m.MovedFrom]; m.Stack != "" && m.Stack == former.Stack {
 		return former
@@ -111,8 +116,8 @@ func (st *State) serverStackOf(m *remote.Member) remote.ServerStack {
 	return st.Stacks[m.Key]
 }
 
-// ObserveRenames follows the swaps of a merge. Locks and names have followed the stacks, so plans that
-// are still to be applied are made again.
+// ObserveRenames outdates the unapplied plans of a merged pull request that has renamed stacks. The merge has swapped
+// the server stacks of the old and new keys, along with their locks and names, so the plans must be made again.
 func (st *State) ObserveRenames() {
 	if st.Rollout == nil {
 		return
@@ -124,8 +129,8 @@ func (st *State) ObserveRenames() {
 	}
 }
 
-// RefuseMissedRename fails the rollout of a rename that was merged before it was planned.
-// Applying the new key from an empty state would create every resource again.
+// RefuseMissedRename returns a failed rollout instead of r if the pull request renames a stack, but was merged
+// before the rename was planned. The new key then has no state, and applying it would create every resource again.
 func (st *State) RefuseMissedRename(r *remote.Rollout) *remote.Rollout {
 	i := slices.IndexFunc(r.Members, st.awaitsRename)
 	if i < 0 {
@@ -133,19 +138,19 @@ func (st *State) RefuseMissedRename(r *remote.Rollout) *remote.Rollout {
 	}
 	message := fmt.Sprintf("the state of %s was not moved to %s, because the merged commit had no plan without changes; copy it with assize state pull and assize state push",
 		r.Members[i].MovedFrom, r.Members[i].Key)
-	if !r.Rules.OnMerge { // no rollout will show the error
+	if !r.Rules.OnMerge { // this repository applies before merging, so no rollout will show the error; reply instead
 		st.queueReply("**Rename incomplete:** " + report.Prose(message))
 	}
 	return &remote.Rollout{Tip: r.Tip, EnvBranch: r.EnvBranch, Rules: r.Rules, Rollout: v1.Rollout{Commit: r.Commit, BaseCommit: r.BaseCommit, Error: message}}
 }
 
-// HasPendingRename reports whether one of a rollout's stacks has been renamed on its branch, and not applied since.
+// HasPendingRename reports whether any stack of a rollout has been renamed on its branch, and has not been applied since.
 func (st *State) HasPendingRename(r *remote.Rollout) bool {
 	return slices.ContainsFunc(r.Members, func(m *remote.Member) bool { return st.pendingOf(m.Key).RenamedFrom != "" })
 }
 
-// FailUnmovedStacks fails the renamed stacks that have not got their state, because an apply would create every
-// resource again. withState are the keys whose state the server holds.
+// FailUnmovedStacks fails the renamed stacks that have not received the state of their former key, because
+// an apply would create every resource again. withState are the keys for which the server holds a state.
 func (st *State) FailUnmovedStacks(r *remote.Rollout, withState []string) {
 	for _, m := range r.Members {
 		if from := st.pendingOf(m.Key).RenamedFrom; slices.Contains(withState, from) && !slices.Contains(withState, m.Key) {
@@ -155,7 +160,7 @@ func (st *State) FailUnmovedStacks(r *remote.Rollout, withState []string) {
 	}
 }
 
-// formerKey returns the key that a stack had before a change, or "" if the change keeps it.
+// formerKey returns the key that a stack had before a change renamed it, or "" if the change does not rename the stack.
 func formerKey(m *remote.Member, removed []api.RemovedStack) string {
 	directory, _, _ := strings.Cut(m.Key, ":")
 	for _, gone := range removed {

@@ -11,12 +11,12 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
-// ReviewFacts are the forge's facts for the gate's review layer.
+// ReviewFacts are what the driver reads from the forge so that the gate can check a pull request's approvals and branch protection.
 type ReviewFacts struct {
 	Reviews      []forge.Review
-	Pushers      []string           // only with apply.four_eyes
+	Pushers      []string           // the users who have pushed to the pull request; read only with apply.four_eyes
 	PushersError error              // why Pushers could not be read
-	Status       *forge.MergeStatus // nil if the gate does not depend on it now
+	Status       *forge.MergeStatus // the pull request's checks and branch protection; nil if the gate does not need them in this pass
 	StatusError  error              // why Status could not be read
 }
 
@@ -26,13 +26,15 @@ type reviewFacts struct {
 	approvers remote.Approvers
 }
 
-// ObserveObjections notes the standing requests for changes. listed are the reviews as the forge has them.
+// ObserveObjections stores in the rollout the reviewers whose request for changes still
+// stands. listed are the reviews as the forge lists them.
 func (st *State) ObserveObjections(listed []forge.Review, users People) error {
 	st.Rollout.ChangesRequestedBy = remote.Objectors(users, listed)
 	return users.Err()
 }
 
-// NeedsMergeStatus reports whether the gate depends on [ReviewFacts].Status now.
+// NeedsMergeStatus reports whether the gate needs the pull request's checks and branch
+// protection in this pass, so that the driver must read [ReviewFacts].Status.
 func (st *State) NeedsMergeStatus(applies []Command) bool {
 	r := st.Rollout
 	if !r.NeedsMergeStatus() && !r.ChecksBypass(nil) {
@@ -61,11 +63,12 @@ func (rv *Reviews) count(r *remote.Rollout, pr forge.PullRequest, facts ReviewFa
 	rv.counted.approvers, r.Voided = rv.countApprovals(r, pr.Head, rv.counted.standing)
 }
 
-// checksPollTime is how long after a pull request's last change its other checks are read
-// at every poll. No webhook reports them.
+// checksPollTime is how long after a pull request's last update the checks of other tools
+// are read at every poll. They must be polled, because no webhook reports them.
 const checksPollTime = time.Hour
 
-// reviewRefusals is the review layer for the selected stacks, or for all if selected is nil.
+// reviewRefusals returns the refusals of the gate's review layer, which covers the pull request's status,
+// approvals and branch protection. It checks the selected stacks, or all stacks if selected is nil.
 func (st *State) reviewRefusals(users People, selected []string) []problem.Notice {
 	r := st.Rollout
 	facts := st.counted
@@ -86,7 +89,8 @@ func (st *State) reviewRefusals(users People, selected []string) []problem.Notic
 	return refusals
 }
 
-// approvalRefusals returns the refusals about approvals. The last one says why an earlier approval does not count.
+// approvalRefusals returns the refusals about missing approvals. If an earlier approval no
+// longer counts, the hint of the last refusal says why.
 func (st *State) approvalRefusals(users People, selected []string) []problem.Notice {
 	refusals := st.Rollout.ReviewRefusals(users, st.counted.approvers, selected)
 	if selected == nil && st.PullRequest.Open {
@@ -99,8 +103,8 @@ func (st *State) approvalRefusals(users People, selected []string) []problem.Not
 	return refusals
 }
 
-// allowPlans lets the plans start that wait for an approval or a comment. Merged code
-// needs neither.
+// allowPlans lets the plans start that a stack's settings hold back until the pull request
+// is approved or a maintainer comments assize plan. A merged pull request needs neither.
 func (st *State) allowPlans() {
 	r := st.Rollout
 	pr := st.PullRequest

@@ -10,7 +10,8 @@ import (
 	"github.com/assize-iac/assize/internal/run"
 )
 
-// SelectChangedRuns returns the stacks whose runs must be read again.
+// SelectChangedRuns returns the stacks whose runs have changed since the last pass, so that
+// the driver must read those runs again. It fails a stack whose run has disappeared.
 func (st *State) SelectChangedRuns(runs []remote.RunProgress) (changed []*remote.Member) {
 	r := st.Rollout
 	events := map[string]int{}
@@ -22,7 +23,8 @@ func (st *State) SelectChangedRuns(runs []remote.RunProgress) (changed []*remote
 	}
 
 	for _, m := range r.Members {
-		// Without an event, an override can expire and the stack's settings can disallow a destroy.
+		// Some runs must be read again even without a new event: an override can expire, and the
+		// stack's settings can come to forbid a destroy.
 		mayExpire := len(m.RunBlockers) > 0 || (m.Is(api.StackPlanned) && len(m.Overridden) > 0)
 		switch n := events[m.Run]; {
 		case m.Run == "" || (r.Stale && !m.Is(api.StackApplying)):
@@ -36,12 +38,12 @@ func (st *State) SelectChangedRuns(runs []remote.RunProgress) (changed []*remote
 	return changed
 }
 
-// HasNewPlan reports whether a stack's run has a plan that the rollout lacks.
+// HasNewPlan reports whether a stack's run has finished a plan that the rollout has not read yet.
 func HasNewPlan(m *remote.Member, x *run.Remote) bool {
 	return m.Is(v1.StackPlanning) && x.Files[run.FileResults] != "" && !x.Expired
 }
 
-// ObserveRun updates a stack from its run.
+// ObserveRun updates a stack's status, blockers and overrides from its run.
 func (st *State) ObserveRun(m *remote.Member, x *run.Remote, conditions run.Conditions) {
 	if HasNewPlan(m, x) {
 		m.PlanRead = st.Now
@@ -57,7 +59,8 @@ func (st *State) ObserveRun(m *remote.Member, x *run.Remote, conditions run.Cond
 	st.spendApprovals(m)
 }
 
-// SettleRuns draws the consequences of the observed runs, locks and named checks.
+// SettleRuns updates the rollout after the pass has read its runs, locks and named checks.
+// It stops an apply that can no longer go on, and outdates the plans that no longer hold.
 func (st *State) SettleRuns() {
 	r := st.Rollout
 	if r.Selected != nil && !r.Stale {
@@ -67,7 +70,7 @@ func (st *State) SettleRuns() {
 		st.haltApply(r.StackRefusals())
 	}
 	st.noteUndoneApplies()
-	r.NextPlans() // blocked and deferred stacks count as planned
+	r.NextPlans() // called for its side effect: it marks the blocked and deferred stacks, which then count as planned
 	r.Settle()
 
 	if r.Selected != nil {
@@ -78,9 +81,10 @@ func (st *State) SettleRuns() {
 		r.NoteCutovers()
 	}
 	if st.PullRequest.Open || st.MergeApply {
-		st.checkBasis() // a lock that was released during the apply outdates the plans now
+		st.checkBasis() // if another subject released a lock while this subject was applying, the plans become outdated only now
 	}
-	if st.PullRequest.Open && !r.Rules.OnMerge { // the apply of a merge waits for its locks, and needs no new command
+	// With apply.mode: on_merge no reply is needed, because the apply waits for its locks without a new command.
+	if st.PullRequest.Open && !r.Rules.OnMerge {
 		st.announceRelease()
 	}
 	if st.TakeoverAllowed {
@@ -88,13 +92,14 @@ func (st *State) SettleRuns() {
 	}
 }
 
-// hasFinishedPlanning reports whether this pass has read the last of the plans that await a review.
+// hasFinishedPlanning reports whether this pass has read the last outstanding plan of a rollout that is not applying.
 func (st *State) hasFinishedPlanning() bool {
 	r := st.Rollout
 	return r.Selected == nil && len(st.newPlans) > 0 && !r.Busy()
 }
 
-// SelectMoveCandidates returns the stacks whose plans must now be searched for undeclared moves.
+// SelectMoveCandidates returns the stacks whose plans the driver must search for resources that seem to have
+// moved between stacks without a declared move. It returns them only in the pass that finishes planning.
 func (st *State) SelectMoveCandidates() remote.Members {
 	if !st.hasFinishedPlanning() {
 		return nil
@@ -111,7 +116,7 @@ func (st *State) SelectApplies() (replan, apply []*remote.Member) {
 	return st.Rollout.NextApplies()
 }
 
-// ReleaseRun lets a run apply.
+// ReleaseRun allows a planned run to apply. It first stores in the run who approved it, and what it applies without a merge.
 func (st *State) ReleaseRun(x *run.Remote, by run.Actor, conditions run.Conditions) {
 	if x.Stage.Reviewable() {
 		st.recordReview(x.Rollout)
@@ -120,13 +125,15 @@ func (st *State) ReleaseRun(x *run.Remote, by run.Actor, conditions run.Conditio
 	x.Release(by, conditions)
 }
 
-// A Stop ends a run that the rollout no longer needs, or takes back the queued apply of one that has stopped.
+// A Stop tells the driver to end a run that the rollout no longer needs. With KeepPlan, the
+// driver only takes back the run's queued apply, because the rollout's apply was stopped.
 type Stop struct {
 	remote.RunProgress
 	KeepPlan bool
 }
 
-// SelectStops returns the runs to stop.
+// SelectStops returns the runs to end because the rollout no longer needs them, and the runs
+// whose queued apply must be taken back. A run that is already applying is never stopped.
 func (st *State) SelectStops(runs []remote.RunProgress) (stops []Stop) {
 	r := st.Rollout
 	current := map[string]bool{}

@@ -10,18 +10,20 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
-// This file carries approvals over a push (docs/reference/pull-requests.md#keep-approvals-after-a-push).
+// This file decides which approvals stay valid after a push (docs/reference/pull-requests.md#keep-approvals-after-a-push).
 
-// sameCode holds the comparison of a head with the approved ones, each merged into the base.
+// sameCode stores which stacks have the same code in the pull request's current head as in each
+// earlier, approved head. Both heads are merged into the base branch before they are compared.
 type sameCode struct {
 	Head    string              `json:"head"`
 	Rollout string              `json:"rollout"`
 	Base    string              `json:"base,omitempty"`
-	Keys    map[string][]string `json:"keys,omitempty"`   // of the unchanged stacks, by approved head; [allStacks] if no file differs
-	Counts  bool                `json:"counts,omitempty"` // apply.keep_approvals, as it was before any merge
+	Keys    map[string][]string `json:"keys,omitempty"`   // by approved head, the keys of the unchanged stacks; just [allStacks] if no file differs
+	Counts  bool                `json:"counts,omitempty"` // the value of apply.keep_approvals while the pull request was open; if false, approvals of earlier heads do not count
 }
 
-// listHeads returns the commits whose approvals can count for a stack.
+// listHeads returns the commits whose approvals can count for a stack: the current head and,
+// with apply.keep_approvals, the earlier heads in which the stack has the same code.
 func (rv *Reviews) listHeads(head, key string) []string {
 	if !rv.SameCode.Counts {
 		return []string{head}
@@ -40,7 +42,8 @@ func (c sameCode) listHeads(head, key string) []string {
 	return heads
 }
 
-// ListApprovedHeads returns the earlier heads that the driver must compare with the rollout's, for [State.ObserveCode].
+// ListApprovedHeads returns the earlier head commits that have an approval and have not been compared
+// with the rollout's head yet. The driver compares each of them, and calls [Reviews.ObserveCode].
 func (rv *Reviews) ListApprovedHeads(r *remote.Rollout, pr forge.PullRequest, baseTip string, reviews []forge.Review) (heads []string) {
 	if !pr.Open || r.Stale || r.Error != "" {
 		return nil
@@ -48,7 +51,8 @@ func (rv *Reviews) ListApprovedHeads(r *remote.Rollout, pr forge.PullRequest, ba
 	if rv.SameCode.Rollout != r.ID {
 		rv.SameCode = sameCode{Head: r.Head, Rollout: r.ID}
 	}
-	if rv.SameCode.Base != baseTip { // the base may have caught up with a difference, or ended a conflict
+	// The base branch has a new commit, which may have removed a difference or a conflict, so repeat the comparisons that found one.
+	if rv.SameCode.Base != baseTip {
 		rv.SameCode.Base = baseTip
 		maps.DeleteFunc(rv.SameCode.Keys, func(_ string, same []string) bool {
 			return !slices.Contains(same, allStacks) && len(same) < max(1, len(r.Members))
@@ -64,15 +68,16 @@ func (rv *Reviews) ListApprovedHeads(r *remote.Rollout, pr forge.PullRequest, ba
 	return rollout.Union(heads, nil)
 }
 
-// A CodeChange is the difference between approved code and the current one. The zero value means that it is unknown.
+// A CodeChange is the difference between the code that was approved and the current code.
+// The zero value means that the difference is unknown.
 type CodeChange struct {
 	None     bool
-	Stacks   []api.Stack // the stacks that were compared, which excludes deleted and renamed ones
+	Stacks   []api.Stack // the stacks that could be compared, which excludes deleted and renamed stacks
 	Affected []*remote.Member
-	HasData  bool // a file differs that is neither configuration nor Markdown
+	HasData  bool // a file other than configuration or Markdown differs, which a stack may read as data
 }
 
-// listUnchanged returns the keys of the members whose inputs are certainly the same.
+// listUnchanged returns the keys of the members whose input files are certainly the same in the approved and the current code.
 func (c CodeChange) listUnchanged(members []*remote.Member) (keys []string) {
 	affected := remote.Rollout{Members: c.Affected}
 	for _, m := range members {
@@ -85,7 +90,7 @@ func (c CodeChange) listUnchanged(members []*remote.Member) (keys []string) {
 	return keys
 }
 
-// ObserveCode notes the stacks whose code an approved head has too.
+// ObserveCode records which stacks have the same code in the rollout's head as in an earlier, approved head.
 func (rv *Reviews) ObserveCode(r *remote.Rollout, approved string, change CodeChange) {
 	same := change.listUnchanged(r.Members)
 	if change.None {
@@ -95,7 +100,8 @@ func (rv *Reviews) ObserveCode(r *remote.Rollout, approved string, change CodeCh
 	rv.SameCode.Keys[approved] = same
 }
 
-// suggestKeeping completes the hint for a missing approval, if apply.keep_approvals would have saved a review.
+// suggestKeeping returns an addition to the hint for a missing approval, if apply.keep_approvals
+// is off and would have kept an earlier approval valid. Otherwise it returns "".
 func (rv *Reviews) suggestKeeping(r *remote.Rollout, pr forge.PullRequest) string {
 	if rv.SameCode.Counts || !pr.Open {
 		return ""

@@ -10,7 +10,7 @@ import (
 
 func keepsApprovals(st *State) { st.Rollout.Rules.KeepApprovals = true }
 
-// plannedPush replaces the rollout with one of a newer head, whose plan has nothing new.
+// plannedPush replaces the rollout with a rollout of a newer head, whose plan has no new changes.
 func plannedPush(st *State) {
 	pushedTo(st)
 	plannedWithin(st)

@@ -6,13 +6,14 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
-// WithholdsSecrets reports whether the rollout's commit must not get sensitive variables yet
-// (docs/reference/secrets.md#withholding-secrets-until-approval).
+// WithholdsSecrets reports whether the rollout's plans must run without sensitive variables, because the
+// pull request is not approved yet (docs/reference/secrets.md#withholding-secrets-until-approval).
 func (st *State) WithholdsSecrets() bool {
 	return st.Repository.WithholdsSecrets && st.Kind == v1.RolloutPullRequest && !st.Rollout.PlanApproved
 }
 
-// releaseSecrets ends the wait of stacks whose repository no longer withholds secrets.
+// releaseSecrets lets the stacks that wait for sensitive variables start their plans, once
+// the pull request is approved or the repository stops withholding secrets.
 func (st *State) releaseSecrets() {
 	if st.WithholdsSecrets() {
 		return
@@ -22,8 +23,8 @@ func (st *State) releaseSecrets() {
 	}
 }
 
-// requireSecretsApproval adds to the review layer. Without it, a pull request that needs no
-// approval could get the apply-only variables.
+// requireSecretsApproval adds a refusal if the repository withholds secrets and the pull request has no approval.
+// Without that refusal, a pull request whose stacks require no approval could get the apply-only variables by applying.
 func (st *State) requireSecretsApproval(refusals []problem.Notice, selected []string) []problem.Notice {
 	if !st.Repository.WithholdsSecrets || st.Rollout.Members.HasApproval(st.counted.approvers, selected) ||
 		problem.HasNotice(refusals, remote.ApprovalsMissing) {
@@ -36,14 +37,15 @@ func (st *State) requireSecretsApproval(refusals []problem.Notice, selected []st
 	return append(refusals, problem.Notice{What: remote.LayerReview, Message: message, Hint: st.Rollout.ReviewHint()})
 }
 
-// MayReadOtherState reports whether a stack's plan could read another stack's state. A state holds the
-// secrets that its stack was given or has read, and masking cannot stop code that encodes them.
-// shared means that the server shares states with the stack, and hasState that it holds one for it.
+// MayReadOtherState reports whether a stack's plan could read another stack's state, and so must wait while secrets are
+// withheld. A state holds the secrets that its stack was given or has read, and masking cannot stop code that encodes them.
+// shared means that the server shares other states with the stack, and hasState that the server holds a state for the stack.
 func (st *State) MayReadOtherState(m *remote.Member, shared, hasState bool) bool {
-	inherited := m.Added && hasState // from a deleted stack, or the workspace that it names
+	// A new stack can find an existing state: that of a deleted stack, or of the workspace that the new stack names.
+	inherited := m.Added && hasState
 	hasOtherUser := shared || inherited || m.SharesState
 	changesState := m.MovedFrom != "" || m.LeavesState
-	// After an unmerged apply, the base branch no longer tells what the stack has read.
+	// A stack with an unmerged apply counts as reading outputs, because the base branch no longer tells what that stack has read.
 	readsOutputs := len(m.Upstream) > 0 || st.Stacks[m.Key].Applied
 	return hasOtherUser || changesState || readsOutputs
 }

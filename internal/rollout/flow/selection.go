@@ -14,15 +14,16 @@ import (
 
 const forkHint = "review it and push it to a branch of this repository; if it affects no stack, comment: assize plan"
 
-// RefuseFork returns the failed rollout of a fork that no maintainer has asked to scan.
+// RefuseFork returns a failed rollout for a pull request from a fork, which is not scanned until a maintainer asks for that.
 func (st *State) RefuseFork() *remote.Rollout {
 	return &remote.Rollout{Tip: st.FetchedTip, EnvBranch: st.EnvBranch, Rollout: v1.Rollout{Commit: st.PullRequest.Head, BaseCommit: st.FetchedTip, Error: remote.ForkMessage + "; " + forkHint}}
 }
 
-// IsMergedIntoApplyBase reports whether the pull request's stacks are now those of its base branch.
+// IsMergedIntoApplyBase reports whether the pull request has been merged into a branch from which stacks are applied.
 func (st *State) IsMergedIntoApplyBase() bool { return st.PullRequest.Merged && st.HasApplyBase() }
 
-// LastRollout returns the pull request's rollout, or nil if that has planned the wrong stacks.
+// LastRollout returns the pull request's current rollout as a basis for the next rollout. It returns nil if that rollout selected
+// the wrong stacks, because it was made for another base branch or was compared with the pull request's own merge commit.
 func (st *State) LastRollout() *remote.Rollout {
 	if r := st.Rollout; r != nil && r.EnvBranch.Name == st.EnvBranch.Name && !st.comparedWithOwnMerge() {
 		return r
@@ -30,14 +31,14 @@ func (st *State) LastRollout() *remote.Rollout {
 	return nil
 }
 
-// SelectHead selects the stacks of a pull request before its merge.
+// SelectHead returns which stacks to plan for a pull request that is not merged: the stacks that it changes, names or has applied.
 func (st *State) SelectHead() remote.Selection {
 	pr := st.PullRequest
-	// A stack that an earlier commit applied is planned even if the change was reverted.
+	// Tracked keeps planning a stack that an earlier commit has applied, even if a later commit has reverted the change.
 	return remote.Selection{Commit: pr.Head, Trusted: st.FetchedTip, Diff: true, Named: st.Requested, Tracked: st.ownApplies(), Fork: pr.Fork && !pr.Merged, EnvBranch: st.EnvBranch}
 }
 
-// SelectMerged selects the stacks of a merged pull request. parent is the base branch's commit before the merge.
+// SelectMerged returns which stacks to plan for a merged pull request. parent is the base branch's commit just before the merge.
 func (st *State) SelectMerged(parent string) remote.Selection {
 	s := st.SelectHead()
 	switch r := st.LastRollout(); {
@@ -55,14 +56,15 @@ func (st *State) SelectMerged(parent string) remote.Selection {
 	return s
 }
 
-// NoteMergeRequirements records what the merge has to meet. next has been resolved from s. If the default
-// branch may have raised the requirements since the pull request was last read, it selects those too.
+// NoteMergeRequirements records the requirements that the apply of a merged pull request must meet. next is the rollout that was
+// resolved from the selection s. The base branch may have raised the requirements since the pull request was last read. In that
+// case it also returns a selection of the same stacks under the settings just before the merge, for [State.ObserveMergeParent].
 func (st *State) NoteMergeRequirements(s remote.Selection, next *remote.Rollout, parent string) (raised remote.Selection, needed bool) {
 	last := st.LastRollout()
 	if last != nil && last.Head == st.PullRequest.Head && st.Consent.Stacks == nil {
 		st.Reviews.requireAtMerge(last)
 	}
-	if s.Diff { // no earlier rollout had the pull request's changed files
+	if s.Diff { // no earlier rollout has scanned the merged commit's changed files, so take their requirements from next
 		st.Reviews.requireAtMerge(next)
 	}
 
@@ -75,8 +77,9 @@ func (st *State) NoteMergeRequirements(s remote.Selection, next *remote.Rollout,
 	return raised, st.MergeApply && (raised.Trusted != s.Trusted || raised.EnvBranch != s.EnvBranch)
 }
 
-// ObserveMergeParent takes raised, the resolved selection of [State.NoteMergeRequirements]. Its policies do not replace those
-// of next: after a rebase, the merge's parent is one of the pull request's own commits.
+// ObserveMergeParent adds the requirements of raised, a rollout resolved under the settings just before the merge.
+// If the policies of raised differ from the policies of next, it refuses the merge's apply. It does not adopt those
+// policies, because after a rebase merge, the merge's parent is one of the pull request's own commits.
 func (st *State) ObserveMergeParent(next, raised *remote.Rollout) {
 	st.Reviews.requireAtMerge(raised)
 	for _, m := range raised.Members {
@@ -91,8 +94,9 @@ func (st *State) ObserveMergeParent(next, raised *remote.Rollout) {
 	}
 }
 
-// MayHideRevert reports whether a commit after the merge can have undone a change of next without
-// making it behind. After a squash or a rebase, the branch then looks as if it had never been merged.
+// MayHideRevert reports whether a commit after the merge may have reverted one of the pull
+// request's changes, although no stack of next counts as behind. That can happen after a squash
+// or a rebase, when a reverted branch looks as if the pull request had never been merged.
 func (st *State) MayHideRevert(next *remote.Rollout) bool {
 	pr := st.PullRequest
 	overtaken := pr.MergeCommit != "" && pr.MergeCommit != st.PushedTip()
@@ -102,7 +106,8 @@ func (st *State) MayHideRevert(next *remote.Rollout) bool {
 	return next.Commit == pr.Head && len(next.Members) > 0 && !isBehind(next)
 }
 
-// MarkBehind marks the members of next whose own files later commits have changed or removed.
+// MarkBehind marks a member of next as behind if later commits have edited its own files or
+// deleted its stack. It clears the mark on all other members.
 func MarkBehind(next *remote.Rollout, affected []*remote.Member, removed []api.RemovedStack) {
 	for _, m := range next.Members {
 		changed := slices.ContainsFunc(affected, func(later *remote.Member) bool {
@@ -112,7 +117,8 @@ func MarkBehind(next *remote.Rollout, affected []*remote.Member, removed []api.R
 	}
 }
 
-// MayKeepCommit reports whether a merged pull request keeps its plans if their stacks are the same at the tip.
+// MayKeepCommit reports whether a merged pull request may keep the plans of its own commit,
+// provided that the driver finds their stacks unchanged at the branch's tip.
 func (st *State) MayKeepCommit(next *remote.Rollout) bool {
 	last := st.LastRollout()
 	if last == nil || last.Stale {
@@ -125,8 +131,9 @@ func isBehind(r *remote.Rollout) bool {
 	return slices.ContainsFunc(r.Members, func(m *remote.Member) bool { return m.Behind })
 }
 
-// SelectBaseBranch selects the stacks of next at the tip, unless the merged commit's own plans hold.
-// A merged branch cannot catch up, and may have been reverted.
+// SelectBaseBranch returns a selection that plans a merged pull request's stacks at the base branch's tip, and
+// reports false if the plans of the merged commit are to be used instead. The tip may be needed because a
+// merged pull request can no longer be updated, and later commits may have changed or reverted its stacks.
 func (st *State) SelectBaseBranch(s remote.Selection, next *remote.Rollout) (_ remote.Selection, needed bool) {
 	if next.Error != "" {
 		return s, false
@@ -145,13 +152,14 @@ func (st *State) SelectBaseBranch(s remote.Selection, next *remote.Rollout) (_ r
 	} else if !behind {
 		return s, false
 	}
-	named := append(next.Keys(), st.operationKeys()...) // a deleted stack that is back must not be destroyed
+	// Name the stacks with operations too, to notice a deleted stack that the tip has again; it must not be destroyed.
+	named := append(next.Keys(), st.operationKeys()...)
 	return remote.Selection{Commit: st.PushedTip(), Trusted: s.Trusted, Named: named, EnvBranch: s.EnvBranch}, true
 }
 
-// otherBranchOf returns the branch that a stack is applied from, or "" if that is the rollout's.
+// otherBranchOf returns the branch from which a stack is applied, or "" if that is the rollout's own branch.
 func (st *State) otherBranchOf(r *remote.Rollout, key string) string {
-	if r == nil || len(r.Rules.BranchStacks) == 0 { // rollouts of older releases lack the patterns
+	if r == nil || len(r.Rules.BranchStacks) == 0 { // a rollout stored by an older release lacks the patterns that assign stacks to branches
 		return ""
 	}
 	if branch := r.Rules.BranchOf(key, st.DefaultBranch); branch != r.EnvBranch.Name {

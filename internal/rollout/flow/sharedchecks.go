@@ -10,8 +10,8 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
-// DependsOnSiblings reports whether a check has changed, and may be written only as the other
-// pull requests with the same commit allow.
+// DependsOnSiblings reports whether a check has changed, and the driver must read the other pull
+// requests with the same head commit before writing it. Those pull requests share the commit's checks.
 func (st *State) DependsOnSiblings(c forge.Check) bool {
 	return checkDigest(st.Rollout.ID, c) != st.Published.Checks[c.Name] && (c.State == forge.Success || st.mayYieldChecks())
 }
@@ -56,17 +56,19 @@ func (pub *Publisher) replaceChecks(r *remote.Rollout, checks []forge.Check) (ch
 	return append(changed, passes...)
 }
 
-// ObserveUnwrittenCheck has the next pass write a check again.
+// ObserveUnwrittenCheck notes that writing a check has failed, so that the next pass writes the check again.
 func (pub *Publisher) ObserveUnwrittenCheck(c forge.Check) { pub.Checks[c.Name] = "" }
 
-// MayInheritChecks reports whether a pull request has just been opened, reopened, retargeted or pushed.
+// MayInheritChecks reports whether a pull request has just been opened, reopened, retargeted or pushed
+// to. Its head commit may then carry checks that were written for another pull request or base.
 func (st *State) MayInheritChecks(pr forge.PullRequest) bool {
 	last := st.PullRequest
 	changed := !last.Open || last.Head != pr.Head || last.Base != pr.Base
 	return pr.Open && !pr.Fork && changed
 }
 
-// ResetChecks returns a pending check for each one that the head already has.
+// ResetChecks returns a pending check for each named check that the head commit already has,
+// so that the earlier results do not count for this pull request.
 func (pub *Publisher) ResetChecks(pr forge.PullRequest, names []string) (pending []forge.Check) {
 	pub.Checks = nil
 	pub.Reset = pr.Head
@@ -77,13 +79,16 @@ func (pub *Publisher) ResetChecks(pr forge.PullRequest, names []string) (pending
 	return pending
 }
 
-// ResultsDigest changes whenever the siblings must write their checks again.
+// ResultsDigest returns a digest of the pull request's results. When it changes, the other
+// pull requests with the same head commit must write their checks again.
 func (st *State) ResultsDigest() string {
 	r := st.Rollout
 	pr := st.PullRequest
 	plan, apply := r.CheckStates()
 	parts := []any{r.ID, pr.Open, pr.Head, pr.Base, plan, apply, r.Checks}
-	if st.mayYieldChecks() { // a fork or a closed pull request never corrects a write that raced with a new sibling's
+	// A fork or a closed pull request may have overwritten a new sibling's checks and never
+	// corrects that itself, so announce its every write.
+	if st.mayYieldChecks() {
 		parts = append(parts, r.Verdict, st.Published.Checks)
 	}
 	return rollout.ShortDigest(parts...)

@@ -16,8 +16,9 @@ import (
 	"github.com/assize-iac/assize/internal/strict"
 )
 
-// DecideSkip answers a skip command. Its author must be allowed to apply every stack that it holds back.
-// Outdated plans are no reason to refuse it, or a merge could apply the stack meanwhile.
+// DecideSkip accepts or refuses a skip command. The command's author must be allowed to apply
+// every stack that the skip holds back, including dependents. Outdated plans are no reason to
+// refuse a skip, because a merge could apply the stack while the user waits for new plans.
 func (st *State) DecideSkip(c Command, users People) error {
 	r := cmp.Or(st.Rollout, &remote.Rollout{})
 	keys, unknown := chooseKeys(r.Members.OwnKeys(), c.Stacks)
@@ -50,7 +51,8 @@ func (st *State) DecideSkip(c Command, users People) error {
 	return nil
 }
 
-// followSkips extends each skip to the key that its stack has in r, as after a rename on the base branch.
+// followSkips extends each skip to the key that the skipped stack has in the new rollout r.
+// The key can change, for example after a rename on the base branch.
 func (rq *Requests) followSkips(stacks map[string]remote.ServerStack, r *remote.Rollout) {
 	for _, key := range slices.Sorted(maps.Keys(rq.Skips)) {
 		if m := findMember(r, stacks[key]); m != nil && m.Key != key {
@@ -59,7 +61,8 @@ func (rq *Requests) followSkips(stacks map[string]remote.ServerStack, r *remote.
 	}
 }
 
-// noteEarlierSkips tells the reviewers that a rollout applies, or builds on, a stack that was held back.
+// noteEarlierSkips warns the reviewers if a rollout plans, or depends on, a stack that a
+// merged pull request skipped and that is still unapplied.
 func (st *State) noteEarlierSkips(r *remote.Rollout) {
 	for _, key := range slices.Sorted(maps.Keys(st.baseSkips)) {
 		reads := func(m *remote.Member) bool {
@@ -74,7 +77,7 @@ func (st *State) noteEarlierSkips(r *remote.Rollout) {
 	}
 }
 
-// withdrawSkips reports whether any skip matched.
+// withdrawSkips withdraws the skips that match the patterns and plans again. It reports whether any skip matched.
 func (st *State) withdrawSkips(patterns []string) bool {
 	keys := st.chooseAliased(slices.Sorted(maps.Keys(st.Skips)), patterns)
 	st.Requests.dropSkips(keys)
@@ -90,7 +93,8 @@ func (st *State) withdrawSkips(patterns []string) bool {
 	return true
 }
 
-// refuseSkippedApply rejects an apply command with a name that selects only skipped stacks.
+// refuseSkippedApply rejects an apply command if one of its patterns matches only skipped
+// stacks. unknown are the patterns that match no stack that can be applied.
 func (st *State) refuseSkippedApply(unknown []string) bool {
 	named, _ := chooseKeys(st.Rollout.Members.SkippedKeys(), unknown)
 	if len(unknown) == 0 || len(named) == 0 {
@@ -101,7 +105,8 @@ func (st *State) refuseSkippedApply(unknown []string) bool {
 	return true
 }
 
-// resolveExclusions replaces a command's --skip with the stacks that remain, or refuses the command.
+// resolveExclusions replaces a command's patterns and its --skip flags with the keys of the stacks that
+// remain. It refuses the command and reports false if a pattern matches no stack, or if no stack remains.
 func (st *State) resolveExclusions(c *Command) bool {
 	if len(c.Except) == 0 {
 		return true
@@ -129,7 +134,9 @@ func (st *State) resolveExclusions(c *Command) bool {
 
 	st.auditOf(*c).Stacks = slices.Clone(keys)
 	for i, key := range keys {
-		if c.Verb == remote.VerbApply && !slices.Contains(c.Stacks, key) { // a plain key would accept its broken readers
+		// Use a pattern, because naming a stack by its plain key tells the gate that the user
+		// accepts breaking the stacks that read its outputs.
+		if c.Verb == remote.VerbApply && !slices.Contains(c.Stacks, key) {
 			keys[i] = stack.ExactPattern(key)
 		}
 	}
@@ -137,7 +144,7 @@ func (st *State) resolveExclusions(c *Command) bool {
 	return true
 }
 
-// suggestKey returns a remark in Markdown about the key that is nearest to a misspelt one, or "".
+// suggestKey returns a Markdown suggestion of the key that is most similar to a misspelt name, or "" if no key is similar.
 func suggestKey(name string, keys []string) string {
 	return strings.TrimRight(" "+report.Prose(strict.Near(name, keys)), " ")
 }

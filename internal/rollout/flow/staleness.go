@@ -9,9 +9,9 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
-// This file decides when plans are stale: if what they were made from has changed, or new ones are requested.
+// This file decides when plans are stale: either something that they were made from has changed, or a user has asked for new plans.
 
-// A cause completes "the plans are out of date, because".
+// A cause says why plans are stale. It completes the sentence "the plans are out of date, because".
 type cause string
 
 const (
@@ -26,6 +26,7 @@ const (
 	targetsApplied cause = "the targets were applied"
 )
 
+// outdate marks the rollout r as stale, so that a new rollout replaces it. r may be nil.
 func outdate(r *remote.Rollout, why cause) {
 	if why != replaced {
 		ReleasePlans(r)
@@ -36,15 +37,16 @@ func outdate(r *remote.Rollout, why cause) {
 	}
 }
 
-// outdateStack is [State.outdate] if the rollout has that stack.
+// outdateStack marks the rollout r as stale if it has a stack with the key, or if the key is allStacks. r may be nil.
 func outdateStack(r *remote.Rollout, key string, why cause) {
 	if r != nil && (key == allStacks || r.Member(key) != nil) {
 		outdate(r, why)
 	}
 }
 
-// checkBasis compares each plan with the server's facts. An apply in progress holds the stacks
-// that it needs, so it may finish first.
+// checkBasis outdates the rollout if the server's facts have changed since its plans were made,
+// for example because another subject has held one of its stacks. During an apply, such a lock
+// matters only for the stacks that the apply needs, so that the apply can finish first.
 func (st *State) checkBasis() {
 	r := st.Rollout
 	if r == nil {
@@ -85,7 +87,8 @@ func (st *State) checkBasis() {
 	}
 }
 
-// isRelinked reports whether the key that a member locks has got another stack, as by the merge of a rename.
+// isRelinked reports whether the key under which a member is locked now refers to a different
+// server stack than when the member was planned, as happens when a rename is merged.
 func (st *State) isRelinked(m *remote.Member) bool {
 	hasFormerStack := m.MovedFrom != "" && m.Stack == st.Stacks[m.MovedFrom].Stack
 	if hasFormerStack && (m.LocksFormer || !m.Renames) {
@@ -94,8 +97,8 @@ func (st *State) isRelinked(m *remote.Member) bool {
 	return m.Stack != st.Stacks[m.Key].Stack || (m.LocksFormer && st.PullRequest.Open)
 }
 
-// rebase compares the plans with a newer resolution of the same change. If they still hold, the
-// rollout takes over its requirements.
+// rebase compares the rollout with next, a newer scan of the same change, and reports whether the rollout's plans
+// still hold. If they do, the rollout takes over the requirements of next. If not, the rollout becomes stale.
 func (st *State) rebase(next *remote.Rollout) (holds bool) {
 	if holds = st.Rollout.Rebase(next); !holds {
 		outdate(st.Rollout, baseChanged)
@@ -103,17 +106,17 @@ func (st *State) rebase(next *remote.Rollout) (holds bool) {
 	return holds
 }
 
-// Freshness says how far a pull request's rollout can be trusted.
+// Freshness says whether a pull request's rollout still matches the fetched commits.
 type Freshness int
 
-// The degrees of freshness.
+// A rollout is current, outdated, or unconfirmed until its commit has been scanned again.
 const (
 	Current     Freshness = iota
-	Unconfirmed           // its base has changed, so the commit must be resolved again
+	Unconfirmed           // the base branch has changed, so a new scan must show whether the plans still hold
 	Outdated
 )
 
-// CheckFreshness compares the rollout with the fetched commits.
+// CheckFreshness reports whether the pull request's rollout still matches the fetched commits and the server's locks.
 func (st *State) CheckFreshness() Freshness {
 	st.checkBasis()
 	st.reservePlans()
@@ -130,7 +133,9 @@ func (st *State) CheckFreshness() Freshness {
 	case st.isMergeOutdated():
 		return Unconfirmed
 	case followsTip && !plansTip:
-		return Unconfirmed // the merge's own apply keeps the settings from before the merge
+		// Once the merge's own apply is over, the rollout must follow the branch's tip; that apply
+		// used the settings from before the merge.
+		return Unconfirmed
 	case pr.Open && st.hasEndedRequirements():
 		return Unconfirmed
 	case sameSources && (pr.Open || st.HasApplyBase()):
@@ -139,13 +144,14 @@ func (st *State) CheckFreshness() Freshness {
 	return Unconfirmed
 }
 
-// HasCurrentTips reports whether the rollout has seen the fetched base and default branches.
+// HasCurrentTips reports whether a rollout was last checked against the newest fetched
+// commits of the default branch and of its environment branch.
 func (f Facts) HasCurrentTips(r *remote.Rollout) bool {
 	return r.Tip == f.FetchedTip && r.EnvBranch.Name == f.EnvBranch.Name && r.EnvBranch.Tip == f.EnvBranch.Tip
 }
 
-// comparedWithOwnMerge reports whether the rollout took the pull request's merge for its base, and so
-// found no change. A forge updates the branch before it marks the pull request as merged.
+// comparedWithOwnMerge reports whether the rollout used the pull request's own merge commit as its base, and so found
+// no changed stacks. That can happen because a forge updates the branch before it marks the pull request as merged.
 func (st *State) comparedWithOwnMerge() bool {
 	r := st.Rollout
 	merge := st.PullRequest.MergeCommit

@@ -1,7 +1,7 @@
-// Package flow decides what a server does for a subject: a pull request, a branch, a merge group or
-// a drift check. A decision is a method of [State] or of one of its parts, such as [Gate]. It takes facts, changes
-// the state and returns effects; it does no I/O and reads no clock.
-// Package pullrequest is the driver (docs/architecture.md#decisions-about-pull-requests).
+// Package flow decides what a server does for a subject: a pull request, a branch, a merge group or a drift check. A pass is one
+// round of reading facts, deciding and acting for one subject. A decision is a method of [State], or of one of the parts of its
+// [Record]. It takes facts, changes the state and returns effects; it does no I/O and reads no clock. Package pullrequest is the
+// driver, which reads the facts and executes the effects (docs/architecture.md#decisions-about-pull-requests).
 package flow
 
 import (
@@ -13,7 +13,8 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/require"
 )
 
-// A State is one subject during one pass.
+// A State holds everything that one pass knows about its subject: the stored record, the
+// current rollout, the facts read so far and the effects decided so far.
 type State struct {
 	Record
 	Rollout *remote.Rollout // nil before the subject's first rollout
@@ -21,57 +22,61 @@ type State struct {
 	Facts
 	Effects
 
-	// What earlier decisions of the pass have derived.
+	// Earlier decisions of the pass derive the following fields for later decisions. They are not stored.
 	edits       unappliedEdits
-	basePending map[string]*pendingStack // of a pull request's base branch
-	baseSkips   map[string]int           // by key, the merged pull request that skipped a stack of basePending
-	newPlans    []string                 // stacks whose plans this pass is the first to read
-	overtaken   bool                     // a later merge may have applied one of the stacks
+	basePending map[string]*pendingStack // the pending stacks of a pull request's base branch, by key
+	baseSkips   map[string]int           // by key of a pending stack of the base branch, the number of the merged pull request that skipped the stack
+	newPlans    []string                 // the keys of the stacks whose new plans were first read in this pass
+	overtaken   bool                     // a pull request that was merged later may already have applied one of this merged pull request's stacks
 }
 
-// Facts are those that many decisions need. The driver sets them as it reads them.
+// Facts are the inputs that many decisions need. The driver sets each field when it has read the value.
 type Facts struct {
 	Subject    string // the subject's name
-	Kind       string // the kind of the subject's rollouts
+	Kind       string // the kind of the subject's rollouts, such as a pull request or a push
 	Repository forge.Repository
 	Now        time.Time
-	Poll       time.Duration // between searches for lost events
+	Poll       time.Duration // the interval at which the server polls the forge to make up for lost webhooks
 
-	Commands    []remote.Command // from the API and other subjects
+	Commands    []remote.Command // the commands that the API and other subjects have queued for this subject
 	Hinted      bool             // an event has announced a change on the forge
 	Failures    int              // the number of recent passes that failed
 	SavedStatus string           // the rollout's status as last saved
 
-	Stacks          map[string]remote.ServerStack // by key
-	TakeoverAllowed bool                          // for a stack that the rollout waits for
-	UnreadRename    int                           // a merged pull request whose new keys do not have their stacks yet
-	Links           string                        // digest of the linked stacks
-	FetchedTip      string                        // of the default branch
-	EnvBranch       remote.EnvBranch              // the pull request's base, or a push's branch
+	Stacks          map[string]remote.ServerStack // the repository's stacks on the server, by key
+	TakeoverAllowed bool                          // a maintainer has now allowed the repository to take over an existing stack that the rollout needs
+	UnreadRename    int                           // the number of a merged pull request whose renames the server has not completed yet, or 0
+	Links           string                        // a digest of the repository's linked stacks and their settings
+	FetchedTip      string                        // the newest fetched commit of the default branch
+	EnvBranch       remote.EnvBranch              // the environment branch that the pull request targets or the subject follows; zero for any other branch
 }
 
-// Effects are those that any decision can have. Replies are stored in the [Record] until they are sent.
+// Effects are the results that any decision can leave for the driver. Replies are not among
+// them, because they are stored in the [Record] until they are sent.
 type Effects struct {
 	Consumed   int // the number of Facts.Commands that the pass has handled
 	Audit      []remote.AuditedCommand
-	Accepted   []int64       // comments to acknowledge
-	Duplicates []int64       // sticky comments to overwrite with [DuplicateComment]
-	Next       time.Duration // until the next pass; 0 waits for an event
+	Accepted   []int64       // the IDs of the command comments to acknowledge with a reaction
+	Duplicates []int64       // the IDs of surplus sticky comments, to be overwritten with [DuplicateComment]
+	Next       time.Duration // the time until the next pass; 0 means that the subject waits for an event
 }
 
-// People looks up users. Once Err is set, decisions that have used it return that error.
+// People looks up users' permissions and teams on the forge. Once a lookup has failed, Err
+// returns its error, and so does any decision that relied on the lookups.
 type People interface {
 	require.People
 	Err() error
 }
 
-// attemptsMax ends the retries for something that the forge says does not exist.
+// attemptsMax is the number of failed passes after which a subject stops retrying, for
+// example when the forge says that a pull request or commit does not exist.
 const attemptsMax = 5
 
-// MayRetry reports whether the subject should look again for something that the forge says does not exist.
+// MayRetry reports whether few enough passes have failed that the subject should try again,
+// for example to find a commit that the forge says does not exist.
 func (st *State) MayRetry() bool { return st.Failures < attemptsMax }
 
-// ScheduleAfter schedules another pass within d.
+// ScheduleAfter schedules another pass within the duration d, unless an earlier pass is already scheduled.
 func (st *State) ScheduleAfter(d time.Duration) {
 	st.Next = min(cmp.Or(st.Next, d), max(d, time.Millisecond))
 }
@@ -84,7 +89,7 @@ type outbox interface {
 
 func (st *State) queueReply(text string) { st.Published.queueReply(text) }
 
-// Settle derives the rollout's status and verdict before it is saved.
+// Settle derives the rollout's status and verdict, and the record's fields that depend on them. The driver calls it before each save.
 func (st *State) Settle() {
 	if r := st.Rollout; r != nil {
 		r.KeepOpen = r.Rules.AutoMerge != "" && st.Merge.Head != r.Head
@@ -96,7 +101,8 @@ func (st *State) Settle() {
 	}
 }
 
-// ListTouches lists the stacks and resources of a pull request that may still be applied.
+// ListTouches returns the stack keys and resources that the subject may still change by an apply, so that the
+// server can find overlapping pull requests. A resource is listed as its stack's key, a newline and its address.
 func (st *State) ListTouches() (all []string) {
 	if r := st.Rollout; r.IsLive() && st.mayApply() {
 		for _, m := range r.Members {

@@ -122,7 +122,7 @@ func withOperation(o api.Operation) func(*State) {
 	return func(st *State) { dbOf(st).Operation = &o }
 }
 
-// plannedWithin and plannedBeyond replace the plan "run-db", and compare the new one with it.
+// plannedWithin and plannedBeyond replace the plan "run-db" with a new plan, which stays within the old plan or exceeds it.
 func plannedWithin(st *State) {
 	dbOf(st).Run, dbOf(st).Within = "next", map[string]bool{"run-db": true}
 }
@@ -167,7 +167,7 @@ func expectEqual[T any](t *testing.T, name string, got, want T) {
 	}
 }
 
-// expectText expects no texts if want is "", and otherwise just one, which contains want.
+// expectText checks that got is empty if want is "". Otherwise it checks that got has exactly one text, which contains want.
 func expectText(t *testing.T, name string, got []string, want string) {
 	t.Helper()
 	if want == "" && len(got) == 0 {

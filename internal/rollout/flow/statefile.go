@@ -8,17 +8,16 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
-// CheckStateFile refuses a stack whose workspace or backend path no longer names the local
-// state that the server holds for its key. The tool would start from an empty state.
-// It also refuses a change to a committed state that the server's has replaced.
-// held means that the server has a state, and written is the file that a run wrote it from, if any.
+// CheckStateFile refuses to plan a stack whose workspace or backend path no longer names the local state file that the server holds for
+// it, because the tool would start from an empty state. It also refuses a change to a state file in Git once the server holds the stack's
+// state. held means that the server has a state for the stack, and written is the file from which a run last wrote that state, if any.
 func CheckStateFile(m *remote.Member, held bool, written string) error {
 	wanted := remote.StateFile(m.State)
 	if held && m.CommitsState {
 		return problem.New(api.Conflict, "this pull request changes %s, but the server holds the state of %s and would ignore that file", wanted, m.Key).
 			WithHint("remove the file from Git; if it is newer than the server's state, first upload it with assize state push")
 	}
-	// No run has written an imported state, so the default branch names its file.
+	// If the state was imported, no run has written it yet, so use the file name that the default branch gives.
 	if written = cmp.Or(written, m.StateFile); !held || written == "" || written == wanted {
 		return nil
 	}

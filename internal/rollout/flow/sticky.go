@@ -11,16 +11,16 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
-// Servers can share a repository and a bot account, as during a migration. The second line
-// of a sticky comment therefore says whose it is.
+// ownerPrefix begins a sticky comment, the one comment that Assize keeps up to date with the plans. Its second line identifies
+// the server that owns the comment, because several servers can share a repository and a bot account, as during a migration.
 const ownerPrefix = report.StickyMarker + "\n<!-- assize:owner "
 
 func (st *State) ownerMarker() string {
 	return ownerPrefix + rollout.ShortDigest(st.Repository.ID) + " -->"
 }
 
-// findSticky returns the ID of the comment to keep up to date, or 0. Without the known one, it takes
-// the newest that is not another server's: a pass may have ended before it stored the ID.
+// findSticky returns the ID of this server's sticky comment, or 0. If the comment with the known ID is not listed, it takes the
+// newest sticky comment that is not another server's, because a pass may have created the comment and ended before storing its ID.
 func findSticky(comments []forge.Comment, known int64, marker string) (id int64) {
 	for _, c := range comments {
 		switch {
@@ -35,7 +35,7 @@ func findSticky(comments []forge.Comment, known int64, marker string) (id int64)
 	return id
 }
 
-// DuplicateComment replaces a second sticky comment, which a replica can create after it has lost its lease.
+// DuplicateComment is the text that overwrites a surplus sticky comment. A replica can create such a comment after it has lost its lease.
 const DuplicateComment = "This comment is no longer updated. Another comment of Assize has the current plans."
 
 func (st *State) observeSticky(comments []forge.Comment) {
@@ -48,8 +48,8 @@ func (st *State) observeSticky(comments []forge.Comment) {
 	}
 }
 
-// RenderComment returns the sticky comment if it must be written, or "". A new verdict is written
-// at once, and progress at growing intervals: about 25 times in an hour.
+// RenderComment returns the text of the sticky comment if the comment must be written now, or "". A new
+// verdict is written at once. Mere progress is written at growing intervals, about 25 times in an hour.
 func (st *State) RenderComment() string {
 	r := st.Rollout
 	s := &st.Published

@@ -7,18 +7,21 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/require"
 )
 
-// This file has the rules for a repository that is only planned (docs/reference/forges.md#a-trial-beside-another-tool).
+// This file has the rules for a trial, in which Assize only plans a repository while another
+// tool still applies it (docs/reference/forges.md#a-trial-beside-another-tool).
 
-// trialCheck has a name of its own, so that no pass from the trial meets branch protection later.
+// trialCheck is the name of the only check that Assize writes during a trial. It differs from the
+// usual names, so that a check that passed during the trial cannot satisfy branch protection later.
 const trialCheck = "assize/trial"
 
-// ReplaceInTrial returns what a trial writes instead of a check, if anything. It always passes,
-// because the other tool may require that of every check.
+// ReplaceInTrial returns the check to write during a trial instead of c, and whether to write it at all: only assize/apply
+// is replaced. The replacement always passes, because the repository's other tool may require every check to pass.
 func ReplaceInTrial(c forge.Check) (_ forge.Check, write bool) {
 	return forge.Check{Name: trialCheck, State: forge.Success, Title: c.Title, Summary: c.Summary, URL: c.URL}, c.Name == require.ApplyCheck
 }
 
-// refuseInTrial refuses every command that could change or lock something.
+// refuseInTrial refuses, during a trial, every command that could change or lock a stack.
+// Only a plain plan or a reset on an open pull request is allowed.
 func (st *State) refuseInTrial(c Command) (refused bool) {
 	plainPlan := c.Verb == remote.VerbPlan && !c.Operation.HasOptions() && !c.Operation.EditsState()
 	plans := plainPlan || c.Verb == remote.VerbReset
@@ -31,7 +34,8 @@ func (st *State) refuseInTrial(c Command) (refused bool) {
 	return true
 }
 
-// wasTrial reports whether the pull request's merge is for the other tool to apply.
+// wasTrial reports whether the repository is on trial, or was when the rollout began. The
+// repository's other tool then applies the merged pull request.
 func (st *State) wasTrial() bool {
 	return st.Repository.PlanOnly || (st.Rollout != nil && st.Rollout.PlanOnly)
 }

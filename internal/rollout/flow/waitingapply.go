@@ -11,16 +11,16 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/remote"
 )
 
-// A waitingApply is an apply command that waits for required checks
-// (docs/reference/pull-request-settings.md#waiting-for-checks), or for an automatic replan.
+// A waitingApply is an apply command that cannot start yet, because it waits for required checks
+// (docs/reference/pull-request-settings.md#waiting-for-checks) or for an automatic replan.
 type waitingApply struct {
 	Login    string    `json:"login"`
 	Stacks   []string  `json:"stacks,omitempty"`
 	KeepOpen bool      `json:"keep_open,omitempty"`
-	Plans    string    `json:"plans"` // digest of the runs to apply
+	Plans    string    `json:"plans"` // while the apply waits for checks, the digest of the runs that it will apply
 	Until    time.Time `json:"until"`
 
-	Seen *approval.View `json:"seen,omitempty"` // instead of Plans: the earlier plans, which must show every change
+	Seen *approval.View `json:"seen,omitempty"` // while the apply waits for a replan, the plans that its author saw; the new plans must have no further changes
 }
 
 func plansDigest(r *remote.Rollout) string {
@@ -31,8 +31,8 @@ func plansDigest(r *remote.Rollout) string {
 	return rollout.ShortDigest(r.ID, runs)
 }
 
-// ResumeWaitingApply returns the applies to evaluate. A waiting one goes through the whole gate
-// again, like a new comment. Any other command but help cancels it.
+// ResumeWaitingApply returns the apply commands that the gate must evaluate in this pass. An apply that has been
+// waiting goes through the whole gate again, like a new comment. Any new command except help cancels the waiting apply.
 func (st *State) ResumeWaitingApply(commands, applies []Command) []Command {
 	w := st.Waiting
 	switch {
@@ -46,7 +46,8 @@ func (st *State) ResumeWaitingApply(commands, applies []Command) []Command {
 	return []Command{{Command: remote.Command{Verb: remote.VerbApply, Stacks: w.Stacks, KeepOpen: w.KeepOpen}, login: w.Login, resumed: w}}
 }
 
-// endWait clears the waiting apply, and reports whether c is one that may no longer start.
+// endWait clears the stored waiting apply. It reports whether c is a resumed apply that must be
+// cancelled, because its plans have changed or its time is up, and if so replies with the reason.
 func (g *Gate) endWait(r *remote.Rollout, now time.Time, out outbox, c Command) bool {
 	g.Waiting = nil
 	switch w := c.resumed; {
@@ -64,7 +65,8 @@ func (g *Gate) endWait(r *remote.Rollout, now time.Time, out outbox, c Command) 
 	return true
 }
 
-// waitForChecks stores c as the waiting apply if its refusals allow that, and reports whether it did.
+// waitForChecks stores the command c as the waiting apply if only unfinished required checks
+// refuse it and the settings allow waiting. It reports whether the apply now waits.
 func (g *Gate) waitForChecks(r *remote.Rollout, now time.Time, out outbox, c Command, selected []string, refusals []problem.Notice) bool {
 	wait := r.Members.ChecksWait(selected, refusals)
 	if wait == 0 {
@@ -79,7 +81,7 @@ func (g *Gate) waitForChecks(r *remote.Rollout, now time.Time, out outbox, c Com
 	return true
 }
 
-// hasPlansOf reports whether the rollout would do only what the author of a waiting apply has seen.
+// hasPlansOf reports whether the rollout would make only the changes that the author of a waiting apply has seen.
 func hasPlansOf(r *remote.Rollout, w *waitingApply) bool {
 	if w.Seen == nil {
 		return w.Plans == plansDigest(r) && !r.Stale
@@ -89,7 +91,8 @@ func hasPlansOf(r *remote.Rollout, w *waitingApply) bool {
 	return !slices.ContainsFunc(r.Members.Needed(selected), func(m *remote.Member) bool { return !seen.Covers(describePlan(m, []string{r.Head})) })
 }
 
-// waitForPlans is [State.waitForChecks] for an apply that only an automatic replan holds up. Its author could not foresee that.
+// waitForPlans stores the command c as the waiting apply if only an automatic replan holds
+// it up, which its author could not foresee. It reports whether the apply now waits.
 func (g *Gate) waitForPlans(r *remote.Rollout, now time.Time, out outbox, c Command, refusals []problem.Notice) bool {
 	hasOtherCause := slices.ContainsFunc(refusals, func(n problem.Notice) bool { return n.Code != remote.PlansPending })
 	if !r.Automatic || len(refusals) == 0 || hasOtherCause {
@@ -103,7 +106,7 @@ func (g *Gate) waitForPlans(r *remote.Rollout, now time.Time, out outbox, c Comm
 		return false
 	}
 	g.Waiting = &waitingApply{Login: c.login, Stacks: c.Stacks, KeepOpen: c.KeepOpen, Seen: &c.seen, Until: now.Add(time.Hour)}
-	if !r.Busy() { // the next pass compares the plans
+	if !r.Busy() { // the new plans are already finished, so no reply is needed: the next pass compares them and resumes the apply
 		out.ScheduleAfter(1)
 		return true
 	}
@@ -111,7 +114,7 @@ func (g *Gate) waitForPlans(r *remote.Rollout, now time.Time, out outbox, c Comm
 	return true
 }
 
-// hasAwaitedPlans reports whether the replan that an apply waits for has ended.
+// hasAwaitedPlans reports whether an apply waits for an automatic replan, and that replan has finished.
 func (st *State) hasAwaitedPlans() bool {
 	return st.Waiting != nil && st.Waiting.Seen != nil && !st.Rollout.Busy()
 }
