@@ -9,6 +9,8 @@ type Error struct {
 	Code    api.Code `json:"code" doc:"error code; see docs/reference/api.md"`
 	Message string   `json:"message"`
 	Hint    string   `json:"hint,omitempty" doc:"suggested next step"`
+
+	LockHolder string `json:"lock_holder,omitempty" doc:"the kind of principal that holds the stack's lock; runner means a run, whose lock cannot be broken"`
 }
 
 // A Page is one page of an ordered list.

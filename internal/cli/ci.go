@@ -212,7 +212,7 @@ func (c *ciCommand) addResults(results []api.StackResult, o *overview) {
 		if result.Via != "" {
 			s.Error = "it waits for " + result.Via
 		} else if result.Hint != "" {
-			s.Error = strings.TrimPrefix(s.Error+"; "+result.Hint, "; ")
+			s.Error = problem.Join(s.Error, result.Hint)
 		}
 		if s.Status == api.StackRefused && result.Exit != command.ExitPolicy { // a comment would call it denied
 			s.Status = api.StackFailed

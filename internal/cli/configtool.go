@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"os"
 	"slices"
-	"strings"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
@@ -20,7 +19,7 @@ import (
 func addSelectedTool(root string, e *settings.Effective) (warnings []string) {
 	choice, err := selectTool(root, *e)
 	if err != nil {
-		return []string{strings.TrimSuffix(err.Error()+"; "+problem.Hint(err), "; ")}
+		return []string{problem.Line(err)}
 	}
 	if e.Tool == "" && choice.Reason != "" {
 		e.Tool, e.Origins["tool"] = choice.Tool(), []string{choice.Reason}

@@ -55,12 +55,8 @@ func (g *globals) annotateError(title string, err error) {
 		file = m[1]
 		line, _ = strconv.Atoi(m[2]) // at most nine digits
 	}
-	fmt.Fprint(g.Err, page.FileAnnotation("error", file, line, title, withHint(err)))
+	fmt.Fprint(g.Err, page.FileAnnotation("error", file, line, title, problem.Line(err)))
 	g.annotated = true
-}
-
-func withHint(err error) string {
-	return strings.TrimSuffix(err.Error()+"; "+problem.Hint(err), "; ")
 }
 
 // summarizeScanProblems warns that stacks are missing from the results that follow.
@@ -80,7 +76,7 @@ func (g *globals) summarizeErrors(title string, errs []error) {
 	}
 	var items []string
 	for _, err := range errs {
-		items = append(items, "<li>"+page.Code(strings.Join(page.Paragraphs(withHint(err)), " "), each)+"</li>\n")
+		items = append(items, "<li>"+page.Code(strings.Join(page.Paragraphs(problem.Line(err)), " "), each)+"</li>\n")
 	}
 	var list strings.Builder
 	left := page.Fit(&list, items, room)

@@ -28,6 +28,9 @@ type Error struct {
 
 	// Refusal names the manual's entry for a refusal that has no [Notice]. It appears in no JSON.
 	Refusal NoticeCode
+
+	// LockHolder is the kind of principal that holds a stack's lock, if that lock causes the error.
+	LockHolder string
 }
 
 // New returns an Error with a formatted message.

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -14,6 +13,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/cli/command"
+	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/problem"
 )
 
@@ -126,9 +126,17 @@ func (r *connection) withLock(ctx context.Context, s v1.Stack, doing string, fn 
 // addLockHint adds the next step to an error about a held lock.
 func addLockHint(err error, s v1.Stack) error {
 	var p *problem.Error
-	if errors.As(err, &p) && p.Code == api.Locked && !strings.HasPrefix(p.Message, "the stack is locked by Run ") { // that lock cannot be broken
+	if errors.As(err, &p) && p.Code == api.Locked && !isRunLock(p) {
 		return problem.New(api.Locked, "%s", p.Message).
 			WithHint("wait, or contact the lock holder; to break a stale lock: assize stack unlock %s --force", s.Name)
 	}
 	return err
+}
+
+// isRunLock reports whether an error is about the lock of a run, which cannot be broken.
+func isRunLock(p *problem.Error) bool {
+	if p.LockHolder == "" {
+		return isLegacyRunLock(p.Message)
+	}
+	return p.LockHolder == string(identity.Runner)
 }

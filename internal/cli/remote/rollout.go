@@ -134,7 +134,7 @@ func newRolloutShowCmd(g *globals) *cobra.Command {
 			}
 			printOperations(p, x.Stacks)
 			for _, b := range x.Blockers {
-				p.Line(2, page.Visible(strings.TrimSuffix(b.What+": "+b.Message+"; "+b.Hint, "; ")))
+				p.Line(2, page.Visible(problem.Join(b.What+": "+b.Message, b.Hint)))
 			}
 			for _, link := range problem.RefusalLinks(x.Blockers) {
 				p.Line(2, "see: "+page.Visible(link))

@@ -95,7 +95,7 @@ func (r *connection) awaitApply(ctx context.Context, out io.Writer, id string) (
 
 		var reasons []string
 		for _, b := range x.Blockers {
-			reasons = append(reasons, b.Message+"; "+b.Hint)
+			reasons = append(reasons, problem.Join(b.Message, b.Hint))
 		}
 		for _, s := range x.Stacks {
 			reasons = append(reasons, s.Waiting)
@@ -131,7 +131,7 @@ func gateRefusal(x v1.Rollout) error {
 	}
 	var reasons []string
 	for _, refusal := range x.Refusals {
-		reasons = append(reasons, strings.TrimSuffix(refusal.What+": "+refusal.Message+"; "+refusal.Hint, "; "))
+		reasons = append(reasons, problem.Join(refusal.What+": "+refusal.Message, refusal.Hint))
 	}
 	for _, link := range problem.RefusalLinks(x.Refusals) {
 		reasons = append(reasons, "see: "+link)

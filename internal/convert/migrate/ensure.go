@@ -354,7 +354,7 @@ func (p *pass) checkError(kind, name string, err error) bool {
 		return true
 	}
 	p.withLock(func() {
-		p.report.NotCopied = append(p.report.NotCopied, Omission{Kind: kind, Name: name, Reason: describeError(err), Failed: true})
+		p.report.NotCopied = append(p.report.NotCopied, Omission{Kind: kind, Name: name, Reason: problem.Line(err), Failed: true})
 		if code := problem.Code(err); code == api.Unavailable || code == api.Limited || code == api.Unauthenticated && !isHidden(err) {
 			p.outages++
 		}

@@ -54,7 +54,7 @@ func (d Destination) LoadSecrets(ctx context.Context, t Template) ([]Loaded, err
 			if code := problem.Code(err); ctx.Err() != nil || code == api.Unavailable || code == api.Unauthenticated {
 				return nil, err
 			}
-			result.Outcome, result.Error = SecretFailed, describeError(err)
+			result.Outcome, result.Error = SecretFailed, problem.Line(err)
 		}
 		results = append(results, result)
 	}

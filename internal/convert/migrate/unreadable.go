@@ -81,7 +81,7 @@ func (r *reader) listFeature(ctx context.Context, feature, kind, owner, path str
 	if r.entitlements[entitlementsByFeature[feature]] == false {
 		o.Reason = "the source's plan does not include them"
 	} else if !slices.Contains(r.SourceLacks, feature) {
-		o.Reason, o.Failed, r.unknown = describeError(unreadableError(feature, err)), true, true
+		o.Reason, o.Failed, r.unknown = problem.Line(unreadableError(feature, err)), true, true
 	} else if feature == "policies" {
 		o.Reason += "; any that it has are NOT enforced"
 	}

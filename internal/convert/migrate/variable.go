@@ -76,7 +76,7 @@ func (p *pass) copyVariable(ctx context.Context, name, path string, v, stored or
 	case !v.Flag("sensitive"):
 		o.Attributes["value"] = v.Text("value")
 		if err := checkValue(v, v.Text("value")); err != nil {
-			p.addWarning("Variable " + name + " fails every run that uses it: " + describeError(err) + ".")
+			p.addWarning("Variable " + name + " fails every run that uses it: " + problem.Line(err) + ".")
 		}
 		missing = missing && !p.Overwrite
 		if stored.Flag("sensitive") {

@@ -83,7 +83,7 @@ func (d Destination) planStack(ctx context.Context, listed origin.Resource, time
 	hasConfiguration := stack.One(currentConfiguration).ID != ""
 	switch {
 	case err != nil:
-		return Check{Outcome: PlanNotStarted, Detail: describeError(err)}
+		return Check{Outcome: PlanNotStarted, Detail: problem.Line(err)}
 	case stack.Flag(attributePending): // the server gives the reason
 	case !hasConfiguration && stack.One("current-state-version").ID == "":
 		return Check{Outcome: PlanUnused, Detail: "it has no state and no configuration"}
@@ -94,13 +94,13 @@ func (d Destination) planStack(ctx context.Context, listed origin.Resource, time
 	}
 	var run v1.Run
 	if err := d.Ask(ctx, v1.CreateRun{Stack: stack.ID, PlanOnly: true, Message: "Verify the migration"}, &run); err != nil {
-		return Check{Outcome: PlanNotStarted, Detail: describeError(err)}
+		return Check{Outcome: PlanNotStarted, Detail: problem.Line(err)}
 	}
 	run, err = d.awaitRun(ctx, run, timeout, explain)
 	check := Check{Outcome: PlanFailed, Run: run.ID, Summary: run.Summary}
 	switch {
 	case err != nil:
-		check.Detail = describeError(err)
+		check.Detail = problem.Line(err)
 	case run.HasChanges:
 		check.Outcome = PlanChanges
 	case run.Status == "finished":
@@ -164,12 +164,4 @@ func (d Destination) awaitRun(ctx context.Context, run v1.Run, timeout time.Dura
 		return run, err
 	}
 	return run, nil
-}
-
-// describeError returns an error with its hint.
-func describeError(err error) string {
-	if hint := problem.Hint(err); hint != "" {
-		return err.Error() + "; " + hint
-	}
-	return err.Error()
 }

@@ -39,7 +39,7 @@ func (d *draft) detectTool() string {
 		}
 		choice, err := selection.Select(selection.Input{Files: selection.FS(d.root.FS()), Dir: dir})
 		if problem.Code(err) == api.Conflict {
-			d.review.add(err.Error()+"; "+problem.Hint(err), dir)
+			d.review.add(problem.Line(err), dir)
 			unclear = true
 		} else if choice.Reason != "" {
 			byTool[choice.Tool()] = append(byTool[choice.Tool()], dir)

@@ -98,8 +98,8 @@ func (e *Executor) serveQueue(ctx, claiming context.Context) error {
 		case e.Worker.Name != "" && slices.Contains([]api.Code{api.Unauthenticated, api.Refused}, problem.Code(err)):
 			return err
 		default:
-			if failure != describeError(err) {
-				failure = describeError(err)
+			if failure != problem.Line(err) {
+				failure = problem.Line(err)
 				e.Log.Warn("cannot poll for attempts; retrying", "error", failure)
 			}
 			connected = false

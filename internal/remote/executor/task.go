@@ -98,7 +98,7 @@ func (e *Executor) launchAttempt(ctx context.Context, t *task, token identity.To
 	if code := problem.Code(err); code == api.Unavailable || code == api.Limited {
 		event = attempt.Lost
 	}
-	e.retry(ctx, t.Sandbox, func(ctx context.Context, s Sandbox) error { return e.reportEvent(ctx, s, event, describeError(err)) })
+	e.retry(ctx, t.Sandbox, func(ctx context.Context, s Sandbox) error { return e.reportEvent(ctx, s, event, problem.Line(err)) })
 	return false
 }
 
@@ -123,10 +123,6 @@ func (e *Executor) createSandbox(ctx context.Context, t *task, token identity.To
 		e.retry(ctx, t.Sandbox, func(ctx context.Context, s Sandbox) error { return e.reportEvent(ctx, s, attempt.Created, id) })
 		return ctx.Err()
 	})
-}
-
-func describeError(err error) string {
-	return strings.TrimSuffix(err.Error()+"; "+problem.Hint(err), "; ")
 }
 
 // watchSandbox ends an attempt whose runner stops, or was never started, without a result.

@@ -19,6 +19,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/executable"
 	"github.com/assize-iac/assize/internal/identity/mint"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/providerhost"
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/remote/retry"
@@ -41,7 +42,7 @@ type statusError struct {
 }
 
 func (e *statusError) Error() string {
-	return strings.TrimSuffix(cmp.Or(e.body.Message, "the server responded with "+http.StatusText(e.status))+"; "+e.body.Hint, "; ")
+	return problem.Join(cmp.Or(e.body.Message, "the server responded with "+http.StatusText(e.status)), e.body.Hint)
 }
 
 func hasStatus(err error, status int) bool {

@@ -226,6 +226,6 @@ func (r *Rollout) wordViolation(found rollout.Violation) problem.Notice {
 // FailImpossibleDestroys fails a new rollout whose destroys are refused whatever their plans.
 func (r *Rollout) FailImpossibleDestroys() {
 	if refusals := r.ViolationRefusals(nil); len(refusals) > 0 {
-		r.Fail(refusals[0].Message + "; " + refusals[0].Hint)
+		r.Fail(problem.Join(refusals[0].Message, refusals[0].Hint))
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/run"
 )
 
@@ -35,12 +36,7 @@ type Wait struct {
 	Hint    string
 }
 
-func (w Wait) String() string {
-	if w.Hint == "" {
-		return w.Message
-	}
-	return w.Message + "; " + w.Hint
-}
+func (w Wait) String() string { return problem.Join(w.Message, w.Hint) }
 
 // Facts describe a run that needs its stack's lock or a sandbox.
 type Facts struct {

@@ -118,7 +118,7 @@ func (s *Scripts) RunPostApply(ctx context.Context, h Input) error {
 	}
 	hint := "the hook runs again only after the next apply; to repeat it now, without the plan's files, run this in the stack's directory, with the stack's environment: " +
 		"ASSIZE_RUN_ID=" + h.RunID + " ASSIZE_ENV=/dev/null ASSIZE_COMMENT=/dev/null " + script
-	return problem.New(problem.Code(err), diagnostic.AppliedBut+"%w", err).WithHint("%s", strings.TrimPrefix(problem.Hint(err)+"; "+hint, "; "))
+	return problem.New(problem.Code(err), diagnostic.AppliedBut+"%w", err).WithHint("%s", problem.Join(problem.Hint(err), hint))
 }
 
 // Warnings names the files that look like a hook which does not exist. Any other may be a helper.

@@ -3,7 +3,6 @@ package control
 import (
 	"cmp"
 	"context"
-	"errors"
 	"io"
 	"maps"
 	"slices"
@@ -259,16 +258,7 @@ func Retryable(err error) bool {
 }
 
 // Describe returns an error's message and hint for the users of a run.
-func Describe(err error) string {
-	p, ok := errors.AsType[*problem.Error](err)
-	switch {
-	case !ok:
-		return "internal server error; see the server log"
-	case p.Hint == "":
-		return p.Message
-	}
-	return p.Message + "; " + p.Hint
-}
+func Describe(err error) string { return problem.Public(err).Line() }
 
 // RunAttempts returns a run's attempts, oldest first.
 func (c *Control) RunAttempts(ctx context.Context, who identity.Principal, id string) ([]v1.Attempt, error) {

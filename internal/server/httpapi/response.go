@@ -47,10 +47,10 @@ func writeDocument(w http.ResponseWriter, status int, doc any) error {
 // writeError sends an error response. Errors that are not problems are hidden, since they may quote
 // anything.
 func writeError(w http.ResponseWriter, err error) {
-	doc := v1.Error{Code: problem.Code(err), Message: "internal server error; see the server log"}
-	var p *problem.Error
-	if errors.As(err, &p) {
-		doc.Message, doc.Hint = p.Message, p.Hint
+	public := problem.Public(err)
+	doc := v1.Error{Code: problem.Code(err), Message: public.Message, Hint: public.Hint}
+	if p, ok := errors.AsType[*problem.Error](err); ok {
+		doc.LockHolder = p.LockHolder
 	}
 	if doc.Code == api.Unauthenticated {
 		w.Header().Set("WWW-Authenticate", "Bearer")

@@ -243,6 +243,7 @@ func lockedBy(l *Lock) *problem.Error {
 		id := l.Holder.ID
 		p = p.WithAction(problem.RecoverRun.For(id).Between("a run's lock cannot be broken; wait, or use assize run cancel "+id+", or ", " if it is uncertain"))
 	}
+	p.LockHolder = string(l.Holder.Kind)
 	p.Cause = &Held{Lock: *l}
 	return p
 }

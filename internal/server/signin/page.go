@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/base64"
-	"errors"
 	"html/template"
 	"net/http"
 
@@ -91,13 +90,4 @@ func (h *handler) writePage(w http.ResponseWriter, status int, v view) {
 }
 
 // publicMessage returns the part of an error that may be shown.
-func publicMessage(err error) string {
-	var p *problem.Error
-	if !errors.As(err, &p) {
-		return "internal server error; see the server log"
-	}
-	if p.Hint != "" {
-		return p.Message + "; " + p.Hint
-	}
-	return p.Message
-}
+func publicMessage(err error) string { return problem.Public(err).Line() }

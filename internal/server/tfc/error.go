@@ -27,14 +27,7 @@ func (s verbatimError) Unwrap() error { return s.problem }
 // anything.
 func writeError(w http.ResponseWriter, err error) {
 	code := problem.Code(err)
-	detail := "internal server error; see the server log"
-	var p *problem.Error
-	if errors.As(err, &p) {
-		detail = p.Message
-		if p.Hint != "" {
-			detail += "; " + p.Hint
-		}
-	}
+	detail := problem.Public(err).Line()
 	number, title := code.Status(), string(code)
 	if s, ok := errors.AsType[verbatimError](err); ok {
 		title = s.title
