@@ -22,17 +22,30 @@ import (
 const fileMax = 4 << 20
 
 // Diagnostics collects diagnostics for files. The zero value is empty.
-type Diagnostics struct{ all []diagnostic }
+type Diagnostics struct{ all Faults }
 
-type diagnostic struct {
-	file         string
-	line, column int
-	text         string
+// A Fault is an error at a position in a file.
+type Fault struct {
+	File         string
+	Line, Column int
+	Text         string
+}
+
+// Faults are the cause of the error that [Diagnostics.Err] returns.
+type Faults []Fault
+
+// Error returns a line for each fault.
+func (faults Faults) Error() string {
+	lines := make([]string, len(faults))
+	for i, f := range faults {
+		lines[i] = fmt.Sprintf("%s:%d:%d: %s", f.File, f.Line, f.Column, f.Text)
+	}
+	return strings.Join(lines, "\n")
 }
 
 // Add records an error at a position in a file. Lines and columns start at 1.
 func (c *Diagnostics) Add(file string, line, column int, format string, args ...any) {
-	c.all = append(c.all, diagnostic{file, line, column, fmt.Sprintf(format, args...)})
+	c.all = append(c.all, Fault{file, line, column, fmt.Sprintf(format, args...)})
 }
 
 // Len returns the number of diagnostics so far.
@@ -40,8 +53,8 @@ func (c *Diagnostics) Len() int { return len(c.all) }
 
 // Sort sorts the diagnostics starting at from, which all concern one file, by position.
 func (c *Diagnostics) Sort(from int) {
-	slices.SortStableFunc(c.all[from:], func(a, b diagnostic) int {
-		return cmp.Or(cmp.Compare(a.line, b.line), cmp.Compare(a.column, b.column))
+	slices.SortStableFunc(c.all[from:], func(a, b Fault) int {
+		return cmp.Or(cmp.Compare(a.Line, b.Line), cmp.Compare(a.Column, b.Column))
 	})
 }
 
@@ -50,11 +63,7 @@ func (c *Diagnostics) Err(hint string) error {
 	if len(c.all) == 0 {
 		return nil
 	}
-	lines := make([]string, len(c.all))
-	for i, p := range c.all {
-		lines[i] = fmt.Sprintf("%s:%d:%d: %s", p.file, p.line, p.column, p.text)
-	}
-	return problem.New(api.Invalid, "%s", strings.Join(lines, "\n")).WithHint("%s", hint)
+	return problem.New(api.Invalid, "%w", slices.Clone(c.all)).WithHint("%s", hint)
 }
 
 // Read parses a file as JSON or YAML, according to its name. On failure it records an error and ok

@@ -12,6 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo/git"
 	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/strict"
 )
 
 // brokenSettings is the error of a checkout whose assize.yaml cannot be read.
@@ -21,6 +22,32 @@ type brokenSettings struct {
 }
 
 func (b brokenSettings) Unwrap() error { return b.error }
+
+// A settingsFailure says that a commit's assize.yaml cannot be loaded.
+type settingsFailure struct {
+	Faults strict.Faults // empty if the file itself is unusable, for example because of its name
+}
+
+func newSettingsFailure(err error) *settingsFailure {
+	faults, _ := errors.AsType[strict.Faults](err)
+	return &settingsFailure{Faults: faults}
+}
+
+// repeats reports whether a branch has merely inherited the error broken of the default branch's
+// assize.yaml. Both f and broken may be nil.
+func (f *settingsFailure) repeats(broken error) bool {
+	return f != nil && broken != nil && slices.Equal(f.Faults, newSettingsFailure(broken).Faults)
+}
+
+// recordSettingsFailure records why the head's assize.yaml cannot be loaded, if the change may be a repair.
+func (r *selector) recordSettingsFailure() {
+	if !r.Repair {
+		return
+	}
+	if _, err := repo.Settings(r.HeadDir); err != nil {
+		r.out.SettingsFailure = newSettingsFailure(err)
+	}
+}
 
 // checkoutTrusted is [reader.checkoutBase] for a selection that may repair assize.yaml. If
 // that file is broken, it returns the reason, and the last readable version governs.

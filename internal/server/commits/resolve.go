@@ -38,7 +38,7 @@ func (rd *reader) Resolve(ctx context.Context, request Request, r *remote.Rollou
 }
 
 func (rd *reader) DescribeFault(err error) string {
-	return strings.TrimSuffix(rd.describeMessage(err)+"; "+problem.Hint(err), "; ")
+	return problem.Join(rd.describeMessage(err), problem.Hint(err))
 }
 
 // describeMessage returns an error's message without the paths of the work trees.
@@ -91,8 +91,8 @@ func (rd *reader) buildRollout(ctx context.Context, m *mirror, s remote.Selectio
 		}
 	}
 	switch {
-	case err != nil && broken != nil && strings.HasSuffix(rd.describeMessage(broken), rd.describeMessage(err)):
-		return needsRepair(broken, "") // the branch has the default branch's file
+	case err != nil && found.SettingsFailure.repeats(broken):
+		return needsRepair(broken, "")
 	case err != nil:
 		return err
 	case found.BaseError != nil:

@@ -80,6 +80,8 @@ type Result struct {
 	ChangesGate     bool           // the change edits assize.yaml or a policy, or corrects a .assize.yaml of the default branch
 	NoRepair        string         // why a change with ChangesGate does not count as a repair
 	BaseError       *problem.Error // the default branch's settings of a member cannot be read
+
+	SettingsFailure *settingsFailure // of the head's assize.yaml, if the default branch's is broken too
 }
 
 // A KeyedState is the state of the stack with a key.

@@ -31,6 +31,7 @@ type selector struct {
 
 func (r *selector) scanHead(ctx context.Context) (err error) {
 	if r.head, err = repo.OpenCheckout(git.MirrorCheckout(r.HeadDir), r.Repository, r.External); err != nil {
+		r.recordSettingsFailure()
 		return err
 	}
 	if err := r.head.IncludeUnreadable(r.base); err != nil {
