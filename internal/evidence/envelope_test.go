@@ -24,7 +24,7 @@ func TestSignAndVerify(t *testing.T) {
 	if _, err := Describe(&r, Location{}); problem.Code(err) != api.Conflict {
 		t.Errorf("a queued run: %v", err)
 	}
-	r.EndAttempt(by, run.OutcomeFailed, "text from user code")
+	r.EndAttempt(by, run.OutcomeFailed, problem.Notice{Message: "text from user code"})
 	s, err := Describe(&r, Location{Stack: "net"})
 	if err != nil || !cmp.Equal(s.Subject, []Subject{{"configuration", map[string]string{"sha256": "c0"}}}) {
 		t.Fatal(s, err)

@@ -1,6 +1,12 @@
 package problem
 
-import "errors"
+import (
+	"errors"
+	"strings"
+)
+
+// hintSeparator stands between a message and its hint.
+const hintSeparator = "; "
 
 // Join returns a message and its hint as one line. Either may be empty. The line is only for people:
 // code that needs the parts later keeps a [Notice].
@@ -8,7 +14,18 @@ func Join(message, hint string) string {
 	if message == "" || hint == "" {
 		return message + hint
 	}
-	return message + "; " + hint
+	return message + hintSeparator + hint
+}
+
+// SplitAt reverses [Join] for a message of known length in bytes. If no hint follows at that
+// position, the whole line is the message.
+func SplitAt(line string, messageLength int) Notice {
+	if messageLength > 0 && messageLength < len(line) {
+		if hint, ok := strings.CutPrefix(line[messageLength:], hintSeparator); ok && hint != "" {
+			return Notice{Message: line[:messageLength], Hint: hint}
+		}
+	}
+	return Notice{Message: line}
 }
 
 // Line returns the notice's message and hint as one line.

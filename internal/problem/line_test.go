@@ -28,3 +28,24 @@ func TestLine(t *testing.T) {
 		}
 	}
 }
+
+func TestSplitAt(t *testing.T) {
+	for _, c := range []struct {
+		line   string
+		length int
+		hint   string
+	}{
+		{"a; b; c", 1, "b; c"},
+		{"a; b; c", 4, "c"},
+		{"a; b; c", 2, ""},
+		{"a; b; c", 7, ""},
+		{"a; b; c", 99, ""},
+		{"a; b; c", -1, ""},
+		{"; b", 0, ""},
+		{"a; ", 1, ""},
+	} {
+		if got := SplitAt(c.line, c.length); got.Hint != c.hint || got.Line() != c.line {
+			t.Errorf("SplitAt(%q, %d) = %+v", c.line, c.length, got)
+		}
+	}
+}

@@ -13,7 +13,7 @@ func (r *Remote) Discard(by Actor, comment string) error {
 	if err := cmp.Or(r.requireStage("discard", StageQueued, StageNeedsOverride, StageNeedsApproval), ValidateText("comment", comment)); err != nil {
 		return err
 	}
-	r.endRun(StageDiscarded, by, "")
+	r.endRun(StageDiscarded, by, problem.Notice{})
 	r.Events[len(r.Events)-1].Comment = comment
 	return nil
 }
@@ -37,13 +37,13 @@ func (r *Remote) Cancel(by Actor, comment string) error {
 	}
 	r.recordEvent("cancel_requested", by, comment)
 	if r.Stage != StageApplying && !r.PlanRunning {
-		r.endStopped(by, "")
+		r.endStopped(by, problem.Notice{})
 	}
 	return nil
 }
 
 // endStopped ends a run that was canceled or abandoned before its apply.
-func (r *Remote) endStopped(by Actor, reason string) {
+func (r *Remote) endStopped(by Actor, reason problem.Notice) {
 	r.PlanRunning = false
 	if r.Abandoned == "" {
 		r.endRun(StageCanceled, by, reason)
@@ -82,6 +82,6 @@ func (r *Remote) Recover(by Actor, reason string) error {
 	}
 	r.recordEvent("recovered", by, reason)
 	r.Status = Failed
-	r.endRun(StageFailed, by, "the apply was interrupted and has been recovered; plan again to see what is left")
+	r.endRun(StageFailed, by, problem.Notice{Message: "the apply was interrupted and has been recovered", Hint: "plan again to see what is left"})
 	return nil
 }

@@ -5,17 +5,21 @@ import (
 	"testing"
 	"time"
 
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/run"
 )
 
 func TestStoppingAPlan(t *testing.T) {
 	by := run.Actor{At: time.Unix(1e9, 0)}
 	steps := map[string]func(*run.Remote) error{
-		"begin":    func(r *run.Remote) error { r.BeginPlan(by, run.Snapshot{}); return nil },
-		"cancel":   func(r *run.Remote) error { return r.Cancel(by, "") },
-		"abandon":  func(r *run.Remote) error { r.Abandon(by, "superseded"); return nil },
-		"force":    func(r *run.Remote) error { return r.ForceCancel(by, "") },
-		"exit":     func(r *run.Remote) error { r.EndAttempt(by, run.OutcomeCanceled, "canceled"); return nil },
+		"begin":   func(r *run.Remote) error { r.BeginPlan(by, run.Snapshot{}); return nil },
+		"cancel":  func(r *run.Remote) error { return r.Cancel(by, "") },
+		"abandon": func(r *run.Remote) error { r.Abandon(by, "superseded"); return nil },
+		"force":   func(r *run.Remote) error { return r.ForceCancel(by, "") },
+		"exit": func(r *run.Remote) error {
+			r.EndAttempt(by, run.OutcomeCanceled, problem.Notice{Message: "canceled"})
+			return nil
+		},
 		"lose":     func(r *run.Remote) error { r.LoseAttempt(by, run.OutcomeUncertain, "gone"); return nil },
 		"overrun":  func(r *run.Remote) error { r.LoseAttempt(by, run.OutcomeFailed, "too slow"); return nil },
 		"complete": func(r *run.Remote) error { return r.EndPlan(by) },

@@ -65,7 +65,7 @@ func (r *Remote) EndPlan(by Actor) error {
 		return err
 	}
 	if r.CancelRequested() { // the interrupt came too late
-		r.endStopped(by, "")
+		r.endStopped(by, problem.Notice{})
 		return nil
 	}
 	if r.Files[FilePlan] == "" || r.Files[FileDependencies] == "" {
@@ -114,9 +114,9 @@ func (r *Remote) EndChecks(by Actor, p *plan.Plan, verdicts []api.Verdict, now C
 	case r.Status == Ready:
 		r.beginReview(by, now, url)
 	case standing == api.StandsPassed:
-		r.endRun(StageFinished, by, "")
+		r.endRun(StageFinished, by, problem.Notice{})
 	default:
-		r.endRun(StageDenied, by, "")
+		r.endRun(StageDenied, by, problem.Notice{})
 	}
 	return nil
 }
@@ -139,8 +139,9 @@ func (r *Remote) recordPlanSummary(p *plan.Plan) {
 
 // EndAttempt handles every outcome of an apply, and every outcome but success before
 // it. A lost attempt is retried unless the apply had been granted.
-func (r *Remote) EndAttempt(by Actor, outcome Outcome, reason string) {
-	r.endAttempt(by, outcome, cleanReason(reason))
+func (r *Remote) EndAttempt(by Actor, outcome Outcome, reason problem.Notice) {
+	messageLength := len(cleanReason(reason.Message))
+	r.endAttempt(by, outcome, problem.SplitAt(cleanReason(reason.Line()), messageLength))
 }
 
 // LoseAttempt is [Remote.EndAttempt] for a runner that was killed or has disappeared.
@@ -149,7 +150,7 @@ func (r *Remote) LoseAttempt(by Actor, outcome Outcome, reason string) {
 	if r.PlanRunning && r.Rollout != nil {
 		reason += r.backendLockAdvice()
 	}
-	r.endAttempt(by, outcome, reason)
+	r.endAttempt(by, outcome, problem.Notice{Message: reason})
 }
 
 // cleanReason makes one line of a text that can come from user code.
@@ -157,45 +158,48 @@ func cleanReason(reason string) string {
 	return fmt.Sprintf("%.2000s", strings.Join(strings.FieldsFunc(cmp.Or(reason, "the runner gave no reason"), unicode.IsControl), " "))
 }
 
-func (r *Remote) endAttempt(by Actor, outcome Outcome, reason string) {
+func (r *Remote) endAttempt(by Actor, outcome Outcome, reason problem.Notice) {
 	r.PlanRunning = false
 	switch {
 	case r.Stage.Final():
 	case r.Status == Applying:
 		r.endApply(by, outcome, reason)
 	case r.CancelRequested() && (outcome == OutcomeCanceled || r.Rollout == nil):
-		r.endStopped(by, "")
+		r.endStopped(by, problem.Notice{})
 	case r.CancelRequested(): // the reason may warn of a lock in the stack's own backend
 		r.endStopped(by, reason)
 	case outcome == OutcomeUncertain && r.Retries < retriesMax:
 		r.Retries++
-		r.recordEvent("retried", by, reason)
+		r.recordEvent("retried", by, reason.Line())
 	default:
 		r.endRun(StageFailed, by, reason)
 	}
 }
 
-func (r *Remote) endApply(by Actor, outcome Outcome, reason string) {
+func (r *Remote) endApply(by Actor, outcome Outcome, reason problem.Notice) {
 	switch {
 	case r.Quarantined != "":
-		outcome, reason = OutcomeUncertain, "the tool could not save its state"
+		outcome = OutcomeUncertain
+		reason = problem.Notice{Message: "the tool could not save its state"}
 	case outcome == OutcomeSucceeded && r.MustWriteState && r.After.ID == r.Before.ID:
-		outcome, reason = OutcomeUncertain, "the tool reported success but saved no state"
+		outcome = OutcomeUncertain
+		reason = problem.Notice{Message: "the tool reported success but saved no state"}
 	}
 	switch {
 	case outcome == OutcomeSucceeded:
 		r.Status = Applied
-		r.endRun(StageApplied, by, "")
+		r.endRun(StageApplied, by, problem.Notice{})
 	case outcome == OutcomeCanceled && r.CancelRequested():
 		r.Status = Failed
-		r.endRun(StageCanceled, by, "")
+		r.endRun(StageCanceled, by, problem.Notice{})
 	case outcome == OutcomeFailed || outcome == OutcomeCanceled:
 		r.Status = Failed
 		r.endRun(StageFailed, by, reason)
 	default:
+		cause := reason.Line()
 		if r.OwnBackend() {
-			reason += r.backendLockAdvice()
+			cause += r.backendLockAdvice()
 		}
-		r.endRun(StageUncertain, by, "the result of the apply is unknown: "+reason+". The stack stays locked; run: assize run recover "+r.ID)
+		r.endRun(StageUncertain, by, r.newUncertainFailure(cause))
 	}
 }

@@ -119,7 +119,7 @@ func (r *Remote) Abandon(by Actor, reason string) {
 	if r.PlanRunning {
 		r.recordEvent("cancel_requested", by, reason)
 	} else {
-		r.endStopped(by, "")
+		r.endStopped(by, problem.Notice{})
 	}
 }
 

@@ -161,6 +161,7 @@ type Remote struct {
 	Shared SharedObjects     `json:"shared,omitzero"`
 
 	Error       string           `json:"error,omitempty"`       // see [Remote.QuotedError]
+	Failure     problem.Notice   `json:"failure,omitzero"`      // read it with [Remote.ErrorParts]; earlier releases stored only Error
 	Quarantined string           `json:"quarantined,omitempty"` // ID of the emergency state
 	LogEnds     map[Phase]string `json:"log_ends"`              // the server's closing text of each complete log
 	Expired     bool             `json:"expired,omitempty"`     // retention has removed the plan and logs
@@ -258,13 +259,14 @@ func (r *Remote) enterStage(s Stage, by Actor) {
 }
 
 // endRun enters a final or uncertain stage and closes the logs with the reason.
-func (r *Remote) endRun(s Stage, by Actor, reason string) {
+func (r *Remote) endRun(s Stage, by Actor, reason problem.Notice) {
 	r.enterStage(s, by)
-	r.Error = reason
+	r.Failure = reason
+	r.Error = reason.Line()
 	var text string
 	switch {
-	case reason != "":
-		text = "\nError: " + reason + "\n"
+	case r.Error != "":
+		text = "\nError: " + r.Error + "\n"
 	case s.In(StageCanceled, StageDiscarded):
 		text = "\nThe run was " + string(s) + ".\n"
 	}

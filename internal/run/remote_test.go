@@ -13,6 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/run"
 )
 
@@ -84,7 +85,7 @@ func (r *review) doStep(step string) error {
 		r.now.State = run.Snapshot{State: api.State{Lineage: "l", Serial: 1}, ID: "sv", Digest: "s"}
 		r.After = r.now.State
 	default:
-		r.EndAttempt(by, run.Outcome(verb), "reason")
+		r.EndAttempt(by, run.Outcome(verb), problem.Notice{Message: "reason"})
 	}
 	return nil
 }

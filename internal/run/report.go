@@ -25,9 +25,6 @@ func (r *Remote) RecordPolicyTime(runner *api.Timings, evaluation time.Duration)
 	r.Report = r.Report.Merge(phase).Limit(diagnostic.RunBytes)
 }
 
-// QuotedError returns Error with the tool's first error, which can contain values.
-func (r *Remote) QuotedError() string { return r.quoteFirstError(r.Report) }
-
 // Published returns the error and the report for a forge or a job's log, in about size
 // bytes. summaryOnly is the setting plan_output: summary.
 func (r *Remote) Published(summaryOnly bool, size int) (string, diagnostic.Report) {
@@ -60,16 +57,4 @@ func onlyStoredAreUndeclared(all []api.Diagnostic) (only bool) {
 		only = true
 	}
 	return only
-}
-
-// quoteFirstError puts the first error between the cause and the hint.
-func (r *Remote) quoteFirstError(report diagnostic.Report) string {
-	quote := report.Quote()
-	if quote == "" || r.Stage != StageFailed {
-		return r.Error
-	}
-	if cause, hint, ok := strings.Cut(r.Error, "; "); ok {
-		return cause + ": " + quote + "; " + hint
-	}
-	return r.Error + ": " + quote
 }

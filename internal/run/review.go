@@ -106,7 +106,7 @@ func (r *Remote) beginReview(by Actor, now Conditions, url string) {
 // decideStage asks the gate and enters the stage that its decision implies.
 func (r *Remote) decideStage(by Actor, now Conditions) gate.Decision {
 	if r.Request.Destroy && now.DestroyForbidden {
-		r.endRun(StageDiscarded, by, ForbiddenDestroy().Message)
+		r.endRun(StageDiscarded, by, problem.Notice{Message: ForbiddenDestroy().Message})
 		return gate.Decision{}
 	}
 	d := gate.Decide(r.Facts(now, by.At))
@@ -116,7 +116,7 @@ func (r *Remote) decideStage(by Actor, now Conditions) gate.Decision {
 		case refusal.What == "override":
 			stage = StageNeedsOverride
 		case refusal.What != "approval":
-			r.endRun(StageDiscarded, by, "the plan is stale: "+refusal.Message+"; start a new run")
+			r.endRun(StageDiscarded, by, problem.Notice{Message: "the plan is stale: " + refusal.Message, Hint: "start a new run"})
 			return d
 		case stage == StageApplyQueued:
 			stage = StageNeedsApproval

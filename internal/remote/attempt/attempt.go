@@ -206,6 +206,9 @@ type Result struct {
 	Error   string      `json:"error"`   // one redacted sentence with the next step
 	Changes bool        `json:"changes"` // the plan's detailed exit code was 2
 
+	// MessageLength is the number of bytes of Error that precede the next step. Older runners send none.
+	MessageLength int `json:"message_length,omitempty"`
+
 	// UpdatesState means that a plan without changes would still update the state's metadata, or run a unit's hooks.
 	UpdatesState bool `json:"updates_state,omitempty"`
 

@@ -9,8 +9,8 @@ import (
 
 // The reasons for which a local sandbox interrupts a phase that writes too much.
 var (
-	errDiskLimit = errors.New("the run exceeded its disk limit; write fewer files, or ask the operator to raise --run-disk")
-	errDiskFull  = errors.New("the run was stopped because it kept writing while its host's disk was nearly full; write fewer files, or ask the operator to free space")
+	errDiskLimit = withAdvice(errors.New("the run exceeded its disk limit"), "write fewer files, or ask the operator to raise --run-disk")
+	errDiskFull  = withAdvice(errors.New("the run was stopped because it kept writing while its host's disk was nearly full"), "write fewer files, or ask the operator to free space")
 )
 
 // watchDisk interrupts the phase when its sandbox signals a lack of disk space.

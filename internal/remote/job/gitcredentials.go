@@ -61,11 +61,11 @@ func (w *stackWorkspace) explainGitFailure(err error, output string) error {
 	module := w.failedForgeModule(text)
 	switch {
 	case module != "" && (unauthenticated || mentions("Could not read from remote repository", "cannot run ssh", "Repository not found")):
-		return fmt.Errorf("%w; to read a private module, the forge's App or account needs access to it, and an organisation administrator must run: assize repo allow %s %s",
-			err, w.Repository.Name, module)
+		return withAdvice(err, "to read a private module, the forge's App or account needs access to it, and an organisation administrator must run: assize repo allow %s %s",
+			w.Repository.Name, module)
 	case unauthenticated:
-		return fmt.Errorf("%w; a Git module needs valid credentials, so write https://USER:TOKEN@HOST to FILE and run: assize variable set %s %s --env --sensitive < FILE",
-			err, w.Stack, attempt.GitCredentialsVariable)
+		return withAdvice(err, "a Git module needs valid credentials, so write https://USER:TOKEN@HOST to FILE and run: assize variable set %s %s --env --sensitive < FILE",
+			w.Stack, attempt.GitCredentialsVariable)
 	}
 	return err
 }

@@ -10,14 +10,11 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"strings"
 	"syscall"
 	"time"
-	"unicode"
 
 	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/plan/secret"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/redact"
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/rootmodule"
@@ -30,7 +27,7 @@ import (
 // The reasons for interrupting a phase.
 var (
 	errCanceled = errors.New("the run was canceled")
-	errTimeout  = errors.New("the phase exceeded its time limit; split the stack or ask the operator to raise the limit")
+	errTimeout  = withAdvice(errors.New("the phase exceeded its time limit"), "split the stack or ask the operator to raise the limit")
 	errStopped  = errors.New("the runner was stopped")
 )
 
@@ -118,7 +115,7 @@ func (j *job) run() (err error) {
 	if err == errStopped && j.boot.StopReason != "" {
 		err = errors.New(j.boot.StopReason)
 	}
-	j.result.Error = describeError(j.addAdvice(err), j.secrets)
+	j.result.Error, j.result.MessageLength = describeError(j.addAdvice(err), j.secrets)
 	j.result.Report = j.result.Report.Merge(j.stack.Report())
 	return j.server.callAPI(attempt.ResultRoute, j.result, nil)
 }
@@ -200,22 +197,7 @@ func (j *job) classifyOutcome(err, interruption error) (run.Outcome, error) {
 	case !j.granted && interruption == nil && j.server.outages.Load() > 0:
 		return run.OutcomeUncertain, err // the tool does not retry all of its own requests
 	case interruption == nil && errors.Is(err, tofu.ErrKilled):
-		return run.OutcomeFailed, fmt.Errorf("%w; it may have exceeded the sandbox's memory limit", err)
+		return run.OutcomeFailed, withAdvice(err, "it may have exceeded the sandbox's memory limit")
 	}
 	return run.OutcomeFailed, cmp.Or(interruption, err)
-}
-
-// describeError returns an error and its hint as one redacted line.
-func describeError(err error, secrets *redact.Set) string {
-	if err == nil {
-		return ""
-	}
-	text := err.Error()
-	if errors.As(err, new(*run.RefusedError)) {
-		text += "; start a new run" // the gate's hints name local commands
-	} else if hint := problem.Hint(err); hint != "" {
-		text += "; " + hint
-	}
-	words := strings.FieldsFunc(strings.ToValidUTF8(secrets.Text(text), "?"), func(r rune) bool { return r == ' ' || unicode.IsControl(r) })
-	return fmt.Sprintf("%.1000s", strings.Join(words, " "))
 }

@@ -40,6 +40,7 @@ func TestMasking(t *testing.T) {
 		log.Reset()
 		fmt.Fprint(j.stack.Session().Out(), source.Text())
 		source.Check(t, "the log", log.String())
-		source.Check(t, "the run's error", describeError(errors.New(source.Text()), j.secrets))
+		line, _ := describeError(errors.New(source.Text()), j.secrets)
+		source.Check(t, "the run's error", line)
 	}
 }

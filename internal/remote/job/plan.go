@@ -158,7 +158,7 @@ func (ph *planPhase) runInit(ctx context.Context) error {
 		return nil
 	}
 	if source := selection.OutsideModule(selection.FS(ph.tree.FS()), ph.dir, ph.Tool.Name); source != "" {
-		return fmt.Errorf("%w; the module %.200q is outside the upload, so give the stack's path from a directory that contains both: assize stack set %s --working-directory DIR", err, source, ph.Stack)
+		return withAdvice(err, "the module %.200q is outside the upload, so give the stack's path from a directory that contains both: assize stack set %s --working-directory DIR", source, ph.Stack)
 	}
 	return err
 }

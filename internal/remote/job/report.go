@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"path/filepath"
 
 	"github.com/assize-iac/assize/api"
@@ -85,5 +84,5 @@ func (j *job) addAdvice(err error) error {
 	if advice == "" {
 		return err
 	}
-	return fmt.Errorf("%w; %s", err, advice)
+	return withAdvice(err, "%s", advice)
 }

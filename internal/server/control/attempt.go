@@ -194,7 +194,7 @@ func (c *Control) EndAttempt(ctx context.Context, a postgres.Attempt, result att
 	case result.Deferred && a.Phase == run.PhasePlan:
 		_, err = c.store.ChangeAttempt(ctx, a, func(r *postgres.Run, by run.Actor) error {
 			r.RecordReport(report) // a warning may have the cause
-			r.EndAttempt(by, run.OutcomeFailed, result.Error)
+			r.EndAttempt(by, run.OutcomeFailed, result.Failure())
 			if r.Rollout != nil {
 				r.Rollout.Deferred = true
 			}
@@ -203,7 +203,7 @@ func (c *Control) EndAttempt(ctx context.Context, a postgres.Attempt, result att
 	case result.Extracted && result.Outcome == run.OutcomeSucceeded && a.Phase == run.PhasePolicy:
 		err = c.store.EndExtraction(ctx, a)
 	case result.Outcome != run.OutcomeSucceeded || a.Phase == run.PhaseApply:
-		return c.store.EndAttempt(ctx, a, result.Outcome, result.Error, report)
+		return c.store.EndAttempt(ctx, a, result.Outcome, result.Failure(), report)
 	case a.Phase == run.PhasePlan:
 		_, err = c.store.ChangeAttempt(ctx, a, func(r *postgres.Run, by run.Actor) error {
 			r.HasChanges, r.UpdatesState = result.Changes, result.UpdatesState
@@ -233,7 +233,7 @@ func (c *Control) EndAttempt(ctx context.Context, a postgres.Attempt, result att
 		})
 	}
 	if err != nil && !Retryable(err) {
-		return c.store.EndAttempt(ctx, a, run.OutcomeFailed, Describe(err), report)
+		return c.store.EndAttempt(ctx, a, run.OutcomeFailed, problem.Public(err), report)
 	}
 	return err
 }

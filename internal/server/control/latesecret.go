@@ -71,7 +71,7 @@ func (c *Control) MaskReports(ctx context.Context, runs ...*postgres.Run) error 
 		}
 		if len(late.Variables) > 0 {
 			secrets := credentialsOf(late.Secrets()).ForLog()
-			r.Report, r.Error = r.Report.Redact(secrets.Text), secrets.Text(r.Error)
+			r.RedactOutput(secrets.Text)
 		}
 	}
 	return nil

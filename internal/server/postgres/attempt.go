@@ -220,7 +220,7 @@ func (s *Store) GrantApply(ctx context.Context, a Attempt) (*Run, error) {
 		}
 		l, err := u.readLock(ctx, a.Stack)
 		if err != nil || l == nil || l.ID != r.Lock {
-			r.EndAttempt(by, run.OutcomeFailed, "the run no longer holds the stack's lock; start a new run")
+			r.EndAttempt(by, run.OutcomeFailed, problem.Notice{Message: "the run no longer holds the stack's lock", Hint: "start a new run"})
 			return err
 		}
 		err = r.GrantApply(by, r.Now)
@@ -235,14 +235,14 @@ func (s *Store) GrantApply(ctx context.Context, a Attempt) (*Run, error) {
 }
 
 // EndAttempt records an outcome as [run.Remote.EndAttempt] does.
-func (s *Store) EndAttempt(ctx context.Context, a Attempt, outcome run.Outcome, reason string, report diagnostic.Report) error {
+func (s *Store) EndAttempt(ctx context.Context, a Attempt, outcome run.Outcome, reason problem.Notice, report diagnostic.Report) error {
 	_, err := s.inAttempt(ctx, a, func(u *Update, r *Run, by run.Actor) error {
 		u.endAttempt(r, a)
 		r.RecordReport(report)
 		if r.Granted != nil {
 			r.After = r.Now.State
 			if d, err := u.readWriteContext(ctx, Server(), a.Stack); err != nil || !d.pending.IsZero() {
-				r.EndAttempt(by, run.OutcomeUncertain, "the last state upload did not finish")
+				r.EndAttempt(by, run.OutcomeUncertain, problem.Notice{Message: "the last state upload did not finish"})
 				return err
 			}
 		}

@@ -129,8 +129,7 @@ func runError(x *postgres.Run) string {
 	if x.Stage != run.StageUncertain {
 		return x.Error
 	}
-	cause := strings.TrimPrefix(x.Error, "the result of the apply is unknown: ")
-	return strings.TrimSuffix(cause, " The stack stays locked; run: assize run recover "+x.ID)
+	return x.ErrorParts().Summary
 }
 
 func policyBlocker(x *postgres.Run, p policyResult) runBlocker {

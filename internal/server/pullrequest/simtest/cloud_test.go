@@ -7,6 +7,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/diagnostic"
+	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
@@ -145,7 +146,7 @@ func (w *world) planRun(x *postgres.Run) {
 		w.count("outcome", "plan failed")
 		w.db.changeRun(x.ID, func(x *postgres.Run, by run.Actor) {
 			x.Report.Diagnostics = []api.Diagnostic{failure}
-			x.EndAttempt(by, run.OutcomeFailed, "the plan failed")
+			x.EndAttempt(by, run.OutcomeFailed, problem.Notice{Message: "the plan failed"})
 		})
 		return
 	}

@@ -264,7 +264,9 @@ func (m *memory) grantApply(id string) (granted bool) {
 }
 
 func (m *memory) endApply(id string, outcome run.Outcome) {
-	m.changeRun(id, func(x *postgres.Run, by run.Actor) { x.EndAttempt(by, outcome, "the provider failed") })
+	m.changeRun(id, func(x *postgres.Run, by run.Actor) {
+		x.EndAttempt(by, outcome, problem.Notice{Message: "the provider failed"})
+	})
 	if x := m.readRun(id); x.Stage == run.StageApplied && len(x.Request.Targets) == 0 {
 		for _, key := range m.withAliases(m.keyOf(x.Stack.ID)) {
 			m.changeStack(key, func(s *remote.ServerStack) { clear(s.Unmerged) })

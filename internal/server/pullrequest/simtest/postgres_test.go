@@ -215,7 +215,7 @@ func (d *realDatabase) grantApply(id string) bool {
 }
 
 func (d *realDatabase) endApply(id string, outcome run.Outcome) {
-	must(d.EndAttempt(d.t.Context(), d.takeAttempt(id), outcome, "the provider failed", diagnostic.Report{}))
+	must(d.EndAttempt(d.t.Context(), d.takeAttempt(id), outcome, problem.Notice{Message: "the provider failed"}, diagnostic.Report{}))
 }
 
 func (d *realDatabase) setManualLock(stack string, locked bool) bool {

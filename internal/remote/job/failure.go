@@ -1,0 +1,67 @@
+package job
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+	"unicode"
+
+	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/redact"
+	"github.com/assize-iac/assize/internal/run"
+)
+
+// An advisedError is an error whose text ends with advice. The server quotes the tool's first
+// error before that advice, as it does before a hint.
+type advisedError struct {
+	cause  error
+	advice string
+}
+
+func (e *advisedError) Error() string { return problem.Join(e.cause.Error(), e.advice) }
+
+func (e *advisedError) Unwrap() error { return e.cause }
+
+// withAdvice returns err with formatted advice at the end of its text.
+func withAdvice(err error, format string, args ...any) error {
+	return &advisedError{cause: err, advice: fmt.Sprintf(format, args...)}
+}
+
+// withoutAdvice returns the text of err without all that [withAdvice] has added at its end.
+func withoutAdvice(err error) string {
+	text := err.Error()
+	for {
+		advised, ok := errors.AsType[*advisedError](err)
+		if !ok {
+			return text
+		}
+		if before, last := strings.CutSuffix(text, advised.Error()); last {
+			text = before + advised.cause.Error()
+		}
+		err = advised.cause
+	}
+}
+
+// describeError returns an error and its hint as one redacted line, and the number of the line's
+// bytes that precede the advice and the hint.
+func describeError(err error, secrets *redact.Set) (line string, messageLength int) {
+	if err == nil {
+		return "", 0
+	}
+	hint := problem.Hint(err)
+	if errors.As(err, new(*run.RefusedError)) {
+		hint = "start a new run" // the gate's hints name local commands
+	}
+	line = redactLine(problem.Join(err.Error(), hint), secrets)
+	message := redactLine(withoutAdvice(err), secrets)
+	if !strings.HasPrefix(line, message) { // a secret spans the message and the hint
+		return line, len(line)
+	}
+	return line, len(message)
+}
+
+// redactLine returns text as one line of limited length, without secrets.
+func redactLine(text string, secrets *redact.Set) string {
+	words := strings.FieldsFunc(strings.ToValidUTF8(secrets.Text(text), "?"), func(r rune) bool { return r == ' ' || unicode.IsControl(r) })
+	return fmt.Sprintf("%.1000s", strings.Join(words, " "))
+}
