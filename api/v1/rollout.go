@@ -82,6 +82,21 @@ type Diff struct {
 	Kinds       []string `json:"kinds" doc:"such as destroy, replace, update, create, import, move, drift, check or output; the main one first"`
 	Rows        []string `json:"rows,omitempty" doc:"each starts with +, -, ! for a changed value, # for a note, or a space"`
 	RowsOmitted int      `json:"rows_omitted,omitempty" doc:"beyond the limit; the run has all"`
+
+	Layout []RowLayout `json:"layout,omitempty" doc:"one for each row; absent if an earlier release stored the rows"`
+}
+
+// A RowLayout locates the parts of a row of a [Diff], so that no reader has to search its text.
+type RowLayout struct {
+	Indent int `json:"indent,omitempty" doc:"bytes of indentation, after the row's first four"`
+	Key    int `json:"key,omitempty" doc:"bytes of the attribute's name, which follows the indentation"`
+	Old    int `json:"old,omitempty" doc:"bytes of the old value, in a row that has two values"`
+
+	OldMark string `json:"old_mark,omitempty" doc:"unknown or sensitive, if the old value is only that placeholder"`
+	NewMark string `json:"new_mark,omitempty" doc:"unknown or sensitive, if the last value is only that placeholder"`
+
+	Forces       bool `json:"forces,omitempty" doc:"the row's only note says that the change forces a replacement"`
+	ValuesHidden bool `json:"values_hidden,omitempty" doc:"the row stands for the values that plan_output hides"`
 }
 
 // A StackReview summarises one stack's plan for reviewers.

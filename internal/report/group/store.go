@@ -16,11 +16,12 @@ import (
 // Diffs holds each distinct change of a rollout once, by a digest of its content.
 type Diffs map[string]v1.Diff
 
-// valuesHidden replaces the rows of a stack that has plan_output: summary.
-const valuesHidden = "#   values are not shown (plan_output: summary)"
+// valuesHidden is the note that replaces the rows of a stack that has plan_output: summary.
+const valuesHidden = "values are not shown (plan_output: summary)"
 
-// contextHidden ends a change whose objects differ in their unchanged values, or in how many they have.
-const contextHidden = "#   (unchanged values differ between these resources; see their runs)"
+// contextHidden is the note that ends a change whose objects differ in their unchanged values, or in
+// the number of those values.
+const contextHidden = "(unchanged values differ between these resources; see their runs)"
 
 // Add stores the changes of one stack and returns the references to them. With
 // summaryOnly it stores no value. Changes to long values merge only if the items were
@@ -33,12 +34,13 @@ func (d Diffs) Add(items []review.Item, summaryOnly bool) (list v1.ChangeList) {
 		own := newDiff(it, review.TextOptions{}, summaryOnly)
 		switch stored, repeated := d[id]; {
 		case !repeated || slices.Equal(stored.Rows, own.Rows) && stored.RowsOmitted == own.RowsOmitted:
-			diff = own // its context is true of all objects so far
+			diff = own // the unchanged values are the same in all objects so far
 		case !summaryOnly:
-			if rows, alike := commonRows(stored.Rows, own.Rows); alike && RankOf(it.Kinds) == Destructive {
-				diff.Rows, diff.RowsOmitted = rows, own.RowsOmitted
+			if rows, alike := commonRows(review.StoredRows(stored), review.StoredRows(own)); alike && RankOf(it.Kinds) == Destructive {
+				diff = v1.Diff{Kinds: it.Kinds, RowsOmitted: own.RowsOmitted}
+				review.StoreRows(&diff, rows...)
 			} else if it.Kind() != "destroy" {
-				diff.Rows = append(diff.Rows, contextHidden)
+				review.StoreRows(&diff, noteRow(contextHidden))
 			}
 		}
 		d[id] = diff
@@ -55,22 +57,15 @@ func (d Diffs) Add(items []review.Item, summaryOnly bool) (list v1.ChangeList) {
 // differingValue stands for a value in which the destroyed objects of a group differ.
 const differingValue = "(differs by stack; see each run)"
 
-const recomputed = " → (known after apply)"
-
 // commonRows merges the rows of two destroyed or replaced objects, if they differ only in values.
-func commonRows(first, second []string) (rows []string, alike bool) {
+func commonRows(first, second []review.Row) (rows []review.Row, alike bool) {
 	if len(first) != len(second) {
 		return nil, false
 	}
 	for i, row := range first {
-		if row != second[i] {
-			key, _, found := strings.Cut(row, " = ")
-			if !found || !strings.HasPrefix(second[i], key+" = ") {
+		if row.String() != second[i].String() {
+			if row, alike = review.MergeRows(row, second[i], differingValue); !alike {
 				return nil, false
-			}
-			row = key + " = " + differingValue
-			if strings.HasSuffix(second[i], recomputed) {
-				row += recomputed
 			}
 		}
 		rows = append(rows, row)
@@ -78,28 +73,28 @@ func commonRows(first, second []string) (rows []string, alike bool) {
 	return rows, true
 }
 
+func noteRow(text string) review.Row { return review.Row{Op: '#', Text: text} }
+
 func newDiff(it review.Item, o review.TextOptions, summaryOnly bool) v1.Diff {
 	diff := v1.Diff{Kinds: it.Kinds}
 	// Import IDs and the messages of checks are values.
 	if !summaryOnly || !slices.Contains(it.Kinds, "import") && it.Kind() != "check" {
 		for _, note := range it.Notes {
-			diff.Rows = append(diff.Rows, "#   "+note)
+			review.StoreRows(&diff, noteRow(note))
 		}
 	}
 	if len(it.ForcedBy) > 0 && !summaryOnly { // a path can contain a map's keys
-		diff.Rows = append(diff.Rows, "#   replacement forced by "+strings.Join(it.ForcedBy, ", "))
+		review.StoreRows(&diff, noteRow("replacement forced by "+strings.Join(it.ForcedBy, ", ")))
 	}
 	if summaryOnly {
-		diff.Rows = append(diff.Rows, valuesHidden)
+		review.StoreRows(&diff, review.Row{Op: '#', Text: valuesHidden, Layout: v1.RowLayout{ValuesHidden: true}})
 		return diff
 	}
 	if o.Shared && it.Kind() == "destroy" { // the old values are those of one object
 		diff.RowsOmitted = len(it.Rows(review.TextOptions{})) + it.Omitted
 		return diff
 	}
-	for _, row := range it.Rows(o) {
-		diff.Rows = append(diff.Rows, string(row.Op)+"   "+row.Text)
-	}
+	review.StoreRows(&diff, it.Rows(o)...)
 	diff.RowsOmitted = it.Omitted
 	return diff
 }
@@ -113,7 +108,7 @@ func (d Diffs) changeID(it review.Item, shared v1.Diff, summaryOnly bool) string
 		scope = it.Address + "\n" + strconv.Itoa(shared.RowsOmitted)
 	case shared.RowsOmitted > 0: // the rest could differ
 		return d.unusedID()
-	case kind != "update" && kind != "changed" || summaryOnly || len(shared.Rows) == 0 || onlyMasked(shared.Rows):
+	case kind != "update" && kind != "changed" || summaryOnly || len(shared.Rows) == 0 || review.ChangesOnlyMasked(it.Rows(review.TextOptions{Shared: true})):
 		scope = it.Address
 	}
 	if it.Kind() != "destroy" && !summaryOnly && it.CutsValue() {
@@ -124,20 +119,6 @@ func (d Diffs) changeID(it review.Item, shared v1.Diff, summaryOnly bool) string
 		scope += values
 	}
 	return shortDigest(strings.Join(shared.Kinds, ",") + "\n" + scope + "\n" + strings.Join(shared.Rows, "\n"))
-}
-
-// onlyMasked reports whether rows change a masked value, and no value that can be compared.
-func onlyMasked(rows []string) (masked bool) {
-	for _, row := range rows {
-		switch {
-		case row[0] == ' ' || row[0] == '#':
-		case strings.Contains(row, "(sensitive)"):
-			masked = true
-		case !strings.Contains(row, "(known after apply)") && !strings.ContainsAny(row[len(row)-1:], "{}[]"):
-			return false
-		}
-	}
-	return masked
 }
 
 // unusedID returns the ID for a change that cannot be compared with others.
@@ -202,7 +183,11 @@ func (d Diffs) Trim(reviews []*v1.StackReview) {
 	}
 	budget.Spend(rowsMax, steps)
 	for id, l := range rows {
-		d[id] = v1.Diff{Kinds: d[id].Kinds, Rows: l.Visible(), RowsOmitted: d[id].RowsOmitted + l.Hidden()}
+		diff := d[id]
+		diff.Rows = l.Visible()
+		diff.Layout = diff.Layout[:min(len(diff.Layout), l.Shown)]
+		diff.RowsOmitted += l.Hidden()
+		d[id] = diff
 	}
 }
 

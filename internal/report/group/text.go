@@ -7,6 +7,7 @@ import (
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/report/page"
+	"github.com/assize-iac/assize/internal/report/review"
 )
 
 // FillTexts sets the plan, difference and since_approval fields of r's stacks from their
@@ -18,7 +19,7 @@ func FillTexts(r *v1.Rollout) {
 			continue
 		}
 		room := max(4000, 50_000/len(r.Stacks))
-		if !slices.ContainsFunc(s.Review.Changes.Listed, func(use v1.DiffUse) bool { return slices.Contains(r.Diffs[use.Diff].Rows, valuesHidden) }) {
+		if !slices.ContainsFunc(s.Review.Changes.Listed, func(use v1.DiffUse) bool { return review.HidesValues(r.Diffs[use.Diff]) }) {
 			s.Plan = Diffs(r.Diffs).stackText(s.Review.Changes, room)
 		}
 		if text := Diffs(r.Diffs).stackText(s.Review.Difference, room); text != "" && s.Difference != "" {

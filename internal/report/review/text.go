@@ -3,7 +3,10 @@ package review
 import (
 	"fmt"
 	"slices"
+	"strings"
 	"unicode/utf8"
+
+	v1 "github.com/assize-iac/assize/api/v1"
 )
 
 // rowWidth is the length above which the two sides of a change get a row each.
@@ -15,7 +18,19 @@ type Row struct {
 	Op   byte
 	Text string // indented, without control characters
 	Cut  bool   // the row counts a part of a changed value that is left out
+
+	Layout v1.RowLayout
+
+	unknown bool // a value in the row is known only after the apply; not stored
 }
+
+// The separators between the parts of a row's text. A stored [v1.RowLayout] depends on their lengths.
+const (
+	afterKey   = " = "
+	afterOld   = " → "
+	beforeNote = " # "
+	forcesNote = "forces replacement"
+)
 
 // TextOptions select what [Item.Rows] includes.
 type TextOptions struct {
@@ -61,7 +76,7 @@ func (o TextOptions) appendRows(rows []Row, lines []Line) []Row {
 		case o.Unfold && len(l.Folded) > 0:
 			rows = o.appendRows(rows, l.Folded)
 		case l.Omission:
-			rows = append(rows, Row{Op: '#', Text: l.Indent + "(" + l.New.Text + ")", Cut: l.cut})
+			rows = append(rows, Row{Op: '#', Text: l.Indent + "(" + l.New.Text + ")", Cut: l.cut, Layout: v1.RowLayout{Indent: len(l.Indent)}})
 		default:
 			rows = append(rows, l.toRows()...)
 		}
@@ -70,30 +85,87 @@ func (o TextOptions) appendRows(rows []Row, lines []Line) []Row {
 }
 
 func (l Line) toRows() []Row {
-	start, end := l.Indent, ""
-	if l.Key != "" {
-		start += l.Key + " = "
-	}
-	if l.Forces {
-		l.addNote("forces replacement")
-	}
-	if l.Note != "" {
-		end = " # " + l.Note
-	}
-	old, next := l.Old.String(), l.New.String()
+	var none Value
 	switch {
 	case l.Op == OpAdd:
-		return []Row{{Op: '+', Text: start + next + end}}
+		return []Row{l.toRow('+', none)}
 	case l.Op == OpRemove:
-		return []Row{{Op: '-', Text: start + next + end}}
+		return []Row{l.toRow('-', none)}
 	case l.Op == "":
-		return []Row{{Op: ' ', Text: start + next + end}}
-	case old == "":
-		return []Row{{Op: '!', Text: start + next + end}}
-	case utf8.RuneCountInString(start+old+next) > rowWidth && l.New.Mark == "":
-		return []Row{{Op: '-', Text: start + old}, {Op: '+', Text: start + next + end}}
+		return []Row{l.toRow(' ', none)}
+	case l.Old.String() == "":
+		return []Row{l.toRow('!', none)}
+	case utf8.RuneCountInString(l.label()+l.Old.String()+l.New.String()) > rowWidth && l.New.Mark == "":
+		removed := Line{Indent: l.Indent, Key: l.Key, New: l.Old}
+		return []Row{removed.toRow('-', none), l.toRow('+', none)}
 	}
-	return []Row{{Op: '!', Text: start + old + " → " + next + end}}
+	return []Row{l.toRow('!', l.Old)}
+}
+
+// label returns the text that precedes the line's values.
+func (l Line) label() string {
+	if l.Key == "" {
+		return l.Indent
+	}
+	return l.Indent + l.Key + afterKey
+}
+
+// toRow returns a row with the line's new value and notes. If old is not empty, it precedes the new value.
+func (l Line) toRow(op byte, old Value) Row {
+	r := Row{Op: op, Text: l.label(), Layout: v1.RowLayout{Indent: len(l.Indent), Key: len(l.Key)}}
+	r.unknown = old.placeholderMark() == unknownValue.Mark || l.New.placeholderMark() == unknownValue.Mark
+	if text := old.String(); text != "" {
+		r.Text += text + afterOld
+		r.Layout.Old = len(text)
+		r.Layout.OldMark = old.placeholderMark()
+	}
+	r.Text += l.New.String()
+
+	if l.Note == "" { // otherwise the notes count as a part of the value
+		r.Layout.NewMark = l.New.placeholderMark()
+		r.Layout.Forces = l.Forces
+	}
+	if l.Forces {
+		l.addNote(forcesNote)
+	}
+	if l.Note != "" {
+		r.Text += beforeNote + l.Note
+	}
+	return r
+}
+
+// placeholderMark returns the mark of a value that is only [unknownValue] or [sensitiveValue], or else "".
+func (v Value) placeholderMark() string {
+	if p, ok := placeholderFor(v.Mark); ok && p.Text == v.Text {
+		return v.Mark
+	}
+	return ""
+}
+
+func placeholderFor(mark string) (placeholder Value, ok bool) {
+	switch mark {
+	case unknownValue.Mark:
+		return unknownValue, true
+	case sensitiveValue.Mark:
+		return sensitiveValue, true
+	}
+	return Value{}, false
+}
+
+// ChangesOnlyMasked reports whether rows from [Item.Rows] change a masked value, and no value that
+// can be compared with that of another object.
+func ChangesOnlyMasked(rows []Row) (masked bool) {
+	for _, r := range rows {
+		isBracket := r.Text != "" && strings.ContainsAny(r.Text[len(r.Text)-1:], "{}[]")
+		switch {
+		case r.Op == ' ' || r.Op == '#':
+		case strings.Contains(r.Text, mask): // the mask is the only trace of a secret within a string or a key
+			masked = true
+		case !r.unknown && !isBracket:
+			return false
+		}
+	}
+	return masked
 }
 
 // String returns the value as plain text, in which parentheses set a placeholder apart.

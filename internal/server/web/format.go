@@ -22,7 +22,7 @@ func formatFuncs() template.FuncMap {
 		"split": strings.Split, "odd": func(n int) bool { return n%2 == 1 },
 		"count": problem.Count, "join": strings.Join, "trimPrefix": strings.TrimPrefix, "past": func(t time.Time) bool { return !t.IsZero() && time.Now().After(t) },
 		"policyChangeSummary": report.PolicyChangeSummary, "policyChangeOutcome": report.PolicyChangeOutcome, "policyChangeFindings": report.PolicyChangeFindings,
-		"permissions": identity.Permissions, "groupRuns": groupRuns, "parseRows": review.ParseRows,
+		"permissions": identity.Permissions, "groupRuns": groupRuns, "storedLines": review.StoredLines,
 		"stageTimes": report.StageTimes, "runTitle": runTitle, "tagText": tagText, "statusName": report.StatusName, "stackLabel": stackLabel, "inProgress": inProgress, "leadingTone": leadingTone,
 	}
 }
