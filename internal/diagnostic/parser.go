@@ -46,7 +46,8 @@ type parser struct {
 	open      *block
 	frameNext bool
 	compact   bool   // inside the list of -compact-warnings
-	crashed   string // the program whose stack trace is being read
+	crashed   string // the summary of the crash whose stack trace is being read
+	ownCrash  bool   // that crash is the tool's, not a plugin's
 }
 
 func (p *parser) readLine(line string) {
@@ -105,12 +106,13 @@ func (p *parser) readCrash(line string) bool {
 	if m := crashStart().FindStringSubmatch(line); m != nil {
 		p.close()
 		p.crashed = "The " + m[1] + " plugin crashed"
-		if m[1] == "" {
+		p.ownCrash = m[1] == ""
+		if p.ownCrash {
 			p.crashed = "The tool crashed"
 		}
 		return true
 	}
-	if p.crashed == "" || line == "" || p.crashed == "The tool crashed" && !strings.HasPrefix(line, "panic: ") {
+	if p.crashed == "" || line == "" || p.ownCrash && !strings.HasPrefix(line, "panic: ") {
 		return false
 	}
 	p.emit(&block{severity: api.SeverityError, summary: p.crashed, lines: []string{"", line}, trusted: true})

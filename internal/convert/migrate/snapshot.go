@@ -7,7 +7,6 @@ import (
 	"net/url"
 	"path"
 	"slices"
-	"strings"
 	"sync"
 
 	"github.com/assize-iac/assize/api"
@@ -208,7 +207,7 @@ func (r *reader) noteUnsupported(ctx context.Context) {
 	r.providerSets = r.listUncopied(ctx, kindProviderSet, r.source.ID, joinPath("organizations", r.source.ID, "provider-sets"))
 	r.addOmission(kindOrganisation, r.source.ID, "its settings, single sign-on, API tokens, team notifications, run history and audit trail are never copied")
 	for _, setting := range unsupported.Find("organizations", r.source.Attributes) {
-		r.addOmission(kindOrganisation, r.source.ID, strings.TrimPrefix(setting.String(), "organizations: "))
+		r.addOmission(kindOrganisation, r.source.ID, setting.Describe())
 	}
 	if r.source.Assize {
 		r.addOmission(kindOrganisation, r.source.ID, "this API does not show repositories and their settings, credential profiles, apply-only variables, ignored drift, users' own roles or "+

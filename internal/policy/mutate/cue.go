@@ -27,9 +27,9 @@ type cueReader struct {
 	edits []edit
 }
 
-func (r *cueReader) replaceNode(n ast.Node, with, change string) {
+func (r *cueReader) replaceNode(n ast.Node, with, change string, killer killingPlan) {
 	pos := n.Pos()
-	r.edits = append(r.edits, edit{from: pos.Offset(), to: n.End().Offset(), with: with, line: pos.Line(), rule: r.rule, change: change})
+	r.edits = append(r.edits, edit{from: pos.Offset(), to: n.End().Offset(), with: with, line: pos.Line(), rule: r.rule, change: change, killer: killer})
 }
 
 func (r *cueReader) sourceText(n ast.Node) string { return r.text[n.Pos().Offset():n.End().Offset()] }
@@ -78,10 +78,10 @@ func (r *cueReader) mutateField(f *ast.Field, droppable bool) {
 	if !private {
 		if droppable {
 			// Disable it rather than delete it: its references must stay in use, or the file would not load.
-			r.replaceNode(f, "if false {"+r.sourceText(f)+"}", "dropped "+briefQuote(r.sourceText(f)))
+			r.replaceNode(f, "if false {"+r.sourceText(f)+"}", "dropped "+briefQuote(r.sourceText(f)), breaksOnlyConstraint)
 		}
 		label := r.sourceText(f.Label)
-		r.replaceNode(f.Label, misspell(label), "changed "+label+" to "+misspell(label)+" in "+briefQuote(r.sourceText(f)))
+		r.replaceNode(f.Label, misspell(label), "changed "+label+" to "+misspell(label)+" in "+briefQuote(r.sourceText(f)), nearBoundary)
 	}
 	r.mutateValue(f.Value)
 }
@@ -132,12 +132,12 @@ func (r *cueReader) mutateBound(x *ast.UnaryExpr) {
 	if op == "==" {
 		written = r.sourceText(x.X)
 	}
-	r.replaceNode(x, written, "turned "+briefQuote(r.sourceText(x))+" into "+briefQuote(written))
+	r.replaceNode(x, written, "turned "+briefQuote(r.sourceText(x))+" into "+briefQuote(written), nearBoundary)
 	r.widenBound(x, kindOf(x.X))
 }
 
 func (r *cueReader) widenBound(x ast.Expr, kind string) {
-	r.replaceNode(x, kind, "widened "+briefQuote(r.sourceText(x))+" to "+kind)
+	r.replaceNode(x, kind, "widened "+briefQuote(r.sourceText(x))+" to "+kind, breaksOnlyConstraint)
 }
 
 // kindOf returns a literal's type, or the top type for any other expression.
@@ -164,7 +164,7 @@ func kindOf(x ast.Expr) string {
 func (r *cueReader) mutateComprehension(c *ast.Comprehension) {
 	for _, clause := range c.Clauses {
 		if guard, ok := clause.(*ast.IfClause); ok {
-			r.replaceNode(guard.Condition, "false && ("+r.sourceText(guard.Condition)+")", "turned the guard "+briefQuote(r.sourceText(guard.Condition))+" into false")
+			r.replaceNode(guard.Condition, "false && ("+r.sourceText(guard.Condition)+")", "turned the guard "+briefQuote(r.sourceText(guard.Condition))+" into false", matchesGuard)
 			r.mutateComparisons(guard.Condition)
 		}
 	}
@@ -185,11 +185,11 @@ func (r *cueReader) mutateComparisons(x ast.Expr) {
 		at := b.OpPos.Offset()
 		r.edits = append(r.edits, edit{
 			from: at, to: at + len(b.Op.String()), with: op, line: b.OpPos.Line(), rule: r.rule,
-			change: "turned " + b.Op.String() + " into " + op + " in " + briefQuote(r.sourceText(b)),
+			change: "turned " + b.Op.String() + " into " + op + " in " + briefQuote(r.sourceText(b)), killer: nearBoundary,
 		})
 		for _, side := range []ast.Expr{b.X, b.Y} {
 			if lit, ok := side.(*ast.BasicLit); ok && lit.Kind == token.STRING {
-				r.replaceNode(lit, misspell(lit.Value), "turned "+briefQuote(lit.Value)+" into "+briefQuote(misspell(lit.Value)))
+				r.replaceNode(lit, misspell(lit.Value), "turned "+briefQuote(lit.Value)+" into "+briefQuote(misspell(lit.Value)), nearBoundary)
 			}
 		}
 		return true

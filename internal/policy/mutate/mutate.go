@@ -52,6 +52,7 @@ type edit struct {
 	line     int // from 1
 	rule     string
 	change   string
+	killer   killingPlan
 }
 
 func (e edit) apply(text []byte) []byte {
@@ -78,7 +79,7 @@ func ofTexts(src policy.Source, edits func(policy.File) ([]edit, error)) ([]Muta
 			m.Source.Files = slices.Clone(src.Files)
 			m.Source.Files[i].Data = text
 			m.Position, m.Rule, m.Change = fmt.Sprintf("%s:%d", displayName(src, f), e.line), e.rule, e.change
-			m.Tell = killingPlanHint(src.Language, e.change)
+			m.Tell = string(e.killer)
 			out = append(out, m)
 		}
 	}
@@ -107,29 +108,20 @@ func misspell(text string) string {
 	return text + "_"
 }
 
-// killingPlanHint describes a plan that would detect a mutation.
-func killingPlanHint(lang api.Language, change string) string {
-	dropped, widened := strings.HasPrefix(change, "dropped "), strings.HasPrefix(change, "widened ")
-	switch {
-	case change == "dropped the rule" && lang == api.Rego:
-		return "a plan that violates only this rule"
-	case change == "dropped the rule":
-		return "a plan that breaks this rule"
-	case change == "dropped required":
-		return "a plan in which the attribute is missing or null"
-	case lang == api.Rules && strings.HasPrefix(change, "dropped the alternative"):
-		return "a plan that breaks the rule where only this alternative holds"
-	case lang != api.CUE && dropped:
-		return "a plan that passes only because of this condition"
-	case lang == api.CUE && (dropped || widened):
-		return "a plan that breaks this and nothing else"
-	case lang == api.Rules && widened && !strings.Contains(change, "any source"):
-		return "a plan with an unselected resource that would violate the rule"
-	case strings.HasPrefix(change, "turned the guard"):
-		return "a plan that matches the guard and violates its constraint"
-	}
-	return "a plan that violates the rule here, or one that barely satisfies it"
-}
+// A killingPlan describes a plan that would detect a mutation.
+type killingPlan string
+
+const (
+	violatesOnlyRule     killingPlan = "a plan that violates only this rule"
+	breaksRule           killingPlan = "a plan that breaks this rule"
+	lacksAttribute       killingPlan = "a plan in which the attribute is missing or null"
+	meetsOnlyAlternative killingPlan = "a plan that breaks the rule where only this alternative holds"
+	passesByCondition    killingPlan = "a plan that passes only because of this condition"
+	breaksOnlyConstraint killingPlan = "a plan that breaks this and nothing else"
+	hasUnselected        killingPlan = "a plan with an unselected resource that would violate the rule"
+	matchesGuard         killingPlan = "a plan that matches the guard and violates its constraint"
+	nearBoundary         killingPlan = "a plan that violates the rule here, or one that barely satisfies it"
+)
 
 // briefQuote quotes a piece of a policy in one short line.
 func briefQuote(text string) string {

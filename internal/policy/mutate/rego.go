@@ -41,8 +41,8 @@ type regoReader struct {
 	edits []edit
 }
 
-func (r *regoReader) replaceText(loc *ast.Location, with, change string) {
-	r.edits = append(r.edits, edit{from: loc.Offset, to: loc.Offset + len(loc.Text), with: with, line: loc.Row, rule: r.rule, change: change})
+func (r *regoReader) replaceText(loc *ast.Location, with, change string, killer killingPlan) {
+	r.edits = append(r.edits, edit{from: loc.Offset, to: loc.Offset + len(loc.Text), with: with, line: loc.Row, rule: r.rule, change: change, killer: killer})
 }
 
 // opening matches the text before the first expression of a braced body.
@@ -61,7 +61,8 @@ func (r *regoReader) dropRule(rule *ast.Rule) {
 		with = "{ " + with + " }"
 	}
 	r.edits = append(r.edits, edit{
-		from: first.Location.Offset, to: first.Location.Offset + len(text), with: with, line: rule.Location.Row, rule: r.rule, change: "dropped the rule",
+		from: first.Location.Offset, to: first.Location.Offset + len(text), with: with, line: rule.Location.Row, rule: r.rule,
+		change: "dropped the rule", killer: violatesOnlyRule,
 	})
 }
 
@@ -91,16 +92,16 @@ func (r *regoReader) mutateExpression(e *ast.Expr, droppable bool) {
 	}
 	assigns := operator == ":=" || operator == "="
 	if droppable && !assigns && operator != "walk" { // walk is needed for its bindings
-		r.replaceText(e.Location, "true", "dropped "+briefQuote(text))
+		r.replaceText(e.Location, "true", "dropped "+briefQuote(text), passesByCondition)
 	}
 	if rest, ok := strings.CutPrefix(text, "not "); e.Negated && ok {
-		r.replaceText(e.Location, rest, "dropped not before "+briefQuote(rest))
+		r.replaceText(e.Location, rest, "dropped not before "+briefQuote(rest), passesByCondition)
 	}
 	if op := oppositeOperator(operator); op != "" {
-		r.replaceText(e.OperatorTerm().Location, op, "turned "+operator+" into "+op+" in "+briefQuote(text))
+		r.replaceText(e.OperatorTerm().Location, op, "turned "+operator+" into "+op+" in "+briefQuote(text), nearBoundary)
 	}
 	if operator == "in" && !e.Negated {
-		r.replaceText(e.Location, "not "+text, "put not before "+briefQuote(text))
+		r.replaceText(e.Location, "not "+text, "put not before "+briefQuote(text), nearBoundary)
 	}
 	if oppositeOperator(operator) != "" || slices.Contains(predicateNames(), operator) {
 		r.mutateStrings(e)
@@ -122,7 +123,7 @@ func (r *regoReader) mutateStrings(e *ast.Expr) {
 	misspell := func(t *ast.Term) {
 		if _, ok := t.Value.(ast.String); ok && t.Location != nil {
 			text := string(t.Location.Text)
-			r.replaceText(t.Location, misspell(text), "turned "+briefQuote(text)+" into "+briefQuote(misspell(text)))
+			r.replaceText(t.Location, misspell(text), "turned "+briefQuote(text)+" into "+briefQuote(misspell(text)), nearBoundary)
 		}
 	}
 	for _, operand := range e.Operands() {
@@ -185,7 +186,7 @@ func (r *regoReader) mutateReference(ref ast.Ref) {
 		}
 		// An infix call's operator is also a reference, but is not written as one.
 		if text := string(loc.Text); strings.Trim(text, "\"`") == string(ref[i].Value.(ast.String)) && loc.Offset > ref[0].Location.Offset {
-			r.replaceText(loc, misspell(text), "changed "+briefQuote(text)+" to "+briefQuote(misspell(text))+" in "+briefQuote(ref.String()))
+			r.replaceText(loc, misspell(text), "changed "+briefQuote(text)+" to "+briefQuote(misspell(text))+" in "+briefQuote(ref.String()), nearBoundary)
 		}
 		return
 	}

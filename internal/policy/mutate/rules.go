@@ -32,7 +32,7 @@ func ofRules(src policy.Source) ([]Mutant, error) {
 			m := Mutant{Source: src}
 			m.Source.Files = []policy.File{{Name: "rules.json", Data: text}}
 			m.Position, m.Rule, m.Change = r.Position[:strings.LastIndex(r.Position, ":")], r.ID, w.change
-			m.Tell = killingPlanHint(src.Language, w.change)
+			m.Tell = string(w.killer)
 			out = append(out, m)
 		}
 	}
@@ -43,46 +43,47 @@ func ofRules(src policy.Source) ([]Mutant, error) {
 type weakening struct {
 	rule   rules.Rule
 	change string
+	killer killingPlan
 }
 
 func listWeakenings(r rules.Rule) []weakening {
 	dropped := rules.Rule{ID: r.ID, Level: r.Level, Message: r.Message, Check: rules.NoForget, Addresses: []plan.Glob{plan.NewGlob(nothing)}}
-	out := []weakening{{dropped, "dropped the rule"}}
-	add := func(change string, edit func(*rules.Rule)) {
+	out := []weakening{{dropped, "dropped the rule", breaksRule}}
+	add := func(change string, killer killingPlan, edit func(*rules.Rule)) {
 		changed := r
 		edit(&changed)
-		out = append(out, weakening{changed, change})
+		out = append(out, weakening{changed, change, killer})
 	}
 	if op := r.Op.Opposite(); op != "" {
-		add("turned op "+string(r.Op)+" into "+string(op), func(r *rules.Rule) { r.Op = op })
+		add("turned op "+string(r.Op)+" into "+string(op), nearBoundary, func(r *rules.Rule) { r.Op = op })
 	}
 	switch r.Check {
 	case rules.NoDelete, rules.NoReplace, rules.NoImport:
-		add("turned check "+string(r.Check)+" into no_forget", func(r *rules.Rule) { r.Check = rules.NoForget })
+		add("turned check "+string(r.Check)+" into no_forget", nearBoundary, func(r *rules.Rule) { r.Check = rules.NoForget })
 	case rules.NoForget:
-		add("turned check no_forget into no_import", func(r *rules.Rule) { r.Check = rules.NoImport })
+		add("turned check no_forget into no_import", nearBoundary, func(r *rules.Rule) { r.Check = rules.NoImport })
 	case rules.MaxDeletes:
-		add("raised value to 1000000", func(r *rules.Rule) { r.Value = json.Number("1000000") })
+		add("raised value to 1000000", nearBoundary, func(r *rules.Rule) { r.Value = json.Number("1000000") })
 	case rules.MaxMonthlyIncrease:
-		add("raised value to 1e15", func(r *rules.Rule) { r.Value = json.Number("1e15") })
+		add("raised value to 1e15", nearBoundary, func(r *rules.Rule) { r.Value = json.Number("1e15") })
 	case rules.ModuleSource:
-		add("widened value to any source", func(r *rules.Rule) { r.Value = []any{"."} })
+		add("widened value to any source", nearBoundary, func(r *rules.Rule) { r.Value = []any{"."} })
 	}
 	out = append(out, droppedConditions(r)...)
 	if r.Required {
-		add("dropped required", func(r *rules.Rule) { r.Required = false })
+		add("dropped required", lacksAttribute, func(r *rules.Rule) { r.Required = false })
 	}
 	if isNarrow(r.Types) {
-		add("widened type to *", func(r *rules.Rule) { r.Types = nil })
+		add("widened type to *", hasUnselected, func(r *rules.Rule) { r.Types = nil })
 	}
 	if len(r.ExceptTypes) > 0 {
-		add("widened type by dropping except_type", func(r *rules.Rule) { r.ExceptTypes = nil })
+		add("widened type by dropping except_type", hasUnselected, func(r *rules.Rule) { r.ExceptTypes = nil })
 	}
 	if isNarrow(r.Addresses) {
-		add("widened address to *", func(r *rules.Rule) { r.Addresses = nil })
+		add("widened address to *", hasUnselected, func(r *rules.Rule) { r.Addresses = nil })
 	}
 	if p := misspeltPath(r.Path); p != nil {
-		add("changed path to "+p.String(), func(r *rules.Rule) { r.Path = p })
+		add("changed path to "+p.String(), nearBoundary, func(r *rules.Rule) { r.Path = p })
 	}
 	return out
 }
@@ -95,17 +96,19 @@ func droppedConditions(r rules.Rule) (out []weakening) {
 			if len(clause) == 1 && c.Op == rules.Declared && !r.NeedsValue() && slices.Equal(c.Path, r.Path[:min(len(c.Path), len(r.Path))]) {
 				continue
 			}
-			changed, kind := r, "alternative"
+			changed := r
+			kind, killer := "alternative", meetsOnlyAlternative
 			changed.When = slices.Clone(r.When)
 			changed.When[i] = slices.Delete(slices.Clone(clause), j, j+1)
 			if len(clause) == 1 {
-				changed.When, kind = slices.Delete(changed.When, i, i+1), "condition"
+				changed.When = slices.Delete(changed.When, i, i+1)
+				kind, killer = "condition", passesByCondition
 			}
 			text := "dropped the " + kind + " " + c.Path.String() + " " + string(c.Op)
 			if c.Value != nil {
 				text += " " + briefQuote(plan.Quote(c.Value))
 			}
-			out = append(out, weakening{changed, text})
+			out = append(out, weakening{changed, text, killer})
 		}
 	}
 	return out

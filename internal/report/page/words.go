@@ -37,7 +37,16 @@ func Symbol(label string) string {
 // Tally summarises a plan's changes, omitting zero counts. The destroy half of a replacement is not
 // counted a second time.
 func Tally(s api.Summary) string {
-	var parts []string
+	if !HasTally(s) {
+		return "no changes"
+	}
+	return strings.Join(tallyParts(s), ", ")
+}
+
+// HasTally reports whether a summary has any count that [Tally] lists.
+func HasTally(s api.Summary) bool { return len(tallyParts(s)) > 0 }
+
+func tallyParts(s api.Summary) (parts []string) {
 	for _, p := range []struct {
 		n    int
 		what string
@@ -49,10 +58,7 @@ func Tally(s api.Summary) string {
 			parts = append(parts, fmt.Sprintf("%d to %s", p.n, p.what))
 		}
 	}
-	if len(parts) == 0 {
-		return "no changes"
-	}
-	return strings.Join(parts, ", ")
+	return parts
 }
 
 // Plural formats a count with its noun in the singular or plural.

@@ -128,7 +128,7 @@ func (s planSheet) toolName() string {
 func (s planSheet) writeCounts() {
 	sum := s.plan.Summary()
 	line := page.Tally(sum)
-	if line == "no changes" && slices.ContainsFunc(s.plan.Outputs, func(o plan.Output) bool { return o.Action != plan.NoOp }) {
+	if !page.HasTally(sum) && slices.ContainsFunc(s.plan.Outputs, func(o plan.Output) bool { return o.Action != plan.NoOp }) {
 		line = "no resource changes, but outputs change"
 	}
 	if n := len(s.plan.RecordedChanges()); n > 0 {

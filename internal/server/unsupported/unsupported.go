@@ -20,13 +20,21 @@ type Setting struct {
 // String returns the warning for s. It contains no user input.
 func (s Setting) String() string {
 	if s.Attribute == "" {
+		return s.Describe()
+	}
+	return s.Resource + ": " + s.Describe()
+}
+
+// Describe returns the warning for s, for a reader who already knows the type of an attribute's resource.
+func (s Setting) Describe() string {
+	if s.Attribute == "" {
 		return s.Resource + " have no effect: " + s.Reason
 	}
 	name := s.Attribute
 	if s.Values != nil {
 		name += "=" + strings.Join(s.Values, "|")
 	}
-	return fmt.Sprintf("%s: %s has no effect: %s", s.Resource, name, s.Reason)
+	return name + " has no effect: " + s.Reason
 }
 
 // Find returns the unsupported settings among a resource's decoded JSON attributes.
