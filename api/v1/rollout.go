@@ -99,6 +99,17 @@ type RowLayout struct {
 	ValuesHidden bool `json:"values_hidden,omitempty" doc:"the row stands for the values that plan_output hides"`
 }
 
+// A FindingLayout locates the parts of a line in [RolloutStack.Findings], so that no reader has to
+// search its text. A finding reads "LABEL RULE SOURCE ADDRESS: MESSAGE", and its address may be missing.
+type FindingLayout struct {
+	Label   string `json:"label" doc:"DENY, OVERRIDDEN, WARN, EXCEPTED, ERROR or NOTE"`
+	Rule    int    `json:"rule,omitempty" doc:"bytes of the rule's name"`
+	Source  int    `json:"source,omitempty" doc:"bytes of the policy in its parentheses; absent if the line has no parts"`
+	Address int    `json:"address,omitempty" doc:"bytes of the resource's address"`
+
+	Overridable string `json:"overridable,omitempty" doc:"the path of the policy, if an override can lift this denial"`
+}
+
 // A StackReview summarises one stack's plan for reviewers.
 type StackReview struct {
 	Changes       ChangeList `json:"changes"`
@@ -172,6 +183,8 @@ type RolloutStack struct {
 	Review          *StackReview `json:"review,omitempty"`
 	ChangesOmitted  int          `json:"changes_omitted,omitempty" doc:"beyond the limit of changes"`
 	FindingsOmitted int          `json:"findings_omitted,omitempty" doc:"beyond the limit; the run has all"`
+
+	FindingLayout []FindingLayout `json:"finding_layout,omitempty" doc:"one for each of findings; absent if an earlier release stored them"`
 
 	Diagnostics        []api.Diagnostic `json:"diagnostics,omitempty" doc:"errors first"`
 	DiagnosticsOmitted int              `json:"diagnostics_omitted,omitempty" doc:"beyond the limit; the log has all"`

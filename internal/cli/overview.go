@@ -110,7 +110,9 @@ func (o *overview) recordedRollout(results []api.StackResult, messages bool) v1.
 			if recorded.summaryOnly {
 				output = output.WithoutValues()
 			}
-			s.Findings, s.Diagnostics, s.DiagnosticsOmitted, s.Apply = report.FindingLines(recorded.verdicts), output.Diagnostics, output.Omitted, output.Apply
+			report.StoreFindings(&s, report.FindingLines(recorded.verdicts))
+			s.Diagnostics, s.DiagnosticsOmitted = output.Diagnostics, output.Omitted
+			s.Apply = output.Apply
 			s.Cost, s.Sections = api.CostOf(recorded.verdicts), output.Sections
 		}
 		r.Stacks = append(r.Stacks, s)

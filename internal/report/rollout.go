@@ -48,42 +48,6 @@ func StackList(keys []string) string {
 	return cmp.Or(strings.Join(shown, ", "), "no stacks")
 }
 
-// NotePrefix starts those of the [FindingLines] that only say what a policy did not check.
-const NotePrefix = "NOTE "
-
-// FindingLines returns a line of plain text for each error, finding and note, the worst first.
-func FindingLines(verdicts []api.Verdict) (lines []string) {
-	var findings []api.Finding
-	for _, v := range verdicts {
-		for _, f := range v.Findings {
-			f.Rule = f.RuleName() + " (" + strings.TrimPrefix(v.Path, "./")
-			if v.Enforcement != api.HardMandatory {
-				f.Rule += ", " + string(v.Enforcement)
-			}
-			if v.Enforcement == api.Advisory { // it does not block, so it must not read or rank like a denial
-				f.Level = api.Warn
-			}
-			findings = append(findings, f)
-		}
-		if v.Error == "" {
-			continue
-		}
-		line := shortenText("ERROR "+v.Path+": "+JoinOutput(v.Engine, v.Error), spanMax)
-		if v.Engine == api.Checks && v.Hint != "" {
-			line += "; hint: " + v.Hint
-		}
-		lines = append(lines, line)
-	}
-	for _, f := range rankFindings(findings) {
-		line := shortenText(strings.TrimSpace(levelLabel(f)+" "+f.Rule+") "+f.Address)+": "+JoinOutput(f.Engine, f.Message), spanMax)
-		lines = append(lines, line+shortenText(f.PositionSuffix(), spanMax))
-	}
-	for _, note := range CoverageNotes(verdicts) {
-		lines = append(lines, shortenText(NotePrefix+note, spanMax))
-	}
-	return lines
-}
-
 // JoinOutput puts the lines that a check printed on one line, where breaks would be shown as escapes.
 func JoinOutput(engine api.Language, text string) string {
 	if engine != api.Checks {

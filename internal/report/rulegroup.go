@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/report/page"
 )
@@ -89,48 +88,42 @@ type LineGroup struct {
 	Rows    []string // a line on its own; or a heading, and a row for each member
 }
 
-// findingLine matches the level, rule, policy, address and message of one of the [FindingLines].
-var findingLine = lazy.Regexp(`^([A-Z]+) (.+?) (\(.+?\))(?: ((?:[^\s":]|"(?:[^"\\]|\\.)*")+))?: (.*)$`)
-
-// GroupLines is [GroupByRule] for [FindingLines]. Any other line stays on its own.
-func GroupLines(lines []string) (groups []LineGroup) {
-	type parsed struct {
-		index                        int
-		head, rule, address, message string
+// GroupLines is [GroupByRule] for [FindingLines]. A line that is not a finding stays on its own.
+func GroupLines(lines []FindingLine) (groups []LineGroup) {
+	type indexed struct {
+		index int
+		FindingLine
 	}
-	var all []parsed
+	var all []indexed
 	for i, line := range lines {
-		p := parsed{index: i}
-		if m := findingLine().FindStringSubmatch(line); m != nil && m[1] != "ERROR" {
-			p = parsed{i, strings.Join(m[1:4], " "), m[2], m[4], m[5]}
-		}
-		all = append(all, p)
+		all = append(all, indexed{i, line})
 	}
-	keyOf := func(p parsed) [2]string {
-		if p.head == "" {
-			return [2]string{"", lines[p.index]}
+	headOf := func(l indexed) string { return l.label + " " + l.rule + " " + l.source }
+	keyOf := func(l indexed) [2]string {
+		if l.source == "" {
+			return [2]string{"", l.Text}
 		}
-		return [2]string{p.head, identifyRule(p.rule, p.address, p.message)}
+		return [2]string{headOf(l), identifyRule(l.rule, l.address, l.message)}
 	}
 
 	for _, members := range gather(all, keyOf) {
-		if members[0].head == "" || len(members) == 1 {
-			for _, p := range members {
-				groups = append(groups, LineGroup{Members: []int{p.index}, Rows: []string{lines[p.index]}})
+		if members[0].source == "" || len(members) == 1 {
+			for _, l := range members {
+				groups = append(groups, LineGroup{Members: []int{l.index}, Rows: []string{l.Text}})
 			}
 			continue
 		}
 		var g LineGroup
 		var rule RuleGroup
 		var addresses, messages []string
-		for _, p := range members {
-			g.Members = append(g.Members, p.index)
-			rule.Findings = append(rule.Findings, api.Finding{Address: p.address})
-			addresses = append(addresses, p.address)
-			messages = append(messages, p.message)
+		for _, l := range members {
+			g.Members = append(g.Members, l.index)
+			rule.Findings = append(rule.Findings, api.Finding{Address: l.address})
+			addresses = append(addresses, l.address)
+			messages = append(messages, l.message)
 		}
 		rule.Message, rule.Details = splitMessages(addresses, messages)
-		g.Rows = append([]string{members[0].head + " " + rule.Summary()}, rule.DetailLines()...)
+		g.Rows = append([]string{headOf(members[0]) + " " + rule.Summary()}, rule.DetailLines()...)
 		groups = append(groups, g)
 	}
 	return groups

@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/report"
 )
 
@@ -41,13 +42,14 @@ func TestGroupLines(t *testing.T) {
 		"unnamed Rego rules": {findingsOf("warn", "t.a has no owner", "t.b is public", "t.c has no owner", "t.d has no owner"),
 			[]string{"WARN warn (p.yaml) 3 findings: … has no owner|t.a|t.c|t.d", "WARN warn (p.yaml) t.b: t.b is public"}},
 	} {
-		var got []string
-		lines := report.FindingLines([]api.Verdict{{Path: "p.yaml", Enforcement: api.HardMandatory, Findings: tt.findings}})
-		for _, g := range report.GroupLines(lines) {
-			got = append(got, strings.Join(g.Rows, "|"))
-		}
-		if diff := cmp.Diff(tt.want, got); diff != "" {
-			t.Errorf("%s (-want +got):\n%s", name, diff)
+		for form, s := range storeBothWays(api.Verdict{Path: "p.yaml", Enforcement: api.HardMandatory, Findings: tt.findings}) {
+			var got []string
+			for _, g := range report.GroupLines(report.StoredFindings(s)) {
+				got = append(got, strings.Join(g.Rows, "|"))
+			}
+			if diff := cmp.Diff(tt.want, got); diff != "" {
+				t.Errorf("%s, %s (-want +got):\n%s", name, form, diff)
+			}
 		}
 	}
 }
@@ -55,7 +57,7 @@ func TestGroupLines(t *testing.T) {
 func TestGroupLinesKeepsOtherText(t *testing.T) {
 	t.Parallel()
 	lines := []string{"ERROR p (x): a", "ERROR p (x): b", "ERROR p (x): c", "any", "any", "any"}
-	groups := report.GroupLines(lines)
+	groups := report.GroupLines(report.StoredFindings(&v1.RolloutStack{Findings: lines}))
 	if len(groups) != len(lines) {
 		t.Fatalf("got %v", groups)
 	}

@@ -148,7 +148,9 @@ func rankFindings(findings []api.Finding) []api.Finding {
 }
 
 // levelLabel returns a finding's label in the human-readable formats.
-func levelLabel(f api.Finding) string { return [...]string{"DENY", "WARN", "EXCEPTED"}[policy.Rank(f)] }
+func levelLabel(f api.Finding) string {
+	return [...]string{labelDeny, "WARN", "EXCEPTED"}[policy.Rank(f)]
+}
 
 // ExceptionNote describes a finding's exception, or returns "".
 func ExceptionNote(f api.Finding) string {

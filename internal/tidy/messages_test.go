@@ -13,24 +13,23 @@ import (
 )
 
 // messageReaders are the files and directories below internal/ that may search the text of a message.
+// So may any legacy.go, which decodes what older releases have stored or sent.
 var messageReaders = []string{
-	// They decode what older releases have stored or sent.
-	"check/legacy.go", "rollout/legacy.go", "rollout/remote/legacy.go",
-
 	// The messages are those of other programs, libraries or users.
 	"check/changed.go", "cli/cli.go", "cli/quietnotes.go", "forge/github/", "forge/gitlab/", "plan/planjson/refuse.go", "policy/regoengine/",
-	"remote/executor/kubernetes/wait.go", "server/dispatch/token.go", "server/policyset/hcp.go",
+	"remote/executor/kubernetes/wait.go", "server/dispatch/token.go", "server/policyset/hcp.go", "server/postgres/connect.go", "strict/yaml.go",
 
-	// The words are a protocol: the canary's mark on its runs, and the phrase that Terraform's client looks for.
-	"cli/canary/upload.go", "cli/remote/lock.go",
+	// The words are a protocol: the canary's mark on its runs.
+	"cli/canary/upload.go",
 
 	// They only lay out a message, or test it.
-	"cli/failure.go", "run/report.go", "server/daemon/data.go", "remote/executor/executortest/",
+	"cli/failure.go", "report/group/message.go", "report/section.go", "report/testreport/testreport.go", "server/daemon/data.go",
+	"remote/executor/executortest/",
 }
 
 var (
-	messageText = regexp.MustCompile(`\.(Message|Hint|Error|Error\(\)|Verdict|NextStep)$|^problem\.Hint\(.*\)$|^(hint|warning)$`)
-	textSearch  = regexp.MustCompile(`^strings\.(Contains|HasPrefix|HasSuffix|Cut|CutPrefix|CutSuffix|Index|LastIndex)$|\.(MatchString|FindString\w*)$`)
+	messageText = regexp.MustCompile(`\.(Message|Hint|Error|Error\(\)|Verdict|NextStep|Line\(\))$|^problem\.(Hint|Line|Join)\(.*\)$|[dD]escribe(Message|Error|Fault)\(.*\)$|^(hint|warning)$`)
+	textSearch  = regexp.MustCompile(`^strings\.(Contains|HasPrefix|HasSuffix|Cut|CutPrefix|CutSuffix|Index|LastIndex|Split\w*|TrimPrefix|TrimSuffix)$|\.(MatchString|FindString\w*)$`)
 )
 
 // TestMessagesAreNotParsed keeps decisions independent of wording. It goes by names, so it finds
@@ -39,7 +38,7 @@ func TestMessagesAreNotParsed(t *testing.T) {
 	err := walkGoFiles(func(path string) error {
 		_, name, internal := strings.Cut(filepath.ToSlash(path), "internal/")
 		allowed := slices.ContainsFunc(messageReaders, func(prefix string) bool { return strings.HasPrefix(name, prefix) })
-		if !internal || allowed || strings.HasSuffix(name, "_test.go") {
+		if !internal || allowed || filepath.Base(name) == "legacy.go" || strings.HasSuffix(name, "_test.go") {
 			return nil
 		}
 

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/report/review"
 )
@@ -53,6 +54,8 @@ type Entry struct {
 	ID        string     // unique in its part
 	Resources []Resource // empty for a message
 	Count     int        // occurrences in all stacks
+
+	finding report.FindingLine // of an entry about a policy
 }
 
 // A Resource is an address that has a change.

@@ -34,12 +34,12 @@ func (r *Report) addMessages(stack int, s *v1.RolloutStack) {
 	if reason := ownError(s); reason != "" {
 		r.Errors.addMessage(stack, messageRows("-", page.Paragraphs(reason)))
 	}
-	for _, f := range s.Findings {
+	for _, f := range report.StoredFindings(s) {
 		part := &r.Findings
-		if strings.HasPrefix(f, report.NotePrefix) { // most plans have some, which must not bury the changes
+		if f.IsNote() { // most plans have some, which must not bury the changes
 			part = &r.PolicyNotes
 		}
-		part.addMessage(stack, []string{page.Visible(f)})
+		part.addMessage(stack, []string{f.Text}).finding = f
 	}
 	r.Findings.addUnlisted(stack, s.FindingsOmitted)
 	if s.Cost != nil {
@@ -55,9 +55,9 @@ func (r *Report) addMessages(stack int, s *v1.RolloutStack) {
 
 // mergeFindings makes one entry of a rule's findings. Its first row names the rule, and each other row a finding.
 func (s *Section) mergeFindings() {
-	var lines []string
+	var lines []report.FindingLine
 	for _, e := range s.Entries {
-		lines = append(lines, e.Rows[0])
+		lines = append(lines, e.finding)
 	}
 	var merged []Entry
 	for _, g := range report.GroupLines(lines) {
@@ -125,8 +125,11 @@ func ownError(s *v1.RolloutStack) string {
 	return reason
 }
 
-func (p *Part) addMessage(stack int, rows []string) {
-	p.addDiff(stack, shortDigest(strings.Join(rows, "\n")), v1.Diff{Rows: rows}).Count++
+// addMessage counts one occurrence of a message in a stack, and returns the message's entry.
+func (p *Part) addMessage(stack int, rows []string) *collected {
+	entry := p.addDiff(stack, shortDigest(strings.Join(rows, "\n")), v1.Diff{Rows: rows})
+	entry.Count++
+	return entry
 }
 
 // messageRows marks the first line with op and indents the others.

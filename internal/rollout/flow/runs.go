@@ -51,7 +51,7 @@ func (st *State) ObserveRun(m *remote.Member, x *run.Remote, conditions run.Cond
 	}
 	m.RunBlockers = x.ReleaseBlockers(conditions, st.Now)
 	m.Overridden = x.OverriddenPolicies(conditions, st.Now)
-	report.MarkOverridden(m.Findings, m.Overridden)
+	report.MarkOverridden(&m.RolloutStack, m.Overridden)
 	if len(x.Overrides) > 0 {
 		st.Requests.noteOverride(m.Key, x.ID)
 	}

@@ -52,7 +52,8 @@ func (e *Executor) addPlan(ctx context.Context, r *postgres.Run, s *v1.RolloutSt
 		return err
 	}
 	items := planned.Items(verdicts)
-	s.Findings, s.Review.Changes = report.FindingLines(verdicts), diffs.Add(items, summaryOnly)
+	report.StoreFindings(s, report.FindingLines(verdicts))
+	s.Review.Changes = diffs.Add(items, summaryOnly)
 	s.Cost = api.CostOf(verdicts)
 	if r.HasChanges || r.UpdatesState {
 		s.Summary = &r.Warrant.Summary

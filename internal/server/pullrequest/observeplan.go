@@ -129,7 +129,9 @@ func (p *planReader) readApproved(ctx context.Context) (_ *remote.Rollout, err e
 func (p *planReader) storeReview(ctx context.Context, m *remote.Member, planned control.ForgePlan, verdicts []api.Verdict) (err error) {
 	r := p.state.Rollout
 	m.Changes, m.ChangesOmitted = rollout.Limit(p.changesOf(planned.Plan), changesMax)
-	m.Findings, m.FindingsOmitted = rollout.Limit(report.FindingLines(verdicts), max(findingsMin, findingsMax/len(r.Members)))
+	findings, omitted := rollout.Limit(report.FindingLines(verdicts), max(findingsMin, findingsMax/len(r.Members)))
+	report.StoreFindings(&m.RolloutStack, findings)
+	m.FindingsOmitted = omitted
 	r.SetCost(m, verdicts)
 	if m.Review == nil {
 		m.Review = &v1.StackReview{}

@@ -84,7 +84,8 @@ func TestMissingTagTakesOneLineOfComment(t *testing.T) {
 	t.Parallel()
 	for _, recording := range []string{"network-create", "data-create", "app-create"} {
 		v := evaluate(t, recording, "tags_all.Owner", "tags_all.Unset")
-		stack := v1.RolloutStack{Key: "shop", Findings: report.FindingLines([]api.Verdict{v})}
+		stack := v1.RolloutStack{Key: "shop"}
+		report.StoreFindings(&stack, report.FindingLines([]api.Verdict{v}))
 		text := comment.PullRequest(v1.Rollout{Stacks: []v1.RolloutStack{stack}})
 		if n := strings.Count(text, "WARN owner-tag"); n != 1 || !strings.Contains(text, "<details><summary>Addresses of these ") {
 			t.Errorf("%s: %d lines name the rule, or its addresses are not folded:\n%s", recording, n, text)
