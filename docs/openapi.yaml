@@ -7149,6 +7149,11 @@ components:
           items:
             type: string
           type: array
+        layout:
+          description: one for each row; absent if an earlier release stored the rows
+          items:
+            $ref: '#/components/schemas/RowLayout'
+          type: array
         rows:
           description: 'each starts with +, -, ! for a changed value, # for a note, or a space'
           items:
@@ -7259,6 +7264,9 @@ components:
           type: string
         hint:
           description: suggested next step
+          type: string
+        lock_holder:
+          description: the kind of principal that holds the stack's lock; runner means a run, whose lock cannot be broken
           type: string
         message:
           type: string
@@ -7371,6 +7379,27 @@ components:
         - message
         - policy
         - rule
+      type: object
+    FindingLayout:
+      additionalProperties: false
+      properties:
+        address:
+          description: bytes of the resource's address
+          type: integer
+        label:
+          description: DENY, OVERRIDDEN, WARN, EXCEPTED, ERROR or NOTE
+          type: string
+        overridable:
+          description: the path of the policy, if an override can lift this denial
+          type: string
+        rule:
+          description: bytes of the rule's name
+          type: integer
+        source:
+          description: bytes of the policy in its parentheses; absent if the line has no parts
+          type: integer
+      required:
+        - label
       type: object
     Forge:
       additionalProperties: false
@@ -9137,6 +9166,11 @@ components:
           type: string
         error:
           type: string
+        finding_layout:
+          description: one for each of findings; absent if an earlier release stored them
+          items:
+            $ref: '#/components/schemas/FindingLayout'
+          type: array
         findings:
           description: denials first
           items:
@@ -9224,6 +9258,31 @@ components:
         - stack_name
         - status
         - wave
+      type: object
+    RowLayout:
+      additionalProperties: false
+      properties:
+        forces:
+          description: the row's only note says that the change forces a replacement
+          type: boolean
+        indent:
+          description: bytes of indentation, after the row's first four
+          type: integer
+        key:
+          description: bytes of the attribute's name, which follows the indentation
+          type: integer
+        new_mark:
+          description: unknown or sensitive, if the last value is only that placeholder
+          type: string
+        old:
+          description: bytes of the old value, in a row that has two values
+          type: integer
+        old_mark:
+          description: unknown or sensitive, if the old value is only that placeholder
+          type: string
+        values_hidden:
+          description: the row stands for the values that plan_output hides
+          type: boolean
       type: object
     RuleCount:
       additionalProperties: false
