@@ -83,7 +83,11 @@ func (c *comment) writeSection(heading string, room int, items []string) {
 // refusalItems trusts the hints, which the pull request gate writes without user text.
 func refusalItems(refusals []api.Refusal) (items []string) {
 	for _, r := range refusals {
-		items = append(items, strings.TrimSuffix("- **"+r.What+":** "+Prose(r.Message)+" → "+r.Hint, " → "))
+		item := "- **" + r.What + ":** " + Prose(r.Message)
+		if r.Hint != "" {
+			item += " → " + r.Hint
+		}
+		items = append(items, item)
 	}
 	return items
 }

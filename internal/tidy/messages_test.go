@@ -23,8 +23,8 @@ var messageReaders = []string{
 	"cli/canary/upload.go",
 
 	// They only lay out a message, or test it.
-	"cli/failure.go", "report/group/message.go", "report/section.go", "report/testreport/testreport.go", "server/daemon/data.go",
-	"remote/executor/executortest/",
+	"cli/failure.go", "convert/migrate/ensure.go", "report/group/message.go", "report/section.go", "report/testreport/testreport.go",
+	"server/daemon/data.go", "remote/executor/executortest/",
 }
 
 var (

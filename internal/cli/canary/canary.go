@@ -145,7 +145,11 @@ func (c *Canary) awaitStatus(ctx context.Context, want run.Stage) (o Observation
 			return "", err
 		}
 		if o.Run.Final || run.Stage(o.Run.Status).In(run.StageUncertain, run.StageNeedsOverride) {
-			return "", problem.New(api.Refused, "the canary failed: its run is %s", strings.TrimSuffix(o.Run.Status+": "+o.Run.Error, ": ")).WithHint("assize run show %s", c.run)
+			outcome := o.Run.Status
+			if o.Run.Error != "" {
+				outcome += ": " + o.Run.Error
+			}
+			return "", problem.New(api.Refused, "the canary failed: its run is %s", outcome).WithHint("assize run show %s", c.run)
 		}
 		if o.Run.Waiting != "" {
 			return fmt.Sprintf("%s, which is %s: %s", c.run, o.Run.Status, o.Run.Waiting), nil
