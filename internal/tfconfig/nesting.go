@@ -2,6 +2,7 @@ package tfconfig
 
 import (
 	"bytes"
+	"encoding/json"
 
 	"github.com/hashicorp/hcl/v2"
 	"github.com/hashicorp/hcl/v2/hclsyntax"
@@ -19,35 +20,87 @@ func CheckNesting(text []byte, name string) hcl.Diagnostics {
 	return nil
 }
 
-// textTooDeep finds excessive nesting. For speed, it first counts characters, and tokenises
-// a file only if it has enough brackets or operators to exceed [nestingMax].
+// textTooDeep finds excessive nesting. For speed, it tokenises only the files that [mayBeTooDeep] selects.
 func textTooDeep(data []byte, name string) (hcl.Range, bool) {
-	var depth, row int // open brackets, and operators in a row
-	line := 1
-	for i, c := range data {
+	if !mayBeTooDeep(data) {
+		return hcl.Range{}, false
+	}
+	if !IsJSON(name) {
+		tokens, _ := hclsyntax.LexConfig(data, name, hcl.InitialPos)
+		return tokensTooDeep(tokens)
+	}
+	offset, deep := jsonTooDeep(data)
+	before := data[:offset]
+	at := hcl.Pos{Line: 1 + bytes.Count(before, []byte("\n")), Column: offset - bytes.LastIndexByte(before, '\n'), Byte: offset}
+	return hcl.Range{Filename: name, Start: at, End: at}, deep
+}
+
+// mayBeTooDeep counts brackets and operators without regard to the syntax. A closing bracket in a string or
+// a comment lowers the counted depth, so the total of the opening brackets has a limit too.
+func mayBeTooDeep(data []byte) bool {
+	const openedMax = 10 * nestingMax // the stack can still hold this many levels
+	var depth, opened, operators int
+	for _, c := range data {
 		switch c {
 		case '[', '(', '{':
 			depth++
+			opened++
 		case ']', ')', '}':
 			depth = max(depth-1, 0)
 		case '!', '-', '?', '%':
-			row++
-		case '\n':
-			line++
+			operators++
 		}
-		if depth <= nestingMax && row <= nestingMax {
-			continue
-		}
-		if !IsJSON(name) {
-			tokens, _ := hclsyntax.LexConfig(data, name, hcl.InitialPos)
-			return tokensTooDeep(tokens)
-		}
-		if depth > nestingMax {
-			at := hcl.Pos{Line: line, Column: i - bytes.LastIndexByte(data[:i], '\n'), Byte: i}
-			return hcl.Range{Filename: name, Start: at, End: at}, true
+		if depth > nestingMax || opened > openedMax || operators > nestingMax {
+			return true
 		}
 	}
-	return hcl.Range{}, false
+	return false
+}
+
+// jsonTooDeep is the exact nesting check for the JSON syntax, in which every string is a template.
+func jsonTooDeep(data []byte) (offset int, deep bool) {
+	depth := 0
+	for i := 0; i < len(data); i++ {
+		switch data[i] {
+		case '[', '{':
+			depth++
+		case ']', '}':
+			depth = max(depth-1, 0)
+		case '"':
+			end := findStringEnd(data, i)
+			var text string
+			if end-i > nestingMax && json.Unmarshal(data[i:end], &text) == nil && templateTooDeep(text) {
+				return i, true
+			}
+			i = end - 1
+		}
+		if depth > nestingMax {
+			return i, true
+		}
+	}
+	return 0, false
+}
+
+// findStringEnd returns the offset after the JSON string that starts at an offset.
+// As in HCL's scanner, a control character ends a string that lacks its closing quote.
+func findStringEnd(data []byte, start int) int {
+	isEscaped := false
+	for i := start + 1; i < len(data); i++ {
+		if data[i] < ' ' || data[i] == '"' && !isEscaped {
+			return i + 1
+		}
+		isEscaped = data[i] == '\\' && !isEscaped
+	}
+	return len(data)
+}
+
+func templateTooDeep(text string) bool {
+	if len(text) <= nestingMax {
+		return false
+	}
+	tokens, _ := hclsyntax.LexTemplate([]byte(text), "", hcl.InitialPos)
+	_, deep := tokensTooDeep(tokens)
+	return deep
 }
 
 // tokensTooDeep is the exact nesting check for the native syntax.
@@ -82,11 +135,8 @@ func tokensTooDeep(tokens hclsyntax.Tokens) (hcl.Range, bool) {
 // ParseTemplate parses a string template that starts at a position of a file. It returns nil if the template
 // is invalid or nested too deeply.
 func ParseTemplate(text, name string, start hcl.Pos) hcl.Expression {
-	if len(text) > nestingMax {
-		tokens, _ := hclsyntax.LexTemplate([]byte(text), name, start)
-		if _, deep := tokensTooDeep(tokens); deep {
-			return nil
-		}
+	if templateTooDeep(text) {
+		return nil
 	}
 	expr, diags := hclsyntax.ParseTemplate([]byte(text), name, start)
 	if diags.HasErrors() {

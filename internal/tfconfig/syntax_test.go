@@ -7,6 +7,7 @@ import (
 
 func TestParseLimitsNesting(t *testing.T) {
 	nest := func(depth int) string { return strings.Repeat("[", depth) + strings.Repeat("]", depth) }
+	disguised := strings.Repeat(`["]",`, 11*nestingMax) + "1" + strings.Repeat("]", 11*nestingMax)
 	for _, tc := range []struct {
 		name, file, text string
 		refused          bool
@@ -16,6 +17,11 @@ func TestParseLimitsNesting(t *testing.T) {
 		{"operators beyond the limit", "a.tf", "x = " + strings.Repeat("!", nestingMax+1) + "true", true},
 		{"brackets in a comment", "a.tf", "# " + nest(nestingMax+1), false},
 		{"JSON beyond the limit", "a.tf.json", `{"x": ` + nest(nestingMax) + "}", true},
+		{"closing brackets in strings", "a.tf", "x = " + disguised, true},
+		{"closing brackets in JSON strings", "a.tf.json", `{"x": ` + disguised + "}", true},
+		{"a template in a JSON string", "a.tf.json", `{"x": "${` + nest(nestingMax+1) + `}"}`, true},
+		{"brackets in a JSON string", "a.tf.json", `{"x": "\"` + nest(nestingMax+1) + `"}`, false},
+		{"many shallow brackets", "a.tf.json", `{"x": [` + strings.Repeat("[],", 20*nestingMax) + "1]}", false},
 		{"dashes in a JSON string", "a.tf.json", `{"x": "` + strings.Repeat("-", nestingMax+1) + `"}`, false},
 	} {
 		if body, diags := Parse([]byte(tc.text), tc.file); diags.HasErrors() != tc.refused || (body == nil) != tc.refused {
