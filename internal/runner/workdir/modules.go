@@ -11,7 +11,6 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/runner/disk"
@@ -133,15 +132,12 @@ func configurationIn(dir string) (map[string][]byte, error) {
 	return files, nil
 }
 
-// lockedProvider matches one provider block of a lock file, as the tools format it. Its matches decide which digests
-// a saved plan has. [tfconfig.ParseLock] would change those digests, because it also reads files with CRLF line ends.
-var lockedProvider = lazy.Regexp(`(?ms)^provider "([^"]+)" \{$.*?^\}\n`)
-
 // LockedProviders returns the types of the providers in the lock file, such as aws.
 func (w *Dir) LockedProviders() (types []string) {
 	locked, _ := disk.ReadRegular(w.ResolvePath(disk.LockFileName)) // hashing the lock file reports an unreadable one
-	for _, match := range lockedProvider().FindAllSubmatch(locked, -1) {
-		types = append(types, path.Base(string(match[1])))
+	lock, _ := tfconfig.ParseLock(locked)                           // the tool reports a syntax error
+	for _, provider := range lock.Providers {
+		types = append(types, path.Base(provider.Address))
 	}
 	return types
 }
