@@ -14,6 +14,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"github.com/assize-iac/assize/internal/support/testkit"
 	"github.com/assize-iac/assize/internal/tooltest"
 )
 
@@ -45,7 +46,7 @@ func TestClients(t *testing.T) {
 				Dir:                 filepath.Join("testdata", "clients"),
 				RequireExplicitExec: true,
 				RequireUniqueNames:  true,
-				UpdateScripts:       *update,
+				UpdateScripts:       testkit.IsUpdating(),
 				Condition:           c.condition,
 				Cmds:                map[string]func(*testscript.TestScript, bool, []string){"exits": cmdExits, "block": c.writeBlock, "stack": c.cmdStack, "lock": c.cmdLock, "unlock": c.cmdUnlock, "download": c.cmdDownload},
 				Setup:               c.setup,

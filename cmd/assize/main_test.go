@@ -2,7 +2,6 @@ package main
 
 import (
 	"errors"
-	"flag"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -17,10 +16,9 @@ import (
 
 	"github.com/assize-iac/assize/internal/confine"
 	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/support/testkit"
 	"github.com/assize-iac/assize/internal/tooltest"
 )
-
-var update = flag.Bool("update", false, "rewrite what the scripts expect")
 
 func TestMain(m *testing.M) {
 	// Tests that run a command in this process evaluate in children of it.
@@ -131,7 +129,7 @@ func runScripts(t *testing.T, scripts []string) {
 		Files:               scripts,
 		RequireExplicitExec: true,
 		RequireUniqueNames:  true,
-		UpdateScripts:       *update,
+		UpdateScripts:       testkit.IsUpdating(),
 		Cmds:                map[string]func(*testscript.TestScript, bool, []string){"exits": cmdExits, "quiet": cmdQuiet, "page": cmdPage, "server": cmdServer, "fetch": cmdFetch, "forge": cmdForge, "deployed": cmdDeployed},
 		Setup: func(e *testscript.Env) error {
 			if name := strings.TrimPrefix(filepath.Base(e.WorkDir), "script-"); isToolFree(name) {

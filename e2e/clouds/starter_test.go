@@ -4,7 +4,6 @@ package clouds_test
 
 import (
 	"encoding/json"
-	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -12,10 +11,9 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/assize-iac/assize/internal/support/testkit"
 	"github.com/assize-iac/assize/tools/clouds"
 )
-
-var update = flag.Bool("update", false, "store the plans as the starter pack's fixtures")
 
 const starterDir = "../../internal/convert/setup/starter"
 
@@ -38,7 +36,7 @@ func TestStarterPack(t *testing.T) {
 				lines = append(lines, string(line))
 			}
 			plan := `{"format_version": "1.2", "errored": false, "planned_values": {}, "resource_changes": [` + "\n" + strings.Join(lines, ",\n") + "\n]}\n"
-			if *update {
+			if testkit.IsUpdating() {
 				s.check(os.WriteFile(filepath.Join(starterDir, "rules_test", provider+".json"), []byte(plan), 0o644))
 			}
 

@@ -21,6 +21,7 @@ import (
 	"github.com/assize-iac/assize/internal/httpbind"
 	"github.com/assize-iac/assize/internal/server/daemon"
 	"github.com/assize-iac/assize/internal/server/daemon/daemontest"
+	"github.com/assize-iac/assize/internal/support/testkit"
 )
 
 // A world is a server and a fake GitHub that has the repository acme/infra.
@@ -81,11 +82,7 @@ func (w world) connectRepository() v1.Repository {
 
 func (w world) await(what string, done func() bool) {
 	w.t.Helper()
-	for deadline := time.Now().Add(time.Minute); !done(); time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			w.t.Fatal("gave up waiting for", what)
-		}
-	}
+	testkit.WaitFor(w.t, what, time.Minute, func() (any, bool) { return nil, done() })
 }
 
 func (w world) connectDatabase() *pgx.Conn {

@@ -3,7 +3,6 @@ package plan_test
 import (
 	"bytes"
 	"encoding/json"
-	"flag"
 	"fmt"
 	"maps"
 	"os"
@@ -18,9 +17,8 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/testkit"
 )
-
-var update = flag.Bool("update", false, "write golden files")
 
 // realPlans reads every plan in the test data, keyed by name without the extension.
 func realPlans(t testing.TB) map[string][]byte {
@@ -84,26 +82,7 @@ func TestRealPlans(t *testing.T) {
 			}
 		}
 	}
-	checkGolden(t, "testdata/plans.golden", got.Bytes())
-}
-
-func checkGolden(t *testing.T, file string, got []byte) {
-	t.Helper()
-	if *update {
-		if err := os.MkdirAll(filepath.Dir(file), 0o755); err != nil {
-			t.Fatal(err)
-		}
-		if err := os.WriteFile(file, got, 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	want, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if diff := cmp.Diff(string(want), string(got)); diff != "" {
-		t.Errorf("%s (-want +got):\n%s", file, diff)
-	}
+	testkit.CheckGolden(t, "testdata/plans.golden", got.Bytes())
 }
 
 func TestRefusals(t *testing.T) {

@@ -2,18 +2,14 @@ package report_test
 
 import (
 	"bytes"
-	"flag"
-	"os"
-	"path/filepath"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/support/testkit"
 )
-
-var update = flag.Bool("update", false, "write the golden files")
 
 func TestGolden(t *testing.T) {
 	t.Parallel()
@@ -24,13 +20,13 @@ func TestGolden(t *testing.T) {
 		for _, format := range report.Formats() {
 			t.Run(name+"/"+format.Name, func(t *testing.T) {
 				t.Parallel()
-				checkGolden(t, name+"."+format.Name, renderFormat(t, format.Name, check, report.Options{Version: "1.2.3"}))
+				testkit.CheckGolden(t, "testdata/"+name+"."+format.Name, renderFormat(t, format.Name, check, report.Options{Version: "1.2.3"}))
 			})
 		}
 	}
 	t.Run("color", func(t *testing.T) {
 		t.Parallel()
-		checkGolden(t, "lesson.color", renderFormat(t, "text", lessonCheck(), report.Options{Color: true, Width: 72}))
+		testkit.CheckGolden(t, "testdata/lesson.color", renderFormat(t, "text", lessonCheck(), report.Options{Color: true, Width: 72}))
 	})
 }
 
@@ -57,21 +53,4 @@ func renderFormat(t testing.TB, format string, c api.Check, o report.Options) st
 	}
 	t.Fatalf("no format %s", format)
 	return ""
-}
-
-func checkGolden(t *testing.T, name, got string) {
-	t.Helper()
-	path := filepath.Join("testdata", name)
-	if *update {
-		if err := os.WriteFile(path, []byte(got), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	want, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if diff := cmp.Diff(string(want), got); diff != "" {
-		t.Errorf("%s (-want +got):\n%s", name, diff)
-	}
 }

@@ -2,7 +2,6 @@ package spec_test
 
 import (
 	"encoding/json"
-	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -15,9 +14,8 @@ import (
 	"github.com/assize-iac/assize/internal/confine"
 	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/spec"
+	"github.com/assize-iac/assize/internal/support/testkit"
 )
-
-var rewrite = flag.Bool("update", false, "rewrite what the cases want")
 
 // TestMain makes the test binary its own confined process, as main does for the
 // program.
@@ -90,10 +88,10 @@ func TestCases(t *testing.T) {
 			if strings.Contains(file, "good") == strings.HasPrefix(got, "error: ") {
 				t.Errorf("%s", got)
 			}
-			if diff := cmp.Diff(want, got); diff != "" && !*rewrite {
+			if diff := cmp.Diff(want, got); diff != "" && !testkit.IsUpdating() {
 				t.Errorf("(-want +got)\n%s", diff)
 			}
-			if *rewrite {
+			if testkit.IsUpdating() {
 				updateWant(t, a, file, got)
 			}
 		})

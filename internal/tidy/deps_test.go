@@ -24,6 +24,7 @@ var impurePackages = []string{
 	"internal/unitrun",
 	"internal/tofu/tofutest",
 	"internal/tooltest",
+	"internal/support/testkit",
 	"internal/guidetest",
 	"internal/rootmodule",
 	"internal/runner",

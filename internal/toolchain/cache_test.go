@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/internal/providerhost"
+	"github.com/assize-iac/assize/internal/support/testkit"
 )
 
 func TestInstallPrunesUnusedBinaries(t *testing.T) {
@@ -14,15 +15,15 @@ func TestInstallPrunesUnusedBinaries(t *testing.T) {
 	var pins []Pin
 	for _, version := range []string{"1.9.1", "1.10.0"} {
 		pin, err := s.Resolve(t.Context(), "tofu", version)
-		must(t, err)
-		must(t, os.Chtimes(filepath.Dir(s.binaryPath(pin)), time.Time{}, time.Now().Add(-providerhost.CacheAge-time.Hour)))
+		testkit.Must(t, err)
+		testkit.Must(t, os.Chtimes(filepath.Dir(s.binaryPath(pin)), time.Time{}, time.Now().Add(-providerhost.CacheAge-time.Hour)))
 		pins = append(pins, pin)
 		mustInstall(t, s, pins[0])
 	}
 	used, unused := pins[0], pins[1]
 
 	_, err := s.Resolve(t.Context(), "terraform", "1.4.6")
-	must(t, err)
+	testkit.Must(t, err)
 	if _, err := os.Stat(s.binaryPath(used)); err != nil {
 		t.Errorf("a binary in use was pruned: %v", err)
 	}

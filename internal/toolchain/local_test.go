@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/testkit"
 	"github.com/assize-iac/assize/internal/toolchain/selection"
 )
 
@@ -73,7 +74,7 @@ func TestLocalDownloadsOnlyWhenAllowed(t *testing.T) {
 func TestLocalRunsShimInStackDirectory(t *testing.T) {
 	l, m, url := newLocal(t)
 	shim := "#!/bin/sh\nread v <.terraform-version\n[ $v = 1.3.0 ] && echo '{\"terraform_version\":\"1.3.0\"}'\n"
-	must(t, os.WriteFile(filepath.Join(os.Getenv("PATH"), "terraform"), []byte(shim), 0o755))
+	testkit.Must(t, os.WriteFile(filepath.Join(os.Getenv("PATH"), "terraform"), []byte(shim), 0o755))
 	if got := findWith(t, l, ".terraform-version", "1.3.0", "ASSIZE_TOOL_MIRROR="+url); got != "terraform "+shim || m.requests.Load() != 0 {
 		t.Errorf("a version that the shim has: got %q", got)
 	}
@@ -99,9 +100,9 @@ func TestLocalSharesAndRepairsCache(t *testing.T) {
 	}
 	l.Env = []string{"ASSIZE_TOOL_MIRROR=" + url}
 	store, _, err := l.openStore()
-	must(t, err)
+	testkit.Must(t, err)
 	pin, _ := store.readRecord("tofu", "1.9.1")
-	must(t, os.Chmod(store.binaryPath(pin), 0o755))
-	must(t, os.WriteFile(store.binaryPath(pin), bytes.ToUpper(fakeProgram("1.9.1")), 0o755))
+	testkit.Must(t, os.Chmod(store.binaryPath(pin), 0o755))
+	testkit.Must(t, os.WriteFile(store.binaryPath(pin), bytes.ToUpper(fakeProgram("1.9.1")), 0o755))
 	find()
 }

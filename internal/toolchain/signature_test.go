@@ -14,6 +14,8 @@ import (
 	"github.com/ProtonMail/go-crypto/openpgp/armor"
 	"github.com/ProtonMail/go-crypto/openpgp/packet"
 	"github.com/opentofu/tofudl/branding"
+
+	"github.com/assize-iac/assize/internal/support/testkit"
 )
 
 // A signer has a key that expired long ago, as a vendor's will.
@@ -27,16 +29,16 @@ func newSigner(t *testing.T, lifetime uint32) signer {
 	then := func() time.Time { return time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC) }
 	config := &packet.Config{Algorithm: packet.PubKeyAlgoEdDSA, Time: then, KeyLifetimeSecs: lifetime}
 	entity, err := openpgp.NewEntity("mirror", "", "mirror@example.invalid", config)
-	must(t, err)
+	testkit.Must(t, err)
 	var public bytes.Buffer
 	w, err := armor.Encode(&public, openpgp.PublicKeyType, nil)
-	must(t, errors.Join(err, entity.Serialize(w), w.Close()))
+	testkit.Must(t, errors.Join(err, entity.Serialize(w), w.Close()))
 	return signer{entity, config, public.String()}
 }
 
 func (s signer) sign(t *testing.T, text string) string {
 	var signature bytes.Buffer
-	must(t, openpgp.DetachSign(&signature, s.entity, strings.NewReader(text), s.config))
+	testkit.Must(t, openpgp.DetachSign(&signature, s.entity, strings.NewReader(text), s.config))
 	return signature.String()
 }
 
@@ -61,7 +63,7 @@ func TestSignatures(t *testing.T) {
 	own, expired, stranger := newSigner(t, 0), newSigner(t, 3600), newSigner(t, 0)
 	armored := func(sums string) string {
 		var text bytes.Buffer
-		must(t, openpgp.ArmoredDetachSign(&text, own.entity, strings.NewReader(sums), own.config))
+		testkit.Must(t, openpgp.ArmoredDetachSign(&text, own.entity, strings.NewReader(sums), own.config))
 		return text.String()
 	}
 	by := func(s signer, extra string) func(string) string {
@@ -106,7 +108,7 @@ func TestSignatures(t *testing.T) {
 func TestUnsignedDownloadIsNotReusedWithKeyring(t *testing.T) {
 	s, _ := newStore(t)
 	_, err := s.Resolve(t.Context(), "tofu", "1.9.1")
-	must(t, err)
+	testkit.Must(t, err)
 	s.opts.Keyring = OfficialKeys
 	if _, err := s.Resolve(t.Context(), "tofu", "1.9.1"); !strings.Contains(fmt.Sprint(err), "is not signed") {
 		t.Errorf("got %v", err)
@@ -117,7 +119,7 @@ func TestReadKeyring(t *testing.T) {
 	key, dir := newSigner(t, 0).public, t.TempDir()
 	for text, valid := range map[string]bool{key: true, strings.ReplaceAll(key, "\n", "\r\n"): true, "": false, "<html>": false, key[:100]: false, key + strings.Repeat("\n", maxKey): false} {
 		file := filepath.Join(dir, "key.asc")
-		must(t, os.WriteFile(file, []byte(text), 0o600))
+		testkit.Must(t, os.WriteFile(file, []byte(text), 0o600))
 		if got, err := ReadKeyring(file); (err == nil) != valid || valid && got != text {
 			t.Errorf("%.40q: %v", text, err)
 		}

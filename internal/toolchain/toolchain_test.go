@@ -14,14 +14,9 @@ import (
 	"sync"
 	"sync/atomic"
 	"testing"
-)
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
+	"github.com/assize-iac/assize/internal/support/testkit"
+)
 
 func fakeProgram(version string) []byte {
 	return fmt.Appendf(nil, "#!/bin/sh\necho '{\"terraform_version\":%q}'\n", version)
@@ -70,14 +65,14 @@ func newStore(t *testing.T) (*Store, *mirror) {
 	server := httptest.NewServer(m)
 	t.Cleanup(server.Close)
 	s := New(Options{Dir: t.TempDir(), Path: t.TempDir(), Mirror: "http://user:secret@" + server.Listener.Addr().String() + "/"})
-	must(t, os.WriteFile(s.opts.Path+"/terraform", fakeProgram("1.5.7"), 0o755))
+	testkit.Must(t, os.WriteFile(s.opts.Path+"/terraform", fakeProgram("1.5.7"), 0o755))
 	return s, m
 }
 
 func mustInstall(t *testing.T, s *Store, pin Pin) string {
 	t.Helper()
 	path, err := s.Install(t.Context(), pin)
-	must(t, err)
+	testkit.Must(t, err)
 	if got, _ := os.ReadFile(path); !bytes.Equal(got, fakeProgram(pin.Version)) || pin.Digest != fmt.Sprintf("sha256:%x", sha256.Sum256(got)) {
 		t.Errorf("%+v: installed %q", pin, got)
 	}
@@ -113,8 +108,8 @@ func TestResolveErrors(t *testing.T) {
 			t.Errorf("%s: got %v, want %q", selected, err, want)
 		}
 	}
-	must(t, os.Remove(s.opts.Dir+"/tmp"))
-	must(t, os.WriteFile(s.opts.Path+"/tofu", []byte("#!/bin/sh\nexit 1\n"), 0o755))
+	testkit.Must(t, os.Remove(s.opts.Dir+"/tmp"))
+	testkit.Must(t, os.WriteFile(s.opts.Path+"/tofu", []byte("#!/bin/sh\nexit 1\n"), 0o755))
 	for name, want := range map[string]string{"tofu": "shim", "sh": "invalid tool"} {
 		if _, err := s.Resolve(t.Context(), name, ""); !strings.Contains(fmt.Sprint(err), want) {
 			t.Errorf("%s: got %v, want %q", name, err, want)
@@ -125,8 +120,8 @@ func TestResolveErrors(t *testing.T) {
 func TestPinSurvivesUpgrade(t *testing.T) {
 	s, _ := newStore(t)
 	old, err := s.Resolve(t.Context(), "", "")
-	must(t, err)
-	must(t, os.WriteFile(s.opts.Path+"/terraform", fakeProgram("1.11.4"), 0o755))
+	testkit.Must(t, err)
+	testkit.Must(t, os.WriteFile(s.opts.Path+"/terraform", fakeProgram("1.11.4"), 0o755))
 	if pin, err := s.Resolve(t.Context(), "", ""); pin.Version != "1.11.4" {
 		t.Errorf("after the upgrade: %+v, %v", pin, err)
 	}
@@ -138,10 +133,10 @@ func TestInstallVerifies(t *testing.T) {
 	replica, _ := newStore(t)
 	for _, name := range []string{"tofu", "terraform"} {
 		pin, err := s.Resolve(t.Context(), name, "")
-		must(t, err)
+		testkit.Must(t, err)
 		path := mustInstall(t, replica, pin)
-		must(t, os.Chmod(path, 0o755))
-		must(t, os.Truncate(path, 3))
+		testkit.Must(t, os.Chmod(path, 0o755))
+		testkit.Must(t, os.Truncate(path, 3))
 		mustInstall(t, replica, pin)
 		for _, pin.Digest = range []string{"sha256:" + strings.Repeat("0", 64), "../x"} {
 			if _, err := replica.Install(t.Context(), pin); err == nil {

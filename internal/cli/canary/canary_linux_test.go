@@ -24,6 +24,7 @@ import (
 	"github.com/assize-iac/assize/internal/remote/sandbox"
 	"github.com/assize-iac/assize/internal/server/daemon"
 	"github.com/assize-iac/assize/internal/server/daemon/daemontest"
+	"github.com/assize-iac/assize/internal/support/testkit"
 	"github.com/assize-iac/assize/internal/tooltest"
 )
 
@@ -37,13 +38,6 @@ func TestMain(m *testing.M) {
 	bin, _ := tooltest.Dir()
 	os.Setenv("PATH", bin+string(os.PathListSeparator)+os.Getenv("PATH"))
 	m.Run()
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 // runAssize requires an exit code and a part of the output, and returns standard output.
@@ -74,7 +68,7 @@ func TestCanary(t *testing.T) {
 	}
 	var err error
 	f.api, err = client.New(client.Server{URL: f.URL, Token: f.Token, CA: f.CA})
-	must(t, err)
+	testkit.Must(t, err)
 	t.Run("pull request", f.pullRequest)
 	t.Run("upload", f.upload)
 }
@@ -85,7 +79,7 @@ func (f fixture) pullRequest(t *testing.T) {
 	id := f.github.Connect(f.api, f.Client(t), f.URL, f.Organisation, r.Name, "").ID
 	var graph v1.RepositoryGraph
 	for ; len(graph.Stacks) == 0; time.Sleep(50 * time.Millisecond) {
-		must(t, f.api.Ask(t.Context(), v1.ShowRepositoryGraph{Repository: id}, &graph))
+		testkit.Must(t, f.api.Ask(t.Context(), v1.ShowRepositoryGraph{Repository: id}, &graph))
 	}
 	command := "server canary --timeout 3m " + graph.Stacks[0].StackName
 	runAssize(t, command+" --repository acme/infra", 1, canary.TokenVariable)
@@ -114,7 +108,7 @@ func (f fixture) upload(t *testing.T) {
 	runAssize(t, "run list dark", 0, "discarded")
 	file := filepath.Join(t.TempDir(), "canary.json")
 	document := runAssize(t, "server canary dark", 0, `"source": "upload"`)
-	must(t, os.WriteFile(file, []byte(document), 0o600))
+	testkit.Must(t, os.WriteFile(file, []byte(document), 0o600))
 	runAssize(t, "server canary --verify "+file, 0, "no forge was tested")
 	runAssize(t, "server canary --repository acme/infra --verify "+file, 3, "the forge was not tested")
 	runAssize(t, "server canary --build abc --verify "+file, 3, `not "abc"`)
@@ -153,7 +147,7 @@ func (c leakySandboxes) Ask(ctx context.Context, in httpbind.Request, out any) e
 }
 
 func decodeEvidence(t *testing.T, document string) (e *canary.Evidence) {
-	must(t, json.Unmarshal([]byte(document), &e))
+	testkit.Must(t, json.Unmarshal([]byte(document), &e))
 	return e
 }
 
@@ -161,7 +155,7 @@ func decodeEvidence(t *testing.T, document string) (e *canary.Evidence) {
 func testConditions(t *testing.T, document string) {
 	e := decodeEvidence(t, document)
 	want := canary.Requirements{Build: executable.Build(), Region: e.Final.Attempts[0].Host, Repository: "acme/infra"}
-	must(t, e.Validate(want))
+	testkit.Must(t, e.Validate(want))
 	for message, change := range map[string]func(){
 		"format is":                func() { e.Format = "" },
 		"not applied":              func() { e.Final.Run.Status = "uncertain" },

@@ -1,7 +1,6 @@
 package setup
 
 import (
-	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -12,6 +11,7 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/support/testkit"
 )
 
 func writeCheckout(t *testing.T, archive *txtar.Archive) string {
@@ -50,8 +50,6 @@ func describeProposal(p Proposal) string {
 	return b.String()
 }
 
-var update = flag.Bool("update", false, "rewrite the golden files")
-
 // Each archive is a repository, with the expected proposal in a golden file.
 func TestPropose(t *testing.T) {
 	names, _ := filepath.Glob("testdata/*.txtar")
@@ -63,7 +61,7 @@ func TestPropose(t *testing.T) {
 			}
 			golden := strings.TrimSuffix(name, "txtar") + "golden"
 			got := writeProposal(t, writeCheckout(t, archive))
-			if *update {
+			if testkit.IsUpdating() {
 				if err := os.WriteFile(golden, []byte(got), 0o644); err != nil {
 					t.Fatal(err)
 				}

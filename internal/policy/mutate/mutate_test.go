@@ -1,7 +1,6 @@
 package mutate_test
 
 import (
-	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -16,9 +15,8 @@ import (
 	"github.com/assize-iac/assize/internal/policy/mutate"
 	"github.com/assize-iac/assize/internal/policy/regoengine"
 	"github.com/assize-iac/assize/internal/policy/rules"
+	"github.com/assize-iac/assize/internal/support/testkit"
 )
-
-var update = flag.Bool("update", false, "rewrite the golden files")
 
 var engines = []policy.Engine{rules.Engine{}, regoengine.New(), cueengine.New()}
 
@@ -67,7 +65,7 @@ func TestGolden(t *testing.T) {
 			}
 		}
 		golden := filepath.Join("testdata", name+".golden")
-		if *update {
+		if testkit.IsUpdating() {
 			if err := os.WriteFile(golden, []byte(b.String()), 0o644); err != nil {
 				t.Fatal(err)
 			}

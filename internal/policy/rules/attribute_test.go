@@ -1,37 +1,15 @@
 package rules_test
 
 import (
-	"flag"
 	"fmt"
-	"os"
-	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/support/testkit"
 )
-
-var update = flag.Bool("update", false, "rewrite the golden files")
-
-// checkGolden compares got with a file below testdata.
-func checkGolden(t *testing.T, name, got string) {
-	t.Helper()
-	path := filepath.Join("testdata", name)
-	if *update {
-		if err := os.WriteFile(path, []byte(got), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	want, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if diff := cmp.Diff(string(want), got); diff != "" {
-		t.Error(diff)
-	}
-}
 
 // changeJSON returns one created resource, as both tools write it.
 func changeJSON(after, unknown, sensitive string) string {
@@ -90,7 +68,7 @@ func TestOperators(t *testing.T) {
 		}
 		b.WriteString("\n")
 	}
-	checkGolden(t, "operators.golden", b.String())
+	testkit.CheckGolden(t, "testdata/operators.golden", b.String())
 	if strings.Contains(strings.ReplaceAll(b.String(), `"hunter2" @`, ""), `is "hunter2"`) {
 		t.Error("a secret is quoted")
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/support/testkit"
 )
 
 // changeEntry returns one resource change; rest is more JSON of the entry.
@@ -318,7 +319,7 @@ func TestRealPlans(t *testing.T) {
 			if strings.Contains(b.String(), "CANARY") {
 				t.Error("a secret of the plan is in a message")
 			}
-			checkGolden(t, filepath.Join("plans", strings.TrimSuffix(name, ".json")+".golden"), b.String())
+			testkit.CheckGolden(t, filepath.Join("testdata", "plans", strings.TrimSuffix(name, ".json")+".golden"), b.String())
 		})
 	}
 }

@@ -1,7 +1,6 @@
 package translate_test
 
 import (
-	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -15,12 +14,10 @@ import (
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/policy/rules"
 	"github.com/assize-iac/assize/internal/policy/translate"
+	"github.com/assize-iac/assize/internal/support/testkit"
 )
 
-var (
-	update = flag.Bool("update", false, "rewrite the golden files")
-	root   = filepath.Join("..", "..", "..", "testdata")
-)
+var root = filepath.Join("..", "..", "..", "testdata")
 
 func readFile(t testing.TB, path ...string) []byte {
 	t.Helper()
@@ -43,7 +40,7 @@ func TestLesson(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	checkGolden(t, "lesson.rego", text)
+	testkit.CheckGolden(t, "testdata/lesson.rego", text)
 	blocks := strings.Split(text, "\n# rule: ")[1:]
 	if len(blocks) != len(loaded) {
 		t.Fatalf("%d blocks for %d rules", len(blocks), len(loaded))
@@ -64,21 +61,7 @@ func TestLesson(t *testing.T) {
 	if cue, err := translate.CUE(loaded[:9]); err != nil { // the tenth warns
 		t.Error(err)
 	} else {
-		checkGolden(t, "lesson.cue", cue)
-	}
-}
-
-// checkGolden compares got with a file below testdata.
-func checkGolden(t *testing.T, name, got string) {
-	t.Helper()
-	path := filepath.Join("testdata", name)
-	if *update {
-		if err := os.WriteFile(path, []byte(got), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if diff := cmp.Diff(string(readFile(t, path)), got); diff != "" {
-		t.Errorf("%s (-want +got):\n%s", path, diff)
+		testkit.CheckGolden(t, "testdata/lesson.cue", cue)
 	}
 }
 

@@ -17,6 +17,7 @@ import (
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/remote/attempt/archive"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/support/testkit"
 )
 
 const ordinary = `
@@ -180,9 +181,9 @@ exec "$(dirname "$0")/real"
 
 func providerBinary(t *testing.T) []byte {
 	path, err := exec.LookPath("terraform-provider-random")
-	must(t, err)
+	testkit.Must(t, err)
 	data, err := os.ReadFile(path)
-	must(t, err)
+	testkit.Must(t, err)
 	return data
 }
 
@@ -202,12 +203,12 @@ func TestCachedProviderIsNotDownloaded(t *testing.T) {
 	t.Parallel()
 	s := newServer(t, "terraform", nil)
 	staging := filepath.Join(s.boot.ProviderCache, "staging")
-	must(t, os.Mkdir(staging, 0o755))
-	must(t, os.WriteFile(filepath.Join(staging, "terraform-provider-random"), providerBinary(t), 0o755))
+	testkit.Must(t, os.Mkdir(staging, 0o755))
+	testkit.Must(t, os.WriteFile(filepath.Join(staging, "terraform-provider-random"), providerBinary(t), 0o755))
 	checksum, err := dirhash.HashDir(staging, "", dirhash.Hash1)
-	must(t, err)
+	testkit.Must(t, err)
 	digest := archive.ProviderDigest(checksum)
-	must(t, os.Rename(staging, filepath.Join(s.boot.ProviderCache, digest)))
+	testkit.Must(t, os.Rename(staging, filepath.Join(s.boot.ProviderCache, digest)))
 	// The mirror and the server know of the package but cannot deliver it.
 	s.boot.ProviderMirror = s.boot.Server + "/blob"
 	s.stored["index.json"], s.stored[digest] = []byte(`{"versions":{"3.0.0":{}}}`), nil

@@ -14,6 +14,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/redact"
 	"github.com/assize-iac/assize/internal/remote/attempt"
+	"github.com/assize-iac/assize/internal/support/testkit"
 )
 
 func TestLargeLogSurvivesOutage(t *testing.T) {
@@ -29,15 +30,15 @@ func TestLargeLogSurvivesOutage(t *testing.T) {
 	defer server.Close()
 	address, _ := url.Parse(server.URL)
 	log, err := newLog(t.TempDir(), &client{http: server.Client(), url: address, deadline: time.Now().Add(time.Hour)})
-	must(t, err)
+	testkit.Must(t, err)
 	redacted := redact.New([]string{"canary"}).Writer(log)
 	w := io.MultiWriter(want, &stateGuard{to: redacted})
 	for i := range byte(50) {
 		w.Write(append(bytes.Repeat([]byte{'Z' + i}, 1<<20), '\n'))
 	}
 	close(up)
-	must(t, redacted.Close())
-	must(t, log.Close())
+	testkit.Must(t, redacted.Close())
+	testkit.Must(t, log.Close())
 	if !bytes.Equal(got.Sum(nil), want.Sum(nil)) {
 		t.Error("the server received other bytes than were written")
 	}

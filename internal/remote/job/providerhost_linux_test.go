@@ -16,6 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/remote/attempt/archive"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/support/testkit"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
@@ -33,11 +34,11 @@ resource "probe_thing" "a" { name = "a" }
 func newProbeServer(t *testing.T, files map[string]string) (s *fakeServer, digest string) {
 	dir, packed := t.TempDir(), new(bytes.Buffer)
 	script := fmt.Sprintf("#!/bin/sh\nprobe=/run/assize/%s\n[ -e $probe ] || probe=%q\nexec \"$probe\" -probe-provider\n", filepath.Base(os.Args[0]), os.Args[0])
-	must(t, os.WriteFile(filepath.Join(dir, "terraform-provider-probe"), []byte(script), 0o755))
-	must(t, os.WriteFile(filepath.Join(dir, "terraform-provider-probe_platform"), providerBinary(t), 0o755))
-	must(t, archive.PackProvider(packed, dir))
+	testkit.Must(t, os.WriteFile(filepath.Join(dir, "terraform-provider-probe"), []byte(script), 0o755))
+	testkit.Must(t, os.WriteFile(filepath.Join(dir, "terraform-provider-probe_platform"), providerBinary(t), 0o755))
+	testkit.Must(t, archive.PackProvider(packed, dir))
 	digest, err := archive.HashProvider(dir)
-	must(t, err)
+	testkit.Must(t, err)
 	files[lockFile] = fmt.Sprintf("provider \"registry.opentofu.org/example/probe\" {\n version = \"1.0.0\"\n hashes = [%q]\n}", archive.ProviderChecksum(digest))
 	s = newServer(t, "tofu", files)
 	s.boot.ProviderCache, s.ProviderHost, s.stored[digest] = "", hostOn, packed.Bytes()
@@ -57,11 +58,11 @@ func (s *fakeServer) planProbe(env ...attempt.Variable) (log, calls string) {
 	log = s.expectPhase(run.PhasePlan, run.OutcomeSucceeded, "1 to add")
 	s.HostUse = s.result.HostUse
 	root, err := os.OpenRoot(s.t.TempDir())
-	must(s.t, err)
+	testkit.Must(s.t, err)
 	defer root.Close()
-	must(s.t, archive.Unpack(bytes.NewReader(s.stored[string(run.FileObserved)]), root, nil))
+	testkit.Must(s.t, archive.Unpack(bytes.NewReader(s.stored[string(run.FileObserved)]), root, nil))
 	text, err := root.ReadFile("calls")
-	must(s.t, err)
+	testkit.Must(s.t, err)
 	return log, string(text)
 }
 
@@ -95,8 +96,8 @@ func TestCIJobShowsItsPlanWithoutProviders(t *testing.T) {
 	t.Setenv("TF_CLI_CONFIG_FILE", os.DevNull)
 	s.boot.ProviderMirror = t.TempDir()
 	installed := filepath.Join(s.boot.ProviderMirror, "registry.opentofu.org/example/probe/1.0.0", runtime.GOOS+"_"+runtime.GOARCH)
-	must(t, os.MkdirAll(filepath.Dir(installed), 0o755))
-	must(t, archive.UnpackProvider(bytes.NewReader(s.stored[digest]), digest, installed))
+	testkit.Must(t, os.MkdirAll(filepath.Dir(installed), 0o755))
+	testkit.Must(t, archive.UnpackProvider(bytes.NewReader(s.stored[digest]), digest, installed))
 	s.job = &Host{Dir: filepath.Join(t.TempDir(), "run"), Log: io.Discard, Schemas: Schemas{}}
 	s.planProbe()
 	delete(s.stored, digest)
@@ -131,10 +132,10 @@ func TestHostSwitches(t *testing.T) {
 		{variable: "yes", want: `: invalid ASSIZE_PROVIDER_HOST "yes": must be auto, on or off`},
 	} {
 		tree, err := os.OpenRoot(t.TempDir())
-		must(t, err)
+		testkit.Must(t, err)
 		defer tree.Close()
 		if c.setting != "" {
-			must(t, tree.WriteFile("assize.yaml", []byte("provider_host: "+c.setting), 0o644))
+			testkit.Must(t, tree.WriteFile("assize.yaml", []byte("provider_host: "+c.setting), 0o644))
 		}
 		j := &job{Manifest: attempt.Manifest{ProviderHost: c.server}, boot: attempt.Bootstrap{ProviderHost: c.agent},
 			stack: runner.New(tofu.Tool{Env: []string{hostVariable + "=" + c.variable}}, "")}

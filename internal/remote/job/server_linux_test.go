@@ -36,6 +36,7 @@ import (
 	"github.com/assize-iac/assize/internal/remote/sandbox"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/spec"
+	"github.com/assize-iac/assize/internal/support/testkit"
 	"github.com/assize-iac/assize/internal/tofu"
 	"github.com/assize-iac/assize/internal/tooltest"
 	"github.com/assize-iac/assize/internal/unitrun"
@@ -86,11 +87,11 @@ type fakeServer struct {
 
 func newServer(t *testing.T, tool string, files map[string]string) *fakeServer {
 	path, err := exec.LookPath(tool)
-	must(t, err)
+	testkit.Must(t, err)
 	digest, err := tofu.Tool{Path: path, Digests: &toolDigests}.Digest()
-	must(t, err)
+	testkit.Must(t, err)
 	version, err := tofu.NewSession(tofu.Config{Tool: tofu.Tool{Name: tool, Path: path, Digests: &toolDigests}, Console: tofu.Console{Err: io.Discard}}).Version(t.Context())
-	must(t, err)
+	testkit.Must(t, err)
 	s := &fakeServer{t: t, schemas: map[string][]byte{}, stored: map[string][]byte{"configuration": packFiles(t, files)}, Manifest: attempt.Manifest{
 		Run: "run_1", Organisation: "acme", Stack: "app", Tool: api.Tool{Name: tool, Version: version, Digest: digest}}}
 	mux := http.NewServeMux()
@@ -114,7 +115,7 @@ func newServer(t *testing.T, tool string, files map[string]string) *fakeServer {
 	s.boot = attempt.Bootstrap{Server: server.URL, Token: "bootstrap-token", Tool: path, ProviderCache: t.TempDir(),
 		CA: string(pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: server.Certificate().Raw}))}
 	s.boot.ToolStamp = tofu.Tool{Path: path, Digests: &toolDigests}.Stamp()
-	must(t, os.Chmod(s.boot.ProviderCache, 0o755))
+	testkit.Must(t, os.Chmod(s.boot.ProviderCache, 0o755))
 	s.sandboxes = sandbox.New(sandbox.Options{Dir: t.TempDir(), ServerHost: server.Listener.Addr().String()})
 	return s
 }
@@ -125,7 +126,7 @@ func packFiles(t *testing.T, files map[string]string) []byte {
 		tree[name] = &fstest.MapFile{Data: []byte(text), Mode: 0o755}
 	}
 	var packed bytes.Buffer
-	must(t, archive.Pack(&packed, tree, slices.Sorted(maps.Keys(files))))
+	testkit.Must(t, archive.Pack(&packed, tree, slices.Sorted(maps.Keys(files))))
 	return packed.Bytes()
 }
 
@@ -244,18 +245,18 @@ func (s *fakeServer) expectPhase(phase run.Phase, outcome run.Outcome, texts ...
 
 func (s *fakeServer) executePhase() (status any) {
 	if s.job != nil {
-		must(s.t, os.RemoveAll(s.job.Dir))
-		must(s.t, os.Mkdir(s.job.Dir, 0o700))
+		testkit.Must(s.t, os.RemoveAll(s.job.Dir))
+		testkit.Must(s.t, os.Mkdir(s.job.Dir, 0o700))
 		_, err := s.job.Execute(s.boot)
 		return err
 	}
 	stdin, err := json.Marshal(s.boot)
-	must(s.t, err)
+	testkit.Must(s.t, err)
 	ctx := context.Background()
-	must(s.t, s.sandboxes.Create(ctx, sandbox.Spec{Name: "run", Args: []string{attempt.Argument}, Stdin: stdin,
+	testkit.Must(s.t, s.sandboxes.Create(ctx, sandbox.Spec{Name: "run", Args: []string{attempt.Argument}, Stdin: stdin,
 		ReadOnly: []string{s.boot.Tool, cmp.Or(s.boot.ProviderCache, s.boot.Tool), cmp.Or(s.boot.Terragrunt, s.boot.Tool)}, Timeout: 5 * time.Minute}))
 	status, err = s.sandboxes.Wait(ctx, "run")
-	must(s.t, cmp.Or(err, s.sandboxes.Delete(ctx, "run")))
+	testkit.Must(s.t, cmp.Or(err, s.sandboxes.Delete(ctx, "run")))
 	return status
 }
 

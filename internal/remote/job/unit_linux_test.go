@@ -9,6 +9,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/support/testkit"
 )
 
 // newUnitServer runs the unit app, which has the given configuration and one variable.
@@ -28,9 +29,9 @@ remote_state {
 		"app/main.tf":        "variable \"value\" {}\nresource \"terraform_data\" \"a\" { input = \"<${var.value}>\" }",
 	})
 	program, err := filepath.Abs("../../../.bin/e2e/terragrunt-1.0")
-	must(t, err)
+	testkit.Must(t, err)
 	s.boot.Terragrunt, err = filepath.EvalSymlinks(program)
-	must(t, err)
+	testkit.Must(t, err)
 	s.Directory, s.Request.Commit = "app", "0123456789abcdef"
 	s.Repository = &attempt.Repository{Key: "app", Mode: "plan", Branch: "topic", Name: "acme/infra", Forge: "https://forge.example.test"}
 	return s

@@ -11,14 +11,16 @@ import (
 
 	"golang.org/x/net/bpf"
 	"golang.org/x/sys/unix"
+
+	"github.com/assize-iac/assize/internal/support/testkit"
 )
 
 func writeFiles(t *testing.T, dir string, files map[string]string) {
 	defer unix.Umask(unix.Umask(0o022))
 	for name, text := range files {
 		path := filepath.Join(dir, name)
-		must(t, os.MkdirAll(filepath.Dir(path), 0o755))
-		must(t, os.WriteFile(path, []byte(text), 0o644))
+		testkit.Must(t, os.MkdirAll(filepath.Dir(path), 0o755))
+		testkit.Must(t, os.WriteFile(path, []byte(text), 0o644))
 	}
 }
 
@@ -48,14 +50,14 @@ func TestVisibleFiles(t *testing.T) {
 	})
 	t.Setenv("SSL_CERT_FILE", host+"/ca.pem")
 	shared := host + "/a b"
-	must(t, os.Chmod(host+"/private", 0o600))
-	must(t, os.Chmod(shared+"/file", 0o666))
-	must(t, os.Symlink("../store/linked", shared+"/link"))
-	must(t, os.Symlink(shared, host+"/alias"))
+	testkit.Must(t, os.Chmod(host+"/private", 0o600))
+	testkit.Must(t, os.Chmod(shared+"/file", 0o666))
+	testkit.Must(t, os.Symlink("../store/linked", shared+"/link"))
+	testkit.Must(t, os.Symlink(shared, host+"/alias"))
 	l := newLocal(t, Options{Dir: shared + "/runs", Hide: []string{host + "/alias/data", shared + "/key", host + "/missing"}})
 	neighbour := shellSpec("sleep 60")
 	neighbour.Name = "neighbour"
-	must(t, l.Create(t.Context(), neighbour))
+	testkit.Must(t, l.Create(t.Context(), neighbour))
 	spec := shellSpec(`
 		cd "$SHARED"
 		test "$(cat file link data/tools/tofu ../private ../alias/file "$SSL_CERT_FILE")" = xxxxxx
@@ -111,7 +113,7 @@ func TestFindCgroup(t *testing.T) {
 func TestSyscallFilter(t *testing.T) {
 	const native = unix.AUDIT_ARCH_X86_64
 	vm, err := bpf.NewVM(syscallFilter(native))
-	must(t, err)
+	testkit.Must(t, err)
 	for call, allowed := range map[[5]uint32]bool{
 		{unix.SYS_READ, native}:                     true,
 		{unix.SYS_SOCKET, native, 4: unix.AF_INET}:  true,

@@ -9,6 +9,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"github.com/assize-iac/assize/internal/support/testkit"
 )
 
 // untilStopped ends a script, like a runner, once it has been told to stop.
@@ -81,7 +83,7 @@ func TestCPULimitWithCgroup(t *testing.T) {
 		t.Error("a cgroup without the controller was accepted")
 	}
 	writeFiles(t, dir, map[string]string{"cpu.max": "", "cpu.weight": ""})
-	must(t, limitCPU(dir, 2))
+	testkit.Must(t, limitCPU(dir, 2))
 	if got := readText(dir, "cpu.max") + "," + readText(dir, "cpu.weight"); got != "200000 100000,50" {
 		t.Errorf("got %s", got)
 	}
@@ -91,9 +93,9 @@ func TestExpose(t *testing.T) {
 	host := t.TempDir()
 	writeFiles(t, host, map[string]string{"tools/file": "x", "tools/data/key": "x"})
 	tools, data := filepath.Join(host, "tools"), filepath.Join(host, "tools/data")
-	must(t, os.Symlink(data, host+"/link"))
-	must(t, os.Symlink("/etc", host+"/etc"))
-	must(t, CheckExposed(tools, []string{data}))
+	testkit.Must(t, os.Symlink(data, host+"/link"))
+	testkit.Must(t, os.Symlink("/etc", host+"/etc"))
+	testkit.Must(t, CheckExposed(tools, []string{data}))
 	for path, want := range map[string]string{
 		"tools": "absolute", host + "/missing": "no such file", "/": "its own", "/tmp/": "its own", host + "/etc": "its own",
 		"/proc/sys": "outside /proc", data + "/key": "must not read", host + "/link": "must not read",

@@ -16,6 +16,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/assize-iac/assize/internal/support/testkit"
 )
 
 func eventually(t *testing.T, done func() bool) {
@@ -38,8 +40,8 @@ func expectState(t *testing.T, l *Local, want State) Status {
 
 func TestCheckLeavesNothing(t *testing.T) {
 	t.Chdir(t.TempDir())
-	must(t, newLocal(t, Options{Dir: "new/dir"}).Check(t.Context()))
-	must(t, os.Remove("new/dir"))
+	testkit.Must(t, newLocal(t, Options{Dir: "new/dir"}).Check(t.Context()))
+	testkit.Must(t, os.Remove("new/dir"))
 }
 
 func TestExitReason(t *testing.T) {
@@ -72,7 +74,7 @@ func TestCreateStartsOnce(t *testing.T) {
 
 func TestInterruptedCreateIsAnExit(t *testing.T) {
 	l := newLocal(t, Options{})
-	must(t, os.Mkdir(filepath.Join(l.opts.Dir, "run"), 0o700))
+	testkit.Must(t, os.Mkdir(filepath.Join(l.opts.Dir, "run"), 0o700))
 	expectFailure(t, l, shellSpec("true"), "was killed")
 }
 
@@ -92,13 +94,13 @@ func TestOutlivesItsCreator(t *testing.T) {
 
 func TestEndsWithItsDirectory(t *testing.T) {
 	l := newLocal(t, Options{})
-	must(t, l.Create(t.Context(), shellSpec(`flock lock sh -c 'echo >ready; sleep 600'`)))
+	testkit.Must(t, l.Create(t.Context(), shellSpec(`flock lock sh -c 'echo >ready; sleep 600'`)))
 	path := filepath.Join(l.opts.Dir, "run")
 	eventually(t, func() bool { return readText(path, "work/ready") != "" })
 	lock, err := os.Open(path + "/work/lock")
-	must(t, err)
+	testkit.Must(t, err)
 	defer lock.Close()
-	must(t, os.RemoveAll(path))
+	testkit.Must(t, os.RemoveAll(path))
 	eventually(t, func() bool { return syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) == nil })
 }
 
@@ -106,18 +108,18 @@ func TestNothingSurvives(t *testing.T) {
 	for _, c := range []struct{ unconfined, crash bool }{{false, false}, {false, true}, {true, false}, {true, true}} {
 		l := newLocal(t, Options{Unconfined: c.unconfined})
 		// timeout starts a process group. The lock shows whether its child lives.
-		must(t, l.Create(t.Context(), shellSpec(`mkdir -p a/b/c; chmod 0 a/b a; timeout 600 flock lock sh -c 'echo >ready; sleep 600' & wait`)))
+		testkit.Must(t, l.Create(t.Context(), shellSpec(`mkdir -p a/b/c; chmod 0 a/b a; timeout 600 flock lock sh -c 'echo >ready; sleep 600' & wait`)))
 		path := filepath.Join(l.opts.Dir, "run")
 		eventually(t, func() bool { return readText(path, "work/ready") != "" })
 		lock, err := os.Open(path + "/work/lock")
-		must(t, err)
+		testkit.Must(t, err)
 		defer lock.Close()
 		cgroup := readText(path, cgroupFile)
 		if pid := expectState(t, l, Running).PID; c.crash && pid > 0 {
-			must(t, syscall.Kill(pid, syscall.SIGKILL))
+			testkit.Must(t, syscall.Kill(pid, syscall.SIGKILL))
 			expectFailure(t, l, shellSpec("true"), "was killed")
 		}
-		must(t, l.Delete(t.Context(), "run"))
+		testkit.Must(t, l.Delete(t.Context(), "run"))
 		expectState(t, l, Absent)
 		eventually(t, func() bool { return syscall.Flock(int(lock.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) == nil })
 		if _, err := os.Stat(cgroup); err == nil {
@@ -137,7 +139,7 @@ func TestInvalidNames(t *testing.T) {
 
 func TestInterruptSignalsOnceAndWaits(t *testing.T) {
 	l := newLocal(t, Options{})
-	must(t, l.Create(t.Context(), shellSpec(`n=0; trap 'n=$((n+1))' TERM; echo >ready; until [ $n != 0 ]; do sleep 0.02; done; sleep 0.3; exit $n`)))
+	testkit.Must(t, l.Create(t.Context(), shellSpec(`n=0; trap 'n=$((n+1))' TERM; echo >ready; until [ $n != 0 ]; do sleep 0.02; done; sleep 0.3; exit $n`)))
 	eventually(t, func() bool { return readText(l.opts.Dir, "run/work/ready") != "" })
 	if status, err := l.Interrupt(t.Context(), "run"); err != nil || status.ExitCode != 1 {
 		t.Errorf("got %+v, %v; want the exit code of one signal", status, err)

@@ -19,6 +19,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/assize-iac/assize/internal/support/testkit"
 )
 
 // commands are the test binary's entry points as a child process.
@@ -75,13 +77,6 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-func must(t testing.TB, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 // newLocal returns a Local without name servers whose sandboxes end with the test.
 func newLocal(t testing.TB, opts Options) *Local {
 	if opts.Dir == "" {
@@ -91,9 +86,9 @@ func newLocal(t testing.TB, opts Options) *Local {
 	l.nameservers = func() []string { return nil }
 	t.Cleanup(func() {
 		names, err := l.List(context.Background())
-		must(t, err)
+		testkit.Must(t, err)
 		for _, name := range names {
-			must(t, l.Delete(context.Background(), name))
+			testkit.Must(t, l.Delete(context.Background(), name))
 		}
 	})
 	return l
@@ -107,10 +102,10 @@ func shellSpec(script string) Spec {
 
 func runToEnd(t *testing.T, l *Local, spec Spec) Status {
 	t.Helper()
-	must(t, l.Create(t.Context(), spec))
+	testkit.Must(t, l.Create(t.Context(), spec))
 	status, err := l.Wait(t.Context(), spec.Name)
-	must(t, err)
-	must(t, l.Delete(t.Context(), spec.Name))
+	testkit.Must(t, err)
+	testkit.Must(t, l.Delete(t.Context(), spec.Name))
 	return status
 }
 
@@ -135,11 +130,11 @@ func TestOrdinaryUser(t *testing.T) {
 	}
 	const user = 54321
 	dir, err := os.MkdirTemp("/tmp", "sandbox-test")
-	must(t, err)
+	testkit.Must(t, err)
 	defer os.RemoveAll(dir)
-	must(t, os.Chown(dir, user, user))
+	testkit.Must(t, os.Chown(dir, user, user))
 	cmd := exec.Command(filepath.Join(dir, "sandbox.test"))
-	must(t, os.WriteFile(cmd.Path, []byte(readText("/proc/self/exe")), 0o755))
+	testkit.Must(t, os.WriteFile(cmd.Path, []byte(readText("/proc/self/exe")), 0o755))
 	cmd.Dir, cmd.Env = dir, []string{"PATH=/usr/bin:/bin", "TMPDIR=" + dir}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Credential: &syscall.Credential{Uid: user, Gid: user}}
 	if out, err := cmd.CombinedOutput(); err != nil {
@@ -150,6 +145,6 @@ func TestOrdinaryUser(t *testing.T) {
 func BenchmarkCheck(b *testing.B) {
 	l := newLocal(b, Options{})
 	for b.Loop() {
-		must(b, l.Check(b.Context()))
+		testkit.Must(b, l.Check(b.Context()))
 	}
 }

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/net/dns/dnsmessage"
 
 	"github.com/assize-iac/assize/internal/egress"
+	"github.com/assize-iac/assize/internal/support/testkit"
 )
 
 // startServer starts a server that responds with text, and returns its address.
@@ -28,7 +29,7 @@ func startServer(t *testing.T, start func(http.Handler) *httptest.Server, text s
 
 func allowRules(t *testing.T, items ...string) egress.Rules {
 	rules, err := egress.Parse(strings.Join(items, ","))
-	must(t, err)
+	testkit.Must(t, err)
 	return rules
 }
 
@@ -83,7 +84,7 @@ func TestNetworkRules(t *testing.T) {
 func TestRedirectedConnectionsFollowRules(t *testing.T) {
 	closed := startServer(t, func(h http.Handler) *httptest.Server {
 		listener, err := net.Listen("tcp", "127.0.0.2:0")
-		must(t, err)
+		testkit.Must(t, err)
 		server := &httptest.Server{Listener: listener, Config: &http.Server{Handler: h}}
 		server.Start()
 		return server
@@ -95,7 +96,7 @@ func TestRedirectedConnectionsFollowRules(t *testing.T) {
 
 func TestDNS(t *testing.T) {
 	conn, err := net.ListenPacket("udp", "127.0.0.1:0")
-	must(t, err)
+	testkit.Must(t, err)
 	defer conn.Close()
 	go func() {
 		for packet := make([]byte, 512); ; {
@@ -126,9 +127,9 @@ func TestGitOverSSH(t *testing.T) {
 	}
 	setup := exec.Command("sh", "-ec", "git init -q; echo module >main.tf; git add .; git -c user.name=test -c user.email=test@example.com commit -qm test")
 	setup.Dir, setup.Env = t.TempDir(), inheritEnv("PATH")
-	must(t, setup.Run())
+	testkit.Must(t, setup.Run())
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
-	must(t, err)
+	testkit.Must(t, err)
 	defer listener.Close()
 	go serveGit(listener, setup.Dir)
 	spec := shellSpec(`git clone ssh://git@` + listener.Addr().String() + `/repo; grep module repo/main.tf`)

@@ -15,6 +15,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/support/testkit"
 )
 
 // cacheHome creates and returns a cache directory.
@@ -29,7 +30,7 @@ func cacheHome(t *testing.T) string {
 // cacheFiles returns the files of caches below a home.
 func cacheFiles(t *testing.T, home string) (names []string) {
 	t.Helper()
-	must(t, filepath.WalkDir(home, func(name string, d fs.DirEntry, err error) error {
+	testkit.Must(t, filepath.WalkDir(home, func(name string, d fs.DirEntry, err error) error {
 		if err == nil && !d.IsDir() {
 			names = append(names, name)
 		}
@@ -43,7 +44,7 @@ func cacheFiles(t *testing.T, home string) (names []string) {
 func TestCacheCases(t *testing.T) {
 	cacheHome(t)
 	cases, err := filepath.Glob("testdata/*.txtar")
-	must(t, err)
+	testkit.Must(t, err)
 	for _, name := range cases {
 		c := readTree(t, name)
 		for range 3 {
@@ -51,7 +52,7 @@ func TestCacheCases(t *testing.T) {
 			if got := formatResult(t, c.inMemory(), c.options); got != c.want {
 				t.Errorf("%s: (-want +got)\n%s", name, cmp.Diff(c.want, got))
 			}
-			must(t, c.options.Cache.Save())
+			testkit.Must(t, c.options.Cache.Save())
 		}
 	}
 }
@@ -85,12 +86,12 @@ func TestCacheProperty(t *testing.T) {
 		root := t.TempDir()
 		cacheRoot := filepath.Join(t.TempDir(), "root") // a new cache each time
 		files, err := scan.Checkout(root)
-		must(t, err)
+		testkit.Must(t, err)
 		dirs := []string{"a", "b", "a/c", "d"}
 		names := []string{"main.tf", "main.tofu", "override.tf", "x.tf", ".terraform.lock.hcl", "assize.yaml", "x.cue", "terraform.tfvars", "x.auto.tfvars"}
 		when := time.Now().Add(-time.Hour).Truncate(time.Second)
 		in, err := os.OpenRoot(root) // the links lead out of it, and edits must not
-		must(t, err)
+		testkit.Must(t, err)
 		defer in.Close()
 		for range rapid.IntRange(1, 12).Draw(r, "edits") {
 			dir := rapid.SampledFrom(dirs).Draw(r, "dir")
@@ -118,7 +119,7 @@ func TestCacheProperty(t *testing.T) {
 			if got != want {
 				r.Fatalf("(-cold +with a cache)\n%s", cmp.Diff(want, got))
 			}
-			must(t, cache.Save())
+			testkit.Must(t, cache.Save())
 		}
 	})
 }
@@ -154,13 +155,13 @@ func TestCacheHoldsNoSecret(t *testing.T) {
 	if r, err := scan.Scan(tree.inMemory(), scan.Options{Cache: cache}); err != nil || len(r.Stacks) != 7 || len(r.Problems) > 0 {
 		t.Fatal(err, len(r.Stacks), r.Problems)
 	}
-	must(t, cache.Save())
+	testkit.Must(t, cache.Save())
 	names := cacheFiles(t, home)
 	if len(names) != 1 {
 		t.Fatalf("the cache has %q, want one file", names)
 	}
 	text, err := os.ReadFile(names[0])
-	must(t, err)
+	testkit.Must(t, err)
 	if strings.Contains(string(text), secret) {
 		t.Errorf("the secret is cached:\n%s", text)
 	}
@@ -168,7 +169,7 @@ func TestCacheHoldsNoSecret(t *testing.T) {
 		t.Errorf("%d lines, want 4:\n%s", n, text)
 	}
 	info, err := os.Stat(names[0])
-	must(t, err)
+	testkit.Must(t, err)
 	if info.Mode().Perm() != 0o600 {
 		t.Errorf("its mode is %v", info.Mode())
 	}
@@ -183,12 +184,12 @@ func TestCacheDamaged(t *testing.T) {
 	fill := func() string {
 		cache := scan.OpenCache("/root")
 		formatResult(t, files, scan.Options{Cache: cache})
-		must(t, cache.Save())
+		testkit.Must(t, cache.Save())
 		return cacheFiles(t, home)[0]
 	}
 	name := fill()
 	whole, err := os.ReadFile(name)
-	must(t, err)
+	testkit.Must(t, err)
 	lie := strings.Replace(string(whole), `"t":"k"`, `"t":"x"`, 1)
 	if lie == string(whole) {
 		t.Fatalf("the test did not alter the cache entry:\n%s", whole)
@@ -196,19 +197,19 @@ func TestCacheDamaged(t *testing.T) {
 	for what, text := range map[string]string{
 		"a bit": lie, "half": string(whole[:len(whole)/2]), "nothing": "", "no line": "x", "another version": "x" + string(whole),
 	} {
-		must(t, os.WriteFile(name, []byte(text), 0o600))
+		testkit.Must(t, os.WriteFile(name, []byte(text), 0o600))
 		if got := formatResult(t, files, scan.Options{Cache: scan.OpenCache("/root")}); got != want {
 			t.Errorf("%s: (-want +got)\n%s", what, cmp.Diff(want, got))
 		}
 	}
-	must(t, os.Remove(name))
-	must(t, os.Symlink("/dev/zero", name))
+	testkit.Must(t, os.Remove(name))
+	testkit.Must(t, os.Symlink("/dev/zero", name))
 	if got := formatResult(t, files, scan.Options{Cache: scan.OpenCache("/root")}); got != want {
 		t.Errorf("a link: (-want +got)\n%s", cmp.Diff(want, got))
 	}
-	must(t, os.Remove(name))
+	testkit.Must(t, os.Remove(name))
 	fill()
-	must(t, os.Chmod(name, 0o666))
+	testkit.Must(t, os.Chmod(name, 0o666))
 	if got := formatResult(t, files, scan.Options{Cache: scan.OpenCache("/root")}); got != want {
 		t.Errorf("world-writable cache: (-want +got)\n%s", cmp.Diff(want, got))
 	}
@@ -260,7 +261,7 @@ func TestCacheIsPerTool(t *testing.T) {
 			if err != nil || len(r.Stacks) != 1 || r.Stacks[0].State != (stack.State{Type: "s3", ID: want}) {
 				t.Errorf("%s: %v %v", tool, err, r.Stacks)
 			}
-			must(t, cache.Save())
+			testkit.Must(t, cache.Save())
 		}
 	}
 }

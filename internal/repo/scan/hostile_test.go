@@ -11,6 +11,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/support/testkit"
 )
 
 const head = "terraform {\n  backend \"local\" {}\n}\n"
@@ -178,11 +179,11 @@ func FuzzScan(f *testing.F) {
 func TestNoUTF8(t *testing.T) {
 	root := t.TempDir()
 	for _, dir := range []string{"a", "caf\xe9"} {
-		must(t, os.Mkdir(filepath.Join(root, dir), 0o755))
-		must(t, os.WriteFile(filepath.Join(root, dir, "main.tf"), []byte(head), 0o644))
+		testkit.Must(t, os.Mkdir(filepath.Join(root, dir), 0o755))
+		testkit.Must(t, os.WriteFile(filepath.Join(root, dir, "main.tf"), []byte(head), 0o644))
 	}
 	files, err := scan.Checkout(root)
-	must(t, err)
+	testkit.Must(t, err)
 	r, err := scan.Scan(files, scan.Options{})
 	if err != nil || len(r.Stacks) != 1 || len(r.Problems) != 1 || !strings.Contains(r.Problems[0].Message, `"caf\xe9": its name is not valid`) {
 		t.Error(err, r.Stacks, r.Problems)

@@ -12,12 +12,13 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/support/testkit"
 )
 
 func TestFileInputs(t *testing.T) {
 	t.Parallel()
 	root, err := filepath.EvalSymlinks(t.TempDir())
-	must(t, err)
+	testkit.Must(t, err)
 	files := oneFile("app/main.tf", `variable "n" { sensitive = true }
 variable "names" { type = list(string) }
 module "remote" {
@@ -31,13 +32,13 @@ output "b" { value = file("../keys/${a.b.id}.pem") }
 output "a" { value = file(var.name) }
 output "b" { value = file(a.b.id) }
 `)[""]
-	must(t, os.CopyFS(root, files))
+	testkit.Must(t, os.CopyFS(root, files))
 	o := scan.InputOptions{
 		Dir: root + "/app", Modules: map[string]string{"remote": root + "/cache"},
 		Variables: map[string]any{"n": json.Number("7"), "names": `["x"]`},
 	}
 	got, err := scan.FileInputs(o)
-	must(t, err)
+	testkit.Must(t, err)
 	want := []scan.FileInput{
 		{Path: root + "/app", Pattern: "**", Guessed: true, Relative: true, Position: "../cache/main.tf:3"},
 		{Path: root + "/cache", Pattern: "**", Guessed: true, Relative: true, Position: "../cache/main.tf:3"},
@@ -64,7 +65,7 @@ func TestStateOf(t *testing.T) {
 		{"remote", `{"organization": "o", "workspaces": [{"prefix": "p-"}]}`, "w", "app.terraform.io/o/p-w"},
 	} {
 		var config map[string]any
-		must(t, json.Unmarshal([]byte(c.config), &config))
+		testkit.Must(t, json.Unmarshal([]byte(c.config), &config))
 		if got := scan.StateOf(c.backend, config, c.workspace, "app", nil); got.ID != c.want {
 			t.Errorf("%v: got %q", c, got.ID)
 		}
@@ -85,7 +86,7 @@ func TestBudget(t *testing.T) {
 	}
 	files["m5/main.tf"] = oneFile("", "variable \"n\" {}\n"+`output "o" { value = file("../data/${var.n}.txt") }`)[""]
 	r, err := scan.Scan(files, scan.Options{})
-	must(t, err)
+	testkit.Must(t, err)
 	if s := r.Stacks[0]; !slices.Equal(s.WatchGlobs, []string{"data/**/*.txt"}) || !slices.Equal(s.Inputs, []string{"self"}) {
 		t.Error(s.WatchGlobs, s.Inputs)
 	}

@@ -13,6 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/support/testkit"
 )
 
 // TestReadsAgree checks that a stack's blocks, including those of its modules, read the states that
@@ -20,13 +21,13 @@ import (
 func TestReadsAgree(t *testing.T) {
 	t.Parallel()
 	names, err := filepath.Glob("testdata/*.txtar")
-	must(t, err)
+	testkit.Must(t, err)
 	checked := 0
 	for _, name := range names {
 		c := readTree(t, name)
 		files := c.onDisk(t)
 		r, err := scan.Scan(files, c.options)
-		must(t, err)
+		testkit.Must(t, err)
 		if len(r.Problems) > 0 { // broken trees have no guarantee
 			continue
 		}
@@ -35,7 +36,7 @@ func TestReadsAgree(t *testing.T) {
 				continue
 			}
 			reading, err := scan.Reads(files, c.settingsOf(t, s.Key), s.Tool)
-			must(t, err)
+			testkit.Must(t, err)
 			var got []stack.State
 			for _, read := range reading.Reads {
 				for _, state := range read.States {
@@ -64,7 +65,7 @@ func (c *tree) settingsOf(t *testing.T, k stack.Key) settings.Effective {
 		return settings.Effective{Path: k.Path}
 	}
 	all, _, err := c.options.Instances(k.Path)
-	must(t, err)
+	testkit.Must(t, err)
 	e := all[slices.IndexFunc(all, func(e settings.Effective) bool { return e.Instance == k.Instance })]
 	e.Path = k.Path
 	return e
@@ -109,7 +110,7 @@ data "terraform_remote_state" "v" {
 `)},
 	}
 	got, err := scan.Reads(files, settings.Effective{Path: "app", Workspace: "prod"}, "tofu")
-	must(t, err)
+	testkit.Must(t, err)
 	prod := stack.State{Type: "local", ID: "app/terraform.tfstate.d/prod/terraform.tfstate"}
 	want := scan.Reading{
 		Links: []string{"link"},

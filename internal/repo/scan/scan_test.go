@@ -3,7 +3,6 @@ package scan_test
 import (
 	"bytes"
 	"encoding/json"
-	"flag"
 	"fmt"
 	"io/fs"
 	"os"
@@ -18,9 +17,8 @@ import (
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/support/testkit"
 )
-
-var update = flag.Bool("update", false, "rewrite the want of every case")
 
 // A tree is a txtar case: a description, its files, and the sections (options), (links) and (want).
 type tree struct {
@@ -93,29 +91,22 @@ func (c *tree) onDisk(t *testing.T) fs.FS {
 	t.Helper()
 	root := t.TempDir()
 	for name, data := range c.files {
-		must(t, os.MkdirAll(filepath.Dir(filepath.Join(root, name)), 0o755))
-		must(t, os.WriteFile(filepath.Join(root, name), []byte(data), 0o644))
+		testkit.Must(t, os.MkdirAll(filepath.Dir(filepath.Join(root, name)), 0o755))
+		testkit.Must(t, os.WriteFile(filepath.Join(root, name), []byte(data), 0o644))
 	}
 	for name, target := range c.links {
-		must(t, os.MkdirAll(filepath.Dir(filepath.Join(root, name)), 0o755))
-		must(t, os.Symlink(target, filepath.Join(root, name)))
+		testkit.Must(t, os.MkdirAll(filepath.Dir(filepath.Join(root, name)), 0o755))
+		testkit.Must(t, os.Symlink(target, filepath.Join(root, name)))
 	}
 	files, err := scan.Checkout(root)
-	must(t, err)
+	testkit.Must(t, err)
 	return files
-}
-
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
 }
 
 // TestScan reads every tree from memory and from the disk.
 func TestScan(t *testing.T) {
 	cases, err := filepath.Glob("testdata/*.txtar")
-	must(t, err)
+	testkit.Must(t, err)
 	if len(cases) == 0 {
 		t.Fatal("no cases")
 	}
@@ -129,7 +120,7 @@ func TestScan(t *testing.T) {
 			if second := formatResult(t, c.onDisk(t), c.options); second != got {
 				t.Errorf("the result from disk differs:\n%s", cmp.Diff(got, second))
 			}
-			if *update {
+			if testkit.IsUpdating() {
 				c.rewriteWant(t, name, got)
 			} else if got != c.want {
 				t.Errorf("(-want +got)\n%s", cmp.Diff(c.want, got))
@@ -147,7 +138,7 @@ func (c *tree) rewriteWant(t *testing.T, name, got string) {
 		}
 	}
 	c.archive.Files = append(c.archive.Files, txtar.File{Name: "(want)", Data: []byte(got)})
-	must(t, os.WriteFile(name, txtar.Format(c.archive), 0o644))
+	testkit.Must(t, os.WriteFile(name, txtar.Format(c.archive), 0o644))
 }
 
 // formatResult returns a result as the cases write it.

@@ -11,6 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/support/testkit"
 )
 
 type texts = map[string]string
@@ -38,7 +39,7 @@ func (p pair) scanGraph(t *testing.T) stack.Graph {
 	for name, text := range p.files {
 		files[name] = &fstest.MapFile{Data: []byte(text)}
 	}
-	must(t, os.CopyFS(root, files))
+	testkit.Must(t, os.CopyFS(root, files))
 
 	o := scan.Options{Rules: scan.Rules{Terragrunt: true}, Instances: func(dir string) ([]settings.Effective, []string, error) {
 		e := settings.Effective{Path: dir, Env: map[string]settings.PerMode{}}
@@ -53,12 +54,12 @@ func (p pair) scanGraph(t *testing.T) stack.Graph {
 		o.Machine = &scan.Machine{Root: root, Getenv: func(name string) string { return strings.ReplaceAll(p.process[name], "ROOT", root) }}
 	}
 	r, err := scan.Scan(files, o)
-	must(t, err)
+	testkit.Must(t, err)
 	if len(r.Problems) > 0 {
 		t.Fatal(r.Problems)
 	}
 	g, err := stack.Build(r.Scanned)
-	must(t, err)
+	testkit.Must(t, err)
 	return g
 }
 
@@ -103,7 +104,7 @@ func TestSameState(t *testing.T) {
 			continue
 		}
 		var config map[string]any
-		must(t, json.Unmarshal([]byte("{"+p.a+"}"), &config))
+		testkit.Must(t, json.Unmarshal([]byte("{"+p.a+"}"), &config))
 		if got := scan.StateOf(p.backend, config, p.process["TF_WORKSPACE"], "a", func(name string) string { return p.process[name] }); got != a.State {
 			t.Errorf("%s: the plan uses %v, and the graph has %v", name, got, a.State)
 		}

@@ -1,7 +1,6 @@
 package terragrunt_test
 
 import (
-	"flag"
 	"fmt"
 	"io/fs"
 	"maps"
@@ -15,9 +14,8 @@ import (
 	"golang.org/x/tools/txtar"
 
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
+	"github.com/assize-iac/assize/internal/support/testkit"
 )
-
-var update = flag.Bool("update", false, "rewrite the golden file")
 
 var liveUnits = []string{
 	"live/prod/vpc", "live/prod/db", "live/prod/app", "live/prod/whole", "live/prod/shop/flat", "live/prod/shop/.terragrunt-stack/web",
@@ -76,7 +74,7 @@ func TestLoad(t *testing.T) {
 		}
 		got += dir + "\n" + describeUnit(u)
 	}
-	if *update {
+	if testkit.IsUpdating() {
 		if err := os.WriteFile("testdata/live.golden", []byte(got), 0o644); err != nil {
 			t.Fatal(err)
 		}

@@ -2,26 +2,21 @@ package board_test
 
 import (
 	"bytes"
-	"flag"
 	"fmt"
 	"io"
-	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
-	"github.com/google/go-cmp/cmp"
 	"github.com/rivo/uniseg"
 	"pgregory.net/rapid"
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/report/board"
 	"github.com/assize-iac/assize/internal/report/page"
+	"github.com/assize-iac/assize/internal/support/testkit"
 )
-
-var update = flag.Bool("update", false, "write the golden files")
 
 // now is when the table is drawn.
 var now = time.Date(2026, 11, 30, 10, 2, 5, 0, time.UTC)
@@ -80,7 +75,7 @@ func TestTable(t *testing.T) {
 			if err := b.Table(&out, now, o); err != nil {
 				t.Fatal(err)
 			}
-			checkGolden(t, "table-"+name, out.Bytes())
+			testkit.CheckGolden(t, "testdata/table-"+name+".txt", out.Bytes())
 		})
 	}
 }
@@ -101,7 +96,7 @@ func TestLine(t *testing.T) {
 					t.Fatal(err)
 				}
 			}
-			checkGolden(t, "lines-"+name, out.Bytes())
+			testkit.CheckGolden(t, "testdata/lines-"+name+".txt", out.Bytes())
 		})
 	}
 }
@@ -123,7 +118,7 @@ func TestRecord(t *testing.T) {
 			if err := board.Record(&out, r, o); err != nil {
 				t.Fatal(err)
 			}
-			checkGolden(t, "record-"+name, out.Bytes())
+			testkit.CheckGolden(t, "testdata/record-"+name+".txt", out.Bytes())
 		})
 	}
 }
@@ -135,7 +130,7 @@ func TestSummary(t *testing.T) {
 	if err := board.Summary(&out, r); err != nil {
 		t.Fatal(err)
 	}
-	checkGolden(t, "summary", out.Bytes())
+	testkit.CheckGolden(t, "testdata/summary.txt", out.Bytes())
 }
 
 func TestClosing(t *testing.T) {
@@ -157,7 +152,7 @@ func TestClosing(t *testing.T) {
 			if err := board.Closing(&out, tt.rollout, board.Details{}, tt.o); err != nil {
 				t.Fatal(err)
 			}
-			checkGolden(t, "closing-"+name, out.Bytes())
+			testkit.CheckGolden(t, "testdata/closing-"+name+".txt", out.Bytes())
 		})
 	}
 }
@@ -171,7 +166,7 @@ func TestClosingOnlyCountsManyIdleStacks(t *testing.T) {
 	if err := board.Closing(&out, r, board.Details{}, board.Options{}); err != nil {
 		t.Fatal(err)
 	}
-	checkGolden(t, "closing-idle", out.Bytes())
+	testkit.CheckGolden(t, "testdata/closing-idle.txt", out.Bytes())
 }
 
 // TestFits checks on random rollouts that the table fits the terminal, that untrusted text is escaped,
@@ -233,23 +228,6 @@ func TestFits(t *testing.T) {
 			}
 		}
 	})
-}
-
-func checkGolden(t *testing.T, name string, got []byte) {
-	t.Helper()
-	file := filepath.Join("testdata", name+".txt")
-	if *update {
-		if err := os.WriteFile(file, got, 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	want, err := os.ReadFile(file)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if diff := cmp.Diff(string(want), string(got)); diff != "" {
-		t.Errorf("%s (-want +got):\n%s", file, diff)
-	}
 }
 
 // BenchmarkTable draws many stacks, as happens ten times a second.

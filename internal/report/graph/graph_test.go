@@ -3,11 +3,8 @@ package graph_test
 import (
 	"bytes"
 	"encoding/json"
-	"flag"
 	"html"
 	"math/rand/v2"
-	"os"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"testing"
@@ -19,9 +16,8 @@ import (
 	"github.com/assize-iac/assize/internal/report/graph"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/support/testkit"
 )
-
-var update = flag.Bool("update", false, "write the golden files")
 
 // sampleRepository returns about twenty nodes: instances, nested modules, a state read, an external
 // stack and an unknown one.
@@ -80,23 +76,6 @@ func renderPicture(t tb, f graph.Format, p graph.Picture) string {
 	return b.String()
 }
 
-func checkGolden(t *testing.T, name, got string) {
-	t.Helper()
-	path := filepath.Join("testdata", name)
-	if *update {
-		if err := os.WriteFile(path, []byte(got), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	want, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if diff := cmp.Diff(string(want), got); diff != "" {
-		t.Errorf("%s (-want +got):\n%s", name, diff)
-	}
-}
-
 func TestGolden(t *testing.T) {
 	s, c := sampleRepository()
 	p := newPicture(t, mustBuild(t, s), c)
@@ -104,9 +83,9 @@ func TestGolden(t *testing.T) {
 	whole.Affected = nil
 	for _, f := range graph.Formats() {
 		t.Run(f.Name, func(t *testing.T) {
-			checkGolden(t, "estate."+f.Name, renderPicture(t, f, whole))
+			testkit.CheckGolden(t, "testdata/estate."+f.Name, renderPicture(t, f, whole))
 			if f.Name != "json" {
-				checkGolden(t, "affected."+f.Name, renderPicture(t, f, p))
+				testkit.CheckGolden(t, "testdata/affected."+f.Name, renderPicture(t, f, p))
 			}
 		})
 	}
@@ -118,11 +97,11 @@ func TestGolden(t *testing.T) {
 		if err := page.JSON(&doc, p.Affected); err != nil {
 			t.Fatal(err)
 		}
-		checkGolden(t, "affected.list", text.String())
-		checkGolden(t, "affected.json", doc.String())
+		testkit.CheckGolden(t, "testdata/affected.list", text.String())
+		testkit.CheckGolden(t, "testdata/affected.json", doc.String())
 		outputs, summary := renderJobOutputs(t, p)
-		checkGolden(t, "affected.outputs", outputs)
-		checkGolden(t, "affected.summary.md", summary)
+		testkit.CheckGolden(t, "testdata/affected.outputs", outputs)
+		testkit.CheckGolden(t, "testdata/affected.summary.md", summary)
 	})
 }
 

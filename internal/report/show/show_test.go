@@ -3,7 +3,6 @@ package show_test
 import (
 	"bytes"
 	"encoding/json"
-	"flag"
 	"fmt"
 	"maps"
 	"os"
@@ -15,15 +14,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/google/go-cmp/cmp"
 	"pgregory.net/rapid"
 
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/report/show"
+	"github.com/assize-iac/assize/internal/support/testkit"
 )
-
-var update = flag.Bool("update", false, "write the golden files")
 
 // TestRealPlans pins the output for every usable plan in testdata/plans, and checks that it contains
 // no secret.
@@ -48,7 +45,7 @@ func TestRealPlans(t *testing.T) {
 			p.Flags = plan.Flags{Targets: []string{"terraform_data.cnt[1]"}, Replace: []string{"terraform_data.cnt[1]"}}
 		}
 		got := renderPlan(t, p, page.Options{})
-		checkGolden(t, strings.TrimSuffix(filepath.Base(file), ".json")+".text", got)
+		testkit.CheckGolden(t, "testdata/"+strings.TrimSuffix(filepath.Base(file), ".json")+".text", got)
 		for _, secret := range findSecrets(t, raw) {
 			if strings.Contains(got, secret) {
 				t.Errorf("%s: %q is shown", file, secret)
@@ -143,8 +140,8 @@ func TestEverySection(t *testing.T) {
 	}
 	p.Flags = plan.Flags{Destroy: true, RefreshOnly: true}
 	got := renderPlan(t, p, page.Options{})
-	checkGolden(t, "small.text", got)
-	checkGolden(t, "small.color", renderPlan(t, p, page.Options{Color: true}))
+	testkit.CheckGolden(t, "testdata/small.text", got)
+	testkit.CheckGolden(t, "testdata/small.color", renderPlan(t, p, page.Options{Color: true}))
 	if strings.Contains(got, "hunter2") {
 		t.Errorf("a secret is shown:\n%s", got)
 	}
@@ -271,21 +268,4 @@ func renderPlan(t rapid.TB, p *plan.Plan, o page.Options) string {
 		t.Fatal(err)
 	}
 	return b.String()
-}
-
-func checkGolden(t *testing.T, name, got string) {
-	t.Helper()
-	path := filepath.Join("testdata", name)
-	if *update {
-		if err := os.WriteFile(path, []byte(got), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	want, err := os.ReadFile(path)
-	if err != nil {
-		t.Fatal(err)
-	}
-	if diff := cmp.Diff(string(want), got); diff != "" {
-		t.Errorf("%s (-want +got):\n%s", name, diff)
-	}
 }

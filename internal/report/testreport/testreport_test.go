@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"encoding/xml"
-	"flag"
 	"os"
 	"path/filepath"
 	"strings"
@@ -15,9 +14,8 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/report/testreport"
+	"github.com/assize-iac/assize/internal/support/testkit"
 )
-
-var update = flag.Bool("update", false, "rewrite the golden files")
 
 // evil is a name that imitates a CI command and a line of the report.
 const evil = "a\n::error::x\nok    \u202e##[group]\x1b[31m"
@@ -82,7 +80,7 @@ func TestGolden(t *testing.T) {
 			t.Fatal(err)
 		}
 		golden := filepath.Join("testdata", name)
-		if *update {
+		if testkit.IsUpdating() {
 			if err := os.WriteFile(golden, b.Bytes(), 0o644); err != nil {
 				t.Fatal(err)
 			}

@@ -1,14 +1,13 @@
 package artifact
 
 import (
-	"flag"
 	"os"
 	"path/filepath"
 	"strings"
 	"testing"
-)
 
-var update = flag.Bool("update", false, "write the artifacts of testdata anew")
+	"github.com/assize-iac/assize/internal/support/testkit"
+)
 
 // kept is the content of the artifacts in testdata.
 var kept = map[Name]string{
@@ -22,7 +21,7 @@ var kept = map[Name]string{
 func TestFormat(t *testing.T) {
 	data := filepath.Join("..", "..", "..", "testdata", "artifacts")
 	keyFile, dir := filepath.Join(data, "artifacts.key"), filepath.Join(data, "data", "artifacts")
-	if *update {
+	if testkit.IsUpdating() {
 		if err := os.RemoveAll(data); err != nil {
 			t.Fatal(err)
 		}
@@ -43,7 +42,7 @@ func TestFormat(t *testing.T) {
 		t.Fatal(err)
 	}
 	for name, want := range kept {
-		if *update {
+		if testkit.IsUpdating() {
 			s.small = -1
 			if name.Owner == "stk_inside" {
 				s.small = Small

@@ -1,7 +1,6 @@
 package daemon
 
 import (
-	"flag"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -10,9 +9,8 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/testkit"
 )
-
-var update = flag.Bool("update", false, "rewrite the table in docs/operations/server.md")
 
 // settingsTable returns the settings as the documentation has them.
 func settingsTable() string {
@@ -59,7 +57,7 @@ func TestManualListsSettings(t *testing.T) {
 	if string(text) == want {
 		return
 	}
-	if !*update {
+	if !testkit.IsUpdating() {
 		t.Fatal("the table in docs/operations/server.md is another one; rewrite it with -update")
 	}
 	if err := os.WriteFile(path, []byte(want), 0o644); err != nil {

@@ -27,6 +27,7 @@ import (
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/daemon"
 	"github.com/assize-iac/assize/internal/server/daemon/daemontest"
+	"github.com/assize-iac/assize/internal/support/testkit"
 )
 
 const workflowPath = ".github/workflows/assize-dispatch.yml"
@@ -102,17 +103,15 @@ func (w *world) awaitRollout(want string) {
 	w.Helper()
 	c := w.newClient(w.server.Token)
 	var text []byte
-	for deadline := time.Now().Add(time.Minute); !strings.Contains(string(text), want); time.Sleep(100 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			w.Fatalf("want %q in %s", want, text)
-		}
+	testkit.WaitFor(w, want, time.Minute, func() (any, bool) {
 		var page v1.Page[v1.Rollout]
 		w.must(c.Ask(w.Context(), v1.ListRollouts{Repository: w.id, PullRequest: w.pull}, &page))
 		if len(page.Items) > 0 {
 			w.must(c.Ask(w.Context(), v1.ShowRollout{Rollout: page.Items[0].ID}, &page.Items[0]))
 			text, _ = json.Marshal(page.Items[0])
 		}
-	}
+		return string(text), strings.Contains(string(text), want)
+	})
 }
 
 // A workflow is a run that the server has started.

@@ -3,7 +3,6 @@ package httpapi
 import (
 	"bytes"
 	"encoding/json"
-	"flag"
 	"maps"
 	"os"
 	"path/filepath"
@@ -18,9 +17,8 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/support/testkit"
 )
-
-var rewrite = flag.Bool("update", false, "rewrite docs/openapi.yaml")
 
 // TestOpenAPI checks that the committed document equals the served one.
 func TestOpenAPI(t *testing.T) {
@@ -30,7 +28,7 @@ func TestOpenAPI(t *testing.T) {
 		t.Fatal(err)
 	}
 	path := filepath.Join("..", "..", "..", "docs", "openapi.yaml")
-	if *rewrite {
+	if testkit.IsUpdating() {
 		if err := os.WriteFile(path, want, 0o644); err != nil {
 			t.Fatal(err)
 		}

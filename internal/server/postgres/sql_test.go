@@ -3,7 +3,6 @@
 package postgres_test
 
 import (
-	"flag"
 	"fmt"
 	"go/ast"
 	"os"
@@ -15,9 +14,8 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/assize-iac/assize/internal/server/postgres/postgrestest"
+	"github.com/assize-iac/assize/internal/support/testkit"
 )
-
-var rewrite = flag.Bool("update", false, "rewrite schema.sql")
 
 // sqlStatements returns the sql constants of the package by name.
 func sqlStatements(t *testing.T) map[string]string {
@@ -98,7 +96,7 @@ func TestSchema(t *testing.T) {
 	}
 	got := fmt.Sprintf("-- The schema after all migrations. Written by: go test -tags integration ./internal/server/postgres -run TestSchema -update\n\n%s\n",
 		strings.TrimSpace(strings.Join(lines, "\n")))
-	if *rewrite {
+	if testkit.IsUpdating() {
 		if err := os.WriteFile("schema.sql", []byte(got), 0o644); err != nil {
 			t.Fatal(err)
 		}

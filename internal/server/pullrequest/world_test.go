@@ -32,6 +32,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/daemon"
 	"github.com/assize-iac/assize/internal/server/daemon/daemontest"
 	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/support/testkit"
 	"github.com/assize-iac/assize/internal/tooltest"
 )
 
@@ -162,15 +163,7 @@ func (w *world) sendRequest(request httpbind.Request) error {
 func (w *world) waitUntil(what string, check func() (got any, done bool)) {
 	w.t.Helper()
 	// Shorter than the poll interval, so that a missing wake-up fails the test.
-	deadline := time.Now().Add(4 * time.Minute)
-	for pause := 25 * time.Millisecond; ; pause = min(pause*3/2, time.Second) { // many checks are requests
-		if got, done := check(); done {
-			return
-		} else if time.Now().After(deadline) {
-			w.t.Fatalf("waiting for %s, got:\n%+v", what, got)
-		}
-		time.Sleep(pause)
-	}
+	testkit.WaitFor(w.t, what, 4*time.Minute, check)
 }
 
 // A pull is a pull request by ann.

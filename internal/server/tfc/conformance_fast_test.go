@@ -3,7 +3,6 @@ package tfc
 import (
 	"bytes"
 	"cmp"
-	"flag"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -11,9 +10,9 @@ import (
 	"strings"
 	"testing"
 	"text/template"
-)
 
-var update = flag.Bool("update", false, "rewrite docs/reference/conformance.md, and with CONFORMANCE=all what it is made of")
+	"github.com/assize-iac/assize/internal/support/testkit"
+)
 
 // A suite lists the relevant go-tfe tests, from the files in testdata/gotfe.
 type suite struct {
@@ -29,7 +28,7 @@ func readSuite(t *testing.T) suite {
 	s.tiers = [2][]string{readLines(t, "tier1.txt"), readLines(t, "tier2.txt")}
 	for _, line := range readLines(t, "failing.txt") {
 		name, reason, _ := strings.Cut(line, ": ")
-		if (reason == "" || s.failing[name] != "") && !*update {
+		if (reason == "" || s.failing[name] != "") && !testkit.IsUpdating() {
 			t.Errorf("failing.txt: %s has no reason, or two", name)
 		}
 		s.failing[name] = cmp.Or(s.failing[name], reason)
@@ -81,7 +80,7 @@ func writePage(t *testing.T) {
 // TestConformancePage checks that docs/reference/conformance.md matches the lists. -update rewrites
 // it.
 func TestConformancePage(t *testing.T) {
-	if *update {
+	if testkit.IsUpdating() {
 		writePage(t)
 	}
 	got, err := os.ReadFile(filepath.FromSlash(pagePath))

@@ -20,6 +20,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/assize-iac/assize/internal/support/testkit"
 	"github.com/assize-iac/assize/internal/tooltest"
 )
 
@@ -34,7 +35,7 @@ func TestConformance(t *testing.T) {
 	all := os.Getenv("CONFORMANCE") == "all"
 	named := strings.Contains(flag.Lookup("test.run").Value.String(), "TestConformance/")
 	seen := seen{outcomes: map[string]outcome{}}
-	if all && !named && *update {
+	if all && !named && testkit.IsUpdating() {
 		t.Cleanup(func() { seen.rewriteLists(t, s) })
 	}
 	for _, name := range s.names() {
@@ -47,7 +48,7 @@ func TestConformance(t *testing.T) {
 			got := c.run(t, name)
 			seen.noteOutcome(name, got)
 			switch {
-			case all && !named && *update:
+			case all && !named && testkit.IsUpdating():
 			case got.passed && reason != "":
 				t.Errorf("it passes; take it off the list that says: %s", reason)
 			case got.passed && !slices.Equal(got.skipped, s.skipped[name]):

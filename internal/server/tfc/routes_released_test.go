@@ -6,6 +6,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/assize-iac/assize/internal/support/testkit"
 )
 
 // TestReleasedRoutes checks that no released route is removed. -update adds the current ones to the list.
@@ -27,7 +29,7 @@ func TestReleasedRoutes(t *testing.T) {
 			t.Errorf("removed route: %s", route)
 		}
 	}
-	if *update && !t.Failed() {
+	if testkit.IsUpdating() && !t.Failed() {
 		if err := os.WriteFile(path, []byte(strings.Join(current, "")), 0o644); err != nil {
 			t.Fatal(err)
 		}

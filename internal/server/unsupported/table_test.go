@@ -1,14 +1,13 @@
 package unsupported
 
 import (
-	"flag"
 	"fmt"
 	"os"
 	"strings"
 	"testing"
-)
 
-var update = flag.Bool("update", false, "regenerate the table in docs/reference/unsupported.md")
+	"github.com/assize-iac/assize/internal/support/testkit"
+)
 
 func TestPage(t *testing.T) {
 	const path, rule = "../../../docs/reference/unsupported.md", "|---|---|---|\n"
@@ -33,7 +32,7 @@ func TestPage(t *testing.T) {
 			names = nil
 		}
 	}
-	if *update {
+	if testkit.IsUpdating() {
 		if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
 			t.Fatal(err)
 		}
