@@ -44,7 +44,7 @@ LARGE_TOOLS := $(foreach program,$(PREBUILT),$(firstword $(subst -, ,$(program))
 OTHER_TOOLS := $(filter-out $(LARGE_TOOLS),$(RUN_TOOLS) $(TEST_TOOLS))
 
 # Packages that share memory between goroutines.
-RACE_PACKAGES := $(wildcard $(addprefix ./internal/,local rollout tofu preview redact report/board server/artifact))
+RACE_PACKAGES := $(wildcard $(addprefix ./internal/,local rollout tofu preview support/redact report/board server/artifact))
 
 # $(call describe,HEADING,TARGETS) prints the comments that follow ## on those targets' lines.
 describe = printf '\n%s\n' '$1'; for target in $2; do \

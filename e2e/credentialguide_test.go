@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/assize-iac/assize/internal/guidetest"
 	"github.com/assize-iac/assize/internal/server/federation/federationtest"
+	"github.com/assize-iac/assize/internal/support/guidetest"
 )
 
 // TestCredentialGuide adds and verifies the guide's profile. The test installs the trust policies

@@ -12,8 +12,8 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/assize-iac/assize/internal/guidetest"
 	"github.com/assize-iac/assize/internal/server/daemon/daemontest"
+	"github.com/assize-iac/assize/internal/support/guidetest"
 	"github.com/assize-iac/assize/tools/moto"
 )
 

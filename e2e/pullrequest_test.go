@@ -28,9 +28,9 @@ import (
 	"github.com/assize-iac/assize/internal/forge/gitea"
 	"github.com/assize-iac/assize/internal/forge/github"
 	"github.com/assize-iac/assize/internal/forge/githubtest"
-	"github.com/assize-iac/assize/internal/guidetest"
 	"github.com/assize-iac/assize/internal/server/daemon/daemontest"
 	"github.com/assize-iac/assize/internal/server/postgres/postgrestest"
+	"github.com/assize-iac/assize/internal/support/guidetest"
 )
 
 var demo = flag.Bool("demo", false, "leave TestPullRequestOnGitea running until Enter is pressed")

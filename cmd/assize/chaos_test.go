@@ -20,7 +20,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/tooltest"
+	"github.com/assize-iac/assize/internal/support/tooltest"
 )
 
 // TestChaos kills assize, the tool or a provider at random moments of an apply. It compares the

@@ -16,7 +16,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/assize-iac/assize/internal/tooltest"
+	"github.com/assize-iac/assize/internal/support/tooltest"
 )
 
 // runGoTFE runs the go-tfe tests that need remote runs: a third that SEED selects, or all with

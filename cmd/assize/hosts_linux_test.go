@@ -17,7 +17,7 @@ import (
 
 	apiclient "github.com/assize-iac/assize/api/client"
 	"github.com/assize-iac/assize/internal/remote/executor/executortest"
-	"github.com/assize-iac/assize/internal/tooltest"
+	"github.com/assize-iac/assize/internal/support/tooltest"
 )
 
 func requireOK(t *testing.T, err error) {

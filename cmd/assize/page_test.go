@@ -5,7 +5,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/assize-iac/assize/internal/guidetest"
+	"github.com/assize-iac/assize/internal/support/guidetest"
 )
 
 // cmdPage follows a page of the manual, after replacing text in it: page FILE [OLD NEW]...

@@ -23,7 +23,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/assize-iac/assize/internal/tooltest"
+	"github.com/assize-iac/assize/internal/support/tooltest"
 )
 
 // A site is a running `assize server` with its own data directory.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/assize-iac/assize/internal/guidetest"
+	"github.com/assize-iac/assize/internal/support/guidetest"
 )
 
 var googleBlock = regexp.MustCompile(`(?s)provider "google" \{.*?\n\}`)

@@ -14,10 +14,10 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/atomicfile"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/support/atomicfile"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // PlansName is the name of the [PlanFile] in a job's output directory.

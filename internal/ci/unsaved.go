@@ -13,8 +13,8 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // UnsavedStates keeps the states that the tool could not write to their backends. Each is encrypted,

@@ -17,11 +17,11 @@ import (
 	"github.com/assize-iac/assize/internal/ci/shown"
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/local"
-	"github.com/assize-iac/assize/internal/machine"
 	"github.com/assize-iac/assize/internal/plan/secret"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/support/machine"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 const ciHelp = `GitHub Actions, GitLab CI and Gitea Actions are detected. Elsewhere, flags

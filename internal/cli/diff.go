@@ -9,9 +9,9 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/plan/compare"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report/page"
 	reportshow "github.com/assize-iac/assize/internal/report/show"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 const diffHelp = `Compare the changes, actions, outputs and checks of two plans of one stack.

@@ -8,7 +8,7 @@ import (
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/server/daemon"
-	"github.com/assize-iac/assize/internal/strict"
+	"github.com/assize-iac/assize/internal/support/strict"
 )
 
 // variables lists the environment variables that this version recognises.

@@ -8,11 +8,11 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/cli/command"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/state/document"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 const importHelp = `Import an existing resource into a stack's state. Declare it in the configuration

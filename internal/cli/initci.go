@@ -14,11 +14,11 @@ import (
 	"github.com/assize-iac/assize/internal/ci"
 	"github.com/assize-iac/assize/internal/ci/workflow"
 	"github.com/assize-iac/assize/internal/convert/setup"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/repo/git"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // pipelineFlags are those of assize init --ci.

@@ -18,12 +18,12 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/local"
-	"github.com/assize-iac/assize/internal/machine"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/stack"
-	"github.com/assize-iac/assize/internal/strict"
+	"github.com/assize-iac/assize/internal/support/machine"
+	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/support/strict"
 )
 
 const outputHelp = `Print the outputs in the states of stacks, or only the output NAME.

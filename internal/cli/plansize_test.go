@@ -8,8 +8,8 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan/planfile"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 func TestEveryReaderRefusesAnOversizedPlan(t *testing.T) {

@@ -17,8 +17,8 @@ import (
 	"github.com/assize-iac/assize/api/client"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/cli"
-	"github.com/assize-iac/assize/internal/httpbind"
 	"github.com/assize-iac/assize/internal/server/daemon/daemontest"
+	"github.com/assize-iac/assize/internal/support/httpbind"
 )
 
 // A console is a command line that is logged in to its own server.

@@ -17,10 +17,10 @@ import (
 	"github.com/assize-iac/assize/internal/policy/except"
 	"github.com/assize-iac/assize/internal/policy/set"
 	"github.com/assize-iac/assize/internal/policy/suite"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/report/testreport"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 const replayHelp = `Evaluate stored plans with candidate policies and with the current ones, and show

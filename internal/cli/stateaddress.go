@@ -11,10 +11,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/state/document"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 const addressSyntax = `^[\pL_][\pL\w-]*\.[\pL\w.-]+(\[.*)?$`

@@ -14,10 +14,10 @@ import (
 	"github.com/assize-iac/assize/internal/policy/rules"
 	"github.com/assize-iac/assize/internal/policy/set"
 	"github.com/assize-iac/assize/internal/policy/suite"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/report/testreport"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 const testHelp = `Test policies against plans with expected findings, and run their Rego tests.

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/plan/secret"
-	"github.com/assize-iac/assize/internal/redact"
+	"github.com/assize-iac/assize/internal/support/lazy"
+	"github.com/assize-iac/assize/internal/support/redact"
 )
 
 // This file masks the secrets that code spells out. A plan knows none of them while their document is unknown.

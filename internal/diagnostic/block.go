@@ -7,7 +7,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 var (

@@ -11,7 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // RunBytes is the size of a run's report. It leaves room in a runner's 64 KiB result.

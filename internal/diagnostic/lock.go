@@ -2,7 +2,7 @@ package diagnostic
 
 import (
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // IsLockConflict reports whether the tool failed to lock the state.

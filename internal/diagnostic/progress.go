@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // operationsMax bounds the memory of a [Progress].

@@ -10,7 +10,7 @@ import (
 	"sync"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/redact"
+	"github.com/assize-iac/assize/internal/support/redact"
 )
 
 // hookLines is how many of a failed hook's last lines are kept.

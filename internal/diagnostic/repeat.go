@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 var repeatNote = lazy.Regexp(`\s*This error occurred (\d{1,9}) times\.$`)

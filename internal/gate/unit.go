@@ -2,7 +2,7 @@ package gate
 
 import (
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // CompareUnit refuses a plan if Terragrunt or a file of the unit has changed. nil is a stack that is no unit.

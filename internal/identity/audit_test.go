@@ -11,7 +11,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // genEvents generates input for Chain with any text, time zone and precision.

@@ -4,7 +4,7 @@ import (
 	"bytes"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // A Template is an audit entry whose position in the chain is not yet known. Its digest

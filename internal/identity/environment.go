@@ -4,7 +4,7 @@ import (
 	"cmp"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // OrganisationVariable is the environment variable that selects an organisation.

@@ -6,7 +6,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // A Naming holds the name rules for one resource type.

@@ -10,7 +10,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // A word is indexed by its first shortPrefix and longPrefix characters, so a query word of

@@ -5,8 +5,8 @@ package inventory
 import (
 	"strings"
 
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/plan/secret"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 const (

@@ -10,8 +10,8 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan/secret"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/state/statediff"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // A State holds the managed objects of a state, with their secrets. The zero value is empty.

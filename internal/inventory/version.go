@@ -10,9 +10,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/state"
-	"github.com/assize-iac/assize/internal/tarwalk"
+	"github.com/assize-iac/assize/internal/support/lazy"
+	"github.com/assize-iac/assize/internal/support/tarwalk"
 )
 
 // The kinds of a [Version].

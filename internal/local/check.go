@@ -11,9 +11,9 @@ import (
 	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/policy/set"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner/checkrun"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // checkResults holds the results of one plan's checks, by [resultKey].

@@ -6,8 +6,8 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/policy/set"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // A planReview holds the steps that a checkout takes after a plan. [runner.Stack.FinishPlan] puts them in order.

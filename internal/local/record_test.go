@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // TestRecordSweeps checks that only a killed process's temporary files are removed, and that the

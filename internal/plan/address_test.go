@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/internal/plan"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // planWithSecretKeys returns a plan with secrets in every kind of address.

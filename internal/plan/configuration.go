@@ -1,8 +1,8 @@
 package plan
 
 import (
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/plan/planjson"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // A Configuration holds a plan's resource blocks by address without instance keys.

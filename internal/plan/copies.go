@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/plan/secret"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // A CopyFinder distinguishes unmarked copies of secrets from values that merely equal one. Masking too

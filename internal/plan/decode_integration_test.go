@@ -15,7 +15,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/assize-iac/assize/internal/plan"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // TestErrorsQuoteNoValue corrupts a plan that has a secret everywhere. No error may show the secret.

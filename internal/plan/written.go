@@ -4,7 +4,7 @@ import (
 	"github.com/assize-iac/assize/internal/plan/mark"
 	"github.com/assize-iac/assize/internal/plan/planjson"
 	"github.com/assize-iac/assize/internal/plan/secret"
-	"github.com/assize-iac/assize/internal/redact"
+	"github.com/assize-iac/assize/internal/support/redact"
 )
 
 // ExceptWritten returns p for showing c: it does not mask the texts in c that equal a secret

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // A Bundle is the metadata from a policy's archive. It is only a claim: the files are evaluated,

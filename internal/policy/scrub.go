@@ -9,9 +9,9 @@ import (
 	"sync"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/secret"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // A literalLister is an [Engine] that knows which texts of a policy its verdicts

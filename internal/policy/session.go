@@ -3,7 +3,7 @@ package policy
 import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // A Preparer is an [Engine] that can compile a policy once for many plans.

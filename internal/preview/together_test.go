@@ -15,7 +15,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/assize-iac/assize/internal/preview"
-	"github.com/assize-iac/assize/internal/tooltest"
+	"github.com/assize-iac/assize/internal/support/tooltest"
 )
 
 // TestConcurrentPreviews plans several stacks with one provider.

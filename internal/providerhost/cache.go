@@ -11,7 +11,7 @@ import (
 	"slices"
 	"time"
 
-	"github.com/assize-iac/assize/internal/atomicfile"
+	"github.com/assize-iac/assize/internal/support/atomicfile"
 )
 
 const (

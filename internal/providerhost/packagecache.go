@@ -12,7 +12,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/assize-iac/assize/internal/filelock"
+	"github.com/assize-iac/assize/internal/support/filelock"
 )
 
 const (

@@ -14,7 +14,7 @@ import (
 
 	"golang.org/x/mod/sumdb/dirhash"
 
-	"github.com/assize-iac/assize/internal/filelock"
+	"github.com/assize-iac/assize/internal/support/filelock"
 )
 
 // settleTime is how old a change must be for a later one to get another timestamp, even

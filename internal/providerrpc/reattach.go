@@ -4,7 +4,7 @@ import (
 	"encoding/json"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // Variable tells the tools which providers are already running.

@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // TestConfigBehindLinks checks that a symbolic link cannot bypass a stack's configuration.

@@ -5,9 +5,9 @@ import (
 	"path"
 	"slices"
 
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // LeftOut returns the reason for each of dirs that has a backend and is not a stack of

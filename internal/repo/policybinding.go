@@ -7,9 +7,9 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/policy"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // PolicySets returns the policy sets for the stack at place, which is slash-separated and relative to

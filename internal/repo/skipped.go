@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // CheckSkipped refuses the stacks among keys that contain, call or read a submodule or

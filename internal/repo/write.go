@@ -5,7 +5,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/assize-iac/assize/internal/atomicfile"
+	"github.com/assize-iac/assize/internal/support/atomicfile"
 )
 
 // WriteFile atomically writes a world-readable file, because a partial policy would be more

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // legacyFinding matches the label, rule, policy, address and message of a line. The wording in this

@@ -3,8 +3,8 @@ package report
 import (
 	"strings"
 
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/report/page"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 var (

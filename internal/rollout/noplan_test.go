@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 func TestNoPlanRepeatsTheFirstError(t *testing.T) {

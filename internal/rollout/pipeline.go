@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // A PipelineRecord says what CI has applied of a branch (docs/reference/ci.md#the-record).

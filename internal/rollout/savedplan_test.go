@@ -4,7 +4,7 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // The rollout has planned app as the run "own". Its saved plan may have replaced that one.

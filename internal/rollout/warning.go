@@ -3,8 +3,8 @@ package rollout
 import (
 	"slices"
 
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // The codes of warnings.

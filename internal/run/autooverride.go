@@ -2,7 +2,7 @@ package run
 
 import (
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // CheckToolOverride refuses an override by tofu or terraform that no person may have typed,

@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 func TestStoppingAPlan(t *testing.T) {

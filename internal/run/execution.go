@@ -10,8 +10,8 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/plan"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/statemove"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // An Outcome is how an attempt ended.

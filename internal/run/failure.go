@@ -2,7 +2,7 @@ package run
 
 import (
 	"github.com/assize-iac/assize/internal/diagnostic"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // newUncertainFailure returns the error of an apply whose result is unknown. Its summary is only the cause.

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // An optionsError ends the use of a plan whose options only the command line gave.

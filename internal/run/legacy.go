@@ -3,7 +3,7 @@ package run
 import (
 	"strings"
 
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // DecodeLegacyError returns the parts of an error that an older runner has sent, or that an earlier

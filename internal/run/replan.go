@@ -12,8 +12,8 @@ import (
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/compare"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/statemove"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // CompareVariables refuses a replan whose variables differ from the reviewed plan's.

@@ -5,8 +5,8 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan/secret"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/state/document"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // State reads the current state, in a directory that is ready for the tool.

@@ -12,10 +12,10 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/filelock"
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/support/filelock"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // logName is the log of what was applied, in a stack's home (docs/operations/audit.md#local-stack-log).

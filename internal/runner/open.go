@@ -5,7 +5,6 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/runner/binding"
 	"github.com/assize-iac/assize/internal/runner/checkrun"
 	"github.com/assize-iac/assize/internal/runner/hooks"
@@ -23,6 +22,7 @@ import (
 	"github.com/assize-iac/assize/internal/runner/workdir"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/assize-iac/assize/internal/redact"
 	"github.com/assize-iac/assize/internal/runner/privatedir"
+	"github.com/assize-iac/assize/internal/support/redact"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 

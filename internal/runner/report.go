@@ -8,8 +8,8 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/plan"
-	"github.com/assize-iac/assize/internal/redact"
 	"github.com/assize-iac/assize/internal/runner/applyresult"
+	"github.com/assize-iac/assize/internal/support/redact"
 )
 
 // Record makes the stack collect the diagnostics of its commands for [Stack.Report].

@@ -7,9 +7,9 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/gate"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner/unit"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // ResumeUnit starts Terragrunt for a saved plan, if its files are still those of the plan. With

@@ -5,7 +5,7 @@ import (
 	"path"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/strict"
+	"github.com/assize-iac/assize/internal/support/strict"
 )
 
 // An Environment is one entry of environments: where the applies of some stacks

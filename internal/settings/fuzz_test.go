@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/settings/template"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // assertLocated requires a problem to name its file and give a hint.

@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/stack"
-	"github.com/assize-iac/assize/internal/strict"
+	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/support/strict"
 )
 
 // An Instance is one deployment of a directory.

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/assize-iac/assize/internal/lazy"
-	"github.com/assize-iac/assize/internal/strict"
+	"github.com/assize-iac/assize/internal/support/lazy"
+	"github.com/assize-iac/assize/internal/support/strict"
 )
 
 // entriesMax bounds the entries of branches, trusted_bots and apply.require_checks.

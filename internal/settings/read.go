@@ -10,7 +10,7 @@ import (
 	"github.com/bmatcuk/doublestar/v4"
 
 	"github.com/assize-iac/assize/internal/settings/template"
-	"github.com/assize-iac/assize/internal/strict"
+	"github.com/assize-iac/assize/internal/support/strict"
 )
 
 // A reader reads the keys of one object. It returns defaults for missing keys and continues after

@@ -6,7 +6,7 @@ import (
 	"github.com/bmatcuk/doublestar/v4"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/strict"
+	"github.com/assize-iac/assize/internal/support/strict"
 )
 
 // A Root is a parsed assize.yaml with defaults applied. Its templates are not yet rendered.

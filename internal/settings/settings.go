@@ -7,11 +7,11 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/lazy"
-	"github.com/assize-iac/assize/internal/redact"
 	"github.com/assize-iac/assize/internal/settings/template"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/statemove"
+	"github.com/assize-iac/assize/internal/support/lazy"
+	"github.com/assize-iac/assize/internal/support/redact"
 )
 
 // A Mode is the operation that the tool runs for.

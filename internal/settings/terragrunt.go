@@ -6,8 +6,8 @@ import (
 
 	"github.com/bmatcuk/doublestar/v4"
 
-	"github.com/assize-iac/assize/internal/lazy"
-	"github.com/assize-iac/assize/internal/strict"
+	"github.com/assize-iac/assize/internal/support/lazy"
+	"github.com/assize-iac/assize/internal/support/strict"
 )
 
 // Terragrunt is the section terragrunt of assize.yaml (docs/reference/terragrunt.md).

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/spec"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // TestBombs checks that each one fails in time with a specification error and a hint, and that a

@@ -12,9 +12,9 @@ import (
 	"cuelang.org/go/cue"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/spec/naming"
 	"github.com/assize-iac/assize/internal/spec/schema"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // A compiler emits one specification.

@@ -12,8 +12,8 @@ import (
 	"cuelang.org/go/cue/token"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/lazy"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/lazy"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // lineMax limits one message, in bytes, since CUE may quote a provider's whole schema.

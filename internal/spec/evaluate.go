@@ -21,8 +21,8 @@ import (
 	cuemodule "cuelang.org/go/mod/module"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/spec/schema"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // addressFile is the in-memory file that assigns each value its address.

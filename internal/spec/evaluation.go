@@ -9,8 +9,8 @@ import (
 	"cuelang.org/go/cue/token"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/confine"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/confine"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // Work names the child process's task, which [Evaluate] implements.

@@ -8,8 +8,8 @@ import (
 
 	"cuelang.org/go/cue"
 
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/spec/schema"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // emitOutputs emits the outputs declared as $output: name: value. An output that refers to a sensitive

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/spec"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // TestPage compiles the examples of docs/reference/spec.md.

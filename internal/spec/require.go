@@ -8,8 +8,8 @@ import (
 
 	"cuelang.org/go/cue/cuecontext"
 
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/spec/schema"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // clause matches the package clause of a specification's file.

@@ -12,7 +12,7 @@ import (
 	"cuelang.org/go/cue/token"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // Size limits. A specification's source is held in memory at once.

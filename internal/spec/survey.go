@@ -9,9 +9,9 @@ import (
 
 	"cuelang.org/go/cue"
 
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/spec/naming"
 	"github.com/assize-iac/assize/internal/spec/schema"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // A surveyResult is a survey's result: every provider and resource in a field of the specification, in

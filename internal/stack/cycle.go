@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 const cycleHint = "remove one dependency from depends_on, or list one state read under ignore_inferred"

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // ParseReservation parses the duration of a reservation (docs/reference/state.md#reservations).

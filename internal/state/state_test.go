@@ -8,7 +8,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 var digest = strings.Repeat("0123456789abcdef", 2)

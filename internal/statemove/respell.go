@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/internal/plan"
-	"github.com/assize-iac/assize/internal/strict"
+	"github.com/assize-iac/assize/internal/support/strict"
 )
 
 // respell returns the entries that may have been meant for an object that a plan deletes or creates.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/internal/plan"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // An old entry renames t.dtaabase of a, which never existed, to t.main of b.

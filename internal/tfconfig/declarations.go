@@ -8,7 +8,7 @@ import (
 	"github.com/hashicorp/hcl/v2/hclsyntax"
 	"github.com/zclconf/go-cty/cty"
 
-	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // A parser adds the declarations of one file to its module.

@@ -10,17 +10,16 @@ import (
 // layers are in ascending order. A package may import its own layer and lower ones.
 // Names omit internal/, and a package that is not listed belongs to the layer of its parent directory.
 var layers = []struct{ name, packages string }{
-	{name: "basics", packages: `api atomicfile confine diagnostic executable filelock lazy loopback machine problem
-		redact remote/retry strict tarwalk textfile`},
+	{name: "basics", packages: "api diagnostic support"},
 	{name: "domain", packages: `check codeedit evidence forge gate identity inventory plan policy remote/attempt remote/workload
-		rollout run settings spec/naming stack state statemove tfconfig toolchain/selection vcs`},
+		repo/scan/partial rollout run settings spec/naming stack state statemove tfconfig toolchain/selection vcs`},
 	{name: "output", packages: "report rollout/flow"},
 	{name: "reading a checkout", packages: "convert/setup repo rootmodule"},
-	{name: "run pipeline", packages: "local preview providerhost providerrpc refresh runner spec tofu toolchain tooltest unitrun"},
-	{name: "clients and executors", packages: `api/client ci convert/origin egress httpbind kms remote s3 forge/forgehttp
-		forge/gitea forge/github forge/githubtest forge/gitlab forge/gitlabtest forge/kinds forge/lfs`},
+	{name: "run pipeline", packages: "local preview providerhost providerrpc refresh runner spec tofu toolchain unitrun"},
+	{name: "clients and executors", packages: `api/client ci convert/origin remote support/egress support/httpbind support/kms support/s3
+		forge/forgehttp forge/gitea forge/github forge/githubtest forge/gitlab forge/gitlabtest forge/kinds forge/lfs`},
 	{name: "server", packages: "server"},
-	{name: "entry points", packages: "cli cmd convert/migrate guidetest tools"},
+	{name: "entry points", packages: "cli cmd convert/migrate support/guidetest tools"},
 }
 
 // forbiddenImports are those that the layers would allow.

@@ -17,7 +17,7 @@ import (
 var messageReaders = []string{
 	// The messages are those of other programs, libraries or users.
 	"check/changed.go", "cli/cli.go", "cli/quietnotes.go", "forge/github/", "forge/gitlab/", "plan/planjson/refuse.go", "policy/regoengine/",
-	"remote/executor/kubernetes/wait.go", "server/dispatch/token.go", "server/policyset/hcp.go", "server/postgres/connect.go", "strict/yaml.go",
+	"remote/executor/kubernetes/wait.go", "server/dispatch/token.go", "server/policyset/hcp.go", "server/postgres/connect.go", "support/strict/yaml.go",
 
 	// The words are a protocol: the canary's mark on its runs.
 	"cli/canary/upload.go",

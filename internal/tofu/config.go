@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/internal/diagnostic"
-	"github.com/assize-iac/assize/internal/redact"
+	"github.com/assize-iac/assize/internal/support/redact"
 )
 
 // A Config describes a new [Session].

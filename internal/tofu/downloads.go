@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/atomicfile"
 	"github.com/assize-iac/assize/internal/providerhost"
+	"github.com/assize-iac/assize/internal/support/atomicfile"
 	"github.com/assize-iac/assize/internal/tfconfig"
 )
 

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // ownSecret matches Assize's variables that hold a secret or the path of a key.

@@ -13,9 +13,9 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/internal/diagnostic/ansi"
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/providerhost"
 	"github.com/assize-iac/assize/internal/providerrpc"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // This file runs commands with the provider host (docs/concepts/provider-host.md).

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/filelock"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/filelock"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // lockTick is the retry interval for a held lock.

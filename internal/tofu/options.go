@@ -9,7 +9,7 @@ import (
 	"github.com/mattn/go-shellwords"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // Options are command-line options of the tools, each as -name or -name=value. If an

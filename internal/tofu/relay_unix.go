@@ -5,7 +5,7 @@ package tofu
 import (
 	"os/exec"
 
-	"github.com/assize-iac/assize/internal/filelock"
+	"github.com/assize-iac/assize/internal/support/filelock"
 )
 
 // passTo lets the relay inherit the reader, and returns its descriptor there.

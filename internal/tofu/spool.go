@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"github.com/assize-iac/assize/internal/filelock"
+	"github.com/assize-iac/assize/internal/support/filelock"
 )
 
 // spoolTick is the maximum delay before the tool's output is shown.

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // ErrLockLeft is in the tree of an error about a command that may have ended without

@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/tofu"
 	"github.com/assize-iac/assize/internal/tofu/tofutest"
 )

@@ -4,7 +4,7 @@ import (
 	"io"
 	"os"
 
-	"github.com/assize-iac/assize/internal/redact"
+	"github.com/assize-iac/assize/internal/support/redact"
 )
 
 // redactedStreams returns the session's writers with its secrets redacted. finish flushes text

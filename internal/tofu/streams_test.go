@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/assize-iac/assize/internal/redact"
+	"github.com/assize-iac/assize/internal/support/redact"
 	"github.com/assize-iac/assize/internal/tofu/tofutest"
 )
 

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // A CommandLine is a user's own command: one of the tool, or any program (docs/reference/rollouts.md#run-any-command).

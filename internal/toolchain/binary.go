@@ -14,8 +14,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/assize-iac/assize/internal/filelock"
 	"github.com/assize-iac/assize/internal/providerhost"
+	"github.com/assize-iac/assize/internal/support/filelock"
 	"github.com/assize-iac/assize/internal/toolchain/selection"
 )
 

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/support/testkit"
 	"github.com/assize-iac/assize/internal/toolchain/selection"
 )

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/assize-iac/assize/internal/filelock"
+	"github.com/assize-iac/assize/internal/support/filelock"
 )
 
 // A record names the binary of a downloaded release, which avoids later downloads.

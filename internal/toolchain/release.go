@@ -18,7 +18,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/assize-iac/assize/internal/textfile"
+	"github.com/assize-iac/assize/internal/support/textfile"
 	"github.com/assize-iac/assize/internal/toolchain/selection"
 )
 

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 func TestFindTerragruntChecksTheVersion(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/support/lazy"
 	"github.com/assize-iac/assize/internal/tofu"
 	"github.com/assize-iac/assize/internal/toolchain/selection"
 )

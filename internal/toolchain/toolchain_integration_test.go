@@ -5,7 +5,7 @@ package toolchain
 import (
 	"testing"
 
-	"github.com/assize-iac/assize/internal/tooltest"
+	"github.com/assize-iac/assize/internal/support/tooltest"
 )
 
 func TestRealTools(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // ErrExcluded is the cause of the error for a unit that a rollout can skip, as terragrunt run --all does.

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/internal/plan/secret"
-	"github.com/assize-iac/assize/internal/redact"
 	"github.com/assize-iac/assize/internal/rootmodule"
+	"github.com/assize-iac/assize/internal/support/redact"
 )
 
 // Terragrunt passes a sensitive output on in clear, so the next unit can publish it in an ordinary

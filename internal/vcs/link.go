@@ -12,7 +12,7 @@ import (
 	"github.com/bmatcuk/doublestar/v4"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // A Kind is the type of thing that follows a repository.

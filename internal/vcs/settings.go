@@ -5,7 +5,7 @@ import (
 	"maps"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // repoKey is the attribute of the Terraform Cloud API that names the repository.

@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/assize-iac/assize/internal/tooltest"
+	"github.com/assize-iac/assize/internal/support/tooltest"
 )
 
 // TestCompare is the short form of `make bench`: every program evaluates a small

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // scannerConfig matches the files and directories that common tools read without being told to.

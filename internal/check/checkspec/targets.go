@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // scanners holds the programs whose operands are the files that they examine, each with its short

@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/diagnostic/ansi"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/report/page"
-	"github.com/assize-iac/assize/internal/textfile"
+	"github.com/assize-iac/assize/internal/support/textfile"
 )
 
 // A detailsFlag reads the report of a named check from a file.

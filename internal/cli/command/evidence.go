@@ -5,8 +5,8 @@ import (
 	"os"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/textfile"
+	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/support/textfile"
 )
 
 // ReadEvidenceFile reads signed evidence or a public key, up to 16 MiB.

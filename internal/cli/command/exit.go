@@ -4,9 +4,9 @@ import (
 	"errors"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/spec"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // Exit codes, one table for every command (docs/reference/exit-codes.md).

@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // FormatTime returns t in UTC as RFC 3339, or "" for the zero time.

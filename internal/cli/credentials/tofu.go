@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // TofuPath returns the file in which `tofu login` and `terraform login` store tokens. OpenTofu uses

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/assize-iac/assize/internal/egress"
+	"github.com/assize-iac/assize/internal/support/egress"
 )
 
 func TestProxy(t *testing.T) {

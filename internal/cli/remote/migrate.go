@@ -14,8 +14,8 @@ import (
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/convert/migrate"
 	"github.com/assize-iac/assize/internal/convert/origin"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report/page"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 const migrateHelp = `SOURCE is tfe://HOST/ORGANISATION on HCP Terraform, Terraform Enterprise or

@@ -14,8 +14,8 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/convert/migrate"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report/page"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 const migrateSecretsHelp = `FILE is the template that assize migrate wrote, of at most 16 MiB, or - for

@@ -12,9 +12,9 @@ import (
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/convert/migrate"
 	"github.com/assize-iac/assize/internal/convert/origin"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 const migrateProviderHelp = `Copied objects get new IDs. Run this after assize migrate and assize migrate secrets

@@ -14,9 +14,9 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/convert/origin"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/remote/attempt/archive"
 	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 func (r *connection) requireCloudSet(ctx context.Context, name string) (*cloudSet, error) {

@@ -13,8 +13,8 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/cli/command"
-	"github.com/assize-iac/assize/internal/httpbind"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/httpbind"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 const repoLinkHelp = `A stack gets a speculative plan for each pull request into its branch, and a run

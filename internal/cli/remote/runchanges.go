@@ -7,10 +7,10 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/problem"
 	grouping "github.com/assize-iac/assize/internal/report/group"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // otherChangesMax is how many changes are listed besides destroys and replacements.

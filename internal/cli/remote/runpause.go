@@ -10,9 +10,9 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/run/wait"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 const runPauseHelp = `Running plans and applies continue. Requires a site administrator. Other pauses

@@ -13,10 +13,10 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/cli/canary"
 	"github.com/assize-iac/assize/internal/cli/command"
-	"github.com/assize-iac/assize/internal/executable"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/remote/executor/daytona"
 	"github.com/assize-iac/assize/internal/report/page"
+	"github.com/assize-iac/assize/internal/support/executable"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 func newServerCanaryCmd(g *globals) *cobra.Command {

@@ -5,8 +5,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/assize-iac/assize/internal/kms"
 	"github.com/assize-iac/assize/internal/server/artifact"
+	"github.com/assize-iac/assize/internal/support/kms"
 )
 
 func newServerKeygenCmd(g *globals) *cobra.Command {

@@ -10,9 +10,9 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/cli/command"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/server/daemon"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 const rotateHelp = `Rewrap the data keys of all artifacts and secrets with the first key in the key

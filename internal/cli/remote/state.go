@@ -15,8 +15,8 @@ import (
 	"github.com/assize-iac/assize/api/client"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/cli/command"
-	"github.com/assize-iac/assize/internal/httpbind"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/httpbind"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 func newStatePullCmd(g *globals) *cobra.Command {

@@ -12,7 +12,7 @@ import (
 	"path"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 const unpackedMax = 2 << 30 // bytes

@@ -11,8 +11,8 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/convert/origin"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/unsupported"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // An object is one resource as the destination should have it.

@@ -9,7 +9,7 @@ import (
 	"github.com/assize-iac/assize/api/client"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/convert/origin"
-	"github.com/assize-iac/assize/internal/httpbind"
+	"github.com/assize-iac/assize/internal/support/httpbind"
 )
 
 func (p *pass) findRepositories(ctx context.Context) error {

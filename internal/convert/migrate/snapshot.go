@@ -12,8 +12,8 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/convert/origin"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/unsupported"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // A snapshot is read once, because the source's rate limit decides how long a migration takes.

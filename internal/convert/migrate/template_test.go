@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 func TestTemplateValues(t *testing.T) {

@@ -14,8 +14,8 @@ import (
 	"gocloud.dev/gcerrors"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/s3"
+	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/support/s3"
 )
 
 // A State is a readable source state.

@@ -9,8 +9,8 @@ import (
 	"os"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/state"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // A Spooled state is complete and valid. Close its file.

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // atlantisConfig is Atlantis's repository-level configuration. Other collects

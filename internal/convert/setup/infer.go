@@ -7,9 +7,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // An inference derives one directory's settings from the files around it.

@@ -7,7 +7,7 @@ import (
 
 	"go.yaml.in/yaml/v3"
 
-	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 const credentialsAdvice = "give the stack cloud credentials on the server (docs/guides/cloud-credentials.md)"

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // maxChecks is the limit of assize.yaml.

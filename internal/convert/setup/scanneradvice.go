@@ -3,7 +3,7 @@ package setup
 import (
 	"strings"
 
-	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 const generatedFilesAdvice = "generate code in .assize/hooks/pre-plan.sh, and commit a scanner's configuration and rules, which no hook can supply"

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // A stepContext is the effect of a workflow's earlier steps on a scanner.

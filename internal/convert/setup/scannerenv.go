@@ -3,8 +3,8 @@ package setup
 import (
 	"slices"
 
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 var variableName = lazy.Regexp(`^[A-Za-z_]\w*$`)

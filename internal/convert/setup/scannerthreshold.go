@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // checkovRules matches a list of rule IDs. Severities need an API key, and patterns match differently in --check.

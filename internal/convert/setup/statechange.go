@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // This file keeps commands that change infrastructure or state out of hooks and checks, where

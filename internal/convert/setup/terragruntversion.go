@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 var pinnedVersion = lazy.Regexp(`(?m)^(terragrunt[ \t]*=?[ \t]*"?)?v?(\d+\.\d+\.\d+)"?[ \t]*\r?$`)

@@ -13,9 +13,9 @@ import (
 	"github.com/mattn/go-shellwords"
 	"go.yaml.in/yaml/v3"
 
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/support/lazy"
 	"github.com/assize-iac/assize/internal/tfconfig"
 )
 

@@ -4,7 +4,7 @@ package ansi
 import (
 	"strings"
 
-	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // Color matches one colour code. Programs such as grep follow each with the code that erases

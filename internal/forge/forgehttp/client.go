@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/egress"
 	"github.com/assize-iac/assize/internal/forge"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/egress"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // Client returns a client that follows no redirect, so credentials reach only the forge.

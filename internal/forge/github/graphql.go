@@ -8,7 +8,7 @@ import (
 	gh "github.com/google/go-github/v93/github"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // queryGraphQL sends a GraphQL query and decodes its data. subject names the data in errors.

@@ -12,7 +12,7 @@ import (
 	gh "github.com/google/go-github/v93/github"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // Merge implements [forge.Client].

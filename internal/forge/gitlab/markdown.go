@@ -3,7 +3,7 @@ package gitlab
 import (
 	"strings"
 
-	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // WithoutQuickActions indents the lines that GitLab would execute, such as /merge. It ignores carriage returns.

@@ -9,7 +9,7 @@ import (
 	"github.com/assize-iac/assize/internal/forge/gitea"
 	"github.com/assize-iac/assize/internal/forge/github"
 	"github.com/assize-iac/assize/internal/forge/gitlab"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // All returns every kind of forge.

@@ -11,7 +11,7 @@ import (
 	"testing/iotest"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 func TestReadStream(t *testing.T) {

@@ -4,8 +4,8 @@ import (
 	"bytes"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/textfile"
+	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/support/textfile"
 )
 
 // Extract returns the UTF-8 JSON in a plan as a pipeline saved it: it decodes the

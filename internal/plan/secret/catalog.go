@@ -5,7 +5,7 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/assize-iac/assize/internal/redact"
+	"github.com/assize-iac/assize/internal/support/redact"
 )
 
 // A Catalog holds the secrets of one run. Every output gets its mask from one of the For methods

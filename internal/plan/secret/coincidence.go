@@ -4,8 +4,8 @@ import (
 	"maps"
 	"unicode"
 
-	"github.com/assize-iac/assize/internal/lazy"
-	"github.com/assize-iac/assize/internal/redact"
+	"github.com/assize-iac/assize/internal/support/lazy"
+	"github.com/assize-iac/assize/internal/support/redact"
 )
 
 // An Origin classifies the references in an attribute's expression. It decides whether a secret in the

@@ -10,7 +10,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/plan/mark"
 	"github.com/assize-iac/assize/internal/plan/planjson"
-	"github.com/assize-iac/assize/internal/redact"
+	"github.com/assize-iac/assize/internal/support/redact"
 )
 
 // A Collector gathers secret values while a plan is read. If a whole object is marked, all its

@@ -3,7 +3,7 @@ package secret
 import (
 	"strings"
 
-	"github.com/assize-iac/assize/internal/redact"
+	"github.com/assize-iac/assize/internal/support/redact"
 )
 
 // A Detector recognises the values that hold a copy of a secret. The zero value knows none.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // commonForm matches a word, a number as short as a port, a date or an AWS region.

@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/plan/mark"
-	"github.com/assize-iac/assize/internal/redact"
+	"github.com/assize-iac/assize/internal/support/lazy"
+	"github.com/assize-iac/assize/internal/support/redact"
 )
 
 // This file recognises credentials that no mark identifies.

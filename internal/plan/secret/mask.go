@@ -1,8 +1,8 @@
 package secret
 
 import (
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/plan/mark"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // maskedValue returns the placeholder for a secret in a document. It is a struct, so that it conflicts

@@ -11,7 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/assize-iac/assize/internal/plan/planjson"
-	"github.com/assize-iac/assize/internal/redact"
+	"github.com/assize-iac/assize/internal/support/redact"
 )
 
 // headLen is the prefix length by which secrets are indexed. It is also the minimum length for

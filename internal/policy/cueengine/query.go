@@ -13,7 +13,7 @@ import (
 	cuejson "cuelang.org/go/encoding/json"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // queryName is the expression's file name in positions.

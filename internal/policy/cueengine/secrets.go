@@ -7,8 +7,8 @@ import (
 
 	"cuelang.org/go/cue/literal"
 
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // quoted matches a possible CUE string or bytes literal on one line, as the evaluator writes values

@@ -11,7 +11,7 @@ import (
 	"unicode/utf8"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // Limits of a decision. Strings are measured in characters. The contract specifies the first group,

@@ -11,7 +11,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/policy/input"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // exampleDocument returns the manual's example.

@@ -6,8 +6,8 @@ import (
 
 	"github.com/open-policy-agent/opa/v1/ast"
 
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/policy"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // regoEdits returns the mutations of a Rego file.

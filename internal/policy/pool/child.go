@@ -4,10 +4,10 @@ import (
 	"encoding/json"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/confine"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/policy"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/confine"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // Serve returns the child's handler, which serves one request or the plans of one session.

@@ -12,13 +12,13 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/confine"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/policy/cueengine"
 	"github.com/assize-iac/assize/internal/policy/pool"
 	"github.com/assize-iac/assize/internal/policy/regoengine"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/confine"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // small holds limits that a test reaches quickly, even on a busy machine.

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/confine"
+	"github.com/assize-iac/assize/internal/support/confine"
 )
 
 // early yields the child that was started with this process, then nil. Starting the

@@ -4,11 +4,11 @@ import (
 	"os"
 	"testing"
 
-	"github.com/assize-iac/assize/internal/confine"
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/policy/cueengine"
 	"github.com/assize-iac/assize/internal/policy/pool"
 	"github.com/assize-iac/assize/internal/policy/regotest"
+	"github.com/assize-iac/assize/internal/support/confine"
 )
 
 // engines are available in a child: the real ones, and one that misbehaves.

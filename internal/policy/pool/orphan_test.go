@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	process "github.com/assize-iac/assize/internal/confine"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/policy/pool"
+	process "github.com/assize-iac/assize/internal/support/confine"
 )
 
 // parentArgument makes the test binary a parent that waits for a child.

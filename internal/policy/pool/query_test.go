@@ -11,7 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/policy/cueengine"
 	"github.com/assize-iac/assize/internal/policy/pool"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // TestQuery checks that a query's result or error comes back from the child.

@@ -4,10 +4,10 @@ import (
 	"context"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/confine"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/policy"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/confine"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // Prepare implements [policy.Preparer] with a child that is not shared. Compile

@@ -10,10 +10,10 @@ import (
 	"github.com/open-policy-agent/opa/v1/bundle"
 	"github.com/open-policy-agent/opa/v1/storage"
 
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/policy/input"
-	"github.com/assize-iac/assize/internal/textfile"
+	"github.com/assize-iac/assize/internal/support/lazy"
+	"github.com/assize-iac/assize/internal/support/textfile"
 )
 
 // A compiledPolicy is a policy ready for evaluation. It is independent of any plan, so Evaluate runs exactly

@@ -13,9 +13,9 @@ import (
 	"github.com/open-policy-agent/opa/v1/types"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/policy/regoengine/reach"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // In conftest's style, unrelated rules all add to the set deny, and its value does not say which one

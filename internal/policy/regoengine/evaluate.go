@@ -15,7 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/policy/decision"
 	"github.com/assize-iac/assize/internal/policy/regoengine/reach"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // Eval implements [policy.Program]. OPA has panicked on valid policies. The panic's text is dropped

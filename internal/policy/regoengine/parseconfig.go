@@ -15,7 +15,7 @@ import (
 	"github.com/tmccombs/hcl2json/convert"
 
 	"github.com/assize-iac/assize/internal/policy"
-	"github.com/assize-iac/assize/internal/textfile"
+	"github.com/assize-iac/assize/internal/support/textfile"
 )
 
 // conftest's own built-ins. The two that read files work in tests only.

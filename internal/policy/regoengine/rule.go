@@ -11,9 +11,9 @@ import (
 	"github.com/open-policy-agent/opa/v1/types"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/policy"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/lazy"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // The names that conftest evaluates, and those that an author may mistake for them.

@@ -13,7 +13,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	"github.com/assize-iac/assize/internal/policy"
-	"github.com/assize-iac/assize/internal/textfile"
+	"github.com/assize-iac/assize/internal/support/textfile"
 )
 
 // legacyBooleans are booleans in YAML 1.1 and strings in YAML 1.2.

@@ -9,7 +9,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/planjson"
-	"github.com/assize-iac/assize/internal/strict"
+	"github.com/assize-iac/assize/internal/support/strict"
 )
 
 // A violation is one problem with a change.

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/internal/plan"
-	"github.com/assize-iac/assize/internal/strict"
+	"github.com/assize-iac/assize/internal/support/strict"
 )
 
 // A Clause is one entry of a rule's when list (docs/reference/rules.md, "Conditions"). It holds if

@@ -6,7 +6,7 @@ import (
 	"path"
 
 	"github.com/assize-iac/assize/internal/policy"
-	"github.com/assize-iac/assize/internal/strict"
+	"github.com/assize-iac/assize/internal/support/strict"
 )
 
 // Load reads every rule of a policy, in the order of its files. All errors are reported together,

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/internal/plan"
-	"github.com/assize-iac/assize/internal/strict"
+	"github.com/assize-iac/assize/internal/support/strict"
 )
 
 // selectsStack reports whether the metadata of the plan's stack matches the rule's stack selector.

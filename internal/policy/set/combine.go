@@ -3,7 +3,7 @@ package set
 import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // Combine replaces the readable plans with one input that lists them all, like

@@ -6,9 +6,9 @@ import (
 	"encoding/json"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/plan"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/lazy"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 var amountForm = lazy.Regexp(`^-?\d{1,15}(\.\d{1,15})?$`)

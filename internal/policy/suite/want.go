@@ -11,7 +11,7 @@ import (
 	"unicode"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // errored is the single line that expects an evaluation error.

@@ -14,7 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/policy/cueengine"
 	"github.com/assize-iac/assize/internal/policy/rules"
 	"github.com/assize-iac/assize/internal/policy/translate"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // asCUE compiles rules as the command does.

@@ -1,8 +1,8 @@
 package attempt
 
 import (
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // Failure returns the message and the hint of the result's error.

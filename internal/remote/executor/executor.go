@@ -11,11 +11,11 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/executable"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/identity/mint"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/remote/attempt"
+	"github.com/assize-iac/assize/internal/support/executable"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // A Queue assigns attempts to workers: directly in a server, over HTTP in an agent.

@@ -13,9 +13,9 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/identity/mint"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/remote/executor"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 func TestLostAgent(t *testing.T) {

@@ -12,9 +12,9 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/identity/mint"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // A task is the goroutine that takes one sandbox from creation to deletion, so a failing

@@ -6,9 +6,9 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/redact"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/support/redact"
 )
 
 // An advisedError is an error whose text ends with advice. The server quotes the tool's first

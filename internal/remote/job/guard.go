@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/internal/diagnostic/ansi"
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/remote/attempt"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // alarms matches the messages after which the state may lack changes that were made.

@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/assize-iac/assize/internal/redact"
 	"github.com/assize-iac/assize/internal/remote/attempt"
+	"github.com/assize-iac/assize/internal/support/redact"
 	"github.com/assize-iac/assize/internal/support/testkit"
 )
 

@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/remote/attempt"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // A moduleRelay stands in for the repository's forge while init runs. It passes fetches on

@@ -7,9 +7,9 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
-	"github.com/assize-iac/assize/internal/redact/hclmask"
 	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/support/redact/hclmask"
 	"github.com/assize-iac/assize/internal/unitrun"
 )
 

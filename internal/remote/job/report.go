@@ -8,10 +8,10 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/diagnostic"
-	"github.com/assize-iac/assize/internal/egress"
 	"github.com/assize-iac/assize/internal/plan"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/support/egress"
+	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/toolchain/selection"
 )
 

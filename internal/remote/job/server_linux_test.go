@@ -26,7 +26,6 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/confine"
 	"github.com/assize-iac/assize/internal/diagnostic/ansi"
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/providerhost"
@@ -36,9 +35,10 @@ import (
 	"github.com/assize-iac/assize/internal/remote/sandbox"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/spec"
+	"github.com/assize-iac/assize/internal/support/confine"
 	"github.com/assize-iac/assize/internal/support/testkit"
+	"github.com/assize-iac/assize/internal/support/tooltest"
 	"github.com/assize-iac/assize/internal/tofu"
-	"github.com/assize-iac/assize/internal/tooltest"
 	"github.com/assize-iac/assize/internal/unitrun"
 )
 

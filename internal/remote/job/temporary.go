@@ -13,9 +13,9 @@ import (
 	"strings"
 	"time"
 
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/remote/attempt/archive"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // temporaryDir can be shared with other programs, so only the entries that a plan names are read.

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/egress"
+	"github.com/assize-iac/assize/internal/support/egress"
 )
 
 const hostname = "assize-sandbox"

@@ -11,7 +11,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/assize-iac/assize/internal/machine"
+	"github.com/assize-iac/assize/internal/support/machine"
 )
 
 // nobody is the command's user and group ID. On the host it is the server's user, unless

@@ -15,7 +15,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"github.com/assize-iac/assize/internal/machine"
+	"github.com/assize-iac/assize/internal/support/machine"
 )
 
 // An ordinary user can set no quota, so init samples the sandbox's files. It reads the free

@@ -20,8 +20,8 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/assize-iac/assize/internal/lazy"
-	"github.com/assize-iac/assize/internal/machine"
+	"github.com/assize-iac/assize/internal/support/lazy"
+	"github.com/assize-iac/assize/internal/support/machine"
 )
 
 // Files in a sandbox's directory. The command cannot see them.

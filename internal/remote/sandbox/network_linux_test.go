@@ -16,7 +16,7 @@ import (
 	"golang.org/x/crypto/ssh"
 	"golang.org/x/net/dns/dnsmessage"
 
-	"github.com/assize-iac/assize/internal/egress"
+	"github.com/assize-iac/assize/internal/support/egress"
 	"github.com/assize-iac/assize/internal/support/testkit"
 )
 

@@ -16,7 +16,7 @@ import (
 
 	"golang.org/x/net/netutil"
 
-	"github.com/assize-iac/assize/internal/egress"
+	"github.com/assize-iac/assize/internal/support/egress"
 )
 
 // The supervisor is outside the memory limit, so its work for a run is bounded.

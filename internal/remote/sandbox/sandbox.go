@@ -11,7 +11,7 @@ import (
 	"os"
 	"time"
 
-	"github.com/assize-iac/assize/internal/egress"
+	"github.com/assize-iac/assize/internal/support/egress"
 )
 
 // WorkDir is the working directory in every confined sandbox.

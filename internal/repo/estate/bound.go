@@ -9,7 +9,7 @@ import (
 	"cuelang.org/go/cue/errors"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // nestingMax limits bracket nesting, and rowMax the right-nesting operators and colons in one

@@ -18,7 +18,7 @@ import (
 	"cuelang.org/go/cue/token"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // Name is the CUE package name of a specification.

@@ -13,7 +13,7 @@ import (
 	"path"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // Archive returns a complete snapshot as a tar.gz. Skipped paths are absent, so that the

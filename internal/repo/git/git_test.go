@@ -13,8 +13,8 @@ import (
 
 	"github.com/google/go-cmp/cmp"
 
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo/git"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // A repository is a real Git repository in a temporary directory.

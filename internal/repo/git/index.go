@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // An index holds the relevant parts of Git's index: files that git was told to skip, and submodule

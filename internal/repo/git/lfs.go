@@ -16,8 +16,8 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/atomicfile"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/atomicfile"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 const (

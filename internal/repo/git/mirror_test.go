@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo/git"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 func TestMirrorOfUntrustedCommits(t *testing.T) {

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // ReadFiles returns the files of a commit that lie directly in one of dirs and that keep

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // cacheTime is how long a mirror keeps a submodule or an LFS file that no commit has used.

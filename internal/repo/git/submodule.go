@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // addSubmodules adds a part's submodules. One that cannot be fetched does not stop the others.

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/repo/scan/partial"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // This file completes a location with the environment, and tells apart the services that can

@@ -19,7 +19,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/assize-iac/assize/internal/atomicfile"
+	"github.com/assize-iac/assize/internal/support/atomicfile"
 )
 
 // Limits of the scan cache.

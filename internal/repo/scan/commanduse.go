@@ -1,6 +1,6 @@
 package scan
 
-import "github.com/assize-iac/assize/internal/lazy"
+import "github.com/assize-iac/assize/internal/support/lazy"
 
 // A Use is the way a local command appears to use a file that it names.
 type Use int

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // collectFaults returns [Result.Faults], or nil. built is in the order of s.stacks.

@@ -5,8 +5,8 @@ import (
 	"path"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // registry matches namespace/name/provider, with an optional registry host before it.

@@ -17,7 +17,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/repo/scan/partial"
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
-	"github.com/assize-iac/assize/internal/tooltest"
+	"github.com/assize-iac/assize/internal/support/tooltest"
 )
 
 // mockVariables maps the variables behind the mocks of each unit to their outputs.

@@ -5,9 +5,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/mark"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // This file handles secrets that the plan does not mark, because they are copies.

@@ -4,9 +4,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/mark"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // This file finds the values that secrets replace. No plan marks them, but a rotated secret

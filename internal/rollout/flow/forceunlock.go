@@ -4,9 +4,9 @@ import (
 	"fmt"
 
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // forceUnlockCommand returns the one planned stack that a force-unlock command names, or refuses the command

@@ -5,10 +5,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // Gate is the part of a [Record] that holds the applies and the merge that users have asked for, but that cannot start yet.

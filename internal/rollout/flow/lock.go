@@ -5,8 +5,8 @@ import (
 	"time"
 
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // LockHolder returns the number under which the subject locks stacks: a pull request's own

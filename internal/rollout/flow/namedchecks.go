@@ -2,8 +2,8 @@ package flow
 
 import (
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // MayExpirePasses reports whether the rollout has named checks whose passing results a changed plan could invalidate.

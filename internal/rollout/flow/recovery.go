@@ -5,8 +5,8 @@ import (
 	"time"
 
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // VerbRewrite is the command that tells a subject to write its checks and comments again. Another writer may

@@ -2,8 +2,8 @@ package flow
 
 import (
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // WithholdsSecrets reports whether the rollout's plans must run without sensitive variables, because the

@@ -4,8 +4,8 @@ import (
 	"cmp"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // CheckStateFile refuses to plan a stack whose workspace or backend path no longer names the local state file that the server holds for

@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // awaitedReaders is [rollout.CutoverFacts.AwaitedReaders] for the current plans.

@@ -4,8 +4,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // DecodeLegacy completes a stored record, and gives types to refusals and warnings that have only their text. The

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // ownMembers omits the linked stacks, which a rollout only plans (docs/reference/vcs.md#pull-requests).

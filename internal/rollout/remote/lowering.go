@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/internal/forge"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout/require"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // LoweringRefusals holds back the merge of lower requirements until they are reviewed.

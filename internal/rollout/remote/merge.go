@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/internal/forge"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/rollout/require"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 const approveMergeHint = "have a reviewer comment `assize approve` here, then comment `assize apply`"

@@ -3,7 +3,7 @@ package remote
 import (
 	"slices"
 
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // The codes of refusals.

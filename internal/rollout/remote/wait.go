@@ -3,8 +3,8 @@ package remote
 import (
 	"slices"
 
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/run/wait"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // SetWait records why the stack's run does not go on.

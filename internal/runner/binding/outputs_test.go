@@ -10,7 +10,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/run"
-	"github.com/assize-iac/assize/internal/tooltest"
+	"github.com/assize-iac/assize/internal/support/tooltest"
 )
 
 func TestServerComparesOnlyUsedOutputs(t *testing.T) {

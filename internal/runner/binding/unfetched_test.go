@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/internal/plan"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/runner/runnertest"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 func TestUnfetchedContentRefusesAPlan(t *testing.T) {

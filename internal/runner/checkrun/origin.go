@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/internal/check"
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // scannerWrappers holds the end of the script that stands in for each known scanner.

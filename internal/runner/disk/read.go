@@ -10,7 +10,7 @@ import (
 	"syscall"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // ErrIrregular is the error for a directory, pipe or device in the place of a file.

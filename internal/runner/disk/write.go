@@ -10,8 +10,8 @@ import (
 	"path/filepath"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/filelock"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/filelock"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // TempFilePrefix is the prefix of a temporary file awaiting its rename, possibly in a directory that

@@ -9,8 +9,8 @@ import (
 	"path/filepath"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // evaluatedPlanName is the file in a stack's home that stores a conditional plan.

@@ -5,9 +5,9 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/filelock"
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/support/filelock"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // ScratchPrefix starts the name of each [Scratch].

@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/internal/diagnostic/ansi"
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/runner/workdir"
 	"github.com/assize-iac/assize/internal/spec"
+	"github.com/assize-iac/assize/internal/support/lazy"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 

@@ -15,7 +15,7 @@ import (
 	"sync"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // A Name identifies an artifact and is bound into its encryption. The same bytes with two owners

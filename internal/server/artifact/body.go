@@ -9,7 +9,7 @@ import (
 	"github.com/tink-crypto/tink-go/v2/streamingaead/subtle"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // A body uses Tink's AES256_GCM_HKDF_1MB: 1 MB segments, each authenticated with its position and

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // Collect deletes an unreferenced artifact unless it is younger than [Grace], and

@@ -12,7 +12,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // sizes are the boundary cases: empty, one byte, and around the ends of a body's first two segments.

@@ -9,7 +9,7 @@ import (
 	"fmt"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // A bodyID distinguishes an owner's bodies. It is random for every write, so that concurrent

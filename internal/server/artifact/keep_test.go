@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 func neverReferenced(context.Context, Name) (bool, error) { return false, nil }

@@ -6,7 +6,7 @@ import (
 	"errors"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // Kinds that belong to the store itself rather than to the database's content.

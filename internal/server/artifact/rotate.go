@@ -4,7 +4,7 @@ import (
 	"context"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // Rotate rewraps the artifacts that do not use the current key and returns their number. Bodies are

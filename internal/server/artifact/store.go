@@ -13,7 +13,7 @@ import (
 	"gocloud.dev/gcerrors"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // A Store keeps artifacts in a bucket. It is safe for concurrent use, also by several processes,

@@ -19,8 +19,8 @@ import (
 	"gocloud.dev/blob"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/s3"
+	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/support/s3"
 )
 
 func mustRing(t testing.TB, keys ...string) *Ring {

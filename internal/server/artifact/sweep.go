@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // Grace is the minimum age at which Sweep removes an unreferenced artifact. A writer has that long

@@ -11,7 +11,7 @@ import (
 	"gocloud.dev/blob/fileblob"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // OpenTree opens an existing file tree.

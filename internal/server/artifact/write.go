@@ -12,7 +12,7 @@ import (
 	"gocloud.dev/gcerrors"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // A draft is a body that no header references yet.

@@ -17,7 +17,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/assize-iac/assize/internal/s3"
+	"github.com/assize-iac/assize/internal/support/s3"
 )
 
 // TestKilled checks that acknowledged artifacts are readable after the writer is killed, and that

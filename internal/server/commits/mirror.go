@@ -9,9 +9,9 @@ import (
 	"sync"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/repo/git"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // A mirror has two work trees: base for the default branch, and head for what is planned.

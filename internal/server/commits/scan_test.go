@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/assize-iac/assize/internal/confine"
 	"github.com/assize-iac/assize/internal/server/control"
+	"github.com/assize-iac/assize/internal/support/confine"
 )
 
 func TestMain(m *testing.M) {

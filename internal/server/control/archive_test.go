@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // packHeaders returns a tar.gz in which each file is zeros of its header's size.

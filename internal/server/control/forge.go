@@ -16,10 +16,10 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/loopback"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/server/sealed"
+	"github.com/assize-iac/assize/internal/support/loopback"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // Forges creates hosts and caches them, with their tokens and rate limits.

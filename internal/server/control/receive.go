@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/state"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // receivedState is a stored state upload with its parsed metadata.

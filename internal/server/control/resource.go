@@ -6,10 +6,10 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/artifact"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/server/sealed"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // EncryptSecret encrypts a secret and adds it to a resource (docs/guides/secrets.md). An empty one removes

@@ -6,8 +6,8 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/control"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // TestRotationIsExclusive checks that a rotation excludes other rotations and sweeps. Rewriting a

@@ -8,8 +8,8 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/sealed"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // A URLTokenUse is the purpose of a temporary URL token.

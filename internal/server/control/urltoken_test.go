@@ -8,8 +8,8 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/artifact"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // TestURLToken checks that a URL token is limited to its purpose, object and hour, and acts as the

@@ -10,10 +10,10 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/api/client"
-	"github.com/assize-iac/assize/internal/egress"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/dispatch"
 	"github.com/assize-iac/assize/internal/server/httpapi"
+	"github.com/assize-iac/assize/internal/support/egress"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // ActionsSettings configure the GitHub Actions executor.

@@ -9,10 +9,10 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/atomicfile"
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/support/atomicfile"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // adminToken is the stored description that identifies the token in the data directory.

@@ -19,8 +19,8 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/atomicfile"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/atomicfile"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 const (

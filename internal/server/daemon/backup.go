@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/artifact"
 	"github.com/assize-iac/assize/internal/server/backup"
 	"github.com/assize-iac/assize/internal/server/postgres/cluster"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // Maintenance backs up, restores and verifies the data of a server with the given settings

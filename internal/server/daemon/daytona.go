@@ -4,8 +4,8 @@ import (
 	"runtime"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/remote/executor/daytona"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 func (s *ExecutorSettings) daytonaTable() []Setting {

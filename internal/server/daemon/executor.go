@@ -13,12 +13,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/egress"
 	"github.com/assize-iac/assize/internal/providerhost"
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/remote/executor"
 	"github.com/assize-iac/assize/internal/remote/executor/daytona"
 	"github.com/assize-iac/assize/internal/remote/sandbox"
+	"github.com/assize-iac/assize/internal/support/egress"
 	"github.com/assize-iac/assize/internal/toolchain"
 )
 

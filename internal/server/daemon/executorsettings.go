@@ -10,15 +10,15 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/egress"
-	"github.com/assize-iac/assize/internal/loopback"
-	"github.com/assize-iac/assize/internal/machine"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/providerhost"
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/remote/executor/daytona"
 	"github.com/assize-iac/assize/internal/remote/executor/kubernetes"
 	"github.com/assize-iac/assize/internal/remote/sandbox"
+	"github.com/assize-iac/assize/internal/support/egress"
+	"github.com/assize-iac/assize/internal/support/loopback"
+	"github.com/assize-iac/assize/internal/support/machine"
+	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/toolchain"
 )
 

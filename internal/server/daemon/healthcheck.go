@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 const healthcheckTimeout = 15 * time.Second // longer than /readyz waits for the database

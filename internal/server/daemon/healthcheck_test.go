@@ -7,8 +7,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/daemon"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 func TestCheckHealth(t *testing.T) {

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/federation"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // IssuerSettings configure workload identity (docs/reference/cloud-credentials.md#the-issuer).

@@ -10,10 +10,10 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/atomicfile"
-	"github.com/assize-iac/assize/internal/kms"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/artifact"
+	"github.com/assize-iac/assize/internal/support/atomicfile"
+	"github.com/assize-iac/assize/internal/support/kms"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // ParseKeys parses key entries, and decrypts those protected by KMS.

@@ -2,8 +2,8 @@ package daemon
 
 import (
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/notify"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // MailSettings name the SMTP server for email notifications (docs/reference/notifications.md#email).

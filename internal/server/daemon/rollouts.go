@@ -6,9 +6,9 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/commits"
 	"github.com/assize-iac/assize/internal/server/pullrequest"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 func (s *Server) newRolloutEngine(outbound http.RoundTripper) *pullrequest.Engine {

@@ -5,8 +5,8 @@ import (
 	"log/slog"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/control"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // A Rotation is the result of a key rotation.

@@ -8,13 +8,13 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/executable"
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/httpapi"
 	"github.com/assize-iac/assize/internal/server/signin"
 	"github.com/assize-iac/assize/internal/server/tfc"
 	"github.com/assize-iac/assize/internal/server/web"
+	"github.com/assize-iac/assize/internal/support/executable"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // rootHandler returns the server's root handler, with one entry per protocol.

@@ -5,8 +5,8 @@ import (
 	"errors"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/artifact"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // checkStore refuses an artifact store that is not the database's, or is an outdated or

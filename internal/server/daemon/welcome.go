@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/term"
 
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // Welcome prints the variables to export and the next commands.

@@ -9,9 +9,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/assize-iac/assize/internal/httpbind"
 	"github.com/assize-iac/assize/internal/identity/mint"
 	"github.com/assize-iac/assize/internal/remote/attempt"
+	"github.com/assize-iac/assize/internal/support/httpbind"
 )
 
 func TestBinding(t *testing.T) {

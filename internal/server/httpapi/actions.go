@@ -5,9 +5,9 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/assize-iac/assize/internal/httpbind"
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/server/dispatch"
+	"github.com/assize-iac/assize/internal/support/httpbind"
 )
 
 // ActionsHandler serves /actions/, the requests of GitHub Actions jobs.

@@ -7,9 +7,9 @@ import (
 	"net/http"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/httpbind"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/control"
+	"github.com/assize-iac/assize/internal/support/httpbind"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // agentRoutes registers the protocol of assize agent.

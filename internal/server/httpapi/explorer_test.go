@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/httpbind"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/support/httpbind"
 )
 
 func TestExplorer(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/assize-iac/assize/internal/tooltest"
+	"github.com/assize-iac/assize/internal/support/tooltest"
 )
 
 // backendOf requests the stack's state from the http backend.

@@ -10,7 +10,7 @@ import (
 	"go.yaml.in/yaml/v3"
 
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/httpbind"
+	"github.com/assize-iac/assize/internal/support/httpbind"
 )
 
 // An openAPI is an OpenAPI document, with its fields in reading order.

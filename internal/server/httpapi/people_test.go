@@ -14,9 +14,9 @@ import (
 	"pgregory.net/rapid"
 
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/httpbind"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/support/httpbind"
 )
 
 // appointAdministrator lets a user administer the server.

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/httpbind"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/server/control"
+	"github.com/assize-iac/assize/internal/support/httpbind"
 )
 
 // A server serves the API from a Control.

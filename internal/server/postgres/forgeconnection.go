@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // ConnectionValue is the column of a connection's encrypted credentials.

@@ -12,9 +12,9 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/run/wait"
 	"github.com/assize-iac/assize/internal/state"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // A Lock gives its holder the exclusive right to write a stack's state.

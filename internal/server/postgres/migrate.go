@@ -16,7 +16,7 @@ import (
 	"github.com/riverqueue/river/rivermigrate"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 //go:embed migrations/*.sql

@@ -12,9 +12,9 @@ import (
 	"testing/fstest"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/server/postgres/postgrestest"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // TestTwoMigrators checks that one of several concurrent processes migrates, and that all of them

@@ -11,9 +11,9 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/run/wait"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // LaunchControls let an operator stop runs from starting (docs/reference/runs.md#launch-controls).

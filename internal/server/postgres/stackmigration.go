@@ -2,7 +2,7 @@ package postgres
 
 import (
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // checkMigrated refuses to run a stack that assize migrate has not finished: without

@@ -12,8 +12,8 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/state"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // A Survivor is a state that the artifact store has and a restored database lacks

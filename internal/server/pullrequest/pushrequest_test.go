@@ -12,9 +12,9 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/gate"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/daemon"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // requestPlan asks for a plan of a stack on the default branch, as its page does.

@@ -12,8 +12,8 @@ import (
 	"fmt"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/artifact"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // Max is the size of the largest secret, in bytes.

@@ -13,8 +13,8 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/artifact"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 func mustRing(t interface{ Fatal(...any) }, keys ...string) *artifact.Ring {

@@ -10,7 +10,7 @@ import (
 	"github.com/hashicorp/jsonapi"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 const mediaType = "application/vnd.api+json"

@@ -21,7 +21,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/internal/support/testkit"
-	"github.com/assize-iac/assize/internal/tooltest"
+	"github.com/assize-iac/assize/internal/support/tooltest"
 )
 
 // TestConformance runs the tests of go-tfe, Terraform Cloud's client library, against our server, with

@@ -7,7 +7,7 @@ import (
 	"strconv"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // notFoundError returns the error for a resource that is missing or hidden from the client.

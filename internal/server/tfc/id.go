@@ -6,7 +6,7 @@ import (
 
 	"github.com/hashicorp/jsonapi"
 
-	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // This file translates IDs at the edge of the protocol, so that handlers see only stored

@@ -16,12 +16,12 @@ import (
 	"testing"
 	"time"
 
-	"github.com/assize-iac/assize/internal/egress"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/server/artifact"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/server/postgres/postgrestest"
+	"github.com/assize-iac/assize/internal/support/egress"
 )
 
 // startNotifying starts a server that runs jobs and can reach only hook.

@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/tooltest"
+	"github.com/assize-iac/assize/internal/support/tooltest"
 )
 
 // publishModule creates a module and uploads a version.

@@ -14,7 +14,7 @@ import (
 	"github.com/hashicorp/jsonapi"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // bodyMax is the maximum size of a request document, in bytes. States and archives are streamed and

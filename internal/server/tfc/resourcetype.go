@@ -6,9 +6,9 @@ import (
 	"net/url"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // A resourceType maps a resource kind to this protocol. D is its request and response document, and S its

@@ -6,10 +6,10 @@ import (
 	"net/http"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/state"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // The cloud and remote backends send no lock ID. But each process runs service discovery

@@ -8,7 +8,7 @@ import (
 	"unicode"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // exportMax is the number of rows that a CSV export can have.

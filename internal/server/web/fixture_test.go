@@ -22,7 +22,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/server/postgres/postgrestest"
-	"github.com/assize-iac/assize/internal/tooltest"
+	"github.com/assize-iac/assize/internal/support/tooltest"
 )
 
 // Every response is checked for both: markup must be escaped, and the canary absent.

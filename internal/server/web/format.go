@@ -10,9 +10,9 @@ import (
 	"unicode/utf8"
 
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/review"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 func formatFuncs() template.FuncMap {

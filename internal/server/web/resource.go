@@ -6,8 +6,8 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/state/statediff"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // A resourceRow is an instance in the current state or, if its attributes cannot be read, a block.

@@ -6,7 +6,7 @@ import (
 	"net/http"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // archiveMax is above the limit that control enforces and explains.

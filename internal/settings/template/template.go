@@ -10,9 +10,9 @@ import (
 	"text/template"
 	"text/template/parse"
 
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/stack"
-	"github.com/assize-iac/assize/internal/strict"
+	"github.com/assize-iac/assize/internal/support/lazy"
+	"github.com/assize-iac/assize/internal/support/strict"
 )
 
 // Max limits the size in bytes of a template, its output and each function's output, so that no

@@ -15,9 +15,9 @@ import (
 	"cuelang.org/go/cue/format"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/spec/convert/native"
 	"github.com/assize-iac/assize/internal/spec/schema"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // A Stack is the input to a conversion.

@@ -13,8 +13,8 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan/planjson"
 	"github.com/assize-iac/assize/internal/plan/secret"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/spec/naming"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // A State is one state, prepared for inspection. Its secrets are never exposed.

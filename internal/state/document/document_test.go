@@ -9,8 +9,8 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan/secret"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/state/document"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 const canary = "canary-4f1e"

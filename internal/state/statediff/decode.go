@@ -7,11 +7,11 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/lazy"
 	"github.com/assize-iac/assize/internal/plan/secret"
-	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/redact"
 	"github.com/assize-iac/assize/internal/state"
+	"github.com/assize-iac/assize/internal/support/lazy"
+	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/support/redact"
 )
 
 // An object holds the leaf values of an instance or output by path.

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/tarwalk"
+	"github.com/assize-iac/assize/internal/support/tarwalk"
 	"github.com/assize-iac/assize/internal/tfconfig"
 )
 

@@ -11,8 +11,8 @@ import (
 	"syscall"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/textfile"
+	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/support/textfile"
 )
 
 const fileMax = 1 << 20

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"unicode"
 
-	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/support/lazy"
 	"github.com/assize-iac/assize/internal/tfconfig"
 )
 

@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/state"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // The default provider registries.

@@ -13,7 +13,7 @@ import (
 	"path"
 	"path/filepath"
 
-	"github.com/assize-iac/assize/internal/tarwalk"
+	"github.com/assize-iac/assize/internal/support/tarwalk"
 )
 
 const (

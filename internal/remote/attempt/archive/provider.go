@@ -19,7 +19,7 @@ import (
 	"golang.org/x/mod/sumdb/dirhash"
 
 	"github.com/assize-iac/assize/internal/remote/attempt"
-	"github.com/assize-iac/assize/internal/tarwalk"
+	"github.com/assize-iac/assize/internal/support/tarwalk"
 )
 
 const (

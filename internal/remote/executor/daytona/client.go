@@ -13,10 +13,10 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/loopback"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/remote/executor"
-	"github.com/assize-iac/assize/internal/remote/retry"
+	"github.com/assize-iac/assize/internal/support/loopback"
+	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/support/retry"
 )
 
 const (

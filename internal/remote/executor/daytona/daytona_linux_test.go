@@ -16,12 +16,12 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/executable"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/remote/executor"
 	"github.com/assize-iac/assize/internal/remote/executor/daytona"
 	fake "github.com/assize-iac/assize/internal/remote/executor/daytona/daytonatest"
+	"github.com/assize-iac/assize/internal/support/executable"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 const token = "bootstrap-secret"

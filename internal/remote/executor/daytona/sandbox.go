@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/remote/executor"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 const (

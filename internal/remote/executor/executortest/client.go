@@ -13,7 +13,7 @@ import (
 	"time"
 
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/httpbind"
+	"github.com/assize-iac/assize/internal/support/httpbind"
 )
 
 // waitTimeout bounds each step, so that a hang fails with the run's status.

@@ -21,10 +21,10 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/remote/executor"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 const (

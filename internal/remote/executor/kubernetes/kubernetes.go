@@ -20,10 +20,10 @@ import (
 	"k8s.io/client-go/tools/clientcmd"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/remote/executor"
-	"github.com/assize-iac/assize/internal/remote/retry"
+	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/support/retry"
 )
 
 // DefaultStartTimeout leaves a cluster autoscaler time to add a node.

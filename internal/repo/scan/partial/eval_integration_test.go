@@ -11,7 +11,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/assize-iac/assize/internal/tooltest"
+	"github.com/assize-iac/assize/internal/support/tooltest"
 )
 
 func TestAgreesWithTofu(t *testing.T) {

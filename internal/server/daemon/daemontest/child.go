@@ -3,8 +3,8 @@ package daemontest
 import (
 	"os"
 
-	"github.com/assize-iac/assize/internal/confine"
 	"github.com/assize-iac/assize/internal/server/commits"
+	"github.com/assize-iac/assize/internal/support/confine"
 )
 
 // A server starts its own binary to scan repositories. Here that is a test binary, which

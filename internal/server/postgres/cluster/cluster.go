@@ -16,8 +16,8 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/filelock"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/filelock"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // A Cluster is a running PostgreSQL instance. It stops when this process exits, even by a crash or

@@ -19,8 +19,8 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
 	"github.com/assize-iac/assize/internal/server/postgres/cluster"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // TestMain is also the process that starts a cluster and is then killed.

@@ -11,7 +11,7 @@ import (
 	"strconv"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // A user is the account that Postgres runs as: the current user, unless that is root, which

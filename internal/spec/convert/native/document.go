@@ -7,7 +7,7 @@ import (
 	"encoding/json"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // The kinds of objects in a state.

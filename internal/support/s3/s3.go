@@ -12,7 +12,7 @@ import (
 	"gocloud.dev/blob/s3blob"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // A Location locates a bucket. Credentials come from the standard S3 sources: AWS_* variables, a

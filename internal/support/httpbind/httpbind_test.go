@@ -14,7 +14,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 type thing struct {

@@ -3,7 +3,7 @@ package egress
 import (
 	"net/netip"
 
-	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 var failedConnection = lazy.Regexp(`([\d.]+:\d+|\[[\da-f:]+\]:\d+): \w+: (connection re(fused|set)|network is unreachable|broken pipe)`)

@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
+	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // Argument is the first argument of a child. On seeing it, main must call [Child] before anything

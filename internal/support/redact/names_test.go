@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/assize-iac/assize/internal/redact"
+	"github.com/assize-iac/assize/internal/support/redact"
 )
 
 func TestNamesStayReadable(t *testing.T) {

@@ -3,7 +3,7 @@ package redact_test
 import (
 	"testing"
 
-	"github.com/assize-iac/assize/internal/redact"
+	"github.com/assize-iac/assize/internal/support/redact"
 )
 
 func TestFormsInReports(t *testing.T) {

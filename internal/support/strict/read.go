@@ -14,8 +14,8 @@ import (
 	"github.com/agnivade/levenshtein"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/problem"
-	"github.com/assize-iac/assize/internal/textfile"
+	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/support/textfile"
 )
 
 // fileMax bounds one file, in bytes.

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/assize-iac/assize/internal/redact"
+	"github.com/assize-iac/assize/internal/support/redact"
 )
 
 // writePieces returns the output when each piece is a separate write.

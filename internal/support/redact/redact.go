@@ -7,7 +7,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // secretMin is the minimum length of a redacted secret, in bytes. Shorter strings occur everywhere,

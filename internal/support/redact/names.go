@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/lazy"
+	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
 // A Name is a kind of name that can suggest a secret. The kinds differ in the cost of a wrong match,
