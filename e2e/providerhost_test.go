@@ -21,7 +21,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/assize-iac/assize/internal/providerhost/providerhosttest"
+	"github.com/assize-iac/assize/internal/tofu/providerhost/providerhosttest"
 	"github.com/assize-iac/assize/tools/moto"
 )
 

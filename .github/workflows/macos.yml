@@ -21,5 +21,5 @@ jobs:
       - uses: opentofu/setup-opentofu@v1
         with:
           tofu_wrapper: false
-      - run: go test ./internal/providerhost ./internal/refresh
+      - run: go test ./internal/tofu/providerhost ./internal/tofu/refresh
       - run: make demo

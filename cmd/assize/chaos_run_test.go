@@ -25,9 +25,9 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/diagnostic/ansi"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/remote/attempt/archive"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic/ansi"
 )
 
 // Each apply reports its number to the test and waits for the response.

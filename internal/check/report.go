@@ -15,10 +15,10 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/diagnostic/ansi"
 	"github.com/assize-iac/assize/internal/support/lazy"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/support/textfile"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic/ansi"
 )
 
 // A Format is a check's output format.

@@ -10,9 +10,9 @@ import (
 
 	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/repo"
-	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/redact"
+	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
 // maskedMin is the length of the shortest value that GitLab and the GitHub pipelines mask in a log.

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/internal/plan/secret"
-	"github.com/assize-iac/assize/internal/rootmodule"
+	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
 func TestSecretSearch(t *testing.T) {

@@ -9,12 +9,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/providerhost"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/server/daemon"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/tofu"
-	"github.com/assize-iac/assize/internal/toolchain"
+	"github.com/assize-iac/assize/internal/tofu/providerhost"
+	"github.com/assize-iac/assize/internal/tofu/toolchain"
 )
 
 func newCacheCmd(g *globals) *cobra.Command {

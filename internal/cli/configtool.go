@@ -11,7 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
-	"github.com/assize-iac/assize/internal/toolchain/selection"
+	"github.com/assize-iac/assize/internal/tofu/toolchain/selection"
 )
 
 // addSelectedTool fills the tool settings that a stack leaves to its files, with their

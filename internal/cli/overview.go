@@ -11,7 +11,6 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/ci/shown"
 	"github.com/assize-iac/assize/internal/cli/command"
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/secret"
@@ -22,6 +21,7 @@ import (
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/report/review"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 // overviewMax limits the terminal's overview, in bytes. Each stack's whole plan is above it.

@@ -6,9 +6,9 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/diagnostic/ansi"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/support/lazy"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic/ansi"
 )
 
 // The results of a [Change].

@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/runner/privatedir"
-	"github.com/assize-iac/assize/internal/statemove"
+	"github.com/assize-iac/assize/internal/state/statemove"
 )
 
 const (

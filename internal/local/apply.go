@@ -15,13 +15,13 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
-	"github.com/assize-iac/assize/internal/statemove"
+	"github.com/assize-iac/assize/internal/state/statemove"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
 // ApplyOptions configure an apply.

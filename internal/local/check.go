@@ -8,12 +8,12 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/check/checkspec"
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/policy/set"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner/checkrun"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 // checkResults holds the results of one plan's checks, by [resultKey].

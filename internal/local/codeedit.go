@@ -5,10 +5,10 @@ import (
 	"slices"
 	"sync"
 
-	"github.com/assize-iac/assize/internal/codeedit"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/mark"
 	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/tfconfig/codeedit"
 )
 
 // lazyFormerCode reads the base's files once for the stacks of a command that were last applied at the same commit.

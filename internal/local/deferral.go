@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/preview"
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/rollout"
@@ -15,9 +14,10 @@ import (
 	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/runner/cloudrun"
 	"github.com/assize-iac/assize/internal/runner/inputs"
+	"github.com/assize-iac/assize/internal/runner/terragrunt/unitrun"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/tofu"
-	"github.com/assize-iac/assize/internal/unitrun"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 // This file decides what a stack without a plan means for the rest of its rollout.

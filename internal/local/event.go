@@ -2,10 +2,10 @@ package local
 
 import (
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/codeedit"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/compare"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/tfconfig/codeedit"
 )
 
 // An Event reports a job's progress. It is one of the types in this file.

@@ -17,7 +17,6 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/policy/set"
@@ -30,6 +29,7 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/tofu"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 // A Driver holds the dependencies that all stacks of one command share.

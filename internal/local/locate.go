@@ -6,7 +6,7 @@ import (
 	"path"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/rootmodule"
+	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
 // NewLocator returns a function that gives the file and line which declare a resource of the stack,

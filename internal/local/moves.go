@@ -16,7 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
-	"github.com/assize-iac/assize/internal/statemove"
+	"github.com/assize-iac/assize/internal/state/statemove"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/tofu"
 )

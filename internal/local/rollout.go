@@ -15,10 +15,10 @@ import (
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/terragrunt/unitrun"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
-	"github.com/assize-iac/assize/internal/unitrun"
 )
 
 // reportBytes limits the diagnostics and the apply result of each stack in a rollout.

@@ -9,9 +9,9 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/runner/terragrunt/unitrun"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
-	"github.com/assize-iac/assize/internal/unitrun"
 )
 
 // This file finds out whether the dependents of a destroyed stack are still in use.

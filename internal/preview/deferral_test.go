@@ -4,10 +4,10 @@ import (
 	"io"
 	"testing"
 
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/preview"
 	"github.com/assize-iac/assize/internal/tofu"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 func toolError(summary, position, detail string) string {

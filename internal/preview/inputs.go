@@ -17,8 +17,8 @@ import (
 	"github.com/zclconf/go-cty/cty/convert"
 	ctyjson "github.com/zclconf/go-cty/cty/json"
 
+	"github.com/assize-iac/assize/internal/runner/terragrunt/unitrun"
 	"github.com/assize-iac/assize/internal/tfconfig"
-	"github.com/assize-iac/assize/internal/unitrun"
 )
 
 // The tools accept no unknown value for a root variable. In the mirror,

@@ -12,9 +12,9 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/runner/terragrunt/unitrun"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/tfconfig"
-	"github.com/assize-iac/assize/internal/unitrun"
 )
 
 // Files added to a module: override redirects its reads, preset holds defaults, and both names

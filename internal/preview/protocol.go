@@ -6,7 +6,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/encoding/protowire"
 
-	"github.com/assize-iac/assize/internal/providerrpc"
+	"github.com/assize-iac/assize/internal/tofu/providerrpc"
 )
 
 // This file implements the part of plugin protocol 6 that a provider needs whose data

@@ -12,7 +12,7 @@ import (
 	"google.golang.org/grpc/status"
 	"google.golang.org/protobuf/encoding/protowire"
 
-	"github.com/assize-iac/assize/internal/providerrpc"
+	"github.com/assize-iac/assize/internal/tofu/providerrpc"
 )
 
 // TestRespond includes requests that no tool sends.

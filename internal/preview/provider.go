@@ -10,8 +10,8 @@ import (
 	"os"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/providerrpc"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/tofu/providerrpc"
 )
 
 // A Provider serves any number of plans at the same time.

@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/internal/repo/scan"
-	"github.com/assize-iac/assize/internal/rootmodule"
-	"github.com/assize-iac/assize/internal/unitrun"
+	"github.com/assize-iac/assize/internal/runner/terragrunt/unitrun"
+	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
 // checkProviders defers a stack that configures a provider from an unknown value. Most providers

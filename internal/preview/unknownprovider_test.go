@@ -8,8 +8,8 @@ import (
 	"testing/fstest"
 
 	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/runner/terragrunt/unitrun"
 	"github.com/assize-iac/assize/internal/stack"
-	"github.com/assize-iac/assize/internal/unitrun"
 )
 
 func TestProviderWithUnknownValue(t *testing.T) {

@@ -7,9 +7,9 @@ import (
 	"io/fs"
 	"os"
 
-	"github.com/assize-iac/assize/internal/codeedit"
 	"github.com/assize-iac/assize/internal/repo/git"
 	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/tfconfig/codeedit"
 )
 
 // ReadFormerCode returns the source files that the work tree changes, as the base for ref has them; see [git.Checkout.Base].

@@ -9,7 +9,7 @@ import (
 	"sync"
 
 	"github.com/assize-iac/assize/internal/repo/git"
-	"github.com/assize-iac/assize/internal/statemove"
+	"github.com/assize-iac/assize/internal/state/statemove"
 )
 
 // historyMax is the number of a branch's commits in which moved entries are looked for.

@@ -13,7 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
-	"github.com/assize-iac/assize/internal/statemove"
+	"github.com/assize-iac/assize/internal/state/statemove"
 )
 
 // Moves are all the moved entries of a repository, past and present. Their methods are safe for concurrent use.

@@ -8,8 +8,8 @@ import (
 	"path"
 	"slices"
 
-	"github.com/assize-iac/assize/internal/rootmodule"
-	"github.com/assize-iac/assize/internal/statemove"
+	"github.com/assize-iac/assize/internal/state/statemove"
+	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
 // This file finds the entries that no stack declares, which move nothing but still protect their objects.

@@ -5,9 +5,9 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/support/lazy"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 // A Failure is a plan that failed while a dependency had unapplied changes.

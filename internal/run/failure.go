@@ -1,8 +1,8 @@
 package run
 
 import (
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 // newUncertainFailure returns the error of an apply whose result is unknown. Its summary is only the cause.

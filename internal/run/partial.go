@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/diagnostic"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 // A PartialOperation says how far a failed apply got with its operation, by address.

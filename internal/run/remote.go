@@ -6,12 +6,12 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/codeedit"
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/support/problem"
-	"github.com/assize-iac/assize/internal/toolchain/selection"
+	"github.com/assize-iac/assize/internal/tfconfig/codeedit"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
+	"github.com/assize-iac/assize/internal/tofu/toolchain/selection"
 )
 
 // A Stage is the position of a remote run in its life cycle (docs/reference/runs.md#statuses).

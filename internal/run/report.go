@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/diagnostic"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 // RecordReport adds a runner's report, which user code could have written. A retried

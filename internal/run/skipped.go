@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/diagnostic"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 // The texts about a Terragrunt unit that turns out to be excluded when it is planned.

@@ -5,7 +5,6 @@ import (
 	"context"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner/hashing"
@@ -13,6 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/runner/planflags"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/tofu"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 // An ApplySite is the place where a plan is applied: a checkout (package local), or a remote run

@@ -6,10 +6,10 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/assize-iac/assize/internal/codeedit"
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/tfconfig"
+	"github.com/assize-iac/assize/internal/tfconfig/codeedit"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 // DiffHiddenCode returns the edits of the code behind the documents that are unknown in the stack's new plan.

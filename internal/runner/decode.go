@@ -2,7 +2,7 @@ package runner
 
 import (
 	"github.com/assize-iac/assize/internal/plan"
-	"github.com/assize-iac/assize/internal/runner/unitmarks"
+	"github.com/assize-iac/assize/internal/runner/terragrunt/unitmarks"
 )
 
 // decodePlan decodes the tool's JSON of a plan and adds the flags, which not every tool records.

@@ -5,11 +5,11 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/preview"
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/tfconfig"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 // An OutputUse says how the upstream outputs that a stack refers to will change.

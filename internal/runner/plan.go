@@ -10,8 +10,8 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/runner/moves"
 	"github.com/assize-iac/assize/internal/runner/planflags"
-	"github.com/assize-iac/assize/internal/runner/unit"
-	"github.com/assize-iac/assize/internal/statemove"
+	"github.com/assize-iac/assize/internal/runner/terragrunt/unit"
+	"github.com/assize-iac/assize/internal/state/statemove"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/tofu"
 )

@@ -9,11 +9,11 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/diagnostic"
-	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/support/lazy"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 // This file advises on refusals and failures that a new plan would run into again (docs/guides/troubleshoot.md#plans-and-applies).

@@ -6,10 +6,10 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/runner/applyresult"
 	"github.com/assize-iac/assize/internal/support/redact"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 // Record makes the stack collect the diagnostics of its commands for [Stack.Report].

@@ -8,7 +8,6 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/preview"
-	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/runner/cloudrun"
 	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/runner/hashing"
@@ -17,6 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/runner/variables"
 	"github.com/assize-iac/assize/internal/state/statediff"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
 // Save writes a plan and its warrant to file, which is "" for the default.

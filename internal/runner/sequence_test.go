@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/runner"
-	"github.com/assize-iac/assize/internal/runner/unit"
+	"github.com/assize-iac/assize/internal/runner/terragrunt/unit"
 	"github.com/assize-iac/assize/internal/tofu"
 	"github.com/assize-iac/assize/internal/tofu/tofutest"
 )

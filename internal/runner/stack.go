@@ -12,7 +12,6 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/plan"
-	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/runner/binding"
 	"github.com/assize-iac/assize/internal/runner/cloudrun"
 	"github.com/assize-iac/assize/internal/runner/hooks"
@@ -22,14 +21,15 @@ import (
 	"github.com/assize-iac/assize/internal/runner/moves"
 	"github.com/assize-iac/assize/internal/runner/planstore"
 	"github.com/assize-iac/assize/internal/runner/specdir"
+	"github.com/assize-iac/assize/internal/runner/terragrunt/unit"
+	"github.com/assize-iac/assize/internal/runner/terragrunt/unitmarks"
+	"github.com/assize-iac/assize/internal/runner/terragrunt/unitrun"
 	"github.com/assize-iac/assize/internal/runner/toolchoice"
 	"github.com/assize-iac/assize/internal/runner/toolenv"
-	"github.com/assize-iac/assize/internal/runner/unit"
-	"github.com/assize-iac/assize/internal/runner/unitmarks"
 	"github.com/assize-iac/assize/internal/runner/variables"
 	"github.com/assize-iac/assize/internal/runner/workdir"
+	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 	"github.com/assize-iac/assize/internal/tofu"
-	"github.com/assize-iac/assize/internal/unitrun"
 )
 
 // A Stack is one directory of configuration, or one instance of it, and the tool that runs in it.

@@ -8,7 +8,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/run"
-	"github.com/assize-iac/assize/internal/runner/unit"
+	"github.com/assize-iac/assize/internal/runner/terragrunt/unit"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 

@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/statemove"
+	"github.com/assize-iac/assize/internal/state/statemove"
 )
 
 // movedMax bounds the entries of moved in a directory, and those of an instance.

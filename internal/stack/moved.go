@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/statemove"
+	"github.com/assize-iac/assize/internal/state/statemove"
 )
 
 // ResolveMove completes an entry from the settings of the stack to.

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/statemove"
+	"github.com/assize-iac/assize/internal/state/statemove"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/tfconfig"
 )

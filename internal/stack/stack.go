@@ -2,7 +2,7 @@
 // that a change affects and orders them into waves. It does no I/O.
 package stack
 
-import "github.com/assize-iac/assize/internal/statemove"
+import "github.com/assize-iac/assize/internal/state/statemove"
 
 // A Stack is one directory of configuration plus one instance, with its own state, and its scan
 // results.

@@ -10,12 +10,12 @@ import (
 // layers are in ascending order. A package may import its own layer and lower ones.
 // Names omit internal/, and a package that is not listed belongs to the layer of its parent directory.
 var layers = []struct{ name, packages string }{
-	{name: "basics", packages: "api diagnostic support"},
-	{name: "domain", packages: `check codeedit evidence forge gate identity inventory plan policy remote/attempt remote/workload
-		repo/scan/partial rollout run settings spec/naming stack state statemove tfconfig toolchain/selection vcs`},
+	{name: "basics", packages: "api support tofu/diagnostic"},
+	{name: "domain", packages: `check evidence forge gate identity inventory plan policy remote/attempt remote/workload
+		repo/scan/partial rollout run settings spec/naming stack state tfconfig tofu/toolchain/selection vcs`},
 	{name: "output", packages: "report rollout/flow"},
-	{name: "reading a checkout", packages: "convert/setup repo rootmodule"},
-	{name: "run pipeline", packages: "local preview providerhost providerrpc refresh runner spec tofu toolchain unitrun"},
+	{name: "reading a checkout", packages: "convert/setup repo tfconfig/rootmodule"},
+	{name: "run pipeline", packages: "local preview runner spec tofu"},
 	{name: "clients and executors", packages: `api/client ci convert/origin remote support/egress support/httpbind support/kms support/s3
 		forge/forgehttp forge/gitea forge/github forge/githubtest forge/gitlab forge/gitlabtest forge/kinds forge/lfs`},
 	{name: "server", packages: "server"},

@@ -5,8 +5,8 @@ import (
 	"slices"
 	"time"
 
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/support/redact"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 // A Config describes a new [Session].

@@ -3,7 +3,7 @@ package tofu
 import (
 	"strings"
 
-	"github.com/assize-iac/assize/internal/diagnostic/ansi"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic/ansi"
 )
 
 // A Diagnostic is one error in the tool's human-readable output.

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"sync"
 
-	"github.com/assize-iac/assize/internal/providerhost"
+	"github.com/assize-iac/assize/internal/tofu/providerhost"
 )
 
 // storedDigestSize is the size from which reading a program costs more than a cache entry.

@@ -10,9 +10,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/providerhost"
 	"github.com/assize-iac/assize/internal/support/atomicfile"
 	"github.com/assize-iac/assize/internal/tfconfig"
+	"github.com/assize-iac/assize/internal/tofu/providerhost"
 )
 
 // The tools download a cached provider again unless the lock file has its h1 checksum. This file

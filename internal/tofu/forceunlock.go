@@ -3,7 +3,7 @@ package tofu
 import (
 	"context"
 
-	"github.com/assize-iac/assize/internal/diagnostic"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 // ForceUnlock releases the backend's lock that has the given ID, and passes the tool's

@@ -12,10 +12,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/diagnostic/ansi"
-	"github.com/assize-iac/assize/internal/providerhost"
-	"github.com/assize-iac/assize/internal/providerrpc"
 	"github.com/assize-iac/assize/internal/support/lazy"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic/ansi"
+	"github.com/assize-iac/assize/internal/tofu/providerhost"
+	"github.com/assize-iac/assize/internal/tofu/providerrpc"
 )
 
 // This file runs commands with the provider host (docs/concepts/provider-host.md).

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"github.com/assize-iac/assize/internal/providerhost"
+	"github.com/assize-iac/assize/internal/tofu/providerhost"
 )
 
 func TestOnlySummariesAreHostSymptoms(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/diagnostic/ansi"
-	"github.com/assize-iac/assize/internal/providerhost"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic/ansi"
+	"github.com/assize-iac/assize/internal/tofu/providerhost"
 )
 
 // initWithHost spares init from hashing the hosted packages, if the lock file already has

@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/providerhost"
-	"github.com/assize-iac/assize/internal/providerrpc"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/tofu/providerhost"
+	"github.com/assize-iac/assize/internal/tofu/providerrpc"
 )
 
 // hostedSize is the size from which hosting a package saves more than the host costs.

@@ -8,11 +8,11 @@ import (
 	"slices"
 	"strconv"
 
-	"github.com/assize-iac/assize/internal/diagnostic/ansi"
-	"github.com/assize-iac/assize/internal/providerhost"
-	"github.com/assize-iac/assize/internal/refresh"
 	"github.com/assize-iac/assize/internal/support/lazy"
 	"github.com/assize-iac/assize/internal/tfconfig"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic/ansi"
+	"github.com/assize-iac/assize/internal/tofu/providerhost"
+	"github.com/assize-iac/assize/internal/tofu/refresh"
 )
 
 // MinimalRefresh is the option of [Session.Plan] that reads only the objects on which the plan's changes

@@ -5,7 +5,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/diagnostic/ansi"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic/ansi"
 )
 
 // plainLineMax is how much of an unterminated line a [plainWriter] buffers.

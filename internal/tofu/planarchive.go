@@ -14,7 +14,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/providerrpc"
+	"github.com/assize-iac/assize/internal/tofu/providerrpc"
 )
 
 // The entries of a plan file, which is a private format of the tools. They ignore Assize's own.

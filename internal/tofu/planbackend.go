@@ -7,7 +7,7 @@ import (
 
 	"github.com/vmihailenco/msgpack/v5"
 
-	"github.com/assize-iac/assize/internal/providerrpc"
+	"github.com/assize-iac/assize/internal/tofu/providerrpc"
 )
 
 // The fields of an encoded plan that hold its backend.

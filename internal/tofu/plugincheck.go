@@ -10,7 +10,7 @@ import (
 
 	"golang.org/x/mod/sumdb/dirhash"
 
-	"github.com/assize-iac/assize/internal/providerhost"
+	"github.com/assize-iac/assize/internal/tofu/providerhost"
 )
 
 // This file keeps the provider cache from changing a result. Entries are named by version,

@@ -10,7 +10,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/providerhost"
+	"github.com/assize-iac/assize/internal/tofu/providerhost"
 )
 
 // This file has the commands that Terragrunt needs.

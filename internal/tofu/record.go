@@ -4,7 +4,7 @@ import (
 	"io"
 	"slices"
 
-	"github.com/assize-iac/assize/internal/diagnostic"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 // recordOutput copies a call's output to the session's recorder. Call end with the call's

@@ -10,9 +10,9 @@ import (
 	"path/filepath"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/providerrpc"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/tofu/providerrpc"
 )
 
 // This file plans against a private copy of the state, and makes the result a plan for the real one.

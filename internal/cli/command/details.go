@@ -7,10 +7,10 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/assize-iac/assize/internal/diagnostic/ansi"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/support/textfile"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic/ansi"
 )
 
 // A detailsFlag reads the report of a named check from a file.

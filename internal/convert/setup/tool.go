@@ -9,7 +9,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/support/lazy"
 	"github.com/assize-iac/assize/internal/support/problem"
-	"github.com/assize-iac/assize/internal/toolchain/selection"
+	"github.com/assize-iac/assize/internal/tofu/toolchain/selection"
 )
 
 // detectTool returns the tool that the files of all stacks point to, or "" if they

@@ -15,7 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/tfconfig"
-	"github.com/assize-iac/assize/internal/toolchain/selection"
+	"github.com/assize-iac/assize/internal/tofu/toolchain/selection"
 )
 
 // maxFileSize bounds every file that is read, like the scan's limit.

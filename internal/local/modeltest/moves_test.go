@@ -13,7 +13,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/providerrpc"
+	"github.com/assize-iac/assize/internal/tofu/providerrpc"
 )
 
 // A move is an entry of the moved setting.

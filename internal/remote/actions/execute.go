@@ -15,7 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/remote/job"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/support/problem"
-	"github.com/assize-iac/assize/internal/toolchain"
+	"github.com/assize-iac/assize/internal/tofu/toolchain"
 )
 
 // Execute performs a run's queued apply, or its plan, policy and check phases.

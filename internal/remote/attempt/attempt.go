@@ -9,13 +9,13 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/check"
 	"github.com/assize-iac/assize/internal/check/checkspec"
-	"github.com/assize-iac/assize/internal/codeedit"
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/run"
-	"github.com/assize-iac/assize/internal/statemove"
-	"github.com/assize-iac/assize/internal/toolchain/selection"
+	"github.com/assize-iac/assize/internal/state/statemove"
+	"github.com/assize-iac/assize/internal/tfconfig/codeedit"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
+	"github.com/assize-iac/assize/internal/tofu/toolchain/selection"
 )
 
 // Argument is the first command-line argument of a runner process.

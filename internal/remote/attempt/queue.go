@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/internal/run"
-	"github.com/assize-iac/assize/internal/toolchain/selection"
+	"github.com/assize-iac/assize/internal/tofu/toolchain/selection"
 )
 
 // OwnershipTime is how long a worker's attempts stay its own after its last poll.

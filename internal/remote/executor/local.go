@@ -18,7 +18,7 @@ import (
 	"github.com/assize-iac/assize/internal/remote/sandbox"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/support/problem"
-	"github.com/assize-iac/assize/internal/toolchain"
+	"github.com/assize-iac/assize/internal/tofu/toolchain"
 )
 
 // Platform is this machine's, as providers and tools name it.

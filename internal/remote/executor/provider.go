@@ -12,11 +12,11 @@ import (
 	"golang.org/x/sync/singleflight"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/providerhost"
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/remote/attempt/archive"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/tofu/providerhost"
 )
 
 // providerIdleMax is how long an unused package stays in the cache.

@@ -11,9 +11,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/assize-iac/assize/internal/providerhost"
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/remote/attempt/archive"
+	"github.com/assize-iac/assize/internal/tofu/providerhost"
 )
 
 // A packageSource serves packed providers by digest.

@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/internal/remote/attempt"
-	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/runner"
-	"github.com/assize-iac/assize/internal/runner/unitmarks"
+	"github.com/assize-iac/assize/internal/runner/terragrunt/unitmarks"
+	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 

@@ -18,11 +18,11 @@ import (
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/identity/mint"
-	"github.com/assize-iac/assize/internal/providerhost"
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/support/executable"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/support/retry"
+	"github.com/assize-iac/assize/internal/tofu/providerhost"
 )
 
 // A client calls the server, and retries until the sandbox is due to be killed.

@@ -4,9 +4,9 @@ import (
 	"context"
 	"encoding/json"
 
-	"github.com/assize-iac/assize/internal/codeedit"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/tfconfig/codeedit"
 )
 
 // reportHiddenCode adds the edits behind the plan's unknown documents to the result.

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 // The runner's records in the dependency bundle. They are in the working directory only

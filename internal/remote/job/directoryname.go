@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/rootmodule"
+	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
 // checkDirectoryName refuses a plan that depends on the name of the upload's or the clone's

@@ -9,7 +9,7 @@ import (
 	"fmt"
 	"os"
 
-	"github.com/assize-iac/assize/internal/rootmodule"
+	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
 // encryptPlan gives a plan that OpenTofu is configured to encrypt a key of its own. The

@@ -4,9 +4,9 @@ import (
 	"io"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/diagnostic/ansi"
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/support/lazy"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic/ansi"
 )
 
 // alarms matches the messages after which the state may lack changes that were made.

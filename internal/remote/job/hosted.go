@@ -9,10 +9,10 @@ import (
 	"path/filepath"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/providerhost"
 	"github.com/assize-iac/assize/internal/remote/attempt"
-	"github.com/assize-iac/assize/internal/toolchain"
-	"github.com/assize-iac/assize/internal/toolchain/selection"
+	"github.com/assize-iac/assize/internal/tofu/providerhost"
+	"github.com/assize-iac/assize/internal/tofu/toolchain"
+	"github.com/assize-iac/assize/internal/tofu/toolchain/selection"
 )
 
 // A Host is a CI job that executes attempts without a sandbox. The tool gets its

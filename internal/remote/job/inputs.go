@@ -10,7 +10,6 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/repo"
@@ -18,8 +17,9 @@ import (
 	"github.com/assize-iac/assize/internal/runner/moves"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
-	"github.com/assize-iac/assize/internal/statemove"
+	"github.com/assize-iac/assize/internal/state/statemove"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 // inputsFile is the entry of the dependency bundle that binds the stack's inputs.

@@ -13,15 +13,15 @@ import (
 	"syscall"
 	"time"
 
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/remote/attempt"
-	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/support/redact"
+	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 	"github.com/assize-iac/assize/internal/tofu"
-	"github.com/assize-iac/assize/internal/toolchain"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
+	"github.com/assize-iac/assize/internal/tofu/toolchain"
 )
 
 // The reasons for interrupting a phase.

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/internal/plan"
-	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
 // addStateEdits appends the request's import and removed blocks to the configuration. The

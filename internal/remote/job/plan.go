@@ -15,7 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/preview"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner"
-	"github.com/assize-iac/assize/internal/toolchain/selection"
+	"github.com/assize-iac/assize/internal/tofu/toolchain/selection"
 )
 
 const generatedConfig = "assize_generated.tf"

@@ -8,12 +8,12 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/preview"
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/tofu"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 const previewDir = "assize-preview"

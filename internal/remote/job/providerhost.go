@@ -8,13 +8,13 @@ import (
 	"net/http"
 	"slices"
 
-	"github.com/assize-iac/assize/internal/providerhost"
-	"github.com/assize-iac/assize/internal/providerrpc"
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/remote/attempt/archive"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/tofu"
+	"github.com/assize-iac/assize/internal/tofu/providerhost"
+	"github.com/assize-iac/assize/internal/tofu/providerrpc"
 )
 
 // This file connects a run to the provider host (docs/concepts/provider-host.md#runs-on-a-server).

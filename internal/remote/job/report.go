@@ -7,12 +7,12 @@ import (
 	"path/filepath"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/runner"
 	"github.com/assize-iac/assize/internal/support/egress"
 	"github.com/assize-iac/assize/internal/support/problem"
-	"github.com/assize-iac/assize/internal/toolchain/selection"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
+	"github.com/assize-iac/assize/internal/tofu/toolchain/selection"
 )
 
 // locateFile converts a path in the tool's output to a path from the root of the configuration.

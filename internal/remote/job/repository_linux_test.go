@@ -9,13 +9,13 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/assize-iac/assize/internal/codeedit"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/preview"
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/stack"
-	"github.com/assize-iac/assize/internal/toolchain/selection"
+	"github.com/assize-iac/assize/internal/tfconfig/codeedit"
+	"github.com/assize-iac/assize/internal/tofu/toolchain/selection"
 )
 
 func newRepository(t *testing.T, tool string) *fakeServer {

@@ -5,9 +5,9 @@ import (
 	"fmt"
 	"time"
 
-	"github.com/assize-iac/assize/internal/providerhost"
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/remote/attempt/archive"
+	"github.com/assize-iac/assize/internal/tofu/providerhost"
 )
 
 // extractionTime is how long a provider gets to start and give its schema, twice.

@@ -26,20 +26,20 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/diagnostic/ansi"
 	"github.com/assize-iac/assize/internal/gate"
-	"github.com/assize-iac/assize/internal/providerhost"
-	"github.com/assize-iac/assize/internal/providerhost/providerhosttest"
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/remote/attempt/archive"
 	"github.com/assize-iac/assize/internal/remote/sandbox"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/runner/terragrunt/unitrun"
 	"github.com/assize-iac/assize/internal/spec"
 	"github.com/assize-iac/assize/internal/support/confine"
 	"github.com/assize-iac/assize/internal/support/testkit"
 	"github.com/assize-iac/assize/internal/support/tooltest"
 	"github.com/assize-iac/assize/internal/tofu"
-	"github.com/assize-iac/assize/internal/unitrun"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic/ansi"
+	"github.com/assize-iac/assize/internal/tofu/providerhost"
+	"github.com/assize-iac/assize/internal/tofu/providerhost/providerhosttest"
 )
 
 func TestMain(m *testing.M) {

@@ -15,17 +15,17 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/remote/attempt/archive"
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
-	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner/planflags"
-	"github.com/assize-iac/assize/internal/runner/unit"
+	"github.com/assize-iac/assize/internal/runner/terragrunt/unit"
+	"github.com/assize-iac/assize/internal/runner/terragrunt/unitrun"
+	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 	"github.com/assize-iac/assize/internal/tofu"
-	"github.com/assize-iac/assize/internal/unitrun"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 // This file runs a Terragrunt unit in the plan and apply phases (docs/reference/terragrunt.md#on-a-server).

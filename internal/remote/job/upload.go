@@ -7,7 +7,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/settings"
-	"github.com/assize-iac/assize/internal/toolchain/selection"
+	"github.com/assize-iac/assize/internal/tofu/toolchain/selection"
 )
 
 // checkUploadedReads refuses a configuration that reads above its upload. fileset and

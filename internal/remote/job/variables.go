@@ -17,10 +17,10 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/remote/attempt"
-	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/runner/planflags"
 	"github.com/assize-iac/assize/internal/runner/variables"
 	"github.com/assize-iac/assize/internal/state/statediff"
+	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
 // plannedValues names the private file with the variables that the saved plan stores.

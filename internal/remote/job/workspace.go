@@ -12,12 +12,12 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/diagnostic"
-	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/run"
-	"github.com/assize-iac/assize/internal/runner/unitmarks"
+	"github.com/assize-iac/assize/internal/runner/terragrunt/unitmarks"
 	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 	"github.com/assize-iac/assize/internal/tofu"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 // Paths in the working directory.

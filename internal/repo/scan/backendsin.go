@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/internal/stack"
-	"github.com/assize-iac/assize/internal/statemove"
+	"github.com/assize-iac/assize/internal/state/statemove"
 )
 
 // accessAttributes do not locate a state, but reaching it may need them. None is a secret.

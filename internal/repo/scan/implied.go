@@ -10,7 +10,7 @@ import (
 	"sync"
 
 	"github.com/assize-iac/assize/internal/stack"
-	"github.com/assize-iac/assize/internal/toolchain/selection"
+	"github.com/assize-iac/assize/internal/tofu/toolchain/selection"
 )
 
 const prePlanHook = stack.HooksDir + "/pre-plan.sh"

@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
-	"github.com/assize-iac/assize/internal/statemove"
+	"github.com/assize-iac/assize/internal/state/statemove"
 )
 
 // Options describe the display's capabilities. The zero value suits a file.

@@ -11,8 +11,8 @@ import (
 	"github.com/rivo/uniseg"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/diagnostic/ansi"
 	"github.com/assize-iac/assize/internal/report/page"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic/ansi"
 )
 
 // Maximum column widths. Longer cells are truncated.

@@ -16,7 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/report/budget"
 	"github.com/assize-iac/assize/internal/report/group"
 	"github.com/assize-iac/assize/internal/report/page"
-	"github.com/assize-iac/assize/internal/statemove"
+	"github.com/assize-iac/assize/internal/state/statemove"
 )
 
 // Size limits in bytes. GitHub accepts 65,536 characters in a comment and 1 MiB in a step's summary.

@@ -3,8 +3,8 @@ package comment
 import (
 	"strings"
 
-	"github.com/assize-iac/assize/internal/diagnostic/ansi"
 	"github.com/assize-iac/assize/internal/support/lazy"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic/ansi"
 )
 
 var (

@@ -10,10 +10,10 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
-	"github.com/assize-iac/assize/internal/statemove"
+	"github.com/assize-iac/assize/internal/state/statemove"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 // addMessages adds a stack's errors, warnings, findings, cost, hook sections and apply result.

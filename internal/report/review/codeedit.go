@@ -3,9 +3,9 @@ package review
 import (
 	"slices"
 
-	"github.com/assize-iac/assize/internal/codeedit"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/report/page"
+	"github.com/assize-iac/assize/internal/tfconfig/codeedit"
 )
 
 // withCodeDiffs puts the edited code behind each unknown document below its attribute.

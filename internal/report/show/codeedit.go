@@ -3,10 +3,10 @@ package show
 import (
 	"io"
 
-	"github.com/assize-iac/assize/internal/codeedit"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/report/review"
+	"github.com/assize-iac/assize/internal/tfconfig/codeedit"
 )
 
 // CodeDiffs writes the edits that the tool's own text of a plan does not show, if there are any.

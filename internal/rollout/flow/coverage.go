@@ -7,11 +7,11 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/approval"
 	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 // This file describes a rollout's plans to the ledger of approvals, and counts the approvals that cover those plans.

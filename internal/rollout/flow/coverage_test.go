@@ -6,8 +6,8 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/rollout/approval"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 func TestDescribeView(t *testing.T) {

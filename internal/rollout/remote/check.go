@@ -6,12 +6,12 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/inventory"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/lazy"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 // Ties are a member's relations to other stacks, for [rollout.Check].

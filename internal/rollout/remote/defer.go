@@ -5,9 +5,9 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 // progress sums up how far some stacks have come.

@@ -6,7 +6,7 @@ import (
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/statemove"
+	"github.com/assize-iac/assize/internal/state/statemove"
 )
 
 // newChangingMember takes changes as ACTION:ADDRESS.

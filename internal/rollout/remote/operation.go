@@ -5,8 +5,8 @@ import (
 	"slices"
 
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 // Destroys reports whether the stack's plan is a destroy plan.

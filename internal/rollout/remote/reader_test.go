@@ -6,7 +6,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/statemove"
+	"github.com/assize-iac/assize/internal/state/statemove"
 )
 
 func TestSpareReader(t *testing.T) {

@@ -13,7 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/require"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/stack"
-	"github.com/assize-iac/assize/internal/statemove"
+	"github.com/assize-iac/assize/internal/state/statemove"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 

@@ -5,10 +5,10 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/mark"
 	"github.com/assize-iac/assize/internal/state/statediff"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 // Facts are a plan and what its apply has printed and stored.

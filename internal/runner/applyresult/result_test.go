@@ -5,9 +5,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/state/statediff"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 func TestTaintedReplacements(t *testing.T) {

@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 func TestChangedNothingNeedsProof(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/runner/hashing"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
-	"github.com/assize-iac/assize/internal/statemove"
+	"github.com/assize-iac/assize/internal/state/statemove"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/tfconfig"
 	"github.com/assize-iac/assize/internal/tofu"

@@ -6,9 +6,9 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/gate"
-	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner/hashing"
+	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
 // This file binds a plan to the cluster or the project that a provider finds when it starts (docs/concepts/warrant.md#addresses-and-logins).

@@ -13,13 +13,13 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner/workdir"
 	"github.com/assize-iac/assize/internal/support/lazy"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/tofu"
-	"github.com/assize-iac/assize/internal/toolchain/selection"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
+	"github.com/assize-iac/assize/internal/tofu/toolchain/selection"
 )
 
 // A Bookmark is the content of a plan file that refers to a run on a server.

@@ -9,7 +9,7 @@ import (
 	"github.com/assize-iac/assize/internal/runner/runnertest"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/support/problem"
-	"github.com/assize-iac/assize/internal/toolchain/selection"
+	"github.com/assize-iac/assize/internal/tofu/toolchain/selection"
 )
 
 func TestCloudRunVersion(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"io"
 	"sync"
 
-	"github.com/assize-iac/assize/internal/diagnostic/ansi"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic/ansi"
 )
 
 const (

@@ -11,12 +11,12 @@ import (
 	"path/filepath"
 	"slices"
 
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/runner/hashing"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/tofu"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 // loginBackends often have a short-lived login among their settings.

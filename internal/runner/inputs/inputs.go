@@ -17,18 +17,18 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/mark"
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
-	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/runner/hashing"
 	"github.com/assize-iac/assize/internal/runner/masking"
+	"github.com/assize-iac/assize/internal/runner/terragrunt/unitrun"
 	"github.com/assize-iac/assize/internal/runner/toolenv"
 	"github.com/assize-iac/assize/internal/runner/workdir"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/support/strict"
+	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 	"github.com/assize-iac/assize/internal/tofu"
-	"github.com/assize-iac/assize/internal/unitrun"
 )
 
 // A Set is the inputs in one stack's settings.

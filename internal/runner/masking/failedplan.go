@@ -5,10 +5,10 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/plan"
-	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 // RedactWithoutPlan masks the report of a plan that has Failed: a provider's error

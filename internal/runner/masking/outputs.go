@@ -6,9 +6,9 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/diagnostic/ansi"
 	"github.com/assize-iac/assize/internal/support/lazy"
 	"github.com/assize-iac/assize/internal/tofu"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic/ansi"
 )
 
 // MaskAppliedOutputs returns a session that hides the outputs that derive from a dependency's secret

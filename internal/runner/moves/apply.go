@@ -13,7 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/runner/disk"
-	"github.com/assize-iac/assize/internal/statemove"
+	"github.com/assize-iac/assize/internal/state/statemove"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/tofu"
 )

@@ -7,7 +7,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/runner/runnertest"
 	"github.com/assize-iac/assize/internal/settings"
-	"github.com/assize-iac/assize/internal/statemove"
+	"github.com/assize-iac/assize/internal/state/statemove"
 	"github.com/assize-iac/assize/internal/tofu"
 )
 

@@ -7,10 +7,10 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/rootmodule"
-	"github.com/assize-iac/assize/internal/statemove"
+	"github.com/assize-iac/assize/internal/runner/terragrunt/unitrun"
+	"github.com/assize-iac/assize/internal/state/statemove"
+	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 	"github.com/assize-iac/assize/internal/tofu"
-	"github.com/assize-iac/assize/internal/unitrun"
 )
 
 // A moveReader reads the states and configurations that a stack's moves concern, each at most once.

@@ -11,15 +11,15 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/runner/disk"
 	"github.com/assize-iac/assize/internal/runner/masking"
 	"github.com/assize-iac/assize/internal/runner/toolenv"
 	"github.com/assize-iac/assize/internal/runner/workdir"
 	"github.com/assize-iac/assize/internal/state"
 	"github.com/assize-iac/assize/internal/tofu"
-	"github.com/assize-iac/assize/internal/toolchain"
-	"github.com/assize-iac/assize/internal/toolchain/selection"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
+	"github.com/assize-iac/assize/internal/tofu/toolchain"
+	"github.com/assize-iac/assize/internal/tofu/toolchain/selection"
 )
 
 // A Selector finds and owns the tool of one stack.

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/rootmodule"
+	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
 // SetFromHook gives the tool a NAME=VALUE entry that a hook has written.

@@ -9,10 +9,10 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
 	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/terragrunt/unitrun"
 	"github.com/assize-iac/assize/internal/spec"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/tfconfig"
-	"github.com/assize-iac/assize/internal/unitrun"
 )
 
 // IsUnit reports whether the stack is a Terragrunt unit.

@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/internal/check"
-	"github.com/assize-iac/assize/internal/codeedit"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/run"
@@ -17,6 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/tfconfig"
+	"github.com/assize-iac/assize/internal/tfconfig/codeedit"
 )
 
 // Limits of the changed code that a rollout stores.

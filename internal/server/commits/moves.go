@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/stack"
-	"github.com/assize-iac/assize/internal/statemove"
+	"github.com/assize-iac/assize/internal/state/statemove"
 )
 
 // addMoves gives each member the entries that concern it, and a way to the states that they name.

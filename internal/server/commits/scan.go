@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/repo/git"
 	"github.com/assize-iac/assize/internal/rollout/remote"
@@ -18,6 +17,7 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/confine"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 // ScanWork is the name under which a binary registers [Scan] with [confine.Child].

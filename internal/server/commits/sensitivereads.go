@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
 // sensitiveReadsMax bounds the names that a rollout stores for one stack.

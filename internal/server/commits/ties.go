@@ -8,8 +8,8 @@ import (
 	"github.com/assize-iac/assize/internal/inventory"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/remote"
-	"github.com/assize-iac/assize/internal/rootmodule"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
 // addTies gives each member its import blocks, its dependents, its former dependencies, and the stacks that have its state.

@@ -5,10 +5,10 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 // newlyUnreadable returns the directories that have errors in the commit and none on the default branch.

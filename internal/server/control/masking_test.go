@@ -6,13 +6,13 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/inventory"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/secret/secrettest"
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/report/review"
 	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 // TestMasking covers what a server derives from a run's plan and report.

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/codeedit"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/compare"
 	"github.com/assize-iac/assize/internal/remote/attempt"
@@ -12,6 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/report/review"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/tfconfig/codeedit"
 )
 
 // StoreRolloutInput stores a commit's archive or a policy bundle for the runs of a

@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/support/problem"
-	"github.com/assize-iac/assize/internal/toolchain/selection"
+	"github.com/assize-iac/assize/internal/tofu/toolchain/selection"
 )
 
 // selectTool decides which tools may execute a run, once it leaves the queue and its

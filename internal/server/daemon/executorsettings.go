@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/providerhost"
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/remote/executor/daytona"
 	"github.com/assize-iac/assize/internal/remote/executor/kubernetes"
@@ -19,7 +18,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/loopback"
 	"github.com/assize-iac/assize/internal/support/machine"
 	"github.com/assize-iac/assize/internal/support/problem"
-	"github.com/assize-iac/assize/internal/toolchain"
+	"github.com/assize-iac/assize/internal/tofu/providerhost"
+	"github.com/assize-iac/assize/internal/tofu/toolchain"
 )
 
 // ExecutorSettings configure the sandboxes of a server or an agent.

@@ -3,8 +3,8 @@ package notify
 import (
 	"cmp"
 
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 // reportBytes limits the errors and resources in a notification.

@@ -6,9 +6,9 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 func TestTriggersOfRun(t *testing.T) {

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/report"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 // A Trigger is a kind of event, named as in Terraform Cloud.

@@ -21,7 +21,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/stack"
-	"github.com/assize-iac/assize/internal/statemove"
+	"github.com/assize-iac/assize/internal/state/statemove"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 

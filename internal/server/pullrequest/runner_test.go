@@ -17,8 +17,6 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/codeedit"
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/identity/mint"
 	"github.com/assize-iac/assize/internal/plan"
@@ -26,6 +24,8 @@ import (
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/tfconfig/codeedit"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 // executeAttempts plays executor, runner and tool for the stacks of [stackFile].

@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/remote"
 	"github.com/assize-iac/assize/internal/server/postgres"
-	"github.com/assize-iac/assize/internal/statemove"
+	"github.com/assize-iac/assize/internal/state/statemove"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 

@@ -5,8 +5,8 @@ import (
 	"encoding/json"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/diagnostic/ansi"
 	"github.com/assize-iac/assize/internal/support/lazy"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic/ansi"
 )
 
 // A client never says whether it was started with -no-color. This file converts the tool's

@@ -7,12 +7,12 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 func TestChangesOfDeletedStack(t *testing.T) {

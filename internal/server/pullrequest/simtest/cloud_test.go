@@ -6,10 +6,10 @@ import (
 	"strconv"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
 var anyDigest = digestOf(0)

@@ -15,7 +15,6 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/diagnostic"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/run"
@@ -23,6 +22,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/server/postgres/postgrestest"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 	"github.com/assize-iac/assize/internal/vcs"
 )
 

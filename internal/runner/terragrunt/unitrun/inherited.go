@@ -1,0 +1,184 @@
+package unitrun
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/assize-iac/assize/internal/plan/secret"
+	"github.com/assize-iac/assize/internal/support/redact"
+	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
+)
+
+// Terragrunt passes a sensitive output on in clear, so the next unit can publish it in an ordinary
+// output. Such an output inherits the mark (docs/reference/terragrunt.md#secrets).
+
+// An inheritance finds the sensitive outputs of a unit's upstreams, direct or not.
+type inheritance struct {
+	unit    *Unit
+	tool    string
+	sources map[string]*rootmodule.Source
+
+	known  Outputs // as far as they have been read
+	marked Outputs // see [inheritance.outputsOf]
+}
+
+func (h *inheritance) reset(known Outputs) { h.known, h.marked = known, Outputs{} }
+
+func (h *inheritance) sourceOf(u *Unit) *rootmodule.Source {
+	if h.sources[u.Dir] == nil {
+		overlay := u.Dir
+		if u.Generated != nil {
+			overlay = u.Generated.Template
+		}
+		var dirs []string
+		for _, dir := range slices.Compact([]string{u.Source.Module, overlay}) {
+			if dir != "" {
+				dirs = append(dirs, u.absolutePath(dir))
+			}
+		}
+		h.sources[u.Dir] = rootmodule.ReadSource(h.tool, dirs)
+	}
+	return h.sources[u.Dir]
+}
+
+// An outputName names an output of the unit in dir. An empty name stands for all of them.
+type outputName struct{ dir, name string }
+
+func (u *Unit) referencedOutputs() (all []outputName) {
+	for _, ref := range u.Refs() {
+		for _, dir := range possibleDirs(u.findDependency(ref.Dependency)) {
+			all = append(all, outputName{dir, ref.Key})
+		}
+	}
+	return all
+}
+
+// indirectOutputs returns the outputs that the unit's upstreams refer to, directly or through others.
+func (h *inheritance) indirectOutputs() (all []outputName) {
+	dirs := h.unit.Upstreams()
+	for i := 0; i < len(dirs); i++ {
+		other := h.unit.upstreamUnits()[dirs[i]]
+		if other == nil {
+			continue
+		}
+		for _, output := range other.referencedOutputs() {
+			all = append(all, output)
+			if !slices.Contains(dirs, output.dir) {
+				dirs = append(dirs, output.dir)
+			}
+		}
+	}
+	return all
+}
+
+// outputsOf returns the known and the declared outputs of an upstream, with the marks that they inherit.
+func (h *inheritance) outputsOf(dir string) map[string]Output {
+	if outputs, done := h.marked[dir]; done {
+		return outputs
+	}
+	outputs, other := map[string]Output{}, h.unit.upstreamUnits()[dir]
+	maps.Copy(outputs, h.known[dir])
+	h.marked[dir] = outputs
+	if other == nil {
+		return outputs
+	}
+	source := h.sourceOf(other)
+	for name, sensitive := range source.Outputs {
+		if _, known := outputs[name]; !known {
+			outputs[name] = Output{Sensitive: sensitive}
+		}
+	}
+	received := h.receivedBy(other)
+	if !received.HasSensitive() {
+		return outputs
+	}
+	var inputs []string
+	for name, declared := range source.Variables {
+		if !declared && other.GetsSecret(name, received) { // the tool follows the declared ones
+			inputs = append(inputs, name)
+		}
+	}
+	traced, copies := source.OutputsUsing(inputs), secret.Collector{}
+	copies.Uncommon(other.Secrets(received))
+	index := copies.Index()
+	for name, output := range outputs {
+		output.Sensitive = output.Sensitive || slices.Contains(traced, name) || index.In(output.Value)
+		outputs[name] = output
+	}
+	return outputs
+}
+
+// receivedBy returns the outputs that an upstream refers to.
+func (h *inheritance) receivedBy(u *Unit) Outputs {
+	received := Outputs{}
+	for _, used := range u.referencedOutputs() {
+		if received[used.dir] == nil {
+			received[used.dir] = map[string]Output{}
+		}
+		outputs := h.outputsOf(used.dir)
+		if output, exists := outputs[used.name]; exists {
+			received[used.dir][used.name] = output
+		} else if used.name == "" {
+			maps.Copy(received[used.dir], outputs)
+		} else if len(h.known[used.dir]) == 0 {
+			received[used.dir][used.name] = Output{Sensitive: redact.Output.IsSecret(used.name)}
+		}
+	}
+	return received
+}
+
+// markOutputs returns the outputs that Terragrunt has read with their inherited marks, and the
+// values of the sensitive outputs behind them.
+func (h *inheritance) markOutputs(given Outputs) (marked Outputs, behind []any) {
+	marked = Outputs{}
+	for dir, outputs := range given {
+		marked[dir] = maps.Clone(outputs)
+		other := h.unit.upstreamUnits()[dir]
+		if other == nil || len(other.Refs()) == 0 {
+			continue
+		}
+		for name := range outputs {
+			marked[dir][name] = h.outputsOf(dir)[name]
+		}
+	}
+	for _, used := range h.indirectOutputs() {
+		for name, output := range h.outputsOf(used.dir) {
+			if used.name == "" || used.name == name {
+				behind = append(behind, Outputs{used.dir: {name: output}}.sensitiveValues()...)
+			}
+		}
+	}
+	return marked, behind
+}
+
+// findUnread returns the sorted indirect upstreams whose outputs must be read, because they are or
+// may be sensitive. Local code and earlier reads spare most repositories that.
+func (h *inheritance) findUnread() (dirs []string) {
+	indirect := h.indirectOutputs()
+	for _, used := range indirect {
+		other := h.unit.upstreamUnits()[used.dir]
+		if other == nil {
+			continue
+		}
+		outputs := h.outputsOf(used.dir)
+		output, exists := outputs[used.name]
+		if used.name == "" {
+			output.Sensitive, exists = Outputs{used.dir: outputs}.HasSensitive(), other.Source.Module != ""
+		}
+		if output.Sensitive || !exists && len(h.known[used.dir]) == 0 {
+			dirs = append(dirs, used.dir)
+		}
+	}
+	slices.Sort(dirs)
+	dirs = slices.Compact(dirs)
+	for i := 0; i < len(dirs); i++ { // a copy is found only by its value, so the units in between count too
+		for _, used := range indirect {
+			other := h.unit.upstreamUnits()[used.dir]
+			if other != nil && !slices.Contains(dirs, used.dir) && slices.Contains(other.Upstreams(), dirs[i]) {
+				dirs = append(dirs, used.dir)
+			}
+		}
+	}
+	slices.Sort(dirs)
+	return slices.DeleteFunc(dirs, func(dir string) bool { return slices.Contains(h.unit.Upstreams(), dir) })
+}

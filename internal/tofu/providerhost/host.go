@@ -1,0 +1,130 @@
+// Package providerhost is a proxy between the tool and its providers, to remove the fixed cost of a
+// command (docs/concepts/provider-host.md). It serves schema calls from a cache, reduced to the types
+// in use, and forwards every other call to a real provider.
+//
+// Each command gets a host process of its own, which lasts as long as the tool does. An
+// apply therefore keeps its providers when Assize is killed.
+package providerhost
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"time"
+
+	"github.com/assize-iac/assize/internal/tofu/providerrpc"
+)
+
+// Argument starts this program as a host; main must then call [Main].
+const Argument = "-assize-provider-host"
+
+// A Request describes the providers that a host serves.
+type Request struct {
+	Packages  []Package // verified
+	Cache     Cache
+	Types     *TypeSources    // nil serves complete schemas
+	Prestart  bool            // start the providers while the tool starts
+	TwoPasses bool            // the command is a destroy plan, which refreshes in a pass of its own
+	Wrapped   bool            // the command may change the environment before it starts the tool
+	Minimal   *MinimalRefresh // nil forwards every read
+}
+
+// A greeting is the host's first reply.
+type greeting struct {
+	Endpoints map[string]providerrpc.Endpoint
+	Error     string
+}
+
+// A Report is the host's last reply.
+type Report struct {
+	Output string // stack traces and other messages for the tool's standard error
+	Failed bool   // a provider could not be started, or the host itself ended early
+
+	Refusal   string   // why it could not serve a wrapped tool
+	Schemas   []string // the cache entries that it served
+	Postponed int      // reads
+}
+
+// A Host is a running host process.
+type Host struct {
+	Endpoints map[string]providerrpc.Endpoint // by provider address
+
+	cmd     *exec.Cmd
+	control *os.File // carries the request, the tool's PID and the keys to confirm, and closes when this process ends
+	replies *json.Decoder
+}
+
+// Start starts a host whose providers run in dir with env, and waits until it listens.
+func Start(ctx context.Context, request Request, dir string, env []string) (*Host, error) {
+	reader, control, err := os.Pipe()
+	if err != nil {
+		return nil, err
+	}
+	cmd := exec.Command(ownProgram(), Argument)
+	cmd.Args[0], cmd.Dir, cmd.Env, cmd.ExtraFiles, cmd.SysProcAttr = os.Args[0], dir, env, []*os.File{reader}, hostAttributes()
+	stdout, err := cmd.StdoutPipe()
+	if err == nil {
+		err = cmd.Start()
+	}
+	reader.Close()
+	if err != nil {
+		control.Close()
+		return nil, err
+	}
+	h := &Host{cmd: cmd, control: control, replies: json.NewDecoder(stdout)}
+	defer context.AfterFunc(ctx, func() { control.Close() })()
+	var g greeting
+	if err = json.NewEncoder(control).Encode(request); err == nil {
+		err = h.replies.Decode(&g)
+	}
+	h.Endpoints = g.Endpoints
+	if err != nil || g.Error != "" {
+		h.Close(true)
+		return nil, errors.New(cmp.Or(g.Error, fmt.Sprint("the host did not start: ", err)))
+	}
+	return h, nil
+}
+
+// PID returns the host's process ID, which is also that of its providers' group.
+func (h *Host) PID() int { return h.cmd.Process.Pid }
+
+// Follow makes the host last until the process has ended, even if this one ends first.
+func (h *Host) Follow(pid int) {
+	_ = json.NewEncoder(h.control).Encode(pid) // Close reports a host that has gone
+}
+
+// Confirm makes the postponed reads, except those with one of the keys. The tool must have ended.
+func (h *Host) Confirm(ctx context.Context, unneeded []string) (c Confirmation, err error) {
+	defer context.AfterFunc(ctx, func() { h.control.Close() })()
+	if err = json.NewEncoder(h.control).Encode(unneeded); err == nil {
+		err = h.replies.Decode(&c)
+	}
+	if err != nil {
+		return c, fmt.Errorf("the provider host did not reply: %w", err)
+	}
+	return c, nil
+}
+
+// Close ends the host and its providers, after the tool has ended. kill also ends the
+// providers' children, as killing the tool's process group would.
+func (h *Host) Close(kill bool) (r Report) {
+	h.control.Close()
+	timeout := time.AfterFunc(3*shutdownGrace, func() { killGroup(h.cmd.Process.Pid) })
+	if h.replies.Decode(&r) != nil {
+		r, kill = Report{Failed: true, Output: "\nError: The provider host ended unexpectedly\n\nSet ASSIZE_PROVIDER_HOST=off to run without it.\n"}, true
+	}
+	timeout.Stop()
+	if kill {
+		killGroup(h.cmd.Process.Pid)
+	}
+	_ = h.cmd.Wait()
+	for _, e := range h.Endpoints { // left by a host that was killed
+		_, _ = os.Remove(e.Socket), os.Remove(filepath.Dir(e.Socket))
+	}
+	return r
+}

@@ -1,0 +1,151 @@
+package providerhost
+
+import (
+	"context"
+	"encoding/json"
+	"fmt"
+	"os"
+	"os/exec"
+	"os/signal"
+	"strconv"
+	"sync"
+	"syscall"
+	"time"
+
+	"github.com/assize-iac/assize/internal/tofu/providerrpc"
+)
+
+const (
+	// shutdownGrace bounds the wait for providers to exit.
+	shutdownGrace = 5 * time.Second
+	// followTick is how often a tool that has outlived Assize is checked.
+	followTick = 50 * time.Millisecond
+)
+
+// Main runs the host process and returns its exit code.
+func Main() int {
+	// Only the tool decides when providers stop. Ignored signals would be inherited.
+	signal.Notify(make(chan os.Signal, 1), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP, syscall.SIGPIPE)
+	requests, replies := json.NewDecoder(controlFile()), json.NewEncoder(os.Stdout)
+	var request Request
+	if requests.Decode(&request) != nil {
+		return 1
+	}
+	defer startWatchdog()()
+
+	ctx, cancel := context.WithCancel(context.Background())
+	confirmations := make(chan []string, 1)
+	go func() {
+		defer close(confirmations)
+		defer cancel()
+		waitForTool(requests, confirmations)
+	}()
+
+	shared := &service{Request: request, usedTypes: sync.OnceValue(request.Types.readWords), reads: newPostponedReads(request.Minimal)}
+	if request.Wrapped {
+		shared.tool = &wrappedTool{}
+	}
+	proxies, g := startProxies(ctx, shared)
+	_ = replies.Encode(g) // if Assize has gone, ctx ends
+	for unneeded := range confirmations {
+		_ = replies.Encode(shared.reads.confirm(ctx, unneeded))
+	}
+
+	r := closeProxies(proxies)
+	r.Postponed = len(shared.reads.list())
+	if _, err := shared.tool.currentEnviron(); err != nil {
+		r.Refusal = err.Error()
+	}
+	_ = replies.Encode(r)
+	return 0
+}
+
+// A service is what the proxies of a host have in common.
+type service struct {
+	Request
+	usedTypes func() map[string]bool
+	reads     *postponedReads // nil without Minimal
+	tool      *wrappedTool    // nil without Wrapped
+}
+
+// startWatchdog starts a process that kills the host's group, and so its providers, if the host dies
+// before it calls dismiss. Without a shell, that is left to [Host.Close].
+func startWatchdog() (dismiss func()) {
+	cmd := exec.Command("/bin/sh", "-c", `trap "" INT TERM HUP; read -r dismissed || kill -s KILL -- "-$0"`, strconv.Itoa(os.Getpid()))
+	cmd.Env = []string{}
+	pipe, err := cmd.StdinPipe()
+	if err != nil || cmd.Start() != nil {
+		return func() {}
+	}
+	return func() {
+		fmt.Fprintln(pipe)
+		_ = cmd.Wait()
+	}
+}
+
+// waitForTool returns when Assize has closed the pipe or died, and the tool has ended.
+func waitForTool(requests *json.Decoder, confirmations chan<- []string) {
+	var pid int
+	if requests.Decode(&pid) != nil {
+		return
+	}
+	started := startTime(pid) // tells the tool from a later process with its PID
+	for keys := []string(nil); requests.Decode(&keys) == nil; keys = nil {
+		confirmations <- keys
+	}
+	for started != "" && startTime(pid) == started {
+		time.Sleep(followTick)
+	}
+}
+
+func startProxies(ctx context.Context, shared *service) ([]*proxy, greeting) {
+	proxies, errs := make([]*proxy, len(shared.Packages)), make([]error, len(shared.Packages))
+	var starting sync.WaitGroup
+	for i, pkg := range shared.Packages {
+		proxies[i] = &proxy{service: shared, pool: &pool{ctx: ctx, pkg: pkg}}
+		starting.Go(func() { errs[i] = proxies[i].start(ctx) })
+	}
+	starting.Wait()
+
+	g := greeting{Endpoints: map[string]providerrpc.Endpoint{}}
+	for i, p := range proxies {
+		address := shared.Packages[i].Address
+		if errs[i] != nil {
+			g.Error = fmt.Sprintf("%s: %v", address, errs[i])
+			continue
+		}
+		g.Endpoints[address] = providerrpc.Endpoint{Socket: p.server.Socket, Protocol: p.protocol, PID: os.Getpid()}
+	}
+	return proxies, g
+}
+
+func closeProxies(proxies []*proxy) (r Report) {
+	var processes []*process
+	for _, p := range proxies {
+		if p.server != nil {
+			_ = p.server.Close()
+		}
+		if key := p.schemaKey.Load(); key != nil {
+			r.Schemas = append(r.Schemas, *key)
+		}
+		processes = append(processes, p.pool.listProcesses()...)
+	}
+	var stopping sync.WaitGroup
+	for _, p := range processes {
+		stopping.Go(p.stop)
+	}
+	stopped := make(chan struct{})
+	go func() {
+		stopping.Wait()
+		close(stopped)
+	}()
+	select {
+	case <-stopped:
+	case <-time.After(shutdownGrace): // a provider's child holds its output open
+	}
+	for _, p := range processes {
+		r.Output += p.crash.String()
+		r.Failed = r.Failed || p.failed.Load()
+	}
+	return r
+}

@@ -1,0 +1,195 @@
+package providerhost
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"reflect"
+	"slices"
+	"sync"
+	"sync/atomic"
+
+	"github.com/vmihailenco/msgpack/v5"
+	"golang.org/x/sync/errgroup"
+	"google.golang.org/grpc"
+	"google.golang.org/protobuf/encoding/protowire"
+
+	"github.com/assize-iac/assize/internal/tofu/providerrpc"
+	"github.com/assize-iac/assize/internal/tofu/refresh"
+)
+
+// This file answers a plan's reads from the stored state, and afterwards makes those that the plan depends on.
+
+// MinimalRefresh makes a host postpone reads until [Host.Confirm].
+type MinimalRefresh struct {
+	Read        []string // keys of the objects to read all the same; see [refresh.Key]
+	Parallelism int
+}
+
+// A Confirmation is the result of the reads that a plan depends on.
+type Confirmation struct {
+	Read    []string // their keys
+	Changed bool     // an object differs from its stored state, or cannot be read
+	Unread  int      // the other objects
+}
+
+// Field numbers of ReadResource and UpgradeResourceState, in protocols 5 and 6.
+const (
+	typeNameField = 1 // of both requests
+	stateField    = 1 // of both responses
+
+	storedVersionField = 2
+
+	currentStateField    = 2
+	currentIdentityField = 6
+	privateField         = 3 // of the request and the response
+	readDiagnosticsField = 2
+	deferredField        = 4
+	newIdentityField     = 5
+)
+
+type postponedRead struct {
+	key, method string
+	request     []byte
+	provider    *process
+}
+
+// postponedReads is shared by the proxies of a host.
+type postponedReads struct {
+	parallelism int
+	required    map[string]bool
+	identities  atomic.Bool // the tool stores resource identities
+
+	// Only these can be postponed. The state of an import or of an older schema is incomplete until it is read.
+	stored sync.Map // keys
+
+	mu    sync.Mutex
+	reads []postponedRead
+}
+
+func newPostponedReads(m *MinimalRefresh) *postponedReads {
+	if m == nil {
+		return nil
+	}
+	return &postponedReads{parallelism: max(m.Parallelism, 1), required: setOf(m.Read)}
+}
+
+func setOf(keys []string) map[string]bool {
+	set := map[string]bool{}
+	for _, key := range keys {
+		set[key] = true
+	}
+	return set
+}
+
+func (r *postponedReads) list() []postponedRead {
+	if r == nil {
+		return nil
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.Clip(r.reads)
+}
+
+// forwardUpgrade notes the objects that the state holds in their current schema.
+func (r *postponedReads) forwardUpgrade(method string, stream grpc.ServerStream, provider *process, s schema) error {
+	var request []byte
+	if err := stream.RecvMsg(&request); err != nil {
+		return err
+	}
+	response, err := provider.invokeMethod(stream.Context(), method, request)
+	if err != nil {
+		return err
+	}
+
+	name := string(fieldOf(request, typeNameField))
+	if attributes := decodeObject(fieldOf(response, stateField)); attributes != nil && bytes.Equal(fieldOf(request, storedVersionField), s.versionOf(name)) {
+		r.stored.Store(refresh.Key(name, attributes), true)
+	}
+	return stream.SendMsg(&response)
+}
+
+// postponeRead reports an object as unchanged, unless it has to be read.
+func (r *postponedReads) postponeRead(method string, stream grpc.ServerStream, provider *process) error {
+	var request []byte
+	if err := stream.RecvMsg(&request); err != nil {
+		return err
+	}
+	key := refresh.Key(string(fieldOf(request, typeNameField)), decodeObject(fieldOf(request, currentStateField)))
+	if _, stored := r.stored.Load(key); !stored || r.required[key] {
+		return forwardCall(method, &peekedStream{ServerStream: stream, request: request}, provider.conn)
+	}
+
+	provider.kept.Store(true)
+	r.mu.Lock()
+	r.reads = append(r.reads, postponedRead{key, method, request, provider})
+	r.mu.Unlock()
+
+	response := providerrpc.AppendField(nil, stateField, fieldOf(request, currentStateField))
+	if private := fieldOf(request, privateField); len(private) > 0 {
+		response = providerrpc.AppendField(response, privateField, private)
+	}
+	if identity := fieldOf(request, currentIdentityField); len(identity) > 0 {
+		response = providerrpc.AppendField(response, newIdentityField, identity)
+	}
+	return stream.SendMsg(&response)
+}
+
+// confirm makes every postponed read that is not known to be unneeded. It stops at the first difference,
+// because the next plan reads them all.
+func (r *postponedReads) confirm(ctx context.Context, unneeded []string) (c Confirmation) {
+	skipped := setOf(unneeded)
+	reading, ctx := errgroup.WithContext(ctx)
+	reading.SetLimit(r.parallelism)
+	for _, read := range r.list() {
+		if skipped[read.key] {
+			c.Unread++
+			continue
+		}
+		c.Read = append(c.Read, read.key)
+		reading.Go(func() error {
+			response, err := read.provider.invokeMethod(ctx, read.method, read.request)
+			if err == nil && !r.isUnchanged(read.request, response) {
+				return errors.New("the object has changed")
+			}
+			return err
+		})
+	}
+	c.Changed = reading.Wait() != nil
+	return c
+}
+
+func (r *postponedReads) isUnchanged(request, response []byte) bool {
+	same := func(a, b []byte) bool { return reflect.DeepEqual(decodeObject(a), decodeObject(b)) }
+	_, warns := providerrpc.Lookup(response, readDiagnosticsField)
+	_, defers := providerrpc.Lookup(response, deferredField)
+	if r.identities.Load() && !same(fieldOf(request, currentIdentityField, 1), fieldOf(response, newIdentityField, 1)) {
+		return false
+	}
+	return !warns && !defers && bytes.Equal(fieldOf(request, privateField), fieldOf(response, privateField)) &&
+		same(fieldOf(request, currentStateField), fieldOf(response, stateField))
+}
+
+// fieldOf returns a field of nested messages, or nil.
+func fieldOf(message []byte, numbers ...protowire.Number) []byte {
+	for _, number := range numbers {
+		message, _ = providerrpc.Lookup(message, number)
+	}
+	return message
+}
+
+// decodeObject returns the attributes in a DynamicValue, or nil.
+func decodeObject(value []byte) (attributes map[string]any) {
+	const msgpackField, jsonField = 1, 2
+	var err error
+	if packed := fieldOf(value, msgpackField); len(packed) > 0 {
+		err = msgpack.Unmarshal(packed, &attributes)
+	} else {
+		err = json.Unmarshal(fieldOf(value, jsonField), &attributes)
+	}
+	if err != nil {
+		return nil
+	}
+	return attributes
+}

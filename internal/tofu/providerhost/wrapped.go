@@ -1,0 +1,126 @@
+package providerhost
+
+import (
+	"cmp"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"net"
+	"os"
+	"slices"
+	"strconv"
+	"strings"
+	"sync"
+
+	"github.com/assize-iac/assize/internal/tofu/providerrpc"
+)
+
+// A wrappedTool is a tool behind a shim or a script, which may give it other credentials. Its providers start
+// only when it connects, with the environment of the process at the other end of the socket.
+type wrappedTool struct {
+	mu      sync.Mutex
+	environ []string
+	err     error // ends all service, so that the command is repeated without the host
+}
+
+// selectingVariables are those from which Assize concluded that hosting these packages is safe.
+var selectingVariables = []string{"TF_DATA_DIR", "TF_CLI_CONFIG_FILE", "TERRAFORM_CONFIG", "HOME", "XDG_CONFIG_HOME", "TF_LOG", "TF_LOG_PROVIDER", "TF_TEMP_LOG_PATH"}
+
+// inspectPeer is called for each connection, before its first call.
+func (w *wrappedTool) inspectPeer(conn *net.UnixConn) {
+	environ, err := readPeerEnviron(conn)
+	for _, name := range selectingVariables {
+		if err == nil && lookupVariable(environ, name) != os.Getenv(name) {
+			err = fmt.Errorf("the tool's wrapper changes %s; give Assize the same value", name)
+		}
+	}
+	// A tool that a provider's program runs must not use this host.
+	environ = slices.DeleteFunc(environ, func(entry string) bool { return entry == "" || strings.HasPrefix(entry, providerrpc.Variable+"=") })
+
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if err == nil && w.environ != nil && !slices.Equal(withoutShellState(w.environ), withoutShellState(environ)) {
+		err = errors.New("the tool's wrapper runs it with several environments; set provider_host to off")
+	}
+	w.environ, w.err = environ, cmp.Or(w.err, err)
+}
+
+// withoutShellState sorts an environment, and drops what a shell changes between a child and an exec.
+func withoutShellState(environ []string) []string {
+	return slices.DeleteFunc(slices.Sorted(slices.Values(environ)), func(entry string) bool {
+		return strings.HasPrefix(entry, "_=") || strings.HasPrefix(entry, "SHLVL=")
+	})
+}
+
+// currentEnviron returns nil for a nil tool, whose environment is this process's.
+func (w *wrappedTool) currentEnviron() ([]string, error) {
+	if w == nil {
+		return nil, nil
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.environ, w.err
+}
+
+func readPeerEnviron(conn *net.UnixConn) (environ []string, err error) {
+	raw, err := conn.SyscallConn()
+	if err != nil {
+		return nil, err
+	}
+	var errRead error
+	err = raw.Control(func(fd uintptr) { environ, errRead = peerEnviron(int(fd)) })
+	return environ, cmp.Or(err, errRead)
+}
+
+func lookupVariable(environ []string, name string) string {
+	for _, entry := range environ {
+		if value, found := strings.CutPrefix(entry, name+"="); found {
+			return value
+		}
+	}
+	return ""
+}
+
+// protocolOf returns the protocol of a package, which the tool must be told before it starts.
+// The handshake calls no method of the provider.
+func (c Cache) protocolOf(ctx context.Context, pkg Package) (int, error) {
+	key := cacheKey("protocol", pkg.Address, pkg.Hash)
+	if protocol, err := strconv.Atoi(string(c.readEntry(key))); err == nil {
+		return protocol, nil
+	}
+
+	p := (&pool{ctx: ctx, pkg: pkg}).takeProcess()
+	defer p.stop()
+	if err := p.waitReady(ctx); err != nil {
+		return 0, err
+	}
+	c.writeEntry(key, []byte(strconv.Itoa(p.protocol)))
+	return p.protocol, nil
+}
+
+// parseProcessArguments returns the environment in a value of macOS's kern.procargs2: the number of arguments,
+// the program's path, padding, the arguments, and the environment up to an empty string.
+func parseProcessArguments(data []byte) ([]string, error) {
+	invalid := errors.New("the tool's environment cannot be read")
+	if len(data) < 4 {
+		return nil, invalid
+	}
+	count := int(binary.LittleEndian.Uint32(data))
+	_, rest, _ := strings.Cut(string(data[4:]), "\x00")
+	words := strings.Split(strings.TrimLeft(rest, "\x00")+"\x00", "\x00")
+	if count >= len(words) {
+		return nil, invalid
+	}
+
+	if slices.ContainsFunc(words[:count], func(argument string) bool { return strings.HasPrefix(argument, "-chdir=") }) {
+		return nil, errElsewhere
+	}
+	environ := words[count:][:slices.Index(words[count:], "")]
+	if lookupVariable(environ, providerrpc.Variable) == "" { // macOS hides that of a restricted program
+		return nil, invalid
+	}
+	return environ, nil
+}
+
+var errElsewhere = errors.New("the tool's wrapper runs it in another directory, in a container or as another user")

@@ -1,0 +1,195 @@
+package toolchain
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"encoding/json"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"runtime"
+	"strings"
+	"time"
+
+	"github.com/assize-iac/assize/internal/support/filelock"
+	"github.com/assize-iac/assize/internal/tofu/providerhost"
+	"github.com/assize-iac/assize/internal/tofu/toolchain/selection"
+)
+
+// maxBinary limits both a release archive and the binary in it.
+const maxBinary = 512 << 20
+
+func (s *Store) binaryPath(pin Pin) string {
+	return filepath.Join(s.opts.Dir, strings.TrimPrefix(pin.Digest, "sha256:"), programName(pin.Name))
+}
+
+func programName(tool string) string {
+	if runtime.GOOS == "windows" {
+		return tool + ".exe"
+	}
+	return tool
+}
+
+// isInstalled reports whether the store holds an intact copy of pin.
+func (s *Store) isInstalled(pin Pin) bool {
+	s.markUsed(pin)
+	path := s.binaryPath(pin)
+	f, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	info, err := f.Stat()
+	if err != nil || !canRun(path) {
+		return false
+	}
+	if _, ok := s.cachedPin(path, info); ok {
+		return true
+	}
+	if digest, err := copyDigest(io.Discard, f, maxBinary); err != nil || digest != pin.Digest {
+		return false
+	}
+	s.files.Store(path, knownFile{info, pin})
+	return true
+}
+
+// canRun is false for a program without its execute bit, which some copies of a cache lose.
+func canRun(path string) bool {
+	_, err := exec.LookPath(path)
+	return err == nil
+}
+
+func copyDigest(dst io.Writer, src io.Reader, limit int64) (string, error) {
+	hash := sha256.New()
+	// Large writes give the page cache large folios, from which a program starts faster.
+	n, err := io.CopyBuffer(io.MultiWriter(dst, hash), io.LimitReader(src, limit+1), make([]byte, 2<<20))
+	if n > limit {
+		err = fmt.Errorf("file exceeds the limit of %d MiB", limit>>20)
+	}
+	return fmt.Sprintf("sha256:%x", hash.Sum(nil)), err
+}
+
+// createTemp also removes the temporary files of killed processes.
+func (s *Store) createTemp() (*os.File, error) {
+	dir := filepath.Join(s.opts.Dir, "tmp")
+	if err := os.MkdirAll(dir, 0o755); err != nil {
+		return nil, err
+	}
+	entries, _ := os.ReadDir(dir)
+	for _, e := range entries {
+		if info, err := e.Info(); err == nil && time.Since(info.ModTime()) > 2*downloadTimeout {
+			_ = os.Remove(filepath.Join(dir, e.Name()))
+		}
+	}
+	return os.CreateTemp(dir, "")
+}
+
+// addBinary stores a binary under its digest and returns a pin without a version. It needs
+// no fsync: every process verifies a copy before its first use.
+func (s *Store) addBinary(name string, src io.Reader) (Pin, error) {
+	tmp, err := s.createTemp()
+	if err != nil {
+		return Pin{}, err
+	}
+	defer os.Remove(tmp.Name())
+	digest, err := copyDigest(tmp, src, maxBinary)
+	if err == nil {
+		err = tmp.Chmod(0o555)
+	}
+	if err == nil {
+		err = filelock.Lock(tmp, filelock.Exclusive)
+	}
+	err = cmp.Or(err, tmp.Close())
+	if err != nil {
+		return Pin{}, err
+	}
+	// A concurrent fork may still hold the file open for writing, which makes exec fail
+	// with ETXTBSY. It then holds the lock too.
+	stored, err := os.Open(tmp.Name())
+	if err != nil {
+		return Pin{}, err
+	}
+	defer stored.Close()
+	_ = filelock.Lock(stored, filelock.Shared)
+	pin := Pin{Name: name, Digest: digest}
+	// Replacing an intact copy could detach it from a sandbox that is mounting it.
+	if s.isInstalled(pin) {
+		return pin, nil
+	}
+	path := s.binaryPath(pin)
+	info, err := stored.Stat()
+	if err != nil {
+		return Pin{}, err
+	}
+	if err = os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
+		return Pin{}, err
+	}
+	if err = os.Rename(tmp.Name(), path); err != nil {
+		return Pin{}, err
+	}
+	s.files.Store(path, knownFile{info, pin})
+	_, _ = Cache(s.opts.Dir).Prune(providerhost.CacheAge) // the next installation tries again
+	return pin, nil
+}
+
+// fromPath pins and installs the first executable of that name on PATH.
+func (s *Store) fromPath(ctx context.Context, name string) (Pin, error) {
+	unlock, err := s.lockTool(ctx, name)
+	if err != nil {
+		return Pin{}, err
+	}
+	defer unlock()
+	for _, dir := range filepath.SplitList(s.opts.Path) {
+		path := filepath.Join(dir, name)
+		info, err := os.Stat(path)
+		if err != nil || !filepath.IsAbs(dir) || !info.Mode().IsRegular() || info.Mode()&0o111 == 0 {
+			continue
+		}
+		if pin, ok := s.cachedPin(path, info); ok && s.isInstalled(pin) {
+			return pin, nil
+		}
+		pin, err := s.addFile(ctx, name, path)
+		if err != nil {
+			return Pin{}, fmt.Errorf("cannot use %s: %w", path, err)
+		}
+		s.files.Store(path, knownFile{info, pin})
+		return pin, nil
+	}
+	return Pin{}, errNotFound
+}
+
+func (s *Store) addFile(ctx context.Context, name, path string) (Pin, error) {
+	f, err := os.Open(path)
+	if err != nil {
+		return Pin{}, err
+	}
+	defer f.Close()
+	pin, err := s.addBinary(name, f)
+	if err != nil {
+		return Pin{}, err
+	}
+	// Running the copy ties the version to the digest, and exposes most shims.
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, "./"+name, "version", "-json")
+	cmd.Dir, cmd.WaitDelay = filepath.Dir(s.binaryPath(pin)), time.Second
+	cmd.Env = []string{"CHECKPOINT_DISABLE=1", "TF_CLI_CONFIG_FILE=" + os.DevNull, "HOME=/nonexistent"}
+	out, err := cmd.Output()
+	var reported struct {
+		Version string `json:"terraform_version"` // both tools
+	}
+	if err == nil {
+		err = json.Unmarshal(out, &reported)
+	}
+	if err == nil && !selection.IsExact(reported.Version) {
+		err = fmt.Errorf("invalid version %q", reported.Version)
+	}
+	if err != nil {
+		return Pin{}, fmt.Errorf("`%s version -json` failed: %w; the executor's PATH needs the binary itself, not a version manager's shim", name, err)
+	}
+	pin.Version = reported.Version
+	return pin, nil
+}
