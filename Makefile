@@ -44,7 +44,7 @@ LARGE_TOOLS := $(foreach program,$(PREBUILT),$(firstword $(subst -, ,$(program))
 OTHER_TOOLS := $(filter-out $(LARGE_TOOLS),$(RUN_TOOLS) $(TEST_TOOLS))
 
 # Packages that share memory between goroutines.
-RACE_PACKAGES := $(wildcard $(addprefix ./internal/,local rollout tofu preview support/redact report/board server/artifact))
+RACE_PACKAGES := $(wildcard $(addprefix ./internal/,checkout rollout tofu preview support/redact report/board server/artifact))
 
 # $(call describe,HEADING,TARGETS) prints the comments that follow ## on those targets' lines.
 describe = printf '\n%s\n' '$1'; for target in $2; do \
@@ -175,8 +175,8 @@ e2e: build ## test with the real AWS provider on moto, OpenTofu 1.9 and 1.12, Te
 	@[ "$$(git rev-parse --is-shallow-repository)" = false ] || git fetch --quiet --unshallow # the previous release is built
 	SEED=$(SEED) .bin/gotest -tags integration,e2e -count=1 -vet=off -parallel 4 -timeout 45m -skip '^TestPipelineOn' ./e2e
 	.bin/gotest -tags integration,e2e -count=1 -vet=off -run 'Pooler|PgBouncer' ./internal/server/postgres
-	.bin/gotest -tags integration,e2e -count=1 -vet=off -run 'AgainstTerragrunt|TestUnit' ./internal/repo/terragrunt ./internal/remote/job ./internal/compat
-	.bin/gotest -tags integration,e2e -count=1 -vet=off -run PublishedClients ./internal/remote/executor/daytona
+	.bin/gotest -tags integration,e2e -count=1 -vet=off -run 'AgainstTerragrunt|TestUnit' ./internal/repo/terragrunt ./internal/worker/job ./internal/compat
+	.bin/gotest -tags integration,e2e -count=1 -vet=off -run PublishedClients ./internal/worker/executor/daytona
 	.bin/e2e/actionlint .github/workflows/*.yml
 	demo/run.sh >/dev/null
 	demo/ui.sh node e2e/browser/journey.mjs
@@ -221,7 +221,7 @@ chaos: go-version ## kill applies, moves and the server at random, ROUNDS (200) 
 	ROUNDS=$(ROUNDS) REMOTE_RUNS=$(REMOTE_RUNS) DISK_ROUNDS=$(DISK_ROUNDS) RESTORES=$(RESTORES) SEED=$(SEED) $(FAST_TOOLS) \
 	.bin/gotest -tags integration -count=1 -vet=off -parallel 5 -timeout 90m -run '^Test(Server|Run|Disk|Move|Restore)?Chaos$$' ./cmd/assize
 	.bin/gotest -tags integration -run '^TestPruningKeepsResults$$' ./internal/policy/regoengine -all-plans
-	SEED=$(SEED) GOGC=400 .bin/gotest -tags integration -count=1 -vet=off -timeout 60m ./internal/local/modeltest -histories $(HISTORIES) -pipeline-histories $$(($(HISTORIES) / 10))
+	SEED=$(SEED) GOGC=400 .bin/gotest -tags integration -count=1 -vet=off -timeout 60m ./internal/checkout/modeltest -histories $(HISTORIES) -pipeline-histories $$(($(HISTORIES) / 10))
 
 SIMULATION := GOGC=2000 go test -v -count=1 -vet=off -timeout 0 ./$(SCENARIO_PACKAGE)/simtest
 

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/assize-iac/assize/internal/remote/executor/executortest"
+	"github.com/assize-iac/assize/internal/worker/executor/executortest"
 )
 
 // startAgent runs assize agent. wait requires an exit code and returns the log.

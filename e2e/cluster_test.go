@@ -24,8 +24,8 @@ import (
 
 	"github.com/assize-iac/assize/api/client"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/remote/executor/executortest"
 	"github.com/assize-iac/assize/internal/server/postgres/postgrestest"
+	"github.com/assize-iac/assize/internal/worker/executor/executortest"
 )
 
 // These exist only in the private network of tools/kubernetes-node.

@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/remote/executor/daytona/daytonatest"
-	"github.com/assize-iac/assize/internal/remote/executor/executortest"
+	"github.com/assize-iac/assize/internal/worker/executor/daytona/daytonatest"
+	"github.com/assize-iac/assize/internal/worker/executor/executortest"
 )
 
 func TestDaytonaExecutor(t *testing.T) {

@@ -18,11 +18,11 @@ import (
 
 	"github.com/assize-iac/assize/api/client"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/remote/executor/executortest"
-	"github.com/assize-iac/assize/internal/remote/sandbox"
 	"github.com/assize-iac/assize/internal/server/daemon"
 	"github.com/assize-iac/assize/internal/server/daemon/daemontest"
 	"github.com/assize-iac/assize/internal/server/postgres/postgrestest"
+	"github.com/assize-iac/assize/internal/worker/executor/executortest"
+	"github.com/assize-iac/assize/internal/worker/sandbox"
 )
 
 // An executorServer is one server behind a proxy that can lose responses.

@@ -13,7 +13,7 @@ import (
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge/githubtest"
-	"github.com/assize-iac/assize/internal/remote/executor/executortest"
+	"github.com/assize-iac/assize/internal/worker/executor/executortest"
 )
 
 // TestKubernetes runs its cases concurrently, so the rolling restart can hit any of them.

@@ -21,9 +21,9 @@ import (
 	"golang.org/x/sys/unix"
 
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/remote/executor/executortest"
 	"github.com/assize-iac/assize/internal/server/postgres/cluster"
 	"github.com/assize-iac/assize/internal/support/machine"
+	"github.com/assize-iac/assize/internal/worker/executor/executortest"
 )
 
 // privateMounts marks the copy of the test that has a mount namespace of its own.

@@ -21,12 +21,12 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	apiclient "github.com/assize-iac/assize/api/client"
-	"github.com/assize-iac/assize/internal/remote/sandbox"
 	"github.com/assize-iac/assize/internal/server/artifact"
 	"github.com/assize-iac/assize/internal/server/daemon"
 	"github.com/assize-iac/assize/internal/server/postgres/cluster"
 	"github.com/assize-iac/assize/internal/support/httpbind"
 	"github.com/assize-iac/assize/internal/support/tooltest"
+	"github.com/assize-iac/assize/internal/worker/sandbox"
 )
 
 // A replicaPair is two servers on one Postgres, any of which can be killed and restarted.

@@ -26,8 +26,8 @@ import (
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/remote/attempt/archive"
 	"github.com/assize-iac/assize/internal/tofu/diagnostic/ansi"
+	"github.com/assize-iac/assize/internal/worker/attempt/archive"
 )
 
 // Each apply reports its number to the test and waits for the response.

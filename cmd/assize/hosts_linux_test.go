@@ -16,8 +16,8 @@ import (
 	"testing"
 
 	apiclient "github.com/assize-iac/assize/api/client"
-	"github.com/assize-iac/assize/internal/remote/executor/executortest"
 	"github.com/assize-iac/assize/internal/support/tooltest"
+	"github.com/assize-iac/assize/internal/worker/executor/executortest"
 )
 
 func requireOK(t *testing.T, err error) {

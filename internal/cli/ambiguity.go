@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/local"
+	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
@@ -14,7 +14,7 @@ import (
 
 // chooseApply asks whether an apply without arguments means the newest plan or the last rollout, which
 // rolloutArgs select (docs/reference/rollouts.md#which-plans-are-applied). Without an answer it refuses.
-func (g *globals) chooseApply(ctx context.Context, a local.Ambiguity, dir, rolloutArgs string) (newest bool, err error) {
+func (g *globals) chooseApply(ctx context.Context, a checkout.Ambiguity, dir, rolloutArgs string) (newest bool, err error) {
 	latest := "the newest plan is of " + a.Newest
 	if a.Newest == "" {
 		latest = "the newest plan command did not finish"

@@ -10,8 +10,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/cli/command"
-	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
@@ -48,13 +48,13 @@ type applyOptions struct {
 	labels      plan.Labels
 	json        bool
 	quiet       bool
-	confirm     func([]local.SavedDestroy) error // may be nil
-	replanFlags string                           // flags for replanning, used in hints
-	command     string                           // this command, for hints
+	confirm     func([]checkout.SavedDestroy) error // may be nil
+	replanFlags string                              // flags for replanning, used in hints
+	command     string                              // this command, for hints
 }
 
-func (o applyOptions) toLocal() local.ApplyOptions {
-	return local.ApplyOptions{
+func (o applyOptions) toLocal() checkout.ApplyOptions {
+	return checkout.ApplyOptions{
 		Policies: o.policies.PolicyOptions, Provenance: o.from.Provenance, Labels: o.labels,
 		File: o.file, Overrides: o.override, Command: commandLine(), Confirm: o.confirm,
 	}
@@ -128,14 +128,14 @@ func applyOne(cmd *cobra.Command, g *globals, c stackSelection, o applyOptions) 
 }
 
 // applyNewest continues as if the user had named the stack of the newest plan.
-func applyNewest(cmd *cobra.Command, g *globals, c stackSelection, o applyOptions, a local.Ambiguity) error {
+func applyNewest(cmd *cobra.Command, g *globals, c stackSelection, o applyOptions, a checkout.Ambiguity) error {
 	c.args, c.skip = []string{a.Newest}, nil
 	g.selection, o.at = c, c.singleStack()
 	return applyOne(cmd, g, c, o)
 }
 
 // openQuietly returns the stack to apply, or nil. The apply itself reports warnings and errors.
-func (o applyOptions) openQuietly(g *globals) *local.Job {
+func (o applyOptions) openQuietly(g *globals) *checkout.Job {
 	quiet, shared := *g, *g.Globals
 	quiet.Globals = &shared
 	quiet.Err = io.Discard
@@ -187,12 +187,12 @@ func applyAlone(ctx context.Context, g *globals, o applyOptions) (api.Applied, e
 }
 
 // explainNoPlan links the error of a stack without a saved plan to its cause, as far as the last rollout knows it.
-func explainNoPlan(j *local.Job, err error) error {
+func explainNoPlan(j *checkout.Job, err error) error {
 	if _, missing := j.SavedRun(""); problem.Code(missing) != api.NotFound {
 		return err
 	}
 	explained := problem.New(api.NotFound, "%w", err)
-	last, _ := local.LastRollout(j.Config.Root) // without one, the cause is unknown
+	last, _ := checkout.LastRollout(j.Config.Root) // without one, the cause is unknown
 	if rollout.WasDenied(rollout.Find(&last, j.Key)) {
 		return rollout.AdviseAfterDenial(explained)
 	}
@@ -205,7 +205,7 @@ func applyMany(cmd *cobra.Command, g *globals, c stackSelection, o applyOptions)
 		return err
 	}
 	c.destroys = lastRolloutDestroys
-	var instead *local.Ambiguity
+	var instead *checkout.Ambiguity
 	err := g.withRollout(cmd.Context(), c, o.json, func(ctx context.Context, r *rolloutCommand) error {
 		if err := r.lockForPolicies(o.policies); err != nil {
 			return err

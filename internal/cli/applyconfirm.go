@@ -6,7 +6,7 @@ import (
 	"os"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/local"
+	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/repo/git"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/support/problem"
@@ -14,13 +14,13 @@ import (
 
 // confirmDestroy returns the question that an apply asks before it uses saved destroy plans, which may have
 // been made only to look. It returns nil unless a person is at the terminal.
-func (g *globals) confirmDestroy(ctx context.Context, yes bool) func([]local.SavedDestroy) error {
+func (g *globals) confirmDestroy(ctx context.Context, yes bool) func([]checkout.SavedDestroy) error {
 	event, err := git.ReadEvent(os.Getenv)
 	inCI := event.InCI || err != nil // some CI services give their jobs a terminal
 	if yes || inCI || !g.CanPrompt() || !g.tool.Enabled("-input", true) || os.Getenv("TF_IN_AUTOMATION") != "" {
 		return nil
 	}
-	return func(plans []local.SavedDestroy) error {
+	return func(plans []checkout.SavedDestroy) error {
 		for _, p := range plans {
 			fmt.Fprintf(g.Err, "The saved plan of %s is a destroy of %s, made at %s.\n", page.Visible(p.Key), problem.Count(p.Objects, "object", "objects"), p.Created)
 		}

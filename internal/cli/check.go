@@ -11,8 +11,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/cli/command"
-	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/planfile"
 	"github.com/assize-iac/assize/internal/policy"
@@ -211,7 +211,7 @@ func (g *globals) showPlan(ctx context.Context, planFile string) ([]byte, error)
 			return nil, err
 		}
 	}
-	s, err := local.OpenDirectory(os.Environ())
+	s, err := checkout.OpenDirectory(os.Environ())
 	if err != nil {
 		return nil, err
 	}

@@ -13,10 +13,10 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/ci"
 	"github.com/assize-iac/assize/internal/ci/shown"
 	"github.com/assize-iac/assize/internal/cli/command"
-	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/report"
@@ -168,7 +168,7 @@ func (c *ciCommand) withRollout(ctx context.Context, do func(context.Context, *r
 	})
 }
 
-func explainInPipeline(_ *local.Job, result *api.StackResult, err error) error {
+func explainInPipeline(_ *checkout.Job, result *api.StackResult, err error) error {
 	switch {
 	case result.NeedsOverride:
 		result.Hint = "a pipeline has no overrides; to accept a finding, merge an exception for it first"

@@ -11,9 +11,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/ci"
 	"github.com/assize-iac/assize/internal/cli/command"
-	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/report/page"
@@ -144,7 +144,7 @@ func (c *ciApply) applyReady(ctx context.Context) (finished []string, _ error) {
 		}
 		r.Driver.Named = c.manifest.Named
 		r.Driver.LossesReviewed = true
-		r.explain = func(j *local.Job, result *api.StackResult, err error) error {
+		r.explain = func(j *checkout.Job, result *api.StackResult, err error) error {
 			return c.concludeStack(ctx, j, explainInPipeline(j, result, err))
 		}
 
@@ -160,7 +160,7 @@ func (c *ciApply) applyReady(ctx context.Context) (finished []string, _ error) {
 
 // concludeStack takes an unsaved state off the runner as soon as its stack has failed. It replaces
 // the hints that would need this job's clone.
-func (c *ciApply) concludeStack(ctx context.Context, j *local.Job, failure error) error {
+func (c *ciApply) concludeStack(ctx context.Context, j *checkout.Job, failure error) error {
 	if failure == nil {
 		return nil
 	}

@@ -8,7 +8,7 @@ import (
 	"sync"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/local"
+	"github.com/assize-iac/assize/internal/checkout"
 	drawing "github.com/assize-iac/assize/internal/report/board"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/run"
@@ -50,7 +50,7 @@ func (s *stackOutput) captureDenial(write func() error) error {
 }
 
 // endJob records how the stack's job ended.
-func (s *stackOutput) endJob(j *local.Job, err error) {
+func (s *stackOutput) endJob(j *checkout.Job, err error) {
 	s.denial = s.captured.String()
 	if j.PublicLog && s.denial != "" {
 		s.denial = j.Stack.Secrets.MaskLog(s.denial)

@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/assize-iac/assize/internal/cli/remote"
+	"github.com/assize-iac/assize/internal/cli/servercmd"
 	"github.com/assize-iac/assize/internal/repo"
 )
 
@@ -24,9 +24,9 @@ func addCommands(root *cobra.Command, g *globals) {
 	add("Repository", withJSONFlag(newStacksCmd(g)), newGraphCmd(g), withJSONFlag(newAffectedCmd(g)), newConfigCmd(g), newSpecCmd(g))
 	add("Policy and Review", newPolicyCmd(g), newOverrideCmd(g), newShowCmd(g), newDiffCmd(g), newVerifyCmd(g))
 	add("State", newStateCmd(g), newOutputCmd(g), newImportCmd(g), newLogCmd(g))
-	add("Server", remote.NewServerCommands(g.Globals)...)
-	add("GitHub Actions", newResolveCmd(g), newJobCheckCmd(g), remote.NewUnlockCommand(g.Globals))
-	add("Access", remote.NewAccessCommands(g.Globals)...)
+	add("Server", servercmd.NewServerCommands(g.Globals)...)
+	add("GitHub Actions", newResolveCmd(g), newJobCheckCmd(g), servercmd.NewUnlockCommand(g.Globals))
+	add("Access", servercmd.NewAccessCommands(g.Globals)...)
 	root.AddCommand(newMCPCmd(g), newCacheCmd(g), newDoctorCmd(g), newVersionCmd(g), newExitCodesCmd(g))
 	root.SetGlobalNormalizationFunc(func(_ *pflag.FlagSet, name string) pflag.NormalizedName {
 		return pflag.NormalizedName(strings.ReplaceAll(name, "organization", "organisation"))

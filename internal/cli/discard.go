@@ -6,7 +6,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"github.com/assize-iac/assize/internal/local"
+	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
@@ -59,7 +59,7 @@ func (r *rolloutCommand) runDiscard() error {
 		fmt.Fprintln(r.g.Out, "There is nothing to discard.")
 	}
 
-	inRollout, alone := local.Unapplied(r.Repository)
+	inRollout, alone := checkout.Unapplied(r.Repository)
 	if len(inRollout) > 0 {
 		fmt.Fprintf(r.g.Out, "The last rollout is still pending for %s.\n", names(inRollout))
 	}
@@ -69,14 +69,14 @@ func (r *rolloutCommand) runDiscard() error {
 	return nil
 }
 
-func (r *rolloutCommand) discardSelection() (local.Discarded, error) {
+func (r *rolloutCommand) discardSelection() (checkout.Discarded, error) {
 	switch c := r.choice; {
 	case c.all:
 		return r.DiscardAll()
 	case c.isSingleStack(): // which the graph may lack
 		j, err := c.singleStack().openJob(r.g, settings.Plan)
 		if err != nil {
-			return local.Discarded{}, err
+			return checkout.Discarded{}, err
 		}
 		return r.DiscardStacks([]stack.Key{j.Key})
 	case len(c.args) == 0:
@@ -85,7 +85,7 @@ func (r *rolloutCommand) discardSelection() (local.Discarded, error) {
 
 	keys, err := r.Repository.Select(r.choice.args)
 	if err != nil {
-		return local.Discarded{}, err
+		return checkout.Discarded{}, err
 	}
 	return r.DiscardStacks(keys)
 }

@@ -16,11 +16,11 @@ import (
 	"github.com/assize-iac/assize/internal/cli/credentials"
 	"github.com/assize-iac/assize/internal/cli/doctor"
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/run/wait"
 	"github.com/assize-iac/assize/internal/server/daemon"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
 func newDoctorCmd(g *globals) *cobra.Command {

@@ -15,8 +15,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/cli/command"
-	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
@@ -92,7 +92,7 @@ func (g *globals) execEach(ctx context.Context, c stackSelection, line tofu.Comm
 	return &command.Exit{Code: code, Err: problem.New(api.Unavailable, "the command failed in %s", stack.Abbreviate(failed, 20))}
 }
 
-func (g *globals) execIn(ctx context.Context, j *local.Job, line tofu.CommandLine, initialise bool) error {
+func (g *globals) execIn(ctx context.Context, j *checkout.Job, line tofu.CommandLine, initialise bool) error {
 	defer j.Stack.Wrapper.Stop()
 	ctx, printer, stop := g.attachJob(ctx, j, true)
 	defer stop()

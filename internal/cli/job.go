@@ -10,9 +10,9 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/cli/credentials"
-	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
@@ -22,14 +22,14 @@ import (
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
-func (g *globals) newDriver() *local.Driver {
-	return &local.Driver{Engines: g.Engines, Now: g.Now, Environ: os.Environ(), Options: g.tool, ExitCode: command.ExitCode, FindToken: credentials.FindTofuToken,
+func (g *globals) newDriver() *checkout.Driver {
+	return &checkout.Driver{Engines: g.Engines, Now: g.Now, Environ: os.Environ(), Options: g.tool, ExitCode: command.ExitCode, FindToken: credentials.FindTofuToken,
 		Tools: tofu.Digests{Persistent: true}, Named: g.selection.namedKeys(), OneStack: g.selection.isSingleStack(), IgnoreDependents: g.selection.ignoreDependents}
 }
 
 // A jobPrinter prints a job's events to the streams that its tool writes to.
 type jobPrinter struct {
-	job      *local.Job
+	job      *checkout.Job
 	look     report.Options
 	progress *command.Progress      // nil in a rollout
 	document func(*plan.Plan) error // prints a new plan; may be nil
@@ -39,7 +39,7 @@ type jobPrinter struct {
 
 // attachJob connects the job of a single-stack command to the terminal and its signals.
 // With json, standard output is reserved for the result.
-func (g *globals) attachJob(ctx context.Context, j *local.Job, json bool) (context.Context, *jobPrinter, func()) {
+func (g *globals) attachJob(ctx context.Context, j *checkout.Job, json bool) (context.Context, *jobPrinter, func()) {
 	ctx, force, stop := command.WatchInterrupts(ctx)
 	p := &jobPrinter{job: j, look: g.ReportOptions(), progress: command.NewProgress(g.Err, g.Out, filepath.Base(j.Stack.Dir()))}
 	out := g.Out
@@ -82,21 +82,21 @@ func (p *jobPrinter) releaseOutput(failure error) {
 	}
 }
 
-func (p *jobPrinter) printEvent(event local.Event) error {
+func (p *jobPrinter) printEvent(event checkout.Event) error {
 	session := p.job.Stack.Session() // its streams also write to the log
 	out, errs := session.Out(), session.Err()
 	switch e := event.(type) {
-	case local.Warning:
+	case checkout.Warning:
 		if p.held != nil {
 			errs = p.held.errs
 		}
 		report.Problem(errs, "warning", string(e))
-	case local.Planned:
+	case checkout.Planned:
 		if p.document != nil {
 			return p.document(e.Plan)
 		}
 		return reportshow.CodeDiffs(out, e.Plan, e.CodeDiffs, page.Options{Color: p.look.Color})
-	case local.Evaluated:
+	case checkout.Evaluated:
 		var denial strings.Builder
 		if err := printVerdicts(out, &denial, withSourceLines(p.job, e.Verdicts), e.Overrides, p.look); err != nil {
 			return err
@@ -112,24 +112,24 @@ func (p *jobPrinter) printEvent(event local.Event) error {
 			}
 		}
 		return p.printDenial(denial.String(), e.Blocked)
-	case local.NotEvaluated:
+	case checkout.NotEvaluated:
 		if e.CloudRun {
 			fmt.Fprintf(out, "Only the server's policies, if any, checked the plan: %s.\n", e.Reason)
 		} else {
 			fmt.Fprintf(out, "The plan was not checked against policy: %s.\n", e.Reason)
 		}
-	case local.Compared:
+	case checkout.Compared:
 		if !e.Difference.Equal {
 			fmt.Fprint(out, "\nDifferences between the reviewed plan (first) and the new plan (second):\n")
 			return reportshow.Diff(out, e.Difference, reportshow.Options{})
 		}
 		fmt.Fprint(out, "\nPlanned again: the new plan matches the reviewed plan.\n")
-	case local.Applying:
+	case checkout.Applying:
 		if p.progress != nil { // the tool reports its own progress
 			p.progress.StartStep("")
 			p.job.Stack.Step = nil
 		}
-	case local.Applied:
+	case checkout.Applied:
 		if p.held != nil {
 			out = p.held.out
 		}

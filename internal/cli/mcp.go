@@ -7,9 +7,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/cli/command"
 	"github.com/assize-iac/assize/internal/cli/mcp"
-	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/runner/privatedir"
 	"github.com/assize-iac/assize/internal/support/problem"
@@ -71,6 +71,6 @@ func findRolloutID(dir string) (string, error) {
 	if rel, _ := cfg.RelativeDir(dir); rel != "." {
 		return "", problem.New(api.Refused, "a rollout could include stacks outside the server's working directory").WithHint("ask the server's operator to start it in %s", cfg.Root)
 	}
-	last, _ := local.LastRollout(cfg.Root) // a new plan replaces an unreadable one
+	last, _ := checkout.LastRollout(cfg.Root) // a new plan replaces an unreadable one
 	return last.ID, nil
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/local"
+	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/settings"
@@ -51,13 +51,13 @@ func (r *rolloutCommand) narrowApply(keys []stack.Key) ([]stack.Key, error) {
 }
 
 // openSelected opens the stacks of a command that is no rollout, in dependency order.
-func (g *globals) openSelected(ctx context.Context, c stackSelection) (jobs []*local.Job, _ error) {
+func (g *globals) openSelected(ctx context.Context, c stackSelection) (jobs []*checkout.Job, _ error) {
 	if err := c.validate(); err != nil {
 		return nil, err
 	}
 	if c.isSingleStack() {
 		j, err := c.singleStack().openJob(g, settings.Plan)
-		return []*local.Job{j}, err
+		return []*checkout.Job{j}, err
 	}
 	if len(c.args) == 0 && !c.all && !c.changed && c.base == "" {
 		return nil, problem.New(api.Invalid, "no stack was named").WithHint("assize stacks lists them; --all or --affected selects several")

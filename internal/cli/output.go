@@ -16,8 +16,8 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/cli/command"
-	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/stack"
@@ -134,7 +134,7 @@ func (g *globals) printOutputs(ctx context.Context, c stackSelection, o outputOp
 	return o.write(g.Out, all, c.isSingleStack())
 }
 
-func (g *globals) readOutputs(ctx context.Context, j *local.Job) (stackOutputs, error) {
+func (g *globals) readOutputs(ctx context.Context, j *checkout.Job) (stackOutputs, error) {
 	defer j.Stack.Wrapper.Stop()
 	scratch, err := os.MkdirTemp("", "assize-output-")
 	if err != nil {

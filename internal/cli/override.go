@@ -14,8 +14,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/cli/command"
-	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout"
@@ -97,7 +97,7 @@ func runOverride(g *globals, o overrideOptions) error {
 
 // remainingOverrideCommand returns the next step while stacks of the last rollout still need an override, or "".
 func remainingOverrideCommand(root, dir string) string {
-	last, _ := local.LastRollout(root) // without one, there are none
+	last, _ := checkout.LastRollout(root) // without one, there are none
 	var waiting []string
 	for _, result := range last.Stacks {
 		if result.NeedsOverride {
@@ -111,15 +111,15 @@ func remainingOverrideCommand(root, dir string) string {
 }
 
 // sharesPendingRollout reports whether a plan belongs to the last rollout, and another of its stacks is unfinished.
-func sharesPendingRollout(j *local.Job, w api.Warrant) bool {
-	last, _ := local.LastRollout(j.Config.Root) // without one, there are none
+func sharesPendingRollout(j *checkout.Job, w api.Warrant) bool {
+	last, _ := checkout.LastRollout(j.Config.Root) // without one, there are none
 	own := rollout.Find(&last, j.Key)
 	return own.Run == w.Run && slices.ContainsFunc(last.Stacks, func(r api.StackResult) bool { return r.Stack != own.Stack && rollout.Unfinished(r) })
 }
 
 // explainMissingPlan adds what the last rollout knows to the error for a stack without a saved plan.
-func (o overrideOptions) explainMissingPlan(j *local.Job, err error) error {
-	last, _ := local.LastRollout(j.Config.Root) // without one, the error stands
+func (o overrideOptions) explainMissingPlan(j *checkout.Job, err error) error {
+	last, _ := checkout.LastRollout(j.Config.Root) // without one, the error stands
 	var waiting []string
 	for _, result := range last.Stacks {
 		if result.Exit == command.ExitPolicy && result.Warrant != "" && len(result.Upstream) == 0 {
@@ -159,7 +159,7 @@ func overrideMany(cmd *cobra.Command, g *globals, c stackSelection, o overrideOp
 	for _, k := range keys {
 		o.at = stackRef{c.dir, k.String()}
 		needed, err := o.overrideNeeded(g, e.Config, k)
-		if errors.Is(err, local.ErrOverrideExists) {
+		if errors.Is(err, checkout.ErrOverrideExists) {
 			g.printWarnings(k.String() + " already has an override, which is unchanged")
 			existing = err
 			continue
@@ -202,17 +202,17 @@ func (o overrideOptions) overrideNeeded(g *globals, cfg repo.Config, k stack.Key
 }
 
 // writeOverride writes the override of one saved plan.
-func (o overrideOptions) writeOverride(g *globals, j *local.Job, saved run.Run) error {
+func (o overrideOptions) writeOverride(g *globals, j *checkout.Job, saved run.Run) error {
 	now := g.Now()
 	end, err := o.expiryTime(now)
 	if err != nil {
 		return err
 	}
-	overrides, err := j.Override(saved, local.OverrideOptions{
+	overrides, err := j.Override(saved, checkout.OverrideOptions{
 		PlanFile: o.file, File: o.out, Results: o.results, Actor: actorName(), Justification: o.justification, Created: now, Expires: end,
 	})
 	file := o.at.fromHere(j, cmp.Or(o.out, j.OverrideFile(o.file)))
-	if errors.Is(err, local.ErrOverrideExists) {
+	if errors.Is(err, checkout.ErrOverrideExists) {
 		return &problem.Error{
 			Code: api.Conflict, Message: file + " already exists, and overrides cannot be edited", Cause: err,
 			Hint: "write another with -o FILE, and name each to assize apply with --override; or remove it",
@@ -229,7 +229,7 @@ func (o overrideOptions) writeOverride(g *globals, j *local.Job, saved run.Run) 
 }
 
 // printApplyHint prints the apply command that evaluates the same policies.
-func (o overrideOptions) printApplyHint(g *globals, j *local.Job, warrant api.Warrant) {
+func (o overrideOptions) printApplyHint(g *globals, j *checkout.Job, warrant api.Warrant) {
 	if !g.usesConfiguredPolicies(j.Stack.Dir(), warrant) {
 		fmt.Fprintln(g.Out, "Add the flags of assize plan that configure policies, such as --data: without them the override does not match.")
 	}

@@ -9,9 +9,9 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/ci/shown"
 	"github.com/assize-iac/assize/internal/cli/command"
-	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/secret"
 	"github.com/assize-iac/assize/internal/policy"
@@ -47,7 +47,7 @@ type overviewStack struct {
 
 // watchJob records the findings of a job, and with changes its plan. Call it after setting j.Emit.
 // published says that the readers of a pull request will see them, as in a job summary.
-func (o *overview) watchJob(j *local.Job, changes, published bool) {
+func (o *overview) watchJob(j *checkout.Job, changes, published bool) {
 	s := &overviewStack{}
 	if published {
 		effective, _, err := j.Config.Effective(j.Key)
@@ -60,8 +60,8 @@ func (o *overview) watchJob(j *local.Job, changes, published bool) {
 	}
 	o.stacks[j.Key.String()] = s
 	next := j.Emit
-	j.Emit = func(event local.Event) error {
-		if e, ok := event.(local.Planned); ok && changes {
+	j.Emit = func(event checkout.Event) error {
+		if e, ok := event.(checkout.Planned); ok && changes {
 			secrets := e.Plan.ExceptClearText(j.Stack.Secrets.Given()).With(o.withheld)
 			masked := e.Plan.WithSecrets(secrets)
 			options := review.Options{State: !published, Folds: true, Scrub: plan.Scrubber(secrets, masked)}
@@ -79,7 +79,7 @@ func (o *overview) watchJob(j *local.Job, changes, published bool) {
 			o.mu.Lock()
 			s.changes = o.diffs.Add(items, s.summaryOnly)
 			o.mu.Unlock()
-		} else if e, ok := event.(local.Evaluated); ok {
+		} else if e, ok := event.(checkout.Evaluated); ok {
 			s.verdicts = maskVerdicts(e.Verdicts, o.withheld.ForMessage())
 		}
 		return next(event)
@@ -158,7 +158,7 @@ func (o *overview) writeJobSummary(results []api.StackResult, quiet bool) error 
 
 // watchAlone records the job of a single-stack command if there is a job summary. The
 // returned function writes it, with the status that success means.
-func (g *globals) watchAlone(j *local.Job, success api.StackStatus) func(failure error) {
+func (g *globals) watchAlone(j *checkout.Job, success api.StackStatus) func(failure error) {
 	if summaryPath() == "" {
 		return func(error) {}
 	}

@@ -12,9 +12,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/cli/command"
-	"github.com/assize-iac/assize/internal/cli/remote"
-	"github.com/assize-iac/assize/internal/local"
+	"github.com/assize-iac/assize/internal/cli/servercmd"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/repo"
 	drawing "github.com/assize-iac/assize/internal/report/board"
@@ -52,7 +52,7 @@ type planOptions struct {
 	json     bool
 	quiet    bool
 	detailed bool
-	reserve  local.Reserver
+	reserve  checkout.Reserver
 
 	backUpMoves   bool
 	compared      bool // with the records of reviews
@@ -60,14 +60,14 @@ type planOptions struct {
 	apply         string // apply flags that select the same policies, for the hint
 }
 
-func (o planOptions) toLocal() local.PlanOptions {
-	return local.PlanOptions{Policies: o.policies.PolicyOptions, Provenance: o.from.Provenance, Flags: o.flags, File: o.out, Reserve: o.reserve, BackUpMoves: o.backUpMoves, Compared: o.compared}
+func (o planOptions) toLocal() checkout.PlanOptions {
+	return checkout.PlanOptions{Policies: o.policies.PolicyOptions, Provenance: o.from.Provenance, Flags: o.flags, File: o.out, Reserve: o.reserve, BackUpMoves: o.backUpMoves, Compared: o.compared}
 }
 
 func newPlanCmd(g *globals) *cobra.Command {
 	var o planOptions
 	var c stackSelection
-	var reserve remote.ReserveFlag
+	var reserve servercmd.ReserveFlag
 	cmd := &cobra.Command{
 		Use:   "plan [STACK...]",
 		Short: "Plan stacks and check the plans against policy",
@@ -82,7 +82,7 @@ func newPlanCmd(g *globals) *cobra.Command {
 			c.args, o.policies.BaseDir, o.reserve = args, c.dir, reserve.NewReserver(g.Globals)
 			g.passDisabledFlags(cmd, "destroy", "refresh-only")
 			if cfg, err := repo.Settings(c.dir); err == nil { // the plan reports the error
-				if err := local.NotePlanCommand(cfg.Root); err != nil {
+				if err := checkout.NotePlanCommand(cfg.Root); err != nil {
 					return err
 				}
 			}
@@ -264,7 +264,7 @@ func printDocument(g *globals, p *plan.Plan, timings *api.Timings, o planOptions
 }
 
 // planConclusion names the saved file and the evaluated policies.
-func planConclusion(m local.PlanResult, file string, o planOptions) string {
+func planConclusion(m checkout.PlanResult, file string, o planOptions) string {
 	message := m.EmptyReason + ": the plan was not checked"
 	if m.CloudRun {
 		message = m.EmptyReason + ": only the server's policies, if any, checked the plan"
@@ -286,7 +286,7 @@ func planConclusion(m local.PlanResult, file string, o planOptions) string {
 }
 
 // nextStepAlone returns the last line of the plan of one stack.
-func nextStepAlone(j *local.Job, m local.PlanResult, o planOptions) string {
+func nextStepAlone(j *checkout.Job, m checkout.PlanResult, o planOptions) string {
 	if advice := j.AdviseAfterSeparatePlan(m); advice != "" {
 		return "Next: " + page.Visible(advice) + inDir(o.at.dir)
 	}

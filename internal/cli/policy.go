@@ -4,7 +4,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/assize-iac/assize/internal/cli/command"
-	"github.com/assize-iac/assize/internal/cli/remote"
+	"github.com/assize-iac/assize/internal/cli/servercmd"
 	"github.com/assize-iac/assize/internal/policy/set"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/report"
@@ -26,7 +26,7 @@ func newPolicyCmd(g *globals) *cobra.Command {
 		},
 	}
 	cmd.AddCommand(newPolicyBuildCmd(g), newPolicyCheckCmd(g), newPolicyCompileCmd(g), newPolicyInputCmd(g), newPolicyInspectCmd(g), newPolicyReplayCmd(g), newPolicySchemaCmd(g), newPolicyTestCmd(g))
-	cmd.AddCommand(remote.NewPolicyCommands(g.Globals)...)
+	cmd.AddCommand(servercmd.NewPolicyCommands(g.Globals)...)
 	return cmd
 }
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/local"
+	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
@@ -15,7 +15,7 @@ import (
 
 // variablePrompter returns the function that asks for a job's missing variables, or nil without a
 // terminal. pause stops other output, and with it other prompts, until its result is called.
-func (g *globals) variablePrompter(ctx context.Context, j *local.Job, pause func() func()) func(rootmodule.Variable) (string, error) {
+func (g *globals) variablePrompter(ctx context.Context, j *checkout.Job, pause func() func()) func(rootmodule.Variable) (string, error) {
 	options, _ := j.Stack.Session().Effective("plan") // the command reports invalid ones
 	allowed, err := strconv.ParseBool(j.Stack.Work.Tool().Getenv("TF_INPUT"))
 	if !g.CanPrompt() || !options.Enabled("-input", allowed || err != nil) {

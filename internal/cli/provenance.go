@@ -3,7 +3,7 @@ package cli
 import (
 	"github.com/spf13/cobra"
 
-	"github.com/assize-iac/assize/internal/local"
+	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/settings"
@@ -12,7 +12,7 @@ import (
 
 // provenanceFlags supply the run details that a plan does not contain
 // (docs/reference/decision.md#run-details); a server knows them, but locally the user must pass them.
-type provenanceFlags struct{ local.Provenance }
+type provenanceFlags struct{ checkout.Provenance }
 
 // resolveRun returns the run of a command that reads a plan's file, and takes dir as its stack.
 func (f *provenanceFlags) resolveRun(dir string) (policy.Run, error) {

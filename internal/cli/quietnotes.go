@@ -9,7 +9,7 @@ import (
 	"sync"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/local"
+	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
@@ -23,10 +23,10 @@ type quietNotes struct {
 }
 
 // watchJob records the notes of a job. Call it after setting j.Emit.
-func (q *quietNotes) watchJob(j *local.Job) {
+func (q *quietNotes) watchJob(j *checkout.Job) {
 	next := j.Emit
-	j.Emit = func(event local.Event) error {
-		if e, ok := event.(local.Evaluated); ok && e.Blocked == "" {
+	j.Emit = func(event checkout.Event) error {
+		if e, ok := event.(checkout.Evaluated); ok && e.Blocked == "" {
 			q.addNotes(j.Key.String(), listQuietNotes(e.Verdicts))
 		}
 		return next(event)

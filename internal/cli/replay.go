@@ -11,7 +11,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/cli/command"
-	"github.com/assize-iac/assize/internal/cli/remote"
+	"github.com/assize-iac/assize/internal/cli/servercmd"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/policy/except"
@@ -42,11 +42,11 @@ type replayOptions struct {
 	candidate []string
 	dir       string
 	format    string
-	server    remote.Replay
+	server    servercmd.Replay
 }
 
 func newPolicyReplayCmd(g *globals) *cobra.Command {
-	o := replayOptions{server: remote.NewReplay(g.Globals)}
+	o := replayOptions{server: servercmd.NewReplay(g.Globals)}
 	cmd := &cobra.Command{
 		Use:   "replay PLANS... --candidate POLICY",
 		Short: "Show what a candidate policy would change for stored plans",
@@ -86,7 +86,7 @@ func runReplay(cmd *cobra.Command, g *globals, o replayOptions, args []string) e
 	if o.format != "text" && o.format != "json" {
 		return problem.New(api.Invalid, "invalid --format %s", o.format).WithHint("use one of text, json")
 	}
-	err := remote.CheckReplayFlags(cmd)
+	err := servercmd.CheckReplayFlags(cmd)
 	if err != nil {
 		return err
 	}

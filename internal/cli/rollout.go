@@ -13,8 +13,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/cli/command"
-	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout"
@@ -22,9 +22,9 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// A rolloutCommand presents a command over several stacks. It is the [local.Observer].
+// A rolloutCommand presents a command over several stacks. It is the [checkout.Observer].
 type rolloutCommand struct {
-	local.Rollout
+	checkout.Rollout
 	g           *globals
 	choice      stackSelection
 	json        bool
@@ -43,8 +43,8 @@ type rolloutCommand struct {
 	overview   overview
 	closing    closing
 	notes      quietNotes
-	publish    func([]api.StackResult, *overview)              // reports the outcome elsewhere; may be nil
-	explain    func(*local.Job, *api.StackResult, error) error // replaces the hints for a checkout; may be nil
+	publish    func([]api.StackResult, *overview)                 // reports the outcome elsewhere; may be nil
+	explain    func(*checkout.Job, *api.StackResult, error) error // replaces the hints for a checkout; may be nil
 }
 
 // withRollout scans the repository and calls do with an interruptible context.
@@ -73,7 +73,7 @@ func (g *globals) withRollout(ctx context.Context, c stackSelection, json bool, 
 		}
 	}
 	r := &rolloutCommand{g: g, choice: c, json: json, force: force, interrupted: ctx}
-	r.Rollout = local.Rollout{Driver: g.newDriver(), Repository: repository, BaseRef: c.base, Parallel: c.parallel, Observer: r}
+	r.Rollout = checkout.Rollout{Driver: g.newDriver(), Repository: repository, BaseRef: c.base, Parallel: c.parallel, Observer: r}
 	defer r.Close()
 	return do(ctx, r)
 }
@@ -94,7 +94,7 @@ func (r *rolloutCommand) Progress(e api.RolloutEvent) {
 	r.board.showEvent(e)
 }
 
-func (r *rolloutCommand) Attach(j *local.Job, output io.Writer) {
+func (r *rolloutCommand) Attach(j *checkout.Job, output io.Writer) {
 	printer := &jobPrinter{job: j, look: r.g.ReportOptions()}
 	if !r.json {
 		printer.closing = r.closing.outputOf(j.Key.String())
@@ -134,14 +134,14 @@ func (r *rolloutCommand) printsOverview() bool {
 	return r.planning && !r.json && !r.choice.quiet
 }
 
-func (r *rolloutCommand) Explain(j *local.Job, result *api.StackResult, err error) error {
+func (r *rolloutCommand) Explain(j *checkout.Job, result *api.StackResult, err error) error {
 	err = r.addHints(j, result, err)
 	r.closing.outputOf(j.Key.String()).endJob(j, err)
 	return err
 }
 
 // addHints words the next steps of a stack as commands that work where this one runs.
-func (r *rolloutCommand) addHints(j *local.Job, result *api.StackResult, err error) error {
+func (r *rolloutCommand) addHints(j *checkout.Job, result *api.StackResult, err error) error {
 	if r.explain != nil {
 		return r.explain(j, result, err)
 	}

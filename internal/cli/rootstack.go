@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/assize-iac/assize/internal/local"
+	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/stack"
@@ -74,7 +74,7 @@ func (c stackSelection) unappliedWarning(ctx context.Context) string {
 	if r == nil {
 		return ""
 	}
-	inRollout, alone := local.Unapplied(r)
+	inRollout, alone := checkout.Unapplied(r)
 	command := "assize apply --all"
 	if len(belowRoot(alone)) > 0 {
 		command = "assize apply" + quoteAll(belowRoot(slices.Concat(inRollout, alone))...)

@@ -9,8 +9,8 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/cli/command"
-	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
@@ -53,7 +53,7 @@ func (g *globals) warnServerState(ctx context.Context, cfg repo.Config, keys ...
 }
 
 // warnJobServerState is warnServerState for an initialised stack.
-func (g *globals) warnJobServerState(ctx context.Context, j *local.Job) {
+func (g *globals) warnJobServerState(ctx context.Context, j *checkout.Job) {
 	if kind, _, err := j.Stack.Work.Backend(); err == nil && kind == "local" {
 		g.warnServerState(ctx, j.Config, j.Key)
 	}
@@ -82,7 +82,7 @@ func findServerState(ctx context.Context, server *command.Connection, organisati
 
 // readServerOutputs returns nil unless the user's server holds the state of a stack with the local
 // backend. It reports errors, because a state file in the checkout may be out of date.
-func (g *globals) readServerOutputs(ctx context.Context, j *local.Job) (stackOutputs, error) {
+func (g *globals) readServerOutputs(ctx context.Context, j *checkout.Job) (stackOutputs, error) {
 	server, key := command.Connection{Version: g.Version}, j.Key
 	origin := j.Config.Origin(ctx)
 	if origin == "" || server.Connect() != nil {

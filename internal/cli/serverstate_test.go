@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/cli/command"
-	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -49,7 +49,7 @@ func TestServerState(t *testing.T) {
 	}
 
 	read := func(key string) (stackOutputs, error) {
-		return g.readServerOutputs(t.Context(), &local.Job{Config: repo.Config{Root: dir}, Key: stack.Key{Path: key}})
+		return g.readServerOutputs(t.Context(), &checkout.Job{Config: repo.Config{Root: dir}, Key: stack.Key{Path: key}})
 	}
 	if got, err := read("held"); err != nil || string(got["id"].Value) != "7" || !got["id"].Sensitive {
 		t.Errorf("a held state: got %v, %v", got, err)

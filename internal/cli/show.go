@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/local"
+	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/report/page"
 	reportshow "github.com/assize-iac/assize/internal/report/show"
 	"github.com/assize-iac/assize/internal/run"
@@ -62,7 +62,7 @@ func newShowCmd(g *globals) *cobra.Command {
 	return cmd
 }
 
-func (g *globals) showSaved(ctx context.Context, j *local.Job, o reportshow.Options, raw bool) error {
+func (g *globals) showSaved(ctx context.Context, j *checkout.Job, o reportshow.Options, raw bool) error {
 	ctx, _, stop := g.attachJob(ctx, j, true)
 	p, preview, err := j.SavedPlan(ctx)
 	var text []byte

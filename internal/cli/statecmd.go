@@ -4,12 +4,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/assize-iac/assize/internal/cli/command"
-	"github.com/assize-iac/assize/internal/cli/remote"
+	"github.com/assize-iac/assize/internal/cli/servercmd"
 )
 
 func newStateCmd(g *globals) *cobra.Command {
 	here := []*cobra.Command{newStateListCmd(g), newStateShowCmd(g), newStateQueryCmd(g), newStateMvCmd(g), newStateRmCmd(g)}
-	there := remote.NewStateCommands(g.Globals)
+	there := servercmd.NewStateCommands(g.Globals)
 	cmd := command.NewGroup("state", "Inspect and change state", append(here, there...)...)
 	cmd.Long = stateHelp
 	cmd.AddGroup(&cobra.Group{ID: "here", Title: "Commands for a stack in this repository:"}, &cobra.Group{ID: "there", Title: "Commands for state on an Assize server:"})

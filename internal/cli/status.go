@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/cli/command"
-	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/report"
 	drawing "github.com/assize-iac/assize/internal/report/board"
@@ -59,25 +59,25 @@ func (g *globals) showStatus(dir string, json bool) (api.Rollout, error) {
 	if err != nil {
 		return api.Rollout{}, err
 	}
-	busy := local.Busy(cfg.Root)
-	r, err := local.LastRollout(cfg.Root)
+	busy := checkout.Busy(cfg.Root)
+	r, err := checkout.LastRollout(cfg.Root)
 	if err != nil {
 		return api.Rollout{}, err
 	}
 	if busy {
 		report.Problem(g.Err, "warning", "another assize process is running this rollout; these are its results so far")
 	}
-	status := local.Status{Rollout: r}
+	status := checkout.Status{Rollout: r}
 	if !json && !busy {
 		status = g.newDriver().ReadStatus(cfg, r)
-		for _, k := range local.PlannedAgain(cfg.Root, r) {
+		for _, k := range checkout.PlannedAgain(cfg.Root, r) {
 			g.printWarnings(fmt.Sprintf("%s has a newer saved plan, which this status does not show; to apply it, run assize apply%s", k, stackRef{dir, k.String()}.commandArgs()))
 		}
 	}
 	if json {
 		err = page.JSON(g.Out, r)
 	} else {
-		err = g.printStatus(status, multiStackDir(dir, cfg.Root), local.PlannedOutside(cfg.Root, r), busy)
+		err = g.printStatus(status, multiStackDir(dir, cfg.Root), checkout.PlannedOutside(cfg.Root, r), busy)
 	}
 	if err != nil {
 		return r, problem.New(api.Internal, "the result could not be written: %w", err)
@@ -101,7 +101,7 @@ func multiStackDir(dir, root string) string {
 	return here
 }
 
-func (g *globals) printStatus(status local.Status, dir string, plannedOutside, busy bool) error {
+func (g *globals) printStatus(status checkout.Status, dir string, plannedOutside, busy bool) error {
 	r := status.Rollout
 	o := drawing.Options{Options: g.PageOptions()}
 	if err := drawing.Record(g.Out, r, o); err != nil {
@@ -172,8 +172,8 @@ func nextStepHint(r api.Rollout, dir string, plannedOutside bool) string {
 		return "There is nothing left to do."
 	case suspectsMove(r):
 		return declareMoveHint
-	case local.HeldByReaders(r) != "":
-		return "Next: " + page.Visible(local.HeldByReaders(r))
+	case checkout.HeldByReaders(r) != "":
+		return "Next: " + page.Visible(checkout.HeldByReaders(r))
 	case slices.ContainsFunc(r.Stacks, ready) && slices.ContainsFunc(r.Stacks, stopped):
 		return "Next: follow the hints, then " + apply + inDir(dir)
 	case slices.ContainsFunc(r.Stacks, ready):

@@ -9,8 +9,8 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/cli/command"
-	"github.com/assize-iac/assize/internal/local"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/settings"
@@ -92,7 +92,7 @@ func savedPlan(dir string, args []string) (w stackRef, file string) {
 }
 
 // openJob resolves the named stack and prints the warnings about its settings.
-func (w stackRef) openJob(g *globals, mode settings.Mode) (*local.Job, error) {
+func (w stackRef) openJob(g *globals, mode settings.Mode) (*checkout.Job, error) {
 	if _, err := stackDir(w.dir); err != nil {
 		return nil, err
 	}
@@ -155,7 +155,7 @@ func (g *globals) warnUnenforced(cfg repo.Config, keys ...stack.Key) {
 }
 
 // fromHere returns the path of a stack's file relative to the working directory.
-func (w stackRef) fromHere(j *local.Job, file string) string {
+func (w stackRef) fromHere(j *checkout.Job, file string) string {
 	if filepath.IsAbs(file) {
 		return file
 	}

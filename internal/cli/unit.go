@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/local"
+	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/stack"
@@ -64,6 +64,6 @@ func (r *rolloutCommand) selectUnits(keys []stack.Key) []stack.Key {
 }
 
 func lastRolloutDestroys(root string) bool {
-	last, err := local.LastRollout(root)
+	last, err := checkout.LastRollout(root)
 	return err == nil && last.Kind == api.RolloutDestroy
 }

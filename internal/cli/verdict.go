@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/local"
+	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/report"
 )
@@ -65,7 +65,7 @@ func warnsOfExceptions(v api.Verdict) bool {
 
 // withSourceLines returns a copy of the verdicts in which the findings of blocking policies say
 // where their resources are declared. Only the terminal gets it, because overrides are bound to findings.
-func withSourceLines(j *local.Job, verdicts []api.Verdict) []api.Verdict {
+func withSourceLines(j *checkout.Job, verdicts []api.Verdict) []api.Verdict {
 	if !slices.ContainsFunc(verdicts, blocksApply) {
 		return verdicts
 	}

@@ -13,13 +13,13 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/api/client"
 	"github.com/assize-iac/assize/internal/cli/command"
-	"github.com/assize-iac/assize/internal/remote/actions"
-	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/worker/actions"
+	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
 const jobHelp = `Runs only in a workflow that the server at $` + command.ServerURLVariable + ` has dispatched,

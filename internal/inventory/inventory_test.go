@@ -16,7 +16,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/secret"
-	"github.com/assize-iac/assize/internal/remote/attempt/archive"
+	"github.com/assize-iac/assize/internal/worker/attempt/archive"
 )
 
 const canary = "canary-5f1c9e7b2a"

@@ -11,12 +11,12 @@ import (
 // Names omit internal/, and a package that is not listed belongs to the layer of its parent directory.
 var layers = []struct{ name, packages string }{
 	{name: "basics", packages: "api support tofu/diagnostic"},
-	{name: "domain", packages: `check evidence forge gate identity inventory plan policy remote/attempt remote/workload
-		repo/scan/partial rollout run settings spec/naming stack state tfconfig tofu/toolchain/selection vcs`},
+	{name: "domain", packages: `check evidence forge gate identity inventory plan policy worker/attempt worker/workload
+		repo/scan/partial rollout run settings spec/naming stack state tfconfig tofu/toolchain/selection vcslink`},
 	{name: "output", packages: "report rollout/flow"},
 	{name: "reading a checkout", packages: "convert/setup repo tfconfig/rootmodule"},
-	{name: "run pipeline", packages: "local preview runner spec tofu"},
-	{name: "clients and executors", packages: `api/client ci convert/origin remote support/egress support/httpbind support/kms support/s3
+	{name: "run pipeline", packages: "checkout preview runner spec tofu"},
+	{name: "clients and executors", packages: `api/client ci convert/origin support/egress support/httpbind support/kms support/s3 worker
 		forge/forgehttp forge/gitea forge/github forge/githubtest forge/gitlab forge/gitlabtest forge/kinds forge/lfs`},
 	{name: "server", packages: "server"},
 	{name: "entry points", packages: "cli cmd convert/migrate support/guidetest tools"},
@@ -31,7 +31,7 @@ var forbiddenImports = []struct {
 	{from: "cli", to: "gate", reason: "an apply must go through a driver"},
 	{from: "server/control", to: "tofu", indirect: true, reason: "the server must not run configuration"},
 	{from: "server/commits", to: "tofu", indirect: true, reason: "the server must not run configuration"},
-	{from: "remote", to: "local", indirect: true, reason: "the two drivers share code through runner"},
+	{from: "worker", to: "checkout", indirect: true, reason: "the two drivers share code through runner"},
 	{from: "gate", to: "settings", indirect: true, reason: "the gate decides only by the facts that it is given"},
 }
 

@@ -17,14 +17,14 @@ import (
 var messageReaders = []string{
 	// The messages are those of other programs, libraries or users.
 	"check/changed.go", "cli/cli.go", "cli/quietnotes.go", "forge/github/", "forge/gitlab/", "plan/planjson/refuse.go", "policy/regoengine/",
-	"remote/executor/kubernetes/wait.go", "server/dispatch/token.go", "server/policyset/hcp.go", "server/postgres/connect.go", "support/strict/yaml.go",
+	"worker/executor/kubernetes/wait.go", "server/dispatch/token.go", "server/policyset/hcp.go", "server/postgres/connect.go", "support/strict/yaml.go",
 
 	// The words are a protocol: the canary's mark on its runs.
 	"cli/canary/upload.go",
 
 	// They only lay out a message, or test it.
 	"cli/failure.go", "convert/migrate/ensure.go", "report/group/message.go", "report/section.go", "report/testreport/testreport.go",
-	"server/daemon/data.go", "remote/executor/executortest/",
+	"server/daemon/data.go", "worker/executor/executortest/",
 }
 
 var (

@@ -21,7 +21,7 @@ var codeDeclarations = []struct{ files, pattern string }{
 	{files: "**/*.go", pattern: `\bWhat(?::| =) +"(\w+)"`},
 	{files: "**/*.go", pattern: `\bWithRefusal\("(\w+)"`},
 	{files: "gate/*.go", pattern: `\b(?:newRefusal\(|add\(|what :?= )"(\w+)"`},
-	{files: "rollout/remote/*.go", pattern: `\bLayer\w+ += "(\w+)"`},
+	{files: "rollout/hosted/*.go", pattern: `\bLayer\w+ += "(\w+)"`},
 }
 
 func TestEveryRefusalHasAnEntry(t *testing.T) {

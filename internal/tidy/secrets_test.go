@@ -17,7 +17,7 @@ var maskBuilders = []struct{ code, places, instead string }{
 	// These decode a plan or a state, or add marks to one.
 	{`(?s)/plan/secret".*(\.Index\(\)|secret\.Union\()`, "plan/ state/ inventory/resource.go runner/terragrunt/unitmarks/copies.go runner/terragrunt/unitrun/inherited.go", "secret.Catalog"},
 	// The others match the syntax of a script or a URL, or the variables that do not select a provider's process.
-	{`(Regexp|MustCompile)\(.*(secret\|token|token\|secret)`, "support/redact/names.go plan/secret/guess.go report/review/secretline.go repo/scan/source.go providerhost/", "redact.Name"},
+	{`(Regexp|MustCompile)\(.*(secret\|token|token\|secret)`, "support/redact/names.go plan/secret/guess.go report/review/secretline.go repo/scan/source.go tofu/providerhost/", "redact.Name"},
 }
 
 func TestMaskBuilders(t *testing.T) {

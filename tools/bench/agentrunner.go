@@ -12,8 +12,8 @@ import (
 
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/identity/mint"
-	"github.com/assize-iac/assize/internal/remote/attempt"
-	"github.com/assize-iac/assize/internal/remote/executor"
+	"github.com/assize-iac/assize/internal/worker/attempt"
+	"github.com/assize-iac/assize/internal/worker/executor"
 )
 
 // The plan of every simulated run creates one resource, so its apply must write state.

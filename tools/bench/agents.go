@@ -21,8 +21,8 @@ import (
 
 	apiclient "github.com/assize-iac/assize/api/client"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/remote/attempt"
-	"github.com/assize-iac/assize/internal/remote/executor"
+	"github.com/assize-iac/assize/internal/worker/attempt"
+	"github.com/assize-iac/assize/internal/worker/executor"
 )
 
 const runsPerAgent, runsPerStack = 20, 10

@@ -17,8 +17,8 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/internal/identity/mint"
-	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
 // runScript runs a shell script in the apply of a new stack, and follows the log.

@@ -17,15 +17,15 @@ import (
 	"github.com/assize-iac/assize/internal/cli"
 	"github.com/assize-iac/assize/internal/cli/canary"
 	"github.com/assize-iac/assize/internal/forge/githubtest"
-	"github.com/assize-iac/assize/internal/remote/attempt"
-	"github.com/assize-iac/assize/internal/remote/job"
-	"github.com/assize-iac/assize/internal/remote/sandbox"
 	"github.com/assize-iac/assize/internal/server/daemon"
 	"github.com/assize-iac/assize/internal/server/daemon/daemontest"
 	"github.com/assize-iac/assize/internal/support/executable"
 	"github.com/assize-iac/assize/internal/support/httpbind"
 	"github.com/assize-iac/assize/internal/support/testkit"
 	"github.com/assize-iac/assize/internal/support/tooltest"
+	"github.com/assize-iac/assize/internal/worker/attempt"
+	"github.com/assize-iac/assize/internal/worker/job"
+	"github.com/assize-iac/assize/internal/worker/sandbox"
 )
 
 func TestMain(m *testing.M) {

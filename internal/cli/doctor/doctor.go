@@ -12,7 +12,7 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/local"
+	"github.com/assize-iac/assize/internal/checkout"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/server/daemon"
 	"github.com/assize-iac/assize/internal/server/postgres"
@@ -48,7 +48,7 @@ func FromError(status Status, err error, fix string) Result {
 // Tool runs the OpenTofu or Terraform that the working directory selects. It downloads nothing.
 func Tool(ctx context.Context) Result {
 	const fix = "install OpenTofu or Terraform, and check ASSIZE_TOOL, ASSIZE_TOFU_BIN and ASSIZE_TERRAFORM_BIN"
-	s, err := local.OpenDirectory(append(os.Environ(), "ASSIZE_TOOL_DOWNLOAD=false"))
+	s, err := checkout.OpenDirectory(append(os.Environ(), "ASSIZE_TOOL_DOWNLOAD=false"))
 	if err != nil {
 		return FromError(Failed, err, "correct "+repo.ConfigName)
 	}
@@ -66,7 +66,7 @@ func Tool(ctx context.Context) Result {
 
 // ProviderHost says whether plans in the working directory use the provider host. They work without it.
 func ProviderHost(ctx context.Context) Result {
-	s, err := local.OpenDirectory(os.Environ())
+	s, err := checkout.OpenDirectory(os.Environ())
 	if err != nil {
 		return Result{Status: Skipped, Detail: "the settings cannot be read"}
 	}

@@ -15,10 +15,10 @@ import (
 	"runtime"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/remote/sandbox"
 	"github.com/assize-iac/assize/internal/server/daemon"
 	"github.com/assize-iac/assize/internal/support/egress"
 	"github.com/assize-iac/assize/internal/support/machine"
+	"github.com/assize-iac/assize/internal/worker/sandbox"
 )
 
 // Sandbox starts an empty sandbox as the current user, with the limits and mounts of the

@@ -13,8 +13,8 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/convert/origin"
-	"github.com/assize-iac/assize/internal/remote/attempt/archive"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/worker/attempt/archive"
 )
 
 // explainLanguage says why a policy or set that is not OPA's is left out.

@@ -7,8 +7,8 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/convert/origin"
-	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
 // copyVariables copies the variables of a workspace or variable set, and returns false after a

@@ -10,7 +10,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/repo/terragrunt"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
 // convertProjects replaces the inferred settings of every directory that has a project.
@@ -277,7 +277,7 @@ func (d *draft) keepProjectNames(projects []*project) {
 		if p.Name == "" {
 			continue
 		}
-		if key, _ := (remote.Project{Name: p.Name}).Key(keys); key == p.key {
+		if key, _ := (hosted.Project{Name: p.Name}).Key(keys); key == p.key {
 			continue
 		}
 		if d.directories[p.Dir] == nil || d.copied[p.Dir] != nil || stacksByName[p.Name] > 1 { // an alias needs a file, and selects one stack

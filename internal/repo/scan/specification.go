@@ -8,7 +8,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/repo/estate"
+	"github.com/assize-iac/assize/internal/repo/specscan"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/lazy"
 )
@@ -21,7 +21,7 @@ const specWorkDir = ".assize/spec"
 
 // A specification is the scanned content of a specification's directory.
 type specification struct {
-	*estate.Specification
+	*specscan.Specification
 	calls  []stack.Call            // of packages, as of modules
 	uses   map[string][]stack.Call // by the directory of a package: those that it imports
 	files  []file                  // of its packages, and of its module
@@ -36,7 +36,7 @@ var fileFunction = lazy.Regexp(`\.#(templatefile|file(set|exists|md5|sha\d+|base
 // readSpecification reads the specification in the directory.
 func (s *scanner) readSpecification(d *directory) {
 	r := &specReader{tree: s.tree, spec: &specification{uses: map[string][]stack.Call{}}, seen: map[string]bool{}}
-	found, err := estate.Parse(r, d.path)
+	found, err := specscan.Parse(r, d.path)
 	if err != nil {
 		d.addProblem(err)
 		return
@@ -138,7 +138,7 @@ func (d *directory) specStateLocation(overlays []func(location)) (location, bool
 	p.addSpecFields(declared)
 	for name, usual := range map[string]string{"path": "terraform.tfstate", "workspace_dir": "terraform.tfstate.d"} {
 		if file := cmp.Or(p.values[name], usual); p.kind == "local" && p.unknown[name] == nil && !path.IsAbs(file) {
-			p.setAttribute(name, path.Join(estate.Root, file), true)
+			p.setAttribute(name, path.Join(specscan.Root, file), true)
 		}
 	}
 	for _, overlay := range overlays {
@@ -148,7 +148,7 @@ func (d *directory) specStateLocation(overlays []func(location)) (location, bool
 }
 
 // addSpecFields adds a specification's location attributes.
-func (p location) addSpecFields(w estate.Location) {
+func (p location) addSpecFields(w specscan.Location) {
 	for name, v := range w.Values {
 		p.setAttribute(name, v.Text, v.Known || name == "workspaces.tags")
 	}
@@ -185,7 +185,7 @@ func (s *scanner) readsOf(d *directory, key stack.Key, getenv func(string) strin
 }
 
 // readBy returns the state that a data source of a specification reads.
-func readBy(r estate.Read, dir string, getenv func(string) string) stack.State {
+func readBy(r specscan.Read, dir string, getenv func(string) string) stack.State {
 	workspace := "default"
 	if r.Workspace != nil {
 		workspace = r.Workspace.Text

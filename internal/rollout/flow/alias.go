@@ -4,7 +4,7 @@ import (
 	"maps"
 	"slices"
 
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -15,13 +15,13 @@ import (
 
 // An aliasIndex finds the keys of the server's stacks by their state address.
 type aliasIndex struct {
-	stacks map[string]remote.ServerStack
+	stacks map[string]hosted.ServerStack
 	keys   map[stack.State][]string
 }
 
 func (st *State) indexAliases() aliasIndex { return newAliasIndex(st.Stacks) }
 
-func newAliasIndex(stacks map[string]remote.ServerStack) aliasIndex {
+func newAliasIndex(stacks map[string]hosted.ServerStack) aliasIndex {
 	index := aliasIndex{stacks: stacks, keys: map[stack.State][]string{}}
 	for _, key := range slices.Sorted(maps.Keys(stacks)) {
 		if state := stacks[key].State; state.ID != "" {
@@ -33,14 +33,14 @@ func newAliasIndex(stacks map[string]remote.ServerStack) aliasIndex {
 
 // listKeys returns every key under which the server may know a member's stack: its aliases, its keys before a rename,
 // and last its own key. The former keys are listed separately because a rename may have changed the state address too.
-func (index aliasIndex) listKeys(m *remote.Member) []string {
+func (index aliasIndex) listKeys(m *hosted.Member) []string {
 	keys := slices.Concat(index.keys[m.State], []string{m.RenamedFrom, m.MovedFrom})
 	return append(slices.DeleteFunc(keys, func(key string) bool { return key == "" || key == m.Key }), m.Key)
 }
 
 // findHolder returns the number of the subject that has locked a member's stack under any of
 // its keys. It ignores the holder own, and returns 0 if no other subject has the lock.
-func (index aliasIndex) findHolder(m *remote.Member, own int) int {
+func (index aliasIndex) findHolder(m *hosted.Member, own int) int {
 	for _, key := range index.listKeys(m) {
 		if holder := index.stacks[key].LockedBy; holder != 0 && holder != own {
 			return holder
@@ -50,8 +50,8 @@ func (index aliasIndex) findHolder(m *remote.Member, own int) int {
 }
 
 // countUnlocks returns how often the aliases of a member's stack have been unlocked in
-// total. [remote.Member.AliasUnlocks] is the same count from when the rollout began.
-func (index aliasIndex) countUnlocks(m *remote.Member) (n int) {
+// total. [hosted.Member.AliasUnlocks] is the same count from when the rollout began.
+func (index aliasIndex) countUnlocks(m *hosted.Member) (n int) {
 	for _, key := range index.keys[m.State] {
 		if s := index.stacks[key]; s.Stack != m.Stack {
 			n += s.Unlocks
@@ -61,13 +61,13 @@ func (index aliasIndex) countUnlocks(m *remote.Member) (n int) {
 }
 
 // wasLastHolder reports whether a member's stack has been locked by no subject except the holder own since the member's rollout began.
-func (index aliasIndex) wasLastHolder(m *remote.Member, own int) bool {
+func (index aliasIndex) wasLastHolder(m *hosted.Member, own int) bool {
 	sameUnlocks := index.stacks[m.Key].Unlocks == m.Unlocks && index.countUnlocks(m) == m.AliasUnlocks
 	return sameUnlocks && index.findHolder(m, own) == 0
 }
 
 // collectUnmerged returns what pull requests have applied to a member's stack without being merged, by pull request number.
-func (index aliasIndex) collectUnmerged(m *remote.Member) map[int]run.UnmergedApply {
+func (index aliasIndex) collectUnmerged(m *hosted.Member) map[int]run.UnmergedApply {
 	all := map[int]run.UnmergedApply{}
 	for _, key := range index.listKeys(m) {
 		maps.Copy(all, index.stacks[key].Unmerged)
@@ -77,11 +77,11 @@ func (index aliasIndex) collectUnmerged(m *remote.Member) map[int]run.UnmergedAp
 
 // findMember returns the rollout's member that has a server stack's key. Failing that, it
 // returns a member with the same state address, or nil.
-func findMember(r *remote.Rollout, s remote.ServerStack) *remote.Member {
+func findMember(r *hosted.Rollout, s hosted.ServerStack) *hosted.Member {
 	if m := r.Member(s.Key); m != nil || s.State.ID == "" {
 		return m
 	}
-	if i := slices.IndexFunc(r.Members, func(m *remote.Member) bool { return m.State == s.State }); i >= 0 {
+	if i := slices.IndexFunc(r.Members, func(m *hosted.Member) bool { return m.State == s.State }); i >= 0 {
 		return r.Members[i]
 	}
 	return nil
@@ -98,8 +98,8 @@ func (st *State) chooseAliased(keys, patterns []string) []string {
 }
 
 // ListStates returns the state address that the server has recorded for each stack, by key.
-func (st *State) ListStates() remote.States {
-	states := remote.States{}
+func (st *State) ListStates() hosted.States {
+	states := hosted.States{}
 	for key, s := range st.Stacks {
 		states[key] = s.State
 	}
@@ -107,11 +107,11 @@ func (st *State) ListStates() remote.States {
 }
 
 // SelectChangedStates returns the given state addresses that differ from the addresses that the server has recorded, by stack ID.
-func (st *State) SelectChangedStates(states remote.States) map[string]stack.State {
+func (st *State) SelectChangedStates(states hosted.States) map[string]stack.State {
 	changed := map[string]stack.State{}
 	for key, state := range states {
-		if s, known := st.Stacks[key]; known && s.State != remote.Identity(state) {
-			changed[s.Stack] = remote.Identity(state)
+		if s, known := st.Stacks[key]; known && s.State != hosted.Identity(state) {
+			changed[s.Stack] = hosted.Identity(state)
 		}
 	}
 	return changed
@@ -119,8 +119,8 @@ func (st *State) SelectChangedStates(states remote.States) map[string]stack.Stat
 
 // SelectNewStates returns the state addresses of the members for which the server has recorded none yet, by
 // stack ID. It leaves out the other members, because an unreviewed commit must not change a recorded address.
-func (st *State) SelectNewStates(members []*remote.Member) map[string]stack.State {
-	states := remote.States{}
+func (st *State) SelectNewStates(members []*hosted.Member) map[string]stack.State {
+	states := hosted.States{}
 	for _, m := range members {
 		if st.Stacks[m.Key].State.ID == "" {
 			states[m.Key] = m.State
@@ -132,7 +132,7 @@ func (st *State) SelectNewStates(members []*remote.Member) map[string]stack.Stat
 // SelectLockedStates returns the state addresses that the server must record before an apply
 // locks its stacks, by stack ID. The locks then cover the states that the apply will write.
 func (st *State) SelectLockedStates(a *Apply) map[string]stack.State {
-	states := remote.States{}
+	states := hosted.States{}
 	for _, m := range st.Rollout.Members.Lockable(a.Selected) {
 		states[st.serverStackOf(m).Key] = m.State
 	}

@@ -9,14 +9,14 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
 const checkTitleMax = 140 // the most characters in the title of a check
 
 // annotateCheck adds a rollout's diagnostics to a check as annotations, errors first. Stacks
 // that share a module report the same diagnostics, so duplicates are dropped.
-func annotateCheck(c *forge.Check, r *remote.Rollout) {
+func annotateCheck(c *forge.Check, r *hosted.Rollout) {
 	all := slices.Clone(r.Diagnostics)
 	for _, m := range r.Members {
 		all = append(all, m.Diagnostics...)
@@ -57,7 +57,7 @@ func errorTitle(outcome string, d api.Diagnostic) string {
 
 // explainFailure puts a stack's first error in the title of the stack's check, because Gitea
 // shows only the title. It puts all the errors in the check's summary.
-func explainFailure(c *forge.Check, m *remote.Member) {
+func explainFailure(c *forge.Check, m *hosted.Member) {
 	if len(m.Diagnostics) > 0 && m.Diagnostics[0].Severity == api.SeverityError {
 		c.Title = errorTitle("Failed", m.Diagnostics[0])
 	}

@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/state/statemove"
@@ -53,11 +53,11 @@ func (st *State) recordUnmerged(x *run.Remote) {
 
 // ListPastMoves returns the moves between stacks that concern a member although its commit does not declare them
 // for it. They are the member's DroppedMoves, and the moves that pull requests have applied without being merged.
-func (st *State) ListPastMoves(m *remote.Member) (entries []statemove.Entry) {
+func (st *State) ListPastMoves(m *hosted.Member) (entries []statemove.Entry) {
 	for _, s := range st.Stacks {
 		for number, applied := range s.Unmerged {
 			for _, move := range applied.Moves {
-				e := statemove.EntryOf(move, "applied by "+remote.HolderName(number)).Renamed(m.MovedFrom, m.Key)
+				e := statemove.EntryOf(move, "applied by "+hosted.HolderName(number)).Renamed(m.MovedFrom, m.Key)
 				if !e.Names(m.Key) || slices.ContainsFunc(m.Moved, func(own statemove.Entry) bool { return own.Bare() == e.Bare() }) {
 					continue
 				}
@@ -75,7 +75,7 @@ func (st *State) ListPastMoves(m *remote.Member) (entries []statemove.Entry) {
 	return slices.Concat(m.DroppedMoves, slices.Compact(entries))
 }
 
-func listAddresses(m *remote.Member) (addresses []string) {
+func listAddresses(m *hosted.Member) (addresses []string) {
 	for _, c := range m.Changes {
 		addresses = append(addresses, c.Address)
 	}
@@ -96,7 +96,7 @@ func (st *State) ownApplies() []string {
 
 // noteEarlierApplies lists in a new rollout the stacks that the pull request has already
 // applied. It also warns the reviewers, because the new plans no longer show those changes.
-func (st *State) noteEarlierApplies(r *remote.Rollout) {
+func (st *State) noteEarlierApplies(r *hosted.Rollout) {
 	if r.AppliedBefore = st.ownApplies(); len(r.AppliedBefore) > 0 {
 		r.Warnings = append(r.Warnings, "this pull request has already applied changes to "+stack.Abbreviate(r.AppliedBefore, 10)+"; these plans show only what is left")
 	}
@@ -141,13 +141,13 @@ func (st *State) noteUndoneApplies() {
 
 // isMergedFor reports whether the pull request has been merged into the branch that a stack is applied from.
 func (st *State) isMergedFor(key string) bool {
-	branch := cmp.Or(st.Rollout, &remote.Rollout{}).Rules.BranchOf(key, st.DefaultBranch)
+	branch := cmp.Or(st.Rollout, &hosted.Rollout{}).Rules.BranchOf(key, st.DefaultBranch)
 	return st.PullRequest.Merged && st.PullRequest.Base == cmp.Or(branch, st.DefaultBranch)
 }
 
 // departsFromCommit reports whether a stack's operation, such as a destroy, -target or a
 // state removal, leaves the stack's resources different from its configuration.
-func departsFromCommit(m *remote.Member) bool {
+func departsFromCommit(m *hosted.Member) bool {
 	o := m.Operation
 	return o != nil && (o.Destroy || len(o.Targets)+len(o.Remove) > 0)
 }
@@ -182,7 +182,7 @@ func (st *State) SelectMergedApplies() map[string][]int {
 }
 
 // matchesMergedCommit reports whether the rollout has finished a stack, and left its resources as the merged commit declares them.
-func (st *State) matchesMergedCommit(m *remote.Member) bool {
+func (st *State) matchesMergedCommit(m *hosted.Member) bool {
 	r := st.Rollout
 	pr := st.PullRequest
 	if m.Incomplete || !slices.Contains(r.Finished(), m.Key) {
@@ -220,7 +220,7 @@ func (st *State) recordApplies() {
 	st.queueReply(fmt.Sprintf("**Record of the apply** of commit `%.8s` by %s ([plans and logs](%s)):\n\n%s", r.Commit, report.Code(r.AppliedBy), r.URL, strings.Join(items, "\n")))
 }
 
-func describeApply(m *remote.Member) string {
+func describeApply(m *hosted.Member) string {
 	item := "- " + report.Code(page.Clip(m.Key, 200)) + ": "
 	switch s := cmp.Or(m.Summary, &api.Summary{}); {
 	case m.Is(api.StackApplied) && len(m.Moves) > 0:

@@ -9,7 +9,7 @@ import (
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/approval"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
@@ -21,7 +21,7 @@ const approversMax = 100
 type Reviews struct {
 	Ledger   *approval.Ledger    `json:"ledger,omitempty"`   // nil until [Reviews.OpenLedger], and for subjects other than pull requests
 	Standing []forge.Review      `json:"standing,omitempty"` // every approval read so far; kept only for a forge that forgets revoked approvals
-	Consent  remote.MergeConsent `json:"consent,omitzero"`
+	Consent  hosted.MergeConsent `json:"consent,omitzero"`
 	SameCode sameCode            `json:"same_code,omitzero"`
 	Pushers  []string            `json:"pushers,omitempty"` // the users besides the author who have pushed to the pull request; read only with apply.four_eyes
 
@@ -44,7 +44,7 @@ func (rv *Reviews) voidAll() {
 }
 
 // requireAtMerge adds the requirements of a rollout's stacks to the requirements that the apply of the merge must meet.
-func (rv *Reviews) requireAtMerge(r *remote.Rollout) { rv.Consent.Require(r) }
+func (rv *Reviews) requireAtMerge(r *hosted.Rollout) { rv.Consent.Require(r) }
 
 // SettleApprovals ends the effect of a plan that exceeded its preview, so that later requests to approve or apply count
 // again. Call it after the gate has refused this pass's requests, whose authors may not have seen the changed plan.
@@ -76,7 +76,7 @@ func (rv *Reviews) trackStanding(listed []forge.Review) (all, added []forge.Revi
 
 // explainStanding returns an addition to the hint for a missing approval, or "". It names the reviewers whose approval
 // the forge still shows although it was given to earlier plans: they must revoke it before they can approve again.
-func (rv *Reviews) explainStanding(r *remote.Rollout, pr forge.PullRequest) string {
+func (rv *Reviews) explainStanding(r *hosted.Rollout, pr forge.PullRequest) string {
 	var outdated []string
 	for _, e := range rv.counted.standing {
 		if len(rv.Standing) > 0 && !rv.coversAll(r, pr.Head, e) {
@@ -108,7 +108,7 @@ func (rv *Reviews) forgetRestore() {
 }
 
 // recordApprovals adds the new approvals to the ledger, and notes which rollout a user with write access approved last.
-func (rv *Reviews) recordApprovals(r *remote.Rollout, head string, reviews []forge.Review, users People) {
+func (rv *Reviews) recordApprovals(r *hosted.Rollout, head string, reviews []forge.Review, users People) {
 	for _, e := range rv.Ledger.Record(reviews, head) {
 		switch {
 		case e.Rollout == "" || reviews[e.Position-1].State != forge.Approved || !users.CanPush(e.Reviewer):
@@ -123,7 +123,7 @@ func (rv *Reviews) recordApprovals(r *remote.Rollout, head string, reviews []for
 
 // recordComment records a user's assize approve comment as an approval of the rollout's plans.
 // It reports false if the ledger is full.
-func (rv *Reviews) recordComment(r *remote.Rollout, login string) bool {
+func (rv *Reviews) recordComment(r *hosted.Rollout, login string) bool {
 	if v, _ := describeView(r); !rv.Ledger.RecordComment(login, v) {
 		return false
 	}
@@ -136,14 +136,14 @@ func (rv *Reviews) recordComment(r *remote.Rollout, login string) bool {
 
 // listPushers returns the users other than the author who have pushed to a pull request, or nil without apply.four_eyes.
 // It combines the pushers that the forge reports now with the known ones, because a forge may forget a push.
-func listPushers(r *remote.Rollout, author string, known, reported []string) []string {
+func listPushers(r *hosted.Rollout, author string, known, reported []string) []string {
 	if !r.NeedsFourEyes() {
 		return nil
 	}
 	return slices.DeleteFunc(rollout.Union(known, reported), func(login string) bool { return login == "" || strings.EqualFold(login, author) })
 }
 
-func (rv *Reviews) markApproved(r *remote.Rollout) {
+func (rv *Reviews) markApproved(r *hosted.Rollout) {
 	if r != nil {
 		rv.Approved = r.ID
 		r.Dropped = nil
@@ -159,7 +159,7 @@ func (rv *Reviews) markApproved(r *remote.Rollout) {
 
 // acceptMergedPlans records which plans the user who merged the pull request could see. The
 // apply that follows the merge must stay within those plans.
-func (rv *Reviews) acceptMergedPlans(r *remote.Rollout, pr forge.PullRequest) {
+func (rv *Reviews) acceptMergedPlans(r *hosted.Rollout, pr forge.PullRequest) {
 	rv.Ledger.RecordMerge(pr.MergedAt)
 	if r == nil || len(r.Held()) > 0 {
 		return
@@ -199,7 +199,7 @@ func (st *State) approveCommand(c Command) {
 	st.queueReply("**Approved** by " + report.Code(c.login) + ". Once the plans have no blockers, comment `assize apply`.")
 }
 
-func (st *State) approvePush(request *remote.PushRequest) {
+func (st *State) approvePush(request *hosted.PushRequest) {
 	r := st.Rollout
 	if request.Rollout != r.ID {
 		return
@@ -208,10 +208,10 @@ func (st *State) approvePush(request *remote.PushRequest) {
 	r.Refusals = nil
 	switch {
 	case r.Stale || r.Busy() || st.Diverged:
-		r.Refusals = []problem.Notice{{What: remote.LayerPlan, Message: "the plans have changed", Hint: "review them again"}}
+		r.Refusals = []problem.Notice{{What: hosted.LayerPlan, Message: "the plans have changed", Hint: "review them again"}}
 	case slices.ContainsFunc(r.Approvers, func(a v1.Approver) bool { return a.ID == request.User.ID }):
 	case len(r.Approvers) >= approversMax:
-		r.Refusals = []problem.Notice{{What: remote.LayerReview, Message: "a rollout can have at most 100 approvals"}}
+		r.Refusals = []problem.Notice{{What: hosted.LayerReview, Message: "a rollout can have at most 100 approvals"}}
 	default:
 		r.Approvers = append(r.Approvers, request.User)
 	}

@@ -10,7 +10,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout/approval"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
 )
 
@@ -140,7 +140,7 @@ func TestApproveCommand(t *testing.T) {
 	}{
 		{name: "plans of the head", given: setup{merged}, reply: accepted, records: true},
 		{name: "plans of a later commit", given: setup{merged, func(st *State) { st.Rollout.Commit = "tip" }}, reply: accepted},
-		{name: "a recorded merge", given: setup{merged, func(st *State) { st.Consent.Require(&remote.Rollout{}) }}, reply: accepted},
+		{name: "a recorded merge", given: setup{merged, func(st *State) { st.Consent.Require(&hosted.Rollout{}) }}, reply: accepted},
 		{name: "an open pull request", given: setup{diverged}, reply: "not merged"},
 		{name: "no rollout", given: setup{merged, noRollout}, reply: early},
 		{name: "a divergence", given: setup{merged, diverged}, reply: early},
@@ -175,7 +175,7 @@ func TestApprovePush(t *testing.T) {
 		{name: "one approver too many", given: setup{atApproverLimit}, approvers: approversMax, refusal: "at most 100"},
 	} {
 		st := tc.given.build(onBranch)
-		c := remote.Command{Verb: remote.VerbApprove, Push: &remote.PushRequest{Rollout: "current", User: v1.Approver{ID: "uma"}}}
+		c := hosted.Command{Verb: hosted.VerbApprove, Push: &hosted.PushRequest{Rollout: "current", User: v1.Approver{ID: "uma"}}}
 		if st.DecidePushRequest(c, staff{}) != nil {
 			t.Errorf("%s: the approval starts an apply", tc.name)
 		}
@@ -187,7 +187,7 @@ func TestApprovePush(t *testing.T) {
 func TestRecordReview(t *testing.T) {
 	reviewed := func(st *State) { listApprovers(st, approvalsOf("head")) }
 	reviewedMerges := func(st *State) {
-		st.Push.reviews = []remote.MergedReview{{Keys: []string{"db"}, Approvers: remote.Approvers{OfHead: []string{"eve"}}}, {Keys: []string{"dns"}, Approvers: remote.Approvers{OfHead: []string{"pat"}}}}
+		st.Push.reviews = []hosted.MergedReview{{Keys: []string{"db"}, Approvers: hosted.Approvers{OfHead: []string{"eve"}}}, {Keys: []string{"dns"}, Approvers: hosted.Approvers{OfHead: []string{"pat"}}}}
 	}
 	for _, tc := range []struct {
 		name      string

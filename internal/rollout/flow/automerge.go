@@ -6,7 +6,7 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
@@ -53,19 +53,19 @@ func (st *State) mergeRefusals() []problem.Notice {
 		return r.Reviews
 	}
 	if len(r.ChangesRequestedBy) > 0 {
-		return []problem.Notice{{What: remote.LayerReview, Message: "changes are requested by " + stack.Abbreviate(r.ChangesRequestedBy, 5), Hint: "get their approval, or dismiss the review"}}
+		return []problem.Notice{{What: hosted.LayerReview, Message: "changes are requested by " + stack.Abbreviate(r.ChangesRequestedBy, 5), Hint: "get their approval, or dismiss the review"}}
 	}
 	for _, s := range r.Removed {
 		if s.StateUsedBy != "" {
-			return []problem.Notice{{What: remote.LayerPlan, Message: s.StateUsedBy + " uses the state of the deleted stack " + s.Key, Hint: "check that this is intended, then merge"}}
+			return []problem.Notice{{What: hosted.LayerPlan, Message: s.StateUsedBy + " uses the state of the deleted stack " + s.Key, Hint: "check that this is intended, then merge"}}
 		}
 		if s.RenamedTo == "" {
-			return []problem.Notice{{What: remote.LayerPlan, Message: "the resources of the deleted stack " + s.Key + " still exist", Hint: "destroy them first, or merge to leave them behind"}}
+			return []problem.Notice{{What: hosted.LayerPlan, Message: "the resources of the deleted stack " + s.Key + " still exist", Hint: "destroy them first, or merge to leave them behind"}}
 		}
 	}
 	for _, m := range r.Members {
 		if m.LeavesState && !m.Ties.StateChange.Emptied {
-			return []problem.Notice{{What: remote.LayerPlan, Message: "the former state of " + m.Key + " may still have resources", Hint: "check that they were moved, then merge"}}
+			return []problem.Notice{{What: hosted.LayerPlan, Message: "the former state of " + m.Key + " may still have resources", Hint: "check that they were moved, then merge"}}
 		}
 	}
 	return nil

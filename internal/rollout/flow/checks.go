@@ -9,7 +9,7 @@ import (
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/rollout/require"
 )
 
@@ -69,7 +69,7 @@ const stackChecksMax = 10 // the most stacks that get their own check on one com
 
 // stackChecks returns a check for each stack that has failed on the head commit. A forge cannot
 // delete a check, so the check goes on showing its stack's status when the commit is planned again.
-func (pub *Publisher) stackChecks(r *remote.Rollout) (checks []forge.Check) {
+func (pub *Publisher) stackChecks(r *hosted.Rollout) (checks []forge.Check) {
 	if pub.Commit != r.Head {
 		pub.Commit = r.Head
 		pub.Stacks = nil

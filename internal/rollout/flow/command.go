@@ -7,7 +7,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/report"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
@@ -17,8 +17,8 @@ type CommandEffect struct {
 	Apply       *Command // the driver passes this command to [State.DecideApply], once it has read the gate's facts
 	Skip        *Command // the driver passes this command to [State.DecideSkip]
 	Unlock      *Unlock
-	Override    []*remote.Member // the driver reads the runs of these stacks, and passes them to [State.SelectOverrides]
-	ForceUnlock *remote.Member   // the driver looks for an unfinished run of this stack, and passes it to [State.DecideForceUnlock]
+	Override    []*hosted.Member // the driver reads the runs of these stacks, and passes them to [State.SelectOverrides]
+	ForceUnlock *hosted.Member   // the driver looks for an unfinished run of this stack, and passes it to [State.DecideForceUnlock]
 }
 
 // An Unlock asks the driver to release the pull request's locks on the stacks with these Keys.
@@ -27,28 +27,28 @@ type Unlock struct{ Keys, applied []string }
 // RunCommand carries out a command as far as it can without I/O, and returns the work that is left to the driver.
 func (st *State) RunCommand(c Command) (e CommandEffect) {
 	switch r := st.Rollout; {
-	case c.Verb == remote.VerbHelp:
+	case c.Verb == hosted.VerbHelp:
 		st.queueReply(helpText(c.Err))
 	case st.refuseInTrial(c), !st.resolveProject(&c), !st.resolveExclusions(&c):
-	case c.Verb == remote.VerbApply:
+	case c.Verb == hosted.VerbApply:
 		e.Apply = &c
 	case r != nil && r.Status == v1.RolloutApplying && len(r.Blockers) > 0:
 		st.refuseCommand(c, "an apply is in progress, and waits.\n\n"+report.GateRefusals(problem.Refusals(r.Blockers)))
 	case r != nil && r.Status == v1.RolloutApplying:
 		st.refuseCommand(c, "an apply is in progress. Wait for it to end.")
-	case c.Verb == remote.VerbApprove:
+	case c.Verb == hosted.VerbApprove:
 		st.approveCommand(c)
-	case c.Verb == remote.VerbUnlock:
+	case c.Verb == hosted.VerbUnlock:
 		e.Unlock = &Unlock{Keys: st.chooseAliased(st.HeldStacks(), c.Stacks), applied: st.chooseAliased(st.appliedStacks(), c.Stacks)}
 	case len(c.Stacks) > requestedMax:
 		st.refuseCommand(c, "name at most 100 stacks, or use a glob.")
-	case c.Verb == remote.VerbSkip:
+	case c.Verb == hosted.VerbSkip:
 		e.Skip = &c
-	case c.Verb == remote.VerbOverride:
+	case c.Verb == hosted.VerbOverride:
 		e.Override = st.overrideCommand(c)
-	case c.Verb == remote.VerbForceUnlock:
+	case c.Verb == hosted.VerbForceUnlock:
 		e.ForceUnlock = st.forceUnlockCommand(c)
-	case c.Verb == remote.VerbReset:
+	case c.Verb == hosted.VerbReset:
 		st.resetCommand(c)
 	case c.Operation.HasOptions() || c.Operation.EditsState():
 		st.operationCommand(c)
@@ -61,7 +61,7 @@ func (st *State) RunCommand(c Command) (e CommandEffect) {
 // RefuseUnevaluated replies that the apply commands of a failed pass are refused, and reports whether the pass
 // had any. They are not retried, because a retry could start an apply long after the user asked for it.
 func (st *State) RefuseUnevaluated(commands []Command) bool {
-	if !slices.ContainsFunc(commands, func(c Command) bool { return c.Verb == remote.VerbApply }) {
+	if !slices.ContainsFunc(commands, func(c Command) bool { return c.Verb == hosted.VerbApply }) {
 		return false
 	}
 	st.queueReply("**Apply refused:** the forge or the server could not be read, so the gate was not evaluated. Comment again later.")
@@ -70,9 +70,9 @@ func (st *State) RefuseUnevaluated(commands []Command) bool {
 
 // auditOf returns the unsaved audit entry of a command from a comment, so that the caller
 // can amend it. For any other command it returns a dummy entry, which is not saved.
-func (st *State) auditOf(c Command) *remote.AuditedCommand {
+func (st *State) auditOf(c Command) *hosted.AuditedCommand {
 	if c.login == "" || c.audit >= len(st.Audit) {
-		return &remote.AuditedCommand{}
+		return &hosted.AuditedCommand{}
 	}
 	return &st.Audit[c.audit]
 }
@@ -134,7 +134,7 @@ func (st *State) projectKey(c Command) (string, error) {
 // resolveProject replaces a command's Atlantis flags (-p, -d and -w) with the key of the stack
 // that they select. If they select no single stack, it refuses the command and reports false.
 func (st *State) resolveProject(c *Command) bool {
-	if c.Project == (remote.Project{}) {
+	if c.Project == (hosted.Project{}) {
 		return true
 	}
 	key, err := st.projectKey(*c)

@@ -7,12 +7,12 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
 func stateWithPlan(read time.Time) *State {
-	m := &remote.Member{RolloutStack: v1.RolloutStack{Key: "dns", Status: api.StackPlanned}, PlanRead: read}
-	return &State{Rollout: &remote.Rollout{Members: []*remote.Member{m}}}
+	m := &hosted.Member{RolloutStack: v1.RolloutStack{Key: "dns", Status: api.StackPlanned}, PlanRead: read}
+	return &State{Rollout: &hosted.Rollout{Members: []*hosted.Member{m}}}
 }
 
 func TestPlannedAfter(t *testing.T) {
@@ -29,7 +29,7 @@ func TestPlannedAfter(t *testing.T) {
 	} {
 		st := stateWithPlan(time.UnixMilli(100_500))
 		st.newPlans = c.newPlans
-		got := st.plannedAfter(remote.CommentTime{Created: time.Unix(c.written, 0), After: time.Unix(c.lastRead, 0)})
+		got := st.plannedAfter(hosted.CommentTime{Created: time.Unix(c.written, 0), After: time.Unix(c.lastRead, 0)})
 		if (len(got) > 0) != c.want {
 			t.Errorf("%s: got %q, want dns: %t", c.name, got, c.want)
 		}

@@ -8,7 +8,7 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout/approval"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
 const (
@@ -38,13 +38,13 @@ func (in *Inbox) markRead(id int64) (isNew bool) {
 
 // A Command is a request from a comment or from the API, whose author is allowed to give commands.
 type Command struct {
-	remote.Command
+	hosted.Command
 	Account int64    // the forge's ID of the comment's author
 	Aliased []string // set by the driver: the keys whose alias on the default branch is Project.Name
 
 	login   string // the comment's author; "" for a command that is not a comment
 	audit   int    // for a command from a comment, the index of its entry in Effects.Audit
-	written remote.CommentTime
+	written hosted.CommentTime
 	unseen  []string // the keys of the stacks whose plans are newer than the comment, so that its author cannot have seen them
 	seen    approval.View
 	resumed *waitingApply // set if the command is an apply that has been waiting since an earlier pass
@@ -53,9 +53,9 @@ type Command struct {
 // ReadCommands consumes the queued commands and the pull request's new comments, and returns the
 // commands whose authors may give them. lastRead is when the previous pass read the pull request.
 func (st *State) ReadCommands(comments []forge.Comment, users People, lastRead time.Time) (commands []Command) {
-	authorise := func(c remote.Command, from forge.Comment) bool {
+	authorise := func(c hosted.Command, from forge.Comment) bool {
 		accepted := st.Inbox.admitCommand(st, users, from)
-		st.Audit = append(st.Audit, remote.AuditedCommand{Command: c, Login: from.Author, Accepted: accepted})
+		st.Audit = append(st.Audit, hosted.AuditedCommand{Command: c, Login: from.Author, Accepted: accepted})
 		return accepted
 	}
 	for _, c := range st.Commands {
@@ -70,12 +70,12 @@ func (st *State) ReadCommands(comments []forge.Comment, users People, lastRead t
 		if !isNew && !comment.Edited {
 			continue
 		}
-		c, ok := remote.ParseCommand(comment.Body)
+		c, ok := hosted.ParseCommand(comment.Body)
 		old := st.Now.Sub(comment.Created) > commandAgeMax
-		hasFurther := ok && remote.HasLaterCommand(comment.Body)
+		hasFurther := ok && hosted.HasLaterCommand(comment.Body)
 		deservesReply := isNew && !old && !comment.Own
 		if !ok && deservesReply {
-			c, ok = remote.ParseMistyped(comment.Body)
+			c, ok = hosted.ParseMistyped(comment.Body)
 		}
 		switch {
 		case !ok && isNew && !old:
@@ -88,12 +88,12 @@ func (st *State) ReadCommands(comments []forge.Comment, users People, lastRead t
 		case comment.Edited || comment.Touched:
 			st.Inbox.replyToEdit(st, comment.ID)
 		case authorise(c, comment):
-			written := remote.CommentTime{Created: comment.Created, After: lastRead}
+			written := hosted.CommentTime{Created: comment.Created, After: lastRead}
 			commands = append(commands, Command{
 				Command: c, login: comment.Author, Account: comment.AuthorID, audit: len(st.Audit) - 1,
 				written: written, unseen: st.plannedAfter(written), seen: st.Ledger.SeenBy(written.Predates),
 			})
-			if c.Verb == remote.VerbPlan || c.Verb == remote.VerbApply {
+			if c.Verb == hosted.VerbPlan || c.Verb == hosted.VerbApply {
 				st.Accepted = append(st.Accepted, comment.ID)
 			}
 			if hasFurther {
@@ -105,7 +105,7 @@ func (st *State) ReadCommands(comments []forge.Comment, users People, lastRead t
 }
 
 // plannedAfter returns the stacks whose plans the author of a new comment cannot have seen.
-func (st *State) plannedAfter(written remote.CommentTime) (keys []string) {
+func (st *State) plannedAfter(written hosted.CommentTime) (keys []string) {
 	if st.Rollout == nil {
 		return nil
 	}
@@ -135,7 +135,7 @@ func (in *Inbox) replyToEdit(out outbox, id int64) {
 // may have been drafted before the plans were ready, and the forges do not say whether another user has edited it.
 func (st *State) AnswerReviews(reviews []forge.Review) {
 	for _, review := range reviews {
-		c, ok := remote.ParseCommand(review.Body)
+		c, ok := hosted.ParseCommand(review.Body)
 		if !ok || c.Err != nil {
 			continue
 		}

@@ -7,18 +7,18 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // hasUnappliedChanges reports whether a member of an approved rollout has planned changes that have not been applied yet.
-func hasUnappliedChanges(m *remote.Member) bool {
+func hasUnappliedChanges(m *hosted.Member) bool {
 	return m.Summary != nil && !m.Linked && !m.Is(api.StackUnchanged, api.StackApplied)
 }
 
 // ListDropped returns the keys of the stacks that have unapplied changes in the approved rollout, but are missing from the new rollout r.
-func ListDropped(approved, r *remote.Rollout) (keys []string) {
+func ListDropped(approved, r *hosted.Rollout) (keys []string) {
 	for _, m := range approved.Members {
 		if r.Member(m.Key) == nil && hasUnappliedChanges(m) {
 			keys = append(keys, m.Key)
@@ -35,7 +35,7 @@ type Comparison struct {
 
 // SelectComparison returns the earlier plan with which the driver must compare a stack's new plan, or nil if
 // no comparison is needed. approved is the rollout that was last approved, and is empty if there is none.
-func (st *State) SelectComparison(m *remote.Member, x *run.Remote, approved *remote.Rollout) *Comparison {
+func (st *State) SelectComparison(m *hosted.Member, x *run.Remote, approved *hosted.Rollout) *Comparison {
 	switch {
 	case m.Linked: // an approval on the forge never covers the apply of a linked stack
 		return nil
@@ -53,7 +53,7 @@ func (st *State) SelectComparison(m *remote.Member, x *run.Remote, approved *rem
 	if st.Approved == "" || st.Approved == st.Rollout.ID {
 		return nil
 	}
-	was := cmp.Or(approved.Member(m.Key), &remote.Member{})
+	was := cmp.Or(approved.Member(m.Key), &hosted.Member{})
 	if x.HasChanges || x.MovesObjects() {
 		// After the merge, it only matters whether the new plan stays within the approved plan, even if the commits differ.
 		return &Comparison{Run: was.Run, Edited: st.isEditedSince(approved, m) && st.PullRequest.Open}
@@ -65,13 +65,13 @@ func (st *State) SelectComparison(m *remote.Member, x *run.Remote, approved *rem
 	return nil
 }
 
-func (st *State) isEditedSince(approved *remote.Rollout, m *remote.Member) bool {
+func (st *State) isEditedSince(approved *hosted.Rollout, m *hosted.Member) bool {
 	return approved.ID != "" && !slices.Contains(st.Reviews.listHeads(st.PullRequest.Head, m.Key), approved.Head)
 }
 
 // ObserveComparison takes the result of a [Comparison]. reason says how the new plan exceeds the earlier
 // plan, and is "" if it does not. During an apply, a plan that exceeds its preview stops the apply.
-func (st *State) ObserveComparison(m *remote.Member, approved *remote.Rollout, reason string, changes v1.ChangeList) {
+func (st *State) ObserveComparison(m *hosted.Member, approved *hosted.Rollout, reason string, changes v1.ChangeList) {
 	if m.FollowsApply() {
 		if m.Difference, m.Review.Difference = reason, changes; reason != "" {
 			st.Reviews.noteDivergence()
@@ -95,11 +95,11 @@ func (st *State) ObserveComparison(m *remote.Member, approved *remote.Rollout, r
 }
 
 // unreviewedPlan explains why a stack's new plan stops the apply.
-func unreviewedPlan(m *remote.Member) problem.Notice {
+func unreviewedPlan(m *hosted.Member) problem.Notice {
 	if m.WasDeferred {
-		return problem.Notice{What: remote.LayerPlan, Stacks: []string{m.Key},
+		return problem.Notice{What: hosted.LayerPlan, Stacks: []string{m.Key},
 			Message: "the deferred stack " + m.Key + " now has a plan", Hint: "review it; earlier approvals do not cover it"}
 	}
-	return problem.Notice{What: remote.LayerPlan, Stacks: []string{m.Key},
+	return problem.Notice{What: hosted.LayerPlan, Stacks: []string{m.Key},
 		Message: "the plan of " + m.Key + " exceeds its preview", Hint: "review the difference; earlier approvals do not cover it"}
 }

@@ -6,12 +6,12 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
 )
 
 // buildApproved returns the rollout "earlier", whose plan of db creates one object.
-func (s setup) buildApproved() *remote.Rollout {
+func (s setup) buildApproved() *hosted.Rollout {
 	return s.build(func(st *State) {
 		st.Rollout.ID = "earlier"
 		dbOf(st).Run, dbOf(st).Summary = "approved", &api.Summary{Create: 1}
@@ -54,7 +54,7 @@ func TestSelectComparison(t *testing.T) {
 		{name: "moves are compared", plan: moves, want: &Comparison{Run: "approved"}},
 		{name: "an edit is compared exactly", approved: setup{ofOldCommit}, plan: changes, want: &Comparison{Run: "approved", Edited: true}},
 		{name: "a merge need only stay within", approved: setup{ofOldCommit}, given: setup{merged}, plan: changes, want: &Comparison{Run: "approved"}},
-		{name: "a lost rollout has approved nothing", approved: setup{func(st *State) { st.Rollout = &remote.Rollout{} }}, plan: changes, want: &Comparison{}},
+		{name: "a lost rollout has approved nothing", approved: setup{func(st *State) { st.Rollout = &hosted.Rollout{} }}, plan: changes, want: &Comparison{}},
 		{name: "no approval", given: setup{func(st *State) { st.Approved = "" }}, plan: changes},
 		{name: "this rollout is approved", given: setup{func(st *State) { st.Reviews.markApproved(st.Rollout) }}, plan: changes},
 		{name: "a linked stack", given: setup{linked}, plan: changes},

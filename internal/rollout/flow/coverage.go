@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/approval"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
@@ -18,7 +18,7 @@ import (
 
 // describeView returns the plans that a rollout's sticky comment shows to reviewers, and the
 // progress of the plans that are not ready yet.
-func describeView(r *remote.Rollout) (approval.View, approval.Progress) {
+func describeView(r *hosted.Rollout) (approval.View, approval.Progress) {
 	v := approval.View{Head: r.Head, Rollout: r.ID, Runs: map[string]string{}, Operations: map[string][]string{}}
 	progress := approval.Progress{Held: len(r.Held()) > 0, Code: plannedCode(r)}
 	for _, m := range r.Members {
@@ -61,7 +61,7 @@ func digestOperation(o *api.Operation) (parts []string) {
 }
 
 // observeShown tells the ledger that the sticky comment now shows the rollout's plans, so that later approvals are tied to those plans.
-func (rv *Reviews) observeShown(r *remote.Rollout, now time.Time) {
+func (rv *Reviews) observeShown(r *hosted.Rollout, now time.Time) {
 	if !r.Stale {
 		v, progress := describeView(r)
 		v.Since = now
@@ -72,7 +72,7 @@ func (rv *Reviews) observeShown(r *remote.Rollout, now time.Time) {
 // needsCover reports whether a stack's plan has changes that reviewers must have seen for their
 // approval to count. One plan is exempt: after a stack's own apply, a further plan releases the
 // objects that moved away, and that plan is compared with the applied plan instead.
-func needsCover(m *remote.Member) bool {
+func needsCover(m *hosted.Member) bool {
 	if m.Linked || m.NoChanges {
 		return false
 	}
@@ -82,7 +82,7 @@ func needsCover(m *remote.Member) bool {
 
 // describePlan returns what the ledger needs to know to decide whether an approval covers a
 // stack's plan. heads are the commits in which the stack has the same code.
-func describePlan(m *remote.Member, heads []string) approval.Plan {
+func describePlan(m *hosted.Member, heads []string) approval.Plan {
 	p := approval.Plan{Key: m.Key, Heads: heads, Operations: digestOperation(m.Operation)}
 	if !needsCover(m) {
 		return p
@@ -100,13 +100,13 @@ func describePlan(m *remote.Member, heads []string) approval.Plan {
 	return p
 }
 
-func (rv *Reviews) planOf(head string, m *remote.Member) approval.Plan {
+func (rv *Reviews) planOf(head string, m *hosted.Member) approval.Plan {
 	return describePlan(m, rv.listHeads(head, m.Key))
 }
 
 // ListUncompared returns the IDs of the earlier runs that users have seen for a stack, and that have not been compared
-// with the stack's current plan yet. The driver compares them, and stores the results in [remote.Member.Within].
-func (st *State) ListUncompared(m *remote.Member) (runs []string) {
+// with the stack's current plan yet. The driver compares them, and stores the results in [hosted.Member.Within].
+func (st *State) ListUncompared(m *hosted.Member) (runs []string) {
 	ledger := st.Ledger
 	if source := st.Push.sourceOf(st.Rollout, m); source != nil {
 		ledger = source.openLedger(m)
@@ -131,7 +131,7 @@ func (st *State) ListUncompared(m *remote.Member) (runs []string) {
 
 // spendApprovals marks the changes that a stack's ended apply has made as used, so that the
 // existing approvals do not cover the same changes a second time.
-func (st *State) spendApprovals(m *remote.Member) {
+func (st *State) spendApprovals(m *hosted.Member) {
 	ended := m.Is(api.StackApplied) || m.PartlyApplied
 	if !ended || m.Spent {
 		return
@@ -183,7 +183,7 @@ func splitApprovers(standing []approval.Entry, p approval.Plan) (covering, voide
 
 // countApprovals returns, for each stack of the pull request, the users whose approval covers its plan.
 // It also returns the users who approved the current code, but whose approval does not cover every plan.
-func (rv *Reviews) countApprovals(r *remote.Rollout, head string, standing []approval.Entry) (approvers remote.Approvers, voided []string) {
+func (rv *Reviews) countApprovals(r *hosted.Rollout, head string, standing []approval.Entry) (approvers hosted.Approvers, voided []string) {
 	approvers.OfHead, voided = splitApprovers(standing, approval.Plan{Heads: rv.listHeads(head, allStacks)})
 	approvers.ByStack = map[string][]string{}
 	for _, m := range r.Members {
@@ -195,15 +195,15 @@ func (rv *Reviews) countApprovals(r *remote.Rollout, head string, standing []app
 }
 
 // coversAll reports whether an approval counts for the whole rollout.
-func (rv *Reviews) coversAll(r *remote.Rollout, head string, e approval.Entry) bool {
+func (rv *Reviews) coversAll(r *hosted.Rollout, head string, e approval.Entry) bool {
 	if len(r.Members) == 0 {
 		return e.Covers(approval.Plan{Heads: rv.listHeads(head, allStacks)})
 	}
-	return !slices.ContainsFunc(r.Members, func(m *remote.Member) bool { return !e.Covers(rv.planOf(head, m)) })
+	return !slices.ContainsFunc(r.Members, func(m *hosted.Member) bool { return !e.Covers(rv.planOf(head, m)) })
 }
 
 // mergeConsent returns the requirements that were recorded at the merge, together with the users whose approval by comment still stands.
-func (rv *Reviews) mergeConsent() remote.MergeConsent {
+func (rv *Reviews) mergeConsent() hosted.MergeConsent {
 	c := rv.Consent
 	c.Approvers = nil
 	for _, e := range rv.Ledger.Standing(nil) {

@@ -5,17 +5,17 @@ import (
 	"testing"
 
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
 func TestIssueOfAnAbsentStack(t *testing.T) {
 	for name, c := range map[string]struct {
-		check  remote.Rollout
+		check  hosted.Rollout
 		closed bool
 	}{
 		"deleted":               {closed: true},
-		"held during the check": {check: remote.Rollout{Skipped: []string{"old"}}},
-		"the check failed":      {check: remote.Rollout{Rollout: v1.Rollout{Error: "no settings"}}},
+		"held during the check": {check: hosted.Rollout{Skipped: []string{"old"}}},
+		"the check failed":      {check: hosted.Rollout{Rollout: v1.Rollout{Error: "no settings"}}},
 	} {
 		st := State{Rollout: &c.check}
 		st.Published.Issues = map[string]issue{"old": {Number: 7, Changes: "digest"}}

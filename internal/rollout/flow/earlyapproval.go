@@ -5,14 +5,14 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/rollout/approval"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
 // This file handles early approvals, which reviewers give before the plans are ready. An early
 // approval covers the first plan of each stack that Assize had announced it would plan.
 
-func plannedCode(r *remote.Rollout) approval.Code {
+func plannedCode(r *hosted.Rollout) approval.Code {
 	return approval.Code{Commit: r.Commit, MergedWith: r.MergedWith}
 }
 
@@ -38,7 +38,7 @@ func (st *State) addFirstPlans() {
 }
 
 // coverFirstPlans gives each approval that still waits for plans the finished plans of the affected stacks.
-func (rv *Reviews) coverFirstPlans(r *remote.Rollout, affected []string) {
+func (rv *Reviews) coverFirstPlans(r *hosted.Rollout, affected []string) {
 	v, progress := describeView(r)
 	v.Unfinished = len(progress.Planning) > 0
 	if rv.Ledger.AddFirstPlans(v, approval.Announcement{Code: progress.Code, Stacks: affected}) {
@@ -47,7 +47,7 @@ func (rv *Reviews) coverFirstPlans(r *remote.Rollout, affected []string) {
 }
 
 // isOnlyNamed reports whether a stack is planned only because a comment has named it.
-func (st *State) isOnlyNamed(m *remote.Member) bool {
+func (st *State) isOnlyNamed(m *hosted.Member) bool {
 	isNamed := slices.ContainsFunc(st.Requested, func(pattern string) bool { return stack.Selects(pattern, m.Key) })
 	return isNamed && !slices.ContainsFunc(m.Reasons, func(why api.Reason) bool { return why != api.ReasonRequested })
 }
@@ -68,7 +68,7 @@ func (st *State) ObserveAnnouncedCode(earlier approval.Code, change CodeChange) 
 	st.addFirstPlans()
 }
 
-func (rv *Reviews) followCode(r *remote.Rollout, earlier approval.Code, change CodeChange) {
+func (rv *Reviews) followCode(r *hosted.Rollout, earlier approval.Code, change CodeChange) {
 	same := change.listUnchanged(r.Members)
 	rv.Ledger.FollowCode(earlier, plannedCode(r), func(key string) bool { return change.None || slices.Contains(same, key) })
 }

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
 func TestEarlyApprovalCoversWhatWasAnnounced(t *testing.T) {
@@ -29,7 +29,7 @@ func TestEarlyApprovalCoversWhatWasAnnounced(t *testing.T) {
 		}
 	}
 	edited := func(key string) func(*State) {
-		change := CodeChange{Stacks: []api.Stack{{Key: "db"}, {Key: "dns"}}, Affected: []*remote.Member{newMember(key)}}
+		change := CodeChange{Stacks: []api.Stack{{Key: "db"}, {Key: "dns"}}, Affected: []*hosted.Member{newMember(key)}}
 		return func(st *State) {
 			dbOf(st).KnowsFiles = true
 			compared(change)(st)

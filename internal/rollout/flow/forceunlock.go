@@ -5,14 +5,14 @@ import (
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/report"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // forceUnlockCommand returns the one planned stack that a force-unlock command names, or refuses the command
 // and returns nil. The backend's lock is released at the start of the stack's next plan, because only a runner
 // has the backend's credentials. The runner checks again that no unfinished run holds the lock.
-func (st *State) forceUnlockCommand(c Command) *remote.Member {
+func (st *State) forceUnlockCommand(c Command) *hosted.Member {
 	keys, ok := st.currentStacks(c)
 	if !ok {
 		return nil
@@ -26,7 +26,7 @@ func (st *State) forceUnlockCommand(c Command) *remote.Member {
 
 // DecideForceUnlock accepts or refuses a force-unlock command for the stack m. live is the
 // ID of an unfinished run of that stack, which may hold the backend's lock, or "".
-func (st *State) DecideForceUnlock(c Command, m *remote.Member, live string, users People) error {
+func (st *State) DecideForceUnlock(c Command, m *hosted.Member, live string, users People) error {
 	keys := []string{m.Key}
 	refusals := st.Rollout.RequesterRefusals(users, c.login, keys)
 	if users.Err() != nil {

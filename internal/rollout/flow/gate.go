@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/internal/report"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
@@ -25,7 +25,7 @@ func (g *Gate) cancelWaitingApply() { g.Waiting = nil }
 func (g *Gate) cancelAutoMerge() { g.Merge = pendingMerge{} }
 
 // observeStart notes that an apply has started. With apply.auto_merge, the apply of a pull request asks for the merge of its head.
-func (g *Gate) observeStart(r *remote.Rollout, a *Apply) {
+func (g *Gate) observeStart(r *hosted.Rollout, a *Apply) {
 	if a.ofMerge {
 		g.MergeApply = false
 	}
@@ -42,7 +42,7 @@ type Apply struct {
 	requester string
 	keepOpen  bool
 	ofMerge   bool
-	request   *remote.PushRequest // set only for the apply of a branch's rollout
+	request   *hosted.PushRequest // set only for the apply of a branch's rollout
 }
 
 // CheckGate updates the rollout's refusals about reviews, and stops an apply in progress that the gate
@@ -117,16 +117,16 @@ func (st *State) DecideApply(c Command, users People) (*Apply, error) {
 	st.stopYielding()
 	refusals := r.ReaderRefusals(selected, c.Stacks)
 	if pr.Open && pr.Mergeable == nil {
-		refusals = append(refusals, problem.Notice{What: remote.LayerReview, Message: "the forge has not checked for conflicts yet", Hint: "comment again"})
+		refusals = append(refusals, problem.Notice{What: hosted.LayerReview, Message: "the forge has not checked for conflicts yet", Hint: "comment again"})
 	}
 	if st.UnreadRename != 0 {
-		refusals = append(refusals, problem.Notice{What: remote.LayerPlan, Message: "the server is still renaming the stacks of " + remote.HolderName(st.UnreadRename), Hint: "comment again"})
+		refusals = append(refusals, problem.Notice{What: hosted.LayerPlan, Message: "the server is still renaming the stacks of " + hosted.HolderName(st.UnreadRename), Hint: "comment again"})
 	}
 	if slices.ContainsFunc(r.Held(), func(key string) bool { return slices.Contains(selected, key) }) {
-		refusals = append(refusals, problem.Notice{What: remote.LayerPlan, Message: "planning waits for an approval or for `assize plan`", Hint: "follow the next step in Assize's comment"})
+		refusals = append(refusals, problem.Notice{What: hosted.LayerPlan, Message: "planning waits for an approval or for `assize plan`", Hint: "follow the next step in Assize's comment"})
 	}
 	if st.Diverged {
-		refusals = append(refusals, problem.Notice{What: remote.LayerPlan, Message: "a plan has changed since the comment", Hint: "review the difference"})
+		refusals = append(refusals, problem.Notice{What: hosted.LayerPlan, Message: "a plan has changed since the comment", Hint: "review the difference"})
 	} else if c.predatesPlans(selected) {
 		refusals = append(refusals, earlyComment())
 	}
@@ -142,7 +142,7 @@ func (st *State) DecideApply(c Command, users People) (*Apply, error) {
 }
 
 func earlyComment() problem.Notice {
-	return problem.Notice{Code: remote.PlansPending, What: remote.LayerPlan, Message: "the comment was written before the plans were ready", Hint: "review them, then comment again"}
+	return problem.Notice{Code: hosted.PlansPending, What: hosted.LayerPlan, Message: "the comment was written before the plans were ready", Hint: "review them, then comment again"}
 }
 
 func (st *State) decideMergeApply(users People) (*Apply, error) {
@@ -152,8 +152,8 @@ func (st *State) decideMergeApply(users People) (*Apply, error) {
 	}
 
 	var refusals []problem.Notice
-	if slices.ContainsFunc(r.Members.Needed(nil), func(m *remote.Member) bool { return !st.Ledger.Merge.Shows(st.Reviews.planOf(st.PullRequest.Head, m)) }) {
-		refusals = []problem.Notice{{What: remote.LayerPlan, Message: "these plans differ from those before the merge", Hint: "review them, then comment `assize apply`"}}
+	if slices.ContainsFunc(r.Members.Needed(nil), func(m *hosted.Member) bool { return !st.Ledger.Merge.Shows(st.Reviews.planOf(st.PullRequest.Head, m)) }) {
+		refusals = []problem.Notice{{What: hosted.LayerPlan, Message: "these plans differ from those before the merge", Hint: "review them, then comment `assize apply`"}}
 	}
 	if len(st.Ledger.Merge.Runs) == 0 && len(refusals) > 0 {
 		refusals[0].Message += ", when no plans were ready"

@@ -8,7 +8,7 @@ import (
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
 func renaming(st *State) { st.UnreadRename = 5 }
@@ -163,7 +163,7 @@ func TestKeepOpenWithdrawsAMerge(t *testing.T) {
 		st := setup{}.build()
 		st.Merge.Head = "head"
 		mustCheckGate(t, st, ReviewFacts{})
-		_, err := st.DecideApply(Command{Command: remote.Command{KeepOpen: keepOpen}, login: "bob"}, staff{})
+		_, err := st.DecideApply(Command{Command: hosted.Command{KeepOpen: keepOpen}, login: "bob"}, staff{})
 		expectEqual(t, "error", err, nil)
 		expectEqual(t, "head to merge", st.Merge.Head, want)
 	}
@@ -182,7 +182,7 @@ func TestStartApply(t *testing.T) {
 		{name: "a comment"},
 		{name: "auto_merge follows", given: setup{autoMerge}, merges: true},
 		{name: "the comment keeps it open", given: setup{autoMerge}, apply: Apply{keepOpen: true}},
-		{name: "a branch has nothing to merge", given: setup{autoMerge, onBranch}, apply: Apply{request: &remote.PushRequest{}}},
+		{name: "a branch has nothing to merge", given: setup{autoMerge, onBranch}, apply: Apply{request: &hosted.PushRequest{}}},
 		{name: "a merge's apply is spent", given: setup{merged, mergeWaits}, apply: Apply{ofMerge: true}},
 		{name: "a comment does not spend it", given: setup{merged, mergeWaits}, mergeDue: true},
 		{name: "a comment without the locks is refused", lostLocks: true, reply: "has just locked"},

@@ -7,7 +7,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -55,7 +55,7 @@ func (st *State) ObserveBaseBranch(branch *Record, others []Contributor) {
 // editsToInherit returns the imports and state removals of merged pull requests that concern a
 // stack, and their digest. The digest is "" if the stack's plan must not include them, for example
 // because the pull request is behind its base and may lack the configuration that they need.
-func (st *State) editsToInherit(m *remote.Member) (o api.Operation, digest string) {
+func (st *State) editsToInherit(m *hosted.Member) (o api.Operation, digest string) {
 	o = mergeStateEdits(st.edits[m.MovedFrom], st.edits[m.Key])
 	inherits := !m.Linked && !m.Behind && !m.Destroys()
 	if !o.EditsState() || !inherits {
@@ -78,7 +78,7 @@ func digestEdits(o *api.Operation) string {
 
 // inheritEdits adds the imports and state removals that merged pull requests left unapplied
 // to the stacks of a new rollout, with a warning.
-func (st *State) inheritEdits(r *remote.Rollout) {
+func (st *State) inheritEdits(r *hosted.Rollout) {
 	for _, m := range r.Members {
 		inherited, digest := st.editsToInherit(m)
 		if digest == "" {

@@ -4,7 +4,7 @@ import (
 	"slices"
 
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
@@ -32,7 +32,7 @@ func (st *State) reservePlans() {
 }
 
 // ReleasePlans gives up the plans that a rollout has reserved for reuse after a push, and reports whether it had any. r may be nil.
-func ReleasePlans(r *remote.Rollout) bool {
+func ReleasePlans(r *hosted.Rollout) bool {
 	if r == nil || len(r.Reserved) == 0 {
 		return false
 	}
@@ -42,9 +42,9 @@ func ReleasePlans(r *remote.Rollout) bool {
 
 // OfferPlans offers each stack of the next rollout the plan that the current rollout has
 // reserved for it, unless the stack is among those that the push affects.
-func (st *State) OfferPlans(next *remote.Rollout, affected []*remote.Member) {
+func (st *State) OfferPlans(next *hosted.Rollout, affected []*hosted.Member) {
 	last := st.Rollout
-	push := remote.Rollout{Members: affected}
+	push := hosted.Rollout{Members: affected}
 	// If the pull request changes settings or policies, the list of affected stacks cannot be trusted.
 	if !st.PullRequest.Open || next.PolicyChange != nil {
 		return
@@ -55,7 +55,7 @@ func (st *State) OfferPlans(next *remote.Rollout, affected []*remote.Member) {
 			continue
 		}
 		if m.Is(v1.StackPending) && m.Operation == nil && last.HasSameBasis(was, next, m) {
-			m.Offered = &remote.OfferedPlan{Run: was.Run, Started: was.PlanStarted, Commit: last.Commit}
+			m.Offered = &hosted.OfferedPlan{Run: was.Run, Started: was.PlanStarted, Commit: last.Commit}
 			if was.Kept != nil {
 				m.Offered.Commit = was.Kept.Commit
 			}
@@ -65,7 +65,7 @@ func (st *State) OfferPlans(next *remote.Rollout, affected []*remote.Member) {
 
 // WantsOffered reports whether a stack should reuse the plan from before a push: the plan must be recent, and the
 // stack must not have drifted. The driver must still check that the plan's states and variables are unchanged.
-func (st *State) WantsOffered(m *remote.Member) bool {
+func (st *State) WantsOffered(m *hosted.Member) bool {
 	if m.Offered == nil || !m.Is(v1.StackPending) {
 		return false
 	}
@@ -75,7 +75,7 @@ func (st *State) WantsOffered(m *remote.Member) bool {
 
 // MayRefreshMinimally reports whether a stack's plan may use a minimal refresh. It may not if the plan's purpose is
 // to find changes made outside Assize: in a drift check, for a drifted stack, or when a user has named the stack.
-func (st *State) MayRefreshMinimally(m *remote.Member) bool {
+func (st *State) MayRefreshMinimally(m *hosted.Member) bool {
 	named := slices.ContainsFunc(st.Requested, func(pattern string) bool { return stack.Selects(pattern, m.Key) }) || st.pendingOf(m.Key).Requested
 	looksForDrift := st.Kind == v1.RolloutDrift || named || st.Stacks[m.Key].Drifted
 	return m.MinimalRefresh && !looksForDrift

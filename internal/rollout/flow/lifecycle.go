@@ -6,14 +6,14 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/run/wait"
 )
 
 // AdoptRollout makes r the subject's current rollout. It records each stack's unlock counts,
 // so that later passes can tell whether another subject has held the stack since.
-func (st *State) AdoptRollout(r *remote.Rollout, id, url string) {
+func (st *State) AdoptRollout(r *hosted.Rollout, id, url string) {
 	r.ID = id
 	r.URL = url
 	r.Kind = st.Kind
@@ -39,7 +39,7 @@ func (st *State) AdoptRollout(r *remote.Rollout, id, url string) {
 	st.TakeoverAllowed = false
 	if st.Kind == v1.RolloutPullRequest {
 		r.Head = st.PullRequest.Head
-		st.Renames = slices.ContainsFunc(r.Members, func(m *remote.Member) bool { return m.Renames })
+		st.Renames = slices.ContainsFunc(r.Members, func(m *hosted.Member) bool { return m.Renames })
 		st.Requests.followSkips(st.Stacks, r)
 		r.Members.SetSkips(st.Skips)
 		st.describePullRequest()
@@ -85,7 +85,7 @@ func (st *State) EndRollout(status string) bool {
 }
 
 // branchOf returns the branch that a rollout's commit was read from.
-func (st *State) branchOf(r *remote.Rollout) string {
+func (st *State) branchOf(r *hosted.Rollout) string {
 	switch {
 	case st.Kind == v1.RolloutMergeGroup:
 		return strings.TrimPrefix(st.Subject, v1.RolloutMergeGroup+"/refs/heads/")
@@ -96,7 +96,7 @@ func (st *State) branchOf(r *remote.Rollout) string {
 }
 
 // NoteStarter remembers the user who asked through the API for the next rollout, because that rollout may begin only in a later pass.
-func (rq *Requests) NoteStarter(r *remote.Rollout, commands []remote.Command) {
+func (rq *Requests) NoteStarter(r *hosted.Rollout, commands []hosted.Command) {
 	if r != nil && r.Status == v1.RolloutApplying {
 		return // a request for new plans is refused during an apply
 	}
@@ -108,7 +108,7 @@ func (rq *Requests) NoteStarter(r *remote.Rollout, commands []remote.Command) {
 }
 
 // startersOf returns the users who asked for a stack's plan. The user who asked most recently comes last.
-func (st *State) startersOf(m *remote.Member) (all []run.Actor) {
+func (st *State) startersOf(m *hosted.Member) (all []run.Actor) {
 	if pending := st.Push.Pending[m.Key]; pending != nil && pending.Requested && pending.By != nil {
 		all = append(all, *pending.By)
 	}

@@ -6,17 +6,17 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/rollout/require"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
-	"github.com/assize-iac/assize/internal/vcs"
+	"github.com/assize-iac/assize/internal/vcslink"
 )
 
 // A LinkedStack is a stack that is defined on the server, and whose link takes its files from the repository (docs/reference/vcs.md).
 type LinkedStack struct {
 	ID, Name string
-	Spec     vcs.Link
+	Spec     vcslink.Link
 	Obstacle string // the reason why the stack cannot run, or ""
 
 	Speculative, AutoApply, TakesRuns bool
@@ -28,25 +28,25 @@ func (l LinkedStack) key() string {
 
 // NewMember returns the rollout member for a speculative plan of the linked stack. trusted
 // are the settings that the base branch has for the stack's directory.
-func (l LinkedStack) NewMember(trusted settings.Effective, archive string) *remote.Member {
-	return &remote.Member{Archive: archive, SummaryOnly: trusted.PlanOutput == "summary",
+func (l LinkedStack) NewMember(trusted settings.Effective, archive string) *hosted.Member {
+	return &hosted.Member{Archive: archive, SummaryOnly: trusted.PlanOutput == "summary",
 		Requires: require.ForPlans(trusted),
 		RolloutStack: v1.RolloutStack{Key: l.key(), Stack: l.ID, StackName: l.Name, Status: v1.StackPending, Linked: true,
 			Reasons: []api.Reason{api.ReasonChanged}}}
 }
 
 // TargetsLink reports whether the pull request's base is the branch that a link follows.
-func (st *State) TargetsLink(l vcs.Link) bool {
+func (st *State) TargetsLink(l vcslink.Link) bool {
 	return cmp.Or(l.Branch, st.DefaultBranch) == st.PullRequest.Base
 }
 
 // SelectLinks returns the linked stacks that a pull request's changed paths trigger and that can be planned. It adds warnings about the
 // triggered stacks that cannot be planned, and about what the merge will do. If the changed paths are not known, every link is triggered.
-func (st *State) SelectLinks(r *remote.Rollout, links []LinkedStack, changed []string, known bool) (selected []LinkedStack) {
+func (st *State) SelectLinks(r *hosted.Rollout, links []LinkedStack, changed []string, known bool) (selected []LinkedStack) {
 	notes := map[string][]string{}
 	for _, l := range links {
 		requested := st.isRequested(r, l)
-		if !requested && known && !l.Spec.Triggers(vcs.Stack, changed) {
+		if !requested && known && !l.Spec.Triggers(vcslink.Stack, changed) {
 			continue
 		}
 		r.Retract(rollout.Claimed, l.Spec.Directory)
@@ -59,7 +59,7 @@ func (st *State) SelectLinks(r *remote.Rollout, links []LinkedStack, changed []s
 		} else {
 			notes[noteNoPlans] = append(notes[noteNoPlans], l.Name)
 		}
-		note := mergeNote(l, !known || l.Spec.Triggers(vcs.Stack, changed))
+		note := mergeNote(l, !known || l.Spec.Triggers(vcslink.Stack, changed))
 		notes[note] = append(notes[note], l.Name)
 	}
 	for _, note := range []string{noteNoPlans, noteAutoApply, noteConfirm, noteTags, noteNoRuns, noteUntriggered} {
@@ -96,7 +96,7 @@ func mergeNote(l LinkedStack, triggered bool) string {
 
 // isRequested reports whether a plan command has named a linked stack. If so, it removes the
 // rollout's warning that the name matches no stack.
-func (st *State) isRequested(r *remote.Rollout, l LinkedStack) (requested bool) {
+func (st *State) isRequested(r *hosted.Rollout, l LinkedStack) (requested bool) {
 	for _, pattern := range st.Requested {
 		if pattern == l.Name || stack.Selects(pattern, l.key()) {
 			requested = true

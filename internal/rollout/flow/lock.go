@@ -5,7 +5,7 @@ import (
 	"time"
 
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -27,7 +27,7 @@ func (st *State) mayApply() bool {
 func (st *State) HeldStacks() (keys []string) {
 	for key, s := range st.Stacks {
 		// Match by stack ID too, because a lock stays with a stack whose key is renamed.
-		isMember := func(m *remote.Member) bool { return m.Key == key || m.Stack == s.Stack }
+		isMember := func(m *hosted.Member) bool { return m.Key == key || m.Stack == s.Stack }
 		if s.LockedBy == 0 || s.LockedBy != st.LockHolder() {
 			continue
 		}
@@ -62,8 +62,8 @@ func (st *State) FinishedLocks() []string {
 
 // SelectLateLocks returns the apply in progress if one of the stacks that are due to be applied
 // is not locked by the subject yet, so that the driver can lock it. Otherwise it returns nil.
-func (st *State) SelectLateLocks(due []*remote.Member) *Apply {
-	if !slices.ContainsFunc(due, func(m *remote.Member) bool { return st.serverStackOf(m).LockedBy != st.LockHolder() }) {
+func (st *State) SelectLateLocks(due []*hosted.Member) *Apply {
+	if !slices.ContainsFunc(due, func(m *hosted.Member) bool { return st.serverStackOf(m).LockedBy != st.LockHolder() }) {
 		return nil
 	}
 	return &Apply{Selected: st.Rollout.Selected}
@@ -76,7 +76,7 @@ func (st *State) HaltWithoutLocks() {
 }
 
 func justLocked() problem.Notice {
-	return problem.Notice{What: remote.LayerLock, Message: "another pull request has just locked these stacks", Hint: "they are planned again on release"}
+	return problem.Notice{What: hosted.LayerLock, Message: "another pull request has just locked these stacks", Hint: "they are planned again on release"}
 }
 
 // announceRelease replies when a pull request that was waiting for another subject's lock has its
@@ -93,8 +93,8 @@ func (st *State) announceRelease() {
 	}
 }
 
-func isLocked(members []*remote.Member) bool {
-	return slices.ContainsFunc(members, func(m *remote.Member) bool { return m.LockedBy != 0 })
+func isLocked(members []*hosted.Member) bool {
+	return slices.ContainsFunc(members, func(m *hosted.Member) bool { return m.LockedBy != 0 })
 }
 
 // ObserveUnlock updates the pass's copy of the server's stacks after the subject has released its locks on some of them.

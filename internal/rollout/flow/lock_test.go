@@ -6,17 +6,17 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
 // bucketState returns a remote state, or an unknown one for "".
-func bucketState(id string) stack.State { return remote.Identity(stack.State{Type: "s3", ID: id}) }
+func bucketState(id string) stack.State { return hosted.Identity(stack.State{Type: "s3", ID: id}) }
 
 // onServer returns a step that adds a stack with a state and a lock holder to the server.
 func onServer(key, state string, holder int) func(*State) {
 	return func(st *State) {
-		st.Stacks[key] = remote.ServerStack{RepositoryStack: v1.RepositoryStack{Key: key, Stack: "id-" + key, LockedBy: holder}, State: bucketState(state)}
+		st.Stacks[key] = hosted.ServerStack{RepositoryStack: v1.RepositoryStack{Key: key, Stack: "id-" + key, LockedBy: holder}, State: bucketState(state)}
 	}
 }
 
@@ -65,11 +65,11 @@ func TestHeldStacks(t *testing.T) {
 
 func TestAppliedLocks(t *testing.T) {
 	st := setup{noRollout, onServer("dns", "", 1)}.build()
-	st.Stacks["db"] = remote.ServerStack{RepositoryStack: v1.RepositoryStack{LockedBy: 1}, Applied: true}
+	st.Stacks["db"] = hosted.ServerStack{RepositoryStack: v1.RepositoryStack{LockedBy: 1}, Applied: true}
 	expectEqual(t, "applied", st.appliedStacks(), []string{"db"})
 	expectEqual(t, "unapplied", st.UnappliedLocks(), []string{"dns"})
 	st.ObserveUnlock([]string{"db"})
-	expectEqual(t, "unlocked", st.Stacks["db"], remote.ServerStack{Unlocks: 1})
+	expectEqual(t, "unlocked", st.Stacks["db"], hosted.ServerStack{Unlocks: 1})
 }
 
 func TestOwnUnlockKeepsThePlans(t *testing.T) {

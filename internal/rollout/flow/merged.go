@@ -4,29 +4,29 @@ import (
 	"cmp"
 
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
 const closedReply = "This pull request is closed. Open another one to plan or apply."
 
 // ForwardCommands handles the commands on a closed or merged pull request. It returns the plain plan and apply commands
 // of a merged pull request, which the driver forwards to the base branch's subject. It replies to all other commands.
-func (st *State) ForwardCommands(commands []Command) (forwarded []remote.Command) {
+func (st *State) ForwardCommands(commands []Command) (forwarded []hosted.Command) {
 	for _, c := range commands {
 		if st.refuseInTrial(c) {
 			continue
 		}
-		if c.Verb == remote.VerbApprove && st.MergedSubject() != "" {
+		if c.Verb == hosted.VerbApprove && st.MergedSubject() != "" {
 			st.refuseCommand(c, "this pull request does not apply on merge. To approve the plans of its base branch, run `assize rollout approve ROLLOUT`.")
 			continue
 		}
-		plain := (c.Verb == remote.VerbPlan || c.Verb == remote.VerbApply) && !c.Operation.HasOptions()
+		plain := (c.Verb == hosted.VerbPlan || c.Verb == hosted.VerbApply) && !c.Operation.HasOptions()
 		if st.MergedSubject() == "" || c.login == "" || !plain {
 			st.queueReply(st.describeClosed())
 			continue
 		}
 		if st.resolveProject(&c) && st.resolveExclusions(&c) {
-			c.Push = &remote.PushRequest{PullRequest: st.PullRequest.Number, Login: c.login, Written: c.written}
+			c.Push = &hosted.PushRequest{PullRequest: st.PullRequest.Number, Login: c.login, Written: c.written}
 			forwarded = append(forwarded, c.Command)
 		}
 	}
@@ -58,7 +58,7 @@ func (st *State) MergedSubject() string {
 // HandsOver reports whether a merged pull request must wake its base branch's subject. It
 // must once it has nothing left to plan or apply, and also while its runs are held up.
 func (st *State) HandsOver() bool {
-	r := cmp.Or(st.Rollout, &remote.Rollout{})
+	r := cmp.Or(st.Rollout, &hosted.Rollout{})
 	finished := !st.MergeApply && !r.Busy()
 	return st.MergedSubject() != "" && (finished || r.Members.Waits())
 }
@@ -69,14 +69,14 @@ const verbRecheck = "recheck"
 // SelectRechecks returns the commands that make the base branch's subject plan stacks again, to be
 // sent before those stacks are unlocked. They are needed after a merged pull request has applied an
 // operation such as a destroy: the branch may have found the stack up to date before that apply.
-func (st *State) SelectRechecks(released []string) (commands []remote.Command) {
+func (st *State) SelectRechecks(released []string) (commands []hosted.Command) {
 	r := st.Rollout
 	if r == nil || !r.Rules.OnMerge || st.MergedSubject() == "" {
 		return nil
 	}
 	for _, key := range released {
 		if m := r.Member(key); m != nil && departsFromCommit(m) && m.Operation.BaseCommit == "" {
-			commands = append(commands, remote.Command{Verb: verbRecheck, Stacks: []string{key}})
+			commands = append(commands, hosted.Command{Verb: verbRecheck, Stacks: []string{key}})
 		}
 	}
 	return commands

@@ -9,7 +9,7 @@ import (
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
 // This file decides with which base commit a pull request is merged for its plans, and in which order merged pull requests are applied.
@@ -22,16 +22,16 @@ func (st *State) MayKeepMerge() bool {
 		return false
 	}
 	// A planned destroy always needs the new tip, because any new commit can give the stack a dependent, which forbids the destroy.
-	destroys := slices.ContainsFunc(r.Members, func(m *remote.Member) bool { return m.Destroys() && !m.Is(api.StackApplied, api.StackUnchanged) })
+	destroys := slices.ContainsFunc(r.Members, func(m *hosted.Member) bool { return m.Destroys() && !m.Is(api.StackApplied, api.StackUnchanged) })
 	return !destroys || r.Status == v1.RolloutApplying
 }
 
 // NeedsNewMerge reports whether the pull request should now be merged with the base branch's tip
 // and planned again, because the base has changed one of its stacks. It is false during an apply,
 // and for a stack that another subject holds, because the new plan would soon be outdated again.
-func (st *State) NeedsNewMerge(next *remote.Rollout) bool {
+func (st *State) NeedsNewMerge(next *hosted.Rollout) bool {
 	aliases := st.indexAliases()
-	isDue := func(m *remote.Member) bool { return m.Behind && st.findHolder(aliases, m) == 0 }
+	isDue := func(m *hosted.Member) bool { return m.Behind && st.findHolder(aliases, m) == 0 }
 	return st.Rollout.Status != v1.RolloutApplying && slices.ContainsFunc(next.Members, isDue)
 }
 
@@ -50,7 +50,7 @@ func (st *State) isMergeOutdated() bool {
 
 // findHolder returns the number of the other subject that a stack must wait for, or 0. That
 // subject either has locked the stack, or was merged earlier and must apply the stack first.
-func (st *State) findHolder(aliases aliasIndex, m *remote.Member) int {
+func (st *State) findHolder(aliases aliasIndex, m *hosted.Member) int {
 	return cmp.Or(aliases.findHolder(m, st.LockHolder()), st.EarlierMerges[m.Key])
 }
 

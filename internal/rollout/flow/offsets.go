@@ -8,7 +8,7 @@ import (
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout/approval"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
 // Older releases have no ledger of approvals, and store offsets into the forge's list of reviews
@@ -43,7 +43,7 @@ func (st *State) NeedsLedger() bool { return st.Kind == v1.RolloutPullRequest &&
 // OpenLedger creates the ledger of approvals from the offsets that an older release has stored, if any. r is the current
 // rollout or nil, and shown is the rollout that the field Shown names, or an empty rollout. An older release voids all
 // reviews whenever a plan exceeds the approved plan, so the reviews that it left valid cover the stored plans.
-func (rv *Reviews) OpenLedger(r *remote.Rollout, mergeSeen bool, shown *remote.Rollout) {
+func (rv *Reviews) OpenLedger(r *hosted.Rollout, mergeSeen bool, shown *hosted.Rollout) {
 	l := &approval.Ledger{VoidFirst: rv.countVoid()}
 	if shown.ID != "" {
 		l.Show(describeView(shown))
@@ -68,7 +68,7 @@ func (rv *Reviews) OpenLedger(r *remote.Rollout, mergeSeen bool, shown *remote.R
 
 // openLedger returns a copy of a merged pull request's ledger of approvals for the stack m. If an older
 // release read the merge and stored no ledger, it builds a ledger from the stored run and offset.
-func (s *mergedSource) openLedger(m *remote.Member) *approval.Ledger {
+func (s *mergedSource) openLedger(m *hosted.Member) *approval.Ledger {
 	if s.Ledger != nil {
 		copied := *s.Ledger
 		copied.Entries = slices.Clone(copied.Entries)
@@ -84,7 +84,7 @@ func (s *mergedSource) openLedger(m *remote.Member) *approval.Ledger {
 
 // writeOffsets stores the approvals in the form that older releases without a ledger read.
 // It voids every review up to and including the last review that does not cover all plans.
-func (rv *Reviews) writeOffsets(r *remote.Rollout, head string, mergeSeen bool) {
+func (rv *Reviews) writeOffsets(r *hosted.Rollout, head string, mergeSeen bool) {
 	// Lower the offset only when all plans are ready, because a missing plan does not prove that an approval covers the stack.
 	if r.Status == v1.RolloutPlanned && !r.Stale {
 		rv.VoidReviews = rv.Ledger.VoidFirst
@@ -107,8 +107,8 @@ func (rv *Reviews) writeOffsets(r *remote.Rollout, head string, mergeSeen bool) 
 // countsForRelease reports whether an older release without a ledger may count an approval for the
 // whole rollout. It may not if the approval did not see a plan that policy denies, or if a failed
 // apply has used up part of the approval, because such a release cannot track either case.
-func (rv *Reviews) countsForRelease(r *remote.Rollout, head string, e approval.Entry) bool {
-	return rv.coversAll(r, head, e) && !slices.ContainsFunc(r.Members, func(m *remote.Member) bool {
+func (rv *Reviews) countsForRelease(r *hosted.Rollout, head string, e approval.Entry) bool {
+	return rv.coversAll(r, head, e) && !slices.ContainsFunc(r.Members, func(m *hosted.Member) bool {
 		_, spent := e.Spent[m.Key]
 		if spent {
 			return !m.Is(api.StackApplied, api.StackUnchanged)

@@ -8,7 +8,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/rollout/approval"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
 func TestNeedsLedger(t *testing.T) {
@@ -46,7 +46,7 @@ func TestOpenLedger(t *testing.T) {
 		if err := json.Unmarshal([]byte(`{"ledger": null, "seen_reviews": 1, `+tc.record+"}"), &st.Record); err != nil {
 			t.Fatal(err)
 		}
-		named := &remote.Rollout{}
+		named := &hosted.Rollout{}
 		if st.Shown != "" {
 			named = setup{}.build().Rollout
 		}
@@ -66,7 +66,7 @@ func TestOpenLedger(t *testing.T) {
 	}
 
 	st := setup{noRollout}.build()
-	st.Reviews.OpenLedger(st.Rollout, st.MergeSeen, &remote.Rollout{})
+	st.Reviews.OpenLedger(st.Rollout, st.MergeSeen, &hosted.Rollout{})
 	expectEqual(t, "a new pull request", st.Ledger, &approval.Ledger{})
 }
 

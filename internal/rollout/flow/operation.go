@@ -9,7 +9,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
@@ -66,7 +66,7 @@ func (st *State) isOnlyRequested(pattern string) bool {
 	if r == nil || r.Stale || r.Error != "" {
 		return !slices.Contains(kept, pattern)
 	}
-	return slices.ContainsFunc(r.Members, func(m *remote.Member) bool {
+	return slices.ContainsFunc(r.Members, func(m *hosted.Member) bool {
 		return stack.Selects(pattern, m.Key) && !slices.Contains(kept, m.Key) && slices.Equal(m.Reasons, []api.Reason{api.ReasonRequested})
 	})
 }
@@ -290,7 +290,7 @@ func (st *State) CompleteOperations() {
 
 // deductApplied removes from each stack's operation the parts that the rollout has applied.
 // It returns the keys of the stacks that were applied with -target.
-func (rq *Requests) deductApplied(r *remote.Rollout) (targeted []string) {
+func (rq *Requests) deductApplied(r *hosted.Rollout) (targeted []string) {
 	for _, m := range r.Members {
 		if o, pending := rq.Operations[m.Key]; pending && m.Partial != nil && !m.OperationDone {
 			m.OperationDone = true

@@ -7,14 +7,14 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // AddOperations gives each stack of a pull request's new rollout the operation that commands
 // have requested for it, such as a destroy or an import.
-func (st *State) AddOperations(r *remote.Rollout) {
+func (st *State) AddOperations(r *hosted.Rollout) {
 	for _, m := range r.Members {
 		o := st.Operations[m.Key].Operation
 		o.ForceUnlock = st.ForceUnlocks[m.Key]
@@ -27,7 +27,7 @@ func (st *State) AddOperations(r *remote.Rollout) {
 
 // warnOfRepeats warns if a stack's plan uses -replace for resources that a failed apply may
 // already have replaced. unknown are the addresses of those resources.
-func warnOfRepeats(r *remote.Rollout, m *remote.Member, unknown []string, remedy string) {
+func warnOfRepeats(r *hosted.Rollout, m *hosted.Member, unknown []string, remedy string) {
 	repeated := slices.DeleteFunc(slices.Clone(unknown), func(address string) bool {
 		return m.Operation == nil || !slices.Contains(m.Operation.Replace, address)
 	})
@@ -39,7 +39,7 @@ func warnOfRepeats(r *remote.Rollout, m *remote.Member, unknown []string, remedy
 
 // WithdrawImpossible withdraws, with a reply, each operation whose stack the new rollout can no longer plan, and reports whether
 // it withdrew any. For the destroy of a stack that the pull request deletes, it records a commit that still has the stack.
-func (st *State) WithdrawImpossible(r *remote.Rollout) (withdrawn bool) {
+func (st *State) WithdrawImpossible(r *hosted.Rollout) (withdrawn bool) {
 	for _, key := range st.operationKeys() {
 		o := st.Operations[key]
 		present := r.Member(key) != nil
@@ -52,7 +52,7 @@ func (st *State) WithdrawImpossible(r *remote.Rollout) (withdrawn bool) {
 		case present:
 		case st.otherBranchOf(r, key) != "":
 			reason = "it is applied from the branch " + report.Code(st.otherBranchOf(r, key))
-		case slices.ContainsFunc(r.Members, func(m *remote.Member) bool { return m.MovedFrom == key }):
+		case slices.ContainsFunc(r.Members, func(m *hosted.Member) bool { return m.MovedFrom == key }):
 			reason = "another stack takes over its state"
 		case o.Destroy && st.PullRequest.Merged && o.BaseCommit != "":
 		case o.Destroy && removed:
@@ -83,18 +83,18 @@ const destroyDeletedAdvice = "To destroy a stack that the default branch no long
 
 // RequiredKeys returns the keys of the stacks that the pull request has applied and still holds,
 // except for stacks that it destroys. The commit that is planned next must still contain them.
-func (st *State) RequiredKeys(s remote.Selection) []string {
+func (st *State) RequiredKeys(s hosted.Selection) []string {
 	return slices.DeleteFunc(st.appliedStacks(), func(key string) bool { return s.OfDeleted || st.Operations[key].Destroy })
 }
 
 // SelectDeleted returns the selections that plan the destroys of deleted stacks: one
 // selection for each earlier commit that still has such a stack.
-func (st *State) SelectDeleted(r *remote.Rollout) (all []remote.Selection) {
+func (st *State) SelectDeleted(r *hosted.Rollout) (all []hosted.Selection) {
 	for _, key := range st.operationKeys() {
 		commit := st.Operations[key].BaseCommit
-		if commit != "" && !slices.ContainsFunc(all, func(s remote.Selection) bool { return s.Commit == commit }) {
+		if commit != "" && !slices.ContainsFunc(all, func(s hosted.Selection) bool { return s.Commit == commit }) {
 			// Select the rollout's other stacks too, to learn how they are ordered relative to the deleted stacks.
-			all = append(all, remote.Selection{Commit: commit, Trusted: r.BaseCommit, Named: slices.Concat(st.operationKeys(), r.Keys()),
+			all = append(all, hosted.Selection{Commit: commit, Trusted: r.BaseCommit, Named: slices.Concat(st.operationKeys(), r.Keys()),
 				Fork: st.PullRequest.Fork && !st.PullRequest.Merged, EnvBranch: r.EnvBranch, OfDeleted: true})
 		}
 	}
@@ -103,7 +103,7 @@ func (st *State) SelectDeleted(r *remote.Rollout) (all []remote.Selection) {
 
 // AddDeletedStacks adds the deleted stacks that are to be destroyed to the rollout r. It takes them
 // from base, the rollout that the driver has resolved from one selection of [State.SelectDeleted].
-func (st *State) AddDeletedStacks(r, base *remote.Rollout) {
+func (st *State) AddDeletedStacks(r, base *hosted.Rollout) {
 	deleted := slices.DeleteFunc(st.operationKeys(), func(key string) bool { return st.Operations[key].BaseCommit != base.Commit })
 	if base.Error != "" {
 		r.Fail("cannot plan the destroy of " + deleted[0] + " from the base commit: " + base.Error + "; to withdraw it, comment: assize reset " + deleted[0])
@@ -132,7 +132,7 @@ func (st *State) AddDeletedStacks(r, base *remote.Rollout) {
 
 // dropRemovalNotes removes a rollout's warnings that a deleted stack's resources are left
 // behind, for the deleted stacks that the pull request destroys.
-func (st *State) dropRemovalNotes(r *remote.Rollout) {
+func (st *State) dropRemovalNotes(r *hosted.Rollout) {
 	r.Removed = slices.DeleteFunc(r.Removed, func(s api.RemovedStack) bool {
 		keys := slices.DeleteFunc(st.KnownKeys(), func(key string) bool { return !coversRemoved(r, s, key) || st.otherBranchOf(r, key) != "" })
 		if len(keys) == 0 || slices.ContainsFunc(keys, func(key string) bool { return !st.Operations[key].DestroysAll() }) {
@@ -144,13 +144,13 @@ func (st *State) dropRemovalNotes(r *remote.Rollout) {
 }
 
 // coversRemoved reports whether a key names the removed stack, or an instance of the removed stack's directory.
-func coversRemoved(r *remote.Rollout, gone api.RemovedStack, key string) bool {
+func coversRemoved(r *hosted.Rollout, gone api.RemovedStack, key string) bool {
 	return key == gone.Key || (stack.Selects(gone.Key, key) && !slices.Contains(r.Replaced, gone.Key))
 }
 
 // updateSharers corrects the list of stacks that share a deleted stack's state. That list comes from the base
 // commit, so it is wrong for the stacks that the pull request has added or given another state address.
-func updateSharers(deleted *remote.Member, changed []*remote.Member) {
+func updateSharers(deleted *hosted.Member, changed []*hosted.Member) {
 	deleted.Ties.StateSharers = slices.Concat(deleted.Ties.StateSharers, deleted.Ties.PossibleSharers)
 	deleted.Ties.PossibleSharers = nil
 	for _, other := range changed {

@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/page"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
 )
 
@@ -20,14 +20,14 @@ const nothingToOverride = "no matching plan waits for an override. A hard-mandat
 
 // An Override waives the soft-mandatory policy failures of one stack's run until it expires.
 type Override struct {
-	Member  *remote.Member
+	Member  *hosted.Member
 	Results []api.Result
 	Expires time.Time
 }
 
 // overrideCommand returns the stacks that an override command names and whose runs are blocked.
 // If there are none, or the comment is older than their plans, it refuses the command.
-func (st *State) overrideCommand(c Command) []*remote.Member {
+func (st *State) overrideCommand(c Command) []*hosted.Member {
 	keys, ok := st.currentStacks(c)
 	if !ok {
 		return nil
@@ -37,7 +37,7 @@ func (st *State) overrideCommand(c Command) []*remote.Member {
 		return nil
 	}
 
-	blocked := slices.DeleteFunc(st.BlockedStacks(), func(m *remote.Member) bool { return !slices.Contains(keys, m.Key) })
+	blocked := slices.DeleteFunc(st.BlockedStacks(), func(m *hosted.Member) bool { return !slices.Contains(keys, m.Key) })
 	if len(blocked) == 0 {
 		st.refuseCommand(c, nothingToOverride)
 	}
@@ -45,12 +45,12 @@ func (st *State) overrideCommand(c Command) []*remote.Member {
 }
 
 // BlockedStacks returns the stacks whose runs wait for an override or an approval on the server.
-func (st *State) BlockedStacks() []*remote.Member {
+func (st *State) BlockedStacks() []*hosted.Member {
 	r := st.Rollout
 	if r == nil || r.Retired() || r.Stale {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(r.Members), func(m *remote.Member) bool { return !m.Is(api.StackPlanned) || len(m.RunBlockers) == 0 })
+	return slices.DeleteFunc(slices.Clone(r.Members), func(m *hosted.Member) bool { return !m.Is(api.StackPlanned) || len(m.RunBlockers) == 0 })
 }
 
 // SelectOverrides returns the overrides that a command asks for in the given runs. The driver makes
@@ -105,7 +105,7 @@ func (st *State) ReportOverrides(c Command, all []Override, n int, failure error
 }
 
 // SelectOverriddenRun returns the ID of the stack's earlier run whose policy overrides the new run x may inherit, or "".
-func (st *State) SelectOverriddenRun(m *remote.Member, x *run.Remote) string {
+func (st *State) SelectOverriddenRun(m *hosted.Member, x *run.Remote) string {
 	if x.Stage != run.StageNeedsOverride || len(x.Overrides) > 0 {
 		return ""
 	}

@@ -4,7 +4,7 @@ import (
 	"strings"
 
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
 // This file has the decisions for the rollouts that only plan and never apply: merge groups,
@@ -16,7 +16,7 @@ func (st *State) TakePlanRequests() (wanted bool) {
 	r := st.Rollout
 	requested := false
 	for _, c := range st.Commands {
-		if c.Verb == remote.VerbPlan {
+		if c.Verb == hosted.VerbPlan {
 			requested = true
 			st.Requests.addRequested(c.Stacks)
 		}
@@ -41,8 +41,8 @@ func (st *State) ListPlannedRefs(ref string, wanted bool) (refs []string, needed
 
 // SelectPlanned returns which stacks to plan at a commit: all stacks in a drift check, the
 // changed stacks in a merge group, and otherwise the requested stacks.
-func (st *State) SelectPlanned(commit string) remote.Selection {
-	s := remote.Selection{Commit: commit, Trusted: st.FetchedTip, Diff: st.Kind == v1.RolloutMergeGroup, Named: st.Requested}
+func (st *State) SelectPlanned(commit string) hosted.Selection {
+	s := hosted.Selection{Commit: commit, Trusted: st.FetchedTip, Diff: st.Kind == v1.RolloutMergeGroup, Named: st.Requested}
 	if st.Kind == v1.RolloutDrift {
 		s.Named = []string{"**"}
 	}
@@ -51,7 +51,7 @@ func (st *State) SelectPlanned(commit string) remote.Selection {
 
 // KeepDriftIssues copies the setting drift.open_issue from the current rollout to the next
 // rollout, if the next rollout failed before it could read its settings.
-func (st *State) KeepDriftIssues(next *remote.Rollout) {
+func (st *State) KeepDriftIssues(next *hosted.Rollout) {
 	if st.Rollout != nil && next.Error != "" && next.Rules.MaxParallel == 0 {
 		next.Rules.DriftIssues = st.Rollout.Rules.DriftIssues
 	}

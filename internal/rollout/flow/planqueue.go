@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
 // When a merge outdates several pull requests that change the same stack, planning them all
@@ -28,7 +28,7 @@ func (st *State) IsAutomaticReplan() bool {
 
 // QueuePlans marks the next rollout as an automatic replan, and makes it wait for the merged or older pull requests
 // that are about to apply one of its stacks. It does not wait if the pull request holds locks or has a waiting apply.
-func (st *State) QueuePlans(next *remote.Rollout, others []Contributor) {
+func (st *State) QueuePlans(next *hosted.Rollout, others []Contributor) {
 	next.Automatic = true
 	if len(st.HeldStacks()) > 0 || st.Waiting != nil {
 		return
@@ -43,7 +43,7 @@ func (st *State) QueuePlans(next *remote.Rollout, others []Contributor) {
 	slices.Sort(next.YieldsTo)
 }
 
-func (r *Record) intendsToApply(other *remote.Rollout) bool {
+func (r *Record) intendsToApply(other *hosted.Rollout) bool {
 	return slices.ContainsFunc(r.Intends, func(key string) bool { return other.Member(key) != nil })
 }
 
@@ -51,7 +51,7 @@ func (r *Record) intendsToApply(other *remote.Rollout) bool {
 // reports whether they must go on waiting for it. If not, it removes that pull request from the queue.
 func (st *State) ObserveFirstInLine(first *Record) (waits bool) {
 	r := st.Rollout
-	holds := slices.ContainsFunc(r.Members, func(m *remote.Member) bool { return m.LockedBy == r.YieldsTo[0] })
+	holds := slices.ContainsFunc(r.Members, func(m *hosted.Member) bool { return m.LockedBy == r.YieldsTo[0] })
 	switch {
 	case st.Now.Sub(r.Created) >= yieldMax:
 		r.YieldsTo = nil

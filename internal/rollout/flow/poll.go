@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/internal/forge"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/settings"
 )
 
@@ -66,7 +66,7 @@ func (p *Poller) HasNewTip(f Facts) bool {
 func (c Contributor) DependsOnlyOnFootprint() bool {
 	r := c.Rollout
 	settled := !c.Due && !r.Stale && r.Error == ""
-	dependsOnMore := func(m *remote.Member) bool { return m.Linked || m.Destroys() || !m.Inherits.IsZero() }
+	dependsOnMore := func(m *hosted.Member) bool { return m.Linked || m.Destroys() || !m.Inherits.IsZero() }
 	return settled && r.Footprint != nil && !slices.ContainsFunc(r.Members, dependsOnMore)
 }
 

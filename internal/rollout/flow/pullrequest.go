@@ -8,7 +8,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/report"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
 // rereadPolls is the number of polls after which a pull request is read again even if it
@@ -129,7 +129,7 @@ func (st *State) HasEnded() bool {
 func (st *State) OnlyDisplays(applies []Command) bool {
 	pr := st.PullRequest
 	r := st.Rollout
-	if r == nil || st.isMergeOutdated() || slices.ContainsFunc(r.Members, func(m *remote.Member) bool { return !m.Inherits.IsZero() }) {
+	if r == nil || st.isMergeOutdated() || slices.ContainsFunc(r.Members, func(m *hosted.Member) bool { return !m.Inherits.IsZero() }) {
 		return false // the pass may have to scan the pull request's commit again
 	}
 	current := !r.Stale && r.Head == pr.Head && r.Links == st.Links
@@ -149,7 +149,7 @@ func (st *State) FollowsCommits(applies []Command) bool {
 
 // ShowsOutdatedMerge reports whether a merged pull request's rollout r still invites users
 // to approve or apply plans that were made before the branch's newest commit.
-func (st *State) ShowsOutdatedMerge(r *remote.Rollout) bool {
+func (st *State) ShowsOutdatedMerge(r *hosted.Rollout) bool {
 	takesCommands := r.Rules.OnMerge && r.Appliable() && !r.Stale
 	waits := takesCommands && r.Status == v1.RolloutPlanned && len(r.Unapplied()) > 0
 	return waits && cmp.Or(r.EnvBranch.Tip, r.Tip) != st.PushedTip()
@@ -167,7 +167,7 @@ const (
 
 // DecideTransition decides whether next, a rollout from a new scan of the pull request, must replace the current rollout.
 // It first adds to next the inherited imports and state removals, and the warnings about earlier applies and skips.
-func (st *State) DecideTransition(next *remote.Rollout, f Freshness) Transition {
+func (st *State) DecideTransition(next *hosted.Rollout, f Freshness) Transition {
 	next.Target = st.PullRequest.Base
 	st.inheritEdits(next)
 	st.noteEarlierApplies(next)

@@ -9,7 +9,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/approval"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/rollout/require"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/stack"
@@ -29,7 +29,7 @@ type Branch struct {
 	Pending map[string]*pendingStack `json:"pending,omitempty"` // the stacks that have changed and are not known to be applied, by key
 	Due     bool                     `json:"due,omitempty"`     // the pending stacks may differ from the rollout's stacks, so the branch may need a new rollout
 
-	reviews []remote.MergedReview // the approvals and checks of the merged pull requests, as counted in this pass; not stored
+	reviews []hosted.MergedReview // the approvals and checks of the merged pull requests, as counted in this pass; not stored
 
 	// These fields are handed to the branch's next rollout.
 	Removed   []api.RemovedStack `json:"removed,omitempty"`
@@ -41,7 +41,7 @@ type Branch struct {
 	Merges  []int    `json:"merges,omitempty"` // the numbers of the merged pull requests whose stacks have been made pending
 
 	Within    map[string]bool     `json:"within,omitempty"`    // by stack key, whether the branch's plan stays within the plan of the merged pull request
-	Requester *remote.PushRequest `json:"requester,omitempty"` // the request that started the branch's last apply
+	Requester *hosted.PushRequest `json:"requester,omitempty"` // the request that started the branch's last apply
 
 	WaitsFor int `json:"waits_for,omitempty"` // the number of a merged pull request whose own runs are held up, and for which the branch waits
 
@@ -52,7 +52,7 @@ type Branch struct {
 }
 
 // observeStart remembers the request that has started the branch's apply, so that later replies go to its author.
-func (b *Branch) observeStart(request *remote.PushRequest) { b.Requester = request }
+func (b *Branch) observeStart(request *hosted.PushRequest) { b.Requester = request }
 
 // observeRestore voids the approvals of all pending stacks after a restore from a backup, because the lost server may have used them.
 // A subject that follows a branch must also read its tip again: the lost server may have written the status of a newer commit.
@@ -115,7 +115,7 @@ func (st *State) pushNeedsForge() bool {
 
 // readPushCommands consumes a branch's queued commands. It returns the requests that later
 // steps of the pass must answer: approvals, applies and requests to plan one stack.
-func (st *State) readPushCommands() (requests []remote.Command) {
+func (st *State) readPushCommands() (requests []hosted.Command) {
 	s := &st.Push
 	r := st.Rollout
 	for _, c := range st.Commands {
@@ -129,9 +129,9 @@ func (st *State) readPushCommands() (requests []remote.Command) {
 			requests = append(requests, c)
 		case fromPullRequest && (r == nil || s.Notices[c.Push.PullRequest] == nil):
 			st.queueReply(closedReply)
-		case c.Verb == remote.VerbPlan && r != nil && r.Status == v1.RolloutApplying:
+		case c.Verb == hosted.VerbPlan && r != nil && r.Status == v1.RolloutApplying:
 			st.queueReply("**Command refused:** an apply is in progress. Wait for it to end.")
-		case c.Verb == remote.VerbPlan && r != nil:
+		case c.Verb == hosted.VerbPlan && r != nil:
 			s.replan(r)
 		case c.Push != nil:
 			requests = append(requests, c)
@@ -151,13 +151,13 @@ func (b *Branch) startFrom(commit string) {
 }
 
 // recheck makes a stack pending again, so that the branch plans it unless a pull request has applied its current code.
-func (b *Branch) recheck(r *remote.Rollout, key string) {
+func (b *Branch) recheck(r *hosted.Rollout, key string) {
 	b.addPending(r, key)
 	b.Due = true
 }
 
 // replan has every stack of the branch's rollout planned again. A tip that could not be scanned is tried again too.
-func (b *Branch) replan(r *remote.Rollout) {
+func (b *Branch) replan(r *hosted.Rollout) {
 	for _, key := range r.Keys() {
 		b.addPending(r, key)
 	}
@@ -166,7 +166,7 @@ func (b *Branch) replan(r *remote.Rollout) {
 }
 
 // dropFinished removes the pending stacks that the branch's current rollout has applied or found unchanged.
-func (b *Branch) dropFinished(r *remote.Rollout) {
+func (b *Branch) dropFinished(r *hosted.Rollout) {
 	if r != nil && !r.Stale {
 		for _, key := range r.Finished() {
 			delete(b.Pending, key)
@@ -175,7 +175,7 @@ func (b *Branch) dropFinished(r *remote.Rollout) {
 }
 
 // addPending makes a stack pending if it is not yet, and returns its entry. r is the branch's current rollout, or nil.
-func (b *Branch) addPending(r *remote.Rollout, key string) *pendingStack {
+func (b *Branch) addPending(r *hosted.Rollout, key string) *pendingStack {
 	if b.Pending == nil {
 		b.Pending = map[string]*pendingStack{}
 	}
@@ -188,7 +188,7 @@ func (b *Branch) addPending(r *remote.Rollout, key string) *pendingStack {
 
 // ObservePush begins a branch's pass. It forgets the pending stacks that are finished, and consumes the queued
 // commands. It returns the requests that later steps must answer, and whether the pass must read the forge.
-func (st *State) ObservePush() (requests []remote.Command, needsForge bool) {
+func (st *State) ObservePush() (requests []hosted.Command, needsForge bool) {
 	if st.Repository.PlanOnly { // during a trial, the repository's other tool applies the branch's commits
 		st.Consumed = len(st.Commands)
 		return nil, false
@@ -210,7 +210,7 @@ func (st *State) pendingOf(key string) *pendingStack {
 
 // InheritPending gives a rollout's stacks what follows from the unapplied changes on their
 // branch: stricter requirements, and their former keys, state addresses and dependencies.
-func (st *State) InheritPending(r *remote.Rollout) {
+func (st *State) InheritPending(r *hosted.Rollout) {
 	st.inheritCutovers(r)
 	// A merged pull request's later rollouts are no longer compared with its base, so copy the
 	// former state addresses from the current rollout.
@@ -243,7 +243,7 @@ func (st *State) InheritPending(r *remote.Rollout) {
 // inheritCutovers records in a rollout the dependencies that the branch's unapplied changes take
 // away from stacks. For a pull request, it includes the base branch's pending stacks that the pull
 // request does not plan. A branch's own rollout already has every pending stack that still exists.
-func (st *State) inheritCutovers(r *remote.Rollout) {
+func (st *State) inheritCutovers(r *hosted.Rollout) {
 	cutovers := map[string][]string{}
 	for key, pending := range st.basePending {
 		isDeleted := slices.ContainsFunc(r.Removed, func(gone api.RemovedStack) bool { return coversRemoved(r, gone, key) })
@@ -270,7 +270,7 @@ func (st *State) inheritCutovers(r *remote.Rollout) {
 
 // combinePending returns the strictest requirements that the branch's unapplied changes put
 // on a stack, under its own key, its aliases and its former keys.
-func combinePending(pendingOf func(key string) *pendingStack, aliases aliasIndex, r *remote.Rollout, m *remote.Member) (all require.Set) {
+func combinePending(pendingOf func(key string) *pendingStack, aliases aliasIndex, r *hosted.Rollout, m *hosted.Member) (all require.Set) {
 	for _, key := range append(aliases.listKeys(m), formerKey(m, r.Removed)) {
 		all = all.Strictest(pendingOf(key).Set)
 	}
@@ -281,7 +281,7 @@ func combinePending(pendingOf func(key string) *pendingStack, aliases aliasIndex
 // on the base branch that is no longer pending.
 func (st *State) hasEndedRequirements() bool {
 	aliases := st.indexAliases()
-	return slices.ContainsFunc(st.Rollout.Members, func(m *remote.Member) bool {
+	return slices.ContainsFunc(st.Rollout.Members, func(m *hosted.Member) bool {
 		left := combinePending(st.pendingOf, aliases, st.Rollout, m)
 		return !m.Inherits.LoweredBy(left).IsZero() || len(left.Owners) < len(m.Inherits.Owners)
 	})

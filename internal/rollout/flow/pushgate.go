@@ -9,7 +9,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -22,7 +22,7 @@ type PushFacts struct {
 
 // sourceOf returns the merged pull request in which a pending stack's code was reviewed. It
 // returns nil if there is none, or if the rollout r is stale.
-func (b *Branch) sourceOf(r *remote.Rollout, m *remote.Member) *mergedSource {
+func (b *Branch) sourceOf(r *hosted.Rollout, m *hosted.Member) *mergedSource {
 	if pending := b.Pending[m.Key]; pending != nil && !r.Stale {
 		return pending.Source
 	}
@@ -42,7 +42,7 @@ func (st *State) ListSources() (all []forge.PullRequest) {
 
 // SourceRunToCompare returns the ID of the run that planned a stack in its merged pull
 // request, if the branch's plan of the stack has yet to be compared with that run's plan.
-func (b *Branch) SourceRunToCompare(r *remote.Rollout, m *remote.Member) (id string, needed bool) {
+func (b *Branch) SourceRunToCompare(r *hosted.Rollout, m *hosted.Member) (id string, needed bool) {
 	source := b.sourceOf(r, m)
 	_, compared := b.Within[m.Key]
 	canCompare := source != nil && m.HasPlan() && source.hasOperationOf(m.Operation)
@@ -69,7 +69,7 @@ func (st *State) CheckPushGate(facts PushFacts, users People) {
 
 // countReviews works out which approvals and named checks of merged pull requests count for the branch's plans in this pass.
 // After a plan has exceeded its preview (diverged), no plan counts as staying within its pull request's plan.
-func (b *Branch) countReviews(r *remote.Rollout, facts PushFacts, diverged bool, users People) {
+func (b *Branch) countReviews(r *hosted.Rollout, facts PushFacts, diverged bool, users People) {
 	maps.Copy(facts.Within, b.Within)
 	b.Within = facts.Within
 	if diverged {
@@ -90,8 +90,8 @@ func (st *State) SettlePushGate(users People) {
 
 // DecidePushRequest answers a request to approve or apply a branch's rollout. It returns an apply only if the gate
 // allows one. A comment on a merged pull request that names no stacks applies only that pull request's stacks.
-func (st *State) DecidePushRequest(c remote.Command, users People) *Apply {
-	if c.Verb == remote.VerbApprove {
+func (st *State) DecidePushRequest(c hosted.Command, users People) *Apply {
+	if c.Verb == hosted.VerbApprove {
 		st.approvePush(c.Push)
 		return nil
 	}
@@ -112,15 +112,15 @@ func (st *State) DecidePushRequest(c remote.Command, users People) *Apply {
 	}
 	switch {
 	case len(unknown) > 0:
-		refusals = []problem.Notice{{What: remote.LayerPlan, Message: "no planned stack matches " + unknown[0], Hint: "use a key of the rollout"}}
+		refusals = []problem.Notice{{What: hosted.LayerPlan, Message: "no planned stack matches " + unknown[0], Hint: "use a key of the rollout"}}
 	case c.Push.Login != "" && hasOperation(r, selected):
-		refusals = []problem.Notice{{What: remote.LayerRequester, Message: "the plans include a replace or destroy that was requested on the server", Hint: "apply it on the rollout's page"}}
+		refusals = []problem.Notice{{What: hosted.LayerRequester, Message: "the plans include a replace or destroy that was requested on the server", Hint: "apply it on the rollout's page"}}
 	case st.Diverged:
-		refusals = append(refusals, problem.Notice{What: remote.LayerPlan, Message: "a plan has changed since the request", Hint: "review the difference"})
+		refusals = append(refusals, problem.Notice{What: hosted.LayerPlan, Message: "a plan has changed since the request", Hint: "review the difference"})
 	case c.Push.Login != "" && (Command{unseen: st.plannedAfter(c.Push.Written)}).predatesPlans(selected):
 		refusals = append(refusals, earlyComment())
 	case len(refusals) == 0 && !slices.ContainsFunc(r.Unapplied(), func(key string) bool { return slices.Contains(selected, key) }):
-		refusals = []problem.Notice{{What: remote.LayerPlan, Message: "there is nothing to apply"}}
+		refusals = []problem.Notice{{What: hosted.LayerPlan, Message: "there is nothing to apply"}}
 	}
 	r.Requests++
 	return st.admitApply(&Apply{Selected: selected, requester: cmp.Or(c.Push.Login, c.Push.User.Name), request: c.Push}, refusals)
@@ -128,7 +128,7 @@ func (st *State) DecidePushRequest(c remote.Command, users People) *Apply {
 
 // listMergedReviews returns the approvals and checks that count for the branch's stacks, in two entries for each merged pull request. The
 // first entry has the stacks whose plans stay within the pull request's plans, and the second has the stacks whose plans exceed them.
-func (b *Branch) listMergedReviews(r *remote.Rollout, facts PushFacts, users People) (all []remote.MergedReview) {
+func (b *Branch) listMergedReviews(r *hosted.Rollout, facts PushFacts, users People) (all []hosted.MergedReview) {
 	index := map[int]int{}
 	for _, m := range r.Members {
 		source := b.sourceOf(r, m)
@@ -137,7 +137,7 @@ func (b *Branch) listMergedReviews(r *remote.Rollout, facts PushFacts, users Peo
 		}
 		if _, listed := index[source.PullRequest]; !listed {
 			read := facts.Reviews[source.PullRequest]
-			review := remote.MergedReview{
+			review := hosted.MergedReview{
 				PullRequest: v1.PullRequest{Number: source.PullRequest, Title: source.Title, URL: source.URL, Author: source.Author},
 				Pushers:     listPushers(r, source.Author, source.Pushers, read.Pushers),
 				Checks:      facts.Checks[source.PullRequest],
@@ -168,7 +168,7 @@ func (b *Branch) listMergedReviews(r *remote.Rollout, facts PushFacts, users Peo
 
 // splitApprovers returns the users whose approval of the merged pull request covers the
 // branch's plan of a stack, and the users whose approval does not cover that plan.
-func (p *pendingStack) splitApprovers(m *remote.Member, listed []forge.Review, pushers []string, users People) (covering, voided []string) {
+func (p *pendingStack) splitApprovers(m *hosted.Member, listed []forge.Review, pushers []string, users People) (covering, voided []string) {
 	s := p.Source
 	if s.Deletes {
 		return nil, nil
@@ -184,7 +184,7 @@ func (p *pendingStack) splitApprovers(m *remote.Member, listed []forge.Review, p
 // staysWithin reports whether the branch's plan of a stack has only changes that the merged pull
 // request's plan had too, so that the pull request's named checks still count. A later plan during
 // the apply is compared with the branch's plan, so the result holds for that plan too.
-func (b *Branch) staysWithin(m *remote.Member) bool {
+func (b *Branch) staysWithin(m *hosted.Member) bool {
 	if within, compared := b.Within[m.Key]; compared {
 		return within
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/rollout/require"
 )
 
@@ -131,21 +131,21 @@ func TestPushGateDuringAnApply(t *testing.T) {
 }
 
 func TestDecidePushRequest(t *testing.T) {
-	user := remote.PushRequest{Rollout: "current", User: v1.Approver{ID: "uma"}}
-	comment := remote.PushRequest{PullRequest: 5, Login: "bob"}
+	user := hosted.PushRequest{Rollout: "current", User: v1.Approver{ID: "uma"}}
+	comment := hosted.PushRequest{PullRequest: 5, Login: "bob"}
 	replaces := func(st *State) { dbOf(st).Operation = &api.Operation{Replace: []string{"a.b"}} }
 	justPlanned := func(st *State) { dbOf(st).PlanRead = st.Now }
 	for _, tc := range []struct {
 		name, stacks     string
 		given            setup
-		request          remote.PushRequest
+		request          hosted.PushRequest
 		users            staff
 		applies, refusal string
 	}{
 		{name: "a user applies all stacks", request: user, applies: "db dns"},
 		{name: "a comment applies its own", request: comment, applies: "db"},
 		{name: "a comment names another", request: comment, stacks: "dns", applies: "dns"},
-		{name: "a superseded rollout", request: remote.PushRequest{Rollout: "earlier"}},
+		{name: "a superseded rollout", request: hosted.PushRequest{Rollout: "earlier"}},
 		{name: "a failed lookup decides nothing", request: comment, users: staff{errForge}},
 		{name: "an unknown stack", request: user, stacks: "db other", refusal: "matches other"},
 		{name: "a user applies an operation", given: setup{replaces}, request: user, applies: "db dns"},
@@ -158,7 +158,7 @@ func TestDecidePushRequest(t *testing.T) {
 		{name: "a missing approval", given: setup{needsApproval}, request: user, refusal: "have 0"},
 	} {
 		st := tc.given.build(onBranch, withDNS, fromMerge)
-		a := st.DecidePushRequest(remote.Command{Verb: remote.VerbApply, Stacks: strings.Fields(tc.stacks), Push: &tc.request}, tc.users)
+		a := st.DecidePushRequest(hosted.Command{Verb: hosted.VerbApply, Stacks: strings.Fields(tc.stacks), Push: &tc.request}, tc.users)
 		expectEqual(t, tc.name, listSelected(a), strings.Fields(tc.applies))
 		expectText(t, tc.name, describeNotices(st.Rollout.Refusals), tc.refusal)
 	}

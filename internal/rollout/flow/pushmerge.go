@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/approval"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
@@ -51,13 +51,13 @@ type Contributor struct {
 	Failures  int
 
 	// The driver fills in the following fields when a decision needs them, such as [Branch.DeductPullRequests].
-	Rollout *remote.Rollout // empty if the pull request has no rollout
+	Rollout *hosted.Rollout // empty if the pull request has no rollout
 	Merged  []string        // the keys of the stacks that the merge commit affects; read only if [Branch.IsUnplannedMerge]
 	Same    []string        // the keys of the stacks in Rollout whose code is the same at the branch's tip
 }
 
 // describeSource returns what a branch's gate needs to know about how this pull request reviewed the stack m.
-func (c Contributor) describeSource(m *remote.Member) *mergedSource {
+func (c Contributor) describeSource(m *hosted.Member) *mergedSource {
 	pr := c.PullRequest
 	s := &mergedSource{
 		PullRequest: pr.Number,
@@ -145,13 +145,13 @@ func (b *Branch) IsUnplannedMerge(c Contributor) bool {
 }
 
 // HasPending reports whether any stack of a rollout is pending on the branch.
-func (b *Branch) HasPending(r *remote.Rollout) bool {
-	return slices.ContainsFunc(r.Members, func(m *remote.Member) bool { return b.Pending[m.Key] != nil })
+func (b *Branch) HasPending(r *hosted.Rollout) bool {
+	return slices.ContainsFunc(r.Members, func(m *hosted.Member) bool { return b.Pending[m.Key] != nil })
 }
 
 // DeductPullRequests drops the pending stacks that pull requests have already applied. For each remaining pending
 // stack, it finds the merged pull request whose approvals can count. stacks are the server's stacks, by key.
-func (b *Branch) DeductPullRequests(stacks map[string]remote.ServerStack, contributors []Contributor) {
+func (b *Branch) DeductPullRequests(stacks map[string]hosted.ServerStack, contributors []Contributor) {
 	applied := map[string]bool{}
 	sources := map[string]*mergedSource{}
 	// The keys whose rename is unfinished; an earlier apply under such a key says nothing about the stack's present state.
@@ -214,7 +214,7 @@ func (b *Branch) dropApplied(applied map[string]bool) {
 
 // AddMerge makes the stacks of a newly merged pull request pending, and takes over its unapplied imports and state removals.
 // This includes the stacks that only a command had named, and the stacks that the pull request applied and then reverted.
-func (b *Branch) AddMerge(r *remote.Rollout, c Contributor) {
+func (b *Branch) AddMerge(r *hosted.Rollout, c Contributor) {
 	if !b.isNewMerge(c) {
 		return
 	}
@@ -224,7 +224,7 @@ func (b *Branch) AddMerge(r *remote.Rollout, c Contributor) {
 		keys = rollout.Union(keys, slices.Concat(c.Merged, c.AppliedAtMerge))
 	}
 	for _, key := range c.AppliedAtMerge { // add the stacks that earlier commits of the pull request applied, which its last rollout may lack
-		if !slices.Contains(keys, key) && !slices.ContainsFunc(c.Rollout.Members, func(m *remote.Member) bool { return m.MovedFrom == key }) {
+		if !slices.Contains(keys, key) && !slices.ContainsFunc(c.Rollout.Members, func(m *hosted.Member) bool { return m.MovedFrom == key }) {
 			keys = append(keys, key)
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/report/comment"
 	"github.com/assize-iac/assize/internal/report/page"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/rollout/require"
 )
 
@@ -34,7 +34,7 @@ type pushReply struct {
 
 // RedirectReplies addresses a branch's unsent replies to the merged pull request on which the request was written.
 // It drops the replies to a request through the API, whose author reads the rollout instead.
-func (st *State) RedirectReplies(request *remote.PushRequest) {
+func (st *State) RedirectReplies(request *hosted.PushRequest) {
 	replies := st.Published.takeReplies()
 	if request != nil && request.PullRequest != 0 {
 		st.Push.queueReplies(request.PullRequest, replies)
@@ -59,7 +59,7 @@ func (b *Branch) forgetStatus() {
 }
 
 // showsTip reports whether r is a current rollout of the branch's newest commit.
-func (b *Branch) showsTip(r *remote.Rollout) bool {
+func (b *Branch) showsTip(r *hosted.Rollout) bool {
 	return r != nil && !r.Stale && cmp.Or(r.EnvBranch.Tip, r.Tip) == b.Tip
 }
 
@@ -70,7 +70,7 @@ func (st *State) RenderPushStatus() (c forge.Check, due bool) {
 	r := st.Rollout
 	switch {
 	case s.Due && s.WaitsFor != 0:
-		title := "Waiting for the apply of " + remote.HolderName(s.WaitsFor)
+		title := "Waiting for the apply of " + hosted.HolderName(s.WaitsFor)
 		c = forge.Check{State: forge.Pending, Title: title, Summary: title + ", whose comment gives the cause."}
 	case st.Push.showsTip(st.Rollout):
 		c = forge.Check{State: r.PushState(), Title: r.Verdict, Summary: report.RolloutHeading(r.Rollout), URL: r.URL}
@@ -102,7 +102,7 @@ type NoticeUpdate struct {
 
 // RenderNotices returns the comments to create or edit on pull requests that were merged without a complete
 // apply. It creates a comment only once the branch's plans confirm that the merge left changes unapplied.
-func (b *Branch) RenderNotices(r *remote.Rollout) (updates []NoticeUpdate) {
+func (b *Branch) RenderNotices(r *hosted.Rollout) (updates []NoticeUpdate) {
 	if len(b.Pending) == 0 && !b.Due {
 		maps.DeleteFunc(b.Notices, func(_ int, n *notice) bool { return n.Comment == 0 })
 	}
@@ -132,7 +132,7 @@ func (b *Branch) RenderNotices(r *remote.Rollout) (updates []NoticeUpdate) {
 	return updates
 }
 
-func renderNotice(r *remote.Rollout, left []string, plans string) string {
+func renderNotice(r *hosted.Rollout, left []string, plans string) string {
 	body := "**Merged without applying**, but nothing of its plans is left to apply now."
 	if len(left) > 0 {
 		body = "**Merged without applying** " + report.StackList(left) + ". The base branch is planned below."

@@ -6,12 +6,12 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
 // AddRequestedStacks makes the stacks pending that users have asked to plan on the branch,
 // and returns the remaining requests. A new request replaces the stack's earlier operation.
-func (b *Branch) AddRequestedStacks(r *remote.Rollout, requests []remote.Command) (others []remote.Command) {
+func (b *Branch) AddRequestedStacks(r *hosted.Rollout, requests []hosted.Command) (others []hosted.Command) {
 	for _, c := range requests {
 		switch {
 		case c.Push.Operation == nil:
@@ -35,7 +35,7 @@ func (b *Branch) AddRequestedStacks(r *remote.Rollout, requests []remote.Command
 
 // completeRequests forgets the requested replacements (-replace) that the branch's rollout
 // has applied, so that no later plan repeats them.
-func (b *Branch) completeRequests(r *remote.Rollout) {
+func (b *Branch) completeRequests(r *hosted.Rollout) {
 	if r == nil {
 		return
 	}
@@ -58,7 +58,7 @@ func (b *Branch) completeRequests(r *remote.Rollout) {
 
 // withdrawRequests withdraws the replacements and destroys that users have requested, because the branch has a
 // new commit. Otherwise they would become part of the rollout of that push, whose author does not expect them.
-func (b *Branch) withdrawRequests(r *remote.Rollout) {
+func (b *Branch) withdrawRequests(r *hosted.Rollout) {
 	for key, pending := range b.Pending {
 		pending.Requested = false
 		if !pending.Operation.HasOptions() {
@@ -72,7 +72,7 @@ func (b *Branch) withdrawRequests(r *remote.Rollout) {
 
 // AddRequestedOperations gives each stack of a branch's new rollout the operation that a user has
 // requested for it, and the imports and state removals that merged pull requests have left unapplied.
-func (b *Branch) AddRequestedOperations(r *remote.Rollout) {
+func (b *Branch) AddRequestedOperations(r *hosted.Rollout) {
 	for _, m := range r.Members {
 		pending := b.Pending[m.Key]
 		if pending == nil {
@@ -90,8 +90,8 @@ func (b *Branch) AddRequestedOperations(r *remote.Rollout) {
 }
 
 // hasOperation reports whether any of the stacks with the given keys is planned with an option such as -replace or -destroy.
-func hasOperation(r *remote.Rollout, keys []string) bool {
-	return slices.ContainsFunc(r.Members, func(m *remote.Member) bool {
+func hasOperation(r *hosted.Rollout, keys []string) bool {
+	return slices.ContainsFunc(r.Members, func(m *hosted.Member) bool {
 		return m.Operation != nil && m.Operation.HasOptions() && slices.Contains(keys, m.Key)
 	})
 }

@@ -8,24 +8,24 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/rollout/require"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
 // SelectChanges returns the selection of the branch's stacks that differ between commit and its ancestor from.
-func (st *State) SelectChanges(from, commit string) remote.Selection {
-	s := remote.Selection{Commit: commit, Trusted: from, Diff: true, States: st.ListStates()}
+func (st *State) SelectChanges(from, commit string) hosted.Selection {
+	s := hosted.Selection{Commit: commit, Trusted: from, Diff: true, States: st.ListStates()}
 	if st.EnvBranch.Name != "" {
 		s.Trusted = st.FetchedTip
-		s.EnvBranch = remote.EnvBranch{Name: st.EnvBranch.Name, Tip: commit, Base: from}
+		s.EnvBranch = hosted.EnvBranch{Name: st.EnvBranch.Name, Tip: commit, Base: from}
 	}
 	return s
 }
 
 // ObserveTips reports whether the branch has a new commit that must be compared with the last scanned commit (newTip). For an
 // environment branch, it also reports whether the default branch has changed, from which its settings and policies come (newSettings).
-func (b *Branch) ObserveTips(r *remote.Rollout, f Facts) (newTip, newSettings bool) {
+func (b *Branch) ObserveTips(r *hosted.Rollout, f Facts) (newTip, newSettings bool) {
 	newSettings = r != nil && f.EnvBranch.Name != "" && r.Tip != f.FetchedTip
 	if newSettings { // scan an unreadable tip again, because a fault on the default branch may have been the cause
 		b.Tip = b.Scanned
@@ -41,17 +41,17 @@ func (b *Branch) ObserveTips(r *remote.Rollout, f Facts) (newTip, newSettings bo
 type TipChanges struct {
 	Unknown bool     // the comparison failed, so every stack counts as changed
 	Commits []string // the new commits, newest first
-	Members []*remote.Member
+	Members []*hosted.Member
 	Renamed map[string]string // the former key of each renamed stack, by its new key
 	Removed []api.RemovedStack
 }
 
 // AddTipChanges makes the stacks pending that have changed up to the branch's new tip, and
 // outdates the rollout r if it has planned one of them. r may be nil.
-func (b *Branch) AddTipChanges(r *remote.Rollout, tip string, found TipChanges) {
+func (b *Branch) AddTipChanges(r *hosted.Rollout, tip string, found TipChanges) {
 	if found.Unknown {
 		b.Warning = fmt.Sprintf("every stack is planned, because the changes since commit %.8s could not be determined", b.Scanned)
-		found.Members = []*remote.Member{{RolloutStack: v1.RolloutStack{Key: allStacks}}}
+		found.Members = []*hosted.Member{{RolloutStack: v1.RolloutStack{Key: allStacks}}}
 	}
 	if len(b.Pending) == 0 && !b.Due {
 		b.Commits = nil
@@ -94,7 +94,7 @@ func (b *Branch) AddTipChanges(r *remote.Rollout, tip string, found TipChanges) 
 
 // keptRequirements returns the requirements that hold for a stack until its change on the branch is
 // applied: the code owners of the changed files, and any requirements that the change itself has lowered.
-func keptRequirements(m *remote.Member) require.Set {
+func keptRequirements(m *hosted.Member) require.Set {
 	kept := m.Lowers
 	// If only the stack's settings changed, keep only the number of approvals: a check or team
 	// that no longer exists would block the stack for ever.
@@ -108,7 +108,7 @@ func keptRequirements(m *remote.Member) require.Set {
 // AddUnreadChanges completes a pull request's copy of its base branch's record with commits that the branch's own subject has
 // not read yet. It does so only if those commits have lowered a requirement or removed a dependency.
 func (b *Branch) AddUnreadChanges(found TipChanges) {
-	if slices.ContainsFunc(found.Members, func(m *remote.Member) bool { return !m.Lowers.IsZero() || len(m.FormerDependencies) > 0 }) {
+	if slices.ContainsFunc(found.Members, func(m *hosted.Member) bool { return !m.Lowers.IsZero() || len(m.FormerDependencies) > 0 }) {
 		updated := *b
 		updated.AddTipChanges(nil, "", found)
 		b.Pending = updated.Pending
@@ -133,7 +133,7 @@ func (st *State) NeedsRebase() bool {
 
 // RebasePush keeps the branch's plans if they still hold under the new settings and policies, and outdates
 // them otherwise. next has the current rollout's stacks and commit, resolved under the new settings.
-func (st *State) RebasePush(next *remote.Rollout) {
+func (st *State) RebasePush(next *hosted.Rollout) {
 	for _, m := range next.Members {
 		m.Behind = false // comparing the old and the new tip has already shown that the stack is unchanged
 	}

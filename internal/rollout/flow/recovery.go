@@ -5,7 +5,7 @@ import (
 	"time"
 
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -17,7 +17,7 @@ const VerbRewrite = "rewrite"
 // under way. After a pass that may have written to the forge without saving its record, it has the checks and comments written again.
 func (st *State) Recover(resumed *time.Time, abandoned bool) {
 	st.dropRestoredRequests(resumed)
-	if abandoned || st.Failures > 0 || slices.ContainsFunc(st.Commands, func(c remote.Command) bool { return c.Verb == VerbRewrite }) {
+	if abandoned || st.Failures > 0 || slices.ContainsFunc(st.Commands, func(c hosted.Command) bool { return c.Verb == VerbRewrite }) {
 		st.forgetPublished()
 	}
 }
@@ -34,7 +34,7 @@ const restoredCommandReply = "**Commands ignored:** the server was restored from
 	"those from before it was resumed. Comment `assize plan`, review the plans, and repeat the commands that you still want."
 
 func restoredRefusal() problem.Notice {
-	return problem.Notice{What: remote.LayerPlan, Message: "the server was restored from a backup, and may already have applied these changes",
+	return problem.Notice{What: hosted.LayerPlan, Message: "the server was restored from a backup, and may already have applied these changes",
 		Hint: "check that the states are current, review the plans, then comment `assize apply` or apply on the rollout's page"}
 }
 

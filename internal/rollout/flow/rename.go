@@ -9,13 +9,13 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/report"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
 // PreviewRenames returns the server's stacks by key, as they will be after the pull request's renames are merged. A new key that
 // has no state of its own takes over the server stack of its former key. It adds a warning to the rollout for each such takeover.
-func (st *State) PreviewRenames(r *remote.Rollout, renamed map[string]string, withState []string) map[string]remote.ServerStack {
+func (st *State) PreviewRenames(r *hosted.Rollout, renamed map[string]string, withState []string) map[string]hosted.ServerStack {
 	stacks := maps.Clone(st.Stacks)
 	for _, m := range r.Members {
 		from := renamed[m.Key]
@@ -54,7 +54,7 @@ func (st *State) PreviewRenames(r *remote.Rollout, renamed map[string]string, wi
 
 // SelectRenames returns the renamed stacks of a merged pull request that must now take over the
 // server stack of their former key. It replies about each rename that cannot be completed safely.
-func (st *State) SelectRenames() (renamed []*remote.Member) {
+func (st *State) SelectRenames() (renamed []*hosted.Member) {
 	r := st.Rollout
 	if r == nil || st.PullRequest.Base != r.BaseBranch(st.DefaultBranch) {
 		return nil
@@ -77,11 +77,11 @@ func (st *State) SelectRenames() (renamed []*remote.Member) {
 // SelectLateRenames returns the members whose declared rename of a local state must be completed because their commit
 // has reached its branch. After a direct push or an unplanned merge, nothing else would complete these renames. It
 // returns none unless the commit is the branch's tip, because a later commit may have reverted the rename.
-func (st *State) SelectLateRenames(commit string, members []*remote.Member) []*remote.Member {
+func (st *State) SelectLateRenames(commit string, members []*hosted.Member) []*hosted.Member {
 	if (st.Kind != v1.RolloutPush && !st.IsMergedIntoApplyBase()) || commit != st.PushedTip() {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(members), func(m *remote.Member) bool { return m.State.Type != "local" || !m.DeclaresRename() })
+	return slices.DeleteFunc(slices.Clone(members), func(m *hosted.Member) bool { return m.State.Type != "local" || !m.DeclaresRename() })
 }
 
 // MayHaveRenamed reports whether another pull request renames stacks, and may have been merged without the server
@@ -92,24 +92,24 @@ func (st *State) MayHaveRenamed(c Contributor) bool {
 }
 
 // ReportUnmoved replies that a renamed stack has not received the state of its former key, and says how to copy that state.
-func (st *State) ReportUnmoved(m *remote.Member) {
+func (st *State) ReportUnmoved(m *hosted.Member) {
 	st.queueReply("**The state of " + report.Code(m.MovedFrom) + " was not moved:** the merged commit was not planned, its plan had changes, or " + report.Code(m.Key) +
 		" has its own state. Copy it with `assize state pull` and `assize state push`.")
 }
 
 // awaitsRename reports whether a renamed member has a local state that the server still stores under the member's former key.
-func (st *State) awaitsRename(m *remote.Member) bool {
+func (st *State) awaitsRename(m *hosted.Member) bool {
 	return m.State.Type == "local" && st.usesFormerStack(m)
 }
 
-func (st *State) usesFormerStack(m *remote.Member) bool {
+func (st *State) usesFormerStack(m *hosted.Member) bool {
 	hasFormerStack := m.Stack != "" && m.Stack == st.Stacks[m.MovedFrom].Stack
 	return hasFormerStack && (m.State.Type == "local" || st.Stacks[m.Key].Stack != "")
 }
 
 // serverStackOf returns the server stack in which a member's runs execute. Until a rename is
 // completed, that is the stack of the member's former key.
-func (st *State) serverStackOf(m *remote.Member) remote.ServerStack {
+func (st *State) serverStackOf(m *hosted.Member) hosted.ServerStack {
 	if former := st.Stacks[m.MovedFrom]; m.Stack != "" && m.Stack == former.Stack {
 		return former
 	}
@@ -131,7 +131,7 @@ func (st *State) ObserveRenames() {
 
 // RefuseMissedRename returns a failed rollout instead of r if the pull request renames a stack, but was merged
 // before the rename was planned. The new key then has no state, and applying it would create every resource again.
-func (st *State) RefuseMissedRename(r *remote.Rollout) *remote.Rollout {
+func (st *State) RefuseMissedRename(r *hosted.Rollout) *hosted.Rollout {
 	i := slices.IndexFunc(r.Members, st.awaitsRename)
 	if i < 0 {
 		return r
@@ -141,17 +141,17 @@ func (st *State) RefuseMissedRename(r *remote.Rollout) *remote.Rollout {
 	if !r.Rules.OnMerge { // this repository applies before merging, so no rollout will show the error; reply instead
 		st.queueReply("**Rename incomplete:** " + report.Prose(message))
 	}
-	return &remote.Rollout{Tip: r.Tip, EnvBranch: r.EnvBranch, Rules: r.Rules, Rollout: v1.Rollout{Commit: r.Commit, BaseCommit: r.BaseCommit, Error: message}}
+	return &hosted.Rollout{Tip: r.Tip, EnvBranch: r.EnvBranch, Rules: r.Rules, Rollout: v1.Rollout{Commit: r.Commit, BaseCommit: r.BaseCommit, Error: message}}
 }
 
 // HasPendingRename reports whether any stack of a rollout has been renamed on its branch, and has not been applied since.
-func (st *State) HasPendingRename(r *remote.Rollout) bool {
-	return slices.ContainsFunc(r.Members, func(m *remote.Member) bool { return st.pendingOf(m.Key).RenamedFrom != "" })
+func (st *State) HasPendingRename(r *hosted.Rollout) bool {
+	return slices.ContainsFunc(r.Members, func(m *hosted.Member) bool { return st.pendingOf(m.Key).RenamedFrom != "" })
 }
 
 // FailUnmovedStacks fails the renamed stacks that have not received the state of their former key, because
 // an apply would create every resource again. withState are the keys for which the server holds a state.
-func (st *State) FailUnmovedStacks(r *remote.Rollout, withState []string) {
+func (st *State) FailUnmovedStacks(r *hosted.Rollout, withState []string) {
 	for _, m := range r.Members {
 		if from := st.pendingOf(m.Key).RenamedFrom; slices.Contains(withState, from) && !slices.Contains(withState, m.Key) {
 			m.Status = api.StackFailed
@@ -161,7 +161,7 @@ func (st *State) FailUnmovedStacks(r *remote.Rollout, withState []string) {
 }
 
 // formerKey returns the key that a stack had before a change renamed it, or "" if the change does not rename the stack.
-func formerKey(m *remote.Member, removed []api.RemovedStack) string {
+func formerKey(m *hosted.Member, removed []api.RemovedStack) string {
 	directory, _, _ := strings.Cut(m.Key, ":")
 	for _, gone := range removed {
 		if gone.RenamedTo == directory && m.MovedFrom == "" {

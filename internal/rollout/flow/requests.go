@@ -5,7 +5,7 @@ import (
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
 )
 
@@ -96,7 +96,7 @@ func (rq *Requests) setForceUnlock(key, lockID string) {
 }
 
 // declineEditsOf leaves the imports and state removals that a stack has inherited from merged pull requests out of its next plans.
-func (rq *Requests) declineEditsOf(m *remote.Member) {
+func (rq *Requests) declineEditsOf(m *hosted.Member) {
 	if rq.DeclinedEdits == nil {
 		rq.DeclinedEdits = map[string]string{}
 	}

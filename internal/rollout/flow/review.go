@@ -7,7 +7,7 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/approval"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -23,13 +23,13 @@ type ReviewFacts struct {
 type reviewFacts struct {
 	ReviewFacts
 	standing  []approval.Entry
-	approvers remote.Approvers
+	approvers hosted.Approvers
 }
 
 // ObserveObjections stores in the rollout the reviewers whose request for changes still
 // stands. listed are the reviews as the forge lists them.
 func (st *State) ObserveObjections(listed []forge.Review, users People) error {
-	st.Rollout.ChangesRequestedBy = remote.Objectors(users, listed)
+	st.Rollout.ChangesRequestedBy = hosted.Objectors(users, listed)
 	return users.Err()
 }
 
@@ -55,7 +55,7 @@ func (st *State) observeReviewFacts(facts ReviewFacts, users People) {
 
 // count works out whose approvals count for each stack in this pass. The author cannot approve, and neither can the users who
 // requested an operation or, with apply.four_eyes, the users who pushed.
-func (rv *Reviews) count(r *remote.Rollout, pr forge.PullRequest, facts ReviewFacts, requesters []string, users People) {
+func (rv *Reviews) count(r *hosted.Rollout, pr forge.PullRequest, facts ReviewFacts, requesters []string, users People) {
 	r.Pushers = listPushers(r, pr.Author, rv.Pushers, facts.Pushers)
 	rv.Pushers = rollout.Union(rv.Pushers, r.Pushers)
 	rv.counted = &reviewFacts{ReviewFacts: facts}
@@ -79,11 +79,11 @@ func (st *State) reviewRefusals(users People, selected []string) []problem.Notic
 		refusals = append(refusals, r.BypassRefusals(*facts.Status, st.Reviews.mergeConsent(), facts.approvers, selected)...)
 	}
 	if facts.PushersError != nil {
-		refusals = append(refusals, problem.Notice{What: remote.LayerReview,
+		refusals = append(refusals, problem.Notice{What: hosted.LayerReview,
 			Message: "apply.four_eyes cannot tell who pushed: " + facts.PushersError.Error(), Hint: "check that the forge lets Assize read the repository's activity"})
 	}
 	if facts.StatusError != nil {
-		refusals = append(refusals, problem.Notice{What: remote.LayerReview,
+		refusals = append(refusals, problem.Notice{What: hosted.LayerReview,
 			Message: "cannot read the checks and branch protection: " + facts.StatusError.Error(), Hint: problem.Hint(facts.StatusError)})
 	}
 	return refusals
@@ -115,5 +115,5 @@ func (st *State) allowPlans() {
 }
 
 func (st *State) hasAllCode(e approval.Entry) bool {
-	return !slices.ContainsFunc(st.Rollout.Members, func(m *remote.Member) bool { return !e.HasCode(st.Reviews.planOf(st.PullRequest.Head, m)) })
+	return !slices.ContainsFunc(st.Rollout.Members, func(m *hosted.Member) bool { return !e.HasCode(st.Reviews.planOf(st.PullRequest.Head, m)) })
 }

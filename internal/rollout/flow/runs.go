@@ -6,13 +6,13 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/report"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
 )
 
 // SelectChangedRuns returns the stacks whose runs have changed since the last pass, so that
 // the driver must read those runs again. It fails a stack whose run has disappeared.
-func (st *State) SelectChangedRuns(runs []remote.RunProgress) (changed []*remote.Member) {
+func (st *State) SelectChangedRuns(runs []hosted.RunProgress) (changed []*hosted.Member) {
 	r := st.Rollout
 	events := map[string]int{}
 	for _, x := range runs {
@@ -39,12 +39,12 @@ func (st *State) SelectChangedRuns(runs []remote.RunProgress) (changed []*remote
 }
 
 // HasNewPlan reports whether a stack's run has finished a plan that the rollout has not read yet.
-func HasNewPlan(m *remote.Member, x *run.Remote) bool {
+func HasNewPlan(m *hosted.Member, x *run.Remote) bool {
 	return m.Is(v1.StackPlanning) && x.Files[run.FileResults] != "" && !x.Expired
 }
 
 // ObserveRun updates a stack's status, blockers and overrides from its run.
-func (st *State) ObserveRun(m *remote.Member, x *run.Remote, conditions run.Conditions) {
+func (st *State) ObserveRun(m *hosted.Member, x *run.Remote, conditions run.Conditions) {
 	if HasNewPlan(m, x) {
 		m.PlanRead = st.Now
 		st.newPlans = append(st.newPlans, m.Key)
@@ -64,7 +64,7 @@ func (st *State) ObserveRun(m *remote.Member, x *run.Remote, conditions run.Cond
 func (st *State) SettleRuns() {
 	r := st.Rollout
 	if r.Selected != nil && !r.Stale {
-		if slices.ContainsFunc(r.Members.Needed(r.Selected), func(m *remote.Member) bool { return m.HasPlan() && st.isRelinked(m) }) {
+		if slices.ContainsFunc(r.Members.Needed(r.Selected), func(m *hosted.Member) bool { return m.HasPlan() && st.isRelinked(m) }) {
 			outdate(st.Rollout, baseChanged)
 		}
 		st.haltApply(r.StackRefusals())
@@ -100,7 +100,7 @@ func (st *State) hasFinishedPlanning() bool {
 
 // SelectMoveCandidates returns the stacks whose plans the driver must search for resources that seem to have
 // moved between stacks without a declared move. It returns them only in the pass that finishes planning.
-func (st *State) SelectMoveCandidates() remote.Members {
+func (st *State) SelectMoveCandidates() hosted.Members {
 	if !st.hasFinishedPlanning() {
 		return nil
 	}
@@ -108,7 +108,7 @@ func (st *State) SelectMoveCandidates() remote.Members {
 }
 
 // SelectApplies returns the stacks of the apply in progress that must now be planned again, or applied.
-func (st *State) SelectApplies() (replan, apply []*remote.Member) {
+func (st *State) SelectApplies() (replan, apply []*hosted.Member) {
 	st.releaseSecrets()
 	if st.Rollout.Selected != nil {
 		st.haltApply(st.Rollout.StackRefusals())
@@ -128,13 +128,13 @@ func (st *State) ReleaseRun(x *run.Remote, by run.Actor, conditions run.Conditio
 // A Stop tells the driver to end a run that the rollout no longer needs. With KeepPlan, the
 // driver only takes back the run's queued apply, because the rollout's apply was stopped.
 type Stop struct {
-	remote.RunProgress
+	hosted.RunProgress
 	KeepPlan bool
 }
 
 // SelectStops returns the runs to end because the rollout no longer needs them, and the runs
 // whose queued apply must be taken back. A run that is already applying is never stopped.
-func (st *State) SelectStops(runs []remote.RunProgress) (stops []Stop) {
+func (st *State) SelectStops(runs []hosted.RunProgress) (stops []Stop) {
 	r := st.Rollout
 	current := map[string]bool{}
 	for _, m := range r.Members {

@@ -7,7 +7,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
 // This file decides which approvals stay valid after a push (docs/reference/pull-requests.md#keep-approvals-after-a-push).
@@ -44,7 +44,7 @@ func (c sameCode) listHeads(head, key string) []string {
 
 // ListApprovedHeads returns the earlier head commits that have an approval and have not been compared
 // with the rollout's head yet. The driver compares each of them, and calls [Reviews.ObserveCode].
-func (rv *Reviews) ListApprovedHeads(r *remote.Rollout, pr forge.PullRequest, baseTip string, reviews []forge.Review) (heads []string) {
+func (rv *Reviews) ListApprovedHeads(r *hosted.Rollout, pr forge.PullRequest, baseTip string, reviews []forge.Review) (heads []string) {
 	if !pr.Open || r.Stale || r.Error != "" {
 		return nil
 	}
@@ -73,13 +73,13 @@ func (rv *Reviews) ListApprovedHeads(r *remote.Rollout, pr forge.PullRequest, ba
 type CodeChange struct {
 	None     bool
 	Stacks   []api.Stack // the stacks that could be compared, which excludes deleted and renamed stacks
-	Affected []*remote.Member
+	Affected []*hosted.Member
 	HasData  bool // a file other than configuration or Markdown differs, which a stack may read as data
 }
 
 // listUnchanged returns the keys of the members whose input files are certainly the same in the approved and the current code.
-func (c CodeChange) listUnchanged(members []*remote.Member) (keys []string) {
-	affected := remote.Rollout{Members: c.Affected}
+func (c CodeChange) listUnchanged(members []*hosted.Member) (keys []string) {
+	affected := hosted.Rollout{Members: c.Affected}
 	for _, m := range members {
 		compared := slices.ContainsFunc(c.Stacks, func(s api.Stack) bool { return s.Key == m.Key })
 		mayReadChange := !m.KnowsFiles || m.MayReadFiles && c.HasData
@@ -91,7 +91,7 @@ func (c CodeChange) listUnchanged(members []*remote.Member) (keys []string) {
 }
 
 // ObserveCode records which stacks have the same code in the rollout's head as in an earlier, approved head.
-func (rv *Reviews) ObserveCode(r *remote.Rollout, approved string, change CodeChange) {
+func (rv *Reviews) ObserveCode(r *hosted.Rollout, approved string, change CodeChange) {
 	same := change.listUnchanged(r.Members)
 	if change.None {
 		same = []string{allStacks}
@@ -102,12 +102,12 @@ func (rv *Reviews) ObserveCode(r *remote.Rollout, approved string, change CodeCh
 
 // suggestKeeping returns an addition to the hint for a missing approval, if apply.keep_approvals
 // is off and would have kept an earlier approval valid. Otherwise it returns "".
-func (rv *Reviews) suggestKeeping(r *remote.Rollout, pr forge.PullRequest) string {
+func (rv *Reviews) suggestKeeping(r *hosted.Rollout, pr forge.PullRequest) string {
 	if rv.SameCode.Counts || !pr.Open {
 		return ""
 	}
 	for _, e := range rv.counted.standing {
-		isLost := func(m *remote.Member) bool {
+		isLost := func(m *hosted.Member) bool {
 			return !e.Covers(describePlan(m, rv.SameCode.listHeads(pr.Head, m.Key)))
 		}
 		if len(rv.SameCode.Keys[e.Head]) > 0 && !slices.ContainsFunc(r.Members, isLost) {

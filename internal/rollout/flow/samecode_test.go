@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
 func keepsApprovals(st *State) { st.Rollout.Rules.KeepApprovals = true }
@@ -52,7 +52,7 @@ func TestKeepApprovals(t *testing.T) {
 	edited := func(key string) func(*State) {
 		m := newMember(key)
 		m.Reasons = []api.Reason{api.ReasonSettings}
-		return comparedCode(CodeChange{Stacks: []api.Stack{{Key: "db"}, {Key: "dns"}}, Affected: []*remote.Member{m}})
+		return comparedCode(CodeChange{Stacks: []api.Stack{{Key: "db"}, {Key: "dns"}}, Affected: []*hosted.Member{m}})
 	}
 	unknownFiles := func(st *State) { dbOf(st).KnowsFiles = false }
 	mayRead := func(st *State) { dbOf(st).MayReadFiles = true }

@@ -2,7 +2,7 @@ package flow
 
 import (
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -27,20 +27,20 @@ func (st *State) releaseSecrets() {
 // Without that refusal, a pull request whose stacks require no approval could get the apply-only variables by applying.
 func (st *State) requireSecretsApproval(refusals []problem.Notice, selected []string) []problem.Notice {
 	if !st.Repository.WithholdsSecrets || st.Rollout.Members.HasApproval(st.counted.approvers, selected) ||
-		problem.HasNotice(refusals, remote.ApprovalsMissing) {
+		problem.HasNotice(refusals, hosted.ApprovalsMissing) {
 		return refusals
 	}
 	message := "this repository withholds secrets until the pull request is approved"
 	if len(st.Rollout.Voided) > 0 {
 		message += ", and earlier approvals no longer count because a plan has changed"
 	}
-	return append(refusals, problem.Notice{What: remote.LayerReview, Message: message, Hint: st.Rollout.ReviewHint()})
+	return append(refusals, problem.Notice{What: hosted.LayerReview, Message: message, Hint: st.Rollout.ReviewHint()})
 }
 
 // MayReadOtherState reports whether a stack's plan could read another stack's state, and so must wait while secrets are
 // withheld. A state holds the secrets that its stack was given or has read, and masking cannot stop code that encodes them.
 // shared means that the server shares other states with the stack, and hasState that the server holds a state for the stack.
-func (st *State) MayReadOtherState(m *remote.Member, shared, hasState bool) bool {
+func (st *State) MayReadOtherState(m *hosted.Member, shared, hasState bool) bool {
 	// A new stack can find an existing state: that of a deleted stack, or of the workspace that the new stack names.
 	inherited := m.Added && hasState
 	hasOtherUser := shared || inherited || m.SharesState

@@ -3,7 +3,7 @@ package flow
 import (
 	"testing"
 
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
 )
 
@@ -29,22 +29,22 @@ func TestWithholdsSecrets(t *testing.T) {
 func TestMayReadOtherState(t *testing.T) {
 	for _, tc := range []struct {
 		name                      string
-		member                    remote.Member
+		member                    hosted.Member
 		shared, hasState, applied bool
 		want                      bool
 	}{
 		{name: "its own state", hasState: true},
-		{name: "a new stack", member: remote.Member{Added: true}},
-		{name: "a new stack inherits a state", member: remote.Member{Added: true}, hasState: true, want: true},
+		{name: "a new stack", member: hosted.Member{Added: true}},
+		{name: "a new stack inherits a state", member: hosted.Member{Added: true}, hasState: true, want: true},
 		{name: "the server shares one", shared: true, want: true},
-		{name: "its code reads one", member: remote.Member{SharesState: true}, want: true},
-		{name: "it takes another key's", member: remote.Member{MovedFrom: "old"}, want: true},
-		{name: "it changes its backend", member: remote.Member{LeavesState: true}, want: true},
-		{name: "it has a dependency", member: remote.Member{Upstream: []run.Upstream{{Key: "net"}}}, want: true},
+		{name: "its code reads one", member: hosted.Member{SharesState: true}, want: true},
+		{name: "it takes another key's", member: hosted.Member{MovedFrom: "old"}, want: true},
+		{name: "it changes its backend", member: hosted.Member{LeavesState: true}, want: true},
+		{name: "it has a dependency", member: hosted.Member{Upstream: []run.Upstream{{Key: "net"}}}, want: true},
 		{name: "an unmerged apply may have read one", applied: true, want: true},
 	} {
 		st := setup{}.build()
-		st.Stacks["db"] = remote.ServerStack{Applied: tc.applied}
+		st.Stacks["db"] = hosted.ServerStack{Applied: tc.applied}
 		tc.member.Key = "db"
 		expectEqual(t, tc.name, st.MayReadOtherState(&tc.member, tc.shared, tc.hasState), tc.want)
 	}

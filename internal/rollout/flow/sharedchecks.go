@@ -7,7 +7,7 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
 // DependsOnSiblings reports whether a check has changed, and the driver must read the other pull
@@ -22,10 +22,10 @@ func (st *State) mayYieldChecks() bool {
 
 // DecideChecks returns the checks to write to the forge, and counts them as published. siblings are the other pull
 // requests with the same head commit. They share its checks, so their results can keep a check from passing.
-func (st *State) DecideChecks(checks []forge.Check, siblings []remote.Sibling) []forge.Check {
+func (st *State) DecideChecks(checks []forge.Check, siblings []hosted.Sibling) []forge.Check {
 	var shared []forge.Check
 	for _, own := range checks {
-		c := remote.ShareCheck(own, siblings)
+		c := hosted.ShareCheck(own, siblings)
 		if c.State != own.State {
 			st.ScheduleAfter(st.Poll) // poll, because no event comes from a sibling that is closed before the server has read it
 		}
@@ -36,7 +36,7 @@ func (st *State) DecideChecks(checks []forge.Check, siblings []remote.Sibling) [
 
 // replaceChecks counts the checks as published, and returns the checks that have changed. Passing checks come last:
 // GitLab requires no check by name, so it would allow the merge if a passing check stood alone for a moment.
-func (pub *Publisher) replaceChecks(r *remote.Rollout, checks []forge.Check) (changed []forge.Check) {
+func (pub *Publisher) replaceChecks(r *hosted.Rollout, checks []forge.Check) (changed []forge.Check) {
 	digests := map[string]string{}
 	var passes []forge.Check
 	for _, c := range checks {

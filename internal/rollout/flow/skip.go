@@ -9,7 +9,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/report"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
@@ -20,7 +20,7 @@ import (
 // every stack that the skip holds back, including dependents. Outdated plans are no reason to
 // refuse a skip, because a merge could apply the stack while the user waits for new plans.
 func (st *State) DecideSkip(c Command, users People) error {
-	r := cmp.Or(st.Rollout, &remote.Rollout{})
+	r := cmp.Or(st.Rollout, &hosted.Rollout{})
 	keys, unknown := chooseKeys(r.Members.OwnKeys(), c.Stacks)
 	if len(unknown) > 0 {
 		st.refuseCommand(c, "no planned stack matches "+report.StackList(unknown)+suggestKey(unknown[0], r.Members.OwnKeys())+".")
@@ -53,7 +53,7 @@ func (st *State) DecideSkip(c Command, users People) error {
 
 // followSkips extends each skip to the key that the skipped stack has in the new rollout r.
 // The key can change, for example after a rename on the base branch.
-func (rq *Requests) followSkips(stacks map[string]remote.ServerStack, r *remote.Rollout) {
+func (rq *Requests) followSkips(stacks map[string]hosted.ServerStack, r *hosted.Rollout) {
 	for _, key := range slices.Sorted(maps.Keys(rq.Skips)) {
 		if m := findMember(r, stacks[key]); m != nil && m.Key != key {
 			rq.Skips[m.Key] = rq.Skips[key]
@@ -63,12 +63,12 @@ func (rq *Requests) followSkips(stacks map[string]remote.ServerStack, r *remote.
 
 // noteEarlierSkips warns the reviewers if a rollout plans, or depends on, a stack that a
 // merged pull request skipped and that is still unapplied.
-func (st *State) noteEarlierSkips(r *remote.Rollout) {
+func (st *State) noteEarlierSkips(r *hosted.Rollout) {
 	for _, key := range slices.Sorted(maps.Keys(st.baseSkips)) {
-		reads := func(m *remote.Member) bool {
+		reads := func(m *hosted.Member) bool {
 			return slices.ContainsFunc(m.Upstream, func(u run.Upstream) bool { return u.Key == key })
 		}
-		skipped := remote.HolderName(st.baseSkips[key]) + " skipped " + key + ", which is still pending; "
+		skipped := hosted.HolderName(st.baseSkips[key]) + " skipped " + key + ", which is still pending; "
 		if r.Member(key) != nil {
 			r.Warnings = append(r.Warnings, skipped+"this plan includes those changes")
 		} else if slices.ContainsFunc(r.Members, reads) {
@@ -111,10 +111,10 @@ func (st *State) resolveExclusions(c *Command) bool {
 	if len(c.Except) == 0 {
 		return true
 	}
-	candidates := cmp.Or(st.Rollout, &remote.Rollout{}).Members.ApplicableKeys()
-	if c.Verb == remote.VerbPlan || c.Verb == remote.VerbDestroy {
+	candidates := cmp.Or(st.Rollout, &hosted.Rollout{}).Members.ApplicableKeys()
+	if c.Verb == hosted.VerbPlan || c.Verb == hosted.VerbDestroy {
 		candidates = st.KnownKeys()
-	} else if c.Verb == remote.VerbUnlock {
+	} else if c.Verb == hosted.VerbUnlock {
 		candidates = st.HeldStacks()
 	} else if st.HasEnded() && st.Rollout != nil {
 		candidates = st.Rollout.Unfinished()
@@ -136,7 +136,7 @@ func (st *State) resolveExclusions(c *Command) bool {
 	for i, key := range keys {
 		// Use a pattern, because naming a stack by its plain key tells the gate that the user
 		// accepts breaking the stacks that read its outputs.
-		if c.Verb == remote.VerbApply && !slices.Contains(c.Stacks, key) {
+		if c.Verb == hosted.VerbApply && !slices.Contains(c.Stacks, key) {
 			keys[i] = stack.ExactPattern(key)
 		}
 	}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
 // This file decides when plans are stale: either something that they were made from has changed, or a user has asked for new plans.
@@ -27,7 +27,7 @@ const (
 )
 
 // outdate marks the rollout r as stale, so that a new rollout replaces it. r may be nil.
-func outdate(r *remote.Rollout, why cause) {
+func outdate(r *hosted.Rollout, why cause) {
 	if why != replaced {
 		ReleasePlans(r)
 	}
@@ -38,7 +38,7 @@ func outdate(r *remote.Rollout, why cause) {
 }
 
 // outdateStack marks the rollout r as stale if it has a stack with the key, or if the key is allStacks. r may be nil.
-func outdateStack(r *remote.Rollout, key string, why cause) {
+func outdateStack(r *hosted.Rollout, key string, why cause) {
 	if r != nil && (key == allStacks || r.Member(key) != nil) {
 		outdate(r, why)
 	}
@@ -89,7 +89,7 @@ func (st *State) checkBasis() {
 
 // isRelinked reports whether the key under which a member is locked now refers to a different
 // server stack than when the member was planned, as happens when a rename is merged.
-func (st *State) isRelinked(m *remote.Member) bool {
+func (st *State) isRelinked(m *hosted.Member) bool {
 	hasFormerStack := m.MovedFrom != "" && m.Stack == st.Stacks[m.MovedFrom].Stack
 	if hasFormerStack && (m.LocksFormer || !m.Renames) {
 		return false
@@ -99,7 +99,7 @@ func (st *State) isRelinked(m *remote.Member) bool {
 
 // rebase compares the rollout with next, a newer scan of the same change, and reports whether the rollout's plans
 // still hold. If they do, the rollout takes over the requirements of next. If not, the rollout becomes stale.
-func (st *State) rebase(next *remote.Rollout) (holds bool) {
+func (st *State) rebase(next *hosted.Rollout) (holds bool) {
 	if holds = st.Rollout.Rebase(next); !holds {
 		outdate(st.Rollout, baseChanged)
 	}
@@ -146,7 +146,7 @@ func (st *State) CheckFreshness() Freshness {
 
 // HasCurrentTips reports whether a rollout was last checked against the newest fetched
 // commits of the default branch and of its environment branch.
-func (f Facts) HasCurrentTips(r *remote.Rollout) bool {
+func (f Facts) HasCurrentTips(r *hosted.Rollout) bool {
 	return r.Tip == f.FetchedTip && r.EnvBranch.Name == f.EnvBranch.Name && r.EnvBranch.Tip == f.EnvBranch.Tip
 }
 

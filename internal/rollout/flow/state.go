@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/internal/forge"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/rollout/require"
 )
 
@@ -17,7 +17,7 @@ import (
 // current rollout, the facts read so far and the effects decided so far.
 type State struct {
 	Record
-	Rollout *remote.Rollout // nil before the subject's first rollout
+	Rollout *hosted.Rollout // nil before the subject's first rollout
 
 	Facts
 	Effects
@@ -38,24 +38,24 @@ type Facts struct {
 	Now        time.Time
 	Poll       time.Duration // the interval at which the server polls the forge to make up for lost webhooks
 
-	Commands    []remote.Command // the commands that the API and other subjects have queued for this subject
+	Commands    []hosted.Command // the commands that the API and other subjects have queued for this subject
 	Hinted      bool             // an event has announced a change on the forge
 	Failures    int              // the number of recent passes that failed
 	SavedStatus string           // the rollout's status as last saved
 
-	Stacks          map[string]remote.ServerStack // the repository's stacks on the server, by key
+	Stacks          map[string]hosted.ServerStack // the repository's stacks on the server, by key
 	TakeoverAllowed bool                          // a maintainer has now allowed the repository to take over an existing stack that the rollout needs
 	UnreadRename    int                           // the number of a merged pull request whose renames the server has not completed yet, or 0
 	Links           string                        // a digest of the repository's linked stacks and their settings
 	FetchedTip      string                        // the newest fetched commit of the default branch
-	EnvBranch       remote.EnvBranch              // the environment branch that the pull request targets or the subject follows; zero for any other branch
+	EnvBranch       hosted.EnvBranch              // the environment branch that the pull request targets or the subject follows; zero for any other branch
 }
 
 // Effects are the results that any decision can leave for the driver. Replies are not among
 // them, because they are stored in the [Record] until they are sent.
 type Effects struct {
 	Consumed   int // the number of Facts.Commands that the pass has handled
-	Audit      []remote.AuditedCommand
+	Audit      []hosted.AuditedCommand
 	Accepted   []int64       // the IDs of the command comments to acknowledge with a reaction
 	Duplicates []int64       // the IDs of surplus sticky comments, to be overwritten with [DuplicateComment]
 	Next       time.Duration // the time until the next pass; 0 means that the subject waits for an event

@@ -14,7 +14,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout/approval"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -33,10 +33,10 @@ type setup []func(*State)
 
 // build returns the state, after the steps that all cases of a test share.
 func (s setup) build(shared ...func(*State)) *State {
-	r := &remote.Rollout{Head: "head", Rules: remote.Rules{MaxParallel: 1}, Members: []*remote.Member{newMember("db")}}
+	r := &hosted.Rollout{Head: "head", Rules: hosted.Rules{MaxParallel: 1}, Members: []*hosted.Member{newMember("db")}}
 	r.Rollout = v1.Rollout{ID: "current", Kind: v1.RolloutPullRequest, Status: v1.RolloutPlanned, Commit: "head", PullRequest: &v1.PullRequest{Number: 1, Author: "ann"}}
 
-	st := &State{Rollout: r, Facts: Facts{Kind: r.Kind, Now: time.Unix(1e9, 0), Stacks: map[string]remote.ServerStack{}}}
+	st := &State{Rollout: r, Facts: Facts{Kind: r.Kind, Now: time.Unix(1e9, 0), Stacks: map[string]hosted.ServerStack{}}}
 	st.DefaultBranch = "main"
 	st.PullRequest = forge.PullRequest{Number: 1, Author: "ann", Head: "head", Base: "main", Open: true, Mergeable: new(true), Updated: st.Now}
 	st.Published.Comment = 1
@@ -47,13 +47,13 @@ func (s setup) build(shared ...func(*State)) *State {
 	return st
 }
 
-func newMember(key string) *remote.Member {
-	return &remote.Member{RolloutStack: v1.RolloutStack{
+func newMember(key string) *hosted.Member {
+	return &hosted.Member{RolloutStack: v1.RolloutStack{
 		Key: key, Stack: "id-" + key, StackName: "name-" + key, Run: "run-" + key, Status: api.StackPlanned,
 	}}
 }
 
-func dbOf(st *State) *remote.Member { return st.Rollout.Member("db") }
+func dbOf(st *State) *hosted.Member { return st.Rollout.Member("db") }
 
 // Steps that change the subject.
 

@@ -8,7 +8,7 @@ import (
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/comment"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
 // ownerPrefix begins a sticky comment, the one comment that Assize keeps up to date with the plans. Its second line identifies
@@ -77,7 +77,7 @@ func (st *State) ObserveComment(body string) {
 	st.Published.observeComment(st.Rollout, st.Now, body)
 }
 
-func (pub *Publisher) observeComment(r *remote.Rollout, now time.Time, body string) {
+func (pub *Publisher) observeComment(r *hosted.Rollout, now time.Time, body string) {
 	pub.Body = rollout.ShortDigest(body)
 	pub.At = now
 	if pub.Headline != r.ID+r.Verdict {

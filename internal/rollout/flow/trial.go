@@ -3,7 +3,7 @@ package flow
 import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/report"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/rollout/require"
 )
 
@@ -23,8 +23,8 @@ func ReplaceInTrial(c forge.Check) (_ forge.Check, write bool) {
 // refuseInTrial refuses, during a trial, every command that could change or lock a stack.
 // Only a plain plan or a reset on an open pull request is allowed.
 func (st *State) refuseInTrial(c Command) (refused bool) {
-	plainPlan := c.Verb == remote.VerbPlan && !c.Operation.HasOptions() && !c.Operation.EditsState()
-	plans := plainPlan || c.Verb == remote.VerbReset
+	plainPlan := c.Verb == hosted.VerbPlan && !c.Operation.HasOptions() && !c.Operation.EditsState()
+	plans := plainPlan || c.Verb == hosted.VerbReset
 	if !st.Repository.PlanOnly || (plans && st.PullRequest.Open) {
 		return false
 	}

@@ -7,7 +7,7 @@ import (
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/approval"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -23,7 +23,7 @@ type waitingApply struct {
 	Seen *approval.View `json:"seen,omitempty"` // while the apply waits for a replan, the plans that its author saw; the new plans must have no further changes
 }
 
-func plansDigest(r *remote.Rollout) string {
+func plansDigest(r *hosted.Rollout) string {
 	var runs []string
 	for _, m := range r.Members {
 		runs = append(runs, m.Run)
@@ -38,17 +38,17 @@ func (st *State) ResumeWaitingApply(commands, applies []Command) []Command {
 	switch {
 	case w == nil:
 		return applies
-	case slices.ContainsFunc(commands, func(c Command) bool { return c.Verb != remote.VerbHelp }):
+	case slices.ContainsFunc(commands, func(c Command) bool { return c.Verb != hosted.VerbHelp }):
 		st.Gate.cancelWaitingApply()
 		st.queueReply("**Apply cancelled:** a later command replaces the apply that was waiting.")
 		return applies
 	}
-	return []Command{{Command: remote.Command{Verb: remote.VerbApply, Stacks: w.Stacks, KeepOpen: w.KeepOpen}, login: w.Login, resumed: w}}
+	return []Command{{Command: hosted.Command{Verb: hosted.VerbApply, Stacks: w.Stacks, KeepOpen: w.KeepOpen}, login: w.Login, resumed: w}}
 }
 
 // endWait clears the stored waiting apply. It reports whether c is a resumed apply that must be
 // cancelled, because its plans have changed or its time is up, and if so replies with the reason.
-func (g *Gate) endWait(r *remote.Rollout, now time.Time, out outbox, c Command) bool {
+func (g *Gate) endWait(r *hosted.Rollout, now time.Time, out outbox, c Command) bool {
 	g.Waiting = nil
 	switch w := c.resumed; {
 	case w == nil:
@@ -67,7 +67,7 @@ func (g *Gate) endWait(r *remote.Rollout, now time.Time, out outbox, c Command) 
 
 // waitForChecks stores the command c as the waiting apply if only unfinished required checks
 // refuse it and the settings allow waiting. It reports whether the apply now waits.
-func (g *Gate) waitForChecks(r *remote.Rollout, now time.Time, out outbox, c Command, selected []string, refusals []problem.Notice) bool {
+func (g *Gate) waitForChecks(r *hosted.Rollout, now time.Time, out outbox, c Command, selected []string, refusals []problem.Notice) bool {
 	wait := r.Members.ChecksWait(selected, refusals)
 	if wait == 0 {
 		return false
@@ -82,19 +82,19 @@ func (g *Gate) waitForChecks(r *remote.Rollout, now time.Time, out outbox, c Com
 }
 
 // hasPlansOf reports whether the rollout would make only the changes that the author of a waiting apply has seen.
-func hasPlansOf(r *remote.Rollout, w *waitingApply) bool {
+func hasPlansOf(r *hosted.Rollout, w *waitingApply) bool {
 	if w.Seen == nil {
 		return w.Plans == plansDigest(r) && !r.Stale
 	}
 	seen := approval.Entry{View: *w.Seen, Commit: w.Seen.Head}
 	selected, _ := chooseKeys(r.Members.ApplicableKeys(), w.Stacks)
-	return !slices.ContainsFunc(r.Members.Needed(selected), func(m *remote.Member) bool { return !seen.Covers(describePlan(m, []string{r.Head})) })
+	return !slices.ContainsFunc(r.Members.Needed(selected), func(m *hosted.Member) bool { return !seen.Covers(describePlan(m, []string{r.Head})) })
 }
 
 // waitForPlans stores the command c as the waiting apply if only an automatic replan holds
 // it up, which its author could not foresee. It reports whether the apply now waits.
-func (g *Gate) waitForPlans(r *remote.Rollout, now time.Time, out outbox, c Command, refusals []problem.Notice) bool {
-	hasOtherCause := slices.ContainsFunc(refusals, func(n problem.Notice) bool { return n.Code != remote.PlansPending })
+func (g *Gate) waitForPlans(r *hosted.Rollout, now time.Time, out outbox, c Command, refusals []problem.Notice) bool {
+	hasOtherCause := slices.ContainsFunc(refusals, func(n problem.Notice) bool { return n.Code != hosted.PlansPending })
 	if !r.Automatic || len(refusals) == 0 || hasOtherCause {
 		return false
 	}

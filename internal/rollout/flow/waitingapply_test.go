@@ -9,7 +9,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -67,6 +67,6 @@ func TestApplyWaitsForAReplan(t *testing.T) {
 func TestWaitForChecksKeepsItsDeadline(t *testing.T) {
 	st := setup{}.build()
 	dbOf(st).Requires.ChecksWait = time.Hour
-	st.Gate.waitForChecks(st.Rollout, st.Now, st, Command{resumed: &waitingApply{Until: st.Now}}, nil, []problem.Notice{{Code: remote.ChecksPending}})
+	st.Gate.waitForChecks(st.Rollout, st.Now, st, Command{resumed: &waitingApply{Until: st.Now}}, nil, []problem.Notice{{Code: hosted.ChecksPending}})
 	expectEqual(t, "deadline", st.Waiting.Until, st.Now)
 }

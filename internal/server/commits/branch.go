@@ -5,12 +5,12 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-func (rd *reader) Compare(ctx context.Context, chosen remote.Selection, defaultBranch string, claims Claims) (found Result, err error) {
+func (rd *reader) Compare(ctx context.Context, chosen hosted.Selection, defaultBranch string, claims Claims) (found Result, err error) {
 	external, err := rd.externalInputs(ctx)
 	if err != nil {
 		return found, err
@@ -54,7 +54,7 @@ func (rd *reader) ScanBranch(ctx context.Context, commit string, claims Claims) 
 		if err := rd.checkoutBase(ctx, m, commit); err != nil {
 			return err
 		}
-		found, err := rd.scanRepository(ctx, m, scanRequest{Selection: remote.Selection{Trusted: commit}, Claims: claims})
+		found, err := rd.scanRepository(ctx, m, scanRequest{Selection: hosted.Selection{Trusted: commit}, Claims: claims})
 		if err != nil {
 			return err
 		}
@@ -77,9 +77,9 @@ func (rd *reader) warmHead(ctx context.Context, m *mirror, commit string) error 
 	return err
 }
 
-func (rd *reader) Rules(ctx context.Context, commit string) (rules remote.Rules, err error) {
+func (rd *reader) Rules(ctx context.Context, commit string) (rules hosted.Rules, err error) {
 	err = rd.withMirror(ctx, func(m *mirror) error {
-		_, err := rd.checkoutTrusted(ctx, m, remote.Selection{Trusted: commit, Diff: true})
+		_, err := rd.checkoutTrusted(ctx, m, hosted.Selection{Trusted: commit, Diff: true})
 		if err == nil {
 			rules = rulesOf(m.base.Settings)
 		}
@@ -90,7 +90,7 @@ func (rd *reader) Rules(ctx context.Context, commit string) (rules remote.Rules,
 
 func (rd *reader) FindAlias(ctx context.Context, commit, alias string, keys []string) (found []string, err error) {
 	err = rd.withMirror(ctx, func(m *mirror) error {
-		if _, err := rd.checkoutTrusted(ctx, m, remote.Selection{Trusted: commit, Diff: true}); err != nil {
+		if _, err := rd.checkoutTrusted(ctx, m, hosted.Selection{Trusted: commit, Diff: true}); err != nil {
 			return err
 		}
 		found = slices.DeleteFunc(slices.Clone(keys), func(key string) bool {

@@ -10,7 +10,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/check"
 	"github.com/assize-iac/assize/internal/repo"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
@@ -27,7 +27,7 @@ const (
 
 // changedCode returns what a selection changes, for checks. If that is unknown or too much,
 // no ignore comment counts.
-func (m *mirror) changedCode(ctx context.Context, s remote.Selection) (check.ChangedFiles, check.Ignores) {
+func (m *mirror) changedCode(ctx context.Context, s hosted.Selection) (check.ChangedFiles, check.Ignores) {
 	if !s.Diff { // the commit is merged, so only what its plans change is new
 		return check.ChangedFiles{}, check.Ignores{}
 	}
@@ -57,7 +57,7 @@ func (m *mirror) changedCode(ctx context.Context, s remote.Selection) (check.Cha
 
 // storeBase stores the files of the base branch, if a check may need them. A base that can
 // never be archived must not block the pull request that repairs it, so its checks go without.
-func (rd *reader) storeBase(ctx context.Context, m *mirror, r *remote.Rollout) error {
+func (rd *reader) storeBase(ctx context.Context, m *mirror, r *hosted.Rollout) error {
 	s := rd.request.Selection
 	if !s.Diff {
 		return nil
@@ -84,7 +84,7 @@ func (rd *reader) storeBase(ctx context.Context, m *mirror, r *remote.Rollout) e
 
 // storeFormerCode stores the base's version of the changed source files, with which
 // a plan finds the edits behind its unknown documents.
-func (rd *reader) storeFormerCode(ctx context.Context, m *mirror, r *remote.Rollout) error {
+func (rd *reader) storeFormerCode(ctx context.Context, m *mirror, r *hosted.Rollout) error {
 	former, err := m.readFormerCode(ctx, rd.request.Selection, r.Changed)
 	if err != nil {
 		r.Warnings = append(r.Warnings, "the edits behind unknown values are not shown: "+rd.DescribeFault(err))
@@ -100,7 +100,7 @@ func (rd *reader) storeFormerCode(ctx context.Context, m *mirror, r *remote.Roll
 	return err
 }
 
-func (m *mirror) readFormerCode(ctx context.Context, s remote.Selection, changed check.ChangedFiles) (codeedit.Former, error) {
+func (m *mirror) readFormerCode(ctx context.Context, s hosted.Selection, changed check.ChangedFiles) (codeedit.Former, error) {
 	former := codeedit.Former{}
 	var dirs []string
 	for name := range changed {
@@ -144,7 +144,7 @@ func (m *mirror) findOtherIgnores(ctx context.Context, base, head string, files 
 const unlistedChanges = "the changed files cannot be listed, and checks read all but their own from the pull request; review its scripts, rules and configuration"
 
 // checkWarnings names the changed files and comments that have no effect on checks, and the files that may steer them.
-func checkWarnings(base repo.Config, r *remote.Rollout) []string {
+func checkWarnings(base repo.Config, r *hosted.Rollout) []string {
 	if base.Settings == nil || len(base.Settings.Checks) == 0 { // nil if the default branch is broken
 		return nil
 	}
@@ -178,7 +178,7 @@ func (m *mirror) readDirectories(ctx context.Context, base, head string, files [
 
 // RunWarnings names the comments that have no effect on a run's checks, and the files that may
 // steer those of policy sets, which are only known once the run exists.
-func RunWarnings(r *remote.Rollout, policies []run.Policy) []string {
+func RunWarnings(r *hosted.Rollout, policies []run.Policy) []string {
 	if !slices.ContainsFunc(policies, run.Policy.IsCheck) {
 		return nil
 	}

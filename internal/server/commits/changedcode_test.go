@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/internal/repo/git"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
 func TestIgnoresOutsideTheCodeAreCompared(t *testing.T) {
@@ -33,7 +33,7 @@ head -c 17000000 /dev/zero >s/a.zip; save large`)
 		t.Fatal(err)
 	}
 	for i, want := range []string{"map[s/Dockerfile:[3] s/main.tf:[1]] [] false", "map[s/main.tf:[1]] [s/Dockerfile s/a.zip] false"} {
-		var s remote.Selection
+		var s hosted.Selection
 		s.Diff, s.Trusted, s.Commit = true, commits[0], commits[i+1]
 		_, ignores := (&mirror{Mirror: bare}).changedCode(t.Context(), s)
 		if got := fmt.Sprint(ignores.Lines, ignores.Unread, ignores.Unknown); got != want {

@@ -9,13 +9,13 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/repo/git"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
 // checkoutEnvBranch returns a work tree of the commit that a change to an environment
 // branch is compared with, or "" for the default branch.
-func (rd *reader) checkoutEnvBranch(ctx context.Context, m *mirror, b remote.EnvBranch) (dir string, _ error) {
+func (rd *reader) checkoutEnvBranch(ctx context.Context, m *mirror, b hosted.EnvBranch) (dir string, _ error) {
 	if b.Name == "" || rd.request.Kind == v1.RolloutDrift {
 		return "", nil
 	}

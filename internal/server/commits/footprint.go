@@ -4,7 +4,7 @@ import (
 	"path"
 	"slices"
 
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
@@ -15,7 +15,7 @@ func (r *selector) findFootprint(selected []stack.Key) *stack.Footprint {
 	if !r.Diff || r.out.ChangesGate || slices.ContainsFunc(changed, isGlobal) {
 		return nil
 	}
-	hasNewState := func(m *remote.Member) bool { return m.Added || m.LeavesState || m.Unreadable }
+	hasNewState := func(m *hosted.Member) bool { return m.Added || m.LeavesState || m.Unreadable }
 	if len(r.out.Removed) > 0 || slices.ContainsFunc(r.out.Members, hasNewState) {
 		return nil
 	}

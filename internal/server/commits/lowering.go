@@ -11,7 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/forge/codeowners"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/repo/git"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/rollout/require"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -20,7 +20,7 @@ import (
 
 // listOtherBranches returns stand-ins for the stacks of environment branches that a pull request
 // into the default branch affects. They are not planned here.
-func (r *selector) listOtherBranches() (members []*remote.Member) {
+func (r *selector) listOtherBranches() (members []*hosted.Member) {
 	if !r.Open || r.EnvBranch.Name != "" {
 		return nil
 	}
@@ -28,7 +28,7 @@ func (r *selector) listOtherBranches() (members []*remote.Member) {
 		if s, found := findStack(r.head.Graph, key); found && r.mayChangeSettings(key) {
 			_, unreadable := r.head.Unreadable(s.Key.Path)
 			unreadable = unreadable || r.baseSettingsError([]stack.Key{s.Key}) != nil // this may be its repair
-			members = append(members, &remote.Member{RolloutStack: v1.RolloutStack{Key: key}, State: s.State, Added: true, Unreadable: unreadable})
+			members = append(members, &hosted.Member{RolloutStack: v1.RolloutStack{Key: key}, State: s.State, Added: true, Unreadable: unreadable})
 		}
 	}
 	return members

@@ -7,7 +7,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/repo"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/state/statemove"
@@ -45,7 +45,7 @@ func (r *selector) addMoves(ctx context.Context) error {
 // isExternal reports whether a state cannot be one that the server holds. A run can write only its own of those.
 func isExternal(s stack.State) bool { return s.Type != "local" && s.Type != "remote" }
 
-func (r *selector) addSide(ctx context.Context, moves *repo.Moves, m *remote.Member, e statemove.Entry, side statemove.Side) error {
+func (r *selector) addSide(ctx context.Context, moves *repo.Moves, m *hosted.Member, e statemove.Entry, side statemove.Side) error {
 	s, exists := findStack(r.head.Graph, side.Key)
 	if !exists && e.From != "" { // a whole state goes to its successor instead
 		s, exists = findStack(r.former.Graph, side.Key)
@@ -74,7 +74,7 @@ func (r *selector) addSide(ctx context.Context, moves *repo.Moves, m *remote.Mem
 
 // addSuccessors finds the members that succeed another key.
 func (r *selector) addSuccessors() error {
-	successors := map[string]*remote.Member{}
+	successors := map[string]*hosted.Member{}
 	for _, m := range r.out.Members {
 		k, _ := stack.ParseKey(m.Key)
 		for _, e := range m.Moved {
@@ -125,7 +125,7 @@ func findStack(g stack.Graph, key string) (stack.Stack, bool) {
 	return g.Stack(k)
 }
 
-func (r *selector) addPartner(m *remote.Member, s stack.Stack) {
+func (r *selector) addPartner(m *hosted.Member, s stack.Stack) {
 	key := s.Key.String()
 	if partner := (KeyedState{key, s.State.Address()}); key != m.Key && !slices.Contains(r.out.Upstream[m.Key], partner) {
 		r.out.States[key] = partner.State

@@ -7,7 +7,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/repo/git"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/rollout/require"
 	"github.com/assize-iac/assize/internal/settings"
 	"github.com/assize-iac/assize/internal/stack"
@@ -100,7 +100,7 @@ func (r *selector) describeOtherBranches(others otherBranches) require.Lookup {
 }
 
 // addSharersElsewhere adds those of a member's other keys that their own branch still has.
-func (r *selector) addSharersElsewhere(m *remote.Member, others otherBranches, otherKeys []string) {
+func (r *selector) addSharersElsewhere(m *hosted.Member, others otherBranches, otherKeys []string) {
 	for _, key := range otherKeys {
 		k, _ := stack.ParseKey(key)
 		if b := others[key]; b != nil && b.last[k].Commit == r.OtherTips[r.envBranchOf(key)] {

@@ -13,7 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/policyset"
@@ -31,7 +31,7 @@ const (
 
 // checkPolicyChange compiles and tests the policies of the work tree in headDir, and
 // replays recent plans. The engines confine policy code to child processes.
-func (rd *reader) checkPolicyChange(ctx context.Context, r *remote.Rollout, base repo.Config, headDir string, g api.Graph) error {
+func (rd *reader) checkPolicyChange(ctx context.Context, r *hosted.Rollout, base repo.Config, headDir string, g api.Graph) error {
 	if last := rd.request.Last; last.IsLive() && last.HasFilesOf(r) && last.PolicyChange != nil {
 		r.PolicyChange = last.PolicyChange // only the default branch has moved
 		return nil

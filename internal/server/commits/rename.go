@@ -7,7 +7,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/state/statemove"
 	"github.com/assize-iac/assize/internal/support/problem"
@@ -30,7 +30,7 @@ func (r *selector) renamedFrom(s stack.Stack) string {
 }
 
 // listRenamedKeys returns the key whose state a new stack takes over. If an address is unknown, that can be any removed one.
-func (r *selector) listRenamedKeys(m *remote.Member) (keys []string) {
+func (r *selector) listRenamedKeys(m *hosted.Member) (keys []string) {
 	s, _ := findStack(r.head.Graph, m.Key)
 	if from := cmp.Or(r.out.Renamed[m.Key], r.renamedFrom(s)); from != "" {
 		return []string{from}
@@ -49,7 +49,7 @@ func (r *selector) listRenamedKeys(m *remote.Member) (keys []string) {
 
 // noteMove warns about what a stack leaves behind: its former state, or the policies of
 // the key whose state it takes over. Local state has its own checks.
-func (r *selector) noteMove(m *remote.Member, s stack.Stack) {
+func (r *selector) noteMove(m *hosted.Member, s stack.Stack) {
 	if from, err := stack.ParseKey(m.MovedFrom); err == nil && m.MovedFrom != "" { // Git may not see a rename
 		r.out.Warnings = r.head.Config.NoteLostPolicies(r.out.Warnings, from.Path, s.Key.Path)
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/repo/git"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/support/strict"
@@ -51,7 +51,7 @@ func (r *selector) recordSettingsFailure() {
 
 // checkoutTrusted is [reader.checkoutBase] for a selection that may repair assize.yaml. If
 // that file is broken, it returns the reason, and the last readable version governs.
-func (rd *reader) checkoutTrusted(ctx context.Context, m *mirror, s remote.Selection) (broken, err error) {
+func (rd *reader) checkoutTrusted(ctx context.Context, m *mirror, s hosted.Selection) (broken, err error) {
 	err = rd.checkoutBase(ctx, m, s.Trusted)
 	unreadable, ok := errors.AsType[brokenSettings](err)
 	if !ok || !s.Diff {
@@ -65,7 +65,7 @@ func (rd *reader) checkoutTrusted(ctx context.Context, m *mirror, s remote.Selec
 // acceptRepair lets a change pass although the default branch's settings or policies are
 // broken, if it corrects them and does nothing else. Without them no plan could be checked,
 // so it gets none (docs/reference/pull-requests.md#repairing-the-default-branch).
-func (rd *reader) acceptRepair(r *remote.Rollout, found Result, broken error) error {
+func (rd *reader) acceptRepair(r *hosted.Rollout, found Result, broken error) error {
 	if !found.ChangesGate {
 		return needsRepair(broken, "")
 	}

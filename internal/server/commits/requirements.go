@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/repo"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/rollout/require"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/policyset"
@@ -19,9 +19,9 @@ import (
 	"github.com/assize-iac/assize/internal/stack"
 )
 
-func rulesOf(s *settings.Root) remote.Rules {
+func rulesOf(s *settings.Root) hosted.Rules {
 	a := s.Apply
-	rules := remote.Rules{OnMerge: a.Mode.Value == "on_merge", Replan: !a.FromPlan.Value, MaxParallel: a.MaxParallel.Value,
+	rules := hosted.Rules{OnMerge: a.Mode.Value == "on_merge", Replan: !a.FromPlan.Value, MaxParallel: a.MaxParallel.Value,
 		CrossRepo: s.Propagate.CrossRepo.Value == "plan", DriftIssues: s.Drift.OpenIssue.Value, TrustedBots: s.TrustedBots.Value}
 	rules.UpToDate = a.RequireUpToDate.Value
 	rules.KeepApprovals = a.KeepApprovals.Value
@@ -92,8 +92,8 @@ func (r *selector) addSettings(ctx context.Context) error {
 	return nil
 }
 
-func indexStates(r *repo.Repository) remote.States {
-	states := remote.States{}
+func indexStates(r *repo.Repository) hosted.States {
+	states := hosted.States{}
 	for _, s := range r.Scan.Stacks {
 		states[s.Key.String()] = s.State
 	}
@@ -101,7 +101,7 @@ func indexStates(r *repo.Repository) remote.States {
 }
 
 // addPlanSettings gives a member the settings that are no requirements.
-func (r *selector) addPlanSettings(m *remote.Member, defaultBranch *branchSettings, otherKeys []string) error {
+func (r *selector) addPlanSettings(m *hosted.Member, defaultBranch *branchSettings, otherKeys []string) error {
 	k, _ := stack.ParseKey(m.Key) // declared reports the error
 	trusted, errBase := defaultBranch.declared(m.Key)
 	own, errHead := r.head.Config.Declared(k)
@@ -148,7 +148,7 @@ func (r *selector) knowsInputs(k stack.Key) bool {
 	return r.head.Graph.KnowsFiles(s) && len(s.PartialReads)+len(s.OtherReads)+len(s.MayDependOn) == 0 && !slices.ContainsFunc(s.Reads, isForeign)
 }
 
-func (rd *reader) addPolicies(ctx context.Context, r *remote.Rollout, base repo.Config) error {
+func (rd *reader) addPolicies(ctx context.Context, r *hosted.Rollout, base repo.Config) error {
 	bundles := map[string][]run.Policy{}
 	for _, m := range r.Members {
 		k, err := stack.ParseKey(m.Key)

@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/repo/git"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/support/problem"
@@ -20,19 +20,19 @@ import (
 
 // A Request asks for the rollout of a selection.
 type Request struct {
-	remote.Selection
+	hosted.Selection
 	Kind               string // of the rollout
 	DefaultBranch, Tip string
 	PullRequest        forge.PullRequest
 	Applied, Skip      []string // keys that must exist, and keys to leave out
 	Claims             Claims
-	Last               *remote.Rollout // may be nil; its archive and policy results are reused
+	Last               *hosted.Rollout // may be nil; its archive and policy results are reused
 
 	// Link gives the members their stacks on the server.
-	Link func(*remote.Rollout, Result) error
+	Link func(*hosted.Rollout, Result) error
 }
 
-func (rd *reader) Resolve(ctx context.Context, request Request, r *remote.Rollout) error {
+func (rd *reader) Resolve(ctx context.Context, request Request, r *hosted.Rollout) error {
 	rd.request = request
 	return rd.withBranches(ctx, func(m *mirror) error { return rd.buildRollout(ctx, m, request.Selection, r) })
 }
@@ -48,7 +48,7 @@ func (rd *reader) describeMessage(err error) string {
 }
 
 // buildRollout fills in r from the two work trees of a locked mirror.
-func (rd *reader) buildRollout(ctx context.Context, m *mirror, s remote.Selection, r *remote.Rollout) error {
+func (rd *reader) buildRollout(ctx context.Context, m *mirror, s hosted.Selection, r *hosted.Rollout) error {
 	broken, err := rd.checkoutTrusted(ctx, m, s)
 	if err != nil {
 		return err
@@ -121,7 +121,7 @@ func (rd *reader) buildRollout(ctx context.Context, m *mirror, s remote.Selectio
 
 // startArchive returns the function that makes the commit's archive, and calls it in the
 // background unless the last rollout has the same one.
-func (rd *reader) startArchive(ctx context.Context, r *remote.Rollout, snapshot *git.Snapshot, hooks *git.Overlay) func() ([]byte, error) {
+func (rd *reader) startArchive(ctx context.Context, r *hosted.Rollout, snapshot *git.Snapshot, hooks *git.Overlay) func() ([]byte, error) {
 	if hooks != nil {
 		r.Hooks = rollout.ShortDigest(hooks.Entries)
 	}
@@ -138,7 +138,7 @@ func (rd *reader) startArchive(ctx context.Context, r *remote.Rollout, snapshot 
 
 // prepareRuns gives the members their stacks, policies and archive. broken explains a
 // policy of the default branch that cannot be used.
-func (rd *reader) prepareRuns(ctx context.Context, m *mirror, r *remote.Rollout, found Result, archive func() ([]byte, error)) (broken, err error) {
+func (rd *reader) prepareRuns(ctx context.Context, m *mirror, r *hosted.Rollout, found Result, archive func() ([]byte, error)) (broken, err error) {
 	trusted := widenPolicies(m.base, found)
 	r.Warnings = append(r.Warnings, checkWarnings(trusted, r)...)
 	if m.baseMissing != nil && len(m.base.Settings.Policies)+len(m.base.Settings.Checks) > 0 { // some of them may be missing

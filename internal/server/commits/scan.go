@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/repo/git"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/rollout/require"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/confine"
@@ -34,7 +34,7 @@ const scanHint = "reproduce it with assize graph, and list generated directories
 
 // A scanRequest without HeadDir asks only for the graph and states of the base.
 type scanRequest struct {
-	remote.Selection
+	hosted.Selection
 	Repository       string            // owner/name
 	Forge            string            // the kind of forge
 	BaseDir, HeadDir string            // work trees at Trusted and Commit
@@ -56,12 +56,12 @@ type scanRequest struct {
 type Result struct {
 	Graph     *api.Graph
 	Warnings  []string
-	Notices   []problem.Notice // as in [remote.Rollout]
+	Notices   []problem.Notice // as in [hosted.Rollout]
 	Removed   []api.RemovedStack
-	Replaced  []string               // as in [remote.Rollout]
+	Replaced  []string               // as in [hosted.Rollout]
 	Lowered   map[string]require.Set // what the merge needs for each stack whose requirements the change lowers
 	Footprint *stack.Footprint
-	Members   []*remote.Member
+	Members   []*hosted.Member
 	States    map[string]stack.State // of the keys that need a stack on the server
 	Upstream  map[string][]KeyedState
 	Unlocated []string          // all stacks whose state the repository's files do not identify

@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/repo"
 	"github.com/assize-iac/assize/internal/repo/git"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/tofu/diagnostic"
@@ -73,7 +73,7 @@ func (r *selector) scanHead(ctx context.Context) (err error) {
 	if err := r.addSuccessors(); err != nil {
 		return err
 	}
-	if err := remote.CheckApplied(r.Applied, r.States, r.out.Members); err != nil && r.Open {
+	if err := hosted.CheckApplied(r.Applied, r.States, r.out.Members); err != nil && r.Open {
 		return err
 	}
 	r.addTies()
@@ -165,7 +165,7 @@ func (r *selector) selectStacks() ([]stack.Key, error) {
 	if i := slices.IndexFunc(keys, func(k stack.Key) bool { return cycles[k] != nil }); i >= 0 {
 		return nil, cycles[keys[i]]
 	}
-	return keys, remote.CheckPlannable(len(keys), r.Fork)
+	return keys, hosted.CheckPlannable(len(keys), r.Fork)
 }
 
 // checkAbsent refuses an open pull request that affects a stack which it does not have.
@@ -228,14 +228,14 @@ func (r *selector) addMembers(keys []stack.Key) {
 	for wave, inWave := range stack.Waves(g, keys) {
 		for _, k := range inWave {
 			s, _ := g.Stack(k)
-			m := &remote.Member{State: s.State, Unit: s.Unit, RolloutStack: v1.RolloutStack{
+			m := &hosted.Member{State: s.State, Unit: s.Unit, RolloutStack: v1.RolloutStack{
 				Key: k.String(), Wave: wave, Status: v1.StackPending, After: r.nearestDependencies(edges, k.String())}}
-			r.failUnreadable(m, k, remote.ReportBytes(len(keys)))
+			r.failUnreadable(m, k, hosted.ReportBytes(len(keys)))
 			if !m.Unreadable {
 				r.describeMove(m, s)
 			}
 			former, existed := r.former.Graph.Stack(k)
-			m.StateFile = remote.StateFile(former.State)
+			m.StateFile = hosted.StateFile(former.State)
 			m.Added = !existed
 			m.Reasons = slices.DeleteFunc(api.Reasons(), func(reason api.Reason) bool {
 				return !slices.ContainsFunc(r.via[m.Key], func(v api.Via) bool { return v.Reason == reason })
@@ -293,7 +293,7 @@ func passedUpstreams(g stack.Graph, s stack.Stack) map[string]bool {
 }
 
 // describeMove records the other key whose state a stack takes over.
-func (r *selector) describeMove(m *remote.Member, s stack.Stack) {
+func (r *selector) describeMove(m *hosted.Member, s stack.Stack) {
 	if from := r.renamedFrom(s); from != "" {
 		r.out.Renamed[m.Key] = from
 	}

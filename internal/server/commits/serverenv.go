@@ -7,18 +7,18 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/repo/scan"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/lazy"
+	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
 // addSharersByVariables finds the stacks that the server's variables give a member's state, as with one
 // TF_HTTP_ADDRESS for a stack and its copy. It repeats the scan q, because a new stack has variables only once it is linked.
-func (rd *reader) addSharersByVariables(ctx context.Context, m *mirror, q scanRequest, r *remote.Rollout, unlocated []string) error {
+func (rd *reader) addSharersByVariables(ctx context.Context, m *mirror, q scanRequest, r *hosted.Rollout, unlocated []string) error {
 	if q.Drift || !slices.ContainsFunc(unlocated, func(key string) bool { return r.Member(key) != nil }) {
 		return nil
 	}

@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/assize-iac/assize/internal/remote/attempt"
+	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
 func TestDigestVariable(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/repo/git"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/settings"
@@ -41,7 +41,7 @@ type Source interface {
 	Archive(ctx context.Context, commit string, skipSubmodules bool) ([]byte, error)
 
 	// Rules returns those of the last assize.yaml up to a commit that can be read.
-	Rules(ctx context.Context, commit string) (remote.Rules, error)
+	Rules(ctx context.Context, commit string) (hosted.Rules, error)
 	// FindAlias returns those of the keys that have an alias.
 	FindAlias(ctx context.Context, commit, alias string, keys []string) ([]string, error)
 	// Settings returns the settings of each directory. It fails if the commit's assize.yaml is broken.
@@ -50,9 +50,9 @@ type Source interface {
 	// ScanBranch scans a commit of the default branch.
 	ScanBranch(ctx context.Context, commit string, claims Claims) (Branch, error)
 	// Compare returns the stacks of a selection without preparing their runs.
-	Compare(ctx context.Context, s remote.Selection, defaultBranch string, claims Claims) (Result, error)
+	Compare(ctx context.Context, s hosted.Selection, defaultBranch string, claims Claims) (Result, error)
 	// Resolve fills in a new rollout, as far as it gets before an error.
-	Resolve(ctx context.Context, request Request, r *remote.Rollout) error
+	Resolve(ctx context.Context, request Request, r *hosted.Rollout) error
 	// DescribeFault returns an error and its hint for the commit's author.
 	DescribeFault(err error) string
 }

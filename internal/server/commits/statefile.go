@@ -4,12 +4,12 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
 func (r *selector) hasCommittedState(s stack.State) bool {
-	name := remote.StateFile(s)
+	name := hosted.StateFile(s)
 	if !filepath.IsLocal(name) {
 		return false
 	}
@@ -21,7 +21,7 @@ func (r *selector) hasCommittedState(s stack.State) bool {
 func (r *selector) noteCommittedStates() {
 	var files []string
 	for _, m := range r.out.Members {
-		if name := remote.StateFile(m.State); r.hasCommittedState(m.State) {
+		if name := hosted.StateFile(m.State); r.hasCommittedState(m.State) {
 			files = append(files, name)
 			m.CommitsState = r.Open && r.head.Changed(name)
 		}

@@ -7,7 +7,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/inventory"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
@@ -15,7 +15,7 @@ import (
 // addTies gives each member its import blocks, its dependents, its former dependencies, and the stacks that have its state.
 func (r *selector) addTies() {
 	g := r.head.Graph
-	members := map[string]*remote.Member{}
+	members := map[string]*hosted.Member{}
 	unreadable := r.head.ListUnreadableSettings()
 	former := g.FormerDependencies(r.former.Graph, r.head.FormerDirs, nil) // an unreadable stack has a stand-in
 	for _, m := range r.out.Members {
@@ -41,8 +41,8 @@ func (r *selector) addTies() {
 	for _, e := range g.Shape().Edges {
 		if m := members[e.To]; m != nil && e.From != e.To && e.Kind != api.UsesModule {
 			s, _ := g.Find(e.From)
-			onlyServer := remote.StateFile(s.State) != "" && !r.hasCommittedState(s.State) && !r.Claims.coversStack(e.From, s.State)
-			m.Ties.Dependents = append(m.Ties.Dependents, remote.Dependent{Key: e.From, OnlyServer: onlyServer})
+			onlyServer := hosted.StateFile(s.State) != "" && !r.hasCommittedState(s.State) && !r.Claims.coversStack(e.From, s.State)
+			m.Ties.Dependents = append(m.Ties.Dependents, hosted.Dependent{Key: e.From, OnlyServer: onlyServer})
 		}
 	}
 }
@@ -54,9 +54,9 @@ func isUnlocated(s stack.Stack) bool {
 
 // sharersOnServer omits the other instances of a directory with the local backend, because the server
 // keeps a state for each.
-func sharersOnServer(m *remote.Member, k stack.Key, sharers []stack.Key) (keys []string) {
+func sharersOnServer(m *hosted.Member, k stack.Key, sharers []stack.Key) (keys []string) {
 	for _, other := range sharers {
-		if remote.StateFile(m.State) == "" || other.Path != k.Path {
+		if hosted.StateFile(m.State) == "" || other.Path != k.Path {
 			keys = append(keys, other.String())
 		}
 	}

@@ -3,9 +3,9 @@ package control
 import (
 	"context"
 
-	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
 // describeInputs gives the manifest of a plan or an apply its inputs. Apply-only variables leave

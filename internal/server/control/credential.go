@@ -8,9 +8,9 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/remote/workload"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/worker/workload"
 )
 
 func (c *Control) credentialProfiles(ctx context.Context, who identity.Principal, organisation string, needs identity.Permission) ([]workload.Profile, error) {

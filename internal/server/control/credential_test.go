@@ -19,14 +19,14 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/remote/attempt"
-	"github.com/assize-iac/assize/internal/remote/workload"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/federation"
 	"github.com/assize-iac/assize/internal/server/federation/federationtest"
 	"github.com/assize-iac/assize/internal/server/httpapi"
 	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/worker/attempt"
+	"github.com/assize-iac/assize/internal/worker/workload"
 )
 
 // A cloudWorld serves the issuer's documents to fake clouds.

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/internal/plan/secret"
-	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
 // inheritedSecrets returns the sensitive variables of earlier applies, which reach a run through its state, and

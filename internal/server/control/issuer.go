@@ -8,11 +8,11 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/remote/workload"
 	"github.com/assize-iac/assize/internal/server/federation"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/server/sealed"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/worker/workload"
 )
 
 // keyNotice is how long a key is published before it signs, because clouds cache key sets.

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/server/sealed"
 	"github.com/assize-iac/assize/internal/support/redact"
+	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
 // lateSecrets returns the variables that a run got in clear and that are sensitive now. The run

@@ -9,10 +9,10 @@ import (
 	"github.com/assize-iac/assize/internal/inventory"
 	"github.com/assize-iac/assize/internal/plan"
 	"github.com/assize-iac/assize/internal/plan/secret/secrettest"
-	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/report/review"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/tofu/diagnostic"
+	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
 // TestMasking covers what a server derives from a run's plan and report.

@@ -12,10 +12,10 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/forge/forgehttp"
 	"github.com/assize-iac/assize/internal/forge/source"
-	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
 // moduleAccess says which repositories a rollout's run may fetch modules from.

@@ -11,9 +11,9 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/remote/attempt"
-	"github.com/assize-iac/assize/internal/remote/attempt/archive"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/worker/attempt"
+	"github.com/assize-iac/assize/internal/worker/attempt/archive"
 )
 
 func TestProviderStore(t *testing.T) {

@@ -16,7 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/support/lazy"
 	"github.com/assize-iac/assize/internal/support/problem"
-	"github.com/assize-iac/assize/internal/vcs"
+	"github.com/assize-iac/assize/internal/vcslink"
 )
 
 // PrivateRegistry is the registry whose modules this server serves.
@@ -44,7 +44,7 @@ func (s ModuleSettings) Validate() error {
 	switch {
 	case s.Registry != PrivateRegistry && s.Registry != "public":
 		return problem.New(api.Invalid, "invalid registry name").WithHint("use private or public")
-	case !vcs.IsModuleWord(s.Name) || !vcs.IsModuleWord(s.Provider) || s.Registry == "public" && !vcs.IsModuleWord(s.Namespace):
+	case !vcslink.IsModuleWord(s.Name) || !vcslink.IsModuleWord(s.Provider) || s.Registry == "public" && !vcslink.IsModuleWord(s.Namespace):
 		return problem.New(api.Invalid, "invalid module name, provider or namespace").WithHint("1 to 64 letters and digits, with - and _ between them")
 	}
 	return nil
@@ -52,7 +52,7 @@ func (s ModuleSettings) Validate() error {
 
 // ValidateModuleVersion accepts a semantic version of up to 128 bytes.
 func ValidateModuleVersion(version string) error {
-	if !vcs.IsVersion(version) {
+	if !vcslink.IsVersion(version) {
 		return problem.New(api.Invalid, "invalid module version").WithHint("use a semantic version such as 1.2.3; see docs/reference/protocol.md")
 	}
 	return nil

@@ -13,7 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/report/group"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/support/lazy"
@@ -35,7 +35,7 @@ func (c *Control) Rollout(ctx context.Context, who identity.Principal, id string
 }
 
 // ShownRollout is [Control.Rollout] with the typed form of its refusals.
-func (c *Control) ShownRollout(ctx context.Context, who identity.Principal, id string) (shown remote.Shown, err error) {
+func (c *Control) ShownRollout(ctx context.Context, who identity.Principal, id string) (shown hosted.Shown, err error) {
 	err = c.View(ctx, func(v *postgres.View) error {
 		shown, err = v.RolloutDocument(ctx, who, id)
 		return err
@@ -61,7 +61,7 @@ func (c *Control) Rollouts(ctx context.Context, who identity.Principal, q postgr
 // RerunRollout queues a new rollout that supersedes this one.
 func (c *Control) RerunRollout(ctx context.Context, who identity.Principal, id string) error {
 	return c.Update(ctx, func(u *postgres.Update) error {
-		return u.CommandRollout(ctx, who, id, remote.Command{Verb: "plan"}, "")
+		return u.CommandRollout(ctx, who, id, hosted.Command{Verb: "plan"}, "")
 	})
 }
 
@@ -71,7 +71,7 @@ func (c *Control) UnlockRollout(ctx context.Context, who identity.Principal, id 
 		return err
 	}
 	return c.Update(ctx, func(u *postgres.Update) error {
-		return u.CommandRollout(ctx, who, id, remote.Command{Verb: "unlock", Stacks: keys}, reason)
+		return u.CommandRollout(ctx, who, id, hosted.Command{Verb: "unlock", Stacks: keys}, reason)
 	})
 }
 

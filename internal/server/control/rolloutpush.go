@@ -5,7 +5,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
@@ -18,7 +18,7 @@ func (c *Control) ApplyRollout(ctx context.Context, who identity.Principal, id s
 		return problem.New(api.Invalid, "%d stacks are named; the limit is %d", len(keys), appliedKeysMax).WithHint("name none to apply all")
 	}
 	return c.Update(ctx, func(u *postgres.Update) error {
-		return u.CommandPush(ctx, who, id, remote.Command{Verb: "apply", Stacks: keys})
+		return u.CommandPush(ctx, who, id, hosted.Command{Verb: "apply", Stacks: keys})
 	})
 }
 
@@ -27,7 +27,7 @@ func (c *Control) ApplyRollout(ctx context.Context, who identity.Principal, id s
 func (c *Control) ApproveRollout(ctx context.Context, who identity.Principal, id string) error {
 	var runs []*postgres.Run
 	err := c.Update(ctx, func(u *postgres.Update) (err error) {
-		if err := u.CommandPush(ctx, who, id, remote.Command{Verb: "approve"}); err != nil {
+		if err := u.CommandPush(ctx, who, id, hosted.Command{Verb: "approve"}); err != nil {
 			return err
 		}
 		runs, err = runsWithApprovalRule(ctx, &u.View, who, id)

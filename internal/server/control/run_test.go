@@ -14,11 +14,11 @@ import (
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/identity/mint"
-	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
 // A runWorld has a remote stack, and plays executor and runner itself.

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
 // HasSameInputs reports whether a rollout's new run would get the variables, credentials, settings,

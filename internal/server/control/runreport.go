@@ -5,10 +5,10 @@ import (
 	"context"
 
 	"github.com/assize-iac/assize/internal/plan/secret"
-	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/tofu/diagnostic"
+	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
 // cleanReport redacts a runner's report again, because the runner executes user code.

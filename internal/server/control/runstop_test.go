@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
 func TestCanceledPlanKeepsItsLockAndTokenUntilItEnds(t *testing.T) {

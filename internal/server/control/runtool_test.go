@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/internal/identity/mint"
-	"github.com/assize-iac/assize/internal/remote/attempt"
-	"github.com/assize-iac/assize/internal/remote/attempt/archive"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/worker/attempt"
+	"github.com/assize-iac/assize/internal/worker/attempt/archive"
 )
 
 // planManifest starts a run of the files, and returns the manifest of its plan.

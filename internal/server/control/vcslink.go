@@ -15,7 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/support/problem"
-	"github.com/assize-iac/assize/internal/vcs"
+	"github.com/assize-iac/assize/internal/vcslink"
 )
 
 // VCSLinks lists the stacks, policy sets and modules that name a repository.
@@ -41,7 +41,7 @@ func (c *Control) StackLink(ctx context.Context, who identity.Principal, s postg
 }
 
 // EditVCSLink creates or changes a link. If edit is nil, it removes the link and returns zero.
-func (c *Control) EditVCSLink(ctx context.Context, who identity.Principal, organisation string, kind vcs.Kind, name string, edit func(*vcs.Link)) (postgres.VCSLink, error) {
+func (c *Control) EditVCSLink(ctx context.Context, who identity.Principal, organisation string, kind vcslink.Kind, name string, edit func(*vcslink.Link)) (postgres.VCSLink, error) {
 	return updateResult(ctx, c, func(u *postgres.Update) (none postgres.VCSLink, _ error) {
 		o, err := u.Home(ctx, who, organisation)
 		if err != nil {
@@ -71,7 +71,7 @@ func vcsRepoFacts(settings map[string]any) map[string]any {
 
 // StoreLinkedConfiguration makes the archive of a commit the configuration of a link's
 // stack, and stores the link's progress with it.
-func (c *Control) StoreLinkedConfiguration(ctx context.Context, l *postgres.VCSLink, next vcs.Progress, commit []byte) error {
+func (c *Control) StoreLinkedConfiguration(ctx context.Context, l *postgres.VCSLink, next vcslink.Progress, commit []byte) error {
 	digest, err := c.putArtifact(ctx, configurationKind, l.Target, commit)
 	if err != nil {
 		return err
@@ -81,7 +81,7 @@ func (c *Control) StoreLinkedConfiguration(ctx context.Context, l *postgres.VCSL
 
 // PublishLinkedVersion publishes a link's directory in the archive of a commit, and stores
 // the link's progress with it. Only a module has a version name.
-func (c *Control) PublishLinkedVersion(ctx context.Context, l *postgres.VCSLink, next vcs.Progress, name string, commit []byte) error {
+func (c *Control) PublishLinkedVersion(ctx context.Context, l *postgres.VCSLink, next vcslink.Progress, name string, commit []byte) error {
 	archive, err := extractDirectory(commit, l.Spec.Directory)
 	if err != nil {
 		return err
@@ -97,7 +97,7 @@ func (c *Control) PublishLinkedVersion(ctx context.Context, l *postgres.VCSLink,
 		return c.store.AddLinkedPolicyVersion(ctx, l, next, digest)
 	}
 	version := postgres.NewResource(postgres.PolicySetVersion, l.Target)
-	if l.Kind() == vcs.Module {
+	if l.Kind() == vcslink.Module {
 		version = postgres.NewResource(postgres.ModuleVersion, l.Target)
 	}
 	version.Name = name

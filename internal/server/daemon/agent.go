@@ -13,10 +13,10 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/api/client"
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/remote/attempt"
-	"github.com/assize-iac/assize/internal/remote/executor"
 	"github.com/assize-iac/assize/internal/support/filelock"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/worker/attempt"
+	"github.com/assize-iac/assize/internal/worker/executor"
 )
 
 // AgentTokenVariable is the environment variable with an agent's token.

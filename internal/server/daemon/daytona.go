@@ -4,8 +4,8 @@ import (
 	"runtime"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/remote/executor/daytona"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/worker/executor/daytona"
 )
 
 func (s *ExecutorSettings) daytonaTable() []Setting {

@@ -9,9 +9,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/remote/executor"
 	"github.com/assize-iac/assize/internal/support/machine"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/worker/executor"
 )
 
 // storageDirs returns the directories on this machine in which the server keeps states and runs.

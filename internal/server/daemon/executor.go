@@ -13,13 +13,13 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/remote/attempt"
-	"github.com/assize-iac/assize/internal/remote/executor"
-	"github.com/assize-iac/assize/internal/remote/executor/daytona"
-	"github.com/assize-iac/assize/internal/remote/sandbox"
 	"github.com/assize-iac/assize/internal/support/egress"
 	"github.com/assize-iac/assize/internal/tofu/providerhost"
 	"github.com/assize-iac/assize/internal/tofu/toolchain"
+	"github.com/assize-iac/assize/internal/worker/attempt"
+	"github.com/assize-iac/assize/internal/worker/executor"
+	"github.com/assize-iac/assize/internal/worker/executor/daytona"
+	"github.com/assize-iac/assize/internal/worker/sandbox"
 )
 
 // SandboxDir returns the directory of a server's or an agent's sandboxes.

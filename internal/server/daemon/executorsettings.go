@@ -10,16 +10,16 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/remote/attempt"
-	"github.com/assize-iac/assize/internal/remote/executor/daytona"
-	"github.com/assize-iac/assize/internal/remote/executor/kubernetes"
-	"github.com/assize-iac/assize/internal/remote/sandbox"
 	"github.com/assize-iac/assize/internal/support/egress"
 	"github.com/assize-iac/assize/internal/support/loopback"
 	"github.com/assize-iac/assize/internal/support/machine"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/tofu/providerhost"
 	"github.com/assize-iac/assize/internal/tofu/toolchain"
+	"github.com/assize-iac/assize/internal/worker/attempt"
+	"github.com/assize-iac/assize/internal/worker/executor/daytona"
+	"github.com/assize-iac/assize/internal/worker/executor/kubernetes"
+	"github.com/assize-iac/assize/internal/worker/sandbox"
 )
 
 // ExecutorSettings configure the sandboxes of a server or an agent.

@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"github.com/assize-iac/assize/internal/remote/executor"
+	"github.com/assize-iac/assize/internal/worker/executor"
 )
 
 const (

@@ -13,9 +13,9 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/forge/forgehttp"
 	"github.com/assize-iac/assize/internal/forge/kinds"
-	"github.com/assize-iac/assize/internal/remote/executor"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/webhook"
+	"github.com/assize-iac/assize/internal/worker/executor"
 )
 
 // startForges starts the periodic sync, and returns forges that are reached through outbound.

@@ -8,10 +8,10 @@ import (
 	"strings"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/remote/sandbox"
 	"github.com/assize-iac/assize/internal/support/egress"
 	"github.com/assize-iac/assize/internal/support/lazy"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/worker/sandbox"
 )
 
 // HostSettings limit runs' use of host resources and their access to the host.

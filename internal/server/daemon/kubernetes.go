@@ -1,6 +1,6 @@
 package daemon
 
-import "github.com/assize-iac/assize/internal/remote/executor/kubernetes"
+import "github.com/assize-iac/assize/internal/worker/executor/kubernetes"
 
 func kubernetesSettings(o *kubernetes.Options) []Setting {
 	return []Setting{

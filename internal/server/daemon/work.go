@@ -4,8 +4,8 @@ import (
 	"context"
 	"time"
 
-	"github.com/assize-iac/assize/internal/remote/executor"
 	"github.com/assize-iac/assize/internal/server/control"
+	"github.com/assize-iac/assize/internal/worker/executor"
 )
 
 // The first sweep is delayed so that a briefly started server deletes nothing, since removal is

@@ -6,7 +6,7 @@ import (
 	"encoding/json"
 	"testing"
 
-	"github.com/assize-iac/assize/internal/remote/attempt"
+	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
 func TestOneJobRunsTheChecks(t *testing.T) {

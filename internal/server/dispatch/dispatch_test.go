@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"github.com/assize-iac/assize/internal/identity/mint"
-	"github.com/assize-iac/assize/internal/remote/attempt"
+	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
 func TestJobNeverStarts(t *testing.T) {

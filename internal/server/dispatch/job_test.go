@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/internal/identity/mint"
-	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/support/httpbind"
+	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
 func TestBinding(t *testing.T) {

@@ -22,12 +22,12 @@ import (
 	"github.com/assize-iac/assize/internal/forge/githubtest"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/identity/mint"
-	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/daemon"
 	"github.com/assize-iac/assize/internal/server/daemon/daemontest"
 	"github.com/assize-iac/assize/internal/support/httpbind"
 	"github.com/assize-iac/assize/internal/support/testkit"
+	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
 const workflowPath = ".github/workflows/assize-dispatch.yml"

@@ -14,8 +14,8 @@ import (
 	"time"
 	"unicode"
 
-	"github.com/assize-iac/assize/internal/remote/attempt"
-	"github.com/assize-iac/assize/internal/remote/workload"
+	"github.com/assize-iac/assize/internal/worker/attempt"
+	"github.com/assize-iac/assize/internal/worker/workload"
 )
 
 // Endpoints are the base URLs of the clouds' token services. Only the operator may set

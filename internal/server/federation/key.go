@@ -16,7 +16,7 @@ import (
 
 	"github.com/golang-jwt/jwt/v5"
 
-	"github.com/assize-iac/assize/internal/remote/workload"
+	"github.com/assize-iac/assize/internal/worker/workload"
 )
 
 // GenerateKey returns a new key's RFC 7638 thumbprint, its public JWK and its private

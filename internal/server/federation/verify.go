@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/remote/workload"
 	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/worker/workload"
 )
 
 // Verify checks that each of a profile's identities accepts its own token, and denies

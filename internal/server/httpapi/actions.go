@@ -5,9 +5,9 @@ import (
 	"net/http"
 	"time"
 
-	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/server/dispatch"
 	"github.com/assize-iac/assize/internal/support/httpbind"
+	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
 // ActionsHandler serves /actions/, the requests of GitHub Actions jobs.

@@ -9,7 +9,7 @@ import (
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/support/problem"
-	"github.com/assize-iac/assize/internal/vcs"
+	"github.com/assize-iac/assize/internal/vcslink"
 )
 
 func (s *server) linkEndpoints() []endpoint {
@@ -43,7 +43,7 @@ func (s *server) saveLink(ctx context.Context, who identity.Principal, in v1.Sav
 	if len(patterns) > 0 && len(prefixes) > 0 {
 		return v1.Link{}, problem.New(api.Invalid, "trigger patterns and trigger prefixes exclude each other").WithHint("write a prefix as the pattern PREFIX/**")
 	}
-	saved, err := s.control.EditVCSLink(ctx, who, in.Organisation, vcs.Kind(in.Kind), in.Name, func(l *vcs.Link) {
+	saved, err := s.control.EditVCSLink(ctx, who, in.Organisation, vcslink.Kind(in.Kind), in.Name, func(l *vcslink.Link) {
 		l.Repository = in.Repository
 		if len(patterns)+len(prefixes) > 0 {
 			l.Patterns, l.Prefixes, l.Always = nil, nil, false
@@ -56,12 +56,12 @@ func (s *server) saveLink(ctx context.Context, who identity.Principal, in v1.Sav
 		assignIfSet(&l.TagsRegex, in.TagsRegex)
 		assignIfSet(&l.TagPrefix, in.TagPrefix)
 		assignIfSet(&l.SkipSubmodules, in.SkipSubmodules)
-		l.Directory = vcs.CleanPath(l.Directory)
+		l.Directory = vcslink.CleanPath(l.Directory)
 	})
 	return linkDocument(saved), err
 }
 
 func (s *server) deleteLink(ctx context.Context, who identity.Principal, in v1.DeleteLink) (nothing, error) {
-	_, err := s.control.EditVCSLink(ctx, who, in.Organisation, vcs.Kind(in.Kind), in.Name, nil)
+	_, err := s.control.EditVCSLink(ctx, who, in.Organisation, vcslink.Kind(in.Kind), in.Name, nil)
 	return nothing{}, err
 }

@@ -20,7 +20,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/support/problem"
-	"github.com/assize-iac/assize/internal/vcs"
+	"github.com/assize-iac/assize/internal/vcslink"
 )
 
 const (
@@ -37,7 +37,7 @@ type Record struct {
 
 // Store is the part of [postgres.Store] that links need.
 type Store interface {
-	SaveLinkProgress(ctx context.Context, l *postgres.VCSLink, next vcs.Progress) error
+	SaveLinkProgress(ctx context.Context, l *postgres.VCSLink, next vcslink.Progress) error
 	ModuleVersionNames(ctx context.Context, module string) ([]string, error)
 	RunStages(ctx context.Context, ids []string) (map[string]run.Stage, error)
 }
@@ -46,8 +46,8 @@ type Store interface {
 type Control interface {
 	CreateRun(ctx context.Context, who identity.Principal, stack string, n control.NewRun) (*postgres.Run, error)
 	RunURL(r *postgres.Run) string
-	StoreLinkedConfiguration(ctx context.Context, l *postgres.VCSLink, next vcs.Progress, commit []byte) error
-	PublishLinkedVersion(ctx context.Context, l *postgres.VCSLink, next vcs.Progress, name string, commit []byte) error
+	StoreLinkedConfiguration(ctx context.Context, l *postgres.VCSLink, next vcslink.Progress, commit []byte) error
+	PublishLinkedVersion(ctx context.Context, l *postgres.VCSLink, next vcslink.Progress, name string, commit []byte) error
 }
 
 // A Follower brings links up to date with one reading of a repository's refs.
@@ -102,8 +102,8 @@ func (f *Follower) followLink(ctx context.Context, l *postgres.VCSLink) error {
 	case l.Obstacle() != "" && l.Progress.Commit == "":
 		return nil
 	case l.Obstacle() != "": // what is pushed meanwhile must not be applied later
-		return f.Store.SaveLinkProgress(ctx, l, vcs.Progress{})
-	case l.Kind() == vcs.Module:
+		return f.Store.SaveLinkProgress(ctx, l, vcslink.Progress{})
+	case l.Kind() == vcslink.Module:
 		return f.followVersions(ctx, l)
 	case l.Spec.TagsRegex != "":
 		if err := f.followTags(ctx, l); err != nil {
@@ -148,7 +148,9 @@ func (f *Follower) recordOutcome(ctx context.Context, l *postgres.VCSLink, faile
 	return nil
 }
 
-func followsBranch(l *postgres.VCSLink) bool { return l.Kind() == vcs.Stack && l.Spec.TagsRegex == "" }
+func followsBranch(l *postgres.VCSLink) bool {
+	return l.Kind() == vcslink.Stack && l.Spec.TagsRegex == ""
+}
 
 func (f *Follower) branchRef(l *postgres.VCSLink) string {
 	return "refs/heads/" + cmp.Or(l.Spec.Branch, f.defaultBranch)
@@ -269,22 +271,22 @@ func (f *Follower) publishVersion(ctx context.Context, l *postgres.VCSLink, tag 
 }
 
 // storeCommit makes a ref's commit the stack's configuration or the policy set's next version.
-func (f *Follower) storeCommit(ctx context.Context, l *postgres.VCSLink, next vcs.Progress, ref string, pushed bool) error {
+func (f *Follower) storeCommit(ctx context.Context, l *postgres.VCSLink, next vcslink.Progress, ref string, pushed bool) error {
 	commit, archive, err := f.archiveRef(ctx, l.Spec, ref)
 	if err != nil {
 		return err
 	}
 	next.Commit, next.Stored, next.Pending = commit, commit, nil
 	next.Skip("")
-	if l.Kind() == vcs.Stack && !control.HasDirectory(archive, l.Spec.Directory) {
+	if l.Kind() == vcslink.Stack && !control.HasDirectory(archive, l.Spec.Directory) {
 		remedy := problem.Notice{Summary: fmt.Sprintf("commit %.8s has no directory %q; ", commit, l.Spec.Directory), Action: problem.LinkRepo.Action("--directory")}
 		next.Skipped, next.SkipRemedy = remedy.Summary+"push it, or correct it with: "+remedy.Action.Command(), remedy
 	}
 	switch {
-	case l.Kind() == vcs.PolicySet:
+	case l.Kind() == vcslink.PolicySet:
 		return f.Control.PublishLinkedVersion(ctx, l, next, "", archive)
 	case pushed && l.TakesRuns:
-		next.Pending = &vcs.PendingRun{Ref: shortRef(ref)}
+		next.Pending = &vcslink.PendingRun{Ref: shortRef(ref)}
 	case pushed:
 		next.Skip(fmt.Sprintf("commit %.8s started no run, because queue-all-runs is false; start the first one with: assize run start %s", commit, l.Name))
 	}
@@ -328,7 +330,7 @@ func (f *Follower) fetchRef(ctx context.Context, ref string) (string, error) {
 	return commit, err
 }
 
-func (f *Follower) archiveRef(ctx context.Context, l vcs.Link, ref string) (commit string, archive []byte, err error) {
+func (f *Follower) archiveRef(ctx context.Context, l vcslink.Link, ref string) (commit string, archive []byte, err error) {
 	if commit, err = f.fetchRef(ctx, ref); err != nil {
 		return "", nil, err
 	}

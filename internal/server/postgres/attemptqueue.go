@@ -11,7 +11,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/remote/attempt"
+	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
 // A Worker is a process that takes attempts from the server's queue or from a pool's.

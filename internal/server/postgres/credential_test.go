@@ -7,8 +7,8 @@ import (
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/remote/workload"
 	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/worker/workload"
 )
 
 func (w world) credentialCalls(ctx context.Context, who identity.Principal) map[string]func(*postgres.Update) error {

@@ -8,8 +8,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
 // A Dispatch assigns attempts to one GitHub Actions workflow run. Like those of an

@@ -15,7 +15,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
@@ -61,7 +61,7 @@ func TestCallerWithoutRole(t *testing.T) {
 	free = append(free, "SurvivingStates", "ReadSurvivor", "AdoptSurvivor", "DiscardSurvivor")
 	// These need a repository, and have their own tests with strangers.
 	free = slices.AppendSeq(free, maps.Keys(forgeCalls(t.Context(), stranger, forge.Repository{})))
-	free = slices.AppendSeq(free, maps.Keys(rolloutCalls(t.Context(), stranger, &remote.Rollout{})))
+	free = slices.AppendSeq(free, maps.Keys(rolloutCalls(t.Context(), stranger, &hosted.Rollout{})))
 	kind := reflect.TypeFor[*postgres.Update]()
 	for i := range kind.NumMethod() {
 		name := kind.Method(i).Name

@@ -8,12 +8,12 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
 // namedCheckArgs adds the arguments that select a rollout's named checks.
-func namedCheckArgs(r *remote.Rollout, more pgx.NamedArgs) pgx.NamedArgs {
+func namedCheckArgs(r *hosted.Rollout, more pgx.NamedArgs) pgx.NamedArgs {
 	more["repository"], more["commit"], more["pull_request"] = r.Repository, r.Head, 0
 	if r.PullRequest != nil {
 		more["pull_request"] = r.PullRequest.Number
@@ -68,7 +68,7 @@ const sqlNamedChecks = `
 
 // NamedChecks returns the named checks of a rollout's head. A pass counts only for the pull request
 // that it was reported for, and a failure for every one that has no result of its own.
-func (s *Store) NamedChecks(ctx context.Context, r *remote.Rollout) ([]v1.NamedCheck, error) {
+func (s *Store) NamedChecks(ctx context.Context, r *hosted.Rollout) ([]v1.NamedCheck, error) {
 	return queryRows(ctx, s, sqlNamedChecks, namedCheckArgs(r, pgx.NamedArgs{}), pgx.RowToStructByPos[v1.NamedCheck])
 }
 
@@ -91,7 +91,7 @@ const sqlPassedPlans = `
 	SELECT DISTINCT key, run FROM named_checks WHERE repository = @repository AND commit = @commit AND pull_request = @pull_request AND status <> 'fail' ORDER BY key, run`
 
 // PassedPlans returns the passed plans of a rollout's head.
-func (s *Store) PassedPlans(ctx context.Context, r *remote.Rollout) ([]PassedPlan, error) {
+func (s *Store) PassedPlans(ctx context.Context, r *hosted.Rollout) ([]PassedPlan, error) {
 	return queryRows(ctx, s, sqlPassedPlans, namedCheckArgs(r, pgx.NamedArgs{}), pgx.RowToStructByPos[PassedPlan])
 }
 
@@ -100,7 +100,7 @@ const sqlMovePasses = `
 		AND key = @key AND run = @run AND status <> 'fail'`
 
 // MovePasses makes the checks that a plan has passed count for the plan of another run.
-func (s *Store) MovePasses(ctx context.Context, r *remote.Rollout, from PassedPlan, to string) error {
+func (s *Store) MovePasses(ctx context.Context, r *hosted.Rollout, from PassedPlan, to string) error {
 	_, err := s.pool.Exec(ctx, sqlMovePasses, namedCheckArgs(r, pgx.NamedArgs{"key": from.Key, "run": from.Run, "to": to}))
 	return translateError(err)
 }
@@ -110,7 +110,7 @@ const sqlDeletePasses = `
 		AND key = @key AND run = @run AND status <> 'fail'`
 
 // DeletePasses deletes the checks that a plan has passed.
-func (s *Store) DeletePasses(ctx context.Context, r *remote.Rollout, of PassedPlan) error {
+func (s *Store) DeletePasses(ctx context.Context, r *hosted.Rollout, of PassedPlan) error {
 	_, err := s.pool.Exec(ctx, sqlDeletePasses, namedCheckArgs(r, pgx.NamedArgs{"key": of.Key, "run": of.Run}))
 	return translateError(err)
 }

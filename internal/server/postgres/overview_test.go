@@ -8,7 +8,7 @@ import (
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
-	"github.com/assize-iac/assize/internal/vcs"
+	"github.com/assize-iac/assize/internal/vcslink"
 )
 
 func (w world) overviewCalls(ctx context.Context, who identity.Principal) map[string]func(*postgres.Update) error {
@@ -18,7 +18,7 @@ func (w world) overviewCalls(ctx context.Context, who identity.Principal) map[st
 		"VCSLinks":   func(u *postgres.Update) error { _, err := u.VCSLinks(ctx, who, w.org.Organisation, ""); return err },
 		"ForgeNames": func(u *postgres.Update) error { _, err := u.ForgeNames(ctx, who, w.org.Organisation); return err },
 		"EditVCSLink": func(u *postgres.Update) error {
-			_, err := u.EditVCSLink(ctx, who, w.org.Organisation, vcs.Stack, w.stack.Name, func(l *vcs.Link) { l.Repository = "acme/infra" })
+			_, err := u.EditVCSLink(ctx, who, w.org.Organisation, vcslink.Stack, w.stack.Name, func(l *vcslink.Link) { l.Repository = "acme/infra" })
 			return err
 		},
 		"StackList": func(u *postgres.Update) error { _, _, err := u.StackList(ctx, who, list); return err },

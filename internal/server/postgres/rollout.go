@@ -14,7 +14,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
@@ -27,8 +27,8 @@ func rolloutCall(who identity.Principal, action string, needs identity.Permissio
 const sqlRollout = `
 	SELECT record, members, number FROM rollouts WHERE id = @id`
 
-func scanRollout(row pgx.Row) (*remote.Rollout, error) {
-	r := &remote.Rollout{}
+func scanRollout(row pgx.Row) (*hosted.Rollout, error) {
+	r := &hosted.Rollout{}
 	if err := row.Scan(r, &r.Members, &r.Number); err != nil {
 		return nil, err
 	}
@@ -37,7 +37,7 @@ func scanRollout(row pgx.Row) (*remote.Rollout, error) {
 }
 
 // StoredRollout returns a rollout for the server's own use.
-func (s *Store) StoredRollout(ctx context.Context, id string) (*remote.Rollout, error) {
+func (s *Store) StoredRollout(ctx context.Context, id string) (*hosted.Rollout, error) {
 	r, err := scanRollout(s.pool.QueryRow(ctx, sqlRollout, pgx.NamedArgs{"id": id}))
 	return r, translateError(err)
 }
@@ -52,7 +52,7 @@ func (s *Store) ConnectedRepository(ctx context.Context, id string) (repository 
 }
 
 // Rollout returns a rollout and its repository.
-func (v *View) Rollout(ctx context.Context, who identity.Principal, id string) (*remote.Rollout, forge.Repository, error) {
+func (v *View) Rollout(ctx context.Context, who identity.Principal, id string) (*hosted.Rollout, forge.Repository, error) {
 	r, err := scanRollout(v.tx.QueryRow(ctx, sqlRollout, pgx.NamedArgs{"id": id}))
 	if err != nil {
 		return nil, forge.Repository{}, err
@@ -105,7 +105,7 @@ func (v *View) Rollouts(ctx context.Context, who identity.Principal, q RolloutQu
 	if err != nil {
 		return nil, err
 	}
-	found, err := pgx.CollectRows(rows, pgx.RowToAddrOf[remote.Rollout])
+	found, err := pgx.CollectRows(rows, pgx.RowToAddrOf[hosted.Rollout])
 	if err != nil {
 		return nil, err
 	}
@@ -134,7 +134,7 @@ func (v *View) RepositoryGraph(ctx context.Context, who identity.Principal, repo
 	if err != nil {
 		return g, err
 	}
-	all, err := pgx.CollectRows(rows, pgx.RowToStructByPos[remote.ServerStack])
+	all, err := pgx.CollectRows(rows, pgx.RowToStructByPos[hosted.ServerStack])
 	if err != nil {
 		return g, err
 	}
@@ -163,7 +163,7 @@ const sqlSubjectOfRollout = `
 	SELECT name FROM rollout_subjects WHERE rollout = @rollout`
 
 // CommandRollout queues a plan or unlock command for a current rollout.
-func (u *Update) CommandRollout(ctx context.Context, who identity.Principal, id string, command remote.Command, reason string) error {
+func (u *Update) CommandRollout(ctx context.Context, who identity.Principal, id string, command hosted.Command, reason string) error {
 	r, repository, err := u.Rollout(ctx, who, id)
 	if err != nil {
 		return err
@@ -174,7 +174,7 @@ func (u *Update) CommandRollout(ctx context.Context, who identity.Principal, id 
 		c.needs, command.By = identity.RunPlan, u.starter(who)
 	}
 	return u.guardRollout(ctx, c, func() error {
-		if command.Verb == remote.VerbUnlock {
+		if command.Verb == hosted.VerbUnlock {
 			if err := u.permitMembers(ctx, c, repository, r, command.Stacks...); err != nil {
 				return err
 			}
@@ -201,7 +201,7 @@ func (u *Update) starter(who identity.Principal) *run.Actor {
 	return &run.Actor{Principal: who, At: u.at}
 }
 
-func requireMembers(r *remote.Rollout, keys ...string) error {
+func requireMembers(r *hosted.Rollout, keys ...string) error {
 	for _, key := range keys {
 		if r.Member(key) == nil {
 			return problem.New(api.Invalid, "rollout %s has no stack %.200q", r.ID, key).WithHint("assize rollout show %s", r.ID)
@@ -217,7 +217,7 @@ func (u *Update) StartDrift(ctx context.Context, who identity.Principal, id stri
 		return err
 	}
 	return u.guardRollout(ctx, rolloutCall(who, "rollout:drift", identity.RunPlan, repository, id), func() error {
-		return u.queueCommands(ctx, id, v1.RolloutDrift, remote.Command{Verb: "plan", By: u.starter(who)})
+		return u.queueCommands(ctx, id, v1.RolloutDrift, hosted.Command{Verb: "plan", By: u.starter(who)})
 	})
 }
 

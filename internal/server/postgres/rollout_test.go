@@ -13,13 +13,13 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-func rolloutCalls(ctx context.Context, who identity.Principal, r *remote.Rollout) map[string]func(*postgres.Update) error {
+func rolloutCalls(ctx context.Context, who identity.Principal, r *hosted.Rollout) map[string]func(*postgres.Update) error {
 	return map[string]func(*postgres.Update) error{
 		"Rollout": func(u *postgres.Update) error { _, _, err := u.Rollout(ctx, who, r.ID); return err },
 		"Rollouts": func(u *postgres.Update) error {
@@ -31,10 +31,10 @@ func rolloutCalls(ctx context.Context, who identity.Principal, r *remote.Rollout
 		"RepositoryGraph":   func(u *postgres.Update) error { _, err := u.RepositoryGraph(ctx, who, r.Repository); return err },
 		"RepositoryEdges":   func(u *postgres.Update) error { _, err := u.RepositoryEdges(ctx, who, r.Repository, "app"); return err },
 		"CommandRollout": func(u *postgres.Update) error {
-			return u.CommandRollout(ctx, who, r.ID, remote.Command{Verb: "plan"}, "")
+			return u.CommandRollout(ctx, who, r.ID, hosted.Command{Verb: "plan"}, "")
 		},
 		"CommandPush": func(u *postgres.Update) error {
-			return u.CommandPush(ctx, who, r.ID, remote.Command{Verb: "apply"})
+			return u.CommandPush(ctx, who, r.ID, hosted.Command{Verb: "apply"})
 		},
 		"StartDrift":    func(u *postgres.Update) error { return u.StartDrift(ctx, who, r.Repository) },
 		"SetNamedCheck": func(u *postgres.Update) error { return u.SetNamedCheck(ctx, who, r.ID, v1.NamedCheck{}) },
@@ -43,7 +43,7 @@ func rolloutCalls(ctx context.Context, who identity.Principal, r *remote.Rollout
 
 // newRollout connects a repository to the project of the world's stack, and stores an
 // empty rollout of it.
-func newRollout(t *testing.T, store *postgres.Store, w world) (*remote.Rollout, forge.Repository, postgres.Subject) {
+func newRollout(t *testing.T, store *postgres.Store, w world) (*hosted.Rollout, forge.Repository, postgres.Subject) {
 	t.Helper()
 	ctx, repository := t.Context(), forge.Repository{Organisation: w.org.Organisation, Project: w.stack.Project, Name: "acme/rollouts", Executor: forge.Sandbox}
 	mustUpdate(t, store, func(u *postgres.Update) error {
@@ -57,7 +57,7 @@ func newRollout(t *testing.T, store *postgres.Store, w world) (*remote.Rollout, 
 		}
 		return err
 	})
-	r := &remote.Rollout{Rollout: v1.Rollout{ID: "rollout_1", Repository: repository.ID, Error: "NUL \x00 \\u0000"}}
+	r := &hosted.Rollout{Rollout: v1.Rollout{ID: "rollout_1", Repository: repository.ID, Error: "NUL \x00 \\u0000"}}
 	errHint := store.QueueReconcile(ctx, repository.ID, forge.Hint{PullRequest: 1})
 	subject, err := store.ClaimSubject(ctx, time.Hour)
 	saveErr := store.SaveProgress(ctx, repository, subject, postgres.Progress{Rollout: r})
@@ -122,9 +122,9 @@ func TestPullRequestLocksAreAllOrNothing(t *testing.T) {
 	}
 	lock := func(number int, want bool, keys ...string) {
 		t.Helper()
-		r := &remote.Rollout{Rollout: v1.Rollout{PullRequest: &v1.PullRequest{Number: number}}}
+		r := &hosted.Rollout{Rollout: v1.Rollout{PullRequest: &v1.PullRequest{Number: number}}}
 		for _, key := range keys {
-			r.Members = append(r.Members, &remote.Member{RolloutStack: v1.RolloutStack{Key: key}})
+			r.Members = append(r.Members, &hosted.Member{RolloutStack: v1.RolloutStack{Key: key}})
 		}
 		if got, err := store.LockStacks(t.Context(), repository, subject, r, nil); got != want || err != nil {
 			t.Fatalf("#%d locking %q: %t, %v", number, keys, got, err)

@@ -12,7 +12,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
@@ -45,7 +45,7 @@ func (v *View) deniedStacks(ctx context.Context, who identity.Principal, needs i
 }
 
 // deniedKeys is deniedStacks for the members of a rollout.
-func (v *View) deniedKeys(ctx context.Context, who identity.Principal, needs identity.Permission, repository forge.Repository, r *remote.Rollout) (keys []string, _ error) {
+func (v *View) deniedKeys(ctx context.Context, who identity.Principal, needs identity.Permission, repository forge.Repository, r *hosted.Rollout) (keys []string, _ error) {
 	var ids []string
 	for _, m := range r.Members {
 		ids = append(ids, m.Stack)
@@ -60,17 +60,17 @@ func (v *View) deniedKeys(ctx context.Context, who identity.Principal, needs ide
 }
 
 // RolloutDocument returns a rollout without the stacks whose runs who may not read.
-func (v *View) RolloutDocument(ctx context.Context, who identity.Principal, id string) (remote.Shown, error) {
+func (v *View) RolloutDocument(ctx context.Context, who identity.Principal, id string) (hosted.Shown, error) {
 	r, repository, err := v.Rollout(ctx, who, id)
 	if err != nil {
-		return remote.Shown{}, err
+		return hosted.Shown{}, err
 	}
 	hidden, err := v.deniedKeys(ctx, who, identity.RunRead, repository, r)
 	if err != nil {
-		return remote.Shown{}, err
+		return hosted.Shown{}, err
 	}
 	if err := v.hideReplayedPlans(ctx, who, repository, r.PolicyChange); err != nil {
-		return remote.Shown{}, err
+		return hosted.Shown{}, err
 	}
 	return r.HideStacks(hidden), nil
 }
@@ -112,7 +112,7 @@ const sqlMemberStacks = `
 
 // listedDocuments is [View.RolloutDocument] for rollouts that were read without their members. Their
 // blockers, checks and cost still report on stacks.
-func (v *View) listedDocuments(ctx context.Context, who identity.Principal, repositories map[string]forge.Repository, found []*remote.Rollout) (_ []v1.Rollout, err error) {
+func (v *View) listedDocuments(ctx context.Context, who identity.Principal, repositories map[string]forge.Repository, found []*hosted.Rollout) (_ []v1.Rollout, err error) {
 	var grants []identity.Grant
 	if who.Kind != identity.Server {
 		if grants, err = v.grantsOf(ctx, who); err != nil {
@@ -148,7 +148,7 @@ func (v *View) listedDocuments(ctx context.Context, who identity.Principal, repo
 
 // permitMembers requires the permission of c on each stack that the patterns select, or on all
 // without any. The refusal is audited with the stack's scope.
-func (v *View) permitMembers(ctx context.Context, c call, repository forge.Repository, r *remote.Rollout, patterns ...string) error {
+func (v *View) permitMembers(ctx context.Context, c call, repository forge.Repository, r *hosted.Rollout, patterns ...string) error {
 	denied, err := v.deniedKeys(ctx, c.who, c.needs, repository, r)
 	if err != nil {
 		return err
@@ -169,7 +169,7 @@ func (v *View) permitMembers(ctx context.Context, c call, repository forge.Repos
 }
 
 // visibleKeys returns the keys of the stacks that the caller sees in a rollout, or nil if that is all or none.
-func (v *View) visibleKeys(ctx context.Context, who identity.Principal, repository forge.Repository, r *remote.Rollout) ([]string, error) {
+func (v *View) visibleKeys(ctx context.Context, who identity.Principal, repository forge.Repository, r *hosted.Rollout) ([]string, error) {
 	hidden, err := v.deniedKeys(ctx, who, identity.RunRead, repository, r)
 	if err != nil || len(hidden) == 0 || len(hidden) == len(r.Members) {
 		return nil, err

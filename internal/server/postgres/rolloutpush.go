@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
@@ -22,12 +22,12 @@ import (
 func lockHolderOf(m *run.Membership) int { return cmp.Or(m.PullRequest, v1.HeldByDefaultBranch) }
 
 // CommandPush queues an apply or approve command for the current rollout of a default branch.
-func (u *Update) CommandPush(ctx context.Context, who identity.Principal, id string, command remote.Command) error {
+func (u *Update) CommandPush(ctx context.Context, who identity.Principal, id string, command hosted.Command) error {
 	r, repository, err := u.Rollout(ctx, who, id)
 	if err != nil {
 		return err
 	}
-	if len(command.Stacks) == 0 && command.Verb == remote.VerbApply {
+	if len(command.Stacks) == 0 && command.Verb == hosted.VerbApply {
 		if command.Stacks, err = u.visibleKeys(ctx, who, repository, r); err != nil {
 			return err
 		}
@@ -56,7 +56,7 @@ func (u *Update) CommandPush(ctx context.Context, who identity.Principal, id str
 		if err := u.permitMembers(ctx, c, repository, r, command.Stacks...); err != nil {
 			return err
 		}
-		command.Push = &remote.PushRequest{Rollout: id, User: v1.Approver{ID: who.ID, Name: who.Name}}
+		command.Push = &hosted.PushRequest{Rollout: id, User: v1.Approver{ID: who.ID, Name: who.Name}}
 		if who.Kind != identity.Person {
 			command.Push.User.ID = ""
 		}

@@ -9,7 +9,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
@@ -60,8 +60,8 @@ func (u *Update) RequestStackPlan(ctx context.Context, who identity.Principal, s
 			return err
 		}
 		// The first command sets the baseline for detecting pushes, in case there has been none yet.
-		return u.queueCommands(ctx, source.Repository.ID, v1.RolloutPush, remote.Command{Push: &remote.PushRequest{Since: tip}},
-			remote.Command{Verb: remote.VerbPlan, Stacks: []string{source.Key}, By: u.starter(who), Push: &remote.PushRequest{Operation: &o}})
+		return u.queueCommands(ctx, source.Repository.ID, v1.RolloutPush, hosted.Command{Push: &hosted.PushRequest{Since: tip}},
+			hosted.Command{Verb: hosted.VerbPlan, Stacks: []string{source.Key}, By: u.starter(who), Push: &hosted.PushRequest{Operation: &o}})
 	})
 	return source.Repository.ID, previous, err
 }

@@ -13,7 +13,7 @@ import (
 
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
 )
 
@@ -26,10 +26,10 @@ func ForgeUser(login string) identity.Principal {
 
 // Progress is the result of reconciling a subject. It is saved atomically.
 type Progress struct {
-	Rollout  *remote.Rollout // may be nil
+	Rollout  *hosted.Rollout // may be nil
 	Touches  []string        // for [Store.WakeRollouts] and [Store.Overlaps]
 	Consumed int             // of the subject's commands
-	Commands []remote.AuditedCommand
+	Commands []hosted.AuditedCommand
 }
 
 const sqlSaveSubject = `
@@ -46,7 +46,7 @@ const sqlSaveRollout = `
 
 // SaveProgress stores a subject and its rollout, if the lease still holds.
 func (s *Store) SaveProgress(ctx context.Context, repository forge.Repository, subject Subject, p Progress) error {
-	record, err := cmp.Or(p.Rollout, &remote.Rollout{}).Encode()
+	record, err := cmp.Or(p.Rollout, &hosted.Rollout{}).Encode()
 	if err != nil {
 		return err
 	}
@@ -61,7 +61,7 @@ func (s *Store) SaveProgress(ctx context.Context, repository forge.Repository, s
 				u.referRollout(repository.Organisation, r)
 			}
 		}
-		u.tx.queueStatement(sqlSaveSubject, subject.args(pgx.NamedArgs{"record": withoutNUL(subject.Record), "rollout": cmp.Or(p.Rollout, &remote.Rollout{}).ID, "consumed": p.Consumed}))
+		u.tx.queueStatement(sqlSaveSubject, subject.args(pgx.NamedArgs{"record": withoutNUL(subject.Record), "rollout": cmp.Or(p.Rollout, &hosted.Rollout{}).ID, "consumed": p.Consumed}))
 		for _, command := range p.Commands {
 			c := rolloutCall(ForgeUser(command.Login), "rollout:"+command.Verb, "", repository, subject.Rollout)
 			c.detail["subject"], c.detail["stacks"] = subject.Name, strings.Join(command.Stacks, " ")
@@ -77,7 +77,7 @@ func withoutNUL(text []byte) json.RawMessage {
 	return json.RawMessage(strings.NewReplacer(`\\`, `\\`, `\u0000`, `\ufffd`).Replace(string(text)))
 }
 
-func (u *Update) referRollout(organisation string, r *remote.Rollout) {
+func (u *Update) referRollout(organisation string, r *hosted.Rollout) {
 	kinds := map[string]string{}
 	for _, digest := range []string{r.BaseArchive, r.FormerCode} {
 		if digest != "" {
@@ -99,8 +99,8 @@ const sqlRolloutRuns = `
 	SELECT id, stack, stage, jsonb_array_length(record->'events'), record @> '{"rollout": {"released": true}}' FROM runs WHERE rollout = @rollout`
 
 // RolloutRuns returns all runs of a rollout, including any that it has not recorded yet.
-func (s *Store) RolloutRuns(ctx context.Context, id string) ([]remote.RunProgress, error) {
-	return queryRows(ctx, s, sqlRolloutRuns, pgx.NamedArgs{"rollout": id}, pgx.RowToStructByPos[remote.RunProgress])
+func (s *Store) RolloutRuns(ctx context.Context, id string) ([]hosted.RunProgress, error) {
+	return queryRows(ctx, s, sqlRolloutRuns, pgx.NamedArgs{"rollout": id}, pgx.RowToStructByPos[hosted.RunProgress])
 }
 
 const sqlHoldsStack = `
@@ -121,7 +121,7 @@ func (s *Store) ChangeRolloutRun(ctx context.Context, subject Subject, who ident
 			}
 			tag, err := u.tx.Exec(ctx, sqlHoldsStack, pgx.NamedArgs{"stack": stack, "holder": lockHolderOf(r.Rollout)})
 			if err == nil && tag.RowsAffected() == 0 {
-				return errors.New(remote.HolderName(lockHolderOf(r.Rollout)) + " does not hold " + r.Rollout.Key)
+				return errors.New(hosted.HolderName(lockHolderOf(r.Rollout)) + " does not hold " + r.Rollout.Key)
 			}
 			return err
 		})
@@ -140,7 +140,7 @@ const sqlOverlaps = `
 	FROM rollouts WHERE repository = @repository AND touches <> '{}' AND id <> @id AND record->>'kind' = 'pull_request' ORDER BY 1`
 
 // Overlaps compares touches with those of the repository's other unfinished pull requests.
-func (s *Store) Overlaps(ctx context.Context, r *remote.Rollout, touches []string) ([]Overlap, error) {
+func (s *Store) Overlaps(ctx context.Context, r *hosted.Rollout, touches []string) ([]Overlap, error) {
 	return queryRows(ctx, s, sqlOverlaps, pgx.NamedArgs{"repository": r.Repository, "id": r.ID, "touches": touches}, pgx.RowToStructByPos[Overlap])
 }
 

@@ -17,7 +17,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
@@ -26,9 +26,9 @@ const sqlRepositoryStacks = `
 	FROM repository_stacks JOIN stacks ON id = stack WHERE repository = @repository ORDER BY key`
 
 // RepositoryStacks returns a repository's stacks by key.
-func (s *Store) RepositoryStacks(ctx context.Context, repository string) (map[string]remote.ServerStack, error) {
-	all, err := queryRows(ctx, s, sqlRepositoryStacks, pgx.NamedArgs{"repository": repository}, pgx.RowToStructByPos[remote.ServerStack])
-	byKey := make(map[string]remote.ServerStack, len(all))
+func (s *Store) RepositoryStacks(ctx context.Context, repository string) (map[string]hosted.ServerStack, error) {
+	all, err := queryRows(ctx, s, sqlRepositoryStacks, pgx.NamedArgs{"repository": repository}, pgx.RowToStructByPos[hosted.ServerStack])
+	byKey := make(map[string]hosted.ServerStack, len(all))
 	for _, k := range all {
 		byKey[k.Key] = k
 	}
@@ -72,7 +72,7 @@ const sqlLinkRepositoryStacks = `
 // EnsureRepositoryStacks links each key to the stack that wanted names, or to one with a
 // generated name, and returns all of the repository's. It creates missing stacks. A key stays absent
 // if its stack belongs to another project or key, or needs [Update.AllowTakeover], which it requests.
-func (s *Store) EnsureRepositoryStacks(ctx context.Context, repository forge.Repository, wanted map[string]string) (map[string]remote.ServerStack, error) {
+func (s *Store) EnsureRepositoryStacks(ctx context.Context, repository forge.Repository, wanted map[string]string) (map[string]hosted.ServerStack, error) {
 	known, err := s.RepositoryStacks(ctx, repository.ID)
 	keys := slices.DeleteFunc(slices.Sorted(maps.Keys(wanted)), func(key string) bool {
 		return known[key].Stack != "" || wanted[key] != "" && identity.StackName().Check(wanted[key]) != nil
@@ -168,7 +168,7 @@ const sqlLockRepositoryStacks = `
 
 // LockStacks gives a pull request the stacks for an apply of the selected ones, or none if another pull
 // request has held one of them since the rollout was created.
-func (s *Store) LockStacks(ctx context.Context, repository forge.Repository, subject Subject, r *remote.Rollout, selected []string) (locked bool, err error) {
+func (s *Store) LockStacks(ctx context.Context, repository forge.Repository, subject Subject, r *hosted.Rollout, selected []string) (locked bool, err error) {
 	var keys []string
 	var unlocks []int
 	wanted := r.Locks(selected)
@@ -221,7 +221,7 @@ const sqlMarkDrift = `
 
 // MarkDrift records the result of a finished drift rollout. With environment branches, each
 // rollout has only some of the repository's stacks.
-func (s *Store) MarkDrift(ctx context.Context, r *remote.Rollout) error {
+func (s *Store) MarkDrift(ctx context.Context, r *hosted.Rollout) error {
 	_, err := s.pool.Exec(ctx, sqlMarkDrift, pgx.NamedArgs{"repository": r.Repository, "drifted": r.Keys(api.StackDrifted), "unknown": r.Keys(api.StackFailed),
 		"whole": len(r.Rules.Branches) == 0, "checked": r.Keys()})
 	return translateError(err)

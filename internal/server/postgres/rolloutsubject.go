@@ -11,7 +11,7 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/assize-iac/assize/internal/forge"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
 // SubjectsTopic is notified when a subject becomes due.
@@ -24,7 +24,7 @@ type Subject struct {
 	Name       string // a rollout kind, optionally followed by a slash and an argument; "" is the repository
 	Record     json.RawMessage
 	Rollout    string
-	Commands   []remote.Command // from the API, already authorised
+	Commands   []hosted.Command // from the API, already authorised
 	Hinted     bool
 	Lease      string
 	Failures   int
@@ -45,8 +45,8 @@ const sqlHintSubject = `
 	ON CONFLICT (repository, name) DO UPDATE SET hinted = true, due_at = least(s.due_at, now()),
 		commands = CASE WHEN jsonb_array_length(s.commands) < 100 THEN s.commands || excluded.commands ELSE s.commands END`
 
-func hintArgs(repository, name string, commands ...remote.Command) pgx.NamedArgs {
-	text, _ := json.Marshal(append([]remote.Command{}, commands...)) // only strings
+func hintArgs(repository, name string, commands ...hosted.Command) pgx.NamedArgs {
+	text, _ := json.Marshal(append([]hosted.Command{}, commands...)) // only strings
 	return pgx.NamedArgs{"repository": repository, "name": name, "commands": json.RawMessage(text)}
 }
 
@@ -68,14 +68,14 @@ func (s *Store) QueueReconcile(ctx context.Context, repository string, h forge.H
 }
 
 // QueueSubject is [Store.QueueReconcile] for any subject, with optional commands.
-func (s *Store) QueueSubject(ctx context.Context, repository, name string, commands ...remote.Command) error {
+func (s *Store) QueueSubject(ctx context.Context, repository, name string, commands ...hosted.Command) error {
 	_, err := s.pool.Exec(ctx, sqlHintSubject, hintArgs(repository, name, commands...))
 	s.Notify(ctx, SubjectsTopic)
 	return translateError(err)
 }
 
 // queueCommands refuses a user's commands while no subject is reconciled: they would take effect much later.
-func (u *Update) queueCommands(ctx context.Context, repository, subject string, commands ...remote.Command) error {
+func (u *Update) queueCommands(ctx context.Context, repository, subject string, commands ...hosted.Command) error {
 	if err := u.checkResumed(ctx); err != nil {
 		return err
 	}
@@ -103,7 +103,7 @@ const sqlWakeOverlapping = `
 		ORDER BY 1 FOR UPDATE OF s)`
 
 // WakeRollouts schedules the other unfinished rollouts that affect one of r's stacks.
-func (s *Store) WakeRollouts(ctx context.Context, r *remote.Rollout) error {
+func (s *Store) WakeRollouts(ctx context.Context, r *hosted.Rollout) error {
 	_, err := s.pool.Exec(ctx, sqlWakeOverlapping, pgx.NamedArgs{"repository": r.Repository, "keys": r.Keys(), "except": r.ID})
 	s.Notify(ctx, SubjectsTopic)
 	return translateError(err)

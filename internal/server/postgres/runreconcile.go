@@ -7,8 +7,8 @@ import (
 
 	"github.com/jackc/pgx/v5"
 
-	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
 const sqlStacksToAdvance = `

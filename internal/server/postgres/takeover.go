@@ -11,7 +11,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -126,7 +126,7 @@ func (u *Update) AllowTakeover(ctx context.Context, who identity.Principal, stac
 
 		u.tx.queueStatement(sqlAllowTakeover, args)
 		u.tx.queueStatement(sqlWakeTakeovers, args)
-		u.tx.queueStatement(sqlHintSubject, hintArgs(id, "", remote.Command{Verb: remote.VerbPlan}))
+		u.tx.queueStatement(sqlHintSubject, hintArgs(id, "", hosted.Command{Verb: hosted.VerbPlan}))
 		return nil
 	})
 }

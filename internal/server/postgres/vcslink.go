@@ -15,7 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/support/problem"
-	"github.com/assize-iac/assize/internal/vcs"
+	"github.com/assize-iac/assize/internal/vcslink"
 )
 
 // LinksSubject is the subject that follows a repository for its links.
@@ -26,10 +26,10 @@ type VCSLink struct {
 	Target       string // ID
 	Organisation string // ID
 	Name         string
-	Spec         vcs.Link
+	Spec         vcslink.Link
 	Repository   string // ID; "" until it is connected
 	Restricted   bool   // its author could read the repositories of only some projects
-	Progress     vcs.Progress
+	Progress     vcslink.Progress
 	Revision     int64
 
 	// Of a stack.
@@ -44,11 +44,11 @@ type VCSLink struct {
 }
 
 // Kind returns the type of the link's target.
-func (l VCSLink) Kind() vcs.Kind { return linkKind(l.Target) }
+func (l VCSLink) Kind() vcslink.Kind { return linkKind(l.Target) }
 
 // linkKind returns "" for the ID of something that cannot follow a repository.
-func linkKind(id string) vcs.Kind {
-	return map[ResourceKind]vcs.Kind{identity.StackID: vcs.Stack, PolicySet: vcs.PolicySet, publishedSetID: vcs.PolicySet, Module: vcs.Module}[kindOf(id)]
+func linkKind(id string) vcslink.Kind {
+	return map[ResourceKind]vcslink.Kind{identity.StackID: vcslink.Stack, PolicySet: vcslink.PolicySet, publishedSetID: vcslink.PolicySet, Module: vcslink.Module}[kindOf(id)]
 }
 
 const publishedSetID = "pls_"
@@ -115,7 +115,7 @@ const sqlVCSLinks = `
 
 func scanVCSLink(row pgx.CollectableRow) (VCSLink, error) {
 	l, err := pgx.RowToStructByPos[VCSLink](row)
-	if l.Kind() == vcs.Module {
+	if l.Kind() == vcslink.Module {
 		l.Name = strings.TrimPrefix(l.Name, privateModulePrefix)
 	}
 	return l, err
@@ -215,7 +215,7 @@ func (v *View) VCSLinks(ctx context.Context, who identity.Principal, organisatio
 		l := VCSLink{Organisation: organisation, Inactive: true}
 		var settings json.RawMessage
 		err := row.Scan(&l.Target, &l.Name, &l.Project, &settings)
-		if spec, _ := vcs.FromSettings(vcs.Stack, settings); spec != nil { // earlier releases accepted any value
+		if spec, _ := vcslink.FromSettings(vcslink.Stack, settings); spec != nil { // earlier releases accepted any value
 			l.Spec = *spec
 		}
 		return l, err
@@ -230,9 +230,9 @@ func (v *View) VCSLinks(ctx context.Context, who identity.Principal, organisatio
 func (l VCSLink) visibleTo(grants []identity.Grant) bool {
 	at := identity.Scope{Organisation: l.Organisation}
 	switch l.Kind() {
-	case vcs.PolicySet:
+	case vcslink.PolicySet:
 		return identity.Allowed(grants, identity.PolicyRead, at)
-	case vcs.Module:
+	case vcslink.Module:
 		return identity.Allowed(grants, identity.ModuleRead, at)
 	}
 	at.Project, at.Stack = l.Project, l.Target

@@ -9,12 +9,12 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/support/problem"
-	"github.com/assize-iac/assize/internal/vcs"
+	"github.com/assize-iac/assize/internal/vcslink"
 )
 
 // EditVCSLink changes the link of a stack, policy set or module, or removes it if edit is
 // nil. It creates a missing policy set or module, and returns the target's ID.
-func (u *Update) EditVCSLink(ctx context.Context, who identity.Principal, organisation string, kind vcs.Kind, name string, edit func(*vcs.Link)) (string, error) {
+func (u *Update) EditVCSLink(ctx context.Context, who identity.Principal, organisation string, kind vcslink.Kind, name string, edit func(*vcslink.Link)) (string, error) {
 	target, settings, err := u.findLinkTarget(ctx, who, organisation, kind, name, edit != nil)
 	if err != nil {
 		return "", err
@@ -49,7 +49,7 @@ func (u *Update) EditVCSLink(ctx context.Context, who identity.Principal, organi
 	return target, u.guardChange(ctx, c, func() error { return u.saveVCSLink(ctx, who, organisation, target, *spec) })
 }
 
-func (u *Update) currentSpec(ctx context.Context, who identity.Principal, organisation, target string) (*vcs.Link, error) {
+func (u *Update) currentSpec(ctx context.Context, who identity.Principal, organisation, target string) (*vcslink.Link, error) {
 	found, err := u.VCSLinks(ctx, who, organisation, target)
 	if err != nil || len(found) == 0 {
 		return nil, err
@@ -58,20 +58,20 @@ func (u *Update) currentSpec(ctx context.Context, who identity.Principal, organi
 }
 
 // unlinkedSpec returns the directory and triggers that a target has without a repository.
-func unlinkedSpec(kind vcs.Kind, settings json.RawMessage) *vcs.Link {
+func unlinkedSpec(kind vcslink.Kind, settings json.RawMessage) *vcslink.Link {
 	all := map[string]any{}
 	_ = json.Unmarshal(settings, &all) // a published policy set has none
 	all["vcs-repo"] = struct{}{}
 	text, _ := json.Marshal(all) // it was JSON
-	if spec, _ := vcs.FromSettings(kind, text); spec != nil {
+	if spec, _ := vcslink.FromSettings(kind, text); spec != nil {
 		return spec
 	}
-	return &vcs.Link{Directory: "."}
+	return &vcslink.Link{Directory: "."}
 }
 
 // writeLinkSettings shows a link in the attributes of /api/v2, and returns the call that
 // may change it.
-func (u *Update) writeLinkSettings(ctx context.Context, who identity.Principal, organisation, target string, spec *vcs.Link) (call, error) {
+func (u *Update) writeLinkSettings(ctx context.Context, who identity.Principal, organisation, target string, spec *vcslink.Link) (call, error) {
 	switch kind := kindOf(target); kind {
 	case publishedSetID:
 		return u.policySetCall(ctx, who, "", identity.PolicyAdmin, target)
@@ -80,32 +80,32 @@ func (u *Update) writeLinkSettings(ctx context.Context, who identity.Principal, 
 		if err != nil {
 			return call{}, err
 		}
-		if s.Settings, err = vcs.WriteSettings(vcs.Stack, s.Settings, spec); err != nil {
+		if s.Settings, err = vcslink.WriteSettings(vcslink.Stack, s.Settings, spec); err != nil {
 			return call{}, err
 		}
 		_, err = u.ChangeStack(ctx, who, s)
 		return stackCall(who, "", identity.StackAdmin, s), err
 	default:
 		d, err := u.ChangeResource(ctx, who, kind, target, func(d *Resource) (err error) {
-			d.Settings, err = vcs.WriteSettings(linkKind(target), d.Settings, spec)
+			d.Settings, err = vcslink.WriteSettings(linkKind(target), d.Settings, spec)
 			return err
 		})
 		return resourceCall(who, "", kind.changePermission(), identity.Scope{Organisation: organisation}, d), err
 	}
 }
 
-func (u *Update) findLinkTarget(ctx context.Context, who identity.Principal, organisation string, kind vcs.Kind, name string, create bool) (id string, settings json.RawMessage, err error) {
+func (u *Update) findLinkTarget(ctx context.Context, who identity.Principal, organisation string, kind vcslink.Kind, name string, create bool) (id string, settings json.RawMessage, err error) {
 	switch kind {
-	case vcs.Stack:
+	case vcslink.Stack:
 		s, err := u.FindStack(ctx, who, organisation, name)
 		if err != nil && problem.Code(err) == api.NotFound {
 			err = withCause(problem.New(api.NotFound, "stack %.100q not found, or you do not have access", name).
 				WithHint("see assize stack list, or create it with assize stack create"), err)
 		}
 		return s.ID, s.Settings, err
-	case vcs.PolicySet:
+	case vcslink.PolicySet:
 		return u.findLinkedPolicySet(ctx, who, organisation, name, create)
-	case vcs.Module:
+	case vcslink.Module:
 		d, err := u.findLinkedModule(ctx, who, organisation, name, create)
 		return d.ID, d.Settings, err
 	}
@@ -140,7 +140,7 @@ func (u *Update) findLinkedPolicySet(ctx context.Context, who identity.Principal
 
 func (u *Update) findLinkedModule(ctx context.Context, who identity.Principal, organisation, address string, create bool) (Resource, error) {
 	name, provider, _ := strings.Cut(address, "/")
-	if !vcs.IsModuleWord(name) || !vcs.IsModuleWord(provider) {
+	if !vcslink.IsModuleWord(name) || !vcslink.IsModuleWord(provider) {
 		return Resource{}, problem.New(api.Invalid, "invalid module %.140q: must be NAME/PROVIDER", address).WithHint("each has 1 to 64 letters and digits, with - and _ between them")
 	}
 	all, err := u.Resources(ctx, who, Module, organisation)

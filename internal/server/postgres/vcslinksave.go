@@ -8,13 +8,13 @@ import (
 	"github.com/jackc/pgx/v5"
 
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/vcs"
+	"github.com/assize-iac/assize/internal/vcslink"
 )
 
 // privateModulePrefix precedes NAME/PROVIDER in the name of a module's resource.
 const privateModulePrefix = "private//"
 
-func linkJSON[T vcs.Link | vcs.Progress](value T) json.RawMessage {
+func linkJSON[T vcslink.Link | vcslink.Progress](value T) json.RawMessage {
 	text, _ := json.Marshal(value) // only strings and booleans
 	return withoutNUL(text)
 }
@@ -30,8 +30,8 @@ func (u *Update) syncVCSLink(ctx context.Context, who identity.Principal, organi
 	if kind == "" {
 		return nil
 	}
-	was, errWas := vcs.FromSettings(kind, before)
-	now, err := vcs.FromSettings(kind, after)
+	was, errWas := vcslink.FromSettings(kind, before)
+	now, err := vcslink.FromSettings(kind, after)
 	switch {
 	case err != nil && errWas == nil:
 		return err
@@ -73,7 +73,7 @@ const sqlSaveVCSLink = `
 		repository = CASE WHEN lower(l.spec->>'repository') = lower(excluded.spec->>'repository') THEN l.repository END`
 
 // saveVCSLink creates a link, or makes it start again from the current commit.
-func (u *Update) saveVCSLink(ctx context.Context, who identity.Principal, organisation, target string, spec vcs.Link) error {
+func (u *Update) saveVCSLink(ctx context.Context, who identity.Principal, organisation, target string, spec vcslink.Link) error {
 	if err := spec.Validate(linkKind(target)); err != nil {
 		return err
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/run"
-	"github.com/assize-iac/assize/internal/vcs"
+	"github.com/assize-iac/assize/internal/vcslink"
 )
 
 // ErrLinkChanged means that a user or another replica has changed a link since it was read.
@@ -68,7 +68,7 @@ const sqlSaveLinkProgress = `
 
 // advanceLink stores a link's progress together with what add stores, so that a commit is
 // taken exactly once.
-func (s *Store) advanceLink(ctx context.Context, l *VCSLink, next vcs.Progress, add func(*Update) error) error {
+func (s *Store) advanceLink(ctx context.Context, l *VCSLink, next vcslink.Progress, add func(*Update) error) error {
 	changed := false
 	err := s.inRepository(ctx, forge.Repository{Organisation: l.Organisation}, func(u *Update) error {
 		tag, err := u.tx.Exec(ctx, sqlSaveLinkProgress, pgx.NamedArgs{"target": l.Target, "revision": l.Revision, "progress": linkJSON(next)})
@@ -89,7 +89,7 @@ func (s *Store) advanceLink(ctx context.Context, l *VCSLink, next vcs.Progress, 
 }
 
 // SaveLinkProgress stores next and updates l, or returns [ErrLinkChanged].
-func (s *Store) SaveLinkProgress(ctx context.Context, l *VCSLink, next vcs.Progress) error {
+func (s *Store) SaveLinkProgress(ctx context.Context, l *VCSLink, next vcslink.Progress) error {
 	return s.advanceLink(ctx, l, next, func(*Update) error { return nil })
 }
 
@@ -106,17 +106,17 @@ func (u *Update) checkPendingPush(ctx context.Context, stack, configuration stri
 	return err
 }
 
-func (u *Update) auditLinked(c call, l *VCSLink, next vcs.Progress) {
+func (u *Update) auditLinked(c call, l *VCSLink, next vcslink.Progress) {
 	c.detail["repository"], c.detail["commit"] = l.Spec.Repository, next.Stored
 	u.entries = append(u.entries, c.auditEntry(done))
 }
 
 // AddLinkedConfiguration is [Store.SaveLinkProgress] that also makes an archive the current
 // configuration of the link's stack. It completes next.Pending, if that is set.
-func (s *Store) AddLinkedConfiguration(ctx context.Context, l *VCSLink, next vcs.Progress, a Archive) error {
+func (s *Store) AddLinkedConfiguration(ctx context.Context, l *VCSLink, next vcslink.Progress, a Archive) error {
 	c := Configuration{ID: newID(configurationID), Digest: a.Digest, Stack: Stack{ID: l.Target, Organisation: l.Organisation, Project: l.Project}}
 	if next.Pending != nil {
-		next.Pending = &vcs.PendingRun{Configuration: c.ID, Ref: next.Pending.Ref}
+		next.Pending = &vcslink.PendingRun{Configuration: c.ID, Ref: next.Pending.Ref}
 	}
 	return s.advanceLink(ctx, l, next, func(u *Update) error {
 		who := Server()
@@ -131,7 +131,7 @@ func (s *Store) AddLinkedConfiguration(ctx context.Context, l *VCSLink, next vcs
 
 // AddLinkedResource is [Store.SaveLinkProgress] that also adds a version, with its archive,
 // to a module or to a policy set of /api/v2.
-func (s *Store) AddLinkedResource(ctx context.Context, l *VCSLink, next vcs.Progress, version Resource, a Archive) error {
+func (s *Store) AddLinkedResource(ctx context.Context, l *VCSLink, next vcslink.Progress, version Resource, a Archive) error {
 	version.Organisation = l.Organisation
 	return s.advanceLink(ctx, l, next, func(u *Update) error {
 		u.tx.queueStatement(sqlInsertResource, version.args(u.at))
@@ -146,7 +146,7 @@ func (l VCSLink) IsPublishedSet() bool { return kindOf(l.Target) == publishedSet
 
 // AddLinkedPolicyVersion is [Store.SaveLinkProgress] that also queues the build of a policy
 // set's next version.
-func (s *Store) AddLinkedPolicyVersion(ctx context.Context, l *VCSLink, next vcs.Progress, digest string) error {
+func (s *Store) AddLinkedPolicyVersion(ctx context.Context, l *VCSLink, next vcslink.Progress, digest string) error {
 	id := newID("plv_")
 	return s.advanceLink(ctx, l, next, func(u *Update) error {
 		u.tx.queueStatement(sqlInsertPolicyVersion, pgx.NamedArgs{"id": id, "set": l.Target, "digest": digest, "by": l.Spec.Repository + "@" + next.Stored[:8], "at": u.at})

@@ -7,7 +7,7 @@ import (
 	"slices"
 
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/server/control"
 )
 
@@ -34,7 +34,7 @@ func (p *pass) reconcileRepository(ctx context.Context) error {
 		return err
 	}
 	if p.state.Poller.IsDriftDue(p.state.Facts) {
-		if err := p.Store.QueueSubject(ctx, p.state.Repository.ID, v1.RolloutDrift, remote.Command{Verb: "plan"}); err != nil {
+		if err := p.Store.QueueSubject(ctx, p.state.Repository.ID, v1.RolloutDrift, hosted.Command{Verb: "plan"}); err != nil {
 			return err
 		}
 		p.state.Poller.ScheduleDrift(p.state.Facts, p.state.Schedule)
@@ -115,7 +115,7 @@ func (p *pass) propagateToDependents(ctx context.Context) error {
 	}
 	dependents, err := p.Store.Dependents(ctx, p.state.Repository, slices.DeleteFunc(r.Keys(), func(key string) bool { return r.Member(key).AppliedAt <= p.state.Propagated }))
 	for _, d := range dependents {
-		hintErr := p.Store.QueueSubject(ctx, d.Repository, v1.RolloutUpstream+"/"+r.ID, remote.Command{Verb: "plan", Stacks: d.Keys})
+		hintErr := p.Store.QueueSubject(ctx, d.Repository, v1.RolloutUpstream+"/"+r.ID, hosted.Command{Verb: "plan", Stacks: d.Keys})
 		err = cmp.Or(err, hintErr)
 	}
 	p.state.Propagated = r.Applies

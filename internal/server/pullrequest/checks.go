@@ -8,7 +8,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout/flow"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
 // publishChecks writes the checks that have changed, as the commit's other pull requests allow.
@@ -17,7 +17,7 @@ func (p *publisher) publishChecks(ctx context.Context) (err error) {
 	if checks == nil {
 		return nil
 	}
-	var siblings []remote.Sibling
+	var siblings []hosted.Sibling
 	var yield bool
 	if slices.ContainsFunc(checks, p.state.DependsOnSiblings) {
 		if siblings, yield, err = p.readSiblings(ctx); yield {
@@ -37,25 +37,25 @@ func (p *publisher) publishChecks(ctx context.Context) (err error) {
 }
 
 // readSiblings asks the forge, because the server may not have heard of a new pull request yet.
-// yield is as in [remote.SelectSiblings].
-func (p *publisher) readSiblings(ctx context.Context) (siblings []remote.Sibling, yield bool, err error) {
+// yield is as in [hosted.SelectSiblings].
+func (p *publisher) readSiblings(ctx context.Context) (siblings []hosted.Sibling, yield bool, err error) {
 	open, err := p.client.OpenPullRequests(ctx)
 	if err != nil {
 		return nil, false, err
 	}
-	others, yield := remote.SelectSiblings(p.state.PullRequest, p.state.Rollout.Head, open)
+	others, yield := hosted.SelectSiblings(p.state.PullRequest, p.state.Rollout.Head, open)
 	for _, pr := range others {
 		r, err := p.readCurrentRollout(ctx, pr)
 		if err != nil {
 			return nil, false, err
 		}
-		siblings = append(siblings, remote.Sibling{Number: pr.Number, Rollout: r})
+		siblings = append(siblings, hosted.Sibling{Number: pr.Number, Rollout: r})
 	}
 	return siblings, yield, nil
 }
 
 // readCurrentRollout returns the rollout for an open pull request's head and base, or nil.
-func (p *publisher) readCurrentRollout(ctx context.Context, pr forge.PullRequest) (*remote.Rollout, error) {
+func (p *publisher) readCurrentRollout(ctx context.Context, pr forge.PullRequest) (*hosted.Rollout, error) {
 	all, err := p.subjects.readPullRequests(ctx, nil)
 	if err != nil {
 		return nil, err
@@ -134,7 +134,7 @@ func (p *publisher) wakeSiblings(ctx context.Context, own int, heads ...string) 
 		if pr.Number == own || !slices.Contains(heads, pr.Head) {
 			continue
 		}
-		if err := p.Store.QueueSubject(ctx, p.state.Repository.ID, subjectOf(pr.Number), remote.Command{Verb: flow.VerbRewrite}); err != nil {
+		if err := p.Store.QueueSubject(ctx, p.state.Repository.ID, subjectOf(pr.Number), hosted.Command{Verb: flow.VerbRewrite}); err != nil {
 			return err
 		}
 	}

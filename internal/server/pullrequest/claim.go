@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/commits"
 	"github.com/assize-iac/assize/internal/server/linkfollow"
 	"github.com/assize-iac/assize/internal/server/postgres"
-	"github.com/assize-iac/assize/internal/vcs"
+	"github.com/assize-iac/assize/internal/vcslink"
 )
 
 // readLinks returns the repository's links. A pass reads them once.
@@ -24,7 +24,7 @@ func (p *pass) readLinks(ctx context.Context) (_ []postgres.VCSLink, err error) 
 
 // linkedStacks must follow [pass.readLinks].
 func (p *pass) linkedStacks() []postgres.VCSLink {
-	return slices.DeleteFunc(slices.Clone(p.links), func(l postgres.VCSLink) bool { return l.Kind() != vcs.Stack })
+	return slices.DeleteFunc(slices.Clone(p.links), func(l postgres.VCSLink) bool { return l.Kind() != vcslink.Stack })
 }
 
 func (p *pass) readClaims(ctx context.Context) (commits.Claims, error) {

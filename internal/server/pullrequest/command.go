@@ -9,7 +9,7 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/rollout/flow"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/support/problem"
@@ -77,7 +77,7 @@ func (p *pass) runCommands(ctx context.Context, commands []flow.Command) (applie
 }
 
 // overrideRuns stops at the first stack that the commenter may not override.
-func (p *pass) overrideRuns(ctx context.Context, c flow.Command, members []*remote.Member) error {
+func (p *pass) overrideRuns(ctx context.Context, c flow.Command, members []*hosted.Member) error {
 	var runs []*run.Remote
 	for _, m := range members {
 		x, err := p.Control.Run(ctx, postgres.Server(), m.Run)

@@ -9,7 +9,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/plan/compare"
 	"github.com/assize-iac/assize/internal/repo/scan"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
@@ -74,7 +74,7 @@ func (p *pass) compareRunInputs(ctx context.Context, key, earlierRun, laterRun s
 	if err != nil || found.Error != nil {
 		return false, false
 	}
-	if !slices.ContainsFunc(found.Members, func(m *remote.Member) bool { return m.Key == key && m.HasEditedInput() }) {
+	if !slices.ContainsFunc(found.Members, func(m *hosted.Member) bool { return m.Key == key && m.HasEditedInput() }) {
 		return true, true
 	}
 	return false, !found.Footprint.EditsOwnInput(func(name string) bool { return !scan.IsConfigurationOrVariables(name) })
@@ -85,5 +85,5 @@ func (p *pass) findCommitOfRun(ctx context.Context, id string) (string, error) {
 	if err != nil {
 		return "", err
 	}
-	return p.findPlannedCommit(ctx, &remote.Rollout{Rollout: v1.Rollout{Commit: x.Request.Commit, MergedWith: x.Rollout.MergedWith}})
+	return p.findPlannedCommit(ctx, &hosted.Rollout{Rollout: v1.Rollout{Commit: x.Request.Commit, MergedWith: x.Rollout.MergedWith}})
 }

@@ -11,7 +11,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/run/wait"
 	"github.com/assize-iac/assize/internal/server/commits"
@@ -40,8 +40,8 @@ type subjectStore interface {
 	SaveProgress(ctx context.Context, repository forge.Repository, subject postgres.Subject, p postgres.Progress) error
 
 	QueueReconcile(ctx context.Context, repository string, h forge.Hint) error
-	QueueSubject(ctx context.Context, repository, name string, commands ...remote.Command) error
-	WakeRollouts(ctx context.Context, r *remote.Rollout) error
+	QueueSubject(ctx context.Context, repository, name string, commands ...hosted.Command) error
+	WakeRollouts(ctx context.Context, r *hosted.Rollout) error
 	AddRepositorySubjects(ctx context.Context) error
 
 	EncodeRecord(record any) ([]byte, error)
@@ -52,8 +52,8 @@ type subjectStore interface {
 }
 
 type stackStore interface {
-	RepositoryStacks(ctx context.Context, repository string) (map[string]remote.ServerStack, error)
-	EnsureRepositoryStacks(ctx context.Context, repository forge.Repository, wanted map[string]string) (map[string]remote.ServerStack, error)
+	RepositoryStacks(ctx context.Context, repository string) (map[string]hosted.ServerStack, error)
+	EnsureRepositoryStacks(ctx context.Context, repository forge.Repository, wanted map[string]string) (map[string]hosted.ServerStack, error)
 	UnlinkRepositoryStacks(ctx context.Context, repository string, wanted map[string]string) error
 	UnlinkUnusedStacks(ctx context.Context, repository string, keys []string) error
 	RenameRepositoryStack(ctx context.Context, repository forge.Repository, subject postgres.Subject, from, to string) (renamed bool, err error)
@@ -61,7 +61,7 @@ type stackStore interface {
 	AnyTakeoverAllowed(ctx context.Context, repository string, names []string) (allowed bool, err error)
 
 	RecordStates(ctx context.Context, repository forge.Repository, holder int, states map[string]stack.State) error
-	LockStacks(ctx context.Context, repository forge.Repository, subject postgres.Subject, r *remote.Rollout, selected []string) (locked bool, err error)
+	LockStacks(ctx context.Context, repository forge.Repository, subject postgres.Subject, r *hosted.Rollout, selected []string) (locked bool, err error)
 	UnlockStacks(ctx context.Context, repository forge.Repository, subject postgres.Subject, holder int, stacks []string) error
 	ForgetApplies(ctx context.Context, repository, stackID string, pulls []int) error
 
@@ -69,27 +69,27 @@ type stackStore interface {
 	HasSharedStates(ctx context.Context, stack string) (bool, error)
 	LocalStateFile(ctx context.Context, stack, key string) (held bool, file string, err error)
 	ObjectManagers(ctx context.Context, organisation, except string, objects []string) (map[string][]string, error)
-	MarkDrift(ctx context.Context, r *remote.Rollout) error
+	MarkDrift(ctx context.Context, r *hosted.Rollout) error
 	IgnoredDriftKeys(ctx context.Context, repository string) ([]string, error)
 }
 
 type rolloutStore interface {
-	StoredRollout(ctx context.Context, id string) (*remote.Rollout, error)
-	Overlaps(ctx context.Context, r *remote.Rollout, touches []string) ([]postgres.Overlap, error)
+	StoredRollout(ctx context.Context, id string) (*hosted.Rollout, error)
+	Overlaps(ctx context.Context, r *hosted.Rollout, touches []string) ([]postgres.Overlap, error)
 	ExpireRollouts(ctx context.Context, retention time.Duration) error
 	RolloutGauges(ctx context.Context) (locked, drifted, due int, err error)
 
-	RolloutRuns(ctx context.Context, id string) ([]remote.RunProgress, error)
+	RolloutRuns(ctx context.Context, id string) ([]hosted.RunProgress, error)
 	ChangeRolloutRun(ctx context.Context, subject postgres.Subject, who identity.Principal, stack, id string, change func(*postgres.Run, run.Actor)) error
 	RunWaits(ctx context.Context, id string) (map[string]wait.Wait, error)
 	LiveRun(ctx context.Context, stack, except string) (string, error)
 	AbandonOrphanedRuns(ctx context.Context) error
 
-	NamedChecks(ctx context.Context, r *remote.Rollout) ([]v1.NamedCheck, error)
+	NamedChecks(ctx context.Context, r *hosted.Rollout) ([]v1.NamedCheck, error)
 	CommitCheckNames(ctx context.Context, repository, commit string) ([]string, error)
-	PassedPlans(ctx context.Context, r *remote.Rollout) ([]postgres.PassedPlan, error)
-	MovePasses(ctx context.Context, r *remote.Rollout, from postgres.PassedPlan, to string) error
-	DeletePasses(ctx context.Context, r *remote.Rollout, of postgres.PassedPlan) error
+	PassedPlans(ctx context.Context, r *hosted.Rollout) ([]postgres.PassedPlan, error)
+	MovePasses(ctx context.Context, r *hosted.Rollout, from postgres.PassedPlan, to string) error
+	DeletePasses(ctx context.Context, r *hosted.Rollout, of postgres.PassedPlan) error
 }
 
 type repositoryStore interface {

@@ -14,7 +14,7 @@ import (
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout/flow"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
@@ -117,7 +117,7 @@ func (e *Engine) Reconcile(ctx context.Context, s postgres.Subject) (next time.D
 	if (p.state.Rollout != nil || p.state.Kind == v1.RolloutPullRequest) && errors.Is(errors.Join(err, context.Cause(ctx)), postgres.ErrLeaseLost) { // the lease does not fence the forge
 		late, stop := context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 		defer stop()
-		err = errors.Join(err, e.Store.QueueSubject(late, s.Repository, s.Name, remote.Command{Verb: flow.VerbRewrite}))
+		err = errors.Join(err, e.Store.QueueSubject(late, s.Repository, s.Name, hosted.Command{Verb: flow.VerbRewrite}))
 		if p.state.Rollout != nil && p.state.Kind == v1.RolloutPullRequest {
 			err = errors.Join(err, p.publisher.wakeSiblings(late, p.state.PullRequest.Number, p.state.Rollout.Head))
 		}

@@ -7,12 +7,12 @@ import (
 	"strings"
 
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
 // fetchEnvBranch returns the environment branch of that name, or the zero value if the
 // default branch lists none. It must follow [pass.fetchRefs].
-func (p *pass) fetchEnvBranch(ctx context.Context, name string) (b remote.EnvBranch, _ error) {
+func (p *pass) fetchEnvBranch(ctx context.Context, name string) (b hosted.EnvBranch, _ error) {
 	if name == p.state.DefaultBranch {
 		return b, nil
 	}
@@ -24,12 +24,12 @@ func (p *pass) fetchEnvBranch(ctx context.Context, name string) (b remote.EnvBra
 	if err != nil {
 		return b, err
 	}
-	return remote.EnvBranch{Name: name, Tip: tip, Base: tip}, nil
+	return hosted.EnvBranch{Name: name, Tip: tip, Base: tip}, nil
 }
 
 // selectEnvBranch directs the selection of a merge group or a drift check to its
 // environment branch. It reports false if there is nothing left to plan.
-func (p *pass) selectEnvBranch(ctx context.Context, s *remote.Selection, ref string) (ok bool, err error) {
+func (p *pass) selectEnvBranch(ctx context.Context, s *hosted.Selection, ref string) (ok bool, err error) {
 	switch {
 	case p.state.Kind == v1.RolloutMergeGroup:
 		s.EnvBranch, err = p.fetchEnvBranch(ctx, path.Dir(strings.TrimPrefix(ref, "refs/heads/gh-readonly-queue/")))
@@ -58,7 +58,7 @@ func (p *pass) startBranchDrift(ctx context.Context) error {
 		if name == p.state.DefaultBranch {
 			continue
 		}
-		if err := p.Store.QueueSubject(ctx, p.state.Repository.ID, v1.RolloutDrift+"/"+name, remote.Command{Verb: "plan"}); err != nil {
+		if err := p.Store.QueueSubject(ctx, p.state.Repository.ID, v1.RolloutDrift+"/"+name, hosted.Command{Verb: "plan"}); err != nil {
 			return err
 		}
 	}

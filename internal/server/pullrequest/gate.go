@@ -10,7 +10,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout/flow"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
@@ -80,7 +80,7 @@ func (p *pass) readReviewFacts(ctx context.Context, pr forge.PullRequest, review
 }
 
 // evaluatePushGate checks an apply of a branch again, and carries out the requests.
-func (p *pass) evaluatePushGate(ctx context.Context, requests []remote.Command) error {
+func (p *pass) evaluatePushGate(ctx context.Context, requests []hosted.Command) error {
 	if p.state.Rollout == nil {
 		return nil
 	}
@@ -118,7 +118,7 @@ func (p *pass) readPushFacts(ctx context.Context) (facts flow.PushFacts, err err
 		facts.Reviews[pr.Number] = read
 
 		reviewed := v1.Rollout{Repository: p.state.Repository.ID, PullRequest: &v1.PullRequest{Number: pr.Number}}
-		if facts.Checks[pr.Number], err = p.Store.NamedChecks(ctx, &remote.Rollout{Rollout: reviewed, Head: pr.Head}); err != nil {
+		if facts.Checks[pr.Number], err = p.Store.NamedChecks(ctx, &hosted.Rollout{Rollout: reviewed, Head: pr.Head}); err != nil {
 			return facts, err
 		}
 	}

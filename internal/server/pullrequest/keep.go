@@ -3,14 +3,14 @@ package pullrequest
 import (
 	"context"
 
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
 
 // offerPlans passes the plans that a push has not affected on to the next rollout.
-func (p *pass) offerPlans(ctx context.Context, next *remote.Rollout) error {
+func (p *pass) offerPlans(ctx context.Context, next *hosted.Rollout) error {
 	last := p.state.Rollout
 	if last == nil || len(last.Reserved) == 0 {
 		return nil
@@ -29,7 +29,7 @@ func (p *pass) offerPlans(ctx context.Context, next *remote.Rollout) error {
 }
 
 // keepPlan gives a stack its offered plan instead of the new run n, if that would start from the same inputs.
-func (p *pass) keepPlan(ctx context.Context, m *remote.Member, n control.NewRun) (kept bool, _ error) {
+func (p *pass) keepPlan(ctx context.Context, m *hosted.Member, n control.NewRun) (kept bool, _ error) {
 	if !p.state.WantsOffered(m) {
 		return false, nil
 	}

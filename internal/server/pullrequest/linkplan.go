@@ -7,10 +7,10 @@ import (
 
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/flow"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
-	"github.com/assize-iac/assize/internal/vcs"
+	"github.com/assize-iac/assize/internal/vcslink"
 )
 
 // linksDigest identifies all that decides which linked stacks a pull request plans. It is
@@ -28,7 +28,7 @@ func (p *pass) linksDigest() string {
 
 // addLinkedStacks adds a speculative plan for each linked stack that an open pull request
 // triggers (docs/reference/vcs.md#pull-requests).
-func (p *pass) addLinkedStacks(ctx context.Context, r *remote.Rollout) error {
+func (p *pass) addLinkedStacks(ctx context.Context, r *hosted.Rollout) error {
 	r.Links = p.linksDigest()
 	if !p.state.PullRequest.Open || r.Error != "" || r.Repair {
 		return nil
@@ -44,7 +44,7 @@ func (p *pass) addLinkedStacks(ctx context.Context, r *remote.Rollout) error {
 	return err
 }
 
-func (p *pass) selectLinks(ctx context.Context, r *remote.Rollout) ([]flow.LinkedStack, error) {
+func (p *pass) selectLinks(ctx context.Context, r *hosted.Rollout) ([]flow.LinkedStack, error) {
 	var links []flow.LinkedStack
 	for _, l := range p.linkedStacks() {
 		if p.state.TargetsLink(l.Spec) {
@@ -77,8 +77,8 @@ func (p *pass) readPullRequestPaths(ctx context.Context) (changed []string, know
 	return changed, err == nil, ctx.Err()
 }
 
-func (p *pass) addLinkedMembers(ctx context.Context, r *remote.Rollout, links []flow.LinkedStack) error {
-	if err := remote.CheckPlannable(len(r.Members)+len(links), p.state.PullRequest.Fork); err != nil {
+func (p *pass) addLinkedMembers(ctx context.Context, r *hosted.Rollout, links []flow.LinkedStack) error {
+	if err := hosted.CheckPlannable(len(r.Members)+len(links), p.state.PullRequest.Fork); err != nil {
 		return err
 	}
 	var directories []string
@@ -108,12 +108,12 @@ func (p *pass) addLinkedMembers(ctx context.Context, r *remote.Rollout, links []
 		}
 		r.Members = append(r.Members, l.NewMember(declared[i], archive))
 	}
-	slices.SortStableFunc(r.Members, func(a, b *remote.Member) int { return a.Wave - b.Wave })
+	slices.SortStableFunc(r.Members, func(a, b *hosted.Member) int { return a.Wave - b.Wave })
 	return nil
 }
 
 // storeArchiveOnce stores a link's files at a commit and sets digest, unless that is set.
-func (p *pass) storeArchiveOnce(ctx context.Context, commit string, l vcs.Link, digest *string) error {
+func (p *pass) storeArchiveOnce(ctx context.Context, commit string, l vcslink.Link, digest *string) error {
 	if *digest != "" {
 		return nil
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/forge/forgehttp"
 	"github.com/assize-iac/assize/internal/rollout/flow"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/server/commits"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
@@ -17,7 +17,7 @@ import (
 
 // resolveHead resolves a pull request as merged into its base. The merge that is already planned stays, until
 // the base changes the inputs of one of its stacks.
-func (p *pass) resolveHead(ctx context.Context) (*remote.Rollout, error) {
+func (p *pass) resolveHead(ctx context.Context) (*hosted.Rollout, error) {
 	s := p.state.SelectHead()
 	rules, err := p.readRules(ctx)
 	if err != nil {
@@ -71,7 +71,7 @@ func (p *pass) mergeEach(ctx context.Context, commits ...string) (merged []strin
 }
 
 // mergeBase returns the commit that has the files of a selection, and notes in r how it was made.
-func (p *pass) mergeBase(ctx context.Context, s remote.Selection, r *remote.Rollout) (string, error) {
+func (p *pass) mergeBase(ctx context.Context, s hosted.Selection, r *hosted.Rollout) (string, error) {
 	if s.MergeWith == "" {
 		return s.Commit, nil
 	}
@@ -97,7 +97,7 @@ func (p *pass) mergeBase(ctx context.Context, s remote.Selection, r *remote.Roll
 }
 
 // findPlannedCommit returns the commit that has a rollout's files. Another replica may have made it.
-func (p *pass) findPlannedCommit(ctx context.Context, r *remote.Rollout) (string, error) {
+func (p *pass) findPlannedCommit(ctx context.Context, r *hosted.Rollout) (string, error) {
 	if r.MergedWith == "" {
 		return r.Commit, nil
 	}
@@ -108,7 +108,7 @@ func (p *pass) findPlannedCommit(ctx context.Context, r *remote.Rollout) (string
 	return merge.Commit, err
 }
 
-func (p *pass) compareWithPlanned(ctx context.Context, r *remote.Rollout, commit string) (commits.Result, error) {
+func (p *pass) compareWithPlanned(ctx context.Context, r *hosted.Rollout, commit string) (commits.Result, error) {
 	planned, err := p.findPlannedCommit(ctx, r)
 	if err != nil {
 		return commits.Result{}, err
@@ -179,7 +179,7 @@ func (p *pass) addUnreadMerges(ctx context.Context, others []flow.Contributor) e
 
 // resolveInTurn resolves a merge at its own commit instead of the tip, if the later commits keep its change
 // and are still to be applied. Its plans then have only the changes that its reviewers saw.
-func (p *pass) resolveInTurn(ctx context.Context, atTip remote.Selection, parent string) (*remote.Rollout, error) {
+func (p *pass) resolveInTurn(ctx context.Context, atTip hosted.Selection, parent string) (*hosted.Rollout, error) {
 	own := p.state.PullRequest.MergeCommit
 	if !p.state.IsInTurn() || parent == "" || atTip.Commit != p.state.PushedTip() {
 		return p.resolveRollout(ctx, atTip)

@@ -8,7 +8,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout/flow"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run/wait"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/support/problem"
@@ -60,7 +60,7 @@ func (p *pass) observeRollout(ctx context.Context) error {
 	return p.plans.suggestMoves(ctx)
 }
 
-func (p *pass) readRuns(ctx context.Context, members ...*remote.Member) error {
+func (p *pass) readRuns(ctx context.Context, members ...*hosted.Member) error {
 	if len(members) > 0 {
 		defer p.plans.trimDiffs()
 	}

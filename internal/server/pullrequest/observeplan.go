@@ -16,7 +16,7 @@ import (
 	"github.com/assize-iac/assize/internal/report/review"
 	"github.com/assize-iac/assize/internal/rollout"
 	"github.com/assize-iac/assize/internal/rollout/flow"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
@@ -35,7 +35,7 @@ type planReader struct {
 
 	compareRunInputs func(ctx context.Context, key, earlierRun, laterRun string) (sameConfiguration, sameFiles bool)
 
-	approved *remote.Rollout // read on demand
+	approved *hosted.Rollout // read on demand
 }
 
 // Limits of what a rollout stores of its plans, apart from the diffs.
@@ -46,7 +46,7 @@ const (
 )
 
 // observePlan summarises a new plan and compares it with the reviewed one.
-func (p *planReader) observePlan(ctx context.Context, m *remote.Member, x *postgres.Run) error {
+func (p *planReader) observePlan(ctx context.Context, m *hosted.Member, x *postgres.Run) error {
 	release, err := p.Control.Heavy(ctx)
 	if err != nil {
 		return err
@@ -97,7 +97,7 @@ func (p *planReader) observePlan(ctx context.Context, m *remote.Member, x *postg
 }
 
 // inheritOverrides updates x if an overridden plan of its stack had the same changes.
-func (p *planReader) inheritOverrides(ctx context.Context, m *remote.Member, x *postgres.Run, planned control.ForgePlan, verdicts []api.Verdict) error {
+func (p *planReader) inheritOverrides(ctx context.Context, m *hosted.Member, x *postgres.Run, planned control.ForgePlan, verdicts []api.Verdict) error {
 	id := p.state.SelectOverriddenRun(m, &x.Remote)
 	if id == "" {
 		return nil
@@ -118,7 +118,7 @@ func (p *planReader) inheritOverrides(ctx context.Context, m *remote.Member, x *
 }
 
 // readApproved returns the last approved rollout, which is empty if there is none.
-func (p *planReader) readApproved(ctx context.Context) (_ *remote.Rollout, err error) {
+func (p *planReader) readApproved(ctx context.Context) (_ *hosted.Rollout, err error) {
 	if p.approved == nil || p.approved.ID != p.state.Approved {
 		p.approved, err = p.subjects.readRolloutOrEmpty(ctx, p.state.Approved)
 	}
@@ -126,7 +126,7 @@ func (p *planReader) readApproved(ctx context.Context) (_ *remote.Rollout, err e
 }
 
 // storeReview replaces a stack's changes, findings and plan text.
-func (p *planReader) storeReview(ctx context.Context, m *remote.Member, planned control.ForgePlan, verdicts []api.Verdict) (err error) {
+func (p *planReader) storeReview(ctx context.Context, m *hosted.Member, planned control.ForgePlan, verdicts []api.Verdict) (err error) {
 	r := p.state.Rollout
 	m.Changes, m.ChangesOmitted = rollout.Limit(p.changesOf(planned.Plan), changesMax)
 	findings, omitted := rollout.Limit(report.FindingLines(verdicts), max(findingsMin, findingsMax/len(r.Members)))
@@ -200,7 +200,7 @@ func (p *planReader) readPlan(ctx context.Context, id string) (control.ForgePlan
 
 // compareWithReviewed says why and where a plan exceeds that of the reviewed run. If it does not,
 // the reason is "". edited says that the plans are of different commits.
-func (p *planReader) compareWithReviewed(ctx context.Context, m *remote.Member, reviewedRun string, planned control.ForgePlan, edited bool) (reason string, changes v1.ChangeList, err error) {
+func (p *planReader) compareWithReviewed(ctx context.Context, m *hosted.Member, reviewedRun string, planned control.ForgePlan, edited bool) (reason string, changes v1.ChangeList, err error) {
 	reviewed, err := p.readPlan(ctx, reviewedRun)
 	if err != nil && problem.Code(err) == api.NotFound {
 		return "No plan of this stack was reviewed.", changes, nil

@@ -8,7 +8,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout/flow"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/server/commits"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/linkfollow"
@@ -172,7 +172,7 @@ func (p *pass) retireRollout(ctx context.Context, status string) (ended bool, er
 }
 
 // beginRollout makes r the subject's rollout.
-func (p *pass) beginRollout(ctx context.Context, r *remote.Rollout) error {
+func (p *pass) beginRollout(ctx context.Context, r *hosted.Rollout) error {
 	id := p.engine.System.NewRolloutID()
 	p.readClock()
 	p.state.AdoptRollout(r, id, p.Control.RolloutURL(id))

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
 // people caches user lookups on the forge, and records the first error.
@@ -52,7 +52,7 @@ func (p *pass) trustsBot(ctx context.Context, login string) (_ bool, err error) 
 	if !p.client.MayBeBot(login) {
 		return false, nil
 	}
-	var rules remote.Rules
+	var rules hosted.Rules
 	if r := p.state.Rollout; r != nil && (r.Error == "" || !p.state.PullRequest.Open) {
 		rules = r.Rules
 	} else if p.state.PullRequest.Open {
@@ -63,7 +63,7 @@ func (p *pass) trustsBot(ctx context.Context, login string) (_ bool, err error) 
 
 // readRules returns the rules of the default branch, for decisions that precede a rollout.
 // If no version of its settings can be read, there are none; the rollout will say why.
-func (p *pass) readRules(ctx context.Context) (rules remote.Rules, _ error) {
+func (p *pass) readRules(ctx context.Context) (rules hosted.Rules, _ error) {
 	if p.state.FetchedTip == "" {
 		if _, err := p.fetchRefs(ctx); err != nil {
 			return rules, err
@@ -77,7 +77,7 @@ func (p *pass) readRules(ctx context.Context) (rules remote.Rules, _ error) {
 }
 
 // noteUselessBots warns about the entries of trusted_bots that can never match.
-func (p *pass) noteUselessBots(r *remote.Rollout) {
+func (p *pass) noteUselessBots(r *hosted.Rollout) {
 	for _, bot := range r.Rules.TrustedBots {
 		if !p.client.MayBeBot(bot) && len(r.Members) > 0 {
 			r.Warnings = append(r.Warnings, "trusted_bots ignores "+bot+", which would be a person's login; write "+bot+"[bot]")

@@ -5,10 +5,10 @@ import (
 	"strconv"
 
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
-func (p *pass) queuePlans(ctx context.Context, next *remote.Rollout) error {
+func (p *pass) queuePlans(ctx context.Context, next *hosted.Rollout) error {
 	if !p.state.IsAutomaticReplan() {
 		return nil
 	}

@@ -6,7 +6,7 @@ import (
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout/flow"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/server/commits"
 )
 
@@ -115,8 +115,8 @@ func (p *pass) retirePush(ctx context.Context) (ended bool, err error) {
 }
 
 // resolvePush returns a rollout of some stacks under the settings and policies of the tip.
-func (p *pass) resolvePush(ctx context.Context, commit string, keys []string) (*remote.Rollout, error) {
-	next, err := p.resolveRollout(ctx, remote.Selection{Commit: commit, Trusted: p.state.FetchedTip, Tracked: keys, EnvBranch: p.state.EnvBranch})
+func (p *pass) resolvePush(ctx context.Context, commit string, keys []string) (*hosted.Rollout, error) {
+	next, err := p.resolveRollout(ctx, hosted.Selection{Commit: commit, Trusted: p.state.FetchedTip, Tracked: keys, EnvBranch: p.state.EnvBranch})
 	if err != nil {
 		return nil, err
 	}
@@ -130,7 +130,7 @@ func (p *pass) reportUnreadableTip(ctx context.Context, brokenDefault bool) erro
 	head, err := p.source.Graft(ctx, p.state.PushedTip(), p.state.Push.Scanned)
 	chosen := p.state.SelectChanges(p.state.Push.Scanned, head)
 	if err != nil || (brokenDefault && p.state.EnvBranch.Name != "") {
-		chosen = remote.Selection{Commit: p.state.PushedTip(), Trusted: p.state.FetchedTip, EnvBranch: p.state.EnvBranch}
+		chosen = hosted.Selection{Commit: p.state.PushedTip(), Trusted: p.state.FetchedTip, EnvBranch: p.state.EnvBranch}
 	}
 	next, err := p.resolveRollout(ctx, chosen)
 	if err != nil {

@@ -8,7 +8,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout/flow"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
 // announceEnvPushes is [pass.announcePush] for the environment branches.
@@ -35,7 +35,7 @@ func (p *pass) announceEnvPushes(ctx context.Context) error {
 		if last == "" || (last == tips[name] && p.state.BranchesAt == p.state.FetchedTip) { // the default branch has its policies
 			continue
 		}
-		if err := p.Store.QueueSubject(ctx, p.state.Repository.ID, flow.PushSubject(name), remote.Command{Push: &remote.PushRequest{Since: last}}); err != nil {
+		if err := p.Store.QueueSubject(ctx, p.state.Repository.ID, flow.PushSubject(name), hosted.Command{Push: &hosted.PushRequest{Since: last}}); err != nil {
 			return err
 		}
 		if last != tips[name] {
@@ -73,7 +73,7 @@ func (p *pass) recordStatesOf(ctx context.Context, name string) error {
 	if err != nil {
 		return err
 	}
-	all := remote.Selection{Commit: branch.Tip, Trusted: p.state.FetchedTip, Named: []string{"**"}, EnvBranch: branch}
+	all := hosted.Selection{Commit: branch.Tip, Trusted: p.state.FetchedTip, Named: []string{"**"}, EnvBranch: branch}
 	found, err := p.source.Compare(ctx, all, p.state.DefaultBranch, claims)
 	if err != nil {
 		return err
@@ -121,5 +121,5 @@ func (p *pass) announcePush(ctx context.Context) error {
 	if p.state.Tip == "" || p.state.Tip == p.state.FetchedTip {
 		return nil
 	}
-	return p.Store.QueueSubject(ctx, p.state.Repository.ID, v1.RolloutPush, remote.Command{Push: &remote.PushRequest{Since: p.state.Tip}})
+	return p.Store.QueueSubject(ctx, p.state.Repository.ID, v1.RolloutPush, hosted.Command{Push: &hosted.PushRequest{Since: p.state.Tip}})
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/rollout/flow"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/stack"
 )
 
@@ -29,7 +29,7 @@ func (p *pass) readMerges(ctx context.Context) (settled bool, err error) {
 			if isTemporary(ctx, err) {
 				return false, err
 			}
-			c.Merged = (&remote.Rollout{Members: found.Members}).Keys()
+			c.Merged = (&hosted.Rollout{Members: found.Members}).Keys()
 		}
 		p.state.Push.AddMerge(p.state.Rollout, c)
 	}
@@ -80,7 +80,7 @@ func (p *pass) readContributors(ctx context.Context) (_ []flow.Contributor, sett
 }
 
 // unchangedSince returns the keys of a rollout's stacks that are the same at the tip.
-func (p *pass) unchangedSince(ctx context.Context, r *remote.Rollout) ([]string, error) {
+func (p *pass) unchangedSince(ctx context.Context, r *hosted.Rollout) ([]string, error) {
 	if err := p.ensureCommit(ctx, r); err != nil {
 		return nil, err
 	}
@@ -90,7 +90,7 @@ func (p *pass) unchangedSince(ctx context.Context, r *remote.Rollout) ([]string,
 	} else if err != nil {
 		return nil, nil // in doubt, they are planned
 	}
-	changed := remote.Rollout{Members: found.Members}
+	changed := hosted.Rollout{Members: found.Members}
 	return slices.DeleteFunc(r.Keys(), func(key string) bool {
 		return changed.Member(key) != nil || slices.ContainsFunc(found.Removed, func(gone api.RemovedStack) bool { return stack.Selects(gone.Key, key) })
 	}), nil
@@ -98,7 +98,7 @@ func (p *pass) unchangedSince(ctx context.Context, r *remote.Rollout) ([]string,
 
 // ensureCommit fetches the head of a rollout's pull request if the mirror lacks it, as
 // another replica's does after a squash.
-func (p *pass) ensureCommit(ctx context.Context, r *remote.Rollout) error {
+func (p *pass) ensureCommit(ctx context.Context, r *hosted.Rollout) error {
 	_, absent := p.source.SameFiles(ctx, r.Commit, p.state.PushedTip())
 	if absent == nil || !p.state.MayRetry() {
 		return nil

@@ -6,7 +6,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/rollout/flow"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/commits"
 	"github.com/assize-iac/assize/internal/stack"
@@ -14,7 +14,7 @@ import (
 )
 
 // resolveRollout returns a rollout that has not started. A fault of the commit is its Error.
-func (p *pass) resolveRollout(ctx context.Context, s remote.Selection) (*remote.Rollout, error) {
+func (p *pass) resolveRollout(ctx context.Context, s hosted.Selection) (*hosted.Rollout, error) {
 	claims, err := p.readClaims(ctx)
 	if err != nil {
 		return nil, err
@@ -22,7 +22,7 @@ func (p *pass) resolveRollout(ctx context.Context, s remote.Selection) (*remote.
 	s.States = p.state.ListStates()
 	request := commits.Request{Selection: s, Kind: p.state.Kind, DefaultBranch: p.state.DefaultBranch, Tip: p.state.FetchedTip, PullRequest: p.state.PullRequest,
 		Applied: p.state.RequiredKeys(s), Claims: claims, Last: p.state.Rollout,
-		Link: func(r *remote.Rollout, found commits.Result) error { return p.linkStacks(ctx, r, found) }}
+		Link: func(r *hosted.Rollout, found commits.Result) error { return p.linkStacks(ctx, r, found) }}
 	for key, linked := range p.state.Stacks {
 		// A stack that a pull request has applied is expected to differ from the default branch.
 		if p.state.Kind == v1.RolloutDrift && linked.LockedBy != 0 {
@@ -30,7 +30,7 @@ func (p *pass) resolveRollout(ctx context.Context, s remote.Selection) (*remote.
 		}
 	}
 
-	r := &remote.Rollout{Head: s.Commit, Tip: p.state.FetchedTip, EnvBranch: s.EnvBranch, FullArchive: true, Skipped: request.Skip}
+	r := &hosted.Rollout{Head: s.Commit, Tip: p.state.FetchedTip, EnvBranch: s.EnvBranch, FullArchive: true, Skipped: request.Skip}
 	r.Commit = s.Commit
 	r.BaseCommit = s.Trusted
 	if request.Commit, err = p.mergeBase(ctx, s, r); err == nil {
@@ -65,7 +65,7 @@ func (p *pass) resolveRollout(ctx context.Context, s remote.Selection) (*remote.
 }
 
 // linkStacks gives the members and their dependencies stacks on the server.
-func (p *pass) linkStacks(ctx context.Context, r *remote.Rollout, found commits.Result) (err error) {
+func (p *pass) linkStacks(ctx context.Context, r *hosted.Rollout, found commits.Result) (err error) {
 	wanted := p.engine.workspaceNames(found.States)
 	if p.state.Stacks, err = p.Store.EnsureRepositoryStacks(ctx, p.state.Repository, wanted); err != nil {
 		return err

@@ -5,12 +5,12 @@ import (
 	"context"
 
 	"github.com/assize-iac/assize/internal/rollout/flow"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
 // resolveWithOperations returns the pull request's next rollout, in which stacks have
 // their operations and the deleted ones that are to be destroyed are members.
-func (p *pass) resolveWithOperations(ctx context.Context) (*remote.Rollout, error) {
+func (p *pass) resolveWithOperations(ctx context.Context) (*hosted.Rollout, error) {
 	r, err := p.resolvePullRequest(ctx)
 	if err != nil {
 		return r, err
@@ -36,7 +36,7 @@ func (p *pass) resolveWithOperations(ctx context.Context) (*remote.Rollout, erro
 	return r, p.plans.checkDestroys(ctx, r)
 }
 
-func (p *pass) resolvePullRequest(ctx context.Context) (*remote.Rollout, error) {
+func (p *pass) resolvePullRequest(ctx context.Context) (*hosted.Rollout, error) {
 	switch {
 	case p.state.UnscannedFork():
 		return p.state.RefuseFork(), nil
@@ -84,7 +84,7 @@ func (p *pass) resolvePullRequest(ctx context.Context) (*remote.Rollout, error) 
 }
 
 // readMergeParent resolves the stacks of next, and the deleted ones to destroy, with the settings just before the merge.
-func (p *pass) readMergeParent(ctx context.Context, next *remote.Rollout, atMerge remote.Selection) error {
+func (p *pass) readMergeParent(ctx context.Context, next *hosted.Rollout, atMerge hosted.Selection) error {
 	raised, err := p.resolveRollout(ctx, atMerge)
 	if err != nil {
 		return err
@@ -107,7 +107,7 @@ func (p *pass) readMergeParent(ctx context.Context, next *remote.Rollout, atMerg
 }
 
 // findReverts marks the stacks of a merge as behind if they have changed since.
-func (p *pass) findReverts(ctx context.Context, next *remote.Rollout) error {
+func (p *pass) findReverts(ctx context.Context, next *hosted.Rollout) error {
 	if !p.state.MayHideRevert(next) {
 		return nil
 	}

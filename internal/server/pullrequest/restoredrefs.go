@@ -15,7 +15,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/linkfollow"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/support/problem"
-	"github.com/assize-iac/assize/internal/vcs"
+	"github.com/assize-iac/assize/internal/vcslink"
 )
 
 const compareTimeout = 20 * time.Second
@@ -126,7 +126,7 @@ func (c *refChanges) addLink(l postgres.VCSLink) (err error) {
 	var tags []string
 	switch {
 	case l.Obstacle() != "":
-	case l.Kind() == vcs.Module:
+	case l.Kind() == vcslink.Module:
 		tags = slices.DeleteFunc(slices.Clone(c.now.Tags), func(tag string) bool { return l.Spec.Version(tag) == "" })
 	case l.Spec.TagsRegex != "":
 		if tags, err = l.Spec.MatchTags(c.now.Tags); err != nil {

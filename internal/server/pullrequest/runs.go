@@ -14,7 +14,7 @@ import (
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/preview"
 	"github.com/assize-iac/assize/internal/rollout/flow"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/commits"
 	"github.com/assize-iac/assize/internal/server/control"
@@ -78,7 +78,7 @@ func (p *pass) advanceRuns(ctx context.Context) error {
 }
 
 // startRuns returns the refusals of the stacks whose runs are paused, by key. A later pass tries them again.
-func (p *pass) startRuns(ctx context.Context, members []*remote.Member) (map[string]error, error) {
+func (p *pass) startRuns(ctx context.Context, members []*hosted.Member) (map[string]error, error) {
 	paused := map[string]error{}
 	outputs := preview.Pending{} // shared, because many stacks read the same few
 	for _, m := range members {
@@ -103,7 +103,7 @@ func (p *pass) startRuns(ctx context.Context, members []*remote.Member) (map[str
 }
 
 // startRun plans a stack for the first time, after a deferral, or again during an apply.
-func (p *pass) startRun(ctx context.Context, m *remote.Member, outputs preview.Pending) error {
+func (p *pass) startRun(ctx context.Context, m *hosted.Member, outputs preview.Pending) error {
 	r := p.state.Rollout
 	deferred := m.Is(api.StackDeferred)
 	k, err := stack.ParseKey(m.Key)
@@ -117,7 +117,7 @@ func (p *pass) startRun(ctx context.Context, m *remote.Member, outputs preview.P
 		Request: run.Request{Source: run.FromRollout, Commit: r.Commit, Repository: r.Repository, Message: r.Title()},
 		Rollout: &postgres.RolloutInputs{Archive: cmp.Or(m.Archive, r.Archive), Directory: k.Path, Tool: m.Tool, Policies: m.Policies, Membership: run.Membership{
 			ID: r.ID, Key: m.Key, Mode: "plan", Executor: p.state.Repository.Executor, Environment: m.Environment, Wave: m.Wave,
-			PullRequest: p.state.PullRequest.Number, Branch: r.Branch, MergedWith: r.MergedWith, StateFile: remote.StateFile(m.State), Upstream: m.Upstream, SensitiveReads: m.SensitiveReads,
+			PullRequest: p.state.PullRequest.Number, Branch: r.Branch, MergedWith: r.MergedWith, StateFile: hosted.StateFile(m.State), Upstream: m.Upstream, SensitiveReads: m.SensitiveReads,
 			FormerInputs: m.FormerInputs, CheckSecrets: m.CheckSecrets, ShowValues: !m.SummaryOnly}}}
 	switch {
 	case r.IsReplan(m):
@@ -168,7 +168,7 @@ func (p *pass) startRun(ctx context.Context, m *remote.Member, outputs preview.P
 }
 
 // plannedOutputs returns the unapplied outputs that a stack reads, or nil.
-func (p *pass) plannedOutputs(ctx context.Context, m *remote.Member, cache preview.Pending) (json.RawMessage, error) {
+func (p *pass) plannedOutputs(ctx context.Context, m *hosted.Member, cache preview.Pending) (json.RawMessage, error) {
 	pending := preview.Pending{}
 	for _, key := range m.Reads {
 		upstream := p.state.Rollout.Member(key)
@@ -196,7 +196,7 @@ func (p *pass) plannedOutputs(ctx context.Context, m *remote.Member, cache previ
 }
 
 // reviewedVariables returns those of a unit's current plan, some of which its replan keeps.
-func (p *pass) reviewedVariables(ctx context.Context, m *remote.Member) (map[string]json.RawMessage, error) {
+func (p *pass) reviewedVariables(ctx context.Context, m *hosted.Member) (map[string]json.RawMessage, error) {
 	if m.Unit == "" || m.Is(api.StackDeferred) {
 		return nil, nil
 	}
@@ -263,7 +263,7 @@ func (p *pass) applyRequester() identity.Principal {
 }
 
 // applyOperation makes a new run carry out its stack's operation, for the users who asked for its plan.
-func applyOperation(n *control.NewRun, m *remote.Member) {
+func applyOperation(n *control.NewRun, m *hosted.Member) {
 	n.Rollout.Starters = m.Starters
 	if m.Operation == nil || m.AppliedAt > 0 { // the plan that releases moved objects must not repeat it
 		return
@@ -281,7 +281,7 @@ func applyOperation(n *control.NewRun, m *remote.Member) {
 }
 
 // addCheckInputs tells a new run and its checks how its code differs from the base.
-func addCheckInputs(n *control.NewRun, r *remote.Rollout, m *remote.Member) {
+func addCheckInputs(n *control.NewRun, r *hosted.Rollout, m *hosted.Member) {
 	n.Changed = r.Changed
 	n.Ignores = r.Ignores
 	n.Rollout.BaseArchive = r.BaseArchive
@@ -293,8 +293,8 @@ func addCheckInputs(n *control.NewRun, r *remote.Rollout, m *remote.Member) {
 }
 
 // checkStates returns the reason why a stack's state, or another one, forbids its plan.
-func (p *pass) checkStates(ctx context.Context, m *remote.Member) error {
-	if remote.StateFile(m.State) != "" {
+func (p *pass) checkStates(ctx context.Context, m *hosted.Member) error {
+	if hosted.StateFile(m.State) != "" {
 		held, written, err := p.Store.LocalStateFile(ctx, m.Stack, m.Key)
 		if err := cmp.Or(err, flow.CheckStateFile(m, held, written)); err != nil {
 			return err

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"github.com/assize-iac/assize/internal/rollout/flow"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/stack"
 )
@@ -100,7 +100,7 @@ func (k *stackKeeper) completeRenames(ctx context.Context) error {
 }
 
 // completeLateRenames reports whether a member of a branch's commit has got the state of its former key only now.
-func (k *stackKeeper) completeLateRenames(ctx context.Context, commit string, members []*remote.Member) (renamed bool, _ error) {
+func (k *stackKeeper) completeLateRenames(ctx context.Context, commit string, members []*hosted.Member) (renamed bool, _ error) {
 	late := k.state.SelectLateRenames(commit, members)
 	if len(late) == 0 {
 		return false, nil

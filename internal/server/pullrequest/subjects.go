@@ -5,7 +5,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/rollout/flow"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/support/problem"
 )
@@ -36,13 +36,13 @@ func (sr *subjectReader) decodePullRequests(subjects []postgres.PullRequestSubje
 	return all, nil
 }
 
-func (sr *subjectReader) readRolloutOrEmpty(ctx context.Context, id string) (*remote.Rollout, error) {
+func (sr *subjectReader) readRolloutOrEmpty(ctx context.Context, id string) (*hosted.Rollout, error) {
 	if id != "" {
 		if r, err := sr.Store.StoredRollout(ctx, id); problem.Code(err) != api.NotFound {
 			return r, err
 		}
 	}
-	return &remote.Rollout{}, nil
+	return &hosted.Rollout{}, nil
 }
 
 // readRecord returns another subject's record, which may be empty.

@@ -5,12 +5,12 @@ import (
 	"fmt"
 
 	"github.com/assize-iac/assize/api"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
 // failTakeovers fails, without a run, the members that name a stack which the repository may
 // not use (docs/reference/forges.md#existing-stacks). The other members go on.
-func (k *stackKeeper) failTakeovers(ctx context.Context, r *remote.Rollout, wanted map[string]string) error {
+func (k *stackKeeper) failTakeovers(ctx context.Context, r *hosted.Rollout, wanted map[string]string) error {
 	missing := map[string]string{}
 	for _, m := range r.Members {
 		if k.state.Stacks[m.Key].Stack == "" && !m.Unreadable {

@@ -8,7 +8,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/inventory"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/state/statemove"
 	"github.com/assize-iac/assize/internal/support/problem"
@@ -17,8 +17,8 @@ import (
 // This file gathers the facts of the rollout check (docs/reference/rollouts.md#the-rollout-check).
 
 // checkDestroys orders a new rollout's destroys, if it has any.
-func (p *planReader) checkDestroys(ctx context.Context, r *remote.Rollout) error {
-	if !slices.ContainsFunc(r.Members, (*remote.Member).Destroys) {
+func (p *planReader) checkDestroys(ctx context.Context, r *hosted.Rollout) error {
+	if !slices.ContainsFunc(r.Members, (*hosted.Member).Destroys) {
 		return nil
 	}
 	if err := p.observeDependents(ctx, r); err != nil {
@@ -52,7 +52,7 @@ func (p *planReader) observeTies(ctx context.Context) error {
 	return p.observeDependents(ctx, r)
 }
 
-func (p *planReader) observeDependents(ctx context.Context, r *remote.Rollout) error {
+func (p *planReader) observeDependents(ctx context.Context, r *hosted.Rollout) error {
 	for _, m := range r.Members {
 		if !m.DestroysAll() || m.Is(api.StackApplied, api.StackUnchanged) {
 			continue
@@ -72,7 +72,7 @@ func (p *planReader) observeDependents(ctx context.Context, r *remote.Rollout) e
 	return nil
 }
 
-func (p *planReader) isEmpty(ctx context.Context, d remote.Dependent) (bool, error) {
+func (p *planReader) isEmpty(ctx context.Context, d hosted.Dependent) (bool, error) {
 	if id := p.state.Stacks[d.Key].Stack; id != "" {
 		empty, seen, err := p.Control.StateIsEmpty(ctx, id)
 		return empty || (!seen && d.OnlyServer), err
@@ -84,7 +84,7 @@ func (p *planReader) isEmpty(ctx context.Context, d remote.Dependent) (bool, err
 }
 
 // observeObjects reads a new plan again only if objects enter or leave its state.
-func (p *planReader) observeObjects(ctx context.Context, m *remote.Member) error {
+func (p *planReader) observeObjects(ctx context.Context, m *hosted.Member) error {
 	t := &m.Ties
 	planned := m.HasPlan() || m.Is(api.StackRefused, api.StackUnchanged)
 	if t.ObjectsRun == m.Run || m.Summary == nil || !planned {
@@ -138,7 +138,7 @@ func (p *planReader) suggestMoves(ctx context.Context) (failed error) {
 }
 
 // readTurnover returns the stored addresses together with any error.
-func (p *planReader) readTurnover(ctx context.Context, m *remote.Member) (statemove.Turnover, error) {
+func (p *planReader) readTurnover(ctx context.Context, m *hosted.Member) (statemove.Turnover, error) {
 	release, err := p.Control.Heavy(ctx)
 	if err != nil {
 		return m.Turnover(nil), err

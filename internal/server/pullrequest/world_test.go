@@ -22,9 +22,6 @@ import (
 	"github.com/assize-iac/assize/internal/forge/githubtest"
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/policy/rules"
-	"github.com/assize-iac/assize/internal/remote/attempt"
-	"github.com/assize-iac/assize/internal/remote/job"
-	"github.com/assize-iac/assize/internal/remote/sandbox"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/server/artifact"
 	"github.com/assize-iac/assize/internal/server/control"
@@ -34,6 +31,9 @@ import (
 	"github.com/assize-iac/assize/internal/support/httpbind"
 	"github.com/assize-iac/assize/internal/support/testkit"
 	"github.com/assize-iac/assize/internal/support/tooltest"
+	"github.com/assize-iac/assize/internal/worker/attempt"
+	"github.com/assize-iac/assize/internal/worker/job"
+	"github.com/assize-iac/assize/internal/worker/sandbox"
 )
 
 func TestMain(m *testing.M) {

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/internal/server/postgres"
-	"github.com/assize-iac/assize/internal/vcs"
+	"github.com/assize-iac/assize/internal/vcslink"
 )
 
 const localModeWarning = "policy sets are not enforced on workspaces in local execution mode"
@@ -83,7 +83,7 @@ func policySetNoun() resourceType[policySetDoc, policySetSettings] {
 }
 
 func putPolicySet(r *request, d *postgres.Resource, s *policySetSettings, was policySetSettings, sent *policySetDoc) (err error) {
-	if s.VCSRepo, err = vcs.MergeRepo(was.VCSRepo, s.VCSRepo); err != nil {
+	if s.VCSRepo, err = vcslink.MergeRepo(was.VCSRepo, s.VCSRepo); err != nil {
 		return err
 	}
 	if s.Kind, err = kindOfPolicies(was.Kind, s.Kind); err != nil {

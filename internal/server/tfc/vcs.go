@@ -11,7 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/forge/kinds"
 	"github.com/assize-iac/assize/internal/server/postgres"
-	"github.com/assize-iac/assize/internal/vcs"
+	"github.com/assize-iac/assize/internal/vcslink"
 )
 
 func vcsRoutes() []route {
@@ -92,17 +92,17 @@ func (s *moduleSettings) completeVCSRepo(was moduleSettings) (err error) {
 	if string(s.VCSRepo) == string(was.VCSRepo) {
 		return nil
 	}
-	if s.VCSRepo, err = vcs.MergeRepo(was.VCSRepo, s.VCSRepo); err != nil || s.VCSRepo == nil {
+	if s.VCSRepo, err = vcslink.MergeRepo(was.VCSRepo, s.VCSRepo); err != nil || s.VCSRepo == nil {
 		return err
 	}
 	var repo struct{ Identifier string }
 	if json.Unmarshal(s.VCSRepo, &repo) != nil || s.Registry == "public" {
 		return invalidError("vcs-repo needs a private module and an identifier")
 	}
-	if s.VCSRepo, err = vcs.MergeRepo(s.VCSRepo, json.RawMessage(`{"tags": true}`)); err != nil || s.Name != "" && s.Provider != "" {
+	if s.VCSRepo, err = vcslink.MergeRepo(s.VCSRepo, json.RawMessage(`{"tags": true}`)); err != nil || s.Name != "" && s.Provider != "" {
 		return err
 	}
-	s.Name, s.Provider, err = vcs.ModuleName(repo.Identifier)
+	s.Name, s.Provider, err = vcslink.ModuleName(repo.Identifier)
 	return err
 }
 

@@ -9,7 +9,7 @@ import (
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/support/problem"
-	"github.com/assize-iac/assize/internal/vcs"
+	"github.com/assize-iac/assize/internal/vcslink"
 )
 
 // workspaceSettings are a stack's client-editable settings. docs/reference/protocol.md lists those
@@ -78,7 +78,7 @@ func (c workspaceChange) applyTo(s *postgres.Stack) error {
 	if err := c.settings.applyTo(&w); err != nil {
 		return err
 	}
-	if w.VCSRepo, err = vcs.MergeRepo(was.VCSRepo, w.VCSRepo); err != nil {
+	if w.VCSRepo, err = vcslink.MergeRepo(was.VCSRepo, w.VCSRepo); err != nil {
 		return err
 	}
 	w.SSHKey = was.SSHKey // assigned through its own endpoint

@@ -6,7 +6,7 @@ import (
 	"net/http"
 	"testing"
 
-	"github.com/assize-iac/assize/internal/remote/attempt"
+	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
 func (f *fixture) seedAgentPool() (pool, token string) {

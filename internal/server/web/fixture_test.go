@@ -16,13 +16,13 @@ import (
 	"github.com/assize-iac/assize/internal/identity/mint"
 	"github.com/assize-iac/assize/internal/policy"
 	"github.com/assize-iac/assize/internal/policy/regotest"
-	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/artifact"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/server/postgres/postgrestest"
 	"github.com/assize-iac/assize/internal/support/tooltest"
+	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
 // Every response is checked for both: markup must be escaped, and the canary absent.

@@ -14,10 +14,10 @@ import (
 
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
 const replacePlan = `{"format_version":"1.2","terraform_version":"1.10.0","resource_changes":[

@@ -11,7 +11,7 @@ import (
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/server/moduledoc"
 	"github.com/assize-iac/assize/internal/support/problem"
-	"github.com/assize-iac/assize/internal/vcs"
+	"github.com/assize-iac/assize/internal/vcslink"
 )
 
 func (s *server) moduleRoutes() []route {
@@ -56,8 +56,8 @@ func (s *server) registryModules(r *request) ([]registryModule, error) {
 	stored, err := s.control.RegistryModules(r.ctx, r.who, r.org.Name)
 	var all []registryModule
 	for _, m := range stored {
-		vcs.SortVersions(m.Versions)
-		latest := vcs.LatestVersion(m.Versions)
+		vcslink.SortVersions(m.Versions)
+		latest := vcslink.LatestVersion(m.Versions)
 		slices.Reverse(m.Versions)
 		all = append(all, registryModule{m, latest})
 	}

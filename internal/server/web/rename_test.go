@@ -13,7 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
-	"github.com/assize-iac/assize/internal/vcs"
+	"github.com/assize-iac/assize/internal/vcslink"
 )
 
 func TestEveryStackFormHasItsID(t *testing.T) {
@@ -103,7 +103,7 @@ func TestRunOfChangedLink(t *testing.T) {
 	}
 	store := func(l *postgres.VCSLink, digit string) error {
 		commit := strings.Repeat(digit, 40)
-		return f.StoreLinkedConfiguration(ctx, l, vcs.Progress{Commit: commit, Stored: commit}, []byte(commit))
+		return f.StoreLinkedConfiguration(ctx, l, vcslink.Progress{Commit: commit, Stored: commit}, []byte(commit))
 	}
 	startedFiles := func() string {
 		x, err := f.CreateRun(ctx, f.owner.who, f.stack.ID, control.NewRun{Request: run.Request{PlanOnly: true}})
@@ -126,7 +126,7 @@ func TestRunOfChangedLink(t *testing.T) {
 	f.owner.uploadArchive(network+"/start").expectHas(409, "takes no upload")
 
 	f.owner.editForm(network+"/settings", network+"/link", "branch", "gone")
-	f.must(f.store.SaveLinkProgress(ctx, readLink(), vcs.Progress{Error: "no such branch"}))
+	f.must(f.store.SaveLinkProgress(ctx, readLink(), vcslink.Progress{Error: "no such branch"}))
 	f.owner.post(network+"/start").expectHas(409, "no commit of acme/infra to plan: no such branch")
 	f.owner.expectNotice("has no effect yet", network+"/link", f.owner.get(network+"/settings").editedForm(network+"/link", "repository", "acme/unconnected")...)
 	f.owner.post(network+"/start").expectHas(409, "acme/unconnected is not connected")
@@ -141,7 +141,7 @@ func TestEarlierFilesOfLinkAreNotReused(t *testing.T) {
 			l, err := f.StackLink(ctx, f.owner.who, f.stack)
 			f.must(err)
 			commit := strings.Repeat(digit, 40)
-			f.must(f.StoreLinkedConfiguration(ctx, l, vcs.Progress{Commit: commit, Stored: commit}, []byte(commit)))
+			f.must(f.StoreLinkedConfiguration(ctx, l, vcslink.Progress{Commit: commit, Stored: commit}, []byte(commit)))
 		}
 		start := func(source run.Source) *postgres.Run {
 			x, err := f.CreateRun(ctx, postgres.Server(), f.stack.ID, control.NewRun{Request: run.Request{Source: source, PlanOnly: source == run.FromDrift}})

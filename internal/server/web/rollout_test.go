@@ -11,7 +11,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
@@ -39,11 +39,11 @@ func (f *fixture) addRollout() (string, string) {
 		Modules: []api.StackModule{{Key: "acme/vpc/aws@5.1.0", Base: "acme/vpc/aws", Kind: "registry", Ref: "5.1.0"}},
 		Edges:   []api.Edge{{From: markup, To: "infra/vpc", Kind: api.ReadsState}, {From: "infra/vpc", To: "acme/vpc/aws@5.1.0", Kind: api.UsesModule, Ref: "5.1.0"}},
 	}))
-	x := &remote.Rollout{Rollout: v1.Rollout{ID: "rollout_1", Repository: repository.ID, RepositoryName: repository.Name, Kind: v1.RolloutPullRequest,
+	x := &hosted.Rollout{Rollout: v1.Rollout{ID: "rollout_1", Repository: repository.ID, RepositoryName: repository.Name, Kind: v1.RolloutPullRequest,
 		Status: v1.RolloutPlanned, Verdict: "2 stacks to apply", Commit: "fedcba9876543210", Created: time.Now(),
 		PullRequest: &v1.PullRequest{Number: 7, Title: markup, Author: "author", URL: repository.URL + "/pull/7"},
 		Checks:      []v1.NamedCheck{{Name: "lint", Status: "warn", Details: markup}},
-	}, Archive: "sha256:" + strings.Repeat("0", 64), Members: []*remote.Member{
+	}, Archive: "sha256:" + strings.Repeat("0", 64), Members: []*hosted.Member{
 		{RolloutStack: v1.RolloutStack{Key: "infra/vpc", Status: api.StackPlanned, Reasons: []api.Reason{api.ReasonChanged}, Summary: &api.Summary{Destroy: 1},
 			Changes: []v1.PlannedChange{{Address: "aws_vpc.main", Action: "delete"}}}},
 		{RolloutStack: v1.RolloutStack{Key: markup, Wave: 1, Status: api.StackRefused, Reasons: []api.Reason{api.ReasonReadsState}, After: []string{"infra/vpc"}, Findings: []string{"DENY " + markup}}},

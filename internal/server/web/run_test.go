@@ -11,9 +11,9 @@ import (
 
 	"github.com/assize-iac/assize/internal/gate"
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/remote/attempt"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
+	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
 // reviewPlan does not mark the canary: only the server knows that it is sensitive.

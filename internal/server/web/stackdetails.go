@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/support/problem"
-	"github.com/assize-iac/assize/internal/vcs"
+	"github.com/assize-iac/assize/internal/vcslink"
 )
 
 func detailsEditor(r *request, k stackPage) editor {
@@ -138,13 +138,13 @@ func linkEditor(r *request, k stackPage) editor {
 }
 
 func (s *server) saveStackLink(r *request, k stackPage) error {
-	notice, edit := "The stack follows the repository.", func(l *vcs.Link) {
-		l.Repository, l.Branch, l.Directory = r.formField("repository"), r.formField("branch"), vcs.CleanPath(r.formField("directory"))
+	notice, edit := "The stack follows the repository.", func(l *vcslink.Link) {
+		l.Repository, l.Branch, l.Directory = r.formField("repository"), r.formField("branch"), vcslink.CleanPath(r.formField("directory"))
 	}
 	if r.formField("repository") == "" && k.Link != nil {
 		notice, edit = "The stack no longer follows a repository.", nil
 	}
-	saved, err := s.control.EditVCSLink(r.ifUnchanged(linkEditor(r, k)), r.who, r.org.Name, vcs.Stack, k.Name, edit)
+	saved, err := s.control.EditVCSLink(r.ifUnchanged(linkEditor(r, k)), r.who, r.org.Name, vcslink.Stack, k.Name, edit)
 	if err == nil && edit != nil && k.Mode == run.ModeLocal { // or no push would start a run
 		notice = "The stack follows the repository, and now has remote execution."
 		err = s.control.ChangeRunSettings(r.ctx, r.who, k.ID, nil, func(x *run.Settings) { x.ExecutionMode = run.ModeRemote })

@@ -14,7 +14,7 @@ import (
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/support/problem"
@@ -131,7 +131,7 @@ func (h *Receiver) queueForCommit(ctx context.Context, repository string, e forg
 		switch pr.Head {
 		case e.Rerun:
 			subject := v1.RolloutPullRequest + "/" + strconv.Itoa(pr.Number)
-			err = errors.Join(err, h.Store.QueueSubject(ctx, repository, subject, remote.Command{Verb: "plan", RerunBy: e.RerunBy}))
+			err = errors.Join(err, h.Store.QueueSubject(ctx, repository, subject, hosted.Command{Verb: "plan", RerunBy: e.RerunBy}))
 		case e.Checked:
 			err = errors.Join(err, h.Store.QueueReconcile(ctx, repository, forge.Hint{PullRequest: pr.Number}))
 		}

@@ -16,10 +16,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/assize-iac/assize/internal/remote/sandbox"
 	"github.com/assize-iac/assize/internal/server/artifact"
 	"github.com/assize-iac/assize/internal/server/daemon"
 	"github.com/assize-iac/assize/internal/server/postgres/postgrestest"
+	"github.com/assize-iac/assize/internal/worker/sandbox"
 )
 
 // Options override the server's defaults.

@@ -9,7 +9,7 @@ import (
 
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
 // An action is one line of a history. It is skipped if it is impossible, so any subset of a history is one too.
@@ -117,7 +117,7 @@ func (w *world) reportCheck(c *commit, name string, state forge.CheckState) {
 func subjectOf(branch string) string { return strings.TrimSuffix("push/"+branch, "/"+mainBranch) }
 
 // branchRollout returns what assize rollout show prints for a branch, or nil.
-func (w *world) branchRollout(branch string) *remote.Rollout {
+func (w *world) branchRollout(branch string) *hosted.Rollout {
 	r, _ := w.db.StoredRollout(context.Background(), w.db.rolloutOf(subjectOf(branch)))
 	return r
 }
@@ -130,9 +130,9 @@ func (w *world) commandBranch(branch, user, verb string) bool {
 	}
 
 	w.logf("%s asks the server to %s %s", user, verb, branch)
-	c := remote.Command{Verb: verb}
+	c := hosted.Command{Verb: verb}
 	if verb != "plan" {
-		c.Push = &remote.PushRequest{Rollout: r.ID, User: v1.Approver{ID: user, Name: user}}
+		c.Push = &hosted.PushRequest{Rollout: r.ID, User: v1.Approver{ID: user, Name: user}}
 	}
 	w.requests = append(w.requests, &request{verb: verb, user: user, slot: noSlot, at: w.nextMoment()})
 	must(w.db.QueueSubject(context.Background(), w.db.repositoryID(), subjectOf(branch), c))
@@ -391,7 +391,7 @@ func (w *world) operate(a action) bool {
 		return w.setLock(slotNames[a.Stack], a.Do == "lock")
 	case a.Do == "drift":
 		w.logf("a drift check starts")
-		must(w.db.QueueSubject(context.Background(), w.db.repositoryID(), v1.RolloutDrift, remote.Command{Verb: "plan"}))
+		must(w.db.QueueSubject(context.Background(), w.db.repositoryID(), v1.RolloutDrift, hosted.Command{Verb: "plan"}))
 	case a.Do == "tamper" && w.resources[a.Stack].main != 0:
 		w.logf("%s is changed by hand", slotNames[a.Stack])
 		w.resources[a.Stack].extra, w.tampered[a.Stack] = w.newValue(a.Stack, harmless), true

@@ -17,7 +17,7 @@ import (
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
-	"github.com/assize-iac/assize/internal/vcs"
+	"github.com/assize-iac/assize/internal/vcslink"
 )
 
 // A controller stands in for the use cases that need artifacts or credentials.
@@ -39,11 +39,11 @@ func (controller) RepositoryGraph(context.Context, identity.Principal, string, s
 	return v1.RepositoryGraph{}, nil
 }
 
-func (controller) PublishLinkedVersion(context.Context, *postgres.VCSLink, vcs.Progress, string, []byte) error {
+func (controller) PublishLinkedVersion(context.Context, *postgres.VCSLink, vcslink.Progress, string, []byte) error {
 	return errors.ErrUnsupported
 }
 
-func (c controller) StoreLinkedConfiguration(ctx context.Context, l *postgres.VCSLink, next vcs.Progress, _ []byte) error {
+func (c controller) StoreLinkedConfiguration(ctx context.Context, l *postgres.VCSLink, next vcslink.Progress, _ []byte) error {
 	return c.write(func() error {
 		return c.db.AddLinkedConfiguration(ctx, l, next, postgres.Archive{Digest: anyDigest, Size: 1})
 	})

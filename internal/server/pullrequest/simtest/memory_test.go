@@ -15,12 +15,12 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/server/pullrequest"
 	"github.com/assize-iac/assize/internal/support/problem"
-	"github.com/assize-iac/assize/internal/vcs"
+	"github.com/assize-iac/assize/internal/vcslink"
 )
 
 // This file and memoryruns_test.go restate the SQL of package postgres. TestSameOnPostgres compares the two.
@@ -35,7 +35,7 @@ type subjectRow struct {
 }
 
 type rolloutRow struct {
-	*remote.Rollout
+	*hosted.Rollout
 	touches []string
 }
 
@@ -43,7 +43,7 @@ type rolloutRow struct {
 type tables struct {
 	subjects    []subjectRow // by name
 	rollouts    map[string]rolloutRow
-	stacks      map[string]remote.ServerStack
+	stacks      map[string]hosted.ServerStack
 	runs        []*postgres.Run
 	locks       map[string]string // run IDs or manualLock, by stack
 	links       []postgres.VCSLink
@@ -71,9 +71,9 @@ type memory struct {
 }
 
 func newMemory(s setup, start time.Time) database {
-	m := &memory{start: start, tables: tables{rollouts: map[string]rolloutRow{}, stacks: map[string]remote.ServerStack{}, locks: map[string]string{}}}
+	m := &memory{start: start, tables: tables{rollouts: map[string]rolloutRow{}, stacks: map[string]hosted.ServerStack{}, locks: map[string]string{}}}
 	if s.Linked {
-		m.links = []postgres.VCSLink{{Target: identity.StackID + strings.Repeat("e", 22), Name: "ext", Spec: vcs.Link{Repository: "acme/infra", Directory: "ext"},
+		m.links = []postgres.VCSLink{{Target: identity.StackID + strings.Repeat("e", 22), Name: "ext", Spec: vcslink.Link{Repository: "acme/infra", Directory: "ext"},
 			Repository: m.repositoryID(), Mode: run.ModeRemote, Speculative: true, AutoApply: true, TakesRuns: true}}
 		must(m.QueueSubject(context.Background(), "", postgres.LinksSubject))
 	}
@@ -104,7 +104,7 @@ func (m *memory) restore() {
 	for i := range m.subjects {
 		s := &m.subjects[i]
 		s.Hinted = s.Hinted || len(s.Commands) > 0 || s.Lease != "" || s.due != never
-		s.Commands = slices.DeleteFunc(slices.Clone(s.Commands), func(c remote.Command) bool { return c.Verb == "apply" || c.Verb == "unlock" })
+		s.Commands = slices.DeleteFunc(slices.Clone(s.Commands), func(c hosted.Command) bool { return c.Verb == "apply" || c.Verb == "unlock" })
 		if s.due != never || strings.HasPrefix(s.Name, v1.RolloutPush) {
 			s.due = m.now
 		}
@@ -167,7 +167,7 @@ func (m *memory) ReleaseSubject(_ context.Context, claimed postgres.Subject, nex
 	return nil
 }
 
-func (m *memory) QueueSubject(_ context.Context, _, name string, commands ...remote.Command) error {
+func (m *memory) QueueSubject(_ context.Context, _, name string, commands ...hosted.Command) error {
 	i, found := slices.BinarySearchFunc(m.subjects, name, func(s subjectRow, name string) int { return cmp.Compare(s.Name, name) })
 	if !found {
 		m.subjects = slices.Insert(m.subjects, i, subjectRow{Subject: postgres.Subject{Repository: m.repositoryID(), Name: name}})
@@ -190,7 +190,7 @@ func (m *memory) QueueReconcile(ctx context.Context, id string, h forge.Hint) er
 	return m.QueueSubject(ctx, id, "")
 }
 
-func (m *memory) WakeRollouts(_ context.Context, r *remote.Rollout) error {
+func (m *memory) WakeRollouts(_ context.Context, r *hosted.Rollout) error {
 	m.wakeOverlapping(r.Keys(), r.ID)
 	return nil
 }
@@ -216,7 +216,7 @@ func (m *memory) SaveProgress(_ context.Context, _ forge.Repository, claimed pos
 	return nil
 }
 
-func (m *memory) StoredRollout(_ context.Context, id string) (*remote.Rollout, error) {
+func (m *memory) StoredRollout(_ context.Context, id string) (*hosted.Rollout, error) {
 	if row, found := m.rollouts[id]; found {
 		return copyRollout(nil, row.Rollout), nil
 	}
@@ -268,7 +268,7 @@ func (m *memory) CommitCheckNames(_ context.Context, _, commit string) ([]string
 	return nil, nil
 }
 
-func (m *memory) Overlaps(_ context.Context, own *remote.Rollout, touches []string) (all []postgres.Overlap, _ error) {
+func (m *memory) Overlaps(_ context.Context, own *hosted.Rollout, touches []string) (all []postgres.Overlap, _ error) {
 	for _, s := range m.subjects {
 		if r := m.rollouts[s.Rollout]; len(r.touches) > 0 && r.ID != own.ID && r.Kind == v1.RolloutPullRequest {
 			shared := slices.DeleteFunc(slices.Clone(r.touches), func(touch string) bool { return !slices.Contains(touches, touch) })
@@ -294,7 +294,7 @@ func (m *memory) RepositoryLinks(context.Context, string) ([]postgres.VCSLink, e
 	return slices.Clone(m.links), nil
 }
 
-func (m *memory) SaveLinkProgress(_ context.Context, l *postgres.VCSLink, next vcs.Progress) error {
+func (m *memory) SaveLinkProgress(_ context.Context, l *postgres.VCSLink, next vcslink.Progress) error {
 	if l.Revision != m.links[0].Revision {
 		return postgres.ErrLinkChanged
 	}
@@ -303,9 +303,9 @@ func (m *memory) SaveLinkProgress(_ context.Context, l *postgres.VCSLink, next v
 	return nil
 }
 
-func (m *memory) AddLinkedConfiguration(ctx context.Context, l *postgres.VCSLink, next vcs.Progress, _ postgres.Archive) error {
+func (m *memory) AddLinkedConfiguration(ctx context.Context, l *postgres.VCSLink, next vcslink.Progress, _ postgres.Archive) error {
 	if next.Pending != nil {
-		next.Pending = &vcs.PendingRun{Configuration: m.newID(), Ref: next.Pending.Ref}
+		next.Pending = &vcslink.PendingRun{Configuration: m.newID(), Ref: next.Pending.Ref}
 	}
 	return m.SaveLinkProgress(ctx, l, next)
 }

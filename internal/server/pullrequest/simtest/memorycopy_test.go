@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"github.com/assize-iac/assize/internal/rollout/flow"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
 // The model copies what the real store encodes, because JSON would take most of its time.
@@ -136,13 +136,13 @@ func newStructDetacher(t reflect.Type) detacher {
 }
 
 // copyRollout copies all that a pass changes in place. It reuses the memory of c, which may be nil.
-func copyRollout(c, r *remote.Rollout) *remote.Rollout {
+func copyRollout(c, r *hosted.Rollout) *hosted.Rollout {
 	if c == nil {
-		c = &remote.Rollout{}
+		c = &hosted.Rollout{}
 	}
 	members := c.Members
 	for len(members) < len(r.Members) {
-		members = append(members, &remote.Member{})
+		members = append(members, &hosted.Member{})
 	}
 
 	*c = *r

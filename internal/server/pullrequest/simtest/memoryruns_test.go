@@ -11,7 +11,7 @@ import (
 	v1 "github.com/assize-iac/assize/api/v1"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/run/wait"
 	"github.com/assize-iac/assize/internal/server/control"
@@ -22,18 +22,18 @@ import (
 
 const manualLock = "operator"
 
-func (m *memory) RepositoryStacks(context.Context, string) (map[string]remote.ServerStack, error) {
+func (m *memory) RepositoryStacks(context.Context, string) (map[string]hosted.ServerStack, error) {
 	return maps.Clone(m.stacks), nil
 }
 
-func (m *memory) EnsureRepositoryStacks(_ context.Context, _ forge.Repository, wanted map[string]string) (map[string]remote.ServerStack, error) {
+func (m *memory) EnsureRepositoryStacks(_ context.Context, _ forge.Repository, wanted map[string]string) (map[string]hosted.ServerStack, error) {
 	for _, key := range slices.Sorted(maps.Keys(wanted)) {
 		if _, known := m.stacks[key]; !known {
 			id := key
 			for m.keyOf(id) != "" { // a rename has taken it along
 				id += "'"
 			}
-			m.stacks[key] = remote.ServerStack{RepositoryStack: v1.RepositoryStack{Key: key, Stack: id, StackName: "infra-" + key}}
+			m.stacks[key] = hosted.ServerStack{RepositoryStack: v1.RepositoryStack{Key: key, Stack: id, StackName: "infra-" + key}}
 		}
 	}
 	return maps.Clone(m.stacks), nil
@@ -71,7 +71,7 @@ func (m *memory) RenameRepositoryStack(_ context.Context, _ forge.Repository, cl
 	return true, nil
 }
 
-func (m *memory) changeStack(key string, change func(*remote.ServerStack)) {
+func (m *memory) changeStack(key string, change func(*hosted.ServerStack)) {
 	if s, found := m.stacks[key]; found {
 		s.Unmerged = maps.Collect(maps.All(s.Unmerged))
 		change(&s)
@@ -81,7 +81,7 @@ func (m *memory) changeStack(key string, change func(*remote.ServerStack)) {
 
 func (m *memory) RecordStates(_ context.Context, _ forge.Repository, holder int, states map[string]stack.State) error {
 	for id, state := range states {
-		m.changeStack(m.keyOf(id), func(s *remote.ServerStack) {
+		m.changeStack(m.keyOf(id), func(s *hosted.ServerStack) {
 			if s.LockedBy == 0 || s.LockedBy == holder || s.State.ID == "" {
 				s.State = state
 			}
@@ -101,7 +101,7 @@ func (m *memory) withAliases(keys ...string) []string {
 	return all
 }
 
-func (m *memory) LockStacks(_ context.Context, _ forge.Repository, claimed postgres.Subject, r *remote.Rollout, selected []string) (bool, error) {
+func (m *memory) LockStacks(_ context.Context, _ forge.Repository, claimed postgres.Subject, r *hosted.Rollout, selected []string) (bool, error) {
 	if err := m.holdSubject(claimed); err != nil {
 		return false, err
 	}
@@ -113,7 +113,7 @@ func (m *memory) LockStacks(_ context.Context, _ forge.Repository, claimed postg
 		}
 	}
 	for key := range locks {
-		m.changeStack(key, func(s *remote.ServerStack) { s.LockedBy = r.LockHolder() })
+		m.changeStack(key, func(s *hosted.ServerStack) { s.LockedBy = r.LockHolder() })
 	}
 	return len(locks) > 0, nil
 }
@@ -125,7 +125,7 @@ func (m *memory) UnlockStacks(_ context.Context, _ forge.Repository, claimed pos
 	keys := m.keysOfStacks(stacks...)
 	for _, key := range keys {
 		if m.stacks[key].LockedBy == holder {
-			m.changeStack(key, func(s *remote.ServerStack) { s.LockedBy, s.Applied, s.Unlocks = 0, false, s.Unlocks+1 })
+			m.changeStack(key, func(s *hosted.ServerStack) { s.LockedBy, s.Applied, s.Unlocks = 0, false, s.Unlocks+1 })
 		}
 	}
 	m.wakeOverlapping(keys, "")
@@ -240,11 +240,11 @@ func (m *memory) ChangeRolloutRun(_ context.Context, claimed postgres.Subject, w
 	return nil
 }
 
-func (m *memory) MarkDrift(_ context.Context, r *remote.Rollout) error {
+func (m *memory) MarkDrift(_ context.Context, r *hosted.Rollout) error {
 	for key := range m.stacks {
 		checked := r.Member(key)
 		if checked == nil && len(r.Rules.Branches) == 0 || checked != nil && !checked.Is(api.StackFailed) {
-			m.changeStack(key, func(s *remote.ServerStack) { s.Drifted = checked != nil && checked.Is(api.StackDrifted) })
+			m.changeStack(key, func(s *hosted.ServerStack) { s.Drifted = checked != nil && checked.Is(api.StackDrifted) })
 		}
 	}
 	return nil
@@ -254,7 +254,7 @@ func (m *memory) grantApply(id string) (granted bool) {
 	m.changeRun(id, func(x *postgres.Run, by run.Actor) {
 		must(x.GrantApply(by, x.Now))
 		if granted = x.Granted != nil; granted && m.holdsStack(x) {
-			m.changeStack(m.keyOf(x.Stack.ID), func(s *remote.ServerStack) { s.Applied, s.Drifted = true, false })
+			m.changeStack(m.keyOf(x.Stack.ID), func(s *hosted.ServerStack) { s.Applied, s.Drifted = true, false })
 		}
 		if granted {
 			m.setUnmerged(x)
@@ -269,14 +269,14 @@ func (m *memory) endApply(id string, outcome run.Outcome) {
 	})
 	if x := m.readRun(id); x.Stage == run.StageApplied && len(x.Request.Targets) == 0 {
 		for _, key := range m.withAliases(m.keyOf(x.Stack.ID)) {
-			m.changeStack(key, func(s *remote.ServerStack) { clear(s.Unmerged) })
+			m.changeStack(key, func(s *hosted.ServerStack) { clear(s.Unmerged) })
 		}
 		m.setUnmerged(x)
 	}
 }
 
 func (m *memory) setUnmerged(x *postgres.Run) {
-	m.changeStack(m.keyOf(x.Stack.ID), func(s *remote.ServerStack) {
+	m.changeStack(m.keyOf(x.Stack.ID), func(s *hosted.ServerStack) {
 		delete(s.Unmerged, x.Rollout.PullRequest)
 		if own := x.Rollout.Unmerged; own != nil {
 			s.Unmerged[x.Rollout.PullRequest] = *own
@@ -297,10 +297,10 @@ func (m *memory) setManualLock(stack string, locked bool) bool {
 	return true
 }
 
-func (m *memory) RolloutRuns(_ context.Context, id string) (all []remote.RunProgress, _ error) {
+func (m *memory) RolloutRuns(_ context.Context, id string) (all []hosted.RunProgress, _ error) {
 	for _, x := range m.runs {
 		if x.Rollout != nil && x.Rollout.ID == id {
-			all = append(all, remote.RunProgress{ID: x.ID, Stack: x.Stack.ID, Stage: x.Stage, Events: len(x.Events), Released: x.Rollout.Released})
+			all = append(all, hosted.RunProgress{ID: x.ID, Stack: x.Stack.ID, Stage: x.Stage, Events: len(x.Events), Released: x.Rollout.Released})
 		}
 	}
 	return all, nil
@@ -344,7 +344,7 @@ func (m *memory) RunWaits(context.Context, string) (map[string]wait.Wait, error)
 
 func (m *memory) ForgetApplies(_ context.Context, _, stackID string, pulls []int) error {
 	for _, key := range m.keysOfStacks(stackID) {
-		m.changeStack(key, func(s *remote.ServerStack) {
+		m.changeStack(key, func(s *hosted.ServerStack) {
 			maps.DeleteFunc(s.Unmerged, func(number int, _ run.UnmergedApply) bool { return slices.Contains(pulls, number) })
 		})
 	}

@@ -6,7 +6,7 @@ import (
 
 	"github.com/assize-iac/assize/api"
 	v1 "github.com/assize-iac/assize/api/v1"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 )
 
 // With Moves, one object goes back and forth between net and app. Each commit declares it in one of them, with an
@@ -84,6 +84,6 @@ func (w *world) checkMoved(p *pull) {
 // startRun asks for a plan of the default branch, as a stack's page does.
 func (w *world) startRun(key string) {
 	w.logf("a run of %s is started", key)
-	c := remote.Command{Verb: "plan", Stacks: []string{key}, Push: &remote.PushRequest{Operation: &api.Operation{}, User: v1.Approver{ID: "ann", Name: "ann"}}}
+	c := hosted.Command{Verb: "plan", Stacks: []string{key}, Push: &hosted.PushRequest{Operation: &api.Operation{}, User: v1.Approver{ID: "ann", Name: "ann"}}}
 	must(w.db.QueueSubject(context.Background(), w.db.repositoryID(), subjectOf(mainBranch), c))
 }

@@ -23,7 +23,7 @@ import (
 	"github.com/assize-iac/assize/internal/server/postgres/postgrestest"
 	"github.com/assize-iac/assize/internal/support/problem"
 	"github.com/assize-iac/assize/internal/tofu/diagnostic"
-	"github.com/assize-iac/assize/internal/vcs"
+	"github.com/assize-iac/assize/internal/vcslink"
 )
 
 var sample = flag.Int("sample", 4, "number of random histories to compare with PostgreSQL")
@@ -88,7 +88,7 @@ func newRealDatabase(t *testing.T, s setup) database {
 			settings := json.RawMessage(`{"execution-mode": "remote", "auto-apply": true, "queue-all-runs": true}`)
 			_, err := u.CreateStack(ctx, d.operator, postgres.Stack{Project: d.repository.Project, Name: "ext", Settings: settings})
 			must(err)
-			_, err = u.EditVCSLink(ctx, d.operator, d.repository.Organisation, vcs.Stack, "ext", func(l *vcs.Link) { l.Repository, l.Directory = "acme/infra", "ext" })
+			_, err = u.EditVCSLink(ctx, d.operator, d.repository.Organisation, vcslink.Stack, "ext", func(l *vcslink.Link) { l.Repository, l.Directory = "acme/infra", "ext" })
 			return err
 		}))
 	}

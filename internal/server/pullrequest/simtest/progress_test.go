@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/identity"
 	"github.com/assize-iac/assize/internal/report"
 	"github.com/assize-iac/assize/internal/report/comment"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/postgres"
 )
@@ -332,7 +332,7 @@ func (w *world) finish() {
 	}
 	for slot := range ext {
 		if branch := w.branchOf(slot); w.isPending(branch) || w.isBehindBranch(slot) {
-			w.violate("progress: branch", "%s does not finish:\n%s", branch, comment.PullRequest(cmp.Or(w.branchRollout(branch), &remote.Rollout{}).Document()))
+			w.violate("progress: branch", "%s does not finish:\n%s", branch, comment.PullRequest(cmp.Or(w.branchRollout(branch), &hosted.Rollout{}).Document()))
 		}
 	}
 	for key, s := range w.serverStacks() {

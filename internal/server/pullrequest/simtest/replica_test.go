@@ -13,20 +13,20 @@ import (
 	"github.com/assize-iac/assize/api"
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/identity"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/control"
 	"github.com/assize-iac/assize/internal/server/postgres"
 	"github.com/assize-iac/assize/internal/server/pullrequest"
 	"github.com/assize-iac/assize/internal/stack"
 	"github.com/assize-iac/assize/internal/support/problem"
-	"github.com/assize-iac/assize/internal/vcs"
+	"github.com/assize-iac/assize/internal/vcslink"
 )
 
 // A database is the store, with the operations of the runners, the users and the clock.
 type database interface {
 	pullrequest.Store
-	AddLinkedConfiguration(context.Context, *postgres.VCSLink, vcs.Progress, postgres.Archive) error
+	AddLinkedConfiguration(context.Context, *postgres.VCSLink, vcslink.Progress, postgres.Archive) error
 	repositoryID() string
 
 	dueSubjects(within time.Duration) []string // sorted
@@ -144,12 +144,12 @@ func (s store) ConnectedRepository(ctx context.Context, id string) (forge.Reposi
 	return r, err
 }
 
-func (s store) RepositoryStacks(ctx context.Context, id string) (map[string]remote.ServerStack, error) {
+func (s store) RepositoryStacks(ctx context.Context, id string) (map[string]hosted.ServerStack, error) {
 	s.beforeCall()
 	return s.db.RepositoryStacks(ctx, id)
 }
 
-func (s store) NamedChecks(_ context.Context, r *remote.Rollout) (all []v1.NamedCheck, _ error) {
+func (s store) NamedChecks(_ context.Context, r *hosted.Rollout) (all []v1.NamedCheck, _ error) {
 	if head := s.lookUp(r.Head); s.reported(head, scanCheck, s.moment) == forge.Failure {
 		for _, key := range slices.Sorted(maps.Keys(head.listStates())) {
 			all = append(all, v1.NamedCheck{Key: key, Name: scanCheck, Status: "fail"})
@@ -159,14 +159,14 @@ func (s store) NamedChecks(_ context.Context, r *remote.Rollout) (all []v1.Named
 }
 
 // PassedPlans finds none, because the model stores only the failures of named checks.
-func (store) PassedPlans(context.Context, *remote.Rollout) ([]postgres.PassedPlan, error) {
+func (store) PassedPlans(context.Context, *hosted.Rollout) ([]postgres.PassedPlan, error) {
 	return nil, nil
 }
 
-func (s store) RolloutRuns(ctx context.Context, id string) ([]remote.RunProgress, error) {
+func (s store) RolloutRuns(ctx context.Context, id string) ([]hosted.RunProgress, error) {
 	s.beforeCall()
 	runs, err := s.db.RolloutRuns(ctx, id)
-	slices.SortFunc(runs, func(a, b remote.RunProgress) int { return cmp.Compare(a.ID, b.ID) })
+	slices.SortFunc(runs, func(a, b hosted.RunProgress) int { return cmp.Compare(a.ID, b.ID) })
 	return runs, err
 }
 
@@ -174,7 +174,7 @@ func (s store) SaveProgress(ctx context.Context, r forge.Repository, subject pos
 	return s.write(func() error { return s.db.SaveProgress(ctx, r, subject, p) })
 }
 
-func (s store) QueueSubject(ctx context.Context, id, name string, commands ...remote.Command) error {
+func (s store) QueueSubject(ctx context.Context, id, name string, commands ...hosted.Command) error {
 	return s.write(func() error { return s.db.QueueSubject(ctx, id, name, commands...) })
 }
 
@@ -182,7 +182,7 @@ func (s store) QueueReconcile(ctx context.Context, id string, h forge.Hint) erro
 	return s.write(func() error { return s.db.QueueReconcile(ctx, id, h) })
 }
 
-func (s store) WakeRollouts(ctx context.Context, r *remote.Rollout) error {
+func (s store) WakeRollouts(ctx context.Context, r *hosted.Rollout) error {
 	return s.write(func() error { return s.db.WakeRollouts(ctx, r) })
 }
 
@@ -194,11 +194,11 @@ func (s store) SaveGraph(ctx context.Context, id, commit string, g api.Graph) er
 	return s.write(func() error { return s.db.SaveGraph(ctx, id, commit, g) })
 }
 
-func (s store) MarkDrift(ctx context.Context, r *remote.Rollout) error {
+func (s store) MarkDrift(ctx context.Context, r *hosted.Rollout) error {
 	return s.write(func() error { return s.db.MarkDrift(ctx, r) })
 }
 
-func (s store) SaveLinkProgress(ctx context.Context, l *postgres.VCSLink, next vcs.Progress) error {
+func (s store) SaveLinkProgress(ctx context.Context, l *postgres.VCSLink, next vcslink.Progress) error {
 	return s.write(func() error { return s.db.SaveLinkProgress(ctx, l, next) })
 }
 
@@ -206,7 +206,7 @@ func (s store) UnlinkUnusedStacks(ctx context.Context, id string, keys []string)
 	return s.write(func() error { return s.db.UnlinkUnusedStacks(ctx, id, keys) })
 }
 
-func (s store) EnsureRepositoryStacks(ctx context.Context, r forge.Repository, wanted map[string]string) (map[string]remote.ServerStack, error) {
+func (s store) EnsureRepositoryStacks(ctx context.Context, r forge.Repository, wanted map[string]string) (map[string]hosted.ServerStack, error) {
 	s.beforeCall()
 	defer s.afterWrite()
 	return s.db.EnsureRepositoryStacks(ctx, r, wanted)
@@ -216,7 +216,7 @@ func (s store) RecordStates(ctx context.Context, r forge.Repository, holder int,
 	return s.write(func() error { return s.db.RecordStates(ctx, r, holder, states) })
 }
 
-func (s store) LockStacks(ctx context.Context, r forge.Repository, subject postgres.Subject, of *remote.Rollout, selected []string) (bool, error) {
+func (s store) LockStacks(ctx context.Context, r forge.Repository, subject postgres.Subject, of *hosted.Rollout, selected []string) (bool, error) {
 	s.beforeCall()
 	defer s.afterWrite()
 	return s.db.LockStacks(ctx, r, subject, of, selected)

@@ -3,7 +3,7 @@ package simtest
 import (
 	"time"
 
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/rollout/require"
 	"github.com/assize-iac/assize/internal/server/commits"
 	"github.com/assize-iac/assize/internal/settings"
@@ -11,7 +11,7 @@ import (
 
 // This file presents the model's commits as settings. The server's own code chooses the requirements from them.
 
-func (s source) addRequirements(q commits.Request, m *remote.Member) {
+func (s source) addRequirements(q commits.Request, m *hosted.Member) {
 	trusted := s.lookUp(q.Trusted)
 	sources := require.Sources{Default: s.describeBranch(trusted), Head: s.describeBranch(s.lookUp(q.Commit)).Tip}
 	if q.EnvBranch.Name != "" {

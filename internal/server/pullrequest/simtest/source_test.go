@@ -13,7 +13,7 @@ import (
 	"github.com/assize-iac/assize/internal/forge"
 	"github.com/assize-iac/assize/internal/repo/git"
 	"github.com/assize-iac/assize/internal/rollout"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/rollout/require"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/commits"
@@ -143,8 +143,8 @@ func (s source) CommitsSince(_ context.Context, from, to string, _ int) (ids []s
 	return ids, nil
 }
 
-func (s source) Rules(_ context.Context, id string) (remote.Rules, error) {
-	all := remote.Rules{OnMerge: s.OnMerge, Root: s.declare(s.lookUp(id).rules, 0), Replan: s.Replan, MaxParallel: 2, DriftIssues: true}
+func (s source) Rules(_ context.Context, id string) (hosted.Rules, error) {
+	all := hosted.Rules{OnMerge: s.OnMerge, Root: s.declare(s.lookUp(id).rules, 0), Replan: s.Replan, MaxParallel: 2, DriftIssues: true}
 	all.UpToDate, all.KeepApprovals = s.UpToDate, s.KeepApprovals
 	if s.AutoMerge {
 		all.AutoMerge = "squash"
@@ -160,8 +160,8 @@ func (s source) Rules(_ context.Context, id string) (remote.Rules, error) {
 
 func stateOf(slot int) stack.State { return stack.State{Type: "s3", ID: slotNames[slot]} }
 
-func (t tree) listStates() remote.States {
-	states := remote.States{}
+func (t tree) listStates() hosted.States {
+	states := hosted.States{}
 	for slot, files := range t.stacks[:ext] {
 		if files.key != "" {
 			states[files.key] = stateOf(slot)
@@ -182,7 +182,7 @@ func (s source) ScanBranch(_ context.Context, id string, _ commits.Claims) (comm
 	return b, nil
 }
 
-func (s source) Compare(_ context.Context, chosen remote.Selection, _ string, _ commits.Claims) (commits.Result, error) {
+func (s source) Compare(_ context.Context, chosen hosted.Selection, _ string, _ commits.Claims) (commits.Result, error) {
 	found := s.scan(commits.Request{Selection: chosen, Tip: chosen.Commit})
 	found.Graph = &api.Graph{}
 	for _, files := range s.lookUp(chosen.Commit).stacks[:ext] {
@@ -193,7 +193,7 @@ func (s source) Compare(_ context.Context, chosen remote.Selection, _ string, _ 
 	return found, nil
 }
 
-func (s source) Resolve(ctx context.Context, q commits.Request, r *remote.Rollout) error {
+func (s source) Resolve(ctx context.Context, q commits.Request, r *hosted.Rollout) error {
 	found := s.scan(q)
 	r.Rules, _ = s.Rules(ctx, q.Trusted)
 	r.Members, r.Removed, r.Archive = found.Members, found.Removed, anyDigest
@@ -207,7 +207,7 @@ func (s source) Resolve(ctx context.Context, q commits.Request, r *remote.Rollou
 	for _, n := range found.Notices {
 		r.Warn(n)
 	}
-	if err := remote.CheckApplied(q.Applied, q.States, r.Members); err != nil && q.PullRequest.Open {
+	if err := hosted.CheckApplied(q.Applied, q.States, r.Members); err != nil && q.PullRequest.Open {
 		return err
 	}
 	if q.PullRequest.Open && q.Diff && q.EnvBranch.Name == "" && s.configuresAbsentStack(s.lookUp(q.Commit), s.lookUp(q.Tip)) {
@@ -234,7 +234,7 @@ func (s source) scan(q commits.Request) commits.Result {
 	found := commits.Result{States: map[string]stack.State{}, Upstream: map[string][]commits.KeyedState{}, Renamed: map[string]string{},
 		ChangesPolicies: fork.rules != head.rules || fork.policy != head.policy}
 	var affected [slots]bool
-	var members [slots]*remote.Member
+	var members [slots]*hosted.Member
 	for slot, files := range head.stacks[:ext] {
 		var reasons []api.Reason
 		if files != fork.stacks[slot] {
@@ -276,14 +276,14 @@ func (s source) scan(q commits.Request) commits.Result {
 			found.Notices = append(found.Notices, problem.Notice{Code: rollout.NoMatch, Subject: name, Message: "no stack matches " + name})
 		}
 	}
-	slices.SortFunc(found.Members, func(a, b *remote.Member) int { return cmp.Or(a.Wave-b.Wave, cmp.Compare(a.Key, b.Key)) })
+	slices.SortFunc(found.Members, func(a, b *hosted.Member) int { return cmp.Or(a.Wave-b.Wave, cmp.Compare(a.Key, b.Key)) })
 	if q.Diff && !found.ChangesPolicies {
 		found.Footprint = s.findFootprint(fork.tree, head.tree, members)
 	}
 	return found
 }
 
-func (s source) findFootprint(before, after tree, members [slots]*remote.Member) *stack.Footprint {
+func (s source) findFootprint(before, after tree, members [slots]*hosted.Member) *stack.Footprint {
 	f := &stack.Footprint{}
 	for slot, files := range after.stacks {
 		if files.key != before.stacks[slot].key {
@@ -299,9 +299,9 @@ func (s source) findFootprint(before, after tree, members [slots]*remote.Member)
 	return f
 }
 
-func (s source) newMember(q commits.Request, slot int, reasons []api.Reason) *remote.Member {
+func (s source) newMember(q commits.Request, slot int, reasons []api.Reason) *hosted.Member {
 	head, trusted, tip := s.lookUp(q.Commit), s.lookUp(q.Trusted), s.lookUp(cmp.Or(q.EnvBranch.Tip, q.Tip))
-	m := &remote.Member{State: stateOf(slot), RolloutStack: v1.RolloutStack{Key: head.stacks[slot].key, Status: v1.StackPending, Reasons: reasons}}
+	m := &hosted.Member{State: stateOf(slot), RolloutStack: v1.RolloutStack{Key: head.stacks[slot].key, Status: v1.StackPending, Reasons: reasons}}
 	former := s.lookUp(cmp.Or(q.EnvBranch.Base, q.Trusted))
 	if m.Added = former.stacks[slot].key != m.Key; m.Added {
 		m.MovedFrom = cmp.Or(former.stacks[slot].key, strings.TrimSuffix(trusted.stacks[slot].key, m.Key))
@@ -326,7 +326,7 @@ func (s source) newMember(q commits.Request, slot int, reasons []api.Reason) *re
 }
 
 // addMember adds the member of a slot with its relations to the other stacks.
-func (s source) addMember(found *commits.Result, head *commit, members [slots]*remote.Member, slot int) {
+func (s source) addMember(found *commits.Result, head *commit, members [slots]*hosted.Member, slot int) {
 	m := members[slot]
 	found.Members, found.States[m.Key] = append(found.Members, m), m.State
 	if up := s.upstreamOf(slot); head.has(up) {
@@ -349,7 +349,7 @@ func (s source) addMember(found *commits.Result, head *commit, members [slots]*r
 	}
 	for reader := range ext {
 		if s.upstreamOf(reader) == slot && head.has(reader) {
-			m.Ties.Dependents = append(m.Ties.Dependents, remote.Dependent{Key: head.stacks[reader].key})
+			m.Ties.Dependents = append(m.Ties.Dependents, hosted.Dependent{Key: head.stacks[reader].key})
 		}
 	}
 }

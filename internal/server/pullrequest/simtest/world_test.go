@@ -13,7 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/assize-iac/assize/internal/forge"
-	"github.com/assize-iac/assize/internal/rollout/remote"
+	"github.com/assize-iac/assize/internal/rollout/hosted"
 	"github.com/assize-iac/assize/internal/run"
 	"github.com/assize-iac/assize/internal/server/pullrequest"
 )
@@ -165,7 +165,7 @@ func (w *world) noteFault() {
 	w.disturbed = true
 }
 
-func (w *world) serverStacks() map[string]remote.ServerStack {
+func (w *world) serverStacks() map[string]hosted.ServerStack {
 	all, err := w.db.RepositoryStacks(context.Background(), w.db.repositoryID())
 	must(err)
 	return all

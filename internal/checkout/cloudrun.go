@@ -1,0 +1,54 @@
+package checkout
+
+import (
+	"context"
+	"fmt"
+	"os"
+
+	"github.com/assize-iac/assize/internal/repo/git"
+	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/cloudrun"
+)
+
+// On a stack in remote mode, the saved plan only refers to a run on a server. That run must end with
+// the plan, or it could still be approved and applied there (docs/reference/runs.md#starting-a-run).
+
+// endCloudRun discards a run whose plan the checkout has dropped. It works after an interrupt too.
+func (j *Job) endCloudRun(b cloudrun.Bookmark) {
+	const reason = "Its plan was replaced, denied or discarded in its author's checkout."
+	if err := b.Discard(context.Background(), j.findCloudToken(b), reason); err != nil {
+		j.warn(fmt.Sprintf("a dropped plan remains on the server, where it can be applied (%v); remove it with assize run discard %s", err, b.Run))
+	}
+}
+
+// describeCloudRun tells the server the branch and commit of a plan, which the tool does not send.
+// The server titles the run with them.
+func (j *Job) describeCloudRun(ctx context.Context, planned *runner.Planned) {
+	b := planned.CloudRun()
+	if b.Run == "" {
+		return
+	}
+	checkout, err := git.Open(ctx, j.Stack.Dir())
+	if err != nil {
+		return
+	}
+	head, err := checkout.Head(ctx)
+	if err != nil {
+		return
+	}
+	text := fmt.Sprintf("Checkout of %.8s", head)
+	if branch := checkout.Branch(ctx, os.Getenv); branch != "" {
+		text = fmt.Sprintf("Checkout of %.200s at %.8s", branch, head)
+	}
+	if changes, err := checkout.Changes(ctx, git.Base{Commits: []string{head}}); err == nil && len(changes.Paths) > 0 {
+		text += ", with uncommitted changes"
+	}
+	_ = b.Comment(ctx, j.findCloudToken(b), text) // the run keeps its default title
+}
+
+func (j *Job) findCloudToken(b cloudrun.Bookmark) string {
+	if j.driver.FindToken == nil {
+		return ""
+	}
+	return j.driver.FindToken(b.Host, j.Stack.Work.Tool().Getenv)
+}

@@ -1,0 +1,66 @@
+package checkout
+
+import (
+	"context"
+	"slices"
+	"sync"
+
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/mark"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/tfconfig/codeedit"
+)
+
+// lazyFormerCode reads the base's files once for the stacks of a command that were last applied at the same commit.
+type lazyFormerCode struct {
+	mu        sync.Mutex
+	byApplied map[string]codeedit.Former
+}
+
+func (l *lazyFormerCode) get(ctx context.Context, j *Job) codeedit.Former {
+	applied := j.findAppliedCommit()
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	former, known := l.byApplied[applied]
+	if known {
+		return former
+	}
+	if l.byApplied == nil {
+		l.byApplied = map[string]codeedit.Former{}
+	}
+	former, _ = j.Config.ReadFormerCode(ctx, j.freshness.Ref, applied) // a plan needs neither Git nor a base
+	l.byApplied[applied] = former
+	return former
+}
+
+// findAppliedCommit returns the commit of the stack's last complete apply in this checkout, or "".
+func (j *Job) findAppliedCommit() string {
+	entries, _ := j.Stack.Entries() // assize audit verify reports a damaged log
+	for _, e := range slices.Backward(entries) {
+		if e.Action == "apply" && e.Outcome == "done" {
+			return e.Detail["commit"]
+		}
+	}
+	return ""
+}
+
+// DiffSavedCode is [Job.diffHiddenCode] for the result of [Job.SavedPlan], against the base of the rollout that made it.
+func (j *Job) DiffSavedCode(ctx context.Context, p *plan.Plan) []codeedit.Diff {
+	if last, _ := LastRollout(j.Config.Root); rollout.Unfinished(rollout.Find(&last, j.Key)) {
+		j.freshness.Ref = last.BaseRef
+	}
+	return j.diffHiddenCode(ctx, p)
+}
+
+// diffHiddenCode returns the edits behind a plan's unknown documents.
+func (j *Job) diffHiddenCode(ctx context.Context, p *plan.Plan) []codeedit.Diff {
+	if !slices.ContainsFunc(p.Changes, func(c plan.Change) bool { return mark.Any(c.AfterUnknown) }) {
+		return nil
+	}
+	former := j.driver.formerCode.get(ctx, j)
+	diffs, err := j.Stack.DiffHiddenCode(j.Config.Root, former, func() (*plan.Plan, error) { return p, nil })
+	if err != nil {
+		j.warn("the edits behind unknown values are not shown: " + err.Error())
+	}
+	return diffs
+}

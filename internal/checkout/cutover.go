@@ -1,0 +1,173 @@
+package checkout
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// This file finds the dependencies that a change removes (docs/reference/rollouts.md#removed-dependencies).
+
+// carryFormerDependencies returns the entries of the last rollout that still matter to one of keys. After a
+// reader's failed apply nothing else may show them, because its state already has the new read.
+func (r *Rollout) carryFormerDependencies(keys []stack.Key) map[string][]string {
+	last, _ := LastRollout(r.Repository.Config.Root) // without one, nothing is pending
+	former := map[string][]string{}
+	for reader, dependencies := range last.FormerDependencies {
+		k, _ := stack.ParseKey(reader) // the graph lacks an invalid one
+		_, exists := r.Repository.Graph.Stack(k)
+		result := rollout.Find(&last, k)
+		pending := exists && result.Status != "" && rollout.Unfinished(result)
+		abandoned := result.Status.Good() && !slices.Contains(keys, k) // its plan may have been applied elsewhere
+		if !pending || abandoned {
+			continue
+		}
+		for _, kept := range r.Repository.Graph.Dependencies(k) {
+			dependencies = slices.DeleteFunc(dependencies, func(key string) bool { return key == kept.String() })
+		}
+		if len(dependencies) > 0 {
+			former[reader] = dependencies
+		}
+	}
+	return former
+}
+
+// recordFormerDependencies adds the dependencies that the planned stacks' states show, and those of the base.
+// It scans the base only if a stack may have losses.
+func (r *Rollout) recordFormerDependencies(ctx context.Context, keys []stack.Key, results []api.StackResult, observed map[stack.Key]stack.Observed) error {
+	if r.record.isDestroy() {
+		return nil
+	}
+	found := map[string][]string{}
+	if slices.ContainsFunc(results, mayHaveLosses) {
+		ofBase, err := r.Driver.compareDependencies(ctx, r.Repository, r.BaseRef, keys)
+		if err != nil {
+			return err
+		}
+		maps.Copy(found, ofBase)
+	}
+	for k, seen := range observed {
+		if stored := r.Repository.Graph.FormerReads(k, seen.StoredReads, seen.Reads); len(stored) > 0 {
+			found[k.String()] = rollout.Union(found[k.String()], stored)
+		}
+	}
+	if len(found) == 0 {
+		return nil
+	}
+
+	return r.record.update(func(all *api.Rollout) {
+		for reader, carried := range all.FormerDependencies {
+			found[reader] = rollout.Union(found[reader], carried)
+		}
+		all.FormerDependencies = found
+	})
+}
+
+func (d *Driver) compareDependencies(ctx context.Context, r *repo.Repository, ref string, selected []stack.Key) (map[string][]string, error) {
+	history, err := d.readMoveHistory(ctx, r.Config, ref)
+	if err != nil {
+		return nil, err
+	}
+	return r.FormerDependencies(ctx, history, selected)
+}
+
+// mayHaveLosses is true for a stack without a plan, because its plan can still join the rollout.
+func mayHaveLosses(result api.StackResult) bool {
+	return rollout.Unfinished(result) && (result.Summary == nil || result.Summary.Destroy+result.RemovedOutputs > 0)
+}
+
+// addAwaitedReaders gives each stack the former readers that must be applied before it. Of a reader outside
+// the rollout nothing is known, so naming the stack overrides that wait.
+func (s *survey) addAwaitedReaders() {
+	if s.last.Kind == api.RolloutDestroy {
+		return
+	}
+	isMember := func(key string) bool { return s.stacks[key] != nil && s.stacks[key].result.Status != "" }
+	facts := rollout.CutoverFacts{
+		FormerDependencies: s.last.FormerDependencies,
+		HasLeft:            func(reader string) bool { return isMember(reader) && !s.stacks[reader].isPending() },
+		HasLosses:          func(key string) bool { return s.stacks[key] != nil && s.stacks[key].hasLosses() },
+		Predecessors:       s.repository.Graph.Predecessors,
+	}
+	for key, readers := range facts.AwaitedReaders() {
+		st := s.stacks[key]
+		if st.Named {
+			readers = slices.DeleteFunc(readers, func(reader string) bool { return !isMember(reader) })
+		}
+		st.AwaitedReaders = rollout.Union(st.AwaitedReaders, readers)
+	}
+}
+
+// addStoredReaders precedes a destroy, which plans no reader. A stack whose code has stopped reading a
+// destroyed one counts if its state shows that it still does.
+func (s *survey) addStoredReaders(ctx context.Context, ref string) error {
+	if s.driver.IgnoreDependents {
+		return nil
+	}
+	former, err := s.driver.compareDependencies(ctx, s.repository, ref, nil)
+	isDestroyed := func(key string) bool {
+		return s.stacks[key] != nil && s.stacks[key].Applies && s.stacks[key].DestroysAll
+	}
+	for reader, keys := range former {
+		if s.stacks[reader] == nil || isDestroyed(reader) || !slices.ContainsFunc(keys, isDestroyed) {
+			continue
+		}
+		if stored, err := s.readFormerReads(ctx, s.stacks[reader].key); err == nil { // otherwise it may read any
+			keys = stored
+		}
+		for _, key := range keys {
+			if isDestroyed(key) {
+				s.stacks[key].AwaitedReaders = append(s.stacks[key].AwaitedReaders, reader)
+			}
+		}
+	}
+	return err
+}
+
+// readFormerReads returns the stacks that only the state of k still reads.
+func (s *survey) readFormerReads(ctx context.Context, k stack.Key) ([]string, error) {
+	j, err := s.openSilently(k)
+	if err != nil {
+		return nil, err
+	}
+	state, err := j.pullState(ctx)
+	if err != nil {
+		return nil, err
+	}
+	return s.repository.Graph.FormerReads(k, j.Stack.StoredReads(state), nil), nil
+}
+
+func (st *surveyedStack) hasLosses() bool {
+	if st.DestroysAll && st.IgnoreDependents {
+		return false
+	}
+	return st.Applies && st.Changes.Destroy+st.result.RemovedOutputs > 0
+}
+
+// listAwaitedReaders returns the argument for [stack.Graph.WithOrder].
+func (s *survey) listAwaitedReaders() map[string][]string {
+	awaited := map[string][]string{}
+	for key, st := range s.stacks {
+		if len(st.AwaitedReaders) > 0 {
+			awaited[key] = st.AwaitedReaders
+		}
+	}
+	return awaited
+}
+
+// formerReaderHint gives the way on after a [rollout.FormerReader] violation.
+func (s *survey) formerReaderHint(v rollout.Violation) string {
+	others := stack.Abbreviate(v.Others, rollout.NamesMax)
+	if slices.ContainsFunc(v.Others, func(key string) bool { return s.stacks[key] != nil && s.stacks[key].isPending() }) {
+		return "apply " + others + " first, or in the same command"
+	}
+	if s.stacks[v.Stack].DestroysAll {
+		return "plan and apply " + others + " first; to go on regardless, add --ignore-dependents"
+	}
+	return "plan " + others + " in the same rollout; if that change is already applied: assize apply" + shellWords([]string{v.Stack})
+}

@@ -1,0 +1,162 @@
+package checkout
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/preview"
+	"github.com/assize-iac/assize/internal/repo/scan"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/cloudrun"
+	"github.com/assize-iac/assize/internal/runner/inputs"
+	"github.com/assize-iac/assize/internal/runner/terragrunt/unitrun"
+	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/tofu"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
+)
+
+// This file decides what a stack without a plan means for the rest of its rollout.
+
+// findDeferral returns the stacks whose apply could correct a failed plan, and a warning that says
+// why. pending are the planned outputs that it read.
+func (p *planner) findDeferral(j *Job, pending preview.Pending, use runner.OutputUse, err error) (upstream []string, reason string) {
+	if deferred, ok := errors.AsType[*unitrun.DeferError](err); ok {
+		return pending.Keys(), deferred.Error()
+	}
+	if errors.Is(err, cloudrun.ErrRemotePreview) {
+		return pending.Keys(), "deferred because " + cloudrun.ErrRemotePreview.Error()
+	}
+	if pending.Defers(tofu.Errors(j.output.String())) {
+		return pending.Keys(), pending.DeferralReason(j.Stack.Report().Errors())
+	}
+
+	report := j.failureReport(err)
+	failure := rollout.Failure{Errors: report.Errors(), Previewed: len(pending) > 0}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	failure.Altered = use == runner.UsesAltered && slices.ContainsFunc(pending.Keys(), func(key string) bool { return p.altered[key] })
+	for _, k := range p.stacks.Dependencies(j.Key) {
+		if p.changed[k.String()] {
+			upstream = append(upstream, k.String())
+		}
+	}
+
+	if len(upstream) == 0 || len(failure.Errors) == 0 || !failure.Deferrable() {
+		return nil, ""
+	}
+	return upstream, "deferred because its plan failed, which the apply of " + strings.Join(upstream, " and ") + " may correct: " + report.Quote()
+}
+
+// failureReport returns the diagnostics of a plan that the tool or a hook has failed.
+func (j *Job) failureReport(err error) diagnostic.Report {
+	if _, denied := errors.AsType[*run.PolicyError](err); denied {
+		return diagnostic.Report{}
+	}
+	return j.publishedReport()
+}
+
+// hasNothingToDestroy reports whether a dependent whose destroy plan failed has an empty state. Its
+// lookups may fail just because its dependencies were never applied, or are destroyed already.
+func (p *planner) hasNothingToDestroy(ctx context.Context, j *Job, err error) bool {
+	isSelected := func(k stack.Key) bool { return slices.Contains(p.keys, k) }
+	lookupFailed := slices.ContainsFunc(p.stacks.Dependencies(j.Key), isSelected) && len(j.failureReport(err).Errors()) > 0
+	lacksUpstream := lookupFailed || errors.Is(err, inputs.ErrNoOutput)
+	if !p.options.Flags.Destroy || !lacksUpstream {
+		return false
+	}
+	if j.Stack.LockWasHeld() { // the holder may be creating resources
+		return false
+	}
+
+	j.Stack.Wrapper.Leave()
+	contents, err := j.readContents(ctx)
+	return err == nil && contents.Resources+contents.Outputs == 0
+}
+
+// unpreviewed returns the stacks whose outputs change under a reader that has no plan. If its
+// preview never started, new outputs cannot have harmed it.
+func (p *planner) unpreviewed(k stack.Key) (upstream []string) {
+	reader, _ := p.stacks.Stack(k)
+	read := p.pending.ReadBy(p.scannedReads(k))
+	for _, dependency := range p.stacks.Dependencies(k) {
+		key := dependency.String()
+		passed := slices.Contains(p.stacks.InputSources(k), key) || reader.Unit != "" && slices.Contains(reader.DependsOn, dependency.Path)
+		if _, reads := read[key]; p.altered[key] && (reads || passed) {
+			upstream = append(upstream, key)
+		}
+	}
+	return upstream
+}
+
+// noteUnpreviewed records the readers that were blocked, interrupted, or failed before their preview.
+func (p *planner) noteUnpreviewed(record *record, results []api.StackResult) {
+	for _, result := range results {
+		if k, err := stack.ParseKey(result.Stack); err == nil && !result.Status.Good() && result.Run == "" && !p.unaffected[k] {
+			record.noteFailedPreview(k, p.unpreviewed(k))
+		}
+	}
+}
+
+// holdUpstreams records the failed preview of a reader, unless it uses no output that changes.
+func (p *planner) holdUpstreams(j *Job, pending preview.Pending, use runner.OutputUse) {
+	if use != runner.UsesUnchanged {
+		j.record.noteFailedPreview(j.Key, pending.Keys())
+		return
+	}
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.unaffected[j.Key] = true
+}
+
+// noteFailedPreview takes effect with the record's next write.
+func (r *record) noteFailedPreview(reader stack.Key, upstream []string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if len(upstream) == 0 || r.state.FailedPreviews[reader.String()] != nil {
+		return
+	}
+
+	if r.state.FailedPreviews == nil {
+		r.state.FailedPreviews = map[string][]string{}
+	}
+	r.state.FailedPreviews[reader.String()] = upstream
+}
+
+// deferStack postpones a stack's plan until the upstream stacks are applied.
+func (p *planner) deferStack(j *Job, upstream []string) (api.StackResult, error) {
+	source, err := p.options.resolveSource(j.Stack.Dir())
+	if err != nil {
+		return api.StackResult{}, err
+	}
+	options, err := j.Stack.Defer(p.options.Flags)
+	if err != nil {
+		return api.StackResult{}, err
+	}
+	options.Provenance = recordedProvenance(source.From)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.deferred[j.Key.String()], p.changed[j.Key.String()] = true, true
+	return api.StackResult{Status: api.StackDeferred, Upstream: upstream, Deferred: &options}, nil
+}
+
+// deferredInputs returns the deferred stacks whose state a stack reads.
+func (p *planner) deferredInputs(j *Job, reading scan.Reading) (upstream []string) {
+	dependencies := p.stacks.Dependencies(j.Key)
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	upstream = slices.DeleteFunc(p.passedUpstreams(j), func(key string) bool { return !p.deferred[key] })
+	for _, r := range reading.Reads {
+		for _, state := range r.States {
+			if owner, ok := p.owners[state]; ok && p.deferred[owner.String()] && slices.Contains(dependencies, owner) {
+				upstream = append(upstream, owner.String())
+			}
+		}
+	}
+	slices.Sort(upstream)
+	return slices.Compact(upstream)
+}

@@ -1,0 +1,127 @@
+package checkout
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/support/problem"
+)
+
+// These guards keep a planned destroy from running after the user has abandoned it, or in
+// the wrong workspace (docs/reference/rollouts.md#destroying).
+
+// savedWarrant returns the warrant of a stack's saved plan.
+func (r *Rollout) savedWarrant(k stack.Key) (api.Warrant, error) {
+	return r.Driver.savedWarrant(r.Repository.Config, k)
+}
+
+func (d *Driver) savedWarrant(cfg repo.Config, k stack.Key) (api.Warrant, error) {
+	j, err := d.Open(cfg, k, settings.Apply)
+	if err != nil {
+		return api.Warrant{}, err
+	}
+	saved, err := j.SavedRun("")
+	return saved.Warrant, err
+}
+
+// pendingDestroys returns the stacks whose saved plans the last rollout made, if it is a destroy.
+// A plan that cannot be read now is included, because it may be applicable later.
+func (r *Rollout) pendingDestroys() []stack.Key {
+	last, _ := LastRollout(r.Repository.Config.Root) // without one, nothing is pending
+	if last.Kind != api.RolloutDestroy {
+		return nil
+	}
+	return slices.DeleteFunc(r.Repository.Keys(), func(k stack.Key) bool {
+		result := rollout.Find(&last, k)
+		if result.Run == "" || !hasPlanFile(r.Repository.Config.Root, k) {
+			return true
+		}
+		w, err := r.savedWarrant(k)
+		return err == nil && w.Run != result.Run
+	})
+}
+
+// findOrdinaryPlan returns a stack of a destroy whose latest plan, saved or applied, is not a
+// destroy, or "". It also returns the kept stacks before it that have a destroy plan again.
+func (r *Rollout) findOrdinaryPlan() (ordinary string, replanned []stack.Key) {
+	keys := slices.DeleteFunc(r.Repository.Keys(), func(k stack.Key) bool { return r.record.findResult(k).Status == "" })
+	return r.Driver.findOrdinaryPlan(r.Repository.Config, r.record.state, keys)
+}
+
+func (d *Driver) findOrdinaryPlan(cfg repo.Config, last api.Rollout, keys []stack.Key) (ordinary string, replanned []stack.Key) {
+	for _, k := range keys {
+		w, err := d.savedWarrant(cfg, k)
+		saved := err == nil // the stack's own apply refuses an unreadable plan
+		kept := slices.Contains(last.Kept, k.String())
+		switch {
+		case saved && !rollout.Destroys(w), !saved && kept:
+			return k.String(), replanned
+		case kept:
+			replanned = append(replanned, k)
+		}
+	}
+	return "", replanned
+}
+
+func abandonedDestroyError(kept string) error {
+	return problem.New(api.Stale, "the last rollout is a destroy, but %s has since been planned without --destroy", kept).
+		WithRefusal("replaced_plan").
+		WithHint("to continue the destroy, first run assize plan --destroy %s; to drop it, run assize discard", kept)
+}
+
+// checkOneWorkspace refuses a destroy whose directories have selected different workspaces. A
+// leftover selection would destroy another environment, or pass for a destroyed dependent.
+func (r *Rollout) checkOneWorkspace(keys []stack.Key) error {
+	var first stack.Key
+	var expected string
+	for _, k := range keys {
+		j, err := r.Driver.Open(r.Repository.Config, k, settings.Plan)
+		if err != nil || j.Stack.Env.ConfiguresWorkspace() { // its plan reports the error
+			continue
+		}
+		name, _ := j.Stack.Env.ExternalWorkspace()
+		name = cmp.Or(name, "default")
+		if expected == "" {
+			first, expected = k, name
+		}
+		if name != expected {
+			return problem.New(api.Conflict, "%s has selected the workspace %q, and %s has selected %q", first, expected, k, name).
+				WithHint("set TF_WORKSPACE to the one to destroy, or set workspace in each stack's .assize.yaml")
+		}
+	}
+	return nil
+}
+
+// refuseUnrecordedApply returns lockErr if the job's stack is part of a destroy, whose guards
+// need a record of every apply.
+func (j *Job) refuseUnrecordedApply(lockErr error) error {
+	if lockErr == nil {
+		return nil
+	}
+	last, _ := LastRollout(j.Config.Root) // without one, nothing is pending
+	if last.Kind == api.RolloutDestroy && rollout.Find(&last, j.Key).Status != "" {
+		return lockErr
+	}
+	return nil
+}
+
+// checkDestroyAlone refuses a plan of the last rollout that is applied alone, if the destroy was abandoned.
+func (j *Job) checkDestroyAlone(ctx context.Context) error {
+	cfg := j.Config
+	cfg.Destroying = true
+	repository, err := repo.Load(ctx, cfg)
+	if err != nil {
+		return err
+	}
+	r := Rollout{Driver: j.driver, Repository: repository, record: j.record}
+	if kept, _ := r.findOrdinaryPlan(); kept != "" {
+		return abandonedDestroyError(kept)
+	}
+	return nil
+}

@@ -1,0 +1,139 @@
+package checkout
+
+import (
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/runner/planstore"
+	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/support/problem"
+)
+
+// A Discarded describes the effect of assize discard.
+type Discarded struct {
+	Stacks   []stack.Key // that had a saved plan, or work left in the rollout
+	Rollout  bool        // the record was removed
+	Warnings []string    // about plans that remain on a server
+}
+
+// DiscardPending removes the last rollout and its plans. Plans that were made separately stay.
+func (r *Rollout) DiscardPending() (Discarded, error) {
+	last, err := LastRollout(r.Repository.Config.Root)
+	if problem.Code(err) == api.NotFound {
+		return Discarded{}, nil
+	}
+	if err != nil {
+		return Discarded{}, problem.New(problem.Code(err), "%w", err).WithHint("assize discard --all removes it, with every saved plan")
+	}
+
+	return r.discardRecord(slices.DeleteFunc(r.Repository.Keys(), func(k stack.Key) bool {
+		result := rollout.Find(&last, k)
+		if result.Status == "" {
+			return true
+		}
+		w, err := r.savedWarrant(k)
+		replaces := rollout.Unfinished(result) && rollout.Destroys(w) == (last.Kind == api.RolloutDestroy)
+		return err == nil && w.Run != result.Run && !replaces
+	}))
+}
+
+// DiscardAll removes the last rollout and the saved plan of every stack.
+func (r *Rollout) DiscardAll() (Discarded, error) {
+	keys := r.Repository.Keys()
+	for _, dir := range r.Repository.Keys() {
+		if dir.Instance != "" {
+			continue
+		}
+		for _, workspace := range planstore.PlannedInstances(filepath.Join(r.Repository.Config.Root, dir.Path)) { // as PATH:WORKSPACE
+			keys = append(keys, stack.Key{Path: dir.Path, Instance: workspace})
+		}
+	}
+	return r.discardRecord(keys)
+}
+
+// discardRecord removes the record last, because it guards any plans that remain.
+func (r *Rollout) discardRecord(keys []stack.Key) (Discarded, error) {
+	d, err := r.DiscardStacks(keys)
+	if err != nil {
+		return d, err
+	}
+
+	err = os.Remove(r.record.filePath())
+	if d.Rollout = err == nil; err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return d, problem.New(api.Unavailable, "cannot remove the rollout's record: %w", err).WithHint("check its permissions")
+	}
+	return d, nil
+}
+
+// DiscardStacks removes the stacks' saved plans. In the last rollout, they and their dependents then
+// wait for new ones.
+func (r *Rollout) DiscardStacks(keys []stack.Key) (d Discarded, err error) {
+	root := r.Repository.Config.Root
+	r.record.state, _ = LastRollout(root) // without one, there are only saved plans
+	var members []api.StackResult
+	for _, k := range keys {
+		result := r.record.findResult(k)
+		isPending := result.Status != "" && rollout.Unfinished(result)
+		if isPending {
+			members = append(members, api.StackResult{Stack: result.Stack, At: r.Driver.timestamp()})
+		}
+		if isPending || hasPlanFile(root, k) {
+			d.Stacks = append(d.Stacks, k)
+		}
+	}
+
+	if d.Warnings, err = r.voidPlans(d.Stacks); err != nil || len(members) == 0 {
+		return d, err
+	}
+	return d, r.record.update(func(all *api.Rollout) {
+		for _, result := range members {
+			putInWave(all, r.Driver.concludeStack(result, problem.New(api.Stale, "its plan was discarded")))
+		}
+	})
+}
+
+// AbandonDestroy removes the saved plans of a destroy that will not run, and empties the record. It
+// returns warnings about the plans that remain on a server.
+func (r *Rollout) AbandonDestroy(keys []stack.Key) (warnings []string, err error) {
+	warnings, err = r.voidPlans(keys)
+	if err != nil {
+		return warnings, err
+	}
+	return warnings, r.record.update(func(all *api.Rollout) {
+		*all = r.newRecord(all.Kind)
+		all.Discarded = true
+	})
+}
+
+// voidPlans removes as many saved plans as it can, and returns the first failure. The warnings
+// are about plans that remain on a server.
+func (r *Rollout) voidPlans(keys []stack.Key) (warnings []string, failure error) {
+	root := r.Repository.Config.Root
+	for _, k := range keys {
+		j, err := r.Driver.Open(r.Repository.Config, k, settings.Plan)
+		if err == nil {
+			j.Warnings = nil // about its settings
+			_, err = j.Stack.Void("")
+			for _, warning := range j.Warnings {
+				warnings = append(warnings, k.String()+": "+warning)
+			}
+		}
+		if err != nil && failure == nil && hasPlanFile(root, k) {
+			failure = problem.New(problem.Code(err), "cannot remove the saved plan of %s: %w", k, err).
+				WithHint("remove %s, or correct the cause", defaultPlanFile(root, k))
+		}
+	}
+	return warnings, failure
+}
+
+// hasPlanFile reports whether a stack may have a saved plan.
+func hasPlanFile(root string, k stack.Key) bool {
+	_, err := os.Lstat(defaultPlanFile(root, k))
+	return !errors.Is(err, fs.ErrNotExist)
+}

@@ -1,0 +1,57 @@
+package checkout
+
+import (
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/plan/compare"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/tfconfig/codeedit"
+)
+
+// An Event reports a job's progress. It is one of the types in this file.
+type Event interface{ event() }
+
+type (
+	// Warning is a problem that does not stop the job.
+	Warning string
+
+	// Planned carries a new plan, before its verdicts.
+	Planned struct {
+		Plan      *plan.Plan
+		CodeDiffs []codeedit.Diff
+		Lineage   string // of the state that was planned
+	}
+
+	// Evaluated carries the verdicts on a plan and the overrides that the gate accepted.
+	Evaluated struct {
+		Verdicts  []api.Verdict
+		Overrides []api.Override
+		Blocked   run.Phase // the phase that the verdicts ended, if any
+	}
+
+	// NotEvaluated reports an apply without any local policy.
+	NotEvaluated struct {
+		Reason   string
+		CloudRun bool // see [PlanResult]
+	}
+
+	// Compared carries the difference between a reviewed plan and its replan.
+	Compared struct{ Difference compare.Result }
+
+	// Applying precedes the tool's apply command.
+	Applying struct{}
+
+	// Applied follows a successful apply, before the post-apply hook.
+	Applied struct {
+		Warrant api.Warrant
+		Result  api.Applied
+	}
+)
+
+func (Warning) event()      {}
+func (Planned) event()      {}
+func (Evaluated) event()    {}
+func (NotEvaluated) event() {}
+func (Compared) event()     {}
+func (Applying) event()     {}
+func (Applied) event()      {}

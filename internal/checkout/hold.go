@@ -1,0 +1,94 @@
+package checkout
+
+import (
+	"context"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/support/problem"
+)
+
+// A HoldFunc returns the reason against applying a planned stack that has the given state, or nil.
+type HoldFunc func(stack.Key, api.StackResult, stack.State) error
+
+// applyHolds refuses the plans that [Rollout.Hold] objects to, and then all that cannot be applied without
+// the stacks that have not succeeded. The stacks that keep a good status can be applied together.
+func (r *Rollout) applyHolds(ctx context.Context, keys []stack.Key, results []api.StackResult, observed map[stack.Key]stack.Observed) error {
+	byKey := map[string]*api.StackResult{}
+	for i := range results {
+		byKey[results[i].Stack] = &results[i]
+	}
+	refuse := func(key string, err error) {
+		if err != nil {
+			*byKey[key] = r.Driver.concludeStack(*byKey[key], err)
+		}
+	}
+	for _, k := range keys {
+		if result := byKey[k.String()]; result.Status.Good() {
+			refuse(k.String(), r.Hold(k, *result, observed[k].State))
+		}
+	}
+
+	last := r.record.state
+	last.Stacks = results
+	for changed := rollout.Exit(results) != 0 || len(last.FormerDependencies) > 0; changed; {
+		ready := r.blockSuccessors(keys, byKey)
+		s := r.surveyPlans(ctx, last, ready, settings.Plan)
+		violations, err := s.check(ctx)
+		if err != nil {
+			return err
+		}
+		errs := s.explainByStack(violations)
+		for _, v := range violations {
+			switch v.Code {
+			case rollout.FormerReader:
+				errs[v.Stack] = problem.New(api.Refused, "%s", v.Message()).
+					WithRefusal(v.Code).
+					WithHint("apply %s, if necessary with a manual run that names it, and run the pipeline again; to go first, start a manual run with stacks set to %s",
+						stack.Abbreviate(v.Others, rollout.NamesMax), v.Stack)
+			case rollout.BrokenReader:
+				errs[v.Stack] = problem.New(api.Refused, "%s", v.Message()).
+					WithRefusal(v.Code).
+					WithHint("%s", r.PreviewHint)
+			}
+		}
+		for _, source := range results {
+			if source.Status.Good() {
+				continue
+			}
+			for _, destination := range source.MayMoveTo {
+				errs[destination] = problem.New(api.Refused, "it would create resources again that %s still has", source.Stack).
+					WithRefusal(rollout.UndeclaredMove).
+					WithHint("merge the entry that the warning gives, or follow the hint of %s", source.Stack)
+			}
+		}
+		changed = slices.ContainsFunc(ready, func(k stack.Key) bool { return errs[k.String()] != nil })
+		for _, k := range ready {
+			refuse(k.String(), errs[k.String()])
+		}
+	}
+	return nil
+}
+
+// blockSuccessors blocks the stacks that must wait for an unsuccessful one. It returns those left to apply.
+func (r *Rollout) blockSuccessors(keys []stack.Key, results map[string]*api.StackResult) (ready []stack.Key) {
+	ordered := r.Repository.Graph.Ordered()
+	for _, k := range slices.Concat(stack.Waves(ordered, keys)...) {
+		result, g := results[k.String()], ordered
+		if !rollout.Unfinished(*result) { // without changes, only a dependency matters
+			g = r.Repository.Graph
+		}
+		for _, first := range g.Dependencies(k) {
+			if other := results[first.String()]; other != nil && !other.Status.Good() && result.Status.Good() {
+				result.Status, result.Via = api.StackBlocked, other.Stack
+			}
+		}
+		if result.Status.Good() && rollout.Unfinished(*result) {
+			ready = append(ready, k)
+		}
+	}
+	return ready
+}

@@ -1,0 +1,290 @@
+// Package checkout drives runs and rollouts in one checkout. It stores their state in
+// .assize directories, executes phases with package runner, and leaves decisions to
+// run, rollout and gate. It prints nothing: callers get events and typed errors.
+package checkout
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"encoding/hex"
+	"errors"
+	"fmt"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/policy"
+	"github.com/assize-iac/assize/internal/policy/set"
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/runner/binding"
+	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/tofu"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
+)
+
+// A Driver holds the dependencies that all stacks of one command share.
+type Driver struct {
+	Engines  []policy.Engine
+	Now      func() time.Time
+	Environ  []string
+	Options  tofu.Options    // for the tool, from the command line
+	Destroy  bool            // the command is destroy
+	ExitCode func(error) int // for [api.StackResult.Exit]
+	Tools    tofu.Digests
+	// FindToken returns the token that the tool has for a server, or "". It may be nil.
+	FindToken func(host string, getenv func(string) string) string
+
+	// For the rollout check.
+	Named            []stack.Key // by key on the command line
+	OneStack         bool        // the command selects a single stack, by key or by directory
+	IgnoreDependents bool
+	LossesReviewed   bool // the caller has compared the destroys with the reviews of pull requests
+
+	graph      lazyGraph
+	moves      lazyMoves
+	formerCode lazyFormerCode
+	turns      instanceTurns
+	firstApply binding.FirstApply
+}
+
+// A Job is one stack, opened for planning, applying or drift detection.
+type Job struct {
+	Config   repo.Config
+	Key      stack.Key
+	Stack    *runner.Stack // the caller sets its output streams
+	Warnings []string      // about its settings, and those found while it runs
+
+	PublicLog bool // in a rollout, the readers of a pull request see its output
+
+	// Emit receives the job's events. An error stops the job.
+	Emit func(Event) error
+
+	driver     *Driver
+	settings   settings.Effective
+	record     *record // nil outside a rollout
+	standalone bool
+	shared     []string        // warnings that the rollout reports once for all its stacks
+	snapshot   *policySnapshot // nil to load policies when they are needed
+	freshness  repo.Freshness
+	formerDir  string       // at the base, if it has been renamed
+	output     bytes.Buffer // in a rollout, everything printed about the stack
+	report     diagnostic.Report
+
+	appliedMoves   []api.StateMove
+	appliedChanges bool // an apply has changed a resource or an output
+}
+
+// Open resolves a stack's settings. It runs nothing and writes nothing.
+func (d *Driver) Open(cfg repo.Config, key stack.Key, mode settings.Mode) (*Job, error) {
+	return d.openWith(cfg, key, mode, d.Options)
+}
+
+func (d *Driver) openWith(cfg repo.Config, key stack.Key, mode settings.Mode, options tofu.Options) (*Job, error) {
+	effective, warnings, err := cfg.Effective(key)
+	if err != nil {
+		return nil, err
+	}
+	s, err := runner.Open(runner.Setup{Root: cfg.Root, Settings: effective, Mode: mode, Environ: d.Environ, Options: options, Destroy: d.Destroy, Digests: &d.Tools,
+		CheckSecrets: cfg.CheckSecrets(), HostProviders: true})
+	if err != nil {
+		return nil, err
+	}
+	s.Record()
+	s.Console.Stopwatch = diagnostic.NewStopwatch(d.Now)
+	key.Instance = effective.Instance
+	j := &Job{Config: cfg, Key: key, Stack: s, Warnings: warnings, Emit: func(Event) error { return nil }, driver: d, settings: effective}
+	s.Inputs.Upstreams.Settings = func(in stack.Input) (settings.Effective, error) { return cfg.InputSource(key, in) }
+	s.Secrets.SensitiveReads = sync.OnceValue(j.sensitiveReads)
+	s.Binder.Written = func() []string { return d.graph.get(cfg).Written() }
+	s.Binder.FirstApply = &d.firstApply
+	s.EndCloudRun = j.endCloudRun
+	return j, nil
+}
+
+func (d *Driver) timestamp() string { return d.Now().UTC().Format(time.RFC3339) }
+
+func (d *Driver) concludeStack(r api.StackResult, err error) api.StackResult {
+	return rollout.Conclude(r, err, d.ExitCode(err))
+}
+
+// newID returns prefix and 32 random hexadecimal digits.
+func newID(prefix string) string {
+	var id [16]byte
+	_, _ = rand.Read(id[:]) // never fails
+	return prefix + hex.EncodeToString(id[:])
+}
+
+// notify emits an event whose loss must not stop the job.
+func (j *Job) notify(e Event) { _ = j.Emit(e) }
+
+// warn adds a warning. Outside a rollout, whose results carry them, it is also emitted.
+func (j *Job) warn(text string) {
+	if text == "" || slices.Contains(j.Warnings, text) {
+		return
+	}
+	j.Warnings = append(j.Warnings, text)
+	if j.standalone {
+		j.notify(Warning(text))
+	}
+}
+
+// runAlone runs a single-stack command. The branch is compared with the base of the last
+// rollout if that includes the stack, and otherwise with the default branch.
+func (j *Job) runAlone(ctx context.Context, work func() error) error {
+	last, _ := LastRollout(j.Config.Root)
+	if r := rollout.Find(&last, j.Key); r.Status == "" || !rollout.Unfinished(r) {
+		last.BaseRef = ""
+	}
+	j.standalone, j.freshness = true, j.Config.Freshness(ctx, last.BaseRef)
+	warnings, err := j.Stack.HidePrivate()
+	for _, warning := range warnings {
+		j.warn(warning)
+	}
+	if err == nil {
+		_, err = j.runLogged(work)
+	}
+	return err
+}
+
+// runLogged runs work with an output log, and returns the log's path from the root. The error
+// quotes the tool's first one.
+func (j *Job) runLogged(work func() error) (string, error) {
+	log := j.Stack.OpenLog()
+	err := work()
+	j.Stack.Wrapper.Stop()
+	file, failed := log.Close(err)
+	j.report = j.publishedReport()
+	if err == nil { // such as the errors of a deferred preview
+		j.report = j.report.WithoutErrors()
+	} else if quote := j.report.Quote(); quote != "" && !errors.Is(err, tofu.ErrInterrupted) {
+		err = fmt.Errorf("%w: %s", err, quote)
+	}
+	j.addUnlockHint(err)
+	if e, ok := errors.AsType[*problem.Error](err); ok && problem.Advice(err) == "" {
+		e.Advice = j.Stack.AdviseOnFailure()
+		appendHint(err, e.Advice)
+	}
+	if failed != nil {
+		j.warn("cannot write the output log: " + failed.Error())
+	}
+	return j.pathFromRoot(file), err
+}
+
+func (j *Job) pathFromRoot(file string) string {
+	return filepath.ToSlash(strings.TrimPrefix(file, j.Config.Root+string(filepath.Separator)))
+}
+
+// publishedReport returns the diagnostics so far, as a result may show them.
+func (j *Job) publishedReport() diagnostic.Report {
+	if j.settings.PlanOutput == "summary" && slices.Contains(j.driver.Environ, "GITHUB_ACTIONS=true") {
+		return j.Stack.Report().WithoutValues() // it becomes annotations and a job summary
+	}
+	return j.Stack.Report()
+}
+
+// addUnlockHint extends the hint of an instance's lock conflict. In the stack's directory, the tool
+// alone does not find an instance's backend.
+func (j *Job) addUnlockHint(err error) {
+	i := slices.IndexFunc(j.report.Diagnostics, diagnostic.IsLockConflict)
+	if i < 0 || j.Key.Instance == "" {
+		return
+	}
+	if unlock := j.Stack.Work.UnlockCommand(diagnostic.LockID(j.report.Diagnostics[i])); unlock != "" {
+		appendHint(err, "if the lock's holder has ended, release it with: "+unlock)
+	}
+}
+
+// appendHint adds a step, which may be "", to the hint of err.
+func appendHint(err error, step string) {
+	e, ok := errors.AsType[*problem.Error](err)
+	if !ok || step == "" {
+		return
+	}
+	if e.Hint != "" {
+		e.AppendHint("; ")
+	}
+	e.AppendHint(step)
+}
+
+// A policySnapshot is the result of [repo.LoadPolicies].
+type policySnapshot struct {
+	policies set.Set
+	err      error
+}
+
+// loadPolicies returns the job's compiled policy set.
+func (j *Job) loadPolicies(ctx context.Context, o repo.PolicyOptions) (set.Set, error) {
+	defer j.Stack.Console.Stopwatch.Start(diagnostic.Policy)()
+	var s policySnapshot
+	if j.snapshot != nil {
+		s = *j.snapshot
+	} else {
+		s.policies, s.err = repo.LoadPolicies(j.Stack.Dir(), o)
+		for _, warning := range s.policies.Warnings {
+			if !slices.Contains(j.shared, warning) {
+				j.notify(Warning(warning))
+			}
+		}
+	}
+	s.policies.Engines, s.policies.Now = j.driver.Engines, j.driver.Now
+	if s.err == nil {
+		s.err = s.policies.Validate(ctx)
+	}
+	if s.err != nil {
+		return s.policies, &run.PolicyError{Err: s.err}
+	}
+	return s.policies.WithInstance(j.Key.Instance), nil
+}
+
+// withRun returns the policies for a run of the job's stack. Where the policies are those of a trusted
+// branch, so is the environment, if that branch sets one: a change must not choose its own policies.
+func (j *Job) withRun(policies set.Set, source policy.Run, trusted *repo.Config) set.Set {
+	source.Stack = policy.Stack{Key: j.Key.String(), Instance: j.Key.Instance, Environment: j.settings.Environment}
+	if trusted != nil {
+		if declared, _, err := trusted.Effective(stack.Key{Path: policies.StackPath, Instance: j.Key.Instance}); err == nil && declared.EnvironmentConfigured {
+			source.Stack.Environment = declared.Environment
+		}
+	}
+	return policies.WithRun(source)
+}
+
+func (j *Job) evaluatePolicies(ctx context.Context, policies set.Set, p *plan.Plan) []api.Verdict {
+	defer j.Stack.Console.Stopwatch.Start(diagnostic.Policy)()
+	if step := j.Stack.Step; step != nil {
+		step("checking policies")
+		defer step("")
+	}
+	verdicts := policies.EvaluatePlan(ctx, policies.WithCost(p))
+	return policy.MaskGiven(verdicts, p, j.Stack.Secrets.Given())
+}
+
+// SavedRun returns the run of the plan saved in file, or in the default location if
+// file is "". It verifies that the plan file matches the warrant.
+func (j *Job) SavedRun(file string) (run.Run, error) {
+	saved, err := j.Stack.Take(file)
+	if err != nil {
+		return run.Run{}, err
+	}
+	defer saved.Close()
+	return resumeRun(saved)
+}
+
+func resumeRun(saved *runner.Saved) (run.Run, error) {
+	r, err := run.Resume(saved.Warrant)
+	if err == nil && r.Warrant.Binding.Plan != saved.Digest {
+		err = problem.New(api.Stale, "the plan file does not match its warrant").
+			WithRefusal("plan").
+			WithAction(problem.Plan.Action())
+	}
+	return r, err
+}

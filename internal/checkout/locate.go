@@ -1,0 +1,28 @@
+package checkout
+
+import (
+	"fmt"
+	"os"
+	"path"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
+)
+
+// NewLocator returns a function that gives the file and line which declare a resource of the stack,
+// relative to the root. It gives "" if the checkout has no such declaration, as for a deleted resource.
+func (j *Job) NewLocator() func(address string) string {
+	if j.Stack.Specified() {
+		return j.locateInSpecification
+	}
+	return rootmodule.ReadDeclarations(os.DirFS(j.Config.Root), j.Key.Path, j.Stack.Work.Tool().Name).Locate
+}
+
+func (j *Job) locateInSpecification(address string) string {
+	resource, _, _ := strings.Cut(address, "[")
+	at := j.Stack.Spec.Positions()[resource]
+	if at.File == "" {
+		return ""
+	}
+	return fmt.Sprintf("%s:%d", path.Join(j.Key.Path, at.File), at.Line)
+}

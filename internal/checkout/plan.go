@@ -1,0 +1,293 @@
+package checkout
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/gate"
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/policy"
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/spec"
+	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/state/statemove"
+	"github.com/assize-iac/assize/internal/support/problem"
+)
+
+// PlanOptions configure a plan.
+type PlanOptions struct {
+	Policies    repo.PolicyOptions
+	Provenance  Provenance
+	Flags       plan.Flags
+	File        string   // where to save the plan; "" for the default
+	Reserve     Reserver // nil to take no reservation
+	BackUpMoves bool     // see [moves.Config.BackUpAtPlan]
+	Compared    bool     // see [runner.Options]
+
+	known    *api.Provenance   // of an earlier plan that this one replaces
+	verified *api.Binding      // see [runner.Options]
+	deferred *api.DeferredPlan // likewise
+	earlier  *earlierPlan
+	verify   func(*runner.Planned) error       // the last check before the plan is saved
+	upstream []string                          // for a preview: the stacks whose planned outputs it reads
+	outputs  map[string]map[string]plan.Output // likewise, for inputs
+	overlay  func(into string) (*runner.Overlay, error)
+}
+
+// A PlanResult describes a plan, as far as it got.
+type PlanResult struct {
+	run.Run
+	Plan        *plan.Plan
+	Changes     bool // the tool has something to apply
+	Saved       bool
+	Overridden  bool   // the overrides of the earlier plan cover its soft failures
+	Voided      bool   // an earlier saved plan was removed
+	EmptyReason string // why no policy applied, if none did
+	CloudRun    bool   // a server made the plan, under its own policies
+
+	UpdatesState bool // without Changes; see [runner.Planned]
+	OnlyHooks    bool // likewise
+
+	// Refusal is set if the rollout check refuses the saved plan of a single stack.
+	Refusal error
+
+	states  stack.Observed
+	awaited inputsDigest // see [Job.findAwaitedInputs]
+}
+
+// NeedsApply reports whether applying the plan would have an effect.
+func (p PlanResult) NeedsApply() bool { return p.Changes || p.UpdatesState || p.OnlyHooks }
+
+// Plan plans the stack, evaluates the plan and saves it with a warrant. The old plan is
+// removed first, and policies are compiled before the tool starts
+// (docs/concepts/warrant.md#apply-steps). After a soft failure the plan is saved and the error is a
+// [run.PolicyError].
+func (j *Job) Plan(ctx context.Context, o PlanOptions) (r PlanResult, err error) {
+	err = j.runAlone(ctx, func() error {
+		o.earlier = j.holdPlan(o.File)
+		defer o.earlier.close()
+		if r, err = j.planStack(ctx, o); r.Saved {
+			r.Refusal = j.checkAlone(ctx, r.Warrant, r.Plan, settings.Plan)
+			return err
+		}
+		restored, err := j.restoreAfterLock(o, err)
+		r.Voided = r.Voided && !restored
+		return err
+	})
+	if failed := j.noteNewest(o, r); failed != nil {
+		j.warn("cannot record this as the newest plan: " + failed.Error())
+	}
+	switch {
+	case o.File != "":
+	case r.Saved:
+		j.recordReplan(r, err)
+	case err != nil:
+		j.recordLostPlan(r, err)
+	}
+	return r, err
+}
+
+// recordReplan replaces the stack's failure in the last rollout, which will apply the new plan.
+// denial is the error of a plan that needs an override.
+func (j *Job) recordReplan(p PlanResult, denial error) {
+	record, _ := j.openOwnRecord() // if it is busy, the next apply still finds the plan
+	if record == nil {
+		return
+	}
+	defer record.close()
+	before, after := record.findResult(j.Key), p.stackResult()
+	if before.Status != api.StackFailed && before.Status != api.StackRefused || rollout.Destroys(p.Warrant) != record.isDestroy() {
+		return
+	}
+	if rollout.CheckReplacement(before, p.Warrant) != nil { // the rollout's apply reports it
+		return
+	}
+	// Even without changes, only its apply releases the stack's dependents.
+	after.Stack, after.Status, after.Version, after.At = before.Stack, api.StackPlanned, before.Version, j.driver.timestamp()
+	if denial != nil {
+		after.Hint += " " + problem.ShellWord(before.Stack) + " --justification TEXT; then assize apply"
+		after = j.driver.concludeStack(after, denial)
+	} else if p.Refusal != nil {
+		after = j.driver.concludeStack(after, p.Refusal)
+	}
+	if err := record.putResult(after); err != nil {
+		j.warn("assize status will not show this plan: " + err.Error())
+	}
+}
+
+// recordLostPlan records why a stack of the last rollout has no saved plan now.
+func (j *Job) recordLostPlan(p PlanResult, cause error) {
+	record, _ := j.openOwnRecord() // if it is busy, the next apply still finds no plan
+	if record == nil {
+		return
+	}
+	defer record.close()
+	before := record.findResult(j.Key)
+	failedToPlan := before.Run == "" && (before.Status == api.StackFailed || before.Status == api.StackRefused)
+	if !rollout.Unfinished(before) || !p.Voided && !failedToPlan {
+		return
+	}
+	result := p.stackResult()
+	result.Stack, result.Version, result.At = before.Stack, before.Version, j.driver.timestamp()
+	if err := record.putResult(j.driver.concludeStack(result, cause)); err != nil {
+		j.warn("assize status will not show this failure: " + err.Error())
+	}
+}
+
+func (j *Job) planStack(ctx context.Context, o PlanOptions) (r PlanResult, err error) {
+	if r.Voided, err = j.Stack.Void(o.File); err != nil {
+		return r, err
+	}
+	source, err := o.resolveSource(j.Stack.Dir())
+	if err != nil {
+		return r, err
+	}
+	policies, err := j.loadPolicies(ctx, o.Policies)
+	if err != nil {
+		return r, err
+	}
+	results := checkResults{}
+	if err := j.runChecks(ctx, policies, nil, results); err != nil {
+		return r, err
+	}
+	runID := newID("run_")
+	j.Stack.Moves.BackUpAtPlan = o.BackUpMoves
+	if err := j.prePlan(ctx, runID); err != nil {
+		return r, notSaved(err)
+	}
+	j.noteFormerInputs(ctx, o)
+	r.Run = run.New(runID, j.driver.Now(), o.upstream)
+	rolloutID, version := j.rolloutVersion() // before the tool reads any upstream state
+	r.awaited = j.findAwaitedInputs()
+	planned, err := j.Stack.Plan(ctx, runner.Options{Flags: o.Flags, Salt: r.awaited.Salt, Provenance: recordedProvenance(source.From), Overlay: o.overlay, Upstream: o.outputs, Verified: o.verified, Deferred: o.deferred,
+		Compared:   o.Compared,
+		BeforePlan: func(workspace string) error { return j.reserveStack(ctx, o.Reserve, workspace) }})
+	if err != nil {
+		return r, notSaved(err)
+	}
+	defer planned.Close()
+	for _, warning := range append(planned.Warnings, planned.StateUpdate, planned.HookUpdate, j.freshness.Warning(j.Key.String())) {
+		j.warn(warning)
+	}
+	r.UpdatesState, r.OnlyHooks = planned.StateUpdate != "", planned.HookUpdate != ""
+	if statemove.NeedsApply(planned.Binding.Moves, j.Key.String()) {
+		r.UpdatesState, r.OnlyHooks = !planned.Changes, false
+	}
+	r.states = j.Stack.ObservedStates(planned)
+	planned.Binding.Rollout, planned.Binding.RolloutVersion = rolloutID, version
+	r.Plan, r.Changes, r.EmptyReason = planned.Plan, planned.Changes, policies.EmptyReason
+	r.CloudRun = planned.CloudRun().Run != ""
+	j.describeCloudRun(ctx, planned)
+
+	review := &planReview{job: j, options: o, source: source, policies: policies, results: results, planned: planned, result: &r}
+	if err := j.Stack.FinishPlan(ctx, review.steps()); err != nil {
+		return r, err
+	}
+	r.Saved = true
+	r.Overridden = len(r.SoftFailures()) > 0 && j.inheritOverrides(ctx, r, review.verdicts, o)
+	if len(r.SoftFailures()) > 0 && !r.Overridden {
+		return r, &run.PolicyError{}
+	}
+	return r, nil
+}
+
+// prePlan finds the stack's moves, warns of misnamed hooks and runs the pre-plan hook.
+func (j *Job) prePlan(ctx context.Context, runID string) error {
+	if err := j.prepareMoves(ctx); err != nil {
+		return err
+	}
+	for _, warning := range j.Stack.Hooks.Warnings() {
+		j.warn(warning)
+	}
+	return j.Stack.PrePlan(ctx, runID)
+}
+
+// resolveSource returns the validated provenance of a plan of the stack in dir.
+func (o PlanOptions) resolveSource(dir string) (policy.Run, error) {
+	if err := o.Provenance.refuseSpeculative(); err != nil {
+		return policy.Run{}, err
+	}
+	if o.known == nil {
+		return o.Provenance.Resolve(dir)
+	}
+	source, err := o.Provenance.mergeKnown(*o.known)
+	if err != nil {
+		return source, err
+	}
+	return source, o.Provenance.validate(source)
+}
+
+// savePlan reports the plan and its verdicts, and stores the plan unless it was denied.
+func (j *Job) savePlan(ctx context.Context, r *run.Run, planned *runner.Planned, results checkResults, file string) (err error) {
+	event := Planned{Plan: planned.Plan, CodeDiffs: j.diffHiddenCode(ctx, planned.Plan), Lineage: r.Warrant.Binding.State.Lineage}
+	if err := j.Emit(event); err != nil {
+		return err
+	}
+	if r.Status == run.Denied {
+		return cmp.Or[error](j.Emit(Evaluated{Verdicts: r.Warrant.Verdicts, Blocked: run.PhasePlan}), &run.PolicyError{})
+	}
+	if err := j.Emit(Evaluated{Verdicts: r.Warrant.Verdicts}); err != nil {
+		return err
+	}
+	if j.Stack.Work.EncryptsState() {
+		if r.Warrant, err = gate.OmitMessages(r.Warrant); err != nil {
+			return err
+		}
+	}
+	warrant, err := gate.Encode(r.Warrant)
+	if err != nil {
+		return err
+	}
+	if r.Status == run.Conditional {
+		return j.Stack.Keep(planned, warrant)
+	}
+	if err := j.saveResults(file, results, planned.Plan); err != nil {
+		return err
+	}
+	return j.Stack.Save(planned, file, warrant)
+}
+
+// notSaved adds to an error that no plan was saved. A specification's error is a list of
+// positions and stays as it is.
+func notSaved(err error) error {
+	if _, ok := errors.AsType[*spec.Error](err); ok {
+		return err
+	}
+	return &problem.Error{Code: problem.Code(err), Message: err.Error() + "; no plan file was written", Hint: problem.Hint(err), Actions: problem.Actions(err), Cause: err}
+}
+
+// stackResult returns the plan's entry in a rollout record.
+func (p PlanResult) stackResult() api.StackResult {
+	r := api.StackResult{Status: api.StackUnchanged}
+	if p.Plan == nil {
+		return r
+	}
+	if p.Saved {
+		r.Warrant, r.Run, r.Upstream = p.Warrant.Seal, p.Warrant.Run, p.Warrant.Upstream
+	}
+	r.Summary, r.Drifted = new(p.Warrant.Summary), len(p.Plan.OutsideChanges())
+	r.OutputChanges, r.Moves = rollout.CountOutputChanges(p.Plan), statemove.WithoutAddresses(p.Plan.Flags.Moves)
+	r.RemovedOutputs = rollout.CountRemovedOutputs(p.Plan)
+	rollout.AddVerdicts(&r, p.Warrant.Verdicts)
+	switch {
+	case p.Status == run.Conditional:
+		r.Status = api.StackConditional
+	case p.NeedsApply():
+		r.Status, r.OnlyHooks = api.StackPlanned, p.OnlyHooks
+	}
+	switch {
+	case !p.Saved || len(p.SoftFailures()) == 0 || p.Overridden:
+	case p.Status == run.Conditional: // a preview cannot be overridden (docs/reference/rollouts.md#planning)
+		r.Hint = "assize apply plans it again after " + strings.Join(r.Upstream, " and ") + ", and keeps that plan for an override"
+	default:
+		r.NeedsOverride, r.Hint = true, "assize override"
+	}
+	return r
+}

@@ -1,0 +1,174 @@
+package checkout
+
+import (
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/runner/disk"
+	"github.com/assize-iac/assize/internal/runner/privatedir"
+	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/support/problem"
+)
+
+// Files in the private directory of the repository's root.
+const (
+	recordName = "rollout.json"
+	lockName   = "rollout.lock"
+)
+
+// A record is the stored state of the last rollout. One process holds it at a time.
+type record struct {
+	root string
+	lock *os.File
+
+	mu      sync.Mutex
+	state   api.Rollout
+	written time.Time
+}
+
+// lockRecord takes the record without reading it. The error is [api.Locked] while
+// another process holds it.
+func lockRecord(root string) (*record, error) {
+	lock, err := privatedir.Lock(root, lockName)
+	if problem.Code(err) == api.Locked {
+		err = problem.New(api.Locked, "another assize process is running a rollout in %s", root).WithHint("wait for it to finish")
+	}
+	if err != nil {
+		return nil, err
+	}
+	return &record{root: root, lock: lock}, nil
+}
+
+// filePath is looked up for each use, because the private directory can be relocated.
+func (r *record) filePath() string { return filepath.Join(privatedir.Of(r.root), recordName) }
+
+func (r *record) close() { r.lock.Close() }
+
+// LastRollout reads the record without locking it. The error is [api.NotFound] if
+// there is none.
+func LastRollout(root string) (api.Rollout, error) {
+	data, err := privatedir.ReadFile(root, recordName)
+	if errors.Is(err, fs.ErrNotExist) {
+		err = problem.New(api.NotFound, "no rollout has been planned in this repository").
+			WithAction(problem.Plan.Action().Between("", "; a stack that was planned alone must be named, as in assize apply KEY"))
+	}
+	if err != nil {
+		return api.Rollout{}, err
+	}
+	return rollout.Decode(data)
+}
+
+// Busy reports whether a process holds the record.
+func Busy(root string) bool { return privatedir.IsLocked(root, lockName) }
+
+// openOwnRecord takes the record if it includes the job's stack, and otherwise returns nil.
+// The error is that of [lockRecord].
+func (j *Job) openOwnRecord() (*record, error) {
+	root := j.Config.Root
+	if _, err := LastRollout(root); err != nil { // locking would create the directory
+		return nil, nil
+	}
+	r, err := lockRecord(root)
+	if err != nil {
+		return nil, err
+	}
+	if r.state, err = LastRollout(root); err != nil || r.findResult(j.Key).Status == "" {
+		r.close()
+		return nil, nil
+	}
+	return r, nil
+}
+
+// rolloutVersion returns the ID and version of the checkout's last rollout, if any.
+func (j *Job) rolloutVersion() (string, int) {
+	if j.record == nil {
+		last, _ := LastRollout(j.Config.Root) // without one, an apply replans the stack
+		return last.ID, last.Version
+	}
+	j.record.mu.Lock()
+	defer j.record.mu.Unlock()
+	return j.record.state.ID, j.record.state.Version
+}
+
+func (r *record) isDestroy() bool { return r.state.Kind == api.RolloutDestroy }
+
+// setKept records whether the last plan applied to a stack of a destroy was an ordinary one.
+func (r *record) setKept(k stack.Key, kept bool) error {
+	return r.update(func(all *api.Rollout) {
+		all.Kept = slices.DeleteFunc(all.Kept, func(key string) bool { return key == k.String() })
+		if kept {
+			all.Kept = append(all.Kept, k.String())
+		}
+	})
+}
+
+func (r *record) findResult(k stack.Key) api.StackResult {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return rollout.Find(&r.state, k)
+}
+
+func (r *record) nextStep(g stack.Graph, k stack.Key, saved *api.Warrant, replan bool) (rollout.Step, error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return rollout.NextStep(g, &r.state, k, saved, replan)
+}
+
+func (r *record) standsApart(last api.StackResult, saved api.Warrant) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return rollout.StandsApart(&r.state, last, saved)
+}
+
+// update changes the record and writes it atomically.
+func (r *record) update(change func(*api.Rollout)) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	change(&r.state)
+	return r.write()
+}
+
+func (r *record) putResult(result api.StackResult) error {
+	return r.update(func(all *api.Rollout) { putInWave(all, result) })
+}
+
+// putInWave keeps the stack's wave, which a job does not know.
+func putInWave(all *api.Rollout, result api.StackResult) {
+	if k, err := stack.ParseKey(result.Stack); err == nil {
+		result.Wave = rollout.Find(all, k).Wave
+	}
+	rollout.Put(all, result)
+}
+
+// largeRecord is the number of stacks above which plan results are written in batches.
+const largeRecord = 200
+
+// putBatched is putResult for a result that may be lost in a crash: a large record is written
+// at most once a second.
+func (r *record) putBatched(result api.StackResult) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	putInWave(&r.state, result)
+	if len(r.state.Stacks) > largeRecord && time.Since(r.written) < time.Second {
+		return nil
+	}
+	return r.write()
+}
+
+func (r *record) write() error {
+	r.written = time.Now()
+	r.state.Counts, r.state.Cost = rollout.Count(r.state.Stacks), rollout.TotalCost(r.state.Stacks)
+	text, err := json.MarshalIndent(r.state, "", "  ")
+	if err != nil {
+		return problem.New(api.Internal, "cannot encode the rollout record: %w", err)
+	}
+	return disk.WriteFile(r.filePath(), append(text, '\n'))
+}

@@ -1,0 +1,330 @@
+package checkout
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/plan"
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/runner/variables"
+	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/support/problem"
+)
+
+// This file runs the rollout check for each kind of command (docs/reference/rollouts.md#the-rollout-check).
+
+func (r *Rollout) newSurvey(last api.Rollout, keys []stack.Key, mode settings.Mode) *survey {
+	s := r.Driver.newSurvey(r.Repository, last, mode)
+	s.alone = r.Driver.OneStack && len(keys) == 1
+	if last.Kind == api.RolloutDestroy {
+		s.ignoreSkippedUnits()
+	}
+	return s
+}
+
+// CheckDestroy refuses a destroy before it is planned, so that it replaces no rollout.
+func (r *Rollout) CheckDestroy(ctx context.Context, keys []stack.Key) error {
+	s := r.newSurvey(api.Rollout{Kind: api.RolloutDestroy}, keys, settings.Plan)
+	for _, k := range keys {
+		st := s.findStack(k)
+		if j, err := r.Driver.Open(r.Repository.Config, k, settings.Plan); err == nil { // its plan reports the error
+			s.addJob(j)
+		}
+		st.Applies, st.DestroysAll, st.Changes.Destroy, st.footprint = true, true, 1, &footprint{}
+	}
+	if err := s.addStoredReaders(ctx, r.BaseRef); err != nil {
+		return err
+	}
+
+	violations, err := s.check(ctx)
+	if err != nil {
+		return err
+	}
+	return s.explain(violations)
+}
+
+// surveyPlans returns a survey with the saved plans and previews that an apply of keys would run.
+func (r *Rollout) surveyPlans(ctx context.Context, last api.Rollout, keys []stack.Key, mode settings.Mode) *survey {
+	s := r.newSurvey(last, keys, mode)
+	jobs, warrants, destroys := map[*surveyedStack]*Job{}, map[*surveyedStack]api.Warrant{}, false
+	for _, k := range keys {
+		st := s.findStack(k)
+		st.Included = true
+		if last.Kind == api.RolloutDestroy { // with or without a plan
+			st.Applies, st.DestroysAll = true, true
+		}
+
+		j, err := s.openSilently(k)
+		if err != nil { // reported as the stack's result
+			continue
+		}
+		st.Joins = st.Joins || rollout.AwaitsRelease(st.result) || st.result.Status == api.StackDeferred
+		w, planned := j.pendingWarrant(st.result)
+		if planned || st.Applies {
+			s.addJob(j)
+		}
+		if planned && rollout.Destroys(w) == st.DestroysAll { // the apply refuses a plan of the other kind
+			jobs[st], warrants[st], destroys = j, w, destroys || w.Summary.Destroy > 0
+		}
+	}
+
+	for st, w := range warrants {
+		f := *s.footprintOf(st)
+		if f.Run != w.Run { // an earlier release made the plan, or a later one was saved elsewhere
+			f = footprint{}
+		}
+		if f.Run == "" && destroys {
+			if p, _, err := jobs[st].SavedPlan(ctx); err == nil {
+				f = newFootprint(st.key, w, p)
+			}
+		}
+		st.setPlan(w, f)
+	}
+	return s
+}
+
+// pendingWarrant returns the warrant of the stack's saved plan. For a preview, which is large, it
+// returns only the run and the summary unless objects move.
+func (j *Job) pendingWarrant(last api.StackResult) (_ api.Warrant, ok bool) {
+	if saved, err := j.SavedRun(""); err == nil {
+		return saved.Warrant, true
+	}
+	if len(last.Moves) > 0 {
+		_, w, err := j.savedPreview()
+		return w, err == nil
+	}
+	if last.Run != "" && len(last.Upstream) > 0 && last.Summary != nil {
+		return api.Warrant{Run: last.Run, Summary: *last.Summary}, true
+	}
+	return api.Warrant{}, false
+}
+
+// checkPlanned refuses the new plans that the apply would refuse. They stay saved, because the
+// cause may be corrected elsewhere.
+func (r *Rollout) checkPlanned(ctx context.Context, keys []stack.Key, results []api.StackResult) error {
+	last := r.record.state
+	last.Stacks = results
+	keys = slices.DeleteFunc(slices.Clone(keys), func(k stack.Key) bool { return !rollout.Unfinished(rollout.Find(&last, k)) })
+
+	s := r.surveyPlans(ctx, last, keys, settings.Plan)
+	violations, err := s.check(ctx)
+	if err != nil {
+		return err
+	}
+
+	// The reader has the error, and the upstream's plan can still be applied by name.
+	// A former reader may be applied in the meantime, or by another job.
+	violations = slices.DeleteFunc(violations, func(v rollout.Violation) bool {
+		return v.Code == rollout.BrokenReader || v.Code == rollout.FormerReader
+	})
+	awaited := s.listAwaitedReaders()
+	errs := s.explainByStack(violations)
+	for i := range results {
+		result := &results[i]
+		if readers := awaited[result.Stack]; len(readers) > 0 {
+			result.Warnings = append(result.Warnings, rollout.DescribeCutover("it", readers))
+		}
+		if upstreams := last.FailedPreviews[result.Stack]; len(upstreams) > 0 {
+			if result.Hint != "" {
+				result.Hint += "; "
+			}
+			result.Hint += cmp.Or(r.PreviewHint, previewHint(last, upstreams))
+		}
+
+		if err := errs[result.Stack]; err != nil && result.Status.Good() {
+			*result = r.Driver.concludeStack(*result, err)
+		} else if err != nil {
+			result.Warnings = append(result.Warnings, err.Error())
+		}
+	}
+	return nil
+}
+
+// checkApply runs before the first change of an apply. If it refuses, it reports a result for every
+// stack and leaves the record as it is. Otherwise it completes the task's order, and returns nil.
+func (r *Rollout) checkApply(ctx context.Context, t *task) (*api.Rollout, error) {
+	pending := slices.DeleteFunc(slices.Clone(t.keys), func(k stack.Key) bool { return !r.Unfinished(k) })
+	s := r.surveyPlans(ctx, r.record.state, pending, settings.Apply)
+	if len(pending) > 1 { // a single stack's apply starts with the same checks
+		r.addUnready(ctx, s, *t, pending)
+	}
+
+	violations, err := s.check(ctx)
+	if err != nil || len(violations) == 0 {
+		t.awaited = s.listAwaitedReaders()
+		return nil, err
+	}
+
+	errs := s.explainByStack(violations)
+	first := slices.Min(slices.Collect(maps.Keys(errs)))
+	out := r.record.state
+	out.Kind = t.kind
+	scheduler := r.newScheduler(*t, out).unordered()
+	scheduler.parallel = 1 // reports in order
+	out.Stacks = scheduler.run(ctx, func(_ context.Context, k stack.Key, _ func(string)) api.StackResult {
+		st := s.findStack(k)
+		result := api.StackResult{Stack: st.Key, Status: st.result.Status, Run: st.result.Run, Warrant: st.result.Warrant, SkipReason: st.result.SkipReason}
+		switch err := errs[st.Key]; {
+		case err != nil && st.job != nil:
+			if result = r.concludeJob(st.job, result, err); lacksOnlyOverrides(err) {
+				result.Exit = r.Driver.ExitCode(problem.New(api.Refused, "the destroy cannot finish"))
+			}
+		case err != nil:
+			return r.Driver.concludeStack(result, err)
+		case slices.Contains(pending, k):
+			result.Status, result.Via = api.StackBlocked, first
+		}
+		return result
+	})
+	out.Counts = rollout.Count(out.Stacks)
+	return &out, nil
+}
+
+// lacksOnlyOverrides distinguishes a destroy that is not ready from one that a policy denies.
+func lacksOnlyOverrides(err error) bool {
+	denial, ok := errors.AsType[*run.PolicyError](err)
+	return ok && len(denial.Refusals) > 0 && !slices.ContainsFunc(denial.Refusals, func(n problem.Notice) bool { return n.What != "override" })
+}
+
+// addUnready runs the task's forecast for every stack.
+func (r *Rollout) addUnready(ctx context.Context, s *survey, t task, pending []stack.Key) {
+	t.keys = pending
+	scheduler := r.newScheduler(t, api.Rollout{}).unordered()
+	scheduler.watch = nil
+	scheduler.run(ctx, func(ctx context.Context, k stack.Key, phase func(string)) api.StackResult {
+		j, err := r.openJob(t, k, phase)
+		if err == nil {
+			err = scheduler.Cyclic[k]
+		}
+		if err == nil {
+			defer r.takeMoveTurn(t, k)()
+			_, err = j.runLogged(func() error { return t.forecast(ctx, j) })
+		}
+		// Outside a destroy, any other failure blocks just the stack's dependents, and nothing is lost.
+		_, outdated := errors.AsType[*run.RefusedError](err)
+		if st := s.stacks[k.String()]; outdated || err != nil && t.kind == api.RolloutDestroy {
+			st.Unready, st.refusal, st.job = true, err, j
+		}
+		return api.StackResult{Status: api.StackPlanned}
+	})
+}
+
+// checkCurrent refuses a saved plan or a preview whose inputs have changed, or which the present entries contradict.
+// It evaluates no policy.
+func (j *Job) checkCurrent(ctx context.Context) error {
+	p, w, noPreview := j.savedPreview()
+	if noPreview != nil {
+		saved, err := j.Stack.Take("")
+		if err != nil {
+			return err
+		}
+		defer saved.Close()
+		planned, err := resumeRun(saved)
+		if err != nil {
+			return err
+		}
+		w, p = planned.Warrant, j.Stack.Plans.CachedPlan(saved.Taken, planned.Warrant.Binding)
+	}
+
+	var err error
+	if noPreview == nil || j.Stack.IsUnit() { // their other inputs need upstream outputs, or would run hooks
+		err = j.Stack.VerifyFiles(ctx, w.Binding)
+		if err == nil && p != nil && noPreview == nil {
+			err = j.Stack.VerifyPreviewAddress(ctx, w.Binding, variables.OfPlan(p))
+		}
+	} else {
+		uncached := p == nil // as in another job of a pipeline
+		p, w.Binding, err = j.reviewedPlan(ctx, rollout.ReplanSaved)
+		if err == nil && uncached {
+			j.Stack.Plans.CachePlan(p, w.Binding)
+		}
+	}
+	if err != nil || p == nil { // the stack's own apply checks the entries too
+		return err
+	}
+	return j.recheckMoves(ctx, p)
+}
+
+// checkAlone checks the plan of a single-stack command. A plan that only adds objects can harm no
+// other stack, and spares the scan of the repository.
+func (j *Job) checkAlone(ctx context.Context, w api.Warrant, p *plan.Plan, mode settings.Mode) error {
+	last, _ := LastRollout(j.Config.Root) // without one, nothing is pending
+	if mode == settings.Plan {
+		last.FailedPreviews = nil     // the apply may name the stack
+		last.FormerDependencies = nil // the readers may be applied first
+	}
+	if !rollout.AltersObjects(w.Summary) && !rollout.Destroys(w) && len(last.FailedPreviews)+len(last.FormerDependencies)+len(w.Binding.Moves) == 0 {
+		return nil
+	}
+
+	cfg := j.Config
+	cfg.Destroying = rollout.Destroys(w)
+	cfg.External.AddOptions(cfg.Root, j.driver.Options)
+	cfg.External.Defaults = cfg.Destroying // a reader may have been applied with a --var that this command lacks
+	repository, err := repo.Load(ctx, cfg)
+	if err != nil {
+		return err
+	}
+
+	s := j.driver.newSurvey(repository, last, mode)
+	for _, other := range s.stacks { // only the rollout's apply finishes a move
+		other.Joins = mode == settings.Plan && (other.Joins || other.isPending() || rollout.AwaitsRelease(other.result))
+	}
+	st, f := s.addJob(j), readFootprint(cfg.Root, j.Key)
+	if f.Run != w.Run {
+		f = newFootprint(j.Key, w, p)
+	}
+	st.setPlan(w, f)
+	st.result.RemovedOutputs = rollout.CountRemovedOutputs(p)
+	st.DestroysAll = st.DestroysAll && affectsDependents(p, w.Summary)
+	s.addWorkspaceDependents(j.Key)
+	s.alone = st.result.Run != w.Run
+	if last.Kind == api.RolloutDestroy && st.isPending() {
+		s.ignoreSkippedUnits()
+	}
+	if cfg.Destroying && mode == settings.Plan {
+		j.warn(uncertainDependents(repository.Graph, j.Key, w))
+	}
+	if st.DestroysAll {
+		if err := s.addStoredReaders(ctx, j.freshness.Ref); err != nil {
+			return err
+		}
+	}
+
+	violations, err := s.check(ctx)
+	if err != nil {
+		return err
+	}
+	return s.explain(violations)
+}
+
+// uncertainDependents warns about a destroy whose effect on other stacks cannot be known, or returns "".
+func uncertainDependents(g stack.Graph, k stack.Key, w api.Warrant) string {
+	_, listed := g.Stack(k)
+	owner := k
+	if !listed { // a workspace that is not an instance
+		owner.Instance = ""
+	}
+
+	var names []string
+	for _, dependent := range g.Dependents(owner) {
+		names = append(names, dependent.String())
+	}
+
+	switch {
+	case len(names) == 0:
+		return ""
+	case !listed:
+		return "check that no workspace of " + stack.Abbreviate(names, 5) + " still reads " + k.String()
+	case rollout.IsPartial(w):
+		return "check that " + stack.Abbreviate(names, 5) + " can do without the destroyed resources"
+	}
+	return ""
+}

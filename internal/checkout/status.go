@@ -1,0 +1,54 @@
+package checkout
+
+import (
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// A Status is the last rollout as an apply would find it. It is only displayed, and never stored.
+type Status struct {
+	api.Rollout
+	AbandonedBy string // the stack whose newer, ordinary plan keeps a destroy from continuing
+}
+
+// ReadStatus brings a copy of the last rollout up to date with the plans that have replaced its own.
+func (d *Driver) ReadStatus(cfg repo.Config, last api.Rollout) Status {
+	status := Status{Rollout: last}
+	if last.Discarded || !slices.ContainsFunc(last.Stacks, rollout.Unfinished) {
+		return status
+	}
+
+	status.Stacks = slices.Clone(last.Stacks)
+	var keys []stack.Key
+	for i, result := range last.Stacks {
+		k, err := stack.ParseKey(result.Stack)
+		if err != nil { // the apply reports it
+			continue
+		}
+		keys = append(keys, k)
+		if !rollout.Unfinished(result) || result.Run == "" {
+			continue
+		}
+		if saved, err := d.savedWarrant(cfg, k); err == nil && saved.Run != result.Run {
+			status.Stacks[i] = describeReplacement(&last, result, saved)
+		}
+	}
+	if last.Kind == api.RolloutDestroy {
+		status.AbandonedBy, _ = d.findOrdinaryPlan(cfg, last, keys)
+	}
+	return status
+}
+
+// describeReplacement returns a stack's result with the changes of its newer plan.
+func describeReplacement(last *api.Rollout, result api.StackResult, saved api.Warrant) api.StackResult {
+	result.Summary, result.At = &saved.Summary, saved.Created
+	result.OutputChanges = 0 // a warrant does not count them
+	if err := rollout.CheckSaved(last, result, saved); err != nil {
+		result.Status, result.Error, result.Hint = api.StackRefused, err.Error(), ""
+	}
+	return result
+}

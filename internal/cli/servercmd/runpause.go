@@ -1,0 +1,142 @@
+package servercmd
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/report/page"
+	"github.com/assize-iac/assize/internal/run/wait"
+	"github.com/assize-iac/assize/internal/support/problem"
+)
+
+const runPauseHelp = `Running plans and applies continue. Requires a site administrator. Other pauses
+stay in force, but this one replaces your own with the same --reason, and may
+replace your own without one.
+Flags add up: --except does not override the others.`
+
+func newRunPauseCmd(g *globals) *cobra.Command {
+	var l v1.LaunchControls
+	var except []string
+	cmd := g.newCommand(commandSpec{use: "pause", short: "Stop runs from starting on the whole server", args: cobra.NoArgs,
+		long:    runPauseHelp,
+		example: `  assize run pause --applies --reason "Change freeze"`,
+		do: func(ctx context.Context, r *connection, _ []string) error {
+			for _, name := range except {
+				s, err := r.findStack(ctx, name)
+				if err != nil {
+					return err
+				}
+				l.OnlyStacks = append(l.OnlyStacks, s.ID)
+			}
+			if !l.PauseRuns && !l.PauseApplies && len(except)+len(l.Suspended) == 0 {
+				l.PauseRuns, l.PauseApplies = true, true
+			}
+			return g.pauseServer(ctx, r, l)
+		}})
+	cmd.Flags().BoolVar(&l.PauseRuns, "new-runs", false, "pause only new runs")
+	cmd.Flags().BoolVar(&l.PauseApplies, "applies", false, "pause only applies")
+	cmd.Flags().StringSliceVar(&except, "except", nil, "pause every stack but these `STACKS`")
+	cmd.Flags().StringSliceVar(&l.Suspended, "suspend", nil, "pause only the organisations with these `IDS`")
+	cmd.Flags().StringVar(&l.Reason, "reason", "", "show `TEXT` to users whose run waits or is refused")
+	return cmd
+}
+
+// listPauses returns the pauses in force. An older server has at most one, and cannot keep two apart.
+func (r *connection) listPauses(ctx context.Context) (_ []v1.Pause, separate bool, err error) {
+	var pauses v1.Pauses
+	if err := r.Ask(ctx, v1.ListPauses{}, &pauses); err == nil || problem.Code(err) != api.NotFound {
+		return pauses.Items, true, err
+	}
+	only := v1.Pause{ID: v1.DefaultPause}
+	if err := r.Ask(ctx, v1.ShowLaunchControls{}, &only.LaunchControls); err != nil || wait.PauseScope(only) == "" {
+		return nil, false, err
+	}
+	return []v1.Pause{only}, false, nil
+}
+
+func (g *globals) pauseServer(ctx context.Context, r *connection, l v1.LaunchControls) error {
+	earlier, separate, err := r.listPauses(ctx)
+	if err != nil {
+		return err
+	}
+	created := v1.Pause{ID: v1.DefaultPause}
+	switch {
+	case separate:
+		err = r.Ask(ctx, v1.CreatePause{LaunchControls: l}, &created)
+	case len(earlier) > 0 && earlier[0].Reason != l.Reason:
+		return problem.New(api.Refused, "this server's release keeps only one pause, and %s", wait.DescribePause(earlier[0])).
+			WithHint("leave that pause in force, or repeat its --reason to replace it")
+	default:
+		err = r.Ask(ctx, v1.SetLaunchControls{LaunchControls: l}, &created.LaunchControls)
+	}
+	if err != nil {
+		return err
+	}
+	now, _, err := r.listPauses(ctx)
+	if err != nil {
+		return err
+	}
+	for _, p := range earlier {
+		if !separate || !slices.ContainsFunc(now, func(other v1.Pause) bool { return other.ID == p.ID }) {
+			g.printPause(r, "Replaced", p)
+		} else {
+			g.printPause(r, "Also in force", p)
+		}
+	}
+	return printResult(g, r, created, "Paused. To continue: assize run resume %s", created.ID)
+}
+
+// printPause keeps standard output free for --json.
+func (g *globals) printPause(r *connection, label string, p v1.Pause) {
+	out := g.Out
+	if r.JSON {
+		out = g.Err
+	}
+	fmt.Fprintf(out, "%s (%s): %s\n", label, page.Visible(p.ID), page.Visible(wait.DescribePause(p)))
+}
+
+// A pauseChoice holds the arguments that select the pauses to end.
+type pauseChoice struct {
+	ids    []string
+	reason *string
+	all    bool
+}
+
+// selectPauses returns the IDs of the pauses that a user means. It never guesses between several.
+func (c pauseChoice) selectPauses(pauses []v1.Pause, user string) ([]string, error) {
+	var ids, described []string
+	for _, p := range pauses {
+		if c.reason == nil || *c.reason == p.Reason {
+			ids = append(ids, p.ID)
+			described = append(described, p.ID+" ("+wait.DescribePause(p)+")")
+		}
+	}
+	for _, id := range c.ids {
+		if !slices.Contains(ids, id) {
+			return nil, problem.New(api.NotFound, "pause %.100q is not in force", id).WithHint("list the pauses with assize run resume --dry-run")
+		}
+	}
+	switch {
+	case len(c.ids) > 0:
+		return slices.Compact(slices.Sorted(slices.Values(c.ids))), nil
+	case len(ids) == 0 && len(pauses) > 0:
+		return nil, problem.New(api.NotFound, "no pause has the reason %.100q", *c.reason).WithHint("list the pauses with assize run resume --dry-run")
+	case c.all || len(ids) <= 1:
+		return ids, nil
+	case slices.Contains(ids, v1.RestorePause):
+		return []string{v1.RestorePause}, nil
+	}
+
+	// A plain resume undoes the plain pause that came just before it.
+	if last := pauses[len(pauses)-1]; c.reason == nil && last.SetBy == user && last.Reason == "" {
+		return []string{last.ID}, nil
+	}
+	return nil, problem.New(api.Refused, "several pauses are in force: %s", strings.Join(described, ", ")).
+		WithHint("name one with assize run resume ID, or end them all with --all")
+}

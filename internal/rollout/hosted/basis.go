@@ -1,0 +1,73 @@
+package hosted
+
+import (
+	"reflect"
+
+	"github.com/assize-iac/assize/internal/run"
+)
+
+// A planBasis holds all that a rollout's plans and policy results take from its commits.
+type planBasis struct {
+	commit, mergedWith, branch, hooks, failure string
+	repair                                     bool
+	stacks                                     []stackBasis
+}
+
+type stackBasis struct {
+	key, linkedStack, takeover, movedFrom, environment string
+	unreadable, summaryOnly, renames                   bool
+	policies                                           []run.Policy
+}
+
+func (r *Rollout) basisOf(members []*Member) planBasis {
+	b := planBasis{commit: r.Commit, mergedWith: r.MergedWith, branch: r.EnvBranch.Name, hooks: r.Hooks, failure: r.Error, repair: r.Repair}
+	for _, m := range members {
+		s := stackBasis{key: m.Key, takeover: m.Takeover, movedFrom: m.MovedFrom, environment: m.Environment,
+			unreadable: m.Unreadable, summaryOnly: m.SummaryOnly, renames: m.Renames, policies: m.Policies}
+		if m.Linked {
+			s.linkedStack = m.Stack
+		}
+		b.stacks = append(b.stacks, s)
+	}
+	return b
+}
+
+// Rebase takes over the gate settings of next, a newer resolution of the same change. It reports
+// false instead if the plans or policy results of r no longer hold.
+func (r *Rollout) Rebase(next *Rollout) bool {
+	members := r.Members
+	if r.isMerged() { // next has no speculative plans
+		members = r.Members.ownMembers()
+	}
+	if !reflect.DeepEqual(r.basisOf(members), next.basisOf(next.Members)) {
+		return false
+	}
+
+	r.Tip = next.Tip
+	r.BaseCommit = next.BaseCommit
+	r.Rules = next.Rules
+	r.EnvBranch = next.EnvBranch
+	r.Lowered = next.Lowered
+	r.Footprint = next.Footprint
+	r.HeadOnly = next.HeadOnly
+	r.Target = next.Target
+	for i, m := range next.Members {
+		members[i].Behind = m.Behind
+		members[i].Requires = m.Requires
+		members[i].Inherits = m.Inherits
+		members[i].HasHistory = m.HasHistory
+		members[i].AppliedFrom = m.AppliedFrom
+		members[i].NeedsSecrets = m.NeedsSecrets
+		members[i].KeepFor = m.KeepFor
+		members[i].Ties.SharesWith = m.Ties.SharesWith
+		members[i].Ties.StateSharers = m.Ties.StateSharers
+		members[i].SharesState = members[i].SharesState || m.SharesState
+		members[i].Added = members[i].Added || m.Added
+	}
+	if r.Links != next.Links { // the warnings describe the merge's effect on the linked stacks
+		r.Links = next.Links
+		r.Warnings = next.Warnings
+		r.Notices = next.Notices
+	}
+	return true
+}

@@ -1,0 +1,231 @@
+package hosted
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/inventory"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/support/lazy"
+	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
+)
+
+// Ties are a member's relations to other stacks, for [rollout.Check].
+type Ties struct {
+	StateSharers    []string         `json:"state_sharers,omitempty"`
+	PossibleSharers []string         `json:"possible_sharers,omitempty"` // stacks that may have the same state; they count only for a destroy
+	SharesWith      []string         `json:"shares_with,omitempty"`      // the setting shares_with, from the default branch
+	Dependents      []Dependent      `json:"dependents,omitempty"`
+	ImportBlocks    []rollout.Import `json:"import_blocks,omitempty"`
+
+	StateChange rollout.StateChange `json:"state_change,omitzero"`
+
+	RemovesOutputs bool     `json:"removes_outputs,omitempty"`
+	AltersOutputs  bool     `json:"alters_outputs,omitempty"`
+	Policies       []string `json:"policies,omitempty"` // as in [rollout.MoveFacts]
+
+	UnreadableSettings []string `json:"unreadable_settings,omitempty"` // the commit's invalid settings files
+	Encrypted          bool     `json:"encrypted,omitempty"`           // as in [statemove.Turnover]
+
+	// The objects that enter or leave its state with the plan of ObjectsRun.
+	ObjectsRun string            `json:"objects_run,omitempty"`
+	Destroyed  map[string]string `json:"destroyed,omitempty"`
+	Imported   []string          `json:"imported,omitempty"`
+	Forgotten  []string          `json:"forgotten,omitempty"`
+	Names      []inventory.Name  `json:"names,omitempty"`
+}
+
+// A Dependent is a stack that depends directly on a member.
+type Dependent struct {
+	Key        string `json:"key"`
+	OnlyServer bool   `json:"only_server,omitempty"` // only the server can hold the dependent's state
+	Empty      bool   `json:"empty,omitempty"`       // the dependent's state was empty when last read; set only for a destroy
+}
+
+// DestroysAll reports whether the stack's plan destroys all of it.
+func (m *Member) DestroysAll() bool { return m.Destroys() && !m.Targeted() }
+
+// listFacts describes an apply of the selected stacks, or of all if that is nil.
+func (r *Rollout) listFacts(selected []string) []rollout.StackFacts {
+	all := make([]rollout.StackFacts, 0, len(r.Members))
+	positions := map[string]int{}
+	find := func(key string) *rollout.StackFacts {
+		if _, known := positions[key]; !known {
+			positions[key] = len(all)
+			all = append(all, rollout.StackFacts{Key: key, Keeps: r.Keepers[key]})
+		}
+		return &all[positions[key]]
+	}
+	for key := range r.Keepers {
+		find(key)
+	}
+
+	for key, readers := range r.awaitedReaders() {
+		find(key).AwaitedReaders = readers
+	}
+
+	for _, m := range r.Members {
+		m.describe(find(m.Key), selected == nil || slices.Contains(selected, m.Key))
+		if !m.DestroysAll() {
+			continue
+		}
+
+		for _, d := range m.Ties.Dependents {
+			// The dependents of a deleted stack are the base commit's. A changed one is applied first.
+			member := r.Member(d.Key)
+			if member == nil || (m.Operation.BaseCommit == "" && !member.DestroysAll()) {
+				f := find(d.Key)
+				f.DependsOn = append(f.DependsOn, m.Key)
+				f.Empty = d.Empty && member == nil
+			}
+		}
+	}
+
+	slices.SortFunc(all, func(a, b rollout.StackFacts) int { return cmp.Compare(a.Key, b.Key) })
+	return all
+}
+
+// describe fills in the facts that come from the member itself.
+func (m *Member) describe(f *rollout.StackFacts, selected bool) {
+	unplannedDestroy := m.DestroysAll() && m.Is(v1.StackPending)
+	included := selected && !m.IsSkipped()
+	hasWork := m.HasPlan() || unplannedDestroy
+	f.Applies = included && hasWork && !m.Linked
+	f.Included = included && !m.Linked
+	f.StateSharers = m.Ties.StateSharers
+	f.SharesWith = m.Ties.SharesWith
+	f.Destroys = m.Ties.Destroyed
+	f.DestroysAll = m.DestroysAll()
+	f.LostState = m.Ties.StateChange.LostState(m.State)
+	done := m.Is(api.StackApplied) && !m.awaitsRelease()
+	f.MoveFacts = rollout.MoveFacts{Moves: m.Moves, Policies: m.Ties.Policies, Joins: done || (included && !m.hasFailed())}
+	if f.DestroysAll {
+		f.StateSharers = slices.Concat(f.StateSharers, m.Ties.PossibleSharers)
+	}
+	if unplannedDestroy {
+		f.Changes.Destroy = 1
+	} else if m.Summary != nil {
+		f.Changes = *m.Summary
+	}
+
+	if m.Summary == nil && !m.Destroys() {
+		f.MayImport = m.Ties.ImportBlocks
+	}
+	f.UnreadableSettings = m.Ties.UnreadableSettings
+	f.Names = m.Ties.Names
+
+	leaves := func(object string) bool {
+		return !m.IsSkipped() && (m.Ties.Destroyed[object] != "" || slices.Contains(m.Ties.Forgotten, object))
+	}
+	f.Keeps = append(slices.DeleteFunc(slices.Clone(f.Keeps), leaves), m.Ties.Imported...)
+}
+
+// ViolationRefusals returns the violations of an apply of the selected stacks, except for broken readers.
+func (r *Rollout) ViolationRefusals(selected []string) (out []problem.Notice) {
+	for _, v := range rollout.Check(r.listFacts(selected)) {
+		out = append(out, r.wordViolation(v))
+	}
+	return out
+}
+
+// ReaderRefusals returns the broken readers. Whether they refuse an apply depends on the arguments of
+// its request, so they are checked when it starts.
+func (r *Rollout) ReaderRefusals(selected, arguments []string) (out []problem.Notice) {
+	if !slices.ContainsFunc(r.Members, func(m *Member) bool { return len(r.Members.previewedUpstreams(m)) > 0 }) {
+		return nil
+	}
+
+	facts := make([]rollout.StackFacts, len(r.Members))
+	for i, m := range r.Members {
+		names := func(argument string) bool { return !stack.IsPattern(argument) && stack.Selects(argument, m.Key) }
+		facts[i] = rollout.StackFacts{Key: m.Key, Applies: m.HasPlan() && slices.Contains(selected, m.Key), Named: slices.ContainsFunc(arguments, names)}
+		for _, upstream := range r.Members.previewedUpstreams(m) {
+			// A selected reader that is still being planned has a refusal of its own.
+			unstarted := m.Is(api.StackBlocked) || (m.Is(v1.StackPending, v1.StackPlanning) && !slices.Contains(selected, m.Key))
+			failed := m.Is(api.StackFailed, api.StackRefused) && !m.OnlySoft
+			blamesUpstream := failed && !diagnostic.HasCode(m.Diagnostics, diagnostic.OutputsUnchanged)
+			if blamesUpstream || (unstarted && upstream.Ties.AltersOutputs) {
+				facts[i].FailedPreview = append(facts[i].FailedPreview, upstream.Key)
+			}
+		}
+	}
+
+	for _, v := range rollout.Check(facts) {
+		out = append(out, r.wordViolation(v))
+	}
+	return out
+}
+
+// previewedUpstreams returns the members whose planned outputs m reads.
+func (members Members) previewedUpstreams(m *Member) (upstreams []*Member) {
+	for _, key := range m.Reads {
+		if upstream := members.Find(key); upstream != nil && upstream.NewOutputs && !upstream.Is(api.StackApplied, api.StackUnchanged) {
+			upstreams = append(upstreams, upstream)
+		}
+	}
+	return upstreams
+}
+
+var plainKey = lazy.Regexp(`^[\w./:-]+$`)
+
+// hintKey returns a key as it may appear in a hint, which comments show as Markdown.
+func hintKey(key string) string {
+	if plainKey().MatchString(key) {
+		return key
+	}
+	return "STACK"
+}
+
+func (r *Rollout) wordViolation(found rollout.Violation) problem.Notice {
+	v := rollout.Violation{Code: found.Code, Stack: hintKey(found.Stack)}
+	for _, key := range found.Others {
+		v.Others = append(v.Others, hintKey(key))
+	}
+
+	others := stack.Abbreviate(v.Others, rollout.NamesMax)
+	first := cmp.Or(v.Others...)
+	withdraw := "comment: assize reset " + v.Stack
+	destroyToo := "comment: assize destroy " + first
+	applyByName := "comment: assize apply " + v.Stack
+	if r.Kind == v1.RolloutPush {
+		withdraw = "start a normal run of " + v.Stack
+		destroyToo = "start a destroy of " + others
+		applyByName = "apply only " + v.Stack + ", by name"
+	}
+
+	hint := v.SharingHint() + " on the default branch"
+	switch v.Code {
+	case rollout.BrokenReader:
+		hint = "correct " + others + " or keep the outputs, and repeat the plan; to change them regardless, " + applyByName
+	case rollout.UnreadableSettings, rollout.LostState:
+		hint = v.SharingHint()
+	case rollout.IncompleteMove:
+		hint = "apply both without a skip, once both have a plan"
+		if r.Member(found.Others[0]) == nil && r.Kind == v1.RolloutPush {
+			hint = "start a run of " + others
+		} else if r.Member(found.Others[0]) == nil {
+			hint = "to plan the other side, comment: assize plan " + first
+		} else if r.Member(found.Others[0]).Is(api.StackDeferred) {
+			hint = first + " cannot be planned before the other changes are applied; push a commit that leaves only the move"
+		}
+	case rollout.FormerReader:
+		hint = r.formerReaderHint(v, r.Member(found.Others[0]))
+	case rollout.RemainingDependent:
+		hint = "remove the dependency or list it under ignore_inferred, or " + destroyToo
+	}
+	if r.Member(found.Stack).Destroys() {
+		hint += "; to withdraw the destroy, " + withdraw
+	}
+	return problem.Notice{Code: v.Code, What: LayerPlan, Stacks: append([]string{found.Stack}, found.Others...), Message: found.Message(), Hint: hint}
+}
+
+// FailImpossibleDestroys fails a new rollout whose destroys are refused whatever their plans.
+func (r *Rollout) FailImpossibleDestroys() {
+	if refusals := r.ViolationRefusals(nil); len(refusals) > 0 {
+		r.Fail(problem.Join(refusals[0].Message, refusals[0].Hint))
+	}
+}

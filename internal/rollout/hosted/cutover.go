@@ -1,0 +1,63 @@
+package hosted
+
+import (
+	"maps"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/support/problem"
+)
+
+// awaitedReaders is [rollout.CutoverFacts.AwaitedReaders] for the current plans.
+func (r *Rollout) awaitedReaders() map[string][]string {
+	former := maps.Collect(maps.All(r.PendingCutovers))
+	for _, m := range r.Members {
+		if len(m.FormerDependencies) > 0 {
+			former[m.Key] = slices.Concat(former[m.Key], m.FormerDependencies)
+		}
+	}
+	return rollout.CutoverFacts{FormerDependencies: former, HasLeft: r.Members.isDone, HasLosses: r.Members.hasLosses, Predecessors: r.Members.predecessorsOf}.AwaitedReaders()
+}
+
+func (members Members) isDone(key string) bool {
+	m := members.Find(key)
+	return m != nil && m.Is(api.StackApplied, api.StackUnchanged)
+}
+
+func (members Members) hasLosses(key string) bool {
+	m := members.Find(key)
+	if m == nil || !m.HasPlan() {
+		return false
+	}
+	return m.Ties.RemovesOutputs || (m.Summary != nil && m.Summary.Destroy > 0)
+}
+
+func (members Members) predecessorsOf(key string) []string {
+	if m := members.Find(key); m != nil {
+		return m.predecessors()
+	}
+	return nil
+}
+
+// NoteCutovers explains the order of the stacks that wait for their former readers, which the waves do not show.
+func (r *Rollout) NoteCutovers() {
+	awaited := r.awaitedReaders()
+	for _, key := range slices.Sorted(maps.Keys(awaited)) {
+		r.Warn(problem.Notice{Code: rollout.Cutover, Subject: key, Stacks: append([]string{key}, awaited[key]...), Message: rollout.DescribeCutover(key, awaited[key])})
+	}
+}
+
+// formerReaderHint gives the way on after a [rollout.FormerReader] violation. v has the keys as hints show them.
+func (r *Rollout) formerReaderHint(v rollout.Violation, reader *Member) string {
+	skip := "to leave " + v.Stack + " until after the merge, comment: assize skip " + v.Stack + " --reason TEXT"
+	switch {
+	case reader == nil:
+		return "apply the base branch's change of " + v.Others[0] + " first, or comment: assize plan " + v.Others[0]
+	case reader.Linked:
+		return skip
+	case reader.IsSkipped():
+		return "withdraw the skip with assize reset; or, " + skip
+	}
+	return "name " + v.Others[0] + " too"
+}

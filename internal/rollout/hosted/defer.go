@@ -1,0 +1,64 @@
+package hosted
+
+import (
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
+)
+
+// progress sums up how far some stacks have come.
+type progress struct {
+	planning  bool // a stack has no plan yet
+	unapplied bool // a stack has changes to apply
+	failed    bool
+	appliedAt int // the latest [Member.AppliedAt]
+}
+
+func (p progress) add(other progress) progress {
+	return progress{
+		planning:  p.planning || other.planning,
+		unapplied: p.unapplied || other.unapplied,
+		failed:    p.failed || other.failed,
+		appliedAt: max(p.appliedAt, other.appliedAt),
+	}
+}
+
+func (p progress) isDone() bool { return !p.planning && !p.unapplied && !p.failed }
+
+// ownProgress returns the progress of the stack alone. before is that of its dependencies.
+func (m *Member) ownProgress(before progress) progress {
+	step := rollout.StepFacts{Plan: m.planKind(), Outdated: before.appliedAt > m.PlannedAt}.NextStep()
+	return progress{planning: m.Is(v1.StackPending, v1.StackPlanning), unapplied: step != rollout.Skip || m.Is(api.StackApplying),
+		failed: m.hasFailed(), appliedAt: m.AppliedAt}
+}
+
+// mayDefer reports whether a failed run could succeed once the stack's dependencies are
+// applied (docs/reference/pull-requests.md#deferred-stacks).
+func (r *Rollout) mayDefer(m *Member, x *run.Remote) bool {
+	neverApplied := r.Kind == v1.RolloutDrift || r.Kind == v1.RolloutUpstream
+	firstPlan := m.Is(v1.StackPlanning, api.StackDeferred) && !m.Replanned
+	canWait := !neverApplied && firstPlan && len(m.After) > 0
+
+	upstreams := r.Members.previewedUpstreams(m)
+	usesAltered := !diagnostic.HasCode(x.Report.Diagnostics, diagnostic.OutputsUnchanged, diagnostic.OutputsNew)
+	failure := rollout.Failure{Errors: x.Report.Errors(), Previewed: len(upstreams) > 0,
+		Altered: usesAltered && slices.ContainsFunc(upstreams, func(upstream *Member) bool { return upstream.Ties.AltersOutputs })}
+	return canWait && x.Stage == run.StageFailed && failure.Deferrable()
+}
+
+// decideFailure defers or fails a stack whose plan failed, as soon as the plans of its
+// dependencies show whether it ran without their changes.
+func (m *Member) decideFailure(before progress) {
+	switch {
+	case before.unapplied || before.appliedAt > m.PlannedAt:
+		m.Status = api.StackDeferred
+		m.Undecided = false
+	case !before.planning:
+		m.Status = api.StackFailed
+		m.Undecided = false
+	}
+}

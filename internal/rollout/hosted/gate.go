@@ -1,0 +1,204 @@
+package hosted
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/support/problem"
+)
+
+// The layers of the pull request gate, in order (docs/reference/pull-requests.md#the-apply-gate).
+const (
+	LayerRequester = "requester"
+	LayerReview    = "review"
+	LayerPlan      = "plan"
+	LayerCheck     = "check"
+	LayerLock      = "lock"
+)
+
+type refusals []problem.Notice
+
+// add adds a refusal that reports on no stack, so every reader of the rollout sees it.
+func (all *refusals) add(layer, hint, format string, args ...any) {
+	*all = append(*all, problem.Notice{What: layer, Message: fmt.Sprintf(format, args...), Hint: hint})
+}
+
+// addForStacks adds one refusal for any number of stacks.
+func (all *refusals) addForStacks(keys []string, layer, message, hint string) {
+	if len(keys) > 0 {
+		*all = append(*all, listStacks(problem.Notice{What: layer, Summary: message, Hint: hint}, keys))
+	}
+}
+
+// listStacks returns n for the stacks, with a message that names them after its summary.
+func listStacks(n problem.Notice, keys []string) problem.Notice {
+	n.Stacks = keys
+	n.Message = n.Summary + ": " + stack.Abbreviate(keys, 5)
+	return n
+}
+
+// runRefusal returns a blocker of a stack's run as one of its rollout.
+func runRefusal(key string, b problem.Notice) problem.Notice {
+	summary := key + ": " + b.Message
+	return problem.Notice{What: LayerCheck, Stacks: []string{key}, Summary: summary, Message: summary + "; run: " + b.Hint,
+		Hint: overrideHint(b), Action: b.Action}
+}
+
+func failedCheck(c v1.NamedCheck) problem.Notice {
+	return problem.Notice{What: LayerCheck, Stacks: []string{c.Key}, Message: "check " + c.Name + " failed for " + c.Key}
+}
+
+// StackRefusals evaluates the gate's plan, check and lock layers, which need no facts from the forge.
+func (r *Rollout) StackRefusals() []problem.Notice { return r.StackRefusalsFor(r.Selected) }
+
+// StackRefusalsFor is [Rollout.StackRefusals] for an apply of the selected stacks, which
+// only they and their dependencies can block.
+func (r *Rollout) StackRefusalsFor(selected []string) []problem.Notice {
+	needed := r.Members.Needed(selected)
+	return slices.Concat(r.planRefusals(needed), r.ViolationRefusals(selected), r.checkRefusals(needed), r.lockRefusals(needed))
+}
+
+func (r *Rollout) planRefusals(needed []*Member) (out refusals) {
+	if r.Error != "" {
+		out.add(LayerPlan, "", "%s", r.Error)
+	}
+	if r.Stale {
+		out.add(LayerPlan, "wait for the new plans", "the plans are out of date, because %s", cmp.Or(r.StaleCause, "their inputs have changed"))
+	}
+	out.addForStacks(keysOf(needed, func(m *Member) bool { return m.Unreadable }), LayerPlan, "the configuration has errors in",
+		"correct them, or list a directory that is no stack under `stacks.exclude` in `assize.yaml`")
+	out.addForStacks(keysOf(needed, func(m *Member) bool { return m.Takeover != "" }), LayerPlan, "the repository may not take over the existing stack of",
+		"ask a maintainer of that stack to run `assize repo takeover allow`, or list the directory under `stacks.exclude` in `assize.yaml`")
+	out.addForStacks(keysOf(needed, func(m *Member) bool {
+		return m.Is(api.StackFailed, v1.StackUncertain) && !m.Unreadable && m.Takeover == ""
+	}),
+		LayerPlan, "the last run failed", "plan again")
+	isBehind := func(m *Member) bool { return m.Behind && !r.Members.IsUnchangedReader(m) }
+	if r.HeadOnly {
+		out.addForStacks(keysOf(needed, isBehind), LayerPlan, "the branch is behind its base for", "merge or rebase onto "+cmp.Or(r.EnvBranch.Name, "the default branch"))
+	} else { // a locked stack has a refusal of its own, and is planned again on release
+		out.addForStacks(keysOf(needed, func(m *Member) bool { return m.LockedBy == 0 && isBehind(m) }), LayerPlan, "the base branch has changed", "wait for the new plans")
+	}
+	if len(r.Unapplied()) > 0 { // requirements and locks go by key, so this blocks every stack
+		const taken = "another stack of the default branch has the state of"
+		out.addForStacks(r.Members.matchingKeys(func(m *Member) bool { return m.MovedFrom != "" && m.Destroys() }), LayerPlan, taken,
+			"to withdraw the destroy, comment `assize reset`")
+		out.addForStacks(r.Members.matchingKeys(func(m *Member) bool { return m.MovedFrom != "" && !m.Destroys() && !m.Renames }), LayerPlan, taken,
+			"give it its own state; for a rename, remove the former stack, name it under `moved` in the new one's `.assize.yaml`, "+
+				"and give both keys the same policies and branch; to replace it, add the new stack before you remove the old one")
+	}
+	return out
+}
+
+func (r *Rollout) checkRefusals(needed []*Member) (out refusals) {
+	if r.breaksPolicies() {
+		out.add(LayerCheck, "push a fix; reproduce it with `assize policy test`", "the policies of this commit do not compile or fail their tests")
+	}
+	const fixFindings = "fix the findings, or add an exception on the default branch"
+	denied := func(m *Member) bool { return m.Is(api.StackRefused) && !m.Unevaluated }
+	out.addForStacks(keysOf(needed, func(m *Member) bool { return denied(m) && !m.OnlyChecks }), LayerCheck, "policy denies", fixFindings)
+	out.addForStacks(keysOf(needed, func(m *Member) bool { return denied(m) && m.OnlyChecks }), LayerCheck, "checks deny", fixFindings)
+	out.addForStacks(keysOf(needed, func(m *Member) bool { return m.Is(api.StackRefused) && m.Unevaluated }), LayerCheck,
+		"a policy or check has an error", "resolve the error and plan again; no exception or override lifts it")
+	for _, m := range needed {
+		for _, b := range m.RunBlockers {
+			out = append(out, runRefusal(m.Key, b))
+		}
+	}
+	for _, c := range r.Checks {
+		if c.Status == "fail" && slices.Contains(needed, r.Member(c.Key)) {
+			out = append(out, failedCheck(c))
+		}
+	}
+	return out
+}
+
+func (r *Rollout) lockRefusals(needed []*Member) (out refusals) {
+	var holders []int
+	for _, m := range needed {
+		if m.LockedBy != 0 && !slices.Contains(holders, m.LockedBy) {
+			holders = append(holders, m.LockedBy)
+		}
+	}
+	for _, n := range holders {
+		name := HolderName(n)
+		if n == v1.HeldByDefaultBranch && r.EnvBranch.Name != "" {
+			name = "the branch " + r.EnvBranch.Name
+		}
+		hint := r.subjectName() + " is queued, and is planned again when " + name + " releases them"
+		if n != v1.HeldByDefaultBranch && !r.Rules.OnMerge { // branches and merges hold locks only during an apply
+			hint += ": merge or close it, or comment `assize unlock` there"
+		}
+		out.addForStacks(keysOf(needed, func(m *Member) bool { return m.LockedBy == n }), LayerLock, "locked by "+name, hint)
+	}
+	return out
+}
+
+// Lockable returns the stacks that an apply of the selected ones locks: those that it
+// needs, and all others that no other pull request holds. It leaves out the unchanged readers.
+func (members Members) Lockable(selected []string) []*Member {
+	needed := members.Needed(selected)
+	return slices.DeleteFunc(members.Needed(nil), func(m *Member) bool {
+		unavailable := m.LockedBy != 0 || m.Unreadable || m.Takeover != ""
+		return members.IsUnchangedReader(m) || (unavailable && !slices.Contains(needed, m))
+	})
+}
+
+// Locks returns the keys of [Members.Lockable], with the number of unlocks that each must still have. Until its
+// merge, others know a renamed stack by its former key.
+func (r *Rollout) Locks(selected []string) map[string]int {
+	unlocks := map[string]int{}
+	for _, m := range r.Members.Lockable(selected) {
+		if m.LocksFormer && !r.isMerged() {
+			unlocks[m.MovedFrom] = m.FormerUnlocks
+		} else {
+			unlocks[m.Key] = m.Unlocks
+		}
+	}
+	return unlocks
+}
+
+// StartRefusals returns the further reasons against starting an apply of the selected stacks.
+func (r *Rollout) StartRefusals(selected []string) []problem.Notice {
+	var out refusals
+	if r.Status == v1.RolloutApplying {
+		out.add(LayerLock, "wait for it to end", "an apply of %s is in progress", r.subjectName())
+		return out
+	}
+	needed := r.Members.Needed(selected)
+	steps := r.applySteps()
+	if unplanned := keysOf(needed, func(m *Member) bool { return m.Is(v1.StackPending, v1.StackPlanning) }); len(unplanned) > 0 {
+		summary := fmt.Sprintf("commit %.8s has no plan yet for", r.Commit)
+		out = append(out, listStacks(problem.Notice{Code: PlansPending, What: LayerPlan, Summary: summary, Hint: "review the plans when they are ready"}, unplanned))
+	}
+	// An unchanged dependency counts too if an apply before it may change its plan.
+	changing := map[string]bool{}
+	first := keysOf(needed, func(m *Member) bool {
+		changing[m.Key] = steps.of(m) != rollout.Skip || slices.ContainsFunc(m.After, func(key string) bool { return changing[key] })
+		return changing[m.Key] && !slices.Contains(selected, m.Key)
+	})
+	message := "dependencies must be applied first"
+	if slices.ContainsFunc(needed, func(m *Member) bool { return len(m.Follows) > 0 }) {
+		message = "dependencies and the stacks of after settings must be applied first"
+	}
+	out.addForStacks(first, LayerPlan, message, "name them too")
+	return out
+}
+
+// dependenciesOf returns the keys of the stacks that the selected ones depend on or follow, directly or not.
+func (members Members) dependenciesOf(selected []string) map[string]bool {
+	needed := map[string]bool{}
+	for _, m := range slices.Backward(members) {
+		if needed[m.Key] || slices.Contains(selected, m.Key) {
+			for _, key := range m.predecessors() {
+				needed[key] = true
+			}
+		}
+	}
+	return needed
+}

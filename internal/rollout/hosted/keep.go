@@ -1,0 +1,61 @@
+package hosted
+
+import (
+	"reflect"
+	"slices"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+)
+
+// An OfferedPlan is a plan of the previous rollout that the push has not affected.
+type OfferedPlan struct {
+	Run     string    `json:"run"`
+	Commit  string    `json:"commit"` // the commit that was planned
+	Started time.Time `json:"started"`
+}
+
+// MayKeep reports whether a stack has a finished, ordinary plan that a later commit could keep.
+func (r *Rollout) MayKeep(m *Member) bool {
+	heldElsewhere := m.Linked || m.LockedBy != 0
+	ordinary := m.Operation == nil && !m.FollowsApply() && !heldElsewhere
+	outdated := len(m.After) > 0 && r.Applies > m.PlannedAt
+	// The plan's job may have reported named checks, which belong to one commit.
+	hasNamedChecks := slices.ContainsFunc(r.Checks, func(c v1.NamedCheck) bool { return c.Key == m.Key })
+	finished := m.HasPlan() || m.Is(api.StackUnchanged)
+	reusable := ordinary && !outdated && !hasNamedChecks
+	return m.KeepFor > 0 && finished && reusable
+}
+
+// HasFilesOf reports whether two rollouts plan the same commit or merge.
+func (r *Rollout) HasFilesOf(other *Rollout) bool {
+	return r.Commit == other.Commit && r.MergedWith == other.MergedWith
+}
+
+// HasSameBasis reports whether two rollouts plan a stack alike, apart from its files.
+func (r *Rollout) HasSameBasis(was *Member, next *Rollout, m *Member) bool {
+	before := r.basisOf([]*Member{was})
+	after := next.basisOf([]*Member{m})
+	before.commit = after.commit
+	before.mergedWith = after.mergedWith
+	runsAlike := was.Stack == m.Stack && was.Tool == m.Tool && was.MinimalRefresh == m.MinimalRefresh
+	return runsAlike && reflect.DeepEqual(before, after)
+}
+
+// KeepPlan gives a stack the run of its offered plan.
+func (r *Rollout) KeepPlan(m *Member, url string, now time.Time) {
+	offered := m.Offered
+	r.StartPlan(m, offered.Run, url, offered.Started)
+	m.Kept = &v1.KeptPlan{Commit: offered.Commit, Planned: offered.Started.UTC(), AgeSeconds: int(now.Sub(offered.Started).Seconds())}
+}
+
+// ListOffered returns the runs of the previous rollout that this one may still take.
+func (r *Rollout) ListOffered() (runs []string) {
+	for _, m := range r.Members {
+		if m.Offered != nil && m.Is(v1.StackPending) && !r.Stale {
+			runs = append(runs, m.Offered.Run)
+		}
+	}
+	return runs
+}

@@ -1,0 +1,35 @@
+package hosted
+
+import (
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/support/problem"
+)
+
+// ownMembers omits the linked stacks, which a rollout only plans (docs/reference/vcs.md#pull-requests).
+func (members Members) ownMembers() Members {
+	return slices.DeleteFunc(slices.Clone(members), func(m *Member) bool { return m.Linked })
+}
+
+// OwnKeys returns the keys of the stacks that the rollout can apply.
+func (members Members) OwnKeys() []string {
+	return members.matchingKeys(func(m *Member) bool { return !m.Linked })
+}
+
+// linkedVerdict returns "" unless a linked stack has changes.
+func (members Members) linkedVerdict() string {
+	changed := members.matchingKeys(func(m *Member) bool { return m.Linked && m.Is(api.StackPlanned) })
+	if len(changed) == 0 {
+		return ""
+	}
+	return "Changes in " + problem.Count(len(changed), "linked stack", "linked stacks")
+}
+
+// linkedOverrideAdvice returns "" unless only soft-mandatory failures deny a linked stack.
+func (members Members) linkedOverrideAdvice() string {
+	if !slices.ContainsFunc(members, func(m *Member) bool { return m.OnlySoft && m.Is(api.StackRefused) }) {
+		return ""
+	}
+	return " A linked stack's soft-mandatory failure can be overridden only on its run after the merge."
+}

@@ -1,0 +1,129 @@
+package hosted
+
+import (
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/rollout/require"
+	"github.com/assize-iac/assize/internal/support/problem"
+)
+
+const approveMergeHint = "have a reviewer comment `assize approve` here, then comment `assize apply`"
+
+// A MergeConsent follows a pull request that applies on merge through its rollouts after the merge
+// (docs/reference/pull-requests.md#applying-on-merge). Those no longer see which files it changed, and
+// may read settings that it wrote, so the requirements at the merge are kept here.
+type MergeConsent struct {
+	Stacks map[string]require.Set `json:"stacks,omitzero"` // by key; nil until a merge is recorded
+
+	// Approvers have commented assize approve, because a merged pull request takes no reviews.
+	Approvers []string `json:"approvers,omitempty"`
+	// Mixed means that the plans may include changes from other commits, whose authors are unknown.
+	Mixed bool `json:"mixed,omitempty"`
+}
+
+// Require adds the review requirements of a rollout.
+func (c *MergeConsent) Require(r *Rollout) {
+	if c.Stacks == nil {
+		c.Stacks = map[string]require.Set{}
+	}
+	for _, m := range r.Members.ownMembers() {
+		c.Stacks[m.Key] = c.Stacks[m.Key].Strictest(m.Requires)
+	}
+}
+
+// Enforce raises the requirements of a later rollout to those at the merge.
+func (c *MergeConsent) Enforce(r *Rollout) {
+	for _, m := range r.Members.ownMembers() {
+		m.Requires = c.Stacks[m.Key].Strictest(m.Requires)
+	}
+}
+
+func (r *Rollout) isMerged() bool { return r.PullRequest != nil && r.PullRequest.Merged }
+
+// ReviewHint returns the step that gets a pull request an approval.
+func (r *Rollout) ReviewHint() string {
+	if r.isMerged() {
+		return approveMergeHint
+	}
+	return "request a review" + r.explainPushers()
+}
+
+// ownerReviewHint is [Rollout.ReviewHint] for the approval of code owners.
+func (r *Rollout) ownerReviewHint(owners string) string {
+	if r.isMerged() {
+		return "have " + owners + " comment `assize approve` here, then comment `assize apply`"
+	}
+	return "request a review from " + owners + r.explainPushers()
+}
+
+// ApproveRefusals returns the reason why a user with write access cannot approve r by comment, if any.
+func (r *Rollout) ApproveRefusals(login string) []problem.Notice {
+	const askOthers = "ask someone else to approve"
+	isLogin := func(other string) bool { return strings.EqualFold(other, login) }
+
+	var out refusals
+	switch {
+	case !r.isMerged():
+		out.add(LayerReview, "approve it with a review on the forge", "the pull request is not merged")
+	case isLogin(r.PullRequest.Author):
+		out.add(LayerReview, askOthers, "you cannot approve your own pull request")
+	case r.NeedsFourEyes() && slices.ContainsFunc(r.Pushers, isLogin):
+		out.add(LayerReview, askOthers, "apply.four_eyes ignores the approvals of those who pushed")
+	case slices.ContainsFunc(r.Members, func(m *Member) bool { return m.Operation != nil && m.Operation.HasRequester(login) }):
+		out.add(LayerReview, askOthers, "you cannot approve your own operation")
+	case r.Stale || r.Busy():
+		out.add(LayerPlan, "review them when they are, then comment again", "the plans are not ready")
+	case len(r.Unapplied()) == 0:
+		out.add(LayerPlan, "", "no plan is waiting to be applied")
+	}
+	return out
+}
+
+// SelfApprovalRefusals refuses an apply that needs its requester's own approval of changes with unknown
+// authors. Otherwise a user could approve their own push on another user's merged pull request.
+func (r *Rollout) SelfApprovalRefusals(people require.People, c MergeConsent, login string, approvers Approvers, selected []string) []problem.Notice {
+	namedLater := slices.ContainsFunc(selected, func(key string) bool { _, merged := c.Stacks[key]; return !merged })
+	if !slices.Contains(c.Approvers, login) || (!c.Mixed && !namedLater) {
+		return nil
+	}
+
+	suffice := func(a Approvers) bool { return len(r.ReviewRefusals(people, a, selected)) == 0 }
+	others := approvers.filter(func(other string) bool { return other != login })
+
+	var out refusals
+	if suffice(approvers) && !suffice(others) {
+		out.add(LayerRequester, "ask someone else to apply or approve, or "+catchUpHint,
+			"these plans may include changes from other commits, so one user cannot both approve and apply them")
+	}
+	return out
+}
+
+// ChecksBypass reports whether apply.require_mergeable applies to the merge of the selected stacks.
+func (r *Rollout) ChecksBypass(selected []string) bool {
+	return r.isMerged() && r.Members.combineRequirements(selected).Mergeable
+}
+
+// BypassRefusals applies apply.require_mergeable to a merge that went around branch protection. The
+// forge's rules can no longer be met, so an approval by comment takes their place.
+func (r *Rollout) BypassRefusals(status forge.MergeStatus, c MergeConsent, approvers Approvers, selected []string) []problem.Notice {
+	byComment := approvers.filter(func(login string) bool { return slices.Contains(c.Approvers, login) })
+	if !r.ChecksBypass(selected) || r.Members.HasApproval(byComment, selected) {
+		return nil
+	}
+
+	var out refusals
+	for _, rule := range status.Unmet {
+		out.add(LayerReview, approveMergeHint, "branch protection requires %s", rule)
+	}
+	var unmet []string
+	for _, check := range status.Checks {
+		// After the merge, Assize's checks of the commit may be those of a push or another pull request.
+		if check.Required && check.State != forge.Success && !strings.HasPrefix(check.Name, require.CheckPrefix) {
+			unmet = append(unmet, check.Name)
+		}
+	}
+	out.addForChecks(unmet, unmetChecks{}, problem.Notice{Summary: "branch protection requires checks that have not passed", Hint: approveMergeHint})
+	return out
+}

@@ -1,0 +1,296 @@
+package hosted
+
+import (
+	"slices"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// NextPlans returns the stacks whose first plan can start, and marks those that are
+// blocked or deferred by a dependency.
+func (r *Rollout) NextPlans() (ready []*Member) {
+	if r.Stale || r.Retired() || len(r.YieldsTo) > 0 {
+		return nil
+	}
+	earlier := map[string]*Member{}
+	upstream := map[string]progress{}
+	for _, m := range r.Members {
+		earlier[m.Key] = m
+		var before progress
+		for _, key := range m.After {
+			before = before.add(upstream[key])
+		}
+		switch {
+		case m.Undecided:
+			m.decideFailure(before)
+		case m.Is(v1.StackPending) && r.admitPlan(m, earlier):
+			ready = append(ready, m)
+		}
+		unblocked := m.Is(api.StackDeferred) && before.isDone() && !m.IsSkipped()
+		// An apply in progress plans its deferred stacks itself.
+		if unblocked && r.Selected == nil {
+			ready = append(ready, m)
+		}
+		upstream[m.Key] = before.add(m.ownProgress(before))
+	}
+	return ready
+}
+
+// admitPlan reports whether a pending stack can be planned now. If it never can, it marks
+// the stack as blocked or deferred.
+func (r *Rollout) admitPlan(m *Member, earlier map[string]*Member) bool {
+	find := func(keys []string, match func(*Member) bool) int {
+		return slices.IndexFunc(keys, func(key string) bool { return earlier[key] != nil && match(earlier[key]) })
+	}
+	switch failed := find(m.After, (*Member).hasFailed); {
+	case r.Kind == v1.RolloutDrift:
+		return true
+	case failed >= 0:
+		m.Status = api.StackBlocked
+		m.Error = "it depends on " + m.After[failed]
+	case r.SpareReader(m):
+	case r.Holds(m): // checked before deferring, because a deferred stack is planned without asking
+	case find(m.Reads, func(d *Member) bool { return !d.Status.Good() }) >= 0:
+	case find(m.Reads, func(d *Member) bool { return d.Is(api.StackDeferred) }) >= 0:
+		m.Status = api.StackDeferred
+	default:
+		return true
+	}
+	return false
+}
+
+// planKind classifies the plan of the stack's latest run.
+func (m *Member) planKind() rollout.PlanKind {
+	switch m.Status {
+	case api.StackUnchanged:
+		return rollout.EmptyPlan
+	case api.StackPlanned:
+		return rollout.SavedPlan
+	case api.StackConditional:
+		return rollout.PreviewPlan
+	case api.StackDeferred:
+		return rollout.DeferredPlan
+	}
+	return rollout.AbsentPlan
+}
+
+// remoteSteps tells the next step towards applying each stack of a rollout.
+type remoteSteps struct {
+	replan   bool
+	outdated map[string]bool // planned before the last apply of a dependency
+}
+
+func (r *Rollout) applySteps() remoteSteps {
+	steps := remoteSteps{replan: r.Rules.Replan, outdated: map[string]bool{}}
+	latest := map[string]int{}
+	for _, m := range r.Members {
+		upstream := 0
+		for _, key := range m.After {
+			upstream = max(upstream, latest[key])
+		}
+		if at := max(upstream, m.AppliedAt); at > 0 {
+			latest[m.Key] = at
+		}
+		if upstream > m.PlannedAt && !r.isSpared(m) {
+			steps.outdated[m.Key] = true
+		}
+	}
+	return steps
+}
+
+func (s remoteSteps) of(m *Member) rollout.Step {
+	switch {
+	case m.Linked || m.IsSkipped():
+		return rollout.Skip
+	case m.awaitsRelease():
+		return rollout.ReplanSaved
+	}
+	return rollout.StepFacts{Plan: m.planKind(), Outdated: s.outdated[m.Key], Replan: s.replan && !m.Replanned}.NextStep()
+}
+
+// Needed returns the stacks that an apply of the selected ones depends on: those and their
+// predecessors, unless they are skipped. A nil selection needs all stacks.
+func (members Members) Needed(selected []string) []*Member {
+	return slices.DeleteFunc(members.withPredecessors(selected), (*Member).IsSkipped)
+}
+
+func (members Members) withPredecessors(selected []string) []*Member {
+	if selected == nil {
+		return members.ownMembers()
+	}
+	needed := members.dependenciesOf(selected)
+	for _, key := range selected {
+		needed[key] = true
+	}
+	return slices.DeleteFunc(members.ownMembers(), func(m *Member) bool { return !needed[m.Key] })
+}
+
+// applySchedule orders members, which are sorted by wave. A queue uses keys only as names.
+func applySchedule(members []*Member) rollout.Schedule {
+	dependents := map[stack.Key][]stack.Key{}
+	s := rollout.Schedule{OnFailure: rollout.StopAll, Blocks: func(k stack.Key) []stack.Key { return dependents[k] }}
+	for _, m := range members {
+		k := stack.Key{Path: m.Key}
+		s.Waves = append(s.Waves, []stack.Key{k})
+		for _, key := range m.predecessors() {
+			dependents[stack.Key{Path: key}] = append(dependents[stack.Key{Path: key}], k)
+		}
+	}
+	return s
+}
+
+// dueStacks replays the stored statuses on a [rollout.Queue]. It returns the stacks of the apply
+// in progress that can take their next step, and counts those that are running.
+func (r *Rollout) dueStacks(steps remoteSteps) (due []*Member, running int) {
+	if r.Selected == nil {
+		return nil, 0
+	}
+	needed := r.Members.withPredecessors(r.Selected) // a skipped stack still passes the order on
+	queue := rollout.NewQueue(applySchedule(needed))
+	awaited := r.awaitedReaders()
+	byKey := map[string]*Member{}
+	for _, m := range needed {
+		byKey[m.Key] = m
+		if m.IsSkipped() {
+			continue
+		}
+		if m.isRunning() {
+			running++
+		} else if m.hasFailed() {
+			queue.Finish(stack.Key{Path: m.Key}, api.StackFailed)
+		}
+	}
+	for action, ok := queue.Next(); ok && !action.Skip && !r.Stale; action, ok = queue.Next() {
+		switch m := byKey[action.Stack.Path]; {
+		case m.IsSkipped():
+			queue.Finish(action.Stack, api.StackUnchanged)
+		case m.awaitsRelease() && !r.Members.mayRelease(m): // a destination of the moved objects may depend on this stack
+			queue.Finish(action.Stack, m.Status)
+		case !m.Status.Good(), len(awaited[m.Key]) > 0: // its dependents wait
+		case steps.of(m) != rollout.Skip && slices.Contains(r.Selected, m.Key):
+			due = append(due, m)
+		default:
+			queue.Finish(action.Stack, m.Status)
+		}
+	}
+	return due, running
+}
+
+// NextApplies returns the stacks to plan again and to apply, once their dependencies are done.
+// Nothing starts after a failure, or after a replan has exceeded its preview.
+func (r *Rollout) NextApplies() (replan, apply []*Member) {
+	steps := r.applySteps()
+	due, running := r.dueStacks(steps)
+	for _, m := range due {
+		switch {
+		case running+len(replan)+len(apply) >= r.Rules.MaxParallel:
+			return replan, apply
+		case r.Members.sharesState(m, slices.Concat(replan, apply)):
+		case steps.of(m) == rollout.ApplySaved:
+			apply = append(apply, m)
+		default:
+			replan = append(replan, m)
+		}
+	}
+	return replan, apply
+}
+
+// Unapplied returns the keys of the stacks that an apply would act on.
+func (r *Rollout) Unapplied() []string {
+	steps := r.applySteps()
+	return r.Members.matchingKeys(func(m *Member) bool { return steps.of(m) != rollout.Skip })
+}
+
+// Settle ends an apply that has nothing left to do, and derives the rollout's status.
+func (r *Rollout) Settle() {
+	if due, running := r.dueStacks(r.applySteps()); len(due)+running == 0 {
+		r.Selected = nil
+	}
+	failsRollout := func(m *Member) bool { return m.hasFailed() && !m.IsSkipped() }
+	switch {
+	case r.Retired():
+	case r.Selected != nil || len(r.Keys(api.StackApplying)) > 0:
+		r.Status = v1.RolloutApplying
+	case len(r.Members.activeKeys(v1.StackPending, v1.StackPlanning)) > 0:
+		r.Status = v1.RolloutPlanning
+	case r.Error != "" || r.breaksPolicies() || slices.ContainsFunc(r.Members, failsRollout):
+		r.Status = v1.RolloutFailed
+	case r.Applies > 0 && len(r.Unapplied()) == 0:
+		r.Status = v1.RolloutApplied
+	default:
+		r.Status = v1.RolloutPlanned
+	}
+	r.Cost = r.Members.totalCost()
+	r.Blockers = r.listWaits()
+	if r.Appliable() && !r.Stale && !r.Busy() {
+		r.Blockers = slices.Concat(r.StackRefusals(), r.ReaderRefusals(r.Members.ApplicableKeys(), nil), r.operationBlockers(), r.Members.skipBlockers())
+		if r.needsReview() {
+			r.Blockers = slices.Concat(r.Reviews, r.Blockers)
+		}
+	}
+	r.Verdict, r.NextStep = r.decideVerdict()
+	if r.PlanOnly && r.Kind == v1.RolloutPullRequest && !r.Busy() {
+		r.NextStep = "Assize only plans this repository. Use your other tool to apply it."
+	}
+	if len(r.ChangesRequestedBy) > 0 && !r.Retired() {
+		r.Verdict += "; changes requested"
+	}
+	if skipped := r.Members.SkippedKeys(); len(skipped) > 0 {
+		r.Verdict += "; " + countStacks(skipped) + " skipped"
+	}
+}
+
+// needsReview reports whether the review layer holds back an apply, or the merge of a change that needs none.
+func (r *Rollout) needsReview() bool {
+	if len(r.Unapplied()) > 0 || r.Repair || r.proposesPolicies() {
+		return true
+	}
+	return !r.isMerged() && len(r.Members.SkippedKeys())+len(r.Lowered) > 0
+}
+
+// sharesState reports whether a running or starting stack has the same state as m. Such
+// stacks go one at a time, so the later plan is refused as stale even without a state lock.
+func (members Members) sharesState(m *Member, starting []*Member) bool {
+	return m.State.ID != "" && slices.ContainsFunc(members, func(other *Member) bool {
+		sameState := other != m && other.State.Address() == m.State.Address()
+		return sameState && (other.isRunning() || slices.Contains(starting, other))
+	})
+}
+
+// IsReplan reports whether a stack's next plan is part of an apply.
+func (r *Rollout) IsReplan(m *Member) bool { return !m.Is(v1.StackPending) && r.Selected != nil }
+
+// StartPlan gives a stack a new run.
+func (r *Rollout) StartPlan(m *Member, id, url string, started time.Time) {
+	m.PlanStarted = started
+	m.Offered = nil
+	m.Kept = nil
+	m.Reviewed = m.Run
+	m.Replanned = r.IsReplan(m)
+	m.WasDeferred = m.Is(api.StackDeferred)
+	if m.WasDeferred {
+		m.Reviewed = ""
+	}
+	m.PlannedAt = r.Applies
+	m.Plans = m.Plans + 1
+
+	m.Run = id
+	m.RunURL = url
+	m.Status = v1.StackPlanning
+	m.Events = 0
+	m.RunBlockers = nil
+	m.Error = ""
+	m.Diagnostics = nil
+	m.DiagnosticsOmitted = 0
+	m.Apply = nil
+	m.SkipReason = ""
+	m.Cost = nil
+	m.Sections = nil
+	m.Within = nil
+	m.Spent = false
+	m.Spared = false
+}

@@ -1,0 +1,36 @@
+package hosted
+
+import (
+	"slices"
+
+	"github.com/assize-iac/assize/internal/support/problem"
+)
+
+// The codes of refusals.
+const (
+	ApprovalsMissing problem.NoticeCode = "approvals_missing"
+	ChecksPending    problem.NoticeCode = "checks_pending"
+	PlansPending     problem.NoticeCode = "plans_pending"
+	StackLocked      problem.NoticeCode = "stack_locked"
+	RunsPaused       problem.NoticeCode = "runs_paused"
+	RunQueued        problem.NoticeCode = "run_queued"
+	SandboxesBusy    problem.NoticeCode = "sandboxes_busy"
+)
+
+// Warn adds a warning, unless r has one with the same code and subject.
+func (r *Rollout) Warn(n problem.Notice) {
+	if n.Code == "" || !r.Warns(n.Code, n.Subject) {
+		r.Warnings = append(r.Warnings, n.Message)
+		r.Notices = append(r.Notices, n)
+	}
+}
+
+// Warns reports whether r has a warning with the code and subject.
+func (r *Rollout) Warns(code problem.NoticeCode, subject string) bool {
+	return slices.ContainsFunc(r.Notices, func(n problem.Notice) bool { return n.Code == code && n.Subject == subject })
+}
+
+// Retract removes the warning with the code and subject.
+func (r *Rollout) Retract(code problem.NoticeCode, subject string) {
+	r.Warnings, r.Notices = problem.Retract(r.Warnings, r.Notices, func(n problem.Notice) bool { return n.Code == code && n.Subject == subject })
+}

@@ -1,0 +1,145 @@
+package hosted
+
+import (
+	"cmp"
+	"slices"
+
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
+)
+
+// Destroys reports whether the stack's plan is a destroy plan.
+func (m *Member) Destroys() bool { return m.Operation != nil && m.Operation.Destroy }
+
+// Targeted reports whether the stack's plan leaves out part of its configuration.
+func (m *Member) Targeted() bool { return m.Operation != nil && len(m.Operation.Targets) > 0 }
+
+// operationBlockers returns the reasons why the commit would not describe the
+// infrastructure even after its plans were applied. They block the merge, not the apply.
+func (r *Rollout) operationBlockers() []problem.Notice {
+	if r.Kind == v1.RolloutPush || (len(r.Unapplied()) > 0 && !r.Rules.OnMerge) {
+		return nil
+	}
+	var out refusals
+	out.addForStacks(r.Members.matchingKeys((*Member).Targeted), LayerPlan, "-target may hide further changes in", "comment `assize plan` to plan without it")
+	if r.Kind == v1.RolloutPullRequest && !r.PullRequest.Merged {
+		out.addForStacks(r.Members.matchingKeys(func(m *Member) bool { return m.Incomplete && m.NewOptions && !m.Targeted() }), LayerPlan,
+			"this pull request's own settings leave changes out of the plan of",
+			"remove -target, -exclude, -refresh-only and -destroy from them; to keep an option, merge it first in a pull request that changes nothing else")
+	}
+	out.addForStacks(r.Members.matchingKeys(func(m *Member) bool { return m.Destroys() && !m.Targeted() && m.Operation.BaseCommit == "" }), LayerPlan,
+		"the next apply would undo the destroy of", "delete the stack in this pull request, or comment `assize plan` to keep it")
+	return out
+}
+
+// staleLockAdvice gives the way out after a run has failed to get its backend's lock.
+func (r *Rollout) staleLockAdvice() string {
+	locked := r.Members.matchingKeys(func(m *Member) bool {
+		return slices.ContainsFunc(m.Diagnostics, diagnostic.IsLockConflict)
+	})
+	if len(locked) == 0 || !r.Appliable() {
+		return ""
+	}
+	if r.Kind == v1.RolloutPush {
+		return " If the state lock's holder has ended, open a pull request and comment `assize plan STACK`, then `assize force-unlock STACK LOCK_ID`."
+	}
+	return " If the state lock's holder has ended, release it: `assize force-unlock STACK LOCK_ID`."
+}
+
+// operationRefusals treats an operation's requester as one of the change's authors.
+func (r *Rollout) operationRefusals(login string, selected []string) []problem.Notice {
+	if !r.NeedsFourEyes() {
+		return nil
+	}
+	var out refusals
+	out.addForStacks(r.Members.matchingKeys(func(m *Member) bool {
+		return m.Operation != nil && m.Operation.HasRequester(login) && slices.Contains(selected, m.Key)
+	}), LayerRequester, "apply.four_eyes forbids applying your own operation on", "ask someone else to apply")
+	return out
+}
+
+// OrderDestroys reverses every dependency of or on a destroyed stack, and numbers the waves
+// again. A stack is then destroyed after its dependents have let go of it, and before the
+// stacks that it reads have changed, unless that would close a cycle.
+func (r *Rollout) OrderDestroys() {
+	type edge struct{ dependent, dependency *Member }
+	var first, second []edge
+	follows := map[string][]string{}
+	for _, m := range r.Members {
+		var kept []string
+		for _, key := range m.After {
+			switch dependency := r.Member(key); {
+			case dependency == nil:
+			case dependency.Destroys():
+				first = append(first, edge{m, dependency})
+			case m.Destroys():
+				second = append(second, edge{m, dependency})
+			default:
+				kept = append(kept, key)
+			}
+		}
+		m.After = kept
+		follows[m.Key] = m.Follows
+		m.Follows = nil
+		m.Reads = slices.DeleteFunc(m.Reads, func(key string) bool { return m.Destroys() || (r.Member(key) != nil && r.Member(key).Destroys()) })
+	}
+	for _, e := range slices.Concat(first, second) {
+		if !r.Members.waitsFor(e.dependent, e.dependency.Key, map[string]bool{}) {
+			e.dependency.After = append(e.dependency.After, e.dependent.Key)
+		}
+	}
+	r.Members.reverseDestroyedOrder(follows)
+
+	waves := map[string]int{}
+	for _, m := range r.Members {
+		slices.Sort(m.After)
+		m.Wave = r.Members.waveOf(m, waves)
+	}
+	slices.SortFunc(r.Members, func(a, b *Member) int { return cmp.Or(cmp.Compare(a.Wave, b.Wave), cmp.Compare(a.Key, b.Key)) })
+}
+
+// reverseDestroyedOrder adds the order of after settings where no dependency opposes it. Between
+// two destroyed stacks it is reversed.
+func (members Members) reverseDestroyedOrder(follows map[string][]string) {
+	for _, m := range members {
+		for _, key := range follows[m.Key] {
+			earlier := members.Find(key)
+			later := m
+			if earlier != nil && earlier.Destroys() && later.Destroys() {
+				earlier, later = later, earlier
+			}
+			if earlier != nil && !members.waitsFor(earlier, later.Key, map[string]bool{}) {
+				later.Follows = append(later.Follows, earlier.Key)
+			}
+		}
+	}
+}
+
+func (members Members) waitsFor(m *Member, key string, seen map[string]bool) bool {
+	if seen[m.Key] {
+		return false
+	}
+	seen[m.Key] = true
+	return m.Key == key || slices.ContainsFunc(m.predecessors(), func(next string) bool { return members.waitsFor(members.Find(next), key, seen) })
+}
+
+func (members Members) waveOf(m *Member, known map[string]int) int {
+	wave, ok := known[m.Key]
+	if ok {
+		return wave
+	}
+	for _, key := range m.predecessors() {
+		wave = max(wave, members.waveOf(members.Find(key), known)+1)
+	}
+	known[m.Key] = wave
+	return wave
+}
+
+// overrideHint names the comment that can lift one of a run's blockers, if there is one.
+func overrideHint(b problem.Notice) string {
+	if b.What != "override" {
+		return ""
+	}
+	return "or comment on the pull request: `assize override STACK --reason TEXT`"
+}

@@ -1,0 +1,148 @@
+package hosted
+
+import (
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/rollout/require"
+	"github.com/assize-iac/assize/internal/support/problem"
+)
+
+// A MergedReview holds the review data that a merged pull request contributes to the gate of the
+// default branch, for the stacks that nothing else has changed since.
+type MergedReview struct {
+	// PullRequest is empty after a direct push. Its Merged is unset, because the hints
+	// for a merged pull request do not help on a branch.
+	PullRequest v1.PullRequest
+
+	Pushers   []string
+	Approvers Approvers
+	Voided    []string // the users whose approval does not cover a plan
+	Checks    []v1.NamedCheck
+	Status    *forge.MergeStatus // nil if unknown
+	Keys      []string
+}
+
+const catchUpHint = "open a pull request, comment `assize plan STACK` and apply that"
+
+// PushRefusals returns the requester and review layers for an apply of the default branch. Without a
+// requester, it returns the refusals that apply to every requester.
+func (r *Rollout) PushRefusals(people require.People, requester *PushRequest, selected []string, merged []MergedReview) []problem.Notice {
+	left := r.Members.matchingKeys(func(m *Member) bool {
+		return slices.Contains(selected, m.Key) && !m.Is(api.StackUnchanged, api.StackApplied)
+	})
+	var out refusals
+	for _, review := range append(slices.Clone(merged), MergedReview{Keys: slices.Clone(left)}) {
+		part := *r
+		part.Rules.Root.FourEyes = r.NeedsFourEyes() // a stack of another part may require it
+		part.Pushers = review.Pushers
+		part.Voided = review.Voided
+		part.PullRequest = &review.PullRequest
+		part.Checks = review.Checks
+		part.Members = slices.DeleteFunc(slices.Clone(r.Members), func(m *Member) bool {
+			return !slices.Contains(left, m.Key) || !slices.Contains(review.Keys, m.Key)
+		})
+		if len(part.Members) == 0 {
+			continue
+		}
+		left = slices.DeleteFunc(left, func(key string) bool { return part.Member(key) != nil })
+		needsPullRequest := review.Status == nil && len(part.Members.listNeedingStatus()) == len(part.Members)
+		for _, refusal := range slices.Concat(part.pushRequesterRefusals(people, requester), part.pushReviewRefusals(people, requester, review),
+			part.pushStatusRefusals(review.Status)) {
+			if needsPullRequest && refusal.Action.Verb == problem.ApproveRollout {
+				refusal = refusal.WithHint(catchUpHint)
+			}
+			if !slices.Contains(problem.Refusals(out), refusal.Refusal()) {
+				out = append(out, refusal)
+			}
+		}
+		for _, c := range review.Checks {
+			if c.Status == "fail" && part.Member(c.Key) != nil {
+				out = append(out, failedCheck(c).WithHint("report it again for the merged pull request"))
+			}
+		}
+	}
+	return out
+}
+
+func (r *Rollout) pushRequesterRefusals(people require.People, requester *PushRequest) []problem.Notice {
+	var out refusals
+	switch {
+	case requester == nil:
+	case requester.Login != "":
+		out = r.RequesterRefusals(people, requester.Login, r.Keys())
+		if r.NeedsFourEyes() && r.PullRequest.Author == "" {
+			unknown := problem.Notice{What: LayerRequester, Summary: "apply.four_eyes cannot tell who changed"}
+			out = append(out, listStacks(unknown, r.Keys()).WithAction(r.approveAction()))
+		}
+	default: // a user of the server has no login on the forge, and may be the author
+		out.addForStacks(r.Members.matchingKeys(func(m *Member) bool { return m.Requires.Unmet(require.Evidence{}).Team }), LayerRequester, "apply.allowed_teams names teams on the forge for",
+			"comment `assize apply` on the merged pull request, or "+catchUpHint)
+		if r.NeedsFourEyes() && len(r.serverApprovers(requester)) == 0 {
+			out = append(out, problem.Notice{What: LayerRequester, Message: "apply.four_eyes needs the approval of another user"}.WithAction(r.approveAction()))
+		}
+	}
+	return out
+}
+
+// pushReviewRefusals accepts enough approvals on the forge or enough on the server. They are
+// not added up, because one person can have both accounts.
+func (r *Rollout) pushReviewRefusals(people require.People, requester *PushRequest, review MergedReview) []problem.Notice {
+	onForge := r.ReviewRefusals(people, review.Approvers, nil)
+	approvers := r.serverApprovers(requester)
+	onServer := r.ReviewRefusals(nil, Approvers{OfHead: approvers}, nil)
+	if len(onForge) == 0 || len(onServer) == 0 {
+		return nil
+	}
+	out := onForge
+	if len(approvers) > len(review.Approvers.Of(r.Members[0].Key)) {
+		out = onServer
+	}
+	// Users of the server can add approvals, but they own no code and meet no other requirement.
+	needsPullRequest := r.Members.combineRequirements(nil).CodeOwner ||
+		slices.ContainsFunc(out, func(n problem.Notice) bool { return n.Code != ApprovalsMissing })
+	for i := range out {
+		if needsPullRequest {
+			out[i] = out[i].WithHint(catchUpHint)
+		} else {
+			out[i] = out[i].WithAction(r.approveAction())
+		}
+	}
+	return out
+}
+
+// pushStatusRefusals applies require_checks and require_mergeable, which only a pull request can meet.
+func (r *Rollout) pushStatusRefusals(status *forge.MergeStatus) (out refusals) {
+	if status == nil {
+		out.addForStacks(r.Members.listNeedingStatus(), LayerReview,
+			"no pull request shows the required checks and branch protection of", catchUpHint)
+		return out
+	}
+	out = r.MergeStatusRefusals(*status, nil)
+	for i := range out {
+		out[i].Hint += ", or " + catchUpHint
+	}
+	return out
+}
+
+// listNeedingStatus returns the keys of the stacks whose requirements only a pull request can meet.
+func (members Members) listNeedingStatus() []string {
+	return members.matchingKeys(func(m *Member) bool { return m.Requires.Unmet(require.Evidence{}).NoStatus })
+}
+
+// serverApprovers omits the requester: the author of a push is unknown, so one person more than
+// the required approvals takes part. A commenter or a shared token could be any of them.
+func (r *Rollout) serverApprovers(requester *PushRequest) (names []string) {
+	for _, a := range r.Approvers {
+		if requester == nil || (requester.User.ID != "" && requester.User.ID != a.ID) {
+			names = append(names, "user "+a.ID) // no login has a space
+		}
+	}
+	return names
+}
+
+func (r *Rollout) approveAction() problem.Action {
+	return problem.ApproveRollout.For(r.ID).Between("have other users run `", "`, then run `assize rollout apply` with a user token")
+}

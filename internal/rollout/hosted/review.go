@@ -1,0 +1,227 @@
+package hosted
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/rollout/require"
+	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/support/problem"
+)
+
+// reopenHint is the way out when all members of a small team have pushed.
+const reopenHint = "or have its author open a new pull request with these commits"
+
+// explainPushers completes the hint for a missing approval.
+func (r *Rollout) explainPushers() string {
+	if len(r.Pushers) == 0 {
+		return ""
+	}
+	return ", " + reopenHint + "; apply.four_eyes ignores the approvals of those who pushed: " + stack.Abbreviate(r.Pushers, 5)
+}
+
+// RequesterRefusals is the gate's requester layer: login must be allowed to apply the selected stacks.
+func (r *Rollout) RequesterRefusals(people require.People, login string, selected []string) []problem.Notice {
+	var out refusals
+	if login == "" || !people.CanPush(login) {
+		out.add(LayerRequester, "ask a maintainer to apply", "%q has no write access", login)
+		return out
+	}
+	switch {
+	case r.NeedsFourEyes() && strings.EqualFold(login, r.PullRequest.Author):
+		out.add(LayerRequester, "ask someone else to apply", "apply.four_eyes forbids applying your own pull request")
+	case r.NeedsFourEyes() && slices.ContainsFunc(r.Pushers, func(pusher string) bool { return strings.EqualFold(pusher, login) }):
+		out.add(LayerRequester, "ask someone else to apply, "+reopenHint, "apply.four_eyes forbids applying a pull request that you have pushed to")
+	default:
+		out = append(out, r.operationRefusals(login, selected)...)
+	}
+	out.addForStacks(r.Members.matchingKeys(func(m *Member) bool {
+		return slices.Contains(selected, m.Key) && m.Requires.Unmet(require.Evidence{People: people, Requester: login}).Team
+	}), LayerRequester, login+" is not in apply.allowed_teams of", "ask a member of those teams to apply")
+	return out
+}
+
+// Approvers are the users whose approvals count.
+type Approvers struct {
+	OfHead  []string            // for a change without stacks, and for a stack that ByStack lacks
+	ByStack map[string][]string // by key
+}
+
+// Of returns the approvers of one stack.
+func (a Approvers) Of(key string) []string {
+	if logins, found := a.ByStack[key]; found {
+		return logins
+	}
+	return a.OfHead
+}
+
+// filter returns the approvers that keep accepts.
+func (a Approvers) filter(keep func(login string) bool) Approvers {
+	narrow := func(logins []string) []string {
+		return slices.DeleteFunc(slices.Clone(logins), func(login string) bool { return !keep(login) })
+	}
+	kept := Approvers{OfHead: narrow(a.OfHead), ByStack: map[string][]string{}}
+	for key, logins := range a.ByStack {
+		kept.ByStack[key] = narrow(logins)
+	}
+	return kept
+}
+
+// HasApproval reports whether each selected stack has an approver. If no stack is selected, the head needs one.
+func (members Members) HasApproval(a Approvers, selected []string) bool {
+	keys := members.matchingKeys(func(m *Member) bool { return m.selectedBy(selected) })
+	if len(keys) == 0 {
+		return len(a.OfHead) > 0
+	}
+	return !slices.ContainsFunc(keys, func(key string) bool { return len(a.Of(key)) == 0 })
+}
+
+// Objectors returns the users with write access whose latest decision requests changes. A push does not end that.
+func Objectors(people require.People, reviews []forge.Review) (logins []string) {
+	seen := map[string]bool{}
+	for _, review := range slices.Backward(forge.Decisions(reviews)) {
+		login := strings.ToLower(review.Author)
+		stands := review.Standing || !seen[login]
+		if stands && review.State == forge.ChangesRequested {
+			logins = append(logins, review.Author)
+		}
+		seen[login] = true
+	}
+	return slices.DeleteFunc(rollout.Union(logins, nil), func(login string) bool { return !people.CanPush(login) })
+}
+
+// PullRequestRefusals begins the gate's review layer: the pull request must be in a state to be applied.
+func (r *Rollout) PullRequestRefusals(pr forge.PullRequest, defaultBranch string) []problem.Notice {
+	var out refusals
+	switch base := r.BaseBranch(defaultBranch); {
+	case pr.Base != base:
+		out.add(LayerReview, "change its base branch", "the pull request does not target %s", base)
+	case pr.Merged && r.Rules.OnMerge: // allowed here; ReviewRefusals still checks the approvals
+	case !pr.Open:
+		out.add(LayerReview, "open a pull request", "the pull request is closed")
+	case pr.Draft:
+		out.add(LayerReview, "mark it as ready for review", "the pull request is a draft")
+	case r.Error != "": // the rollout's error names any conflicts
+	case pr.Mergeable != nil && !*pr.Mergeable:
+		out.add(LayerReview, "resolve any conflicts", "the pull request has conflicts, or is still being checked for them")
+	}
+	return out
+}
+
+// ReviewRefusals compares the approvals with the requirements of the selected stacks, or of all for nil.
+func (r *Rollout) ReviewRefusals(people require.People, approvers Approvers, selected []string) []problem.Notice {
+	unmet := shortfalls{}
+	for _, m := range r.Members {
+		if m.selectedBy(selected) {
+			unmet[m] = m.Requires.Unmet(require.Evidence{People: people, Approvers: approvers.Of(m.Key)})
+		}
+	}
+
+	var out refusals
+	elsewhere := r.Members.matchingKeys(func(m *Member) bool { return m.selectedBy(selected) && m.AppliedFrom != r.EnvBranch.Name })
+	out.addForStacks(elsewhere, LayerReview, "another branch applies", "open a pull request into the branch that assize.yaml lists for them")
+	return slices.Concat(out, r.approvalRefusals(approvers, unmet, selected), r.ownerRefusals(unmet))
+}
+
+// shortfalls has an entry for each selected stack.
+type shortfalls map[*Member]require.Shortfall
+
+func (r *Rollout) ownerRefusals(unmet shortfalls) (out refusals) {
+	var lines, missing []string
+	for _, shortfall := range unmet {
+		if shortfall.InvalidLine != "" {
+			lines = append(lines, shortfall.InvalidLine)
+		}
+		for _, list := range shortfall.Owners {
+			missing = append(missing, describeOwners(forge.SplitQuorum(list)))
+		}
+	}
+
+	correctLine := "correct it on the default branch"
+	if r.isMerged() { // a merged pull request keeps the requirements that it had at the merge
+		correctLine += ", then " + catchUpHint
+	}
+	for _, line := range rollout.Union(lines, nil) {
+		covered := r.Members.matchingKeys(func(m *Member) bool { return unmet[m].InvalidLine == line })
+		out.addForStacks(covered, LayerReview, line+" is invalid, so the owners are unknown for", correctLine)
+	}
+
+	unowned := r.Members.matchingKeys(func(m *Member) bool { return unmet[m].NoOwner })
+	out.addForStacks(unowned, LayerReview, "no code owner is defined for", "add one to CODEOWNERS on the default branch")
+
+	unapproved := r.Members.matchingKeys(func(m *Member) bool { return len(unmet[m].Owners) > 0 })
+	out.addForStacks(unapproved, LayerReview, "a code owner must approve", r.ownerReviewHint(joinOwners(missing)))
+	return out
+}
+
+func joinOwners(lists []string) string {
+	return strings.ReplaceAll(stack.Abbreviate(rollout.Union(lists, nil), 5), ", ", ", and also ")
+}
+
+// describeOwners leaves out the @ of GitLab's names, with which a comment would notify them.
+func describeOwners(needed int, owners []string) string {
+	names := make([]string, len(owners))
+	for i, owner := range owners {
+		names[i] = strings.TrimPrefix(strings.Replace(owner, "@@", "the role ", 1), "@")
+	}
+	return strings.Join(forge.WithQuorum(needed, []string{strings.Join(names, " or ")}), " ")
+}
+
+// approvalRefusals reports on the selected stacks that lack the most approvals.
+// For a pull request, it names them unless all lack as many.
+func (r *Rollout) approvalRefusals(approvers Approvers, unmet shortfalls, selected []string) refusals {
+	untouched := r.untouchedStacks(selected)
+	byMissing := map[int][]string{}
+	missing := 0
+	for _, m := range r.Members {
+		if shortfall, isSelected := unmet[m]; isSelected && !untouched[m.Key] {
+			byMissing[shortfall.Approvals] = append(byMissing[shortfall.Approvals], m.Key)
+			missing = max(missing, shortfall.Approvals)
+		}
+	}
+	if len(byMissing) == 0 {
+		missing = r.Rules.Root.Unmet(require.Evidence{Approvers: approvers.OfHead}).Approvals
+	}
+	if missing == 0 {
+		return nil
+	}
+
+	have := len(approvers.Of(cmp.Or(byMissing[missing]...)))
+	message := fmt.Sprintf("these plans need %s and have %d", problem.Count(have+missing, "approval", "approvals"), have)
+	if len(byMissing) > 1 || (len(byMissing) == 1 && r.Kind == v1.RolloutPush) {
+		message += ": " + stack.Abbreviate(byMissing[missing], 5)
+	}
+	if len(r.Voided) > 0 {
+		message += "; the plans or operations have changed since the approval by " + stack.Abbreviate(r.Voided, 5)
+	}
+	return []problem.Notice{{Code: ApprovalsMissing, What: LayerReview, Message: message, Hint: r.ReviewHint()}}
+}
+
+// untouchedStacks returns the stacks whose approvals an apply of the other selected ones does
+// not need: they have no changes, and no dependency can cause any. A change to settings can
+// lower the requirements, so it needs those approvals regardless.
+func (r *Rollout) untouchedStacks(selected []string) map[string]bool {
+	steps := r.applySteps()
+	changing := map[string]bool{}
+	untouched := map[string]bool{}
+	for _, m := range r.Members {
+		changing[m.Key] = steps.of(m) != rollout.Skip || !m.Is(api.StackUnchanged, api.StackApplied) ||
+			slices.ContainsFunc(m.After, func(key string) bool { return changing[key] })
+		_, lowered := r.Lowered[m.Key]
+		reconfigured := lowered || slices.Contains(m.Reasons, api.ReasonSettings)
+		moves := m.MovedFrom != "" || m.LeavesState
+		if !reconfigured && !moves {
+			untouched[m.Key] = m.Is(api.StackUnchanged) && !changing[m.Key]
+		}
+	}
+	if r.PolicyChange != nil || !slices.ContainsFunc(r.Members, func(m *Member) bool { return m.selectedBy(selected) && !m.Is(api.StackUnchanged) }) {
+		return nil
+	}
+	return untouched
+}

@@ -1,0 +1,81 @@
+package hosted
+
+import (
+	"cmp"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/support/problem"
+)
+
+// IsSkipped reports whether the pull request leaves the stack unapplied (docs/reference/pull-requests.md#skip-a-stack).
+// It is still planned, and still needs its approvals.
+func (m *Member) IsSkipped() bool { return m.Skip != nil }
+
+// SkippedKeys returns the keys of the stacks that the pull request skips.
+func (members Members) SkippedKeys() []string { return members.matchingKeys((*Member).IsSkipped) }
+
+// ApplicableKeys returns the keys that an apply can select.
+func (members Members) ApplicableKeys() []string {
+	return members.matchingKeys(func(m *Member) bool { return !m.Linked && !m.IsSkipped() })
+}
+
+// activeKeys is [Members.Keys] without the skipped stacks.
+func (members Members) activeKeys(statuses ...api.StackStatus) []string {
+	return members.matchingKeys(func(m *Member) bool { return m.Is(statuses...) && !m.IsSkipped() })
+}
+
+// WithDependents returns keys and the stacks that cannot be applied without them.
+func (members Members) WithDependents(keys []string) []string {
+	reached := map[string]bool{}
+	return members.matchingKeys(func(m *Member) bool {
+		reached[m.Key] = slices.Contains(keys, m.Key) || slices.ContainsFunc(m.After, func(key string) bool { return reached[key] })
+		return reached[m.Key]
+	})
+}
+
+// SetSkips skips the stacks that have an entry, and their dependents.
+func (members Members) SetSkips(skips map[string]v1.StackSkip) {
+	marked := map[string]v1.StackSkip{}
+	for _, m := range members.ownMembers() {
+		skip, found := skips[m.Key]
+		for _, key := range m.After {
+			if inherited, ok := marked[key]; ok && !found {
+				skip = inherited
+				found = true
+				skip.Via = cmp.Or(skip.Via, key)
+			}
+		}
+
+		m.Skip = nil
+		if found {
+			m.Skip = &skip
+			marked[m.Key] = skip
+		}
+	}
+}
+
+// SkipRefusals returns the reasons why stacks cannot wait until after the merge.
+func (members Members) SkipRefusals(keys []string, hint string) []problem.Notice {
+	var out refusals
+	out.addForStacks(members.matchingKeys(func(m *Member) bool {
+		special := m.Operation != nil || m.MovedFrom != ""
+		unknown := m.Unreadable || m.Is(v1.StackUncertain)
+		return slices.Contains(keys, m.Key) && (special || unknown)
+	}), LayerPlan, "an operation, a rename, invalid syntax or an interrupted apply rules out skipping", hint)
+	return out
+}
+
+// skipBlockers covers the stacks that have changed since they were skipped.
+func (members Members) skipBlockers() []problem.Notice {
+	return members.SkipRefusals(members.SkippedKeys(), "to withdraw the skip, comment `assize reset`")
+}
+
+// ResumeAdvice says how to apply the skipped stacks, if there are any.
+func (members Members) ResumeAdvice() string {
+	if len(members.SkippedKeys()) == 0 {
+		return ""
+	}
+	return "To apply the skipped stacks, comment `assize reset`, review their plans, then comment `assize apply`."
+}

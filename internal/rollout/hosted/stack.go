@@ -1,0 +1,27 @@
+package hosted
+
+import (
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/stack"
+)
+
+// A ServerStack is a stack of a repository with its pull request lock.
+type ServerStack struct {
+	v1.RepositoryStack
+	Applied bool // the lock's holder has applied the stack
+	Unlocks int
+
+	// Unmerged is by pull request. It outlasts the lock, until the merge or another complete apply.
+	Unmerged map[int]run.UnmergedApply
+
+	State stack.State // see [Identity]
+}
+
+// A RunProgress is the progress of one run in a rollout.
+type RunProgress struct {
+	ID, Stack string
+	Stage     run.Stage
+	Events    int
+	Released  bool
+}

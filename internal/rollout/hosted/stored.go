@@ -1,0 +1,95 @@
+package hosted
+
+import (
+	"encoding/json"
+
+	"github.com/assize-iac/assize/internal/rollout/require"
+)
+
+// Older releases store a stack's requirements under several keys of the stack and of its rollout. This file reads
+// those keys, and writes them for the older replicas of a rolling upgrade.
+
+type plainMember Member // without its methods
+
+type storedMember struct {
+	*plainMember
+	Teams    []string   `json:"teams"`
+	Owners   [][]string `json:"owners"`
+	Requires struct {
+		require.Set
+		Approvals *int   `json:"approvals"` // nil if only the rollout has the count
+		Branch    string `json:"branch,omitempty"`
+		Secrets   bool   `json:"secrets,omitempty"`
+	} `json:"requires"`
+}
+
+// MarshalJSON returns the stored form of m.
+func (m *Member) MarshalJSON() ([]byte, error) {
+	stored := storedMember{plainMember: (*plainMember)(m), Teams: m.Requires.Teams, Owners: m.Requires.Owners}
+	stored.Requires.Set = m.Requires
+	stored.Requires.Teams = nil
+	stored.Requires.Owners = nil
+	stored.Requires.Approvals = &m.Requires.Approvals
+	stored.Requires.Branch = m.AppliedFrom
+	stored.Requires.Secrets = m.NeedsSecrets
+	return json.Marshal(stored)
+}
+
+// UnmarshalJSON reads the stored form, which [Rollout.DecodeLegacy] completes.
+func (m *Member) UnmarshalJSON(data []byte) error {
+	stored := storedMember{plainMember: (*plainMember)(m)}
+	if err := json.Unmarshal(data, &stored); err != nil {
+		return err
+	}
+
+	m.Requires = stored.Requires.Set
+	m.Requires.Teams = stored.Teams
+	m.Requires.Owners = stored.Owners
+	m.AppliedFrom = stored.Requires.Branch
+	m.NeedsSecrets = stored.Requires.Secrets
+	m.lacksCount = stored.Requires.Approvals == nil
+	if !m.lacksCount {
+		m.Requires.Approvals = *stored.Requires.Approvals
+	}
+	return nil
+}
+
+type plainRules Rules
+
+type storedRules struct {
+	*plainRules
+	Approvals  *int  `json:"approvals"`
+	CodeOwners *bool `json:"code_owners"`
+	FourEyes   *bool `json:"four_eyes"`
+}
+
+func (rules *Rules) asStored() *storedRules {
+	root := &rules.Root
+	return &storedRules{plainRules: (*plainRules)(rules), Approvals: &root.Approvals, CodeOwners: &root.CodeOwner, FourEyes: &root.FourEyes}
+}
+
+// MarshalJSON returns the stored form of the rules.
+func (rules Rules) MarshalJSON() ([]byte, error) { return json.Marshal(rules.asStored()) }
+
+// UnmarshalJSON reads the stored form.
+func (rules *Rules) UnmarshalJSON(data []byte) error { return json.Unmarshal(data, rules.asStored()) }
+
+// Encode returns the stored form of r.
+func (r *Rollout) Encode() ([]byte, error) {
+	stored := *r
+	stored.Typed = true
+	stored.Rules.Root.FourEyes = r.NeedsFourEyes()
+	return json.Marshal(stored)
+}
+
+// decodeRequirements gives each stack the requirements that older releases store once for the rollout.
+func (r *Rollout) decodeRequirements() {
+	root := r.Rules.Root
+	for _, m := range r.Members.ownMembers() {
+		m.Requires.CodeOwner = m.Requires.CodeOwner || root.CodeOwner
+		m.Requires.FourEyes = m.Requires.FourEyes || root.FourEyes
+		if m.lacksCount {
+			m.Requires.Approvals = root.Approvals
+		}
+	}
+}

@@ -1,0 +1,310 @@
+package hosted
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/api"
+	v1 "github.com/assize-iac/assize/api/v1"
+	"github.com/assize-iac/assize/internal/forge"
+	"github.com/assize-iac/assize/internal/rollout"
+	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/support/problem"
+)
+
+func countStacks(keys []string) string { return problem.Count(len(keys), "stack", "stacks") }
+
+// Title names the rollout in the messages of its runs.
+func (r *Rollout) Title() string {
+	if r.PullRequest != nil {
+		return fmt.Sprintf("Pull request %s#%d", r.RepositoryName, r.PullRequest.Number)
+	}
+	return fmt.Sprintf("Rollout of %s (%s)", r.RepositoryName, r.Kind)
+}
+
+// commands are the ways in which the readers of a verdict ask for plans and applies. A rollout that
+// is never applied has none.
+type commands struct{ plan, apply string }
+
+func (r *Rollout) listCommands() commands {
+	switch r.Kind {
+	case v1.RolloutPush:
+		return commands{"run `assize rollout rerun " + r.ID + "`", "run `assize rollout apply " + r.ID + "`"}
+	case v1.RolloutPullRequest:
+		c := commands{"comment `assize plan`", "comment `assize apply`"}
+		if open := !r.isMerged() && !r.Stale; open && r.Rules.OnMerge {
+			c.apply = "merge to apply them"
+			if r.NeedsFourEyes() {
+				c.apply += "; `apply.four_eyes` needs someone other than the author or a pusher to merge"
+			}
+		} else if open && r.Rules.AutoMerge != "" && len(r.ChangesRequestedBy) == 0 {
+			c.apply += " to apply and merge"
+		}
+		return c
+	}
+	return commands{}
+}
+
+// decideVerdict summarises a rollout of any kind, in words that contain no user text.
+func (r *Rollout) decideVerdict() (verdict, next string) {
+	switch {
+	case r.Status == v1.RolloutSuperseded:
+		return "Superseded", ""
+	case r.Status == v1.RolloutClosed && r.isMerged():
+		return "Merged", ""
+	case r.Status == v1.RolloutClosed:
+		return "Closed", ""
+	case r.Busy():
+		return r.busyVerdict()
+	case r.Status == v1.RolloutFailed:
+		verdict, next = r.failureVerdict()
+		if !r.Appliable() {
+			next = ""
+		}
+		return verdict, next
+	case r.Kind == v1.RolloutDrift:
+		return countStacks(r.Keys(api.StackDrifted)) + " drifted", ""
+	case len(r.Members) == 0 || (r.Appliable() && len(r.Unapplied()) == 0):
+		return r.finishedVerdict()
+	case !r.Appliable():
+		return "Changes in " + countStacks(r.Unapplied()), ""
+	}
+	return r.applyVerdict()
+}
+
+func (r *Rollout) busyVerdict() (verdict, next string) {
+	switch {
+	case problem.HasNotice(r.Blockers, StackLocked):
+		return "Waiting for a lock", "It continues when the lock below is released."
+	case problem.HasNotice(r.Blockers, RunsPaused):
+		return "Waiting for the server's operator", "It continues when runs are resumed."
+	case slices.ContainsFunc(r.Members, func(m *Member) bool { return m.Waiting != "" }):
+		return "Waiting for an agent", "Check the agent pool; the notes below give the reason."
+	case len(r.YieldsTo) > 0:
+		return "Waiting to plan again after " + HolderName(r.YieldsTo[0]),
+			"That pull request is approved for the same stacks, so this one waits for up to two minutes. To plan now, comment `assize plan`."
+	case r.onlyWaits():
+		return r.holdVerdict()
+	case r.Status == v1.RolloutPlanning:
+		return "Planning " + countStacks(r.Keys()), ""
+	case r.Selected == nil:
+		return "Stopping after the running applies", ""
+	}
+	return "Applying " + countStacks(r.Selected), ""
+}
+
+func (r *Rollout) failureVerdict() (verdict, next string) {
+	plan := r.listCommands().plan
+	retry := "Push a fix, or " + plan + " to try again."
+	if r.isMerged() {
+		retry = "Open a pull request with a fix, or " + plan + " to try again."
+	}
+
+	switch denied := r.Members.activeKeys(api.StackRefused); {
+	case r.Error != "" && r.Kind == v1.RolloutPush:
+		return "Not planned", retry
+	case len(r.Diagnostics) > 0:
+		return "Not planned", "Push a fix for the errors below."
+	case r.Error != "":
+		return "Not planned", "Resolve the blockers below."
+	case len(r.Members.activeKeys(v1.StackUncertain)) > 0:
+		return "An apply was interrupted", "Run `assize run recover` for it, then " + plan + "."
+	case len(denied) > 0 && len(denied) == len(r.Members.matchingKeys(func(m *Member) bool { return m.Is(api.StackRefused) && m.OnlyChecks })):
+		return "Checks deny " + countStacks(denied), retry + r.Members.linkedOverrideAdvice() + r.namedApplyAdvice()
+	case len(denied) > 0:
+		return "Policy denies " + countStacks(denied), retry + r.Members.linkedOverrideAdvice() + r.namedApplyAdvice()
+	case r.breaksPolicies():
+		return "The changed policies fail", retry
+	case r.Members.failedAfterApplying():
+		return "Applied " + countStacks(r.Keys(api.StackApplied, api.StackFailed)) + ", but a later step failed", "Follow the hint in the error. Then " + plan + " to continue."
+	}
+	return countStacks(r.Members.activeKeys(api.StackFailed)) + " failed", retry + r.staleLockAdvice() + r.namedApplyAdvice()
+}
+
+// failedAfterApplying reports whether stacks have failed, but only after a complete apply, as in a post-apply hook.
+func (members Members) failedAfterApplying() bool {
+	applied := members.matchingKeys(func(m *Member) bool { return m.Is(api.StackFailed) && m.Apply != nil && m.Apply.Complete })
+	return len(applied) > 0 && len(applied) == len(members.activeKeys(api.StackFailed))
+}
+
+// onlyChecksBlock reports whether every mandatory result that did not pass is that of a check.
+func onlyChecksBlock(c *api.Composition) (only bool) {
+	if c == nil {
+		return false
+	}
+	for _, result := range c.Results {
+		if result.Outcome == api.Passed || (result.Outcome == api.Failed && result.Enforcement == api.Advisory) {
+			continue
+		}
+		if result.Engine != api.Checks {
+			return false
+		}
+		only = true
+	}
+	return only
+}
+
+// namedApplyAdvice points to the stacks that a failure does not block.
+func (r *Rollout) namedApplyAdvice() string {
+	if r.Kind != v1.RolloutPullRequest || r.breaksPolicies() {
+		return ""
+	}
+	if r.Rules.OnMerge && !r.PullRequest.Merged {
+		return ""
+	}
+	steps := r.applySteps()
+	blocked := map[string]bool{}
+	for _, m := range r.Members {
+		blocked[m.Key] = (m.hasFailed() && !m.IsSkipped()) || slices.ContainsFunc(m.predecessors(), func(key string) bool { return blocked[key] })
+		if !blocked[m.Key] && steps.of(m) != rollout.Skip {
+			return " Stacks that do not depend on a failed one can be applied by name: `assize apply STACK`."
+		}
+	}
+	return ""
+}
+
+// deferralAdvice explains that more than one apply is needed.
+func (members Members) deferralAdvice() string {
+	deferred := members.activeKeys(api.StackDeferred)
+	if len(deferred) == 0 {
+		return ""
+	}
+	return " The apply stops for a review of " + problem.Count(len(deferred), "deferred stack", "deferred stacks") +
+		", which can be planned only after the dependencies are applied."
+}
+
+// onlyOutdated reports whether all that an apply has left to do is to repeat plans without changes.
+func (r *Rollout) onlyOutdated() bool {
+	todo := r.Unapplied()
+	return len(todo) > 0 && !slices.ContainsFunc(todo, func(key string) bool { return !r.Member(key).Is(api.StackUnchanged) })
+}
+
+func (r *Rollout) outdatedVerdict(apply string) (verdict, next string) {
+	verdict = countStacks(r.Unapplied()) + " must be planned again"
+	next = "A dependency was applied after the plans without changes were made. To confirm them, "
+	if len(r.Blockers) > 0 {
+		next += "resolve the blockers below, then "
+	}
+	return verdict, next + apply
+}
+
+// applyVerdict is for a rollout with stacks left to apply.
+func (r *Rollout) applyVerdict() (verdict, next string) {
+	apply := r.listCommands().apply + "." + r.Members.deferralAdvice() + r.Members.undoAdvice()
+	todo := countStacks(r.Unapplied())
+	next = "Review the plans, then " + apply
+	if len(r.Blockers) > 0 {
+		next = "Resolve the blockers below, then " + apply
+	} else if len(r.ChangesRequestedBy) > 0 {
+		next = "Read the request for changes and review the plans, then " + apply
+	}
+	if problem.HasNotice(r.Notices, rollout.MayMove) {
+		next = "Declare the move as the warning says, and push. Only to destroy the objects and create new ones, " + strings.ToLower(next[:1]) + next[1:]
+	}
+
+	switch stopped := r.Members.matchingKeys(func(m *Member) bool { return m.Difference != "" && m.Is(api.StackPlanned) && !m.IsSkipped() }); {
+	case len(stopped) > 0 && r.Member(stopped[0]).WasDeferred:
+		return "Stopped: a deferred stack needs a review", "Review its plan, then " + apply
+	case len(stopped) > 0:
+		return "Stopped: a plan exceeds its preview", "Review the difference, then " + apply
+	case r.onlyOutdated():
+		return r.outdatedVerdict(apply)
+	case r.Kind == v1.RolloutPush:
+		return "Unapplied changes in " + todo, next
+	case len(r.Blockers) == 0:
+		return "Ready to apply " + todo, next
+	case r.isMerged():
+		return "Merged with changes in " + todo + ", not ready to apply", next
+	}
+	return "Changes in " + todo + ", not ready to apply", next
+}
+
+// finishedVerdict is for a rollout with nothing left to apply.
+func (r *Rollout) finishedVerdict() (verdict, next string) {
+	const resolve = "Resolve the blockers below."
+	switch blocked := r.Kind == v1.RolloutPullRequest && len(r.Blockers) > 0; {
+	case blocked && r.Repair:
+		return "Repairs the default branch, not ready to merge", resolve
+	case blocked && len(r.Members) == 0:
+		return "Changes settings or policies, not ready to merge", resolve
+	case blocked:
+		return "Not ready to merge", resolve
+	case r.Status == v1.RolloutApplied:
+		return "Applied " + countStacks(r.Keys(api.StackApplied)) + r.describeEarlierApplies(), r.mergeAdvice()
+	case r.Kind == v1.RolloutPush && len(r.Removed) > 0:
+		return "Nothing to apply; removed stacks keep their resources", ""
+	case r.Kind == v1.RolloutPush:
+		return "Nothing to apply", ""
+	case r.Repair && r.mergeAdvice() != "":
+		return "Repairs the default branch", r.mergeAdvice()
+	case len(r.Members) == 0:
+		return "No stacks to plan", ""
+	case len(r.Members.SkippedKeys()) > 0:
+		return "Nothing to apply", r.mergeAdvice()
+	}
+	return cmp.Or(r.Members.linkedVerdict(), "No changes"), r.mergeAdvice()
+}
+
+func (r *Rollout) mergeAdvice() string {
+	tooLate := r.isMerged() && !r.Rules.OnMerge
+	switch {
+	case r.Kind != v1.RolloutPullRequest || r.Stale || tooLate:
+		return ""
+	case r.isMerged():
+		return r.Members.ResumeAdvice()
+	case r.Rules.OnMerge || r.Rules.AutoMerge == "" || r.Status != v1.RolloutApplied:
+		if len(r.ChangesRequestedBy) > 0 {
+			return "Read the request for changes before you merge."
+		}
+		return "Merge this pull request."
+	case r.KeepOpen:
+		return "Merge this pull request yourself: Assize leaves it open."
+	case len(r.ChangesRequestedBy) > 0:
+		return "Assize merges this pull request once nobody requests changes. You can also merge it yourself."
+	case len(r.Reviews) > 0:
+		return "Assize merges this pull request only when it meets the review requirements of all its stacks. You can also merge it yourself."
+	}
+	return "Assize merges this pull request. You can also merge it yourself."
+}
+
+// undoAdvice names the pull requests whose unmerged changes an apply would undo.
+func (members Members) undoAdvice() string {
+	var names []string
+	for _, m := range members {
+		for _, number := range m.Undoes {
+			if m.HasPlan() {
+				names = rollout.Union(names, []string{HolderName(number)})
+			}
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return " The plans undo or change what " + stack.Abbreviate(names, rollout.NamesMax) + " applied without being merged."
+}
+
+// describeEarlierApplies counts the stacks that have no changes because the pull request has applied them.
+func (r *Rollout) describeEarlierApplies() string {
+	earlier := r.Members.matchingKeys(func(m *Member) bool { return m.Is(api.StackUnchanged) && slices.Contains(r.AppliedBefore, m.Key) })
+	if len(earlier) == 0 {
+		return ""
+	}
+	return fmt.Sprintf(", and %d earlier", len(earlier))
+}
+
+// CheckStates returns the results of assize/plan and assize/apply (docs/reference/pull-requests.md#checks).
+func (r *Rollout) CheckStates() (plan, apply forge.CheckState) {
+	mergeApplies := r.Kind != v1.RolloutPullRequest || (r.Rules.OnMerge && !r.PullRequest.Merged)
+	awaitsApply := len(r.Unapplied()) > 0 && !mergeApplies
+	switch {
+	case r.Status == v1.RolloutFailed:
+		return forge.Failure, forge.Failure
+	case r.Status == v1.RolloutPlanning || r.Stale || r.Retired():
+		return forge.Pending, forge.Pending
+	case r.Busy() || len(r.Blockers) > 0 || awaitsApply:
+		return forge.Success, forge.Pending
+	}
+	return forge.Success, forge.Success
+}

@@ -1,0 +1,180 @@
+// Package executor runs queued attempts in sandboxes, and reconciles those sandboxes with
+// the queue. The server and agents share it. It decides nothing about a run.
+package executor
+
+import (
+	"context"
+	"crypto/rand"
+	"log/slog"
+	"slices"
+	"sync"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/identity/mint"
+	"github.com/assize-iac/assize/internal/support/executable"
+	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/worker/attempt"
+)
+
+// A Queue assigns attempts to workers: directly in a server, over HTTP in an agent.
+type Queue interface {
+	Poll(context.Context, attempt.Poll) (attempt.Assignments, error)
+	Report(context.Context, attempt.Report) error
+	Leave(context.Context, attempt.Leave) error
+}
+
+// An Executor is one worker. Set the exported fields, then call Run.
+type Executor struct {
+	Queue     Queue
+	Backend   Backend
+	Shared    bool              // other processes can adopt the backend's sandboxes
+	HoldSlots bool              // a preserved sandbox uses capacity even after its runner has stopped
+	Worker    attempt.Worker    // without Protocol, Version and Process
+	Bootstrap attempt.Bootstrap // the fields that all attempts share
+	Log       *slog.Logger
+
+	// At shutdown, interrupted runners have Grace to exit, or until Abort is closed.
+	Grace time.Duration
+	Abort <-chan struct{}
+	// EndsSandboxes means that sandboxes die with this process, so applies are interrupted too.
+	EndsSandboxes bool
+
+	token             identity.Token // for the next claim
+	diskLow           bool
+	known             []attempt.Progress
+	tasks             map[string]*task // by attempt
+	working, creating sync.WaitGroup
+}
+
+// Run claims attempts until claiming ends, and then returns once they have finished. If
+// ctx ends first, shared sandboxes and applies keep running, and other attempts are
+// interrupted and return to the queue. An error means that the server rejects the agent.
+func (e *Executor) Run(ctx, claiming context.Context) error {
+	// A host of one process needs no handover after a crash.
+	e.Worker.Protocol, e.Worker.Version, e.Worker.Process = attempt.Protocol, executable.Build(), e.Worker.Host
+	if e.Shared {
+		e.Worker.Process = rand.Text()
+	} else {
+		e.Bootstrap.StopReason = e.stopReason()
+	}
+	e.token, e.tasks = mint.RunToken(), map[string]*task{}
+	if err := e.serveQueue(ctx, claiming); err != nil {
+		for _, t := range e.stopTasks() {
+			e.Log.Warn("waiting for a running attempt before exiting", "run", t.Run, "error", err)
+			_, _ = e.Backend.Wait(ctx, t.Sandbox) // in a container, exiting would kill it
+		}
+		return err
+	}
+	if err := e.shutdown(context.WithoutCancel(ctx)); err != nil {
+		e.Log.Warn("cannot hand over or requeue attempts", "error", err)
+	}
+	return nil
+}
+
+func (e *Executor) serveQueue(ctx, claiming context.Context) error {
+	var failure string // last logged
+	// The first poll returns at once, to report the connection.
+	for connected, renewed := false, time.Now(); ctx.Err() == nil; {
+		active, draining := claiming, claiming.Err() != nil
+		if draining {
+			active = ctx
+		}
+		paused := e.lacksDisk() // then short polls notice free space soon
+		err := e.pollAssignments(active, attempt.Poll{Draining: draining || paused, NoWait: !connected || paused || draining && e.isIdle()})
+		switch {
+		case draining && e.isIdle():
+			return nil
+		case err == nil:
+			if !connected && e.Worker.Name != "" {
+				e.Log.Info("agent connected", "name", e.Worker.Name, "server", e.Bootstrap.Server, "capacity", e.Worker.Capacity)
+			}
+			connected, renewed, failure = true, time.Now(), ""
+			if paused {
+				Sleep(active, time.Second)
+			}
+		case active.Err() != nil:
+		case e.Worker.Name != "" && slices.Contains([]api.Code{api.Unauthenticated, api.Refused}, problem.Code(err)):
+			return err
+		default:
+			if failure != problem.Line(err) {
+				failure = problem.Line(err)
+				e.Log.Warn("cannot poll for attempts; retrying", "error", failure)
+			}
+			connected = false
+			if e.Shared && time.Since(renewed) > attempt.OwnershipTime/3 {
+				e.stopTasks()             // before another process can adopt a sandbox that is being created
+				e.token = mint.RunToken() // an adopted attempt may have the old one
+			}
+			Sleep(active, time.Second)
+		}
+	}
+	return nil
+}
+
+// lacksDisk reports whether new attempts must wait for disk space, and logs each change.
+func (e *Executor) lacksDisk() bool {
+	backend, ok := e.Backend.(DiskChecker)
+	if !ok {
+		return false
+	}
+	err := backend.CheckDisk()
+	if err != nil && !e.diskLow {
+		e.Log.Warn("no sandbox starts until disk space is freed", "error", err)
+	} else if err == nil && e.diskLow {
+		e.Log.Info("sandboxes start again")
+	}
+	e.diskLow = err != nil
+	return e.diskLow
+}
+
+func (e *Executor) isIdle() bool {
+	return !slices.ContainsFunc(e.known, func(p attempt.Progress) bool { return !p.Preserve || !p.Stopped })
+}
+
+// pollAssignments keeps one task for each assignment.
+func (e *Executor) pollAssignments(ctx context.Context, p attempt.Poll) error {
+	ctx, cancel := context.WithTimeout(ctx, 15*time.Second)
+	defer cancel()
+	p.Worker, p.Digest, p.Known = e.Worker, e.token.Digest(), e.known
+	assigned, err := e.Queue.Poll(ctx, p)
+	if err != nil {
+		return err
+	}
+	previous := e.tasks
+	e.known, e.tasks = nil, map[string]*task{}
+	for _, a := range assigned.Items {
+		t := previous[a.Attempt]
+		delete(previous, a.Attempt)
+		if t == nil {
+			t = e.startTask(context.WithoutCancel(ctx), a)
+		}
+		t.updateProgress(a.Progress)
+		e.known, e.tasks[a.Attempt] = append(e.known, a.Progress), t
+	}
+	for _, t := range previous {
+		t.cancel()
+	}
+	return nil
+}
+
+// stopTasks ends and returns all tasks. Their sandboxes stay.
+func (e *Executor) stopTasks() (stopped map[string]*task) {
+	for _, t := range e.tasks {
+		t.cancel()
+	}
+	e.working.Wait()
+	stopped, e.tasks, e.known = e.tasks, nil, nil
+	return stopped
+}
+
+// Sleep waits for d, and returns false if ctx ends first.
+func Sleep(ctx context.Context, d time.Duration) bool {
+	select {
+	case <-ctx.Done():
+		return false
+	case <-time.After(d):
+		return true
+	}
+}

@@ -1,0 +1,180 @@
+package executor
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/identity"
+	"github.com/assize-iac/assize/internal/identity/mint"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/worker/attempt"
+)
+
+// A task is the goroutine that takes one sandbox from creation to deletion, so a failing
+// sandbox delays no other.
+type task struct {
+	Sandbox
+	orphaned atomic.Bool // its run was deleted
+	end      func()      // the attempt has ended
+	discard  func()      // and its sandbox is not needed
+	cancel   func()      // the worker no longer supervises it
+}
+
+func (t *task) updateProgress(p attempt.Progress) {
+	t.orphaned.Store(p.Run == "")
+	if p.Ended && p.Preserve {
+		t.end()
+	} else if p.Ended {
+		t.discard()
+	}
+}
+
+func sandboxOf(a attempt.Assignment) Sandbox {
+	return Sandbox{Attempt: a.Attempt, Run: a.Run, Organisation: a.Organisation, Phase: a.Phase, Deadline: a.Deadline, ID: a.Sandbox}
+}
+
+func (e *Executor) startTask(ctx context.Context, a attempt.Assignment) *task {
+	owned, cancel := context.WithCancel(ctx)
+	needed, discard := context.WithCancel(owned)
+	running, end := context.WithCancel(needed)
+	t, token := &task{Sandbox: sandboxOf(a), end: end, discard: discard, cancel: cancel}, e.token
+	t.updateProgress(a.Progress)
+	if a.New {
+		e.token = mint.RunToken()
+		e.creating.Add(1)
+	}
+	e.working.Go(func() {
+		if !a.New || e.launchAttempt(running, t, token) {
+			e.retry(running, t.Sandbox, e.watchSandbox)
+		}
+		<-running.Done()
+		if !a.Stopped {
+			e.retry(needed, t.Sandbox, e.preserveSandbox)
+		}
+		<-needed.Done()
+		if t.orphaned.Load() {
+			e.awaitOrphan(owned, t.Sandbox)
+		}
+		e.retry(owned, t.Sandbox, e.deleteSandbox)
+	})
+	return t
+}
+
+// retry repeats an operation until it succeeds or ctx ends.
+func (e *Executor) retry(ctx context.Context, s Sandbox, do func(context.Context, Sandbox) error) {
+	for delay := time.Second / 2; ctx.Err() == nil; delay = min(2*delay, 30*time.Second) {
+		err := do(ctx, s)
+		if err == nil || ctx.Err() != nil {
+			return
+		}
+		e.Log.Warn("sandbox operation failed", "run", s.Run, "attempt", s.Attempt, "error", err)
+		Sleep(ctx, delay)
+	}
+}
+
+func (e *Executor) reportEvent(ctx context.Context, s Sandbox, event attempt.Event, detail string) error {
+	ctx, cancel := context.WithTimeout(ctx, time.Minute)
+	defer cancel()
+	detail = fmt.Sprintf("%.2000s", strings.Join(strings.Fields(strings.ToValidUTF8(strings.ReplaceAll(detail, "\x00", ""), "?")), " "))
+	return e.Queue.Report(ctx, attempt.Report{Attempt: s.Attempt, Process: e.Worker.Process, Event: event, Detail: detail})
+}
+
+// launchAttempt creates the sandbox of a claimed attempt, or ends the attempt and returns false.
+func (e *Executor) launchAttempt(ctx context.Context, t *task, token identity.Token) bool {
+	defer e.creating.Done()
+	err := e.createSandbox(ctx, t, token)
+	if err == nil || ctx.Err() != nil {
+		return err == nil
+	}
+	e.Log.Warn("cannot launch attempt", "run", t.Run, "attempt", t.Attempt, "error", err)
+	event := attempt.Failed
+	if code := problem.Code(err); code == api.Unavailable || code == api.Limited {
+		event = attempt.Lost
+	}
+	e.retry(ctx, t.Sandbox, func(ctx context.Context, s Sandbox) error { return e.reportEvent(ctx, s, event, problem.Line(err)) })
+	return false
+}
+
+func (e *Executor) createSandbox(ctx context.Context, t *task, token identity.Token) error {
+	boot := e.Bootstrap
+	if t.Phase == run.PhasePolicy {
+		boot.Env = nil
+	}
+	if t.Phase == run.PhaseCheck { // it needs to find its programs, and the rest may be credentials
+		boot.Env = slices.DeleteFunc(slices.Clone(boot.Env), func(entry string) bool { return !strings.HasPrefix(entry, "PATH=") })
+	}
+	boot.Token = token.Reveal()
+	switch {
+	case ctx.Err() != nil:
+		return ctx.Err()
+	case !strings.HasPrefix(boot.Server, "https://"):
+		return problem.New(api.Invalid, "remote runs need HTTPS").WithHint("set the server's --public-url to its proxy's https:// address")
+	}
+	e.Log.Info("starting attempt", "run", t.Run, "attempt", t.Attempt, "phase", t.Phase)
+	return e.Backend.Create(ctx, t.Sandbox, boot, func(id string) error {
+		t.ID = id
+		e.retry(ctx, t.Sandbox, func(ctx context.Context, s Sandbox) error { return e.reportEvent(ctx, s, attempt.Created, id) })
+		return ctx.Err()
+	})
+}
+
+// watchSandbox ends an attempt whose runner stops, or was never started, without a result.
+func (e *Executor) watchSandbox(ctx context.Context, s Sandbox) error {
+	// The worker's polls keep an attempt alive, so an unobservable one needs a limit.
+	waiting, cancel := context.WithDeadline(ctx, s.Deadline.Add(attempt.KillDelay+4*time.Minute))
+	defer cancel()
+	exit, err := e.Backend.Wait(waiting, s)
+	if err != nil {
+		if waiting.Err() != context.DeadlineExceeded {
+			return err
+		}
+		exit.Reason = "the runner sent no result within its time limit"
+	}
+	// Usually the runner has sent its result, and the poll is about to say so.
+	Sleep(ctx, time.Second/2)
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	event := attempt.Lost
+	if exit.Permanent || s.Phase != run.PhaseApply && time.Now().After(s.Deadline) { // a retry would time out too
+		event = attempt.Failed
+	}
+	return e.reportEvent(ctx, s, event, cmp.Or(exit.Reason, "the runner stopped without a result"))
+}
+
+// preserveSandbox allows the recovery of an uncertain apply once nothing runs in its sandbox.
+func (e *Executor) preserveSandbox(ctx context.Context, s Sandbox) error {
+	if _, err := e.Backend.Wait(ctx, s); err != nil {
+		return err
+	}
+	if e.HoldSlots {
+		return e.reportEvent(ctx, s, attempt.Stopped, "")
+	}
+	return e.reportEvent(ctx, s, attempt.Vacated, "")
+}
+
+// awaitOrphan gives the tool of a deleted run the time to release its lock. The runner
+// interrupts it as soon as the server rejects a heartbeat.
+func (e *Executor) awaitOrphan(ctx context.Context, s Sandbox) {
+	ctx, cancel := context.WithTimeout(ctx, attempt.KillDelay)
+	defer cancel()
+	if b, ok := e.Backend.(Interrupter); ok {
+		_ = b.Interrupt(ctx, s) // the sandbox is deleted in any case
+	} else {
+		_, _ = e.Backend.Wait(ctx, s)
+	}
+}
+
+func (e *Executor) deleteSandbox(ctx context.Context, s Sandbox) error {
+	if err := e.Backend.Delete(ctx, s); err != nil {
+		return err
+	}
+	return e.reportEvent(ctx, s, attempt.Deleted, "")
+}

@@ -1,0 +1,199 @@
+package job
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os/exec"
+	"syscall"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/gate"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/worker/attempt"
+)
+
+// An applyPhase restores the directory of a plan, asks for the grant and applies the plan.
+// It is the [runner.ApplySite] of a remote run.
+type applyPhase struct {
+	*stackWorkspace
+
+	// The plan phase has stored these in the dependency bundle.
+	unit          unitRecord  // zero unless the stack is a Terragrunt unit
+	plannedState  string      // the digest of the state, if the stack has its own backend
+	plannedInputs api.Binding // the digests of the upstream outputs that the plan read
+
+	request runner.ApplyRequest // set once the apply is granted
+}
+
+// restoreWorkspace recreates the directory in which the plan was made.
+func (ph *applyPhase) restoreWorkspace(ctx context.Context) error {
+	if err := ph.installConfiguration(); err != nil {
+		return err
+	}
+	if err := ph.resumeUnit(ctx); err != nil {
+		return err
+	}
+	providers, err := ph.restorePlan(nil, map[string]any{stateFile: &ph.plannedState, inputsFile: &ph.plannedInputs})
+	if err != nil {
+		return err
+	}
+	if err := ph.installProviders(providers); err != nil {
+		return err
+	}
+	if err := ph.addStateEdits(); err != nil {
+		return err
+	}
+	if err := ph.stack.Binder.RestoreBoundFiles(ph.unit.Binding, func() error { return ph.inPlannedDir(ph.restoreGenerated) }); err != nil {
+		return err
+	}
+	return ph.verifyUnit()
+}
+
+// prepareApply restores the workspace and verifies the plan against it. document is the plan's JSON.
+func (ph *applyPhase) prepareApply(ctx context.Context, document []byte) (*runner.Saved, error) {
+	if err := ph.prepareWorkspace(func() error { return ph.restoreWorkspace(ctx) }); err != nil {
+		return nil, err
+	}
+	if err := ph.configureHost(); err != nil {
+		return nil, err
+	}
+	if err := ph.verifyInputs(ctx); err != nil {
+		return nil, err
+	}
+	if err := ph.configureApply(document); err != nil {
+		return nil, err
+	}
+	if err := ph.verifyState(ctx); err != nil {
+		return nil, err
+	}
+
+	remote := runner.RemotePlan{File: ph.planFile(), Document: document, Flags: ph.Request.Flags(), Arguments: ph.lockArguments()}
+	if ph.Repository != nil {
+		remote.Mode = ph.Repository.Mode
+	}
+	saved, err := ph.stack.TakeRemote(ctx, remote)
+	if err == nil && ctx.Err() != nil {
+		saved.Close()
+		return nil, ctx.Err()
+	}
+	return saved, err
+}
+
+func (ph *applyPhase) execute(ctx context.Context) error {
+	document, err := ph.downloadFile(run.FilePlanJSON)
+	if err != nil {
+		return err
+	}
+	saved, err := ph.prepareApply(ctx, document)
+	if err != nil {
+		return err
+	}
+	defer saved.Close()
+
+	var grant attempt.Grant
+	if err := ph.server.callAPI(attempt.GrantRoute, struct{}{}, &grant); err != nil {
+		return err
+	}
+	ph.granted, ph.result.Untouched = true, true
+
+	if ph.GrantHasVariables { // the new workspace gets the apply's credentials too
+		if saved, err = ph.prepareWithVariables(ctx, grant.Variables, document); err != nil {
+			return err
+		}
+		defer saved.Close()
+	} else if err := ph.installApplyCredentials(ctx); err != nil {
+		return err
+	}
+	return ph.applyGranted(ctx, saved, grant, document)
+}
+
+// applyGranted runs the apply and its hooks.
+func (ph *applyPhase) applyGranted(ctx context.Context, saved *runner.Saved, grant attempt.Grant, document []byte) error {
+	defer func() { ph.result.Untouched = saved.Untouched() }()
+	ph.explainEphemeralVariables()
+
+	now := &grant.Facts.Now // all of these were verified above
+	now.Plan, now.Tool, now.Configuration, now.LockFile = saved.Digest, ph.Tool, ph.Files[run.FileConfiguration], ph.Files[run.FileDependencies]
+	ph.request = runner.ApplyRequest{RunID: ph.Run, Saved: saved, PlanJSON: document, Decision: gate.Decide(grant.Facts)}
+	return ph.stack.ApplyAt(ctx, ph, ph.request)
+}
+
+func (ph *applyPhase) Prepare(context.Context) error {
+	if err := ph.verifyUnit(); err != nil {
+		return err
+	}
+	if ph.stack.Hooks.Has("pre-apply") || ph.stack.IsUnit() { // a hook may have written a variable file
+		return ph.configureApply(ph.request.PlanJSON)
+	}
+	return nil
+}
+
+func (ph *applyPhase) Execute(ctx context.Context) error {
+	r := ph.request
+	err := ph.runApply(ctx, r.Saved, r.Decision)
+	ph.recordApply(ctx, r.Saved, r.PlanJSON, err)
+	ph.stack.Wrapper.Finish(ctx, err)
+	return err
+}
+
+func (ph *applyPhase) runApply(ctx context.Context, saved *runner.Saved, decision gate.Decision) error {
+	guard := &stateGuard{to: ph.stack.CaptureApply(ph.log)}
+	reencrypt, err := ph.prepareReencryption(ctx)
+	if err != nil {
+		return err
+	}
+	err = ph.stack.ApplyRemote(ctx, saved, decision, guard)
+	guard.finishOutput()
+	var errEncrypt error
+	if err == nil {
+		errEncrypt = reencrypt()
+	}
+	rescueErr := ph.rescueState(guard)
+	storeErr := ph.storeLocalState()
+	if err := cmp.Or(rescueErr, storeErr); err != nil {
+		return uncertainError{err}
+	}
+	return cmp.Or(checkExit(err, guard), errEncrypt)
+}
+
+// rescueState uploads a state that the tool could not save. It returns nil only if
+// nothing points to an unsaved state.
+func (ph *applyPhase) rescueState(guard *stateGuard) error {
+	state, err := readFile(ph.module, erroredFile)
+	switch {
+	case guard.state != nil: // the tool prints it after failing to write the file
+		state, err = guard.state, nil
+	case errors.Is(err, fs.ErrNotExist) && guard.ambiguous:
+		return errors.New("the tool's output contained an incomplete or repeated state, which was withheld")
+	case errors.Is(err, fs.ErrNotExist):
+		return nil
+	}
+	if err == nil {
+		err = ph.uploadFile(run.FileEmergency, state)
+	}
+	if err != nil {
+		return fmt.Errorf("the tool may not have saved its state: %w", err)
+	}
+	return errors.New("the tool could not save its state")
+}
+
+// checkExit marks an apply's error as uncertain unless the tool never started or
+// stopped in an orderly way.
+func checkExit(err error, guard *stateGuard) error {
+	exit, started := errors.AsType[*exec.ExitError](err)
+	switch {
+	case err == nil, !started && !guard.printed:
+		return err
+	case guard.alarm != "":
+		return uncertainError{fmt.Errorf("%w (%s)", err, guard.alarm)}
+	case started && exit.ExitCode() == 1:
+		return err
+	case started && !guard.printed && exit.Sys().(syscall.WaitStatus).Signal() == syscall.SIGINT:
+		return err // interrupted before it had installed its signal handler
+	}
+	return uncertainError{err}
+}

@@ -1,0 +1,99 @@
+package job
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/runner"
+	"github.com/assize-iac/assize/internal/tofu"
+	"github.com/assize-iac/assize/internal/worker/attempt"
+)
+
+// ignoresVariable reports whether a user's environment variable is reserved, and warns if so.
+func (w *workspace) ignoresVariable(name string) bool {
+	ignored := attempt.IsReservedEnv(name) || w.Repository == nil && attempt.SelectsWorkspace(name)
+	if ignored {
+		w.printWarnings("environment variable " + name + " is reserved in remote runs and was ignored")
+	}
+	return ignored
+}
+
+// setEnvironment combines the sandbox's environment, the operator's, the run's and the runner's own.
+// The last entry of a name wins.
+func (w *workspace) setEnvironment() error {
+	env := w.stack.Env
+	env.Export(w.boot.Env...)
+	if len(w.boot.Env) > 0 {
+		exposed := runner.New(tofu.Tool{Env: w.boot.Env}, "")
+		w.addSecrets(exposed.Secrets.Given().Texts())
+	}
+	for _, v := range w.Inputs.Variables {
+		switch {
+		case !v.Env:
+		case v.Key == "" || strings.ContainsAny(v.Key, "=\x00") || strings.Contains(v.Value, "\x00") || len(v.Key)+len(v.Value) > attempt.EnvSizeMax:
+			return fmt.Errorf("invalid environment variable %q: must be at most 128,000 bytes, without NUL or = in its name", v.Key)
+		case v.Key != attempt.GitCredentialsVariable && !w.ignoresVariable(v.Key):
+			env.Export(v.Key + "=" + v.Value)
+		}
+	}
+	home := filepath.Join(w.work, "home")
+	config := filepath.Join(home, ".terraformrc")
+	env.Export("TF_CLI_CONFIG_FILE="+config, "TF_DATA_DIR=", "CHECKPOINT_DISABLE=1", "TF_INPUT=0", "GIT_TERMINAL_PROMPT=0")
+	if w.host == nil {
+		env.Export("HOME=" + home)
+	}
+	if err := os.MkdirAll(home, 0o700); err != nil {
+		return err
+	}
+	if w.Phase == run.PhasePolicy {
+		return os.WriteFile(config, nil, 0o600)
+	}
+	if w.Phase == run.PhaseCheck {
+		return w.setCertificateEnvironment()
+	}
+	search, err := w.stack.Work.Tool().OnPath(w.privatePath("bin")) // for provisioners and external data sources
+	if err != nil {
+		return err
+	}
+	env.Export(search)
+	if err := w.setCertificateEnvironment(); err != nil {
+		return err
+	}
+	host, id := w.server.url.Host, strings.Replace(w.Run, "_", "-", 1) // as /api/v2 writes it
+	env.Export(
+		"TF_TOKEN_"+strings.NewReplacer(".", "_", "-", "__").Replace(host)+"="+w.server.toolToken,
+		"TF_FORCE_LOCAL_BACKEND=1")
+	if w.Repository == nil {
+		env.Export("TF_CLOUD_HOSTNAME="+host, "TF_WORKSPACE="+w.Stack, "TFE_RUN_ID="+id)
+	}
+	for _, entry := range []string{"RUN_ID=" + id, "WORKSPACE_NAME=" + w.Stack, "WORKSPACE_ID=" + w.StackID, "PROJECT_NAME=" + w.Project,
+		"WORKSPACE_SLUG=" + w.Organisation + "/" + w.Stack, "CONFIGURATION_VERSION_GIT_COMMIT_SHA=" + w.Request.Commit} {
+		env.Export("TFC_"+entry, "TF_VAR_TFC_"+entry)
+	}
+	// With TFC_RUN_ID set, the tools reject import blocks below this version.
+	env.Export("TFC_AGENT_VERSION=1.10.0")
+	own, err := w.hostCLIConfig()
+	if err != nil {
+		return err
+	}
+	return os.WriteFile(config, []byte(own+w.cliConfig()), 0o600)
+}
+
+// cliConfig repeats the token because a shell drops a TF_TOKEN_ name that has a port.
+func (w *workspace) cliConfig() string {
+	config := fmt.Sprintf("credentials %q {\n  token = %q\n}\n", w.server.url.Host, w.server.toolToken)
+	const installation = "provider_installation {\n  %s {\n    %s = %q\n  }\n}\n"
+	switch mirror := w.boot.ProviderMirror; {
+	case strings.Contains(mirror, "://"):
+		config += fmt.Sprintf(installation, "network_mirror", "url", strings.TrimSuffix(mirror, "/")+"/")
+	case mirror != "":
+		config += fmt.Sprintf(installation, "filesystem_mirror", "path", mirror)
+	}
+	return config
+}
+
+// getenv returns the value that the tool would get for an environment variable now.
+func (w *workspace) getenv(name string) string { return w.stack.Work.Tool().Getenv(name) }

@@ -1,0 +1,138 @@
+package job
+
+import (
+	"io"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/support/lazy"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic/ansi"
+	"github.com/assize-iac/assize/internal/worker/attempt"
+)
+
+// alarms matches the messages after which the state may lack changes that were made.
+var alarms = lazy.Regexp(`^(?:│ )?(?:Error: )?(Failed to (?:save|persist|serialize) state|Plugin did not respond|The \S+ plugin crashed|Two interrupts received)`)
+
+const headMax = 200
+
+// A stateGuard keeps state out of an apply's log. A tool that can save its state
+// nowhere prints it, so each JSON object that starts a line is held until its
+// top-level keys are known (docs/concepts/execution.md#apply).
+type stateGuard struct {
+	to     io.Writer
+	head   []byte // the start of the current line
+	object *heldObject
+
+	printed   bool
+	state     []byte
+	ambiguous bool // the rest of the output is withheld
+	alarm     string
+}
+
+func (g *stateGuard) Write(p []byte) (int, error) {
+	g.printed = true
+	for rest := p; len(rest) > 0 && !g.ambiguous; {
+		if g.object == nil {
+			rest = rest[g.forwardText(rest):]
+			continue
+		}
+		n, ended := g.object.scanBytes(rest)
+		rest = rest[n:]
+		if len(g.object.text) > attempt.FileMax {
+			g.withholdOutput()
+		} else if ended {
+			g.releaseObject()
+		}
+	}
+	return len(p), nil
+}
+
+// forwardText forwards the text before the next object and returns its length.
+func (g *stateGuard) forwardText(p []byte) (n int) {
+	for ; n < len(p); n++ {
+		if c := p[n]; c == '\n' {
+			if match := alarms().FindStringSubmatch(ansi.Strip(string(g.head))); match != nil {
+				g.alarm = match[1]
+			}
+			g.head = g.head[:0]
+		} else if len(g.head) < headMax {
+			if c == '{' && ansi.Strip(string(g.head)) == "" {
+				g.object = &heldObject{keys: map[string]bool{}}
+				break
+			}
+			g.head = append(g.head, c)
+		}
+	}
+	_, _ = g.to.Write(p[:n])
+	return n
+}
+
+func (g *stateGuard) releaseObject() {
+	o := g.object
+	g.object = nil
+	isState := o.keys["lineage"] && (o.keys["resources"] || o.keys["outputs"] || o.keys["terraform_version"] || o.keys["encrypted_data"])
+	switch {
+	case o.depth > 0 && (o.keys["lineage"] || o.keys["terraform_version"]), isState && g.state != nil:
+		g.withholdOutput()
+	case isState:
+		g.state = o.text
+		_, _ = io.WriteString(g.to, "[The state was removed from this log.]")
+	default:
+		_, _ = g.to.Write(o.text)
+	}
+}
+
+func (g *stateGuard) withholdOutput() {
+	g.ambiguous, g.state, g.object = true, nil, nil
+	_, _ = io.WriteString(g.to, "[The remaining output may contain state and is not shown.]\n")
+}
+
+// finishOutput handles output that ends inside an object.
+func (g *stateGuard) finishOutput() {
+	if g.object != nil {
+		g.withholdOutput()
+	}
+}
+
+// A heldObject is a JSON object that arrives in pieces.
+type heldObject struct {
+	text            []byte
+	keys            map[string]bool // at the top level
+	depth           int
+	quoted, escaped bool
+	from, to        int  // the last string
+	last            byte // the last character outside strings and white space
+}
+
+// scanBytes consumes p until the object closes or proves not to be JSON.
+func (o *heldObject) scanBytes(p []byte) (n int, ended bool) {
+	for i, c := range p {
+		switch {
+		case o.quoted && c < ' ':
+			return i, true
+		case o.escaped:
+			o.escaped = false
+		case o.quoted:
+			o.escaped, o.quoted, o.to = c == '\\', c != '"', len(o.text)
+		case c == '"':
+			o.quoted, o.from = true, len(o.text)+1
+		case c == '{' && o.depth > 0 && !strings.ContainsRune(":,[", rune(o.last)):
+			return i, true
+		case c == '{' || c == '[':
+			o.depth++
+		case c == '}' || c == ']':
+			o.depth--
+		case c == ':' && o.depth == 1 && o.last == '"':
+			o.keys[string(o.text[o.from:o.to])] = true
+		case !strings.ContainsRune(" \t\r\n:,+-.0123456789Etruefalsn", rune(c)):
+			return i, true
+		}
+		if !o.quoted && c > ' ' {
+			o.last = c
+		}
+		o.text = append(o.text, c)
+		if o.depth == 0 {
+			return i + 1, true
+		}
+	}
+	return len(p), false
+}

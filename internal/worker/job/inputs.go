@@ -1,0 +1,116 @@
+package job
+
+import (
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"iter"
+	"maps"
+	"slices"
+
+	"github.com/assize-iac/assize/api"
+	"github.com/assize-iac/assize/internal/gate"
+	"github.com/assize-iac/assize/internal/repo"
+	"github.com/assize-iac/assize/internal/run"
+	"github.com/assize-iac/assize/internal/runner/moves"
+	"github.com/assize-iac/assize/internal/settings"
+	"github.com/assize-iac/assize/internal/stack"
+	"github.com/assize-iac/assize/internal/state/statemove"
+	"github.com/assize-iac/assize/internal/support/problem"
+	"github.com/assize-iac/assize/internal/tofu/diagnostic"
+	"github.com/assize-iac/assize/internal/worker/attempt"
+)
+
+// inputsFile is the entry of the dependency bundle that binds the stack's inputs.
+const inputsFile = dataDir + "/assize-inputs.json"
+
+// offerUpstreams gives the stack access to the other stacks that its inputs or moves name.
+func (w *stackWorkspace) offerUpstreams(config repo.Config, key stack.Key) {
+	w.stack.Moves.Config = moves.Config{Declared: w.Repository.Moved, Related: w.Repository.PastMoves, Locate: w.locateState, BackUp: w.backUpState, StoredState: w.fetchStoredState}
+	w.stack.Inputs.Upstreams.StoredOutputs = w.fetchOutputs
+	w.stack.Inputs.Upstreams.Settings = func(in stack.Input) (settings.Effective, error) {
+		source, err := config.InputSource(key, in)
+		maps.DeleteFunc(source.Env, func(name string, _ settings.PerMode) bool { return attempt.IsReservedEnv(name) })
+		return source, err
+	}
+}
+
+func (w *stackWorkspace) locateState(side statemove.Side) iter.Seq2[statemove.Backend, error] {
+	return func(yield func(statemove.Backend, error) bool) {
+		for _, backend := range w.Repository.Locations.Find(side) {
+			if !yield(backend, nil) {
+				return
+			}
+		}
+	}
+}
+
+// leavesNothing reports whether the stack's state has a new address, and the former state has no objects.
+func (ph *planPhase) leavesNothing(ctx context.Context) bool {
+	r := ph.Repository
+	return r != nil && r.Locations.Left.ID != "" && ph.stack.Moves.IsFormerStateEmpty(ctx, r.Key, r.Locations.Left)
+}
+
+// fetchStoredState returns a local state that the server stores, or nil.
+func (w *stackWorkspace) fetchStoredState(key string) ([]byte, error) {
+	if name := w.Repository.LocalStacks[key]; name != "" {
+		return w.downloadState(name)
+	}
+	return nil, nil
+}
+
+// fetchOutputs returns the outputs in a local state that the server stores. Otherwise, and if the
+// state is encrypted, the tool has to read them.
+func (w *stackWorkspace) fetchOutputs(key string) ([]byte, error) {
+	data, err := w.fetchStoredState(key)
+	if err != nil || len(data) == 0 {
+		return nil, err
+	}
+
+	var state struct{ Outputs json.RawMessage }
+	if json.Unmarshal(data, &state) != nil || state.Outputs == nil {
+		return nil, w.fetchUpstreamStates()
+	}
+	return state.Outputs, nil
+}
+
+// recordInputs binds the apply to the inputs that the plan has read.
+func (ph *planPhase) recordInputs() error {
+	if len(ph.settings.Inputs) == 0 {
+		return nil
+	}
+	salt := rand.Text()
+	return ph.writeJSON(inputsFile, api.Binding{Salt: salt, Outputs: ph.stack.Inputs.Digests(salt)})
+}
+
+// reportInputError adds a diagnostic, which keeps the rollout from deferring the stack.
+func (ph *planPhase) reportInputError(err error) error {
+	ph.result.Report.Diagnostics = append(ph.result.Report.Diagnostics,
+		api.Diagnostic{Code: diagnostic.InputFailed, Severity: api.SeverityError, Step: diagnostic.StepPlan, Summary: ph.secrets.Text(err.Error()), Detail: problem.Hint(err)})
+	return errors.New("cannot set the stack's inputs")
+}
+
+// verifyInputs refuses a plan whose inputs have other values now.
+func (ph *applyPhase) verifyInputs(ctx context.Context) error {
+	if err := ph.stack.Inputs.Read(ctx, nil, nil); err != nil {
+		return err
+	}
+	return run.Refuse(gate.CompareOutputs(ph.plannedInputs.Outputs, ph.stack.Inputs.Digests(ph.plannedInputs.Salt)))
+}
+
+// usesUnits reports whether Terragrunt runs a stack, or any stack that its inputs or moves name.
+func usesUnits(config repo.Config, key stack.Key, moved []statemove.Entry) bool {
+	for _, e := range moved {
+		source, _ := stack.ParseKey(e.Source)
+		destination, _ := stack.ParseKey(e.Destination)
+		if config.IsUnit(source.Path) || config.IsUnit(destination.Path) {
+			return true
+		}
+	}
+	e, _ := config.Declared(key) // opening the stack reports the error
+	return config.IsUnit(key.Path) || slices.ContainsFunc(e.Inputs, func(in stack.Input) bool {
+		source, _ := stack.ParseKey(in.Stack)
+		return config.IsUnit(source.Path)
+	})
+}

@@ -1,0 +1,244 @@
+package job
+
+import (
+	"cmp"
+	"debug/buildinfo"
+	"debug/elf"
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"net/http"
+	"os"
+	"path"
+	"path/filepath"
+	"runtime"
+	"runtime/debug"
+	"slices"
+
+	"github.com/assize-iac/assize/internal/support/lazy"
+	"github.com/assize-iac/assize/internal/tfconfig"
+	"github.com/assize-iac/assize/internal/worker/attempt"
+	"github.com/assize-iac/assize/internal/worker/attempt/archive"
+)
+
+// A provider is an entry of the lock file, or of the dependency bundle.
+type provider struct {
+	Source  string   `json:"source"`
+	Version string   `json:"version"`
+	Digest  string   `json:"digest"` // of this platform's package
+	allowed []string // the lock file's digests, one per platform
+}
+
+var providerPattern = lazy.Regexp(`^([\pL\d][\pL\w.:+-]*/){4}[0-9a-f]{64}$`)
+
+func (p provider) isValid() bool {
+	return providerPattern().MatchString(p.Source + "/" + p.Version + "/" + p.Digest)
+}
+
+// packageDir returns where the tool expects the package.
+func (p provider) packageDir() string {
+	return path.Join(dataDir, "providers", p.Source, p.Version, platform)
+}
+
+// lockedProviders reads the lock file in dir. The tool reports invalid entries.
+func (ph *planPhase) lockedProviders(dir string) (providers []provider, err error) {
+	data, err := readFile(ph.tree, path.Join(".", dir, lockFile))
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil, nil
+	}
+	lock, parseErr := tfconfig.ParseLock(data)
+	if err := cmp.Or(err, parseErr); err != nil {
+		return nil, fmt.Errorf("invalid lock file: %w", err)
+	}
+	for _, locked := range lock.Providers {
+		if locked.Version == "" {
+			continue
+		}
+		p := provider{Source: locked.Address, Version: locked.Version}
+		for _, hash := range locked.Hashes {
+			if digest := archive.ProviderDigest(hash); digest != "" {
+				p.allowed = append(p.allowed, digest)
+			}
+		}
+		providers = append(providers, p)
+	}
+	return providers, nil
+}
+
+// cachedPackage returns the directory of a package in the shared cache, or "".
+func (j *job) cachedPackage(digest string) string {
+	dir := filepath.Join(j.boot.ProviderCache, digest)
+	if _, err := os.Stat(dir); err != nil || j.boot.ProviderCache == "" {
+		return ""
+	}
+	return dir
+}
+
+// fetchProvider returns the directory of a stored package, which it downloads if the
+// cache lacks it.
+func (j *job) fetchProvider(digest string) (string, error) {
+	if dir := j.cachedPackage(digest); dir != "" {
+		return dir, nil
+	}
+	dir := filepath.Join(j.work, digest)
+	unpack := func(r io.Reader) error { return archive.UnpackProvider(r, digest, dir) }
+	return dir, j.server.doWithRetry(request{route: attempt.ProviderDownloadRoute, name: digest, receive: unpack})
+}
+
+// obtainProvider is [job.fetchProvider], but does not download a package that the workspace has already linked.
+func (w *workspace) obtainProvider(digest string) (string, error) {
+	dir := filepath.Join(w.work, digest)
+	resolved, err := filepath.EvalSymlinks(dir)
+	if err == nil && w.verified[resolved] == digest && w.cachedPackage(digest) == "" {
+		return dir, nil
+	}
+	return w.fetchProvider(digest)
+}
+
+// linkProvider installs a package from [workspace.obtainProvider], which need not be hashed again.
+func (w *workspace) linkProvider(p provider, target string) error {
+	resolved, err := filepath.EvalSymlinks(target)
+	if err != nil {
+		return err
+	}
+	w.verified[resolved] = p.Digest
+	w.hostCache().Record(resolved, archive.ProviderChecksum(p.Digest))
+	if err := w.module.MkdirAll(path.Dir(p.packageDir()), 0o755); err != nil {
+		return err
+	}
+	if err := w.module.RemoveAll(p.packageDir()); err != nil {
+		return err
+	}
+	return w.module.Symlink(target, p.packageDir())
+}
+
+// linkStoredProviders saves init from downloading the packages that the lock file names
+// by checksum. Names and versions select nothing, so no run can plant a package for another.
+func (ph *planPhase) linkStoredProviders() error {
+	dir := ph.Directory
+	if ph.stack.IsUnit() {
+		dir = ph.dir
+	}
+	providers, err := ph.lockedProviders(dir)
+	for _, p := range providers {
+		ph.pinned = append(ph.pinned, p.allowed...)
+		for _, p.Digest = range p.allowed {
+			if dir := ph.findStored(p); dir != "" && isNative(dir) {
+				linkErr := ph.linkProvider(p, dir)
+				err = cmp.Or(err, linkErr)
+				break
+			}
+		}
+	}
+	return err
+}
+
+// findStored returns the directory of a package that the cache or the server has, or "".
+func (ph *planPhase) findStored(p provider) string {
+	if !p.isValid() {
+		return ""
+	}
+	if !ph.downloadsFromServer() {
+		return ph.cachedPackage(p.Digest)
+	}
+	if ph.server.doWithRetry(request{route: attempt.ProviderUseRoute, name: p.Digest}) != nil {
+		return ""
+	}
+	dir, err := ph.obtainProvider(p.Digest)
+	if err != nil {
+		ph.printWarnings(fmt.Sprintf("cannot get provider %s from the server, so init installs it: %v", p.Source, err))
+		return ""
+	}
+	return dir
+}
+
+// downloadsFromServer reports whether a plan has no closer source of providers than the
+// server. A CI job has its own CLI configuration, and is closer to the registries.
+func (ph *planPhase) downloadsFromServer() bool {
+	return ph.boot.ProviderCache == "" && ph.host == nil && !filepath.IsAbs(ph.boot.ProviderMirror)
+}
+
+// isNative reports whether a package is for this platform, which a checksum does not say.
+func isNative(dir string) bool {
+	names, _ := fs.Glob(os.DirFS(dir), "terraform-provider-*")
+	return slices.ContainsFunc(names, func(name string) bool {
+		info, err := buildinfo.ReadFile(filepath.Join(dir, name))
+		if err != nil {
+			return isNativeELF(filepath.Join(dir, name))
+		}
+		return slices.Contains(info.Settings, debug.BuildSetting{Key: "GOOS", Value: runtime.GOOS}) &&
+			slices.Contains(info.Settings, debug.BuildSetting{Key: "GOARCH", Value: runtime.GOARCH})
+	})
+}
+
+// isNativeELF recognises the Linux programs that have no Go build information.
+func isNativeELF(file string) bool {
+	f, err := elf.Open(file)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	machine, known := map[string]elf.Machine{"linux_amd64": elf.EM_X86_64, "linux_arm64": elf.EM_AARCH64}[platform]
+	return known && f.Machine == machine && (f.OSABI == elf.ELFOSABI_NONE || f.OSABI == elf.ELFOSABI_LINUX)
+}
+
+// storeProviders makes sure that the server has every provider that init installed.
+func (ph *planPhase) storeProviders() ([]provider, error) {
+	providers, err := ph.lockedProviders(ph.dir)
+	for i, p := range providers {
+		if providers[i].Digest, err = ph.storeProvider(p); err != nil {
+			return nil, fmt.Errorf("provider %s %s: %w", p.Source, p.Version, err)
+		}
+	}
+	return providers, err
+}
+
+func (ph *planPhase) storeProvider(p provider) (digest string, err error) {
+	dir, err := filepath.EvalSymlinks(filepath.Join(ph.stack.Work.ToolDir(), p.packageDir()))
+	if err != nil {
+		return "", err
+	}
+	// Init has just hashed the package, so the lock file usually identifies it.
+	if len(p.allowed) == 1 {
+		digest = p.allowed[0]
+	} else if digest = ph.verified[dir]; digest == "" {
+		if digest, err = archive.HashProvider(dir); err != nil {
+			return "", err
+		}
+	}
+	if _, err := ph.module.Readlink(p.packageDir()); err != nil && (ph.boot.ProviderCache != "" || ph.downloadsFromServer()) && !slices.Contains(ph.pinned, digest) {
+		fmt.Fprintf(ph.log, "Note: every plan downloads %s. To use the server's cache, run: %s providers lock -platform=%s\n", p.Source, ph.Tool.Name, platform)
+	}
+	if err := ph.server.doWithRetry(request{route: attempt.ProviderUseRoute, name: digest}); !hasStatus(err, http.StatusNotFound) {
+		return digest, err
+	}
+	fmt.Fprintf(ph.log, "Storing provider %s %s for later runs...\n", p.Source, p.Version)
+	packed, err := unnamedFile(ph.work)
+	if err != nil {
+		return "", err
+	}
+	defer packed.Close()
+	if err := archive.PackProvider(packed, dir); err != nil {
+		return "", err
+	}
+	size, err := packed.Seek(0, io.SeekCurrent)
+	if err != nil {
+		return "", err
+	}
+	return digest, ph.server.doWithRetry(request{route: attempt.ProviderUploadRoute, name: digest, body: io.NewSectionReader(packed, 0, size)})
+}
+
+// installProviders links a plan's packages.
+func (w *workspace) installProviders(providers []provider) error {
+	for _, p := range providers {
+		dir, err := w.obtainProvider(p.Digest)
+		if err == nil {
+			err = w.linkProvider(p, dir)
+		}
+		if err != nil {
+			return fmt.Errorf("cannot install provider %s %s: %w", p.Source, p.Version, err)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,35 @@
+package job
+
+import (
+	"cmp"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/assize-iac/assize/internal/worker/attempt"
+)
+
+// withSSHProxy runs a step in which Git's SSH connections use the run's HTTPS_PROXY.
+func (w *stackWorkspace) withSSHProxy(download func() error) error {
+	command := w.getenv("GIT_SSH_COMMAND")
+	if cmp.Or(w.getenv("HTTPS_PROXY"), w.getenv("https_proxy")) == "" || !takesProxyOption(command) {
+		return download()
+	}
+	self, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	defer w.stack.Env.BeginScope()()
+	// The shell that ssh starts expands the variable, so the path needs no quoting.
+	command += ` -o 'ProxyCommand="$ASSIZE_SSH_PROXY" ` + attempt.ConnectArgument + ` %h %p'`
+	w.stack.Env.Export("GIT_SSH_COMMAND="+command, "ASSIZE_SSH_PROXY="+self)
+	return download()
+}
+
+// takesProxyOption is false for a wrapper, and for a command that may choose its own route.
+func takesProxyOption(command string) bool {
+	words := strings.Fields(command)
+	return len(words) > 0 && words[0] == "ssh" && !slices.ContainsFunc(words, func(word string) bool {
+		return strings.HasPrefix(word, "-F") || strings.HasPrefix(word, "-J") || strings.Contains(strings.ToLower(word), "proxy")
+	})
+}
