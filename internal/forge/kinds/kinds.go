@@ -1,4 +1,4 @@
-// Package kinds registers the forges (docs/architecture.md#add-a-forge).
+// Package kinds registers the forges (docs/extending.md#add-a-forge).
 package kinds
 
 import (
