@@ -16,12 +16,12 @@ import (
 	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
-// An applyPhase restores the directory of a plan, asks for the grant and applies the plan.
-// It is the [runner.ApplySite] of a remote run.
+// An applyPhase restores the directory in which a plan was made, asks the server for permission to apply (the grant), and
+// applies the plan. It is the [runner.ApplySite] of a remote run.
 type applyPhase struct {
 	*stackWorkspace
 
-	// The plan phase has stored these in the dependency bundle.
+	// The plan phase has stored the next three values in the dependency bundle, the archive with the results of init.
 	unit          unitRecord  // zero unless the stack is a Terragrunt unit
 	plannedState  string      // the digest of the state, if the stack has its own backend
 	plannedInputs api.Binding // the digests of the upstream outputs that the plan read
@@ -100,7 +100,8 @@ func (ph *applyPhase) execute(ctx context.Context) error {
 	}
 	ph.granted, ph.result.Untouched = true, true
 
-	if ph.GrantHasVariables { // the new workspace gets the apply's credentials too
+	// Preparing the workspace again also installs the apply's cloud credentials.
+	if ph.GrantHasVariables {
 		if saved, err = ph.prepareWithVariables(ctx, grant.Variables, document); err != nil {
 			return err
 		}
@@ -116,7 +117,7 @@ func (ph *applyPhase) applyGranted(ctx context.Context, saved *runner.Saved, gra
 	defer func() { ph.result.Untouched = saved.Untouched() }()
 	ph.explainEphemeralVariables()
 
-	now := &grant.Facts.Now // all of these were verified above
+	now := &grant.Facts.Now // prepareApply has verified the digests that are assigned here
 	now.Plan, now.Tool, now.Configuration, now.LockFile = saved.Digest, ph.Tool, ph.Files[run.FileConfiguration], ph.Files[run.FileDependencies]
 	ph.request = runner.ApplyRequest{RunID: ph.Run, Saved: saved, PlanJSON: document, Decision: gate.Decide(grant.Facts)}
 	return ph.stack.ApplyAt(ctx, ph, ph.request)
@@ -160,12 +161,12 @@ func (ph *applyPhase) runApply(ctx context.Context, saved *runner.Saved, decisio
 	return cmp.Or(checkExit(err, guard), errEncrypt)
 }
 
-// rescueState uploads a state that the tool could not save. It returns nil only if
-// nothing points to an unsaved state.
+// rescueState uploads a state that the tool could not save to its backend. It returns nil only if neither errored.tfstate
+// nor the tool's output suggests that such a state exists.
 func (ph *applyPhase) rescueState(guard *stateGuard) error {
 	state, err := readFile(ph.module, erroredFile)
 	switch {
-	case guard.state != nil: // the tool prints it after failing to write the file
+	case guard.state != nil: // the tool prints the state if it cannot write errored.tfstate either
 		state, err = guard.state, nil
 	case errors.Is(err, fs.ErrNotExist) && guard.ambiguous:
 		return errors.New("the tool's output contained an incomplete or repeated state, which was withheld")
@@ -193,7 +194,7 @@ func checkExit(err error, guard *stateGuard) error {
 	case started && exit.ExitCode() == 1:
 		return err
 	case started && !guard.printed && exit.Sys().(syscall.WaitStatus).Signal() == syscall.SIGINT:
-		return err // interrupted before it had installed its signal handler
+		return err // the tool was interrupted before it had installed its signal handler
 	}
 	return uncertainError{err}
 }

@@ -14,13 +14,14 @@ import (
 	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
-// awaitsVariables reports whether the apply still lacks its apply-only variables. Until then it uses
-// the plan's settings too, because the apply's settings may name an identity that needs those variables.
+// awaitsVariables reports whether the apply still lacks its apply-only variables, which arrive with
+// the server's grant. Until then, the stack uses the plan's env settings, because the apply's settings
+// may name an identity that needs those variables.
 func (w *stackWorkspace) awaitsVariables() bool { return w.GrantHasVariables && !w.granted }
 
-// prepareWithVariables repeats [applyPhase.prepareApply] with the grant's variables. Adding them to the
-// prepared session would not do: they can change the options, the backend and Terragrunt's
-// inputs, which must all be verified again (docs/reference/secrets.md#apply-only-variables).
+// prepareWithVariables repeats [applyPhase.prepareApply] with the apply-only variables that the server has just sent.
+// Adding the variables to the prepared workspace would not be enough: they can change the options, the backend and
+// Terragrunt's inputs, which must all be verified again (docs/reference/secrets.md#apply-only-variables).
 func (ph *applyPhase) prepareWithVariables(ctx context.Context, variables []attempt.Variable, document []byte) (*runner.Saved, error) {
 	variables = ph.dropPlannedVariables(variables)
 	if err := ph.discardWorkspace(); err != nil {
@@ -33,8 +34,8 @@ func (ph *applyPhase) prepareWithVariables(ctx context.Context, variables []atte
 	return ph.prepareApply(ctx, document)
 }
 
-// dropPlannedVariables removes the input variables that are not ephemeral, with a warning.
-// OpenTofu would let them replace a default that the plan was made with.
+// dropPlannedVariables removes the apply-only values of input variables that are not ephemeral, with a warning. OpenTofu
+// would let such a value replace a default that the plan was made with.
 func (ph *applyPhase) dropPlannedVariables(variables []attempt.Variable) (kept []attempt.Variable) {
 	module := ph.stack.Work.Module()
 	for _, v := range variables {

@@ -105,7 +105,8 @@ func (ph *applyPhase) storeLocalState() error {
 	return fmt.Errorf("cannot store the state: %w", err)
 }
 
-// backUpState sends a state to the server before a move changes it, unless the server has its versions.
+// backUpState uploads a copy of a state before objects are moved into or out of it. A state that the server stores needs
+// no backup, because the server keeps its earlier versions.
 func (w *stackWorkspace) backUpState(state []byte) error {
 	if !w.result.OwnBackend {
 		return nil
@@ -133,7 +134,8 @@ func (ph *planPhase) initRepository(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	// Init ran before the state was fetched and its workspace selected.
+	// Init ran before the state was fetched and its workspace selected, so it may have missed
+	// providers that only the state needs.
 	locked, _ := readFile(ph.tree, path.Join(ph.dir, lockFile))
 	if slices.ContainsFunc(state.Providers, func(source string) bool { return !bytes.Contains(locked, []byte(`"`+source+`"`)) }) {
 		err = ph.stack.Session().Init(ctx)
@@ -144,8 +146,8 @@ func (ph *planPhase) initRepository(ctx context.Context) error {
 	return ph.writeJSON(stateFile, state.Digest)
 }
 
-// verifyState refuses a plan whose own backend has another state now. The server checks
-// the states that it stores.
+// verifyState refuses a plan if the state in the stack's own backend has changed since the plan was made. If the server
+// stores the state, the server makes this check.
 func (ph *applyPhase) verifyState(ctx context.Context) error {
 	if ph.Repository == nil {
 		return nil

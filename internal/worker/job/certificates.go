@@ -7,7 +7,7 @@ import (
 	"strings"
 )
 
-// systemBundles are the files in which distributions keep their roots.
+// systemBundles are the files in which operating systems keep their root certificates.
 var systemBundles = []string{
 	"/etc/ssl/certs/ca-certificates.crt", // Debian, Ubuntu, Alpine
 	"/etc/pki/tls/certs/ca-bundle.crt",   // Fedora, RHEL
@@ -16,15 +16,15 @@ var systemBundles = []string{
 	"/etc/ssl/cert.pem",      // macOS
 }
 
-// systemCertificateDirs are the defaults that SSL_CERT_DIR replaces.
+// systemCertificateDirs are the default certificate directories, which programs skip once SSL_CERT_DIR is set.
 const systemCertificateDirs = "/etc/ssl/certs:/etc/pki/tls/certs"
 
-// bundleVariables each replace the roots of programs that ignore SSL_CERT_FILE: Git, curl,
-// Python with the AWS and Azure CLIs, gcloud and Node.js.
+// bundleVariables name the CA bundle for programs that ignore SSL_CERT_FILE: Git, curl, Python with the AWS and Azure
+// CLIs, gcloud and Node.js. Each variable replaces the program's root certificates.
 var bundleVariables = []string{"GIT_SSL_CAINFO", "CURL_CA_BUNDLE", "REQUESTS_CA_BUNDLE", "CLOUDSDK_CORE_CUSTOM_CA_CERTS_FILE", "NODE_EXTRA_CA_CERTS"}
 
-// writeBundle stores the system's roots together with the operator's and the server's certificates.
-// It returns "" if the system has no bundle, as the file would then hide the public roots.
+// writeBundle writes one file with the system's root certificates and the operator's and the server's certificates, and
+// returns its path. It returns "" if the system has no bundle, because the file would then hide the public roots.
 func (j *job) writeBundle() (string, error) {
 	var text []byte
 	for _, file := range systemBundles {
@@ -54,7 +54,7 @@ func (j *job) writeBundle() (string, error) {
 	return path, os.WriteFile(path, mergeCertificates(sources), 0o600)
 }
 
-// mergeCertificates returns each certificate once, and no private key.
+// mergeCertificates joins PEM texts. The result has each certificate once, and omits other blocks such as private keys.
 func mergeCertificates(sources [][]byte) (merged []byte) {
 	seen := map[string]bool{}
 	for _, text := range sources {
@@ -68,10 +68,10 @@ func mergeCertificates(sources [][]byte) (merged []byte) {
 	return merged
 }
 
-// trustBundle makes the runner's own downloads trust the operator's CAs. Go reads the
-// variable only once, before its first connection.
+// trustBundle makes the runner's own downloads trust the operator's CAs by setting SSL_CERT_FILE. It must be called before
+// the first TLS connection, because Go reads that variable only once.
 func (j *job) trustBundle() error {
-	if j.boot.Tool != "" { // the executor has downloaded it
+	if j.boot.Tool != "" { // the executor has installed the tool, so the runner need not download it
 		return nil
 	}
 	bundle, err := j.writeBundle()
@@ -81,8 +81,8 @@ func (j *job) trustBundle() error {
 	return os.Setenv("SSL_CERT_FILE", bundle)
 }
 
-// setCertificateEnvironment makes the tool, its providers and Git trust both the public roots
-// and the private CAs. It overrides no choice of a user.
+// setCertificateEnvironment makes the tool, its providers and Git trust both the public roots and the private CAs. It
+// leaves alone any variable with which a user has chosen a CA bundle.
 func (w *workspace) setCertificateEnvironment() error {
 	dir := filepath.Join(w.work, "home", "certs")
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -109,8 +109,9 @@ func (w *workspace) setCertificateEnvironment() error {
 	return nil
 }
 
-// keepPublicRoots restores the default directories if a user's SSL_CERT_FILE has replaced the
-// bundle. Otherwise they stay out, because each provider would parse every root again.
+// keepPublicRoots adds the system's certificate directories to SSL_CERT_DIR if a user's SSL_CERT_FILE
+// has replaced the runner's CA bundle. With that bundle, the directories are left out, because each
+// provider would parse every root certificate twice.
 func (w *workspace) keepPublicRoots() {
 	dirs := w.getenv("SSL_CERT_DIR")
 	if dirs != "" && w.getenv("SSL_CERT_FILE") != w.bundlePath() && !strings.HasSuffix(dirs, systemCertificateDirs) {

@@ -36,7 +36,7 @@ func (ph *checkPhase) execute(ctx context.Context) (err error) {
 	if ph.Check == nil {
 		return errors.New("the server named no check")
 	}
-	if ph.Check.BeforePlan { // a later line would become part of the plan's text in comments
+	if ph.Check.BeforePlan { // a line logged after the plan would be quoted in comments as the plan's text
 		fmt.Fprintf(ph.log, "Running the check %s...\n", ph.Check.Name)
 	}
 	ph.check = checkrun.Check{Spec: *ph.Check, Dir: path.Clean(strings.Trim(ph.Directory, "/")), Key: ph.Stack, ServerStack: ph.Stack}
@@ -57,7 +57,8 @@ func (ph *checkPhase) execute(ctx context.Context) (err error) {
 	ph.check.Root, ph.check.Tool = ph.tree.Name(), ph.stack.Work.Tool()
 	ignores := new(ignoreFilter)
 	result := ph.runCheck(ctx, ignores)
-	if ignores.disabled && result.NeedsCommittedRun() && ctx.Err() == nil { // a check may forbid the comments themselves
+	// A check may forbid the ignore comments themselves, so it also runs on the code with those comments intact.
+	if ignores.disabled && result.NeedsCommittedRun() && ctx.Err() == nil {
 		if err := ph.reinstallForCheck(&ph.check, run.FileConfiguration); err != nil {
 			return err
 		}
@@ -75,7 +76,8 @@ func (ph *checkPhase) execute(ctx context.Context) (err error) {
 	return ph.uploadCheckResult(result)
 }
 
-// addWithheldHint extends a failed check's hint. The withheld file is only a possible cause, so it comes last.
+// addWithheldHint extends a failed check's hint with the name of a file that the pull request adds, but that the check was
+// not given. The missing file is only a possible cause, so it is mentioned last.
 func addWithheldHint(hint, withheld string) string {
 	if withheld == "" {
 		return hint
@@ -177,13 +179,13 @@ func (ph *checkPhase) reinstallForCheck(c *checkrun.Check, configuration run.Fil
 	return ph.installForCheck(c, configuration)
 }
 
-// installForCheck extracts the configuration and, after the plan, its modules and JSON. The
-// rest of the dependency bundle can hold the backend's credentials.
+// installForCheck extracts the configuration for a check. A check that follows the plan also gets the downloaded modules
+// and the plan's JSON. The other results of init are left out, because they can hold the backend's credentials.
 func (ph *checkPhase) installForCheck(c *checkrun.Check, configuration run.File) (err error) {
 	if err := ph.extractArchive(configuration, ph.tree, nil); err != nil {
 		return err
 	}
-	if err := ph.tree.MkdirAll(c.Dir, 0o755); err != nil { // a generated unit has no directory
+	if err := ph.tree.MkdirAll(c.Dir, 0o755); err != nil { // a generated Terragrunt unit has no committed directory
 		return err
 	}
 	dir, err := ph.tree.OpenRoot(c.Dir)
@@ -195,7 +197,7 @@ func (ph *checkPhase) installForCheck(c *checkrun.Check, configuration run.File)
 		return err
 	}
 	isReadable := func(name string) bool {
-		return strings.HasPrefix(name, modulesDir+"/") || name == dataDir+"/environment" // the workspace of a cloud block
+		return strings.HasPrefix(name, modulesDir+"/") || name == dataDir+"/environment" // that file selects a cloud block's workspace
 	}
 	if err := ph.extractArchive(run.FileDependencies, dir, isReadable); err != nil {
 		return err

@@ -17,8 +17,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// runCheckOnBase runs a check on the base branch's code. That gets the plan's downloaded modules,
-// because a check cannot run init, but no file of a hook, which the pull request can influence.
+// runCheckOnBase runs a check on the base branch's code. The code gets the modules that the plan downloaded, because a
+// check cannot run init. It gets no file that a hook wrote, because the pull request can influence hooks.
 func (ph *checkPhase) runCheckOnBase(ctx context.Context) checkspec.Result {
 	c := ph.check
 	c.Dir = cmp.Or(ph.Inputs.FormerDir, c.Dir)
@@ -36,7 +36,8 @@ func (ph *checkPhase) runCheckOnBase(ctx context.Context) checkspec.Result {
 	return c.RunWithoutChanges(ctx, ph.privatePath("check"))
 }
 
-// revertUnscanned gives a check with scans the base branch's version of every other file.
+// revertUnscanned applies to a check whose scans setting lists the files that it examines. Every file that is not listed
+// is reset to its version on the base branch.
 func (ph *checkPhase) revertUnscanned(spec checkspec.Spec) error {
 	if spec.Scans == nil || len(ph.Inputs.Changed) == 0 && !ph.Inputs.Ignores.Unknown {
 		return nil
@@ -50,7 +51,8 @@ func (ph *checkPhase) revertUnscanned(spec checkspec.Spec) error {
 	return revertFiles(ph.tree, isUnscanned, func() error { return ph.extractArchive(run.FileBase, ph.tree, isUnscanned) })
 }
 
-// revertFiles removes some files, and calls restore. It fails if that changes the code behind a link.
+// revertFiles removes the selected files and calls restore to write their replacements. It fails if that changes the
+// target or the content of a symbolic link that is not selected, or that leads to a directory.
 func revertFiles(tree *os.Root, selects func(name string) bool, restore func() error) error {
 	var selected []string
 	links := map[string][sha256.Size]byte{}
@@ -89,7 +91,7 @@ func revertFiles(tree *os.Root, selects func(name string) bool, restore func() e
 }
 
 func digestLink(tree *os.Root, name string) [sha256.Size]byte {
-	target, _ := tree.Readlink(name)   // "" once it is removed
+	target, _ := tree.Readlink(name)   // "" once the link is removed
 	content, _ := readFile(tree, name) // nil for a directory
 	return sha256.Sum256(append([]byte(target+"\x00"), content...))
 }

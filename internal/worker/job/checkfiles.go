@@ -20,11 +20,11 @@ import (
 	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
-// replaceCheckFiles removes the configuration's own version of a check's files, and any
-// that it adds, and writes the check's.
+// replaceCheckFiles installs a check's trusted scripts and configuration files. It first removes every file that counts as
+// the check's, so that the code under review can neither change nor add such a file.
 func replaceCheckFiles(tree *os.Root, spec checkspec.Spec) error {
 	owns := spec.Owner()
-	var links []string // to directories
+	var links []string // the symbolic links to directories
 	err := fs.WalkDir(tree.FS(), ".", func(name string, entry fs.DirEntry, err error) error {
 		switch {
 		case err != nil || entry.IsDir():
@@ -39,14 +39,15 @@ func replaceCheckFiles(tree *os.Root, spec checkspec.Spec) error {
 	if err != nil {
 		return err
 	}
-	// The check's files are gone now, so any that a link still shows is the configuration's.
+	// The check's files have been removed, so any such file that is still visible through a link comes
+	// from the code under review.
 	for _, link := range links {
 		if err == nil && checkspec.OwnsDirectory(owns, link) {
 			err = replaceLink(tree, link, owns)
 		}
 	}
 	for _, link := range links {
-		if err == nil && len(spec.Globs) > 0 && isDirectory(tree, link) { // other names match in every directory
+		if err == nil && len(spec.Globs) > 0 && isDirectory(tree, link) { // only globs depend on the directory
 			err = refuseFilesBehind(tree, link, spec.Globs, owns)
 		}
 	}
@@ -66,7 +67,8 @@ func isDirectory(tree *os.Root, name string) bool {
 	return err == nil && info.IsDir()
 }
 
-// replaceLink turns a link into a directory that has only the code behind it, which must still be scanned.
+// replaceLink replaces a symbolic link to a directory with a copy of that directory. The copy omits the files that belong
+// to the check, and keeps the code, which must still be scanned.
 func replaceLink(tree *os.Root, link string, owns func(string) bool) error {
 	var code []policy.File
 	err := fs.WalkDir(tree.FS(), link, func(name string, entry fs.DirEntry, err error) error {
@@ -104,8 +106,8 @@ func refuseFilesBehind(tree *os.Root, link string, globs []string, owns func(str
 	})
 }
 
-// writeCheckFile refuses a link among the file's directories, which could give one stack
-// the laxer configuration of another.
+// writeCheckFile writes one of a check's files. It refuses a symbolic link among the file's parent directories, because
+// the link could give one stack the laxer check configuration of another.
 func writeCheckFile(tree *os.Root, f policy.File) error {
 	for dir := path.Dir(f.Name); dir != "." && dir != "/"; dir = path.Dir(dir) {
 		if info, err := tree.Lstat(dir); err == nil && !info.IsDir() {
@@ -118,8 +120,8 @@ func writeCheckFile(tree *os.Root, f policy.File) error {
 	return tree.WriteFile(f.Name, f.Data, 0o755)
 }
 
-// refuseEscapingLinks returns an error for a pull request's link that cannot be followed inside
-// the tree. A scanner would follow it, to files that nothing here has examined.
+// refuseEscapingLinks returns an error if a pull request has changed a symbolic link that cannot be followed inside the
+// tree. A scanner would follow the link to files that the runner has not examined.
 func refuseEscapingLinks(tree *os.Root, inputs attempt.Inputs) error {
 	return fs.WalkDir(tree.FS(), ".", func(name string, entry fs.DirEntry, err error) error {
 		if _, changed := inputs.Changed[name]; err != nil || entry.Type() != fs.ModeSymlink || !changed && !inputs.Ignores.Unknown {
@@ -132,9 +134,9 @@ func refuseEscapingLinks(tree *os.Root, inputs attempt.Inputs) error {
 	})
 }
 
-// An ignoreFilter disables the ignore comments for one run of a check.
+// An ignoreFilter disables the comments that tell a scanner to ignore a finding, for one run of a check.
 type ignoreFilter struct {
-	keep     bool // the run is on the code as committed
+	keep     bool // leave the comments alone, because the check runs on the code as committed
 	disabled bool // the filter has changed a file
 }
 
@@ -155,7 +157,8 @@ func (f *ignoreFilter) disableNew(tree *os.Root, inputs attempt.Inputs) error {
 	})
 }
 
-// disable writes through a link, so that results are still traced to its target.
+// disable turns off the ignore comments in one file. If the file is a symbolic link, disable edits the link's target and
+// keeps the link, so that the check's results can still be traced to the target.
 func (f *ignoreFilter) disable(tree *os.Root, name string, ignores check.Ignores) error {
 	if f.keep || !ignores.Affects(name) {
 		return nil
@@ -175,8 +178,8 @@ func (f *ignoreFilter) disable(tree *os.Root, name string, ignores check.Ignores
 	return tree.WriteFile(name, filtered, 0o644)
 }
 
-// isChangedLink reports whether a pull request changes a link, or code behind it whose comments
-// [check.FindNewIgnores] has not compared by block because its file is not named like code.
+// isChangedLink reports whether a pull request changes a symbolic link, or changes a target that only the link's name
+// marks as Terraform code. [check.FindNewIgnores] has not compared the ignore comments of such a target block by block.
 func isChangedLink(tree *os.Root, link string, changed check.ChangedFiles) bool {
 	root, errRoot := filepath.EvalSymlinks(tree.Name())
 	target, errTarget := filepath.EvalSymlinks(filepath.Join(tree.Name(), link))

@@ -145,7 +145,8 @@ func (c *client) tryRequest(ctx context.Context, r request) (temporary bool, err
 	return body.broken.Load(), err
 }
 
-// A responseBody distinguishes a broken connection from invalid content.
+// A responseBody records whether reading a response has failed. The client retries after a broken
+// connection, but not after invalid content.
 type responseBody struct {
 	io.Reader
 	broken atomic.Bool

@@ -9,7 +9,8 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig/codeedit"
 )
 
-// reportHiddenCode adds the edits behind the plan's unknown documents to the result.
+// reportHiddenCode adds to the result the code edits that the plan cannot show, because they affect documents whose values
+// are unknown until the apply.
 func (ph *planPhase) reportHiddenCode(ctx context.Context) {
 	const summary = "Some edits behind unknown values are not shown"
 	diffs, err := ph.diffHiddenCode(ctx)

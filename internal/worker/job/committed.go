@@ -18,7 +18,8 @@ type committedData struct {
 	}
 }
 
-// readCommittedData must run before the directory is removed. Most repositories have none.
+// readCommittedData reads the backend and the workspace from a .terraform directory that was committed to Git, which is
+// rare. It must run before the runner removes that directory.
 func (w *stackWorkspace) readCommittedData() (c committedData) {
 	data, _ := readFile(w.tree, path.Join(w.dir, backendFile))
 	_ = json.Unmarshal(data, &c)
@@ -27,10 +28,11 @@ func (w *stackWorkspace) readCommittedData() (c committedData) {
 	return c
 }
 
-// checkCommittedData refuses an initialised repository stack if a clone would use another
-// state. The files cannot be followed, because stacks are locked and ordered by their settings.
+// checkCommittedData follows init, and refuses a stack whose committed .terraform directory would
+// select another state in a developer's clone. The runner cannot obey the committed files, because
+// stacks are locked and ordered by the state that their settings name.
 func (ph *planPhase) checkCommittedData() error {
-	if ph.settings.Instance != "" { // it has its own data directory in a clone too
+	if ph.settings.Instance != "" { // an instance has its own data directory in a clone too
 		return nil
 	}
 	workspace, err := ph.stack.Session().Workspace()

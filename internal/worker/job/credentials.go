@@ -13,8 +13,8 @@ import (
 	"github.com/assize-iac/assize/internal/worker/workload"
 )
 
-// installCredentials gives the tool the cloud identities that the attempt is entitled to
-// now. Tokens last until its deadline, because the Azure providers read theirs only once.
+// installCredentials gives the tool the cloud identities that the attempt is entitled to now. The tokens last until the
+// attempt's deadline, because the Azure providers read their token only once.
 func (w *stackWorkspace) installCredentials() error {
 	for _, name := range slices.Sorted(maps.Keys(w.settings.Env)) {
 		if workload.IsVariable(name) {
@@ -33,10 +33,10 @@ func (w *stackWorkspace) installCredentials() error {
 		if c.Token == "" {
 			w.printWarnings("this speculative plan gets no " + cmp.Or(c.Cloud, "workload identity") + " token; only a credential profile with a speculative identity provides one")
 		}
-		secrets = append(secrets, c.Token, c.Token[strings.LastIndex(c.Token, ".")+1:]) // the signature alone too
+		secrets = append(secrets, c.Token, c.Token[strings.LastIndex(c.Token, ".")+1:]) // also mask the signature alone
 	}
 	w.addSecrets(secrets)
-	// Outside the configuration, whose new files are stored with the plan.
+	// The tokens are kept outside the configuration, because new files in the configuration are stored with the plan.
 	dir := filepath.Join(w.work, "home", "credentials")
 	relative, err := filepath.Rel(w.stack.Work.ToolDir(), dir)
 	if err != nil {
@@ -54,7 +54,8 @@ func (w *stackWorkspace) installCredentials() error {
 	return w.setCredentialEnvironment(layout.Env)
 }
 
-// setCredentialEnvironment replaces the host's values, but refuses to override a user's.
+// setCredentialEnvironment sets the environment variables of short-lived cloud credentials. It replaces values that were
+// inherited from the host, but fails if a user has set another value in the stack's settings or variables.
 func (w *stackWorkspace) setCredentialEnvironment(env map[string]string) error {
 	for _, name := range slices.Sorted(maps.Keys(env)) {
 		if old := w.getenv(name); old != "" && old != env[name] {

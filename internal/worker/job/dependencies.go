@@ -13,17 +13,17 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/diagnostic"
 )
 
-// The runner's records in the dependency bundle. They are in the working directory only
-// while the bundle is packed or unpacked.
+// These files carry the runner's own data from the plan to later phases, inside the dependency bundle (the archive with
+// the results of init). They are in the working directory only while the bundle is packed or unpacked.
 const (
 	providersFile = dataDir + "/assize-providers.json"
-	stateFile     = dataDir + "/assize-state.json"    // the digest of an own backend's state
+	stateFile     = dataDir + "/assize-state.json"    // the state's digest, if the server does not store the state
 	planKeyFile   = dataDir + "/assize-plan-key.json" // the passphrase of an encrypted plan
 )
 
 func (w *workspace) removeRecords() {
 	for _, name := range []string{providersFile, stateFile, planKeyFile, unitFile, sensitiveFile, sourceFile, inputsFile} {
-		_ = w.module.Remove(name) // most runs lack some
+		_ = w.module.Remove(name) // most runs have only some of the files
 	}
 }
 
@@ -55,7 +55,7 @@ func (ph *planPhase) saveDependencies() error {
 	if ph.stack.Specified() {
 		names = append(names, specFile)
 	}
-	if _, err := ph.module.Lstat(lockFile); err == nil { // may link out of the directory
+	if _, err := ph.module.Lstat(lockFile); err == nil { // the lock file may link out of the directory
 		names = append(names, lockFile)
 	}
 	for _, top := range []string{backendFile, dataDir + "/environment", stateFile, planKeyFile, unitFile, sensitiveFile, sourceFile, inputsFile, modulesDir} {
@@ -102,8 +102,8 @@ func (w *workspace) readJSON(name string, value any) error {
 	return json.Unmarshal(data, value)
 }
 
-// restorePlan installs the saved plan and the files of the dependency bundle that keep
-// accepts. It decodes each entry that records names into its value, and returns the plan's providers.
+// restorePlan installs the saved plan and those files of the dependency bundle that keep accepts, and returns the plan's
+// providers. records maps the names of JSON files in the bundle to the pointers that they are decoded into.
 func (w *workspace) restorePlan(keep func(name string) bool, records map[string]any) (providers []provider, err error) {
 	if err := w.extractArchive(run.FileDependencies, w.module, keep); err != nil {
 		return nil, err

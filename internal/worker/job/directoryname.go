@@ -9,8 +9,8 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
-// checkDirectoryName refuses a plan that depends on the name of the upload's or the clone's
-// own directory, which the server does not know (docs/concepts/differences.md#the-name-of-the-top-directory).
+// checkDirectoryName refuses a plan that depends on the name of the top directory of the user's upload or clone. The
+// server does not know that name, and uses another (docs/concepts/differences.md#the-name-of-the-top-directory).
 func (ph *planPhase) checkDirectoryName(ctx context.Context) error {
 	if ph.Request.Destroy {
 		return nil

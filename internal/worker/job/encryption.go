@@ -12,9 +12,9 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
-// encryptPlan gives a plan that OpenTofu is configured to encrypt a key of its own. The
-// policy phase must read the plan, but has neither the variables nor the credentials
-// for the configured key (docs/concepts/execution.md#encryption).
+// encryptPlan generates a separate key for the plan file if OpenTofu is configured to encrypt plans. The policy phase must
+// read the plan, but has neither the variables nor the credentials for the configured key
+// (docs/concepts/execution.md#encryption).
 func (ph *planPhase) encryptPlan() {
 	if ph.Tool.Name != "tofu" {
 		return
@@ -55,9 +55,9 @@ func (w *workspace) checkPlanFile(saved []byte) error {
 	return errors.New("the plan file is damaged or was replaced during the plan; start a new run")
 }
 
-// prepareReencryption returns the step after an apply that moves a state on the server from
-// its fallback method to the primary one. If nothing else changed, the cloud backend does
-// not write the state, and the local backend keeps its serial, which the server refuses.
+// prepareReencryption returns a function to call after the apply. That function rewrites a state that the server stores,
+// so that the primary encryption method replaces the fallback. An apply without other changes does not achieve this: the
+// cloud backend does not write the state, and the local backend keeps the serial, so the server refuses the state.
 func (ph *applyPhase) prepareReencryption(ctx context.Context) (func() error, error) {
 	if ph.result.OwnBackend || !ph.stack.Work.HasStateFallback() {
 		return func() error { return nil }, nil

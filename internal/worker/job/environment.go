@@ -21,8 +21,8 @@ func (w *workspace) ignoresVariable(name string) bool {
 	return ignored
 }
 
-// setEnvironment combines the sandbox's environment, the operator's, the run's and the runner's own.
-// The last entry of a name wins.
+// setEnvironment builds the tool's environment from the variables of the sandbox, the operator, the run and the runner, in
+// that order. If a name occurs twice, the later value wins.
 func (w *workspace) setEnvironment() error {
 	env := w.stack.Env
 	env.Export(w.boot.Env...)
@@ -62,7 +62,7 @@ func (w *workspace) setEnvironment() error {
 	if err := w.setCertificateEnvironment(); err != nil {
 		return err
 	}
-	host, id := w.server.url.Host, strings.Replace(w.Run, "_", "-", 1) // as /api/v2 writes it
+	host, id := w.server.url.Host, strings.Replace(w.Run, "_", "-", 1) // the run's ID as /api/v2 writes it
 	env.Export(
 		"TF_TOKEN_"+strings.NewReplacer(".", "_", "-", "__").Replace(host)+"="+w.server.toolToken,
 		"TF_FORCE_LOCAL_BACKEND=1")
@@ -82,7 +82,8 @@ func (w *workspace) setEnvironment() error {
 	return os.WriteFile(config, []byte(own+w.cliConfig()), 0o600)
 }
 
-// cliConfig repeats the token because a shell drops a TF_TOKEN_ name that has a port.
+// cliConfig returns the tool's CLI configuration, with the server's token and the provider mirror. The token is also in a
+// TF_TOKEN_ variable, but a shell drops that variable if its name contains a port.
 func (w *workspace) cliConfig() string {
 	config := fmt.Sprintf("credentials %q {\n  token = %q\n}\n", w.server.url.Host, w.server.toolToken)
 	const installation = "provider_installation {\n  %s {\n    %s = %q\n  }\n}\n"

@@ -27,7 +27,7 @@ func withAdvice(err error, format string, args ...any) error {
 	return &advisedError{cause: err, advice: fmt.Sprintf(format, args...)}
 }
 
-// withoutAdvice returns the text of err without all that [withAdvice] has added at its end.
+// withoutAdvice returns the text of err without the advice that [withAdvice] has appended to it.
 func withoutAdvice(err error) string {
 	text := err.Error()
 	for {
@@ -50,7 +50,7 @@ func describeError(err error, secrets *redact.Set) (line string, messageLength i
 	}
 	hint := problem.Hint(err)
 	if errors.As(err, new(*run.RefusedError)) {
-		hint = "start a new run" // the gate's hints name local commands
+		hint = "start a new run" // the refusal's own hint names commands for a local checkout
 	}
 	line = redactLine(problem.Join(err.Error(), hint), secrets)
 	message := redactLine(withoutAdvice(err), secrets)

@@ -68,7 +68,8 @@ func (b *fileBuffer) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// readFile reads a file that user code could have replaced with a link or a pipe.
+// readFile reads a regular file of limited size below root. It is safe even if user code has replaced
+// the file with a symbolic link or a pipe.
 func readFile(root *os.Root, name string) ([]byte, error) {
 	f, err := root.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {

@@ -25,7 +25,8 @@ var (
 	variableFile = lazy.Regexp(`\.tfvars(\.json)?$`)
 )
 
-// Entries of the archive of generated files that are the runner's own, in the working directory.
+// The runner adds these entries, in the tool's working directory, to the archive of files that the plan generated. They
+// list the files that the plan deleted, and hold the files that it wrote to /tmp.
 const (
 	deletedEntry   = dataDir + "/assize-deleted.json"
 	temporaryEntry = dataDir + "/assize-temporary.tar.gz"
@@ -85,8 +86,8 @@ func (w *stackWorkspace) listOriginal() (err error) {
 	return err
 }
 
-// saveGenerated uploads the plan's file changes, such as the output of an archive_file data source.
-// saved is the plan's archive.
+// saveGenerated uploads the files that changed during the plan, such as the output of an archive_file data source, so that
+// the apply can restore them. saved is the unencrypted plan file.
 func (ph *planPhase) saveGenerated(before map[string]fileVersion, saved []byte) error {
 	if ph.Request.PlanOnly {
 		return nil
@@ -167,7 +168,8 @@ func (ph *applyPhase) restoreGenerated() error {
 	return nil
 }
 
-// useEntry passes one of the runner's entries to use, if it exists, and removes it.
+// useEntry reads and removes a file that the runner stored for the apply, and passes its content to use. It does nothing
+// if the file does not exist.
 func (ph *applyPhase) useEntry(name string, use func([]byte) error) error {
 	data, err := readFile(ph.module, name)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -188,7 +190,7 @@ func (ph *applyPhase) repeatDeletions(list []byte) error {
 	}
 	for _, name := range slices.Backward(names) { // files before their directory
 		if was, ok := ph.original[name]; ok && ph.reachesApply(name) {
-			// A directory stays if it holds a file that is not carried.
+			// Removing a directory may fail, because it can still hold a file whose deletion must not reach the apply.
 			if err := ph.tree.Remove(name); err != nil && !was.mode.IsDir() {
 				return err
 			}

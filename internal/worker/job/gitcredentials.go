@@ -12,7 +12,8 @@ import (
 	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
-// withGitCredentials runs init with access to private Git modules, and explains a failure for lack of it.
+// withGitCredentials calls initialise with access to private Git modules. If initialise fails for lack of access, the
+// error says how to grant it.
 func (w *stackWorkspace) withGitCredentials(initialise func() error) error {
 	store, passwords, err := w.gitCredentials()
 	if err != nil {
@@ -27,7 +28,7 @@ func (w *stackWorkspace) withGitCredentials(initialise func() error) error {
 		}
 		defer os.Remove(file)
 		w.stack.Env.Export("ASSIZE_GIT_STORE=" + file)
-		w.addGitConfig("credential.helper", "") // removes the host's, which would store the password
+		w.addGitConfig("credential.helper", "") // removes the host's helper, which would store the password
 		w.addGitConfig("credential.helper", `store --file "$ASSIZE_GIT_STORE"`)
 	}
 	stop, err := w.startModuleRelay()
@@ -51,7 +52,8 @@ func (w *stackWorkspace) addGitConfig(key, value string) {
 	w.stack.Env.Export(fmt.Sprintf("GIT_CONFIG_COUNT=%d", n+1), fmt.Sprintf("GIT_CONFIG_KEY_%d=%s", n, key), fmt.Sprintf("GIT_CONFIG_VALUE_%d=%s", n, value))
 }
 
-// explainGitFailure looks for Git's messages in a diagnostic, which the tool has wrapped and framed.
+// explainGitFailure adds advice to err if the tool's output shows that Git could not read a private module. It first
+// removes the line breaks and the frame that the tool puts around Git's messages.
 func (w *stackWorkspace) explainGitFailure(err error, output string) error {
 	text := strings.Join(strings.Fields(strings.ReplaceAll(output, "│", " ")), " ")
 	mentions := func(messages ...string) bool {

@@ -14,9 +14,9 @@ var alarms = lazy.Regexp(`^(?:│ )?(?:Error: )?(Failed to (?:save|persist|seria
 
 const headMax = 200
 
-// A stateGuard keeps state out of an apply's log. A tool that can save its state
-// nowhere prints it, so each JSON object that starts a line is held until its
-// top-level keys are known (docs/concepts/execution.md#apply).
+// A stateGuard keeps state out of an apply's log. A tool that can save its state nowhere prints the state, so the guard
+// holds back each JSON object that starts a line until the object's top-level keys are known
+// (docs/concepts/execution.md#apply).
 type stateGuard struct {
 	to     io.Writer
 	head   []byte // the start of the current line
@@ -86,20 +86,21 @@ func (g *stateGuard) withholdOutput() {
 	_, _ = io.WriteString(g.to, "[The remaining output may contain state and is not shown.]\n")
 }
 
-// finishOutput handles output that ends inside an object.
+// finishOutput is called when the tool has exited. If the output ended inside a JSON object, that object is withheld,
+// because it may be part of a state.
 func (g *stateGuard) finishOutput() {
 	if g.object != nil {
 		g.withholdOutput()
 	}
 }
 
-// A heldObject is a JSON object that arrives in pieces.
+// A heldObject is a JSON object in the tool's output that is held back from the log while its pieces arrive.
 type heldObject struct {
 	text            []byte
-	keys            map[string]bool // at the top level
+	keys            map[string]bool // the object's top-level keys
 	depth           int
 	quoted, escaped bool
-	from, to        int  // the last string
+	from, to        int  // the position of the last string in text
 	last            byte // the last character outside strings and white space
 }
 

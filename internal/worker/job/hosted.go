@@ -15,10 +15,10 @@ import (
 	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
-// A Host is a CI job that executes attempts without a sandbox. The tool gets its
+// A Host is a CI job that executes attempts without a sandbox. The tool inherits the CI job's
 // environment, home directory and CLI configuration.
 type Host struct {
-	Dir   string // empty
+	Dir   string // an empty working directory
 	Tools *toolchain.Store
 	Log   io.Writer // gets a copy of the redacted log
 	// Schemas carries the plan's provider schemas to the policy phase of the same job.
@@ -35,7 +35,8 @@ func (h Host) Execute(boot attempt.Bootstrap) (attempt.Result, error) {
 	return j.result, err
 }
 
-// installTool installs the run's tool where no executor has. The first attempt pins it.
+// installTool installs the run's tool when the executor has not supplied it. The run's first attempt also tells the server
+// the tool's exact version and digest, which later attempts must use.
 func (j *job) installTool(ctx context.Context) (err error) {
 	tools := toolchain.New(toolchain.Options{Dir: filepath.Join(j.work, "tools"), Mirror: j.boot.ToolMirror, Keyring: j.boot.ToolKeyring,
 		Warn: func(text string) { j.printWarnings(text) }})
@@ -66,8 +67,8 @@ func (w *workspace) explainTool() {
 	}
 }
 
-// checkStateTool refuses a state that the other tool wrote to the stack's own backend,
-// which the server could not read when it selected the tool.
+// checkStateTool refuses to run OpenTofu on a state that Terraform wrote, or the reverse, unless the tool was chosen
+// explicitly. It applies to a state in the stack's own backend, which the server could not read when it selected the tool.
 func (ph *planPhase) checkStateTool(ctx context.Context) error {
 	if !ph.result.OwnBackend || ph.ToolChoice == nil || ph.ToolChoice.Explicit {
 		return nil
@@ -83,7 +84,7 @@ func (ph *planPhase) checkStateTool(ctx context.Context) error {
 	return ph.ToolChoice.CheckState(ph.Tool.Name, written)
 }
 
-// hostCLIConfig returns the CLI configuration that the tool would read on a host.
+// hostCLIConfig returns the CI job's own CLI configuration, such as its .terraformrc. It returns "" in a sandbox.
 func (w *workspace) hostCLIConfig() (string, error) {
 	if w.host == nil {
 		return "", nil

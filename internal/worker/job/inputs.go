@@ -22,7 +22,8 @@ import (
 	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
-// inputsFile is the entry of the dependency bundle that binds the stack's inputs.
+// inputsFile is the entry of the dependency bundle with the digests of the upstream outputs that the plan read. The apply
+// compares them with the current outputs.
 const inputsFile = dataDir + "/assize-inputs.json"
 
 // offerUpstreams gives the stack access to the other stacks that its inputs or moves name.
@@ -75,7 +76,7 @@ func (w *stackWorkspace) fetchOutputs(key string) ([]byte, error) {
 	return state.Outputs, nil
 }
 
-// recordInputs binds the apply to the inputs that the plan has read.
+// recordInputs stores the digests of the upstream outputs that the plan has read, so that the apply can detect a change.
 func (ph *planPhase) recordInputs() error {
 	if len(ph.settings.Inputs) == 0 {
 		return nil
@@ -84,14 +85,15 @@ func (ph *planPhase) recordInputs() error {
 	return ph.writeJSON(inputsFile, api.Binding{Salt: salt, Outputs: ph.stack.Inputs.Digests(salt)})
 }
 
-// reportInputError adds a diagnostic, which keeps the rollout from deferring the stack.
+// reportInputError records the failure to read an upstream output as an error diagnostic. That diagnostic keeps the
+// rollout from treating the failure as a reason to plan the stack later.
 func (ph *planPhase) reportInputError(err error) error {
 	ph.result.Report.Diagnostics = append(ph.result.Report.Diagnostics,
 		api.Diagnostic{Code: diagnostic.InputFailed, Severity: api.SeverityError, Step: diagnostic.StepPlan, Summary: ph.secrets.Text(err.Error()), Detail: problem.Hint(err)})
 	return errors.New("cannot set the stack's inputs")
 }
 
-// verifyInputs refuses a plan whose inputs have other values now.
+// verifyInputs refuses a plan if the upstream outputs that it read have changed since.
 func (ph *applyPhase) verifyInputs(ctx context.Context) error {
 	if err := ph.stack.Inputs.Read(ctx, nil, nil); err != nil {
 		return err

@@ -31,8 +31,8 @@ var (
 	errStopped  = errors.New("the runner was stopped")
 )
 
-// An uncertainError makes the server retry the attempt or, once the apply was granted,
-// keep the stack locked.
+// An uncertainError marks a failure after which the attempt's outcome is unknown. The server then retries the attempt or,
+// once it has granted the apply, keeps the stack locked.
 type uncertainError struct{ error }
 
 // A job is one attempt in progress. It has only the data that every phase needs. Each phase is a type
@@ -58,8 +58,8 @@ type job struct {
 	result  attempt.Result
 }
 
-// Main executes the attempt on standard input, or in the file that follows the first
-// argument, in the current directory. It returns 0 if the server has received any result.
+// Main executes one attempt in the current directory. It reads the bootstrap document from standard input, or from the
+// file that the second argument names. It returns 0 if the server has received a result, even a failed one.
 func Main() int {
 	if err := serveAttempt(); err != nil {
 		fmt.Fprintln(os.Stderr, "assize runner:", err)
@@ -120,14 +120,14 @@ func (j *job) run() (err error) {
 	return j.server.callAPI(attempt.ResultRoute, j.result, nil)
 }
 
-// useStack replaces the job's stack, whose console stays the same.
+// useStack replaces the job's stack. The new stack takes over the old stack's console, with its log and diagnostics.
 func (j *job) useStack(s *runner.Stack) {
 	s.Console = j.stack.Console
 	j.stack = s
 }
 
-// addSecrets keeps the run's secrets and the extra secrets out of further output. Once the configuration
-// is installed, the text that it has in clear is spared (docs/reference/plans.md#sensitive-values).
+// addSecrets rebuilds the log's mask from the run's known secrets and the extra ones. Once the configuration is installed,
+// text that the configuration itself shows in clear is not masked (docs/reference/plans.md#sensitive-values).
 func (j *job) addSecrets(extra []string) {
 	if j.log != nil {
 		_ = j.log.Close() // the spool never fails
@@ -188,14 +188,15 @@ func (j *job) classifyOutcome(err, interruption error) (run.Outcome, error) {
 		return run.OutcomeSucceeded, nil
 	case errors.As(err, new(uncertainError)):
 		return run.OutcomeUncertain, err
-	case interruption != nil && j.Repository != nil && errors.Is(err, tofu.ErrLockLeft): // a retry would run into the lock
+	// A retry would fail on the state lock that the interrupted tool has left.
+	case interruption != nil && j.Repository != nil && errors.Is(err, tofu.ErrLockLeft):
 		return run.OutcomeFailed, fmt.Errorf("%v, and then %w", interruption, err)
 	case interruption == errCanceled:
 		return run.OutcomeCanceled, interruption
-	case !j.granted && interruption == errStopped && j.host == nil: // a canceled workflow must not restart
+	case !j.granted && interruption == errStopped && j.host == nil: // a canceled CI job must not be retried
 		return run.OutcomeUncertain, interruption
 	case !j.granted && interruption == nil && j.server.outages.Load() > 0:
-		return run.OutcomeUncertain, err // the tool does not retry all of its own requests
+		return run.OutcomeUncertain, err // the tool may have failed only because the server was unreachable
 	case interruption == nil && errors.Is(err, tofu.ErrKilled):
 		return run.OutcomeFailed, withAdvice(err, "it may have exceeded the sandbox's memory limit")
 	}

@@ -83,8 +83,8 @@ func (l *spooledLog) sendChunks() error {
 	return nil
 }
 
-// Close waits for delivery. It gives up if the server is reachable but accepts no
-// output, because the result matters more.
+// Close waits until the log is delivered. It gives up if the server is reachable but accepts no output, because delivering
+// the attempt's result matters more.
 func (l *spooledLog) Close() error {
 	defer l.file.Close()
 	close(l.closing)

@@ -58,9 +58,10 @@ func (w *stackWorkspace) startModuleRelay() (stop func(), err error) {
 }
 
 var (
-	// sshPort is left over from the source's URL.
+	// sshPort matches the port of an SSH module source, which stays at the start of the path when Git rewrites the URL.
 	sshPort = lazy.Regexp(`^/:\d*`)
-	// fetchPath captures OWNER/NAME, with any subgroups, and the service. No name can consist of dots.
+	// fetchPath matches the requests of git fetch. It captures OWNER/NAME, with any subgroups, and the Git service. It
+	// rejects names that consist only of dots.
 	fetchPath = lazy.Regexp(`^/+([\w-][\w.-]*(?:/\.*[\w-][\w.-]*)+)/+(info/refs\?service=git-upload-pack|git-upload-pack)$`)
 )
 

@@ -13,11 +13,11 @@ import (
 	"github.com/assize-iac/assize/internal/tfconfig/rootmodule"
 )
 
-// addStateEdits appends the request's import and removed blocks to the configuration. The
-// apply repeats that, so that a function which reads the file returns the planned value.
+// addStateEdits appends the import and removed blocks that the run requests to a configuration file. The apply makes the
+// same edit, so that a function that reads the file returns the same value as in the plan.
 func (w *stackWorkspace) addStateEdits() error {
 	steps := w.Request.ExtraSteps()
-	if !steps.EditsState() || w.Phase == run.PhaseApply && w.stack.Specified() { // the bundle has the edited specFile
+	if !steps.EditsState() || w.Phase == run.PhaseApply && w.stack.Specified() { // the dependency bundle has the edited specFile
 		return nil
 	}
 	if err := run.ValidateOperation(steps); err != nil {
@@ -35,7 +35,7 @@ func (w *stackWorkspace) addStateEdits() error {
 	if err != nil {
 		return err
 	}
-	if err := w.module.Remove(name); err != nil { // or the edit would follow the link
+	if err := w.module.Remove(name); err != nil { // otherwise the write would follow a symbolic link
 		return err
 	}
 	return w.module.WriteFile(name, content, info.Mode().Perm())
@@ -59,8 +59,8 @@ func (ph *planPhase) forceUnlock(ctx context.Context) error {
 	return nil
 }
 
-// warnOfUnusedAddresses names the removals, replacements and imports that the plan does not make.
-// The tools accept a misspelt address, and after a removal destroy the resource that was meant.
+// warnOfUnusedAddresses warns of each requested removal, replacement and import that the plan does not make. The tools
+// accept a misspelt address; after a misspelt removal, they destroy the resource that was meant to be kept.
 func (ph *planPhase) warnOfUnusedAddresses(ctx context.Context) error {
 	if len(ph.Request.Remove)+len(ph.Request.Imports)+len(ph.flags.Replace) == 0 {
 		return nil

@@ -9,8 +9,8 @@ import (
 	"github.com/assize-iac/assize/internal/tofu"
 )
 
-// lockTimeout is how long a repository stack waits for its own backend's lock by default.
-// Assize's runs queue before they get here, and only the failure shows who holds the lock.
+// lockTimeout is how long a repository stack waits for its own backend's lock by default. The wait is short, because
+// Assize's runs already queue on the server, and the tool names the lock's holder only when it gives up.
 const lockTimeout = "-lock-timeout=30s"
 
 // setOptions adds the defaults of remote runs to the stack's options (docs/reference/tool-options.md).
@@ -18,7 +18,8 @@ func (w *stackWorkspace) setOptions() error {
 	var defaults tofu.Options
 	if w.Repository != nil {
 		defaults = append(defaults, lockTimeout)
-		// Several plans of a stack can run at once. The apply refuses a plan whose state has changed.
+		// The plan takes no lock, so that several plans of a stack can run at once. The apply refuses
+		// a plan whose state has changed.
 		if w.Phase == run.PhasePlan {
 			defaults = append(defaults, "-lock=false")
 		}
@@ -35,8 +36,8 @@ func (w *stackWorkspace) setOptions() error {
 	return err
 }
 
-// reserveMinimalRefresh leaves that option to the server in a drift check, and in a repository, whose
-// pull requests must not choose it themselves.
+// reserveMinimalRefresh ignores a minimal refresh option in the stack's own options, for drift checks and repository
+// stacks. The server alone decides on a minimal refresh for those runs, because a pull request must not choose it.
 func (w *stackWorkspace) reserveMinimalRefresh() {
 	if w.Repository == nil && w.Request.Source != run.FromDrift {
 		return
@@ -66,8 +67,7 @@ func (w *stackWorkspace) reserveInitOptions() error {
 	return err
 }
 
-// lockArguments overrides the lock option where the server holds the state's lock, or
-// where nothing will be applied.
+// lockArguments returns -lock=false if the server holds the state's lock, or if the plan will never be applied.
 func (w *stackWorkspace) lockArguments() []string {
 	if !w.result.OwnBackend || w.Request.PlanOnly {
 		return []string{"-lock=false"}

@@ -28,13 +28,13 @@ type planPhase struct {
 	flags   plan.Flags      // the plan's flags from every source
 	pinned  []string        // the provider digests in the uploaded lock file
 
-	excluded       bool                   // the unit's own configuration skips it
+	excluded       bool                   // the Terragrunt unit's own configuration excludes it from the run
 	writtenByHooks []string               // the files that hooks wrote before the plan
 	filesBefore    map[string]fileVersion // the tree before the tool plans, without writtenByHooks
 
 	saved     []byte // the plan file
 	decrypted []byte // the plan file without the run's encryption, if there can be an apply
-	planJSON  []byte // see [planPhase.showPlan]
+	planJSON  []byte // the cached result of [planPhase.showPlan]
 }
 
 func (ph *planPhase) execute(ctx context.Context) (err error) {
@@ -72,7 +72,8 @@ func (ph *planPhase) execute(ctx context.Context) (err error) {
 
 	ph.reportUpdate(made)
 	steps := runner.AfterPlan{RunID: ph.Run, File: ph.planFile(), Show: ph.showPlan, Check: ph.reportUnseen, Store: ph.uploadPlan}
-	if err = ph.stack.FinishPlan(ctx, steps); err != nil { // the server redacts with the plan, and gets none
+	// The server redacts the report with the plan's secrets. After a failure it gets no plan, so the runner must redact.
+	if err = ph.stack.FinishPlan(ctx, steps); err != nil {
 		ph.stack.Secrets.RedactWithoutPlan(ctx, ph.planFile(), ph.showPlan)
 	}
 	return err
@@ -89,8 +90,8 @@ func (ph *planPhase) reportUpdate(made runner.PlanOutcome) {
 	}
 }
 
-// reportUnseen reports the addresses that the plan ignores, and the edits behind its unknown values.
-// Later attempts run the checks and the policies.
+// reportUnseen reports two things that the plan does not show: requested addresses that it ignores, and code edits behind
+// its unknown values. The checks and the policies do not run here, but in later attempts.
 func (ph *planPhase) reportUnseen(ctx context.Context) error {
 	if err := ph.warnOfUnusedAddresses(ctx); err != nil {
 		return err

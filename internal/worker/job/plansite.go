@@ -38,7 +38,7 @@ func (ph *planPhase) Init(ctx context.Context) error {
 	if err := ph.withModuleAccess(func() error { return ph.runInit(ctx) }); err != nil {
 		return err
 	}
-	ph.addSecrets(nil) // the masks now spare the text of the installed modules
+	ph.addSecrets(nil) // rebuild the mask, which can now spare the text of the installed modules
 	if err := ph.checkStateTool(ctx); err != nil {
 		return err
 	}
@@ -72,7 +72,8 @@ func (ph *planPhase) OpenStage(ctx context.Context) (runner.Stage, error) {
 		return stage, nil
 	}
 	err := ph.enterPreview(&stage, ph.pending)
-	if err != nil { // the server redacts with the plan, and gets none
+	// The server redacts the report with the plan's secrets. After a failure it gets no plan, so the runner must redact.
+	if err != nil {
 		ph.stack.Secrets.RedactWithoutPlan(ctx, ph.planFile(), ph.showPlan)
 	}
 	return stage, err
@@ -84,7 +85,7 @@ func (ph *planPhase) explainPlanFailure(result error) error {
 	if result == nil {
 		return nil
 	}
-	// Generated configuration often needs editing, and a failed run has no plan to carry it.
+	// Generated configuration often needs editing, and a failed run stores no plan that contains it, so it is logged.
 	if text, _ := readFile(ph.module, generatedConfig); ph.Request.GenerateConfig && len(text) > 0 {
 		fmt.Fprintf(ph.log, "\nGenerated configuration:\n\n%s", hclmask.Apply(string(text), ph.secrets.Text))
 	}

@@ -55,12 +55,12 @@ func (ph *planPhase) savePrepared(before map[string]fileVersion) error {
 	return errors.Join(err, ph.tree.Remove(preparedDeletions))
 }
 
-// restorePrepared repeats the hook's changes, and returns the files whose content they change.
+// restorePrepared repeats the pre-plan hook's file changes in a check's tree, and returns the files whose content changed.
 func restorePrepared(tree *os.Root, prepared []byte, spec checkspec.Spec, inputs attempt.Inputs, ignores *ignoreFilter) (changed []string, err error) {
 	before := map[string][]byte{}
 	err = archive.Unpack(bytes.NewReader(prepared), tree, func(name string) bool {
 		if name != preparedDeletions {
-			before[name], _ = readFile(tree, name) // most are new
+			before[name], _ = readFile(tree, name) // most of the files do not exist yet
 		}
 		return name == preparedDeletions
 	})
@@ -76,7 +76,7 @@ func restorePrepared(tree *os.Root, prepared []byte, spec checkspec.Spec, inputs
 	owns, written := spec.Owner(), map[string][]byte{}
 	for _, name := range slices.Sorted(maps.Keys(before)) {
 		text, err := readFile(tree, name)
-		if err != nil || before[name] != nil && bytes.Equal(text, before[name]) { // also a directory
+		if err != nil || before[name] != nil && bytes.Equal(text, before[name]) { // reading a directory fails too
 			continue
 		}
 		isOwn := func(f policy.File) bool { return f.Name == name && bytes.Equal(f.Data, text) }

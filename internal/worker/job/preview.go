@@ -21,7 +21,7 @@ const previewDir = "assize-preview"
 // mayPreview reports whether the plan can use upstream outputs that are only planned.
 func (w *workspace) mayPreview() bool { return w.Repository != nil && w.Request.PlanOnly }
 
-// pendingOutputs returns the planned outputs that the run previews, if any.
+// pendingOutputs returns the planned but unapplied outputs of upstream stacks that this plan should use, or nil.
 func (ph *planPhase) pendingOutputs() (pending preview.Pending, err error) {
 	if slices.Contains([]string{"", "null", "{}"}, string(ph.Inputs.Upstream)) {
 		return nil, nil
@@ -43,7 +43,8 @@ func (ph *planPhase) stateReads() (scan.Reading, error) {
 	return scan.Reads(ph.tree.FS(), ph.stack.Env.ScanSettings(ph.dir), ph.Tool.Name)
 }
 
-// enterPreview moves a stage to a mirror with the planned outputs of upstream stacks (docs/concepts/preview.md).
+// enterPreview makes the plan run in a mirror of the configuration, in which the stack reads the planned outputs of its
+// upstream stacks instead of their current outputs (docs/concepts/preview.md).
 func (ph *planPhase) enterPreview(stage *runner.Stage, pending preview.Pending) error {
 	session := ph.stack.Session()
 	reading, err := ph.stateReads()
@@ -71,13 +72,14 @@ func (ph *planPhase) enterPreview(stage *runner.Stage, pending preview.Pending) 
 	return nil
 }
 
-// concludePreview defers a stack whose plan has failed on an unknown output. Otherwise it logs the tool's diagnostics.
+// concludePreview handles the result of a plan against planned upstream outputs. If the plan failed because such an output
+// is still unknown, it marks the stack as deferred. Otherwise it logs the tool's diagnostics.
 func (ph *planPhase) concludePreview(err error, diagnostics []byte, reading scan.Reading, pending preview.Pending) error {
 	if !ph.stack.IsUnit() && len(ph.settings.Inputs) == 0 {
 		pending = pending.ReadBy(reading)
 	}
 	if err != nil && pending.Defers(tofu.Errors(string(diagnostics))) {
-		ph.result.Deferred = true // the tool's advice does not apply
+		ph.result.Deferred = true // the tool's diagnostics are not logged, because their advice does not apply
 		failures := ph.stack.Report().Errors()
 		warnings := diagnostic.Report{Diagnostics: pending.DeferralWarnings(failures)}
 		ph.result.Report = ph.result.Report.Merge(warnings.Redact(ph.secrets.Text))
@@ -90,7 +92,8 @@ func (ph *planPhase) concludePreview(err error, diagnostics []byte, reading scan
 	return pending.Annotate(err, string(diagnostics))
 }
 
-// reportOutputUse tells reviewers, and the server, if no altered output can have failed a preview.
+// reportOutputUse follows a failed preview. It adds a warning for reviewers and the server if the stack reads only new or
+// unchanged upstream outputs, because then no changed output can have caused the failure.
 func (ph *planPhase) reportOutputUse(use runner.OutputUse) {
 	const summary = "The stack uses no existing output that changes"
 	switch use {
@@ -101,7 +104,7 @@ func (ph *planPhase) reportOutputUse(use runner.OutputUse) {
 	}
 }
 
-// showPlan returns the plan's JSON. Several checks read it, and the tool runs once for all.
+// showPlan returns the plan's JSON. It caches the result, so that the tool runs once however many steps read the plan.
 func (ph *planPhase) showPlan(ctx context.Context) ([]byte, error) {
 	if ph.planJSON != nil {
 		return ph.planJSON, nil
@@ -123,7 +126,8 @@ func (ph *planPhase) decodePlan(ctx context.Context) (*plan.Plan, error) {
 	return plan.Decode(document)
 }
 
-// runShow converts the plan file to JSON, with the marks of a unit's secrets and without the traces of a preview.
+// runShow converts the plan file to JSON. It marks the values that come from sensitive outputs of a Terragrunt unit's
+// dependencies, and removes the traces of the mirror in which a preview was planned.
 func (w *workspace) runShow(ctx context.Context, session tofu.Session) (document []byte, err error) {
 	if w.mayPreview() {
 		document, err = preview.Show(ctx, session, w.planFile(), filepath.Join(w.work, previewDir), w.tree.Name())

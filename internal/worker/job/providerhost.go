@@ -24,12 +24,13 @@ const (
 	hostVariable              = "ASSIZE_PROVIDER_HOST"
 )
 
-// hostCache is the attempt's own. User code can write to it, so it ends with the attempt.
+// hostCache returns the provider host's cache for this attempt. User code can write to the cache, so
+// no other attempt shares it.
 func (w *workspace) hostCache() providerhost.Cache {
 	return providerhost.Cache(w.privatePath("provider-host"))
 }
 
-// operatorRefusal returns an error if the server or the agent has the host turned off.
+// operatorRefusal returns an error if the server or the agent has the provider host turned off.
 func (w *workspace) operatorRefusal() error {
 	switch {
 	case w.ProviderHost == hostOff:
@@ -40,7 +41,7 @@ func (w *workspace) operatorRefusal() error {
 	return nil
 }
 
-// stackHostMode returns the mode that the stack asks for, or "", and the name of its source.
+// stackHostMode returns the provider host mode that the stack asks for, or "", and the variable or setting that sets it.
 func (w *workspace) stackHostMode() (mode, source string, err error) {
 	if mode = w.getenv(hostVariable); mode != "" {
 		if !slices.Contains([]string{hostAuto, hostOn, hostOff}, mode) {
@@ -55,7 +56,8 @@ func (w *workspace) stackHostMode() (mode, source string, err error) {
 	return config.Settings.ProviderHost.Value, "provider_host", nil
 }
 
-// hostMode returns auto or on, and the reason if the run must not use the host after all.
+// hostMode returns the provider host mode, auto or on. refusal is the reason why the run must not use
+// the provider host at all, or nil.
 func (w *workspace) hostMode() (mode string, refusal, err error) {
 	mode, source, err := w.stackHostMode()
 	if err != nil {
@@ -94,7 +96,7 @@ func (w *workspace) configureHost() error {
 	return nil
 }
 
-// hostUse returns the provider host's outcome in the plan, for later phases.
+// hostUse reports whether the plan used the provider host, so that later phases can do the same.
 func (ph *planPhase) hostUse() run.HostUse {
 	switch {
 	case ph.stack.Host.Refusal != nil:
@@ -117,8 +119,8 @@ func (w *workspace) sharedSchema(address, digest string) (shared *providerhost.S
 	return shared
 }
 
-// serveSchemas lets the policy phase show the plan without starting a provider. It returns
-// nil if the host is off or a schema is missing.
+// serveSchemas serves stored provider schemas to the tool, so that the policy phase can show the plan without starting a
+// provider. It returns nil if the provider host is off or a schema is missing.
 func (ph *renderPhase) serveSchemas(providers []provider) *providerhost.SchemaServer {
 	if ph.HostUse == "" || ph.operatorRefusal() != nil {
 		return nil
@@ -139,7 +141,7 @@ func (ph *renderPhase) serveSchemas(providers []provider) *providerhost.SchemaSe
 		ph.printWarnings("cannot serve the stored schemas: " + err.Error())
 		return nil
 	}
-	entry, _ := providerrpc.Reattach("", server.Endpoints) // only a current value can be invalid
+	entry, _ := providerrpc.Reattach("", server.Endpoints) // Reattach can fail only on its first argument, which is empty
 	ph.session = ph.session.WithEnv(entry)
 	return server
 }

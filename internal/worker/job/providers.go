@@ -36,7 +36,7 @@ func (p provider) isValid() bool {
 	return providerPattern().MatchString(p.Source + "/" + p.Version + "/" + p.Digest)
 }
 
-// packageDir returns where the tool expects the package.
+// packageDir returns the directory in which the tool expects the provider's package, relative to the working directory.
 func (p provider) packageDir() string {
 	return path.Join(dataDir, "providers", p.Source, p.Version, platform)
 }
@@ -113,8 +113,8 @@ func (w *workspace) linkProvider(p provider, target string) error {
 	return w.module.Symlink(target, p.packageDir())
 }
 
-// linkStoredProviders saves init from downloading the packages that the lock file names
-// by checksum. Names and versions select nothing, so no run can plant a package for another.
+// linkStoredProviders links the stored provider packages whose checksums are in the lock file, so that init need not
+// download them. Packages are never selected by name or version, so no run can plant a package for another run.
 func (ph *planPhase) linkStoredProviders() error {
 	dir := ph.Directory
 	if ph.stack.IsUnit() {
@@ -153,13 +153,15 @@ func (ph *planPhase) findStored(p provider) string {
 	return dir
 }
 
-// downloadsFromServer reports whether a plan has no closer source of providers than the
-// server. A CI job has its own CLI configuration, and is closer to the registries.
+// downloadsFromServer reports whether the plan should download stored providers from the server,
+// because it has neither a provider cache nor a local mirror. A CI job never does: it has its own CLI
+// configuration, and is closer to the registries.
 func (ph *planPhase) downloadsFromServer() bool {
 	return ph.boot.ProviderCache == "" && ph.host == nil && !filepath.IsAbs(ph.boot.ProviderMirror)
 }
 
-// isNative reports whether a package is for this platform, which a checksum does not say.
+// isNative reports whether an unpacked provider is built for this platform. A lock file does not say
+// which platform each checksum belongs to.
 func isNative(dir string) bool {
 	names, _ := fs.Glob(os.DirFS(dir), "terraform-provider-*")
 	return slices.ContainsFunc(names, func(name string) bool {
@@ -229,7 +231,7 @@ func (ph *planPhase) storeProvider(p provider) (digest string, err error) {
 	return digest, ph.server.doWithRetry(request{route: attempt.ProviderUploadRoute, name: digest, body: io.NewSectionReader(packed, 0, size)})
 }
 
-// installProviders links a plan's packages.
+// installProviders links a plan's provider packages into the working directory, and downloads any that are missing.
 func (w *workspace) installProviders(providers []provider) error {
 	for _, p := range providers {
 		dir, err := w.obtainProvider(p.Digest)

@@ -19,8 +19,8 @@ import (
 	"github.com/assize-iac/assize/internal/worker/attempt/archive"
 )
 
-// A renderPhase is the policy phase: it converts the stored plan to JSON. The plan file holds
-// its own configuration, so with shared schemas no user code runs here.
+// A renderPhase is the runner's part of the policy phase: it converts the stored plan to JSON for the server's policies.
+// The plan file holds its own configuration, so no user code runs if the server has stored the providers' schemas.
 type renderPhase struct {
 	*workspace
 	session tofu.Session // the stack's session, with the schemas and variables that the plan file needs
@@ -53,7 +53,7 @@ func (ph *renderPhase) execute(ctx context.Context) error {
 	}
 	p, err := plan.Decode(document)
 	if err != nil {
-		return nil // the server reports it
+		return nil // the server reports a plan that cannot be decoded
 	}
 	readSchemas := sync.OnceValues(func() ([]byte, error) { return ph.readSchemas(ctx, providers) })
 	if err := ph.uploadSchemas(p, readSchemas); err != nil {
@@ -62,15 +62,16 @@ func (ph *renderPhase) execute(ctx context.Context) error {
 
 	var sources tfconfig.Sources
 	if ph.Request.Source == run.FromRollout {
-		sources, _ = binding.PlannedSources(ph.planFile()) // an encrypted plan stays untraced
+		sources, _ = binding.PlannedSources(ph.planFile()) // an encrypted plan yields no sources
 		ph.result.UnusedOutputs = binding.UnusedOutputs(sources, document)
 	}
 	ph.uploadSupplement(p, sources, readSchemas)
 	return nil
 }
 
-// uploadSupplement stores the facts with which the server finds drift and compares a rollout's plans. Without
-// them it takes the safe side, so a failure does not fail the run; a server of an earlier release refuses the file.
+// uploadSupplement uploads facts that the plan's JSON lacks, with which the server finds drift and compares a rollout's
+// plans. Without the facts the server takes the safe side, so a failure here does not fail the run. A server of an earlier
+// release refuses the file.
 func (ph *renderPhase) uploadSupplement(p *plan.Plan, sources tfconfig.Sources, readSchemas func() ([]byte, error)) {
 	facts := plan.Supplement{Blocks: supplement.TraceBlocks(p, preview.NativeSources(sources))}
 	isCompared := ph.Request.Source == run.FromRollout
@@ -81,7 +82,7 @@ func (ph *renderPhase) uploadSupplement(p *plan.Plan, sources tfconfig.Sources, 
 		}
 	}
 	if len(facts.Blocks)+len(facts.ReadOnly) > 0 {
-		text, _ := json.Marshal(facts) // it has only strings
+		text, _ := json.Marshal(facts) // strings always encode
 		_ = ph.uploadFile(run.FileSupplement, text)
 	}
 }
@@ -115,8 +116,9 @@ func (ph *renderPhase) supplySchemas(providers []provider) (release func(), err 
 	return release, ph.installProviders(providers)
 }
 
-// writeLockFile gives checksums only for the provider host. The packages were verified
-// when unpacked, and without checksums the tool does not hash them again.
+// writeLockFile writes a lock file for the plan's providers. It includes checksums only if the
+// provider host is used, which needs them. The packages were verified when they were unpacked, and
+// without checksums the tool does not hash them again.
 func (ph *renderPhase) writeLockFile(providers []provider) error {
 	var lock []byte
 	for _, p := range providers {
@@ -146,7 +148,7 @@ func (ph *renderPhase) uploadSchemas(p *plan.Plan, readSchemas func() ([]byte, e
 		return upload()
 	case ph.Request.RendersPlan(ph.Tool) && s.Create+s.Update+s.Destroy+s.Import > 0:
 		ph.session = ph.session.WithErr(io.Discard)
-		_ = upload() // without them, the client reads the plan in the log
+		_ = upload() // without the schemas, the client reads the plan in the log
 	}
 	return nil
 }

@@ -40,8 +40,8 @@ func (j *job) reportCodedWarning(code, summary, detail string) {
 	j.result.Report.Diagnostics = append(j.result.Report.Diagnostics, warning)
 }
 
-// explainDefaultTool names the tool after its errors if the repository did not choose it,
-// because the configuration may be written for the other tool.
+// explainDefaultTool follows a plan with errors. If the repository selects no tool, it adds a warning that names the tool
+// that ran, because the configuration may be written for Terraform and have run with OpenTofu, or the reverse.
 func (ph *planPhase) explainDefaultTool() {
 	if ph.Repository != nil && ph.ToolChoice != nil && ph.ToolChoice.Reason == "" && !ph.ToolChoice.Explicit && len(ph.stack.Report().Errors()) > 0 {
 		ph.reportWarning("The stack ran with "+selection.Product(ph.Tool.Name)+" "+ph.Tool.Version,
@@ -49,7 +49,8 @@ func (ph *planPhase) explainDefaultTool() {
 	}
 }
 
-// noteUploadedPolicies names the policies that check the stack locally and not in this run.
+// noteUploadedPolicies warns of the policies and checks in an uploaded assize.yaml. They apply to the stack in a local
+// run, but the server ignores them.
 func (ph *planPhase) noteUploadedPolicies() {
 	if ph.Repository != nil {
 		return
@@ -70,7 +71,7 @@ func (ph *planPhase) noteUploadedPolicies() {
 	}
 }
 
-// addAdvice adds to a phase's error the change that a new run needs in order to succeed.
+// addAdvice appends advice to a phase's error, if it is known what the user must change for a new run to succeed.
 func (j *job) addAdvice(err error) error {
 	if err == nil {
 		return nil

@@ -50,7 +50,7 @@ func (w *stackWorkspace) openRepository() error {
 	if err != nil {
 		return err
 	}
-	// An instance has the sandbox to itself, so it needs no separate data directory.
+	// An instance of a stack has the sandbox to itself, so it needs no separate data directory.
 	opened.Env.Export("TF_DATA_DIR=")
 	if w.dir, err = filepath.Rel(w.tree.Name(), opened.Work.ToolDir()); err != nil {
 		return err
@@ -86,8 +86,8 @@ func (ph *planPhase) prePlan(ctx context.Context) ([]string, error) {
 	return ph.runPrePlanHook(ctx)
 }
 
-// runPrePlanHook compiles a specification and runs the pre-plan hook. It returns the files
-// that the hook wrote.
+// runPrePlanHook compiles the stack's CUE specification, if it has one, and runs the pre-plan hook. It
+// returns the files that the hook wrote.
 func (ph *planPhase) runPrePlanHook(ctx context.Context) ([]string, error) {
 	if err := ph.stack.Spec.Compile(ctx); err != nil || !ph.stack.Hooks.Has("pre-plan") {
 		return nil, err

@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/worker/attempt/archive"
 )
 
-// extractionTime is how long a provider gets to start and give its schema, twice.
+// extractionTime limits the extraction of a schema, for which the provider is started twice.
 const extractionTime = 3 * time.Minute
 
 // A schemaPhase stores the schema of one provider. Nothing else runs in its sandbox, which has

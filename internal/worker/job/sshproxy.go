@@ -26,7 +26,8 @@ func (w *stackWorkspace) withSSHProxy(download func() error) error {
 	return download()
 }
 
-// takesProxyOption is false for a wrapper, and for a command that may choose its own route.
+// takesProxyOption reports whether a ProxyCommand option can be added to a GIT_SSH_COMMAND. That is not so for a wrapper
+// around ssh, or for a command whose options may already choose a proxy or a jump host.
 func takesProxyOption(command string) bool {
 	words := strings.Fields(command)
 	return len(words) > 0 && words[0] == "ssh" && !slices.ContainsFunc(words, func(word string) bool {

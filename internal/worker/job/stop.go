@@ -43,7 +43,8 @@ func (j *job) watchAttempt() context.Context {
 	return ctx
 }
 
-// killAfter returns a channel that is closed when a tool that ctx interrupted is out of time.
+// killAfter returns a channel that is closed when the tool must be killed, because it has not exited
+// in time after ctx ended.
 func (j *job) killAfter(ctx context.Context) <-chan struct{} {
 	kill, phase, deadline := make(chan struct{}), j.Phase, j.Deadline
 	context.AfterFunc(ctx, func() {

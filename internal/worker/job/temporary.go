@@ -18,7 +18,8 @@ import (
 	"github.com/assize-iac/assize/internal/worker/attempt/archive"
 )
 
-// temporaryDir can be shared with other programs, so only the entries that a plan names are read.
+// temporaryDir is where a plan may write files that its apply needs. Other programs can share the directory, so the runner
+// reads only the entries that the plan file mentions.
 const temporaryDir = "/tmp"
 
 var temporaryPath = lazy.Regexp(`/tmp/([\w.@+=~-]+)`)

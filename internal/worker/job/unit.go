@@ -38,15 +38,16 @@ const (
 	sourceFile    = dataDir + "/assize-source.tar.gz"  // a remote source, which the apply may be unable to download
 )
 
-// A unitRecord holds the data that a unit's apply needs from its plan.
+// A unitRecord holds the data that a Terragrunt unit's apply needs from its plan.
 type unitRecord struct {
 	Binding api.Binding `json:"binding"`
 	Dir     string      `json:"dir"`   // the working directory, in the tree
 	Copy    string      `json:"copy"`  // the copy of the source, in the tree
-	Flags   []string    `json:"flags"` // of the plan
+	Flags   []string    `json:"flags"` // the options that the plan was made with
 }
 
-// offerTerragrunt tells a unit where the executor's Terragrunt and the mirror are.
+// offerTerragrunt tells a Terragrunt unit where to find the executor's Terragrunt binary, and the mirror for downloading
+// Terragrunt. It also sets up the emulation of Git.
 func (w *stackWorkspace) offerTerragrunt() error {
 	w.stack.Remote = unit.Remote{Reserved: attempt.IsReservedEnv}
 	if err := w.offerGit(); err != nil {
@@ -85,7 +86,8 @@ func (w *stackWorkspace) startUnit(ctx context.Context, command []string) error 
 	return w.module.MkdirAll(dataDir, 0o755)
 }
 
-// enterUnit takes a unit to the point where the tool plans. It returns the files that its hooks wrote.
+// enterUnit runs Terragrunt through init and the unit's before hooks, up to the point where the tool plans. It returns the
+// files that the hooks wrote.
 func (ph *planPhase) enterUnit(ctx context.Context, command []string) (written []string, err error) {
 	reviewed := map[string]any{}
 	for name, value := range ph.Inputs.Reviewed {
@@ -108,7 +110,8 @@ func (ph *planPhase) enterUnit(ctx context.Context, command []string) (written [
 	return ph.changedFiles(before)
 }
 
-// skipUnit gives an excluded unit the plan of an empty configuration, so that its rollout goes on.
+// skipUnit handles a Terragrunt unit that its own configuration excludes. It uploads the plan of an empty configuration,
+// so that the unit's rollout can continue.
 func (ph *planPhase) skipUnit(ctx context.Context, reason error) error {
 	ph.reportCodedWarning(diagnostic.UnitSkipped, run.SkipWarning, reason.Error())
 	ph.result.ExtraSteps = true
@@ -146,7 +149,7 @@ func (ph *planPhase) initUnit(ctx context.Context, command []string) error {
 		return err
 	}
 	err := ph.startUnit(ctx, command)
-	if refusal := ph.checkGitUse(); refusal != nil { // it explains a failure too
+	if refusal := ph.checkGitUse(); refusal != nil { // an unsupported Git command may also be the cause of err
 		return refusal
 	}
 	if err != nil {
@@ -165,7 +168,7 @@ func (ph *planPhase) initUnit(ctx context.Context, command []string) error {
 	return ph.stack.Unit.Init(ctx, ph.stack.Init)
 }
 
-// removeCaches removes committed caches, whose files are unreviewed.
+// removeCaches removes any Terragrunt cache directories that were committed to Git, because their files are unreviewed.
 func (w *stackWorkspace) removeCaches() error {
 	return fs.WalkDir(w.tree.FS(), ".", func(name string, entry fs.DirEntry, err error) error {
 		if err != nil || entry.Name() != terragrunt.CacheDir {
@@ -274,8 +277,8 @@ func (ph *applyPhase) restoreSource(packed []byte) error {
 	return archive.Unpack(newSection(packed), source, nil)
 }
 
-// inPlannedDir calls restore while the working directory has the path that it had in the plan
-// phase. They differ where a run has no sandbox with a fixed directory.
+// inPlannedDir calls restore while Terragrunt's working directory is renamed to the path that it had in the plan phase.
+// The two paths differ if the phases ran in different directories, which happens without a sandbox.
 func (ph *applyPhase) inPlannedDir(restore func() error) error {
 	if !ph.stack.IsUnit() || ph.unit.Dir == ph.dir {
 		return restore()
@@ -293,7 +296,7 @@ func (ph *applyPhase) inPlannedDir(restore func() error) error {
 	return errors.Join(err, ph.tree.Rename(ph.unit.Copy, copied))
 }
 
-// verifyUnit refuses the plan if Terragrunt now gives the tool anything else.
+// verifyUnit refuses the plan of a Terragrunt unit if Terragrunt now gives the tool other inputs than it did for the plan.
 func (ph *applyPhase) verifyUnit() error {
 	if !ph.stack.IsUnit() {
 		return nil
@@ -301,8 +304,8 @@ func (ph *applyPhase) verifyUnit() error {
 	return ph.stack.VerifyRemoteUnit(ph.unit.Binding)
 }
 
-// installApplyCredentials follows the grant. Terragrunt starts again, because it assumes its roles
-// with the credentials that it starts with.
+// installApplyCredentials replaces the plan's cloud credentials with the apply's, once the server has granted the apply.
+// For a unit it restarts Terragrunt, which assumes its roles with the credentials that it starts with.
 func (ph *applyPhase) installApplyCredentials(ctx context.Context) error {
 	if !ph.stack.IsUnit() || ph.Inputs.Credentials == "" {
 		return ph.installCredentials()
@@ -314,14 +317,16 @@ func (ph *applyPhase) installApplyCredentials(ctx context.Context) error {
 	return ph.startUnitApply(ctx)
 }
 
-// markDeferred notes in the result that a stack could not be previewed.
+// markDeferred marks the result as deferred if err says that a Terragrunt unit cannot be planned until
+// its upstream outputs are known.
 func (j *job) markDeferred(err error) {
 	if errors.As(err, new(*unitrun.DeferError)) {
 		j.result.Deferred = true
 	}
 }
 
-// inTree returns the path of a local state file in the tree. Units name theirs by absolute paths.
+// inTree returns the path of a local state file relative to the configuration's root. Terragrunt units
+// name their state files by absolute paths.
 func (w *stackWorkspace) inTree(file string) string {
 	if rel, ok := strings.CutPrefix(file, w.tree.Name()+string(os.PathSeparator)); ok && w.stack.IsUnit() {
 		return rel
@@ -329,8 +334,8 @@ func (w *stackWorkspace) inTree(file string) string {
 	return file
 }
 
-// refuseUploadedUnit refuses an upload that would run without its Terragrunt configuration. For a
-// cloud block, the tool uploads Terragrunt's working directory, which needs none.
+// refuseUploadedUnit refuses an uploaded Terragrunt unit, because it would run without its Terragrunt configuration. An
+// upload through a cloud block is accepted: it is Terragrunt's working directory, which no longer needs Terragrunt.
 func (ph *planPhase) refuseUploadedUnit() error {
 	config, err := ph.uploadedSettings()
 	if err != nil || !terragrunt.IsUnit(ph.tree.FS(), ph.dir) {

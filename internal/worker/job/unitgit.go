@@ -11,8 +11,9 @@ import (
 
 // This file makes the tree look like a clone to a Terragrunt unit, although it is not a Git checkout.
 
-// gitScript emulates the Git commands that ask for the root, the commit, the branch or the origin. It
-// records any other that needs a checkout. Downloads in the caches are repositories of their own.
+// gitScript stands in for git, because a run's files are not a Git checkout. It answers the commands that ask for the
+// root, the commit, the branch or the origin, and records any other command that needs a checkout. Repositories that were
+// downloaded into .terragrunt-cache or .terraform get the real git.
 const gitScript = `
 PATH=$search
 here=$(pwd -P)/
@@ -49,8 +50,8 @@ exec git "$@"
 // A checkout holds the values that [gitScript] prints. An empty value is unknown.
 type checkout struct{ root, commit, branch, origin string }
 
-// nameTree gives the tree the repository's name, from which units derive state keys and tags.
-// The former path stays valid.
+// nameTree moves the configuration to a directory with the repository's name, because Terragrunt units derive state keys
+// and tags from that name. A symbolic link keeps the former path valid.
 func (w *stackWorkspace) nameTree() error {
 	name := path.Base(w.Repository.Name)
 	if name == "." || !filepath.IsLocal(name) {
@@ -95,7 +96,8 @@ func (c checkout) writeGitScript(dir, search string) error {
 	return os.WriteFile(file, []byte(text+gitScript), 0o700)
 }
 
-// checkGitUse refuses a unit whose run_cmd has asked Git for more, because a pipe or a fallback hides that failure.
+// checkGitUse refuses a Terragrunt unit whose run_cmd has run a Git command that [gitScript] cannot answer. The command's
+// own failure is not enough, because a pipe or a fallback can hide it.
 func (ph *planPhase) checkGitUse() error {
 	command, err := os.ReadFile(ph.privatePath("git-bin", "git.unanswered"))
 	if err != nil {

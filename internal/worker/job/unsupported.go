@@ -78,7 +78,7 @@ func inspectResources(sources map[string]map[string][]byte) (gitUsers map[resour
 				continue
 			}
 			ownRepository = ownRepository || hasOwnRepository().Match(text)
-			body, _ := tfconfig.ParseUnbounded(text, name) // the tool has accepted it
+			body, _ := tfconfig.ParseUnbounded(text, name) // the tool has already accepted the syntax
 			for _, b := range body.(*hclsyntax.Body).Blocks {
 				if actions := gitActions(b, text); b.Type == "resource" && len(b.Labels) == 2 && len(actions) > 0 {
 					gitUsers[resourceKey{module, b.Labels[0], b.Labels[1]}] = actions

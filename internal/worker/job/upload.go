@@ -10,8 +10,8 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/toolchain/selection"
 )
 
-// checkUploadedReads refuses a configuration that reads above its upload. fileset and
-// fileexists would find no files above it, and the plan would destroy the resources that depend on those files.
+// checkUploadedReads refuses an uploaded configuration that reads files outside the upload. fileset and fileexists would
+// not find those files, and the plan would destroy the resources that depend on them.
 func (ph *planPhase) checkUploadedReads() error {
 	if ph.Repository != nil || ph.Request.Destroy {
 		return nil
@@ -31,8 +31,8 @@ func (ph *planPhase) checkUploadedReads() error {
 	return nil
 }
 
-// checkUploadedTool refuses a run whose tool differs from the settings in its upload. The
-// server's settings select the tool, so that an upload cannot move a state to the other tool.
+// checkUploadedTool refuses a run whose tool or version differs from the settings in the uploaded configuration. Only the
+// server's settings select the tool, so that an upload cannot switch a state between OpenTofu and Terraform.
 func (ph *planPhase) checkUploadedTool() error {
 	if ph.Repository != nil {
 		return nil
@@ -57,7 +57,7 @@ func (ph *planPhase) checkUploadedTool() error {
 }
 
 func (w *workspace) uploadedSettings() (repo.Config, error) {
-	if _, absent := w.tree.Stat(repo.ConfigName); absent != nil { // the search would leave the upload
+	if _, absent := w.tree.Stat(repo.ConfigName); absent != nil { // repo.Settings would search outside the upload
 		return repo.Config{Root: w.tree.Name(), Settings: &settings.Root{}}, nil
 	}
 	return repo.Settings(w.tree.Name())

@@ -26,8 +26,8 @@ import (
 // plannedValues names the private file with the variables that the saved plan stores.
 const plannedValues = "planned.tfvars.json"
 
-// configurePlan sets the variables and encryption of the plan phase. Unless the plan is speculative,
-// it refuses the options and variables that would keep it from being applied.
+// configurePlan sets the variables and the encryption of the plan phase. Unless the run is plan-only, it refuses options
+// and variables that would keep the plan from being applied.
 func (ph *planPhase) configurePlan(ctx context.Context) error {
 	base, err := ph.installVariables()
 	if err != nil {
@@ -49,8 +49,8 @@ func (ph *planPhase) configurePlan(ctx context.Context) error {
 	return nil
 }
 
-// explainEphemeralVariables warns that a saved plan's apply cannot get new ephemeral values
-// from the command line: the tools accept them and send none.
+// explainEphemeralVariables warns that the apply of a saved plan cannot get new values for ephemeral variables from the
+// command line. The tools accept such values, but do not send them to the server.
 func (w *stackWorkspace) explainEphemeralVariables() {
 	if !w.Request.SavePlan || w.Repository != nil { // a pull request has no command line
 		return
@@ -88,17 +88,19 @@ func (ph *applyPhase) configureApply(document []byte) error {
 	return err
 }
 
-// addStackSecrets also masks the sensitive variables whose values come from files or defaults,
-// because the tool quotes them in some errors and every reader sees the log.
+// addStackSecrets adds the stack's own secrets to the log's mask, including sensitive variables whose values come from
+// files or defaults. The tool quotes such values in some errors, and every reader of the run sees the log.
 func (w *stackWorkspace) addStackSecrets() {
 	w.declaredSecrets = w.stack.Secrets.SensitiveVariables()
 	w.addSecrets(w.stack.Secrets.Given().Texts())
 }
 
-// stateSecretsMax bounds the bytes of a state's secrets that the log is searched for, each in every encoding.
+// stateSecretsMax limits the total size of a state's secrets that are masked, because the log is
+// searched for each secret in every encoding.
 const stateSecretsMax = 32 << 10
 
-// addStateSecrets masks the values that a state marks, because the tool prints their unmarked copies.
+// addStateSecrets masks the values that a state marks as sensitive, because the tool prints copies of
+// them that have lost the mark.
 func (w *stackWorkspace) addStateSecrets(state []byte) {
 	contents, _ := statediff.Read(state) // the format may be unknown
 	texts, size := contents.Secrets().Texts(), 0
@@ -152,8 +154,8 @@ func (w *stackWorkspace) installVariables() (base []string, err error) {
 	return base, cmp.Or(err, errLast)
 }
 
-// writeValues writes a variable file and returns the option that loads it, if there are
-// values. It indents, because the tool's diagnostics quote whole lines.
+// writeValues writes a variable file and returns the option that loads it, or nil if there are no values. The JSON is
+// indented, because the tool's diagnostics quote whole lines and would otherwise show every value.
 func writeValues[V any](file string, values map[string]V) ([]string, error) {
 	if len(values) == 0 {
 		return nil, nil
@@ -192,8 +194,8 @@ func (ph *planPhase) explainStringVariables() {
 	}
 }
 
-// quoteForKeys quotes the object key for. The CLIs send it bare, which HCL reads as the
-// start of a for expression.
+// quoteForKeys puts quotes around every object key that is named "for". The OpenTofu and Terraform CLIs send that key
+// unquoted, which HCL reads as the start of a for expression.
 func quoteForKeys(source []byte) (quoted []byte) {
 	tokens, _ := hclsyntax.LexExpression(source, "", hcl.InitialPos) // the parser reports errors
 	copied := 0

@@ -29,7 +29,7 @@ const (
 	erroredFile = "errored.tfstate"
 )
 
-// Directories in the runner's own.
+// Subdirectories of the runner's own working directory.
 const (
 	configDir   = "config"
 	checkoutDir = "checkout" // see [stackWorkspace.nameTree]
@@ -49,7 +49,7 @@ type workspace struct {
 	dir    string   // the path of module in tree
 
 	verified  map[string]string // the digests of the providers from the server or its cache, by directory
-	planKey   string            // see [planPhase.encryptPlan]
+	planKey   string            // the key of an encrypted plan file; see [planPhase.encryptPlan]
 	sensitive unitmarks.Uses    // where a unit's module uses the sensitive outputs of its dependencies
 }
 
@@ -69,15 +69,15 @@ type stackWorkspace struct {
 	committed committedData
 	local     localState
 
-	// [stackWorkspace.listOriginal] records these before any user code runs.
+	// [stackWorkspace.listOriginal] records the configuration's files and module directories before any user code runs.
 	original   map[string]fileVersion
 	moduleDirs map[string]bool
 }
 
 func newStackWorkspace(j *job) *stackWorkspace { return &stackWorkspace{workspace: newWorkspace(j)} }
 
-// prepareWorkspace verifies the tool and sets up its environment. Meanwhile populate fills the
-// empty configuration directory.
+// prepareWorkspace creates the empty configuration directory, sets up the tool's environment, and calls populate to fill
+// the directory. Meanwhile it verifies the tool's binary against the run's digest.
 func (w *workspace) prepareWorkspace(populate func() error) (err error) {
 	defer w.stack.Console.Stopwatch.Start(diagnostic.Download)()
 	if w.Phase == run.PhasePlan || w.Phase == run.PhaseApply {
@@ -113,8 +113,8 @@ func (w *workspace) prepareWorkspace(populate func() error) (err error) {
 	return cmp.Or(populate(), <-verified)
 }
 
-// privatePath returns a path among the runner's own files. They are outside the
-// configuration, where fileset and archive_file would find them.
+// privatePath returns a path among the runner's own files. These files are kept outside the configuration, so that fileset
+// and archive_file do not find them.
 func (j *job) privatePath(name ...string) string {
 	return filepath.Join(append([]string{j.work, privateDir}, name...)...)
 }
@@ -169,8 +169,8 @@ func (w *stackWorkspace) allowCloudRemoteState() error {
 	return w.module.WriteFile(path.Join(dataDir, "environment"), []byte(w.Stack), 0o644)
 }
 
-// replaceBackend makes an uploaded configuration keep its state in the run's stack. The
-// host comes from the environment, which keeps it out of the plan: another replica may apply that.
+// replaceBackend edits an uploaded configuration so that it keeps its state in the run's stack on the server. The server's
+// host name comes from the environment and stays out of the plan, because another replica may apply the plan.
 func (w *stackWorkspace) replaceBackend() error {
 	dir, err := fs.Sub(w.tree.FS(), w.dir) // a file may link to another directory
 	if err != nil {
@@ -199,7 +199,8 @@ func (w *stackWorkspace) replaceBackend() error {
 	return err
 }
 
-// writeJSON indents, because the tool's diagnostics quote whole lines.
+// writeJSON writes a JSON file in the tool's working directory. The JSON is indented, because the
+// tool's diagnostics quote whole lines.
 func (w *workspace) writeJSON(name string, value any) error {
 	data, err := json.MarshalIndent(value, "", "  ")
 	if err != nil {
