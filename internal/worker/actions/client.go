@@ -17,7 +17,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/retry"
 )
 
-// A Client calls a server as the current job. The server's URL is the tokens' audience.
+// A Client calls an Assize server on behalf of the current GitHub Actions job. It authenticates with OIDC tokens whose
+// audience is the server's URL.
 type Client struct{ Server client.Server }
 
 // Call sends a request with a new OIDC token, and retries an outage for about a minute.

@@ -35,7 +35,7 @@ func (c Client) Execute(ctx context.Context, id, mode string, log io.Writer) (r 
 }
 
 func (c Client) runAttempt(ctx context.Context, claim attempt.Claim, schemas job.Schemas, log io.Writer) (result attempt.Result, err error) {
-	// A plan can contain absolute paths, so every job uses the same one.
+	// A plan can contain absolute paths, so every job uses the same working directory.
 	temp := cmp.Or(os.Getenv("RUNNER_TEMP"), os.TempDir())
 	key, err := toolchain.ReadKeyring(os.Getenv("ASSIZE_TOOL_KEYRING"))
 	if err != nil {
@@ -50,7 +50,7 @@ func (c Client) runAttempt(ctx context.Context, claim attempt.Claim, schemas job
 	keep := false
 	defer func() {
 		if !keep {
-			_ = os.RemoveAll(host.Dir) // the runner also empties RUNNER_TEMP
+			_ = os.RemoveAll(host.Dir) // GitHub's runner also empties RUNNER_TEMP
 		}
 	}()
 	token := mint.RunToken()
@@ -65,8 +65,9 @@ func (c Client) runAttempt(ctx context.Context, claim attempt.Claim, schemas job
 		defer fmt.Fprintf(log, "\n::%s::\n", resume)
 		host.Log = log
 	}
-	ca, _ := os.ReadFile(c.Server.CA) // optional, and the claim has checked it
+	ca, _ := os.ReadFile(c.Server.CA) // the CA file is optional, and the request above has checked it
 	result, err = host.Execute(attempt.Bootstrap{Server: c.Server.URL, CA: string(ca), Token: token.Reveal()})
-	keep = r.Stage == run.StageApplyQueued && result.Outcome == run.OutcomeUncertain // may hold an unsaved state
+	// After an uncertain apply, the directory may hold an unsaved state.
+	keep = r.Stage == run.StageApplyQueued && result.Outcome == run.OutcomeUncertain
 	return result, err
 }
