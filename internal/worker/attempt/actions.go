@@ -5,13 +5,14 @@ import (
 	"github.com/assize-iac/assize/internal/run"
 )
 
-// The requests of a GitHub Actions job each take a new OIDC token, because a token is accepted only once
-// (docs/operations/github-actions.md#job-identity), except for this one.
+// BinaryRoute is the only request of a GitHub Actions job that needs no token. Every other request takes a new OIDC token,
+// because the server accepts each token only once (docs/operations/github-actions.md#job-identity).
 const (
 	BinaryRoute = "GET /actions/dispatches/{dispatch}/assize" // the server's executable, without a token
 )
 
-// Resolve binds a workflow run to its dispatch and returns a [Job] for each stack.
+// Resolve is the request that ties a GitHub Actions workflow run to the server's dispatch that started it. The response
+// has a [Job] for each stack.
 type Resolve struct {
 	Dispatch string `path:"dispatch" json:"-"`
 }
@@ -32,15 +33,15 @@ type Claim struct {
 	Run    string `path:"run" json:"-"`
 	Mode   string `json:"mode"`
 	Digest string `json:"digest" max:"100"` // of the bootstrap token
-	// Job is a secret that the job repeats in its claims. It identifies the job on Enterprise
-	// Server, whose tokens do not.
+	// Job is a random secret that a GitHub Actions job sends with each of its claims. It identifies the job on GitHub
+	// Enterprise Server, whose OIDC tokens do not.
 	Job string `json:"job,omitempty" max:"100"`
 }
 
 // Route returns the method and path.
 func (Claim) Route() string { return "POST /actions/runs/{run}/claim" }
 
-// ShowRun returns a [JobRun].
+// ShowRun is the request with which a GitHub Actions job reads its run. The response is a [JobRun].
 type ShowRun struct {
 	Run string `path:"run" json:"-"`
 }
@@ -48,7 +49,7 @@ type ShowRun struct {
 // Route returns the method and path.
 func (ShowRun) Route() string { return "GET /actions/runs/{run}" }
 
-// A JobRun is a job's view of its run.
+// A JobRun is the part of a run that the server shows to the GitHub Actions job that executes it.
 type JobRun struct {
 	URL      string      `json:"url"`
 	Stage    run.Stage   `json:"stage"`
@@ -57,7 +58,7 @@ type JobRun struct {
 	Drifted  bool        `json:"drifted"`
 	Deferred bool        `json:"deferred"`
 	Summary  api.Summary `json:"summary"`
-	ShowLog  bool        `json:"show_log"` // false with plan_output: summary
+	ShowLog  bool        `json:"show_log"` // false if the setting plan_output is summary
 
 	Report      string           `json:"report,omitempty"` // Markdown for the job summary
 	Diagnostics []api.Diagnostic `json:"diagnostics,omitempty"`

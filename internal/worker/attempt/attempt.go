@@ -21,11 +21,11 @@ import (
 // Argument is the first command-line argument of a runner process.
 const Argument = "__runner"
 
-// Protocol is the version of these types. A server refuses a runner or agent with another one.
+// Protocol is the version of the runner protocol. A server refuses a runner or an agent with another version.
 const Protocol = 1
 
-// The routes. All are idempotent, so a runner retries after network errors, 408, 429 and
-// 5xx. All but SessionRoute take the session token; 401 means that the attempt is over.
+// The routes that a runner calls. All are idempotent, so a runner retries after network errors, 408, 429 and 5xx. Every
+// route but SessionRoute takes the session token, and 401 means that the attempt is over.
 const (
 	SessionRoute   = "POST /runner/session"       // Session -> Manifest, with the bootstrap token
 	HeartbeatRoute = "POST /runner/heartbeat"     // Heartbeat -> Heartbeat
@@ -42,7 +42,8 @@ const (
 	// StopTime is how long an interrupted tool has to save its state and release its lock
 	// before the runner kills it. For an apply it counts from the attempt's deadline.
 	StopTime = 5 * time.Minute
-	// KillDelay adds the time for the runner to report. Then its sandbox is killed.
+	// KillDelay is how long after the attempt's deadline its sandbox is killed. It is StopTime plus a minute in which the
+	// runner reports its result.
 	KillDelay = StopTime + time.Minute
 )
 
@@ -61,15 +62,15 @@ type Bootstrap struct {
 	Token  string `json:"token"`
 	Tool   string `json:"tool"` // path of the binary; if "", the runner installs it
 
-	ToolStamp  string `json:"tool_stamp,omitempty"` // saves hashing Tool while it is the file that the executor hashed
-	Terragrunt string `json:"terragrunt,omitempty"` // path of the executor's; if "", the runner looks for one
+	ToolStamp  string `json:"tool_stamp,omitempty"` // lets the runner skip hashing Tool if the file is unchanged
+	Terragrunt string `json:"terragrunt,omitempty"` // path of Terragrunt; if "", the runner looks for it
 
 	ToolMirror     string `json:"tool_mirror"` // URL, or ""
 	ToolKeyring    string `json:"tool_keyring,omitempty"`
 	ProviderMirror string `json:"provider_mirror"`         // the operator's directory or URL, or ""
 	ProviderCache  string `json:"provider_cache"`          // read-only directory, or ""
-	ProviderHost   string `json:"provider_host,omitempty"` // the executor's auto, on or off
-	StopReason     string `json:"stop_reason"`             // explains a SIGTERM, or ""
+	ProviderHost   string `json:"provider_host,omitempty"` // the executor's mode: auto, on or off
+	StopReason     string `json:"stop_reason"`             // the error to report after a SIGTERM, or ""
 
 	// RestrictedNetwork says that the sandbox blocks the private addresses that --allow-network does not list.
 	RestrictedNetwork bool `json:"restricted_network,omitempty"`
@@ -77,9 +78,9 @@ type Bootstrap struct {
 	Env []string `json:"env,omitempty"` // the operator's NAME=VALUE entries for plans and applies
 }
 
-// A Session exchanges the bootstrap token for two tokens that the runner generates, so
-// that a lost response loses nothing. The first use of the session token revokes the
-// bootstrap token, and with it access to the manifest's secrets.
+// A Session is a runner's first request, which exchanges the bootstrap token for a session token and a token for the tool.
+// The runner generates both tokens and sends their digests, so it can repeat the request after a lost response. The first
+// use of the session token revokes the bootstrap token, and with it access to the manifest's secrets.
 type Session struct {
 	Protocol   int    `json:"protocol"`
 	Version    string `json:"version"`            // the runner's build
@@ -90,7 +91,7 @@ type Session struct {
 	GrantVariables bool `json:"grant_variables,omitempty"` // the runner accepts Grant.Variables
 }
 
-// A Manifest describes an attempt. In the policy phase it has no variables or secrets.
+// A Manifest tells a runner what to do in one attempt. In the policy phase it has no variables or secrets.
 type Manifest struct {
 	Attempt      string              `json:"attempt"`
 	Run          string              `json:"run"`
@@ -108,7 +109,8 @@ type Manifest struct {
 	Repository   *Repository         `json:"repository,omitempty"`
 	ToolChoice   *selection.Choice   `json:"tool_choice,omitempty"`
 
-	// Check is set in the check phase, whose Inputs are only the secrets that it declares.
+	// Check is the check to run in the check phase. In that phase, the only secrets in Inputs are
+	// those that the check declares.
 	Check *checkspec.Spec `json:"check,omitempty"`
 	// ChecksFollow is set in the plan phase of a run that has checks after the plan.
 	ChecksFollow bool `json:"checks_follow,omitempty"`
@@ -116,38 +118,39 @@ type Manifest struct {
 	// GrantHasVariables is set in the apply phase of a run that has apply-only variables.
 	GrantHasVariables bool `json:"grant_has_variables,omitempty"`
 
-	// LiveRun is another run that may hold the lock which Request.ForceUnlock names.
+	// LiveRun is another run of the stack that may hold the state lock that Request.ForceUnlock asks to release.
 	LiveRun string `json:"live_run,omitempty"`
 
-	ProviderHost string      `json:"provider_host,omitempty"` // the server's auto, on or off
-	HostUse      run.HostUse `json:"host_use,omitempty"`      // of the plan
+	ProviderHost string      `json:"provider_host,omitempty"` // the server's mode: auto, on or off
+	HostUse      run.HostUse `json:"host_use,omitempty"`      // whether the plan used the provider host
 	// Extract is the digest of a provider. If it is set, a policy attempt only uploads that
 	// provider's schema, and another attempt follows (docs/concepts/provider-host.md#shared-schemas).
 	Extract string `json:"extract,omitempty"`
 }
 
-// A Repository marks the configuration as a whole commit, in which the stack runs with
-// its assize.yaml settings (docs/concepts/execution.md#repository-stacks).
+// A Repository is set in a [Manifest] if the configuration is a whole commit of a repository, not an upload. The stack
+// then runs with its assize.yaml settings (docs/concepts/execution.md#repository-stacks).
 type Repository struct {
 	Key  string `json:"key"`  // path[:instance]
-	Mode string `json:"mode"` // whose env values the plan phase gets: plan, apply or drift
-	// Branch is the one that the commit was read from.
+	Mode string `json:"mode"` // selects the env values of the plan phase: plan, apply or drift
+	// Branch is the branch that the commit was read from.
 	Branch string `json:"branch,omitempty"`
 	// LocalStates names the server stack for each local state file that the stack reads,
 	// by its path in the commit.
 	LocalStates map[string]string `json:"local_states,omitempty"`
-	// LocalStacks names the same server stacks by key.
+	// LocalStacks names the server stack for each local state file that the stack reads, by the key of
+	// the stack that owns the state.
 	LocalStacks map[string]string `json:"local_stacks,omitempty"`
-	// Moved and PastMoves are as in [run.Membership].
+	// Moved and PastMoves are the moves of objects between states that concern the stack, as in [run.Membership].
 	Moved     []statemove.Entry   `json:"moved,omitempty"`
 	PastMoves []statemove.Entry   `json:"past_moves,omitempty"`
 	Locations statemove.Locations `json:"locations,omitzero"`
 	// SensitiveReads names the outputs that the stack's dependencies declare sensitive.
 	SensitiveReads []string `json:"sensitive_reads,omitempty"`
-	// FormerInputs names the inputs of a unit that earlier commits gave a sensitive output.
+	// FormerInputs names the inputs of a Terragrunt unit that received a sensitive output in earlier commits.
 	FormerInputs []string `json:"former_inputs,omitempty"`
 
-	// Only for the plan and apply phases.
+	// The remaining fields are set only in the plan and apply phases.
 	Name          string `json:"name,omitempty"`           // owner/name
 	Forge         string `json:"forge,omitempty"`          // URL
 	RelaysModules bool   `json:"relays_modules,omitempty"` // in the plan phase; see ModuleRefsRoute
@@ -158,25 +161,28 @@ type Inputs struct {
 	Salt      string     `json:"salt"` // keeps the snapshot's digest from revealing a short secret
 	Variables []Variable `json:"variables"`
 	SSHKey    string     `json:"ssh_key"`
-	// ApplyVariables are never in a manifest; they come with the [Grant].
+	// ApplyVariables are the apply-only variables. They are never in a manifest; the runner gets them with the [Grant].
 	ApplyVariables []Variable `json:"apply_variables,omitempty"`
-	// Upstream is a preview.Pending, for a plan-only run of a repository stack.
+	// Upstream holds the planned, unapplied outputs of upstream stacks, as the JSON of a preview.Pending. Only a plan-only
+	// run of a repository stack has them.
 	Upstream json.RawMessage `json:"upstream,omitempty"`
-	// Reviewed has the variables of the plan that the replan of a Terragrunt unit is compared with.
+	// Reviewed is set when a Terragrunt unit is planned again. It holds the variables of the earlier, reviewed plan, with
+	// which the new plan is compared.
 	Reviewed map[string]json.RawMessage `json:"reviewed,omitempty"`
-	// Changed are the files of the run's pull request. Only a check's manifest has them.
+	// Changed lists the files that the run's pull request changes. Only a check's manifest has it.
 	Changed check.ChangedFiles `json:"changed,omitzero"`
-	// Deleted is as in [check.Subject].
+	// Deleted means that the pull request deletes the stack, as in [check.Subject].
 	Deleted bool `json:"deleted,omitempty"`
 	// FormerDir is the stack's directory in [run.FileBase], if the pull request moves it.
 	FormerDir string `json:"former_dir,omitempty"`
-	// Ignores are the scanners' comments that the pull request adds. Only a check's manifest has them.
+	// Ignores are the comments that the pull request adds to silence scanners. Only a check's manifest has them.
 	Ignores check.Ignores `json:"ignores,omitzero"`
 	// Credentials identifies the run's credential profiles. If it is set, the runner calls CredentialsRoute.
 	Credentials string `json:"credentials,omitempty"`
 }
 
-// A Variable is an input variable or an environment variable, after precedence.
+// A Variable is an input variable or an environment variable of a run, after the server has applied
+// the rules of precedence.
 type Variable struct {
 	Key       string `json:"key"`
 	Value     string `json:"value"`
@@ -187,52 +193,53 @@ type Variable struct {
 	ApplyOnly bool   `json:"apply_only,omitempty"`
 }
 
-// A Heartbeat request says whether the runner knows of a cancellation. The server
-// responds as soon as that is out of date, and otherwise after ten seconds.
+// A Heartbeat is a long poll for the run's cancellation. The request says whether the runner knows of a cancellation. The
+// server responds as soon as that knowledge is out of date, and otherwise after ten seconds.
 type Heartbeat struct {
 	Cancel bool `json:"cancel"`
 }
 
-// A Grant lets one attempt start the apply. The runner puts its own observations into
-// Facts.Now and asks the gate again.
+// A Grant is the server's permission for one attempt to start the apply. The runner puts the digests that it has observed
+// into Facts.Now, and then evaluates the gate again.
 type Grant struct {
 	Facts     gate.Facts `json:"facts"`
-	Variables []Variable `json:"variables,omitempty"` // the apply-only ones
+	Variables []Variable `json:"variables,omitempty"` // the apply-only variables
 }
 
-// A Result ends an attempt.
+// A Result is the runner's final report to the server, which ends the attempt.
 type Result struct {
 	Outcome run.Outcome `json:"outcome"`
 	Error   string      `json:"error"`   // one redacted sentence with the next step
 	Changes bool        `json:"changes"` // the plan's detailed exit code was 2
 
-	// MessageLength is the number of bytes of Error that precede the next step. Older runners send none.
+	// MessageLength is the length in bytes of the message at the start of Error; the rest of Error is
+	// advice. Runners of earlier releases send 0.
 	MessageLength int `json:"message_length,omitempty"`
 
 	// UpdatesState means that a plan without changes would still update the state's metadata, or run a unit's hooks.
 	UpdatesState bool `json:"updates_state,omitempty"`
 
-	// Flags are those that the plan was made with; nil from a runner of an earlier release.
+	// Flags are the options that the plan was made with. A runner of an earlier release sends nil.
 	Flags *plan.Flags `json:"flags,omitempty"`
 
-	// ExtraSteps means that the plan has followed [run.Request.ExtraSteps].
+	// ExtraSteps confirms that the runner has carried out the steps in [run.Request.ExtraSteps].
 	ExtraSteps bool `json:"extra_steps,omitempty"`
-	// LeavesNothing means that the state Repository.Locations.Left has no objects.
+	// LeavesNothing means that the stack's former state, which Repository.Locations.Left names, has no objects.
 	LeavesNothing bool `json:"leaves_nothing,omitempty"`
-	// KnowsMoves means that it has followed Repository.Moved.
+	// KnowsMoves confirms that the plan takes the moves in Repository.Moved into account.
 	KnowsMoves bool `json:"knows_moves,omitempty"`
 
 	OwnBackend bool `json:"own_backend,omitempty"` // the state is not on this server
 	Deferred   bool `json:"deferred,omitempty"`    // a preview failed only because of unknown upstream values
 
-	UnusedOutputs []string `json:"unused_outputs,omitempty"` // of the policy phase; see [run.CompareStateReads]
+	UnusedOutputs []string `json:"unused_outputs,omitempty"` // set in the policy phase; see [run.CompareStateReads]
 
-	CodeDiffs []codeedit.Diff `json:"code_diffs,omitempty"` // of the plan phase
+	CodeDiffs []codeedit.Diff `json:"code_diffs,omitempty"` // the code edits behind the plan's unknown values
 
 	HostUse   run.HostUse `json:"host_use,omitempty"`
-	Extracted bool        `json:"extracted,omitempty"` // the attempt has followed Manifest.Extract
+	Extracted bool        `json:"extracted,omitempty"` // the attempt has handled Manifest.Extract
 
 	Report diagnostic.Report `json:"report,omitzero"`
 
-	Untouched bool `json:"untouched,omitempty"` // as in [diagnostic.Report]
+	Untouched bool `json:"untouched,omitempty"` // the apply has changed nothing, as in [diagnostic.Report]
 }

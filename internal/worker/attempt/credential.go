@@ -1,7 +1,7 @@
 package attempt
 
-// CredentialsRoute returns the attempt's [Credential] list. An apply gets the identities
-// of its plan until it has the grant, so it asks twice (docs/reference/cloud-credentials.md#phases).
+// CredentialsRoute returns the attempt's [Credential] list. Until the server has granted the apply, an apply attempt gets
+// the plan's identities, so it asks again after the grant (docs/reference/cloud-credentials.md#phases).
 const CredentialsRoute = "POST /runner/credentials"
 
 // A Credential is a workload identity token and the cloud identity that it can assume.
@@ -14,7 +14,7 @@ type Credential struct {
 	Tenant string `json:"tenant,omitempty"` // Azure
 
 	// Google Cloud.
-	Provider         string `json:"provider,omitempty"` // as the audience of the exchange
+	Provider         string `json:"provider,omitempty"` // the audience of the token exchange
 	TokenURL         string `json:"token_url,omitempty"`
 	ImpersonationURL string `json:"impersonation_url,omitempty"`
 }

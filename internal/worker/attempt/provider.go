@@ -8,7 +8,7 @@ const (
 	ProviderDownloadRoute = "GET /runner/providers/{digest}"
 )
 
-// The routes for the schemas of those packages.
+// The routes for the stored schemas of provider packages.
 const (
 	SchemaUploadRoute   = "PUT /runner/schemas/{digest}" // only for Manifest.Extract
 	SchemaDownloadRoute = "GET /runner/schemas/{digest}" // or 404

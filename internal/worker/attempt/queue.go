@@ -7,7 +7,7 @@ import (
 	"github.com/assize-iac/assize/internal/tofu/toolchain/selection"
 )
 
-// OwnershipTime is how long a worker's attempts stay its own after its last poll.
+// OwnershipTime is how long a worker keeps its attempts after its last poll. After that, another worker can adopt them.
 const OwnershipTime = 40 * time.Second
 
 // CapacityMax limits the sandboxes of one host.
@@ -18,20 +18,20 @@ type Worker struct {
 	Protocol  int    `json:"protocol"`
 	Version   string `json:"version"`
 	Name      string `json:"name,omitempty"` // of an agent
-	Process   string `json:"process"`        // owns attempts
+	Process   string `json:"process"`        // identifies the process that owns the worker's attempts
 	Host      string `json:"host"`           // workers with the same host share sandboxes and capacity
 	Placement string `json:"placement"`      // a run continues only in the placement of its plan
 	Capacity  int    `json:"capacity"`
 	Timeout   int    `json:"timeout"` // of one attempt, in seconds
 }
 
-// Progress is the part of an assignment whose changes end a poll.
+// Progress is the changing part of an [Assignment]. The server answers a waiting [Poll] as soon as the progress changes.
 type Progress struct {
 	Attempt  string `json:"attempt"`
 	Run      string `json:"run,omitempty"` // "" once the run is deleted
 	Ended    bool   `json:"ended,omitzero"`
 	Preserve bool   `json:"preserve,omitzero"` // keep the sandbox until the uncertain run is recovered
-	Stopped  bool   `json:"stopped,omitzero"`  // the worker has reported that nothing runs in it
+	Stopped  bool   `json:"stopped,omitzero"`  // the worker has reported that nothing runs in the sandbox
 }
 
 // An Assignment is an attempt whose sandbox a worker supervises.
@@ -41,7 +41,7 @@ type Assignment struct {
 	Phase        run.Phase `json:"phase"`
 	Deadline     time.Time `json:"deadline"`
 	Sandbox      string    `json:"sandbox"`
-	New          bool      `json:"new"` // claimed with the poll's token
+	New          bool      `json:"new"` // this poll has claimed the attempt, with the token of Poll.Digest
 }
 
 // Assignments is the response to a [Poll].
@@ -49,13 +49,13 @@ type Assignments struct {
 	Items []Assignment `json:"items"`
 }
 
-// A Poll returns a worker's assignments once they differ from Known, or after ten seconds.
-// It claims at most one attempt per digest, so a lost response loses nothing.
+// A Poll asks for a worker's assignments. The server responds once they differ from Known, or after ten seconds. It claims
+// at most one new attempt for each Digest, so the worker can repeat a poll whose response was lost.
 type Poll struct {
 	Worker   Worker     `json:"worker"`
 	Digest   string     `json:"digest,omitempty"` // of the next bootstrap token
 	Known    []Progress `json:"known,omitempty"`
-	Draining bool       `json:"draining,omitzero"` // neither claim nor adopt
+	Draining bool       `json:"draining,omitzero"` // neither claim nor adopt attempts
 	NoWait   bool       `json:"no_wait,omitzero"`
 }
 
@@ -79,11 +79,11 @@ const (
 	Lost    Event = "lost"    // no result will come; Detail is the reason
 	Failed  Event = "failed"  // like Lost, but a retry would not help
 	Stopped Event = "stopped" // the sandbox is preserved, and still uses capacity
-	Vacated Event = "vacated" // the sandbox is preserved, but is only files
+	Vacated Event = "vacated" // the sandbox's files are preserved, but it uses no capacity
 	Deleted Event = "deleted"
 )
 
-// A Report records an event. It has no effect unless the process owns the attempt.
+// A Report tells the server of an event in an attempt's sandbox. It has no effect unless Process owns the attempt.
 type Report struct {
 	Attempt string `json:"attempt"`
 	Process string `json:"process"`
@@ -94,7 +94,8 @@ type Report struct {
 // Route returns the method and path.
 func (Report) Route() string { return "POST /agent/events" }
 
-// A Pin identifies a run's tool. Without a digest, it is the stack's selection.
+// A Pin identifies the exact OpenTofu or Terraform binary of a run. Until it has a digest, it holds only the name and
+// version that the stack asks for.
 type Pin struct {
 	Name    string `json:"name"`
 	Version string `json:"version"`
@@ -102,7 +103,7 @@ type Pin struct {
 	Archive string `json:"archive,omitempty"` // checksum of the release, if it was downloaded
 }
 
-// PinTool fixes the tool of an attempt's run.
+// PinTool records the exact tool that an attempt has resolved, which every later attempt of the run must use.
 type PinTool struct {
 	Attempt string `json:"attempt"`
 	Pin
@@ -117,7 +118,7 @@ type Requirements struct {
 	Tool      Pin      `json:"tool"`
 	Providers []string `json:"providers"` // digests
 
-	Choice *selection.Choice `json:"choice,omitempty"` // what Tool may be, until it has a digest
+	Choice *selection.Choice `json:"choice,omitempty"` // the allowed tools and versions, until Tool has a digest
 }
 
 // ShowRequirements gets an attempt's [Requirements].

@@ -25,7 +25,8 @@ func (i Inputs) Secrets() secret.Catalog {
 	return secret.Given(secrets...).Classified(collected)
 }
 
-// CollectSecrets returns the [Inputs.Secrets], classified by the keys they stand under.
+// CollectSecrets returns the values of [Inputs.Secrets], each classified by the variable name and
+// object keys that lead to it.
 func (i Inputs) CollectSecrets() secret.Collector {
 	collected, others := secret.Collector{}, Inputs{SSHKey: i.SSHKey}
 	for _, v := range i.Variables {

@@ -16,15 +16,15 @@ func (i Inputs) ForManifest() Inputs {
 	return i
 }
 
-// WithGranted adds the variables of a [Grant]. The values that they replace stay, to be
-// redacted; of two variables with one name, the later wins.
+// WithGranted adds the apply-only variables of a [Grant]. A variable that they override stays in the list, so that its
+// value is still redacted; of two variables with one name, the later wins.
 func (i Inputs) WithGranted(variables []Variable) Inputs {
 	i.Variables = slices.Concat(i.Variables, variables)
 	return i
 }
 
-// WithoutPublished drops the variables that a later run of the stack has as stored plain ones, with the
-// same values. Otherwise a value that was marked sensitive by mistake could not be unmasked.
+// WithoutPublished drops each variable that a later run of the stack has with the same value, as a stored variable that is
+// not sensitive. Otherwise a value that was marked sensitive by mistake could never be unmasked.
 func (i Inputs) WithoutPublished(later Inputs) Inputs {
 	i.Variables = slices.DeleteFunc(slices.Clone(i.Variables), func(v Variable) bool {
 		return slices.ContainsFunc(later.Variables, func(now Variable) bool {

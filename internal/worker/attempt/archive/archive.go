@@ -108,7 +108,7 @@ func (e extraction) addEntry(name string, h *tar.Header, content io.Reader) erro
 	if err := e.mkdir(path.Dir(name)); err != nil {
 		return err
 	}
-	_ = e.root.Remove(name) // if it stays, creating it fails
+	_ = e.root.Remove(name) // if the old entry cannot be removed, creating the new one fails
 	if h.Typeflag == tar.TypeSymlink {
 		return e.root.Symlink(h.Linkname, name)
 	}

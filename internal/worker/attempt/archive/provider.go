@@ -83,7 +83,8 @@ func VerifyProvider(r io.Reader, digest string) error {
 	})
 }
 
-// UnpackProvider creates dir, atomically and only if the package has the digest.
+// UnpackProvider unpacks a provider package into the new directory dir. The directory appears atomically, and only if the
+// package has the expected digest.
 func UnpackProvider(r io.Reader, digest, dir string) error {
 	staging, err := os.MkdirTemp(filepath.Dir(dir), "tmp-")
 	if err != nil {
@@ -96,7 +97,7 @@ func UnpackProvider(r io.Reader, digest, dir string) error {
 			return err
 		}
 		for parent := filepath.Dir(name); parent != staging; parent = filepath.Dir(parent) {
-			if err := os.Chmod(parent, 0o755); err != nil { // whatever the umask: runs can have another user ID
+			if err := os.Chmod(parent, 0o755); err != nil { // ignore the umask, because runs can have another user ID
 				return err
 			}
 		}
@@ -123,10 +124,11 @@ func UnpackProvider(r io.Reader, digest, dir string) error {
 	if err := os.Rename(staging, dir); !errors.Is(err, fs.ErrExist) {
 		return err
 	}
-	return nil // another process was first
+	return nil // another process has unpacked the same package first
 }
 
-// readProvider computes dirhash.Hash1 in one pass, which the sorted order allows.
+// readProvider passes each file of a packed provider to consume, and verifies the package's digest. The files are in
+// sorted order, so dirhash.Hash1 can be computed in the same pass.
 func readProvider(r io.Reader, digest string, consume func(name string, content io.Reader) error) error {
 	plain, err := zstd.NewReader(r, zstd.WithDecoderMaxWindow(window))
 	if err != nil {
