@@ -16,14 +16,13 @@ type Backend interface {
 	// Processes whose backends have the same host share its sandboxes and its capacity.
 	Host(ctx context.Context) (string, error)
 
-	// Create starts the sandbox's runner at most once, also if a response is lost. A
-	// provider that assigns its own identifier passes it to record before it does
-	// anything else in the sandbox. An error with code api.Unavailable retries the
-	// attempt; any other fails the run. Delete follows either.
+	// Create starts the sandbox's runner at most once, even if a response is lost. A backend whose service assigns its own
+	// identifier passes that identifier to record before it does anything else in the sandbox. An error with code
+	// api.Unavailable retries the attempt, and any other error fails the run. Delete is called after either.
 	Create(ctx context.Context, s Sandbox, boot attempt.Bootstrap, record func(id string) error) error
 
-	// Wait returns once the runner has stopped, was never started, or cannot start.
-	// An error means that its state is unknown.
+	// Wait returns once the runner has stopped, was never started, or cannot start. An error means
+	// that the runner's state is unknown.
 	Wait(ctx context.Context, s Sandbox) (Exit, error)
 
 	// Delete returns nil only after it has seen that the sandbox does not exist.

@@ -25,34 +25,36 @@ type Queue interface {
 	Leave(context.Context, attempt.Leave) error
 }
 
-// An Executor is one worker. Set the exported fields, then call Run.
+// An Executor is one worker: it claims attempts from a queue and supervises their sandboxes. Set the
+// exported fields, then call Run.
 type Executor struct {
 	Queue     Queue
 	Backend   Backend
 	Shared    bool              // other processes can adopt the backend's sandboxes
 	HoldSlots bool              // a preserved sandbox uses capacity even after its runner has stopped
-	Worker    attempt.Worker    // without Protocol, Version and Process
+	Worker    attempt.Worker    // Run fills in Protocol, Version and Process
 	Bootstrap attempt.Bootstrap // the fields that all attempts share
 	Log       *slog.Logger
 
-	// At shutdown, interrupted runners have Grace to exit, or until Abort is closed.
+	// At shutdown, the executor waits up to Grace for interrupted runners to exit. Closing Abort ends the wait early.
 	Grace time.Duration
 	Abort <-chan struct{}
 	// EndsSandboxes means that sandboxes die with this process, so applies are interrupted too.
 	EndsSandboxes bool
 
-	token             identity.Token // for the next claim
+	token             identity.Token // the bootstrap token for the next claimed attempt
 	diskLow           bool
 	known             []attempt.Progress
 	tasks             map[string]*task // by attempt
 	working, creating sync.WaitGroup
 }
 
-// Run claims attempts until claiming ends, and then returns once they have finished. If
-// ctx ends first, shared sandboxes and applies keep running, and other attempts are
-// interrupted and return to the queue. An error means that the server rejects the agent.
+// Run claims attempts until the context claiming ends, and then returns once the claimed attempts have finished. If ctx
+// ends first, shared sandboxes and applies keep running, and other attempts are interrupted and return to the queue. An
+// error means that the server rejects the agent.
 func (e *Executor) Run(ctx, claiming context.Context) error {
-	// A host of one process needs no handover after a crash.
+	// A process that has its host to itself uses the host's name as its own, so it still owns its
+	// attempts after a restart.
 	e.Worker.Protocol, e.Worker.Version, e.Worker.Process = attempt.Protocol, executable.Build(), e.Worker.Host
 	if e.Shared {
 		e.Worker.Process = rand.Text()
@@ -63,7 +65,7 @@ func (e *Executor) Run(ctx, claiming context.Context) error {
 	if err := e.serveQueue(ctx, claiming); err != nil {
 		for _, t := range e.stopTasks() {
 			e.Log.Warn("waiting for a running attempt before exiting", "run", t.Run, "error", err)
-			_, _ = e.Backend.Wait(ctx, t.Sandbox) // in a container, exiting would kill it
+			_, _ = e.Backend.Wait(ctx, t.Sandbox) // in a container, exiting would kill the sandbox
 		}
 		return err
 	}
@@ -74,14 +76,14 @@ func (e *Executor) Run(ctx, claiming context.Context) error {
 }
 
 func (e *Executor) serveQueue(ctx, claiming context.Context) error {
-	var failure string // last logged
+	var failure string // the last error that was logged
 	// The first poll returns at once, to report the connection.
 	for connected, renewed := false, time.Now(); ctx.Err() == nil; {
 		active, draining := claiming, claiming.Err() != nil
 		if draining {
 			active = ctx
 		}
-		paused := e.lacksDisk() // then short polls notice free space soon
+		paused := e.lacksDisk() // while paused, polls do not wait, so that free space is noticed soon
 		err := e.pollAssignments(active, attempt.Poll{Draining: draining || paused, NoWait: !connected || paused || draining && e.isIdle()})
 		switch {
 		case draining && e.isIdle():
@@ -105,7 +107,7 @@ func (e *Executor) serveQueue(ctx, claiming context.Context) error {
 			connected = false
 			if e.Shared && time.Since(renewed) > attempt.OwnershipTime/3 {
 				e.stopTasks()             // before another process can adopt a sandbox that is being created
-				e.token = mint.RunToken() // an adopted attempt may have the old one
+				e.token = mint.RunToken() // an adopted attempt may have the old token
 			}
 			Sleep(active, time.Second)
 		}
@@ -133,7 +135,8 @@ func (e *Executor) isIdle() bool {
 	return !slices.ContainsFunc(e.known, func(p attempt.Progress) bool { return !p.Preserve || !p.Stopped })
 }
 
-// pollAssignments keeps one task for each assignment.
+// pollAssignments polls the queue once. It starts a task for each new assignment, and cancels the tasks of attempts that
+// are no longer assigned to this worker.
 func (e *Executor) pollAssignments(ctx context.Context, p attempt.Poll) error {
 	ctx, cancel := context.WithTimeout(ctx, 15*time.Second)
 	defer cancel()
@@ -159,7 +162,7 @@ func (e *Executor) pollAssignments(ctx context.Context, p attempt.Poll) error {
 	return nil
 }
 
-// stopTasks ends and returns all tasks. Their sandboxes stay.
+// stopTasks ends and returns all tasks, without deleting their sandboxes.
 func (e *Executor) stopTasks() (stopped map[string]*task) {
 	for _, t := range e.tasks {
 		t.cancel()

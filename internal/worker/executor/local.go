@@ -21,10 +21,10 @@ import (
 	"github.com/assize-iac/assize/internal/worker/sandbox"
 )
 
-// Platform is this machine's, as providers and tools name it.
+// Platform is this machine's operating system and architecture, in the form that providers and tools use.
 const Platform = runtime.GOOS + "_" + runtime.GOARCH
 
-// A Source is a queue that also fills the caches of local sandboxes.
+// A Source is a [Queue] that also supplies what a local sandbox needs: the choice of tool, and the provider packages.
 type Source interface {
 	Queue
 	Requirements(context.Context, attempt.ShowRequirements) (attempt.Requirements, error)
@@ -42,7 +42,8 @@ type Local struct {
 	Log       *slog.Logger
 }
 
-// Host returns a random name that is stored in Dir.
+// Host implements [Backend]. It returns a random name for this machine, which it stores in Dir so that
+// the name survives a restart.
 func (l *Local) Host(context.Context) (string, error) {
 	file := filepath.Join(l.Dir, "host")
 	id, err := os.ReadFile(file)
@@ -104,7 +105,8 @@ func installedTerragrunt(phase run.Phase) string {
 	return program
 }
 
-// installTool returns the path of a run's tool. The first attempt pins it.
+// installTool installs a run's tool and returns its path. The run's first attempt also tells the server the tool's exact
+// version and digest, which later attempts must use.
 func (l *Local) installTool(ctx context.Context, s Sandbox, needs attempt.Requirements) (path string, err error) {
 	pin := toolchain.Pin(needs.Tool)
 	if pin.Digest == "" {

@@ -22,7 +22,7 @@ import (
 // providerIdleMax is how long an unused package stays in the cache.
 const providerIdleMax = 14 * 24 * time.Hour
 
-// unpacking is keyed by directory.
+// unpacking keeps concurrent attempts from unpacking the same provider twice. Its keys are the target directories.
 var unpacking singleflight.Group
 
 // mountProviders fills the organisation's cache, and returns the host paths from which
@@ -69,13 +69,13 @@ func ProviderCache(dir string, size int64) providerhost.PackageCache {
 	return providerhost.PackageCache{Dir: filepath.Join(dir, "providers"), Pattern: "*/*", Size: cmp.Or(size, providerhost.PackageCacheSize)}
 }
 
-// checksumCache is not mounted in any sandbox.
+// checksumCache returns the cache of the providers' verified checksums. No sandbox mounts it, so runs cannot change it.
 func (l *Local) checksumCache() providerhost.Cache {
 	return providerhost.Cache(filepath.Join(l.Dir, "checksums"))
 }
 
-// removeChangedProviders verifies an organisation's cache, because a runner trusts every
-// package there to have the digest in its name. Only changed files are read again.
+// removeChangedProviders removes the packages in an organisation's cache that no longer match the digest in their name,
+// because a runner trusts cached packages without hashing them. Only changed files are read again.
 func (l *Local) removeChangedProviders(ctx context.Context, cache string) error {
 	entries, err := os.ReadDir(cache)
 	for _, entry := range entries {
@@ -97,7 +97,8 @@ func (l *Local) removeChangedProviders(ctx context.Context, cache string) error 
 	return err
 }
 
-// cacheProvider marks a package as used, or unpacks it.
+// cacheProvider downloads and unpacks a provider package into the cache. If the package is already
+// cached, it is only marked as used.
 func (l *Local) cacheProvider(ctx context.Context, s Sandbox, digest, dir string) error {
 	if providerhost.MarkUsed(dir) {
 		return nil

@@ -12,7 +12,7 @@ import (
 	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
-// Remote is an agent's [Source]. The client has the agent token.
+// Remote is the [Source] of an agent, which reaches the server over HTTP. Client must have the agent's token.
 type Remote struct{ Client *client.Client }
 
 // Poll waits for a change of the worker's assignments.
@@ -26,7 +26,7 @@ func (r Remote) Report(ctx context.Context, in attempt.Report) error {
 	return r.Client.Ask(ctx, in, nil)
 }
 
-// Leave hands the worker's attempts over.
+// Leave hands the worker's attempts over to the other workers of its host.
 func (r Remote) Leave(ctx context.Context, in attempt.Leave) error { return r.Client.Ask(ctx, in, nil) }
 
 // Requirements returns an attempt's tool and providers.
@@ -35,7 +35,7 @@ func (r Remote) Requirements(ctx context.Context, in attempt.ShowRequirements) (
 	return out, err
 }
 
-// PinTool fixes a run's tool.
+// PinTool tells the server the exact tool that all attempts of a run must use.
 func (r Remote) PinTool(ctx context.Context, in attempt.PinTool) error {
 	return r.retryRequest(ctx, in, nil)
 }

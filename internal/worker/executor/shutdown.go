@@ -10,13 +10,13 @@ import (
 	"github.com/assize-iac/assize/internal/worker/attempt"
 )
 
-// shutdownTime limits each step of a shutdown that waits for no tool.
+// shutdownTime limits each step of a shutdown, except the wait for interrupted runners.
 const shutdownTime = 10 * time.Second
 
 func (e *Executor) shutdown(ctx context.Context) (err error) {
 	if e.Shared { // a half-created sandbox would cost its run a retry
 		waiting, done := context.WithTimeout(ctx, shutdownTime)
-		_ = e.pollAssignments(waiting, attempt.Poll{Draining: true, NoWait: true}) // finds an interrupted claim
+		_ = e.pollAssignments(waiting, attempt.Poll{Draining: true, NoWait: true}) // finds an attempt that a canceled poll claimed
 		go func() { e.creating.Wait(); done() }()
 		<-waiting.Done()
 	}
@@ -70,8 +70,9 @@ func (e *Executor) stopReason() string {
 	return "the server was stopped"
 }
 
-// requeueAttempts deletes all sandboxes except those of running and uncertain applies, and of
-// plans that are still stopping. Those can release their lock without the executor.
+// requeueAttempts returns unfinished attempts to the queue at shutdown, and deletes their sandboxes. It keeps the
+// sandboxes of running and uncertain applies. It also keeps those of plans that are still stopping, because such a plan
+// can release its state lock without the executor.
 func (e *Executor) requeueAttempts(ctx context.Context, running map[string]bool) error {
 	assigned, err := e.Queue.Poll(ctx, attempt.Poll{Worker: e.Worker, Digest: e.token.Digest(), Draining: true, NoWait: true})
 	for _, a := range assigned.Items {

@@ -21,10 +21,10 @@ import (
 // sandbox delays no other.
 type task struct {
 	Sandbox
-	orphaned atomic.Bool // its run was deleted
-	end      func()      // the attempt has ended
-	discard  func()      // and its sandbox is not needed
-	cancel   func()      // the worker no longer supervises it
+	orphaned atomic.Bool // the attempt's run was deleted
+	end      func()      // called when the attempt has ended
+	discard  func()      // called when the attempt has ended and its sandbox is not needed
+	cancel   func()      // called when the worker no longer supervises the attempt
 }
 
 func (t *task) updateProgress(p attempt.Progress) {
@@ -107,7 +107,7 @@ func (e *Executor) createSandbox(ctx context.Context, t *task, token identity.To
 	if t.Phase == run.PhasePolicy {
 		boot.Env = nil
 	}
-	if t.Phase == run.PhaseCheck { // it needs to find its programs, and the rest may be credentials
+	if t.Phase == run.PhaseCheck { // a check needs PATH, and the other variables may be credentials
 		boot.Env = slices.DeleteFunc(slices.Clone(boot.Env), func(entry string) bool { return !strings.HasPrefix(entry, "PATH=") })
 	}
 	boot.Token = token.Reveal()
@@ -127,7 +127,7 @@ func (e *Executor) createSandbox(ctx context.Context, t *task, token identity.To
 
 // watchSandbox ends an attempt whose runner stops, or was never started, without a result.
 func (e *Executor) watchSandbox(ctx context.Context, s Sandbox) error {
-	// The worker's polls keep an attempt alive, so an unobservable one needs a limit.
+	// The worker's polls keep an attempt alive, so the wait needs a limit in case the backend cannot observe the sandbox.
 	waiting, cancel := context.WithDeadline(ctx, s.Deadline.Add(attempt.KillDelay+4*time.Minute))
 	defer cancel()
 	exit, err := e.Backend.Wait(waiting, s)
@@ -137,7 +137,8 @@ func (e *Executor) watchSandbox(ctx context.Context, s Sandbox) error {
 		}
 		exit.Reason = "the runner sent no result within its time limit"
 	}
-	// Usually the runner has sent its result, and the poll is about to say so.
+	// Usually the runner has sent its result, and the next poll will end ctx. Wait for that before
+	// reporting a lost attempt.
 	Sleep(ctx, time.Second/2)
 	if ctx.Err() != nil {
 		return ctx.Err()
@@ -149,7 +150,8 @@ func (e *Executor) watchSandbox(ctx context.Context, s Sandbox) error {
 	return e.reportEvent(ctx, s, event, cmp.Or(exit.Reason, "the runner stopped without a result"))
 }
 
-// preserveSandbox allows the recovery of an uncertain apply once nothing runs in its sandbox.
+// preserveSandbox waits until nothing runs in the sandbox of an uncertain apply, and reports that to the server. Only then
+// can a user recover the run.
 func (e *Executor) preserveSandbox(ctx context.Context, s Sandbox) error {
 	if _, err := e.Backend.Wait(ctx, s); err != nil {
 		return err
@@ -160,8 +162,8 @@ func (e *Executor) preserveSandbox(ctx context.Context, s Sandbox) error {
 	return e.reportEvent(ctx, s, attempt.Vacated, "")
 }
 
-// awaitOrphan gives the tool of a deleted run the time to release its lock. The runner
-// interrupts it as soon as the server rejects a heartbeat.
+// awaitOrphan gives the tool of a deleted run time to release its state lock. The runner interrupts the tool as soon as
+// the server rejects a heartbeat.
 func (e *Executor) awaitOrphan(ctx context.Context, s Sandbox) {
 	ctx, cancel := context.WithTimeout(ctx, attempt.KillDelay)
 	defer cancel()

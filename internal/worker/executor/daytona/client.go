@@ -26,7 +26,7 @@ const (
 
 type object = map[string]any
 
-// A refusal is an error response in Daytona's format, unlike a proxy's error page.
+// A refusal is an error response from Daytona itself. A proxy's error page is not a refusal.
 type refusal struct {
 	status  int
 	Message string

@@ -92,7 +92,7 @@ func (b *Backend) Create(ctx context.Context, s executor.Sandbox, boot attempt.B
 			return err
 		}
 		if box.Target != b.options.Region {
-			other := *b // the later Delete refuses to touch another region
+			other := *b // a later Delete would refuse to touch a sandbox in another region
 			other.options.Region = box.Target
 			return errors.Join(problem.New(api.Refused, "Daytona created the sandbox in region %.100q instead of %q", box.Target, b.options.Region).
 				WithHint("set --daytona-region to a region's ID, not its name"), other.Delete(ctx, s))
@@ -130,7 +130,7 @@ func (b *Backend) Wait(ctx context.Context, s executor.Sandbox) (exit executor.E
 	return exit, err
 }
 
-// exitReason returns "" while the runner is running.
+// exitReason returns the reason why the sandbox's runner has ended, or "" while the runner is running.
 func (b *Backend) exitReason(ctx context.Context, s executor.Sandbox, box sandbox) (string, error) {
 	if time.Now().After(killTime(s)) {
 		return "the sandbox exceeded its time limit; split the stack or ask the operator to raise the limit", nil

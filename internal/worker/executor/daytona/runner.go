@@ -20,12 +20,13 @@ import (
 	"github.com/assize-iac/assize/internal/worker/executor"
 )
 
-// Daytona records command text, so secrets are uploaded as files. Each script's first
-// argument names a directory in $HOME.
+// These shell scripts install and start the runner. Daytona records the text of commands, so secrets are uploaded as files
+// instead. Each script's first argument names a directory in $HOME.
 const (
 	prepareScript = `mkdir -p -m 700 "$HOME/$1"; cd "$HOME/$1"; pwd`
 
-	// A retry can overlap the first try, so each has its own staging files.
+	// installScript downloads and verifies the runner. A retry can overlap the first try, so each try
+	// has its own staging directory.
 	installScript = `cd "$HOME/$1"; stage=$(mktemp -d stage.XXXXXX); trap "rm -rf $stage" EXIT
 cat ca.pem /etc/ssl/certs/ca-certificates.crt /etc/pki/tls/certs/ca-bundle.crt >$stage/ca.pem 2>/dev/null || true
 curl -fgsS --cacert $stage/ca.pem --connect-timeout 10 --retry 15 --retry-delay 2 --retry-connrefused -o $stage/assize "$2"
@@ -33,8 +34,9 @@ sum=$(sha256sum <$stage/assize)
 [ "$sum" = "$3  -" ] || { echo "the download has the wrong SHA-256 digest"; exit 1; }
 chmod 500 $stage/assize; mv -f $stage/assize assize`
 
-	// mkdir fails the second time, so not even a duplicated request starts two runners.
-	// Changing this text makes a new server distrust the sessions of an old one.
+	// runScript starts the runner. Its mkdir fails the second time, so not even a duplicated request
+	// starts two runners. Servers recognise a runner's session by this text, so changing it makes a
+	// new server distrust the sessions of an old server.
 	runScript = `cd "$HOME/$1"; mkdir work; cd work; timeout -s KILL $(($2 - $(date +%s))) ../assize ` + attempt.Argument + ` "$HOME/$1/bootstrap.json"`
 )
 
@@ -51,8 +53,8 @@ func runCommand(s executor.Sandbox) string {
 	return shellCommand(runScript, sandboxName(s), strconv.FormatInt(killTime(s).Unix(), 10))
 }
 
-// isRunCommand also accepts the command of earlier versions, which killed the runner a minute
-// after the deadline, so that their sandboxes survive an upgrade.
+// isRunCommand reports whether text is the command that starts the sandbox's runner. It also accepts the command of
+// earlier versions, which killed the runner a minute after the deadline, so that their sandboxes survive an upgrade.
 func isRunCommand(s executor.Sandbox, text string) bool {
 	earlier := s
 	earlier.Deadline = s.Deadline.Add(time.Minute - attempt.KillDelay)
@@ -68,8 +70,8 @@ type command struct {
 	ExitCode *int // nil while it runs
 }
 
-// readSession returns the runner's command if it has started, and whether its session
-// exists. It precedes every other toolbox request.
+// readSession returns the runner's command if it has started, and whether its Daytona session exists. It also checks that
+// the toolbox URL is secure, so it must precede every other toolbox request.
 func (b *Backend) readSession(ctx context.Context, s executor.Sandbox, box sandbox) (runner *command, exists bool, err error) {
 	if !secureURL(box.ToolboxProxyURL) {
 		return nil, false, problem.New(api.Refused, "invalid toolbox URL from Daytona: must use HTTPS")
@@ -92,7 +94,8 @@ func (b *Backend) readSession(ctx context.Context, s executor.Sandbox, box sandb
 	return nil, true, problem.New(api.Unavailable, "the runner's state is unknown: its Daytona session has unexpected commands")
 }
 
-// startRunner continues from whichever step the session shows, and never deletes it.
+// startRunner installs and starts the runner. It skips the steps that the Daytona session shows to be done, and never
+// deletes the session, so it can be repeated.
 func (b *Backend) startRunner(ctx context.Context, s executor.Sandbox, box sandbox, boot attempt.Bootstrap) error {
 	return retryStep(ctx, func() error {
 		runner, exists, err := b.readSession(ctx, s, box)
@@ -112,7 +115,8 @@ func (b *Backend) startRunner(ctx context.Context, s executor.Sandbox, box sandb
 	})
 }
 
-// installRunner downloads the runner, and uploads the bootstrap token only once that is verified.
+// installRunner has the sandbox download the runner. It uploads the bootstrap token only after the
+// download's digest is verified.
 func (b *Backend) installRunner(ctx context.Context, s executor.Sandbox, box sandbox, boot attempt.Bootstrap) error {
 	digest, errDigest := executable.Digest()
 	document, errJSON := json.Marshal(boot)

@@ -52,7 +52,8 @@ func sandboxLabels(s executor.Sandbox) map[string]string {
 	return all
 }
 
-// belongsTo compares the ID, name and labels. Daytona renames a sandbox that it is deleting.
+// belongsTo reports whether a Daytona sandbox has the ID, name and labels of an attempt's sandbox. The name is ignored
+// during a deletion, because Daytona renames a sandbox that it is deleting.
 func (box sandbox) belongsTo(s executor.Sandbox) bool {
 	for key, value := range sandboxLabels(s) {
 		if box.Labels[key] != value {
@@ -69,7 +70,8 @@ func mismatchError(s executor.Sandbox) error {
 
 // provisionSandbox creates the sandbox. Names are unique, so a repeated request cannot create a second one.
 func (b *Backend) provisionSandbox(ctx context.Context, s executor.Sandbox) (box sandbox, err error) {
-	// Daytona counts a running process as idle. Auto-stop only limits the cost of a lost server.
+	// Daytona considers a sandbox idle even while a process runs in it, so auto-stop is set to follow the kill time. It
+	// only limits the cost of a sandbox whose server was lost.
 	in := object{"name": sandboxName(s), "labels": sandboxLabels(s), "target": b.options.Region, "snapshot": b.options.Snapshot, "public": false,
 		"autoStopInterval": max(0, int(time.Until(killTime(s)).Minutes())) + 5, "autoDeleteInterval": -1}
 	err = retryStep(ctx, func() error {
@@ -111,7 +113,8 @@ func (b *Backend) awaitStart(ctx context.Context, s executor.Sandbox) (box sandb
 	return box, err
 }
 
-// inspectSandbox returns an attempt's sandbox after comparing its whole identity.
+// inspectSandbox returns an attempt's sandbox. It fails if the sandbox's ID, name, labels or region do
+// not match the attempt.
 func (b *Backend) inspectSandbox(ctx context.Context, s executor.Sandbox) (sandbox, error) {
 	box, err := b.findSandbox(ctx, s)
 	if err == nil && box.State != destroyed && (!box.belongsTo(s) || box.Target != b.options.Region) {
@@ -120,8 +123,8 @@ func (b *Backend) inspectSandbox(ctx context.Context, s executor.Sandbox) (sandb
 	return box, err
 }
 
-// findSandbox returns the state destroyed for a sandbox that does not exist. A 404 alone does not
-// prove that: a wrong URL gets one too, and so does the name of a sandbox being deleted.
+// findSandbox looks up an attempt's sandbox. If none exists, the result has the state "destroyed". A 404 is confirmed with
+// a search by label, because a wrong URL also gives a 404, and so does the name of a sandbox that is being deleted.
 func (b *Backend) findSandbox(ctx context.Context, s executor.Sandbox) (box sandbox, err error) {
 	if err := b.callAPI(ctx, "GET", b.options.URL+"/sandbox/"+url.PathEscape(cmp.Or(s.ID, sandboxName(s))), nil, &box); !hasStatus(err, http.StatusNotFound) {
 		return box, err
@@ -129,7 +132,7 @@ func (b *Backend) findSandbox(ctx context.Context, s executor.Sandbox) (box sand
 	return b.findByLabel(ctx, attemptLabel, s.Attempt)
 }
 
-// findByLabel returns a live sandbox with a label, or else the state destroyed.
+// findByLabel returns a live sandbox that has a label. If none exists, the result has the state "destroyed".
 func (b *Backend) findByLabel(ctx context.Context, label, value string) (sandbox, error) {
 	filter, _ := json.Marshal(map[string]string{label: value}) // strings always encode
 	var page struct {
@@ -160,8 +163,8 @@ func (b *Backend) stopSandbox(ctx context.Context, box sandbox) error {
 	return b.requestTransition(ctx, "POST", box.ID+"/stop?force=true")
 }
 
-// requestTransition requests a change of state. Daytona refuses it while another is in progress,
-// so callers repeat it until they see the result.
+// requestTransition asks Daytona to stop or delete a sandbox. Daytona refuses while another change of state is in
+// progress, so refusals are ignored, and callers repeat the request until they see the new state.
 func (b *Backend) requestTransition(ctx context.Context, method, path string) error {
 	err := b.callAPI(ctx, method, b.options.URL+"/sandbox/"+path, nil, nil)
 	if hasStatus(err, http.StatusBadRequest, http.StatusNotFound, http.StatusConflict) {

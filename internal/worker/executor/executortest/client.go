@@ -19,21 +19,21 @@ import (
 // waitTimeout bounds each step, so that a hang fails with the run's status.
 const waitTimeout = 5 * time.Minute
 
-// The configurations of [Target.Start].
+// Terraform configurations to pass to [Target.Start].
 const (
 	Succeeds = `resource "terraform_data" "a" { input = "x" }`
 	Fails    = "resource \"terraform_data\" \"a\" {\n provisioner \"local-exec\" { command = \"exit 7\" }\n}"
 	Hangs    = "resource \"terraform_data\" \"a\" {\n provisioner \"local-exec\" { command = \"echo waiting-$((1+1)); exec sleep 3000\" }\n}"
 )
 
-// A Run is a run on a target. Its methods fail the test.
+// A Run is a remote run on the server under test. Its methods fail the test on any error.
 type Run struct {
 	v1.Run
 	t      *testing.T
 	target Target
 }
 
-// Ask requires a request to succeed.
+// Ask sends a request to the server under test, and fails the test if the request fails.
 func (x Target) Ask(t *testing.T, in httpbind.Request, out any) {
 	t.Helper()
 	if err := x.Client.Ask(t.Context(), in, out); err != nil {

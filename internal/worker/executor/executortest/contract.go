@@ -17,19 +17,19 @@ type Target struct {
 	Client    *client.Client // of an administrator of the organisation "default"
 	AgentPool string         // ID; "" tests the server's own executor
 
-	// LoseCreate drops the response to the next request that creates a sandbox. The
-	// function it returns reports whether that has happened.
+	// LoseCreate drops the response to the next request that creates a sandbox. The function it returns reports whether a
+	// response has been dropped.
 	LoseCreate func(*testing.T) (lost func() bool)
 	// Kill ends an attempt's runner without letting it send a result.
 	Kill func(*testing.T, v1.Attempt)
 	// Leftovers names all objects that the executor has created and not deleted.
 	Leftovers func(*testing.T) []string
-	// ShortenTimeout lowers --run-timeout before the last case. If it is nil, that case
-	// runs beside the others and waits for the configured limit, at most four minutes.
+	// ShortenTimeout lowers the server's --run-timeout before the timeout test, which then runs last. If ShortenTimeout is
+	// nil, the timeout test runs beside the other tests and waits for the configured limit, at most four minutes.
 	ShortenTimeout func(*testing.T)
 }
 
-// Contract runs all cases. Those without hooks on the whole executor run concurrently.
+// Contract runs the tests that every executor must pass. Tests that do not affect the whole executor run concurrently.
 func Contract(t *testing.T, x Target) {
 	t.Run("lost create response", x.lostCreate)
 	cases := map[string]func(*testing.T){"success": x.testSuccess, "failure": x.testFailure, "cancel": x.testCancel, "kill during apply": x.testKill}
@@ -98,7 +98,8 @@ func (x Target) testCancel(t *testing.T) {
 	}
 }
 
-// On a slow machine, a phase before the apply reaches the limit.
+// testTimeout checks that a hanging run fails at its time limit. On a slow machine, a phase before the apply may reach the
+// limit first, so the test does not require an apply.
 func (x Target) testTimeout(t *testing.T) {
 	r := x.Start(t, Hangs)
 	r.Ends("failed")

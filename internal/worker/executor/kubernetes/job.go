@@ -66,11 +66,11 @@ func (b *Backend) buildJob(s executor.Sandbox) batchv1.Job {
 	return batchv1.Job{ObjectMeta: meta, Spec: batchv1.JobSpec{
 		Template:     pod,
 		BackoffLimit: new(int32(0)),
-		// The policy records an eviction on the Job, which outlives the pod. It also implies
+		// The failure policy records an eviction on the Job, which outlives the pod. The policy also implies
 		// podReplacementPolicy: Failed, so a terminating pod is not replaced.
 		PodFailurePolicy: &batchv1.PodFailurePolicy{Rules: []batchv1.PodFailurePolicyRule{{Action: batchv1.PodFailurePolicyActionFailJob,
 			OnPodConditions: []batchv1.PodFailurePolicyOnPodConditionsPattern{{Type: corev1.DisruptionTarget, Status: corev1.ConditionTrue}}}}},
-		// These two take effect if no executor is left to kill and delete the Job.
+		// The deadline and the TTL take effect only if no executor is left to kill and delete the Job.
 		ActiveDeadlineSeconds:   new(int64((max(0, time.Until(s.Deadline)) + killDelay + time.Minute).Seconds())),
 		TTLSecondsAfterFinished: new(int32(jobRetention.Seconds())),
 	}}

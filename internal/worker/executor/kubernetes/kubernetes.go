@@ -38,8 +38,8 @@ type Options struct {
 	PodTemplate  string // path of a PodTemplateSpec in YAML or JSON, or ""
 	Kubeconfig   string // path; "" searches as kubectl does
 	StartTimeout time.Duration
-	Memory       int64 // bytes, unless the template sets a limit
-	Disk         int64 // likewise
+	Memory       int64 // the pod's memory limit in bytes, unless the template sets one
+	Disk         int64 // the pod's ephemeral storage limit in bytes, unless the template sets one
 }
 
 // A Backend implements [executor.Backend] in one namespace.
@@ -120,7 +120,8 @@ func ignoreError(expected func(error) bool, err error) error {
 	return err
 }
 
-// Host includes the namespace's UID, which tells clusters apart.
+// Host implements [executor.Backend]. The name includes the namespace's UID, which tells apart
+// namespaces of the same name in different clusters.
 func (b *Backend) Host(ctx context.Context) (string, error) {
 	var namespace metav1.PartialObjectMetadata
 	if err := callAPI(ctx, b.newRequest("GET", "namespaces").Name(b.options.Namespace), nil, &namespace); err != nil {

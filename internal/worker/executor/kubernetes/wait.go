@@ -46,8 +46,8 @@ func (b *Backend) Wait(ctx context.Context, s executor.Sandbox) (executor.Exit, 
 	}
 }
 
-// livePod prefers a pod that has not ended. Kubernetes does not rule out a second pod,
-// although only one can use the bootstrap token.
+// livePod returns one of a Job's pods, preferably a pod that has not ended, or nil. Kubernetes does not rule out a second
+// pod, although only one pod can use the bootstrap token.
 func livePod(pods []corev1.Pod) *corev1.Pod {
 	if len(pods) == 0 {
 		return nil

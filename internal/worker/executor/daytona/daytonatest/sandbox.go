@@ -9,7 +9,8 @@ import (
 	"slices"
 )
 
-// A Sandbox reaches its desired state only after a read has shown the transition.
+// A Sandbox is a fake Daytona sandbox. It reaches its desired state only after a client has read it in
+// the transitional state.
 type Sandbox struct {
 	ID, Name, Target    string
 	Labels              map[string]string

@@ -18,7 +18,7 @@ import (
 
 type object = map[string]any
 
-// A Server is the fake. It has the regions us and eu; Europe is the name of eu.
+// A Server is a fake Daytona server. It has the regions with the IDs us and eu, and accepts Europe as the name of eu.
 type Server struct {
 	URL, Key string
 
@@ -108,7 +108,7 @@ func (s *Server) Count() (n int) {
 
 type call struct {
 	*http.Request
-	box *Sandbox // if the path names one
+	box *Sandbox // the sandbox that the path names, or nil
 	in  struct {
 		Name, Target, Command, SessionID string
 		Labels                           map[string]string
