@@ -17,8 +17,8 @@ const hostname = "assize-sandbox"
 // Addresses inside the sandbox, whose only interface is loopback.
 var (
 	localhost = netip.MustParseAddr("127.0.0.1")
-	// serverAlias is the address of the server's host name, and the source of outbound
-	// connections. It is reserved, so it shadows no real host.
+	// serverAlias is the address to which the server's host name resolves in a sandbox, and the source address of outbound
+	// connections. The address is reserved, so it shadows no real host.
 	serverAlias     = netip.MustParseAddr("192.0.0.8")
 	dnsAddress      = netip.MustParseAddrPort("127.0.9.1:53")
 	proxyAddress    = netip.MustParseAddrPort("127.0.9.1:2")

@@ -29,8 +29,8 @@ func findCgroup(membershipFile, mount string) string {
 	if unified == "" || strings.Contains(readText(unified, "cgroup.subtree_control"), "memory") {
 		return unified
 	}
-	// In v2, a cgroup with processes cannot limit children. Its parent can, and is ours
-	// to use if systemd has delegated it.
+	// In cgroup v2, a cgroup that has processes cannot limit child cgroups. Its parent can, and this process may use the
+	// parent if systemd has delegated it.
 	parent := filepath.Dir(unified)
 	if _, err := unix.Getxattr(parent, "user.delegate", nil); err == nil && writeControl(parent, "cgroup.subtree_control", "+memory") == nil {
 		_ = writeControl(parent, "cgroup.subtree_control", "+cpu") // a unit may delegate only memory
@@ -60,7 +60,7 @@ func joinCgroup(dir string, memory int64, pid int) error {
 			return err
 		}
 	}
-	// At most one of these exists, and only with swap accounting.
+	// At most one of the two swap limit files exists, and only if the kernel accounts for swap.
 	_ = writeControl(dir, "memory.swap.max", "0")
 	_ = writeControl(dir, "memory.memsw.limit_in_bytes", limit)
 	return writeControl(dir, "cgroup.procs", strconv.Itoa(pid))
@@ -71,7 +71,7 @@ func cgroupKilled(dir string) bool {
 	return sumFields(readText(dir, "memory.events")+readText(dir, "memory.oom_control"), "oom_kill") > 0
 }
 
-// limitCPU caps a v2 cgroup, and halves its weight against the server's.
+// limitCPU limits a v2 cgroup to a number of CPUs, and gives it half the scheduling weight of the server.
 func limitCPU(dir string, cpus int) error {
 	const period = 100_000 // microseconds
 	if err := writeControl(dir, "cpu.max", fmt.Sprint(cpus*period, " ", period)); err != nil {

@@ -14,8 +14,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/machine"
 )
 
-// nobody is the command's user and group ID. On the host it is the server's user, unless
-// that is root: even without capabilities, root owns the host's files and sysctls.
+// nobody is the user and group ID of the sandboxed command. On the host it maps to the server's user, unless the server
+// runs as root: even without capabilities, root owns the host's files and sysctls.
 const nobody = 65534
 
 func addNamespaces(attr *syscall.SysProcAttr) {
@@ -69,8 +69,8 @@ func startConfined(cfg config, cmd *exec.Cmd, breach *atomic.Int32) error {
 	return enforceLimits(cfg, &diskWatch{dir: hostDir, limit: cfg.Disk, command: cmd.Process.Pid, breach: breach})
 }
 
-// enforceLimits applies to the command, which gets its input only afterwards. Init stays
-// exempt, because Go crashes if it cannot start a thread.
+// enforceLimits applies the process, disk and CPU limits to the sandboxed command, which gets its input only afterwards.
+// The sandbox's init process stays exempt, because Go crashes if it cannot start a thread.
 func enforceLimits(cfg config, watch *diskWatch) error {
 	// The kernel counts processes per user namespace.
 	if err := lowerLimit(watch.command, unix.RLIMIT_NPROC, uint64(cfg.Processes)); err != nil {
@@ -91,7 +91,7 @@ func enforceLimits(cfg config, watch *diskWatch) error {
 	return nil
 }
 
-// lowerLimit sets a resource limit of a process, unless its own is lower.
+// lowerLimit sets a resource limit of a process. If the process already has a lower hard limit, that limit stays.
 func lowerLimit(pid, resource int, value uint64) error {
 	var limit unix.Rlimit
 	if err := unix.Prlimit(pid, resource, nil, &limit); err != nil {
@@ -101,7 +101,8 @@ func lowerLimit(pid, resource int, value uint64) error {
 	return os.NewSyscallError("prlimit", unix.Prlimit(pid, resource, &unix.Rlimit{Cur: value, Max: value}, nil))
 }
 
-// restrictCPUs applies the CPU limit without a cgroup, and returns the calls that would undo it.
+// restrictCPUs applies the CPU limit by affinity if no cgroup enforces it. It returns the system calls that must be
+// denied, because they would undo the limit.
 func restrictCPUs(cfg config) (denied []uint32, err error) {
 	if cfg.CgroupCPU {
 		return nil, nil
@@ -113,7 +114,8 @@ func restrictCPUs(cfg config) (denied []uint32, err error) {
 	return denied, err
 }
 
-// dropPrivileges restricts the children of the calling thread.
+// dropPrivileges takes away the capabilities, inherited descriptors and denied system calls of the
+// processes that the calling thread starts.
 func dropPrivileges(denied []uint32) error {
 	// A nested user namespace would grant capabilities again.
 	if err := writeControl("/proc/sys/user", "max_user_namespaces", "0"); err != nil {

@@ -14,8 +14,8 @@ import (
 
 // Without a CPU cgroup, affinity caps a sandbox and its priority keeps it to a fair share.
 
-// pinToCPUs restricts the calling thread and its children to count processors, unless it has
-// no more than that. They are chosen at random, so that sandboxes spread over the machine.
+// pinToCPUs restricts the calling thread and its children to count processors, unless the thread already has no more than
+// count. The processors are chosen at random, so that sandboxes spread over the machine.
 func pinToCPUs(count int) (pinned bool, err error) {
 	var allowed, chosen unix.CPUSet
 	if err := unix.SchedGetaffinity(0, &allowed); err != nil || allowed.Count() <= count {
@@ -42,7 +42,7 @@ func watchCPU(limit int) {
 		if nice := fairNice(min(busy, previous), cores); nice > applied { // one sample can be a burst
 			applied = nice
 			for _, thread := range threads {
-				_ = unix.Setpriority(unix.PRIO_PROCESS, thread, nice) // it may have exited, or be nicer already
+				_ = unix.Setpriority(unix.PRIO_PROCESS, thread, nice) // the thread may have exited, or be nicer already
 			}
 		}
 		previous = busy

@@ -7,13 +7,13 @@ import (
 	"strings"
 )
 
-// Diagnose returns the fixes for this host's settings that prevent sandboxes, or "" if it
-// finds none. Call it only after a failure: a setting alone does not prove one.
+// Diagnose returns advice for each setting of this host that can prevent sandboxes, or "" if it finds none. Call it only
+// after a sandbox has failed to start, because such a setting alone does not prove that sandboxes fail.
 func Diagnose() string { return diagnoseNamespaces(os.DirFS("/"), os.Geteuid()) }
 
 func diagnoseNamespaces(root fs.FS, uid int) string {
 	read := func(name string) string {
-		data, _ := fs.ReadFile(root, name) // most of these exist only on some distributions
+		data, _ := fs.ReadFile(root, name) // most of these files exist only on some distributions
 		return strings.TrimSpace(string(data))
 	}
 	exists := func(name string) bool {

@@ -18,22 +18,23 @@ import (
 	"github.com/assize-iac/assize/internal/support/machine"
 )
 
-// An ordinary user can set no quota, so init samples the sandbox's files. It reads the free
-// space, which is cheap, more often as a limit nears, and walks the files only when needed.
+// An ordinary user cannot set a disk quota, so the sandbox's init process measures the sandbox's files instead. It reads
+// the free space, which is cheap, more often as a limit nears, and walks the files only when needed.
 const (
 	fastestWrite = 4 << 30 // bytes per second
 	growthStep   = 4 << 20 // smaller changes of the free space cause no walk
 	entrySize    = 4096    // the least that a file counts for, which also limits inodes
 	depthMax     = 512
-	toleratedMax = 64 << 20 // growth of one sandbox into the reserve
+	toleratedMax = 64 << 20 // how far one sandbox may grow into the reserved free space
 
-	// After a breach, these leave the tool room to save its state.
+	// These limits apply once a sandbox has used too much disk space. They leave the tool room to save its state.
 	stoppedFileMax   = 16 << 20
 	stoppedGrowthMax = 32 << 20
 	removableMin     = 8 << 20
 )
 
-// A diskWatch enforces the disk limit and the reserve from inside the PID namespace.
+// A diskWatch enforces a sandbox's disk limit, and protects the host's reserve of free space. It runs
+// in the sandbox's init process.
 type diskWatch struct {
 	dir            *os.Root // the sandbox's directory on the host, without the mounts in it
 	limit, reserve int64
@@ -64,11 +65,11 @@ func freeSpace() int64 {
 }
 
 func (w *diskWatch) run() {
-	var used, baseline int64 // the latter while the reserve was last intact
+	var used, baseline int64 // baseline is the usage when the reserve was last intact
 	measuredFree, due := freeSpace(), time.Now().Add(time.Second)
 	for {
 		free := freeSpace()
-		taken := measuredFree - free // by any process of the host
+		taken := measuredFree - free // the space that any process of the host has used since
 		if time.Now().After(due) || taken > growthStep && (free < w.reserve || used+taken > w.limit) {
 			start := time.Now()
 			usage := w.measureUsage()
@@ -89,8 +90,8 @@ func (w *diskWatch) run() {
 	}
 }
 
-// stopGrowth ends the growth in a way that lets the tool save its state. It kills processes only
-// if the growth continues.
+// stopGrowth stops a sandbox from using more disk space, in a way that lets the tool save its state: it signals the runner
+// and limits the size of files. It kills processes only if the sandbox keeps growing.
 func (w *diskWatch) stopGrowth(cause diskBreach, usage diskUsage) {
 	w.mark = min(w.mark, usage.total)
 	if w.breach.CompareAndSwap(0, int32(cause)) {
@@ -118,8 +119,8 @@ func parentOf(pid int) int {
 	return int(sumFields(readText("/proc", strconv.Itoa(pid), "status"), "PPid:"))
 }
 
-// removeFiles frees space for the server, largest file first. The sandbox of an uncertain
-// apply is preserved, so its deletion cannot be awaited.
+// removeFiles frees space for the server by deleting the sandbox's largest files, except states. Waiting for the sandbox's
+// deletion would not do, because the sandbox of an uncertain apply is preserved.
 func (w *diskWatch) removeFiles(files []largeFile, wanted int64) {
 	slices.SortFunc(files, func(a, b largeFile) int { return cmp.Compare(b.size, a.size) })
 	for _, file := range files {
@@ -129,7 +130,8 @@ func (w *diskWatch) removeFiles(files []largeFile, wanted int64) {
 	}
 }
 
-// holdsState looks at the content, because a local backend's file can have any name.
+// holdsState reports whether a file may be a Terraform state. It looks at the content, because a local
+// backend's file can have any name.
 func (w *diskWatch) holdsState(name string) bool {
 	file, err := w.dir.OpenFile(name, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
@@ -144,7 +146,7 @@ func (w *diskWatch) holdsState(name string) bool {
 type diskUsage struct {
 	total   int64
 	large   []largeFile
-	tooDeep bool // to measure
+	tooDeep bool // the directories are nested too deeply to measure
 }
 
 type largeFile struct {
@@ -160,7 +162,8 @@ func (w *diskWatch) measureUsage() (usage diskUsage) {
 	return usage
 }
 
-// addDirectory skips the entries that disappear while it reads.
+// addDirectory adds the size of a directory's files and subdirectories to u. It skips entries that
+// disappear while it reads.
 func (u *diskUsage) addDirectory(dir *os.Root, name string, depth int) {
 	if depth > depthMax {
 		u.tooDeep = true
@@ -193,7 +196,7 @@ func (u *diskUsage) addDirectory(dir *os.Root, name string, depth int) {
 	}
 }
 
-// deletedOpenFiles returns the size of the files on a device that only descriptors keep.
+// deletedOpenFiles returns the size of the deleted files on a device that still use space because a process has them open.
 func deletedOpenFiles(device uint64) (total int64) {
 	counted := map[uint64]bool{}
 	for _, pid := range listProcesses() {

@@ -22,8 +22,8 @@ var systemPaths = []string{
 	"/dev/null", "/dev/zero", "/dev/full", "/dev/random", "/dev/urandom",
 }
 
-// A bind is a host path, opened before the host's root is detached and mounted after
-// that, so that no symbolic link in a target can resolve to the host.
+// A bind is a host path to mount in the sandbox. It is opened before the host's root is detached and mounted afterwards,
+// so that no symbolic link in its target can resolve to the host.
 type bind struct {
 	source, target string
 	tree           int    // the detached mount
@@ -66,8 +66,8 @@ func setUpFiles(cfg config, executable string) error {
 	return makeMountsReadOnly(binds)
 }
 
-// createParents makes the directories between a writable mount and a target inside it. They
-// belong to the command, which may need the same names for its own files.
+// createParents creates the directories between a writable mount and a mount target inside it. The sandboxed command owns
+// these directories, because it may need to put its own files in them.
 func createParents(target string, binds []bind) error {
 	parent := filepath.Dir(target)
 	if !slices.ContainsFunc(binds, func(b bind) bool { return b.writable && strings.HasPrefix(parent, b.target+"/") }) {
@@ -124,8 +124,9 @@ func openBinds(cfg config, executable string) ([]bind, error) {
 	return binds, nil
 }
 
-// inMountOrder puts parents first. /dev/null hides files, and a writable directory may receive
-// a link's destination, so these come as early as their parents allow.
+// inMountOrder sorts mounts so that parents come first. /dev/null and the writable directories come as
+// early as their parents allow, because later steps mount /dev/null over hidden files, and may create
+// a link's destination in a writable directory.
 func inMountOrder(binds []bind) []bind {
 	slices.SortFunc(binds, func(a, b bind) int { return cmp.Compare(a.target, b.target) })
 	var early, late []bind
@@ -149,7 +150,8 @@ func (b *bind) openSource() (err error) {
 		return err
 	}
 	b.dir = info.IsDir()
-	// Others need the owner's read and execute permissions.
+	// If the server is root, the command runs as nobody, so "others" need the same read and execute
+	// permissions as the owner.
 	needed := info.Mode() >> 6 & 0o5
 	switch {
 	case b.writable:
@@ -165,7 +167,7 @@ func (b *bind) openSource() (err error) {
 	}
 	b.tree, err = unix.OpenTree(unix.AT_FDCWD, b.source, unix.OPEN_TREE_CLONE|unix.OPEN_TREE_CLOEXEC|unix.AT_RECURSIVE)
 	if err == nil && !b.writable {
-		// At once, so that no mount point is ever created in a host directory.
+		// The mount becomes read-only at once, so that no mount point is ever created in a host directory.
 		err = unix.MountSetattr(b.tree, "", unix.AT_EMPTY_PATH|unix.AT_RECURSIVE, &unix.MountAttr{Attr_set: unix.MOUNT_ATTR_RDONLY})
 	}
 	if err != nil {
@@ -246,7 +248,8 @@ func (b bind) mountTarget(binds []bind) error {
 			return err
 		}
 	} else if link, err := os.Readlink(b.target); err == nil {
-		// An exposed parent holds the link: make its destination exist.
+		// The target is a symbolic link in a directory that is already mounted, so mount at the link's
+		// destination instead.
 		if !filepath.IsAbs(link) {
 			link = filepath.Join(filepath.Dir(b.target), link)
 		}

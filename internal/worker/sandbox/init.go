@@ -17,7 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// result is init's report to the supervisor, on standard output.
+// result is the report that the sandbox's init process writes to its standard output for the supervisor.
 type result struct {
 	ExitCode    int
 	OutOfMemory bool
@@ -32,9 +32,10 @@ const (
 	intoReserve
 )
 
-// runInit runs the command. When init exits, the kernel kills the rest of the namespace.
+// runInit is the main function of the sandbox's init process, which sets up the sandbox and runs the command. When init
+// exits, the kernel kills the other processes of its PID namespace.
 func runInit() error {
-	// Privileges are dropped per thread, and the command inherits those of this one.
+	// Privileges are dropped per thread, and the command inherits the privileges of the thread that starts it.
 	runtime.LockOSThread()
 	syscall.CloseOnExec(aliveFD)
 	syscall.CloseOnExec(controlFD)

@@ -26,8 +26,8 @@ import (
 
 // Files in a sandbox's directory. The command cannot see them.
 const (
-	// aliveFile is a FIFO that the supervisor and init hold open. Unlike a PID, it cannot
-	// come to mean another process. Writing a request to it stops the sandbox.
+	// aliveFile is a FIFO that the supervisor and init hold open while the sandbox runs. Unlike a PID, it cannot come to
+	// mean another process. Writing a request to the FIFO stops the sandbox.
 	aliveFile  = "alive"
 	pidFile    = "pid"
 	cgroupFile = "cgroup"
@@ -144,7 +144,7 @@ func (l *Local) buildConfig(spec Spec) (cfg config, err error) {
 	return cfg, err
 }
 
-// lockDir makes the start of a sandbox atomic for other goroutines and processes.
+// lockDir locks the directory of all sandboxes, so that other goroutines and processes never see a half-started sandbox.
 func (l *Local) lockDir(how int) (unlock func(), err error) {
 	dir, err := os.Open(l.opts.Dir)
 	if err != nil {
@@ -198,7 +198,8 @@ func (l *Local) Inspect(_ context.Context, name string) (Status, error) {
 	return l.inspectSandbox(name, "")
 }
 
-// inspectSandbox returns the status and sends a running sandbox the request, if any.
+// inspectSandbox returns a sandbox's status. If the sandbox is running and request is not "", it also sends the request to
+// the sandbox's supervisor.
 func (l *Local) inspectSandbox(name, request string) (Status, error) {
 	path, err := l.sandboxPath(name)
 	if err != nil {
@@ -325,7 +326,7 @@ func (l *Local) List(context.Context) ([]string, error) {
 	}
 	var names []string
 	for _, e := range entries {
-		// Omit a Check in progress, so that the caller does not delete it as an orphan.
+		// Omit the test sandbox of a [Local.Check] in progress, so that the caller does not delete it as an orphan.
 		if info, err := e.Info(); err != nil || strings.HasPrefix(e.Name(), checkPrefix) && time.Since(info.ModTime()) < 2*time.Minute {
 			continue
 		}

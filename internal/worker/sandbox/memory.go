@@ -22,8 +22,8 @@ func sumFields(text string, keys ...string) (sum int64) {
 	return sum
 }
 
-// watchMemory enforces the limit from inside the PID namespace when there is no cgroup.
-// Like the kernel it kills the largest process, so the runner can usually still report.
+// watchMemory enforces the memory limit from inside the PID namespace when there is no cgroup. Like the kernel, it kills
+// the largest process, so the runner usually survives and can report the failure.
 func watchMemory(limit int64, killed *atomic.Bool) {
 	for range time.Tick(100 * time.Millisecond) {
 		var total, most int64

@@ -25,7 +25,7 @@ import (
 
 var loopback = &netlink.Device{LinkAttrs: netlink.LinkAttrs{Index: 1, Name: "lo"}}
 
-// The message that accompanies a socket.
+// The kinds of socket. Init sends the kind to the supervisor together with each socket's descriptor.
 const (
 	streamSocket byte = iota
 	datagramSocket
@@ -61,7 +61,7 @@ func setUpNetwork(cfg config) error {
 			return err
 		}
 		var plain net.ListenConfig
-		plain.SetMultipathTCP(false) // it does not support SO_ORIGINAL_DST
+		plain.SetMultipathTCP(false) // Multipath TCP does not support SO_ORIGINAL_DST
 		listener, err := plain.Listen(context.Background(), "tcp", address.String())
 		if err != nil {
 			return err
@@ -83,7 +83,7 @@ func addAddress(addr netip.Addr) error {
 // redirectTCP sends outbound IPv4 connections to redirectAddress, for clients that
 // use no proxy, such as ssh and database providers.
 func redirectTCP(includeLoopback bool) error {
-	// Left open, because closing it waits for an RCU grace period.
+	// The connection is left open, because closing it waits for an RCU grace period in the kernel.
 	conn, err := nftables.New(nftables.AsLasting())
 	if err != nil {
 		return err
@@ -154,7 +154,7 @@ func relayNetwork(cfg config, control *net.UnixConn) error {
 // originalDestination returns the address that a redirected client connected to.
 func originalDestination(conn *net.TCPConn) (to netip.AddrPort, err error) {
 	err = withDescriptor(conn, func(fd int) error {
-		// x/sys has no getter for a sockaddr_in; this one has room for it.
+		// x/sys has no getsockopt function for a sockaddr_in, but an IPv6Mreq is large enough to hold the address.
 		value, err := unix.GetsockoptIPv6Mreq(fd, unix.SOL_IP, unix.SO_ORIGINAL_DST)
 		if err == nil {
 			to = netip.AddrPortFrom(netip.AddrFrom4([4]byte(value.Multiaddr[4:8])), binary.BigEndian.Uint16(value.Multiaddr[2:4]))

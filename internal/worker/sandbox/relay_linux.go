@@ -19,7 +19,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/egress"
 )
 
-// The supervisor is outside the memory limit, so its work for a run is bounded.
+// These limits bound the relay's work for a run, because the supervisor is outside the sandbox's memory limit.
 const (
 	maxConnections = 1024 // per listener
 	maxQueries     = 64
@@ -39,7 +39,8 @@ func newRelay(cfg config) relay {
 	return relay{cfg, server, cfg.forwardedPorts()}
 }
 
-// serveSocket starts serving a socket in the role that its address has.
+// serveSocket starts serving a socket that init has opened in the sandbox. The socket's address decides whether it serves
+// DNS, the HTTP proxy, redirected connections or a forwarded port.
 func (r relay) serveSocket(kind byte, f *os.File) error {
 	if kind == datagramSocket {
 		conn, err := net.FilePacketConn(f)
@@ -139,8 +140,8 @@ func joinConnections(client net.Conn, fromClient io.Reader, remote net.Conn) {
 	<-done
 }
 
-// ServeHTTP is the sandbox's HTTP proxy. Unlike a redirected connection it knows the host
-// name, so it can use IPv6 or an upstream proxy, and it can explain a refusal.
+// ServeHTTP is the sandbox's HTTP proxy. A proxy request names its host, which a redirected TCP connection does not. The
+// proxy can therefore use IPv6 or an upstream proxy, and can explain a refusal.
 func (r relay) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 	if req.Method != http.MethodConnect {
 		proxy := httputil.ReverseProxy{

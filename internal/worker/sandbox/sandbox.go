@@ -44,7 +44,7 @@ type Spec struct {
 	// directories and their contents must be world-readable.
 	ReadOnly []string
 	Network  Network
-	Timeout  time.Duration // then SIGTERM, and SIGKILL at most 30 seconds later
+	Timeout  time.Duration // after this time the command gets SIGTERM, and SIGKILL at most 30 seconds later
 }
 
 // Options configures all sandboxes of a Local.
@@ -57,8 +57,8 @@ type Options struct {
 	Expose        []string // like Spec.ReadOnly, for every sandbox with the Public network
 	Allow         egress.Rules
 	Memory        int64 // bytes
-	// The command gets SIGXFSZ if its files exceed Disk bytes, and SIGUSR1 if they grow while
-	// less than DiskReserve is free. It must then stop. A reserve of 0 follows the disk's size.
+	// The command gets SIGXFSZ if its files exceed Disk bytes, and SIGUSR1 if its files grow while less than DiskReserve
+	// bytes are free. The command must then stop. If DiskReserve is 0, the reserve depends on the disk's size.
 	Disk, DiskReserve int64
 	CPUs              int
 	Processes         int // processes and threads
@@ -91,7 +91,8 @@ const (
 	exitKilled = 137
 )
 
-// config passes from Create to the supervisor and on to init, never through a file.
+// config holds all settings of one sandbox. It passes from Create to the supervisor and on to init,
+// and is never written to a file.
 type config struct {
 	Spec
 	Options
@@ -105,8 +106,8 @@ type config struct {
 // argument is the first argument of this package's own processes.
 const argument = "__sandbox"
 
-// Main runs one of this package's own processes if args, which is os.Args[1:], selects
-// one. Every binary that creates sandboxes must call it first.
+// Main runs a sandbox's supervisor or init process if args, which is os.Args[1:], asks for that. Every binary that creates
+// sandboxes must call Main first, because those processes are the same binary.
 func Main(args []string) (code int, handled bool) {
 	if len(args) != 2 || args[0] != argument {
 		return 0, false

@@ -10,7 +10,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// deniedCalls need no capability, yet reach other processes or risky parts of the kernel.
+// deniedCalls are the system calls that a sandbox blocks. They need no capability, yet reach other
+// processes or risky parts of the kernel.
 var deniedCalls = []uint32{
 	unix.SYS_PTRACE, unix.SYS_PROCESS_VM_READV, unix.SYS_PROCESS_VM_WRITEV, unix.SYS_PIDFD_GETFD,
 	unix.SYS_UNSHARE, unix.SYS_SETNS, unix.SYS_BPF, unix.SYS_PERF_EVENT_OPEN, unix.SYS_USERFAULTFD,

@@ -16,7 +16,8 @@ import (
 	"time"
 )
 
-// Descriptors that the supervisor (the first) and init (both) inherit.
+// Inherited file descriptors. The supervisor and init both get aliveFD; only init gets controlFD, its
+// socket to the supervisor.
 const (
 	aliveFD   = 3
 	controlFD = 4
@@ -119,8 +120,9 @@ func superviseSandbox(cfg config, alive *os.File) (Status, error) {
 	return Status{State: Exited, ExitCode: res.ExitCode, Reason: explainExit(cfg, res, string(stderr)), OutOfMemory: res.OutOfMemory, OutOfDisk: res.Disk != 0}, nil
 }
 
-// awaitKillRequest passes interrupts on until it reads another request. Init misses those
-// that arrive while it starts, and forwards only the first of the others.
+// awaitKillRequest reads requests from the FIFO, and returns at the first that is not an interrupt. It
+// sends init a SIGTERM for every interrupt, because init misses the signals that arrive while it
+// starts. Init forwards only one signal to the command.
 func awaitKillRequest(alive *os.File, init *os.Process) {
 	for request := make([]byte, 1); ; {
 		if _, err := alive.Read(request); err != nil || string(request) != requestInterrupt {
@@ -130,7 +132,8 @@ func awaitKillRequest(alive *os.File, init *os.Process) {
 	}
 }
 
-// awaitRemoval returns once dir is gone. Nothing could find or stop the sandbox after that.
+// awaitRemoval returns once the sandbox's directory is gone. Without the directory, nothing could find
+// or stop the sandbox.
 func awaitRemoval(dir string) {
 	for range time.Tick(time.Second) {
 		if _, err := os.Stat(dir); os.IsNotExist(err) {
