@@ -17,7 +17,7 @@ const (
 	GCP   = "gcp"
 )
 
-// TokenLifetimeMax bounds every token, and so how long a retired key stays published.
+// TokenLifetimeMax limits the lifetime of every token, and therefore how long a retired signing key must stay published.
 const TokenLifetimeMax = 24 * time.Hour
 
 // A Phase selects one of the identities of a [Source].
@@ -47,13 +47,14 @@ func PhaseOf(r *run.Remote) Phase {
 // A Path names a stack. With empty parts, it names all stacks of a project or organisation.
 type Path struct{ Organisation, Project, Stack string }
 
-// Names cannot contain ":" or "*", so no stack can imitate another path.
+// String returns the path as it appears in a token's subject. Names cannot contain ":" or "*", so no
+// stack can imitate another path.
 func (p Path) String() string {
 	return "organization:" + p.Organisation + ":project:" + cmp.Or(p.Project, "*") + ":workspace:" + cmp.Or(p.Stack, "*")
 }
 
-// subjectClaim returns the sub claim. The speculative prefix keeps it from matching the common
-// trust policies that end in "run_phase:*".
+// subjectClaim returns a token's sub claim. A speculative plan's claim has a prefix, which keeps it from matching the
+// common trust policies that end in "run_phase:*".
 func (p Path) subjectClaim(phase Phase) string {
 	subject := p.String() + ":run_phase:" + string(phase)
 	if phase == Speculative {
@@ -69,13 +70,14 @@ type Holder struct {
 	Phase      Phase
 }
 
-// A Source is one provider configuration, from a profile or from TFC_ variables.
+// A Source is one cloud provider configuration that a run gets tokens for. It comes from a credential
+// profile or from TFC_ variables.
 type Source struct {
 	Cloud, Alias     string
 	Identities       map[Phase]string // a missing phase gets no token
 	Audience         string           // "" for the cloud's default
 	Tenant, Provider string
-	Profile          *Profile // nil for variables
+	Profile          *Profile // nil if the source comes from TFC_ variables
 }
 
 // ProviderAudience returns how Google Cloud refers to the workload identity provider.
@@ -90,12 +92,12 @@ func (s Source) Claims(h Holder) map[string]any {
 	claims := map[string]any{"aud": s.audienceClaim(), "sub": h.Names.subjectClaim(h.Phase), "assize_run": h.Run}
 	if s.Profile != nil {
 		claims["assize_profile"] = s.Profile.phaseClaim(h.Phase)
-		if s.Cloud == Azure { // which has no wildcards, and allows an identity only 20 subjects
+		if s.Cloud == Azure { // Azure has no wildcards, and allows an identity only 20 subjects
 			claims["sub"] = s.Profile.Names.subjectClaim(h.Phase)
 		}
 	}
 	prefix := "terraform_"
-	if h.Phase == Speculative { // a trust policy may check only the stack's ID
+	if h.Phase == Speculative { // the claims get other names, because a trust policy may check only the stack's ID
 		prefix = "speculative_"
 	}
 	for name, value := range map[string]string{

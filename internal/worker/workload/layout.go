@@ -27,8 +27,9 @@ func competingVariables(cloud string) []string {
 	}[cloud])
 }
 
-// Arrange lays out a run's credentials in dir. Input variables refer to it by the relative
-// path from the tool's directory: a plan stores them, and its apply may run elsewhere.
+// Arrange returns the files and environment variables for a run's credentials, with the files in dir.
+// Input variables name the files through relative, the path of dir from the tool's directory, because
+// a plan stores its variables and may be applied elsewhere.
 func Arrange(credentials []attempt.Credential, run, dir, relative string) Layout {
 	l := Layout{Files: map[string]string{}, Env: map[string]string{}}
 	inputs := map[string]object{}
@@ -90,8 +91,9 @@ func configFile(c attempt.Credential, run, tokenFile string) string {
 	return encodeJSON(account)
 }
 
-// setDefault configures the providers that have no settings of their own. With aliases it
-// avoids the variables that would override an alias's file (AWS) or contradict it (Azure).
+// setDefault sets the environment variables for providers that have no credential settings of their
+// own. If the cloud also has aliased credentials, it avoids the variables that would override an
+// alias's file (AWS) or contradict that file (Azure).
 func (l Layout) setDefault(c attempt.Credential, run, file string, aliases bool) {
 	env, token := l.Env, file+tokenExtension
 	switch {
@@ -104,7 +106,7 @@ func (l Layout) setDefault(c attempt.Credential, run, file string, aliases bool)
 	default:
 		env["ARM_USE_OIDC"], env["AZURE_CLIENT_ID"], env["AZURE_FEDERATED_TOKEN_FILE"] = "true", c.Identity, token
 		env["ARM_OIDC_TOKEN_FILE_PATH"] = token
-		if aliases { // the azurerm backend reads it too, and an alias's own file takes precedence
+		if aliases { // the azurerm backend reads this variable too, and an alias's own file takes precedence
 			env["ARM_CLIENT_ID_FILE_PATH"] = file
 		} else {
 			env["ARM_CLIENT_ID"] = c.Identity

@@ -17,11 +17,12 @@ import (
 type Profile struct {
 	ID, Organisation string
 	v1.CredentialSettings
-	Names    Path   // of its scope
+	Names    Path   // the names of the organisation, project and stack that the profile covers
 	Verified string // the fingerprint that passed verification, or ""
 }
 
-// Fingerprint covers everything that verification depends on, so any change undoes it.
+// Fingerprint returns a digest of every setting that the profile's verification depends on. Changing any of these settings
+// makes the profile unverified again.
 func (p Profile) Fingerprint(issuer string) string {
 	parts := []string{issuer, p.ID, p.Names.String(), p.Cloud, p.Alias, p.Plan, p.Apply, p.Speculative, p.Tenant, p.Provider}
 	return fmt.Sprintf("%x", sha256.Sum256([]byte(strings.Join(parts, "\n"))))
@@ -48,7 +49,8 @@ func Narrowest(covering []Profile) []Profile {
 	})
 }
 
-// These also make values safe in URLs, file names, INI files and shell commands.
+// These patterns validate a profile's settings. They also make the values safe in URLs, file names,
+// INI files and shell commands.
 var (
 	aliasPattern    = lazy.Regexp(`^\w{0,64}$`)
 	rolePattern     = lazy.Regexp(`^arn:aws:iam::\d{12}:role/([\w+=,.@/-]{1,510}/)?[\w+=,.@-]{1,64}$`)
@@ -63,7 +65,8 @@ func invalidError(field, constraint string) error {
 	return problem.New(api.Invalid, "invalid %.150s: %s", field, constraint).WithHint("see docs/guides/cloud-credentials.md")
 }
 
-// checkIdentity does not quote the value, which can come from a sensitive variable.
+// checkIdentity validates a role ARN, client ID or service account. The error does not quote the value, which can come
+// from a sensitive variable.
 func checkIdentity(cloud, field, value string) error {
 	switch {
 	case cloud == AWS && strings.HasPrefix(value, "arn:aws-"):

@@ -29,7 +29,7 @@ func (p Profile) Describe(issuer string) v1.CredentialProfile {
 	switch p.Cloud {
 	case AWS:
 		d.Setup = portWarning(issuer) + fmt.Sprintf("aws iam create-open-id-connect-provider --url '%s' --client-id-list %s", issuer, s.audienceClaim())
-	case GCP: // limits google.subject to 127 bytes, which sub can exceed
+	case GCP: // Google limits google.subject to 127 bytes, which the sub claim can exceed
 		d.Setup = fmt.Sprintf("gcloud iam workload-identity-pools providers create-oidc %s \\\n"+
 			"  --issuer-uri '%s' \\\n"+
 			"  --attribute-mapping google.subject=assertion.assize_run,attribute.profile=assertion.assize_profile", p.Provider, issuer)
@@ -51,7 +51,8 @@ func portWarning(issuer string) string {
 		"# --public-url, or set --workload-issuer to a proxy on that port. Then show this profile again.\n"
 }
 
-// azureCommand looks the client ID up, because managed identities and applications need different commands.
+// azureCommand is the shell script that adds a federated credential in Azure. It first looks up the client ID, because
+// managed identities and applications need different commands.
 const azureCommand = `identity=$(az identity list --query "[?clientId=='%[1]s'].name" --output tsv)
 if [ -n "$identity" ]; then
   az identity federated-credential create --identity-name "$identity" \

@@ -19,9 +19,11 @@ const sourcesMax = 50 // per run
 var (
 	// credentialVariable matches all of HCP Terraform's dynamic credential variables.
 	credentialVariable = lazy.Regexp(`^TFC_(DEFAULT_)?(AWS|AZURE|GCP|VAULT|HCP|HVS|KUBERNETES|WORKLOAD_IDENTITY)_`)
-	// enablingVariable captures the cloud and the tag.
+	// enablingVariable matches the variables that turn dynamic credentials on. It captures the cloud, and the tag that
+	// names an aliased configuration.
 	enablingVariable = lazy.Regexp(`^TFC_(?:(AWS|AZURE|GCP)_PROVIDER_AUTH|WORKLOAD_IDENTITY_AUDIENCE)(?:_(\w{1,64}))?$`)
-	// settingVariable captures DEFAULT_, the cloud with the setting, and the tag's suffix.
+	// settingVariable matches the variables that configure dynamic credentials. It captures the prefix DEFAULT_, the cloud
+	// together with the setting's name, and the suffix with an aliased configuration's tag.
 	settingVariable = lazy.Regexp(`^TFC_(DEFAULT_)?((?:AWS|AZURE|GCP)_WORKLOAD_IDENTITY_AUDIENCE|AWS_(?:RUN|PLAN|APPLY)_ROLE_ARN|AZURE_(?:RUN|PLAN|APPLY)_CLIENT_ID|` +
 		`GCP_(?:(?:RUN|PLAN|APPLY)_SERVICE_ACCOUNT_EMAIL|PRINCIPAL_TYPE|PROJECT_NUMBER|WORKLOAD_(?:POOL_ID|PROVIDER_ID|PROVIDER_NAME)))(_\w{1,64})?$`)
 	audiencePattern = lazy.Regexp(`^[ -~]{0,256}$`)
@@ -33,7 +35,8 @@ func IsVariable(name string) bool { return credentialVariable().MatchString(name
 // Variables are a stack's dynamic credential variables, by name.
 type Variables map[string]string
 
-// VariablesOf selects them from a run's inputs. The run's own variables never count.
+// VariablesOf returns the dynamic credential variables in a run's inputs. It ignores variables that were passed with the
+// run instead of being stored on the stack.
 func VariablesOf(inputs attempt.Inputs) Variables {
 	vars := Variables{}
 	for _, v := range inputs.Variables {
@@ -105,7 +108,8 @@ func (vars Variables) parseSources() (all []Source, _ error) {
 	return all, nil
 }
 
-// checkSetting rejects a variable that would otherwise be ignored.
+// checkSetting rejects a dynamic credential variable that would otherwise be silently ignored, because it is unsupported
+// or its TFC_*_PROVIDER_AUTH variable is missing.
 func (vars Variables) checkSetting(name string) error {
 	match := settingVariable().FindStringSubmatch(name)
 	if match == nil || match[1] != "" && match[3] != "" {
@@ -118,8 +122,8 @@ func (vars Variables) checkSetting(name string) error {
 	return nil
 }
 
-// lookupSetting returns the first of a source's settings that is set, and its variable. The
-// source's own variables come before all TFC_DEFAULT_ ones.
+// lookupSetting returns the value and the variable name of the first of the given settings that is set for a source. The
+// source's own variables take precedence over all TFC_DEFAULT_ variables.
 func (vars Variables) lookupSetting(s *Source, settings ...string) (value, name string) {
 	var own, defaults []string
 	for _, setting := range settings {
