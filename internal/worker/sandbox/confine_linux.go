@@ -38,7 +38,7 @@ func startConfined(cfg config, cmd *exec.Cmd, breach *atomic.Int32) error {
 		return fmt.Errorf("%s is for internal use", argument)
 	}
 	if err := unix.Sethostname([]byte(hostname)); err != nil {
-		return fmt.Errorf("set the host name: %w. %s", err, setupHint)
+		return hostError{fmt.Errorf("set the host name: %w", err)}
 	}
 	if err := setUpNetwork(cfg); err != nil {
 		return fmt.Errorf("network: %w", err)
@@ -57,7 +57,7 @@ func startConfined(cfg config, cmd *exec.Cmd, breach *atomic.Int32) error {
 		return fmt.Errorf("limit the CPUs: %w", err)
 	}
 	if err := dropPrivileges(denied); err != nil {
-		return fmt.Errorf("drop privileges: %w. %s", err, setupHint)
+		return hostError{fmt.Errorf("drop privileges: %w", err)}
 	}
 	cmd.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	if os.Geteuid() == 0 {

@@ -49,7 +49,7 @@ type diskWatch struct {
 func openHostDirectory(dir string) (*os.Root, error) {
 	tree, err := unix.OpenTree(unix.AT_FDCWD, dir, unix.OPEN_TREE_CLONE|unix.OPEN_TREE_CLOEXEC)
 	if err != nil {
-		return nil, fmt.Errorf("open %s: %w. %s", dir, err, setupHint)
+		return nil, hostError{fmt.Errorf("open %s: %w", dir, err)}
 	}
 	defer unix.Close(tree)
 	return os.OpenRoot("/proc/self/fd/" + strconv.Itoa(tree))

@@ -35,7 +35,7 @@ type bind struct {
 func setUpFiles(cfg config, executable string) error {
 	unix.Umask(0o022)
 	if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, ""); err != nil {
-		return fmt.Errorf("make mounts private: %w. %s", err, setupHint)
+		return hostError{fmt.Errorf("make mounts private: %w", err)}
 	}
 	binds, err := openBinds(cfg, executable)
 	if err != nil {
@@ -50,7 +50,7 @@ func setUpFiles(cfg config, executable string) error {
 	}
 	etc := etcFiles(cfg)
 	if err := enterEmptyRoot(filepath.Join(cfg.Path, "root")); err != nil {
-		return fmt.Errorf("mount the root and /proc: %w. %s", err, setupHint)
+		return hostError{fmt.Errorf("mount the root and /proc: %w", err)}
 	}
 	if err := populateRoot(etc); err != nil {
 		return err
@@ -171,7 +171,7 @@ func (b *bind) openSource() (err error) {
 		err = unix.MountSetattr(b.tree, "", unix.AT_EMPTY_PATH|unix.AT_RECURSIVE, &unix.MountAttr{Attr_set: unix.MOUNT_ATTR_RDONLY})
 	}
 	if err != nil {
-		return fmt.Errorf("%w. %s", err, setupHint)
+		return hostError{err}
 	}
 	return nil
 }
@@ -315,7 +315,7 @@ func makeMountsReadOnly(binds []bind) error {
 		}
 	}
 	if err != nil {
-		return fmt.Errorf("make mounts read-only: %w. %s", err, setupHint)
+		return hostError{fmt.Errorf("make mounts read-only: %w", err)}
 	}
 	return nil
 }

@@ -22,6 +22,7 @@ type result struct {
 	ExitCode    int
 	OutOfMemory bool
 	Disk        diskBreach
+	HostError   bool // the setup failed with a [hostError], whose text is on standard error
 }
 
 // A diskBreach is the reason why init has stopped the command, or 0.
@@ -58,6 +59,9 @@ func runInit() error {
 	} else {
 		err = startConfined(cfg, cmd, &breach)
 	}
+	if isHostError(err) {
+		_ = json.NewEncoder(os.Stdout).Encode(result{ExitCode: exitSetup, HostError: true}) // a failure loses only the hint
+	}
 	if err != nil {
 		return err
 	}
@@ -84,7 +88,7 @@ func runInit() error {
 		_ = syscall.Kill(-1, syscall.SIGKILL)
 		_, _ = reapUntil(0)
 	}
-	return json.NewEncoder(os.Stdout).Encode(result{code, outOfMemory.Load(), diskBreach(breach.Load())})
+	return json.NewEncoder(os.Stdout).Encode(result{ExitCode: code, OutOfMemory: outOfMemory.Load(), Disk: diskBreach(breach.Load())})
 }
 
 // reapUntil collects orphans until pid exits or no child is left, and returns the exit code.

@@ -6,6 +6,7 @@ import (
 	"cmp"
 	"encoding/gob"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net"
 	"os"
@@ -32,6 +33,22 @@ const setupHint = "Sandboxes need Linux 5.14 or later with user namespaces: set 
 	"allow userns for assize in AppArmor (Ubuntu), or lift the container's seccomp and /proc restrictions. " +
 	"See docs/operations/sandbox.md#requirements. --unconfined-runs works without them, but lets runs read the server's data."
 
+// A hostError is a failure to set up a sandbox that the host's kernel or security settings can cause.
+type hostError struct{ error }
+
+func (e hostError) Unwrap() error { return e.error }
+
+func isHostError(err error) bool { return errors.As(err, new(hostError)) }
+
+// addSetupHint appends to the text of a [hostError] the fixes for this host, or else the general requirements.
+// Only the supervisor may call it, because init no longer sees the host's files and user ID.
+func addSetupHint(reason string) string {
+	if fix := Diagnose(); fix != "" {
+		return reason + ". " + fix + " See docs/operations/sandbox.md#requirements."
+	}
+	return reason + ". " + setupHint
+}
+
 func runSupervisor() error {
 	var cfg config
 	if err := gob.NewDecoder(os.Stdin).Decode(&cfg); err != nil {
@@ -47,10 +64,8 @@ func runSupervisor() error {
 	if err != nil {
 		status = Status{State: Exited, ExitCode: exitSetup, Reason: "cannot set up the sandbox: " + err.Error()}
 	}
-	if strings.Contains(status.Reason, setupHint) {
-		if fix := Diagnose(); fix != "" {
-			status.Reason = strings.Replace(status.Reason, setupHint, fix+" See docs/operations/sandbox.md#requirements.", 1)
-		}
+	if isHostError(err) {
+		status.Reason = addSetupHint(status.Reason)
 	}
 	data, _ := json.Marshal(status)
 	return os.WriteFile(filepath.Join(cfg.Path, statusFile), data, 0o600)
@@ -163,7 +178,7 @@ func startInit(cmd *exec.Cmd, cfg config, alive *os.File) (*net.UnixConn, error)
 		addNamespaces(cmd.SysProcAttr)
 	}
 	if err := cmd.Start(); err != nil {
-		return nil, fmt.Errorf("%w. %s", err, setupHint)
+		return nil, hostError{err}
 	}
 	return conn.(*net.UnixConn), nil
 }
@@ -181,6 +196,9 @@ func explainExit(cfg config, res result, stderr string) string {
 	}
 	// The reason is stored as text, and the tail may start inside a character.
 	stderr = strings.TrimSpace(strings.ToValidUTF8(strings.ReplaceAll(stderr, "\x00", ""), ""))
+	if res.HostError {
+		return addSetupHint(stderr)
+	}
 	return cmp.Or(stderr, fmt.Sprintf("the runner exited with code %d", res.ExitCode))
 }
 
