@@ -21,8 +21,8 @@ func Write(path string, mode fs.FileMode, data []byte) error {
 	})
 }
 
-// WriteFunc is [Write] for the output of write. If write fails, it leaves the file unchanged and
-// returns that error.
+// WriteFunc is like [Write], but the function write produces the content. If write fails, WriteFunc leaves the file
+// unchanged and returns that error.
 func WriteFunc(path string, mode fs.FileMode, write func(io.Writer) error) error {
 	tmp, err := os.CreateTemp(filepath.Dir(path), TempPrefix)
 	if err != nil {

@@ -20,14 +20,14 @@ const (
 	exitOrphan     = 74
 )
 
-// childGCPercent trades memory for CPU; the memory limit still bounds the heap.
+// childGCPercent is the GOGC value of a child. It trades memory for CPU; the memory limit still bounds the heap.
 const childGCPercent = 250
 
-// A Work creates the handler for one parent's requests. Each request is a JSON header, which the
-// handler decodes, and raw bytes.
+// A Work creates the handler with which a child serves its parent's requests. Each request consists of a JSON header, which
+// the handler decodes, and raw bytes.
 type Work func() Handler
 
-// A Handler handles one request; more is false if it cannot handle another.
+// A Handler handles one request; more is false if the handler cannot take another request.
 type Handler func(head, raw []byte) (response []byte, more bool)
 
 // Child is the entry point of a confined process and returns its exit status. It confines itself
@@ -38,7 +38,7 @@ func Child(works map[string]Work) int {
 		return exitUsage
 	}
 	out := os.Stdout
-	os.Stdout = os.Stderr // keep an engine's prints out of the responses
+	os.Stdout = os.Stderr // keep anything that a policy engine prints out of the responses
 	debug.SetMemoryLimit(int64(limits.Memory - limits.Memory/8))
 	DelayFirstGC(childGCPercent)
 	debug.SetMaxStack(maxStack)
@@ -52,13 +52,13 @@ func Child(works map[string]Work) int {
 	return 0
 }
 
-// Serve handles requests as a child does, without the limits, until r ends.
+// Serve handles requests in the calling process, without a child's limits, until r ends.
 func Serve(work Work, r io.Reader, w io.Writer) error {
 	return serveRequests(work(), r, w, func() {})
 }
 
-// serveRequests calls orphaned when r ends, which on every system means that the parent has exited or is
-// done.
+// serveRequests reads requests from r and writes their responses to w. It calls orphaned when r ends, which on every system
+// means that the parent has exited or needs no more responses.
 func serveRequests(handle Handler, r io.Reader, w io.Writer, orphaned func()) error {
 	requests, ended, done := make(chan [2][]byte), make(chan error, 1), make(chan struct{})
 	defer close(done)
@@ -68,7 +68,7 @@ func serveRequests(handle Handler, r io.Reader, w io.Writer, orphaned func()) er
 			head, raw, err := readPair(r)
 			if err != nil {
 				ended <- err
-				orphaned() // immediately, even during an evaluation
+				orphaned() // called at once, even while a request is being handled
 				return
 			}
 			select {
@@ -95,8 +95,8 @@ func serveRequests(handle Handler, r io.Reader, w io.Writer, orphaned func()) er
 	return nil
 }
 
-// withMemoryWatch polls memory use while a request is handled. An idle child may wait for hours, and
-// polling would use up its CPU limit.
+// withMemoryWatch returns a handler that polls memory use only while it handles a request. An idle child may wait for hours,
+// and polling all that time would use up its CPU limit.
 func withMemoryWatch(handle Handler, limit uint64) Handler {
 	return func(head, raw []byte) ([]byte, bool) {
 		done := make(chan struct{})
@@ -106,8 +106,8 @@ func withMemoryWatch(handle Handler, limit uint64) Handler {
 	}
 }
 
-// watchMemory exits with a distinct status when the process exceeds its memory limit. The kernel's
-// limit catches growth that is too fast for it.
+// watchMemory ends the process with [exitMemory] when it exceeds its memory limit. The kernel's higher limit catches growth
+// that is too fast for this polling.
 func watchMemory(limit uint64, done <-chan struct{}) {
 	sample := []metrics.Sample{{Name: "/memory/classes/total:bytes"}, {Name: "/memory/classes/heap/released:bytes"}}
 	for {

@@ -13,30 +13,30 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// Argument is the first argument of a child. On seeing it, main must call [Child] before anything
-// else.
+// Argument is the first command-line argument of a child process. If main sees this argument, it must call
+// [Child] before anything else.
 const Argument = "__confined"
 
-// A Task describes the work that children are started for.
+// A Task describes a kind of work that runs in child processes, with its limits and the wording of its errors.
 type Task struct {
-	Work   string // the name by which Child looks it up
+	Work   string // the name under which [Child] looks up the [Work]
 	Limits Limits
 	Words  Messages
 }
 
-// Limits bound one child. Zero means the default.
+// Limits bound the resources of one child process. A zero field means the default limit.
 type Limits struct {
 	Memory   uint64        // bytes
-	CPU      time.Duration // rounded up to seconds; the kernel counts no less
-	Wall     time.Duration // per request
-	Response int           // bytes
+	CPU      time.Duration // rounded up to whole seconds, the unit of the kernel's limit
+	Wall     time.Duration // the elapsed time of one request
+	Response int           // the size of one response, in bytes
 
-	// HostAccess keeps only the resource limits, for a parser that needs files and git.
-	// It is not for work that executes its input.
+	// HostAccess gives the child access to files and programs, and keeps only the resource limits. It is for a parser that
+	// needs files and git, and never for work that executes its input.
 	HostAccess bool
 }
 
-// The defaults fit plans of a hundred thousand changes.
+// The default limits are enough to evaluate a plan with a hundred thousand changes.
 const (
 	defaultMemory      = 2 << 30
 	defaultCPU         = 60 * time.Second
@@ -44,16 +44,16 @@ const (
 	defaultResponseMax = 8 << 20
 )
 
-// maxStack limits the stack size, in bytes, and so the recursion depth. Growing a stack up to the
-// memory limit would spend most of the time on copying it.
+// maxStack limits a child's stack size, in bytes, and so its recursion depth. A stack that could grow up to the memory limit
+// would take most of the child's time to copy.
 const maxStack = 64 << 20
 
 // Messages hold the task-specific wording of errors.
 type Messages struct {
 	Do, Doing    string // the task as a verb and a noun, such as "evaluate" and "evaluation"
 	Subject      string // the code that the child runs, such as "the policy"
-	Response     string // the verdict
-	LessWork     string // the hint of a limit
+	Response     string // the child's result, such as "the verdict"
+	LessWork     string // the hint for an error about a time, memory or stack limit
 	TooLargeHint string // the hint for an oversized response
 }
 
@@ -79,11 +79,11 @@ func (l Limits) cpuSeconds() uint64 {
 	return uint64((l.CPU + time.Second - 1) / time.Second)
 }
 
-// kernelMemory is the hard memory limit, above the one that the child enforces itself.
+// kernelMemory returns the memory limit that the kernel enforces. It is higher than the limit that the child enforces itself.
 func (l Limits) kernelMemory() uint64 { return l.Memory + l.Memory/4 + 128<<20 }
 
-// childArguments returns a child's arguments, which [parseArguments] reads. They are not secret, and the
-// limits must apply before the child reads any input.
+// childArguments returns a child's command-line arguments, which [parseArguments] reads. The limits are passed as arguments
+// because they must apply before the child reads any input, and they are not secret.
 func (t Task) childArguments() []string {
 	args := []string{Argument, t.Work, strconv.FormatUint(t.Limits.Memory, 10), strconv.FormatUint(t.Limits.cpuSeconds(), 10)}
 	if t.Limits.HostAccess {
@@ -113,12 +113,12 @@ func parseArguments(args []string) (work string, l Limits, err error) {
 	return args[1], l, nil
 }
 
-// taskError returns an error for a task.
+// taskError returns an error that says why the task could not be done, such as "could not evaluate: ...".
 func (t Task) taskError(code api.Code, format string, args ...any) *problem.Error {
 	return problem.New(code, "could not %s: %s", t.Words.Do, fmt.Sprintf(format, args...))
 }
 
-// limitError returns the error of a limit.
+// limitError returns the error for a child that has exceeded a limit. bound is the limit's value as text.
 func (t Task) limitError(format, bound string) error {
 	return t.taskError(api.Limited, "%s %s", t.Words.Subject, fmt.Sprintf(format, bound)).WithHint("%s", t.Words.LessWork)
 }

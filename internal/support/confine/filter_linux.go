@@ -9,10 +9,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// calls are the system calls that the Go runtime needs to compute, and to use files that are
-// already open. Nothing here opens a file, makes a socket or starts a process; any other call fails
-// with EPERM. Two more are allowed with conditions, see filter, and file lookups fail with a
-// different error.
+// calls are the system calls that the Go runtime needs to compute, and to use files that are already open. None of them opens
+// a file, creates a socket or starts a process. [seccompFilter] also allows clone and tgkill under conditions, and makes file
+// lookups fail with ENOENT. Other calls fail with EPERM.
 var calls = [...]uint32{
 	unix.SYS_READ, unix.SYS_WRITE, unix.SYS_PREAD64, unix.SYS_CLOSE, unix.SYS_FCNTL, unix.SYS_FSTAT,
 	// memory
@@ -32,17 +31,17 @@ var calls = [...]uint32{
 const (
 	offsetCall = 0
 	offsetArch = 4
-	offsetArg0 = 16 // its lower half, on the little-endian machines below
+	offsetArg0 = 16 // the lower half of the first argument, on little-endian machines
 )
 
-// filterCalls installs the filter for every thread of the process. On architectures without a system
-// call list, only the resource limits apply.
+// filterCalls installs the seccomp filter for every thread of the process. On architectures other than amd64 and arm64, it
+// does nothing, and only the resource limits apply.
 func filterCalls() error {
 	m, listed := map[string]machine{"amd64": {unix.AUDIT_ARCH_X86_64, 262}, "arm64": {unix.AUDIT_ARCH_AARCH64, 79}}[runtime.GOARCH]
 	if !listed {
 		return nil
 	}
-	// Both calls apply to the calling thread; the second also synchronises the other threads.
+	// prctl and seccomp apply to the calling thread, so it must not change. seccomp also synchronises the other threads.
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	if err := unix.Prctl(unix.PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0); err != nil {
@@ -64,8 +63,8 @@ func filterCalls() error {
 // A machine is an architecture's kernel identifier and its newfstatat system call number.
 type machine struct{ arch, stat uint32 }
 
-// seccompFilter returns the program, in the kernel's classic BPF. Each condition jumps over
-// the return that follows it.
+// seccompFilter returns the filter program, in the kernel's classic BPF. A condition that does not hold jumps over the return
+// instruction that follows it.
 func seccompFilter(m machine, pid uint32) []unix.SockFilter {
 	load := func(offset uint32) unix.SockFilter {
 		return unix.SockFilter{Code: unix.BPF_LD | unix.BPF_W | unix.BPF_ABS, K: offset}
@@ -80,14 +79,14 @@ func seccompFilter(m machine, pid uint32) []unix.SockFilter {
 	refuse := func(errno unix.Errno) unix.SockFilter { return give(unix.SECCOMP_RET_ERRNO | uint32(errno)) }
 
 	code := []unix.SockFilter{
-		// System call numbers differ between architectures.
+		// Kill the process on a call from another architecture, because system call numbers differ between architectures.
 		load(offsetArch), unless(m.arch, 1), {Code: unix.BPF_JMP | unix.BPF_JA, K: 1}, give(unix.SECCOMP_RET_KILL_PROCESS),
 		load(offsetCall),
 	}
 	for _, call := range calls {
 		code = append(code, unless(call, 1), give(unix.SECCOMP_RET_ALLOW))
 	}
-	// Report every file as missing, so that libraries skip optional ones.
+	// Report every file as missing, so that libraries skip their optional files.
 	for _, call := range []uint32{unix.SYS_OPENAT, m.stat} {
 		code = append(code, unless(call, 1), refuse(unix.ENOENT))
 	}
@@ -98,7 +97,7 @@ func seccompFilter(m machine, pid uint32) []unix.SockFilter {
 		give(unix.SECCOMP_RET_ALLOW), refuse(unix.EPERM),
 		// clone3's flags are in memory that a filter cannot read; C libraries fall back to clone.
 		unless(unix.SYS_CLONE3, 1), refuse(unix.ENOSYS),
-		// A signal to a thread of this process only.
+		// Allow signals only to the threads of this process.
 		unless(unix.SYS_TGKILL, 3), load(offsetArg0), unless(pid, 1), give(unix.SECCOMP_RET_ALLOW),
 		refuse(unix.EPERM),
 	)

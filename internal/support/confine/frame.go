@@ -8,7 +8,7 @@ import (
 	"io"
 )
 
-// maxFrame is the length above which a frame header is taken for garbage.
+// maxFrame is the largest length that a frame's header may announce. A larger length is treated as corrupt input.
 const maxFrame = 1 << 40
 
 // writeFrame writes data with an eight-byte length prefix.
@@ -20,8 +20,8 @@ func writeFrame(w io.Writer, data []byte) error {
 	return err
 }
 
-// readFrame reads a frame of the announced size, allocating at most sixteen times the bytes
-// received. A doubling buffer would end up at three times a large plan's size.
+// readFrame reads one length-prefixed frame. Its buffer grows sixteenfold at a time, so a false length cannot allocate more
+// than sixteen times the bytes received. A doubling buffer would need three times the size of a large plan.
 func readFrame(r io.Reader) ([]byte, error) {
 	var head [8]byte
 	if _, err := io.ReadFull(r, head[:]); err != nil {
@@ -80,7 +80,7 @@ func readResponse(r io.Reader, limit int) (body []byte, size int, err error) {
 	return data.Bytes(), int(got), err
 }
 
-// Decode decodes exactly one value without unknown fields. Numbers keep their digits.
+// Decode decodes exactly one JSON value, and rejects unknown fields. Numbers keep their exact digits.
 func Decode(data []byte, into any) error {
 	dec := json.NewDecoder(bytes.NewReader(data))
 	dec.DisallowUnknownFields()

@@ -6,10 +6,11 @@ import (
 	"runtime/debug"
 )
 
-// startupGCPercent puts the first collection at a heap of about 32 MB.
+// startupGCPercent is a GOGC value that delays the first garbage collection until the heap reaches about 32 MB.
 const startupGCPercent = 800
 
-// Package initialization allocates enough to start a collection, so main would be too late.
+// init delays the first garbage collection of "assize policy". Package initialization allocates enough to start a collection,
+// so main would be too late.
 func init() {
 	if len(os.Args) > 1 && os.Args[1] == "policy" && os.Getenv("GOGC") == "" {
 		DelayFirstGC(200)

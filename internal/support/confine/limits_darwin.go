@@ -5,9 +5,9 @@ import (
 	"syscall"
 )
 
-// detachChild keeps the terminal's signals from the child.
+// detachChild puts the child into a session of its own, so that the terminal's signals do not reach it.
 func detachChild(cmd *exec.Cmd) { cmd.SysProcAttr = &syscall.SysProcAttr{Setsid: true} }
 
-// apply cannot limit memory or filter system calls. The child watches its own memory, and
-// only the engines block access to files and the network.
+// apply sets the resource limits of the calling process. macOS cannot limit memory or filter system calls, so the child
+// watches its own memory, and only the policy engines block access to files and the network.
 func (l Limits) apply() error { return l.setRlimits() }

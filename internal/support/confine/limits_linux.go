@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// executablePath returns the running program, even when its file was replaced since.
+// executablePath returns a path to the running program that works even if the program's file has been replaced.
 func executablePath() (string, error) { return "/proc/self/exe", nil }
 
 // detachChild puts the child into a session of its own, where the terminal's
@@ -21,10 +21,10 @@ func detachChild(cmd *exec.Cmd) {
 
 // apply confines the calling process permanently.
 //
-// Memory is bounded by RLIMIT_DATA, which counts private writable memory. Go reserves far more
-// address space than it uses, so RLIMIT_AS would have to be a guess. The kernel's bound is above
-// the one that the process monitors itself, because the runtime crashes when the kernel refuses
-// memory. It also counts the stacks that C libraries reserve, eight megabytes a thread.
+// Memory is bounded by RLIMIT_DATA, which counts private writable memory. Go reserves far more address space than it uses,
+// so RLIMIT_AS would have to be a guess. The kernel's limit is higher than the limit that the process monitors itself,
+// because the runtime crashes when the kernel refuses memory. RLIMIT_DATA also counts the stacks that C libraries reserve,
+// eight megabytes per thread.
 func (l Limits) apply() error {
 	if err := l.setRlimits(); err != nil {
 		return err

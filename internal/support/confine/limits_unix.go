@@ -18,7 +18,7 @@ func (l Limits) setRlimits() error {
 		resource int
 		limit    unix.Rlimit
 	}{
-		{"RLIMIT_CORE", unix.RLIMIT_CORE, unix.Rlimit{}}, // a core would hold the plan
+		{"RLIMIT_CORE", unix.RLIMIT_CORE, unix.Rlimit{}}, // a core dump would contain the plan and its secrets
 		{"RLIMIT_FSIZE", unix.RLIMIT_FSIZE, unix.Rlimit{}},
 		{"RLIMIT_NOFILE", unix.RLIMIT_NOFILE, unix.Rlimit{Cur: 16, Max: 16}},
 		// The kernel sends SIGXCPU at the soft limit and SIGKILL at the hard limit.

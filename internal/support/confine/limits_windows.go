@@ -9,13 +9,13 @@ import (
 	"golang.org/x/sys/windows"
 )
 
-// detachChild keeps the console's Ctrl-C and Ctrl-Break from the child.
+// detachChild keeps the console's Ctrl-C and Ctrl-Break from reaching the child.
 func detachChild(cmd *exec.Cmd) {
 	cmd.SysProcAttr = &syscall.SysProcAttr{CreationFlags: windows.DETACHED_PROCESS}
 }
 
-// apply joins a job object that limits memory and CPU time and forbids child processes.
-// Only the engines block access to files and the network.
+// apply puts the calling process into a Windows job object that limits memory and CPU time and forbids child processes. Only
+// the policy engines block access to files and the network.
 func (l Limits) apply() error {
 	job, err := windows.CreateJobObject(nil, nil)
 	if err != nil {
@@ -30,7 +30,7 @@ func (l Limits) apply() error {
 		},
 		ProcessMemoryLimit: uintptr(l.kernelMemory()),
 	}
-	var pinner runtime.Pinner // the address is passed as an integer
+	var pinner runtime.Pinner // limits must not move, because its address is passed as an integer
 	pinner.Pin(limits)
 	defer pinner.Unpin()
 	_, err = windows.SetInformationJobObject(job, windows.JobObjectExtendedLimitInformation, uintptr(unsafe.Pointer(limits)), uint32(unsafe.Sizeof(*limits)))

@@ -16,10 +16,10 @@ import (
 	"github.com/assize-iac/assize/api"
 )
 
-// big is the request size, in bytes, from which a garbage collection is worthwhile.
+// big is the request size, in bytes, above which the parent frees its unused memory after sending the request.
 const big = 16 << 20
 
-// Call sends a request and waits for the response. After an error the child is gone.
+// Call sends a request to the child and waits for the response. After an error, the child has exited.
 //
 // The CPU and memory limits cover all of a child's requests together; the wall time limit applies
 // to each.
@@ -31,14 +31,15 @@ func (p *Process) Call(head any, raw []byte) ([]byte, error) {
 	if err != nil {
 		return nil, p.lostChildError(size)
 	}
-	<-sent // a child that answered without reading must not get two requests at once
+	<-sent // a child may respond before it has read the request, and must not get two at once
 	if !p.timer.Stop() {
-		p.Close() // it is being killed; its earlier response is valid
+		p.Close() // the timeout is already killing the child, but its response arrived first and is valid
 	}
 	return body, nil
 }
 
-// lostChildError returns the error for a child that did not respond, after size bytes were read or announced.
+// lostChildError returns the error for a child that sent no complete response. size is the number of response bytes
+// that were read or announced.
 func (p *Process) lostChildError(size int) error {
 	if size > p.limits.Response {
 		_ = p.cmd.Process.Kill()
@@ -68,16 +69,16 @@ func (p *Process) Close() {
 func (p *Process) sendRequest(head any, raw []byte) {
 	_ = writePair(p.in, head, raw)
 	if len(raw) > big {
-		debug.FreeOSMemory() // free the memory used for reading; the child now needs as much
+		debug.FreeOSMemory() // free the memory that reading the input took; the child now needs as much
 	}
 }
 
-// outOfMemory lists the Go runtime's messages when the kernel refuses it memory, or a thread for
-// lack of memory. Sometimes it crashes instead.
+// outOfMemory lists the messages that the Go runtime prints when the kernel refuses it memory, or refuses a thread for lack of
+// memory. Sometimes the runtime crashes instead.
 var outOfMemory = []string{
 	"fatal error: runtime: out of memory", "fatal error: runtime: cannot", "fatal error: failed to reserve",
 	"fatal error: out of memory", "fatal error: cannot allocate", "runtime: out of memory", "runtime: failed to create new OS thread", "runtime/cgo: pthread_create failed",
-	// A stack frame: Go 1.26's collector does not check the allocation of this queue, and faults.
+	// This entry is a line of a stack trace. Go 1.26's collector does not check the allocation of its span queue, and faults.
 	"runtime.(*spanQueue).",
 }
 
@@ -91,7 +92,7 @@ type Process struct {
 	out    io.Reader
 	stderr *head
 	timer  *time.Timer
-	late   atomic.Bool // it was killed for taking too long
+	late   atomic.Bool // the child was killed for exceeding the wall time limit
 	gone   chan struct{}
 }
 
@@ -105,8 +106,8 @@ func (p *Process) waitForExit() error {
 	return err
 }
 
-// Start starts a child. The kernel kills it when the thread that started it ends, so that thread is
-// kept for the child's lifetime.
+// Start starts a child process. The kernel kills a child when the thread that started it ends, so Start keeps that thread
+// for the child's lifetime.
 func (t Task) Start() (*Process, error) {
 	started, failed := make(chan *Process, 1), make(chan error, 1)
 	go func() {
@@ -164,8 +165,8 @@ func (t Task) spawnChild() (*Process, error) {
 	return p, nil
 }
 
-// exitError returns the error for a child that exited after sending that many bytes, or nil on
-// success.
+// exitError explains why a child has ended, or returns nil if it ended normally. err is the result of waiting for the child,
+// and responseSize is the size of its last response.
 func (p *Process) exitError(err error, responseSize int) error {
 	state, t := p.cmd.ProcessState, p.task
 	switch {
@@ -192,7 +193,7 @@ func (p *Process) exitError(err error, responseSize int) error {
 	}
 }
 
-// A head keeps the start of its input. It is searched for Go runtime messages and never shown.
+// A head keeps the first 4 KiB of a child's standard error. That text is searched for Go runtime messages and never shown.
 type head struct{ bytes.Buffer }
 
 func (h *head) Write(p []byte) (int, error) {

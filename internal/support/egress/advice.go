@@ -8,8 +8,8 @@ import (
 
 var failedConnection = lazy.Regexp(`([\d.]+:\d+|\[[\da-f:]+\]:\d+): \w+: (connection re(fused|set)|network is unreachable|broken pipe)`)
 
-// AdviseOnConnection returns advice for an error from inside a sandbox about an address that is blocked
-// by default, or "". A client that uses no proxy sees only a refused or reset connection.
+// AdviseOnConnection returns a hint if an error message from inside a sandbox reports a failed connection to an address that
+// is blocked by default, and otherwise "". A client that uses no proxy sees only a refused or reset connection.
 func AdviseOnConnection(message string) string {
 	match := failedConnection().FindStringSubmatch(message)
 	if match == nil {

@@ -9,7 +9,7 @@ import (
 	"os"
 )
 
-// ConnectMain joins standard input and output to HOST PORT, and returns the exit code.
+// ConnectMain connects standard input and output to the HOST and PORT in args, and returns the exit code.
 func ConnectMain(args []string) int {
 	err := errors.New("expected a host and a port")
 	if len(args) == 2 {
@@ -22,8 +22,9 @@ func ConnectMain(args []string) int {
 	return 0
 }
 
-// connect enforces no rules: it runs inside a run, whose sandbox does. Many proxies
-// tunnel only to port 443, so a failure falls back on a direct connection.
+// connect copies in to a TCP address, and the replies to out. It enforces no network rules, because it runs inside
+// a run's sandbox, which enforces them. It tries the proxy first and then a direct connection, because many
+// proxies tunnel only to port 443.
 func connect(ctx context.Context, address string, in io.Reader, out io.Writer) error {
 	target, err := ParseEndpoint(address)
 	if err != nil {
@@ -38,7 +39,7 @@ func connect(ctx context.Context, address string, in io.Reader, out io.Writer) e
 	}
 	defer conn.Close()
 	go func() {
-		_, _ = io.Copy(conn, in) // the other direction reports a broken connection
+		_, _ = io.Copy(conn, in) // the copy in the other direction reports a broken connection
 		if closer, ok := conn.(interface{ CloseWrite() error }); ok {
 			_ = closer.CloseWrite()
 		}

@@ -33,7 +33,7 @@ func (r Rules) DialContext(ctx context.Context, network, address string) (net.Co
 	return dialer.DialContext(ctx, network, address)
 }
 
-// checkTarget returns an error unless target, which resolved to addr, is allowed.
+// checkTarget returns an error unless the rules allow a connection to target, whose host has resolved to addr.
 func (r Rules) checkTarget(ctx context.Context, target Endpoint, addr netip.Addr) error {
 	addr = addr.Unmap()
 	if slices.Contains(r.Endpoints, target) || r.AllowsAllPorts(addr) {
@@ -47,7 +47,7 @@ func (r Rules) checkTarget(ctx context.Context, target Endpoint, addr netip.Addr
 	if class == "" {
 		return nil
 	}
-	// A run resolves names itself, so a rule's name must also match by address.
+	// A run resolves host names itself and connects by address, so a rule with a name must also match that name's addresses.
 	for _, e := range r.Endpoints {
 		if e.Port != target.Port {
 			continue

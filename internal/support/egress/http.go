@@ -47,7 +47,7 @@ func (r Rules) RoundTrip(req *http.Request) (*http.Response, error) {
 	return transport.RoundTrip(req)
 }
 
-// Tunnel connects to an allowed address, through HTTPS_PROXY if that applies to it.
+// Tunnel connects to an allowed address, through HTTPS_PROXY if that variable applies to the address.
 func (r Rules) Tunnel(ctx context.Context, address string) (net.Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
@@ -85,7 +85,7 @@ func requestTunnel(conn net.Conn, user *url.Userinfo, address string) error {
 	if err := req.Write(conn); err != nil {
 		return err
 	}
-	// Reading ahead would lose the greeting of a server that speaks first.
+	// Read one byte at a time, because reading ahead would lose the greeting of a server that speaks first, such as SSH.
 	resp, err := http.ReadResponse(bufio.NewReader(iotest.OneByteReader(io.LimitReader(conn, 64<<10))), req)
 	if err != nil {
 		return err
@@ -99,8 +99,8 @@ func requestTunnel(conn net.Conn, user *url.Userinfo, address string) error {
 	return conn.SetDeadline(time.Time{})
 }
 
-// proxyFor returns the operator's proxy for u, or nil. A proxy may pick any address of
-// the host, so all of them must be allowed.
+// proxyFor returns the operator's proxy for a URL, or nil. The proxy may connect to any address of the URL's host, so the
+// rules must allow all of those addresses.
 func (r Rules) proxyFor(ctx context.Context, u *url.URL) (*url.URL, error) {
 	proxy, err := httpproxy.FromEnvironment().ProxyFunc()(u)
 	if proxy == nil {

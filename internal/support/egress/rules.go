@@ -19,8 +19,8 @@ const maxRules = 200
 type Rules struct {
 	Endpoints []Endpoint
 	Networks  []netip.Prefix
-	// Proxied lists names that go to the operator's proxy without being resolved here.
-	// Each host is "*" or starts with "*.".
+	// Proxied lists wildcard names whose connections go to the operator's proxy without a DNS lookup on this machine. Each
+	// host is "*" or starts with "*.".
 	Proxied []Endpoint
 }
 
@@ -85,7 +85,8 @@ func parseWildcard(text string) (Endpoint, bool) {
 	return Endpoint{"*" + e.Host[1:], e.Port}, true
 }
 
-// qualifiedName excludes short names and every spelling of an address, such as 0x7f.1.
+// qualifiedName matches a host name with a domain. It excludes short names and every spelling of
+// an IP address, such as 0x7f.1.
 var qualifiedName = lazy.Regexp(`^[a-z0-9_.-]+\.[a-z][a-z0-9-]*$`)
 
 // leavesToProxy reports whether a wildcard rule covers target.
@@ -118,7 +119,7 @@ var (
 		netip.MustParsePrefix("224.0.0.0/3"),
 		netip.MustParsePrefix("2001::/23"), // includes Teredo, which embeds IPv4 addresses
 		netip.MustParsePrefix("2001:db8::/32"),
-		netip.MustParsePrefix("2002::/16"), // 6to4, likewise
+		netip.MustParsePrefix("2002::/16"), // 6to4, which embeds IPv4 addresses
 		netip.MustParsePrefix("3fff::/20"),
 	}
 )

@@ -12,8 +12,8 @@ import (
 	"sync"
 )
 
-// Route serves the program to the sandbox of a running attempt. A replica with another
-// digest responds with 503.
+// Route is the HTTP route from which the sandbox of a running attempt downloads the Assize program. A server replica whose
+// program has another digest responds with 503.
 const Route = "GET /runner/executable/{attempt}/{digest}"
 
 // Open opens the running program.
@@ -33,8 +33,8 @@ var digest = sync.OnceValues(func() (string, error) { return hashExecutable(math
 // Digest returns the program's SHA-256 in hexadecimal.
 func Digest() (string, error) { return digest() }
 
-// Build returns the commit that the program was built from. Without a clean checkout, it
-// returns "dev-" and a fingerprint, or "" if the program is unreadable.
+// Build returns the commit that the program was built from. For a build without a clean checkout, it returns "dev-" and a
+// fingerprint, or "" if the program is unreadable.
 func Build() string { return build() }
 
 var build = sync.OnceValue(readBuild)
@@ -49,7 +49,7 @@ func readBuild() string {
 	if commit := settings["vcs.revision"]; commit != "" && settings["vcs.modified"] == "false" {
 		return commit
 	}
-	sum, err := hashExecutable(32 << 10) // includes Go's build ID; a full hash would slow every runner
+	sum, err := hashExecutable(32 << 10) // the first 32 KiB include Go's build ID; a full hash would slow every runner
 	if err != nil {
 		return ""
 	}

@@ -16,7 +16,7 @@ func Create(path string, flag int) (*os.File, error) {
 	return os.OpenFile(path, flag|os.O_RDWR|os.O_CREATE|syscall.O_NOFOLLOW, 0o600)
 }
 
-// Rename renames a file, which may be open through this package.
+// Rename renames a file, even while this package has the file open.
 func Rename(from, to string) error { return os.Rename(from, to) }
 
 func lockFile(f *os.File, mode Mode, wait bool) error {

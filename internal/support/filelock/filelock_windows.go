@@ -29,7 +29,8 @@ func Create(path string, flag int) (*os.File, error) {
 	return openFile(path, flag|os.O_RDWR|os.O_CREATE)
 }
 
-// openFile uses os.Root because, unlike os.OpenFile, it sets FILE_SHARE_DELETE.
+// openFile opens a file so that it can still be renamed or removed. It uses os.Root, which sets
+// FILE_SHARE_DELETE, unlike os.OpenFile.
 func openFile(path string, flag int) (*os.File, error) {
 	dir, err := os.OpenRoot(filepath.Dir(path))
 	if err != nil {
@@ -39,8 +40,8 @@ func openFile(path string, flag int) (*os.File, error) {
 	return dir.OpenFile(filepath.Base(path), flag, 0o600)
 }
 
-// Rename renames a file, which may be open through this package. It waits up to two
-// seconds for other readers, such as virus scanners, which block a rename.
+// Rename renames a file, even while this package has the file open. It waits up to two seconds for other readers, such as
+// virus scanners, which block a rename.
 func Rename(from, to string) (err error) {
 	for range 100 {
 		err = os.Rename(from, to)
@@ -60,7 +61,7 @@ func lockFile(f *os.File, mode Mode, wait bool) error {
 	if !wait {
 		flags |= windows.LOCKFILE_FAIL_IMMEDIATELY
 	}
-	// A lock blocks access to its range, so it covers one byte far beyond the end.
+	// On Windows, a lock blocks access to its byte range, so this lock covers one byte far beyond the end of the file.
 	err := windows.LockFileEx(windows.Handle(f.Fd()), flags, 0, 1, 0, &windows.Overlapped{OffsetHigh: math.MaxInt32})
 	if errors.Is(err, windows.ERROR_LOCK_VIOLATION) {
 		return ErrLocked

@@ -9,18 +9,18 @@ import (
 	"strings"
 )
 
-// A Reader takes the steps of pages.
+// A Reader follows pages of the manual as a user would: it writes their files and runs their commands.
 type Reader struct {
-	// Dir is the absolute working directory. It follows a page's cd commands.
+	// Dir is the absolute working directory. A page's cd commands change it.
 	Dir string
 	// Bash runs bash with the arguments in the test's environment, and returns its output.
 	Bash func(args ...string) string
 
-	// lastRun is the run ID that was printed last. It replaces the page's own in commands.
+	// lastRun is the run ID that a command printed last. It replaces the example run IDs in the page's later commands.
 	lastRun string
 }
 
-// Follow takes every step of a page, and returns an error for each that does not go as shown.
+// Follow performs every step of a page, and returns an error for each step whose result differs from the page.
 func (r *Reader) Follow(page string) error {
 	steps := parseSteps(page)
 	if len(steps) == 0 {
@@ -37,7 +37,7 @@ func (r *Reader) Follow(page string) error {
 	return errors.Join(failures...)
 }
 
-// script runs the command $2 in the directory $1. The final directory follows a NUL byte.
+// script runs the command $2 in the directory $1. It then prints a NUL byte and the final working directory.
 const script = `exec 2>&1
 cd "$1" && eval "$2" || printf '\n(exit code %d)\n' $?
 printf '\0%s' "$PWD"`
@@ -76,7 +76,7 @@ func (r *Reader) writeFile(s step) error {
 	return os.WriteFile(path, []byte(content), 0o644)
 }
 
-// applyDiff applies one hunk without a header. Its former lines must occur exactly once.
+// applyDiff applies one diff hunk without a header to text. The hunk's context and removed lines must occur exactly once.
 func applyDiff(text string, hunk []string) (string, error) {
 	before, after := "\n", "\n"
 	for _, line := range hunk {
@@ -91,7 +91,7 @@ func applyDiff(text string, hunk []string) (string, error) {
 			after += unchanged
 		}
 	}
-	text = "\n" + text // so that the first line starts like any other
+	text = "\n" + text // give the first line a preceding line break, like every other line
 	if n := strings.Count(text, before); n != 1 {
 		return "", fmt.Errorf("the diff fits in %d places, want 1:%s", n, text)
 	}

@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// Matches reports whether output is what the page shows. A "..." never hides an exit code.
+// Matches reports whether a command's output matches the lines that a page shows. A "..." on the page stands for any lines,
+// but never for a failing exit code.
 func Matches(shown, output []string) bool {
 	shown, output = cleanLines(shown), cleanLines(output)
 	return endsInFailure(shown) == endsInFailure(output) && matchesPage(shown, output)
@@ -37,8 +38,8 @@ var (
 // omittedCell matches a table's cell that a page leaves out, because it has varying text.
 var omittedCell = regexp.MustCompile(`(\S  )\.\.\.(  |$)`)
 
-// progress matches the progress lines of a rollout. Pages leave them out, because their order
-// varies and the closing table repeats them.
+// progress matches the progress lines of a rollout. Pages leave these lines out, because their order varies and the
+// closing table repeats them.
 var progress = regexp.MustCompile(`^wave \d+ of \d+: |^\S+  (planned|conditional|unchanged|applied|destroyed|drifted|refused|blocked)(  |$)`)
 
 // noise matches lines that come from the tests' own Git host and provider mirror, or from a slow server.

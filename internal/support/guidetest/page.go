@@ -59,7 +59,8 @@ const (
 	fence         = "```"
 )
 
-// cutOutput splits lines at the next command or prose. The output has no empty lines.
+// cutOutput returns a command's output, which ends at the next command or prose, and the remaining lines. It drops
+// empty lines from the output.
 func cutOutput(lines []string) (output, rest []string) {
 	for i, line := range lines {
 		if line == "" {
@@ -74,7 +75,7 @@ func cutOutput(lines []string) (output, rest []string) {
 	return output, nil
 }
 
-// cutFenced splits lines around the closing fence.
+// cutFenced returns the lines of a fenced block up to its closing fence, and the lines after that fence.
 func cutFenced(lines []string) (body, rest []string) {
 	for i, line := range lines {
 		if line == fence {

@@ -19,21 +19,21 @@ import (
 	"github.com/assize-iac/assize/internal/support/strict"
 )
 
-// A Source is a received request.
+// A Source holds the parts of a received HTTP request that [Decode] reads.
 type Source struct {
 	Path   func(name string) string
-	Query  string // raw, as in the URL
+	Query  string // the raw query string, as in the URL
 	Header map[string][]string
 	Body   io.Reader
 
-	ResolveID func(string) string // optional: returns the stored form of an ID
+	ResolveID func(string) string // optional: converts an ID in the request to its stored form
 }
 
-// bodyMax is the maximum size of a document body, in bytes. Streamed bodies are not read here.
+// bodyMax is the maximum size of a JSON request body, in bytes. It does not apply to streamed bodies.
 const bodyMax = 1 << 20
 
-// Decode reads a request into the struct that to points to. It rejects unknown fields, and values
-// that are too long or not valid text. Errors never quote a value (docs/reference/api.md#requests).
+// Decode reads a request into a struct, to which the parameter to must point. It rejects unknown fields, and values that are
+// too long or not valid text. Errors never quote a value (docs/reference/api.md#requests).
 func Decode(from Source, to any) error {
 	err := decodeFields(from, to)
 	if err == nil && from.ResolveID != nil {
@@ -106,7 +106,7 @@ func checkKnownNames(name, what string, fields []Field) error {
 	return err.WithHint("use one of: %s", strings.Join(fieldNames(fields), ", "))
 }
 
-// setField reads the text of one field.
+// setField parses the text of a path, header or query parameter, and stores the value in its struct field.
 func setField(to reflect.Value, f Field, text string) error {
 	v := to.FieldByIndex(f.Index)
 	switch v.Kind() {
@@ -183,7 +183,7 @@ func checkTexts(fields []Field, in reflect.Value) error {
 	return nil
 }
 
-// wrongType names the field but does not quote its value.
+// wrongType returns the error for a JSON value of the wrong type. The error names the field but does not quote its value.
 func wrongType(cause error) error {
 	var at *json.SemanticError
 	where := ""

@@ -15,12 +15,12 @@ import (
 type Sent struct {
 	Method string
 	Target string // path and query
-	Type   string // of the body; "" without one
+	Type   string // the body's media type; "" if there is no body
 	Header map[string]string
 	Body   io.Reader
 }
 
-// Encode is the inverse of [Decode].
+// Encode converts a request struct to an HTTP request. It is the inverse of [Decode].
 func Encode(r Request) (Sent, error) {
 	v := reflect.ValueOf(r)
 	fields := Fields(v.Type())

@@ -16,7 +16,7 @@ type Request interface {
 	Route() string
 }
 
-// A Location is a field's location in a request.
+// A Location is the part of an HTTP request that carries a field, such as the path or the query.
 type Location string
 
 // The locations of a field in a request, named after their struct tags.
@@ -25,7 +25,7 @@ const (
 	Query  Location = "query"
 	Header Location = "header"
 	Body   Location = "json"
-	Stream Location = "stream" // the whole body as bytes; its name is the media type
+	Stream Location = "stream" // the whole body as bytes; the tag's value is the media type
 )
 
 // textMax is the default maximum size of a string field, in bytes.
@@ -38,7 +38,7 @@ type Field struct {
 	Index    []int // for reflect.Value.FieldByIndex
 	Type     reflect.Type
 	Required bool
-	Max      int // bytes of a text, or the value of a number
+	Max      int // the maximum length of a string in bytes, or the maximum value of a number
 	Doc      string
 }
 

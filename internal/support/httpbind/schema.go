@@ -30,11 +30,11 @@ func (s Schemas) Of(t reflect.Type) map[string]any {
 		return map[string]any{"type": "string", "format": "date-time"}
 	}
 	if t.Kind() != reflect.Struct {
-		return map[string]any{} // anything
+		return map[string]any{} // an empty schema allows any value
 	}
 	name := typeName(t)
 	if s[name] == nil {
-		s[name] = map[string]any{} // before its fields: a type may be recursive
+		s[name] = map[string]any{} // register the name before visiting the fields, because a type may be recursive
 		s[name] = s.objectSchema(Fields(t))
 	}
 	return map[string]any{"$ref": "#/components/schemas/" + name}

@@ -24,10 +24,11 @@ const Prefix = "awskms:"
 
 const timeout = time.Minute
 
-// encryptionContext is part of the stored format. Key policies can require it.
+// encryptionContext returns the KMS encryption context of every key. It is part of the stored format, so it must not change.
+// KMS key policies can require it.
 func encryptionContext() map[string]string { return map[string]string{"assize": "artifact-key"} }
 
-// Generate returns the entry for a new 256-bit key, encrypted under the KMS key with the given ID, alias or ARN.
+// Generate returns a key file entry for a new 256-bit key, encrypted under the KMS key with the given ID, alias or ARN.
 func Generate(ctx context.Context, keyID string) (string, error) {
 	if keyID == "" {
 		return "", problem.New(api.Invalid, "invalid KMS key: must be an ID, alias or ARN").WithHint("--kms-key alias/assize")
@@ -50,7 +51,7 @@ func Generate(ctx context.Context, keyID string) (string, error) {
 
 const entryFormat = `^` + Prefix + `(arn:[a-z-]+:kms:[a-z0-9-]+:\d+:key/[a-z0-9-]+):([\w-]+)$`
 
-// Decrypt returns the key in an entry.
+// Decrypt asks KMS to decrypt a key file entry, and returns the plain key.
 func Decrypt(ctx context.Context, entry string) ([]byte, error) {
 	invalid := problem.New(api.Invalid, "invalid KMS key entry: must be %sKEY-ARN:CIPHERTEXT", Prefix).
 		WithHint("use the whole line printed by: assize server keygen --kms-key KEY")
@@ -76,7 +77,7 @@ func Decrypt(ctx context.Context, entry string) ([]byte, error) {
 	return out.Plaintext, nil
 }
 
-// newClient uses the SDK's standard settings, and the key's region if keyID is an ARN.
+// newClient returns a KMS client with the SDK's standard settings. If keyID is an ARN, the client uses the key's region.
 func newClient(ctx context.Context, keyID string) (*kms.Client, error) {
 	key, _ := arn.Parse(keyID)
 	cfg, err := config.LoadDefaultConfig(ctx, config.WithRegion(key.Region))

@@ -1,5 +1,5 @@
-// Package lazy defers package initialization, which every command and every policy
-// process would otherwise pay for.
+// Package lazy defers work from package initialization to first use. Otherwise every command and every policy process would
+// pay for that work at startup.
 package lazy
 
 import (

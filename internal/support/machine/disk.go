@@ -10,10 +10,10 @@ import (
 // Disk is the space of a file system, in bytes.
 type Disk struct {
 	Size int64
-	Free int64 // for ordinary users; 0 if the inodes are nearly used up
+	Free int64 // the space that ordinary users can use; 0 if the inodes are nearly used up
 }
 
-// Reserve returns the space that runs must leave free: configured, unless that is 0.
+// Reserve returns the bytes that runs must leave free. If configured is 0, the reserve is a tenth of the disk, up to 1 GiB.
 func (d Disk) Reserve(configured int64) int64 {
 	if configured > 0 {
 		return configured
@@ -21,7 +21,7 @@ func (d Disk) Reserve(configured int64) int64 {
 	return min(d.Size/10, 1<<30)
 }
 
-// StatDisk returns the file system that holds path, or will hold it once it is created.
+// StatDisk returns the size and free space of the file system that holds path, or will hold path once it is created.
 func StatDisk(path string) (Disk, error) {
 	for {
 		disk, err := statDisk(path)
@@ -33,8 +33,8 @@ func StatDisk(path string) (Disk, error) {
 	}
 }
 
-// CheckDisk returns an error unless path's file system has the space to start a run. That is
-// twice the reserve, so that a new run is not stopped at once.
+// CheckDisk returns an error unless path's file system has enough free space to start a run. It requires twice the reserve, so
+// that a new run is not stopped at once.
 func CheckDisk(path string, reserve int64) error {
 	disk, err := StatDisk(path)
 	if err != nil {

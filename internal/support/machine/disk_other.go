@@ -2,5 +2,5 @@
 
 package machine
 
-// statDisk reports no size on a system that runs no server.
+// statDisk reports a size of zero, because the server does not run on this operating system.
 func statDisk(string) (Disk, error) { return Disk{}, nil }

@@ -4,7 +4,7 @@ package machine
 import "runtime"
 
 const (
-	// stackMemory is about the peak of the tool and the AWS provider for a small stack.
+	// stackMemory is roughly the peak memory, in bytes, of the tool and the AWS provider for a small stack.
 	stackMemory = 1 << 30
 	// stacksPerCore is above one because a stack spends much of its time waiting for APIs.
 	stacksPerCore = 2
@@ -15,7 +15,7 @@ const (
 // (docs/reference/rollouts.md#parallelism). GOMAXPROCS follows the CPU limit of the cgroup.
 func Parallelism() int { return parallelismFor(runtime.GOMAXPROCS(0), totalMemory()) }
 
-// parallelismFor takes the memory in bytes, or 0 if it is unknown.
+// parallelismFor returns the number of stacks to run at once on a machine. memory is in bytes, or 0 if it is unknown.
 func parallelismFor(cores int, memory uint64) int {
 	if memory == 0 {
 		return min(cores, stacksMax)

@@ -12,8 +12,8 @@ import (
 
 func totalMemory() uint64 { return memoryIn(os.DirFS("/")) }
 
-// memoryIn returns the lowest of the physical memory and the limits of this process's
-// cgroup and its ancestors, or 0.
+// memoryIn returns the memory that this process may use, in bytes, or 0 if it is unknown. The result is the lowest of the
+// physical memory and the limits of the process's cgroup and its ancestors.
 func memoryIn(root fs.FS) (lowest uint64) {
 	read := func(name string) string {
 		data, _ := fs.ReadFile(root, name) // a missing file sets no limit
@@ -35,7 +35,8 @@ func memoryIn(root fs.FS) (lowest uint64) {
 		default:
 			continue
 		}
-		// In a container, the path may be the host's, and the mount's root is the container's cgroup.
+		// Check every ancestor up to the mount's root. In a container, the cgroup's path may be that of the host, while the
+		// mount's root is the container's own cgroup.
 		for dir := path.Join("/", fields[2]); ; dir = path.Dir(dir) {
 			if limit, err := strconv.ParseUint(read(path.Join(mount, dir, file)), 10, 64); err == nil && limit > 0 && (limit < lowest || lowest == 0) {
 				lowest = limit

@@ -2,5 +2,5 @@
 
 package machine
 
-// totalMemory is unknown on this system.
+// totalMemory returns 0, because the amount of memory is unknown on this operating system.
 func totalMemory() uint64 { return 0 }

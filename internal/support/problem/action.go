@@ -5,7 +5,7 @@ import "strings"
 // A Verb names a command, as it is typed after "assize".
 type Verb string
 
-// The verbs that the command line completes, or that the web UI replaces with a page.
+// These verbs name the commands that the command line completes in a hint, or that the web UI replaces with a page.
 const (
 	Plan     Verb = "plan"
 	Apply    Verb = "apply"
@@ -45,27 +45,27 @@ const (
 	SetAgentPool     Verb = "agent pool set"
 )
 
-// An Action is a next step that the command line, comments and web pages each render in their own
-// terms. Without a verb, it is only prose.
+// An Action is a suggested next step, which the command line, pull request comments and web pages each render in their own
+// way. An Action without a verb is only prose.
 type Action struct {
 	Verb   Verb     `json:"verb,omitempty"`
 	Target string   `json:"target,omitempty"` // the stack, run or other operand
 	Flags  []string `json:"flags,omitempty"`  // the remaining words, unquoted
 
-	// The prose around the command in a hint.
+	// Before and After are the prose around the command in a hint.
 	Before string `json:"before,omitempty"`
 	After  string `json:"after,omitempty"`
 }
 
-// Action returns the command without a target.
+// Action returns an action that runs the verb's command with these flags, and without a target.
 func (v Verb) Action(flags ...string) Action { return Action{Verb: v, Flags: flags} }
 
-// For returns the command for a target.
+// For returns an action that runs the verb's command on a target, such as a stack or a run.
 func (v Verb) For(target string, flags ...string) Action {
 	return Action{Verb: v, Target: target, Flags: flags}
 }
 
-// Between returns a with prose around its command.
+// Between returns the action with prose before and after its command.
 func (a Action) Between(before, after string) Action {
 	a.Before, a.After = before, after
 	return a

@@ -8,8 +8,8 @@ import (
 // hintSeparator stands between a message and its hint.
 const hintSeparator = "; "
 
-// Join returns a message and its hint as one line. Either may be empty. The line is only for people:
-// code that needs the parts later keeps a [Notice].
+// Join returns a message and its hint as one line. Either may be empty. The line is only for people to read; code that needs
+// the parts later must keep a [Notice].
 func Join(message, hint string) string {
 	if message == "" || hint == "" {
 		return message + hint
@@ -34,8 +34,8 @@ func (n Notice) Line() string { return Join(n.Message, n.Hint) }
 // Line returns an error's message and hint as one line.
 func Line(err error) string { return Join(err.Error(), Hint(err)) }
 
-// Public returns the message and hint that a server may show to its users. Any error other than an
-// [Error] could quote a secret, so its text is left to the server's log.
+// Public returns the message and hint that a server may show to its users. Any error other than an [Error] could quote a
+// secret, so its text goes only to the server's log.
 func Public(err error) Notice {
 	if e, ok := errors.AsType[*Error](err); ok {
 		return Notice{Message: e.Message, Hint: e.Hint}

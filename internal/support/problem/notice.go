@@ -11,27 +11,27 @@ import (
 // Codes are stored, so their values never change.
 type NoticeCode string
 
-// A Notice is a refusal or a warning. Its message and hint are only for people: decisions and access
-// checks read the other fields. Its JSON extends that of [api.Refusal].
+// A Notice is a refusal or a warning. Its message and hint are only for people: decisions and access checks read the other
+// fields. Its JSON form has the fields of [api.Refusal], and more.
 type Notice struct {
-	Code    NoticeCode `json:"code,omitempty"`   // needed only if code tells this notice from others
-	What    string     `json:"what"`             // of a refusal, as in [api.Refusal]
-	Stacks  []string   `json:"stacks,omitempty"` // keys of all the stacks that it reports on
+	Code    NoticeCode `json:"code,omitempty"`   // needed only if the program must tell this notice from others
+	What    string     `json:"what"`             // the public code of a refusal, as in [api.Refusal]
+	Stacks  []string   `json:"stacks,omitempty"` // the keys of all the stacks that the notice reports on
 	Message string     `json:"message"`
 	Hint    string     `json:"hint"`
 	Action  Action     `json:"action,omitzero"`
 
-	Subject string `json:"subject,omitempty"` // the pattern, directory or policy that it is about
-	Summary string `json:"summary,omitempty"` // Message without the list of stacks or the command that ends it
+	Subject string `json:"subject,omitempty"` // the pattern, directory or policy that the notice is about
+	Summary string `json:"summary,omitempty"` // Message without its final list of stacks or command
 }
 
-// WithAction returns n with a next step, and with that as its hint.
+// WithAction returns the notice with an action as its next step. The action's text becomes the hint.
 func (n Notice) WithAction(a Action) Notice {
 	n.Action, n.Hint = a, a.String()
 	return n
 }
 
-// WithHint returns n with a next step that is only prose.
+// WithHint returns the notice with a hint that is only prose. It removes any action.
 func (n Notice) WithHint(hint string) Notice {
 	n.Action, n.Hint = Action{}, hint
 	return n
@@ -42,7 +42,7 @@ func (n Notice) Refusal() api.Refusal {
 	return api.Refusal{What: n.What, Message: n.Message, Hint: n.Hint}
 }
 
-// Refusals returns the public form of refusals. It is never nil, because JSON has [] for none.
+// Refusals returns the public form of refusals. The result is never nil, so that JSON shows an empty list as [].
 func Refusals(notices []Notice) []api.Refusal {
 	refusals := make([]api.Refusal, len(notices))
 	for i, n := range notices {
@@ -54,7 +54,7 @@ func Refusals(notices []Notice) []api.Refusal {
 // RefusalLink returns the address of a refusal code's entry in the manual.
 func RefusalLink(code string) string { return "docs/reference/refusals.md#" + code }
 
-// RefusalLinks returns the distinct addresses that explain refusals.
+// RefusalLinks returns the addresses of the manual's entries for these refusals, without duplicates.
 func RefusalLinks(refusals []api.Refusal) (links []string) {
 	for _, r := range refusals {
 		if link := RefusalLink(r.What); r.What != "" && !slices.Contains(links, link) {
@@ -67,7 +67,7 @@ func RefusalLinks(refusals []api.Refusal) (links []string) {
 // RefusalCode returns the most specific code of a refusal.
 func (n Notice) RefusalCode() string { return cmp.Or(string(n.Code), n.What) }
 
-// Messages returns the public form of warnings.
+// Messages returns the message of each notice. Warnings are published in this form.
 func Messages(notices []Notice) []string {
 	var messages []string
 	for _, n := range notices {
@@ -81,7 +81,8 @@ func HasNotice(notices []Notice, code NoticeCode) bool {
 	return slices.ContainsFunc(notices, func(n Notice) bool { return n.Code == code })
 }
 
-// Retract removes the notices that match, and their messages from the warnings that they are stored beside.
+// Retract removes the notices that match. Warnings are stored both as notices and as plain messages, so it also removes the
+// messages of these notices from warnings.
 func Retract(warnings []string, notices []Notice, match func(Notice) bool) (keptWarnings []string, kept []Notice) {
 	retracted := map[string]bool{}
 	for _, n := range notices {

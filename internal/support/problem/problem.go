@@ -12,21 +12,21 @@ import (
 	"github.com/assize-iac/assize/api"
 )
 
-// An Error is one problem. Its message is shown to people and must hold no
-// secret; the cause is for operators.
+// An Error is a problem with a code, a message and an optional hint. Its message is shown to users and must hold no secret;
+// the cause is for operators.
 type Error struct {
 	Code    api.Code
 	Message string
 	Hint    string // the next step for the user; may be empty
 	Cause   error  // unwrapped by errors.Is and errors.As; not shown
 
-	// Actions are the alternatives that Hint words, if it was set with [Error.WithAction].
+	// Actions are the alternative next steps that Hint describes, if the hint was set with [Error.WithAction].
 	Actions []Action
 
 	// Advice is the part of the hint that says what to change before a new plan. It names no command.
 	Advice string
 
-	// Refusal names the manual's entry for a refusal that has no [Notice]. It appears in no JSON.
+	// Refusal names the manual's entry for a refusal that has no [Notice]. It is never encoded as JSON.
 	Refusal NoticeCode
 
 	// LockHolder is the kind of principal that holds a stack's lock, if that lock causes the error.
@@ -51,7 +51,7 @@ func (e *Error) WithRefusal(code NoticeCode) *Error {
 	return e
 }
 
-// WithAction returns e with alternative next steps, and with those as its hint.
+// WithAction returns e with alternative next steps. Their text, joined by "or", becomes the hint.
 func (e *Error) WithAction(alternatives ...Action) *Error {
 	var hints []string
 	for _, a := range alternatives {
@@ -82,8 +82,8 @@ func (e *Error) Error() string { return e.Message }
 
 func (e *Error) Unwrap() error { return e.Cause }
 
-// Code returns the code of the first Error in err's tree. Any other error is internal, so that
-// unknown failures close the gate.
+// Code returns the code of the first Error in err's tree. Any other error counts as internal, so that an unknown failure
+// never lets an apply through.
 func Code(err error) api.Code {
 	var e *Error
 	if errors.As(err, &e) {
@@ -118,7 +118,7 @@ func Count(n int, one, many string) string {
 	return fmt.Sprintf("%d %s", n, many)
 }
 
-// Advice returns the first advice in err's tree.
+// Advice returns the first non-empty [Error.Advice] in err's chain of causes, or "".
 func Advice(err error) string {
 	if e, ok := errors.AsType[*Error](err); ok {
 		return cmp.Or(e.Advice, Advice(e.Cause))

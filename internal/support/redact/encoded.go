@@ -16,8 +16,8 @@ import (
 
 const alphanumeric = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789"
 
-// Encoded replaces the words of text that hold a secret in a [URL] or [Binary] encoding, as an
-// Authorization header or a connection string does. isSecret gets the decoded words.
+// Encoded replaces with marker each word of text that holds a secret in a [URL] or [Binary] encoding, as in an Authorization
+// header or a connection string. It calls isSecret with each decoded word.
 func Encoded(text, marker string, isSecret func(string) bool) string {
 	var found [][]int
 	for _, e := range encodings {
@@ -49,7 +49,8 @@ func escapedWords(text string) [][]int {
 	return escapedWord().FindAllStringIndex(text, -1)
 }
 
-// wordsOf finds the runs of an alphabet, with their padding. A regular expression is too slow for large plans.
+// wordsOf returns a function that finds the ranges of text that use only the characters of an alphabet, including any "="
+// padding. It skips ranges below the length shortest. A regular expression would be too slow for large plans.
 func wordsOf(alphabet string, shortest int) func(string) [][]int {
 	return func(text string) (words [][]int) {
 		for from := 0; from+shortest <= len(text); {
@@ -66,7 +67,7 @@ func wordsOf(alphabet string, shortest int) func(string) [][]int {
 	}
 }
 
-// wrappedWords finds base64 that continues over several lines.
+// wrappedWords returns the ranges of base64 text that continues over several lines.
 func wrappedWords(text string) (blocks [][]int) {
 	if !strings.Contains(text, "\n") || wordsOf(alphanumeric+"+/", wrapWidths[0])(text) == nil {
 		return nil
@@ -75,7 +76,8 @@ func wrappedWords(text string) (blocks [][]int) {
 	for _, word := range wordsOf(alphanumeric+"+/", 1)(text) {
 		if word[0] != next {
 			start = word[0]
-		} else if n := len(blocks); n > 1 && blocks[n-2][0] == start { // with and without the last word, which may be other text
+		} else if n := len(blocks); n > 1 && blocks[n-2][0] == start {
+			// Keep each block both with and without its last word, because that word may be unrelated text.
 			blocks[n-2][1], blocks[n-1][1] = blocks[n-1][1], word[1]
 		} else {
 			blocks = append(blocks, []int{start, word[1]})
@@ -105,8 +107,8 @@ func decodeWith(decode func(string) ([]byte, error)) func(string) []string {
 	}
 }
 
-// DecodeBase64 returns the text that all of encoded holds, which may be compressed with gzip.
-// It fails for binary data, and for more than limit bytes.
+// DecodeBase64 decodes a text that is base64 from start to end, and decompresses the result if it is gzip data. It fails for
+// binary data, and for more than limit bytes.
 func DecodeBase64(encoded string, limit int) (string, bool) {
 	return decodeText(base64.StdEncoding.DecodeString, encoded, limit)
 }

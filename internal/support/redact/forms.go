@@ -14,14 +14,14 @@ import (
 	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
-// A Kind is a group of encodings. Kinds combine as bits.
+// A Kind is a group of encodings in which a secret can appear. Kinds can be combined as bit flags.
 type Kind uint8
 
-// The kinds. A stream is searched for all of them. A plan can have too many secrets for that, so its
-// matcher lists only the Escaped forms, and finds URL and Binary ones with [Encoded].
+// These are the kinds of encodings. A stream is searched for all of them. A plan can have too many secrets for such a search,
+// so the plan's matcher lists only the Escaped forms, and finds URL and Binary forms with [Encoded].
 const (
 	Escaped  Kind = 1 << iota // plain, or with some characters escaped
-	Requoted                  // the rarer escapes, inside JSON
+	Requoted                  // rarer escapes that are quoted again inside JSON
 	URL
 	Binary
 )
@@ -31,7 +31,7 @@ var encodings = []struct {
 	kind  Kind
 	forms func(secret string) []string
 
-	words  func(text string) [][]int // the ranges that may have this encoding
+	words  func(text string) [][]int // finds the ranges of a text that may have this encoding
 	decode func(word string) []string
 }{
 	{kind: Escaped, forms: func(s string) []string { return requote(toolForms(s), 3, quotedForms) }},
@@ -47,9 +47,9 @@ var encodings = []struct {
 	{Binary, wrappedForms, wrappedWords, decodeWith(base64.RawStdEncoding.DecodeString)},
 }
 
-// Forms returns the ways in which the encodings of some kinds write s.
+// Forms returns every way in which the encodings of the given kinds can write the secret s.
 func Forms(s string, kinds Kind) (forms []string) {
-	if kinds == Escaped && strings.Trim(s, alphanumeric+" _-.,:=+") == "" { // most of a large plan's secrets
+	if kinds == Escaped && strings.Trim(s, alphanumeric+" _-.,:=+") == "" { // a shortcut for most of a large plan's secrets
 		return []string{s}
 	}
 	for _, e := range encodings {
@@ -60,7 +60,8 @@ func Forms(s string, kinds Kind) (forms []string) {
 	return distinctForms(forms)
 }
 
-// requote adds the forms quoted up to depth times, because nested JSON is common and the tools quote their output.
+// requote returns the forms, plus each form quoted again up to depth times. Nested JSON is common, and the
+// tools quote their output.
 func requote(forms []string, depth int, quote func(string) []string) []string {
 	if forms = distinctForms(forms); depth == 0 {
 		return forms
@@ -81,8 +82,8 @@ func toolForms(s string) []string {
 	return forms
 }
 
-// reportForms returns the other ways in which a scanner's report writes s, alone or in a quoted
-// string: as XML, as a GitHub workflow command, and garbled by use as a format string, as conftest does.
+// reportForms returns the additional ways in which a scanner's report can write s, alone or in a quoted string: as XML, as a
+// GitHub workflow command, or garbled because a program such as conftest used s as a format string.
 func reportForms(s string) (forms []string) {
 	for _, text := range distinctForms([]string{s, stripQuotes(strconv.Quote(s)), jsonText(s, true), jsonText(s, false)}) {
 		forms = append(forms, xmlForms(text)...)
@@ -96,10 +97,10 @@ func reportForms(s string) (forms []string) {
 // garble formats s as a Printf format without operands, which mangles its % verbs: "%d" becomes "%!d(MISSING)".
 func garble(s string) string {
 	var none []any
-	return strings.TrimSuffix(fmt.Sprintf(s, none...), "%!(NOVERB)") // the text after s completes that verb
+	return strings.TrimSuffix(fmt.Sprintf(s, none...), "%!(NOVERB)") // after a final %, the text that follows s completes the verb
 }
 
-// xmlForms returns s as XML and HTML encoders escape it, which differ in the quotes.
+// xmlForms returns s as XML and HTML encoders escape it. The encoders differ in how they write quotation marks.
 func xmlForms(s string) (forms []string) {
 	if !strings.ContainsAny(s, `&<>"'`) {
 		return nil
@@ -217,9 +218,9 @@ func urlForms(s string) []string {
 
 func hexForms(s string) []string { return []string{fmt.Sprintf("%x", s), fmt.Sprintf("%X", s)} }
 
-// base64Forms lists the base64 characters of s that do not depend on its neighbours. Three bytes
-// make four characters, so s has three alignments, and the characters at its ends are shared with
-// adjacent data. If nothing follows s, the last character is its own, and padding may follow.
+// base64Forms returns a function that lists the base64 characters of a secret which do not depend on the data around it. Three
+// bytes make four characters, so a secret has three alignments, and the characters at its ends are shared with adjacent data.
+// If nothing follows the secret, the last character belongs to it alone, and padding may follow.
 func base64Forms(enc *base64.Encoding) func(s string) []string {
 	return func(s string) (forms []string) {
 		for before := range 3 {
@@ -235,7 +236,8 @@ func base64Forms(enc *base64.Encoding) func(s string) []string {
 // wrapWidths are the line lengths of the openssl and base64 commands.
 var wrapWidths = []int{64, 76}
 
-// wrappedForms returns the lines in which those commands print a long s, without a very short last one.
+// wrappedForms returns the separate lines in which the openssl and base64 commands print a long secret. It leaves
+// out a very short last line.
 func wrappedForms(s string) (forms []string) {
 	encoded := base64.RawStdEncoding.EncodeToString([]byte(s))[:8*len(s)/6]
 	for _, width := range wrapWidths {

@@ -8,20 +8,20 @@ import (
 	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
-// A Name is a kind of name that can suggest a secret. The kinds differ in the cost of a wrong match,
-// so the less other evidence there is, the stricter the pattern.
+// A Name is a kind of name that can suggest that its value is a secret. Each kind has its own pattern, because a wrong match
+// costs more in some places. The less other evidence there is, the stricter the pattern.
 type Name uint8
 
 // The kinds of name.
 const (
-	Setting        Name = iota // of an environment variable, an option or a backend setting
-	Member                     // in or beside a sensitive value; a match is never taken for a coincidence
-	Group                      // of an object whose members are all secrets, unlike one called "credentials"
-	Attribute                  // without a mark in a plan: not kms_key_arn or secret_name
-	StateAttribute             // older tools do not record the marks of a provider's schema
-	Output                     // whose declaration and value are both unreadable
-	FormerOutput               // of an unreadable module, which a unit has stopped using
-	Line                       // of a decoded script; a match is not shown as context
+	Setting        Name = iota // the name of an environment variable, an option or a backend setting
+	Member                     // a name in or beside a sensitive value; a match is never dismissed as a coincidence
+	Group                      // the name of an object whose members are all secrets, unlike an object called "credentials"
+	Attribute                  // an attribute that a plan does not mark as sensitive; kms_key_arn and secret_name do not match
+	StateAttribute             // an attribute in a state, where older tools do not record what a provider's schema marks
+	Output                     // an output whose declaration and value are both unreadable
+	FormerOutput               // an output of an unreadable module, which a Terragrunt unit has stopped using
+	Line                       // a line of a decoded script; a matching line is not shown as context in a diff
 )
 
 var secretNames = [...]func() *regexp.Regexp{
@@ -39,7 +39,8 @@ var secretNames = [...]func() *regexp.Regexp{
 	Line:         lazy.Regexp(`(?i)pass|pwd|secret|token|key|auth|login|credential`),
 }
 
-// attributeStems rule out most of a large plan's names, because the pattern of an [Attribute] is slow.
+// attributeStems are words of which every secret [Attribute] name contains at least one. Checking them first rules out most of
+// a large plan's names, for which the full pattern would be slow.
 var attributeStems = []string{"pw", "pass", "dsn", "auth", "secret", "token", "credential", "kubeconfig", "key", "string"}
 
 // IsSecret reports whether a name of this kind suggests that its value is a secret.

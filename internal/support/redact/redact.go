@@ -1,6 +1,6 @@
-// Package redact removes known secrets from a stream, in common encodings and across
-// write boundaries. A Writer holds back only bytes that could begin a secret.
-// It also has the tables of encodings and of secret-like names. A run gets its sets from a secret.Catalog.
+// Package redact removes known secrets from a stream, in common encodings and across write boundaries. A Writer holds back
+// only bytes that could begin a secret. The package also has the tables of encodings and of secret-like names. A run gets its
+// sets of secrets from a secret.Catalog.
 package redact
 
 import (
@@ -18,14 +18,14 @@ const secretMin = 4
 // use.
 type Set struct {
 	tree tree
-	mask string // "" if every candidate mask could form a secret
+	mask string // the text that replaces a secret; "" if every candidate could itself form part of a secret
 }
 
 // New returns the set of these secrets. It ignores true, false, null and secrets of fewer than four
 // bytes after trimming, which occur everywhere and reveal nothing.
 //
-// A secret is left alone inside one of the names, such as the address of a resource: masking it
-// there would garble the name and reveal the secret.
+// A secret is not masked where it occurs inside one of the names, such as the address of a resource. A mask in a well-known
+// name would garble the name and reveal the secret.
 func New(secrets []string, names ...string) *Set {
 	var parts, all []string
 	for _, s := range secrets {
@@ -49,8 +49,8 @@ func New(secrets []string, names ...string) *Set {
 // setting matches a line of HCL or JSON that gives one key a simple value.
 var setting = lazy.Regexp(`^\s*"?[\w.-]+"?\s*[=:]\s*"?([^"\\]*?)"?,?\s*$`)
 
-// Except returns the secrets without the public ones. Of a secret with several lines, each
-// of which is looked for, it also omits the lines that only assign a public value.
+// Except returns the secrets for which public is false. Each line of a multi-line secret is searched for separately, so Except
+// also omits the lines that only assign a public value.
 func Except(secrets []string, public func(string) bool) (hidden []string) {
 	for _, s := range secrets {
 		lines := slices.Collect(strings.Lines(s))
@@ -86,8 +86,8 @@ func (s *Set) Text(text string) string {
 // Empty reports whether the set has no secrets. A nil set is empty.
 func (s *Set) Empty() bool { return s == nil || len(s.tree.nodes) == 1 }
 
-// secretParts returns the strings to redact for a secret: all of it and each line, because the tools
-// indent and frame multi-line values.
+// secretParts returns the strings to redact for a secret: the whole secret, and each of its lines. The tools indent and frame
+// multi-line values, so the whole secret may not appear in one piece.
 func secretParts(s string) []string {
 	candidates := []string{s, strings.TrimSpace(s)}
 	for line := range strings.Lines(s) {
@@ -102,8 +102,9 @@ func Ignores(secret string) bool {
 	return len(bare) < secretMin || slices.Contains([]string{"true", "false", "null"}, strings.ToLower(bare))
 }
 
-// Marker returns the first mask that cannot form a secret with its surrounding text, or "".
-// Short forms match only as whole words, which no mask is.
+// Marker returns the first replacement text, such as "(sensitive)", that cannot combine with its surroundings to spell one of
+// the forms of a secret. It returns "" if no candidate is safe. It ignores short forms, because they match only as whole
+// words, and no candidate is a single word.
 func Marker(forms []string) string {
 	for _, mask := range []string{"(sensitive)", "[redacted]", "***", "«secret»"} {
 		if !slices.ContainsFunc(forms, func(form string) bool { return len(form) >= secretMin && overlapsMask(form, mask) }) {

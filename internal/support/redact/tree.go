@@ -4,25 +4,26 @@ package redact
 // libraries need the whole text at once, or do not report how much may still become a match, which
 // streaming requires.
 type tree struct {
-	nodes []node       // the root is the first
-	rows  [][256]int32 // where to go from a node with many children, and from the root
+	nodes []node       // the first node is the root
+	rows  [][256]int32 // for the root and for nodes with many children: the next node, by input byte
 }
 
-// A node is a prefix of some form.
+// A node of the search tree stands for a prefix of some encoded secret or name.
 type node struct {
-	child, sibling int32 // 0 for none
-	fail           int32 // the longest other node that this one ends with
-	depth          int32 // its length
-	match          int32 // the length of the longest form that it ends with; 0 for none
-	name           int32 // likewise, of the longest name
-	row            int32 // in rows; -1 for none
-	letter         byte  // its last
+	child, sibling int32 // the indexes of the first child and of the next sibling; 0 for none
+	fail           int32 // the node of the longest proper suffix of this prefix that is in the tree
+	depth          int32 // the length of this prefix
+	match          int32 // the length of the longest encoded secret that this prefix ends with; 0 for none
+	name           int32 // the length of the longest name that this prefix ends with; 0 for none
+	row            int32 // the index of the node's table in tree.rows; -1 for none
+	letter         byte  // the last byte of this prefix
 }
 
-// rowChildrenMin is the minimum number of children for which a node gets a row.
+// rowChildrenMin is the number of children from which a node gets a lookup table with an entry for every byte.
 const rowChildrenMin = 8
 
-// buildTree makes the tree of the forms and names, none of which is empty.
+// buildTree builds the search tree for the encoded forms of secrets, and for the names that must stay readable. No
+// form or name may be empty.
 func buildTree(forms, names []string) tree {
 	t := tree{nodes: []node{{row: -1}}}
 	for _, form := range forms {
@@ -82,7 +83,8 @@ func (t *tree) linkFallbacks() {
 	}
 }
 
-// buildRow builds a node's row if it needs one. Its fallback nodes must already have been processed.
+// buildRow gives a node a lookup table if it is the root or has many children. The node's fallback nodes must
+// already have been processed.
 func (t *tree) buildRow(at int32) {
 	children := 0
 	for c := t.nodes[at].child; c != 0; c = t.nodes[c].sibling {
@@ -103,8 +105,8 @@ func (t *tree) buildRow(at int32) {
 	t.rows = append(t.rows, row)
 }
 
-// nextNode advances from the longest form prefix that ends the text to the one after another byte. Over
-// a whole text it iterates at most twice per byte.
+// nextNode returns the node that the search reaches when it reads one more byte at the node at. Over a whole text, its loop
+// runs at most twice per byte.
 func (t *tree) nextNode(at int32, letter byte) int32 {
 	for {
 		n := &t.nodes[at]

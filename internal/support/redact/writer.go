@@ -13,23 +13,23 @@ const pieceMax = 32 << 10
 type Writer struct {
 	set    *Set
 	to     io.Writer
-	at     int32  // the longest form prefix that ends the stream
+	at     int32  // the tree node of the longest prefix of a secret with which the stream ends so far
 	held   []byte // bytes that may still become part of a secret
-	found  []span // secrets in held, in order; they do not overlap
+	found  []span // the ranges of the secrets in held, in order; they do not overlap
 	out    []byte // output buffer, reused
-	closed error  // why further writes fail
-	silent bool   // a secret was found for which no mask is safe
+	closed error  // the error that further writes return
+	silent bool   // a secret was found for which no mask is safe, so nothing more is written
 }
 
-// A span is the range in held of one secret, or of several that overlap. One that begins before
-// held is already masked.
+// A span is the range of one secret, or of several overlapping secrets, in a Writer's held bytes. If a span starts at a
+// negative offset, its mask has already been written.
 type span struct{ from, to int }
 
 // Writer returns a writer to w. Close must be called to flush held bytes.
 func (s *Set) Writer(w io.Writer) *Writer { return &Writer{set: s, to: w} }
 
-// Write consumes p and writes the bytes that can be decided. Errors come from the underlying writer
-// and are permanent.
+// Write consumes p, and forwards all bytes that can no longer become part of a secret. Errors come from the underlying
+// writer and are permanent.
 func (w *Writer) Write(p []byte) (int, error) {
 	for rest := p; len(rest) > 0 && w.closed == nil; {
 		n := min(len(rest), pieceMax)
@@ -57,7 +57,7 @@ func (w *Writer) Close() error {
 	return err
 }
 
-// searchChunk holds a piece of the stream and finds the secrets that end in it.
+// searchChunk adds a piece of the stream to the held bytes, and finds the secrets that end in that piece.
 func (w *Writer) searchChunk(piece []byte) {
 	start := len(w.held)
 	w.held = append(w.held, piece...)
@@ -72,15 +72,16 @@ func (w *Writer) searchChunk(piece []byte) {
 	}
 }
 
-// dropMatchesInName forgets the secrets that lie wholly inside a name, which has just ended.
+// dropMatchesInName forgets the matches that lie wholly inside a name that must stay readable. The name starts at the offset
+// from, and ends at the current byte.
 func (w *Writer) dropMatchesInName(from int) {
 	for len(w.found) > 0 && w.found[len(w.found)-1].from >= from {
 		w.found = w.found[:len(w.found)-1]
 	}
 }
 
-// addMatch adds a secret that ends after all others. Overlapping secrets are merged, since a fragment
-// next to a mask would leak.
+// addMatch records a secret that ends after all earlier matches. It merges overlapping secrets, because a fragment of one
+// secret beside the mask of another would leak.
 func (w *Writer) addMatch(s span) {
 	n := len(w.found)
 	for ; n > 0 && w.found[n-1].to > s.from; n-- {
@@ -89,7 +90,8 @@ func (w *Writer) addMatch(s span) {
 	w.found = append(w.found[:n], s)
 }
 
-// releaseBytes writes the first n held bytes, in which no future secret can begin.
+// releaseBytes writes the first n held bytes, with their secrets masked. The caller ensures that no later match
+// can begin in those bytes.
 func (w *Writer) releaseBytes(n int) error {
 	w.out = w.out[:0]
 	shown, done := 0, 0
@@ -104,7 +106,7 @@ func (w *Writer) releaseBytes(n int) error {
 		}
 		shown = min(s.to, n)
 		if s.to > n {
-			break // more of it is to come
+			break // the rest of this secret is still held
 		}
 		done++
 	}

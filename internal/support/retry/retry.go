@@ -11,11 +11,11 @@ import (
 // A Schedule is a series of pauses, each twice as long as the one before.
 type Schedule struct {
 	First, Longest time.Duration
-	Tries          uint // 0 means until the context ends
+	Tries          uint // the maximum number of tries; 0 means until the context ends
 }
 
-// Run calls try until it succeeds, its error is not temporary, the tries are used up or ctx ends.
-// It returns the last error of try, which says more than the context's.
+// Run calls try until it succeeds, its error is not temporary, the tries are used up or ctx ends. It returns the last error of
+// try, which is more informative than the context's error.
 func (s Schedule) Run(ctx context.Context, try func() (temporary bool, err error)) (last error) {
 	operation := func() (struct{}, error) {
 		var temporary bool

@@ -24,9 +24,8 @@ type Location struct {
 	Endpoint string // URL of a server that is not Amazon's; may be empty
 }
 
-// Open opens the bucket, for artifact.New. It sends no request. The server must support
-// If-None-Match on writes, or two writers of the same bytes may both believe that they were first
-// (docs/operations/artifacts.md#s3-requirements).
+// Open opens the bucket, for artifact.New. It sends no request. The S3 server must support If-None-Match on writes, or two
+// writers of the same bytes may both believe that they were first (docs/operations/artifacts.md#s3-requirements).
 func Open(ctx context.Context, p Location) (*blob.Bucket, error) {
 	if p.Bucket == "" {
 		return nil, problem.New(api.Invalid, "invalid S3 location: the bucket name is missing")
@@ -41,14 +40,14 @@ func Open(ctx context.Context, p Location) (*blob.Bucket, error) {
 	}
 	client := s3.NewFromConfig(cfg, func(o *s3.Options) {
 		o.DisableLogOutputChecksumValidationSkipped = true // package artifact does stronger checks
-		// S3 asks clients to retry these 409s of concurrent writes, but the SDK does not.
+		// S3 asks clients to retry these 409 responses to concurrent writes, but the SDK does not do so by default.
 		o.Retryer = retry.AddWithErrorCodes(o.Retryer, "ConditionalRequestConflict", "OperationAborted")
 		if p.Endpoint != "" {
 			o.BaseEndpoint = aws.String(p.Endpoint)
-			o.UsePathStyle = true // a server in one's own house has no name for each bucket
+			o.UsePathStyle = true // a self-hosted server usually has no DNS name for each bucket
 		}
 	})
-	// The uploader does not inherit this setting from the client.
+	// The uploader does not inherit RequestChecksumCalculation from the client.
 	bucket, err := s3blob.OpenBucket(ctx, client, p.Bucket, &s3blob.Options{RequestChecksumCalculation: cfg.RequestChecksumCalculation})
 	if err != nil {
 		return nil, problem.New(api.Invalid, "the bucket %s cannot be used: %w", p.Bucket, err)

@@ -13,24 +13,24 @@ import (
 // that they can be reported, and numbers are text.
 type Node struct {
 	Kind    Kind
-	Text    string // of a string; of a number as it is written
-	Truth   bool   // of a boolean
+	Text    string // the value of a string, or a number as it is written
+	Truth   bool   // the value of a boolean
 	Items   []Node
 	Members []Member // in the order of the file, duplicates included
-	Line    int      // from 1
-	Column  int      // from 1, in characters
+	Line    int      // counted from 1
+	Column  int      // counted from 1, in characters
 }
 
 // A Member is one field of an object.
 type Member struct {
-	Key   Node // a string
+	Key   Node // always a string node
 	Value Node
 }
 
 // A Kind is one of the six JSON types.
 type Kind int
 
-// The zero Kind is Null.
+// These kinds are the JSON types. The zero Kind is Null.
 const (
 	Null Kind = iota
 	Boolean
@@ -54,10 +54,9 @@ type parseError struct {
 
 func (e *parseError) Error() string { return e.message }
 
-// readJSON reads a file that holds one JSON value. JSON is not read as YAML, though it is nearly a
-// subset: YAML would accept comments and unquoted text in a .json file, and refuses surrogate
-// pairs, which is how many tools write emoji. The standard decoder reports where each token ends,
-// which is all that positions need.
+// readJSON reads a file that holds one JSON value. It does not use the YAML parser, although JSON is nearly a subset of YAML:
+// that parser would accept comments and unquoted text in a .json file, and refuses the surrogate pairs with which many tools
+// write emoji. The standard decoder reports where each token ends, which is enough to compute positions.
 func readJSON(src []byte) (Node, error) {
 	var probe json.RawMessage
 	if err := json.Unmarshal(src, &probe); err != nil {
@@ -83,7 +82,7 @@ func notJSON(src []byte, err error) error {
 type jsonReader struct {
 	src          []byte
 	dec          *json.Decoder
-	offset       int // of line and column, which only ever move forward
+	offset       int // the byte offset to which line and column refer; it only moves forward
 	line, column int
 }
 
@@ -134,8 +133,8 @@ func advancePosition(line, column int, src []byte) (int, int) {
 	return line, column + utf8.RuneCount(src)
 }
 
-// checkEncoding reports why src is not readable text. Decoders would replace a broken
-// character, in a value that then never matches.
+// checkEncoding returns an error if src is empty or is not UTF-8. A decoder would silently replace a broken character, and a
+// value with the replacement would then never match.
 func checkEncoding(src []byte) error {
 	if !utf8.Valid(src) {
 		at := bytes.IndexFunc(src, func(r rune) bool { return r == utf8.RuneError })

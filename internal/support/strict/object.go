@@ -6,14 +6,14 @@ import (
 	"strings"
 )
 
-// An ObjectReader reads the fields of one object. It continues after an error, so that one run
-// reports all of them. If there are diagnostics, the caller must discard the values read.
+// An ObjectReader reads the fields of one object. It continues after an error, so that one run reports all errors. If there
+// are diagnostics, the caller must discard the values read.
 type ObjectReader struct {
 	*Diagnostics
 	File   string
-	Called string          // the object's name in diagnostics: rule "x"; "" for a whole file
-	Start  Node            // the object, for reporting missing fields
-	Got    map[string]Node // its fields, filled in by Fields
+	Called string          // the object's name in diagnostics, such as rule "x"; "" for a whole file
+	Start  Node            // the object itself; a missing field is reported at its position
+	Got    map[string]Node // the object's fields by name, once Fields has been called
 }
 
 // Fault reports an error at a value of the object.
@@ -48,7 +48,7 @@ func (r *ObjectReader) Fields(known []string) {
 	}
 }
 
-// Need returns a required field; hint describes its purpose.
+// Need returns a required field, or reports an error if it is missing. hint describes the field's purpose in that error.
 func (r *ObjectReader) Need(name, hint string) (Node, bool) {
 	v, ok := r.Got[name]
 	if !ok {
@@ -69,7 +69,7 @@ func (r *ObjectReader) Prose(v Node, name string) string {
 	return ""
 }
 
-// Word reads one of words, or reports an error and returns "".
+// Word reads a string that must be one of words. For any other value, it reports an error and returns "".
 func (r *ObjectReader) Word(v Node, name string, words []string) string {
 	w := r.Prose(v, name)
 	if w != "" && !slices.Contains(words, w) {

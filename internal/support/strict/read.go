@@ -31,7 +31,7 @@ type Fault struct {
 	Text         string
 }
 
-// Faults are the cause of the error that [Diagnostics.Err] returns.
+// Faults lists errors in files. It is the cause of the error that [Diagnostics.Err] returns.
 type Faults []Fault
 
 // Error returns a line for each fault.
@@ -51,7 +51,7 @@ func (c *Diagnostics) Add(file string, line, column int, format string, args ...
 // Len returns the number of diagnostics so far.
 func (c *Diagnostics) Len() int { return len(c.all) }
 
-// Sort sorts the diagnostics starting at from, which all concern one file, by position.
+// Sort sorts by position the diagnostics whose index is from or higher. They must all concern one file.
 func (c *Diagnostics) Sort(from int) {
 	slices.SortStableFunc(c.all[from:], func(a, b Fault) int {
 		return cmp.Or(cmp.Compare(a.Line, b.Line), cmp.Compare(a.Column, b.Column))
@@ -113,8 +113,9 @@ func readNode(name string, src []byte) (Node, error) {
 	return reader(src)
 }
 
-// Items returns a file's list: the root itself or the named member, next to which other ignored
-// fields may appear. If there is no list, it records an error and ok is false.
+// Items returns the list that a file holds. The list is either the root itself, or the member of the root object with
+// the given name. That object may also have the fields in beside, which are ignored. If there is no list, Items
+// records an error and ok is false.
 func (c *Diagnostics) Items(file string, root Node, name string, beside ...string) (n Node, ok bool) {
 	form := fmt.Sprintf("a file of %[1]s is a list of %[1]s, or an object with %[1]q", name)
 	if root.Kind == Object {
@@ -142,7 +143,8 @@ func (c *Diagnostics) Items(file string, root Node, name string, beside ...strin
 	return root, true
 }
 
-// Near returns the end of a message that suggests the [Nearest] word, or "".
+// Near returns a suffix for an error message, such as ` (did you mean "x"?)`, with the [Nearest] word. It
+// returns "" if no word is close.
 func Near(word string, words []string) string {
 	if meant := Nearest(word, words); meant != "" {
 		return fmt.Sprintf(" (did you mean %q?)", meant)
@@ -150,13 +152,14 @@ func Near(word string, words []string) string {
 	return ""
 }
 
-// Nearest returns the word that was probably meant, or "". It allows two wrong letters, fewer in
-// a short word.
+// Nearest returns the element of words that a misspelt word probably means, or "". It allows two wrong letters,
+// and fewer in a short word.
 func Nearest(word string, words []string) string {
 	best, distance := "", 3
 	for _, w := range words {
 		d := levenshtein.ComputeDistance(strings.ToLower(word), strings.ToLower(w))
-		omitted := best != "" && d == distance && d == len(w)-len(word) && len(w) > len(best) // le means lte, not ne
+		// On a tie, prefer the word from which letters were only omitted: "le" means "lte", not "ne".
+		omitted := best != "" && d == distance && d == len(w)-len(word) && len(w) > len(best)
 		if (d < distance || omitted) && d < len(w) {
 			best, distance = w, d
 		}
@@ -167,8 +170,8 @@ func Nearest(word string, words []string) string {
 // shownMax limits the text that a message quotes, since a value may hold a whole file.
 const shownMax = 500
 
-// Cut shortens text for a message. The text must contain no secret, since a partial secret could
-// not be redacted.
+// Cut shortens text for a message. The text must contain no secret, because a secret that is cut in two
+// could no longer be redacted.
 func Cut(s string) string {
 	if len(s) <= shownMax {
 		return s

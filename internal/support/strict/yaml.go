@@ -12,9 +12,9 @@ import (
 	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
-// readYAML reads a file that holds one YAML document. The library only parses: plain scalars are
-// resolved here, by the core schema of YAML 1.2, where yes and no are strings, and from the text as
-// it is written, because the library would round 9007199254740993 and reads 0777 as octal.
+// readYAML reads a file that holds one YAML document. The library only parses the syntax, because it would round
+// 9007199254740993 and read 0777 as octal. This package resolves plain scalars from their written text, by the core schema of
+// YAML 1.2, in which yes and no are strings.
 func readYAML(src []byte) (Node, error) {
 	dec := yaml.NewDecoder(bytes.NewReader(src))
 	var first, second yaml.Node
@@ -34,8 +34,8 @@ func readYAML(src []byte) (Node, error) {
 	return c.convertNode(first.Content[0])
 }
 
-// notYAML extracts the line number from the text of a YAML error. The library has no field for it and
-// reports no column.
+// notYAML converts an error of the YAML library to a parseError. It takes the line number from the error's text, because the
+// library has no field for the line and reports no column.
 func notYAML(err error) error {
 	line, message := 1, strings.TrimPrefix(err.Error(), "yaml: ")
 	if n, _ := fmt.Sscanf(message, "line %d:", &line); n == 1 {
@@ -56,8 +56,8 @@ const (
 
 // A converter turns a YAML tree into nodes, expanding aliases and merge keys.
 type converter struct {
-	open          map[*yaml.Node]bool // anchors being expanded
-	values, bytes int                 // produced by aliases so far
+	open          map[*yaml.Node]bool // the anchors that are being expanded, to detect cycles
+	values, bytes int                 // the number and size of the values that aliases have produced so far
 }
 
 func (c *converter) convertNode(y *yaml.Node) (Node, error) {
@@ -130,8 +130,8 @@ func (c *converter) convertMapping(y *yaml.Node) (Node, error) {
 	return mergeMembers(n, merged)
 }
 
-// mergeMembers adds the members that n lacks; earlier sources win. A key that one source
-// repeats stays repeated, so that the loader reports it.
+// mergeMembers implements YAML's merge key: it adds the members of sources that the object n lacks, and earlier sources win. A
+// key that one source repeats stays repeated, so that the loader reports it.
 func mergeMembers(n Node, sources []Node) (Node, error) {
 	taken, indexed := map[string]bool{}, 0
 	for _, source := range sources {
@@ -150,9 +150,8 @@ func mergeMembers(n Node, sources []Node) (Node, error) {
 	return n, nil
 }
 
-// The shapes of plain scalars. A number has JSON syntax. A lookalike is any other text that the
-// core schema or YAML 1.1 reads as a number, not always the same one: 0777 is 777 to the former and
-// 511 to the latter.
+// These patterns classify plain YAML scalars. A number has JSON syntax. A lookalike is any other text that the core schema of
+// YAML 1.2 or YAML 1.1 reads as a number, and the two may disagree: 0777 is 777 in YAML 1.2, and 511 in YAML 1.1.
 var (
 	jsonNumber = lazy.Regexp(`^-?(0|[1-9][0-9]*)(\.[0-9]+)?([eE][-+]?[0-9]+)?$`)
 	lookalike  = lazy.Regexp(`^[-+]?(\.?[0-9][0-9_]*(\.[0-9_]*)?([eE][-+]?[0-9]+)?|0o[0-7_]+|0x[0-9a-fA-F_]+|0b[01_]+|\.(inf|Inf|INF))$|^\.(nan|NaN|NAN)$`)

@@ -15,10 +15,10 @@ type Limits struct {
 	Bytes   int64
 }
 
-// headerAllowance is the average size of an entry's headers and padding that is accepted.
+// headerAllowance is the number of bytes that an archive may spend on each entry's headers and padding, on average.
 const headerAllowance = 8 << 10
 
-// An Error is a fault of the archive or its reader, as opposed to one from a [Visitor].
+// An Error reports a fault of the archive or of its reader, as opposed to an error that a [Visitor] returns.
 type Error struct{ error }
 
 func (e Error) Unwrap() error { return e.error }
@@ -35,7 +35,7 @@ func (l Limits) WalkGzip(r io.Reader, visit Visitor) error {
 	return l.Walk(plain, visit)
 }
 
-// Walk visits the entries of a tar. It reads r to its end, where a decompressor verifies its checksum.
+// Walk visits the entries of a tar archive. It reads r to its end, because a decompressor verifies its checksum only there.
 func (l Limits) Walk(r io.Reader, visit Visitor) error {
 	stream := &io.LimitedReader{R: r, N: l.Bytes + int64(l.Entries+1)*headerAllowance}
 	entries, left := tar.NewReader(stream), l.Bytes
@@ -47,7 +47,7 @@ func (l Limits) Walk(r io.Reader, visit Visitor) error {
 			}
 		}
 		switch {
-		case stream.N == 0 || err == nil && (n == l.Entries || h.Size > left): // a sparse file is larger than its entry
+		case stream.N == 0 || err == nil && (n == l.Entries || h.Size > left): // a sparse file can exceed its stored size
 			return Error{fmt.Errorf("it exceeds the limit of %d entries or %d MiB unpacked", l.Entries, l.Bytes>>20)}
 		case err != nil:
 			return Error{fmt.Errorf("it is truncated or damaged: %w", err)}

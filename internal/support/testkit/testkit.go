@@ -38,8 +38,8 @@ func CheckGolden[Text string | []byte](t testing.TB, file string, got Text) {
 	}
 }
 
-// WaitFor calls check until it reports done. After the time limit, it ends the test with the last value of check.
-// The pauses grow, because a check takes CPU from the work that it waits for.
+// WaitFor calls check until it reports done. After the time limit, it fails the test and prints the last value of check. The
+// pauses between calls grow, because each check takes CPU from the work that the test waits for.
 func WaitFor(t testing.TB, what string, limit time.Duration, check func() (got any, done bool)) {
 	t.Helper()
 	deadline := time.Now().Add(limit)

@@ -10,8 +10,8 @@ import (
 	"unicode/utf8"
 )
 
-// ToUTF8 removes a byte-order mark and converts the UTF-16 that one announces.
-// Other text is returned as it is, without a copy.
+// ToUTF8 removes a byte-order mark, and converts the text to UTF-8 if the mark announces UTF-16. Other text is
+// returned as it is, without a copy.
 func ToUTF8(src []byte) ([]byte, error) {
 	switch {
 	case bytes.HasPrefix(src, []byte("\xff\xfe")):
@@ -22,8 +22,8 @@ func ToUTF8(src []byte) ([]byte, error) {
 	return bytes.TrimPrefix(src, []byte("\ufeff")), nil
 }
 
-// decodeUTF16 rejects malformed input. Library decoders substitute U+FFFD, which
-// would silently change a value that a policy compares.
+// decodeUTF16 converts UTF-16 to UTF-8, and rejects malformed input. Library decoders substitute U+FFFD instead, which would
+// silently change a value that a policy compares.
 func decodeUTF16(src []byte, order binary.ByteOrder) ([]byte, error) {
 	if len(src)%2 != 0 {
 		return nil, fmt.Errorf("truncated UTF-16 at offset %d", len(src)-1)

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// sharedCaches are the parts of Assize's cache that depend only on a program's bytes. Filling them takes
-// longer than a small plan, because the whole program is hashed.
+// sharedCaches are the directories of Assize's cache that tests can share, because their content depends only on a program's
+// bytes. Filling them takes longer than a small plan, because the whole program is hashed.
 var sharedCaches = []string{"digests", "versions"}
 
 // Caches creates cache directories that share the digests and versions of programs, and nothing else.
@@ -16,7 +16,7 @@ type Caches struct{ root string }
 // NewCaches returns caches that are removed when a test and its subtests end.
 func NewCaches(t testing.TB) Caches { return Caches{root: t.TempDir()} }
 
-// Add returns a new directory for XDG_CACHE_HOME.
+// Add creates a cache directory, and returns its path for use as XDG_CACHE_HOME.
 func (c Caches) Add() (string, error) {
 	dir, err := os.MkdirTemp(c.root, "cache")
 	if err != nil {

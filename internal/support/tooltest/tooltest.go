@@ -19,7 +19,8 @@ func Require(t testing.TB, resource string) {
 	}
 }
 
-// Dir returns the directory of the tools: the one from tools/set, or else the checkout's .bin.
+// Dir returns the directory of the pinned tools: the directory in TOOL_SET, which tools/set prepares, or
+// else the checkout's .bin.
 func Dir() (string, error) {
 	if dir := os.Getenv("TOOL_SET"); dir != "" {
 		return dir, nil
@@ -58,8 +59,9 @@ func Path(t testing.TB, name string) string {
 	return path
 }
 
-// LeaveCheckout changes the directory for the rest of a package whose tests read no file of the checkout.
-// go test takes the names that are opened in an [os.Root] for such files, and would tie its cached result to the checkout.
+// LeaveCheckout changes to the tools' directory for the remaining tests of a package, which must read no file of the checkout.
+// go test mistakes the names that a test opens in an [os.Root] for files in the working directory, and would otherwise tie its
+// cached result to the checkout.
 func LeaveCheckout(t testing.TB) {
 	t.Helper()
 	if err := os.Chdir(Path(t, ".")); err != nil {
@@ -67,8 +69,8 @@ func LeaveCheckout(t testing.TB) {
 	}
 }
 
-// Forbid returns a directory to put first in PATH. The test fails if it runs a tool from there,
-// even if it ignores the tool's exit code. user names the part of the test that gets the directory.
+// Forbid returns a directory of fake tools to put first in PATH. The test fails if it runs any of these tools, even if it
+// ignores the tool's exit code. user names the part of the test that gets the directory, for the error message.
 func Forbid(t testing.TB, user string) string {
 	t.Helper()
 	dir := t.TempDir()

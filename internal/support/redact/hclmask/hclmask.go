@@ -10,11 +10,11 @@ import (
 	"github.com/zclconf/go-cty/cty"
 )
 
-// maskedValue replaces non-string values. The tools write the same for the values that they hide.
+// maskedValue replaces a masked value that is not a string. The tools write the same text for the values that they hide.
 const maskedValue = "null /* sensitive */"
 
-// Apply passes the strings, numbers, object keys and comments of source through mask.
-// Block labels and attribute names stay. Source that is not valid HCL is masked as text.
+// Apply passes the strings, numbers, object keys and comments of source through mask. It keeps block labels and attribute
+// names. Source that is not valid HCL is masked as plain text.
 func Apply(source string, mask func(string) string) string {
 	file, diags := hclsyntax.ParseConfig([]byte(source), "", hcl.InitialPos)
 	if diags.HasErrors() {
