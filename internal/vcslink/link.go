@@ -18,38 +18,38 @@ import (
 // A Kind is the type of thing that follows a repository.
 type Kind string
 
-// The kinds.
+// These are the kinds of things that can follow a repository.
 const (
 	Stack     Kind = "stack"
 	PolicySet Kind = "policy-set"
 	Module    Kind = "module"
 )
 
-// A Link says which part of a repository is tracked.
+// A Link says which branch, tags and directory of a repository a stack, policy set or module follows.
 type Link struct {
 	Repository string `json:"repository"`       // owner/name
 	Branch     string `json:"branch,omitempty"` // "" is the default branch
-	Directory  string `json:"directory"`        // from [CleanPath]
+	Directory  string `json:"directory"`        // relative to the repository's root, as [CleanPath] returns it
 
 	Patterns  []string `json:"patterns,omitempty"`
 	Prefixes  []string `json:"prefixes,omitempty"`
-	Always    bool     `json:"always,omitempty"`     // every change counts
-	TagsRegex string   `json:"tags_regex,omitempty"` // of a stack that runs on tags instead of pushes
-	TagPrefix string   `json:"tag_prefix,omitempty"` // precedes the version in a module's tags
+	Always    bool     `json:"always,omitempty"`     // a change to any file triggers a run
+	TagsRegex string   `json:"tags_regex,omitempty"` // if set, a stack runs on matching tags instead of pushes
+	TagPrefix string   `json:"tag_prefix,omitempty"` // the text before the version in a module's tags
 
 	SkipSubmodules bool `json:"skip_submodules,omitempty"`
 }
 
 // Limits of a [Link].
 const (
-	textMax     = 255 // bytes
+	textMax     = 255 // bytes in one setting
 	triggersMax = 200
 )
 
-// CleanPath returns a path relative to the repository's root, which is ".".
+// CleanPath returns a clean path relative to the repository's root. The root itself is ".".
 func CleanPath(name string) string { return path.Clean(strings.TrimLeft(name, "/")) }
 
-// Validate rejects a link that could never take effect for a kind.
+// Validate rejects a link that could never take effect for a stack, policy set or module of the given kind.
 func (l Link) Validate(kind Kind) error {
 	invalid := func(format string, args ...any) *problem.Error { return problem.New(api.Invalid, format, args...) }
 	for _, text := range slices.Concat([]string{l.Repository, l.Branch, l.Directory, l.TagsRegex, l.TagPrefix}, l.Patterns, l.Prefixes) {
@@ -91,21 +91,21 @@ func (l Link) SameBranch(other Link) bool {
 	return strings.EqualFold(l.Repository, other.Repository) && l.Branch == other.Branch
 }
 
-// SameSource reports whether both links read the same files, whatever triggers that.
+// SameSource reports whether both links read the same files. It ignores their trigger patterns and prefixes.
 func (l Link) SameSource(other Link) bool {
 	return l.SameBranch(other) && l.Directory == other.Directory && l.TagsRegex == other.TagsRegex && l.TagPrefix == other.TagPrefix &&
 		l.SkipSubmodules == other.SkipSubmodules
 }
 
-// Triggers reports whether a change to the paths concerns the link. Patterns replace a
-// stack's working directory, whereas prefixes add to it.
+// Triggers reports whether a commit that changes these paths must start a run or publish a version. For a stack, trigger
+// patterns replace the working directory as the condition, whereas trigger prefixes add to it.
 func (l Link) Triggers(kind Kind, changed []string) bool {
 	return l.Always || slices.ContainsFunc(changed, func(name string) bool {
 		matches := slices.ContainsFunc(l.Patterns, func(pattern string) bool { return matchPattern(pattern, name) })
 		if matches || kind == Stack && len(l.Patterns) > 0 {
 			return matches
 		}
-		// The directory can also be inside a changed submodule.
+		// A changed path can also be a submodule that contains the link's directory.
 		return containsPath(l.Directory, name) || containsPath(name, l.Directory) ||
 			slices.ContainsFunc(l.Prefixes, func(prefix string) bool { return strings.HasPrefix(name, trimRoot(prefix)) })
 	})
@@ -122,28 +122,29 @@ func matchPattern(pattern, name string) bool {
 	return doublestar.MatchUnvalidated(trimRoot(pattern), name)
 }
 
-// Progress is how far the server has followed a [Link].
+// Progress records how far the server has followed the repository of a [Link].
 type Progress struct {
-	Commit  string      `json:"commit,omitempty"`  // the last one seen; "" before the first
+	Commit  string      `json:"commit,omitempty"`  // the last commit seen; "" before the first
 	Stored  string      `json:"stored,omitempty"`  // the commit of the newest configuration or version
-	Tags    []string    `json:"tags,omitempty"`    // matching ones that have been handled
-	Pending *PendingRun `json:"pending,omitempty"` // of a stack
+	Tags    []string    `json:"tags,omitempty"`    // the matching tags that have been handled
+	Pending *PendingRun `json:"pending,omitempty"` // the run that a stack still has to start
 	Error   string      `json:"error,omitempty"`   // why the repository could not be read
 	Skipped string      `json:"skipped,omitempty"` // why the last change started no run or made no version
 
-	// The summaries and actions of Error and Skipped, if they have any.
+	// ErrorRemedy and SkipRemedy hold the summary and the next step for Error and Skipped, if there is a next step.
 	ErrorRemedy problem.Notice `json:"error_remedy,omitzero"`
 	SkipRemedy  problem.Notice `json:"skip_remedy,omitzero"`
 
-	// Restored is set until the link has caught up after a restore. The lost server may have applied those changes.
+	// Restored is set after the server is restored from a backup, until the link has caught up with its repository. The
+	// original server may already have applied the changes that were pushed since the backup.
 	Restored bool `json:"restored,omitempty"`
 }
 
-// Skip sets the reason why the last change has had no effect.
+// Skip records why the last change started no run or made no version. It clears the remedy of any earlier reason.
 func (p *Progress) Skip(reason string) { p.Skipped, p.SkipRemedy = reason, problem.Notice{} }
 
 // A PendingRun is a run that a push has asked for, and that has not been created yet.
 type PendingRun struct {
-	Configuration string `json:"configuration"` // ID
+	Configuration string `json:"configuration"` // the ID of the stored configuration
 	Ref           string `json:"ref"`           // the branch or tag
 }

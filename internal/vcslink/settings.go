@@ -11,7 +11,7 @@ import (
 // repoKey is the attribute of the Terraform Cloud API that names the repository.
 const repoKey = "vcs-repo"
 
-// attributes are the stored settings that describe a link, for all kinds.
+// attributes are the stored Terraform Cloud API settings that describe the link of a stack, policy set or module.
 type attributes struct {
 	Repo *struct {
 		Identifier      string `json:"identifier"`
@@ -58,8 +58,8 @@ func FromSettings(kind Kind, settings []byte) (*Link, error) {
 	return l, nil
 }
 
-// WriteSettings is the inverse of [FromSettings], and keeps all other settings. A nil link
-// removes the repository.
+// WriteSettings stores a link in the JSON settings of a stack, policy set or module, and keeps all other settings. It is the
+// inverse of [FromSettings]. A nil link removes the repository.
 func WriteSettings(kind Kind, settings []byte, l *Link) ([]byte, error) {
 	all := map[string]any{}
 	if err := json.Unmarshal(settings, &all); err != nil {
@@ -112,7 +112,7 @@ func MergeRepo(stored, sent json.RawMessage) (json.RawMessage, error) {
 	if json.Unmarshal(stored, &merged) != nil || merged == nil {
 		merged = map[string]any{}
 	}
-	if changes["oauth-token-id"] != nil || changes["github-app-installation-id"] != nil { // they exclude each other
+	if changes["oauth-token-id"] != nil || changes["github-app-installation-id"] != nil { // only one of the two may be set
 		delete(merged, "oauth-token-id")
 		delete(merged, "github-app-installation-id")
 	}
