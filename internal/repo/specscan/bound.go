@@ -12,8 +12,8 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// nestingMax limits bracket nesting, and rowMax the right-nesting operators and colons in one
-// declaration. The parser recurses for each, and a stack overflow is not recoverable.
+// nestingMax limits the nesting of brackets. rowMax limits the consecutive operators and colons in one declaration, each of
+// which nests the rest. CUE's parser recurses for every level, and a Go program cannot recover from a stack overflow.
 const (
 	nestingMax = 1000
 	rowMax     = 10_000

@@ -11,13 +11,13 @@ import (
 
 // An index groups the declarations of one struct or file by kind.
 type index struct {
-	fields   map[string][]*ast.Field // by key
-	keys     []string                // in the order of the text
-	idents   map[string]bool         // names that can be referred to
-	aliases  map[string]string       // name: key of the field
+	fields   map[string][]*ast.Field // the fields with constant labels, by key
+	keys     []string                // the keys of fields, in source order
+	idents   map[string]bool         // the field names that an identifier can refer to
+	aliases  map[string]string       // the key of the field behind each alias
 	lets     []*ast.LetClause
-	patterns []*ast.Field // [string]: ...
-	dynamic  []*ast.Field // "\(x)": ..., (x): ...
+	patterns []*ast.Field // pattern constraints, such as [string]: ...
+	dynamic  []*ast.Field // fields with computed labels, such as "\(x)": ... and (x): ...
 	embedded []ast.Expr
 	loops    []*ast.Comprehension
 	later    []ast.Node // declarations that need evaluation before their fields are known
@@ -82,8 +82,8 @@ func (x *index) addField(f *ast.Field) {
 	x.fields[key] = append(x.fields[key], f)
 }
 
-// keyOf returns a field's key: an identifier as is, or a string, quoted if it would otherwise read
-// as another kind of name. ok is false for a dynamic label.
+// keyOf returns the key under which a field is indexed. An identifier is its own key. A string label that starts with # or _
+// gets a leading quotation mark, so that it is not taken for a definition or a hidden field. ok is false for a dynamic label.
 func keyOf(label ast.Node) (key string, ok bool) {
 	switch l := label.(type) {
 	case *ast.Ident:
@@ -112,19 +112,19 @@ func isRegular(key string) bool { return !strings.HasPrefix(key, "#") && !string
 type env struct {
 	up     *env
 	node   *node            // the struct that owns the fields; nil if the scope has only names
-	index  *index           // the declarations that bring them into scope
-	names  map[string]*node // non-field names: let, aliases, loop variables, imports
+	index  *index           // the struct's declarations, which bring its fields into scope
+	names  map[string]*node // the names that are not fields: lets, aliases, loop variables and imports
 	source *source
 }
 
-// declareNames brings the lets and aliases among the declarations into scope.
+// declareNames brings the let clauses of the scope's struct or file into scope.
 func (e *env) declareNames() {
 	for _, l := range e.index.lets {
 		e.names[l.Ident.Name] = &node{r: e.node.r, parts: []part{{expr: l.Expr, env: e}}}
 	}
 }
 
-// withName returns e extended with one name.
+// withName returns a nested scope in which name refers to the node n.
 func (e *env) withName(name string, n *node) *env {
 	return &env{up: e, names: map[string]*node{name: n}, source: e.source}
 }
@@ -155,7 +155,7 @@ func (e *env) findName(name string) *node {
 			return at.node.childNode(at.fieldKey(key))
 		}
 	}
-	for _, f := range last.source.pkg.files { // declared in another file of the package
+	for _, f := range last.source.pkg.files { // the name may be declared in another file of the package
 		if f.env != nil && f.env.index.idents[name] {
 			return f.pkg.node.childNode(last.fieldKey(name))
 		}

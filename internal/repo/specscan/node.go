@@ -9,24 +9,24 @@ import (
 	"cuelang.org/go/cue/token"
 )
 
-// A node is a field or other value, with all its conjuncts.
+// A node is a CUE field or other value, with all the conjuncts that are unified to form it.
 type node struct {
 	r     *reader
 	parts []part
 
-	present bool       // the field exists; otherwise it has only constraints
-	hidden  []ast.Node // unanalysed declarations that may add to it
+	present bool       // the field exists, and does not only have constraints
+	hidden  []ast.Node // declarations in enclosing structs that were not analysed, and may add to this node
 
-	state      int // of the fields below
+	state      int // fresh, expanding or expanded: how far expandParts has filled the other fields
 	bodies     []*env
-	extra      map[string][]part // fields whose names were evaluated, by key
+	extra      map[string][]part // the fields whose dynamic labels could be evaluated, by key
 	lists      []part
 	leaves     []part // parts that are neither structs nor lists
 	foreign    []foreign
 	missing    []ast.Node // parts that could not be analysed
 	referred   map[*node]bool
 	children   map[string]*node
-	evaluating bool // its text is being evaluated
+	evaluating bool // textValue is running for this node; the flag ends a cycle
 }
 
 // A part is one conjunct of a node: an expression, a package file, a provider value or a string.
@@ -38,12 +38,12 @@ type part struct {
 	text    *string
 }
 
-// A foreign is a value from a package outside the module, that is, a provider.
+// A foreign is a value from a package outside the specification's CUE module, which is usually a provider's package.
 type foreign struct {
 	source string   // the import path
-	path   []string // in it, such as #Provider #Data terraform_remote_state
-	base   *node    // the provider, if the path starts from it
-	at     ast.Node // where the text takes it
+	path   []string // the selectors within the package, such as #Provider #Data terraform_remote_state
+	base   *node    // the node of the provider's configuration, if the path starts from one
+	at     ast.Node // the position in the source that refers to the value
 }
 
 const (
@@ -52,8 +52,8 @@ const (
 	expanded
 )
 
-// expandParts turns the parts into structs, lists and leaves. Comprehensions and dynamic fields come
-// last, since they may refer to the others.
+// expandParts sorts a node's conjuncts into structs, lists and leaves. It adds comprehensions and dynamic fields last, because
+// they may refer to the other fields.
 func (n *node) expandParts() {
 	if n.state != fresh {
 		return
@@ -137,8 +137,8 @@ func (n *node) addBody(e *env) {
 	}
 }
 
-// addReference merges a reference's target into n. Self-references in the target's structs then refer to
-// n.
+// addReference merges the target of a reference into the node n. Self-references in the target's structs then refer to
+// n, as in CUE's unification.
 func (n *node) addReference(x ast.Expr, p part) {
 	if id, ok := x.(*ast.Ident); ok && types[id.Name] && p.env.findName(id.Name) == nil {
 		n.leaves = append(n.leaves, p)
@@ -190,7 +190,8 @@ func (n *node) addDynamic(f *ast.Field, e *env) {
 	n.extra[textKey(name)] = append(n.extra[textKey(name)], part{expr: f.Value, env: e})
 }
 
-// childNode returns the field with this key, which may have only constraints, or be empty.
+// childNode returns the node of the field with this key. It never returns nil: if the field does not exist, the node has only
+// constraints, or is empty.
 func (n *node) childNode(key string) *node {
 	n.expandParts()
 	if c := n.children[key]; c != nil {
@@ -232,7 +233,8 @@ func (n *node) childNode(key string) *node {
 	return c
 }
 
-// inheritGaps records the gaps in a struct that may affect the field with this key.
+// inheritGaps takes the declarations of the parent struct that could not be analysed, and records in n each declaration that
+// may define the field with this key.
 func (n *node) inheritGaps(gaps []ast.Node, key string) {
 	for _, gap := range gaps {
 		if mayDefineField(gap, key) {
@@ -252,8 +254,8 @@ func plainKey(key string) string {
 	return key
 }
 
-// addPattern applies a pattern constraint to a field. It does not determine which fields a
-// conditional pattern matches.
+// addPattern applies a pattern constraint, such as [string]: T, to the field n. If the pattern matches only some names, it is
+// not evaluated, and n counts as incomplete.
 func (n *node) addPattern(f *ast.Field, key string, e *env) {
 	list, ok := f.Label.(*ast.ListLit)
 	if a, isAlias := f.Label.(*ast.Alias); isAlias {

@@ -2,9 +2,8 @@
 // references and imported packages. It resolves constants within fixed limits, without
 // providers or the CUE evaluator (docs/concepts/scan.md).
 //
-// Unification never changes a concrete value: if one conjunct sets a field to "s3", the
-// result is "s3" or an error. Values that the scan finds are therefore correct, but it
-// may miss some.
+// Unification never changes a concrete value: if one conjunct sets a field to "s3", the result is "s3" or an error. The values
+// that the scan finds are therefore correct, but the scan may miss some values.
 package specscan
 
 import (
@@ -24,7 +23,7 @@ import (
 // Name is the CUE package name of a specification.
 const Name = "estate"
 
-// ownModule is the module of a specification without a cue.mod (docs/reference/spec.md#files-and-imports).
+// ownModule is the CUE module path of a specification without a cue.mod (docs/reference/spec.md#files-and-imports).
 const ownModule = "estate.local"
 
 // toolFunctions is the import path of the tool's own functions (docs/reference/spec.md#unknown-values-and-functions).
@@ -36,29 +35,29 @@ const Root = "../.."
 
 // Files is the tree that contains a specification. Paths are relative to its root, with slashes.
 type Files interface {
-	List(dir string) []string               // file names in a directory; none if it does not exist
+	List(dir string) []string               // the names of a directory's files; none if the directory does not exist
 	Read(name string) ([]byte, error)       // the bytes of a file
-	Real(dir string) (real string, ok bool) // a directory's path with links resolved; false if that is outside the tree
+	Real(dir string) (real string, ok bool) // a directory's path with links resolved; false if it is outside the tree
 }
 
 // A Specification is the result of statically analysing a specification's source.
 type Specification struct {
-	State    Location  // of its own
-	Reads    []Read    // of other states
-	Vague    []string  // file:line:column of possible reads of unknown states
-	Packages []Package // its packages, its own first
-	Imports  []string  // imports from outside its module: providers and CUE's standard library; sorted
-	Modules  []string  // directories that would be its module if they held a cue.mod, and the one that is; nearest first
+	State    Location  // where the specification keeps its own state
+	Reads    []Read    // the data sources that read the states of other stacks
+	Vague    []string  // file:line:column of the code that may read a state that the scan cannot identify
+	Packages []Package // the specification's own package, followed by the local packages that it imports
+	Imports  []string  // the sorted imports from outside its module: providers and CUE's standard library
+	Modules  []string  // the directories searched for a cue.mod, nearest first, up to the first that has one
 }
 
-// Location holds the known attributes of a state's location.
+// A Location holds the backend settings that locate a state, as far as the scan can determine them.
 type Location struct {
-	Kind   Value            // s3, local, ...
-	Values map[string]Value // by attribute; those of workspaces as workspaces.name
+	Kind   Value            // the backend's type, such as s3 or local
+	Values map[string]Value // by attribute name; an attribute of the workspaces block is named like workspaces.name
 	Open   bool             // there may be attributes that are not in Values
 }
 
-// A Value is a string that is set. Its content is determined only if Known is true.
+// A Value is the value of an attribute that is set. Text is valid only if Known is true.
 type Value struct {
 	Text  string
 	Known bool
@@ -67,13 +66,13 @@ type Value struct {
 // A Read is a data source that reads the state of another stack.
 type Read struct {
 	Kind string // terraform_remote_state or tfe_outputs
-	Path string // in CUE
+	Path string // the data source's path in the CUE value
 	At   string // file:line:column
 
-	// Config locates the state. For tfe_outputs it holds organization and hostname, from the data
-	// source or its provider.
+	// Config locates the state that is read. For tfe_outputs, it holds the organization and hostname from the
+	// data source or its provider.
 	Config    Location
-	Workspace *Value // nil if not set
+	Workspace *Value // nil if the data source sets no workspace
 }
 
 // A Package is one of a specification's CUE packages.
@@ -85,8 +84,8 @@ type Package struct {
 
 // A Use is an import of one package by another.
 type Use struct {
-	Dir  string // of the package
-	Path string // as it is written
+	Dir  string // the directory of the imported package
+	Path string // the import path, as it is written
 }
 
 // kinds are the types of data sources that read states.
@@ -110,21 +109,21 @@ func Parse(files Files, dir string) (*Specification, error) {
 	return s, nil
 }
 
-// A reader reads one specification.
+// A reader holds the state of the scan of one specification.
 type reader struct {
 	files    Files
-	root     string // of the module
-	module   string // its path
+	root     string // the root directory of the CUE module
+	module   string // the CUE module's import path
 	packages map[string]*pkg
 	order    []*pkg
 	imported map[string]bool // imports from outside the module
 	indexes  map[ast.Node]*index
-	steps    int // that are left
+	steps    int // the remaining budget of steps; see [stepsMax]
 
-	unseen  []string // positions that use unknown imports
+	unseen  []string // the positions of code that uses an imported package which the scan cannot read
 	items   []item
-	gaps    map[ast.Node]bool // nodes that the survey could not analyse
-	covered map[ast.Node]bool // mentions that became reads, and loops that were expanded
+	gaps    map[ast.Node]bool // the syntax nodes that the search for state reads could not analyse
+	covered map[ast.Node]bool // the mentions of a data source that became reads, and the loops that were expanded
 }
 
 // stepsMax limits the work on one specification to a few hundred milliseconds.
@@ -144,16 +143,16 @@ type pkg struct {
 	uses      []Use
 }
 
-// A source is a file.
+// A source is one parsed CUE file of a package.
 type source struct {
 	name string
 	file *ast.File
 	pkg  *pkg
-	when bool // included conditionally by an attribute that cannot be evaluated here
+	when bool // the file has an @if attribute, whose condition the scan cannot evaluate
 	env  *env
 }
 
-// findModule finds the module that contains the directory.
+// findModule finds the CUE module that contains a directory, and returns the directories in which it has looked.
 func (r *reader) findModule(dir string) (looked []string) {
 	r.root, r.module = dir, ownModule
 	for at := dir; ; at = path.Dir(at) {
@@ -173,7 +172,7 @@ func (r *reader) findModule(dir string) (looked []string) {
 // moduleName returns the path in a module.cue without its version, or "".
 func (r *reader) moduleName(name string) string {
 	parsed, err := r.parseFile(name)
-	if err != nil { // CUE's to report
+	if err != nil { // CUE reports the error when it evaluates the specification
 		return ""
 	}
 	f := &source{name: name, file: parsed, pkg: &pkg{node: &node{r: r}}}
@@ -186,8 +185,8 @@ func (r *reader) moduleName(name string) string {
 	return text
 }
 
-// loadPackage reads a package and its imports. For the requested package, CUE also includes its files in
-// parent directories of the module.
+// loadPackage reads a package and its imports. For the specification's own package, it also reads the package's files in the
+// parent directories within the module, as CUE does.
 func (r *reader) loadPackage(dir, name string) (*pkg, error) {
 	if p := r.packages[dir+":"+name]; p != nil {
 		return p, nil
@@ -303,8 +302,8 @@ func (r *reader) resolveImports(f *source) error {
 	return nil
 }
 
-// noteUnseen records a file's uses of a package that is neither in the module nor a provider's,
-// such as one from a module rooted outside the tree.
+// noteUnseen records where a file uses an imported package that the scan cannot read, because the package belongs neither to
+// the module nor to a provider. An example is a package of a module whose root is outside the tree.
 func (r *reader) noteUnseen(f *ast.File, of *ast.ImportSpec) {
 	ast.Walk(f, func(n ast.Node) bool {
 		if x, ok := n.(*ast.SelectorExpr); ok {

@@ -9,7 +9,7 @@ import (
 	"cuelang.org/go/cue/token"
 )
 
-// This file finds a specification's state reads, and the places that may hide more.
+// This file finds the data sources with which a specification reads other states, and the code that may hide further reads.
 
 // An item is a data source that reads a state.
 type item struct {
@@ -21,8 +21,8 @@ type item struct {
 // depthMax limits how deeply fields are inspected.
 const depthMax = 100
 
-// surveyItems looks for items in the fields that can declare resources
-// (docs/reference/spec.md#resources-and-components).
+// surveyItems collects the data sources that read a state, from the fields that can declare resources
+// (docs/reference/spec.md#resources-and-components). at is the path of the node n.
 func (r *reader) surveyItems(n *node, at []string) {
 	n.expandParts()
 	if len(at) > depthMax || !r.takeStep() {
@@ -33,7 +33,7 @@ func (r *reader) surveyItems(n *node, at []string) {
 			r.items = append(r.items, item{strings.Join(at, "."), n, f})
 			r.covered[f.at] = true
 		}
-		if len(f.path) == 1 || len(f.path) == 3 { // a provider, or a value derived from one
+		if len(f.path) == 1 || len(f.path) == 3 { // the node is a provider, or a resource or other value of a provider
 			return
 		}
 	}
@@ -60,7 +60,7 @@ func (r *reader) surveyItems(n *node, at []string) {
 	}
 }
 
-// findReads returns all of the specification's reads, and the positions that may hide more.
+// findReads returns the specification's reads of other states, and the positions of code that may hide further reads.
 func (r *reader) findReads(root *node) (reads []Read, vague []string) {
 	mentions := r.findMentions(kinds)
 	vague = r.unseen
@@ -68,7 +68,7 @@ func (r *reader) findReads(root *node) (reads []Read, vague []string) {
 		return nil, vague
 	}
 	r.surveyItems(root, nil)
-	if r.steps <= 0 { // nothing is sure
+	if r.steps <= 0 { // the budget has run out, so no result is reliable
 		r.items, r.covered = nil, nil
 		r.gaps = map[ast.Node]bool{mentions[0].node: true}
 	}
@@ -90,8 +90,8 @@ func (r *reader) findReads(root *node) (reads []Read, vague []string) {
 	return reads, slices.Compact(vague)
 }
 
-// isExempt reports whether a mention in n needs no warning: it is in a pattern or an expanded loop,
-// or is already reported.
+// isExempt reports whether the name of a state-reading data source needs no warning inside the syntax node n. That is so in a
+// let, a definition, a hidden field, a constraint or an expanded loop, and in code that is already reported.
 func (r *reader) isExempt(n ast.Node) bool {
 	switch n := n.(type) {
 	case *ast.LetClause:
@@ -103,7 +103,7 @@ func (r *reader) isExempt(n ast.Node) bool {
 	return r.covered[n] || r.gaps[n]
 }
 
-// A mention is an occurrence of a name in the source, with its enclosing syntax.
+// A mention is an occurrence of a name, such as terraform_remote_state, in the source, with the syntax nodes that enclose it.
 type mention struct {
 	node ast.Node
 	in   []ast.Node
@@ -145,13 +145,13 @@ func matchesWord(n ast.Node, words []string) bool {
 	return false
 }
 
-// A reach determines whether a syntax node may lead to words through references. It uses only
-// names, so it can give false positives.
+// A reach determines whether a syntax node may lead, through references, to one of a list of words, such as
+// terraform_remote_state. It compares only names and ignores scopes, so it can give false positives.
 type reach struct {
 	words         []string
-	names         map[string]bool // fields and lets that reach the words
-	dynamicLabels []ast.Node      // dynamic labels of fields that reach the words
-	steps         int             // remaining budget; once spent, the result is always true
+	names         map[string]bool // the names of the fields and lets that lead to one of the words
+	dynamicLabels []ast.Node      // the dynamic labels of the fields that lead to one of the words
+	steps         int             // the remaining budget; once it is spent, every node counts as leading to a word
 }
 
 func (r *reader) newReach(words []string) *reach {
@@ -193,8 +193,8 @@ func (r *reader) newReach(words []string) *reach {
 	return reach
 }
 
-// reachableFrom reports whether n may lead to the words. Only the last selector counts, because
-// net.outputs.id is not the same value as net.
+// reachableFrom reports whether the syntax node n may lead to one of the reach's words. In a chain of selectors, only the last
+// counts, because net.outputs.id is not the same value as net.
 func (h *reach) reachableFrom(n ast.Node) bool {
 	found := false
 	ast.Walk(n, func(n ast.Node) bool {
@@ -222,7 +222,7 @@ func (h *reach) reachableFrom(n ast.Node) bool {
 	return found
 }
 
-// mayMatchDynamicLabel reports whether a dynamic field may have this key.
+// mayMatchDynamicLabel reports whether a field with a dynamic label that leads to one of the words may have this key.
 func (h *reach) mayMatchDynamicLabel(key string) bool {
 	return slices.ContainsFunc(h.dynamicLabels, func(label ast.Node) bool {
 		x, ok := label.(*ast.Interpolation)
@@ -230,7 +230,7 @@ func (h *reach) mayMatchDynamicLabel(key string) bool {
 	})
 }
 
-// selectsResource reports whether a selection ends with a type of resources.
+// selectsResource reports whether a selector names a member of #Resource or #Function, such as #Resource.aws_vpc.
 func selectsResource(x *ast.SelectorExpr) bool {
 	of, ok := x.X.(*ast.SelectorExpr)
 	if !ok {
@@ -240,7 +240,7 @@ func selectsResource(x *ast.SelectorExpr) bool {
 	return name != nil && (name.Name == "#Resource" || name.Name == "#Function")
 }
 
-// isSimpleSelector reports whether x is a name, or a selection that begins with one.
+// isSimpleSelector reports whether x is an identifier, or a chain of selectors that starts with an identifier.
 func isSimpleSelector(x ast.Expr) bool {
 	switch x := x.(type) {
 	case *ast.Ident:
@@ -316,7 +316,7 @@ func (n *node) firstPosition() string {
 	return ""
 }
 
-// parseRead converts an item to a Read.
+// parseRead returns the [Read] that describes a data source which reads a state.
 func (r *reader) parseRead(i item) Read {
 	read := Read{Kind: i.of.path[2], Path: i.path, At: i.node.firstPosition()}
 	location := readLocation(i.node)

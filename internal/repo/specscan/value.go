@@ -48,7 +48,7 @@ func (n *node) textValue() (text string, ok bool) {
 			firm[Root] = true
 			continue
 		}
-		sure = sure && f.path != nil && f.path[0] == "#Provider" // only constrains the value's type
+		sure = sure && f.path != nil && f.path[0] == "#Provider" // a provider's schema only constrains the value's type
 	}
 	if len(firm) == 0 && sure {
 		firm = soft
@@ -60,7 +60,7 @@ func (n *node) textValue() (text string, ok bool) {
 	return text, len(text) <= textMax
 }
 
-// evalLeaf returns the value of a part that is not a reference.
+// evalLeaf returns the value of a conjunct that is a literal, an interpolation or a binary expression, if it is known.
 func (r *reader) evalLeaf(p part) (string, bool) {
 	if p.text != nil {
 		return *p.text, true
@@ -82,7 +82,7 @@ func (r *reader) evalLeaf(p part) (string, bool) {
 	return "", false
 }
 
-// evalBinary returns a sum of texts, or a comparison of constants.
+// evalBinary evaluates a concatenation of strings, or a comparison of constants with == or !=.
 func (r *reader) evalBinary(x *ast.BinaryExpr, e *env) (string, bool) {
 	if x.Op != token.ADD && x.Op != token.EQL && x.Op != token.NEQ {
 		return "", false
@@ -100,7 +100,7 @@ func (r *reader) evalBinary(x *ast.BinaryExpr, e *env) (string, bool) {
 	return strconv.FormatBool((left == right) == (x.Op == token.EQL)), true
 }
 
-// evalDefault returns the default of a choice: *"a" | string.
+// evalDefault returns the default of a disjunction, which is the alternative that is marked with an asterisk.
 func (r *reader) evalDefault(p part) (string, bool) {
 	x, ok := p.expr.(*ast.BinaryExpr)
 	if !ok || x.Op != token.OR {
@@ -151,8 +151,8 @@ type element struct {
 	node *node
 }
 
-// listElements returns a list's elements or a struct's regular fields; ok is false if there may be
-// others.
+// listElements returns a list's elements or a struct's regular fields. ok is false if the value may have further elements
+// that the scan cannot see.
 func (n *node) listElements() (all []element, ok bool) {
 	n.expandParts()
 	if n.isIncomplete() || n.state != expanded && len(n.lists) == 0 {
@@ -170,7 +170,7 @@ func (n *node) listElements() (all []element, ok bool) {
 	return n.r.literalElements(n.lists[0])
 }
 
-// literalElements returns the elements that a list is written with.
+// literalElements returns the elements of a list literal, with its comprehensions expanded.
 func (r *reader) literalElements(p part) (all []element, ok bool) {
 	ok = true
 	add := func(x ast.Expr, e *env) {
@@ -193,7 +193,7 @@ func (r *reader) literalElements(p part) (all []element, ok bool) {
 	return all, ok && len(all) <= elementsMax
 }
 
-// iterateComprehension returns the scope of each iteration of a comprehension; ok is false if they are unknown.
+// iterateComprehension returns a scope for each iteration of a comprehension. ok is false if the iterations are unknown.
 func (r *reader) iterateComprehension(clauses []ast.Clause, e *env) (scopes []*env, ok bool) {
 	if len(clauses) == 0 {
 		return []*env{e}, true
