@@ -27,7 +27,8 @@ type Address struct {
 	Key                any // nil, a string or a json.Number
 }
 
-// ParseAddress reports false for the address of a module or a data source.
+// ParseAddress parses the address of a managed resource or instance. It reports false for the address
+// of a module or a data source.
 func ParseAddress(text string) (a Address, ok bool) {
 	m := objectAddress().FindStringSubmatch(text)
 	if m == nil || m[2] == "module" || m[2] == "data" {
@@ -62,10 +63,10 @@ func (a Address) resource() Address {
 	return a
 }
 
-// addressMax is the length of an entry's address, in bytes.
+// addressMax is the maximum length of the from or to address of a moved entry, in bytes.
 const addressMax = 500
 
-// WrongAddress explains why a text cannot be an entry's from or to, or returns "".
+// WrongAddress explains why a text cannot be the from or to address of a moved entry, or returns "".
 func WrongAddress(text string) string {
 	if _, ok := ParseAddress(text); len(text) > addressMax || !ok && !moduleAddress().MatchString(text) {
 		return fmt.Sprintf("%.100q must be the address of a managed resource, an instance or a module, in at most %d bytes", text, addressMax)
@@ -83,7 +84,8 @@ func WrongPair(from, to string) string {
 	return ""
 }
 
-// covers reports whether an entry's address includes an object. "" includes all.
+// covers reports whether the address outer, such as that of a module or a resource, includes an object's address. An empty
+// outer includes every object.
 func covers(outer, address string) bool {
 	rest, found := strings.CutPrefix(address, outer)
 	return found && (outer == "" || rest == "" || rest[0] == '.' || rest[0] == '[')

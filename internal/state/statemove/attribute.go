@@ -6,26 +6,27 @@ import (
 	"strings"
 )
 
-// A role is an attribute's part in telling objects apart. Provider schemas do not say which attributes identify
-// an object or force its replacement, so roles come from naming conventions and from typeRules.
+// A role says how an attribute helps to tell cloud objects apart. Provider schemas do not say which attributes identify an
+// object or force its replacement, so roles come from naming conventions and from typeRules.
 //
-// When in doubt an attribute is editable. That can cost a needless refusal, whereas a wrong role can hide a move.
+// In case of doubt, an attribute counts as editable. That can cause a needless refusal, whereas any other
+// wrong role can hide a move.
 type role int
 
 const (
 	editable role = iota
-	naming        // the object's own name
-	owning        // names the object that this one is a part of, such as the bucket of a bucket policy
-	fixed         // another value means another object; providers may respell it, or fill it in
-	exact         // any edit forces a replacement, including setting or removing it
-	trigger       // likewise, and its value is all that distinguishes a helper
+	naming        // the attribute is the object's own name
+	owning        // the attribute names the object's owner, such as the bucket of a bucket policy
+	fixed         // another value means another object, but providers may respell the value or fill it in
+	exact         // any edit forces a replacement, including setting or removing the value
+	trigger       // any edit forces a replacement, and only this value tells helpers such as null_resource apart
 )
 
-// A typeRule gives roles to attributes of the types that match one of its globs. Each field is a list of words.
-// An attribute includes the values inside it, and * is every attribute.
+// A typeRule gives roles to attributes of the resource types that match one of its globs. Each field is a space-separated
+// list. A listed attribute includes the values nested in it, and * means every attribute.
 type typeRule struct{ types, naming, owning, fixed, exact, trigger string }
 
-// typeRules lists what the conventions of inferRole miss. The first rule that has an attribute decides.
+// typeRules lists the roles that the naming conventions in inferRole miss. The first rule that lists an attribute decides.
 var typeRules = []typeRule{
 	{types: "terraform_data null_resource time_* random_*", trigger: "triggers triggers_replace keepers"},
 	{types: "local_file local_sensitive_file", naming: "filename", exact: "*"},
@@ -84,15 +85,17 @@ var typeRules = []typeRule{
 }
 
 const (
-	// scopeAttributes say where an object of any type is.
+	// scopeAttributes say where an object is, such as its region or VPC. They have the role fixed in every resource type.
 	scopeAttributes = "availability_zone cidr_block cluster cluster_name location project region resource_group_name vpc_id zone zone_id"
-	// plainReferences name an object without a suffix such as _id. Others, such as policy, hold content.
+	// plainReferences are the attributes that name an object although they lack a suffix such as _id. Other attributes without
+	// such a suffix, such as policy, hold content.
 	plainReferences = "bucket cluster database group project repository role topic user"
-	// soleParts are the types of which an owner has at most one object, unless they have a name.
+	// soleParts are the resource types of which an owner has at most one object, unless the objects have names. For
+	// example, a bucket has one policy.
 	soleParts = "*_policy *_configuration *_versioning *_acl *_public_access_block *_ownership_controls"
 )
 
-// describingAttributes can stand in for a name, although they may be editable or shared.
+// describingAttributes can identify an object that has no name, although they may be editable or shared with other objects.
 var describingAttributes = []string{"cidr_block", "comment", "description", "display_name", "tags.Name"}
 
 // A roleTable has the roles of one type's attributes.
@@ -133,8 +136,8 @@ func (t *roleTable) findRole(at string) role {
 	return inferRole(t.kind, attribute)
 }
 
-// inferRole relies on attributes being named after types: function_name names an aws_lambda_function,
-// and queue_url names the owner of an aws_sqs_queue_policy.
+// inferRole guesses an attribute's role from the convention that attributes are named after resource types: function_name
+// names an aws_lambda_function, and queue_url names the owner of an aws_sqs_queue_policy.
 func inferRole(kind, attribute string) role {
 	subject := ""
 	if cut := strings.LastIndex(attribute, "_"); cut > 0 && hasWord("arn id identifier name url", attribute[cut+1:]) {

@@ -18,8 +18,9 @@ func currentChanges(p *plan.Plan) map[string]*plan.Change {
 	return changes
 }
 
-// CheckPlan refuses a plan under which a moving object would not survive, or would exist twice. The
-// source recognises its objects in the destination's state, so they must also keep their identity.
+// CheckPlan refuses a plan under which a moving object would not survive, or would exist twice. It also refuses
+// changes to the attributes that identify a moving object, because the source stack uses them to recognise the object
+// in the destination's state.
 func (r *Resolution) CheckPlan(p *plan.Plan) error {
 	const later = "keep it as it is for the move, with ignore_changes if necessary, and change it afterwards"
 	changes := currentChanges(p)
@@ -54,7 +55,7 @@ func (r *Resolution) CheckPlan(p *plan.Plan) error {
 	return nil
 }
 
-// IsCreatedBy reports whether a plan of the destination creates an object that the entry could supply.
+// IsCreatedBy reports whether a plan of the destination stack creates an object that the entry could move there instead.
 func (e Entry) IsCreatedBy(p *plan.Plan) bool {
 	return slices.ContainsFunc(p.Changes, func(c plan.Change) bool { return c.Action == plan.Create && covers(e.To, addressOf(&c).String()) })
 }

@@ -9,23 +9,23 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// An Entry is an item of a destination's moved setting.
+// An Entry is one item of the moved setting of a destination stack. It moves objects from the state of a source stack.
 type Entry struct {
 	Source      string `json:"source"`
 	Destination string `json:"destination"`
-	From        string `json:"from,omitempty"` // both are empty for a whole stack
+	From        string `json:"from,omitempty"` // From and To are both empty if the whole state moves
 	To          string `json:"to,omitempty"`
 	Position    string `json:"position"`
 
-	Gone    bool `json:"gone,omitempty"`    // the source is not a stack, or is the destination at a former address
+	Gone    bool `json:"gone,omitempty"`    // the source is not a stack, or is the destination's former state
 	Missing bool `json:"missing,omitempty"` // the destination is not a stack
 	Dropped bool `json:"dropped,omitempty"` // the work tree does not have the entry, so it moves nothing
-	Settled bool `json:"settled,omitempty"` // it is older than the change under review
-	Existed bool `json:"existed,omitempty"` // before that change, the source declared From, so neither is misspelt
-	Applied bool `json:"applied,omitempty"` // a server knows that the destination has the objects, so neither state is read
+	Settled bool `json:"settled,omitempty"` // the entry is older than the change under review
+	Existed bool `json:"existed,omitempty"` // the source declared From before the change, so Source and From are not misspelt
+	Applied bool `json:"applied,omitempty"` // a server knows that the objects have arrived, so neither state is read
 }
 
-// EntryOf returns the entry behind a move.
+// EntryOf returns the moved entry from which a move results. position is the entry's place in its settings file.
 func EntryOf(m api.StateMove, position string) Entry {
 	return Entry{Source: m.Source, Destination: m.Destination, From: m.From, To: m.To, Position: position, Gone: m.Renamed}
 }
@@ -46,7 +46,7 @@ func (e Entry) Errorf(format string, args ...any) *problem.Error {
 // Names reports whether a stack is the entry's source or destination.
 func (e Entry) Names(key string) bool { return e.Source == key || e.Destination == key }
 
-// Sides returns the entry's two states.
+// Sides returns the source state and the destination state of the entry.
 func (e Entry) Sides() (source, destination Side) {
 	return Side{Key: e.Source, Former: e.Gone}, Side{Key: e.Destination, Former: e.Missing}
 }
@@ -54,10 +54,12 @@ func (e Entry) Sides() (source, destination Side) {
 // TakesFormerState reports whether the entry moves all of a state that no stack uses any more.
 func (e Entry) TakesFormerState() bool { return e.Gone && e.From == "" }
 
-// MayBeMisspelt reports whether only the states can show that the entry names an object.
+// MayBeMisspelt reports whether the entry is new and the source's earlier configuration does not confirm it. Only the states
+// can then show whether the entry names a real object.
 func (e Entry) MayBeMisspelt() bool { return !e.Settled && !e.Existed }
 
-// Renamed returns the entry for a stack that has succeeded another. That of a whole stack stays as it is.
+// Renamed returns the entry with the stack key former replaced by key, the stack that has succeeded it. An entry that moves a
+// whole state stays as it is.
 func (e Entry) Renamed(former, key string) Entry {
 	switch {
 	case e.From == "" || e.Names(key):
@@ -69,7 +71,8 @@ func (e Entry) Renamed(former, key string) Entry {
 	return e
 }
 
-// Select returns the declared entries that name a stack, and the others that [CheckTurnover] needs for it.
+// Select returns the entries that matter to a stack. declared has the entries of the work tree that name the stack. related
+// has the further entries that [CheckTurnover] needs, such as dropped entries and other moves of the same objects.
 func Select(key string, all []Entry) (declared, related []Entry) {
 	var rest []Entry
 	for _, e := range all {
@@ -100,7 +103,8 @@ func (e Entry) touches(key, address string) bool {
 	return e.Source == key && overlaps(e.From) || e.Destination == key && overlaps(e.To)
 }
 
-// listCorrections returns the new entries of the environment's other stacks as they would be if they were meant to name key as their source.
+// listCorrections allows for new entries that name the wrong source stack. For each unconfirmed entry of another stack in the
+// same environment, it returns a copy with key as the source.
 func listCorrections(key string, all []Entry) (corrected []Entry) {
 	for _, e := range all {
 		if e.MayBeMisspelt() && !e.Dropped && !e.Names(key) && newSite(key, "").mayShareEnvironment(newSite(e.Destination, "")) {

@@ -6,11 +6,11 @@ import (
 	"unicode"
 )
 
-// A site is all that is known of a stack's environment.
+// A site holds the evidence about which environment, such as dev or prod, a stack belongs to.
 type site struct {
 	instance   string
-	configured string   // "" unless a setting names the environment
-	stages     []string // the environments that its names suggest
+	configured string   // the environment that a setting names, or ""
+	stages     []string // the usual environment names found in that setting, or else in the stack's path
 }
 
 // unnamedEnvironment is the environment of a stack without an instance or a setting.
@@ -28,8 +28,8 @@ func newSite(key, environment string) site {
 	return s
 }
 
-// mayShareEnvironment is false only if something tells the environments apart. So objects can move
-// from network to prod/network, and from prod/app to prod/test-runner.
+// mayShareEnvironment reports whether two stacks may belong to one environment. It is false only if something tells their
+// environments apart, so objects can move from network to prod/network, and from prod/app to prod/test-runner.
 func (s site) mayShareEnvironment(other site) bool {
 	switch {
 	case s.instance != other.instance:
@@ -54,8 +54,8 @@ var stageWords = map[string]string{
 	"prd": "prod", "prod": "prod", "production": "prod",
 }
 
-// findStages returns the usual names of environments in a path, as in live/dev/data or data-prod2, and any
-// other directory of envs or environments.
+// findStages returns the environments that a path suggests. It finds the usual names, as in live/dev/data or data-prod2, and
+// any other directory directly below envs or environments.
 func findStages(dir string) (stages []string) {
 	joined := strings.NewReplacer("non-prod", "nonprod", "non_prod", "nonprod", "pre-prod", "preprod", "pre_prod", "preprod")
 	parent := ""

@@ -2,24 +2,27 @@ package statemove
 
 import "slices"
 
-// Evidence is the reason to take a created object for a destroyed one. Greater values are stronger.
+// An evidence value is the reason to believe that an object which one stack creates is the object that another stack destroys.
+// Greater values are stronger.
 type evidence int
 
 const (
 	noEvidence  evidence = iota
-	byDependent          // an object that cannot move without it is moving
+	byDependent          // another object is moving, and cannot move without this object
 	byValues
-	byModule // other objects of the two modules have the same names
+	byModule // other objects in the two module instances have the same names
 	byAddress
 	byName
 )
 
-// findEvidence weighs two objects of one type (docs/reference/moves.md#undeclared-moves).
+// findEvidence returns the strongest evidence that a destroyed and a created object of one type are the same object
+// (docs/reference/moves.md#undeclared-moves).
 func (m *matcher) findEvidence(from, to located) evidence {
 	if !from.couldBecome(to.profile) {
 		return noEvidence
 	}
-	// A part with a new owner is a new part, whatever its name, unless that owner is the old one on the move.
+	// An object that is part of another, such as a bucket policy, is new if its owner is new, whatever its name. The exception
+	// is an owner that may itself be moving.
 	hasNewOwner := slices.ContainsFunc(from.identifying, func(t trait) bool {
 		return t.role == owning && to.isUnknown(t.at) && len(m.findReferents(from, t)) == 0
 	})
@@ -33,7 +36,9 @@ func (m *matcher) findEvidence(from, to located) evidence {
 			return found
 		}
 	}
-	if hasNewOwner || modules == differentNames && from.findCall() != to.findCall() { // a module may give all its calls one description
+	// A module may give the objects of all its calls the same description, so a description is no
+	// evidence between different calls.
+	if hasNewOwner || modules == differentNames && from.findCall() != to.findCall() {
 		return noEvidence
 	}
 
@@ -48,8 +53,8 @@ func (m *matcher) findEvidence(from, to located) evidence {
 	return noEvidence
 }
 
-// weighLabel weighs two objects with the same label. That counts only if the stack's author chose it: a module
-// has the same labels in all its calls.
+// weighLabel returns the evidence for two objects whose resource blocks have the same label. The label alone counts only if
+// the stack's author chose it, because a module has the same labels in all its calls.
 func weighLabel(from, to *profile, modules kinship) evidence {
 	inRoot := from.Module == "" || to.Module == ""
 	switch {
@@ -73,7 +78,8 @@ func weighLabel(from, to *profile, modules kinship) evidence {
 	return noEvidence
 }
 
-// A kinship is the result of comparing the named objects of two module instances. It decides for those without names.
+// A kinship says whether the named objects of two module instances have the same names. It decides whether the objects without
+// names in those modules match.
 type kinship int
 
 const (
@@ -108,7 +114,7 @@ func findKinship(destroyed, created []*profile) (found kinship) {
 			isPart := slices.ContainsFunc(from.identifying, func(t trait) bool { return t.role == owning })
 			if different > 0 {
 				found = differentNames
-			} else if same > 0 && !isPart { // a part's name is often a constant of the module
+			} else if same > 0 && !isPart { // a part of another object often has a name that is constant in the module
 				return sameNames
 			}
 		}

@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// A located object is one with its stack.
+// A located is a created or destroyed object, together with the stack whose plan has it.
 type located struct {
 	*profile
 	in *Turnover
@@ -14,10 +14,10 @@ type located struct {
 
 func (o located) findModule() moduleIn { return moduleIn{o.in.Stack, o.Module} }
 
-// A match is a destroyed object, and a created one that could be the same.
+// A match pairs a destroyed object with a created object that could be the same cloud object.
 type match struct {
 	from, to located
-	rank     [4]int // the evidence, and then the tie-breakers
+	rank     [4]int // compared in order: the evidence, same resource, same instance key, shared path segments
 }
 
 func newMatch(from, to located, e evidence) match {
@@ -30,7 +30,7 @@ func newMatch(from, to located, e evidence) match {
 	}
 	destination := strings.Split(to.in.Stack, "/")
 	for segment := range strings.SplitSeq(from.in.Stack, "/") {
-		if slices.Contains(destination, segment) { // as in blue/app and blue/data
+		if slices.Contains(destination, segment) { // prefer stacks with a common directory, as in blue/app and blue/data
 			rank[3]++
 		}
 	}
@@ -39,18 +39,19 @@ func newMatch(from, to located, e evidence) match {
 
 func (m match) evidence() evidence { return evidence(m.rank[0]) }
 
-// A matcher finds the undeclared moves of a rollout.
+// A matcher finds the undeclared moves of a rollout: objects that one stack destroys and another stack creates again.
 type matcher struct {
-	created, destroyed     map[string][]located // by type
+	created, destroyed     map[string][]located // by resource type
 	createdIn, destroyedIn map[moduleIn][]*profile
-	handles                map[string][]located // the destroyed objects, by the values that refer to them
+	handles                map[string][]located // the destroyed objects, by the IDs, ARNs and names that refer to them
 	sites                  map[*Turnover]site
 	kinships               map[[2]moduleIn]kinship
 
-	matches map[*profile][]match // the accepted ones, by either object
+	matches map[*profile][]match // the accepted matches, listed under both of their objects
 }
 
-// findMatches returns the matches of each created and destroyed object. It has several only if they tie, and lead to different stacks.
+// findMatches returns the matches of each created and destroyed object. An object has several matches only if they have the
+// same rank and lead to different stacks.
 func findMatches(stacks []Turnover) map[*profile][]match {
 	m := newMatcher(stacks)
 	var pending []match
@@ -101,7 +102,8 @@ func newMatcher(stacks []Turnover) *matcher {
 	return m
 }
 
-// listDestinations returns the objects of from's type that the other stacks of its environment create.
+// listDestinations returns the objects that a destroyed object could become: the objects of its type that other stacks
+// of its environment create.
 func (m *matcher) listDestinations(from located) (found []located) {
 	for _, to := range m.created[from.Type] {
 		if to.in != from.in && m.sites[from.in].mayShareEnvironment(m.sites[to.in]) {
@@ -111,7 +113,8 @@ func (m *matcher) listDestinations(from located) (found []located) {
 	return found
 }
 
-// findReferents returns the other destroyed objects that a value of from may refer to.
+// findReferents returns the other destroyed objects to which an attribute of the object from may refer, such
+// as the VPC behind a vpc_id.
 func (m *matcher) findReferents(from located, t trait) (found []located) {
 	for _, o := range m.handles[t.value] {
 		if o != from && m.sites[from.in].mayShareEnvironment(m.sites[o.in]) {
@@ -121,8 +124,9 @@ func (m *matcher) findReferents(from located, t trait) (found []located) {
 	return found
 }
 
-// listAwaited returns the objects that must move too. A subnet's new vpc_id is unknown, and will be the old one
-// only if the old VPC moves. Otherwise the subnet would be replaced, and its entry refused.
+// listAwaited returns the objects that must also move before a match can be accepted. For example, a subnet's new
+// vpc_id is unknown, and will equal the old ID only if the old VPC moves. Otherwise the subnet would be replaced,
+// and its moved entry refused.
 func (m *matcher) listAwaited(c match) (awaited []located) {
 	for _, t := range c.from.identifying {
 		if t.role == naming || t.role == exact || !c.to.isUnknown(t.at) {
@@ -136,7 +140,8 @@ func (m *matcher) listAwaited(c match) (awaited []located) {
 	return awaited
 }
 
-// acceptReady accepts candidates, the best first, and returns those that still await another object.
+// acceptReady accepts candidate matches in the order of their rank. It returns the candidates that still wait for
+// another object to be matched.
 func (m *matcher) acceptReady(candidates []match) []match {
 	slices.SortFunc(candidates, func(a, b match) int {
 		return cmp.Or(slices.Compare(b.rank[:], a.rank[:]), compareLocations(a.from, b.from), compareLocations(a.to, b.to))
@@ -163,7 +168,8 @@ func compareLocations(a, b located) int {
 	return cmp.Or(strings.Compare(a.in.Stack, b.in.Stack), strings.Compare(a.shown, b.shown))
 }
 
-// isTaken reports whether either object has a better match, or an equal one between the same stacks.
+// isTaken reports whether either object of a candidate already has a better match, or an equally good
+// match between the same stacks.
 func (m *matcher) isTaken(c match) bool {
 	excludes := func(other match) bool {
 		return other.rank != c.rank || other.from.in == c.from.in && other.to.in == c.to.in
@@ -171,8 +177,8 @@ func (m *matcher) isTaken(c match) bool {
 	return slices.ContainsFunc(m.matches[c.from.profile], excludes) || slices.ContainsFunc(m.matches[c.to.profile], excludes)
 }
 
-// proposeReferents returns candidates for the awaited objects of the waiting ones that have strong evidence.
-// Without them, a VPC with a new label would hide the move of everything in it.
+// proposeReferents returns candidate matches for the objects that waiting matches with strong evidence depend on. Without
+// these candidates, a VPC with a new label would hide the move of everything in the VPC.
 func (m *matcher) proposeReferents(waiting []match, tried map[*profile]bool) (proposed []match) {
 	for _, c := range waiting {
 		if c.evidence() < byAddress && c.evidence() != byDependent {

@@ -10,7 +10,7 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// Partner returns the other stack of a move.
+// Partner returns the key of the other stack in a move, given the key of its source or its destination.
 func Partner(m api.StateMove, key string) string {
 	if m.Source == key {
 		return m.Destination
@@ -26,15 +26,16 @@ func Includes(moves []api.StateMove, m api.StateMove) bool {
 	return slices.ContainsFunc(moves, func(other api.StateMove) bool { return EntryOf(other, "") == EntryOf(m, "") })
 }
 
-// NeedsApply reports whether a stack has a state to write for its moves.
+// NeedsApply reports whether a stack must be applied to write its state for these moves.
 func NeedsApply(moves []api.StateMove, key string) bool {
 	return slices.ContainsFunc(moves, func(m api.StateMove) bool { return m.Source == key || m.Renamed || !m.Copied })
 }
 
-// Retains reports whether applying a stack's plan leaves it with objects that it must release later.
+// Retains reports whether a stack keeps moving objects in its state after its apply, because their destination does not have
+// them yet. A later apply must release those objects.
 func Retains(moves []api.StateMove, key string) bool { return len(Awaited(moves, key)) > 0 }
 
-// Awaited returns the destinations that must be applied before that.
+// Awaited returns the destination stacks that must be applied before a source stack can release its moving objects.
 func Awaited(moves []api.StateMove, key string) (keys []string) {
 	for _, m := range moves {
 		if Leaves(m, key) && !m.Copied && !slices.Contains(keys, m.Destination) {
@@ -44,14 +45,14 @@ func Awaited(moves []api.StateMove, key string) (keys []string) {
 	return keys
 }
 
-// Exceeds reports whether a new plan moves more than a reviewed one.
+// Exceeds reports whether a new plan has a move that the reviewed plan lacks, or moves more objects for the same entry.
 func Exceeds(planned, reviewed []api.StateMove) bool {
 	return slices.ContainsFunc(planned, func(m api.StateMove) bool {
 		return !slices.ContainsFunc(reviewed, func(was api.StateMove) bool { return EntryOf(was, "") == EntryOf(m, "") && m.Objects <= was.Objects })
 	})
 }
 
-// WithoutAddresses returns the moves as a rollout stores them.
+// WithoutAddresses returns a copy of the moves without the addresses of their objects, which is how a rollout stores them.
 func WithoutAddresses(moves []api.StateMove) []api.StateMove {
 	moves = slices.Clone(moves)
 	for i := range moves {
@@ -60,8 +61,8 @@ func WithoutAddresses(moves []api.StateMove) []api.StateMove {
 	return moves
 }
 
-// Describe returns a line for each pair of stacks, such as "12 objects move from app to data".
-// Both stacks report a move, so repeated ones count once.
+// Describe returns a line for each pair of stacks, such as "12 objects move from app to data". Both stacks report each move,
+// so a repeated move counts once.
 func Describe(moves []api.StateMove) (lines []string) {
 	counts, seen := map[string]int{}, map[Entry]bool{}
 	for _, m := range moves {
@@ -83,7 +84,7 @@ func describeDirection(m api.StateMove) string {
 	return " from " + m.Source + " to " + m.Destination
 }
 
-// Tally returns a stack's part in its moves, such as "12 moving out", or "".
+// Tally returns the number of objects that move into and out of a stack as text, such as "12 moving out", or "".
 func Tally(moves []api.StateMove, key string) string {
 	var in, out int
 	for _, m := range moves {

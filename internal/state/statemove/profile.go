@@ -11,12 +11,12 @@ import (
 	"github.com/assize-iac/assize/internal/plan"
 )
 
-// A Turnover has the objects that a stack's plan creates and destroys, without replacements.
-// It holds their values, including secrets, so it must stay in memory.
+// A Turnover has the objects that a stack's plan creates and destroys, not counting replacements. It holds their values,
+// including secrets, so it must never be stored.
 type Turnover struct {
 	Stack       string
-	Environment string // as the settings resolve it
-	Encrypted   bool   // its state is, so no entry can name it
+	Environment string // the stack's environment, as the settings resolve it
+	Encrypted   bool   // the stack's state is encrypted, so no moved entry can name the stack
 
 	created, destroyed []*profile
 }
@@ -24,25 +24,25 @@ type Turnover struct {
 // A profile describes an object that a plan creates or destroys.
 type profile struct {
 	Address
-	shown        string // the masked address
+	shown        string // the address with secrets masked
 	provider     string
-	instances    int  // of its resource that are created, or destroyed, with it
-	leavesOthers bool // its resource may keep other instances
+	instances    int  // how many instances of the object's resource the plan creates, or destroys
+	leavesOthers bool // the object's resource may keep other instances
 	hasID        bool
 
-	values      map[string]string // by dotted path, without empty ones; nil if only the address is known
+	values      map[string]string // the non-empty values by dotted path; nil if only the address is known
 	unknown     map[string]bool   // the paths of unknown values
-	identifying []trait           // the values that are not editable, names first
+	identifying []trait           // the values whose role is not editable, with the names first
 	description map[string]string // the values that can stand in for a name, by attribute
 }
 
-// A trait is a value with its dotted path and role.
+// A trait is one attribute value of an object, with its dotted path and its role in identifying the object.
 type trait struct {
 	at, value string
 	role      role
 }
 
-// TurnoverOf returns the turnover of a stack's plan.
+// TurnoverOf returns the objects that a stack's plan creates and destroys.
 func TurnoverOf(key string, p *plan.Plan) Turnover {
 	changes := currentChanges(p)
 	kept := map[Address]bool{}
@@ -75,8 +75,8 @@ func TurnoverOf(key string, p *plan.Plan) Turnover {
 	return t
 }
 
-// TurnoverOfAddresses is [TurnoverOf] for a plan of which only masked addresses are left.
-// No value can then rule a move out.
+// TurnoverOfAddresses is [TurnoverOf] for a plan of which only the masked addresses are still known. Without attribute values,
+// no difference between two objects can rule out a move.
 func TurnoverOfAddresses(key string, created, destroyed []string) Turnover {
 	describe := func(addresses []string) (objects []*profile) {
 		for _, text := range addresses {
@@ -141,7 +141,7 @@ func newProfile(c *plan.Change, roles *roleTable) *profile {
 	return o
 }
 
-// defaultDescription is the one that the AWS provider gives to many types.
+// defaultDescription is the description that the AWS provider gives to many resource types, so it identifies no object.
 const defaultDescription = "Managed by Terraform"
 
 func visitLeaves(at string, value any, visit func(at string, leaf any)) {
@@ -160,7 +160,7 @@ func visitLeaves(at string, value any, visit func(at string, leaf any)) {
 	}
 }
 
-// valueMax is the length above which a value is a document, of which a digest takes less memory.
+// valueMax is the length in bytes above which a value, usually a document, is replaced by its digest to save memory.
 const valueMax = 512
 
 func abridge(value string) string {
@@ -178,7 +178,7 @@ func (o *profile) showResource() string {
 	return o.shown
 }
 
-// isUnknown reports whether a value, or one that contains it, is known only after the apply.
+// isUnknown reports whether the value at a dotted path, or a value that contains it, is known only after the apply.
 func (o *profile) isUnknown(at string) bool {
 	for end := len(at); end > 0; end = strings.LastIndex(at[:end], ".") {
 		if o.unknown[at[:end]] {
@@ -188,7 +188,8 @@ func (o *profile) isUnknown(at string) bool {
 	return false
 }
 
-// listHandles returns the values by which other objects refer to this one. A part often has its owner's ID.
+// listHandles returns the values by which other objects can refer to this object, such as its ID and ARN. It leaves out a
+// value that belongs to another object, because a part such as a bucket policy often has its owner's ID.
 func (o *profile) listHandles() (handles []string) {
 	for _, attribute := range []string{"arn", "id", "name", "self_link", "url"} {
 		value := o.values[attribute]

@@ -6,9 +6,10 @@ import (
 	"time"
 )
 
-// This file compares a destroyed object with a created one of the same type.
+// This file compares a destroyed object with a created object of the same type.
 
-// couldBecome reports whether o could move to next: no name differs, and no value would force a replacement.
+// couldBecome reports whether the destroyed object o could move to the created object next: no name differs, and no value
+// would force a replacement.
 func (o *profile) couldBecome(next *profile) bool {
 	if o.values == nil || next.values == nil {
 		return true
@@ -19,7 +20,7 @@ func (o *profile) couldBecome(next *profile) bool {
 		}
 	}
 	for _, t := range o.identifying {
-		if next.isUnknown(t.at) && t.role == trigger && isTime(t.value) { // timestamp() replaces it in every plan
+		if next.isUnknown(t.at) && t.role == trigger && isTime(t.value) { // a timestamp() trigger forces a replacement in every plan
 			return false
 		}
 		if !next.isUnknown(t.at) && next.contradicts(t) {
@@ -29,7 +30,7 @@ func (o *profile) couldBecome(next *profile) bool {
 	return true
 }
 
-// contradicts reports whether o has another value than t.
+// contradicts reports whether the object's value at a trait's path differs from the trait's value.
 func (o *profile) contradicts(t trait) bool {
 	own := o.values[t.at]
 	switch {
@@ -41,7 +42,8 @@ func (o *profile) contradicts(t trait) bool {
 	return !isSameName(own, t.value)
 }
 
-// lacksPrefix reports whether t is the prefix of a generated name, and o's name starts differently.
+// lacksPrefix reports whether a trait is the prefix of a generated name, such as name_prefix, and the
+// object's name starts differently.
 func (o *profile) lacksPrefix(t trait) bool {
 	at, isPrefix := strings.CutSuffix(t.at, "_prefix")
 	if t.at == "metadata.0.generate_name" {
@@ -56,17 +58,18 @@ func isTime(value string) bool {
 	return err == nil
 }
 
-// isSameValue allows for a state that has false or 0 where a plan has null, or the reverse.
+// isSameValue reports whether two values are equal. It treats false, 0 and null as equal, because a state may have false or 0
+// where a plan has null, or the reverse.
 func isSameValue(a, b string) bool {
 	isZero := func(value string) bool { return value == "" || value == "false" || value == "0" }
 	return a == b || isZero(a) && isZero(b)
 }
 
-// qualifiers start the long forms of names.
+// qualifiers are the prefixes of the long forms of cloud names, such as ARNs and self links.
 var qualifiers = []string{"arn:", "b/", "https://", "projects/", "/subscriptions/"}
 
-// isSameName allows for the spellings that providers store: "westeurope" for "West Europe", a domain without
-// its final dot, and an ARN or a link for a plain name.
+// isSameName reports whether two texts name the same thing, allowing for the spellings that providers store: "westeurope" for
+// "West Europe", a domain without its final dot, and an ARN or a link for a plain name.
 func isSameName(a, b string) bool {
 	normalise := func(name string) string {
 		return strings.TrimSuffix(strings.ToLower(strings.ReplaceAll(name, " ", "")), ".")
@@ -83,7 +86,7 @@ func isSameName(a, b string) bool {
 	return isQualified && strings.ContainsAny(rest[len(rest)-1:], "/:")
 }
 
-// compareNames counts the names, and prefixes of names, that both objects have.
+// compareNames counts the names and name prefixes of next that agree with the object o, and the names that conflict with o.
 func (o *profile) compareNames(next *profile) (same, different int) {
 	for _, t := range next.identifying {
 		switch {
@@ -97,7 +100,8 @@ func (o *profile) compareNames(next *profile) (same, different int) {
 	return same, different
 }
 
-// compareValues counts the values of next that o has too, and those that it lacks.
+// compareValues counts the values of next that are the same in the object o, and the values that differ. It ignores the
+// paths for which skip is true.
 func (o *profile) compareValues(next *profile, skip func(at string) bool) (same, different int) {
 	for at, value := range next.values {
 		switch own := o.values[at]; {
@@ -111,19 +115,19 @@ func (o *profile) compareValues(next *profile, skip func(at string) bool) (same,
 	return same, different
 }
 
-// isTag recognises the values that often differ between stacks, through the provider's defaults.
+// isTag reports whether a path belongs to tags or labels. These often differ between stacks because of a provider's defaults.
 func isTag(at string) bool {
 	attribute, _, _ := strings.Cut(at, ".")
 	return hasWord("effective_labels labels tags tags_all terraform_labels", attribute)
 }
 
-// isEditedBy reports whether next has a known value that o lacks.
+// isEditedBy reports whether the created object next has a known value that differs from the destroyed object o.
 func (o *profile) isEditedBy(next *profile) bool {
 	_, different := o.compareValues(next, func(string) bool { return false })
 	return o.values != nil && different > 0
 }
 
-// compareDescriptions counts the descriptions that are the same in both objects, and the other known ones.
+// compareDescriptions counts the descriptions of next that are the same in the object o, and the descriptions that differ.
 func (o *profile) compareDescriptions(next *profile) (same, different int) {
 	for attribute, value := range next.description {
 		if o.description[attribute] == value {
@@ -135,7 +139,7 @@ func (o *profile) compareDescriptions(next *profile) (same, different int) {
 	return same, different
 }
 
-// hasSameOwner reports whether both objects are known to be parts of one object.
+// hasSameOwner reports whether two objects are known to be parts of the same owner, such as policies of one bucket.
 func (o *profile) hasSameOwner(next *profile) (same bool) {
 	for _, t := range o.identifying {
 		if t.role == owning && next.values[t.at] == "" {
@@ -146,7 +150,8 @@ func (o *profile) hasSameOwner(next *profile) (same bool) {
 	return same
 }
 
-// hasSameLabel also requires instance keys that a move would keep, or a lone instance that gains or loses its key.
+// hasSameLabel reports whether two objects have the same resource label and compatible instance keys. The keys must be equal,
+// unless each object is the only instance of its resource and at most one key is a string.
 func (o *profile) hasSameLabel(next *profile) bool {
 	_, wasNamed := o.Key.(string)
 	_, isNamed := next.Key.(string)
@@ -154,10 +159,12 @@ func (o *profile) hasSameLabel(next *profile) bool {
 	return o.Name == next.Name && (o.Key == next.Key || isLone && !(wasNamed && isNamed))
 }
 
-// hasGenericLabel recognises the labels that unrelated resources share by convention.
+// hasGenericLabel reports whether the resource's label, such as "this" or "main", is one that unrelated
+// resources share by convention.
 func (o *profile) hasGenericLabel() bool { return hasWord("default main self this", o.Name) }
 
-// findCall returns the innermost module call, which survives a move into a wrapping module.
+// findCall returns the innermost module call in the object's address. That call stays the same when the module
+// moves into a wrapping module.
 func (o *profile) findCall() string {
 	return o.Module[max(0, strings.LastIndex(o.Module, "module.")):]
 }

@@ -7,8 +7,9 @@ import (
 	"github.com/assize-iac/assize/internal/support/strict"
 )
 
-// respell returns the entries that may have been meant for an object that a plan deletes or creates.
-// A misspelt entry is an error only in the change that adds it, and that change can be pushed without a plan.
+// respell returns corrected copies of the moved entries that may be misspelt, and meant for an object that a plan deletes or
+// creates. A misspelt entry is an error only in the change that adds it, and that change can be pushed without a plan, so
+// later plans must allow for the mistake.
 func respell(own place, change *plan.Change, entries []Entry, stacks Stacks) (meant []Entry) {
 	for _, e := range entries {
 		leaves := e.Source == own.Key && change.Action == plan.Delete
@@ -23,7 +24,7 @@ func respell(own place, change *plan.Change, entries []Entry, stacks Stacks) (me
 			if stacks.FindDeclaration(e.Destination, own.address) == Present {
 				from, to = own.address, own.address
 			}
-		case e.From == e.To: // the destination confirms the spelling
+		case e.From == e.To: // the destination declares the same address, which confirms the spelling
 		case leaves:
 			from, to = findSimilar(own.address, e.From), e.To
 		case covers(e.To, own.address):
@@ -43,11 +44,12 @@ func respell(own place, change *plan.Change, entries []Entry, stacks Stacks) (me
 	return meant
 }
 
-// findSimilarOrphan returns an address like From that the source has in its state but not in its configuration, or "".
+// findSimilarOrphan returns an address that resembles the entry's From, and that the source stack has in its state but not in
+// its configuration. It returns "" if there is none.
 func (e Entry) findSimilarOrphan(stacks Stacks) string {
 	state, err := stacks.ReadState(Side{Key: e.Source})
 	if err != nil {
-		return "" // the check of the entry itself reports it
+		return "" // the check of the entry itself reports an unreadable state
 	}
 	if state.Has(e.From) {
 		return ""
@@ -61,7 +63,8 @@ func (e Entry) findSimilarOrphan(stacks Stacks) string {
 	return ""
 }
 
-// findSimilar returns the object, or its resource or module, if that differs from written only by a typing mistake.
+// findSimilar returns the address of an object, or of its resource or module, if that address differs from written only by a
+// typing mistake. Otherwise it returns "".
 func findSimilar(object, written string) string {
 	if covers(written, object) {
 		return ""

@@ -7,13 +7,13 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// Stacks supplies the facts from which moves are decided. Reading them takes time and credentials,
-// so the decisions ask only for those that they need.
+// Stacks supplies the states and configurations from which moves are decided. Reading them takes time and credentials, so each
+// decision asks only for the facts that it needs.
 type Stacks interface {
 	ReadState(Side) (*State, error)
 	// FindDeclaration looks for an address in a stack's configuration.
 	FindDeclaration(key, address string) Presence
-	// FindRenamed returns an address after the moved blocks of that configuration.
+	// FindRenamed returns the address that the moved blocks of a stack's configuration give to an object.
 	FindRenamed(key, address string) string
 }
 
@@ -26,7 +26,7 @@ const (
 	Present
 )
 
-// A Side names one state of a move.
+// A Side names the source state or the destination state of a move.
 type Side struct {
 	Key    string `json:"key"`
 	Former bool   `json:"former,omitempty"` // no stack of the work tree uses the state, so it has no configuration
@@ -39,16 +39,17 @@ func (s Side) String() string {
 	return "the state of " + s.Key
 }
 
-// A Backend locates a state without its stack's files. It holds no credentials.
+// A Backend holds the settings that locate a state, for use when its stack's files are not available. It holds no credentials.
 type Backend struct {
 	Type      string            `json:"type,omitempty"`
 	ID        string            `json:"id,omitempty"` // the state's address; "" if the files do not give it
 	Workspace string            `json:"workspace,omitempty"`
-	Settings  map[string]string `json:"settings,omitempty"` // nested ones as workspaces.name; "" for one that must be unset
-	Unknown   bool              `json:"unknown,omitempty"`  // it has no ID, although objects were moved there
+	Settings  map[string]string `json:"settings,omitempty"` // nested as in workspaces.name; "" means that it must be unset
+	Unknown   bool              `json:"unknown,omitempty"`  // the state has no ID, although objects were moved into it
 }
 
-// Locations are the addresses that a server has found for a runner, which has no history.
+// Locations are the state addresses that a server has found in Git's history. The server passes them to a runner, which
+// has no access to that history.
 type Locations struct {
 	Sides []Location `json:"sides,omitempty"`
 	Left  Backend    `json:"left,omitzero"` // the state that the change leaves behind, if any
@@ -60,7 +61,7 @@ type Location struct {
 	Backends []Backend `json:"backends,omitempty"`
 }
 
-// Find returns a backend without an ID for a state that is not listed.
+// Find returns the possible backends of a state. For a state that is not listed, it returns one backend without an ID.
 func (l Locations) Find(side Side) []Backend {
 	if i := slices.IndexFunc(l.Sides, func(known Location) bool { return known.Side == side }); i >= 0 {
 		return l.Sides[i].Backends
@@ -68,7 +69,7 @@ func (l Locations) Find(side Side) []Backend {
 	return []Backend{{}}
 }
 
-// readState is [Stacks.ReadState] with the position of the entry that needs the state.
+// readState calls [Stacks.ReadState], and adds the position of the entry that needs the state to any error.
 func (e Entry) readState(stacks Stacks, side Side) (*State, error) {
 	state, err := stacks.ReadState(side)
 	if err != nil {

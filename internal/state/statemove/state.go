@@ -11,14 +11,14 @@ import (
 	"strings"
 )
 
-// A State is a private copy of a state file. It keeps the fields that it does not know.
+// A State is a parsed private copy of a state file. It preserves the fields that this package does not interpret.
 type State struct {
 	header  map[string]any
 	objects []object
-	byName  map[string]object // the current managed objects
+	byName  map[string]object // the managed objects that are not deposed, by address
 }
 
-// An object is an instance, with the fields of its resource.
+// An object is one resource instance in a state, together with the fields of its resource.
 type object struct {
 	Address
 	name               string // the address as text
@@ -34,7 +34,8 @@ func (o object) attributes() map[string]any {
 
 // provider returns the source address of the object's provider.
 func (o object) provider() string {
-	configuration := cmp.Or(textOf(o.instance, "provider"), textOf(o.resource, "provider")) // the first with OpenTofu's for_each
+	// With OpenTofu's for_each on providers, the instance names the provider. Otherwise the resource does.
+	configuration := cmp.Or(textOf(o.instance, "provider"), textOf(o.resource, "provider"))
 	_, source, _ := strings.Cut(configuration, `provider["`)
 	source, _, _ = strings.Cut(source, `"`)
 	return source
@@ -53,7 +54,7 @@ func ParseState(data []byte) (*State, error) {
 	s := &State{byName: map[string]object{}}
 	decoder := json.NewDecoder(bytes.NewReader(data))
 	decoder.UseNumber()
-	if decoder.Decode(&s.header) != nil || s.header["version"] != json.Number("4") { // the error could quote a secret
+	if decoder.Decode(&s.header) != nil || s.header["version"] != json.Number("4") { // the decoder's error could quote a secret
 		return nil, errors.New("the state is encrypted, or not of format version 4")
 	}
 
@@ -91,8 +92,8 @@ func (s *State) hasOutputs() bool {
 	return len(outputs) > 0
 }
 
-// Vacate returns the next version of a former state: without some objects, and without the outputs, which
-// nothing would keep up to date.
+// Vacate returns the next version of a state that no stack uses any more. It removes the objects at the addresses, and also
+// the outputs, which nothing would keep up to date.
 func (s *State) Vacate(addresses []string) []byte {
 	number, _ := s.header["serial"].(json.Number)
 	serial, _ := number.Int64() // the tool refuses a serial that does not advance
@@ -102,12 +103,12 @@ func (s *State) Vacate(addresses []string) []byte {
 	return next.encode(slices.DeleteFunc(s.find(""), func(o object) bool { return slices.Contains(addresses, o.name) }))
 }
 
-// isSame reports whether two reads may have reached one state.
+// isSame reports whether two states have a lineage and the same content, so that they may be one state that was read twice.
 func (s *State) isSame(other *State) bool {
 	return textOf(s.header, "lineage") != "" && reflect.DeepEqual(s.header, other.header)
 }
 
-// encode returns the state with other objects. Its lineage and serial stay.
+// encode returns the state file with the given objects in place of its own. The lineage and serial do not change.
 func (s *State) encode(objects []object) []byte {
 	resources, byName := []any{}, map[string]map[string]any{}
 	for _, o := range objects {
@@ -127,7 +128,7 @@ func (s *State) encode(objects []object) []byte {
 	return data
 }
 
-// movedTo returns the object under another address. The tool records its dependencies anew.
+// movedTo returns the object under another address. It drops the object's dependencies, which the tool records anew.
 func (o object) movedTo(a Address) object {
 	o.Address, o.name, o.instance = a, a.String(), maps.Clone(o.instance)
 	o.instance["index_key"] = a.Key
@@ -135,12 +136,14 @@ func (o object) movedTo(a Address) object {
 	return o
 }
 
-// hasID is false for the types whose id is missing or the same for all objects, such as random_password.
+// hasID reports whether an object has an id that identifies it. In some types, such as random_password, the id is missing or
+// the same for all objects.
 func hasID(attributes map[string]any) bool {
 	return !slices.Contains([]string{"", "-", "none"}, textOf(attributes, "id"))
 }
 
-// isSameObject compares the ID and the ARN of two records. Without an ID, it compares all the strings that both have.
+// isSameObject reports whether two sets of attributes describe the same cloud object, by their ID and ARN. Without an ID, it
+// compares all the strings that both sets have.
 func isSameObject(a, b map[string]any) bool {
 	for name := range a {
 		x, y := textOf(a, name), textOf(b, name)

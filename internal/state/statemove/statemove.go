@@ -1,8 +1,8 @@
 // Package statemove decides what the moved setting does to a stack's state (docs/guides/move-resources.md).
 //
-// Each stack writes only its own state, by applying a plan that starts from an edited copy. A destination
-// adds the objects. A source plans without them, but keeps them until it has seen them in the
-// destination's state. So no order of applies, and no crash, leaves an object in neither.
+// Each stack writes only its own state, by applying a plan that starts from an edited copy of that state. A destination stack
+// adds the moving objects. A source stack plans without them, but keeps them until it has seen them in the destination's
+// state. So no order of applies, and no crash, leaves an object in neither state.
 package statemove
 
 import (
@@ -16,10 +16,11 @@ import (
 	"github.com/assize-iac/assize/api"
 )
 
-// objectsMax is the number of objects that one plan can move.
+// objectsMax is the maximum number of objects that one plan can move.
 const objectsMax = 5000
 
-// A transfer is one object that the source's state still has.
+// A transfer is one moving object that is still in the source's state. copied is true if the destination's
+// state already has it too.
 type transfer struct {
 	entry  Entry
 	object object
@@ -33,10 +34,10 @@ type place struct {
 	address string
 }
 
-// A Resolution is the effect of the entries on one stack.
+// A Resolution is the effect that the moved entries have on one stack's state.
 type Resolution struct {
 	Moves      []api.StateMove
-	Unfinished []Entry // the entry of each move
+	Unfinished []Entry // the entry behind each element of Moves
 
 	key       string
 	stacks    Stacks
@@ -45,8 +46,8 @@ type Resolution struct {
 	claims    map[place]Entry
 }
 
-// Resolve compares the declared entries that name a stack with the states. A new entry without objects is
-// an error unless mayBeAbsent.
+// Resolve compares the declared moved entries that name a stack with the states, to find the objects that still have to move.
+// A new entry that matches no object in either state is an error, unless mayBeAbsent is true.
 func Resolve(key string, entries []Entry, stacks Stacks, mayBeAbsent bool) (*Resolution, error) {
 	own, err := stacks.ReadState(Side{Key: key})
 	if err != nil {
@@ -61,8 +62,9 @@ func Resolve(key string, entries []Entry, stacks Stacks, mayBeAbsent bool) (*Res
 	return r, nil
 }
 
-// LooksFinished reports whether a destination with the state own can plan without reading the entry's source.
-// If objects are left there after all, its plan creates them: see [Entry.IsCreatedBy].
+// LooksFinished reports whether the move seems complete, so that the destination stack, whose state is own, can plan
+// without reading the source's state. If objects are left in the source after all, the destination's plan creates
+// them: see [Entry.IsCreatedBy].
 func (e Entry) LooksFinished(key string, own *State) bool {
 	return e.Settled && !e.Gone && e.Destination == key && own.Has(e.To)
 }
@@ -90,22 +92,23 @@ func (r *Resolution) addEntry(e Entry, mayBeAbsent bool) error {
 	return nil
 }
 
-// readSource returns an empty state if the entry can take nothing from its source.
+// readSource reads the entry's source state. It returns an empty state if the entry can take nothing from that source.
 func (r *Resolution) readSource(e Entry, from Side) (*State, error) {
-	if e.Gone && e.From != "" { // without its settings, nobody can approve for it
+	if e.Gone && e.From != "" { // the source stack's settings are gone, so nobody can approve taking part of its state
 		return &State{}, nil
 	}
 	if e.Settled && e.Destination == r.key && r.stacks.FindDeclaration(r.key, e.To) == Absent {
 		return &State{}, nil
 	}
 	source, err := e.readState(r.stacks, from)
-	if err != nil && e.Gone && e.Settled && r.own.Has("") { // its bucket may have been deleted since the move
+	if err != nil && e.Gone && e.Settled && r.own.Has("") { // the former state's bucket may have been deleted since the move
 		return &State{}, nil
 	}
 	return source, err
 }
 
-// findTarget returns an object's address in the destination, which may have renamed it since the entry was added.
+// findTarget returns an object's address in the destination stack, whose moved blocks may have renamed the object
+// since the entry was added.
 func (r *Resolution) findTarget(e Entry, o object, destination *State) string {
 	address := NewAddress(e.Move(), o.name)
 	if _, arrived := destination.byName[address]; arrived || !e.Settled && e.From != "" {
@@ -114,7 +117,8 @@ func (r *Resolution) findTarget(e Entry, o object, destination *State) string {
 	return r.stacks.FindRenamed(e.Destination, address)
 }
 
-// isOutdated reports whether the configurations no longer ask for an object's move.
+// isOutdated reports whether an older entry no longer applies to an object, because the source declares the object again or
+// the destination no longer declares it.
 func (r *Resolution) isOutdated(e Entry, from, to string) bool {
 	if !e.Settled || e.Gone {
 		return false
@@ -179,7 +183,7 @@ func (r *Resolution) addMove(e Entry, source, destination *State) error {
 	return nil
 }
 
-// CheckProviders refuses an arriving object whose provider the stack does not have.
+// CheckProviders refuses to move an object into a stack whose lock file lacks the object's provider.
 func (r *Resolution) CheckProviders(locked []string) error {
 	for _, t := range r.transfers {
 		if p := t.object.provider(); t.entry.Destination == r.key && !slices.Contains(locked, p) && !strings.HasPrefix(p, "terraform.io/builtin/") {
@@ -196,7 +200,8 @@ func (r *Resolution) StagedState() []byte {
 		if o.isManaged() {
 			return Leaves(r.claims[place{Side{Key: r.key}, o.name}].Move(), r.key)
 		}
-		// Its provider's configuration may have left with the module.
+		// Drop the data sources of a module that moves out, because their provider's configuration may
+		// have left with the module.
 		return slices.ContainsFunc(r.Moves, func(m api.StateMove) bool { return Leaves(m, r.key) && covers(m.From, o.Module) })
 	})
 	for _, t := range r.transfers {
@@ -207,7 +212,7 @@ func (r *Resolution) StagedState() []byte {
 	return r.own.encode(objects)
 }
 
-// Retain puts the objects that no destination has yet back into the state that an apply starts from.
+// Retain puts the outgoing objects that their destination does not have yet back into the state from which an apply starts.
 func (r *Resolution) Retain(planned []byte) ([]byte, error) {
 	if !Retains(r.Moves, r.key) {
 		return planned, nil
@@ -224,8 +229,9 @@ func (r *Resolution) Retain(planned []byte) ([]byte, error) {
 	return s.encode(s.objects), nil
 }
 
-// Premises returns a digest for each fact of another state that a plan relies on: the record that it
-// copies from a source, or the presence in a destination of an object that it drops.
+// Premises returns a digest for each fact about another stack's state that a plan relies on. A destination relies
+// on the record of each object that it copies from the source. A source relies on the destination having each
+// object that the source drops.
 func (r *Resolution) Premises() (digests []string) {
 	for _, t := range r.transfers {
 		if copies := t.entry.Destination == r.key; copies != t.copied {
@@ -237,7 +243,7 @@ func (r *Resolution) Premises() (digests []string) {
 	return digests
 }
 
-// Explain adds the position of a move to the error of the tool's plan.
+// Explain adds the position of the first moved entry with moving objects to an error from the tool's plan.
 func (r *Resolution) Explain(err error) error {
 	if len(r.transfers) == 0 {
 		return err

@@ -9,16 +9,16 @@ import (
 	"github.com/assize-iac/assize/internal/support/lazy"
 )
 
-// suggestedMax is the number of entries in one suggestion.
+// suggestedMax is the maximum number of moved entries in one suggestion.
 const suggestedMax = 10
 
 // A Suggestion tells a stack how to take resources from other stacks, instead of creating them again.
 type Suggestion struct {
 	Message string
-	Sources []string // the stacks that destroy them, sorted
+	Sources []string // the sorted keys of the stacks that destroy the resources
 }
 
-// Suggest returns advice, by key, for each stack that seems to create objects again which another stack of its
+// Suggest returns advice, by stack key, for each stack that seems to create the same objects that another stack of its
 // environment destroys (docs/reference/moves.md#undeclared-moves).
 func Suggest(stacks []Turnover) map[string]Suggestion {
 	matches := findMatches(stacks)
@@ -62,7 +62,7 @@ func suggestStep(key string, arrivals []match) string {
 		step += fmt.Sprintf(", and %d more; one entry can name a whole module", more)
 	}
 	for _, m := range arrivals {
-		if !m.from.hasID && m.from.isEditedBy(m.to.profile) { // see [Resolution.CheckPlan]
+		if !m.from.hasID && m.from.isEditedBy(m.to.profile) { // [Resolution.CheckPlan] would refuse this edit
 			return step + "; objects without an ID, such as " + m.to.shown + ", must move unchanged, so edit them in a later change"
 		}
 	}
@@ -74,7 +74,8 @@ func (m match) needsImport() bool {
 	return m.from.in.Encrypted || m.to.in.Encrypted || hasProviders && m.from.provider != m.to.provider
 }
 
-// listEntries names a whole resource only if all its instances leave one stack and arrive in one resource, with their keys.
+// listEntries returns the text of the moved entries for the matches. An entry names a whole resource only if all its instances
+// leave one stack and arrive in one resource, with the same keys.
 func listEntries(arrivals []match) (entries []string) {
 	type route struct {
 		source   string
@@ -104,7 +105,8 @@ func listEntries(arrivals []match) (entries []string) {
 	})
 }
 
-// SuggestRename returns the step that gives a stack the former state of a key, which may be its own.
+// SuggestRename returns the instruction for giving the stack key the whole former state of the stack former. The two keys are
+// equal if only the state's address has changed.
 func SuggestRename(former, key string) string {
 	step := describeEntries(key, []string{formatEntry(place{Side: Side{Key: former}}, place{Side: Side{Key: key}})})
 	if instance := instanceOf(key); instance != "" && instance != instanceOf(former) {

@@ -10,16 +10,17 @@ import (
 	"github.com/assize-iac/assize/internal/support/problem"
 )
 
-// A counterpart is another place that entries give to an object.
+// A counterpart is a state and address at which an object may be, or may have been, according to the moved entries.
 type counterpart struct {
 	place
-	entry   Entry  // the last one that leads there
-	via     Side   // that entry's other side
-	named   string // that entry's address on this side
+	entry   Entry  // the last entry on the way to this place
+	via     Side   // the other state that this entry names
+	named   string // the address that this entry gives for the counterpart's state
 	dropped bool   // the work tree lacks one of the entries on the way
 }
 
-// listCounterparts follows the entries in both directions, because an object may have moved on or back.
+// listCounterparts returns the places in other states that the moved entries connect to start. It follows entries in both
+// directions, because an object may have moved on or moved back.
 func listCounterparts(start place, entries []Entry) []counterpart {
 	found, followed := []counterpart{{place: start}}, map[int]bool{}
 	for next := 0; next < len(found); next++ {
@@ -42,7 +43,8 @@ func listCounterparts(start place, entries []Entry) []counterpart {
 	return slices.DeleteFunc(found, func(c counterpart) bool { return c.Side == start.Side })
 }
 
-// findDeclaration takes a resource or module that the entry names as a whole to have all its instances.
+// findDeclaration reports whether the counterpart's stack declares the object. If the entry names a whole resource or module,
+// and the stack declares that, all its instances count as declared.
 func (c counterpart) findDeclaration(stacks Stacks) Presence {
 	if c.Former {
 		return Absent
@@ -54,13 +56,13 @@ func (c counterpart) findDeclaration(stacks Stacks) Presence {
 	return presence
 }
 
-// isDestinationOf reports whether an entry of the work tree moves an object straight to the counterpart.
+// isDestinationOf reports whether an entry of the work tree moves an object directly from the place own to the counterpart.
 func (c counterpart) isDestinationOf(own place) bool {
 	source, destination := c.entry.Sides()
 	return !c.dropped && source == own.Side && destination == c.Side
 }
 
-// findObject looks in the counterpart's state.
+// findObject looks for the object in the counterpart's state.
 func (c counterpart) findObject(stacks Stacks) (_ object, found bool, _ error) {
 	if _, destination := c.entry.Sides(); c.entry.Applied {
 		return object{}, c.Side == destination, nil
@@ -79,8 +81,9 @@ func (c counterpart) findObject(stacks Stacks) (_ object, found bool, _ error) {
 	return objects[0], true, nil
 }
 
-// CheckTurnover refuses to destroy or create an object that an entry names or once named, while it is in one
-// stack's state but only in another's configuration. A plan that makes the move does neither.
+// CheckTurnover refuses a plan that destroys or creates an object which a moved entry names or once named, while the
+// object is in one stack's state but only in another stack's configuration. A plan that carries out the move neither
+// destroys nor creates the object.
 func CheckTurnover(key string, p *plan.Plan, entries []Entry, stacks Stacks) error {
 	changes := currentChanges(p)
 	for _, address := range slices.Sorted(maps.Keys(changes)) {
@@ -107,7 +110,7 @@ func checkCreate(own place, other counterpart, stacks Stacks) error {
 	if other.findDeclaration(stacks) == Present {
 		return nil
 	}
-	if other.Former && other.named == "" { // a whole state moves at once
+	if other.Former && other.named == "" { // a whole state moves at once, so any object in its successor means it has moved
 		if successor, err := other.entry.readState(stacks, other.via); err != nil || successor.Has("") {
 			return err
 		}
@@ -116,7 +119,7 @@ func checkCreate(own place, other counterpart, stacks Stacks) error {
 		return err
 	}
 	holder := other.Side.String()
-	if other.Former { // for an older branch, it is the newer one
+	if other.Former { // on an outdated branch, the unused state is in fact the newer state
 		holder = "a state of " + other.Key + " that this branch does not use"
 	}
 	return problem.New(api.Conflict, "the plan would create %s again, which is in %s (%s)", own.address, holder, other.entry.Position).
@@ -125,7 +128,8 @@ func checkCreate(own place, other counterpart, stacks Stacks) error {
 
 func checkDestroy(own place, other counterpart, stacks Stacks, change *plan.Change, destroysAll bool) error {
 	presence := other.findDeclaration(stacks)
-	if presence == Absent || presence == Possible && !other.dropped { // a declared entry explains a block with other instances
+	// With a declared entry, a block whose instances are unknown may hold only the instances that have moved.
+	if presence == Absent || presence == Possible && !other.dropped {
 		return nil
 	}
 	there, occupied, err := other.findObject(stacks)
@@ -150,8 +154,8 @@ func checkDestroy(own place, other counterpart, stacks Stacks, change *plan.Chan
 		WithHint("%s", hint)
 }
 
-// suggestMove returns the step that takes an object from the state that has it to the stack that declares it.
-// The counterpart is one of the two.
+// suggestMove returns the instruction for moving an object from the state that has it (from) to the stack that declares it
+// (to). The counterpart is either from or to.
 func (c counterpart) suggestMove(from, to place) string {
 	const behind = "if this branch is behind, merge or rebase; to move the object, "
 	e := c.entry
@@ -162,7 +166,7 @@ func (c counterpart) suggestMove(from, to place) string {
 		return "move the whole state to " + e.Destination + " first, and this object in a later change"
 	case source == from.Side && destination == to.Side:
 		from.address, to.address = e.From, e.To
-	case source == to.Side && e.From == "" && !from.Former: // the stack that took all objects may have others
+	case source == to.Side && e.From == "" && !from.Former: // the stack that took the whole state may also have objects that stay
 		return behind + describeEntries(to.Key, []string{formatEntry(from, to)}) + ", with an entry for each object that returns"
 	case source == to.Side && destination == from.Side:
 		from.address, to.address = e.To, e.From
